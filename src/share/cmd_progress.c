@@ -6,7 +6,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
-#include "share/channel/roll_call.h"
+#include "share/channel/fleet.h"
 #include "share/key_choice.h"
 #include "share/progress_table.h"
 #include "sys/clock.h"
@@ -47,23 +47,23 @@ struct subject {
 	struct channel channel;
 	struct dht_hash hash;
 	struct neighbours near;
-	struct roll_call roll_call; /* for a hash, only its followers are used */
+	struct fleet fleet; /* for a hash, only its followers are used */
 };
 
 /* Asks the machines anew, and returns the document for them. After an error, returns NULL. */
 static json_t *collect(struct session *s, struct subject *what, bool may_be_empty)
 {
-	struct roll_call *roll_call = &what->roll_call;
+	struct fleet *fleet = &what->fleet;
 	char text[HASH_TEXT_MAX];
 
-	roll_call_fini(roll_call);
-	int err = what->is_channel ? roll_call_take(roll_call, ROLL_CALL_LISTEN)
-	                           : rollout_collect(&roll_call->followers, s->dht, &what->hash,
-					     &what->near);
+	fleet_fini(fleet);
+	int err = what->is_channel
+	                  ? fleet_poll(fleet, FLEET_LISTEN)
+	                  : rollout_collect(&fleet->followers, s->dht, &what->hash, &what->near);
 	dht_hash_format(&what->hash, text);
 	if (err != 0)
 		connect_fault(s, err);
-	else if (roll_call->followers.count == 0 && news_goal(&roll_call->news)->sequence == 0 &&
+	else if (fleet->followers.count == 0 && channel_state_goal(&fleet->state)->sequence == 0 &&
 		 !may_be_empty)
 		fault_set(&s->console.fault, EXIT_NOT_FOUND, "nobody", NULL, "nobody has %s, or %s",
 			what->is_channel ? what->channel.text : text,
@@ -72,10 +72,10 @@ static json_t *collect(struct session *s, struct subject *what, bool may_be_empt
 		return NULL;
 	if (!what->is_channel)
 		return json_pack("{s:s}", "hash", text);
-	json_t *document = progress_table_channel(&what->channel, &roll_call->news.record);
-	if (news_is_open(&roll_call->news))
+	json_t *document = progress_table_channel(&what->channel, &fleet->state.record);
+	if (channel_state_is_staged(&fleet->state))
 		json_object_set_new(
-			document, "trial", progress_table_channel(NULL, &roll_call->news.trial));
+			document, "trial", progress_table_channel(NULL, &fleet->state.staged));
 	return document;
 }
 
@@ -83,8 +83,8 @@ static json_t *collect(struct session *s, struct subject *what, bool may_be_empt
 static int show_rounds(struct session *s, const struct progress_args *given, struct subject *what)
 {
 	struct console *c = &s->console;
-	const struct rollout *found = &what->roll_call.followers;
-	struct progress_table table = {c, what->is_channel ? &what->roll_call.news : NULL,
+	const struct rollout *found = &what->fleet.followers;
+	struct progress_table table = {c, what->is_channel ? &what->fleet.state : NULL,
 		.is_live = progress_table_is_used(c) && isatty(STDOUT_FILENO) && !given->once,
 		.is_stream = given->watch};
 
@@ -100,12 +100,12 @@ static int show_rounds(struct session *s, const struct progress_args *given, str
 		if (goes_on)
 			poll(NULL, 0, clock_left_ms(next_ms));
 	}
-	if (news_is_open(&what->roll_call.news))
+	if (channel_state_is_staged(&what->fleet.state))
 		console_note(c,
 			"release %u has reached only the machines whose turn has come. If its dht "
 			"publish has ended, the fleet stays so: run the same command to go on, or "
 			"dht publish --rollback",
-			what->roll_call.news.trial.sequence);
+			what->fleet.state.staged.sequence);
 	size_t complete = rollout_count(found, REPORT_COMPLETE);
 	if (complete >= given->expected)
 		return EXIT_DONE;
@@ -141,10 +141,10 @@ static int progress_run(const struct invocation *v)
 		key_choice_make(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;
 	neighbours_default(&what.near);
-	what.roll_call = (struct roll_call){s->dht, &what.channel, .near = &what.near};
+	what.fleet = (struct fleet){s->dht, &what.channel, .near = &what.near};
 	connect_learn(s);
 	int status = show_rounds(s, given, &what);
-	roll_call_fini(&what.roll_call);
+	fleet_fini(&what.fleet);
 	return status;
 }
 

@@ -89,7 +89,7 @@ static int check_args(struct publication *p, const struct invocation *v)
 			"'%.200s' is not a value for --batch", given->batch);
 	for (size_t i = 0; i < given->ignored.count; i++)
 		if (strcmp(given->ignored.items[i], "unreachable") == 0)
-			p->roll_call.question.ignores_unreachable = true;
+			p->fleet.question.ignores_unreachable = true;
 		else if (!parse_ignored(
 				 given->ignored.items[i], &p->ignored.networks[p->ignored.count++]))
 			return fault_set(p->fault, EXIT_USAGE, "usage",
@@ -138,13 +138,13 @@ static void tell_published(const struct publication *p)
 	fflush(c->out);
 	console_note(c, "release %u is %sthe list %s%s", p->record.sequence,
 		p->is_new ? "" : "already ", list,
-		!p->record.is_trial ? ""
-		: p->is_new         ? ", in batches"
-				    : ": its batches go on");
-	if (p->record.is_trial)
+		!p->record.is_staged ? ""
+		: p->is_new          ? ", in batches"
+				     : ": its batches go on");
+	if (p->record.is_staged)
 		console_note(c, "if this command is interrupted, the fleet stays partly switched: "
 				"repeat it to go on, or use --rollback");
-	if (p->roll_call.followers.count == 0 && p->ignored.count == 0)
+	if (p->fleet.followers.count == 0 && p->ignored.count == 0)
 		console_note(
 			c, "on each machine, run: dht follow %s FOLDER --service", p->channel.text);
 	else if (!p->given->wait_ms)
@@ -153,7 +153,7 @@ static void tell_published(const struct publication *p)
 
 static bool has_arrived(const struct publication *p)
 {
-	const struct rollout *found = &p->roll_call.followers;
+	const struct rollout *found = &p->fleet.followers;
 
 	for (size_t i = 0; i < found->count; i++)
 		if (found->machines[i].release == p->record.sequence)
@@ -191,7 +191,7 @@ static int publish_run(const struct invocation *v)
 	struct publication p = {s, &s->console.fault, .given = v->args};
 	int status;
 
-	p.roll_call = (struct roll_call){
+	p.fleet = (struct fleet){
 		NULL, &p.channel, &p.near, &p.ignored, .question.expected = p.given->expected};
 	if (session_no_base(s, "dht publish") != 0 || check_args(&p, v) != 0 ||
 		find_channel(&p, v->argv[0]) != 0 ||
@@ -199,11 +199,11 @@ static int publish_run(const struct invocation *v)
 		status = p.fault->status;
 	} else {
 		neighbours_default(&p.near);
-		p.roll_call.dht = s->dht;
+		p.fleet.dht = s->dht;
 		connect_learn(s);
 		connect_tell_unjoined(s);
 		status = publish_and_tell(&p);
-		roll_call_fini(&p.roll_call);
+		fleet_fini(&p.fleet);
 	}
 	sodium_memzero(&p.key, sizeof(p.key));
 	return status;

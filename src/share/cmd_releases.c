@@ -4,7 +4,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
-#include "share/channel/recall.h"
+#include "share/channel/history_fetch.h"
 #include "share/key_choice.h"
 #include "share/progress_table.h"
 #include "tools/common/cells.h"
@@ -56,7 +56,7 @@ static bool is_given_up(const struct record *r, const struct record *next)
 	                      !record_has_list(r, next->previous) &&
 	                      !record_has_list(r, next->list);
 
-	return r->is_trial || is_passed_over;
+	return r->is_staged || is_passed_over;
 }
 
 static json_t *releases_json(const struct history *h)
@@ -67,33 +67,33 @@ static json_t *releases_json(const struct history *h)
 	for (const struct record *r = h->records; r < h->records + h->count; r++) {
 		json_t *row = progress_table_channel(NULL, r);
 		const char *state = r > h->records && is_given_up(r, r - 1) ? "given-up"
-		                    : r->is_trial                           ? "trial"
+		                    : r->is_staged                          ? "trial"
 		                    : has_current                           ? "earlier"
 		                                                            : "current";
-		has_current = has_current || !r->is_trial;
+		has_current = has_current || !r->is_staged;
 		json_object_set_new(row, "state", json_string(state));
 		json_array_append_new(list, row);
 	}
 	return list;
 }
 
-static int show_releases(struct session *s, struct recall *recall)
+static int show_releases(struct session *s, struct history_fetch *fetch)
 {
 	struct console *c = &s->console;
-	int err = recall_collect(recall, s->dht, RECALL_MACHINES);
+	int err = history_fetch(fetch, s->dht, HISTORY_FETCH_MACHINES);
 
 	if (err != 0)
 		return connect_fault(s, err);
-	if (recall->history.count == 0 && recall->silent > 0)
+	if (fetch->history.count == 0 && fetch->silent > 0)
 		return fault_set(&c->fault, EXIT_NO_ANSWER, "noAnswer",
 			"check --neighbours and the share key",
-			"no machine with a release of %s can be asked", recall->channel->text);
-	if (recall->history.count == 0)
+			"no machine with a release of %s can be asked", fetch->channel->text);
+	if (fetch->history.count == 0)
 		return fault_set(&c->fault, EXIT_NOT_FOUND, "nobody", NULL,
-			"nobody has a release of %s", recall->channel->text);
+			"nobody has a release of %s", fetch->channel->text);
 	return render_rows(c, columns, "releases",
-		json_pack("{s:s, s:o}", "channel", recall->channel->text, "releases",
-			releases_json(&recall->history)),
+		json_pack("{s:s, s:o}", "channel", fetch->channel->text, "releases",
+			releases_json(&fetch->history)),
 		EXIT_DONE);
 }
 
@@ -115,7 +115,7 @@ static int releases_run(const struct invocation *v)
 		return f->status;
 	neighbours_default(&near);
 	connect_learn(s);
-	return show_releases(s, &(struct recall){&channel, .near = &near});
+	return show_releases(s, &(struct history_fetch){&channel, .near = &near});
 }
 
 const struct subcommand cmd_releases = {

@@ -7,11 +7,11 @@ libshare_la_SOURCES = \
 	src/share/channel/finder.c src/share/channel/finder.h \
 	src/share/channel/history.c src/share/channel/history.h \
 	src/share/channel/message.c src/share/channel/message.h \
-	src/share/channel/news.c src/share/channel/news.h \
+	src/share/channel/channel_state.c src/share/channel/channel_state.h \
 	src/share/channel/presence.c src/share/channel/presence.h \
-	src/share/channel/recall.c src/share/channel/recall.h \
+	src/share/channel/history_fetch.c src/share/channel/history_fetch.h \
 	src/share/channel/record.c src/share/channel/record.h \
-	src/share/channel/roll_call.c src/share/channel/roll_call.h \
+	src/share/channel/fleet.c src/share/channel/fleet.h \
 	src/share/channel/signing_key.c src/share/channel/signing_key.h \
 	src/share/channel/verdict.c src/share/channel/verdict.h \
 	src/share/cmd_fetch.c \
@@ -93,6 +93,7 @@ libshare_la_SOURCES = \
 	src/share/line/roster.c src/share/line/roster.h \
 	src/share/line/rules.c src/share/line/rules.h \
 	src/share/peers/election.c src/share/peers/election.h \
+	src/share/peers/fanout.c src/share/peers/fanout.h \
 	src/share/peers/head.c src/share/peers/head.h \
 	src/share/peers/lookup.c src/share/peers/lookup.h \
 	src/share/peers/lookup_directory.c \

@@ -120,7 +120,7 @@ static void scroll_away(const struct console *c)
 		fputc('\n', c->out);
 }
 
-static void print_release(const struct console *c, const struct news *n)
+static void print_release(const struct console *c, const struct channel_state *n)
 {
 	const struct record *r = &n->record;
 	uint64_t now_s = (uint64_t)time(NULL);
@@ -131,10 +131,10 @@ static void print_release(const struct console *c, const struct news *n)
 	if (r->sequence != 0)
 		fprintf(c->out, "newest known release: %u, list %s, published %s ago\n",
 			r->sequence, list, age);
-	text_duration(now_s > n->trial.time_s ? now_s - n->trial.time_s : 0, age);
-	if (news_is_open(n))
-		fprintf(c->out, "release %u goes out in batches, begun %s ago\n", n->trial.sequence,
-			age);
+	text_duration(now_s > n->staged.time_s ? now_s - n->staged.time_s : 0, age);
+	if (channel_state_is_staged(n))
+		fprintf(c->out, "release %u goes out in batches, begun %s ago\n",
+			n->staged.sequence, age);
 }
 
 json_t *progress_table_channel(const struct channel *channel, const struct record *r)

@@ -3,15 +3,15 @@
 #ifndef DHT_SHARE_PROGRESS_TABLE_H
 #define DHT_SHARE_PROGRESS_TABLE_H
 
-#include "share/channel/news.h"
+#include "share/channel/channel_state.h"
 #include "share/progress/rollout.h"
 #include "tools/common/console.h"
 
 struct progress_table {
 	struct console *console;
-	const struct news *release; /* a channel's; NULL: the rollout is that of a hash */
-	bool is_live;               /* each table replaces the last one on the terminal */
-	bool is_stream;             /* JSON takes one line each time */
+	const struct channel_state *release; /* a channel's; NULL: the rollout is that of a hash */
+	bool is_live;                        /* each table replaces the last one on the terminal */
+	bool is_stream;                      /* JSON takes one line each time */
 	bool was_shown;
 };
 

@@ -9,18 +9,18 @@
 #include "share/channel/message.h"
 
 /* A fuzzer cannot sign, so the input is also laid over a record that is signed here. */
-static void change_record(const struct channel *c, const uint8_t secret[static 64], bool is_trial,
+static void change_record(const struct channel *c, const uint8_t secret[static 64], bool is_staged,
 	const uint8_t *data, size_t size)
 {
-	struct record own = {.sequence = 7, .is_trial = is_trial}, read;
-	uint8_t bytes[RECORD_TRIAL_LEN];
+	struct record own = {.sequence = 7, .is_staged = is_staged}, read;
+	uint8_t bytes[RECORD_STAGED_LEN];
 
 	record_sign(&own, c, secret);
 	for (size_t i = 0; i < sizeof(bytes); i++)
 		bytes[i] = own.bytes[i] ^ (i < size ? data[i] : 0);
 	assert(record_read(&read, c, bytes, record_len(&own)) ==
 		(memcmp(bytes, own.bytes, record_len(&own)) == 0));
-	assert(!record_read(&read, c, bytes, is_trial ? RECORD_LEN : RECORD_TRIAL_LEN));
+	assert(!record_read(&read, c, bytes, is_staged ? RECORD_LEN : RECORD_STAGED_LEN));
 }
 
 static void read_history(const struct channel *c, const char *text, size_t size)
@@ -29,7 +29,7 @@ static void read_history(const struct channel *c, const char *text, size_t size)
 
 	history_read(&h, c, text, size);
 	for (size_t i = 0; i < h.count; i++)
-		assert(h.records[i].sequence == (h.records[i].is_trial ? 8 : 7));
+		assert(h.records[i].sequence == (h.records[i].is_staged ? 8 : 7));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -43,18 +43,19 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	crypto_sign_seed_keypair(key, secret, seed);
 	assert(channel_make(&channel, "model", key, &(struct fault){0}) == 0);
-	/* The corpus has one signed record, with the number 7, and a trial with the number 8. */
-	assert(!record_read(&r, &channel, data, size) || r.sequence == (r.is_trial ? 8 : 7));
+	/* The corpus has one signed record, with the number 7, and a staged one with the number 8.
+	 */
+	assert(!record_read(&r, &channel, data, size) || r.sequence == (r.is_staged ? 8 : 7));
 	change_record(&channel, secret, false, data, size);
 	change_record(&channel, secret, true, data, size);
 	read_history(&channel, size > 0 ? (const char *)data : "", size);
 	if (!message_read(&m, size > 0 ? (const char *)data : "", size, NULL))
 		return 0;
-	assert(m.news.record.sequence == 0 || m.news.record.sequence == 7);
-	assert(m.news.trial.sequence == 0 || m.news.trial.sequence == 8);
+	assert(m.state.record.sequence == 0 || m.state.record.sequence == 7);
+	assert(m.state.staged.sequence == 0 || m.state.staged.sequence == 8);
 	assert(!strchr(m.channel.name, '/') && m.channel.name[0] != '.');
 	size_t len = message_write(&m, text);
 	assert(len == 0 || message_read(&again, text, len, &m.channel));
-	assert(len == 0 || news_equal(&again.news, &m.news));
+	assert(len == 0 || channel_state_equal(&again.state, &m.state));
 	return 0;
 }

@@ -21,7 +21,7 @@ USES = {
 }
 # Of share, only these are pure.
 DECIDERS = ("line/member*.c", "line/rules.c", "line/roster.c", "peers/sources.c", "peers/pace.c",
-            "peers/zone.c", "download/width.c", "follow/keep.c", "channel/news.c",
+            "peers/zone.c", "download/width.c", "follow/keep.c", "channel/channel_state.c",
             "channel/history.c", "channel/record.c", "channel/verdict.c", "publish/batch.c")
 
 

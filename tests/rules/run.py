@@ -20,14 +20,15 @@ import tempfile
 
 import conditions
 
-# A module is src/share/FOLDER/NAME.c with its NAME_*.c. Its tests are the files in tests/unit that
-# mirror these, such as test_NAME.c. Its row names the other files in src that the tests need.
+# A module is src/share/FOLDER/NAME.c with those NAME_*.c that have no header. Its tests are the
+# files in tests/unit that mirror these, such as test_NAME.c. Its row names the other files in src
+# that the tests need.
 MODULES = {
     "line/member": "share/line/rules share/peers/sources share/peers/pace share/peers/zone",
     "peers/sources": "share/peers/pace",
     "download/width": "",
     "channel/record": "tools/common/channel tools/common/fault tools/common/text",
-    "channel/news": "share/channel/record",
+    "channel/channel_state": "share/channel/record",
     "channel/history": "share/channel/record tools/common/channel tools/common/fault "
                        "tools/common/text",
     "channel/verdict": "",
@@ -61,7 +62,9 @@ def compile_all(sources, folder):
 def build(module, folder, common):
     """Returns the test program, and the file and the condition for each number."""
     sources, tests, rules = [], [], []
-    for path in [SHARE / f"{module}.c", *sorted(SHARE.glob(f"{module}_*.c"))]:
+    parts = [path for path in sorted(SHARE.glob(f"{module}_*.c"))
+             if not path.with_suffix(".h").exists()]
+    for path in [SHARE / f"{module}.c", *parts]:
         text, found = conditions.rewrite(path.read_text(), len(rules))
         rules += [(path.relative_to(TOP), one) for one in found]
         sources.append(folder / path.name)

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "share/channel/message.h"
+#include "share/peers/fanout.h"
 #include "share/peers/lookup.h"
-#include "share/progress/rollout.h"
 #include "sys/clock.h"
 
 #define FEW          2
@@ -111,41 +111,40 @@ static void look(struct finder *f, uint64_t now)
 
 /* ---- The machines ---- */
 
-static bool take_answer(void *arg, struct rollout_machine *m, const char *text, size_t len)
+static bool take_answer(void *arg, size_t index, const char *text, size_t len)
 {
 	struct finder *f = arg;
 	struct message answer;
 
-	m->report.state = REPORT_NONE;
+	(void)index;
 	if (!text || !message_read(&answer, text, len, f->channel))
 		return false;
-	news_take(f->news, &answer.news, NULL);
-	return f->news->record.sequence != f->sequence;
+	channel_state_merge(f->state, &answer.state, NULL);
+	return f->state->record.sequence != f->sequence;
 }
 
 /* Asks the next `count` machines, until one has a newer record. Returns whether one had. */
 static bool ask(struct finder *f, size_t count)
 {
-	struct rollout_machine *machines = calloc(count, sizeof(*machines));
+	struct fanout_target *machines = calloc(count, sizeof(*machines));
 	struct neighbours near = *f->near;
-	const struct record before = f->news->record;
+	const struct record before = f->state->record;
 	char body[MESSAGE_MAX], at[ADDR_TEXT_MAX];
 
 	neighbours_default(&near);
-	message_write(&(struct message){*f->channel, .news = *f->news}, body);
+	message_write(&(struct message){*f->channel, .state = *f->state}, body);
 	for (size_t i = 0; machines && i < count; i++)
-		machines[i] = (struct rollout_machine){.at = f->named[f->asked + i]};
+		machines[i].at = f->named[f->asked + i];
 	f->asked += count;
 	if (machines)
-		(void)rollout_ask(machines, count,
-			&(struct rollout_question){
-				MESSAGE_ROUTE, f->channel->id, body, &near, take_answer, f});
-	bool has_news = !record_equal(&before, &f->news->record);
-	for (size_t i = 0; machines && !has_news && i < count; i++)
-		if (machines[i].report.state == REPORT_UNREACHABLE) {
+		(void)fanout_ask(&(struct fanout_request){MESSAGE_ROUTE, f->channel->id, body,
+					 &near, take_answer, f},
+			machines, count);
+	bool has_records = !record_equal(&before, &f->state->record);
+	for (size_t i = 0; machines && !has_records && i < count; i++)
+		if (!machines[i].has_answered) {
 			addr_format(&machines[i].at, at);
-			snprintf(f->silence, sizeof(f->silence), "%s: %.190s", at,
-				machines[i].report.reason);
+			snprintf(f->silence, sizeof(f->silence), "%s: %s", at, machines[i].why_not);
 			if (f->is_newer[f->asked - count + i]) {
 				strcpy(f->withheld, f->silence);
 				f->was_withheld = true;
@@ -153,7 +152,7 @@ static bool ask(struct finder *f, size_t count)
 			look_soon(f);
 		}
 	free(machines);
-	return has_news;
+	return has_records;
 }
 
 static void ask_named(struct finder *f)
@@ -168,15 +167,15 @@ static void ask_named(struct finder *f)
 
 uint64_t finder_step(struct finder *f)
 {
-	if (f->sequence == f->news->record.sequence && f->pending == 0 && f->asked < f->count &&
+	if (f->sequence == f->state->record.sequence && f->pending == 0 && f->asked < f->count &&
 		clock_ms() >= f->ask_ms)
 		ask_named(f);
 	if (f->pending > 0)
 		return CLOCK_NEVER;
-	if (f->sequence != f->news->record.sequence) {
+	if (f->sequence != f->state->record.sequence) {
 		dht_cancel(f->dht, f->watch);
 		f->watch = NULL;
-		f->sequence = f->news->record.sequence;
+		f->sequence = f->state->record.sequence;
 		f->asked = f->count;
 		f->was_withheld = false;
 		f->look_ms = f->ask_ms = f->retry_ms = f->pause_ms = f->tie_pause_ms = 0;
@@ -198,6 +197,6 @@ uint64_t finder_step(struct finder *f)
 
 bool finder_is_done(const struct finder *f)
 {
-	return f->look_ms != 0 && f->sequence == f->news->record.sequence && f->pending == 0 &&
+	return f->look_ms != 0 && f->sequence == f->state->record.sequence && f->pending == 0 &&
 	       f->asked == f->count;
 }

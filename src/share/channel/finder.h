@@ -14,7 +14,7 @@
 #ifndef DHT_SHARE_CHANNEL_FINDER_H
 #define DHT_SHARE_CHANNEL_FINDER_H
 
-#include "share/channel/news.h"
+#include "share/channel/channel_state.h"
 #include "share/peers/neighbours.h"
 
 #define FINDER_LOOK_MS 60000
@@ -26,7 +26,7 @@ struct finder {
 	struct dht *dht; /* the caller runs dht_process(), and closes it before the finder goes */
 	const struct channel *channel;
 	const struct neighbours *near; /* with no network: the default ones */
-	struct news *news;             /* the caller may add to it too */
+	struct channel_state *state;   /* the caller may add to it too */
 
 	uint32_t sequence; /* what the rest is about */
 	struct dht_request *watch;

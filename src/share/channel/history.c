@@ -35,12 +35,12 @@ bool history_add(struct history *h, const struct record *r)
 	return true;
 }
 
-bool history_add_news(struct history *h, const struct news *n)
+bool history_add_state(struct history *h, const struct channel_state *n)
 {
 	int changes = history_add(h, &n->record);
 
 	changes += history_add(h, &n->before);
-	return changes + history_add(h, &n->trial) > 0;
+	return changes + history_add(h, &n->staged) > 0;
 }
 
 bool history_read(struct history *h, const struct channel *c, const char *text, size_t len)

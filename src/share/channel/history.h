@@ -9,12 +9,12 @@
 #ifndef DHT_SHARE_CHANNEL_HISTORY_H
 #define DHT_SHARE_CHANNEL_HISTORY_H
 
-#include "share/channel/news.h"
+#include "share/channel/channel_state.h"
 
 #define HISTORY_ROUTE "releases"
 #define HISTORY_MAX   100 /* the lowest number makes room for another */
 #define HISTORY_PAGE  12
-#define HISTORY_LINE  (2 * RECORD_TRIAL_LEN + 1)
+#define HISTORY_LINE  (2 * RECORD_STAGED_LEN + 1)
 
 /* Initialize it with zeros. */
 struct history {
@@ -24,7 +24,7 @@ struct history {
 
 /* These return whether the history has changed. */
 bool history_add(struct history *h, const struct record *r);
-bool history_add_news(struct history *h, const struct news *n);
+bool history_add_state(struct history *h, const struct channel_state *n);
 
 /* Accepts any bytes, and skips each line that is not a record of this channel. */
 bool history_read(struct history *h, const struct channel *c, const char *text, size_t len);

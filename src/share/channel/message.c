@@ -30,7 +30,7 @@ static json_t *follower_json(const struct follower_status *f)
 
 static json_t *record_json(const struct record *r)
 {
-	char text[2 * RECORD_TRIAL_LEN + 1];
+	char text[2 * RECORD_STAGED_LEN + 1];
 
 	hex_encode(r->bytes, record_len(r), text);
 	return r->sequence ? json_string(text) : NULL;
@@ -42,8 +42,8 @@ static json_t *message_json(const struct message *m)
 
 	addr_format(&m->at, at);
 	return json_pack("{s:s, s:o*, s:o*, s:o*, s:s*, s:o*, s:o*, s:s*}", "channel",
-		m->channel.text, "record", record_json(&m->news.record), "before",
-		record_json(&m->news.before), "trial", record_json(&m->news.trial), "address",
+		m->channel.text, "record", record_json(&m->state.record), "before",
+		record_json(&m->state.before), "trial", record_json(&m->state.staged), "address",
 		m->at.port ? at : NULL, "follower",
 		m->has_follower ? follower_json(&m->follower) : NULL, "knownSeconds",
 		m->known_s ? json_integer((json_int_t)m->known_s - 1) : NULL, "namesake",
@@ -95,21 +95,21 @@ static bool read_follower(struct follower_status *f, json_t *value)
 }
 
 /* text: NULL if the field is missing. */
-static bool read_record(struct record *r, const struct channel *c, const char *text, bool is_trial)
+static bool read_record(struct record *r, const struct channel *c, const char *text, bool is_staged)
 {
-	return !text || (record_parse(r, c, text, strlen(text)) && r->is_trial == is_trial);
+	return !text || (record_parse(r, c, text, strlen(text)) && r->is_staged == is_staged);
 }
 
 static bool read_fields(struct message *m, json_t *all, const struct channel *expected)
 {
-	const char *channel, *record = NULL, *before = NULL, *trial = NULL, *at = NULL,
+	const char *channel, *record = NULL, *before = NULL, *staged = NULL, *at = NULL,
 			     *namesake = "";
 	json_int_t known_s = -1;
 	json_t *follower = NULL;
-	struct news news = {0};
+	struct channel_state state = {0};
 
 	if (json_unpack(all, "{s:s, s?s, s?s, s?s, s?s, s?o, s?I, s?s}", "channel", &channel,
-		    "record", &record, "before", &before, "trial", &trial, "address", &at,
+		    "record", &record, "before", &before, "trial", &staged, "address", &at,
 		    "follower", &follower, "knownSeconds", &known_s, "namesake", &namesake) != 0)
 		return false;
 	if (expected)
@@ -117,11 +117,11 @@ static bool read_fields(struct message *m, json_t *all, const struct channel *ex
 	if (expected ? strcmp(channel, expected->text) != 0
 		     : channel_parse(&m->channel, channel, &(struct fault){0}) != 0)
 		return false;
-	if (!read_record(&news.record, &m->channel, record, false) ||
-		!read_record(&news.before, &m->channel, before, false) ||
-		!read_record(&news.trial, &m->channel, trial, true))
+	if (!read_record(&state.record, &m->channel, record, false) ||
+		!read_record(&state.before, &m->channel, before, false) ||
+		!read_record(&state.staged, &m->channel, staged, true))
 		return false;
-	news_take(&m->news, &news, NULL);
+	channel_state_merge(&m->state, &state, NULL);
 	m->known_s = known_s >= 0 && known_s < INT32_MAX ? (uint64_t)known_s + 1 : 0;
 	snprintf(m->namesake, sizeof(m->namesake), "%s", namesake);
 	m->has_follower = follower != NULL;

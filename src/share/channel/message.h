@@ -12,7 +12,7 @@
 #ifndef DHT_SHARE_CHANNEL_MESSAGE_H
 #define DHT_SHARE_CHANNEL_MESSAGE_H
 
-#include "share/channel/news.h"
+#include "share/channel/channel_state.h"
 #include "share/channel/verdict.h"
 
 #define MESSAGE_ROUTE "channel"
@@ -20,7 +20,7 @@
 
 struct message {
 	struct channel channel;
-	struct news news;
+	struct channel_state state;
 	bool has_follower;
 	struct follower_status follower;
 

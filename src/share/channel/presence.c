@@ -45,7 +45,7 @@ static void take_answer(struct presence *p, struct message *own, const struct me
 {
 	if (answer->at.port != 0)
 		p->at = answer->at;
-	news_take(&own->news, &answer->news, &p->at);
+	channel_state_merge(&own->state, &answer->state, &p->at);
 }
 
 static void talk(struct presence *p, struct message *own)
@@ -108,7 +108,7 @@ static void announce(struct presence *p, const struct message *own, const struct
 	if (p->at.port != 0 && !record_equal(done, &p->done))
 		count = record_held_keys(&own->channel, done->sequence, keys);
 	bool vouches = p->at.port == 0 && !own->follower.is_once &&
-	               follower_has(&own->follower, &own->news.record);
+	               follower_has(&own->follower, &own->state.record);
 	if (p->at.port == 0 && done->sequence != 0 && !own->follower.is_once)
 		keys[count++] = record_key(&own->channel, RECORD_HOLDER, 0);
 	if (vouches) {
@@ -135,7 +135,7 @@ uint64_t presence_step(struct presence *p, struct message *own)
 	if (is_due)
 		p->told[0] = '\0'; /* the answer has the service's address, which may change */
 	talk(p, own);
-	const struct record *newest = &own->news.record;
+	const struct record *newest = &own->state.record;
 	const struct record done = follower_has(&own->follower, newest) ? *newest : p->done;
 	if (is_due || p->announce_ms == 0 || !record_equal(&done, &p->done) ||
 		!addr_equal(&p->at, &p->announced))

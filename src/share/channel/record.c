@@ -7,7 +7,7 @@
 #include "base/hex.h"
 
 #define KEY_LEN  24
-#define TEXT_MAX (16 + 32 + RECORD_TRIAL_LEN)
+#define TEXT_MAX (16 + 32 + RECORD_STAGED_LEN)
 
 enum {
 	AT_SEQUENCE = crypto_sign_BYTES,
@@ -22,7 +22,7 @@ enum {
 static size_t signed_text(
 	const struct record *r, const struct channel *c, uint8_t out[static TEXT_MAX])
 {
-	const char *purpose = r->is_trial ? "dht trial 1" : "dht release 1";
+	const char *purpose = r->is_staged ? "dht trial 1" : "dht release 1";
 	size_t len = strlen(purpose), fields = record_len(r) - AT_SEQUENCE;
 
 	memcpy(out, purpose, len + 1);
@@ -40,7 +40,7 @@ void record_sign(struct record *r, const struct channel *c, const uint8_t secret
 	store_be64(r->bytes + AT_TIME, r->time_s);
 	memcpy(r->bytes + AT_LIST, r->list, sizeof(r->list));
 	memcpy(r->bytes + AT_PREVIOUS, r->previous, sizeof(r->previous));
-	if (r->is_trial) {
+	if (r->is_staged) {
 		memcpy(r->bytes + AT_IP, r->machine.ip.b, sizeof(r->machine.ip.b));
 		store_be16(r->bytes + AT_PORT, r->machine.port);
 	}
@@ -49,7 +49,7 @@ void record_sign(struct record *r, const struct channel *c, const uint8_t secret
 
 bool record_read(struct record *out, const struct channel *c, const uint8_t *bytes, size_t len)
 {
-	struct record r = {.is_trial = len == RECORD_TRIAL_LEN};
+	struct record r = {.is_staged = len == RECORD_STAGED_LEN};
 	uint8_t text[TEXT_MAX];
 
 	if (len != record_len(&r))
@@ -71,7 +71,7 @@ bool record_read(struct record *out, const struct channel *c, const uint8_t *byt
 
 bool record_parse(struct record *out, const struct channel *c, const char *text, size_t len)
 {
-	uint8_t bytes[RECORD_TRIAL_LEN];
+	uint8_t bytes[RECORD_STAGED_LEN];
 
 	/* The length of an error is that of no record. */
 	return record_read(out, c, bytes, (size_t)hex_decode(text, len, bytes, sizeof(bytes)));
@@ -86,8 +86,8 @@ static bool wins_tie(const struct record *a, const struct record *b)
 {
 	uint8_t x[32], y[32];
 
-	if (a->is_trial != b->is_trial)
-		return b->is_trial;
+	if (a->is_staged != b->is_staged)
+		return b->is_staged;
 	if (a->time_s != b->time_s)
 		return a->time_s > b->time_s;
 	crypto_hash_sha256(x, a->bytes, record_len(a));

@@ -8,12 +8,12 @@
  * The signature is Ed25519 (RFC 8032) over "dht release 1", the channel's id, and the other fields.
  * A rollback is a new record with an old list.
  *
- * A trial is a second kind of record, for a rollout in batches: "release N will be that list, and
+ * A staged record is a second kind, for a rollout in batches: "release N will be that list, and
  * the machine at this address may switch to it now". It has the address behind the other fields,
  * IP 16 and PORT u16, and is signed over "dht trial 1". With zeros there, it lets nobody switch.
  *
- * The highest sequence wins. Of two with the same, an ordinary record wins over a trial, then the
- * later, and then the greater SHA-256.
+ * The highest sequence wins. Of two with the same, an ordinary record wins over a staged one, then
+ * the later, and then the greater SHA-256.
  *
  * A holder of release 13, binary 1101, announces the numbers 1101, 1100, 1000 and 0. So a machine
  * with an older release finds all holders of any newer one under a few numbers, and the directory's
@@ -27,7 +27,7 @@
 #include "tools/common/channel.h"
 
 #define RECORD_LEN          (64 + 4 + 8 + 32 + 32)
-#define RECORD_TRIAL_LEN    (RECORD_LEN + 16 + 2)
+#define RECORD_STAGED_LEN   (RECORD_LEN + 16 + 2)
 #define RECORD_BITS         24
 #define RECORD_SEQUENCE_MAX ((UINT32_C(1) << RECORD_BITS) - 1)
 #define RECORD_KEYS_MAX     (RECORD_BITS + 1)
@@ -41,14 +41,14 @@ struct record {
 	uint64_t time_s;      /* Unix time by the publisher's clock */
 	uint8_t list[32];     /* the SHA-256 of the release's list */
 	uint8_t previous[32]; /* that to which a rollback leads; for the first release, zeros */
-	bool is_trial;
-	struct addr machine;             /* of a trial */
-	uint8_t bytes[RECORD_TRIAL_LEN]; /* zeros follow the end */
+	bool is_staged;
+	struct addr machine;              /* of a staged record */
+	uint8_t bytes[RECORD_STAGED_LEN]; /* zeros follow the end */
 };
 
 static inline size_t record_len(const struct record *r)
 {
-	return r->is_trial ? RECORD_TRIAL_LEN : RECORD_LEN;
+	return r->is_staged ? RECORD_STAGED_LEN : RECORD_LEN;
 }
 
 static inline bool record_has_list(const struct record *r, const uint8_t list[static 32])

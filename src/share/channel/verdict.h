@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * verdict: which machines count as followers of a channel, how far each is, and whether the fleet
- * has a release (promise 18). Pure: roll_call.h asks, and tells this module what it has heard.
+ * has a release (promise 18). Pure: fleet.h asks, and tells this module what it has heard.
  *
  * A machine counts if its dht share says that it is set to follow. One that does not answer counts
  * if the directory has ever named it, or it has said so before. It stops counting when it has

@@ -20,10 +20,10 @@ static int open_store(struct follower *follower)
 		(struct store_use){conf->command != NULL, conf->is_once, conf->is_managed},
 		&follower->session->console.fault);
 
-	news_take(
-		&follower->own.news, &follower->store.saved, &follower->store.saved.trial.machine);
-	follower->recalled = follower->store.saved.record.sequence;
-	follower->seen = (struct news){0};
+	channel_state_merge(&follower->own.state, &follower->store.saved,
+		&follower->store.saved.staged.machine);
+	follower->history_known = follower->store.saved.record.sequence;
+	follower->seen = (struct channel_state){0};
 	follower->ready = (struct ready){0};
 	follower->fingerprint = 0;
 	return status;
@@ -34,7 +34,7 @@ static void close_store(struct follower *follower)
 	job_stop(&follower->files.job, 0);
 	job_stop(&follower->command.job, GRACE_MS);
 	follower->files = follower->command = (struct attempt){0};
-	job_stop(&follower->recall, 0);
+	job_stop(&follower->history, 0);
 	store_close(&follower->store);
 }
 
@@ -55,7 +55,7 @@ static int once_result(struct follower *follower)
 		c->fault = *follower_failure(follower);
 	else if (follower->finder.error != 0)
 		connect_fault(follower->session, follower->finder.error);
-	else if (follower->own.news.record.sequence == 0 && follower->finder.silence[0])
+	else if (follower->own.state.record.sequence == 0 && follower->finder.silence[0])
 		fault_set(&c->fault, EXIT_NO_ANSWER, "noAnswer", follower->finder.silence,
 			"no machine with a release of %s can be asked",
 			follower->conf->channel.text);
@@ -77,7 +77,7 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 		{.fd = files->job.pid != 0 ? files->job.fd : -1, .events = POLLIN},
 		{.fd = command->job.pid != 0 ? command->job.fd : -1, .events = POLLIN},
 		{.fd = follower->presence.fd, .events = POLLIN},
-		{.fd = follower->recall.pid != 0 ? follower->recall.fd : -1, .events = POLLIN},
+		{.fd = follower->history.pid != 0 ? follower->history.fd : -1, .events = POLLIN},
 		{.fd = dht_fd(dht), .events = POLLIN}};
 	int dht_ms = dht_timeout_ms(dht);
 
@@ -93,8 +93,8 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 		follower_end_command(follower);
 	}
 	if (fds[4].revents)
-		job_finish(&follower->recall, &(struct fault){0});
-	job_reap_orphans((const struct job *[]){&files->job, &command->job, &follower->recall}, 3);
+		job_finish(&follower->history, &(struct fault){0});
+	job_reap_orphans((const struct job *[]){&files->job, &command->job, &follower->history}, 3);
 	if (dht_process(dht) != 0)
 		poll(NULL, 0, LOOK_MS);
 	return fds[0].revents == 0;
@@ -129,7 +129,7 @@ static int follow(struct follower *follower)
 		follower_advance(follower);
 		follower_update_status(follower);
 		due_ms = sooner(due_ms, presence_step(&follower->presence, &follower->own));
-		if (!news_equal(&follower->seen, &follower->own.news))
+		if (!channel_state_equal(&follower->seen, &follower->own.state))
 			continue;
 		if (follower->conf->is_once && is_over(follower))
 			return once_result(follower);
@@ -180,7 +180,7 @@ int follower_run(struct session *s, const struct follower_conf *conf)
 	if (status == 0 && (status = connect_open(s)) == 0) {
 		connect_learn(s);
 		follower->finder = (struct finder){
-			s->dht, &conf->channel, &conf->near, .news = &follower->own.news};
+			s->dht, &conf->channel, &conf->near, .state = &follower->own.state};
 		follower->presence = (struct presence){s->dht, follower->store.path, .fd = -1};
 		follower->signals = interrupt_open();
 		status = follow(follower);

@@ -8,11 +8,11 @@
  *     follower_steps.c    what to do next
  *     follower_status.c   what it says of itself
  *
- * The next step follows from the records (news.h) and from what is on the disk (store.h), so a
- * restart goes on where the follower was. A step that fails is tried again, less and less often. A
- * newer record stops a download at once. The command runs beside the next release's download, and
- * is stopped FOLLOWER_PATIENCE_MS after that is whole. In between, the current release is checked,
- * and repaired if somebody has changed it.
+ * The next step follows from the records (channel_state.h) and from what is on the disk (store.h),
+ * so a restart goes on where the follower was. A step that fails is tried again, less and less
+ * often. A newer record stops a download at once. The command runs beside the next release's
+ * download, and is stopped FOLLOWER_PATIENCE_MS after that is whole. In between, the current
+ * release is checked, and repaired if somebody has changed it.
  */
 #ifndef DHT_SHARE_FOLLOW_FOLLOWER_H
 #define DHT_SHARE_FOLLOW_FOLLOWER_H

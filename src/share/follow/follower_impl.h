@@ -33,8 +33,8 @@ struct follower {
 	struct store store;
 	struct finder finder;
 	struct presence presence;
-	struct message own; /* with the newest records, and the status */
-	struct news seen;   /* those records, as the steps know them */
+	struct message own;        /* with the newest records, and the status */
+	struct channel_state seen; /* those records, as the steps know them */
 	int signals;
 
 	struct record target;      /* the release to fetch or to switch to; or zeros */
@@ -49,8 +49,8 @@ struct follower {
 	struct attempt command;     /* for the current release */
 	uint64_t stop_ms;           /* when a command that holds up a switch is stopped */
 	uint64_t check_ms;
-	struct job recall; /* gets the history that this machine has missed */
-	uint32_t recalled; /* it has the history up to this release */
+	struct job history;     /* gets the history that this machine has missed */
+	uint32_t history_known; /* it has the history up to this release */
 	bool is_clean, is_damaged;
 	bool has_told_none;                /* that nobody has a release */
 	char left_over[REPORT_REASON_MAX]; /* what stays in old releases; or "" */

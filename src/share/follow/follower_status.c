@@ -10,15 +10,15 @@ static bool is_behind(const struct follower *follower)
 
 	if (follower->step == STEP_REPAIR)
 		return true;
-	return goal->is_trial ? !follower_is_current(follower, goal)
-	                      : follower_to_run(follower) != NULL;
+	return goal->is_staged ? !follower_is_current(follower, goal)
+	                       : follower_to_run(follower) != NULL;
 }
 
 static bool awaits_turn(const struct follower *follower)
 {
 	const struct record *goal = follower_goal(follower);
 
-	return goal->is_trial && follower_is_ready(follower, goal) &&
+	return goal->is_staged && follower_is_ready(follower, goal) &&
 	       follower_to_run(follower) != goal;
 }
 
@@ -42,7 +42,8 @@ static void describe_failure(const struct follower *follower, char out[static RE
 }
 
 /* Writes why this machine may not know of the newest release, or "". */
-static void describe_blindness(const struct follower *follower, char out[static REPORT_REASON_MAX])
+static void describe_lookup_error(
+	const struct follower *follower, char out[static REPORT_REASON_MAX])
 {
 	const struct finder *finder = &follower->finder;
 
@@ -60,11 +61,11 @@ static void describe_blindness(const struct follower *follower, char out[static 
 			dht_strerror(follower->presence.error));
 }
 
-static struct report describe(const struct follower *follower, const char *blindness)
+static struct report describe(const struct follower *follower, const char *lookup_error)
 {
 	bool is_fetching = is_behind(follower) && follower->files.job.pid != 0 &&
 	                   (follower->step == STEP_FETCH || follower->step == STEP_REPAIR);
-	bool is_cleaning = !news_is_open(&follower->own.news) &&
+	bool is_cleaning = !channel_state_is_staged(&follower->own.state) &&
 	                   (!follower->is_clean || follower->step == STEP_CLEAN);
 	struct report r = {.state = REPORT_WAITING};
 
@@ -81,29 +82,29 @@ static struct report describe(const struct follower *follower, const char *blind
 		strcpy(r.reason, "the command is running");
 	} else if (follower_goal(follower)->sequence == 0) {
 		snprintf(r.reason, sizeof(r.reason), "no release is known yet%s%.400s",
-			*blindness ? ": " : "", blindness);
+			*lookup_error ? ": " : "", lookup_error);
 	} else if (is_cleaning) {
 		strcpy(r.reason, "old releases are being deleted");
 	} else {
 		r.state = REPORT_COMPLETE;
-		strcpy(r.reason, *blindness ? blindness : follower->left_over);
+		strcpy(r.reason, *lookup_error ? lookup_error : follower->left_over);
 	}
 	return r;
 }
 
-static void fill_status(struct follower *follower, const char *blindness)
+static void fill_status(struct follower *follower, const char *lookup_error)
 {
 	struct follower_status *s = &follower->own.follower;
-	const struct record *goal = follower_goal(follower), *newest = &follower->own.news.record;
+	const struct record *goal = follower_goal(follower), *newest = &follower->own.state.record;
 
-	s->report = describe(follower, blindness);
+	s->report = describe(follower, lookup_error);
 	s->current = follower->current.sequence;
 	s->sequence = goal->sequence;
 	memcpy(s->list, goal->list, sizeof(s->list));
 	s->is_ready = awaits_turn(follower);
 	s->is_failing = follower_failure(follower)->status != 0;
 	s->is_stale = follower->finder.withheld[0];
-	s->worked = keep_has_worked(&follower->store.worked, store_list_id(newest->list))
+	s->worked = keep_has_worked(&follower->store.worked, keep_list_id(newest->list))
 	                    ? newest->sequence
 	                    : 0;
 }
@@ -114,7 +115,7 @@ void follower_update_status(struct follower *follower)
 	const struct report *r = &s->report;
 	char trouble[REPORT_REASON_MAX], current[40] = "no release yet";
 
-	describe_blindness(follower, trouble);
+	describe_lookup_error(follower, trouble);
 	fill_status(follower, trouble);
 	if (s->is_failing)
 		snprintf(trouble, sizeof(trouble), "release %u: %.470s",

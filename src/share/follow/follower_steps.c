@@ -7,7 +7,7 @@
 #include "base/hex.h"
 #include "share/follow/command.h"
 #include "share/follow/follower_impl.h"
-#include "share/channel/recall.h"
+#include "share/channel/history_fetch.h"
 #include "sys/clock.h"
 #include "tools/session/connect.h"
 
@@ -17,7 +17,7 @@
 #define CHECK_BYTES_MS 100  /* and 1 ms more for so much of its list */
 #define RETRY_MS       1000
 #define RETRY_MAX_MS   30000
-#define RECALL_FROM    3 /* machines that are asked for the history */
+#define HISTORY_FROM   3 /* machines that are asked for the history */
 
 /* ---- The jobs ---- */
 
@@ -31,7 +31,7 @@ bool follower_owes_command(const struct follower *follower)
 static struct assemble_conf enter_job(const struct follower *follower)
 {
 	const struct follower_conf *conf = follower->conf;
-	const struct news *news = &follower->own.news;
+	const struct channel_state *state = &follower->own.state;
 
 	follower->session->dht = NULL;
 	follower->session->console.output = OUTPUT_JSON;
@@ -43,14 +43,14 @@ static struct assemble_conf enter_job(const struct follower *follower)
 			.rate = conf->rate,
 			.connections = conf->connections},
 		conf->keep, conf->min_free,
-		news_is_open(news) ? store_list_id(news->trial.previous) : 0};
+		channel_state_is_staged(state) ? keep_list_id(state->staged.previous) : 0};
 }
 
 static void work_at_step(const void *arg, struct job_result *r)
 {
 	const struct follower *follower = arg;
 	const struct assemble_conf conf = enter_job(follower);
-	uint64_t list = store_list_id(follower->target.list);
+	uint64_t list = keep_list_id(follower->target.list);
 	uint64_t known = list == follower->current.list      ? follower->fingerprint
 	                 : list == follower->ready.name.list ? follower->ready.fingerprint
 	                                                     : 0;
@@ -74,17 +74,17 @@ static void run_command(const void *arg, struct job_result *r)
 
 /* Each dht share keeps the records that it has seen. With those that this one has missed, the
  * history outlives the machines that were there at the time. */
-static void recall_history(const void *arg, struct job_result *r)
+static void fetch_history(const void *arg, struct job_result *r)
 {
 	const struct follower *follower = arg;
 	struct neighbours near = follower->conf->near;
-	struct recall recall = {&follower->conf->channel, .near = &near};
+	struct history_fetch fetch = {&follower->conf->channel, .near = &near};
 
 	(void)enter_job(follower), (void)r;
 	neighbours_default(&near);
 	if (connect_open(follower->session) == 0 &&
-		recall_collect(&recall, follower->session->dht, RECALL_FROM) == 0)
-		recall_hand_over(&recall, &follower->presence.at);
+		history_fetch(&fetch, follower->session->dht, HISTORY_FROM) == 0)
+		history_fetch_hand_over(&fetch, &follower->presence.at);
 }
 
 /* ---- Which release ---- */
@@ -102,7 +102,7 @@ bool follower_is_ready(const struct follower *follower, const struct record *r)
 bool follower_has_given_up(const struct follower *follower)
 {
 	return follower->command.failure.status != 0 &&
-	       follower_is_current(follower, &follower->own.news.trial);
+	       follower_is_current(follower, &follower->own.state.staged);
 }
 
 /* A turn comes through dht share, and only to a follower that stays. */
@@ -113,16 +113,17 @@ static bool takes_turns(const struct follower *follower)
 
 const struct record *follower_goal(const struct follower *follower)
 {
-	return takes_turns(follower) ? news_goal(&follower->own.news) : &follower->own.news.record;
+	return takes_turns(follower) ? channel_state_goal(&follower->own.state)
+	                             : &follower->own.state.record;
 }
 
 const struct record *follower_to_run(const struct follower *follower)
 {
-	const struct news *n = &follower->own.news;
-	const struct record *r = news_to_run(n,
+	const struct channel_state *n = &follower->own.state;
+	const struct record *r = channel_state_to_run(n,
 		takes_turns(follower) ? &follower->presence.at : &(struct addr){0},
-		(struct news_current){follower->current.sequence,
-			follower->current.list == store_list_id(n->record.list)});
+		(struct channel_current){follower->current.sequence,
+			follower->current.list == keep_list_id(n->record.list)});
 
 	return r && !follower_is_current(follower, r) ? r : NULL;
 }
@@ -131,9 +132,9 @@ const struct record *follower_to_run(const struct follower *follower)
  * ready for its turn; or for a machine without any release, the one before. Or NULL. */
 static const struct record *second_choice(const struct follower *follower)
 {
-	const struct record *goal = follower_goal(follower), *before = &follower->own.news.before;
+	const struct record *goal = follower_goal(follower), *before = &follower->own.state.before;
 
-	if (goal->is_trial)
+	if (goal->is_staged)
 		return follower_is_current(follower, goal) || follower_is_ready(follower, goal)
 		               ? NULL
 		               : goal;
@@ -145,7 +146,7 @@ static bool is_only_tried(const struct follower *follower)
 {
 	const struct record *to_run = follower_to_run(follower);
 
-	return follower->target.is_trial && !(to_run && to_run->is_trial);
+	return follower->target.is_staged && !(to_run && to_run->is_staged);
 }
 
 /* ---- Attempts ---- */
@@ -209,7 +210,8 @@ static enum step next_step(const struct follower *follower)
 	/* Until the command has had its try, the program may still run in the release before. */
 	bool awaits_command = follower_owes_command(follower) &&
 	                      follower->command.failure.status == 0;
-	if (!follower->is_clean && !awaits_command && !news_is_open(&follower->own.news))
+	if (!follower->is_clean && !awaits_command &&
+		!channel_state_is_staged(&follower->own.state))
 		return STEP_CLEAN;
 	return clock_ms() >= follower->check_ms ? STEP_CHECK : STEP_NONE;
 }
@@ -325,7 +327,7 @@ static bool switch_over(struct follower *follower)
 		return false;
 	job_stop(&follower->command.job, GRACE_MS);
 	*f = (struct fault){0};
-	if (store_save(&follower->store, &follower->own.news, f) == 0)
+	if (store_save(&follower->store, &follower->own.state, f) == 0)
 		store_switch(&follower->store, &name, &folder, f);
 	if (!end_attempt(follower, &follower->files))
 		return true;
@@ -381,38 +383,38 @@ static void guard_reserve(struct follower *follower)
 }
 
 /* Returns whether the fleet is heading for another release than before. */
-static bool take_news(struct follower *follower)
+static bool take_state(struct follower *follower)
 {
-	const struct news *now = &follower->own.news, old = follower->seen;
+	const struct channel_state *now = &follower->own.state, old = follower->seen;
 
 	follower->seen = *now;
-	if (news_equal(now, &old))
+	if (channel_state_equal(now, &old))
 		return false;
 	/* If this fails, the switch tries again, and depends on it. */
 	(void)store_save(&follower->store, now, &(struct fault){0});
-	return !record_equal(&now->record, &old.record) || !record_equal(&now->trial, &old.trial);
+	return !record_equal(&now->record, &old.record) || !record_equal(&now->staged, &old.staged);
 }
 
-static void recall_if_due(struct follower *follower)
+static void fetch_history_if_due(struct follower *follower)
 {
-	const struct news *n = &follower->own.news;
+	const struct channel_state *n = &follower->own.state;
 
-	if (!takes_turns(follower) || follower->recall.pid != 0)
+	if (!takes_turns(follower) || follower->history.pid != 0)
 		return;
-	if (n->record.sequence > follower->recalled + 1 + (n->trial.sequence != 0))
-		(void)job_start(&follower->recall, recall_history, follower, &(struct fault){0});
-	follower->recalled = n->record.sequence;
+	if (n->record.sequence > follower->history_known + 1 + (n->staged.sequence != 0))
+		(void)job_start(&follower->history, fetch_history, follower, &(struct fault){0});
+	follower->history_known = n->record.sequence;
 }
 
 void follower_advance(struct follower *follower)
 {
-	if (take_news(follower)) {
+	if (take_state(follower)) {
 		follower->takes_second = follower->is_clean = false;
 		follower->wait_ms = WAIT_MS;
 		follower->files.retry_ms = follower->files.pause_ms = 0;
 		choose_target(follower);
 	}
-	recall_if_due(follower);
+	fetch_history_if_due(follower);
 	guard_reserve(follower);
 	while (may_try(&follower->files) && start_step(follower))
 		continue;

@@ -14,11 +14,17 @@
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdint.h>
+
+#include "base/bytes.h"
 
 #define KEEP_WORKED_MAX 32 /* an earlier success is forgotten */
+#define KEEP_ID_DIGITS  12
 
 /* A list is given as the start of its hash, which is in the name of its folder; 0: none. */
+static inline uint64_t keep_list_id(const uint8_t list[static 32])
+{
+	return load_be64(list) >> (64 - 4 * KEEP_ID_DIGITS);
+}
 
 /* The lists whose command has succeeded on this machine, the latest first. */
 struct keep_worked {

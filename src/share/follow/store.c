@@ -9,7 +9,6 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "base/bytes.h"
 #include "base/exitcode.h"
 #include "folder/beneath.h"
 #include "share/channel/message.h"
@@ -20,7 +19,6 @@
 #define STATE       ".channel"
 #define DUE         ".command-due"
 #define LOCK        ".dht-lock"
-#define HASH_DIGITS 12
 
 static const char *const marks[] = {
 	[STORE_WHOLE] = "list", [STORE_ARRIVING] = "next", [STORE_LEAVING] = "old"};
@@ -31,18 +29,13 @@ struct store_name store_name_for(uint32_t sequence, uint64_t list)
 {
 	struct store_name name = {.sequence = sequence, .list = list};
 
-	snprintf(name.text, sizeof(name.text), "%u-%0*" PRIx64, sequence, HASH_DIGITS, list);
+	snprintf(name.text, sizeof(name.text), "%u-%0*" PRIx64, sequence, KEEP_ID_DIGITS, list);
 	return name;
-}
-
-uint64_t store_list_id(const uint8_t list[static 32])
-{
-	return load_be64(list) >> (64 - 4 * HASH_DIGITS);
 }
 
 struct store_name store_name_of(const struct record *r)
 {
-	return store_name_for(r->sequence, store_list_id(r->list));
+	return store_name_for(r->sequence, keep_list_id(r->list));
 }
 
 struct store_name store_mark(const struct store_name *name, enum store_state state)
@@ -59,7 +52,7 @@ static struct store_name parse_start(const char *text)
 	char *end;
 	unsigned long sequence = strtoul(text, &end, 10);
 	bool is_name = sequence > 0 && sequence <= RECORD_SEQUENCE_MAX && *end == '-' &&
-	               strspn(end + 1, "0123456789abcdef") == HASH_DIGITS;
+	               strspn(end + 1, "0123456789abcdef") == KEEP_ID_DIGITS;
 
 	return is_name ? store_name_for((uint32_t)sequence, strtoull(end + 1, NULL, 16))
 	               : (struct store_name){0};
@@ -175,22 +168,22 @@ static int check_link(const struct store *s, struct fault *f)
 		"%s/" CURRENT " is not from dht follow", s->path);
 }
 
-static int write_state(const struct store *s, const struct news *n)
+static int write_state(const struct store *s, const struct channel_state *n)
 {
 	json_t *worked = json_array();
 
 	for (size_t i = 0; i < s->worked.count; i++)
 		json_array_append_new(worked, json_integer((json_int_t)s->worked.lists[i]));
-	int error = message_save(&(struct message){s->channel, .news = *n},
+	int error = message_save(&(struct message){s->channel, .state = *n},
 		json_pack("{s:o, s:b}", "worked", worked, "hasCommand", s->has_command),
 		s->releases, STATE, true);
 	(void)fsync(s->releases); /* not every file system can sync a folder */
 	return error;
 }
 
-int store_save(struct store *s, const struct news *n, struct fault *f)
+int store_save(struct store *s, const struct channel_state *n, struct fault *f)
 {
-	int error = news_equal(&s->saved, n) ? 0 : write_state(s, n);
+	int error = channel_state_equal(&s->saved, n) ? 0 : write_state(s, n);
 
 	if (error != 0)
 		return write_fault(s->path, error, f);
@@ -306,7 +299,7 @@ static int read_state(struct store *s, struct store_use use, struct fault *f)
 	if (error == ENOENT)
 		return 0;
 	if (error == 0 && strcmp(m.channel.text, s->channel.text) == 0) {
-		s->saved = m.news;
+		s->saved = m.state;
 		return 0;
 	}
 	if (error == 0 && use.takes_over) {
@@ -337,7 +330,7 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 	}
 	bool has_changed = s->has_command != use.has_command;
 	s->has_command = use.has_command;
-	if (has_changed && news_goal(&s->saved)->sequence != 0)
+	if (has_changed && channel_state_goal(&s->saved)->sequence != 0)
 		(void)write_state(s, &s->saved);
 	(void)fcntl(s->top, F_SETLK, &sign);
 	return 0;

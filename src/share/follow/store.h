@@ -26,7 +26,7 @@
 #include <sys/types.h>
 
 #include "share/follow/keep.h"
-#include "share/channel/news.h"
+#include "share/channel/channel_state.h"
 
 #define STORE_RELEASES "releases"
 
@@ -50,7 +50,7 @@ struct store {
 	int top, releases, lock;
 	struct channel channel;
 	struct channel former; /* that the folder was taken over from; or zeros */
-	struct news saved;
+	struct channel_state saved;
 	struct keep_worked worked;
 	bool has_command;    /* the last follower that was meant to stay has one */
 	bool leaves_command; /* this one has --once and none, so the command stays due for that */
@@ -76,7 +76,6 @@ bool store_is_followed(const char *path, const struct channel *c, bool *has_rele
 bool store_has_moved(const struct store *s);
 
 struct store_name store_name_for(uint32_t sequence, uint64_t list);
-uint64_t store_list_id(const uint8_t list[static 32]);
 struct store_name store_name_of(const struct record *r);
 
 /* state: one of the first three. */
@@ -93,7 +92,7 @@ struct store_name store_find(const struct store *s, const struct store_name *nam
 struct store_name store_current(const struct store *s, struct store_name *folder);
 
 /* These return 0, or the exit status of the error in f. folder: from store_find(). */
-int store_save(struct store *s, const struct news *n, struct fault *f);
+int store_save(struct store *s, const struct channel_state *n, struct fault *f);
 int store_switch(struct store *s, const struct store_name *name, const struct store_name *folder,
 	struct fault *f);
 

@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/progress/rollout.h"
 
-#include <poll.h>
-#include <stdio.h>
 #include <stdlib.h>
 
-#include "share/line/client.h"
+#include "share/peers/fanout.h"
 #include "share/peers/lookup.h"
-
-#define POLL_MS 2
 
 enum { PROVIDERS, SERVED, UNSERVED, BEGUN, KEYS };
 
@@ -115,87 +111,37 @@ static void add_lost(struct rollout *rollout, const struct dht_answer *a)
 
 /* ---- The machines ---- */
 
-static bool take_answer(
-	struct rollout_machine *m, const struct line_client *call, const struct rollout_question *q)
+static bool take_report(void *arg, size_t index, const char *text, size_t len)
 {
-	if (call->status == 200 || call->status == 404)
-		return q->take &&
-		       q->take(q->arg, m, call->status == 200 ? call->text : NULL, call->len);
-	if (call->status == PEER_UPGRADE_REQUIRED)
-		strcpy(m->report.reason, "it requires a share key: give it with --key-file");
-	else if (call->status != 0)
-		snprintf(m->report.reason, REPORT_REASON_MAX, "it answered %ld", call->status);
-	else if (call->request.pass > PASS_READY)
-		strcpy(m->report.reason,
-			"not asked: dht share gives no pass here; give the key with --key-file");
-	else if (call->request.pass == PASS_READY)
-		strcpy(m->report.reason, "no answer: is its dht share up, with the same share key, "
-					 "and this machine in its share.to?");
-	else
-		strcpy(m->report.reason, "no answer: is its dht share up, its port open, and this "
-					 "machine in its share.to?");
-	return false;
-}
+	struct rollout_machine *m = &((struct rollout *)arg)->machines[index];
 
-/* Returns the next machine to ask, or NULL. */
-static struct rollout_machine *next_allowed(
-	struct rollout_machine *machines, size_t count, size_t *next, const struct neighbours *near)
-{
-	while (*next < count) {
-		struct rollout_machine *m = &machines[(*next)++];
-		if (neighbours_allow(near, &m->at.ip))
-			return m;
-		strcpy(m->report.reason, "not asked: allow its network with --neighbours");
-	}
-	return NULL;
-}
-
-int rollout_ask(struct rollout_machine *machines, size_t count, const struct rollout_question *q)
-{
-	struct line_client *calls = calloc(ROLLOUT_WIDTH, sizeof(*calls));
-	struct rollout_machine *asked[ROLLOUT_WIDTH] = {0};
-	bool is_busy = true, has_enough = false;
-
-	if (!calls)
-		return DHT_ERR_MEMORY;
-	for (size_t i = 0; i < count; i++)
-		machines[i].report = (struct report){.state = REPORT_UNREACHABLE};
-	for (size_t next = 0; is_busy && !has_enough; poll(NULL, 0, POLL_MS)) {
-		is_busy = false;
-		for (size_t i = 0; i < ROLLOUT_WIDTH && !has_enough; i++) {
-			if (!asked[i] &&
-				(asked[i] = next_allowed(machines, count, &next, q->near))) {
-				calls[i] = (struct line_client){
-					.route = q->route, .timeout_ms = ROLLOUT_MS};
-				line_client_start(&calls[i], &asked[i]->at, q->key,
-					asked[i]->body ? asked[i]->body : q->body, NULL);
-			}
-			if (!asked[i])
-				continue;
-			is_busy = true;
-			line_client_advance(&calls[i], 0);
-			if (line_client_is_running(&calls[i]))
-				continue;
-			has_enough = take_answer(asked[i], &calls[i], q);
-			line_client_fini(&calls[i]);
-			asked[i] = NULL;
-		}
-	}
-	for (size_t i = 0; i < ROLLOUT_WIDTH; i++)
-		if (asked[i])
-			line_client_fini(&calls[i]);
-	free(calls);
-	return 0;
-}
-
-static bool take_report(void *arg, struct rollout_machine *m, const char *text, size_t len)
-{
-	(void)arg;
 	/* A web server, or dht 0.3.0, has no reports. */
 	if (!text || !report_read(text, len, &m->report))
 		m->report = (struct report){
 			.state = m->is_provider ? REPORT_COMPLETE : REPORT_NONE};
 	return false;
+}
+
+static int ask_served(
+	struct rollout *rollout, const struct dht_hash *hash, const struct neighbours *near)
+{
+	struct fanout_target *targets = calloc(rollout->count + 1, sizeof(*targets));
+
+	if (!targets)
+		return DHT_ERR_MEMORY;
+	for (size_t i = 0; i < rollout->count; i++)
+		targets[i].at = rollout->machines[i].at;
+	int err = fanout_ask(&(struct fanout_request){REPORT_ROUTE, hash->bytes, NULL, near,
+				     take_report, rollout},
+		targets, rollout->count);
+	for (size_t i = 0; i < rollout->count; i++) {
+		struct rollout_machine *m = &rollout->machines[i];
+		if (!targets[i].has_answered)
+			strcpy(m->report.reason, targets[i].why_not);
+		m->percent = report_percent(&m->report);
+	}
+	free(targets);
+	return err;
 }
 
 static int by_state(const void *a, const void *b)
@@ -239,12 +185,7 @@ int rollout_collect(struct rollout *rollout, struct dht *dht, const struct dht_h
 		err = DHT_ERR_MEMORY;
 	if (err == 0) {
 		add_served(rollout, answers);
-		err = rollout_ask(rollout->machines, rollout->count,
-			&(struct rollout_question){
-				REPORT_ROUTE, hash->bytes, NULL, near, take_report, NULL});
-		for (struct rollout_machine *m = rollout->machines;
-			m < rollout->machines + rollout->count; m++)
-			m->percent = report_percent(&m->report);
+		err = ask_served(rollout, hash, near);
 		add_unserved(rollout, &answers[UNSERVED]);
 		add_lost(rollout, &answers[BEGUN]);
 		rollout_sort(rollout);

@@ -12,7 +12,7 @@
 #define DHT_SHARE_PUBLISH_PUBLICATION_H
 
 #include "share/publish/batch.h"
-#include "share/channel/roll_call.h"
+#include "share/channel/fleet.h"
 #include "share/channel/signing_key.h"
 #include "tools/session/index.h"
 #include "tools/session/session.h"
@@ -34,13 +34,13 @@ struct publication {
 	struct channel channel;
 	bool was_named_whole; /* as NAME@KEY */
 	struct neighbours near, ignored;
-	struct roll_call roll_call;
+	struct fleet fleet;
 	struct batch batch; /* with the number 0: no --batch */
 	struct dht_hash list;
-	struct record record; /* what was signed, or was the channel's goal already */
-	struct news next;     /* the ordinary record that ends a trial, not signed yet */
-	struct record back;   /* the two lists of the record that undoes a trial */
-	bool is_new;          /* the channel's goal had another list */
+	struct record record;      /* what was signed, or was the channel's goal already */
+	struct channel_state next; /* the ordinary record that ends a trial, not signed yet */
+	struct record back;        /* the two lists of the record that undoes a trial */
+	bool is_new;               /* the channel's goal had another list */
 };
 
 /* ---- contents.c ---- */

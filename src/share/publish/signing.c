@@ -5,7 +5,7 @@
 
 #include "base/exitcode.h"
 #include "share/channel/presence.h"
-#include "share/channel/recall.h"
+#include "share/channel/history_fetch.h"
 #include "share/publish/publication.h"
 #include "tools/session/connect.h"
 
@@ -16,12 +16,12 @@ static struct message tell_service(struct publication *p)
 {
 	struct message answer = {0};
 	int fd = presence_tell(p->folder ? p->folder : ".",
-		&(struct message){p->channel, .news = p->roll_call.news}, &answer);
+		&(struct message){p->channel, .state = p->fleet.state}, &answer);
 
 	if (fd < 0)
 		return (struct message){0};
 	close(fd);
-	roll_call_hear(&p->roll_call, &answer);
+	fleet_receive(&p->fleet, &answer);
 	return answer;
 }
 
@@ -58,15 +58,15 @@ static int check_beginning(struct publication *p)
 /* The fleet is the publisher's memory. A number that it has seen already would be ignored. */
 static int learn_newest(struct publication *p)
 {
-	const struct roll_call *roll_call = &p->roll_call;
+	const struct fleet *fleet = &p->fleet;
 
 	tell_service(p);
-	bool remembers = news_goal(&roll_call->news)->sequence != 0;
-	int err = roll_call_take(&p->roll_call, ROLL_CALL_LISTEN);
+	bool remembers = channel_state_goal(&fleet->state)->sequence != 0;
+	int err = fleet_poll(&p->fleet, FLEET_LISTEN);
 	if (err != 0)
 		return connect_fault(p->session, err);
-	uint32_t last = news_goal(&roll_call->news)->sequence;
-	bool may_miss = last == 0 ? roll_call->silent > 0 : roll_call_may_miss(roll_call);
+	uint32_t last = channel_state_goal(&fleet->state)->sequence;
+	bool may_miss = last == 0 ? fleet->silent > 0 : fleet_may_miss(fleet);
 	/* Anybody can claim a newer release, and must not be able to stop the usual publisher. */
 	if (may_miss && remembers)
 		console_warn(&p->session->console,
@@ -79,7 +79,7 @@ static int learn_newest(struct publication *p)
 			"are gone",
 			"the channel's last number is not known: %zu of its machines cannot be "
 			"asked",
-			roll_call->silent);
+			fleet->silent);
 	/* A trial may need the number after its own, to be given up. */
 	if (last >= RECORD_SEQUENCE_MAX - (p->batch.number != 0))
 		return fault_set(p->fault, EXIT_FAILED, "full", "choose another name",
@@ -110,24 +110,24 @@ static int choose_numbered(struct publication *p, const struct history *h)
  * the one before if that has still arrived nowhere. Call it while the trial is open. */
 static void find_way_back(struct publication *p)
 {
-	const struct roll_call *c = &p->roll_call;
-	const struct record *last = &c->news.record;
+	const struct fleet *c = &p->fleet;
+	const struct record *last = &c->state.record;
 
 	p->back = *last;
 	if (!verdict_look_back(last, c->machines, c->count).has_not_arrived)
 		return;
 	memcpy(p->back.list, last->previous, sizeof(no_list));
-	memcpy(p->back.previous, c->news.before.previous, sizeof(no_list));
+	memcpy(p->back.previous, c->state.before.previous, sizeof(no_list));
 }
 
 /* An open trial is undone, unless it is this very rollback in batches, which then goes on. */
 static int choose_previous(struct publication *p)
 {
-	const struct news *n = &p->roll_call.news;
-	bool goes_on = p->batch.number != 0 && record_has_list(&n->trial, n->record.previous);
+	const struct channel_state *n = &p->fleet.state;
+	bool goes_on = p->batch.number != 0 && record_has_list(&n->staged, n->record.previous);
 
-	use_list(p, news_is_open(n) && !goes_on ? p->back.list : n->record.previous);
-	if (news_is_open(n) && !goes_on)
+	use_list(p, channel_state_is_staged(n) && !goes_on ? p->back.list : n->record.previous);
+	if (channel_state_is_staged(n) && !goes_on)
 		p->batch.number = 0;
 	if (memcmp(p->list.bytes, no_list, sizeof(no_list)) != 0)
 		return 0;
@@ -137,19 +137,19 @@ static int choose_previous(struct publication *p)
 
 static int choose_rollback(struct publication *p)
 {
-	struct recall recall = {&p->channel, .near = &p->near};
-	const struct news *n = &p->roll_call.news;
+	struct history_fetch fetch = {&p->channel, .near = &p->near};
+	const struct channel_state *n = &p->fleet.state;
 
-	history_add_news(&recall.history, n);
+	history_add_state(&fetch.history, n);
 	find_way_back(p);
 	if (p->given->to || !record_has_list(&n->before, n->record.previous))
-		(void)recall_collect(&recall, p->session->dht, RECALL_MACHINES);
-	if ((p->given->to ? choose_numbered(p, &recall.history) : choose_previous(p)) != 0)
+		(void)history_fetch(&fetch, p->session->dht, HISTORY_FETCH_MACHINES);
+	if ((p->given->to ? choose_numbered(p, &fetch.history) : choose_previous(p)) != 0)
 		return p->fault->status;
 	uint32_t number = p->given->to;
-	for (size_t i = 0; i < recall.history.count && number == 0; i++)
-		if (record_has_list(&recall.history.records[i], p->list.bytes))
-			number = recall.history.records[i].sequence;
+	for (size_t i = 0; i < fetch.history.count && number == 0; i++)
+		if (record_has_list(&fetch.history.records[i], p->list.bytes))
+			number = fetch.history.records[i].sequence;
 	if (number != 0)
 		console_note(&p->session->console, "the rollback leads to release %u", number);
 	return 0;
@@ -159,10 +159,10 @@ static int choose_rollback(struct publication *p)
 
 int publication_check_not_overtaken(struct publication *p)
 {
-	const struct record *goal = news_goal(&p->roll_call.news);
+	const struct record *goal = channel_state_goal(&p->fleet.state);
 
 	if (record_has_list(goal, p->record.list) &&
-		(!goal->is_trial || goal->sequence == p->record.sequence))
+		(!goal->is_staged || goal->sequence == p->record.sequence))
 		return 0;
 	return fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
 		"another publisher's release %u has overtaken this one, release %u", goal->sequence,
@@ -175,7 +175,7 @@ static int spread(struct publication *p)
 {
 	struct dht_hash keys[RECORD_KEYS_MAX];
 	const struct addr at = tell_service(p).at;
-	size_t count = record_held_keys(&p->channel, p->roll_call.news.record.sequence, keys);
+	size_t count = record_held_keys(&p->channel, p->fleet.state.record.sequence, keys);
 	int err = at.port == 0 ? 0
 	                       : dht_put(p->session->dht, keys, count,
 					 &(struct dht_put_options){at.ip.b, at.port, RECORD_TTL_S},
@@ -185,8 +185,8 @@ static int spread(struct publication *p)
 		console_warn(&p->session->console,
 			"the release is not announced yet, and dht share goes on trying: %s",
 			dht_strerror(err));
-	(void)roll_call_take(&p->roll_call, ROLL_CALL_PUSH);
-	if (at.port == 0 && p->roll_call.holders == 0)
+	(void)fleet_poll(&p->fleet, FLEET_PUSH);
+	if (at.port == 0 && p->fleet.holders == 0)
 		return fault_set(p->fault, EXIT_FAILED, "noService",
 			"run it on a machine that shares a folder",
 			"nothing is published, because no dht share has taken the release");
@@ -194,24 +194,24 @@ static int spread(struct publication *p)
 }
 
 /* Signs the record of these news, or their trial, and makes it the goal. */
-static void sign(struct publication *p, struct news n)
+static void sign(struct publication *p, struct channel_state n)
 {
-	struct record *r = n.trial.sequence ? &n.trial : &n.record;
+	struct record *r = n.staged.sequence ? &n.staged : &n.record;
 
 	r->time_s = (uint64_t)time(NULL);
 	record_sign(r, &p->channel, p->key.secret);
-	news_take(&p->roll_call.news, &n, NULL);
+	channel_state_merge(&p->fleet.state, &n, NULL);
 	p->record = *r;
 }
 
 /* A later rollback leads to the last release that has worked somewhere. A new machine may take that
  * one meanwhile, unless this release is a rollback from it. */
-static struct news plan_release(
+static struct channel_state plan_release(
 	const struct publication *p, uint32_t sequence, struct verdict_past past)
 {
-	const struct news *last = &p->roll_call.news;
+	const struct channel_state *last = &p->fleet.state;
 	bool passes_over = past.has_not_worked || record_has_list(&last->record, p->list.bytes);
-	struct news next = {.record.sequence = sequence};
+	struct channel_state next = {.record.sequence = sequence};
 
 	memcpy(next.record.list, p->list.bytes, sizeof(no_list));
 	memcpy(next.record.previous, passes_over ? last->record.previous : last->record.list,
@@ -224,10 +224,10 @@ static struct news plan_release(
 /* A trial names the release that the followers are to keep meanwhile. */
 static void open_trial(struct publication *p)
 {
-	struct news n = {.trial = p->next.record};
+	struct channel_state n = {.staged = p->next.record};
 
-	n.trial.is_trial = true;
-	memcpy(n.trial.previous, p->roll_call.news.record.list, sizeof(no_list));
+	n.staged.is_staged = true;
+	memcpy(n.staged.previous, p->fleet.state.record.list, sizeof(no_list));
 	sign(p, n);
 }
 
@@ -235,32 +235,32 @@ static void open_trial(struct publication *p)
  * to go on with its batches. Only a higher number settles a tie for a machine of dht 0.5.0. */
 int publication_begin(struct publication *p)
 {
-	struct roll_call *c = &p->roll_call;
+	struct fleet *c = &p->fleet;
 
 	if ((p->folder && publication_index(p) != 0) || learn_newest(p) != 0 ||
 		(p->given->rolls_back && choose_rollback(p) != 0))
 		return p->fault->status;
-	const struct verdict_past past = verdict_look_back(&c->news.record, c->machines, c->count);
-	p->back = c->news.record;
-	p->record = *news_goal(&c->news);
+	const struct verdict_past past = verdict_look_back(&c->state.record, c->machines, c->count);
+	p->back = c->state.record;
+	p->record = *channel_state_goal(&c->state);
 	p->is_new = !record_has_list(&p->record, p->list.bytes) || c->has_tie;
 	if (p->is_new && publication_check_list(p) != 0)
 		return p->fault->status;
 	p->next = plan_release(p, p->record.sequence + p->is_new, past);
 	p->batch.is_resumed = !p->is_new;
-	if (record_has_list(&c->news.record, p->list.bytes))
+	if (record_has_list(&c->state.record, p->list.bytes))
 		p->batch.number = 0; /* it leads back to what the fleet has */
 	for (size_t i = 0; p->is_new && i < c->count; i++)
 		c->machines[i].is_admitted = false;
-	if (p->record.is_trial && (p->is_new || p->batch.number == 0))
+	if (p->record.is_staged && (p->is_new || p->batch.number == 0))
 		console_note(&p->session->console, "release %u was going out in batches, and %s",
 			p->record.sequence,
 			p->is_new ? "is given up" : "all other machines now switch at once");
 	if (p->is_new && p->batch.number != 0)
 		open_trial(p);
-	else if (p->is_new || (p->record.is_trial && p->batch.number == 0))
+	else if (p->is_new || (p->record.is_staged && p->batch.number == 0))
 		sign(p, p->next);
-	if (p->record.is_trial) {
+	if (p->record.is_staged) {
 		c->secret = p->key.secret;
 		c->tried = p->record;
 	} else {
@@ -271,7 +271,7 @@ int publication_begin(struct publication *p)
 
 int publication_finish(struct publication *p)
 {
-	if (news_is_open(&p->roll_call.news)) {
+	if (channel_state_is_staged(&p->fleet.state)) {
 		find_way_back(p);
 		sign(p, p->next);
 	}
@@ -281,7 +281,7 @@ int publication_finish(struct publication *p)
 /* The release that is given up never becomes the previous one. */
 int publication_undo(struct publication *p)
 {
-	if (news_is_open(&p->roll_call.news))
+	if (channel_state_is_staged(&p->fleet.state))
 		find_way_back(p);
 	if (record_has_list(&p->back, no_list)) {
 		console_warn(&p->session->console,
@@ -289,7 +289,7 @@ int publication_undo(struct publication *p)
 			p->record.sequence);
 		return EXIT_PARTIAL;
 	}
-	p->back.sequence = news_goal(&p->roll_call.news)->sequence + 1;
-	sign(p, (struct news){.record = p->back});
+	p->back.sequence = channel_state_goal(&p->fleet.state)->sequence + 1;
+	sign(p, (struct channel_state){.record = p->back});
 	return spread(p);
 }

@@ -19,7 +19,7 @@
 struct waiter {
 	struct publication *publication;
 	struct console *console;
-	struct roll_call *roll_call;
+	struct fleet *fleet;
 	struct progress_table table;
 	uint64_t end_ms;
 	int error;                      /* of the last round */
@@ -63,7 +63,7 @@ static bool was_told(const struct rollout *told, const struct rollout_machine *m
 /* A terminal gets the whole table each time, and a log gets a line for each change. */
 static void show_round(struct waiter *w)
 {
-	const struct rollout *found = &w->roll_call->followers;
+	const struct rollout *found = &w->fleet->followers;
 
 	if (w->table.is_live && found->count > 0)
 		progress_table_show(&w->table, publication_document(w->publication), found, true);
@@ -80,26 +80,26 @@ static void show_round(struct waiter *w)
 /* Returns false if the time is over. */
 static bool next_round(struct waiter *w, bool pauses)
 {
-	const struct rollout *found = &w->roll_call->followers;
+	const struct rollout *found = &w->fleet->followers;
 	size_t open = found->count - rollout_count(found, REPORT_COMPLETE);
 	uint64_t next_ms = clock_ms() + (pauses ? ROUND_MS + MACHINE_MS * open : 0);
 
 	if (clock_left_ms(w->end_ms) == 0)
 		return false;
 	poll(NULL, 0, clock_left_ms(next_ms < w->end_ms ? next_ms : w->end_ms));
-	w->error = roll_call_take(w->roll_call, open == 0 ? ROLL_CALL_CONFIRM : ROLL_CALL_PUSH);
+	w->error = fleet_poll(w->fleet, open == 0 ? FLEET_CONFIRM : FLEET_PUSH);
 	return true;
 }
 
 static enum verdict judge(const struct waiter *w)
 {
-	return verdict_judge(&w->roll_call->question, w->roll_call->machines, w->roll_call->count);
+	return verdict_judge(&w->fleet->question, w->fleet->machines, w->fleet->count);
 }
 
 /* After the last batch, followers that take no turns can still fail. */
 static bool has_late_failure(const struct waiter *w)
 {
-	const struct rollout *found = &w->roll_call->followers;
+	const struct rollout *found = &w->fleet->followers;
 
 	for (size_t i = 0; w->publication->batch.number != 0 && i < found->count; i++)
 		if (found->machines[i].report.state == REPORT_FAILED &&
@@ -116,8 +116,7 @@ static bool await_verdict(struct waiter *w)
 		show_round(w);
 		if (verdict == VERDICT_DONE || has_late_failure(w))
 			return verdict == VERDICT_DONE;
-		if (verdict == VERDICT_IN_DOUBT && w->roll_call->question.has_lookup &&
-			!has_doubted) {
+		if (verdict == VERDICT_IN_DOUBT && w->fleet->question.has_lookup && !has_doubted) {
 			console_note(w->console,
 				"a dht server has just restarted, and may have forgotten "
 				"followers: waiting up to %d s for them",
@@ -125,7 +124,7 @@ static bool await_verdict(struct waiter *w)
 			has_doubted = true;
 		}
 		if (verdict == VERDICT_UNCONFIRMED)
-			w->error = roll_call_take(w->roll_call, ROLL_CALL_CONFIRM);
+			w->error = fleet_poll(w->fleet, FLEET_CONFIRM);
 		else if (!next_round(w, true))
 			break;
 	}
@@ -136,7 +135,7 @@ static bool await_verdict(struct waiter *w)
 
 static void tell_last(const struct waiter *w)
 {
-	const struct roll_call *c = w->roll_call;
+	const struct fleet *c = w->fleet;
 	char at[IP_TEXT_MAX];
 
 	console_warn(w->console,
@@ -150,7 +149,7 @@ static void tell_last(const struct waiter *w)
 		}
 }
 
-static size_t count_admitted(const struct roll_call *c)
+static size_t count_admitted(const struct fleet *c)
 {
 	size_t count = 0;
 
@@ -163,14 +162,14 @@ static size_t count_admitted(const struct roll_call *c)
 static bool await_batches(struct waiter *w)
 {
 	struct publication *p = w->publication;
-	struct roll_call *c = w->roll_call;
+	struct fleet *c = w->fleet;
 	size_t last = 0;
 	bool has_told_stuck = false;
 	char at[IP_TEXT_MAX];
 
 	while (publication_check_not_overtaken(p) == 0) {
 		size_t admitted = count_admitted(c);
-		enum batch_step step = news_is_open(&c->news)
+		enum batch_step step = channel_state_is_staged(&c->state)
 		                               ? batch_decide(&p->batch, &c->question, c->machines,
 							 c->count, clock_ms())
 		                               : BATCH_FINISH;
@@ -199,7 +198,7 @@ static bool await_batches(struct waiter *w)
 /* Counts the machines that were admitted, and have not gone back yet. */
 static size_t count_returning(const struct waiter *w, bool with_failed)
 {
-	const struct roll_call *c = w->roll_call;
+	const struct fleet *c = w->fleet;
 	size_t count = 0;
 
 	for (const struct verdict_machine *m = c->machines; m < c->machines + c->count; m++) {
@@ -253,7 +252,7 @@ static bool is_directory_full(const struct publication *p)
 static void tell_why_not(const struct waiter *w)
 {
 	const struct publication *p = w->publication;
-	const struct rollout *found = &w->roll_call->followers;
+	const struct rollout *found = &w->fleet->followers;
 	size_t done = rollout_count(found, REPORT_COMPLETE);
 	size_t gone = rollout_count(found, REPORT_UNREACHABLE) +
 	              rollout_count(found, REPORT_INTERRUPTED);
@@ -308,9 +307,8 @@ static int conclude(struct waiter *w, bool is_done)
 int publication_await(struct publication *p)
 {
 	struct console *c = &p->session->console;
-	struct waiter w = {p, c, &p->roll_call,
-		{c, &p->roll_call.news,
-			.is_live = progress_table_is_used(c) && isatty(STDOUT_FILENO)},
+	struct waiter w = {p, c, &p->fleet,
+		{c, &p->fleet.state, .is_live = progress_table_is_used(c) && isatty(STDOUT_FILENO)},
 		.end_ms = clock_ms() + p->given->wait_ms};
 	bool is_done = p->batch.number == 0 || (await_batches(&w) && publication_finish(p) == 0);
 

@@ -71,7 +71,7 @@ static void close_client(struct client *c)
 	if (c->part)
 		upload_close(c->part);
 	if (c->channels)
-		channels_part(c->channels, c->fd);
+		channels_disconnect(c->channels, c->fd);
 	close(c->fd);
 	*c = (struct client){.fd = -1};
 }
@@ -151,7 +151,7 @@ static bool take_hello(struct agent *a, struct client *c)
 		return take_mode(a, c, &h);
 	if (len > 0 && len < MESSAGE_MAX) {
 		c->channels = a->routes->channels;
-		return channels_hear(c->channels, c->fd, (const char *)&h, (size_t)len,
+		return channels_receive(c->channels, c->fd, (const char *)&h, (size_t)len,
 			a->addresses.at, local_user_of(c->fd),
 			routes_may_report(a->routes, local_user_of(c->fd)));
 	}

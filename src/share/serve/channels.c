@@ -39,7 +39,7 @@ struct client {
 struct channels {
 	pthread_mutex_t lock;
 	char folder[PATH_MAX];   /* "": none */
-	struct addr self;        /* the address under which a roll call knows this machine */
+	struct addr self;        /* the address under which a publisher knows this machine */
 	_Atomic(size_t) leaving; /* announcements that channels_leave() waits for */
 	size_t count;
 	struct held held[CHANNELS_MAX];
@@ -81,7 +81,7 @@ static void save_held(const struct channels *all, const struct held *h, bool syn
 	if (folder < 0)
 		return;
 	if (h->history.count > 0 || h->follows)
-		(void)message_save(&(struct message){h->own.channel, .news = h->own.news},
+		(void)message_save(&(struct message){h->own.channel, .state = h->own.state},
 			json_pack("{s:I, s:o*}", "since", (json_int_t)h->since_s, "followerUser",
 				h->follows ? json_integer(h->user) : NULL),
 			folder, h->own.channel.text, syncs);
@@ -109,7 +109,7 @@ static void load_held(struct channels *all, int folder, const char *name)
 		int fd = beneath_open_file(folder, text, &st);
 		ssize_t len = fd >= 0 ? read(fd, text, sizeof(text)) : 0;
 		history_read(&h->history, &h->own.channel, text, len > 0 ? (size_t)len : 0);
-		history_add_news(&h->history, &h->own.news);
+		history_add_state(&h->history, &h->own.state);
 		if (fd >= 0)
 			close(fd);
 		all->count++;
@@ -131,7 +131,7 @@ static struct held *find_held(struct channels *all, const uint8_t id[static 32])
 static const struct follower_status *slowest(const struct channels *all, const struct held *h)
 {
 	const struct follower_status *found = NULL;
-	const struct record *goal = news_goal(&h->own.news);
+	const struct record *goal = channel_state_goal(&h->own.state);
 
 	for (const struct client *c = all->clients; c < all->clients + CHANNELS_FOLLOWERS; c++)
 		if (c->channel == h &&
@@ -172,19 +172,20 @@ static void tell_client(int fd, const struct message *m)
 	(void)send(fd, text, message_write(m, text), MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
-static void take_news(struct channels *all, struct held *h, const struct news *n)
+static void take_state(struct channels *all, struct held *h, const struct channel_state *n)
 {
-	const struct record old = *news_goal(&h->own.news);
+	const struct record old = *channel_state_goal(&h->own.state);
 
-	if (!news_take(&h->own.news, n, &all->self))
+	if (!channel_state_merge(&h->own.state, n, &all->self))
 		return;
-	if (news_goal(&h->own.news)->sequence != old.sequence ||
-		old.is_trial != news_is_open(&h->own.news))
+	if (channel_state_goal(&h->own.state)->sequence != old.sequence ||
+		old.is_staged != channel_state_is_staged(&h->own.state))
 		h->announce_ms = clock_ms() + FIRST_ANNOUNCE_MS;
 	for (const struct client *c = all->clients; c < all->clients + CHANNELS_FOLLOWERS; c++)
 		if (c->channel == h)
-			tell_client(c->fd, &(struct message){h->own.channel, .news = h->own.news});
-	history_add_news(&h->history, &h->own.news);
+			tell_client(
+				c->fd, &(struct message){h->own.channel, .state = h->own.state});
+	history_add_state(&h->history, &h->own.state);
 	save_held(all, h, false);
 }
 
@@ -263,7 +264,7 @@ static uint64_t known_s_of(const struct held *h)
 	return 1 + (uint64_t)(time(NULL) > h->since_s ? time(NULL) - h->since_s : 0);
 }
 
-bool channels_hear(struct channels *all, int fd, const char *text, size_t len,
+bool channels_receive(struct channels *all, int fd, const char *text, size_t len,
 	const struct addr *at, uid_t uid, bool is_trusted)
 {
 	struct message m;
@@ -271,21 +272,21 @@ bool channels_hear(struct channels *all, int fd, const char *text, size_t len,
 	if (!message_read(&m, text, len, NULL))
 		return false;
 	bool follows = m.has_follower && !m.follower.is_gone,
-	     has_news = news_goal(&m.news)->sequence != 0;
-	struct message answer = {m.channel, .news = m.news};
+	     has_records = channel_state_goal(&m.state)->sequence != 0;
+	struct message answer = {m.channel, .state = m.state};
 	pthread_mutex_lock(&all->lock);
 	all->self = *at;
 	struct client *c = follows && is_trusted ? find_client(all, fd) : NULL;
 	struct held *h = find_held(all, m.channel.id);
-	if (!h && (c || has_news) && (is_trusted || all->count < CHANNELS_MAX))
+	if (!h && (c || has_records) && (is_trusted || all->count < CHANNELS_MAX))
 		h = add_held(all, &m.channel);
 	c = h ? c : NULL;
 	if (h) {
 		h->used_ms = clock_ms();
-		take_news(all, h, &m.news);
+		take_state(all, h, &m.state);
 		if (is_trusted || h->follows)
 			take_status(all, h, c, &m, uid);
-		answer.news = h->own.news;
+		answer.state = h->own.state;
 		answer.known_s = known_s_of(h);
 		answer.has_follower = m.follower.is_gone && h->follows; /* it may not remove that */
 	}
@@ -295,13 +296,13 @@ bool channels_hear(struct channels *all, int fd, const char *text, size_t len,
 	if (c || !follows)
 		answer.at = *at;
 	name_namesake(all, &answer);
-	if (h || !has_news)
+	if (h || !has_records)
 		tell_client(fd, &answer);
 	pthread_mutex_unlock(&all->lock);
 	return c != NULL;
 }
 
-void channels_part(struct channels *all, int fd)
+void channels_disconnect(struct channels *all, int fd)
 {
 	pthread_mutex_lock(&all->lock);
 	struct client *c = find_client(all, fd);
@@ -354,14 +355,14 @@ unsigned channels_exchange(struct channels *all, const uint8_t id[static 32], co
 	pthread_mutex_lock(&all->lock);
 	struct held *h = find_held(all, id);
 	if (h) {
-		take_news(all, h, &m.news);
+		take_state(all, h, &m.state);
 		*out = describe(all, h);
 	}
 	pthread_mutex_unlock(&all->lock);
 	return h ? 200 : 404;
 }
 
-unsigned channels_recall(struct channels *all, const uint8_t id[static 32], const char *text,
+unsigned channels_history(struct channels *all, const uint8_t id[static 32], const char *text,
 	size_t len, char out[static HISTORY_PAGE * HISTORY_LINE + 1])
 {
 	char number[12];
@@ -417,8 +418,9 @@ void channels_announce(
 			continue;
 		h->announce_ms = clock_ms() + RECORD_RENEW_MS;
 		announce_follower(all, h, lookup, false);
-		size_t count = record_held_keys(&h->own.channel, h->own.news.record.sequence, keys);
-		/* A roll call counts the addresses under the last key, so that gets only one. */
+		size_t count = record_held_keys(
+			&h->own.channel, h->own.state.record.sequence, keys);
+		/* A publisher counts the addresses under the last key, so that gets only one. */
 		for (size_t i = 0; h->history.count > 0 && i < addresses->count && count > (i > 0);
 			i++)
 			lookup_put(lookup, false, keys, count - (i > 0),
@@ -462,11 +464,13 @@ void channels_write_metrics(struct channels *all, struct exposition *e)
 		for (const struct held *h = all->held; h < all->held + all->count; h++) {
 			const struct message m = describe(all, h);
 			const struct follower_status *f = &m.follower;
-			bool is_complete = follower_has(f, news_goal(&m.news)) && !f->is_stale;
-			const uint64_t values[] = {m.news.record.sequence, m.news.record.time_s,
-				news_is_open(&m.news) ? m.news.trial.sequence : 0, f->current,
-				is_complete, f->is_failing || f->report.state == REPORT_FAILED,
-				!f->is_gone, h->follows};
+			bool is_complete = follower_has(f, channel_state_goal(&m.state)) &&
+			                   !f->is_stale;
+			const uint64_t values[] = {m.state.record.sequence, m.state.record.time_s,
+				channel_state_is_staged(&m.state) ? m.state.staged.sequence : 0,
+				f->current, is_complete,
+				f->is_failing || f->report.state == REPORT_FAILED, !f->is_gone,
+				h->follows};
 			if (i < 3 || m.has_follower)
 				exposition_number(e, "channel", m.channel.text, values[i]);
 		}

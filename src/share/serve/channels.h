@@ -34,10 +34,10 @@ void channels_free(struct channels *all);
 /* Takes a message from a program of this machine, and answers on its connection fd. at: this
  * service's address. A program that is not trusted brings only its records, and only while there
  * is room. uid: its user. Returns whether it is taken as a follower, whose connection is to stay
- * open. Call channels_part() before closing it. */
-bool channels_hear(struct channels *all, int fd, const char *text, size_t len,
+ * open. Call channels_disconnect() before closing it. */
+bool channels_receive(struct channels *all, int fd, const char *text, size_t len,
 	const struct addr *at, uid_t uid, bool is_trusted);
-void channels_part(struct channels *all, int fd);
+void channels_disconnect(struct channels *all, int fd);
 
 /* Takes the message of an HTTP client, unless text is NULL, and fills in the answer. Of several
  * followers it has the one that is furthest behind. Returns the HTTP status. */
@@ -46,7 +46,7 @@ unsigned channels_exchange(struct channels *all, const uint8_t id[static 32], co
 
 /* Takes a request for the history (channel/history.h), and writes the response. Returns the HTTP
  * status. */
-unsigned channels_recall(struct channels *all, const uint8_t id[static 32], const char *text,
+unsigned channels_history(struct channels *all, const uint8_t id[static 32], const char *text,
 	size_t len, char out[static HISTORY_PAGE * HISTORY_LINE + 1]);
 
 /* Announces what is due. Call it every few seconds. */

@@ -186,7 +186,7 @@ void routes_releases(const struct routes *routes, struct http_request *r, const 
 	size_t length = 0;
 	const char *body = http_body(r, &length);
 	unsigned status = routes_read_hash(rest, id)
-	                          ? channels_recall(routes->channels, id, body, length, text)
+	                          ? channels_history(routes->channels, id, body, length, text)
 	                          : 404;
 
 	routes_text(r, status,

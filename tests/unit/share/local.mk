@@ -24,7 +24,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/serve/test_channels.c \
 	tests/unit/share/follow/test_keep.c \
 	tests/unit/share/channel/test_history.c \
-	tests/unit/share/channel/test_news.c \
+	tests/unit/share/channel/test_channel_state.c \
 	tests/unit/share/channel/test_verdict.c \
 	tests/unit/share/publish/test_batch.c \
 	tests/unit/share/channel/test_record.c \

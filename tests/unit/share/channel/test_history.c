@@ -6,10 +6,10 @@
 
 static struct channel channel;
 
-static struct record signed_record(uint32_t sequence, bool is_trial)
+static struct record signed_record(uint32_t sequence, bool is_staged)
 {
 	static const uint8_t seed[32];
-	struct record r = {sequence, .is_trial = is_trial};
+	struct record r = {sequence, .is_staged = is_staged};
 	uint8_t key[32], secret[64];
 
 	crypto_sign_seed_keypair(key, secret, seed);
@@ -18,9 +18,9 @@ static struct record signed_record(uint32_t sequence, bool is_trial)
 	return r;
 }
 
-static bool add(struct history *h, uint32_t sequence, bool is_trial)
+static bool add(struct history *h, uint32_t sequence, bool is_staged)
 {
-	const struct record r = signed_record(sequence, is_trial);
+	const struct record r = signed_record(sequence, is_staged);
 
 	return history_add(h, &r);
 }
@@ -46,13 +46,13 @@ static void it_has_one_record_for_each_of_the_last_numbers(void **state)
 static void pages_carry_only_what_is_signed(void **state)
 {
 	static struct history h, copy;
-	const struct news n = {
+	const struct channel_state n = {
 		signed_record(4, false), signed_record(2, false), signed_record(5, true)};
 	char text[3 * HISTORY_LINE + 1];
 
 	(void)state;
-	assert_true(history_add_news(&h, &n) && h.count == 3);
-	assert_false(history_add_news(&h, &n));
+	assert_true(history_add_state(&h, &n) && h.count == 3);
+	assert_false(history_add_state(&h, &n));
 	assert_true(history_read(&copy, &channel, text, history_write(&h, 5, 1, text)));
 	assert_true(copy.count == 1 && copy.records[0].sequence == 4);
 	size_t len = history_write(&h, 9, 9, text);
@@ -60,7 +60,7 @@ static void pages_carry_only_what_is_signed(void **state)
 	assert_false(history_read(&copy, &channel, text, len - 1));
 	text[0] ^= 1;
 	assert_true(history_read(&copy, &channel, text, len));
-	assert_true(copy.count == 3 && copy.records[0].is_trial);
+	assert_true(copy.count == 3 && copy.records[0].is_staged);
 }
 
 UNIT_MAIN()

@@ -90,45 +90,45 @@ static void all_orders_end_at_the_same_record(void **state)
 	assert_memory_equal(x.bytes, y.bytes, RECORD_LEN);
 }
 
-static void the_later_wins_and_an_ordinary_record_over_a_trial(void **state)
+static void the_later_wins_and_an_ordinary_record_over_a_staged_record(void **state)
 {
 	const struct signer s = signer_of("model", 1);
 
 	(void)state;
 	for (uint8_t list = 0; list < 16; list++) {
-		struct record early = signed_by(&s, 2, list), late = early, trial = early;
+		struct record early = signed_by(&s, 2, list), late = early, staged = early;
 		late.time_s++;
-		trial.time_s += 2;
-		trial.is_trial = true;
+		staged.time_s += 2;
+		staged.is_staged = true;
 		record_sign(&late, &s.channel, s.secret);
-		record_sign(&trial, &s.channel, s.secret);
-		assert_false(record_take(&late, &early) || record_take(&early, &trial));
-		assert_true(record_take(&trial, &early) && record_take(&early, &late));
+		record_sign(&staged, &s.channel, s.secret);
+		assert_false(record_take(&late, &early) || record_take(&early, &staged));
+		assert_true(record_take(&staged, &early) && record_take(&early, &late));
 	}
 }
 
-static void a_trial_is_no_release_and_signs_its_machine(void **state)
+static void a_staged_record_is_no_release_and_signs_its_machine(void **state)
 {
 	const struct signer s = signer_of("model", 1);
-	struct record trial = {5, .is_trial = true, .machine = {{{1, 2}}, 8480}}, read;
+	struct record staged = {5, .is_staged = true, .machine = {{{1, 2}}, 8480}}, read;
 	const struct record ordinary = signed_by(&s, 5, 0);
 
 	(void)state;
-	record_sign(&trial, &s.channel, s.secret);
-	assert_true(record_read(&read, &s.channel, trial.bytes, RECORD_TRIAL_LEN));
-	assert_true(read.is_trial && addr_equal(&read.machine, &trial.machine));
-	assert_false(record_read(&read, &s.channel, trial.bytes, RECORD_LEN));
-	assert_false(record_read(&read, &s.channel, ordinary.bytes, RECORD_TRIAL_LEN));
-	for (size_t i = 0; i < RECORD_TRIAL_LEN; i++) {
-		trial.bytes[i] ^= 1;
-		assert_false(record_read(&read, &s.channel, trial.bytes, RECORD_TRIAL_LEN));
-		trial.bytes[i] ^= 1;
+	record_sign(&staged, &s.channel, s.secret);
+	assert_true(record_read(&read, &s.channel, staged.bytes, RECORD_STAGED_LEN));
+	assert_true(read.is_staged && addr_equal(&read.machine, &staged.machine));
+	assert_false(record_read(&read, &s.channel, staged.bytes, RECORD_LEN));
+	assert_false(record_read(&read, &s.channel, ordinary.bytes, RECORD_STAGED_LEN));
+	for (size_t i = 0; i < RECORD_STAGED_LEN; i++) {
+		staged.bytes[i] ^= 1;
+		assert_false(record_read(&read, &s.channel, staged.bytes, RECORD_STAGED_LEN));
+		staged.bytes[i] ^= 1;
 	}
 }
 
 static bool is_signed_as(const struct record *r, const struct channel *c, const char *purpose)
 {
-	uint8_t text[64 + RECORD_TRIAL_LEN];
+	uint8_t text[64 + RECORD_STAGED_LEN];
 	size_t len = strlen(purpose), fields = record_len(r) - crypto_sign_BYTES;
 
 	memcpy(text, purpose, len + 1);
@@ -142,12 +142,12 @@ static void each_kind_is_signed_for_its_own_purpose(void **state)
 {
 	const struct signer s = signer_of("model", 1);
 	const struct record ordinary = signed_by(&s, 5, 0);
-	struct record trial = {5, .is_trial = true};
+	struct record staged = {5, .is_staged = true};
 
 	(void)state;
-	record_sign(&trial, &s.channel, s.secret);
+	record_sign(&staged, &s.channel, s.secret);
 	assert_true(is_signed_as(&ordinary, &s.channel, "dht release 1"));
-	assert_true(is_signed_as(&trial, &s.channel, "dht trial 1"));
+	assert_true(is_signed_as(&staged, &s.channel, "dht trial 1"));
 }
 
 static size_t keys_in_common(const struct channel *c, uint32_t held, uint32_t own)
@@ -183,8 +183,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_record_is_for_one_name_and_one_key),
 		cmocka_unit_test(a_time_has_to_fit_a_time_t),
 		cmocka_unit_test(all_orders_end_at_the_same_record),
-		cmocka_unit_test(the_later_wins_and_an_ordinary_record_over_a_trial),
-		cmocka_unit_test(a_trial_is_no_release_and_signs_its_machine),
+		cmocka_unit_test(the_later_wins_and_an_ordinary_record_over_a_staged_record),
+		cmocka_unit_test(a_staged_record_is_no_release_and_signs_its_machine),
 		cmocka_unit_test(each_kind_is_signed_for_its_own_purpose),
 		cmocka_unit_test(only_newer_holders_are_found_and_all_of_them),
 	};

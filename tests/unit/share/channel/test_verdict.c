@@ -65,7 +65,7 @@ static void once_counts_for_a_release_that_it_has_begun(void **state)
 	assert_int_equal(state_of(false, &s), VERDICT_OUT);
 }
 
-/* roll_call.c gives such a machine a status when the directory says that it has finished. */
+/* fleet.c gives such a machine a status when the directory says that it has finished. */
 static void without_dht_share_only_a_named_follower_counts(void **state)
 {
 	struct verdict_machine m = {.status = done};
@@ -209,7 +209,7 @@ static void pass_a_second(struct fleet *f, bool is_calm)
 		h->named_s = 0;
 }
 
-/* As roll_call.c does it. A machine that the directory has never named is not asked. */
+/* As fleet.c does it. A machine that the directory has never named is not asked. */
 static enum verdict call_roll(struct fleet *f, bool confirms, bool ignores_unreachable)
 {
 	for (size_t i = 0; i < FLEET; i++) {

@@ -4,7 +4,7 @@
 
 #define COUNT_MAX 16
 
-static const struct record trial = {5, .is_trial = true};
+static const struct record staged = {5, .is_staged = true};
 
 struct bed {
 	struct batch batch;
@@ -17,7 +17,7 @@ struct bed {
 static struct bed bed_of(uint32_t number, bool is_percent)
 {
 	return (struct bed){{number, .is_percent = is_percent},
-		{&trial, .has_lookup = true, .uptime_s = 9999}, .now_ms = 1000};
+		{&staged, .has_lookup = true, .uptime_s = 9999}, .now_ms = 1000};
 }
 
 /* A letter for each machine: ready, loading, complete, failed, Failing but still ready, old,

@@ -10,7 +10,7 @@
 static struct message message_of(unsigned number, enum report_state state)
 {
 	static const uint8_t seed[32];
-	struct message m = {.news.record.sequence = 1,
+	struct message m = {.state.record.sequence = 1,
 		.has_follower = state != REPORT_NONE,
 		.follower = {.sequence = 1, .report.state = state}};
 	uint8_t key[32], secret[64];
@@ -19,7 +19,7 @@ static struct message message_of(unsigned number, enum report_state state)
 	snprintf(name, sizeof(name), "c%u", number);
 	crypto_sign_seed_keypair(key, secret, seed);
 	channel_make(&m.channel, name, key, &(struct fault){0});
-	record_sign(&m.news.record, &m.channel, secret);
+	record_sign(&m.state.record, &m.channel, secret);
 	return m;
 }
 
@@ -29,7 +29,7 @@ static bool say(struct channels *all, int client, unsigned number, enum report_s
 	const struct message m = message_of(number, state);
 	char text[MESSAGE_MAX];
 
-	return channels_hear(all, -client, text, message_write(&m, text), &(struct addr){0},
+	return channels_receive(all, -client, text, message_write(&m, text), &(struct addr){0},
 		(uid_t)client, client < STRANGER);
 }
 
@@ -39,7 +39,7 @@ static void remove_as(struct channels *all, uid_t uid)
 	char text[MESSAGE_MAX];
 
 	m.follower.is_gone = true;
-	channels_hear(all, -999, text, message_write(&m, text), &(struct addr){0}, uid, true);
+	channels_receive(all, -999, text, message_write(&m, text), &(struct addr){0}, uid, true);
 }
 
 static unsigned ask(struct channels *all, unsigned number, struct message *out)
@@ -60,11 +60,11 @@ static void a_machine_is_as_far_as_its_slowest_follower(void **state)
 		    say(all, 3, 0, REPORT_COMPLETE));
 	assert_int_equal(ask(all, 0, &m), 200);
 	assert_int_equal(m.follower.report.state, REPORT_FAILED);
-	channels_part(all, -1);
-	channels_part(all, -3);
+	channels_disconnect(all, -1);
+	channels_disconnect(all, -3);
 	assert_true(say(all, 2, 0, REPORT_FETCHING) && ask(all, 0, &m) == 200);
 	assert_true(m.follower.report.state == REPORT_FETCHING && !m.follower.is_gone);
-	channels_part(all, -2);
+	channels_disconnect(all, -2);
 	assert_true(ask(all, 0, &m) == 200 && m.has_follower && m.follower.is_gone);
 	channels_free(all);
 }
@@ -77,7 +77,7 @@ static void only_root_and_its_user_take_a_follower_out(void **state)
 	(void)state;
 	for (uid_t uid = 0; uid <= 7; uid += 7) {
 		say(all, 7, 0, REPORT_COMPLETE);
-		channels_part(all, -7);
+		channels_disconnect(all, -7);
 		remove_as(all, 8);
 		assert_true(ask(all, 0, &m) == 200 && m.has_follower);
 		assert_int_equal(m.follower.report.state, REPORT_INTERRUPTED);
@@ -89,7 +89,7 @@ static void only_root_and_its_user_take_a_follower_out(void **state)
 	remove_as(all, 7);
 	say(all, 7, 0, REPORT_COMPLETE);
 	assert_true(ask(all, 0, &m) == 200 && m.has_follower);
-	channels_part(all, -7);
+	channels_disconnect(all, -7);
 	assert_true(ask(all, 0, &m) == 200 && !m.has_follower);
 	channels_free(all);
 }

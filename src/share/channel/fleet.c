@@ -1,25 +1,26 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/channel/roll_call.h"
+#include "share/channel/fleet.h"
 
 #include <stdlib.h>
 #include <time.h>
 
+#include "share/peers/fanout.h"
 #include "share/peers/lookup.h"
 #include "sys/clock.h"
 
 /* What verdict.h need not know of a machine. */
-struct roll_call_note {
+struct fleet_note {
 	bool is_holder;
 	bool is_named, is_done; /* in this round's lookups */
 	uint32_t ttl_s;
 	bool is_old;          /* its dht share is of version 0.5.0 */
 	struct record record; /* the goal that it has answered with, */
-	bool has_turn;        /* and whether that is a trial which names it */
-	char silence[REPORT_REASON_MAX];
+	bool has_turn;        /* and whether that is a staged record which names it */
+	char silence[FANOUT_WHY_MAX];
 };
 
 /* Returns c->count if there is no such machine. */
-static size_t index_of(const struct roll_call *c, struct addr at)
+static size_t index_of(const struct fleet *c, struct addr at)
 {
 	size_t i = 0;
 
@@ -30,7 +31,7 @@ static size_t index_of(const struct roll_call *c, struct addr at)
 
 /* ---- The directory ---- */
 
-static bool make_room(struct roll_call *c, size_t more)
+static bool make_room(struct fleet *c, size_t more)
 {
 	void *machines = reallocarray(c->machines, c->count + more + 1, sizeof(*c->machines));
 
@@ -40,7 +41,7 @@ static bool make_room(struct roll_call *c, size_t more)
 	return machines && notes;
 }
 
-static int add_named(struct roll_call *c, enum record_role role, uint32_t number)
+static int add_named(struct fleet *c, enum record_role role, uint32_t number)
 {
 	const struct dht_hash key = record_key(c->channel, role, number);
 	struct dht_answer *a = NULL;
@@ -51,10 +52,10 @@ static int add_named(struct roll_call *c, enum record_role role, uint32_t number
 	for (size_t i = 0; err == 0 && i < a->provider_count; i++) {
 		const struct addr at = lookup_address(&a->providers[i]);
 		size_t index = index_of(c, at);
-		struct roll_call_note *note = &c->notes[index];
+		struct fleet_note *note = &c->notes[index];
 		if (index == c->count) {
 			c->machines[c->count++] = (struct verdict_machine){.at = at};
-			*note = (struct roll_call_note){0};
+			*note = (struct fleet_note){0};
 		}
 		note->is_holder = note->is_holder || role == RECORD_HOLDER;
 		note->is_done = note->is_done || role == RECORD_DONE;
@@ -66,7 +67,7 @@ static int add_named(struct roll_call *c, enum record_role role, uint32_t number
 }
 
 /* A follower that has started before its dht share may have left an entry without a port. */
-static bool is_ignored(const struct roll_call *c, const struct verdict_machine *m)
+static bool is_ignored(const struct fleet *c, const struct verdict_machine *m)
 {
 	for (size_t i = 0; m->at.port == 0 && i < c->count; i++)
 		if (c->machines[i].at.port != 0 && c->machines[i].is_follower &&
@@ -76,7 +77,7 @@ static bool is_ignored(const struct roll_call *c, const struct verdict_machine *
 }
 
 /* The uptime is asked for afterwards, so that a restart in between shows. */
-static int look_up(struct roll_call *c)
+static int look_up(struct fleet *c)
 {
 	struct dht_server_info server = {0};
 	uint64_t began_ms = clock_ms();
@@ -99,9 +100,9 @@ static int look_up(struct roll_call *c)
 }
 
 /* Only the directory speaks for a follower without a dht share. */
-static int look_up_unserved(struct roll_call *c)
+static int look_up_unserved(struct fleet *c)
 {
-	const struct record *goal = news_goal(&c->news);
+	const struct record *goal = channel_state_goal(&c->state);
 	struct follower_status done = {
 		goal->sequence, goal->sequence, .report.state = REPORT_COMPLETE};
 	size_t unserved = 0;
@@ -121,69 +122,68 @@ static int look_up_unserved(struct roll_call *c)
 
 /* ---- The machines ---- */
 
-void roll_call_hear(struct roll_call *c, const struct message *answer)
+void fleet_receive(struct fleet *c, const struct message *answer)
 {
-	const struct record *oldest = answer->news.before.sequence ? &answer->news.before
-	                                                           : &answer->news.record;
+	const struct record *oldest = answer->state.before.sequence ? &answer->state.before
+	                                                            : &answer->state.record;
 	time_t since_s = time(NULL) - (answer->known_s ? (time_t)answer->known_s - 1 : 0);
 
 	if (oldest->sequence != 0 && (time_t)oldest->time_s < since_s)
 		since_s = (time_t)oldest->time_s;
 	if (c->since_s == 0 || since_s < c->since_s)
 		c->since_s = since_s;
-	news_take(&c->news, &answer->news, NULL);
+	channel_state_merge(&c->state, &answer->state, NULL);
 }
 
 static bool is_to_be_asked(
-	const struct roll_call *c, const struct verdict_machine *m, enum roll_call_round round)
+	const struct fleet *c, const struct verdict_machine *m, enum fleet_round round)
 {
 	if (m->at.port == 0 || m->is_ignored)
 		return false;
 	if (m->is_silent)
 		return m->is_follower || m->has_status;
-	return !follower_has(&m->status, news_goal(&c->news)) ||
-	       (round == ROLL_CALL_CONFIRM && m->is_follower) ||
-	       (m->status.is_gone && m->is_follower);
+	return !follower_has(&m->status, channel_state_goal(&c->state)) ||
+	       (round == FLEET_CONFIRM && m->is_follower) || (m->status.is_gone && m->is_follower);
 }
 
-static bool take_answer(void *arg, struct rollout_machine *asked, const char *text, size_t len)
+static bool take_answer(void *arg, size_t target, const char *text, size_t len)
 {
-	struct roll_call *c = arg;
-	size_t index = index_of(c, asked->at);
+	struct fleet *c = arg;
+	size_t index = index_of(c, c->asked[target].at);
 	struct verdict_machine *m = &c->machines[index];
 	struct message answer;
 
 	if (!text || !message_read(&answer, text, len, c->channel))
 		answer = (struct message){0};
-	asked->report.state = REPORT_NONE;
-	roll_call_hear(c, &answer);
+
+	fleet_receive(c, &answer);
 	verdict_note_answer(m, answer.has_follower ? &answer.follower : NULL);
-	c->notes[index].record = *news_goal(&answer.news);
+	c->notes[index].record = *channel_state_goal(&answer.state);
 	c->notes[index].is_old = answer.known_s == 0;
-	c->notes[index].has_turn = news_admits(&answer.news, &m->at);
+	c->notes[index].has_turn = channel_state_has_turn(&answer.state, &m->at);
 	return false;
 }
 
 /* Returns the message that lets this machine switch, or NULL. The caller frees it. */
-static char *turn_of(const struct roll_call *c, const struct verdict_machine *m)
+static char *turn_of(const struct fleet *c, const struct verdict_machine *m)
 {
-	struct message turn = {*c->channel, .news = c->news};
-	char *text = m->is_admitted && c->secret && news_is_open(&c->news) &&
-	                             record_equal(&c->news.trial, &c->tried)
+	struct message turn = {*c->channel, .state = c->state};
+	char *text = m->is_admitted && c->secret && channel_state_is_staged(&c->state) &&
+	                             record_equal(&c->state.staged, &c->tried)
 	                     ? malloc(MESSAGE_MAX)
 	                     : NULL;
 
 	if (!text)
 		return NULL;
-	turn.news.trial.machine = m->at;
-	record_sign(&turn.news.trial, c->channel, c->secret);
+	turn.state.staged.machine = m->at;
+	record_sign(&turn.state.staged, c->channel, c->secret);
 	message_write(&turn, text);
 	return text;
 }
 
-static int ask_machines(struct roll_call *c, enum roll_call_round round)
+static int ask_machines(struct fleet *c, enum fleet_round round)
 {
-	struct rollout_machine *asked = calloc(c->count + 1, sizeof(*asked));
+	struct fanout_target *asked = c->asked = calloc(c->count + 1, sizeof(*asked));
 	char body[MESSAGE_MAX];
 	size_t count = 0;
 
@@ -191,15 +191,15 @@ static int ask_machines(struct roll_call *c, enum roll_call_round round)
 		return DHT_ERR_MEMORY;
 	for (const struct verdict_machine *m = c->machines; m < c->machines + c->count; m++)
 		if (is_to_be_asked(c, m, round))
-			asked[count++] = (struct rollout_machine){m->at, .body = turn_of(c, m)};
-	message_write(&(struct message){*c->channel, .news = c->news}, body);
-	int err = rollout_ask(asked, count,
-		&(struct rollout_question){MESSAGE_ROUTE, c->channel->id,
-			round == ROLL_CALL_LISTEN ? NULL : body, c->near, take_answer, c});
+			asked[count++] = (struct fanout_target){m->at, .body = turn_of(c, m)};
+	message_write(&(struct message){*c->channel, .state = c->state}, body);
+	int err = fanout_ask(&(struct fanout_request){MESSAGE_ROUTE, c->channel->id,
+				     round == FLEET_LISTEN ? NULL : body, c->near, take_answer, c},
+		asked, count);
 	for (size_t i = 0; i < count; i++) {
 		size_t index = index_of(c, asked[i].at);
-		c->machines[index].is_silent = asked[i].report.state == REPORT_UNREACHABLE;
-		strcpy(c->notes[index].silence, asked[i].report.reason);
+		c->machines[index].is_silent = !asked[i].has_answered;
+		strcpy(c->notes[index].silence, asked[i].why_not);
 		free((void *)asked[i].body);
 	}
 	free(asked);
@@ -208,7 +208,7 @@ static int ask_machines(struct roll_call *c, enum roll_call_round round)
 
 /* ---- The result ---- */
 
-static struct report report_of(const struct roll_call *c, size_t index, enum verdict_state state)
+static struct report report_of(const struct fleet *c, size_t index, enum verdict_state state)
 {
 	const struct report *own = &c->machines[index].status.report;
 	struct report r = {.state = REPORT_WAITING};
@@ -232,7 +232,7 @@ static struct report report_of(const struct roll_call *c, size_t index, enum ver
 	return r;
 }
 
-static void count_holder(struct roll_call *c, size_t index)
+static void count_holder(struct fleet *c, size_t index)
 {
 	const struct record *goal = c->question.goal, *has = &c->notes[index].record;
 	struct verdict_machine *m = &c->machines[index];
@@ -242,16 +242,16 @@ static void count_holder(struct roll_call *c, size_t index)
 	c->silent += m->is_silent;
 	c->holders += has_goal;
 	c->has_tie = c->has_tie || (has_number && !has_goal && c->notes[index].is_old);
-	if (has_goal && goal->is_trial && c->notes[index].has_turn)
+	if (has_goal && goal->is_staged && c->notes[index].has_turn)
 		m->is_admitted = true;
 }
 
-static int sum_up(struct roll_call *c)
+static int sum_up(struct fleet *c)
 {
 	struct rollout *found = &c->followers;
 
 	rollout_fini(found);
-	c->question.goal = news_goal(&c->news);
+	c->question.goal = channel_state_goal(&c->state);
 	c->question.channel_age_s = c->since_s && c->began_s > c->since_s
 	                                    ? (uint64_t)(c->began_s - c->since_s)
 	                                    : 0;
@@ -278,7 +278,7 @@ static int sum_up(struct roll_call *c)
 	return 0;
 }
 
-int roll_call_take(struct roll_call *c, enum roll_call_round round)
+int fleet_poll(struct fleet *c, enum fleet_round round)
 {
 	int err = look_up(c), asked = ask_machines(c, round);
 
@@ -289,11 +289,12 @@ int roll_call_take(struct roll_call *c, enum roll_call_round round)
 	return err ? err : asked ? asked : summed;
 }
 
-bool roll_call_may_miss(const struct roll_call *c)
+bool fleet_may_miss(const struct fleet *c)
 {
 	struct dht_hash keys[RECORD_KEYS_MAX];
 	struct dht_answer *answers = NULL;
-	size_t count = c->silent ? record_newer_keys(c->channel, c->news.record.sequence, keys) : 0;
+	size_t count = c->silent ? record_newer_keys(c->channel, c->state.record.sequence, keys)
+	                         : 0;
 	bool may = count > 0 && dht_get(c->dht, keys, count, &answers) != 0;
 
 	for (size_t key = 0; answers && key < count; key++)
@@ -305,7 +306,7 @@ bool roll_call_may_miss(const struct roll_call *c)
 	return may;
 }
 
-void roll_call_fini(struct roll_call *c)
+void fleet_fini(struct fleet *c)
 {
 	rollout_fini(&c->followers);
 	free(c->machines);

@@ -8,47 +8,48 @@
  * that the fleet had before. That trial is still passed on, so that machines that have never
  * switched can tell that they have nothing to do.
  */
-#ifndef DHT_SHARE_CHANNEL_NEWS_H
-#define DHT_SHARE_CHANNEL_NEWS_H
+#ifndef DHT_SHARE_CHANNEL_CHANNEL_STATE_H
+#define DHT_SHARE_CHANNEL_CHANNEL_STATE_H
 
 #include "share/channel/record.h"
 
 /* Zeros: nothing is known. Each of the three may be missing. */
-struct news {
+struct channel_state {
 	struct record record; /* the newest ordinary one */
 	struct record before; /* that of record.previous, unless `record` is a rollback */
-	struct record trial;  /* one that is open, or that `record` has given up */
+	struct record staged; /* one that is open, or that `record` has given up */
 };
 
 /* Takes what is newer in `other`, and returns whether there was any. Of the records of one trial,
  * the one that names `self` wins. self may be NULL. */
-bool news_take(struct news *own, const struct news *other, const struct addr *self);
+bool channel_state_merge(
+	struct channel_state *own, const struct channel_state *other, const struct addr *self);
 
-bool news_equal(const struct news *a, const struct news *b);
+bool channel_state_equal(const struct channel_state *a, const struct channel_state *b);
 
-static inline bool news_is_open(const struct news *n)
+static inline bool channel_state_is_staged(const struct channel_state *n)
 {
-	return n->trial.sequence > n->record.sequence;
+	return n->staged.sequence > n->record.sequence;
 }
 
 /* The release that the fleet is heading for: that of the open trial, or else the newest. */
-static inline const struct record *news_goal(const struct news *n)
+static inline const struct record *channel_state_goal(const struct channel_state *n)
 {
-	return news_is_open(n) ? &n->trial : &n->record;
+	return channel_state_is_staged(n) ? &n->staged : &n->record;
 }
 
 /* Whether the open trial lets the machine at this address switch. */
-bool news_admits(const struct news *n, const struct addr *machine);
+bool channel_state_has_turn(const struct channel_state *n, const struct addr *machine);
 
 /* What a follower's link leads to. */
-struct news_current {
+struct channel_current {
 	uint32_t sequence; /* 0: nothing */
-	bool has_own_list; /* its list is that of news.record */
+	bool has_own_list; /* its list is that of state.record */
 };
 
 /* Returns the release that the follower is to have as its current one, or NULL if it is to leave
  * its link as it is. */
-const struct record *news_to_run(
-	const struct news *n, const struct addr *self, struct news_current current);
+const struct record *channel_state_to_run(
+	const struct channel_state *n, const struct addr *self, struct channel_current current);
 
 #endif

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/channel/history_fetch.h"
+
+#include <stdio.h>
+
+#include "share/channel/message.h"
+#include "share/peers/fanout.h"
+#include "share/peers/lookup.h"
+
+#define PAGES_MAX 40 /* enough for machines whose histories do not overlap */
+#define TOP       (RECORD_SEQUENCE_MAX + 1)
+
+struct paging {
+	struct history_fetch *fetch;
+	uint32_t below, next; /* of this page, and of the next; 0: no machine has more */
+	bool has_more[HISTORY_FETCH_MACHINES];
+};
+
+static bool take_state(void *arg, size_t index, const char *text, size_t len)
+{
+	struct paging *p = arg;
+	struct message answer;
+
+	p->has_more[index] = true;
+	if (text && message_read(&answer, text, len, p->fetch->channel))
+		history_add_state(&p->fetch->history, &answer.state);
+	return false;
+}
+
+static bool take_page(void *arg, size_t index, const char *text, size_t len)
+{
+	struct paging *p = arg;
+	struct history page = {0};
+
+	if (text)
+		history_read(&page, p->fetch->channel, text, len);
+	for (size_t i = 0; i < page.count; i++)
+		history_add(&p->fetch->history, &page.records[i]);
+	uint32_t lowest = page.count == HISTORY_PAGE ? page.records[page.count - 1].sequence : 0;
+	p->has_more[index] = lowest != 0 && lowest < p->below;
+	if (p->has_more[index] && lowest > p->next)
+		p->next = lowest;
+	return false;
+}
+
+/* Returns how many machines are worth another request, and moves them to the front. */
+static size_t drop_finished(const struct paging *p, struct fanout_target *machines, size_t count)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < count; i++)
+		if (p->has_more[i])
+			machines[kept++].at = machines[i].at;
+	return kept;
+}
+
+int history_fetch(struct history_fetch *f, struct dht *dht, size_t most)
+{
+	const struct dht_hash key = record_key(f->channel, RECORD_HOLDER, 0);
+	struct fanout_target machines[HISTORY_FETCH_MACHINES] = {0};
+	struct dht_answer *a = NULL;
+	struct paging p = {f, .next = TOP};
+	size_t count = 0;
+	char body[16];
+	int err = dht_get(dht, &key, 1, &a);
+
+	for (size_t i = 0; err == 0 && i < a->provider_count && count < most; i++)
+		if (a->providers[i].port != 0)
+			machines[count++].at = lookup_address(&a->providers[i]);
+	dht_answers_free(a, 1);
+	/* A machine with dht 0.5.0 has only its newest record. */
+	if (err == 0)
+		err = fanout_ask(&(struct fanout_request){MESSAGE_ROUTE, f->channel->id, NULL,
+					 f->near, take_state, &p},
+			machines, count);
+	f->silent = count;
+	count = drop_finished(&p, machines, count);
+	f->silent -= count;
+	for (int page = 0; err == 0 && count > 0 && page < PAGES_MAX; page++) {
+		p = (struct paging){f, .below = p.next};
+		snprintf(body, sizeof(body), "%u\n", p.below);
+		err = fanout_ask(&(struct fanout_request){HISTORY_ROUTE, f->channel->id, body,
+					 f->near, take_page, &p},
+			machines, count);
+		count = drop_finished(&p, machines, count);
+	}
+	return err;
+}
+
+void history_fetch_hand_over(const struct history_fetch *f, const struct addr *to)
+{
+	const struct neighbours only = {{{to->ip, 128}}, .count = 1};
+	char body[2 + HISTORY_PAGE * HISTORY_LINE + 1] = "0\n";
+
+	for (size_t at = 0; at < f->history.count; at += HISTORY_PAGE) {
+		history_write(
+			&f->history, f->history.records[at].sequence + 1, HISTORY_PAGE, body + 2);
+		(void)fanout_ask(&(struct fanout_request){HISTORY_ROUTE, f->channel->id, body,
+					 .near = &only},
+			&(struct fanout_target){.at = *to}, 1);
+	}
+}

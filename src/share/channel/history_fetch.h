@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* history_fetch: collects a channel's history (history.h) from the machines that hold its records.
+ * None need have all of it. The calling thread blocks. */
+#ifndef DHT_SHARE_CHANNEL_HISTORY_FETCH_H
+#define DHT_SHARE_CHANNEL_HISTORY_FETCH_H
+
+#include "share/channel/history.h"
+#include "share/peers/neighbours.h"
+
+#define HISTORY_FETCH_MACHINES 32 /* of a larger fleet, so many are drawn */
+
+struct history_fetch {
+	const struct channel *channel;
+	const struct neighbours *near;
+	struct history history; /* the result is added to it */
+	size_t silent;          /* machines that could not be asked */
+};
+
+/* Asks up to `most` machines. Returns 0 or an enum dht_error. */
+int history_fetch(struct history_fetch *f, struct dht *dht, size_t most);
+
+/* Brings the history to one machine's dht share. */
+void history_fetch_hand_over(const struct history_fetch *f, const struct addr *to);
+
+#endif

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * fanout: one short request to each of many machines, FANOUT_WIDTH at a time.
+ *
+ * In a large fleet some request is always lost. So a request that has no response after
+ * FANOUT_HEDGE_MS is sent again beside the first, up to FANOUT_TRIES times in all, and the first
+ * response counts. A request must therefore be safe to repeat.
+ *
+ * Only machines in the allowed networks are asked, because anybody may announce any address. The
+ * calling thread blocks.
+ */
+#ifndef DHT_SHARE_PEERS_FANOUT_H
+#define DHT_SHARE_PEERS_FANOUT_H
+
+#include "share/peers/neighbours.h"
+
+#define FANOUT_WIDTH    128
+#define FANOUT_MS       2500 /* timeout for one machine */
+#define FANOUT_HEDGE_MS 500
+#define FANOUT_TRIES    3
+#define FANOUT_TEXT_MAX 4096 /* a longer response is treated as none */
+#define FANOUT_WHY_MAX  128
+
+struct fanout_target {
+	struct addr at;
+	const char *body; /* replaces that of the request; or NULL */
+
+	/* The result. */
+	bool has_answered;
+	char why_not[FANOUT_WHY_MAX]; /* "" if it has answered, or take() had enough before */
+};
+
+struct fanout_request {
+	const char *route; /* the path is /v1/ROUTE/KEY */
+	const uint8_t *key;
+	const char *body; /* for a POST; NULL: a GET */
+	const struct neighbours *near;
+	/* Gets each response with its target's index, and no text for a 404. Returns true if no
+	 * more are needed. May be NULL. */
+	bool (*take)(void *arg, size_t index, const char *text, size_t len);
+	void *arg;
+};
+
+/* Returns 0 or DHT_ERR_MEMORY. */
+int fanout_ask(const struct fanout_request *r, struct fanout_target *targets, size_t count);
+
+#endif
