@@ -215,9 +215,11 @@ static int missing_fault(const struct release *r, struct fault *f)
 {
 	const struct item *named = NULL;
 
-	for (const struct item *it = r->items; it < r->items + r->count; it++)
+	for (size_t i = 0; i < r->count; i++) {
+		const struct item *it = &r->items[i];
 		if (is_missing(it) && (!named || (it->cause != 0 && named->cause == 0)))
 			named = it;
+	}
 	if (!named)
 		return f->status;
 	return fault_set(fault_because(f, named->cause), EXIT_PARTIAL, "missing", NULL,
