@@ -9,6 +9,7 @@
 #include "share/channel/fleet.h"
 #include "share/key_choice.h"
 #include "share/progress_table.h"
+#include "share/publish/advice.h"
 #include "sys/clock.h"
 #include "tools/session/connect.h"
 
@@ -63,8 +64,8 @@ static json_t *collect(struct session *s, struct subject *what, bool may_be_empt
 	dht_hash_format(&what->hash, text);
 	if (err != 0)
 		connect_fault(s, err);
-	else if (fleet->followers.count == 0 && channel_state_goal(&fleet->state)->sequence == 0 &&
-		 !may_be_empty)
+	else if (fleet->followers.count == 0 &&
+		 channel_state_goal(&fleet->view.state)->sequence == 0 && !may_be_empty)
 		fault_set(&s->console.fault, EXIT_NOT_FOUND, "nobody", NULL, "nobody has %s, or %s",
 			what->is_channel ? what->channel.text : text,
 			what->is_channel ? "follows it" : "is fetching it");
@@ -72,11 +73,20 @@ static json_t *collect(struct session *s, struct subject *what, bool may_be_empt
 		return NULL;
 	if (!what->is_channel)
 		return json_pack("{s:s}", "hash", text);
-	json_t *document = progress_table_channel(&what->channel, &fleet->state.record);
-	if (channel_state_is_staged(&fleet->state))
+	json_t *document = progress_table_channel(&what->channel, &fleet->view.state.record);
+	if (channel_state_is_staged(&fleet->view.state))
 		json_object_set_new(
-			document, "trial", progress_table_channel(NULL, &fleet->state.staged));
+			document, "trial", progress_table_channel(NULL, &fleet->view.state.staged));
 	return document;
+}
+
+static void tell_staged(const struct console *c, const struct channel_state *s)
+{
+	console_note(c,
+		"release %u%s has reached only the machines whose turn has come. If its dht "
+		"publish has ended, the fleet stays so.",
+		s->staged.sequence, record_is_revert(&s->staged) ? ", which leads back," : "");
+	advice_tell_commands(c, s);
 }
 
 /* Shows the machines, and again while `given` asks for that. Returns the exit status. */
@@ -84,7 +94,7 @@ static int show_rounds(struct session *s, const struct progress_args *given, str
 {
 	struct console *c = &s->console;
 	const struct rollout *found = &what->fleet.followers;
-	struct progress_table table = {c, what->is_channel ? &what->fleet.state : NULL,
+	struct progress_table table = {c, what->is_channel ? &what->fleet.view.state : NULL,
 		.is_live = progress_table_is_used(c) && isatty(STDOUT_FILENO) && !given->once,
 		.is_stream = given->watch};
 
@@ -100,12 +110,8 @@ static int show_rounds(struct session *s, const struct progress_args *given, str
 		if (goes_on)
 			poll(NULL, 0, clock_left_ms(next_ms));
 	}
-	if (channel_state_is_staged(&what->fleet.state))
-		console_note(c,
-			"release %u has reached only the machines whose turn has come. If its dht "
-			"publish has ended, the fleet stays so: run the same command to go on, or "
-			"dht publish --rollback",
-			what->fleet.state.staged.sequence);
+	if (channel_state_is_staged(&what->fleet.view.state))
+		tell_staged(c, &what->fleet.view.state);
 	size_t complete = rollout_count(found, REPORT_COMPLETE);
 	if (complete >= given->expected)
 		return EXIT_DONE;

@@ -83,13 +83,13 @@ static int check_args(struct publication *p, const struct invocation *v)
 			given->batch ? "--batch" : "--expect");
 	if (given->to && !given->rolls_back)
 		return fault_set(p->fault, EXIT_USAGE, "usage", NULL, "--to needs --rollback");
-	if (given->batch && !parse_batch(given->batch, &p->batch))
+	if (given->batch && !parse_batch(given->batch, &p->lead.batch))
 		return fault_set(p->fault, EXIT_USAGE, "usage",
 			"give a number of machines, or 1% to 100%",
 			"'%.200s' is not a value for --batch", given->batch);
 	for (size_t i = 0; i < given->ignored.count; i++)
 		if (strcmp(given->ignored.items[i], "unreachable") == 0)
-			p->fleet.question.ignores_unreachable = true;
+			p->fleet.view.question.ignores_unreachable = true;
 		else if (!parse_ignored(
 				 given->ignored.items[i], &p->ignored.networks[p->ignored.count++]))
 			return fault_set(p->fault, EXIT_USAGE, "usage",
@@ -130,20 +130,22 @@ static int find_channel(struct publication *p, const char *name)
 static void tell_published(const struct publication *p)
 {
 	const struct console *c = &p->session->console;
+	const struct plan *plan = &p->lead.plan;
 	char list[HASH_TEXT_MAX];
 
 	dht_hash_format(&p->list, list);
 	if (!console_json(c))
 		console_line(c, "%s", p->channel.text);
 	fflush(c->out);
-	console_note(c, "release %u is %sthe list %s%s", p->record.sequence,
-		p->is_new ? "" : "already ", list,
-		!p->record.is_staged ? ""
-		: p->is_new          ? ", in batches"
-				     : ": its batches go on");
-	if (p->record.is_staged)
+	const char *how = plan->is_new ? ", in batches" : ": its batches go on";
+	console_note(c, "release %u is %sthe list %s%s", plan->record.sequence,
+		plan->is_new ? "" : "already ", list, plan->record.is_staged ? how : "");
+	if (plan->step == PLAN_STAGE)
 		console_note(c, "if this command is interrupted, the fleet stays partly switched: "
-				"repeat it to go on, or use --rollback");
+				"repeat it to go on");
+	if (plan->step == PLAN_STAGE_REVERT)
+		console_note(c, "release %u leads back: only machines with other files switch",
+			plan->record.sequence);
 	if (p->fleet.followers.count == 0 && p->ignored.count == 0)
 		console_note(
 			c, "on each machine, run: dht follow %s FOLDER --service", p->channel.text);
@@ -156,7 +158,7 @@ static bool has_arrived(const struct publication *p)
 	const struct rollout *found = &p->fleet.followers;
 
 	for (size_t i = 0; i < found->count; i++)
-		if (found->machines[i].release == p->record.sequence)
+		if (found->machines[i].release == p->lead.plan.record.sequence)
 			return true;
 	return false;
 }
@@ -171,7 +173,7 @@ static int publish_and_tell(struct publication *p)
 	tell_published(p);
 	int status = p->given->wait_ms ? publication_await(p)
 	                               : render_document(c, publication_document(p), EXIT_DONE);
-	if (p->batch.number != 0)
+	if (p->lead.plan.record.is_staged)
 		return status;
 	if (p->folder && !has_arrived(p))
 		console_note(c,
@@ -192,7 +194,8 @@ static int publish_run(const struct invocation *v)
 	int status;
 
 	p.fleet = (struct fleet){
-		NULL, &p.channel, &p.near, &p.ignored, .question.expected = p.given->expected};
+		NULL, &p.channel, &p.near, &p.ignored, .view.question.expected = p.given->expected};
+	p.lead.wait_ms = p.given->wait_ms;
 	if (session_no_base(s, "dht publish") != 0 || check_args(&p, v) != 0 ||
 		find_channel(&p, v->argv[0]) != 0 ||
 		key_choice_make(p.given->key_file, &s->console) != 0 || connect_open(s) != 0) {
@@ -216,7 +219,7 @@ const struct subcommand cmd_publish = {
 	.summary = "make a folder the next release of a channel",
 	.notes = "It prints the channel, NAME@KEY, which 'dht follow' takes. That is no secret.\n"
 		 "Exit status with --wait: 0 all followers have switched, 7 not all in time.\n"
-		 "With --batch, the first failure stops the release, and undoes it.",
+		 "With --batch, the first failure stops the release, and leads back in batches.",
 	.options = {options, index_options},
 	.args_size = sizeof(struct publish_args),
 	.example = "dht publish llama /srv/models/next --wait 10m",

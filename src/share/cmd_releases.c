@@ -48,15 +48,17 @@ static const struct column columns[] = {
 	{0},
 };
 
-/* A trial is given up by any later record. Another release is given up if the next one passes over
- * it, because it had failed. */
+/* A staged release is given up by any later record, unless that closes it as the way back. Another
+ * release is given up if the next one passes over it, because it had failed. */
 static bool is_given_up(const struct record *r, const struct record *next)
 {
 	bool is_passed_over = next->sequence == r->sequence + 1 &&
 	                      !record_has_list(r, next->previous) &&
 	                      !record_has_list(r, next->list);
 
-	return r->is_staged || is_passed_over;
+	if (r->is_staged)
+		return !record_is_revert(r) || !record_has_list(r, next->list);
+	return is_passed_over;
 }
 
 static json_t *releases_json(const struct history *h)
@@ -66,10 +68,11 @@ static json_t *releases_json(const struct history *h)
 
 	for (const struct record *r = h->records; r < h->records + h->count; r++) {
 		json_t *row = progress_table_channel(NULL, r);
-		const char *state = r > h->records && is_given_up(r, r - 1) ? "given-up"
-		                    : r->is_staged                          ? "trial"
-		                    : has_current                           ? "earlier"
-		                                                            : "current";
+		const char *state = r->is_staged ? "trial" : "current";
+		if (r > h->records && is_given_up(r, r - 1))
+			state = "given-up";
+		else if (has_current)
+			state = "earlier";
 		has_current = has_current || !r->is_staged;
 		json_object_set_new(row, "state", json_string(state));
 		json_array_append_new(list, row);

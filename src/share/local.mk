@@ -69,10 +69,12 @@ libshare_la_SOURCES = \
 	src/share/follow/assemble_prune.c \
 	src/share/follow/assemble_space.c \
 	src/share/follow/command.c src/share/follow/command.h \
+	src/share/follow/course.c src/share/follow/course.h \
 	src/share/follow/follower.c src/share/follow/follower.h \
 	src/share/follow/follower_impl.h \
 	src/share/follow/follower_status.c \
 	src/share/follow/follower_steps.c \
+	src/share/follow/follower_switch.c \
 	src/share/follow/job.c src/share/follow/job.h \
 	src/share/follow/keep.c src/share/follow/keep.h \
 	src/share/follow/links.c src/share/follow/links.h \
@@ -116,10 +118,16 @@ libshare_la_SOURCES = \
 	src/share/progress/rollout.c src/share/progress/rollout.h \
 	src/share/progress/snapshot.h \
 	src/share/progress_table.c src/share/progress_table.h \
+	src/share/publish/advice.c src/share/publish/advice.h \
 	src/share/publish/batch.c src/share/publish/batch.h \
+	src/share/publish/batch_impl.h \
+	src/share/publish/batch_tally.c \
 	src/share/publish/contents.c \
+	src/share/publish/lead.c src/share/publish/lead.h \
+	src/share/publish/plan.c src/share/publish/plan.h \
 	src/share/publish/publication.h \
 	src/share/publish/signing.c \
+	src/share/publish/telling.c \
 	src/share/publish/waiting.c \
 	src/share/reload_signal.c src/share/reload_signal.h \
 	src/share/serve/agent.c src/share/serve/agent.h \

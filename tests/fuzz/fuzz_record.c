@@ -57,5 +57,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	size_t len = message_write(&m, text);
 	assert(len == 0 || message_read(&again, text, len, &m.channel));
 	assert(len == 0 || channel_state_equal(&again.state, &m.state));
+	assert(len == 0 || again.follower.command == m.follower.command);
+	assert(len == 0 || again.follower.has_failed_turn == m.follower.has_failed_turn);
+	assert(len == 0 || again.follower.record_s == m.follower.record_s);
 	return 0;
 }

@@ -22,7 +22,8 @@ USES = {
 # Of share, only these are pure.
 DECIDERS = ("line/member*.c", "line/rules.c", "line/roster.c", "peers/sources.c", "peers/pace.c",
             "peers/zone.c", "download/width.c", "follow/keep.c", "channel/channel_state.c",
-            "channel/history.c", "channel/record.c", "channel/verdict.c", "publish/batch.c")
+            "channel/history.c", "channel/record.c", "channel/verdict.c", "follow/course.c",
+            "publish/batch*.c", "publish/lead.c", "publish/plan.c")
 
 
 def main():

@@ -30,9 +30,12 @@ CHECKS = {
     "unhealthy": "14: the cluster does not get healthy",
     "not_whole": "16: a follower's link does not lead to exactly one release",
     "backwards": "16: it leads to an older release than before, or to none",
+    "no_failure": "16: a follower has gone back by itself from a release that has not failed there",
     "false_verdict": "18: status 0, though a follower that is up is not done",
     "too_early": "19: a second machine switches before the first has succeeded",
     "too_many": "19: more machines switch at a time than a batch has",
+    "too_many_down": "19: more than a batch is out of service, on the way forward or back",
+    "stays": "19: a release has failed in a machine's turn, and runs there again",
     "no_turn": "19: a machine has had a release that was given up, without a turn",
     "crash": "a program has ended unasked, or a sanitizer has found something",
 }
@@ -153,8 +156,8 @@ class Oracle:
     # ---- A follower ----
 
     def judge_link(self, link, before):
-        """before: the number that it has had. Returns its number and its release; None if the link
-        is wrong, or has changed meanwhile."""
+        """before: the lowest number that it may have. Returns its number and its release; None if
+        the link is wrong, or has changed meanwhile."""
         def target():
             return link.is_symlink() and os.readlink(link)
 

@@ -38,20 +38,34 @@ class Service(roles.Follower):
 
     def script(self):
         name, journal = self.machine.name, self.rollout.publisher.journal.path
-        return f"""set -e; label=$(cat $DHT_RELEASE/label)
+        return f"""set -e; journal={journal}; label=$(cat $DHT_RELEASE/label)
             bad=$(grep -x {name} $DHT_RELEASE/bad || :)
-            tell() {{ echo {name} $1 $DHT_SEQUENCE $label $DHT_LIST >>{journal}; }}
-            tell begins; sleep $(cat ~/slow); test ! -e ~/broken; test -z "$bad"; tell succeeds"""
+            tell() {{ echo {name} $1 $DHT_SEQUENCE $label $DHT_LIST >>$journal; }}
+            tell begins; sleep $(cat ~/slow)
+            if test -e ~/broken || test -n "$bad"; then tell fails; exit 1; fi; tell succeeds"""
 
     def command(self):
+        """It is called before each start, while no follower runs that could move the link."""
+        self.look()
+        if self.machine.job and self.release:
+            self.tell("crashes" if signal.SIGKILL in self.machine.job.hits else "stops")
         return [*super().command(), "--run", self.script()]
+
+    def tell(self, what):
+        self.rollout.publisher.journal.add(self.machine, what, self.sequence, self.release)
+
+    def lowest(self):
+        """After a turn the number may fall, and judge_fall() asks for the reason."""
+        return min(self.sequence, 1) if self.rollout.publisher.step.batch else self.sequence
 
     def look(self):
         with self.looking:
             before = self.sequence
             super().look()
             if self.sequence > before:
-                self.rollout.publisher.journal.add(self.machine, self.sequence, self.release)
+                self.tell("switches")
+            elif self.sequence < before:
+                verdicts.judge_fall(self, before)
 
     def is_done(self, number):
         return self.rollout.publisher.concluded >= number or self.machine.is_gone
@@ -68,8 +82,9 @@ class Pipeline(roles.ChannelPublisher):
     def __init__(self, rollout, rng):
         super().__init__(rollout, rng)
         self.journal = verdicts.Journal(pathlib.Path("journal").absolute())
-        self.rivalry, self.concluded, self.good, self.step = threading.Lock(), 0, None, None
-        self.outcomes = []
+        self.rivalry, self.concluded, self.good = threading.Lock(), 0, None
+        self.step, self.outcomes = plan.Step(), []
+        self.rivals = 0  # the second publisher's releases, when the last release was concluded
 
     def draw_step(self, number):
         names = [machine.name for machine in self.rollout.receivers]
@@ -149,8 +164,14 @@ class Pipeline(roles.ChannelPublisher):
 
     # ---- One release ----
 
-    def in_batches(self, release, trials):
-        """Returns the outcome. Adds the numbers that dht publish names for it to `trials`."""
+    def lead_back(self, machine):
+        """A second --rollback could undo the first, so the former folder resumes the way back."""
+        words = ["--batch", self.step.batch, "--wait", f"{REPEAT_SECONDS}s"]
+        if self.run(machine, None, ["--rollback", *words])[0] != 0:
+            self.repeat(lambda: self.has_brought(self.good, words))
+
+    def in_batches(self, release, course):
+        """Returns the outcome, and fills in the verdicts.Course."""
         step, machine, is_interrupted = self.step, self.machine, False
 
         def interrupts():
@@ -163,12 +184,13 @@ class Pipeline(roles.ChannelPublisher):
         def attempt():
             nonlocal machine
             if is_interrupted and step.then == "rollback":
-                self.run(machine, None, ["--rollback", "--wait", f"{REPEAT_SECONDS}s"])
+                self.lead_back(machine)
                 return "rolled_back"
+            course.publishers += 1
             status, said = self.run(machine, release, [
                 "--batch", step.batch, "--wait", f"{self.wait_seconds()}s"], interrupts)
             if status in (0, 7) and said.get("changed"):
-                trials.add(said["sequence"])
+                course.staged.add(said["sequence"])
             if status == 0:
                 return "continued" if is_interrupted else "batches"
             if "undoneBy" in said:
@@ -184,14 +206,17 @@ class Pipeline(roles.ChannelPublisher):
         words = ["--wait", f"{REPEAT_SECONDS}s"]
         if not self.concluded:
             words += ["--first", "--expect", max(1, len(self.rollout.receivers) - len(self.gone()))]
-        status, _ = self.run(self.machine, self.good, words)
+        return self.has_brought(self.good, words)
+
+    def has_brought(self, release, words):
+        status, _ = self.run(self.machine, release, words)
         return status == 0 or len(self.gone()) == len(self.rollout.receivers)
 
     def see_through(self, release):
         note(self.step)
-        trials, outcome, others = set(), "at_once", len(self.rollout.others)
+        course, outcome = verdicts.Course(now(), len(self.journal.events())), "at_once"
         if self.step.batch:
-            outcome = self.in_batches(release, trials)
+            outcome = self.in_batches(release, course)
         elif self.concluded:
             self.run(self.machine, release, ["--wait", f"{self.wait_seconds()}s"])
         if outcome in ("at_once", "batches", "continued"):
@@ -199,9 +224,10 @@ class Pipeline(roles.ChannelPublisher):
         self.outcomes.append(str(outcome))
         with self.rivalry:
             self.repeat(self.make_sure)
+            course.had_rival = len(self.rollout.others) > self.rivals
+            self.rivals = len(self.rollout.others)
             if self.step.batch:
-                verdicts.judge_batches(self.rollout, release, self.step, trials,
-                                       had_rival=len(self.rollout.others) > others)
+                verdicts.judge_batches(self.rollout, release, self.step, course)
             for receiver in self.rollout.receivers.values():
                 receiver.look()
             self.concluded = release.number

@@ -80,8 +80,8 @@ class PlantedPipeline(Planted):
                 is_faulty = command and self.concluded
                 return super().command(command(self, words) if is_faulty else words)
 
-            def in_batches(self, release, trials):
-                outcome = super().in_batches(release, trials)
+            def in_batches(self, release, course):
+                outcome = super().in_batches(release, course)
                 if after:
                     after(self, release)
                 return outcome
@@ -104,6 +104,16 @@ def _batch(size):
         at = words.index("--batch")
         return [*words[:at], *["--batch", size] * bool(size), *words[at + 2:]]
     return command
+
+
+def _roll_back_at_once(publisher, words):
+    return _batch(None)(publisher, words) if "--rollback" in words else words
+
+
+def _fail_unseen(script):
+    """When the oracle has seen its link, the command fails without a word in the journal."""
+    return script.replace("tell begins;", """tell begins; if test $DHT_SEQUENCE = 2; then
+        until grep -q "m1 switches 2" $journal; do sleep 0.1; done; exit 1; fi;""")
 
 
 def _run_without_turn(publisher, release):
@@ -152,9 +162,12 @@ PLANTED = dict(
     unhealthy=Planted(at_end=lambda rollout: rollout.bed.servers[1].service.end(), servers=3),
     not_whole=PlantedLink(lambda folder: (folder / "current/more").touch()),
     backwards=PlantedLink(_go_back),
+    no_failure=PlantedPipeline(Step("1"), script=_fail_unseen),
     false_verdict=PlantedPipeline(
         Step(), script=lambda text: f"test $DHT_SEQUENCE = 2 && exit; {text}"),
     too_early=PlantedPipeline(Step("2"), _batch(None)),
     too_many=PlantedPipeline(Step("1"), _batch(3)),
+    too_many_down=PlantedPipeline(Step("1", then="rollback", interrupt_at=3), _roll_back_at_once),
+    stays=PlantedPipeline(Step("1", ("m1",)), script=lambda text: f"({text}) || {{ {text}; }}"),
     no_turn=PlantedPipeline(Step("2", ("m1", "m2", "m3", "m4")), after=_run_without_turn),
     crash=Planted(at_end=lambda rollout: os.kill(rollout.origin.service.pid, signal.SIGKILL)))

@@ -263,8 +263,12 @@ class Follower(Receiver):
         return [lab.DHT, "follow", self.rollout.publisher.signer.channel, self.folder,
                 "--limit-rate", self.rate, "--keep", self.keep]
 
+    def lowest(self):
+        """The lowest number that its link may have now."""
+        return self.sequence
+
     def look(self):
-        if found := self.rollout.oracle.judge_link(self.folder / "current", self.sequence):
+        if found := self.rollout.oracle.judge_link(self.folder / "current", self.lowest()):
             self.sequence, self.release = found
             self.has = self.release.number
 

@@ -31,6 +31,7 @@ class Span:
     name: str
     victim: object
     excuse: str
+    begin: float
     end: float = math.inf
 
 
@@ -86,6 +87,12 @@ class Rollout:
         hosts = (machine, self.origin, *self.bed.servers)
         return {span.excuse for span in self.spans if span.end > since and span.victim in hosts}
 
+    def silence(self, machine, since):
+        """The seconds since then in which faults may have silenced this machine's follower."""
+        return sum(max(0, min(span.end, now()) - max(span.begin, since)) for span in self.spans
+                   if span.victim is machine and
+                   (span.excuse == "outage" or span.name == "stop_fetch"))
+
     def await_origin(self, releases):
         """Waits until the servers list the origin for all files of the last of these."""
         if self.publisher.announces and releases:
@@ -103,7 +110,7 @@ class Rollout:
             if victim in self.receivers and victim.is_gone:
                 return
             note(f"FAULT {name} at {victim.name} for {seconds} s")
-            self.spans.append(span := Span(name, victim, fault.excuse))
+            self.spans.append(span := Span(name, victim, fault.excuse, now()))
             for _ in fault.act(self, victim, rng):
                 begun.append(name)
                 time.sleep(seconds)

@@ -33,7 +33,11 @@ MODULES = {
                        "tools/common/text",
     "channel/verdict": "",
     "follow/keep": "",
+    "follow/course": "share/channel/channel_state share/channel/verdict",
     "publish/batch": "share/channel/verdict",
+    "publish/plan": "share/channel/verdict share/publish/batch_tally",
+    "publish/lead": "share/channel/verdict share/publish/batch share/publish/batch_tally "
+                    "share/publish/plan",
 }
 
 HERE = pathlib.Path(__file__).resolve().parent

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Machines on loopback addresses that publish and follow channels, and a channel's records as
 dht-share-http(7) describes them."""
+import contextlib
 import ctypes
 import ctypes.util
 import hashlib
@@ -46,7 +47,8 @@ class Signer:
                                      self.secret)
         return signature.raw + fields + place
 
-    def trial(self, sequence, listed, machine, **more):
+    def staged(self, sequence, listed, machine, **more):
+        """machine: the address and port that it gives a turn; with the port 0, none."""
         place = ipaddress.ip_address(f"::ffff:{machine[0]}").packed + struct.pack(">H", machine[1])
         return self.record(sequence, listed, place=place, **more)
 
@@ -55,6 +57,13 @@ class Signer:
 
     def key(self, number, role=HOLDER):
         return hashlib.sha256(self.id + struct.pack(">BI", role, number)).hexdigest()[:48]
+
+
+def fill(folder):
+    """Leaves no space on the folder's disk."""
+    with contextlib.suppress(OSError), open(folder / "filler", "wb", 0) as filler:
+        while True:
+            filler.write(bytes(65536))
 
 
 def contents(folder):
@@ -120,9 +129,10 @@ class Node(testbed.Machine):
         self.test.assertEqual(process.returncode, status, text + notes)
         return json.loads(text)
 
-    def sign(self, *arguments):
+    def sign(self, *arguments, form=None, **more):
         """Starts dht publish, for its messages."""
-        return self.start("publish", "model", "--signing-key", self.test.key, *arguments)
+        return self.start(*(("-o", form) if form else ()), "publish", "model", "--signing-key",
+                          self.test.key, *arguments, **more)
 
     def sequence(self):
         return int(os.readlink(self.current)[9:].split("-")[0]) if self.current.exists() else 0

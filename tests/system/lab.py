@@ -136,14 +136,14 @@ def wait_for(condition, what, seconds=PATIENCE):
         time.sleep(max(0.01, min(4 * (now - began), 0.2)))
 
 
-def released(since):
+def released(since, before=(sys.maxsize,)):
     """The folder DHT_RELEASED, with the programs of an earlier version. Skips the case if there is
-    none, or if it is older than `since`, such as (0, 3)."""
+    none, if it is older than `since`, such as (0, 3), or if it is not older than `before`."""
     if "DHT_RELEASED" not in os.environ:
         raise unittest.SkipTest("DHT_RELEASED names no earlier version")
     folder = pathlib.Path(os.environ["DHT_RELEASED"])
     version = subprocess.check_output([folder / "dht", "--version"], text=True).split()[1]
-    if tuple(map(int, version.split("."))) < since:
+    if not since <= tuple(map(int, version.split("."))) < before:
         raise unittest.SkipTest(f"version {version} does not have what this case needs")
     return folder
 

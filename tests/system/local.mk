@@ -53,6 +53,8 @@ gate_tests = \
 scenario_tests = \
 	tests/system/test_bulk.py \
 	tests/system/test_batches.py \
+	tests/system/test_way_back.py \
+	tests/system/test_batches_mixed.py \
 	tests/system/test_verdict.py \
 	tests/system/test_channel_records.py \
 	tests/system/test_channels.py \
@@ -127,6 +129,7 @@ system_tests += $(gate_tests) $(scenario_tests)
 
 EXTRA_DIST += tests/system/released
 EXTRA_DIST += $(gate_tests) $(scenario_tests) $(browser_tests) $(others_tests) \
+	tests/system/batches.py \
 	tests/system/browser.py \
 	tests/system/channels.py \
 	tests/system/crash.py \

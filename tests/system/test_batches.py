@@ -1,59 +1,16 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""dht publish --batch stops a bad release at the first machine (promise 19), and dht releases."""
+"""dht publish --batch stops a bad release at the canary (promise 19), and dht releases.
+
+test_way_back.py has what follows a failure, and test_batches_mixed.py has earlier versions."""
 import json
 import os
 import shutil
 import signal
 
 import lab
-from channels import ChannelsTest, Node, Signer, write
-from machines import NEAR
+from batches import BatchTest
+from channels import NOW, Node, Signer, write
 from testbed import PORT
-
-
-class BatchTest(ChannelsTest):
-    """The command notes its start and end. It waits while there is a file `hold`, and fails for a
-    release that has a file named after its machine, or `bad`, and while there is a file `fails`."""
-
-    def setUp(self):
-        super().setUp()
-        self.log, self.hold, self.fails = (self.folder / name for name in ("log", "hold", "fails"))
-        self.log.touch()
-
-    def follow(self, node):
-        return node.follow("--run", f"""echo {node.ip} $DHT_SEQUENCE start >>{self.log}
-            while test -e {self.hold}; do sleep 0.05; done
-            ! ls $DHT_RELEASE/bad 2>/dev/null && test ! -e $DHT_RELEASE/{node.ip} &&
-            test ! -e {self.fails} && echo {node.ip} $DHT_SEQUENCE end >>{self.log}""")
-
-    def fleet(self, count, **more):
-        """Returns machines at release 1, with an empty log."""
-        nodes, self.first = [self.follow(Node(self, **more)) for _ in range(count)], {"a": b"1"}
-        self.origin.publish(*self.WAIT, "--expect", count, files=self.first)
-        self.log.write_text("")
-        return nodes
-
-    def events(self, sequence):
-        rows = (line.split() for line in self.log.read_text().splitlines())
-        return [(ip, what) for ip, number, what in rows if number == str(sequence)]
-
-    def started(self, sequence):
-        return {ip for ip, _ in self.events(sequence)}
-
-    def held(self, nodes, *options):
-        """Begins release 2. Returns the publisher and the first machine, whose command waits."""
-        self.hold.touch()
-        write(self.origin.source, {"a": b"2"})
-        publisher = self.origin.sign(self.origin.source, "--batch", 2, *self.WAIT, *options)
-        ip, = lab.wait_for(lambda: self.started(2), "the first machine switches")
-        for node in nodes:
-            self.row(node, "command is running" if node.ip == ip else "waits for its turn")
-        return publisher, next(node for node in nodes if node.ip == ip)
-
-    def releases(self, form="json"):
-        run = lab.dht("-S", self.server.address, "-o", form, "releases", "--neighbours", NEAR,
-                      self.channel)
-        return json.loads(run.stdout).get("releases") if form == "json" else run.stdout
 
 
 class Batches(BatchTest):
@@ -72,141 +29,104 @@ class Batches(BatchTest):
         self.origin.publish("--rollback", "--batch", 3, *self.WAIT)
         self.have(nodes, self.first)
 
-    def test_a_bad_release_stops_at_the_first_machine(self):
+    def test_a_bad_release_stops_at_the_canary(self):
         nodes = self.fleet(4)
-        write(self.origin.source, {"bad": b""})
-        notes = self.ends(self.origin.sign(self.origin.source, "--batch", 2, *self.WAIT), 7)
-        ip, = self.started(2)
-        self.assertRegex(notes, rf"{ip} is not done: failed: .*status 1: /.*/bad\n")
-        self.assertEqual((self.events(3), self.states()),
-                         ([(ip, "start"), (ip, "end")], {node.ip: "complete" for node in nodes}))
-        self.assertEqual([node.sequence() for node in nodes],
-                         [3 if node.ip == ip else 1 for node in nodes])
-        self.have(nodes, self.first)
+        notes = self.ends(self.stage({"bad": b""}, batch=2), 7)
+        canary, *others = self.in_order(nodes)
+        self.assertRegex(notes, rf"{canary.ip} is not done: failed: .*status 1: /.*/bad\n")
+        self.assertIn(f"{canary.ip} has failed in its turn: release 3 leads back\n", notes)
+        self.assertEqual(self.runs(canary), ["2 start", "1 start", "1 end"])
+        self.settled(nodes, self.first)
+        self.assertEqual([node.sequence() for node in nodes], [1] * 4)
         self.assertRegex(self.releases("table"), r"3 .* current\n +2 .* given-up\n +1 .* earlier")
         self.origin.publish("--rollback", status=5)
-        # Neither a restart nor the next trial makes the others catch up with release 3.
+        # Neither a restart nor the next staged release makes a machine catch up with release 3.
         for node in nodes:
-            node.switch_off()
-            node.serve()
-            self.follow(node)
+            self.reboot(node)
         self.origin.publish("--batch", 4, *self.WAIT, files={"a": b"4"})
-        self.assertEqual(self.started(3), {ip})
+        self.assertEqual([self.runs(node) for node in others], [["4 start", "4 end"]] * 3)
+        self.assertEqual(self.started(3), set())
 
     def test_a_later_failure_leads_all_back_that_had_switched(self):
         nodes = self.fleet(3)
-        publisher, first = self.held(nodes)
-        others = [node for node in nodes if node is not first]
+        publisher, canary = self.held(nodes)
+        others = [node for node in nodes if node is not canary]
         publisher.kill()
-        self.hold.unlink()
-        # Another trial replaces this one. The first machine stays where it is until its turn.
+        self.hold(2).unlink()
+        self.row(canary, state="complete")
+        # Another staged release replaces this one. The canary stays where it is until its turn.
         result = self.origin.publish("--batch", 1, *self.WAIT, status=7,
                                      files={node.ip: b"" for node in others})
-        self.assertEqual((result["sequence"], result["undoneBy"]), (3, 4))
-        for node in nodes:
-            self.row(node, state="complete")
-        self.have(nodes, self.first)
-        self.assertEqual(self.started(4), {first.ip} | self.started(3))
+        # The way back is staged if the failed machine is still restarting when it begins.
+        self.assertIn((result["sequence"], result["undoneBy"]), ((3, 4), (3, 5)))
+        self.settled(nodes, self.first)
+        self.assertEqual((self.started(4), self.started(5)), ({canary.ip}, set()))
+        self.assertEqual(self.most_down(), 1)
 
-    def test_a_timeout_and_a_machine_that_dies_in_its_turn_undo_too(self):
+    def test_a_machine_that_dies_in_its_turn_and_a_timeout_revert_too(self):
         nodes = self.fleet(2)
-        publisher, first = self.held(nodes)
-        first.switch_off()
-        self.hold.unlink()
-        self.assertIn(f"{first.ip} has failed in its turn", self.ends(publisher, 7))
+        publisher, canary = self.held(nodes)
+        canary.switch_off()
+        self.assertIn(f"{canary.ip} has failed in its turn", self.ends(publisher, 7))
         write(self.origin.source, {"a": b"4"})
-        self.assertIn("the time is over", self.ends(self.origin.sign(
-            self.origin.source, "--batch", 1, "--wait", "1ms"), 7))
-        first.serve()
-        self.row(self.follow(first), state="complete", sequence=5)
-        self.have(nodes, self.first)
+        self.assertIn("release 4 is given up, because the time is over", self.ends(
+            self.origin.sign(self.origin.source, "--batch", 1, "--wait", "1ms"), 7))
+        self.reboot(canary)
+        self.settled(nodes, self.first)
+        self.assertEqual(self.rows(), [[canary.ip, *run.split()]
+                                       for run in ("2 start", "1 start", "1 end")])
 
     def test_without_the_publisher_the_fleet_stays_and_another_goes_on(self):
         nodes = self.fleet(3)
-        publisher, first = self.held(nodes)
+        publisher, canary = self.held(nodes)
         publisher.kill()
         self.origin.switch_off()
-        self.hold.unlink()
-        first.switch_off()
-        first.serve()
-        self.row(self.follow(first), state="complete", sequence=2)
+        self.hold(2).unlink()
+        self.row(canary, state="complete")
+        self.row(self.reboot(canary), state="complete", sequence=2)
         new = self.follow(Node(self))
         self.row(new, "waits for its turn", sequence=1)
         self.assertEqual(json.loads(self.progress().stdout)["trial"]["sequence"], 2)
         self.assertIn("the fleet stays so", self.progress(form="table").stderr)
         self.assertEqual(new.metrics()[f'dht_share_channel_trial{{channel="{self.channel}"}}'], 2)
-        self.assertEqual(self.started(2), {first.ip})
+        self.assertEqual(self.started(2), {canary.ip})
         result = Node(self).publish("--batch", 1, *self.WAIT, files={"a": b"2"})
         self.assertEqual((result["sequence"], result["changed"]), (2, False))
         self.have([*nodes, new], {"a": b"2"})
 
-    def test_a_command_that_would_succeed_at_its_second_try_has_failed(self):
+    def test_a_rollback_reverts_a_staged_release_that_was_left(self):
         nodes = self.fleet(2)
-        publisher, first = self.held(nodes)
+        publisher, canary = self.held(nodes)
         publisher.kill()
-        self.fails.touch()
-        self.hold.unlink()
-        self.reads(first.follower, "status 1\n")
-        self.fails.unlink()
-        # The follower has gone on: it has repaired the release, which it checks every few seconds.
-        (first.current / "a").unlink()
-        lab.wait_for((first.current / "a").exists, "the repair")
-        self.origin.publish(self.origin.source, "--batch", 1, *self.WAIT, status=7)
-        self.assertEqual(self.events(2), [(first.ip, "start")])
-
-    def test_the_way_back_is_what_the_fleet_has_when_the_trial_fails(self):
-        nodes = self.fleet(2)
-        for arrives, wanted in ((False, self.first), (True, {"a": b"5"})):
-            for node in nodes:
-                node.follower.send_signal(signal.SIGSTOP)
-            source = self.origin.shared / f"{arrives}"
-            write(source, wanted if arrives else {"a": b"2"})
-            self.origin.publish(source)
-            if not arrives:
-                shutil.rmtree(source)
-            write(self.origin.source, {"bad": b""})
-            publisher = self.origin.sign(self.origin.source, "--batch", 1, *self.WAIT)
-            publisher.stdout.readline()
-            for node in nodes:
-                node.follower.send_signal(signal.SIGCONT)
-            self.ends(publisher, 7)
-            for node in nodes:
-                self.row(node, state="complete")
-            self.have(nodes, wanted)
-
-    def test_a_rollback_undoes_a_trial_that_was_left(self):
-        nodes = self.fleet(2)
-        publisher, first = self.held(nodes)
-        publisher.kill()
-        self.hold.unlink()
+        self.hold(2).unlink()
         self.assertEqual(self.origin.publish("--rollback", *self.WAIT)["sequence"], 3)
-        self.assertEqual(self.started(3), {first.ip})
+        self.assertEqual(self.started(3), {canary.ip})
         self.have(nodes, self.first)
 
-    def test_an_ordinary_release_overtakes_a_trial(self):
+    def test_an_ordinary_release_overtakes_a_staged_one(self):
         nodes = self.fleet(2)
         publisher, _ = self.held(nodes)
         other = Node(self)
         other.publish(files={"a": b"3"})
         self.assertIn("overtaken", self.ends(publisher, 1))
-        self.hold.unlink()
+        self.hold(2).unlink()
         other.publish(other.source, *self.WAIT)
         self.have(nodes, {"a": b"3"})
 
     def test_no_forged_replayed_or_foreign_record_lets_a_machine_switch(self):
         nodes = self.fleet(2)
-        publisher, first = self.held(nodes)
+        publisher, canary = self.held(nodes)
         publisher.kill()
-        node, = (node for node in nodes if node is not first)
+        node, = (node for node in nodes if node is not canary)
         path, signer = f"/v1/channel/{self.signer.id.hex()}", self.signer
-        turn = bytes.fromhex(json.loads(first.ask(path)[1])["trial"])
+        turn = bytes.fromhex(json.loads(canary.ask(path)[1])["trial"])
         listed, place = turn[76:108].hex(), (node.ip, PORT)
-        own = signer.trial(2, listed, place, time=int.from_bytes(turn[68:76], "big"))
-        for trial, status in ((turn, 200), (signer.trial(1, listed, place), 200),
-                              (turn[:140] + own[140:], 400), (signer.record(2, listed), 400),
-                              (Signer().trial(2, listed, place, channel_id=signer.id), 400),
-                              (Signer("other", signer.seed).trial(2, listed, place), 400)):
-            self.assertEqual(node.ask(path, signer.message(trial, "trial"))[0], status)
+        own = signer.staged(2, listed, place, time=int.from_bytes(turn[68:76], "big"))
+        for staged, status in ((turn, 200), (signer.staged(1, listed, place), 200),
+                               (turn[:140] + own[140:], 400), (signer.record(2, listed), 400),
+                               (Signer().staged(2, listed, place, channel_id=signer.id), 400),
+                               (Signer("other", signer.seed).staged(2, listed, place), 400)):
+            self.assertEqual(node.ask(path, signer.message(staged, "trial"))[0], status)
         for record in (turn, turn[:140]):
             self.assertEqual(node.ask(path, signer.message(record))[0], 400)
         self.assertNotEqual(json.loads(node.ask(path)[1])["trial"][280:], own[140:].hex())
@@ -227,30 +147,176 @@ class Batches(BatchTest):
         self.have(nodes, {"a": b"2"})
 
 
-class GoingLast(BatchTest):
-    def goes_last(self, last):
-        self.row(self.follow(last))
-        self.fleet(2)
-        write(self.origin.source, {"bad": b""})
-        self.assertIn(f"{last.ip} will switch last", self.ends(self.origin.sign(
-            self.origin.source, "--batch", 2, *self.WAIT), 7))
-        self.assertNotIn(last.ip, self.started(2))
-        self.origin.publish("--batch", 2, *self.WAIT, files={"a": b"4"})
-        self.assertEqual(self.events(4)[4:], [(last.ip, "start"), (last.ip, "end")])
+class Order(BatchTest):
+    def test_the_canary_has_a_command(self):
+        plain = self.followers(3)
+        *_, checked = self.begin([*plain, self.follow(Node(self))])
+        self.hold(2).touch()
+        checked.follower.send_signal(signal.SIGSTOP)
+        publisher = self.stage(self.second, batch=2)
+        for node in plain:
+            self.row(node, "waits for its turn")
+        checked.follower.send_signal(signal.SIGCONT)
+        self.in_turn([*plain, checked], 2)
+        self.hold(2).unlink()
+        self.ends(publisher)
 
-    def test_a_follower_without_dht_share(self):
+    def test_a_machine_that_fails_already_goes_first(self):
+        *healthy, broken = self.fleet(3)
+        self.origin.publish(files={broken.ip: b""})
+        self.settled(healthy, {broken.ip: b""})
+        self.row(broken, state="failed", sequence=2)
+        notes = self.ends(self.stage({"a": b"3"}))
+        self.assertIn(f"the command of {broken.ip} is failing already", notes)
+        self.assertEqual(self.events(3)[:2], [(broken.ip, "start"), (broken.ip, "end")])
+
+    def test_a_follower_without_dht_share_goes_last(self):
         node = Node(self, serves=False)
         node.ip = "127.0.0.1"  # the address that it sends from
         self.goes_last(node)
 
-    def test_a_follower_of_the_last_release(self):
-        node = Node(self, program=lab.released((0, 5)) / "dht")
-        self.goes_last(node)
-        self.origin.publish("--batch", 2, *self.WAIT, files={node.ip: b""}, status=7)
-        self.row(node, state="complete", sequence=6)
-        self.have([node], {"a": b"4"})
-        self.assertRegex(self.releases("table"), r"6 .* current\n +5 .* given-up\n +4 .* earlier")
-        self.assertEqual(self.origin.publish("--rollback")["list"], self.releases()[-1]["list"])
+
+class Check(BatchTest):
+    """Nobody switches while the rollout could not finish, and the publisher says why."""
+
+    def waits(self, ready, message, *options):
+        """Returns the publisher, when it has said this and these machines have the files."""
+        publisher = self.stage(self.second, *options)
+        self.reads(publisher, f"no machine gets a turn {message}")
+        for node in ready:
+            self.row(node, "waits for its turn")
+        self.goes_on(ready[0])
+        self.assertEqual(self.rows(), [])
+        return publisher
+
+    def test_an_unreachable_machine(self):
+        *ready, node = self.fleet(3)
+        node.switch_off()
+        publisher = self.waits(ready, f"while {node.ip} is unreachable: repair it, or repeat this "
+                                      "with --ignore unreachable")
+        self.origin.publish(self.origin.source, "--batch", 1, *self.WAIT, "--ignore", "unreachable")
+        self.have(ready, self.second)
+        self.assertIn("overtaken", self.ends(publisher, 1))
+
+    def test_a_stopped_follower(self):
+        ready, node = self.fleet(2)
+        self.stop(node)
+        self.row(node, state="interrupted")
+        publisher = self.waits([ready], f"while {node.ip} has no running follower: repair it, or "
+                                        f"repeat this with --ignore {node.ip}")
+        self.follow(node)
+        self.ends(publisher)
+
+    def test_a_machine_that_cannot_get_the_files(self):
+        ready, node = self.fleet(2)
+        self.stop(node)
+        self.row(self.follow(node, "--min-free", "100%"), state="complete")
+        # A machine that is still fetching holds nobody up, so the other one must not be faster.
+        ready.follower.send_signal(signal.SIGSTOP)
+        publisher = self.stage(self.second)
+        self.row(node, "--min-free")
+        ready.follower.send_signal(signal.SIGCONT)
+        self.reads(publisher, f"no machine gets a turn while {node.ip} cannot get the files")
+        self.row(ready, "waits for its turn")
+        self.goes_on(ready)
+        self.assertEqual(self.rows(), [])
+        self.stop(node)
+        self.follow(node)
+        self.ends(publisher)
+
+    def test_fewer_machines_than_expected(self):
+        publisher = self.waits(self.fleet(2), "while too few follow the channel: 2 of 3 expected",
+                               "--expect", 3)
+        node = self.follow(Node(self))
+        self.ends(publisher)
+        self.have([node], self.second)
+
+    def test_a_directory_that_has_just_restarted(self):
+        self.use_server()
+        self.origin = Node(self)
+        (node,) = self.fleet(1)
+        # This record is from 1970, so the server has started after the channel began.
+        node.ask(f"/v1/channel/{self.signer.id.hex()}",
+                 self.signer.message(self.signer.record(2, self.releases()[0]["list"], time=1)))
+        self.row(node, state="complete", sequence=2)
+        self.log.write_text("")
+        self.waits([node], "for up to 75 s, because a dht server has just restarted").kill()
+        self.stage(self.second, "--expect", 1)
+        node.reaches(3)
+
+
+class Publishers(BatchTest):
+    def staged_at(self, node):
+        """The time in the machine's staged record."""
+        text = node.ask(f"/v1/channel/{self.signer.id.hex()}")[1]
+        return int.from_bytes(bytes.fromhex(json.loads(text)["trial"])[68:76], "big")
+
+    def test_the_newest_takes_over_and_counts_the_turn_that_is_running(self):
+        nodes = self.fleet(4)
+        older, canary = self.held(nodes)
+        other = Node(self)
+        write(other.source, self.second)
+        newer = other.sign(other.source, "--batch", 1, *self.WAIT)
+        self.assertIn("has overtaken this one, and leads the fleet", self.ends(older, 1))
+        self.goes_on(canary)
+        self.assertIs(self.in_turn(nodes, 2), canary)
+        self.hold(2).unlink()
+        self.ends(newer)
+        self.assertEqual([self.runs(node) for node in nodes], [["2 start", "2 end"]] * 4)
+        self.assertEqual(self.most_down(), 1)
+
+    def test_of_two_that_begin_in_the_same_second_one_gives_way(self):
+        """Each finds a staged record from the future, and takes the second after it. Meanwhile the
+        machine that the other publisher talks to is off."""
+        nodes, publishers = self.fleet(2), []
+        write(self.origin.source, self.second)
+        listed = lab.dht("index", self.origin.source).stdout.strip()
+        staged = self.signer.staged(2, listed, ("192.0.2.1", 0),
+                                    previous=bytes.fromhex(self.releases()[0]["list"]))
+        for node in nodes:
+            node.ask(f"/v1/channel/{self.signer.id.hex()}", self.signer.message(staged, "trial"))
+            self.row(node, "waits for its turn")
+        self.origin.switch_off()
+        self.hold(2).touch()
+        for node, other in (nodes, reversed(nodes)):
+            other.switch_off()
+            self.reboot(node)
+            publisher = Node(self, serves=False).sign("--list", listed, "--batch", 1, *self.WAIT)
+            self.reads(publisher, f"{other.ip}: unreachable")
+            publisher.send_signal(signal.SIGSTOP)
+            publishers.append(publisher)
+            self.assertEqual(self.staged_at(node), NOW + 1)
+        self.reboot(nodes[0])
+        for publisher in publishers:
+            publisher.send_signal(signal.SIGCONT)
+        loser, = lab.wait_for(lambda: [one for one in publishers if one.poll() is not None],
+                              "one publisher ends")
+        self.assertIn("has overtaken this one", self.ends(loser, 1))
+        self.in_turn(nodes, 2)
+        self.hold(2).unlink()
+        self.ends(next(one for one in publishers if one is not loser))
+        self.assertEqual((len(self.events(2)), self.most_down()), (4, 1))
+
+    def test_one_that_is_interrupted_says_how_it_leaves_the_fleet(self):
+        nodes = self.fleet(2)
+        for number in (signal.SIGTERM, signal.SIGINT):
+            publisher, canary = self.held(nodes)
+            other, = (node for node in nodes if node is not canary)
+            self.reads(publisher, f"{canary.ip}: waiting: the command is running")
+            publisher.send_signal(number)
+            self.assertRegex(self.ends(publisher, -number),
+                             "interrupted: no further machine gets a turn for release 2.*\n"
+                             f".*1 machine has release 2: {canary.ip}.*\n"
+                             f".*1 machine has release 1: {other.ip}.*\n"
+                             ".*same command again\n.*to lead back.* --rollback, --batch")
+
+    def test_an_ignored_sigint_stays_ignored(self):
+        nodes = self.fleet(2)
+        publisher, _ = self.held(nodes, before=("sh", "-c", 'trap "" INT; exec "$0" "$@"'))
+        publisher.send_signal(signal.SIGINT)
+        self.hold(2).unlink()
+        self.assertNotIn("interrupted:", self.ends(publisher))
+        self.have(nodes, self.second)
 
 
 class Releases(BatchTest):

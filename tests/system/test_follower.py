@@ -13,19 +13,13 @@ import sys
 import lab
 import mounts
 import seeded
-from channels import ChannelsTest, Node, contents, write
+from channels import ChannelsTest, Node, contents, fill, write
 
 OTHER = 61001  # a user who runs nothing
 
 
 def mode_of(path):
     return path.stat().st_mode & 0o7777
-
-
-def fill(folder):
-    with contextlib.suppress(OSError), open(folder / "filler", "wb", 0) as filler:
-        while True:
-            filler.write(bytes(65536))
 
 
 class Disks(ChannelsTest):

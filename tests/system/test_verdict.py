@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Status 0 of dht publish means that the fleet has the release (promise 18)."""
+import json
 import os
 import pathlib
 import re
@@ -145,6 +146,34 @@ class WhoCounts(ChannelsTest):
         node.ask(f"/v1/channel/{self.signer.id.hex()}",
                  self.signer.message(self.signer.record(2, 32 * "ab")))
         self.reads(node.follower, "release 2: nobody has")
+
+
+class LostRequests(ChannelsTest):
+    def is_asked_again(self, lose):
+        """A mock of a follower's machine loses the first request of each command."""
+        def answer(request):
+            if request.number == 0:
+                lose(request)
+                request.close_connection = True
+                return
+            request.reply(200, json.dumps({"channel": self.channel, "follower": {
+                "current": 0, "sequence": 0, "list": 64 * "0", "once": False, "gone": False,
+                "progress": {"state": "waiting", "reason": "asked again"}}}).encode())
+
+        def is_heard():
+            web.requests.clear()
+            return "asked again" in self.progress().stdout
+
+        web = self.web(answer)
+        lab.dht("-S", self.server.address, "put", self.signer.key(0, FOLLOWER), "--ip",
+                web.server_address[0], "--port", web.server_address[1])
+        lab.wait_for(is_heard, "one dht progress asks twice")
+
+    def test_a_request_without_a_response_is_sent_again(self):
+        self.is_asked_again(lambda request: request.rfile.read())
+
+    def test_a_request_whose_connection_ends_is_sent_again(self):
+        self.is_asked_again(lambda request: None)
 
 
 class Directory(ChannelsTest):

@@ -19,10 +19,11 @@ static bool may_stand_in(const struct record *before, const struct record *r)
 
 static bool is_one_rollout(const struct record *a, const struct record *b)
 {
-	return a->sequence == b->sequence && a->time_s == b->time_s && record_has_list(a, b->list);
+	return record_is_release(a, b) && a->time_s == b->time_s;
 }
 
-/* Two trials of one second differ in their lists. Their hashes would also depend on the machine. */
+/* Two staged records of one second differ in their lists. Their hashes would also depend on the
+ * machine. */
 static bool wins(const struct record *staged, const struct record *own, const struct addr *self)
 {
 	if (is_one_rollout(staged, own))
@@ -32,6 +33,15 @@ static bool wins(const struct record *staged, const struct record *own, const st
 	if (staged->time_s != own->time_s)
 		return staged->time_s > own->time_s;
 	return memcmp(staged->list, own->list, sizeof(own->list)) > 0;
+}
+
+/* A way back has the staged record's own number if two publishers have chosen that at once, or if
+ * one of dht 0.6.0 has closed it. */
+static bool has_just_ended(const struct channel_state *s)
+{
+	if (s->record.sequence == s->staged.sequence)
+		return record_has_list(&s->record, s->staged.previous);
+	return s->record.sequence == s->staged.sequence + 1;
 }
 
 bool channel_state_merge(
@@ -46,8 +56,7 @@ bool channel_state_merge(
 		record_take(&own->before, &other->before);
 	if (wins(&other->staged, &own->staged, self))
 		own->staged = other->staged;
-	bool is_given_up = own->staged.sequence + 1 == own->record.sequence;
-	if (!channel_state_is_staged(own) && !is_given_up)
+	if (!channel_state_is_staged(own) && !has_just_ended(own))
 		own->staged = (struct record){0};
 	return !channel_state_equal(own, &old);
 }
@@ -61,7 +70,7 @@ bool channel_state_has_turn(const struct channel_state *n, const struct addr *ma
 const struct record *channel_state_to_run(
 	const struct channel_state *n, const struct addr *self, struct channel_current current)
 {
-	/* It has had its turn in this trial, or in one that this trial has replaced. */
+	/* It has had its turn in this rollout, or in one that this rollout has replaced. */
 	bool is_ahead = current.sequence > n->record.sequence &&
 	                current.sequence <= n->staged.sequence;
 	bool is_untouched = n->staged.sequence != 0 && current.has_own_list;

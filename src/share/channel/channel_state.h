@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * news: the signed records that a machine needs to know of a channel, and which release follows
- * from them. Pure.
+ * channel_state: the signed records that a machine needs to know of a channel, and which release
+ * follows from them. Pure.
  *
- * A trial is open while no ordinary record has reached its number. It ends with the ordinary record
- * of that number, which lets everybody switch. Or it is given up, by the next number with the list
- * that the fleet had before. That trial is still passed on, so that machines that have never
- * switched can tell that they have nothing to do.
+ * A release is staged while no ordinary record has reached its number. The ordinary record of that
+ * number promotes it, which lets everybody switch. The ordinary record of the next number reverts
+ * it, or closes a staged way back. The staged record is then still passed on, so that machines that
+ * have the right list already can tell that they have nothing to do.
  */
 #ifndef DHT_SHARE_CHANNEL_CHANNEL_STATE_H
 #define DHT_SHARE_CHANNEL_CHANNEL_STATE_H
@@ -17,11 +17,11 @@
 struct channel_state {
 	struct record record; /* the newest ordinary one */
 	struct record before; /* that of record.previous, unless `record` is a rollback */
-	struct record staged; /* one that is open, or that `record` has given up */
+	struct record staged; /* an open one, or one that `record` has just ended */
 };
 
-/* Takes what is newer in `other`, and returns whether there was any. Of the records of one trial,
- * the one that names `self` wins. self may be NULL. */
+/* Takes what is newer in `other`, and returns whether there was any. Of the staged records of one
+ * rollout, the one that names `self` wins. self may be NULL. */
 bool channel_state_merge(
 	struct channel_state *own, const struct channel_state *other, const struct addr *self);
 
@@ -32,13 +32,13 @@ static inline bool channel_state_is_staged(const struct channel_state *n)
 	return n->staged.sequence > n->record.sequence;
 }
 
-/* The release that the fleet is heading for: that of the open trial, or else the newest. */
+/* The release that the fleet is heading for: the staged one, or else the newest. */
 static inline const struct record *channel_state_goal(const struct channel_state *n)
 {
 	return channel_state_is_staged(n) ? &n->staged : &n->record;
 }
 
-/* Whether the open trial lets the machine at this address switch. */
+/* Whether the staged record lets the machine at this address switch. */
 bool channel_state_has_turn(const struct channel_state *n, const struct addr *machine);
 
 /* What a follower's link leads to. */

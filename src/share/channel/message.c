@@ -10,6 +10,11 @@
 #include "folder/beneath.h"
 #include "sys/replace.h"
 
+static const char *const command_names[COMMAND_STATES] = {[COMMAND_NONE] = "none",
+	[COMMAND_SUCCEEDED] = "succeeded",
+	[COMMAND_RUNNING] = "running",
+	[COMMAND_FAILED] = "failed"};
+
 static json_t *flag_json(bool is_set)
 {
 	return is_set ? json_true() : NULL;
@@ -20,12 +25,14 @@ static json_t *follower_json(const struct follower_status *f)
 	char list[65];
 
 	hex_encode(f->list, sizeof(f->list), list);
-	return json_pack("{s:i, s:i, s:s, s:b, s:b, s:o, s:o*, s:o*, s:o*, s:o*, s:i}", "current",
-		(int)f->current, "sequence", (int)f->sequence, "list", list, "once", f->is_once,
-		"gone", f->is_gone, "progress", report_json(&f->report), "turns",
+	return json_pack(
+		"{s:i, s:i, s:s, s:b, s:b, s:o, s:o*, s:o*, s:o*, s:o*, s:i, s:s*, s:o*, s:o*}",
+		"current", (int)f->current, "sequence", (int)f->sequence, "list", list, "once",
+		f->is_once, "gone", f->is_gone, "progress", report_json(&f->report), "turns",
 		flag_json(f->takes_turns), "ready", flag_json(f->is_ready), "failing",
-		flag_json(f->is_failing), "stale", flag_json(f->is_stale), "worked",
-		(int)f->worked);
+		flag_json(f->is_failing), "stale", flag_json(f->is_stale), "worked", (int)f->worked,
+		"command", command_names[f->command], "failedTurn", flag_json(f->has_failed_turn),
+		"recordUnixSeconds", f->record_s ? json_integer((json_int_t)f->record_s) : NULL);
 }
 
 static json_t *record_json(const struct record *r)
@@ -71,9 +78,18 @@ static bool is_sequence(json_int_t number)
 	return number >= 0 && number <= RECORD_SEQUENCE_MAX;
 }
 
+static enum command_state read_command(const char *name)
+{
+	for (enum command_state state = COMMAND_NONE; name && state < COMMAND_STATES; state++)
+		if (strcmp(name, command_names[state]) == 0)
+			return state;
+	return COMMAND_UNKNOWN;
+}
+
 static bool read_follower(struct follower_status *f, json_t *value)
 {
 	json_int_t current, sequence, worked = 0;
+	json_int_t record_s = json_integer_value(json_object_get(value, "recordUnixSeconds"));
 	const char *list;
 	json_t *progress;
 
@@ -89,7 +105,10 @@ static bool read_follower(struct follower_status *f, json_t *value)
 		.is_ready = json_is_true(json_object_get(value, "ready")),
 		.is_failing = json_is_true(json_object_get(value, "failing")),
 		.is_stale = json_is_true(json_object_get(value, "stale")),
-		.worked = (uint32_t)worked};
+		.worked = (uint32_t)worked,
+		.command = read_command(json_string_value(json_object_get(value, "command"))),
+		.has_failed_turn = json_is_true(json_object_get(value, "failedTurn")),
+		.record_s = record_s > 0 ? (uint64_t)record_s : 0};
 	return hex_decode(list, strlen(list), f->list, sizeof(f->list)) == (int)sizeof(f->list) &&
 	       report_unpack(progress, &f->report);
 }

@@ -10,7 +10,8 @@
  *
  * A staged record is a second kind, for a rollout in batches: "release N will be that list, and
  * the machine at this address may switch to it now". It has the address behind the other fields,
- * IP 16 and PORT u16, and is signed over "dht trial 1". With zeros there, it lets nobody switch.
+ * IP 16 and PORT u16, and is signed over "dht trial 1". With the port 0 it lets nobody switch,
+ * and the IP is random, so that two publishers of one second can tell their records apart.
  *
  * The highest sequence wins. Of two with the same, an ordinary record wins over a staged one, then
  * the later, and then the greater SHA-256.
@@ -54,6 +55,19 @@ static inline size_t record_len(const struct record *r)
 static inline bool record_has_list(const struct record *r, const uint8_t list[static 32])
 {
 	return memcmp(r->list, list, sizeof(r->list)) == 0;
+}
+
+/* Whether both are records of one release: they have the same number and list. */
+static inline bool record_is_release(const struct record *a, const struct record *b)
+{
+	return a->sequence == b->sequence && record_has_list(a, b->list);
+}
+
+/* A staged record names the list that the fleet had before it. If it leads to that very list, it is
+ * the way back. */
+static inline bool record_is_revert(const struct record *r)
+{
+	return r->is_staged && record_has_list(r, r->previous);
 }
 
 /* Fills in r->bytes from the other fields. secret: as libsodium has it, with the public key. */

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/channel/verdict.h"
 
+bool follower_heads_for(const struct follower_status *f, const struct record *r)
+{
+	return f->sequence == r->sequence && record_has_list(r, f->list);
+}
+
 bool follower_has(const struct follower_status *f, const struct record *r)
 {
-	return f->report.state == REPORT_COMPLETE && f->sequence == r->sequence &&
-	       record_has_list(r, f->list);
+	return f->report.state == REPORT_COMPLETE && follower_heads_for(f, r);
 }
 
 /* ---- One machine ---- */
@@ -19,12 +23,35 @@ void verdict_note_lookup(struct verdict_machine *m, bool is_named, uint32_t ttl_
 	m->is_leaving = ttl_s <= RECORD_LEAVING_S;
 }
 
+bool verdict_is_to_be_asked(const struct verdict_machine *m)
+{
+	if (m->at.port == 0 || m->is_ignored || m->is_skipped)
+		return false;
+	return !m->is_silent || m->is_follower || m->has_status;
+}
+
+/* An older follower shows how its command fares only until it hears of another release. */
+static enum command_state infer_command(const struct verdict_machine *m)
+{
+	const struct follower_status *s = &m->status;
+
+	if (s->command != COMMAND_UNKNOWN)
+		return s->command;
+	if (s->report.state == REPORT_COMPLETE)
+		return COMMAND_SUCCEEDED;
+	if (s->current == 0 || s->current != s->sequence)
+		return m->command;
+	return s->is_failing ? COMMAND_FAILED : COMMAND_RUNNING;
+}
+
 void verdict_note_answer(struct verdict_machine *m, const struct follower_status *status)
 {
 	m->is_silent = false;
 	m->has_answered = m->is_fresh = true;
+	m->heard_ms = m->asked_ms;
 	m->has_status = status != NULL;
 	m->status = status ? *status : (struct follower_status){0};
+	m->command = infer_command(m);
 	m->is_follower = m->is_named || (status && !status->is_once);
 	if (!m->is_named)
 		m->is_leaving = false;
@@ -57,8 +84,7 @@ enum verdict_state verdict_state(const struct verdict_question *q, const struct 
 		return VERDICT_UNSERVED;
 	if (!m->has_status || (s->is_gone && !(has_result && s->report.state == REPORT_FAILED)))
 		return VERDICT_STOPPED;
-	bool has_begun = s->sequence == q->goal->sequence && record_has_list(q->goal, s->list);
-	return has_begun ? VERDICT_AT_WORK : VERDICT_NOT_BEGUN;
+	return follower_heads_for(s, q->goal) ? VERDICT_AT_WORK : VERDICT_NOT_BEGUN;
 }
 
 /* ---- The fleet ---- */
@@ -91,17 +117,18 @@ enum verdict verdict_judge(
 	return unconfirmed > 0 ? VERDICT_UNCONFIRMED : VERDICT_DONE;
 }
 
-struct verdict_past verdict_look_back(
-	const struct record *r, const struct verdict_machine *machines, size_t count)
+bool verdict_has_never_worked(const struct fleet_view *v, const struct record *r)
 {
-	size_t older = 0, switched = 0, worked = 0;
+	bool has_witness = false;
 
-	for (const struct verdict_machine *m = machines; m < machines + count; m++) {
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
 		const struct follower_status *s = &m->status;
-		worked += s->worked == r->sequence || follower_has(s, r);
-		switched += s->current == r->sequence;
-		older += !s->is_gone && s->current != 0;
+		if (verdict_state(&v->question, m) == VERDICT_SILENT)
+			return false;
+		if (s->worked == r->sequence || follower_has(s, r))
+			return false;
+		if (s->current == r->sequence || (!s->is_gone && s->current != 0))
+			has_witness = true;
 	}
-	bool has_not_worked = worked == 0 && switched + older > 0;
-	return (struct verdict_past){has_not_worked && switched == 0, has_not_worked};
+	return has_witness && verdict_trusts_directory(&v->question);
 }

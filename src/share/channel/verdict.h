@@ -18,11 +18,21 @@
 #ifndef DHT_SHARE_CHANNEL_VERDICT_H
 #define DHT_SHARE_CHANNEL_VERDICT_H
 
-#include "share/channel/record.h"
+#include "share/channel/channel_state.h"
 #include "share/progress/report.h"
 
 #define VERDICT_DOUBT_S (RECORD_RENEW_MS / 1000 + 15)
 #define VERDICT_SLACK_S 2 /* ages are whole seconds, and are taken at different moments */
+
+/* How the command of --run has fared for a follower's current release. */
+enum command_state {
+	COMMAND_UNKNOWN,
+	COMMAND_NONE, /* the follower has none */
+	COMMAND_SUCCEEDED,
+	COMMAND_RUNNING,
+	COMMAND_FAILED, /* at its last try */
+	COMMAND_STATES,
+};
 
 /* As a report, it is for people and verdicts. It never decides what a machine runs. */
 struct follower_status {
@@ -34,15 +44,43 @@ struct follower_status {
 	bool is_gone;         /* it has ended; if it says so itself, for good */
 
 	/* dht 0.5.0 says none of these. */
-	bool takes_turns; /* it switches in a batch when a trial lets it */
-	bool is_ready;    /* it has all files of the trial, and waits for its turn */
+	bool takes_turns; /* it switches in a batch when it gets its turn */
+	bool is_ready;    /* it has the staged release, and waits for its turn */
 	bool is_failing;  /* its last try has failed, even if it is trying again now */
 	bool is_stale;    /* it knows that there is a newer record, and cannot get that */
 	uint32_t worked;  /* the newest ordinary record, if its list has worked there; or 0 */
+
+	/* Nor does dht 0.6.0 say these. */
+	enum command_state command;
+	bool has_failed_turn; /* for the staged release, and it takes no other turn for that */
+	uint64_t record_s;    /* the time of the record that it is heading for */
 };
+
+bool follower_heads_for(const struct follower_status *f, const struct record *r);
 
 /* Whether the follower has switched to this release, and its command has succeeded. */
 bool follower_has(const struct follower_status *f, const struct record *r);
+
+enum machine_trouble {
+	TROUBLE_NONE,
+	TROUBLE_SILENT,
+	TROUBLE_LEAVING, /* it is silent, and has shut down in good order */
+	TROUBLE_STOPPED,
+	TROUBLE_NOT_BEGUN,
+	TROUBLE_FAILING,
+};
+
+/* What publish/batch.h remembers of a machine. */
+struct machine_turn {
+	bool is_given, has_succeeded;
+	bool is_confirmed; /* all machines have been asked since its success */
+	bool was_broken;   /* its command was failing when it got its turn */
+	bool has_switched; /* it has left the former release, or has been allowed to */
+	bool is_passed_over;
+	bool shares_address; /* with a machine that was found earlier */
+	enum machine_trouble trouble;
+	uint64_t trouble_ms; /* since when it has had that */
+};
 
 /* Initialize it with zeros, and its address. */
 struct verdict_machine {
@@ -56,11 +94,14 @@ struct verdict_machine {
 	bool has_answered; /* ever */
 	bool is_fresh;     /* in this round */
 	bool has_status;
-	struct follower_status status; /* from its last answer */
+	struct follower_status status; /* from its last answer, */
+	struct record record;          /* as is this, the goal of its dht share */
+	enum command_state command; /* for a follower of dht 0.6.0, as far as its answers show it */
 
-	/* For batch.h. */
-	bool is_admitted, has_succeeded;
-	uint64_t trouble_ms; /* since when it has not been heard in its turn; 0: it is heard */
+	uint64_t asked_ms; /* the start of the last round that has asked it, */
+	uint64_t heard_ms; /* and of the last one in which it has answered */
+	bool is_skipped;   /* the next round need not ask it */
+	struct machine_turn turn;
 };
 
 struct verdict_question {
@@ -72,8 +113,20 @@ struct verdict_question {
 	uint64_t channel_age_s; /* by the machine that has known it for the longest time */
 };
 
+/* All that a publisher has heard. question.goal is that of `state`. */
+struct fleet_view {
+	struct channel_state state;
+	struct verdict_question question;
+	struct verdict_machine *machines; /* in the order in which they were found */
+	size_t count;
+	bool has_tie; /* a machine of dht 0.5.0 keeps to another record with the newest number */
+};
+
 /* Each round begins with this for all machines. ttl_s: of its announcement as a follower. */
 void verdict_note_lookup(struct verdict_machine *m, bool is_named, uint32_t ttl_s);
+
+/* A mere holder that did not answer is not asked again. */
+bool verdict_is_to_be_asked(const struct verdict_machine *m);
 
 /* status: NULL if its dht share knows of no follower. */
 void verdict_note_answer(struct verdict_machine *m, const struct follower_status *status);
@@ -104,13 +157,8 @@ enum verdict {
 enum verdict verdict_judge(
 	const struct verdict_question *q, const struct verdict_machine *machines, size_t count);
 
-/* What the answers say of the newest ordinary record. Without evidence, both are false. */
-struct verdict_past {
-	bool has_not_arrived; /* followers are at work on it, and none has switched to it */
-	bool has_not_worked;  /* that, or its command has succeeded on none */
-};
-
-struct verdict_past verdict_look_back(
-	const struct record *r, const struct verdict_machine *machines, size_t count);
+/* Whether the release of this ordinary record is known to have worked nowhere. That takes an answer
+ * from all who could speak for it. */
+bool verdict_has_never_worked(const struct fleet_view *v, const struct record *r);
 
 #endif

@@ -36,14 +36,11 @@ struct command {
 static void set_variables(struct command *c, const struct store *s)
 {
 	const size_t size = sizeof(*c->variables);
-	char hash[2 * DHT_HASH_MAX + 1] = "";
+	char hash[2 * DHT_HASH_MAX + 1];
 	struct store_name folder;
-	struct dht_hash list;
 	uint32_t sequence = store_current(s, &folder).sequence;
-	int fd = openat(s->releases, store_mark(&folder, STORE_WHOLE).text, O_RDONLY | O_CLOEXEC);
 
-	if (fd >= 0 && dht_hash_fd(fd, &list) == 0)
-		dht_hash_format(&list, hash);
+	store_hash_list(s, &folder, hash);
 	snprintf(c->variables[CHANNEL], size, "DHT_CHANNEL=%s", s->channel.text);
 	snprintf(c->variables[SEQUENCE], size, "DHT_SEQUENCE=%u", sequence);
 	snprintf(c->variables[LIST], size, "DHT_LIST=%s", hash);

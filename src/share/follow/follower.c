@@ -26,11 +26,14 @@ static int open_store(struct follower *follower)
 	follower->seen = (struct channel_state){0};
 	follower->ready = (struct ready){0};
 	follower->fingerprint = 0;
+	if (status == 0)
+		follower_resume(follower);
 	return status;
 }
 
 static void close_store(struct follower *follower)
 {
+	follower_note(follower, COURSE_STOP);
 	job_stop(&follower->files.job, 0);
 	job_stop(&follower->command.job, GRACE_MS);
 	follower->files = follower->command = (struct attempt){0};
@@ -86,6 +89,9 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 	if (follower_guards_reserve(follower))
 		due_ms = sooner(due_ms, clock_ms() + GUARD_MS);
 	poll(fds, sizeof(fds) / sizeof(fds[0]), clock_left_ms(due_ms));
+	/* The command may have got the same signal, and then it has not failed. */
+	if (fds[0].revents)
+		return false;
 	if (fds[1].revents)
 		follower_end_step(follower, job_finish(&files->job, &files->failure));
 	if (fds[2].revents) {
@@ -97,7 +103,7 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 	job_reap_orphans((const struct job *[]){&files->job, &command->job, &follower->history}, 3);
 	if (dht_process(dht) != 0)
 		poll(NULL, 0, LOOK_MS);
-	return fds[0].revents == 0;
+	return true;
 }
 
 /* If the servers do not answer, dht share still forgets the channel, and its announcement ends. */

@@ -6,9 +6,10 @@
  *
  *     follower.c          the loop, and --once
  *     follower_steps.c    what to do next
+ *     follower_switch.c   the link and the command
  *     follower_status.c   what it says of itself
  *
- * The next step follows from the records (channel_state.h) and from what is on the disk (store.h),
+ * The next step follows from the records (course.h) and from what is on the disk (store.h),
  * so a restart goes on where the follower was. A step that fails is tried again, less and less
  * often. A newer record stops a download at once. The command runs beside the next release's
  * download, and is stopped FOLLOWER_PATIENCE_MS after that is whole. In between, the current

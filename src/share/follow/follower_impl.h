@@ -47,11 +47,13 @@ struct follower {
 	enum step step;             /* the one that runs, or is to be tried again */
 	struct attempt files;       /* at that step */
 	struct attempt command;     /* for the current release */
+	struct fault failed_turn;   /* why the release on probation has failed, if it has */
 	uint64_t stop_ms;           /* when a command that holds up a switch is stopped */
 	uint64_t check_ms;
 	struct job history;     /* gets the history that this machine has missed */
 	uint32_t history_known; /* it has the history up to this release */
 	bool is_clean, is_damaged;
+	bool awaits_lookup;                /* for newer records, before it runs the command */
 	bool has_told_none;                /* that nobody has a release */
 	char left_over[REPORT_REASON_MAX]; /* what stays in old releases; or "" */
 	char logged[REPORT_REASON_MAX];
@@ -67,27 +69,42 @@ static inline uint64_t sooner(uint64_t a, uint64_t b)
 /* Starts what is due. */
 void follower_advance(struct follower *follower);
 
-/* Call these when a job has ended, with its error in its attempt. */
+/* Call it when the job at a step has ended, with its error in `files`. */
 void follower_end_step(struct follower *follower, uint64_t fingerprint);
-void follower_end_command(struct follower *follower);
 
 /* Whether a download runs that may use up --min-free. */
 bool follower_guards_reserve(const struct follower *follower);
 
-bool follower_owes_command(const struct follower *follower);
-
-/* A command that fails in a trial is not tried again, so that the publisher sees the failure
- * however late it asks. */
-bool follower_has_given_up(const struct follower *follower);
-
-bool follower_is_current(const struct follower *follower, const struct record *r);
 bool follower_is_ready(const struct follower *follower, const struct record *r);
 
-/* The release that the status is about. */
-const struct record *follower_goal(const struct follower *follower);
+bool follower_may_try(const struct attempt *a);
 
-/* Returns the release to which the link is to be switched, or NULL. */
-const struct record *follower_to_run(const struct follower *follower);
+/* Returns false if the attempt has ended already. */
+bool follower_start_attempt(struct follower *follower, struct attempt *a, job_work *work);
+
+/* Takes the result in a->failure. Returns whether that is a success. */
+bool follower_end_attempt(const struct follower *follower, struct attempt *a);
+
+/* ---- follower_switch.c ---- */
+
+struct course follower_course(const struct follower *follower);
+void follower_note(struct follower *follower, enum course_event event);
+
+/* Call it when the folder has been opened. It leaves a release that has crashed the machine. */
+void follower_resume(struct follower *follower);
+
+/* Switches to the target. Returns false while that waits for a command to end. */
+bool follower_switch(struct follower *follower);
+
+void follower_go_back_if_due(struct follower *follower);
+
+bool follower_owes_command(const struct follower *follower);
+
+/* Starts the command if it is due. */
+void follower_start_command(struct follower *follower);
+
+/* Call it when the command's job has ended, with its error in `command`. */
+void follower_end_command(struct follower *follower);
 
 /* ---- follower_status.c ---- */
 

@@ -6,26 +6,42 @@
 /* Whether `current` is not the goal, or not all of it. */
 static bool is_behind(const struct follower *follower)
 {
-	const struct record *goal = follower_goal(follower);
+	const struct course c = follower_course(follower);
 
-	if (follower->step == STEP_REPAIR)
-		return true;
-	return goal->is_staged ? !follower_is_current(follower, goal)
-	                       : follower_to_run(follower) != NULL;
+	return follower->step == STEP_REPAIR || course_is_behind(&c);
 }
 
 static bool awaits_turn(const struct follower *follower)
 {
-	const struct record *goal = follower_goal(follower);
+	const struct course c = follower_course(follower);
+	const struct record *goal = course_goal(&c);
 
-	return goal->is_staged && follower_is_ready(follower, goal) &&
-	       follower_to_run(follower) != goal;
+	return goal->is_staged && course_to_prefetch(&c) == goal &&
+	       follower_is_ready(follower, goal) && course_to_run(&c) != goal;
 }
 
 const struct fault *follower_failure(const struct follower *follower)
 {
-	return !is_behind(follower) && follower_owes_command(follower) ? &follower->command.failure
-	                                                               : &follower->files.failure;
+	const struct course c = follower_course(follower);
+
+	if (course_has_failed_turn(&c))
+		return &follower->failed_turn;
+	if (is_behind(follower) || !follower_owes_command(follower))
+		return &follower->files.failure;
+	return course_must_go_back(&c) ? &follower->failed_turn : &follower->command.failure;
+}
+
+static enum command_state describe_command(const struct follower *follower)
+{
+	const struct course c = follower_course(follower);
+
+	if (!c.has_command)
+		return COMMAND_NONE;
+	if (!follower_owes_command(follower))
+		return COMMAND_SUCCEEDED;
+	if (follower->command.failure.status != 0 || course_must_go_back(&c))
+		return COMMAND_FAILED;
+	return COMMAND_RUNNING;
 }
 
 static void describe_failure(const struct follower *follower, char out[static REPORT_REASON_MAX])
@@ -61,7 +77,8 @@ static void describe_lookup_error(
 			dht_strerror(follower->presence.error));
 }
 
-static struct report describe(const struct follower *follower, const char *lookup_error)
+static struct report describe(
+	const struct follower *follower, uint32_t goal, const char *lookup_error)
 {
 	bool is_fetching = is_behind(follower) && follower->files.job.pid != 0 &&
 	                   (follower->step == STEP_FETCH || follower->step == STEP_REPAIR);
@@ -76,11 +93,10 @@ static struct report describe(const struct follower *follower, const char *looku
 		r.state = REPORT_FETCHING;
 	} else if (awaits_turn(follower)) {
 		snprintf(r.reason, sizeof(r.reason),
-			"it has the files of release %u, and waits for its turn",
-			follower_goal(follower)->sequence);
+			"it has the files of release %u, and waits for its turn", goal);
 	} else if (is_behind(follower) || follower_owes_command(follower)) {
 		strcpy(r.reason, "the command is running");
-	} else if (follower_goal(follower)->sequence == 0) {
+	} else if (goal == 0) {
 		snprintf(r.reason, sizeof(r.reason), "no release is known yet%s%.400s",
 			*lookup_error ? ": " : "", lookup_error);
 	} else if (is_cleaning) {
@@ -95,18 +111,25 @@ static struct report describe(const struct follower *follower, const char *looku
 static void fill_status(struct follower *follower, const char *lookup_error)
 {
 	struct follower_status *s = &follower->own.follower;
-	const struct record *goal = follower_goal(follower), *newest = &follower->own.state.record;
+	const struct record *newest = &follower->own.state.record;
+	const struct course c = follower_course(follower);
 
-	s->report = describe(follower, lookup_error);
-	s->current = follower->current.sequence;
-	s->sequence = goal->sequence;
-	memcpy(s->list, goal->list, sizeof(s->list));
+	course_describe(&c, s);
+	s->report = describe(follower, s->sequence, lookup_error);
+	s->command = describe_command(follower);
 	s->is_ready = awaits_turn(follower);
 	s->is_failing = follower_failure(follower)->status != 0;
 	s->is_stale = follower->finder.withheld[0];
 	s->worked = keep_has_worked(&follower->store.worked, keep_list_id(newest->list))
 	                    ? newest->sequence
 	                    : 0;
+}
+
+static uint32_t failing_release(const struct follower *follower)
+{
+	if (follower_failure(follower) == &follower->failed_turn)
+		return follower->store.probation.release.sequence;
+	return follower->target.sequence ? follower->target.sequence : follower->current.sequence;
 }
 
 void follower_update_status(struct follower *follower)
@@ -118,12 +141,12 @@ void follower_update_status(struct follower *follower)
 	describe_lookup_error(follower, trouble);
 	fill_status(follower, trouble);
 	if (s->is_failing)
-		snprintf(trouble, sizeof(trouble), "release %u: %.470s",
-			follower->target.sequence ? follower->target.sequence : s->current,
+		snprintf(trouble, sizeof(trouble), "release %u: %.470s", failing_release(follower),
 			r->reason);
 	if (*trouble && !follower->conf->is_once && strcmp(trouble, follower->logged) != 0)
 		console_warn(&follower->session->console, "%s%s", trouble,
-			follower_has_given_up(follower) ? "" : ": trying again");
+			follower_failure(follower) == &follower->failed_turn ? ""
+									     : ": trying again");
 	if (s->sequence == 0 && !*trouble && !follower->conf->is_once && !follower->has_told_none &&
 		finder_is_done(&follower->finder)) {
 		console_note(&follower->session->console, "nobody has a release of %s yet: waiting",

@@ -4,8 +4,6 @@
 #include <sys/stat.h>
 
 #include "base/exitcode.h"
-#include "base/hex.h"
-#include "share/follow/command.h"
 #include "share/follow/follower_impl.h"
 #include "share/channel/history_fetch.h"
 #include "sys/clock.h"
@@ -20,11 +18,6 @@
 #define HISTORY_FROM   3 /* machines that are asked for the history */
 
 /* ---- The jobs ---- */
-
-bool follower_owes_command(const struct follower *follower)
-{
-	return follower->current.sequence != 0 && store_is_command_due(&follower->store);
-}
 
 /* A job makes connections of its own, and prints only warnings. Nobody else may write to a release
  * from which a command may run something. */
@@ -65,13 +58,6 @@ static void work_at_step(const void *arg, struct job_result *r)
 		assemble_clean(&conf, &r->fault);
 }
 
-static void run_command(const void *arg, struct job_result *r)
-{
-	const struct follower *follower = arg;
-
-	command_run(follower->conf->command, &follower->store, &r->fault);
-}
-
 /* Each dht share keeps the records that it has seen. With those that this one has missed, the
  * history outlives the machines that were there at the time. */
 static void fetch_history(const void *arg, struct job_result *r)
@@ -89,75 +75,37 @@ static void fetch_history(const void *arg, struct job_result *r)
 
 /* ---- Which release ---- */
 
-bool follower_is_current(const struct follower *follower, const struct record *r)
-{
-	return strcmp(follower->current.text, store_name_of(r).text) == 0;
-}
-
 bool follower_is_ready(const struct follower *follower, const struct record *r)
 {
 	return strcmp(follower->ready.name.text, store_name_of(r).text) == 0;
 }
 
-bool follower_has_given_up(const struct follower *follower)
-{
-	return follower->command.failure.status != 0 &&
-	       follower_is_current(follower, &follower->own.state.staged);
-}
-
-/* A turn comes through dht share, and only to a follower that stays. */
-static bool takes_turns(const struct follower *follower)
-{
-	return !follower->conf->is_once && follower->presence.at.port != 0;
-}
-
-const struct record *follower_goal(const struct follower *follower)
-{
-	return takes_turns(follower) ? channel_state_goal(&follower->own.state)
-	                             : &follower->own.state.record;
-}
-
-const struct record *follower_to_run(const struct follower *follower)
-{
-	const struct channel_state *n = &follower->own.state;
-	const struct record *r = channel_state_to_run(n,
-		takes_turns(follower) ? &follower->presence.at : &(struct addr){0},
-		(struct channel_current){follower->current.sequence,
-			follower->current.list == keep_list_id(n->record.list)});
-
-	return r && !follower_is_current(follower, r) ? r : NULL;
-}
-
-/* Returns what is worth fetching while that is none, or cannot be had: the trial, so that it is
- * ready for its turn; or for a machine without any release, the one before. Or NULL. */
+/* Returns the release to prefetch, unless that is done; or NULL. */
 static const struct record *second_choice(const struct follower *follower)
 {
-	const struct record *goal = follower_goal(follower), *before = &follower->own.state.before;
+	const struct course c = follower_course(follower);
+	const struct record *r = course_to_prefetch(&c);
 
-	if (goal->is_staged)
-		return follower_is_current(follower, goal) || follower_is_ready(follower, goal)
-		               ? NULL
-		               : goal;
-	return follower->current.sequence == 0 && before->sequence != 0 ? before : NULL;
+	return r && r->is_staged && follower_is_ready(follower, r) ? NULL : r;
 }
 
 /* Whether the target is fetched only to be ready for its turn. */
-static bool is_only_tried(const struct follower *follower)
+static bool is_only_prefetched(const struct follower *follower)
 {
-	const struct record *to_run = follower_to_run(follower);
+	const struct course c = follower_course(follower);
+	const struct record *to_run = course_to_run(&c);
 
 	return follower->target.is_staged && !(to_run && to_run->is_staged);
 }
 
 /* ---- Attempts ---- */
 
-static bool may_try(const struct attempt *a)
+bool follower_may_try(const struct attempt *a)
 {
 	return a->job.pid == 0 && clock_ms() >= a->retry_ms;
 }
 
-/* Takes the result in a->failure. Returns whether that is a success. */
-static bool end_attempt(const struct follower *follower, struct attempt *a)
+bool follower_end_attempt(const struct follower *follower, struct attempt *a)
 {
 	if (a->failure.status == 0) {
 		a->pause_ms = 0;
@@ -168,8 +116,7 @@ static bool end_attempt(const struct follower *follower, struct attempt *a)
 	return false;
 }
 
-/* Returns false if the attempt has ended already. */
-static bool start_attempt(struct follower *follower, struct attempt *a, job_work *work)
+bool follower_start_attempt(struct follower *follower, struct attempt *a, job_work *work)
 {
 	struct fault f = {0};
 
@@ -184,7 +131,8 @@ static bool start_attempt(struct follower *follower, struct attempt *a, job_work
 static void choose_target(struct follower *follower)
 {
 	follower->current = store_current(&follower->store, &follower->folder);
-	const struct record *first = follower_to_run(follower), *second = second_choice(follower);
+	const struct course c = follower_course(follower);
+	const struct record *first = course_to_run(&c), *second = second_choice(follower);
 	const struct record *r = second && (!first || follower->takes_second) ? second : first;
 	const struct record target = r ? *r : (struct record){0};
 
@@ -200,7 +148,7 @@ static enum step next_step(const struct follower *follower)
 {
 	if (follower->target.sequence != 0)
 		return follower_is_ready(follower, &follower->target) &&
-		                       follower->ready.may_switch && !is_only_tried(follower)
+		                       follower->ready.may_switch && !is_only_prefetched(follower)
 		               ? STEP_SWITCH
 		               : STEP_FETCH;
 	if (follower->current.sequence == 0)
@@ -214,22 +162,6 @@ static enum step next_step(const struct follower *follower)
 		!channel_state_is_staged(&follower->own.state))
 		return STEP_CLEAN;
 	return clock_ms() >= follower->check_ms ? STEP_CHECK : STEP_NONE;
-}
-
-static void tell_switch(const struct follower *follower)
-{
-	struct console *c = &follower->session->console;
-	char list[65];
-
-	hex_encode(follower->target.list, sizeof(follower->target.list), list);
-	if (console_json(c))
-		render_event(c, NULL,
-			json_pack("{s:s, s:i, s:s}", "channel", follower->conf->channel.text,
-				"sequence", (int)follower->target.sequence, "list", list));
-	else
-		console_line(c, "%s/current is release %u", follower->store.path,
-			follower->target.sequence);
-	fflush(c->out);
 }
 
 static void plan_check(struct follower *follower)
@@ -262,9 +194,9 @@ static void find_left_over(struct follower *follower)
  * further pause. If there is a second choice, the two take turns. */
 static void end_fetch(struct follower *follower, uint64_t fingerprint)
 {
-	if (end_attempt(follower, &follower->files)) {
-		follower->ready = (struct ready){
-			store_name_of(&follower->target), fingerprint, !is_only_tried(follower)};
+	if (follower_end_attempt(follower, &follower->files)) {
+		follower->ready = (struct ready){store_name_of(&follower->target), fingerprint,
+			!is_only_prefetched(follower)};
 		follower->wait_ms = WAIT_MS;
 		return;
 	}
@@ -299,47 +231,7 @@ void follower_end_step(struct follower *follower, uint64_t fingerprint)
 			f->hint[0] ? ": " : "", f->hint);
 		*f = (struct fault){0};
 	}
-	end_attempt(follower, &follower->files);
-}
-
-void follower_end_command(struct follower *follower)
-{
-	if (!end_attempt(follower, &follower->command))
-		return;
-	store_command_done(&follower->store);
-	follower->is_clean = false;
-}
-
-/* A command that hangs must not hold up the release that would fix it. Returns false while the
- * switch waits for one. */
-static bool switch_over(struct follower *follower)
-{
-	const struct store_name name = store_name_of(&follower->target);
-	const struct store_name folder = store_find(&follower->store, &name);
-	struct fault *f = &follower->files.failure;
-
-	if (folder.sequence == 0) { /* somebody has deleted it meanwhile */
-		follower->ready = (struct ready){0};
-		return true;
-	}
-	follower->stop_ms = sooner(follower->stop_ms, clock_ms() + FOLLOWER_PATIENCE_MS);
-	if (follower->command.job.pid != 0 && clock_ms() < follower->stop_ms)
-		return false;
-	job_stop(&follower->command.job, GRACE_MS);
-	*f = (struct fault){0};
-	if (store_save(&follower->store, &follower->own.state, f) == 0)
-		store_switch(&follower->store, &name, &folder, f);
-	if (!end_attempt(follower, &follower->files))
-		return true;
-	follower->command = (struct attempt){0};
-	follower->is_clean = follower->is_damaged = false;
-	follower->fingerprint = follower->ready.fingerprint;
-	follower->ready = (struct ready){0};
-	follower->takes_second = false;
-	tell_switch(follower);
-	if (!follower->conf->command)
-		follower_end_command(follower);
-	return true;
+	follower_end_attempt(follower, &follower->files);
 }
 
 /* Returns whether another step may follow at once. */
@@ -353,10 +245,10 @@ static bool start_step(struct follower *follower)
 	if (step == STEP_NONE)
 		return false;
 	if (step == STEP_SWITCH)
-		return switch_over(follower);
+		return follower_switch(follower);
 	follower->fetch_ms = clock_ms();
 	follower->is_clean = follower->is_clean || step == STEP_CLEAN;
-	if (!start_attempt(follower, &follower->files, work_at_step))
+	if (!follower_start_attempt(follower, &follower->files, work_at_step))
 		follower_end_step(follower, 0);
 	return true;
 }
@@ -379,7 +271,7 @@ static void guard_reserve(struct follower *follower)
 	a->failure = (struct fault){0};
 	fault_set(&a->failure, EXIT_FAILED, "noRoom", NULL,
 		"%s has less free space than --min-free", follower->store.path);
-	end_attempt(follower, a);
+	follower_end_attempt(follower, a);
 }
 
 /* Returns whether the fleet is heading for another release than before. */
@@ -392,6 +284,7 @@ static bool take_state(struct follower *follower)
 		return false;
 	/* If this fails, the switch tries again, and depends on it. */
 	(void)store_save(&follower->store, now, &(struct fault){0});
+	follower_note(follower, COURSE_NEW_RECORDS);
 	return !record_equal(&now->record, &old.record) || !record_equal(&now->staged, &old.staged);
 }
 
@@ -399,7 +292,7 @@ static void fetch_history_if_due(struct follower *follower)
 {
 	const struct channel_state *n = &follower->own.state;
 
-	if (!takes_turns(follower) || follower->history.pid != 0)
+	if (follower_course(follower).self.port == 0 || follower->history.pid != 0)
 		return;
 	if (n->record.sequence > follower->history_known + 1 + (n->staged.sequence != 0))
 		(void)job_start(&follower->history, fetch_history, follower, &(struct fault){0});
@@ -414,14 +307,10 @@ void follower_advance(struct follower *follower)
 		follower->files.retry_ms = follower->files.pause_ms = 0;
 		choose_target(follower);
 	}
+	follower_go_back_if_due(follower);
 	fetch_history_if_due(follower);
 	guard_reserve(follower);
-	while (may_try(&follower->files) && start_step(follower))
+	while (follower_may_try(&follower->files) && start_step(follower))
 		continue;
-	if (!may_try(&follower->command) || !follower_owes_command(follower) ||
-		follower_has_given_up(follower))
-		return;
-	follower->stop_ms = CLOCK_NEVER;
-	if (!follower->conf->command || !start_attempt(follower, &follower->command, run_command))
-		follower_end_command(follower);
+	follower_start_command(follower);
 }

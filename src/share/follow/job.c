@@ -14,6 +14,9 @@
 #include "base/exitcode.h"
 #include "tools/common/child.h"
 
+#define ASK_MS     5000
+#define SHUTDOWN_S 600
+
 pid_t job_fork(void)
 {
 	pid_t parent = getpid(), pid = fork();
@@ -78,6 +81,23 @@ void job_stop(struct job *j, int grace_ms)
 	kill(j->pid, SIGKILL); /* it may not have its process group yet */
 	kill(-j->pid, SIGKILL);
 	job_finish(j, &(struct fault){0});
+}
+
+void job_outlast_shutdown(void)
+{
+	static const char *const argv[] = {"systemctl", "is-system-running", NULL};
+	int answer = memfd_create("state", MFD_CLOEXEC);
+	char state[16] = "";
+	sigset_t stop;
+
+	if (answer < 0)
+		return;
+	(void)child_run((char *const *)argv, answer, answer, -1, ASK_MS);
+	sigemptyset(&stop);
+	sigaddset(&stop, SIGTERM);
+	if (pread(answer, state, sizeof(state) - 1, 0) > 0 && strcmp(state, "stopping\n") == 0)
+		(void)sigtimedwait(&stop, NULL, &(struct timespec){.tv_sec = SHUTDOWN_S});
+	close(answer);
 }
 
 void job_reap_orphans(const struct job *const *jobs, size_t count)

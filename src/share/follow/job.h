@@ -40,6 +40,10 @@ void job_stop(struct job *j, int grace_ms);
 /* Collects the ended children that are none of these jobs. Process 1 inherits all orphans. */
 void job_reap_orphans(const struct job *const *jobs, size_t count);
 
+/* For a job that has failed. While systemd shuts the machine down, this waits until the job is
+ * stopped, so that the failure does not count: no service can be started then. */
+void job_outlast_shutdown(void);
+
 /* As fork(), for a child that is killed when its parent ends. */
 pid_t job_fork(void);
 

@@ -11,6 +11,7 @@
 
 #include "base/exitcode.h"
 #include "folder/beneath.h"
+#include "list/file_hash.h"
 #include "share/channel/message.h"
 #include "tools/common/own_path.h"
 
@@ -22,6 +23,10 @@
 
 static const char *const marks[] = {
 	[STORE_WHOLE] = "list", [STORE_ARRIVING] = "next", [STORE_LEAVING] = "old"};
+
+static const char *const phases[PROBATION_PHASES] = {[PROBATION_RUNNING] = "running",
+	[PROBATION_PAUSED] = "paused",
+	[PROBATION_FAILED] = "failed"};
 
 /* ---- Names ---- */
 
@@ -152,6 +157,20 @@ struct store_name store_current(const struct store *s, struct store_name *folder
 	return *folder = (struct store_name){0};
 }
 
+void store_hash_list(const struct store *s, const struct store_name *folder,
+	char out[static 2 * DHT_HASH_MAX + 1])
+{
+	int fd = openat(s->releases, store_mark(folder, STORE_WHOLE).text, O_RDONLY | O_CLOEXEC);
+	struct dht_hash list;
+
+	*out = '\0';
+	if (fd < 0)
+		return;
+	if (dht_hash_fd(fd, &list) == 0)
+		dht_hash_format(&list, out);
+	close(fd);
+}
+
 /* ---- Changes ---- */
 
 static int write_fault(const char *path, int error, struct fault *f)
@@ -168,6 +187,15 @@ static int check_link(const struct store *s, struct fault *f)
 		"%s/" CURRENT " is not from dht follow", s->path);
 }
 
+static json_t *probation_json(const struct probation *p)
+{
+	if (p->phase == PROBATION_NONE)
+		return NULL;
+	return json_pack("{s:s, s:s, s:s}", "phase", phases[p->phase], "release",
+		store_name_for(p->release.sequence, p->release.list).text, "former",
+		store_name_for(p->former.sequence, p->former.list).text);
+}
+
 static int write_state(const struct store *s, const struct channel_state *n)
 {
 	json_t *worked = json_array();
@@ -175,7 +203,8 @@ static int write_state(const struct store *s, const struct channel_state *n)
 	for (size_t i = 0; i < s->worked.count; i++)
 		json_array_append_new(worked, json_integer((json_int_t)s->worked.lists[i]));
 	int error = message_save(&(struct message){s->channel, .state = *n},
-		json_pack("{s:o, s:b}", "worked", worked, "hasCommand", s->has_command),
+		json_pack("{s:o, s:b, s:o*}", "worked", worked, "hasCommand", s->has_command,
+			"probation", probation_json(&s->probation)),
 		s->releases, STATE, true);
 	(void)fsync(s->releases); /* not every file system can sync a folder */
 	return error;
@@ -189,6 +218,20 @@ int store_save(struct store *s, const struct channel_state *n, struct fault *f)
 		return write_fault(s->path, error, f);
 	s->saved = *n;
 	return 0;
+}
+
+/* Each change of a note changes its phase or its release. */
+int store_note(struct store *s, struct probation p, struct fault *f)
+{
+	const struct probation *old = &s->probation;
+
+	if (p.phase != old->phase || p.release.sequence != old->release.sequence ||
+		p.release.list != old->release.list)
+		s->is_unsaved = true;
+	s->probation = p;
+	int error = s->is_unsaved ? write_state(s, &s->saved) : 0;
+	s->is_unsaved = error != 0;
+	return error != 0 ? write_fault(s->path, error, f) : 0;
 }
 
 int store_switch(struct store *s, const struct store_name *name, const struct store_name *folder,
@@ -282,6 +325,27 @@ static void guess_worked(struct store *s)
 	free(whole);
 }
 
+static struct course_release read_release(const char *text)
+{
+	const struct store_name name = parse_start(text);
+
+	return (struct course_release){name.sequence, name.list};
+}
+
+static struct probation read_probation(json_t *value)
+{
+	const char *phase, *release, *former;
+
+	if (json_unpack(value, "{s:s, s:s, s:s}", "phase", &phase, "release", &release, "former",
+		    &former) != 0)
+		return (struct probation){0};
+	for (enum probation_phase known = PROBATION_RUNNING; known < PROBATION_PHASES; known++)
+		if (strcmp(phase, phases[known]) == 0)
+			return (struct probation){
+				known, read_release(release), read_release(former)};
+	return (struct probation){0};
+}
+
 static int read_state(struct store *s, struct store_use use, struct fault *f)
 {
 	struct message m;
@@ -295,11 +359,13 @@ static int read_state(struct store *s, struct store_use use, struct fault *f)
 	if (!worked)
 		guess_worked(s);
 	s->has_command = json_is_true(json_object_get(all, "hasCommand"));
+	const struct probation probation = read_probation(json_object_get(all, "probation"));
 	json_decref(all);
 	if (error == ENOENT)
 		return 0;
 	if (error == 0 && strcmp(m.channel.text, s->channel.text) == 0) {
 		s->saved = m.state;
+		s->probation = probation;
 		return 0;
 	}
 	if (error == 0 && use.takes_over) {

@@ -8,8 +8,8 @@
  *     releases/.8-5e2b77c0a1d3.next           this one is arriving
  *     releases/.5-2c26b46b68ff.old            this one is being deleted
  *     releases/9-9f86d081884c -> 7-9f86d0…    an alias: release 9 has the list of a kept folder
- *     releases/.channel                       its records (message.h), what has worked, and
- *                                             whether the follower has a command
+ *     releases/.channel                       its records (message.h), what has worked, what
+ *                                             is on probation, and whether there is a command
  *     releases/.command-due                   --run has not succeeded since the last switch
  *
  * Only a folder with such a mark is dht's. `current` changes by one rename, to a whole release, and
@@ -25,8 +25,7 @@
 #include <limits.h>
 #include <sys/types.h>
 
-#include "share/follow/keep.h"
-#include "share/channel/channel_state.h"
+#include "share/follow/course.h"
 
 #define STORE_RELEASES "releases"
 
@@ -52,6 +51,8 @@ struct store {
 	struct channel former; /* that the folder was taken over from; or zeros */
 	struct channel_state saved;
 	struct keep_worked worked;
+	struct probation probation;
+	bool is_unsaved;     /* that note could not be written */
 	bool has_command;    /* the last follower that was meant to stay has one */
 	bool leaves_command; /* this one has --once and none, so the command stays due for that */
 };
@@ -91,8 +92,13 @@ struct store_name store_find(const struct store *s, const struct store_name *nam
  * Removes the link if somebody has deleted the release. */
 struct store_name store_current(const struct store *s, struct store_name *folder);
 
+/* Writes the hash of a whole release's list as dht prints it; or "" if that cannot be read. */
+void store_hash_list(const struct store *s, const struct store_name *folder,
+	char out[static 2 * DHT_HASH_MAX + 1]);
+
 /* These return 0, or the exit status of the error in f. folder: from store_find(). */
 int store_save(struct store *s, const struct channel_state *n, struct fault *f);
+int store_note(struct store *s, struct probation p, struct fault *f);
 int store_switch(struct store *s, const struct store_name *name, const struct store_name *folder,
 	struct fault *f);
 

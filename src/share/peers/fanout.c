@@ -88,8 +88,7 @@ static const char *explain_silence(enum pass_state pass)
 		return "not asked: dht share gives no pass here; give the key with --key-file";
 	if (pass == PASS_READY)
 		return "no answer: is its dht share up, with the same share key, and this machine "
-		       "in "
-		       "its share.to?";
+		       "in its share.to?";
 	return "no answer: is its dht share up, its port open, and this machine in its share.to?";
 }
 
@@ -128,13 +127,14 @@ static const struct call *find_result(const struct slot *s)
 static void advance_slot(struct fanout *f, struct slot *s)
 {
 	const struct call *result = find_result(s);
+	bool is_due = result ? result->request.result != CURLE_OK
+	                     : clock_ms() >= s->began_ms + s->tries * FANOUT_HEDGE_MS;
 
-	if (result) {
+	if (is_due && s->tries < FANOUT_TRIES) {
+		start_call(f, s);
+	} else if (result) {
 		take_result(f, s->target, result);
 		free_slot(s);
-	} else if (s->tries < FANOUT_TRIES &&
-		   clock_ms() >= s->began_ms + s->tries * FANOUT_HEDGE_MS) {
-		start_call(f, s);
 	}
 }
 

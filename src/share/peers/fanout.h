@@ -2,9 +2,9 @@
 /*
  * fanout: one short request to each of many machines, FANOUT_WIDTH at a time.
  *
- * In a large fleet some request is always lost. So a request that has no response after
- * FANOUT_HEDGE_MS is sent again beside the first, up to FANOUT_TRIES times in all, and the first
- * response counts. A request must therefore be safe to repeat.
+ * In a large fleet some request is always lost. So a request is sent again if it fails, or has no
+ * response after FANOUT_HEDGE_MS, up to FANOUT_TRIES times in all. The first response counts. A
+ * request must therefore be safe to repeat.
  *
  * Only machines in the allowed networks are asked, because anybody may announce any address. The
  * calling thread blocks.

@@ -1,87 +1,176 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/publish/batch.h"
+/* Decides by the tally whether the rollout goes on, and gives out the turns. */
+#include "share/publish/batch_impl.h"
 
-struct tally {
-	size_t counted, succeeded, in_turn, waiting;
-};
+/* ---- Whether it goes on ---- */
 
-bool batch_goes_last(const struct verdict_question *q, const struct verdict_machine *m)
+/* One silent machine is more likely to be dead than to be all that this publisher could reach. */
+static bool hears_most(const struct batch_tally *t)
 {
-	enum verdict_state state = verdict_state(q, m);
-
-	if (state == VERDICT_OUT || state == VERDICT_SILENT || state == VERDICT_STOPPED)
-		return false;
-	return !m->status.takes_turns;
+	return t->silent + t->never_heard <= 1 || t->answering > t->silent;
 }
 
-/* Returns false if the machine has failed. One that is still ready has not heard of its turn, and
- * its failure is one with the release before. */
-static bool watch_turn(enum verdict_state state, struct verdict_machine *m, uint64_t now_ms)
+bool batch_may_revert(const struct batch *b, const struct fleet_view *v)
 {
-	if (state == VERDICT_AT_WORK) {
-		m->trouble_ms = 0;
-		return !m->status.is_failing || m->status.is_ready;
-	}
-	if (m->trouble_ms == 0)
-		m->trouble_ms = now_ms;
-	return now_ms - m->trouble_ms < BATCH_SILENT_MS;
+	return v->question.has_lookup && hears_most(&b->tally) &&
+	       b->tally.silent_switched <= b->size;
 }
 
-/* Returns false if the machine has failed. */
-static bool count_machine(struct batch *b, const struct verdict_question *q,
-	struct verdict_machine *m, struct tally *t, uint64_t now_ms)
+bool batch_revert_needs_turns(const struct batch *b)
 {
-	enum verdict_state state = verdict_state(q, m);
+	return b->tally.restarting > b->size || !b->knows_fleet;
+}
 
-	if (m->is_ignored)
+static bool has_enough(const struct batch *b, const struct fleet_view *v)
+{
+	if (record_is_revert(v->question.goal))
 		return true;
-	if (state == VERDICT_COMPLETE)
-		m->has_succeeded = true;
-	t->counted += state != VERDICT_OUT;
-	if (m->has_succeeded) {
-		t->succeeded++;
-	} else if (m->is_admitted) {
-		t->in_turn++;
-		return watch_turn(state, m, now_ms);
-	} else if (batch_goes_last(q, m)) {
-		b->last++;
-	} else if (state != VERDICT_OUT) {
-		bool is_absent = state == VERDICT_SILENT || state == VERDICT_STOPPED;
-		b->stuck += is_absent || (m->status.is_failing && !m->status.is_ready);
-		t->waiting++;
-		t->in_turn += b->is_resumed && !m->has_answered;
-	}
-	return true;
+	return b->tally.counted > 0 && b->tally.counted >= v->question.expected;
 }
 
-static void admit(const struct verdict_question *q, struct verdict_machine *machines, size_t count,
-	size_t places)
+static bool may_be_cut_off(const struct batch *b, const struct fleet_view *v)
 {
-	for (struct verdict_machine *m = machines; m < machines + count && places > 0; m++)
-		if (!m->is_admitted && verdict_state(q, m) == VERDICT_AT_WORK &&
-			m->status.is_ready) {
-			m->is_admitted = true;
-			places--;
-		}
+	if (record_is_revert(v->question.goal))
+		return !batch_may_revert(b, v);
+	return !hears_most(&b->tally) || b->tally.lost_lately > b->size;
 }
 
-enum batch_step batch_decide(struct batch *b, const struct verdict_question *q,
-	struct verdict_machine *machines, size_t count, uint64_t now_ms)
+/* b->hold has what single machines cause. After the last success, their trouble holds nothing. */
+static enum batch_hold find_hold(const struct batch *b, const struct fleet_view *v)
 {
-	struct tally t = {0};
+	bool stands = b->is_through && !record_is_revert(v->question.goal);
 
-	b->last = b->stuck = 0;
-	for (b->failed = 0; b->failed < count; b->failed++)
-		if (!count_machine(b, q, &machines[b->failed], &t, now_ms))
-			return BATCH_UNDO;
-	b->size = b->is_percent ? t.counted * b->number / 100 : b->number;
+	if (!v->question.has_lookup)
+		return BATCH_NO_DIRECTORY;
+	if (!b->knows_fleet)
+		return BATCH_IN_DOUBT;
+	if (!has_enough(b, v))
+		return BATCH_TOO_FEW;
+	if (b->hold != BATCH_NO_HOLD && !stands)
+		return b->hold;
+	return may_be_cut_off(b, v) ? BATCH_CUT_OFF : BATCH_NO_HOLD;
+}
+
+/* A machine stays known when the directory forgets it, so a later restart of a server is no reason
+ * for doubt. */
+void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms)
+{
+	const struct batch_tally *t = &b->tally;
+	size_t expected = v->question.expected;
+
+	batch_count(b, v, now_ms);
+	b->size = b->is_percent ? t->addresses * b->number / 100 : b->number;
 	if (b->size == 0)
 		b->size = 1;
-	if (t.counted == 0 || t.counted < q->expected)
+	if (verdict_trusts_directory(&v->question) ||
+		(expected > 0 && t->addresses + t->last >= expected))
+		b->knows_fleet = true;
+	if (b->failure == BATCH_NO_FAILURE && t->lost_switched > b->size)
+		b->failure = BATCH_MANY_DIED;
+	b->is_through = t->waiting + t->in_turn == 0 && b->knows_fleet && has_enough(b, v) &&
+	                b->failure == BATCH_NO_FAILURE;
+	b->hold = find_hold(b, v);
+}
+
+/* ---- Turns ---- */
+
+struct places {
+	size_t limit;
+	size_t taken; /* by turns */
+	size_t busy;  /* by commands without a turn */
+	bool needs_command;
+};
+
+/* A success frees its place only when all machines have been asked after it. */
+static struct places find_places(const struct batch *b, const struct fleet_view *v)
+{
+	const struct batch_tally *t = &b->tally;
+	struct places p = {b->size, t->in_turn, .busy = t->busy};
+	size_t proofs = t->checking > 0 ? t->proven_by_command : t->proven;
+
+	if (b->is_checked)
+		p.taken += t->unconfirmed;
+	if (proofs == 0 && !record_is_revert(v->question.goal)) {
+		p.limit = 1;
+		p.needs_command = t->checking > 0;
+	}
+	return p;
+}
+
+static bool awaits_turn(const struct fleet_view *v, const struct verdict_machine *m)
+{
+	if (m->turn.is_given || !m->status.is_ready || m->turn.is_passed_over)
+		return false;
+	if (verdict_state(&v->question, m) != VERDICT_AT_WORK)
+		return false;
+	return batch_needs_turn(&v->state, m);
+}
+
+static bool may_have_turn(
+	const struct batch *b, const struct places *p, const struct verdict_machine *m)
+{
+	if (p->taken >= p->limit)
+		return false;
+	if (m->command == COMMAND_FAILED)
+		return true;
+	if (b->tally.broken > 0)
+		return false;
+	if (m->command == COMMAND_RUNNING)
+		return true;
+	if (m->command == COMMAND_NONE && p->needs_command)
+		return false;
+	return p->taken + p->busy < p->limit;
+}
+
+static bool has_turn_to_give(const struct batch *b, const struct fleet_view *v)
+{
+	const struct places p = find_places(b, v);
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (awaits_turn(v, m) && may_have_turn(b, &p, m))
+			return true;
+	return false;
+}
+
+void batch_give_turns(struct batch *b, struct fleet_view *v)
+{
+	struct places p = find_places(b, v);
+
+	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		if (!awaits_turn(v, m) || !may_have_turn(b, &p, m))
+			continue;
+		m->turn.is_given = true;
+		m->turn.was_broken = m->command == COMMAND_FAILED;
+		p.taken++;
+		if (m->command == COMMAND_RUNNING)
+			p.busy--;
+	}
+	b->is_checked = false;
+	b->has_given = true;
+}
+
+/* A check holds for BATCH_SILENT_MS, so it need not be a round in which all machines answer. */
+enum batch_step batch_next(struct batch *b, struct fleet_view *v, uint64_t now_ms)
+{
+	/* In a large fleet some place is always free, and one check would follow the other. */
+	if (b->has_given) {
+		b->has_given = false;
 		return BATCH_WAIT;
-	size_t most = t.succeeded == 0 ? 1 : b->stuck == 0 ? b->size : 0;
-	if (t.in_turn < most)
-		admit(q, machines, count, most - t.in_turn);
-	bool is_through = t.in_turn + t.waiting == 0;
-	return is_through && verdict_trusts_directory(q) ? BATCH_FINISH : BATCH_WAIT;
+	}
+	if (b->hold != BATCH_NO_HOLD) {
+		if (now_ms - b->checked_ms >= BATCH_SILENT_MS)
+			b->is_checked = false;
+		return BATCH_WAIT;
+	}
+	if (!b->is_through && !has_turn_to_give(b, v)) {
+		b->is_checked = false;
+		return BATCH_WAIT;
+	}
+	if (b->is_checked)
+		return b->is_through ? BATCH_FINISH : BATCH_TURNS;
+	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		m->turn.is_confirmed = m->turn.has_succeeded;
+	b->is_checked = true;
+	b->checked_ms = now_ms;
+	return BATCH_CHECK;
 }

@@ -1,46 +1,106 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * batch: decides, after each round of a rollout in batches, which machines may switch next, or that
- * the rollout ends (promise 19). Pure.
+ * batch: decides which machines may switch to a staged release next (promise 19). Pure.
  *
- * A machine is in its turn from when it is admitted until its command has succeeded. One machine
- * goes first. After a success, up to `size` are in their turn at a time. Only a machine that has
- * all files is admitted, so a slow download holds nobody up. But while a machine is silent, stopped
- * or failing, no further one follows the first: the rollout could not finish, and all that had
- * switched would have to go back at once.
+ * A machine is in its turn from when it is given one until its command has succeeded. The canary
+ * goes first, and has a command if any machine has. After its success, up to `size` machines are in
+ * their turn at a time. Only a machine that has all files gets a turn, so a slow download holds
+ * nobody up, except that machines whose command fails already go before all others. A command that
+ * still runs for another release takes up a place, and its machine gets its turn in that place.
  *
- * A failure in a machine's turn ends the rollout, and so does a machine that is not heard from for
- * BATCH_SILENT_MS in its turn. Followers that take no turns wait for the ordinary record, which is
- * signed when all others have succeeded.
+ * Before any turns, all machines are asked again. Nobody gets one while the rollout could not
+ * finish, or while this publisher may be cut off; `hold` says why.
+ *
+ * The way back (record_is_revert()) has the same batches, without a canary. Only machines with
+ * another list take turns in it, and those that are gone hold nobody up.
+ *
+ * Followers that take no turns wait for the ordinary record, which is signed after the last batch.
  */
 #ifndef DHT_SHARE_PUBLISH_BATCH_H
 #define DHT_SHARE_PUBLISH_BATCH_H
 
 #include "share/channel/verdict.h"
 
-#define BATCH_SILENT_MS 10000 /* enough for a restart of dht share */
+#define BATCH_SILENT_MS 10000 /* enough for a restart of dht share, or of a switch */
+#define BATCH_LATELY_MS 60000 /* --ignore unreachable passes over one batch in this time */
+
+enum batch_hold {
+	BATCH_NO_HOLD,
+	BATCH_UNSURE,  /* a machine has a trouble that is likely to pass within seconds */
+	BATCH_MACHINE, /* the trouble of `held_by` */
+	BATCH_NO_DIRECTORY,
+	BATCH_IN_DOUBT, /* the directory may have forgotten followers */
+	BATCH_TOO_FEW,
+	BATCH_CUT_OFF, /* too many machines are silent */
+};
+
+enum batch_failure {
+	BATCH_NO_FAILURE,
+	BATCH_TURN_FAILED, /* that of `failed` */
+	BATCH_MANY_DIED,   /* more than a batch, after their turns */
+};
+
+/* Machines, by what batch_observe() has found. */
+struct batch_tally {
+	size_t counted, addresses, last;
+	size_t waiting, in_turn; /* these have not succeeded yet, */
+	size_t broken, checking; /* and of these, so many fail already, or have a command */
+	size_t unconfirmed;      /* they have succeeded since all were last asked */
+	size_t busy;             /* they run a command without a turn */
+	size_t proven, proven_by_command;
+	size_t restarting; /* they would switch back by an ordinary record, or are busy */
+	size_t answering, silent, never_heard;
+	size_t silent_switched, lost_lately, lost_switched;
+};
 
 struct batch {
 	/* The caller sets these. */
 	uint32_t number;
-	bool is_percent; /* of the machines that count */
-	bool is_resumed; /* by another command, so a silent machine may be in its turn */
+	bool is_percent; /* of the addresses that have answered, and take turns */
+	uint32_t former; /* a machine with a higher number has left the former release */
 
-	/* The last decision sets these. */
+	/* batch_observe() sets these. */
+	struct batch_tally tally;
 	size_t size;
-	size_t last;   /* machines that take no turns */
-	size_t stuck;  /* machines that hold the batches up */
-	size_t failed; /* with BATCH_UNDO: the index of the machine */
+	enum batch_hold hold;
+	enum batch_failure failure;
+	size_t held_by, failed; /* indexes of machines */
+	bool knows_fleet;       /* the directory has been trusted, or --expect has been met */
+	bool is_through;        /* no machine needs a turn any more, or is in one */
+
+	bool is_checked;     /* all machines have been asked since the last turns, */
+	uint64_t checked_ms; /* at this time */
+	bool has_given;      /* turns, in the last step */
+	size_t compared;     /* machines whose address has been compared with the earlier ones */
 };
 
-enum batch_step { BATCH_WAIT, BATCH_FINISH, BATCH_UNDO };
+enum batch_step {
+	BATCH_WAIT,
+	BATCH_CHECK,  /* ask all machines */
+	BATCH_TURNS,  /* call batch_give_turns() */
+	BATCH_FINISH, /* sign the ordinary record */
+};
 
 /* Whether a machine that counts will switch only by the ordinary record. */
 bool batch_goes_last(const struct verdict_question *q, const struct verdict_machine *m);
 
-/* q->goal is the trial. With BATCH_WAIT, it may have set is_admitted for further machines. The
- * caller sets that too, if a machine answers with a trial that names it. */
-enum batch_step batch_decide(struct batch *b, const struct verdict_question *q,
-	struct verdict_machine *machines, size_t count, uint64_t now_ms);
+/* Whether the machine's last answer says that this staged release has failed in its turn. */
+bool batch_has_failed(const struct verdict_machine *m, const struct record *staged);
+
+/* Call it before a staged record is signed. The turns that machines have shown for that release
+ * stay valid, and all others are void. */
+void batch_begin(struct batch *b, struct fleet_view *v, const struct record *staged);
+
+/* Takes the answers of a round. The functions below work on the result. */
+void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms);
+
+enum batch_step batch_next(struct batch *b, struct fleet_view *v, uint64_t now_ms);
+void batch_give_turns(struct batch *b, struct fleet_view *v);
+
+/* Whether the publisher hears enough of the fleet to sign a record of the way back. */
+bool batch_may_revert(const struct batch *b, const struct fleet_view *v);
+
+/* Whether an ordinary record could restart more than a batch, if it led back. */
+bool batch_revert_needs_turns(const struct batch *b);
 
 #endif

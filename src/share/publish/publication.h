@@ -3,17 +3,19 @@
  * publication: what `dht publish` does.
  *
  *     contents.c   makes or checks the release's list
- *     signing.c    learns the channel's last number, signs the next record, and spreads it
- *     waiting.c    --wait: the verdict (channel/verdict.h), and the batches (publish/batch.h)
+ *     signing.c    learns the channel's last number, signs all records, and spreads them
+ *     waiting.c    --wait: does the steps of lead.h
+ *     telling.c    --wait: what the user reads meanwhile, and at the end
  *
  * Functions that return an int return 0, or the exit status; an error is in `fault`.
  */
 #ifndef DHT_SHARE_PUBLISH_PUBLICATION_H
 #define DHT_SHARE_PUBLISH_PUBLICATION_H
 
-#include "share/publish/batch.h"
+#include "share/publish/lead.h"
 #include "share/channel/fleet.h"
 #include "share/channel/signing_key.h"
+#include "share/progress_table.h"
 #include "tools/session/index.h"
 #include "tools/session/session.h"
 
@@ -35,12 +37,22 @@ struct publication {
 	bool was_named_whole; /* as NAME@KEY */
 	struct neighbours near, ignored;
 	struct fleet fleet;
-	struct batch batch; /* with the number 0: no --batch */
+	struct lead lead; /* with the batch number 0: no --batch */
 	struct dht_hash list;
-	struct record record;      /* what was signed, or was the channel's goal already */
-	struct channel_state next; /* the ordinary record that ends a trial, not signed yet */
-	struct record back;        /* the two lists of the record that undoes a trial */
-	bool is_new;               /* the channel's goal had another list */
+};
+
+/* What the user has been told so far. */
+struct teller {
+	struct publication *publication;
+	struct console *console;
+	struct progress_table table;
+	struct rollout told; /* the machines, as the log has them */
+	json_t *document;    /* NULL until the verdict has been told */
+	int error;           /* the enum dht_error of the last round */
+	size_t last, broken; /* the most machines that were said to switch last, and first */
+	enum batch_hold hold;
+	size_t held_by;
+	bool has_doubted;
 };
 
 /* ---- contents.c ---- */
@@ -56,21 +68,36 @@ int publication_check_list(struct publication *p);
 /* Fails if this machine knows another channel of this name, unless --first is given. */
 int publication_check_namesake(struct publication *p);
 
-/* Signs and spreads the release, or with --batch its trial. */
+/* Signs and spreads the first record, which is lead.plan.record afterwards. */
 int publication_begin(struct publication *p);
 
-/* These end the trial: they let everybody switch to it, or lead back to the release before. */
-int publication_finish(struct publication *p);
-int publication_undo(struct publication *p);
+/* Signs and spreads lead.next. */
+int publication_sign_next(struct publication *p);
 
 int publication_check_not_overtaken(struct publication *p);
 
 /* ---- waiting.c ---- */
 
+/* Waits for the followers, and shows them. Returns the command's exit status. */
+int publication_await(struct publication *p);
+
+/* ---- telling.c ---- */
+
 /* Returns a new JSON document about the release. */
 json_t *publication_document(const struct publication *p);
 
-/* Waits for the followers, and shows them. Returns the command's exit status. */
-int publication_await(struct publication *p);
+/* Shows the machines after a round, and what the publisher waits for. */
+void teller_show_round(struct teller *t);
+
+/* Call these before and after a record of the way back is signed. */
+void teller_give_up(struct teller *t);
+void teller_lead_back(struct teller *t);
+
+/* Says how it has ended, and returns the exit status. */
+int teller_conclude(struct teller *t);
+
+/* Returns the lines that say in which state the publisher would leave the fleet if it were
+ * interrupted now; or NULL. The caller frees them. */
+char *teller_write_farewell(const struct teller *t);
 
 #endif

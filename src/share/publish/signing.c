@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Decides what the next record says, signs it, and brings it to the fleet. */
+/* Signs all of a publisher's records, and brings them to the fleet. */
 #include <sodium.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
@@ -16,7 +17,7 @@ static struct message tell_service(struct publication *p)
 {
 	struct message answer = {0};
 	int fd = presence_tell(p->folder ? p->folder : ".",
-		&(struct message){p->channel, .state = p->fleet.state}, &answer);
+		&(struct message){p->channel, .state = p->fleet.view.state}, &answer);
 
 	if (fd < 0)
 		return (struct message){0};
@@ -61,11 +62,11 @@ static int learn_newest(struct publication *p)
 	const struct fleet *fleet = &p->fleet;
 
 	tell_service(p);
-	bool remembers = channel_state_goal(&fleet->state)->sequence != 0;
+	bool remembers = channel_state_goal(&fleet->view.state)->sequence != 0;
 	int err = fleet_poll(&p->fleet, FLEET_LISTEN);
 	if (err != 0)
 		return connect_fault(p->session, err);
-	uint32_t last = channel_state_goal(&fleet->state)->sequence;
+	uint32_t last = channel_state_goal(&fleet->view.state)->sequence;
 	bool may_miss = last == 0 ? fleet->silent > 0 : fleet_may_miss(fleet);
 	/* Anybody can claim a newer release, and must not be able to stop the usual publisher. */
 	if (may_miss && remembers)
@@ -80,8 +81,7 @@ static int learn_newest(struct publication *p)
 			"the channel's last number is not known: %zu of its machines cannot be "
 			"asked",
 			fleet->silent);
-	/* A trial may need the number after its own, to be given up. */
-	if (last >= RECORD_SEQUENCE_MAX - (p->batch.number != 0))
+	if (last > RECORD_SEQUENCE_MAX - (p->lead.batch.number != 0 ? PLAN_NUMBERS : 1))
 		return fault_set(p->fault, EXIT_FAILED, "full", "choose another name",
 			"the channel has no number left");
 	return last == 0 ? check_beginning(p) : 0;
@@ -106,29 +106,9 @@ static int choose_numbered(struct publication *p, const struct history *h)
 	return 0;
 }
 
-/* A trial that is given up leads back to what the machines have: the ordinary record's release, or
- * the one before if that has still arrived nowhere. Call it while the trial is open. */
-static void find_way_back(struct publication *p)
-{
-	const struct fleet *c = &p->fleet;
-	const struct record *last = &c->state.record;
-
-	p->back = *last;
-	if (!verdict_look_back(last, c->machines, c->count).has_not_arrived)
-		return;
-	memcpy(p->back.list, last->previous, sizeof(no_list));
-	memcpy(p->back.previous, c->state.before.previous, sizeof(no_list));
-}
-
-/* An open trial is undone, unless it is this very rollback in batches, which then goes on. */
 static int choose_previous(struct publication *p)
 {
-	const struct channel_state *n = &p->fleet.state;
-	bool goes_on = p->batch.number != 0 && record_has_list(&n->staged, n->record.previous);
-
-	use_list(p, channel_state_is_staged(n) && !goes_on ? p->back.list : n->record.previous);
-	if (channel_state_is_staged(n) && !goes_on)
-		p->batch.number = 0;
+	use_list(p, plan_rollback_list(&p->fleet.view.state, p->lead.batch.number != 0));
 	if (memcmp(p->list.bytes, no_list, sizeof(no_list)) != 0)
 		return 0;
 	return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease", NULL,
@@ -138,17 +118,17 @@ static int choose_previous(struct publication *p)
 static int choose_rollback(struct publication *p)
 {
 	struct history_fetch fetch = {&p->channel, .near = &p->near};
-	const struct channel_state *n = &p->fleet.state;
+	const struct channel_state *n = &p->fleet.view.state;
 
 	history_add_state(&fetch.history, n);
-	find_way_back(p);
 	if (p->given->to || !record_has_list(&n->before, n->record.previous))
 		(void)history_fetch(&fetch, p->session->dht, HISTORY_FETCH_MACHINES);
 	if ((p->given->to ? choose_numbered(p, &fetch.history) : choose_previous(p)) != 0)
 		return p->fault->status;
 	uint32_t number = p->given->to;
 	for (size_t i = 0; i < fetch.history.count && number == 0; i++)
-		if (record_has_list(&fetch.history.records[i], p->list.bytes))
+		if (record_has_list(&fetch.history.records[i], p->list.bytes) &&
+			!record_is_revert(&fetch.history.records[i]))
 			number = fetch.history.records[i].sequence;
 	if (number != 0)
 		console_note(&p->session->console, "the rollback leads to release %u", number);
@@ -159,14 +139,23 @@ static int choose_rollback(struct publication *p)
 
 int publication_check_not_overtaken(struct publication *p)
 {
-	const struct record *goal = channel_state_goal(&p->fleet.state);
+	const struct channel_state *s = &p->fleet.view.state;
+	const struct record *goal = channel_state_goal(s), *own = &p->lead.own;
 
-	if (record_has_list(goal, p->record.list) &&
-		(!goal->is_staged || goal->sequence == p->record.sequence))
+	if (!lead_is_overtaken(&p->lead, s))
 		return 0;
+	if (record_is_release(&s->record, &p->lead.plan.record) && record_is_revert(own))
+		return fault_set(p->fault, EXIT_FAILED, "overtaken",
+			"dht progress shows where the machines are",
+			"the way back is overtaken: another publisher has finished release %u",
+			s->record.sequence);
+	if (record_is_release(goal, own))
+		return fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
+			"another publisher has overtaken this one, and leads the fleet from now "
+			"on");
 	return fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
 		"another publisher's release %u has overtaken this one, release %u", goal->sequence,
-		p->record.sequence);
+		own->sequence);
 }
 
 /* The announcement wakes all followers at once. The round that follows brings the record to those
@@ -175,7 +164,7 @@ static int spread(struct publication *p)
 {
 	struct dht_hash keys[RECORD_KEYS_MAX];
 	const struct addr at = tell_service(p).at;
-	size_t count = record_held_keys(&p->channel, p->fleet.state.record.sequence, keys);
+	size_t count = record_held_keys(&p->channel, p->fleet.view.state.record.sequence, keys);
 	int err = at.port == 0 ? 0
 	                       : dht_put(p->session->dht, keys, count,
 					 &(struct dht_put_options){at.ip.b, at.port, RECORD_TTL_S},
@@ -193,103 +182,76 @@ static int spread(struct publication *p)
 	return publication_check_not_overtaken(p);
 }
 
-/* Signs the record of these news, or their trial, and makes it the goal. */
-static void sign(struct publication *p, struct channel_state n)
+/* Signs the ordinary record in `next`, or else its staged one, and makes that the fleet's goal. */
+static void sign(struct publication *p, struct channel_state next)
 {
-	struct record *r = n.staged.sequence ? &n.staged : &n.record;
-
-	r->time_s = (uint64_t)time(NULL);
-	record_sign(r, &p->channel, p->key.secret);
-	channel_state_merge(&p->fleet.state, &n, NULL);
-	p->record = *r;
+	record_sign(next.record.sequence ? &next.record : &next.staged, &p->channel, p->key.secret);
+	channel_state_merge(&p->fleet.view.state, &next, NULL);
 }
 
-/* A later rollback leads to the last release that has worked somewhere. A new machine may take that
- * one meanwhile, unless this release is a rollback from it. */
-static struct channel_state plan_release(
-	const struct publication *p, uint32_t sequence, struct verdict_past past)
+/* Returns the message that lets this machine switch, or NULL. */
+static char *sign_turn(void *arg, const struct verdict_machine *m)
 {
-	const struct channel_state *last = &p->fleet.state;
-	bool passes_over = past.has_not_worked || record_has_list(&last->record, p->list.bytes);
-	struct channel_state next = {.record.sequence = sequence};
+	const struct publication *p = arg;
+	char *text = lead_gives_turn(&p->lead, m) ? malloc(MESSAGE_MAX) : NULL;
 
-	memcpy(next.record.list, p->list.bytes, sizeof(no_list));
-	memcpy(next.record.previous, passes_over ? last->record.previous : last->record.list,
-		sizeof(no_list));
-	if (!p->given->rolls_back)
-		next.before = passes_over ? last->before : last->record;
-	return next;
+	if (!text)
+		return NULL;
+	struct message turn = {p->channel, .state = p->fleet.view.state};
+	turn.state.staged = p->lead.own;
+	turn.state.staged.machine = m->at;
+	record_sign(&turn.state.staged, &p->channel, p->key.secret);
+	message_write(&turn, text);
+	return text;
 }
 
-/* A trial names the release that the followers are to keep meanwhile. */
-static void open_trial(struct publication *p)
+int publication_sign_next(struct publication *p)
 {
-	struct channel_state n = {.staged = p->next.record};
-
-	n.staged.is_staged = true;
-	memcpy(n.staged.previous, p->fleet.state.record.list, sizeof(no_list));
-	sign(p, n);
+	sign(p, p->lead.next);
+	return spread(p);
 }
 
-/* If the list has not changed, nothing is signed. So a command can be repeated for its verdict, or
- * to go on with its batches. Only a higher number settles a tie for a machine of dht 0.5.0. */
+static struct plan make_plan(struct publication *p)
+{
+	struct plan_request request = {
+		.is_rollback = p->given->rolls_back, .in_batches = p->lead.batch.number != 0};
+
+	memcpy(request.list, p->list.bytes, sizeof(request.list));
+	randombytes_buf(request.id.b, sizeof(request.id.b));
+	p->lead.id = request.id;
+	return plan_release(&p->fleet.view, &request, (uint64_t)time(NULL));
+}
+
+static void tell_replaced(const struct publication *p, const struct plan *plan)
+{
+	const struct channel_state *s = &p->fleet.view.state;
+
+	if (!channel_state_is_staged(s) || (!plan->is_new && plan->record.is_staged))
+		return;
+	bool goes_on = plan->step == PLAN_RELEASE && record_has_list(&s->staged, plan->record.list);
+	console_note(&p->session->console, "release %u was going out in batches, and %s",
+		s->staged.sequence,
+		goes_on ? "all other machines now switch at once" : "is given up");
+}
+
 int publication_begin(struct publication *p)
 {
-	struct fleet *c = &p->fleet;
-
 	if ((p->folder && publication_index(p) != 0) || learn_newest(p) != 0 ||
 		(p->given->rolls_back && choose_rollback(p) != 0))
 		return p->fault->status;
-	const struct verdict_past past = verdict_look_back(&c->state.record, c->machines, c->count);
-	p->back = c->state.record;
-	p->record = *channel_state_goal(&c->state);
-	p->is_new = !record_has_list(&p->record, p->list.bytes) || c->has_tie;
-	if (p->is_new && publication_check_list(p) != 0)
+	const struct plan plan = make_plan(p);
+	if (plan.is_new && publication_check_list(p) != 0)
 		return p->fault->status;
-	p->next = plan_release(p, p->record.sequence + p->is_new, past);
-	p->batch.is_resumed = !p->is_new;
-	if (record_has_list(&c->state.record, p->list.bytes))
-		p->batch.number = 0; /* it leads back to what the fleet has */
-	for (size_t i = 0; p->is_new && i < c->count; i++)
-		c->machines[i].is_admitted = false;
-	if (p->record.is_staged && (p->is_new || p->batch.number == 0))
-		console_note(&p->session->console, "release %u was going out in batches, and %s",
-			p->record.sequence,
-			p->is_new ? "is given up" : "all other machines now switch at once");
-	if (p->is_new && p->batch.number != 0)
-		open_trial(p);
-	else if (p->is_new || (p->record.is_staged && p->batch.number == 0))
-		sign(p, p->next);
-	if (p->record.is_staged) {
-		c->secret = p->key.secret;
-		c->tried = p->record;
-	} else {
-		sodium_memzero(p->key.secret, sizeof(p->key.secret));
+	tell_replaced(p, &plan);
+	lead_begin(&p->lead, &p->fleet.view, &plan);
+	if (plan.record.is_staged) {
+		sign(p, (struct channel_state){.staged = plan.record});
+		p->fleet.message_for = sign_turn;
+		p->fleet.arg = p;
+		return spread(p);
 	}
-	return spread(p);
-}
-
-int publication_finish(struct publication *p)
-{
-	if (channel_state_is_staged(&p->fleet.state)) {
-		find_way_back(p);
-		sign(p, p->next);
-	}
-	return spread(p);
-}
-
-/* The release that is given up never becomes the previous one. */
-int publication_undo(struct publication *p)
-{
-	if (channel_state_is_staged(&p->fleet.state))
-		find_way_back(p);
-	if (record_has_list(&p->back, no_list)) {
-		console_warn(&p->session->console,
-			"release %u is stopped, and there is no release to go back to",
-			p->record.sequence);
-		return EXIT_PARTIAL;
-	}
-	p->back.sequence = channel_state_goal(&p->fleet.state)->sequence + 1;
-	sign(p, (struct channel_state){.record = p->back});
+	if (plan.step == PLAN_RELEASE)
+		sign(p, plan.release);
+	sodium_memzero(p->key.secret, sizeof(p->key.secret));
 	return spread(p);
 }

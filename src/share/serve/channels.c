@@ -336,6 +336,8 @@ static struct message describe(const struct channels *all, const struct held *h)
 	if (h->follows && !has_lasting_client(all, h)) {
 		m.has_follower = m.follower.is_gone = true;
 		m.follower.is_once = m.follower.is_ready = m.follower.is_failing = false;
+		m.follower.has_failed_turn = false;
+		m.follower.command = COMMAND_UNKNOWN;
 		m.follower.report = (struct report){.state = REPORT_INTERRUPTED};
 	} else if (status) {
 		m.has_follower = true;
@@ -466,11 +468,11 @@ void channels_write_metrics(struct channels *all, struct exposition *e)
 			const struct follower_status *f = &m.follower;
 			bool is_complete = follower_has(f, channel_state_goal(&m.state)) &&
 			                   !f->is_stale;
+			bool is_failing = f->is_failing || f->report.state == REPORT_FAILED ||
+			                  f->command == COMMAND_FAILED;
 			const uint64_t values[] = {m.state.record.sequence, m.state.record.time_s,
 				channel_state_is_staged(&m.state) ? m.state.staged.sequence : 0,
-				f->current, is_complete,
-				f->is_failing || f->report.state == REPORT_FAILED, !f->is_gone,
-				h->follows};
+				f->current, is_complete, is_failing, !f->is_gone, h->follows};
 			if (i < 3 || m.has_follower)
 				exposition_number(e, "channel", m.channel.text, values[i]);
 		}

@@ -22,11 +22,14 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/progress/test_report.c \
 	tests/unit/share/progress/test_reports.c \
 	tests/unit/share/serve/test_channels.c \
+	tests/unit/share/follow/test_course.c \
 	tests/unit/share/follow/test_keep.c \
 	tests/unit/share/channel/test_history.c \
 	tests/unit/share/channel/test_channel_state.c \
 	tests/unit/share/channel/test_verdict.c \
-	tests/unit/share/publish/test_batch.c \
+	tests/unit/share/publish/test_batch.c tests/unit/share/publish/bed.h \
+	tests/unit/share/publish/test_lead.c \
+	tests/unit/share/publish/test_plan.c \
 	tests/unit/share/channel/test_record.c \
 	tests/unit/share/line/test_rules.c \
 	tests/unit/share/line/test_member.c tests/unit/share/line/one_member.h \

@@ -93,6 +93,7 @@ static void a_staged_record_is_kept_while_it_is_open_or_just_given_up(void **sta
 	assert_false(channel_state_has_turn(
 		&(struct channel_state){.staged = staged(2, 'b', 5, NULL)}, &(struct addr){0}));
 	assert_int_equal(after(release(2, 'b', 'a')).staged.sequence, 0);
+	assert_int_equal(after(release(2, 'a', 0)).staged.sequence, 2);
 	assert_int_equal(after(release(3, 'c', 'a')).staged.sequence, 2);
 	assert_int_equal(after(release(4, 'a', 'c')).staged.sequence, 0);
 }
@@ -124,7 +125,7 @@ static void nobody_switches_to_a_staged_record_before_its_turn_or_back_after_it(
 		to_run((struct channel_state){.staged = open.staged}, &there, 0, false), 0);
 }
 
-static void after_an_undo_only_those_switch_that_had_switched(void **state)
+static void after_a_revert_only_those_switch_that_had_switched(void **state)
 {
 	(void)state;
 	assert_int_equal(to_run(after(release(3, 'a', 0)), &here, 2, false), 3);
@@ -140,7 +141,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_staged_record_is_kept_while_it_is_open_or_just_given_up),
 		cmocka_unit_test(
 			nobody_switches_to_a_staged_record_before_its_turn_or_back_after_it),
-		cmocka_unit_test(after_an_undo_only_those_switch_that_had_switched),
+		cmocka_unit_test(after_a_revert_only_those_switch_that_had_switched),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

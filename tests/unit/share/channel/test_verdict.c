@@ -129,24 +129,78 @@ static void a_success_needs_all_at_once_and_a_directory_that_remembers(void **st
 	assert_int_equal(verdict_judge(&q, all, 3), VERDICT_IN_DOUBT);
 }
 
-/* 0: it has worked, or nothing is known; 1: it has only not worked; 2: it has not arrived. */
-static int past_of(struct follower_status s)
+static void a_machine_is_asked_unless_it_is_a_mere_holder_that_was_silent(void **state)
 {
-	const struct verdict_machine m = heard(true, &s);
-	const struct verdict_past past = verdict_look_back(&goal, &m, 1);
+	struct verdict_machine holder = heard(false, NULL), follower = heard(true, NULL),
+			       once = heard(false, &(struct follower_status){.is_once = true});
 
-	return past.has_not_worked + past.has_not_arrived;
+	(void)state;
+	assert_true(verdict_is_to_be_asked(&holder));
+	holder.is_silent = follower.is_silent = once.is_silent = true;
+	assert_false(verdict_is_to_be_asked(&holder));
+	assert_true(verdict_is_to_be_asked(&follower));
+	assert_true(verdict_is_to_be_asked(&once));
+	follower.is_ignored = once.is_skipped = true;
+	assert_false(verdict_is_to_be_asked(&follower));
+	assert_false(verdict_is_to_be_asked(&once));
+	assert_false(verdict_is_to_be_asked(&(struct verdict_machine){.is_follower = true}));
+}
+
+static enum command_state command_after(struct verdict_machine *m, struct follower_status s)
+{
+	verdict_note_answer(m, &s);
+	return m->command;
+}
+
+static void the_command_of_an_older_follower_is_inferred_and_remembered(void **state)
+{
+	struct follower_status s = {0};
+	struct verdict_machine m = {0};
+
+	(void)state;
+	assert_int_equal(command_after(&m, s), COMMAND_UNKNOWN);
+	s.current = s.sequence = 4;
+	assert_int_equal(command_after(&m, s), COMMAND_RUNNING);
+	s.is_failing = true;
+	assert_int_equal(command_after(&m, s), COMMAND_FAILED);
+	s.sequence = 5, s.is_failing = false;
+	assert_int_equal(command_after(&m, s), COMMAND_FAILED);
+	assert_int_equal(command_after(&m, done), COMMAND_SUCCEEDED);
+	s.command = COMMAND_NONE;
+	assert_int_equal(command_after(&m, s), COMMAND_NONE);
+}
+
+static bool has_never_worked(struct follower_status s)
+{
+	struct verdict_machine m = heard(true, &s);
+
+	return verdict_has_never_worked(
+		&(struct fleet_view){.question = usual, .machines = &m, .count = 1}, &goal);
 }
 
 static void a_release_is_passed_over_only_on_evidence(void **state)
 {
 	(void)state;
-	assert_int_equal(past_of(done), 0);
-	assert_int_equal(past_of((struct follower_status){.current = 5, .worked = 5}), 0);
-	assert_int_equal(past_of((struct follower_status){.current = 5}), 1);
-	assert_int_equal(past_of((struct follower_status){.current = 4}), 2);
-	assert_int_equal(past_of((struct follower_status){.current = 4, .is_gone = true}), 0);
-	assert_int_equal(past_of((struct follower_status){0}), 0);
+	assert_false(has_never_worked(done));
+	assert_false(has_never_worked((struct follower_status){.current = 5, .worked = 5}));
+	assert_true(has_never_worked((struct follower_status){.current = 5, .is_gone = true}));
+	assert_true(has_never_worked((struct follower_status){.current = 4}));
+	assert_false(has_never_worked((struct follower_status){.current = 4, .is_gone = true}));
+	assert_false(has_never_worked((struct follower_status){0}));
+}
+
+static void a_release_is_passed_over_only_if_all_followers_have_answered(void **state)
+{
+	const struct follower_status behind = {.current = 4};
+	struct verdict_machine all[] = {heard(true, &behind), heard(true, &behind)};
+	struct fleet_view v = {.question = usual, .machines = all, .count = 2};
+
+	(void)state;
+	assert_true(verdict_has_never_worked(&v, &goal));
+	all[1].is_silent = true;
+	assert_false(verdict_has_never_worked(&v, &goal));
+	all[1].is_silent = v.question.has_lookup = false;
+	assert_false(verdict_has_never_worked(&v, &goal));
 }
 
 /* ---- A fleet, second by second ---- */
@@ -210,7 +264,7 @@ static void pass_a_second(struct fleet *f, bool is_calm)
 }
 
 /* As fleet.c does it. A machine that the directory has never named is not asked. */
-static enum verdict call_roll(struct fleet *f, bool confirms, bool ignores_unreachable)
+static enum verdict poll_fleet(struct fleet *f, bool confirms, bool ignores_unreachable)
 {
 	for (size_t i = 0; i < FLEET; i++) {
 		const struct host *h = &f->hosts[i];
@@ -239,9 +293,9 @@ static bool publish(struct fleet *f, uint32_t wait_s, bool is_calm)
 	f->goal.sequence++;
 	memset(f->machines, 0, sizeof(f->machines));
 	for (; wait_s > 0; wait_s--, pass_a_second(f, is_calm)) {
-		enum verdict verdict = call_roll(f, false, ignores);
+		enum verdict verdict = poll_fleet(f, false, ignores);
 		if (verdict == VERDICT_UNCONFIRMED || wait_s % 10 == 0)
-			verdict = call_roll(f, true, ignores);
+			verdict = poll_fleet(f, true, ignores);
 		if (verdict != VERDICT_DONE)
 			continue;
 		for (const struct host *h = f->hosts; h < f->hosts + FLEET; h++)
@@ -278,7 +332,10 @@ UNIT_MAIN()
 		cmocka_unit_test(without_dht_share_only_a_named_follower_counts),
 		cmocka_unit_test(a_silent_machine_counts_unless_it_has_left_in_good_order),
 		cmocka_unit_test(a_success_needs_all_at_once_and_a_directory_that_remembers),
+		cmocka_unit_test(a_machine_is_asked_unless_it_is_a_mere_holder_that_was_silent),
+		cmocka_unit_test(the_command_of_an_older_follower_is_inferred_and_remembered),
 		cmocka_unit_test(a_release_is_passed_over_only_on_evidence),
+		cmocka_unit_test(a_release_is_passed_over_only_if_all_followers_have_answered),
 		cmocka_unit_test(a_thousand_followers_never_give_a_false_success),
 	};
 

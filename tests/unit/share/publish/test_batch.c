@@ -1,193 +1,550 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
+/* bed.h says what the letters mean. */
 #include "share/publish/batch.h"
-#include "../../unit.h"
+#include "bed.h"
 
-#define COUNT_MAX 16
+static struct batch batch;
 
-static const struct record staged = {5, .is_staged = true};
-
-struct bed {
-	struct batch batch;
-	struct verdict_question question;
-	struct verdict_machine machines[COUNT_MAX];
-	uint64_t now_ms;
-	char admitted[COUNT_MAX + 1]; /* after a round: 'x' or '-' for each machine */
-};
-
-static struct bed bed_of(uint32_t number, bool is_percent)
+static void begin(uint32_t size)
 {
-	return (struct bed){{number, .is_percent = is_percent},
-		{&staged, .has_lookup = true, .uptime_s = 9999}, .now_ms = 1000};
+	bed_init();
+	bed_spread(staged(5, 'b', 'a'));
+	batch = (struct batch){size, .former = 4};
 }
 
-/* A letter for each machine: ready, loading, complete, failed, Failing but still ready, old,
- * stopped, not begun, unreachable, and Unreachable after a shutdown; or '-' for no follower. */
-static enum batch_step round_of(struct bed *b, const char *states)
+static void begin_ignoring_unreachable(uint32_t size)
 {
-	size_t count = strlen(states);
+	begin(size);
+	bed.view.question.ignores_unreachable = true;
+}
 
-	for (size_t i = 0; i < count; i++) {
-		struct verdict_machine *m = &b->machines[i];
-		char c = states[i];
-		const struct follower_status s = {.sequence = strchr("on", c) ? 4 : 5,
-			.report.state = c == 'c' ? REPORT_COMPLETE : REPORT_WAITING,
-			.is_gone = c == 's',
-			.takes_turns = !strchr("os", c),
-			.is_ready = strchr("rF", c),
-			.is_failing = strchr("fF", c)};
-		m->at.port = 8480;
-		verdict_note_lookup(m, c != '-', c == 'U' ? 1 : RECORD_TTL_S);
-		verdict_note_lookup(m, !strchr("-U", c), RECORD_TTL_S);
-		m->is_silent = true;
-		if (!strchr("uU", c))
-			verdict_note_answer(m, c == '-' ? NULL : &s);
-	}
-	enum batch_step step = batch_decide(&b->batch, &b->question, b->machines, count, b->now_ms);
-	for (size_t i = 0; i < count; i++)
-		b->admitted[i] = b->machines[i].is_admitted ? 'x' : '-';
+static void begin_way_back(uint32_t size)
+{
+	begin(size);
+	bed_spread(staged(6, 'a', 'a'));
+	bed.current = 5;
+}
+
+static const struct batch *after(const char *letters)
+{
+	hear(letters);
+	batch_observe(&batch, &bed.view, bed.now_ms);
+	return &batch;
+}
+
+/* The machines answer like this now, and still do after so much time. */
+static const struct batch *after_lasting(const char *letters, uint64_t ms)
+{
+	after(letters);
+	bed.now_ms += ms;
+	return after(letters);
+}
+
+static enum batch_step next(const char *letters)
+{
+	after(letters);
+	enum batch_step step = batch_next(&batch, &bed.view, bed.now_ms);
+	if (step == BATCH_TURNS)
+		batch_give_turns(&batch, &bed.view);
 	return step;
 }
 
-#define WAITS(b, states, expected)                                                                 \
-	do {                                                                                       \
-		assert_int_equal(round_of(b, states), BATCH_WAIT);                                 \
-		assert_string_equal((b)->admitted, expected);                                      \
-	} while (0)
-
-static void one_goes_first_and_then_never_more_than_a_batch(void **state)
+static bool is_given(const struct verdict_machine *m)
 {
-	struct bed b = bed_of(2, false);
+	return m->turn.is_given;
+}
 
+/* Gives all turns that these answers allow. Returns who has had one so far, or "finish". */
+static const char *turns(const char *letters)
+{
+	for (int round = 0; round < 4; round++)
+		if (next(letters) == BATCH_FINISH)
+			return "finish";
+	return bed_marks(is_given);
+}
+
+static bool may_revert(const char *letters)
+{
+	return batch_may_revert(after(letters), &bed.view);
+}
+
+/* ---- Who goes first, and how many ---- */
+
+static void the_canary_goes_first_and_then_never_more_than_a_batch(void **state)
+{
 	(void)state;
-	WAITS(&b, "lllll-", "------");
-	WAITS(&b, "lrrrr-", "-x----");
-	WAITS(&b, "rlrrr-", "-x----");
-	WAITS(&b, "lcrrr-", "-xxx--");
-	WAITS(&b, "lcrrr-", "-xxx--");
-	WAITS(&b, "lcrcr-", "-xxxx-");
-	WAITS(&b, "lcccc-", "-xxxx-");
-	WAITS(&b, "rcccc-", "xxxxx-");
-	b.question.has_lookup = false;
-	WAITS(&b, "ccccc-", "xxxxx-");
-	b.question.has_lookup = true;
-	assert_int_equal(round_of(&b, "ccccc-"), BATCH_FINISH);
+	begin(2);
+	assert_string_equal(turns("lllll-"), "------");
+	assert_string_equal(turns("lrrrr-"), "-x----");
+	assert_string_equal(turns("rtrrr-"), "-x----");
+	assert_string_equal(turns("lcrrr-"), "-xxx--");
+	assert_string_equal(turns("lcrcr-"), "-xxxx-");
+	assert_string_equal(turns("lcccc-"), "-xxxx-");
+	assert_string_equal(turns("rcccc-"), "xxxxx-");
+	assert_string_equal(turns("ccccc-"), "finish");
+}
+
+static void the_canary_has_a_command_if_any_machine_has(void **state)
+{
+	(void)state;
+	begin(2);
+	assert_string_equal(turns("nln"), "---");
+	assert_string_equal(turns("n6n"), "-x-");
+	assert_string_equal(turns("ncn"), "xxx");
+	begin(2);
+	assert_string_equal(turns("nnnn"), "x---");
+	assert_string_equal(turns("Nnnn"), "xxx-");
+	assert_string_equal(turns("NNNnrr"), "xxx-x-");
+}
+
+static void a_success_without_a_turn_replaces_no_canary(void **state)
+{
+	(void)state;
+	begin(2);
+	assert_string_equal(turns("crr"), "-x-");
+}
+
+static void broken_machines_go_before_all_others(void **state)
+{
+	(void)state;
+	begin(3);
+	assert_string_equal(turns("rbb"), "-x-");
+	assert_string_equal(turns("rcb"), "-xx");
+	assert_string_equal(turns("rct"), "-xx");
+	assert_string_equal(turns("rcc"), "xxx");
+}
+
+static void a_hanging_command_holds_a_place_and_gets_its_turn_there(void **state)
+{
+	(void)state;
+	begin(2);
+	assert_string_equal(turns("rhrr"), "-x--");
+	assert_string_equal(turns("hcrr"), "xxx-");
 }
 
 static void a_percentage_is_rounded_down_to_at_least_one(void **state)
 {
-	struct bed b = bed_of(30, true);
-
 	(void)state;
-	WAITS(&b, "cr-------", "-x-------");
-	b = bed_of(30, true);
-	WAITS(&b, "crrrrrrrr---", "-xx---------");
+	begin(30);
+	batch.is_percent = true;
+	assert_int_equal(after("rr")->size, 1);
+	assert_int_equal(after("rrrrrrrrr")->size, 2);
 }
 
-static void nobody_goes_before_enough_machines_follow(void **state)
+static void a_percentage_is_of_the_addresses_that_answer_and_take_turns(void **state)
 {
-	struct bed b = bed_of(1, false);
-
 	(void)state;
-	WAITS(&b, "-", "-");
-	b.question.expected = 2;
-	WAITS(&b, "r-", "--");
-	WAITS(&b, "rl", "x-");
+	begin(100);
+	batch.is_percent = true;
+	hear("0rrruo-");
+	bed.machines[1].at.ip = bed.machines[2].at.ip = bed.machines[0].at.ip;
+	bed.machines[2].at.port++;
+	assert_int_equal(after("0rrruo-")->size, 2);
 }
 
-static void only_a_failure_in_a_turn_undoes(void **state)
+static void followers_that_take_no_turns_go_last(void **state)
 {
-	struct bed b = bed_of(2, false);
-
 	(void)state;
-	WAITS(&b, "fFr", "-x-");
-	WAITS(&b, "fFr", "-x-");
-	assert_int_equal(round_of(&b, "ffr"), BATCH_UNDO);
-	assert_int_equal(b.batch.failed, 1);
-	b.machines[1].is_ignored = true;
-	WAITS(&b, "ffr", "-xx");
+	begin(1);
+	assert_int_equal(after("o0rus-")->tally.last, 2);
+	assert_false(batch_goes_last(&bed.view.question, &bed.machines[5]));
+	assert_string_equal(turns("o0r---"), "--x---");
+	assert_string_equal(turns("o0c---"), "finish");
 }
 
-static void so_does_a_silence_that_lasts(void **state)
+static void an_ignored_machine_gets_no_turn_and_holds_nobody_up(void **state)
 {
 	(void)state;
-	for (const char *gone = "uUsn-"; *gone; gone++) {
-		struct bed b = bed_of(1, false);
-		const char states[] = {*gone, 'r', '\0'};
-		WAITS(&b, "rr", "x-");
-		WAITS(&b, states, "x-");
-		b.now_ms += BATCH_SILENT_MS;
-		WAITS(&b, "lr", "x-");
-		WAITS(&b, states, "x-");
-		b.now_ms += BATCH_SILENT_MS - 1;
-		WAITS(&b, states, "x-");
-		b.now_ms++;
-		assert_int_equal(round_of(&b, states), BATCH_UNDO);
+	begin(1);
+	hear("rfr");
+	bed.machines[0].is_ignored = bed.machines[1].is_ignored = true;
+	assert_string_equal(turns("rfr"), "--x");
+	assert_string_equal(turns("rfc"), "finish");
+}
+
+static void a_machine_that_has_lost_its_folder_is_in_its_turn_again(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_string_equal(turns("rl"), "x-");
+	assert_string_equal(turns("cl"), "x-");
+	assert_string_equal(turns("rr"), "x-");
+}
+
+/* ---- The check ---- */
+
+static void all_machines_are_asked_before_each_batch_and_before_the_end(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(next("ll"), BATCH_WAIT);
+	assert_int_equal(next("rr"), BATCH_CHECK);
+	assert_int_equal(next("rr"), BATCH_TURNS);
+	assert_int_equal(next("cr"), BATCH_WAIT); /* one check does not follow the other */
+	assert_int_equal(next("cr"), BATCH_CHECK);
+	assert_int_equal(next("cr"), BATCH_TURNS);
+	assert_int_equal(next("ct"), BATCH_WAIT);
+	assert_int_equal(next("cc"), BATCH_CHECK);
+	assert_int_equal(next("cc"), BATCH_FINISH);
+}
+
+static void a_success_during_the_check_frees_no_place_yet(void **state)
+{
+	(void)state;
+	begin(2);
+	turns("rrrrr");
+	turns("crrrr");
+	assert_int_equal(next("cctrr"), BATCH_CHECK);
+	assert_int_equal(next("cccrr"), BATCH_TURNS);
+	assert_string_equal(bed_marks(is_given), "xxxx-");
+}
+
+static enum batch_step step_after_a_hold_of(uint64_t ms)
+{
+	begin(1);
+	assert_int_equal(next("rr"), BATCH_CHECK);
+	bed.now_ms += ms;
+	assert_int_equal(next("ru"), BATCH_WAIT);
+	return next("rr");
+}
+
+static void a_check_outlasts_a_lost_request_but_not_a_long_hold(void **state)
+{
+	(void)state;
+	assert_int_equal(step_after_a_hold_of(BATCH_SILENT_MS - 1), BATCH_TURNS);
+	assert_int_equal(step_after_a_hold_of(BATCH_SILENT_MS), BATCH_CHECK);
+}
+
+static void a_machine_that_is_silent_stopped_or_failing_holds_all_turns(void **state)
+{
+	(void)state;
+	for (const char *trouble = "usd"; *trouble; trouble++) {
+		begin(1);
+		assert_string_equal(turns((char[]){'r', *trouble, 'e', '\0'}), "---");
+		assert_int_equal(batch.hold, BATCH_MACHINE);
+		assert_int_equal(batch.held_by, 1);
+		assert_int_equal(batch.failure, BATCH_NO_FAILURE);
 	}
 }
 
-static void old_followers_go_last_and_absent_ones_are_awaited(void **state)
+static void a_machine_has_some_time_to_hear_of_this_publisher(void **state)
 {
-	struct bed b = bed_of(1, false);
-
 	(void)state;
-	WAITS(&b, "rou", "x--");
-	WAITS(&b, "cou", "x--");
-	WAITS(&b, "cos", "x--");
-	assert_int_equal(round_of(&b, "coU"), BATCH_FINISH);
-	assert_int_equal(round_of(&b, "co-"), BATCH_FINISH);
-	assert_int_equal(b.batch.last, 1);
-	/* Its last word was that it is ready. */
-	WAITS(&b, "cor", "x-x");
-	b = bed_of(1, false);
-	WAITS(&b, "rr", "x-");
-	WAITS(&b, "cu", "x-");
+	begin(1);
+	assert_int_equal(after_lasting("re", BATCH_SILENT_MS - 1)->hold, BATCH_UNSURE);
+	assert_int_equal(after_lasting("ra", 1)->hold, BATCH_MACHINE);
 }
 
-static void a_stuck_machine_holds_up_all_but_the_first(void **state)
+static void a_machine_that_shuts_down_in_its_turn_has_not_failed(void **state)
 {
 	(void)state;
-	for (const char *stuck = "usf"; *stuck; stuck++) {
-		struct bed b = bed_of(2, false);
-		WAITS(&b, ((char[]){'r', 'r', *stuck, '\0'}), "x--");
-		WAITS(&b, ((char[]){'c', 'r', *stuck, '\0'}), "x--");
-		assert_int_equal(b.batch.stuck, 1);
-		WAITS(&b, "crF", "xxx");
+	begin(1);
+	turns("rr");
+	assert_int_equal(after_lasting("Ur", BATCH_SILENT_MS)->failure, BATCH_NO_FAILURE);
+	assert_int_equal(batch.hold, BATCH_UNSURE);
+}
+
+static void nobody_switches_before_enough_machines_follow(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(after("-")->hold, BATCH_TOO_FEW);
+	assert_false(batch.is_through);
+	bed.view.question.expected = 2;
+	assert_int_equal(after("r-")->hold, BATCH_TOO_FEW);
+	assert_string_equal(turns("rl"), "x-");
+	bed.view.question.has_lookup = false;
+	assert_int_equal(after("cr")->hold, BATCH_NO_DIRECTORY);
+}
+
+static void a_restarted_directory_holds_unless_expect_vouches_for_it(void **state)
+{
+	(void)state;
+	begin(1);
+	bed_restart_directory();
+	assert_int_equal(after("c")->hold, BATCH_IN_DOUBT);
+	assert_false(batch.is_through);
+	bed.view.question.expected = 2;
+	assert_int_equal(after("cu")->hold, BATCH_IN_DOUBT);
+	assert_int_equal(after("co")->hold, BATCH_NO_HOLD);
+	begin(1);
+	after("r");
+	bed_restart_directory();
+	assert_int_equal(after("r")->hold, BATCH_NO_HOLD);
+}
+
+static void a_machine_that_fails_after_its_turn_holds_only_until_all_have_succeeded(void **state)
+{
+	(void)state;
+	begin(1);
+	turns("rl");
+	turns("cl");
+	assert_string_equal(turns("xr"), "x-");
+	assert_int_equal(batch.failure, BATCH_NO_FAILURE);
+	assert_string_equal(turns("cr"), "xx");
+	assert_string_equal(turns("xc"), "finish");
+}
+
+/* ---- Failures ---- */
+
+static void a_failure_in_a_turn_is_one_whoever_has_given_the_turn(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(after("rt")->failure, BATCH_NO_FAILURE);
+	assert_int_equal(after("rx")->failure, BATCH_TURN_FAILED);
+	assert_int_equal(after("rf")->failure, BATCH_TURN_FAILED);
+	assert_int_equal(batch.failed, 1);
+	assert_false(batch_has_failed(&bed.machines[1], &bed.view.state.record));
+	assert_string_equal(turns("br"), "x-");
+	assert_int_equal(batch.failure, BATCH_NO_FAILURE);
+	assert_int_equal(after("dr")->failure, BATCH_TURN_FAILED);
+}
+
+static void ten_seconds_of_silence_in_a_turn_are_a_failure(void **state)
+{
+	(void)state;
+	begin_ignoring_unreachable(1);
+	turns("rc");
+	assert_int_equal(after_lasting("uc", BATCH_SILENT_MS - 1)->failure, BATCH_NO_FAILURE);
+	assert_int_equal(after_lasting("uc", 1)->failure, BATCH_TURN_FAILED);
+	assert_false(batch.is_through);
+	begin(1);
+	after("tr");
+	assert_int_equal(after("ur")->hold, BATCH_UNSURE);
+	assert_int_equal(after_lasting("ur", BATCH_SILENT_MS)->failure, BATCH_TURN_FAILED);
+}
+
+static void a_silent_machine_is_passed_over_after_ten_seconds_if_the_user_says_so(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(after_lasting("ur", BATCH_SILENT_MS)->hold, BATCH_MACHINE);
+	begin_ignoring_unreachable(1);
+	after("rr");
+	assert_int_equal(after_lasting("ur", BATCH_SILENT_MS - 1)->hold, BATCH_UNSURE);
+	bed.now_ms++;
+	assert_string_equal(turns("ur"), "-x");
+	assert_string_equal(turns("uc"), "finish");
+}
+
+static void more_than_a_batch_that_die_with_the_release_are_a_failure(void **state)
+{
+	(void)state;
+	begin_ignoring_unreachable(1);
+	after("ccrrr");
+	assert_int_equal(after_lasting("ucrrr", BATCH_SILENT_MS)->failure, BATCH_NO_FAILURE);
+	assert_int_equal(after("uurrr")->failure, BATCH_NO_FAILURE);
+	assert_int_equal(after_lasting("uurrr", BATCH_SILENT_MS)->failure, BATCH_MANY_DIED);
+	assert_int_equal(after("uufrr")->failure, BATCH_TURN_FAILED);
+}
+
+/* ---- A publisher that may be cut off ---- */
+
+static void more_than_a_batch_of_silent_machines_hold_for_a_minute(void **state)
+{
+	(void)state;
+	begin_ignoring_unreachable(1);
+	after("rrrrr");
+	assert_int_equal(after_lasting("uurrr", BATCH_LATELY_MS - 1)->hold, BATCH_CUT_OFF);
+	assert_int_equal(batch.failure, BATCH_NO_FAILURE);
+	assert_int_equal(after_lasting("uurrr", 1)->hold, BATCH_NO_HOLD);
+}
+
+static void a_publisher_must_hear_most_machines_that_it_has_heard(void **state)
+{
+	(void)state;
+	begin_ignoring_unreachable(9);
+	assert_false(may_revert("uu"));
+	assert_int_equal(after_lasting("uur", BATCH_SILENT_MS)->hold, BATCH_NO_HOLD);
+	after("rrrr");
+	assert_int_equal(after_lasting("uurr", BATCH_SILENT_MS)->hold, BATCH_CUT_OFF);
+}
+
+static void the_way_back_needs_the_directory_and_most_machines(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_true(may_revert("u"));
+	assert_false(may_revert("uur"));
+	assert_true(may_revert("uurrr"));
+	bed.view.question.has_lookup = false;
+	assert_false(may_revert("rrrrr"));
+}
+
+static void a_follower_without_a_dht_share_is_not_heard(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_false(may_revert("uu000"));
+}
+
+static void the_way_back_needs_all_but_a_batch_of_those_that_may_have_switched(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_string_equal(turns("rcrrr"), "x----");
+	assert_true(may_revert("rurrr"));
+	after_lasting("uurrr", BATCH_LATELY_MS);
+	assert_false(may_revert("uurrr"));
+	bed.view.question.ignores_unreachable = true;
+	assert_true(may_revert("uurrr"));
+}
+
+/* ---- Taking over ---- */
+
+static void show_turn(size_t machine, uint32_t sequence, size_t named)
+{
+	bed.machines[machine].record = staged(sequence, 'b', 'a');
+	bed.machines[machine].record.machine = bed.machines[named].at;
+}
+
+static void only_the_turns_that_machines_show_outlast_a_new_staged_record(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_string_equal(turns("rrrr"), "x---");
+	show_turn(1, 4, 1);
+	show_turn(2, 5, 2);
+	show_turn(3, 5, 2);
+	batch_begin(&batch, &bed.view, &bed.view.state.staged);
+	assert_string_equal(bed_marks(is_given), "--x-");
+}
+
+static void a_turn_from_another_publisher_takes_a_place(void **state)
+{
+	(void)state;
+	begin(1);
+	hear("rr");
+	show_turn(1, 5, 1);
+	assert_string_equal(turns("rr"), "-x");
+}
+
+static void a_machine_that_waits_is_in_no_turn_whatever_its_number(void **state)
+{
+	(void)state;
+	begin(1);
+	bed.current = 5; /* with the list of another publisher */
+	assert_string_equal(turns("rr"), "x-");
+}
+
+/* ---- The way back ---- */
+
+static bool needs_turns(const char *letters)
+{
+	begin(1);
+	return batch_revert_needs_turns(after(letters));
+}
+
+static void the_way_back_needs_turns_if_more_than_a_batch_may_restart(void **state)
+{
+	(void)state;
+	assert_false(needs_turns("cr0"));
+	assert_true(needs_turns("cc"));
+	assert_true(needs_turns("ch"));
+	assert_true(needs_turns("cu"));
+	begin(1);
+	assert_string_equal(turns("crr"), "-x-");
+	assert_true(batch_revert_needs_turns(&batch));
+	assert_false(batch_revert_needs_turns(after("cfu")));
+	begin(1);
+	bed_restart_directory();
+	assert_true(batch_revert_needs_turns(after("r")));
+}
+
+static void the_way_back_has_no_canary_and_is_only_for_those_with_another_list(void **state)
+{
+	(void)state;
+	begin_way_back(2);
+	bed.view.question.expected = 9;
+	assert_string_equal(turns("krrrr"), "-xx--");
+	assert_string_equal(turns("Kccrr"), "-xxx-");
+	assert_string_equal(turns("kcccr"), "-xxxx");
+	assert_string_equal(turns("kcccc"), "finish");
+}
+
+static void on_the_way_back_a_machine_that_is_gone_holds_for_ten_seconds(void **state)
+{
+	(void)state;
+	for (const char *gone = "uUsea"; *gone; gone++) {
+		const char letters[] = {*gone, 'r', '\0'};
+		begin_way_back(1);
+		assert_int_equal(after_lasting(letters, BATCH_SILENT_MS - 1)->hold, BATCH_UNSURE);
+		bed.now_ms++;
+		assert_string_equal(turns(letters), "-x");
 	}
+	begin_way_back(1);
+	assert_string_equal(turns("cu"), "--");
 }
 
-static void a_machine_that_was_ready_and_fell_silent_does_not_go_first(void **state)
+static void on_the_way_back_a_failing_download_is_awaited_and_holds_nobody(void **state)
 {
-	struct bed b = bed_of(1, false);
-
 	(void)state;
-	b.question.expected = 2;
-	WAITS(&b, "r-", "--");
-	WAITS(&b, "ur", "-x");
+	begin_way_back(1);
+	assert_string_equal(turns("dr"), "-x");
+	assert_false(after_lasting("dc", BATCH_SILENT_MS)->is_through);
 }
 
-static void after_a_break_a_silent_machine_may_be_in_its_turn(void **state)
+static void on_the_way_back_a_broken_machine_without_the_files_holds_nobody(void **state)
 {
-	struct bed b = bed_of(1, false);
-
 	(void)state;
-	b.batch.is_resumed = true;
-	WAITS(&b, "uur", "---");
-	WAITS(&b, "lur", "---");
-	WAITS(&b, "llr", "--x");
+	begin_way_back(1);
+	assert_string_equal(turns("Br"), "-x");
+}
+
+static void on_the_way_back_silence_is_no_failure_but_may_be_a_cut(void **state)
+{
+	(void)state;
+	begin_way_back(1);
+	assert_string_equal(turns("rrrrr"), "x----");
+	assert_int_equal(after_lasting("uurrr", BATCH_SILENT_MS)->failure, BATCH_NO_FAILURE);
+	assert_int_equal(batch.hold, BATCH_CUT_OFF);
 }
 
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(one_goes_first_and_then_never_more_than_a_batch),
+		cmocka_unit_test(the_canary_goes_first_and_then_never_more_than_a_batch),
+		cmocka_unit_test(the_canary_has_a_command_if_any_machine_has),
+		cmocka_unit_test(a_success_without_a_turn_replaces_no_canary),
+		cmocka_unit_test(broken_machines_go_before_all_others),
+		cmocka_unit_test(a_hanging_command_holds_a_place_and_gets_its_turn_there),
 		cmocka_unit_test(a_percentage_is_rounded_down_to_at_least_one),
-		cmocka_unit_test(nobody_goes_before_enough_machines_follow),
-		cmocka_unit_test(only_a_failure_in_a_turn_undoes),
-		cmocka_unit_test(so_does_a_silence_that_lasts),
-		cmocka_unit_test(old_followers_go_last_and_absent_ones_are_awaited),
-		cmocka_unit_test(a_stuck_machine_holds_up_all_but_the_first),
-		cmocka_unit_test(a_machine_that_was_ready_and_fell_silent_does_not_go_first),
-		cmocka_unit_test(after_a_break_a_silent_machine_may_be_in_its_turn),
+		cmocka_unit_test(a_percentage_is_of_the_addresses_that_answer_and_take_turns),
+		cmocka_unit_test(followers_that_take_no_turns_go_last),
+		cmocka_unit_test(an_ignored_machine_gets_no_turn_and_holds_nobody_up),
+		cmocka_unit_test(a_machine_that_has_lost_its_folder_is_in_its_turn_again),
+		cmocka_unit_test(all_machines_are_asked_before_each_batch_and_before_the_end),
+		cmocka_unit_test(a_success_during_the_check_frees_no_place_yet),
+		cmocka_unit_test(a_check_outlasts_a_lost_request_but_not_a_long_hold),
+		cmocka_unit_test(a_machine_that_is_silent_stopped_or_failing_holds_all_turns),
+		cmocka_unit_test(a_machine_has_some_time_to_hear_of_this_publisher),
+		cmocka_unit_test(a_machine_that_shuts_down_in_its_turn_has_not_failed),
+		cmocka_unit_test(nobody_switches_before_enough_machines_follow),
+		cmocka_unit_test(a_restarted_directory_holds_unless_expect_vouches_for_it),
+		cmocka_unit_test(
+			a_machine_that_fails_after_its_turn_holds_only_until_all_have_succeeded),
+		cmocka_unit_test(a_failure_in_a_turn_is_one_whoever_has_given_the_turn),
+		cmocka_unit_test(ten_seconds_of_silence_in_a_turn_are_a_failure),
+		cmocka_unit_test(
+			a_silent_machine_is_passed_over_after_ten_seconds_if_the_user_says_so),
+		cmocka_unit_test(more_than_a_batch_that_die_with_the_release_are_a_failure),
+		cmocka_unit_test(more_than_a_batch_of_silent_machines_hold_for_a_minute),
+		cmocka_unit_test(a_publisher_must_hear_most_machines_that_it_has_heard),
+		cmocka_unit_test(the_way_back_needs_the_directory_and_most_machines),
+		cmocka_unit_test(a_follower_without_a_dht_share_is_not_heard),
+		cmocka_unit_test(
+			the_way_back_needs_all_but_a_batch_of_those_that_may_have_switched),
+		cmocka_unit_test(only_the_turns_that_machines_show_outlast_a_new_staged_record),
+		cmocka_unit_test(a_turn_from_another_publisher_takes_a_place),
+		cmocka_unit_test(a_machine_that_waits_is_in_no_turn_whatever_its_number),
+		cmocka_unit_test(the_way_back_needs_turns_if_more_than_a_batch_may_restart),
+		cmocka_unit_test(
+			the_way_back_has_no_canary_and_is_only_for_those_with_another_list),
+		cmocka_unit_test(on_the_way_back_a_machine_that_is_gone_holds_for_ten_seconds),
+		cmocka_unit_test(on_the_way_back_a_failing_download_is_awaited_and_holds_nobody),
+		cmocka_unit_test(on_the_way_back_a_broken_machine_without_the_files_holds_nobody),
+		cmocka_unit_test(on_the_way_back_silence_is_no_failure_but_may_be_a_cut),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/follow/course.h"
+
+static struct course_release release_of(const struct record *r)
+{
+	return (struct course_release){r->sequence, keep_list_id(r->list)};
+}
+
+static bool is_same(struct course_release a, struct course_release b)
+{
+	return a.sequence == b.sequence && a.list == b.list;
+}
+
+static bool runs_on_probation(const struct course *c)
+{
+	return is_same(c->current, c->probation.release);
+}
+
+/* ---- Which release ---- */
+
+const struct record *course_goal(const struct course *c)
+{
+	return c->self.port != 0 ? channel_state_goal(c->state) : &c->state->record;
+}
+
+bool course_has_failed_turn(const struct course *c)
+{
+	return c->probation.phase == PROBATION_FAILED &&
+	       is_same(c->probation.release, release_of(course_goal(c)));
+}
+
+bool course_must_go_back(const struct course *c)
+{
+	return c->probation.phase == PROBATION_FAILED && runs_on_probation(c);
+}
+
+/* The way back touches only machines that have another list. */
+static bool is_back_already(const struct course *c)
+{
+	const struct record *goal = course_goal(c);
+
+	return record_is_revert(goal) && c->current.list == keep_list_id(goal->list) &&
+	       !course_must_go_back(c);
+}
+
+const struct record *course_to_run(const struct course *c)
+{
+	const struct channel_current current = {
+		c->current.sequence, c->current.list == keep_list_id(c->state->record.list)};
+
+	if (is_back_already(c))
+		return NULL;
+	const struct record *r = channel_state_to_run(
+		c->state, course_has_failed_turn(c) ? &(struct addr){0} : &c->self, current);
+	return r && !is_same(c->current, release_of(r)) ? r : NULL;
+}
+
+bool course_is_behind(const struct course *c)
+{
+	const struct record *goal = course_goal(c);
+
+	if (!goal->is_staged)
+		return course_to_run(c) != NULL;
+	return !is_same(c->current, release_of(goal)) && !is_back_already(c);
+}
+
+const struct record *course_to_prefetch(const struct course *c)
+{
+	const struct record *goal = course_goal(c), *before = &c->state->before;
+
+	if (goal->is_staged)
+		return course_is_behind(c) && !course_has_failed_turn(c) ? goal : NULL;
+	return c->current.sequence == 0 && before->sequence != 0 ? before : NULL;
+}
+
+void course_describe(const struct course *c, struct follower_status *s)
+{
+	const struct record *goal = course_goal(c);
+
+	s->current = c->current.sequence;
+	s->sequence = goal->sequence;
+	memcpy(s->list, goal->list, sizeof(s->list));
+	s->record_s = goal->time_s;
+	s->has_failed_turn = course_has_failed_turn(c);
+}
+
+/* ---- The note ---- */
+
+/* While there is a note, no release has succeeded since its former one. */
+struct probation course_before_switch(const struct course *c, const struct record *next)
+{
+	struct probation p = {PROBATION_RUNNING, release_of(next), c->current};
+
+	if (!next->is_staged || !c->has_command)
+		return (struct probation){0};
+	if (c->probation.phase != PROBATION_NONE)
+		p.former = c->probation.former;
+	return p;
+}
+
+static bool is_promoted(const struct course *c)
+{
+	const struct course_release newest = release_of(&c->state->record);
+
+	return newest.list == c->probation.release.list &&
+	       newest.sequence >= c->probation.release.sequence;
+}
+
+/* dht 0.6.0 has left no note if it was upgraded in its turn. */
+static struct probation after_failure(const struct course *c)
+{
+	const struct channel_state *s = c->state;
+	struct probation p = c->probation;
+
+	if (runs_on_probation(c))
+		p.phase = PROBATION_FAILED;
+	else if (channel_state_is_staged(s) && is_same(c->current, release_of(&s->staged)))
+		p = (struct probation){PROBATION_FAILED, c->current, release_of(&s->record)};
+	return p;
+}
+
+struct probation course_after(const struct course *c, enum course_event event)
+{
+	struct probation p = c->probation;
+
+	switch (event) {
+	case COURSE_START:
+		/* A crash between the note and the switch is not the release's fault. */
+		if (p.phase == PROBATION_RUNNING)
+			p.phase = runs_on_probation(c) ? PROBATION_FAILED : PROBATION_PAUSED;
+		break;
+	case COURSE_COMMAND_STARTS:
+		if (runs_on_probation(c))
+			p.phase = PROBATION_RUNNING;
+		break;
+	case COURSE_STOP:
+		if (p.phase == PROBATION_RUNNING)
+			p.phase = PROBATION_PAUSED;
+		break;
+	case COURSE_NEW_RECORDS:
+		if (is_promoted(c))
+			p = (struct probation){0};
+		break;
+	case COURSE_COMMAND_SUCCEEDED:
+		/* After a failure, the command has run for the former release. The note stays,
+		 * so that the failure is still reported. */
+		if (p.phase != PROBATION_FAILED)
+			p = (struct probation){0};
+		break;
+	case COURSE_COMMAND_FAILED: return after_failure(c);
+	}
+	return p;
+}

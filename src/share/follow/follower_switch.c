@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Switches a follower's link, forward or back, and runs the command there. */
+#include "base/exitcode.h"
+#include "share/follow/command.h"
+#include "share/follow/follower_impl.h"
+#include "sys/clock.h"
+
+struct course follower_course(const struct follower *follower)
+{
+	struct course c = {&follower->own.state, .has_command = follower->conf->command != NULL,
+		.current = {follower->current.sequence, follower->current.list},
+		.probation = follower->store.probation};
+
+	/* A turn comes through dht share, and only to a follower that stays. */
+	if (!follower->conf->is_once)
+		c.self = follower->presence.at;
+	return c;
+}
+
+/* If the note cannot be written, it still holds for as long as this follower runs. */
+void follower_note(struct follower *follower, enum course_event event)
+{
+	const struct course c = follower_course(follower);
+
+	(void)store_note(&follower->store, course_after(&c, event), &(struct fault){0});
+}
+
+/* ---- The command ---- */
+
+bool follower_owes_command(const struct follower *follower)
+{
+	return follower->current.sequence != 0 && store_is_command_due(&follower->store);
+}
+
+static void run_command(const void *arg, struct job_result *r)
+{
+	const struct follower *follower = arg;
+
+	if (command_run(follower->conf->command, &follower->store, &r->fault) != 0)
+		job_outlast_shutdown();
+}
+
+void follower_end_command(struct follower *follower)
+{
+	if (follower_end_attempt(follower, &follower->command)) {
+		follower_note(follower, COURSE_COMMAND_SUCCEEDED);
+		store_command_done(&follower->store);
+		follower->is_clean = false;
+		return;
+	}
+	follower_note(follower, COURSE_COMMAND_FAILED);
+	const struct course c = follower_course(follower);
+	if (course_must_go_back(&c))
+		follower->failed_turn = follower->command.failure;
+}
+
+/* The command may be what has crashed the machine, so it is not run for a release that the follower
+ * can leave without a download. */
+static bool is_about_to_switch(const struct follower *follower, const struct course *c)
+{
+	const struct record *next = course_to_run(c);
+
+	if (!next || follower->files.failure.status != 0 || follower->takes_second)
+		return false;
+	const struct store_name name = store_name_of(next);
+	return store_find(&follower->store, &name).sequence != 0;
+}
+
+void follower_start_command(struct follower *follower)
+{
+	const struct course c = follower_course(follower);
+
+	if (!follower_may_try(&follower->command) || !follower_owes_command(follower))
+		return;
+	/* A command that is left from before the start may be for a release that has been
+	 * withdrawn. */
+	if (follower->awaits_lookup && !finder_is_done(&follower->finder) &&
+		follower->finder.error == 0)
+		return;
+	follower->awaits_lookup = false;
+	if (course_must_go_back(&c) || is_about_to_switch(follower, &c))
+		return;
+	follower_note(follower, COURSE_COMMAND_STARTS);
+	follower->stop_ms = CLOCK_NEVER;
+	if (!follower->conf->command ||
+		!follower_start_attempt(follower, &follower->command, run_command))
+		follower_end_command(follower);
+}
+
+/* ---- The link ---- */
+
+static void tell_switch(const struct follower *follower)
+{
+	struct console *c = &follower->session->console;
+	char list[2 * DHT_HASH_MAX + 1];
+
+	store_hash_list(&follower->store, &follower->folder, list);
+	if (console_json(c))
+		render_event(c, NULL,
+			json_pack("{s:s, s:i, s:s}", "channel", follower->conf->channel.text,
+				"sequence", (int)follower->current.sequence, "list", list));
+	else
+		console_line(c, "%s/current is release %u", follower->store.path,
+			follower->current.sequence);
+	fflush(c->out);
+}
+
+static void settle(struct follower *follower, uint64_t fingerprint)
+{
+	follower->current = store_current(&follower->store, &follower->folder);
+	follower->command = (struct attempt){0};
+	follower->is_clean = follower->is_damaged = false;
+	follower->fingerprint = fingerprint;
+	follower->awaits_lookup = false;
+	tell_switch(follower);
+}
+
+/* A command that hangs must not hold up the release that would fix it. */
+bool follower_switch(struct follower *follower)
+{
+	const struct store_name name = store_name_of(&follower->target);
+	const struct store_name folder = store_find(&follower->store, &name);
+	const struct course c = follower_course(follower);
+	struct fault *f = &follower->files.failure;
+
+	if (folder.sequence == 0) { /* somebody has deleted it meanwhile */
+		follower->ready = (struct ready){0};
+		return true;
+	}
+	follower->stop_ms = sooner(follower->stop_ms, clock_ms() + FOLLOWER_PATIENCE_MS);
+	if (follower->command.job.pid != 0 && clock_ms() < follower->stop_ms)
+		return false;
+	job_stop(&follower->command.job, GRACE_MS);
+	*f = (struct fault){0};
+	if (store_save(&follower->store, &follower->own.state, f) == 0 &&
+		store_note(&follower->store, course_before_switch(&c, &follower->target), f) == 0)
+		store_switch(&follower->store, &name, &folder, f);
+	if (!follower_end_attempt(follower, &follower->files))
+		return true;
+	settle(follower, follower->ready.fingerprint);
+	follower->ready = (struct ready){0};
+	follower->takes_second = false;
+	if (!follower->conf->command)
+		follower_end_command(follower);
+	return true;
+}
+
+/* The program is down meanwhile, so the former release is verified only after the switch. */
+void follower_go_back_if_due(struct follower *follower)
+{
+	const struct course c = follower_course(follower);
+	struct fault f = {0};
+
+	if (!course_must_go_back(&c) || c.probation.former.sequence == 0)
+		return;
+	const struct store_name name = store_name_for(
+		c.probation.former.sequence, c.probation.former.list);
+	const struct store_name folder = store_find(&follower->store, &name);
+	if (folder.sequence == 0 || store_switch(&follower->store, &name, &folder, &f) != 0) {
+		fault_hint(&follower->failed_turn, "cannot go back to release %u: %.200s",
+			name.sequence, f.status ? f.message : "its folder is gone");
+		return;
+	}
+	follower->failed_turn.hint[0] = '\0';
+	console_warn(&follower->session->console,
+		"release %u has failed in its turn: going back to release %u", c.current.sequence,
+		name.sequence);
+	if (follower->step != STEP_FETCH) {
+		job_stop(&follower->files.job, 0);
+		follower->files = (struct attempt){0};
+	}
+	follower->check_ms = 0;
+	settle(follower, 0);
+}
+
+void follower_resume(struct follower *follower)
+{
+	follower->current = store_current(&follower->store, &follower->folder);
+	follower->awaits_lookup = true;
+	follower->failed_turn = (struct fault){0};
+	fault_set(&follower->failed_turn, EXIT_FAILED, "command", NULL, "%s",
+		follower->store.probation.phase == PROBATION_RUNNING
+			? "the machine or its follower has crashed while the command was running"
+			: "the release has failed here before the follower restarted: see its log");
+	follower_note(follower, COURSE_NEW_RECORDS);
+	follower_note(follower, COURSE_START);
+	follower_go_back_if_due(follower);
+}

@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Follows each machine through a rollout in batches, and counts the machines. */
+#include "share/publish/batch_impl.h"
+
+/* Batches give a machine BATCH_SILENT_MS before --ignore unreachable passes over it. */
+static enum verdict_state state_of(
+	const struct verdict_question *q, const struct verdict_machine *m)
+{
+	struct verdict_question strict = *q;
+
+	strict.ignores_unreachable = false;
+	return verdict_state(&strict, m);
+}
+
+bool batch_goes_last(const struct verdict_question *q, const struct verdict_machine *m)
+{
+	enum verdict_state state = state_of(q, m);
+
+	if (state == VERDICT_OUT || state == VERDICT_SILENT || state == VERDICT_STOPPED)
+		return false;
+	return !m->status.takes_turns;
+}
+
+/* A follower of dht 0.6.0 does not say so itself, and stays on the release that has failed. */
+bool batch_has_failed(const struct verdict_machine *m, const struct record *staged)
+{
+	const struct follower_status *s = &m->status;
+
+	if (!follower_heads_for(s, staged))
+		return false;
+	if (s->has_failed_turn)
+		return true;
+	/* The failure of a machine that is still ready is one with the release before. */
+	if (!s->is_failing || s->is_ready || m->turn.has_succeeded)
+		return false;
+	return m->turn.is_given || s->current == staged->sequence;
+}
+
+/* ---- One machine ---- */
+
+static bool shows_turn(const struct verdict_machine *m, const struct record *staged)
+{
+	return record_is_release(&m->record, staged) && addr_equal(&m->record.machine, &m->at);
+}
+
+void batch_begin(struct batch *b, struct fleet_view *v, const struct record *staged)
+{
+	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		m->turn.is_given = shows_turn(m, staged);
+		m->turn.has_succeeded = m->turn.is_confirmed = m->turn.was_broken = false;
+	}
+	b->is_checked = false;
+}
+
+/* A status from before the follower heard of this publisher says nothing of the turns that another
+ * one has given. Followers of dht 0.6.0 do not say which record they mean. */
+static bool is_outdated(const struct follower_status *s, const struct record *goal)
+{
+	return s->command != COMMAND_UNKNOWN && s->record_s != goal->time_s;
+}
+
+static enum machine_trouble find_trouble(
+	const struct verdict_question *q, const struct verdict_machine *m)
+{
+	switch (state_of(q, m)) {
+	case VERDICT_SILENT: return m->is_leaving ? TROUBLE_LEAVING : TROUBLE_SILENT;
+	case VERDICT_STOPPED: return TROUBLE_STOPPED;
+	case VERDICT_NOT_BEGUN: return m->status.takes_turns ? TROUBLE_NOT_BEGUN : TROUBLE_NONE;
+	case VERDICT_AT_WORK: break;
+	default: return TROUBLE_NONE;
+	}
+	if (is_outdated(&m->status, q->goal))
+		return TROUBLE_NOT_BEGUN;
+	return m->status.is_failing && !m->status.is_ready ? TROUBLE_FAILING : TROUBLE_NONE;
+}
+
+static void follow_machine(
+	const struct batch *b, const struct verdict_question *q, struct verdict_machine *m)
+{
+	struct machine_turn *turn = &m->turn;
+	enum machine_trouble trouble = find_trouble(q, m);
+
+	if (trouble != turn->trouble)
+		turn->trouble_ms = m->asked_ms;
+	turn->trouble = trouble;
+	/* A publisher of dht 0.6.0 gives turns beside this one. */
+	if (shows_turn(m, q->goal))
+		turn->is_given = true;
+	if (state_of(q, m) == VERDICT_COMPLETE)
+		turn->has_succeeded = true;
+	else if (m->status.is_ready) /* it has lost its folder */
+		turn->has_succeeded = turn->is_confirmed = false;
+	if (turn->is_given || m->status.current > b->former)
+		turn->has_switched = true;
+}
+
+/* ---- The tally ---- */
+
+struct observer {
+	struct batch *batch;
+	const struct fleet_view *view;
+	uint64_t now_ms;
+	bool is_revert;
+};
+
+static bool has_lasted(const struct observer *o, const struct verdict_machine *m, uint64_t ms)
+{
+	return o->now_ms - m->turn.trouble_ms >= ms;
+}
+
+static bool is_lost(const struct observer *o, const struct verdict_machine *m)
+{
+	return m->turn.trouble == TROUBLE_SILENT && has_lasted(o, m, BATCH_SILENT_MS);
+}
+
+static bool is_in_turn(const struct observer *o, const struct verdict_machine *m)
+{
+	if (m->turn.has_succeeded)
+		return false;
+	if (m->turn.is_given)
+		return true;
+	return m->status.current == o->view->question.goal->sequence && !m->status.is_ready;
+}
+
+static bool is_passed_over(const struct observer *o, const struct verdict_machine *m)
+{
+	if (!o->is_revert)
+		return o->view->question.ignores_unreachable && is_lost(o, m);
+	if (m->turn.trouble == TROUBLE_NONE || m->turn.trouble == TROUBLE_FAILING)
+		return false;
+	return has_lasted(o, m, BATCH_SILENT_MS);
+}
+
+/* On the way back, a machine that is not beyond the ordinary record needs no turn. It has that
+ * record's list, or will get it. */
+bool batch_needs_turn(const struct channel_state *s, const struct verdict_machine *m)
+{
+	if (m->turn.has_succeeded)
+		return false;
+	if (!record_has_list(&s->record, s->staged.list))
+		return true;
+	return m->status.current > s->record.sequence;
+}
+
+static void note_failure(const struct observer *o, const struct verdict_machine *m)
+{
+	bool has_died = !o->is_revert && is_in_turn(o, m) && is_lost(o, m);
+
+	if (!has_died && !batch_has_failed(m, o->view->question.goal))
+		return;
+	o->batch->failure = BATCH_TURN_FAILED;
+	o->batch->failed = (size_t)(m - o->view->machines);
+}
+
+/* Whether the user should hear of the machine's trouble, because it will not pass by itself. */
+static bool needs_help(const struct observer *o, const struct verdict_machine *m)
+{
+	switch (m->turn.trouble) {
+	case TROUBLE_SILENT: return !o->view->question.ignores_unreachable && !is_in_turn(o, m);
+	case TROUBLE_NOT_BEGUN: return has_lasted(o, m, BATCH_SILENT_MS);
+	default: return m->turn.trouble != TROUBLE_LEAVING;
+	}
+}
+
+static void note_hold(const struct observer *o, const struct verdict_machine *m)
+{
+	struct batch *b = o->batch;
+
+	if (m->turn.trouble == TROUBLE_NONE || b->hold == BATCH_MACHINE)
+		return;
+	if (o->is_revert && m->turn.trouble == TROUBLE_FAILING)
+		return;
+	b->hold = !o->is_revert && needs_help(o, m) ? BATCH_MACHINE : BATCH_UNSURE;
+	b->held_by = (size_t)(m - o->view->machines);
+}
+
+static void count_silence(const struct observer *o, const struct verdict_machine *m)
+{
+	struct batch_tally *t = &o->batch->tally;
+	bool is_ignored = o->view->question.ignores_unreachable;
+
+	if (m->has_answered && !m->is_silent)
+		t->answering++;
+	if (m->turn.trouble != TROUBLE_SILENT)
+		return;
+	if (is_ignored && !m->has_answered) {
+		t->never_heard++;
+		return;
+	}
+	t->silent++;
+	if (is_ignored && has_lasted(o, m, BATCH_LATELY_MS))
+		return;
+	if (m->turn.has_switched)
+		t->silent_switched++;
+	if (!m->turn.is_passed_over || o->is_revert)
+		return;
+	t->lost_lately++;
+	if (m->turn.has_switched)
+		t->lost_switched++;
+}
+
+/* A machine that has never answered may have had a turn from another publisher. */
+static bool may_restart(const struct batch *b, const struct verdict_machine *m)
+{
+	if (m->status.current > b->former || m->status.command == COMMAND_RUNNING)
+		return true;
+	if (m->turn.is_given)
+		return !m->status.has_failed_turn;
+	return m->is_silent && !m->has_answered;
+}
+
+/* Anybody can say that it is complete, so a success proves something only after a turn. */
+static void count_success(struct batch_tally *t, const struct verdict_machine *m)
+{
+	if (!m->turn.is_given)
+		return;
+	t->proven++;
+	if (m->command != COMMAND_NONE)
+		t->proven_by_command++;
+	if (!m->turn.is_confirmed)
+		t->unconfirmed++;
+}
+
+static void count_progress(const struct observer *o, const struct verdict_machine *m)
+{
+	struct batch_tally *t = &o->batch->tally;
+
+	if (is_in_turn(o, m)) {
+		t->in_turn++;
+	} else if (batch_needs_turn(&o->view->state, m)) {
+		t->waiting++;
+		if (m->command == COMMAND_RUNNING)
+			t->busy++;
+	} else {
+		count_success(t, m);
+		if (m->status.command == COMMAND_RUNNING)
+			t->busy++;
+		return;
+	}
+	/* On the way back, a broken machine that cannot get the files must not hold the others. */
+	bool is_broken = m->command == COMMAND_FAILED || m->turn.was_broken;
+	if (is_broken && m->turn.trouble != TROUBLE_FAILING)
+		t->broken++;
+	if (m->command != COMMAND_NONE)
+		t->checking++;
+}
+
+static void count_machine(const struct observer *o, struct verdict_machine *m)
+{
+	const struct verdict_question *q = &o->view->question;
+	struct batch_tally *t = &o->batch->tally;
+
+	m->turn.is_passed_over = is_passed_over(o, m);
+	if (state_of(q, m) == VERDICT_OUT)
+		return;
+	note_failure(o, m);
+	count_silence(o, m);
+	if (may_restart(o->batch, m))
+		t->restarting++;
+	if (m->turn.is_passed_over)
+		return;
+	t->counted++;
+	if (batch_goes_last(q, m)) {
+		t->last++;
+		return;
+	}
+	if (m->status.takes_turns && !m->turn.shares_address)
+		t->addresses++;
+	note_hold(o, m);
+	count_progress(o, m);
+}
+
+static void compare_addresses(struct batch *b, struct fleet_view *v)
+{
+	for (; b->compared < v->count; b->compared++) {
+		struct verdict_machine *m = &v->machines[b->compared];
+		for (const struct verdict_machine *earlier = v->machines; earlier < m; earlier++)
+			if (earlier->at.port != 0 && ip_equal(&earlier->at.ip, &m->at.ip))
+				m->turn.shares_address = true;
+	}
+}
+
+void batch_count(struct batch *b, struct fleet_view *v, uint64_t now_ms)
+{
+	const struct observer o = {b, v, now_ms, record_is_revert(v->question.goal)};
+
+	b->tally = (struct batch_tally){0};
+	b->hold = BATCH_NO_HOLD;
+	b->failure = BATCH_NO_FAILURE;
+	compare_addresses(b, v);
+	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		follow_machine(b, &v->question, m);
+		count_machine(&o, m);
+	}
+}

@@ -1,0 +1,384 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/publish/lead.h"
+
+#define PAUSE_MIN_MS 25  /* after a turn was given; it doubles */
+#define PAUSE_MS     200 /* between two rounds */
+#define SWEEP_MS     2000
+
+struct moment {
+	struct lead *lead;
+	struct fleet_view *view;
+	uint64_t now_ms, now_s;
+};
+
+static uint64_t later(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+static bool is_in_batches(const struct lead *l)
+{
+	return l->phase == LEAD_FORWARD || l->phase == LEAD_BACK;
+}
+
+bool lead_gives_turn(const struct lead *l, const struct verdict_machine *m)
+{
+	return is_in_batches(l) && m->turn.is_given && !m->turn.has_succeeded;
+}
+
+bool lead_is_reverting(const struct lead *l)
+{
+	return !record_has_list(&l->own, l->plan.record.list);
+}
+
+/* ---- Rounds ---- */
+
+/* Whether the machine has nothing to tell until it gets its turn. */
+static bool is_idle(const struct verdict_machine *m)
+{
+	return m->status.is_ready && !m->turn.is_given && m->turn.trouble == TROUBLE_NONE &&
+	       m->status.command != COMMAND_RUNNING;
+}
+
+/* A round lasts as long as its slowest request, so a machine that was passed over is seldom asked.
+ * A follower with --once may have gone with its machine, and its success still counts. */
+static bool may_skip(const struct moment *at, const struct verdict_machine *m, bool asks_all)
+{
+	const struct lead *l = at->lead;
+
+	if (m->is_silent)
+		return m->turn.is_passed_over && l->phase != LEAD_VERDICT &&
+		       at->now_ms - m->asked_ms < BATCH_SILENT_MS;
+	if (verdict_state(&at->view->question, m) == VERDICT_COMPLETE)
+		return !asks_all || !m->is_follower;
+	return !asks_all && is_in_batches(l) && is_idle(m);
+}
+
+static void plan_round(const struct moment *at, uint64_t poll_ms, bool asks_all)
+{
+	struct lead *l = at->lead;
+	struct fleet_view *v = at->view;
+
+	l->poll_ms = poll_ms;
+	l->paid_ms = later(l->paid_ms, poll_ms);
+	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		m->is_skipped = may_skip(at, m, asks_all);
+		if (verdict_is_to_be_asked(m))
+			l->paid_ms += LEAD_REQUEST_MS;
+	}
+	if (asks_all)
+		l->sweep_ms = l->paid_ms + SWEEP_MS + LEAD_REQUEST_MS * v->count;
+}
+
+static enum lead_step poll_now(const struct moment *at, bool asks_all)
+{
+	plan_round(at, at->now_ms, asks_all);
+	return LEAD_POLL;
+}
+
+static enum lead_step poll_later(const struct moment *at, bool asks_all)
+{
+	struct lead *l = at->lead;
+	uint64_t poll_ms = later(at->now_ms + l->pause_ms, l->paid_ms);
+
+	if (poll_ms > l->end_ms)
+		poll_ms = l->end_ms;
+	l->pause_ms = 2 * l->pause_ms < PAUSE_MS ? 2 * l->pause_ms : PAUSE_MS;
+	plan_round(at, poll_ms, asks_all || poll_ms >= l->sweep_ms);
+	return LEAD_POLL;
+}
+
+/* ---- Steps ---- */
+
+static enum lead_step end(struct lead *l, enum lead_end how)
+{
+	l->end = how;
+	return LEAD_END;
+}
+
+static bool is_late(const struct moment *at)
+{
+	return at->now_ms >= at->lead->end_ms;
+}
+
+static void renew_time(const struct moment *at)
+{
+	at->lead->end_ms = at->now_ms + later(at->lead->wait_ms, LEAD_BACK_MS);
+}
+
+static enum lead_step sign(const struct moment *at, enum lead_step step, struct channel_state next)
+{
+	struct lead *l = at->lead;
+
+	l->next = next;
+	l->own = step == LEAD_STAGE ? next.staged : next.record;
+	l->pause_ms = PAUSE_MIN_MS;
+	plan_round(at, at->now_ms, true);
+	return step;
+}
+
+static enum lead_step stage(const struct moment *at, const struct record *release, uint64_t time_s)
+{
+	struct lead *l = at->lead;
+	const struct record staged = plan_stage(
+		&at->view->state, release, &l->plan.former, &l->id, time_s);
+
+	batch_begin(&l->batch, at->view, &staged);
+	return sign(at, LEAD_STAGE, (struct channel_state){.staged = staged});
+}
+
+/* Enters the phase that follows the ordinary record, also if another publisher has signed it. */
+static void leave_batches(const struct moment *at)
+{
+	struct lead *l = at->lead;
+
+	if (l->phase == LEAD_BACK && l->plan.step != PLAN_STAGE_REVERT) {
+		l->phase = LEAD_RETURNING;
+		renew_time(at);
+		return;
+	}
+	l->phase = LEAD_VERDICT;
+	l->end_ms = later(l->end_ms, at->now_ms + LEAD_LAST_MS);
+}
+
+static enum lead_step promote(const struct moment *at)
+{
+	struct channel_state release = at->lead->plan.release;
+
+	release.record.time_s = at->now_s;
+	at->lead->has_promoted = true;
+	leave_batches(at);
+	return sign(at, LEAD_PROMOTE, release);
+}
+
+static enum lead_step revert(const struct moment *at)
+{
+	const struct record back = plan_revert(&at->view->state, &at->lead->plan.former, at->now_s);
+
+	at->lead->phase = LEAD_BACK;
+	leave_batches(at);
+	return sign(at, LEAD_REVERT, (struct channel_state){.record = back});
+}
+
+/* Nothing is signed before all machines have been asked once more. */
+static enum lead_step give_up(const struct moment *at)
+{
+	at->lead->phase = LEAD_GIVING_UP;
+	at->lead->end_ms = at->now_ms + BATCH_SILENT_MS;
+	return poll_now(at, true);
+}
+
+/* ---- Phases ---- */
+
+static void blame(struct lead *l)
+{
+	l->culprit = l->batch.failed;
+	switch (l->batch.failure) {
+	case BATCH_TURN_FAILED: l->cause = LEAD_TURN_FAILED; break;
+	case BATCH_MANY_DIED: l->cause = LEAD_MANY_DIED; break;
+	case BATCH_NO_FAILURE: l->cause = LEAD_TIME_OVER; break;
+	}
+}
+
+static enum lead_step stop_batches(const struct moment *at)
+{
+	struct lead *l = at->lead;
+
+	blame(l);
+	if (l->phase == LEAD_BACK)
+		return end(l, LEAD_BACK_STOPPED);
+	return l->stands ? end(l, LEAD_NOT_PROMOTED) : give_up(at);
+}
+
+static enum lead_step lead_batches(const struct moment *at)
+{
+	struct lead *l = at->lead;
+	struct batch *b = &l->batch;
+
+	if (b->failure != BATCH_NO_FAILURE)
+		return stop_batches(at);
+	enum batch_step step = batch_next(b, at->view, at->now_ms);
+	if (step == BATCH_FINISH)
+		return l->phase == LEAD_BACK ? revert(at) : promote(at);
+	bool is_last_check = step == BATCH_CHECK && b->is_through;
+	if (is_late(at) && !is_last_check)
+		return stop_batches(at);
+	if (step == BATCH_WAIT)
+		return poll_later(at, false);
+	if (step == BATCH_CHECK)
+		return poll_now(at, true);
+	batch_give_turns(b, at->view);
+	l->pause_ms = PAUSE_MIN_MS;
+	if (l->phase == LEAD_BACK)
+		renew_time(at);
+	return poll_now(at, false);
+}
+
+static enum lead_step choose_way_back(const struct moment *at)
+{
+	struct lead *l = at->lead;
+
+	if (l->plan.former.sequence == 0)
+		return end(l, LEAD_NO_FORMER);
+	if (!batch_may_revert(&l->batch, at->view))
+		return is_late(at) ? end(l, LEAD_CUT_OFF) : poll_later(at, true);
+	if (!batch_revert_needs_turns(&l->batch))
+		return revert(at);
+	const struct record back = plan_revert(&at->view->state, &l->plan.former, at->now_s);
+	l->phase = LEAD_BACK;
+	renew_time(at);
+	return stage(at, &back, at->now_s);
+}
+
+static bool has_last_failure(const struct moment *at)
+{
+	const struct fleet_view *v = at->view;
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (batch_goes_last(&v->question, m) && m->status.report.state == REPORT_FAILED &&
+			m->status.current == at->lead->own.sequence)
+			return true;
+	return false;
+}
+
+/* --ignore unreachable must not pass over a machine that is not done for one lost request. */
+static bool has_just_fallen_silent(const struct moment *at)
+{
+	const struct fleet_view *v = at->view;
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (m->is_silent && m->has_status && !follower_has(&m->status, v->question.goal) &&
+			at->now_ms - m->heard_ms < BATCH_SILENT_MS)
+			return true;
+	return false;
+}
+
+static enum lead_step await_verdict(const struct moment *at)
+{
+	struct lead *l = at->lead;
+	const struct fleet_view *v = at->view;
+	enum verdict verdict = verdict_judge(&v->question, v->machines, v->count);
+
+	if (verdict == VERDICT_DONE && (is_late(at) || !has_just_fallen_silent(at)))
+		return end(l, LEAD_DONE);
+	if (l->has_promoted && has_last_failure(at)) {
+		l->cause = LEAD_LAST_FAILED;
+		return give_up(at);
+	}
+	if (verdict == VERDICT_UNCONFIRMED)
+		return poll_now(at, true);
+	return is_late(at) ? end(l, LEAD_NOT_DONE) : poll_later(at, verdict != VERDICT_OPEN);
+}
+
+size_t lead_count_returning(const struct fleet_view *v, bool with_stuck)
+{
+	size_t count = 0;
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		enum verdict_state state = verdict_state(&v->question, m);
+		if (!m->turn.has_switched || state == VERDICT_COMPLETE || state == VERDICT_OUT)
+			continue;
+		bool has_failed = state == VERDICT_AT_WORK &&
+		                  m->status.report.state == REPORT_FAILED;
+		bool is_stuck = state == VERDICT_SILENT || state == VERDICT_STOPPED || has_failed;
+		if (with_stuck || !is_stuck)
+			count++;
+	}
+	return count;
+}
+
+static enum lead_step await_return(const struct moment *at)
+{
+	if (is_late(at) || lead_count_returning(at->view, false) == 0)
+		return end(at->lead, LEAD_REVERTED);
+	return poll_later(at, false);
+}
+
+/* ---- Other publishers ---- */
+
+bool lead_is_overtaken(const struct lead *l, const struct channel_state *s)
+{
+	const struct record *goal = channel_state_goal(s), *own = &l->own;
+
+	if (!record_has_list(goal, own->list))
+		return true;
+	if (!goal->is_staged)
+		return false;
+	if (goal->sequence != own->sequence || goal->time_s != own->time_s)
+		return true;
+	/* Another publisher has finished the release that this one is giving up. */
+	return !l->has_promoted && s->record.sequence == l->plan.record.sequence;
+}
+
+/* Two publishers that have begun in the same second have records of equal rank, and each machine
+ * keeps the one that came first. Returns the other publisher's, or NULL. */
+static const struct record *find_twin(const struct lead *l, const struct fleet_view *v)
+{
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		const struct record *r = &m->record;
+		if (record_is_release(r, &l->own) && r->time_s == l->own.time_s &&
+			r->machine.port == 0 && !ip_equal(&r->machine.ip, &l->id))
+			return r;
+	}
+	return NULL;
+}
+
+/* If each has seen the other, the two must not choose the same time again. */
+static enum lead_step outrank(const struct moment *at, const struct record *twin)
+{
+	const struct lead *l = at->lead;
+	bool is_greater = memcmp(l->id.b, twin->machine.ip.b, sizeof(l->id.b)) > 0;
+
+	return stage(at, &l->own, l->own.time_s + (is_greater ? 2 : 1));
+}
+
+void lead_begin(struct lead *l, struct fleet_view *v, const struct plan *plan)
+{
+	l->plan = *plan;
+	l->own = plan->record;
+	l->pause_ms = PAUSE_MS;
+	l->phase = LEAD_VERDICT;
+	if (!plan->record.is_staged)
+		return;
+	l->phase = plan->step == PLAN_STAGE ? LEAD_FORWARD : LEAD_BACK;
+	l->batch.former = plan->former.sequence;
+	batch_begin(&l->batch, v, &plan->record);
+}
+
+/* Takes the round's answers. The last machine may succeed while the release is being given up. */
+static void observe(const struct moment *at)
+{
+	struct lead *l = at->lead;
+
+	if (l->phase == LEAD_VERDICT || l->phase == LEAD_RETURNING)
+		return;
+	if (l->own.is_staged && !channel_state_is_staged(&at->view->state)) {
+		leave_batches(at);
+		return;
+	}
+	batch_observe(&l->batch, at->view, at->now_ms);
+	if (l->phase != LEAD_BACK && !l->has_promoted && l->batch.is_through) {
+		l->stands = true;
+		l->phase = LEAD_FORWARD;
+	}
+}
+
+enum lead_step lead_next(struct lead *l, struct fleet_view *v, uint64_t now_ms, uint64_t now_s)
+{
+	const struct moment at = {l, v, now_ms, now_s};
+
+	if (l->end_ms == 0)
+		l->end_ms = now_ms + l->wait_ms;
+	if (lead_is_overtaken(l, &v->state))
+		return end(l, LEAD_OVERTAKEN);
+	observe(&at);
+	const struct record *twin = is_in_batches(l) ? find_twin(l, v) : NULL;
+	if (twin)
+		return outrank(&at, twin);
+	switch (l->phase) {
+	case LEAD_VERDICT: return await_verdict(&at);
+	case LEAD_GIVING_UP: return choose_way_back(&at);
+	case LEAD_RETURNING: return await_return(&at);
+	default: return lead_batches(&at);
+	}
+}

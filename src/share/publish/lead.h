@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * lead: leads the fleet to a list, for `dht publish --wait`. Pure: it gets the answers of a round
+ * and the time, and returns the next step.
+ *
+ *     FORWARD ── promote ──▶ VERDICT
+ *        │                      │ a follower that takes no turns has failed
+ *        ▼ failure, time-out    │
+ *     GIVING_UP ◀───────────────┘
+ *        │    └── stage the way back ──▶ BACK
+ *        │ revert                         │ revert
+ *        ▼                                ▼
+ *     RETURNING ◀─────────────────────────┘
+ *
+ * FORWARD and BACK are the same batches (batch.h). A release without batches begins in VERDICT. A
+ * way back that the user has asked for begins in BACK, and ends in VERDICT.
+ *
+ * A release that has succeeded on all machines stands: later trouble takes nothing back. A
+ * publisher stops as soon as it hears of a newer one. Each step of the way back gets the time of
+ * --wait anew.
+ *
+ * On average it asks one machine each LEAD_REQUEST_MS at most.
+ */
+#ifndef DHT_SHARE_PUBLISH_LEAD_H
+#define DHT_SHARE_PUBLISH_LEAD_H
+
+#include "share/publish/batch.h"
+#include "share/publish/plan.h"
+
+#define LEAD_REQUEST_MS 5
+#define LEAD_LAST_MS    10000 /* at least, for the verdict after the last batch */
+#define LEAD_BACK_MS    60000 /* at least, for each step of the way back */
+
+enum lead_phase { LEAD_FORWARD, LEAD_VERDICT, LEAD_GIVING_UP, LEAD_BACK, LEAD_RETURNING };
+
+/* After each of the three that sign `next`, the caller makes a round at once. */
+enum lead_step {
+	LEAD_POLL, /* make a round at poll_ms */
+	LEAD_STAGE,
+	LEAD_PROMOTE,
+	LEAD_REVERT,
+	LEAD_END,
+};
+
+/* Why the release was given up, or the way back has stopped. */
+enum lead_cause {
+	LEAD_NO_CAUSE,
+	LEAD_TURN_FAILED, /* that of `culprit` */
+	LEAD_MANY_DIED,
+	LEAD_LAST_FAILED, /* a follower that takes no turns */
+	LEAD_TIME_OVER,
+};
+
+enum lead_end {
+	LEAD_DONE,      /* the verdict is a success */
+	LEAD_NOT_DONE,  /* it is not, and nothing is taken back */
+	LEAD_OVERTAKEN, /* by the fleet's goal */
+	LEAD_REVERTED,
+	/* After these, a release is still staged, or has failed after its promotion. */
+	LEAD_NOT_PROMOTED, /* it stands, but the publisher may be cut off, or a new machine has
+	                      failed */
+	LEAD_NO_FORMER,
+	LEAD_CUT_OFF,
+	LEAD_BACK_STOPPED,
+};
+
+struct lead {
+	/* The caller sets these, and the first two fields of `batch`. */
+	struct ip id;
+	uint64_t wait_ms;
+	struct batch batch;
+
+	struct plan plan;
+	enum lead_phase phase;
+	struct record own;         /* the last record of this publisher */
+	struct channel_state next; /* to be signed: its record, or else its staged record */
+	uint64_t poll_ms;
+	enum lead_cause cause;
+	size_t culprit; /* the index of a machine */
+	enum lead_end end;
+	bool stands, has_promoted;
+
+	uint64_t end_ms, pause_ms;
+	uint64_t sweep_ms; /* when all machines are asked again */
+	uint64_t paid_ms;  /* when the requests so far are within the rate */
+};
+
+/* Call it after a round that has only listened, and before the plan's record is signed. */
+void lead_begin(struct lead *l, struct fleet_view *v, const struct plan *plan);
+
+/* Call it after each round. It sets is_skipped of each machine for the next one. */
+enum lead_step lead_next(struct lead *l, struct fleet_view *v, uint64_t now_ms, uint64_t now_s);
+
+/* Whether the request to this machine is to carry `own`, signed as the machine's turn. */
+bool lead_gives_turn(const struct lead *l, const struct verdict_machine *m);
+
+/* Whether it has given its release up, and `own` is a record of the way back. */
+bool lead_is_reverting(const struct lead *l);
+
+bool lead_is_overtaken(const struct lead *l, const struct channel_state *s);
+
+/* Counts the machines that had switched, and are not back yet. */
+size_t lead_count_returning(const struct fleet_view *v, bool with_stuck);
+
+#endif

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * plan: decides what a publisher's records say. Pure: they are not signed yet.
+ *
+ * If the list has not changed, the number does not either. So a command can be repeated for its
+ * verdict, or to take over its batches.
+ *
+ * The way back from a staged release N leads to the list that its record names as the former one.
+ * It is the ordinary record N + 1. In batches it is staged as N + 1, and the ordinary record N + 2
+ * closes it. Only with these numbers do machines that have that list stay as they are
+ * (channel_state.h). None of these records names the failed list, so no later rollback leads to it.
+ */
+#ifndef DHT_SHARE_PUBLISH_PLAN_H
+#define DHT_SHARE_PUBLISH_PLAN_H
+
+#include "share/channel/verdict.h"
+
+#define PLAN_NUMBERS 3 /* a rollout in batches takes up to so many */
+
+struct plan_request {
+	uint8_t list[32];
+	bool is_rollback, in_batches;
+	struct ip id; /* random, for this run */
+};
+
+enum plan_step {
+	PLAN_NOTHING, /* the newest ordinary record has the list */
+	PLAN_RELEASE, /* an ordinary record */
+	PLAN_STAGE,
+	PLAN_STAGE_REVERT,
+};
+
+struct plan {
+	enum plan_step step;
+	bool is_new;                  /* the record has a new number */
+	struct record record;         /* to be signed first */
+	struct channel_state release; /* the ordinary record of that number, with the one before */
+	struct record former;         /* the ordinary record to whose list the way back leads */
+};
+
+/* Returns the list to which --rollback leads without --to; zeros if there is none. */
+const uint8_t *plan_rollback_list(const struct channel_state *s, bool in_batches);
+
+struct plan plan_release(const struct fleet_view *v, const struct plan_request *r, uint64_t now_s);
+
+/* Returns the staged record of this release. It is later than any that the fleet has shown, so the
+ * machines take no more turns from another publisher. */
+struct record plan_stage(const struct channel_state *s, const struct record *release,
+	const struct record *former, const struct ip *id, uint64_t now_s);
+
+/* Returns the ordinary record that leads back from the fleet's goal. */
+struct record plan_revert(
+	const struct channel_state *s, const struct record *former, uint64_t now_s);
+
+#endif

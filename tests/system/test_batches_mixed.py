@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Batches with a follower, a dht share or a publisher of an earlier version: ./check upgrade."""
+import lab
+from batches import BatchTest
+from channels import Node
+
+
+class Roles(BatchTest):
+    """A subclass names the programs that are of version 0.6.0."""
+    OLD = ()
+
+    def setUp(self):
+        old = lab.released((0, 6), (0, 7)) / "dht"
+        super().setUp()
+        self.programs = {role: old for role in self.OLD}
+        self.origin.program = self.programs.get("publisher")
+
+    def fleet(self, count):
+        nodes = [Node(self, program=self.programs.get("share")) for _ in range(count)]
+        for node in nodes:
+            node.program = self.programs.get("follower")
+        return self.begin([self.follow(node) for node in nodes])
+
+    def fails_at(self, place):
+        """The release fails on that one of four machines. Returns them in their order."""
+        nodes = self.fleet(4)
+        notes = self.ends(self.stage({f"bad-{place}": b""}), 7)
+        nodes = self.in_order(nodes)
+        self.assertRegex(notes, f"{nodes[place - 1].ip} has failed in its turn: .* leads back")
+        self.settled(nodes, self.first)
+        self.assertEqual(len(self.started(2)), place)
+        # A machine that never switched runs no command, also when it has restarted.
+        for node in nodes[place:]:
+            self.stop(node)
+            self.row(self.follow(node), state="complete", sequence=1)
+            self.assertEqual(self.runs(node), [])
+        return nodes
+
+
+class Cases:
+    def test_a_good_release(self):
+        nodes = self.fleet(4)
+        self.assertNotIn("switch last", self.ends(self.stage(self.second)))
+        self.have(nodes, self.second)
+        self.assertEqual([self.runs(node) for node in nodes], [["2 start", "2 end"]] * 4)
+        self.assertEqual(self.most_down(), 1)
+
+    def test_a_bad_canary(self):
+        nodes = self.fails_at(1)
+        self.ends(self.stage(self.second))
+        self.have(nodes, self.second)
+        self.assertEqual(self.most_down(), 1)
+
+    def test_a_failure_before_the_last_machine(self):
+        self.led_back(self.fails_at(3))
+
+    def test_a_failure_on_the_last_machine(self):
+        self.led_back(self.fails_at(4))
+
+    def led_back(self, nodes):
+        """An old publisher sends all back at once, by one ordinary record."""
+        if "publisher" not in self.OLD:
+            self.assertEqual((self.most_down(), self.started(4)), (1, set()))
+        self.assertEqual(self.runs(nodes[0]), ["2 start", "2 end", "3 start", "3 end"])
+
+
+class OldMachines(Cases, Roles):
+    OLD = ("share", "follower")
+
+
+class OldFollowers(Cases, Roles):
+    OLD = ("follower",)
+
+
+class OldShares(Cases, Roles):
+    OLD = ("share",)
+
+
+class OldPublisher(Cases, Roles):
+    OLD = ("publisher",)
+
+
+class WithoutTurns(BatchTest):
+    """Version 0.5.0 knows no batches."""
+
+    def setUp(self):
+        self.old = lab.released((0, 5), (0, 6)) / "dht"
+        super().setUp()
+
+    def switches_last(self, node):
+        self.goes_last(node)
+        # Its failure comes after the promotion, and the other two machines are one batch.
+        result = self.origin.publish("--batch", 2, *self.WAIT, files={node.ip: b""}, status=7)
+        self.assertEqual(result["sequence"], 5)
+        self.settled([node], {"a": b"4"})
+        self.assertEqual((self.history()[0], dict(self.history())[5]),
+                         ((result["undoneBy"], "current"), "given-up"))
+        self.assertEqual(self.origin.publish("--rollback")["list"], self.releases()[-1]["list"])
+
+    def test_an_old_machine_switches_last(self):
+        self.switches_last(Node(self, program=self.old))
+
+    def test_a_follower_with_an_old_dht_share_switches_last(self):
+        node = Node(self, program=self.old)
+        node.program = None
+        self.switches_last(node)
+
+    def test_an_old_machine_never_has_a_release_that_fails_on_the_last_turn(self):
+        old = self.follow(Node(self, program=self.old))
+        nodes = self.begin([old, *(self.follow(Node(self)) for _ in range(3))])
+        self.assertIn("leads back, in batches", self.ends(self.stage({"bad-3": b""}), 7))
+        self.settled(nodes, self.first)
+        self.assertNotIn(old.ip, self.started(2) | self.started(3))
+
+    def test_an_old_publisher_replaces_a_staged_release_that_has_failed(self):
+        nodes = self.fleet(2)
+        publisher, canary = self.held(nodes)
+        publisher.kill()
+        self.assertIn("going back", self.reboot(canary).follower.stderr.readline())
+        self.hold(2).unlink()
+        Node(self, program=self.old).publish(*self.WAIT, "--expect", 2, files={"a": b"3"})
+        self.have(nodes, {"a": b"3"})
+
+
+lab.main()

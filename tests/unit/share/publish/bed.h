@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * bed: a small fleet as a publisher sees it, for the tests of batch, lead and plan.
+ *
+ * Lists are letters. At first the fleet has release 4 with the list 'a', and before that it had
+ * release 3 with 'z'. A round is a string with one letter for each machine.
+ */
+#ifndef DHT_TESTS_PUBLISH_BED_H
+#define DHT_TESTS_PUBLISH_BED_H
+
+#include "share/channel/verdict.h"
+#include "../../unit.h"
+
+#define BED_MACHINES 16
+#define BED_NOW_S    1000
+
+static struct {
+	struct fleet_view view;
+	struct verdict_machine machines[BED_MACHINES];
+	uint32_t current; /* the release of the machines that have not switched to the goal */
+	uint64_t now_ms;
+} bed;
+
+static inline struct record ordinary(uint32_t sequence, uint8_t list, uint8_t previous)
+{
+	return (struct record){sequence, BED_NOW_S, .list = {list}, .previous = {previous}};
+}
+
+static inline struct record staged(uint32_t sequence, uint8_t list, uint8_t previous)
+{
+	return (struct record){sequence, BED_NOW_S, {list}, {previous}, .is_staged = true};
+}
+
+static inline void bed_init(void)
+{
+	memset(&bed, 0, sizeof(bed));
+	bed.view = (struct fleet_view){{ordinary(4, 'a', 'z'), .before = ordinary(3, 'z', 'y')},
+		{&bed.view.state.record, .has_lookup = true}, .machines = bed.machines};
+	bed.current = 4;
+	bed.now_ms = 100000;
+}
+
+/* The fleet hears of this record. */
+static inline void bed_spread(struct record r)
+{
+	*(r.is_staged ? &bed.view.state.staged : &bed.view.state.record) = r;
+	bed.view.question.goal = channel_state_goal(&bed.view.state);
+}
+
+static inline void bed_restart_directory(void)
+{
+	bed.view.question.channel_age_s = 9999;
+}
+
+/*
+ * Ready for its turn:  r, n without a command, b broken, h with a hanging command, 6 of dht 0.6.0,
+ *                      a with an answer from before this publisher began,
+ *                      k and K have kept release 4, and K runs its command there
+ * Not ready:           l loading, d its download fails, B so does its command, e heading for an
+ *                      earlier release, f has failed in its turn and gone back
+ * Switched:            t its command runs, x that fails, c complete, N complete without a command
+ * Takes no turns:      o complete with the ordinary record, O its command fails, D its download
+ *                      fails, 1 complete with --once, 0 without a dht share
+ * Without a status:    s stopped, - no follower, u unreachable, U unreachable after a shutdown
+ */
+static inline struct follower_status bed_status(char letter)
+{
+	const struct record *goal = strchr("oOD", letter) ? &bed.view.state.record
+	                                                  : bed.view.question.goal;
+	struct follower_status s = {bed.current, goal->sequence, {goal->list[0]},
+		.report.state = REPORT_WAITING, .is_once = letter == '1',
+		.takes_turns = !strchr("oOD1", letter), .is_ready = strchr("rnbh6akK", letter),
+		.is_failing = strchr("bdBfxOD", letter), .command = COMMAND_SUCCEEDED,
+		.has_failed_turn = letter == 'f',
+		.record_s = strchr("6a", letter) ? 0 : goal->time_s};
+
+	if (letter == 'e')
+		s.sequence--;
+	if (strchr("kK", letter))
+		s.current = 4;
+	if (strchr("txcNoO1", letter))
+		s.current = goal->sequence;
+	if (strchr("cNo1", letter))
+		s.report.state = REPORT_COMPLETE;
+	if (strchr("dBfxOD", letter))
+		s.report.state = REPORT_FAILED;
+	if (strchr("nN", letter))
+		s.command = COMMAND_NONE;
+	if (strchr("htK", letter))
+		s.command = COMMAND_RUNNING;
+	if (strchr("bBx", letter))
+		s.command = COMMAND_FAILED;
+	if (strchr("6oOD", letter))
+		s.command = COMMAND_UNKNOWN;
+	return s;
+}
+
+/* Makes a round as fleet.c does: a machine that is not asked keeps its last answer. */
+static inline void hear(const char *letters)
+{
+	for (size_t i = 0; letters[i]; i++) {
+		struct verdict_machine *m = &bed.machines[i];
+		char letter = letters[i];
+		if (i == bed.view.count) {
+			m->at = (struct addr){{{(uint8_t)(i + 1)}}, letter == '0' ? 0 : 8480};
+			bed.view.count++;
+		}
+		verdict_note_lookup(
+			m, !strchr("-1", letter), letter == 'U' ? RECORD_LEAVING_S : RECORD_TTL_S);
+		if (!verdict_is_to_be_asked(m))
+			continue;
+		const struct follower_status s = bed_status(letter);
+		m->asked_ms = bed.now_ms;
+		m->is_silent = true;
+		if (!strchr("uU", letter))
+			verdict_note_answer(m, strchr("s-", letter) ? NULL : &s);
+	}
+}
+
+/* Returns 'x' or '-' for each machine. */
+static inline const char *bed_marks(bool (*is_marked)(const struct verdict_machine *))
+{
+	static char marks[BED_MACHINES + 1];
+
+	for (size_t i = 0; i < bed.view.count; i++)
+		marks[i] = is_marked(&bed.machines[i]) ? 'x' : '-';
+	marks[bed.view.count] = '\0';
+	return marks;
+}
+
+#endif

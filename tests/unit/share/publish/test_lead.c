@@ -1,0 +1,508 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* bed.h says what the letters mean. */
+#include "share/publish/lead.h"
+#include "bed.h"
+
+#define WAIT_MS 30000
+
+static struct lead lead;
+
+/* Begins to publish a list. size: that of a batch, or 0. */
+static void publish(uint8_t list, uint32_t size)
+{
+	const struct plan_request request = {{list}, .in_batches = size != 0, .id = {{7}}};
+	const struct plan plan = plan_release(&bed.view, &request, BED_NOW_S);
+
+	lead = (struct lead){request.id, WAIT_MS, .batch.number = size};
+	lead_begin(&lead, &bed.view, &plan);
+	bed_spread(plan.record);
+}
+
+static void begin(uint32_t size)
+{
+	bed_init();
+	publish('b', size);
+}
+
+/* Makes one round, signs what is to be signed, and waits until the next round is due. */
+static enum lead_step next(const char *letters)
+{
+	hear(letters);
+	enum lead_step step = lead_next(&lead, &bed.view, bed.now_ms, BED_NOW_S);
+	if (step == LEAD_POLL)
+		bed.now_ms = lead.poll_ms;
+	else if (step != LEAD_END)
+		bed_spread(step == LEAD_STAGE ? lead.next.staged : lead.next.record);
+	return step;
+}
+
+/* The machines answer like this until the publisher does something else than to ask them. */
+static enum lead_step outcome(const char *letters)
+{
+	enum lead_step step = LEAD_POLL;
+
+	for (int round = 0; step == LEAD_POLL && round < 1000; round++)
+		step = next(letters);
+	return step;
+}
+
+static enum lead_end ending(const char *letters)
+{
+	assert_int_equal(outcome(letters), LEAD_END);
+	return lead.end;
+}
+
+static void poll_for(const char *letters, uint64_t ms)
+{
+	uint64_t end_ms = bed.now_ms + ms;
+
+	for (int round = 0; bed.now_ms < end_ms; round++) {
+		assert_true(round < 1000);
+		assert_int_equal(next(letters), LEAD_POLL);
+	}
+}
+
+static bool gets_turn(const struct verdict_machine *m)
+{
+	return lead_gives_turn(&lead, m);
+}
+
+/* Returns whose requests carry a turn, when all have been heard to answer like this. */
+static const char *turns(const char *letters)
+{
+	poll_for(letters, 3000);
+	return bed_marks(gets_turn);
+}
+
+/* Returns whom the round after this one asks. */
+static const char *asked(const char *letters)
+{
+	assert_int_equal(next(letters), LEAD_POLL);
+	return bed_marks(verdict_is_to_be_asked);
+}
+
+static void assert_signed(uint32_t sequence, uint8_t list, bool is_staged)
+{
+	assert_int_equal(lead.own.sequence, sequence);
+	assert_int_equal(lead.own.list[0], list);
+	assert_int_equal(lead.own.is_staged, is_staged);
+}
+
+/* ---- Forward ---- */
+
+static void a_release_without_batches_only_waits_for_the_verdict(void **state)
+{
+	(void)state;
+	begin(0);
+	assert_string_equal(turns("rl"), "--");
+	assert_int_equal(ending("cc"), LEAD_DONE);
+	begin(0);
+	uint64_t began_ms = bed.now_ms;
+	lead.wait_ms = 1234;
+	assert_int_equal(ending("cO"), LEAD_NOT_DONE);
+	assert_int_equal(bed.now_ms - began_ms, 1234);
+}
+
+/* Returns how long it takes until --ignore unreachable passes over the machines that are gone. */
+static uint64_t time_to_pass_over(const char *before, const char *after, uint64_t wait_ms)
+{
+	begin(0);
+	bed.view.question.ignores_unreachable = true;
+	lead.wait_ms = wait_ms;
+	uint64_t began_ms = bed.now_ms;
+	assert_int_equal(next(before), LEAD_POLL);
+	assert_int_equal(ending(after), LEAD_DONE);
+	return bed.now_ms - began_ms;
+}
+
+static void the_verdict_gives_a_machine_that_was_at_work_ten_seconds(void **state)
+{
+	(void)state;
+	assert_int_equal(time_to_pass_over("cx", "cu", WAIT_MS), BATCH_SILENT_MS);
+	assert_int_equal(time_to_pass_over("cx", "cu", 3000), 3000);
+	assert_true(time_to_pass_over("tu", "cu", WAIT_MS) < 1000);
+	assert_true(time_to_pass_over("t-", "cu", WAIT_MS) < 1000);
+	assert_true(time_to_pass_over("tc", "cu", WAIT_MS) < 1000);
+	begin(0);
+	hear("cx");
+	bed.machines[1].is_ignored = true;
+	assert_int_equal(next("cx"), LEAD_END);
+}
+
+static void a_release_is_promoted_after_the_last_batch(void **state)
+{
+	(void)state;
+	begin(2);
+	assert_string_equal(turns("rrr"), "x--");
+	assert_string_equal(turns("crr"), "-xx");
+	assert_int_equal(outcome("ccc"), LEAD_PROMOTE);
+	assert_signed(5, 'b', false);
+	assert_int_equal(lead.next.before.sequence, 4);
+	assert_int_equal(ending("ccc"), LEAD_DONE);
+}
+
+static void the_last_check_and_the_verdict_may_outlast_the_time(void **state)
+{
+	(void)state;
+	begin(1);
+	poll_for("t", WAIT_MS);
+	assert_int_equal(outcome("c"), LEAD_PROMOTE);
+	poll_for("l", LEAD_LAST_MS);
+	assert_int_equal(next("l"), LEAD_END);
+}
+
+static void a_release_that_has_succeeded_everywhere_stands(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(outcome("cco"), LEAD_PROMOTE);
+	assert_int_equal(ending("xuo"), LEAD_NOT_DONE);
+	begin(1);
+	assert_int_equal(outcome("co"), LEAD_PROMOTE);
+	assert_int_equal(ending("cD"), LEAD_NOT_DONE);
+	begin(1);
+	assert_int_equal(next("cc"), LEAD_POLL);
+	bed.view.question.has_lookup = false;
+	assert_int_equal(ending("cc"), LEAD_NOT_PROMOTED);
+}
+
+static void a_release_stands_if_the_last_machine_succeeds_while_it_is_given_up(void **state)
+{
+	(void)state;
+	begin(1);
+	poll_for("ct", WAIT_MS);
+	assert_int_equal(next("ct"), LEAD_POLL);
+	assert_int_equal(lead.phase, LEAD_GIVING_UP);
+	assert_int_equal(outcome("cc"), LEAD_PROMOTE);
+}
+
+/* ---- Giving up ---- */
+
+static void one_ordinary_record_leads_back_if_no_more_than_a_batch_has_switched(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_string_equal(turns("lr"), "-x");
+	assert_false(lead_is_reverting(&lead));
+	assert_string_equal(asked("rx"), "xx");
+	assert_string_equal(bed_marks(gets_turn), "--");
+	assert_int_equal(next("rx"), LEAD_REVERT);
+	assert_signed(6, 'a', false);
+	assert_true(lead_is_reverting(&lead));
+	assert_int_equal(lead.cause, LEAD_TURN_FAILED);
+	assert_int_equal(lead.culprit, 1);
+	poll_for("lt", LEAD_BACK_MS - 1000);
+	assert_int_equal(next("lc"), LEAD_END);
+	assert_int_equal(lead.end, LEAD_REVERTED);
+}
+
+static void no_turn_is_given_when_the_time_is_over(void **state)
+{
+	(void)state;
+	begin(1);
+	poll_for("l", WAIT_MS);
+	assert_int_equal(next("r"), LEAD_POLL);
+	assert_int_equal(next("r"), LEAD_REVERT);
+	assert_int_equal(lead.cause, LEAD_TIME_OVER);
+	assert_false(bed.machines[0].turn.is_given);
+}
+
+static void a_failed_command_of_a_follower_without_turns_begins_the_way_back(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(outcome("cco"), LEAD_PROMOTE);
+	assert_int_equal(next("ccO"), LEAD_POLL);
+	assert_int_equal(lead.cause, LEAD_LAST_FAILED);
+	assert_int_equal(next("cco"), LEAD_STAGE); /* a later success changes nothing */
+	assert_signed(6, 'a', true);
+	bed.current = 5;
+	assert_string_equal(turns("rrO"), "x--");
+}
+
+static void a_release_is_given_up_if_many_machines_die_with_it(void **state)
+{
+	(void)state;
+	begin(1);
+	bed.view.question.ignores_unreachable = true;
+	poll_for("cclll", 1000);
+	assert_int_equal(ending("uulll"), LEAD_CUT_OFF);
+	assert_int_equal(lead.cause, LEAD_MANY_DIED);
+}
+
+static void the_first_release_has_no_way_back(void **state)
+{
+	(void)state;
+	bed_init();
+	bed.view.state = (struct channel_state){0};
+	publish('b', 1);
+	assert_int_equal(ending("x"), LEAD_NO_FORMER);
+}
+
+static void a_publisher_that_may_be_cut_off_signs_nothing(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(next("xrr"), LEAD_POLL);
+	poll_for("xuu", BATCH_SILENT_MS);
+	assert_int_equal(next("xuu"), LEAD_END);
+	assert_int_equal(lead.end, LEAD_CUT_OFF);
+}
+
+/* ---- The way back in batches ---- */
+
+static void begin_way_back(void)
+{
+	begin(1);
+	assert_int_equal(outcome("ccfr"), LEAD_STAGE);
+	assert_signed(6, 'a', true);
+	bed.current = 5;
+}
+
+static void the_way_back_is_staged_and_then_closed_by_the_next_number(void **state)
+{
+	(void)state;
+	begin_way_back();
+	assert_string_equal(turns("rrkk"), "x---");
+	assert_string_equal(turns("crkk"), "-x--");
+	assert_int_equal(outcome("cckk"), LEAD_REVERT);
+	assert_signed(7, 'a', false);
+	assert_int_equal(ending("cccc"), LEAD_REVERTED);
+}
+
+static void each_step_of_the_way_back_gets_the_time_anew(void **state)
+{
+	(void)state;
+	begin_way_back();
+	poll_for("llkk", LEAD_BACK_MS - 1000);
+	poll_for("rlkk", LEAD_BACK_MS);
+	assert_int_equal(ending("tlkk"), LEAD_BACK_STOPPED);
+	assert_int_equal(lead.cause, LEAD_TIME_OVER);
+}
+
+static void a_failure_on_the_way_back_stops_it(void **state)
+{
+	(void)state;
+	begin_way_back();
+	assert_string_equal(turns("rrkk"), "x---");
+	assert_int_equal(next("xrkk"), LEAD_END);
+	assert_int_equal(lead.end, LEAD_BACK_STOPPED);
+}
+
+static void a_way_back_that_the_user_has_asked_for_ends_with_a_verdict(void **state)
+{
+	(void)state;
+	begin(1);
+	publish('a', 1);
+	bed.current = 5;
+	assert_string_equal(turns("rk"), "x-");
+	assert_int_equal(outcome("ck"), LEAD_REVERT);
+	assert_false(lead_is_reverting(&lead));
+	assert_int_equal(ending("cc"), LEAD_DONE);
+}
+
+static void machines_that_are_stuck_on_their_way_back_are_not_awaited(void **state)
+{
+	(void)state;
+	begin(9);
+	assert_int_equal(outcome("ccccccxr"), LEAD_REVERT);
+	hear("c-usxtel");
+	bed.machines[6].status.report.state = REPORT_FAILED; /* with the failed release */
+	assert_int_equal(lead_count_returning(&bed.view, false), 2);
+	assert_int_equal(lead_count_returning(&bed.view, true), 5);
+	assert_int_equal(ending("c-usxtel"), LEAD_REVERTED);
+}
+
+/* ---- Other publishers ---- */
+
+static bool is_overtaken_by(struct record r)
+{
+	struct channel_state s = bed.view.state;
+
+	*(r.is_staged ? &s.staged : &s.record) = r;
+	return lead_is_overtaken(&lead, &s);
+}
+
+static void a_newer_publisher_takes_over(void **state)
+{
+	struct record later = staged(5, 'b', 'a');
+
+	(void)state;
+	later.time_s++;
+	begin(1);
+	assert_true(is_overtaken_by(ordinary(6, 'a', 'z')));
+	assert_true(is_overtaken_by(staged(6, 'b', 'a')));
+	bed_spread(later);
+	assert_int_equal(next("r"), LEAD_END);
+	assert_int_equal(lead.end, LEAD_OVERTAKEN);
+}
+
+static void after_a_promotion_by_another_publisher_only_the_verdict_is_left(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_string_equal(turns("rr"), "x-");
+	bed_spread(ordinary(6, 'b', 'a'));
+	assert_string_equal(turns("tl"), "--");
+	assert_int_equal(ending("cx"), LEAD_NOT_DONE);
+}
+
+static void the_way_back_yields_to_a_release_that_another_publisher_has_finished(void **state)
+{
+	(void)state;
+	begin_way_back();
+	assert_true(is_overtaken_by(ordinary(5, 'b', 'a')));
+	begin(1);
+	publish('a', 1);
+	assert_false(is_overtaken_by(ordinary(5, 'b', 'a')));
+}
+
+/* Returns by how much it signs later than before, when a machine shows this record. */
+static uint64_t outranks_by(struct record shown, uint8_t id, uint16_t port)
+{
+	hear("r");
+	shown.machine = (struct addr){{{id}}, port};
+	bed.machines[0].record = shown;
+	return next("r") == LEAD_STAGE ? lead.own.time_s - BED_NOW_S : 0;
+}
+
+static void two_publishers_of_one_second_sign_again_with_different_times(void **state)
+{
+	const struct record twin = staged(5, 'b', 'a');
+
+	(void)state;
+	begin(1);
+	assert_int_equal(outranks_by(twin, 7, 0), 0);
+	assert_int_equal(outranks_by(twin, 8, 8480), 0);
+	assert_int_equal(outranks_by(staged(4, 'b', 'a'), 8, 0), 0);
+	assert_int_equal(outranks_by(twin, 8, 0), 1);
+	assert_int_equal(outranks_by(twin, 8, 0), 0);
+	begin(1);
+	assert_int_equal(outranks_by(twin, 6, 0), 2);
+	begin(0);
+	assert_int_equal(outranks_by(ordinary(5, 'b', 'a'), 0, 0), 0);
+}
+
+/* ---- Rounds ---- */
+
+static void machines_that_have_nothing_to_tell_are_asked_only_now_and_then(void **state)
+{
+	int sweeps = 0;
+
+	(void)state;
+	begin(1);
+	assert_string_equal(turns("rrlhc1"), "---x--");
+	assert_string_equal(asked("rrlrc1"), "--xx--");
+	for (int round = 0; round < 12; round++)
+		sweeps += strcmp(asked("rrlrc1"), "xxxxx-") == 0;
+	assert_int_equal(sweeps, 1);
+}
+
+static void a_machine_that_holds_others_up_is_asked_in_each_round(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_string_equal(asked("rahu"), "xxxx");
+	assert_string_equal(asked("rahu"), "-xxx");
+	begin(0);
+	assert_string_equal(asked("rc"), "xx");
+	assert_string_equal(asked("rc"), "x-");
+}
+
+static void a_machine_that_was_passed_over_is_seldom_asked_until_the_verdict(void **state)
+{
+	(void)state;
+	begin(1);
+	bed.view.question.ignores_unreachable = true;
+	poll_for("ul", BATCH_SILENT_MS + 1000);
+	uint64_t asked_ms = bed.machines[0].asked_ms;
+	assert_string_equal(asked("ul"), "-x");
+	poll_for("ul", BATCH_SILENT_MS);
+	assert_int_equal(bed.machines[0].asked_ms - asked_ms, BATCH_SILENT_MS + 200);
+	assert_int_equal(outcome("uc"), LEAD_PROMOTE);
+	assert_string_equal(bed_marks(verdict_is_to_be_asked), "xx");
+}
+
+static void a_verdict_is_confirmed_by_all_machines_at_once(void **state)
+{
+	(void)state;
+	begin(0);
+	poll_for("cl", 1000);
+	uint64_t began_ms = bed.now_ms;
+	assert_string_equal(asked("cc"), "xx");
+	assert_int_equal(bed.now_ms, began_ms);
+}
+
+static void all_machines_are_asked_while_the_verdict_is_in_doubt(void **state)
+{
+	(void)state;
+	begin(0);
+	bed_restart_directory();
+	assert_string_equal(asked("cc"), "xx");
+	assert_string_equal(asked("cc"), "xx");
+}
+
+static uint64_t pause_after(const char *letters)
+{
+	uint64_t began_ms = bed.now_ms;
+
+	assert_int_equal(next(letters), LEAD_POLL);
+	return bed.now_ms - began_ms;
+}
+
+static void the_pause_is_short_after_a_turn_and_then_doubles_up_to_a_limit(void **state)
+{
+	static const uint64_t pauses_ms[] = {0, 0, 25, 50, 100, 200, 200};
+
+	(void)state;
+	begin(1);
+	for (size_t i = 0; i < COUNT(pauses_ms); i++)
+		assert_int_equal(pause_after("r"), pauses_ms[i]);
+}
+
+static void many_requests_make_the_pause_longer(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(pause_after("rlllllllll") + pause_after("rlllllllll"), 0);
+	assert_int_equal(pause_after("tlllllllll"), 2 * 10 * LEAD_REQUEST_MS);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_release_without_batches_only_waits_for_the_verdict),
+		cmocka_unit_test(the_verdict_gives_a_machine_that_was_at_work_ten_seconds),
+		cmocka_unit_test(a_release_is_promoted_after_the_last_batch),
+		cmocka_unit_test(the_last_check_and_the_verdict_may_outlast_the_time),
+		cmocka_unit_test(a_release_that_has_succeeded_everywhere_stands),
+		cmocka_unit_test(
+			a_release_stands_if_the_last_machine_succeeds_while_it_is_given_up),
+		cmocka_unit_test(
+			one_ordinary_record_leads_back_if_no_more_than_a_batch_has_switched),
+		cmocka_unit_test(no_turn_is_given_when_the_time_is_over),
+		cmocka_unit_test(a_failed_command_of_a_follower_without_turns_begins_the_way_back),
+		cmocka_unit_test(a_release_is_given_up_if_many_machines_die_with_it),
+		cmocka_unit_test(the_first_release_has_no_way_back),
+		cmocka_unit_test(a_publisher_that_may_be_cut_off_signs_nothing),
+		cmocka_unit_test(the_way_back_is_staged_and_then_closed_by_the_next_number),
+		cmocka_unit_test(each_step_of_the_way_back_gets_the_time_anew),
+		cmocka_unit_test(a_failure_on_the_way_back_stops_it),
+		cmocka_unit_test(a_way_back_that_the_user_has_asked_for_ends_with_a_verdict),
+		cmocka_unit_test(machines_that_are_stuck_on_their_way_back_are_not_awaited),
+		cmocka_unit_test(a_newer_publisher_takes_over),
+		cmocka_unit_test(after_a_promotion_by_another_publisher_only_the_verdict_is_left),
+		cmocka_unit_test(
+			the_way_back_yields_to_a_release_that_another_publisher_has_finished),
+		cmocka_unit_test(two_publishers_of_one_second_sign_again_with_different_times),
+		cmocka_unit_test(machines_that_have_nothing_to_tell_are_asked_only_now_and_then),
+		cmocka_unit_test(a_machine_that_holds_others_up_is_asked_in_each_round),
+		cmocka_unit_test(a_machine_that_was_passed_over_is_seldom_asked_until_the_verdict),
+		cmocka_unit_test(a_verdict_is_confirmed_by_all_machines_at_once),
+		cmocka_unit_test(all_machines_are_asked_while_the_verdict_is_in_doubt),
+		cmocka_unit_test(the_pause_is_short_after_a_turn_and_then_doubles_up_to_a_limit),
+		cmocka_unit_test(many_requests_make_the_pause_longer),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

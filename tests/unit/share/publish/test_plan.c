@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* bed.h says what the letters mean. */
+#include "share/publish/plan.h"
+#include "bed.h"
+
+static struct plan plan;
+
+/* Such as "5 b, previous a" or "staged 5 b, previous a". */
+static const char *text_of(struct record r)
+{
+	static char text[48];
+
+	snprintf(text, sizeof(text), "%s%u %c, previous %c", r.is_staged ? "staged " : "",
+		r.sequence, r.list[0], r.previous[0] ? r.previous[0] : '-');
+	return text;
+}
+
+static const char *first_record(struct plan_request request)
+{
+	plan = plan_release(&bed.view, &request, BED_NOW_S);
+	return text_of(plan.record);
+}
+
+static const char *at_once(uint8_t list)
+{
+	return first_record((struct plan_request){.list = {list}});
+}
+
+static const char *in_batches(uint8_t list)
+{
+	return first_record((struct plan_request){{list}, .in_batches = true});
+}
+
+static void begin_with(struct record r)
+{
+	bed_init();
+	bed_spread(r);
+}
+
+static void a_new_list_gets_the_next_number(void **state)
+{
+	(void)state;
+	bed_init();
+	assert_string_equal(at_once('b'), "5 b, previous a");
+	assert_int_equal(plan.step, PLAN_RELEASE);
+	assert_int_equal(plan.release.before.sequence, 4);
+	assert_string_equal(in_batches('b'), "staged 5 b, previous a");
+	assert_int_equal(plan.step, PLAN_STAGE);
+	assert_string_equal(text_of(plan.release.record), "5 b, previous a");
+}
+
+static void the_same_list_gets_no_record_unless_there_is_a_tie(void **state)
+{
+	(void)state;
+	bed_init();
+	assert_string_equal(at_once('a'), "4 a, previous z");
+	assert_int_equal(plan.step, PLAN_NOTHING);
+	assert_string_equal(in_batches('a'), "4 a, previous z");
+	assert_int_equal(plan.step, PLAN_NOTHING);
+	bed.view.has_tie = true;
+	assert_string_equal(at_once('a'), "5 a, previous z");
+}
+
+static void a_rollback_names_no_release_that_may_stand_in(void **state)
+{
+	(void)state;
+	bed_init();
+	assert_string_equal(
+		first_record((struct plan_request){{'z'}, .is_rollback = true}), "5 z, previous a");
+	assert_int_equal(plan.release.before.sequence, 0);
+}
+
+static void a_release_that_has_never_worked_is_passed_over_but_not_on_the_way_back(void **state)
+{
+	(void)state;
+	bed_init();
+	hear("x");
+	assert_string_equal(at_once('b'), "5 b, previous z");
+	assert_int_equal(plan.release.before.sequence, 3);
+	assert_string_equal(in_batches('b'), "staged 5 b, previous a");
+}
+
+static void a_repeated_command_takes_over_with_the_same_number_and_a_later_time(void **state)
+{
+	(void)state;
+	begin_with(staged(5, 'b', 'a'));
+	assert_string_equal(in_batches('b'), "staged 5 b, previous a");
+	assert_int_equal(plan.step, PLAN_STAGE);
+	assert_int_equal(plan.record.time_s, BED_NOW_S + 1);
+	assert_string_equal(at_once('b'), "5 b, previous a");
+	assert_int_equal(plan.step, PLAN_RELEASE);
+	assert_string_equal(in_batches('c'), "staged 6 c, previous a");
+}
+
+static void the_former_list_leads_back_from_a_staged_release(void **state)
+{
+	(void)state;
+	begin_with(staged(5, 'b', 'a'));
+	assert_string_equal(in_batches('a'), "staged 6 a, previous a");
+	assert_int_equal(plan.step, PLAN_STAGE_REVERT);
+	assert_int_equal(plan.former.sequence, 4);
+	assert_string_equal(at_once('a'), "6 a, previous z");
+	assert_int_equal(plan.release.before.sequence, 3);
+}
+
+static void a_way_back_goes_on_in_batches_or_is_closed_by_the_next_number(void **state)
+{
+	(void)state;
+	begin_with(staged(6, 'a', 'a'));
+	assert_string_equal(in_batches('a'), "staged 6 a, previous a");
+	assert_string_equal(at_once('a'), "7 a, previous z");
+	assert_string_equal(in_batches('c'), "staged 7 c, previous a");
+	assert_string_equal(
+		text_of(plan_revert(&bed.view.state, &plan.former, BED_NOW_S)), "7 a, previous z");
+}
+
+static void the_way_back_from_a_promoted_release_does_not_name_its_list(void **state)
+{
+	(void)state;
+	begin_with(staged(5, 'z', 'z'));
+	assert_string_equal(in_batches('z'), "staged 5 z, previous z");
+	assert_string_equal(at_once('z'), "6 z, previous y");
+	assert_int_equal(plan.release.before.sequence, 0);
+	bed.view.state.before = (struct record){0};
+	assert_string_equal(in_batches('z'), "staged 5 z, previous z");
+	assert_string_equal(at_once('z'), "6 z, previous -");
+}
+
+static void a_failed_release_without_a_way_back_is_tried_under_the_next_number(void **state)
+{
+	(void)state;
+	begin_with(staged(5, 'b', 'a'));
+	hear("rf");
+	assert_string_equal(in_batches('b'), "staged 5 b, previous a");
+	bed.view.state.record = (struct record){0};
+	assert_string_equal(in_batches('b'), "staged 6 b, previous -");
+	begin_with(staged(6, 'a', 'a'));
+	hear("rf");
+	assert_string_equal(in_batches('a'), "staged 7 a, previous a");
+}
+
+static void a_rollback_reverts_a_staged_release_unless_it_resumes_itself(void **state)
+{
+	(void)state;
+	bed_init();
+	assert_int_equal(plan_rollback_list(&bed.view.state, false)[0], 'z');
+	bed_spread(staged(5, 'b', 'a'));
+	assert_int_equal(plan_rollback_list(&bed.view.state, true)[0], 'a');
+	bed_spread(staged(5, 'z', 'a'));
+	assert_int_equal(plan_rollback_list(&bed.view.state, true)[0], 'z');
+	assert_int_equal(plan_rollback_list(&bed.view.state, false)[0], 'a');
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_new_list_gets_the_next_number),
+		cmocka_unit_test(the_same_list_gets_no_record_unless_there_is_a_tie),
+		cmocka_unit_test(a_rollback_names_no_release_that_may_stand_in),
+		cmocka_unit_test(
+			a_release_that_has_never_worked_is_passed_over_but_not_on_the_way_back),
+		cmocka_unit_test(
+			a_repeated_command_takes_over_with_the_same_number_and_a_later_time),
+		cmocka_unit_test(the_former_list_leads_back_from_a_staged_release),
+		cmocka_unit_test(a_way_back_goes_on_in_batches_or_is_closed_by_the_next_number),
+		cmocka_unit_test(the_way_back_from_a_promoted_release_does_not_name_its_list),
+		cmocka_unit_test(
+			a_failed_release_without_a_way_back_is_tried_under_the_next_number),
+		cmocka_unit_test(a_rollback_reverts_a_staged_release_unless_it_resumes_itself),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
