@@ -22,6 +22,9 @@ EXTRA_PROGRAMS =
 EXTRA_DIST = archive bootstrap demo package README.md HACKING.md PROTOCOL.md NEWS COPYING .clang-format .clang-tidy .ci/run .ci/setup \
 	tests/driver tests/link tests/stages.sh tests/musl/build.sh tests/musl/glibc.c \
 	tests/model/README.md tests/model/complete.pml tests/model/run.sh \
+	tests/batches/follower.c tests/batches/main.c tests/batches/oracle.c \
+	tests/batches/planted.py tests/batches/publisher.c tests/batches/run.py tests/batches/sim.h \
+	tests/batches/world.c \
 	tests/rules/conditions.py tests/rules/rule.c tests/rules/rule.h tests/rules/run.py \
 	tests/rules/survivors
 CLEANFILES =

@@ -10,10 +10,10 @@ groups='ci core hunt sharing system packages builds containers'
 stages_of() {
 	case $1 in
 	all) for group in $groups; do stages_of "$group"; done ;;
-	ci) echo gate scenarios lint asan clang rules smoke ;;
+	ci) echo gate scenarios lint asan clang rules batches smoke ;;
 	core) echo sim mutants model seeds ;;
 	hunt) echo fuzz tsan asan_system timing coverage ;;
-	sharing) echo rollouts upgrade channels others browser demo ;;
+	sharing) echo batches_long rollouts upgrade channels others browser demo ;;
 	system) echo boot days fleet stress ;;
 	packages) echo deb dist package ubuntu debian11 debian13 ;;
 	builds) echo tidy compilers new_gcc arm64 parts ;;
@@ -105,6 +105,7 @@ do_upgrade() {
 	beside_release e9c0d571
 	beside_release b5dc660c
 	beside_release 50fc6514
+	beside_release e8966341
 }
 
 # Builds a commit in build-check/COMMIT/build, and installs it in usr beside that.
@@ -144,6 +145,17 @@ do_rollouts() {
 do_rules() {
 	say 'each condition of the pure modules, switched off in turn'
 	step 'rules' python3 -B tests/rules/run.py
+}
+
+# The simulation of rollouts in batches.
+do_batches() {
+	say 'simulated rollouts in batches'
+	step 'batches' python3 -B tests/batches/run.py 1..1000 planted losses && cat "$log"
+}
+
+do_batches_long() {
+	say 'simulated rollouts in batches, 10,000 seeds'
+	step 'batches, 10000 seeds' python3 -B tests/batches/run.py 1..10000
 }
 
 # How many lines of src the gate and the scenarios run.
@@ -292,7 +304,7 @@ do_channels() {
 	say 'releases, batches and the follower as a service, in booted systems'
 	install boot && packages || return
 	step 'channels: the system to be booted' python3 -B tests/boot/debian.py bookworm:web &&
-		boot_tests test_channels test_batches
+		boot_tests test_channels test_batches test_load_balancer
 }
 
 # The archive and the rpm, from the gate's packages. conda-forge's sysroot has Alma 9's glibc.
@@ -537,6 +549,20 @@ do_asan_system() {
 	step 'asan build' asan build || return
 	run_scripts asan-system "$out/asan" 4 \
 		"$(system_tests base_messages extended watch flood stop addresses folder fetch)"
+	channels_under_ubsan
+}
+
+# Unlike gcc, clang notices arithmetic on a null pointer. A follower repeats a job that has died,
+# so the reports go to files.
+channels_under_ubsan() {
+	install clang || return
+	step 'ubsan build, clang' build ubsan --enable-sanitizers=undefined --enable-werror \
+		--disable-static CC=clang CFLAGS='-g1 -O0' || return
+	rm -f "$out"/ubsan/report.*
+	export UBSAN_OPTIONS="log_path=$out/ubsan/report"
+	run_scripts ubsan-system "$out/ubsan" 4 "$(system_tests batches way_back verdict)"
+	unset UBSAN_OPTIONS
+	step 'ubsan, no report' sh -c '! grep -s . "$0"/report.*' "$out/ubsan"
 }
 
 # The unit tests that have threads: all of the programs' and the library's, and some of the core's.

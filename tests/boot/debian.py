@@ -13,7 +13,7 @@ mmdebstrap makes a root from the mirror that this machine's own apt uses. Each i
 - "cross" has that for another architecture too, and an emulator for its programs.
 - "recipes" is "boot" with the programs of dht-share-recipes(7), and a registry of images.
 - "podman" has what runs containers.
-- "web" is "boot" with nginx and Python's virtual environments.
+- "web" is "boot" with nginx, haproxy and Python's virtual environments.
 - "torrents" has BitTorrent clients, and the libraries of dht's packages.
 
 They are in DHT_BOOT_CACHE (/var/cache/dht-boot), one folder for each recipe. A changed recipe makes
@@ -154,7 +154,7 @@ def _packages(suite, purpose):
     if purpose == "recipes":
         return _packages(suite, "boot") + RECIPES
     if purpose == "web":
-        return _packages(suite, "boot") + ("nginx-light", "python3-venv")
+        return _packages(suite, "boot") + ("haproxy", "nginx-light", "python3-venv")
     if purpose == "torrents":
         return SYSTEM + LIBRARIES[suite] + TORRENTS
     if purpose == "podman":

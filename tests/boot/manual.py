@@ -32,6 +32,7 @@ OTHER_TESTS = {
        for section in ("SETTING UP", "PUBLISHING A RELEASE", "THE VERDICT", "GOING BACK")},
     **{("dht-share-channels.7", section): "tests/boot/test_batches.py"
        for section in ("BATCHES", "THE FOLLOWER")},
+    ("dht-share-channels.7", "BEHIND A LOAD BALANCER"): "tests/boot/test_load_balancer.py",
     **{("dht-tutorial.7", section): "tests/boot/test_tutorial.py"
        for section in ("INSTALL", "JOIN", "THE FIRST RELEASE", "A RELEASE FROM CI",
                        "A BAD RELEASE STOPS", "A ROLLBACK", "WHAT NEXT")},

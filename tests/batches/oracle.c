@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * Judges by what the machines really do. A machine is out of service from its switch until its
+ * command has succeeded, whichever way the switch leads. Only a machine that something else has
+ * taken out or hidden is excused, until it serves a release of the fleet again.
+ */
+#include "sim.h"
+
+#define KNOWN_MS 20000 /* by then a publisher has noticed that a machine is silent */
+
+static void expect(struct world *w, bool holds, const char *finding)
+{
+	if (!holds && !w->finding)
+		w->finding = finding;
+}
+
+static bool takes_turns(const struct machine *m)
+{
+	return m->version <= VERSION_060;
+}
+
+static bool is_healthy(const struct machine *m)
+{
+	return takes_turns(m) && m->has_command && !m->fails_always && !m->fails_former;
+}
+
+static size_t count_out(const struct world *w)
+{
+	size_t count = 0;
+
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
+		count += is_healthy(m) && m->is_out && !m->is_excused;
+	return count;
+}
+
+/* Whether a machine has failed since before the rollout, for all to see. */
+static bool has_broken(const struct world *w)
+{
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
+		if (m->version == THIS_VERSION && m->fails_always && !m->is_excused)
+			return true;
+	return false;
+}
+
+/* ---- Machines ---- */
+
+void oracle_switches(struct world *w, struct machine *m, struct course_release from)
+{
+	uint8_t list = letter_of(m->current);
+	bool is_in_turn = m->current.sequence > m->state.record.sequence;
+
+	world_trace(w, "machine %zu (version %d%s) switches to %u%c", (size_t)(m - w->machines),
+		m->version, m->is_excused ? ", excused" : "", m->current.sequence, list);
+	bool was_out = m->is_out;
+
+	expect(w, m->current.sequence >= from.sequence || m->has_failed,
+		"a machine goes back although nothing has failed");
+	m->has_failed = false;
+	m->is_out = m->has_command;
+	if (m->version == VERSION_060 && m->held.staged.sequence == m->current.sequence &&
+		!is_in_turn)
+		m->is_excused = true;
+	if (is_in_turn && list == RELEASE && is_healthy(m) && !m->has_tried) {
+		m->has_tried = true;
+		w->tried++;
+		expect(w, !has_broken(w), "a healthy machine switches before a broken one");
+	}
+	bool is_asked_for = w->job_count > 1 && w->jobs[1].list == list;
+	expect(w, list != 'a' || is_asked_for, "the fleet goes back beyond the former release");
+	expect(w, !w->settled || list == w->settled || m->is_excused,
+		"a release is undone after status 0");
+	expect(w,
+		list != FORMER || m->has_left_former || was_out || !takes_turns(m) || m->is_excused,
+		"a machine restarts although it had never switched");
+	/* A follower of dht 0.6.0 tells only its number, so it may be led back twice. */
+	if (list != FORMER || m->version == THIS_VERSION)
+		m->has_left_former = list != FORMER;
+	expect(w, count_out(w) <= w->size, "more than a batch is out of service");
+	if (!w->is_everywhere || w->outcome == SUCCEEDS || w->outcome == KILLS)
+		return;
+	expect(w, w->tried <= w->job_count + w->disturbed, "a bad release gets beyond the canary");
+	if (is_in_turn && list == RELEASE && w->disturbed == 0 && w->server_ms == 0)
+		expect(w, m->has_command, "the canary has no command");
+}
+
+void oracle_command_starts(struct world *w, struct machine *m)
+{
+	bool is_promoted = m->state.record.list[0] == letter_of(m->current);
+
+	if (m->version == THIS_VERSION && letter_of(m->current) == RELEASE && !is_promoted)
+		expect(w, m->crashed_by != m->current.sequence,
+			"a release crashes its machine again");
+}
+
+void oracle_command_ends(struct world *w, struct machine *m, enum outcome outcome)
+{
+	world_trace(w, "machine %zu: the command ends (%d)", (size_t)(m - w->machines), outcome);
+	if (outcome == CRASHES)
+		m->crashed_by = m->current.sequence;
+	if (outcome != SUCCEEDS && outcome != KILLS) {
+		m->has_failed = true;
+		return;
+	}
+	m->is_out = false;
+	if (letter_of(m->current) == RELEASE)
+		w->success_ms = w->now_ms;
+}
+
+/* ---- Publishers ---- */
+
+/* Two limits of dht 0.6.0's followers. They do not tell of a command that runs for an earlier
+ * release. And they all switch if a way back gets the number of another publisher's staged release.
+ */
+void oracle_job_begins(struct world *w, const struct job *j)
+{
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++)
+		if (m->version == VERSION_060 && m->is_out &&
+			m->status.sequence != m->status.current)
+			m->is_excused = true;
+	if (j->list != w->settled)
+		w->settled = 0;
+}
+
+static bool has_heard_newer(const struct job *j)
+{
+	return j->turn.is_staged && j->view.state.staged.time_s > j->turn.time_s &&
+	       j->view.state.staged.sequence >= j->turn.sequence;
+}
+
+static bool blocks_rollout(const struct world *w, const struct machine *m, uint64_t since_ms)
+{
+	if (w->ignores_unreachable && (m->power == CRASHED || m->cut_ms != 0))
+		return false;
+	if (m->power == SHUT_DOWN || (m->power == UP && !m->fetch_has_failed))
+		return false;
+	return m->down_ms < since_ms && takes_turns(m);
+}
+
+/* Counts the machines that the release has killed within half a minute, long enough ago to be
+ * known. */
+static size_t count_killed(const struct world *w, const struct job *j)
+{
+	uint64_t first_ms = NEVER;
+	size_t count = 0;
+
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
+		if (m->killed_ms > j->start_ms + KNOWN_MS && m->killed_ms < first_ms)
+			first_ms = m->killed_ms;
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
+		count += m->killed_ms >= first_ms && m->killed_ms < first_ms + 30000 &&
+		         m->killed_ms + KNOWN_MS < w->now_ms;
+	return count;
+}
+
+/* Counts the machines that have had the release, and that the publisher has not reached for a
+ * while. */
+static size_t count_lost(const struct world *w, const struct job *j)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < w->count; i++) {
+		const struct machine *m = &w->machines[i];
+		count += j->has_heard_success[i] && m->power == CRASHED &&
+		         m->down_ms + KNOWN_MS < w->now_ms;
+	}
+	return count;
+}
+
+/* What has happened before the last turns must be known now. With a batch of one, so must all that
+ * has happened before the last success. */
+void oracle_gives_turns(struct world *w, struct job *j)
+{
+	uint64_t since_ms = j->turns_ms ? j->turns_ms : j->start_ms;
+
+	world_trace(w, "publisher %zu gives turns", (size_t)(j - w->jobs));
+	j->turns_ms = w->now_ms;
+	expect(w, !has_heard_newer(j), "a publisher that was overtaken goes on");
+	if (j->lead.phase != LEAD_FORWARD)
+		return;
+	if (w->size == 1 && w->success_ms > since_ms && w->disturbed == 0)
+		since_ms = w->success_ms;
+	for (size_t i = 0; i < j->view.count; i++)
+		expect(w, !blocks_rollout(w, j->real[i], since_ms),
+			"a turn is given although the rollout cannot finish");
+	expect(w, count_killed(w, j) <= w->size, "the batches go on over dead machines");
+	expect(w, w->expected <= w->count, "a turn is given although --expect is not met");
+}
+
+static bool is_through(const struct job *j, const struct machine *m, size_t index)
+{
+	if (m->version == VERSION_050)
+		return !m->is_excused && m->cut_ms == 0;
+	return j->has_heard_success[index];
+}
+
+static bool has_heard_all_succeed(const struct world *w, const struct job *j)
+{
+	for (size_t i = 0; i < w->count; i++)
+		if (!is_through(j, &w->machines[i], i))
+			return false;
+	return w->expected <= w->count && w->server_ms == 0;
+}
+
+static bool may_be_blamed(const struct world *w, const struct job *j, const struct machine *m)
+{
+	if (!is_healthy(m) || m->outcome != SUCCEEDS || m->is_excused || m->has_full_disk)
+		return true;
+	return w->fault_count > 1 || w->loss_permille > 10 || j->cut_from_ms != NEVER;
+}
+
+static void judge_promotion(struct world *w, const struct job *j)
+{
+	bool has_lost_many = w->loss_permille > 10 || j->cut_from_ms != NEVER;
+
+	for (size_t i = 0; i < j->view.count && !(w->ignores_unreachable && has_lost_many); i++)
+		if (takes_turns(j->real[i]) && !j->real[i]->is_excused)
+			expect(w, letter_of(j->real[i]->current) == j->list,
+				"a machine gets no turn");
+	if (j->lead.plan.former.list[0] == FORMER && !w->hides_honest && !w->ignores_unreachable)
+		expect(w, j->lead.own.previous[0] == FORMER,
+			"a release that has worked is passed over");
+}
+
+static void judge_way_back(struct world *w, const struct job *j)
+{
+	const struct record *r = &j->lead.own;
+	bool has_begun = j->turn.list[0] != j->list;
+
+	expect(w, w->ignores_unreachable || count_lost(w, j) <= w->size,
+		"the way back is signed although more than a batch is lost");
+	expect(w, r->list[0] == j->lead.plan.record.previous[0],
+		"the way back leads to another list than the former one");
+	/* After a rollback that has failed, the former release still has the same one before it. */
+	expect(w, r->previous[0] != j->list || j->list <= FORMER,
+		"the way back names the failed list");
+	if (j->lead.cause == LEAD_TURN_FAILED)
+		expect(w, may_be_blamed(w, j, j->real[j->lead.culprit]),
+			"a machine is blamed for a short silence");
+	expect(w, has_begun || j->lead.cause == LEAD_LAST_FAILED || !has_heard_all_succeed(w, j),
+		"a release is undone although it has succeeded everywhere");
+}
+
+void oracle_signs(struct world *w, const struct job *j, enum lead_step step)
+{
+	bool leads_back = j->lead.own.list[0] != j->list;
+	bool is_cut_off = j->round_ms >= j->cut_from_ms && w->now_ms < j->cut_until_ms;
+	/* It cannot miss machines that the directory has forgotten. A staged record moves none. */
+	bool may_stage = step == LEAD_STAGE && (!leads_back || j->view.count < w->honest);
+
+	expect(w, !has_heard_newer(j), "a publisher that was overtaken goes on");
+	expect(w, !is_cut_off || may_stage || j->view.count < 2,
+		"a publisher that is cut off moves the fleet");
+	if (step == LEAD_PROMOTE)
+		judge_promotion(w, j);
+	if (leads_back)
+		judge_way_back(w, j);
+}
+
+static bool may_be_ignored(const struct world *w, const struct job *j, const struct machine *m)
+{
+	if (!w->ignores_unreachable)
+		return false;
+	return !j->has_heard[m - w->machines] || w->now_ms >= j->lead.end_ms ||
+	       j->cut_from_ms != NEVER;
+}
+
+void oracle_job_ends(struct world *w, const struct job *j)
+{
+	const struct record *newest = &j->view.state.record;
+
+	/* The other publisher has signed the same number while this one was checking its list. */
+	if (j->lead.end == LEAD_OVERTAKEN && j == &w->jobs[1] &&
+		newest->sequence == j->lead.own.sequence)
+		w->is_calm = false;
+	if (j->lead.end != LEAD_DONE)
+		return;
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
+		if (!is_liar(m) && !m->is_excused && !may_be_ignored(w, j, m))
+			expect(w, letter_of(m->current) == j->list && !m->owes_command,
+				"status 0 is false");
+	if (j == &w->jobs[w->job_count - 1] || w->jobs[w->job_count - 1].list == j->list)
+		w->settled = j->list;
+}
+
+/* ---- The end ---- */
+
+static uint8_t expected_list(const struct world *w)
+{
+	uint8_t last = w->jobs[w->job_count - 1].list;
+
+	return last == RELEASE && w->outcome != SUCCEEDS ? FORMER : last;
+}
+
+void oracle_world_ends(struct world *w)
+{
+	bool has_success = false;
+
+	for (const struct job *j = w->jobs; j < w->jobs + w->job_count; j++) {
+		expect(w, j->state == JOB_ENDED || j->start_ms == NEVER, "a publisher never ends");
+		has_success = has_success || (j->has_concluded && j->lead.end == LEAD_DONE &&
+						     j->list == expected_list(w));
+	}
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		bool is_promoted = m->state.record.list[0] == letter_of(m->current);
+		if (m->version == THIS_VERSION && is_healthy(m) && m->outcome != HANGS &&
+			m->outcome != KILLS && !is_promoted)
+			expect(w, !m->is_out || m->power != UP, "a machine stays out of service");
+		if (w->is_calm && !is_liar(m) && m->power == UP)
+			expect(w, letter_of(m->current) == expected_list(w) && !m->is_out,
+				"the fleet does not get to the right release");
+	}
+	if (w->is_calm && w->jobs[w->job_count - 1].list == expected_list(w))
+		expect(w, has_success, "a good release does not end with status 0");
+}

@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* A publisher. Its steps are those of src/share/publish/waiting.c and channel/fleet.c. */
+#include "share/peers/fanout.h"
+#include "sim.h"
+
+#define LOOKUP_FAILS_MS 3000
+
+static bool is_cut(const struct world *w, const struct job *j)
+{
+	return w->now_ms >= j->cut_from_ms && w->now_ms < j->cut_until_ms;
+}
+
+bool job_reaches(const struct world *w, const struct job *j, const struct machine *m)
+{
+	if (m->power > FOLLOWER_STOPPED || w->now_ms < m->cut_ms)
+		return false;
+	return !is_cut(w, j) ||
+	       (j->cut == CUT_FROM_MOST && (size_t)(m - w->machines) < w->honest / 3);
+}
+
+/* ---- A round ---- */
+
+static bool is_named(const struct world *w, const struct machine *m)
+{
+	return m->named_ms > w->now_ms && (!w->hides_honest || is_liar(m));
+}
+
+/* Returns the time that it takes. */
+static uint64_t look_up(struct world *w, struct job *j)
+{
+	struct fleet_view *v = &j->view;
+	bool answers = w->now_ms >= w->server_ms && !(is_cut(w, j) && j->cut == CUT_FROM_ALL);
+	size_t first = rng_below(&w->rng, (uint32_t)w->count);
+
+	for (size_t n = 0; answers && n < w->count; n++) {
+		size_t i = (first + n) % w->count;
+		if (j->is_known[i] || !is_named(w, &w->machines[i]))
+			continue;
+		j->is_known[i] = true;
+		j->real[v->count] = &w->machines[i];
+		v->machines[v->count++].at = w->machines[i].at;
+	}
+	for (size_t i = 0; i < v->count; i++) {
+		struct verdict_machine *m = &v->machines[i];
+		if (answers)
+			verdict_note_lookup(m, is_named(w, j->real[i]),
+				(uint32_t)((j->real[i]->named_ms - w->now_ms) / 1000));
+		else
+			verdict_note_lookup(m, m->is_named, m->is_leaving ? 0 : RECORD_TTL_S);
+	}
+	v->question.has_lookup = answers;
+	v->question.uptime_s = answers ? (uint32_t)((w->now_ms - w->server_ms) / 1000) : 0;
+	return answers ? 0 : LOOKUP_FAILS_MS;
+}
+
+/* A lost request costs the time until the next try. If only its response is lost, it has arrived.
+ */
+static struct request draw_request(struct world *w, size_t index, uint64_t start_ms)
+{
+	struct request r = {index, NEVER, .ends_ms = start_ms + FANOUT_MS};
+
+	for (uint64_t try = 0; try < FANOUT_TRIES && !r.is_answered; try++) {
+		uint64_t sent_ms = start_ms + try * FANOUT_HEDGE_MS + world_between(w, 1, 40);
+		r.is_answered = rng_below(&w->rng, 1000) >= w->loss_permille;
+		if (r.is_answered || (try == FANOUT_TRIES - 1 && rng_below(&w->rng, 2)))
+			r.arrives_ms = sent_ms;
+	}
+	return r;
+}
+
+static void begin_round(struct world *w, struct job *j)
+{
+	uint64_t start_ms = w->now_ms + look_up(w, j);
+
+	j->is_in_round = true;
+	j->round_ms = j->wake_ms = w->now_ms;
+	j->body = j->state == JOB_LEADS ? j->view.state : (struct channel_state){0};
+	j->turn = j->lead.own;
+	j->request_count = 0;
+	for (size_t i = 0; i < j->view.count; i++) {
+		struct verdict_machine *m = &j->machines[i];
+		if (!verdict_is_to_be_asked(m))
+			continue;
+		struct request *r = &j->requests[j->request_count];
+		*r = draw_request(w, i, start_ms + j->request_count++ / FANOUT_WIDTH * TICK_MS);
+		r->has_turn = j->state == JOB_LEADS && lead_gives_turn(&j->lead, m);
+		m->asked_ms = start_ms;
+	}
+}
+
+static void deliver(struct world *w, struct job *j, struct request *r)
+{
+	struct verdict_machine *m = &j->machines[r->index];
+	struct machine *real = j->real[r->index];
+	struct channel_state body = j->body;
+
+	r->arrives_ms = NEVER;
+	r->is_answered = r->is_answered && job_reaches(w, j, real);
+	if (!job_reaches(w, j, real))
+		return;
+	if (r->has_turn) {
+		body.staged = j->turn;
+		body.staged.machine = real->at;
+		world_sign(&body.staged);
+	}
+	machine_receive(w, real, &body);
+	if (!r->is_answered)
+		return;
+	r->ends_ms = w->now_ms;
+	channel_state_merge(&j->view.state, &real->held, NULL);
+	verdict_note_answer(m, &real->status);
+	m->record = *channel_state_goal(&real->held);
+	j->has_heard[real - w->machines] = true;
+	if (real->status.report.state == REPORT_COMPLETE && real->status.list[0] == j->list)
+		j->has_heard_success[real - w->machines] = true;
+}
+
+/* Returns whether the round is over. */
+static bool advance_round(struct world *w, struct job *j)
+{
+	j->wake_ms = NEVER;
+	for (struct request *r = j->requests; r < j->requests + j->request_count; r++) {
+		if (w->now_ms >= r->arrives_ms)
+			deliver(w, j, r);
+		uint64_t next_ms = r->arrives_ms != NEVER ? r->arrives_ms : r->ends_ms;
+		if (next_ms > w->now_ms && next_ms < j->wake_ms)
+			j->wake_ms = next_ms;
+	}
+	if (j->wake_ms != NEVER)
+		return false;
+	for (const struct request *r = j->requests; r < j->requests + j->request_count; r++)
+		j->machines[r->index].is_silent = !r->is_answered;
+	j->view.question.goal = channel_state_goal(&j->view.state);
+	j->is_in_round = false;
+	return true;
+}
+
+/* ---- The steps ---- */
+
+static void sign(struct world *w, struct job *j, struct channel_state next)
+{
+	struct record *r = next.record.sequence ? &next.record : &next.staged;
+
+	world_sign(r);
+	world_trace(w, "publisher %zu signs %u%c, previous %c%s", (size_t)(j - w->jobs),
+		r->sequence, r->list[0], r->previous[0] ? r->previous[0] : '-',
+		r->is_staged ? ", staged" : "");
+	channel_state_merge(&j->view.state, &next, NULL);
+	channel_state_merge(&j->held, &j->view.state, NULL);
+	if (j->is_cut_at_revert && record_is_revert(r)) {
+		j->cut_from_ms = w->now_ms;
+		j->cut_until_ms = w->now_ms + world_between(w, 20000, 55000);
+		w->jobs[1].start_ms = w->now_ms + 1000;
+	}
+}
+
+static void end(struct world *w, struct job *j)
+{
+	j->state = JOB_ENDED;
+	j->ended_ms = w->now_ms;
+}
+
+static void begin(struct world *w, struct job *j)
+{
+	struct plan_request request = {{j->list}, .is_rollback = j->list == 0, .in_batches = true};
+
+	/* It knows no release, or cannot ask the directory. */
+	if (j->view.state.record.sequence == 0 || !j->view.question.has_lookup) {
+		end(w, j);
+		return;
+	}
+	if (j->list == 0)
+		j->list = request.list[0] = plan_rollback_list(&j->view.state, true)[0];
+	uint64_t id = rng_u64(&w->rng);
+	memcpy(request.id.b, &id, sizeof(id));
+	j->lead = (struct lead){
+		request.id, w->wait_ms, .batch = {w->batch, .is_percent = w->is_percent}};
+	const struct plan plan = plan_release(&j->view, &request, w->now_ms / 1000 - j->behind_s);
+	lead_begin(&j->lead, &j->view, &plan);
+	j->state = JOB_LEADS;
+	oracle_job_begins(w, j);
+	if (plan.step != PLAN_NOTHING)
+		sign(w, j,
+			plan.record.is_staged ? (struct channel_state){.staged = plan.record}
+					      : plan.release);
+	j->wake_ms = w->now_ms;
+}
+
+static size_t count_turns(const struct job *j)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < j->view.count; i++) {
+		const struct verdict_machine *m = &j->machines[i];
+		count += m->turn.is_given && !addr_equal(&m->record.machine, &m->at) &&
+		         !m->is_silent;
+	}
+	return count;
+}
+
+static void decide(struct world *w, struct job *j)
+{
+	size_t turns = count_turns(j);
+	enum lead_step step = lead_next(
+		&j->lead, &j->view, w->now_ms, w->now_ms / 1000 - j->behind_s);
+
+	j->wake_ms = j->lead.poll_ms;
+	if (step == LEAD_POLL && count_turns(j) > turns)
+		oracle_gives_turns(w, j);
+	if (step == LEAD_END) {
+		world_trace(w, "publisher %zu ends (%d, cause %d, hold %d)", (size_t)(j - w->jobs),
+			j->lead.end, j->lead.cause, j->lead.batch.hold);
+		j->has_concluded = true;
+		oracle_job_ends(w, j);
+		end(w, j);
+	} else if (step != LEAD_POLL) {
+		oracle_signs(w, j, step);
+		sign(w, j, j->lead.next);
+	}
+}
+
+void job_tick(struct world *w, struct job *j)
+{
+	/* Its dht share outlives it, and announces an ordinary record when it can. */
+	if (!is_cut(w, j))
+		world_announce(w, &j->held);
+	if (j->state == JOB_ENDED || w->now_ms < j->start_ms)
+		return;
+	if (w->now_ms >= j->kill_ms) {
+		world_trace(w, "publisher %zu is killed", (size_t)(j - w->jobs));
+		end(w, j);
+		return;
+	}
+	if (j->state == JOB_UNBORN) {
+		j->state = JOB_LISTENS;
+		j->view = (struct fleet_view){w->gossip,
+			{NULL, w->expected, w->ignores_unreachable, .channel_age_s = 86400},
+			.machines = j->machines};
+	}
+	if (w->now_ms < j->wake_ms)
+		return;
+	if (j->state == JOB_CHECKS_LIST)
+		begin(w, j);
+	if (j->state == JOB_ENDED)
+		return;
+	if (!j->is_in_round)
+		begin_round(w, j);
+	if (!advance_round(w, j))
+		return;
+	if (j->state == JOB_LEADS) {
+		decide(w, j);
+		return;
+	}
+	j->state = JOB_CHECKS_LIST;
+	j->wake_ms = w->now_ms + world_between(w, 0, j->start_ms < START_MS + 200 ? 0 : 1000);
+}

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * A simulation of rollouts in batches, in virtual time. The decisions are those of the real pure
+ * modules: plan, lead, batch, verdict, channel_state and course. What stands around them in the
+ * programs is modelled here:
+ *
+ *     world.c       draws a fleet, its releases and its faults from a seed, and lets the time pass
+ *     follower.c    a machine: its dht share, its follower and its program; or a liar
+ *     publisher.c   dht publish --batch: the directory, and rounds of requests as in peers/fanout.h
+ *     oracle.c      judges what the machines really do
+ *
+ * A list is a letter. The fleet has 'b' as release 2, after 'a'. The first publisher brings 'n',
+ * and a hotfix is 'x'. Records are not signed, so a liar repeats only those that it was sent.
+ */
+#ifndef DHT_TESTS_BATCHES_SIM_H
+#define DHT_TESTS_BATCHES_SIM_H
+
+#include "base/rng.h"
+#include "share/follow/course.h"
+#include "share/publish/lead.h"
+
+#define TICK_MS      25
+#define START_MS     1000000
+#define NEVER        UINT64_MAX
+#define MACHINES_MAX 1100
+#define JOBS_MAX     2
+#define LIAR_PORTS   12
+#define FORMER       'b'
+#define RELEASE      'n'
+#define HOTFIX       'x'
+
+enum version { THIS_VERSION, VERSION_060, VERSION_050, SAYS_COMPLETE, SAYS_BEHIND };
+
+/* What the command does for RELEASE. */
+enum outcome { SUCCEEDS, FAILS, HANGS, CRASHES, KILLS /* a second after its success */ };
+
+enum power { UP, FOLLOWER_STOPPED, SHUT_DOWN, CRASHED };
+
+struct machine {
+	struct addr at;
+	enum version version;
+	bool has_command, has_slow_disk, has_full_disk;
+	bool fails_former, fails_always;
+	enum outcome outcome;
+
+	enum power power;
+	uint64_t down_ms; /* when it has last halted, or a download has failed */
+	uint64_t dies_ms;
+	uint64_t cut_ms;              /* until when nobody reaches it */
+	uint64_t named_ms, renews_ms; /* its announcement */
+
+	/* dht share */
+	struct channel_state held;
+	struct follower_status status;
+
+	/* The follower's disk, */
+	struct channel_state state;
+	struct course_release current;
+	struct probation probation;
+	uint32_t kept, worked; /* lists, as bits */
+	bool owes_command;
+
+	/* and its memory. */
+	uint64_t wake_ms;
+	struct course_release target, ready;
+	bool is_verified, fetch_has_failed, command_has_failed;
+	uint64_t fetch_ms, command_ms, retry_ms, stop_ms; /* when these end; 0: none runs */
+	struct record switching; /* it is blocked in the switch to this until wake_ms */
+
+	/* For the oracle. */
+	bool is_out;     /* of service */
+	bool is_excused; /* something else than the rollout has taken it out, or has hidden it */
+	bool has_left_former, has_tried;
+	bool has_failed; /* its command has, or it has crashed, since its last switch */
+	uint64_t killed_ms;
+	uint32_t crashed_by; /* the number of the release that has last crashed it */
+};
+
+/* One request of a round. */
+struct request {
+	size_t index; /* in the publisher's view */
+	uint64_t arrives_ms, ends_ms;
+	bool has_turn, is_answered;
+};
+
+enum job_state { JOB_UNBORN, JOB_LISTENS, JOB_CHECKS_LIST, JOB_LEADS, JOB_ENDED };
+enum cut_kind { CUT_FROM_ALL, CUT_FROM_FLEET, CUT_FROM_MOST };
+
+struct job {
+	uint8_t list; /* 0: --rollback */
+	uint64_t start_ms, kill_ms;
+	uint64_t behind_s; /* its clock */
+	uint64_t cut_from_ms, cut_until_ms;
+	enum cut_kind cut;
+	bool is_cut_at_revert; /* the cut begins when it has staged the way back */
+
+	enum job_state state;
+	struct lead lead;
+	struct fleet_view view;
+	struct channel_state held; /* by its dht share */
+	struct channel_state body; /* of the round */
+	struct record turn;
+	bool is_in_round, has_concluded;
+	uint64_t round_ms, wake_ms, ended_ms;
+	size_t request_count;
+	struct request requests[MACHINES_MAX];
+	struct verdict_machine machines[MACHINES_MAX];
+	struct machine *real[MACHINES_MAX]; /* by the index in the view */
+	bool is_known[MACHINES_MAX];        /* by the index in the world */
+
+	/* For the oracle. */
+	bool has_heard[MACHINES_MAX], has_heard_success[MACHINES_MAX];
+	uint64_t turns_ms;
+};
+
+enum fault_kind {
+	CRASH,
+	SHUTDOWN,
+	STOP_FOLLOWER,
+	JOIN,
+	SWITCH_RESTARTS,
+	SERVER_RESTARTS,
+	FAULT_KINDS
+};
+
+struct fault_event {
+	enum fault_kind kind;
+	uint64_t at_ms, lasts_ms;
+};
+
+struct world {
+	struct rng rng;
+	uint64_t seed, now_ms;
+	uint64_t wake_ms; /* no machine has anything to do before that */
+	bool traces;
+
+	size_t count, honest;
+	struct machine machines[MACHINES_MAX];
+	struct channel_state gossip; /* what followers find through the directory */
+	uint64_t server_ms;          /* when the directory has started, or will */
+	bool hides_honest;           /* a liar withdraws the others' announcements */
+
+	/* The publishers' options. */
+	uint32_t batch, wait_ms, expected;
+	bool is_percent, ignores_unreachable;
+	size_t job_count;
+	struct job jobs[JOBS_MAX];
+
+	uint32_t loss_permille, command_ms;
+	enum outcome outcome;
+	bool has_troubled_machine;
+	bool is_everywhere; /* all machines have that outcome */
+	bool is_calm;       /* nothing but the release keeps the last publisher from its goal */
+	size_t fault_count;
+	struct fault_event faults[8];
+
+	/* For the oracle. */
+	size_t size, disturbed, tried;
+	uint64_t success_ms; /* of the last command for RELEASE */
+	uint8_t settled;     /* the list of a status 0 that no later command has questioned */
+	const char *finding;
+};
+
+static inline uint32_t list_bit(uint8_t list)
+{
+	return UINT32_C(1) << (list - 'a');
+}
+
+static inline uint8_t letter_of(struct course_release r)
+{
+	return (uint8_t)(r.list >> 40);
+}
+
+static inline bool is_liar(const struct machine *m)
+{
+	return m->version >= SAYS_COMPLETE;
+}
+
+/* ---- world.c ---- */
+
+/* These return a world for free(). The second has 1,000 machines, a good release and no fault. */
+struct world *world_draw(uint64_t seed);
+struct world *world_of_thousand(uint64_t seed, uint32_t percent, uint32_t loss_permille);
+
+/* Runs until all is over, or the oracle has a finding. */
+void world_run(struct world *w);
+
+uint64_t world_between(struct world *w, uint32_t least, uint32_t most);
+void world_trace(const struct world *w, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
+/* Lets the followers find these records within a second, if their ordinary one is new. */
+void world_announce(struct world *w, const struct channel_state *s);
+
+/* Makes the machine's next step come no later than that. */
+void world_wake(struct world *w, struct machine *m, uint64_t at_ms);
+
+/* Fills in the bytes, by which records are compared. */
+void world_sign(struct record *r);
+
+/* ---- follower.c ---- */
+
+void machine_boot(struct world *w, struct machine *m);
+void machine_halt(struct world *w, struct machine *m, enum power how, uint64_t lasts_ms);
+void machine_tick(struct world *w, struct machine *m);
+
+/* Its dht share takes records. */
+void machine_receive(struct world *w, struct machine *m, const struct channel_state *s);
+
+/* ---- publisher.c ---- */
+
+void job_tick(struct world *w, struct job *j);
+bool job_reaches(const struct world *w, const struct job *j, const struct machine *m);
+
+/* ---- oracle.c ---- */
+
+void oracle_command_starts(struct world *w, struct machine *m);
+void oracle_command_ends(struct world *w, struct machine *m, enum outcome outcome);
+void oracle_switches(struct world *w, struct machine *m, struct course_release from);
+void oracle_job_begins(struct world *w, const struct job *j);
+void oracle_gives_turns(struct world *w, struct job *j);
+void oracle_signs(struct world *w, const struct job *j, enum lead_step step);
+void oracle_job_ends(struct world *w, const struct job *j);
+void oracle_world_ends(struct world *w);
+
+#endif

@@ -1,0 +1,415 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include <assert.h>
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include "base/bytes.h"
+#include "sim.h"
+
+#define SETTLE_MS 260000 /* after the last event: a machine that was killed is back by then */
+#define LIMIT_MS  7200000
+
+uint64_t world_between(struct world *w, uint32_t least, uint32_t most)
+{
+	return least + rng_below(&w->rng, most - least + 1);
+}
+
+static bool one_in(struct world *w, uint32_t number)
+{
+	return rng_below(&w->rng, number) == 0;
+}
+
+void world_trace(const struct world *w, const char *format, ...)
+{
+	va_list args;
+
+	if (!w->traces)
+		return;
+	printf("%8.3f ", (double)(w->now_ms - START_MS) / 1000);
+	va_start(args, format);
+	vprintf(format, args);
+	va_end(args);
+	putchar('\n');
+}
+
+void world_sign(struct record *r)
+{
+	store_be32(r->bytes, r->sequence);
+	store_be64(r->bytes + 4, r->time_s);
+	r->bytes[12] = r->list[0];
+	r->bytes[13] = r->previous[0];
+	r->bytes[14] = r->is_staged;
+	store_be16(r->bytes + 15, r->machine.port);
+	memcpy(r->bytes + 17, r->machine.ip.b, sizeof(r->machine.ip.b));
+}
+
+/* It only breaks ties between records, and the real one would take most of the CPU time. */
+int crypto_hash_sha256(unsigned char *out, const unsigned char *in, unsigned long long inlen)
+{
+	assert(inlen >= crypto_hash_sha256_BYTES);
+	memcpy(out, in, crypto_hash_sha256_BYTES);
+	return 0;
+}
+
+void world_wake(struct world *w, struct machine *m, uint64_t at_ms)
+{
+	if (m->power != UP || m->switching.sequence != 0 || m->wake_ms <= at_ms)
+		return;
+	m->wake_ms = at_ms;
+	if (at_ms < w->wake_ms)
+		w->wake_ms = at_ms;
+}
+
+void world_announce(struct world *w, const struct channel_state *s)
+{
+	if (s->record.sequence <= w->gossip.record.sequence)
+		return;
+	channel_state_merge(&w->gossip, s, NULL);
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++)
+		world_wake(w, m, w->now_ms + world_between(w, 0, 1000));
+}
+
+/* ---- The fleet ---- */
+
+static struct machine *add_machine(struct world *w, enum version version)
+{
+	struct machine *m = &w->machines[w->count];
+
+	assert(w->count < MACHINES_MAX);
+	*m = (struct machine){.at.port = 8480, version, .has_command = true};
+	store_be32(m->at.ip.b, (uint32_t)++w->count);
+	m->outcome = w->is_everywhere ? w->outcome : SUCCEEDS;
+	return m;
+}
+
+/* It has had the former release for long. */
+static void settle_machine(struct world *w, struct machine *m)
+{
+	machine_receive(w, m, &w->gossip);
+	m->state = m->held;
+	m->current = (struct course_release){2, keep_list_id(w->gossip.record.list)};
+	m->kept = m->worked = list_bit('a') | list_bit(FORMER);
+	m->named_ms = w->now_ms + RECORD_TTL_S * UINT64_C(1000);
+	m->renews_ms = w->now_ms + world_between(w, 0, RECORD_RENEW_MS);
+}
+
+static struct world *world_new(uint64_t seed)
+{
+	struct world *w = calloc(1, sizeof(*w));
+
+	assert(w);
+	w->seed = seed;
+	rng_init(&w->rng, seed);
+	w->now_ms = START_MS;
+	w->gossip = (struct channel_state){
+		{2, 2, {FORMER}, .previous = {'a'}}, .before = {1, 1, .list = {'a'}}};
+	world_sign(&w->gossip.record);
+	world_sign(&w->gossip.before);
+	for (struct job *j = w->jobs; j < w->jobs + JOBS_MAX; j++) {
+		j->list = RELEASE;
+		j->start_ms = START_MS + 100;
+		j->kill_ms = j->cut_from_ms = NEVER;
+	}
+	w->job_count = 1;
+	w->command_ms = 6000;
+	w->is_calm = true;
+	return w;
+}
+
+static struct machine *any_honest(struct world *w)
+{
+	return &w->machines[rng_below(&w->rng, (uint32_t)w->honest)];
+}
+
+static void draw_fleet(struct world *w)
+{
+	bool is_mixed = one_in(w, 4), has_copies = one_in(w, 4);
+
+	w->honest = world_between(w, 4, 10);
+	if (one_in(w, 10))
+		w->honest = one_in(w, 20) ? world_between(w, 900, 1000) : world_between(w, 11, 200);
+	for (size_t i = 0; i < w->honest; i++) {
+		enum version version = THIS_VERSION;
+		if (is_mixed && one_in(w, 2))
+			version = i > 1 && one_in(w, 4) ? VERSION_050 : VERSION_060;
+		struct machine *m = add_machine(w, version);
+		m->has_command = i < 2 || version == VERSION_060 || !has_copies || one_in(w, 2);
+		m->has_slow_disk = version == THIS_VERSION && one_in(w, 3);
+		settle_machine(w, m);
+	}
+}
+
+/* The first two machines take turns, and have a command. */
+static struct machine *first_to_fail(struct world *w)
+{
+	for (struct machine *m = w->machines; m < w->machines + w->honest; m++)
+		if (m->version == VERSION_050 && m->has_command && w->outcome == FAILS)
+			return m;
+	return &w->machines[rng_below(&w->rng, 2)];
+}
+
+static void draw_troubled_machine(struct world *w)
+{
+	struct machine *m = any_honest(w);
+
+	switch (rng_below(&w->rng, 24)) {
+	case 0:
+		m->fails_always = m->owes_command = m->command_has_failed = m->has_command = true;
+		break;
+	case 1:
+		m->fails_former = m->owes_command = m->command_has_failed = m->has_command = true;
+		break;
+	case 2: m->fails_former = m->has_command = true; break; /* it shows only on the way back */
+	case 3: m->has_full_disk = true; break;
+	default: return;
+	}
+	w->has_troubled_machine = true;
+	if (m->owes_command)
+		m->worked = list_bit('a');
+	w->is_calm = w->is_calm && m->fails_former && w->outcome == SUCCEEDS;
+}
+
+static void draw_liar(struct world *w)
+{
+	if (!one_in(w, 8))
+		return;
+	if (one_in(w, 2)) {
+		settle_machine(w, add_machine(w, SAYS_BEHIND));
+		w->hides_honest = one_in(w, 2);
+		w->is_calm = false;
+		return;
+	}
+	for (uint16_t port = 0; port < LIAR_PORTS; port++) {
+		struct machine *m = add_machine(w, SAYS_COMPLETE);
+		m->at = (struct addr){w->machines[w->honest].at.ip, 9000 + port};
+		settle_machine(w, m);
+	}
+}
+
+/* ---- The release and its publishers ---- */
+
+static void draw_options(struct world *w)
+{
+	w->is_percent = w->honest > 20 || one_in(w, 4);
+	w->batch = (uint32_t)(w->is_percent ? world_between(w, 10, 40) : world_between(w, 1, 3));
+	w->ignores_unreachable = one_in(w, 3);
+	w->command_ms = one_in(w, 5) ? 300 : 6000;
+	w->loss_permille = one_in(w, 3) ? (one_in(w, 4) && w->honest <= 20 ? 200 : 10) : 0;
+	w->wait_ms = w->honest > 20 ? 600000 : 240000;
+	if (one_in(w, 4))
+		w->expected = (uint32_t)(w->count > w->honest ? w->honest + 1 : w->honest);
+	if (one_in(w, 40))
+		w->expected = MACHINES_MAX;
+	if (one_in(w, 8))
+		w->wait_ms = (uint32_t)world_between(w, 3000, 30000);
+	if (w->wait_ms <= 30000 || w->expected == MACHINES_MAX || w->loss_permille > 10)
+		w->is_calm = false;
+}
+
+static void draw_second_publisher(struct world *w)
+{
+	struct job *first = &w->jobs[0], *second = &w->jobs[1];
+	uint64_t at_ms = START_MS + world_between(w, 500, 30000);
+
+	/* Only the publisher that has promoted a release leads back from it. */
+	if (first_to_fail(w)->version == VERSION_050 && one_in(w, 2))
+		return;
+	w->is_calm = w->is_calm && first_to_fail(w)->version != VERSION_050;
+	w->job_count = 2;
+	second->start_ms = at_ms;
+	second->behind_s = one_in(w, 4) ? 100 : 0;
+	if (one_in(w, 2))
+		first->kill_ms = at_ms - world_between(w, 0, 400);
+	switch (rng_below(&w->rng, 12)) {
+	case 0:
+	case 8: break; /* the same command again */
+	case 1:
+		first->kill_ms = NEVER;
+		second->start_ms = first->start_ms + world_between(w, 0, 50);
+		break;
+	case 2:
+	case 3: second->list = HOTFIX; break;
+	case 4:
+		second->list = one_in(w, 2) ? FORMER : 0;
+		w->is_calm = w->is_calm && !w->has_troubled_machine;
+		break;
+	case 5: /* the job is cancelled */
+		first->kill_ms = at_ms;
+		w->job_count = 1;
+		w->is_calm = false;
+		break;
+	case 6:
+		first->kill_ms = NEVER;
+		first->cut = (enum cut_kind)rng_below(&w->rng, 3);
+		first->cut_from_ms = at_ms;
+		first->cut_until_ms = at_ms + world_between(w, 3000, 200000);
+		second->start_ms += world_between(w, 0, 30000);
+		w->is_calm = false;
+		break;
+	case 7:
+		first->kill_ms = second->start_ms = NEVER;
+		first->is_cut_at_revert = true;
+		w->wait_ms = (uint32_t)world_between(w, 12000, 25000);
+		w->is_calm = false;
+		break;
+	default: w->job_count = 1, first->kill_ms = NEVER;
+	}
+}
+
+static void draw_faults(struct world *w)
+{
+	w->fault_count = one_in(w, 2) ? 0 : world_between(w, 1, w->honest > 20 ? 8 : 3);
+	for (struct fault_event *f = w->faults; f < w->faults + w->fault_count; f++) {
+		static const uint32_t durations[] = {3000, 6000, 15000, 100000, 1000000};
+		*f = (struct fault_event){(enum fault_kind)rng_below(&w->rng, FAULT_KINDS),
+			START_MS + world_between(w, 0, 40000), durations[rng_below(&w->rng, 5)]};
+		if (f->kind == SERVER_RESTARTS)
+			f->lasts_ms = world_between(w, 0, 5000);
+		if (f->kind == JOIN && w->expected != MACHINES_MAX)
+			w->expected = 0; /* it would vouch for too few */
+		bool is_harmless = f->kind == SHUTDOWN || f->kind == JOIN ||
+		                   (f->kind != CRASH && f->lasts_ms <= 3000);
+		if (!is_harmless || w->outcome != SUCCEEDS || w->job_count > 1 || w->expected ||
+			w->fault_count > 1)
+			w->is_calm = false;
+	}
+}
+
+/* The directory has just lost its records, and a machine that fails is the first to be back. */
+static void draw_restart_before(struct world *w)
+{
+	if (!one_in(w, w->has_troubled_machine ? 4 : 30))
+		return;
+	w->server_ms = START_MS - 1000;
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++)
+		if (!m->command_has_failed)
+			m->named_ms = 0;
+	w->is_calm = w->is_calm && w->outcome == SUCCEEDS && w->fault_count == 0 &&
+	             w->job_count == 1;
+}
+
+struct world *world_draw(uint64_t seed)
+{
+	struct world *w = world_new(seed);
+
+	w->outcome = one_in(w, 2) ? SUCCEEDS : (enum outcome)world_between(w, FAILS, KILLS);
+	w->is_everywhere = one_in(w, 2);
+	draw_fleet(w);
+	first_to_fail(w)->outcome = w->outcome;
+	if (one_in(w, 4))
+		any_honest(w)->outcome = w->outcome;
+	if (w->outcome == KILLS || w->outcome == CRASHES)
+		w->is_calm = false;
+	draw_troubled_machine(w);
+	draw_liar(w);
+	draw_options(w);
+	draw_second_publisher(w);
+	draw_faults(w);
+	draw_restart_before(w);
+	return w;
+}
+
+struct world *world_of_thousand(uint64_t seed, uint32_t percent, uint32_t loss_permille)
+{
+	struct world *w = world_new(seed);
+
+	for (w->honest = 0; w->honest < 1000; w->honest++)
+		settle_machine(w, add_machine(w, THIS_VERSION));
+	w->batch = percent;
+	w->is_percent = true;
+	w->wait_ms = LIMIT_MS / 2;
+	w->loss_permille = loss_permille;
+	return w;
+}
+
+/* ---- Time ---- */
+
+static void disturb(struct world *w, struct machine *m)
+{
+	m->is_excused = true;
+	w->disturbed++;
+}
+
+static void happen(struct world *w, const struct fault_event *f)
+{
+	static const enum power powers[] = {
+		[CRASH] = CRASHED, [SHUTDOWN] = SHUT_DOWN, [STOP_FOLLOWER] = FOLLOWER_STOPPED};
+	struct machine *m = any_honest(w);
+
+	world_trace(w, "fault %d for %llu ms", f->kind, (unsigned long long)f->lasts_ms);
+	if (f->kind == JOIN) {
+		disturb(w, add_machine(w, THIS_VERSION));
+	} else if (f->kind == SWITCH_RESTARTS) {
+		for (size_t i = (size_t)(m - w->machines); i < w->honest; i++) {
+			if (f->lasts_ms > BATCH_SILENT_MS || w->machines[i].cut_ms != 0)
+				disturb(w, &w->machines[i]);
+			w->machines[i].cut_ms = w->now_ms + f->lasts_ms;
+		}
+	} else if (f->kind == SERVER_RESTARTS) {
+		w->server_ms = w->now_ms + f->lasts_ms;
+		for (size_t i = 0; i < w->count; i++)
+			w->machines[i].named_ms = 0;
+	} else if (m->power == UP) {
+		disturb(w, m);
+		machine_halt(w, m, powers[f->kind], f->lasts_ms);
+	}
+}
+
+static bool is_over(const struct world *w)
+{
+	for (const struct job *j = w->jobs; j < w->jobs + w->job_count; j++) {
+		uint64_t last_ms = j->ended_ms > j->cut_until_ms ? j->ended_ms : j->cut_until_ms;
+		if (j->start_ms != NEVER &&
+			(j->state != JOB_ENDED || w->now_ms < last_ms + SETTLE_MS))
+			return false;
+	}
+	return true;
+}
+
+static size_t batch_size(const struct world *w)
+{
+	size_t addresses = 0;
+
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
+		addresses += m->version != VERSION_050 && m->at.port <= 9000;
+	size_t size = w->is_percent ? addresses * w->batch / 100 : w->batch;
+	return size > 0 ? size : 1;
+}
+
+static void tick_machines(struct world *w)
+{
+	w->wake_ms = NEVER;
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		if (w->now_ms >= m->wake_ms)
+			machine_tick(w, m);
+		if (m->wake_ms < w->wake_ms)
+			w->wake_ms = m->wake_ms;
+	}
+}
+
+void world_run(struct world *w)
+{
+	w->size = batch_size(w);
+	world_trace(w,
+		"%zu machines, batch %zu, outcome %d%s, wait %u ms, expect %u, loss %u, second "
+		"list %d%s%s%s",
+		w->count, w->size, w->outcome, w->is_everywhere ? " everywhere" : "", w->wait_ms,
+		w->expected, w->loss_permille, w->jobs[1].list,
+		w->ignores_unreachable ? ", ignores unreachable" : "",
+		w->hides_honest ? ", hidden" : "", w->is_calm ? ", calm" : "");
+	for (; !w->finding && !is_over(w) && w->now_ms < START_MS + LIMIT_MS;
+		w->now_ms += TICK_MS) {
+		for (const struct fault_event *f = w->faults; f < w->faults + w->fault_count; f++)
+			if (f->at_ms / TICK_MS == w->now_ms / TICK_MS) {
+				happen(w, f);
+				w->wake_ms = 0;
+				w->size = batch_size(w);
+			}
+		if (w->now_ms >= w->wake_ms)
+			tick_machines(w);
+		for (struct job *j = w->jobs; j < w->jobs + w->job_count; j++)
+			job_tick(w, j);
+	}
+	oracle_world_ends(w);
+}
