@@ -193,7 +193,8 @@ groups:
           summary: 'The download or the command of a release fails on {{ $labels.instance }}.'
           description: >-
             'dht progress {{ $labels.channel }}' shows the error. The follower tries again by
-            itself. If the release is bad, 'dht publish --rollback' leads back.
+            itself, unless the release has failed in its turn. If the release is bad,
+            'dht publish --rollback' leads back, and with --batch a few machines at a time.
 
       - alert: DhtFollowerNotRunning
         expr: dht_share_follower_running == 0 and dht_share_follower_expected == 1
@@ -221,4 +222,5 @@ groups:
           summary: 'Release {{ $value }} goes out in batches, and no machine switches any more.'
           description: >-
             The fleet may be partly switched: see 'dht progress {{ $labels.channel }}'. If
-            'dht publish --batch' was interrupted, run it again to go on, or use --rollback.
+            'dht publish --batch' was interrupted, run it again to go on. To revert the release, or
+            to go on with a way back, use --rollback with --batch.
