@@ -249,7 +249,7 @@ class LoadBalancer(test_channels.Site):
         job = self.start(PUBLISH)
         host = self.in_turn(job)
         job.send(signal.SIGTERM)
-        self.ends(job, -signal.SIGTERM, "no further machine gets a turn", "--rollback and --batch")
+        self.ends(job, -signal.SIGTERM, "no further machine gets a turn", "--rollback, --batch")
         self.let_go(host)
         self.row(host, state="complete")
         return host
