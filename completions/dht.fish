@@ -107,6 +107,7 @@ complete -c dht -n '__dht_at publish' -l ignore -x -a unreachable -d 'Do not wai
 complete -c dht -n '__dht_at publish' -l signing-key -r -F -d 'Sign with this key'
 complete -c dht -n '__dht_at follow' -l keep -x -d 'Releases to keep (2)'
 complete -c dht -n '__dht_at follow' -l managed -d 'Take the folder over, and leave when stopped'
+complete -c dht -n '__dht_at follow' -l make-folder -d 'Only make the folder, as the service does'
 complete -c dht -n '__dht_at follow' -l min-free -x -d 'Leave this much of the disk free'
 complete -c dht -n '__dht_at follow join' -l run -x -d 'Run this after each switch'
 complete -c dht -n '__dht_at follow' -l once -d 'Catch up, and exit'

@@ -11,6 +11,9 @@ systemd_many = -e 's,@unit\@,dht@,g' -e 's,@of\@, (%i),g' -e 's,@instance\@,-%i,
 examplesdir = $(docdir)/examples
 dist_examples_DATA = etc/client.ini
 systemdsystemunit_DATA =
+followunitdir = $(systemdsystemunitdir)/dht-follow@.service.d
+followunit_DATA =
+sharedatadir = $(datadir)/dht-share
 dist_sysusers_DATA =
 if SERVER
 systemdsystemunit_DATA += systemd/dht-wait-online.service systemd/dht.service systemd/dht@.service
@@ -22,9 +25,11 @@ dist_examples_DATA += systemd/examples/notify-reload.conf systemd/examples/witho
 endif
 if SHARE
 systemdsystemunit_DATA += systemd/dht-share.service systemd/dht-follow@.service
+followunit_DATA += systemd/00-sandbox.conf
+dist_sharedata_SCRIPTS = systemd/upgrade-followers
 dist_sysusers_DATA += systemd/sysusers.d/dht-share.conf
 endif
-CLEANFILES += $(systemdsystemunit_DATA)
+CLEANFILES += $(systemdsystemunit_DATA) $(followunit_DATA)
 
 systemd/dht-share.service: systemd/dht-share.service.in Makefile
 	@$(MKDIR_P) systemd
@@ -32,6 +37,9 @@ systemd/dht-share.service: systemd/dht-share.service.in Makefile
 systemd/dht-follow@.service: systemd/dht-follow@.service.in Makefile
 	@$(MKDIR_P) systemd
 	$(AM_V_GEN)$(systemd_edit) '$(srcdir)/systemd/dht-follow@.service.in' >'$@'
+systemd/00-sandbox.conf: systemd/00-sandbox.conf.in Makefile
+	@$(MKDIR_P) systemd
+	$(AM_V_GEN)$(systemd_edit) '$(srcdir)/systemd/00-sandbox.conf.in' >'$@'
 systemd/dht-wait-online.service: systemd/dht-wait-online.service.in Makefile
 	@$(MKDIR_P) systemd
 	$(AM_V_GEN)$(systemd_edit) '$(srcdir)/systemd/dht-wait-online.service.in' >'$@'
@@ -43,6 +51,7 @@ systemd/dht@.service: systemd/dht.service.in Makefile
 	$(AM_V_GEN)$(systemd_edit) $(systemd_many) '$(srcdir)/systemd/dht.service.in' >'$@'
 
 EXTRA_DIST += \
+	systemd/00-sandbox.conf.in \
 	systemd/dht-follow@.service.in \
 	systemd/dht-share.service.in \
 	systemd/dht-wait-online.service.in \

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dht follow: keeps a folder at the newest release of a channel. */
 #include <stdlib.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -9,9 +10,11 @@
 #include "share/commands.h"
 #include "share/download/width.h"
 #include "share/peers/ratelimit.h"
+#include "share/follow/command.h"
 #include "share/follow/follower.h"
 #include "share/channel/presence.h"
 #include "share/key_choice.h"
+#include "tools/common/own_path.h"
 #include "tools/session/connect.h"
 #include "tools/session/sharer.h"
 #include "tools/setup/follow_unit.h"
@@ -19,7 +22,7 @@
 struct follow_args {
 	const char *command, *limit, *min_free, *key_file;
 	uint32_t keep, connections;
-	bool once, service, removes, is_managed;
+	bool once, service, removes, is_managed, makes_folder;
 	struct opt_texts neighbours;
 };
 
@@ -38,6 +41,8 @@ static const struct opt options[] = {
 		offsetof(struct follow_args, removes), 0, 0, NULL},
 	{"managed", 0, OPT_FLAG, NULL, "take the folder over, and leave when stopped",
 		offsetof(struct follow_args, is_managed), 0, 0, NULL},
+	{"make-folder", 0, OPT_FLAG, NULL, "only make the folder, as the service does",
+		offsetof(struct follow_args, makes_folder), 0, 0, NULL},
 	{"limit-rate", 0, OPT_TEXT, "RATE", "download at most RATE bytes a second (50M)",
 		offsetof(struct follow_args, limit), 0, 0, NULL},
 	{"connections", 0, OPT_NUMBER, "N", "use up to N connections for a file (8)",
@@ -175,6 +180,9 @@ static int check_args(const struct invocation *v, struct follower_conf *conf, st
 	if (given->once + given->service + given->removes + given->is_managed > 1)
 		return fault_set(f, EXIT_USAGE, "usage", NULL,
 			"--managed, --once, --service and --remove cannot be combined");
+	if (given->makes_folder && (given->once || given->service || given->removes))
+		return fault_set(f, EXIT_USAGE, "usage", NULL,
+			"--make-folder cannot be combined with --once, --service or --remove");
 	*conf = (struct follower_conf){.folder = v->argc > 1 ? v->argv[1] : NULL,
 		.command = given->command,
 		.keep = given->keep ? given->keep : 2,
@@ -214,6 +222,16 @@ static void tell_if_withheld(const struct console *c, const char *folder, bool i
 			(unsigned)mask);
 }
 
+static int make_folder(const struct follower_conf *conf, struct fault *f)
+{
+	char real[PATH_MAX];
+	int fd = own_path_open(conf->folder, conf->command != NULL, real, f);
+
+	if (fd >= 0)
+		close(fd);
+	return f->status;
+}
+
 static int follow_run(const struct invocation *v)
 {
 	const struct follow_args *given = v->args;
@@ -225,9 +243,14 @@ static int follow_run(const struct invocation *v)
 		return status;
 	if (given->removes)
 		return remove_follower(s, &conf);
+	if (given->makes_folder)
+		return make_folder(&conf, &s->console.fault);
 	tell_if_withheld(&s->console, conf.folder, given->service);
 	if (given->service)
 		return add_service(s, &conf, given);
+	/* A core dump would have its keys. Unlike a limit, this does not pass to the command. */
+	if (getenv(COMMAND_UNIT_VARIABLE))
+		prctl(PR_SET_DUMPABLE, 0);
 	status = key_choice_make(given->key_file, &s->console);
 	return status != 0 ? status : follower_run(s, &conf);
 }

@@ -42,7 +42,7 @@ def source_of(unit):
 
 def install(root, found):
     """Installs the units below root, and puts a stand-in where each program belongs."""
-    make("install-systemdsystemunitDATA", f"DESTDIR={root}")
+    make("install-systemdsystemunitDATA", "install-followunitDATA", f"DESTDIR={root}")
     folder = variable("systemdsystemunitdir")
     for kind, program in PROGRAMS:
         if program not in variable(f"{kind}_PROGRAMS").split():

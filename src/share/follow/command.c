@@ -3,11 +3,10 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <pwd.h>
 #include <signal.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -16,16 +15,14 @@
 #include "share/follow/job.h"
 #include "tools/common/child.h"
 
-#define UNIT_VARIABLE "DHT_FOLLOW_UNIT" /* the unit sets it to its name */
-#define LOOK_MS       20
-#define TAIL_MAX      300
-#define TAIL_LINES    5
-#define READS_MAX     16 /* at a time, as a process in the background may print without an end */
+#define LOOK_MS    20
+#define TAIL_MAX   300
+#define TAIL_LINES 5
+#define READS_MAX  16 /* at a time, as a process in the background may print without an end */
 
 enum { CHANNEL, SEQUENCE, LIST, RELEASE, VARIABLES };
 
 struct command {
-	const char *text;
 	char variables[VARIABLES][PATH_MAX + 80]; /* NAME=VALUE */
 	int output[2];                            /* a pipe */
 	bool has_ended;                           /* the pipe has no more writers */
@@ -48,6 +45,27 @@ static void set_variables(struct command *c, const struct store *s)
 		folder.text);
 	for (size_t i = 0; i < VARIABLES; i++)
 		putenv(c->variables[i]);
+}
+
+/* Takes out what the unit sets for the follower, and adds what a service with User= would have. The
+ * follower itself has no HOME, so that it reads none of root's own settings. */
+static void leave_service_environment(void)
+{
+	const char *cache = getenv("XDG_CACHE_HOME"), *own = getenv("CACHE_DIRECTORY");
+	const struct passwd *user = getpwuid(geteuid());
+
+	/* A drop-in may have set another cache, or added a folder to the list. */
+	if (cache && own && strstr(own, cache))
+		unsetenv("XDG_CACHE_HOME");
+	if (own && !strchr(own, ':'))
+		unsetenv("CACHE_DIRECTORY");
+	unsetenv(COMMAND_UNIT_VARIABLE);
+	if (!user)
+		return;
+	setenv("HOME", user->pw_dir, false);
+	setenv("USER", user->pw_name, false);
+	setenv("LOGNAME", user->pw_name, false);
+	setenv("SHELL", user->pw_shell, false);
 }
 
 /* For a child: runs a program without the signals that the follower has blocked. */
@@ -110,8 +128,8 @@ static void format_tail(struct command *c, char *out)
 
 /* ---- Running it ---- */
 
-/* Runs a program with no input, and passes its output on. Returns as child_run(). */
-static int run_program(struct command *c, const char *const *argv)
+/* Runs the command with no input, and passes its output on. Returns as child_run(). */
+static int run_shell(struct command *c, const char *text)
 {
 	pid_t pid = job_fork();
 
@@ -121,7 +139,7 @@ static int run_program(struct command *c, const char *const *argv)
 		dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
 		dup2(c->output[1], STDOUT_FILENO);
 		dup2(c->output[1], STDERR_FILENO);
-		execute(argv);
+		execute((const char *[]){"/bin/sh", "-c", text, NULL});
 	}
 	for (siginfo_t ended = {0}; pid > 0 && ended.si_pid == 0;) {
 		poll(&(struct pollfd){.fd = c->output[0], .events = POLLIN}, 1, LOOK_MS);
@@ -132,53 +150,18 @@ static int run_program(struct command *c, const char *const *argv)
 	return pid > 0 ? child_wait(pid) : CHILD_MISSING;
 }
 
-/*
- * systemd-run has --wait and --pipe only where D-Bus runs. So a shell in the new unit opens our
- * descriptors by their paths, for the output and the status. When the unit is stopped, that shell
- * ends the command's processes. When the command ends by itself, they stay. systemd makes one "$"
- * of two.
- */
-static int run_outside(struct command *c, const char *follower)
-{
-	char unit[64], bound[300], script[400], text[16] = "", *variable;
-	int status = memfd_create("status", MFD_CLOEXEC), self = (int)getpid();
-
-	if (status < 0 || asprintf(&variable, "DHT_COMMAND=%s", c->text) < 0)
-		return CHILD_MISSING;
-	snprintf(unit, sizeof(unit), "dht-follow-run-%08x.service", randombytes_random());
-	snprintf(bound, sizeof(bound), "BindsTo=%s", follower);
-	snprintf(script, sizeof(script),
-		"trap 'trap \"\" TERM; kill 0; sleep 3; kill -9 0' TERM; "
-		"/bin/sh -c \"$$DHT_COMMAND\" >/proc/%d/fd/%d 2>&1 & wait $$!; echo $$? "
-		">/proc/%d/fd/%d",
-		self, c->output[1], self, status);
-	int failure = run_program(
-		c, (const char *[]){"systemd-run", "--quiet", "--collect", "--unit", unit,
-			   "--description=The command of dht follow", "-p", bound, "-p",
-			   "Type=oneshot", "-p", "KillMode=process", "-p", "IgnoreSIGPIPE=no", "-p",
-			   "User=root", "-E", c->variables[CHANNEL], "-E", c->variables[SEQUENCE],
-			   "-E", c->variables[LIST], "-E", c->variables[RELEASE], "-E", variable,
-			   "/bin/sh", "-c", script, NULL});
-	free(variable);
-	if (read(status, text, sizeof(text) - 1) > 0)
-		return (int)strtol(text, NULL, 10);
-	if (failure > CHILD_SIGNALLED)
-		run_program(c, (const char *[]){"systemctl", "stop", unit, NULL});
-	return failure ? failure : EXIT_FAILED;
-}
-
 int command_run(const char *text, const struct store *s, struct fault *f)
 {
 	static struct command c; /* the environment points into it */
-	const char *unit = getenv(UNIT_VARIABLE);
 	char lines[TAIL_MAX + 3 * TAIL_LINES + 1];
 
-	c.text = text;
 	if (pipe2(c.output, O_CLOEXEC) != 0 || fcntl(c.output[0], F_SETFL, O_NONBLOCK) != 0)
 		return fault_set(f, EXIT_FAILED, "system", NULL, "cannot start the command");
 	set_variables(&c, s);
-	int status = unit && *unit ? run_outside(&c, unit)
-	                           : run_program(&c, (const char *[]){"/bin/sh", "-c", text, NULL});
+	if (getenv(COMMAND_UNIT_VARIABLE))
+		leave_service_environment();
+	job_guard_group();
+	int status = run_shell(&c, text);
 	close(c.output[1]);
 	pass_output(&c);
 	if (!c.has_ended)

@@ -5,13 +5,14 @@
  * Its output goes to the follower's standard error, and its last lines into the error if it fails.
  * What it leaves running in the background goes on, and can still print.
  *
- * The sandbox of dht-follow@.service is for the follower, which talks to other machines. So under
- * that unit, systemd starts the command in a unit of its own, where it works as in root's shell.
+ * It is a plain child. If the follower dies while it runs, its whole process group is killed.
  */
 #ifndef DHT_SHARE_FOLLOW_COMMAND_H
 #define DHT_SHARE_FOLLOW_COMMAND_H
 
 #include "share/follow/store.h"
+
+#define COMMAND_UNIT_VARIABLE "DHT_FOLLOW_UNIT" /* dht-follow@.service sets it */
 
 /* Runs `text` with sh, for the store's current release. Returns 0, or the exit status of the error
  * in f. */

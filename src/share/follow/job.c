@@ -26,6 +26,19 @@ pid_t job_fork(void)
 	return pid;
 }
 
+static void kill_group(int number)
+{
+	(void)number;
+	kill(0, SIGKILL);
+}
+
+/* A signal that no script sends to its own process group. */
+void job_guard_group(void)
+{
+	signal(SIGRTMAX, kill_group);
+	prctl(PR_SET_PDEATHSIG, SIGRTMAX);
+}
+
 int job_start(struct job *j, job_work *work, const void *arg, struct fault *f)
 {
 	struct job_result *result = mmap(
@@ -61,6 +74,8 @@ uint64_t job_finish(struct job *j, struct fault *f)
 	int status = child_wait(j->pid);
 	uint64_t fingerprint = j->result->fingerprint;
 
+	if (status != 0)
+		kill(-j->pid, SIGKILL); /* what it has started must not run beside the next try */
 	*f = status == 0 ? j->result->fault : (struct fault){0};
 	if (status != 0)
 		fault_set(f, EXIT_FAILED, "system", NULL, "a child process ended with status %d",

@@ -15,12 +15,19 @@
 #define HEADER "# Written by dht follow --service, for "
 
 #define FOLDER "# in "
-/* What the unit hides, except for the sockets of systemd, through which a command is started. */
-#define HIDDEN "-" SETUP_FOLDER "/cluster.key -/run/docker.sock -/run/containerd -/run/dht/control"
+
+/* A drop-in of the instance replaces that of the template which has the same name. */
+#define SANDBOX    "00-sandbox.conf"
+#define NO_SANDBOX "# Written by dht follow --service: with --run there is no sandbox.\n"
+
+/* For a service that needs a file in /run: hides only the folders with known sockets. */
+#define SHOW_RUN                                                                                   \
+	"TemporaryFileSystem=\nTemporaryFileSystem=/run/systemd:ro\nReadOnlyPaths=/run\n"          \
+	"InaccessiblePaths=-/run/dbus -/run/containerd -/run/dht\n"
 
 struct names {
 	char unit[CHANNEL_NAME_MAX + 20], folder[CHANNEL_NAME_MAX + 50],
-		file[CHANNEL_NAME_MAX + 70];
+		file[CHANNEL_NAME_MAX + 70], sandbox[CHANNEL_NAME_MAX + 70];
 };
 
 static struct names names_of(const struct channel *c)
@@ -30,6 +37,8 @@ static struct names names_of(const struct channel *c)
 	snprintf(n.unit, sizeof(n.unit), "dht-follow@%s.service", c->name);
 	snprintf(n.folder, sizeof(n.folder), FOLLOW_UNIT_FOLDERS "%s.service.d", c->name);
 	snprintf(n.file, sizeof(n.file), FOLLOW_UNIT_FOLDERS "%s.service.d/channel.conf", c->name);
+	snprintf(
+		n.sandbox, sizeof(n.sandbox), FOLLOW_UNIT_FOLDERS "%s.service.d/" SANDBOX, c->name);
 	return n;
 }
 
@@ -49,6 +58,32 @@ static void write_word(const char *prefix, const char *word, bool is_command, FI
 	fputc('"', out);
 }
 
+static bool is_in_run(const char *path)
+{
+	return strstr(path, "/run/") == path || strstr(path, "/var/run/") == path;
+}
+
+static bool needs_run(const struct follow_unit *u)
+{
+	for (size_t i = 0; u->options[i]; i++) {
+		const char *value = strchr(u->options[i], '=');
+		if (value && is_in_run(value + 1))
+			return true;
+	}
+	return is_in_run(u->folder);
+}
+
+/* The folder may have gone, and inside the sandbox nothing can be made above it. If it cannot be
+ * made, the follower says why. systemd/upgrade-followers writes the same lines. */
+static void write_openings(const struct follow_unit *u, const char *program, FILE *out)
+{
+	fprintf(out, "ExecStartPre=-+%s follow %s", program, u->channel.text);
+	write_word("", u->folder, true, out);
+	fprintf(out, " --make-folder\n%sReadWritePaths=", needs_run(u) ? SHOW_RUN : "");
+	write_word("-", u->folder, false, out);
+	fputc('\n', out);
+}
+
 /* Returns the drop-in, which the caller frees, or NULL. */
 static char *text_of(const struct follow_unit *u)
 {
@@ -64,12 +99,9 @@ static char *text_of(const struct follow_unit *u)
 	write_word("", u->folder, true, out);
 	for (size_t i = 0; u->options[i]; i++)
 		write_word("", u->options[i], true, out);
-	/* The folder may have gone, and inside the sandbox nothing can be made above it. */
-	fputs("\nReadWritePaths=", out);
-	write_word("-", u->folder, false, out);
-	fputs("\nExecStartPre=+/bin/mkdir -p", out);
-	write_word("", u->folder, true, out);
-	fputs(u->has_command ? "\nInaccessiblePaths=\nInaccessiblePaths=" HIDDEN "\n" : "\n", out);
+	fputc('\n', out);
+	if (!u->has_command)
+		write_openings(u, program, out);
 	fputs("[Unit]\nRequiresMountsFor=", out);
 	write_word("", u->folder, false, out);
 	fputc('\n', out);
@@ -77,17 +109,27 @@ static char *text_of(const struct follow_unit *u)
 	return text;
 }
 
-static int write_text(const struct names *n, const char *text, struct fault *f)
+static int write_text(const struct names *n, const char *path, const char *text, struct fault *f)
 {
 	struct outfile out;
 
 	if (mkdir(n->folder, 0755) != 0 && errno != EEXIST)
 		return fault_file(f, errno, "make", n->folder);
-	if (outfile_open(&out, n->file, f) != 0)
+	if (outfile_open(&out, path, f) != 0)
 		return f->status;
 	fchmod(fileno(out.file), 0644);
 	fputs(text, out.file);
 	return outfile_finish(&out, f);
+}
+
+/* If this breaks off, a follower without a command is still in its sandbox. */
+static int write_drop_ins(const struct names *n, const char *text, bool is_free, struct fault *f)
+{
+	if (!is_free && unlink(n->sandbox) != 0 && errno != ENOENT)
+		return fault_file(f, errno, "remove", n->sandbox);
+	if (write_text(n, n->file, text, f) != 0)
+		return f->status;
+	return is_free ? write_text(n, n->sandbox, NO_SANDBOX, f) : 0;
 }
 
 static int start_unit(const struct follow_unit *u, const char *unit, bool is_new, struct fault *f)
@@ -99,7 +141,7 @@ static int start_unit(const struct follow_unit *u, const char *unit, bool is_new
 	changes_systemctl("reset-failed", unit, NULL);
 	if (changes_systemctl(is_new ? "restart" : "start", unit, f))
 		return 0;
-	const char *hidden = plan_share_hidden_by(u->folder);
+	const char *hidden = u->has_command ? NULL : plan_share_hidden_by(u->folder);
 	if (hidden)
 		fault_hint(f, "its sandbox hides %s: choose another folder, such as one in /srv",
 			hidden);
@@ -140,14 +182,16 @@ static int install(const struct follow_unit *u, struct fault *f)
 	const struct names n = names_of(&u->channel);
 	struct fault ignored = {0};
 	char *old = machine_read(n.file, f), *text = text_of(u);
-	bool is_new = old && text && strcmp(old, text) != 0;
+	bool was_free = access(n.sandbox, F_OK) == 0;
+	bool is_new = old && text && (strcmp(old, text) != 0 || was_free != u->has_command);
+
 	if (!old || !text)
 		fault_no_memory(f);
-	else if ((!is_new || write_text(&n, text, f) == 0) &&
+	else if ((is_new && write_drop_ins(&n, text, u->has_command, f) != 0) ||
 		 start_unit(u, n.unit, is_new, f) != 0) {
 		if (!*old)
 			follow_unit_remove(&u->channel, &ignored);
-		else if (is_new && write_text(&n, old, &ignored) == 0)
+		else if (is_new && write_drop_ins(&n, old, was_free, &ignored) == 0)
 			start_unit(u, n.unit, true, &ignored);
 	}
 	free(old);
@@ -199,6 +243,7 @@ int follow_unit_remove(const struct channel *c, struct fault *f)
 	if (check_root(f) != 0 || (setup_has_systemd() && !changes_systemctl("stop", n.unit, f)))
 		return f->status;
 	changes_systemctl("disable", n.unit, NULL);
+	unlink(n.sandbox);
 	if (unlink(n.file) != 0)
 		return fault_file(f, errno, "remove", n.file);
 	rmdir(n.folder);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* follow_unit: sets up dht-follow@NAME.service for a channel, by a drop-in with its command line
- * and its folder. Functions return 0, or an exit status with f set. */
+ * and its folder. With --run, a second drop-in takes the place of the sandbox. Functions return 0,
+ * or an exit status with f set. */
 #ifndef DHT_TOOLS_SETUP_FOLLOW_UNIT_H
 #define DHT_TOOLS_SETUP_FOLLOW_UNIT_H
 
@@ -14,7 +15,7 @@ struct follow_unit {
 	struct channel channel;
 	const char *folder;         /* made if it is missing */
 	const char *const *options; /* of dht follow, up to a NULL */
-	bool has_command;           /* --run is among them, so the unit may talk to systemd */
+	bool has_command;           /* --run is among them, so the unit has no sandbox */
 	bool starts_later;          /* only enable it */
 };
 
