@@ -65,6 +65,7 @@ libshare_la_SOURCES = \
 	src/share/fetch/wait.c src/share/fetch/wait.h \
 	src/share/follow/assemble.c src/share/follow/assemble.h \
 	src/share/follow/assemble_check.c \
+	src/share/follow/assemble_copies.c \
 	src/share/follow/assemble_impl.h \
 	src/share/follow/assemble_prune.c \
 	src/share/follow/assemble_space.c \

@@ -101,6 +101,7 @@ scenario_tests = \
 	tests/system/test_replay.py \
 	tests/system/test_lost_records.py \
 	tests/system/test_clocks.py \
+	tests/system/test_private_files.py \
 	tests/system/test_progress.py \
 	tests/system/test_share_reload.py \
 	tests/system/test_key_clients.py \

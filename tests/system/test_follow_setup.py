@@ -2,6 +2,7 @@
 """Followers on machines that dht join has set up: in an image, and of users other than root. The
 machines are those of test_join.py."""
 import json
+import pathlib
 import re
 import shlex
 
@@ -14,6 +15,15 @@ from test_local_users import as_user
 
 NEXT, FOLDER = "/srv/files/next", "/srv/files/model"
 DROP_IN = "/etc/systemd/system/dht-follow@model.service.d/channel.conf"
+SANDBOX = DROP_IN.replace("channel", "00-sandbox")
+UPGRADE = pathlib.Path(__file__).resolve().parents[2] / "systemd/upgrade-followers"
+
+
+def as_in_0_5(text, folder):
+    """The drop-in that dht 0.5.0 has written for the same options."""
+    start, end = re.match(r"(?s)(.*\nExecStart=[^\n]+\n).*(\[Unit].*)", text).groups()
+    opened = "InaccessiblePaths=\n" if "--run=" in start else ""
+    return f'{start}ReadWritePaths= "{folder}"\n{opened}{end}'
 
 
 class Followers(test_local_users.Fleet):
@@ -64,25 +74,6 @@ class Followers(test_local_users.Fleet):
         self.assertIn("umask 027", other.type(*strict, "follow", channel, FOLDER, "--once").stderr)
         self.assertEqual(other.path(f"{FOLDER}/current/version").read_text(), "1")
 
-    def test_private_files_are_passed_on_and_stay_private(self):
-        own = self.pair(has_key=False)
-        own.type("chown", "ann", "/srv/files")
-        self.by_hand(user="ann")
-        for name, mode in (("keys/own", "600"), ("group", "640")):
-            self.giver.put(f"{NEXT}/{name}", name)
-            self.giver.type("chmod", mode, f"{NEXT}/{name}")
-        self.giver.type("chmod", "700", f"{NEXT}/keys")
-        channel = self.publish("1")["channel"]
-        self.start(own, "XDG_CACHE_HOME=/run/cache", "dht", "follow", channel, FOLDER)
-        self.publish("2", "--wait", f"{lab.PATIENCE}s")
-        own.type("chgrp", "-R", "crew", f"{FOLDER}/current/")
-        for user, name, status in (("eve", "version", 0), ("eve", "group", 1), ("bob", "group", 0),
-                                   ("bob", "keys/own", 1)):
-            own.type(*as_user(user), "cat", f"{FOLDER}/current/{name}", status=status)
-        self.giver.type("systemctl", "stop", "dht-share")
-        self.giver.type("dht", "follow", channel, "/srv/copy", "--once")
-        self.assertEqual(self.giver.path("/srv/copy/current/keys/own").stat().st_mode, 0o100600)
-
     def test_a_join_with_a_command_and_a_drop_in_that_a_tool_has_edited(self):
         cluster, self.giver, own = self.cluster(1), self.machine(21), self.machine(22)
         token = self.keyed_token(cluster)
@@ -98,6 +89,35 @@ class Followers(test_local_users.Fleet):
         own.type("dht", "follow", Signer().channel, "--remove", status=78)
         own.type("dht", "follow", channel, "--remove")
         self.assertFalse(own.path(DROP_IN).exists())
+
+    def test_old_drop_ins_become_those_that_this_version_writes(self):
+        own = self.pair()
+        own.path("/run/systemd/system").rmdir()
+        follow = ("dht", "follow", self.publish("1")["channel"], "--service")
+        for folder, *options in ((FOLDER, "--run", "true"), (f'{FOLDER} "a", &b',), ("/run/model",),
+                                 (FOLDER, "--key-file", "/var/run/key"), ("/srv/run/model",)):
+            own.type(*follow, folder, *options)
+            text = own.path(DROP_IN).read_text()
+            self.assertEqual(own.path(SANDBOX).exists(), "--run" in options)
+            own.path(SANDBOX).unlink(missing_ok=True)
+            own.put(DROP_IN, as_in_0_5(text, folder.replace('"', r'\"')))
+            for _ in range(2):
+                own.type(UPGRADE)
+                self.assertEqual((own.path(DROP_IN).read_text(), own.path(SANDBOX).exists()),
+                                 (text, "--run" in options))
+        own.put(DROP_IN.replace("channel", "override"),
+                "[Service]\nExecStart=\nExecStart=dht follow a b \\\n  --run true\n")
+        own.type(UPGRADE)
+        self.assertTrue(own.path(SANDBOX).exists())
+
+    def test_a_setup_that_broke_off_between_its_two_files_is_finished(self):
+        own = self.pair()
+        own.path("/run/systemd/system").rmdir()
+        follow = ("dht", "follow", self.publish("1")["channel"], FOLDER, "--service", "--run", ":")
+        own.type(*follow)
+        own.path(SANDBOX).unlink()
+        own.type(*follow)
+        self.assertTrue(own.path(SANDBOX).exists())
 
     def test_a_follower_of_another_user(self):
         """He owns only his folder, so dht share does not speak for him. It keeps his record."""

@@ -155,8 +155,9 @@ static int fill_folder(struct assembly *a)
 {
 	const struct store *s = a->conf->store;
 	const struct store_name mark = store_mark(&a->name, STORE_ARRIVING);
-	const struct modes modes = modes_for(&a->sums);
+	struct modes modes = modes_for(&a->sums, a->list);
 
+	modes.is_arriving = a->is_arriving = true;
 	if (prepare_folder(a, &modes) != 0)
 		return a->fault->status;
 	const struct timespec began = assemble_now();
@@ -166,6 +167,9 @@ static int fill_folder(struct assembly *a)
 	if (a->fault->status != 0)
 		return a->fault->status;
 	int error = assemble_prune(s, &a->name, &(struct pruner){PRUNE_FINISH, .sums = &a->sums});
+	/* Before the files are closed, so that dht share can go on offering them. */
+	if (error == 0)
+		error = assemble_make_copies(a, modes);
 	if (error != 0 || assemble_seal(a, began) != 0)
 		return error ? file_fault(a, error) : a->fault->status;
 	if (syncfs(s->releases) != 0 ||

@@ -6,6 +6,7 @@
  *
  *     assemble.c         gets the list, links, makes room, and fetches the rest
  *     assemble_check.c   compares a folder with its list, and sets the modes (modes.h)
+ *     assemble_copies.c  keeps copies of small private files for dht share
  *     assemble_prune.c   removes names from a folder
  *     assemble_space.c   measures the disk, and deletes what keep.h says
  *

@@ -117,7 +117,8 @@ static void set_mode(
 static void finish_list(struct inspection *x, const struct timespec *checked)
 {
 	const struct assembly *a = x->assembly;
-	const struct sums_entry entry = {.access = x->modes.has_private ? SUMS_OWNER : SUMS_PUBLIC};
+	const struct sums_entry entry = x->modes.has_private ? assemble_for_reader
+	                                                     : (struct sums_entry){0};
 	int releases = a->conf->store->releases;
 	struct stat st;
 	int fd = beneath_open_file(releases, a->list, &st);
@@ -189,18 +190,26 @@ struct timespec assemble_now(void)
 	return now;
 }
 
+/* A release is whole without its copies, so a full disk is only worth a warning. */
+static void pass_on(const struct assembly *a, const struct modes *m, bool warns)
+{
+	int error = assemble_make_copies(a, *m);
+
+	if (warns && (m->withheld || error != 0))
+		console_warn(&a->conf->session->console,
+			"private files are not passed on from %s: %s", a->conf->store->path,
+			m->withheld ? m->withheld : strerror(error));
+}
+
 int assemble_seal(struct assembly *a, struct timespec since)
 {
 	struct inspection x = {a, SUSPECT_WRITTEN, clock_us_of(since), .sets_modes = true,
-		.modes = modes_for(&a->sums)};
+		.modes = modes_for(&a->sums, a->list)};
 
+	x.modes.is_arriving = a->is_arriving;
 	if (inspect(&x) != 0)
 		return a->fault->status;
-	if (x.modes.is_withheld)
-		console_warn(&a->conf->session->console,
-			"private files are not passed on, because the file system of %s has no "
-			"ACLs",
-			a->conf->store->path);
+	pass_on(a, &x.modes, true);
 	const struct timespec now = assemble_now();
 	finish_list(&x, &now);
 	return 0;
@@ -213,10 +222,11 @@ static void check_folder(struct assembly *a, const struct stat *list, uint64_t k
 {
 	const struct timespec began = assemble_now();
 	struct inspection x = {a, SUSPECT_NONE, clock_us_of(list->st_mtim), .tells = true,
-		.modes = modes_for(&a->sums)};
+		.modes = modes_for(&a->sums, a->list)};
 
 	bool is_same = known != 0 && inspect(&x) == 0 && known == x.fingerprint;
 	if (is_same && !x.has_wrong_mode) {
+		pass_on(a, &x.modes, false);
 		finish_list(&x, NULL);
 		return;
 	}
@@ -224,8 +234,10 @@ static void check_folder(struct assembly *a, const struct stat *list, uint64_t k
 		x.suspects = known != 0 || x.since_us > clock_wall_us() ? SUSPECT_ALL
 		                                                        : SUSPECT_CHANGED;
 	x.sets_modes = true;
-	if (inspect(&x) == 0)
-		finish_list(&x, &began);
+	if (inspect(&x) != 0)
+		return;
+	pass_on(a, &x.modes, x.has_wrong_mode);
+	finish_list(&x, &began);
 }
 
 void assemble_check(const struct assemble_conf *conf, const struct store_name *folder,
@@ -239,4 +251,19 @@ void assemble_check(const struct assemble_conf *conf, const struct store_name *f
 		assemble_read_list(conf->store, a.list, &a.sums, &(struct fault){0}) == 0)
 		check_folder(&a, &list, known);
 	sums_free(&a.sums);
+}
+
+/* The list of such a release has an ACL, and is closed to others. */
+void assemble_check_private(const struct assemble_conf *conf)
+{
+	struct store_name *whole;
+	struct stat st;
+
+	for (size_t i = store_list(conf->store, STORE_WHOLE, &whole); i-- > 0;) {
+		const struct store_name list = store_mark(&whole[i], STORE_WHOLE);
+		if (lstat(list.text, &st) == 0 && !(st.st_mode & S_IROTH) &&
+			lgetxattr(list.text, FILE_ACL_ACCESS, NULL, 0) > 0)
+			assemble_check(conf, &whole[i], 0, &(struct job_result){0});
+	}
+	free(whole);
 }

@@ -15,7 +15,11 @@ struct assembly {
 	struct store_name name;
 	char list[PART_NAME_MAX]; /* the name of its list's file */
 	struct sums sums;
+	bool is_arriving;
 };
+
+/* For modes.h: a file that only the follower and dht share may read, whatever its size. */
+static const struct sums_entry assemble_for_reader = {.size = SUMS_NO_SIZE, .access = SUMS_OWNER};
 
 /* ---- assemble_prune.c ---- */
 
@@ -69,6 +73,17 @@ struct timespec assemble_now(void);
 /* Finishes a folder whose files a fetch has verified since this time: sets the modes, and the
  * fingerprint. Returns 0, or the exit status of the error. */
 int assemble_seal(struct assembly *a, struct timespec since);
+
+/* Restores the modes of all whole releases with private files for dht share, and makes copies. */
+void assemble_check_private(const struct assemble_conf *conf);
+
+/* ---- assemble_copies.c ---- */
+
+/* Makes the copies that the release lacks. Returns 0 or an errno. */
+int assemble_make_copies(const struct assembly *a, struct modes m);
+
+/* Deletes the copies that no whole release needs. */
+void assemble_drop_copies(const struct store *s);
 
 /* ---- assemble_space.c ---- */
 

@@ -59,6 +59,8 @@ static uint64_t bytes_of_new(const struct sums *sums, const bool *is_linked, uin
 		uint64_t more = begins_folder(e->name, i > 0 ? e[-1].name : "") ? block : 0;
 		if (sums_is_file(e) && !is_linked[i] && e->size != SUMS_NO_SIZE)
 			more += (e->size + block - 1) / block * block;
+		if (modes_is_exact(e) && !is_linked[i])
+			more *= 2; /* with its copy */
 		bytes = more > UINT64_MAX - bytes ? UINT64_MAX : bytes + more;
 	}
 	return bytes;
@@ -143,6 +145,7 @@ static void delete_leaving(const struct store *s, struct fault *f)
 		sums_free(&sums);
 	}
 	free(names);
+	assemble_drop_copies(s);
 }
 
 /* Deletes the first `count` releases. Returns how many of them are no longer whole. If they were
@@ -243,6 +246,7 @@ void assemble_clean(const struct assemble_conf *conf, struct fault *f)
 	}
 	remove_aliases(s);
 	assemble_drop_arrivals(s, NULL);
+	assemble_check_private(conf);
 	struct kept k = find_kept(conf, 0);
 	delete_first(&k, keep_surplus(k.releases, k.count, k.may_go, conf->keep), f);
 	free(k.releases);

@@ -3,8 +3,12 @@
  * modes: the rights of a release's files and folders.
  *
  * They follow from the list and from this run's umask. What the list has private gets an ACL that
- * lets this machine's dht share read it, and pass it on. Owner and group are left alone, and so are
- * other entries of an ACL: by those the operator lets his program read private files.
+ * lets the reader pass it on: the user of this machine's own dht share. Small files get none,
+ * because stat() shows an ACL's mask as the group's bits, and ssh or libpq refuse such a key. The
+ * reader gets a copy of those (assemble_copies.c).
+ *
+ * Owner and group are left alone, and so are other entries of an ACL: by those the operator lets
+ * his program read private files.
  */
 #ifndef DHT_SHARE_FOLLOW_MODES_H
 #define DHT_SHARE_FOLLOW_MODES_H
@@ -13,15 +17,23 @@
 
 #include "list/sums.h"
 
+#define MODES_SMALL (1 << 20) /* a private file below this size keeps its exact mode */
+
 struct modes {
 	mode_t umask;
-	bool has_private; /* the list has something private */
-	uid_t reader;     /* the user of dht share; 0 if he needs no ACL, or none runs */
-	bool is_withheld; /* he needs one, and the file system has no ACLs */
+	bool has_private;     /* the list has something private */
+	bool is_arriving;     /* the caller sets it: the operator has not seen the folder yet */
+	uid_t reader;         /* 0 if he needs no ACL, or is not known */
+	uid_t former;         /* a reader of earlier runs, who loses his entries; or 0 */
+	const char *withheld; /* why a dht share that runs cannot read private files; or NULL */
 };
 
-/* For a list whose folder is below the working folder. */
-struct modes modes_for(const struct sums *sums);
+/* For a list whose folder and file are in the working folder. The file's ACL says who the reader
+ * has been so far, so change that last. */
+struct modes modes_for(const struct sums *sums, const char *list);
+
+/* Whether this is a private file that gets no entry for the reader. */
+bool modes_is_exact(const struct sums_entry *e);
 
 /* Whether a file or folder has the rights that this entry of a list calls for. A public folder may
  * have more, as the operator may have opened it for a program that writes there. */

@@ -10,6 +10,7 @@
  *     releases/9-9f86d081884c -> 7-9f86d0…    an alias: release 9 has the list of a kept folder
  *     releases/.channel                       its records (message.h), what has worked, what
  *                                             is on probation, and whether there is a command
+ *     releases/.private/HASH                  a copy of a small private file, for dht share
  *     releases/.command-due                   --run has not succeeded since the last switch
  *
  * Only a folder with such a mark is dht's. `current` changes by one rename, to a whole release, and

@@ -48,7 +48,7 @@ int sharer_connect_folder(const struct stat *folder)
 		&(struct folders_top){folder->st_dev, folder->st_ino}, folder->st_uid);
 }
 
-int sharer_find(const char *path, struct folders_top *top)
+static int find_nearest(const char *path, bool takes_owner, struct folders_top *top)
 {
 	char given[PATH_MAX], real[PATH_MAX], *at = given;
 	struct stat st;
@@ -60,13 +60,23 @@ int sharer_find(const char *path, struct folders_top *top)
 	for (at = real;; at = dirname(at)) {
 		if (stat(at, &st) == 0 && S_ISDIR(st.st_mode)) {
 			*top = (struct folders_top){st.st_dev, st.st_ino};
-			int fd = sharer_connect_folder(&st);
+			int fd = connect_checked(top, takes_owner ? st.st_uid : 0);
 			if (fd >= 0)
 				return fd;
 		}
 		if (strcmp(at, "/") == 0)
 			return -1;
 	}
+}
+
+int sharer_find(const char *path, struct folders_top *top)
+{
+	return find_nearest(path, true, top);
+}
+
+int sharer_find_service(const char *path)
+{
+	return find_nearest(path, false, &(struct folders_top){0});
 }
 
 bool sharer_offers(const char *path)

@@ -31,7 +31,10 @@ int sharer_connect_folder(const struct stat *folder);
  * The end of the path need not exist. Returns a descriptor, or -1 if no such folder is shared. */
 int sharer_find(const char *path, struct folders_top *top);
 
-/* Whether there is such a folder. */
+/* The same, but the folder's owner does not count. */
+int sharer_find_service(const char *path);
+
+/* Whether sharer_find() finds a folder. */
 bool sharer_offers(const char *path);
 
 /* The user that a dht share runs as. */

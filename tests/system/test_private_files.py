@@ -1,0 +1,153 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The private files of a release, on a follower whose dht share runs as the user ann. The machines
+are those of test_join.py."""
+import hashlib
+import json
+import os
+import struct
+
+import lab
+import test_init
+import test_join
+import test_local_users
+from test_local_users import USERS, as_user
+
+NEXT, FOLDER = "/srv/files/next", "/srv/files/model"
+ACCESS, DEFAULT = "system.posix_acl_access", "system.posix_acl_default"
+LARGE = "x" * (1 << 20)
+
+
+def set_acl(path, owner, *readers, kind=ACCESS):
+    rights = 5 if path.is_dir() else 4
+    rows = ((1, owner, -1), *((2, rights, USERS[name]) for name in sorted(readers)), (4, 0, -1),
+            (16, rights, -1), (32, 0, -1))
+    os.setxattr(path, kind,
+                struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *row) for row in rows))
+
+
+def mode_of(path):
+    return path.stat().st_mode & 0o7777
+
+
+class PrivateFiles(test_local_users.Fleet):
+    def setUp(self):
+        super().setUp()
+        own = self.pair(has_key=False)
+        own.type("install", "-d", "-o", "ann", "/var/lib/dht-share")
+        self.by_hand(user="ann")
+        self.current, self.releases = own.path(f"{FOLDER}/current"), own.path(f"{FOLDER}/releases")
+
+    def publish(self, **private):
+        for name, text in private.items():
+            self.giver.put(f"{NEXT}/{name}", text)
+            self.giver.type("chmod", "600", f"{NEXT}/{name}")
+        self.channel = json.loads(self.giver.type(
+            "dht", "-o", "json", "publish", "model", NEXT, "--signing-key",
+            "/run/signing.key").stdout)["channel"]
+
+    def follow(self, *options):
+        return self.own.type("XDG_CACHE_HOME=/run/cache", "dht", "follow", self.channel, FOLDER,
+                             "--once", *options).stderr
+
+    def readers(self, name):
+        return {user for user in USERS if self.own.type(
+            *as_user(user), "head", "-c1", f"{FOLDER}/{name}", status=None).returncode == 0}
+
+    def copies(self):
+        return sorted(path.read_text() for path in self.releases.glob(".private/*"))
+
+    def as_in_0_6(self, *readers):
+        """Gives all releases the ACLs of that version, which made no copies."""
+        self.own.type("rm", "-rf", f"{FOLDER}/releases/.private")
+        for path in (*self.releases.glob("[0-9]*/*"), *self.releases.glob(".*.list")):
+            set_acl(path, 6, *readers)
+
+    def test_they_are_passed_on_and_stay_private(self):
+        for name, mode in (("keys/own", "600"), ("group", "640"), ("open", "644")):
+            self.giver.put(f"{NEXT}/{name}", name)
+            self.giver.type("chmod", mode, f"{NEXT}/{name}")
+        self.giver.type("chmod", "700", f"{NEXT}/keys")
+        self.publish(below=LARGE[1:], large=LARGE)
+        self.start(self.own, "XDG_CACHE_HOME=/run/cache", "dht", "follow", self.channel, FOLDER,
+                   "--run", "chgrp -R crew $DHT_RELEASE")
+        self.giver.type("dht", "publish", "model", NEXT, "--signing-key", "/run/signing.key",
+                        "--wait", f"{lab.PATIENCE}s", "--expect", "1")
+        for name, mode, readers in (("open", 0o644, set(USERS)), ("group", 0o640, {"bob"}),
+                                    ("keys/own", 0o600, set()), ("below", 0o600, set()),
+                                    ("large", 0o640, {"ann"})):
+            self.assertEqual((mode_of(self.current / name), self.readers(f"current/{name}")),
+                             (mode, readers), name)
+        self.assertEqual(self.readers(f"releases/.private/{hashlib.sha256(b'group').hexdigest()}"),
+                         {"ann"})
+        self.giver.type("systemctl", "stop", "dht-share")
+        self.giver.type("dht", "follow", self.channel, "/srv/copy", "--once")
+        self.assertEqual(self.giver.path("/srv/copy/current/keys/own").stat().st_mode, 0o100600)
+
+    def test_a_copy_goes_with_its_last_release_and_a_damaged_one_is_made_anew(self):
+        for version in "123":
+            self.publish(key=version, same="same")
+            self.follow()
+        self.assertEqual(self.copies(), ["2", "3", "same"])
+        for path in self.releases.glob(".private/*"):
+            path.write_text("")
+        (self.releases / ".private/.dht-new").write_text("half")
+        self.follow()
+        self.assertEqual(self.copies(), ["2", "3", "same"])
+        self.giver.type("chmod", "644", f"{NEXT}/key", f"{NEXT}/same")
+        self.publish()
+        self.follow("--keep", "1")
+        self.assertFalse((self.releases / ".private").exists())
+
+    def test_an_inherited_acl_does_not_open_them(self):
+        self.own.type("mkdir", FOLDER)
+        set_acl(self.own.path(FOLDER), 7, "ann", "eve", kind=DEFAULT)
+        self.publish(key="1", large=LARGE)
+        self.follow()
+        self.assertEqual((mode_of(self.current / "key"), self.readers("current/key"),
+                          self.readers("current/large")), (0o600, set(), {"ann"}))
+
+    def test_the_entries_of_0_6_go_from_all_releases_and_the_operators_stay(self):
+        for version in "12":
+            self.publish(key=version, granted="granted")
+            self.follow()
+        self.as_in_0_6("ann")
+        set_acl(self.current / "granted", 6, "ann", "bob")
+        self.own.type("sh", "-c", "kill $(cat /run/dht-share.pid)")
+        self.follow()
+        self.assertEqual([mode_of(path) for path in self.releases.glob("*/key")], [0o600] * 2)
+        self.assertEqual((self.readers("current/granted"), self.copies()),
+                         ({"bob"}, ["1", "2", "granted"]))
+
+    def test_a_full_disk_does_not_keep_the_entries_of_0_6(self):
+        self.own.type("mkdir", FOLDER)
+        self.own.type("mount", "-t", "tmpfs", "-o", "size=1m,mode=755", "none", FOLDER)
+        self.publish(key="1")
+        self.follow()
+        self.as_in_0_6("ann")
+        self.own.type("cp", "/dev/zero", f"{FOLDER}/filler", status=1)
+        self.assertRegex(self.follow(), "not passed on.*No space left")
+        self.assertEqual(mode_of(self.current / "key"), 0o600)
+        self.own.type("rm", f"{FOLDER}/filler")
+        self.follow()
+        self.assertEqual(self.copies(), ["1"])
+
+    def test_the_dht_share_of_the_folders_owner_gets_nothing(self):
+        self.own.type("install", "-d", "-o", "eve", FOLDER)
+        own_share = self.start(self.own, *as_user("eve"), "dht", "share", "--to", test_join.NETWORK,
+                               "--listen", f"{self.own.address}:9000", FOLDER)
+        self.assertIn("sharing", own_share.stdout.readline())
+        self.publish(key="1", large=LARGE)
+        self.assertNotIn("not passed on", self.follow())
+        self.assertEqual(self.readers("current/large"), {"ann"})
+        self.own.type("chown", "root", "/var/lib/dht-share")
+        self.as_in_0_6("eve")
+        self.assertIn("not passed on", self.follow())
+        self.assertEqual((self.readers("current/key"), self.readers("current/large")),
+                         (set(), set()))
+        self.publish(key="2")
+        self.assertIn("not passed on", self.follow())
+
+
+if __name__ == "__main__":
+    test_join.NO_MACHINE = test_init.enter()
+    lab.main()
