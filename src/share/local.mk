@@ -76,6 +76,7 @@ libshare_la_SOURCES = \
 	src/share/follow/follower_status.c \
 	src/share/follow/follower_steps.c \
 	src/share/follow/follower_switch.c \
+	src/share/follow/inherited.c src/share/follow/inherited.h \
 	src/share/follow/job.c src/share/follow/job.h \
 	src/share/follow/keep.c src/share/follow/keep.h \
 	src/share/follow/links.c src/share/follow/links.h \

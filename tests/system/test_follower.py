@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """A follower's folder: what stays on a tight disk, exact modes, other users, and the command."""
 import contextlib
+import fcntl
 import json
 import os
 import pathlib
 import py_compile
 import shutil
+import signal
+import socket
 import struct
 import subprocess
 import sys
@@ -20,6 +23,19 @@ OTHER = 61001  # a user who runs nothing
 
 def mode_of(path):
     return path.stat().st_mode & 0o7777
+
+
+def hand_down(folder, user=5, others=5):
+    """Gives the folder a default ACL with these rights for OTHER, and for all others."""
+    rows = (1, 7, -1), (2, user, OTHER), (4, 5, -1), (16, 7, -1), (32, others, -1)
+    os.setxattr(folder, "system.posix_acl_default",
+                struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *row) for row in rows))
+
+
+def is_running(pid):
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+        return ") Z " not in pathlib.Path(f"/proc/{pid}/stat").read_text()
+    return False
 
 
 class Disks(ChannelsTest):
@@ -234,10 +250,69 @@ class OtherUsers(ChannelsTest):
             path.chmod(0o755)
         node.folder.parent.chmod(0o1777)
         self.ends(node.follow("--once", "--run", "true").follower)
-        rows = (1, 7, -1), (2, 7, OTHER), (4, 5, -1), (16, 7, -1), (32, 5, -1)
-        os.setxattr(node.folder, "system.posix_acl_default",
-                    struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *row) for row in rows))
-        self.refused(node, "--run", "true")
+        for rights in ({"user": 7}, {"others": 7}):
+            hand_down(node.folder, **rights)
+            self.refused(node, "--run", "true")
+
+    def test_what_has_inherited_a_right_to_write_loses_it(self):
+        def writable():
+            return [path for path in node.folder.rglob("*")
+                    if not path.is_symlink() and mode_of(path) & 0o022]
+        node = Node(self)
+        node.folder.mkdir()
+        hand_down(node.folder, user=7)
+        self.ends(node.follow("--once").follower)
+        os.removexattr(node.folder, "system.posix_acl_default")
+        planted = node.current / "sub/planted"
+        planted.touch()
+        os.chown(planted, OTHER, OTHER)
+        for _ in range(2):
+            self.assertIn("sub/planted",
+                          self.ends(node.follow("--once", "--run", "true").follower, 78))
+        planted.unlink()
+        os.removexattr(node.folder / "releases", "system.posix_acl_default")
+        self.origin.publish(files=self.release(2))
+        self.ends(node.follow("--once", "--run", "true").follower)
+        self.assertEqual(writable(), [])
+        hand_down(node.folder / "releases", user=7)
+        self.origin.publish(files=self.release(3))
+        self.ends(node.follow("--once", "--run", "true").follower)
+        self.assertEqual(writable(), [])
+
+    def test_a_folder_that_was_opened_inside_a_release_stays_open(self):
+        node = Node(self)
+        self.ends(node.follow("--once").follower)
+        logs = node.current / "empty"
+        logs.chmod(0o777)
+        hand_down(logs, user=7)
+        (logs / "log").touch()
+        os.chown(logs / "log", OTHER, OTHER)
+        self.ends(node.follow("--once", "--run", "true").follower)
+        self.assertEqual(mode_of(logs), 0o777)
+
+    def test_a_lock_on_the_folder_does_not_pass_for_a_follower(self):
+        node = Node(self)
+        node.folder.mkdir()
+        folder = os.open(node.folder, os.O_RDONLY)
+        self.addCleanup(os.close, folder)
+        fcntl.lockf(folder, fcntl.LOCK_SH)
+        for sequence in (1, 2):
+            self.ends(node.follow("--once").follower)
+            self.assertEqual(node.sequence(), sequence)
+            self.origin.publish(files=self.release(2))
+
+    def test_a_lock_on_a_partial_file_does_not_hold_up_a_release(self):
+        node = Node(self)
+        self.origin.publish(files={"weights": seeded.data(4 << 20)})
+        node.follow("--limit-rate", "4K")
+        part, = lab.wait_for(lambda: [path for path in node.folder.glob("releases/2-*/*/*.part")
+                                      if path.stat().st_size > 0], "the download has begun")
+        with open(part) as held:
+            node.follower.terminate()
+            self.ends(node.follower)
+            fcntl.flock(held, fcntl.LOCK_EX)
+            self.ends(node.follow("--once").follower)
+        self.assertEqual(node.sequence(), 2)
 
     def test_root_follows_only_its_own_links(self):
         node, elsewhere = Node(self), self.folder / "elsewhere"
@@ -245,6 +320,7 @@ class OtherUsers(ChannelsTest):
         node.folder.symlink_to(elsewhere)
         os.lchown(node.folder, OTHER, OTHER)
         self.refused(node)
+        self.ends(node.start("follow", self.channel, node.folder / "new", "--make-folder"), 78)
         self.assertEqual(contents(elsewhere), {})
         os.lchown(node.folder, 0, 0)
         self.ends(node.follow("--once").follower)
@@ -270,6 +346,28 @@ class Command(ChannelsTest):
         node = Node(self).follow("--once", "--run", r"""test $(ps -o sid= $$) != $(ps -o sid= %d) &&
             seq 9; printf 'a\033[2Jb\n' >&2; exit 3""" % os.getpid())
         self.assertIn("status 3: 6 | 7 | 8 | 9 | a?[2Jb", self.ends(node.follower, 1))
+
+    def test_its_output_stays_out_of_the_status_line(self):
+        self.origin.publish(files=self.release(1))
+        node = Node(self)
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+            systemd.bind(str(self.folder / "notify"))
+            systemd.settimeout(lab.PATIENCE)
+            node.variables["NOTIFY_SOCKET"] = systemd.getsockname()
+            node.follow("--run", "echo secret; exit 3")
+            while b"status 3" not in (line := systemd.recv(1000)):
+                continue
+        self.assertEqual(line, b"STATUS=at release 1; release 1: the command ended with status 3")
+        self.row(node, "status 3: secret")
+
+    def test_nothing_of_it_goes_on_when_the_follower_or_its_job_is_killed(self):
+        self.origin.publish(files=self.release(1))
+        for victim in ("follower", "job"):
+            node = Node(self).follow("--once", "--run", "sleep 1000 & echo pids $PPID $!; wait")
+            line = next(line for line in node.follower.stderr if line.startswith("pids"))
+            job, sleeper = map(int, line.split()[1:])
+            os.kill(job if victim == "job" else node.follower.pid, signal.SIGKILL)
+            lab.wait_for(lambda: not is_running(sleeper), f"it ends with the {victim}")
 
     def test_a_server_that_it_starts_can_go_on_printing(self):
         go = self.folder / "go"

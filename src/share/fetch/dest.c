@@ -217,6 +217,7 @@ int dest_find_staged(struct dest *dest, struct dest_folder *d, const char *path)
 	strcpy(dest->path, dest->name);
 	(void)part_name_parse(path, dest->sha256);
 	dest->is_staged = true;
+	dest->is_alone = d->lock >= 0;
 	int folder = dest_folder_parent(d, path, true, &name);
 	return folder < 0 ? errno : settle_in(dest, fcntl(folder, F_DUPFD_CLOEXEC, 0));
 }
@@ -228,7 +229,7 @@ void dest_close(struct dest *dest)
 	if (dest->is_found)
 		close(dest->folder);
 	dest->fd = -1;
-	dest->is_found = dest->is_staged = dest->is_busy = dest->is_apart = false;
+	dest->is_found = dest->is_staged = dest->is_alone = dest->is_busy = dest->is_apart = false;
 }
 
 /* Opens the partial file, unless it belongs to another user, who could change it after it is
@@ -321,7 +322,10 @@ int dest_open(struct dest *dest, struct fault *f)
 		error = 0;
 	if (error != 0)
 		return write_fault(dest, error, f);
-	dest->is_busy = (flock(dest->fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) ||
+	/* Any user who can read the file can lock it, but under the folder's lock he is no fetch.
+	 */
+	bool is_locked = flock(dest->fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+	dest->is_busy = (is_locked && !dest->is_alone) ||
 	                !dest_has_name(dest->part_folder, dest_last_name(dest->part), dest->fd);
 	if (!dest->is_busy)
 		hide(dest);

@@ -78,6 +78,7 @@ struct dest {
 	int folder, part_folder;
 	bool is_found;  /* the folders are open */
 	bool is_staged; /* it is from dest_find_staged() */
+	bool is_alone;  /* this fetch has locked that folder */
 	int fd;         /* of the partial file */
 	bool is_busy;   /* another process has locked the partial file */
 	bool is_apart;  /* the partial file is in a temporary folder */

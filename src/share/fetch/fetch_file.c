@@ -166,9 +166,10 @@ static bool is_untouched(struct fetch *fetch, int fd, struct stat *st)
 	int reader = beneath_kind(fd) == BENEATH_LOCAL ? open(link, O_RDONLY | O_CLOEXEC) : -1;
 	if (reader < 0)
 		return false;
-	bool is = flock(fd, LOCK_SH) == 0 && flock(reader, LOCK_SH) == 0 && fstat(fd, st) == 0 &&
-	          (uint64_t)st->st_size == fetch->download.verify.size && !was_touched(fetch) &&
-	          dup3(reader, fd, O_CLOEXEC) == fd && beneath_writers(fd) == BENEATH_COMPLETE;
+	bool is = flock(fd, LOCK_SH | LOCK_NB) == 0 && flock(reader, LOCK_SH | LOCK_NB) == 0 &&
+	          fstat(fd, st) == 0 && (uint64_t)st->st_size == fetch->download.verify.size &&
+	          !was_touched(fetch) && dup3(reader, fd, O_CLOEXEC) == fd &&
+	          beneath_writers(fd) == BENEATH_COMPLETE;
 	close(reader);
 	return is;
 }

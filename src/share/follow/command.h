@@ -15,7 +15,7 @@
 #define COMMAND_UNIT_VARIABLE "DHT_FOLLOW_UNIT" /* dht-follow@.service sets it */
 
 /* Runs `text` with sh, for the store's current release. Returns 0, or the exit status of the error
- * in f. */
+ * in f. The command's output begins after the first colon of its message. */
 int command_run(const char *text, const struct store *s, struct fault *f);
 
 #endif

@@ -157,7 +157,11 @@ void follower_update_status(struct follower *follower)
 		strcpy(follower->logged, trouble);
 	if (s->current != 0)
 		snprintf(current, sizeof(current), "at release %u", s->current);
-	if (*trouble)
+	/* Any user can read this line, and what a command prints may be secret. */
+	if (s->is_failing && follower_failure(follower) == &follower->command.failure)
+		notify_passing("STATUS=%s; release %u: %.*s", current, s->current,
+			(int)strcspn(r->reason, ":"), r->reason);
+	else if (*trouble)
 		notify_passing("STATUS=%s; %s", current, trouble);
 	else if (r->state == REPORT_FETCHING)
 		notify_passing("STATUS=%s; fetching release %u", current, s->sequence);

@@ -13,6 +13,7 @@
 #include "folder/beneath.h"
 #include "list/file_hash.h"
 #include "share/channel/message.h"
+#include "share/follow/inherited.h"
 #include "tools/common/own_path.h"
 
 #define CURRENT     "current"
@@ -309,7 +310,7 @@ static int open_folders(struct store *s, const char *path, struct store_use use,
 	if ((st.st_mode & ACCESSPERMS) != mode &&
 		fchmod(s->releases, mode | (st.st_mode & S_ISGID)))
 		(void)fchmod(s->releases, mode);
-	return 0;
+	return use.has_command ? inherited_revoke(s, f) : 0;
 }
 
 /* dht 0.5.0 has not noted what has worked. All that it has kept before the current one may have. */
@@ -402,6 +403,19 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 	return 0;
 }
 
+/* Any user can give that sign, but only the follower's user can open its lock. Other users have to
+ * believe the sign; they could not follow there themselves. */
+static bool is_sign_false(int top)
+{
+	int lock = beneath_open_file(top, STORE_RELEASES "/" LOCK, &(struct stat){0});
+
+	if (lock < 0)
+		return errno != EACCES;
+	bool is_free = flock(lock, LOCK_SH | LOCK_NB) == 0;
+	close(lock);
+	return is_free;
+}
+
 bool store_is_followed(const char *path, const struct channel *c, bool *has_release)
 {
 	struct flock sign = sign_of_life(F_WRLCK);
@@ -410,7 +424,8 @@ bool store_is_followed(const char *path, const struct channel *c, bool *has_rele
 
 	if (top < 0)
 		return false;
-	bool runs = fcntl(top, F_GETLK, &sign) == 0 && sign.l_type != F_UNLCK;
+	bool runs = fcntl(top, F_GETLK, &sign) == 0 && sign.l_type != F_UNLCK &&
+	            !is_sign_false(top);
 	bool is_other = message_load(&m, NULL, top, STORE_RELEASES "/" STATE) == 0 &&
 	                strcmp(m.channel.text, c->text) != 0;
 	*has_release = faccessat(top, CURRENT, F_OK, 0) == 0;

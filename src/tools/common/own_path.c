@@ -21,42 +21,58 @@ struct way {
 	struct fault *fault;
 };
 
-static bool is_trusted(const struct way *w, uid_t uid)
+static bool is_trusted(uid_t root, uid_t uid)
 {
-	return uid == 0 || uid == w->root || uid == geteuid();
+	return uid == 0 || uid == root || uid == geteuid();
 }
 
-/* Whether an ACL of the folder lets a user or group write whom it names. */
-static bool names_a_writer(const struct way *w, const char *kind)
+static bool has_own_group(const struct stat *st)
+{
+	return st->st_gid == 0 || st->st_gid == getegid();
+}
+
+/* Whether an ACL of the folder with this status lets another user write. */
+static bool names_a_writer(const char *path, const struct stat *st, uid_t root, const char *kind)
 {
 	struct file_acl acl = {0};
 
-	(void)getxattr(*w->real ? w->real : "/", kind, &acl, sizeof(acl));
+	(void)getxattr(*path ? path : "/", kind, &acl, sizeof(acl));
 	for (size_t i = 0; i < FILE_ACL_ENTRIES; i++) {
 		const struct posix_acl_xattr_entry *e = &acl.entries[i];
 		unsigned tag = le16toh(e->e_tag);
-		bool is_other = tag == ACL_GROUP ||
-		                (tag == ACL_USER && !is_trusted(w, le32toh(e->e_id)));
-		if (is_other && (le16toh(e->e_perm) & ACL_WRITE))
+		if (!(le16toh(e->e_perm) & ACL_WRITE))
+			continue;
+		if (tag == ACL_GROUP || tag == ACL_OTHER)
+			return true;
+		if (tag == ACL_GROUP_OBJ && (st->st_mode & S_ISGID) && !has_own_group(st))
+			return true;
+		if (tag == ACL_USER && !is_trusted(root, le32toh(e->e_id)))
 			return true;
 	}
 	return false;
+}
+
+bool own_path_hands_down_writing(const char *folder)
+{
+	struct stat st;
+
+	return stat(folder, &st) == 0 && names_a_writer(folder, &st, 0, FILE_ACL_DEFAULT);
 }
 
 /* In a sticky folder such as /tmp, others can add names, but cannot replace ours. The last folder's
  * default ACL counts too, because all that is made in it inherits that. */
 static bool is_open_to_others(const struct way *w, const struct stat *st, bool is_last)
 {
-	if (!is_trusted(w, st->st_uid))
+	if (!is_trusted(w->root, st->st_uid))
 		return true;
-	if (is_last && names_a_writer(w, FILE_ACL_DEFAULT))
+	if (is_last && names_a_writer(w->real, st, w->root, FILE_ACL_DEFAULT))
 		return true;
 	if ((st->st_mode & S_ISVTX) && !is_last)
 		return false;
 	if (!(st->st_mode & S_IWGRP))
 		return st->st_mode & S_IWOTH;
-	bool is_own_group = st->st_gid == 0 || st->st_gid == getegid();
-	return (st->st_mode & S_IWOTH) || !is_own_group || names_a_writer(w, FILE_ACL_ACCESS);
+	return (st->st_mode & S_IWOTH) || !has_own_group(st) ||
+	       names_a_writer(w->real, st, w->root, FILE_ACL_ACCESS);
 }
 
 static int check_folder(const struct way *w, bool is_last)
@@ -137,7 +153,7 @@ static int take_step(struct way *w, int *links)
 	            : ++*links > LINKS_MAX ? ELOOP
 	                                   : expand_link(w, fd);
 	close(fd);
-	if (error == 0 && (w->is_strict || geteuid() == 0) && !is_trusted(w, st.st_uid))
+	if (error == 0 && (w->is_strict || geteuid() == 0) && !is_trusted(w->root, st.st_uid))
 		fault_set(w->fault, EXIT_BAD_CONFIG, "unsafePath",
 			"give the folder that it leads to", "%s/%s is a link of another user",
 			w->real, name);

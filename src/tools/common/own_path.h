@@ -18,4 +18,7 @@
  * is EXIT_BAD_CONFIG if another user is in control. */
 int own_path_open(const char *path, bool is_strict, char real[static PATH_MAX], struct fault *f);
 
+/* Whether the folder's default ACL lets another user write to all that is made in it. */
+bool own_path_hands_down_writing(const char *folder);
+
 #endif
