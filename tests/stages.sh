@@ -13,7 +13,7 @@ stages_of() {
 	ci) echo gate scenarios lint asan clang rules batches smoke ;;
 	core) echo sim mutants model seeds ;;
 	hunt) echo fuzz tsan asan_system timing coverage ;;
-	sharing) echo batches_long rollouts upgrade channels others browser demo ;;
+	sharing) echo batches_long rollouts upgrade channels followers others browser demo ;;
 	system) echo boot days fleet stress ;;
 	packages) echo deb dist package ubuntu debian11 debian13 ;;
 	builds) echo tidy compilers new_gcc arm64 parts ;;
@@ -304,7 +304,16 @@ do_channels() {
 	say 'releases, batches and the follower as a service, in booted systems'
 	install boot && packages || return
 	step 'channels: the system to be booted' python3 -B tests/boot/debian.py bookworm:web &&
-		boot_tests test_channels test_batches test_load_balancer
+		boot_tests test_channels test_batches test_load_balancer test_follower_unit
+}
+
+do_followers() {
+	say "an upgrade of earlier releases' followers, in booted systems"
+	install boot archive && packages || return
+	export DHT_OLD_DEBS="$out/deb-old"
+	old_packages 0.5.0 50fc6514 && old_packages 0.6.0 e8966341 || return
+	boot_tests test_follower_upgrade
+	unset DHT_OLD_DEBS
 }
 
 # The archive and the rpm, from the gate's packages. conda-forge's sysroot has Alma 9's glibc.

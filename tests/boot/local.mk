@@ -25,6 +25,7 @@ EXTRA_DIST += \
 	tests/boot/test_day_reboots.py \
 	tests/boot/test_fleet.py \
 	tests/boot/test_follower_unit.py \
+	tests/boot/test_follower_upgrade.py \
 	tests/boot/test_image.py \
 	tests/boot/test_load_balancer.py \
 	tests/boot/test_manual.py \
