@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -22,6 +23,14 @@
 #define CIFS_SUPER_MAGIC 0xff534d42
 #define SMB2_SUPER_MAGIC 0xfe534d42
 #endif
+
+#define ZFS_SUPER_MAGIC 0x2fc12fc1
+
+/* FS_IOC_GETFSUUID of Linux 6.9, with its argument. */
+struct fs_uuid {
+	uint8_t len, bytes[16];
+};
+#define GET_FS_UUID _IOR(0x15, 0, struct fs_uuid)
 
 #define TRIES 8 /* openat2 fails with EAGAIN if it races with a rename */
 
@@ -182,12 +191,18 @@ uint64_t beneath_place_of(uint64_t folder, const char *name)
 	return keyed_hash64(key, both, sizeof(both));
 }
 
-static struct stamp make_stamp(const struct stat *st, uint64_t device, uint64_t number)
+static uint64_t hash_device(uint64_t device)
 {
-	const uint64_t file[] = {device, number, (uint64_t)st->st_size,
+	return keyed_hash64(key, &device, sizeof(device));
+}
+
+/* The device is mixed in with XOR, so that beneath_volume() can take it out again. */
+struct stamp stamp_of(const struct stat *st, uint64_t place)
+{
+	const uint64_t file[] = {place ? place : st->st_ino, (uint64_t)st->st_size,
 		(uint64_t)st->st_mtim.tv_sec, (uint64_t)st->st_mtim.tv_nsec};
 	const uint64_t changed[] = {(uint64_t)st->st_ctim.tv_sec, (uint64_t)st->st_ctim.tv_nsec};
-	uint64_t fingerprint = keyed_hash64(key, file, sizeof(file));
+	uint64_t fingerprint = keyed_hash64(key, file, sizeof(file)) ^ hash_device(st->st_dev);
 
 	return (struct stamp){
 		.file = {(uint32_t)(fingerprint >> 32), (uint32_t)fingerprint},
@@ -195,19 +210,35 @@ static struct stamp make_stamp(const struct stat *st, uint64_t device, uint64_t 
 	};
 }
 
-struct stamp stamp_of(const struct stat *st, uint64_t place)
+uint64_t beneath_volume(int fd)
 {
-	return make_stamp(st, stamp_lasts(st) ? 0 : st->st_dev, place ? place : st->st_ino);
+	struct statfs fs;
+	struct fs_uuid uuid = {0};
+	struct stat st;
+
+	if (fstatfs(fd, &fs) != 0 || fstat(fd, &st) != 0)
+		return 0;
+	/* The f_fsid of XFS is only its device number. */
+	if (fs.f_type == XFS_SUPER_MAGIC && ioctl(fd, GET_FS_UUID, &uuid) == 0)
+		return keyed_hash64(key, &uuid, sizeof(uuid));
+	if (fs.f_type == FUSE_SUPER_MAGIC)
+		return hash_device(st.st_dev);
+	uint64_t id = keyed_hash64(key, &fs.f_fsid, sizeof(fs.f_fsid));
+	/* Each subvolume has an ID, and gets whichever device number is free at the time. */
+	if ((uint32_t)fs.f_type == BTRFS_SUPER_MAGIC || fs.f_type == ZFS_SUPER_MAGIC)
+		return id ^ hash_device(st.st_dev);
+	return id;
+}
+
+struct stamp stamp_to_save(const struct stamp *s, uint64_t volume)
+{
+	return (struct stamp){
+		{s->file[0] ^ (uint32_t)(volume >> 32), s->file[1] ^ (uint32_t)volume}, s->changed};
 }
 
 bool stamp_lasts(const struct stat *st)
 {
 	return st->st_ctim.tv_nsec != 0;
-}
-
-struct stamp stamp_before(const struct stat *st)
-{
-	return make_stamp(st, st->st_dev, st->st_ino);
 }
 
 bool stamp_is_set(const struct stamp *s)

@@ -17,7 +17,7 @@
 /* A fingerprint of a file's metadata, to detect whether the file has changed since it was hashed.
  * It has 96 bits, so collisions are very rare. */
 struct stamp {
-	uint32_t file[2]; /* a hash of the inode number, size and mtime */
+	uint32_t file[2]; /* a hash of the device, inode number, size and mtime */
 	uint32_t changed; /* a hash of the ctime, which a rename or chmod changes too */
 };
 
@@ -30,18 +30,20 @@ uint64_t beneath_place(int folder);
  * folder's is 0. */
 uint64_t beneath_place_of(uint64_t folder, const char *name);
 
-/*
- * Computes a file's stamp. place comes from beneath_place_of(), and may be 0.
- *
- * The device number goes into the stamp only if the ctime has whole seconds, as in disk images,
- * where files of two images often have the same times. Elsewhere the ctime tells files apart, and
- * the device number is left out because it may change with a reboot.
- */
+/* Computes a file's stamp. place comes from beneath_place_of(), and may be 0. Two new file systems
+ * number their files alike, and a clock tick is long, so only the device tells such files apart. */
 struct stamp stamp_of(const struct stat *st, uint64_t place);
 
-/* Returns the stamp as older versions of dht computed it, always with the device number. It finds
- * the entries that those versions have written to the hash cache. */
-struct stamp stamp_before(const struct stat *st);
+/*
+ * A device number identifies a file system only until that is unmounted. So a stamp that is saved
+ * also has the file system's own ID. beneath_volume() returns it for an open file or folder, in the
+ * form that stamp_to_save() takes.
+ *
+ * The device stays in the saved stamp as well, because a cloned disk has the ID of its original,
+ * and some file systems have none. It is left out where the ID or the place is enough.
+ */
+uint64_t beneath_volume(int fd);
+struct stamp stamp_to_save(const struct stamp *s, uint64_t volume);
 
 /* Whether the file's stamp can be trusted after a time in which nobody watched the file. That needs
  * a ctime that only the kernel sets. A ctime in whole seconds does not qualify: it is fixed in a

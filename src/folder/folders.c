@@ -149,7 +149,8 @@ static void list_one(void *list, struct entry *e)
 
 	if (e->state == ENTRY_KNOWN)
 		l->items[l->count++] = (struct hash_cache_item){
-			&e->stamp, l->folders->contents.items[e->content].sha256};
+			stamp_to_save(&e->stamp, e->parent->volume),
+			l->folders->contents.items[e->content].sha256};
 }
 
 static bool is_known(void *folders, const uint8_t sha256[32])

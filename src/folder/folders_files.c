@@ -306,21 +306,15 @@ static bool has_moved(const struct folders *f, const struct stat *st, struct has
 	return true;
 }
 
-/* Looks the file up in the hash cache, and copies its hash to r. An entry in the format of an older
- * version is found too, and is later saved under the current stamp. */
+/* Looks the file up in the hash cache, and copies its hash to r. */
 static bool is_remembered(
 	struct folders *f, const struct entry *e, const struct stat *st, struct hash_result *r)
 {
-	struct stamp before = stamp_before(st);
+	const struct stamp saved = stamp_to_save(&r->stamp, e->parent->volume);
 
 	if (!stamp_lasts(st) || e->parent->kind == BENEATH_IMAGE)
 		return false;
-	if (hash_cache_find(&f->cache, &r->stamp, r->sha256))
-		return true;
-	if (e->parent->place || !hash_cache_find(&f->cache, &before, r->sha256))
-		return false;
-	f->learned = true;
-	return true;
+	return hash_cache_find(&f->cache, &saved, r->sha256) != HASH_CACHE_MISSING;
 }
 
 void files_found(struct folders *f, struct entry *folder, const char *name, const struct stat *st,

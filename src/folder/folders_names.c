@@ -36,12 +36,12 @@ void names_remove(struct folders *f, struct entry *e)
 		hmap_remove(&f->inodes, &e->by_inode);
 }
 
-/* The first known name from n on that is on e's file system, and is not e. */
+/* The first known name from n on that is not e. */
 static struct entry *other_from(struct hmap_node *n, const struct entry *e)
 {
 	for (; n; n = hmap_next(n)) {
 		struct entry *other = container_of(n, struct entry, by_inode);
-		if (other != e && other->parent->device == e->parent->device)
+		if (other != e)
 			return other;
 	}
 	return NULL;

@@ -209,6 +209,7 @@ static void take_folder(struct folders *f, struct entry *e)
 	pthread_mutex_lock(&f->lock);
 	f->last_place = e->place;
 	e->place = t->place;
+	e->volume = t->volume;
 	e->kind = (uint8_t)t->kind;
 	pthread_mutex_unlock(&f->lock);
 	e->device = (uint32_t)t->st.st_dev;

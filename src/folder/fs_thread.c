@@ -182,6 +182,7 @@ void fs_thread_open_folder(struct fs_thread *t)
 	}
 	(void)fstat(fd, &t->st);
 	t->place = beneath_place(fd);
+	t->volume = beneath_volume(fd);
 	if (t->events)
 		t->watch = watch_folder(t, fd);
 	fs_thread_read_folder(t);

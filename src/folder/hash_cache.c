@@ -151,7 +151,7 @@ static int compare_items(const void *a, const void *b)
 {
 	const struct hash_cache_item *one = a, *other = b;
 
-	return compare(one->stamp, other->stamp);
+	return compare(&one->stamp, &other->stamp);
 }
 
 static void write_record(FILE *file, struct record *r)
@@ -174,10 +174,10 @@ static void write_all(
 			read_checked(old->fd, i / BLOCK, block) == 0)
 			i = old->count;
 		for (; at < count; at++) {
-			struct record own = {.stamp = *items[at].stamp, .day = today};
+			struct record own = {.stamp = items[at].stamp, .day = today};
 			if (i < old->count && compare(&own.stamp, &r->stamp) > 0)
 				break;
-			if (at > 0 && compare(items[at - 1].stamp, items[at].stamp) == 0)
+			if (at > 0 && compare(&items[at - 1].stamp, &items[at].stamp) == 0)
 				continue; /* a hard link to the file before */
 			memcpy(own.sha256, items[at].sha256, sizeof(own.sha256));
 			write_record(file, &own);
@@ -186,8 +186,8 @@ static void write_all(
 			break;
 		/* An item replaces the file's records with any ctime. Those are its neighbours. */
 		bool is_replaced = (at > 0 &&
-					   stamp_same_contents(items[at - 1].stamp, &r->stamp)) ||
-		                   (at < count && stamp_same_contents(items[at].stamp, &r->stamp));
+					   stamp_same_contents(&items[at - 1].stamp, &r->stamp)) ||
+		                   (at < count && stamp_same_contents(&items[at].stamp, &r->stamp));
 		if (!is_replaced && r->day + DAYS_KEPT > today)
 			write_record(file, r);
 	}

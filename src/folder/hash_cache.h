@@ -3,8 +3,9 @@
  * hash_cache: keeps the hashes of files over a restart, so that unchanged files need not be
  * read again.
  *
- * The cache is a file of records sorted by stamp (beneath.h), each with a checksum. It is only ever
- * replaced as a whole. If it is corrupt, or belongs to another user, it counts as empty.
+ * The cache is a file of records sorted by stamp, each with a checksum. All stamps here come from
+ * stamp_to_save(). The file is only ever replaced as a whole. If it is corrupt, or belongs to
+ * another user, it counts as empty. The records of dht 0.6.0 and before match no file.
  *
  * Several processes may share one cache, and each preserves the records of the others. Records that
  * nobody has used for 30 days are dropped, and so are those of a file that has a new ctime.
@@ -18,9 +19,9 @@
 
 #include "folder/beneath.h"
 
-/* A file's stamp and hash, for hash_cache_save(). Both are borrowed. */
+/* A file's stamp and hash, for hash_cache_save(). The hash is borrowed. */
 struct hash_cache_item {
-	const struct stamp *stamp;
+	struct stamp stamp;
 	const uint8_t *sha256;
 };
 

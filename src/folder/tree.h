@@ -49,6 +49,7 @@ struct entry {
 			uint32_t inside;           /* how many entries are in the folder */
 			int fd;                    /* open for a shared folder; otherwise -1 */
 			uint64_t place;            /* stands in for the inode number (beneath.h) */
+			uint64_t volume;           /* for the hash cache (beneath.h) */
 		};
 	};
 	union {

@@ -40,6 +40,7 @@ struct user_cache_key user_cache_key(int fd, const struct stat *st)
 	enum beneath_kind kind = beneath_kind(fd);
 	enum beneath_writers writers = beneath_writers(fd);
 	key.stamp = stamp_of(st, beneath_place(fd));
+	key.volume = beneath_volume(fd);
 	key.may_find = (kind == BENEATH_LOCAL || kind == BENEATH_REMOTE) &&
 	               writers != BENEATH_WRITTEN;
 	key.may_keep = key.may_find && user_cache_settle(&st->st_ctim) &&
@@ -47,9 +48,9 @@ struct user_cache_key user_cache_key(int fd, const struct stat *st)
 	return key;
 }
 
-struct user_cache_key user_cache_quick_key(const struct stat *st)
+struct user_cache_key user_cache_quick_key(const struct stat *st, uint64_t volume)
 {
-	return (struct user_cache_key){stamp_of(st, 0), stamp_lasts(st), stamp_lasts(st)};
+	return (struct user_cache_key){stamp_of(st, 0), volume, stamp_lasts(st), stamp_lasts(st)};
 }
 
 struct stamp user_cache_stamp(const struct stat *st)
@@ -87,7 +88,7 @@ static void open_cache(struct user_cache *c)
 	c->is_open = true;
 }
 
-static void add_note(struct user_cache *c, const struct stamp *stamp, const uint8_t *sha256)
+static void add_note(struct user_cache *c, struct stamp stamp, const uint8_t *sha256)
 {
 	if (c->count == c->capacity) {
 		size_t capacity = c->capacity > 0 ? 2 * c->capacity : 64;
@@ -97,7 +98,7 @@ static void add_note(struct user_cache *c, const struct stamp *stamp, const uint
 		c->notes = notes;
 		c->capacity = capacity;
 	}
-	c->notes[c->count].stamp = *stamp;
+	c->notes[c->count].stamp = stamp;
 	memcpy(c->notes[c->count++].sha256, sha256, sizeof(c->notes->sha256));
 }
 
@@ -107,9 +108,10 @@ bool user_cache_find(
 	if (!key->may_find || c->is_distrusted)
 		return false;
 	open_cache(c);
-	enum hash_cache_found found = hash_cache_find(&c->cache, &key->stamp, sha256);
+	const struct stamp saved = stamp_to_save(&key->stamp, key->volume);
+	enum hash_cache_found found = hash_cache_find(&c->cache, &saved, sha256);
 	if (found == HASH_CACHE_AGING)
-		add_note(c, &key->stamp, sha256);
+		add_note(c, saved, sha256);
 	return found != HASH_CACHE_MISSING;
 }
 
@@ -119,7 +121,7 @@ void user_cache_keep(
 	if (!key->may_keep)
 		return;
 	open_cache(c);
-	add_note(c, &key->stamp, sha256);
+	add_note(c, stamp_to_save(&key->stamp, key->volume), sha256);
 }
 
 void user_cache_fini(struct user_cache *c)
@@ -127,7 +129,7 @@ void user_cache_fini(struct user_cache *c)
 	struct hash_cache_item *items = c->count > 0 ? calloc(c->count, sizeof(*items)) : NULL;
 
 	for (size_t i = 0; items && i < c->count; i++)
-		items[i] = (struct hash_cache_item){&c->notes[i].stamp, c->notes[i].sha256};
+		items[i] = (struct hash_cache_item){c->notes[i].stamp, c->notes[i].sha256};
 	for (int i = 0; items && i < SAVE_TRIES; i++) {
 		if (hash_cache_save(&c->cache, items, c->count) != EWOULDBLOCK)
 			break;

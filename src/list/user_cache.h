@@ -30,6 +30,7 @@ struct user_cache {
 
 struct user_cache_key {
 	struct stamp stamp;
+	uint64_t volume; /* from beneath_volume() */
 	bool may_find, may_keep;
 };
 
@@ -39,7 +40,7 @@ struct user_cache_key user_cache_key(int fd, const struct stat *st);
 
 /* The same without a system call, for a file on a local disk. It does not see an open mapping. To
  * keep a hash with it, the caller has to know that a write would have changed the mtime. */
-struct user_cache_key user_cache_quick_key(const struct stat *st);
+struct user_cache_key user_cache_quick_key(const struct stat *st, uint64_t volume);
 
 /* Sleeps until a write would give a file a later timestamp than t. Returns false if t is in the
  * future. */

@@ -2,6 +2,9 @@
 """Mounts in a namespace that ends with the test's process. Only root can make one."""
 import ctypes
 import os
+import shutil
+import subprocess
+import tempfile
 import unittest
 
 NEWNS, NEWUTS = 0x20000, 0x4000000
@@ -27,3 +30,30 @@ def own_mounts(also=0):
     if os.geteuid() != 0 or libc.unshare(NEWNS | also) != 0:
         raise unittest.SkipTest("cannot mount: no namespace of its own")
     mount("none", "/", "none", PRIVATE | RECURSIVE)
+
+
+def run(*command):
+    return subprocess.run(command, check=True, capture_output=True, text=True).stdout.strip()
+
+
+def image(test, kind, size):
+    """Returns a file with a new file system, in the test's folder. Skips the test if it cannot."""
+    own_mounts()
+    if not shutil.which(f"mkfs.{kind}") or not os.path.exists("/dev/loop-control"):
+        test.skipTest(f"there is no mkfs.{kind}, or no loop device")
+    descriptor, path = tempfile.mkstemp(".img", dir=test.folder)
+    os.close(descriptor)
+    run("truncate", "-s", size, path)
+    # On a small ext4, inodes would have no room for nanoseconds.
+    run(f"mkfs.{kind}", *(("-I", "256") if kind == "ext4" else ()), path)
+    return path
+
+
+def attach(test, path, folder):
+    """Mounts an image until the end of the test. Skips the test if the kernel cannot."""
+    folder.mkdir(parents=True, exist_ok=True)
+    try:
+        run("mount", "-o", "loop", path, folder)
+    except subprocess.CalledProcessError as error:
+        test.skipTest(f"cannot mount: {error.stderr}")
+    test.addCleanup(lambda: os.path.ismount(folder) and unmount(folder))

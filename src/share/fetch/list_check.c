@@ -246,8 +246,8 @@ void list_check_after(struct release *r)
 		} else if (it->is_changed && it->entry->kind != SUMS_LINK) {
 			r->modes_changed += it->old_mode != 0 && it->old_mode != st.st_mode;
 			(void)list_has_mode(r, it, &st); /* it finds a disk without modes */
-			const struct user_cache_key key = user_cache_quick_key(&st);
-			if (list_is_quick(r, it) && stamp_same_contents(&it->stamp, &key.stamp))
+			const struct user_cache_key key = list_quick_key(r, it, &st);
+			if (stamp_same_contents(&it->stamp, &key.stamp))
 				user_cache_keep(&r->fetch.cache, &key, it->entry->sha256);
 		}
 	}

@@ -66,6 +66,7 @@ struct item {
 
 struct list_disk {
 	dev_t device;
+	uint64_t volume;      /* for the hash cache */
 	int folder;           /* the highest one on it */
 	uint64_t free, block; /* free: UINT64_MAX if it is not known */
 	bool is_local; /* and it has inode numbers: a file's stat is all that the cache needs */
@@ -213,6 +214,14 @@ static inline bool list_is_quick(const struct release *r, const struct item *it)
 {
 	return it->entry->size < USER_CACHE_MIN && it->disk < LIST_DISKS &&
 	       r->disks[it->disk].is_local;
+}
+
+/* Returns that key. For any other item, nothing is found or kept with it. */
+static inline struct user_cache_key list_quick_key(
+	const struct release *r, const struct item *it, const struct stat *st)
+{
+	return list_is_quick(r, it) ? user_cache_quick_key(st, r->disks[it->disk].volume)
+	                            : (struct user_cache_key){0};
 }
 
 /* Whether the item's file or folder has the right mode, as far as its file system keeps modes. */

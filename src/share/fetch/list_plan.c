@@ -168,6 +168,7 @@ uint8_t list_find_disk(struct release *r, int folder)
 	if (r->disk_count == LIST_DISKS || (disk.folder = fcntl(folder, F_DUPFD_CLOEXEC, 0)) < 0)
 		return LIST_DISKS;
 	disk.device = st.st_dev;
+	disk.volume = beneath_volume(folder);
 	disk.is_local = beneath_kind(folder) == BENEATH_LOCAL && beneath_place(folder) == 0;
 	if (fstatvfs(folder, &fs) == 0 && fs.f_blocks > 0 && fs.f_frsize > 0) {
 		disk.free = (uint64_t)(geteuid() == 0 ? fs.f_bfree : fs.f_bavail) * fs.f_frsize;
@@ -316,10 +317,10 @@ static enum item_change compare_file(
 	struct release *r, struct item *it, int folder, const char *name, struct stat st)
 {
 	const struct sums_entry *e = it->entry;
-	const struct user_cache_key key = user_cache_quick_key(&st);
+	const struct user_cache_key key = list_quick_key(r, it, &st);
 	uint8_t sha256[32];
 
-	it->was_read = list_is_quick(r, it) && e->size == (uint64_t)st.st_size &&
+	it->was_read = e->size == (uint64_t)st.st_size &&
 	               user_cache_find(&r->fetch.cache, &key, sha256);
 	if (!it->was_read) {
 		int fd = beneath_open_file(folder, name, &st);

@@ -18,13 +18,14 @@
 /* A file whose ctime is about to change. */
 struct carried {
 	bool is_known; /* the cache has its hash */
+	uint64_t volume;
 	struct agent_mode file;
 };
 
-static struct carried carry_begin(struct links *l, const struct stat *st)
+static struct carried carry_begin(struct links *l, int folder, const struct stat *st)
 {
-	const struct user_cache_key key = user_cache_quick_key(st);
-	struct carried c = {.file.stamp = key.stamp};
+	const struct user_cache_key key = user_cache_quick_key(st, beneath_volume(folder));
+	struct carried c = {.volume = key.volume, .file.stamp = key.stamp};
 
 	c.is_known = S_ISREG(st->st_mode) && user_cache_find(&l->cache, &key, c.file.sha256);
 	return c;
@@ -33,7 +34,7 @@ static struct carried carry_begin(struct links *l, const struct stat *st)
 /* st: the file afterwards. */
 static void carry_end(struct links *l, const struct carried *c, const struct stat *st)
 {
-	const struct user_cache_key key = user_cache_quick_key(st);
+	const struct user_cache_key key = user_cache_quick_key(st, c->volume);
 
 	if (c->is_known && stamp_same_contents(&c->file.stamp, &key.stamp))
 		user_cache_keep(&l->cache, &key, c->file.sha256);
@@ -53,7 +54,8 @@ static void vouch(struct links *l, const struct agent_mode *file)
 
 int links_remove(struct links *l, int folder, const char *name, const struct stat *st)
 {
-	const struct carried c = st->st_nlink > 1 ? carry_begin(l, st) : (struct carried){0};
+	const struct carried c = st->st_nlink > 1 ? carry_begin(l, folder, st)
+	                                          : (struct carried){0};
 	int fd = c.is_known ? openat(folder, name, O_PATH | O_NOFOLLOW | O_CLOEXEC) : -1;
 	int error = unlinkat(folder, name, 0) == 0 ? 0 : errno;
 	struct stat after;
@@ -74,7 +76,7 @@ int links_set_mode(struct links *l, const struct modes *m, const struct sums_ent
 
 	if (fd < 0)
 		return errno;
-	const struct carried c = carry_begin(l, st);
+	const struct carried c = carry_begin(l, folder, st);
 	if (c.is_known && st->st_size >= USER_CACHE_MIN)
 		vouch(l, &c.file);
 	bool is_same = fstat(fd, &opened) == 0 && opened.st_ino == st->st_ino;
@@ -141,7 +143,7 @@ static bool link_file(struct linking *k, const char *old_path, const char *new_p
 			return true;
 		(void)links_remove(k->links, folder, name, &there);
 	}
-	const struct carried c = carry_begin(k->links, &st);
+	const struct carried c = carry_begin(k->links, folder, &st);
 	if (linkat(source, old_name, folder, name, 0) != 0)
 		return errno == ENOSPC;
 	/* The old folder may be open to a user who has put his own file there meanwhile. */

@@ -130,41 +130,15 @@ static void a_stamp_tells_a_change(void **state)
 	close(folder);
 }
 
-/* The number of a device may be another one after a restart of the machine. */
-static void the_device_counts_only_without_exact_times(void **state)
+static void files_on_two_devices_have_two_stamps(void **state)
 {
-	struct stat st = {.st_dev = 7, .st_ino = 1, .st_size = 65, .st_mtim = {1700000000, 0}};
-	struct stamp one, other;
+	struct stat st = {.st_dev = 7, .st_ino = 1, .st_size = 65, .st_ctim = {1700000000, 1}};
+	const struct stamp one = stamp_of(&st, 0);
 
 	(void)state;
-	for (long ns = 0; ns < 2; ns++) {
-		st.st_ctim = (struct timespec){1700000000, ns};
-		st.st_dev = 7;
-		one = stamp_of(&st, 0);
-		st.st_dev = 8;
-		other = stamp_of(&st, 0);
-		assert_int_equal(stamp_equal(&one, &other), ns != 0);
-	}
-}
-
-/* The numbers are those that the earlier version itself made of such a file. */
-static void the_stamps_of_earlier_versions_are_known(void **state)
-{
-	static const struct stamp made = {
-		.file = {0xae9b59f8, 0x3d3f2dbc},
-		.changed = 0x671e371e,
-	};
-	const struct stat st = {
-		.st_dev = 2049,
-		.st_ino = 42,
-		.st_size = 1000,
-		.st_mtim = {1700000000, 5},
-		.st_ctim = {1700000001, 7},
-	};
-	struct stamp before = stamp_before(&st);
-
-	(void)state;
-	assert_true(stamp_equal(&before, &made));
+	st.st_dev = 8;
+	const struct stamp other = stamp_of(&st, 0);
+	assert_false(stamp_same_contents(&one, &other));
 }
 
 static void the_kernels_folders_are_known(void **state)
@@ -211,8 +185,7 @@ UNIT_MAIN()
 		cmocka_unit_test(nothing_else_is_opened),
 		cmocka_unit_test(nor_without_openat2),
 		cmocka_unit_test(a_stamp_tells_a_change),
-		cmocka_unit_test(the_device_counts_only_without_exact_times),
-		cmocka_unit_test(the_stamps_of_earlier_versions_are_known),
+		cmocka_unit_test(files_on_two_devices_have_two_stamps),
 		cmocka_unit_test(only_a_local_lease_tells_of_a_writer),
 	};
 

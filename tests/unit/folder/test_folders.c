@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdatomic.h>
 
+#include "base/keyed.h"
 #include "folder/hash_cache.h"
 
 #define BIG (INT64_C(16) << 20)
@@ -197,34 +198,49 @@ static void a_restart_reads_only_what_has_changed(void **state)
 	assert_int_equal(unlink(scratch_path("d/big")), 0);
 }
 
-/* The file of hashes gives d/a another hash than it has, which shows that nobody reads d/a. */
-static void what_an_earlier_version_has_read_is_not_read_again(void **state)
+/* Saves a wrong hash for d/a under this stamp. Returns whether that hash is announced. */
+static bool is_believed(struct stamp saved)
 {
-	struct stamp before, now;
-	uint8_t sha256[32], saved[32];
-	struct hash_cache_item item = {&before, sha256};
+	uint8_t sha256[32];
 	struct hash_cache m;
-	struct stat st;
 	struct rig r;
 
-	(void)state;
-	assert_int_equal(stat(scratch_path("d/a"), &st), 0);
-	before = stamp_before(&st);
-	now = stamp_of(&st, 0);
 	sha256_of("remembered", sha256);
+	(void)unlink(scratch_path("hashes"));
 	assert_true(hash_cache_init(&m, scratch_path("hashes")));
-	assert_int_equal(hash_cache_save(&m, &item, 1), 0);
+	assert_int_equal(hash_cache_save(&m, &(struct hash_cache_item){saved, sha256}, 1), 0);
 	hash_cache_fini(&m);
 	rig_begin(&r, scratch_path("d/a"), scratch_path("hashes"));
 	rig_complete(&r);
-	assert_true(directory_has(&r.dht, "remembered"));
-	assert_false(directory_has(&r.dht, "first"));
+	bool is = directory_has(&r.dht, "remembered");
+	assert_int_not_equal(is, directory_has(&r.dht, "first"));
 	rig_end(&r);
-	/* From now on it is remembered with the stamp of this version. */
-	assert_true(hash_cache_init(&m, scratch_path("hashes")));
-	assert_true(hash_cache_find(&m, &now, saved));
-	assert_memory_equal(saved, sha256, sizeof(saved));
-	hash_cache_fini(&m);
+	return is;
+}
+
+/* dht 0.6.0 had a zero in place of the device. So its record may be that of another file. */
+static struct stamp stamp_without_device(const struct stat *st)
+{
+	static const uint8_t key[KEYED_KEY_LEN];
+	const uint64_t file[] = {0, st->st_ino, (uint64_t)st->st_size, (uint64_t)st->st_mtim.tv_sec,
+		(uint64_t)st->st_mtim.tv_nsec};
+	uint64_t hash = keyed_hash64(key, file, sizeof(file));
+
+	return (struct stamp){{(uint32_t)(hash >> 32), (uint32_t)hash}, stamp_of(st, 0).changed};
+}
+
+static void only_a_record_of_the_same_file_system_is_believed(void **state)
+{
+	struct stat st;
+	int fd = open(scratch_path("d/a"), O_RDONLY);
+
+	(void)state;
+	assert_int_equal(fstat(fd, &st), 0);
+	const struct stamp stamp = stamp_of(&st, 0);
+	assert_true(is_believed(stamp_to_save(&stamp, beneath_volume(fd))));
+	assert_false(is_believed(stamp_to_save(&stamp, beneath_volume(fd) + 1)));
+	assert_false(is_believed(stamp_without_device(&st)));
+	close(fd);
 }
 
 static void it_tells_how_far_a_big_file_is(void **state)
@@ -437,7 +453,7 @@ UNIT_MAIN()
 		cmocka_unit_test(what_is_named_twice_counts_once),
 		cmocka_unit_test(each_hard_link_that_the_user_named_is_shared),
 		cmocka_unit_test(a_restart_reads_only_what_has_changed),
-		cmocka_unit_test(what_an_earlier_version_has_read_is_not_read_again),
+		cmocka_unit_test(only_a_record_of_the_same_file_system_is_believed),
 		cmocka_unit_test(it_tells_how_far_a_big_file_is),
 		cmocka_unit_test(a_file_is_shared_whatever_its_name_says),
 		cmocka_unit_test(a_write_that_keeps_size_and_time_is_noticed),

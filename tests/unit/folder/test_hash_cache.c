@@ -24,7 +24,7 @@ static void make(
 		known[i].stamp = (struct stamp){
 			.file = {(first + i) * 2654435769U, i}, .changed = 7};
 		memset(known[i].sha256, (int)(first + i), sizeof(known[i].sha256));
-		items[i] = (struct hash_cache_item){&known[i].stamp, known[i].sha256};
+		items[i] = (struct hash_cache_item){known[i].stamp, known[i].sha256};
 	}
 }
 
@@ -78,7 +78,8 @@ static void a_file_has_one_record_however_often_its_ctime_changes(void **state)
 	for (uint32_t round = 0; round < 4; round++) {
 		make(known, items, 0);
 		for (size_t i = 0; i < MANY; i++)
-			known[i].stamp.changed = round ^ 1; /* up and down */
+			items[i].stamp.changed = known[i].stamp.changed = round ^
+			                                                  1; /* up and down */
 		assert_int_equal(hash_cache_save(&cache, items, MANY), 0);
 		assert_int_equal(cache.count, MANY);
 		assert_int_equal(count_known(&cache, known), MANY);
