@@ -171,6 +171,31 @@ bool beneath_path_of(int fd, char target[static PATH_MAX])
 	return target[0] == '/';
 }
 
+static int reopen(int fd, int flags)
+{
+	char proc[32];
+
+	snprintf(proc, sizeof(proc), "/proc/self/fd/%d", fd);
+	return open(proc, flags | O_CLOEXEC);
+}
+
+void beneath_park(int fd)
+{
+	int parked = reopen(fd, O_PATH);
+
+	if (parked < 0)
+		return;
+	(void)dup3(parked, fd, O_CLOEXEC);
+	close(parked);
+}
+
+int beneath_unpark(int fd)
+{
+	int opened = fcntl(fd, F_GETFL) & O_PATH ? reopen(fd, O_RDONLY) : -1;
+
+	return opened >= 0 ? opened : dup(fd);
+}
+
 uint64_t beneath_place(int folder)
 {
 	static const unsigned long without_numbers[] = {MSDOS_SUPER_MAGIC, 0x2011bab0 /* exFAT */,

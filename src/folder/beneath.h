@@ -86,6 +86,13 @@ enum beneath_writers beneath_writers(int fd);
  * or if /proc is not mounted; `target` is a string even then. */
 bool beneath_path_of(int fd, char target[static PATH_MAX]);
 
+/* Turns the descriptor into one with O_PATH, if it can. It still names the file, but others no
+ * longer see the file as open. */
+void beneath_park(int fd);
+
+/* Like dup(), but opens a parked file for reading again, if that is still allowed. */
+int beneath_unpark(int fd);
+
 /* Like lstat(), for a path below folder. Returns 0, or -1 with errno. */
 int beneath_stat(int folder, const char *path, struct stat *st);
 

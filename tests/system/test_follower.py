@@ -56,7 +56,7 @@ class Disks(ChannelsTest):
         self.have([node], first)
         (node.folder / "filler").unlink()
         self.origin.publish(*self.WAIT, files=self.release(4))
-        self.assertEqual(node.releases(), [1, 4])
+        self.assertEqual(node.releases(), [1, 3, 4])
 
     def test_a_rollback_repairs_the_kept_release(self):
         (node,), first = self.followers(1), self.release(1)

@@ -26,6 +26,8 @@
 #ifndef DHT_SHARE_FETCH_LIST_H
 #define DHT_SHARE_FETCH_LIST_H
 
+#include <sys/stat.h>
+
 #include "share/peers/neighbours.h"
 
 struct dht_hash;
@@ -60,5 +62,9 @@ struct list_conf {
 
 /* Fetches the list's files, and prints the result. Returns the exit status. */
 int list_fetch(struct session *s, const struct list_conf *conf);
+
+/* Returns the bytes of an open file that are known to stay in use if it is deleted: all of them if
+ * another program has it open, or else those that it shares with snapshots or reflinks. */
+uint64_t list_bytes_held(int fd, const struct stat *st);
 
 #endif

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -42,8 +43,8 @@ static bool may_be_in_lower_layer(const struct release *r, int fd)
 			       fs.f_type != OVERLAYFS_SUPER_MAGIC));
 }
 
-/* Returns the bytes that reflinks or snapshots hold on to. */
-static uint64_t shared_bytes(int fd)
+/* Returns the bytes of the file's extents that have one of these flags. */
+static uint64_t extent_bytes(int fd, uint32_t flags)
 {
 	union {
 		struct fiemap map;
@@ -58,8 +59,7 @@ static uint64_t shared_bytes(int fd)
 			break;
 		for (size_t i = 0; i < u.map.fm_mapped_extents; i++) {
 			const struct fiemap_extent *e = &u.map.fm_extents[i];
-			/* Of a compressed extent, the size on the disk is not known. */
-			if (e->fe_flags & (FIEMAP_EXTENT_SHARED | FIEMAP_EXTENT_ENCODED))
+			if (e->fe_flags & flags)
 				bytes += e->fe_length;
 			u.map.fm_start = e->fe_logical + e->fe_length;
 		}
@@ -75,10 +75,20 @@ uint64_t list_freed_by(const struct release *r, const char *path)
 	if (fd < 0)
 		return 0;
 	uint64_t bytes = (uint64_t)st.st_blocks * 512, kept = bytes;
+	/* Of a compressed extent, the size on the disk is not known. */
 	if (st.st_nlink == 1 && is_only_ours(fd) && !may_be_in_lower_layer(r, fd))
-		kept = shared_bytes(fd);
+		kept = extent_bytes(fd, FIEMAP_EXTENT_SHARED | FIEMAP_EXTENT_ENCODED);
 	close(fd);
 	return bytes > kept ? bytes - kept : 0;
+}
+
+uint64_t list_bytes_held(int fd, const struct stat *st)
+{
+	uint64_t bytes = (uint64_t)st->st_blocks * 512;
+
+	if (!is_only_ours(fd) && errno == EAGAIN && beneath_kind(fd) == BENEATH_LOCAL)
+		return bytes;
+	return MIN(bytes, extent_bytes(fd, FIEMAP_EXTENT_SHARED));
 }
 
 /* ---- What is needed ---- */

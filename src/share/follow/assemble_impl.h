@@ -91,7 +91,8 @@ void assemble_drop_copies(const struct store *s);
  * arrived already. Returns how many it has deleted. Sets the error if the files cannot fit. */
 size_t assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had);
 
-/* For a disk that has refused what seemed to fit: deletes one release. Returns whether it has. */
+/* For a disk that has refused what seemed to fit: deletes one release, if that helps. Returns
+ * whether it has. */
 bool assemble_delete_one(const struct assemble_conf *conf, uint64_t arriving);
 
 #endif

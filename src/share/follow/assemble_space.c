@@ -13,9 +13,10 @@
 #include "sys/clock.h"
 #include "tools/common/text.h"
 
-#define FREEING_MS 3000
-#define LOOK_MS    20
-#define BLOCK_MAX  4096 /* network file systems report blocks that small files do not fill */
+#define FREEING_MS  3000
+#define LOOK_MS     100
+#define ALIASES_MAX 100  /* as many as the history has releases */
+#define BLOCK_MAX   4096 /* network file systems report blocks that small files do not fill */
 
 /* ---- The disk ---- */
 
@@ -33,6 +34,13 @@ static struct keep_space space_of(const struct store *s, uint64_t min_free, uint
 		.free = (uint64_t)(geteuid() == 0 && !min_free ? fs.f_bfree : fs.f_bavail) *
 	                fs.f_frsize,
 		.reserve = percent ? size / 100 * percent : min_free};
+}
+
+/* Btrfs shows the space of a deleted file only after its next commit, which may be 30 s away. */
+static struct keep_space settled_space(const struct store *s, uint64_t min_free)
+{
+	(void)syncfs(s->releases);
+	return space_of(s, min_free, &(uint64_t){0});
 }
 
 bool assemble_lacks_reserve(const struct store *s, uint64_t min_free)
@@ -70,8 +78,11 @@ static uint64_t bytes_of_new(const struct sums *sums, const bool *is_linked, uin
 
 struct kept {
 	const struct store *store;
+	struct keep_rules rules;
 	struct keep_release *releases; /* in the order in which they go */
 	size_t count, may_go;
+	bool is_weighed;
+	uint64_t held; /* the sum for those that may go */
 };
 
 /* The caller frees `releases`. */
@@ -79,15 +90,15 @@ static struct kept find_kept(const struct assemble_conf *conf, uint64_t arriving
 {
 	const struct store *s = conf->store;
 	const struct store_name current = store_current(s, &(struct store_name){0});
-	const struct keep_rules rules = {&s->worked, current.list, arriving, conf->former};
 	struct store_name *names;
 	size_t count = store_list(s, STORE_WHOLE, &names);
-	struct kept k = {s, .releases = calloc(count + 1, sizeof(*k.releases))};
+	struct kept k = {s, {&s->worked, current.list, arriving, conf->former},
+		.releases = calloc(count + 1, sizeof(*k.releases))};
 
 	for (; k.releases && k.count < count; k.count++)
 		k.releases[k.count] = (struct keep_release){
 			names[k.count].list, .sequence = names[k.count].sequence};
-	k.may_go = k.releases ? keep_sort(&rules, k.releases, k.count) : 0;
+	k.may_go = k.releases ? keep_sort(&k.rules, k.releases, k.count) : 0;
 	free(names);
 	return k;
 }
@@ -95,35 +106,83 @@ static struct kept find_kept(const struct assemble_conf *conf, uint64_t arriving
 struct weighing {
 	struct sums sums;
 	struct links links;
-	uint64_t bytes;
+	struct keep_release *release;
 };
 
-/* A file comes free with the last of its names. */
+static uint64_t held_bytes(const struct walk_entry *e)
+{
+	struct stat st;
+	int fd = S_ISREG(e->st.st_mode) ? beneath_open_file(e->folder, e->name, &st) : -1;
+
+	if (fd < 0)
+		return 0;
+	uint64_t bytes = list_bytes_held(fd, &e->st);
+	close(fd);
+	return bytes;
+}
+
+/* A file comes free with the last of its names, unless something else holds it. */
 static void weigh_entry(void *arg, const struct walk_entry *e)
 {
 	struct weighing *w = arg;
 
 	if (!assemble_listed(&w->sums, e, &(struct sums_entry){0}))
 		return;
-	if (S_ISDIR(e->st.st_mode) || links_count(&w->links, &e->st) == e->st.st_nlink)
-		w->bytes += (uint64_t)e->st.st_blocks * 512;
+	if (!S_ISDIR(e->st.st_mode) && links_count(&w->links, &e->st) != e->st.st_nlink)
+		return;
+	uint64_t held = held_bytes(e);
+	w->release->held += held;
+	w->release->bytes += (uint64_t)e->st.st_blocks * 512 - held;
 }
 
-static void weigh(struct kept *k)
+static void weigh_in_order(struct kept *k)
 {
 	struct weighing w = {0};
 
+	k->is_weighed = true;
+	k->held = 0;
 	for (struct keep_release *r = k->releases; r < k->releases + k->may_go; r++) {
 		const struct store_name name = store_name_for(r->sequence, r->list);
-		w.bytes = 0;
+		w.release = r;
+		r->bytes = r->held = 0;
 		if (assemble_read_list(k->store, store_mark(&name, STORE_WHOLE).text, &w.sums,
 			    &(struct fault){0}) == 0)
 			(void)walk_folder(&(struct walk){weigh_entry, .arg = &w},
 				k->store->releases, name.text);
-		r->bytes = w.bytes;
+		k->held += r->held;
 		sums_free(&w.sums);
 	}
 	links_fini(&w.links);
+}
+
+/* A file may be open only for a moment, as in dht share, so this waits a little. What stays held
+ * changes the order, and the order decides to which release a shared file counts. */
+static void weigh(struct kept *k)
+{
+	uint64_t end_ms = clock_ms() + FREEING_MS;
+
+	for (weigh_in_order(k); k->held > 0 && clock_ms() < end_ms; weigh_in_order(k))
+		poll(NULL, 0, LOOK_MS);
+	if (k->held == 0)
+		return;
+	keep_sort(&k->rules, k->releases, k->count);
+	weigh_in_order(k);
+}
+
+/* An alias stays as long as its folder, because a program may have read it from `current`. */
+static void remove_aliases(const struct store *s)
+{
+	const struct store_name current = store_current(s, &(struct store_name){0});
+	struct store_name *names;
+
+	for (size_t i = store_list(s, STORE_ALIAS, &names); i-- > 0;) {
+		bool has_lost_folder = faccessat(s->releases, names[i].text, F_OK, 0) != 0 &&
+		                       errno == ENOENT;
+		bool is_surplus = i >= ALIASES_MAX && strcmp(names[i].text, current.text) != 0;
+		if (has_lost_folder || is_surplus)
+			unlinkat(s->releases, names[i].text, 0);
+	}
+	free(names);
 }
 
 /* What others have written stays, in a folder without a mark. */
@@ -146,6 +205,7 @@ static void delete_leaving(const struct store *s, struct fault *f)
 	}
 	free(names);
 	assemble_drop_copies(s);
+	remove_aliases(s);
 }
 
 /* Deletes the first `count` releases. Returns how many of them are no longer whole. If they were
@@ -168,7 +228,7 @@ static size_t delete_first(const struct kept *k, size_t count, struct fault *f)
 	}
 	delete_leaving(k->store, f);
 	for (uint64_t end_ms = clock_ms() + FREEING_MS; clock_ms() < end_ms; poll(NULL, 0, LOOK_MS))
-		if (space_of(k->store, 0, &(uint64_t){0}).free >= expected)
+		if (!k->is_weighed || settled_space(k->store, 0).free >= expected)
 			break;
 	return marked;
 }
@@ -178,14 +238,17 @@ static size_t delete_first(const struct kept *k, size_t count, struct fault *f)
 static void refuse(struct assembly *a, const struct keep_space *space, const struct kept *k)
 {
 	char needed[TEXT_DURATION_MAX], room[TEXT_DURATION_MAX], reserve[TEXT_DURATION_MAX];
+	char hint[TEXT_DURATION_MAX + 60] = "";
 	uint64_t most = space->free;
 
 	for (size_t i = 0; i < k->may_go; i++)
 		most += k->releases[i].bytes;
+	text_bytes(k->held, hint);
+	strcat(hint, " of old releases are open in a program, or in a snapshot");
 	text_bytes(space->needed, needed);
 	text_bytes(most, room);
 	text_bytes(space->reserve, reserve);
-	fault_set(a->fault, EXIT_FAILED, "noRoom", NULL,
+	fault_set(a->fault, EXIT_FAILED, "noRoom", k->held ? hint : NULL,
 		"cannot write to %s: %s: the release needs %s, and at most %s can be free%s%s",
 		k->store->path, strerror(ENOSPC), needed, room,
 		space->reserve ? ", of which --min-free keeps " : "",
@@ -204,6 +267,7 @@ size_t assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t ha
 	space.needed = all > had ? all - had : 0;
 	if (keep_make_room(&space, NULL, 0, &count))
 		return 0;
+	space.free = settled_space(s, a->conf->min_free).free;
 	struct kept k = find_kept(a->conf, a->name.list);
 	weigh(&k);
 	if (keep_make_room(&space, k.releases, k.may_go, &count))
@@ -218,22 +282,11 @@ bool assemble_delete_one(const struct assemble_conf *conf, uint64_t arriving)
 {
 	struct kept k = find_kept(conf, arriving);
 
-	k.may_go = k.may_go > 0;
 	weigh(&k);
-	bool has = delete_first(&k, k.may_go, &(struct fault){0}) > 0;
+	bool helps = k.may_go > 0 && keep_is_worth_deleting(&k.releases[0]);
+	bool has = helps && delete_first(&k, 1, &(struct fault){0}) > 0;
 	free(k.releases);
 	return has;
-}
-
-static void remove_aliases(const struct store *s)
-{
-	const struct store_name current = store_current(s, &(struct store_name){0});
-	struct store_name *names;
-
-	for (size_t i = store_list(s, STORE_ALIAS, &names); i-- > 0;)
-		if (strcmp(names[i].text, current.text) != 0)
-			unlinkat(s->releases, names[i].text, 0);
-	free(names);
 }
 
 void assemble_clean(const struct assemble_conf *conf, struct fault *f)
@@ -244,10 +297,12 @@ void assemble_clean(const struct assemble_conf *conf, struct fault *f)
 		assemble_fault(s, "", errno, f);
 		return;
 	}
-	remove_aliases(s);
 	assemble_drop_arrivals(s, NULL);
 	assemble_check_private(conf);
 	struct kept k = find_kept(conf, 0);
+	/* What --keep frees may be enough for the reserve, so then wait for that space. */
+	if (assemble_lacks_reserve(s, conf->min_free))
+		weigh_in_order(&k);
 	delete_first(&k, keep_surplus(k.releases, k.count, k.may_go, conf->keep), f);
 	free(k.releases);
 	while (assemble_lacks_reserve(s, conf->min_free) && assemble_delete_one(conf, 0))

@@ -47,10 +47,17 @@ static size_t worth_of(const struct keep_rules *rules, uint64_t list)
 	return at == 0 ? SPARED : rules->worked->count - at;
 }
 
+static bool goes_late(const struct keep_release *r)
+{
+	return r->worth == SPARED || r->held > 0;
+}
+
 static int by_worth(const void *a, const void *b)
 {
 	const struct keep_release *x = a, *y = b;
 
+	if (goes_late(x) != goes_late(y))
+		return goes_late(x) ? 1 : -1;
 	if (x->worth != y->worth)
 		return x->worth < y->worth ? -1 : 1;
 	return (x->sequence > y->sequence) - (x->sequence < y->sequence);
@@ -104,4 +111,9 @@ bool keep_make_room(const struct keep_space *space, const struct keep_release *r
 			return false;
 		}
 	return true;
+}
+
+bool keep_is_worth_deleting(const struct keep_release *r)
+{
+	return r->bytes >= r->held;
 }

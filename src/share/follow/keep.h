@@ -8,6 +8,7 @@
  *
  * The others go in this order: first those that have never worked here, or that a rollback has
  * left, by their numbers; then those that have worked, from the earliest. No clock is involved.
+ * For space, those of which a program or a snapshot holds a part come after all others.
  */
 #ifndef DHT_SHARE_FOLLOW_KEEP_H
 #define DHT_SHARE_FOLLOW_KEEP_H
@@ -42,6 +43,7 @@ struct keep_release {
 	uint64_t list;
 	uint32_t sequence;
 	uint64_t bytes; /* that come free if it is deleted after those that are sorted before it */
+	uint64_t held;  /* bytes that would stay in use: in open files, or in snapshots */
 	size_t worth;   /* for keep_sort() */
 };
 
@@ -66,5 +68,9 @@ size_t keep_surplus(const struct keep_release *releases, size_t count, size_t ma
 /* For space: as few as make room. Returns false if even all of them do not. */
 bool keep_make_room(const struct keep_space *space, const struct keep_release *releases,
 	size_t may_go, size_t *to_delete);
+
+/* For when it is not known how much space is needed: whether deleting this release frees more than
+ * stays in use. */
+bool keep_is_worth_deleting(const struct keep_release *r);
 
 #endif

@@ -277,14 +277,14 @@ void upload_update(struct upload *u, const struct line_status *status)
 
 void upload_close(struct upload *u)
 {
-	struct uploads *all = u->uploads;
-
-	pthread_mutex_lock(&all->lock);
+	pthread_mutex_lock(&u->uploads->lock);
 	u->is_open = false;
 	u->closed_ms = clock_ms();
 	if (u->status.role != LINE_WHOLE)
 		drop_part(u);
-	pthread_mutex_unlock(&all->lock);
+	else if (!u->is_trusted)
+		beneath_park(u->fd); /* or a follower would take its release for one in use */
+	pthread_mutex_unlock(&u->uploads->lock);
 }
 
 /* ---- Which downstream machine may read ---- */
@@ -426,7 +426,7 @@ static ssize_t reader_read(void *arg, uint64_t at, void *buffer, size_t max)
 		poll(NULL, 0, LAG_MS);
 		return 0;
 	}
-	return n > 0 && is_still_shared(r) ? n : -1;
+	return is_still_shared(r) && n > 0 ? n : -1;
 }
 
 int upload_by_sendfile(const struct http_stream *stream, int socket)
@@ -498,7 +498,7 @@ static unsigned seat(struct reader *r, bool if_idle, uint64_t *total)
 		;
 	if (answer != LINE_SERVE)
 		return codes[answer];
-	if (!r->is_checked && (r->fd = dup(r->file->fd)) < 0)
+	if (!r->is_checked && (r->fd = beneath_unpark(r->file->fd)) < 0)
 		return LINE_HTTP_LATER;
 	*total = r->is_checked ? (uint64_t)r->opened.st_size : r->file->status.total;
 	r->round = r->file->round;

@@ -141,6 +141,25 @@ static void files_on_two_devices_have_two_stamps(void **state)
 	assert_false(stamp_same_contents(&one, &other));
 }
 
+static void a_parked_file_is_not_open_and_can_be_read_again(void **state)
+{
+	char byte;
+
+	(void)state;
+	scratch_write("parked", "p", 0600);
+	int fd = open(scratch_path("parked"), O_RDWR);
+	int other = open(scratch_path("parked"), O_RDONLY);
+	assert_int_equal(beneath_writers(other), BENEATH_WRITTEN);
+	beneath_park(fd);
+	assert_int_equal(beneath_writers(other), BENEATH_COMPLETE);
+	assert_int_equal(unlink(scratch_path("parked")), 0);
+	int again = beneath_unpark(fd);
+	assert_int_equal(pread(again, &byte, 1, 0), 1);
+	close(again);
+	close(other);
+	close(fd);
+}
+
 static void the_kernels_folders_are_known(void **state)
 {
 	int proc = open("/proc", O_RDONLY | O_DIRECTORY),
@@ -181,6 +200,7 @@ static void only_a_local_lease_tells_of_a_writer(void **state)
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_parked_file_is_not_open_and_can_be_read_again),
 		cmocka_unit_test(the_kernels_folders_are_known),
 		cmocka_unit_test(nothing_else_is_opened),
 		cmocka_unit_test(nor_without_openat2),

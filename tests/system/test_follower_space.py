@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""A follower deletes old releases only if that frees space, and their paths last as they do."""
+import os
+import shutil
+
+import lab
+import mounts
+import seeded
+from channels import ChannelsTest, Node
+
+MB = 1 << 20
+
+
+class SpaceTest(ChannelsTest):
+    def publish(self, *sizes, waits=True):
+        """A release for each size, in megabytes."""
+        for size in sizes:
+            files = {"weights": seeded.data(size * MB), "words": seeded.data(9)}
+            self.origin.publish(*(self.WAIT if waits else ()), files=files)
+
+    def restart(self, node, *options):
+        """Lets a new follower do its cleaning."""
+        node.follower.end()
+        self.ends(node.follow("--once", *options).follower)
+
+
+class OpenFiles(SpaceTest):
+    def open(self, node, name):
+        file = open(node.current / name, "rb")
+        self.addCleanup(file.close)
+        return file
+
+    def test_nothing_is_deleted_until_the_program_lets_go(self):
+        node = self.small_disk("7m")
+        self.row(node.follow())
+        self.publish(3)
+        weights = self.open(node, "weights")
+        self.publish(3)
+        self.publish(3, waits=False)
+        self.row(node, "3.0 MiB of old releases are open", state="failed")
+        self.assertLessEqual({1, 2}, set(node.releases()))
+        weights.close()
+        self.row(node, state="complete", sequence=3)
+
+    def test_another_release_goes_first(self):
+        node = self.small_disk("7m")
+        self.row(node.follow("--keep", 4))
+        self.publish(2)
+        self.open(node, "weights")
+        self.publish(2, 2, 2)
+        self.assertEqual(node.releases(), [1, 3, 4])
+
+    def test_a_small_open_file_does_not_block_a_release(self):
+        node = self.small_disk("7m")
+        self.row(node.follow())
+        self.publish(3)
+        self.open(node, "words")
+        self.publish(3, 3)
+        self.assertEqual(node.releases(), [2, 3])
+
+    def test_the_reserve_costs_no_release_that_is_open(self):
+        node = self.small_disk("7m")
+        self.row(node.follow("--keep", 3))
+        self.publish(2)
+        self.open(node, "weights")
+        self.publish(2, 2)
+        self.restart(node, "--keep", 3, "--min-free", "4M")
+        self.assertEqual(node.releases(), [1, 3])
+
+
+class Btrfs(SpaceTest):
+    """Four releases of 8 MB, and 4 MB free beside the reserve."""
+
+    def setUp(self):
+        super().setUp()
+        image = mounts.image(self, "btrfs", "256M")
+        self.node = node = Node(self)
+        mounts.attach(self, image, node.folder)
+        self.row(node.follow("--keep", 5))
+        self.publish(8, 8, 8, 8)
+        node.follower.end()
+        mounts.run("sync", "-f", node.folder)
+        self.reserve = shutil.disk_usage(node.folder).free - 4 * MB
+
+    def follow(self):
+        self.row(self.node.follow("--keep", 5, "--min-free", self.reserve), state="complete")
+
+    def test_one_release_makes_room_for_one(self):
+        self.follow()
+        self.publish(8)
+        self.assertEqual(self.node.releases(), [2, 3, 4, 5])
+
+    def test_space_that_has_just_been_freed_counts(self):
+        self.restart(self.node, "--keep", 3, "--min-free", self.reserve + 8 * MB)
+        self.assertEqual(self.node.releases(), [2, 3, 4])
+        self.node.service.end()  # it holds a new file until a second after that is deleted
+        self.restart(self.node, "--keep", 2)
+        self.node.serve()
+        self.follow()
+        self.publish(16)
+        self.assertEqual(self.node.releases(), [3, 4, 5])
+
+    def test_nothing_is_deleted_that_a_snapshot_has(self):
+        folder = self.node.folder
+        mounts.run("btrfs", "subvolume", "snapshot", folder, folder / ".snapshot")
+        self.follow()
+        self.publish(8, waits=False)
+        self.row(self.node, "in a snapshot", state="failed")
+        self.assertLessEqual({1, 2, 3, 4}, set(self.node.releases()))
+
+
+class Paths(SpaceTest):
+    def test_the_path_of_a_rollback_lasts_as_long_as_its_files(self):
+        (node,) = self.followers(1)
+        self.publish(0, 0)
+        self.origin.publish("--rollback", *self.WAIT)
+        path = node.folder / os.readlink(node.current)
+        words = (path / "words").read_bytes()
+        self.publish(0)
+        self.assertEqual((path / "words").read_bytes(), words)
+        self.publish(0)
+        self.assertFalse(os.path.lexists(path))
+
+    def test_the_last_hundred_stay(self):
+        (node,) = self.followers(1)
+        self.publish(0)
+        folder = node.current.resolve()
+        for number in range(2, 104):
+            folder.with_name(f"{number}{folder.name[1:]}").symlink_to(folder.name)
+        self.restart(node)
+        self.assertEqual(node.releases(), [1, *range(4, 104)])
+
+
+lab.main()
