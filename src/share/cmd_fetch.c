@@ -216,7 +216,7 @@ static json_t *cell_providers(const json_t *row, const char *key)
 }
 
 static const struct column columns[] = {
-	{.key = "file", .title = "FILE"},
+	{.key = "file", .title = "FILE", .is_local_path = true},
 	{.key = "bytes", .title = "SIZE", .right = true, .only = OUTPUT_TABLE, .value = cell_bytes},
 	{.key = "providers", .title = "FROM", .only = OUTPUT_TABLE, .value = cell_providers},
 	{0},

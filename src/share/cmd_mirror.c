@@ -50,7 +50,7 @@ static const struct opt options[] = {
 
 static const struct column columns[] = {
 	{.key = "result", .title = "RESULT"},
-	{.key = "file", .title = "FILE", .cut = CUT_START},
+	{.key = "file", .title = "FILE", .cut = CUT_START, .is_local_path = true},
 	{0},
 };
 

@@ -247,6 +247,15 @@ class Progress(ProgressTest):
                       plain.server_address[0])
         self.assertEqual(("not asked" in run.stdout, len(liar.requests)), (True, asked))
 
+    def test_a_machine_cannot_send_control_characters_into_a_pipe(self):
+        odd = {"state": "failed", "reason": "\033[2J\b\u009b\rx", "zone": "\033c", "source": "\a"}
+        ip, port = self.web(lambda r: r.reply(200, json.dumps(odd).encode())).server_address
+        lab.dht("-S", self.server.address, "put", self.hash, "--ip", ip, "--port", port)
+        for form in ("plain", "table"):
+            text = self.progress(form=form).stdout
+            self.assertIn("?[2J????x", text)
+            self.assertTrue(text.replace("\n", "").isprintable(), text)
+
     def test_bad_requests(self):
         machine, other = Peer(self), self.web(lambda r: r.reply(404))
         for body in ("", "[", '{"state": "happy"}', '{"state": "failed", "bytes": -1}'):

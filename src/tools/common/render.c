@@ -112,13 +112,14 @@ static json_t *value_of(const struct column *c, const json_t *row)
 }
 
 /* Adds a cell, with control characters replaced. `escape` is its colour sequence, or "". */
-static void add_cell(struct renderer *r, const char *text, const char *escape)
+static void add_cell(
+	struct renderer *r, const struct column *c, const char *text, const char *escape)
 {
 	char *clean = strdup(text);
 	json_t *cell = NULL;
 
 	if (clean) {
-		text_clean(clean, r->terminal);
+		text_clean(clean, r->terminal || !c->is_local_path);
 		cell = *escape ? json_sprintf("%s%s\033[0m", escape, clean)
 		               : json_string_nocheck(clean);
 	}
@@ -143,7 +144,7 @@ static void add_value(struct renderer *r, const struct column *c, const json_t *
 		text = json_is_true(value) ? "yes" : "no";
 	else if (json_is_string(value))
 		text = json_string_value(value);
-	add_cell(r, text, r->colour && c->tone ? escapes[c->tone(text)] : "");
+	add_cell(r, c, text, r->colour && c->tone ? escapes[c->tone(text)] : "");
 }
 
 /* Prints the row at once if the output is plain, which needs no column widths. */
@@ -280,7 +281,7 @@ int render_event(struct console *c, const struct column *columns, json_t *event)
 
 static void add_line(struct renderer *r, const struct column *c, const json_t *value)
 {
-	add_cell(r, c->title && r->output == OUTPUT_TABLE ? c->title : c->key, "");
+	add_cell(r, c, c->title && r->output == OUTPUT_TABLE ? c->title : c->key, "");
 	add_value(r, c, value);
 	end_row(r, "=");
 }

@@ -39,6 +39,11 @@ struct column {
 	enum cut cut;      /* what may be left out where a terminal is too narrow */
 	enum output only;  /* show only in OUTPUT_TABLE or only in OUTPUT_PLAIN */
 
+	/* The name of a local file, which a script may open. So in a pipe it keeps all control
+	 * characters but line ends. Any other text may come from another machine, and keeps none.
+	 */
+	bool is_local_path;
+
 	/* Formats the field for display (cells.h), and returns NULL to treat it as missing. If this
 	 * pointer is NULL, the field is shown as it is. */
 	json_t *(*value)(const json_t *row, const char *key);

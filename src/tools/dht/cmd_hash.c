@@ -50,7 +50,8 @@ static json_t *line_of(const json_t *row, const char *key)
 
 static int show_files(struct session *s, const struct files *files, int status)
 {
-	static const struct column columns[] = {{.key = "file", .value = line_of}, {0}};
+	static const struct column columns[] = {
+		{.key = "file", .value = line_of, .is_local_path = true}, {0}};
 	struct renderer r;
 
 	render_start(&r, &s->console, columns, "results");

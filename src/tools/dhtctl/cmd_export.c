@@ -114,7 +114,7 @@ static int receive(struct exporting *x, struct fault *f)
 static int show_exported_file(const struct exporting *x, const char *name)
 {
 	static const struct column columns[] = {
-		{.key = "file"}, {.key = "format"}, {.key = "records"}, {0}};
+		{.key = "file", .is_local_path = true}, {.key = "format"}, {.key = "records"}, {0}};
 
 	return render_sheet(&x->admin->console, columns,
 		json_pack("{s:o, s:s, s:I}", "file", render_text(&x->admin->console, name),

@@ -182,7 +182,7 @@ static void a_terminal_has_colours(void **state)
 
 static int show_bytes(struct console *c)
 {
-	static const struct column name[] = {{.key = "name"}, {0}};
+	static const struct column name[] = {{.key = "name", .is_local_path = true}, {0}};
 
 	return render_event(
 		c, name, json_pack("{s:o}", "name", render_text(c, "a\xff\xc3\xa9\n\033")));
@@ -194,6 +194,20 @@ static void names_may_have_any_bytes(void **state)
 	(void)state;
 	assert_shown(OUTPUT_PLAIN, show_bytes, 0, "a\xff\xc3\xa9?\033\n");
 	assert_shown(OUTPUT_JSON, show_bytes, 0, "{\"name\":\"a?\xc3\xa9\\n\\u001B\"}\n");
+}
+
+static int show_foreign_text(struct console *c)
+{
+	static const struct column why[] = {{.key = "why"}, {0}};
+
+	return render_event(c, why, json_pack("{s:s}", "why", "a\033[2J\b\t\xc2\x9b\xc3\xa9"));
+}
+
+/* A pipe often ends at a terminal, or in the log of a CI job. */
+static void other_text_has_no_controls_in_a_pipe_either(void **state)
+{
+	(void)state;
+	assert_shown(OUTPUT_PLAIN, show_foreign_text, 0, "a?[2J????\xc3\xa9\n");
 }
 
 static int show_no_document(struct console *c)
@@ -273,6 +287,7 @@ UNIT_MAIN()
 		cmocka_unit_test(without_a_row_there_is_no_head),
 		cmocka_unit_test(a_terminal_has_colours),
 		cmocka_unit_test(names_may_have_any_bytes),
+		cmocka_unit_test(other_text_has_no_controls_in_a_pipe_either),
 		cmocka_unit_test(nothing_is_no_memory),
 		cmocka_unit_test(a_full_disk_is_told),
 	};
