@@ -10,7 +10,7 @@ groups='ci core hunt sharing system packages builds containers'
 stages_of() {
 	case $1 in
 	all) for group in $groups; do stages_of "$group"; done ;;
-	ci) echo gate scenarios lint asan clang rules batches smoke ;;
+	ci) echo gate scenarios lint asan clang rules batches smoke compare ;;
 	core) echo sim mutants model seeds ;;
 	hunt) echo fuzz tsan asan_system timing coverage ;;
 	sharing) echo batches_long rollouts upgrade channels followers others browser demo ;;
@@ -282,12 +282,28 @@ do_days() {
 
 # Builds an earlier release into DHT_OLD_DEBS: old_packages VERSION COMMIT
 # Without git's history, its test is skipped.
+# It leaves out the package with the static library, which would double the time.
 old_packages() {
 	git cat-file -e "$2" 2>/dev/null || return 0
 	mkdir -p "$DHT_OLD_DEBS/$1" && git archive "$2" | tar -x -C "$DHT_OLD_DEBS/$1" &&
 		step "the packages of $1" env -C "$DHT_OLD_DEBS/$1" \
-			DEB_BUILD_OPTIONS='nocheck noautodbgsym noopt' \
+			DEB_BUILD_OPTIONS='nocheck noautodbgsym noopt' DEB_CFLAGS_APPEND=-g0 \
+			enable_static=no DH_OPTIONS=-Nlibdht-dev \
 			dpkg-buildpackage -b -us -uc -j"$jobs"
+}
+
+# The same day of a user with the last release and with this build; see tests/boot/differences.
+do_compare() {
+	set -- 0.6.0 e8966341
+	say "what differs from the release $1"
+	if ! git cat-file -e "$2" 2>/dev/null; then
+		echo "SKIP: compare: git has no commit $2 here"
+		return
+	fi
+	install boot compare && packages || return
+	export DHT_OLD_DEBS="$out/deb-last"
+	old_packages "$@" && boot_tests test_last_release
+	unset DHT_OLD_DEBS
 }
 
 do_fleet() {

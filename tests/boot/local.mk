@@ -6,6 +6,7 @@ EXTRA_DIST += \
 	tests/boot/containerfile.py \
 	tests/boot/days.py \
 	tests/boot/debian.py \
+	tests/boot/differences \
 	tests/boot/flaws.py \
 	tests/boot/freeze.py \
 	tests/boot/images.py \
@@ -13,6 +14,7 @@ EXTRA_DIST += \
 	tests/boot/load.py \
 	tests/boot/manual.py \
 	tests/boot/namespaces.py \
+	tests/boot/origins.py \
 	tests/boot/packages.py \
 	tests/boot/swarm.py \
 	tests/boot/terminal.py \
@@ -27,6 +29,7 @@ EXTRA_DIST += \
 	tests/boot/test_follower_unit.py \
 	tests/boot/test_follower_upgrade.py \
 	tests/boot/test_image.py \
+	tests/boot/test_last_release.py \
 	tests/boot/test_load_balancer.py \
 	tests/boot/test_manual.py \
 	tests/boot/test_package.py \
@@ -42,4 +45,5 @@ EXTRA_DIST += \
 	tests/boot/test_tutorial.py \
 	tests/boot/test_upgrade.py \
 	tests/boot/test_watchdog.py \
-	tests/boot/torrent_session.py
+	tests/boot/torrent_session.py \
+	tests/boot/user_day.py

@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Compares this build with the last release: the same day (user_day.py) runs on both, and on a
+machine that is upgraded at noon. Each difference must be in the file `differences`.
+
+DHT_DEBS is the folder of this build's .deb files, and DHT_OLD_DEBS that of the last release's.
+"""
+import contextlib
+import os
+import pathlib
+import re
+import unittest
+
+import days
+import origins
+import test_boot
+import user_day
+
+HERE = pathlib.Path(__file__).resolve().parent
+OLD_DEBS = pathlib.Path(os.environ.get("DHT_OLD_DEBS") or "/nonexistent")
+PACKAGES = ("dht", "dht-client", "dht-share", "libdht0")
+UPGRADED = "upgraded: "
+
+
+def debs_in(folder):
+    return [path for name in PACKAGES for path in folder.glob(f"{name}_*.deb")]
+
+
+def observe(first, second):
+    """A day that begins with the first packages, and gets the second at noon."""
+    with contextlib.ExitStack() as stack:
+        day = user_day.Day(stack.callback)
+        day.morning(first)
+        day.noon(second)
+        if first == second:
+            day.evening()
+        return day.seen
+
+
+def compare(old, new, keys):
+    return [f"{key}: {old.get(key, '(none)')} -> {new.get(key, '(none)')}" for key in sorted(keys)
+            if old.get(key) != new.get(key)]
+
+
+def differences(old, new, upgraded):
+    """A line for each. The upgraded machine gets one only where it is like neither of the two."""
+    keys = {key for key in {*old, *upgraded} if key.startswith(("release 2: ", "rollback: "))}
+    odd = {key for key in keys if upgraded.get(key) != new.get(key)}
+    return compare(old, new, {*old, *new}) + [UPGRADED + row for row in compare(old, upgraded, odd)]
+
+
+def read_list(text):
+    """Returns {pattern: the words of NEWS above it}."""
+    found, quote = {}, None
+    for line in text.splitlines():
+        if line.startswith("NEWS: "):
+            quote = line.removeprefix("NEWS: ")
+        elif line.strip() and not line.startswith("#"):
+            found[line.strip()] = quote
+    return found
+
+
+def matches(pattern, line):
+    return re.fullmatch(".*".join(map(re.escape, pattern.split("*"))), line)
+
+
+def judge(lines, listed, news):
+    """Returns what is wrong. news: what NEWS has about the time since the last release."""
+    wrong = [f"not listed: {line}" for line in lines
+             if not any(matches(pattern, line) for pattern in listed)]
+    for pattern, quote in listed.items():
+        if not any(matches(pattern, line) for line in lines):
+            wrong.append(f"listed, but no difference: {pattern}")
+        if not quote or " ".join(quote.split()) not in " ".join(news.split()):
+            wrong.append(f"listed, but NEWS does not say \"{quote}\": {pattern}")
+    return wrong
+
+
+class Rules(unittest.TestCase):
+    def test_a_difference_needs_a_line_of_the_list_and_that_needs_news(self):
+        listed = read_list("# a comment\nNEWS: keys are 0640\n\t* key: mode: 600 -> 640\n")
+        found, news = ["release 1: key: mode: 600 -> 640"], "* Now keys\n  are 0640."
+        self.assertEqual(judge(found, listed, news), [])
+        for lines, text in (([*found, "other"], news), ([], news), (found, "Nothing.")):
+            self.assertEqual(len(judge(lines, listed, text)), 1)
+
+    def test_an_upgrade_may_differ_from_a_new_installation(self):
+        key = "release 2: x"
+        self.assertEqual(differences({key: 1}, {key: 2}, {key: 2}), [f"{key}: 1 -> 2"])
+        self.assertEqual(differences({key: 1}, {key: 1}, {}), [f"upgraded: {key}: 1 -> (none)"])
+
+
+class TheDay(unittest.TestCase):
+    def test_each_difference_is_in_news(self):
+        old, new = debs_in(OLD_DEBS), debs_in(test_boot.DEBS)
+        seen = days.at_once(lambda debs: observe(*debs), ((old, old), (new, new), (old, new)))
+        lines = differences(*seen)
+        print(f"{len(seen[1])} observations, {len(lines)} differences", *lines, sep="\n\t")
+        version = old[0].name.split("_")[1]
+        news = (HERE.parents[1] / "NEWS").read_text().partition(f"dht {version}\n")[0]
+        wrong = judge(lines, read_list((HERE / "differences").read_text()), news)
+        if wrong:
+            self.fail("\n".join(["see tests/boot/differences", *wrong]))
+
+
+if __name__ == "__main__":
+    if not debs_in(OLD_DEBS) or not origins.NGINX:
+        print("SKIP: it needs nginx, and the last release's packages in DHT_OLD_DEBS")
+        raise SystemExit(77)
+    days.main()
