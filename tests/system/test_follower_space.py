@@ -121,6 +121,17 @@ class Paths(SpaceTest):
         self.publish(0)
         self.assertFalse(os.path.lexists(path))
 
+    def test_an_alias_that_is_right_is_not_made_anew(self):
+        (node,) = self.followers(1)
+        self.publish(0)
+        folder = node.current.resolve()
+        self.publish(0)
+        alias = folder.with_name(f"3{folder.name[1:]}")
+        alias.symlink_to(folder.name)
+        os.utime(alias, (1, 1), follow_symlinks=False)
+        self.origin.publish("--rollback", *self.WAIT)
+        self.assertEqual((node.sequence(), alias.lstat().st_mtime), (3, 1))
+
     def test_the_last_hundred_stay(self):
         (node,) = self.followers(1)
         self.publish(0)

@@ -242,7 +242,8 @@ int store_switch(struct store *s, const struct store_name *name, const struct st
 
 	if (check_link(s, f) != 0)
 		return f->status;
-	if (strcmp(name->text, folder->text) != 0) {
+	bool has_alias = strcmp(read_link(s->releases, name->text, "").text, folder->text) == 0;
+	if (strcmp(name->text, folder->text) != 0 && !has_alias) {
 		unlinkat(s->releases, name->text, 0);
 		if (symlinkat(folder->text, s->releases, name->text) != 0)
 			return write_fault(s->path, errno, f);
