@@ -107,8 +107,18 @@ class Followers(test_local_users.Fleet):
                                  (text, "--run" in options))
         own.put(DROP_IN.replace("channel", "override"),
                 "[Service]\nExecStart=\nExecStart=dht follow a b \\\n  --run true\n")
+        own.type(*follow, folder)
+        own.type(UPGRADE)
+        self.assertFalse(own.path(SANDBOX).exists())
+        old = as_in_0_5(own.path(DROP_IN).read_text(), folder.replace('"', r'\"'))
+        own.put(DROP_IN, old)
         own.type(UPGRADE)
         self.assertTrue(own.path(SANDBOX).exists())
+        # After a downgrade, the service is set up anew without a command.
+        own.path(DROP_IN.replace("channel", "override")).unlink()
+        own.put(DROP_IN, old)
+        own.type(UPGRADE)
+        self.assertFalse(own.path(SANDBOX).exists())
 
     def test_a_setup_that_broke_off_between_its_two_files_is_finished(self):
         own = self.pair()

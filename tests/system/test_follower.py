@@ -360,13 +360,32 @@ class Command(ChannelsTest):
         self.assertEqual(line, b"STATUS=at release 1; release 1: the command ended with status 3")
         self.row(node, "status 3: secret")
 
+    def test_so_does_the_output_of_a_failure_in_a_turn(self):
+        node = Node(self)
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+            systemd.bind(str(self.folder / "notify"))
+            systemd.settimeout(lab.PATIENCE)
+            self.origin.publish(files=self.release(1))
+            node.follow("--run", "[ $DHT_SEQUENCE = 1 ] || { echo secret; exit 3; }",
+                        env={"NOTIFY_SOCKET": systemd.getsockname()})
+            while systemd.recv(1000) != b"STATUS=at release 1":
+                continue
+            write(self.origin.source, self.release(2))
+            self.origin.sign(self.origin.source, "--batch", 1, *self.WAIT)
+            while b"status 3" not in (line := systemd.recv(1000)):
+                continue
+        self.assertEqual(line, b"STATUS=at release 1; release 2: the command ended with status 3")
+
     def test_nothing_of_it_goes_on_when_the_follower_or_its_job_is_killed(self):
         self.origin.publish(files=self.release(1))
-        for victim in ("follower", "job"):
-            node = Node(self).follow("--once", "--run", "sleep 1000 & echo pids $PPID $!; wait")
+        # timeout makes a process group of its own.
+        command = 'timeout 1000 sh -c "echo pids $PPID \\$\\$; exec sleep 1000"; true'
+        for victim, number in (("follower", signal.SIGKILL), ("job", signal.SIGKILL),
+                               ("follower", signal.SIGTERM)):
+            node = Node(self).follow("--once", "--run", command)
             line = next(line for line in node.follower.stderr if line.startswith("pids"))
             job, sleeper = map(int, line.split()[1:])
-            os.kill(job if victim == "job" else node.follower.pid, signal.SIGKILL)
+            os.kill(job if victim == "job" else node.follower.pid, number)
             lab.wait_for(lambda: not is_running(sleeper), f"it ends with the {victim}")
 
     def test_a_server_that_it_starts_can_go_on_printing(self):

@@ -167,9 +167,10 @@ static int fill_folder(struct assembly *a)
 	if (a->fault->status != 0)
 		return a->fault->status;
 	int error = assemble_prune(s, &a->name, &(struct pruner){PRUNE_FINISH, .sums = &a->sums});
-	/* Before the files are closed, so that dht share can go on offering them. */
+	/* Before the files are closed, so that dht share can go on offering them. After an error,
+	 * assemble_seal() tries again, and warns. */
 	if (error == 0)
-		error = assemble_make_copies(a, modes);
+		(void)assemble_make_copies(a, modes);
 	if (error != 0 || assemble_seal(a, began) != 0)
 		return error ? file_fault(a, error) : a->fault->status;
 	if (syncfs(s->releases) != 0 ||

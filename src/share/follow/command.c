@@ -160,7 +160,7 @@ int command_run(const char *text, const struct store *s, struct fault *f)
 	set_variables(&c, s);
 	if (getenv(COMMAND_UNIT_VARIABLE))
 		leave_service_environment();
-	job_guard_group();
+	job_guard_session();
 	int status = run_shell(&c, text);
 	close(c.output[1]);
 	pass_output(&c);

@@ -158,8 +158,8 @@ void follower_update_status(struct follower *follower)
 	if (s->current != 0)
 		snprintf(current, sizeof(current), "at release %u", s->current);
 	/* Any user can read this line, and what a command prints may be secret. */
-	if (s->is_failing && follower_failure(follower) == &follower->command.failure)
-		notify_passing("STATUS=%s; release %u: %.*s", current, s->current,
+	if (s->is_failing && follower_failure(follower) != &follower->files.failure)
+		notify_passing("STATUS=%s; release %u: %.*s", current, failing_release(follower),
 			(int)strcspn(r->reason, ":"), r->reason);
 	else if (*trouble)
 		notify_passing("STATUS=%s; %s", current, trouble);

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/follow/job.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -26,16 +28,37 @@ pid_t job_fork(void)
 	return pid;
 }
 
-static void kill_group(int number)
+/* A job's programs may have process groups of their own, as under timeout(1), and no system call
+ * signals a session. The job's own group comes last. This is safe in a signal handler. */
+static void signal_session(pid_t job, int number)
+{
+	_Alignas(struct dirent64) char entries[4096];
+	int proc = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const struct dirent64 *e;
+
+	for (ssize_t len; (len = getdents64(proc, entries, sizeof(entries))) > 0;)
+		for (ssize_t at = 0; at < len; at += e->d_reclen) {
+			e = (const void *)(entries + at);
+			pid_t pid = (pid_t)strtol(e->d_name, NULL, 10);
+			pid_t group = pid > 0 && getsid(pid) == job ? getpgid(pid) : job;
+			if (group > 1 && group != job)
+				kill(number == SIGKILL ? -group : pid, number);
+		}
+	if (proc >= 0)
+		close(proc);
+	kill(-job, number);
+}
+
+static void kill_session(int number)
 {
 	(void)number;
-	kill(0, SIGKILL);
+	signal_session(getpid(), SIGKILL);
 }
 
 /* A signal that no script sends to its own process group. */
-void job_guard_group(void)
+void job_guard_session(void)
 {
-	signal(SIGRTMAX, kill_group);
+	signal(SIGRTMAX, kill_session);
 	prctl(PR_SET_PDEATHSIG, SIGRTMAX);
 }
 
@@ -74,8 +97,9 @@ uint64_t job_finish(struct job *j, struct fault *f)
 	int status = child_wait(j->pid);
 	uint64_t fingerprint = j->result->fingerprint;
 
+	/* What it has started must not run beside the next try. */
 	if (status != 0)
-		kill(-j->pid, SIGKILL); /* what it has started must not run beside the next try */
+		signal_session(j->pid, SIGKILL);
 	*f = status == 0 ? j->result->fault : (struct fault){0};
 	if (status != 0)
 		fault_set(f, EXIT_FAILED, "system", NULL, "a child process ended with status %d",
@@ -91,10 +115,12 @@ void job_stop(struct job *j, int grace_ms)
 {
 	if (j->pid == 0)
 		return;
-	if (grace_ms > 0 && kill(-j->pid, SIGTERM) == 0)
+	if (grace_ms > 0 && getsid(j->pid) == j->pid) {
+		signal_session(j->pid, SIGTERM);
 		poll(&(struct pollfd){.fd = j->fd, .events = POLLIN}, 1, grace_ms);
-	kill(j->pid, SIGKILL); /* it may not have its process group yet */
-	kill(-j->pid, SIGKILL);
+	}
+	kill(j->pid, SIGKILL); /* it may not have its session yet */
+	signal_session(j->pid, SIGKILL);
 	job_finish(j, &(struct fault){0});
 }
 

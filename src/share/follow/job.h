@@ -45,7 +45,7 @@ void job_reap_orphans(const struct job *const *jobs, size_t count);
 void job_outlast_shutdown(void);
 
 /* For a job: when the follower ends before it, the programs that it has started are killed too. */
-void job_guard_group(void);
+void job_guard_session(void);
 
 /* As fork(), for a child that is killed when its parent ends. */
 pid_t job_fork(void);

@@ -47,17 +47,23 @@ static size_t worth_of(const struct keep_rules *rules, uint64_t list)
 	return at == 0 ? SPARED : rules->worked->count - at;
 }
 
-static bool goes_late(const struct keep_release *r)
+enum rank { RANK_FREE, RANK_PARTLY_HELD, RANK_MOSTLY_HELD, RANK_SPARED };
+
+static enum rank rank_of(const struct keep_release *r)
 {
-	return r->worth == SPARED || r->held > 0;
+	if (r->worth == SPARED)
+		return RANK_SPARED;
+	if (r->held == 0)
+		return RANK_FREE;
+	return keep_is_worth_deleting(r) ? RANK_PARTLY_HELD : RANK_MOSTLY_HELD;
 }
 
 static int by_worth(const void *a, const void *b)
 {
 	const struct keep_release *x = a, *y = b;
 
-	if (goes_late(x) != goes_late(y))
-		return goes_late(x) ? 1 : -1;
+	if (rank_of(x) != rank_of(y))
+		return rank_of(x) < rank_of(y) ? -1 : 1;
 	if (x->worth != y->worth)
 		return x->worth < y->worth ? -1 : 1;
 	return (x->sequence > y->sequence) - (x->sequence < y->sequence);

@@ -8,7 +8,8 @@
  *
  * The others go in this order: first those that have never worked here, or that a rollback has
  * left, by their numbers; then those that have worked, from the earliest. No clock is involved.
- * For space, those of which a program or a snapshot holds a part come after all others.
+ * For space, those of which a program or a snapshot holds a part come after all others, and last
+ * those that are mostly held.
  */
 #ifndef DHT_SHARE_FOLLOW_KEEP_H
 #define DHT_SHARE_FOLLOW_KEEP_H

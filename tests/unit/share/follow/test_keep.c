@@ -64,13 +64,13 @@ static void what_has_failed_or_was_rolled_back_goes_first(void **state)
 static void what_is_held_goes_last_and_what_is_spared_not_at_all(void **state)
 {
 	const struct keep_worked w = {0};
-	struct keep_release r[] = {{'a', 1, .held = 1}, {'b', .sequence = 2}, {'c', 3, .held = 1},
-		{'d', .sequence = 4}, {'e', .sequence = 5}};
+	struct keep_release r[] = {{'a', 1, .held = 1}, {'b', .sequence = 2},
+		{'c', 3, .bytes = 9, .held = 1}, {'d', .sequence = 4}, {'e', .sequence = 5}};
 
 	(void)state;
 	assert_int_equal(keep_sort(&(struct keep_rules){&w, .current = 'b'}, r, 5), 4);
 	for (size_t i = 0; i < 5; i++)
-		assert_int_equal(r[i].list, "deacb"[i]);
+		assert_int_equal(r[i].list, "decab"[i]);
 	assert_true(keep_is_worth_deleting(&(struct keep_release){.bytes = 2, .held = 2}));
 	assert_false(keep_is_worth_deleting(&(struct keep_release){.bytes = 1, .held = 2}));
 }
