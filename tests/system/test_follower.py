@@ -378,8 +378,8 @@ class Command(ChannelsTest):
 
     def test_nothing_of_it_goes_on_when_the_follower_or_its_job_is_killed(self):
         self.origin.publish(files=self.release(1))
-        # timeout makes a process group of its own.
-        command = 'timeout 1000 sh -c "echo pids $PPID \\$\\$; exec sleep 1000"; true'
+        # timeout makes a process group of its own, and setsid a session, as su does.
+        command = 'timeout 1000 setsid -fw sh -c "echo pids $PPID \\$\\$; exec sleep 1000"; true'
         for victim, number in (("follower", signal.SIGKILL), ("job", signal.SIGKILL),
                                ("follower", signal.SIGTERM)):
             node = Node(self).follow("--once", "--run", command)

@@ -28,9 +28,23 @@ pid_t job_fork(void)
 	return pid;
 }
 
-/* A job's programs may have process groups of their own, as under timeout(1), and no system call
- * signals a session. The job's own group comes last. This is safe in a signal handler. */
-static void signal_session(pid_t job, int number)
+/* Returns the parent of the process with this entry in /proc, or 0. */
+static pid_t parent_of(int proc, const char *name)
+{
+	char text[256] = "";
+	int folder = openat(proc, name, O_PATH | O_CLOEXEC);
+	int fd = openat(folder, "stat", O_RDONLY | O_CLOEXEC);
+	/* The line is "PID (NAME) STATE PARENT ...", and the name may have any character. */
+	const char *end = read(fd, text, sizeof(text) - 1) > 0 ? strrchr(text, ')') : NULL;
+
+	close(fd);
+	close(folder);
+	return end ? (pid_t)strtol(end + strlen(") S"), NULL, 10) : 0;
+}
+
+typedef void process_visit(int proc, const char *name, pid_t job, int number);
+
+static void visit_processes(process_visit *visit, pid_t job, int number)
 {
 	_Alignas(struct dirent64) char entries[4096];
 	int proc = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -39,13 +53,42 @@ static void signal_session(pid_t job, int number)
 	for (ssize_t len; (len = getdents64(proc, entries, sizeof(entries))) > 0;)
 		for (ssize_t at = 0; at < len; at += e->d_reclen) {
 			e = (const void *)(entries + at);
-			pid_t pid = (pid_t)strtol(e->d_name, NULL, 10);
-			pid_t group = pid > 0 && getsid(pid) == job ? getpgid(pid) : job;
-			if (group > 1 && group != job)
-				kill(number == SIGKILL ? -group : pid, number);
+			if (strtol(e->d_name, NULL, 10) > 1)
+				visit(proc, e->d_name, job, number);
 		}
 	if (proc >= 0)
 		close(proc);
+}
+
+static void signal_session(pid_t job, int number);
+
+/* A program may wait for a child that has a session of its own, as su(1) does. */
+static void signal_inner_session(int proc, const char *name, pid_t job, int number)
+{
+	pid_t pid = (pid_t)strtol(name, NULL, 10);
+	pid_t parent = pid != job && getsid(pid) == pid ? parent_of(proc, name) : 0;
+
+	if (parent > 0 && getsid(parent) == job)
+		signal_session(pid, number);
+}
+
+/* A program may have a process group of its own, as under timeout(1). */
+static void signal_other_group(int proc, const char *name, pid_t job, int number)
+{
+	pid_t pid = (pid_t)strtol(name, NULL, 10);
+	pid_t group = getsid(pid) == job ? getpgid(pid) : job;
+
+	(void)proc;
+	if (group > 1 && group != job)
+		kill(number == SIGKILL ? -group : pid, number);
+}
+
+/* No system call signals a session. Inner sessions come first, while their parents are alive, and
+ * the job's own group comes last. This is safe in a signal handler. */
+static void signal_session(pid_t job, int number)
+{
+	visit_processes(signal_inner_session, job, number);
+	visit_processes(signal_other_group, job, number);
 	kill(-job, number);
 }
 
