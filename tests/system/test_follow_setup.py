@@ -53,7 +53,6 @@ class Followers(test_local_users.Fleet):
     def test_the_folder_of_a_service(self):
         own = self.pair()
         follow = ("dht", "follow", self.publish("1")["channel"], "--service")
-        own.put("/run/dht-follow@model.service.broken", "")
         self.assertIn("hides /tmp", own.type(*follow, self.folder / "model", status=1).stderr)
         own.path("/run/systemd/system").rmdir()
         own.type("sh", "-c", 'umask 077; exec "$@"', "-", *follow, "/srv/files/new-one/model")

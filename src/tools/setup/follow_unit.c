@@ -141,12 +141,7 @@ static int start_unit(const struct follow_unit *u, const char *unit, bool is_new
 	changes_systemctl("reset-failed", unit, NULL);
 	if (changes_systemctl(is_new ? "restart" : "start", unit, f))
 		return 0;
-	const char *hidden = u->has_command ? NULL : plan_share_hidden_by(u->folder);
-	if (hidden)
-		fault_hint(f, "its sandbox hides %s: choose another folder, such as one in /srv",
-			hidden);
-	else
-		fault_hint(f, "'journalctl -e -u %s' says why", unit);
+	fault_hint(f, "'journalctl -e -u %s' says why", unit);
 	return f->status;
 }
 
@@ -199,6 +194,18 @@ static int install(const struct follow_unit *u, struct fault *f)
 	return f->status;
 }
 
+/* In its private /tmp the service would even start, and fill a folder that nobody else sees. */
+static int check_visible(const struct follow_unit *u, struct fault *f)
+{
+	const char *hidden = u->has_command ? NULL : plan_share_hidden_by(u->folder);
+
+	if (!hidden)
+		return 0;
+	return fault_set(f, EXIT_FAILED, "hiddenFolder",
+		"choose another folder, such as one in /srv", "the sandbox of the service hides %s",
+		hidden);
+}
+
 int follow_unit_add(const struct follow_unit *u, struct fault *f)
 {
 	struct follow_unit resolved = *u;
@@ -215,7 +222,9 @@ int follow_unit_add(const struct follow_unit *u, struct fault *f)
 		return f->status;
 	close(fd);
 	resolved.folder = folder;
-	if ((check_name(folder, f) != 0 || install(&resolved, f) != 0) && is_made)
+	if (check_name(folder, f) == 0 && check_visible(&resolved, f) == 0)
+		install(&resolved, f);
+	if (f->status != 0 && is_made)
 		rmdir(folder);
 	return f->status;
 }
