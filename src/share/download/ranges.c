@@ -112,14 +112,22 @@ void ranges_free(struct ranges *r)
 
 /* ---- Bytes ---- */
 
+/* A range whose seam will not fit must not overwrite the bytes that a spare has brought. */
 static enum peer_take take_bytes(void *arg, const void *data, size_t len)
 {
 	struct range *one = arg;
+	const struct ranges *r = one->all;
+	bool is_spare = one == r->spare || one == r->next_spare;
+	uint64_t kept_end = is_spare ? 0 : MAX(r->spare->at, r->next_spare->at);
 
 	for (size_t done = 0, n; done < len; done += n, one->at += n) {
 		bool is_seam = one->at < one->first;
 		uint64_t offset = is_seam ? one->at + SEAM - one->first : one->at % WIDTH_WINDOW;
 		n = (size_t)MIN(len - done, (is_seam ? SEAM : WIDTH_WINDOW) - offset);
+		if (!is_seam && one->at < kept_end) {
+			n = (size_t)MIN(n, kept_end - one->at);
+			continue;
+		}
 		memcpy((is_seam ? one->seam : one->all->window) + offset,
 			(const uint8_t *)data + done, n);
 	}
