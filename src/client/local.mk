@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
 
-# The reader of client.ini, which the tools use too.
+# The reader of client.ini and of the servers' names, which the tools use too.
 noinst_LTLIBRARIES += libprofile.la
 libprofile_la_SOURCES = src/client/profile.c src/client/profile.h \
+	src/client/resolve.c src/client/resolve.h \
 	src/client/server_names.c src/client/server_names.h
 libprofile_la_LIBADD = $(INIH_LIBS)
 
@@ -31,7 +32,6 @@ libclient_la_SOURCES = \
 	src/client/request.c \
 	src/client/requester.c src/client/requester.h \
 	src/client/requester_impl.h \
-	src/client/resolve.c src/client/resolve.h \
 	src/client/servers.c \
 	src/client/sockets.c src/client/sockets.h \
 	src/client/text.c \

@@ -8,7 +8,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
-#include "share/key_choice.h"
+#include "share/peer_settings.h"
 #include "share/fetch/wait.h"
 #include "share/fetch/progress.h"
 #include "share/fetch/list.h"
@@ -57,8 +57,7 @@ static const struct opt options[] = {
 		offsetof(struct fetch_args, limit), 0, 0, NULL},
 	{"connections", 0, OPT_NUMBER, "N", "use up to N connections for a file (8)",
 		offsetof(struct fetch_args, connections), 1, WIDTH_MAX, NULL},
-	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to fetch from (private and attached)",
-		offsetof(struct fetch_args, neighbours), 0, 0, NULL},
+	NEIGHBOURS_OPTION(struct fetch_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
 		offsetof(struct fetch_args, key_file), 0, 0, NULL},
 	{0},
@@ -310,7 +309,7 @@ static int fetch_run(const struct invocation *v)
 	if (status == 0)
 		status = check_args(v, &near, &s->console.fault);
 	if (status == 0)
-		status = key_choice_make(given->key_file, &s->console);
+		status = peer_settings_apply(given->key_file, &s->console);
 	if (status == 0 && given->list) {
 		status = fetch_list(v, &near);
 	} else if (fe && status == 0) {

@@ -12,8 +12,9 @@
 #include "share/peers/ratelimit.h"
 #include "share/follow/command.h"
 #include "share/follow/follower.h"
+#include "share/follow/store.h"
 #include "share/channel/presence.h"
-#include "share/key_choice.h"
+#include "share/peer_settings.h"
 #include "tools/common/own_path.h"
 #include "tools/session/connect.h"
 #include "tools/session/sharer.h"
@@ -47,8 +48,7 @@ static const struct opt options[] = {
 		offsetof(struct follow_args, limit), 0, 0, NULL},
 	{"connections", 0, OPT_NUMBER, "N", "use up to N connections for a file (8)",
 		offsetof(struct follow_args, connections), 1, WIDTH_MAX, NULL},
-	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to fetch from (private and attached)",
-		offsetof(struct follow_args, neighbours), 0, 0, NULL},
+	NEIGHBOURS_OPTION(struct follow_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
 		offsetof(struct follow_args, key_file), 0, 0, NULL},
 	{0},
@@ -141,7 +141,7 @@ static int add_service(
 static int remove_follower(struct session *s, const struct follower_conf *conf)
 {
 	struct console *c = &s->console;
-	char folder[PATH_MAX] = ".";
+	char folder[PATH_MAX] = "";
 	bool has_unit = follow_unit_exists(&conf->channel, folder), was_heard;
 
 	if (follow_unit_check_channel(&conf->channel, &c->fault) != 0)
@@ -149,8 +149,13 @@ static int remove_follower(struct session *s, const struct follower_conf *conf)
 	if ((has_unit && follow_unit_remove(&conf->channel, &c->fault) != 0) ||
 		connect_open(s) != 0)
 		return c->fault.status;
+	const char *known = *folder ? folder : NULL;
 	int err = presence_withdraw(
-		s->dht, conf->folder ? conf->folder : folder, &conf->channel, &was_heard);
+		s->dht, conf->folder ? conf->folder : known, &conf->channel, &was_heard);
+	if (err == DHT_ERR_PARTIAL)
+		return fault_set(&c->fault, EXIT_USAGE, "usage",
+			"dht follow CHANNEL FOLDER --remove",
+			"several followers without a dht share have this machine's address");
 	if (err == DHT_ERR_ARGUMENT)
 		return fault_set(&c->fault, EXIT_NOT_PERMITTED, "notPermitted", "run it with sudo",
 			"another user has set this machine to follow %s", conf->channel.text);
@@ -232,27 +237,63 @@ static int make_folder(const struct follower_conf *conf, struct fault *f)
 	return f->status;
 }
 
+static int follow(
+	struct session *s, const struct follower_conf *conf, const struct follow_args *given)
+{
+	if (given->removes)
+		return remove_follower(s, conf);
+	if (given->makes_folder)
+		return make_folder(conf, &s->console.fault);
+	tell_if_withheld(&s->console, conf->folder, given->service);
+	if (given->service)
+		return add_service(s, conf, given);
+	/* A core dump would have its keys. Unlike a limit, this does not pass to the command. */
+	if (getenv(COMMAND_UNIT_VARIABLE))
+		prctl(PR_SET_DUMPABLE, 0);
+	int status = peer_settings_apply(given->key_file, &s->console);
+	return status != 0 ? status : follower_run(s, conf);
+}
+
+/* Whether the machine is set to follow even if this follower cannot run. Where a person types the
+ * command, a mistake must not fail all verdicts. */
+static bool is_unattended(const struct follow_args *given, const struct channel *c)
+{
+	if (given->once || given->service || given->removes)
+		return false;
+	return given->is_managed || (getenv(COMMAND_UNIT_VARIABLE) && !follow_unit_is_new(c));
+}
+
+static void report_error(const struct invocation *v)
+{
+	struct session *s = v->context;
+	const struct fault error = s->console.fault;
+	struct channel channel;
+
+	if (v->argc < 2 || channel_parse(&channel, v->argv[0], &(struct fault){0}) != 0 ||
+		!is_unattended(v->args, &channel))
+		return;
+	if (store_is_followed(v->argv[1], &channel, &(bool){0}))
+		return;
+	(void)connect_open(s);
+	presence_report_error(s->dht, v->argv[1], &channel, &error);
+	dht_close(s->dht);
+	s->dht = NULL;
+	s->console.fault = error;
+}
+
 static int follow_run(const struct invocation *v)
 {
-	const struct follow_args *given = v->args;
 	struct session *s = v->context;
 	struct follower_conf conf = {0};
 	int status = session_no_base(s, "dht follow");
 
-	if (status != 0 || (status = check_args(v, &conf, &s->console.fault)) != 0)
-		return status;
-	if (given->removes)
-		return remove_follower(s, &conf);
-	if (given->makes_folder)
-		return make_folder(&conf, &s->console.fault);
-	tell_if_withheld(&s->console, conf.folder, given->service);
-	if (given->service)
-		return add_service(s, &conf, given);
-	/* A core dump would have its keys. Unlike a limit, this does not pass to the command. */
-	if (getenv(COMMAND_UNIT_VARIABLE))
-		prctl(PR_SET_DUMPABLE, 0);
-	status = key_choice_make(given->key_file, &s->console);
-	return status != 0 ? status : follower_run(s, &conf);
+	if (status == 0)
+		status = check_args(v, &conf, &s->console.fault);
+	if (status == 0)
+		status = follow(s, &conf, v->args);
+	if (status != 0)
+		report_error(v);
+	return status;
 }
 
 const struct subcommand cmd_follow = {

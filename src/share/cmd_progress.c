@@ -7,7 +7,7 @@
 #include "base/exitcode.h"
 #include "share/commands.h"
 #include "share/channel/fleet.h"
-#include "share/key_choice.h"
+#include "share/peer_settings.h"
 #include "share/progress_table.h"
 #include "share/publish/advice.h"
 #include "sys/clock.h"
@@ -27,8 +27,7 @@ static const struct opt options[] = {
 		offsetof(struct progress_args, watch), 0, 0, NULL},
 	{"expect", 0, OPT_NUMBER, "N", "fail unless N machines are complete",
 		offsetof(struct progress_args, expected), 1, INT32_MAX, NULL},
-	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to ask (private and attached)",
-		offsetof(struct progress_args, neighbours), 0, 0, NULL},
+	NEIGHBOURS_OPTION(struct progress_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
 		offsetof(struct progress_args, key_file), 0, 0, NULL},
 	{0},
@@ -144,7 +143,7 @@ static int progress_run(const struct invocation *v)
 			given->once ? "--once" : "--expect");
 	if (session_no_base(s, "dht progress") != 0 || parse_subject(v->argv[0], &what, f) != 0 ||
 		neighbours_parse(&what.near, &given->neighbours, f) != 0 ||
-		key_choice_make(given->key_file, &s->console) != 0 || connect_open(s) != 0)
+		peer_settings_apply(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;
 	neighbours_default(&what.near);
 	what.fleet = (struct fleet){s->dht, &what.channel, .near = &what.near};

@@ -4,7 +4,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
-#include "share/key_choice.h"
+#include "share/peer_settings.h"
 #include "share/publish/publication.h"
 #include "tools/common/render.h"
 #include "tools/common/text.h"
@@ -31,8 +31,7 @@ static const struct opt options[] = {
 		offsetof(struct publish_args, ignored), 0, 0, NULL},
 	{"signing-key", 0, OPT_TEXT, "FILE", "sign with it (~/.config/dht/signing.key)",
 		offsetof(struct publish_args, signing_key), 0, 0, NULL},
-	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to ask (private and attached)",
-		offsetof(struct publish_args, neighbours), 0, 0, NULL},
+	NEIGHBOURS_OPTION(struct publish_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
 		offsetof(struct publish_args, key_file), 0, 0, NULL},
 	{0},
@@ -198,7 +197,7 @@ static int publish_run(const struct invocation *v)
 	p.lead.wait_ms = p.given->wait_ms;
 	if (session_no_base(s, "dht publish") != 0 || check_args(&p, v) != 0 ||
 		find_channel(&p, v->argv[0]) != 0 ||
-		key_choice_make(p.given->key_file, &s->console) != 0 || connect_open(s) != 0) {
+		peer_settings_apply(p.given->key_file, &s->console) != 0 || connect_open(s) != 0) {
 		status = p.fault->status;
 	} else {
 		neighbours_default(&p.near);

@@ -5,7 +5,7 @@
 #include "base/exitcode.h"
 #include "share/commands.h"
 #include "share/channel/history_fetch.h"
-#include "share/key_choice.h"
+#include "share/peer_settings.h"
 #include "share/progress_table.h"
 #include "tools/common/cells.h"
 #include "tools/session/connect.h"
@@ -16,8 +16,7 @@ struct releases_args {
 };
 
 static const struct opt options[] = {
-	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to ask (private and attached)",
-		offsetof(struct releases_args, neighbours), 0, 0, NULL},
+	NEIGHBOURS_OPTION(struct releases_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
 		offsetof(struct releases_args, key_file), 0, 0, NULL},
 	{0},
@@ -114,7 +113,7 @@ static int releases_run(const struct invocation *v)
 	if (session_no_base(s, "dht releases") != 0 ||
 		channel_parse(&channel, v->argv[0], f) != 0 ||
 		neighbours_parse(&near, &given->neighbours, f) != 0 ||
-		key_choice_make(given->key_file, &s->console) != 0 || connect_open(s) != 0)
+		peer_settings_apply(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;
 	neighbours_default(&near);
 	connect_learn(s);

@@ -233,7 +233,7 @@ static void tell_limit(void *arg, const char *line)
 
 static struct line_addresses announced_places(const struct share_config *config)
 {
-	struct line_addresses places = {0};
+	struct line_addresses places = {.name = config->name};
 
 	for (; places.count < config->place_count && places.count < LINE_ADDRESSES; places.count++)
 		places.at[places.count] = (struct addr){
@@ -443,6 +443,8 @@ static int apply(struct sharing *sh, struct share_config *next)
 	if (share_config_check_change(sh->offer, next, &s->console.fault) != 0 ||
 		share_config_locate(next, &s->console.fault) != 0 || connect_for(s, next) != 0)
 		return s->console.fault.status;
+	next->name = sh->offer->name;
+	share_config_choose_name(next, s->settings.server);
 	const struct service_conf service = service_conf_of(sh, next);
 	const struct lookup_conf lookup = lookup_conf_of(s, next);
 	int err = service_update(sh->service, &service, reason);
@@ -452,6 +454,7 @@ static int apply(struct sharing *sh, struct share_config *next)
 					 : NULL,
 			"%s", reason);
 	share_config_use_keys(next);
+	share_config_use_networks(&next->conf.to);
 	lookup_update(sh->lookup, &lookup);
 	folders_set_paths(sh->folders, next->folders, next->folder_count);
 	move_announcements(sh, next);
@@ -569,8 +572,10 @@ static int share_once(const struct sharing *first, bool *moved)
 	*moved = false;
 	if (status != 0)
 		return status;
+	share_config_choose_name(config, s->settings.server);
 	status_init(&sh.status, &s->console);
 	share_config_use_keys(config);
+	share_config_use_networks(&config->conf.to);
 	status = start_finder(&sh);
 	if (status == 0)
 		status = start_folders(&sh);

@@ -9,6 +9,7 @@
 #include "base/exitcode.h"
 #include "conf/named_address.h"
 #include "conf/value.h"
+#include "share/peers/neighbours.h"
 #include "share/tls/peer_tls.h"
 #include "share/tls/share_keys.h"
 #include "share/serve/service.h"
@@ -240,6 +241,24 @@ int share_config_read(struct share_config *config, const struct share_args *args
 	return status;
 }
 
+void share_config_use_networks(const struct prefix_list *to)
+{
+	struct neighbours networks = {0};
+	FILE *joined = fopen(CONF_NETWORK_FILE, "re");
+	char line[256];
+
+	while (joined && networks.count < NEIGHBOURS_MAX && fgets(line, sizeof(line), joined)) {
+		line[strcspn(line, " \t\r\n")] = '\0';
+		if (prefix_parse(line, &networks.networks[networks.count]) == 0)
+			networks.count++;
+	}
+	if (joined)
+		fclose(joined);
+	for (size_t i = 0; i < to->count && networks.count < NEIGHBOURS_MAX; i++)
+		networks.networks[networks.count++] = to->v[i];
+	neighbours_set_cluster(&networks);
+}
+
 void share_config_use_keys(const struct share_config *config)
 {
 	const struct share_keys *keys = encryption_sends(&config->encryption);
@@ -344,7 +363,7 @@ int share_config_locate(struct share_config *config, struct fault *f)
 	const struct endpoint_list *given = &config->conf.listen;
 	int status = 0;
 
-	config->listen_count = config->place_count = 0;
+	config->listen_count = config->place_count = config->name_count = 0;
 	for (size_t i = 0; i < given->count; i++)
 		if (!addrs_contain(config->listen, config->listen_count, &given->v[i]))
 			config->listen[config->listen_count++] = given->v[i];
@@ -357,8 +376,36 @@ int share_config_locate(struct share_config *config, struct fault *f)
 			announce_wildcard(config, &config->listen[i]);
 		else
 			announce(config, &config->listen[i].ip, config->listen[i].port);
+		if (given->count == 0 || config->name_count == 0)
+			config->name_count = config->place_count;
 	}
 	return status;
+}
+
+/* Without a route to the servers, as while a link is down, the name stays. */
+static struct addr find_name(const struct share_config *config)
+{
+	for (size_t server = 0; server < config->server_count; server++) {
+		const struct ip source = resolve_local(&config->servers[server]);
+		for (size_t i = 0; i < config->name_count && !ip_is_loopback(&source); i++)
+			if (ip_equal(&config->announced[i], &source))
+				return (struct addr){source, config->places[i].port};
+	}
+	if (is_announced(config, &config->name.ip, config->name.port))
+		return config->name;
+	if (config->place_count == 0)
+		return (struct addr){0};
+	return (struct addr){config->announced[0], config->places[0].port};
+}
+
+void share_config_choose_name(struct share_config *config, const char *servers)
+{
+	int count = servers && config->name_count > 1
+	                    ? resolve_servers(servers, config->servers, SHARE_SERVERS_MAX)
+	                    : 0;
+
+	config->server_count = count > 0 ? (size_t)count : 0;
+	config->name = find_name(config);
 }
 
 bool share_config_has_moved(const struct share_config *config)
@@ -370,7 +417,8 @@ bool share_config_has_moved(const struct share_config *config)
 	for (size_t i = 0; i < now.place_count; i++)
 		if (!is_announced(config, &now.announced[i], now.places[i].port))
 			return true;
-	return false;
+	const struct addr name = find_name(&now);
+	return name.port != 0 && !addr_equal(&name, &config->name);
 }
 
 /* ---- Reloading ---- */

@@ -12,6 +12,7 @@
 #include <limits.h>
 
 #include "client/dht.h"
+#include "client/resolve.h"
 #include "conf/reader.h"
 #include "http/http.h"
 #include "share/tls/encryption.h"
@@ -21,6 +22,7 @@
 
 #define SHARE_FOLDERS_MAX 256
 #define SHARE_LISTEN_MAX  HTTP_LISTEN_MAX
+#define SHARE_SERVERS_MAX 8
 
 /* The options of `dht share`. */
 struct share_args {
@@ -46,6 +48,10 @@ struct share_config {
 	struct dht_put_options places[SHARE_LISTEN_MAX];
 	struct ip announced[SHARE_LISTEN_MAX];
 	size_t place_count;
+	struct addr name;  /* the one that stands for the machine in verdicts; or zeros */
+	size_t name_count; /* it is among so many of the first */
+	struct resolved servers[SHARE_SERVERS_MAX];
+	size_t server_count;
 };
 
 /* Reads the configuration file and the options. folders: the `count` operands. Returns 0, or the
@@ -64,13 +70,22 @@ int share_config_read_keys(const char *file, struct place at, const char *settin
  * network of --to. */
 int share_config_locate(struct share_config *config, struct fault *f);
 
+/* Chooses the machine's name; call it after share_config_locate(). The order of share.listen
+ * decides, and then which address leads to the servers. servers: as in client.ini, or NULL. It may
+ * block to resolve them. */
+void share_config_choose_name(struct share_config *config, const char *servers);
+
 /* Whether this machine currently has no address in the allowed network with this index (the setting
  * share.to). That network is then not served. */
 bool share_config_is_away(const struct share_config *config, size_t network);
 
-/* Whether this machine has a new address to announce, as after a new DHCP lease. Sharing must then
- * restart, beginning with share_config_locate(). */
+/* Whether this machine has a new address to announce, as after a new DHCP lease, or another name.
+ * Sharing must then restart, beginning with share_config_locate(). */
 bool share_config_has_moved(const struct share_config *config);
+
+/* Adds these networks of share.to, and that of the token with which this machine has joined, to the
+ * default neighbours. */
+void share_config_use_networks(const struct prefix_list *to);
 
 /* Makes this process ask other machines with the configuration's keys, if it sends by TLS. */
 void share_config_use_keys(const struct share_config *config);

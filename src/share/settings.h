@@ -9,6 +9,7 @@
 
 #define CONF_SHARE_FILE     DHT_SYSCONFDIR "/dht/share.conf"
 #define CONF_SHARE_KEY_FILE DHT_SYSCONFDIR "/dht/share.key"
+#define CONF_NETWORK_FILE   DHT_SYSCONFDIR "/dht/network" /* dht join writes it */
 
 struct share_values {
 	struct folder_list folders;

@@ -87,6 +87,16 @@ class Unit(unittest.TestCase):
         self.says()
         self.assertEqual(self.read("runs"), "run\n")
 
+    def test_a_service_that_cannot_start_counts_unless_its_set_up_has_failed(self):
+        jam = f"mkdir -p {FOLDER} && rm -f {FOLDER}/current && touch {FOLDER}/current"
+        progress = ("dht", "-o", "json", "progress", self.channel)
+        self.host.type("sh", "-c", f"{jam}; ! dht follow {self.channel} {FOLDER} --service")
+        self.assertNotIn("interrupted", self.host.type(*progress, check=False).stdout)
+        self.host.type("sh", "-c", f"rm {FOLDER}/current")
+        self.follow()
+        self.host.type("sh", "-c", f"systemctl stop {UNIT} && {jam}; ! systemctl start {UNIT}")
+        self.assertIn("dht follow cannot run", self.host.type(*progress, check=False).stdout)
+
     def test_a_server_of_the_command_outlives_the_follower(self):
         self.follow("--run", f"(until test -e {FOLDER}/go; do sleep .1; done; echo request; "
                     f"touch {FOLDER}/served) &")

@@ -33,8 +33,8 @@ MAY = {
     # dhtctl writes records to files in the same form as dhtd.
     "tools/dhtctl": ("base/", "sys/", "client/dht.h", "wire/saved.h",
                      "tools/common/", "tools/setup/", "tools/dhtctl/"),
-    "share": ("base/", "sys/", "conf/", "client/dht.h", "folder/", "http/", "list/",
-              "tools/common/", "tools/setup/follow_unit.h", "tools/session/", "share/"),
+    "share": ("base/", "sys/", "conf/", "client/dht.h", "client/resolve.h", "folder/", "http/",
+              "list/", "tools/common/", "tools/setup/follow_unit.h", "tools/session/", "share/"),
 }
 # The folders of a layer, and the modules beside them, lowest first. A file may include the headers
 # of its own entry and of earlier ones.
@@ -45,7 +45,7 @@ ORDER = {
                "sockets", "persistence", "cluster", "health", "reload", "api", "startup", "daemon",
                "main"),
     "share": ("tls", "peers", "line", "progress", "download", "fetch", "channel", "follow",
-              "containerd", "serve", "commands", "settings", "config", "key_choice", "status",
+              "containerd", "serve", "commands", "settings", "config", "peer_settings", "status",
               "unit", "access", "reload_signal", "progress_table", "publish", "cmd_fetch",
               "cmd_progress", "cmd_publish", "cmd_releases",
               "cmd_follow", "cmd_mirror",

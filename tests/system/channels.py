@@ -18,7 +18,7 @@ import seeded
 import testbed
 from machines import NEAR, MachinesTest
 
-HOLDER, FOLLOWER = 0, 1
+HOLDER, FOLLOWER, UNSERVED = 0, 1, 3
 NOW = 2**32  # for records: an earlier time would make the server look as if it had restarted
 _sodium = ctypes.CDLL(ctypes.util.find_library("sodium") or "libsodium.so.23")
 
@@ -97,8 +97,8 @@ def write(folder, files):
 class Node(testbed.Machine):
     """A machine that publishes `source`, or follows into `folder`."""
 
-    def __init__(self, test, *options, serves=True, program=None):
-        super().__init__(test.bed, program=program)
+    def __init__(self, test, *options, serves=True, **place):
+        super().__init__(test.bed, **place)
         self.test, self.options, self.follower = test, options, None
         self.settings = {"metrics": [f"{self.ip}:{testbed.METRICS}"]}
         self.folder, self.source = self.shared / "model", self.shared / "next"
@@ -107,7 +107,7 @@ class Node(testbed.Machine):
             self.serve()
 
     def start(self, *arguments, **more):
-        near = ("--neighbours", NEAR) if arguments[0] != "share" else ()
+        near = ("--neighbours", NEAR) if arguments[0] != "share" and not self.space else ()
         return super().start(*arguments, *near, **{"cwd": self.shared, **more})
 
     def serve(self):

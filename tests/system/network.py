@@ -19,7 +19,7 @@ import unittest
 
 import lab
 
-HUB = "hub"
+HUB, FABRIC = "hub", "fabric"
 TUNSETIFF, IFF_TUN, IFF_TAP, IFF_NO_PI, IFF_VNET_HDR = 0x400454ca, 0x1, 0x2, 0x1000, 0x4000
 TUNSETOFFLOAD, TUN_F_CSUM, TUN_F_TSO4 = 0x400454d0, 0x1, 0x2
 
@@ -168,7 +168,7 @@ class Wire:
 
     def __init__(self, hub=None):
         self.hub, self.ports, self.inner = hub or Space(), {}, []
-        self.numbers = itertools.count()
+        self.numbers, self.has_fabric = itertools.count(), False
         # Without an address of its own, a bridge changes it when a certain machine is unplugged.
         self.hub.batch([f"link add {HUB} up address 02:01:00:00:00:01 type bridge"])
 
@@ -178,6 +178,14 @@ class Wire:
         self.hub.batch([f"link add {port} up master {bridge} type veth peer name {device} "
                         f"netns {space.holder.pid}"])
         space.run("ip", "link", "set", device, "up")
+
+    def plug_fabric(self, space, address):
+        """Gives a machine the interface ib0, on a second switch."""
+        if not self.has_fabric:
+            self.hub.batch([f"link add {FABRIC} up address 02:01:00:00:00:02 type bridge"])
+        self.has_fabric = True
+        self.plug(space, "ib0", FABRIC)
+        space.add(address, "ib0")
 
     def unplug(self, space):
         """Removes a machine, and ends its namespace."""

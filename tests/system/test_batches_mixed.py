@@ -45,6 +45,10 @@ class Cases:
         self.assertEqual([self.runs(node) for node in nodes], [["2 start", "2 end"]] * 4)
         self.assertEqual(self.most_down(), 1)
 
+    def test_a_follower_without_dht_share_counts_once(self):
+        Node(self, serves=False, program=self.programs.get("follower")).follow()
+        self.assertEqual(len(self.origin.publish(*self.WAIT, files=self.first)["machines"]), 1)
+
     def test_a_bad_canary(self):
         nodes = self.fails_at(1)
         self.ends(self.stage(self.second))

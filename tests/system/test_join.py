@@ -312,9 +312,16 @@ class Join(Machines):
         self.refuses(first, 78, "/srv/b.*--force", *wider)
         self.assertIn(f"share.to no longer has {NETWORK}", first.type(*wider, "--force").stderr)
         self.assertIn("/srv/b", first.type("dht", "share", "--print-config").stdout)
-        said = far.join(made.stdout).stderr
-        self.assertRegex(said, "^dht: warning: .* --neighbours 192.0.0.0/5.*\n$")
-        self.assertEqual(far.fetch(first.share("one"), "--neighbours", "192.0.0.0/5"), "one")
+        self.assertEqual(far.join(made.stdout).stderr, "")
+        digest = first.share("one")
+        self.assertEqual(far.fetch(digest), "one")
+        again = ("dht", "fetch", digest, "-o", "/run/b")
+        far.type(*again, "--neighbours", "198.51.100.0/24", status=5)
+        # share.to counts as the token's network does.
+        far.path("network").unlink()
+        far.type(*again, status=5)
+        far.put("share.conf", 'share: { to = ( "192.0.0.0/5" ); };')
+        far.type(*again)
 
     def test_init_does_not_seem_to_narrow_a_network(self):
         machine = self.machine(11)

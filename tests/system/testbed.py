@@ -242,11 +242,14 @@ class Bed:
         addresses = map(str, ipaddress.ip_network(self.network).hosts())
         return next(ip for ip in addresses if ip not in self.spaces)
 
-    def plug(self, ip, prefix=None, bridge=network.HUB, namespaces=()):
+    def plug(self, ip, prefix=None, bridge=network.HUB, namespaces=(), fabric=None):
         """Returns the namespace that has this address, and makes it if need be. On the loopback
-        there is none. prefix: the length of its IPv4 subnet. namespaces: for network.Space."""
+        there is none. prefix: the length of its IPv4 subnet. namespaces: for network.Space.
+        fabric: an address such as "198.51.100.7/24", for an older interface on a second switch."""
         if self.wire and ip not in self.spaces:
             space = self.spaces[ip] = network.Space(*namespaces)
+            if fabric:
+                self.wire.plug_fabric(space, fabric)
             self.wire.plug(space, bridge=bridge)
             # The kernel has one table of 1024 learnt neighbours for all namespaces. Fixed entries
             # need no room in it.
@@ -256,6 +259,8 @@ class Bed:
                 f"address add {ip}/{prefix or self.network.partition('/')[2]} dev eth0",
                 *(f"neighbour replace {other} dev eth0 lladdr {_ethernet(other)}"
                   for other in self.ips if other != ip)])
+            if prefix == 32:
+                space.run("ip", "route", "add", self.network, "dev", "eth0")
         return self.spaces.get(ip)
 
     def unplug(self, ip):

@@ -10,6 +10,7 @@
 
 /* What verdict.h need not know of a machine. */
 struct fleet_note {
+	uint16_t id; /* of a follower without a dht share; 0: it is of dht 0.6.0, or has one */
 	bool is_holder;
 	bool is_named, is_done; /* in this round's lookups */
 	uint32_t ttl_s;
@@ -18,11 +19,12 @@ struct fleet_note {
 };
 
 /* Returns f->view.count if there is no such machine. */
-static size_t index_of(const struct fleet *f, struct addr at)
+static size_t index_of(const struct fleet *f, struct addr at, uint16_t id)
 {
 	size_t i = 0;
 
-	while (i < f->view.count && !addr_equal(&f->view.machines[i].at, &at))
+	while (i < f->view.count &&
+		!(addr_equal(&f->view.machines[i].at, &at) && f->notes[i].id == id))
 		i++;
 	return i;
 }
@@ -44,35 +46,63 @@ static int add_named(struct fleet *f, enum record_role role, uint32_t number)
 {
 	const struct dht_hash key = record_key(f->channel, role, number);
 	struct dht_answer *a = NULL;
+	bool has_ids = role == RECORD_UNSERVED || role == RECORD_UNSERVED_DONE;
 	int err = dht_get(f->dht, &key, 1, &a);
 
 	if (err == 0 && !make_room(f, a->provider_count))
 		err = DHT_ERR_MEMORY;
 	for (size_t i = 0; err == 0 && i < a->provider_count; i++) {
-		const struct addr at = lookup_address(&a->providers[i]);
-		size_t index = index_of(f, at);
+		struct addr at = lookup_address(&a->providers[i]);
+		uint16_t id = has_ids ? at.port : 0;
+		at.port = has_ids ? 0 : at.port;
+		size_t index = index_of(f, at, id);
 		struct fleet_note *note = &f->notes[index];
 		if (index == f->view.count) {
 			f->view.machines[f->view.count++] = (struct verdict_machine){.at = at};
-			*note = (struct fleet_note){0};
+			*note = (struct fleet_note){.id = id};
 		}
-		note->is_holder = note->is_holder || role == RECORD_HOLDER;
-		note->is_done = note->is_done || role == RECORD_DONE;
-		note->is_named = note->is_named || role == RECORD_FOLLOWER;
-		note->ttl_s = role == RECORD_FOLLOWER ? a->providers[i].ttl_s : note->ttl_s;
+		if (role == RECORD_HOLDER) {
+			note->is_holder = true;
+		} else if (role == RECORD_DONE || role == RECORD_UNSERVED_DONE) {
+			note->is_done = true;
+		} else {
+			note->is_named = true;
+			note->ttl_s = a->providers[i].ttl_s;
+		}
 	}
 	dht_answers_free(a, 1);
 	return err;
 }
 
-/* A follower that has started before its dht share may have left an entry without a port. */
-static bool is_ignored(const struct fleet *f, const struct verdict_machine *m)
+/* Whether an entry without a port is a second name of another follower at its address. A follower
+ * with an id also has an entry without, for publishers of dht 0.6.0. One that has started before
+ * its dht share ends its entries once it has found that. */
+static bool is_second_name(const struct fleet *f, size_t index)
 {
-	for (size_t i = 0; m->at.port == 0 && i < f->view.count; i++)
-		if (f->view.machines[i].at.port != 0 && f->view.machines[i].is_follower &&
-			ip_equal(&f->view.machines[i].at.ip, &m->at.ip))
+	const struct verdict_machine *m = &f->view.machines[index];
+	bool has_id = f->notes[index].id != 0;
+
+	if (m->at.port != 0 || (has_id && !m->is_leaving))
+		return false;
+	for (size_t i = 0; i < f->view.count; i++) {
+		const struct verdict_machine *other = &f->view.machines[i];
+		if (!ip_equal(&other->at.ip, &m->at.ip))
+			continue;
+		if (other->at.port != 0 && other->is_follower)
 			return true;
-	return f->ignored && prefixes_contain(f->ignored->networks, f->ignored->count, &m->at.ip);
+		if (!has_id && f->notes[i].id != 0 && other->is_named)
+			return true;
+	}
+	return false;
+}
+
+static bool is_ignored(const struct fleet *f, size_t index)
+{
+	const struct ip *ip = &f->view.machines[index].at.ip;
+
+	if (f->ignored && prefixes_contain(f->ignored->networks, f->ignored->count, ip))
+		return true;
+	return is_second_name(f, index);
 }
 
 /* The uptime is asked for afterwards, so that a restart in between shows. */
@@ -86,12 +116,14 @@ static int look_up(struct fleet *f)
 	int err = add_named(f, RECORD_HOLDER, 0);
 	if (err == 0)
 		err = add_named(f, RECORD_FOLLOWER, 0);
+	if (err == 0)
+		err = add_named(f, RECORD_UNSERVED, 0);
 	for (size_t i = 0; i < f->view.count; i++)
 		verdict_note_lookup(&f->view.machines[i],
 			err ? f->view.machines[i].is_named : f->notes[i].is_named,
 			f->notes[i].ttl_s);
 	for (size_t i = 0; i < f->view.count; i++)
-		f->view.machines[i].is_ignored = is_ignored(f, &f->view.machines[i]);
+		f->view.machines[i].is_ignored = is_ignored(f, i);
 	f->view.question.has_lookup = err == 0 && dht_ping(f->dht, &server) == 0;
 	uint64_t took_s = (clock_ms() - began_ms) / 1000;
 	f->view.question.uptime_s = server.uptime_s > took_s ? server.uptime_s - (uint32_t)took_s
@@ -100,7 +132,8 @@ static int look_up(struct fleet *f)
 	return err;
 }
 
-/* Only the directory speaks for a follower without a dht share. */
+/* Only the directory speaks for a follower without a dht share. A name that is ending may be the
+ * former one of another follower, and then its success would count twice. */
 static int look_up_unserved(struct fleet *f)
 {
 	const struct record *goal = channel_state_goal(&f->view.state);
@@ -111,13 +144,15 @@ static int look_up_unserved(struct fleet *f)
 	for (size_t i = 0; i < f->view.count; i++)
 		unserved += f->view.machines[i].at.port == 0;
 	int err = unserved > 0 ? add_named(f, RECORD_DONE, record_tag(goal)) : 0;
+	if (unserved > 0 && err == 0)
+		err = add_named(f, RECORD_UNSERVED_DONE, record_tag(goal));
 	memcpy(done.list, goal->list, sizeof(done.list));
 	for (size_t i = 0; i < f->view.count; i++)
 		if (f->view.machines[i].at.port == 0) {
-			f->view.machines[i].is_fresh = true;
-			f->view.machines[i].status = f->notes[i].is_done
-			                                     ? done
-			                                     : (struct follower_status){0};
+			struct verdict_machine *m = &f->view.machines[i];
+			bool is_done = f->notes[i].is_done && !m->is_leaving;
+			m->is_fresh = true;
+			m->status = is_done ? done : (struct follower_status){0};
 		}
 	return err;
 }
@@ -155,7 +190,9 @@ static bool take_answer(void *arg, size_t target, const char *text, size_t len)
 	if (!text || !message_read(&answer, text, len, f->channel))
 		answer = (struct message){0};
 	fleet_receive(f, &answer);
-	verdict_note_answer(m, answer.has_follower ? &answer.follower : NULL);
+	/* Its follower counts under the name that the machine has now. */
+	bool is_alias = answer.at.port != 0 && !addr_equal(&answer.at, &m->at) && !m->is_named;
+	verdict_note_answer(m, answer.has_follower && !is_alias ? &answer.follower : NULL);
 	m->record = *channel_state_goal(&answer.state);
 	f->notes[r->indexes[target]].is_old = answer.known_s == 0;
 	return false;
@@ -201,7 +238,8 @@ static int ask_machines(struct fleet *f, enum fleet_round kind)
 
 static struct report report_of(const struct fleet *f, size_t index, enum verdict_state state)
 {
-	const struct report *own = &f->view.machines[index].status.report;
+	const struct follower_status *status = &f->view.machines[index].status;
+	const struct report *own = &status->report;
 	struct report r = {.state = REPORT_WAITING};
 
 	memcpy(r.zone, own->zone, sizeof(r.zone));
@@ -210,7 +248,7 @@ static struct report report_of(const struct fleet *f, size_t index, enum verdict
 		strcpy(r.reason, f->notes[index].silence);
 	} else if (state == VERDICT_UNSERVED) {
 		strcpy(r.reason, "it has not finished, and has no dht share that could say why");
-	} else if (state == VERDICT_STOPPED) {
+	} else if (state == VERDICT_STOPPED && !follower_cannot_run(status)) {
 		r.state = REPORT_INTERRUPTED;
 		strcpy(r.reason, "dht follow does not run there: start it, or run dht follow "
 				 "CHANNEL --remove");
@@ -234,6 +272,14 @@ static void count_holder(struct fleet *f, size_t index)
 	f->view.has_tie = f->view.has_tie || (has_number && !has_goal && f->notes[index].is_old);
 }
 
+/* Holders are announced without an id. */
+static bool is_holder(const struct fleet *f, const struct verdict_machine *m)
+{
+	size_t index = index_of(f, m->at, 0);
+
+	return index < f->view.count && f->notes[index].is_holder;
+}
+
 static int sum_up(struct fleet *f)
 {
 	struct rollout *found = &f->followers;
@@ -254,8 +300,8 @@ static int sum_up(struct fleet *f)
 		if (state == VERDICT_OUT)
 			continue;
 		/* It has a release, and no dht share that could say which. */
-		f->silent += f->view.question.goal->sequence == 0 && m->at.port == 0 &&
-		             f->notes[i].is_holder;
+		if (f->view.question.goal->sequence == 0 && m->at.port == 0 && is_holder(f, m))
+			f->silent++;
 		struct rollout_machine *row = &found->machines[found->count++];
 		*row = (struct rollout_machine){.at = m->at,
 			.release = m->status.current,
@@ -288,7 +334,7 @@ bool fleet_may_miss(const struct fleet *f)
 
 	for (size_t key = 0; answers && key < count; key++)
 		for (size_t i = 0; i < answers[key].provider_count; i++) {
-			size_t index = index_of(f, lookup_address(&answers[key].providers[i]));
+			size_t index = index_of(f, lookup_address(&answers[key].providers[i]), 0);
 			may = may || (index < f->view.count && f->view.machines[index].is_silent);
 		}
 	dht_answers_free(answers, count);

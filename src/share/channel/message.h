@@ -25,7 +25,7 @@ struct message {
 	struct follower_status follower;
 
 	/* From dht share. */
-	struct addr at;   /* to its own machine: where others reach it; or port 0 */
+	struct addr at;   /* the address that stands for its machine in verdicts; or port 0 */
 	uint64_t known_s; /* for how long it has known the channel, plus 1; 0: it does not say */
 	char namesake[CHANNEL_TEXT_MAX]; /* to its own machine: this name with another key; or "" */
 };

@@ -2,8 +2,14 @@
 #include "share/channel/presence.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <poll.h>
+#include <sodium.h>
+#include <stdio.h>
+#include <sys/stat.h>
 
+#include "base/bytes.h"
+#include "share/channel/former_names.h"
 #include "sys/clock.h"
 #include "tools/session/sharer.h"
 
@@ -11,6 +17,8 @@
 #define CONNECT_MS 1000
 #define RETRY_MS   5000
 #define LEAVE_MS   2000
+
+_Static_assert(RETRY_MS < RECORD_FORMER_S * 1000, "a follower must renew a name that a clone ends");
 
 /* ---- dht share ---- */
 
@@ -78,9 +86,27 @@ static void talk(struct presence *p, struct message *own)
 
 /* ---- The directory ---- */
 
-static struct dht_put_options place_of(const struct addr *at)
+/* Containers differ in their network, their host name, or the volume that has the folder. The
+ * folder itself may be missing, or be made anew. */
+uint16_t presence_id(const char *folder)
 {
-	return (struct dht_put_options){at->port ? at->ip.b : NULL, at->port, RECORD_TTL_S};
+	FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
+	char boot[40] = "", host[HOST_NAME_MAX + 1] = "", path[PATH_MAX], text[2 * PATH_MAX];
+	uint8_t hash[crypto_hash_sha256_BYTES];
+	struct stat network = {0}, above = {0};
+
+	if (!file || !fgets(boot, sizeof(boot), file) || stat("/proc/self/ns/net", &network) != 0)
+		network.st_ino = randombytes_random();
+	if (file)
+		fclose(file);
+	(void)gethostname(host, sizeof(host));
+	snprintf(path, sizeof(path), "%s", folder);
+	(void)stat(dirname(path), &above);
+	snprintf(path, sizeof(path), "%s", folder);
+	snprintf(text, sizeof(text), "%s %ju %s %ju %ju %s", boot, (uintmax_t)network.st_ino, host,
+		(uintmax_t)above.st_dev, (uintmax_t)above.st_ino, basename(path));
+	crypto_hash_sha256(hash, (const uint8_t *)text, strlen(text));
+	return (uint16_t)(1 + load_be32(hash) % UINT16_MAX);
 }
 
 static void on_put(void *arg, const struct dht_hash *hash, int error, uint8_t status,
@@ -95,34 +121,47 @@ static void on_put(void *arg, const struct dht_hash *hash, int error, uint8_t st
 		p->announce_ms = clock_ms() + RETRY_MS;
 }
 
+/* Without a dht share, the address is the one that the servers see. */
+static void put(struct presence *p, struct dht_hash key, uint16_t port, uint32_t ttl_s)
+{
+	const struct dht_put_options place = {p->at.port ? p->at.ip.b : NULL, port, ttl_s};
+
+	if (dht_start_put(p->dht, &key, &place, on_put, p))
+		p->pending++;
+}
+
+static void put_follower(struct presence *p, const struct channel *c, uint32_t ttl_s)
+{
+	if (p->at.port == 0)
+		put(p, record_key(c, RECORD_UNSERVED, 0), p->id, ttl_s);
+	put(p, record_key(c, RECORD_FOLLOWER, 0), p->at.port, ttl_s);
+}
+
+static void announce_unserved(
+	struct presence *p, const struct message *own, const struct record *done)
+{
+	const struct channel *c = &own->channel;
+
+	if (done->sequence != 0)
+		put(p, record_key(c, RECORD_HOLDER, 0), 0, RECORD_TTL_S);
+	if (!follower_has(&own->follower, &own->state.record))
+		return;
+	put(p, record_key(c, RECORD_UNSERVED_DONE, record_tag(done)), p->id, PRESENCE_DONE_S);
+	put(p, record_key(c, RECORD_DONE, record_tag(done)), 0, PRESENCE_DONE_S);
+}
+
 static void announce(struct presence *p, const struct message *own, const struct record *done)
 {
-	const struct dht_put_options place = place_of(&p->at), before = place_of(&p->announced);
-	const struct dht_hash follower = record_key(&own->channel, RECORD_FOLLOWER, 0);
-	struct dht_hash keys[RECORD_KEYS_MAX + 1];
-	size_t count = 0;
+	struct dht_hash keys[RECORD_KEYS_MAX];
+	size_t count = record_held_keys(&own->channel, done->sequence, keys);
 
-	if (p->has_announced && !addr_equal(&p->at, &p->announced))
-		p->pending += dht_start_drop(p->dht, &follower, &before, on_put, p) != NULL;
 	/* dht share announces these too, but only some seconds later. */
-	if (p->at.port != 0 && !record_equal(done, &p->done))
-		count = record_held_keys(&own->channel, done->sequence, keys);
-	bool vouches = p->at.port == 0 && !own->follower.is_once &&
-	               follower_has(&own->follower, &own->state.record);
-	if (p->at.port == 0 && done->sequence != 0 && !own->follower.is_once)
-		keys[count++] = record_key(&own->channel, RECORD_HOLDER, 0);
-	if (vouches) {
-		const struct dht_hash key = record_key(
-			&own->channel, RECORD_DONE, record_tag(done));
-		p->pending += dht_start_put(p->dht, &key,
-				      &(struct dht_put_options){.ttl_s = PRESENCE_DONE_S}, on_put,
-				      p) != NULL;
-	}
+	for (size_t i = 0; p->at.port != 0 && !record_equal(done, &p->done) && i < count; i++)
+		put(p, keys[i], p->at.port, RECORD_TTL_S);
 	if (!own->follower.is_once)
-		keys[count++] = follower;
-	for (size_t i = 0; i < count; i++)
-		p->pending += dht_start_put(p->dht, &keys[i], &place, on_put, p) != NULL;
-	p->has_announced = true;
+		put_follower(p, &own->channel, RECORD_TTL_S);
+	if (!own->follower.is_once && p->at.port == 0)
+		announce_unserved(p, own, done);
 	p->announced = p->at;
 	p->done = *done;
 	p->announce_ms = clock_ms() + (p->at.port == 0 ? RETRY_MS : RECORD_RENEW_MS);
@@ -143,36 +182,97 @@ uint64_t presence_step(struct presence *p, struct message *own)
 	return p->fd < 0 && p->connect_ms < p->announce_ms ? p->connect_ms : p->announce_ms;
 }
 
+bool presence_tidy(struct presence *p, const struct channel *c, const struct neighbours *near,
+	struct addr *name)
+{
+	const struct addr former = *name;
+	const uint16_t ids[] = {p->id, presence_id_of(&former)};
+	bool was_served = former.port != 0 && ids[1] == 0;
+	struct addr present = p->at;
+
+	if (p->pending > 0 || p->error != 0)
+		return false;
+	if (p->at.port == 0) {
+		(void)dht_own_ip(p->dht, present.ip.b);
+		present.port = p->id;
+	}
+	if (p->has_tidied && addr_equal(&p->tidied, &present))
+		return false;
+	p->error = former_names_end_unserved(p->dht, c, ids, &present);
+	if (p->error == 0 && was_served && !addr_equal(&former, &p->at))
+		p->error = former_names_end_served(p->dht, c, &former, *near);
+	if (p->error != 0) {
+		p->announce_ms = clock_ms() + RETRY_MS;
+		return false;
+	}
+	p->has_tidied = true;
+	p->tidied = present;
+	*name = p->at.port != 0 ? p->at : (struct addr){.port = p->id};
+	return !addr_equal(name, &former);
+}
+
 void presence_leave(struct presence *p, struct message *own)
 {
-	const struct dht_hash key = record_key(&own->channel, RECORD_FOLLOWER, 0);
 	uint64_t end_ms = clock_ms() + LEAVE_MS;
 
 	p->connect_ms = 0;
 	talk(p, own);
-	bool stays = p->fd >= 0 && !own->follower.is_gone;
-	if (stays || p->at.port == 0 || own->follower.is_once)
+	/* If its dht share has gone too, the machine is shutting down. */
+	bool leaves = own->follower.is_gone || (p->at.port != 0 && p->fd < 0);
+	if (!leaves || own->follower.is_once)
 		return;
-	p->pending += dht_start_put(p->dht, &key,
-			      &(struct dht_put_options){p->at.ip.b, p->at.port, RECORD_LEAVING_S},
-			      on_put, p) != NULL;
+	put_follower(p, &own->channel, RECORD_LEAVING_S);
 	while (dht_process(p->dht) == 0 && p->pending > 0 && clock_left_ms(end_ms) > 0)
 		poll(&(struct pollfd){.fd = dht_fd(p->dht), .events = POLLIN}, 1, 50);
 }
 
+void presence_report_error(
+	struct dht *dht, const char *folder, const struct channel *c, const struct fault *error)
+{
+	struct message own = {
+		*c, .has_follower = true, .follower.report.state = REPORT_INTERRUPTED};
+	const struct dht_hash key = record_key(c, RECORD_UNSERVED, 0);
+
+	snprintf(own.follower.report.reason, REPORT_REASON_MAX,
+		"dht follow cannot run: %.320s%s%.140s", error->message, error->hint[0] ? ": " : "",
+		error->hint);
+	struct message answer = {0};
+	int fd = presence_tell(folder, &own, &answer);
+	if (fd >= 0)
+		close(fd);
+	if (answer.at.port == 0 && dht)
+		(void)dht_put(dht, &key, 1,
+			&(struct dht_put_options){NULL, presence_id(folder), RECORD_TTL_S}, NULL,
+			NULL);
+}
+
+static int drop(struct dht *dht, const struct channel *c, enum record_role role, struct addr at)
+{
+	const struct dht_hash key = record_key(c, role, 0);
+	bool has_ip = !ip_equal(&at.ip, &(struct ip){0});
+
+	return dht_drop(
+		dht, &key, 1, &(struct dht_put_options){has_ip ? at.ip.b : NULL, at.port, 0}, NULL);
+}
+
 int presence_withdraw(struct dht *dht, const char *folder, const struct channel *c, bool *was_heard)
 {
-	const struct dht_hash key = record_key(c, RECORD_FOLLOWER, 0);
 	struct message answer = {0};
-	int fd = presence_tell(folder,
+	struct ip own;
+	int fd = presence_tell(folder ? folder : ".",
 		&(struct message){*c, .has_follower = true, .follower.is_gone = true}, &answer);
-	const struct dht_put_options place = place_of(&answer.at);
 
 	*was_heard = fd >= 0;
 	if (fd >= 0)
 		close(fd);
-	int err = dht_drop(dht, &key, 1, NULL, NULL);
+	int err = drop(dht, c, RECORD_FOLLOWER, (struct addr){0});
 	if (answer.has_follower)
 		return DHT_ERR_ARGUMENT;
-	return err == 0 && place.port != 0 ? dht_drop(dht, &key, 1, &place, NULL) : err;
+	if (err == 0 && answer.at.port != 0)
+		err = drop(dht, c, RECORD_FOLLOWER, answer.at);
+	if (err == 0 && folder)
+		return drop(dht, c, RECORD_UNSERVED, (struct addr){.port = presence_id(folder)});
+	if (err == 0 && !*was_heard && dht_own_ip(dht, own.b))
+		return former_names_drop_only_one(dht, c, &own);
+	return err;
 }

@@ -35,6 +35,7 @@
 #define RECORD_TTL_S        1800  /* of all announcements for a channel */
 #define RECORD_RENEW_MS     60000 /* a server may have lost them */
 #define RECORD_LEAVING_S    20    /* the TTL of a follower whose machine shuts down in good order */
+#define RECORD_FORMER_S     10    /* the TTL of a name that a follower no longer has */
 
 /* All zeros: there is no release. */
 struct record {
@@ -89,6 +90,11 @@ enum record_role {
 	RECORD_HOLDER,   /* it has a record whose sequence begins with this number */
 	RECORD_FOLLOWER, /* it runs dht follow; the number is 0 */
 	RECORD_DONE,     /* it has finished the release with this tag, and no dht share says so */
+
+	/* Followers without a dht share may have one address, behind NAT. So they also announce
+	 * these in place of the two above, with an id as the port. */
+	RECORD_UNSERVED,
+	RECORD_UNSERVED_DONE,
 };
 
 /* Tells records apart, also two with the same sequence. */

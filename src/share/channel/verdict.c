@@ -64,6 +64,8 @@ static bool counts(const struct verdict_question *q, const struct verdict_machin
 
 	if (m->is_ignored || (m->is_silent && (has_left || q->ignores_unreachable)))
 		return false;
+	if (m->at.port == 0 && has_left)
+		return false;
 	return m->is_follower || has_begun;
 }
 

@@ -5,8 +5,8 @@
  *
  * A machine counts if its dht share says that it is set to follow. One that does not answer counts
  * if the directory has ever named it, or it has said so before. It stops counting when it has
- * shortened its announcement to shut down, and that has run out. A follower with --once counts only
- * for a release that it has begun.
+ * shortened its announcement, to shut down or for a new address, and that has run out. A follower
+ * with --once counts only for a release that it has begun.
  *
  * A machine is complete only while its follower vouches for the release, so a success needs a round
  * in which all have answered.
@@ -60,6 +60,12 @@ bool follower_heads_for(const struct follower_status *f, const struct record *r)
 
 /* Whether the follower has switched to this release, and its command has succeeded. */
 bool follower_has(const struct follower_status *f, const struct record *r);
+
+/* Whether the follower has ended with an error, which its report has. */
+static inline bool follower_cannot_run(const struct follower_status *f)
+{
+	return f->report.state == REPORT_INTERRUPTED && f->report.reason[0];
+}
 
 enum machine_trouble {
 	TROUBLE_NONE,

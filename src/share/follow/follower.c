@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/exitcode.h"
+#include "share/channel/former_names.h"
 #include "share/follow/follower_impl.h"
 #include "sys/clock.h"
 #include "sys/notify.h"
@@ -26,6 +27,7 @@ static int open_store(struct follower *follower)
 	follower->seen = (struct channel_state){0};
 	follower->ready = (struct ready){0};
 	follower->fingerprint = 0;
+	follower->presence.has_tidied = false;
 	if (status == 0)
 		follower_resume(follower);
 	return status;
@@ -110,12 +112,26 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 static void leave_former_channel(const struct follower *follower)
 {
 	const struct store *store = &follower->store;
+	const uint16_t ids[] = {presence_id_of(&store->name), 0};
+	struct dht *dht = follower->session->dht;
 
 	if (!store->former.text[0])
 		return;
 	console_note(&follower->session->console, "%s no longer follows %s", store->path,
 		store->former.text);
-	(void)presence_withdraw(follower->session->dht, store->path, &store->former, &(bool){0});
+	(void)presence_withdraw(dht, follower->conf->folder, &store->former, &(bool){0});
+	(void)former_names_end_unserved(dht, &store->former, ids, &(struct addr){0});
+}
+
+/* This blocks, so it waits while a download has to be watched. */
+static void end_former_names(struct follower *follower)
+{
+	const struct follower_conf *conf = follower->conf;
+
+	if (follower_guards_reserve(follower))
+		return;
+	if (presence_tidy(&follower->presence, &conf->channel, &conf->near, &follower->store.name))
+		store_save_name(&follower->store);
 }
 
 static int follow(struct follower *follower)
@@ -137,7 +153,9 @@ static int follow(struct follower *follower)
 		due_ms = sooner(due_ms, presence_step(&follower->presence, &follower->own));
 		if (!channel_state_equal(&follower->seen, &follower->own.state))
 			continue;
-		if (follower->conf->is_once && is_over(follower))
+		if (!follower->conf->is_once)
+			end_former_names(follower);
+		else if (is_over(follower))
 			return once_result(follower);
 		if (!await_event(follower, due_ms))
 			break;
@@ -187,7 +205,8 @@ int follower_run(struct session *s, const struct follower_conf *conf)
 		connect_learn(s);
 		follower->finder = (struct finder){
 			s->dht, &conf->channel, &conf->near, .state = &follower->own.state};
-		follower->presence = (struct presence){s->dht, follower->store.path, .fd = -1};
+		follower->presence = (struct presence){
+			s->dht, follower->store.path, presence_id(conf->folder), .fd = -1};
 		follower->signals = interrupt_open();
 		status = follow(follower);
 		dht_close(s->dht);

@@ -235,6 +235,15 @@ int store_note(struct store *s, struct probation p, struct fault *f)
 	return error != 0 ? write_fault(s->path, error, f) : 0;
 }
 
+void store_save_name(const struct store *s)
+{
+	char text[ADDR_TEXT_MAX] = "";
+
+	addr_format(&s->name, text);
+	if (pwrite(s->lock, text, sizeof(text), 0) > 0)
+		(void)fsync(s->lock);
+}
+
 int store_switch(struct store *s, const struct store_name *name, const struct store_name *folder,
 	struct fault *f)
 {
@@ -384,6 +393,14 @@ static int read_state(struct store *s, struct store_use use, struct fault *f)
 	return f->status;
 }
 
+static void read_name(struct store *s)
+{
+	char text[ADDR_TEXT_MAX + 1] = "";
+
+	if (pread(s->lock, text, ADDR_TEXT_MAX, 0) <= 0 || addr_parse(text, 0, &s->name) != 0)
+		s->name = (struct addr){0};
+}
+
 int store_open(struct store *s, const char *path, const struct channel *c, struct store_use use,
 	struct fault *f)
 {
@@ -396,6 +413,7 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 		s->leaves_command = s->has_command && !use.has_command;
 		return 0;
 	}
+	read_name(s);
 	bool has_changed = s->has_command != use.has_command;
 	s->has_command = use.has_command;
 	if (has_changed && channel_state_goal(&s->saved)->sequence != 0)

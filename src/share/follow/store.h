@@ -10,6 +10,7 @@
  *     releases/9-9f86d081884c -> 7-9f86d0…    an alias: release 9 has the list of a kept folder
  *     releases/.channel                       its records (message.h), what has worked, what
  *                                             is on probation, and whether there is a command
+ *     releases/.dht-lock                      the lock, with the follower's name (presence.h)
  *     releases/.private/HASH                  a copy of a small private file, for dht share
  *     releases/.command-due                   --run has not succeeded since the last switch
  *
@@ -53,6 +54,7 @@ struct store {
 	struct channel_state saved;
 	struct keep_worked worked;
 	struct probation probation;
+	struct addr name;    /* under which the follower was last announced; or zeros */
 	bool is_unsaved;     /* that note could not be written */
 	bool has_command;    /* the last follower that was meant to stay has one */
 	bool leaves_command; /* this one has --once and none, so the command stays due for that */
@@ -102,6 +104,9 @@ int store_save(struct store *s, const struct channel_state *n, struct fault *f);
 int store_note(struct store *s, struct probation p, struct fault *f);
 int store_switch(struct store *s, const struct store_name *name, const struct store_name *folder,
 	struct fault *f);
+
+/* If this fails, a former name only lasts until it expires. */
+void store_save_name(const struct store *s);
 
 bool store_is_command_due(const struct store *s);
 

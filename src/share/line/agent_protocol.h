@@ -45,6 +45,9 @@ struct line_addresses {
 	bool knows_zones;
 	char zone[ZONE_MAX]; /* the label of share.zone, or "" */
 	bool is_limited;     /* it has a share.upload_rate */
+	/* The one of `at` that stands for the machine in verdicts and in dht progress. dht share
+	 * 0.6.0 does not send it, and takes the first. */
+	struct addr name;
 };
 
 struct outlet {

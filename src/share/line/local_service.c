@@ -24,7 +24,7 @@ struct local_service local_service_find(const char *path)
 	if (send(fd, &nameless, sizeof(nameless), MSG_NOSIGNAL) == sizeof(nameless) &&
 		poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ANSWER_MS) == 1 &&
 		recv(fd, &addresses, sizeof(addresses), 0) > 0 && addresses.count > 0)
-		s.at = addresses.at[0];
+		s.at = addresses.name.port != 0 ? addresses.name : addresses.at[0];
 	close(fd);
 	return s;
 }

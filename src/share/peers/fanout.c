@@ -98,6 +98,7 @@ static void take_result(struct fanout *f, struct fanout_target *t, const struct 
 	long status = c->request.result == CURLE_OK ? peer_request_status(&c->request) : 0;
 
 	t->has_answered = status == 200 || status == 404;
+	t->is_absent = status == 0 && c->request.pass <= PASS_READY;
 	if (t->has_answered && r->take)
 		f->has_enough = r->take(
 			r->arg, (size_t)(t - f->targets), status == 200 ? c->text : NULL, c->len);

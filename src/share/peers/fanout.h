@@ -27,6 +27,7 @@ struct fanout_target {
 
 	/* The result. */
 	bool has_answered;
+	bool is_absent;               /* it was asked, and has not even refused */
 	char why_not[FANOUT_WHY_MAX]; /* "" if it has answered, or take() had enough before */
 };
 

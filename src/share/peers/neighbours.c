@@ -4,6 +4,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
+#include <pthread.h>
 #include <string.h>
 
 #include "base/err.h"
@@ -12,6 +13,9 @@
 
 static const char *const private_ranges[] = {
 	"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"};
+
+static pthread_mutex_t cluster_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct neighbours cluster;
 
 static void add(struct neighbours *n, const struct prefix *p)
 {
@@ -44,6 +48,19 @@ static void add_own(struct neighbours *n, const struct ifaddrs *interface)
 		add(n, &(struct prefix){own.ip, mask_len(&mask.ip, ip_is_v4(&own.ip))});
 }
 
+void neighbours_set_cluster(const struct neighbours *networks)
+{
+	pthread_mutex_lock(&cluster_lock);
+	cluster.count = 0;
+	for (size_t i = 0; i < networks->count; i++) {
+		const struct prefix *p = &networks->networks[i];
+		bool is_everything = p->len == (ip_is_v4(&p->ip) ? 96 : 0);
+		if (!is_everything && ip_reach(&p->ip) == IP_REACH_WIDE)
+			add(&cluster, p);
+	}
+	pthread_mutex_unlock(&cluster_lock);
+}
+
 void neighbours_default(struct neighbours *n)
 {
 	struct ifaddrs *all = NULL;
@@ -54,6 +71,10 @@ void neighbours_default(struct neighbours *n)
 	for (size_t i = 0; i < sizeof(private_ranges) / sizeof(private_ranges[0]); i++)
 		if (prefix_parse(private_ranges[i], &p) == 0)
 			add(n, &p);
+	pthread_mutex_lock(&cluster_lock);
+	for (size_t i = 0; i < cluster.count; i++)
+		add(n, &cluster.networks[i]);
+	pthread_mutex_unlock(&cluster_lock);
 	if (getifaddrs(&all) != 0)
 		return;
 	for (const struct ifaddrs *one = all; one; one = one->ifa_next)

@@ -3,8 +3,8 @@
  * neighbours: the networks from which files may be fetched.
  *
  * Anybody may announce any address. So a connection is made only to an address in one of these
- * networks. By default they are the private ranges (RFC 1918, RFC 4193) and the networks that this
- * machine has an address in.
+ * networks. By default they are the private ranges (RFC 1918, RFC 4193), the cluster's networks,
+ * and the networks that this machine has an address in.
  *
  * A loopback or link-local address must be in a network of that kind: 127.0.0.0/8 allows 127.0.0.1,
  * and 0.0.0.0/0 does not. Multicast addresses are never allowed.
@@ -22,6 +22,17 @@ struct neighbours {
 	struct prefix networks[NEIGHBOURS_MAX]; /* any further networks are ignored */
 	size_t count;
 };
+
+/* The row of --neighbours in a command's table of options. */
+#define NEIGHBOURS_OPTION(args)                                                                    \
+	{                                                                                          \
+		"neighbours", 0, OPT_TEXTS, "NETWORK", "use only machines in these networks",      \
+			offsetof(args, neighbours), 0, 0, NULL                                     \
+	}
+
+/* Replaces the cluster's networks, for the whole process. It leaves out /0, loopback and link-local
+ * networks, or any announcer could lead a fetch anywhere. Thread-safe. */
+void neighbours_set_cluster(const struct neighbours *networks);
 
 /* Fills in the default networks if n has none. Empty n and call it again from time to time, as the
  * machine's addresses may change. */

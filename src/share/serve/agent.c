@@ -152,7 +152,7 @@ static bool take_hello(struct agent *a, struct client *c)
 	if (len > 0 && len < MESSAGE_MAX) {
 		c->channels = a->routes->channels;
 		return channels_receive(c->channels, c->fd, (const char *)&h, (size_t)len,
-			a->addresses.at, local_user_of(c->fd),
+			&a->addresses.name, local_user_of(c->fd),
 			routes_may_report(a->routes, local_user_of(c->fd)));
 	}
 	if (len != sizeof(h) || !memchr(h.path, '\0', sizeof(h.path)))

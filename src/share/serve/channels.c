@@ -18,6 +18,7 @@
 /* By then the other followers no longer watch the record's key, and get no event for it. */
 #define FIRST_ANNOUNCE_MS 1000
 
+#define RENAME_MS      30000
 #define LEAVE_MS       2000
 #define HISTORY_SUFFIX ".releases"
 
@@ -40,6 +41,7 @@ struct channels {
 	pthread_mutex_t lock;
 	char folder[PATH_MAX];   /* "": none */
 	struct addr self;        /* the address under which a publisher knows this machine */
+	uint64_t named_ms;       /* since when it has had that */
 	_Atomic(size_t) leaving; /* announcements that channels_leave() waits for */
 	size_t count;
 	struct held held[CHANNELS_MAX];
@@ -140,6 +142,15 @@ static const struct follower_status *slowest(const struct channels *all, const s
 					c->status.report.state < found->report.state)))
 			found = &c->status;
 	return found;
+}
+
+/* Whether a follower is connected that is meant to stay. */
+static bool has_lasting_client(const struct channels *all, const struct held *h)
+{
+	for (const struct client *c = all->clients; c < all->clients + CHANNELS_FOLLOWERS; c++)
+		if (c->channel == h && !c->status.is_once)
+			return true;
+	return false;
 }
 
 static bool is_followed(const struct channels *all, const struct held *h)
@@ -276,8 +287,10 @@ bool channels_receive(struct channels *all, int fd, const char *text, size_t len
 	struct message answer = {m.channel, .state = m.state};
 	pthread_mutex_lock(&all->lock);
 	all->self = *at;
-	struct client *c = follows && is_trusted ? find_client(all, fd) : NULL;
 	struct held *h = find_held(all, m.channel.id);
+	/* A follower that cannot start says nothing about a machine on which another one runs. */
+	bool is_moot = follower_cannot_run(&m.follower) && h && has_lasting_client(all, h);
+	struct client *c = follows && is_trusted && !is_moot ? find_client(all, fd) : NULL;
 	if (!h && (c || has_records) && (is_trusted || all->count < CHANNELS_MAX))
 		h = add_held(all, &m.channel);
 	c = h ? c : NULL;
@@ -293,7 +306,7 @@ bool channels_receive(struct channels *all, int fd, const char *text, size_t len
 	if (c)
 		*c = (struct client){fd, h, m.follower};
 	/* A follower that gets no address speaks for itself. */
-	if (c || !follows)
+	if (c || is_moot || !follows)
 		answer.at = *at;
 	name_namesake(all, &answer);
 	if (h || !has_records)
@@ -317,28 +330,21 @@ void channels_disconnect(struct channels *all, int fd)
 	pthread_mutex_unlock(&all->lock);
 }
 
-/* Whether a follower is connected that is meant to stay. */
-static bool has_lasting_client(const struct channels *all, const struct held *h)
-{
-	for (const struct client *c = all->clients; c < all->clients + CHANNELS_FOLLOWERS; c++)
-		if (c->channel == h && !c->status.is_once)
-			return true;
-	return false;
-}
-
 /* A follower that has stopped vouches for nothing, as its folder may have gone since. */
 static struct message describe(const struct channels *all, const struct held *h)
 {
 	const struct follower_status *status = slowest(all, h);
 	struct message m = h->own;
 
+	m.at = all->self;
 	m.known_s = known_s_of(h);
 	if (h->follows && !has_lasting_client(all, h)) {
 		m.has_follower = m.follower.is_gone = true;
 		m.follower.is_once = m.follower.is_ready = m.follower.is_failing = false;
 		m.follower.has_failed_turn = false;
 		m.follower.command = COMMAND_UNKNOWN;
-		m.follower.report = (struct report){.state = REPORT_INTERRUPTED};
+		if (!follower_cannot_run(&m.follower))
+			m.follower.report = (struct report){.state = REPORT_INTERRUPTED};
 	} else if (status) {
 		m.has_follower = true;
 		m.follower = *status;
@@ -408,27 +414,51 @@ static void announce_follower(
 		on_put, leaves ? all : NULL);
 }
 
+/* A publisher counts the holders under the last key, so only the machine's name goes there. */
+static void announce_holder(
+	const struct held *h, struct lookup *lookup, const struct addr *at, bool is_name)
+{
+	struct dht_hash keys[RECORD_KEYS_MAX];
+	size_t count = record_held_keys(&h->own.channel, h->own.state.record.sequence, keys);
+
+	if (!is_name)
+		count--;
+	if (h->history.count > 0 && count > 0)
+		lookup_put(lookup, false, keys, count,
+			&(struct dht_put_options){at->ip.b, at->port, RECORD_TTL_S}, on_put, NULL);
+}
+
+/* An earlier run may have had this address as its name, and the machine would count twice. The
+ * follower gets some time to end that name in good order, if it knows of it (former_names.h). */
+static void withdraw_alias(const struct channels *all, const struct held *h, struct lookup *lookup,
+	const struct addr *at)
+{
+	const struct dht_hash keys[] = {record_key(&h->own.channel, RECORD_HOLDER, 0),
+		record_key(&h->own.channel, RECORD_FOLLOWER, 0)};
+
+	lookup_put(lookup, true, keys, clock_ms() < all->named_ms + RENAME_MS ? 1 : 2,
+		&(struct dht_put_options){at->ip.b, at->port, 0}, on_put, NULL);
+}
+
 void channels_announce(
 	struct channels *all, struct lookup *lookup, const struct line_addresses *addresses)
 {
-	struct dht_hash keys[RECORD_KEYS_MAX];
-
 	pthread_mutex_lock(&all->lock);
-	all->self = addresses->at[0];
+	if (all->named_ms == 0 || !addr_equal(&all->self, &addresses->name))
+		all->named_ms = clock_ms();
+	all->self = addresses->name;
 	for (struct held *h = all->held; h < all->held + all->count; h++) {
 		if (clock_ms() < h->announce_ms)
 			continue;
 		h->announce_ms = clock_ms() + RECORD_RENEW_MS;
 		announce_follower(all, h, lookup, false);
-		size_t count = record_held_keys(
-			&h->own.channel, h->own.state.record.sequence, keys);
-		/* A publisher counts the addresses under the last key, so that gets only one. */
-		for (size_t i = 0; h->history.count > 0 && i < addresses->count && count > (i > 0);
-			i++)
-			lookup_put(lookup, false, keys, count - (i > 0),
-				&(struct dht_put_options){
-					addresses->at[i].ip.b, addresses->at[i].port, RECORD_TTL_S},
-				on_put, NULL);
+		for (const struct addr *at = addresses->at; at < addresses->at + addresses->count;
+			at++) {
+			bool is_name = addr_equal(at, &all->self);
+			announce_holder(h, lookup, at, is_name);
+			if (!is_name)
+				withdraw_alias(all, h, lookup, at);
+		}
 	}
 	pthread_mutex_unlock(&all->lock);
 }

@@ -32,7 +32,7 @@ struct channels *channels_new(const char *cache_file);
 void channels_free(struct channels *all);
 
 /* Takes a message from a program of this machine, and answers on its connection fd. at: this
- * service's address. A program that is not trusted brings only its records, and only while there
+ * machine's name. A program that is not trusted brings only its records, and only while there
  * is room. uid: its user. Returns whether it is taken as a follower, whose connection is to stay
  * open. Call channels_disconnect() before closing it. */
 bool channels_receive(struct channels *all, int fd, const char *text, size_t len,

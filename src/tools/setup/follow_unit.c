@@ -27,7 +27,8 @@
 
 struct names {
 	char unit[CHANNEL_NAME_MAX + 20], folder[CHANNEL_NAME_MAX + 50],
-		file[CHANNEL_NAME_MAX + 70], sandbox[CHANNEL_NAME_MAX + 70];
+		file[CHANNEL_NAME_MAX + 70], sandbox[CHANNEL_NAME_MAX + 70],
+		new_mark[CHANNEL_NAME_MAX + 70];
 };
 
 static struct names names_of(const struct channel *c)
@@ -39,6 +40,7 @@ static struct names names_of(const struct channel *c)
 	snprintf(n.file, sizeof(n.file), FOLLOW_UNIT_FOLDERS "%s.service.d/channel.conf", c->name);
 	snprintf(
 		n.sandbox, sizeof(n.sandbox), FOLLOW_UNIT_FOLDERS "%s.service.d/" SANDBOX, c->name);
+	snprintf(n.new_mark, sizeof(n.new_mark), FOLLOW_UNIT_FOLDERS "%s.service.d/.new", c->name);
 	return n;
 }
 
@@ -171,6 +173,22 @@ static int check_name(const char *folder, struct fault *f)
 	               : 0;
 }
 
+/* The mark is for follow_unit_is_new(). It stays until the unit is ready, or has been removed. */
+static int start_marked(const struct follow_unit *u, const struct names *n, bool is_first,
+	bool is_new, struct fault *f)
+{
+	if (is_first)
+		(void)mknod(n->new_mark, S_IFREG | 0644, 0);
+	if (start_unit(u, n->unit, is_new, f) == 0 || !is_first)
+		unlink(n->new_mark);
+	return f->status;
+}
+
+bool follow_unit_is_new(const struct channel *c)
+{
+	return access(names_of(c).new_mark, F_OK) == 0;
+}
+
 /* Writes the drop-in, and starts the unit. */
 static int install(const struct follow_unit *u, struct fault *f)
 {
@@ -183,7 +201,7 @@ static int install(const struct follow_unit *u, struct fault *f)
 	if (!old || !text)
 		fault_no_memory(f);
 	else if ((is_new && write_drop_ins(&n, text, u->has_command, f) != 0) ||
-		 start_unit(u, n.unit, is_new, f) != 0) {
+		 start_marked(u, &n, !*old, is_new, f) != 0) {
 		if (!*old)
 			follow_unit_remove(&u->channel, &ignored);
 		else if (is_new && write_drop_ins(&n, old, was_free, &ignored) == 0)
@@ -252,6 +270,7 @@ int follow_unit_remove(const struct channel *c, struct fault *f)
 	if (check_root(f) != 0 || (setup_has_systemd() && !changes_systemctl("stop", n.unit, f)))
 		return f->status;
 	changes_systemctl("disable", n.unit, NULL);
+	unlink(n.new_mark);
 	unlink(n.sandbox);
 	if (unlink(n.file) != 0)
 		return fault_file(f, errno, "remove", n.file);

@@ -27,6 +27,10 @@ int follow_unit_add(const struct follow_unit *u, struct fault *f);
  * its folder, writes that to `folder`, which has PATH_MAX bytes or is NULL. */
 bool follow_unit_exists(const struct channel *c, char *folder);
 
+/* Whether follow_unit_add() is starting the unit for the first time, and will remove it if that
+ * fails. */
+bool follow_unit_is_new(const struct channel *c);
+
 /* Fails if the unit is set up for another channel of this name. */
 int follow_unit_check_channel(const struct channel *c, struct fault *f);
 

@@ -22,6 +22,7 @@ static const char tls_head[] = "# Only machines with this key get files from her
 const char *const setup_paths[SETUP_FILES] = {
 	[SETUP_KEY] = SETUP_KEY_FILE,
 	[SETUP_CLIENT] = SETUP_CLIENT_FILE,
+	[SETUP_NETWORK] = SETUP_NETWORK_FILE,
 	[SETUP_SHARE_KEY] = SETUP_SHARE_KEY_FILE,
 	[SETUP_SHARE_TLS] = SETUP_SHARE_TLS_FILE,
 	[SETUP_SHARE] = SETUP_SHARE_FILE,

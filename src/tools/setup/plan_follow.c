@@ -33,7 +33,7 @@ int plan_follow(struct setup *s)
 	return s->fault->status;
 }
 
-/* A follower reads the servers' names only at its start. */
+/* A follower reads the servers' names and the cluster's network only at its start. */
 static void restart_followers(void)
 {
 	glob_t found = {0};
@@ -55,7 +55,7 @@ int changes_follow(struct setup *s)
 	bool is_added[OPTS_TEXTS_MAX] = {0};
 
 	u.folder = folder;
-	if (s->files[SETUP_CLIENT].text)
+	if (s->files[SETUP_CLIENT].text || s->files[SETUP_NETWORK].text)
 		restart_followers();
 	for (size_t i = 0; i < s->args->follow.count && s->fault->status == 0; i++) {
 		channel_parse(&u.channel, s->args->follow.items[i], s->fault);

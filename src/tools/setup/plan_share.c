@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Plans the settings of dht-share.service for the folders of --share. */
+/* Plans the settings of dht-share.service for the folders of --share, and the note of the cluster's
+ * network. */
 #include "tools/setup/setup.h"
 
 #include <errno.h>
@@ -7,6 +8,7 @@
 #include <pwd.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/exitcode.h"
 #include "tools/setup/machine.h"
@@ -16,6 +18,10 @@
 #define FOLDERS "share.folders"
 #define TO      "share.to"
 #define HINT    "choose another folder, or see THE SERVICE in dht-share(1)"
+
+#define NETWORK_HEAD                                                                               \
+	"# The cluster's network: this machine may fetch from there. dhtctl or dht join\n"         \
+	"# wrote this file; see --neighbours in dht-share(1).\n"
 
 /* Folders that the sandbox of dht-share.service hides (ProtectHome=, PrivateTmp=). */
 static const char *const hidden[] = {"/home", "/root", "/run/user", "/tmp", "/var/tmp"};
@@ -194,10 +200,27 @@ bool plan_share_excludes(const struct prefix *network, int interrupt_fd, char *o
 	return excludes;
 }
 
+/* A fetch uses this machine's own subnet anyway, so only a wider network is written down. */
+static int plan_network(struct setup *s)
+{
+	const struct prefix *network = &s->token.network;
+	char name[PREFIX_TEXT_MAX], *text;
+	struct prefix subnet;
+	struct ip own;
+	bool is_own_subnet = machine_address(network, &own, &subnet) && subnet.len <= network->len;
+
+	if (is_own_subnet && access(SETUP_NETWORK_FILE, F_OK) != 0)
+		return 0;
+	prefix_format(network, name);
+	if (asprintf(&text, NETWORK_HEAD "%s\n", name) < 0)
+		text = NULL;
+	return plan_file(s, SETUP_NETWORK, text, true);
+}
+
 int plan_share(struct setup *s)
 {
-	if (s->args->share.count == 0)
-		return 0;
+	if (plan_network(s) != 0 || s->args->share.count == 0)
+		return s->fault->status;
 	s->share = plan_read_settings(SETUP_SHARE, s->interrupt_fd, s->fault);
 	if (!s->share && strcmp(s->fault->code, "missing") == 0)
 		fault_hint(s->fault, "--share needs the package dht-share");

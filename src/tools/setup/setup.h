@@ -28,6 +28,7 @@
 #define SETUP_FOLDER         DHT_SYSCONFDIR "/dht"
 #define SETUP_KEY_FILE       SETUP_FOLDER "/cluster.key"
 #define SETUP_CLIENT_FILE    SETUP_FOLDER "/client.ini.d/20-cluster.ini"
+#define SETUP_NETWORK_FILE   SETUP_FOLDER "/network"
 #define SETUP_SERVER_FILE    SETUP_FOLDER "/dht.conf.d/20-cluster.conf"
 #define SETUP_SHARE_FILE     SETUP_FOLDER "/share.conf.d/20-cluster.conf"
 #define SETUP_SHARE_KEY_FILE SETUP_FOLDER "/share.key"
@@ -54,6 +55,7 @@ extern const struct setup_args setup_defaults;
 enum setup_file {
 	SETUP_KEY,
 	SETUP_CLIENT,
+	SETUP_NETWORK,
 	SETUP_SHARE_KEY,
 	SETUP_SHARE_TLS, /* the setting that names the share key */
 	SETUP_SHARE,

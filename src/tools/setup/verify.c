@@ -74,23 +74,6 @@ static bool listens_for_network(const struct setup *s)
 	return is_empty;
 }
 
-/* Of public addresses, a fetch takes only those of the machine's own subnets by default. */
-static void verify_neighbours(struct setup *s)
-{
-	const struct prefix *network = &s->token.network;
-	char text[PREFIX_TEXT_MAX];
-	struct prefix subnet;
-	struct ip own;
-
-	prefix_format(network, text);
-	if (machine_address(network, &own, &subnet) && subnet.len > network->len &&
-		ip_scope(&own) == IP_SCOPE_PUBLIC)
-		setup_warn(s,
-			"the network is not private, so to fetch from its other subnets, give dht "
-			"fetch --neighbours %s, and set share.neighbours",
-			text);
-}
-
 /* Writes the id of the share key that this machine uses once the plan is applied, as dht-share
  * names it; "" if it has none. */
 static void own_key_id(const struct setup *s, char id[static 2 * KEY_ID_LEN + 1])
@@ -145,7 +128,6 @@ void verify_settings(struct setup *s)
 			effective_config_origin(s->share, "share.listen"));
 	if (!machine_has_program("dht-share"))
 		return;
-	verify_neighbours(s);
 	verify_share_key(s);
 	verify_program(s, (const char *[]){"dht-share", "share", "--check", NULL});
 }

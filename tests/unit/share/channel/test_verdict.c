@@ -65,6 +65,20 @@ static void once_counts_for_a_release_that_it_has_begun(void **state)
 	assert_int_equal(state_of(false, &s), VERDICT_OUT);
 }
 
+static void without_dht_share_a_name_counts_until_it_is_seen_to_end(void **state)
+{
+	struct verdict_machine lost = {0}, ended = {0};
+
+	(void)state;
+	verdict_note_lookup(&lost, true, RECORD_TTL_S);
+	verdict_note_lookup(&lost, false, 0);
+	assert_int_equal(verdict_state(&usual, &lost), VERDICT_UNSERVED);
+	verdict_note_lookup(&ended, true, RECORD_FORMER_S);
+	assert_int_equal(verdict_state(&usual, &ended), VERDICT_UNSERVED);
+	verdict_note_lookup(&ended, false, 0);
+	assert_int_equal(verdict_state(&usual, &ended), VERDICT_OUT);
+}
+
 /* fleet.c gives such a machine a status when the directory says that it has finished. */
 static void without_dht_share_only_a_named_follower_counts(void **state)
 {
@@ -330,6 +344,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_machine_counts_by_its_own_word_and_is_complete_while_it_vouches),
 		cmocka_unit_test(once_counts_for_a_release_that_it_has_begun),
 		cmocka_unit_test(without_dht_share_only_a_named_follower_counts),
+		cmocka_unit_test(without_dht_share_a_name_counts_until_it_is_seen_to_end),
 		cmocka_unit_test(a_silent_machine_counts_unless_it_has_left_in_good_order),
 		cmocka_unit_test(a_success_needs_all_at_once_and_a_directory_that_remembers),
 		cmocka_unit_test(a_machine_is_asked_unless_it_is_a_mere_holder_that_was_silent),

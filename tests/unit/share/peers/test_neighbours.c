@@ -52,6 +52,37 @@ static void only_what_is_named_counts(void **state)
 	assert_false(allowed(&n, "10.1.2.3"));
 }
 
+static void the_clusters_networks_extend_only_the_default(void **state)
+{
+	struct neighbours cluster = named("100.64.0.0/10", "2001:db8::/32");
+	struct neighbours given = named("192.0.2.0/24", "fd00::/8"), n = {0};
+
+	(void)state;
+	neighbours_set_cluster(&cluster);
+	neighbours_default(&n);
+	neighbours_default(&given);
+	neighbours_set_cluster(&(struct neighbours){0});
+	assert_true(allowed(&n, "100.100.1.1"));
+	assert_true(allowed(&n, "2001:db8::7"));
+	assert_true(allowed(&n, "10.1.2.3"));
+	assert_false(allowed(&given, "100.100.1.1"));
+}
+
+static void a_cluster_does_not_open_all_addresses_or_this_machine(void **state)
+{
+	static const char *const cases[][2] = {{"0.0.0.0/0", "198.51.100.7"},
+		{"::/0", "2001:db8::7"}, {"127.0.0.0/8", "127.0.0.1"}, {"::1", "::1"},
+		{"169.254.0.0/16", "169.254.7.7"}};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		struct neighbours cluster = named(cases[i][0], cases[i][0]), n = {0};
+		neighbours_set_cluster(&cluster);
+		neighbours_default(&n);
+		assert_false(allowed(&n, cases[i][1]));
+	}
+}
+
 /* 'All addresses' does not mean this machine itself. */
 static void loopback_has_to_be_named(void **state)
 {
@@ -89,6 +120,8 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_default_is_what_is_near),
 		cmocka_unit_test(only_what_is_named_counts),
+		cmocka_unit_test(the_clusters_networks_extend_only_the_default),
+		cmocka_unit_test(a_cluster_does_not_open_all_addresses_or_this_machine),
 		cmocka_unit_test(loopback_has_to_be_named),
 		cmocka_unit_test(what_is_no_network_is_refused),
 	};

@@ -1,30 +1,32 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/key_choice.h"
+#include "share/peer_settings.h"
 
 #include <string.h>
 
 #include "share/config.h"
 #include "share/tls/peer_tls.h"
 
-/* Whether dht-share.service would ask others by TLS, if it were running. */
-static bool is_service_expected(void)
+/* Returns whether dht-share.service would ask others by TLS, if it were running. */
+static bool take_machine_settings(void)
 {
 	struct share_values values = {0};
 	struct conf_sources sources;
 
 	(void)share_settings_load_machine(&sources, &values);
-	bool is = share_settings_demand_key(&values) ||
-	          (*values.key_file && values.encryption != ENCRYPTION_ACCEPT);
+	share_config_use_networks(&values.to);
+	bool encrypts = share_settings_demand_key(&values) ||
+	                (*values.key_file && values.encryption != ENCRYPTION_ACCEPT);
 	reader_fini(&sources, &values);
-	return is;
+	return encrypts;
 }
 
-int key_choice_make(const char *key_file, struct console *c)
+int peer_settings_apply(const char *key_file, struct console *c)
 {
+	bool encrypts = take_machine_settings();
 	struct share_keys keys;
 
 	if (!key_file) {
-		peer_tls_use_service(is_service_expected());
+		peer_tls_use_service(encrypts);
 		return 0;
 	}
 	int status = share_config_read_keys(

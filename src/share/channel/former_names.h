@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * former_names: takes the names out of the directory that a follower no longer has, so that a
+ * verdict neither waits for them nor counts the follower twice.
+ *
+ * A name is not dropped, but shortened to RECORD_FORMER_S. A publisher that has seen it needs to
+ * see it end, because a name that simply vanishes may have been lost. And the name may be another
+ * follower's, as when a disk was cloned: without a dht share, that follower renews it in time.
+ *
+ * The functions block, and return 0 or an enum dht_error.
+ */
+#ifndef DHT_SHARE_CHANNEL_FORMER_NAMES_H
+#define DHT_SHARE_CHANNEL_FORMER_NAMES_H
+
+#include "share/channel/record.h"
+#include "share/peers/neighbours.h"
+
+/* Ends the name of a follower with a dht share, if nobody answers there, or somebody who is no
+ * follower of that name. near: with
+ * no network, the default ones. */
+int former_names_end_served(
+	struct dht *dht, const struct channel *c, const struct addr *at, struct neighbours near);
+
+/* Followers without a dht share have an id in place of the port. This ends the names that have
+ * either id, at any address, except the present one. */
+int former_names_end_unserved(struct dht *dht, const struct channel *c,
+	const uint16_t ids[static 2], const struct addr *present);
+
+/* For --remove without a folder: drops the name of the follower without a dht share at this
+ * address. Returns DHT_ERR_PARTIAL, and drops none, if there are several. */
+int former_names_drop_only_one(struct dht *dht, const struct channel *c, const struct ip *ip);
+
+#endif

@@ -1,0 +1,217 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Each follower counts for a verdict, once, and under an address that the publisher can reach."""
+import json
+import shutil
+
+import lab
+from channels import FOLLOWER, UNSERVED, ChannelsTest, Node
+from machines import NetworkTest
+
+FORMER_S = 10  # the TTL of a name that a follower no longer has
+
+
+class Names(ChannelsTest):
+    def names(self, role=FOLLOWER):
+        """The names that last: {(address, port)}."""
+        asking = self.origin.spawn(lab.DHT, "-o", "json", "get", self.signer.key(0, role))
+        (result,) = json.loads(asking.communicate(timeout=lab.PATIENCE)[0])["results"]
+        return {(one["ip"], one.get("port")) for one in result["providers"]
+                if one["ttlSeconds"] > FORMER_S}
+
+    def is_named(self, *ips):
+        wanted = {(ip, 8480) for ip in ips}
+        lab.wait_for(lambda: self.names() == wanted, f"the followers are {wanted}")
+
+    def verdict(self, *options, status=0):
+        """The rows for the present release."""
+        wait = ("--wait", "1ms") if status else self.WAIT
+        return self.origin.publish(self.origin.source, *wait, *options, status=status)["machines"]
+
+    def has_noted_name(self, node, but=b""):
+        lock = node.folder / "releases/.dht-lock"
+        lab.wait_for(lambda: lock.exists() and lock.read_bytes() not in (b"", but), "it has a name")
+        return lock.read_bytes()
+
+    def copy_disk(self, original, node):
+        shutil.copytree(original.folder, node.folder, symlinks=True)
+        return self.has_noted_name(original)
+
+
+class NewAddress(Names):
+    def test_the_old_address_ends_after_a_power_cut(self):
+        (old,) = self.followers(1)
+        self.origin.publish(*self.WAIT, files={"a": b"1"})
+        self.has_noted_name(old)
+        old.switch_off()
+        new = Node(self)
+        self.copy_disk(old, new)
+        self.is_named(new.follow().ip)
+        self.assertEqual([row["ip"] for row in self.verdict()], [new.ip])
+
+    def test_also_before_the_first_release_and_if_a_machine_without_follower_has_it_now(self):
+        (old,) = self.followers(1)
+        self.has_noted_name(old)
+        old.switch_off()
+        old.variables["HOME"] = str(self.folder)
+        old.serve()
+        new = Node(self)
+        self.copy_disk(old, new)
+        self.is_named(new.follow().ip)
+
+    def test_a_clone_leaves_its_original_alone(self):
+        (original,) = self.followers(1)
+        self.has_noted_name(original)
+        original.follower.kill()
+        clone = Node(self)
+        copied = self.copy_disk(original, clone)
+        self.has_noted_name(clone.follow(), but=copied)
+        self.assertEqual(self.names(), {(original.ip, 8480), (clone.ip, 8480)})
+
+        # Also if it may not ask the original.
+        original.switch_off()
+        blind = Node(self)
+        self.copy_disk(original, blind)
+        blind.spawn(lab.DHT, "follow", self.channel, blind.folder, "--neighbours", blind.ip)
+        self.has_noted_name(blind, but=copied)
+        self.assertIn((original.ip, 8480), self.names())
+
+
+class WithoutDhtShare(Names):
+    """On the loopback, the server sees all these followers at one address, as behind NAT."""
+
+    def start_two(self, *options):
+        nodes = [Node(self, serves=False).follow(*options), Node(self, serves=False).follow()]
+        lab.wait_for(lambda: len(self.names(UNSERVED)) == 2, "both have announced themselves")
+        return nodes
+
+    def states_of(self):
+        return sorted(row["state"] for row in json.loads(self.progress().stdout)["machines"])
+
+    def test_one_does_not_hide_the_failure_of_another(self):
+        self.start_two("--run", "false")
+        self.origin.publish(files={"a": b"1"})
+        lab.wait_for(lambda: self.states_of() == ["complete", "waiting"], "one is complete")
+        self.assertEqual(len(self.verdict(status=7)), 2)
+
+    def test_one_that_restarts_counts_once_and_remove_takes_only_it(self):
+        first, second = self.start_two()
+        both = self.names(UNSERVED)
+        first.follower.kill()
+        first.follower.wait()
+        shutil.rmtree(first.folder)
+        first.follow()
+        self.assertEqual(len(self.origin.publish(*self.WAIT, files={"a": b"1"})["machines"]), 2)
+        first.follower.kill()
+        self.assertIn("FOLDER", self.ends(first.start("follow", self.channel, "--remove"), 2))
+        self.ends(first.follow("--remove").follower)
+        self.assertLess(self.names(UNSERVED), both)
+        self.assertEqual(len(self.verdict()), 1)
+        second.follower.kill()
+        self.ends(second.start("follow", self.channel, "--remove"))
+        self.assertEqual(self.names(UNSERVED), set())
+
+    def test_a_new_id_replaces_the_old_one(self):
+        """The folder's name stands in for a reboot."""
+        old, new = Node(self, serves=False).follow(), Node(self, serves=False)
+        self.origin.publish(*self.WAIT, files={"a": b"1"})
+        self.has_noted_name(old)
+        old.switch_off()
+        before, copied = self.names(UNSERVED), self.copy_disk(old, new)
+        self.has_noted_name(new.follow(), but=copied)
+        self.assertEqual((len(self.names(UNSERVED)), self.names(UNSERVED) & before), (1, set()))
+        self.assertEqual(len(self.verdict()), 1)
+
+    def test_one_that_finds_its_dht_share_later_counts_once(self):
+        node = Node(self, serves=False).follow()
+        lab.wait_for(lambda: self.names(UNSERVED), "it has announced itself")
+        self.is_named(node.serve().ip)
+        lab.wait_for(lambda: not self.names(UNSERVED), "its first name ends")
+
+    def test_a_managed_one_leaves(self):
+        first, _ = self.start_two("--managed")
+        first.follower.terminate()
+        self.ends(first.follower)
+        self.assertEqual(len(self.origin.publish(*self.WAIT, files={"a": b"1"})["machines"]), 1)
+
+
+class CannotStart(Names):
+    UNIT = {"DHT_FOLLOW_UNIT": "dht-follow@model.service"}
+
+    def setUp(self):
+        super().setUp()
+        (self.good,) = self.followers(1)
+        self.origin.publish(*self.WAIT, files={"a": b"1"})
+
+    def jammed(self, **more):
+        node = Node(self, **more)
+        node.folder.mkdir()
+        node.current.touch()
+        return node
+
+    def test_a_service_or_a_managed_follower_fails_the_verdict_with_its_reason(self):
+        managed, service, mistyped = self.jammed(), self.jammed(), Node(self)
+        self.ends(managed.follow("--managed").follower, 1)
+        self.ends(service.follow(env=self.UNIT).follower, 1)
+        self.ends(mistyped.follow("--min-free", "much", env=self.UNIT).follower, 2)
+        for node, why in ((managed, "is not from dht follow"), (service, "is not from dht follow"),
+                          (mistyped, "--min-free")):
+            self.row(node, why, state="interrupted")
+        self.assertEqual(len(self.verdict(status=7)), 4)
+
+    def test_also_without_dht_share_until_it_runs(self):
+        node = self.jammed(serves=False)
+        self.ends(node.follow("--managed").follower, 1)
+        self.assertEqual(len(self.verdict(status=7)), 2)
+        node.current.unlink()
+        node.follow("--managed")
+        self.assertEqual(len(self.verdict()), 2)
+
+    def test_not_a_typed_command_and_not_over_a_running_follower(self):
+        self.ends(self.jammed().follow().follower, 1)
+        running = self.good.follower
+        self.ends(self.good.follow(env=self.UNIT).follower, 1)
+        self.assertEqual(len(self.verdict()), 1)
+        running.kill()
+        self.row(self.good, "does not run", state="interrupted")
+
+
+class TwoNetworks(Names, NetworkTest):
+    """The publisher and the server have only Ethernet."""
+    NETWORK, FABRIC = "10.47.0.0/24", "10.48.0.7"
+
+    def node(self, *options):
+        node = Node(self, serves=False, fabric=f"{self.FABRIC}/24")
+        node.settings["to"], node.options = ["10.0.0.0/8"], options
+        return node.serve().follow()
+
+    def test_the_address_that_leads_to_the_servers_names_a_machine(self):
+        node = self.node()
+        self.is_named(node.ip)
+        self.origin.publish(*self.WAIT, files={"a": b"1"})
+        rows = self.origin.publish(*self.WAIT, "--batch", 1, files={"a": b"2"})["machines"]
+        self.assertEqual([row["ip"] for row in rows], [node.ip])
+
+    def test_the_order_of_listen_wins_and_another_name_replaces_the_first(self):
+        node = self.node("--listen", f"{self.FABRIC}:8480", "--listen", "10.47.0.3:8480")
+        self.is_named(self.FABRIC)
+        self.has_noted_name(node)
+        self.origin.publish("--ignore", self.FABRIC, files={"a": b"1"})
+        waiting = self.origin.sign(self.origin.source, *self.WAIT)
+        self.reads(waiting, self.FABRIC)
+        node.service.kill()
+        node.service.wait()
+        node.options = ()
+        self.is_named(node.serve().ip)
+        self.ends(waiting)
+
+
+class Tailnet(Names, NetworkTest):
+    NETWORK, SERVER = "100.64.0.0/10", "100.64.0.1"
+
+    def test_dht_share_fetches_from_the_networks_that_it_shares_with(self):
+        node = Node(self, prefix=32)
+        listed = self.origin.publish(files={"a": b"1"})["list"]
+        lab.wait_for(lambda: node.ask(f"/sha256/{listed}")[0] < 400, "it finds the list")
+
+
+lab.main()
