@@ -16,7 +16,12 @@ import test_init
 import testbed
 from testbed import Process
 
-NETWORK = "10.63.0.0/16"
+# The cluster's network, how its Ethernet addresses begin, and the length of their subnet. With a
+# fabric, most receivers also have an older interface in 10.62.0.0/16, which the others cannot
+# reach. A tailnet is not private, and each machine is alone in its subnet.
+NETWORKS = {"": ("10.63.0.0/16", "10.63", 16),
+            "fabric": ("10.62.0.0/15", "10.63", 16),
+            "tailnet": ("100.64.0.0/10", "100.70", 32)}
 LINK_MBIT, DISK_BYTES = 16, 100 << 20
 _BEGUN = time.monotonic()
 
@@ -41,12 +46,18 @@ def until(condition, seconds=lab.PATIENCE, pause_s=0.05):
 class Host(testbed.Machine):
     """A fault holds `lock` while it is at work here."""
 
-    def __init__(self, bed, name, ip):
-        super().__init__(bed, ip, name)
+    def __init__(self, bed, name, ip, has_fabric=False):
+        fabric = ip.replace("10.63.", "10.62.", 1) + "/16" if has_fabric else None
+        super().__init__(bed, ip, name, prefix=bed.prefix, fabric=fabric)
+        self.devices = ["eth0"] + ["ib0"] * has_fabric
         servers = bed.rng.sample(bed.server_ips, len(bed.server_ips))
         self.variables.update(DHT_SERVER=",".join(servers), no_proxy="*")
         self.lock = threading.Lock()
-        self.set_speed(LINK_MBIT)
+        for device in self.devices:
+            self.space.set_speed(device, LINK_MBIT)
+
+    def traffic(self):
+        return tuple(map(sum, zip(*map(self.space.traffic, self.devices))))
 
     def dht(self, *arguments):
         """Runs dht, and returns its JSON; {} if there is none."""
@@ -91,8 +102,8 @@ class Member(Host):
     """Has a disk of its own, and runs dht share for the folder `shared` there. `job` is the program
     that brings it the releases."""
 
-    def __init__(self, bed, name, ip, settings):
-        super().__init__(bed, name, ip)
+    def __init__(self, bed, name, ip, settings, has_fabric):
+        super().__init__(bed, name, ip, has_fabric)
         self.disk = self.home / "disk"
         self.disk.mkdir()
         mounts.mount("none", self.disk, "tmpfs", options=f"size={DISK_BYTES},mode=755")
@@ -113,20 +124,24 @@ class Member(Host):
 class Bed(testbed.Bed):
     """servers: how many. settings: for each machine's share.conf. `outsider` runs no service."""
 
-    def __init__(self, rng, servers, settings, subnets, has_key):
+    def __init__(self, rng, servers, settings, subnets, has_key, kind):
         mounts.mount("none", "/run", "tmpfs", options="mode=755")
         self.rng = rng
-        self.server_ips = [f"10.63.0.{number + 1}" for number in range(servers)]
-        others = [f"10.63.{rng.randint(1, subnets)}.{number}"
+        network, start, self.prefix = NETWORKS[kind]
+        self.server_ips = [f"{start}.0.{number + 1}" for number in range(servers)]
+        others = [f"{start}.{rng.randint(1, subnets)}.{number}"
                   for number in rng.sample(range(1, 255), len(settings) + 1)]
-        super().__init__(folder=pathlib.Path("/run"), network=NETWORK, ips=self.server_ips + others)
+        super().__init__(folder=pathlib.Path("/run"), network=network, ips=self.server_ips + others)
         key = {"key_file": str(self.new_key("share"))} if has_key else {}
-        # From this file a fetch learns that the service has a key, even while that is not running.
-        (self._own_etc() / "share.conf").write_text(lab.config_text({"share": key}))
+        # From this file a fetch learns that the service has a key, even while that is not running,
+        # and which network it shares with.
+        (self._own_etc() / "share.conf").write_text(
+            lab.config_text({"share": {"to": [network], **key}}))
         self.servers = [Server(self, f"s{i}", ip) for i, ip in enumerate(self.server_ips)]
         self.outsider = Host(self, "outsider", others.pop())
         assert all(server.is_healthy() for server in self.servers), "the cluster does not form"
-        self.machines = [Member(self, f"m{i}", ip, {**own, **key})
+        self.machines = [Member(self, f"m{i}", ip, {**own, **key},
+                                kind == "fabric" and i > 0 and rng.random() < 0.7)
                          for i, (ip, own) in enumerate(zip(others, settings))]
         assert all(machine.is_sharing() for machine in self.machines), "dht share does not start"
         note(", ".join(f"{host.name} {host.ip}" for host in (*self.machines, self.outsider)))

@@ -13,6 +13,7 @@ class Plan:
     releases: int = 2
     key: bool = False
     zones: str = ""         # "labels" or "subnets"
+    network: str = ""       # a key of bed.NETWORKS
     wait: bool = False      # --wait
     delete: bool = False    # --delete
     overtakes: bool = False  # a release comes out while the one before is still arriving
@@ -63,7 +64,8 @@ def _draw_any_plan(rng, kind):
                 wait=rng.random() < 0.6 and kind != "url",
                 delete=rng.random() < 0.6 and kind == "list", overtakes=rng.random() < 0.3,
                 replaces=rng.random() < 0.5, stagger_s=rng.choice([0, 0.5, 2]),
-                limited=rng.choice([0, 0, 0.3, 1]), leaves=rng.choice([0, 0, 0.3]))
+                limited=rng.choice([0, 0, 0.3, 1]), leaves=rng.choice([0, 0, 0.3]),
+                network=rng.choice(["", "fabric", "tailnet"]))
 
 
 def _large(rng):

@@ -48,7 +48,7 @@ class Rollout:
         settings = [{"zone": rng.choice("abc")} if plan.zones == "labels" else {}
                     for _ in range(plan.receivers + 1)]
         self.bed = Bed(self.fork(), plan.servers, settings, 3 if plan.zones == "subnets" else 1,
-                       plan.key)
+                       plan.key, plan.network)
         self.origin, self.oracle = self.bed.machines[0], oracle.Oracle(self)
         publisher, receiver, _ = KINDS[plan.kind]
         self.publisher = (publisher_class or publisher)(self, self.fork())
