@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -14,6 +15,7 @@
 #include "list/file_hash.h"
 #include "share/channel/message.h"
 #include "share/follow/inherited.h"
+#include "share/follow/walk.h"
 #include "tools/common/own_path.h"
 
 #define CURRENT     "current"
@@ -75,6 +77,11 @@ static struct store_name read_link(int folder, const char *link, const char *pre
 		return (struct store_name){0};
 	const struct store_name name = parse_start(target + len);
 	return strcmp(name.text, target + len) == 0 ? name : (struct store_name){0};
+}
+
+static struct store_name read_current(int top)
+{
+	return read_link(top, CURRENT, STORE_RELEASES "/");
 }
 
 /* ---- What is there ---- */
@@ -147,7 +154,7 @@ struct store_name store_find(const struct store *s, const struct store_name *nam
 
 struct store_name store_current(const struct store *s, struct store_name *folder)
 {
-	const struct store_name name = read_link(s->top, CURRENT, STORE_RELEASES "/");
+	const struct store_name name = read_current(s->top);
 
 	*folder = read_link(s->releases, name.text, "");
 	if (folder->sequence == 0)
@@ -180,9 +187,32 @@ static int write_fault(const char *path, int error, struct fault *f)
 		"cannot write to %s: %s", path, strerror(error));
 }
 
+static void note_file(void *has_file, const struct walk_entry *e)
+{
+	if (!S_ISDIR(e->st.st_mode))
+		*(bool *)has_file = true;
+}
+
+/* The kubelet makes a pod's missing subPath as folders. Those of "current/NAME" belong to root, so
+ * they can only be moved aside. Returns whether the name is free now. */
+static bool clear_empty_current(int top)
+{
+	char aside[64];
+	bool has_file = false;
+
+	if (unlinkat(top, CURRENT, AT_REMOVEDIR) == 0)
+		return true;
+	if (walk_folder(&(struct walk){note_file, .arg = &has_file}, top, CURRENT) != 0 || has_file)
+		return false;
+	snprintf(aside, sizeof(aside), ".empty-%08" PRIx32, randombytes_random());
+	return renameat(top, CURRENT, top, aside) == 0;
+}
+
 static int check_link(const struct store *s, struct fault *f)
 {
-	if (!has_entry(s->top, CURRENT) || read_link(s->top, CURRENT, STORE_RELEASES "/").sequence)
+	if (!has_entry(s->top, CURRENT) || read_current(s->top).sequence != 0)
+		return 0;
+	if (s->takes_over && clear_empty_current(s->top))
 		return 0;
 	return fault_set(f, EXIT_FAILED, "file", "move it away, or choose another folder",
 		"%s/" CURRENT " is not from dht follow", s->path);
@@ -357,7 +387,7 @@ static struct probation read_probation(json_t *value)
 	return (struct probation){0};
 }
 
-static int read_state(struct store *s, struct store_use use, struct fault *f)
+static int read_state(struct store *s, struct fault *f)
 {
 	struct message m;
 	json_t *all = NULL;
@@ -379,7 +409,7 @@ static int read_state(struct store *s, struct store_use use, struct fault *f)
 		s->probation = probation;
 		return 0;
 	}
-	if (error == 0 && use.takes_over) {
+	if (error == 0 && s->takes_over) {
 		s->former = m.channel;
 		return 0;
 	}
@@ -407,7 +437,8 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 	struct flock sign = sign_of_life(F_RDLCK);
 
 	*s = (struct store){.top = -1, .releases = -1, .lock = -1, .channel = *c};
-	if (open_folders(s, path, use, f) != 0 || read_state(s, use, f) != 0)
+	s->takes_over = use.takes_over;
+	if (open_folders(s, path, use, f) != 0 || read_state(s, f) != 0)
 		return f->status;
 	if (use.is_once) {
 		s->leaves_command = s->has_command && !use.has_command;
@@ -447,7 +478,7 @@ bool store_is_followed(const char *path, const struct channel *c, bool *has_rele
 	            !is_sign_false(top);
 	bool is_other = message_load(&m, NULL, top, STORE_RELEASES "/" STATE) == 0 &&
 	                strcmp(m.channel.text, c->text) != 0;
-	*has_release = faccessat(top, CURRENT, F_OK, 0) == 0;
+	*has_release = read_current(top).sequence != 0 && faccessat(top, CURRENT, F_OK, 0) == 0;
 	close(top);
 	return runs && !is_other;
 }

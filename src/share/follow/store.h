@@ -56,6 +56,7 @@ struct store {
 	struct probation probation;
 	struct addr name;    /* under which the follower was last announced; or zeros */
 	bool is_unsaved;     /* that note could not be written */
+	bool takes_over;     /* as in struct store_use */
 	bool has_command;    /* the last follower that was meant to stay has one */
 	bool leaves_command; /* this one has --once and none, so the command stays due for that */
 };
@@ -63,7 +64,9 @@ struct store {
 struct store_use {
 	bool has_command; /* so no other user may control the path (tools/common/own_path.h) */
 	bool is_once;     /* it does not stay, so nobody is to wait for it */
-	bool takes_over;  /* it waits for the lock, and starts anew in another channel's folder */
+	/* It waits for the lock, starts anew in another channel's folder, and replaces a `current`
+	 * that is a folder without files. */
+	bool takes_over;
 };
 
 /* Makes the folder if it is missing, locks it, and reads its record. Returns 0, or the exit status
