@@ -201,7 +201,7 @@ static int check_args(const struct invocation *v, struct follower_conf *conf, st
 	if (given->min_free && strcmp(given->min_free, "0%") != 0 &&
 		size_parse(given->min_free, &conf->min_free) != 0)
 		return fault_set(f, EXIT_USAGE, "usage",
-			"give a size such as 20G, or a share such as 15%",
+			"give a size such as 20G, or a share such as 17%",
 			"'%.200s' is not a valid value for --min-free", given->min_free);
 	if (conf->folder && !*conf->folder)
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "the folder's name is empty");

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A follower deletes old releases only if that frees space, and their paths last as they do."""
+"""A follower deletes old releases only if that frees space, and keeps the paths that programs use."""
 import os
 import shutil
 
@@ -60,12 +60,70 @@ class OpenFiles(SpaceTest):
 
     def test_the_reserve_costs_no_release_that_is_open(self):
         node = self.small_disk("7m")
-        self.row(node.follow("--keep", 3))
+        self.row(node.follow("--keep", 4))
         self.publish(2)
         self.open(node, "weights")
-        self.publish(2, 2)
-        self.restart(node, "--keep", 3, "--min-free", "4M")
-        self.assertEqual(node.releases(), [1, 3])
+        self.publish(1, 1, 1)
+        self.restart(node, "--keep", 4, "--min-free", "6M")
+        self.assertEqual(node.releases(), [1, 3, 4])
+
+
+class Reserve(SpaceTest):
+    """Three releases of 1 MB, and 3 MB free beside the reserve."""
+
+    def setUp(self):
+        super().setUp()
+        self.node = self.small_disk("10m")
+        self.row(self.node.follow("--managed", "--keep", 4, "--min-free", "4M"))
+        self.publish(1, 1, 1)
+
+    def use_it_up(self):
+        (self.node.folder / "log").write_bytes(bytes(6 * MB))
+        lab.wait_for(lambda: 1 not in self.node.releases(), "release 1 is deleted")
+
+    def test_an_idle_follower_frees_what_is_older_than_the_previous_release(self):
+        self.use_it_up()
+        self.restart(self.node, "--keep", 4, "--min-free", "4M")
+        self.assertEqual(self.node.releases(), [2, 3])
+
+    def test_so_does_one_that_refuses_a_release_and_it_names_the_kubelets_setting(self):
+        self.publish(6, waits=False)
+        self.row(self.node, "imageGCHighThresholdPercent, or give the channels a separate disk")
+        self.assertLessEqual({1, 2, 3}, set(self.node.releases()))
+        self.use_it_up()
+        self.row(self.node, "--min-free", state="failed")
+        self.assertLessEqual({2, 3}, set(self.node.releases()))
+
+
+class EarlyPods(SpaceTest):
+    """The kubelet makes a pod's subPath as a folder if it is missing."""
+
+    def test_a_managed_follower_replaces_a_current_without_files(self):
+        nodes = Node(self), Node(self), Node(self)
+        nodes[0].current.mkdir(parents=True)
+        for node in nodes:
+            self.row(node.follow("--managed"))
+        nodes[1].current.mkdir()
+        (nodes[2].current / "weights").mkdir(parents=True)
+        self.publish(0)
+        self.assertEqual([node.sequence() for node in nodes], [1, 1, 1])
+        self.assertEqual(sorted(os.listdir(nodes[1].folder)), ["current", "releases"])
+
+    def test_any_other_current_stays(self):
+        node = Node(self)
+        (node.current / "sub").mkdir(parents=True)
+        self.ends(node.follow().follower, 1)
+        (node.current / "sub/own").touch()
+        self.ends(node.follow("--managed").follower, 1)
+        self.assertTrue((node.current / "sub/own").exists())
+
+    def test_once_does_not_take_that_folder_for_a_release(self):
+        (node,) = self.followers(1, "--managed")
+        node.current.mkdir()
+        once = node.start("follow", self.channel, node.folder, "--once")
+        self.reads(once, "waiting for its first release")
+        self.publish(0)
+        self.ends(once)
 
 
 class Btrfs(SpaceTest):

@@ -48,9 +48,13 @@ void assemble_check(const struct assemble_conf *conf, const struct store_name *f
 void assemble_repair(
 	const struct assemble_conf *conf, const struct store_name *folder, struct job_result *r);
 
-/* Deletes the releases that --keep and --min-free have no place for. Only the names of a release's
- * list are deleted, with what a fetch has left, and Python's bytecode. */
+/* Deletes the releases that --keep has no place for. Only the names of a release's list are
+ * deleted, with what a fetch has left, and Python's bytecode. */
 void assemble_clean(const struct assemble_conf *conf, struct fault *f);
+
+/* While less is free than --min-free asks for, deletes the releases that are older than the
+ * previous one. arriving: as in struct keep_rules. */
+void assemble_restore_reserve(const struct assemble_conf *conf, uint64_t arriving);
 
 /* Whether less is free than --min-free asks for. It can be called outside a job. */
 bool assemble_lacks_reserve(const struct store *s, uint64_t min_free);

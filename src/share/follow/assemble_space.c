@@ -86,13 +86,16 @@ struct kept {
 };
 
 /* The caller frees `releases`. */
-static struct kept find_kept(const struct assemble_conf *conf, uint64_t arriving)
+static struct kept find_kept(
+	const struct assemble_conf *conf, uint64_t arriving, bool spares_previous)
 {
 	const struct store *s = conf->store;
-	const struct store_name current = store_current(s, &(struct store_name){0});
-	struct store_name *names;
+	struct store_name folder, *names;
+	const struct store_name current = store_current(s, &folder);
 	size_t count = store_list(s, STORE_WHOLE, &names);
-	struct kept k = {s, {&s->worked, current.list, arriving, conf->former},
+	struct kept k = {s,
+		{&s->worked, current.list, arriving, conf->former, spares_previous,
+			folder.sequence},
 		.releases = calloc(count + 1, sizeof(*k.releases))};
 
 	for (; k.releases && k.count < count; k.count++)
@@ -155,11 +158,11 @@ static void weigh_in_order(struct kept *k)
 	links_fini(&w.links);
 }
 
-/* A file may be open only for a moment, as in dht share, so this waits a little. What stays held
+/* A file may be open only for a moment, as in dht share, so this can wait for it. What stays held
  * changes the order, and the order decides to which release a shared file counts. */
-static void weigh(struct kept *k)
+static void weigh(struct kept *k, uint64_t wait_ms)
 {
-	uint64_t end_ms = clock_ms() + FREEING_MS;
+	uint64_t end_ms = clock_ms() + wait_ms;
 
 	for (weigh_in_order(k); k->held > 0 && clock_ms() < end_ms; weigh_in_order(k))
 		poll(NULL, 0, LOOK_MS);
@@ -268,8 +271,8 @@ size_t assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t ha
 	if (keep_make_room(&space, NULL, 0, &count))
 		return 0;
 	space.free = settled_space(s, a->conf->min_free).free;
-	struct kept k = find_kept(a->conf, a->name.list);
-	weigh(&k);
+	struct kept k = find_kept(a->conf, a->name.list, false);
+	weigh(&k, FREEING_MS);
 	if (keep_make_room(&space, k.releases, k.may_go, &count))
 		count = delete_first(&k, count, &(struct fault){0});
 	else
@@ -278,15 +281,27 @@ size_t assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t ha
 	return count;
 }
 
-bool assemble_delete_one(const struct assemble_conf *conf, uint64_t arriving)
+/* Takes k over. */
+static bool delete_one(struct kept k, uint64_t wait_ms)
 {
-	struct kept k = find_kept(conf, arriving);
-
-	weigh(&k);
+	weigh(&k, wait_ms);
 	bool helps = k.may_go > 0 && keep_is_worth_deleting(&k.releases[0]);
 	bool has = helps && delete_first(&k, 1, &(struct fault){0}) > 0;
 	free(k.releases);
 	return has;
+}
+
+bool assemble_delete_one(const struct assemble_conf *conf, uint64_t arriving)
+{
+	return delete_one(find_kept(conf, arriving, false), FREEING_MS);
+}
+
+/* It does not wait for open files, because it is repeated with each check. */
+void assemble_restore_reserve(const struct assemble_conf *conf, uint64_t arriving)
+{
+	while (assemble_lacks_reserve(conf->store, conf->min_free) &&
+		delete_one(find_kept(conf, arriving, true), 0))
+		continue;
 }
 
 void assemble_clean(const struct assemble_conf *conf, struct fault *f)
@@ -299,12 +314,10 @@ void assemble_clean(const struct assemble_conf *conf, struct fault *f)
 	}
 	assemble_drop_arrivals(s, NULL);
 	assemble_check_private(conf);
-	struct kept k = find_kept(conf, 0);
+	struct kept k = find_kept(conf, 0, false);
 	/* What --keep frees may be enough for the reserve, so then wait for that space. */
 	if (assemble_lacks_reserve(s, conf->min_free))
 		weigh_in_order(&k);
 	delete_first(&k, keep_surplus(k.releases, k.count, k.may_go, conf->keep), f);
 	free(k.releases);
-	while (assemble_lacks_reserve(s, conf->min_free) && assemble_delete_one(conf, 0))
-		continue;
 }

@@ -56,6 +56,9 @@ static void work_at_step(const void *arg, struct job_result *r)
 		assemble_repair(&conf, &follower->folder, r);
 	else
 		assemble_clean(&conf, &r->fault);
+	/* Other programs may use up the reserve while the follower is idle, or cannot go on. */
+	if (follower->step == STEP_FETCH ? r->fault.status != 0 : follower->is_clean)
+		assemble_restore_reserve(&conf, list);
 }
 
 /* Each dht share keeps the records that it has seen. With those that this one has missed, the

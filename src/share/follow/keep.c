@@ -36,11 +36,24 @@ void keep_note_success(struct keep_worked *w, uint64_t list)
 	w->lists[0] = list;
 }
 
-static size_t worth_of(const struct keep_rules *rules, uint64_t list)
+/* Whether the release has worked just before the current one, or a rollback has left it. */
+static bool is_previous(const struct keep_rules *rules, const struct keep_release *r)
 {
+	const struct keep_worked *w = rules->worked;
+
+	if (r->sequence > rules->current_folder)
+		return true;
+	return w->count > 1 && w->lists[0] == rules->current && w->lists[1] == r->list;
+}
+
+static size_t worth_of(const struct keep_rules *rules, const struct keep_release *r)
+{
+	uint64_t list = r->list;
 	size_t at = position_of(rules->worked, list);
 
 	if (list == rules->current || list == rules->arriving || list == rules->former)
+		return SPARED;
+	if (rules->spares_previous && is_previous(rules, r))
 		return SPARED;
 	if (at == rules->worked->count)
 		return 0;
@@ -74,7 +87,7 @@ size_t keep_sort(const struct keep_rules *rules, struct keep_release *releases, 
 	size_t may_go = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		releases[i].worth = worth_of(rules, releases[i].list);
+		releases[i].worth = worth_of(rules, &releases[i]);
 		may_go += releases[i].worth != SPARED;
 	}
 	qsort(releases, count, sizeof(*releases), by_worth);

@@ -4,7 +4,8 @@
  *
  * A release is known by its list, so two folders with one list are one release. These are spared:
  * the current one, the last one whose command has succeeded, the one that is arriving, and the one
- * to which a rollout in batches may have to go back.
+ * to which a rollout in batches may have to go back. The reserve alone does not cost the previous
+ * release either, because a container may have mounted it, and that cannot be seen.
  *
  * The others go in this order: first those that have never worked here, or that a rollback has
  * left, by their numbers; then those that have worked, from the earliest. No clock is involved.
@@ -37,6 +38,8 @@ struct keep_worked {
 struct keep_rules {
 	const struct keep_worked *worked;
 	uint64_t current, arriving, former;
+	bool spares_previous;
+	uint32_t current_folder; /* its number, which a rollback does not change */
 };
 
 /* A folder with a whole release. */

@@ -61,6 +61,21 @@ static void what_has_failed_or_was_rolled_back_goes_first(void **state)
 	assert_string_equal(sorted("abcde", "dcbae", rules).order, "dcba");
 }
 
+static void the_reserve_alone_spares_the_previous_release(void **state)
+{
+	struct keep_rules rules = {.current = 'd', .spares_previous = true, .current_folder = 4};
+
+	(void)state;
+	assert_string_equal(sorted("abcd", "abcd", rules).order, "ab");
+	assert_string_equal(sorted("abcd", "abd", rules).order, "ca");
+	assert_string_equal(sorted("abcd", "abc", rules).order, "ab");
+	assert_string_equal(sorted("abcde", "abcded", rules).order, "ab");
+	/* What the rollback to `a` has dropped from the successes is not taken for the previous
+	 * one. */
+	rules.current = 'a';
+	assert_string_equal(sorted("bcda", "abca", rules).order, "bcd");
+}
+
 static void what_is_held_goes_last_and_what_is_spared_not_at_all(void **state)
 {
 	const struct keep_worked w = {0};
@@ -237,6 +252,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_kind_of_release_is_spared),
 		cmocka_unit_test(what_has_failed_or_was_rolled_back_goes_first),
+		cmocka_unit_test(the_reserve_alone_spares_the_previous_release),
 		cmocka_unit_test(what_is_held_goes_last_and_what_is_spared_not_at_all),
 		cmocka_unit_test(the_earliest_successes_are_forgotten),
 		cmocka_unit_test(keep_counts_lists_and_not_folders),
