@@ -33,8 +33,9 @@ follow: []
 follower:
   keep: 2 # releases, with the current one
   # A release fails on a node where it would leave less of the disk free. A size such as 50G works
-  # too. By default the kubelet evicts pods below 10%, or below 15% if the images are on that disk.
-  minFree: 15%
+  # too. Keep it above the point at which the kubelet evicts pods: by default 10%, or 15% if the
+  # images are on that disk.
+  minFree: 17%
   resources:
     requests: { cpu: 10m, memory: 32Mi }
     limits: { memory: 512Mi }

@@ -4,7 +4,7 @@ apiVersion: v1
 kind: PersistentVolume
 metadata: { name: apps-llama }
 spec:
-  # Not DirectoryOrCreate: dht could not write into a folder that Kubernetes has made.
+  # On a new node, a pod waits until the follower has this folder.
   hostPath: { path: /var/lib/dht-node/channels/llama, type: Directory }
   # The channel's nodeSelector. It brings the pods to the nodes that have the channel.
   nodeAffinity:

@@ -15,6 +15,8 @@ import bed
 import registry
 from bed import wait_for
 
+import manual  # bed.py has put its folder into the path
+
 CHART = bed.SOURCE / "container/chart"
 NODES = [f"node{n}" for n in range(1, 6)]
 MB = 10**6
@@ -36,6 +38,12 @@ def is_ready(item):
 
 def name_of(item):
     return item["metadata"]["name"]
+
+
+def commands_in(document, section=None):
+    return [" ".join(command.text.replace("\\\n", "").split())
+            for block in manual.blocks(document) if section in (None, block.section)
+            for command in block.commands()]
 
 
 def figure(text):

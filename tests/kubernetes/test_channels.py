@@ -9,10 +9,13 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import tempfile
 import textwrap
 import time
+
+import yaml
 
 import bed
 import cluster
@@ -21,6 +24,8 @@ from bed import wait_for
 from cluster import MB, NODES, figure, name_of
 
 RELEASED = "50fc6514"  # 0.5.0
+LAST_RELEASED = "e8966341"  # 0.6.0
+EVICTION_PERIOD = 10  # seconds between two looks of the kubelet at its disk
 MOST_COPIES = 1.1
 MODEL = 20 * MB
 CHANNELS = "/var/lib/dht-node/channels"
@@ -37,11 +42,12 @@ def readme(word):
 
 
 class ChannelsTest(cluster.ClusterTest):
-    without_chart = ("test_4_an_upgrade_from_0_5_0_downloads_nothing",)
+    without_chart = ("test_4_an_upgrade_from_0_5_0_downloads_nothing",
+                     "test_6_an_upgrade_by_the_manual_keeps_the_channels")
 
     def setUp(self):
         super().setUp()
-        self.llama = ""
+        self.llama = self.former = ""
         self.write_example()
         self.kubectl("delete", "namespace", "apps", "--ignore-not-found")
         self.kubectl("delete", "jobs", "-n", "dht", "--all", "--cascade=foreground")
@@ -63,7 +69,7 @@ class ChannelsTest(cluster.ClusterTest):
         """Copies container/ with this cluster's images."""
         with tempfile.TemporaryDirectory() as folder:
             tools = registry.layer_of_programs(*map(shutil.which, (
-                "sh", "sleep", "sha256sum", "readlink", "cp", "chmod", "mkdir")))
+                "sh", "sleep", "sha256sum", "readlink", "cp", "chmod", "mkdir", "fallocate")))
             self.bed.write(f"{folder}/aws", AWS)
             aws = subprocess.check_output(["tar", "-cC", folder, "--mode=755", "--mtime=@0", "aws"])
         self.tools = self.registry.push("tools:1", {"Env": ["PATH=/usr/bin:/"]}, [tools, aws]).name
@@ -80,8 +86,9 @@ class ChannelsTest(cluster.ClusterTest):
         path = self.bed.folder / f"typed-{time.monotonic_ns()}.log"
         with open(path, "w") as log:
             shell = subprocess.Popen(
-                self.bed.command("control", "env", "-C", self.example, f"llama={self.llama}", "sh",
-                                 "-ec", commands),
+                self.bed.command("control", "env", "--default-signal", "-C", self.example,
+                                 f"llama={self.llama}", f"former={self.former}", "sh", "-ec",
+                                 commands),
                 env=self.bed.env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         shell.log = path
         self.addCleanup(shell.kill)
@@ -125,25 +132,47 @@ class ChannelsTest(cluster.ClusterTest):
 
     def make_key(self):
         self.kubectl("delete", "secret", "-n", "dht", "dht-signing", "--ignore-not-found")
+        (self.example / "signing.key").unlink(missing_ok=True)
         self.type(readme("openssl"))
 
     def first_release(self, weights):
+        """With a new key, if there is a channel already."""
         self.make_key()
         job = self.start_job(readme("llama/1"), weights)
-        self.llama = self.await_channel(job)
-        self.type(readme("channels.yaml"))
+        self.former, self.llama = self.llama, self.await_channel(job)
+        self.type(readme("$former" if self.former else "channels.yaml"))
         self.finish(job)
+
+    def add_bert(self):
+        """A second channel, for the small nodes."""
+        job = self.start_job("container/models/publish bert s3://bert --wait=4m --expect=2", b"1")
+        bert = self.await_channel(job)
+        self.type(readme("channels.yaml").replace("$llama", bert).replace("large", "small"))
+        self.finish(job)
+        return bert
 
     # ---- What it leads to ----
 
-    def await_readers(self, weights):
-        """Waits until the readers have last loaded these weights. Returns their pods."""
+    def has_loaded(self, pod, weights):
+        return registry.digest(weights) in self.kubectl(
+            "logs", "-n", "apps", "--tail=1", name_of(pod), check=False).stdout
+
+    def await_readers(self, weights, app="reader"):
+        """Waits until the app's pods have last loaded these weights, and returns them."""
         def have_loaded():
-            pods = self.get("pods", "-n", "apps", "-l", "app=reader")
-            pods = list(filter(cluster.is_ready, pods))
-            return len(pods) == 2 and all(registry.digest(weights) in self.kubectl(
-                "logs", "-n", "apps", "--tail=1", name_of(pod)).stdout for pod in pods) and pods
-        return wait_for(have_loaded, "the readers")
+            pods = list(filter(cluster.is_ready, self.get("pods", "-n", "apps", "-l", f"app={app}")))
+            return len(pods) == 2 and all(self.has_loaded(pod, weights) for pod in pods) and pods
+        return wait_for(have_loaded, f"the pods of {app}")
+
+    def start_pod(self, name, node, volume, mount, command=("sleep", "infinity")):
+        """Starts a pod with one volume, in the namespace default, which admits any."""
+        self.kubectl("create", "-f", "-", stdin=json.dumps({
+            "apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": {"app": name}},
+            "spec": {"nodeName": node, "tolerations": [{"key": "gpu"}],
+                     "terminationGracePeriodSeconds": 0, "volumes": [{"name": "one", **volume}],
+                     "containers": [{"name": "app", "image": self.tools, "command": command,
+                                     "volumeMounts": [{"name": "one", **mount}]}]}}))
+        return self.await_pods(name, [node])[0]
 
     def weights_on(self, nodes, channel="llama"):
         """{node: what tells its current file from any other, also from a copy}"""
@@ -211,14 +240,13 @@ class ChannelsTest(cluster.ClusterTest):
         assert_pinned_pod_reads()
         self.assertIn(f"{bed.address(LARGE[1])}:8480", self.type(readme("dht releases")))
 
-        former = self.llama
         self.first_release(good)
-        self.assertNotEqual(self.llama, former)
+        self.assertNotEqual(self.llama, self.former)
         assert_pinned_pod_reads()
         figure(f"a rollback and a new key: the nodes downloaded {downloaded()} bytes")
         self.assertLess(downloaded(), MODEL / 10)
         self.assertEqual(self.weights_on(NODES), files)
-        wait_for(lambda: not self.counted(former), "the end of the former channel")
+        wait_for(lambda: not self.counted(self.former), "the end of the former channel")
         self.assertEqual(set(map(name_of, self.pods("share"))), mirrors)
 
     def free_space(self, node):
@@ -227,7 +255,7 @@ class ChannelsTest(cluster.ClusterTest):
                                                   "/var/lib").stdout.split())
         return free * size, free / total
 
-    def test_2_a_release_that_is_too_large_evicts_nobody(self):
+    def test_2_neither_a_release_that_is_too_large_nor_one_that_just_fits_evicts(self):
         node, good = LARGE[1], os.urandom(MB)
 
         def prepare(settings):
@@ -240,11 +268,11 @@ class ChannelsTest(cluster.ClusterTest):
         self.await_dht()
         self.first_release(good)
         self.type(readme("volume.yaml"))
-        self.run_on(self.registry.new_image(MB).name, [node], tolerations=[{"key": "gpu"}])
+        writer = self.start_pod("writer", node, {"emptyDir": {}}, {"mountPath": "/scratch"})
         self.await_readers(good)
         free, share = self.free_space(node)
         disk = free / share
-        self.bed.run(node, "fallocate", "-l", int(free - 0.17 * disk), "/var/lib/ballast")
+        self.bed.run(node, "fallocate", "-l", int(free - 0.2 * disk), "/var/lib/ballast")
 
         def pods():
             return {name_of(pod) for pod in self.get(
@@ -257,24 +285,37 @@ class ChannelsTest(cluster.ClusterTest):
         self.assertEqual(self.weights_on(LARGE), files)
         said = self.publish("container/models/publish $llama s3://large --wait=30s", large,
                             status=1)
-        self.assertRegex(said, f"{bed.address(node)}.*(free|room|space)")
-        figure(f"a release of 12% of a disk with 17% free leaves {self.free_space(node)[1]:.0%}")
+        self.assertRegex(said, f"{bed.address(node)}.*imageGCHighThresholdPercent.*separate disk")
+        figure(f"a release of 12% of a disk with 20% free leaves {self.free_space(node)[1]:.0%}")
         self.assertEqual((pods(), self.weights_on([node])), (before, {node: files[node]}))
-        self.assertFalse(self.get("events", "-A", "--field-selector=reason=Evicted"))
 
-        # This kubelet would have evicted them.
-        self.bed.run(node, "fallocate", "-l", len(large), "/var/lib/more")
+        # A release fills the node to the chart's reserve, and then a pod writes.
+        values = yaml.safe_load((cluster.CHART / "values.yaml").read_text())
+        reserve = int(values["follower"]["minFree"].removesuffix("%")) / 100
+        fitting = os.urandom(int(self.free_space(node)[0] - (reserve + 0.002) * disk))
+        self.publish("container/models/publish $llama s3://fitting --wait=4m", fitting)
+        filled = self.free_space(node)[1]
+        self.assertAlmostEqual(filled, reserve, delta=0.005)
+        self.execute(writer, "fallocate", "-l", int(0.01 * disk), "/scratch/log")
+        time.sleep(3 * EVICTION_PERIOD)  # no event shows that the kubelet is content
+        evicted = self.get("events", "-A", "--field-selector=reason=Evicted")
+        figure(f"a good verdict leaves {filled:.1%} free; a pod writes 1%, which leaves "
+               f"{self.free_space(node)[1]:.1%}, and {len(evicted)} pods are evicted")
+        self.assertEqual((evicted, pods()), ([], before))
+
+        # This kubelet does evict, just below 15%.
+        self.execute(writer, "fallocate", "-l", int(0.015 * disk), "/scratch/more")
         wait_for(lambda: self.get("events", "-A", "--field-selector=reason=Evicted"), "an eviction")
         self.kubectl("delete", "events", "-A", "--field-selector=reason=Evicted")
 
     def test_3_two_channels_while_nodes_come_and_go(self):
         self.first_release(os.urandom(MB))
-        job = self.start_job("container/models/publish bert s3://bert --wait=4m --expect=2", b"1")
-        bert = self.await_channel(job)
-        with open(self.example / "channels.yaml", "a") as values:
-            print(f"- {{ channel: {bert}, nodeSelector: {{ gpu: small }} }}", file=values)
-        self.type(readme("channels.yaml").splitlines()[-1])
-        self.finish(job)
+        only_llama = (self.example / "channels.yaml").read_text()
+        key = (self.example / "signing.key").read_text()
+        self.type(readme("openssl"), status=1)  # the Secret exists
+        self.assertEqual((self.example / "signing.key").read_text(), key)
+        bert = self.add_bert()
+        self.assertEqual(len(self.pods("follower")), len(LARGE + SMALL))
         self.assertEqual((set(self.weights_on(NODES)), set(self.weights_on(NODES, "bert"))),
                          (set(LARGE), set(SMALL)))
         self.assertEqual(len(self.pods("share")), len(NODES))
@@ -289,7 +330,8 @@ class ChannelsTest(cluster.ClusterTest):
         wait_for(lambda: self.counted(bert) == {SMALL[0]}, "one follower of bert")
 
         # The channel leaves the values.
-        self.type(readme("channels.yaml"))
+        (self.example / "channels.yaml").write_text(only_llama)
+        self.type(readme("channels.yaml").splitlines()[-1])
         wait_for(lambda: not self.counted(bert), "no follower of bert")
 
         self.bed.shut_down(LARGE[1])
@@ -339,6 +381,87 @@ class ChannelsTest(cluster.ClusterTest):
         self.assertFalse([name_of(pod) for pod in self.pods("follower")
                           if pod["status"]["containerStatuses"][0]["restartCount"]])
         self.publish(readme("--batch"), os.urandom(MB))
+
+    def test_5_a_node_joins_while_its_pods_are_scheduled(self):
+        node, first, second = LARGE[1], os.urandom(MODEL), os.urandom(MB)
+        self.first_release(first)
+        self.add_nodes(node)
+
+        # The kubelet makes the channel's folder, and `current`, for a pod that does not wait.
+        hasty = self.start_pod(
+            "hasty", node, {"hostPath": {"path": f"{CHANNELS}/llama", "type": "DirectoryOrCreate"}},
+            {"mountPath": "/model", "subPath": "current", "readOnly": True})
+        self.bed.run(node, "iptables", "-A", "OUTPUT", "-o", "eth0", "-p", "tcp", "--dport", "8480",
+                     "-j", "REJECT")
+        self.label_nodes()
+        self.type(readme("volume.yaml").splitlines()[0])
+        self.type(readme("server.yaml"))
+
+        def waiting():
+            pods = self.get("pods", "-n", "apps", f"--field-selector=spec.nodeName={node}")
+            return [pod for pod in pods for one in pod["status"].get("initContainerStatuses", [])
+                    if "running" in one["state"]]
+
+        server, = wait_for(waiting, "a server that waits on the new node")
+        self.assertEqual(self.weights_on([node]), {})
+        self.bed.run(node, "iptables", "-F", "OUTPUT")
+        began = time.monotonic()
+        servers = self.await_readers(first, "server")
+        restarts = sum(pod["status"]["containerStatuses"][0]["restartCount"] for pod in servers)
+        figure(f"a new node: its waiting pod has the model {time.monotonic() - began:.0f} s after "
+               f"the node can download, with {restarts} restarts")
+        self.assertEqual((name_of(server) in map(name_of, servers), restarts), (True, 0))
+        self.execute(hasty, "sh", "-c", "[ ! -e /model/weights ]")
+
+        # What the README says of a subPath.
+        self.publish(readme("--batch"), second)
+        self.assertIn(registry.digest(first),
+                      self.execute(server, "sha256sum", "/model/weights").stdout)
+        self.bed.run(node, "sh", "-c", "kill -9 $(pgrep -f '^sh -ec sha256sum')")
+        wait_for(lambda: self.has_loaded(server, second), "the current release after a crash")
+        third = os.urandom(MB)
+        self.publish(readme("--batch"), third)
+        self.bed.switch_off(node)
+        self.bed.switch_on(node)
+        wait_for(lambda: self.has_loaded(server, third), "the current release after a reboot")
+
+    def test_6_an_upgrade_by_the_manual_keeps_the_channels(self):
+        self.helm("install", "--create-namespace", "dht", self.chart_of(LAST_RELEASED), "--wait",
+                  "--set", "image.repository={},image.tag={}".format(*self.image.name.split(":")))
+        # The README's commands run with that release's chart.
+        chart = self.example / "container/chart"
+        shutil.copytree(self.chart_of(LAST_RELEASED), chart, dirs_exist_ok=True)
+        self.first_release(os.urandom(MB))
+        self.add_bert()
+        self.write_example()
+
+        def followers():
+            return {(pod["spec"]["nodeName"], pod["spec"]["containers"][0]["args"][0])
+                    for pod in self.pods("follower")}
+
+        before, files = followers(), (self.weights_on(NODES), self.weights_on(NODES, "bert"))
+        upgrade, = (one for one in cluster.commands_in("dht-container.7") if "helm upgrade" in one)
+        self.type(re.sub(r"registry\.example/\S+", self.image.name, upgrade))
+        wait_for(lambda: {"--min-free=17%" in pod["spec"]["containers"][0]["args"]
+                          for pod in self.pods("follower")} == {True}, "the new default")
+        figure(f"the manual's upgrade keeps {len(followers() & before)} of {len(before)} followers")
+        self.assertEqual((len(before), followers()), (len(LARGE + SMALL), before))
+        self.assertEqual((self.weights_on(NODES), self.weights_on(NODES, "bert")), files)
+        self.publish(f"{readme('--batch')} --expect={len(LARGE)}", os.urandom(MB))
+
+    def test_7_the_script_says_why_its_job_waits_and_takes_it_along(self):
+        def interrupt(script, reason, number):
+            wait_for(lambda: re.search(reason, script.log.read_text()), reason)
+            self.bed.run("control", "sh", "-c",
+                         f"kill -{number:d} $(pgrep -of '^/bin/sh container/models/publish')")
+            self.assertIn("interrupted", self.finish(script, status=1))
+            self.assertEqual(self.get("jobs,pods", "-n", "dht", "-l", "job-name"), [])
+
+        self.kubectl("delete", "secret", "-n", "dht", "dht-signing", "--ignore-not-found")
+        interrupt(self.start(readme("llama/1")), "no storage class is set", signal.SIGHUP)
+        interrupt(self.start_job(readme("llama/1")), '"dht-signing" not found', signal.SIGINT)
+        self.make_key()
+        interrupt(self.start_job(readme("llama/1"), b"1"), "llama@", signal.SIGTERM)
 
 
 if __name__ == "__main__":

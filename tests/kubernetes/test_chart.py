@@ -180,9 +180,26 @@ class ChartTest(unittest.TestCase):
                               if "-follow-" in name}), len(names))
 
     def test_followers_leave_space_free_also_with_the_values_of_0_5_0(self):
-        for value, option in (("follower.minFree=null", "15%"), ("follower.minFree=50G", "50G")):
+        for value, option in (("follower.minFree=null", "17%"), ("follower.minFree=50G", "50G")):
             pod = pod_of(render("follow={a@1}", value)["DaemonSet/dht-follow-a"])
             self.assertIn(f"--min-free={option}", pod["containers"][0]["args"])
+
+    def test_an_upgrade_without_values_is_not_told_to_set_only_the_image(self):
+        done = helm("template", CHART, "--is-upgrade", "--set", "platform=k3s")
+        self.assertIn("--reset-then-reuse-values", done.stderr)
+
+    def test_each_printed_upgrade_keeps_the_values(self):
+        documents = [SOURCE / "README.md", *CHART.rglob("*.*"), *SOURCE.glob("man/*.[0-9]")]
+        text = "".join(path.read_text() for path in documents).replace("\\e\n", "")
+        commands = re.findall(r"helm upgrade dht .*", text)
+        self.assertTrue(commands)
+        self.assertEqual([one for one in commands if "reuse-values" not in one], [])
+
+    def test_the_readme_shows_how_the_servers_wait(self):
+        shown = re.search(r"(?s)```yaml\n(initContainers:.*?)```", (CHART / "README.md").read_text())
+        pod = pod_of(yaml.safe_load((SOURCE / "container/models/server.yaml").read_text()))
+        del pod["initContainers"][0]["securityContext"]
+        self.assertEqual(yaml.safe_load(shown[1])["initContainers"], pod["initContainers"])
 
     def test_no_job_publishes_files_and_ends_before_the_nodes_have_them(self):
         done = subprocess.run([SOURCE / "container/models/publish", "llama", "s3://llama"],

@@ -13,9 +13,7 @@ import bed
 import cluster
 import registry
 from bed import wait_for
-from cluster import MB, NODES, figure, is_ready, name_of
-
-import manual  # bed.py has put its folder into the path
+from cluster import MB, NODES, commands_in, figure, is_ready, name_of
 
 MOST_COPIES = 1.2
 MOST_WAIT = 15  # seconds for an unrelated image behind an aborted pull
@@ -27,12 +25,6 @@ def files_in(folder):
     """All below a folder, with modes and contents."""
     return {str(path.relative_to(folder)): (path.stat().st_mode, path.is_file() and
                                             path.read_bytes()) for path in folder.rglob("*")}
-
-
-def commands_in(document, section=None):
-    return [" ".join(command.text.replace("\\\n", "").split())
-            for block in manual.blocks(document) if section in (None, block.section)
-            for command in block.commands()]
 
 
 class KubernetesTest(cluster.ClusterTest):

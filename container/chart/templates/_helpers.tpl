@@ -87,22 +87,30 @@ share: {
 - { name: channels, hostPath: { path: {{ include "dht.nodeFolder" . }}/channels, type: DirectoryOrCreate } }
 {{- end }}
 
+{{/*
+The argument is (list $ CHANNEL'S-NAME), with "" for none. The kubelet may have made the channel's
+folder for a pod that came first. As a subPath it is made if it is missing, and is no link to elsewhere.
+*/}}
 {{- define "dht.initFolders" -}}
-{{- $user := include "dht.nodeUser" . | fromJson -}}
+{{- $top := first . -}}
+{{- $user := include "dht.nodeUser" $top | fromJson -}}
 # Kubernetes makes a node's folders for root.
 initContainers:
 - name: folders
-  {{- include "dht.image" . | nindent 2 }}
+  {{- include "dht.image" $top | nindent 2 }}
   command: [/usr/bin/chown, "{{ int64 $user.runAsUser }}:{{ int64 $user.runAsGroup }}"]
-  args: [/run/state, /run/channels]
-  resources: {{ toJson .Values.mirror.resources }}
-  securityContext: {{- include "dht.root" . | nindent 4 }}
+  args: [/run/state, /run/channels{{ if last . }}, /run/channel{{ end }}]
+  resources: {{ toJson $top.Values.mirror.resources }}
+  securityContext: {{- include "dht.root" $top | nindent 4 }}
     allowPrivilegeEscalation: false
     capabilities: { drop: [ALL], add: [CHOWN] }
     readOnlyRootFilesystem: true
   volumeMounts:
   - { name: state, mountPath: /run/state }
   - { name: channels, mountPath: /run/channels }
+  {{- with last . }}
+  - { name: channels, mountPath: /run/channel, subPath: {{ quote . }} }
+  {{- end }}
 {{- end }}
 
 {{/* ---- Keys ---- */}}
@@ -166,6 +174,9 @@ seccompProfile: { type: RuntimeDefault }
 {{- define "dht.imageName" -}}
 {{- $image := .Values.image -}}
 {{- $advice := "name dht's image: --set image=REGISTRY/dht:TAG, or image.repository" -}}
+{{- if .Release.IsUpgrade -}}
+{{- $advice = "this upgrade would drop the image and all other values: add --reset-then-reuse-values, or -f with all your values" -}}
+{{- end -}}
 {{- if kindIs "map" $image -}}
 {{- $tag := $image.tag | default .Chart.AppVersion -}}
 {{- $tag = kindIs "string" $tag | ternary $tag (int64 $tag) | toString | trimPrefix "@" -}}

@@ -66,7 +66,7 @@ spec:
       affinity: {{ toJson $share.affinity }}
       tolerations: {{ dig "tolerations" $share.tolerations $entry | toJson }}
       securityContext: {{ include "dht.nodeUser" $ }}
-      {{- include "dht.initFolders" $ | nindent 6 }}
+      {{- include "dht.initFolders" (list $ $name) | nindent 6 }}
       containers:
       - name: follow
         {{- include "dht.image" $ | nindent 8 }}
@@ -76,7 +76,7 @@ spec:
         - /run/channels/{{ $name }}
         - --managed
         - --keep={{ $follower.keep | default 2 }}
-        - --min-free={{ $follower.minFree | default "15%" }}
+        - --min-free={{ $follower.minFree | default "17%" }}
         - --key-file=/run/secrets/dht/share.key
         {{- range $share.settings.neighbours | default (list "0.0.0.0/0" "::/0") }}
         - {{ print "--neighbours=" . | quote }}

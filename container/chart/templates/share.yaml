@@ -50,7 +50,7 @@ spec:
       tolerations: {{ toJson $share.tolerations }}
       securityContext: {{ include "dht.nodeUser" . }}
       {{- if not $isOld }}
-      {{- include "dht.initFolders" . | nindent 6 }}
+      {{- include "dht.initFolders" (list . "") | nindent 6 }}
       {{- end }}
       containers:
       - name: share
