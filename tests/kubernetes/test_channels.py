@@ -160,7 +160,8 @@ class ChannelsTest(cluster.ClusterTest):
     def await_readers(self, weights, app="reader"):
         """Waits until the app's pods have last loaded these weights, and returns them."""
         def have_loaded():
-            pods = list(filter(cluster.is_ready, self.get("pods", "-n", "apps", "-l", f"app={app}")))
+            pods = self.get("pods", "-n", "apps", "-l", f"app={app}")
+            pods = list(filter(cluster.is_ready, pods))
             return len(pods) == 2 and all(self.has_loaded(pod, weights) for pod in pods) and pods
         return wait_for(have_loaded, f"the pods of {app}")
 

@@ -196,7 +196,8 @@ class ChartTest(unittest.TestCase):
         self.assertEqual([one for one in commands if "reuse-values" not in one], [])
 
     def test_the_readme_shows_how_the_servers_wait(self):
-        shown = re.search(r"(?s)```yaml\n(initContainers:.*?)```", (CHART / "README.md").read_text())
+        readme = (CHART / "README.md").read_text()
+        shown = re.search(r"(?s)```yaml\n(initContainers:.*?)```", readme)
         pod = pod_of(yaml.safe_load((SOURCE / "container/models/server.yaml").read_text()))
         del pod["initContainers"][0]["securityContext"]
         self.assertEqual(yaml.safe_load(shown[1])["initContainers"], pod["initContainers"])

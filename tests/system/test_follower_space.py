@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A follower deletes old releases only if that frees space, and keeps the paths that programs use."""
+"""A follower deletes old releases only if that frees space, and keeps the paths that are in use."""
 import os
 import shutil
 
