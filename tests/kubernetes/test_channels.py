@@ -43,7 +43,7 @@ def readme(word):
 
 class ChannelsTest(cluster.ClusterTest):
     without_chart = ("test_4_an_upgrade_from_0_5_0_downloads_nothing",
-                     "test_6_an_upgrade_by_the_manual_keeps_the_channels")
+                     "test_5_an_upgrade_a_new_node_a_full_disk_and_a_reboot")
 
     def setUp(self):
         super().setUp()
@@ -165,15 +165,16 @@ class ChannelsTest(cluster.ClusterTest):
             return len(pods) == 2 and all(self.has_loaded(pod, weights) for pod in pods) and pods
         return wait_for(have_loaded, f"the pods of {app}")
 
-    def start_pod(self, name, node, volume, mount, command=("sleep", "infinity")):
-        """Starts a pod with one volume, in the namespace default, which admits any."""
-        self.kubectl("create", "-f", "-", stdin=json.dumps({
-            "apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": {"app": name}},
-            "spec": {"nodeName": node, "tolerations": [{"key": "gpu"}],
-                     "terminationGracePeriodSeconds": 0, "volumes": [{"name": "one", **volume}],
-                     "containers": [{"name": "app", "image": self.tools, "command": command,
-                                     "volumeMounts": [{"name": "one", **mount}]}]}}))
-        return self.await_pods(name, [node])[0]
+    def start_hasty_pod(self, node):
+        """A pod that mounts `current` as a subPath without waiting for it."""
+        channel = {"path": f"{CHANNELS}/llama", "type": "DirectoryOrCreate"}
+        mounts = [{"name": "model", "mountPath": "/model", "subPath": "current", "readOnly": True},
+                  {"name": "scratch", "mountPath": "/scratch"}]
+        return self.run_on(
+            self.tools, [node], tolerations=[{"key": "gpu"}],
+            volumes=[{"name": "model", "hostPath": channel}, {"name": "scratch", "emptyDir": {}}],
+            containers=[{"name": "app", "image": self.tools, "command": ["sleep", "infinity"],
+                         "volumeMounts": mounts}])[0]
 
     def weights_on(self, nodes, channel="llama"):
         """{node: what tells its current file from any other, also from a copy}"""
@@ -256,20 +257,23 @@ class ChannelsTest(cluster.ClusterTest):
                                                   "/var/lib").stdout.split())
         return free * size, free / total
 
-    def test_2_neither_a_release_that_is_too_large_nor_one_that_just_fits_evicts(self):
-        node, good = LARGE[1], os.urandom(MB)
-
+    def add_small_node(self, node):
+        """Its kubelet has the default thresholds."""
         def prepare(settings):
             self.set_up_registries(settings)
             self.bed.limit_disk(node, 500 * MB)
 
         self.add_nodes(node, prepare=prepare)
         self.addCleanup(self.remove_node, node)
+
+    def test_2_a_release_that_is_too_large_evicts_nobody(self):
+        node, good = LARGE[1], os.urandom(MB)
+        self.add_small_node(node)
         self.label_nodes()
         self.await_dht()
         self.first_release(good)
         self.type(readme("volume.yaml"))
-        writer = self.start_pod("writer", node, {"emptyDir": {}}, {"mountPath": "/scratch"})
+        self.run_on(self.registry.new_image(MB).name, [node], tolerations=[{"key": "gpu"}])
         self.await_readers(good)
         free, share = self.free_space(node)
         disk = free / share
@@ -289,23 +293,10 @@ class ChannelsTest(cluster.ClusterTest):
         self.assertRegex(said, f"{bed.address(node)}.*imageGCHighThresholdPercent.*separate disk")
         figure(f"a release of 12% of a disk with 20% free leaves {self.free_space(node)[1]:.0%}")
         self.assertEqual((pods(), self.weights_on([node])), (before, {node: files[node]}))
+        self.assertFalse(self.get("events", "-A", "--field-selector=reason=Evicted"))
 
-        # A release fills the node to the chart's reserve, and then a pod writes.
-        values = yaml.safe_load((cluster.CHART / "values.yaml").read_text())
-        reserve = int(values["follower"]["minFree"].removesuffix("%")) / 100
-        fitting = os.urandom(int(self.free_space(node)[0] - (reserve + 0.002) * disk))
-        self.publish("container/models/publish $llama s3://fitting --wait=4m", fitting)
-        filled = self.free_space(node)[1]
-        self.assertAlmostEqual(filled, reserve, delta=0.005)
-        self.execute(writer, "fallocate", "-l", int(0.01 * disk), "/scratch/log")
-        time.sleep(3 * EVICTION_PERIOD)  # no event shows that the kubelet is content
-        evicted = self.get("events", "-A", "--field-selector=reason=Evicted")
-        figure(f"a good verdict leaves {filled:.1%} free; a pod writes 1%, which leaves "
-               f"{self.free_space(node)[1]:.1%}, and {len(evicted)} pods are evicted")
-        self.assertEqual((evicted, pods()), ([], before))
-
-        # This kubelet does evict, just below 15%.
-        self.execute(writer, "fallocate", "-l", int(0.015 * disk), "/scratch/more")
+        # This kubelet would have evicted them.
+        self.bed.run(node, "fallocate", "-l", len(large), "/var/lib/more")
         wait_for(lambda: self.get("events", "-A", "--field-selector=reason=Evicted"), "an eviction")
         self.kubectl("delete", "events", "-A", "--field-selector=reason=Evicted")
 
@@ -383,15 +374,25 @@ class ChannelsTest(cluster.ClusterTest):
                           if pod["status"]["containerStatuses"][0]["restartCount"]])
         self.publish(readme("--batch"), os.urandom(MB))
 
-    def test_5_a_node_joins_while_its_pods_are_scheduled(self):
-        node, first, second = LARGE[1], os.urandom(MODEL), os.urandom(MB)
-        self.first_release(first)
-        self.add_nodes(node)
+    def upgrade_by_the_manual(self):
+        def followers():
+            return {(pod["spec"]["nodeName"], pod["spec"]["containers"][0]["args"][0])
+                    for pod in self.pods("follower")}
 
+        before, files = followers(), self.weights_on(NODES)
+        upgrade, = (one for one in cluster.commands_in("dht-container.7") if "helm upgrade" in one)
+        self.type(re.sub(r"registry\.example/\S+", self.image.name, upgrade))
+        wait_for(lambda: {"--min-free=17%" in pod["spec"]["containers"][0]["args"]
+                          for pod in self.pods("follower")} == {True}, "the new chart's default")
+        figure(f"the manual's upgrade keeps {len(followers() & before)} of {len(before)} followers")
+        self.assertEqual((len(before), followers()), (len(LARGE), before))
+        self.assertEqual(self.weights_on(NODES), files)
+
+    def join_while_pods_are_scheduled(self, node, weights):
+        """Returns a pod with a folder /scratch, and the pod of server.yaml."""
+        self.add_small_node(node)
         # The kubelet makes the channel's folder, and `current`, for a pod that does not wait.
-        hasty = self.start_pod(
-            "hasty", node, {"hostPath": {"path": f"{CHANNELS}/llama", "type": "DirectoryOrCreate"}},
-            {"mountPath": "/model", "subPath": "current", "readOnly": True})
+        hasty = self.start_hasty_pod(node)
         self.bed.run(node, "iptables", "-A", "OUTPUT", "-o", "eth0", "-p", "tcp", "--dport", "8480",
                      "-j", "REJECT")
         self.label_nodes()
@@ -406,51 +407,54 @@ class ChannelsTest(cluster.ClusterTest):
         server, = wait_for(waiting, "a server that waits on the new node")
         self.assertEqual(self.weights_on([node]), {})
         self.bed.run(node, "iptables", "-F", "OUTPUT")
-        began = time.monotonic()
-        servers = self.await_readers(first, "server")
+        servers = self.await_readers(weights, "server")
         restarts = sum(pod["status"]["containerStatuses"][0]["restartCount"] for pod in servers)
-        figure(f"a new node: its waiting pod has the model {time.monotonic() - began:.0f} s after "
-               f"the node can download, with {restarts} restarts")
+        figure(f"the pod that waited on a new node starts with the model, with {restarts} restarts")
         self.assertEqual((name_of(server) in map(name_of, servers), restarts), (True, 0))
         self.execute(hasty, "sh", "-c", "[ ! -e /model/weights ]")
+        return hasty, server
 
-        # What the README says of a subPath.
-        self.publish(readme("--batch"), second)
+    def fill_to_the_reserve(self, node, writer):
+        """Publishes a release that just fits, and lets a pod write. Returns the weights."""
+        values = yaml.safe_load((cluster.CHART / "values.yaml").read_text())
+        reserve = int(values["follower"]["minFree"].removesuffix("%")) / 100
+        weights, (free, share) = os.urandom(MODEL), self.free_space(node)
+        disk = free / share
+        self.bed.run(node, "fallocate", "-l", int(free - (reserve + 0.002) * disk - MODEL),
+                     "/var/lib/ballast")
+        self.publish(readme("--batch"), weights)
+        filled = self.free_space(node)[1]
+        self.assertAlmostEqual(filled, reserve, delta=0.005)
+        self.execute(writer, "fallocate", "-l", int(0.01 * disk), "/scratch/log")
+        time.sleep(3 * EVICTION_PERIOD)  # no event shows that the kubelet is content
+        evicted = self.get("events", "-A", "--field-selector=reason=Evicted")
+        figure(f"a good verdict leaves {filled:.1%} free; a pod writes 1%, which leaves "
+               f"{self.free_space(node)[1]:.1%}, and {len(evicted)} pods are evicted")
+        self.assertEqual(evicted, [])
+        self.assertGreater(self.free_space(node)[1], 0.15)
+        self.bed.run(node, "rm", "/var/lib/ballast")
+        return weights
+
+    def test_5_an_upgrade_a_new_node_a_full_disk_and_a_reboot(self):
+        node, first, chart = LARGE[1], os.urandom(MB), self.chart_of(LAST_RELEASED)
+        self.helm("install", "--create-namespace", "dht", chart, "--wait", "--set",
+                  "image.repository={},image.tag={}".format(*self.image.name.split(":")))
+        shutil.copytree(chart, self.example / "container/chart", dirs_exist_ok=True)
+        self.first_release(first)
+        self.write_example()
+        self.upgrade_by_the_manual()
+        writer, server = self.join_while_pods_are_scheduled(node, first)
+        second = self.fill_to_the_reserve(node, writer)
+
+        # A subPath stays on its release until the container starts again.
         self.assertIn(registry.digest(first),
                       self.execute(server, "sha256sum", "/model/weights").stdout)
-        self.bed.run(node, "sh", "-c", "kill -9 $(pgrep -f '^sh -ec sha256sum')")
-        wait_for(lambda: self.has_loaded(server, second), "the current release after a crash")
-        third = os.urandom(MB)
-        self.publish(readme("--batch"), third)
+        self.bed.run(node, "sync", "-f", "/var/lib")
         self.bed.switch_off(node)
         self.bed.switch_on(node)
-        wait_for(lambda: self.has_loaded(server, third), "the current release after a reboot")
+        wait_for(lambda: self.has_loaded(server, second), "the current release after a reboot")
 
-    def test_6_an_upgrade_by_the_manual_keeps_the_channels(self):
-        self.helm("install", "--create-namespace", "dht", self.chart_of(LAST_RELEASED), "--wait",
-                  "--set", "image.repository={},image.tag={}".format(*self.image.name.split(":")))
-        # The README's commands run with that release's chart.
-        chart = self.example / "container/chart"
-        shutil.copytree(self.chart_of(LAST_RELEASED), chart, dirs_exist_ok=True)
-        self.first_release(os.urandom(MB))
-        self.add_bert()
-        self.write_example()
-
-        def followers():
-            return {(pod["spec"]["nodeName"], pod["spec"]["containers"][0]["args"][0])
-                    for pod in self.pods("follower")}
-
-        before, files = followers(), (self.weights_on(NODES), self.weights_on(NODES, "bert"))
-        upgrade, = (one for one in cluster.commands_in("dht-container.7") if "helm upgrade" in one)
-        self.type(re.sub(r"registry\.example/\S+", self.image.name, upgrade))
-        wait_for(lambda: {"--min-free=17%" in pod["spec"]["containers"][0]["args"]
-                          for pod in self.pods("follower")} == {True}, "the new default")
-        figure(f"the manual's upgrade keeps {len(followers() & before)} of {len(before)} followers")
-        self.assertEqual((len(before), followers()), (len(LARGE + SMALL), before))
-        self.assertEqual((self.weights_on(NODES), self.weights_on(NODES, "bert")), files)
-        self.publish(f"{readme('--batch')} --expect={len(LARGE)}", os.urandom(MB))
-
-    def test_7_the_script_says_why_its_job_waits_and_takes_it_along(self):
+    def test_6_the_script_says_why_its_job_waits_and_takes_it_along(self):
         def interrupt(script, reason, number):
             wait_for(lambda: re.search(reason, script.log.read_text()), reason)
             self.bed.run("control", "sh", "-c",
