@@ -149,9 +149,10 @@ static int remove_follower(struct session *s, const struct follower_conf *conf)
 	if ((has_unit && follow_unit_remove(&conf->channel, &c->fault) != 0) ||
 		connect_open(s) != 0)
 		return c->fault.status;
-	const char *known = *folder ? folder : NULL;
+	const char *path = conf->folder ? conf->folder : folder;
+	const struct addr noted = store_noted_name(path);
 	int err = presence_withdraw(
-		s->dht, conf->folder ? conf->folder : known, &conf->channel, &was_heard);
+		s->dht, *path ? path : NULL, &conf->channel, &noted, &conf->near, &was_heard);
 	if (err == DHT_ERR_PARTIAL)
 		return fault_set(&c->fault, EXIT_USAGE, "usage",
 			"dht follow CHANNEL FOLDER --remove",

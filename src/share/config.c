@@ -363,7 +363,8 @@ int share_config_locate(struct share_config *config, struct fault *f)
 	const struct endpoint_list *given = &config->conf.listen;
 	int status = 0;
 
-	config->listen_count = config->place_count = config->name_count = 0;
+	config->listen_count = config->place_count = 0;
+	config->has_given_name = false;
 	for (size_t i = 0; i < given->count; i++)
 		if (!addrs_contain(config->listen, config->listen_count, &given->v[i]))
 			config->listen[config->listen_count++] = given->v[i];
@@ -372,12 +373,14 @@ int share_config_locate(struct share_config *config, struct fault *f)
 	if (config->conf.to.count == 0)
 		return status;
 	for (size_t i = 0; i < config->listen_count; i++) {
+		size_t before = config->place_count;
 		if (ip_is_unspecified(&config->listen[i].ip))
 			announce_wildcard(config, &config->listen[i]);
 		else
 			announce(config, &config->listen[i].ip, config->listen[i].port);
-		if (given->count == 0 || config->name_count == 0)
-			config->name_count = config->place_count;
+		bool is_first = before == 0 && config->place_count > 0;
+		if (is_first && given->count > 0 && !ip_is_unspecified(&config->listen[i].ip))
+			config->has_given_name = true;
 	}
 	return status;
 }
@@ -387,11 +390,11 @@ static struct addr find_name(const struct share_config *config)
 {
 	for (size_t server = 0; server < config->server_count; server++) {
 		const struct ip source = resolve_local(&config->servers[server]);
-		for (size_t i = 0; i < config->name_count && !ip_is_loopback(&source); i++)
+		for (size_t i = 0; i < config->place_count && !ip_is_loopback(&source); i++)
 			if (ip_equal(&config->announced[i], &source))
 				return (struct addr){source, config->places[i].port};
 	}
-	if (is_announced(config, &config->name.ip, config->name.port))
+	if (!config->has_given_name && is_announced(config, &config->name.ip, config->name.port))
 		return config->name;
 	if (config->place_count == 0)
 		return (struct addr){0};
@@ -400,9 +403,8 @@ static struct addr find_name(const struct share_config *config)
 
 void share_config_choose_name(struct share_config *config, const char *servers)
 {
-	int count = servers && config->name_count > 1
-	                    ? resolve_servers(servers, config->servers, SHARE_SERVERS_MAX)
-	                    : 0;
+	bool has_choice = servers && config->place_count > 1 && !config->has_given_name;
+	int count = has_choice ? resolve_servers(servers, config->servers, SHARE_SERVERS_MAX) : 0;
 
 	config->server_count = count > 0 ? (size_t)count : 0;
 	config->name = find_name(config);

@@ -48,8 +48,8 @@ struct share_config {
 	struct dht_put_options places[SHARE_LISTEN_MAX];
 	struct ip announced[SHARE_LISTEN_MAX];
 	size_t place_count;
-	struct addr name;  /* the one that stands for the machine in verdicts; or zeros */
-	size_t name_count; /* it is among so many of the first */
+	struct addr name;    /* the one that stands for the machine in verdicts; or zeros */
+	bool has_given_name; /* the first is from share.listen, and from no wildcard */
 	struct resolved servers[SHARE_SERVERS_MAX];
 	size_t server_count;
 };

@@ -58,6 +58,15 @@ class NewAddress(Names):
         self.copy_disk(old, new)
         self.is_named(new.follow().ip)
 
+    def test_remove_also_ends_the_old_address(self):
+        (old,) = self.followers(1)
+        self.has_noted_name(old)
+        old.switch_off()
+        new = Node(self)
+        self.copy_disk(old, new)
+        self.ends(new.follow("--remove").follower)
+        self.assertEqual(self.names(), set())
+
     def test_a_clone_leaves_its_original_alone(self):
         (original,) = self.followers(1)
         self.has_noted_name(original)
@@ -91,7 +100,8 @@ class WithoutDhtShare(Names):
         self.start_two("--run", "false")
         self.origin.publish(files={"a": b"1"})
         lab.wait_for(lambda: self.states_of() == ["complete", "waiting"], "one is complete")
-        self.assertEqual(len(self.verdict(status=7)), 2)
+        notes = self.ends(self.origin.sign(self.origin.source, "--wait", "1s"), 7)
+        self.assertEqual(notes.count(": complete\n"), 1)
 
     def test_one_that_restarts_counts_once_and_remove_takes_only_it(self):
         first, second = self.start_two()
@@ -102,7 +112,9 @@ class WithoutDhtShare(Names):
         first.follow()
         self.assertEqual(len(self.origin.publish(*self.WAIT, files={"a": b"1"})["machines"]), 2)
         first.follower.kill()
-        self.assertIn("FOLDER", self.ends(first.start("follow", self.channel, "--remove"), 2))
+        for folder in ((), ("mistyped",)):
+            removing = first.start("follow", self.channel, *folder, "--remove")
+            self.assertIn("FOLDER", self.ends(removing, 2))
         self.ends(first.follow("--remove").follower)
         self.assertLess(self.names(UNSERVED), both)
         self.assertEqual(len(self.verdict()), 1)
@@ -181,11 +193,12 @@ class TwoNetworks(Names, NetworkTest):
 
     def node(self, *options):
         node = Node(self, serves=False, fabric=f"{self.FABRIC}/24")
-        node.settings["to"], node.options = ["10.0.0.0/8"], options
+        node.space.run("ip", "address", "add", "fd00::7/64", "dev", "ib0", "nodad")
+        node.settings["to"], node.options = ["10.0.0.0/8", "fd00::/8"], options
         return node.serve().follow()
 
     def test_the_address_that_leads_to_the_servers_names_a_machine(self):
-        node = self.node()
+        node = self.node("--listen", "[::]:8480", "--listen", "0.0.0.0:8480")
         self.is_named(node.ip)
         self.origin.publish(*self.WAIT, files={"a": b"1"})
         rows = self.origin.publish(*self.WAIT, "--batch", 1, files={"a": b"2"})["machines"]

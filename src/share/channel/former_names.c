@@ -81,21 +81,21 @@ int former_names_end_unserved(struct dht *dht, const struct channel *c,
 	return err;
 }
 
-int former_names_drop_only_one(struct dht *dht, const struct channel *c, const struct ip *ip)
+int former_names_end_only_one(struct dht *dht, const struct channel *c, const struct ip *ip)
 {
 	const struct dht_hash key = record_key(c, RECORD_UNSERVED, 0);
-	struct dht_put_options only = {0};
+	struct addr only = {0};
 	struct dht_answer *named = NULL;
 	int err = dht_get(dht, &key, 1, &named);
 
 	for (size_t i = 0; err == 0 && i < named->provider_count; i++) {
 		const struct addr one = lookup_address(&named->providers[i]);
-		if (!ip_equal(&one.ip, ip))
+		if (!ip_equal(&one.ip, ip) || named->providers[i].ttl_s <= RECORD_FORMER_S)
 			continue;
 		if (only.port != 0)
 			err = DHT_ERR_PARTIAL;
-		only.port = one.port;
+		only = one;
 	}
 	dht_answers_free(named, 1);
-	return err == 0 && only.port != 0 ? dht_drop(dht, &key, 1, &only, NULL) : err;
+	return err == 0 && only.port != 0 ? shorten(dht, c, RECORD_UNSERVED, &only) : err;
 }

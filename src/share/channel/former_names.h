@@ -26,8 +26,8 @@ int former_names_end_served(
 int former_names_end_unserved(struct dht *dht, const struct channel *c,
 	const uint16_t ids[static 2], const struct addr *present);
 
-/* For --remove without a folder: drops the name of the follower without a dht share at this
- * address. Returns DHT_ERR_PARTIAL, and drops none, if there are several. */
-int former_names_drop_only_one(struct dht *dht, const struct channel *c, const struct ip *ip);
+/* For --remove without a folder: ends the name of the follower without a dht share at this address.
+ * Returns DHT_ERR_PARTIAL, and ends none, if there are several. */
+int former_names_end_only_one(struct dht *dht, const struct channel *c, const struct ip *ip);
 
 #endif

@@ -255,7 +255,8 @@ static int drop(struct dht *dht, const struct channel *c, enum record_role role,
 		dht, &key, 1, &(struct dht_put_options){has_ip ? at.ip.b : NULL, at.port, 0}, NULL);
 }
 
-int presence_withdraw(struct dht *dht, const char *folder, const struct channel *c, bool *was_heard)
+int presence_withdraw(struct dht *dht, const char *folder, const struct channel *c,
+	const struct addr *noted, const struct neighbours *near, bool *was_heard)
 {
 	struct message answer = {0};
 	struct ip own;
@@ -271,8 +272,14 @@ int presence_withdraw(struct dht *dht, const char *folder, const struct channel 
 	if (err == 0 && answer.at.port != 0)
 		err = drop(dht, c, RECORD_FOLLOWER, answer.at);
 	if (err == 0 && folder)
-		return drop(dht, c, RECORD_UNSERVED, (struct addr){.port = presence_id(folder)});
-	if (err == 0 && !*was_heard && dht_own_ip(dht, own.b))
-		return former_names_drop_only_one(dht, c, &own);
-	return err;
+		err = drop(dht, c, RECORD_UNSERVED, (struct addr){.port = presence_id(folder)});
+	if (err != 0)
+		return err;
+	if (presence_id_of(noted) != 0)
+		return former_names_end_unserved(
+			dht, c, (const uint16_t[]){noted->port, 0}, &(struct addr){0});
+	if (noted->port != 0)
+		return former_names_end_served(dht, c, noted, *near);
+	bool is_unknown = !*was_heard && (!folder || access(folder, F_OK) != 0);
+	return is_unknown && dht_own_ip(dht, own.b) ? former_names_end_only_one(dht, c, &own) : 0;
 }

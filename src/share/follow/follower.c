@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "base/exitcode.h"
-#include "share/channel/former_names.h"
 #include "share/follow/follower_impl.h"
 #include "sys/clock.h"
 #include "sys/notify.h"
@@ -112,15 +111,13 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 static void leave_former_channel(const struct follower *follower)
 {
 	const struct store *store = &follower->store;
-	const uint16_t ids[] = {presence_id_of(&store->name), 0};
-	struct dht *dht = follower->session->dht;
 
 	if (!store->former.text[0])
 		return;
 	console_note(&follower->session->console, "%s no longer follows %s", store->path,
 		store->former.text);
-	(void)presence_withdraw(dht, follower->conf->folder, &store->former, &(bool){0});
-	(void)former_names_end_unserved(dht, &store->former, ids, &(struct addr){0});
+	(void)presence_withdraw(follower->session->dht, follower->conf->folder, &store->former,
+		&store->name, &follower->conf->near, &(bool){0});
 }
 
 /* This blocks, so it waits while a download has to be watched. */

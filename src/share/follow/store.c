@@ -423,12 +423,25 @@ static int read_state(struct store *s, struct fault *f)
 	return f->status;
 }
 
-static void read_name(struct store *s)
+static struct addr read_name(int lock)
 {
 	char text[ADDR_TEXT_MAX + 1] = "";
+	struct addr name;
 
-	if (pread(s->lock, text, ADDR_TEXT_MAX, 0) <= 0 || addr_parse(text, 0, &s->name) != 0)
-		s->name = (struct addr){0};
+	if (pread(lock, text, ADDR_TEXT_MAX, 0) <= 0 || addr_parse(text, 0, &name) != 0)
+		return (struct addr){0};
+	return name;
+}
+
+struct addr store_noted_name(const char *path)
+{
+	int top = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	int lock = beneath_open_file(top, STORE_RELEASES "/" LOCK, &(struct stat){0});
+	const struct addr name = read_name(lock);
+
+	close(lock);
+	close(top);
+	return name;
 }
 
 int store_open(struct store *s, const char *path, const struct channel *c, struct store_use use,
@@ -444,7 +457,7 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 		s->leaves_command = s->has_command && !use.has_command;
 		return 0;
 	}
-	read_name(s);
+	s->name = read_name(s->lock);
 	bool has_changed = s->has_command != use.has_command;
 	s->has_command = use.has_command;
 	if (has_changed && channel_state_goal(&s->saved)->sequence != 0)

@@ -108,6 +108,9 @@ int store_note(struct store *s, struct probation p, struct fault *f);
 int store_switch(struct store *s, const struct store_name *name, const struct store_name *folder,
 	struct fault *f);
 
+/* Returns the follower's name for a folder that is not open; zeros if it cannot be read. */
+struct addr store_noted_name(const char *path);
+
 /* If this fails, a former name only lasts until it expires. */
 void store_save_name(const struct store *s);
 

@@ -38,16 +38,18 @@ static void tell_machine(
 		m->report.reason);
 }
 
-/* The reason of a machine that is fetching or stuck has figures that change all the time. */
+/* The reason of a machine that is fetching or stuck has figures that change all the time. Several
+ * followers may have one address. */
 static bool was_told(const struct rollout *told, const struct rollout_machine *m)
 {
 	bool has_figures = m->report.state == REPORT_FETCHING || m->report.state == REPORT_STUCK;
 
 	for (size_t i = 0; i < told->count; i++) {
 		const struct report *old = &told->machines[i].report;
-		if (addr_equal(&told->machines[i].at, &m->at))
-			return old->state == m->report.state &&
-			       (has_figures || strcmp(old->reason, m->report.reason) == 0);
+		if (!addr_equal(&told->machines[i].at, &m->at) || old->state != m->report.state)
+			continue;
+		if (has_figures || strcmp(old->reason, m->report.reason) == 0)
+			return true;
 	}
 	return false;
 }
