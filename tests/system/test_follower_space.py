@@ -6,7 +6,7 @@ import shutil
 import lab
 import mounts
 import seeded
-from channels import ChannelsTest, Node
+from channels import ChannelsTest, Node, write
 
 MB = 1 << 20
 
@@ -77,14 +77,29 @@ class Reserve(SpaceTest):
         self.row(self.node.follow("--managed", "--keep", 4, "--min-free", "4M"))
         self.publish(1, 1, 1)
 
-    def use_it_up(self):
-        (self.node.folder / "log").write_bytes(bytes(6 * MB))
+    def use_it_up(self, size=6):
+        (self.node.folder / "log").write_bytes(bytes(size * MB))
         lab.wait_for(lambda: 1 not in self.node.releases(), "release 1 is deleted")
 
     def test_an_idle_follower_frees_what_is_older_than_the_previous_release(self):
         self.use_it_up()
         self.restart(self.node, "--keep", 4, "--min-free", "4M")
         self.assertEqual(self.node.releases(), [2, 3])
+
+    def test_what_a_rollback_has_left_stays_also_after_a_restart(self):
+        self.publish(1)
+        self.origin.publish("--rollback", *self.WAIT)
+        self.restart(self.node, "--keep", 4, "--min-free", "9M")
+        self.assertEqual(self.node.releases(), [2, 3, 4, 5])  # 5 is a link to 3
+
+    def test_it_keeps_a_staged_release_and_does_not_wait_for_its_turn(self):
+        self.followers(1)[0].switch_off()  # no batch begins
+        write(self.origin.source, {"weights": seeded.data(MB)})
+        self.origin.sign(self.origin.source, *self.WAIT, "--batch", 1)
+        self.row(self.node, "waits for its turn")
+        self.use_it_up(5)
+        self.restart(self.node, "--keep", 4, "--min-free", "4M")
+        self.assertEqual(self.node.releases(), [2, 3, 4])
 
     def test_so_does_one_that_refuses_a_release_and_it_names_the_kubelets_setting(self):
         self.publish(6, waits=False)

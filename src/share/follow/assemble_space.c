@@ -90,12 +90,10 @@ static struct kept find_kept(
 	const struct assemble_conf *conf, uint64_t arriving, bool spares_previous)
 {
 	const struct store *s = conf->store;
-	struct store_name folder, *names;
-	const struct store_name current = store_current(s, &folder);
+	const struct store_name current = store_current(s, &(struct store_name){0});
+	struct store_name *names;
 	size_t count = store_list(s, STORE_WHOLE, &names);
-	struct kept k = {s,
-		{&s->worked, current.list, arriving, conf->former, spares_previous,
-			folder.sequence},
+	struct kept k = {s, {&s->worked, current.list, arriving, conf->former, spares_previous},
 		.releases = calloc(count + 1, sizeof(*k.releases))};
 
 	for (; k.releases && k.count < count; k.count++)

@@ -55,8 +55,7 @@ static void describe_failure(const struct follower *follower, char out[static RE
 		snprintf(out, REPORT_REASON_MAX, "%.250s; %.240s", f->message, follower->left_over);
 	else
 		snprintf(out, REPORT_REASON_MAX, "%.490s", f->message);
-	/* By default the kubelet deletes no image until the disk is fuller than the reserve allows.
-	 */
+	/* By default the kubelet deletes no image while the reserve is still free. */
 	if (follower->conf->is_managed && f->code && strcmp(f->code, "noRoom") == 0)
 		snprintf(out + strlen(out), REPORT_REASON_MAX - strlen(out),
 			"; if unused images fill the disk, lower the kubelet's "

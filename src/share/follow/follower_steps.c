@@ -39,6 +39,25 @@ static struct assemble_conf enter_job(const struct follower *follower)
 		channel_state_is_staged(state) ? keep_list_id(state->staged.previous) : 0};
 }
 
+/* Until the command has had its try, the program may still run in the release before. */
+static bool awaits_command(const struct follower *follower)
+{
+	return follower_owes_command(follower) && follower->command.failure.status == 0;
+}
+
+/* Other programs may use up the reserve while the follower is idle, or cannot go on. */
+static void restore_reserve(
+	const struct follower *follower, const struct assemble_conf *conf, bool has_failed)
+{
+	const struct channel_state *state = &follower->own.state;
+
+	if (follower->step == STEP_FETCH && has_failed)
+		assemble_restore_reserve(conf, keep_list_id(follower->target.list));
+	else if (follower->step != STEP_FETCH && !awaits_command(follower))
+		assemble_restore_reserve(conf,
+			channel_state_is_staged(state) ? keep_list_id(state->staged.list) : 0);
+}
+
 static void work_at_step(const void *arg, struct job_result *r)
 {
 	const struct follower *follower = arg;
@@ -56,9 +75,7 @@ static void work_at_step(const void *arg, struct job_result *r)
 		assemble_repair(&conf, &follower->folder, r);
 	else
 		assemble_clean(&conf, &r->fault);
-	/* Other programs may use up the reserve while the follower is idle, or cannot go on. */
-	if (follower->step == STEP_FETCH ? r->fault.status != 0 : follower->is_clean)
-		assemble_restore_reserve(&conf, list);
+	restore_reserve(follower, &conf, r->fault.status != 0);
 }
 
 /* Each dht share keeps the records that it has seen. With those that this one has missed, the
@@ -158,10 +175,7 @@ static enum step next_step(const struct follower *follower)
 		return STEP_NONE;
 	if (follower->is_damaged)
 		return STEP_REPAIR;
-	/* Until the command has had its try, the program may still run in the release before. */
-	bool awaits_command = follower_owes_command(follower) &&
-	                      follower->command.failure.status == 0;
-	if (!follower->is_clean && !awaits_command &&
+	if (!follower->is_clean && !awaits_command(follower) &&
 		!channel_state_is_staged(&follower->own.state))
 		return STEP_CLEAN;
 	return clock_ms() >= follower->check_ms ? STEP_CHECK : STEP_NONE;

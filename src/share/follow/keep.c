@@ -26,10 +26,12 @@ void keep_note_success(struct keep_worked *w, uint64_t list)
 	size_t at = position_of(w, list);
 
 	if (at < w->count) {
+		w->left = at > 0 ? w->lists[0] : w->left;
 		w->count -= at;
 		memmove(w->lists, w->lists + at, w->count * sizeof(*w->lists));
 		return;
 	}
+	w->left = 0;
 	if (w->count < KEEP_WORKED_MAX)
 		w->count++;
 	memmove(w->lists + 1, w->lists, (w->count - 1) * sizeof(*w->lists));
@@ -37,23 +39,22 @@ void keep_note_success(struct keep_worked *w, uint64_t list)
 }
 
 /* Whether the release has worked just before the current one, or a rollback has left it. */
-static bool is_previous(const struct keep_rules *rules, const struct keep_release *r)
+static bool is_previous(const struct keep_rules *rules, uint64_t list)
 {
 	const struct keep_worked *w = rules->worked;
 
-	if (r->sequence > rules->current_folder)
+	if (list == w->left)
 		return true;
-	return w->count > 1 && w->lists[0] == rules->current && w->lists[1] == r->list;
+	return w->count > 1 && w->lists[0] == rules->current && w->lists[1] == list;
 }
 
-static size_t worth_of(const struct keep_rules *rules, const struct keep_release *r)
+static size_t worth_of(const struct keep_rules *rules, uint64_t list)
 {
-	uint64_t list = r->list;
 	size_t at = position_of(rules->worked, list);
 
 	if (list == rules->current || list == rules->arriving || list == rules->former)
 		return SPARED;
-	if (rules->spares_previous && is_previous(rules, r))
+	if (rules->spares_previous && is_previous(rules, list))
 		return SPARED;
 	if (at == rules->worked->count)
 		return 0;
@@ -87,7 +88,7 @@ size_t keep_sort(const struct keep_rules *rules, struct keep_release *releases, 
 	size_t may_go = 0;
 
 	for (size_t i = 0; i < count; i++) {
-		releases[i].worth = worth_of(rules, &releases[i]);
+		releases[i].worth = worth_of(rules, releases[i].list);
 		may_go += releases[i].worth != SPARED;
 	}
 	qsort(releases, count, sizeof(*releases), by_worth);

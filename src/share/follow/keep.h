@@ -33,13 +33,13 @@ static inline uint64_t keep_list_id(const uint8_t list[static 32])
 struct keep_worked {
 	uint64_t lists[KEEP_WORKED_MAX];
 	size_t count;
+	uint64_t left; /* what had worked last, if the latest success was a rollback */
 };
 
 struct keep_rules {
 	const struct keep_worked *worked;
 	uint64_t current, arriving, former;
 	bool spares_previous;
-	uint32_t current_folder; /* its number, which a rollback does not change */
 };
 
 /* A folder with a whole release. */

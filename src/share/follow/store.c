@@ -230,12 +230,13 @@ static json_t *probation_json(const struct probation *p)
 static int write_state(const struct store *s, const struct channel_state *n)
 {
 	json_t *worked = json_array();
+	json_t *left = s->worked.left ? json_integer((json_int_t)s->worked.left) : NULL;
 
 	for (size_t i = 0; i < s->worked.count; i++)
 		json_array_append_new(worked, json_integer((json_int_t)s->worked.lists[i]));
 	int error = message_save(&(struct message){s->channel, .state = *n},
-		json_pack("{s:o, s:b, s:o*}", "worked", worked, "hasCommand", s->has_command,
-			"probation", probation_json(&s->probation)),
+		json_pack("{s:o, s:o*, s:b, s:o*}", "worked", worked, "left", left, "hasCommand",
+			s->has_command, "probation", probation_json(&s->probation)),
 		s->releases, STATE, true);
 	(void)fsync(s->releases); /* not every file system can sync a folder */
 	return error;
@@ -399,6 +400,7 @@ static int read_state(struct store *s, struct fault *f)
 			&s->worked, (uint64_t)json_integer_value(json_array_get(worked, i)));
 	if (!worked)
 		guess_worked(s);
+	s->worked.left = (uint64_t)json_integer_value(json_object_get(all, "left"));
 	s->has_command = json_is_true(json_object_get(all, "hasCommand"));
 	const struct probation probation = read_probation(json_object_get(all, "probation"));
 	json_decref(all);

@@ -63,17 +63,18 @@ static void what_has_failed_or_was_rolled_back_goes_first(void **state)
 
 static void the_reserve_alone_spares_the_previous_release(void **state)
 {
-	struct keep_rules rules = {.current = 'd', .spares_previous = true, .current_folder = 4};
+	struct keep_rules rules = {.current = 'd', .spares_previous = true};
 
 	(void)state;
 	assert_string_equal(sorted("abcd", "abcd", rules).order, "ab");
 	assert_string_equal(sorted("abcd", "abd", rules).order, "ca");
 	assert_string_equal(sorted("abcd", "abc", rules).order, "ab");
 	assert_string_equal(sorted("abcde", "abcded", rules).order, "ab");
-	/* What the rollback to `a` has dropped from the successes is not taken for the previous
-	 * one. */
+	assert_string_equal(sorted("abcde", "abcdedd", rules).order, "ab");
+	assert_string_equal(sorted("abcde", "abcecd", rules).order, "eab");
+	/* The numbers say nothing: they begin anew with a new signing key. */
 	rules.current = 'a';
-	assert_string_equal(sorted("bcda", "abca", rules).order, "bcd");
+	assert_string_equal(sorted("bcda", "abca", rules).order, "bd");
 }
 
 static void what_is_held_goes_last_and_what_is_spared_not_at_all(void **state)
