@@ -138,13 +138,17 @@ static int add_service(
 		EXIT_DONE);
 }
 
-static int remove_follower(struct session *s, const struct follower_conf *conf)
+static int remove_follower(
+	struct session *s, const struct follower_conf *conf, const char *key_file)
 {
 	struct console *c = &s->console;
 	char folder[PATH_MAX] = "";
 	bool has_unit = follow_unit_exists(&conf->channel, folder), was_heard;
 
-	if (follow_unit_check_channel(&conf->channel, &c->fault) != 0)
+	if (key_file && access(key_file, R_OK) != 0)
+		key_file = NULL; /* it is only needed to ask a former address */
+	if (follow_unit_check_channel(&conf->channel, &c->fault) != 0 ||
+		peer_settings_apply(key_file, c) != 0)
 		return c->fault.status;
 	if ((has_unit && follow_unit_remove(&conf->channel, &c->fault) != 0) ||
 		connect_open(s) != 0)
@@ -155,8 +159,8 @@ static int remove_follower(struct session *s, const struct follower_conf *conf)
 		s->dht, *path ? path : NULL, &conf->channel, &noted, &conf->near, &was_heard);
 	if (err == DHT_ERR_PARTIAL)
 		return fault_set(&c->fault, EXIT_USAGE, "usage",
-			"dht follow CHANNEL FOLDER --remove",
-			"several followers without a dht share have this machine's address");
+			"give its FOLDER; or none, if it is the only one",
+			"cannot tell which of the followers at this machine's address is meant");
 	if (err == DHT_ERR_ARGUMENT)
 		return fault_set(&c->fault, EXIT_NOT_PERMITTED, "notPermitted", "run it with sudo",
 			"another user has set this machine to follow %s", conf->channel.text);
@@ -242,7 +246,7 @@ static int follow(
 	struct session *s, const struct follower_conf *conf, const struct follow_args *given)
 {
 	if (given->removes)
-		return remove_follower(s, conf);
+		return remove_follower(s, conf, given->key_file);
 	if (given->makes_folder)
 		return make_folder(conf, &s->console.fault);
 	tell_if_withheld(&s->console, conf->folder, given->service);

@@ -4,6 +4,7 @@ import json
 import shutil
 
 import lab
+import test_init
 from channels import FOLLOWER, UNSERVED, ChannelsTest, Node
 from machines import NetworkTest
 
@@ -122,6 +123,15 @@ class WithoutDhtShare(Names):
         self.ends(second.start("follow", self.channel, "--remove"))
         self.assertEqual(self.names(UNSERVED), set())
 
+    def test_remove_with_a_deleted_folder_spares_another_that_has_crashed(self):
+        first, second = self.start_two()
+        for node in (first, second):
+            node.switch_off()
+        shutil.rmtree(first.folder)
+        self.ends(first.follow("--remove").follower)
+        self.ends(first.follow("--remove").follower, 2)
+        self.assertEqual(len(self.names(UNSERVED)), 1)
+
     def test_a_new_id_replaces_the_old_one(self):
         """The folder's name stands in for a reboot."""
         old, new = Node(self, serves=False).follow(), Node(self, serves=False)
@@ -225,6 +235,25 @@ class Tailnet(Names, NetworkTest):
         node = Node(self, prefix=32)
         listed = self.origin.publish(files={"a": b"1"})["list"]
         lab.wait_for(lambda: node.ask(f"/sha256/{listed}")[0] < 400, "it finds the list")
+
+    def with_settings(self, conf):
+        """A command prefix that makes this file the machine's share.conf."""
+        etc = test_init.settings_folder()
+        above = next(folder for folder in etc.parents if folder.exists())
+        layer = self.folder / "layer" / etc.relative_to(above)
+        layer.mkdir(parents=True)
+        shutil.copy(conf, layer / "share.conf")
+        return ("unshare", "--mount", "sh", "-ec",
+                'mount -t overlay -o "lowerdir=$0:$1" none "$1"; shift; exec "$@"',
+                self.folder / "layer", above)
+
+    def test_remove_ends_the_old_address(self):
+        old, new = Node(self, prefix=32).follow(), Node(self, prefix=32)
+        self.has_noted_name(old)
+        old.switch_off()
+        self.copy_disk(old, new)
+        self.ends(new.follow("--remove", before=self.with_settings(new.conf)).follower)
+        self.assertEqual(self.names(), set())
 
 
 lab.main()

@@ -81,21 +81,27 @@ int former_names_end_unserved(struct dht *dht, const struct channel *c,
 	return err;
 }
 
-int former_names_end_only_one(struct dht *dht, const struct channel *c, const struct ip *ip)
+int former_names_end_only_one(struct dht *dht, const struct channel *c, const struct addr *own)
 {
 	const struct dht_hash key = record_key(c, RECORD_UNSERVED, 0);
 	struct addr only = {0};
 	struct dht_answer *named = NULL;
+	size_t count = 0;
+	bool has_id = false;
 	int err = dht_get(dht, &key, 1, &named);
 
 	for (size_t i = 0; err == 0 && i < named->provider_count; i++) {
 		const struct addr one = lookup_address(&named->providers[i]);
-		if (!ip_equal(&one.ip, ip) || named->providers[i].ttl_s <= RECORD_FORMER_S)
+		if (!ip_equal(&one.ip, &own->ip) || named->providers[i].ttl_s <= RECORD_FORMER_S)
 			continue;
-		if (only.port != 0)
-			err = DHT_ERR_PARTIAL;
+		has_id = has_id || one.port == own->port;
 		only = one;
+		count++;
 	}
 	dht_answers_free(named, 1);
-	return err == 0 && only.port != 0 ? shorten(dht, c, RECORD_UNSERVED, &only) : err;
+	if (count == 0 || has_id)
+		return err;
+	if (count > 1 || own->port != 0)
+		return DHT_ERR_PARTIAL;
+	return shorten(dht, c, RECORD_UNSERVED, &only);
 }

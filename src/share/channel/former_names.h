@@ -16,8 +16,7 @@
 #include "share/peers/neighbours.h"
 
 /* Ends the name of a follower with a dht share, if nobody answers there, or somebody who is no
- * follower of that name. near: with
- * no network, the default ones. */
+ * follower of that name. near: with no network, the default ones. */
 int former_names_end_served(
 	struct dht *dht, const struct channel *c, const struct addr *at, struct neighbours near);
 
@@ -26,8 +25,9 @@ int former_names_end_served(
 int former_names_end_unserved(struct dht *dht, const struct channel *c,
 	const uint16_t ids[static 2], const struct addr *present);
 
-/* For --remove without a folder: ends the name of the follower without a dht share at this address.
- * Returns DHT_ERR_PARTIAL, and ends none, if there are several. */
-int former_names_end_only_one(struct dht *dht, const struct channel *c, const struct ip *ip);
+/* For --remove, if no folder has noted a name. own: this machine's address, with the id of the
+ * folder that was given, or 0. Without an id, this ends the name of the only follower without a dht
+ * share at that address. Returns DHT_ERR_PARTIAL if there are several, or if none has the id. */
+int former_names_end_only_one(struct dht *dht, const struct channel *c, const struct addr *own);
 
 #endif

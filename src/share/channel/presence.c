@@ -259,7 +259,7 @@ int presence_withdraw(struct dht *dht, const char *folder, const struct channel 
 	const struct addr *noted, const struct neighbours *near, bool *was_heard)
 {
 	struct message answer = {0};
-	struct ip own;
+	struct addr own = {.port = folder ? presence_id(folder) : 0};
 	int fd = presence_tell(folder ? folder : ".",
 		&(struct message){*c, .has_follower = true, .follower.is_gone = true}, &answer);
 
@@ -271,15 +271,15 @@ int presence_withdraw(struct dht *dht, const char *folder, const struct channel 
 		return DHT_ERR_ARGUMENT;
 	if (err == 0 && answer.at.port != 0)
 		err = drop(dht, c, RECORD_FOLLOWER, answer.at);
+	bool is_unknown = !*was_heard && (!folder || access(folder, F_OK) != 0);
+	if (err == 0 && is_unknown && dht_own_ip(dht, own.ip.b))
+		err = former_names_end_only_one(dht, c, &own);
 	if (err == 0 && folder)
-		err = drop(dht, c, RECORD_UNSERVED, (struct addr){.port = presence_id(folder)});
+		err = drop(dht, c, RECORD_UNSERVED, (struct addr){.port = own.port});
 	if (err != 0)
 		return err;
 	if (presence_id_of(noted) != 0)
 		return former_names_end_unserved(
 			dht, c, (const uint16_t[]){noted->port, 0}, &(struct addr){0});
-	if (noted->port != 0)
-		return former_names_end_served(dht, c, noted, *near);
-	bool is_unknown = !*was_heard && (!folder || access(folder, F_OK) != 0);
-	return is_unknown && dht_own_ip(dht, own.b) ? former_names_end_only_one(dht, c, &own) : 0;
+	return noted->port != 0 ? former_names_end_served(dht, c, noted, *near) : 0;
 }

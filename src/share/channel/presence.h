@@ -69,8 +69,8 @@ void presence_report_error(
 
 /* Makes dht share forget that this machine follows the channel, and withdraws the announcements.
  * folder may be NULL. noted: the name that the folder has noted, or zeros. Returns 0 or an enum
- * dht_error: DHT_ERR_ARGUMENT if another user has set it to follow, and DHT_ERR_PARTIAL if only the
- * folder could tell which follower is meant. *was_heard says whether a dht share has answered. */
+ * dht_error: DHT_ERR_ARGUMENT if another user has set it to follow, and DHT_ERR_PARTIAL if it is
+ * not clear which follower is meant. *was_heard says whether a dht share has answered. */
 int presence_withdraw(struct dht *dht, const char *folder, const struct channel *c,
 	const struct addr *noted, const struct neighbours *near, bool *was_heard);
 
