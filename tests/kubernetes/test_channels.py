@@ -302,7 +302,7 @@ class ChannelsTest(cluster.ClusterTest):
 
     def test_3_two_channels_while_nodes_come_and_go(self):
         self.first_release(os.urandom(MB))
-        only_llama = (self.example / "channels.yaml").read_text()
+        shutil.copy(self.example / "channels.yaml", self.example / "llama.yaml")
         key = (self.example / "signing.key").read_text()
         self.type(readme("openssl"), status=1)  # the Secret exists
         self.assertEqual((self.example / "signing.key").read_text(), key)
@@ -322,8 +322,7 @@ class ChannelsTest(cluster.ClusterTest):
         wait_for(lambda: self.counted(bert) == {SMALL[0]}, "one follower of bert")
 
         # The channel leaves the values.
-        (self.example / "channels.yaml").write_text(only_llama)
-        self.type(readme("channels.yaml").splitlines()[-1])
+        self.type(f"EDITOR='cp llama.yaml'\n{readme('EDITOR')}")
         wait_for(lambda: not self.counted(bert), "no follower of bert")
 
         self.bed.shut_down(LARGE[1])
