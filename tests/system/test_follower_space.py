@@ -6,7 +6,7 @@ import shutil
 import lab
 import mounts
 import seeded
-from channels import ChannelsTest, Node, write
+from channels import ChannelsTest, Node, fill, write
 
 MB = 1 << 20
 
@@ -107,6 +107,13 @@ class Reserve(SpaceTest):
         self.assertLessEqual({1, 2, 3}, set(self.node.releases()))
         self.use_it_up()
         self.row(self.node, "--min-free", state="failed")
+        self.assertLessEqual({2, 3}, set(self.node.releases()))
+
+    def test_a_full_disk_costs_no_release_if_the_reserve_is_out_of_reach(self):
+        self.use_it_up()
+        fill(self.node.folder)
+        self.publish(1, waits=False)
+        self.row(self.node, "No space left", state="failed")
         self.assertLessEqual({2, 3}, set(self.node.releases()))
 
 

@@ -279,27 +279,37 @@ size_t assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t ha
 	return count;
 }
 
-/* Takes k over. */
-static bool delete_one(struct kept k, uint64_t wait_ms)
+/* k must have been weighed. Frees its releases. */
+static bool delete_one(struct kept *k)
 {
-	weigh(&k, wait_ms);
-	bool helps = k.may_go > 0 && keep_is_worth_deleting(&k.releases[0]);
-	bool has = helps && delete_first(&k, 1, &(struct fault){0}) > 0;
-	free(k.releases);
+	bool helps = k->may_go > 0 && keep_is_worth_deleting(&k->releases[0]);
+	bool has = helps && delete_first(k, 1, &(struct fault){0}) > 0;
+
+	free(k->releases);
 	return has;
 }
 
+/* If not even the list has fit, the release's size is not known, but it needs the reserve. */
 bool assemble_delete_one(const struct assemble_conf *conf, uint64_t arriving)
 {
-	return delete_one(find_kept(conf, arriving, false), FREEING_MS);
+	struct kept k = find_kept(conf, arriving, false);
+
+	weigh(&k, FREEING_MS);
+	const struct keep_space space = settled_space(conf->store, conf->min_free);
+	if (!keep_make_room(&space, k.releases, k.may_go, &(size_t){0}))
+		k.may_go = 0;
+	return delete_one(&k);
 }
 
 /* It does not wait for open files, because it is repeated with each check. */
 void assemble_restore_reserve(const struct assemble_conf *conf, uint64_t arriving)
 {
-	while (assemble_lacks_reserve(conf->store, conf->min_free) &&
-		delete_one(find_kept(conf, arriving, true), 0))
-		continue;
+	while (assemble_lacks_reserve(conf->store, conf->min_free)) {
+		struct kept k = find_kept(conf, arriving, true);
+		weigh(&k, 0);
+		if (!delete_one(&k))
+			return;
+	}
 }
 
 void assemble_clean(const struct assemble_conf *conf, struct fault *f)
