@@ -157,10 +157,14 @@ static int remove_follower(
 	const struct addr noted = store_noted_name(path);
 	int err = presence_withdraw(
 		s->dht, *path ? path : NULL, &conf->channel, &noted, &conf->near, &was_heard);
+	if (err == DHT_ERR_PARTIAL && *path)
+		return fault_set(&c->fault, EXIT_USAGE, "usage",
+			"give the follower's own FOLDER; or none, if it is the only one",
+			"no follower at this machine's address is known for %.200s", path);
 	if (err == DHT_ERR_PARTIAL)
 		return fault_set(&c->fault, EXIT_USAGE, "usage",
-			"give its FOLDER; or none, if it is the only one",
-			"cannot tell which of the followers at this machine's address is meant");
+			"dht follow CHANNEL FOLDER --remove",
+			"several followers without a dht share have this machine's address");
 	if (err == DHT_ERR_ARGUMENT)
 		return fault_set(&c->fault, EXIT_NOT_PERMITTED, "notPermitted", "run it with sudo",
 			"another user has set this machine to follow %s", conf->channel.text);

@@ -113,7 +113,7 @@ class WithoutDhtShare(Names):
         first.follow()
         self.assertEqual(len(self.origin.publish(*self.WAIT, files={"a": b"1"})["machines"]), 2)
         first.follower.kill()
-        for folder in ((), ("mistyped",)):
+        for folder in ((), ("mistyped",), (first.current,)):
             removing = first.start("follow", self.channel, *folder, "--remove")
             self.assertIn("FOLDER", self.ends(removing, 2))
         self.ends(first.follow("--remove").follower)

@@ -271,8 +271,7 @@ int presence_withdraw(struct dht *dht, const char *folder, const struct channel 
 		return DHT_ERR_ARGUMENT;
 	if (err == 0 && answer.at.port != 0)
 		err = drop(dht, c, RECORD_FOLLOWER, answer.at);
-	bool is_unknown = !*was_heard && (!folder || access(folder, F_OK) != 0);
-	if (err == 0 && is_unknown && dht_own_ip(dht, own.ip.b))
+	if (err == 0 && !*was_heard && noted->port == 0 && dht_own_ip(dht, own.ip.b))
 		err = former_names_end_only_one(dht, c, &own);
 	if (err == 0 && folder)
 		err = drop(dht, c, RECORD_UNSERVED, (struct addr){.port = own.port});
