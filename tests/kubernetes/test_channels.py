@@ -140,7 +140,7 @@ class ChannelsTest(cluster.ClusterTest):
         self.make_key()
         job = self.start_job(readme("llama/1"), weights)
         self.former, self.llama = self.llama, self.await_channel(job)
-        self.type(readme("$former" if self.former else "channels.yaml"))
+        self.type(readme("{former" if self.former else "channels.yaml"))
         self.finish(job)
 
     def add_bert(self):

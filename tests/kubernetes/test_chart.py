@@ -60,6 +60,7 @@ class ChartTest(unittest.TestCase):
                               "share.nodeSelector.a=c", "leaves out"),
                              ("follow={a@1},image=dht:0.4.0", "0.6.0 or later"),
                              ("follower.minFree=100%", "minFree"), ("follower.keep=1001", "keep"),
+                             ("follower.minFree=1.5G", "minFree"),
                              ("share.settings.encryption=accept", "encryption"),
                              ("containerd.root=relative", "root"),
                              ("share.maxUnavailable=0", "maxUnavailable"),
