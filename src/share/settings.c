@@ -53,8 +53,7 @@ static const struct setting settings[] = {
 	{"share.neighbours", SETTING_PREFIXES, 0, 256, AT(neighbours), .live = true,
 		.initial = "()",
 		.help = "The networks to download files from. If the list is empty, these are all "
-			"private networks, this machine's own, those of share.to, and that of the "
-			"token with which it has joined."},
+			"private networks and this machine's own."},
 	{"share.zone", SETTING_STRING, 0, 63, AT(zone), .live = true, .initial = "\"\"",
 		.is_label = true,
 		.help = "This machine's rack, site or availability zone. A rollout sends one copy "

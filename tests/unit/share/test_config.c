@@ -173,6 +173,7 @@ static bool moves(const struct share_args *args)
 	host = 7;
 	assert_int_equal(read_offer(&o, args, "a"), 0);
 	assert_int_equal(share_config_locate(&o, &console.fault), 0);
+	share_config_choose_name(&o, NULL);
 	assert_false(share_config_has_moved(&o));
 	host = 8;
 	moved = share_config_has_moved(&o);
