@@ -77,6 +77,11 @@ static void without_dht_share_a_name_counts_until_it_is_seen_to_end(void **state
 	assert_int_equal(verdict_state(&usual, &ended), VERDICT_UNSERVED);
 	verdict_note_lookup(&ended, false, 0);
 	assert_int_equal(verdict_state(&usual, &ended), VERDICT_OUT);
+	/* With a dht share, its own word counts for more. */
+	struct verdict_machine served = heard(true, &done);
+	verdict_note_lookup(&served, true, RECORD_FORMER_S);
+	verdict_note_lookup(&served, false, 0);
+	assert_int_equal(verdict_state(&usual, &served), VERDICT_COMPLETE);
 }
 
 /* fleet.c gives such a machine a status when the directory says that it has finished. */
