@@ -136,7 +136,7 @@ static enum source_end note_failure(struct download *d, const struct transfer *t
 
 /* Handles a request that has not completed the file. */
 static enum download_end judge(
-	struct visit *v, const struct transfer *t, enum transfer_end how, bool is_trial)
+	struct visit *v, const struct transfer *t, enum transfer_end how, bool is_probe)
 {
 	struct download *d = v->download;
 	bool is_refused = t->claim && t->failure.kind == PEER_ERR_STATUS &&
@@ -152,7 +152,7 @@ static enum download_end judge(
 	sources_end(&d->sources, v->source, end, &t->failure);
 	if (how == TRANSFER_WHOLE)
 		return d->file.unproved_from < d->verify.size ? from_line_spoiled(d) : blame(d);
-	if (is_refused && !is_trial) {
+	if (is_refused && !is_probe) {
 		member_refused(d->member, &t->failure, clock_ms());
 		sources_restart(&d->sources);
 	}
@@ -165,7 +165,7 @@ enum download_end from_provider(struct download *d, const struct sources_step *s
 	bool claims = needs_claim(d, v.source);
 	struct line_claim claim = claims ? member_claim(d->member) : (struct line_claim){0};
 	struct transfer t = {.from = v.source->at,
-		.claim = claims || step->is_trial ? &claim : NULL,
+		.claim = claims || step->is_probe ? &claim : NULL,
 		/* One of them lies, and must not hold the download with a rate limit. */
 		.doubts_limit = sources_is_disputed(&d->sources, v.source),
 		.step = on_step,
@@ -176,11 +176,11 @@ enum download_end from_provider(struct download *d, const struct sources_step *s
 		sources_distrust(&d->sources, v.source);
 		return DOWNLOAD_GOES_ON;
 	}
-	claim.if_idle = step->is_trial;
+	claim.if_idle = step->is_probe;
 	sources_begin(&d->sources, v.source);
 	enum download_end end = download_transfer(d, &t, &how);
 	note_served(d, &t);
 	if (end == DOWNLOAD_DONE && d->release && d->verify.size >= v.window_size + LINE_FILE_MIN)
 		measure(&v, clock_ms());
-	return end == DOWNLOAD_GOES_ON ? judge(&v, &t, how, step->is_trial) : end;
+	return end == DOWNLOAD_GOES_ON ? judge(&v, &t, how, step->is_probe) : end;
 }

@@ -19,7 +19,7 @@
 #define QUEUE_MS    50 /* extra round-trip time that jitter does not explain */
 #define FUTILE_MAX  2
 #define SLOW_MS     20000 /* how long a machine considers its own link slow */
-#define TRIAL_S     10    /* with more download time left, overtaking as a test is worth its cost */
+#define PROBE_S     10    /* with more download time left, overtaking as a test is worth its cost */
 #define LEAF_S      3
 #define STALL_BYTES 50000 /* fewer bytes in STALL_MS are no progress */
 #define STALL_MS    5000
@@ -289,12 +289,12 @@ static bool has_proved_slow(struct line_watch *w, uint64_t rate)
 /* Whether to overtake the upstream machine as a test. If it has the whole file, or downloads from a
  * machine that has, our lag behind it does not show how fast it could send. Only a test shows
  * whether it is the bottleneck. One test at the front of the line is enough. */
-static bool is_worth_a_trial(const struct line_watch *w, uint64_t seconds_left)
+static bool is_worth_a_probe(const struct line_watch *w, uint64_t seconds_left)
 {
 	bool is_paced = w->source.role == LINE_FIRST && w->source.rate_limit > 0 &&
 	                2 * w->source.rate > w->source.rate_limit;
 
-	return !w->has_tried && !is_paced && !w->source.is_waiting && seconds_left > TRIAL_S &&
+	return !w->has_tried && !is_paced && !w->source.is_waiting && seconds_left > PROBE_S &&
 	       (w->source.role == LINE_WHOLE ||
 		       (w->source.role == LINE_FIRST && !w->source.has_tried));
 }
@@ -417,7 +417,7 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 		return rate <= 2 * w->source.rate ? begin_probe(w, rate) : LINE_STAY;
 	/* Wait for a second such measurement: during the first, the upstream machine may have fixed
 	 * the bottleneck itself. */
-	w->doubts = is_worth_a_trial(w, seconds_left) ? w->doubts + 1 : 0;
+	w->doubts = is_worth_a_probe(w, seconds_left) ? w->doubts + 1 : 0;
 	if (w->doubts < 2)
 		return LINE_STAY;
 	w->has_tried = true;

@@ -311,7 +311,7 @@ struct sources_step sources_next(struct sources *s, uint64_t size, uint64_t now_
 		return look_up(s, size, now_ms);
 	if (r->chosen)
 		return (struct sources_step){
-			SOURCES_ASK, r->chosen, .is_trial = r->chosen->state == SOURCE_NEW};
+			SOURCES_ASK, r->chosen, .is_probe = r->chosen->state == SOURCE_NEW};
 	for (struct provider *one = s->all; one < s->all + r->count; one++) {
 		is_running = is_running || one->running > 0;
 		if (one->state != SOURCE_FAILED && (!best || sources_is_better(s, one, best)))

@@ -49,7 +49,7 @@ extern const struct sources_limits sources_patient, sources_hurried;
 enum source_state {
 	SOURCE_NEW,
 	SOURCE_ASKED,
-	SOURCE_BUSY,   /* it has refused a trial, as it sends the file to another machine */
+	SOURCE_BUSY,   /* it has refused a probe, as it sends the file to another machine */
 	SOURCE_CUT,    /* it has closed the connection once, and is asked why */
 	SOURCE_FAILED, /* it is not asked again in this round */
 };
@@ -121,7 +121,7 @@ enum sources_verb {
 struct sources_step {
 	enum sources_verb verb;
 	struct provider *source; /* to ask */
-	bool is_trial;     /* only to measure it: it shall refuse if it sends the file to another */
+	bool is_probe;     /* only to measure it: it shall refuse if it sends the file to another */
 	bool is_retry;     /* the lookup begins a round, and not the first */
 	bool is_patient;   /* the lookup waits until a provider has the file, or all have failed */
 	uint32_t proof_ms; /* how long it waits for each; 0: the usual time */
@@ -142,7 +142,7 @@ void sources_forget_found(struct sources *s);
 enum source_end {
 	ASKED_DELIVERED,
 	ASKED_LEFT,      /* we have ended the request, and may come back */
-	ASKED_BUSY,      /* it has refused a trial */
+	ASKED_BUSY,      /* it has refused a probe */
 	ASKED_CUT,       /* in a line, where another member may have overtaken this machine */
 	ASKED_TOO_LARGE, /* for the disk */
 	ASKED_TOO_SLOW,

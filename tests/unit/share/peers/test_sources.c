@@ -151,7 +151,7 @@ static void after_a_cut_in_a_line_the_same_provider_is_asked_once_more(void **st
 	struct provider *first = ask(1);
 	s.all[1].is_near = true;
 	sources_end(&s, first, ASKED_CUT, NULL);
-	assert_false(expect(SOURCES_ASK).is_trial);
+	assert_false(expect(SOURCES_ASK).is_probe);
 	sources_end(&s, ask(1), ASKED_CUT, NULL);
 	fails(2, PEER_ERR_STATUS);
 	expect(SOURCES_WAIT);
@@ -166,7 +166,7 @@ static void a_slow_download_tries_an_idle_provider(void **state)
 	assert_false(sources_prefer_other(&s, first, 1000000, now));
 	assert_true(sources_prefer_other(&s, first, SIZE, now));
 	sources_end(&s, first, ASKED_LEFT, NULL);
-	assert_true(expect(SOURCES_ASK).is_trial);
+	assert_true(expect(SOURCES_ASK).is_probe);
 	sources_end(&s, ask(2), ASKED_BUSY, NULL);
 	assert_false(sources_prefer_other(&s, ask(1), SIZE, now));
 }
@@ -449,7 +449,7 @@ static void a_provider_is_tried_only_once(void **state)
 	assert_true(sources_prefer_other(&s, first, SIZE, now));
 	sources_end(&s, first, ASKED_LEFT, NULL);
 	assert_true(sources_prefer_other(&s, ask(2), SIZE, now));
-	assert_false(expect(SOURCES_ASK).is_trial);
+	assert_false(expect(SOURCES_ASK).is_probe);
 }
 
 static void a_size_that_contradicts_the_list_is_not_credible(void **state)
