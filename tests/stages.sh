@@ -45,7 +45,7 @@ build() {
 
 do_scenarios() {
 	say 'sequences of changes and faults'
-	packages && run_scripts scenarios "$built" 16 '$(scenario_tests)'
+	install origins && packages && run_scripts scenarios "$built" 16 '$(scenario_tests)'
 }
 
 # What takes much CPU time and seldom fails: the linters, and the simulator's fixed seeds.

@@ -109,6 +109,7 @@ scenario_tests = \
 	tests/system/test_share_reload.py \
 	tests/system/test_key_clients.py \
 	tests/system/test_origin.py \
+	tests/system/test_origin_table.py \
 	tests/system/test_ranges.py \
 	tests/system/test_reuse.py \
 	tests/system/test_hints.py \

@@ -248,34 +248,11 @@ class Odd(OriginTest):
                 self.run_fetch(web.url)
                 self.assertEqual(server.requests[-1].path.lower(), f"/{encoded}", place)
 
-    def test_short_ranges_add_up(self):
-        web = self.web(lambda r: r.file(self.data, most=SIZE // 4))
-        self.run_fetch(web.url)
-        self.assertEqual([r.start for r in web.requests], list(range(0, SIZE, SIZE // 4)))
-
-    def test_a_reply_without_a_length_that_was_cut_off_is_resumed(self):
-        def answer(r):
-            if r.number > 0:
-                r.file(self.data)
-                return
-            r.head(200, Connection="close")
-            r.wfile.write(self.data[:HALF])
-
-        web = self.web(answer)
-        self.run_fetch(web.url)
-        self.assertEqual([r.start for r in web.requests], [0, HALF])
-
     def test_a_wrong_partial_file_is_replaced(self):
         for answer in (lambda r: r.file(self.data), lambda r: r.reply(200, self.data)):
             for wrong in (bytes(HALF), bytes(SIZE), self.data + b"more"):
                 self.part.write_bytes(wrong)
                 self.assertIn("do not match", self.run_fetch(self.web(answer).url))
-
-    def test_a_server_without_ranges_resumes_too(self):
-        web = self.web(lambda r: r.reply(200, self.data))
-        self.part.write_bytes(self.data[:HALF + 1])
-        self.assertNotIn("do not match", self.run_fetch(web.url))
-        self.assertEqual(len(web.requests), 1)
 
     def test_errors_name_what_has_failed(self):
         web = self.web(lambda r: r.reply(302, Location=r.path))

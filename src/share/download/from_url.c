@@ -19,11 +19,15 @@
 /* One connection looks slow if, after HINT_MS, the rest would take HINT_REST times as long. */
 #define HINT_MS   2000
 #define HINT_REST 10
+/* A CDN may refuse a request for all of a huge file. It is then asked for so many bytes, and for
+ * twice as many each time, until it refuses again. */
+#define PORTION_MIN ((uint64_t)16 << 20)
 
 /* The state that is kept from one request to the next. */
 struct retries {
 	struct origin_hop hop;
 	uint64_t total;    /* the file's size, as the server has reported it; 0: not yet */
+	uint64_t portion;  /* bytes to ask for at a time; 0: all the rest */
 	bool from_start;   /* the next request has no Range */
 	bool was_reset;    /* the partial file has been discarded once */
 	unsigned failures; /* since the last progress */
@@ -208,10 +212,18 @@ static enum download_end start_over(
 	return end;
 }
 
+static enum download_end ask_for_less(struct retries *r)
+{
+	if (r->portion == PORTION_MIN)
+		return DOWNLOAD_UNDELIVERED;
+	r->portion = PORTION_MIN;
+	return DOWNLOAD_GOES_ON;
+}
+
 /* Sends one request, and prepares the next. */
 static enum download_end ask(struct download *d, struct retries *r)
 {
-	struct url_request u = {&r->hop, &d->verify, r->from_start, .total = r->total};
+	struct url_request u = {&r->hop, &d->verify, r->from_start, r->portion, .total = r->total};
 	struct transfer t = {.url = &u, .from.ip = ip_dummy(), .step = on_step, .arg = d};
 	uint64_t had = d->verify.size;
 	enum transfer_end how;
@@ -222,7 +234,7 @@ static enum download_end ask(struct download *d, struct retries *r)
 		r->failures = 0;
 		r->idle_ms = clock_ms();
 	}
-	if (end != DOWNLOAD_GOES_ON || u.result == URL_REDIRECTED)
+	if (end != DOWNLOAD_GOES_ON)
 		return end;
 	/* Each retry starts at the origin: a redirect often leads to a URL that expires. */
 	origin_hop_reset(&r->hop);
@@ -235,6 +247,10 @@ static enum download_end ask(struct download *d, struct retries *r)
 		return t.refusal == verify_no_room ? DOWNLOAD_NO_ROOM : DOWNLOAD_UNDELIVERED;
 	if (u.result == URL_WHOLE || u.result == URL_DIFFERS)
 		return start_over(d, r, &u);
+	if (u.result == URL_TOO_MUCH)
+		return ask_for_less(r);
+	if (u.result == URL_PARTLY && d->verify.size >= u.had + r->portion)
+		r->portion *= 2;
 	if (u.result == URL_FAILED || u.result == URL_TOO_SHORT)
 		return r->from_start ? DOWNLOAD_GOES_ON : DOWNLOAD_UNDELIVERED;
 	if (d->verify.size < u.had + step) /* the last request, after ranges, has its own start */

@@ -8,9 +8,8 @@
 
 #define SLOTS      ((size_t)2 * WIDTH_MAX)
 #define SEAM       32
-#define LEAST_RATE 1000  /* a range that hangs would stop all others */
-#define SILENT_MS  50    /* after so long, and two round trips, a range stands in for the lead */
-#define SPARE_MS   10000 /* how often the spare is replaced: S3 closes an idle one after 20 s */
+#define LEAST_RATE 1000 /* a range that hangs would stop all others */
+#define SILENT_MS  50   /* after so long, and two round trips, a range stands in for the lead */
 
 struct range {
 	struct ranges *all;
@@ -23,7 +22,6 @@ struct range {
 };
 
 struct ranges {
-	const struct peer_request *lead;
 	const struct partial *file;
 	struct width *width;
 	struct peer_pool *pool;
@@ -33,10 +31,7 @@ struct ranges {
 	bool has_worked; /* the server has sent bytes of a range */
 	uint64_t grown_ms, grown_size;           /* when the file last grew, and to what */
 	uint64_t begun_ms, got_bytes, waited_ms; /* the pool's, when the measurement began */
-	bool has_probed;
-	struct range probe;
-	struct range spares[2], *spare, *next_spare; /* the second waits for its response */
-	uint64_t spare_ms;                           /* when that was asked for */
+	struct range tail;
 	size_t front, count;
 	struct range slots[SLOTS]; /* a ring, in the file's order */
 };
@@ -53,13 +48,10 @@ struct ranges *ranges_new(const struct peer_request *lead, const struct partial 
 
 	if (!r)
 		return NULL;
-	r->lead = lead;
 	r->file = file;
 	r->width = width;
 	r->pool = lead->pool;
 	r->ask = lead->ask;
-	r->spare = &r->spares[0];
-	r->next_spare = &r->spares[1];
 	r->ask.size = total;
 	r->ask.web_error = NULL;
 	r->ask.least_rate = r->ask.least_rate ? r->ask.least_rate : LEAST_RATE;
@@ -103,76 +95,43 @@ void ranges_free(struct ranges *r)
 		return;
 	while (r->count > 0)
 		drop_front(r);
-	end_request(&r->probe);
-	end_request(r->spare);
-	end_request(r->next_spare);
+	end_request(&r->tail);
 	free(r->window);
 	free(r);
 }
 
 /* ---- Bytes ---- */
 
-/* A range whose seam will not fit must not overwrite the bytes that a spare has brought. */
 static enum peer_take take_bytes(void *arg, const void *data, size_t len)
 {
 	struct range *one = arg;
-	const struct ranges *r = one->all;
-	bool is_spare = one == r->spare || one == r->next_spare;
-	uint64_t kept_end = is_spare ? 0 : MAX(r->spare->at, r->next_spare->at);
+	struct ranges *r = one->all;
 
 	for (size_t done = 0, n; done < len; done += n, one->at += n) {
-		bool is_seam = one->at < one->first;
-		uint64_t offset = is_seam ? one->at + SEAM - one->first : one->at % WIDTH_WINDOW;
-		n = (size_t)MIN(len - done, (is_seam ? SEAM : WIDTH_WINDOW) - offset);
-		if (!is_seam && one->at < kept_end) {
-			n = (size_t)MIN(n, kept_end - one->at);
-			continue;
+		const uint8_t *bytes = (const uint8_t *)data + done;
+		if (one->at < one->first) {
+			n = (size_t)MIN(len - done, one->first - one->at);
+			memcpy(one->seam + (one->at + SEAM - one->first), bytes, n);
+		} else if (one->at < r->file->size) { /* the lead has brought these */
+			n = (size_t)MIN(len - done, r->file->size - one->at);
+		} else {
+			n = (size_t)MIN(len - done, WIDTH_WINDOW - one->at % WIDTH_WINDOW);
+			memcpy(r->window + one->at % WIDTH_WINDOW, bytes, n);
 		}
-		memcpy((is_seam ? one->seam : one->all->window) + offset,
-			(const uint8_t *)data + done, n);
 	}
-	one->all->has_worked = true;
+	r->has_worked = true;
 	return PEER_TAKEN;
-}
-
-/* Keeps the bytes that the file lacks. A spare that is not needed rests after its first ones. */
-static enum peer_take take_spare(void *arg, const void *data, size_t len)
-{
-	struct range *one = arg;
-	struct ranges *r = one->all;
-	uint64_t size = r->file->size;
-	size_t known = one->at < size ? (size_t)MIN(len, size - one->at) : 0;
-
-	if (peer_request_status(&one->request) != 206)
-		return PEER_STOP;
-	if (one->at + len > size + WIDTH_WINDOW / 2)
-		return PEER_NO_ROOM;
-	one->at += known;
-	one->request.is_resting = one == r->next_spare;
-	return take_bytes(one, (const uint8_t *)data + known, len - known);
-}
-
-/* The bytes in the window from the file's end to `end`, as far as they are in one piece. */
-static size_t view(const struct ranges *r, uint64_t end, const uint8_t **data)
-{
-	uint64_t size = r->file->size;
-
-	*data = r->window + size % WIDTH_WINDOW;
-	return (size_t)MIN(end - size, WIDTH_WINDOW - size % WIDTH_WINDOW);
 }
 
 size_t ranges_next(struct ranges *r, const uint8_t **data, uint64_t now_ms)
 {
 	uint64_t size = r->file->size;
+	size_t i = 0;
 
-	while (r->count > 0 && slot(r, 0)->end <= size) {
-		judge(r, slot(r, 0), now_ms);
-		drop_front(r);
-	}
-	if (r->spare->at > size && !peer_request_is_running(r->lead))
-		return view(r, r->spare->at, data);
-	struct range *one = slot(r, 0);
-	if (r->count == 0 || one->at <= size)
+	while (i < r->count && slot(r, i)->end <= size)
+		i++;
+	struct range *one = slot(r, i);
+	if (i == r->count || one->at <= size)
 		return 0;
 	if (!one->fits && !(one->fits = partial_has(r->file, one->first - SEAM, one->seam, SEAM))) {
 		end_request(one);
@@ -180,7 +139,8 @@ size_t ranges_next(struct ranges *r, const uint8_t **data, uint64_t now_ms)
 		width_refused(r->width, now_ms);
 		return 0;
 	}
-	return view(r, one->at, data);
+	*data = r->window + size % WIDTH_WINDOW;
+	return (size_t)MIN(one->at - size, WIDTH_WINDOW - size % WIDTH_WINDOW);
 }
 
 /* ---- Requests ---- */
@@ -188,12 +148,12 @@ size_t ranges_next(struct ranges *r, const uint8_t **data, uint64_t now_ms)
 /* Adds a range at the window's end. Returns false if there is no room, or no more to load. */
 static bool extend(struct ranges *r)
 {
-	uint64_t first = r->count > 0 ? slot(r, r->count - 1)->end : r->file->size;
+	uint64_t first = MAX(r->count > 0 ? slot(r, r->count - 1)->end : 0, r->file->size);
 	uint64_t end = MIN(first + width_range(r->width), r->ask.size);
 
 	if (first <= SEAM || first >= end || r->count == SLOTS)
 		return false;
-	if (r->count > 0 && end > slot(r, 0)->first + WIDTH_WINDOW)
+	if (end > r->file->size + WIDTH_WINDOW)
 		return false;
 	*slot(r, r->count++) = (struct range){r, .first = first, .end = end, .at = first - SEAM};
 	return true;
@@ -210,79 +170,47 @@ static void ask_for(struct ranges *r, struct range *one)
 	one->is_asked = true;
 }
 
-static void ask_for_spare(struct ranges *r, uint64_t now_ms)
-{
-	struct range *one = r->next_spare;
-	struct peer_ask ask = r->ask;
-
-	*one = (struct range){r, .is_asked = true, .first = r->file->size, .at = r->file->size};
-	ask.first = one->first;
-	ask.end = 0;
-	ask.least_rate = 0;
-	ask.take = take_spare;
-	ask.arg = one;
-	peer_request_start(&one->request, r->pool, &ask);
-	r->spare_ms = now_ms;
-}
-
-/* The spare is ended only when the server has accepted the next one. */
-static void tend_spare(struct ranges *r, uint64_t now_ms)
-{
-	struct range *next = r->next_spare;
-	bool is_needed = r->width->count == 1 && !peer_request_is_running(r->lead);
-
-	if (next->is_asked && next->at > next->first) {
-		end_request(r->spare);
-		r->next_spare = r->spare;
-		r->spare = next;
-	} else if (!peer_request_is_running(&next->request)) {
-		end_request(next);
-		if (r->has_probed && r->width->count > 1 && now_ms >= r->spare_ms + SPARE_MS)
-			ask_for_spare(r, now_ms);
-	}
-	r->spare->request.is_resting = !is_needed;
-}
-
 static void keep_to_one(struct ranges *r)
 {
 	*r->width = (struct width){.most = 1, .count = 1};
 }
 
-/* Sends the probe, and then the first spare. Returns whether both have been answered. */
-static bool is_safe(struct ranges *r, uint64_t now_ms)
+/* Asks for the tail, once. Returns whether it has come. */
+static bool has_tail(struct ranges *r)
 {
-	struct range *probe = &r->probe;
+	struct range *tail = &r->tail;
 	uint64_t end = r->ask.size - SEAM;
 
-	if (r->spare->is_asked)
-		return true;
-	r->begun_ms = 0; /* the wait is no part of the trial */
-	if (!probe->is_asked) {
-		*probe = (struct range){r, .first = end, .end = end, .at = end - SEAM};
-		ask_for(r, probe);
+	if (!tail->is_asked) {
+		*tail = (struct range){r, .first = end, .end = end, .at = end - SEAM};
+		ask_for(r, tail);
 	}
-	if (peer_request_is_running(&probe->request) || r->next_spare->is_asked)
-		return false;
-	bool is_answered = probe->request.result == CURLE_OK && probe->at == end;
-	if (is_answered && !r->has_probed)
-		ask_for_spare(r, now_ms);
+	if (peer_request_is_running(&tail->request))
+		r->begun_ms = 0; /* the wait is no part of the probe */
+	else if (tail->request.result == CURLE_OK && tail->at == end)
+		return true;
 	else
 		keep_to_one(r);
-	r->has_probed = true;
 	return false;
 }
 
-static void start_requests(struct ranges *r, uint64_t now_ms)
+static void start_requests(struct ranges *r, bool has_lead, uint64_t now_ms)
 {
-	/* The first range is left to the lead, unless the server makes that wait. */
+	/* The range at the file's end is left to the lead, unless the server makes that wait. */
 	bool is_silent = r->has_worked && now_ms > r->grown_ms + SILENT_MS + 2 * r->width->trip_ms;
-	size_t skipped = peer_request_is_running(r->lead) && !is_silent;
-	size_t most = r->width->count + peer_request_is_running(&r->spare->request) +
-	              peer_request_is_running(&r->next_spare->request);
+	size_t running = has_lead;
 
-	for (size_t i = 0; r->pool->count < most && (i < r->count || extend(r)); i++)
-		if (i >= skipped && !slot(r, i)->is_asked && slot(r, i)->at < slot(r, i)->end)
-			ask_for(r, slot(r, i));
+	for (size_t i = 0; i < r->count; i++)
+		running += slot(r, i)->is_asked;
+	for (size_t i = 0; running < r->width->count && (i < r->count || extend(r)); i++) {
+		struct range *one = slot(r, i);
+		bool is_done = one->at == one->end || one->end <= r->file->size;
+		bool is_left = has_lead && !is_silent && one->first <= r->file->size;
+		if (one->is_asked || is_done || is_left)
+			continue;
+		ask_for(r, one);
+		running++;
+	}
 }
 
 static void measure(struct ranges *r, uint64_t now_ms)
@@ -303,17 +231,24 @@ static void measure(struct ranges *r, uint64_t now_ms)
 	r->waited_ms = r->pool->waited_ms;
 }
 
-bool ranges_advance(struct ranges *r, uint64_t now_ms)
+/* A range that the lead has passed is read to its end if there is room, so that its connection gets
+ * up to speed. Otherwise a far lead would outrun one new connection after the other. */
+static bool is_front_over(struct ranges *r)
+{
+	return slot(r, 0)->end <= r->file->size && (!slot(r, 0)->is_asked || r->count == SLOTS);
+}
+
+bool ranges_advance(struct ranges *r, bool has_lead, uint64_t now_ms)
 {
 	for (size_t i = 0; i < r->count; i++)
 		judge(r, slot(r, i), now_ms);
 	measure(r, now_ms);
 	if (r->width->count > 1 && !r->window && !(r->window = malloc(WIDTH_WINDOW)))
 		keep_to_one(r);
-	tend_spare(r, now_ms);
-	if (r->width->count > 1 && (!r->ask.hop || is_safe(r, now_ms)))
-		start_requests(r, now_ms);
-	if (r->width->count > 1 || peer_request_is_running(&r->spare->request))
-		return true;
-	return r->count > 0 && slot(r, 0)->is_asked;
+	bool is_wide = r->width->count > 1;
+	while (r->count > 0 && (is_front_over(r) || (has_lead && !is_wide)))
+		drop_front(r);
+	if (is_wide && (!r->ask.hop || has_tail(r)))
+		start_requests(r, has_lead, now_ms);
+	return is_wide || (r->count > 0 && slot(r, 0)->is_asked);
 }

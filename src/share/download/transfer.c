@@ -6,12 +6,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "sys/clock.h"
 #include "tools/common/text.h"
 
 #define LINE_STEP_MS 15 /* how often step() runs in a line, as it measures round trips */
 #define FAR_MS       3  /* with a shorter round trip to a machine, one connection fills the link */
+/* A replaced request is read for WAKE_MS after each REST_MS: S3 closes an idle one after 20 s. */
+#define REST_MS    5000
+#define WAKE_MS    200
+#define CATCH_UP_S 3 /* if it needs no longer to catch up, it goes on in place of a new request */
 
 /* Writes the error message into t->text, after the provider's name. Returns false. */
 __attribute__((format(printf, 2, 3))) static bool complain(
@@ -27,6 +32,13 @@ __attribute__((format(printf, 2, 3))) static bool complain(
 	return false;
 }
 
+/* Whether a new request has got the rest of the file that the fallback has begun. */
+static bool continues_fallback(const struct transfer *t)
+{
+	return peer_request_status(t->request) == 206 &&
+	       strcmp(t->request->head.validator, t->fallback->head.validator) == 0;
+}
+
 /* Checks the response, unless that has been done. Returns whether its body is added to the file. */
 static bool accept_response(struct transfer *t)
 {
@@ -34,15 +46,18 @@ static bool accept_response(struct transfer *t)
 
 	if (t->accepted || t->refusal)
 		return t->accepted;
-	if (t->url ? !url_request_accept(t->url, &t->request) : !t->request.is_accepted)
+	if (peer_request_is_running(t->fallback) && !continues_fallback(t))
 		return false;
-	uint64_t total = t->url ? t->url->reported : t->request.total;
+	if (t->url ? !url_request_accept(t->url, t->request) : !t->request->is_accepted)
+		return false;
+	uint64_t total = t->url ? t->url->reported : t->request->total;
 	t->total = t->url ? t->url->total : total;
 	t->refusal = verify_expect(t->verify, total);
 	text_bytes(total, size);
 	if (t->refusal)
 		return complain(t, " reports a file size of %s, but %s", size, t->refusal);
 	verify_begin(t->verify, &t->from);
+	t->behind = 0;
 	return t->accepted = true;
 }
 
@@ -78,7 +93,7 @@ static enum peer_take take_bytes(void *arg, const void *data, size_t len)
 	struct transfer *t = arg;
 	size_t done = 0;
 
-	if (t->url && url_request_drops(t->url, &t->request, len))
+	if (t->url && url_request_drops(t->url, t->request, len))
 		return PEER_TAKEN;
 	if (!accept_response(t))
 		return PEER_STOP;
@@ -86,6 +101,9 @@ static enum peer_take take_bytes(void *arg, const void *data, size_t len)
 		return PEER_STOP;
 	if (t->url)
 		t->total = t->url->total;
+	size_t skipped = (size_t)MIN(len - done, t->behind);
+	t->behind -= skipped;
+	done += skipped;
 	while (done < len) {
 		if (t->block_len == PEER_BUFFER && !flush(t))
 			return PEER_STOP;
@@ -114,21 +132,52 @@ static void start(struct transfer *t)
 
 	if (t->url)
 		url_request_aim(t->url, &ask);
-	peer_request_start(&t->request, t->pool, &ask);
+	peer_request_fini(t->request);
+	peer_request_start(t->request, t->pool, &ask);
 }
 
 /* Prepares for ranges, if they may help. A provider's rate limit is for all its connections. */
 static void consider_ranges(struct transfer *t)
 {
-	const struct peer_request *r = &t->request;
+	const struct peer_request *r = t->request;
 
 	t->is_considered = true;
 	if (t->width->most <= 1 || t->total < LINE_FILE_MIN || r->head.is_limited)
 		return;
 	t->width->trip_ms = t->url ? peer_request_trip_ms(r) : peer_pool_rtt_ms(t->pool);
-	if (t->url ? t->url->is_compared : t->width->trip_ms < FAR_MS)
+	if (!t->url && t->width->trip_ms < FAR_MS)
 		return;
+	/* A cold cache would load a copy for each connection, and a member of a line sends no
+	 * faster than it receives. */
+	bool is_limited = t->pool->limit && t->pool->limit->rate != 0;
+	if (!t->url && !t->may_wait && !is_limited)
+		width_begin_wide(t->width, t->total - t->verify->size);
 	t->ranges = ranges_new(r, t->verify->file, t->total, t->width);
+}
+
+static void swap_requests(struct transfer *t)
+{
+	struct peer_request *former = t->request;
+
+	t->request = t->fallback;
+	t->fallback = former;
+}
+
+/* Leaves the rest of the file to one request. */
+static void end_ranges(struct transfer *t)
+{
+	ranges_free(t->ranges);
+	t->ranges = NULL;
+	t->is_replaced = t->is_considered = false;
+	bool is_alive = peer_request_is_running(t->request) && t->request->is_paused;
+	t->request->is_resting = !is_alive || t->behind > CATCH_UP_S * t->width->single_rate;
+	if (!t->request->is_resting)
+		return;
+	if (t->url)
+		url_request_replace(t->url);
+	t->accepted = false;
+	swap_requests(t);
+	start(t);
 }
 
 /* Adds what the ranges have brought. Returns false if the transfer has to end. */
@@ -137,48 +186,71 @@ static bool run_ranges(struct transfer *t)
 	const uint8_t *data;
 
 	for (size_t len; (len = ranges_next(t->ranges, &data, clock_ms())) > 0;) {
-		peer_request_fini(&t->request);
+		if (!t->url)
+			peer_request_fini(t->request);
+		if (!t->is_replaced)
+			t->replaced_ms = clock_ms();
 		t->is_replaced = true;
+		t->behind += len;
 		if (!goes_on(t, verify_add(t->verify, data, len)))
 			return false;
 	}
-	if (ranges_advance(t->ranges, clock_ms()) || !t->is_replaced)
+	bool are_enough = ranges_advance(t->ranges, !t->is_replaced, clock_ms());
+	if (!t->is_replaced || t->verify->size == t->total)
 		return true;
-	ranges_free(t->ranges);
-	t->ranges = NULL;
-	if (t->verify->size == t->total)
-		return true;
-	if (t->url)
-		url_request_replace(t->url);
-	t->is_replaced = t->is_considered = t->accepted = false;
-	start(t);
+	t->request->is_resting = (clock_ms() - t->replaced_ms) % (REST_MS + WAKE_MS) < REST_MS;
+	if (!are_enough)
+		end_ranges(t);
 	return true;
 }
 
 static bool is_running(const struct transfer *t)
 {
-	return t->is_replaced ? t->verify->size < t->total : peer_request_is_running(&t->request);
+	return t->is_replaced ? t->verify->size < t->total : peer_request_is_running(t->request);
+}
+
+/* Handles a request to a URL that has ended without a byte of the file: follows its redirect, or
+ * turns to the fallback. Returns false if there is neither. */
+static bool carry_on(struct transfer *t)
+{
+	if (!t->url || t->accepted || t->refusal)
+		return false;
+	if (url_request_follow(t->url, t->request)) {
+		start(t);
+		return true;
+	}
+	if (!peer_request_is_running(t->fallback))
+		return false;
+	url_request_resume(t->url);
+	swap_requests(t);
+	t->request->is_resting = false;
+	return t->accepted = true;
 }
 
 /* Runs the request until it ends, or has to be ended. Returns false if step() has ended it. */
 static bool run_request(struct transfer *t)
 {
-	while (is_running(t)) {
+	while (is_running(t) || carry_on(t)) {
 		peer_pool_run(t->pool, t->claim ? LINE_STEP_MS : TRANSFER_STEP_MS);
 		/* A provider that ignores the range sends much before the first byte that is new.
 		 */
-		if (t->request.is_accepted)
+		if (t->request->is_accepted)
 			(void)accept_response(t);
+		if (t->accepted)
+			peer_request_fini(t->fallback);
 		if (!flush(t) || t->refusal)
 			break;
-		if (t->accepted && !t->is_considered && is_running(t))
+		/* A reply that is compared with the partial file has to prove equal first. */
+		bool adds = t->url && t->url->is_compared ? t->verify->size > t->url->had
+		                                          : t->accepted;
+		if (adds && !t->is_considered && is_running(t))
 			consider_ranges(t);
 		if (t->ranges && is_running(t) && !run_ranges(t))
 			break;
 		if (is_running(t) && !t->step(t->arg, t))
 			return false;
 	}
-	if (!peer_request_is_running(&t->request) && t->request.result == CURLE_OUT_OF_MEMORY)
+	if (!peer_request_is_running(t->request) && t->request->result == CURLE_OUT_OF_MEMORY)
 		t->error = ENOMEM;
 	return true;
 }
@@ -186,7 +258,7 @@ static bool run_request(struct transfer *t)
 /* Whether the provider has sent all that it has. */
 static bool is_whole(struct transfer *t)
 {
-	const struct peer_request *r = &t->request;
+	const struct peer_request *r = t->request;
 
 	if (t->is_replaced && t->url)
 		url_request_replace(t->url);
@@ -231,6 +303,8 @@ enum transfer_end transfer_run(struct transfer *t)
 	struct line_claim claim = t->claim ? *t->claim : (struct line_claim){0};
 	line_write_header(&claim, t->header);
 	t->begun_ms = clock_ms();
+	t->request = &t->requests[0];
+	t->fallback = &t->requests[1];
 	start(t);
 	/* For further requests the provider is busy, with this transfer. */
 	claim.if_idle = false;
@@ -241,7 +315,8 @@ enum transfer_end transfer_run(struct transfer *t)
 		 goes_on(t, verify_settle(t->verify)))
 		end = TRANSFER_WHOLE;
 	ranges_free(t->ranges);
-	peer_request_fini(&t->request);
+	peer_request_fini(t->request);
+	peer_request_fini(t->fallback);
 	free(t->block);
 	return t->error != 0 ? TRANSFER_BROKEN : end;
 }

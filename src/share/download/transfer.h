@@ -2,7 +2,13 @@
 /*
  * transfer: one HTTP request, to a provider or a URL, for the bytes that a download still lacks
  * (Range). It adds the response's body to the download. If one connection is too slow for a web
- * server or a far machine, ranges (ranges.h) take the request's place.
+ * server or a far machine, ranges (ranges.h) take the request's place. When one
+ * connection is left, a new request loads the rest.
+ *
+ * A web server may refuse that request, because of a quota or because the URL has expired. So the
+ * first request stays open beside the ranges, as the fallback, and is read just enough that the
+ * server does not close it. If it has to go on, it skips what the ranges have brought. It also goes
+ * on if it is only a little behind, because a proxy may load all the rest anew for each request.
  *
  * The calling thread does the work, and blocks meanwhile.
  */
@@ -46,12 +52,15 @@ struct transfer {
 	int error;                    /* the errno for TRANSFER_BROKEN */
 
 	/* Private to transfer.c. */
-	struct peer_request request;
+	struct peer_request requests[2], *request;
+	struct peer_request *fallback; /* the former `request`, until the new one is accepted */
 	char header[LINE_HEADER_MAX];
 	bool is_considered;    /* whether to use ranges */
 	struct ranges *ranges; /* NULL: it keeps to one connection */
 	bool is_replaced;      /* they have taken the place of `request` */
-	uint8_t *block;        /* bytes that are not in the file yet */
+	uint64_t replaced_ms;
+	uint64_t behind; /* bytes that they have brought, and the first request has yet to skip */
+	uint8_t *block;  /* bytes that are not in the file yet */
 	size_t block_len;
 	bool is_stopped; /* verify.h has ended the transfer */
 };

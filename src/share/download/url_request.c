@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "tools/common/text.h"
 
@@ -85,7 +86,10 @@ static bool complain_of_status(struct url_request *u, const struct peer_request 
 	has_proxy = has_proxy && has_used(u, proxy);
 	/* GitHub and others report a rate limit as 403 with Retry-After. */
 	bool is_busy = is_temporary_status(status) || (status == 403 && after_s > 0);
-	return complain(u, is_busy ? URL_BUSY : URL_FAILED, " answered %ld%s%s%s", status,
+	enum url_result result = is_busy ? URL_BUSY : URL_FAILED;
+	if (status == 400 || status == 413)
+		result = URL_TOO_MUCH;
+	return complain(u, result, " answered %ld%s%s%s", status,
 		has_proxy ? " through the proxy " : "", has_proxy ? proxy : "", hint);
 }
 
@@ -141,6 +145,7 @@ void url_request_aim(struct url_request *u, struct peer_ask *ask)
 	ask->hop = u->hop;
 	ask->web_error = u->error;
 	ask->first = u->from_start ? 0 : u->had;
+	ask->end = u->most && !u->from_start ? u->had + u->most : 0;
 }
 
 bool url_request_drops(struct url_request *u, const struct peer_request *r, size_t len)
@@ -192,14 +197,20 @@ size_t url_request_skip(struct url_request *u, const void *data, size_t len)
 	return is_another_file(u) ? SIZE_MAX : known;
 }
 
-static void follow(struct url_request *u, const char *location)
+bool url_request_follow(struct url_request *u, const struct peer_request *r)
 {
+	const char *location = NULL;
+
+	curl_easy_getinfo(r->curl, CURLINFO_REDIRECT_URL, &location);
+	if (peer_request_status(r) / 100 != 3 || !location)
+		return false;
 	if (u->hop->redirects == ORIGIN_URL_REDIRECTS)
-		complain(u, URL_FAILED, " redirects again and again");
-	else if (!origin_hop_follow(u->hop, location))
-		complain(u, URL_FAILED, ": Unsupported protocol or invalid URL in a redirect");
-	else
-		u->result = URL_REDIRECTED;
+		return complain(u, URL_FAILED, " redirects again and again");
+	if (!origin_hop_follow(u->hop, location))
+		return complain(
+			u, URL_FAILED, ": Unsupported protocol or invalid URL in a redirect");
+	u->seen = 0;
+	return true;
 }
 
 /* Judges a reply that has come to its regular end. */
@@ -231,20 +242,25 @@ void url_request_replace(struct url_request *u)
 		return;
 	}
 	origin_hop_reset(u->hop);
-	*u = (struct url_request){u->hop, u->verify, .total = u->total};
+	/* The range names its end, like those that have worked. Azure ignores one that does not. */
+	uint64_t most = u->most ? u->most : UINT64_MAX;
+	*u = (struct url_request){u->hop, u->verify, .most = MIN(most, u->total - u->verify->size),
+		.total = u->total};
+}
+
+void url_request_resume(struct url_request *u)
+{
+	*u = (struct url_request){u->hop, u->verify, .most = u->most, .total = u->total,
+		.had = u->had, .is_accepted = true};
 }
 
 bool url_request_end(struct url_request *u, const struct peer_request *r)
 {
 	long status = peer_request_status(r);
-	const char *location = NULL;
 
-	curl_easy_getinfo(r->curl, CURLINFO_REDIRECT_URL, &location);
 	if (u->text[0])
 		return false;
-	if (status / 100 == 3 && location)
-		follow(u, location);
-	else if (status == 416 && u->had > 0 && !u->from_start && r->head.total == u->had)
+	if (status == 416 && u->had > 0 && !u->from_start && r->head.total == u->had)
 		complain(u, URL_WHOLE, " sent a file with another hash");
 	else if (status == 416 && u->had > 0 && !u->from_start)
 		u->result = URL_TOO_SHORT;

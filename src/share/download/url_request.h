@@ -19,13 +19,13 @@
 #define URL_PAGE_MAX ((uint64_t)16 << 20) /* a longer reply is a file, and not a web page */
 
 enum url_result {
-	URL_FAILED,     /* another request would fail too */
-	URL_BUSY,       /* it failed, but a later request may work */
-	URL_REDIRECTED, /* the hop has moved on */
-	URL_PARTLY,     /* the reply was complete, but the file may go on */
-	URL_TOO_SHORT,  /* the range is beyond the end: ask with `from_start` */
-	URL_DIFFERS,    /* the server has a file, and the partial file is not its beginning */
-	URL_WHOLE,      /* the download has all of the server's file */
+	URL_FAILED,    /* another request would fail too */
+	URL_BUSY,      /* it failed, but a later request may work */
+	URL_TOO_MUCH,  /* it may serve the file if it is asked for less at a time */
+	URL_PARTLY,    /* the reply was complete, but the file may go on */
+	URL_TOO_SHORT, /* the range is beyond the end: ask with `from_start` */
+	URL_DIFFERS,   /* the server has a file, and the partial file is not its beginning */
+	URL_WHOLE,     /* the download has all of the server's file */
 };
 
 struct url_request {
@@ -33,6 +33,7 @@ struct url_request {
 	struct origin_hop *hop;
 	const struct verify *verify; /* its file is on the disk */
 	bool from_start;             /* send no Range */
+	uint64_t most;               /* ask for no more bytes than these; 0: for all the rest */
 	uint64_t total;              /* the file's size, from a reply that fits; 0: not known */
 
 	enum url_result result;
@@ -67,6 +68,13 @@ size_t url_request_skip(struct url_request *u, const void *data, size_t len);
 /* Call it when ranges have taken the request's place, and have ended. Sets u->result if the file is
  * complete; otherwise prepares u for another request. */
 void url_request_replace(struct url_request *u);
+
+/* Call it when the request after url_request_replace() has failed, and the replaced one goes on. */
+void url_request_resume(struct url_request *u);
+
+/* Call it when the request has ended. Returns true if it was redirected, and u is prepared for the
+ * next request. */
+bool url_request_follow(struct url_request *u, const struct peer_request *r);
 
 /* Sets u->result, when the request has ended. Returns whether the download may
  * be complete now. */

@@ -3,9 +3,11 @@
 
 #define PERIOD_MS     150
 #define PERIOD_MAX_MS 1000
-#define TRIAL_PERIODS 3 /* a new connection has to shake hands, and starts slowly */
-#define WORTH_PERIODS 6 /* a download that ends sooner gets no trial */
+#define PROBE_PERIODS 3 /* a new connection has to shake hands, and starts slowly */
+#define WORTH_PERIODS 6 /* a download that ends sooner gets no probe */
 #define LEFT_MIN      ((uint64_t)4 << 20)
+#define WIDE_MIN      ((uint64_t)64 << 20) /* fewer bytes take little longer than the slow start */
+#define TRIP_BYTES    ((uint64_t)1 << 20)  /* what one connection carries in each round trip */
 #define EARLY_MS      1000
 #define LATE_MS       60000
 #define DOUBLINGS_MAX 6 /* of those two */
@@ -41,6 +43,15 @@ uint64_t width_range(const struct width *w)
 	return clamp(round_bytes(w) / w->count, RANGE_MIN, WIDTH_WINDOW / (w->count + 1));
 }
 
+void width_begin_wide(struct width *w, uint64_t left)
+{
+	if (w->rate != 0 || left < WIDE_MIN)
+		return;
+	w->rate = TRIP_BYTES * 1000 / w->trip_ms;
+	w->before = 1;
+	w->count = w->most;
+}
+
 static void go_back(struct width *w, unsigned count, uint64_t pause_ms, uint64_t now_ms)
 {
 	w->early_ms = now_ms + (pause_ms << w->failures);
@@ -61,7 +72,7 @@ static bool waits_for_network(const struct width_sample *s)
 	return 2 * s->waited_ms >= s->ms;
 }
 
-static bool is_worth_a_trial(const struct width *w, const struct width_sample *s, uint64_t now_ms)
+static bool is_worth_a_probe(const struct width *w, const struct width_sample *s, uint64_t now_ms)
 {
 	bool has_changed = is_faster(w->rate, w->futile_rate) || is_faster(w->futile_rate, w->rate);
 
@@ -73,14 +84,26 @@ static bool is_worth_a_trial(const struct width *w, const struct width_sample *s
 	return s->left >= LEFT_MIN && s->left > w->rate * WORTH_PERIODS * width_period_ms(w) / 1000;
 }
 
+/* A probe has not failed while new connections are gaining speed, or the machine is too busy. */
+static void count_miss(
+	struct width *w, const struct width_sample *s, bool is_rising, uint64_t now_ms)
+{
+	if (is_rising || !waits_for_network(s) || ++w->misses < PROBE_PERIODS)
+		return;
+	if (w->is_warm)
+		go_back(w, w->before, EARLY_MS, now_ms);
+	else /* it has begun wide, and knows nothing of one connection */
+		*w = (struct width){.most = w->most, .count = 1, .trip_ms = w->trip_ms};
+}
+
 void width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms)
 {
 	uint64_t rate = s->bytes * 1000 / s->ms;
-	bool has_gained = is_faster(rate, w->rate);
+	bool has_gained = is_faster(rate, w->rate), is_rising = is_faster(rate, w->last_rate);
 
+	w->last_rate = rate;
 	if (w->before != 0 && !has_gained) {
-		if (++w->misses == TRIAL_PERIODS)
-			go_back(w, w->before, EARLY_MS, now_ms);
+		count_miss(w, s, is_rising, now_ms);
 		return;
 	}
 	bool is_settled = w->is_warm && w->before == 0;
@@ -92,9 +115,9 @@ void width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms)
 	w->worse_ms = is_worse ? w->worse_ms + s->ms : 0;
 	if (w->worse_ms >= WORSE_MS)
 		go_back(w, 1, LATE_MS, now_ms);
-	/* While the average lags behind a speed that has fallen, a trial would seem to fail. */
+	/* While the average lags behind a speed that has fallen, a probe would seem to fail. */
 	bool is_steady = w->is_warm && !is_faster(w->rate, rate);
-	if (!is_steady || !is_worth_a_trial(w, s, now_ms))
+	if (!is_steady || !is_worth_a_probe(w, s, now_ms))
 		return;
 	/* If the window keeps the ranges short, two connections lose too much in round trips. */
 	unsigned factor = w->trip_ms * RANGE_TRIPS * w->rate / 1000 > WIDTH_WINDOW / 2 ? 4 : 2;

@@ -96,12 +96,13 @@ struct peer_request {
 
 	CURL *curl;      /* for details of the response */
 	bool is_resting; /* while the caller has set this, the body is not read */
+	bool is_paused;  /* bytes of the body have arrived, and wait to be read */
 
 	/* Private to request.c. */
 	struct peer_pool *pool; /* NULL: it is not running */
 	struct link link;
 	struct curl_slist *headers;
-	bool needs_admission, is_paused;
+	bool needs_admission;
 	uint64_t at;                   /* the offset in the file of the body's next byte */
 	uint64_t waited_ms, got_bytes; /* the current measurement of its speed */
 };

@@ -10,7 +10,7 @@ struct bed {
 	uint64_t left;
 	bool is_busy;
 	uint64_t now_ms;
-	unsigned trials, peak;
+	unsigned probes, peak;
 };
 
 static struct bed bed_of(uint64_t link, uint64_t each)
@@ -27,7 +27,7 @@ static unsigned count_after(struct bed *b, uint64_t ms)
 		const struct width_sample sample = {
 			period, rate * period / 1000, b->is_busy ? 0 : period, b->left};
 		width_judge(&b->width, &sample, b->now_ms += period);
-		b->trials += b->width.count > count;
+		b->probes += b->width.count > count;
 		b->peak = b->width.count > b->peak ? b->width.count : b->peak;
 	}
 	return b->width.count;
@@ -48,20 +48,20 @@ static void it_finds_the_number_that_fills_the_link(void **state)
 	assert_int_equal(b.peak, 3);
 }
 
-static void a_futile_trial_is_repeated_late_or_at_another_speed(void **state)
+static void a_futile_probe_is_repeated_late_or_at_another_speed(void **state)
 {
 	struct bed b = bed_of(5 * MB, 5 * MB);
 
 	(void)state;
 	assert_int_equal(count_after(&b, 50000), 1);
-	assert_int_equal(b.trials, 1);
+	assert_int_equal(b.probes, 1);
 	assert_int_equal(count_after(&b, 550000), 1);
-	assert_int_equal(b.trials, 4);
+	assert_int_equal(b.probes, 4);
 	b.each = b.link / 8;
 	assert_int_equal(count_after(&b, 5000), 8);
 }
 
-static void there_is_no_trial_that_could_not_help(void **state)
+static void there_is_no_probe_that_could_not_help(void **state)
 {
 	struct bed beds[] = {
 		bed_of(8 * MB, MB), bed_of(8 * MB, MB), bed_of(800 * MB, 100 * MB), bed_of(0, 0)};
@@ -138,7 +138,7 @@ static void ranges_grow_with_the_round_trip_and_fit_the_window(void **state)
 	assert_int_equal(count_after(&b, 800), 4);
 }
 
-static void a_link_that_has_become_faster_gets_a_new_trial(void **state)
+static void a_link_that_has_become_faster_gets_a_new_probe(void **state)
 {
 	struct bed b = bed_of(MB, 2 * MB);
 
@@ -148,16 +148,16 @@ static void a_link_that_has_become_faster_gets_a_new_trial(void **state)
 	assert_int_equal(count_after(&b, 5000), 8);
 }
 
-static void the_pause_between_futile_trials_stops_growing(void **state)
+static void the_pause_between_futile_probes_stops_growing(void **state)
 {
 	struct bed b = bed_of(5 * MB, 5 * MB);
 	const uint64_t longest_ms = 64 * 60000;
 
 	(void)state;
 	(void)count_after(&b, 2 * longest_ms);
-	b.trials = 0;
+	b.probes = 0;
 	(void)count_after(&b, 3 * longest_ms);
-	assert_int_equal(b.trials, 3);
+	assert_int_equal(b.probes, 3);
 }
 
 static void one_odd_measurement_moves_the_speed_only_a_little(void **state)
@@ -175,7 +175,7 @@ static void one_odd_measurement_moves_the_speed_only_a_little(void **state)
 	assert_int_equal(b.width.rate, MB);
 }
 
-static void a_trial_that_gains_is_followed_by_the_next_at_once(void **state)
+static void a_probe_that_gains_is_followed_by_the_next_at_once(void **state)
 {
 	struct bed b = bed_of(100 * MB, MB);
 
@@ -183,20 +183,77 @@ static void a_trial_that_gains_is_followed_by_the_next_at_once(void **state)
 	assert_int_equal(count_after(&b, 4 * width_period_ms(&b.width)), 8);
 }
 
+static struct bed far_bed_of(uint64_t link, uint64_t each)
+{
+	struct bed b = bed_of(link, each);
+
+	b.width.trip_ms = 30;
+	width_begin_wide(&b.width, b.left);
+	return b;
+}
+
+static void a_download_that_begins_wide_stays_so_on_a_fast_link(void **state)
+{
+	struct bed b = far_bed_of(100 * MB, 100 * MB);
+
+	(void)state;
+	assert_int_equal(b.width.count, 8);
+	assert_int_equal(count_after(&b, 100000), 8);
+}
+
+static void on_a_narrow_link_it_begins_anew_without_a_pause(void **state)
+{
+	struct bed full = far_bed_of(5 * MB, 5 * MB), lossy = far_bed_of(4 * MB, MB);
+
+	(void)state;
+	assert_int_equal(count_after(&full, 600), 1);
+	assert_int_equal(count_after(&lossy, 600), 1);
+	assert_int_equal(count_after(&lossy, 1500), 4);
+}
+
+static void a_probe_does_not_fail_in_a_slow_start_or_on_a_busy_machine(void **state)
+{
+	struct bed b = far_bed_of(MB / 4, 100 * MB);
+
+	(void)state;
+	for (; b.link < 100 * MB; b.link *= 2)
+		assert_int_equal(count_after(&b, 1), 8);
+	b = far_bed_of(MB, MB);
+	b.is_busy = true;
+	assert_int_equal(count_after(&b, 5000), 8);
+}
+
+static void it_does_not_begin_wide_for_little_or_against_a_measurement(void **state)
+{
+	struct bed b = bed_of(MB, MB);
+
+	(void)state;
+	b.width.trip_ms = 30;
+	width_begin_wide(&b.width, 60 * MB);
+	assert_int_equal(b.width.count, 1);
+	(void)count_after(&b, 1);
+	width_begin_wide(&b.width, b.left);
+	assert_int_equal(b.width.count, 1);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_finds_the_number_that_fills_the_link),
-		cmocka_unit_test(a_futile_trial_is_repeated_late_or_at_another_speed),
-		cmocka_unit_test(there_is_no_trial_that_could_not_help),
+		cmocka_unit_test(a_futile_probe_is_repeated_late_or_at_another_speed),
+		cmocka_unit_test(there_is_no_probe_that_could_not_help),
 		cmocka_unit_test(a_slow_start_is_not_taken_for_a_gain),
 		cmocka_unit_test(each_refusal_takes_a_connection_for_long),
 		cmocka_unit_test(several_that_stay_slower_than_one_are_given_up),
 		cmocka_unit_test(ranges_grow_with_the_round_trip_and_fit_the_window),
-		cmocka_unit_test(a_link_that_has_become_faster_gets_a_new_trial),
-		cmocka_unit_test(the_pause_between_futile_trials_stops_growing),
+		cmocka_unit_test(a_link_that_has_become_faster_gets_a_new_probe),
+		cmocka_unit_test(the_pause_between_futile_probes_stops_growing),
 		cmocka_unit_test(one_odd_measurement_moves_the_speed_only_a_little),
-		cmocka_unit_test(a_trial_that_gains_is_followed_by_the_next_at_once),
+		cmocka_unit_test(a_probe_that_gains_is_followed_by_the_next_at_once),
+		cmocka_unit_test(a_download_that_begins_wide_stays_so_on_a_fast_link),
+		cmocka_unit_test(on_a_narrow_link_it_begins_anew_without_a_pause),
+		cmocka_unit_test(a_probe_does_not_fail_in_a_slow_start_or_on_a_busy_machine),
+		cmocka_unit_test(it_does_not_begin_wide_for_little_or_against_a_measurement),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
