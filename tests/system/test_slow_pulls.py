@@ -2,6 +2,7 @@
 """The mirror does not hold a pull for machines that are slow, or that wait for each other."""
 import concurrent.futures
 import hashlib
+import signal
 
 import lab
 import seeded
@@ -31,6 +32,46 @@ class NeverWorse(PullTest):
         self.assertEqual(pull.node.ask_mirror(name).status, 404)
         self.assertIn(pull.node.ip, self.winners(name))
 
+    def is_cut(self, node, name):
+        with node.ask_mirror(name) as answer:
+            while answer.status == 200 and answer.read1(1 << 16):
+                pass
+            return answer.status == 404 or answer.length > 0
+
+    def gets_slowly(self, holder, node, data, meanwhile=lambda: None):
+        """The holder stays slow for longer than the mirror usually bears that."""
+        def sent():
+            meanwhile()
+            return holder.metrics()["dht_share_sent_bytes_total"]
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            enough = sent() + 450_000
+            got = pool.submit(lambda: node.ask_mirror(hashlib.sha256(data).hexdigest()).read())
+            lab.wait_for(lambda: got.done() or sent() > enough, "nine seconds of the layer")
+            holder.configure(upload_rate="1G")
+            holder.service.send_signal(signal.SIGHUP)
+            self.assertTrue(got.result() == data)
+
+    def test_without_a_registry_the_next_pull_gets_the_image_from_a_slow_holder(self):
+        """As with containerd 2.1: it begins with another layer, and has queued the one that has
+        failed."""
+        manifest, config, layer = b'{"layers": []}', b"{}", seeded.data(SIZE)
+        holder, node = self.holder(manifest, config, layer, self.data), Node(self)
+        self.assertTrue(self.is_cut(node, self.hash))
+        for kind, data in (("app/manifests", manifest), ("app/blobs", config)):
+            self.assertEqual(node.ask_mirror(hashlib.sha256(data).hexdigest(), kind=kind).read(),
+                             data)
+        node.ingest(self.hash, 1).touch()
+        with open(node.ingest("0" * 64, 2), "wb", buffering=0) as running:
+            self.gets_slowly(holder, node, layer, lambda: running.write(b"x"))
+
+    def test_a_resumed_request_does_not_return_to_a_slow_holder_and_a_new_one_does(self):
+        holder, node = self.holder(self.data), Node(self)
+        self.assertTrue(self.is_cut(node, self.hash))
+        self.assertEqual(node.ask_mirror(self.hash, start=1000).status, 404)
+        self.assertEqual(node.ask_mirror(self.hash, start=2000).status, 404)
+        self.gets_slowly(holder, node, self.data)
+
     def test_a_head_that_sends_slowly_is_left_and_one_with_a_slow_registry_is_not(self):
         """Each head has a part of a layer, and gets a byte each second."""
         def begin(head, data, size):
@@ -45,17 +86,12 @@ class NeverWorse(PullTest):
         def drip(file, data):
             file.write(data[file.tell():file.tell() + 1])
 
-        def read(node, name):
-            with node.ask_mirror(name) as answer:
-                while answer.status == 200 and answer.read1(1 << 16):
-                    pass
-
         with concurrent.futures.ThreadPoolExecutor() as pool:
             large = seeded.data(2 * SIZE)
             fast_file, patient, name = begin(Node(self), self.data, HALF)
             kept = pool.submit(lambda: patient.ask_mirror(name).read())
             slow_file, node, other = begin(Node(self, upload_rate="50K"), large, SIZE)
-            left = pool.submit(read, node, other)
+            left = pool.submit(self.is_cut, node, other)
             lab.wait_for(lambda: drip(fast_file, self.data) or drip(slow_file, large) or
                          concurrent.futures.wait([left], 1).done, "the slow head is left")
             node.logs("other machines send it too slowly")

@@ -6,9 +6,12 @@
  * Nobody knows how fast the registry would be. So the rule is a fixed one: all relays together have
  * received less than DETOUR_RATE while one has waited DETOUR_WINDOW_MS for the network.
  *
- * After a response that is cut short, containerd asks the mirror again, and has to get 404. If it
- * comes back once more, the registry has not delivered either. Then no relay gives up for
- * DETOUR_MEMORY_MS. All functions are thread-safe.
+ * After a response that is cut short, containerd asks the mirror again, and has to get 404. So it
+ * has whenever it resumes that blob, as the registry is sending it then. But if it asks for the
+ * blob in a new pull, the registry has not delivered either. A new pull begins with a manifest, and
+ * asks for the blob from its first byte; either shows it. Then no relay gives up for
+ * DETOUR_MEMORY_MS, nor as long as one slow download follows the other. All functions are
+ * thread-safe.
  */
 #ifndef DHT_SHARE_CONTAINERD_DETOURS_H
 #define DHT_SHARE_CONTAINERD_DETOURS_H
@@ -17,23 +20,27 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "share/containerd/ingest.h"
+
 #define DETOUR_RATE      1000000 /* bytes per second */
 #define DETOUR_WINDOW_MS 5000
 #define DETOUR_MEMORY_MS 600000
-#define DETOUR_BLOBS     64 /* the oldest is forgotten */
+#define DETOUR_GAP_MS    60000 /* between two slow downloads of one pull */
+#define DETOUR_BLOBS     64    /* the oldest is forgotten */
 
 enum detour {
 	DETOUR_NONE,
 	DETOUR_NO_LINE, /* a line has sent wrong bytes, or none in time */
 	DETOUR_CUT,     /* it was slow, and the response was cut short */
 	DETOUR_SENT,    /* it was slow, and the client has got 404 */
+	DETOUR_RETRY,   /* it was slow, and that pull is over */
 };
 
 /* The caller initializes the lock, and zeros the rest. */
 struct detours {
 	pthread_mutex_t lock;
 	struct detour_blob {
-		uint8_t sha256[32];
+		uint8_t sha256[32], repository[32];
 		enum detour kind;
 		uint64_t ms;
 	} blobs[DETOUR_BLOBS];
@@ -41,12 +48,22 @@ struct detours {
 	uint64_t patient_until_ms;
 };
 
-void detours_note(
-	struct detours *d, const uint8_t sha256[static 32], enum detour kind, uint64_t now_ms);
+/* repository: a hash of its name. */
+void detours_note(struct detours *d, const uint8_t sha256[static 32],
+	const uint8_t repository[static 32], enum detour kind, uint64_t now_ms);
 
-/* Call it once for each request. Returns what was last noted of the blob. After DETOUR_CUT the
- * caller responds with 404. */
-enum detour detours_ask(struct detours *d, const uint8_t sha256[static 32], uint64_t now_ms);
+/* The client has asked for a manifest of this repository. */
+void detours_begin_pull(struct detours *d, const uint8_t repository[static 32]);
+
+/* Call it once for each request. is_resumed: it does not ask for the first byte. After DETOUR_SENT
+ * the caller responds with 404, and after DETOUR_RETRY it uses slow machines too. It never returns
+ * DETOUR_CUT. */
+enum detour detours_ask(
+	struct detours *d, const uint8_t sha256[static 32], bool is_resumed, uint64_t now_ms);
+
+/* Whether containerd has queued a blob in a new pull that was slow in the last one. That counts as
+ * its request: since 2.1 containerd asks for the layers in any order, so others may come first. */
+bool detours_finds_retry(struct detours *d, const struct ingest_stores *stores, uint64_t now_ms);
 
 /* How far a relay is. */
 struct detour_sample {

@@ -144,6 +144,13 @@ void lookup_bar(
 	pthread_mutex_unlock(&l->lock);
 }
 
+void lookup_pardon_slow(struct lookup *l)
+{
+	pthread_mutex_lock(&l->lock);
+	peer_table_pardon_slow(&l->known);
+	pthread_mutex_unlock(&l->lock);
+}
+
 bool lookup_is_barred(
 	struct lookup *l, const struct addr *provider, const uint8_t sha256[static 32])
 {

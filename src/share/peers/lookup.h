@@ -109,6 +109,9 @@ void lookup_inform(struct lookup *l, struct sources *sources);
 void lookup_bar(
 	struct lookup *l, const struct peer_error *e, const uint8_t *sha256, uint32_t span_ms);
 
+/* Ends the exclusions with the code PEER_TOO_SLOW. */
+void lookup_pardon_slow(struct lookup *l);
+
 /* Whether the provider is excluded, for this file or for all. */
 bool lookup_is_barred(
 	struct lookup *l, const struct addr *provider, const uint8_t sha256[static 32]);

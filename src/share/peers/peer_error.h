@@ -8,6 +8,7 @@
 #define PEER_ERROR_TEXT_MAX   (ADDR_TEXT_MAX + 160)
 #define PEER_NO_HANDSHAKE     (-1)
 #define PEER_SILENT_AGAIN     (-2)
+#define PEER_TOO_SLOW         (-3)
 #define PEER_UPGRADE_REQUIRED 426 /* the HTTP status for a plain request where TLS is required */
 
 /* Ordered from least to most informative: if several providers fail, the highest kind is
@@ -19,7 +20,7 @@ enum peer_error_kind {
 	PEER_ERR_GARBLED,     /* its response is not HTTP */
 	PEER_ERR_STATUS,      /* code: the unexpected HTTP status */
 	PEER_ERR_UNPROVED,    /* 200, without the right ETag */
-	PEER_ERR_STOPPED,     /* it stopped in the middle of the file */
+	PEER_ERR_STOPPED,     /* it stopped in the middle of the file; code: 0, or PEER_TOO_SLOW */
 	PEER_ERR_LIED,
 	PEER_ERR_NO_PASS, /* it was not asked; code: the enum pass_state */
 	/* It may be at its connection limit. code: 429 or 503 without Retry-After; 0: it closed the

@@ -73,6 +73,13 @@ bool peer_table_fails(const struct peer_table *table, const struct addr *provide
 	return false;
 }
 
+void peer_table_pardon_slow(struct peer_table *table)
+{
+	for (size_t i = 0; i < PEER_FAILURES; i++)
+		if (table->failures[i].code == PEER_TOO_SLOW)
+			table->failures[i] = (struct peer_table_failure){0};
+}
+
 /* Returns the provider's entry in one of the tables of habits; zeros if it has none now. */
 static struct peer_table_habit find_habit(const struct peer_table *table,
 	const struct peer_table_habit *habits, const struct addr *provider, uint64_t now_ms)

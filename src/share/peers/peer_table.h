@@ -61,6 +61,9 @@ void peer_table_failed(struct peer_table *table, const struct peer_error *e, con
 bool peer_table_fails(const struct peer_table *table, const struct addr *provider,
 	const uint8_t sha256[static 32], uint64_t now_ms, struct peer_error *out);
 
+/* Ends the failures with the code PEER_TOO_SLOW. */
+void peer_table_pardon_slow(struct peer_table *table);
+
 /* Records that a provider answered late, after took_ms. It is no longer skipped as silent. */
 void peer_table_late(
 	struct peer_table *table, const struct addr *provider, uint32_t took_ms, uint64_t now_ms);

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,12 +31,12 @@ static_assert(MANIFEST_MAX <= PARTIAL_RING, "a manifest is read in the ring");
 struct relays {
 	struct silence silence;
 	struct detours detours;
+	_Atomic(bool) stopping;
 	pthread_mutex_t lock; /* guards what follows */
 	struct relays_conf conf;
 	pthread_cond_t changed;
 	struct link relays, firsts;
 	unsigned working, first_count;
-	bool stopping;
 };
 
 /* A blob that this machine was elected to pull. */
@@ -71,13 +72,6 @@ struct relay {
 
 	struct partial file;
 };
-
-static void wait_a_moment(pthread_cond_t *changed, pthread_mutex_t *lock)
-{
-	struct timespec end = clock_deadline(CLOCK_MONOTONIC, WAIT_MS);
-
-	pthread_cond_timedwait(changed, lock, &end);
-}
 
 static void relay_free(struct relay *r)
 {
@@ -220,7 +214,7 @@ static void on_note(void *arg, const char *line)
 
 static void note_detour(const struct relay *r, enum detour kind)
 {
-	detours_note(&r->all->detours, r->job.sha256, kind, clock_ms());
+	detours_note(&r->all->detours, r->job.sha256, r->job.repository, kind, clock_ms());
 }
 
 /* Whether the client is better off with the registry. Its next layers avoid the slow machine. */
@@ -232,15 +226,20 @@ static bool gives_up(struct relay *r)
 	bool follows = d->line.state == MEMBER_FOLLOWING;
 	const struct addr slow = follows ? d->line.head : d->source;
 
-	if (!detours_is_slow(&r->all->detours, &r->pace, &now, left, clock_ms()))
+	if (!detours_is_slow(&r->all->detours, &r->pace, &now, left, clock_ms()) ||
+		detours_finds_retry(&r->all->detours, &r->conf.stores, clock_ms()))
 		return false;
 	if (follows && d->line.head_loads) {
 		if (!download_trails_head(d))
 			return false; /* it is the registry that is slow */
 		silence_of_winner(&r->all->silence, &slow);
 	}
-	lookup_bar(d->lookup, &(struct peer_error){slow, PEER_ERR_STOPPED, 0}, NULL, SUSPECT_MS);
-	note_detour(r, r->answered ? DETOUR_CUT : DETOUR_SENT);
+	/* A pull repeats its other requests, which must not look like a new pull. */
+	bool is_layer = !r->job.is_manifest && !r->is_head;
+	const struct peer_error why = {slow, PEER_ERR_STOPPED, is_layer ? PEER_TOO_SLOW : 0};
+	lookup_bar(d->lookup, &why, NULL, SUSPECT_MS);
+	if (is_layer)
+		note_detour(r, r->answered ? DETOUR_CUT : DETOUR_SENT);
 	on_note(r, "other machines send it too slowly: the client is sent to the registry");
 	return true;
 }
@@ -311,8 +310,10 @@ static bool await_turn(struct relay *r)
 	struct relays *all = r->all;
 
 	pthread_mutex_lock(&all->lock);
-	while (all->working == RELAY_AT_ONCE && is_wanted(r))
-		wait_a_moment(&all->changed, &all->lock);
+	while (all->working == RELAY_AT_ONCE && is_wanted(r)) {
+		struct timespec end = clock_deadline(CLOCK_MONOTONIC, WAIT_MS);
+		pthread_cond_timedwait(&all->changed, &all->lock, &end);
+	}
 	r->works = all->working < RELAY_AT_ONCE;
 	all->working += r->works;
 	pthread_mutex_unlock(&all->lock);
@@ -352,16 +353,12 @@ static bool may_wait(struct relay *r)
 /* Sleeps between two polls, longer as time goes on. */
 static bool pause_for_first(struct relay *r, uint64_t begun_ms)
 {
-	struct relays *all = r->all;
 	uint64_t now = clock_ms(), seconds = (now - begun_ms) / 1000;
 	uint64_t end_ms = now + FIRST_PAUSE_MS * (seconds < 20 ? seconds + 1 : 20);
 
-	pthread_mutex_lock(&all->lock);
-	while (!all->stopping && clock_ms() < end_ms)
-		wait_a_moment(&all->changed, &all->lock);
-	bool stopping = all->stopping;
-	pthread_mutex_unlock(&all->lock);
-	return !stopping && may_wait(r);
+	while (!r->all->stopping && clock_ms() < end_ms)
+		poll(NULL, 0, FIRST_PAUSE_MS);
+	return !r->all->stopping && may_wait(r);
 }
 
 static bool is_first_already(const struct relay *r)
@@ -500,13 +497,9 @@ static bool await_first(void *arg)
 static void stay_first(struct first *f)
 {
 	struct relays *all = f->all;
-	bool stopping = false;
 
-	while (!stopping && elected_step(&f->elected)) {
-		pthread_mutex_lock(&all->lock);
-		stopping = all->stopping;
-		pthread_mutex_unlock(&all->lock);
-	}
+	while (!all->stopping && elected_step(&f->elected))
+		;
 	if (elected_end(&f->elected))
 		f->note(f->arg, f->elected.sha256,
 			"containerd's download has stopped: another machine may take over");
@@ -576,8 +569,11 @@ static void *run(void *arg)
 	struct relay *r = arg;
 
 	thread_name("relay");
-	enum detour last = detours_ask(&r->all->detours, r->job.sha256, clock_ms());
-	bool right = last != DETOUR_CUT && await_turn(r) && load(r, last != DETOUR_NO_LINE);
+	enum detour last = detours_ask(
+		&r->all->detours, r->job.sha256, r->job.is_resumed, clock_ms());
+	if (last == DETOUR_RETRY)
+		lookup_pardon_slow(r->conf.lookup);
+	bool right = last != DETOUR_SENT && await_turn(r) && load(r, last != DETOUR_NO_LINE);
 	struct first *first = r->first;
 	if (first)
 		elected_begin(&first->elected);
@@ -596,6 +592,12 @@ static void *run(void *arg)
 	if (first)
 		stay_first(first);
 	return NULL;
+}
+
+void relays_begin_pull(struct relays *all, const uint8_t repository[static 32])
+{
+	detours_begin_pull(&all->detours, repository);
+	lookup_pardon_slow(relays_conf(all).lookup);
 }
 
 void relay_start(struct relays *all, const struct relay_job *job)

@@ -104,6 +104,7 @@ struct relay_job {
 	uint8_t repository[32]; /* a hash of its name */
 	const char *etag;       /* the response's ETag; borrowed until answer() is called */
 	bool is_manifest;
+	bool is_resumed; /* the client does not ask for the first byte */
 	bool is_patient; /* the client has no time limit for the response to begin */
 	/* the client is another machine: use only providers that allow its address */
 	bool is_for_another;
@@ -113,6 +114,10 @@ struct relay_job {
 	void (*answer)(void *arg, const struct relay_file *file);
 	void *arg;
 };
+
+/* Call it for each request for a manifest, with which a pull begins. Machines that were too slow
+ * get another chance then, because there may be no registry. repository: as in a job. */
+void relays_begin_pull(struct relays *all, const uint8_t repository[static 32]);
 
 /* Starts a relay, and copies the job. Call it from the HTTP server's handle() callback. */
 void relay_start(struct relays *all, const struct relay_job *job);

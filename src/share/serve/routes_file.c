@@ -43,6 +43,7 @@ struct wanted {
 	struct metrics_counts *counts; /* NULL: the request is not counted */
 	struct checkup *checkup;       /* counts it too; NULL: it is not from containerd */
 	bool is_container;             /* a container client: the path is under /v2/ */
+	uint8_t repository[32];        /* of such a client: see name_repository() */
 	/* the machine named in the query parameter "for" may read the file */
 	bool is_admitted;
 	struct throttle *throttle; /* NULL: the response has no rate limit */
@@ -268,8 +269,9 @@ static void ask_others(const struct routes *routes, struct wanted *w)
 		.arg = w};
 
 	memcpy(job.sha256, w->hash, sizeof(job.sha256));
-	if (w->is_container)
-		name_repository(w->request, job.repository);
+	memcpy(job.repository, w->repository, sizeof(job.repository));
+	const char *range = http_header(w->request, "Range");
+	job.is_resumed = range && strncmp(range, "bytes=0-", strlen("bytes=0-")) != 0;
 	unsigned long version = containerd_version(http_header(w->request, "User-Agent"));
 	job.is_patient = version > 0 && version < 203;
 	/* After a 206 it may ask for each chunk apart, and each relay loads the whole file. */
@@ -412,12 +414,16 @@ void routes_v2(const struct routes *routes, struct http_request *r, const char *
 	w.checkup = http_query(r, "ns") ? routes->checkup : NULL;
 	if (w.checkup && w.checkup->audit)
 		audit_asked(w.checkup->audit);
-	if (!*rest)
+	if (!*rest) {
 		routes_answer(r, 200, "application/json", "{}");
-	else if (http_query(r, "ns") && read_v2(rest, &w))
+	} else if (http_query(r, "ns") && read_v2(rest, &w)) {
+		name_repository(r, w.repository);
+		if (w.form == MANIFEST)
+			relays_begin_pull(routes->relays, w.repository);
 		answer_wanted(routes, &w);
-	else
+	} else {
 		answer_nobody(&w, 404, "");
+	}
 }
 
 /* The endpoint for a file's table of pieces (folder/piece_table.h). */

@@ -5,7 +5,7 @@
 
 #define MB UINT64_C(1000000)
 
-static const uint8_t blob[32] = {1}, other[32] = {2};
+static const uint8_t blob[32] = {1}, other[32] = {2}, app[32] = {4};
 
 /* A relay has got `own` bytes in a wait of `ms`, and all relays together `loaded`. */
 static bool gives_up(struct detours *d, uint64_t ms, uint64_t own, uint64_t loaded, uint64_t left,
@@ -36,14 +36,45 @@ static void a_client_that_the_registry_has_failed_gets_patience(void **state)
 	struct detours d = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 	(void)state;
-	detours_note(&d, blob, DETOUR_CUT, 0);
-	assert_int_equal(detours_ask(&d, other, 1), DETOUR_NONE);
-	assert_int_equal(detours_ask(&d, blob, 1), DETOUR_CUT);
+	detours_note(&d, blob, app, DETOUR_CUT, 0);
+	assert_int_equal(detours_ask(&d, other, false, 1), DETOUR_NONE);
+	assert_int_equal(detours_ask(&d, blob, false, 1), DETOUR_SENT);
+	assert_int_equal(detours_ask(&d, blob, true, 1), DETOUR_SENT);
 	assert_true(gives_up(&d, 5000, 0, 0, MB, 2));
-	assert_int_equal(detours_ask(&d, blob, 2), DETOUR_SENT);
+	assert_int_equal(detours_ask(&d, blob, false, 2), DETOUR_RETRY);
 	assert_false(gives_up(&d, 5000, 0, 0, MB, 3));
-	assert_int_equal(detours_ask(&d, blob, DETOUR_MEMORY_MS), DETOUR_NONE);
+	assert_int_equal(detours_ask(&d, blob, false, DETOUR_MEMORY_MS), DETOUR_NONE);
 	assert_true(gives_up(&d, 5000, 0, 0, MB, 2 + DETOUR_MEMORY_MS));
+}
+
+/* containerd does not ask again for a layer that was cut, if another one has ended the pull. */
+static void a_new_pull_of_the_repository_is_a_retry_even_if_it_resumes(void **state)
+{
+	struct detours d = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+	(void)state;
+	detours_note(&d, blob, app, DETOUR_CUT, 0);
+	detours_note(&d, other, app, DETOUR_SENT, 0);
+	detours_begin_pull(&d, (const uint8_t[32]){5});
+	assert_int_equal(detours_ask(&d, other, true, 1), DETOUR_SENT);
+	detours_begin_pull(&d, app);
+	assert_true(gives_up(&d, 5000, 0, 0, MB, 1));
+	assert_int_equal(detours_ask(&d, blob, false, 1), DETOUR_RETRY);
+	assert_int_equal(detours_ask(&d, other, true, 1), DETOUR_RETRY);
+}
+
+static void patience_lasts_as_long_as_the_slow_pull(void **state)
+{
+	struct detours d = {.lock = PTHREAD_MUTEX_INITIALIZER};
+	uint64_t now_ms = 0;
+
+	(void)state;
+	detours_note(&d, blob, app, DETOUR_SENT, 0);
+	assert_int_equal(detours_ask(&d, blob, false, 0), DETOUR_RETRY);
+	for (; now_ms < 3 * (uint64_t)DETOUR_MEMORY_MS; now_ms += DETOUR_GAP_MS - 1)
+		assert_false(gives_up(&d, 5000, 0, 0, MB, now_ms));
+	assert_false(gives_up(&d, 5000, 0, 5 * MB, MB, now_ms));
+	assert_true(gives_up(&d, 5000, 0, 0, MB, now_ms + 1));
 }
 
 static void the_latest_note_of_the_latest_blobs_counts(void **state)
@@ -51,13 +82,14 @@ static void the_latest_note_of_the_latest_blobs_counts(void **state)
 	struct detours d = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 	(void)state;
-	detours_note(&d, blob, DETOUR_CUT, 0);
-	detours_note(&d, blob, DETOUR_NO_LINE, 0);
+	detours_note(&d, blob, app, DETOUR_CUT, 0);
+	detours_note(&d, blob, app, DETOUR_NO_LINE, 0);
+	detours_begin_pull(&d, app);
 	for (uint8_t i = 0; i < DETOUR_BLOBS; i++) {
-		assert_int_equal(detours_ask(&d, blob, 1), DETOUR_NO_LINE);
-		detours_note(&d, (const uint8_t[32]){3, i}, DETOUR_CUT, 0);
+		assert_int_equal(detours_ask(&d, blob, false, 1), DETOUR_NO_LINE);
+		detours_note(&d, (const uint8_t[32]){3, i}, app, DETOUR_CUT, 0);
 	}
-	assert_int_equal(detours_ask(&d, blob, 1), DETOUR_NONE);
+	assert_int_equal(detours_ask(&d, blob, false, 1), DETOUR_NONE);
 }
 
 UNIT_MAIN()
@@ -65,6 +97,8 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_relay_gives_up_if_all_are_slow_and_much_is_left),
 		cmocka_unit_test(a_client_that_the_registry_has_failed_gets_patience),
+		cmocka_unit_test(a_new_pull_of_the_repository_is_a_retry_even_if_it_resumes),
+		cmocka_unit_test(patience_lasts_as_long_as_the_slow_pull),
 		cmocka_unit_test(the_latest_note_of_the_latest_blobs_counts),
 	};
 

@@ -146,6 +146,11 @@ static void close_away(void *arg)
 	(void)arg;
 }
 
+void relays_begin_pull(struct relays *all, const uint8_t repository[static 32])
+{
+	(void)all, (void)repository;
+}
+
 void relay_start(struct relays *all, const struct relay_job *job)
 {
 	const struct relay_file file = {
