@@ -11,7 +11,7 @@
 #include "share/download/sha256_lanes.h"
 #include "sys/thread.h"
 
-#define CHUNK      ((size_t)64 << 10)    /* read at a time; two of them stay in the CPU's cache */
+#define CHUNK      ((size_t)128 << 10)   /* read at a time, for all lanes; it stays in the cache */
 #define SERIAL_MIN ((uint64_t)256 << 10) /* without a table, fewer new bytes wake no thread */
 #define SERIAL_MAX ((uint64_t)1 << 20)
 /* Writing to the disk starts after so many bytes, so that the last sync has little left to do. */
@@ -26,7 +26,7 @@ struct pieces {
 	pthread_cond_t work;
 	unsigned thread_count, threads_max, idle, busy;
 	pthread_t threads[PIECES_THREADS];
-	bool has_lanes;
+	size_t lanes;     /* pieces that a thread verifies at once */
 	bool is_draining; /* the writer is waiting: take even the smallest job */
 	bool is_paused, is_stopping;
 	int error;          /* the errno of a read that has failed */
@@ -42,7 +42,7 @@ struct pieces {
 struct job {
 	size_t piece, count;
 	uint64_t at, len;
-	bool fits[2];
+	bool fits[SHA256_LANES_MAX];
 };
 
 /* ---- Jobs ---- */
@@ -65,12 +65,11 @@ static bool find_job(const struct pieces *p, struct job *job)
 	if (p->next >= full + is_whole)
 		return false;
 	*job = (struct job){.piece = p->next,
-		.count = p->has_lanes && p->next + 2 <= full ? 2 : 1,
+		.count = p->next < full ? MIN(full - p->next, p->lanes) : 1,
 		.at = p->next * t->piece,
 		.len = piece_table_length(t, p->next)};
-	/* A piece waits for a second one, unless somebody waits for the piece. */
-	return job->count == 2 || !p->has_lanes || is_whole || p->is_draining ||
-	       file->ring_size > 0;
+	/* A piece waits until all lanes have one, unless somebody waits for the piece. */
+	return job->count == p->lanes || is_whole || p->is_draining || file->ring_size > 0;
 }
 
 static int hash_in_order(struct pieces *p, const struct job *job, uint8_t *buffer)
@@ -87,25 +86,25 @@ static int hash_in_order(struct pieces *p, const struct job *job, uint8_t *buffe
 }
 
 /* A piece never straddles the end of a ring, so each view is whole. */
-static int verify_pieces(const struct pieces *p, struct job *job, uint8_t buffers[2][CHUNK])
+static int verify_pieces(const struct pieces *p, struct job *job, uint8_t *buffer)
 {
-	struct sha256_ctx states[2];
-	const uint8_t *data[2] = {0};
+	struct sha256_ctx states[SHA256_LANES_MAX] = {0};
+	const uint8_t *data[SHA256_LANES_MAX] = {0};
+	size_t lanes = job->count > 1 ? p->lanes : 1, each = CHUNK / lanes;
 
 	for (size_t i = 0; i < job->count; i++)
 		piece_table_start(&p->table, job->piece + i, &states[i]);
-	for (uint64_t done = 0; done < job->len; done += CHUNK) {
-		size_t n = (size_t)MIN(job->len - done, CHUNK);
+	for (uint64_t done = 0; done < job->len; done += each) {
+		size_t n = (size_t)MIN(job->len - done, each);
 		for (size_t i = 0; i < job->count; i++) {
 			data[i] = partial_view(
-				p->file, job->at + i * job->len + done, &n, buffers[i]);
+				p->file, job->at + i * job->len + done, &n, buffer + i * each);
 			if (!data[i])
 				return errno;
 		}
-		if (job->count == 2)
-			sha256_lanes_update(states, data, n);
-		else
-			sha256_update(&states[0], n, data[0]);
+		for (size_t i = job->count; i < lanes; i++)
+			data[i] = data[0]; /* a lane without a piece has to read something */
+		sha256_lanes_update(lanes, states, data, n);
 	}
 	for (size_t i = 0; i < job->count; i++)
 		job->fits[i] = piece_table_fits(&p->table, job->piece + i, &states[i], p->sha256);
@@ -168,7 +167,7 @@ static void recruit(struct pieces *p)
 /* Does the next job. Returns false if there is none. */
 static bool work(struct pieces *p)
 {
-	_Alignas(64) uint8_t buffers[2][CHUNK];
+	_Alignas(64) uint8_t buffer[CHUNK];
 	struct job job;
 
 	if (!find_job(p, &job))
@@ -177,8 +176,7 @@ static bool work(struct pieces *p)
 	p->busy++;
 	recruit(p);
 	pthread_mutex_unlock(&p->file->lock);
-	int error = job.count > 0 ? verify_pieces(p, &job, buffers)
-	                          : hash_in_order(p, &job, buffers[0]);
+	int error = job.count > 0 ? verify_pieces(p, &job, buffer) : hash_in_order(p, &job, buffer);
 	pthread_mutex_lock(&p->file->lock);
 	p->busy--;
 	if (error)
@@ -328,7 +326,7 @@ void pieces_use_table(struct pieces *p, const struct piece_table *table)
 	pause_all(p);
 	if (table != &p->table)
 		p->table = *table;
-	p->has_lanes = sha256_lanes_work();
+	p->lanes = sha256_lanes_count();
 	p->file->has_table = true;
 	reopen(p, 0);
 	resume(p);

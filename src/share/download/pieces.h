@@ -3,8 +3,8 @@
  * pieces: hashes a partial file on other threads while it grows.
  *
  * With a table (folder/piece_table.h), up to one thread for each CPU verifies the pieces as they
- * become complete, two at a time where the CPU can (sha256_lanes.h). A piece is then good or bad.
- * Without a table, one thread hashes the file in order, and makes the table on the way.
+ * become complete, several at a time where the CPU can (sha256_lanes.h). A piece is then good or
+ * bad. Without a table, one thread hashes the file in order, and makes the table on the way.
  *
  * Threads start only when there is work for them, so a small file gets none. Only the thread that
  * writes the file calls these functions. While it waits, it hashes too.

@@ -4,10 +4,14 @@
 #ifdef __x86_64__
 
 #include <cpuid.h>
+#include <endian.h>
 #include <immintrin.h>
+#include <stdbool.h>
+#include <string.h>
 
-#define WITH_SHA __attribute__((target("sha,sse4.1")))
-#define INLINE   __attribute__((always_inline)) WITH_SHA inline
+#define WITH_SHA  __attribute__((target("sha,sse4.1")))
+#define WITH_AVX2 __attribute__((target("avx2")))
+#define INLINE    __attribute__((always_inline)) WITH_SHA inline
 
 /* FIPS 180-4, 4.2.2 */
 static const uint32_t constants[64] = {0x428a2f98, 0x71374491, 0xb5c0fbcf, 0xe9b5dba5, 0x3956c25b,
@@ -21,13 +25,15 @@ static const uint32_t constants[64] = {0x428a2f98, 0x71374491, 0xb5c0fbcf, 0xe9b
 	0x5b9cca4f, 0x682e6ff3, 0x748f82ee, 0x78a5636f, 0x84c87814, 0x8cc70208, 0x90befffa,
 	0xa4506ceb, 0xbef9a3f7, 0xc67178f2};
 
+/* ---- Two lanes, with the SHA instructions ---- */
+
 /* The instructions take the eight words of the state in these two halves, the first word highest.
  */
 struct halves {
 	__m128i abef, cdgh;
 };
 
-bool sha256_lanes_work(void)
+static bool has_sha(void)
 {
 	unsigned a, b, c, d;
 
@@ -82,7 +88,7 @@ static INLINE struct halves add(struct halves a, struct halves b)
 	return (struct halves){_mm_add_epi32(a.abef, b.abef), _mm_add_epi32(a.cdgh, b.cdgh)};
 }
 
-WITH_SHA void sha256_lanes_update(
+WITH_SHA static void update_two(
 	struct sha256_ctx states[static 2], const uint8_t *const data[static 2], size_t len)
 {
 	struct halves left = split(states[0].state), right = split(states[1].state);
@@ -104,18 +110,84 @@ WITH_SHA void sha256_lanes_update(
 	states[1].count += len / SHA256_BLOCK_SIZE;
 }
 
-#else
+/* ---- Eight lanes, with AVX2: FIPS 180-4, 6.2.2, on one word of each lane at a time ---- */
 
-bool sha256_lanes_work(void)
+typedef uint32_t eight __attribute__((vector_size(32)));
+
+#define ROTR(x, n) ((x) >> (n) | (x) << (32 - (n)))
+
+WITH_AVX2 static void compress_eight(eight hash[static 8], eight w[static 64])
 {
-	return false;
+	eight a = hash[0], b = hash[1], c = hash[2], d = hash[3];
+	eight e = hash[4], f = hash[5], g = hash[6], h = hash[7];
+
+	for (size_t t = 16; t < 64; t++) {
+		eight s0 = ROTR(w[t - 15], 7) ^ ROTR(w[t - 15], 18) ^ w[t - 15] >> 3;
+		eight s1 = ROTR(w[t - 2], 17) ^ ROTR(w[t - 2], 19) ^ w[t - 2] >> 10;
+		w[t] = s1 + w[t - 7] + s0 + w[t - 16];
+	}
+#pragma GCC unroll 8
+	for (size_t t = 0; t < 64; t++) {
+		eight choice = g ^ (e & (f ^ g)), majority = b ^ ((a ^ b) & (b ^ c));
+		eight t1 = h + (ROTR(e, 6) ^ ROTR(e, 11) ^ ROTR(e, 25)) + choice + constants[t] +
+		           w[t];
+		eight t2 = (ROTR(a, 2) ^ ROTR(a, 13) ^ ROTR(a, 22)) + majority;
+		h = g, g = f, f = e, e = d + t1;
+		d = c, c = b, b = a, a = t1 + t2;
+	}
+	hash[0] += a, hash[1] += b, hash[2] += c, hash[3] += d;
+	hash[4] += e, hash[5] += f, hash[6] += g, hash[7] += h;
 }
 
-void sha256_lanes_update(
-	struct sha256_ctx states[static 2], const uint8_t *const data[static 2], size_t len)
+WITH_AVX2 static void update_eight(
+	struct sha256_ctx states[static 8], const uint8_t *const data[static 8], size_t len)
 {
-	sha256_update(&states[0], len, data[0]);
-	sha256_update(&states[1], len, data[1]);
+	union {
+		eight all[64];
+		uint32_t each[64][8];
+	} hash, words;
+
+	for (size_t lane = 0; lane < 8; lane++)
+		for (size_t i = 0; i < 8; i++)
+			hash.each[i][lane] = states[lane].state[i];
+	for (size_t at = 0; at < len; at += SHA256_BLOCK_SIZE) {
+		for (size_t lane = 0; lane < 8; lane++) {
+			uint32_t block[16];
+			memcpy(block, data[lane] + at, sizeof(block));
+#pragma GCC unroll 16
+			for (size_t t = 0; t < 16; t++)
+				words.each[t][lane] = be32toh(block[t]);
+		}
+		compress_eight(hash.all, words.all);
+	}
+	for (size_t lane = 0; lane < 8; lane++) {
+		for (size_t i = 0; i < 8; i++)
+			states[lane].state[i] = hash.each[i][lane];
+		states[lane].count += len / SHA256_BLOCK_SIZE;
+	}
 }
 
 #endif
+
+size_t sha256_lanes_count(void)
+{
+#ifdef __x86_64__
+	if (has_sha())
+		return 2;
+	if (__builtin_cpu_supports("avx2"))
+		return 8;
+#endif
+	return 1;
+}
+
+void sha256_lanes_update(
+	size_t lanes, struct sha256_ctx *states, const uint8_t *const *data, size_t len)
+{
+	switch (lanes) {
+#ifdef __x86_64__
+	case 2: update_two(states, data, len); break;
+	case 8: update_eight(states, data, len); break;
+#endif
+	default: sha256_update(states, len, data[0]);
+	}
+}

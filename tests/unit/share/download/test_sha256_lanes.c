@@ -8,23 +8,18 @@
 #define BLOCKS 40
 
 /* Each lane has a length and an alignment of its own before, and more bytes after. */
-static void both_lanes_agree_with_nettle(void **state)
+static void compare_with_nettle(size_t count)
 {
 	uint8_t bytes[(2 * BLOCKS + 2) * SHA256_BLOCK_SIZE], ours[32], theirs[32];
 	struct rng r;
 
-	(void)state;
-	if (!sha256_lanes_work()) {
-		print_message("SKIP: this CPU has no SHA instructions that dht uses\n");
-		skip();
-	}
 	rng_init(&r, test_seed());
 	for (size_t blocks = 0; blocks <= BLOCKS; blocks++) {
-		struct sha256_ctx lanes[2], plain[2];
-		const uint8_t *data[2];
+		struct sha256_ctx lanes[SHA256_LANES_MAX], plain[SHA256_LANES_MAX];
+		const uint8_t *data[SHA256_LANES_MAX];
 		for (size_t i = 0; i < sizeof(bytes); i++)
 			bytes[i] = (uint8_t)rng_below(&r, 256);
-		for (size_t i = 0; i < 2; i++) {
+		for (size_t i = 0; i < count; i++) {
 			sha256_init(&lanes[i]);
 			sha256_update(
 				&lanes[i], (size_t)rng_below(&r, 4) * SHA256_BLOCK_SIZE, bytes);
@@ -32,8 +27,8 @@ static void both_lanes_agree_with_nettle(void **state)
 			plain[i] = lanes[i];
 			sha256_update(&plain[i], blocks * SHA256_BLOCK_SIZE + 5, data[i]);
 		}
-		sha256_lanes_update(lanes, data, blocks * SHA256_BLOCK_SIZE);
-		for (size_t i = 0; i < 2; i++) {
+		sha256_lanes_update(count, lanes, data, blocks * SHA256_BLOCK_SIZE);
+		for (size_t i = 0; i < count; i++) {
 			sha256_update(&lanes[i], 5, data[i] + blocks * SHA256_BLOCK_SIZE);
 			sha256_result(&lanes[i], ours);
 			sha256_result(&plain[i], theirs);
@@ -42,9 +37,20 @@ static void both_lanes_agree_with_nettle(void **state)
 	}
 }
 
+static void all_lanes_agree_with_nettle(void **state)
+{
+	(void)state;
+	compare_with_nettle(1);
+	compare_with_nettle(sha256_lanes_count());
+#ifdef __x86_64__
+	if (__builtin_cpu_supports("avx2"))
+		compare_with_nettle(8);
+#endif
+}
+
 UNIT_MAIN()
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(both_lanes_agree_with_nettle)};
+	const struct CMUnitTest tests[] = {cmocka_unit_test(all_lanes_agree_with_nettle)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
