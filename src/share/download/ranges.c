@@ -215,8 +215,9 @@ static void start_requests(struct ranges *r, bool has_lead, uint64_t now_ms)
 
 static void measure(struct ranges *r, uint64_t now_ms)
 {
-	const struct width_sample sample = {now_ms - r->begun_ms, r->pool->got_bytes - r->got_bytes,
-		r->pool->waited_ms - r->waited_ms, r->ask.size - MIN(r->file->size, r->ask.size)};
+	struct width_sample sample = {now_ms - r->begun_ms, r->pool->got_bytes - r->got_bytes,
+		r->pool->waited_ms - r->waited_ms,
+		.left = r->ask.size - MIN(r->file->size, r->ask.size)};
 
 	if (r->file->size != r->grown_size) {
 		r->grown_size = r->file->size;
@@ -224,6 +225,8 @@ static void measure(struct ranges *r, uint64_t now_ms)
 	}
 	if (sample.ms < width_period_ms(r->width))
 		return;
+	/* A web server's pauses would look like a queue. */
+	sample.trip_ms = r->ask.hop ? 0 : peer_pool_rtt(r->pool).now_ms;
 	if (r->begun_ms != 0)
 		width_judge(r->width, &sample, now_ms);
 	r->begun_ms = now_ms;

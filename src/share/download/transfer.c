@@ -144,7 +144,7 @@ static void consider_ranges(struct transfer *t)
 	t->is_considered = true;
 	if (t->width->most <= 1 || t->total < LINE_FILE_MIN || r->head.is_limited)
 		return;
-	t->width->trip_ms = t->url ? peer_request_trip_ms(r) : peer_pool_rtt_ms(t->pool);
+	t->width->trip_ms = t->url ? peer_request_trip_ms(r) : peer_pool_rtt(t->pool).least_ms;
 	if (!t->url && t->width->trip_ms < FAR_MS)
 		return;
 	/* A cold cache would load a copy for each connection, and a member of a line sends no

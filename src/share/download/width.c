@@ -12,6 +12,7 @@
 #define LATE_MS       60000
 #define DOUBLINGS_MAX 6 /* of those two */
 #define WORSE_MS      3000
+#define JITTER_MS     10
 /* A range takes so many round trips, as it wastes one. It takes no longer than it has to, because
  * the next machine of a line gets only what has no hole before it. */
 #define RANGE_TRIPS 8
@@ -80,6 +81,8 @@ static bool is_worth_a_probe(const struct width *w, const struct width_sample *s
 		return false;
 	/* More connections help neither with a server that has stopped, nor with a busy machine. */
 	if (s->bytes == 0 || !waits_for_network(s))
+		return false;
+	if (s->trip_ms > w->trip_ms * 3 / 2 + JITTER_MS)
 		return false;
 	return s->left >= LEFT_MIN && s->left > w->rate * WORTH_PERIODS * width_period_ms(w) / 1000;
 }

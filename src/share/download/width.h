@@ -7,6 +7,9 @@
  * Otherwise it goes back, until the speed changes or a long time has passed. Each refusal by the
  * server takes one connection away. If all together stay slower than one was, only one is kept.
  *
+ * There is no probe while a queue shows that the link is full. Bytes come in bursts there, which
+ * look like a gain, and the next machine of a line would take the ranges' holes for a slow source.
+ *
  * A large download from a far dht share begins with all connections. That is a probe too: it is
  * compared with the least that one connection carries with the default buffers of Linux. If it
  * fails, the link is narrow, and the download begins anew with one connection.
@@ -43,6 +46,7 @@ struct width_sample {
 	uint64_t ms, bytes; /* its duration, and what all connections have received */
 	uint64_t waited_ms; /* for the network: not for the CPU, the disk or a rate limit */
 	uint64_t left;      /* bytes of the file that are still to come */
+	uint64_t trip_ms;   /* the round trip now, with queues; 0: not known */
 };
 
 /* Begins with all connections, unless something has been measured, or few bytes are left.

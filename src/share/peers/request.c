@@ -340,7 +340,7 @@ bool peer_pool_open(struct peer_pool *pool)
 }
 
 /* libcurl names the socket of a running request only in this way. */
-uint64_t peer_pool_rtt_ms(const struct peer_pool *pool)
+struct peer_rtt peer_pool_rtt(const struct peer_pool *pool)
 {
 	fd_set sets[3] = {0};
 	struct tcp_info info = {0};
@@ -349,7 +349,8 @@ uint64_t peer_pool_rtt_ms(const struct peer_pool *pool)
 
 	curl_multi_fdset(pool->multi, &sets[0], &sets[1], &sets[2], &fd);
 	(void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len);
-	return info.tcpi_min_rtt == UINT32_MAX ? 0 : info.tcpi_min_rtt / 1000;
+	return (struct peer_rtt){info.tcpi_min_rtt == UINT32_MAX ? 0 : info.tcpi_min_rtt / 1000,
+		info.tcpi_rcv_rtt / 1000};
 }
 
 void peer_pool_fini(struct peer_pool *pool)

@@ -141,9 +141,14 @@ bool peer_pool_open(struct peer_pool *pool);
 /* Waits up to wait_ms until something happens, and advances all requests. */
 void peer_pool_run(struct peer_pool *pool, int wait_ms);
 
-/* The shortest round trip that the kernel has seen on the connection of the pool's only request; 0
- * if it is not known. */
-uint64_t peer_pool_rtt_ms(const struct peer_pool *pool);
+/* Round trips as the kernel has measured them; 0 if they are not known. */
+struct peer_rtt {
+	uint64_t least_ms;
+	uint64_t now_ms; /* of the data that arrives, with its time in queues */
+};
+
+/* For the connection of one of the pool's requests. */
+struct peer_rtt peer_pool_rtt(const struct peer_pool *pool);
 
 /* Closes the connections. No request may be running. The pool may be used again. */
 void peer_pool_fini(struct peer_pool *pool);

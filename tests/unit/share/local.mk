@@ -65,7 +65,7 @@ tests_unit_share_download_test_transfer_LDADD = $(share_test_ldadd)
 tests_unit_share_download_test_transfer_LDFLAGS = $(AM_LDFLAGS) -no-install \
 	-Wl,--wrap=peer_request_start,--wrap=peer_request_fini,--wrap=peer_request_status \
 	-Wl,--wrap=peer_request_length,--wrap=peer_request_trip_ms \
-	-Wl,--wrap=peer_pool_run,--wrap=peer_pool_rtt_ms
+	-Wl,--wrap=peer_pool_run,--wrap=peer_pool_rtt
 
 check_PROGRAMS += tests/unit/share/test_config
 tests_unit_share_test_config_SOURCES = $(unit_main) tests/unit/share/test_config.c

@@ -67,7 +67,7 @@ void __wrap_peer_request_fini(struct peer_request *r);
 long __wrap_peer_request_status(const struct peer_request *r);
 uint64_t __wrap_peer_request_length(const struct peer_request *r);
 uint64_t __wrap_peer_request_trip_ms(const struct peer_request *r);
-uint64_t __wrap_peer_pool_rtt_ms(const struct peer_pool *pool);
+struct peer_rtt __wrap_peer_pool_rtt(const struct peer_pool *pool);
 void __wrap_peer_pool_run(struct peer_pool *pool, int wait_ms);
 
 void __wrap_peer_request_start(
@@ -112,10 +112,10 @@ uint64_t __wrap_peer_request_trip_ms(const struct peer_request *r)
 	return TRIP_MS;
 }
 
-uint64_t __wrap_peer_pool_rtt_ms(const struct peer_pool *pool)
+struct peer_rtt __wrap_peer_pool_rtt(const struct peer_pool *pool)
 {
 	(void)pool;
-	return TRIP_MS;
+	return (struct peer_rtt){TRIP_MS, TRIP_MS};
 }
 
 static void end_call(struct call *c, CURLcode result)

@@ -9,7 +9,7 @@ struct bed {
 	uint64_t link, each; /* bytes per second, in all and for a connection */
 	uint64_t left;
 	bool is_busy;
-	uint64_t now_ms;
+	uint64_t trip_ms, now_ms;
 	unsigned probes, peak;
 };
 
@@ -25,7 +25,7 @@ static unsigned count_after(struct bed *b, uint64_t ms)
 		uint64_t period = width_period_ms(&b->width);
 		uint64_t rate = count * b->each < b->link ? count * b->each : b->link;
 		const struct width_sample sample = {
-			period, rate * period / 1000, b->is_busy ? 0 : period, b->left};
+			period, rate * period / 1000, b->is_busy ? 0 : period, b->left, b->trip_ms};
 		width_judge(&b->width, &sample, b->now_ms += period);
 		b->probes += b->width.count > count;
 		b->peak = b->width.count > b->peak ? b->width.count : b->peak;
@@ -74,6 +74,19 @@ static void there_is_no_probe_that_could_not_help(void **state)
 		(void)count_after(&beds[i], 5000);
 		assert_int_equal(beds[i].peak, 1);
 	}
+}
+
+static void there_is_no_probe_while_the_link_has_a_queue(void **state)
+{
+	struct bed b = bed_of(8 * MB, MB);
+
+	(void)state;
+	b.width.trip_ms = 30;
+	b.trip_ms = 56;
+	(void)count_after(&b, 5000);
+	assert_int_equal(b.peak, 1);
+	b.trip_ms = 55;
+	assert_int_equal(count_after(&b, 2000), 8);
 }
 
 static void a_slow_start_is_not_taken_for_a_gain(void **state)
@@ -242,6 +255,7 @@ UNIT_MAIN()
 		cmocka_unit_test(it_finds_the_number_that_fills_the_link),
 		cmocka_unit_test(a_futile_probe_is_repeated_late_or_at_another_speed),
 		cmocka_unit_test(there_is_no_probe_that_could_not_help),
+		cmocka_unit_test(there_is_no_probe_while_the_link_has_a_queue),
 		cmocka_unit_test(a_slow_start_is_not_taken_for_a_gain),
 		cmocka_unit_test(each_refusal_takes_a_connection_for_long),
 		cmocka_unit_test(several_that_stay_slower_than_one_are_given_up),
