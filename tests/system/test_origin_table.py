@@ -364,6 +364,8 @@ class Table(MachinesTest):
         line = (f"{row.name}: {copies:.2f} copies (curl: {curl_copies:.2f}), {connections} "
                 f"connections, {in_ranges:.2f} in ranges, requests: {dict(requests)}")
         self.assertLessEqual(copies, row.copies, line)
+        if row.answer not in (Request.serve, azure):
+            self.assertTrue(origin.store.has_trouble, line)
         if row.connections != EITHER:
             self.assertEqual(SEVERAL if in_ranges > 0.2 else ONE, row.connections, line)
         if row.connections == ONE and not origin.nginx:

@@ -163,6 +163,13 @@ class Number(RangesTest):
             one.finish()
         self.assertEqual([first for first, _, _ in web.leads].count(0), 1)
 
+    def test_ranges_go_where_a_redirect_has_led_and_take_no_header_along(self):
+        store = self.origin()
+        web = self.web(lambda r: r.reply(302, Location=f"{store.url}?signature=1"))
+        self.load(web, "--header", "X-Key: 1", "--connections", "2")
+        self.assertEqual((len(web.requests), bool(store.ranges)), (1, True))
+        self.assertFalse(any("X-Key" in one for _, _, one in store.leads + store.ranges))
+
     def test_a_file_that_is_wrong_is_loaded_once(self):
         web = self.origin()
         web.data = self.data[:-1] + bytes([self.data[-1] ^ 1])

@@ -8,10 +8,10 @@
  *
  * After a response that is cut short, containerd asks the mirror again, and has to get 404. So it
  * has whenever it resumes that blob, as the registry is sending it then. But if it asks for the
- * blob in a new pull, the registry has not delivered either. A new pull begins with a manifest, and
- * asks for the blob from its first byte; either shows it. Then no relay gives up for
- * DETOUR_MEMORY_MS, nor as long as one slow download follows the other. All functions are
- * thread-safe.
+ * blob in a new pull, the registry has not delivered either. Such a request is for the first byte,
+ * or it follows a manifest and has got no further than the last one. Then no relay gives up for
+ * DETOUR_MEMORY_MS, nor one of that repository as long as one slow download follows the other. All
+ * functions are thread-safe.
  */
 #ifndef DHT_SHARE_CONTAINERD_DETOURS_H
 #define DHT_SHARE_CONTAINERD_DETOURS_H
@@ -36,30 +36,33 @@ enum detour {
 	DETOUR_RETRY,   /* it was slow, and that pull is over */
 };
 
+struct detour_request {
+	uint8_t sha256[32];
+	uint8_t repository[32]; /* a hash of its name */
+	uint64_t first;         /* the first byte that the client asks for */
+};
+
 /* The caller initializes the lock, and zeros the rest. */
 struct detours {
 	pthread_mutex_t lock;
 	struct detour_blob {
-		uint8_t sha256[32], repository[32];
+		struct detour_request request; /* the last that was sent to the registry */
 		enum detour kind;
-		uint64_t ms;
+		uint64_t ms, patient_until_ms;
 	} blobs[DETOUR_BLOBS];
 	unsigned count;
 	uint64_t patient_until_ms;
 };
 
-/* repository: a hash of its name. */
-void detours_note(struct detours *d, const uint8_t sha256[static 32],
-	const uint8_t repository[static 32], enum detour kind, uint64_t now_ms);
+void detours_note(
+	struct detours *d, const struct detour_request *r, enum detour kind, uint64_t now_ms);
 
 /* The client has asked for a manifest of this repository. */
 void detours_begin_pull(struct detours *d, const uint8_t repository[static 32]);
 
-/* Call it once for each request. is_resumed: it does not ask for the first byte. After DETOUR_SENT
- * the caller responds with 404, and after DETOUR_RETRY it uses slow machines too. It never returns
- * DETOUR_CUT. */
-enum detour detours_ask(
-	struct detours *d, const uint8_t sha256[static 32], bool is_resumed, uint64_t now_ms);
+/* Call it once for each request. After DETOUR_SENT the caller responds with 404, and after
+ * DETOUR_RETRY it uses slow machines too. It never returns DETOUR_CUT. */
+enum detour detours_ask(struct detours *d, const struct detour_request *r, uint64_t now_ms);
 
 /* Whether containerd has queued a blob in a new pull that was slow in the last one. That counts as
  * its request: since 2.1 containerd asks for the layers in any order, so others may come first. */
@@ -74,7 +77,7 @@ struct detour_sample {
 
 /* Whether a relay should give up, with `left` bytes to come. It keeps *last, which this renews
  * after each window. */
-bool detours_is_slow(struct detours *d, struct detour_sample *last, const struct detour_sample *now,
-	uint64_t left, uint64_t now_ms);
+bool detours_is_slow(struct detours *d, const struct detour_request *r, struct detour_sample *last,
+	const struct detour_sample *now, uint64_t left, uint64_t now_ms);
 
 #endif

@@ -132,6 +132,9 @@ static void start(struct transfer *t)
 
 	if (t->url)
 		url_request_aim(t->url, &ask);
+	/* The fallback is not read meanwhile, so its server would close it. */
+	if (peer_request_is_running(t->fallback))
+		ask.least_rate = 1;
 	peer_request_fini(t->request);
 	peer_request_start(t->request, t->pool, &ask);
 }
@@ -236,8 +239,10 @@ static bool run_request(struct transfer *t)
 		 */
 		if (t->request->is_accepted)
 			(void)accept_response(t);
-		if (t->accepted)
+		if (t->accepted && t->url) {
 			peer_request_fini(t->fallback);
+			t->request->ask.least_rate = 0;
+		}
 		if (!flush(t) || t->refusal)
 			break;
 		/* A reply that is compared with the partial file has to prove equal first. */

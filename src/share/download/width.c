@@ -46,7 +46,7 @@ uint64_t width_range(const struct width *w)
 
 void width_begin_wide(struct width *w, uint64_t left)
 {
-	if (w->rate != 0 || left < WIDE_MIN)
+	if (w->rate != 0 || w->is_narrow || left < WIDE_MIN)
 		return;
 	w->rate = TRIP_BYTES * 1000 / w->trip_ms;
 	w->before = 1;
@@ -96,7 +96,7 @@ static void count_miss(
 	if (w->is_warm)
 		go_back(w, w->before, EARLY_MS, now_ms);
 	else /* it has begun wide, and knows nothing of one connection */
-		*w = (struct width){.most = w->most, .count = 1, .trip_ms = w->trip_ms};
+		*w = (struct width){w->most, 1, w->trip_ms, .is_narrow = true};
 }
 
 void width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms)

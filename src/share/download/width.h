@@ -33,6 +33,7 @@ struct width {
 	uint64_t rate;        /* bytes per second, before a probe */
 	uint64_t last_rate;   /* in the latest measurement */
 	bool is_warm;         /* the first connection has stopped gaining speed */
+	bool is_narrow;       /* it has begun wide in vain */
 	unsigned before;      /* `count` before the current probe; 0: there is none */
 	unsigned misses;      /* measurements of that probe that were not faster */
 	unsigned failures;    /* probes that have brought nothing */

@@ -68,6 +68,7 @@ struct relay {
 	uint64_t total;      /* the file's size, as a provider reports it */
 	uint64_t answer_ms;  /* when to begin the response even if the file is not verified */
 	uint64_t counted;    /* the download's size when conf.loaded was last updated */
+	struct detour_request request;
 	struct detour_sample pace;
 
 	struct partial file;
@@ -214,7 +215,7 @@ static void on_note(void *arg, const char *line)
 
 static void note_detour(const struct relay *r, enum detour kind)
 {
-	detours_note(&r->all->detours, r->job.sha256, r->job.repository, kind, clock_ms());
+	detours_note(&r->all->detours, &r->request, kind, clock_ms());
 }
 
 /* Whether the client is better off with the registry. Its next layers avoid the slow machine. */
@@ -226,7 +227,7 @@ static bool gives_up(struct relay *r)
 	bool follows = d->line.state == MEMBER_FOLLOWING;
 	const struct addr slow = follows ? d->line.head : d->source;
 
-	if (!detours_is_slow(&r->all->detours, &r->pace, &now, left, clock_ms()) ||
+	if (!detours_is_slow(&r->all->detours, &r->request, &r->pace, &now, left, clock_ms()) ||
 		detours_finds_retry(&r->all->detours, &r->conf.stores, clock_ms()))
 		return false;
 	if (follows && d->line.head_loads) {
@@ -569,8 +570,10 @@ static void *run(void *arg)
 	struct relay *r = arg;
 
 	thread_name("relay");
-	enum detour last = detours_ask(
-		&r->all->detours, r->job.sha256, r->job.is_resumed, clock_ms());
+	r->request.first = r->job.first;
+	memcpy(r->request.sha256, r->job.sha256, sizeof(r->request.sha256));
+	memcpy(r->request.repository, r->job.repository, sizeof(r->request.repository));
+	enum detour last = detours_ask(&r->all->detours, &r->request, clock_ms());
 	if (last == DETOUR_RETRY)
 		lookup_pardon_slow(r->conf.lookup);
 	bool right = last != DETOUR_SENT && await_turn(r) && load(r, last != DETOUR_NO_LINE);

@@ -103,8 +103,8 @@ struct relay_job {
 	uint8_t sha256[32];
 	uint8_t repository[32]; /* a hash of its name */
 	const char *etag;       /* the response's ETag; borrowed until answer() is called */
+	uint64_t first;         /* the first byte that the client asks for */
 	bool is_manifest;
-	bool is_resumed; /* the client does not ask for the first byte */
 	bool is_patient; /* the client has no time limit for the response to begin */
 	/* the client is another machine: use only providers that allow its address */
 	bool is_for_another;

@@ -271,7 +271,8 @@ static void ask_others(const struct routes *routes, struct wanted *w)
 	memcpy(job.sha256, w->hash, sizeof(job.sha256));
 	memcpy(job.repository, w->repository, sizeof(job.repository));
 	const char *range = http_header(w->request, "Range");
-	job.is_resumed = range && strncmp(range, "bytes=0-", strlen("bytes=0-")) != 0;
+	if (range && strncmp(range, "bytes=", strlen("bytes=")) == 0)
+		job.first = strtoull(range + strlen("bytes="), NULL, 10);
 	unsigned long version = containerd_version(http_header(w->request, "User-Agent"));
 	job.is_patient = version > 0 && version < 203;
 	/* After a 206 it may ask for each chunk apart, and each relay loads the whole file. */

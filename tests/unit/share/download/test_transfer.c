@@ -38,6 +38,7 @@ static struct server {
 	uint64_t idle_ms;       /* it closes a connection that is not read for so long */
 	uint64_t quota_at;      /* after a request from beyond this offset it refuses all */
 	uint64_t ranges_at;     /* from beyond this one it serves only the whole rest */
+	bool delays;            /* it does not answer what it would refuse */
 	bool stalls;            /* the first request stops as soon as there is a range */
 	struct ratelimit limit; /* of the transfer; the model does not apply it */
 	uint64_t most_ms;       /* the test ends the transfer then */
@@ -98,7 +99,9 @@ void __wrap_peer_request_fini(struct peer_request *r)
 
 long __wrap_peer_request_status(const struct peer_request *r)
 {
-	return call_of(r)->trips > 0 ? 0 : call_of(r)->status;
+	const struct call *c = call_of(r);
+
+	return c->trips > 0 || (c->status == 429 && server.delays) ? 0 : c->status;
 }
 
 uint64_t __wrap_peer_request_length(const struct peer_request *r)
@@ -149,6 +152,12 @@ static void send_body(struct call *c, uint64_t share)
 		end_call(c, took == PEER_STOP ? CURLE_WRITE_ERROR : CURLE_OK);
 }
 
+static void time_out_if_due(struct call *c)
+{
+	if (clock_ms() - c->sent_ms >= (c->request->ask.least_rate ? PEER_SLOW_MS : 60000))
+		end_call(c, CURLE_OPERATION_TIMEDOUT);
+}
+
 static bool is_open(const struct call *c)
 {
 	return c->request && peer_request_is_running(c->request);
@@ -170,7 +179,9 @@ void __wrap_peer_pool_run(struct peer_pool *pool, int wait_ms)
 		if (c->is_first && server.stalls && server.ranges > 0)
 			continue;
 		c->request->is_paused = c->request->is_resting;
-		if (c->status == 429)
+		if (c->status == 429 && server.delays)
+			time_out_if_due(c);
+		else if (c->status == 429)
 			end_call(c, CURLE_OK);
 		else if (clock_ms() - c->sent_ms >= server.idle_ms)
 			end_call(c, CURLE_PARTIAL_FILE);
@@ -293,12 +304,15 @@ static void a_new_request_saves_the_first_from_catching_up(void **state)
 static void the_fallback_outlasts_a_server_that_closes_idle_connections(void **state)
 {
 	(void)state;
-	serve(512);
-	server.idle_ms = 20000;
-	server.quota_at = SIZE * 3 / 4;
-	assert_true(load(FROM_URL));
-	assert_true(server.is_over_quota);
-	assert_in_range(server.sent, SIZE, 2 * SIZE);
+	for (int delays = 0; delays <= 1; delays++) {
+		serve(512);
+		server.idle_ms = 20000;
+		server.quota_at = SIZE * 3 / 4;
+		server.delays = delays;
+		assert_true(load(FROM_URL));
+		assert_true(server.is_over_quota);
+		assert_in_range(server.sent, SIZE, 2 * SIZE);
+	}
 }
 
 static void only_a_share_with_the_whole_file_gets_all_connections_at_once(void **state)

@@ -247,6 +247,10 @@ static void it_does_not_begin_wide_for_little_or_against_a_measurement(void **st
 	(void)count_after(&b, 1);
 	width_begin_wide(&b.width, b.left);
 	assert_int_equal(b.width.count, 1);
+	for (b = far_bed_of(5 * MB, 5 * MB); b.width.count > 1;)
+		(void)count_after(&b, 1);
+	width_begin_wide(&b.width, b.left);
+	assert_int_equal(b.width.count, 1);
 }
 
 UNIT_MAIN()
