@@ -78,8 +78,9 @@ class Run:
         return gigabytes / seconds, (busy_seconds() - busy) / len(machines) / gigabytes
 
     def row(self, title: str, machines: Sequence[Host], names: Sequence[str], ours: str,
-            other: tuple[str, str], before: str = ":") -> None:
-        """other: the name and the line of the command to compare with."""
+            other: tuple[str, str], before: str = ":") -> float:
+        """other: the name and the line of the command to compare with. Returns the lowest ratio of
+        speed."""
         results = []
         for _ in range(self.rounds):
             theirs, own = self.once(machines, other[1], before), self.once(machines, ours, before)
@@ -89,6 +90,7 @@ class Run:
                 raise SystemExit(f"{title}: {one.name} has wrong contents")
         cells = [f"{statistics.median(column):.2f}" for column in zip(*results)]
         print("| " + " | ".join([title, *cells[:2], other[0], *cells[2:]]) + " |", flush=True)
+        return min(result[4] for result in results)
 
 
 def warm_memory(size: int) -> None:
@@ -160,8 +162,11 @@ def far(run: Run) -> None:
         for one in (origin, machine):
             one.spawn("sysctl", "-q", f"net.ipv4.tcp_wmem=4096 16384 {most}",
                       f"net.ipv4.tcp_rmem=4096 131072 {2 * most}").wait()
-        run.row(f"one file, {FAR_MS} ms away, tcp_wmem {name}", [machine], names,
-                f"{FETCH} {names[0]} -o files/f0", ("curl, 4 at once", four))
+        lowest = run.row(f"one file, {FAR_MS} ms away, tcp_wmem {name}", [machine], names,
+                         f"{FETCH} {names[0]} -o files/f0", ("curl, 4 at once", four))
+        (machine.shared / "f0").unlink()
+        run.notes.append(f"{FAR_MS} ms away, with {name}: the worst round has a ratio of "
+                         f"{lowest:.2f}, and the peak memory is {peak_of(machine, names[0])}.")
 
 
 def disk(run: Run) -> None:
