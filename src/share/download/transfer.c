@@ -14,7 +14,7 @@
 #define LINE_STEP_MS 15 /* how often step() runs in a line, as it measures round trips */
 #define FAR_MS       3  /* with a shorter round trip to a machine, one connection fills the link */
 /* A replaced request is read for WAKE_MS after each REST_MS: S3 closes an idle one after 20 s. */
-#define REST_MS    5000
+#define REST_MS    10000
 #define WAKE_MS    200
 #define CATCH_UP_S 3 /* if it needs no longer to catch up, it goes on in place of a new request */
 
@@ -172,6 +172,7 @@ static void end_ranges(struct transfer *t)
 	ranges_free(t->ranges);
 	t->ranges = NULL;
 	t->is_replaced = t->is_considered = false;
+	peer_request_lock_buffer(t->request, false);
 	bool is_alive = peer_request_is_running(t->request) && t->request->is_paused;
 	t->request->is_resting = !is_alive || t->behind > CATCH_UP_S * t->width->single_rate;
 	if (!t->request->is_resting)
@@ -191,8 +192,10 @@ static bool run_ranges(struct transfer *t)
 	for (size_t len; (len = ranges_next(t->ranges, &data, clock_ms())) > 0;) {
 		if (!t->url)
 			peer_request_fini(t->request);
-		if (!t->is_replaced)
+		if (!t->is_replaced) {
 			t->replaced_ms = clock_ms();
+			peer_request_lock_buffer(t->request, true);
+		}
 		t->is_replaced = true;
 		t->behind += len;
 		if (!goes_on(t, verify_add(t->verify, data, len)))

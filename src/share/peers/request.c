@@ -17,6 +17,11 @@
 #define LIMITED_RATE 200 /* bytes per second from a provider that shares its limit among many */
 #define URL_MAX      (ADDR_TEXT_MAX + IP_TEXT_MAX + 160)
 
+#ifndef SO_BUF_LOCK /* headers before Linux 5.15; setsockopt() then fails */
+#define SO_BUF_LOCK      (-1)
+#define SOCK_RCVBUF_LOCK 0
+#endif
+
 #define SET(r, option, value) (curl_easy_setopt((r)->curl, option, value) == CURLE_OK)
 
 const char peer_request_too_large[] = "reports a larger file size than the list has";
@@ -351,6 +356,36 @@ struct peer_rtt peer_pool_rtt(const struct peer_pool *pool)
 	(void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len);
 	return (struct peer_rtt){info.tcpi_min_rtt == UINT32_MAX ? 0 : info.tcpi_min_rtt / 1000,
 		info.tcpi_rcv_rtt / 1000};
+}
+
+/* Returns the socket of a request that is being read, or -1. */
+static int find_socket(const struct peer_request *r)
+{
+	fd_set sets[3] = {0};
+	long port = 0;
+	int fd = -1;
+
+	curl_easy_getinfo(r->curl, CURLINFO_LOCAL_PORT, &port);
+	curl_multi_fdset(r->pool->multi, &sets[0], &sets[1], &sets[2], &fd);
+	for (; fd >= 0; fd--) {
+		struct sockaddr_in6 own = {0}; /* IPv4 has its port in the same place */
+		socklen_t len = sizeof(own);
+		if (FD_ISSET(fd, &sets[0]) && getsockname(fd, (struct sockaddr *)&own, &len) == 0 &&
+			ntohs(own.sin6_port) == port)
+			break;
+	}
+	return fd;
+}
+
+void peer_request_lock_buffer(struct peer_request *r, bool is_locked)
+{
+	int locks = is_locked ? SOCK_RCVBUF_LOCK : 0;
+
+	if (!peer_request_is_running(r))
+		return;
+	if (is_locked)
+		r->locked_fd = find_socket(r) + 1;
+	(void)setsockopt(r->locked_fd - 1, SOL_SOCKET, SO_BUF_LOCK, &locks, sizeof(locks));
 }
 
 void peer_pool_fini(struct peer_pool *pool)

@@ -103,6 +103,7 @@ struct peer_request {
 	struct link link;
 	struct curl_slist *headers;
 	bool needs_admission;
+	int locked_fd;                 /* plus 1; 0: its receive buffer is not locked */
 	uint64_t at;                   /* the offset in the file of the body's next byte */
 	uint64_t waited_ms, got_bytes; /* the current measurement of its speed */
 };
@@ -130,6 +131,11 @@ uint64_t peer_request_length(const struct peer_request *r);
 
 /* The time from sending the request to the first byte of its response. */
 uint64_t peer_request_trip_ms(const struct peer_request *r);
+
+/* Keeps the kernel from enlarging the request's receive buffer, or lets it again. A resting request
+ * that is read now and then would get the largest buffer, and load that much in vain each time. It
+ * needs Linux 5.15. */
+void peer_request_lock_buffer(struct peer_request *r, bool is_locked);
 
 /* Classifies why a request that has ended did not deliver the file. The kind is PEER_ERR_NONE if it
  * has a flaw. */

@@ -9,6 +9,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/download/test_pieces.c \
 	tests/unit/share/download/test_sha256_lanes.c \
 	tests/unit/share/peers/test_ratelimit.c \
+	tests/unit/share/peers/test_request.c \
 	tests/unit/share/download/test_verify.c \
 	tests/unit/share/download/test_width.c \
 	tests/unit/share/peers/test_pace.c \
@@ -65,7 +66,7 @@ tests_unit_share_download_test_transfer_LDADD = $(share_test_ldadd)
 tests_unit_share_download_test_transfer_LDFLAGS = $(AM_LDFLAGS) -no-install \
 	-Wl,--wrap=peer_request_start,--wrap=peer_request_fini,--wrap=peer_request_status \
 	-Wl,--wrap=peer_request_length,--wrap=peer_request_trip_ms \
-	-Wl,--wrap=peer_pool_run,--wrap=peer_pool_rtt
+	-Wl,--wrap=peer_pool_run,--wrap=peer_pool_rtt,--wrap=peer_request_lock_buffer
 
 check_PROGRAMS += tests/unit/share/test_config
 tests_unit_share_test_config_SOURCES = $(unit_main) tests/unit/share/test_config.c

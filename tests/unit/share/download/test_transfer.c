@@ -27,7 +27,7 @@ struct call {
 	uint64_t window; /* bytes in the next round trip */
 	unsigned trips;  /* until the response begins */
 	uint64_t sent_ms;
-	bool is_first;
+	bool is_first, is_locked;
 };
 
 static struct server {
@@ -68,6 +68,7 @@ void __wrap_peer_request_fini(struct peer_request *r);
 long __wrap_peer_request_status(const struct peer_request *r);
 uint64_t __wrap_peer_request_length(const struct peer_request *r);
 uint64_t __wrap_peer_request_trip_ms(const struct peer_request *r);
+void __wrap_peer_request_lock_buffer(struct peer_request *r, bool is_locked);
 struct peer_rtt __wrap_peer_pool_rtt(const struct peer_pool *pool);
 void __wrap_peer_pool_run(struct peer_pool *pool, int wait_ms);
 
@@ -115,6 +116,12 @@ uint64_t __wrap_peer_request_trip_ms(const struct peer_request *r)
 	return TRIP_MS;
 }
 
+void __wrap_peer_request_lock_buffer(struct peer_request *r, bool is_locked)
+{
+	if (peer_request_is_running(r))
+		call_of(r)->is_locked = is_locked;
+}
+
 struct peer_rtt __wrap_peer_pool_rtt(const struct peer_pool *pool)
 {
 	(void)pool;
@@ -138,6 +145,9 @@ static void send_body(struct call *c, uint64_t share)
 	uint64_t step = most - rng_below(&server.rng, (uint32_t)(most / 4 + 1));
 	size_t len = (size_t)MIN(step, c->end - c->at);
 
+	/* The first request's buffer is locked while ranges bring the file, and only then. */
+	const struct transfer *t = r->ask.arg;
+	assert_int_equal(c->is_locked, c->is_first && t->is_replaced);
 	r->head = (struct head){.has_range = true, .first = r->ask.first, .total = server.size};
 	r->is_accepted = !r->ask.hop || r->ask.size != 0;
 	r->total = server.size;
