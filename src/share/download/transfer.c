@@ -13,8 +13,9 @@
 
 #define LINE_STEP_MS 15 /* how often step() runs in a line, as it measures round trips */
 #define FAR_MS       3  /* with a shorter round trip to a machine, one connection fills the link */
-/* A replaced request is read for WAKE_MS after each REST_MS: S3 closes an idle one after 20 s. */
-#define REST_MS    10000
+/* A replaced request is read for WAKE_MS after each REST_MS. S3 closes an idle one after 20 s, and
+ * an nginx that is set up by common hardening guides after 10 s. */
+#define REST_MS    5000
 #define WAKE_MS    200
 #define CATCH_UP_S 3 /* if it needs no longer to catch up, it goes on in place of a new request */
 

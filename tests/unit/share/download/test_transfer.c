@@ -316,7 +316,7 @@ static void the_fallback_outlasts_a_server_that_closes_idle_connections(void **s
 	(void)state;
 	for (int delays = 0; delays <= 1; delays++) {
 		serve(512);
-		server.idle_ms = 20000;
+		server.idle_ms = delays ? 20000 : 10000;
 		server.quota_at = SIZE * 3 / 4;
 		server.delays = delays;
 		assert_true(load(FROM_URL));
