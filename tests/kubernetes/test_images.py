@@ -14,7 +14,7 @@ LAYERS = 12
 
 
 class ImagesTest(cluster.ClusterTest):
-    without_chart = ("test_3_a_closed_port_delays_little",)
+    without_chart = ("test_4_a_closed_port_delays_little",)
 
     def test_1_twelve_layers_take_one_copy(self):
         """The last layers are queued for much longer than a download may stall."""
@@ -49,6 +49,22 @@ class ImagesTest(cluster.ClusterTest):
         figure(f"an image volume on four nodes: {copies:.2f} copies")
         self.assertTrue(1 <= copies <= MOST_COPIES, copies)
 
+    def test_3_the_first_retry_gets_an_image_from_a_slow_node_without_the_registry(self):
+        image = self.registry.new_image(8 * MB, 2 * MB, 2 * MB)
+        self.run_on(image.name, ["node1"])
+        self.await_announced([image.digest, *image.layers], ["node1"])
+        self.registry.refuse()
+        tc = "node1", "tc", "qdisc"
+        self.bed.run(*tc, "add", "dev", "eth0", "root", "tbf", "rate", "4mbit", "burst", "128k",
+                     "latency", "50ms")
+        self.addCleanup(self.bed.run, *tc, "delete", "dev", "eth0", "root")
+        pod, = self.run_on(image.pinned, ["node5"])
+        failed = sum(event["count"] for event in self.get(
+            "events", f"--field-selector=involvedObject.name={name_of(pod)},reason=Failed")
+            if event["message"].startswith("Failed to pull"))
+        figure(f"a slow node and no registry: {failed} failed pulls")
+        self.assertLessEqual(failed, 1)
+
     def longest_pull(self, nodes):
         """The seconds that the kubelets report for a new image."""
         image = self.registry.new_image(*[MB] * LAYERS)
@@ -60,7 +76,7 @@ class ImagesTest(cluster.ClusterTest):
         return max(60 * int(minutes or 0) + float(number) / (1000 if milli else 1)
                    for minutes, number, milli in times)
 
-    def test_3_a_closed_port_delays_little(self):
+    def test_4_a_closed_port_delays_little(self):
         """This comes last, because the nodes then avoid each other for a while."""
         nodes = [*NODES, "node6", "node7", "node8"]
         self.add_nodes(*nodes[len(NODES):])
