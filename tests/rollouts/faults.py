@@ -205,7 +205,7 @@ def web_trouble(rollout, _, rng):
 
 def _leave_room(machine, room):
     with contextlib.suppress(OSError):  # it has grown by more than that meanwhile
-        machine.resize_disk(shutil.disk_usage(machine.disk).used + room)
+        machine.resize_disk(max(shutil.disk_usage(machine.disk).used + room, 1))  # 0: no limit
     yield
     machine.resize_disk(DISK_BYTES)
 
