@@ -276,6 +276,20 @@ class Fetch(lab.FolderTest):
         self.is_here("a")
         self.assertGreater(len(one.gets()), 3)
 
+    def test_a_provider_with_a_flaw_does_not_keep_a_fetch_from_its_url(self):
+        fetches = []
+        for kind in (kind for kind, say in FLAWS if say != "stopped"):
+            bad = self.offer(kind, seeded.data(SMALL))
+            web = provider.Provider(bad.data)
+            self.addCleanup(web.end)
+            url = f"http://{web.address}:{web.port}/sha256/{bad.hash}?hop=1"
+            fetches.append((bad, self.start(bad.hash, "--from", url)))
+        for bad, run in [(bad, self.finish(process)) for bad, process in fetches]:
+            with self.subTest(type(bad).__name__):
+                self.assertEqual(run.returncode, 0, run.stderr)
+                self.assertTrue(bad.gets())
+                self.is_here(bad.hash, bad.data)
+
     def test_flaws(self):
         """Alone, a provider with a flaw leads to an error. With a good one beside it, the file
         comes, though the bad one is asked first."""

@@ -167,7 +167,7 @@ static enum download_end use_sources(struct download *d)
 		return DOWNLOAD_GOES_ON;
 	case SOURCES_NO_DIRECTORY: return give_up(d, DOWNLOAD_NO_DIRECTORY);
 	case SOURCES_NOBODY: return give_up(d, DOWNLOAD_NO_PROVIDER);
-	case SOURCES_NO_ROOM: return DOWNLOAD_NO_ROOM;
+	case SOURCES_NO_ROOM: return give_up(d, DOWNLOAD_NO_ROOM);
 	default: return give_up(d, DOWNLOAD_UNDELIVERED);
 	}
 }
