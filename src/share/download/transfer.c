@@ -17,6 +17,7 @@
  * an nginx that is set up by common hardening guides after 10 s. */
 #define REST_MS    5000
 #define WAKE_MS    200
+#define WAKE_BYTES ((uint64_t)1 << 20) /* for a slow request; its server can then write again */
 #define CATCH_UP_S 3 /* if it needs no longer to catch up, it goes on in place of a new request */
 
 /* Writes the error message into t->text, after the provider's name. Returns false. */
@@ -104,6 +105,8 @@ static enum peer_take take_bytes(void *arg, const void *data, size_t len)
 		t->total = t->url->total;
 	size_t skipped = (size_t)MIN(len - done, t->behind);
 	t->behind -= skipped;
+	t->to_read -= MIN(t->to_read, len);
+	t->request->is_resting |= t->is_replaced && t->to_read == 0;
 	done += skipped;
 	while (done < len) {
 		if (t->block_len == PEER_BUFFER && !flush(t))
@@ -194,7 +197,8 @@ static bool run_ranges(struct transfer *t)
 		if (!t->url)
 			peer_request_fini(t->request);
 		if (!t->is_replaced) {
-			t->replaced_ms = clock_ms();
+			t->woken_ms = clock_ms();
+			t->to_read = 0;
 			peer_request_lock_buffer(t->request, true);
 		}
 		t->is_replaced = true;
@@ -205,7 +209,11 @@ static bool run_ranges(struct transfer *t)
 	bool are_enough = ranges_advance(t->ranges, !t->is_replaced, clock_ms());
 	if (!t->is_replaced || t->verify->size == t->total)
 		return true;
-	t->request->is_resting = (clock_ms() - t->replaced_ms) % (REST_MS + WAKE_MS) < REST_MS;
+	if (clock_ms() >= t->woken_ms + REST_MS) {
+		t->woken_ms = clock_ms();
+		t->to_read = MAX(WAKE_BYTES, t->width->single_rate * WAKE_MS / 1000);
+	}
+	t->request->is_resting = t->to_read == 0 || clock_ms() >= t->woken_ms + WAKE_MS;
 	if (!are_enough)
 		end_ranges(t);
 	return true;

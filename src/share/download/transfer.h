@@ -58,7 +58,8 @@ struct transfer {
 	bool is_considered;    /* whether to use ranges */
 	struct ranges *ranges; /* NULL: it keeps to one connection */
 	bool is_replaced;      /* they have taken the place of `request` */
-	uint64_t replaced_ms;
+	uint64_t woken_ms;     /* when `request` last stopped resting, or was replaced */
+	uint64_t to_read;      /* at most, until it rests again */
 	uint64_t behind; /* bytes that they have brought, and the first request has yet to skip */
 	uint8_t *block;  /* bytes that are not in the file yet */
 	size_t block_len;

@@ -35,6 +35,7 @@ static struct server {
 	uint64_t size;
 	uint64_t each, link;    /* bytes in a round trip: on a connection, and on all together */
 	uint64_t cold;          /* on a new connection; it doubles with each round trip */
+	uint64_t buffered;      /* to a request that has rested */
 	uint64_t idle_ms;       /* it closes a connection that is not read for so long */
 	uint64_t quota_at;      /* after a request from beyond this offset it refuses all */
 	uint64_t ranges_at;     /* from beyond this one it serves only the whole rest */
@@ -139,7 +140,7 @@ static void end_call(struct call *c, CURLcode result)
 static void send_body(struct call *c, uint64_t share)
 {
 	struct peer_request *r = c->request;
-	uint64_t most = MIN(c->window, share);
+	uint64_t most = MAX(MIN(c->window, share), c->is_locked ? server.buffered : 0);
 	/* Uneven steps, so that a request does not always arrive exactly at the start of a range.
 	 */
 	uint64_t step = most - rng_below(&server.rng, (uint32_t)(most / 4 + 1));
@@ -325,6 +326,15 @@ static void the_fallback_outlasts_a_server_that_closes_idle_connections(void **s
 	}
 }
 
+static void the_fallback_does_not_empty_large_buffers(void **state)
+{
+	(void)state;
+	serve(4096);
+	server.buffered = 512 << 10;
+	assert_true(load(FROM_URL));
+	assert_in_range(server.sent - SIZE, 1 << 20, 2 << 20);
+}
+
 static void only_a_share_with_the_whole_file_gets_all_connections_at_once(void **state)
 {
 	(void)state;
@@ -351,6 +361,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_first_request_goes_on_after_a_probe_that_fails),
 		cmocka_unit_test(a_new_request_saves_the_first_from_catching_up),
 		cmocka_unit_test(the_fallback_outlasts_a_server_that_closes_idle_connections),
+		cmocka_unit_test(the_fallback_does_not_empty_large_buffers),
 		cmocka_unit_test(only_a_share_with_the_whole_file_gets_all_connections_at_once),
 	};
 
