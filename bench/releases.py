@@ -8,6 +8,7 @@ It needs root. Two machines, each a network namespace, share their folders.
 
 again   the bytes that a second dht index, and a second fetch, read of a folder of 8 files
 shard   the bytes sent for a new version in a new folder, with 1 of 8 shards changed
+insert  the bytes sent for a large file with a few bytes more at its start, beside rsync
 many    CPU time and memory for many small files, beside a tenth as many; they are in tmpfs
 tree    a real tree, by default this Python's library, beside rsync; it is in tmpfs
 """
@@ -33,6 +34,10 @@ AGAIN = """Two machines, each a network namespace, share a folder of {size:g} GB
 The command has run before, and nothing has changed since."""
 SHARD = """The second machine has the first version in another shared folder. Sent bytes include
 all headers."""
+INSERT = """The second machine has the old version, which is random data, and updates it with
+`rsync -a` from a daemon, or with `dht fetch --list`. The bytes are counted at the network
+interfaces, with all headers."""
+INSERT_FILE_BYTES, INSERTED_BYTES = 200_000_000, 300
 MANY = """`dht fetch --list --delete` of {count:,} files of 500 bytes, in tmpfs. The figures are
 those of the fetch alone, from one run. The ratios are to the same with {few:,} files."""
 TREE = """{count:,} files of an installed tree, {size:,.0f} MB, in tmpfs, with no limit on the link:
@@ -109,6 +114,38 @@ def shard(bed: Bench, _: argparse.Namespace) -> None:
                  SHARD)
 
 
+def start_rsync_daemon(origin: Host) -> None:
+    (origin.home / "rsyncd.conf").write_text(
+        f"uid = 0\ngid = 0\nreverse lookup = no\n[files]\npath = {origin.shared}\n")
+    origin.spawn("rsync", "--daemon", "--no-detach", "--config=rsyncd.conf")
+
+
+def insert(bed: Bench, _: argparse.Namespace) -> None:
+    origin, other = machines = bed.machines(2)
+    start_rsync_daemon(origin)
+    old = os.urandom(INSERT_FILE_BYTES)
+    for version, data in (("1", old), ("2", os.urandom(INSERTED_BYTES) + old)):
+        (origin.shared / version).mkdir()
+        (origin.shared / version / "large").write_bytes(data)
+    names = {one: run(origin, "dht", "index", f"files/{one}").output for one in "12"}
+    bed.share(machines)
+    fetch(other, names["1"], "files/dht")
+    run(other, "cp", "-a", "files/dht", "copy")
+    commands = {"rsync": ["rsync", "-a", f"{origin.ip}::files/2/large", "copy/"],
+                "dht": ["dht-share", "fetch", "--list", names["2"], "-o", "files/dht",
+                        "--wait", "10m"]}
+    rows = []
+    for title, command in commands.items():
+        before = [machine.bytes_sent() for machine in machines]
+        run(other, *command)
+        rows.append((title, *(f"{(machine.bytes_sent() - start) / 1000:,.0f}"
+                              for machine, start in zip(machines, before))))
+    for folder in ("copy", "files/dht"):
+        run(other, "cmp", origin.shared / "2/large", f"{folder}/large")
+    results.show([f"{INSERTED_BYTES} bytes more at the start of {INSERT_FILE_BYTES / 1e6:g} MB",
+                  "the origin sends, kB", "the receiver sends, kB"], rows, INSERT)
+
+
 def costs(origin: Host, other: Host, count: int) -> dict[str, list[Cost]]:
     """A first fetch, an update of every file, and a fetch with nothing to do."""
     names = []
@@ -177,9 +214,7 @@ def serve_tree(origin: Host, source: pathlib.Path) -> list[pathlib.Path]:
     files = sorted(path for path in second.rglob("*") if path.is_file() and not path.is_symlink())
     for path in files[::100]:
         path.write_bytes(path.read_bytes() + b"\n")
-    (origin.home / "rsyncd.conf").write_text(
-        f"uid = 0\ngid = 0\nreverse lookup = no\n[files]\npath = {origin.shared}\n")
-    origin.spawn("rsync", "--daemon", "--no-detach", "--config=rsyncd.conf")
+    start_rsync_daemon(origin)
     return files
 
 
@@ -209,7 +244,7 @@ def tree(bed: Bench, args: argparse.Namespace) -> None:
                              size=sum(path.stat().st_size for path in files) / 1e6))
 
 
-CASES = {"again": again, "shard": shard, "many": many, "tree": tree}
+CASES = {"again": again, "shard": shard, "insert": insert, "many": many, "tree": tree}
 
 
 def main() -> None:

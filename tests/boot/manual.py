@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The commands that README.md and the manual pages show, with the output that they show for them.
+"""The commands that the documents show, with the output that they show for them.
 
-In a page they are in what .Dl and .Bd -literal display. There each has a prompt before it: "$ " for
-anybody, "# " for root. In README.md they are in the blocks of code, which have the prompt "$ " or
-are scripts for root, and in the sentences: code there that has a space is a command for root.
+In a manual page they are in what .Dl and .Bd -literal display. There each has a prompt before it:
+"$ " for anybody, "# " for root. In Markdown they are in the indented blocks, which have the same
+prompts or are scripts for root, and in the sentences: code there that has a space is a command for
+root. A block in fences is a file.
 """
 import dataclasses
 import pathlib
@@ -11,6 +12,7 @@ import re
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PROMPTS = ("# ", "$ ")
+MARKDOWN = ("README.md", "doc/install.md")
 PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 
 # test_readme.py and test_manual.py type the commands of all sections but these: (document, section)
@@ -91,15 +93,16 @@ def _goes_on(typed):
     return typed.endswith(("|", "\\", "&&")) or (end and not typed.endswith("\n" + end.group(1)))
 
 
-def _readme():
-    """The blocks of README.md: in fences, indented, and in sentences."""
-    text = (SOURCE / "README.md").read_text()
+def _markdown(document):
+    """The blocks of a Markdown file: in fences, indented, and in sentences."""
+    text = (SOURCE / document).read_text()
     for match in re.finditer(r"^```\w*\n((?:.*\n)+?)```$|((?:^ {4}.*\n)+)|`(\w[^\s`]* [^`\n]+)`",
                              text, re.M):
         before = text[:match.start()]
-        block = match[1] or match[3] or re.sub(r"^ {4}", "", match[2], flags=re.M)
-        yield Block("README.md", before.count("\n") + 1, re.findall(r"^#+ (.*)", before, re.M)[-1],
-                    block, not block.startswith("$ "))
+        fenced, indented, inline = match.groups()
+        block = fenced or inline or re.sub(r"^ {4}", "", indented, flags=re.M)
+        yield Block(document, before.count("\n") + 1, re.findall(r"^#+ (.*)", before, re.M)[-1],
+                    block, not fenced and not block.startswith(PROMPTS))
 
 
 def _page(path):
@@ -115,7 +118,7 @@ def _page(path):
 def blocks(document=None):
     """The blocks of all documents, or those of one. dht-cluster(7) is the first page, because
     it sets up the cluster that the others use."""
-    found = list(_readme())
+    found = [block for name in MARKDOWN for block in _markdown(name)]
     for path in sorted(SOURCE.glob(PAGES), key=lambda page: (page.stem != "dht-cluster", page)):
         found += _page(path)
     return [block for block in found if document in (None, block.document)]

@@ -4,8 +4,8 @@
     packages.py SUITE:PURPOSE FOLDER [COMMAND…]
 
 FOLDER/dht is a clean copy of the tree; the packages are put into FOLDER. The purpose is "build", or
-"cross" for another architecture (debian.py). It types README.md's command. With a COMMAND it runs
-that instead, in FOLDER/dht.
+"cross" for another architecture (debian.py). It types the command of doc/install.md.
+With a COMMAND it runs that instead, in FOLDER/dht.
 
 The root has only what debian/control asks for, and no network.
 """
@@ -20,9 +20,9 @@ SECONDS = 3600  # for the build, as the machine may be busy
 
 
 def build_line(purpose):
-    """README.md's command that builds the packages."""
-    text, = (command.text for block in manual.blocks("README.md") for command in block.commands()
-             if "dpkg-buildpackage" in command.text)
+    """The command of doc/install.md that builds the packages."""
+    text, = (command.text for block in manual.blocks("doc/install.md")
+             for command in block.commands() if "dpkg-buildpackage" in command.text)
     return ["sh", "-c", f"{text} --host-arch={debian.FOREIGN}" if purpose == "cross" else text]
 
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Three servers that stay and five machines that come and go, each set up with README's one
+"""Three servers that stay and five machines that come and go, each set up with one documented
 command. The five have only the client and dht-share. In the end no first server is left either.
 
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
@@ -28,9 +28,10 @@ WantedBy=multi-user.target
 WATCH = "while sleep 0.2; do dhtctl status >/run/status || cat /run/status >>/run/unhealthy; done"
 
 
-def readme(part):
-    command, = (command.text for block in manual.blocks("README.md") for command in block.commands()
-                if part in command.text and "--share" in command.text)
+def documented(part):
+    """The first command with this part in README.md, or else in the manual."""
+    command = next(command.text for block in manual.blocks() for command in block.commands()
+                   if part in command.text and "--share" in command.text)
     return command.removesuffix(" --follow llama@KEY")
 
 
@@ -58,7 +59,7 @@ class Fleet(unittest.TestCase):
         return hosts
 
     def type(self, host, part, token=""):
-        return host.type("sh", "-c", readme(part).replace("TOKEN", token), seconds=lab.PATIENCE)
+        return host.type("sh", "-c", documented(part).replace("TOKEN", token), seconds=lab.PATIENCE)
 
     def token_of(self, *more):
         return self.servers[0].type("dhtctl", "token", *more).stdout.strip()
@@ -110,7 +111,7 @@ class Fleet(unittest.TestCase):
         """One is set up while it boots, and one in its image."""
         days.at_once(self.vanish, self.members)
         Fleet.members = booting, baked, *others = self.machines(range(31, 36), member_debs())
-        command = readme("dht join").replace("TOKEN", self.token)
+        command = documented("dht join").replace("TOKEN", self.token)
         booting.system.put(FIRST_BOOT.format(command), "/etc/systemd/system/first.service")
         booting.type("systemctl", "enable", "first")
         baked.type("systemctl", "disable", "dht-share")

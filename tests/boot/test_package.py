@@ -65,7 +65,7 @@ def commands(document, section):
             for command in block.commands()]
 
 
-INSTALL, = (text for text in commands("README.md", "Install") if text.startswith("tar "))
+INSTALL, = (text for text in commands("doc/install.md", "The archive") if text.startswith("tar "))
 
 
 class Host(days.Host):

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A new user follows README.md, on three fresh Debians and a fourth that is no server: the
-directory, and encrypted releases. The commands are typed as they stand there, and none may print a
-warning.
+"""A new user follows README.md on three fresh Debians: a cluster from its dht.conf, and then a good
+and a bad release on the same machines. A fourth machine, which is no server, gets dht as
+doc/install.md says. The commands are typed as they stand there. They must print what is shown, and
+no other warning.
 
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
 """
@@ -14,17 +15,20 @@ import lab
 import manual
 import terminal
 import test_boot
+import test_tutorial
 
 FOLDER, CURRENT = "/srv/models/next", "/srv/models/llama/current"
 FILES = {"weights": bytes(range(256)) * 20000, "config.json": b"{}\n", "tokens/words": b"a b c\n"}
 SUM = hashlib.sha256(FILES["weights"]).hexdigest()
+CONF, = (block.text for block in manual.blocks("README.md") if not block.commands())
+SHOWN_WARNING = "warning: machines that joined earlier"
 
 # The start of commands that are not typed here → what runs them instead.
 ELSEWHERE = {
     "apt-get update": "nothing: these machines reach no mirror, and have the libraries",
     "DEB_BUILD_OPTIONS=": "packages.py, in ./check debian11 and debian13",
     "./package": "./check package",
-    "tar -xf": "test_package.py, which also types the first release",
+    "tar -xf": "test_package.py, which also types the first release, without a dht.conf",
     "dnf install": "nothing, as Debian has no use for dnf: test_package.py runs rpm",
     "./check": "CI, and ./check boot runs this test",
     "./demo": "./check demo",
@@ -42,94 +46,157 @@ class Readme(unittest.TestCase):
         days.at_once(days.Host.boot, cls.hosts)
         *cls.servers, cls.member = cls.hosts
         cls.first = cls.servers[0]
-        cls.left = [command for block in manual.blocks("README.md") for command in block.commands()
-                    if ("README.md", block.section) not in manual.OTHER_TESTS]
+        cls.followers = cls.servers[1:]
+        cls.left = [command for name in manual.MARKDOWN for block in manual.blocks(name)
+                    if (name, block.section) not in manual.OTHER_TESTS
+                    for command in block.commands()]
+        cls.values = {}  # README's placeholder → what it stands for
 
     def take(self, part):
-        """README's first command with this part that was not taken yet."""
+        """The first command with this part that was not taken yet."""
         command = next(command for command in self.left if part in command.text)
         self.left.remove(command)
         return command
 
-    def type(self, host, text, root=True):
+    def filled_in(self, text):
+        for placeholder, value in self.values.items():
+            text = text.replace(placeholder, value)
+        return text
+
+    def type(self, host, text, root=True, status=0):
         with terminal.Terminal(host.system, root) as shell:
-            status, printed = shell.type(text, seconds=2 * lab.PATIENCE)
-        self.assertEqual(status, 0, f"{host.address}: {text}\n{printed}")
-        self.assertNotRegex(printed, "(?i)warning|passes nothing on", text)
+            got, printed = shell.type(self.filled_in(text), seconds=4 * lab.PATIENCE)
+        self.assertEqual(got, status, f"{host.address}: {text}\n{printed}")
+        self.assertNotRegex(printed.replace(SHOWN_WARNING, ""), "(?i)warning|passes nothing on",
+                            text)
         return printed
 
-    def test_1_install(self):
+    def check_output(self, command, printed):
+        self.assertTrue(test_tutorial.matches(map(self.filled_in, command.shown), printed),
+                        f"{command.text}\n{printed}")
+
+    def type_and_compare(self, command, *hosts):
+        for host in hosts:
+            self.check_output(command, self.type(host, command.text, command.root))
+
+    def wait_for_cluster(self):
+        for host in self.servers:
+            self.type(host, f"dhtctl wait --healthy --members 3 -t {lab.PATIENCE}s")
+
+    def wait_for_followers(self):
+        self.first.until("dht", "progress", self.values["llama@KEY"], "--expect", "2", "--once",
+                         seconds=lab.PATIENCE)
+
+    def wait_until_stopped(self, host):
+        lab.wait_for(lambda: host.system.show("dht", "ActiveState") == {"ActiveState": "inactive"},
+                     "the end of the server")
+
+    def check_release(self, hosts, files):
+        for host in hosts:
+            top = host.system.path(CURRENT)
+            self.assertEqual({str(path.relative_to(top)): path.read_bytes()
+                              for path in top.rglob("*") if path.is_file()}, files)
+
+    def test_01_install(self):
+        text = self.take("build-package").text
+
+        def install(host):
+            terminal.make_user(host.system)
+            for path in test_boot.debs("dht-share"):
+                host.system.put(path, f"/root/build-package/{path.name}")
+            self.type(host, text)
+            self.assertIn("127.0.0.1:8470", self.type(host, "dht ping", root=False))
+        days.at_once(install, self.servers)
+
+    def test_02_the_configuration_file(self):
+        self.type_and_compare(self.take("keygen"), self.first)
+        key = self.first.type("cat", "/root/cluster.key").stdout
+        for host in self.followers:
+            host.system.put(key, "/root/cluster.key", mode=0o600)
+        for host in self.servers:
+            host.system.put(CONF, "/root/dht.conf")
+        self.type_and_compare(self.take("install -m"), *self.servers)
+        self.type_and_compare(self.take("systemctl restart"), *self.servers)
+        self.assertEqual(self.first.system.show("dht", "Type", "WatchdogUSec"),
+                         {"Type": "notify", "WatchdogUSec": "10s"})
+        self.wait_for_cluster()
+
+    def test_03_put_and_get(self):
+        self.type_and_compare(self.take("dht put"), self.first)
+        self.type_and_compare(self.take("dht get"), self.servers[1])
+
+    def test_04_administration(self):
+        """The server is stopped twice: by dhtctl, and by EXIT with the file's password."""
+        self.assertIn("healthy", self.type(self.first, self.take("dhtctl status").text))
+        peers = self.type(self.first, self.take("dhtctl peers").text)
+        for host in self.servers[1:]:
+            self.assertIn(host.address, peers)
+        self.assertRegex(self.type(self.first, self.take("dhtctl stats").text), r"announce +1\b")
+        self.first.system.put(re.search(r'password = "(.*?)"', CONF)[1], "/root/word", mode=0o600)
+        start = self.take("systemctl start")
+        for stop in (self.take("dhtctl shutdown").text, "dht exit --password-file word"):
+            self.type(self.first, stop)
+            self.wait_until_stopped(self.first)
+            self.type_and_compare(start, self.first)
+        self.wait_for_cluster()
+
+    def test_05_a_first_release(self):
+        for name, data in FILES.items():
+            self.first.system.put(data, f"{FOLDER}/{name}")
+        for part, placeholder, pattern in (("dhtctl init", "TOKEN", r"echo (\S+)"),
+                                           ("dht publish", "llama@KEY", r"llama@\w+")):
+            command = self.take(part)
+            printed = self.type(self.first, command.text)
+            self.values[placeholder], = set(re.findall(pattern, printed))
+            self.check_output(command, printed)
+        self.type_and_compare(self.take("dhtctl join"), *self.followers)
+        self.wait_for_followers()
+        self.type_and_compare(self.take("dht progress"), self.followers[-1])
+        self.check_release(self.followers, FILES)
+
+    def test_06_a_bad_release_stops(self):
+        def link_times():
+            return [host.type("stat", "-c", "%z", CURRENT).stdout for host in self.followers]
+
+        self.type_and_compare(self.take("dht follow"), *self.followers)
+        self.wait_for_followers()
+        before = link_times()
+        self.type_and_compare(self.take("rm "), self.first)
+        publish = self.take("--batch")
+        printed = self.type(self.first, publish.text, status=7)
+        canary, = (host for host, old, new in zip(self.followers, before, link_times())
+                   if old != new)
+        # Either follower may be the canary. In README it is the first one.
+        self.check_output(publish, printed.replace(canary.address, self.followers[0].address))
+        self.check_release(self.followers, FILES)
+
+    def test_07_a_machine_that_is_no_server(self):
         """The copies are made as scp would, from the folder above the tree."""
         *patterns, target = self.take("scp ").text.split()[1:]
         paths = [path for pattern in patterns for path in test_boot.debs("dht-share")
                  if path.match(pattern.removeprefix("../"))]
         self.assertEqual(len(paths), len(patterns))
-        text = self.take("/tmp/dht_").text
-
-        def install(host):
-            terminal.make_user(host.system)
-            for path in paths:
-                host.system.put(path, f"{target.split(':')[1]}/{path.name}")
-            self.type(host, text if host in self.servers else re.sub(r"\S+/dht_\S+", "", text))
-        days.at_once(install, self.hosts)
-
-    def test_2_the_directory(self):
-        """Twice, so that the server is also started after its shutdown."""
-        start, put, get, status, peers, stats, shutdown = map(self.take, (
-            "systemctl start", "dht put", "dht get", "dhtctl status", "dhtctl peers",
-            "dhtctl stats", "dhtctl shutdown"))
-        for _ in range(2):
-            self.type(self.first, start.text)
-            for command in (put, get):
-                self.assertEqual(manual.masked(self.type(self.first, command.text, command.root)),
-                                 manual.masked("\n".join(command.shown)))
-            self.assertIn("healthy", self.type(self.first, status.text))
-            self.type(self.first, peers.text)
-            self.assertRegex(self.type(self.first, stats.text), r"announce +1\b")
-            self.type(self.first, shutdown.text)
-            lab.wait_for(lambda: self.first.system.show("dht", "ActiveState") ==
-                         {"ActiveState": "inactive"}, "the end of the server")
-
-    def test_3_init_and_join(self):
-        printed = self.type(self.first, self.take("dhtctl init").text).splitlines()[-1].strip()
-        for name, data in FILES.items():
-            self.first.system.put(data, f"{FOLDER}/{name}")
-        published = self.type(self.first, self.take("dht publish").text)
-        type(self).channel, = set(re.findall(r"llama@\w+", published))
-        self.assertEqual(re.sub(r"echo \S+", "echo TOKEN", printed) + " --follow llama@KEY",
-                         self.take("dhtctl join").text)
-        for host in self.servers[1:]:
-            self.type(host, f"{printed} --follow {self.channel}")
+        terminal.make_user(self.member.system)
+        for path in paths:
+            self.member.system.put(path, f"{target.split(':')[1]}/{path.name}")
+        self.type(self.member, re.sub(r"\S+/dht_\S+", "", self.take("/tmp/dht_").text))
         token = self.first.type("dhtctl", "token", "--client").stdout.strip()
-        self.type(self.member, self.take("dht join").text.replace("TOKEN", token))
-        for host in self.servers:
-            host.type("dhtctl", "wait", "--healthy", "--members", 3, seconds=lab.PATIENCE)
+        self.type(self.member, f"echo {token} | dht join --share /srv/models --follow llama@KEY")
 
-    def test_4_releases(self):
-        follow, publish, rollback, progress = (
-            self.take(part).text.replace("llama@KEY", self.channel)
-            for part in ("dht follow", "dht publish", "--rollback", "dht progress"))
-        self.type(self.member, follow)
-
-        def all_have(files, command):
-            self.assertIn("3 machines: 3 complete", self.type(self.first, command))
-            for host in self.hosts[1:]:
-                top = host.system.path(CURRENT)
-                self.assertEqual({str(path.relative_to(top)): path.read_bytes()
-                                  for path in top.rglob("*") if path.is_file()}, files)
-
-        all_have(FILES, publish)
-        self.first.system.put(b"[]\n", f"{FOLDER}/config.json")
+    def test_08_a_repaired_release_and_a_rollback(self):
+        self.first.system.put(b"[]\n", f"{FOLDER}/config.json", mode=0o600)
         self.first.type("rm", "-r", f"{FOLDER}/tokens")
-        self.first.type("chmod", "600", f"{FOLDER}/config.json")
         self.assertIn(f"may not read {FOLDER}/config.json",
                       self.first.type("dht", "index", FOLDER).stderr)
         self.first.type("chmod", "a+rX", f"{FOLDER}/config.json")
-        all_have({"weights": FILES["weights"], "config.json": b"[]\n"}, publish)
-        all_have(FILES, rollback)
-        self.assertIn("3 machines: 3 complete", self.type(self.member, progress, False))
+        self.type(self.first, f"dht publish llama@KEY {FOLDER} --expect 3 --wait 10m")
+        self.check_release(self.hosts[1:], {"weights": FILES["weights"], "config.json": b"[]\n"})
+        self.type(self.first, self.take("--rollback").text)
+        self.check_release(self.hosts[1:], FILES)
+        self.assertIn("3 machines: 3 complete",
+                      self.type(self.member, "dht progress llama@KEY", root=False))
 
-    def test_5_it_is_encrypted(self):
+    def test_09_it_is_encrypted(self):
         """Plain HTTP gets the file from a machine's own service, and not from another's."""
         def get(address):
             run = self.member.type("sh", "-c", f"curl -sf --noproxy '*' "
@@ -139,7 +206,7 @@ class Readme(unittest.TestCase):
         for host in self.servers:
             self.assertEqual(get(host.address), hashlib.sha256().hexdigest())
 
-    def test_6_a_file_from_a_web_server(self):
+    def test_10_a_file_from_a_web_server(self):
         """Its log has the requests."""
         data = FILES["weights"][::-1]
         url, log = f"http://{self.first.address}:8000/model", "/root/web.log"
@@ -154,7 +221,7 @@ class Readme(unittest.TestCase):
             self.assertEqual(host.system.path("/srv/models/model.bin").read_bytes(), data)
         self.assertEqual(self.first.type("cat", log).stdout.count("GET /model"), 1)
 
-    def test_7_all_was_typed(self):
+    def test_11_all_was_typed(self):
         self.assertEqual({next(filter(command.text.startswith, ELSEWHERE), command.text)
                           for command in self.left}, set(ELSEWHERE))
 

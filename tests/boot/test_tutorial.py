@@ -13,7 +13,7 @@ import manual
 import terminal
 import test_boot
 
-# Tokens, dates, ages, and which of the web machines is meant, as either may go first.
+# Tokens, dates, ages, and which of the web machines is meant, as either may be the canary.
 VARIES = re.compile(r"\bdhtc?1\.\S+|\b\d{4}-\S+Z|\b\d+[ms]( \d+s)? ago|(?<=192\.0\.2\.2)[12]")
 WAITING = r"(?m)^\w+: waiting .*\n"  # said by a command that takes more than a second
 CLEAR_SCREEN = "\x1b[H\x1b[J"

@@ -265,7 +265,7 @@ def check_commands(found):
     blocks = examples.blocks()
     for block in blocks:
         if not block.commands() and any(map(COMMAND.match, block.text.splitlines())):
-            path = block.document if block.document == "README.md" else MAN / block.document
+            path = block.document if block.document in examples.MARKDOWN else MAN / block.document
             found.add(path, block.line, "no test types this: begin the block with '$ ' or '# '")
     with_commands = {(block.document, block.section) for block in blocks if block.commands()}
     for (document, name), test in examples.OTHER_TESTS.items():

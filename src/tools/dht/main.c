@@ -44,7 +44,7 @@ static const struct slip slips[] = {
 
 static const struct program program = {
 	.name = "dht",
-	.summary = "Asks dht servers who has a hash, and tells them what you have.",
+	.summary = "Finds who has a hash in a distributed hash table, and rolls out files with it.",
 	.options = session_options,
 	.commands = commands,
 	.groups = groups,
