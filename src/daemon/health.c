@@ -83,6 +83,10 @@ static void check_clock(struct daemon *d, char told[static HEALTH_FAULT_MAX])
 			"server");
 }
 
+/* Problems that a change of this server's settings can cure. */
+static const enum health_trouble by_settings[] = {HEALTH_ADDRESS, HEALTH_STORAGE, HEALTH_WEB,
+	HEALTH_NAME, HEALTH_ALONE, HEALTH_WRONG_KEY, HEALTH_REPLICAS};
+
 void daemon_check_health(struct daemon *d)
 {
 	char reasons[HEALTH_TROUBLES][HEALTH_REASON_MAX];
@@ -121,6 +125,10 @@ void daemon_check_health(struct daemon *d)
 	memcpy(facts.told[HEALTH_EDITED], d->faulty, sizeof(d->faulty));
 	memcpy(facts.told[HEALTH_UNREAD], d->unread, sizeof(d->unread));
 	daemon_restart_trouble(d, facts.told[HEALTH_RESTART]);
+	for (size_t i = 0; i < sizeof(by_settings) / sizeof(by_settings[0]); i++) {
+		daemon_amend_advice(facts.told[HEALTH_RESTART], facts.told[by_settings[i]]);
+		daemon_amend_advice(d->unread, facts.told[by_settings[i]]);
+	}
 	health_observe(&d->health, &facts);
 	if (health_wants_look(&d->health))
 		check_soon(d);

@@ -132,6 +132,25 @@ void daemon_restart_trouble(const struct daemon *d, char told[HEALTH_FAULT_MAX])
 	}
 }
 
+void daemon_amend_advice(const char *waiting, char told[HEALTH_FAULT_MAX])
+{
+	char paths[HEALTH_FAULT_MAX], problem[HEALTH_FAULT_MAX], *rest;
+	size_t words = strcspn(waiting, ":");
+
+	strcpy(paths, waiting + words);
+	const char *path = strtok_r(paths, ":, ", &rest);
+	while (path && !strstr(told, path))
+		path = strtok_r(NULL, ":, ", &rest);
+	if (!path)
+		return;
+	char *advice = strstr(told, ": set ");
+	if (advice)
+		*advice = '\0';
+	log_text_copy(problem, HEALTH_FAULT_MAX - words - strlen(path) - strlen("; : "), told);
+	size_t len = strlen(strcpy(told, problem));
+	snprintf(told + len, HEALTH_FAULT_MAX - len, "; %.*s: %s", (int)words, waiting, path);
+}
+
 static void read_files(struct daemon *d)
 {
 	struct faults f = {0};

@@ -32,4 +32,8 @@ void daemon_check_files(struct daemon *d);
 /* Writes a message that names the settings that need a restart, or "" if none does. */
 void daemon_restart_trouble(const struct daemon *d, char told[HEALTH_FAULT_MAX]);
 
+/* If the problem in `told` names a setting that has been changed on disk, it no longer advises to
+ * set it, and says what the change waits for. waiting: the message above, or d->unread. */
+void daemon_amend_advice(const char *waiting, char told[HEALTH_FAULT_MAX]);
+
 #endif

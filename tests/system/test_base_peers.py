@@ -154,6 +154,19 @@ class BarePeers(unittest.TestCase):
 
     # ---- Joining ----
 
+    def test_it_counts_as_a_member_but_not_for_the_records(self):
+        server = self.server()
+        other = self.server({"cluster": {"seeds": [server.address]}})
+        self.wait_state(server, other, "alive")
+        lab.wait_for(lambda: fleet.status(other)["health"] == "healthy", "it has joined")
+        self.joined(server)
+        other.end()
+        lab.wait_for(lambda: "1 of 2 members are alive, fewer than cluster.write_quorum" in
+                     str(fleet.status(server)["reasons"]), "the quorum is missed")
+        self.assertEqual([fleet.status(server)[key] for key in ("members", "known")], [2, 3])
+        self.assertIn("no other member can take over",
+                      lab.dhtctl("-s", server.folder / "control", "drain").stderr)
+
     def test_it_joins(self):
         server = self.server()
         bare = self.joined(server)

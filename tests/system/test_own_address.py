@@ -71,6 +71,21 @@ class OwnAddress(NetworkTest):
         self.wait_answer(client, LATER)
         self.assertEqual(self.status(server)["health"], "healthy")
 
+    def test_it_does_not_ask_for_an_address_that_is_set(self):
+        own = self.wire.place(HERE + "/24")
+        for address, problem in (
+                ("127.0.0.1", f" is 127.0.0.1, and nobody at {PEER} can be reached from there"),
+                (LATER, f" {LATER}{YET}")):
+            server = self.other_server({"listen": {"address": address}, "cluster": {
+                "seeds": [PEER], "insecure": True}}, starter=own.starter)
+            self.assertNotIn("restart", self.status(server)["reasons"][0])
+            reason = f"listen.address{problem}; settings on disk wait for a restart: listen.address"
+            right = lab.merged(server.settings, {"listen": {"address": HERE}})
+            server.conf.write_text(lab.config_text(right))
+            lab.wait_for(lambda: reason in self.status(server)["reasons"], "the edit is seen")
+            fleet.call(server, "Reload")
+            self.assertEqual(self.status(server)["reasons"][0], reason)
+
     def test_joins_when_it_comes(self):
         """A server joins the cluster when its address comes, and then reports no earlier
         trouble."""

@@ -36,6 +36,16 @@ void census_fini(struct census *c)
 	free(c->all);
 }
 
+static unsigned count_base_members(const struct view *v)
+{
+	unsigned all = v->alive;
+
+	for (size_t i = 0; i < v->slots; i++)
+		if (v->members[i].id.port != 0 && v->members[i].state == PEER_DEAD)
+			all++;
+	return all - v->known;
+}
+
 void census_take(
 	struct census *c, struct cluster *cluster, struct seal *seal, const struct now *now)
 {
@@ -45,6 +55,7 @@ void census_take(
 	c->wall_ms = now->wall_ms;
 	c->count = count < RING_SLOTS ? count : RING_SLOTS;
 	c->status = cluster_status(cluster);
+	c->base_members = count_base_members(cluster_view(cluster));
 	c->backlog = repair_backlog(cluster_repair(cluster), now, &c->backlog_with);
 	c->changes = cluster_view(cluster)->epoch + members_restarts(cluster_members(cluster));
 	c->drained = cluster_drained(cluster);
@@ -115,21 +126,22 @@ static void tell_quorum(const struct census *c, char *told)
 {
 	const struct cluster_status *s = &c->status;
 	unsigned leaving = census_leaving(c) + s->leaving;
+	unsigned alive = s->members - c->base_members;
 
-	if (s->members < s->known && s->members < c->write_quorum)
+	if (alive < s->known && alive < c->write_quorum)
 		snprintf(told, HEALTH_FAULT_MAX,
-			"%u of %u members are alive, fewer than cluster.write_quorum (%u)%s",
-			s->members, s->known, c->write_quorum,
-			s->members == 1 && count_not_stopped(c) > 1
+			"%u of %u members are alive, fewer than cluster.write_quorum (%u)%s", alive,
+			s->known, c->write_quorum,
+			alive == 1 && count_not_stopped(c) > 1
 				? ": this server hears no other member (check its network, its "
 				  "firewall, and that it has the current key)"
 				: ": new announcements are stored on too few servers");
-	else if (leaving > 0 && s->members < c->write_quorum + leaving)
+	else if (leaving > 0 && alive < c->write_quorum + leaving)
 		snprintf(told, HEALTH_FAULT_MAX,
 			"%u of %u members are drained or stopping, and the others are fewer than "
 			"cluster.write_quorum (%u): stop a drained server, or run dhtctl undrain "
 			"there",
-			leaving, s->members, c->write_quorum);
+			leaving, alive, c->write_quorum);
 }
 
 bool census_keeps_records(const struct member_info *m)
