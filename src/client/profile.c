@@ -539,7 +539,7 @@ void profile_user_file(char out[static PATH_MAX])
 	char folder[FOLDER_MAX];
 
 	out[0] = '\0';
-	if (find_folder("XDG_CONFIG_HOME", ".config", folder))
+	if (find_folder("XDG_CONFIG_HOME", PROFILE_USER_FOLDER, folder))
 		snprintf(out, PATH_MAX, "%s/dht/client.ini", folder);
 }
 

@@ -41,6 +41,7 @@
 #define DHT_SYSCONFDIR "/etc"
 #endif
 #define PROFILE_SYSTEM_FILE  DHT_SYSCONFDIR "/dht/client.ini"
+#define PROFILE_USER_FOLDER  ".config"          /* in $HOME, unless $XDG_CONFIG_HOME is set */
 #define PROFILE_ADDRESS_FILE "/run/dht/address" /* dhtd writes its address there */
 
 enum discover {

@@ -20,6 +20,8 @@
 #include "tools/session/sharer.h"
 #include "tools/setup/follow_unit.h"
 
+#define DEFAULT_KEEP 2
+
 struct follow_args {
 	const char *command, *limit, *min_free, *key_file;
 	uint32_t keep, connections;
@@ -28,7 +30,8 @@ struct follow_args {
 };
 
 static const struct opt options[] = {
-	{"keep", 0, OPT_NUMBER, "N", "keep N releases, with the current one (2)",
+	{"keep", 0, OPT_NUMBER, "N",
+		"keep N releases, with the current one" OPT_DEFAULT(DEFAULT_KEEP, ""),
 		offsetof(struct follow_args, keep), 1, 1000, NULL},
 	{"min-free", 0, OPT_TEXT, "SIZE", "leave this much of the disk free, or N%",
 		offsetof(struct follow_args, min_free), 0, 0, NULL},
@@ -44,9 +47,10 @@ static const struct opt options[] = {
 		offsetof(struct follow_args, is_managed), 0, 0, NULL},
 	{"make-folder", 0, OPT_FLAG, NULL, "only make the folder, as the service does",
 		offsetof(struct follow_args, makes_folder), 0, 0, NULL},
-	{"limit-rate", 0, OPT_TEXT, "RATE", "download at most RATE bytes a second (50M)",
+	{"limit-rate", 0, OPT_TEXT, "RATE", "bytes per second, such as 50M (no limit)",
 		offsetof(struct follow_args, limit), 0, 0, NULL},
-	{"connections", 0, OPT_NUMBER, "N", "use up to N connections for a file (8)",
+	{"connections", 0, OPT_NUMBER, "N",
+		"use up to N connections for a file" OPT_DEFAULT(WIDTH_USUAL, ""),
 		offsetof(struct follow_args, connections), 1, WIDTH_MAX, NULL},
 	NEIGHBOURS_OPTION(struct follow_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
@@ -199,7 +203,7 @@ static int check_args(const struct invocation *v, struct follower_conf *conf, st
 			"--make-folder cannot be combined with --once, --service or --remove");
 	*conf = (struct follower_conf){.folder = v->argc > 1 ? v->argv[1] : NULL,
 		.command = given->command,
-		.keep = given->keep ? given->keep : 2,
+		.keep = given->keep ? given->keep : DEFAULT_KEEP,
 		.is_once = given->once,
 		.is_managed = given->is_managed,
 		.connections = given->connections};
@@ -253,6 +257,12 @@ static int follow(
 		return remove_follower(s, conf, given->key_file);
 	if (given->makes_folder)
 		return make_folder(conf, &s->console.fault);
+	if (conf->min_free > 0 && conf->min_free < (1 << 20) && !strchr(given->min_free, 'K'))
+		console_warn(&s->console,
+			"warning: --min-free %s has no unit, so it means bytes: give a size such "
+		        "as "
+			"20G, or a share such as 17%%",
+			given->min_free);
 	tell_if_withheld(&s->console, conf->folder, given->service);
 	if (given->service)
 		return add_service(s, conf, given);

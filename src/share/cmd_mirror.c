@@ -14,6 +14,7 @@
 #include "share/commands.h"
 #include "share/containerd/config_check.h"
 #include "share/containerd/hosts.h"
+#include "share/serve/service.h"
 #include "sys/text_json.h"
 #include "tools/common/cells.h"
 #include "tools/common/interrupt.h"
@@ -21,7 +22,8 @@
 #include "tools/session/session.h"
 
 #define DEFAULT_DIR "/etc/containerd/certs.d"
-#define DEFAULT_URL "http://127.0.0.1:8480"
+#define DEFAULT_URL "http://127.0.0.1:" OPT_DIGITS(SERVICE_PORT)
+#define CONFIG_NAME "config.toml"
 #define URL_CHARS   "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_:[]"
 #define URL_MAX     300
 #define REPLY_MAX   4096
@@ -39,7 +41,8 @@ static const struct opt options[] = {
 		offsetof(struct mirror_args, dir), 0, 0, NULL},
 	{"url", 0, OPT_TEXT, "URL", "where dht share listens (" DEFAULT_URL ")",
 		offsetof(struct mirror_args, url), 0, 0, NULL},
-	{"containerd-config", 0, OPT_TEXT, "FILE", "the file to check (config.toml beside FOLDER)",
+	{"containerd-config", 0, OPT_TEXT, "FILE",
+		"the file to check (" CONFIG_NAME " beside FOLDER)",
 		offsetof(struct mirror_args, config), 0, 0, NULL},
 	{"fetch", 0, OPT_TEXT, "HASH", "for status: ask another machine for this file",
 		offsetof(struct mirror_args, fetch), 0, 0, NULL},
@@ -119,7 +122,7 @@ static void config_beside(const char *dir, char out[static PATH_MAX])
 		len--;
 	while (len > 0 && dir[len - 1] != '/')
 		len--;
-	snprintf(out, PATH_MAX, "%.*sconfig.toml", (int)len, dir);
+	snprintf(out, PATH_MAX, "%.*s" CONFIG_NAME, (int)len, dir);
 }
 
 /* Without its usual file containerd runs on its defaults, which may have no config_path. */

@@ -35,26 +35,29 @@
 #define ADDRESSES_MS 5000 /* interval for checking this machine's addresses */
 /* timeout of a lookup; local programs then get 404, and download elsewhere */
 #define DIRECTORY_MS 2000
-#define LOCAL        "127.0.0.1:8480"
+#define LOCAL        "127.0.0.1:" OPT_DIGITS(SERVICE_PORT)
 #define HINT_REFUSED "check its dht.conf for third_party_put = false"
 #define HINT_BLOCKED "check its dht.conf for a blocked hash: records.blocked_file and allowed_file"
 
 static const struct opt options[] = {
-	{"to", 0, OPT_TEXTS, "NETWORK", "a network that may read the files: 192.0.2.0/24",
+	{"to", 0, OPT_TEXTS, "NETWORK", "who may read the files, such as 192.0.2.0/24",
 		offsetof(struct share_args, to), 0, 0, NULL},
 	{"key-file", 0, OPT_TEXT, "FILE", "use TLS, and serve only machines with this key",
 		offsetof(struct share_args, key_file), 0, 0, NULL},
-	{"encryption", 0, OPT_TEXT, "MODE", "with a key: accept, use or require (require)",
+	{"encryption", 0, OPT_TEXT, "MODE", "accept, use or require TLS (as share.encryption)",
 		offsetof(struct share_args, encryption), 0, 0, NULL},
-	{"listen", 0, OPT_TEXTS, "A:PORT", "where to listen (own address in --to, port 8480)",
+	{"listen", 0, OPT_TEXTS, "A:PORT",
+		"where to listen (own address in --to, port " OPT_DIGITS(SERVICE_PORT) ")",
 		offsetof(struct share_args, listen), 0, 0, NULL},
 	{"metrics", 0, OPT_TEXTS, "A:PORT", "also serve the metrics there, to anybody",
 		offsetof(struct share_args, metrics), 0, 0, NULL},
 	{"neighbours", 0, OPT_TEXTS, "NETWORK", "networks to fetch from for local programs",
 		offsetof(struct share_args, neighbours), 0, 0, NULL},
-	{"zone", 0, OPT_ANY_TEXT, "NAME", "this machine's rack or site (its /24 or /64)",
+	{"zone", 0, OPT_ANY_TEXT, "NAME",
+		"this machine's rack or site (its /" OPT_DIGITS(ZONE_BITS_V4) " or /" OPT_DIGITS(
+			ZONE_BITS_V6) ")",
 		offsetof(struct share_args, zone), 0, 0, NULL},
-	{"ttl", 0, OPT_SECONDS, "T", "lifetime of each announcement (30m)",
+	{"ttl", 0, OPT_SECONDS, "T", "lifetime of each announcement (" SHARE_DEFAULT_TTL ")",
 		offsetof(struct share_args, ttl_s), 1, TTL_MAX_S, NULL},
 	{"wait-for-first", 0, OPT_TEXT, "T", "wait up to T while one machine pulls a layer",
 		offsetof(struct share_args, wait_for_first), 0, 0, NULL},

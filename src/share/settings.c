@@ -72,7 +72,7 @@ static const struct setting settings[] = {
 		.initial = "\"8G\"",
 		.help = "Has no effect: layers are passed on from containerd's own files."},
 	{"share.ttl", SETTING_DURATION, 1000, 365 * SETTING_DAY_MS, AT(ttl_ms), .live = true,
-		.initial = "\"30m\"",
+		.initial = "\"" SHARE_DEFAULT_TTL "\"",
 		.help = "The lifetime (TTL) of the announcements. If this machine goes down, they "
 			"expire after this long."},
 	{"share.announcers", SETTING_PREFIXES, 0, 256, AT(announcers), .live = true,

@@ -7,6 +7,7 @@
 #include "conf/reader.h"
 #include "share/tls/encryption.h"
 
+#define SHARE_DEFAULT_TTL   "30m"
 #define CONF_SHARE_FILE     DHT_SYSCONFDIR "/dht/share.conf"
 #define CONF_SHARE_KEY_FILE DHT_SYSCONFDIR "/dht/share.key"
 #define CONF_NETWORK_FILE   DHT_SYSCONFDIR "/dht/network" /* dht join writes it */

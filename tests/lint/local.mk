@@ -5,6 +5,7 @@ lint_tests += \
 	tests/lint/catalog.py \
 	tests/lint/circles.py \
 	tests/lint/completions.py \
+	tests/lint/defaults.py \
 	tests/lint/format.py \
 	tests/lint/functions.py \
 	tests/lint/layers.py \

@@ -104,6 +104,14 @@ class Disks(ChannelsTest):
         self.origin.publish(*self.WAIT, files=self.own(1))
         self.assertEqual(node.releases(), [2, 3])
 
+    def test_a_small_size_without_a_unit_gets_a_warning(self):
+        node = Node(self)
+        self.origin.publish(files=self.own(1))
+        for size, warns in (("20", True), ("20000", True), ("0", False), ("20K", False),
+                            ("1%", False), ("2000000", False)):
+            notes = self.ends(node.follow("--once", "--min-free", size).follower)
+            self.assertEqual("has no unit, so it means bytes" in notes, warns, size)
+
     def test_min_free(self):
         node = self.small_disk("10m")
         for wrong in ("101%", "1.5G", "-1", "x"):

@@ -58,6 +58,13 @@ class LimitRate(LimitTest):
 
 
 class UploadRate(LimitTest):
+    def test_a_small_rate_without_a_unit_gets_a_warning(self):
+        file = self.folder / "share.conf"
+        for rate, warns in (("50", True), ("0", False), ("1K", False)):
+            file.write_text(f'share: {{ upload_rate = "{rate}"; }};')
+            run = lab.dht("share", "--print-config", "--config", file)
+            self.assertEqual((run.returncode, "has no unit" in run.stderr), (0, warns), rate)
+
     def test_all_clients_share_it(self):
         origin = Peer(self, files={"file": self.data}, settings={"upload_rate": "4M"})
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

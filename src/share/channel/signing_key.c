@@ -84,7 +84,7 @@ static const char *path_of(const char *given, char own[static PATH_MAX])
 	char *slash = strrchr(own, '/');
 	if (!slash)
 		return NULL;
-	snprintf(slash, (size_t)(own + PATH_MAX - slash), "/signing.key");
+	snprintf(slash, (size_t)(own + PATH_MAX - slash), "/" SIGNING_KEY_NAME);
 	return own;
 }
 

@@ -8,6 +8,8 @@
 
 #include "tools/common/console.h"
 
+#define SIGNING_KEY_NAME "signing.key"
+
 /* The caller wipes it. */
 struct signing_key {
 	uint8_t public_key[32], secret[64];

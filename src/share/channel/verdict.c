@@ -112,7 +112,7 @@ enum verdict verdict_judge(
 		complete++;
 		unconfirmed += m->is_follower && !m->is_fresh;
 	}
-	if (complete == 0 || complete < q->expected)
+	if (complete < VERDICT_EXPECTED || complete < q->expected)
 		return VERDICT_TOO_FEW;
 	if (!verdict_trusts_directory(q))
 		return VERDICT_IN_DOUBT;

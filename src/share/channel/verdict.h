@@ -21,6 +21,8 @@
 #include "share/channel/channel_state.h"
 #include "share/progress/report.h"
 
+#define VERDICT_EXPECTED 1 /* machines that must have it, unless the question expects more */
+
 #define VERDICT_DOUBT_S (RECORD_RENEW_MS / 1000 + 15)
 #define VERDICT_SLACK_S 2 /* ages are whole seconds, and are taken at different moments */
 

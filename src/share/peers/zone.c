@@ -16,7 +16,7 @@ bool zone_is_label(const char *text, size_t len)
 
 void zone_name(const char *label, const struct ip *ip, char out[static ZONE_MAX])
 {
-	struct prefix network = {.len = ip_is_v4(ip) ? 96 + 24 : 64};
+	struct prefix network = {.len = ip_is_v4(ip) ? 96 + ZONE_BITS_V4 : ZONE_BITS_V6};
 
 	memcpy(network.ip.b, ip->b, network.len / 8);
 	if (label && *label)

@@ -11,8 +11,10 @@
 
 #include "base/addr.h"
 
-#define ZONE_MAX    64 /* with the NUL; a Kubernetes label has up to 63 characters */
-#define ZONE_HEADER "Dht-Zone"
+#define ZONE_MAX     64 /* with the NUL; a Kubernetes label has up to 63 characters */
+#define ZONE_BITS_V4 24
+#define ZONE_BITS_V6 64
+#define ZONE_HEADER  "Dht-Zone"
 
 /* Whether the text can be a label: 1 to 63 letters, digits and ".-_:/". */
 bool zone_is_label(const char *text, size_t len);

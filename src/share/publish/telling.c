@@ -146,7 +146,8 @@ static void tell_hold(struct teller *t)
 		console_warn(t->console,
 			"no machine gets a turn while too few follow the channel: %zu of %zu "
 			"expected; start the others, or change --expect",
-			b->tally.counted, v->question.expected ? v->question.expected : 1);
+			b->tally.counted,
+			v->question.expected ? v->question.expected : VERDICT_EXPECTED);
 		break;
 	case BATCH_CUT_OFF:
 		console_warn(t->console,
@@ -227,7 +228,7 @@ static void tell_why_not(const struct teller *t)
 		tell_not_done(t);
 	if (found->count == 0 || found->count < p->given->expected)
 		console_note(t->console, "too few machines follow the channel: %zu of %u expected",
-			found->count, p->given->expected ? p->given->expected : 1);
+			found->count, p->given->expected ? p->given->expected : VERDICT_EXPECTED);
 	else if (judge(t) == VERDICT_IN_DOUBT)
 		console_warn(t->console, "all followers that the directory names have switched, "
 					 "but it may have forgotten others: run it again");

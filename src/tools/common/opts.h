@@ -19,6 +19,12 @@
 #define OPTS_MAX       40 /* the most options, over all tables together */
 #define OPTS_TEXTS_MAX 256
 
+/* In a line of help, parentheses hold the default. These macros write it from the constant that the
+ * code uses, which has to be a plain number: OPT_DEFAULT(WAIT_S, "s") is " (10s)". */
+#define OPT_QUOTE(text)             #text
+#define OPT_DIGITS(constant)        OPT_QUOTE(constant)
+#define OPT_DEFAULT(constant, unit) " (" OPT_DIGITS(constant) unit ")"
+
 enum opt_kind {
 	OPT_FLAG,     /* bool */
 	OPT_TEXT,     /* const char *, borrowed from argv */

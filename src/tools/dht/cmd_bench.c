@@ -18,6 +18,12 @@
 #define HASH_BYTES      32
 #define SPARE_TTL_S     60 /* hashes that are not withdrawn expire this long after the run */
 
+#define DEFAULT_SECONDS     5
+#define DEFAULT_HASHES      10000
+#define DEFAULT_GET_SHARE   90
+#define DEFAULT_CONNECTIONS 4
+#define DEFAULT_DEPTH       16
+
 struct bench_args {
 	uint32_t seconds;
 	uint32_t hashes;
@@ -27,25 +33,28 @@ struct bench_args {
 };
 
 static const struct opt options[] = {
-	{"seconds", 0, OPT_SECONDS, "T", "how long to run (5s)",
+	{"seconds", 0, OPT_SECONDS, "T", "how long to run" OPT_DEFAULT(DEFAULT_SECONDS, "s"),
 		offsetof(struct bench_args, seconds), 1, 86400, NULL},
-	{"hashes", 0, OPT_NUMBER, "N", "number of distinct hashes (10000)",
+	{"hashes", 0, OPT_NUMBER, "N", "number of distinct hashes" OPT_DEFAULT(DEFAULT_HASHES, ""),
 		offsetof(struct bench_args, hashes), 1, 10000000, NULL},
-	{"get-share", 0, OPT_NUMBER, "P", "per cent of requests that are gets (90)",
+	{"get-share", 0, OPT_NUMBER, "P",
+		"per cent of requests that are gets" OPT_DEFAULT(DEFAULT_GET_SHARE, ""),
 		offsetof(struct bench_args, get_share), 0, 100, NULL},
-	{"connections", 0, OPT_NUMBER, "N", "sockets, each with a thread (4)",
+	{"connections", 0, OPT_NUMBER, "N",
+		"sockets, each with a thread" OPT_DEFAULT(DEFAULT_CONNECTIONS, ""),
 		offsetof(struct bench_args, connections), 1, CONNECTIONS_MAX, NULL},
-	{"depth", 0, OPT_NUMBER, "N", "requests in flight on each socket (16)",
+	{"depth", 0, OPT_NUMBER, "N",
+		"requests in flight on each socket" OPT_DEFAULT(DEFAULT_DEPTH, ""),
 		offsetof(struct bench_args, depth), 1, 1024, NULL},
 	{0},
 };
 
 static const struct bench_args defaults = {
-	.seconds = 5,
-	.hashes = 10000,
-	.get_share = 90,
-	.connections = 4,
-	.depth = 16,
+	.seconds = DEFAULT_SECONDS,
+	.hashes = DEFAULT_HASHES,
+	.get_share = DEFAULT_GET_SHARE,
+	.connections = DEFAULT_CONNECTIONS,
+	.depth = DEFAULT_DEPTH,
 };
 
 struct bench {

@@ -11,7 +11,7 @@
 #include "tools/session/session.h"
 
 #define PASSWORD_MAX 1024
-#define WAIT_MS      10000 /* a server stops within 5 s */
+#define WAIT_S       10 /* a server stops within 5 s */
 #define WAIT_MAX_MS  600000
 
 struct exit_args {
@@ -22,7 +22,7 @@ struct exit_args {
 static const struct opt options[] = {
 	{"password-file", 0, OPT_TEXT, "F", "read the password from this file, not a prompt",
 		offsetof(struct exit_args, password_file), 0, 0, NULL},
-	{"wait", 0, OPT_MS, "T", "how long the server may take to stop (10s)",
+	{"wait", 0, OPT_MS, "T", "how long the server may take to stop" OPT_DEFAULT(WAIT_S, "s"),
 		offsetof(struct exit_args, wait_ms), 1, WAIT_MAX_MS, NULL},
 	{0},
 };
@@ -76,7 +76,7 @@ static int exit_run(const struct invocation *v)
 	if (status == 0)
 		status = connect_open(s);
 	if (status == 0)
-		status = stop(s, password, given->wait_ms ? given->wait_ms : WAIT_MS);
+		status = stop(s, password, given->wait_ms ? given->wait_ms : WAIT_S * 1000);
 	explicit_bzero(password, sizeof(password));
 	return status;
 }

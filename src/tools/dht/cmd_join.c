@@ -31,7 +31,8 @@ struct joining {
 
 /* They differ from dhtctl's, because dht has a --timeout of its own. */
 static const struct opt options[] = {
-	{"wait", 't', OPT_MS, "T", "how long to wait for the cluster (30s)",
+	{"wait", 't', OPT_MS, "T",
+		"how long to wait for the cluster" OPT_DEFAULT(SETUP_TIMEOUT_S, "s"),
 		offsetof(struct setup_args, timeout_ms), 1, SETUP_TIMEOUT_MAX_MS, NULL},
 	{"offline", 0, OPT_FLAG, NULL, "do not look for the cluster: for building an image",
 		offsetof(struct setup_args, offline), 0, 0, NULL},

@@ -9,21 +9,22 @@
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 
-#define LOOK_MS        200
-#define TIMEOUT_MS     (10 * 60 * 1000)
-#define TIMEOUT_MAX_MS (24 * 3600 * 1000)
+#define LOOK_MS         200
+#define TIMEOUT_MINUTES 10
+#define TIMEOUT_MAX_MS  (24 * 3600 * 1000)
 
 struct drain_args {
 	uint32_t timeout_ms;
 };
 
 static const struct opt options[] = {
-	{"timeout", 't', OPT_MS, "T", "stop waiting after T (10m); the drain continues",
+	{"timeout", 't', OPT_MS, "T",
+		"stop waiting after T" OPT_DEFAULT(TIMEOUT_MINUTES, "m") "; the drain continues",
 		offsetof(struct drain_args, timeout_ms), 1, TIMEOUT_MAX_MS, NULL},
 	{0},
 };
 
-static const struct drain_args defaults = {.timeout_ms = TIMEOUT_MS};
+static const struct drain_args defaults = {.timeout_ms = TIMEOUT_MINUTES * 60000};
 
 static const struct column columns[] = {
 	{.key = "drained", .title = "drained"},

@@ -17,7 +17,7 @@ struct export_args {
 };
 
 static const struct opt options[] = {
-	{"format", 0, OPT_CHOICE, "FORMAT", "ndjson (default) or compact",
+	{"format", 0, OPT_CHOICE, "FORMAT", "ndjson or compact (" DUMP_FIRST_FORMAT ")",
 		offsetof(struct export_args, format), 0, 0, dump_formats},
 	{0},
 };

@@ -21,7 +21,7 @@ struct import_args {
 };
 
 static const struct opt options[] = {
-	{"format", 0, OPT_CHOICE, "FORMAT", "ndjson or compact (default: detect it)",
+	{"format", 0, OPT_CHOICE, "FORMAT", "ndjson or compact (detect it)",
 		offsetof(struct import_args, format), 0, 0, dump_formats},
 	{"partial", 'p', OPT_FLAG, NULL, "accept an incomplete or hand-written export",
 		offsetof(struct import_args, partial), 0, 0, NULL},

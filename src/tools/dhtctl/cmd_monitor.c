@@ -6,15 +6,17 @@
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 
+#define DEFAULT_LEVEL "info"
+
 struct monitor_args {
 	const char *level;
 	uint32_t count;
 };
 
 static const struct opt options[] = {
-	{"level", 'l', OPT_TEXT, "L", "error, warning, notice, info (default) or debug",
+	{"level", 'l', OPT_TEXT, "L", "error, warning, notice, info or debug (" DEFAULT_LEVEL ")",
 		offsetof(struct monitor_args, level), 0, 0, NULL},
-	{"count", 'n', OPT_NUMBER, "N", "stop after N lines (default: never)",
+	{"count", 'n', OPT_NUMBER, "N", "stop after N lines (never)",
 		offsetof(struct monitor_args, count), 1, UINT32_MAX, NULL},
 	{0},
 };
@@ -39,7 +41,7 @@ static int show_entry(struct admin *a, const json_t *item)
 
 static int follow(struct admin *a, const struct monitor_args *given)
 {
-	json_t *level = given->level ? text_json(given->level) : NULL;
+	json_t *level = text_json(given->level ? given->level : DEFAULT_LEVEL);
 	json_t *parameters = level ? json_pack("{s:o}", "level", level) : NULL, *item;
 	struct fault *f = &a->console.fault;
 	int status = varlink_start(&a->varlink, CONTROL "Monitor", parameters, f);

@@ -21,7 +21,8 @@ struct report_args {
 };
 
 static const struct opt options[] = {
-	{"file", 'f', OPT_TEXT, "FILE", "file to create (dht-report-DATE.tar.gz), or -",
+	{"file", 'f', OPT_TEXT, "FILE",
+		"file to create (" REPORT_PREFIX "DATE" REPORT_SUFFIX "), or -",
 		offsetof(struct report_args, file), 0, 0, NULL},
 	{0},
 };

@@ -9,7 +9,7 @@
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 
-#define WAIT_MS 10000 /* a server stops within 5 s */
+#define WAIT_S  10 /* a server stops within 5 s */
 #define LOOK_MS 20
 
 static const struct column columns[] = {{.key = "stopped", .title = "stopped"}, {0}};
@@ -37,7 +37,7 @@ static int still_there(struct admin *a)
 /* Waits for the daemon to exit. It closes the connection shortly before its process ends. */
 static int wait_gone(struct admin *a, pid_t process)
 {
-	uint64_t end = clock_ms() + WAIT_MS;
+	uint64_t end = clock_ms() + WAIT_S * UINT64_C(1000);
 
 	if (!varlink_wait_closed(&a->varlink))
 		return still_there(a);
@@ -73,7 +73,8 @@ const struct subcommand cmd_shutdown = {
 	.summary = "stop the server, and wait until it has exited",
 	.brief = "stop the server",
 	.notes = "The unit then stays stopped until 'systemctl start dht'.\n"
-		 "Exit status: 0 stopped, 6 still running after 10 s, 4 not permitted.",
+		 "Exit status: 0 stopped, 6 still running after " OPT_DIGITS(
+			 WAIT_S) " s, 4 not permitted.",
 	.example = "dhtctl shutdown && systemctl start dht",
 	.run = shutdown_run,
 };

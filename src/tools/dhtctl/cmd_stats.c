@@ -10,7 +10,7 @@
 
 #define INTERVAL_MIN_MS 10
 #define INTERVAL_MAX_MS (24 * 3600 * 1000)
-#define INTERVAL_MS     1000
+#define INTERVAL_S      1
 #define HEAD_EVERY      20
 #define SILENCE_MAX_MS  20000 /* dhtd cuts off clients that are silent for 30 s */
 
@@ -24,7 +24,8 @@ static const struct opt options[] = {
 		offsetof(struct stats_args, all), 0, 0, NULL},
 	{"watch", 'w', OPT_FLAG, NULL, "print a line of rates at each interval",
 		offsetof(struct stats_args, watch), 0, 0, NULL},
-	{"interval", 'i', OPT_MS, "T", "with --watch: time between lines (1s)",
+	{"interval", 'i', OPT_MS, "T",
+		"with --watch: time between lines" OPT_DEFAULT(INTERVAL_S, "s"),
 		offsetof(struct stats_args, interval_ms), INTERVAL_MIN_MS, INTERVAL_MAX_MS, NULL},
 	{"count", 'n', OPT_NUMBER, "N", "with --watch: stop after N lines",
 		offsetof(struct stats_args, count), 1, UINT32_MAX, NULL},
@@ -133,8 +134,8 @@ static int stats_run(const struct invocation *v)
 	struct admin *a = v->context;
 
 	if (given->watch)
-		return watch(
-			a, given->interval_ms ? given->interval_ms : INTERVAL_MS, given->count);
+		return watch(a, given->interval_ms ? given->interval_ms : INTERVAL_S * 1000,
+			given->count);
 	if (given->interval_ms || given->count)
 		return fault_set(&a->console.fault, EXIT_USAGE, "usage", "add --watch",
 			"--interval and --count are for --watch");

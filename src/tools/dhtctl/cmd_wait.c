@@ -9,14 +9,15 @@
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 
-#define PAUSE_MIN_MS   50
-#define PAUSE_MAX_MS   1000
-#define LOOK_MIN_MS    1000 /* least timeout of a call, even near the deadline */
-#define NOTE_MS        1000
-#define TIMEOUT_MS     30000
-#define TIMEOUT_ALL_MS (10 * 60 * 1000) /* long enough to set up servers one by one */
-#define TIMEOUT_MAX_MS (24 * 3600 * 1000)
-#define MEMBERS_MAX    65536
+#define PAUSE_MIN_MS    50
+#define PAUSE_MAX_MS    1000
+#define LOOK_MIN_MS     1000 /* least timeout of a call, even near the deadline */
+#define NOTE_MS         1000
+#define DEFAULT_MEMBERS 1
+#define TIMEOUT_S       30
+#define CLUSTER_MINUTES 10 /* long enough to set up servers one by one */
+#define TIMEOUT_MAX_MS  (24 * 3600 * 1000)
+#define MEMBERS_MAX     65536
 
 struct wait_args {
 	uint32_t members, timeout_ms;
@@ -24,16 +25,19 @@ struct wait_args {
 };
 
 static const struct opt options[] = {
-	{"members", 'm', OPT_NUMBER, "N", "wait for N servers, including this one (1)",
+	{"members", 'm', OPT_NUMBER, "N",
+		"wait for N servers, including this one" OPT_DEFAULT(DEFAULT_MEMBERS, ""),
 		offsetof(struct wait_args, members), 1, MEMBERS_MAX, NULL},
 	{"healthy", 0, OPT_FLAG, NULL, "wait until it is safe to stop the next server",
 		offsetof(struct wait_args, healthy), 0, 0, NULL},
-	{"timeout", 't', OPT_MS, "T", "give up after T (30s, for a cluster 10m)",
+	{"timeout", 't', OPT_MS, "T",
+		"give up after T (" OPT_DIGITS(TIMEOUT_S) "s, for a cluster " OPT_DIGITS(
+			CLUSTER_MINUTES) "m)",
 		offsetof(struct wait_args, timeout_ms), 1, TIMEOUT_MAX_MS, NULL},
 	{0},
 };
 
-static const struct wait_args defaults = {.members = 1};
+static const struct wait_args defaults = {.members = DEFAULT_MEMBERS};
 
 static const struct column columns[] = {{.key = "members", .title = "members"}, {0}};
 
@@ -134,7 +138,8 @@ static int wait_run(const struct invocation *v)
 {
 	const struct wait_args *given = v->args;
 	struct admin *a = v->context;
-	uint32_t timeout_ms = given->members > 1 || given->healthy ? TIMEOUT_ALL_MS : TIMEOUT_MS;
+	uint32_t timeout_ms = given->members > 1 || given->healthy ? CLUSTER_MINUTES * 60000
+	                                                           : TIMEOUT_S * 1000;
 
 	if (given->timeout_ms)
 		timeout_ms = given->timeout_ms;

@@ -4,7 +4,7 @@
 #include "base/exitcode.h"
 #include "base/keyed.h"
 
-const char *const dump_formats[] = {"ndjson", "compact", NULL};
+const char *const dump_formats[] = {DUMP_FIRST_FORMAT, "compact", NULL};
 
 static const uint8_t sum_key[KEYED_KEY_LEN + 1] = "dht: dump record";
 

@@ -49,6 +49,7 @@ enum dump_format {
 
 /* The values of --format, terminated by NULL. Index i is enum dump_format i + 1. */
 extern const char *const dump_formats[];
+#define DUMP_FIRST_FORMAT "ndjson"
 
 /* The server that the records are from, and the time of the export in milliseconds since 1970. */
 struct dump_head {

@@ -29,11 +29,11 @@ static void name_it(struct report *r, const char *file)
 	struct tm utc;
 
 	gmtime_r(&now, &utc);
-	strftime(r->name, sizeof(r->name), "dht-report-%Y%m%d-%H%M%S", &utc);
+	strftime(r->name, sizeof(r->name), REPORT_PREFIX "%Y%m%d-%H%M%S", &utc);
 	if (file)
 		snprintf(r->file, sizeof(r->file), "%s", file);
 	else
-		snprintf(r->file, sizeof(r->file), "%s.tar.gz", r->name);
+		snprintf(r->file, sizeof(r->file), "%s" REPORT_SUFFIX, r->name);
 }
 
 static int open_archive(struct report *r, struct fault *f)

@@ -15,6 +15,8 @@
 
 #include "tools/common/fault.h"
 
+#define REPORT_PREFIX   "dht-report-"
+#define REPORT_SUFFIX   ".tar.gz"
 #define REPORT_NAME_MAX 40
 
 struct report {

@@ -36,7 +36,7 @@ const struct opt setup_options[] = {
 	{0},
 };
 
-const struct setup_args setup_defaults = {.timeout_ms = SETUP_TIMEOUT_MS};
+const struct setup_args setup_defaults = {.timeout_ms = SETUP_TIMEOUT_S * 1000};
 
 /* ---- A run ---- */
 

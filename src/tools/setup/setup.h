@@ -34,7 +34,7 @@
 #define SETUP_SHARE_KEY_FILE SETUP_FOLDER "/share.key"
 #define SETUP_SHARE_TLS_FILE SETUP_FOLDER "/share.conf.d/20-key.conf"
 #define SETUP_SHARE_USER     "_dht-share" /* and group */
-#define SETUP_TIMEOUT_MS     30000
+#define SETUP_TIMEOUT_S      30
 #define SETUP_TIMEOUT_MAX_MS (24 * 3600 * 1000)
 
 struct setup_args {

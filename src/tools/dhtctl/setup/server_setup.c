@@ -9,7 +9,8 @@
 #define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+@:,"
 
 const struct opt server_setup_options[] = {
-	{"timeout", 't', OPT_MS, "T", "how long to wait for the cluster (30s)",
+	{"timeout", 't', OPT_MS, "T",
+		"how long to wait for the cluster" OPT_DEFAULT(SETUP_TIMEOUT_S, "s"),
 		offsetof(struct setup_args, timeout_ms), 1, SETUP_TIMEOUT_MAX_MS, NULL},
 	{0},
 };
