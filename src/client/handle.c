@@ -12,13 +12,13 @@
 #include <time.h>
 
 #include "client/keep.h"
+#include "client/profile.h"
 #include "wire/msg.h"
 
-#define TIMEOUT_MAX_MS 60000
-#define HEDGE_PARTS    10 /* a lookup is hedged after this part of the timeout */
-#define TRIES_MAX      1000
-#define WINDOW_DEFAULT 64
-#define ROUNDS_MAX     8 /* rounds of sending and calling back in one dht_process() */
+#define HEDGE_PARTS      10 /* a lookup is hedged after this part of the timeout */
+#define OPTION_TRIES_MAX 1000
+#define WINDOW_DEFAULT   64
+#define ROUNDS_MAX       8 /* rounds of sending and calling back in one dht_process() */
 
 static uint64_t clock_us(clockid_t clock)
 {
@@ -55,7 +55,7 @@ static int check_options(const struct dht_options *o)
 
 	if (!name_ok || !o->key != !o->key_name)
 		return DHT_ERR_ARGUMENT;
-	if (o->timeout_ms > TIMEOUT_MAX_MS || o->tries > TRIES_MAX)
+	if (o->timeout_ms > TIMEOUT_MAX_MS || o->tries > OPTION_TRIES_MAX)
 		return DHT_ERR_ARGUMENT;
 	if (o->window > REQUESTER_WINDOW_MAX)
 		return DHT_ERR_ARGUMENT;
@@ -82,9 +82,9 @@ static int open_handle(struct dht *d, const struct dht_options *o)
 	struct requester_server servers[REQUESTER_SERVERS_MAX] = {0};
 	struct requester_config config = {
 		.servers = servers,
-		.timeout_ms = or_default(o->timeout_ms, HANDLE_TIMEOUT_MS),
-		.hedge_ms = or_default(o->timeout_ms, HANDLE_TIMEOUT_MS) / HEDGE_PARTS,
-		.tries = or_default(o->tries, HANDLE_TRIES),
+		.timeout_ms = or_default(o->timeout_ms, TIMEOUT_DEFAULT_MS),
+		.hedge_ms = or_default(o->timeout_ms, TIMEOUT_DEFAULT_MS) / HEDGE_PARTS,
+		.tries = or_default(o->tries, TRIES_DEFAULT),
 		.window = or_default(o->window, WINDOW_DEFAULT),
 		.base_only = o->base_only,
 		.max_datagram = or_default(o->max_datagram, MSG_DATAGRAM_DEFAULT),

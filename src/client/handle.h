@@ -9,9 +9,6 @@
 #include "client/resolve.h"
 #include "client/sockets.h"
 
-#define HANDLE_TIMEOUT_MS 500 /* the defaults of struct dht_options */
-#define HANDLE_TRIES      6
-
 struct dht_request;
 
 /* Called for each result or event of a request. After OUTCOME_END the requester does not use q, and

@@ -33,9 +33,11 @@
 
 #include "base/addr.h"
 
-#define TIMEOUT_MIN_MS 10
-#define TIMEOUT_MAX_MS 60000
-#define TRIES_MAX      100
+#define TIMEOUT_MIN_MS     10
+#define TIMEOUT_DEFAULT_MS 500
+#define TIMEOUT_MAX_MS     60000
+#define TRIES_DEFAULT      6
+#define TRIES_MAX          100
 
 #ifndef DHT_SYSCONFDIR
 #define DHT_SYSCONFDIR "/etc"

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "client/handle.h"
 #include "tools/common/cells.h"
 #include "tools/common/text.h"
 #include "tools/session/connect.h"
@@ -20,10 +19,10 @@ const struct opt session_options[] = {
 	{"output", 'o', OPT_CHOICE, "FORMAT", "table, plain or json",
 		offsetof(struct flags, settings.output), 0, 0, output_names},
 	{"timeout", 0, OPT_MS, "T",
-		"for the first try; retries wait longer" OPT_DEFAULT(HANDLE_TIMEOUT_MS, "ms"),
+		"for the first try; retries wait longer" OPT_DEFAULT(TIMEOUT_DEFAULT_MS, "ms"),
 		offsetof(struct flags, settings.timeout_ms), TIMEOUT_MIN_MS, TIMEOUT_MAX_MS, NULL},
 	{"tries", 0, OPT_NUMBER, "N",
-		"tries in total, over all servers" OPT_DEFAULT(HANDLE_TRIES, ""),
+		"tries in total, over all servers" OPT_DEFAULT(TRIES_DEFAULT, ""),
 		offsetof(struct flags, settings.tries), 1, TRIES_MAX, NULL},
 	{"key", 0, OPT_TEXT, "FILE", "sign requests with this key, \"NAME HEX64\"",
 		offsetof(struct flags, settings.key_file), 0, 0, NULL},
