@@ -54,7 +54,7 @@ bool hosts_text_has_hosts(const char *text)
 /* Steps back over the comments right above a line, because they belong to it. */
 static const char *above_comments(const char *text, const char *line)
 {
-	while (line > text && line[-1] == '\n') {
+	while (line > text) {
 		const char *above = line - 1;
 		while (above > text && above[-1] != '\n')
 			above--;

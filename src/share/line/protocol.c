@@ -164,8 +164,7 @@ bool line_read_join(const char *text, size_t len, struct line_join *out)
 	int if_idle = 0;
 
 	*out = (struct line_join){0};
-	bool ok = all &&
-	          json_unpack(all, "{s?o, s?b, s?I, s?s, s?s, s?I, s?s, s?I}", "member", &member,
+	bool ok = json_unpack(all, "{s?o, s?b, s?I, s?s, s?s, s?I, s?s, s?I}", "member", &member,
 			  "ifIdle", &if_idle, "spoiled", &spoiled, "zone", &zone, "reason", &reason,
 			  "bytes", &size, "file", &anchor, "totalBytes", &total) == 0 &&
 	          (!member || read_address(member, &out->member)) &&
@@ -197,8 +196,7 @@ bool line_read_ticket(const char *text, size_t len, struct line_ticket *out)
 {
 	json_t *all = json_loadb(text, len, 0, NULL), *before = NULL;
 	json_int_t line = 0, number = 0, group = 0, seen = 0, total = 0;
-	bool ok = all &&
-	          json_unpack(all, "{s:I, s:I, s?I, s?I, s:I, s:o}", "line", &line, "number",
+	bool ok = json_unpack(all, "{s:I, s:I, s?I, s?I, s:I, s:o}", "line", &line, "number",
 			  &number, "group", &group, "seen", &seen, "totalBytes", &total, "before",
 			  &before) == 0 &&
 	          line > 0 && number > 0 && fits_32(number) && fits_32(group) && fits_32(seen) &&
@@ -302,8 +300,7 @@ bool line_read_status(const char *text, size_t len, struct line_status *out)
 	const char *role = "", *zone = "";
 
 	*out = (struct line_status){0};
-	bool ok = all &&
-	          json_unpack(all, "{s:s, s:o, s:o, s?s, s?o}", "role", &role, "bytes", &needed,
+	bool ok = json_unpack(all, "{s:s, s:o, s:o, s?s, s?o}", "role", &role, "bytes", &needed,
 			  "totalBytes", &needed, "zone", &zone, "source", &source) == 0 &&
 	          read_zone(zone, out->zone) && (!source || read_address(source, &out->source));
 	for (size_t i = 0; ok && i < STATUS_FIELDS; i++) {

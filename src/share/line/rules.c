@@ -451,7 +451,7 @@ enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms
 	w->step_ms = now_ms;
 	if (is_dead(w, now_ms) || is_stalled(w, now_ms))
 		return overtake(w);
-	if (w->source_ms == 0 || (w->window.ms != 0 && w->source_ms < w->window.ms + window_ms))
+	if (w->window.ms != 0 && w->source_ms < w->window.ms + window_ms)
 		return LINE_STAY;
 	const struct line_sample now = {w->source_ms, size, w->source.size};
 	if (w->window.ms != 0)

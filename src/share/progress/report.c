@@ -78,8 +78,7 @@ bool report_unpack(json_t *all, struct report *out)
 	const char *state = "", *zone = "", *source = "", *reason = "";
 	json_int_t bytes = 0, total = 0, rate = 0, target = 0;
 	int is_list = 0, is_shared = 0;
-	bool ok = all &&
-	          json_unpack(all, "{s:s, s?s, s?I, s?I, s?I, s?s, s?s, s?b, s?I, s?b}", "state",
+	bool ok = json_unpack(all, "{s:s, s?s, s?I, s?I, s?I, s?s, s?s, s?b, s?I, s?b}", "state",
 			  &state, "zone", &zone, "bytes", &bytes, "totalBytes", &total,
 			  "bytesPerSecond", &rate, "source", &source, "reason", &reason, "list",
 			  &is_list, "target", &target, "shared", &is_shared) == 0 &&

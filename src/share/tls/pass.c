@@ -66,7 +66,7 @@ enum pass_verdict pass_check(const struct share_keys *keys, const char *name, ui
 	if (i == keys->count)
 		return PASS_UNKNOWN_KEY;
 	uint64_t until_s = strtoull(name + UNTIL_AT, NULL, 16);
-	if (until_s < now_s || until_s - now_s > UINT64_C(2) * PASS_LIFETIME_S)
+	if (until_s < now_s || until_s > now_s + UINT64_C(2) * PASS_LIFETIME_S)
 		return PASS_EXPIRED;
 	*key = &keys->key[i];
 	return PASS_GOOD;
