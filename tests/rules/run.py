@@ -2,12 +2,13 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Switches off each condition of the pure modules of dht-share in turn, and runs their unit tests.
 
-    tests/rules/run.py [MODULE…]        for example line/member; the default is all in MODULES
+    tests/rules/run.py [MODULE…]        for example line/member; the default is all
 
+A module of src/share or src/folder is pure if the opening comment of its header has that word.
 A condition survives if no test fails without it. The exit status is 0 if the survivors are exactly
 those in the file 'survivors'. conditions.py says what a condition is.
 
-It needs no build of the tree. It compiles each module once, with the sanitizers, so that a missing
+It needs no build of the tree. It compiles each file once, with the sanitizers, so that a missing
 check of a bound fails for certain.
 """
 import concurrent.futures
@@ -20,95 +21,104 @@ import tempfile
 
 import conditions
 
-# A module is src/share/FOLDER/NAME.c with those NAME_*.c that have no header. Its tests are the
-# files in tests/unit that mirror these, such as test_NAME.c. Its row names the other files in src
-# that the tests need.
-MODULES = {
-    "line/member": "share/line/rules share/peers/sources share/peers/pace share/peers/zone",
-    "peers/sources": "share/peers/pace",
-    "download/width": "",
-    "channel/record": "tools/common/channel tools/common/fault tools/common/text",
-    "channel/channel_state": "share/channel/record",
-    "channel/history": "share/channel/record tools/common/channel tools/common/fault "
-                       "tools/common/text",
-    "channel/verdict": "",
-    "follow/keep": "",
-    "follow/course": "share/channel/channel_state share/channel/verdict",
-    "publish/batch": "share/channel/verdict",
-    "publish/plan": "share/channel/verdict share/publish/batch_tally",
-    "publish/lead": "share/channel/verdict share/publish/batch share/publish/batch_tally "
-                    "share/publish/plan",
-}
-
 HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parents[1]
-SHARE = TOP / "src/share"
-COMMON = [TOP / "src/base/addr.c", TOP / "src/base/hex.c", TOP / "src/base/rng.c",
-          TOP / "tests/unit/main.c", HERE / "rule.c"]
-CC = ["gcc", "-std=gnu17", "-D_GNU_SOURCE", f"-I{TOP}/src", "-fsanitize=address,undefined",
-      "-fno-sanitize-recover=all", "-ffunction-sections", "-Wl,--gc-sections"]
-LIBRARIES = ["-lcmocka", "-lsodium"]
-CPU_S = 5  # a test that takes longer is in an endless loop
+SRC = TOP / "src"
+CC = ["gcc", "-std=gnu17", "-D_GNU_SOURCE", f"-I{SRC}", "-fsanitize=address,undefined",
+      "-fno-sanitize-recover=all"]
+LIBRARIES = ["-lcmocka", "-lsodium", "-ljansson", "-lnettle"]
+ENVIRONMENT = {"ASAN_OPTIONS": "detect_leaks=0:symbolize=0", "CMOCKA_TEST_ABORT": "1"}
 
 pool = concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0)))
 
 
-def compile_all(sources, folder):
-    """Returns the object files."""
-    def compile_one(source):
-        target = folder / f"{source.parent.name}-{source.stem}.o"
-        subprocess.run([*CC, "-c", source, "-o", target], check=True)
-        return target
-
-    return list(pool.map(compile_one, sources))
+def output_of(*command, env=None):
+    done = subprocess.run(command, env=env, capture_output=True, text=True, errors="replace",
+                          check=False)
+    if done.returncode != 0:
+        sys.exit(done.stderr or f"{command[0]} has failed")
+    return done.stdout
 
 
-def build(module, folder, common):
-    """Returns the test program, and the file and the condition for each number."""
-    sources, tests, rules = [], [], []
-    parts = [path for path in sorted(SHARE.glob(f"{module}_*.c"))
-             if not path.with_suffix(".h").exists()]
-    for path in [SHARE / f"{module}.c", *parts]:
-        text, found = conditions.rewrite(path.read_text(), len(rules))
-        rules += [(path.relative_to(TOP), one) for one in found]
-        sources.append(folder / path.name)
-        sources[-1].write_text(f'#include "{HERE}/rule.h"\n#line 1 "{path}"\n{text}')
-        tests += (TOP / "tests/unit/share" / path.parent.name).glob(f"test_{path.name}")
-    others = [TOP / f"src/{name}.c" for name in MODULES[module].split()]
-    objects = compile_all(sources + tests + others, folder)
-    program = folder / f"test_{sources[0].stem}"
-    subprocess.run([*CC, *objects, *common, *LIBRARIES, "-o", program], check=True)
-    return program, rules
+class Module:
+    """NAME.c with those NAME_*.c that have no header. Its tests are the files in tests/unit that
+    mirror these, such as test_NAME.c. Its conditions have the numbers from `first` on."""
+
+    def __init__(self, header, first):
+        self.name = f"{header.parent.name}/{header.stem}"
+        self.first = first
+        self.rules = []  # the file and the condition for each number
+        self.rewritten = {}
+        self.tests = []
+        parts = [path for path in sorted(header.parent.glob(f"{header.stem}_*.c"))
+                 if not path.with_suffix(".h").exists()]
+        headers = "".join(path.read_text() for path in header.parent.glob("*.h"))
+        mirror = TOP / "tests/unit" / header.parent.relative_to(SRC)
+        for path in [header.with_suffix(".c"), *parts]:
+            text, found = conditions.rewrite(path.read_text(), first + len(self.rules), headers)
+            self.rules += [(path.relative_to(TOP), one) for one in found]
+            self.rewritten[path] = f'#include "{HERE}/rule.h"\n#line 1 "{path}"\n{text}'
+            self.tests += mirror.glob(f"test_{path.name}")
 
 
-def run_test(program, **variables):
-    variables.update(ASAN_OPTIONS="detect_leaks=0:symbolize=0", CMOCKA_TEST_ABORT="1")
-    return subprocess.run(["prlimit", f"--cpu={CPU_S}", "--core=0", program],
-                          env={"PATH": os.environ["PATH"], **variables}, capture_output=True,
-                          text=True, errors="replace", check=False)
+def pure_modules():
+    modules, first = {}, 0
+    for header in sorted([*SRC.glob("share/**/*.h"), *SRC.glob("folder/**/*.h")]):
+        opening = header.read_text().partition("\n#")[0]
+        if re.search(r"\b[Pp]ure\b", opening):
+            module = Module(header, first)
+            modules[module.name] = module
+            first += len(module.rules)
+    return modules
 
 
-def survivors(program, rules):
-    whole = run_test(program)
-    if whole.returncode != 0:
-        sys.exit(f"{whole.stdout}{whole.stderr}\n{program.name} fails with all conditions on")
-    deciding = {int(number) for number in re.findall(r"RULE (\d+)$", whole.stdout, re.M)}
+class Build:
+    """Compiles modules and their tests, and the files of src whose functions these call."""
 
-    def survives(number):
-        return number not in deciding or run_test(program, DHT_RULE=str(number)).returncode == 0
+    def __init__(self, folder, modules):
+        self.folder = folder
+        self.rewritten = {path: text for one in modules for path, text in one.rewritten.items()}
+        self.homes = {name: path for path in sorted(SRC.glob("**/*.c")) for name in
+                      re.findall(r"^(?!static)\w[\w *]*?(\w+)\(", path.read_text(), re.M)}
+        self.archive = folder / "src.a"
+        (folder / "config.h").touch()
+        done = set()
+        due = {HERE / "rule.c", *self.rewritten, *(test for one in modules for test in one.tests)}
+        while due:
+            done |= due
+            due = set().union(*pool.map(self.compile, due)) - done
+        output_of("ar", "rcs", self.archive,
+                  *(self.object_of(path) for path in sorted(done) if SRC in path.parents))
 
-    return [rule for rule, lives in zip(rules, pool.map(survives, range(len(rules)))) if lives]
+    def object_of(self, source):
+        return self.folder / "-".join(source.relative_to(TOP).with_suffix(".o").parts)
+
+    def compile(self, source):
+        """Returns the files that it needs."""
+        target = self.object_of(source)
+        if source in self.rewritten:
+            target.with_suffix(".c").write_text(self.rewritten[source])
+            source = target.with_suffix(".c")
+        output_of(*CC, f"-I{self.folder}", "-c", source, "-o", target)
+        undefined = re.findall(r"U (\w+)", output_of("nm", "-u", target))
+        return {self.homes[name] for name in undefined if name in self.homes}
+
+    def survivors(self, module):
+        program = self.folder / module.name.replace("/", "-")
+        objects = map(self.object_of, [HERE / "rule.c", *module.tests])
+        output_of(*CC, *objects, self.archive, *LIBRARIES, "-o", program)
+        numbers = output_of(program, str(module.first), str(len(module.rules)), env=ENVIRONMENT)
+        return [module.rules[int(number) - module.first] for number in numbers.split()]
 
 
-def explained(module):
-    """The module's entries in the list, each of which has a reason below it."""
-    return re.findall(rf"^{module} (.*)\n +\S", (HERE / "survivors").read_text(), re.M)
+def explained():
+    """The module and the text of each entry in the list that has a reason below it."""
+    return re.findall(r"^(\w\S*) (.*)\n +\S", (HERE / "survivors").read_text(), re.M)
 
 
-def check(module, folder, common):
+def check(module, alive):
     """Prints what is wrong with a module, and returns whether nothing is."""
-    program, rules = build(module, folder, common)
-    alive, unused = survivors(program, rules), explained(module)
+    unused = [entry for name, entry in explained() if name == module.name]
     unexplained = 0
     for path, one in alive:
         entry = f"{one.function}: {one.text}"
@@ -118,20 +128,23 @@ def check(module, folder, common):
             print(f"{path}:{one.line}: may be {str(one.neutral).lower()} in {entry}")
             unexplained += 1
     for entry in unused:
-        print(f"tests/rules/survivors: no such survivor: {module} {entry}")
-    print(f"{module}: {len(rules)} conditions, {len(alive)} survive, {unexplained} unexplained",
-          flush=True)
+        print(f"tests/rules/survivors: no such survivor: {module.name} {entry}")
+    print(f"{module.name}: {len(module.rules)} conditions, {len(alive)} survive, "
+          f"{unexplained} unexplained", flush=True)
     return unexplained == 0 and not unused
 
 
 def main():
-    modules = sys.argv[1:] or list(MODULES)
-    if not set(modules) <= set(MODULES):
-        sys.exit(f"usage: {sys.argv[0]} [MODULE…]; the modules are {', '.join(MODULES)}")
-    with tempfile.TemporaryDirectory(prefix="dht-rules-") as name:
-        folder = pathlib.Path(name)
-        common = compile_all(COMMON, folder)
-        results = [check(module, folder, common) for module in modules]
+    known = pure_modules()
+    if not set(sys.argv[1:]) <= set(known):
+        sys.exit(f"usage: {sys.argv[0]} [MODULE…]; the modules are {', '.join(known)}")
+    for name, _ in explained():
+        if name not in known:
+            sys.exit(f"tests/rules/survivors: {name} is not a pure module")
+    modules = [module for name, module in known.items() if name in (sys.argv[1:] or known)]
+    with tempfile.TemporaryDirectory(prefix="dht-rules-") as name, pool:
+        build = Build(pathlib.Path(name), modules)
+        results = list(map(check, modules, pool.map(build.survivors, modules)))
     sys.exit(0 if all(results) else 1)
 
 

@@ -14,7 +14,7 @@ static void make(size_t size, size_t step, uint8_t sha256[static 32])
 {
 	struct sha256_ctx plain;
 
-	for (size_t i = 0; i < size; i++)
+	for (size_t i = 0; i < size; i += 61)
 		file[i] = (uint8_t)(i % 251);
 	sha256_init(&plain);
 	sha256_update(&plain, size, file);
@@ -80,6 +80,8 @@ static void pieces_grow_with_the_file(void **state)
 	assert_int_equal(made.piece, 64 * 8);
 	for (size_t piece = 0; piece < piece_table_count(&made); piece++)
 		assert_true(fits(&made, piece, sha256));
+	piece_table_rewind(&made, 0);
+	assert_int_equal(made.piece, PIECE_MIN);
 }
 
 static void the_encoding(void **state)
@@ -95,6 +97,7 @@ static void the_encoding(void **state)
 	assert_int_equal(encoded[PIECE_TABLE_HEADER], made.values[0][0] >> 24);
 	for (size_t n = 0; n < len + 64; n++)
 		assert_int_equal(piece_table_decode(&decoded, encoded, n), n == len);
+	assert_false(piece_table_decode(&decoded, (const uint8_t *)"dhtpcs1", 7));
 	for (size_t at = 0; at < 14; at++) {
 		encoded[at] ^= 0x40;
 		assert_false(piece_table_decode(&decoded, encoded, len));

@@ -6,6 +6,7 @@ tests_unit_share_all_LDADD = $(share_test_ldadd)
 tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/containerd/test_audit.c \
 	tests/unit/share/containerd/test_detours.c \
+	tests/unit/share/containerd/test_hosts_text.c \
 	tests/unit/share/download/test_pieces.c \
 	tests/unit/share/download/test_sha256_lanes.c \
 	tests/unit/share/peers/test_ratelimit.c \
@@ -20,6 +21,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/serve/test_upload.c \
 	tests/unit/share/line/fleet.c tests/unit/share/line/fleet.h \
 	tests/unit/share/line/test_roster.c \
+	tests/unit/share/line/test_bulk.c \
 	tests/unit/share/progress/test_report.c \
 	tests/unit/share/progress/test_reports.c \
 	tests/unit/share/serve/test_channels.c \

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/line/protocol.h"
+
+#include <jansson.h>
+
 #include "../../unit.h"
 
 #define READS(reader, text, out) reader(text, strlen(text), out)
@@ -103,6 +106,91 @@ static void joins_and_statuses(void **state)
 		READS(line_read_status, "{\"role\":\"head\",\"bytes\":-1,\"totalBytes\":1}", &s));
 }
 
+static void a_join_of_a_release_survives_json(void **state)
+{
+	struct line_join sent = {
+		.knows_zones = true, .label = "b", .is_release = true, .anchor = {9}, .total = 70};
+	struct line_join got;
+
+	(void)state;
+	assert_int_equal(addr_parse("192.0.2.7:80", 0, &sent.member), 0);
+	char *text = line_write_join(&sent);
+	assert_true(READS(line_read_join, text, &got));
+	assert_true(addr_equal(&got.member, &sent.member));
+	assert_string_equal(got.label, "b");
+	assert_true(got.is_release && got.anchor[0] == 9 && got.total == 70);
+	free(text);
+	assert_false(READS(line_read_join, "{", &got));
+	assert_false(READS(line_read_join, "{\"bytes\":-1}", &got));
+	assert_false(READS(line_read_join, "{\"totalBytes\":-1}", &got));
+}
+
+#define TICKET(fields) "{\"line\":1,\"totalBytes\":1," fields "}"
+#define ADDRESS        "\"192.0.2.7:80\""
+#define SIX(text)      text "," text "," text "," text "," text "," text
+
+static void a_ticket_has_limits(void **state)
+{
+	static const char *const wrong[] = {TICKET("\"number\":0,\"before\":[]"),
+		TICKET("\"number\":1,\"group\":-1,\"before\":[]"),
+		TICKET("\"number\":1,\"seen\":4294967296,\"before\":[]"),
+		TICKET("\"number\":1,\"before\":[7," ADDRESS "]")};
+	const char *too_long = TICKET("\"number\":1,\"before\":[" SIX(SIX(ADDRESS)) "]");
+	struct line_ticket t;
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(wrong); i++)
+		assert_false(READS(line_read_ticket, wrong[i], &t));
+	assert_true(READS(line_read_ticket, TICKET("\"number\":1,\"before\":[]"), &t));
+	assert_int_equal(t.count, 0);
+	assert_true(READS(line_read_ticket, too_long, &t));
+	assert_int_equal(t.count, LINE_BEFORE);
+}
+
+#define STATUS(fields) "{\"role\":\"member\",\"bytes\":1,\"totalBytes\":1," fields "}"
+
+static void a_status_may_lack_fields_but_has_no_wrong_ones(void **state)
+{
+	static const char *const wrong[] = {"{", STATUS("\"source\":7"), STATUS("\"rate\":\"7\""),
+		STATUS("\"depth\":4294967296")};
+	struct line_status s;
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(wrong); i++)
+		assert_false(READS(line_read_status, wrong[i], &s));
+	assert_true(READS(line_read_status, STATUS("\"source\":" ADDRESS), &s));
+	char *text = line_write_status(&s);
+	assert_non_null(strstr(text, "\"source\":" ADDRESS));
+	free(text);
+}
+
+static int until_failure, blocks;
+
+static void *failing_malloc(size_t size)
+{
+	if (until_failure-- == 0)
+		return NULL;
+	blocks++;
+	return malloc(size);
+}
+
+static void counting_free(void *block)
+{
+	blocks--;
+	free(block);
+}
+
+static void a_status_is_not_sent_in_part_when_memory_runs_out(void **state)
+{
+	(void)state;
+	until_failure = 15; /* among the numbers */
+	json_set_alloc_funcs(failing_malloc, counting_free);
+	char *text = line_write_status(&(struct line_status){0});
+	json_set_alloc_funcs(malloc, free);
+	assert_null(text);
+	assert_int_equal(blocks, 0);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -111,6 +199,10 @@ UNIT_MAIN()
 		cmocka_unit_test(the_longest_ticket_fits),
 		cmocka_unit_test(wrong_tickets),
 		cmocka_unit_test(joins_and_statuses),
+		cmocka_unit_test(a_join_of_a_release_survives_json),
+		cmocka_unit_test(a_ticket_has_limits),
+		cmocka_unit_test(a_status_may_lack_fields_but_has_no_wrong_ones),
+		cmocka_unit_test(a_status_is_not_sent_in_part_when_memory_runs_out),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

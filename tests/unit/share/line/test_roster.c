@@ -57,12 +57,6 @@ static void a_ticket_names_those_before(void **state)
 	assert_true(leaf.place.is_leaf && leaf.place.number == 3 && leaf.count == 2);
 	assert_true(again.place.line == 7 && again.place.number == 3 && again.count == 1);
 	assert_true(next.count == 2 && next.before[0].port == 1 && next.before[1].port == 2);
-	for (uint16_t port = 4; port < LINE_ROSTER + 9; port++)
-		next = enrol(port, 'a', LINE_NEW);
-	assert_int_equal(roster.count, LINE_ROSTER);
-	assert_int_equal(next.count, LINE_BEFORE);
-	assert_int_equal(next.before[LINE_NEAREST - 1].port, LINE_ROSTER + 8 - LINE_NEAREST);
-	assert_true(next.before[LINE_BEFORE - 1].port < LINE_ROSTER - 256);
 }
 
 static void a_line_goes_zone_by_zone(void **state)
@@ -123,6 +117,159 @@ static void nobody_is_put_ahead_of_an_old_machine(void **state)
 	assert_order("123465");
 }
 
+static void a_slow_member_goes_to_the_end_even_if_it_was_displaced_or_has_yielded(void **state)
+{
+	(void)state;
+	arrive("bbba");
+	enrol(1, 'b', LINE_SLOW);
+	assert_order("4231");
+	enrol(2, 'b', LINE_FAR);
+	enrol(2, 'b', LINE_SLOW);
+	assert_order("4312");
+}
+
+static void the_last_member_has_nobody_to_yield_to(void **state)
+{
+	(void)state;
+	arrive("ab");
+	assert_int_equal(enrol(2, 'b', LINE_FAR).place.number, 2);
+	assert_int_equal(enrol(2, 'b', LINE_SLOW).place.number, 3);
+}
+
+static void the_last_of_a_group_goes_to_the_very_end(void **state)
+{
+	(void)state;
+	arrive("aab");
+	enrol(2, 'a', LINE_OVERTAKEN);
+	assert_order("132");
+}
+
+static void a_second_fault_counts_until_the_member_starts_anew(void **state)
+{
+	(void)state;
+	arrive("aab");
+	enrol(1, 'a', LINE_OVERTAKEN);
+	arrive("a");
+	enrol(1, 'a', LINE_OVERTAKEN);
+	assert_order("2431");
+	enrol(1, 'a', LINE_NEW);
+	assert_order("2413");
+}
+
+static void a_group_remembers_that_a_member_has_yielded(void **state)
+{
+	(void)state;
+	arrive("bb");
+	enrol(1, 'b', LINE_FAR);
+	arrive("b");
+	enrol(1, 'b', LINE_OVERTAKEN);
+	enrol(2, 'b', LINE_FAR);
+	assert_order("231");
+}
+
+static void a_member_that_yields_is_not_late(void **state)
+{
+	(void)state;
+	arrive("bbbc");
+	roster.front = TOTAL;
+	enrol(1, 'b', LINE_FAR);
+	assert_order("2314");
+	enrol(5, 'b', LINE_FAR);
+	assert_order("23145");
+}
+
+static void a_member_that_has_yielded_can_be_late_afterwards(void **state)
+{
+	(void)state;
+	arrive("bbc");
+	enrol(1, 'b', LINE_FAR);
+	arrive("b");
+	roster.front = TOTAL;
+	enrol(1, 'b', LINE_OVERTAKEN);
+	assert_order("2431");
+}
+
+static void nobody_is_late_at_the_end_or_without_a_size(void **state)
+{
+	const struct line_join j = {.member.port = 4, .knows_zones = true, .label = "a"};
+
+	(void)state;
+	arrive("ab");
+	roster.front = TOTAL;
+	assert_int_equal(enrol(3, 'b', LINE_NEW).place.group, roster.members[1].place.group);
+	line_enrol(&roster, &j, 0, &(struct line_ticket){0});
+	assert_order("1423");
+}
+
+static void an_old_machine_does_not_join_its_network(void **state)
+{
+	(void)state;
+	zone_name(NULL, &(struct ip){0}, roster.zone);
+	arrive("b-");
+	assert_order("12");
+}
+
+static void only_a_sound_member_skips_the_faulty_ones(void **state)
+{
+	(void)state;
+	arrive("aaa");
+	enrol(1, 'a', LINE_SLOW);
+	assert_int_equal(enrol(2, 'a', LINE_SLOW).count, 2);
+	assert_int_equal(enrol(0, 'a', LINE_NEW).count, 3);
+	assert_int_equal(enrol(4, 'b', LINE_NEW).count, 1);
+}
+
+static void an_unknown_machine_gets_a_position_whatever_its_reason(void **state)
+{
+	(void)state;
+	arrive("a");
+	enrol(2, 'a', LINE_OVERTAKEN);
+	assert_order("12");
+}
+
+/* Repeats the last member until the roster is full. So many joins would take long. */
+static void fill_up(void)
+{
+	for (; roster.count < LINE_ROSTER; roster.count++) {
+		struct line_member *m = &roster.members[roster.count];
+		*m = m[-1];
+		m->at.port++;
+		m->place.number = m->place.seen = ++roster.last;
+	}
+}
+
+static void a_long_ticket_has_growing_gaps(void **state)
+{
+	(void)state;
+	arrive("a");
+	fill_up();
+	const struct line_ticket next = enrol(LINE_ROSTER + 1, 'a', LINE_NEW);
+	assert_int_equal(roster.count, LINE_ROSTER);
+	assert_int_equal(next.count, LINE_BEFORE);
+	assert_int_equal(next.before[LINE_NEAREST - 1].port, LINE_ROSTER + 1 - LINE_NEAREST);
+	assert_true(next.before[LINE_BEFORE - 1].port < LINE_ROSTER - 256);
+}
+
+static void a_group_is_closed_when_its_last_member_is_forgotten(void **state)
+{
+	(void)state;
+	arrive("aab");
+	fill_up();
+	assert_int_equal(enrol(9001, 'a', LINE_NEW).before[0].port, 2);
+	enrol(9002, 'b', LINE_NEW);
+	assert_int_equal(enrol(9003, 'a', LINE_NEW).before[0].port, 9002);
+}
+
+static void a_slot_beyond_the_end_is_no_member(void **state)
+{
+	(void)state;
+	arrive("a");
+	roster.members[1] = roster.members[0];
+	enrol(1, 'a', LINE_OVERTAKEN);
+	arrive("a");
+	assert_order("21");
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -134,6 +281,23 @@ UNIT_MAIN()
 		cmocka_unit_test_setup(only_one_member_yields_to_a_narrow_link, begin),
 		cmocka_unit_test_setup(a_late_machine_goes_to_the_end_and_its_zone_follows, begin),
 		cmocka_unit_test_setup(nobody_is_put_ahead_of_an_old_machine, begin),
+		cmocka_unit_test_setup(
+			a_slow_member_goes_to_the_end_even_if_it_was_displaced_or_has_yielded,
+			begin),
+		cmocka_unit_test_setup(the_last_member_has_nobody_to_yield_to, begin),
+		cmocka_unit_test_setup(the_last_of_a_group_goes_to_the_very_end, begin),
+		cmocka_unit_test_setup(a_second_fault_counts_until_the_member_starts_anew, begin),
+		cmocka_unit_test_setup(a_group_remembers_that_a_member_has_yielded, begin),
+		cmocka_unit_test_setup(a_member_that_yields_is_not_late, begin),
+		cmocka_unit_test_setup(a_member_that_has_yielded_can_be_late_afterwards, begin),
+		cmocka_unit_test_setup(nobody_is_late_at_the_end_or_without_a_size, begin),
+		cmocka_unit_test_setup(an_old_machine_does_not_join_its_network, begin),
+		cmocka_unit_test_setup(only_a_sound_member_skips_the_faulty_ones, begin),
+		cmocka_unit_test_setup(
+			an_unknown_machine_gets_a_position_whatever_its_reason, begin),
+		cmocka_unit_test_setup(a_long_ticket_has_growing_gaps, begin),
+		cmocka_unit_test_setup(a_group_is_closed_when_its_last_member_is_forgotten, begin),
+		cmocka_unit_test_setup(a_slot_beyond_the_end_is_no_member, begin),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -219,6 +219,406 @@ static void a_queue_needs_no_probe_but_a_distance_does(void **state)
 	assert_int_equal(lag_far_behind(300), LINE_MOVE_UP);
 }
 
+static void the_first_member_is_a_member_and_an_empty_file_is_served(void **state)
+{
+	const struct line_status first = {LINE_FIRST, *PLACE(.number = 5), .total = 100};
+	const struct line_status whole = {.role = LINE_WHOLE};
+
+	(void)state;
+	assert_int_equal(line_admit(&first, PLACE(.number = 4), false), LINE_GONE);
+	assert_int_equal(line_admit(&whole, PLACE(.number = 4), false), LINE_SERVE);
+}
+
+static void machines_without_a_line_do_not_compete(void **state)
+{
+	(void)state;
+	assert_false(line_beats(&(struct line_place){0}, &(struct line_place){.is_leaf = true}));
+}
+
+static unsigned joins_after(unsigned count, const struct line_place *is)
+{
+	struct line_joins j = {.count = count};
+
+	line_joined(&j, PLACE(.number = 5, .seen = 5), is);
+	return j.count;
+}
+
+static void only_a_displacement_does_not_count_as_a_join(void **state)
+{
+	(void)state;
+	assert_int_equal(joins_after(3, PLACE(.number = 5, .seen = 6)), 2);
+	assert_int_equal(joins_after(0, PLACE(.number = 5, .seen = 6)), 0);
+	assert_int_equal(joins_after(3, PLACE(.number = 5, .seen = 5)), 3);
+	assert_int_equal(joins_after(3, PLACE(.number = 6, .seen = 6)), 3);
+	assert_int_equal(joins_after(3, PLACE(.number = 5, .seen = 6, .is_leaf = true)), 3);
+	assert_int_equal(joins_after(3, &(struct line_place){8, 5, .seen = 6}), 3);
+}
+
+/* ---- Tickets ---- */
+
+/* A watch in zone "a" behind the machines with the ports 1 to count. The head has port 99. */
+static struct line_watch behind(size_t count)
+{
+	struct line_watch w = {.zone = "a", .head.port = 99};
+	struct line_ticket t = {ticket.place, ticket.total, .count = count};
+
+	for (size_t i = 0; i < count; i++)
+		t.before[i].port = (uint16_t)(i + 1);
+	line_follow(&w, &t, 0, 1000);
+	return w;
+}
+
+static void pass_dead_source(struct line_watch *w)
+{
+	while (line_step(w, 0, w->step_ms + 100) == LINE_STAY)
+		assert_true(w->step_ms < 100000);
+	line_move_up(w, w->step_ms);
+}
+
+static void an_overtaken_machine_is_skipped_until_the_position_changes(void **state)
+{
+	struct line_watch w = behind(LINE_BEFORE + 1);
+	struct line_ticket t = w.ticket;
+
+	(void)state;
+	pass_dead_source(&w);
+	line_follow(&w, &t, 0, w.step_ms);
+	assert_int_equal(line_source(&w)->port, 2);
+	for (size_t i = 0; i < LINE_BEFORE; i++)
+		pass_dead_source(&w);
+	assert_int_equal(w.skipped_count, LINE_BEFORE);
+	t.place.number++;
+	line_follow(&w, &t, 0, w.step_ms);
+	assert_int_equal(line_source(&w)->port, 1);
+}
+
+static void only_a_probe_comes_back_from_the_head(void **state)
+{
+	struct line_watch w = behind(1);
+
+	(void)state;
+	w.ticket.place.is_probe = true;
+	line_move_up(&w, 1000);
+	assert_int_equal(line_source(&w)->port, 99);
+	pass_dead_source(&w);
+	assert_int_equal(line_source(&w)->port, 1);
+	assert_int_equal(w.skipped_count, 0);
+	line_move_up(&w, w.step_ms);
+	line_move_up(&w, w.step_ms);
+	assert_null(line_source(&w));
+}
+
+static bool is_passed_at(struct line_watch w, const struct line_place *place)
+{
+	line_follow(&w, &(struct line_ticket){.place = *place}, 0, 1000);
+	return w.was_passed;
+}
+
+static void a_member_remembers_that_it_was_overtaken(void **state)
+{
+	struct line_watch slow = behind(1);
+
+	(void)state;
+	assert_true(is_passed_at(behind(1), PLACE(.number = 6)));
+	assert_false(is_passed_at(behind(0), PLACE(.number = 6)));
+	assert_false(is_passed_at(behind(1), &(struct line_place){.line = 8, .number = 6}));
+	slow.reason = LINE_SLOW;
+	assert_false(is_passed_at(slow, PLACE(.number = 6)));
+	slow.was_passed = true;
+	assert_true(is_passed_at(slow, PLACE(.number = 6)));
+}
+
+/* Whether the ticket grows when the source says that it downloads from this port. */
+static bool learns(struct line_watch w, enum line_role role, uint64_t line, uint16_t port)
+{
+	const struct line_status source = {role, {line, .number = 4}, .source.port = port};
+	size_t before = w.ticket.count;
+
+	line_heard(&w, &source, 1, w.step_ms);
+	return w.ticket.count > before;
+}
+
+static void a_ticket_takes_only_new_members_of_its_line(void **state)
+{
+	struct line_watch probing = behind(2), skipping = behind(2);
+	const struct line_ticket t = skipping.ticket;
+
+	(void)state;
+	assert_true(learns(behind(2), LINE_MEMBER, 7, 50));
+	assert_false(learns(behind(2), LINE_MEMBER, 7, 2));
+	assert_false(learns(behind(2), LINE_MEMBER, 7, 0));
+	assert_false(learns(behind(2), LINE_MEMBER, 8, 50));
+	assert_false(learns(behind(2), LINE_FIRST, 7, 50));
+	assert_false(learns(behind(0), LINE_MEMBER, 7, 50));
+	assert_false(learns(behind(LINE_BEFORE + 1), LINE_MEMBER, 7, 50));
+	probing.ticket.place.is_probe = true;
+	assert_false(learns(probing, LINE_MEMBER, 7, 50));
+	pass_dead_source(&skipping);
+	line_follow(&skipping, &t, 0, skipping.step_ms);
+	assert_false(learns(skipping, LINE_MEMBER, 7, 1));
+}
+
+/* ---- The own status ---- */
+
+#define STATUS(...) ((struct line_status){.role = __VA_ARGS__})
+
+static struct line_status describe(struct line_watch *w, struct line_status own, uint64_t now_ms)
+{
+	line_describe(w, &own, now_ms);
+	return own;
+}
+
+static void the_status_builds_on_that_of_the_source(void **state)
+{
+	struct line_watch w = behind(1);
+
+	(void)state;
+	w.ticket.total = 0;
+	line_heard(&w, &STATUS(LINE_MEMBER, .depth = 2, .total = 70), 3, 1000);
+	line_heard(&w, &STATUS(LINE_MEMBER, .depth = UINT32_MAX, .is_waiting = true), 9, 1000);
+	assert_int_equal(w.ticket.total, 70);
+	assert_int_equal(describe(&w, STATUS(LINE_MEMBER), 1000).depth, 3);
+	assert_int_equal(describe(&w, STATUS(LINE_FIRST), 1000).depth, 1);
+	assert_int_equal(describe(&w, STATUS(LINE_MEMBER), 1000).rtt_ms, 9);
+	assert_false(describe(&w, STATUS(LINE_JOINING), 1000).is_waiting);
+	assert_true(describe(&w, STATUS(LINE_HEAD, .is_waiting = true), 1000).is_waiting);
+	assert_true(describe(&w, STATUS(LINE_FIRST, .is_waiting = true), 1000).is_waiting);
+}
+
+static void the_rate_is_measured_over_half_a_second(void **state)
+{
+	struct line_watch w = behind(1);
+
+	(void)state;
+	assert_int_equal(describe(&w, STATUS(LINE_MEMBER, .size = 7000), 1000).rate, 0);
+	assert_int_equal(describe(&w, STATUS(LINE_MEMBER, .size = 7900), 1100).rate, 0);
+	assert_int_equal(describe(&w, STATUS(LINE_MEMBER, .size = 8000), 1500).rate, 2000);
+	const struct line_status later = describe(&w, STATUS(LINE_MEMBER, .size = 8100), 2000);
+	assert_true(later.rate == 200 && later.top_rate == 2000);
+}
+
+static bool is_narrow(struct line_status source, uint64_t rate)
+{
+	struct line_watch w = {.zone = "a", .narrow_rate = 1000, .rate = rate, .source = source};
+
+	return describe(&w, STATUS(LINE_MEMBER), 1000).is_narrow;
+}
+
+static void a_narrow_link_is_slow_and_leads_to_another_zone(void **state)
+{
+	(void)state;
+	assert_true(is_narrow(STATUS(LINE_MEMBER, .zone = "b"), 1999));
+	assert_false(is_narrow(STATUS(LINE_MEMBER, .zone = "b"), 2000));
+	assert_false(is_narrow(STATUS(LINE_MEMBER, .zone = "a"), 1000));
+	assert_false(is_narrow(STATUS(LINE_MEMBER), 1000));
+}
+
+/* ---- The verdict on a source ---- */
+
+#define MB UINT64_C(1000000)
+
+/* A member and its source at constant speeds. What is left out is 0, or as noted. */
+struct scene {
+	uint64_t own, theirs; /* bytes per second */
+	uint64_t had;         /* the member's bytes at the start */
+	uint64_t total;       /* 100 MB */
+	uint64_t for_ms;      /* 3 s */
+	uint32_t rtt_ms[2];   /* of the status polls, in turn */
+	struct line_place place;
+	struct line_watch w;
+	struct line_status source; /* a LINE_MEMBER */
+};
+
+enum outcome { STAYS, OVERTAKES, PROBES, KEEPS_PROBED, IS_SLOW, YIELDS, LEAVES };
+
+static enum outcome play(struct scene *s)
+{
+	uint64_t for_ms = s->for_ms ? s->for_ms : 3000;
+	enum line_verdict verdict = LINE_STAY;
+	struct line_ticket t = ticket;
+
+	t.place = s->w.ticket.place = s->place;
+	t.total = s->source.total = s->total ? s->total : 100 * MB;
+	if (s->source.role == LINE_JOINING)
+		s->source.role = LINE_MEMBER;
+	line_follow(&s->w, &t, s->had, 1000);
+	for (uint64_t ms = 0; ms <= for_ms && verdict == LINE_STAY; ms += 500) {
+		line_heard(&s->w, &s->source, s->rtt_ms[ms / 500 % 2], 1000 + ms);
+		verdict = line_step(&s->w, s->had + s->own * ms / 1000, 1000 + ms);
+		s->source.size += s->theirs / 2;
+	}
+	switch (verdict) {
+	case LINE_MOVE_UP: return s->w.ticket.place.is_probe ? PROBES : OVERTAKES;
+	case LINE_TO_END: return s->w.reason == LINE_SLOW ? IS_SLOW : YIELDS;
+	case LINE_AGAIN: return KEEPS_PROBED;
+	case LINE_LEAVE: return LEAVES;
+	default: return STAYS;
+	}
+}
+
+#define EXPECT(outcome, ...) assert_int_equal(play(&(struct scene){__VA_ARGS__}), outcome)
+#define LAGGING              .own = MB, .theirs = 10 * MB
+#define IN_STEP              .own = MB, .theirs = MB
+#define FAR                  .source.zone = "b", .w.least_rtt_ms = 1
+#define QUEUED               .rtt_ms = {300, 300}, .source.rtt_ms = 5
+#define WHOLE                .source.role = LINE_WHOLE, .source.size = 100 * MB
+#define FIRST                .source.role = LINE_FIRST
+
+static void a_small_lag_is_tolerated(void **state)
+{
+	(void)state;
+	EXPECT(OVERTAKES, LAGGING);
+	EXPECT(STAYS, LAGGING, .w.slack = 50 * MB);
+	EXPECT(STAYS, LAGGING, .total = 100000 * MB);
+	EXPECT(OVERTAKES, .own = 2 * MB, .theirs = 5 * MB);
+	EXPECT(STAYS, .own = 2 * MB, .theirs = 5 * MB, FAR);
+	EXPECT(YIELDS, .own = 2 * MB, .theirs = 5 * MB, FAR, QUEUED);
+}
+
+static void an_overtaken_source_is_measured_by_what_it_could_send(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, IN_STEP, .source = {.size = 50 * MB, .top_rate = 9 * MB});
+	EXPECT(OVERTAKES, IN_STEP,
+		.source = {.size = 50 * MB, .top_rate = 9 * MB, .was_passed = true});
+	EXPECT(STAYS, IN_STEP, .source = {.size = MB, .top_rate = 9 * MB, .was_passed = true});
+	EXPECT(OVERTAKES, LAGGING, .source = {.top_rate = MB, .was_passed = true});
+}
+
+static void a_lasting_queue_shows_that_the_own_link_is_slow(void **state)
+{
+	(void)state;
+	EXPECT(IS_SLOW, LAGGING, QUEUED);
+	EXPECT(STAYS, IN_STEP, QUEUED);
+	EXPECT(OVERTAKES, LAGGING, .rtt_ms = {300, 300});
+	EXPECT(OVERTAKES, LAGGING, .rtt_ms = {300, 5}, .source.rtt_ms = 5);
+	EXPECT(OVERTAKES, LAGGING, .rtt_ms = {5, 300}, .source.rtt_ms = 5);
+}
+
+static void two_futile_moves_show_that_the_own_link_is_slow(void **state)
+{
+	struct scene s = {IN_STEP, .w.left_rate = MB};
+
+	(void)state;
+	assert_int_equal(play(&s), STAYS);
+	EXPECT(IS_SLOW, IN_STEP, .w = {.futile = s.w.futile, .left_rate = MB});
+	EXPECT(STAYS, IN_STEP, .w = {.futile = s.w.futile, .left_rate = MB / 2});
+}
+
+static void a_slow_machine_stays_for_a_while_and_then_probes(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, LAGGING, .w.slow_until_ms = 9000);
+	EXPECT(PROBES, LAGGING, .w.slow_until_ms = 900);
+}
+
+static void a_known_narrow_link_is_probed_only_if_it_gets_much_slower(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, LAGGING, FAR, .w.narrow_rate = 3 * MB);
+	EXPECT(STAYS, LAGGING, FAR, QUEUED, .w.narrow_rate = 3 * MB);
+	EXPECT(PROBES, LAGGING, FAR, .w.narrow_rate = 4 * MB);
+	EXPECT(IS_SLOW, LAGGING, .w.narrow_rate = 3 * MB);
+	EXPECT(PROBES, LAGGING, .w.narrow_rate = 4 * MB);
+}
+
+static void a_source_that_is_known_to_be_slow_needs_no_probe(void **state)
+{
+	(void)state;
+	EXPECT(PROBES, LAGGING, FAR);
+	EXPECT(OVERTAKES, LAGGING, FAR, .source.is_slow = true);
+	EXPECT(OVERTAKES, LAGGING, FAR, .source.was_passed = true);
+	EXPECT(OVERTAKES, IN_STEP, .source.is_slow = true);
+}
+
+static void a_probe_has_to_be_clearly_faster(void **state)
+{
+	(void)state;
+	EXPECT(KEEPS_PROBED, IN_STEP, .place.is_probe = true, .w.probe_rate = MB * 6 / 10);
+	EXPECT(YIELDS, IN_STEP, .place.is_probe = true, .w.probe_rate = MB * 7 / 10);
+}
+
+static void a_leaf_leaves_only_a_whole_source_with_much_to_go(void **state)
+{
+	(void)state;
+	EXPECT(LEAVES, .own = MB, WHOLE, .place.is_leaf = true);
+	EXPECT(STAYS, .own = MB, .had = 96 * MB, WHOLE, .place.is_leaf = true);
+	EXPECT(STAYS, LAGGING, .place.is_leaf = true);
+}
+
+static void a_source_with_fewer_bytes_may_catch_up_unless_it_is_slow(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, .had = 50 * MB, .theirs = MB, FIRST, .for_ms = 20000);
+	EXPECT(OVERTAKES, .had = 50 * MB, .theirs = MB, .source.is_slow = true);
+	EXPECT(STAYS, .had = 90 * MB, .theirs = 20000, .for_ms = 1799000);
+	EXPECT(OVERTAKES, .had = 90 * MB, .theirs = 20000, .for_ms = 1800000);
+	EXPECT(OVERTAKES, .had = 50 * MB, .source.size = MB, .for_ms = 6000);
+}
+
+static void a_limit_explains_a_speed_that_is_near_it(void **state)
+{
+	(void)state;
+	EXPECT(IS_SLOW, LAGGING, .w.limit = MB);
+	EXPECT(OVERTAKES, LAGGING, .w.limit = 2 * MB);
+	EXPECT(STAYS, LAGGING, .w.is_sender_limited = true, .source.rate_limit = MB);
+	EXPECT(OVERTAKES, LAGGING, .w.is_sender_limited = true, .source.rate_limit = 2 * MB);
+	EXPECT(OVERTAKES, LAGGING, .w.is_sender_limited = true);
+	EXPECT(OVERTAKES, LAGGING, .source.rate_limit = MB);
+}
+
+static void only_its_own_group_stays_behind_a_narrow_link(void **state)
+{
+	(void)state;
+	EXPECT(PROBES, IN_STEP, .place.group = 2, .source = {.rate = MB, .is_narrow = true});
+	EXPECT(STAYS, IN_STEP, .place.group = 2, .source.rate = MB);
+	EXPECT(STAYS, IN_STEP, .source = {.rate = MB, .is_narrow = true});
+}
+
+static void the_front_of_a_line_is_tested_once(void **state)
+{
+	(void)state;
+	EXPECT(OVERTAKES, IN_STEP, FIRST, .source.rate = MB);
+	EXPECT(OVERTAKES, IN_STEP, FIRST, .source.rate = MB, .source.rate_limit = 2 * MB);
+	EXPECT(OVERTAKES, .own = MB, WHOLE, .source.rate = MB, .source.rate_limit = MB);
+	EXPECT(PROBES, IN_STEP, FIRST, FAR);
+	EXPECT(STAYS, IN_STEP, FIRST, .w.has_tried = true);
+	EXPECT(STAYS, IN_STEP, FIRST, .source.has_tried = true);
+	EXPECT(STAYS, IN_STEP, FIRST, .source.is_waiting = true);
+	EXPECT(STAYS, IN_STEP, FIRST, .total = 10 * MB);
+}
+
+static void a_download_that_neither_reports_nor_sends_is_dead(void **state)
+{
+	(void)state;
+	EXPECT(OVERTAKES, .source.silent_ms = 3000);
+	EXPECT(STAYS, IN_STEP, .source.silent_ms = 3000);
+	EXPECT(STAYS, .source = {.silent_ms = 3000, .is_waiting = true});
+	EXPECT(OVERTAKES, .source = {LINE_HEAD, .silent_ms = 5000, .is_waiting = true});
+}
+
+static void a_long_fast_line_decides_sooner(void **state)
+{
+	const struct line_watch quick = {.ticket.place.number = 32, .top_rate = 25 * MB};
+
+	(void)state;
+	assert_true(line_check_ms(&quick) < LINE_CHECK_MS);
+	EXPECT(OVERTAKES, .source.silent_ms = 1500, .place.number = 32, .source.top_rate = 25 * MB);
+	EXPECT(STAYS, .source.silent_ms = 1500, .place.number = 31, .source.top_rate = 25 * MB);
+	EXPECT(STAYS, .source.silent_ms = 1500, .place.number = 32, .source.top_rate = 24 * MB);
+}
+
+static void a_measurement_begins_with_the_first_status(void **state)
+{
+	struct line_watch w = {0};
+
+	(void)state;
+	line_follow(&w, &ticket, 0, 1);
+	line_heard(&w, &STATUS(LINE_MEMBER), 1, 100);
+	line_step(&w, 0, 100);
+	assert_int_equal(w.window.ms, 100);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -232,6 +632,32 @@ UNIT_MAIN()
 		cmocka_unit_test(a_wait_or_a_limit_is_no_stall_and_is_handed_down),
 		cmocka_unit_test(an_own_pause_is_not_held_against_the_source),
 		cmocka_unit_test(only_progress_allows_more_than_twelve_joins),
+		cmocka_unit_test(the_first_member_is_a_member_and_an_empty_file_is_served),
+		cmocka_unit_test(machines_without_a_line_do_not_compete),
+		cmocka_unit_test(only_a_displacement_does_not_count_as_a_join),
+		cmocka_unit_test(an_overtaken_machine_is_skipped_until_the_position_changes),
+		cmocka_unit_test(only_a_probe_comes_back_from_the_head),
+		cmocka_unit_test(a_member_remembers_that_it_was_overtaken),
+		cmocka_unit_test(a_ticket_takes_only_new_members_of_its_line),
+		cmocka_unit_test(the_status_builds_on_that_of_the_source),
+		cmocka_unit_test(the_rate_is_measured_over_half_a_second),
+		cmocka_unit_test(a_narrow_link_is_slow_and_leads_to_another_zone),
+		cmocka_unit_test(a_small_lag_is_tolerated),
+		cmocka_unit_test(an_overtaken_source_is_measured_by_what_it_could_send),
+		cmocka_unit_test(a_lasting_queue_shows_that_the_own_link_is_slow),
+		cmocka_unit_test(two_futile_moves_show_that_the_own_link_is_slow),
+		cmocka_unit_test(a_slow_machine_stays_for_a_while_and_then_probes),
+		cmocka_unit_test(a_known_narrow_link_is_probed_only_if_it_gets_much_slower),
+		cmocka_unit_test(a_source_that_is_known_to_be_slow_needs_no_probe),
+		cmocka_unit_test(a_probe_has_to_be_clearly_faster),
+		cmocka_unit_test(a_leaf_leaves_only_a_whole_source_with_much_to_go),
+		cmocka_unit_test(a_source_with_fewer_bytes_may_catch_up_unless_it_is_slow),
+		cmocka_unit_test(a_limit_explains_a_speed_that_is_near_it),
+		cmocka_unit_test(only_its_own_group_stays_behind_a_narrow_link),
+		cmocka_unit_test(the_front_of_a_line_is_tested_once),
+		cmocka_unit_test(a_download_that_neither_reports_nor_sends_is_dead),
+		cmocka_unit_test(a_long_fast_line_decides_sooner),
+		cmocka_unit_test(a_measurement_begins_with_the_first_status),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

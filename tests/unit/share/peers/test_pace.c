@@ -29,6 +29,7 @@ static void it_goes_back_only_to_a_clearly_quicker_one(void **state)
 		pace_choose(&current, &other, 1, 100 * MB, 2000, 5000 + PACE_MEMORY_MS), 0);
 	pace_note(&other, MB, 500, 5000);
 	assert_int_equal(pace_choose(&current, &other, 1, MB, 2000, 5000), 0);
+	assert_int_equal(pace_choose(&current, &other, 1, 100 * MB, 2000, 5000), 0);
 }
 
 UNIT_MAIN()

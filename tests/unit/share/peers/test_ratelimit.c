@@ -56,12 +56,30 @@ static void an_idle_limit_saves_little(void **state)
 	assert_int_equal(ratelimit_chunk(&none, 1 << 19), 1 << 19);
 }
 
+static void a_chunk_fits_into_the_buffer(void **state)
+{
+	(void)state;
+	assert_int_equal(ratelimit_chunk(&(struct ratelimit){.rate = 1000000}, 100), 100);
+}
+
+static void bytes_from_before_a_limit_cost_nothing(void **state)
+{
+	struct ratelimit limit = {0};
+
+	(void)state;
+	ratelimit_pay(&limit, 1000000, 5000);
+	limit.rate = 1000000;
+	assert_int_equal(ratelimit_due_ms(&limit), 0);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(rates_are_read_as_by_curl),
 		cmocka_unit_test(transfers_share_the_rate),
 		cmocka_unit_test(an_idle_limit_saves_little),
+		cmocka_unit_test(a_chunk_fits_into_the_buffer),
+		cmocka_unit_test(bytes_from_before_a_limit_cost_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -28,7 +28,10 @@ static void a_report_survives_json(void **state)
 static void other_texts_are_refused(void **state)
 {
 	static const char *const wrong[] = {"", "[]", "{}", "{\"state\": \"\"}", "{\"state\": 1}",
-		"{\"state\": \"failed\", \"bytes\": -1}", "{\"state\": \"failed\", \"zone\": 1}"};
+		"{\"state\": \"failed\", \"bytes\": -1}",
+		"{\"state\": \"failed\", \"totalBytes\": -1}",
+		"{\"state\": \"failed\", \"bytesPerSecond\": -1}",
+		"{\"state\": \"failed\", \"zone\": 1}"};
 	struct report got;
 
 	(void)state;
@@ -56,11 +59,33 @@ static void a_port_holds_state_and_percentage(void **state)
 				.total = bytes <= 100 ? 100 : 0};
 			assert_true(report_from_port(report_to_port(&sent), &got));
 			assert_int_equal(got.state, s);
+			assert_true(got.bytes <= got.total);
 			assert_int_equal(report_percent(&got), report_percent(&sent));
 		}
 	assert_false(report_from_port(0, &got));
 	assert_false(report_from_port(1101, &got));
 	assert_false(report_from_port(65000, &got));
+}
+
+static bool has_field(struct report r, const char *name)
+{
+	json_t *value = report_json(&r);
+	bool has = json_object_get(value, name) != NULL;
+
+	json_decref(value);
+	return has;
+}
+
+static void only_what_is_known_is_written(void **state)
+{
+	(void)state;
+	assert_false(has_field((struct report){0}, "bytes"));
+	assert_true(has_field((struct report){.bytes = 1}, "bytes"));
+	assert_true(has_field((struct report){.total = 1}, "bytes"));
+	assert_false(has_field((struct report){.state = REPORT_FAILED}, "bytesPerSecond"));
+	assert_true(has_field((struct report){.state = REPORT_WAITING}, "bytesPerSecond"));
+	assert_true(has_field((struct report){.state = REPORT_FETCHING}, "bytesPerSecond"));
+	assert_true(has_field((struct report){.is_shared = true}, "shared"));
 }
 
 UNIT_MAIN()
@@ -70,6 +95,7 @@ UNIT_MAIN()
 		cmocka_unit_test(other_texts_are_refused),
 		cmocka_unit_test(only_a_complete_machine_has_100_percent),
 		cmocka_unit_test(a_port_holds_state_and_percentage),
+		cmocka_unit_test(only_what_is_known_is_written),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/containerd/hosts_text.h"
+
+#include <string.h>
+
+#include "../../unit.h"
+
+#define URL    "http://127.0.0.1:8480"
+#define OTHER  "[host.\"https://cache.example\"]\n"
+#define BEGIN  "# dht mirror: begin; 'dht mirror remove' takes these lines away"
+#define FIRST  BEGIN "; first host\n"
+#define NEW    BEGIN "; new file; first host\n"
+#define CA     "ca = 'a' # dht mirror\n"
+#define CLIENT "client = 'b' # dht mirror\n"
+#define TABLE  "[host.\"" URL "\"] # dht mirror\n  capabilities = [\"pull\"] # dht mirror\n"
+#define END    "# dht mirror: end\n"
+#define OURS   BEGIN "\n" TABLE END
+
+static const struct hosts_wish plain = {.url = URL};
+static const struct hosts_wish certified = {.url = URL, .ca = "'a'", .client = "'b'"};
+
+/* The texts are copied to the heap, where AddressSanitizer sees a read before their start. */
+static struct hosts_past assert_removal(const char *text, bool for_good, const char *expected)
+{
+	struct hosts_past past;
+	char *copy = strdup(text), *out = hosts_text_remove(copy, for_good, &past);
+
+	assert_string_equal(out, expected);
+	free(copy);
+	free(out);
+	return past;
+}
+
+/* The new text has to begin with `expected`, and a removal has to undo it. */
+static void assert_addition(const char *text, const struct hosts_wish *wish, const char *expected)
+{
+	char *copy = strdup(text), *out;
+
+	assert_int_equal(hosts_text_add(copy, wish, &out, &(unsigned){0}), HOSTS_ADDED);
+	if (strncmp(out, expected, strlen(expected)) != 0)
+		fail_msg("%s\ndoes not begin with\n%s", out, expected);
+	const struct hosts_past past = assert_removal(out, true, text);
+	assert_true(past.no_file == wish->past.no_file && past.no_folders == wish->past.no_folders);
+	free(copy);
+	free(out);
+}
+
+static enum hosts_result result_of(const char *text)
+{
+	char *copy = strdup(text), *out = NULL;
+	enum hosts_result result = hosts_text_add(copy, &plain, &out, &(unsigned){0});
+
+	free(copy);
+	free(out);
+	return result;
+}
+
+static void the_mirror_goes_above_the_first_table_and_its_comments(void **state)
+{
+	(void)state;
+	assert_addition("", &plain, FIRST TABLE END);
+	assert_addition("# a\n" OTHER "[b]\n", &plain, OURS "# a\n" OTHER);
+	assert_addition("a = 1\n\n # b\n" OTHER, &plain, "a = 1\n\n" OURS " # b\n");
+	assert_addition("a = \"\"\"\n#\"\"\"\n" OTHER, &plain, "a = \"\"\"\n#\"\"\"\n" OURS);
+	assert_addition("a = '''\n#'''\n" OTHER, &plain, "a = '''\n#'''\n" OURS);
+}
+
+static void line_breaks_stay_as_they_are(void **state)
+{
+	(void)state;
+	assert_addition("a = 1", &plain, "a = 1\n" BEGIN "; first host; new line break\n");
+	assert_addition("\r\na = 1", &plain, "\r\na = 1\r\n" BEGIN);
+	assert_removal("\n" BEGIN "; new line break\n" TABLE END, true, "");
+}
+
+static void the_first_host_names_the_certificates(void **state)
+{
+	(void)state;
+	assert_addition("", &certified, FIRST CA CLIENT TABLE END);
+	assert_addition("ca = 'c'\n", &certified, "ca = 'c'\n" FIRST CLIENT TABLE);
+	assert_addition("client = 'c'\n", &certified, "client = 'c'\n" FIRST CA TABLE);
+	assert_addition(OTHER, &certified, OURS);
+}
+
+static void the_first_line_says_what_was_made(void **state)
+{
+	const struct hosts_wish wish = {URL, "'a'", NULL, {.no_file = true, .no_folders = 2}};
+
+	(void)state;
+	assert_addition("", &wish, BEGIN "; new folders: 2; new file; first host\n" CA);
+}
+
+static void some_texts_are_left_alone(void **state)
+{
+	(void)state;
+	assert_int_equal(result_of("[host"), HOSTS_BROKEN);
+	assert_int_equal(result_of("host = {}"), HOSTS_INLINE);
+	assert_int_equal(result_of("[host.'" URL "//']"), HOSTS_PRESENT);
+	assert_int_equal(result_of("[other.'" URL "']\n[host]"), HOSTS_ADDED);
+	assert_int_equal(result_of("[host.'/']\nca = 'c'"), HOSTS_ADDED);
+}
+
+static void only_keys_of_the_mirror_go_with_it(void **state)
+{
+	(void)state;
+	assert_removal(FIRST TABLE "a = 1\n\n# b\n[host.\"" URL "\".header]\nc = 1\n" END, true,
+		"\n# b\n");
+	assert_removal(FIRST TABLE OTHER "a = 1\n" END, true, OTHER "a = 1\n");
+	assert_removal(OTHER "capabilities = [] # dht mirror\n", true, OTHER);
+	assert_removal(OURS "a = 1 # dht mirror\n", true, "a = 1 # dht mirror\n");
+}
+
+static void the_certificates_stay_if_the_text_now_needs_them(void **state)
+{
+	(void)state;
+	assert_removal(FIRST CA CLIENT TABLE END OTHER, false, "ca = 'a'\nclient = 'b'\n" OTHER);
+	assert_removal("a = 1\n" NEW CA TABLE END, true, "a = 1\nca = 'a'\n");
+	assert_removal("a = 1\n" NEW CA TABLE END, false, "a = 1\n");
+	assert_removal(BEGIN "\n" CA TABLE END OTHER, true, OTHER);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_mirror_goes_above_the_first_table_and_its_comments),
+		cmocka_unit_test(line_breaks_stay_as_they_are),
+		cmocka_unit_test(the_first_host_names_the_certificates),
+		cmocka_unit_test(the_first_line_says_what_was_made),
+		cmocka_unit_test(some_texts_are_left_alone),
+		cmocka_unit_test(only_keys_of_the_mirror_go_with_it),
+		cmocka_unit_test(the_certificates_stay_if_the_text_now_needs_them),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
