@@ -320,7 +320,8 @@ do_channels() {
 	say 'releases, batches and the follower as a service, in booted systems'
 	install boot && packages || return
 	step 'channels: the system to be booted' python3 -B tests/boot/debian.py bookworm:web &&
-		boot_tests test_channels test_batches test_load_balancer test_follower_unit
+		boot_tests test_channels test_batches test_load_balancer test_follower_unit \
+			test_new_key
 }
 
 do_followers() {

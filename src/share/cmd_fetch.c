@@ -8,13 +8,15 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
+#include "share/channel/known.h"
 #include "share/peer_settings.h"
 #include "share/fetch/wait.h"
 #include "share/fetch/progress.h"
 #include "share/fetch/list.h"
+#include "sys/replace.h"
 #include "tools/common/bad_hash.h"
 #include "tools/common/cells.h"
-#include "tools/session/session.h"
+#include "tools/session/connect.h"
 #include "list/sums.h"
 
 #define WAIT_MAX_MS (30U * 86400 * 1000)
@@ -262,6 +264,17 @@ static int fetch_all(struct fetch *f, const struct invocation *v)
 	return render_end(&r, status != EXIT_DONE && done > 0 ? EXIT_PARTIAL : status);
 }
 
+static int find_short_list(
+	struct session *s, struct neighbours near, const char *digits, struct dht_hash *out)
+{
+	neighbours_default(&near);
+	if (connect_open(s) == 0)
+		known_find_list(s, &near, NULL, digits, out);
+	dht_close(s->dht); /* the fetch makes its own connection */
+	s->dht = NULL;
+	return s->console.fault.status;
+}
+
 /* The value of --list is a path or a hash. If it could be both, an existing file wins, but
  * not a folder: that may be the target, named after its list. */
 static int fetch_list(const struct invocation *v, const struct neighbours *near)
@@ -282,10 +295,14 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 		.connections = given->connections};
 	struct dht_hash hash;
 	struct stat st;
+	bool is_file = stat(given->list, &st) == 0 && !S_ISDIR(st.st_mode);
 
-	if ((stat(given->list, &st) != 0 || S_ISDIR(st.st_mode)) &&
-		(dht_hash_parse(given->list, &hash) == 0 ||
-			bad_hash_explain(given->list, &(struct fault){0}))) {
+	if (!is_file && known_is_short_list(given->list)) {
+		if (find_short_list(s, *near, given->list, &hash) != 0)
+			return s->console.fault.status;
+		conf.hash = &hash;
+	} else if (!is_file && (dht_hash_parse(given->list, &hash) == 0 ||
+				       bad_hash_explain(given->list, &(struct fault){0}))) {
 		if (fetch_parse_hash(given->list, &hash, &s->console.fault) != 0)
 			return s->console.fault.status;
 		conf.hash = &hash;
@@ -294,7 +311,11 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 		return fault_set(&s->console.fault, EXIT_USAGE, "usage",
 			"give --list the list's hash",
 			"with --list, --from is the URL of the list itself");
-	return list_fetch(s, &conf);
+	size_t missing = replace_count_missing(conf.folder);
+	int status = list_fetch(s, &conf);
+	if (status != 0 && !conf.is_dry)
+		replace_unmake_folders(conf.folder, missing);
+	return status;
 }
 
 static int fetch_run(const struct invocation *v)

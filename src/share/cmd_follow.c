@@ -8,6 +8,7 @@
 #include "base/exitcode.h"
 #include "base/units.h"
 #include "share/commands.h"
+#include "share/channel/known.h"
 #include "share/download/width.h"
 #include "share/peers/ratelimit.h"
 #include "share/follow/command.h"
@@ -15,6 +16,7 @@
 #include "share/follow/store.h"
 #include "share/channel/presence.h"
 #include "share/peer_settings.h"
+#include "sys/replace.h"
 #include "tools/common/own_path.h"
 #include "tools/session/connect.h"
 #include "tools/session/sharer.h"
@@ -142,25 +144,16 @@ static int add_service(
 		EXIT_DONE);
 }
 
-static int remove_follower(
-	struct session *s, const struct follower_conf *conf, const char *key_file)
+/* ---- Removing ---- */
+
+/* Takes the machine out of the verdicts. path: the follower's folder, or "". */
+static int withdraw(struct session *s, const struct follower_conf *conf, const char *path,
+	struct presence_withdrawal *out)
 {
 	struct console *c = &s->console;
-	char folder[PATH_MAX] = "";
-	bool has_unit = follow_unit_exists(&conf->channel, folder), was_heard;
-
-	if (key_file && access(key_file, R_OK) != 0)
-		key_file = NULL; /* it is only needed to ask a former address */
-	if (follow_unit_check_channel(&conf->channel, &c->fault) != 0 ||
-		peer_settings_apply(key_file, c) != 0)
-		return c->fault.status;
-	if ((has_unit && follow_unit_remove(&conf->channel, &c->fault) != 0) ||
-		connect_open(s) != 0)
-		return c->fault.status;
-	const char *path = conf->folder ? conf->folder : folder;
 	const struct addr noted = store_noted_name(path);
 	int err = presence_withdraw(
-		s->dht, *path ? path : NULL, &conf->channel, &noted, &conf->near, &was_heard);
+		s->dht, *path ? path : NULL, &conf->channel, &noted, &conf->near, out);
 	if (err == DHT_ERR_PARTIAL && *path)
 		return fault_set(&c->fault, EXIT_USAGE, "usage",
 			"give the follower's own FOLDER; or none, if it is the only one",
@@ -174,13 +167,49 @@ static int remove_follower(
 			"another user has set this machine to follow %s", conf->channel.text);
 	if (err != 0)
 		return connect_fault(s, err);
-	if (!was_heard)
+	if (!out->was_heard)
 		console_warn(c, "no dht share runs here. If one has run, it still remembers the "
 				"follower: start it, and repeat this command");
-	if (!console_json(c))
+	return 0;
+}
+
+static int remove_follower(
+	struct session *s, const struct follower_conf *conf, const char *key_file)
+{
+	struct console *c = &s->console;
+	char folder[PATH_MAX] = "";
+	bool has_unit = follow_unit_exists(&conf->channel, folder);
+	const char *path = conf->folder ? conf->folder : folder;
+	struct presence_withdrawal withdrawal = {0};
+	struct known known;
+
+	if (key_file && access(key_file, R_OK) != 0)
+		key_file = NULL; /* it is only needed to ask a former address */
+	if (follow_unit_check_channel(&conf->channel, &c->fault) != 0 ||
+		peer_settings_apply(key_file, c) != 0)
+		return c->fault.status;
+	if (has_unit && follow_unit_remove(&conf->channel, &c->fault) != 0)
+		return c->fault.status;
+	known_load(&known, *path ? path : ".");
+	bool was_follower = store_give_up(path, &conf->channel) || has_unit ||
+	                    known_is_followed(&known, &conf->channel);
+	if (connect_open(s) == 0)
+		withdraw(s, conf, path, &withdrawal);
+	if (c->fault.status != 0 && has_unit)
+		console_warn(c, "the service is removed, but publishers may still wait for this "
+				"machine: repeat this command");
+	if (c->fault.status != 0)
+		return c->fault.status;
+	if (!was_follower && !withdrawal.was_announced) {
+		known_tell(&known, c);
+		console_warn(c,
+			"nothing is removed, because no follower of %s is known on this machine",
+			conf->channel.text);
+	} else if (!console_json(c)) {
 		console_line(c, "%s The files stay.",
 			has_unit ? "The service is removed."
 				 : "This machine is taken out, unless dht follow runs here.");
+	}
 	return render_document(c,
 		json_pack("{s:s, s:b}", "channel", conf->channel.text, "changed", has_unit),
 		EXIT_DONE);
@@ -188,13 +217,34 @@ static int remove_follower(
 
 /* ---- The command ---- */
 
+/* Only --remove looks a short name up, because it makes the machine trust no key. */
+static int find_channel(const struct invocation *v, struct follower_conf *conf)
+{
+	const struct follow_args *given = v->args;
+	struct session *s = v->context;
+	const char *name = v->argv[0];
+	struct known known;
+
+	if (!channel_is_name(name) || !given->removes)
+		return channel_parse(&conf->channel, name, &s->console.fault);
+	if (follow_unit_find(name, &conf->channel))
+		return 0;
+	known_load(&known, conf->folder ? conf->folder : ".");
+	return known_find(&known, name, KNOWN_FOLLOWED, &conf->channel, &s->console);
+}
+
 static int check_args(const struct invocation *v, struct follower_conf *conf, struct fault *f)
 {
 	const struct follow_args *given = v->args;
 
-	if (v->argc < (given->removes ? 1 : 2))
-		return fault_set(f, EXIT_USAGE, "usage", "dht follow CHANNEL FOLDER",
-			"no %s is given", v->argc == 0 ? "channel" : "folder");
+	if (v->argc == 0 || (v->argc == 1 && strchr(v->argv[0], '/')))
+		return channel_missing("usage", f);
+	if (v->argc == 1 && !given->removes && !strchr(v->argv[0], '@'))
+		return fault_set(f, EXIT_USAGE, "usage", CHANNEL_EMPTY_HINT,
+			"give both a channel and a folder");
+	if (v->argc == 1 && !given->removes)
+		return fault_set(
+			f, EXIT_USAGE, "usage", "dht follow CHANNEL FOLDER", "no folder is given");
 	if (given->once + given->service + given->removes + given->is_managed > 1)
 		return fault_set(f, EXIT_USAGE, "usage", NULL,
 			"--managed, --once, --service and --remove cannot be combined");
@@ -218,8 +268,6 @@ static int check_args(const struct invocation *v, struct follower_conf *conf, st
 			"'%.200s' is not a valid value for --min-free", given->min_free);
 	if (conf->folder && !*conf->folder)
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "the folder's name is empty");
-	if (channel_parse(&conf->channel, v->argv[0], f) != 0)
-		return f->status;
 	return neighbours_parse(&conf->near, &given->neighbours, f);
 }
 
@@ -273,6 +321,32 @@ static int follow(
 	return status != 0 ? status : follower_run(s, conf);
 }
 
+/* --once with a short name only waits for the running follower, which knows the key. */
+static int await_by_name(struct console *c, const char *folder, const char *name)
+{
+	if (follower_await(c, folder, name))
+		return EXIT_DONE;
+	return fault_set(&c->fault, EXIT_USAGE, "badChannel",
+		"start its service, or give NAME@KEY to fetch the release",
+		"no follower of %s is running for %.200s", name, folder);
+}
+
+static int follow_named(const struct invocation *v, struct follower_conf *conf)
+{
+	struct session *s = v->context;
+	const char *folder = conf->folder ? conf->folder : ".";
+	size_t missing = replace_count_missing(folder);
+
+	if (conf->is_once && channel_is_name(v->argv[0]))
+		return await_by_name(&s->console, folder, v->argv[0]);
+	if (find_channel(v, conf) != 0)
+		return s->console.fault.status;
+	int status = follow(s, conf, v->args);
+	if (status != 0)
+		replace_unmake_folders(folder, missing);
+	return status;
+}
+
 /* Whether the machine is set to follow even if this follower cannot run. Where a person types the
  * command, a mistake must not fail all verdicts. */
 static bool is_unattended(const struct follow_args *given, const struct channel *c)
@@ -291,7 +365,7 @@ static void report_error(const struct invocation *v)
 	if (v->argc < 2 || channel_parse(&channel, v->argv[0], &(struct fault){0}) != 0 ||
 		!is_unattended(v->args, &channel))
 		return;
-	if (store_is_followed(v->argv[1], &channel, &(bool){0}))
+	if (store_is_followed(v->argv[1], channel.text, &(bool){0}))
 		return;
 	(void)connect_open(s);
 	presence_report_error(s->dht, v->argv[1], &channel, &error);
@@ -309,7 +383,7 @@ static int follow_run(const struct invocation *v)
 	if (status == 0)
 		status = check_args(v, &conf, &s->console.fault);
 	if (status == 0)
-		status = follow(s, &conf, v->args);
+		status = follow_named(v, &conf);
 	if (status != 0)
 		report_error(v);
 	return status;

@@ -6,6 +6,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
+#include "share/channel/known.h"
 #include "share/channel/fleet.h"
 #include "share/peer_settings.h"
 #include "share/progress_table.h"
@@ -46,6 +47,7 @@ struct subject {
 	bool is_channel;
 	struct channel channel;
 	struct dht_hash hash;
+	bool is_short_list; /* the hash has yet to be found */
 	struct neighbours near;
 	struct fleet fleet; /* for a hash, only its followers are used */
 };
@@ -118,15 +120,36 @@ static int show_rounds(struct session *s, const struct progress_args *given, str
 	return EXIT_PARTIAL;
 }
 
-static int parse_subject(const char *text, struct subject *what, struct fault *f)
+/* A name is too short to be a SHA-256 in hexadecimal, but it may be one in another notation. */
+static int parse_name(const char *text, struct subject *what, struct console *c)
 {
+	struct known known;
+
+	if (fetch_parse_hash(text, &what->hash, &(struct fault){0}) == 0)
+		return 0;
+	known_load(&known, ".");
+	what->is_channel = known_has_name(&known, text);
+	if (what->is_channel)
+		return known_find(&known, text, KNOWN_OWN, &what->channel, c);
+	what->is_short_list = known_is_short_list(text);
+	if (what->is_short_list)
+		return 0;
+	known_tell(&known, c);
+	fetch_parse_hash(text, &what->hash, &c->fault);
+	fault_hint(&c->fault,
+		"this machine knows no channel of that name either, so give NAME@KEY, "
+		"sha256:... or 64 hexadecimal digits");
+	return c->fault.status;
+}
+
+static int parse_subject(const char *text, struct subject *what, struct console *c)
+{
+	if (channel_is_name(text))
+		return parse_name(text, what, c);
 	what->is_channel = channel_is_meant(text) && dht_hash_parse(text, &what->hash) != 0;
 	if (what->is_channel)
-		return channel_parse(&what->channel, text, f);
-	if (fetch_parse_hash(text, &what->hash, f) != 0 &&
-		channel_make(&what->channel, text, what->channel.id, &(struct fault){0}) == 0)
-		fault_hint(f, "give sha256:..., 64 hexadecimal digits, or a channel as NAME@KEY");
-	return f->status;
+		return channel_parse(&what->channel, text, &c->fault);
+	return fetch_parse_hash(text, &what->hash, &c->fault);
 }
 
 static int progress_run(const struct invocation *v)
@@ -136,18 +159,22 @@ static int progress_run(const struct invocation *v)
 	struct fault *f = &s->console.fault;
 	struct subject what = {0};
 
-	if (v->argc == 0)
-		return fault_set(f, EXIT_USAGE, "usage", NULL, "no hash is given");
+	if (v->argc == 0 || !*v->argv[0])
+		return fault_set(f, EXIT_USAGE, v->argc == 0 ? "usage" : "notAHash",
+			CHANNEL_EMPTY_HINT, "no channel and no hash is given");
 	if (given->watch && (given->once || given->expected))
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "%s cannot be combined with --watch",
 			given->once ? "--once" : "--expect");
-	if (session_no_base(s, "dht progress") != 0 || parse_subject(v->argv[0], &what, f) != 0 ||
+	if (session_no_base(s, "dht progress") != 0 ||
+		parse_subject(v->argv[0], &what, &s->console) != 0 ||
 		neighbours_parse(&what.near, &given->neighbours, f) != 0 ||
 		peer_settings_apply(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;
 	neighbours_default(&what.near);
 	what.fleet = (struct fleet){s->dht, &what.channel, .near = &what.near};
 	connect_learn(s);
+	if (what.is_short_list && known_find_list(s, &what.near, NULL, v->argv[0], &what.hash) != 0)
+		return f->status;
 	int status = show_rounds(s, given, &what);
 	fleet_fini(&what.fleet);
 	return status;

@@ -4,6 +4,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
+#include "share/channel/known.h"
 #include "share/peer_settings.h"
 #include "share/publish/publication.h"
 #include "tools/common/render.h"
@@ -72,8 +73,14 @@ static int check_args(struct publication *p, const struct invocation *v)
 	const struct index_args *index = &given->index;
 	bool indexes = index->excludes.count > 0 || index->follows || index->to || index->verifies;
 
-	if (v->argc == 0 || (v->argc > 1) + (given->list != NULL) + given->rolls_back != 1)
-		return fault_set(p->fault, EXIT_USAGE, "usage", "dht publish NAME FOLDER",
+	if (v->argc == 0 || (v->argc == 1 && strchr(v->argv[0], '/')))
+		return channel_missing("usage", p->fault);
+	if (!*v->argv[0])
+		return channel_missing("badChannel", p->fault);
+	if ((v->argc > 1) + (given->list != NULL) + given->rolls_back != 1)
+		return fault_set(p->fault, EXIT_USAGE, "usage",
+			v->argc == 1 ? "dht publish NAME FOLDER; " CHANNEL_EMPTY_HINT
+				     : "dht publish NAME FOLDER",
 			"give a name, and either a folder, --list or --rollback");
 	p->folder = v->argc > 1 ? v->argv[1] : NULL;
 	if (indexes && !p->folder)
@@ -96,7 +103,8 @@ static int check_args(struct publication *p, const struct invocation *v)
 			return fault_set(p->fault, EXIT_USAGE, "usage",
 				"give an address, a network such as 192.0.2.0/24, or 'unreachable'",
 				"'%.200s' is not a value for --ignore", given->ignored.items[i]);
-	if (given->list && fetch_parse_hash(given->list, &p->list, p->fault) != 0)
+	if (given->list && !known_is_short_list(given->list) &&
+		fetch_parse_hash(given->list, &p->list, p->fault) != 0)
 		return p->fault->status;
 	return neighbours_parse(&p->near, &given->neighbours, p->fault);
 }
@@ -110,7 +118,7 @@ static int find_channel(struct publication *p, const char *name)
 	p->was_named_whole = strchr(name, '@') != NULL;
 	if (p->was_named_whole) {
 		if (channel_parse(&p->channel, name, p->fault) != 0 ||
-			signing_key_load(&p->key, path, false, c) != 0)
+			signing_key_load(&p->key, path, c) != 0)
 			return p->fault->status;
 		if (memcmp(p->channel.key, p->key.public_key, sizeof(p->channel.key)) == 0)
 			return 0;
@@ -118,12 +126,13 @@ static int find_channel(struct publication *p, const char *name)
 			"--signing-key names another", "the signing key is not that of %s",
 			p->channel.text);
 	}
-	/* Any key will do to ask for the channels of this name. */
-	bool makes_key = !p->given->rolls_back && signing_key_is_missing(path);
+	p->is_key_new = !p->given->rolls_back && signing_key_is_missing(path);
 	if (signing_key_draw(&p->key, c) != 0 ||
-		channel_make(&p->channel, name, p->key.public_key, p->fault) != 0 ||
-		(makes_key && publication_check_namesake(p) != 0) ||
-		signing_key_load(&p->key, path, makes_key, c) != 0)
+		channel_make(&p->channel, name, p->key.public_key, p->fault) != 0)
+		return p->fault->status;
+	if (p->is_key_new)
+		return publication_check_namesake(p);
+	if (signing_key_load(&p->key, path, c) != 0)
 		return p->fault->status;
 	return channel_make(&p->channel, name, p->key.public_key, p->fault);
 }
@@ -169,6 +178,9 @@ static int publish_and_tell(struct publication *p)
 	struct console *c = &p->session->console;
 	char list[HASH_TEXT_MAX];
 
+	if (p->given->list && known_is_short_list(p->given->list) &&
+		known_find_list(p->session, &p->near, &p->channel, p->given->list, &p->list) != 0)
+		return p->fault->status;
 	if (publication_begin(p) != 0)
 		return p->fault->status;
 	tell_published(p);

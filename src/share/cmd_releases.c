@@ -4,6 +4,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
+#include "share/channel/known.h"
 #include "share/channel/history_fetch.h"
 #include "share/peer_settings.h"
 #include "share/progress_table.h"
@@ -99,6 +100,16 @@ static int show_releases(struct session *s, struct history_fetch *fetch)
 		EXIT_DONE);
 }
 
+static int parse_channel(struct channel *out, const char *text, struct console *c)
+{
+	struct known known;
+
+	if (!channel_is_name(text))
+		return channel_parse(out, text, &c->fault);
+	known_load(&known, ".");
+	return known_find(&known, text, KNOWN_OWN, out, c);
+}
+
 static int releases_run(const struct invocation *v)
 {
 	const struct releases_args *given = v->args;
@@ -108,10 +119,9 @@ static int releases_run(const struct invocation *v)
 	struct neighbours near = {0};
 
 	if (v->argc == 0)
-		return fault_set(
-			f, EXIT_USAGE, "usage", "dht releases NAME@KEY", "no channel is given");
+		return channel_missing("usage", f);
 	if (session_no_base(s, "dht releases") != 0 ||
-		channel_parse(&channel, v->argv[0], f) != 0 ||
+		parse_channel(&channel, v->argv[0], &s->console) != 0 ||
 		neighbours_parse(&near, &given->neighbours, f) != 0 ||
 		peer_settings_apply(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;
@@ -125,10 +135,10 @@ const struct subcommand cmd_releases = {
 	.operands = "CHANNEL",
 	.operands_max = 1,
 	.summary = "list the last releases of a channel",
-	.notes = "STATE is current, earlier, trial (it goes out in batches) or given-up.\n"
+	.notes = "STATE is current, earlier, trial (a staged release) or given-up.\n"
 		 "'dht publish NAME --rollback --to N' leads back to one of them.",
 	.options = {options},
 	.args_size = sizeof(struct releases_args),
-	.example = "dht releases llama@$key",
+	.example = "dht releases llama",
 	.run = releases_run,
 };

@@ -9,6 +9,7 @@ libshare_la_SOURCES = \
 	src/share/channel/message.c src/share/channel/message.h \
 	src/share/channel/channel_state.c src/share/channel/channel_state.h \
 	src/share/channel/former_names.c src/share/channel/former_names.h \
+	src/share/channel/known.c src/share/channel/known.h \
 	src/share/channel/presence.c src/share/channel/presence.h \
 	src/share/channel/history_fetch.c src/share/channel/history_fetch.h \
 	src/share/channel/record.c src/share/channel/record.h \

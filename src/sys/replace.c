@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <string.h>
 #include <unistd.h>
@@ -108,4 +109,27 @@ int replace_make_folders(const char *path, mode_t mode)
 			return errno;
 	}
 	return 0;
+}
+
+size_t replace_count_missing(const char *path)
+{
+	char copy[PATH_MAX], *at = copy;
+	size_t count = 0;
+	struct stat st;
+
+	if (snprintf(copy, sizeof(copy), "%s", path) >= PATH_MAX)
+		return 0;
+	for (; strcmp(at, ".") != 0 && lstat(at, &st) != 0 && errno == ENOENT; at = dirname(at))
+		count++;
+	/* "missing/../other" may name a folder that exists. */
+	return strstr(path + (at == copy ? strlen(at) : 0), "/../") ? 0 : count;
+}
+
+void replace_unmake_folders(const char *path, size_t count)
+{
+	char copy[PATH_MAX], *at = copy;
+
+	snprintf(copy, sizeof(copy), "%s", path);
+	for (; count > 0; count--, at = dirname(at))
+		(void)rmdir(at);
 }

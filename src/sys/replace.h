@@ -54,4 +54,9 @@ void replace_sync_folder(const char *path);
 /* Makes the folder for such files, as mkdir -p does. Returns 0 or an errno. */
 int replace_make_folders(const char *path, mode_t mode);
 
+/* Counts the folders at the end of the path that do not exist. A command that makes them, and then
+ * fails, gives that count to replace_unmake_folders(), which removes those that are empty. */
+size_t replace_count_missing(const char *path);
+void replace_unmake_folders(const char *path, size_t count);
+
 #endif

@@ -32,6 +32,7 @@ EXTRA_DIST += \
 	tests/boot/test_last_release.py \
 	tests/boot/test_load_balancer.py \
 	tests/boot/test_manual.py \
+	tests/boot/test_new_key.py \
 	tests/boot/test_package.py \
 	tests/boot/test_podman.py \
 	tests/boot/test_readme.py \

@@ -34,6 +34,7 @@ OTHER_TESTS = {
        for section in ("SETTING UP", "PUBLISHING A RELEASE", "THE VERDICT", "GOING BACK")},
     **{("dht-share-channels.7", section): "tests/boot/test_batches.py"
        for section in ("BATCHES", "THE FOLLOWER")},
+    ("dht-share-channels.7", "MOVING TO ANOTHER KEY"): "tests/boot/test_new_key.py",
     ("dht-share-channels.7", "BEHIND A LOAD BALANCER"): "tests/boot/test_load_balancer.py",
     **{("dht-tutorial.7", section): "tests/boot/test_tutorial.py"
        for section in ("INSTALL", "JOIN", "THE FIRST RELEASE", "A RELEASE FROM CI",

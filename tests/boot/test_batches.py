@@ -160,10 +160,10 @@ class Batches(test_channels.Site):
                         seconds=2 * lab.PATIENCE)
         self.first.system.put(PROGRAM, f"{APP}-next/main.py")
         self.first.system.put("x", f"{APP}-next/secret", mode=0o640, group="_dht-share")
-        self.variables["channel"] = channel = self.release_program(1)
+        self.variables["channel"] = self.release_program(1)
         lines, = (block.text for block in manual.blocks("dht-share-channels.7")
                   if block.text.startswith("[Unit]"))
-        unit = lines.replace("web@KEY", channel).replace("web", "app") + (
+        unit = lines.replace("web", "app") + (
             f"User=app\nRemainAfterExit=yes\nType=exec\nExecStart=/bin/cat {APP}/current/main.py\n")
         for host in self.servers:
             host.type("useradd", "--system", "app")

@@ -56,6 +56,7 @@ scenario_tests = \
 	tests/system/test_way_back.py \
 	tests/system/test_batches_mixed.py \
 	tests/system/test_verdict.py \
+	tests/system/test_channel_names.py \
 	tests/system/test_channel_records.py \
 	tests/system/test_channels.py \
 	tests/system/test_follower.py \

@@ -53,7 +53,8 @@ class Followers(test_local_users.Fleet):
     def test_the_folder_of_a_service(self):
         own = self.pair()
         follow = ("dht", "follow", self.publish("1")["channel"], "--service")
-        self.assertIn("hides /tmp", own.type(*follow, self.folder / "model", status=1).stderr)
+        self.assertIn("hides /tmp", own.type(*follow, self.folder / "a/model", status=1).stderr)
+        own.type("test", "!", "-e", self.folder / "a")
         own.path("/run/systemd/system").rmdir()
         own.type("sh", "-c", 'umask 077; exec "$@"', "-", *follow, "/srv/files/new-one/model")
         for name in ("new-one", "new-one/model"):
@@ -86,7 +87,7 @@ class Followers(test_local_users.Fleet):
         self.assertIn('"--run" "echo $$A"', text)
         own.put(DROP_IN, "# Managed by a tool\n" + re.sub(r"(?m)^#.*\n", "", text))
         own.type("dht", "follow", Signer().channel, "--remove", status=78)
-        own.type("dht", "follow", channel, "--remove")
+        own.type("dht", "follow", "model", "--remove")
         self.assertFalse(own.path(DROP_IN).exists())
 
     def test_old_drop_ins_become_those_that_this_version_writes(self):

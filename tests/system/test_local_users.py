@@ -246,6 +246,21 @@ class OtherUsers(Fleet):
         own.type(*as_user("eve"), "dht", "follow", channel, "--remove", status=4)
         own.type(*as_user("ann"), "dht", "follow", channel, "--remove")
 
+    def test_the_channel_of_another_user_decides_no_short_name_and_no_list(self):
+        own = self.pair(has_key=False)
+        publish = ("dht", "publish", "files", "--first", "--signing-key")
+        listed = self.giver.type("dht", "index", "/srv/files").stdout.strip()[-64:]
+        own.type("dht", "want", listed, "--wait", f"{lab.PATIENCE}s")
+        own.type(*as_user("eve"), *publish, "/run/out/eve.key", "--list", listed)
+        fetch = ("dht", "fetch", "--list", listed[:12], "-o", "/run/out/got")
+        own.type(*fetch, status=2)
+        own.type(*as_user("eve"), *fetch)
+        channel = own.type(*publish, "/run/root.key", "/srv/files").stdout.strip()
+        releases = (*as_user("ann"), "dht", "-o", "json", "releases", "files")
+        self.assertIn(channel, own.type(*releases).stdout)
+        self.configure(own, 'users = ( "bob" );')
+        self.assertNotIn(channel, own.type(*releases, status=2).stderr)
+
     def test_nobody_is_told_anything_at_a_false_socket(self):
         own = self.pair(has_key=False)
         own.type("systemctl", "stop", "dht-share")

@@ -255,23 +255,43 @@ static int drop(struct dht *dht, const struct channel *c, enum record_role role,
 		dht, &key, 1, &(struct dht_put_options){has_ip ? at.ip.b : NULL, at.port, 0}, NULL);
 }
 
+/* Drops the announcement that has no port. Only that tells how the servers see this machine. */
+static int drop_own_ip(struct dht *dht, const struct channel *c, bool *was_announced)
+{
+	const struct dht_hash keys[] = {
+		record_key(c, RECORD_FOLLOWER, 0), record_key(c, RECORD_UNSERVED, 0)};
+	struct dht_answer *named = NULL;
+	struct ip own = {0};
+	int err = dht_get(dht, keys, 2, &named);
+
+	if (err == 0)
+		err = drop(dht, c, RECORD_FOLLOWER, (struct addr){0});
+	(void)dht_own_ip(dht, own.b);
+	for (size_t key = 0; err == 0 && key < 2; key++)
+		for (size_t i = 0; i < named[key].provider_count; i++)
+			if (memcmp(named[key].providers[i].ip, own.b, sizeof(own.b)) == 0)
+				*was_announced = true;
+	dht_answers_free(named, 2);
+	return err;
+}
+
 int presence_withdraw(struct dht *dht, const char *folder, const struct channel *c,
-	const struct addr *noted, const struct neighbours *near, bool *was_heard)
+	const struct addr *noted, const struct neighbours *near, struct presence_withdrawal *out)
 {
 	struct message answer = {0};
 	struct addr own = {.port = folder ? presence_id(folder) : 0};
 	int fd = presence_tell(folder ? folder : ".",
 		&(struct message){*c, .has_follower = true, .follower.is_gone = true}, &answer);
 
-	*was_heard = fd >= 0;
+	*out = (struct presence_withdrawal){.was_heard = fd >= 0};
 	if (fd >= 0)
 		close(fd);
-	int err = drop(dht, c, RECORD_FOLLOWER, (struct addr){0});
+	int err = drop_own_ip(dht, c, &out->was_announced);
 	if (answer.has_follower)
 		return DHT_ERR_ARGUMENT;
 	if (err == 0 && answer.at.port != 0)
 		err = drop(dht, c, RECORD_FOLLOWER, answer.at);
-	if (err == 0 && !*was_heard && noted->port == 0 && dht_own_ip(dht, own.ip.b))
+	if (err == 0 && !out->was_heard && noted->port == 0 && dht_own_ip(dht, own.ip.b))
 		err = former_names_end_only_one(dht, c, &own);
 	if (err == 0 && folder)
 		err = drop(dht, c, RECORD_UNSERVED, (struct addr){.port = own.port});

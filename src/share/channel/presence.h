@@ -67,11 +67,16 @@ int presence_tell(const char *folder, const struct message *m, struct message *a
 void presence_report_error(
 	struct dht *dht, const char *folder, const struct channel *c, const struct fault *error);
 
+struct presence_withdrawal {
+	bool was_heard;     /* a dht share has answered */
+	bool was_announced; /* the directory has named a follower at this machine's address */
+};
+
 /* Makes dht share forget that this machine follows the channel, and withdraws the announcements.
  * folder may be NULL. noted: the name that the folder has noted, or zeros. Returns 0 or an enum
  * dht_error: DHT_ERR_ARGUMENT if another user has set it to follow, and DHT_ERR_PARTIAL if it is
- * not clear which follower is meant. *was_heard says whether a dht share has answered. */
+ * not clear which follower is meant. */
 int presence_withdraw(struct dht *dht, const char *folder, const struct channel *c,
-	const struct addr *noted, const struct neighbours *near, bool *was_heard);
+	const struct addr *noted, const struct neighbours *near, struct presence_withdrawal *out);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/channel/signing_key.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -20,6 +21,7 @@
 #define PREFIX_LEN (sizeof(PREFIX) - 1)
 #define LINE_LEN   (PREFIX_LEN + 2 * crypto_sign_SEEDBYTES)
 
+/* libsodium's secret begins with the seed. */
 static void write_line(const uint8_t *seed, char out[static LINE_LEN + 1])
 {
 	strcpy(out, PREFIX);
@@ -28,22 +30,19 @@ static void write_line(const uint8_t *seed, char out[static LINE_LEN + 1])
 }
 
 /* The file appears whole, and if two commands make it at once, both use the first one's. */
-static int make_key(const char *path, struct console *c)
+static int write_key(const struct signing_key *k, const char *path, struct console *c)
 {
 	char line[LINE_LEN + 1], temp[PATH_MAX + 8];
-	uint8_t seed[crypto_sign_SEEDBYTES];
 
 	snprintf(temp, sizeof(temp), "%s.XXXXXX", path);
 	int fd = mkostemp(temp, O_CLOEXEC);
 	if (fd < 0)
 		return errno;
-	randombytes_buf(seed, sizeof(seed));
-	write_line(seed, line);
+	write_line(k->secret, line);
 	errno = ENOSPC;
 	bool is_made = write(fd, line, sizeof(line)) == sizeof(line) && fsync(fd) == 0 &&
 	               link(temp, path) == 0;
 	int error = is_made || errno == EEXIST ? 0 : errno;
-	explicit_bzero(seed, sizeof(seed));
 	explicit_bzero(line, sizeof(line));
 	close(fd);
 	unlink(temp);
@@ -93,7 +92,7 @@ bool signing_key_is_missing(const char *path)
 	char own[PATH_MAX];
 
 	path = path_of(path, own);
-	return path && strcmp(path, "-") != 0 && access(path, F_OK) != 0;
+	return path && strcmp(path, "-") != 0 && !text_is_seed(path) && access(path, F_OK) != 0;
 }
 
 static int start_sodium(struct console *c)
@@ -110,9 +109,9 @@ int signing_key_draw(struct signing_key *k, struct console *c)
 	                            : crypto_sign_keypair(k->public_key, k->secret);
 }
 
-int signing_key_load(struct signing_key *k, const char *given, bool may_make, struct console *c)
+int signing_key_load(struct signing_key *k, const char *given, struct console *c)
 {
-	char own[PATH_MAX], folder[PATH_MAX];
+	char own[PATH_MAX];
 	const char *path = path_of(given, own);
 
 	if (start_sodium(c) != 0)
@@ -120,19 +119,49 @@ int signing_key_load(struct signing_key *k, const char *given, bool may_make, st
 	if (!path)
 		return fault_set(&c->fault, EXIT_USAGE, "noKey", "use --signing-key FILE",
 			"there is no home folder for the signing key");
-	if (text_is_seed(path) && signing_key_is_missing(path))
+	if (text_is_seed(path) && access(path, F_OK) != 0)
 		return session_signing_key_fault(&c->fault);
-	if (may_make && !given)
-		(void)replace_make_folders(dirname(strcpy(folder, own)), 0700);
-	int error = may_make ? make_key(path, c) : 0;
-	if (error != 0)
-		return fault_set(&c->fault, fault_file_status(error), "noKey",
-			"--signing-key names another", "cannot make the signing key %s: %s", path,
-			strerror(error));
 	return read_key(k, path, &c->fault);
 }
 
-/* libsodium's secret begins with the seed. A copy may lack the newline. */
+static bool is_within(const char *folder, const char *top)
+{
+	char real[PATH_MAX], real_top[PATH_MAX];
+
+	if (!realpath(folder, real) || !realpath(top, real_top))
+		return false;
+	size_t len = strlen(real_top);
+	return strncmp(real, real_top, len) == 0 && (real[len] == '/' || !real[len]);
+}
+
+int signing_key_save(
+	struct signing_key *k, const char *given, const char *published, struct console *c)
+{
+	char own[PATH_MAX], copy[PATH_MAX];
+	const char *path = path_of(given, own);
+	int error;
+
+	assert(path);
+	snprintf(copy, sizeof(copy), "%s", path);
+	const char *folder = dirname(copy);
+	size_t missing = replace_count_missing(folder);
+	if (!given)
+		(void)replace_make_folders(folder, 0700);
+	if (published && is_within(folder, published))
+		fault_set(&c->fault, EXIT_FAILED, "secret", "--signing-key names another",
+			"nothing is published, because the signing key %s would be in the folder",
+			path);
+	else if ((error = write_key(k, path, c)) != 0)
+		fault_set(&c->fault, fault_file_status(error), "noKey",
+			"--signing-key names another", "cannot make the signing key %s: %s", path,
+			strerror(error));
+	else
+		return read_key(k, path, &c->fault);
+	replace_unmake_folders(folder, missing);
+	return c->fault.status;
+}
+
+/* A copy may lack the newline. */
 bool signing_key_is_file(
 	const struct signing_key *k, uint64_t size, const uint8_t sha256[static 32])
 {

@@ -18,13 +18,18 @@ struct signing_key {
 /* Makes a key that is kept nowhere. Returns as below. */
 int signing_key_draw(struct signing_key *k, struct console *c);
 
-/* Whether the file of signing_key_load() does not exist. */
+/* Whether the file of signing_key_load() does not exist, and may be made. */
 bool signing_key_is_missing(const char *path);
 
 /* Reads the key, and keeps this process out of core dumps from then on. given: "-" for standard
- * input, or NULL for the user's own, dht/signing.key in his folder of settings.
- * may_make: make a new key if the file is missing. Returns 0, or the exit status of the error. */
-int signing_key_load(struct signing_key *k, const char *given, bool may_make, struct console *c);
+ * input, or NULL for the user's own, dht/signing.key in his folder of settings. Returns 0, or the
+ * exit status of the error. */
+int signing_key_load(struct signing_key *k, const char *given, struct console *c);
+
+/* Writes a drawn key to that missing file, but not below the folder `published`, which may be NULL.
+ * If another command has made the file meanwhile, *k becomes its key. Returns as above. */
+int signing_key_save(
+	struct signing_key *k, const char *given, const char *published, struct console *c);
 
 /* Whether a file with this size and hash is a copy of the key's. */
 bool signing_key_is_file(

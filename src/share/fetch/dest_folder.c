@@ -121,14 +121,33 @@ static int try_lock(struct dest_folder *d, bool takes, char holder[static DEST_H
 	return 0;
 }
 
+/* A fetch that fails removes the empty folder that it has made, even if another one waits there.
+ * ESTALE: try again. */
+static int make_anew(struct dest_folder *d)
+{
+	struct stat st;
+
+	if (fstat(d->top, &st) != 0 || st.st_nlink > 0)
+		return ENOENT;
+	dest_folder_close(d);
+	int error = dest_folder_open(d, d->path, true);
+	if (error != 0)
+		return error;
+	/* A working folder that was deleted cannot be made anew. */
+	return fstat(d->top, &st) == 0 && st.st_nlink > 0 ? ESTALE : ENOENT;
+}
+
 int dest_folder_lock(struct dest_folder *d, bool takes, char holder[static DEST_HOLDER_MAX])
 {
 	int error = ESTALE;
 
 	snprintf(holder, DEST_HOLDER_MAX, "it has made " HIDDEN_LOCK);
 	takes = takes && faccessat(d->top, ".", W_OK, 0) == 0;
-	for (int i = 0; i < LOCK_TRIES && error == ESTALE; i++)
+	for (int i = 0; i < LOCK_TRIES && error == ESTALE; i++) {
 		error = try_lock(d, takes, holder);
+		if (error == ENOENT)
+			error = make_anew(d);
+	}
 	return error == ESTALE ? EWOULDBLOCK : error;
 }
 

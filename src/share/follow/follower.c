@@ -117,7 +117,7 @@ static void leave_former_channel(const struct follower *follower)
 	console_note(&follower->session->console, "%s no longer follows %s", store->path,
 		store->former.text);
 	(void)presence_withdraw(follower->session->dht, follower->conf->folder, &store->former,
-		&store->name, &follower->conf->near, &(bool){0});
+		&store->name, &follower->conf->near, &(struct presence_withdrawal){0});
 }
 
 /* This blocks, so it waits while a download has to be watched. */
@@ -166,19 +166,17 @@ static int follow(struct follower *follower)
 	                               : EXIT_DONE;
 }
 
-/* For --once beside a follower that stays. It does not wait for the command, which may be starting
- * the very program that waits here. Returns false if there is no such follower, or it ends. */
-static bool await_first_release(const struct console *c, const struct follower_conf *conf)
+bool follower_await(const struct console *c, const char *folder, const char *channel)
 {
 	bool has_release = false, was_told = false;
 
-	while (store_is_followed(conf->folder, &conf->channel, &has_release)) {
+	while (store_is_followed(folder, channel, &has_release)) {
 		if (has_release)
 			return true;
 		if (!was_told)
 			console_note(c,
 				"another dht follow keeps %s: waiting for its first release",
-				conf->folder);
+				folder);
 		was_told = true;
 		poll(NULL, 0, GUARD_MS);
 	}
@@ -187,7 +185,7 @@ static bool await_first_release(const struct console *c, const struct follower_c
 
 int follower_run(struct session *s, const struct follower_conf *conf)
 {
-	if (conf->is_once && await_first_release(&s->console, conf))
+	if (conf->is_once && follower_await(&s->console, conf->folder, conf->channel.text))
 		return EXIT_DONE;
 	struct follower *follower = calloc(1, sizeof(*follower));
 	if (!follower)
@@ -212,6 +210,8 @@ int follower_run(struct session *s, const struct follower_conf *conf)
 			close(follower->presence.fd);
 		close(follower->signals);
 	}
+	if (status != 0)
+		store_discard(&follower->store);
 	close_store(follower);
 	free(follower);
 	return status;

@@ -40,4 +40,9 @@ struct follower_conf {
 /* Runs until a signal arrives. Returns the exit status. */
 int follower_run(struct session *s, const struct follower_conf *conf);
 
+/* For --once beside a follower that stays: waits for its first release. It does not wait for the
+ * command, which may be starting the very program that waits here. channel: NAME@KEY or NAME.
+ * Returns false if there is no such follower, or it ends. */
+bool follower_await(const struct console *c, const char *folder, const char *channel);
+
 #endif

@@ -22,6 +22,7 @@
 #define NEW_CURRENT ".current"
 #define STATE       ".channel"
 #define DUE         ".command-due"
+#define REMOVED     ".removed"
 #define LOCK        ".dht-lock"
 
 static const char *const marks[] = {
@@ -238,6 +239,8 @@ static int write_state(const struct store *s, const struct channel_state *n)
 		json_pack("{s:o, s:o*, s:b, s:o*}", "worked", worked, "left", left, "hasCommand",
 			s->has_command, "probation", probation_json(&s->probation)),
 		s->releases, STATE, true);
+	if (error == 0)
+		unlinkat(s->releases, REMOVED, 0);
 	(void)fsync(s->releases); /* not every file system can sync a folder */
 	return error;
 }
@@ -335,7 +338,8 @@ static int open_folders(struct store *s, const char *path, struct store_use use,
 	if ((s->top = own_path_open(path, use.has_command, s->path, f)) < 0 ||
 		check_link(s, f) != 0)
 		return f->status;
-	if ((mkdirat(s->top, STORE_RELEASES, 0755) != 0 && errno != EEXIST) ||
+	s->is_new = mkdirat(s->top, STORE_RELEASES, 0755) == 0;
+	if ((!s->is_new && errno != EEXIST) ||
 		(s->releases = beneath_open_folder(s->top, STORE_RELEASES)) < 0 ||
 		fstat(s->releases, &st) != 0)
 		return write_fault(path, errno, f);
@@ -415,12 +419,17 @@ static int read_state(struct store *s, struct fault *f)
 		s->former = m.channel;
 		return 0;
 	}
-	if (error == 0)
+	if (error == 0 && has_entry(s->releases, REMOVED))
+		return 0;
+	if (error == 0) {
 		fault_set(f, EXIT_BAD_CONFIG, "otherChannel", NULL, "%s follows %s", s->path,
 			m.channel.text);
-	else
-		fault_set(f, EXIT_BAD_CONFIG, "file", NULL, "cannot read the record of %s: %s",
-			s->path, error == EBADMSG ? "it is damaged" : strerror(error));
+		fault_hint(f, "to change that, first run dht follow with that channel, this folder "
+			      "and --remove");
+		return f->status;
+	}
+	fault_set(f, EXIT_BAD_CONFIG, "file", NULL, "cannot read the record of %s: %s", s->path,
+		error == EBADMSG ? "it is damaged" : strerror(error));
 	fault_hint(f, "to start anew there, remove " STORE_RELEASES "/" STATE " in it");
 	return f->status;
 }
@@ -459,6 +468,8 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 		s->leaves_command = s->has_command && !use.has_command;
 		return 0;
 	}
+	if (channel_state_goal(&s->saved)->sequence != 0) /* the same channel is followed again */
+		unlinkat(s->releases, REMOVED, 0);
 	s->name = read_name(s->lock);
 	bool has_changed = s->has_command != use.has_command;
 	s->has_command = use.has_command;
@@ -481,7 +492,7 @@ static bool is_sign_false(int top)
 	return is_free;
 }
 
-bool store_is_followed(const char *path, const struct channel *c, bool *has_release)
+bool store_is_followed(const char *path, const char *channel, bool *has_release)
 {
 	struct flock sign = sign_of_life(F_WRLCK);
 	struct message m;
@@ -492,7 +503,8 @@ bool store_is_followed(const char *path, const struct channel *c, bool *has_rele
 	bool runs = fcntl(top, F_GETLK, &sign) == 0 && sign.l_type != F_UNLCK &&
 	            !is_sign_false(top);
 	bool is_other = message_load(&m, NULL, top, STORE_RELEASES "/" STATE) == 0 &&
-	                strcmp(m.channel.text, c->text) != 0;
+	                strcmp(m.channel.text, channel) != 0 &&
+	                strcmp(m.channel.name, channel) != 0;
 	*has_release = read_current(top).sequence != 0 && faccessat(top, CURRENT, F_OK, 0) == 0;
 	close(top);
 	return runs && !is_other;
@@ -507,6 +519,29 @@ bool store_has_moved(const struct store *s)
 	if (fstat(s->releases, &own) != 0 || lstat(path, &named) != 0)
 		return errno == ENOENT;
 	return own.st_dev != named.st_dev || own.st_ino != named.st_ino;
+}
+
+bool store_give_up(const char *path, const struct channel *c)
+{
+	int top = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	int releases = beneath_open_folder(top, STORE_RELEASES), mark = -1;
+	struct message m;
+
+	if (message_load(&m, NULL, releases, STATE) == 0 && strcmp(m.channel.text, c->text) == 0)
+		mark = openat(releases, REMOVED, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+	close(releases);
+	close(top);
+	return mark >= 0 && close(mark) == 0;
+}
+
+void store_discard(const struct store *s)
+{
+	bool is_busy = s->lock >= 0 && flock(s->lock, LOCK_EX | LOCK_NB) != 0;
+
+	if (!s->is_new || is_busy || has_entry(s->releases, STATE))
+		return;
+	unlinkat(s->releases, LOCK, 0);
+	unlinkat(s->top, STORE_RELEASES, AT_REMOVEDIR);
 }
 
 void store_close(struct store *s)

@@ -13,6 +13,7 @@
  *     releases/.dht-lock                      the lock, with the follower's name (presence.h)
  *     releases/.private/HASH                  a copy of a small private file, for dht share
  *     releases/.command-due                   --run has not succeeded since the last switch
+ *     releases/.removed                       after --remove: another channel may take the folder
  *
  * Only a folder with such a mark is dht's. `current` changes by one rename, to a whole release, and
  * only after its record is on the disk. A rollback writes no new block, and moves no folder: it
@@ -55,6 +56,7 @@ struct store {
 	struct keep_worked worked;
 	struct probation probation;
 	struct addr name;    /* under which the follower was last announced; or zeros */
+	bool is_new;         /* store_open() has made `releases` */
 	bool is_unsaved;     /* that note could not be written */
 	bool takes_over;     /* as in struct store_use */
 	bool has_command;    /* the last follower that was meant to stay has one */
@@ -75,9 +77,17 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 	struct fault *f);
 void store_close(struct store *s);
 
-/* Whether a running follower keeps the folder at this channel. If so, *has_release says whether
- * `current` is there. Any user who can read the folder may ask. */
-bool store_is_followed(const char *path, const struct channel *c, bool *has_release);
+/* Removes what store_open() has made in the folder, unless a record has arrived since. */
+void store_discard(const struct store *s);
+
+/* Lets another channel take the folder over, if it is this channel's. The records stay, so that
+ * this channel cannot be led to an old release if it is followed again. Returns whether that is
+ * news. */
+bool store_give_up(const char *path, const struct channel *c);
+
+/* Whether a running follower keeps the folder at this channel, which is NAME@KEY or only NAME. If
+ * so, *has_release says whether `current` is there. Any user who can read the folder may ask. */
+bool store_is_followed(const char *path, const char *channel, bool *has_release);
 
 /* Whether somebody has deleted, renamed or mounted over the folder. */
 bool store_has_moved(const struct store *s);

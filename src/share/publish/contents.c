@@ -51,6 +51,14 @@ static void tell_private(const struct publication *p, const struct sums *sums)
 			count, count > 1 ? "s" : "");
 }
 
+/* A command that fails must not replace the last release's list, which followers may still need. */
+static int approve_list(void *publication, const struct index_result *r)
+{
+	struct publication *p = publication;
+
+	return check_contents(p, r) != 0 ? p->fault->status : publication_learn_newest(p);
+}
+
 int publication_index(struct publication *p)
 {
 	struct index_args given = p->given->index;
@@ -60,12 +68,16 @@ int publication_index(struct publication *p)
 	snprintf(to, sizeof(to), "%s/" SUMS_PUBLISHED, p->folder);
 	given.to = given.to ? given.to : to;
 	given.is_release = true;
+	given.approve = approve_list;
+	given.arg = p;
 	/* dht share has to read the list, which is as private as its files in any case. */
 	umask(0022);
+	/* The second check is for a list that dht share cannot offer. */
 	if (index_write(&p->session->console, &given, p->folder, &r) == 0 &&
 		check_contents(p, &r) == 0)
 		tell_private(p, &r.sums);
 	p->list = r.hash;
+	strcpy(p->made_list, r.made);
 	sums_free(&r.sums);
 	return p->fault->status;
 }

@@ -33,12 +33,14 @@ struct publication {
 	const struct publish_args *given;
 	const char *folder; /* NULL: --list or --rollback */
 	struct signing_key key;
+	bool is_key_new; /* it is saved only when nothing else can fail */
 	struct channel channel;
 	bool was_named_whole; /* as NAME@KEY */
 	struct neighbours near, ignored;
 	struct fleet fleet;
 	struct lead lead; /* with the batch number 0: no --batch */
 	struct dht_hash list;
+	char made_list[PATH_MAX]; /* a new file, which goes if nothing is published; or "" */
 };
 
 /* What the user has been told so far. */
@@ -57,7 +59,8 @@ struct teller {
 
 /* ---- contents.c ---- */
 
-/* Sets `list` to that of the folder. */
+/* Sets `list` to that of the folder. It calls publication_learn_newest() before it writes the list.
+ */
 int publication_index(struct publication *p);
 
 /* Checks that some machine has the list. */
@@ -67,6 +70,9 @@ int publication_check_list(struct publication *p);
 
 /* Fails if this machine knows another channel of this name, unless --first is given. */
 int publication_check_namesake(struct publication *p);
+
+/* Asks the fleet for the channel's newest records. */
+int publication_learn_newest(struct publication *p);
 
 /* Signs and spreads the first record, which is lead.plan.record afterwards. */
 int publication_begin(struct publication *p);

@@ -57,7 +57,7 @@ static int check_beginning(struct publication *p)
 }
 
 /* The fleet is the publisher's memory. A number that it has seen already would be ignored. */
-static int learn_newest(struct publication *p)
+int publication_learn_newest(struct publication *p)
 {
 	const struct fleet *fleet = &p->fleet;
 
@@ -115,6 +115,19 @@ static int choose_previous(struct publication *p)
 		"%s has no earlier release that has worked", p->channel.text);
 }
 
+/* Whether the fleet has had the files of its goal before the release `to`, and has returned to
+ * them. */
+static bool undoes_rollback(
+	const struct history *h, const struct record *goal, const struct record *to)
+{
+	if (record_has_list(goal, to->list))
+		return false;
+	for (const struct record *r = to; r < h->records + h->count; r++)
+		if (record_has_list(goal, r->previous))
+			return true;
+	return false;
+}
+
 static int choose_rollback(struct publication *p)
 {
 	struct history_fetch fetch = {&p->channel, .near = &p->near};
@@ -130,8 +143,16 @@ static int choose_rollback(struct publication *p)
 		if (record_has_list(&fetch.history.records[i], p->list.bytes) &&
 			!record_is_revert(&fetch.history.records[i]))
 			number = fetch.history.records[i].sequence;
-	if (number != 0)
-		console_note(&p->session->console, "the rollback leads to release %u", number);
+	if (number == 0)
+		return 0;
+	console_note(&p->session->console, "the rollback leads to release %u", number);
+	const struct record *goal = channel_state_goal(n);
+	if (!p->given->to &&
+		undoes_rollback(&fetch.history, goal, history_find(&fetch.history, number)))
+		console_warn(&p->session->console,
+			"release %u was a rollback itself, so this one brings release %u back: to "
+			"go further back, use --rollback --to N, with N from 'dht releases'",
+			goal->sequence, number);
 	return 0;
 }
 
@@ -158,6 +179,13 @@ int publication_check_not_overtaken(struct publication *p)
 		own->sequence);
 }
 
+static int no_service(struct publication *p)
+{
+	return fault_set(p->fault, EXIT_FAILED, "noService",
+		"run it on a machine that shares a folder",
+		"nothing is published, because no dht share has taken the release");
+}
+
 /* The announcement wakes all followers at once. The round that follows brings the record to those
  * that have missed that, and needs no dht share here. */
 static int spread(struct publication *p)
@@ -176,9 +204,7 @@ static int spread(struct publication *p)
 			dht_strerror(err));
 	(void)fleet_poll(&p->fleet, FLEET_PUSH);
 	if (at.port == 0 && p->fleet.holders == 0)
-		return fault_set(p->fault, EXIT_FAILED, "noService",
-			"run it on a machine that shares a folder",
-			"nothing is published, because no dht share has taken the release");
+		return no_service(p);
 	return publication_check_not_overtaken(p);
 }
 
@@ -234,14 +260,40 @@ static void tell_replaced(const struct publication *p, const struct plan *plan)
 		goes_on ? "all other machines now switch at once" : "is given up");
 }
 
+/* If another command has made the key meanwhile, its channel may have a release already. */
+static int save_key(struct publication *p)
+{
+	const struct channel drawn = p->channel;
+
+	if (signing_key_save(&p->key, p->given->signing_key, p->folder, &p->session->console) !=
+			0 ||
+		channel_make(&p->channel, drawn.name, p->key.public_key, p->fault) != 0)
+		return p->fault->status;
+	return strcmp(drawn.text, p->channel.text) == 0 ? 0 : publication_learn_newest(p);
+}
+
+/* Does all that can fail before a record is signed. */
+static int prepare(struct publication *p)
+{
+	if ((p->folder ? publication_index(p) : publication_learn_newest(p)) != 0)
+		return p->fault->status;
+	if (p->given->rolls_back && choose_rollback(p) != 0)
+		return p->fault->status;
+	if (make_plan(p).is_new && publication_check_list(p) != 0)
+		return p->fault->status;
+	if (p->fleet.view.count == 0 && tell_service(p).at.port == 0)
+		return no_service(p);
+	return p->is_key_new ? save_key(p) : 0;
+}
+
 int publication_begin(struct publication *p)
 {
-	if ((p->folder && publication_index(p) != 0) || learn_newest(p) != 0 ||
-		(p->given->rolls_back && choose_rollback(p) != 0))
+	if (prepare(p) != 0) {
+		if (p->made_list[0])
+			unlink(p->made_list);
 		return p->fault->status;
+	}
 	const struct plan plan = make_plan(p);
-	if (plan.is_new && publication_check_list(p) != 0)
-		return p->fault->status;
 	tell_replaced(p, &plan);
 	lead_begin(&p->lead, &p->fleet.view, &plan);
 	if (plan.record.is_staged) {

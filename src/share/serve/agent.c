@@ -134,21 +134,33 @@ static bool take_mode(const struct agent *a, const struct client *c, const void 
 	return false;
 }
 
+/* Whether share.users leaves the client's user out. */
+static bool is_shut_out(const struct agent *a, const struct client *c)
+{
+	struct encryption *e = a->routes->encryption;
+
+	return encryption_limits_users(e) && !encryption_trusts(e, local_user_of(c->fd));
+}
+
 static bool take_hello(struct agent *a, struct client *c)
 {
 	struct agent_hello h;
 	ssize_t len = recv(c->fd, &h, sizeof(h), 0);
 
 	if (len == LEND_QUESTION_LEN || len == LEND_MANY * LEND_QUESTION_LEN) {
-		struct encryption *e = a->routes->encryption;
 		c->came_ms = clock_ms();
-		if (encryption_limits_users(e) && !encryption_trusts(e, local_user_of(c->fd)))
+		if (is_shut_out(a, c))
 			return false;
 		return (len == LEND_QUESTION_LEN ? lend_answer : lend_answer_many)(
 			c->fd, a->routes->folders, (const uint8_t *)&h);
 	}
 	if (len == sizeof(struct agent_mode))
 		return take_mode(a, c, &h);
+	if (len == sizeof(KNOWN_REQUEST) && memcmp(&h, KNOWN_REQUEST, sizeof(KNOWN_REQUEST)) == 0) {
+		if (!is_shut_out(a, c))
+			channels_list(a->routes->channels, c->fd, local_user_of(c->fd));
+		return false;
+	}
 	if (len > 0 && len < MESSAGE_MAX) {
 		c->channels = a->routes->channels;
 		return channels_receive(c->channels, c->fd, (const char *)&h, (size_t)len,

@@ -13,6 +13,7 @@
 #include "http/exposition.h"
 #include "share/peers/lookup.h"
 #include "sys/clock.h"
+#include "sys/local_user.h"
 #include "sys/replace.h"
 
 /* By then the other followers no longer watch the record's key, and get no event for it. */
@@ -28,6 +29,8 @@ struct held {
 	time_t since_s; /* when this machine first heard of the channel */
 	bool follows;   /* the machine is set to follow it, */
 	uid_t user;     /* by this user */
+	uid_t used_by;  /* who publishes or follows it here, root before others; or LOCAL_USER_NONE
+	                 */
 	uint64_t used_ms, announce_ms;
 };
 
@@ -84,7 +87,8 @@ static void save_held(const struct channels *all, const struct held *h, bool syn
 		return;
 	if (h->history.count > 0 || h->follows)
 		(void)message_save(&(struct message){h->own.channel, .state = h->own.state},
-			json_pack("{s:I, s:o*}", "since", (json_int_t)h->since_s, "followerUser",
+			json_pack("{s:I, s:I, s:o*}", "since", (json_int_t)h->since_s, "usedBy",
+				(json_int_t)h->used_by, "followerUser",
 				h->follows ? json_integer(h->user) : NULL),
 			folder, h->own.channel.text, syncs);
 	else
@@ -103,7 +107,9 @@ static void load_held(struct channels *all, int folder, const char *name)
 	if (message_load(&h->own, &fields, folder, name) == 0 &&
 		strcmp(h->own.channel.text, name) == 0) {
 		const json_t *user = json_object_get(fields, "followerUser"),
-			     *since = json_object_get(fields, "since");
+			     *since = json_object_get(fields, "since"),
+			     *used_by = json_object_get(fields, "usedBy");
+		h->used_by = used_by ? (uid_t)json_integer_value(used_by) : LOCAL_USER_NONE;
 		h->follows = user != NULL;
 		h->user = (uid_t)json_integer_value(user);
 		h->since_s = since ? (time_t)json_integer_value(since) : time(NULL);
@@ -172,7 +178,8 @@ static struct held *add_held(struct channels *all, const struct channel *channel
 		place->history.count = 0;
 		save_held(all, place, false);
 	}
-	*place = (struct held){.own.channel = *channel, .since_s = time(NULL)};
+	*place = (struct held){
+		.own.channel = *channel, .since_s = time(NULL), .used_by = LOCAL_USER_NONE};
 	return place;
 }
 
@@ -254,11 +261,21 @@ static void take_status(
 		h->user = uid;
 	} else if (m->follower.is_gone && may_remove) {
 		h->follows = h->own.has_follower = false;
+		if (uid == 0 || uid == h->used_by)
+			h->used_by = LOCAL_USER_NONE;
 	} else {
 		return;
 	}
 	h->announce_ms = 0;
 	save_held(all, h, true);
+}
+
+static void note_user(const struct channels *all, struct held *h, uid_t uid)
+{
+	if (uid == h->used_by || (uid != 0 && h->used_by != LOCAL_USER_NONE))
+		return;
+	h->used_by = uid;
+	save_held(all, h, false);
 }
 
 static void name_namesake(const struct channels *all, struct message *answer)
@@ -297,6 +314,8 @@ bool channels_receive(struct channels *all, int fd, const char *text, size_t len
 	if (h) {
 		h->used_ms = clock_ms();
 		take_state(all, h, &m.state);
+		if (follows || has_records)
+			note_user(all, h, uid);
 		if (is_trusted || h->follows)
 			take_status(all, h, c, &m, uid);
 		answer.state = h->own.state;
@@ -328,6 +347,24 @@ void channels_disconnect(struct channels *all, int fd)
 	if (h)
 		c->channel = NULL;
 	pthread_mutex_unlock(&all->lock);
+}
+
+void channels_list(struct channels *all, int fd, uid_t uid)
+{
+	char text[KNOWN_TEXT_MAX];
+	size_t len = 0;
+
+	pthread_mutex_lock(&all->lock);
+	for (const struct held *h = all->held; h < all->held + all->count; h++) {
+		unsigned use = h->follows ? KNOWN_FOLLOWED : 0;
+		if (h->used_by == 0 || (h->used_by == uid && uid != LOCAL_USER_NONE))
+			use |= KNOWN_OWN;
+		if (h->history.count > 0 || h->follows)
+			len += (size_t)sprintf(text + len, "%u %s\n", use, h->own.channel.text);
+	}
+	pthread_mutex_unlock(&all->lock);
+	if (len > 0)
+		(void)send(fd, text, len, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
 /* A follower that has stopped vouches for nothing, as its folder may have gone since. */

@@ -16,10 +16,11 @@
 #define DHT_SHARE_SERVE_CHANNELS_H
 
 #include "share/channel/history.h"
+#include "share/channel/known.h"
 #include "share/channel/message.h"
 #include "share/line/agent_protocol.h"
 
-#define CHANNELS_MAX       256
+#define CHANNELS_MAX       KNOWN_MAX
 #define CHANNELS_FOLLOWERS 64 /* a further one goes on as if no dht share ran */
 
 struct channels;
@@ -38,6 +39,9 @@ void channels_free(struct channels *all);
 bool channels_receive(struct channels *all, int fd, const char *text, size_t len,
 	const struct addr *at, uid_t uid, bool is_trusted);
 void channels_disconnect(struct channels *all, int fd);
+
+/* Answers this user's KNOWN_REQUEST on the connection fd. */
+void channels_list(struct channels *all, int fd, uid_t uid);
 
 /* Takes the message of an HTTP client, unless text is NULL, and fills in the answer. Of several
  * followers it has the one that is furthest behind. Returns the HTTP status. */

@@ -8,8 +8,10 @@
 
 #include "tools/common/fault.h"
 
-#define CHANNEL_NAME_MAX 64 /* with the NUL */
-#define CHANNEL_TEXT_MAX (CHANNEL_NAME_MAX + 1 + 64)
+#define CHANNEL_NAME_MAX   64 /* with the NUL */
+#define CHANNEL_TEXT_MAX   (CHANNEL_NAME_MAX + 1 + 64)
+#define CHANNEL_HINT       "give NAME@KEY, as 'dht publish' has printed it"
+#define CHANNEL_EMPTY_HINT "if you wrote a variable such as $channel, it is empty in this shell"
 
 struct channel {
 	char name[CHANNEL_NAME_MAX]; /* safe as the name of a folder, and of a unit of systemd */
@@ -22,6 +24,13 @@ struct channel {
 int channel_make(
 	struct channel *c, const char *name, const uint8_t key[static 32], struct fault *f);
 int channel_parse(struct channel *c, const char *text, struct fault *f);
+
+/* Records that the command line has no channel, and returns EXIT_USAGE. code: as in struct fault.
+ */
+int channel_missing(const char *code, struct fault *f);
+
+/* Whether the text is a valid NAME, without a key. */
+bool channel_is_name(const char *text);
 
 /* Whether the text is meant as a channel, and not as a hash such as app@sha256:HASH. */
 bool channel_is_meant(const char *text);

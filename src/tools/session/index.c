@@ -58,6 +58,11 @@ static int unreadable(const struct index *x, const char *path, int error)
 		"%s cannot be read: %s", path, strerror(error));
 }
 
+static const char *command_of(const struct index *x)
+{
+	return x->given->is_release ? "publish" : "index";
+}
+
 /* ---- Collecting ---- */
 
 static int leave_out(struct index *x, const FTSENT *e, const char *why)
@@ -170,6 +175,23 @@ static bool is_skipped(struct index *x, const FTSENT *e, const char *name)
 	return is_excluded || is_bookkeeping(x, e, name, is_folder);
 }
 
+/* Warns of a folder in which another program keeps its own state. */
+static void warn_of_state(const struct index *x, const FTSENT *e, const char *name)
+{
+	bool is_in_cache = strcmp(e->fts_parent->fts_name, ".cache") == 0;
+
+	if (strcmp(e->fts_name, ".git") == 0)
+		console_warn(x->console,
+			"%s is published too, with its history and any password in it: to leave it "
+			"out, use --exclude .git",
+			e->fts_path);
+	else if (strcmp(e->fts_name, is_in_cache ? "huggingface" : ".huggingface") == 0)
+		console_warn(x->console,
+			"%s is published too, and 'hf download' notes its times there, so each "
+			"download makes a new release: to leave it out, use --exclude %s",
+			e->fts_path, name);
+}
+
 /* Adds one entry to the list. name is relative to the indexed folder. A folder is listed only if it
  * is private, or nothing in it is listed. Returns 0, or the exit status of the error. */
 static int take_found(struct index *x, FTSENT *e, char *name)
@@ -179,12 +201,8 @@ static int take_found(struct index *x, FTSENT *e, char *name)
 
 	switch (e->fts_info) {
 	case FTS_D:
-		if (x->given->is_release && strcmp(e->fts_name, ".git") == 0)
-			console_warn(x->console,
-				"%s is published too, with its history and any password in it: to "
-				"leave "
-				"it out, use --exclude .git",
-				e->fts_path);
+		if (x->given->is_release)
+			warn_of_state(x, e, name);
 		e->fts_number = (long)x->sums.count;
 		return 0;
 	case FTS_DP:
@@ -250,7 +268,7 @@ static int collect(struct index *x)
 			"Python would rewrite it: to keep bytecode, run python3 -m compileall -f "
 			"--invalidation-mode checked-hash",
 			x->bytecode, x->bytecode > 1 ? "s" : "", x->bytecode > 1 ? "are" : "is");
-	if (x->files == 0)
+	if (x->files == 0 && !x->given->is_release)
 		console_warn(x->console,
 			"the list of %s names no file: dht fetch --delete would empty its copies",
 			x->folder);
@@ -278,9 +296,9 @@ static bool is_cached(struct index *x, const char *path, struct reading *r, bool
 	if (fd >= 0 && is_first && !r->key.may_find && beneath_writers(fd) == BENEATH_WRITTEN &&
 		x->written++ < WRITTEN_TOLD)
 		console_warn(x->console,
-			"%s is open for writing, so dht share leaves it out: close it and index "
+			"%s is open for writing, so dht share leaves it out: close it and %s "
 			"again, or use --exclude",
-			path);
+			path, command_of(x));
 	if (fd >= 0)
 		close(fd);
 	if (!is_there)
@@ -376,8 +394,8 @@ static int choose_list(struct index *x)
 		return fault_set(&x->console->fault, EXIT_USAGE, "usage", "give --save a file name",
 			"the list cannot go to standard output, because its hash is printed there");
 	if (is_folder && lstat(x->list, &st) == 0 && !is_own_list(x->list)) {
-		console_note(x->console, "%s is not from dht index, so it stays: the list is %s",
-			x->list, SUMS_OTHER_NAME);
+		console_note(x->console, "%s is not from dht %s, so it stays: the list is %s",
+			x->list, command_of(x), SUMS_OTHER_NAME);
 		strcpy(strrchr(x->list, '/') + 1, SUMS_OTHER_NAME);
 	}
 	if (lstat(x->list, &st) != 0)
@@ -387,7 +405,8 @@ static int choose_list(struct index *x)
 	               ? 0
 	               : fault_set(&x->console->fault, EXIT_FAILED, "file",
 				 "remove it, or give --save another name",
-				 "%s is not from dht index, so it is not replaced", x->list);
+				 "%s is not from dht %s, so it is not replaced", x->list,
+				 command_of(x));
 }
 
 /* Adds the names of a list that a fetch has saved to the folder's record of such names. */
@@ -502,8 +521,8 @@ static void warn_closed(struct index *x, const char *path, size_t count)
 		snprintf(more, sizeof(more), " and %zu more", count - 1);
 	console_warn(x->console,
 		"dht share may not read %s%s, so other machines cannot fetch all files: use chmod "
-		"a+rX or --exclude, and index again",
-		path, more);
+		"a+rX or --exclude, and %s again",
+		path, more, command_of(x));
 }
 
 /* Returns whether dht share offers the path, and warns if it does not. */
@@ -566,21 +585,29 @@ static bool check_targets(struct index *x)
 	return true;
 }
 
-static void check_offer(struct index *x)
+/* ---- All steps ---- */
+
+static int check_and_save(struct index *x, struct index_result *r)
 {
 	struct sharer_user user;
+	bool is_offered = check_shared(x, x->folder, &user) && check_entries(x, &user) &&
+	                  check_targets(x);
 
-	if (check_shared(x, x->folder, &user) && check_entries(x, &user) && check_targets(x))
-		check_shared(x, x->list, &user);
+	r->is_withheld = x->is_closed || x->written > 0;
+	if ((x->given->approve && x->given->approve(x->given->arg, r) != 0) ||
+		save(x, &r->hash) != 0)
+		return x->console->fault.status;
+	if (x->old_list.st_mode == 0)
+		strcpy(r->made, x->list);
+	if (is_offered && !check_shared(x, x->list, &user) && x->is_closed)
+		r->is_withheld = true;
+	return 0;
 }
-
-/* ---- All steps ---- */
 
 int index_write(struct console *c, const struct index_args *given, const char *folder,
 	struct index_result *out)
 {
 	struct index x = {.console = c, .given = given};
-	struct dht_hash hash = {.len = 32};
 	size_t len = strlen(folder);
 
 	*out = (struct index_result){0};
@@ -594,14 +621,11 @@ int index_write(struct console *c, const struct index_args *given, const char *f
 		status = collect(&x);
 	if (status == 0)
 		status = hash_all(&x);
-	if (status == 0) {
-		sums_sort(&x.sums);
-		status = save(&x, &hash);
-	}
 	if (status == 0)
-		check_offer(&x);
+		sums_sort(&x.sums);
+	*out = (struct index_result){{.len = 32}, x.sums, x.files, x.left_out, .bytes = x.bytes};
+	if (status == 0)
+		status = check_and_save(&x, out);
 	user_cache_fini(&x.cache);
-	*out = (struct index_result){hash, x.sums, x.files, x.left_out, x.bytes,
-		.is_withheld = x.is_closed || x.written > 0};
 	return status;
 }

@@ -4,16 +4,25 @@
 #ifndef DHT_TOOLS_SESSION_INDEX_H
 #define DHT_TOOLS_SESSION_INDEX_H
 
+#include <limits.h>
+
 #include "client/dht.h"
 #include "list/sums.h"
 #include "tools/common/console.h"
 #include "tools/common/opts.h"
+
+struct index_result;
 
 struct index_args {
 	struct opt_texts excludes;
 	const char *to;
 	bool follows, verifies;
 	bool is_release; /* set by dht publish: leave out the bytecode that Python would rewrite */
+
+	/* If set, this is called before the list is written, so the result has no hash yet. It
+	 * returns 0, or an exit status, and then nothing is written. */
+	int (*approve)(void *arg, const struct index_result *r);
+	void *arg;
 };
 
 extern const struct opt index_options[];
@@ -23,7 +32,8 @@ struct index_result {
 	struct sums sums;
 	size_t files, left_out;
 	uint64_t bytes;
-	bool is_withheld; /* dht share cannot offer all files; a warning has said why */
+	bool is_withheld;    /* dht share cannot offer all files; a warning has said why */
+	char made[PATH_MAX]; /* the list's path, if there was no such file before; or "" */
 };
 
 /* Writes a folder's list. Returns 0, or the exit status of the console's error. The caller frees

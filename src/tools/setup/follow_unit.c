@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "sys/replace.h"
 #include "tools/common/outfile.h"
 #include "tools/common/own_path.h"
 #include "tools/setup/machine.h"
@@ -160,9 +161,10 @@ int follow_unit_check_channel(const struct channel *c, struct fault *f)
 
 	if (access(n.file, F_OK) != 0 || follow_unit_exists(c, NULL))
 		return 0;
-	return fault_set(f, EXIT_BAD_CONFIG, "conflict",
-		"give the channel that it names to dht follow --remove first",
-		"%s is for another channel of this name", n.file);
+	fault_set(f, EXIT_BAD_CONFIG, "conflict", NULL, "%s is for another channel of this name",
+		n.file);
+	fault_hint(f, "'dht follow %s --remove' removes that service", c->name);
+	return f->status;
 }
 
 static int check_name(const char *folder, struct fault *f)
@@ -232,18 +234,17 @@ int follow_unit_add(const struct follow_unit *u, struct fault *f)
 	if (check_root(f) != 0 || check_name(u->folder, f) != 0 ||
 		follow_unit_check_channel(&u->channel, f) != 0)
 		return f->status;
-	bool is_made = access(u->folder, F_OK) != 0;
+	size_t missing = replace_count_missing(u->folder);
 	mode_t mask = umask(0022);
 	int fd = own_path_open(u->folder, u->has_command, folder, f);
 	umask(mask);
-	if (fd < 0)
-		return f->status;
-	close(fd);
+	if (fd >= 0)
+		close(fd);
 	resolved.folder = folder;
-	if (check_name(folder, f) == 0 && check_visible(&resolved, f) == 0)
+	if (fd >= 0 && check_name(folder, f) == 0 && check_visible(&resolved, f) == 0)
 		install(&resolved, f);
-	if (f->status != 0 && is_made)
-		rmdir(folder);
+	if (f->status != 0)
+		replace_unmake_folders(u->folder, missing);
 	return f->status;
 }
 
@@ -261,6 +262,21 @@ bool follow_unit_exists(const struct channel *c, char *folder)
 	}
 	free(text);
 	return exists;
+}
+
+bool follow_unit_find(const char *name, struct channel *out)
+{
+	char whole[CHANNEL_TEXT_MAX];
+
+	snprintf(out->name, sizeof(out->name), "%s", name);
+	int len = snprintf(whole, sizeof(whole), "%s@", out->name) + 2 * (int)sizeof(out->key);
+	char *text = machine_read(names_of(out).file, &(struct fault){0});
+	const char *line = text ? strstr(text, "\nExecStart=") : NULL;
+	const char *found = line ? strstr(line, whole) : NULL;
+	if (found)
+		snprintf(whole, sizeof(whole), "%.*s", len, found);
+	free(text);
+	return channel_parse(out, whole, &(struct fault){0}) == 0;
 }
 
 int follow_unit_remove(const struct channel *c, struct fault *f)

@@ -27,6 +27,9 @@ int follow_unit_add(const struct follow_unit *u, struct fault *f);
  * its folder, writes that to `folder`, which has PATH_MAX bytes or is NULL. */
 bool follow_unit_exists(const struct channel *c, char *folder);
 
+/* Finds the channel for which the unit with this valid name is set up. */
+bool follow_unit_find(const char *name, struct channel *out);
+
 /* Whether follow_unit_add() is starting the unit for the first time, and will remove it if that
  * fails. */
 bool follow_unit_is_new(const struct channel *c);

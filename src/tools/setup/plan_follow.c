@@ -3,17 +3,21 @@
 #include "tools/setup/setup.h"
 
 #include <glob.h>
+#include <stdlib.h>
 
 #include "base/exitcode.h"
+#include "sys/replace.h"
 #include "tools/setup/effective_config.h"
 #include "tools/setup/follow_unit.h"
+#include "tools/setup/machine.h"
 
 int plan_follow(struct setup *s)
 {
 	struct channel channel;
 
 	for (size_t i = 0; i < s->args->follow.count; i++)
-		if (channel_parse(&channel, s->args->follow.items[i], s->fault) != 0)
+		if (channel_parse(&channel, s->args->follow.items[i], s->fault) != 0 ||
+			follow_unit_check_channel(&channel, s->fault) != 0)
 			return s->fault->status;
 	if (s->args->follow.count == 0)
 		return s->args->command ? fault_set(s->fault, EXIT_USAGE, "usage", NULL,
@@ -43,6 +47,17 @@ static void restart_followers(void)
 	globfree(&found);
 }
 
+/* A follower that has run has told dht share of itself, and would fail the verdicts from now on. */
+static void take_back_follower(const struct follow_unit *u, size_t made_folders)
+{
+	follow_unit_remove(&u->channel, &(struct fault){0});
+	if (!u->starts_later && setup_has_systemd())
+		free(machine_run((const char *[]){"dht-share", "follow", u->channel.text, u->folder,
+					 "--remove", NULL},
+			-1, &(struct fault){0}));
+	replace_unmake_folders(u->folder, made_folders);
+}
+
 /* A channel that is followed already keeps its folder and its options. */
 int changes_follow(struct setup *s)
 {
@@ -53,6 +68,7 @@ int changes_follow(struct setup *s)
 		.starts_later = s->args->offline && !s->share_unit.was_active};
 	char folder[PATH_MAX + CHANNEL_NAME_MAX];
 	bool is_added[OPTS_TEXTS_MAX] = {0};
+	size_t missing[OPTS_TEXTS_MAX] = {0};
 
 	u.folder = folder;
 	if (s->files[SETUP_CLIENT].text || s->files[SETUP_NETWORK].text)
@@ -60,15 +76,18 @@ int changes_follow(struct setup *s)
 	for (size_t i = 0; i < s->args->follow.count && s->fault->status == 0; i++) {
 		channel_parse(&u.channel, s->args->follow.items[i], s->fault);
 		snprintf(folder, sizeof(folder), "%s/%s", s->follow_top, u.channel.name);
+		missing[i] = replace_count_missing(folder);
 		is_added[i] = !follow_unit_exists(&u.channel, NULL) &&
 		              follow_unit_add(&u, s->fault) == 0;
 		if (is_added[i])
 			json_array_append_new(s->written,
 				json_sprintf(FOLLOW_UNIT_FOLDERS "%s.service.d", u.channel.name));
 	}
-	for (size_t i = 0; i < s->args->follow.count && s->fault->status != 0; i++)
-		if (is_added[i] && channel_parse(&u.channel, s->args->follow.items[i],
-					   &(struct fault){0}) == 0)
-			follow_unit_remove(&u.channel, &(struct fault){0});
+	for (size_t i = 0; i < s->args->follow.count && s->fault->status != 0; i++) {
+		channel_parse(&u.channel, s->args->follow.items[i], &(struct fault){0});
+		snprintf(folder, sizeof(folder), "%s/%s", s->follow_top, u.channel.name);
+		if (is_added[i])
+			take_back_follower(&u, missing[i]);
+	}
 	return s->fault->status;
 }

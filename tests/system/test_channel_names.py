@@ -1,0 +1,200 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Short names of channels and lists, a folder that changes its channel, and what the commands say
+and leave behind after a user's mistake."""
+import json
+import signal
+
+import lab
+from channels import ChannelsTest, Node, Signer, contents, write
+
+
+class NamesTest(ChannelsTest):
+    def setUp(self):
+        super().setUp()
+        self.files = {"a": self.signer.id}  # no other case has announced their list
+
+    def says(self, node, *words, status=0):
+        process = node.start(*words)
+        text = "".join(process.communicate(timeout=lab.PATIENCE))
+        self.assertEqual(process.returncode, status, text)
+        return text
+
+    def change_key(self):
+        signer = Signer()
+        self.channel, self.key = signer.channel, signer.save(self.folder / "other-key")
+
+    def stop(self, node):
+        node.follower.terminate()
+        self.ends(node.follower)
+
+
+class ShortNames(NamesTest):
+    def test_one_channel_is_taken_and_otherwise_all_are_listed(self):
+        (node,), old = self.followers(1), self.channel
+        self.origin.publish(*self.WAIT, files=self.files)
+        for name in ("cafe", "0123456789ab"):
+            self.origin.publish(self.origin.source, name=name)
+            self.assertIn(f"{name}@", self.says(self.origin, "-o", "json", "progress", name))
+        self.change_key()
+        self.origin.publish(self.origin.source, "--first")
+        for command in ("progress", "releases"):
+            self.assertIn(old, self.says(node, "-o", "json", command, "model"))
+            self.assertIn(f"follows {old}", self.says(node, command, "modle", status=2))
+            said = self.says(self.origin, command, "model", status=2)
+            for text in (old, self.channel, "2 channels"):
+                self.assertIn(text, said)
+
+    def test_a_short_name_chooses_no_key_for_a_follower(self):
+        (node,) = self.followers(1)
+        self.origin.publish(*self.WAIT, files=self.files)
+        for more in ((), ("--once",), ("--managed",), ("--make-folder",)):
+            self.assertIn("NAME@KEY", self.says(node, "follow", "model", "new", *more, status=2))
+        self.says(node, "follow", "model", node.folder, "--once")
+        self.says(node, "follow", "other", node.folder, "--once", status=2)
+        self.stop(node)
+        self.says(node, "follow", "model", node.folder, "--once", status=2)
+
+    def test_remove_says_whether_there_was_a_follower(self):
+        for node, name in ((Node(self), "model"), (Node(self, serves=False), self.channel)):
+            node.follow()
+            self.origin.publish(*self.WAIT, files=self.files)
+            self.stop(node)
+            self.says(node, "follow", "modle", "--remove", status=2)
+            for wrong in (Signer().channel, self.channel.replace("model", "modle")):
+                said = self.says(node, "follow", wrong, node.folder, "--remove")
+                self.assertIn("nothing is removed", said)
+                self.assertNotIn("taken out", said)
+            self.assertIn("taken out", self.says(node, "follow", name, "--remove"))
+
+    def test_the_digits_of_a_table_name_a_list(self):
+        listed = self.origin.publish(files=self.files, name="test")["list"]
+        digits = self.says(self.origin, "-o", "table", "releases", "test").split()[-2]
+        self.assertEqual(digits, listed[:12])
+        self.origin.switch_off()
+        self.assertIn("knows test@", self.says(self.origin, "releases", "tset", status=2))
+        self.origin.serve()
+        self.ends(self.start("want", listed, *self.WAIT))
+        self.says(self.origin, "fetch", "--list", digits, "-o", self.folder / "got")
+        self.assertEqual((self.folder / "got/a").read_bytes(), self.files["a"])
+        self.assertIn(listed, self.says(self.origin, "-o", "json", "progress", digits))
+        for node in (self.origin, Node(self)):
+            self.assertEqual(node.publish("--list", digits.upper())["list"], listed)
+        self.assertIn("64 digits", self.says(self.origin, "fetch", "--list", "0" * 12, status=2))
+        self.change_key()
+        self.origin.publish("--list", digits, "--first", status=2)
+
+    def test_digits_that_two_lists_have_are_refused(self):
+        digits = self.origin.publish(files=self.files)["list"][:12]
+        self.origin.ask(f"/v1/channel/{self.signer.id.hex()}",
+                        self.signer.message(self.signer.record(2, digits.ljust(64, "0"))))
+        self.assertIn("several", self.ends(self.origin.sign("--list", digits), 2))
+
+    def test_an_empty_variable(self):
+        for command, *rest in (("progress",), ("releases",), ("publish", "./a"), ("publish", "a"),
+                               ("publish", "--rollback"), ("follow", "./a"), ("follow", "a"),
+                               ("follow", "--remove"), ("follow", "./a", "--remove")):
+            for empty in ((), ("",)):
+                self.assertIn("$channel", self.says(self.origin, command, *empty, *rest, status=2))
+
+
+class AnotherKey(NamesTest):
+    def test_only_remove_frees_the_folder(self):
+        (node,), old = self.followers(1), self.channel
+        self.origin.publish(*self.WAIT, files={"a": b"old"})
+        self.stop(node)
+        self.says(node, "follow", old, node.folder, "--remove")
+        self.row(node.follow(), state="complete")
+        self.stop(node)
+        self.change_key()
+        self.origin.publish("--first", files={"a": b"new"})
+        self.says(node, "follow", self.channel, node.folder, "--remove")
+        self.assertIn("--remove", self.ends(node.follow().follower, 78))
+        self.says(node, "follow", "model", node.folder, "--remove")
+        self.row(node.follow(), state="complete")
+        self.have([node], {"a": b"new"})
+        self.assertIn(self.channel, self.says(node, "-o", "json", "releases", "model"))
+        self.assertEqual(json.loads(self.progress(name=old).stdout)["machines"], [])
+        self.stop(node)
+        self.ends(node.follow("--once", channel=old).follower, 78)
+
+
+class NothingIsLeft(NamesTest):
+    def test_a_first_publish_that_fails(self):
+        source, unshared = self.origin.source, self.folder / "unshared"
+        silent = ("-S", f"{self.origin.ip}:9", "--tries", 1)
+        files = {"good/a": b"1", "bad/a": b"1", "bad/out": "/etc", "empty": None}
+        write(source, files)
+        write(unshared, self.files)
+        for status, *words in ((1, "missing"), (1, source / "bad"), (1, source / "empty"),
+                               (5, unshared), (3, source / "good", *silent),
+                               (1, source / "good", "--signing-key", source / "good/key"),
+                               (1, source / "good", "--signing-key", source / "missing/key")):
+            self.says(self.origin, "publish", "model", *words, status=status)
+            self.assertEqual((contents(source), contents(unshared)), (files, self.files))
+            self.assertFalse((self.origin.home / ".config/dht").exists())
+
+    def test_no_key_is_made_without_a_dht_share(self):
+        listed, node = self.origin.publish(files=self.files)["list"], Node(self, serves=False)
+        self.ends(self.start("want", listed, *self.WAIT))
+        self.assertIn("no dht share", self.says(node, "publish", "new", "--list", listed, status=1))
+        self.assertFalse((node.home / ".config/dht").exists())
+
+    def test_first_publishers_at_the_same_time_use_one_key(self):
+        write(self.origin.source, {f"{name}/a": name.encode() for name in "abcd"})
+        runs = [self.origin.start("publish", name, self.origin.source / name) for name in "abcd"]
+        self.assertEqual(len({run.communicate()[0].split("@")[1] for run in runs}), 1)
+
+    def test_a_refused_release_keeps_the_list_of_the_last_one(self):
+        self.origin.publish(files=self.files)
+        with (self.origin.source / "b").open("wb"):
+            before = contents(self.origin.source)
+            self.assertIn("publish again", self.ends(self.origin.sign(self.origin.source), 1))
+        self.assertEqual(contents(self.origin.source), before)
+
+    def test_a_follower_and_a_fetch_that_get_nothing(self):
+        top = self.origin.source
+        write(top, {"mine": None})
+        for path in (top / "mine", f"{top}/mine/new/deep/"):
+            self.says(self.origin, "follow", self.channel, path, "--once", status=5)
+            self.says(self.origin, "fetch", "--list", self.hash, "-o", path, status=5)
+            self.assertEqual(contents(top), {"mine": None})
+        self.says(self.origin, "fetch", "--list", self.hash, "-o", top / "new/../mine", status=5)
+        self.assertTrue((top / "mine").exists())
+
+    def test_a_fetch_that_waits_in_a_folder_which_is_removed_makes_it_anew(self):
+        listed, target = self.origin.publish(files=self.files)["list"], self.folder / "got"
+        first = self.origin.start("fetch", "--list", self.hash, "-o", target, *self.WAIT)
+        lock = target / ".dht-lock"
+        lab.wait_for(lambda: lock.exists() and lock.read_text(), "the first has the lock")
+        second = self.origin.start("fetch", "--list", listed, "-o", target, *self.WAIT)
+        self.reads(second, "in use")
+        second.send_signal(signal.SIGSTOP)
+        first.kill()
+        first.wait()
+        write(target, {})
+        second.send_signal(signal.SIGCONT)
+        self.ends(second)
+        self.assertEqual((target / "a").read_bytes(), self.files["a"])
+
+
+class Warnings(NamesTest):
+    def test_the_advice_for_hf_download_makes_the_same_model_the_same_release(self):
+        for name in (".cache/huggingface", "sub/.cache/huggingface", ".huggingface"):
+            write(self.origin.source, {"huggingface/a": b"1", f"{name}/time": b"1"})
+            said = self.ends(self.origin.sign(self.origin.source))
+            self.assertEqual((said.count("--exclude"), f"--exclude {name}\n" in said), (1, True))
+            self.origin.publish(self.origin.source, "--exclude", name)
+            (self.origin.source / name / "time").write_text("2")
+            self.assertFalse(self.origin.publish(self.origin.source, "--exclude", name)["changed"])
+
+    def test_only_a_rollback_that_undoes_another_warns(self):
+        self.followers(1, "--keep", 3)
+        for version in (b"1", b"2", b"3"):
+            self.origin.publish(*self.WAIT, files={"a": version})
+        for more, warns in (((), False), ((), True), (("--to", 1), False), ((), True)):
+            said = self.ends(self.origin.sign("--rollback", *more, *self.WAIT, form="json"))
+            self.assertEqual("--to N" in said, warns, said)
+
+
+if __name__ == "__main__":
+    lab.main()
