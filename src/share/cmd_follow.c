@@ -308,8 +308,7 @@ static int follow(
 	if (conf->min_free > 0 && conf->min_free < (1 << 20) && !strchr(given->min_free, 'K'))
 		console_warn(&s->console,
 			"warning: --min-free %s has no unit, so it means bytes: give a size such "
-		        "as "
-			"20G, or a share such as 17%%",
+			"as 20G, or a share such as 17%%",
 			given->min_free);
 	tell_if_withheld(&s->console, conf->folder, given->service);
 	if (given->service)
