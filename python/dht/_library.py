@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """libdht's structs and functions for ctypes, as dht.h declares them."""
 import ctypes
+import os
 from ctypes import (CFUNCTYPE, POINTER, Structure, c_bool, c_char_p, c_int, c_size_t, c_uint8,
                     c_uint16, c_uint32, c_void_p)
 
@@ -65,21 +66,46 @@ _PROTOTYPES: "dict[str, tuple[type | None, list[type]]]" = {
     "dht_timeout_ms": (c_int, [c_void_p]),
 }
 
+_LIBDHT = "libdht.so.0"
+_ARCHIVE_FOLDER = "/opt/dht/lib"  # of the archive and the rpm
+_ARCHIVE_DEPENDENCIES = ("libinih.so.1", "libnettle.so.8", "libsodium.so.23")  # of their libdht
 
-def _load() -> ctypes.CDLL:
-    try:
-        library = ctypes.CDLL("libdht.so.0")
-        # These call back into Python, and never block. They keep the GIL: without it they could
-        # still be running when the interpreter has shut down, and crash in a callback.
-        for name in ("dht_close", "dht_process"):
-            setattr(library, name, getattr(ctypes.PyDLL("libdht.so.0"), name))
-        for name, (result, parameters) in _PROTOTYPES.items():
-            function = getattr(library, name)
-            function.restype, function.argtypes = result, parameters
-    except (OSError, AttributeError) as error:
-        raise ImportError(f"libdht is missing or too old ({error}): install the package libdht0, "
-                          "or name the library's folder in LD_LIBRARY_PATH") from None
+
+def _open(path: str) -> ctypes.CDLL:
+    library = ctypes.CDLL(path)
+    # These call back into Python, and never block. They keep the GIL: without it they could
+    # still be running when the interpreter has shut down, and crash in a callback.
+    for name in ("dht_close", "dht_process"):
+        setattr(library, name, getattr(ctypes.PyDLL(path), name))
+    for name, (result, parameters) in _PROTOTYPES.items():
+        function = getattr(library, name)
+        function.restype, function.argtypes = result, parameters
     return library
 
 
-lib = _load()
+def _open_from_archive() -> ctypes.CDLL:
+    """A process has one library of each name, which other modules get too. So the archive gives
+    only those that the system lacks."""
+    for name in _ARCHIVE_DEPENDENCIES:
+        try:
+            ctypes.CDLL(name)
+        except OSError:
+            ctypes.CDLL(f"{_ARCHIVE_FOLDER}/{name}")
+    return _open(f"{_ARCHIVE_FOLDER}/{_LIBDHT}")
+
+
+def _load() -> ctypes.CDLL:
+    try:
+        return _open(_LIBDHT)
+    except (OSError, AttributeError):
+        if not os.path.exists(f"{_ARCHIVE_FOLDER}/{_LIBDHT}"):
+            raise
+    return _open_from_archive()
+
+
+try:
+    lib = _load()
+except (OSError, AttributeError) as error:
+    raise ImportError(f"libdht is missing or too old ({error}): install the package libdht0, or "
+                      "dht's archive or rpm. If you have built the library yourself, name its "
+                      "folder in LD_LIBRARY_PATH") from None
