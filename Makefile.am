@@ -109,7 +109,8 @@ EXTRA_DIST += debian/.gitignore debian/changelog debian/control debian/copyright
 	debian/dht-share.postinst debian/dht-share.postrm debian/dht-share.preinst \
 	debian/dht-share.prerm \
 	debian/dht.README.Debian debian/dht.dirs debian/dht.docs \
-	debian/dht.install debian/dht.postinst debian/dht.postrm debian/dht.prerm \
+	debian/dht.install debian/dht.postinst debian/dht.postrm debian/dht.preinst debian/dht.prerm \
+	debian/libdht0.preinst debian/maintscript.sh \
 	debian/libdht-dev.install debian/libdht0.install debian/libdht0.symbols debian/not-installed \
 	debian/rules debian/source/format debian/source/options debian/tests/client debian/tests/control \
 	debian/tests/exposure debian/tests/library debian/tests/server

@@ -15,7 +15,7 @@ stages_of() {
 	hunt) echo fuzz tsan asan_system timing coverage ;;
 	sharing) echo batches_long rollouts upgrade channels followers others browser demo ;;
 	system) echo boot days fleet stress ;;
-	packages) echo deb dist package ubuntu debian11 debian13 ;;
+	packages) echo deb dist package changeover ubuntu debian11 debian13 ;;
 	builds) echo tidy compilers new_gcc arm64 parts ;;
 	containers) echo image kubernetes helm ;;
 	*) echo "$1" ;;
@@ -349,6 +349,16 @@ do_package() {
 	fi
 	step 'boot/test_package' env DHT_DEBS="$out/package" DHT_SYSROOT="$sysroot" \
 		python3 -B tests/boot/test_package.py
+}
+
+do_changeover() {
+	say 'the .deb files, the archive and the rpm in each order, in booted systems'
+	install boot archive && packages || return
+	step 'changeover: the system to be booted' python3 -B tests/boot/debian.py bookworm:rpm ||
+		return
+	export DHT_OLD_DEBS="$out/deb-old"
+	old_packages 0.6.0 e8966341 && boot_tests test_changeover
+	unset DHT_OLD_DEBS
 }
 
 # The packages with their unit tests, and with the flags that dpkg has on Ubuntu 24.04.

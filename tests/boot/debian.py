@@ -9,6 +9,7 @@ mmdebstrap makes a root from the mirror that this machine's own apt uses. Each i
   without a network, and the programs that examples in the manual use.
 - "bare" has systemd and rpm, and only those of dht's libraries that Debian itself needs.
 - "firewalls" is "bare" with firewalld and ufw.
+- "rpm" is "boot" with rpm.
 - "build" has what the packages are built with.
 - "cross" has that for another architecture too, and an emulator for its programs.
 - "recipes" is "boot" with the programs of dht-share-recipes(7), and a registry of images.
@@ -38,7 +39,8 @@ import sys
 SUITE = os.environ.get("DHT_BOOT_SUITE") or "bookworm"  # unless a test asks for another one
 CACHE = pathlib.Path(os.environ.get("DHT_BOOT_CACHE") or "/var/cache/dht-boot")
 FOREIGN = "arm64"  # the architecture of "cross"
-PURPOSES = ("boot", "bare", "firewalls", "recipes", "web", "build", "cross", "podman", "torrents")
+PURPOSES = ("boot", "bare", "firewalls", "rpm", "recipes", "web", "build", "cross", "podman",
+            "torrents")
 BUILD_ROOT = 1800  # seconds for making a root
 
 SYSTEM = ("systemd", "systemd-sysv", "dbus", "python3", "procps", "iproute2", "adduser")
@@ -151,6 +153,8 @@ def _packages(suite, purpose):
         return BARE
     if purpose == "firewalls":
         return BARE + ("firewalld", "ufw")
+    if purpose == "rpm":
+        return _packages(suite, "boot") + ("rpm",)
     if purpose == "recipes":
         return _packages(suite, "boot") + RECIPES
     if purpose == "web":

@@ -20,6 +20,7 @@ EXTRA_DIST += \
 	tests/boot/terminal.py \
 	tests/boot/test_batches.py \
 	tests/boot/test_boot.py \
+	tests/boot/test_changeover.py \
 	tests/boot/test_channels.py \
 	tests/boot/test_containerd.py \
 	tests/boot/test_day_changes.py \
