@@ -283,15 +283,18 @@ static int undo(struct release *r, struct item *it)
 	return dest_folder_rename(&r->target, backup, name);
 }
 
-/* Removes the folders that were made for the item, as far as they are empty. */
+/* Removes the folders that were made for the item, as far as they are empty. Somebody may have put
+ * a file or link in the place of one since the plan. */
 static void unmake_folders(struct release *r, const struct item *it)
 {
 	char path[PATH_MAX];
+	struct stat st;
 
 	snprintf(path, sizeof(path), "%s", it->entry->name);
 	for (char *slash; (slash = strrchr(path, '/')) && slash - path > it->near_len;) {
 		*slash = '\0';
-		(void)dest_folder_remove(&r->target, path);
+		if (beneath_stat(r->target.top, path, &st) == 0 && S_ISDIR(st.st_mode))
+			(void)dest_folder_remove(&r->target, path);
 	}
 }
 
