@@ -73,6 +73,7 @@ scenario_tests = \
 	tests/system/test_updates.py \
 	tests/system/test_update_safety.py \
 	tests/system/test_update_disks.py \
+	tests/system/test_user_files.py \
 	tests/system/test_hash_cache.py \
 	tests/system/test_join_key.py \
 	tests/system/test_local_users.py \

@@ -6,6 +6,7 @@ tests_unit_share_all_LDADD = $(share_test_ldadd)
 tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/containerd/test_audit.c \
 	tests/unit/share/containerd/test_detours.c \
+	tests/unit/share/containerd/test_hosts.c \
 	tests/unit/share/containerd/test_hosts_text.c \
 	tests/unit/share/download/test_pieces.c \
 	tests/unit/share/download/test_sha256_lanes.c \
@@ -25,8 +26,14 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/progress/test_report.c \
 	tests/unit/share/progress/test_reports.c \
 	tests/unit/share/serve/test_channels.c \
-	tests/unit/share/follow/test_course.c \
+	tests/unit/share/follow/test_course.c tests/unit/share/files.h \
 	tests/unit/share/follow/test_keep.c \
+	tests/unit/share/follow/test_assemble_space.c \
+	tests/unit/share/follow/test_links.c \
+	tests/unit/share/follow/test_inherited.c \
+	tests/unit/share/follow/test_store.c \
+	tests/unit/share/follow/test_assemble_prune.c \
+	tests/unit/share/follow/test_modes.c \
 	tests/unit/share/channel/test_history.c \
 	tests/unit/share/channel/test_channel_state.c \
 	tests/unit/share/channel/test_verdict.c \

@@ -4,7 +4,7 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "../../tools/scratch.h"
+#include "../files.h"
 #include "base/exitcode.h"
 #include "share/fetch/dest.h"
 
@@ -221,6 +221,131 @@ static void a_later_link_is_not_followed(void **state)
 	dest_close(&p);
 }
 
+static void the_executable_bit_follows_the_list_and_the_rest_stays(void **state)
+{
+	const struct dest_access program = {.kind = DEST_EXECUTABLE}, plain = {.kind = DEST_PLAIN};
+
+	(void)state;
+	assert_int_equal(dest_access_mode(&program, 0640), 0750);
+	assert_int_equal(dest_access_mode(&program, 0744), 0744);
+	assert_int_equal(dest_access_mode(&plain, 0750), 0640);
+	assert_int_equal(dest_access_mode(&plain, 0654), 0654);
+	assert_int_equal(dest_access_mode(&(struct dest_access){.kind = DEST_ANY}, 0750), 0750);
+}
+
+static void a_link_has_a_target_and_no_mode_to_hand_on(void **state)
+{
+	const char *path = scratch_path("pointer");
+
+	(void)state;
+	assert_int_equal(symlink("ab", path), 0);
+	assert_true(dest_is_link_to(AT_FDCWD, path, "ab"));
+	assert_false(dest_is_link_to(AT_FDCWD, path, "abc"));
+	assert_false(dest_is_link_to(AT_FDCWD, path, "ac"));
+	assert_false(dest_access_like(&(struct dest_access){0}, AT_FDCWD, path));
+}
+
+#define USER 61001
+
+/* Lets `actor` give the access to a file of USER and group 0. Skips the test without root. */
+static struct stat applied_by(uid_t actor, struct dest_access a)
+{
+	const char *path = scratch_write("applied", "", 0600);
+	struct stat st;
+
+	if (chown(path, USER, 0) != 0)
+		skip();
+	int fd = open(path, O_RDONLY);
+	a.is_like = true;
+	assert_int_equal(seteuid(actor), 0);
+	dest_access_apply(&a, fd);
+	assert_int_equal(seteuid(0), 0);
+	assert_int_equal(fstat(fd, &st), 0);
+	close(fd);
+	st.st_mode &= 07777;
+	return st;
+}
+
+static void rights_do_not_pass_to_another_owner_or_group(void **state)
+{
+	const struct dest_access of_other = {.mode = 04664, .uid = USER + 1};
+	const struct dest_access of_group = {.mode = 0664, .uid = USER, .gid = USER};
+
+	(void)state;
+	assert_int_equal(applied_by(0, of_other).st_mode, 04664);
+	assert_int_equal(applied_by(USER, of_other).st_mode, 0664);
+	assert_int_equal(applied_by(0, of_group).st_gid, USER);
+	assert_int_equal(applied_by(USER, of_group).st_mode, 0644);
+	/* The old file's ACL could not be read. */
+	assert_int_equal(
+		applied_by(0, (struct dest_access){.mode = 0664, .acl_len = -1}).st_mode, 0600);
+}
+
+static void a_pipe_is_neither_replaced_nor_taken_for_a_part(void **state)
+{
+	struct dest p = {0};
+
+	(void)state;
+	assert_int_equal(mkdir(scratch_path("pipes"), 0700), 0);
+	assert_int_equal(dest_find(&p, scratch_path("pipes/file"), sha256, &(struct fault){0}), 0);
+	assert_int_equal(mkfifo(p.part, 0600), 0);
+	open_and_write(&p, "");
+	assert_string_equal(p.part, scratch_path("pipes/" HASH ".1.part"));
+	dest_leave(&p);
+	assert_int_equal(mkfifo(p.path, 0600), 0);
+	assert_int_equal(dest_open(&p, &(struct fault){0}), EXIT_FAILED);
+	dest_close(&p);
+}
+
+static void the_empty_part_of_a_running_fetch_stays(void **state)
+{
+	struct dest p = {0};
+
+	(void)state;
+	assert_int_equal(dest_find(&p, scratch, sha256, &(struct fault){0}), 0);
+	open_and_write(&p, "");
+	struct dest other = p;
+	open_and_write(&other, "");
+	dest_leave(&other);
+	assert_int_equal(access(p.part, F_OK), 0);
+	dest_leave(&p);
+	dest_close(&p);
+}
+
+static void only_a_replaced_file_loses_the_acl_of_its_folder(void **state)
+{
+	int fd = open(scratch_write("inherited", "", 0640), O_RDONLY);
+
+	(void)state;
+	files_grant(scratch_path("inherited"), FILE_ACL_ACCESS, 0640, USER);
+	dest_access_apply(&(struct dest_access){0}, fd);
+	assert_true(fgetxattr(fd, FILE_ACL_ACCESS, NULL, 0) > 0);
+	dest_access_apply(
+		&(struct dest_access){
+			.is_like = true, .mode = 0640, .uid = geteuid(), .gid = getegid()},
+		fd);
+	assert_true(fgetxattr(fd, FILE_ACL_ACCESS, NULL, 0) < 0);
+	close(fd);
+}
+
+static void a_new_file_keeps_its_owner_and_a_member_may_give_it_his_group(void **state)
+{
+	const char *path = scratch_write("grouped", "", 0600);
+
+	(void)state;
+	if (chown(path, USER, USER) != 0)
+		skip();
+	int fd = open(path, O_RDONLY);
+	dest_access_apply(&(struct dest_access){0}, fd);
+	assert_int_equal(files_stat(path).st_uid, USER);
+	assert_int_equal(seteuid(USER), 0);
+	dest_access_apply(
+		&(struct dest_access){.is_like = true, .mode = 0660, .gid = getegid()}, fd);
+	assert_int_equal(seteuid(0), 0);
+	assert_int_equal(files_mode(path), 0660);
+	close(fd);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -233,6 +358,13 @@ UNIT_MAIN()
 		cmocka_unit_test(the_mount_may_decide_who_owns_a_file),
 		cmocka_unit_test(a_later_link_is_not_followed),
 		cmocka_unit_test(places_that_no_file_can_have),
+		cmocka_unit_test(the_executable_bit_follows_the_list_and_the_rest_stays),
+		cmocka_unit_test(a_link_has_a_target_and_no_mode_to_hand_on),
+		cmocka_unit_test(rights_do_not_pass_to_another_owner_or_group),
+		cmocka_unit_test(a_pipe_is_neither_replaced_nor_taken_for_a_part),
+		cmocka_unit_test(the_empty_part_of_a_running_fetch_stays),
+		cmocka_unit_test(only_a_replaced_file_loses_the_acl_of_its_folder),
+		cmocka_unit_test(a_new_file_keeps_its_owner_and_a_member_may_give_it_his_group),
 	};
 
 	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);

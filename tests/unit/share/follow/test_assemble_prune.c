@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/follow/assemble_impl.h"
+#include "../files.h"
+
+#define HEX              "ab00000000000000000000000000000000000000000000000000000000000000"
+#define FILE_NAMED(name) "# file 4\n" HEX "  " name "\n"
+#define LIST                                                                                       \
+	"# dht index 1\n" FILE_NAMED("file") "# folder folder\n" FILE_NAMED(                       \
+		"in/file") "# link link -> file\n"
+#define LISTED "r/file r/folder/ r/in/ r/in/file r/link>file"
+
+static const struct store store = {.releases = AT_FDCWD};
+
+/* Prunes the folder "r", which also gets the names that have to stay, and those that have to go. */
+static void assert_pruning(enum pruning what, const char *list, const char *stay, const char *go)
+{
+	struct sums sums = {0};
+
+	files_make(stay);
+	files_make(go);
+	scratch_write("list", list, 0644);
+	assert_int_equal(assemble_read_list(&store, "list", &sums, &(struct fault){0}), 0);
+	assert_int_equal(assemble_prune(&store, &(struct store_name){.text = "r"},
+				 &(struct pruner){what, .sums = &sums}),
+		0);
+	files_assert_there(stay, true);
+	files_assert_there(go, false);
+	sums_free(&sums);
+}
+
+static void an_old_release_leaves_what_others_have_written(void **state)
+{
+	(void)state;
+	assert_pruning(PRUNE_OWN, LIST, "r/ r/log r/data/ r/own>log r/SHA256SUMS r/main.pyc",
+		LISTED " r/.dht-lock r/__pycache__/ r/__pycache__/a.pyc r/in/__pycache__/ "
+		       "r/in/__pycache__/a.pyc.7");
+}
+
+static void a_name_of_another_kind_is_not_the_listed_one(void **state)
+{
+	(void)state;
+	assert_pruning(PRUNE_OWN, LIST, "r/ r/file/ r/folder>file r/link", "r/in/");
+}
+
+static void a_pipe_is_not_a_listed_folder(void **state)
+{
+	(void)state;
+	files_make("r/");
+	assert_int_equal(mkfifo("r/folder", 0600), 0);
+	assert_pruning(PRUNE_OWN, LIST, "r/SHA256SUMS/", "r/file");
+	files_assert_there("r/folder", true);
+}
+
+static void an_emptied_release_loses_its_folder(void **state)
+{
+	(void)state;
+	assert_pruning(PRUNE_OWN, LIST, "other/", "r/ " LISTED);
+}
+
+static void a_repair_removes_only_the_traces_of_its_fetch(void **state)
+{
+	(void)state;
+	files_make("r/");
+	scratch_write("r/" SUMS_NAME, LIST, 0644);
+	scratch_write("r/" SUMS_OTHER_NAME, LIST, 0644);
+	assert_pruning(PRUNE_TRACES, LIST, LISTED " r/log", "r/.dht-stage/");
+	files_assert_there("r/" SUMS_NAME " r/" SUMS_OTHER_NAME, false);
+}
+
+static void a_listed_list_is_no_trace(void **state)
+{
+	(void)state;
+	files_make("r/");
+	scratch_write("r/" SUMS_NAME, LIST, 0644);
+	assert_pruning(PRUNE_TRACES, LIST FILE_NAMED(SUMS_NAME), LISTED, "r/.dht-lock");
+	files_assert_there("r/" SUMS_NAME, true);
+}
+
+static void only_other_arrivals_are_dropped(void **state)
+{
+	const struct assembly heir = {.name = store_name_for(2, 0), .list = HEX ".list.part"};
+	const char *stay = "notes.part " HEX
+			   ".list.part .2-000000000000.next 2-000000000000/ 2-000000000000/a";
+	const char *go = HEX ".part .1-000000000000.next 1-000000000000/ 1-000000000000/a";
+
+	(void)state;
+	files_make(stay);
+	files_make(go);
+	assemble_drop_arrivals(&store, &heir);
+	files_assert_there(stay, true);
+	files_assert_there(go, false);
+	assemble_drop_arrivals(&store, NULL);
+	files_assert_there("2-000000000000", false);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		FILES_TEST(an_old_release_leaves_what_others_have_written),
+		FILES_TEST(a_name_of_another_kind_is_not_the_listed_one),
+		FILES_TEST(a_pipe_is_not_a_listed_folder),
+		FILES_TEST(an_emptied_release_loses_its_folder),
+		FILES_TEST(a_repair_removes_only_the_traces_of_its_fetch),
+		FILES_TEST(a_listed_list_is_no_trace),
+		FILES_TEST(only_other_arrivals_are_dropped),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
