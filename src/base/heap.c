@@ -74,12 +74,3 @@ void heap_remove(struct heap *h, struct heap_node *n)
 	else
 		sift_down(h, at, last);
 }
-
-void heap_check(const struct heap *h)
-{
-	assert(h->count <= h->capacity);
-	for (size_t i = 0; i < h->count; i++) {
-		assert(h->slots[i]->at == i + 1);
-		assert(i == 0 || h->slots[(i - 1) / 2]->key <= h->slots[i]->key);
-	}
-}

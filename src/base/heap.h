@@ -39,7 +39,4 @@ static inline struct heap_node *heap_first(const struct heap *h)
 	return h->count ? h->slots[0] : NULL;
 }
 
-/* Asserts that the order holds, for tests. */
-void heap_check(const struct heap *h);
-
 #endif

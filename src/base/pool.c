@@ -20,11 +20,6 @@ static void bit_clear(uint64_t *bits, uint32_t i)
 	bits[i / 64] &= ~(UINT64_C(1) << i % 64);
 }
 
-static bool bit_test(const uint64_t *bits, uint32_t i)
-{
-	return bits[i / 64] >> i % 64 & 1;
-}
-
 static void mark_nonfull(struct pool *p, uint32_t region)
 {
 	bit_set(p->nonfull, region);
@@ -234,37 +229,4 @@ bool pool_move(struct pool *p, uint32_t *ref)
 	pool_free(p, *ref);
 	*ref = to;
 	return true;
-}
-
-static void check_region(struct pool *p, uint32_t region)
-{
-	const struct pool_region *r = &p->region[region];
-	uint32_t free_blocks = 0;
-
-	assert(bit_test(p->nonfull, region) == (r->base && r->used < p->blocks));
-	assert(bit_test(p->nonfull_words, region / 64) == (p->nonfull[region / 64] != 0));
-	if (!r->base) {
-		assert(r->used == 0 && region >= p->absent);
-		return;
-	}
-	assert(r->fresh <= p->blocks && (r->used > 0 || p->spare == region || r->fresh == 0));
-	for (uint32_t b = r->free; b != NO_BLOCK; free_blocks++) {
-		assert(b < r->fresh);
-		memcpy(&b, block_at(p, r, b), sizeof(b));
-	}
-	assert(free_blocks + r->used == r->fresh);
-}
-
-void pool_check(struct pool *p)
-{
-	uint32_t used = 0, regions = 0;
-
-	spin_lock(&p->lock);
-	for (uint32_t i = 0; i < p->end; i++) {
-		check_region(p, i);
-		used += p->region[i].used;
-		regions += p->region[i].base != NULL;
-	}
-	assert(used == p->used && regions == p->regions);
-	spin_unlock(&p->lock);
 }

@@ -109,7 +109,4 @@ static inline uint64_t pool_bytes(const struct pool *p)
 	return (uint64_t)p->regions * POOL_REGION;
 }
 
-/* Asserts every internal invariant, for tests. */
-void pool_check(struct pool *p);
-
 #endif

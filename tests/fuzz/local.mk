@@ -34,7 +34,7 @@ tests_fuzz_replay_http_SOURCES = tests/fuzz/fuzz_http.c tests/fuzz/fuzz.h tests/
 tests_fuzz_replay_http_LDADD = $(fuzz_daemon_ldadd)
 
 tests_fuzz_replay_inside_SOURCES = tests/fuzz/fuzz_inside.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_inside_LDADD = libcore.la
+tests_fuzz_replay_inside_LDADD = libcorecheck.la
 
 tests_fuzz_replay_checkpoint_SOURCES = tests/fuzz/fuzz_checkpoint.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_checkpoint_LDADD = libcore.la
@@ -52,7 +52,7 @@ tests_fuzz_replay_peer_SOURCES = $(fuzz_peer_sources) tests/fuzz/replay.c
 tests_fuzz_replay_peer_LDADD = libwire.la
 
 tests_fuzz_replay_server_SOURCES = tests/fuzz/fuzz_server.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_server_LDADD = libcore.la
+tests_fuzz_replay_server_LDADD = libcorecheck.la
 
 fuzz_sums_ldadd = libdhttool.la libtools.la libdht.la $(JANSSON_LIBS)
 tests_fuzz_replay_sums_SOURCES = tests/fuzz/fuzz_sums.c tests/fuzz/fuzz.h tests/fuzz/replay.c
@@ -100,7 +100,7 @@ tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_http_LDADD = $(fuzz_daemon_ldadd)
 tests_fuzz_fuzz_http_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_inside_SOURCES = tests/fuzz/fuzz_inside.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_inside_LDADD = libcore.la
+tests_fuzz_fuzz_inside_LDADD = libcorecheck.la
 tests_fuzz_fuzz_inside_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_checkpoint_SOURCES = tests/fuzz/fuzz_checkpoint.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_checkpoint_LDADD = libcore.la
@@ -115,7 +115,7 @@ tests_fuzz_fuzz_peer_SOURCES = $(fuzz_peer_sources)
 tests_fuzz_fuzz_peer_LDADD = libwire.la
 tests_fuzz_fuzz_peer_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_server_SOURCES = tests/fuzz/fuzz_server.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_server_LDADD = libcore.la
+tests_fuzz_fuzz_server_LDADD = libcorecheck.la
 tests_fuzz_fuzz_server_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_sums_SOURCES = tests/fuzz/fuzz_sums.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_sums_LDADD = $(fuzz_sums_ldadd)

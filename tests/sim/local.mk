@@ -30,9 +30,23 @@ libsim_la_SOURCES = \
 	tests/sim/shorten.c tests/sim/shorten.h \
 	tests/sim/sim.c tests/sim/sim.h \
 	tests/sim/spy.c tests/sim/spy.h \
-	tests/sim/witness.c tests/sim/witness.h \
-	tests/unit/core/watch/watch_check.c tests/unit/core/watch/watch_check.h
-libsim_la_LIBADD = libcore.la
+	tests/sim/witness.c tests/sim/witness.h
+libsim_la_LIBADD = libcorecheck.la
+
+# The core with the checks of its invariants. The unit tests and the fuzzers use them too.
+noinst_LTLIBRARIES += libcorecheck.la
+libcorecheck_la_SOURCES = \
+	tests/unit/core/coordinate/coordinator_check.c \
+	tests/unit/core/coordinate/coordinator_check.h \
+	tests/unit/core/member/members_check.c \
+	tests/unit/core/member/members_check.h \
+	tests/unit/core/repair/repair_check.c \
+	tests/unit/core/repair/repair_check.h \
+	tests/unit/core/subscribe/subscriptions_check.c \
+	tests/unit/core/subscribe/subscriptions_check.h \
+	tests/unit/core/watch/watch_check.c \
+	tests/unit/core/watch/watch_check.h
+libcorecheck_la_LIBADD = libcore.la
 
 EXTRA_PROGRAMS += tests/sim/dhtsim
 CLEANFILES += tests/sim/dhtsim

@@ -4,6 +4,9 @@
 #include "core/coordinate/coordinate.h"
 #include "core/state/lane.h"
 
+#include "../unit/core/coordinate/coordinator_check.h"
+#include "../unit/core/member/members_check.h"
+#include "../unit/core/repair/repair_check.h"
 #include "../unit/core/table/table_check.h"
 #include "../unit/core/watch/watch_check.h"
 #include "oracle.h"

@@ -160,7 +160,4 @@ bool coordinator_is_waited_for(const struct coordinator *c);
  * found'. */
 void coordinator_finish(struct coordinator *c, const struct now *now);
 
-/* Checks every internal invariant, for tests; asserts. */
-void coordinator_check(const struct coordinator *c);
-
 #endif

@@ -276,11 +276,4 @@ size_t members_silent_seeds(const struct members *m, const struct now *now,
 /* Lists the seeds where no member was ever met. Returns their number. */
 size_t members_list_unmet(const struct members *m, struct addr out[static MEMBER_HINTS]);
 
-/* Returns the digest of the member list, which each BEAT carries so that servers notice
- * differences. */
-uint64_t members_digest(const struct members *m);
-
-/* Asserts every internal invariant. */
-void members_check(const struct members *m);
-
 #endif

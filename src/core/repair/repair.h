@@ -131,7 +131,4 @@ bool repair_caught_up(const struct repair *r);
  * have. Looks at each partition. */
 bool repair_emptied(const struct repair *r);
 
-/* Asserts every internal invariant. */
-void repair_check(const struct repair *r);
-
 #endif

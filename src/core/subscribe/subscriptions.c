@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/subscribe/subscriptions.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 #include "base/keyed.h"
@@ -335,21 +334,4 @@ uint64_t subscriptions_deadline(const struct subscriptions *i)
 		return first->key * 1000;
 	return earlier(first->key, container_of(i->waiting.next, struct waiting, link)->end_ms) *
 	       1000;
-}
-
-void subscriptions_check(const struct subscriptions *i)
-{
-	size_t chained = 0, waiting = 0;
-
-	heap_check(&i->heap);
-	for (size_t n = 0; n < SUBSCRIPTION_CHAINS; n++)
-		for (struct hmap_node *node = i->chains[n]; node; node = node->next) {
-			const struct entry *e = container_of(node, struct entry, by_id);
-			assert((e->to_ask | e->to_look | e->noted) >> e->owners == 0);
-			chained++;
-		}
-	assert(chained == i->heap.count);
-	for (const struct link *l = i->waiting.next; l != &i->waiting; l = l->next)
-		waiting++;
-	assert(waiting == i->waiting_count);
 }

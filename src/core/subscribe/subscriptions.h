@@ -101,6 +101,4 @@ void peer_handle_noted(struct peer_request *rq);
 void subscriptions_notify(
 	struct lane *l, const struct watch_due *due, uint64_t now_ms, struct mail *mail);
 
-void subscriptions_check(const struct subscriptions *i);
-
 #endif

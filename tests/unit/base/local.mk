@@ -2,6 +2,8 @@
 check_PROGRAMS += tests/unit/base/all
 tests_unit_base_all_LDADD = libbase.la $(CMOCKA_LIBS)
 tests_unit_base_all_SOURCES = $(unit_main) \
+	tests/unit/base/pool_check.h \
+	tests/unit/base/heap_check.h \
 	tests/unit/base/test_addr.c \
 	tests/unit/base/test_bom.c \
 	tests/unit/base/test_checksum.c \

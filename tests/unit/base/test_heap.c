@@ -5,6 +5,7 @@
 
 #include "../test_seed.h"
 #include "../unit.h"
+#include "heap_check.h"
 
 #define NODES 200
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/err.h"
+#include "pool_check.h"
 
 #define MANY 20000
 

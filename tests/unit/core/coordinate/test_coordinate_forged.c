@@ -5,6 +5,7 @@
 
 #include "../serve/net_rig.h"
 #include "../serve/rig.h"
+#include "coordinator_check.h"
 
 #define ASKED   4 /* a node that owns nothing */
 #define STRANGE 3 /* another one */

@@ -7,6 +7,7 @@
 
 #include "core/member/member_impl.h"
 #include "core/seal/envelope.h"
+#include "members_check.h"
 #include "wire/msg.h"
 
 #define PEER_PORT       8471

@@ -5,6 +5,7 @@
 
 #include "../../test_seed.h"
 #include "member_rig.h"
+#include "members_check.h"
 
 #define NULLS  "00000000000000000000"
 #define IP_1   NULLS "ffff0a000001"

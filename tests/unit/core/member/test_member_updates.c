@@ -4,6 +4,7 @@
 
 #include "../../test_seed.h"
 #include "member_scene.h"
+#include "members_check.h"
 
 static uint64_t seed;
 

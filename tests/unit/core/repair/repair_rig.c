@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "../table/table_check.h"
+#include "repair_check.h"
 
 #define HELD_US    400000
 #define SWEEP_US   250000

@@ -2,6 +2,7 @@
 #include "repair_rig.h"
 
 #include "core/repair/repair_impl.h"
+#include "repair_check.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

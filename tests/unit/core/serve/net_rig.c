@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../coordinate/coordinator_check.h"
 #include "base/hex.h"
 #include "rig.h"
 #include "../table/table_check.h"

@@ -4,6 +4,7 @@
 #include "core/subscribe/subscriptions_impl.h"
 
 #include "../serve/rig.h"
+#include "subscriptions_check.h"
 
 int subscriptions_setup(void **state)
 {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "core/subscribe/subscriptions_impl.h"
+#include "subscriptions_check.h"
 #include "subscriptions_rig.h"
 #include "../serve/peer_ask.h"
 #include "../serve/rig.h"

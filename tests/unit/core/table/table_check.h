@@ -6,6 +6,7 @@
 
 #include <assert.h>
 
+#include "../../base/pool_check.h"
 #include "core/table/bucket_split.h"
 #include "core/table/table_impl.h"
 

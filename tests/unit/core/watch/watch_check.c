@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "../../base/heap_check.h"
 #include "core/watch/watch_impl.h"
 
 static size_t ring_count(const struct link *ring)
