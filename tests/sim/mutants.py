@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-2-Clause
-"""Plants the bugs of src/base/mutant.h one by one, and looks whether the simulator finds them.
+"""Plants the bugs of mutants.list one by one, and looks whether the simulator finds them.
 
     tests/sim/mutants.py [--build DIR] [--seeds N] [--start SEED] [--first K] [-j JOBS]
                          [--quick] [--with CLASS,…] [--without CLASS,…] [NUMBER…]
@@ -25,8 +25,8 @@ QUICK_SEEDS = 60
 
 def mutants():
     """The mutants: number → name."""
-    text = (SRC / "src/base/mutant.h").read_text()
-    return {int(number): name for number, name in re.findall(r'X\((\d+), "([^"]+)"', text)}
+    text = (SRC / "tests/sim/mutants.list").read_text()
+    return {int(number): name for number, name in re.findall(r"(?m)^(\d+) ([^:]+):", text)}
 
 
 def build(folder, jobs):
