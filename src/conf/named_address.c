@@ -14,6 +14,7 @@
 
 #include "base/err.h"
 #include "base/hex.h"
+#include "sys/fd.h"
 
 #define INTERFACES_MAX 1024
 #define MATCHES_MAX    32 /* the most interfaces kept; the lowest ranked are dropped */
@@ -108,8 +109,7 @@ static enum rank rank_of(const char *name)
 	bool is_down = ioctl(fd, SIOCGIFFLAGS, &r) == 0 && !(r.ifr_flags & IFF_UP);
 	r.ifr_data = (void *)&driver;
 	bool is_bridge = ioctl(fd, SIOCETHTOOL, &r) == 0 && strcmp(driver.driver, "bridge") == 0;
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	if (is_down || named_address_is_for_guests(name))
 		return INSIDE;
 	return is_bridge && !has_default_route(name) ? BRIDGE : ORDINARY;

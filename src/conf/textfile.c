@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/bom.h"
+#include "sys/fd.h"
 
 /* Returns why a file of this type cannot be read, or NULL if it can. */
 static const char *wrong_kind(const struct stat *st)
@@ -65,8 +66,7 @@ bool textfile_read(
 	*t = (struct textfile){0};
 	if (fd < 0 || fstat(fd, &st) != 0) {
 		readable_error(why, file, errno);
-		if (fd >= 0)
-			close(fd);
+		fd_close(fd);
 		return false;
 	}
 	t->mode = st.st_mode;

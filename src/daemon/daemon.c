@@ -26,6 +26,7 @@
 #include "daemon/service/restart.h"
 #include "daemon/sockets.h"
 #include "daemon/store/now.h"
+#include "sys/fd.h"
 #include "sys/file_limit.h"
 #include "sys/guard.h"
 #include "sys/notify.h"
@@ -164,8 +165,7 @@ static void hold_standard_files(void)
 	do
 		fd = open("/dev/null", O_RDWR);
 	while (fd >= 0 && fd <= STDERR_FILENO);
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 }
 
 static int print(const struct conf *conf)

@@ -27,6 +27,7 @@
 #include "daemon/reload.h"
 #include "daemon/sockets.h"
 #include "daemon/store/now.h"
+#include "sys/fd.h"
 #include "sys/notify.h"
 
 /* The number of CPUs that this process may use. */
@@ -165,8 +166,7 @@ static int start_loop(struct daemon *d)
 static void stop_loop(struct daemon *d)
 {
 	loop_free(d->loop);
-	if (d->exit_fd >= 0)
-		close(d->exit_fd);
+	fd_close(d->exit_fd);
 }
 
 static int start_exit_auth(struct daemon *d)
@@ -298,8 +298,7 @@ static void stop_control(struct daemon *d)
 		d->control_counts = control_counts(d->control);
 	control_free(d->control);
 	d->control = NULL;
-	if (d->log_fd >= 0)
-		close(d->log_fd);
+	fd_close(d->log_fd);
 	json_decref(d->restart_needed);
 }
 

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/keyed.h"
+#include "sys/fd.h"
 
 /* Linux's headers define these constants only since 5.17. */
 #ifndef FUSE_SUPER_MAGIC
@@ -63,10 +64,8 @@ static int walk(int folder, const char *path, int flags, bool beneath)
 		if (len <= NAME_MAX && strcmp(name, "..") != 0)
 			next = openat(at, name,
 				(last ? flags : O_PATH | O_DIRECTORY) | O_NOFOLLOW | O_CLOEXEC);
-		int saved = errno;
 		if (at != folder)
-			close(at);
-		errno = saved;
+			fd_close(at);
 		at = next;
 	}
 	return at;

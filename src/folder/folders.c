@@ -12,6 +12,7 @@
 
 #include "sys/clock.h"
 #include "folder/folders_impl.h"
+#include "sys/fd.h"
 
 #define SLEEP_MS 60000 /* the longest timeout: poll() does not count time in suspend */
 
@@ -244,11 +245,9 @@ static void close_all(struct folders *f)
 	const int fds[] = {f->epoll_fd, f->wake_fd, f->inotify_fd, f->mounts_fd};
 
 	for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++)
-		if (fds[i] >= 0)
-			close(fds[i]);
+		fd_close(fds[i]);
 	for (size_t i = 0; i < f->root_count; i++)
-		if (f->roots[i].fd >= 0)
-			close(f->roots[i].fd);
+		fd_close(f->roots[i].fd);
 	free(f->roots);
 }
 

@@ -13,6 +13,7 @@
 
 #include "sys/clock.h"
 #include "folder/folders_impl.h"
+#include "sys/fd.h"
 
 #define STEP_MS 50
 
@@ -151,7 +152,6 @@ bool hang_call(
 {
 	uint64_t began_ms = clock_boot_ms(), now_ms = began_ms;
 	uint64_t patience_ms = began_ms < f->slow_until_ms ? LONG_PATIENCE_MS : PATIENCE_MS;
-	struct pollfd interrupt = {.fd = f->interrupt_fd, .events = POLLIN};
 
 	if (f->once) {
 		call(f->fs);
@@ -161,7 +161,7 @@ bool hang_call(
 	while (!fs_thread_wait(f->fs, STEP_MS)) {
 		now_ms = clock_boot_ms();
 		(void)folders_announce(f, now_ms);
-		f->interrupted = poll(&interrupt, 1, 0) > 0;
+		f->interrupted = fd_is_ready(f->interrupt_fd, POLLIN, 0);
 		if (f->interrupted) {
 			fs_thread_free(f->fs);
 			f->fs = NULL;

@@ -10,6 +10,7 @@
 #include "folder/folders_impl.h"
 #include "folder/hidden.h"
 #include "folder/part_name.h"
+#include "sys/fd.h"
 
 #define SLICE_MS 20
 
@@ -89,10 +90,9 @@ static void plan_next(struct folders *f)
  * time. */
 static void check_mounts(struct folders *f)
 {
-	struct pollfd mounts = {.fd = f->mounts_fd, .events = POLLPRI};
 	uint64_t due_ms = f->rest_ms + f->took_ms * AGAIN_TIMES + 1;
 
-	if (poll(&mounts, 1, 0) > 0 && (f->scan_ms == 0 || due_ms < f->scan_ms))
+	if (fd_is_ready(f->mounts_fd, POLLPRI, 0) && (f->scan_ms == 0 || due_ms < f->scan_ms))
 		f->scan_ms = due_ms;
 }
 

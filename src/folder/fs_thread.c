@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "sys/thread.h"
 
 /* ---- The thread ---- */
@@ -21,19 +22,12 @@ static void close_folder(struct fs_thread *t)
 	t->dir = NULL;
 }
 
-static void close_if_open(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-	*fd = -1;
-}
-
 static void destroy(struct fs_thread *t)
 {
 	close_folder(t);
-	close_if_open(&t->base);
-	close_if_open(&t->fd);
-	close_if_open(&t->inotify_fd);
+	fd_clear(&t->base);
+	fd_clear(&t->fd);
+	fd_clear(&t->inotify_fd);
 	pthread_cond_destroy(&t->changed);
 	pthread_mutex_destroy(&t->lock);
 	free(t);
@@ -101,7 +95,7 @@ void fs_thread_free(struct fs_thread *t)
 
 bool fs_thread_set_base(struct fs_thread *t, int folder)
 {
-	close_if_open(&t->base);
+	fd_clear(&t->base);
 	t->base = fcntl(folder, F_DUPFD_CLOEXEC, 0);
 	return t->base >= 0;
 }
@@ -131,7 +125,7 @@ bool fs_thread_wait(struct fs_thread *t, unsigned wait_ms)
 
 void fs_thread_open_root(struct fs_thread *t)
 {
-	close_if_open(&t->fd);
+	fd_clear(&t->fd);
 	t->is_new = true;
 	t->fd = root_path_open(&t->where);
 	t->error = t->fd < 0 ? errno : 0;
@@ -147,7 +141,7 @@ void fs_thread_check_root(struct fs_thread *t)
 void fs_thread_stat(struct fs_thread *t)
 {
 	t->error = beneath_stat(t->base, t->path, &t->st) == 0 ? 0 : errno;
-	close_if_open(&t->base);
+	fd_clear(&t->base);
 }
 
 /* Adds the inotify watch through /proc/self/fd, so that it is on the opened folder even if the path
@@ -170,7 +164,7 @@ void fs_thread_open_folder(struct fs_thread *t)
 	t->count = 0;
 	t->watch = 0;
 	close_folder(t);
-	close_if_open(&t->base);
+	fd_clear(&t->base);
 	if (fd < 0)
 		return;
 	t->kind = beneath_kind(fd);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
+#include "sys/fd.h"
 #include "sys/replace.h"
 
 #define BLOCK     16 /* records that are read together */
@@ -70,9 +71,7 @@ static void forget(struct hash_cache *c)
 	free(c->starts);
 	c->starts = NULL;
 	c->count = 0;
-	if (c->fd >= 0)
-		close(c->fd);
-	c->fd = -1;
+	fd_clear(&c->fd);
 }
 
 /* Validates the whole file, and builds the index of each block's first stamp. */

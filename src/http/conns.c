@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 
 #include "sys/clock.h"
+#include "sys/fd.h"
 
 #define SOURCES 4096
 
@@ -265,7 +266,7 @@ uint64_t conns_sent(struct conns *c)
 
 bool conns_has_left(const struct conn *one)
 {
-	return poll(&(struct pollfd){.fd = one->fd, .events = POLLRDHUP}, 1, 0) > 0;
+	return fd_is_ready(one->fd, POLLRDHUP, 0);
 }
 
 uint64_t conns_now_ms(void)

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "sys/thread.h"
 
 #define TLS_HANDSHAKE 0x16 /* the content type of a client's first record (RFC 8446, 5.1) */
@@ -124,8 +125,7 @@ struct demux *demux_start(const struct demux_conf *conf)
 	d->wake_fd = eventfd(0, EFD_CLOEXEC);
 	if (d->wake_fd >= 0 && thread_start(&d->thread, run_demux, d) == 0)
 		return d;
-	if (d->wake_fd >= 0)
-		close(d->wake_fd);
+	fd_close(d->wake_fd);
 	free(d);
 	return NULL;
 }

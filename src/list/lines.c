@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "sys/fd.h"
+
 void lines_init(struct lines *l, int fd)
 {
 	*l = (struct lines){.fd = fd, .ending = -1};
@@ -35,9 +37,7 @@ static char *find_ending(struct lines *l)
  * the descriptor in blocking mode, because other processes may share it. */
 static enum lines_result fill(struct lines *l)
 {
-	struct pollfd p = {.fd = l->fd, .events = POLLIN};
-
-	if (poll(&p, 1, 0) < 1)
+	if (!fd_is_ready(l->fd, POLLIN, 0))
 		return LINES_NOT_YET;
 	memmove(l->buffer, l->buffer + l->start, l->end - l->start);
 	l->end -= l->start;

@@ -19,6 +19,7 @@
 #include "share/serve/discovery.h"
 #include "share/serve/service.h"
 #include "share/status.h"
+#include "sys/fd.h"
 #include "sys/notify.h"
 #include "tools/common/cells.h"
 #include "sys/clock.h"
@@ -603,7 +604,6 @@ static bool awaits_servers(struct sharing *sh, int *status)
 {
 	const struct share_args *args = sh->command->args;
 	struct console *c = &sh->session->console;
-	struct pollfd signals = {.fd = sh->signals, .events = POLLIN};
 
 	if (!args->wait_for_servers || *status == 0 || strcmp(c->fault.code, "unresolved") != 0)
 		return false;
@@ -612,7 +612,7 @@ static bool awaits_servers(struct sharing *sh, int *status)
 	sh->has_awaited = true;
 	c->fault = (struct fault){0};
 	*status = 0;
-	return poll(&signals, 1, PAUSE_MS) <= 0;
+	return !fd_is_ready(sh->signals, POLLIN, PAUSE_MS);
 }
 
 static int share_folders(const struct invocation *v, struct share_config *config)

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "sys/fd.h"
 #include "sys/local_user.h"
 
 #define AT(member) .offset = offsetof(struct share_values, member)
@@ -154,8 +155,7 @@ void share_settings_mark(bool encrypts)
 	if (!state || !*state || snprintf(path, sizeof(path), "%s" MARK, state) >= PATH_MAX)
 		return;
 	int fd = encrypts ? open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600) : -1;
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	if (!encrypts)
 		(void)unlink(path);
 }

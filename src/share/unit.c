@@ -8,6 +8,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "sys/fd.h"
+
 /* Each word is SOURCE:DESTINATION:OPTIONS, with a - before it if the source may be missing. */
 static void read_binds(struct unit *u, char *words)
 {
@@ -122,7 +124,6 @@ void unit_fini(struct unit *u)
 {
 	for (struct unit_bind *b = u->binds; b < u->binds + u->bind_count; b++) {
 		free(b->to);
-		if (b->from >= 0)
-			close(b->from);
+		fd_close(b->from);
 	}
 }

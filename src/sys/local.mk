@@ -3,6 +3,7 @@ noinst_LTLIBRARIES += libsys.la
 libsys_la_SOURCES = \
 	src/sys/heartbeat.h \
 	src/sys/clock.h \
+	src/sys/fd.h \
 	src/sys/file_acl.h \
 	src/sys/file_limit.h \
 	src/sys/group.c src/sys/group.h \

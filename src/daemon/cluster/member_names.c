@@ -13,6 +13,7 @@
 #include "core/member/ring.h"
 #include "daemon/log/log.h"
 #include "daemon/net/udp.h"
+#include "sys/fd.h"
 #include "wire/msg.h"
 #include "wire/option.h"
 
@@ -53,8 +54,7 @@ void member_names_free(struct member_names *n)
 {
 	if (!n)
 		return;
-	if (n->fd >= 0)
-		close(n->fd);
+	fd_close(n->fd);
 	free(n->all);
 	free(n->next);
 	free(n);

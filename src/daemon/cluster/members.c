@@ -16,6 +16,7 @@
 #include "daemon/cluster/member_news.h"
 #include "daemon/log/log.h"
 #include "daemon/store/now.h"
+#include "sys/fd.h"
 
 /* The most lines that one daemon_log_members() logs. Without a limit, a network partition could
  * fill the disk. */
@@ -147,6 +148,5 @@ void daemon_stop_census(struct daemon *d)
 		member_news_fini(d->member_news);
 	free(d->member_news);
 	member_names_free(d->member_names);
-	if (d->news_fd >= 0)
-		close(d->news_fd);
+	fd_close(d->news_fd);
 }

@@ -22,6 +22,7 @@
 #include "daemon/conf/client_keys.h"
 #include "daemon/conf/cluster_keys.h"
 #include "daemon/conf/policy.h"
+#include "sys/fd.h"
 #include "sys/group.h"
 #include "sys/readable.h"
 
@@ -422,8 +423,7 @@ static void check_file(const char *file, struct faults *f)
 	char why[READABLE_TEXT_MAX];
 	int fd = open(file, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	if (fd >= 0 || errno != EACCES)
 		return;
 	readable_error(why, file, errno);

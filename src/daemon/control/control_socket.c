@@ -21,6 +21,7 @@
 #include "base/secretfile.h"
 #include "daemon/control/socket_acl.h"
 #include "daemon/log/log.h"
+#include "sys/fd.h"
 #include "sys/group.h"
 
 #define LOCK_TRIES 10
@@ -364,10 +365,8 @@ void control_socket_close(struct control_socket *s)
 		unlink(s->path);
 	if (s->path && s->lock_fd >= 0)
 		remove_lock(s, s->path);
-	if (s->lock_fd >= 0)
-		close(s->lock_fd);
-	if (s->fd >= 0)
-		close(s->fd);
+	fd_close(s->lock_fd);
+	fd_close(s->fd);
 	free(s->path);
 	set_none(s);
 }

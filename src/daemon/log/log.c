@@ -18,6 +18,7 @@
 #include "base/utf8.h"
 #include "daemon/log/log_out.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 
 #define GATE_MS 1000
 
@@ -80,8 +81,7 @@ static bool stderr_is_journal(void)
 void log_open(void)
 {
 	pthread_mutex_lock(&out.lock);
-	if (out.journal_fd >= 0)
-		close(out.journal_fd);
+	fd_close(out.journal_fd);
 	out.journal_fd = stderr_is_journal() ? socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0) : -1;
 	if (out.stderr_fd != STDERR_FILENO)
 		close(out.stderr_fd);

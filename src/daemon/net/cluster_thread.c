@@ -17,6 +17,7 @@
 #include "daemon/net/worker.h"
 #include "daemon/store/now.h"
 #include "daemon/store/storage.h"
+#include "sys/fd.h"
 #include "sys/thread.h"
 
 #define OUTBOX_CAPACITY (UDP_BATCH + CLUSTER_OUT_MAX)
@@ -341,10 +342,8 @@ void cluster_thread_free(struct cluster_thread *t)
 	cluster_thread_stop(t);
 	cluster_free(t->cluster);
 	udp_buffers_fini(&t->udp);
-	if (t->wake_fd >= 0)
-		close(t->wake_fd);
-	if (t->epoll_fd >= 0)
-		close(t->epoll_fd);
+	fd_close(t->wake_fd);
+	fd_close(t->epoll_fd);
 	pthread_mutex_destroy(&t->lock);
 	free(t);
 	errno = why;

@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include "daemon/net/netstat.h"
+#include "sys/fd.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -62,8 +63,7 @@ static void read_text(const char *path, char text[static TEXT_MAX])
 		len += n > 0 ? (size_t)n : 0;
 	}
 	text[len] = '\0';
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 }
 
 int64_t netstat_other_losses(void)

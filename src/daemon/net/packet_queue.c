@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include "daemon/net/packet_queue.h"
+#include "sys/fd.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -49,8 +50,7 @@ void packet_queue_free(struct packet_queue *p)
 		return;
 	while (p->count > 0)
 		free(p->rings[--p->count].slots);
-	if (p->fd >= 0)
-		close(p->fd);
+	fd_close(p->fd);
 	free(p);
 }
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "daemon/net/udp.h"
+#include "sys/fd.h"
 #include "wire/msg.h"
 
 struct probes *probes_new(const struct addr *to, size_t workers)
@@ -32,11 +33,8 @@ static void close_all(struct probes *p)
 {
 	for (size_t i = 0; i < sizeof(p->ports) / sizeof(p->ports[0]); i++)
 		atomic_store_explicit(&p->ports[i], 0, memory_order_relaxed);
-	for (size_t i = 0; i < p->count; i++) {
-		if (p->fds[i] >= 0)
-			close(p->fds[i]);
-		p->fds[i] = -1;
-	}
+	for (size_t i = 0; i < p->count; i++)
+		fd_clear(&p->fds[i]);
 }
 
 void probes_free(struct probes *p)

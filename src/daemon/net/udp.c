@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/err.h"
+#include "sys/fd.h"
 
 /* The most datagrams in one GSO send. More would gain little, and a full queue drops all datagrams
  * of a send together. */
@@ -179,9 +180,7 @@ void udp_close(struct udp_socket *s)
 {
 	if (s->fd >= 0 && s->rests)
 		set(s->fd, SOL_SOCKET, SO_TIMESTAMP, 0);
-	if (s->fd >= 0)
-		close(s->fd);
-	s->fd = -1;
+	fd_clear(&s->fd);
 }
 
 int udp_buffers_init(struct udp_buffers *b, size_t in_max, size_t capacity, size_t out_max)

@@ -20,6 +20,7 @@
 #include "daemon/net/netstat.h"
 #include "daemon/net/pause.h"
 #include "daemon/store/now.h"
+#include "sys/fd.h"
 #include "sys/thread.h"
 #include "wire/tracker.h"
 
@@ -457,10 +458,8 @@ static void release(struct worker *w)
 	int why = errno;
 
 	udp_buffers_fini(&w->udp);
-	if (w->stop_fd >= 0)
-		close(w->stop_fd);
-	if (w->epoll_fd >= 0)
-		close(w->epoll_fd);
+	fd_close(w->stop_fd);
+	fd_close(w->epoll_fd);
 	free(w);
 	errno = why;
 }

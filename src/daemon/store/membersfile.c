@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
+#include "sys/fd.h"
 #include "sys/replace.h"
 
 #define MEMBERS     "members"
@@ -104,8 +105,7 @@ size_t membersfile_read(const char *folder, const char *cluster, uint8_t to[stat
 	}
 	if (why)
 		set_aside(at, folder, why, found);
-	if (at >= 0)
-		close(at);
+	fd_close(at);
 	return why ? 0 : len;
 }
 

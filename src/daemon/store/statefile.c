@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "sys/fd.h"
 #include "sys/guard.h"
 
 #define MAP_MIN ((size_t)64 << 20)
@@ -239,8 +240,7 @@ int statefile_forget(struct statefile *f)
 		err = identify_env(f->env, &now);
 	if (!err && !is_same_file(&before, &now))
 		err = ENOENT;
-	if (held >= 0)
-		close(held);
+	fd_close(held);
 	f->spent = err != 0;
 	return err;
 }
@@ -324,10 +324,8 @@ int statefile_settle(struct statefile *f, struct statefile_found *found)
 
 static void leave_folder(struct statefile *f)
 {
-	if (f->lock >= 0)
-		close(f->lock);
-	if (f->folder >= 0)
-		close(f->folder);
+	fd_close(f->lock);
+	fd_close(f->folder);
 	f->lock = f->folder = -1;
 }
 

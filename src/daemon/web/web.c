@@ -15,6 +15,7 @@
 #include "base/err.h"
 #include "daemon/web/own_name.h"
 #include "http/csrf.h"
+#include "sys/fd.h"
 
 #define TEXT_TYPE "text/plain; charset=utf-8"
 
@@ -311,8 +312,7 @@ void web_free(struct web *w)
 		return;
 	stop(w);
 	sd_event_source_disable_unref(w->source);
-	if (w->wake_fd >= 0)
-		close(w->wake_fd);
+	fd_close(w->wake_fd);
 	pthread_mutex_destroy(&w->lock);
 	free(w);
 }

@@ -15,6 +15,7 @@
 #include "base/exitcode.h"
 #include "share/containerd/hosts_text.h"
 #include "share/containerd/toml.h"
+#include "sys/fd.h"
 #include "tools/common/outfile.h"
 
 #define FILE_NAME  "hosts.toml"
@@ -417,8 +418,7 @@ int hosts_add(const struct hosts_job *job, struct fault *f)
 	for (size_t i = 0; count >= 0 && i < job->count; i++)
 		add_registry(job, job->registries[i], made);
 	free_names(names, count);
-	if (lock >= 0)
-		close(lock);
+	fd_close(lock);
 	return f->status;
 }
 
@@ -441,7 +441,6 @@ int hosts_remove(const struct hosts_job *job, struct fault *f)
 		for (char *at = path; made > 1 && rmdir(at) == 0; made--)
 			at = dirname(at);
 	free_names(names, count);
-	if (lock >= 0)
-		close(lock);
+	fd_close(lock);
 	return f->status;
 }

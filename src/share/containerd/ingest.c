@@ -16,6 +16,7 @@
 
 #include "base/hex.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 
 #define WAIT_MS     100
 #define POLL_MS     25 /* without inotify */
@@ -75,8 +76,7 @@ static bool read_line(int folder, const char *name, char *out, size_t size)
 	int fd = openat(folder, name, READING);
 	ssize_t n = fd >= 0 ? read(fd, out, size - 1) : -1;
 
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	out[n > 0 ? n : 0] = '\0';
 	return n > 0;
 }
@@ -116,8 +116,7 @@ static void consider(const struct ingest *i, struct search *s, int entry)
 		s->written = st.st_mtim;
 		fd = older;
 	}
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 }
 
 static void search_store(const struct ingest *i, struct search *s, size_t store)
@@ -224,8 +223,7 @@ static bool is_store_busy(const struct ingest *i)
 {
 	const struct search s = search_stores(i);
 
-	if (s.fd >= 0)
-		close(s.fd);
+	fd_close(s.fd);
 	return time(NULL) - s.busy_s <= INGEST_STALL_MS / 1000;
 }
 
@@ -292,10 +290,8 @@ void ingest_advance(struct ingest *i)
 
 void ingest_fini(struct ingest *i)
 {
-	if (i->events >= 0)
-		close(i->events);
-	if (i->fd >= 0)
-		close(i->fd);
+	fd_close(i->events);
+	fd_close(i->fd);
 }
 
 bool ingest_is_queued(const struct ingest_stores *stores, const uint8_t sha256[static 32])

@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "sys/fd.h"
+
 #define FILE_MAX (1 << 20)
 #define BOM      "\xef\xbb\xbf"
 #define BARE     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-"
@@ -170,8 +172,6 @@ char *toml_read(const char *path)
 	if (fd < 0)
 		return NULL;
 	char *text = read_open(fd);
-	int error = errno;
-	close(fd);
-	errno = error;
+	fd_close(fd);
 	return text;
 }

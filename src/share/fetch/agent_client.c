@@ -11,15 +11,11 @@
 #include "folder/hidden.h"
 #include "share/line/protocol.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "tools/session/sharer.h"
 
 #define ANSWER_MS 2000 /* timeout for dht share to respond */
 #define AGAIN_MS  50   /* between attempts to reach a dht share that has gone */
-
-static bool is_ready(int fd, short events)
-{
-	return poll(&(struct pollfd){.fd = fd, .events = events}, 1, ANSWER_MS) == 1;
-}
 
 /* Offers the partial file to the dht share that shares this folder, if there is one. below: the
  * file's path relative to the folder. */
@@ -39,7 +35,7 @@ static bool say_hello(struct agent_client *agent, const char *folder, const char
 		below);
 	agent->fd = sharer_connect_folder(&st);
 	if (agent->fd >= 0 && send(agent->fd, &h, sizeof(h), MSG_NOSIGNAL) == sizeof(h) &&
-		is_ready(agent->fd, POLLIN) &&
+		fd_is_ready(agent->fd, POLLIN, ANSWER_MS) &&
 		recv(agent->fd, out, sizeof(*out), 0) >=
 			(ssize_t)offsetof(struct line_addresses, knows_zones) &&
 		out->count > 0 && out->count <= LINE_ADDRESSES &&
@@ -99,7 +95,7 @@ static void outlet_tell(void *arg, const struct line_status *status)
 	               status->total != agent->told.total ||
 	               !line_is_same_place(&status->place, &agent->told.place);
 	char *text = line_write_status(status);
-	if (text && (!matters || is_ready(agent->fd, POLLOUT)) &&
+	if (text && (!matters || fd_is_ready(agent->fd, POLLOUT, ANSWER_MS)) &&
 		send(agent->fd, text, strlen(text), MSG_NOSIGNAL) > 0)
 		agent->told = *status;
 	else if (matters || errno != EAGAIN)
@@ -134,8 +130,8 @@ void agent_client_vouch(
 	v->kind[0] = AGENT_VOUCH;
 	v->stamp = stamp_of(st, 0);
 	size_t len = offsetof(struct agent_vouch, table) + piece_table_encode(table, v->table);
-	if (is_ready(agent->fd, POLLOUT) && send(agent->fd, v, len, MSG_NOSIGNAL) > 0)
-		(void)is_ready(agent->fd, POLLIN);
+	if (fd_is_ready(agent->fd, POLLOUT, ANSWER_MS) && send(agent->fd, v, len, MSG_NOSIGNAL) > 0)
+		(void)fd_is_ready(agent->fd, POLLIN, ANSWER_MS);
 	free(v);
 }
 
@@ -156,7 +152,7 @@ void agent_client_arrived(struct agent_client *agent, const uint8_t sha256[stati
 	/* If this is lost, the next machine asks a provider, and dht share reads the file. */
 	while (send(agent->fd, &a, offsetof(struct agent_arrival, path) + end + 1, MSG_NOSIGNAL) <
 		0)
-		if (errno != EAGAIN || !is_ready(agent->fd, POLLOUT)) {
+		if (errno != EAGAIN || !fd_is_ready(agent->fd, POLLOUT, ANSWER_MS)) {
 			agent_client_close(agent);
 			return;
 		}
@@ -164,7 +160,5 @@ void agent_client_arrived(struct agent_client *agent, const uint8_t sha256[stati
 
 void agent_client_close(struct agent_client *agent)
 {
-	if (agent->fd >= 0)
-		close(agent->fd);
-	agent->fd = -1;
+	fd_clear(&agent->fd);
 }

@@ -15,6 +15,7 @@
 #include "base/hex.h"
 #include "folder/beneath.h"
 #include "folder/part_name.h"
+#include "sys/fd.h"
 
 #define NAMES    100 /* most names to try for the partial file */
 #define COPY_MAX ((size_t)1 << 30)
@@ -38,8 +39,7 @@ bool dest_access_like(struct dest_access *a, int folder, const char *name)
 	a->acl_len = fd >= 0 ? fgetxattr(fd, FILE_ACL_ACCESS, &a->acl, sizeof(a->acl)) : -1;
 	if (fd >= 0 && a->acl_len < 0 && (errno == ENODATA || errno == ENOTSUP))
 		a->acl_len = 0;
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return true;
 }
 
@@ -250,9 +250,7 @@ static int open_own(struct dest *dest)
 	if (dest->fd >= 0 && fstat(dest->fd, &st) == 0 && S_ISREG(st.st_mode) &&
 		st.st_uid == geteuid() && st.st_nlink <= 1)
 		return 0;
-	if (dest->fd >= 0)
-		close(dest->fd);
-	dest->fd = -1;
+	fd_clear(&dest->fd);
 	return EEXIST;
 }
 
@@ -336,8 +334,7 @@ void dest_wait(struct dest *dest)
 {
 	while (flock(dest->fd, LOCK_EX) != 0 && errno == EINTR)
 		;
-	close(dest->fd);
-	dest->fd = -1;
+	fd_clear(&dest->fd);
 }
 
 /* Copies the partial file into the existing destination. Returns 0, or -1 with errno. */
@@ -366,8 +363,7 @@ static int overwrite(const struct dest *dest)
 		O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 	int error = fd < 0 || copy_part(dest, fd) != 0 ? errno : 0;
 
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	if (error == 0)
 		unlinkat(dest->part_folder, dest_last_name(dest->part), 0);
 	return error;
@@ -386,8 +382,7 @@ static int give_name(const struct dest *dest)
 		    dest_last_name(dest->path)) == 0) {
 		int folder = beneath_open_folder(dest->folder, ".");
 		(void)fsync(folder); /* not every file system can sync a folder */
-		if (folder >= 0)
-			close(folder);
+		fd_close(folder);
 		return 0;
 	}
 	int error = errno;
@@ -401,8 +396,7 @@ int dest_finish(struct dest *dest, struct fault *f)
 {
 	int error = give_name(dest);
 
-	close(dest->fd);
-	dest->fd = -1;
+	fd_clear(&dest->fd);
 	return error ? write_fault(dest, error, f) : 0;
 }
 
@@ -414,6 +408,5 @@ void dest_leave(struct dest *dest)
 		return;
 	if (!dest->is_busy && fstat(dest->fd, &st) == 0 && st.st_size == 0)
 		unlinkat(dest->part_folder, dest_last_name(dest->part), 0);
-	close(dest->fd);
-	dest->fd = -1;
+	fd_clear(&dest->fd);
 }

@@ -12,6 +12,7 @@
 #include "folder/beneath.h"
 #include "folder/hidden.h"
 #include "share/fetch/dest.h"
+#include "sys/fd.h"
 #include "sys/replace.h"
 
 #define LOCK_TRIES 8 /* while others make and remove the lock file */
@@ -33,11 +34,8 @@ int dest_folder_open(struct dest_folder *d, const char *path, bool creates)
 
 void dest_folder_forget(struct dest_folder *d)
 {
-	for (size_t i = 0; i < 2; i++) {
-		if (d->inner[i].fd >= 0)
-			close(d->inner[i].fd);
-		d->inner[i].fd = -1;
-	}
+	for (size_t i = 0; i < 2; i++)
+		fd_clear(&d->inner[i].fd);
 }
 
 void dest_folder_close(struct dest_folder *d)
@@ -45,10 +43,8 @@ void dest_folder_close(struct dest_folder *d)
 	dest_folder_forget(d);
 	if (d->lock >= 0 && dest_has_name(d->top, HIDDEN_LOCK, d->lock))
 		unlinkat(d->top, HIDDEN_LOCK, 0);
-	if (d->lock >= 0)
-		close(d->lock);
-	if (d->top >= 0)
-		close(d->top);
+	fd_close(d->lock);
+	fd_close(d->top);
 	d->top = d->lock = -1;
 }
 
@@ -231,10 +227,8 @@ static int open_below(int top, const char *path, bool creates)
 		len = strcspn(path, "/");
 		snprintf(name, sizeof(name), "%.*s", (int)len, path);
 		fd = open_one(at, name, creates);
-		int error = errno;
 		if (at != top)
-			close(at);
-		errno = error;
+			fd_close(at);
 	}
 	return fd;
 }
@@ -248,8 +242,7 @@ int dest_folder_parent(struct dest_folder *d, const char *path, bool creates, co
 	size_t len = (size_t)(*name - path) - 1;
 	struct dest_inner *in = &d->inner[hidden_is_own(path) && !hidden_is_own(*name)];
 	if (in->fd < 0 || strncmp(in->name, path, len) != 0 || in->name[len]) {
-		if (in->fd >= 0)
-			close(in->fd);
+		fd_close(in->fd);
 		snprintf(in->name, sizeof(in->name), "%.*s", (int)len, path);
 		in->fd = open_below(d->top, in->name, creates);
 	}

@@ -13,6 +13,7 @@
 #include "base/hex.h"
 #include "share/fetch/agent_client.h"
 #include "share/fetch/reuse.h"
+#include "sys/fd.h"
 #include "sys/file_limit.h"
 #include "tools/session/connect.h"
 
@@ -285,8 +286,7 @@ static int provide(
 	}
 	if (!has_waited || !is_there(fetch, dest, hash))
 		open_and_fill(fetch, hash, source);
-	if (source >= 0)
-		close(source);
+	fd_close(source);
 	if (f->status == 0)
 		reuse_release(&reuse, dest->folder, dest_last_name(dest->path));
 	if (f->status == 0 && !dest->is_staged)

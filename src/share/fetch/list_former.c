@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "share/fetch/list_impl.h"
+#include "sys/fd.h"
 #include "tools/session/session.h"
 
 #define NAMES_TOLD 10 /* most leftovers that the note names */
@@ -107,8 +108,7 @@ static bool matches_former(struct release *r, const struct sums_entry *first)
 		is_hashed = is_hashed || list_hash(r, path, fd, &st, sha256, NULL) == 0;
 		is_same = is_hashed && memcmp(sha256, e->sha256, sizeof(sha256)) == 0;
 	}
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return is_same;
 }
 

@@ -10,6 +10,7 @@
 #include "share/fetch/list_impl.h"
 #include "share/line/local_service.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "tools/session/connect.h"
 
 /* After so many small files in a row have each taken this long to fail, the remaining small files
@@ -49,8 +50,7 @@ static bool make_token(struct release *r)
 		return false;
 	}
 	int fd = dest_folder_create(&r->target, path, &(struct dest_access){0});
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return true;
 }
 

@@ -17,6 +17,7 @@
 #include "base/exitcode.h"
 #include "base/sha256.h"
 #include "share/fetch/list_impl.h"
+#include "sys/fd.h"
 #include "sys/replace.h"
 #include "tools/common/waiting.h"
 #include "tools/session/session.h"
@@ -76,8 +77,7 @@ int list_own_read(struct release *r)
 	int fd = is_input ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
 	int status = read_list(r, fd, is_input ? "standard input" : path);
 
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	if (status != 0)
 		return status;
 	if (!hash_sums(&r->sums, r->own_sha256))
@@ -253,8 +253,7 @@ static void read_marks(const struct release *r, uint8_t marks[static 64])
 
 	if (fd < 0 || read(fd, marks, 64) != 64)
 		memset(marks, 0, 64);
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 }
 
 static bool is_ours(const struct release *r, int fd, const uint8_t sha256[static 32])
@@ -432,8 +431,7 @@ static int write_marks(struct release *r, const char *name)
 	uint8_t marks[64] = {0};
 	int fd = open_hashed(r, r->target.top, name, marks + 32);
 
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	memcpy(marks, r->own_sha256, 32);
 	replace_open(&replace, 0666);
 	replace_write(&replace, marks, sizeof(marks));
@@ -511,8 +509,7 @@ int list_own_finish(struct release *r)
 
 void list_own_fini(struct release *r)
 {
-	if (r->own_fd >= 0)
-		close(r->own_fd);
+	fd_close(r->own_fd);
 	if (r->own_path[0])
 		(void)dest_folder_remove(download_folder(r), r->own_path);
 	if (r->own_temp[0]) {

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "share/fetch/list_impl.h"
+#include "sys/fd.h"
 
 /* The target may be a large folder of the user's. Without --delete, the search stops after so many
  * names that no list has. */
@@ -188,8 +189,7 @@ bool list_is_at_hand(struct release *r, const struct item *first)
 	for (enum source which = 0; which < (is_replaced ? SOURCE_FOLDER : SOURCES) && fd < 0;
 		which++)
 		fd = open_source(r, first, which);
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return fd >= 0 || list_find_hash(r, empty_hash) == first;
 }
 
@@ -207,11 +207,9 @@ bool list_can_reflink(struct release *r, struct item *it)
 	for (enum source which = 0; probe >= 0 && which < SOURCES && !can; which++) {
 		int fd = open_source(r, first, which);
 		can = fd >= 0 && ioctl(probe, FICLONE, fd) == 0;
-		if (fd >= 0)
-			close(fd);
+		fd_close(fd);
 	}
-	if (probe >= 0)
-		close(probe);
+	fd_close(probe);
 	return can;
 }
 

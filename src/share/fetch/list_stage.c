@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "share/fetch/list_impl.h"
+#include "sys/fd.h"
 
 static const mode_t denied_by[] = {[SUMS_GROUP] = S_IRWXO, [SUMS_OWNER] = S_IRWXG | S_IRWXO};
 
@@ -423,8 +424,7 @@ bool list_adopt(struct release *r, struct item *it, const char *path, char to[st
 	                 : -1;
 	if (fd >= 0 && st.st_nlink == 1 && st.st_uid == geteuid())
 		(void)fchmod(fd, 0666 & ~r->umask & ~denied_by[it->entry->access]);
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	if (is_whole)
 		list_resume(r, it);
 	return true;

@@ -12,6 +12,7 @@
 #include "base/hex.h"
 #include "base/sha256.h"
 #include "share/progress/reporter.h"
+#include "sys/fd.h"
 #include "sys/local_user.h"
 #include "tools/session/session.h"
 #include "tools/session/sharer.h"
@@ -29,13 +30,6 @@ static pid_t pid_of(int fd)
 	return peer.pid;
 }
 
-static void close_socket(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-	*fd = -1;
-}
-
 void reuse_init(struct reuse *r, struct session *s, const char *path, uint64_t rate)
 {
 	struct folders_top top;
@@ -44,18 +38,18 @@ void reuse_init(struct reuse *r, struct session *s, const char *path, uint64_t r
 	*r = (struct reuse){.session = s, .rate = rate, .claim = -1};
 	r->share = sharer_connect(&r->top);
 	if (local_user_is_service(local_user_of(near)) && pid_of(near) != pid_of(r->share)) {
-		close_socket(&r->share);
+		fd_clear(&r->share);
 		r->share = near;
 		r->top = top;
 	} else {
-		close_socket(&near);
+		fd_clear(&near);
 	}
 }
 
 void reuse_fini(struct reuse *r)
 {
-	close_socket(&r->share);
-	close_socket(&r->claim);
+	fd_clear(&r->share);
+	fd_clear(&r->claim);
 }
 
 /* ---- From dht share ---- */
@@ -69,8 +63,8 @@ static bool ask(const struct reuse *r, const uint8_t *sha256, int *file)
 /* dht share closes a connection that is idle. */
 static bool is_connected(struct reuse *r)
 {
-	if (r->share >= 0 && poll(&(struct pollfd){.fd = r->share, .events = POLLIN}, 1, 0) == 1) {
-		close_socket(&r->share);
+	if (r->share >= 0 && fd_is_ready(r->share, POLLIN, 0)) {
+		fd_clear(&r->share);
 		r->share = sharer_connect(&r->top);
 	}
 	return r->share >= 0;
@@ -83,10 +77,10 @@ void reuse_ask_many(struct reuse *r, const uint8_t *hashes, uint8_t has[static L
 	memset(has, 1, LEND_MANY);
 	if (!is_connected(r) || send(r->share, hashes, (size_t)len, MSG_NOSIGNAL) != len)
 		return;
-	if (poll(&(struct pollfd){.fd = r->share, .events = POLLIN}, 1, ANSWER_MS) == 1)
+	if (fd_is_ready(r->share, POLLIN, ANSWER_MS))
 		(void)recv(r->share, has, LEND_MANY, 0);
 	else
-		close_socket(&r->share);
+		fd_clear(&r->share);
 }
 
 int reuse_borrow(struct reuse *r, const uint8_t sha256[static 32])
@@ -95,9 +89,9 @@ int reuse_borrow(struct reuse *r, const uint8_t sha256[static 32])
 	int file = -1;
 
 	if (is_connected(r) && !ask(r, sha256, &file))
-		close_socket(&r->share);
+		fd_clear(&r->share);
 	if (file >= 0 && (fstat(file, &st) != 0 || !S_ISREG(st.st_mode)))
-		close_socket(&file);
+		fd_clear(&file);
 	return file;
 }
 
@@ -133,14 +127,14 @@ static bool is_stopped(pid_t pid)
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	const char *end = fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 ? strrchr(text, ')')
 	                                                                  : NULL;
-	close_socket(&fd);
+	fd_clear(&fd);
 	return end && strncmp(end, ") T", 3) == 0;
 }
 
 /* Waits until the other fetch answers or ends. Returns false if it is stopped, as by Ctrl-Z. */
 static bool await_other(int fd, int *file)
 {
-	while (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, LOOK_MS) <= 0)
+	while (!fd_is_ready(fd, POLLIN, LOOK_MS))
 		if (is_stopped(pid_of(fd)))
 			return false;
 	(void)lend_receive(fd, 0, file);
@@ -191,6 +185,6 @@ void reuse_release(struct reuse *r, int folder, const char *name)
 			(void)lend_send(fd, file);
 		close(fd);
 	}
-	close_socket(&file);
-	close_socket(&r->claim);
+	fd_clear(&file);
+	fd_clear(&r->claim);
 }

@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "sys/fd.h"
 #include "tools/session/sharer.h"
 
 #define ANSWER_MS 1000
@@ -22,7 +23,7 @@ struct local_service local_service_find(const char *path)
 	if (fd < 0)
 		return s;
 	if (send(fd, &nameless, sizeof(nameless), MSG_NOSIGNAL) == sizeof(nameless) &&
-		poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ANSWER_MS) == 1 &&
+		fd_is_ready(fd, POLLIN, ANSWER_MS) &&
 		recv(fd, &addresses, sizeof(addresses), 0) > 0 && addresses.count > 0)
 		s.at = addresses.name.port != 0 ? addresses.name : addresses.at[0];
 	close(fd);

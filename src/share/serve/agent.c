@@ -18,6 +18,7 @@
 #include "share/serve/routes.h"
 #include "share/serve/upload.h"
 #include "share/tls/encryption.h"
+#include "sys/fd.h"
 #include "sys/thread.h"
 #include "sys/clock.h"
 #include "sys/local_user.h"
@@ -235,9 +236,7 @@ static bool take_statuses(struct agent *a, struct client *c)
 
 static void close_listener(struct listener *listener)
 {
-	if (listener->fd >= 0)
-		close(listener->fd);
-	listener->fd = -1;
+	fd_clear(&listener->fd);
 }
 
 static void open_listener(struct listener *listener)
@@ -337,8 +336,7 @@ static void free_agent(struct agent *a)
 	for (struct client *c = a->clients; c < a->clients + AGENT_CLIENTS; c++)
 		if (c->fd >= 0)
 			close_client(c);
-	if (a->wake_fd >= 0)
-		close(a->wake_fd);
+	fd_close(a->wake_fd);
 	pthread_mutex_destroy(&a->lock);
 	free(a);
 }

@@ -13,6 +13,7 @@
 #include "http/exposition.h"
 #include "share/peers/lookup.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "sys/local_user.h"
 #include "sys/replace.h"
 
@@ -118,8 +119,7 @@ static void load_held(struct channels *all, int folder, const char *name)
 		ssize_t len = fd >= 0 ? read(fd, text, sizeof(text)) : 0;
 		history_read(&h->history, &h->own.channel, text, len > 0 ? (size_t)len : 0);
 		history_add_state(&h->history, &h->own.state);
-		if (fd >= 0)
-			close(fd);
+		fd_close(fd);
 		all->count++;
 	}
 	json_decref(fields);

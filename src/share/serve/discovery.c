@@ -12,6 +12,7 @@
 
 #include "base/addr.h"
 #include "base/exitcode.h"
+#include "sys/fd.h"
 #include "sys/replace.h"
 #include "sys/thread.h"
 
@@ -175,7 +176,6 @@ static bool ask_all(struct discovery *dy)
 static void *follow(void *arg)
 {
 	struct discovery *dy = arg;
-	struct pollfd stop = {.fd = dy->stop_fd, .events = POLLIN};
 	bool is_settled = false;
 	unsigned round = 0;
 
@@ -183,14 +183,13 @@ static void *follow(void *arg)
 	do {
 		if (!is_settled || ++round % ASK_ALL_EVERY == 0 || !is_unchanged(dy))
 			is_settled = ask_all(dy);
-	} while (poll(&stop, 1, DISCOVERY_LOOK_MS) <= 0);
+	} while (!fd_is_ready(dy->stop_fd, POLLIN, DISCOVERY_LOOK_MS));
 	return NULL;
 }
 
 static void free_discovery(struct discovery *dy)
 {
-	if (dy->stop_fd >= 0)
-		close(dy->stop_fd);
+	fd_close(dy->stop_fd);
 	pthread_mutex_destroy(&dy->lock);
 	free(dy->setting);
 	free(dy);

@@ -6,6 +6,7 @@
 
 #include "folder/folders.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 
 /* After so long without a byte the line is told to wait: only this machine judges the registry. */
 #define WAITING_MS 500
@@ -62,8 +63,7 @@ bool elected_step(struct elected *e)
 	if (i->state == INGEST_RUNNING || i->state == INGEST_STOPPED)
 		return i->state == INGEST_RUNNING;
 	int fd = folders_open(e->folders, e->sha256, NULL);
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return fd < 0 && clock_ms() - i->grown_ms < e->first_ms;
 }
 

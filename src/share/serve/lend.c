@@ -11,6 +11,7 @@
 
 #include "folder/beneath.h"
 #include "share/line/lend_protocol.h"
+#include "sys/fd.h"
 #include "sys/file_acl.h"
 #include "sys/local_user.h"
 
@@ -56,8 +57,7 @@ bool lend_answer(int connection, struct folders *folders, const uint8_t sha256[s
 	uid_t uid = local_user_of(connection);
 	int file = folders_open(folders, sha256, NULL);
 	bool is_sent = lend_send(connection, file >= 0 && may_read(uid, file) ? file : -1);
-	if (file >= 0)
-		close(file);
+	fd_close(file);
 	return is_sent;
 }
 
@@ -69,8 +69,7 @@ bool lend_answer_many(int connection, struct folders *folders, const uint8_t *ha
 	for (size_t i = 0; i < LEND_MANY; i++) {
 		int file = folders_open(folders, hashes + i * LEND_QUESTION_LEN, NULL);
 		has[i] = file >= 0 && may_read(uid, file);
-		if (file >= 0)
-			close(file);
+		fd_close(file);
 	}
 	return send(connection, has, sizeof(has), MSG_NOSIGNAL) == sizeof(has);
 }

@@ -13,6 +13,7 @@
 #include "http/csrf.h"
 #include "share/serve/checkup.h"
 #include "share/serve/routes_impl.h"
+#include "sys/fd.h"
 #include "sys/local_user.h"
 
 #define BY_HASH "sha256/"
@@ -94,8 +95,7 @@ uid_t routes_user(const struct http_request *r)
 	int fd = http_socket(r);
 	uid_t uid = local_user_of(fd);
 
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return uid;
 }
 

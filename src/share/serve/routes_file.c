@@ -25,6 +25,7 @@
 #include "share/serve/throttle.h"
 #include "share/peers/neighbours.h"
 #include "share/serve/routes_impl.h"
+#include "sys/fd.h"
 
 #define HEX_LEN   64
 #define NIX_LEN   52 /* in Nix's base32 */
@@ -320,8 +321,7 @@ static bool answer_member(const struct routes *routes, const struct wanted *w, i
 			total, "application/octet-stream", &stream);
 	} else if (status != 0) {
 		routes_line_refuse(w->request, status);
-		if (fd >= 0)
-			close(fd);
+		fd_close(fd);
 	}
 	return status != 0;
 }
@@ -444,6 +444,5 @@ void routes_pieces(const struct routes *routes, struct http_request *r, const ch
 	else
 		routes_text(r, 404, "This machine has no table of pieces for this file.\n");
 	free(table);
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 }

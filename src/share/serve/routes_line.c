@@ -8,6 +8,7 @@
 #include "share/serve/upload.h"
 #include "share/serve/routes_impl.h"
 #include "share/serve/throttle.h"
+#include "sys/fd.h"
 
 void routes_line_refuse(struct http_request *r, unsigned status)
 {
@@ -94,6 +95,5 @@ void routes_line(const struct routes *routes, struct http_request *r, const char
 		routes_answer_json(r, members);
 	else
 		routes_text(r, 404, "This machine is not the head of a line for this file.\n");
-	if (file.fd >= 0)
-		close(file.fd);
+	fd_close(file.fd);
 }

@@ -11,6 +11,7 @@
 #include "share/serve/upload.h"
 #include "share/tls/encryption.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "sys/local_user.h"
 #include "list/sums.h"
 
@@ -61,8 +62,7 @@ static struct report look_at_file(
 	if (file.fd >= 0 && lacks_listed(routes->folders, file.fd, file.size))
 		found = (struct report){is_settled ? REPORT_NONE : REPORT_WAITING,
 			.reason = "dht share has the list, and is still hashing files"};
-	if (file.fd >= 0)
-		close(file.fd);
+	fd_close(file.fd);
 	return found;
 }
 

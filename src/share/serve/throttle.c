@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "sys/clock.h"
+#include "sys/fd.h"
 
 #define WAIT_MS 100 /* most time in one read, as struct http_stream asks */
 
@@ -75,8 +76,7 @@ static void paced_close(void *arg)
 
 	if (p->inner.close)
 		p->inner.close(p->inner.arg);
-	if (p->fd >= 0)
-		close(p->fd);
+	fd_close(p->fd);
 	free(p);
 }
 

@@ -15,6 +15,7 @@
 #include "folder/folders.h"
 #include "share/serve/arrivals.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "sys/thread.h"
 
 #define WAIT_MS   100 /* how often a waiting stream checks that its client is still there */
@@ -81,9 +82,7 @@ static const struct line_status whole = {.role = LINE_WHOLE};
 
 static void drop_part(struct upload *u)
 {
-	if (u->fd >= 0)
-		close(u->fd);
-	u->fd = -1;
+	fd_clear(&u->fd);
 	u->round++;
 	pthread_cond_broadcast(&u->changed);
 }
@@ -458,10 +457,8 @@ static void reader_close(void *arg)
 		link_remove(&r->link);
 		pthread_mutex_unlock(&all->lock);
 	}
-	if (r->socket >= 0)
-		close(r->socket);
-	if (r->fd >= 0)
-		close(r->fd);
+	fd_close(r->socket);
+	fd_close(r->fd);
 	free(r);
 }
 

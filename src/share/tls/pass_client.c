@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "sys/local_user.h"
 
 #define NAME      "\0dht-share/1/pass"
@@ -29,9 +30,7 @@ void pass_client_init(struct pass_client *c, bool expects_service)
 
 static void hang_up(struct pass_client *c)
 {
-	if (c->fd >= 0)
-		close(c->fd);
-	c->fd = -1;
+	fd_clear(&c->fd);
 	c->is_waiting = false;
 }
 
@@ -70,11 +69,6 @@ bool pass_client_would_believe(void)
 	return c.expects_service;
 }
 
-static bool is_readable(int fd, int wait_ms)
-{
-	return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, wait_ms) == 1;
-}
-
 static void take_grant(struct pass_client *c)
 {
 	struct pass_grant g;
@@ -102,16 +96,17 @@ static bool has_lasted(const struct pass_client *c, unsigned share)
 
 enum pass_state pass_client_renew(struct pass_client *c)
 {
-	if (c->is_waiting && is_readable(c->fd, 0))
+	if (c->is_waiting && fd_is_ready(c->fd, POLLIN, 0))
 		take_grant(c);
-	if (c->fd >= 0 && !c->is_waiting && (is_readable(c->fd, 0) || has_lasted(c, RENEWALS)))
+	if (c->fd >= 0 && !c->is_waiting &&
+		(fd_is_ready(c->fd, POLLIN, 0) || has_lasted(c, RENEWALS)))
 		hang_up(c);
 	/* A service that stops just now closes the first connection without a grant. */
 	for (int i = 0; i < 2 && c->fd < 0 && clock_ms() >= c->again_ms; i++) {
 		call_service(c);
 		if (!c->is_waiting)
 			break;
-		if (is_readable(c->fd, ANSWER_MS))
+		if (fd_is_ready(c->fd, POLLIN, ANSWER_MS))
 			take_grant(c);
 	}
 	if (c->granted_ms == 0 || has_lasted(c, 1))

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "share/tls/pass_client.h"
+#include "sys/fd.h"
 #include "sys/local_user.h"
 #include "sys/thread.h"
 
@@ -39,8 +40,7 @@ static int open_socket(void)
 
 static void set_client(int *slot, int fd)
 {
-	if (*slot >= 0)
-		close(*slot);
+	fd_close(*slot);
 	*slot = fd;
 }
 

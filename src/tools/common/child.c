@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "sys/clock.h"
+#include "sys/fd.h"
 
 #define LOOK_MS 10
 
@@ -52,7 +53,6 @@ static int end_it(pid_t pid, int why)
 
 int child_run(char *const *argv, int out_fd, int err_fd, int interrupt_fd, uint32_t timeout_ms)
 {
-	struct pollfd interrupt = {.fd = interrupt_fd, .events = POLLIN};
 	uint64_t end = clock_ms() + timeout_ms;
 	pid_t pid = start(argv, out_fd, err_fd);
 	int status;
@@ -60,7 +60,7 @@ int child_run(char *const *argv, int out_fd, int err_fd, int interrupt_fd, uint3
 	if (pid < 0)
 		return CHILD_MISSING;
 	while (waitpid(pid, &status, WNOHANG) != pid) {
-		if (poll(&interrupt, 1, LOOK_MS) > 0)
+		if (fd_is_ready(interrupt_fd, POLLIN, LOOK_MS))
 			return end_it(pid, CHILD_INTERRUPTED);
 		if (clock_left_ms(end) == 0)
 			return end_it(pid, CHILD_TOO_SLOW);

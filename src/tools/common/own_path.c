@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "sys/fd.h"
 #include "sys/file_acl.h"
 
 #define LINKS_MAX 40 /* as in the kernel */
@@ -119,8 +120,7 @@ static int enter(struct way *w, int fd, const char *name)
 {
 	size_t len = strlen(w->real);
 
-	if (w->at >= 0)
-		close(w->at);
+	fd_close(w->at);
 	w->at = fd;
 	if (strcmp(name, "/") == 0)
 		*w->real = '\0';
@@ -176,8 +176,7 @@ int own_path_open(const char *path, bool is_strict, char real[static PATH_MAX], 
 	if (error == 0 && f->status == 0 && check_folder(&w, true) == 0 &&
 		(fd = openat(w.at, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0)
 		error = errno;
-	if (w.at >= 0)
-		close(w.at);
+	fd_close(w.at);
 	if (!*real)
 		strcpy(real, "/");
 	if (error != 0)

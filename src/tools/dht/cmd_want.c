@@ -8,6 +8,7 @@
 
 #include "base/exitcode.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "tools/common/cells.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/text.h"
@@ -208,8 +209,7 @@ static int follow_all(struct session *s, const struct input *in, uint32_t wait_m
 	dht_close(s->dht); /* close it here, because its callbacks use the local f */
 	s->dht = NULL;
 	free(each);
-	if (signals >= 0)
-		close(signals);
+	fd_close(signals);
 	return status;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/exitcode.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "sys/text_json.h"
 #include "tools/common/bad_hash.h"
 #include "tools/common/interrupt.h"
@@ -36,8 +37,7 @@ void admin_follow(struct admin *a)
 int admin_end(struct admin *a, int status)
 {
 	varlink_close(&a->varlink);
-	if (a->varlink.interrupt_fd >= 0)
-		close(a->varlink.interrupt_fd);
+	fd_close(a->varlink.interrupt_fd);
 	return console_end(&a->console, status);
 }
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "sys/fd.h"
 #include "tools/common/child.h"
 
 #define PROGRAM_MS 10000
@@ -70,8 +71,7 @@ static int make_folder(struct report *r, struct fault *f)
 		r->dir = openat(top, r->name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (r->dir < 0)
 		system_fault(f, r->folder);
-	if (top >= 0)
-		close(top);
+	fd_close(top);
 	return f->status;
 }
 
@@ -175,8 +175,7 @@ static int remove_one(const char *path, const struct stat *st, int type, struct 
 
 void report_close(struct report *r, bool keep)
 {
-	if (r->dir >= 0)
-		close(r->dir);
+	fd_close(r->dir);
 	if (r->folder[0])
 		nftw(r->folder, remove_one, 8, FTW_DEPTH | FTW_PHYS);
 	if (!r->made)

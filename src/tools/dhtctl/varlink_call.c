@@ -14,6 +14,7 @@
 #include "base/exitcode.h"
 #include "base/units.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "tools/common/waiting.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/varlink_reply.h"
@@ -114,9 +115,7 @@ void varlink_init(struct varlink *v, const char *path)
 
 void varlink_close(struct varlink *v)
 {
-	if (v->fd >= 0)
-		close(v->fd);
-	v->fd = -1;
+	fd_clear(&v->fd);
 	free(v->in);
 	v->in = NULL;
 	v->len = v->scanned = 0;
@@ -145,12 +144,10 @@ static bool wait_ready(struct varlink *v, short events)
  * Returns false with errno set. */
 static bool connect_patiently(struct varlink *v, const struct sockaddr_un *address)
 {
-	struct pollfd interrupt = {.fd = v->interrupt_fd, .events = POLLIN};
-
 	while (connect(v->fd, (const struct sockaddr *)address, sizeof(*address)) < 0) {
 		if (errno != EAGAIN && errno != EINTR)
 			return false;
-		if (poll(&interrupt, 1, BACKLOG_WAIT) > 0) {
+		if (fd_is_ready(v->interrupt_fd, POLLIN, BACKLOG_WAIT)) {
 			errno = EINTR;
 			return false;
 		}

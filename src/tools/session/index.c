@@ -13,6 +13,7 @@
 
 #include "base/exitcode.h"
 #include "base/sha256.h"
+#include "sys/fd.h"
 #include "sys/replace.h"
 #include "tools/session/input.h"
 #include "tools/session/session.h"
@@ -299,8 +300,7 @@ static bool is_cached(struct index *x, const char *path, struct reading *r, bool
 			"%s is open for writing, so dht share leaves it out: close it and %s "
 			"again, or use --exclude",
 			path, command_of(x));
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	if (!is_there)
 		return false;
 	r->stamp = stamp_of(&st, 1);
@@ -488,8 +488,7 @@ static int save(struct index *x, struct dht_hash *hash)
 
 	int folder = open(x->folder, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	sums_readers_find(&x->readers, &x->sums, folder, x->given->to != NULL);
-	if (folder >= 0)
-		close(folder);
+	fd_close(folder);
 	if (out)
 		sums_write(&x->sums, out);
 	if (!out || (ferror(out) | fclose(out)))

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* fd: small operations on file descriptors. A negative descriptor stands for none. */
+#ifndef DHT_SYS_FD_H
+#define DHT_SYS_FD_H
+
+#include <errno.h>
+#include <poll.h>
+#include <stdbool.h>
+#include <unistd.h>
+
+/* Closes the descriptor, if there is one. errno stays as it is. */
+static inline void fd_close(int fd)
+{
+	int saved = errno;
+
+	if (fd >= 0)
+		close(fd);
+	errno = saved;
+}
+
+/* Like fd_close(), and sets *fd to -1. */
+static inline void fd_clear(int *fd)
+{
+	fd_close(*fd);
+	*fd = -1;
+}
+
+/* Waits up to wait_ms for these events of poll(), or for an error. A signal ends the wait. */
+static inline bool fd_is_ready(int fd, short events, int wait_ms)
+{
+	return poll(&(struct pollfd){.fd = fd, .events = events}, 1, wait_ms) > 0;
+}
+
+#endif
