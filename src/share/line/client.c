@@ -3,17 +3,6 @@
 
 #define CONNECTIONS 2
 
-static enum peer_take take_text(void *arg, const void *data, size_t len)
-{
-	struct line_client *c = arg;
-
-	if (len > sizeof(c->text) - c->len)
-		return PEER_STOP;
-	memcpy(c->text + c->len, data, len);
-	c->len += len;
-	return PEER_TAKEN;
-}
-
 void line_client_start(struct line_client *c, const struct addr *to,
 	const uint8_t sha256[static 32], const char *body, const struct line_claim *claim)
 {
@@ -32,8 +21,9 @@ void line_client_start(struct line_client *c, const struct addr *to,
 			.post = body,
 			.header = claim ? header : NULL,
 			.timeout_ms = c->timeout_ms ? c->timeout_ms : LINE_CLIENT_MS,
-			.take = take_text,
-			.arg = c});
+			.body = c->text,
+			.body_size = sizeof(c->text),
+			.body_len = &c->len});
 }
 
 bool line_client_is_running(const struct line_client *c)

@@ -33,17 +33,6 @@ struct fanout {
 	struct slot slots[FANOUT_WIDTH];
 };
 
-static enum peer_take take_text(void *arg, const void *data, size_t len)
-{
-	struct call *c = arg;
-
-	if (len > sizeof(c->text) - c->len)
-		return PEER_STOP;
-	memcpy(c->text + c->len, data, len);
-	c->len += len;
-	return PEER_TAKEN;
-}
-
 static void start_call(struct fanout *f, struct slot *s)
 {
 	struct call *c = &s->calls[s->tries];
@@ -56,8 +45,9 @@ static void start_call(struct fanout *f, struct slot *s)
 			.post = s->target->body ? s->target->body : f->request->body,
 			.closes = true,
 			.timeout_ms = FANOUT_MS - (uint32_t)s->tries * FANOUT_HEDGE_MS,
-			.take = take_text,
-			.arg = c});
+			.body = c->text,
+			.body_size = sizeof(c->text),
+			.body_len = &c->len});
 	s->tries++;
 }
 

@@ -117,6 +117,17 @@ static enum peer_take take_range(struct peer_request *r, const char *data, size_
 	return is_beyond ? PEER_STOP : PEER_TAKEN;
 }
 
+static enum peer_take take_body(const struct peer_ask *ask, const char *data, size_t len)
+{
+	if (!ask->body)
+		return ask->take(ask->arg, data, len);
+	if (len > ask->body_size - *ask->body_len)
+		return PEER_STOP;
+	memcpy((char *)ask->body + *ask->body_len, data, len);
+	*ask->body_len += len;
+	return PEER_TAKEN;
+}
+
 static int limit_left_ms(const struct peer_pool *pool)
 {
 	return pool->limit && pool->limit->rate ? clock_left_ms(ratelimit_due_ms(pool->limit)) : 0;
@@ -131,8 +142,7 @@ static size_t on_body(char *data, size_t one, size_t len, void *arg)
 	if (wants_file(r) && !r->is_accepted && !accept_file(r))
 		return 0;
 	if (!r->is_resting && limit_left_ms(r->pool) == 0)
-		took = r->is_accepted ? take_range(r, data, len)
-		                      : r->ask.take(r->ask.arg, data, len);
+		took = r->is_accepted ? take_range(r, data, len) : take_body(&r->ask, data, len);
 	r->is_paused = took == PEER_NO_ROOM;
 	if (r->is_paused)
 		return CURL_WRITEFUNC_PAUSE;

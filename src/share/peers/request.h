@@ -52,7 +52,7 @@ enum peer_take {
 	PEER_STOP,    /* end the request */
 };
 
-/* What to ask for. Nothing is borrowed but `hop`, `web_error` and `arg`. */
+/* What to ask for. Nothing is borrowed but `hop`, `web_error`, `arg` and the body. */
 struct peer_ask {
 	struct addr to;
 	const struct origin_hop *hop; /* ask this web server instead; checked only with `size` */
@@ -76,9 +76,14 @@ struct peer_ask {
 	uint32_t least_rate; /* for the rule for slow; 0: the caller decides what is too slow */
 	bool doubts_limit;   /* that rule holds even if the provider names a rate limit */
 	bool is_bulky;       /* receive up to PEER_BUFFER bytes at once */
-	/* Gets the body; of a file, only the range. It may run other pools. NULL with is_head. */
+	/* Gets the body; of a file, only the range. It may run other pools. NULL with is_head, and
+	 * with `body`. */
 	enum peer_take (*take)(void *arg, const void *data, size_t len);
 	void *arg;
+
+	/* For a route: append the body to this buffer. If it does not fit, the request ends. */
+	void *body;
+	size_t body_size, *body_len;
 };
 
 /* Initialize it with zeros. It must not move between its start and peer_request_fini(). */

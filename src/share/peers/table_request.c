@@ -1,17 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peers/table_request.h"
 
-static enum peer_take take_table(void *arg, const void *data, size_t len)
-{
-	struct table_request *t = arg;
-
-	if (len > sizeof(t->bytes) - t->len)
-		return PEER_STOP;
-	memcpy(t->bytes + t->len, data, len);
-	t->len += len;
-	return PEER_TAKEN;
-}
-
 void table_request_start(struct table_request *t, struct peer_pool *pool, const struct addr *to,
 	const uint8_t sha256[static 32])
 {
@@ -21,8 +10,9 @@ void table_request_start(struct table_request *t, struct peer_pool *pool, const 
 			.sha256 = sha256,
 			.route = "pieces",
 			.timeout_ms = PEER_SLOW_MS,
-			.take = take_table,
-			.arg = t});
+			.body = t->bytes,
+			.body_size = sizeof(t->bytes),
+			.body_len = &t->len});
 }
 
 bool table_request_end(struct table_request *t, uint64_t size)
