@@ -216,6 +216,14 @@ void addr_format(const struct addr *a, char text[static ADDR_TEXT_MAX])
 	*decimal_put(text, a->port) = '\0';
 }
 
+void addr_format_short(const struct addr *a, unsigned default_port, char text[static ADDR_TEXT_MAX])
+{
+	if (a->port == default_port)
+		ip_format(&a->ip, text);
+	else
+		addr_format(a, text);
+}
+
 /* Whether every bit from the len'th on is zero. */
 static bool tail_is_zero(const struct ip *ip, unsigned len)
 {

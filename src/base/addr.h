@@ -134,6 +134,9 @@ int addr_parse(const char *text, uint16_t default_port, struct addr *out);
 
 /* "192.0.2.7:8470" or "[2001:db8::7]:8470". */
 void addr_format(const struct addr *a, char text[static ADDR_TEXT_MAX]);
+/* The same, but only the IP if the port is default_port. addr_parse() reads that back. */
+void addr_format_short(
+	const struct addr *a, unsigned default_port, char text[static ADDR_TEXT_MAX]);
 
 /* "10.0.0.0/8", "::1", "fc00::/7". DHT_EINVAL when bits after the prefix are not zero, which
  * catches typing errors. "::/0" is every IPv6 address and no IPv4 one. */

@@ -26,12 +26,8 @@ static void add_one(struct server_names *l, const char *text, size_t len)
 	if (len == 0 || len >= sizeof(name) || l->count == SERVER_NAMES_MAX)
 		return;
 	snprintf(name, sizeof(name), "%.*s", (int)len, text);
-	if (addr_parse(name, DHT_PORT, &a) == 0) {
-		if (a.port == DHT_PORT)
-			ip_format(&a.ip, name);
-		else
-			addr_format(&a, name);
-	}
+	if (addr_parse(name, DHT_PORT, &a) == 0)
+		addr_format_short(&a, DHT_PORT, name);
 	if (!server_names_has(l, name))
 		memcpy(l->names[l->count++], name, sizeof(name));
 }

@@ -44,10 +44,7 @@ void dht_provider_format(const struct dht_provider *p, char *text)
 	struct addr a = {.port = p->port};
 
 	memcpy(a.ip.b, p->ip, sizeof(a.ip.b));
-	if (p->port)
-		addr_format(&a, text);
-	else
-		ip_format(&a.ip, text);
+	addr_format_short(&a, 0, text);
 }
 
 int dht_ip_parse(const char *text, uint8_t ip[16])

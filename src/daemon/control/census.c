@@ -209,16 +209,6 @@ static void tell_missing(const struct census *c, const struct census_muster *all
 	log_text_more(told, HEALTH_FAULT_MAX, all->dead - 1);
 }
 
-/* Formats a member's address as an argument for dhtctl drop-peer. The port is left out if it equals
- * this server's. */
-static void format_peer(const struct census *c, const struct addr *id, char text[ADDR_TEXT_MAX])
-{
-	if (id->port == c->self.port)
-		ip_format(&id->ip, text);
-	else
-		addr_format(id, text);
-}
-
 /* Whether so many members are dead that they may have had all copies of some records. */
 static bool may_have_all(const struct census *c, const struct census_muster *all)
 {
@@ -240,7 +230,7 @@ static void tell_dead(const struct census *c, char *told, bool as_trouble)
 	/* When all others seem to be dead, this server is probably the one that is cut off. */
 	if (c->status.members <= 1 && all.dead > 1)
 		return;
-	format_peer(c, &all.missing->id, peer);
+	addr_format_short(&all.missing->id, c->self.port, peer); /* as drop-peer takes it */
 	size_t len = strlen(told);
 	if (lack)
 		snprintf(told + len, HEALTH_FAULT_MAX - len,

@@ -17,10 +17,7 @@ static const struct member_info *find_away(const struct census *c, const struct 
 
 static bool is_replaced(const struct replaced *r, const struct addr *id)
 {
-	for (size_t i = 0; i < r->count; i++)
-		if (addr_equal(&r->ids[i], id))
-			return true;
-	return false;
+	return addrs_contain(r->ids, r->count, id);
 }
 
 static void keep_those_away(struct replaced *r, const struct census *c)
@@ -90,20 +87,13 @@ static void note_replaced(struct replaced *r, const struct census *c)
 	r->waits = false;
 }
 
-static bool is_seed(const struct census *c, const struct addr *id)
-{
-	for (size_t i = 0; i < c->seed_count; i++)
-		if (addr_equal(&c->seeds[i], id))
-			return true;
-	return false;
-}
-
 bool replaced_look(struct replaced *r, const struct census *c, struct addr *drop)
 {
 	keep_those_away(r, c);
 	note_replaced(r, c);
 	for (size_t i = 0; i < r->count && r->away > 1; i++) {
-		bool expected = find_away(c, &r->ids[i])->stopped && is_seed(c, &r->ids[i]);
+		bool expected = find_away(c, &r->ids[i])->stopped &&
+		                addrs_contain(c->seeds, c->seed_count, &r->ids[i]);
 		if (r->away >= (expected ? c->replicas : c->write_quorum)) {
 			*drop = r->ids[i];
 			return true;

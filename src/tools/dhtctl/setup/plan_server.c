@@ -88,15 +88,6 @@ static bool listens_in_network(struct setup *s)
 	return true;
 }
 
-/* An address as people write it: with its port only if that is not the usual one. */
-static void format_short(const struct addr *a, unsigned usual_port, char out[static ADDR_TEXT_MAX])
-{
-	if (a->port == usual_port)
-		ip_format(&a->ip, out);
-	else
-		addr_format(a, out);
-}
-
 static void plan_listen(struct setup *s, bool listens)
 {
 	const char *more = "listen.client_addresses";
@@ -115,7 +106,7 @@ json_t *plan_seed_list(const struct setup *s)
 	size_t len = 0;
 
 	for (size_t i = 0; i < s->dhtd->seed_count; i++) {
-		format_short(&s->dhtd->seeds[i].peer, usual_port, seed);
+		addr_format_short(&s->dhtd->seeds[i].peer, usual_port, seed);
 		len += (size_t)snprintf(
 			list + len, sizeof(list) - len, "%s\"%s\"", i ? ", " : "", seed);
 	}
@@ -130,7 +121,7 @@ static void plan_seeds(struct setup *s)
 	bool has_one = false;
 
 	for (size_t i = 0; i < s->dhtd->seed_count; i++) {
-		format_short(&s->dhtd->seeds[i].peer, usual_port, seed);
+		addr_format_short(&s->dhtd->seeds[i].peer, usual_port, seed);
 		has_one |= effective_config_has(s->server, "cluster.seeds", seed);
 	}
 	plan_setting(s, SETUP_SERVER, "cluster.seeds", plan_seed_list(s), has_one);
