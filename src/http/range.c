@@ -2,6 +2,7 @@
 #include "http/range.h"
 
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -24,15 +25,11 @@ static const char *skip_blanks(const char *at)
 /* Parses digits, if there are any. A number that is too large becomes UINT64_MAX. */
 static const char *read_number(const char *at, uint64_t *out, bool *found)
 {
-	uint64_t n = 0;
+	size_t digits = strspn(at, "0123456789");
 
-	*found = *at >= '0' && *at <= '9';
-	for (; *at >= '0' && *at <= '9'; at++)
-		if (__builtin_mul_overflow(n, 10, &n) ||
-			__builtin_add_overflow(n, (uint64_t)(*at - '0'), &n))
-			n = UINT64_MAX;
-	*out = n;
-	return at;
+	*found = digits > 0;
+	*out = *found ? strtoull(at, NULL, 10) : 0;
+	return at + digits;
 }
 
 /* Reads "bytes=0-499", "bytes=500-" or "bytes=-500" (the last 500). False for anything else. */

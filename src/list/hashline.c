@@ -122,15 +122,14 @@ void hashline_unescape(char *name)
 	*out = '\0';
 }
 
-/* Whether the word parses as a hash. function is the name of its hash function, and may be
- * empty. */
-static bool is_hash(const char *function, size_t function_len, const char *word, size_t len)
+/* Whether the word parses as a hash. */
+static bool is_hash(const char *word, size_t len)
 {
 	char text[TEXT_MAX];
 	struct dht_hash hash;
 
 	snprintf(text, sizeof(text), "%.*s", (int)len, word);
-	return read_named(function, (int)function_len, text, &hash, 1) > 0;
+	return read_named("", 0, text, &hash, 1) > 0;
 }
 
 /* Copies the CSV cell that follows the hash to name, without its quotes. */
@@ -156,7 +155,7 @@ static size_t copy_after_hash(const char *line, char *name)
 	static const char gaps[] = "\"',;" BLANKS;
 	const char *word = line + strspn(line, gaps);
 	size_t len = strcspn(word, gaps);
-	bool has_columns = !is_hash("", 0, word, len);
+	bool has_columns = !is_hash(word, len);
 
 	if (has_columns) {
 		word += len + strspn(word + len, gaps);
@@ -200,7 +199,7 @@ int hashline_read_named(char *line, struct dht_hash *out, char *name)
 	/* A line that begins with a hash is not in BSD's format, even if the file's name is "(1) =
 	 * 2". */
 	size_t tag = strcspn(start, " (");
-	const char *digits = is_hash("", 0, start, tag) ? NULL : tagged_digits(start);
+	const char *digits = is_hash(start, tag) ? NULL : tagged_digits(start);
 	if (digits) {
 		const char *first = strchr(start, '(') + 1;
 		sprintf(name, "%.*s", (int)(strrchr(start, ')') - first), first);
@@ -212,7 +211,7 @@ int hashline_read_named(char *line, struct dht_hash *out, char *name)
 		hashline_unescape(name);
 	if (names_other_function(start, before))
 		return DHT_ERR_ARGUMENT;
-	if (!digits && is_hash("", 0, start, tag))
+	if (!digits && is_hash(start, tag))
 		start[tag] = '\0';
 	return hashline_read(line, out, 1);
 }

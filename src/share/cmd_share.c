@@ -79,7 +79,7 @@ static int print_config(const struct share_config *config, struct console *c)
 {
 	if (conf_print_values(&config->sources, &config->conf, NULL, c->out) == 0)
 		return EXIT_DONE;
-	return fault_set(&c->fault, EXIT_FAILED, "memory", NULL, "out of memory");
+	return fault_no_memory(&c->fault);
 }
 
 /* ---- While it runs ---- */

@@ -132,8 +132,7 @@ static struct dest_access access_of(const struct dest *dest)
 
 static int write_fault(const struct dest *dest, int error, struct fault *f)
 {
-	return fault_set(fault_because(f, error), fault_file_status(error), "file", NULL,
-		"cannot write %s: %s", dest->name, strerror(error));
+	return fault_file(fault_because(f, error), error, "write", dest->name);
 }
 
 bool dest_is_folder(const char *name)

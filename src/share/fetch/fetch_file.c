@@ -197,7 +197,7 @@ static int fetch_into(struct fetch *fetch, struct dest *dest, const struct dht_h
 		status = complete(fetch, dest->name);
 		fetch->progress(fetch->arg, NULL);
 	} else {
-		status = fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+		status = fault_no_memory(f);
 	}
 	/* Without the watch, a write of another process could have gone unnoticed. */
 	if (status == 0 && watch >= 0 && is_untouched(fetch, dest->fd, &st)) {

@@ -164,8 +164,7 @@ void list_write_failed(struct release *r, struct item *it, int error)
 
 int list_folder_fault(struct release *r, int error)
 {
-	return fault_set(fault_because(r->fault, error), fault_file_status(error), "file", NULL,
-		"cannot write to %s: %s", r->conf->folder, strerror(error));
+	return fault_file(fault_because(r->fault, error), error, "write to", r->conf->folder);
 }
 
 int list_memory_fault(struct release *r)
@@ -631,7 +630,7 @@ int list_fetch(struct session *s, const struct list_conf *conf)
 	sigset_t blocked;
 
 	if (!r)
-		return fault_set(&s->console.fault, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(&s->console.fault);
 	r->conf = conf;
 	r->session = s;
 	r->fault = &s->console.fault;

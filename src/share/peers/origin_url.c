@@ -66,18 +66,13 @@ bool origin_url_proxy(const char *url, char out[static ORIGIN_URL_NAME_MAX])
 
 /* ---- The options ---- */
 
-static int memory_fault(struct fault *f)
-{
-	return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
-}
-
 /* Returns a copy of the value, or the text of the file if it is @FILE. NULL: f has the error. */
 static char *read_value(const char *value, struct fault *f)
 {
 	char *text = value[0] == '@' ? calloc(1, ORIGIN_URL_FILE_MAX + 2) : strdup(value);
 
 	if (!text)
-		memory_fault(f);
+		fault_no_memory(f);
 	if (!text || value[0] != '@')
 		return text;
 	FILE *file = strcmp(value, "@-") == 0 ? stdin : fopen(value + 1, "re");
@@ -134,7 +129,7 @@ static int add_header(struct origin_url *o, const char *line, const char *source
 			"%s has a Range header", source);
 	struct curl_slist *longer = curl_slist_append(o->headers, line);
 	if (!longer)
-		return memory_fault(f);
+		return fault_no_memory(f);
 	o->headers = longer;
 	return 0;
 }
@@ -163,7 +158,7 @@ static int set_url(struct origin_url *o, const char *url, const char *source, st
 					   : "check its host and port, and write special "
 					     "characters in a password as %XX",
 			"%s is not a valid URL", source);
-	return (o->text = strdup(url)) ? 0 : memory_fault(f);
+	return (o->text = strdup(url)) ? 0 : fault_no_memory(f);
 }
 
 /* A signature or a token can be in any of these, and need not say when it ends. */

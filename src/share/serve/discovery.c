@@ -217,7 +217,7 @@ int discovery_start(struct discovery **out, struct session *s, bool is_service)
 		return 0;
 	struct discovery *dy = calloc(1, sizeof(*dy));
 	if (!dy)
-		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory");
+		return fault_no_memory(f);
 	pthread_mutex_init(&dy->lock, NULL);
 	dy->console = &s->console;
 	dy->setting = strdup(setting);

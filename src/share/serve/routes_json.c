@@ -53,10 +53,9 @@ struct question {
 static json_t *place_json(const struct dht_provider *p)
 {
 	char address[IP_TEXT_MAX];
-	struct ip ip;
+	const struct addr at = lookup_address(p);
 
-	memcpy(ip.b, p->ip, sizeof(ip.b));
-	ip_format(&ip, address);
+	ip_format(&at.ip, address);
 	return json_pack("{s:s, s:s, s:i, s:I}", "ip", address, "address", address, "port",
 		(int)p->port, "ttlSeconds", (json_int_t)p->ttl_s);
 }
