@@ -126,11 +126,6 @@ const uint16_t *ring_rows(const struct ring *r)
 	return r->rows;
 }
 
-uint64_t ring_cost(const struct addr *id, uint8_t weight, uint32_t partition)
-{
-	return weight ? ring_log(ring_hash(ring_seed(id), partition)) / weight : UINT64_MAX;
-}
-
 uint64_t ring_zone(const char *name, size_t len)
 {
 	uint64_t h = keyed_hash64(zone_key, name, len);

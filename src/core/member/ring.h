@@ -74,10 +74,6 @@ uint32_t ring_row_len(const struct ring *r);
 /* Returns the server lists of all partitions in one array: TABLE_PARTITIONS × ring_row_len(). */
 const uint16_t *ring_rows(const struct ring *r);
 
-/* Returns the cost of one candidate for one partition, for tests and `dhtctl explain`. Lower is
- * better. The unit is 2^-48; weight 0 gives UINT64_MAX. */
-uint64_t ring_cost(const struct addr *id, uint8_t weight, uint32_t partition);
-
 /* The hash of a zone's name, for ring_member.zone: 0 for the empty name only. */
 uint64_t ring_zone(const char *name, size_t len);
 

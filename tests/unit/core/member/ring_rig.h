@@ -12,6 +12,13 @@
 #include "core/member/ring.h"
 
 #include "../../unit.h"
+#include "core/member/ring_cost.h"
+
+/* The cost of one candidate for one partition, in units of 2^-48. Lower is better. */
+static inline uint64_t ring_cost(const struct addr *id, uint8_t weight, uint32_t partition)
+{
+	return weight ? ring_log(ring_hash(ring_seed(id), partition)) / weight : UINT64_MAX;
+}
 
 /* 10.x.y.z:8471 */
 static inline struct addr ring_rig_id(uint32_t number)
