@@ -6,8 +6,8 @@
 #include <sodium.h>
 #include <stdio.h>
 
-#include "daemon/conf/cluster_keys.h"
 #include "daemon/conf/conf.h"
+#include "daemon/conf/key_file.h"
 
 /* Compares two sets of keys. The first key must match, because it is the one that encrypts. The
  * order of the others does not matter. */
@@ -28,7 +28,7 @@ void key_watch_look(const char *file, const struct seal_keys *in_use, bool crede
 	struct seal_keys keys;
 
 	told[0] = '\0';
-	if (cluster_keys_read(file, (struct place){0}, "cluster.key_file", &keys, &f) != 0)
+	if (key_file_read(file, (struct place){0}, "cluster.key_file", &keys, &f) != 0)
 		snprintf(told, HEALTH_FAULT_MAX, "the next restart would fail: %.200s",
 			f.count ? faults_at(&f, 0)->message : file);
 	else if (!same_keys(&keys, in_use) && credential)

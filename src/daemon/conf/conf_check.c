@@ -20,7 +20,7 @@
 #include "conf/secret.h"
 #include "conf/value.h"
 #include "daemon/conf/client_keys.h"
-#include "daemon/conf/cluster_keys.h"
+#include "daemon/conf/key_file.h"
 #include "daemon/conf/policy.h"
 #include "sys/fd.h"
 #include "sys/group.h"
@@ -301,9 +301,9 @@ static void find_cluster_keys(struct conf *conf, const char *credentials, struct
 			"there is no %s (dhtctl keygen makes a key, the same for all servers)",
 			file);
 	else if (file[0] != '\0')
-		cluster_keys_read(file, at, setting, &conf->cluster_keys, f);
+		key_file_read(file, at, setting, &conf->cluster_keys, f);
 	else if (credential)
-		cluster_keys_read(credential, (struct place){.file = credential}, setting,
+		key_file_read(credential, (struct place){.file = credential}, setting,
 			&conf->cluster_keys, f);
 	free(credential);
 }

@@ -1,7 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * key_file: rewrites cluster.key_file after the keys have changed, so that a restart loads the same
- * keys.
+ * key_file: reads the file with the cluster's keys, as `dhtctl keygen` writes it, and rewrites it
+ * after the keys have changed, so that a restart loads the same keys.
+ *
+ *     # a comment
+ *     64 hexadecimal digits           the first key encrypts, each one decrypts
+ *     64 hexadecimal digits
+ *
+ * A key's id is the first byte of its BLAKE2b hash. Two keys with the same id are an error, because
+ * a receiver could not tell them apart.
  *
  * The file is replaced atomically, and keeps its owner, mode and ACL. Comments directly above a
  * key's line move with the key, and are removed with it. All keys are written together, where the
@@ -12,6 +19,7 @@
 
 #include <time.h>
 
+#include "conf/faults.h"
 #include "core/seal/seal.h"
 
 #define KEY_FILE_REASON 300
@@ -29,5 +37,11 @@ char *key_file_wanted(const char *path, const struct seal_keys *keys);
  * reason. */
 int key_file_write(
 	const char *path, const struct seal_keys *keys, char reason[static KEY_FILE_REASON]);
+
+/* Reads 1 to SEAL_KEYS_MAX keys, which the caller must wipe. Returns 0, or a negative error with
+ * messages added to f. `setting` is the setting that names the file, and `at` where it was
+ * written. */
+int key_file_read(const char *file, struct place at, const char *setting, struct seal_keys *keys,
+	struct faults *f);
 
 #endif

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 libdaemon_la_SOURCES += \
 	src/daemon/conf/client_keys.c src/daemon/conf/client_keys.h \
-	src/daemon/conf/cluster_keys.c src/daemon/conf/cluster_keys.h \
 	src/daemon/conf/cmdline.c src/daemon/conf/cmdline.h \
 	src/daemon/conf/conf.c src/daemon/conf/conf.h \
 	src/daemon/conf/conf_check.c src/daemon/conf/conf_check.h \

@@ -9,7 +9,6 @@
 
 #include "base/hex.h"
 #include "conf/secret.h"
-#include "daemon/conf/cluster_keys.h"
 #include "daemon/conf/key_file.h"
 
 #include "../own_folder.h"
@@ -92,7 +91,7 @@ static void expect_file(const char *path, const char *letters)
 	struct seal_keys want = keys_of(letters), got;
 	struct faults f = {0};
 
-	assert_int_equal(cluster_keys_read(path, (struct place){.file = path}, "x", &got, &f), 0);
+	assert_int_equal(key_file_read(path, (struct place){.file = path}, "x", &got, &f), 0);
 	assert_int_equal(got.count, want.count);
 	for (size_t i = 0; i < want.count; i++)
 		assert_memory_equal(got.key[i].key, want.key[i].key, SEAL_KEY_LEN);

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "daemon/conf/cluster_keys.h"
+#include "daemon/conf/key_file.h"
 
 #include "../own_folder.h"
 
@@ -22,7 +22,7 @@ static void expect_keys(const char *content, size_t count)
 	struct faults f = {0};
 
 	assert_int_equal(
-		cluster_keys_read(path, (struct place){.file = "dht.conf"}, "x", &keys, &f), 0);
+		key_file_read(path, (struct place){.file = "dht.conf"}, "x", &keys, &f), 0);
 	assert_int_equal(f.count, 0);
 	assert_int_equal(keys.count, count);
 	for (size_t i = 0; i < count; i++)
@@ -35,8 +35,7 @@ static void expect_fault(const char *content, mode_t mode, const char *text)
 	const char *path = folder_write(&folder, "key", content, mode);
 	struct faults f = {0};
 
-	assert_true(
-		cluster_keys_read(path, (struct place){.file = "dht.conf"}, "x", &keys, &f) < 0);
+	assert_true(key_file_read(path, (struct place){.file = "dht.conf"}, "x", &keys, &f) < 0);
 	assert_int_equal(keys.count, 0);
 	assert_int_equal(f.count, 1);
 	if (!strstr(faults_at(&f, 0)->text, text))
@@ -73,7 +72,7 @@ static void no_secret_is_in_a_fault(void **state)
 	struct faults f = {0};
 
 	(void)state;
-	cluster_keys_read(path, (struct place){.file = "dht.conf"}, "x", &keys, &f);
+	key_file_read(path, (struct place){.file = "dht.conf"}, "x", &keys, &f);
 	assert_null(strstr(faults_at(&f, 0)->text, "geheim"));
 	faults_fini(&f);
 }
