@@ -3,6 +3,7 @@
 
 #include "daemon/control/control_socket.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -19,9 +20,9 @@
 
 #include "base/err.h"
 #include "base/secretfile.h"
-#include "daemon/control/socket_acl.h"
 #include "daemon/log/log.h"
 #include "sys/fd.h"
+#include "sys/file_acl.h"
 #include "sys/group.h"
 
 #define LOCK_TRIES 10
@@ -254,7 +255,7 @@ static int give_to_group(const struct control_socket *s, const char *group, char
 	/* A process cannot chown a file to a group that it is not in, but it can grant that group
 	 * access through an ACL. */
 	bool owns = has_group(s) || lchown(s->path, (uid_t)-1, s->admin_gid) == 0;
-	if ((owns ? chmod(s->path, 0660) : socket_acl_set(s->path, &s->admin_gid, 1)) != 0)
+	if ((owns ? chmod(s->path, 0660) : control_socket_set_acl(s->path, &s->admin_gid, 1)) != 0)
 		return refuse(reason,
 			"cannot make %s accessible to the group %s: %s: change control.admin_group",
 			s->path, group, strerror(errno));
@@ -327,7 +328,7 @@ int control_socket_let_read(struct control_socket *s, const char *group, bool ne
 	if (gid == GROUP_NONE)
 		return refuse(reason,
 			"there is no group %s: create it, or change control.read_group", group);
-	if (socket_acl_set(s->path, both, s->admin_gid == GROUP_NONE ? 1 : 2) == 0)
+	if (control_socket_set_acl(s->path, both, s->admin_gid == GROUP_NONE ? 1 : 2) == 0)
 		return 0;
 	int err = refuse(reason,
 		"cannot make %s accessible to the group %s: %s: change control.read_group", s->path,
@@ -437,4 +438,30 @@ void control_peer_format(const struct control_peer *peer, char text[static CONTR
 	else
 		snprintf(user, sizeof(user), "user %u", (unsigned)peer->uid);
 	snprintf(text, CONTROL_PEER_TEXT, "%s (process %d)", user, (int)peer->pid);
+}
+
+/* ---- The ACL ---- */
+
+#define CONNECT (ACL_READ | ACL_WRITE)
+
+int control_socket_set_acl(const char *path, const gid_t *groups, size_t count)
+{
+	struct file_acl acl = {0};
+	struct stat st;
+	uint16_t own = 0;
+	size_t n = 0;
+
+	assert(count <= CONTROL_SOCKET_GROUPS);
+	if (lstat(path, &st) != 0)
+		return -1;
+	for (size_t i = 0; i < count; i++)
+		own |= groups[i] == st.st_gid ? CONNECT : 0;
+	file_acl_add(&acl, &n, ACL_USER_OBJ, CONNECT, FILE_ACL_NO_ID);
+	file_acl_add(&acl, &n, ACL_GROUP_OBJ, own, FILE_ACL_NO_ID);
+	for (size_t i = 0; i < count; i++)
+		if (groups[i] != st.st_gid)
+			file_acl_add(&acl, &n, ACL_GROUP, CONNECT, groups[i]);
+	file_acl_add(&acl, &n, ACL_MASK, CONNECT, FILE_ACL_NO_ID);
+	file_acl_add(&acl, &n, ACL_OTHER, 0, FILE_ACL_NO_ID);
+	return lsetxattr(path, FILE_ACL_ACCESS, &acl, file_acl_len(n), 0);
 }

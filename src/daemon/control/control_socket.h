@@ -21,6 +21,7 @@
 #define DHT_DAEMON_CONTROL_CONTROL_SOCKET_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <sys/types.h>
 
 #define CONTROL_BACKLOG       64
@@ -71,5 +72,13 @@ void control_peer_format(const struct control_peer *peer, char text[static CONTR
 /* Finds out who has connected, by SO_PEERCRED and SO_PEERGROUPS. Sets may_change for root, this
  * process's own user and members of s->admin_gid. Returns 0 or DHT_ESYSTEM. */
 int control_peer_of(const struct control_socket *s, int fd, struct control_peer *peer);
+
+#define CONTROL_SOCKET_GROUPS 2
+
+/* Lets the owner and these groups (at most CONTROL_SOCKET_GROUPS) connect, and nobody else. It uses
+ * an ACL (acl(5)), because a file has only one group, and only root or a member of a group can
+ * chown a file to it. Returns 0, or -1 with errno: ENOTSUP if the file system has no ACLs, EINVAL
+ * if PrivateUsers= hides a group. */
+int control_socket_set_acl(const char *path, const gid_t *groups, size_t count);
 
 #endif

@@ -9,7 +9,6 @@ libdaemon_la_SOURCES += \
 	src/daemon/control/own_address.c src/daemon/control/own_address.h \
 	src/daemon/control/placement.c src/daemon/control/placement.h \
 	src/daemon/control/replaced.c src/daemon/control/replaced.h \
-	src/daemon/control/socket_acl.c src/daemon/control/socket_acl.h \
 	src/daemon/control/statsjson.c src/daemon/control/statsjson.h \
 	src/daemon/control/transfer.c src/daemon/control/transfer.h \
 	src/daemon/control/varlink.c src/daemon/control/varlink.h

@@ -11,7 +11,7 @@ tests_unit_daemon_control_all_SOURCES = $(unit_main) \
 	tests/unit/daemon/control/test_own_address.c \
 	tests/unit/daemon/control/test_placement.c \
 	tests/unit/daemon/control/test_replaced.c \
-	tests/unit/daemon/control/test_socket_acl.c \
+	tests/unit/daemon/control/test_control_socket_acl.c \
 	tests/unit/daemon/control/test_statsjson.c \
 	tests/unit/daemon/control/test_transfer.c \
 	tests/unit/daemon/control/test_varlink.c

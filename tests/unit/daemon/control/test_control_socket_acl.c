@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/xattr.h>
 
-#include "daemon/control/socket_acl.h"
+#include "daemon/control/control_socket.h"
 
 #include "../own_folder.h"
 
@@ -31,7 +31,7 @@ static void groups_are_let_in(void **state)
 	struct stat st;
 
 	(void)state;
-	if (socket_acl_set(path, groups, 2) != 0 && errno == ENOTSUP)
+	if (control_socket_set_acl(path, groups, 2) != 0 && errno == ENOTSUP)
 		skip();
 	expect_list(path, want, sizeof(want));
 	assert_int_equal(stat(path, &st), 0);
@@ -45,11 +45,11 @@ static void the_files_own_group_needs_no_entry(void **state)
 	struct stat st;
 
 	(void)state;
-	if (socket_acl_set(path, &own, 1) != 0 && errno == ENOTSUP)
+	if (control_socket_set_acl(path, &own, 1) != 0 && errno == ENOTSUP)
 		skip();
 	assert_int_equal(stat(path, &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0660);
-	assert_int_equal(socket_acl_set(folder_path(&folder, "none"), &own, 1), -1);
+	assert_int_equal(control_socket_set_acl(folder_path(&folder, "none"), &own, 1), -1);
 	assert_int_equal(errno, ENOENT);
 }
 
