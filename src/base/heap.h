@@ -9,7 +9,6 @@
 #ifndef DHT_BASE_HEAP_H
 #define DHT_BASE_HEAP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

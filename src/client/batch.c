@@ -6,7 +6,6 @@
 
 #include "base/bytes.h"
 #include "client/requester_impl.h"
-#include "wire/option.h"
 
 #define TIMEOUT_MAX_US   (60 * US_PER_S)
 #define TRIES_PER_SERVER 2 /* before failing over, if enough tries are left */

@@ -12,8 +12,6 @@
 /* The next header needs struct timespec, which musl declares only in time.h. */
 #include <linux/errqueue.h>
 
-#include "wire/msg.h"
-
 #define RECEIVE_MAX  32    /* datagrams in one system call */
 #define RECEIVE_SIZE 65536 /* any datagram fits; pages that are not touched cost nothing */
 #define ROUNDS_MAX   16    /* system calls for one socket before the next one has its turn */

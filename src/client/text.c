@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The library's texts: errors, its version, addresses. */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/addr.h"

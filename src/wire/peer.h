@@ -29,7 +29,6 @@
 #include "base/addr.h"
 #include "base/bytes.h"
 #include "base/cursor.h"
-#include "wire/hash.h"
 #include "wire/msg.h"
 
 #define PEER_COOKIE_LEN      24

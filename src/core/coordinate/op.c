@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "core/state/apply.h"
-#include "wire/list.h"
 #include "wire/tracker.h"
 
 bool found_add(struct coordinator *c, struct op_hash *h, const struct record *r)

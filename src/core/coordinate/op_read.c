@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include <assert.h>
 
-#include "base/err.h"
 #include "core/coordinate/op.h"
 #include "core/state/authority.h"
 #include "core/state/apply.h"

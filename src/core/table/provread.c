@@ -2,7 +2,6 @@
 #include "core/table/provread.h"
 
 #include <assert.h>
-#include <string.h>
 
 #include "core/table/bucket_split.h"
 #include "core/table/page.h"

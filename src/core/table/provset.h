@@ -31,7 +31,6 @@
 #define DHT_CORE_TABLE_PROVSET_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 #include "core/table/blocks.h"

@@ -2,7 +2,6 @@
 #include "core/watch/watch_impl.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/err.h"

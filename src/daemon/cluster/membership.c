@@ -12,7 +12,6 @@
 #include "base/exitcode.h"
 #include "daemon/cluster/keys.h"
 #include "daemon/log/log.h"
-#include "sys/clock.h"
 
 static struct cluster_conf cluster_conf_of(const struct conf *conf)
 {

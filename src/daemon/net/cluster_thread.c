@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
 #include "daemon/log/log.h"

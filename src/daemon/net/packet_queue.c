@@ -7,7 +7,6 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
 
 struct ring {
 	_Alignas(64) _Atomic(uint32_t) head; /* written by the worker */

@@ -5,7 +5,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <stdbool.h>
 #include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>

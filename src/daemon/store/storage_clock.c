@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 
-#include "core/member/partition_state.h"
 #include "daemon/log/log.h"
 #include "daemon/store/storage_impl.h"
 

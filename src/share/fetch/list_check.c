@@ -2,7 +2,6 @@
 /* Checks that the folder is what the fetch takes it to be. Other programs may have changed it since
  * the plan, and its file system may take two names for one. */
 #include <dirent.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <locale.h>
 #include <stdlib.h>

@@ -9,7 +9,6 @@
 #ifndef DHT_SHARE_SERVE_ARRIVALS_H
 #define DHT_SHARE_SERVE_ARRIVALS_H
 
-#include <limits.h>
 #include <sys/stat.h>
 
 #include "folder/beneath.h"

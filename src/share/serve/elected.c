@@ -2,7 +2,6 @@
 #include "share/serve/elected.h"
 
 #include <fcntl.h>
-#include <unistd.h>
 
 #include "folder/folders.h"
 #include "sys/clock.h"

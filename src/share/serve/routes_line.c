@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The endpoints for a line of machines that pass a file on: joining it, and a machine's
  * status (line/protocol.h). */
-#include <unistd.h>
 
 #include "folder/folders.h"
 #include "share/serve/relay.h"

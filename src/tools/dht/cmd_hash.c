@@ -2,7 +2,6 @@
 /* dht hash: SHA-256 of files, in sha256sum's format. */
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/exitcode.h"
 #include "tools/common/cells.h"

@@ -9,7 +9,6 @@
 #ifndef DHT_TOOLS_DHT_LOAD_H
 #define DHT_TOOLS_DHT_LOAD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/rng.h"

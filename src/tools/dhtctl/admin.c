@@ -3,7 +3,6 @@
 
 #include <poll.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/exitcode.h"
 #include "sys/clock.h"

@@ -2,7 +2,6 @@
 /* dhtctl partitions: shows which server owns which partitions, and which of them this server
  * has. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/exitcode.h"
