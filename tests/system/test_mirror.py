@@ -2,6 +2,7 @@
 """dht mirror add and remove, on folders as administrators write them. tests/boot/test_containerd.py
 gives the results to a real containerd.
 """
+import fcntl
 import json
 import os
 import pathlib
@@ -63,6 +64,14 @@ class Mirror(unittest.TestCase):
 
     def settings(self, registry):
         return tomllib.loads((self.dir / registry / "hosts.toml").read_bytes().decode())
+
+    def test_a_lock_that_is_never_released_does_not_stop_it(self):
+        self.dir.mkdir(parents=True)
+        held = os.open(self.dir, os.O_RDONLY)
+        self.addCleanup(os.close, held)
+        fcntl.flock(held, fcntl.LOCK_SH)
+        self.mirror("add")
+        self.assertEqual(self.settings("_default"), {"host": {URL: OURS}})
 
     def test_a_machine_without_the_folder(self):
         for _ in range(2):

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <libgen.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -22,6 +23,8 @@
 #define NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_:[]"
 #define UNSEEN     "is a link to a folder that is not visible here"
 #define DIR_MAX    (PATH_MAX - 2 * NAME_MAX) /* leaves room for a folder and a file in it */
+#define LOCK_MS    10000
+#define RETRY_MS   20
 
 /* One registry's hosts.toml. */
 struct hosts_file {
@@ -341,14 +344,18 @@ static unsigned make_folders(const char *dir)
 	return made;
 }
 
-/* Returns a descriptor that holds the folder's lock, or -1 with errno. */
+/* Returns a descriptor that holds the folder's lock, or -1 with errno. Any user can take that lock,
+ * and dht holds it only for a moment. So after LOCK_MS the work goes on without it. */
 static int lock_folder(const char *dir)
 {
 	errno = ENAMETOOLONG;
 	int fd = strlen(dir) < DIR_MAX ? open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
 
-	if (fd >= 0)
-		(void)flock(fd, LOCK_EX);
+	for (int waited_ms = 0; fd >= 0 && waited_ms < LOCK_MS; waited_ms += RETRY_MS) {
+		if (flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK)
+			break;
+		poll(NULL, 0, RETRY_MS);
+	}
 	return fd;
 }
 
