@@ -170,6 +170,48 @@ class Leftovers(FilesTest):
         self.fetch(self.publish({"new": b"2"}), "--delete")
         self.has("new")
 
+    def test_either_version_from_a_broken_off_update_goes(self):
+        self.fetch(self.plain_list({"a": b"1", "b": b"2", "same": b"0"}), "--delete")
+        self.fails_to_place(self.plain_list({"a": b"2", "b": b"1", "same": b"0"}))
+        self.fetch(self.plain_list({"last": b"3"}), "--delete")
+        self.has("last")
+
+    def test_a_pipe_with_the_name_of_a_partial_file_stays(self):
+        pipe = self.target / f"in/{sha(b'other')}.part"
+        pipe.parent.mkdir(parents=True)
+        os.mkfifo(pipe)
+        self.fetch(self.publish({"in": b"1"}), "--delete", status=PARTIAL)
+        self.assertTrue(pipe.is_fifo())
+
+    def test_a_listed_source_is_not_moved_away(self):
+        self.fetch(self.publish({"a": b"1"}))
+        path = self.without(self.publish({"a": b"2", "b": b"1"}))
+        with self.stopped_at(faulty.RENAME, 2, "--list", path, "--delete", *ALWAYS):
+            self.assertEqual((self.target / "a").read_bytes(), b"1")
+
+    def test_another_disk_is_tidied_only_if_a_list_leads_there(self):
+        part = f"{sha(b'other')}.part"
+        for name in "mine", "old", "new":
+            self.mount(self.target / name, "1m")
+            build(self.target / name, {part: b"x"})
+        self.fetch(self.publish({"old/a": b"1"}))
+        self.fetch(self.publish({"new/a": b"2"}), "--delete")
+        self.has("mine", f"mine/{part}", "old", "new", "new/a")
+
+    def test_a_dry_run_does_not_make_an_indexed_folder_a_release(self):
+        self.needs_attributes()
+        build(self.target, {"mine": b"1"})
+        self.fetch(lab.dht("index", self.target).stdout.strip(), "--dry-run")
+        self.fetch(self.publish({"new": b"2"}), "--delete")
+        self.has("mine", "new")
+
+    def test_the_list_under_its_second_name_goes_when_the_first_is_free(self):
+        build(self.target, {"SHA256SUMS": b"mine"})
+        self.fetch(self.publish({"a": b"1"}))
+        (self.target / "SHA256SUMS").unlink()
+        self.fetch(self.publish({"a": b"2"}))
+        self.has("a")
+
 
 class Replacing(FilesTest):
     def test_a_first_fetch_replaces_nothing_until_all_is_there(self):
@@ -304,6 +346,13 @@ class Modes(FilesTest):
         os.link(self.target / part, self.folder / "mine")
         self.fetch(self.publish({"in/a": b"1"}, {"in": 0o700}))
         self.has_modes({"../mine": 0o600})
+
+    def test_a_partial_file_in_a_public_folder_is_not_opened(self):
+        part = f"{sha(b'1')}.new.part"
+        build(self.target, {part: b"1"})
+        self.chmod({part: 0o600})
+        self.fetch(self.publish({"a": b"1"}))
+        self.has_modes({"a": 0o600})
 
     def test_private_folders_are_closed_before_the_first_file_arrives(self):
         path = self.without(self.publish({"in/a": b"1"}, {".": 0o700, "in": 0o700}))

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/containerd/hosts.h"
+
+#include <signal.h>
+#include <sys/resource.h>
+
 #include "../files.h"
 
 #define URL "http://127.0.0.1:8480"
@@ -83,6 +87,22 @@ static void a_shared_file_does_not_get_the_certificates_of_one_folder(void **sta
 	assert_int_equal(add(".", URL), HOSTS_FILE_ADDED);
 }
 
+static void a_failed_write_removes_only_a_new_folder(void **state)
+{
+	struct rlimit before;
+
+	(void)state;
+	files_make("a/ a/r/ b/");
+	signal(SIGXFSZ, SIG_IGN);
+	getrlimit(RLIMIT_FSIZE, &before);
+	setrlimit(RLIMIT_FSIZE, &(struct rlimit){0, before.rlim_max});
+	enum hosts_change in_old = add("a", URL), in_new = add("b", URL);
+	setrlimit(RLIMIT_FSIZE, &before);
+	assert_true(in_old == HOSTS_FILE_FAILED && in_new == HOSTS_FILE_FAILED);
+	files_assert_there("a/r", true);
+	files_assert_there("b/r", false);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -90,6 +110,7 @@ UNIT_MAIN()
 		FILES_TEST(a_file_is_replaced_whole),
 		FILES_TEST(a_file_that_the_user_has_broken_is_left_as_it_is),
 		FILES_TEST(a_shared_file_does_not_get_the_certificates_of_one_folder),
+		FILES_TEST(a_failed_write_removes_only_a_new_folder),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

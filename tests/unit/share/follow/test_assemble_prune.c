@@ -93,6 +93,19 @@ static void only_other_arrivals_are_dropped(void **state)
 	files_assert_there("2-000000000000", false);
 }
 
+static void a_private_top_does_not_close_the_folders_in_it(void **state)
+{
+	char name[] = "in/file";
+	const struct sums sums = {&(struct sums_entry){.name = name}, 1, .top = SUMS_OWNER};
+	struct walk_entry folder = {.path = "", .st.st_mode = S_IFDIR};
+	struct sums_entry implied;
+
+	(void)state;
+	assert_int_equal(assemble_listed(&sums, &folder, &implied)->access, SUMS_OWNER);
+	folder.path = "in";
+	assert_int_equal(assemble_listed(&sums, &folder, &implied)->access, SUMS_PUBLIC);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -103,6 +116,7 @@ UNIT_MAIN()
 		FILES_TEST(a_repair_removes_only_the_traces_of_its_fetch),
 		FILES_TEST(a_listed_list_is_no_trace),
 		FILES_TEST(only_other_arrivals_are_dropped),
+		cmocka_unit_test(a_private_top_does_not_close_the_folders_in_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

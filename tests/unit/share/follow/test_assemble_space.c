@@ -34,11 +34,25 @@ static void a_release_whose_list_is_damaged_keeps_its_files(void **state)
 	files_assert_there(stay, true);
 }
 
+static void no_release_is_deleted_for_a_reserve_that_cannot_be_had(void **state)
+{
+	const struct store s = {.top = AT_FDCWD, .releases = open(".", O_RDONLY)};
+
+	(void)state;
+	files_make("1-000000000001/ 1-000000000001/in/");
+	scratch_write(".1-000000000001.list", "# dht index 1\n# folder in\n", 0644);
+	assert_false(assemble_delete_one(
+		&(struct assemble_conf){.store = &s, .min_free = UINT64_C(1) << 60}, 0));
+	close(s.releases);
+	files_assert_there("1-000000000001/in", true);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		FILES_TEST(an_alias_goes_with_its_folder_or_when_there_are_too_many),
 		FILES_TEST(a_release_whose_list_is_damaged_keeps_its_files),
+		FILES_TEST(no_release_is_deleted_for_a_reserve_that_cannot_be_had),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
