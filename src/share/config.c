@@ -237,7 +237,7 @@ int share_config_read(struct share_config *config, const struct share_args *args
 		status = take_keys(config, args, c);
 	if (config->conf.upload_rate > 0 && config->conf.upload_rate < 1024)
 		console_warn(c, "warning: share.upload_rate has no unit, so it means bytes per "
-		                "second: give a rate such as \"50M\"");
+				"second: give a rate such as \"50M\"");
 	config->folder_count = config->conf.folders.count;
 	for (size_t i = 0; i < config->folder_count; i++)
 		config->folders[i] = config->conf.folders.v[i].path;
