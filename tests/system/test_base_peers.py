@@ -167,6 +167,19 @@ class BarePeers(unittest.TestCase):
         self.assertIn("no other member can take over",
                       lab.dhtctl("-s", server.folder / "control", "drain").stderr)
 
+    def test_its_death_costs_no_quorum_and_prevents_no_drain(self):
+        server = self.server()
+        other = self.server({"cluster": {"seeds": [server.address]}})
+        self.wait_state(server, other, "alive")
+        bare = self.joined(server)
+        bare.wait_questions(12)  # by then the server has ruled out that it speaks more
+        bare.answers = False
+        with fleet.quick(server):
+            self.wait_state(server, bare, "dead")
+        self.assertNotIn("write_quorum", str(fleet.status(server)["reasons"]))
+        run = lab.dhtctl("-s", server.folder / "control", "drain")
+        self.assertEqual(run.returncode, 0, run.stderr)
+
     def test_it_joins(self):
         server = self.server()
         bare = self.joined(server)

@@ -113,7 +113,7 @@ static struct control_answer set_leaving(
 	if (!d->cluster)
 		return daemon_no_cluster();
 	const struct census *c = daemon_census(d);
-	if (leaving && c->status.members <= 1 + c->base_members + census_leaving(c))
+	if (leaving && c->storing <= 1 + census_leaving(c))
 		return control_refuse(CONTROL_REFUSED,
 			census_leaving(c) > 0 ? "all other members are being drained too" : NULL,
 			"no other member can take over this server's records");

@@ -49,8 +49,8 @@ static json_t *notes_json(const struct daemon *d)
 static json_t *place_json(const struct census *c)
 {
 	return json_pack("{s:i, s:i, s:b, s:b, s:b, s:b, s:o}", "members", (int)c->status.members,
-		"known", (int)(c->status.known + c->base_members), "starting", (int)c->starting,
-		"settled", (int)c->status.settled, "leaving", (int)c->status.leaving, "drained",
+		"known", (int)c->known, "starting", (int)c->starting, "settled",
+		(int)c->status.settled, "leaving", (int)c->status.leaving, "drained",
 		(int)c->drained, "partitions", census_partitions(c));
 }
 

@@ -28,6 +28,7 @@ int census_init(struct census *c)
 			.repair = {.owned = TABLE_PARTITIONS}},
 		.all = calloc(RING_SLOTS, sizeof(*c->all)),
 	};
+	c->known = c->storing = 1;
 	return c->all ? 0 : DHT_ENOMEM;
 }
 
@@ -36,14 +37,20 @@ void census_fini(struct census *c)
 	free(c->all);
 }
 
-static unsigned count_base_members(const struct view *v)
+static void count_members(struct census *c, const struct view *v)
 {
-	unsigned all = v->alive;
+	unsigned storing = v->known;
 
-	for (size_t i = 0; i < v->slots; i++)
-		if (v->members[i].id.port != 0 && v->members[i].state == PEER_DEAD)
-			all++;
-	return all - v->known;
+	c->known = v->alive;
+	for (const struct view_member *m = v->members; m < v->members + v->slots; m++) {
+		if (m->id.port == 0 || m->state != PEER_DEAD)
+			continue;
+		c->known++;
+		if (m->speaks)
+			storing--;
+	}
+	/* v->known also has those that died before it was clear what they speak. */
+	c->storing = storing < v->alive ? storing : v->alive;
 }
 
 void census_take(
@@ -55,7 +62,7 @@ void census_take(
 	c->wall_ms = now->wall_ms;
 	c->count = count < RING_SLOTS ? count : RING_SLOTS;
 	c->status = cluster_status(cluster);
-	c->base_members = count_base_members(cluster_view(cluster));
+	count_members(c, cluster_view(cluster));
 	c->backlog = repair_backlog(cluster_repair(cluster), now, &c->backlog_with);
 	c->changes = cluster_view(cluster)->epoch + members_restarts(cluster_members(cluster));
 	c->drained = cluster_drained(cluster);
@@ -126,7 +133,7 @@ static void tell_quorum(const struct census *c, char *told)
 {
 	const struct cluster_status *s = &c->status;
 	unsigned leaving = census_leaving(c) + s->leaving;
-	unsigned alive = s->members - c->base_members;
+	unsigned alive = c->storing;
 
 	if (alive < s->known && alive < c->write_quorum)
 		snprintf(told, HEALTH_FAULT_MAX,

@@ -24,10 +24,9 @@ struct census {
 	uint64_t now_ms, wall_ms;
 	struct addr self;
 	struct cluster_status status;
-	/* Members that speak only the base protocol. They store no records. status.members has
-	 * them, and status.known does not. */
-	unsigned base_members;
-	uint32_t backlog;         /* partitions that are out of sync (repair_backlog()) */
+	unsigned known;   /* status.known, plus the members that speak only the base protocol */
+	unsigned storing; /* status.members without those, because they store no records */
+	uint32_t backlog; /* partitions that are out of sync (repair_backlog()) */
 	struct addr backlog_with; /* one of the members whose copies differ from ours */
 	uint64_t changes;         /* grows when a member restarts, or the cluster view changes */
 	bool drained;

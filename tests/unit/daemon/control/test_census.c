@@ -50,6 +50,7 @@ static struct member_info *add_member(uint8_t number)
 		.profile.flags = PEER_MEMBER_SETTLED,
 	};
 	census.status.members++;
+	census.storing++;
 	census.status.known++;
 	return m;
 }
@@ -86,9 +87,9 @@ static void alone_is_a_trouble_where_others_are_expected(void **state)
 	census.expected = 2;
 	expect(HEALTH_ALONE, "none of cluster.seeds answers");
 	/* The only other member was dropped just now, and still counts. */
-	census.status.members = census.status.known = 2;
+	census.storing = census.status.members = census.status.known = 2;
 	expect(HEALTH_ALONE, NULL);
-	census.status.members = census.status.known = 1;
+	census.storing = census.status.members = census.status.known = 1;
 	add_member(2);
 	expect(HEALTH_ALONE, NULL);
 }
@@ -98,6 +99,7 @@ static void kill_member(struct member_info *m, uint64_t heard_ms)
 	m->state = PEER_DEAD;
 	m->heard_ms = heard_ms;
 	census.status.members--;
+	census.storing--;
 }
 
 static void too_few_are_a_trouble(void **state)
