@@ -8,7 +8,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
-#include "share/channel/known.h"
+#include "share/known.h"
 #include "share/peer_settings.h"
 #include "share/fetch/wait.h"
 #include "share/fetch/progress.h"
@@ -268,11 +268,9 @@ static int find_short_list(
 	struct session *s, struct neighbours near, const char *digits, struct dht_hash *out)
 {
 	neighbours_default(&near);
-	if (connect_open(s) == 0)
-		known_find_list(s, &near, NULL, digits, out);
-	dht_close(s->dht); /* the fetch makes its own connection */
-	s->dht = NULL;
-	return s->console.fault.status;
+	if (connect_open(s) != 0)
+		return s->console.fault.status;
+	return known_find_list(s, &near, NULL, digits, out);
 }
 
 /* The value of --list is a path or a hash. If it could be both, an existing file wins, but

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dht follow: keeps a folder at the newest release of a channel. */
+#include <errno.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -8,7 +9,7 @@
 #include "base/exitcode.h"
 #include "base/units.h"
 #include "share/commands.h"
-#include "share/channel/known.h"
+#include "share/known.h"
 #include "share/download/width.h"
 #include "share/peers/ratelimit.h"
 #include "share/follow/command.h"
@@ -191,8 +192,15 @@ static int remove_follower(
 	if (has_unit && follow_unit_remove(&conf->channel, &c->fault) != 0)
 		return c->fault.status;
 	known_load(&known, *path ? path : ".");
-	bool was_follower = store_give_up(path, &conf->channel) || has_unit ||
-	                    known_is_followed(&known, &conf->channel);
+	int error = store_give_up(path, &conf->channel);
+	if (error != 0 && error != EEXIST && error != ENOENT)
+		console_warn(c,
+			"%s is not free for another channel (%s): fix that, and repeat this "
+			"command with that folder",
+			path, strerror(error));
+	bool was_follower = error == 0 || has_unit ||
+	                    known_count(&known, conf->channel.text, CHANNEL_FOLLOWED,
+				    &(struct channel){0}) > 0;
 	if (connect_open(s) == 0)
 		withdraw(s, conf, path, &withdrawal);
 	if (c->fault.status != 0 && has_unit)
@@ -216,22 +224,6 @@ static int remove_follower(
 }
 
 /* ---- The command ---- */
-
-/* Only --remove looks a short name up, because it makes the machine trust no key. */
-static int find_channel(const struct invocation *v, struct follower_conf *conf)
-{
-	const struct follow_args *given = v->args;
-	struct session *s = v->context;
-	const char *name = v->argv[0];
-	struct known known;
-
-	if (!channel_is_name(name) || !given->removes)
-		return channel_parse(&conf->channel, name, &s->console.fault);
-	if (follow_unit_find(name, &conf->channel))
-		return 0;
-	known_load(&known, conf->folder ? conf->folder : ".");
-	return known_find(&known, name, KNOWN_FOLLOWED, &conf->channel, &s->console);
-}
 
 static int check_args(const struct invocation *v, struct follower_conf *conf, struct fault *f)
 {
@@ -330,17 +322,23 @@ static int await_by_name(struct console *c, const char *folder, const char *name
 		"no follower of %s is running for %.200s", name, folder);
 }
 
+/* Only --remove looks a short name up, because it makes the machine trust no key. */
 static int follow_named(const struct invocation *v, struct follower_conf *conf)
 {
 	struct session *s = v->context;
-	const char *folder = conf->folder ? conf->folder : ".";
+	const struct follow_args *given = v->args;
+	const char *name = v->argv[0], *folder = conf->folder ? conf->folder : ".";
 	size_t missing = replace_count_missing(folder);
+	int status = 0;
 
-	if (conf->is_once && channel_is_name(v->argv[0]))
-		return await_by_name(&s->console, folder, v->argv[0]);
-	if (find_channel(v, conf) != 0)
-		return s->console.fault.status;
-	int status = follow(s, conf, v->args);
+	if (conf->is_once && channel_is_name(name))
+		return await_by_name(&s->console, folder, name);
+	if (!given->removes || !channel_is_name(name))
+		status = channel_parse(&conf->channel, name, &s->console.fault);
+	else if (!follow_unit_find(name, &conf->channel))
+		status = known_parse(&conf->channel, name, folder, CHANNEL_FOLLOWED, &s->console);
+	if (status == 0)
+		status = follow(s, conf, given);
 	if (status != 0)
 		replace_unmake_folders(folder, missing);
 	return status;

@@ -6,7 +6,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
-#include "share/channel/known.h"
+#include "share/known.h"
 #include "share/channel/fleet.h"
 #include "share/peer_settings.h"
 #include "share/progress_table.h"
@@ -128,12 +128,15 @@ static int parse_name(const char *text, struct subject *what, struct console *c)
 	if (fetch_parse_hash(text, &what->hash, &(struct fault){0}) == 0)
 		return 0;
 	known_load(&known, ".");
-	what->is_channel = known_has_name(&known, text);
-	if (what->is_channel)
-		return known_find(&known, text, KNOWN_OWN, &what->channel, c);
-	what->is_short_list = known_is_short_list(text);
+	/* Another user must not be able to hide a list by a channel that is named like its digits.
+	 */
+	what->is_short_list = known_is_short_list(text) &&
+	                      known_count(&known, text, CHANNEL_OWN, &what->channel) == 0;
 	if (what->is_short_list)
 		return 0;
+	what->is_channel = known_count(&known, text, 0, &what->channel) > 0;
+	if (what->is_channel)
+		return known_parse(&what->channel, text, ".", CHANNEL_OWN, c);
 	known_tell(&known, c);
 	fetch_parse_hash(text, &what->hash, &c->fault);
 	fault_hint(&c->fault,

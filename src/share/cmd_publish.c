@@ -4,7 +4,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
-#include "share/channel/known.h"
+#include "share/known.h"
 #include "share/peer_settings.h"
 #include "share/publish/publication.h"
 #include "tools/common/render.h"

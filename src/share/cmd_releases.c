@@ -4,7 +4,7 @@
 
 #include "base/exitcode.h"
 #include "share/commands.h"
-#include "share/channel/known.h"
+#include "share/known.h"
 #include "share/channel/history_fetch.h"
 #include "share/peer_settings.h"
 #include "share/progress_table.h"
@@ -100,16 +100,6 @@ static int show_releases(struct session *s, struct history_fetch *fetch)
 		EXIT_DONE);
 }
 
-static int parse_channel(struct channel *out, const char *text, struct console *c)
-{
-	struct known known;
-
-	if (!channel_is_name(text))
-		return channel_parse(out, text, &c->fault);
-	known_load(&known, ".");
-	return known_find(&known, text, KNOWN_OWN, out, c);
-}
-
 static int releases_run(const struct invocation *v)
 {
 	const struct releases_args *given = v->args;
@@ -121,7 +111,7 @@ static int releases_run(const struct invocation *v)
 	if (v->argc == 0)
 		return channel_missing("usage", f);
 	if (session_no_base(s, "dht releases") != 0 ||
-		parse_channel(&channel, v->argv[0], &s->console) != 0 ||
+		known_parse(&channel, v->argv[0], ".", CHANNEL_OWN, &s->console) != 0 ||
 		neighbours_parse(&near, &given->neighbours, f) != 0 ||
 		peer_settings_apply(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;

@@ -9,7 +9,6 @@ libshare_la_SOURCES = \
 	src/share/channel/message.c src/share/channel/message.h \
 	src/share/channel/channel_state.c src/share/channel/channel_state.h \
 	src/share/channel/former_names.c src/share/channel/former_names.h \
-	src/share/channel/known.c src/share/channel/known.h \
 	src/share/channel/presence.c src/share/channel/presence.h \
 	src/share/channel/history_fetch.c src/share/channel/history_fetch.h \
 	src/share/channel/record.c src/share/channel/record.h \
@@ -86,6 +85,7 @@ libshare_la_SOURCES = \
 	src/share/follow/store.c src/share/follow/store.h \
 	src/share/follow/walk.c src/share/follow/walk.h \
 	src/share/peer_settings.c src/share/peer_settings.h \
+	src/share/known.c src/share/known.h \
 	src/share/line/agent_protocol.h \
 	src/share/line/bulk.c src/share/line/bulk.h \
 	src/share/line/client.c src/share/line/client.h \

@@ -46,7 +46,7 @@ ORDER = {
                "main"),
     "share": ("tls", "peers", "line", "progress", "download", "fetch", "channel", "follow",
               "containerd", "serve", "commands", "settings", "config", "peer_settings", "status",
-              "unit", "access", "reload_signal", "progress_table", "publish", "cmd_fetch",
+              "unit", "access", "reload_signal", "progress_table", "known", "publish", "cmd_fetch",
               "cmd_progress", "cmd_publish", "cmd_releases",
               "cmd_follow", "cmd_mirror",
               "cmd_share", "main"),

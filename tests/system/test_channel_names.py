@@ -117,6 +117,15 @@ class AnotherKey(NamesTest):
         self.stop(node)
         self.ends(node.follow("--once", channel=old).follower, 78)
 
+    def test_a_follower_that_outlasts_remove_does_not_make_its_key_trusted_again(self):
+        (node,) = self.followers(1)
+        self.origin.publish(*self.WAIT, files={"a": b"old"})
+        self.says(node, "follow", "model", "--remove")
+        digits = self.origin.publish(files=self.files)["list"][:12]
+        node.reaches(2)
+        self.stop(node)
+        self.says(node, "fetch", "--list", digits, "-o", "got", status=2)
+
 
 class NothingIsLeft(NamesTest):
     def test_a_first_publish_that_fails(self):
@@ -143,6 +152,25 @@ class NothingIsLeft(NamesTest):
         write(self.origin.source, {f"{name}/a": name.encode() for name in "abcd"})
         runs = [self.origin.start("publish", name, self.origin.source / name) for name in "abcd"]
         self.assertEqual(len({run.communicate()[0].split("@")[1] for run in runs}), 1)
+
+    def held_publisher(self, name, *options):
+        """It stops in the middle of the folder until somebody reads its many warnings."""
+        write(self.origin.source, {**self.files, **{f"{n:0200}/.git": None for n in range(400)}})
+        process = self.origin.start("publish", name, self.origin.source, *options)
+        self.reads(process, ".git")
+        return process
+
+    def test_a_first_publisher_takes_the_key_that_a_faster_one_has_made(self):
+        slow, fast = self.held_publisher("model"), self.origin.shared / "fast"
+        write(fast, self.files)
+        self.says(self.origin, "publish", "model", fast)
+        self.assertIn("release 2 is", self.ends(slow))
+
+    def test_a_publisher_that_fails_keeps_the_list_of_a_faster_one(self):
+        slow = self.held_publisher("other", "--signing-key", "missing/key")
+        self.origin.publish(self.origin.source)
+        self.ends(slow, 1)
+        self.assertTrue((self.origin.source / ".dht-published").exists())
 
     def test_a_refused_release_keeps_the_list_of_the_last_one(self):
         self.origin.publish(files=self.files)

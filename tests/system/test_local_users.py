@@ -243,7 +243,9 @@ class OtherUsers(Fleet):
         for user in ("ann", "eve"):
             follower = self.start(own, *as_user(user), "dht", "follow", channel, f"/run/out/{user}")
             self.assertIn("release 1", follower.stdout.readline())
-        own.type(*as_user("eve"), "dht", "follow", channel, "--remove", status=4)
+        remove = (*as_user("eve"), "dht", "follow", channel, "--remove")
+        own.type(*remove, status=4)
+        self.assertIn("is not free", own.type(*remove, "/run/out/ann", status=4).stderr)
         own.type(*as_user("ann"), "dht", "follow", channel, "--remove")
 
     def test_the_channel_of_another_user_decides_no_short_name_and_no_list(self):
@@ -255,9 +257,15 @@ class OtherUsers(Fleet):
         fetch = ("dht", "fetch", "--list", listed[:12], "-o", "/run/out/got")
         own.type(*fetch, status=2)
         own.type(*as_user("eve"), *fetch)
-        channel = own.type(*publish, "/run/root.key", "/srv/files").stdout.strip()
+        own.type(*as_user("eve"), "dht", "publish", listed[:12], "--signing-key",
+                 "/run/out/eve.key", "--list", listed)
+        own.type("dht", "progress", listed[:12], "--once", status=2)
         releases = (*as_user("ann"), "dht", "-o", "json", "releases", "files")
-        self.assertIn(channel, own.type(*releases).stdout)
+        self.assertIn("check the key", own.type(*releases).stderr)
+        channel = own.type(*publish, "/run/root.key", "/srv/files").stdout.strip()
+        run = own.type(*releases)
+        self.assertIn(channel, run.stdout)
+        self.assertNotIn("check the key", run.stderr)
         self.configure(own, 'users = ( "bob" );')
         self.assertNotIn(channel, own.type(*releases, status=2).stderr)
 

@@ -503,8 +503,7 @@ bool store_is_followed(const char *path, const char *channel, bool *has_release)
 	bool runs = fcntl(top, F_GETLK, &sign) == 0 && sign.l_type != F_UNLCK &&
 	            !is_sign_false(top);
 	bool is_other = message_load(&m, NULL, top, STORE_RELEASES "/" STATE) == 0 &&
-	                strcmp(m.channel.text, channel) != 0 &&
-	                strcmp(m.channel.name, channel) != 0;
+	                !channel_has_name(&m.channel, channel);
 	*has_release = read_current(top).sequence != 0 && faccessat(top, CURRENT, F_OK, 0) == 0;
 	close(top);
 	return runs && !is_other;
@@ -521,17 +520,19 @@ bool store_has_moved(const struct store *s)
 	return own.st_dev != named.st_dev || own.st_ino != named.st_ino;
 }
 
-bool store_give_up(const char *path, const struct channel *c)
+int store_give_up(const char *path, const struct channel *c)
 {
 	int top = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	int releases = beneath_open_folder(top, STORE_RELEASES), mark = -1;
+	int releases = beneath_open_folder(top, STORE_RELEASES), error = ENOENT;
 	struct message m;
 
-	if (message_load(&m, NULL, releases, STATE) == 0 && strcmp(m.channel.text, c->text) == 0)
-		mark = openat(releases, REMOVED, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+	if (message_load(&m, NULL, releases, STATE) == 0 && strcmp(m.channel.text, c->text) == 0) {
+		int mark = openat(releases, REMOVED, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
+		error = mark >= 0 && close(mark) == 0 ? 0 : errno;
+	}
 	close(releases);
 	close(top);
-	return mark >= 0 && close(mark) == 0;
+	return error;
 }
 
 void store_discard(const struct store *s)

@@ -81,9 +81,9 @@ void store_close(struct store *s);
 void store_discard(const struct store *s);
 
 /* Lets another channel take the folder over, if it is this channel's. The records stay, so that
- * this channel cannot be led to an old release if it is followed again. Returns whether that is
- * news. */
-bool store_give_up(const char *path, const struct channel *c);
+ * this channel cannot be led to an old release if it is followed again. Returns 0 or an errno:
+ * EEXIST if that was done before, and ENOENT if the folder is not this channel's. */
+int store_give_up(const char *path, const struct channel *c);
 
 /* Whether a running follower keeps the folder at this channel, which is NAME@KEY or only NAME. If
  * so, *has_release says whether `current` is there. Any user who can read the folder may ask. */

@@ -47,6 +47,9 @@ static int check_beginning(struct publication *p)
 {
 	if (p->given->rolls_back)
 		return 0;
+	/* The namesake may be of the key that another command has just made: see save_key(). */
+	if (p->is_key_new && !signing_key_is_missing(p->given->signing_key))
+		return 0;
 	if (!p->was_named_whole)
 		return publication_check_namesake(p);
 	if (p->given->is_first)
@@ -264,9 +267,10 @@ static void tell_replaced(const struct publication *p, const struct plan *plan)
 static int save_key(struct publication *p)
 {
 	const struct channel drawn = p->channel;
+	struct console *c = &p->session->console;
 
-	if (signing_key_save(&p->key, p->given->signing_key, p->folder, &p->session->console) !=
-			0 ||
+	p->is_key_new = false;
+	if (signing_key_save(&p->key, p->given->signing_key, p->folder, c) != 0 ||
 		channel_make(&p->channel, drawn.name, p->key.public_key, p->fault) != 0)
 		return p->fault->status;
 	return strcmp(drawn.text, p->channel.text) == 0 ? 0 : publication_learn_newest(p);

@@ -157,9 +157,11 @@ static bool take_hello(struct agent *a, struct client *c)
 	}
 	if (len == sizeof(struct agent_mode))
 		return take_mode(a, c, &h);
-	if (len == sizeof(KNOWN_REQUEST) && memcmp(&h, KNOWN_REQUEST, sizeof(KNOWN_REQUEST)) == 0) {
+	if (len == sizeof(CHANNELS_REQUEST) && memcmp(&h, CHANNELS_REQUEST, (size_t)len) == 0) {
+		char list[CHANNELS_LIST_MAX];
+		size_t size = channels_list(a->routes->channels, local_user_of(c->fd), list);
 		if (!is_shut_out(a, c))
-			channels_list(a->routes->channels, c->fd, local_user_of(c->fd));
+			(void)send(c->fd, list, size, MSG_NOSIGNAL | MSG_DONTWAIT);
 		return false;
 	}
 	if (len > 0 && len < MESSAGE_MAX) {

@@ -30,8 +30,8 @@ struct held {
 	time_t since_s; /* when this machine first heard of the channel */
 	bool follows;   /* the machine is set to follow it, */
 	uid_t user;     /* by this user */
-	uid_t used_by;  /* who publishes or follows it here, root before others; or LOCAL_USER_NONE
-	                 */
+	/* The first user to publish it or follow it with --once, or root; or LOCAL_USER_NONE. */
+	uid_t used_by;
 	uint64_t used_ms, announce_ms;
 };
 
@@ -314,7 +314,7 @@ bool channels_receive(struct channels *all, int fd, const char *text, size_t len
 	if (h) {
 		h->used_ms = clock_ms();
 		take_state(all, h, &m.state);
-		if (follows || has_records)
+		if (has_records && (!m.has_follower || m.follower.is_once))
 			note_user(all, h, uid);
 		if (is_trusted || h->follows)
 			take_status(all, h, c, &m, uid);
@@ -349,22 +349,25 @@ void channels_disconnect(struct channels *all, int fd)
 	pthread_mutex_unlock(&all->lock);
 }
 
-void channels_list(struct channels *all, int fd, uid_t uid)
+static bool is_used_by(const struct held *h, uid_t uid)
 {
-	char text[KNOWN_TEXT_MAX];
+	return uid != LOCAL_USER_NONE && (h->used_by == uid || (h->follows && h->user == uid));
+}
+
+size_t channels_list(struct channels *all, uid_t uid, char out[static CHANNELS_LIST_MAX])
+{
 	size_t len = 0;
 
 	pthread_mutex_lock(&all->lock);
 	for (const struct held *h = all->held; h < all->held + all->count; h++) {
-		unsigned use = h->follows ? KNOWN_FOLLOWED : 0;
-		if (h->used_by == 0 || (h->used_by == uid && uid != LOCAL_USER_NONE))
-			use |= KNOWN_OWN;
+		unsigned use = h->follows ? CHANNEL_FOLLOWED : 0;
+		if (is_used_by(h, 0) || is_used_by(h, uid))
+			use |= CHANNEL_OWN;
 		if (h->history.count > 0 || h->follows)
-			len += (size_t)sprintf(text + len, "%u %s\n", use, h->own.channel.text);
+			len += (size_t)sprintf(out + len, "%u %s\n", use, h->own.channel.text);
 	}
 	pthread_mutex_unlock(&all->lock);
-	if (len > 0)
-		(void)send(fd, text, len, MSG_NOSIGNAL | MSG_DONTWAIT);
+	return len;
 }
 
 /* A follower that has stopped vouches for nothing, as its folder may have gone since. */

@@ -16,12 +16,20 @@
 #define DHT_SHARE_SERVE_CHANNELS_H
 
 #include "share/channel/history.h"
-#include "share/channel/known.h"
 #include "share/channel/message.h"
 #include "share/line/agent_protocol.h"
 
-#define CHANNELS_MAX       KNOWN_MAX
-#define CHANNELS_FOLLOWERS 64 /* a further one goes on as if no dht share ran */
+#define CHANNELS_MAX       256
+#define CHANNELS_FOLLOWERS 64         /* a further one goes on as if no dht share ran */
+#define CHANNELS_REQUEST   "channels" /* at the Unix socket; channels_list() has the response */
+#define CHANNELS_LIST_MAX  (CHANNELS_MAX * (CHANNEL_TEXT_MAX + 2) + 1)
+
+/* Flags. */
+enum channel_use {
+	/* Root, or the user who asks, has published or followed it here, and has not removed it. */
+	CHANNEL_OWN = 1,
+	CHANNEL_FOLLOWED = 2, /* the machine is set to follow it */
+};
 
 struct channels;
 struct exposition;
@@ -40,8 +48,9 @@ bool channels_receive(struct channels *all, int fd, const char *text, size_t len
 	const struct addr *at, uid_t uid, bool is_trusted);
 void channels_disconnect(struct channels *all, int fd);
 
-/* Answers this user's KNOWN_REQUEST on the connection fd. */
-void channels_list(struct channels *all, int fd, uid_t uid);
+/* Writes a line for each channel: its enum channel_use for this user as one digit, a space, and
+ * NAME@KEY. Returns the length. */
+size_t channels_list(struct channels *all, uid_t uid, char out[static CHANNELS_LIST_MAX]);
 
 /* Takes the message of an HTTP client, unless text is NULL, and fills in the answer. Of several
  * followers it has the one that is furthest behind. Returns the HTTP status. */

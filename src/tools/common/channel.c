@@ -23,6 +23,11 @@ bool channel_is_name(const char *text)
 	       strspn(text, ALPHANUMERIC "._-") == len;
 }
 
+bool channel_has_name(const struct channel *c, const char *text)
+{
+	return strcmp(c->name, text) == 0 || strcmp(c->text, text) == 0;
+}
+
 int channel_make(struct channel *c, const char *name, const uint8_t key[static 32], struct fault *f)
 {
 	size_t len = strlen(name);

@@ -32,6 +32,9 @@ int channel_missing(const char *code, struct fault *f);
 /* Whether the text is a valid NAME, without a key. */
 bool channel_is_name(const char *text);
 
+/* Whether the text is the channel's NAME, or its NAME@KEY. */
+bool channel_has_name(const struct channel *c, const char *text);
+
 /* Whether the text is meant as a channel, and not as a hash such as app@sha256:HASH. */
 bool channel_is_meant(const char *text);
 

@@ -593,11 +593,12 @@ static int check_and_save(struct index *x, struct index_result *r)
 	                  check_targets(x);
 
 	r->is_withheld = x->is_closed || x->written > 0;
-	if ((x->given->approve && x->given->approve(x->given->arg, r) != 0) ||
-		save(x, &r->hash) != 0)
+	if (x->given->approve && x->given->approve(x->given->arg, r) != 0)
 		return x->console->fault.status;
-	if (x->old_list.st_mode == 0)
+	if (access(x->list, F_OK) != 0) /* another command may have written it during the hashing */
 		strcpy(r->made, x->list);
+	if (save(x, &r->hash) != 0)
+		return x->console->fault.status;
 	if (is_offered && !check_shared(x, x->list, &user) && x->is_closed)
 		r->is_withheld = true;
 	return 0;

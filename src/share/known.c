@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/channel/known.h"
+#include "share/known.h"
 
-#include <dirent.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <strings.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
 #include "base/hex.h"
 #include "share/channel/history_fetch.h"
-#include "share/channel/message.h"
+#include "share/config.h"
 #include "tools/session/connect.h"
 #include "tools/session/sharer.h"
 
@@ -20,100 +18,74 @@
 
 /* ---- Channels ---- */
 
-/* Reads what a dht share has saved that this user has started by hand (serve/channels.c). */
-static void load_saved(struct known *k)
+/* Reads what this user's own dht share has saved. */
+static void list_saved(char out[static CHANNELS_LIST_MAX])
 {
-	const char *cache = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
-	char path[PATH_MAX] = "";
-	struct message m;
+	char cache[PATH_MAX];
+	struct channels *saved = channels_new(share_config_cache_file(cache) ? cache : NULL);
 
-	if (cache && *cache == '/')
-		snprintf(path, sizeof(path), "%s/dht/channels", cache);
-	else if (home)
-		snprintf(path, sizeof(path), "%s/.cache/dht/channels", home);
-	DIR *files = opendir(path);
-	if (!files)
-		return;
-	for (struct dirent *e; k->count < KNOWN_MAX && (e = readdir(files));) {
-		json_t *fields = NULL;
-		if (message_load(&m, &fields, dirfd(files), e->d_name) == 0 &&
-			strcmp(m.channel.text, e->d_name) == 0) {
-			const json_t *user = json_object_get(fields, "usedBy");
-			unsigned use = json_object_get(fields, "followerUser") ? KNOWN_FOLLOWED : 0;
-			if (user && json_integer_value(user) == geteuid())
-				use |= KNOWN_OWN;
-			k->items[k->count++] = (struct known_channel){m.channel, use};
-		}
-		json_decref(fields);
-	}
-	closedir(files);
+	if (saved)
+		channels_list(saved, geteuid(), out);
+	channels_free(saved);
 }
 
 void known_load(struct known *k, const char *folder)
 {
-	char text[KNOWN_TEXT_MAX] = "", *rest = text;
+	char text[CHANNELS_LIST_MAX] = "", *rest = text;
 	int fd = sharer_find_service(folder);
 
-	k->count = 0;
 	if (fd < 0 && (fd = sharer_connect(&(struct folders_top){0})) < 0) {
-		load_saved(k);
-		return;
+		list_saved(text);
+	} else {
+		if (send(fd, CHANNELS_REQUEST, sizeof(CHANNELS_REQUEST), MSG_NOSIGNAL) > 0 &&
+			poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ANSWER_MS) == 1)
+			(void)recv(fd, text, sizeof(text) - 1, 0);
+		close(fd);
 	}
-	if (send(fd, KNOWN_REQUEST, sizeof(KNOWN_REQUEST), MSG_NOSIGNAL) > 0 &&
-		poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ANSWER_MS) == 1)
-		(void)recv(fd, text, sizeof(text) - 1, 0);
-	close(fd);
-	for (char *line; k->count < KNOWN_MAX && (line = strsep(&rest, "\n")) && *line;)
+	k->count = 0;
+	for (char *line; k->count < CHANNELS_MAX && (line = strsep(&rest, "\n")) && *line;)
 		if (channel_parse(&k->items[k->count].channel, line + 1, &(struct fault){0}) == 0)
 			k->items[k->count++].use = (unsigned)(*line - '0');
 }
 
-/* Counts the channels that have this name and these flags. *out is the last of them. */
-static size_t count_named(
-	const struct known *k, const char *name, unsigned use, struct channel *out)
+size_t known_count(const struct known *k, const char *name, unsigned use, struct channel *last)
 {
 	size_t count = 0;
 
 	for (const struct known_channel *one = k->items; one < k->items + k->count; one++)
-		if (strcmp(one->channel.name, name) == 0 && (one->use & use) == use) {
-			*out = one->channel;
+		if (channel_has_name(&one->channel, name) && (one->use & use) == use) {
+			*last = one->channel;
 			count++;
 		}
 	return count;
-}
-
-bool known_has_name(const struct known *k, const char *name)
-{
-	return count_named(k, name, 0, &(struct channel){0}) > 0;
-}
-
-bool known_is_followed(const struct known *k, const struct channel *c)
-{
-	for (const struct known_channel *one = k->items; one < k->items + k->count; one++)
-		if (strcmp(one->channel.text, c->text) == 0)
-			return one->use & KNOWN_FOLLOWED;
-	return false;
 }
 
 void known_tell(const struct known *k, const struct console *c)
 {
 	for (const struct known_channel *one = k->items; one < k->items + k->count; one++)
 		console_warn(c, "this machine %s %s",
-			one->use & KNOWN_FOLLOWED ? "follows" : "knows", one->channel.text);
+			one->use & CHANNEL_FOLLOWED ? "follows" : "knows", one->channel.text);
 }
 
-int known_find(const struct known *k, const char *name, enum known_use preferred,
-	struct channel *out, struct console *c)
+int known_parse(struct channel *out, const char *name, const char *folder,
+	enum channel_use preferred, struct console *c)
 {
-	size_t count = count_named(k, name, 0, out);
+	struct known k;
 
-	if (count == 1)
-		return 0;
-	if (count_named(k, name, preferred, out) == 1) {
-		console_note(c, "%s stands for %s, which is in use here", name, out->text);
+	if (!channel_is_name(name))
+		return channel_parse(out, name, &c->fault);
+	known_load(&k, folder);
+	size_t count = known_count(&k, name, 0, out);
+	if (count == 1 || known_count(&k, name, preferred, out) == 1) {
+		if (known_count(&k, out->text, CHANNEL_OWN, &(struct channel){0}) == 0)
+			console_warn(c,
+				"%s stands for %s, which may be another user's: check the key",
+				name, out->text);
+		else if (count > 1)
+			console_note(c, "%s stands for %s, which is in use here", name, out->text);
 		return 0;
 	}
-	known_tell(k, c);
+	known_tell(&k, c);
 	if (count > 1)
 		return fault_set(&c->fault, EXIT_USAGE, "badChannel", CHANNEL_HINT,
 			"this machine knows %zu channels with the name %s", count, name);
@@ -154,7 +126,7 @@ static void search_history(struct session *s, const struct neighbours *near,
 static bool is_searched(const struct known_channel *one, const struct channel *publishing)
 {
 	if (!publishing)
-		return one->use & KNOWN_OWN;
+		return one->use & CHANNEL_OWN;
 	return memcmp(one->channel.key, publishing->key, sizeof(publishing->key)) == 0 &&
 	       strcmp(one->channel.name, publishing->name) != 0;
 }

@@ -3,52 +3,39 @@
  * known: the channels that this machine's dht share knows, by which a user may shorten the name of
  * a channel or the hash of a list.
  *
- * A program sends KNOWN_REQUEST to dht share's Unix socket. The response has a line for each
- * channel: an enum known_use as one digit, a space, and NAME@KEY. Without a response, as from dht
- * 0.6.0, no channel is known.
- *
  * Any local user can add a channel there. So a short name must never choose a follower's key.
  */
-#ifndef DHT_SHARE_CHANNEL_KNOWN_H
-#define DHT_SHARE_CHANNEL_KNOWN_H
+#ifndef DHT_SHARE_KNOWN_H
+#define DHT_SHARE_KNOWN_H
 
-#include "share/channel/record.h"
 #include "share/peers/neighbours.h"
+#include "share/serve/channels.h"
 #include "tools/common/console.h"
-
-#define KNOWN_REQUEST  "channels"
-#define KNOWN_MAX      256
-#define KNOWN_TEXT_MAX (KNOWN_MAX * (CHANNEL_TEXT_MAX + 2) + 1)
-
-/* Flags. */
-enum known_use {
-	/* Root, or the user who asks, has published or followed it here, and has not removed it. */
-	KNOWN_OWN = 1,
-	KNOWN_FOLLOWED = 2, /* the machine is set to follow it */
-};
 
 struct known {
 	struct known_channel {
 		struct channel channel;
-		unsigned use;
-	} items[KNOWN_MAX];
+		unsigned use; /* enum channel_use */
+	} items[CHANNELS_MAX];
 	size_t count;
 };
 
 /* Asks the dht share for this folder, or else the machine's own. If there is neither, as when dht
- * share listens only on loopback addresses, it reads the user's saved channels. */
+ * share listens only on loopback addresses, it reads the user's saved channels. A dht share of
+ * 0.6.0 names no channel. */
 void known_load(struct known *k, const char *folder);
 
-bool known_has_name(const struct known *k, const char *name);
-bool known_is_followed(const struct known *k, const struct channel *c);
+/* Counts the channels that have this NAME or NAME@KEY, and these flags. */
+size_t known_count(const struct known *k, const char *name, unsigned use, struct channel *last);
 
 /* Prints a note for each channel. */
 void known_tell(const struct known *k, const struct console *c);
 
-/* Finds the only channel with this short name, or of several the only one with the preferred use.
- * Otherwise it lists the channels. Returns 0, or the exit status of the console's error. */
-int known_find(const struct known *k, const char *name, enum known_use preferred,
-	struct channel *out, struct console *c);
+/* Parses NAME@KEY. For a short name it takes the only such channel, or of several the only one with
+ * the preferred use, and otherwise lists the channels. folder: as above. Returns 0, or the exit
+ * status of the console's error. */
+int known_parse(struct channel *out, const char *name, const char *folder,
+	enum channel_use preferred, struct console *c);
 
 /* Whether the text has the form in which tables print the hash of a list. */
 bool known_is_short_list(const char *text);
