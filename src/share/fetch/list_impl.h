@@ -97,6 +97,7 @@ struct release {
 	struct sums partial; /* the partial and staged files that earlier fetches have left */
 	struct sums stages;  /* those that may exist */
 	uint8_t *verdicts;   /* list_former.c: for each former entry, whether it is unchanged */
+	bool had_record;     /* some of `former` may be from HIDDEN_FORMER alone */
 
 	/* The list itself. */
 	uint8_t own_sha256[32];

@@ -284,8 +284,10 @@ static void recall(struct release *r, const char *name)
 
 	if (fd < 0)
 		return;
-	if (r->is_saved && strcmp(name, HIDDEN_FORMER) != 0 &&
-		memcmp(sha256, r->own_sha256, sizeof(sha256)) == 0) {
+	bool is_record = strcmp(name, HIDDEN_FORMER) == 0;
+	if (is_record)
+		r->had_record = true;
+	if (r->is_saved && !is_record && memcmp(sha256, r->own_sha256, sizeof(sha256)) == 0) {
 		r->own_name = r->own_name ? r->own_name : name;
 		r->has_work = r->has_work || was_indexed_here(fd);
 		if (!r->conf->is_dry && was_indexed_here(fd))
@@ -330,8 +332,9 @@ static bool is_recorded(struct release *r, const struct sums_entry *e, bool is_d
 	for (const struct sums_entry *other = sums_find(&r->former, e->name); other < e; other++)
 		if (sums_are_alike(other, e))
 			return false;
+	/* An entry that does not change may be left out only if a saved list is sure to have it. */
 	if (!is_done)
-		return !now || !sums_are_alike(now, e) || !r->is_saved || r->own_name ||
+		return !now || !sums_are_alike(now, e) || !r->is_saved || r->had_record ||
 		       sums_find(&r->sums, SUMS_NAME);
 	return !r->conf->deletes && list_is_leftover(r, e);
 }
