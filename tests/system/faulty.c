@@ -35,7 +35,20 @@
 #include <lmdb.h>
 
 /* In the order of faulty.py. */
-enum kind { WRITE, FDATASYNC, FSYNC, OPEN, MMAP, TRUNCATE, RENAME, UNLINK, KINDS };
+enum kind {
+	WRITE,
+	FDATASYNC,
+	FSYNC,
+	OPEN,
+	MMAP,
+	TRUNCATE,
+	RENAME,
+	UNLINK,
+	LINK,
+	CHMOD,
+	ALLOCATE,
+	KINDS
+};
 
 /* Applies to `count` calls from number `first` on (0: none): they wait, and then fail. A write may
  * be cut short instead. A wait ends early when the test changes `first`. */
@@ -396,15 +409,43 @@ SHOWN int renameat(int oldfd, const char *old, int newfd, const char *new)
 	return renameat2(oldfd, old, newfd, new, 0);
 }
 
-SHOWN void *mmap(void *addr, size_t len, int prot, int flags, int fd, off_t offset)
+/* For the calls that the trace leaves out. Sets errno if this one is to fail. */
+static bool fails(enum kind kind)
 {
 	int64_t cut;
 	int error;
 
-	if (fd >= 0 && is_fd_inside(fd) && is_hit(MMAP, &error, &cut)) {
-		errno = error;
+	if (!is_hit(kind, &error, &cut))
+		return false;
+	errno = error;
+	return true;
+}
+
+SHOWN int linkat(int fromfd, const char *from, int tofd, const char *to, int flags)
+{
+	if (is_name_inside(tofd, to) && fails(LINK))
+		return -1;
+	return (int)syscall(SYS_linkat, fromfd, from, tofd, to, flags);
+}
+
+SHOWN int fchmod(int fd, mode_t mode)
+{
+	if (is_fd_inside(fd) && fails(CHMOD))
+		return -1;
+	return (int)syscall(SYS_fchmod, fd, mode);
+}
+
+SHOWN int fallocate(int fd, int mode, off_t offset, off_t len)
+{
+	if (is_fd_inside(fd) && fails(ALLOCATE))
+		return -1;
+	return (int)syscall(SYS_fallocate, fd, mode, offset, len);
+}
+
+SHOWN void *mmap(void *addr, size_t len, int prot, int flags, int fd, off_t offset)
+{
+	if (is_fd_inside(fd) && fails(MMAP))
 		return MAP_FAILED;
-	}
 	return (void *)syscall(SYS_mmap, addr, len, prot, flags, fd, offset);
 }
 

@@ -16,8 +16,10 @@ import lab
 import seeded
 
 LIBRARY = lab.BUILD / "tests/system/.libs/faulty.so"
-KINDS = WRITE, FDATASYNC, FSYNC, OPEN, MMAP, TRUNCATE, RENAME, UNLINK = range(8)
-NAMES = ("write", "fdatasync", "fsync", "open", "mmap", "ftruncate", "rename", "unlink")
+KINDS = range(11)
+WRITE, FDATASYNC, FSYNC, OPEN, MMAP, TRUNCATE, RENAME, UNLINK, LINK, CHMOD, ALLOCATE = KINDS
+NAMES = ("write", "fdatasync", "fsync", "open", "mmap", "ftruncate", "rename", "unlink", "link",
+         "fchmod", "fallocate")
 ALWAYS = 1 << 40
 HANGS = 3600 * 1000  # a delay that only heal() ends
 WATCHDOG_S = 3

@@ -15,14 +15,18 @@ import lab
 
 
 @contextlib.contextmanager
-def hitting(folder, number, error=0, kind=faulty.RENAME):
+def hitting(folder, number, error=0, kind=faulty.RENAME, broken=None):
     """Yields the variables for a program, and the rule, whose `hits` is set once it has come to
-    this call in the folder. The call fails with `error`, or else hangs."""
+    this call in the folder. The call fails with `error`, or else hangs. broken: other kinds of
+    calls → the error with which they always fail."""
     if not faulty.LIBRARY.exists():
         raise unittest.SkipTest("no faulty.so: make check builds it")
     with tempfile.NamedTemporaryFile() as file:
         file.truncate(ctypes.sizeof(faulty.Control))
-        rule = faulty.Control.from_buffer(mmap.mmap(file.fileno(), 0)).rules[kind]
+        rules = faulty.Control.from_buffer(mmap.mmap(file.fileno(), 0)).rules
+        for other, code in (broken or {}).items():
+            rules[other] = faulty.Rule(first=1, count=faulty.ALWAYS, error=code)
+        rule = rules[kind]
         rule.first, rule.count, rule.error = number, 1, error
         rule.delay_ms = 0 if error else faulty.HANGS
         yield {"LD_PRELOAD": str(faulty.LIBRARY), "ASAN_OPTIONS": "verify_asan_link_order=0",

@@ -94,10 +94,10 @@ class UpdateTest(ReleaseTest):
         self.assertEqual(contents(self.target), contents(self.releases[name]))
 
     @contextlib.contextmanager
-    def stopped_at(self, kind, number, *arguments, error=0):
+    def stopped_at(self, kind, number, *arguments, error=0, broken=None):
         """Runs a fetch up to this call in the target. Yields the process, and whether it has come
         that far. It goes on after the context, and the call then fails with `error`, if any."""
-        with renames.hitting(self.target, number, error, kind) as (variables, rule):
+        with renames.hitting(self.target, number, error, kind, broken) as (variables, rule):
             process = lab.start_dht(*self.words(*arguments), env=variables)
             try:
                 lab.wait_for(lambda: rule.hits or process.poll() is not None, f"call {number}")

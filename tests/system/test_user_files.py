@@ -8,6 +8,7 @@ import subprocess
 import faulty
 import lab
 import mounts
+import renames
 import seeded
 from test_releases import sha
 from test_update_safety import needs_root
@@ -213,6 +214,63 @@ class Leftovers(FilesTest):
         self.has("a")
 
 
+class Crashes(FilesTest):
+    """A later --delete still knows which files are from dht."""
+
+    def crash_at(self, rename, release, *options):
+        """The first rename is that of the folder's record, and those of the files follow."""
+        command = [lab.DHT, *self.words("--list", self.without(release), *options)]
+        self.assertTrue(renames.kill_at(rename, self.target, command, lab.clean_environment()))
+
+    def all_is_deleted(self):
+        build(self.target, {"mine": b"1"})
+        self.fetch(self.publish({"last": b"9"}), "--delete")
+        self.has("mine", "last")
+
+    def test_leftovers_that_were_to_come_back(self):
+        self.fetch(self.publish({"same": b"0", "other": b"1"}))
+        self.fetch(self.publish({"a": b"2"}))
+        self.crash_at(2, self.publish({"same": b"0", "other": b"3"}))
+        self.all_is_deleted()
+
+    def test_two_crashes_in_a_row(self):
+        self.fetch(self.publish({"a": b"1"}))
+        second = self.publish({"a": b"2", "new": b"3"})
+        self.crash_at(3, second)
+        self.has("a", "new")
+        self.crash_at(2, second)
+        self.all_is_deleted()
+
+    def test_after_a_plain_list(self):
+        self.fetch(self.plain_list({"same": b"0", "a": b"1"}), "--delete")
+        self.crash_at(2, self.publish({"same": b"0", "a": b"2"}))
+        self.all_is_deleted()
+
+    def test_a_listed_file_has_replaced_the_saved_list(self):
+        self.fetch(self.publish({"same": b"0", "z": b"1"}))
+        second = self.publish({"same": b"0", "z": b"2"})
+        with open(self.releases[second] / "SHA256SUMS", "a") as text:
+            text.write(f"# file 0\n{sha(b'')}  SHA256SUMS\n")
+        self.crash_at(3, second)
+        self.assertEqual((self.target / "SHA256SUMS").read_bytes(), b"")
+        self.all_is_deleted()
+
+    def test_the_record_is_not_taken_for_the_saved_list(self):
+        self.target.mkdir()
+        first = self.publish({"a": b"1"})
+        self.crash_at(2, first, "--delete")
+        self.fetch(first)
+        self.is_release(first)
+
+    def test_backups_go_even_if_the_next_fetch_fails(self):
+        self.fetch(self.publish({"a": b"1"}))
+        second = self.publish({"a": b"2"})
+        self.crash_at(2, second)
+        self.assertEqual((self.target / "a").stat().st_nlink, 2)
+        self.fetch(self.without(second, "a"), status=PARTIAL)
+        self.assertEqual((self.target / "a").stat().st_nlink, 1)
+
+
 class Replacing(FilesTest):
     def test_a_first_fetch_replaces_nothing_until_all_is_there(self):
         build(self.target, {"file": b"mine", "folder": None})
@@ -247,6 +305,17 @@ class Replacing(FilesTest):
             os.link(self.target / "z", self.folder / "z")  # so the last step fails
         self.assertEqual((self.target / "a").read_bytes(), b"4")
 
+    def test_without_hard_links_nothing_is_undone_once_a_file_is_replaced(self):
+        """The replaced file cannot come back, and may refer to the new one."""
+        self.fetch(self.publish({"a": b"1", "z": b"2"}))
+        path = self.without(self.publish({"new": b"3", "a": b"4", "z": b"5"}))
+        for rename, wanted in (3, {"a": b"1", "z": b"2"}), (4, {"new": b"3", "a": b"4", "z": b"2"}):
+            with self.stopped_at(faulty.RENAME, rename, "--list", path, error=errno.EIO,
+                                 broken={faulty.LINK: errno.EPERM}):
+                pass
+            self.has(*wanted)
+            self.assertEqual({name: (self.target / name).read_bytes() for name in wanted}, wanted)
+
     def test_a_list_that_the_user_has_edited_or_linked_stays(self):
         self.needs_attributes()
         text = self.plain_list({"a": b"1"}).read_bytes()
@@ -277,6 +346,33 @@ class Replacing(FilesTest):
         self.addCleanup(mounts.unmount, self.target)
         self.assertIn("No space", lab.dht(*self.words(sha(data))).stderr)
         self.assertEqual(self.target.read_bytes(), b"mine")
+
+    def test_a_full_quota_prevents_overwriting_but_a_lack_of_fallocate_does_not(self):
+        self.publish({"a": b"1"})
+        build(self.target, {sha(b"1"): b"mine"})
+        for error, wanted in (errno.EDQUOT, (FAILED, b"mine")), (errno.ENOTSUP, (0, b"1")):
+            with self.stopped_at(faulty.ALLOCATE, 1, sha(b"1"), error=error,
+                                 broken={faulty.RENAME: errno.EBUSY}) as (process, _):
+                pass
+            self.assertEqual((process.returncode, (self.target / sha(b"1")).read_bytes()), wanted)
+
+    def stays_if_swapped(self, take_away):
+        """Puts another file in the place of a single one, just after the fetch has looked it up."""
+        self.publish({"a": b"1"})
+        build(self.target, {sha(b"1"): b"old"})
+        with self.stopped_at(faulty.OPEN, 1, sha(b"1")) as (process, _):
+            take_away(self.target / sha(b"1"))
+            build(self.target, {sha(b"1"): b"mine"})
+        self.assertEqual((self.target / sha(b"1")).read_bytes(), b"mine")
+        self.assertIn(os.strerror(errno.ESTALE), process.said)
+
+    def test_a_file_that_takes_the_name_meanwhile_stays(self):
+        self.stays_if_swapped(lambda file: file.rename(self.folder / "old"))
+
+    def test_a_file_with_the_same_inode_number_on_another_disk_stays(self):
+        self.mount(self.target, "64k")  # each tmpfs numbers its files in the same way
+        self.addCleanup(mounts.unmount, self.target)
+        self.stays_if_swapped(lambda _: mounts.mount("none", self.target, "tmpfs"))
 
     def test_a_single_file_is_not_overwritten_on_a_failing_disk(self):
         self.publish({"a": b"1"})
@@ -338,6 +434,69 @@ class Modes(FilesTest):
         self.fetch(self.publish({"a": b"1"}, {"a": 0o755}))
         self.has_modes({"a": 0o755})
         self.assertEqual((self.target / "a").stat().st_ino, inode)
+
+    def fetch_as_nobody(self, release):
+        self.folder.chmod(0o755)
+        os.chown(self.target, NOBODY, NOBODY)
+        run = lab.dht(*self.words("--list", release), user=NOBODY, group=NOBODY, extra_groups=[])
+        if run.returncode in (126, 127):
+            self.skipTest("other users cannot run what was built")
+        self.assertEqual(run.returncode, 0, run.stderr)
+
+    @needs_root
+    def test_a_user_changes_the_mode_of_his_own_file_and_replaces_that_of_another(self):
+        files, modes = {"own": b"1", "other": b"2"}, {"own": 0o755, "other": 0o755}
+        build(self.target, files)
+        os.chown(self.target / "own", NOBODY, NOBODY)
+        inode = (self.target / "own").stat().st_ino
+        self.fetch_as_nobody(self.publish(files, modes))
+        self.has_modes(modes)
+        self.assertEqual((self.target / "own").stat().st_ino, inode)
+
+    @needs_root
+    def test_a_folder_that_the_user_cannot_open_to_others_is_no_error(self):
+        self.fetch(self.publish({"in/a": b"1"}, {"in": 0o750}))
+        for name in "in", "SHA256SUMS":
+            os.chown(self.target / name, 0, NOBODY)
+        self.fetch_as_nobody(self.publish({"in/a": b"1"}))
+        self.has_modes({"in": 0o750})
+
+    def test_a_refused_chmod_is_an_error_only_for_a_private_file(self):
+        build(self.target, {"a": b"1"})
+        for bits, error, fails in ((0o755, errno.ENOTSUP, False), (0o755, errno.EIO, True),
+                                   (0o600, errno.EPERM, True)):
+            (self.target / "SHA256SUMS").unlink(missing_ok=True)
+            path = self.without(self.publish({"a": b"1"}, {"a": bits}))
+            # The first two calls find out whether the disk keeps modes.
+            with self.stopped_at(faulty.CHMOD, 3, "--list", path, error=error) as (process, _):
+                pass
+            self.has_modes({"a": 0o644})
+            self.assertEqual(process.returncode != 0, fails, process.said)
+
+    def adopted(self, part, owner=-1):
+        """Returns the mode of a private partial file after a fetch has taken it over for a private
+        folder. dht 0.4.0 has left such files beside the others."""
+        release = self.publish({"in/a": b"1"}, {"in": 0o700})
+        build(self.target, {part: b"x"})
+        self.chmod({part: 0o600})
+        os.chown(self.target / part, owner, -1)
+        with open(self.target / part, "rb") as file:
+            self.fetch(release)
+            self.assertFalse((self.target / part).exists())
+            return os.fstat(file.fileno()).st_mode & 0o777
+
+    def test_a_partial_file_of_0_4_0_is_opened_only_for_a_new_file(self):
+        part = f"in/{sha(b'1')}.new.part"
+        self.assertEqual(self.adopted(part), 0o644)
+        build(self.target, {"in/a": b"old"})
+        self.assertEqual(self.adopted(part), 0o600)
+
+    def test_a_partial_file_from_another_stage_is_not_opened(self):
+        self.assertEqual(self.adopted(f"other/.dht-stage/{sha(b'1')}.new.part"), 0o600)
+
+    @needs_root
+    def test_a_partial_file_of_another_user_is_not_opened(self):
+        self.assertEqual(self.adopted(f"in/{sha(b'1')}.new.part", NOBODY), 0o600)
 
     def test_a_partial_file_with_another_name_is_not_opened(self):
         part = f"in/{sha(b'1')}.new.part"
