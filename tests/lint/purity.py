@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Checks that base, wire, core and client are pure: their objects use only the external symbols in
 the list pure-symbols (no clock, file, socket or thread), and have no global variables. So are
-the modules of dht-share that decide for a download.
+the modules of share and folder whose header calls them pure in its opening comment.
 
 The files in the list face-files are libdht's interface to the system. They may use any symbol, but
 must have no global variables either. Usage: purity.py [BUILDDIR]"""
 import pathlib
+import re
 import sys
 
 import symbols
@@ -17,13 +18,28 @@ USES = {
     "wire": ("base", "wire"),
     "core": ("base", "wire", "core"),
     "client": ("base", "wire", "client"),
-    "share": ("base", "share"),
+    "folder": ("base", "folder"),
+    "share": ("base", "folder", "share"),
 }
-# Of share, only these are pure.
-DECIDERS = ("line/member*.c", "line/rules.c", "line/roster.c", "peers/sources.c", "peers/pace.c",
-            "peers/zone.c", "download/width.c", "follow/keep.c", "channel/channel_state.c",
-            "channel/history.c", "channel/record.c", "channel/verdict.c", "follow/course.c",
-            "publish/batch*.c", "publish/lead.c", "publish/plan.c")
+# file → what else it may use, to read and write text in memory
+IN_MEMORY = {
+    "src/share/containerd/hosts_text.c": ("toml_next", "toml_is", "toml_line_number",
+                                          "open_memstream", "fput[cs]", "fwrite", "fprintf",
+                                          "__fprintf_chk", "ferror", "fclose"),
+    "src/share/line/protocol.c": ("json_*",),
+    "src/share/progress/report.c": ("json_*", "text_json"),
+}
+
+
+def is_called_pure(source):
+    """As in tests/rules/run.py, a NAME_*.c without a header belongs to NAME.h."""
+    name = source.stem
+    while name:
+        header = source.with_name(f"{name}.h")
+        if header.exists():
+            return bool(re.search(r"\b[Pp]ure\b", header.read_text().partition("\n#")[0]))
+        name = name.rpartition("_")[0]
+    return False
 
 
 def main():
@@ -36,7 +52,8 @@ def main():
         if not (tree.SRC / name).exists():
             found.add("tests/lint/face-files", 1, f"no such file: {name}")
     objects = {layer: symbols.load(f"src/{layer}", found) for layer in USES}
-    objects["share"] = [one for one in objects["share"] if any(map(one.source.match, DECIDERS))]
+    for layer in "folder", "share":
+        objects[layer] = [one for one in objects[layer] if is_called_pure(one.source)]
     pure = {layer: set() for layer in USES}
     for layer in USES:
         for one in objects[layer]:
@@ -47,10 +64,11 @@ def main():
         for one in objects[layer]:
             for name in sorted(one.variables):
                 found.add(one.source, 1, f"a variable of the program's, not a caller's: {name}")
-            if str(one.source.relative_to(tree.SRC)) in face:
+            path = str(one.source.relative_to(tree.SRC))
+            if path in face:
                 continue
             for name in sorted(one.undefined - ours):
-                if not symbols.like(name, outside):
+                if not symbols.like(name, [*outside, *IN_MEMORY.get(path, ())]):
                     found.add(one.source, 1, f"needs {name}, which is not pure")
     found.end(f"{sum(map(len, objects.values()))} objects of {tree.BUILD}")
 
