@@ -22,6 +22,7 @@
 #include "tools/session/connect.h"
 #include "tools/session/sharer.h"
 #include "tools/setup/follow_unit.h"
+#include "tools/setup/setup.h"
 
 #define DEFAULT_KEEP 2
 
@@ -119,6 +120,20 @@ static void add_options(struct words *w, const struct flags *flags, const struct
 
 /* ---- The service ---- */
 
+/* The service of a mistyped channel starts too, and then waits for ever. */
+static void tell_if_unpublished(struct session *s, const struct channel *c)
+{
+	const struct dht_hash key = record_key(c, RECORD_HOLDER, 0);
+	struct dht_answer *a = NULL;
+
+	if (connect_open(s) == 0 && dht_get(s->dht, &key, 1, &a) == 0 && a->provider_count == 0)
+		console_warn(&s->console,
+			"nobody has a release of %s yet: if it has been published, check its name",
+			c->text);
+	dht_answers_free(a, 1);
+	s->console.fault = (struct fault){0}; /* the service is set up in any case */
+}
+
 static int add_service(
 	struct session *s, const struct follower_conf *conf, const struct follow_args *given)
 {
@@ -135,6 +150,8 @@ static int add_service(
 		free(w.items[--w.count]);
 	if (status != 0)
 		return status;
+	if (setup_has_systemd())
+		tell_if_unpublished(s, &conf->channel);
 	follow_unit_exists(&conf->channel, folder);
 	if (!console_json(c))
 		console_line(c, "dht-follow@%s.service keeps %s/current at the newest release.",
@@ -186,13 +203,17 @@ static int remove_follower(
 
 	if (key_file && access(key_file, R_OK) != 0)
 		key_file = NULL; /* it is only needed to ask a former address */
-	if (follow_unit_check_channel(&conf->channel, &c->fault) != 0 ||
-		peer_settings_apply(key_file, c) != 0)
+	if (peer_settings_apply(key_file, c) != 0)
 		return c->fault.status;
 	if (has_unit && follow_unit_remove(&conf->channel, &c->fault) != 0)
 		return c->fault.status;
 	known_load(&known, *path ? path : ".");
 	int error = store_give_up(path, &conf->channel);
+	if (error == ENOENT && follow_unit_check_channel(&conf->channel, &c->fault) != 0) {
+		known_tell(&known, c);
+		fault_hint(&c->fault, "nothing is removed");
+		return c->fault.status;
+	}
 	if (error != 0 && error != EEXIST && error != ENOENT)
 		console_warn(c,
 			"%s is not free for another channel (%s): fix that, and repeat this "

@@ -77,6 +77,10 @@ static int check_args(struct publication *p, const struct invocation *v)
 		return channel_missing("usage", p->fault);
 	if (!*v->argv[0])
 		return channel_missing("badChannel", p->fault);
+	if (v->argc > 1 && given->rolls_back)
+		return fault_set(p->fault, EXIT_USAGE, "usage",
+			"to choose a release, use --rollback --to N",
+			"give a name, and either a folder, --list or --rollback");
 	if ((v->argc > 1) + (given->list != NULL) + given->rolls_back != 1)
 		return fault_set(p->fault, EXIT_USAGE, "usage",
 			v->argc == 1 ? "dht publish NAME FOLDER; " CHANNEL_EMPTY_HINT

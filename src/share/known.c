@@ -14,6 +14,7 @@
 
 #define ANSWER_MS   2000
 #define LIST_DIGITS 12
+#define NO_SERVICE  "no dht share answers here; start it, or "
 #define LIST_HINT   "give all 64 digits, which 'dht -o plain releases CHANNEL' prints"
 
 /* ---- Channels ---- */
@@ -42,6 +43,7 @@ void known_load(struct known *k, const char *folder)
 			(void)recv(fd, text, sizeof(text) - 1, 0);
 		close(fd);
 	}
+	k->is_answered = fd >= 0 || *text;
 	k->count = 0;
 	for (char *line; k->count < CHANNELS_MAX && (line = strsep(&rest, "\n")) && *line;)
 		if (channel_parse(&k->items[k->count].channel, line + 1, &(struct fault){0}) == 0)
@@ -89,7 +91,8 @@ int known_parse(struct channel *out, const char *name, const char *folder,
 	if (count > 1)
 		return fault_set(&c->fault, EXIT_USAGE, "badChannel", CHANNEL_HINT,
 			"this machine knows %zu channels with the name %s", count, name);
-	return fault_set(&c->fault, EXIT_USAGE, "badChannel", CHANNEL_HINT,
+	return fault_set(&c->fault, EXIT_USAGE, "badChannel",
+		k.is_answered ? CHANNEL_HINT : NO_SERVICE CHANNEL_HINT,
 		"'%s' is no channel that this machine knows", name);
 }
 
@@ -146,7 +149,8 @@ int known_find_list(struct session *s, const struct neighbours *near,
 			search_history(s, near, &k.items[i].channel, digits, out);
 	if (out->len != 0)
 		return f->status;
-	return fault_set(f, EXIT_USAGE, "notSha256", LIST_HINT,
+	return fault_set(f, EXIT_USAGE, "notSha256",
+		k.is_answered ? LIST_HINT : NO_SERVICE LIST_HINT,
 		"no list that begins with %s is found in the channels %s", digits,
 		publishing ? "of this signing key" : "that you or root use on this machine");
 }

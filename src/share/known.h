@@ -18,6 +18,7 @@ struct known {
 		unsigned use; /* enum channel_use */
 	} items[CHANNELS_MAX];
 	size_t count;
+	bool is_answered; /* by a dht share, or by what it has saved */
 };
 
 /* Asks the dht share for this folder, or else the machine's own. If there is neither, as when dht

@@ -58,6 +58,23 @@ class Unit(unittest.TestCase):
         return self.host.type("nsenter", "-t", self.host.system.pid_of(UNIT).inside, "-m", "sh",
                               "-c", command, check=False).returncode == 0
 
+    def test_a_channel_without_a_release_gets_a_warning(self):
+        for channel in (f"x{self.channel}", self.channel):
+            said = self.host.type("dht", "follow", channel, FOLDER, "--service").stderr
+            self.assertEqual("check its name" in said, channel != self.channel, said)
+            self.host.type("dht", "follow", channel, "--remove")
+
+    def test_remove_frees_a_folder_beside_the_service_of_another_key(self):
+        other = f"app@58{'66' * 31}"  # the base point of Ed25519 is a valid key
+        self.host.type("dht", "follow", self.channel, FOLDER, "--once")
+        self.host.type("dht", "follow", other, f"{FOLDER}-other", "--service")
+        said = self.host.type("dht", "follow", self.channel, "--remove", status=78).stderr
+        self.assertIn("nothing is removed", said)
+        self.host.type("dht", "follow", self.channel, FOLDER, "--remove")
+        self.host.type("systemctl", "is-active", UNIT)
+        self.host.type("dht", "follow", other, FOLDER, "--service")
+        self.host.type("dht", "follow", other, "--remove")
+
     def test_the_command_runs_as_a_service_of_root_with_the_drop_ins_variables(self):
         self.override("Environment=TOKEN=abc")
         self.follow("--run", f"({LOOK}) >{FOLDER}/seen; systemctl is-active dht && "

@@ -206,6 +206,30 @@ class NothingIsLeft(NamesTest):
 
 
 class Warnings(NamesTest):
+    def test_a_folder_inside_a_release_is_refused(self):
+        (node,) = self.followers(1)
+        self.origin.publish(*self.WAIT, files=self.files)
+        for inside in ("current", "current/new", "releases"):
+            self.assertIn("keeps its releases", self.says(
+                node, "follow", self.channel, node.folder / inside, "--once", status=2))
+        self.have([node], self.files)
+
+    def test_a_short_name_that_has_two_keys(self):
+        self.origin.publish(files=self.files)
+        again = (self.origin.source, "--signing-key", self.key)
+        old = self.channel
+        self.change_key()
+        self.origin.publish(self.origin.source, "--first")
+        self.assertIn(self.channel, self.says(self.origin, "publish", "model", *again))
+        self.assertNotIn(self.channel, self.says(self.origin, "publish", old, *again))
+
+    def test_errors_name_their_cause(self):
+        self.assertIn("check its name", self.ends(self.origin.sign("--rollback"), 5))
+        self.assertIn("--to N", self.ends(self.origin.sign("--rollback", 2), 2))
+        for node, is_told in ((self.origin, False), (Node(self, serves=False), True)):
+            for words in (("releases", "modle"), ("fetch", "--list", "0" * 12)):
+                self.assertEqual("no dht share" in self.says(node, *words, status=2), is_told)
+
     def test_the_advice_for_hf_download_makes_the_same_model_the_same_release(self):
         for name in (".cache/huggingface", "sub/.cache/huggingface", ".huggingface"):
             write(self.origin.source, {"huggingface/a": b"1", f"{name}/time": b"1"})

@@ -122,7 +122,8 @@ int publication_check_list(struct publication *p)
 			"go back");
 	else if (err == DHT_ERR_TIMEOUT)
 		return fault_set(p->fault, EXIT_NOT_FOUND, "nobody",
-			"its folder has to be in a shared one",
+			p->folder ? "its folder has to be in a shared one"
+				  : "it has been deleted, or is in no shared folder",
 			"nothing is published, because nobody has the list %s", text);
 	else if (err != 0)
 		return connect_fault(p->session, err);

@@ -64,7 +64,7 @@ int publication_learn_newest(struct publication *p)
 {
 	const struct fleet *fleet = &p->fleet;
 
-	tell_service(p);
+	const struct message answer = tell_service(p);
 	bool remembers = channel_state_goal(&fleet->view.state)->sequence != 0;
 	int err = fleet_poll(&p->fleet, FLEET_LISTEN);
 	if (err != 0)
@@ -87,6 +87,11 @@ int publication_learn_newest(struct publication *p)
 	if (last > RECORD_SEQUENCE_MAX - (p->lead.batch.number != 0 ? PLAN_NUMBERS : 1))
 		return fault_set(p->fault, EXIT_FAILED, "full", "choose another name",
 			"the channel has no number left");
+	if (last != 0 && answer.namesake[0] && !p->was_named_whole)
+		console_warn(&p->session->console,
+			"this machine also knows %s, whose followers do not get this release: to "
+			"publish there, give that name and its --signing-key",
+			answer.namesake);
 	return last == 0 ? check_beginning(p) : 0;
 }
 
@@ -114,7 +119,9 @@ static int choose_previous(struct publication *p)
 	use_list(p, plan_rollback_list(&p->fleet.view.state, p->lead.batch.number != 0));
 	if (memcmp(p->list.bytes, no_list, sizeof(no_list)) != 0)
 		return 0;
-	return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease", NULL,
+	bool is_unknown = channel_state_goal(&p->fleet.view.state)->sequence == 0;
+	return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
+		is_unknown ? "no machine knows this channel, so check its name" : NULL,
 		"%s has no earlier release that has worked", p->channel.text);
 }
 

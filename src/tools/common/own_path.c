@@ -76,10 +76,27 @@ static bool is_open_to_others(const struct way *w, const struct stat *st, bool i
 	       names_a_writer(w->real, st, w->root, FILE_ACL_ACCESS);
 }
 
+/* A follower for FOLDER/current would write into a release, and its programs would see no change.
+ */
+static bool is_followers_store(const struct way *w)
+{
+	const char *name = strrchr(w->real, '/');
+	struct stat st;
+
+	if (!name || strcmp(name, "/releases") != 0)
+		return false;
+	return fstatat(w->at, ".channel", &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       is_trusted(w->root, st.st_uid);
+}
+
 static int check_folder(const struct way *w, bool is_last)
 {
 	struct stat st;
 
+	if (is_followers_store(w))
+		return fault_set(w->fault, EXIT_USAGE, "noFolder",
+			"give the folder that has 'current' in it, or one outside it",
+			"the path leads into %s, where a follower keeps its releases", w->real);
 	if (!w->is_strict || (fstat(w->at, &st) == 0 && !is_open_to_others(w, &st, is_last)))
 		return 0;
 	return fault_set(w->fault, EXIT_BAD_CONFIG, "unsafePath",

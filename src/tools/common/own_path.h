@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * own_path: opens a folder so that no other user decides which folder that is.
+ * own_path: opens a follower's folder so that no other user decides which folder that is.
  *
  * The path is resolved one name at a time. Root follows only links of its own. With `is_strict`,
  * that holds for any user, and no other user may be able to rename or replace a name on the way. A
- * program may then be started from that path.
+ * program may then be started from that path. It must not lead into the releases of a follower.
  */
 #ifndef DHT_TOOLS_OWN_PATH_H
 #define DHT_TOOLS_OWN_PATH_H
