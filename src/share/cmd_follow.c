@@ -22,7 +22,6 @@
 #include "tools/session/connect.h"
 #include "tools/session/sharer.h"
 #include "tools/setup/follow_unit.h"
-#include "tools/setup/setup.h"
 
 #define DEFAULT_KEEP 2
 
@@ -150,7 +149,8 @@ static int add_service(
 		free(w.items[--w.count]);
 	if (status != 0)
 		return status;
-	if (setup_has_systemd())
+	bool has_release = false;
+	if (store_is_followed(conf->folder, conf->channel.text, &has_release) && !has_release)
 		tell_if_unpublished(s, &conf->channel);
 	follow_unit_exists(&conf->channel, folder);
 	if (!console_json(c))
