@@ -4,6 +4,7 @@
 #define DHT_SYS_FD_H
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdbool.h>
 #include <unistd.h>
@@ -29,6 +30,22 @@ static inline void fd_clear(int *fd)
 static inline bool fd_is_ready(int fd, short events, int wait_ms)
 {
 	return poll(&(struct pollfd){.fd = fd, .events = events}, 1, wait_ms) > 0;
+}
+
+/* Reads as much of a small file as fits, as a string. It follows no link at the end of the path,
+ * and never waits for a FIFO. Returns false, with an empty string, if nothing was read. This is
+ * safe in a signal handler. */
+static inline bool fd_read_text(int folder, const char *path, char *text, size_t size)
+{
+	int fd = openat(folder, path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	size_t len = 0;
+	ssize_t n;
+
+	while (fd >= 0 && len < size - 1 && (n = read(fd, text + len, size - 1 - len)) > 0)
+		len += (size_t)n;
+	text[len] = '\0';
+	fd_close(fd);
+	return len > 0;
 }
 
 #endif

@@ -7,7 +7,6 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define TEXT_MAX 8192
 
@@ -52,25 +51,11 @@ int64_t netstat_parse(const char *snmp, const char *snmp6)
 	       find_line(snmp6, "RcvbufErrors") - find_line(snmp6, "MemErrors");
 }
 
-static void read_text(const char *path, char text[static TEXT_MAX])
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	size_t len = 0;
-	ssize_t n = fd < 0 ? 0 : 1;
-
-	while (n > 0 && len < TEXT_MAX - 1) {
-		n = read(fd, text + len, TEXT_MAX - 1 - len);
-		len += n > 0 ? (size_t)n : 0;
-	}
-	text[len] = '\0';
-	fd_close(fd);
-}
-
 int64_t netstat_other_losses(void)
 {
 	char snmp[TEXT_MAX], snmp6[TEXT_MAX];
 
-	read_text("/proc/self/net/snmp", snmp);
-	read_text("/proc/self/net/snmp6", snmp6);
+	fd_read_text(AT_FDCWD, "/proc/self/net/snmp", snmp, sizeof(snmp));
+	fd_read_text(AT_FDCWD, "/proc/self/net/snmp6", snmp6, sizeof(snmp6));
 	return netstat_parse(snmp, snmp6);
 }

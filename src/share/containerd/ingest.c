@@ -71,16 +71,6 @@ struct search {
 	time_t busy_s; /* when any download last grew or ended */
 };
 
-static bool read_line(int folder, const char *name, char *out, size_t size)
-{
-	int fd = openat(folder, name, READING);
-	ssize_t n = fd >= 0 ? read(fd, out, size - 1) : -1;
-
-	fd_close(fd);
-	out[n > 0 ? n : 0] = '\0';
-	return n > 0;
-}
-
 static bool is_later(struct timespec a, struct timespec b)
 {
 	return a.tv_sec != b.tv_sec ? a.tv_sec > b.tv_sec : a.tv_nsec > b.tv_nsec;
@@ -99,7 +89,7 @@ static void consider(const struct ingest *i, struct search *s, int entry)
 
 	if (fstatat(entry, "data", &st, AT_SYMLINK_NOFOLLOW) == 0 && st.st_size > 0)
 		note_busy(s, &st);
-	if (!read_line(entry, "ref", ref, sizeof(ref))) {
+	if (!fd_read_text(entry, "ref", ref, sizeof(ref))) {
 		s->is_strange = true;
 		return;
 	}
@@ -107,7 +97,8 @@ static void consider(const struct ingest *i, struct search *s, int entry)
 		return;
 	int fd = openat(entry, "data", READING);
 	bool is_usable = fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
-	                 st.st_uid == s->owner && read_line(entry, "total", total, sizeof(total));
+	                 st.st_uid == s->owner &&
+	                 fd_read_text(entry, "total", total, sizeof(total));
 	s->is_strange |= !is_usable;
 	if (is_usable && is_later(st.st_mtim, s->written)) {
 		int older = s->fd;

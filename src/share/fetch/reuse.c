@@ -121,13 +121,11 @@ static socklen_t claim_address(
 
 static bool is_stopped(pid_t pid)
 {
-	char path[32], text[128] = "";
+	char path[32], text[128];
 
 	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	const char *end = fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 ? strrchr(text, ')')
-	                                                                  : NULL;
-	fd_clear(&fd);
+	fd_read_text(AT_FDCWD, path, text, sizeof(text));
+	const char *end = strrchr(text, ')');
 	return end && strncmp(end, ") T", 3) == 0;
 }
 

@@ -13,6 +13,7 @@
 #include "share/line/local_service.h"
 #include "share/progress/report.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "tools/session/sharer.h"
 
 #define ASK_MS (2 * LINE_REACH_MS)
@@ -20,16 +21,11 @@
 /* Reads the umask without changing it, which would affect other threads. 0: not known. */
 static unsigned own_umask(void)
 {
-	FILE *file = fopen("/proc/self/status", "re");
-	unsigned mask = 0;
-	char line[200];
+	char status[256];
 
-	while (file && fgets(line, sizeof(line), file))
-		if (strncmp(line, "Umask:", 6) == 0)
-			mask = (unsigned)strtoul(line + 6, NULL, 8);
-	if (file)
-		fclose(file);
-	return mask;
+	fd_read_text(AT_FDCWD, "/proc/self/status", status, sizeof(status));
+	const char *line = strstr(status, "\nUmask:");
+	return line ? (unsigned)strtoul(line + strlen("\nUmask:"), NULL, 8) : 0;
 }
 
 /* Explains why dht share has not taken the file. */

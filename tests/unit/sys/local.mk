@@ -2,6 +2,7 @@
 check_PROGRAMS += tests/unit/sys/all
 tests_unit_sys_all_LDADD = libsys.la $(CMOCKA_LIBS)
 tests_unit_sys_all_SOURCES = $(unit_main) \
+	tests/unit/sys/test_fd.c \
 	tests/unit/sys/test_group.c \
 	tests/unit/sys/test_local_user.c \
 	tests/unit/sys/test_notify.c \
