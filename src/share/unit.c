@@ -2,13 +2,12 @@
 #include "share/unit.h"
 
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "sys/fd.h"
+#include "tools/common/child.h"
 
 /* Each word is SOURCE:DESTINATION:OPTIONS, with a - before it if the source may be missing. */
 static void read_binds(struct unit *u, char *words)
@@ -50,34 +49,16 @@ void unit_read(struct unit *u, FILE *shown)
 	free(line);
 }
 
-/* Starts systemctl show with `out` as its standard output. Returns its process id, or -1. */
-static pid_t start_show(int out)
-{
-	static char program[] = "systemctl", show[] = "show", unit[] = "dht-share.service";
-	static char properties[] = "--property=User,SupplementaryGroups,ProtectHome,PrivateTmp,"
-				   "BindPaths,BindReadOnlyPaths";
-	char *const argv[] = {program, show, properties, unit, NULL};
-	posix_spawn_file_actions_t actions;
-	pid_t pid = -1;
-
-	if (posix_spawn_file_actions_init(&actions) != 0)
-		return -1;
-	if (posix_spawn_file_actions_adddup2(&actions, out, STDOUT_FILENO) != 0 ||
-		posix_spawn_file_actions_addopen(
-			&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0) != 0 ||
-		posix_spawnp(&pid, program, &actions, NULL, argv, environ) != 0)
-		pid = -1;
-	posix_spawn_file_actions_destroy(&actions);
-	return pid;
-}
-
 void unit_ask(struct unit *u)
 {
+	static const char properties[] = "--property=User,SupplementaryGroups,ProtectHome,"
+					 "PrivateTmp,BindPaths,BindReadOnlyPaths";
+	const char *const argv[] = {"systemctl", "show", properties, "dht-share.service", NULL};
 	int ends[2];
 
 	if (access("/run/systemd/system", F_OK) != 0 || pipe2(ends, O_CLOEXEC) != 0)
 		return;
-	pid_t pid = start_show(ends[1]);
+	pid_t pid = child_start(argv, ends[1], -1);
 	close(ends[1]);
 	FILE *shown = fdopen(ends[0], "r");
 	if (shown) {
@@ -87,7 +68,7 @@ void unit_ask(struct unit *u)
 		close(ends[0]);
 	}
 	if (pid > 0)
-		waitpid(pid, NULL, 0);
+		child_wait(pid);
 }
 
 static bool is_below(const char *path, const char *folder)

@@ -68,17 +68,6 @@ static void leave_service_environment(void)
 	setenv("SHELL", user->pw_shell, false);
 }
 
-/* For a child: runs a program without the signals that the follower has blocked. */
-static _Noreturn void execute(const char *const *argv)
-{
-	sigset_t none;
-
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	execvp(argv[0], (char *const *)argv);
-	_exit(CHILD_MISSING);
-}
-
 /* ---- The output ---- */
 
 static void pass_output(struct command *c)
@@ -106,7 +95,7 @@ static void leave_reader(const struct command *c)
 	fcntl(c->output[0], F_SETFL, 0);
 	dup2(c->output[0], STDIN_FILENO);
 	dup2(STDERR_FILENO, STDOUT_FILENO);
-	execute((const char *[]){"cat", NULL});
+	child_execute((const char *[]){"cat", NULL});
 }
 
 /* Writes the last lines as one: ": first | second". */
@@ -139,7 +128,7 @@ static int run_shell(struct command *c, const char *text)
 		dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
 		dup2(c->output[1], STDOUT_FILENO);
 		dup2(c->output[1], STDERR_FILENO);
-		execute((const char *[]){"/bin/sh", "-c", text, NULL});
+		child_execute((const char *[]){"/bin/sh", "-c", text, NULL});
 	}
 	for (siginfo_t ended = {0}; pid > 0 && ended.si_pid == 0;) {
 		poll(&(struct pollfd){.fd = c->output[0], .events = POLLIN}, 1, LOOK_MS);

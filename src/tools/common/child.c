@@ -13,20 +13,26 @@
 
 #define LOOK_MS 10
 
-static pid_t start(char *const *argv, int out_fd, int err_fd)
+_Noreturn void child_execute(const char *const *argv)
+{
+	sigset_t none;
+
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	execvp(argv[0], (char *const *)argv);
+	_exit(CHILD_MISSING);
+}
+
+pid_t child_start(const char *const *argv, int out_fd, int err_fd)
 {
 	pid_t pid = fork();
-	sigset_t none;
 
 	if (pid != 0)
 		return pid;
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
 	dup2(open("/dev/null", O_RDONLY), STDIN_FILENO);
 	dup2(out_fd, STDOUT_FILENO);
-	dup2(err_fd, STDERR_FILENO);
-	execvp(argv[0], argv);
-	_exit(CHILD_MISSING);
+	dup2(err_fd >= 0 ? err_fd : open("/dev/null", O_WRONLY), STDERR_FILENO);
+	child_execute(argv);
 }
 
 static int end_of(int status)
@@ -54,7 +60,7 @@ static int end_it(pid_t pid, int why)
 int child_run(char *const *argv, int out_fd, int err_fd, int interrupt_fd, uint32_t timeout_ms)
 {
 	uint64_t end = clock_ms() + timeout_ms;
-	pid_t pid = start(argv, out_fd, err_fd);
+	pid_t pid = child_start((const char *const *)argv, out_fd, err_fd);
 	int status;
 
 	if (pid < 0)

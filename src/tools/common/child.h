@@ -26,4 +26,10 @@ int child_run(char *const *argv, int out_fd, int err_fd, int interrupt_fd, uint3
 /* Waits for any child's end, without a limit. Returns as above. */
 int child_wait(pid_t pid);
 
+/* Only starts the program. If err_fd is -1, its errors are discarded. Returns its id, or -1. */
+pid_t child_start(const char *const *argv, int out_fd, int err_fd);
+
+/* For a child: runs a program without the signals that the parent has blocked. */
+_Noreturn void child_execute(const char *const *argv);
+
 #endif
