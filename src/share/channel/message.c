@@ -8,6 +8,7 @@
 
 #include "base/hex.h"
 #include "folder/beneath.h"
+#include "sys/fd.h"
 #include "sys/replace.h"
 
 static const char *const command_names[COMMAND_STATES] = {[COMMAND_NONE] = "none",
@@ -183,8 +184,7 @@ static bool overwrite(int folder, const char *name, char text[static MESSAGE_MAX
 	while ((off_t)len < old_len && len < MESSAGE_MAX - 1)
 		text[len++] = ' ';
 	bool is_written = old_len > 0 && pwrite(fd, text, len, 0) == (ssize_t)len && fsync(fd) == 0;
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return is_written;
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/exitcode.h"
 #include "share/follow/assemble_impl.h"
+#include "sys/fd.h"
 #include "tools/session/session.h"
 
 #define LIST_ROOM (16 << 20) /* with so much free, a list that does not fit is a provider's lie */
@@ -144,8 +145,7 @@ static int prepare_folder(struct assembly *a, const struct modes *modes)
 	else if (link_and_make_room(a, folder, is_linked) != 0 &&
 		 assemble_lacks_reserve(s, a->conf->min_free))
 		assemble_empty(s, &a->name);
-	if (folder >= 0)
-		close(folder);
+	fd_close(folder);
 	free(is_linked);
 	return a->fault->status;
 }

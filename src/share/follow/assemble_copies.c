@@ -10,6 +10,7 @@
 #include "base/hex.h"
 #include "list/file_hash.h"
 #include "share/follow/assemble_impl.h"
+#include "sys/fd.h"
 
 #define COPIES ".private"
 
@@ -85,10 +86,8 @@ int assemble_make_copies(const struct assembly *a, struct modes m)
 			copies = open_copies(releases, &m);
 		error = copies < 0 ? errno : copy_file(release, copies, &a->sums.entries[i], &m);
 	}
-	if (copies >= 0)
-		close(copies);
-	if (release >= 0)
-		close(release);
+	fd_close(copies);
+	fd_close(release);
 	return error;
 }
 

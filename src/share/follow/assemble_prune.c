@@ -9,6 +9,7 @@
 
 #include "base/hex.h"
 #include "share/follow/assemble_impl.h"
+#include "sys/fd.h"
 
 int assemble_fault(const struct store *s, const char *name, int error, struct fault *f)
 {
@@ -68,8 +69,7 @@ static bool is_trace(const struct walk_entry *e)
 	int fd = beneath_open_file(e->folder, e->name, &st);
 	bool is_list = fd >= 0 && sums_is_index_file(fd);
 
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return is_list;
 }
 

@@ -9,6 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "sys/fd.h"
+
 struct walker {
 	const struct walk *walk;
 	dev_t device;
@@ -32,8 +34,7 @@ static void visit_contents(struct walker *w, const struct walk_entry *e)
 
 	if (!dir) {
 		note_error(w, errno);
-		if (fd >= 0)
-			close(fd);
+		fd_close(fd);
 		return;
 	}
 	for (const struct dirent *d; (d = readdir(dir));) {

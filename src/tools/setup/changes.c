@@ -10,9 +10,10 @@
 
 #include "base/exitcode.h"
 #include "base/secretfile.h"
+#include "sys/fd.h"
 #include "tools/common/outfile.h"
-#include "tools/setup/machine.h"
 #include "tools/setup/effective_config.h"
+#include "tools/setup/machine.h"
 
 /* ---- Files ---- */
 
@@ -226,9 +227,7 @@ void changes_ignore_interrupts(struct setup *s)
 	/* systemctl inherits this, and gets the terminal's signals too. */
 	signal(SIGINT, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
-	if (s->interrupt_fd >= 0)
-		close(s->interrupt_fd);
-	s->interrupt_fd = -1;
+	fd_clear(&s->interrupt_fd);
 }
 
 void changes_take_back(struct setup *s, const struct unit *server)

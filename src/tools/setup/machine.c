@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "sys/fd.h"
 #include "tools/common/child.h"
 
 #define TEXT_MAX  (1 << 20)
@@ -90,8 +91,7 @@ char *machine_read(const char *path, struct fault *f)
 
 	if (!text)
 		fault_file(f, errno, "read", path);
-	if (fd >= 0)
-		close(fd);
+	fd_close(fd);
 	return text;
 }
 
@@ -153,10 +153,8 @@ char *machine_complaints(const char *const *argv, int interrupt_fd)
 
 	if (out >= 0 && errors >= 0 && run_program(argv, out, errors, interrupt_fd) >= 0)
 		text = read_whole(errors);
-	if (out >= 0)
-		close(out);
-	if (errors >= 0)
-		close(errors);
+	fd_close(out);
+	fd_close(errors);
 	return text;
 }
 
@@ -200,9 +198,7 @@ char *machine_run(const char *const *argv, int interrupt_fd, struct fault *f)
 	}
 	if (!text)
 		fault_set(f, EXIT_FAILED, "system", NULL, "%s: %s", argv[0], strerror(errno));
-	if (out >= 0)
-		close(out);
-	if (errors >= 0)
-		close(errors);
+	fd_close(out);
+	fd_close(errors);
 	return text;
 }

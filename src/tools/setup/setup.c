@@ -13,6 +13,7 @@
 
 #include "base/err.h"
 #include "base/exitcode.h"
+#include "sys/fd.h"
 #include "sys/text_json.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/secret.h"
@@ -96,7 +97,7 @@ int setup_change(struct setup *s, int (*apply)(struct setup *s))
 
 int setup_pause(struct setup *s, int ms)
 {
-	if (poll(&(struct pollfd){.fd = s->interrupt_fd, .events = POLLIN}, 1, ms) <= 0)
+	if (!fd_is_ready(s->interrupt_fd, POLLIN, ms))
 		return s->fault->status;
 	*s->fault = (struct fault){0};
 	return fault_set(s->fault, EXIT_FAILED, "interrupted", NULL, "interrupted");
@@ -104,10 +105,8 @@ int setup_pause(struct setup *s, int ms)
 
 int setup_end(struct setup *s)
 {
-	if (s->lock >= 0)
-		close(s->lock);
-	if (s->interrupt_fd >= 0)
-		close(s->interrupt_fd);
+	fd_close(s->lock);
+	fd_close(s->interrupt_fd);
 	explicit_bzero(&s->token, sizeof(s->token));
 	for (size_t i = 0; i < SETUP_FILES; i++) {
 		keytext_free(s->files[i].text); /* it may have a key */

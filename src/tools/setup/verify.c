@@ -12,9 +12,10 @@
 #include "base/hex.h"
 #include "client/dht.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
+#include "tools/setup/effective_config.h"
 #include "tools/setup/keytext.h"
 #include "tools/setup/machine.h"
-#include "tools/setup/effective_config.h"
 
 #define SHARE_PORT  8480
 #define PROBE_MS    2000 /* enough for one lost SYN */
@@ -154,7 +155,7 @@ static int start_probe(const char *machine)
 
 static bool becomes_ready(int fd, short events, uint64_t end_ms)
 {
-	return poll(&(struct pollfd){.fd = fd, .events = events}, 1, clock_left_ms(end_ms)) > 0;
+	return fd_is_ready(fd, events, clock_left_ms(end_ms));
 }
 
 enum probe {
@@ -224,8 +225,7 @@ static size_t probe_all(const struct setup *s, const struct server_names *machin
 		fds[i] = start_probe(machines->names[i]);
 	for (size_t i = 0; i < count; i++) {
 		found[i] = fds[i] >= 0 ? finish_probe(s, fds[i], end_ms) : PROBE_UNKNOWN;
-		if (fds[i] >= 0)
-			close(fds[i]);
+		fd_close(fds[i]);
 	}
 	return count;
 }
