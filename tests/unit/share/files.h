@@ -66,7 +66,7 @@ static inline mode_t files_mode(const char *name)
 }
 
 /* Sets an ACL of this kind in which `user` has the group's bits. Skips the test without ACLs. */
-static inline void files_grant(const char *name, const char *kind, mode_t mode, uid_t user)
+static inline void files_grant(const char *path, const char *kind, mode_t mode, uid_t user)
 {
 	struct file_acl acl = {0};
 	size_t count = 0;
@@ -76,7 +76,7 @@ static inline void files_grant(const char *name, const char *kind, mode_t mode, 
 	file_acl_add(&acl, &count, ACL_GROUP_OBJ, 0, FILE_ACL_NO_ID);
 	file_acl_add(&acl, &count, ACL_MASK, mode >> 3, FILE_ACL_NO_ID);
 	file_acl_add(&acl, &count, ACL_OTHER, mode, FILE_ACL_NO_ID);
-	if (setxattr(name, kind, &acl, file_acl_len(count), 0) != 0)
+	if (setxattr(path, kind, &acl, file_acl_len(count), 0) != 0)
 		skip();
 }
 

@@ -20,10 +20,10 @@ static const struct hosts_wish plain = {.url = URL};
 static const struct hosts_wish certified = {.url = URL, .ca = "'a'", .client = "'b'"};
 
 /* The texts are copied to the heap, where AddressSanitizer sees a read before their start. */
-static struct hosts_past assert_removal(const char *text, bool for_good, const char *expected)
+static struct hosts_past assert_removal(const char *given, bool for_good, const char *expected)
 {
 	struct hosts_past past;
-	char *copy = strdup(text), *out = hosts_text_remove(copy, for_good, &past);
+	char *copy = strdup(given), *out = hosts_text_remove(copy, for_good, &past);
 
 	assert_string_equal(out, expected);
 	free(copy);
