@@ -68,8 +68,9 @@ class Unit(unittest.TestCase):
         other = f"app@58{'66' * 31}"  # the base point of Ed25519 is a valid key
         self.host.type("dht", "follow", self.channel, FOLDER, "--once")
         self.host.type("dht", "follow", other, f"{FOLDER}-other", "--service")
-        said = self.host.type("dht", "follow", self.channel, "--remove", status=78).stderr
-        self.assertIn("nothing is removed", said)
+        run = self.host.type("dht", "follow", self.channel, "--remove", check=False)
+        self.assertEqual(run.returncode, 78)
+        self.assertIn("nothing is removed", run.stderr)
         self.host.type("dht", "follow", self.channel, FOLDER, "--remove")
         self.host.type("systemctl", "is-active", UNIT)
         self.host.type("dht", "follow", other, FOLDER, "--service")
