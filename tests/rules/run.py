@@ -41,8 +41,8 @@ def output_of(*command, env=None):
 
 
 class Module:
-    """NAME.c with those NAME_*.c that have no header. Its tests are the files in tests/unit that
-    mirror these, such as test_NAME.c. Its conditions have the numbers from `first` on."""
+    """NAME.h, NAME.c and those NAME_*.c that have no header. Its tests are the files in tests/unit
+    that mirror these, such as test_NAME.c. Its conditions have the numbers from `first` on."""
 
     def __init__(self, header, first):
         self.name = f"{header.parent.name}/{header.stem}"
@@ -54,7 +54,7 @@ class Module:
                  if not path.with_suffix(".h").exists()]
         headers = "".join(path.read_text() for path in header.parent.glob("*.h"))
         mirror = TOP / "tests/unit" / header.parent.relative_to(SRC)
-        for path in [header.with_suffix(".c"), *parts]:
+        for path in [header, header.with_suffix(".c"), *parts]:
             text, found = conditions.rewrite(path.read_text(), first + len(self.rules), headers)
             self.rules += [(path.relative_to(TOP), one) for one in found]
             self.rewritten[path] = f'#include "{HERE}/rule.h"\n#line 1 "{path}"\n{text}'
@@ -82,6 +82,10 @@ class Build:
                       re.findall(r"^(?!static)\w[\w *]*?(\w+)\(", path.read_text(), re.M)}
         self.archive = folder / "src.a"
         (folder / "config.h").touch()
+        for header in [path for path in self.rewritten if path.suffix == ".h"]:
+            copy = folder / header.relative_to(SRC)
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            copy.write_text(self.rewritten.pop(header))
         done = set()
         due = {HERE / "rule.c", *self.rewritten, *(test for one in modules for test in one.tests)}
         while due:
@@ -99,7 +103,7 @@ class Build:
         if source in self.rewritten:
             target.with_suffix(".c").write_text(self.rewritten[source])
             source = target.with_suffix(".c")
-        output_of(*CC, f"-I{self.folder}", "-c", source, "-o", target)
+        output_of(*CC, f"-iquote{self.folder}", f"-I{self.folder}", "-c", source, "-o", target)
         undefined = re.findall(r"U (\w+)", output_of("nm", "-u", target))
         return {self.homes[name] for name in undefined if name in self.homes}
 

@@ -46,7 +46,7 @@ static struct line_member take_out(struct line_roster *r, size_t at, enum line_r
 		return (struct line_member){0};
 	m.has_yielded = m.has_yielded || reason == LINE_FAR;
 	m.passes += reason == LINE_SLOW ? 2 : reason != LINE_FAR;
-	m.is_exiled = m.passes > 1 || is_last;
+	m.is_exiled = m.passes > 1 || is_last; /* one that is exiled already is always last */
 	return m;
 }
 

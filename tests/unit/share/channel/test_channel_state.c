@@ -133,6 +133,16 @@ static void after_a_revert_only_those_switch_that_had_switched(void **state)
 	assert_int_equal(to_run(after(release(4, 'a', 'c')), &there, 1, true), 4);
 }
 
+static void the_goal_is_the_staged_release_until_that_is_given_up(void **state)
+{
+	const struct channel_state open = after(release(1, 'a', 0));
+	const struct channel_state given_up = after(release(3, 'a', 0));
+
+	(void)state;
+	assert_int_equal(channel_state_goal(&open)->sequence, 2);
+	assert_int_equal(channel_state_goal(&given_up)->sequence, 3);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -142,6 +152,7 @@ UNIT_MAIN()
 		cmocka_unit_test(
 			nobody_switches_to_a_staged_record_before_its_turn_or_back_after_it),
 		cmocka_unit_test(after_a_revert_only_those_switch_that_had_switched),
+		cmocka_unit_test(the_goal_is_the_staged_release_until_that_is_given_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -176,6 +176,28 @@ static void only_newer_holders_are_found_and_all_of_them(void **state)
 	assert_int_not_equal(record_key(&s.channel, RECORD_HOLDER, 0).len, 32);
 }
 
+static void a_release_is_its_number_and_its_list(void **state)
+{
+	const struct record r = {.sequence = 2, .list = {'a'}, .is_staged = true};
+
+	(void)state;
+	assert_true(record_is_release(&r, &(struct record){.sequence = 2, .list = {'a'}}));
+	assert_false(record_is_release(&r, &(struct record){.sequence = 3, .list = {'a'}}));
+	assert_false(record_is_release(&r, &(struct record){.sequence = 2, .list = {'b'}}));
+}
+
+static void a_way_back_is_staged_and_leads_to_the_previous_list(void **state)
+{
+	struct record r = {.list = {'a'}, .previous = {'a'}};
+
+	(void)state;
+	assert_false(record_is_revert(&r));
+	r.is_staged = true;
+	assert_true(record_is_revert(&r));
+	r.list[0] = 'b';
+	assert_false(record_is_revert(&r));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -187,6 +209,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_staged_record_is_no_release_and_signs_its_machine),
 		cmocka_unit_test(each_kind_is_signed_for_its_own_purpose),
 		cmocka_unit_test(only_newer_holders_are_found_and_all_of_them),
+		cmocka_unit_test(a_release_is_its_number_and_its_list),
+		cmocka_unit_test(a_way_back_is_staged_and_leads_to_the_previous_list),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -343,6 +343,18 @@ static void a_thousand_followers_never_give_a_false_success(void **state)
 	assert_true(publish(&f, 2000, true));
 }
 
+static void a_follower_cannot_run_if_it_has_ended_and_says_why(void **state)
+{
+	struct follower_status f = {.report.state = REPORT_INTERRUPTED};
+
+	(void)state;
+	assert_false(follower_cannot_run(&f));
+	strcpy(f.report.reason, "no folder");
+	assert_true(follower_cannot_run(&f));
+	f.report.state = REPORT_FAILED;
+	assert_false(follower_cannot_run(&f));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -357,6 +369,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_release_is_passed_over_only_on_evidence),
 		cmocka_unit_test(a_release_is_passed_over_only_if_all_followers_have_answered),
 		cmocka_unit_test(a_thousand_followers_never_give_a_false_success),
+		cmocka_unit_test(a_follower_cannot_run_if_it_has_ended_and_says_why),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
