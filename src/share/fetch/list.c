@@ -304,7 +304,7 @@ static int show_differences(struct release *r)
 			total += it->entry->size;
 	}
 	if (r->conf->deletes) {
-		list_delete(r);
+		list_delete(r, true);
 		list_delete_partial(r, false);
 	} else {
 		leftovers = list_tell_leftovers(r);
@@ -499,7 +499,7 @@ static void switch_over(struct release *r)
 		list_delete_partial(r, true);
 	if (is_whole && r->conf->deletes) {
 		list_remove_stages(r);
-		list_delete(r);
+		list_delete(r, true);
 	}
 	for (const struct item *it = r->items; it < r->items + r->count; it++)
 		is_changed = is_changed || it->is_changed;

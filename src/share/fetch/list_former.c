@@ -286,7 +286,7 @@ static void delete_one(struct release *r, const char *path)
 			"cannot delete %s/%s: %s", r->conf->folder, path, strerror(error));
 }
 
-void list_delete(struct release *r)
+void list_delete(struct release *r, bool warns)
 {
 	/* Backwards, so that a folder comes after its contents. */
 	for (size_t i = r->former.count; i-- > 0;) {
@@ -295,7 +295,7 @@ void list_delete(struct release *r)
 			/* A fetch that was killed may have removed the name, but not its folder. */
 		} else if (e->kind == SUMS_FOLDER || is_unchanged(r, e->name, true)) {
 			delete_one(r, e->name);
-		} else {
+		} else if (warns) {
 			list_wipe(r);
 			console_warn(&r->session->console,
 				"%s/%s is not in the list, but was changed, so it stays",
@@ -322,7 +322,7 @@ void list_delete_early(struct release *r)
 		free(first->source);
 		first->source = strdup(staged);
 	}
-	list_delete(r);
+	list_delete(r, false); /* the end of the fetch warns */
 }
 
 /* Whether no fetch can use this partial file once the folder has the list. Only the partial files

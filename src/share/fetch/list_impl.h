@@ -369,8 +369,8 @@ bool list_is_leftover(struct release *r, const struct sums_entry *e);
 uint64_t list_leftover_bytes(struct release *r, const struct list_disk *disk);
 
 /* Removes the leftovers that are unchanged, and the folders that this empties. A dry run only
- * reports them. */
-void list_delete(struct release *r);
+ * reports them. warns: of each changed one, which stays. */
+void list_delete(struct release *r, bool warns);
 
 /* Like list_delete(), to make room before the downloads. A leftover that the list wants under
  * another name is staged instead. Clears is_staging. */
