@@ -347,6 +347,12 @@ SHOWN int fdatasync(int fildes)
 	return sync_fd(FDATASYNC, SYS_fdatasync, fildes);
 }
 
+/* It counts as fdatasync(), so that it can fail while fsync() works. */
+SHOWN int syncfs(int fd)
+{
+	return sync_fd(FDATASYNC, SYS_syncfs, fd);
+}
+
 SHOWN int ftruncate(int fd, off_t length)
 {
 	if (!is_fd_inside(fd))

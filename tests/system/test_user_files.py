@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """When dht fetch deletes a file, replaces it or changes its mode, and when it must not."""
+import contextlib
 import errno
 import fcntl
 import os
@@ -19,6 +20,14 @@ FAILED, PARTIAL = 1, 7  # exit statuses
 
 
 class FilesTest(UpdateTest):
+    @contextlib.contextmanager
+    def stopped_at(self, *arguments, **options):
+        """The fetch must come that far, and must not crash afterwards."""
+        with super().stopped_at(*arguments, **options) as (process, is_hit):
+            self.assertTrue(is_hit)
+            yield process
+        self.assertGreaterEqual(process.returncode, 0, process.said)
+
     def has(self, *names):
         self.assertEqual(set(named(self.target)) - {"SHA256SUMS"}, set(names))
 
@@ -66,19 +75,34 @@ class Leftovers(FilesTest):
 
     def fails_to_place(self, *arguments):
         """The first rename is that of the folder's record, and the second that of a file."""
-        with self.stopped_at(faulty.RENAME, 2, "--list", *arguments, error=errno.EIO) as (one, _):
+        with self.stopped_at(faulty.RENAME, 2, "--list", *arguments, error=errno.EIO) as one:
             pass
         self.assertNotEqual(one.returncode, 0, one.said)
+        return one.said
 
     def test_they_go_first_only_if_that_is_needed_or_asked_for(self):
-        self.mount(self.target, "800k")
+        self.mount(self.target, "700k")
         first, second = ({name: seeded.data(MB // 5) for name in "ab"} for _ in range(2))
         self.fetch(self.publish({**first, "old": b"1"}))
         path = self.without(self.publish(second))
-        self.fails_to_place(path, "--delete")
+        self.assertIn("one by one", self.fails_to_place(path, "--delete"))
         self.has("a", "b", "old")
         self.fails_to_place(self.without(self.publish({"a": b"2"})), "--delete", *ALWAYS)
         self.has("a")
+
+    def test_they_do_not_go_first_if_no_file_is_needed(self):
+        self.fetch(self.publish({"a": b"1", "old": b"2", "link": "old"}))
+        path = self.without(self.publish({"a": b"1", "link": "a"}))
+        self.fails_to_place(path, "--delete", *ALWAYS)
+        self.has("a", "old", "link")
+
+    def test_they_stay_if_another_disk_is_too_small(self):
+        self.mount(self.target, "1500k")
+        self.mount(self.target / "small", "64k")
+        self.fetch(self.publish({"old": seeded.data(MB)}))
+        second = self.publish({"new": seeded.data(MB), "small/new": seeded.data(MB)})
+        self.assertIn("it needs", self.fetch(second, "--delete", status=FAILED).stderr)
+        self.has("old", "small")
 
     def test_what_the_user_has_changed_stays(self):
         tree = {"edited": b"1", "longer": b"2", "link": "a", "to-link": b"3", "to-file": "a",
@@ -131,8 +155,9 @@ class Leftovers(FilesTest):
         self.mount(self.target, "1500k")
         self.fetch(self.publish({"large": seeded.data(MB), "moved": b"1", "small": b"2"}))
         path = self.without(self.publish({"new": seeded.data(MB), "here": b"1"}))
-        with self.stopped_at(faulty.RENAME, 1, "--list", path, "--delete"):
+        with self.stopped_at(faulty.RENAME, 1, "--list", path, "--delete") as process:
             build(self.target, {"small": b"x"})
+        self.assertEqual(process.said.count("small is not in the list, but was changed"), 1)
         self.has("new", "here", "small")
 
     def test_a_dry_run_removes_no_folder(self):
@@ -210,8 +235,10 @@ class Leftovers(FilesTest):
         build(self.target, {"SHA256SUMS": b"mine"})
         self.fetch(self.publish({"a": b"1"}))
         (self.target / "SHA256SUMS").unlink()
+        self.fails_to_place(self.without(self.publish({"a": b"1", "b": None})))  # the new list
+        self.has("a", "b", "SHA256SUMS.dht")
         self.fetch(self.publish({"a": b"2"}))
-        self.has("a")
+        self.has("a", "b")
 
 
 class Crashes(FilesTest):
@@ -279,6 +306,45 @@ class Replacing(FilesTest):
             release = self.publish({name: b"1", "missing": b"2"})
             self.fetch(self.without(release, "missing"), status=PARTIAL)
             self.assertEqual(named(self.target), before)
+
+    def stays_if_it_fails(self, kind, *options):
+        """Lets the first call of this kind fail in an update."""
+        self.fetch(self.publish({"a": b"1", "kind": b"2"}))
+        before = named(self.target)
+        path = self.without(self.publish({"a": b"3", "kind/a": b"1"}))
+        with self.stopped_at(kind, 1, "--list", path, *options, error=errno.EIO) as process:
+            pass
+        self.assertIn(os.strerror(errno.EIO), process.said)
+        self.assertEqual(named(self.target), before)
+
+    def test_nothing_is_replaced_if_the_new_files_are_not_on_the_disk(self):
+        self.stays_if_it_fails(faulty.FDATASYNC)
+
+    def test_nothing_is_replaced_if_the_record_cannot_be_written(self):
+        self.stays_if_it_fails(faulty.RENAME)
+        self.stays_if_it_fails(faulty.RENAME, *ALWAYS)
+
+    def test_a_staged_file_that_was_changed_replaces_nothing(self):
+        self.fetch(self.publish({"a": b"1"}))
+        staged = f".dht-stage/{sha(b'2')}.new.part"
+        build(self.target, {staged: b"2"})
+        path = self.without(self.publish({"a": b"2", "b": b"3"}))
+        with self.stopped_at(faulty.RENAME, 1, "--list", path, *ALWAYS):
+            (self.target / staged).write_bytes(b"damaged")
+        self.assertEqual((self.target / "a").read_bytes(), b"2")
+
+    def test_a_link_that_leads_nowhere_is_not_replaced_by_a_single_file(self):
+        self.publish({"a": b"1"})
+        self.target.symlink_to("nowhere")
+        self.assertIn("is a symbolic link", lab.dht(*self.words(sha(b"1"))).stderr)
+        self.assertEqual(os.readlink(self.target), "nowhere")
+
+    def test_nothing_is_undone_once_a_file_has_made_way(self):
+        self.fetch(self.publish({"kind/old": b"1"}))
+        path = self.without(self.publish({"kind": b"2", "new": b"3"}))
+        with self.stopped_at(faulty.RENAME, 3, "--list", path, error=errno.EIO):
+            pass
+        self.has("new")
 
     def test_only_what_differs_is_touched(self):
         self.fetch(self.publish({"same": b"0", "a": b"1", "b": b"1", "c/a": b"1", "tmp/a": b"1"}))
@@ -352,7 +418,7 @@ class Replacing(FilesTest):
         build(self.target, {sha(b"1"): b"mine"})
         for error, wanted in (errno.EDQUOT, (FAILED, b"mine")), (errno.ENOTSUP, (0, b"1")):
             with self.stopped_at(faulty.ALLOCATE, 1, sha(b"1"), error=error,
-                                 broken={faulty.RENAME: errno.EBUSY}) as (process, _):
+                                 broken={faulty.RENAME: errno.EBUSY}) as process:
                 pass
             self.assertEqual((process.returncode, (self.target / sha(b"1")).read_bytes()), wanted)
 
@@ -360,7 +426,7 @@ class Replacing(FilesTest):
         """Puts another file in the place of a single one, just after the fetch has looked it up."""
         self.publish({"a": b"1"})
         build(self.target, {sha(b"1"): b"old"})
-        with self.stopped_at(faulty.OPEN, 1, sha(b"1")) as (process, _):
+        with self.stopped_at(faulty.OPEN, 1, sha(b"1")) as process:
             take_away(self.target / sha(b"1"))
             build(self.target, {sha(b"1"): b"mine"})
         self.assertEqual((self.target / sha(b"1")).read_bytes(), b"mine")
@@ -377,8 +443,8 @@ class Replacing(FilesTest):
     def test_a_single_file_is_not_overwritten_on_a_failing_disk(self):
         self.publish({"a": b"1"})
         build(self.target, {sha(b"1"): b"mine"})
-        with self.stopped_at(faulty.RENAME, 1, sha(b"1"), error=errno.EIO) as (_, is_hit):
-            self.assertTrue(is_hit)
+        with self.stopped_at(faulty.RENAME, 1, sha(b"1"), error=errno.EIO):
+            pass
         self.assertEqual((self.target / sha(b"1")).read_bytes(), b"mine")
 
 
@@ -468,7 +534,7 @@ class Modes(FilesTest):
             (self.target / "SHA256SUMS").unlink(missing_ok=True)
             path = self.without(self.publish({"a": b"1"}, {"a": bits}))
             # The first two calls find out whether the disk keeps modes.
-            with self.stopped_at(faulty.CHMOD, 3, "--list", path, error=error) as (process, _):
+            with self.stopped_at(faulty.CHMOD, 3, "--list", path, error=error) as process:
                 pass
             self.has_modes({"a": 0o644})
             self.assertEqual(process.returncode != 0, fails, process.said)
@@ -518,6 +584,13 @@ class Modes(FilesTest):
         self.target.mkdir()
         with self.stopped_at(faulty.RENAME, 1, "--list", path):
             self.has_modes({".": 0o700, "in": 0o700})
+
+    def test_the_top_folder_is_not_closed_if_the_record_cannot_be_written(self):
+        self.fetch(self.publish({"a": b"1"}))
+        path = self.without(self.publish({"a": b"2"}, {".": 0o700}))
+        with self.stopped_at(faulty.RENAME, 1, "--list", path, *ALWAYS, error=errno.EIO):
+            pass
+        self.has_modes({".": 0o755})
 
     def test_a_failed_update_is_undone(self):
         self.fetch(self.publish({"a": b"1", "in/a": b"1", "link": "a", "y": b"1", "z": b"2"}))
