@@ -138,8 +138,10 @@ static int add_service(
 {
 	struct console *c = &s->console;
 	struct words w = {0};
-	char folder[PATH_MAX];
+	char folder[PATH_MAX], former[PATH_MAX] = "";
+	bool had_command = follow_unit_has_command(&conf->channel);
 
+	follow_unit_exists(&conf->channel, former);
 	add_options(&w, &s->flags, given);
 	const struct follow_unit unit = {conf->channel, conf->folder, (const char *const *)w.items,
 		.has_command = conf->command != NULL};
@@ -153,6 +155,10 @@ static int add_service(
 	if (store_is_followed(conf->folder, conf->channel.text, &has_release) && !has_release)
 		tell_if_unpublished(s, &conf->channel);
 	follow_unit_exists(&conf->channel, folder);
+	if (had_command && !conf->command)
+		console_warn(c, "the service no longer runs a command: to keep it, repeat --run");
+	if (*former && strcmp(former, folder) != 0)
+		console_warn(c, "the service has moved: %s/current is no longer updated", former);
 	if (!console_json(c))
 		console_line(c, "dht-follow@%s.service keeps %s/current at the newest release.",
 			conf->channel.name, folder);

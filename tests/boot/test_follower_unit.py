@@ -35,7 +35,7 @@ class Unit(unittest.TestCase):
         self.host.type("rm", "-rf", FOLDER, DROP_INS)
 
     def follow(self, *options, folder=FOLDER):
-        self.host.type("dht", "follow", self.channel, folder, "--service", *options)
+        return self.host.type("dht", "follow", self.channel, folder, "--service", *options).stderr
 
     def override(self, text):
         self.host.system.put(f"[Service]\n{text}\n", f"{DROP_INS}/override.conf")
@@ -63,6 +63,13 @@ class Unit(unittest.TestCase):
             said = self.host.type("dht", "follow", channel, FOLDER, "--service").stderr
             self.assertEqual("check its name" in said, channel != self.channel, said)
             self.host.type("dht", "follow", channel, "--remove")
+
+    def test_a_second_set_up_warns_of_a_lost_command_and_of_a_folder_that_is_left(self):
+        self.assertNotIn("no longer", self.follow("--run", "true"))
+        self.assertNotIn("no longer", self.follow("--run", "exit 0", folder=f"{FOLDER}/"))
+        self.assertIn("no longer runs a command", self.follow())
+        self.assertNotIn("no longer", self.follow())
+        self.assertIn(f"{FOLDER}/current is no longer updated", self.follow(folder=f"{FOLDER}/b"))
 
     def test_remove_frees_a_folder_beside_the_service_of_another_key(self):
         other = f"app@58{'66' * 31}"  # the base point of Ed25519 is a valid key

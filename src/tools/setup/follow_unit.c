@@ -191,13 +191,18 @@ bool follow_unit_is_new(const struct channel *c)
 	return access(names_of(c).new_mark, F_OK) == 0;
 }
 
+bool follow_unit_has_command(const struct channel *c)
+{
+	return access(names_of(c).sandbox, F_OK) == 0;
+}
+
 /* Writes the drop-in, and starts the unit. */
 static int install(const struct follow_unit *u, struct fault *f)
 {
 	const struct names n = names_of(&u->channel);
 	struct fault ignored = {0};
 	char *old = machine_read(n.file, f), *text = text_of(u);
-	bool was_free = access(n.sandbox, F_OK) == 0;
+	bool was_free = follow_unit_has_command(&u->channel);
 	bool is_new = old && text && (strcmp(old, text) != 0 || was_free != u->has_command);
 
 	if (!old || !text)

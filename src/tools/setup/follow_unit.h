@@ -27,6 +27,9 @@ int follow_unit_add(const struct follow_unit *u, struct fault *f);
  * its folder, writes that to `folder`, which has PATH_MAX bytes or is NULL. */
 bool follow_unit_exists(const struct channel *c, char *folder);
 
+/* Whether the unit is set up with --run. */
+bool follow_unit_has_command(const struct channel *c);
+
 /* Finds the channel for which the unit with this valid name is set up. */
 bool follow_unit_find(const char *name, struct channel *out);
 
