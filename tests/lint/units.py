@@ -79,8 +79,7 @@ def score(root, unit, most, found):
 
 
 def check_folders(root, found):
-    """Checks that the folders for drop-ins, which README.md uses, are installed and uninstalled
-    with the configuration."""
+    """Checks that the folders for drop-ins are installed and uninstalled with the configuration."""
     etc = root / f"{variable('sysconfdir')}/dht".lstrip("/")
     make("install-data-local", f"DESTDIR={root}")
     for name in ("dht.conf.d", "share.conf.d"):
