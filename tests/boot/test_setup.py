@@ -30,9 +30,9 @@ WAITING = "waiting up to"
 
 
 def files(host):
-    """All that dhtctl may change on the disk."""
-    return host.type("sh", "-c", "find /etc/dht /srv -type d; find /etc/dht /srv ! -type d -printf "
-                     "'%p %u:%g %m %i %T@\\n'; ls /var/lib/dht | grep old; "
+    """All that dhtctl may change on the disk. A rename can change the order of a folder."""
+    return host.type("sh", "-c", "find /etc/dht /srv -type d -print -o -printf "
+                     "'%p %u:%g %m %i %T@\\n' | sort; ls /var/lib/dht | grep old; "
                      f"cat {CLIENT_INI}").stdout
 
 
