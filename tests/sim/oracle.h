@@ -57,6 +57,8 @@
  * - records that only unreached servers have, or only servers that have met another one in the last
  *   second, which may have brought them;
  * - records of servers that were no longer reached when the reply came;
+ * - a new provider in a reply that lists others, while the servers disagree about an owner: that
+ *   owner answers from its own table, but is not sent the changes yet;
  * - changes made in another cluster, before the two were joined;
  * - what a disk need not keep: the last moments before a power cut, and the last quarter of a long
  *   lifetime.

@@ -51,6 +51,8 @@ struct demand {
 	provider_set there[ASK_HASHES], gone[ASK_HASHES];
 	/* providers whose newest version only the server itself has */
 	provider_set own[ASK_HASHES];
+	/* providers whose announcement may not have been sent to an owner yet */
+	provider_set unsent[ASK_HASHES];
 };
 
 struct promises *promises_new(struct sim *s)
@@ -247,6 +249,41 @@ static bool lasts(
 	return false;
 }
 
+/* Those of these servers that own a hash in their own view, but not in that of another of them. */
+static uint64_t passed_over(const struct sim *s, uint64_t servers, uint32_t hash)
+{
+	struct table_key key = table_key_of(hash_span(oracle_hash(s, hash)));
+	uint64_t found = 0;
+
+	for (uint32_t i = 0; i < s->fleet->count; i++) {
+		const struct node *owner = &s->fleet->nodes[i];
+		if (!(servers >> i & 1) || !owns(s, owner, hash))
+			continue;
+		for (uint32_t j = 0; j < s->fleet->count; j++) {
+			if (!(servers >> j & 1))
+				continue;
+			const struct view *v = atomic_load(&s->fleet->nodes[j].server->view);
+			if (!view_owns(v, key.partition, view_find(v, &owner->conf.member.self)))
+				found |= UINT64_C(1) << i;
+		}
+	}
+	return found;
+}
+
+/* Whether a record was announced only after one of these servers last met another. A record from
+ * before that is found when the two compare their partitions. */
+static bool is_recent(struct sim *s, uint64_t servers, uint32_t hash, uint32_t provider)
+{
+	for (uint32_t i = 0; i < s->fleet->count; i++) {
+		if (!(servers >> i & 1))
+			continue;
+		uint64_t met_us = s->promises->news_us[i];
+		if (oracle_say(s, hash, provider, met_us, s->now_us, true) != ORACLE_MUST)
+			return true;
+	}
+	return false;
+}
+
 void promises_asked(struct sim *s, const struct node *n, struct ask *r)
 {
 	if (!promises_hold(s) || r->kind != ASK_LOOKUP || r->demand || r->finished)
@@ -258,9 +295,12 @@ void promises_asked(struct sim *s, const struct node *n, struct ask *r)
 	for (uint32_t i = 0; i < r->hash_count; i++) {
 		uint64_t asked = sources_of(s, n, d->seen, r->hashes[i]);
 		uint64_t neighbours = asked & ~(UINT64_C(1) << n->index);
+		uint64_t left_out = passed_over(s, d->seen, r->hashes[i]);
 		for (uint32_t p = 0; p < ORACLE_PROVIDERS; p++) {
 			if (!oracle_announced(s, r->hashes[i], p))
 				continue;
+			if (is_recent(s, left_out, r->hashes[i], p))
+				provider_put_in(d->unsent[i], p);
 			uint64_t version = newest(s, asked, r->hashes[i], p);
 			if (version != newest(s, neighbours, r->hashes[i], p))
 				provider_put_in(d->own[i], p);
@@ -329,6 +369,14 @@ static bool has_ended(const struct sim *s, const struct node *n, uint32_t hash, 
 	return version_is_withdrawal(newest(s, reached, hash, provider));
 }
 
+static bool lists_somebody(const struct ask *r, uint32_t i)
+{
+	for (uint32_t p = 0; p < ORACLE_PROVIDERS; p++)
+		if (provider_is_in(r->found[i], p))
+			return true;
+	return false;
+}
+
 static void judge(struct sim *s, const struct ask *r, const struct node *n, const struct demand *d)
 {
 	look(s);
@@ -340,6 +388,8 @@ static void judge(struct sim *s, const struct ask *r, const struct node *n, cons
 		bool is_source = sources_of(s, n, seen, r->hashes[i]) >> n->index & 1;
 		for (uint32_t p = 0; p < ORACLE_PROVIDERS; p++) {
 			bool found = provider_is_in(r->found[i], p);
+			if (!found && provider_is_in(d->unsent[i], p) && lists_somebody(r, i))
+				continue;
 			bool told = seen == d->seen &&
 			            (is_source || !provider_is_in(d->own[i], p)) &&
 			            provider_is_in(found ? d->gone[i] : d->there[i], p) &&
