@@ -66,8 +66,8 @@ class Steps(DiskTest):
 
         def visit(kind, number):
             run("cp", "-a", old, self.target)
-            with self.stopped_at(kind, number, "--list", second, "--delete",
-                                 error=error) as (process, is_hit):
+            with self.run_up_to(kind, number, "--list", second, "--delete",
+                                error=error) as (process, is_hit):
                 if is_hit and not error:
                     process.kill()
             found, where = named(self.target), f"{faulty.NAMES[kind]} {number}: {process.said}"
@@ -99,8 +99,8 @@ class Steps(DiskTest):
         second = self.shards(**{"kind/in": b"3", "link": "b"})
         for number in itertools.count(3):
             self.fetch(first, "--delete")
-            with self.stopped_at(faulty.RENAME, number, "--list", second,
-                                 "--delete") as (process, is_hit):
+            with self.run_up_to(faulty.RENAME, number, "--list", second,
+                                "--delete") as (process, is_hit):
                 is_switching = named(self.target) != contents(self.releases[first])
                 process.kill()
             if is_switching:
@@ -114,7 +114,7 @@ class Steps(DiskTest):
         second = self.publish({"kind": b"4", "new": b"5"})
         for name in "abc":
             self.fetch(first, "--delete")
-            with self.stopped_at(faulty.RENAME, 2, "--list", second) as (process, _):
+            with self.stopped_at(faulty.RENAME, 2, "--list", second) as process:
                 fill(self.target, {f"kind/{name}": b"edited"})
                 before = named(self.target)
             self.assertEqual((process.returncode, named(self.target)), (7, before), process.said)
@@ -325,7 +325,7 @@ class Kinds(DiskTest):
             self.attach(self.folder / one, "bindfs", "--multithreaded", "--enable-lock-forwarding",
                         "-o", "hard_remove,attr_timeout=0,entry_timeout=0", served)
         self.target = self.folder / "1"
-        with self.stopped_at(faulty.RENAME, 2, "--list", name) as (first, _):
+        with self.stopped_at(faulty.RENAME, 2, "--list", name) as first:
             self.target = self.folder / "2"
             second = self.start("--list", name)
             self.assertIn(f"in use by another dht fetch (process {first.pid} ",

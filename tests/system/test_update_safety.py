@@ -133,7 +133,7 @@ class Links(SafetyTest):
 
         def visit(replaces, kind, number):
             subprocess.run(["cp", "-a", old, self.target], check=True)
-            with self.stopped_at(kind, number, "--list", second, "--delete") as (process, is_hit):
+            with self.run_up_to(kind, number, "--list", second, "--delete") as (process, is_hit):
                 if is_hit:
                     self.plant(hashes, replaces)
             where = f"{faulty.NAMES[kind]} {number}: {process.said}"
@@ -285,7 +285,7 @@ class Checks(SafetyTest):
     def test_what_changes_during_the_switch_is_no_success(self):
         first, second = (self.publish({name: seeded.data(9) for name in "abc"}) for _ in range(2))
         self.fetch(first)
-        with self.stopped_at(faulty.RENAME, 5, "--list", second) as (process, _):
+        with self.stopped_at(faulty.RENAME, 5, "--list", second) as process:
             (self.target / "a").write_bytes(b"another program's")
         self.assertEqual(process.returncode, 7)
         self.assertIn("a is missing: another program has changed", process.said)

@@ -94,7 +94,7 @@ class UpdateTest(ReleaseTest):
         self.assertEqual(contents(self.target), contents(self.releases[name]))
 
     @contextlib.contextmanager
-    def stopped_at(self, kind, number, *arguments, error=0, broken=None):
+    def run_up_to(self, kind, number, *arguments, error=0, broken=None):
         """Runs a fetch up to this call in the target. Yields the process, and whether it has come
         that far. It goes on after the context, and the call then fails with `error`, if any."""
         with renames.hitting(self.target, number, error, kind, broken) as (variables, rule):
@@ -106,6 +106,14 @@ class UpdateTest(ReleaseTest):
                 process.said = process.communicate(timeout=lab.PATIENCE)[1]
             finally:
                 process.kill()
+
+    @contextlib.contextmanager
+    def stopped_at(self, *arguments, **options):
+        """Like run_up_to(), but the fetch must come that far, and must not crash afterwards."""
+        with self.run_up_to(*arguments, **options) as (process, is_hit):
+            self.assertTrue(is_hit)
+            yield process
+        self.assertGreaterEqual(process.returncode, 0, process.said)
 
     def each_step(self, visit):
         """Calls visit(kind, number) for each call of a fetch, until it returns False for a kind."""

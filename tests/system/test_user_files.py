@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """When dht fetch deletes a file, replaces it or changes its mode, and when it must not."""
-import contextlib
 import errno
 import fcntl
 import os
@@ -20,14 +19,6 @@ FAILED, PARTIAL = 1, 7  # exit statuses
 
 
 class FilesTest(UpdateTest):
-    @contextlib.contextmanager
-    def stopped_at(self, *arguments, **options):
-        """The fetch must come that far, and must not crash afterwards."""
-        with super().stopped_at(*arguments, **options) as (process, is_hit):
-            self.assertTrue(is_hit)
-            yield process
-        self.assertGreaterEqual(process.returncode, 0, process.said)
-
     def has(self, *names):
         self.assertEqual(set(named(self.target)) - {"SHA256SUMS"}, set(names))
 
