@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "core/state/authority.h"
 #include "core/state/lane.h"
 #include "core/table/version.h"
 
@@ -249,7 +250,17 @@ static bool lasts(
 	return false;
 }
 
-/* Those of these servers that own a hash in their own view, but not in that of another of them. */
+/* Whether n owns a hash, and takes its copy of the partition for complete. */
+static bool has_all(const struct sim *s, const struct node *n, uint32_t hash)
+{
+	struct table_key key = table_key_of(hash_span(oracle_hash(s, hash)));
+	const struct view *v = atomic_load(&n->server->view);
+
+	return authority_has_all(server_parts(n->server), v, key.partition);
+}
+
+/* Those of these servers that answer for a hash alone, though another of them does not count them
+ * as owners. */
 static uint64_t passed_over(const struct sim *s, uint64_t servers, uint32_t hash)
 {
 	struct table_key key = table_key_of(hash_span(oracle_hash(s, hash)));
@@ -257,7 +268,7 @@ static uint64_t passed_over(const struct sim *s, uint64_t servers, uint32_t hash
 
 	for (uint32_t i = 0; i < s->fleet->count; i++) {
 		const struct node *owner = &s->fleet->nodes[i];
-		if (!(servers >> i & 1) || !owns(s, owner, hash))
+		if (!(servers >> i & 1) || !has_all(s, owner, hash))
 			continue;
 		for (uint32_t j = 0; j < s->fleet->count; j++) {
 			if (!(servers >> j & 1))
@@ -270,18 +281,29 @@ static uint64_t passed_over(const struct sim *s, uint64_t servers, uint32_t hash
 	return found;
 }
 
-/* Whether a record was announced only after one of these servers last met another. A record from
- * before that is found when the two compare their partitions. */
-static bool is_recent(struct sim *s, uint64_t servers, uint32_t hash, uint32_t provider)
+/* Whether one of these owners lacks a record that was announced after it last met a server. It must
+ * have those from before, because the two have compared their partitions. */
+static bool is_unsent(struct sim *s, uint64_t owners, uint32_t hash, uint32_t provider)
 {
 	for (uint32_t i = 0; i < s->fleet->count; i++) {
-		if (!(servers >> i & 1))
+		struct record r;
+		if (!(owners >> i & 1) ||
+			selfcheck_finds(s, &s->fleet->nodes[i], hash, provider, &r))
 			continue;
 		uint64_t met_us = s->promises->news_us[i];
 		if (oracle_say(s, hash, provider, met_us, s->now_us, true) != ORACLE_MUST)
 			return true;
 	}
 	return false;
+}
+
+/* Whether n has a record, and needs no other server to list it. */
+static bool lists_itself(
+	const struct sim *s, const struct node *n, uint32_t hash, uint32_t provider)
+{
+	struct record r;
+
+	return has_all(s, n, hash) && selfcheck_finds(s, n, hash, provider, &r);
 }
 
 void promises_asked(struct sim *s, const struct node *n, struct ask *r)
@@ -299,7 +321,8 @@ void promises_asked(struct sim *s, const struct node *n, struct ask *r)
 		for (uint32_t p = 0; p < ORACLE_PROVIDERS; p++) {
 			if (!oracle_announced(s, r->hashes[i], p))
 				continue;
-			if (is_recent(s, left_out, r->hashes[i], p))
+			if (is_unsent(s, left_out, r->hashes[i], p) &&
+				!lists_itself(s, n, r->hashes[i], p))
 				provider_put_in(d->unsent[i], p);
 			uint64_t version = newest(s, asked, r->hashes[i], p);
 			if (version != newest(s, neighbours, r->hashes[i], p))
