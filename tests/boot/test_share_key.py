@@ -110,6 +110,15 @@ class ShareKey(unittest.TestCase):
         self.join(self.bare, "dhtctl", self.first.type("dhtctl", "token").stdout)
         self.fetches(self.bare)
 
+    def test_3a_init_says_that_it_replaces_a_lost_key(self):
+        init = ("dhtctl", "init", "192.0.2.0/24", "--encrypt")
+        self.assertNotIn("was lost", self.bare.type(*init, seconds=lab.PATIENCE).stderr)
+        self.bare.type("rm", KEY)
+        self.assertIn("was lost", self.bare.type(*init, seconds=lab.PATIENCE).stderr)
+        self.bare.type("dhtctl", "join", "--force", seconds=lab.PATIENCE,
+                       stdin=self.first.type("dhtctl", "token").stdout)
+        self.fetches(self.bare)
+
     def test_4_reloads_change_the_key(self):
         hosts = self.first, self.bare, self.member
         new = self.first.type("dhtctl", "keygen").stdout

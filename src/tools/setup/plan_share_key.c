@@ -98,6 +98,11 @@ static int plan_new_file(struct setup *s)
 	if (!s->joins) {
 		randombytes_buf(t->share_keys[0], CLUSTERKEY_LEN);
 		t->share_key_count = 1;
+		if (effective_config_has(s->share, KEY_FILE, SETUP_SHARE_KEY_FILE))
+			setup_warn(s,
+				"the share key was lost, and machines with the old one exchange no "
+				"files with this one: to get it back, run 'dhtctl join --force' "
+				"with the token of another server");
 	}
 	for (size_t i = 0; i < t->share_key_count; i++)
 		keytext_format(t->share_keys[i], "share", text + strlen(text));
