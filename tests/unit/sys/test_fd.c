@@ -17,7 +17,7 @@ static void a_link_gives_no_text(void **state)
 	char text[] = "12345";
 
 	(void)state;
-	assert_false(fd_read_text(AT_FDCWD, "/proc/self/exe", text, sizeof(text)));
+	assert_false(fd_read_text(AT_FDCWD, "/proc/mounts", text, sizeof(text)));
 	assert_string_equal(text, "");
 }
 

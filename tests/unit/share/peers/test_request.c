@@ -63,6 +63,7 @@ static void only_the_buffer_of_the_named_request_is_locked(void **state)
 	int fds[REQUESTS], listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	(void)state;
+	SKIP_IF_EMULATED("SO_BUF_LOCK cannot be set");
 	if (locks_of(listener) < 0) {
 		print_message("SKIP: SO_BUF_LOCK needs Linux 5.15\n");
 		skip();
