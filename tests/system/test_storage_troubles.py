@@ -33,8 +33,6 @@ class Folder(troubles.Trouble):
     def test_only_the_file_deleted(self):
         """The file is deleted while there is nothing to write. After a stop the disk must still
         have everything, also when only the stop notices."""
-        # The server also reopens the file a while after a write, and may notice it then.
-        missed = "cannot (find|map) the file in"
         for interval, noticed in (("100ms", True), ("100ms", False), ("1h", False)):
             with self.subTest(interval=interval, noticed=noticed):
                 self.known = []
@@ -45,9 +43,9 @@ class Folder(troubles.Trouble):
                 place.server.wait_written(0.1)
                 (place.path / "state").unlink()
                 if noticed:
-                    place.server.wait_line(missed)
+                    place.server.wait_line("cannot find the file in")
                 place.server.stop()
-                self.assertRegex(place.server.log(), missed)
+                self.assertIn("cannot find the file in", place.server.log())
                 self.assertNotIn("loses", place.server.log())
                 place.start()
                 self.assertEqual(self.missing(place), 0)
