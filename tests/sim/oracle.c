@@ -130,6 +130,11 @@ const struct hash *oracle_hash(const struct sim *s, uint32_t hash)
 	return &s->oracle->hashes[hash];
 }
 
+struct table_key oracle_key(const struct sim *s, uint32_t hash)
+{
+	return table_key_of(hash_span(oracle_hash(s, hash)));
+}
+
 static struct act *act_new(struct oracle *o)
 {
 	struct act *a = o->free;
@@ -164,7 +169,7 @@ static struct act *act_of(struct sim *s, const struct ask *r, struct key *k)
 static struct group owners_of(const struct sim *s, const struct node *n, uint32_t hash)
 {
 	const struct view *v = atomic_load(&n->server->view);
-	struct table_key key = table_key_of(hash_span(oracle_hash(s, hash)));
+	struct table_key key = oracle_key(s, hash);
 	const uint16_t *row = view_row(v, key.partition);
 	struct group owners = {0};
 

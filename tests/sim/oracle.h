@@ -67,6 +67,7 @@
 #define DHT_TESTS_SIM_ORACLE_H
 
 #include "base/addr.h"
+#include "core/table/table.h"
 #include "wire/hash.h"
 
 #include "outage.h"
@@ -99,6 +100,7 @@ struct oracle *oracle_new(struct sim *s);
 void oracle_free(struct oracle *o);
 
 const struct hash *oracle_hash(const struct sim *s, uint32_t hash);
+struct table_key oracle_key(const struct sim *s, uint32_t hash);
 
 /* The provider's address and port. */
 struct addr oracle_provider(const struct sim *s, uint32_t provider);

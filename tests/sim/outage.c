@@ -126,7 +126,7 @@ static void judge(struct sim *s)
 	uint32_t hash = hash_of_scene(o);
 	enum oracle_say say = oracle_say(s, hash, PROVIDER, s->now_us, s->now_us, true);
 	const struct view *v = cluster_view(o->away->cluster);
-	uint32_t partition = table_key_of(hash_span(oracle_hash(s, hash))).partition;
+	uint32_t partition = oracle_key(s, hash).partition;
 	struct record r;
 	bool has = selfcheck_finds(s, o->away, hash, PROVIDER, &r);
 
@@ -153,7 +153,7 @@ static bool cast(struct sim *s)
 	while (n->state != SERVER_UP)
 		n++;
 	const struct view *v = cluster_view(n->cluster);
-	struct table_key key = table_key_of(hash_span(oracle_hash(s, hash_of_scene(o))));
+	struct table_key key = oracle_key(s, hash_of_scene(o));
 	const uint16_t *row = view_row(v, key.partition);
 	if (v->replicas != 3 || v->write_quorum != 2 || s->plan.quorum != 2 || row[3] == RING_NONE)
 		return false;

@@ -218,18 +218,13 @@ static uint64_t newest(const struct sim *s, uint64_t servers, uint32_t hash, uin
 	return most;
 }
 
-static uint32_t partition_of(const struct sim *s, uint32_t hash)
-{
-	return table_key_of(hash_span(oracle_hash(s, hash))).partition;
-}
-
 /* Whether n owns a hash. An owner must return its own records at once. Another server relies on the
  * owners, which get a second to pull the records that it has brought. */
 static bool owns(const struct sim *s, const struct node *n, uint32_t hash)
 {
 	const struct view *v = atomic_load(&n->server->view);
 
-	return view_owns(v, partition_of(s, hash), v->self);
+	return view_owns(v, oracle_key(s, hash).partition, v->self);
 }
 
 /* Of the servers that n sees, those whose records of the hash n must return. */
@@ -259,14 +254,14 @@ static bool has_all(const struct sim *s, const struct node *n, uint32_t hash)
 {
 	const struct view *v = atomic_load(&n->server->view);
 
-	return authority_has_all(server_parts(n->server), v, partition_of(s, hash));
+	return authority_has_all(server_parts(n->server), v, oracle_key(s, hash).partition);
 }
 
 /* Those of these servers that answer for a hash alone, though another of them does not count them
  * as owners. */
 static uint64_t passed_over(const struct sim *s, uint64_t servers, uint32_t hash)
 {
-	uint32_t partition = partition_of(s, hash);
+	uint32_t partition = oracle_key(s, hash).partition;
 	uint64_t found = 0;
 
 	for (uint32_t i = 0; i < s->fleet->count; i++) {

@@ -61,7 +61,7 @@ bool selfcheck_is_full(const struct sim *s, const struct node *n)
 
 bool selfcheck_is_watched(const struct sim *s, uint32_t hash)
 {
-	uint32_t p = table_key_of(hash_span(oracle_hash(s, hash))).partition;
+	uint32_t p = oracle_key(s, hash).partition;
 
 	for (uint32_t i = 0; i < s->fleet->count; i++) {
 		const struct node *n = &s->fleet->nodes[i];
@@ -76,7 +76,7 @@ bool selfcheck_is_watched(const struct sim *s, uint32_t hash)
  * subscription for it. */
 static bool is_deaf(const struct sim *s, const struct node *n, uint32_t hash)
 {
-	struct table_key key = table_key_of(hash_span(oracle_hash(s, hash)));
+	struct table_key key = oracle_key(s, hash);
 	const struct view *v = cluster_view(n->cluster);
 	const uint16_t *row = view_row(v, key.partition);
 
@@ -113,7 +113,7 @@ void selfcheck_watches(struct sim *s, struct node *n)
 bool selfcheck_finds(const struct sim *s, const struct node *n, uint32_t hash, uint32_t provider,
 	struct record *r)
 {
-	struct table_key key = table_key_of(hash_span(oracle_hash(s, hash)));
+	struct table_key key = oracle_key(s, hash);
 	struct addr addr = oracle_provider(s, provider);
 	uint64_t now_ms = clock_mono_us(&n->clock, s->now_us) / 1000;
 
@@ -155,7 +155,7 @@ void selfcheck_copies(struct sim *s)
 uint64_t selfcheck_version(const struct sim *s, uint32_t server, uint32_t hash, uint32_t provider)
 {
 	const struct node *n = &s->fleet->nodes[server];
-	struct table_key key = table_key_of(hash_span(oracle_hash(s, hash)));
+	struct table_key key = oracle_key(s, hash);
 	struct addr addr = oracle_provider(s, provider);
 	uint64_t now_ms = clock_mono_us(&n->clock, s->now_us) / 1000;
 

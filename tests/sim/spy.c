@@ -105,7 +105,7 @@ void spy(struct sim *s)
 
 	if (!spies(s))
 		return;
-	struct table_key key = table_key_of(hash_span(oracle_hash(s, s->options.hash)));
+	struct table_key key = oracle_key(s, s->options.hash);
 	struct addr provider = oracle_provider(s, s->options.provider);
 	for (uint32_t i = 0; i < s->fleet->count; i++)
 		add_node(s, &t, &s->fleet->nodes[i], &key, &provider);
