@@ -106,6 +106,7 @@ do_upgrade() {
 	beside_release b5dc660c
 	beside_release 50fc6514
 	beside_release e8966341
+	beside_release 888d703d
 }
 
 # Builds a commit in build-check/COMMIT/build, and installs it in usr beside that.
@@ -294,7 +295,7 @@ old_packages() {
 
 # The same day of a user with the last release and with this build; see tests/boot/differences.
 do_compare() {
-	set -- 0.6.0 e8966341
+	set -- 0.7.0 888d703d
 	say "what differs from the release $1"
 	if ! git cat-file -e "$2" 2>/dev/null; then
 		echo "SKIP: compare: git has no commit $2 here"
