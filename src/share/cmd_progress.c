@@ -86,7 +86,7 @@ static void tell_staged(const struct console *c, const struct channel_state *s)
 	console_note(c,
 		"release %u%s has reached only the machines whose turn has come. If its dht "
 		"publish has ended, the fleet stays so.",
-		s->staged.sequence, record_is_revert(&s->staged) ? ", which leads back," : "");
+		s->staged.sequence, record_is_rollback(&s->staged) ? ", which leads back," : "");
 	advice_tell_commands(c, s);
 }
 

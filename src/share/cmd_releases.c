@@ -48,16 +48,16 @@ static const struct column columns[] = {
 	{0},
 };
 
-/* A staged release is given up by any later record, unless that closes it as the way back. Another
- * release is given up if the next one passes over it, because it had failed. */
-static bool is_given_up(const struct record *r, const struct record *next)
+/* A staged release is aborted by any later record, unless that closes it as the revert. Another
+ * release is aborted if the next one passes over it, because it had failed. */
+static bool is_aborted(const struct record *r, const struct record *next)
 {
 	bool is_passed_over = next->sequence == r->sequence + 1 &&
 	                      !record_has_list(r, next->previous) &&
 	                      !record_has_list(r, next->list);
 
 	if (r->is_staged)
-		return !record_is_revert(r) || !record_has_list(r, next->list);
+		return !record_is_rollback(r) || !record_has_list(r, next->list);
 	return is_passed_over;
 }
 
@@ -69,7 +69,7 @@ static json_t *releases_json(const struct history *h)
 	for (const struct record *r = h->records; r < h->records + h->count; r++) {
 		json_t *row = progress_table_channel(NULL, r);
 		const char *state = r->is_staged ? "trial" : "current";
-		if (r > h->records && is_given_up(r, r - 1))
+		if (r > h->records && is_aborted(r, r - 1))
 			state = "given-up";
 		else if (has_current)
 			state = "earlier";

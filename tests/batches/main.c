@@ -11,7 +11,7 @@
 
 static int run_seeds(uint64_t first, uint64_t last, const char *wanted)
 {
-	size_t findings = 0, machines = 0, ends[LEAD_BACK_STOPPED + 1] = {0};
+	size_t findings = 0, machines = 0, ends[LEAD_ROLLBACK_STOPPED + 1] = {0};
 
 	for (uint64_t seed = first; seed <= last; seed++) {
 		struct world *w = world_draw(seed);

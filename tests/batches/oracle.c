@@ -109,7 +109,7 @@ void oracle_command_ends(struct world *w, struct machine *m, enum outcome outcom
 /* ---- Publishers ---- */
 
 /* Two limits of dht 0.6.0's followers. They do not tell of a command that runs for an earlier
- * release. And they all switch if a way back gets the number of another publisher's staged release.
+ * release. And they all switch if a revert gets the number of another publisher's staged release.
  */
 void oracle_job_begins(struct world *w, const struct job *j)
 {
@@ -221,18 +221,18 @@ static void judge_promotion(struct world *w, const struct job *j)
 			"a release that has worked is passed over");
 }
 
-static void judge_way_back(struct world *w, const struct job *j)
+static void judge_revert(struct world *w, const struct job *j)
 {
 	const struct record *r = &j->lead.own;
 	bool has_begun = j->turn.list[0] != j->list;
 
 	expect(w, w->ignores_unreachable || count_lost(w, j) <= w->size,
-		"the way back is signed although more than a batch is lost");
+		"the revert is signed although more than a batch is lost");
 	expect(w, r->list[0] == j->lead.plan.record.previous[0],
-		"the way back leads to another list than the former one");
+		"the revert leads to another list than the former one");
 	/* After a rollback that has failed, the former release still has the same one before it. */
 	expect(w, r->previous[0] != j->list || j->list <= FORMER,
-		"the way back names the failed list");
+		"the revert names the failed list");
 	if (j->lead.cause == LEAD_TURN_FAILED)
 		expect(w, may_be_blamed(w, j, j->real[j->lead.culprit]),
 			"a machine is blamed for a short silence");
@@ -253,7 +253,7 @@ void oracle_signs(struct world *w, const struct job *j, enum lead_step step)
 	if (step == LEAD_PROMOTE)
 		judge_promotion(w, j);
 	if (leads_back)
-		judge_way_back(w, j);
+		judge_revert(w, j);
 }
 
 static bool may_be_ignored(const struct world *w, const struct job *j, const struct machine *m)

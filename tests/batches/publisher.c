@@ -147,7 +147,7 @@ static void sign(struct world *w, struct job *j, struct channel_state next)
 		r->is_staged ? ", staged" : "");
 	channel_state_merge(&j->view.state, &next, NULL);
 	channel_state_merge(&j->held, &j->view.state, NULL);
-	if (j->is_cut_at_revert && record_is_revert(r)) {
+	if (j->is_cut_at_revert && record_is_rollback(r)) {
 		j->cut_from_ms = w->now_ms;
 		j->cut_until_ms = w->now_ms + world_between(w, 20000, 55000);
 		w->jobs[1].start_ms = w->now_ms + 1000;

@@ -92,7 +92,7 @@ struct job {
 	uint64_t behind_s; /* its clock */
 	uint64_t cut_from_ms, cut_until_ms;
 	enum cut_kind cut;
-	bool is_cut_at_revert; /* the cut begins when it has staged the way back */
+	bool is_cut_at_revert; /* the cut begins when it has staged the revert */
 
 	enum job_state state;
 	struct lead lead;

@@ -160,7 +160,7 @@ static void draw_troubled_machine(struct world *w)
 	case 1:
 		m->fails_former = m->owes_command = m->command_has_failed = m->has_command = true;
 		break;
-	case 2: m->fails_former = m->has_command = true; break; /* it shows only on the way back */
+	case 2: m->fails_former = m->has_command = true; break; /* it shows only in a revert */
 	case 3: m->has_full_disk = true; break;
 	default: return;
 	}

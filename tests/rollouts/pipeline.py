@@ -76,7 +76,7 @@ class Service(roles.Follower):
 
 class Pipeline(roles.ChannelPublisher):
     """Publishes each release as its plan.Step says. Then it makes sure, with an ordinary verdict,
-    that the fleet has the last release that was not given up. A second publisher holds `rivalry`
+    that the fleet has the last release that was not aborted. A second publisher holds `rivalry`
     while it is at work."""
 
     def __init__(self, rollout, rng):

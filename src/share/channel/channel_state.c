@@ -35,7 +35,7 @@ static bool wins(const struct record *staged, const struct record *own, const st
 	return memcmp(staged->list, own->list, sizeof(own->list)) > 0;
 }
 
-/* A way back has the staged record's own number if two publishers have chosen that at once, or if
+/* A revert has the staged record's own number if two publishers have chosen that at once, or if
  * one of dht 0.6.0 has closed it. */
 static bool has_just_ended(const struct channel_state *s)
 {

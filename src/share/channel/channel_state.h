@@ -5,7 +5,7 @@
  *
  * A release is staged while no ordinary record has reached its number. The ordinary record of that
  * number promotes it, which lets everybody switch. The ordinary record of the next number reverts
- * it, or closes a staged way back. The staged record is then still passed on, so that machines that
+ * it, or closes a staged revert. The staged record is then still passed on, so that machines that
  * have the right list already can tell that they have nothing to do.
  */
 #ifndef DHT_SHARE_CHANNEL_CHANNEL_STATE_H

@@ -65,8 +65,8 @@ static inline bool record_is_release(const struct record *a, const struct record
 }
 
 /* A staged record names the list that the fleet had before it. If it leads to that very list, it is
- * the way back. */
-static inline bool record_is_revert(const struct record *r)
+ * the revert. */
+static inline bool record_is_rollback(const struct record *r)
 {
 	return r->is_staged && record_has_list(r, r->previous);
 }

@@ -34,12 +34,12 @@ bool course_must_go_back(const struct course *c)
 	return c->probation.phase == PROBATION_FAILED && runs_on_probation(c);
 }
 
-/* The way back touches only machines that have another list. */
+/* The revert touches only machines that have another list. */
 static bool is_back_already(const struct course *c)
 {
 	const struct record *goal = course_goal(c);
 
-	return record_is_revert(goal) && c->current.list == keep_list_id(goal->list) &&
+	return record_is_rollback(goal) && c->current.list == keep_list_id(goal->list) &&
 	       !course_must_go_back(c);
 }
 

@@ -42,7 +42,7 @@ void advice_tell_releases(const struct console *c, const struct rollout *followe
 	}
 }
 
-/* On the way back, the same command would stage the failed release again. And --rollback with
+/* In a revert, the same command would stage the failed release again. And --rollback with
  * --batch would go on with a staged release that is itself a rollback. */
 void advice_tell_commands(const struct console *c, const struct channel_state *s)
 {
@@ -54,7 +54,7 @@ void advice_tell_commands(const struct console *c, const struct channel_state *s
 			c, "to go on, run the same command again, or publish a corrected release");
 		return;
 	}
-	if (goal->is_staged && !record_is_revert(goal))
+	if (goal->is_staged && !record_is_rollback(goal))
 		console_note(c, "to go on, run the same command again");
 	hex_encode(goal->previous, sizeof(goal->previous), list);
 	if (memcmp(plan_rollback_list(s, true), goal->previous, sizeof(goal->previous)) == 0)

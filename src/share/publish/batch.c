@@ -23,14 +23,14 @@ bool batch_revert_needs_turns(const struct batch *b)
 
 static bool has_enough(const struct batch *b, const struct fleet_view *v)
 {
-	if (record_is_revert(v->question.goal))
+	if (record_is_rollback(v->question.goal))
 		return true;
 	return b->tally.counted > 0 && b->tally.counted >= v->question.expected;
 }
 
 static bool may_be_cut_off(const struct batch *b, const struct fleet_view *v)
 {
-	if (record_is_revert(v->question.goal))
+	if (record_is_rollback(v->question.goal))
 		return !batch_may_revert(b, v);
 	return !hears_most(&b->tally) || b->tally.lost_lately > b->size;
 }
@@ -38,10 +38,10 @@ static bool may_be_cut_off(const struct batch *b, const struct fleet_view *v)
 /* b->hold has what single machines cause. After the last success, their trouble holds nothing. */
 static enum batch_hold find_hold(const struct batch *b, const struct fleet_view *v)
 {
-	bool stands = b->is_through && !record_is_revert(v->question.goal);
+	bool stands = b->is_through && !record_is_rollback(v->question.goal);
 
 	if (!v->question.has_lookup)
-		return BATCH_NO_DIRECTORY;
+		return BATCH_NO_SERVER;
 	if (!b->knows_fleet)
 		return BATCH_IN_DOUBT;
 	if (!has_enough(b, v))
@@ -90,7 +90,7 @@ static struct places find_places(const struct batch *b, const struct fleet_view 
 
 	if (b->is_checked)
 		p.taken += t->unconfirmed;
-	if (proofs == 0 && !record_is_revert(v->question.goal)) {
+	if (proofs == 0 && !record_is_rollback(v->question.goal)) {
 		p.limit = 1;
 		p.needs_command = t->checking > 0;
 	}

@@ -11,7 +11,7 @@
  * Before any turns, all machines are asked again. Nobody gets one while the rollout could not
  * finish, or while this publisher may be cut off; `hold` says why.
  *
- * The way back (record_is_revert()) has the same batches, without a canary. Only machines with
+ * The revert (record_is_rollback()) has the same batches, without a canary. Only machines with
  * another list take turns in it, and those that are gone hold nobody up.
  *
  * Followers that take no turns wait for the ordinary record, which is signed after the last batch.
@@ -28,7 +28,7 @@ enum batch_hold {
 	BATCH_NO_HOLD,
 	BATCH_UNSURE,  /* a machine has a trouble that is likely to pass within seconds */
 	BATCH_MACHINE, /* the trouble of `held_by` */
-	BATCH_NO_DIRECTORY,
+	BATCH_NO_SERVER,
 	BATCH_IN_DOUBT, /* the directory may have forgotten followers */
 	BATCH_TOO_FEW,
 	BATCH_CUT_OFF, /* too many machines are silent */
@@ -97,7 +97,7 @@ void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms);
 enum batch_step batch_next(struct batch *b, struct fleet_view *v, uint64_t now_ms);
 void batch_give_turns(struct batch *b, struct fleet_view *v);
 
-/* Whether the publisher hears enough of the fleet to sign a record of the way back. */
+/* Whether the publisher hears enough of the fleet to sign a record of the revert. */
 bool batch_may_revert(const struct batch *b, const struct fleet_view *v);
 
 /* Whether an ordinary record could restart more than a batch, if it led back. */

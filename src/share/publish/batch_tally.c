@@ -131,7 +131,7 @@ static bool is_passed_over(const struct observer *o, const struct verdict_machin
 	return has_lasted(o, m, BATCH_SILENT_MS);
 }
 
-/* On the way back, a machine that is not beyond the ordinary record needs no turn. It has that
+/* In a revert, a machine that is not beyond the ordinary record needs no turn. It has that
  * record's list, or will get it. */
 bool batch_needs_turn(const struct channel_state *s, const struct verdict_machine *m)
 {
@@ -237,7 +237,7 @@ static void count_progress(const struct observer *o, const struct verdict_machin
 			t->busy++;
 		return;
 	}
-	/* On the way back, a broken machine that cannot get the files must not hold the others. */
+	/* In a revert, a broken machine that cannot get the files must not hold the others. */
 	bool is_broken = m->command == COMMAND_FAILED || m->turn.was_broken;
 	if (is_broken && m->turn.trouble != TROUBLE_FAILING)
 		t->broken++;
@@ -282,7 +282,7 @@ static void compare_addresses(struct batch *b, struct fleet_view *v)
 
 void batch_count(struct batch *b, struct fleet_view *v, uint64_t now_ms)
 {
-	const struct observer o = {b, v, now_ms, record_is_revert(v->question.goal)};
+	const struct observer o = {b, v, now_ms, record_is_rollback(v->question.goal)};
 
 	b->tally = (struct batch_tally){0};
 	b->hold = BATCH_NO_HOLD;

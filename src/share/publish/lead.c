@@ -18,7 +18,7 @@ static uint64_t later(uint64_t a, uint64_t b)
 
 static bool is_in_batches(const struct lead *l)
 {
-	return l->phase == LEAD_FORWARD || l->phase == LEAD_BACK;
+	return l->phase == LEAD_FORWARD || l->phase == LEAD_REVERTING;
 }
 
 bool lead_gives_turn(const struct lead *l, const struct verdict_machine *m)
@@ -103,7 +103,7 @@ static bool is_late(const struct moment *at)
 
 static void renew_time(const struct moment *at)
 {
-	at->lead->end_ms = at->now_ms + later(at->lead->wait_ms, LEAD_BACK_MS);
+	at->lead->end_ms = at->now_ms + later(at->lead->wait_ms, LEAD_STEP_MS);
 }
 
 static enum lead_step sign(const struct moment *at, enum lead_step step, struct channel_state next)
@@ -132,7 +132,7 @@ static void leave_batches(const struct moment *at)
 {
 	struct lead *l = at->lead;
 
-	if (l->phase == LEAD_BACK && l->plan.step != PLAN_STAGE_REVERT) {
+	if (l->phase == LEAD_REVERTING && l->plan.step != PLAN_STAGE_REVERT) {
 		l->phase = LEAD_RETURNING;
 		renew_time(at);
 		return;
@@ -155,15 +155,15 @@ static enum lead_step revert(const struct moment *at)
 {
 	const struct record back = plan_revert(&at->view->state, &at->lead->plan.former, at->now_s);
 
-	at->lead->phase = LEAD_BACK;
+	at->lead->phase = LEAD_REVERTING;
 	leave_batches(at);
 	return sign(at, LEAD_REVERT, (struct channel_state){.record = back});
 }
 
 /* Nothing is signed before all machines have been asked once more. */
-static enum lead_step give_up(const struct moment *at)
+static enum lead_step abort_release(const struct moment *at)
 {
-	at->lead->phase = LEAD_GIVING_UP;
+	at->lead->phase = LEAD_ABORTING;
 	at->lead->end_ms = at->now_ms + BATCH_SILENT_MS;
 	return poll_now(at, true);
 }
@@ -176,7 +176,7 @@ static void blame(struct lead *l)
 	switch (l->batch.failure) {
 	case BATCH_TURN_FAILED: l->cause = LEAD_TURN_FAILED; break;
 	case BATCH_MANY_DIED: l->cause = LEAD_MANY_DIED; break;
-	case BATCH_NO_FAILURE: l->cause = LEAD_TIME_OVER; break;
+	case BATCH_NO_FAILURE: l->cause = LEAD_TIMED_OUT; break;
 	}
 }
 
@@ -185,9 +185,9 @@ static enum lead_step stop_batches(const struct moment *at)
 	struct lead *l = at->lead;
 
 	blame(l);
-	if (l->phase == LEAD_BACK)
-		return end(l, LEAD_BACK_STOPPED);
-	return l->stands ? end(l, LEAD_NOT_PROMOTED) : give_up(at);
+	if (l->phase == LEAD_REVERTING)
+		return end(l, LEAD_ROLLBACK_STOPPED);
+	return l->stands ? end(l, LEAD_NOT_PROMOTED) : abort_release(at);
 }
 
 static enum lead_step lead_batches(const struct moment *at)
@@ -199,7 +199,7 @@ static enum lead_step lead_batches(const struct moment *at)
 		return stop_batches(at);
 	enum batch_step step = batch_next(b, at->view, at->now_ms);
 	if (step == BATCH_FINISH)
-		return l->phase == LEAD_BACK ? revert(at) : promote(at);
+		return l->phase == LEAD_REVERTING ? revert(at) : promote(at);
 	bool is_last_check = step == BATCH_CHECK && b->is_through;
 	if (is_late(at) && !is_last_check)
 		return stop_batches(at);
@@ -209,12 +209,12 @@ static enum lead_step lead_batches(const struct moment *at)
 		return poll_now(at, true);
 	batch_give_turns(b, at->view);
 	l->pause_ms = PAUSE_MIN_MS;
-	if (l->phase == LEAD_BACK)
+	if (l->phase == LEAD_REVERTING)
 		renew_time(at);
 	return poll_now(at, false);
 }
 
-static enum lead_step choose_way_back(const struct moment *at)
+static enum lead_step begin_revert(const struct moment *at)
 {
 	struct lead *l = at->lead;
 
@@ -225,7 +225,7 @@ static enum lead_step choose_way_back(const struct moment *at)
 	if (!batch_revert_needs_turns(&l->batch))
 		return revert(at);
 	const struct record back = plan_revert(&at->view->state, &l->plan.former, at->now_s);
-	l->phase = LEAD_BACK;
+	l->phase = LEAD_REVERTING;
 	renew_time(at);
 	return stage(at, &back, at->now_s);
 }
@@ -263,7 +263,7 @@ static enum lead_step await_verdict(const struct moment *at)
 		return end(l, LEAD_DONE);
 	if (l->has_promoted && has_last_failure(at)) {
 		l->cause = LEAD_LAST_FAILED;
-		return give_up(at);
+		return abort_release(at);
 	}
 	if (verdict == VERDICT_UNCONFIRMED)
 		return poll_now(at, true);
@@ -306,7 +306,7 @@ bool lead_is_overtaken(const struct lead *l, const struct channel_state *s)
 		return false;
 	if (goal->sequence != own->sequence || goal->time_s != own->time_s)
 		return true;
-	/* Another publisher has finished the release that this one is giving up. */
+	/* Another publisher has finished the release that this one is aborting. */
 	return !l->has_promoted && s->record.sequence == l->plan.record.sequence;
 }
 
@@ -340,12 +340,12 @@ void lead_begin(struct lead *l, struct fleet_view *v, const struct plan *plan)
 	l->phase = LEAD_VERDICT;
 	if (!plan->record.is_staged)
 		return;
-	l->phase = plan->step == PLAN_STAGE ? LEAD_FORWARD : LEAD_BACK;
+	l->phase = plan->step == PLAN_STAGE ? LEAD_FORWARD : LEAD_REVERTING;
 	l->batch.former = plan->former.sequence;
 	batch_begin(&l->batch, v, &plan->record);
 }
 
-/* Takes the round's answers. The last machine may succeed while the release is being given up. */
+/* Takes the round's answers. The last machine may succeed while the release is being aborted. */
 static void observe(const struct moment *at)
 {
 	struct lead *l = at->lead;
@@ -357,7 +357,7 @@ static void observe(const struct moment *at)
 		return;
 	}
 	batch_observe(&l->batch, at->view, at->now_ms);
-	if (l->phase != LEAD_BACK && !l->has_promoted && l->batch.is_through) {
+	if (l->phase != LEAD_REVERTING && !l->has_promoted && l->batch.is_through) {
 		l->stands = true;
 		l->phase = LEAD_FORWARD;
 	}
@@ -377,7 +377,7 @@ enum lead_step lead_next(struct lead *l, struct fleet_view *v, uint64_t now_ms, 
 		return outrank(&at, twin);
 	switch (l->phase) {
 	case LEAD_VERDICT: return await_verdict(&at);
-	case LEAD_GIVING_UP: return choose_way_back(&at);
+	case LEAD_ABORTING: return begin_revert(&at);
 	case LEAD_RETURNING: return await_return(&at);
 	default: return lead_batches(&at);
 	}

@@ -7,16 +7,16 @@
  *        │                      │ a follower that takes no turns has failed
  *        ▼ failure, time-out    │
  *     GIVING_UP ◀───────────────┘
- *        │    └── stage the way back ──▶ BACK
+ *        │    └── stage the revert ──▶ BACK
  *        │ revert                         │ revert
  *        ▼                                ▼
  *     RETURNING ◀─────────────────────────┘
  *
  * FORWARD and BACK are the same batches (batch.h). A release without batches begins in VERDICT. A
- * way back that the user has asked for begins in BACK, and ends in VERDICT.
+ * revert that the user has asked for begins in BACK, and ends in VERDICT.
  *
  * A release that has succeeded on all machines stands: later trouble takes nothing back. A
- * publisher stops as soon as it hears of a newer one. Each step of the way back gets the time of
+ * publisher stops as soon as it hears of a newer one. Each step of the revert gets the time of
  * --wait anew.
  *
  * On average it asks one machine each LEAD_REQUEST_MS at most.
@@ -29,9 +29,9 @@
 
 #define LEAD_REQUEST_MS 5
 #define LEAD_LAST_MS    10000 /* at least, for the verdict after the last batch */
-#define LEAD_BACK_MS    60000 /* at least, for each step of the way back */
+#define LEAD_STEP_MS    60000 /* at least, for each step of the revert */
 
-enum lead_phase { LEAD_FORWARD, LEAD_VERDICT, LEAD_GIVING_UP, LEAD_BACK, LEAD_RETURNING };
+enum lead_phase { LEAD_FORWARD, LEAD_VERDICT, LEAD_ABORTING, LEAD_REVERTING, LEAD_RETURNING };
 
 /* After each of the three that sign `next`, the caller makes a round at once. */
 enum lead_step {
@@ -42,13 +42,13 @@ enum lead_step {
 	LEAD_END,
 };
 
-/* Why the release was given up, or the way back has stopped. */
+/* Why the release was aborted, or the revert has stopped. */
 enum lead_cause {
 	LEAD_NO_CAUSE,
 	LEAD_TURN_FAILED, /* that of `culprit` */
 	LEAD_MANY_DIED,
 	LEAD_LAST_FAILED, /* a follower that takes no turns */
-	LEAD_TIME_OVER,
+	LEAD_TIMED_OUT,
 };
 
 enum lead_end {
@@ -61,7 +61,7 @@ enum lead_end {
 	                      failed */
 	LEAD_NO_FORMER,
 	LEAD_CUT_OFF,
-	LEAD_BACK_STOPPED,
+	LEAD_ROLLBACK_STOPPED,
 };
 
 struct lead {
@@ -94,7 +94,7 @@ enum lead_step lead_next(struct lead *l, struct fleet_view *v, uint64_t now_ms, 
 /* Whether the request to this machine is to carry `own`, signed as the machine's turn. */
 bool lead_gives_turn(const struct lead *l, const struct verdict_machine *m);
 
-/* Whether it has given its release up, and `own` is a record of the way back. */
+/* Whether it has given its release up, and `own` is a record of the revert. */
 bool lead_is_reverting(const struct lead *l);
 
 bool lead_is_overtaken(const struct lead *l, const struct channel_state *s);

@@ -55,7 +55,7 @@ static struct channel_state plan_ordinary(
 	return next;
 }
 
-/* The way back leads beyond the ordinary record if that has failed after the last batch. */
+/* The revert leads beyond the ordinary record if that has failed after the last batch. */
 static struct record find_former(const struct channel_state *s, const uint8_t list[static 32])
 {
 	struct record former = {0};
@@ -72,18 +72,18 @@ static bool leads_back(const struct channel_state *s, const struct plan_request 
 {
 	if (!channel_state_is_staged(s))
 		return false;
-	if (record_is_revert(&s->staged) && record_has_list(&s->staged, r->list))
+	if (record_is_rollback(&s->staged) && record_has_list(&s->staged, r->list))
 		return true;
 	return r->in_batches && record_has_list(&s->record, r->list);
 }
 
 /* A machine takes no second turn for one number. So a staged release that has failed, and has no
- * way back, is tried again under the next number. */
+ * revert, is tried again under the next number. */
 static bool is_dead_end(const struct fleet_view *v)
 {
 	const struct record *staged = &v->state.staged;
 
-	if (v->state.record.sequence != 0 && !record_is_revert(staged))
+	if (v->state.record.sequence != 0 && !record_is_rollback(staged))
 		return false;
 	for (size_t i = 0; i < v->count; i++)
 		if (batch_has_failed(&v->machines[i], staged))
@@ -98,7 +98,7 @@ static bool needs_number(const struct fleet_view *v, const struct plan_request *
 
 	if (!record_has_list(goal, r->list) || v->has_tie)
 		return true;
-	return r->in_batches ? is_dead_end(v) : record_is_revert(goal);
+	return r->in_batches ? is_dead_end(v) : record_is_rollback(goal);
 }
 
 static enum plan_step choose_step(

@@ -5,7 +5,7 @@
  * If the list has not changed, the number does not either. So a command can be repeated for its
  * verdict, or to take over its batches.
  *
- * The way back from a staged release N leads to the list that its record names as the former one.
+ * The revert from a staged release N leads to the list that its record names as the former one.
  * It is the ordinary record N + 1. In batches it is staged as N + 1, and the ordinary record N + 2
  * closes it. Only with these numbers do machines that have that list stay as they are
  * (channel_state.h). None of these records names the failed list, so no later rollback leads to it.
@@ -35,7 +35,7 @@ struct plan {
 	bool is_new;                  /* the record has a new number */
 	struct record record;         /* to be signed first */
 	struct channel_state release; /* the ordinary record of that number, with the one before */
-	struct record former;         /* the ordinary record to whose list the way back leads */
+	struct record former;         /* the ordinary record to whose list the revert leads */
 };
 
 /* Returns the list to which --rollback leads without --to; zeros if there is none. */

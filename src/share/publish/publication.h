@@ -95,7 +95,7 @@ json_t *publication_document(const struct publication *p);
 /* Shows the machines after a round, and what the publisher waits for. */
 void teller_show_round(struct teller *t);
 
-/* Call these before and after a record of the way back is signed. */
+/* Call these before and after a record of the revert is signed. */
 void teller_give_up(struct teller *t);
 void teller_lead_back(struct teller *t);
 

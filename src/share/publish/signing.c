@@ -151,7 +151,7 @@ static int choose_rollback(struct publication *p)
 	uint32_t number = p->given->to;
 	for (size_t i = 0; i < fetch.history.count && number == 0; i++)
 		if (record_has_list(&fetch.history.records[i], p->list.bytes) &&
-			!record_is_revert(&fetch.history.records[i]))
+			!record_is_rollback(&fetch.history.records[i]))
 			number = fetch.history.records[i].sequence;
 	if (number == 0)
 		return 0;
@@ -175,7 +175,7 @@ int publication_check_not_overtaken(struct publication *p)
 
 	if (!lead_is_overtaken(&p->lead, s))
 		return 0;
-	if (record_is_release(&s->record, &p->lead.plan.record) && record_is_revert(own))
+	if (record_is_release(&s->record, &p->lead.plan.record) && record_is_rollback(own))
 		return fault_set(p->fault, EXIT_FAILED, "overtaken",
 			"dht progress shows where the machines are",
 			"the way back is overtaken: another publisher has finished release %u",

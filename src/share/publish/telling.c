@@ -131,7 +131,7 @@ static void tell_hold(struct teller *t)
 	t->held_by = held_by;
 	switch (b->hold) {
 	case BATCH_MACHINE: tell_held_by(t, &v->machines[held_by]); break;
-	case BATCH_NO_DIRECTORY:
+	case BATCH_NO_SERVER:
 		console_warn(t->console,
 			"no machine gets a turn while the directory cannot be asked: see dht ping");
 		break;
@@ -178,7 +178,7 @@ static void tell_doubt(struct teller *t)
 	t->has_doubted = true;
 }
 
-/* The table stays as it was when the release was given up. */
+/* The table stays as it was when the release was aborted. */
 void teller_show_round(struct teller *t)
 {
 	const struct lead *l = &t->publication->lead;
@@ -192,7 +192,7 @@ void teller_show_round(struct teller *t)
 		tell_doubt(t);
 	if (!t->document && (l->phase == LEAD_FORWARD || l->plan.step == PLAN_STAGE_REVERT))
 		tell_order(t);
-	if (l->phase == LEAD_FORWARD || l->phase == LEAD_BACK)
+	if (l->phase == LEAD_FORWARD || l->phase == LEAD_REVERTING)
 		tell_hold(t);
 }
 
@@ -265,7 +265,7 @@ static void tell_verdict(struct teller *t, bool is_done)
 		connect_fault(p->session, t->error);
 }
 
-/* ---- The way back ---- */
+/* ---- The revert ---- */
 
 struct cause {
 	char text[IP_TEXT_MAX + 64];
@@ -331,7 +331,7 @@ static void tell_stopped(const struct teller *t)
 
 	for (size_t i = 0; i < p->fleet.view.count; i++)
 		if (p->fleet.view.machines[i].turn.trouble == TROUBLE_FAILING)
-			lacks_files = p->lead.cause == LEAD_TIME_OVER;
+			lacks_files = p->lead.cause == LEAD_TIMED_OUT;
 	console_warn(t->console, "the way back is stopped, because %s", cause_of(p).text);
 	if (lacks_files)
 		console_warn(t->console, "some machines cannot get the former files: if nobody has "
@@ -380,13 +380,13 @@ static void tell_end(const struct teller *t)
 			"this machine may be cut off from the directory or from the fleet",
 			sequence, cause_of(p).text);
 		break;
-	case LEAD_BACK_STOPPED: tell_stopped(t); break;
+	case LEAD_ROLLBACK_STOPPED: tell_stopped(t); break;
 	default: return;
 	}
 	tell_fleet_left(p, t->console);
 }
 
-/* The machines are shown as they were when the release was given up, and not as they are now. */
+/* The machines are shown as they were when the release was aborted, and not as they are now. */
 int teller_conclude(struct teller *t)
 {
 	struct publication *p = t->publication;
@@ -394,7 +394,7 @@ int teller_conclude(struct teller *t)
 
 	if (!t->document)
 		tell_verdict(t, is_done);
-	else if (p->lead.end == LEAD_BACK_STOPPED)
+	else if (p->lead.end == LEAD_ROLLBACK_STOPPED)
 		tell_not_done(t);
 	tell_end(t);
 	if (!is_done && p->lead.cause != LEAD_NO_CAUSE && !json_object_get(t->document, "reason"))

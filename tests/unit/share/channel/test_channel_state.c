@@ -81,15 +81,15 @@ static struct channel_state after(struct record r)
 	return n;
 }
 
-static void a_staged_record_is_kept_while_it_is_open_or_just_given_up(void **state)
+static void a_staged_record_is_kept_while_it_is_open_or_just_aborted(void **state)
 {
 	const struct channel_state open = after((struct record){0}),
-				   given_up = after(release(3, 'a', 0));
+				   aborted = after(release(3, 'a', 0));
 
 	(void)state;
-	assert_true(channel_state_has_turn(&open, &here) && given_up.staged.sequence == 2);
+	assert_true(channel_state_has_turn(&open, &here) && aborted.staged.sequence == 2);
 	assert_false(
-		channel_state_has_turn(&open, &there) || channel_state_has_turn(&given_up, &here));
+		channel_state_has_turn(&open, &there) || channel_state_has_turn(&aborted, &here));
 	assert_false(channel_state_has_turn(
 		&(struct channel_state){.staged = staged(2, 'b', 5, NULL)}, &(struct addr){0}));
 	assert_int_equal(after(release(2, 'b', 'a')).staged.sequence, 0);
@@ -133,14 +133,14 @@ static void after_a_revert_only_those_switch_that_had_switched(void **state)
 	assert_int_equal(to_run(after(release(4, 'a', 'c')), &there, 1, true), 4);
 }
 
-static void the_goal_is_the_staged_release_until_that_is_given_up(void **state)
+static void the_goal_is_the_staged_release_until_that_is_aborted(void **state)
 {
 	const struct channel_state open = after(release(1, 'a', 0));
-	const struct channel_state given_up = after(release(3, 'a', 0));
+	const struct channel_state aborted = after(release(3, 'a', 0));
 
 	(void)state;
 	assert_int_equal(channel_state_goal(&open)->sequence, 2);
-	assert_int_equal(channel_state_goal(&given_up)->sequence, 3);
+	assert_int_equal(channel_state_goal(&aborted)->sequence, 3);
 }
 
 UNIT_MAIN()
@@ -148,11 +148,11 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_the_previous_release_stands_in_and_not_after_a_rollback),
 		cmocka_unit_test(the_newest_staged_record_wins_and_a_machine_keeps_its_turn),
-		cmocka_unit_test(a_staged_record_is_kept_while_it_is_open_or_just_given_up),
+		cmocka_unit_test(a_staged_record_is_kept_while_it_is_open_or_just_aborted),
 		cmocka_unit_test(
 			nobody_switches_to_a_staged_record_before_its_turn_or_back_after_it),
 		cmocka_unit_test(after_a_revert_only_those_switch_that_had_switched),
-		cmocka_unit_test(the_goal_is_the_staged_release_until_that_is_given_up),
+		cmocka_unit_test(the_goal_is_the_staged_release_until_that_is_aborted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

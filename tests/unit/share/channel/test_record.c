@@ -186,16 +186,16 @@ static void a_release_is_its_number_and_its_list(void **state)
 	assert_false(record_is_release(&r, &(struct record){.sequence = 2, .list = {'b'}}));
 }
 
-static void a_way_back_is_staged_and_leads_to_the_previous_list(void **state)
+static void a_revert_is_staged_and_leads_to_the_previous_list(void **state)
 {
 	struct record r = {.list = {'a'}, .previous = {'a'}};
 
 	(void)state;
-	assert_false(record_is_revert(&r));
+	assert_false(record_is_rollback(&r));
 	r.is_staged = true;
-	assert_true(record_is_revert(&r));
+	assert_true(record_is_rollback(&r));
 	r.list[0] = 'b';
-	assert_false(record_is_revert(&r));
+	assert_false(record_is_rollback(&r));
 }
 
 UNIT_MAIN()
@@ -210,7 +210,7 @@ UNIT_MAIN()
 		cmocka_unit_test(each_kind_is_signed_for_its_own_purpose),
 		cmocka_unit_test(only_newer_holders_are_found_and_all_of_them),
 		cmocka_unit_test(a_release_is_its_number_and_its_list),
-		cmocka_unit_test(a_way_back_is_staged_and_leads_to_the_previous_list),
+		cmocka_unit_test(a_revert_is_staged_and_leads_to_the_previous_list),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

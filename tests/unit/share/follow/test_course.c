@@ -126,7 +126,7 @@ static void a_new_machine_may_prefetch_the_release_before_the_newest(void **stat
 	assert_null(course_to_prefetch(&course));
 }
 
-static void the_way_back_touches_only_a_machine_with_another_list(void **state)
+static void the_revert_touches_only_a_machine_with_another_list(void **state)
 {
 	(void)state;
 	begin();
@@ -142,7 +142,7 @@ static void the_way_back_touches_only_a_machine_with_another_list(void **state)
 	assert_false(course_is_behind(&course));
 }
 
-static void a_way_back_that_has_failed_here_is_tried_again_under_a_new_number(void **state)
+static void a_revert_that_has_failed_here_is_tried_again_under_a_new_number(void **state)
 {
 	(void)state;
 	begin();
@@ -269,8 +269,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_staged_release_is_prefetched_and_run_only_in_the_turn),
 		cmocka_unit_test(a_follower_that_takes_no_turns_heads_for_the_ordinary_record),
 		cmocka_unit_test(a_new_machine_may_prefetch_the_release_before_the_newest),
-		cmocka_unit_test(the_way_back_touches_only_a_machine_with_another_list),
-		cmocka_unit_test(a_way_back_that_has_failed_here_is_tried_again_under_a_new_number),
+		cmocka_unit_test(the_revert_touches_only_a_machine_with_another_list),
+		cmocka_unit_test(a_revert_that_has_failed_here_is_tried_again_under_a_new_number),
 		cmocka_unit_test(the_success_of_the_command_ends_the_probation),
 		cmocka_unit_test(without_a_command_there_is_no_probation),
 		cmocka_unit_test(a_follower_goes_back_by_itself_if_the_command_fails),

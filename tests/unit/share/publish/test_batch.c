@@ -18,7 +18,7 @@ static void begin_ignoring_unreachable(uint32_t size)
 	bed.view.question.ignores_unreachable = true;
 }
 
-static void begin_way_back(uint32_t size)
+static void begin_revert(uint32_t size)
 {
 	begin(size);
 	bed_spread(staged(6, 'a', 'a'));
@@ -254,7 +254,7 @@ static void nobody_switches_before_enough_machines_follow(void **state)
 	assert_int_equal(after("r-")->hold, BATCH_TOO_FEW);
 	assert_string_equal(turns("rl"), "x-");
 	bed.view.question.has_lookup = false;
-	assert_int_equal(after("cr")->hold, BATCH_NO_DIRECTORY);
+	assert_int_equal(after("cr")->hold, BATCH_NO_SERVER);
 }
 
 static void a_restarted_directory_holds_unless_expect_vouches_for_it(void **state)
@@ -361,7 +361,7 @@ static void a_publisher_must_hear_most_machines_that_it_has_heard(void **state)
 	assert_int_equal(after_lasting("uurr", BATCH_SILENT_MS)->hold, BATCH_CUT_OFF);
 }
 
-static void the_way_back_needs_the_directory_and_most_machines(void **state)
+static void the_revert_needs_the_directory_and_most_machines(void **state)
 {
 	(void)state;
 	begin(1);
@@ -379,7 +379,7 @@ static void a_follower_without_a_dht_share_is_not_heard(void **state)
 	assert_false(may_revert("uu000"));
 }
 
-static void the_way_back_needs_all_but_a_batch_of_those_that_may_have_switched(void **state)
+static void the_revert_needs_all_but_a_batch_of_those_that_may_have_switched(void **state)
 {
 	(void)state;
 	begin(1);
@@ -428,7 +428,7 @@ static void a_machine_that_waits_is_in_no_turn_whatever_its_number(void **state)
 	assert_string_equal(turns("rr"), "x-");
 }
 
-/* ---- The way back ---- */
+/* ---- The revert ---- */
 
 static bool needs_turns(const char *letters)
 {
@@ -436,7 +436,7 @@ static bool needs_turns(const char *letters)
 	return batch_revert_needs_turns(after(letters));
 }
 
-static void the_way_back_needs_turns_if_more_than_a_batch_may_restart(void **state)
+static void the_revert_needs_turns_if_more_than_a_batch_may_restart(void **state)
 {
 	(void)state;
 	assert_false(needs_turns("cr0"));
@@ -452,10 +452,10 @@ static void the_way_back_needs_turns_if_more_than_a_batch_may_restart(void **sta
 	assert_true(batch_revert_needs_turns(after("r")));
 }
 
-static void the_way_back_has_no_canary_and_is_only_for_those_with_another_list(void **state)
+static void the_revert_has_no_canary_and_is_only_for_those_with_another_list(void **state)
 {
 	(void)state;
-	begin_way_back(2);
+	begin_revert(2);
 	bed.view.question.expected = 9;
 	assert_string_equal(turns("krrrr"), "-xx--");
 	assert_string_equal(turns("Kccrr"), "-xxx-");
@@ -463,39 +463,39 @@ static void the_way_back_has_no_canary_and_is_only_for_those_with_another_list(v
 	assert_string_equal(turns("kcccc"), "finish");
 }
 
-static void on_the_way_back_a_machine_that_is_gone_holds_for_ten_seconds(void **state)
+static void in_a_revert_a_machine_that_is_gone_holds_for_ten_seconds(void **state)
 {
 	(void)state;
 	for (const char *gone = "uUsea"; *gone; gone++) {
 		const char letters[] = {*gone, 'r', '\0'};
-		begin_way_back(1);
+		begin_revert(1);
 		assert_int_equal(after_lasting(letters, BATCH_SILENT_MS - 1)->hold, BATCH_UNSURE);
 		bed.now_ms++;
 		assert_string_equal(turns(letters), "-x");
 	}
-	begin_way_back(1);
+	begin_revert(1);
 	assert_string_equal(turns("cu"), "--");
 }
 
-static void on_the_way_back_a_failing_download_is_awaited_and_holds_nobody(void **state)
+static void in_a_revert_a_failing_download_is_awaited_and_holds_nobody(void **state)
 {
 	(void)state;
-	begin_way_back(1);
+	begin_revert(1);
 	assert_string_equal(turns("dr"), "-x");
 	assert_false(after_lasting("dc", BATCH_SILENT_MS)->is_through);
 }
 
-static void on_the_way_back_a_broken_machine_without_the_files_holds_nobody(void **state)
+static void in_a_revert_a_broken_machine_without_the_files_holds_nobody(void **state)
 {
 	(void)state;
-	begin_way_back(1);
+	begin_revert(1);
 	assert_string_equal(turns("Br"), "-x");
 }
 
-static void on_the_way_back_silence_is_no_failure_but_may_be_a_cut(void **state)
+static void in_a_revert_silence_is_no_failure_but_may_be_a_cut(void **state)
 {
 	(void)state;
-	begin_way_back(1);
+	begin_revert(1);
 	assert_string_equal(turns("rrrrr"), "x----");
 	assert_int_equal(after_lasting("uurrr", BATCH_SILENT_MS)->failure, BATCH_NO_FAILURE);
 	assert_int_equal(batch.hold, BATCH_CUT_OFF);
@@ -531,20 +531,18 @@ UNIT_MAIN()
 		cmocka_unit_test(more_than_a_batch_that_die_with_the_release_are_a_failure),
 		cmocka_unit_test(more_than_a_batch_of_silent_machines_hold_for_a_minute),
 		cmocka_unit_test(a_publisher_must_hear_most_machines_that_it_has_heard),
-		cmocka_unit_test(the_way_back_needs_the_directory_and_most_machines),
+		cmocka_unit_test(the_revert_needs_the_directory_and_most_machines),
 		cmocka_unit_test(a_follower_without_a_dht_share_is_not_heard),
-		cmocka_unit_test(
-			the_way_back_needs_all_but_a_batch_of_those_that_may_have_switched),
+		cmocka_unit_test(the_revert_needs_all_but_a_batch_of_those_that_may_have_switched),
 		cmocka_unit_test(only_the_turns_that_machines_show_outlast_a_new_staged_record),
 		cmocka_unit_test(a_turn_from_another_publisher_takes_a_place),
 		cmocka_unit_test(a_machine_that_waits_is_in_no_turn_whatever_its_number),
-		cmocka_unit_test(the_way_back_needs_turns_if_more_than_a_batch_may_restart),
-		cmocka_unit_test(
-			the_way_back_has_no_canary_and_is_only_for_those_with_another_list),
-		cmocka_unit_test(on_the_way_back_a_machine_that_is_gone_holds_for_ten_seconds),
-		cmocka_unit_test(on_the_way_back_a_failing_download_is_awaited_and_holds_nobody),
-		cmocka_unit_test(on_the_way_back_a_broken_machine_without_the_files_holds_nobody),
-		cmocka_unit_test(on_the_way_back_silence_is_no_failure_but_may_be_a_cut),
+		cmocka_unit_test(the_revert_needs_turns_if_more_than_a_batch_may_restart),
+		cmocka_unit_test(the_revert_has_no_canary_and_is_only_for_those_with_another_list),
+		cmocka_unit_test(in_a_revert_a_machine_that_is_gone_holds_for_ten_seconds),
+		cmocka_unit_test(in_a_revert_a_failing_download_is_awaited_and_holds_nobody),
+		cmocka_unit_test(in_a_revert_a_broken_machine_without_the_files_holds_nobody),
+		cmocka_unit_test(in_a_revert_silence_is_no_failure_but_may_be_a_cut),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

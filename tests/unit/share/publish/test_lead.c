@@ -166,17 +166,17 @@ static void a_release_that_has_succeeded_everywhere_stands(void **state)
 	assert_int_equal(ending("cc"), LEAD_NOT_PROMOTED);
 }
 
-static void a_release_stands_if_the_last_machine_succeeds_while_it_is_given_up(void **state)
+static void a_release_stands_if_the_last_machine_succeeds_while_it_is_aborted(void **state)
 {
 	(void)state;
 	begin(1);
 	poll_for("ct", WAIT_MS);
 	assert_int_equal(next("ct"), LEAD_POLL);
-	assert_int_equal(lead.phase, LEAD_GIVING_UP);
+	assert_int_equal(lead.phase, LEAD_ABORTING);
 	assert_int_equal(outcome("cc"), LEAD_PROMOTE);
 }
 
-/* ---- Giving up ---- */
+/* ---- Aborting ---- */
 
 static void one_ordinary_record_leads_back_if_no_more_than_a_batch_has_switched(void **state)
 {
@@ -191,7 +191,7 @@ static void one_ordinary_record_leads_back_if_no_more_than_a_batch_has_switched(
 	assert_true(lead_is_reverting(&lead));
 	assert_int_equal(lead.cause, LEAD_TURN_FAILED);
 	assert_int_equal(lead.culprit, 1);
-	poll_for("lt", LEAD_BACK_MS - 1000);
+	poll_for("lt", LEAD_STEP_MS - 1000);
 	assert_int_equal(next("lc"), LEAD_END);
 	assert_int_equal(lead.end, LEAD_REVERTED);
 }
@@ -203,11 +203,11 @@ static void no_turn_is_given_when_the_time_is_over(void **state)
 	poll_for("l", WAIT_MS);
 	assert_int_equal(next("r"), LEAD_POLL);
 	assert_int_equal(next("r"), LEAD_REVERT);
-	assert_int_equal(lead.cause, LEAD_TIME_OVER);
+	assert_int_equal(lead.cause, LEAD_TIMED_OUT);
 	assert_false(bed.machines[0].turn.is_given);
 }
 
-static void a_failed_command_of_a_follower_without_turns_begins_the_way_back(void **state)
+static void a_failed_command_of_a_follower_without_turns_begins_the_revert(void **state)
 {
 	(void)state;
 	begin(1);
@@ -220,7 +220,7 @@ static void a_failed_command_of_a_follower_without_turns_begins_the_way_back(voi
 	assert_string_equal(turns("rrO"), "x--");
 }
 
-static void a_release_is_given_up_if_many_machines_die_with_it(void **state)
+static void a_release_is_aborted_if_many_machines_die_with_it(void **state)
 {
 	(void)state;
 	begin(1);
@@ -230,7 +230,7 @@ static void a_release_is_given_up_if_many_machines_die_with_it(void **state)
 	assert_int_equal(lead.cause, LEAD_MANY_DIED);
 }
 
-static void the_first_release_has_no_way_back(void **state)
+static void the_first_release_has_no_revert(void **state)
 {
 	(void)state;
 	bed_init();
@@ -249,9 +249,9 @@ static void a_publisher_that_may_be_cut_off_signs_nothing(void **state)
 	assert_int_equal(lead.end, LEAD_CUT_OFF);
 }
 
-/* ---- The way back in batches ---- */
+/* ---- The revert in batches ---- */
 
-static void begin_way_back(void)
+static void begin_revert(void)
 {
 	begin(1);
 	assert_int_equal(outcome("ccfr"), LEAD_STAGE);
@@ -259,10 +259,10 @@ static void begin_way_back(void)
 	bed.current = 5;
 }
 
-static void the_way_back_is_staged_and_then_closed_by_the_next_number(void **state)
+static void the_revert_is_staged_and_then_closed_by_the_next_number(void **state)
 {
 	(void)state;
-	begin_way_back();
+	begin_revert();
 	assert_string_equal(turns("rrkk"), "x---");
 	assert_string_equal(turns("crkk"), "-x--");
 	assert_int_equal(outcome("cckk"), LEAD_REVERT);
@@ -270,26 +270,26 @@ static void the_way_back_is_staged_and_then_closed_by_the_next_number(void **sta
 	assert_int_equal(ending("cccc"), LEAD_REVERTED);
 }
 
-static void each_step_of_the_way_back_gets_the_time_anew(void **state)
+static void each_step_of_the_revert_gets_the_time_anew(void **state)
 {
 	(void)state;
-	begin_way_back();
-	poll_for("llkk", LEAD_BACK_MS - 1000);
-	poll_for("rlkk", LEAD_BACK_MS);
-	assert_int_equal(ending("tlkk"), LEAD_BACK_STOPPED);
-	assert_int_equal(lead.cause, LEAD_TIME_OVER);
+	begin_revert();
+	poll_for("llkk", LEAD_STEP_MS - 1000);
+	poll_for("rlkk", LEAD_STEP_MS);
+	assert_int_equal(ending("tlkk"), LEAD_ROLLBACK_STOPPED);
+	assert_int_equal(lead.cause, LEAD_TIMED_OUT);
 }
 
-static void a_failure_on_the_way_back_stops_it(void **state)
+static void a_failure_in_a_revert_stops_it(void **state)
 {
 	(void)state;
-	begin_way_back();
+	begin_revert();
 	assert_string_equal(turns("rrkk"), "x---");
 	assert_int_equal(next("xrkk"), LEAD_END);
-	assert_int_equal(lead.end, LEAD_BACK_STOPPED);
+	assert_int_equal(lead.end, LEAD_ROLLBACK_STOPPED);
 }
 
-static void a_way_back_that_the_user_has_asked_for_ends_with_a_verdict(void **state)
+static void a_revert_that_the_user_has_asked_for_ends_with_a_verdict(void **state)
 {
 	(void)state;
 	begin(1);
@@ -301,7 +301,7 @@ static void a_way_back_that_the_user_has_asked_for_ends_with_a_verdict(void **st
 	assert_int_equal(ending("cc"), LEAD_DONE);
 }
 
-static void machines_that_are_stuck_on_their_way_back_are_not_awaited(void **state)
+static void machines_that_are_stuck_on_their_revert_are_not_awaited(void **state)
 {
 	(void)state;
 	begin(9);
@@ -347,10 +347,10 @@ static void after_a_promotion_by_another_publisher_only_the_verdict_is_left(void
 	assert_int_equal(ending("cx"), LEAD_NOT_DONE);
 }
 
-static void the_way_back_yields_to_a_release_that_another_publisher_has_finished(void **state)
+static void the_revert_yields_to_a_release_that_another_publisher_has_finished(void **state)
 {
 	(void)state;
-	begin_way_back();
+	begin_revert();
 	assert_true(is_overtaken_by(ordinary(5, 'b', 'a')));
 	begin(1);
 	publish('a', 1);
@@ -476,24 +476,23 @@ UNIT_MAIN()
 		cmocka_unit_test(a_release_is_promoted_after_the_last_batch),
 		cmocka_unit_test(the_last_check_and_the_verdict_may_outlast_the_time),
 		cmocka_unit_test(a_release_that_has_succeeded_everywhere_stands),
-		cmocka_unit_test(
-			a_release_stands_if_the_last_machine_succeeds_while_it_is_given_up),
+		cmocka_unit_test(a_release_stands_if_the_last_machine_succeeds_while_it_is_aborted),
 		cmocka_unit_test(
 			one_ordinary_record_leads_back_if_no_more_than_a_batch_has_switched),
 		cmocka_unit_test(no_turn_is_given_when_the_time_is_over),
-		cmocka_unit_test(a_failed_command_of_a_follower_without_turns_begins_the_way_back),
-		cmocka_unit_test(a_release_is_given_up_if_many_machines_die_with_it),
-		cmocka_unit_test(the_first_release_has_no_way_back),
+		cmocka_unit_test(a_failed_command_of_a_follower_without_turns_begins_the_revert),
+		cmocka_unit_test(a_release_is_aborted_if_many_machines_die_with_it),
+		cmocka_unit_test(the_first_release_has_no_revert),
 		cmocka_unit_test(a_publisher_that_may_be_cut_off_signs_nothing),
-		cmocka_unit_test(the_way_back_is_staged_and_then_closed_by_the_next_number),
-		cmocka_unit_test(each_step_of_the_way_back_gets_the_time_anew),
-		cmocka_unit_test(a_failure_on_the_way_back_stops_it),
-		cmocka_unit_test(a_way_back_that_the_user_has_asked_for_ends_with_a_verdict),
-		cmocka_unit_test(machines_that_are_stuck_on_their_way_back_are_not_awaited),
+		cmocka_unit_test(the_revert_is_staged_and_then_closed_by_the_next_number),
+		cmocka_unit_test(each_step_of_the_revert_gets_the_time_anew),
+		cmocka_unit_test(a_failure_in_a_revert_stops_it),
+		cmocka_unit_test(a_revert_that_the_user_has_asked_for_ends_with_a_verdict),
+		cmocka_unit_test(machines_that_are_stuck_on_their_revert_are_not_awaited),
 		cmocka_unit_test(a_newer_publisher_takes_over),
 		cmocka_unit_test(after_a_promotion_by_another_publisher_only_the_verdict_is_left),
 		cmocka_unit_test(
-			the_way_back_yields_to_a_release_that_another_publisher_has_finished),
+			the_revert_yields_to_a_release_that_another_publisher_has_finished),
 		cmocka_unit_test(two_publishers_of_one_second_sign_again_with_different_times),
 		cmocka_unit_test(machines_that_have_nothing_to_tell_are_asked_only_now_and_then),
 		cmocka_unit_test(a_machine_that_holds_others_up_is_asked_in_each_round),

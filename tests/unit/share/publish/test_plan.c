@@ -70,7 +70,7 @@ static void a_rollback_names_no_release_that_may_stand_in(void **state)
 	assert_int_equal(plan.release.before.sequence, 0);
 }
 
-static void a_release_that_has_never_worked_is_passed_over_but_not_on_the_way_back(void **state)
+static void a_release_that_has_never_worked_is_passed_over_but_not_in_a_revert(void **state)
 {
 	(void)state;
 	bed_init();
@@ -103,7 +103,7 @@ static void the_former_list_leads_back_from_a_staged_release(void **state)
 	assert_int_equal(plan.release.before.sequence, 3);
 }
 
-static void a_way_back_goes_on_in_batches_or_is_closed_by_the_next_number(void **state)
+static void a_revert_goes_on_in_batches_or_is_closed_by_the_next_number(void **state)
 {
 	(void)state;
 	begin_with(staged(6, 'a', 'a'));
@@ -114,7 +114,7 @@ static void a_way_back_goes_on_in_batches_or_is_closed_by_the_next_number(void *
 		text_of(plan_revert(&bed.view.state, &plan.former, BED_NOW_S)), "7 a, previous z");
 }
 
-static void the_way_back_from_a_promoted_release_does_not_name_its_list(void **state)
+static void the_revert_from_a_promoted_release_does_not_name_its_list(void **state)
 {
 	(void)state;
 	begin_with(staged(5, 'z', 'z'));
@@ -126,7 +126,7 @@ static void the_way_back_from_a_promoted_release_does_not_name_its_list(void **s
 	assert_string_equal(at_once('z'), "6 z, previous -");
 }
 
-static void a_failed_release_without_a_way_back_is_tried_under_the_next_number(void **state)
+static void a_failed_release_without_a_revert_is_tried_under_the_next_number(void **state)
 {
 	(void)state;
 	begin_with(staged(5, 'b', 'a'));
@@ -158,14 +158,13 @@ UNIT_MAIN()
 		cmocka_unit_test(the_same_list_gets_no_record_unless_there_is_a_tie),
 		cmocka_unit_test(a_rollback_names_no_release_that_may_stand_in),
 		cmocka_unit_test(
-			a_release_that_has_never_worked_is_passed_over_but_not_on_the_way_back),
+			a_release_that_has_never_worked_is_passed_over_but_not_in_a_revert),
 		cmocka_unit_test(
 			a_repeated_command_takes_over_with_the_same_number_and_a_later_time),
 		cmocka_unit_test(the_former_list_leads_back_from_a_staged_release),
-		cmocka_unit_test(a_way_back_goes_on_in_batches_or_is_closed_by_the_next_number),
-		cmocka_unit_test(the_way_back_from_a_promoted_release_does_not_name_its_list),
-		cmocka_unit_test(
-			a_failed_release_without_a_way_back_is_tried_under_the_next_number),
+		cmocka_unit_test(a_revert_goes_on_in_batches_or_is_closed_by_the_next_number),
+		cmocka_unit_test(the_revert_from_a_promoted_release_does_not_name_its_list),
+		cmocka_unit_test(a_failed_release_without_a_revert_is_tried_under_the_next_number),
 		cmocka_unit_test(a_rollback_reverts_a_staged_release_unless_it_resumes_itself),
 	};
 
