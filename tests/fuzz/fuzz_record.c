@@ -54,7 +54,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	assert(m.state.record.sequence == 0 || m.state.record.sequence == 7);
 	assert(m.state.staged.sequence == 0 || m.state.staged.sequence == 8);
 	assert(!strchr(m.channel.name, '/') && m.channel.name[0] != '.');
-	assert(m.follower.has_no_command == (m.follower.command == COMMAND_NONE));
 	size_t len = message_write(&m, text);
 	assert(len == 0 || message_read(&again, text, len, &m.channel));
 	assert(len == 0 || channel_state_equal(&again.state, &m.state));

@@ -110,7 +110,6 @@ static bool read_follower(struct follower_status *f, json_t *value)
 		.command = read_command(json_string_value(json_object_get(value, "command"))),
 		.has_failed_turn = json_is_true(json_object_get(value, "failedTurn")),
 		.record_s = record_s > 0 ? (uint64_t)record_s : 0};
-	f->has_no_command = f->command == COMMAND_NONE;
 	return hex_decode(list, strlen(list), f->list, sizeof(f->list)) == (int)sizeof(f->list) &&
 	       report_unpack(progress, &f->report);
 }

@@ -54,7 +54,6 @@ struct follower_status {
 
 	/* Nor does dht 0.6.0 say these. */
 	enum command_state command;
-	bool has_no_command;  /* message_read() sets it for COMMAND_NONE; false if unknown */
 	bool has_failed_turn; /* for the staged release, and it takes no other turn for that */
 	uint64_t record_s;    /* the time of the record that it is heading for */
 };
