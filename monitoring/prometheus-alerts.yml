@@ -223,4 +223,4 @@ groups:
           description: >-
             The fleet may be partly switched: see 'dht progress {{ $labels.channel }}'. If
             'dht publish --batch' was interrupted, run it again to go on. To revert the release, or
-            to go on with a way back, use --rollback with --batch.
+            to continue a rollback, use --rollback with --batch.

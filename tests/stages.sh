@@ -597,7 +597,7 @@ channels_under_ubsan() {
 		--disable-static CC=clang CFLAGS='-g1 -O0' || return
 	rm -f "$out"/ubsan/report.*
 	export UBSAN_OPTIONS="log_path=$out/ubsan/report"
-	run_scripts ubsan-system "$out/ubsan" 4 "$(system_tests batches way_back verdict)"
+	run_scripts ubsan-system "$out/ubsan" 4 "$(system_tests batches revert rollback verdict)"
 	unset UBSAN_OPTIONS
 	step 'ubsan, no report' sh -c '! grep -s . "$0"/report.*' "$out/ubsan"
 }

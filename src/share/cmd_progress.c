@@ -81,13 +81,15 @@ static json_t *collect(struct session *s, struct subject *what, bool may_be_empt
 	return document;
 }
 
-static void tell_staged(const struct console *c, const struct channel_state *s)
+static void tell_staged(const struct console *c, const struct subject *what)
 {
+	const struct channel_state *s = &what->fleet.view.state;
+
 	console_note(c,
 		"release %u%s has reached only the machines whose turn has come. If its dht "
 		"publish has ended, the fleet stays so.",
 		s->staged.sequence, record_is_rollback(&s->staged) ? ", which leads back," : "");
-	advice_tell_commands(c, s);
+	advice_tell_commands(c, s, &(struct advice){what->channel.text, " --batch 1 --wait 30m"});
 }
 
 /* Shows the machines, and again while `given` asks for that. Returns the exit status. */
@@ -112,7 +114,7 @@ static int show_rounds(struct session *s, const struct progress_args *given, str
 			poll(NULL, 0, clock_left_ms(next_ms));
 	}
 	if (channel_state_is_staged(&what->fleet.view.state))
-		tell_staged(c, &what->fleet.view.state);
+		tell_staged(c, what);
 	size_t complete = rollout_count(found, REPORT_COMPLETE);
 	if (complete >= given->expected)
 		return EXIT_DONE;

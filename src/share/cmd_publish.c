@@ -3,6 +3,7 @@
 #include <sodium.h>
 
 #include "base/exitcode.h"
+#include "base/units.h"
 #include "share/commands.h"
 #include "share/known.h"
 #include "share/peer_settings.h"
@@ -16,7 +17,7 @@
 static const struct opt options[] = {
 	{"list", 0, OPT_TEXT, "HASH", "publish this list, in place of a folder",
 		offsetof(struct publish_args, list), 0, 0, NULL},
-	{"rollback", 0, OPT_FLAG, NULL, "publish the list of the release before",
+	{"rollback", 0, OPT_FLAG, NULL, "go back to the previous release",
 		offsetof(struct publish_args, rolls_back), 0, 0, NULL},
 	{"to", 0, OPT_NUMBER, "N", "with --rollback: go back to release N",
 		offsetof(struct publish_args, to), 1, RECORD_SEQUENCE_MAX, NULL},
@@ -151,12 +152,16 @@ static void tell_published(const struct publication *p)
 	if (!console_json(c))
 		console_line(c, "%s", p->channel.text);
 	fflush(c->out);
-	const char *how = plan->is_new ? ", in batches" : ": its batches go on";
-	console_note(c, "release %u is %sthe list %s%s", plan->record.sequence,
-		plan->is_new ? "" : "already ", list, plan->record.is_staged ? how : "");
+	if (plan->is_new)
+		console_note(c, "published release %u (file list %s)%s", plan->record.sequence,
+			list, plan->record.is_staged ? ", in batches" : "");
+	else
+		console_note(c, "release %u has these files already (file list %s)%s",
+			plan->record.sequence, list,
+			plan->record.is_staged ? ": continuing its batches" : "");
 	if (plan->step == PLAN_STAGE)
 		console_note(c, "if this command is interrupted, the fleet stays partly switched: "
-				"repeat it to go on");
+				"repeat it to continue");
 	if (plan->step == PLAN_STAGE_REVERT)
 		console_note(c, "release %u leads back: only machines with other files switch",
 			plan->record.sequence);
@@ -167,20 +172,9 @@ static void tell_published(const struct publication *p)
 		console_note(c, "to watch it arrive, run: dht progress %s", p->channel.text);
 }
 
-static bool has_arrived(const struct publication *p)
-{
-	const struct rollout *found = &p->fleet.followers;
-
-	for (size_t i = 0; i < found->count; i++)
-		if (found->machines[i].release == p->lead.plan.record.sequence)
-			return true;
-	return false;
-}
-
 static int publish_and_tell(struct publication *p)
 {
 	struct console *c = &p->session->console;
-	char list[HASH_TEXT_MAX];
 
 	if (p->given->list && known_is_short_list(p->given->list) &&
 		known_find_list(p->session, &p->near, &p->channel, p->given->list, &p->list) != 0)
@@ -188,20 +182,33 @@ static int publish_and_tell(struct publication *p)
 	if (publication_begin(p) != 0)
 		return p->fault->status;
 	tell_published(p);
-	int status = p->given->wait_ms ? publication_await(p)
-	                               : render_document(c, publication_document(p), EXIT_DONE);
-	if (p->lead.plan.record.is_staged)
-		return status;
-	if (p->folder && !has_arrived(p))
-		console_note(c,
-			"this machine must stay up, and %s must not change, until a follower has "
-			"all of the release",
-			p->folder);
-	dht_hash_format(&p->list, list);
-	if (p->given->rolls_back && !p->given->to && status == EXIT_PARTIAL)
-		console_note(c,
-			"another --rollback may undo this one: to wait again, use --list %s", list);
-	return status;
+	if (p->given->wait_ms)
+		return publication_await(p);
+	publication_tell_needed(p);
+	return render_document(c, publication_document(p), EXIT_DONE);
+}
+
+/* The commands that a failure suggests must reach the fleet as this one does. */
+static void prepare_advice(struct publication *p, const char *name)
+{
+	const struct publish_args *given = p->given;
+	const struct flags *flags = &p->session->flags;
+	struct advice *a = &p->advice;
+	char wait[UNITS_TEXT_MAX];
+
+	a->name = name;
+	duration_format(given->wait_ms, wait);
+	advice_add_option(a, "--batch", given->batch);
+	advice_add_option(a, "--wait", wait);
+	advice_add_option(a, "--signing-key", given->signing_key);
+	advice_add_option(a, "--key-file", given->key_file);
+	advice_add_option(a, "--server", flags->settings.server);
+	advice_add_option(a, "--profile", flags->profile);
+	advice_add_option(a, "--key", flags->settings.key_file);
+	for (size_t i = 0; i < given->neighbours.count; i++)
+		advice_add_option(a, "--neighbours", given->neighbours.items[i]);
+	for (size_t i = 0; i < given->ignored.count; i++)
+		advice_add_option(a, "--ignore", given->ignored.items[i]);
 }
 
 static int publish_run(const struct invocation *v)
@@ -218,6 +225,7 @@ static int publish_run(const struct invocation *v)
 		peer_settings_apply(p.given->key_file, &s->console) != 0 || connect_open(s) != 0) {
 		status = p.fault->status;
 	} else {
+		prepare_advice(&p, v->argv[0]);
 		neighbours_default(&p.near);
 		p.fleet.dht = s->dht;
 		connect_learn(s);
@@ -236,7 +244,7 @@ const struct subcommand cmd_publish = {
 	.summary = "make a folder the next release of a channel",
 	.notes = "It prints the channel, NAME@KEY, which 'dht follow' takes. That is no secret.\n"
 		 "Exit status with --wait: 0 all followers have switched, 7 not all in time.\n"
-		 "With --batch, the first failure stops the release, and leads back in batches.",
+		 "With --batch, the first failure aborts the release, and rolls it back.",
 	.options = {options, index_options},
 	.args_size = sizeof(struct publish_args),
 	.example = "dht publish llama /srv/models/next --wait 10m",

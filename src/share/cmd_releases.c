@@ -69,7 +69,7 @@ static json_t *releases_json(const struct history *h)
 	for (const struct record *r = h->records; r < h->records + h->count; r++) {
 		json_t *row = progress_table_channel(NULL, r);
 		const char *state = r->is_staged ? "trial" : "current";
-		if (r > h->records && is_aborted(r, r - 1))
+		if (r > h->records && (r->is_staged || has_current) && is_aborted(r, r - 1))
 			state = "given-up";
 		else if (has_current)
 			state = "earlier";
@@ -126,7 +126,7 @@ const struct subcommand cmd_releases = {
 	.operands_max = 1,
 	.summary = "list the last releases of a channel",
 	.notes = "STATE is current, earlier, trial (a staged release) or given-up.\n"
-		 "'dht publish NAME --rollback --to N' leads back to one of them.",
+		 "'dht publish NAME --rollback --to N' rolls back to one of them.",
 	.options = {options},
 	.args_size = sizeof(struct releases_args),
 	.example = "dht releases llama",

@@ -127,7 +127,9 @@ libshare_la_SOURCES = \
 	src/share/publish/batch_impl.h \
 	src/share/publish/batch_tally.c \
 	src/share/publish/contents.c \
+	src/share/publish/ending.c \
 	src/share/publish/lead.c src/share/publish/lead.h \
+	src/share/publish/obstacle.c src/share/publish/obstacle.h \
 	src/share/publish/plan.c src/share/publish/plan.h \
 	src/share/publish/publication.h \
 	src/share/publish/signing.c \

@@ -97,13 +97,15 @@ static void print_summary(const struct console *c, const struct rollout *found)
 }
 
 /* How many machines fit on the terminal. A reason may take two more lines. */
-static size_t rows_that_fit(const struct rollout *found)
+static size_t rows_that_fit(const struct rollout *found, const char *notes)
 {
 	struct winsize size = {0};
 	size_t rows = 0, lines = SPARE_LINES;
 
 	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0)
 		return found->count;
+	for (const char *end; notes && (end = strchr(notes, '\n')); notes = end + 1)
+		lines += 1 + (size.ws_col ? (size_t)(end - notes) / size.ws_col : 0);
 	while (rows < found->count &&
 		(lines += found->machines[rows].report.reason[0] ? 3 : 1) <= size.ws_row)
 		rows++;
@@ -156,7 +158,7 @@ int progress_table_show(
 	struct progress_table *t, json_t *document, const struct rollout *found, bool goes_on)
 {
 	struct console *c = t->console;
-	size_t most = t->is_live && goes_on ? rows_that_fit(found) : found->count;
+	size_t most = t->is_live && goes_on ? rows_that_fit(found, t->notes) : found->count;
 	struct column shown[sizeof(columns) / sizeof(columns[0])] = {{0}};
 	json_t *list = json_array();
 

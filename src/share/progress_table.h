@@ -13,6 +13,7 @@ struct progress_table {
 	bool is_live;                        /* each table replaces the last one on the terminal */
 	bool is_stream;                      /* JSON takes one line each time */
 	bool was_shown;
+	const char *notes; /* lines that the caller prints below a live table; or NULL */
 };
 
 /* Whether the output is a table for people. */

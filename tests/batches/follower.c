@@ -128,8 +128,15 @@ static void lie(struct machine *m)
 
 /* ---- The command ---- */
 
-static enum outcome outcome_of(const struct machine *m)
+static enum outcome outcome_of(const struct world *w, const struct machine *m)
 {
+	bool is_outage = w->now_ms >= w->outage_from_ms && w->now_ms < w->outage_until_ms;
+
+	if (m->crashes_going_back && m->is_going_back)
+		return CRASHES;
+	if (is_outage || w->now_ms < m->set_up_ms ||
+		(w->fails_hotfix && letter_of(m->current) == HOTFIX))
+		return FAILS;
 	if (m->fails_always || (m->fails_former && letter_of(m->current) == FORMER))
 		return FAILS;
 	return letter_of(m->current) == RELEASE ? m->outcome : SUCCEEDS;
@@ -137,11 +144,14 @@ static enum outcome outcome_of(const struct machine *m)
 
 static void end_command(struct world *w, struct machine *m)
 {
-	enum outcome outcome = m->has_command ? outcome_of(m) : SUCCEEDS;
+	enum outcome outcome = m->has_command ? outcome_of(w, m) : SUCCEEDS;
 
+	if (outcome == HANGS) /* it has started during an outage */
+		outcome = FAILS;
 	m->command_ms = 0;
 	oracle_command_ends(w, m, outcome);
 	if (outcome == CRASHES) {
+		m->crashes_going_back = false;
 		machine_halt(w, m, CRASHED, world_between(w, 3000, 30000));
 		return;
 	}
@@ -163,7 +173,7 @@ static void start_command(struct world *w, struct machine *m)
 		end_command(w, m);
 		return;
 	}
-	m->command_ms = outcome_of(m) == HANGS
+	m->command_ms = outcome_of(w, m) == HANGS
 	                        ? NEVER
 	                        : w->now_ms + world_between(w, w->command_ms / 6, w->command_ms);
 	m->stop_ms = 0;

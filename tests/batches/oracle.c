@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * Judges by what the machines really do. A machine is out of service from its switch until its
- * command has succeeded, whichever way the switch leads. Only a machine that something else has
- * taken out or hidden is excused, until it serves a release of the fleet again.
+ * command has succeeded, whichever way the switch leads, and also if both releases fail there.
+ * Only a machine that was broken before, or that something else has taken out or hidden, is
+ * excused.
  */
 #include "sim.h"
 
@@ -29,7 +30,7 @@ static size_t count_out(const struct world *w)
 	size_t count = 0;
 
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
-		count += is_healthy(m) && m->is_out && !m->is_excused;
+		count += takes_turns(m) && !m->was_broken && m->is_out && !m->is_excused;
 	return count;
 }
 
@@ -44,6 +45,19 @@ static bool has_broken(const struct world *w)
 
 /* ---- Machines ---- */
 
+/* Earlier files that are published without --rollback are a release like any other. */
+static bool goes_back(const struct world *w, const struct machine *m)
+{
+	uint8_t list = letter_of(m->current);
+
+	if (list == m->state.record.list[0])
+		return true;
+	for (const struct job *j = w->jobs; j < w->jobs + w->job_count; j++)
+		if (j->is_rollback && j->list == list)
+			return true;
+	return false;
+}
+
 void oracle_switches(struct world *w, struct machine *m, struct course_release from)
 {
 	uint8_t list = letter_of(m->current);
@@ -55,6 +69,9 @@ void oracle_switches(struct world *w, struct machine *m, struct course_release f
 
 	expect(w, m->current.sequence >= from.sequence || m->has_failed,
 		"a machine goes back although nothing has failed");
+	expect(w, m->current.sequence >= from.sequence || !m->is_going_back,
+		"a machine returns to the release that the fleet is leaving");
+	m->is_going_back = is_in_turn && goes_back(w, m);
 	m->has_failed = false;
 	m->is_out = m->has_command;
 	if (m->version == VERSION_060 && m->held.staged.sequence == m->current.sequence &&
@@ -65,8 +82,8 @@ void oracle_switches(struct world *w, struct machine *m, struct course_release f
 		w->tried++;
 		expect(w, !has_broken(w), "a healthy machine switches before a broken one");
 	}
-	bool is_asked_for = w->job_count > 1 && w->jobs[1].list == list;
-	expect(w, list != 'a' || is_asked_for, "the fleet goes back beyond the former release");
+	bool is_asked_for = w->story == ROLLBACK || (w->job_count > 1 && w->jobs[1].list == list);
+	expect(w, list != OLDEST || is_asked_for, "the fleet goes back beyond the former release");
 	expect(w, !w->settled || list == w->settled || m->is_excused,
 		"a release is undone after status 0");
 	expect(w,
@@ -119,6 +136,14 @@ void oracle_job_begins(struct world *w, const struct job *j)
 			m->is_excused = true;
 	if (j->list != w->settled)
 		w->settled = 0;
+	if (j->is_rollback && channel_state_is_staged(&j->view.state))
+		expect(w, j->list == (w->story == ROLLBACK ? OLDEST : FORMER),
+			"--rollback heads for the bad release");
+}
+
+void oracle_job_refuses(struct world *w)
+{
+	expect(w, w->story == RELEASE_AGAIN, "--rollback is refused without need");
 }
 
 static bool has_heard_newer(const struct job *j)
@@ -149,20 +174,6 @@ static size_t count_killed(const struct world *w, const struct job *j)
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
 		count += m->killed_ms >= first_ms && m->killed_ms < first_ms + 30000 &&
 		         m->killed_ms + KNOWN_MS < w->now_ms;
-	return count;
-}
-
-/* Counts the machines that have had the release, and that the publisher has not reached for a
- * while. */
-static size_t count_lost(const struct world *w, const struct job *j)
-{
-	size_t count = 0;
-
-	for (size_t i = 0; i < w->count; i++) {
-		const struct machine *m = &w->machines[i];
-		count += j->has_heard_success[i] && m->power == CRASHED &&
-		         m->down_ms + KNOWN_MS < w->now_ms;
-	}
 	return count;
 }
 
@@ -205,6 +216,8 @@ static bool may_be_blamed(const struct world *w, const struct job *j, const stru
 {
 	if (!is_healthy(m) || m->outcome != SUCCEEDS || m->is_excused || m->has_full_disk)
 		return true;
+	if (w->outage_from_ms != 0 || (w->fails_hotfix && j->list == HOTFIX))
+		return true;
 	return w->fault_count > 1 || w->loss_permille > 10 || j->cut_from_ms != NEVER;
 }
 
@@ -216,7 +229,8 @@ static void judge_promotion(struct world *w, const struct job *j)
 		if (takes_turns(j->real[i]) && !j->real[i]->is_excused)
 			expect(w, letter_of(j->real[i]->current) == j->list,
 				"a machine gets no turn");
-	if (j->lead.plan.former.list[0] == FORMER && !w->hides_honest && !w->ignores_unreachable)
+	if (j->lead.plan.former.list[0] == FORMER && j->list != FORMER && !w->hides_honest &&
+		!w->ignores_unreachable)
 		expect(w, j->lead.own.previous[0] == FORMER,
 			"a release that has worked is passed over");
 }
@@ -225,17 +239,20 @@ static void judge_revert(struct world *w, const struct job *j)
 {
 	const struct record *r = &j->lead.own;
 	bool has_begun = j->turn.list[0] != j->list;
+	const struct machine *culprit = j->real[j->lead.culprit];
 
-	expect(w, w->ignores_unreachable || count_lost(w, j) <= w->size,
-		"the revert is signed although more than a batch is lost");
+	expect(w, !j->is_rollback, "a rollback is reverted");
+	expect(w, w->story != ROLLBACK || r->list[0] == OLDEST || j->lead.plan.record.sequence == 3,
+		"a failed hotfix brings the bad release back");
+	if (j->lead.cause == LEAD_TURN_FAILED && w->job_count == 1 && w->fault_count == 1)
+		expect(w, !culprit->came_after_canary || culprit->worked != 0,
+			"a machine that is being set up undoes the release");
 	expect(w, r->list[0] == j->lead.plan.record.previous[0],
 		"the revert leads to another list than the former one");
-	/* After a rollback that has failed, the former release still has the same one before it. */
-	expect(w, r->previous[0] != j->list || j->list <= FORMER,
+	expect(w, r->previous[0] != j->list || w->story == RELEASE_AGAIN || j->list == FORMER,
 		"the revert names the failed list");
 	if (j->lead.cause == LEAD_TURN_FAILED)
-		expect(w, may_be_blamed(w, j, j->real[j->lead.culprit]),
-			"a machine is blamed for a short silence");
+		expect(w, may_be_blamed(w, j, culprit), "a machine is blamed for a short silence");
 	expect(w, has_begun || j->lead.cause == LEAD_LAST_FAILED || !has_heard_all_succeed(w, j),
 		"a release is undone although it has succeeded everywhere");
 }
@@ -264,6 +281,44 @@ static bool may_be_ignored(const struct world *w, const struct job *j, const str
 	       j->cut_from_ms != NEVER;
 }
 
+static bool has_clear_view(const struct world *w, const struct job *j)
+{
+	return w->fault_count == 0 && w->loss_permille <= 10 && w->server_ms == 0 &&
+	       !w->hides_honest && j->cut_from_ms == NEVER;
+}
+
+static bool has_only_this_version(const struct world *w)
+{
+	for (const struct machine *m = w->machines; m < w->machines + w->honest; m++)
+		if (m->version != THIS_VERSION)
+			return false;
+	return true;
+}
+
+/* For the only publisher, which has seen all that there is, and has aborted its release. */
+static void judge_outcome(struct world *w, const struct job *j)
+{
+	bool is_reverted = lead_outcome(&j->lead, &j->view) == OUTCOME_REVERTED;
+	size_t halted = 0, not_back = 0, out = 0;
+
+	for (const struct machine *m = w->machines; m < w->machines + w->honest; m++) {
+		halted += m->is_excused;
+		if (!takes_turns(m) || m->is_excused || m->was_broken)
+			continue;
+		not_back += letter_of(m->current) != FORMER;
+		out += m->is_out;
+	}
+	expect(w, !is_reverted || not_back + out == 0, "the outcome 'reverted' is false");
+	expect(w, j->lead.end != LEAD_CUT_OFF || 2 * halted >= w->honest,
+		"a release is not reverted although most machines answer");
+	if (!has_only_this_version(w) || w->count > w->honest)
+		return;
+	if (halted + out == 0 && w->outage_from_ms == 0)
+		expect(w, not_back == 0, "a machine that was broken before holds up the revert");
+	if (w->is_only_outage && w->outage_until_ms - w->outage_from_ms < w->wait_ms / 2)
+		expect(w, is_reverted, "the revert does not finish after an outage");
+}
+
 void oracle_job_ends(struct world *w, const struct job *j)
 {
 	const struct record *newest = &j->view.state.record;
@@ -272,6 +327,9 @@ void oracle_job_ends(struct world *w, const struct job *j)
 	if (j->lead.end == LEAD_OVERTAKEN && j == &w->jobs[1] &&
 		newest->sequence == j->lead.own.sequence)
 		w->is_calm = false;
+	if (w->job_count == 1 && has_clear_view(w, j) &&
+		(lead_is_reverting(&j->lead) || j->lead.end == LEAD_CUT_OFF))
+		judge_outcome(w, j);
 	if (j->lead.end != LEAD_DONE)
 		return;
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
@@ -288,6 +346,8 @@ static uint8_t expected_list(const struct world *w)
 {
 	uint8_t last = w->jobs[w->job_count - 1].list;
 
+	if (w->story == ROLLBACK)
+		return OLDEST;
 	return last == RELEASE && w->outcome != SUCCEEDS ? FORMER : last;
 }
 
@@ -309,6 +369,7 @@ void oracle_world_ends(struct world *w)
 			expect(w, letter_of(m->current) == expected_list(w) && !m->is_out,
 				"the fleet does not get to the right release");
 	}
-	if (w->is_calm && w->jobs[w->job_count - 1].list == expected_list(w))
+	if (w->is_calm &&
+		(w->story == ROLLBACK || w->jobs[w->job_count - 1].list == expected_list(w)))
 		expect(w, has_success, "a good release does not end with status 0");
 }

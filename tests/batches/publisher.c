@@ -145,9 +145,10 @@ static void sign(struct world *w, struct job *j, struct channel_state next)
 	world_trace(w, "publisher %zu signs %u%c, previous %c%s", (size_t)(j - w->jobs),
 		r->sequence, r->list[0], r->previous[0] ? r->previous[0] : '-',
 		r->is_staged ? ", staged" : "");
+	history_add(&w->history, r);
 	channel_state_merge(&j->view.state, &next, NULL);
 	channel_state_merge(&j->held, &j->view.state, NULL);
-	if (j->is_cut_at_revert && record_is_rollback(r)) {
+	if (j->is_cut_at_revert && r->is_staged && lead_is_reverting(&j->lead)) {
 		j->cut_from_ms = w->now_ms;
 		j->cut_until_ms = w->now_ms + world_between(w, 20000, 55000);
 		w->jobs[1].start_ms = w->now_ms + 1000;
@@ -158,6 +159,8 @@ static void end(struct world *w, struct job *j)
 {
 	j->state = JOB_ENDED;
 	j->ended_ms = w->now_ms;
+	if (j->is_repeated && channel_state_is_staged(&j->view.state))
+		j[1].start_ms = w->now_ms + world_between(w, 100, 90000);
 }
 
 static void begin(struct world *w, struct job *j)
@@ -169,8 +172,14 @@ static void begin(struct world *w, struct job *j)
 		end(w, j);
 		return;
 	}
-	if (j->list == 0)
-		j->list = request.list[0] = plan_rollback_list(&j->view.state, true)[0];
+	const uint8_t *list = j->list ? &j->list : plan_rollback_list(&j->view.state, &w->history);
+	if (!list) {
+		oracle_job_refuses(w);
+		end(w, j);
+		return;
+	}
+	j->list = request.list[0] = list[0];
+	j->is_rollback = request.is_rollback;
 	uint64_t id = rng_u64(&w->rng);
 	memcpy(request.id.b, &id, sizeof(id));
 	j->lead = (struct lead){

@@ -10,7 +10,8 @@
  *     oracle.c      judges what the machines really do
  *
  * A list is a letter. The fleet has 'b' as release 2, after 'a'. The first publisher brings 'n',
- * and a hotfix is 'x'. Records are not signed, so a liar repeats only those that it was sent.
+ * and a hotfix is 'x'; `enum story` has the other beginnings. Records are not signed, so a liar
+ * repeats only those that it was sent.
  */
 #ifndef DHT_TESTS_BATCHES_SIM_H
 #define DHT_TESTS_BATCHES_SIM_H
@@ -25,6 +26,7 @@
 #define MACHINES_MAX 1100
 #define JOBS_MAX     2
 #define LIAR_PORTS   12
+#define OLDEST       'a'
 #define FORMER       'b'
 #define RELEASE      'n'
 #define HOTFIX       'x'
@@ -34,6 +36,12 @@ enum version { THIS_VERSION, VERSION_060, VERSION_050, SAYS_COMPLETE, SAYS_BEHIN
 /* What the command does for RELEASE. */
 enum outcome { SUCCEEDS, FAILS, HANGS, CRASHES, KILLS /* a second after its success */ };
 
+enum story {
+	NEW_RELEASE,
+	ROLLBACK,      /* from 'b' to 'a' */
+	RELEASE_AGAIN, /* 'b' was a rollback from 'n', which is published once more */
+};
+
 enum power { UP, FOLLOWER_STOPPED, SHUT_DOWN, CRASHED };
 
 struct machine {
@@ -41,6 +49,8 @@ struct machine {
 	enum version version;
 	bool has_command, has_slow_disk, has_full_disk;
 	bool fails_former, fails_always;
+	bool crashes_going_back; /* once, in its command */
+	uint64_t set_up_ms;      /* its command fails until then */
 	enum outcome outcome;
 
 	enum power power;
@@ -71,7 +81,10 @@ struct machine {
 	bool is_out;     /* of service */
 	bool is_excused; /* something else than the rollout has taken it out, or has hidden it */
 	bool has_left_former, has_tried;
-	bool has_failed; /* its command has, or it has crashed, since its last switch */
+	bool has_failed;    /* its command has, or it has crashed, since its last switch */
+	bool is_going_back; /* its last switch was its turn in a rollback */
+	bool was_broken;    /* before the rollout */
+	bool came_after_canary;
 	uint64_t killed_ms;
 	uint32_t crashed_by; /* the number of the release that has last crashed it */
 };
@@ -93,6 +106,7 @@ struct job {
 	uint64_t cut_from_ms, cut_until_ms;
 	enum cut_kind cut;
 	bool is_cut_at_revert; /* the cut begins when it has staged the revert */
+	bool is_repeated;      /* the next job starts if this one leaves a staged record */
 
 	enum job_state state;
 	struct lead lead;
@@ -100,7 +114,7 @@ struct job {
 	struct channel_state held; /* by its dht share */
 	struct channel_state body; /* of the round */
 	struct record turn;
-	bool is_in_round, has_concluded;
+	bool is_rollback, is_in_round, has_concluded;
 	uint64_t round_ms, wake_ms, ended_ms;
 	size_t request_count;
 	struct request requests[MACHINES_MAX];
@@ -137,8 +151,9 @@ struct world {
 	size_t count, honest;
 	struct machine machines[MACHINES_MAX];
 	struct channel_state gossip; /* what followers find through the directory */
-	uint64_t server_ms;          /* when the directory has started, or will */
-	bool hides_honest;           /* a liar withdraws the others' announcements */
+	struct history history;
+	uint64_t server_ms; /* when the directory has started, or will */
+	bool hides_honest;  /* a liar withdraws the others' announcements */
 
 	/* The publishers' options. */
 	uint32_t batch, wait_ms, expected;
@@ -146,6 +161,10 @@ struct world {
 	size_t job_count;
 	struct job jobs[JOBS_MAX];
 
+	enum story story;
+	uint64_t outage_from_ms, outage_until_ms; /* all commands fail, for any release */
+	bool is_only_outage;                      /* without it, the world would be calm */
+	bool fails_hotfix;
 	uint32_t loss_permille, command_ms;
 	enum outcome outcome;
 	bool has_troubled_machine;
@@ -218,6 +237,7 @@ void oracle_command_starts(struct world *w, struct machine *m);
 void oracle_command_ends(struct world *w, struct machine *m, enum outcome outcome);
 void oracle_switches(struct world *w, struct machine *m, struct course_release from);
 void oracle_job_begins(struct world *w, const struct job *j);
+void oracle_job_refuses(struct world *w);
 void oracle_gives_turns(struct world *w, struct job *j);
 void oracle_signs(struct world *w, const struct job *j, enum lead_step step);
 void oracle_job_ends(struct world *w, const struct job *j);

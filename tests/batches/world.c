@@ -88,10 +88,23 @@ static void settle_machine(struct world *w, struct machine *m)
 {
 	machine_receive(w, m, &w->gossip);
 	m->state = m->held;
-	m->current = (struct course_release){2, keep_list_id(w->gossip.record.list)};
-	m->kept = m->worked = list_bit('a') | list_bit(FORMER);
+	m->current = (struct course_release){
+		w->gossip.record.sequence, keep_list_id(w->gossip.record.list)};
+	m->kept = m->worked = list_bit(OLDEST) | list_bit(FORMER);
 	m->named_ms = w->now_ms + RECORD_TTL_S * UINT64_C(1000);
 	m->renews_ms = w->now_ms + world_between(w, 0, RECORD_RENEW_MS);
+}
+
+static void add_past_release(struct world *w, uint8_t list)
+{
+	const struct record last = w->gossip.record;
+	struct channel_state next = {
+		{last.sequence + 1, last.time_s + 1, {list}, .previous = {last.list[0]}},
+		.before = last};
+
+	world_sign(&next.record);
+	history_add(&w->history, &next.record);
+	channel_state_merge(&w->gossip, &next, NULL);
 }
 
 static struct world *world_new(uint64_t seed)
@@ -102,10 +115,8 @@ static struct world *world_new(uint64_t seed)
 	w->seed = seed;
 	rng_init(&w->rng, seed);
 	w->now_ms = START_MS;
-	w->gossip = (struct channel_state){
-		{2, 2, {FORMER}, .previous = {'a'}}, .before = {1, 1, .list = {'a'}}};
-	world_sign(&w->gossip.record);
-	world_sign(&w->gossip.before);
+	add_past_release(w, OLDEST);
+	add_past_release(w, FORMER);
 	for (struct job *j = w->jobs; j < w->jobs + JOBS_MAX; j++) {
 		j->list = RELEASE;
 		j->start_ms = START_MS + 100;
@@ -165,8 +176,9 @@ static void draw_troubled_machine(struct world *w)
 	default: return;
 	}
 	w->has_troubled_machine = true;
+	m->was_broken = m->owes_command;
 	if (m->owes_command)
-		m->worked = list_bit('a');
+		m->worked = list_bit(OLDEST);
 	w->is_calm = w->is_calm && m->fails_former && w->outcome == SUCCEEDS;
 }
 
@@ -289,12 +301,48 @@ static void draw_restart_before(struct world *w)
 	             w->job_count == 1;
 }
 
+/* A short outage is a flaky check, and a long one is a database that is down. */
+static void draw_outage(struct world *w)
+{
+	static const uint32_t durations[] = {2000, 15000, 60000, 60000, 400000};
+
+	if (!one_in(w, w->story == ROLLBACK ? 2 : 6))
+		return;
+	w->outage_from_ms = START_MS + world_between(w, 2000, 30000);
+	w->outage_until_ms = w->outage_from_ms + durations[rng_below(&w->rng, 5)];
+	w->is_only_outage = w->is_calm && w->fault_count == 0 && !w->has_troubled_machine;
+	w->is_calm = false;
+}
+
+/* The operator may cancel the first job. If it has not finished, he runs --rollback, or after a
+ * rollback publishes a hotfix. */
+static void draw_operator(struct world *w)
+{
+	struct job *first = &w->jobs[0], *second = &w->jobs[1];
+
+	w->job_count = 2;
+	first->list = w->story == ROLLBACK ? 0 : RELEASE;
+	first->is_repeated = true;
+	if (one_in(w, 2))
+		first->kill_ms = START_MS + world_between(w, 3000, 20000);
+	second->start_ms = NEVER;
+	second->list = w->story == ROLLBACK && !w->hides_honest && one_in(w, 4) ? HOTFIX : 0;
+	w->fails_hotfix = true;
+	w->is_calm = w->is_calm && w->story == ROLLBACK && second->list == 0;
+}
+
 struct world *world_draw(uint64_t seed)
 {
 	struct world *w = world_new(seed);
 
 	w->outcome = one_in(w, 2) ? SUCCEEDS : (enum outcome)world_between(w, FAILS, KILLS);
 	w->is_everywhere = one_in(w, 2);
+	if (one_in(w, 5))
+		w->story = one_in(w, 4) ? RELEASE_AGAIN : ROLLBACK;
+	if (w->story == RELEASE_AGAIN) {
+		add_past_release(w, RELEASE);
+		add_past_release(w, FORMER);
+	}
 	draw_fleet(w);
 	first_to_fail(w)->outcome = w->outcome;
 	if (one_in(w, 4))
@@ -304,9 +352,17 @@ struct world *world_draw(uint64_t seed)
 	draw_troubled_machine(w);
 	draw_liar(w);
 	draw_options(w);
-	draw_second_publisher(w);
+	if (w->story == NEW_RELEASE)
+		draw_second_publisher(w);
+	else
+		draw_operator(w);
 	draw_faults(w);
 	draw_restart_before(w);
+	if (one_in(w, 12)) {
+		any_honest(w)->crashes_going_back = true;
+		w->is_calm = false;
+	}
+	draw_outage(w);
 	return w;
 }
 
@@ -331,6 +387,19 @@ static void disturb(struct world *w, struct machine *m)
 	w->disturbed++;
 }
 
+/* Before the canary has passed, nothing tells a machine that is being set up from a broken one. */
+static void join(struct world *w, uint64_t set_up_ms)
+{
+	struct machine *m = add_machine(w, THIS_VERSION);
+
+	disturb(w, m);
+	if (set_up_ms > 100000 || one_in(w, 3))
+		return;
+	m->set_up_ms = w->now_ms + set_up_ms;
+	m->came_after_canary = w->success_ms != 0;
+	w->is_calm = w->is_calm && m->came_after_canary;
+}
+
 static void happen(struct world *w, const struct fault_event *f)
 {
 	static const enum power powers[] = {
@@ -339,7 +408,7 @@ static void happen(struct world *w, const struct fault_event *f)
 
 	world_trace(w, "fault %d for %llu ms", f->kind, (unsigned long long)f->lasts_ms);
 	if (f->kind == JOIN) {
-		disturb(w, add_machine(w, THIS_VERSION));
+		join(w, f->lasts_ms);
 	} else if (f->kind == SWITCH_RESTARTS) {
 		for (size_t i = (size_t)(m - w->machines); i < w->honest; i++) {
 			if (f->lasts_ms > BATCH_SILENT_MS || w->machines[i].cut_ms != 0)
@@ -360,6 +429,8 @@ static bool is_over(const struct world *w)
 {
 	for (const struct job *j = w->jobs; j < w->jobs + w->job_count; j++) {
 		uint64_t last_ms = j->ended_ms > j->cut_until_ms ? j->ended_ms : j->cut_until_ms;
+		if (last_ms < w->outage_until_ms)
+			last_ms = w->outage_until_ms;
 		if (j->start_ms != NEVER &&
 			(j->state != JOB_ENDED || w->now_ms < last_ms + SETTLE_MS))
 			return false;
@@ -398,6 +469,11 @@ void world_run(struct world *w)
 		w->expected, w->loss_permille, w->jobs[1].list,
 		w->ignores_unreachable ? ", ignores unreachable" : "",
 		w->hides_honest ? ", hidden" : "", w->is_calm ? ", calm" : "");
+	world_trace(w, "story %d", w->story);
+	if (w->outage_from_ms != 0)
+		world_trace(w, "an outage from %llu to %llu ms",
+			(unsigned long long)(w->outage_from_ms - START_MS),
+			(unsigned long long)(w->outage_until_ms - START_MS));
 	for (; !w->finding && !is_over(w) && w->now_ms < START_MS + LIMIT_MS;
 		w->now_ms += TICK_MS) {
 		for (const struct fault_event *f = w->faults; f < w->faults + w->fault_count; f++)

@@ -17,6 +17,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 
 import days
 import lab
@@ -27,9 +28,11 @@ SOURCE, WEB, SCRIPT = test_channels.SOURCE, "/srv/models/web", "/usr/local/sbin/
 PUBLISH = "next --batch 1 --expect 3 --wait 30m"
 ROLLBACK = "--rollback --batch 1 --expect 3 --wait 30m"
 HOLD, HELD = "/run/hold", "/run/held"
+OUTAGE, OUTAGE_S = "/run/outage", 60  # with this file nginx goes on running, but cannot start
 CLIENTS, PAUSE = 2, 0.02  # each pauses for so many seconds between two requests
 GATE = f"""[Service]
 ExecStartPre=/bin/sh -c 'while test -e {HOLD}; do touch {HELD}; sleep 0.1; done; rm -f {HELD}'
+ExecStartPre=/usr/bin/test ! -e {OUTAGE}
 TimeoutStartSec=infinity
 """
 # It sees the link when the follower is ready, and keeps the follower running in a shutdown.
@@ -241,7 +244,7 @@ class LoadBalancer(test_channels.Site):
             lab.wait_for(lambda: "leads back" in job.printed(), job.printed)
             self.let_go(last)
             self.ends(earlier, 1, "overtaken")
-            self.ends(job, 7, "the time is over", "leads back, in batches",
+            self.ends(job, 7, "timed out after 1s", "leads back, in batches",
                       "all machines that had switched are back")
         self.serve("one", "one", "one")
 
@@ -249,7 +252,7 @@ class LoadBalancer(test_channels.Site):
         job = self.start(PUBLISH)
         host = self.in_turn(job)
         job.send(signal.SIGTERM)
-        self.ends(job, -signal.SIGTERM, "no further machine gets a turn", "--rollback, --batch")
+        self.ends(job, -signal.SIGTERM, "no further machine gets a turn", "--rollback --to")
         self.let_go(host)
         self.row(host, state="complete")
         return host
@@ -315,6 +318,29 @@ class LoadBalancer(test_channels.Site):
             self.ends(self.start(PUBLISH), 7, f"{host.address} has failed in its turn",
                       "has crashed while the command was running")
         self.assertEqual(list(map(self.starts, self.servers)), before)
+
+    def test_9_a_dependency_of_two_machines_is_down_for_a_minute(self):
+        pair = self.one, self.two
+        self.new.type("systemctl", "stop", "dht-follow@web")
+        self.new.system.path("/var/lib/nginx/drain").touch()
+        lab.wait_for(lambda: self.statistics()[2]["status"] == "DOWN", self.statistics)
+        self.write("outage")
+        self.hold()
+        with self.no_request_fails("an outage of a minute"):
+            job = self.start(PUBLISH, f" --expect 2 --ignore {self.new.address}")
+            self.let_go(self.in_turn(job))
+            last = self.in_turn(job)
+            for host in pair:
+                host.system.path(OUTAGE).touch()
+            self.let_go(*self.servers)
+            lab.wait_for(lambda: f"waits for {last.address}" in job.printed(), job.printed)
+            time.sleep(OUTAGE_S)
+            for host in pair:
+                host.system.path(OUTAGE).unlink()
+            self.ends(job, 7, "all machines that had switched are back")
+        self.new.system.path("/var/lib/nginx/drain").unlink()
+        self.new.type("systemctl", "start", "dht-follow@web")
+        self.serve("seven", "seven", "seven")
 
     def test_9_without_batches_the_client_sees_failures(self):
         self.write("nine")

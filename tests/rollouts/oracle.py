@@ -36,7 +36,7 @@ CHECKS = {
     "too_many": "19: more machines switch at a time than a batch has",
     "too_many_down": "19: more than a batch is out of service, on the way forward or back",
     "stays": "19: a release has failed in a machine's turn, and runs there again",
-    "no_turn": "19: a machine has had a release that was given up, without a turn",
+    "no_turn": "19: a machine has had a release that was aborted, without a turn",
     "crash": "a program has ended unasked, or a sanitizer has found something",
 }
 # What a user keeps in each target folder.

@@ -117,7 +117,7 @@ def _fail_unseen(script):
 
 
 def _run_without_turn(publisher, release):
-    """A machine that had no turn runs its command for the release that was given up."""
+    """A machine that had no turn runs its command for the release that was aborted."""
     name = next(machine.name for machine in publisher.rollout.receivers
                 if machine.name not in publisher.journal.machines(release))
     with publisher.journal.path.open("a") as file:

@@ -108,8 +108,8 @@ def _judge_order(rollout, events, size):
 
 def _judge_service(rollout, release, events, size, excused):
     """events: of all numbers. A machine is down from a switch until its command succeeds, for
-    whichever release. A machine on which the former release fails too is down for another reason,
-    and no order of turns could help it."""
+    whichever release. A machine on which the former release fails too may have been broken before
+    the rollout. The journal does not tell, so only tests/batches counts it."""
     down, broken, begun = set(), set(), set()
     for event in events:
         is_late = event.what == "switches" and (event.machine, event.sequence) in begun

@@ -53,7 +53,9 @@ gate_tests = \
 scenario_tests = \
 	tests/system/test_bulk.py \
 	tests/system/test_batches.py \
-	tests/system/test_way_back.py \
+	tests/system/test_revert.py \
+	tests/system/test_rollback.py \
+	tests/system/test_last_screen.py \
 	tests/system/test_batches_mixed.py \
 	tests/system/test_verdict.py \
 	tests/system/test_channel_names.py \

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dht publish --batch stops a bad release at the canary (promise 19), and dht releases.
 
-test_way_back.py has what follows a failure, and test_batches_mixed.py has earlier versions."""
+test_revert.py has what follows a failure, and test_batches_mixed.py has earlier versions."""
 import json
 import os
 import shutil
@@ -34,7 +34,8 @@ class Batches(BatchTest):
         notes = self.ends(self.stage({"bad": b""}, batch=2), 7)
         canary, *others = self.in_order(nodes)
         self.assertRegex(notes, rf"{canary.ip} is not done: failed: .*status 1: /.*/bad\n")
-        self.assertIn(f"{canary.ip} has failed in its turn: release 3 leads back\n", notes)
+        self.assertRegex(notes, f"{canary.ip} has failed in its turn: .* release 3 leads back to")
+        self.assertNotIn("no follower has a command", notes)
         self.assertEqual(self.runs(canary), ["2 start", "1 start", "1 end"])
         self.settled(nodes, self.first)
         self.assertEqual([node.sequence() for node in nodes], [1] * 4)
@@ -57,7 +58,7 @@ class Batches(BatchTest):
         # Another staged release replaces this one. The canary stays where it is until its turn.
         result = self.origin.publish("--batch", 1, *self.WAIT, status=7,
                                      files={node.ip: b"" for node in others})
-        # The way back is staged if the failed machine is still restarting when it begins.
+        # The revert is staged if the failed machine is still restarting when it begins.
         self.assertIn((result["sequence"], result["undoneBy"]), ((3, 4), (3, 5)))
         self.settled(nodes, self.first)
         self.assertEqual((self.started(4), self.started(5)), ({canary.ip}, set()))
@@ -69,7 +70,7 @@ class Batches(BatchTest):
         canary.switch_off()
         self.assertIn(f"{canary.ip} has failed in its turn", self.ends(publisher, 7))
         write(self.origin.source, {"a": b"4"})
-        self.assertIn("release 4 is given up, because the time is over", self.ends(
+        self.assertIn("release 4 aborted: timed out after 1ms (--wait)", self.ends(
             self.origin.sign(self.origin.source, "--batch", 1, "--wait", "1ms"), 7))
         self.reboot(canary)
         self.settled(nodes, self.first)
@@ -170,6 +171,20 @@ class Order(BatchTest):
         self.assertIn(f"the command of {broken.ip} is failing already", notes)
         self.assertEqual(self.events(3)[:2], [(broken.ip, "start"), (broken.ip, "end")])
 
+    def test_a_machine_that_is_being_set_up_does_not_undo_the_release(self):
+        nodes = self.fleet(2)
+        publisher, _ = self.held(nodes)
+        ready = self.folder / "ready"
+        new = Node(self).follow("--run", f"test -e {ready}")
+        self.reads(new.follower, "status 1")
+        self.row(new, "waits for its turn")
+        self.hold(2).unlink()
+        self.reads(publisher, f"{new.ip} is new")
+        self.row(new, state="failed", sequence=2)
+        ready.touch()
+        self.ends(publisher)
+        self.have([*nodes, new], self.second)
+
     def test_a_follower_without_dht_share_goes_last(self):
         node = Node(self, serves=False)
         node.ip = "127.0.0.1"  # the address that it sends from
@@ -192,8 +207,7 @@ class Check(BatchTest):
     def test_an_unreachable_machine(self):
         *ready, node = self.fleet(3)
         node.switch_off()
-        publisher = self.waits(ready, f"while {node.ip} is unreachable: repair it, or repeat this "
-                                      "with --ignore unreachable")
+        publisher = self.waits(ready, f"while {node.ip} is unreachable")
         self.origin.publish(self.origin.source, "--batch", 1, *self.WAIT, "--ignore", "unreachable")
         self.have(ready, self.second)
         self.assertIn("overtaken", self.ends(publisher, 1))
@@ -202,8 +216,7 @@ class Check(BatchTest):
         ready, node = self.fleet(2)
         self.stop(node)
         self.row(node, state="interrupted")
-        publisher = self.waits([ready], f"while {node.ip} has no running follower: repair it, or "
-                                        f"repeat this with --ignore {node.ip}")
+        publisher = self.waits([ready], f"while {node.ip} has no running follower")
         self.follow(node)
         self.ends(publisher)
 
@@ -225,7 +238,7 @@ class Check(BatchTest):
         self.ends(publisher)
 
     def test_fewer_machines_than_expected(self):
-        publisher = self.waits(self.fleet(2), "while too few follow the channel: 2 of 3 expected",
+        publisher = self.waits(self.fleet(2), "while too few machines follow the channel: 2 of 3",
                                "--expect", 3)
         node = self.follow(Node(self))
         self.ends(publisher)
@@ -240,7 +253,7 @@ class Check(BatchTest):
                  self.signer.message(self.signer.record(2, self.releases()[0]["list"], time=1)))
         self.row(node, state="complete", sequence=2)
         self.log.write_text("")
-        self.waits([node], "for up to 75 s, because a dht server has just restarted").kill()
+        self.waits([node], "while a dht server that has restarted").kill()
         self.stage(self.second, "--expect", 1)
         node.reaches(3)
 
@@ -257,7 +270,7 @@ class Publishers(BatchTest):
         other = Node(self)
         write(other.source, self.second)
         newer = other.sign(other.source, "--batch", 1, *self.WAIT)
-        self.assertIn("has overtaken this one, and leads the fleet", self.ends(older, 1))
+        self.assertIn("has overtaken this one, and continues the rollout", self.ends(older, 1))
         self.goes_on(canary)
         self.assertIs(self.in_turn(nodes, 2), canary)
         self.hold(2).unlink()
@@ -308,7 +321,7 @@ class Publishers(BatchTest):
                              "interrupted: no further machine gets a turn for release 2.*\n"
                              f".*1 machine has release 2: {canary.ip}.*\n"
                              f".*1 machine has release 1: {other.ip}.*\n"
-                             ".*same command again\n.*to lead back.* --rollback, --batch")
+                             ".*same dht publish again\n.*to roll back.* --rollback --to 1 --batch")
 
     def test_an_ignored_sigint_stays_ignored(self):
         nodes = self.fleet(2)

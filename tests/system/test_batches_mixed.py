@@ -6,11 +6,11 @@ from channels import Node
 
 
 class Roles(BatchTest):
-    """A subclass names the programs that are of version 0.6.0."""
+    """A subclass names the programs that are of version 0.6.0 or 0.7.0."""
     OLD = ()
 
     def setUp(self):
-        old = lab.released((0, 6), (0, 7)) / "dht"
+        old = lab.released((0, 6), (0, 8)) / "dht"
         super().setUp()
         self.programs = {role: old for role in self.OLD}
         self.origin.program = self.programs.get("publisher")
@@ -61,8 +61,21 @@ class Cases:
     def test_a_failure_on_the_last_machine(self):
         self.led_back(self.fails_at(4))
 
+    def test_a_rollback_that_this_version_repeats(self):
+        nodes = self.fleet(3)
+        self.origin.publish(*self.WAIT, files=self.second)
+        self.log.write_text("")
+        self.hold(3).touch()
+        publisher = self.origin.sign("--rollback", "--batch", 1, *self.WAIT)
+        self.in_turn(nodes, 3)
+        publisher.kill()
+        self.hold(3).unlink()
+        Node(self).publish("--rollback", "--batch", 1, *self.WAIT)
+        self.have(nodes, self.first)
+        self.assertEqual((len(self.rows()), self.most_down()), (6, 1))
+
     def led_back(self, nodes):
-        """An old publisher sends all back at once, by one ordinary record."""
+        """A publisher of 0.6.0 sends all back at once, by one ordinary record."""
         if "publisher" not in self.OLD:
             self.assertEqual((self.most_down(), self.started(4)), (1, set()))
         self.assertEqual(self.runs(nodes[0]), ["2 start", "2 end", "3 start", "3 end"])

@@ -164,7 +164,7 @@ class NothingIsLeft(NamesTest):
         slow, fast = self.held_publisher("model"), self.origin.shared / "fast"
         write(fast, self.files)
         self.says(self.origin, "publish", "model", fast)
-        self.assertIn("release 2 is", self.ends(slow))
+        self.assertIn("published release 2", self.ends(slow))
 
     def test_a_publisher_that_fails_keeps_the_list_of_a_faster_one(self):
         slow = self.held_publisher("other", "--signing-key", "missing/key")

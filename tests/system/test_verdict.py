@@ -193,7 +193,7 @@ class Directory(ChannelsTest):
         lab.dht("-S", self.server.address, "put", self.hash)
         origin = Node(self)
         write(origin.source, self.release(1))
-        self.assertIn("the directory is full",
+        self.assertIn("have reached their record limit",
                       self.ends(origin.sign(origin.source, "--wait", "1ms"), 7))
 
 
@@ -249,7 +249,7 @@ class Publishing(ChannelsTest):
         for sequence in (2, 3):
             self.origin.publish(files=self.release(sequence))
             self.row(node, state="failed", sequence=sequence)
-        self.assertIn("leads to release 1", self.ends(self.origin.sign("--rollback", *self.WAIT)))
+        self.assertIn("files of release 1", self.ends(self.origin.sign("--rollback", *self.WAIT)))
         self.assertFalse(self.origin.publish("--rollback", *self.WAIT)["changed"])
         self.have([node], good)
 

@@ -20,6 +20,21 @@ const struct record *history_find(const struct history *h, uint32_t sequence)
 	return at > 0 && h->records[at - 1].sequence == sequence ? &h->records[at - 1] : NULL;
 }
 
+bool history_has_rolled_back(
+	const struct history *h, const struct record *newest, const uint8_t list[static 32])
+{
+	bool has_had_list = false;
+
+	if (record_has_list(newest, list))
+		return false;
+	for (size_t at = first_below(h, newest->sequence); at < h->count; at++) {
+		has_had_list = has_had_list || record_has_list(&h->records[at], list);
+		if (has_had_list && record_has_list(newest, h->records[at].previous))
+			return true;
+	}
+	return false;
+}
+
 bool history_add(struct history *h, const struct record *r)
 {
 	size_t at = first_below(h, r->sequence);

@@ -34,4 +34,8 @@ size_t history_write(const struct history *h, uint32_t below, size_t most, char 
 
 const struct record *history_find(const struct history *h, uint32_t sequence);
 
+/* Whether the fleet has gone from the list of this ordinary record to `list`, and has come back. */
+bool history_has_rolled_back(
+	const struct history *h, const struct record *newest, const uint8_t list[static 32]);
+
 #endif

@@ -64,8 +64,8 @@ static inline bool record_is_release(const struct record *a, const struct record
 	return a->sequence == b->sequence && record_has_list(a, b->list);
 }
 
-/* A staged record names the list that the fleet had before it. If it leads to that very list, it is
- * the revert. */
+/* A staged record names the list to which the fleet returns if the release fails. A rollback names
+ * its own list there, because nothing may lead back to the release that it leaves. */
 static inline bool record_is_rollback(const struct record *r)
 {
 	return r->is_staged && record_has_list(r, r->previous);

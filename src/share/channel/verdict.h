@@ -84,7 +84,9 @@ struct machine_turn {
 	bool is_confirmed; /* all machines have been asked since its success */
 	bool was_broken;   /* its command was failing when it got its turn */
 	bool has_switched; /* it has left the former release, or has been allowed to */
-	bool is_passed_over;
+	bool is_passed_over, is_newcomer;
+	bool is_early;       /* it has had a follower since before this publisher's first turn */
+	bool failed_before;  /* its command was failing while it waited for the new release */
 	bool shares_address; /* with a machine that was found earlier */
 	enum machine_trouble trouble;
 	uint64_t trouble_ms; /* since when it has had that */

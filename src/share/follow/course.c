@@ -34,7 +34,7 @@ bool course_must_go_back(const struct course *c)
 	return c->probation.phase == PROBATION_FAILED && runs_on_probation(c);
 }
 
-/* The revert touches only machines that have another list. */
+/* A rollback touches only machines that have another list. */
 static bool is_back_already(const struct course *c)
 {
 	const struct record *goal = course_goal(c);
@@ -91,7 +91,7 @@ struct probation course_before_switch(const struct course *c, const struct recor
 {
 	struct probation p = {PROBATION_RUNNING, release_of(next), c->current};
 
-	if (!next->is_staged || !c->has_command)
+	if (!next->is_staged || record_is_rollback(next) || !c->has_command)
 		return (struct probation){0};
 	if (c->probation.phase != PROBATION_NONE)
 		p.former = c->probation.former;
@@ -111,10 +111,11 @@ static struct probation after_failure(const struct course *c)
 {
 	const struct channel_state *s = c->state;
 	struct probation p = c->probation;
+	bool is_in_turn = channel_state_is_staged(s) && is_same(c->current, release_of(&s->staged));
 
 	if (runs_on_probation(c))
 		p.phase = PROBATION_FAILED;
-	else if (channel_state_is_staged(s) && is_same(c->current, release_of(&s->staged)))
+	else if (is_in_turn && !record_is_rollback(&s->staged))
 		p = (struct probation){PROBATION_FAILED, c->current, release_of(&s->record)};
 	return p;
 }

@@ -9,6 +9,9 @@
  * release that it had, needs no publisher for that, and takes no other turn for this number.
  * Without a former release it stays, and does not run the command again.
  *
+ * A rollback has no probation, which would lead to the release that the fleet is leaving. After a
+ * failure or a crash the follower stays, and tries the command again.
+ *
  *     NONE ── a turn ──▶ RUNNING ── the command fails, or a start ──▶ FAILED
  *       ▲                 │ │ ▲                                         │
  *       └─── success ─────┘ ▼ │ an orderly stop; the command starts     │

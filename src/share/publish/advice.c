@@ -1,10 +1,22 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/publish/advice.h"
 
-#include "base/hex.h"
-#include "share/publish/plan.h"
+#include "base/secretfile.h"
 
 #define NAMED_MAX 20 /* machines in the line about one release */
+
+void advice_add_option(struct advice *a, const char *option, const char *value)
+{
+	size_t len = strlen(a->options);
+	char word[ADVICE_OPTIONS_MAX / 4] = "-";
+
+	if (!value)
+		return;
+	if (strcmp(value, "-") != 0 && !secretfile_shell_word(word, sizeof(word), value))
+		strcpy(word, "...");
+	if (len + strlen(option) + strlen(word) + 2 < sizeof(a->options))
+		sprintf(a->options + len, " %s %s", option, word);
+}
 
 static void tell_holders(const struct console *c, const struct rollout *found, uint32_t release)
 {
@@ -42,25 +54,35 @@ void advice_tell_releases(const struct console *c, const struct rollout *followe
 	}
 }
 
-/* In a revert, the same command would stage the failed release again. And --rollback with
- * --batch would go on with a staged release that is itself a rollback. */
-void advice_tell_commands(const struct console *c, const struct channel_state *s)
+void advice_tell_rollback(
+	const struct console *c, const struct advice *a, const char *purpose, uint32_t to)
+{
+	char number[24] = "";
+
+	if (to != 0)
+		sprintf(number, " --to %u", to);
+	console_note(
+		c, "%s, run: dht publish %s --rollback%s%s", purpose, a->name, number, a->options);
+}
+
+/* With --to, a command means the same however often it is run. */
+void advice_tell_commands(
+	const struct console *c, const struct channel_state *s, const struct advice *a)
 {
 	const struct record *goal = channel_state_goal(s);
-	char list[2 * sizeof(goal->previous) + 1];
+	uint32_t former = record_has_list(&s->record, goal->previous) ? s->record.sequence : 0;
 
 	if (s->record.sequence == 0) {
-		console_note(
-			c, "to go on, run the same command again, or publish a corrected release");
-		return;
+		console_note(c, "to continue, run the same dht publish again, with corrected files "
+				"if they were the cause");
+	} else if (!record_is_rollback(goal)) {
+		if (goal->is_staged)
+			console_note(c, "to continue the rollout, run the same dht publish again");
+		advice_tell_rollback(c, a, "to roll back", former);
+	} else {
+		advice_tell_rollback(c, a, "to finish the rollback", former);
+		if (former == 0)
+			advice_tell_rollback(
+				c, a, "to cancel the rollback instead", s->record.sequence);
 	}
-	if (goal->is_staged && !record_is_rollback(goal))
-		console_note(c, "to go on, run the same command again");
-	hex_encode(goal->previous, sizeof(goal->previous), list);
-	if (memcmp(plan_rollback_list(s, true), goal->previous, sizeof(goal->previous)) == 0)
-		console_note(c, "to lead back, run dht publish with --rollback, --batch and "
-				"--wait; without --batch, all go back at once");
-	else
-		console_note(c, "to lead back, run dht publish with --batch, --wait and --list %s",
-			list);
 }

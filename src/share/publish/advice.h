@@ -7,10 +7,26 @@
 #include "share/progress/rollout.h"
 #include "tools/common/console.h"
 
+#define ADVICE_OPTIONS_MAX 2048
+
+/* What the suggested commands have in common. */
+struct advice {
+	const char *name;                 /* of the channel */
+	char options[ADVICE_OPTIONS_MAX]; /* with a space before each */
+};
+
+/* Adds an option, quoted for a shell. It does nothing if value is NULL. */
+void advice_add_option(struct advice *a, const char *option, const char *value);
+
 /* Prints a line for each release that some machine has, from the highest number. */
 void advice_tell_releases(const struct console *c, const struct rollout *followers);
 
-/* Names the commands that finish the fleet's goal, and that lead back from it. */
-void advice_tell_commands(const struct console *c, const struct channel_state *s);
+/* Prints "PURPOSE, run: dht publish NAME --rollback ...". to: a release, or 0. */
+void advice_tell_rollback(
+	const struct console *c, const struct advice *a, const char *purpose, uint32_t to);
+
+/* Names the commands that finish a staged release, and that undo it. */
+void advice_tell_commands(
+	const struct console *c, const struct channel_state *s, const struct advice *a);
 
 #endif

@@ -12,8 +12,7 @@ static bool hears_most(const struct batch_tally *t)
 
 bool batch_may_revert(const struct batch *b, const struct fleet_view *v)
 {
-	return v->question.has_lookup && hears_most(&b->tally) &&
-	       b->tally.silent_switched <= b->size;
+	return v->question.has_lookup && hears_most(&b->tally);
 }
 
 bool batch_revert_needs_turns(const struct batch *b)
@@ -23,22 +22,20 @@ bool batch_revert_needs_turns(const struct batch *b)
 
 static bool has_enough(const struct batch *b, const struct fleet_view *v)
 {
-	if (record_is_rollback(v->question.goal))
+	if (b->is_revert)
 		return true;
 	return b->tally.counted > 0 && b->tally.counted >= v->question.expected;
 }
 
-static bool may_be_cut_off(const struct batch *b, const struct fleet_view *v)
+static bool may_be_cut_off(const struct batch *b)
 {
-	if (record_is_rollback(v->question.goal))
-		return !batch_may_revert(b, v);
 	return !hears_most(&b->tally) || b->tally.lost_lately > b->size;
 }
 
 /* b->hold has what single machines cause. After the last success, their trouble holds nothing. */
 static enum batch_hold find_hold(const struct batch *b, const struct fleet_view *v)
 {
-	bool stands = b->is_through && !record_is_rollback(v->question.goal);
+	bool stands = b->is_through && !b->is_revert;
 
 	if (!v->question.has_lookup)
 		return BATCH_NO_SERVER;
@@ -48,7 +45,7 @@ static enum batch_hold find_hold(const struct batch *b, const struct fleet_view 
 		return BATCH_TOO_FEW;
 	if (b->hold != BATCH_NO_HOLD && !stands)
 		return b->hold;
-	return may_be_cut_off(b, v) ? BATCH_CUT_OFF : BATCH_NO_HOLD;
+	return may_be_cut_off(b) ? BATCH_CUT_OFF : BATCH_NO_HOLD;
 }
 
 /* A machine stays known when the directory forgets it, so a later restart of a server is no reason
@@ -77,20 +74,20 @@ void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms)
 struct places {
 	size_t limit;
 	size_t taken; /* by turns */
-	size_t busy;  /* by commands without a turn */
+	size_t busy;  /* by commands without a turn, which run or have failed */
 	bool needs_command;
 };
 
 /* A success frees its place only when all machines have been asked after it. */
-static struct places find_places(const struct batch *b, const struct fleet_view *v)
+static struct places find_places(const struct batch *b)
 {
 	const struct batch_tally *t = &b->tally;
-	struct places p = {b->size, t->in_turn, .busy = t->busy};
+	struct places p = {b->size, t->in_turn, .busy = t->busy + t->down};
 	size_t proofs = t->checking > 0 ? t->proven_by_command : t->proven;
 
 	if (b->is_checked)
 		p.taken += t->unconfirmed;
-	if (proofs == 0 && !record_is_rollback(v->question.goal)) {
+	if (proofs == 0 && !b->is_revert) {
 		p.limit = 1;
 		p.needs_command = t->checking > 0;
 	}
@@ -99,15 +96,16 @@ static struct places find_places(const struct batch *b, const struct fleet_view 
 
 static bool awaits_turn(const struct fleet_view *v, const struct verdict_machine *m)
 {
-	if (m->turn.is_given || !m->status.is_ready || m->turn.is_passed_over)
+	if (m->turn.is_given || !m->status.is_ready || m->turn.is_passed_over ||
+		m->turn.is_newcomer)
 		return false;
 	if (verdict_state(&v->question, m) != VERDICT_AT_WORK)
 		return false;
 	return batch_needs_turn(&v->state, m);
 }
 
-static bool may_have_turn(
-	const struct batch *b, const struct places *p, const struct verdict_machine *m)
+static bool may_have_turn(const struct batch *b, const struct fleet_view *v, const struct places *p,
+	const struct verdict_machine *m)
 {
 	if (p->taken >= p->limit)
 		return false;
@@ -119,25 +117,27 @@ static bool may_have_turn(
 		return true;
 	if (m->command == COMMAND_NONE && p->needs_command)
 		return false;
+	if (b->is_revert && b->tally.waiting_fit > 0 && !batch_is_fit(&v->state, m))
+		return false;
 	return p->taken + p->busy < p->limit;
 }
 
 static bool has_turn_to_give(const struct batch *b, const struct fleet_view *v)
 {
-	const struct places p = find_places(b, v);
+	const struct places p = find_places(b);
 
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
-		if (awaits_turn(v, m) && may_have_turn(b, &p, m))
+		if (awaits_turn(v, m) && may_have_turn(b, v, &p, m))
 			return true;
 	return false;
 }
 
 void batch_give_turns(struct batch *b, struct fleet_view *v)
 {
-	struct places p = find_places(b, v);
+	struct places p = find_places(b);
 
 	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
-		if (!awaits_turn(v, m) || !may_have_turn(b, &p, m))
+		if (!awaits_turn(v, m) || !may_have_turn(b, v, &p, m))
 			continue;
 		m->turn.is_given = true;
 		m->turn.was_broken = m->command == COMMAND_FAILED;
@@ -146,7 +146,7 @@ void batch_give_turns(struct batch *b, struct fleet_view *v)
 			p.busy--;
 	}
 	b->is_checked = false;
-	b->has_given = true;
+	b->has_begun = b->has_given = true;
 }
 
 /* A check holds for BATCH_SILENT_MS, so it need not be a round in which all machines answer. */

@@ -11,8 +11,14 @@
  * Before any turns, all machines are asked again. Nobody gets one while the rollout could not
  * finish, or while this publisher may be cut off; `hold` says why.
  *
- * The revert (record_is_rollback()) has the same batches, without a canary. Only machines with
- * another list take turns in it, and those that are gone hold nobody up.
+ * A newcomer has joined during the rollout, and its command has not succeeded yet. It may still be
+ * being set up, so a failure there would say nothing of the release. Once the canary has passed, a
+ * newcomer gets no turn, and the others do not wait for its command.
+ *
+ * A revert has the same batches, without a canary. Only machines with another list take turns in
+ * it, and those that are gone hold nobody up. A machine that is down (batch_is_down()) takes up a
+ * place until its command succeeds. Machines on which the former release had not worked go last,
+ * because they are likely to keep their places.
  *
  * Followers that take no turns wait for the ordinary record, which is signed after the last batch.
  */
@@ -47,10 +53,12 @@ struct batch_tally {
 	size_t broken, checking; /* and of these, so many fail already, or have a command */
 	size_t unconfirmed;      /* they have succeeded since all were last asked */
 	size_t busy;             /* they run a command without a turn */
+	size_t down;             /* without a turn */
+	size_t waiting_fit;      /* the former release is expected to work there */
 	size_t proven, proven_by_command;
-	size_t restarting; /* they would switch back by an ordinary record, or are busy */
+	size_t restarting; /* they would switch back by an ordinary record, or are busy or down */
 	size_t answering, silent, never_heard;
-	size_t silent_switched, lost_lately, lost_switched;
+	size_t lost_lately, lost_switched;
 };
 
 struct batch {
@@ -58,6 +66,7 @@ struct batch {
 	uint32_t number;
 	bool is_percent; /* of the addresses that have answered, and take turns */
 	uint32_t former; /* a machine with a higher number has left the former release */
+	bool is_revert;
 
 	/* batch_observe() sets these. */
 	struct batch_tally tally;
@@ -70,6 +79,7 @@ struct batch {
 
 	bool is_checked;     /* all machines have been asked since the last turns, */
 	uint64_t checked_ms; /* at this time */
+	bool has_begun;      /* this publisher has given a turn */
 	bool has_given;      /* turns, in the last step */
 	size_t compared;     /* machines whose address has been compared with the earlier ones */
 };
@@ -86,6 +96,14 @@ bool batch_goes_last(const struct verdict_question *q, const struct verdict_mach
 
 /* Whether the machine's last answer says that this staged release has failed in its turn. */
 bool batch_has_failed(const struct verdict_machine *m, const struct record *staged);
+
+/* Whether the machine's command has failed since a turn, whichever publisher has given that. A
+ * machine on which the ordinary release has never worked was broken before, and is not down. */
+bool batch_is_down(const struct channel_state *s, const struct verdict_machine *m);
+
+/* Whether the machine's command fails, and is worth waiting for in a revert: the follower tries it
+ * again, and the former release has worked there until this rollout. */
+bool batch_may_recover(const struct channel_state *s, const struct verdict_machine *m);
 
 /* Call it before a staged record is signed. The turns that machines have shown for that release
  * stay valid, and all others are void. */

@@ -36,6 +36,31 @@ bool batch_has_failed(const struct verdict_machine *m, const struct record *stag
 	return m->turn.is_given || s->current == staged->sequence;
 }
 
+/* Whether the list of the ordinary record has worked there. */
+static bool has_worked(const struct channel_state *s, const struct verdict_machine *m)
+{
+	return m->status.worked == s->record.sequence;
+}
+
+/* A command runs only after a switch. So if it fails for a list that has worked, the machine has
+ * left that list, and has come back. */
+bool batch_is_down(const struct channel_state *s, const struct verdict_machine *m)
+{
+	return m->status.command == COMMAND_FAILED &&
+	       (has_worked(s, m) || m->status.current > s->record.sequence);
+}
+
+bool batch_is_fit(const struct channel_state *s, const struct verdict_machine *m)
+{
+	return has_worked(s, m) && !m->turn.failed_before;
+}
+
+bool batch_may_recover(const struct channel_state *s, const struct verdict_machine *m)
+{
+	return m->status.command == COMMAND_FAILED && !m->status.has_failed_turn &&
+	       batch_is_fit(s, m);
+}
+
 /* ---- One machine ---- */
 
 static bool shows_turn(const struct verdict_machine *m, const struct record *staged)
@@ -92,6 +117,10 @@ static void follow_machine(
 		turn->has_succeeded = turn->is_confirmed = false;
 	if (turn->is_given || m->status.current > b->former)
 		turn->has_switched = true;
+	if (m->has_status && !b->has_begun)
+		turn->is_early = true;
+	if (m->status.is_ready && !b->is_revert)
+		turn->failed_before = m->command == COMMAND_FAILED;
 }
 
 /* ---- The tally ---- */
@@ -101,6 +130,8 @@ struct observer {
 	const struct fleet_view *view;
 	uint64_t now_ms;
 	bool is_revert;
+	bool has_passed;     /* some machine has succeeded in its turn, */
+	bool has_fit_passed; /* and one that was healthy before */
 };
 
 static bool has_lasted(const struct observer *o, const struct verdict_machine *m, uint64_t ms)
@@ -142,11 +173,24 @@ bool batch_needs_turn(const struct channel_state *s, const struct verdict_machin
 	return m->status.current > s->record.sequence;
 }
 
+/* A publisher that takes over has not seen who came late. But broken machines go first, so one that
+ * is still there after a healthy machine's turn has come late. */
+static bool is_newcomer(const struct observer *o, const struct verdict_machine *m)
+{
+	bool is_late = m->turn.is_early ? o->has_fit_passed : o->has_passed;
+
+	if (o->is_revert || !is_late || m->turn.has_switched || has_worked(&o->view->state, m))
+		return false;
+	return m->command == COMMAND_FAILED || m->command == COMMAND_RUNNING;
+}
+
 static void note_failure(const struct observer *o, const struct verdict_machine *m)
 {
 	bool has_died = !o->is_revert && is_in_turn(o, m) && is_lost(o, m);
 
 	if (!has_died && !batch_has_failed(m, o->view->question.goal))
+		return;
+	if (o->is_revert && batch_may_recover(&o->view->state, m))
 		return;
 	o->batch->failure = BATCH_TURN_FAILED;
 	o->batch->failed = (size_t)(m - o->view->machines);
@@ -188,11 +232,7 @@ static void count_silence(const struct observer *o, const struct verdict_machine
 		return;
 	}
 	t->silent++;
-	if (is_ignored && has_lasted(o, m, BATCH_LATELY_MS))
-		return;
-	if (m->turn.has_switched)
-		t->silent_switched++;
-	if (!m->turn.is_passed_over || o->is_revert)
+	if (!m->turn.is_passed_over || o->is_revert || has_lasted(o, m, BATCH_LATELY_MS))
 		return;
 	t->lost_lately++;
 	if (m->turn.has_switched)
@@ -225,10 +265,14 @@ static void count_progress(const struct observer *o, const struct verdict_machin
 {
 	struct batch_tally *t = &o->batch->tally;
 
+	if (!is_in_turn(o, m) && batch_is_down(&o->view->state, m))
+		t->down++;
 	if (is_in_turn(o, m)) {
 		t->in_turn++;
 	} else if (batch_needs_turn(&o->view->state, m)) {
 		t->waiting++;
+		if (batch_is_fit(&o->view->state, m))
+			t->waiting_fit++;
 		if (m->command == COMMAND_RUNNING)
 			t->busy++;
 	} else {
@@ -251,11 +295,12 @@ static void count_machine(const struct observer *o, struct verdict_machine *m)
 	struct batch_tally *t = &o->batch->tally;
 
 	m->turn.is_passed_over = is_passed_over(o, m);
+	m->turn.is_newcomer = is_newcomer(o, m);
 	if (state_of(q, m) == VERDICT_OUT)
 		return;
 	note_failure(o, m);
 	count_silence(o, m);
-	if (may_restart(o->batch, m))
+	if (may_restart(o->batch, m) || batch_is_down(&o->view->state, m))
 		t->restarting++;
 	if (m->turn.is_passed_over)
 		return;
@@ -267,7 +312,8 @@ static void count_machine(const struct observer *o, struct verdict_machine *m)
 	if (m->status.takes_turns && !m->turn.shares_address)
 		t->addresses++;
 	note_hold(o, m);
-	count_progress(o, m);
+	if (!m->turn.is_newcomer)
+		count_progress(o, m);
 }
 
 static void compare_addresses(struct batch *b, struct fleet_view *v)
@@ -282,7 +328,7 @@ static void compare_addresses(struct batch *b, struct fleet_view *v)
 
 void batch_count(struct batch *b, struct fleet_view *v, uint64_t now_ms)
 {
-	const struct observer o = {b, v, now_ms, record_is_rollback(v->question.goal)};
+	struct observer o = {b, v, now_ms, .is_revert = b->is_revert};
 
 	b->tally = (struct batch_tally){0};
 	b->hold = BATCH_NO_HOLD;
@@ -290,6 +336,12 @@ void batch_count(struct batch *b, struct fleet_view *v, uint64_t now_ms)
 	compare_addresses(b, v);
 	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
 		follow_machine(b, &v->question, m);
-		count_machine(&o, m);
+		if (!m->turn.is_given || !m->turn.has_succeeded)
+			continue;
+		o.has_passed = true;
+		if (batch_is_fit(&v->state, m))
+			o.has_fit_passed = true;
 	}
+	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		count_machine(&o, m);
 }

@@ -18,12 +18,13 @@ static int check_contents(struct publication *p, const struct index_result *r)
 		return fault_set(p->fault, EXIT_FAILED, "leftOut",
 			"use --exclude, or --follow for links into a shared folder; make a Python "
 			"venv with --copies",
-			"nothing is published, because the release would lack some names");
+			"nothing is published, because the release would lack some files");
 	if (r->is_withheld)
-		return fault_set(p->fault, EXIT_FAILED, "withheld", NULL,
+		return fault_set(p->fault, EXIT_FAILED, "withheld",
+			"fix the problems above, or leave those files out with --exclude",
 			"nothing is published, because dht share cannot offer all files");
 	if (r->files == 0)
-		return fault_set(p->fault, EXIT_FAILED, "empty", NULL,
+		return fault_set(p->fault, EXIT_FAILED, "empty", "check the folder's path",
 			"nothing is published, because %s has no file", p->folder);
 	for (const struct sums_entry *e = r->sums.entries; e < r->sums.entries + r->sums.count; e++)
 		if (sums_is_file(e) && signing_key_is_file(&p->key, e->size, e->sha256))
@@ -124,7 +125,7 @@ int publication_check_list(struct publication *p)
 		return fault_set(p->fault, EXIT_NOT_FOUND, "nobody",
 			p->folder ? "its folder has to be in a shared one"
 				  : "it has been deleted, or is in no shared folder",
-			"nothing is published, because nobody has the list %s", text);
+			"nothing is published, because nobody has the file list %s", text);
 	else if (err != 0)
 		return connect_fault(p->session, err);
 	return p->given->list ? read_list(p) : 0;

@@ -185,7 +185,7 @@ static enum lead_step stop_batches(const struct moment *at)
 	struct lead *l = at->lead;
 
 	blame(l);
-	if (l->phase == LEAD_REVERTING)
+	if (record_is_rollback(&l->own))
 		return end(l, LEAD_ROLLBACK_STOPPED);
 	return l->stands ? end(l, LEAD_NOT_PROMOTED) : abort_release(at);
 }
@@ -218,7 +218,7 @@ static enum lead_step begin_revert(const struct moment *at)
 {
 	struct lead *l = at->lead;
 
-	if (l->plan.former.sequence == 0)
+	if (record_has_list(&l->plan.former, (uint8_t[32]){0}))
 		return end(l, LEAD_NO_FORMER);
 	if (!batch_may_revert(&l->batch, at->view))
 		return is_late(at) ? end(l, LEAD_CUT_OFF) : poll_later(at, true);
@@ -226,19 +226,24 @@ static enum lead_step begin_revert(const struct moment *at)
 		return revert(at);
 	const struct record back = plan_revert(&at->view->state, &l->plan.former, at->now_s);
 	l->phase = LEAD_REVERTING;
+	l->batch.is_revert = true;
 	renew_time(at);
 	return stage(at, &back, at->now_s);
 }
 
-static bool has_last_failure(const struct moment *at)
+/* Returns a follower that takes no turns, and has failed after the promotion; or NULL. */
+static const struct verdict_machine *find_last_failure(const struct moment *at)
 {
+	const struct lead *l = at->lead;
 	const struct fleet_view *v = at->view;
 
+	if (!l->has_promoted || record_is_rollback(&l->plan.record))
+		return NULL;
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
 		if (batch_goes_last(&v->question, m) && m->status.report.state == REPORT_FAILED &&
-			m->status.current == at->lead->own.sequence)
-			return true;
-	return false;
+			m->status.current == l->own.sequence)
+			return m;
+	return NULL;
 }
 
 /* --ignore unreachable must not pass over a machine that is not done for one lost request. */
@@ -261,7 +266,9 @@ static enum lead_step await_verdict(const struct moment *at)
 
 	if (verdict == VERDICT_DONE && (is_late(at) || !has_just_fallen_silent(at)))
 		return end(l, LEAD_DONE);
-	if (l->has_promoted && has_last_failure(at)) {
+	const struct verdict_machine *failed = find_last_failure(at);
+	if (failed) {
+		l->culprit = (size_t)(failed - v->machines);
 		l->cause = LEAD_LAST_FAILED;
 		return abort_release(at);
 	}
@@ -270,28 +277,58 @@ static enum lead_step await_verdict(const struct moment *at)
 	return is_late(at) ? end(l, LEAD_NOT_DONE) : poll_later(at, verdict != VERDICT_OPEN);
 }
 
-size_t lead_count_returning(const struct fleet_view *v, bool with_stuck)
+bool lead_is_returning(const struct fleet_view *v, const struct verdict_machine *m)
 {
-	size_t count = 0;
+	enum verdict_state state = verdict_state(&v->question, m);
 
-	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
-		enum verdict_state state = verdict_state(&v->question, m);
-		if (!m->turn.has_switched || state == VERDICT_COMPLETE || state == VERDICT_OUT)
-			continue;
-		bool has_failed = state == VERDICT_AT_WORK &&
-		                  m->status.report.state == REPORT_FAILED;
-		bool is_stuck = state == VERDICT_SILENT || state == VERDICT_STOPPED || has_failed;
-		if (with_stuck || !is_stuck)
-			count++;
-	}
-	return count;
+	if (state == VERDICT_COMPLETE || state == VERDICT_OUT)
+		return false;
+	return m->turn.has_switched || batch_is_down(&v->state, m);
+}
+
+bool lead_awaits_recovery(
+	const struct lead *l, const struct fleet_view *v, const struct verdict_machine *m)
+{
+	if (!record_is_release(v->question.goal, &l->own) ||
+		verdict_state(&v->question, m) != VERDICT_AT_WORK || m->status.is_ready)
+		return false;
+	if (l->phase == LEAD_REVERTING)
+		return batch_is_down(&v->state, m);
+	return l->phase == LEAD_RETURNING && batch_may_recover(&v->state, m);
+}
+
+static bool is_stuck(const struct fleet_view *v, const struct verdict_machine *m)
+{
+	enum verdict_state state = verdict_state(&v->question, m);
+
+	if (state == VERDICT_AT_WORK)
+		return m->status.report.state == REPORT_FAILED && !batch_may_recover(&v->state, m);
+	return state == VERDICT_SILENT || state == VERDICT_STOPPED;
 }
 
 static enum lead_step await_return(const struct moment *at)
 {
-	if (is_late(at) || lead_count_returning(at->view, false) == 0)
-		return end(at->lead, LEAD_REVERTED);
-	return poll_later(at, false);
+	const struct fleet_view *v = at->view;
+	bool waits = has_just_fallen_silent(at);
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (lead_is_returning(v, m) && !is_stuck(v, m))
+			waits = true;
+	return waits && !is_late(at) ? poll_later(at, false) : end(at->lead, LEAD_REVERTED);
+}
+
+enum lead_outcome lead_outcome(const struct lead *l, const struct fleet_view *v)
+{
+	switch (l->end) {
+	case LEAD_DONE: return OUTCOME_RELEASED;
+	case LEAD_NOT_DONE: return OUTCOME_INCOMPLETE;
+	case LEAD_REVERTED: break;
+	default: return OUTCOME_SPLIT;
+	}
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (lead_is_returning(v, m))
+			return OUTCOME_SPLIT;
+	return OUTCOME_REVERTED;
 }
 
 /* ---- Other publishers ---- */
@@ -340,8 +377,10 @@ void lead_begin(struct lead *l, struct fleet_view *v, const struct plan *plan)
 	l->phase = LEAD_VERDICT;
 	if (!plan->record.is_staged)
 		return;
-	l->phase = plan->step == PLAN_STAGE ? LEAD_FORWARD : LEAD_REVERTING;
-	l->batch.former = plan->former.sequence;
+	l->batch.is_revert = plan->step == PLAN_STAGE_REVERT;
+	l->phase = l->batch.is_revert ? LEAD_REVERTING : LEAD_FORWARD;
+	l->batch.former = record_is_rollback(&plan->record) ? v->state.record.sequence
+	                                                    : plan->former.sequence;
 	batch_begin(&l->batch, v, &plan->record);
 }
 

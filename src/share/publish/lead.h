@@ -6,14 +6,16 @@
  *     FORWARD ── promote ──▶ VERDICT
  *        │                      │ a follower that takes no turns has failed
  *        ▼ failure, time-out    │
- *     GIVING_UP ◀───────────────┘
- *        │    └── stage the revert ──▶ BACK
+ *     ABORTING ◀────────────────┘
+ *        │    └── stage the revert ──▶ REVERTING
  *        │ revert                         │ revert
  *        ▼                                ▼
  *     RETURNING ◀─────────────────────────┘
  *
- * FORWARD and BACK are the same batches (batch.h). A release without batches begins in VERDICT. A
- * revert that the user has asked for begins in BACK, and ends in VERDICT.
+ * FORWARD and REVERTING are the same batches (batch.h). A release without batches begins in
+ * VERDICT. A revert that the user has asked for begins in REVERTING, and ends in VERDICT. A
+ * rollback from an ordinary release goes FORWARD, but is never aborted: after a failure it only
+ * stops.
  *
  * A release that has succeeded on all machines stands: later trouble takes nothing back. A
  * publisher stops as soon as it hears of a newer one. Each step of the revert gets the time of
@@ -42,12 +44,12 @@ enum lead_step {
 	LEAD_END,
 };
 
-/* Why the release was aborted, or the revert has stopped. */
+/* Why the release was aborted, or the rollback has stopped. */
 enum lead_cause {
 	LEAD_NO_CAUSE,
 	LEAD_TURN_FAILED, /* that of `culprit` */
 	LEAD_MANY_DIED,
-	LEAD_LAST_FAILED, /* a follower that takes no turns */
+	LEAD_LAST_FAILED, /* `culprit`, a follower that takes no turns */
 	LEAD_TIMED_OUT,
 };
 
@@ -62,6 +64,14 @@ enum lead_end {
 	LEAD_NO_FORMER,
 	LEAD_CUT_OFF,
 	LEAD_ROLLBACK_STOPPED,
+};
+
+/* The state in which a publisher leaves the fleet. */
+enum lead_outcome {
+	OUTCOME_RELEASED,
+	OUTCOME_REVERTED,   /* all machines that had switched are back, and work */
+	OUTCOME_INCOMPLETE, /* the release stands, and some machines are not done */
+	OUTCOME_SPLIT,      /* somebody must act */
 };
 
 struct lead {
@@ -94,12 +104,19 @@ enum lead_step lead_next(struct lead *l, struct fleet_view *v, uint64_t now_ms, 
 /* Whether the request to this machine is to carry `own`, signed as the machine's turn. */
 bool lead_gives_turn(const struct lead *l, const struct verdict_machine *m);
 
-/* Whether it has given its release up, and `own` is a record of the revert. */
+/* Whether it has aborted its release, and `own` is a record of the revert. */
 bool lead_is_reverting(const struct lead *l);
 
 bool lead_is_overtaken(const struct lead *l, const struct channel_state *s);
 
-/* Counts the machines that had switched, and are not back yet. */
-size_t lead_count_returning(const struct fleet_view *v, bool with_stuck);
+/* After a revert: whether the machine had switched, and does not work with the former list yet. */
+bool lead_is_returning(const struct fleet_view *v, const struct verdict_machine *m);
+
+/* Whether a revert waits until this machine's command succeeds for the former list. */
+bool lead_awaits_recovery(
+	const struct lead *l, const struct fleet_view *v, const struct verdict_machine *m);
+
+/* Call it after LEAD_END. */
+enum lead_outcome lead_outcome(const struct lead *l, const struct fleet_view *v);
 
 #endif

@@ -5,14 +5,15 @@
 
 #define LIST_LEN sizeof(((struct record *)NULL)->list)
 
-/* A staged release is reverted, unless it is this very rollback in batches, which then goes on. */
-const uint8_t *plan_rollback_list(const struct channel_state *s, bool in_batches)
+/* A staged release with the previous files may be a rollback whose record does not say so: one of
+ * dht 0.7.0, or one that was made with --list. */
+const uint8_t *plan_rollback_list(const struct channel_state *s, const struct history *h)
 {
 	if (!channel_state_is_staged(s))
 		return s->record.previous;
-	if (in_batches && record_has_list(&s->staged, s->record.previous))
-		return s->record.previous;
-	return s->staged.previous;
+	if (record_is_rollback(&s->staged) || !record_has_list(&s->staged, s->record.previous))
+		return s->staged.previous;
+	return history_has_rolled_back(h, &s->record, s->staged.list) ? NULL : s->staged.list;
 }
 
 struct record plan_stage(const struct channel_state *s, const struct record *release,
@@ -37,53 +38,53 @@ struct record plan_revert(
 	return r;
 }
 
-/* A later rollback leads to the last release that has worked somewhere. A new machine may take that
- * one meanwhile, unless this release is a rollback from it. */
-static struct channel_state plan_ordinary(
-	const struct fleet_view *v, const struct plan_request *r, uint32_t sequence, uint64_t now_s)
+static struct record find_record(const struct channel_state *s, const uint8_t list[static 32])
 {
-	const struct channel_state *last = &v->state;
-	bool passes_over = record_has_list(&last->record, r->list) ||
-	                   verdict_has_never_worked(v, &last->record);
-	struct channel_state next = {.record = {sequence, .time_s = now_s}};
-
-	memcpy(next.record.list, r->list, LIST_LEN);
-	memcpy(next.record.previous, passes_over ? last->record.previous : last->record.list,
-		LIST_LEN);
-	if (!r->is_rollback)
-		next.before = passes_over ? last->before : last->record;
-	return next;
-}
-
-/* The revert leads beyond the ordinary record if that has failed after the last batch. */
-static struct record find_former(const struct channel_state *s, const uint8_t list[static 32])
-{
-	struct record former = {0};
+	struct record unknown = {0};
 
 	if (record_has_list(&s->record, list))
 		return s->record;
 	if (record_has_list(&s->before, list))
 		return s->before;
-	memcpy(former.list, list, LIST_LEN);
-	return former;
+	memcpy(unknown.list, list, LIST_LEN);
+	return unknown;
 }
 
-static bool leads_back(const struct channel_state *s, const struct plan_request *r)
+/* A release that replaces an unfinished rollback is reverted to the list of that rollback. */
+static struct record find_former(const struct channel_state *s, const struct plan_request *r)
 {
-	if (!channel_state_is_staged(s))
-		return false;
-	if (record_is_rollback(&s->staged) && record_has_list(&s->staged, r->list))
-		return true;
-	return r->in_batches && record_has_list(&s->record, r->list);
+	if (r->is_rollback || record_has_list(&s->record, r->list))
+		return find_record(s, r->list);
+	return channel_state_is_staged(s) ? find_record(s, s->staged.previous) : s->record;
 }
 
-/* A machine takes no second turn for one number. So a staged release that has failed, and has no
- * revert, is tried again under the next number. */
-static bool is_dead_end(const struct fleet_view *v)
+/* A later rollback leads to the last release that has worked somewhere. A new machine may take that
+ * one meanwhile, unless this release is a rollback from it. */
+static struct channel_state plan_ordinary(const struct fleet_view *v, const struct plan_request *r,
+	const struct record *former, uint32_t sequence, uint64_t now_s)
+{
+	const struct channel_state *s = &v->state;
+	bool goes_back = record_has_list(former, r->list);
+	struct record before = goes_back ? s->record : *former;
+	struct channel_state next = {.record = {sequence, .time_s = now_s}};
+
+	if (record_has_list(&s->record, before.list) &&
+		(record_has_list(&before, r->list) || verdict_has_never_worked(v, &before)))
+		before = find_record(s, before.previous);
+	memcpy(next.record.list, r->list, LIST_LEN);
+	memcpy(next.record.previous, before.list, LIST_LEN);
+	if (!goes_back && before.sequence != 0)
+		next.before = before;
+	return next;
+}
+
+/* A machine takes no second turn for one number. So a staged release that has failed, and cannot be
+ * reverted, is tried again under the next number. */
+static bool is_dead_end(const struct fleet_view *v, const struct record *former)
 {
 	const struct record *staged = &v->state.staged;
 
-	if (v->state.record.sequence != 0 && !record_is_rollback(staged))
+	if (v->state.record.sequence != 0 && !record_has_list(staged, former->list))
 		return false;
 	for (size_t i = 0; i < v->count; i++)
 		if (batch_has_failed(&v->machines[i], staged))
@@ -92,40 +93,39 @@ static bool is_dead_end(const struct fleet_view *v)
 }
 
 /* Only a higher number settles a tie for a machine of dht 0.5.0. */
-static bool needs_number(const struct fleet_view *v, const struct plan_request *r)
+static bool needs_number(
+	const struct fleet_view *v, const struct plan_request *r, const struct record *former)
 {
 	const struct record *goal = channel_state_goal(&v->state);
 
 	if (!record_has_list(goal, r->list) || v->has_tie)
 		return true;
-	return r->in_batches ? is_dead_end(v) : record_is_rollback(goal);
+	if (!goal->is_staged)
+		return false;
+	return r->in_batches ? is_dead_end(v, former) : record_is_rollback(goal);
 }
 
 static enum plan_step choose_step(
 	const struct channel_state *s, const struct plan_request *r, bool is_new)
 {
-	if (r->in_batches && leads_back(s, r))
-		return PLAN_STAGE_REVERT;
 	if (r->in_batches && !record_has_list(&s->record, r->list))
 		return PLAN_STAGE;
-	return is_new || channel_state_is_staged(s) ? PLAN_RELEASE : PLAN_NOTHING;
+	if (channel_state_is_staged(s))
+		return r->in_batches ? PLAN_STAGE_REVERT : PLAN_RELEASE;
+	return is_new ? PLAN_RELEASE : PLAN_NOTHING;
 }
 
 struct plan plan_release(const struct fleet_view *v, const struct plan_request *r, uint64_t now_s)
 {
 	const struct channel_state *s = &v->state;
-	struct plan p = {.is_new = needs_number(v, r), .former = s->record};
+	struct plan p = {.former = find_former(s, r)};
 	uint32_t sequence = channel_state_goal(s)->sequence;
 
+	p.is_new = needs_number(v, r, &p.former);
 	if (p.is_new)
 		sequence++;
 	p.step = choose_step(s, r, p.is_new);
-	p.release = plan_ordinary(v, r, sequence, now_s);
-	if (leads_back(s, r)) {
-		p.former = find_former(s, r->list);
-		p.release.before = (struct record){0};
-		memcpy(p.release.record.previous, p.former.previous, LIST_LEN);
-	}
+	p.release = plan_ordinary(v, r, &p.former, sequence, now_s);
 	switch (p.step) {
 	case PLAN_NOTHING: p.record = s->record; break;
 	case PLAN_RELEASE: p.record = p.release.record; break;

@@ -5,14 +5,19 @@
  * If the list has not changed, the number does not either. So a command can be repeated for its
  * verdict, or to take over its batches.
  *
- * The revert from a staged release N leads to the list that its record names as the former one.
+ * A revert of the staged release N leads to the list that its record names as the former one.
  * It is the ordinary record N + 1. In batches it is staged as N + 1, and the ordinary record N + 2
  * closes it. Only with these numbers do machines that have that list stay as they are
  * (channel_state.h). None of these records names the failed list, so no later rollback leads to it.
+ *
+ * A rollback from an ordinary release is staged and promoted like a release, under one number. Its
+ * staged record says that it is a rollback (record_is_rollback()), so neither a follower nor a
+ * later publisher returns to the release that it leaves.
  */
 #ifndef DHT_SHARE_PUBLISH_PLAN_H
 #define DHT_SHARE_PUBLISH_PLAN_H
 
+#include "share/channel/history.h"
 #include "share/channel/verdict.h"
 
 #define PLAN_NUMBERS 3 /* a rollout in batches takes up to so many */
@@ -35,11 +40,12 @@ struct plan {
 	bool is_new;                  /* the record has a new number */
 	struct record record;         /* to be signed first */
 	struct channel_state release; /* the ordinary record of that number, with the one before */
-	struct record former;         /* the ordinary record to whose list the revert leads */
+	struct record former;         /* a revert leads to its list; its number is 0 if not known */
 };
 
-/* Returns the list to which --rollback leads without --to; zeros if there is none. */
-const uint8_t *plan_rollback_list(const struct channel_state *s, bool in_batches);
+/* Returns the list to which --rollback leads without --to; zeros if there is none. Returns NULL if
+ * the staged release may be either a rollback or the bad release again. */
+const uint8_t *plan_rollback_list(const struct channel_state *s, const struct history *h);
 
 struct plan plan_release(const struct fleet_view *v, const struct plan_request *r, uint64_t now_s);
 

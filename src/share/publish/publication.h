@@ -5,14 +5,16 @@
  *     contents.c   makes or checks the release's list
  *     signing.c    learns the channel's last number, signs all records, and spreads them
  *     waiting.c    --wait: does the steps of lead.h
- *     telling.c    --wait: what the user reads meanwhile, and at the end
+ *     telling.c    --wait: what the user reads meanwhile
+ *     ending.c     --wait: the verdict, and after a failure the fleet's state and the next command
  *
  * Functions that return an int return 0, or the exit status; an error is in `fault`.
  */
 #ifndef DHT_SHARE_PUBLISH_PUBLICATION_H
 #define DHT_SHARE_PUBLISH_PUBLICATION_H
 
-#include "share/publish/lead.h"
+#include "share/publish/advice.h"
+#include "share/publish/obstacle.h"
 #include "share/channel/fleet.h"
 #include "share/channel/signing_key.h"
 #include "share/progress_table.h"
@@ -39,6 +41,7 @@ struct publication {
 	struct neighbours near, ignored;
 	struct fleet fleet;
 	struct lead lead; /* with the batch number 0: no --batch */
+	struct advice advice;
 	struct dht_hash list;
 	char made_list[PATH_MAX]; /* a new file, which goes if nothing is published; or "" */
 };
@@ -51,10 +54,9 @@ struct teller {
 	struct rollout told; /* the machines, as the log has them */
 	json_t *document;    /* NULL until the verdict has been told */
 	int error;           /* the enum dht_error of the last round */
-	size_t last, broken; /* the most machines that were said to switch last, and first */
-	enum batch_hold hold;
-	size_t held_by;
-	bool has_doubted;
+	char *notes;         /* the lines about what the last round has waited for; or NULL */
+	bool is_aborting;
+	struct obstacle cause; /* why the release was aborted */
 };
 
 /* ---- contents.c ---- */
@@ -92,12 +94,23 @@ int publication_await(struct publication *p);
 /* Returns a new JSON document about the release. */
 json_t *publication_document(const struct publication *p);
 
+/* Says that the followers still need this machine's folder, if they do. */
+void publication_tell_needed(const struct publication *p);
+
 /* Shows the machines after a round, and what the publisher waits for. */
 void teller_show_round(struct teller *t);
 
+/* Warns if the batches cannot notice a bad release. */
+void teller_warn_unchecked(const struct teller *t, const struct console *c);
+
+void teller_show_machine(
+	const struct teller *t, const struct rollout_machine *m, const char *words);
+
+/* ---- ending.c ---- */
+
 /* Call these before and after a record of the revert is signed. */
-void teller_give_up(struct teller *t);
-void teller_lead_back(struct teller *t);
+void teller_abort(struct teller *t);
+void teller_revert(struct teller *t);
 
 /* Says how it has ended, and returns the exit status. */
 int teller_conclude(struct teller *t);

@@ -74,19 +74,19 @@ int publication_learn_newest(struct publication *p)
 	/* Anybody can claim a newer release, and must not be able to stop the usual publisher. */
 	if (may_miss && remembers)
 		console_warn(&p->session->console,
-			"a machine that cannot be asked may have a release after %u, which would "
-			"win",
+			"an unreachable machine may have a release after %u, which would replace "
+			"this one",
 			last);
 	else if (may_miss)
 		return fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer",
 			"check --neighbours and the share key, or use --ignore for machines that "
 			"are gone",
-			"the channel's last number is not known: %zu of its machines cannot be "
-			"asked",
+			"nothing is published, because the channel's last release is not known: "
+			"%zu of its machines are unreachable",
 			fleet->silent);
 	if (last > RECORD_SEQUENCE_MAX - (p->lead.batch.number != 0 ? PLAN_NUMBERS : 1))
 		return fault_set(p->fault, EXIT_FAILED, "full", "choose another name",
-			"the channel has no number left");
+			"nothing is published, because the channel has used all release numbers");
 	if (last != 0 && answer.namesake[0] && !p->was_named_whole)
 		console_warn(&p->session->console,
 			"this machine also knows %s, whose followers do not get this release: to "
@@ -114,28 +114,35 @@ static int choose_numbered(struct publication *p, const struct history *h)
 	return 0;
 }
 
-static int choose_previous(struct publication *p)
+static int refuse_rollback(struct publication *p)
 {
-	use_list(p, plan_rollback_list(&p->fleet.view.state, p->lead.batch.number != 0));
+	const struct channel_state *s = &p->fleet.view.state;
+
+	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
+		"nothing is changed, because --rollback is ambiguous: the unfinished release %u "
+		"has "
+		"files that the fleet was rolled back from earlier",
+		s->staged.sequence);
+	fault_hint(p->fault, "to undo release %u, run the same command with --to %u",
+		s->staged.sequence, s->record.sequence);
+	return p->fault->status;
+}
+
+static int choose_previous(struct publication *p, const struct history *h)
+{
+	const uint8_t *list = plan_rollback_list(&p->fleet.view.state, h);
+
+	if (!list)
+		return refuse_rollback(p);
+	use_list(p, list);
 	if (memcmp(p->list.bytes, no_list, sizeof(no_list)) != 0)
 		return 0;
 	bool is_unknown = channel_state_goal(&p->fleet.view.state)->sequence == 0;
 	return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
-		is_unknown ? "no machine knows this channel, so check its name" : NULL,
+		is_unknown
+			? "no machine knows this channel, so check its name"
+			: "publish a corrected release, or choose one from dht releases with --to",
 		"%s has no earlier release that has worked", p->channel.text);
-}
-
-/* Whether the fleet has had the files of its goal before the release `to`, and has returned to
- * them. */
-static bool undoes_rollback(
-	const struct history *h, const struct record *goal, const struct record *to)
-{
-	if (record_has_list(goal, to->list))
-		return false;
-	for (const struct record *r = to; r < h->records + h->count; r++)
-		if (record_has_list(goal, r->previous))
-			return true;
-	return false;
 }
 
 static int choose_rollback(struct publication *p)
@@ -144,25 +151,26 @@ static int choose_rollback(struct publication *p)
 	const struct channel_state *n = &p->fleet.view.state;
 
 	history_add_state(&fetch.history, n);
-	if (p->given->to || !record_has_list(&n->before, n->record.previous))
+	if (p->given->to || !record_has_list(&n->before, n->record.previous) ||
+		record_has_list(&n->staged, n->record.previous))
 		(void)history_fetch(&fetch, p->session->dht, HISTORY_FETCH_MACHINES);
-	if ((p->given->to ? choose_numbered(p, &fetch.history) : choose_previous(p)) != 0)
+	if ((p->given->to ? choose_numbered(p, &fetch.history)
+			  : choose_previous(p, &fetch.history)) != 0)
 		return p->fault->status;
 	uint32_t number = p->given->to;
 	for (size_t i = 0; i < fetch.history.count && number == 0; i++)
 		if (record_has_list(&fetch.history.records[i], p->list.bytes) &&
-			!record_is_rollback(&fetch.history.records[i]))
+			!fetch.history.records[i].is_staged)
 			number = fetch.history.records[i].sequence;
 	if (number == 0)
 		return 0;
-	console_note(&p->session->console, "the rollback leads to release %u", number);
-	const struct record *goal = channel_state_goal(n);
-	if (!p->given->to &&
-		undoes_rollback(&fetch.history, goal, history_find(&fetch.history, number)))
+	console_note(&p->session->console, "rolling back to the files of release %u", number);
+	if (!p->given->to && !channel_state_is_staged(n) &&
+		history_has_rolled_back(&fetch.history, &n->record, p->list.bytes))
 		console_warn(&p->session->console,
 			"release %u was a rollback itself, so this one brings release %u back: to "
 			"go further back, use --rollback --to N, with N from 'dht releases'",
-			goal->sequence, number);
+			n->record.sequence, number);
 	return 0;
 }
 
@@ -175,24 +183,29 @@ int publication_check_not_overtaken(struct publication *p)
 
 	if (!lead_is_overtaken(&p->lead, s))
 		return 0;
-	if (record_is_release(&s->record, &p->lead.plan.record) && record_is_rollback(own))
-		return fault_set(p->fault, EXIT_FAILED, "overtaken",
-			"dht progress shows where the machines are",
-			"the way back is overtaken: another publisher has finished release %u",
+	if (record_is_release(&s->record, &p->lead.plan.record) && lead_is_reverting(&p->lead))
+		fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
+			"the rollback is overtaken: another publisher has finished release %u",
 			s->record.sequence);
-	if (record_is_release(goal, own))
-		return fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
-			"another publisher has overtaken this one, and leads the fleet from now "
-			"on");
-	return fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
-		"another publisher's release %u has overtaken this one, release %u", goal->sequence,
-		own->sequence);
+	else if (record_is_release(goal, own))
+		fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
+			"another publisher has overtaken this one, and continues the rollout of "
+			"release %u",
+			own->sequence);
+	else
+		fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
+			"another publisher's release %u has overtaken this one, release %u, and "
+			"goes "
+			"to the fleet instead",
+			goal->sequence, own->sequence);
+	fault_hint(p->fault, "to see the fleet's state, run: dht progress %s", p->advice.name);
+	return p->fault->status;
 }
 
 static int no_service(struct publication *p)
 {
 	return fault_set(p->fault, EXIT_FAILED, "noService",
-		"run it on a machine that shares a folder",
+		"start dht share, or publish on a machine where it runs",
 		"nothing is published, because no dht share has taken the release");
 }
 
@@ -264,10 +277,12 @@ static void tell_replaced(const struct publication *p, const struct plan *plan)
 
 	if (!channel_state_is_staged(s) || (!plan->is_new && plan->record.is_staged))
 		return;
-	bool goes_on = plan->step == PLAN_RELEASE && record_has_list(&s->staged, plan->record.list);
+	const char *fate = "is aborted";
+	if (record_has_list(&s->staged, plan->record.list))
+		fate = plan->record.is_staged ? "continues under a new number"
+		                              : "all other machines now switch at once";
 	console_note(&p->session->console, "release %u was going out in batches, and %s",
-		s->staged.sequence,
-		goes_on ? "all other machines now switch at once" : "is given up");
+		s->staged.sequence, fate);
 }
 
 /* If another command has made the key meanwhile, its channel may have a release already. */

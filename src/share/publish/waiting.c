@@ -46,11 +46,11 @@ static bool sign_next(struct teller *t)
 	bool is_reverting = lead_is_reverting(&t->publication->lead);
 
 	if (is_reverting)
-		teller_give_up(t);
+		teller_abort(t);
 	if (publication_sign_next(t->publication) != 0)
 		return false;
 	if (is_reverting)
-		teller_lead_back(t);
+		teller_revert(t);
 	return true;
 }
 
@@ -92,6 +92,7 @@ int publication_await(struct publication *p)
 	if (p->fault->status == 0)
 		status = teller_conclude(&t);
 	json_decref(t.document);
+	free(t.notes);
 	rollout_fini(&t.told);
 	return p->fault->status ? p->fault->status : status;
 }

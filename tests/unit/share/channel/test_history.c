@@ -63,11 +63,37 @@ static void pages_carry_only_what_is_signed(void **state)
 	assert_true(copy.count == 3 && copy.records[0].is_staged);
 }
 
+/* lists: a letter for each release, from the first. */
+static bool has_rolled_back(const char *lists, uint8_t from)
+{
+	static struct history h;
+	struct record r = {0};
+
+	h.count = 0;
+	for (; *lists; lists++) {
+		r = (struct record){
+			r.sequence + 1, .list = {(uint8_t)*lists}, .previous = {r.list[0]}};
+		history_add(&h, &r);
+	}
+	return history_has_rolled_back(&h, &r, (uint8_t[32]){from});
+}
+
+static void a_rollback_returns_to_files_that_came_before_those_that_it_leaves(void **state)
+{
+	(void)state;
+	assert_true(has_rolled_back("aba", 'b'));
+	assert_true(has_rolled_back("abca", 'c'));
+	assert_false(has_rolled_back("abc", 'b'));
+	assert_false(has_rolled_back("baca", 'b'));
+	assert_false(has_rolled_back("aaa", 'a'));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_has_one_record_for_each_of_the_last_numbers),
 		cmocka_unit_test(pages_carry_only_what_is_signed),
+		cmocka_unit_test(a_rollback_returns_to_files_that_came_before_those_that_it_leaves),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -142,14 +142,23 @@ static void the_revert_touches_only_a_machine_with_another_list(void **state)
 	assert_false(course_is_behind(&course));
 }
 
-static void a_revert_that_has_failed_here_is_tried_again_under_a_new_number(void **state)
+static void a_rollback_never_leads_to_the_release_that_it_leaves(void **state)
 {
 	(void)state;
 	begin();
 	course.current = release(5, 'b');
 	get_turn(6, 'a');
-	switch_link();
-	after(COURSE_COMMAND_FAILED);
+	assert_int_equal(switch_link(), PROBATION_NONE);
+	assert_int_equal(after(COURSE_START), PROBATION_NONE);
+	assert_int_equal(after(COURSE_COMMAND_FAILED), PROBATION_NONE);
+}
+
+static void a_revert_that_an_earlier_version_has_failed_is_tried_under_a_new_number(void **state)
+{
+	(void)state;
+	begin();
+	course.current = release(6, 'a');
+	course.probation = (struct probation){PROBATION_FAILED, .release = course.current};
 	get_turn(7, 'a');
 	assert_int_equal(number(course_to_run(&course)), 7);
 }
@@ -270,7 +279,9 @@ UNIT_MAIN()
 		cmocka_unit_test(a_follower_that_takes_no_turns_heads_for_the_ordinary_record),
 		cmocka_unit_test(a_new_machine_may_prefetch_the_release_before_the_newest),
 		cmocka_unit_test(the_revert_touches_only_a_machine_with_another_list),
-		cmocka_unit_test(a_revert_that_has_failed_here_is_tried_again_under_a_new_number),
+		cmocka_unit_test(a_rollback_never_leads_to_the_release_that_it_leaves),
+		cmocka_unit_test(
+			a_revert_that_an_earlier_version_has_failed_is_tried_under_a_new_number),
 		cmocka_unit_test(the_success_of_the_command_ends_the_probation),
 		cmocka_unit_test(without_a_command_there_is_no_probation),
 		cmocka_unit_test(a_follower_goes_back_by_itself_if_the_command_fails),

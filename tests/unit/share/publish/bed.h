@@ -18,6 +18,7 @@ static struct {
 	struct fleet_view view;
 	struct verdict_machine machines[BED_MACHINES];
 	uint32_t current; /* the release of the machines that have not switched to the goal */
+	bool has_never_worked[BED_MACHINES]; /* the ordinary release, on that machine */
 	uint64_t now_ms;
 } bed;
 
@@ -57,7 +58,9 @@ static inline void bed_restart_directory(void)
  *                      a with an answer from before this publisher began,
  *                      k and K have kept release 4, and K runs its command there
  * Not ready:           l loading, d its download fails, B so does its command, e heading for an
- *                      earlier release, f has failed in its turn and gone back
+ *                      earlier release, f has failed in its turn and gone back,
+ *                      F likewise, and its command fails there too,
+ *                      y has kept release 4, and its command fails there
  * Switched:            t its command runs, x that fails, c complete, N complete without a command
  * Takes no turns:      o complete with the ordinary record, O its command fails, D its download
  *                      fails, 1 complete with --once, 0 without a dht share
@@ -70,25 +73,25 @@ static inline struct follower_status bed_status(char letter)
 	struct follower_status s = {bed.current, goal->sequence, {goal->list[0]},
 		.report.state = REPORT_WAITING, .is_once = letter == '1',
 		.takes_turns = !strchr("oOD1", letter), .is_ready = strchr("rnbh6akK", letter),
-		.is_failing = strchr("bdBfxOD", letter), .command = COMMAND_SUCCEEDED,
-		.has_failed_turn = letter == 'f',
+		.is_failing = strchr("bdBfFyxOD", letter), .command = COMMAND_SUCCEEDED,
+		.has_failed_turn = strchr("fF", letter),
 		.record_s = strchr("6a", letter) ? 0 : goal->time_s};
 
 	if (letter == 'e')
 		s.sequence--;
-	if (strchr("kK", letter))
+	if (strchr("kKy", letter))
 		s.current = 4;
 	if (strchr("txcNoO1", letter))
 		s.current = goal->sequence;
 	if (strchr("cNo1", letter))
 		s.report.state = REPORT_COMPLETE;
-	if (strchr("dBfxOD", letter))
+	if (strchr("dBfFyxOD", letter))
 		s.report.state = REPORT_FAILED;
 	if (strchr("nN", letter))
 		s.command = COMMAND_NONE;
 	if (strchr("htK", letter))
 		s.command = COMMAND_RUNNING;
-	if (strchr("bBx", letter))
+	if (strchr("bBFyx", letter))
 		s.command = COMMAND_FAILED;
 	if (strchr("6oOD", letter))
 		s.command = COMMAND_UNKNOWN;
@@ -109,7 +112,8 @@ static inline void hear(const char *letters)
 			m, !strchr("-1", letter), letter == 'U' ? RECORD_LEAVING_S : RECORD_TTL_S);
 		if (!verdict_is_to_be_asked(m))
 			continue;
-		const struct follower_status s = bed_status(letter);
+		struct follower_status s = bed_status(letter);
+		s.worked = bed.has_never_worked[i] ? 0 : bed.view.state.record.sequence;
 		m->asked_ms = bed.now_ms;
 		m->is_silent = true;
 		if (!strchr("uU", letter))

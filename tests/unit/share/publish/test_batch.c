@@ -23,6 +23,7 @@ static void begin_revert(uint32_t size)
 	begin(size);
 	bed_spread(staged(6, 'a', 'a'));
 	bed.current = 5;
+	batch.is_revert = true;
 }
 
 static const struct batch *after(const char *letters)
@@ -169,6 +170,38 @@ static void a_machine_that_has_lost_its_folder_is_in_its_turn_again(void **state
 	assert_string_equal(turns("rl"), "x-");
 	assert_string_equal(turns("cl"), "x-");
 	assert_string_equal(turns("rr"), "x-");
+}
+
+/* ---- Newcomers ---- */
+
+/* The ordinary release has never worked on the third machine. */
+static const char *turns_after(const char *at_first, const char *letters)
+{
+	begin(1);
+	bed.has_never_worked[2] = true;
+	turns(at_first);
+	return turns(letters);
+}
+
+static void a_newcomer_gets_no_turn_until_its_command_has_succeeded(void **state)
+{
+	(void)state;
+	assert_string_equal(turns_after("rr", "crb"), "xx-");
+	assert_string_equal(turns("ccb"), "finish");
+	assert_string_equal(turns_after("rr", "clb"), "x--");
+	assert_string_equal(turns_after("br-", "crh"), "xx-");
+	assert_string_equal(turns("ccr"), "xxx");
+	assert_string_equal(turns("cch"), "xxx");
+	assert_string_equal(turns_after("r", "cb"), "xx");
+}
+
+static void a_machine_that_was_there_before_the_canary_is_no_newcomer(void **state)
+{
+	(void)state;
+	assert_string_equal(turns_after("brb", "crb"), "x-x");
+	assert_string_equal(turns_after("crb", "crb"), "--x");
+	turns_after("rr", "trb");
+	assert_false(bed.machines[2].turn.is_newcomer);
 }
 
 /* ---- The check ---- */
@@ -379,15 +412,11 @@ static void a_follower_without_a_dht_share_is_not_heard(void **state)
 	assert_false(may_revert("uu000"));
 }
 
-static void the_revert_needs_all_but_a_batch_of_those_that_may_have_switched(void **state)
+static void a_revert_does_not_need_the_machines_that_the_release_has_killed(void **state)
 {
 	(void)state;
 	begin(1);
-	assert_string_equal(turns("rcrrr"), "x----");
-	assert_true(may_revert("rurrr"));
-	after_lasting("uurrr", BATCH_LATELY_MS);
-	assert_false(may_revert("uurrr"));
-	bed.view.question.ignores_unreachable = true;
+	after("ccrrr");
 	assert_true(may_revert("uurrr"));
 }
 
@@ -428,6 +457,16 @@ static void a_machine_that_waits_is_in_no_turn_whatever_its_number(void **state)
 	assert_string_equal(turns("rr"), "x-");
 }
 
+static void a_machine_that_fails_after_a_healthy_one_has_had_its_turn_is_a_newcomer(void **state)
+{
+	(void)state;
+	begin(1);
+	bed.has_never_worked[2] = true;
+	hear("crb");
+	show_turn(0, 5, 0);
+	assert_string_equal(turns("crb"), "xx-");
+}
+
 /* ---- The revert ---- */
 
 static bool needs_turns(const char *letters)
@@ -442,6 +481,7 @@ static void the_revert_needs_turns_if_more_than_a_batch_may_restart(void **state
 	assert_false(needs_turns("cr0"));
 	assert_true(needs_turns("cc"));
 	assert_true(needs_turns("ch"));
+	assert_true(needs_turns("cF"));
 	assert_true(needs_turns("cu"));
 	begin(1);
 	assert_string_equal(turns("crr"), "-x-");
@@ -485,11 +525,12 @@ static void in_a_revert_a_failing_download_is_awaited_and_holds_nobody(void **st
 	assert_false(after_lasting("dc", BATCH_SILENT_MS)->is_through);
 }
 
-static void in_a_revert_a_broken_machine_without_the_files_holds_nobody(void **state)
+static void in_a_revert_a_broken_machine_without_the_files_takes_only_its_place(void **state)
 {
 	(void)state;
 	begin_revert(1);
-	assert_string_equal(turns("Br"), "-x");
+	batch.number = 2;
+	assert_string_equal(turns("Brr"), "-x-");
 }
 
 static void in_a_revert_silence_is_no_failure_but_may_be_a_cut(void **state)
@@ -497,8 +538,47 @@ static void in_a_revert_silence_is_no_failure_but_may_be_a_cut(void **state)
 	(void)state;
 	begin_revert(1);
 	assert_string_equal(turns("rrrrr"), "x----");
-	assert_int_equal(after_lasting("uurrr", BATCH_SILENT_MS)->failure, BATCH_NO_FAILURE);
+	assert_int_equal(after_lasting("uurrr", BATCH_SILENT_MS)->hold, BATCH_NO_HOLD);
+	assert_int_equal(after_lasting("uuurr", BATCH_SILENT_MS)->failure, BATCH_NO_FAILURE);
 	assert_int_equal(batch.hold, BATCH_CUT_OFF);
+}
+
+static void in_a_revert_a_failing_command_takes_a_place_until_it_succeeds(void **state)
+{
+	(void)state;
+	begin_revert(2);
+	assert_string_equal(turns("yrrr"), "-x--");
+	assert_string_equal(turns("yxrr"), "-x--");
+	assert_int_equal(batch.failure, BATCH_NO_FAILURE);
+	assert_string_equal(turns("kxrr"), "-xx-");
+	begin_revert(1);
+	bed.has_never_worked[0] = true;
+	assert_string_equal(turns("Br"), "--");
+}
+
+static void a_revert_fails_in_a_turn_only_if_waiting_cannot_help(void **state)
+{
+	(void)state;
+	begin_revert(1);
+	assert_string_equal(turns("b"), "x");
+	assert_int_equal(after("x")->failure, BATCH_NO_FAILURE);
+	assert_int_equal(after("F")->failure, BATCH_TURN_FAILED);
+	assert_int_equal(after("d")->failure, BATCH_TURN_FAILED);
+	bed.has_never_worked[0] = true;
+	assert_int_equal(after("x")->failure, BATCH_TURN_FAILED);
+}
+
+static void a_machine_that_was_broken_before_does_not_hold_up_a_revert(void **state)
+{
+	(void)state;
+	begin_revert(1);
+	bed.has_never_worked[0] = bed.has_never_worked[1] = true;
+	assert_string_equal(turns("yrr"), "--x");
+	assert_string_equal(turns("Krc"), "--x");
+	assert_string_equal(turns("yrc"), "-xx");
+	begin(1);
+	bed.has_never_worked[0] = true;
+	assert_string_equal(turns("rr"), "x-");
 }
 
 UNIT_MAIN()
@@ -514,6 +594,8 @@ UNIT_MAIN()
 		cmocka_unit_test(followers_that_take_no_turns_go_last),
 		cmocka_unit_test(an_ignored_machine_gets_no_turn_and_holds_nobody_up),
 		cmocka_unit_test(a_machine_that_has_lost_its_folder_is_in_its_turn_again),
+		cmocka_unit_test(a_newcomer_gets_no_turn_until_its_command_has_succeeded),
+		cmocka_unit_test(a_machine_that_was_there_before_the_canary_is_no_newcomer),
 		cmocka_unit_test(all_machines_are_asked_before_each_batch_and_before_the_end),
 		cmocka_unit_test(a_success_during_the_check_frees_no_place_yet),
 		cmocka_unit_test(a_check_outlasts_a_lost_request_but_not_a_long_hold),
@@ -533,16 +615,22 @@ UNIT_MAIN()
 		cmocka_unit_test(a_publisher_must_hear_most_machines_that_it_has_heard),
 		cmocka_unit_test(the_revert_needs_the_directory_and_most_machines),
 		cmocka_unit_test(a_follower_without_a_dht_share_is_not_heard),
-		cmocka_unit_test(the_revert_needs_all_but_a_batch_of_those_that_may_have_switched),
+		cmocka_unit_test(a_revert_does_not_need_the_machines_that_the_release_has_killed),
 		cmocka_unit_test(only_the_turns_that_machines_show_outlast_a_new_staged_record),
 		cmocka_unit_test(a_turn_from_another_publisher_takes_a_place),
 		cmocka_unit_test(a_machine_that_waits_is_in_no_turn_whatever_its_number),
+		cmocka_unit_test(
+			a_machine_that_fails_after_a_healthy_one_has_had_its_turn_is_a_newcomer),
 		cmocka_unit_test(the_revert_needs_turns_if_more_than_a_batch_may_restart),
 		cmocka_unit_test(the_revert_has_no_canary_and_is_only_for_those_with_another_list),
 		cmocka_unit_test(in_a_revert_a_machine_that_is_gone_holds_for_ten_seconds),
 		cmocka_unit_test(in_a_revert_a_failing_download_is_awaited_and_holds_nobody),
-		cmocka_unit_test(in_a_revert_a_broken_machine_without_the_files_holds_nobody),
+		cmocka_unit_test(
+			in_a_revert_a_broken_machine_without_the_files_takes_only_its_place),
 		cmocka_unit_test(in_a_revert_silence_is_no_failure_but_may_be_a_cut),
+		cmocka_unit_test(in_a_revert_a_failing_command_takes_a_place_until_it_succeeds),
+		cmocka_unit_test(a_revert_fails_in_a_turn_only_if_waiting_cannot_help),
+		cmocka_unit_test(a_machine_that_was_broken_before_does_not_hold_up_a_revert),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

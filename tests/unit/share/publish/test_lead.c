@@ -7,10 +7,11 @@
 
 static struct lead lead;
 
-/* Begins to publish a list. size: that of a batch, or 0. */
+/* Begins to publish a list; 'z' is a rollback. size: that of a batch, or 0. */
 static void publish(uint8_t list, uint32_t size)
 {
-	const struct plan_request request = {{list}, .in_batches = size != 0, .id = {{7}}};
+	const struct plan_request request = {
+		{list}, list == 'z', .in_batches = size != 0, .id = {{7}}};
 	const struct plan plan = plan_release(&bed.view, &request, BED_NOW_S);
 
 	lead = (struct lead){request.id, WAIT_MS, .batch.number = size};
@@ -100,6 +101,7 @@ static void a_release_without_batches_only_waits_for_the_verdict(void **state)
 	uint64_t began_ms = bed.now_ms;
 	lead.wait_ms = 1234;
 	assert_int_equal(ending("cO"), LEAD_NOT_DONE);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_INCOMPLETE);
 	assert_int_equal(bed.now_ms - began_ms, 1234);
 }
 
@@ -139,6 +141,7 @@ static void a_release_is_promoted_after_the_last_batch(void **state)
 	assert_signed(5, 'b', false);
 	assert_int_equal(lead.next.before.sequence, 4);
 	assert_int_equal(ending("ccc"), LEAD_DONE);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_RELEASED);
 }
 
 static void the_last_check_and_the_verdict_may_outlast_the_time(void **state)
@@ -226,7 +229,7 @@ static void a_release_is_aborted_if_many_machines_die_with_it(void **state)
 	begin(1);
 	bed.view.question.ignores_unreachable = true;
 	poll_for("cclll", 1000);
-	assert_int_equal(ending("uulll"), LEAD_CUT_OFF);
+	assert_int_equal(outcome("uulll"), LEAD_STAGE);
 	assert_int_equal(lead.cause, LEAD_MANY_DIED);
 }
 
@@ -280,13 +283,23 @@ static void each_step_of_the_revert_gets_the_time_anew(void **state)
 	assert_int_equal(lead.cause, LEAD_TIMED_OUT);
 }
 
-static void a_failure_in_a_revert_stops_it(void **state)
+static bool is_awaited(const struct verdict_machine *m)
+{
+	return lead_awaits_recovery(&lead, &bed.view, m);
+}
+
+static void a_revert_waits_for_a_failing_command_until_its_step_times_out(void **state)
 {
 	(void)state;
 	begin_revert();
 	assert_string_equal(turns("rrkk"), "x---");
-	assert_int_equal(next("xrkk"), LEAD_END);
-	assert_int_equal(lead.end, LEAD_ROLLBACK_STOPPED);
+	assert_string_equal(turns("xbky"), "x---");
+	assert_string_equal(bed_marks(is_awaited), "x--x");
+	assert_string_equal(turns("xlku"), "x---");
+	assert_string_equal(bed_marks(is_awaited), "x---");
+	assert_int_equal(ending("xrkk"), LEAD_ROLLBACK_STOPPED);
+	assert_int_equal(lead.cause, LEAD_TIMED_OUT);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
 }
 
 static void a_revert_that_the_user_has_asked_for_ends_with_a_verdict(void **state)
@@ -301,16 +314,74 @@ static void a_revert_that_the_user_has_asked_for_ends_with_a_verdict(void **stat
 	assert_int_equal(ending("cc"), LEAD_DONE);
 }
 
-static void machines_that_are_stuck_on_their_revert_are_not_awaited(void **state)
+/* Returns how long the publisher waits after its revert. Only the first machine had switched. */
+static uint64_t time_to_return(const char *letters, enum lead_outcome expected)
+{
+	begin(1);
+	assert_int_equal(outcome("xr"), LEAD_REVERT);
+	assert_string_equal(bed_marks(is_awaited), "--");
+	uint64_t began_ms = bed.now_ms;
+	assert_int_equal(ending(letters), LEAD_REVERTED);
+	assert_int_equal(lead_outcome(&lead, &bed.view), expected);
+	return bed.now_ms - began_ms;
+}
+
+static void a_release_is_reverted_only_when_the_machines_work_again(void **state)
 {
 	(void)state;
-	begin(9);
-	assert_int_equal(outcome("ccccccxr"), LEAD_REVERT);
-	hear("c-usxtel");
-	bed.machines[6].status.report.state = REPORT_FAILED; /* with the failed release */
-	assert_int_equal(lead_count_returning(&bed.view, false), 2);
-	assert_int_equal(lead_count_returning(&bed.view, true), 5);
-	assert_int_equal(ending("c-usxtel"), LEAD_REVERTED);
+	assert_int_equal(time_to_return("cl", OUTCOME_REVERTED), 0);
+	assert_int_equal(time_to_return("-c", OUTCOME_REVERTED), 0);
+	assert_int_equal(time_to_return("tc", OUTCOME_SPLIT), LEAD_STEP_MS);
+	assert_int_equal(time_to_return("ec", OUTCOME_SPLIT), LEAD_STEP_MS);
+	assert_int_equal(time_to_return("cx", OUTCOME_SPLIT), LEAD_STEP_MS);
+	assert_string_equal(bed_marks(is_awaited), "-x");
+}
+
+static void machines_that_cannot_return_by_themselves_are_not_awaited(void **state)
+{
+	(void)state;
+	assert_int_equal(time_to_return("sc", OUTCOME_SPLIT), 0);
+	assert_int_equal(time_to_return("dc", OUTCOME_SPLIT), 0);
+	assert_string_equal(bed_marks(is_awaited), "--");
+	assert_in_range(time_to_return("uc", OUTCOME_SPLIT), BATCH_SILENT_MS, LEAD_STEP_MS - 1);
+}
+
+static void no_command_is_awaited_before_the_revert_is_signed(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(next("ccx"), LEAD_POLL);
+	assert_string_equal(bed_marks(is_awaited), "---");
+	assert_int_equal(lead_next(&lead, &bed.view, bed.now_ms, BED_NOW_S), LEAD_STAGE);
+	assert_string_equal(bed_marks(is_awaited), "---");
+}
+
+/* ---- Rollbacks ---- */
+
+static void a_rollback_has_a_canary_and_is_never_reverted(void **state)
+{
+	(void)state;
+	bed_init();
+	publish('z', 2);
+	assert_string_equal(turns("rrr"), "x--");
+	assert_false(bed.machines[1].turn.has_switched);
+	assert_int_equal(ending("xrr"), LEAD_ROLLBACK_STOPPED);
+	bed_init();
+	publish('z', 2);
+	assert_int_equal(outcome("cco"), LEAD_PROMOTE);
+	assert_signed(5, 'z', false);
+	assert_int_equal(ending("ccO"), LEAD_NOT_DONE);
+}
+
+static void a_release_that_replaces_a_rollback_is_reverted_to_its_list_in_batches(void **state)
+{
+	(void)state;
+	bed_init();
+	publish('z', 1);
+	bed.view.state.before = (struct record){0};
+	publish('c', 1);
+	assert_int_equal(outcome("frr"), LEAD_STAGE);
+	assert_signed(7, 'z', true);
 }
 
 /* ---- Other publishers ---- */
@@ -486,9 +557,14 @@ UNIT_MAIN()
 		cmocka_unit_test(a_publisher_that_may_be_cut_off_signs_nothing),
 		cmocka_unit_test(the_revert_is_staged_and_then_closed_by_the_next_number),
 		cmocka_unit_test(each_step_of_the_revert_gets_the_time_anew),
-		cmocka_unit_test(a_failure_in_a_revert_stops_it),
+		cmocka_unit_test(a_revert_waits_for_a_failing_command_until_its_step_times_out),
 		cmocka_unit_test(a_revert_that_the_user_has_asked_for_ends_with_a_verdict),
-		cmocka_unit_test(machines_that_are_stuck_on_their_revert_are_not_awaited),
+		cmocka_unit_test(a_release_is_reverted_only_when_the_machines_work_again),
+		cmocka_unit_test(machines_that_cannot_return_by_themselves_are_not_awaited),
+		cmocka_unit_test(no_command_is_awaited_before_the_revert_is_signed),
+		cmocka_unit_test(a_rollback_has_a_canary_and_is_never_reverted),
+		cmocka_unit_test(
+			a_release_that_replaces_a_rollback_is_reverted_to_its_list_in_batches),
 		cmocka_unit_test(a_newer_publisher_takes_over),
 		cmocka_unit_test(after_a_promotion_by_another_publisher_only_the_verdict_is_left),
 		cmocka_unit_test(

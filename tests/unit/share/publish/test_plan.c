@@ -31,6 +31,11 @@ static const char *in_batches(uint8_t list)
 	return first_record((struct plan_request){{list}, .in_batches = true});
 }
 
+static const char *rollback_in_batches(uint8_t list)
+{
+	return first_record((struct plan_request){{list}, true, .in_batches = true});
+}
+
 static void begin_with(struct record r)
 {
 	bed_init();
@@ -57,6 +62,9 @@ static void the_same_list_gets_no_record_unless_there_is_a_tie(void **state)
 	assert_int_equal(plan.step, PLAN_NOTHING);
 	assert_string_equal(in_batches('a'), "4 a, previous z");
 	assert_int_equal(plan.step, PLAN_NOTHING);
+	bed.view.state.staged = staged(4, 'a', 'a');
+	hear("x");
+	assert_string_equal(in_batches('a'), "4 a, previous z");
 	bed.view.has_tie = true;
 	assert_string_equal(at_once('a'), "5 a, previous z");
 }
@@ -74,6 +82,7 @@ static void a_release_that_has_never_worked_is_passed_over_but_not_in_a_revert(v
 {
 	(void)state;
 	bed_init();
+	bed.has_never_worked[0] = true;
 	hear("x");
 	assert_string_equal(at_once('b'), "5 b, previous z");
 	assert_int_equal(plan.release.before.sequence, 3);
@@ -100,7 +109,6 @@ static void the_former_list_leads_back_from_a_staged_release(void **state)
 	assert_int_equal(plan.step, PLAN_STAGE_REVERT);
 	assert_int_equal(plan.former.sequence, 4);
 	assert_string_equal(at_once('a'), "6 a, previous z");
-	assert_int_equal(plan.release.before.sequence, 3);
 }
 
 static void a_revert_goes_on_in_batches_or_is_closed_by_the_next_number(void **state)
@@ -114,16 +122,31 @@ static void a_revert_goes_on_in_batches_or_is_closed_by_the_next_number(void **s
 		text_of(plan_revert(&bed.view.state, &plan.former, BED_NOW_S)), "7 a, previous z");
 }
 
-static void the_revert_from_a_promoted_release_does_not_name_its_list(void **state)
+static void a_staged_rollback_says_what_it_is_and_is_promoted_under_its_number(void **state)
+{
+	(void)state;
+	bed_init();
+	assert_string_equal(rollback_in_batches('z'), "staged 5 z, previous z");
+	assert_int_equal(plan.step, PLAN_STAGE);
+	assert_string_equal(text_of(plan.release.record), "5 z, previous a");
+	bed_spread(plan.record);
+	assert_string_equal(in_batches('z'), "staged 5 z, previous z");
+	assert_string_equal(at_once('z'), "6 z, previous a");
+	assert_int_equal(plan.release.before.sequence, 0);
+	assert_string_equal(in_batches('a'), "staged 6 a, previous a");
+}
+
+static void a_release_after_an_unfinished_rollback_never_leads_to_the_bad_one(void **state)
 {
 	(void)state;
 	begin_with(staged(5, 'z', 'z'));
-	assert_string_equal(in_batches('z'), "staged 5 z, previous z");
-	assert_string_equal(at_once('z'), "6 z, previous y");
-	assert_int_equal(plan.release.before.sequence, 0);
+	hear("r");
+	assert_string_equal(in_batches('c'), "staged 6 c, previous z");
+	assert_string_equal(text_of(plan.release.record), "6 c, previous z");
+	assert_int_equal(plan.former.sequence, 3);
 	bed.view.state.before = (struct record){0};
-	assert_string_equal(in_batches('z'), "staged 5 z, previous z");
-	assert_string_equal(at_once('z'), "6 z, previous -");
+	assert_string_equal(at_once('c'), "6 c, previous z");
+	assert_int_equal(plan.release.before.list[0], 0);
 }
 
 static void a_failed_release_without_a_revert_is_tried_under_the_next_number(void **state)
@@ -132,23 +155,39 @@ static void a_failed_release_without_a_revert_is_tried_under_the_next_number(voi
 	begin_with(staged(5, 'b', 'a'));
 	hear("rf");
 	assert_string_equal(in_batches('b'), "staged 5 b, previous a");
-	bed.view.state.record = (struct record){0};
+	bed.view.state = (struct channel_state){.staged = staged(5, 'b', 0)};
 	assert_string_equal(in_batches('b'), "staged 6 b, previous -");
 	begin_with(staged(6, 'a', 'a'));
 	hear("rf");
 	assert_string_equal(in_batches('a'), "staged 7 a, previous a");
 }
 
-static void a_rollback_reverts_a_staged_release_unless_it_resumes_itself(void **state)
+static struct history history;
+
+static void a_rollback_reverts_a_staged_release_unless_that_is_a_rollback(void **state)
 {
 	(void)state;
 	bed_init();
-	assert_int_equal(plan_rollback_list(&bed.view.state, false)[0], 'z');
+	history = (struct history){{ordinary(3, 'z', 'y')}, 1};
+	assert_int_equal(plan_rollback_list(&bed.view.state, &history)[0], 'z');
 	bed_spread(staged(5, 'b', 'a'));
-	assert_int_equal(plan_rollback_list(&bed.view.state, true)[0], 'a');
+	assert_int_equal(plan_rollback_list(&bed.view.state, &history)[0], 'a');
+	bed_spread(staged(5, 'y', 'y'));
+	assert_int_equal(plan_rollback_list(&bed.view.state, &history)[0], 'y');
 	bed_spread(staged(5, 'z', 'a'));
-	assert_int_equal(plan_rollback_list(&bed.view.state, true)[0], 'z');
-	assert_int_equal(plan_rollback_list(&bed.view.state, false)[0], 'a');
+	assert_int_equal(plan_rollback_list(&bed.view.state, &history)[0], 'z');
+	hear("f");
+	assert_string_equal(rollback_in_batches('z'), "staged 6 z, previous z");
+}
+
+static void a_rollback_does_not_finish_a_release_that_was_rolled_back_before(void **state)
+{
+	(void)state;
+	begin_with(staged(5, 'z', 'a'));
+	history = (struct history){{ordinary(3, 'z', 'a')}, 1};
+	assert_null(plan_rollback_list(&bed.view.state, &history));
+	bed_spread(staged(5, 'z', 'z'));
+	assert_int_equal(plan_rollback_list(&bed.view.state, &history)[0], 'z');
 }
 
 UNIT_MAIN()
@@ -163,9 +202,12 @@ UNIT_MAIN()
 			a_repeated_command_takes_over_with_the_same_number_and_a_later_time),
 		cmocka_unit_test(the_former_list_leads_back_from_a_staged_release),
 		cmocka_unit_test(a_revert_goes_on_in_batches_or_is_closed_by_the_next_number),
-		cmocka_unit_test(the_revert_from_a_promoted_release_does_not_name_its_list),
+		cmocka_unit_test(
+			a_staged_rollback_says_what_it_is_and_is_promoted_under_its_number),
+		cmocka_unit_test(a_release_after_an_unfinished_rollback_never_leads_to_the_bad_one),
 		cmocka_unit_test(a_failed_release_without_a_revert_is_tried_under_the_next_number),
-		cmocka_unit_test(a_rollback_reverts_a_staged_release_unless_it_resumes_itself),
+		cmocka_unit_test(a_rollback_reverts_a_staged_release_unless_that_is_a_rollback),
+		cmocka_unit_test(a_rollback_does_not_finish_a_release_that_was_rolled_back_before),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

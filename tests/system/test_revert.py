@@ -43,8 +43,8 @@ class Follower(BatchTest):
         self.assertEqual(
             canary.metrics()[f'dht_share_follower_failing{{channel="{self.channel}"}}'], 1)
         self.is_back(self.reboot(canary), "has failed here before the follower restarted")
-        self.assertIn(f"{canary.ip} has failed in its turn: release 3 leads back",
-                      self.ends(self.stage(self.second), 7))
+        self.assertRegex(self.ends(self.stage(self.second), 7),
+                         f"{canary.ip} has failed in its turn: .* release 3 leads back")
         self.settled(nodes, self.first)
         self.assertEqual((self.runs(canary), len(self.rows())), (WENT_BACK, 3))
         # The same files under a new number get a new try.
@@ -169,7 +169,7 @@ class Fleet(BatchTest):
         self.assertEqual([self.runs(node) for node in nodes[2:]], [WENT_BACK, []])
         self.assertEqual((self.started(sequence + 1), self.most_down()), (set(), 1))
 
-    def test_the_way_back_goes_in_batches(self):
+    def test_the_revert_goes_in_batches(self):
         self.hold(3).touch()
         publisher, nodes = self.third_fails(form="json")
         self.in_turn(nodes[:2], 3)
@@ -178,7 +178,8 @@ class Fleet(BatchTest):
         self.hold(3).unlink()
         self.ends(publisher, 7)
         result = json.load(publisher.stdout)
-        self.assertEqual((result["sequence"], result["undoneBy"]), (2, 4))
+        self.assertEqual((result["sequence"], result["undoneBy"], result["outcome"]),
+                         (2, 4, "reverted"))
         self.assertRegex(result["reason"], "^[0-9.]+ has failed in its turn$")
         states = {row["ip"]: row["state"] for row in result["machines"]}
         self.assertEqual([states[node.ip] for node in nodes[:3]],
@@ -195,30 +196,53 @@ class Fleet(BatchTest):
             self.follow(node)
         self.came_back(nodes, 3)
 
-    def test_a_failure_on_the_way_back_stops_it_until_it_is_repeated(self):
+    def waits_for(self, publisher, node):
+        self.reads(publisher, f"the rollback waits for {node.ip}, whose command fails")
+        tries = len(self.runs(node))
+        lab.wait_for(lambda: len(self.runs(node)) > tries, "another try")
+
+    def test_the_revert_waits_for_a_command_that_fails_in_its_turn(self):
         self.fails(3).touch()
         publisher, nodes = self.third_fails()
-        notes = self.ends(publisher, 7)
-        failed, = self.started(3)
-        self.assertIn(f"{nodes[2].ip} has failed in its turn: release 3 leads back, in batches",
-                      notes)
-        self.assertIn(f"the way back is stopped, because {failed} has failed in its turn", notes)
-        for sequence, holders in ((2, nodes[:2]), (1, nodes[2:])):
-            named = notes.partition(f"2 machines have release {sequence}: ")[2].partition("\n")[0]
-            self.assertCountEqual([name.split()[0] for name in named.split(", ") if name],
-                                  [node.ip for node in holders], notes)
-        self.assertIn("to lead back, run dht publish with --rollback, --batch", notes)
-        self.origin.publish("--rollback", "--batch", 1, *self.WAIT)
-        self.came_back(nodes, 4)
+        ip, = lab.wait_for(lambda: self.started(3), "a machine goes back")
+        self.waits_for(publisher, next(node for node in nodes if node.ip == ip))
+        self.fails(3).unlink()
+        self.assertIn("all machines that had switched are back", self.ends(publisher, 7))
+        self.came_back(nodes, 3)
 
-    def test_a_rollback_in_batches_resumes_the_way_back(self):
+    def test_no_publisher_restarts_a_healthy_machine_while_both_releases_fail(self):
+        nodes = self.fleet(2)
+        self.fails(1).touch()
+        publisher = self.stage({"bad-2": b""})
+        lab.wait_for(lambda: self.started(1), "a machine goes back")
+        failed = self.in_order(nodes)[1]
+        self.waits_for(publisher, failed)
+        publisher.kill()
+        publisher = self.origin.sign("--rollback", "--batch", 1, *self.WAIT)
+        self.waits_for(publisher, failed)
+        self.fails(1).unlink()
+        self.ends(publisher)
+        self.have(nodes, self.first)
+        self.assertEqual(self.most_down(), 1)
+
+    def test_a_machine_that_was_broken_before_goes_back_last(self):
+        *healthy, broken = self.fleet(4)
+        former = {broken.ip: b""}
+        self.origin.publish(files=former)
+        self.settled(healthy, former)
+        self.row(broken, state="failed", sequence=2)
+        notes = self.ends(self.stage({"bad-4": b""}), 7)
+        self.assertRegex(notes, f"(?s)has stopped: {broken.ip} has failed.*--ignore {broken.ip}")
+        self.settled(healthy, former)
+
+    def test_a_rollback_in_batches_resumes_the_revert(self):
         self.hold(3).touch()
         publisher, nodes = self.third_fails()
         held = self.in_turn(nodes[:2], 3)
         publisher.terminate()
-        self.assertIn("to lead back", self.ends(publisher, -signal.SIGTERM))
+        self.assertIn("to finish the rollback", self.ends(publisher, -signal.SIGTERM))
         advice = self.progress(form="table").stderr
-        self.assertRegex(advice, "release 3, which leads back,.*\n.*to lead back.* --rollback")
+        self.assertRegex(advice, "release 3, which leads back,.*\n.*to finish.* --rollback --to 1")
         self.assertNotIn("the same command", advice)
         publisher = self.origin.sign("--rollback", "--batch", 1, *self.WAIT)
         self.reads(publisher, "release 3 leads back: only machines with other files switch")
@@ -227,18 +251,6 @@ class Fleet(BatchTest):
         self.hold(3).unlink()
         self.ends(publisher)
         self.came_back(nodes, 3)
-
-    def test_the_advice_leads_back_from_a_rollback_that_was_left(self):
-        nodes = self.fleet(2)
-        self.origin.publish(*self.WAIT, files=self.second)
-        self.hold(3).touch()
-        publisher = self.origin.sign("--rollback", "--batch", 1, *self.WAIT)
-        self.in_turn(nodes, 3)
-        publisher.kill()
-        self.hold(3).unlink()
-        listed = self.progress(form="table").stderr.rpartition("--list ")[2].strip()
-        self.origin.publish("--list", listed, "--batch", 1, *self.WAIT)
-        self.have(nodes, self.second)
 
     def test_the_former_list_in_batches_leads_back_from_a_release_that_was_left(self):
         nodes = self.fleet(2)
@@ -249,7 +261,7 @@ class Fleet(BatchTest):
         self.assertEqual((self.runs(canary), len(self.rows())),
                          (["2 start", "3 start", "3 end"], 3))
 
-    def test_the_way_back_leads_to_the_last_ordinary_release_even_before_it_has_arrived(self):
+    def test_the_revert_leads_to_the_last_ordinary_release_even_before_it_has_arrived(self):
         nodes = self.fleet(2)
         for node in nodes:
             node.follower.send_signal(signal.SIGSTOP)
@@ -273,7 +285,7 @@ class Fleet(BatchTest):
         publisher.stdout.readline()
         for node in nodes:
             node.follower.send_signal(signal.SIGCONT)
-        lab.wait_for(lambda: self.history()[0] == (4, "current"), "the way back is signed")
+        lab.wait_for(lambda: self.history()[0] == (4, "current"), "the revert is signed")
         lab.wait_for(lambda: self.events(1)[1:], "the canary runs release 1")
         self.have(nodes, self.first)
         publisher.kill()

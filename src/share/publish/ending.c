@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* dht publish --wait: the verdict. A failure ends with its cause, the fleet's state, and the next
+ * command, in this order. */
+#include <sodium.h>
+#include <unistd.h>
+
+#include "base/exitcode.h"
+#include "base/units.h"
+#include "share/publish/publication.h"
+#include "tools/session/connect.h"
+
+#define SHORT_TABLE 2 /* machines; the first rows of a longer table may be off the screen */
+#define NAMED_MAX   3 /* machines with their reasons, on a last screen */
+
+static const char *const outcome_names[] = {[OUTCOME_RELEASED] = "released",
+	[OUTCOME_REVERTED] = "reverted",
+	[OUTCOME_INCOMPLETE] = "incomplete",
+	[OUTCOME_SPLIT] = "split"};
+
+/* ---- The machines ---- */
+
+static bool has_only_waited(const struct fleet_view *v, const struct rollout_machine *row)
+{
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (addr_equal(&m->at, &row->at))
+			return m->status.is_ready && row->report.state == REPORT_WAITING;
+	return false;
+}
+
+/* Names up to `most` machines. The worst come last, next to the lines that the user reads first. */
+static void tell_not_done(const struct teller *t, size_t most)
+{
+	const struct fleet *f = &t->publication->fleet;
+	const struct rollout *found = &f->followers;
+	size_t open = found->count - rollout_count(found, REPORT_COMPLETE);
+
+	for (size_t i = open < most ? open : most; i-- > 0;)
+		if (!has_only_waited(&f->view, &found->machines[i]))
+			teller_show_machine(t, &found->machines[i], " is not done");
+}
+
+/* A server that is full keeps what it has, so only a new record shows it. */
+static bool are_servers_full(const struct publication *p)
+{
+	const struct dht_hash key = record_key(&p->channel, RECORD_DONE, randombytes_random());
+
+	return dht_put(p->session->dht, &key, 1, &(struct dht_put_options){.ttl_s = 1}, NULL,
+		       NULL) == DHT_ERR_FULL;
+}
+
+static void tell_servers(const struct teller *t)
+{
+	const struct publication *p = t->publication;
+
+	if (t->error != 0 && !p->lead.plan.record.is_staged)
+		connect_fault(p->session, t->error);
+	else if (t->error != 0)
+		console_warn(t->console, "cannot ask the dht servers: %s", dht_strerror(t->error));
+	else if (are_servers_full(p))
+		console_warn(t->console,
+			"the dht servers have reached their record limit, so machines cannot "
+			"announce the release's files: see dhtctl status on the servers");
+}
+
+static void tell_verdict(struct teller *t, bool is_done)
+{
+	struct publication *p = t->publication;
+	bool is_table = progress_table_is_used(t->console);
+
+	t->document = publication_document(p);
+	if (is_table)
+		progress_table_show(&t->table, json_incref(t->document), &t->told, false);
+	if (t->table.is_live && t->table.was_shown)
+		console_note(t->console, "the channel is %s", p->channel.text);
+	if (t->table.is_live && isatty(STDERR_FILENO))
+		teller_warn_unchecked(t, t->console);
+	if (is_done && !is_table)
+		console_note(t->console, "all followers have switched: %zu", t->told.count);
+	if (is_done)
+		return;
+	if (!is_table || t->told.count > SHORT_TABLE)
+		tell_not_done(t, is_table ? NAMED_MAX : SIZE_MAX);
+	tell_servers(t);
+}
+
+/* ---- A release that stands ---- */
+
+static void tell_timed_out(const struct teller *t)
+{
+	const struct publication *p = t->publication;
+	const struct rollout *found = &p->fleet.followers;
+	size_t open = found->count - rollout_count(found, REPORT_COMPLETE);
+	char time[UNITS_TEXT_MAX];
+
+	duration_format(p->given->wait_ms, time);
+	if (found->count == 0 || found->count < p->given->expected)
+		console_note(t->console,
+			"timed out after %s (--wait): too few machines follow the channel: %zu of "
+			"%u "
+			"expected: check the channel's name and --expect, and start the missing "
+			"followers",
+			time, found->count,
+			p->given->expected ? p->given->expected : VERDICT_EXPECTED);
+	else if (open > 0)
+		console_note(t->console,
+			"timed out after %s (--wait): %zu of %zu machines are not done", time, open,
+			found->count);
+	else if (t->error == 0)
+		console_warn(t->console,
+			"timed out after %s (--wait): all known followers have switched, but a dht "
+			"server has just restarted, and may have forgotten others",
+			time);
+}
+
+/* Repeating --rollback without --to would undo the rollback. */
+static void tell_standing(const struct publication *p, const struct console *c)
+{
+	const struct rollout *found = &p->fleet.followers;
+	const struct record *own = &p->lead.own;
+	bool goes_back = p->given->rolls_back || lead_is_reverting(&p->lead);
+	bool has_previous = !sodium_is_zero(own->previous, sizeof(own->previous)) &&
+	                    !record_has_list(own, own->previous);
+
+	advice_tell_releases(c, found);
+	console_note(c, "release %u %sstays published, and followers that are not done keep trying",
+		own->sequence,
+		p->lead.stands && !goes_back ? "has succeeded in all turns, so it " : "");
+	if (rollout_count(found, REPORT_UNREACHABLE) + rollout_count(found, REPORT_INTERRUPTED) > 0)
+		console_note(c, "if a machine is gone for good, add --ignore with its address");
+	if (goes_back) {
+		advice_tell_rollback(c, &p->advice, "to wait again", own->sequence);
+		return;
+	}
+	console_note(c, "to wait again, run the same command again");
+	if (rollout_count(found, REPORT_COMPLETE) == found->count)
+		return;
+	if (has_previous)
+		advice_tell_rollback(c, &p->advice, "to roll back if the release is bad", 0);
+	else
+		console_note(c, "if the release is bad, correct its files first");
+}
+
+/* ---- A release that is aborted ---- */
+
+/* Scripts may compare these texts. */
+static json_t *reason_json(const struct publication *p)
+{
+	switch (p->lead.cause) {
+	case LEAD_TURN_FAILED:
+		return json_sprintf("%s has failed in its turn",
+			machine_name(&p->fleet.view.machines[p->lead.culprit].at).text);
+	case LEAD_MANY_DIED:
+		return json_string("more than a batch of machines have gone silent with it");
+	case LEAD_LAST_FAILED: return json_string("a follower has failed");
+	default: return json_string("the time is over");
+	}
+}
+
+struct former {
+	char text[40];
+};
+
+static struct former former_of(const struct publication *p)
+{
+	struct former former = {"the former files"};
+
+	if (p->lead.plan.former.sequence != 0)
+		sprintf(former.text, "the files of release %u", p->lead.plan.former.sequence);
+	return former;
+}
+
+void teller_abort(struct teller *t)
+{
+	if (!t->document)
+		tell_verdict(t, false);
+}
+
+void teller_revert(struct teller *t)
+{
+	const struct publication *p = t->publication;
+	const struct record *back = &p->lead.own;
+
+	if (!back->is_staged)
+		json_object_set_new(t->document, "undoneBy", json_integer(back->sequence));
+	if (json_object_get(t->document, "reason"))
+		return;
+	json_object_set_new(t->document, "reason", reason_json(p));
+	console_note(t->console,
+		"release %u aborted: %s. Rolling back: release %u leads back%s to %s.",
+		p->lead.plan.record.sequence, t->cause.what, back->sequence,
+		back->is_staged ? ", in batches," : "", former_of(p).text);
+}
+
+static void tell_reverted(const struct teller *t)
+{
+	const struct publication *p = t->publication;
+	const struct fleet_view *v = &p->fleet.view;
+	size_t switched = 0, returning = 0;
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		switched += m->turn.has_switched;
+		returning += lead_is_returning(v, m);
+	}
+	if (returning > 0) {
+		tell_not_done(t, NAMED_MAX);
+		console_warn(t->console,
+			"the fleet is rolled back to %s, but %zu machine%s not work with them yet",
+			former_of(p).text, returning, returning > 1 ? "s do" : " does");
+		console_note(t->console, "do not run --rollback, which would go further back");
+		console_note(t->console, "next: repair %s, and check with: dht progress %s",
+			returning > 1 ? "those machines" : "that machine", p->advice.name);
+		console_note(t->console, "before you publish again, %s", t->cause.cure);
+		return;
+	}
+	console_note(t->console, "%s %s%s: no rollback is needed",
+		switched > 0 ? "all machines that had switched are back on"
+			     : "no machine has switched, so the fleet keeps",
+		former_of(p).text,
+		p->given->ignored.count > 0 ? ", except for any that --ignore leaves out" : "");
+	console_note(t->console, "next: %s; then run the same command again", t->cause.cure);
+}
+
+/* Says why no record has ended the batches, and returns what the user can do about it. */
+static struct obstacle tell_unfinished(const struct teller *t)
+{
+	const struct publication *p = t->publication;
+	uint32_t sequence = p->lead.plan.record.sequence;
+	struct obstacle o = t->is_aborting ? t->cause : obstacle_of_stop(&p->lead, &p->fleet.view);
+
+	switch (p->lead.end) {
+	case LEAD_NOT_PROMOTED:
+		console_warn(t->console,
+			"release %u has succeeded in all turns, but its rollout is not finished: "
+			"%s",
+			sequence, o.what);
+		break;
+	case LEAD_NO_FORMER:
+		console_warn(t->console,
+			"release %u aborted: %s. There is no release to go back to.", sequence,
+			o.what);
+		break;
+	case LEAD_CUT_OFF:
+		console_warn(t->console,
+			"release %u aborted: %s. It is not rolled back, because this machine "
+			"cannot reach %s.",
+			sequence, o.what,
+			p->fleet.view.question.has_lookup ? "most of the fleet"
+							  : "the dht servers");
+		strcpy(o.cure,
+			p->fleet.view.question.has_lookup
+				? "check this machine's network, or give --ignore the addresses of "
+				  "machines that are gone"
+				: "check this machine's network and the servers with dht ping");
+		break;
+	default:
+		console_warn(t->console, "the rollback (release %u) has stopped: %s",
+			p->lead.own.sequence, o.what);
+	}
+	return o;
+}
+
+/* ---- The end ---- */
+
+static void tell_failure(const struct teller *t)
+{
+	const struct publication *p = t->publication;
+
+	if (p->lead.end == LEAD_NOT_DONE) {
+		tell_timed_out(t);
+		publication_tell_needed(p);
+		tell_standing(p, t->console);
+	} else if (p->lead.end == LEAD_REVERTED) {
+		tell_reverted(t);
+	} else {
+		const struct obstacle o = tell_unfinished(t);
+		advice_tell_releases(t->console, &p->fleet.followers);
+		console_note(
+			t->console, "the fleet stays like this until you act: first %s", o.cure);
+		advice_tell_commands(t->console, &p->fleet.view.state, &p->advice);
+	}
+}
+
+/* The JSON has the machines as they were when the release was aborted, and not as they are now. */
+int teller_conclude(struct teller *t)
+{
+	struct publication *p = t->publication;
+	bool is_done = p->lead.end == LEAD_DONE;
+
+	if (!t->document)
+		tell_verdict(t, is_done);
+	if (!is_done)
+		tell_failure(t);
+	if (!is_done && p->lead.cause != LEAD_NO_CAUSE && !json_object_get(t->document, "reason"))
+		json_object_set_new(t->document, "reason", reason_json(p));
+	json_object_set_new(t->document, "outcome",
+		json_string(outcome_names[lead_outcome(&p->lead, &p->fleet.view)]));
+	if (console_json(t->console) && p->fault->status == 0)
+		progress_table_show(&t->table, json_incref(t->document), &t->told, false);
+	return is_done ? EXIT_DONE : EXIT_PARTIAL;
+}
+
+/* It is written before the step's record is signed. */
+char *teller_write_farewell(const struct teller *t)
+{
+	const struct publication *p = t->publication;
+	struct console c = {t->console->program, .output = OUTPUT_PLAIN};
+	char *text = NULL;
+	size_t len;
+
+	if (!(c.err = open_memstream(&text, &len)))
+		return NULL;
+	if (p->lead.own.is_staged) {
+		struct channel_state state = p->fleet.view.state;
+		state.staged = p->lead.own;
+		console_note(&c,
+			"interrupted: no further machine gets a turn for release %u, and those in "
+			"their turn finish it by themselves",
+			p->lead.own.sequence);
+		advice_tell_releases(&c, &p->fleet.followers);
+		advice_tell_commands(&c, &state, &p->advice);
+	} else {
+		console_note(&c, "interrupted: release %u is published", p->lead.own.sequence);
+		tell_standing(p, &c);
+	}
+	fclose(c.err);
+	return text;
+}

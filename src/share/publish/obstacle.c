@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/publish/obstacle.h"
+
+#include <stdarg.h>
+
+#include "base/units.h"
+
+__attribute__((format(printf, 2, 3))) static struct obstacle obstacle(
+	const char *cure, const char *format, ...)
+{
+	struct obstacle o;
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(o.what, sizeof(o.what), format, args);
+	va_end(args);
+	snprintf(o.cure, sizeof(o.cure), "%s", cure);
+	return o;
+}
+
+/* The machine's own reason follows `words` if it has failed. */
+static struct obstacle of_machine(const struct fleet_view *v, const struct verdict_machine *m,
+	const char *words, const char *cure)
+{
+	const struct machine_name name = machine_name(&m->at);
+	bool has_reason = !m->is_silent && m->status.report.reason[0] &&
+	                  (m->status.is_failing || m->status.report.state <= REPORT_INTERRUPTED);
+	struct obstacle o = obstacle("", "%s %s%s%s", name.text, words, has_reason ? ": " : "",
+		has_reason ? m->status.report.reason : "");
+
+	snprintf(o.cure, sizeof(o.cure), "%s, or leave that machine out with --ignore %s%s", cure,
+		m->is_silent ? "unreachable" : name.text,
+		v->question.expected > 1 ? " and a lower --expect" : "");
+	return o;
+}
+
+static struct obstacle of_trouble(const struct fleet_view *v, const struct verdict_machine *m)
+{
+	switch (m->turn.trouble) {
+	case TROUBLE_SILENT:
+	case TROUBLE_LEAVING:
+		return of_machine(v, m, "is unreachable", "check the machine and its dht share");
+	case TROUBLE_STOPPED:
+		return of_machine(v, m, "has no running follower", "start dht follow there");
+	case TROUBLE_FAILING:
+		return of_machine(v, m,
+			m->status.command == COMMAND_FAILED ? "is failing" : "cannot get the files",
+			"fix that error");
+	default: return of_machine(v, m, "does not begin the release", "restart dht follow there");
+	}
+}
+
+bool obstacle_of_hold(struct obstacle *out, const struct lead *l, const struct fleet_view *v)
+{
+	const struct batch *b = &l->batch;
+
+	switch (b->hold) {
+	case BATCH_MACHINE: *out = of_trouble(v, &v->machines[b->held_by]); break;
+	case BATCH_NO_SERVER:
+		*out = obstacle("check the servers with dht ping", "the dht servers do not answer");
+		break;
+	case BATCH_IN_DOUBT:
+		*out = obstacle("wait, or give --expect the number of followers",
+			"a dht server that has restarted in the last %d s may have forgotten "
+			"followers",
+			VERDICT_DOUBT_S);
+		break;
+	case BATCH_TOO_FEW:
+		*out = obstacle("start the missing followers, or lower --expect",
+			"too few machines follow the channel: %zu of %zu expected",
+			b->tally.counted,
+			v->question.expected ? v->question.expected : VERDICT_EXPECTED);
+		if (v->question.expected <= VERDICT_EXPECTED)
+			strcpy(out->cure, "check the channel's name, and start the followers");
+		break;
+	case BATCH_CUT_OFF:
+		*out = obstacle("check this machine's network, or give --ignore the addresses of "
+				"machines that are gone",
+			"%zu machines are unreachable, so this machine may be cut off",
+			b->tally.silent + b->tally.never_heard);
+		break;
+	default: return false;
+	}
+	return true;
+}
+
+/* ---- Time-outs ---- */
+
+/* Why the batches wait for a machine, from the weakest reason. */
+enum delay { DELAY_NONE, DELAY_DOWNLOAD, DELAY_COMMAND, DELAY_TROUBLE, DELAY_DOWN };
+
+static enum delay delay_of(
+	const struct lead *l, const struct fleet_view *v, const struct verdict_machine *m)
+{
+	if (verdict_state(&v->question, m) == VERDICT_OUT || m->turn.is_passed_over ||
+		m->turn.is_newcomer)
+		return DELAY_NONE;
+	if (lead_awaits_recovery(l, v, m))
+		return DELAY_DOWN;
+	if (m->turn.trouble != TROUBLE_NONE && m->turn.trouble != TROUBLE_NOT_BEGUN)
+		return DELAY_TROUBLE;
+	if (m->command == COMMAND_RUNNING)
+		return DELAY_COMMAND;
+	return m->status.is_ready || m->status.report.state == REPORT_COMPLETE || m->at.port == 0
+	               ? DELAY_NONE
+	               : DELAY_DOWNLOAD;
+}
+
+/* The former release itself may be lost, if it was replaced before it had arrived anywhere. */
+static struct obstacle of_delay(const struct lead *l, const struct fleet_view *v)
+{
+	const struct verdict_machine *worst = NULL;
+	enum delay delay = DELAY_NONE;
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (delay_of(l, v, m) > delay) {
+			delay = delay_of(l, v, m);
+			worst = m;
+		}
+	switch (delay) {
+	case DELAY_DOWN:
+		return of_machine(v, worst, "fails with the former release too",
+			"look for a cause outside the release, such as a database that is down, "
+			"and fix it");
+	case DELAY_TROUBLE:
+		if (l->phase != LEAD_REVERTING || worst->turn.trouble != TROUBLE_FAILING)
+			return of_trouble(v, worst);
+		return of_machine(v, worst, "cannot get the former files",
+			"fix that error, choose another release with --to");
+	case DELAY_COMMAND:
+		return obstacle("see in that follower's log whether the command hangs, and if not, "
+				"give a longer --wait",
+			"the command was still running on %s", machine_name(&worst->at).text);
+	case DELAY_DOWNLOAD:
+		return obstacle("give a longer --wait", "%s did not have all files yet",
+			machine_name(&worst->at).text);
+	default: return obstacle("give a longer --wait", "not all machines have had their turn");
+	}
+}
+
+static struct obstacle of_time_out(const struct lead *l, const struct fleet_view *v)
+{
+	bool is_extended = l->phase == LEAD_REVERTING && l->wait_ms < LEAD_STEP_MS;
+	char time[UNITS_TEXT_MAX];
+	struct obstacle o;
+
+	if (!obstacle_of_hold(&o, l, v))
+		o = of_delay(l, v);
+	duration_format(l->wait_ms, time);
+	if (is_extended)
+		return obstacle(o.cure, "a step has timed out: %s", o.what);
+	return obstacle(o.cure, "timed out after %s (--wait): %s", time, o.what);
+}
+
+/* ---- Failures ---- */
+
+static struct obstacle of_failed_turn(const struct lead *l, const struct fleet_view *v)
+{
+	const struct verdict_machine *m = &v->machines[l->culprit];
+
+	if (m->is_silent)
+		return obstacle("find out whether the release has crashed that machine, and bring "
+				"the machine back",
+			"%s has failed in its turn: it has stopped answering",
+			machine_name(&m->at).text);
+	if (m->turn.failed_before)
+		return of_machine(v, m, "has failed in its turn",
+			"repair the machine, whose command was failing before this release too");
+	struct obstacle o = of_machine(
+		v, m, "has failed in its turn", "fix the cause of that error");
+	if (!record_is_rollback(&l->own))
+		strcpy(o.cure, "fix the cause of that error, in the release or on the machine");
+	return o;
+}
+
+struct obstacle obstacle_of_stop(const struct lead *l, const struct fleet_view *v)
+{
+	switch (l->cause) {
+	case LEAD_TURN_FAILED: return of_failed_turn(l, v);
+	case LEAD_MANY_DIED:
+		return obstacle("find out whether the release has crashed those machines, and "
+				"bring them back",
+			"%zu machines have stopped answering after they had switched",
+			l->batch.tally.lost_switched);
+	case LEAD_LAST_FAILED:
+		return of_machine(v, &v->machines[l->culprit], "has failed after the last batch",
+			"fix the cause of that error");
+	default: return of_time_out(l, v);
+	}
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* obstacle: puts into words why the batches wait or have stopped, and what would help. */
+#ifndef DHT_SHARE_PUBLISH_OBSTACLE_H
+#define DHT_SHARE_PUBLISH_OBSTACLE_H
+
+#include "share/publish/lead.h"
+
+struct obstacle {
+	char what[REPORT_REASON_MAX + 300]; /* such as "192.0.2.7 is unreachable" */
+	char cure[400];                     /* such as "repair that machine" */
+};
+
+struct machine_name {
+	char text[IP_TEXT_MAX];
+};
+
+static inline struct machine_name machine_name(const struct addr *at)
+{
+	struct machine_name name;
+
+	ip_format(&at->ip, name.text);
+	return name;
+}
+
+/* Returns false if nothing holds the turns, or only what is likely to pass within seconds. */
+bool obstacle_of_hold(struct obstacle *out, const struct lead *l, const struct fleet_view *v);
+
+/* Call it in the round in which l->cause is set. */
+struct obstacle obstacle_of_stop(const struct lead *l, const struct fleet_view *v);
+
+#endif
