@@ -10,6 +10,7 @@ EXTRA_DIST += \
 	tests/boot/flaws.py \
 	tests/boot/freeze.py \
 	tests/boot/images.py \
+	tests/boot/json_shape.py \
 	tests/boot/lab.py \
 	tests/boot/load.py \
 	tests/boot/manual.py \
@@ -48,4 +49,7 @@ EXTRA_DIST += \
 	tests/boot/test_upgrade.py \
 	tests/boot/test_watchdog.py \
 	tests/boot/torrent_session.py \
-	tests/boot/user_day.py
+	tests/boot/user_batches.py \
+	tests/boot/user_day.py \
+	tests/boot/user_http.py \
+	tests/boot/user_units.py

@@ -19,6 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 OLD_DEBS = pathlib.Path(os.environ.get("DHT_OLD_DEBS") or "/nonexistent")
 PACKAGES = ("dht", "dht-client", "dht-share", "libdht0")
 UPGRADED = "upgraded: "
+AFTER_UPGRADE = ("noon: ", "release 2: ", "rollback: ")
 
 
 def debs_in(folder):
@@ -30,6 +31,8 @@ def observe(first, second):
     with contextlib.ExitStack() as stack:
         day = user_day.Day(stack.callback)
         day.morning(first)
+        if first == second:
+            day.batches(first)
         day.noon(second)
         if first == second:
             day.evening()
@@ -43,7 +46,7 @@ def compare(old, new, keys):
 
 def differences(old, new, upgraded):
     """A line for each. The upgraded machine gets one only where it is like neither of the two."""
-    keys = {key for key in {*old, *upgraded} if key.startswith(("release 2: ", "rollback: "))}
+    keys = {key for key in {*old, *upgraded} if key.startswith(AFTER_UPGRADE)}
     odd = {key for key in keys if upgraded.get(key) != new.get(key)}
     return compare(old, new, {*old, *new}) + [UPGRADED + row for row in compare(old, upgraded, odd)]
 
@@ -57,6 +60,12 @@ def read_list(text):
         elif line.strip() and not line.startswith("#"):
             found[line.strip()] = quote
     return found
+
+
+def news_since(version, text):
+    """All of NEWS above the heading of a release."""
+    lines = text.splitlines()
+    return "\n".join(lines[:lines.index(f"dht {version}")])
 
 
 def matches(pattern, line):
@@ -88,6 +97,10 @@ class Rules(unittest.TestCase):
         self.assertEqual(differences({key: 1}, {key: 2}, {key: 2}), [f"{key}: 1 -> 2"])
         self.assertEqual(differences({key: 1}, {key: 1}, {}), [f"upgraded: {key}: 1 -> (none)"])
 
+    def test_only_news_above_the_last_release_counts(self):
+        new = "Unreleased\n  * Unlike dht 0.7.0\n    it does."
+        self.assertEqual(news_since("0.7.0", f"{new}\ndht 0.7.0\n  * Old.\n"), new)
+
 
 class TheDay(unittest.TestCase):
     def test_each_difference_is_in_news(self):
@@ -96,7 +109,7 @@ class TheDay(unittest.TestCase):
         lines = differences(*seen)
         print(f"{len(seen[1])} observations, {len(lines)} differences", *lines, sep="\n\t")
         version = old[0].name.split("_")[1]
-        news = (HERE.parents[1] / "NEWS").read_text().partition(f"dht {version}\n")[0]
+        news = news_since(version, (HERE.parents[1] / "NEWS").read_text())
         wrong = judge(lines, read_list((HERE / "differences").read_text()), news)
         if wrong:
             self.fail("\n".join(["see tests/boot/differences", *wrong]))

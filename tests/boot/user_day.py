@@ -13,12 +13,18 @@ import stat
 import struct
 
 import days
+import json_shape
 import lab
 import origins
+import user_batches
+import user_http
+import user_units
 
 SHARED, SOURCE, KEY = "/srv/models", "/srv/models/next", "/root/signing.key"
 SAME, WEIGHTS = lab.random_bytes(2 << 20), [lab.random_bytes(2 << 20) for _ in range(2)]
 HASH, NOBODYS = "5ca1ab1e" * 8, "0ddba11f" * 8
+LARGE_BYTES = 128 << 20  # several times as much as all other shared files together
+LARGE_HASH = hashlib.sha256(bytes(LARGE_BYTES)).hexdigest()
 WAIT = f"--wait {lab.PATIENCE}s"
 
 DROP_IN = "[Service]\nEnvironment=FROM_DROP_IN=yes\nEnvironmentFile=/etc/app.env\n"
@@ -93,17 +99,11 @@ dhtctl no-command
 """.strip().splitlines()
 
 
-def shape(value, path):
-    """{path: type} of all that is in a JSON value. The items of a list have one path."""
-    names = {dict: "object", list: "list", str: "string", bool: "boolean", type(None): "null"}
-    found = {path: names.get(type(value), "number")}
-    if isinstance(value, dict):
-        for key, item in value.items():
-            found.update(shape(item, f"{path}.{key}"))
-    elif isinstance(value, list):
-        for item in value:
-            found.update(shape(item, f"{path}[]"))
-    return found
+def install(system, debs):
+    """Unlike apt, dpkg also upgrades to a package of the same version."""
+    for path in debs:
+        system.path(f"/var/tmp/{path.name}").write_bytes(path.read_bytes())
+    system.run("dpkg", "-i", *(f"/var/tmp/{path.name}" for path in debs), seconds=2 * lab.PATIENCE)
 
 
 def without_list(text):
@@ -116,9 +116,11 @@ class Day:
 
     def __init__(self, defer):
         self.defer, self.seen, self.mtimes = defer, {}, {}
-        self.host = days.Host(days.new_bed(defer), days.ADDRESSES[0])
+        self.bed = days.new_bed(defer)
+        self.host = days.Host(self.bed, days.ADDRESSES[0])
         self.system = self.host.system
-        self.words = {"same": hashlib.sha256(SAME).hexdigest()}
+        self.words = {"same": hashlib.sha256(SAME).hexdigest(), "large": LARGE_HASH,
+                      "nobodys": NOBODYS}
 
     # ---- Observing ----
 
@@ -127,14 +129,14 @@ class Day:
         return self.system.run(*words, check=check, seconds=2 * lab.PATIENCE)
 
     def note_command(self, line, when=""):
-        """Runs dht or dhtctl, and notes its exit status and the keys of its JSON."""
+        """Runs dht or dhtctl, and notes its exit status and the shape of its JSON."""
         run = self.type(line.replace(" ", " -o json ", 1), check=False)
         name = when + re.sub(r"\b([0-9a-f]{8})[0-9a-f]{56}\b", r"\1", line)
         self.seen[f"{name}: status"] = run.returncode
         rest = run.stdout.strip()
         while rest.startswith("{"):
             document, end = json.JSONDecoder().raw_decode(rest)
-            self.seen.update(shape(document, f"{name}: json"))
+            self.seen.update(json_shape.shape(document, f"{name}: json"))
             rest = rest[end:].lstrip()
         self.seen[f"{name}: other output"] = "yes" if rest else "no"
         return run
@@ -186,12 +188,26 @@ class Day:
         for name in ("app", "data"):
             self.note_file(when, f"{SHARED}/{name}")
 
+    def note_sandboxes(self, when):
+        for what, value in user_units.sandboxes(self.system).items():
+            self.seen[f"{when}: {what}"] = value
+
+    def serves_large_file(self):
+        reply, _ = user_http.request(self.system, user_http.SHARE, "HEAD", f"/sha256/{LARGE_HASH}")
+        return reply.status == 200
+
+    def note_bytes_read(self, when):
+        """What dht share has read from its start until it serves the large file, in whole stores.
+        It hashes the largest file last."""
+        lab.wait_for(self.serves_large_file, "dht share serves the large file")
+        counters = self.system.path(f"/proc/{self.system.pid_of('dht-share').inside}/io")
+        count = int(re.search(r"rchar: (\d+)", counters.read_text())[1])
+        self.seen[f"{when}: times that dht share has read its store"] = round(count / LARGE_BYTES)
+
     # ---- The steps ----
 
     def install(self, debs):
-        for path in debs:
-            self.system.path(f"/var/tmp/{path.name}").write_bytes(path.read_bytes())
-        self.type("dpkg -i " + " ".join(f"/var/tmp/{path.name}" for path in debs))
+        install(self.system, debs)
         self.type(f"dhtctl wait --timeout {lab.PATIENCE}s")
 
     def write(self, version):
@@ -207,6 +223,14 @@ class Day:
             self.system.put(SAME[::-1], f"{SOURCE}/private-weights", 0o600, user)
             self.type(f"ln -s sub/weights {SOURCE}/link")
             self.type(f"mkdir {SOURCE}/empty")
+
+    def add_large_file(self):
+        """It belongs to dht share's user. Otherwise dht share could not tell that no program is
+        writing the file, and might read it twice."""
+        self.type(f"truncate -s {LARGE_BYTES} /srv/large")
+        self.type(f"chown {self.system.show('dht-share', 'User')['User']} /srv/large")
+        self.type(f"mv /srv/large {SHARED}")
+        self.note_bytes_read("release 1")
 
     def has_release(self, name, sequence):
         rows = json.loads(self.type(f"dht -o json progress ${name}").stdout)["machines"]
@@ -231,7 +255,10 @@ class Day:
         """Sets up a server, and two followers: one with a command and a drop-in, one without."""
         self.host.boot()
         self.install(debs)
+        for path, text in user_http.SETTINGS.items():
+            self.system.put(text, path)
         self.type(f"dhtctl init {days.NETWORK} --share {SHARED}")
+        self.add_large_file()
         self.system.put(f"dht-signing-key-1 {'17' * 32}\n", KEY, 0o600)
         self.system.put(COMMAND, "/usr/local/bin/reload", 0o755)
         self.system.put("FROM_FILE=yes\n", "/etc/app.env", 0o600)
@@ -243,10 +270,27 @@ class Day:
             self.type(f"dht follow ${name} {SHARED}/{name} --service {more}")
         self.release("release 1", 1, f"{SOURCE} --expect 1 {WAIT}")
         self.fetch("release 1")
+        self.note_sandboxes("release 1")
+
+    def batches(self, debs):
+        """A second machine joins. This comes before noon, when the server's restart would delay
+        each verdict."""
+        second = days.Host(self.bed, days.ADDRESSES[1])
+        second.boot()
+        install(second.system, [path for path in debs if not path.name.startswith("dht_")])
+        second.type("dht", "join", "--share", SHARED, seconds=lab.PATIENCE,
+                    stdin=self.type("dhtctl token --client").stdout)
+        self.seen.update(user_batches.Batches((self.host, second), KEY).run())
 
     def noon(self, debs):
         """Installs packages over the running services, and goes on with those."""
+        before = user_units.invocations(self.system)
         self.install(debs)
+        after = user_units.invocations(self.system)
+        stale = [unit for unit in before if after.get(unit) in (None, before[unit])]
+        assert before and not stale, f"the upgrade has not restarted {stale}"
+        self.note_bytes_read("noon")
+        self.note_sandboxes("noon")
         self.write(2)
         self.release("release 2", 2, SOURCE)
         self.fetch("release 2")
@@ -264,6 +308,11 @@ class Day:
             self.seen[f"{what}: copies from the store"] = round(link.stored_bytes / len(data))
 
     def evening(self):
+        self.words["app_id"] = hashlib.sha256(self.words["app"].encode()).hexdigest()
+        for server in user_http.PORTS:
+            self.seen.update(user_http.routes(self.system, server, self.words))
+        for server in (user_http.DHTD, user_http.SHARE_METRICS):
+            self.seen.update(user_http.metrics(self.system, server))
         web = origins.Origins(self.defer, self.host.space.path)
         for kind in origins.KINDS:
             days.at_once(lambda name, kind=kind: self.download(web, kind, name), origins.FILES)
