@@ -83,10 +83,10 @@ class BatchTest(ChannelsTest):
         return publisher, self.in_turn(nodes, 2)
 
     def goes_on(self, node):
-        """Waits for a repair, which shows that the follower has had seconds to do other things."""
-        folder = node.current.resolve()
-        (folder / "a").unlink()
-        lab.wait_for(lambda: os.listdir(folder) == ["a"], "the repair")
+        """Waits for a check, which shows that the follower has had seconds to do other things."""
+        file = node.current.resolve() / "a"
+        file.chmod(0o755)
+        lab.wait_for(lambda: not file.stat().st_mode & 0o100, "the mode is restored")
 
     def settled(self, nodes, files):
         for node in nodes:

@@ -240,7 +240,7 @@ class Command(ChannelsTest):
         self.row(node, "status 3", state="failed", sequence=2)
         verdict = self.origin.start("publish", "model", self.origin.source, "--signing-key",
                                     self.key, "--wait", "1ms")
-        self.assertIn(f"{node.ip} is not done: failed: the command ended with status 3",
+        self.assertIn(f"{node.ip} is not done: failed: its command exited with status 3",
                       self.ends(verdict, 7))
         self.assertEqual(node.releases(), [1, 2])
         broken.unlink()

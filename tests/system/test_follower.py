@@ -365,7 +365,7 @@ class Command(ChannelsTest):
             node.follow("--run", "echo secret; exit 3")
             while b"status 3" not in (line := systemd.recv(1000)):
                 continue
-        self.assertEqual(line, b"STATUS=at release 1; release 1: the command ended with status 3")
+        self.assertEqual(line, b"STATUS=at release 1; release 1: its command exited with status 3")
         self.row(node, "status 3: secret")
 
     def test_so_does_the_output_of_a_failure_in_a_turn(self):
@@ -382,7 +382,7 @@ class Command(ChannelsTest):
             self.origin.sign(self.origin.source, "--batch", 1, *self.WAIT)
             while b"status 3" not in (line := systemd.recv(1000)):
                 continue
-        self.assertEqual(line, b"STATUS=at release 1; release 2: the command ended with status 3")
+        self.assertEqual(line, b"STATUS=at release 1; release 2: its command exited with status 3")
 
     def test_nothing_of_it_goes_on_when_the_follower_or_its_job_is_killed(self):
         self.origin.publish(files=self.release(1))

@@ -34,7 +34,7 @@ class Follower(BatchTest):
         nodes = self.fleet(2)
         canary = self.alone_in_turn(nodes)
         self.fail_turn()
-        self.reads(canary.follower, "release 2 has failed in its turn: going back to release 1")
+        self.reads(canary.follower, "release 2 has failed in its turn: rolling back to release 1")
         self.is_back(canary, "status 1")
         # A second try would succeed, and there is none.
         self.fails(2).unlink()
@@ -73,7 +73,7 @@ class Follower(BatchTest):
             self.follow(canary, env={"NOTIFY_SOCKET": path}, stderr=stderr)
             while "READY=1" not in said:
                 said += systemd.recv(4096).decode()
-        self.assertIn("going back to release 1", said)
+        self.assertIn("rolling back to release 1", said)
         self.assertEqual(canary.sequence(), 1)
         self.is_back(canary, "crashed while the command was running")
         self.goes_on(canary)
@@ -123,7 +123,7 @@ class Follower(BatchTest):
         canary = self.alone_in_turn(self.fleet(1))
         shutil.rmtree(next((canary.folder / "releases").glob("1-*")))
         self.fail_turn()
-        self.row(canary, "cannot go back to release 1", state="failed", sequence=2)
+        self.row(canary, "cannot roll back to release 1", state="failed", sequence=2)
 
     def on_full_disk(self):
         node = self.alone_in_turn(self.begin([self.follow(self.small_disk("1m"))]))

@@ -31,7 +31,7 @@ class WhoCounts(ChannelsTest):
         self.row(good, state="complete")
         self.forget(bad)
         notes = self.ends(self.origin.sign(self.origin.source, "--wait", "1ms"), 7)
-        self.assertIn(f"{bad.ip} is not done: failed: the command ended with status 4: broken",
+        self.assertIn(f"{bad.ip} is not done: failed: its command exited with status 4: broken",
                       notes)
         self.assertEqual([self.metric(node, "failing") for node in (good, bad)], [0, 1])
 

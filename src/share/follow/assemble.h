@@ -20,6 +20,7 @@
 #ifndef DHT_SHARE_FOLLOW_ASSEMBLE_H
 #define DHT_SHARE_FOLLOW_ASSEMBLE_H
 
+#include "list/sums.h"
 #include "share/fetch/list.h"
 #include "share/follow/job.h"
 #include "share/follow/store.h"
@@ -47,6 +48,24 @@ void assemble_check(const struct assemble_conf *conf, const struct store_name *f
 /* Replaces such names, and leaves those that others have added. */
 void assemble_repair(
 	const struct assemble_conf *conf, const struct store_name *folder, struct job_result *r);
+
+/* The names of a release's list, as they were at one moment. */
+struct assemble_snapshot {
+	const struct store *store;
+	struct store_name folder;
+	struct sums sums;
+	uint64_t *stamps;    /* for each entry; 0: it is missing */
+	const char *changed; /* the result of assemble_find_change() */
+};
+
+/* Leaves the working folder as it is. If the list cannot be read, the snapshot is empty. */
+void assemble_snapshot_init(
+	struct assemble_snapshot *shot, const struct store *s, const struct store_name *folder);
+void assemble_snapshot_fini(struct assemble_snapshot *shot);
+
+/* Returns a listed name that has been deleted or has got wrong contents since the snapshot, or
+ * NULL. It reads only the files whose inode, size or mtime has changed. Call it once. */
+const char *assemble_find_change(struct assemble_snapshot *shot);
 
 /* Deletes the releases that --keep has no place for. Only the names of a release's list are
  * deleted, with what a fetch has left, and Python's bytecode. */

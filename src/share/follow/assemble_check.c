@@ -66,21 +66,29 @@ bool assemble_has_hash(
 	return error == 0 && memcmp(sha256, wanted, sizeof(sha256)) == 0;
 }
 
-static bool is_intact(
-	struct inspection *x, const struct walk_entry *e, const struct sums_entry *entry)
+/* reads: a file's hash is compared too. cache may be NULL. */
+static bool matches_entry(const struct walk_entry *e, const struct sums_entry *entry, bool reads,
+	struct user_cache *cache)
 {
 	if (entry->kind == SUMS_FOLDER)
 		return true;
 	if (entry->kind == SUMS_LINK)
 		return dest_is_link_to(e->folder, e->name, entry->target);
-	/* An odd factor makes the sum differ when two files have changed places. */
-	const struct stamp stamp = stamp_of(&e->st, 0);
-	x->fingerprint += stamp_key(&stamp) *
-	                  (2 * (uint64_t)(entry - x->assembly->sums.entries) + 1);
 	if (entry->size != SUMS_NO_SIZE && entry->size != (uint64_t)e->st.st_size)
 		return false;
-	return !is_suspect(x, &e->st) ||
-	       assemble_has_hash(&x->links.cache, e->folder, e->name, entry->sha256);
+	return !reads || assemble_has_hash(cache, e->folder, e->name, entry->sha256);
+}
+
+static bool is_intact(
+	struct inspection *x, const struct walk_entry *e, const struct sums_entry *entry)
+{
+	const struct stamp stamp = stamp_of(&e->st, 0);
+
+	/* An odd factor makes the sum differ when two files have changed places. */
+	if (sums_is_file(entry))
+		x->fingerprint += stamp_key(&stamp) *
+		                  (2 * (uint64_t)(entry - x->assembly->sums.entries) + 1);
+	return matches_entry(e, entry, is_suspect(x, &e->st), &x->links.cache);
 }
 
 /* ---- Modes ---- */
@@ -266,4 +274,88 @@ void assemble_check_private(const struct assemble_conf *conf)
 			assemble_check(conf, &whole[i], 0, &(struct job_result){0});
 	}
 	free(whole);
+}
+
+/* ---- What the command of --run has changed ---- */
+
+/* Returns NULL for a name that has no entry of its own. */
+static const struct sums_entry *own_entry(const struct sums *sums, const struct walk_entry *e)
+{
+	struct sums_entry implied;
+	const struct sums_entry *entry = assemble_listed(sums, e, &implied);
+
+	return entry == &implied ? NULL : entry;
+}
+
+static uint64_t nonzero_stamp(const struct walk_entry *e)
+{
+	const struct stamp stamp = stamp_of(&e->st, 0);
+
+	return stamp_key(&stamp) | 1;
+}
+
+static bool is_in_snapshot(void *arg, const struct walk_entry *e)
+{
+	const struct assemble_snapshot *shot = arg;
+
+	return assemble_listed(&shot->sums, e, &(struct sums_entry){0}) != NULL;
+}
+
+static void note_stamp(void *arg, const struct walk_entry *e)
+{
+	struct assemble_snapshot *shot = arg;
+	const struct sums_entry *entry = own_entry(&shot->sums, e);
+
+	if (entry)
+		shot->stamps[entry - shot->sums.entries] = nonzero_stamp(e);
+}
+
+/* Clears the stamp, so that only those of deleted names remain. */
+static void compare_stamp(void *arg, const struct walk_entry *e)
+{
+	struct assemble_snapshot *shot = arg;
+	const struct sums_entry *entry = own_entry(&shot->sums, e);
+
+	if (!entry || shot->changed)
+		return;
+	uint64_t *stamp = &shot->stamps[entry - shot->sums.entries];
+	if (*stamp != nonzero_stamp(e) && !matches_entry(e, entry, true, NULL))
+		shot->changed = entry->name;
+	*stamp = 0;
+}
+
+void assemble_snapshot_init(
+	struct assemble_snapshot *shot, const struct store *s, const struct store_name *folder)
+{
+	const struct store_name list = store_mark(folder, STORE_WHOLE);
+	const struct timespec began = assemble_now();
+
+	*shot = (struct assemble_snapshot){s, .folder = *folder};
+	if (assemble_read_list(s, list.text, &shot->sums, &(struct fault){0}) == 0)
+		shot->stamps = calloc(shot->sums.count + 1, sizeof(*shot->stamps));
+	if (!shot->stamps)
+		return;
+	(void)walk_folder(
+		&(struct walk){note_stamp, is_in_snapshot, shot}, s->releases, folder->text);
+	/* A write in the same tick as the download's last one would keep the mtime. */
+	(void)user_cache_settle(&began);
+}
+
+void assemble_snapshot_fini(struct assemble_snapshot *shot)
+{
+	free(shot->stamps);
+	sums_free(&shot->sums);
+}
+
+/* A name in a folder that cannot be read is not known to be missing. */
+const char *assemble_find_change(struct assemble_snapshot *shot)
+{
+	const struct walk walk = {compare_stamp, is_in_snapshot, shot};
+
+	if (!shot->stamps || walk_folder(&walk, shot->store->releases, shot->folder.text) != 0)
+		return shot->changed;
+	for (size_t i = 0; i < shot->sums.count && !shot->changed; i++)
+		if (shot->stamps[i] != 0)
+			shot->changed = shot->sums.entries[i].name;
+	return shot->changed;
 }

@@ -158,6 +158,6 @@ int command_run(const char *text, const struct store *s, struct fault *f)
 	if (status == 0)
 		return 0;
 	format_tail(&c, lines);
-	return fault_set(f, EXIT_FAILED, "command", NULL, "the command ended with status %d%s",
+	return fault_set(f, EXIT_FAILED, "command", NULL, "its command exited with status %d%s",
 		status, lines);
 }

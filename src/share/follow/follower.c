@@ -96,6 +96,7 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 	if (fds[1].revents)
 		follower_end_step(follower, job_finish(&files->job, &files->failure));
 	if (fds[2].revents) {
+		follower->has_changed_files = command->job.result->has_changed_files;
 		job_finish(&command->job, &command->failure);
 		follower_end_command(follower);
 	}

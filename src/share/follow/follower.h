@@ -14,6 +14,9 @@
  * often. A newer record stops a download at once. The command runs beside the next release's
  * download, and is stopped FOLLOWER_PATIENCE_MS after that is whole. In between, the current
  * release is checked, and repaired if somebody has changed it.
+ *
+ * A command that changes a listed file has failed, because the repair would undo its work. It is
+ * not run again for that release. No repair runs beside the command, as it would hide the change.
  */
 #ifndef DHT_SHARE_FOLLOW_FOLLOWER_H
 #define DHT_SHARE_FOLLOW_FOLLOWER_H

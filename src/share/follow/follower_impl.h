@@ -9,6 +9,7 @@
 #include "share/channel/presence.h"
 
 #define WAIT_MS  10000 /* for a machine to have the files, in the first try; it doubles */
+#define CHECK_MS 2000  /* between two checks of a small release */
 #define GRACE_MS 5000  /* between SIGTERM and SIGKILL for the command */
 
 enum step { STEP_NONE, STEP_FETCH, STEP_SWITCH, STEP_CLEAN, STEP_CHECK, STEP_REPAIR };
@@ -47,12 +48,14 @@ struct follower {
 	enum step step;             /* the one that runs, or is to be tried again */
 	struct attempt files;       /* at that step */
 	struct attempt command;     /* for the current release */
+	bool has_changed_files;     /* the command has, so it is not tried again */
 	struct fault failed_turn;   /* why the release on probation has failed, if it has */
 	uint64_t stop_ms;           /* when a command that holds up a switch is stopped */
 	uint64_t check_ms;
 	struct job history;     /* gets the history that this machine has missed */
 	uint32_t history_known; /* it has the history up to this release */
 	bool is_clean, is_damaged;
+	bool ran_on_damage;                /* the command was started on a damaged release */
 	bool awaits_lookup;                /* for newer records, before it runs the command */
 	bool has_told_none;                /* that nobody has a release */
 	char left_over[REPORT_REASON_MAX]; /* what stays in old releases; or "" */

@@ -26,7 +26,9 @@ const struct fault *follower_failure(const struct follower *follower)
 
 	if (course_has_failed_turn(&c))
 		return &follower->failed_turn;
-	if (is_behind(follower) || !follower_owes_command(follower))
+	/* The repair of what the command has changed does not interrupt the command's failure. */
+	bool lacks_files = follower->has_changed_files ? course_is_behind(&c) : is_behind(follower);
+	if (lacks_files || !follower_owes_command(follower))
 		return &follower->files.failure;
 	return course_must_go_back(&c) ? &follower->failed_turn : &follower->command.failure;
 }
@@ -92,7 +94,9 @@ static struct report describe(
 	struct report r = {.state = REPORT_WAITING};
 
 	if (follower_failure(follower)->status != 0) {
-		r.state = is_fetching ? REPORT_FETCHING : REPORT_FAILED;
+		bool is_retrying = is_fetching &&
+		                   follower_failure(follower) != &follower->command.failure;
+		r.state = is_retrying ? REPORT_FETCHING : REPORT_FAILED;
 		describe_failure(follower, r.reason);
 	} else if (is_fetching) {
 		r.state = REPORT_FETCHING;
@@ -137,6 +141,32 @@ static uint32_t failing_release(const struct follower *follower)
 	return follower->target.sequence ? follower->target.sequence : follower->current.sequence;
 }
 
+/* What the follower does about its failure, and what is left to the operator. */
+static const char *next_action(const struct follower *follower)
+{
+	const struct fault *f = follower_failure(follower);
+
+	if (f == &follower->failed_turn)
+		return "does not retry the failed release: fix the cause, and run 'dht publish' "
+		       "again";
+	if (f != &follower->command.failure)
+		return "keeps trying";
+	if (follower->has_changed_files)
+		return "restores the file, but does not retry the command: change --run or the "
+		       "release so that the command only adds files";
+	return "retries the command: if the release is bad, run 'dht publish --rollback'";
+}
+
+static void log_trouble(const struct follower *follower, const char *trouble)
+{
+	char state[40] = "has no release yet";
+
+	if (follower->current.sequence != 0)
+		snprintf(state, sizeof(state), "is at release %u", follower->current.sequence);
+	console_warn(&follower->session->console, "%s; this machine %s, and %s", trouble, state,
+		next_action(follower));
+}
+
 void follower_update_status(struct follower *follower)
 {
 	const struct follower_status *s = &follower->own.follower;
@@ -149,9 +179,7 @@ void follower_update_status(struct follower *follower)
 		snprintf(trouble, sizeof(trouble), "release %u: %.470s", failing_release(follower),
 			r->reason);
 	if (*trouble && !follower->conf->is_once && strcmp(trouble, follower->logged) != 0)
-		console_warn(&follower->session->console, "%s%s", trouble,
-			follower_failure(follower) == &follower->failed_turn ? ""
-									     : ": trying again");
+		log_trouble(follower, trouble);
 	if (s->sequence == 0 && !*trouble && !follower->conf->is_once && !follower->has_told_none &&
 		finder_is_done(&follower->finder)) {
 		console_note(&follower->session->console, "nobody has a release of %s yet: waiting",

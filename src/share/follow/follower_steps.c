@@ -11,8 +11,7 @@
 
 #define WAIT_MAX_MS    600000
 #define WAIT_ONCE_MS   30000
-#define CHECK_MS       2000 /* between two checks of a release, */
-#define CHECK_BYTES_MS 100  /* and 1 ms more for so much of its list */
+#define CHECK_BYTES_MS 100 /* so much of a list adds 1 ms to CHECK_MS */
 #define RETRY_MS       1000
 #define RETRY_MAX_MS   30000
 #define HISTORY_FROM   3 /* machines that are asked for the history */
@@ -259,7 +258,7 @@ static bool start_step(struct follower *follower)
 	if (step != follower->step)
 		follower->files = (struct attempt){0};
 	follower->step = step;
-	if (step == STEP_NONE)
+	if (step == STEP_NONE || (step == STEP_REPAIR && follower->command.job.pid != 0))
 		return false;
 	if (step == STEP_SWITCH)
 		return follower_switch(follower);

@@ -32,21 +32,53 @@ bool follower_owes_command(const struct follower *follower)
 	return follower->current.sequence != 0 && store_is_command_due(&follower->store);
 }
 
+/* The file's name follows the colon, because it may be as private as the command's output. */
 static void run_command(const void *arg, struct job_result *r)
 {
 	const struct follower *follower = arg;
+	struct assemble_snapshot before;
+	struct fault f = {0};
 
-	if (command_run(follower->conf->command, &follower->store, &r->fault) != 0)
+	assemble_snapshot_init(&before, &follower->store, &follower->folder);
+	if (command_run(follower->conf->command, &follower->store, &f) != 0)
 		job_outlast_shutdown();
+	const char *changed = assemble_find_change(&before);
+	r->has_changed_files = changed != NULL;
+	if (changed)
+		fault_set(&r->fault, EXIT_FAILED, "command", NULL,
+			"its command changed or deleted a file of the release: %s%s%s", changed,
+			f.status != 0 ? "; " : "", f.message);
+	else
+		r->fault = f;
+	assemble_snapshot_fini(&before);
+}
+
+static void note_success(struct follower *follower)
+{
+	/* A success with other files than the published ones proves nothing. */
+	if (follower->ran_on_damage)
+		return;
+	follower_note(follower, COURSE_COMMAND_SUCCEEDED);
+	store_command_done(&follower->store);
+	follower->is_clean = false;
 }
 
 void follower_end_command(struct follower *follower)
 {
+	const char *text = follower->conf->command;
+	bool is_first_try = follower->command.pause_ms == 0;
+
 	if (follower_end_attempt(follower, &follower->command)) {
-		follower_note(follower, COURSE_COMMAND_SUCCEEDED);
-		store_command_done(&follower->store);
-		follower->is_clean = false;
+		note_success(follower);
 		return;
+	}
+	/* The text may hold a token, so it goes only to the log, and never into a struct fault. */
+	if (is_first_try)
+		console_warn(&follower->session->console, "release %u: this command has failed: %s",
+			follower->current.sequence, text);
+	if (follower->has_changed_files) {
+		store_bar_command(&follower->store, text, follower->command.failure.message);
+		follower->fingerprint = follower->check_ms = 0;
 	}
 	follower_note(follower, COURSE_COMMAND_FAILED);
 	const struct course c = follower_course(follower);
@@ -66,11 +98,23 @@ static bool is_about_to_switch(const struct follower *follower, const struct cou
 	return store_find(&follower->store, &name).sequence != 0;
 }
 
+/* If a repair fails, the command gets its try anyway, as the program may be down until then. */
+static bool awaits_files(const struct follower *follower)
+{
+	if (follower->ran_on_damage && follower->is_damaged &&
+		follower->command.failure.status == 0)
+		return true;
+	return follower->files.job.pid != 0 &&
+	       (follower->step == STEP_CHECK || follower->step == STEP_REPAIR);
+}
+
 void follower_start_command(struct follower *follower)
 {
 	const struct course c = follower_course(follower);
 
 	if (!follower_may_try(&follower->command) || !follower_owes_command(follower))
+		return;
+	if (follower->has_changed_files || awaits_files(follower))
 		return;
 	/* A command that is left from before the start may be for a release that has been
 	 * withdrawn. */
@@ -82,6 +126,7 @@ void follower_start_command(struct follower *follower)
 		return;
 	follower_note(follower, COURSE_COMMAND_STARTS);
 	follower->stop_ms = CLOCK_NEVER;
+	follower->ran_on_damage = follower->is_damaged && follower->conf->command;
 	if (!follower->conf->command ||
 		!follower_start_attempt(follower, &follower->command, run_command))
 		follower_end_command(follower);
@@ -105,10 +150,17 @@ static void tell_switch(const struct follower *follower)
 	fflush(c->out);
 }
 
+/* Releases share their files by hard links. So if the release that is left may have been changed,
+ * the new one is checked before its command runs. Otherwise the command goes first. */
 static void settle(struct follower *follower, uint64_t fingerprint)
 {
+	bool is_suspect = follower->current.sequence != 0 &&
+	                  (follower->fingerprint == 0 || follower->is_damaged);
+
+	follower->check_ms = is_suspect ? 0 : clock_ms() + CHECK_MS;
 	follower->current = store_current(&follower->store, &follower->folder);
 	follower->command = (struct attempt){0};
+	follower->has_changed_files = follower->ran_on_damage = false;
 	follower->is_clean = follower->is_damaged = false;
 	follower->fingerprint = fingerprint;
 	follower->awaits_lookup = false;
@@ -130,6 +182,8 @@ bool follower_switch(struct follower *follower)
 	follower->stop_ms = sooner(follower->stop_ms, clock_ms() + FOLLOWER_PATIENCE_MS);
 	if (follower->command.job.pid != 0 && clock_ms() < follower->stop_ms)
 		return false;
+	if (follower->command.job.pid != 0)
+		follower->fingerprint = 0; /* nobody will see what the command has changed */
 	job_stop(&follower->command.job, GRACE_MS);
 	*f = (struct fault){0};
 	if (store_save(&follower->store, &follower->own.state, f) == 0 &&
@@ -157,26 +211,29 @@ void follower_go_back_if_due(struct follower *follower)
 		c.probation.former.sequence, c.probation.former.list);
 	const struct store_name folder = store_find(&follower->store, &name);
 	if (folder.sequence == 0 || store_switch(&follower->store, &name, &folder, &f) != 0) {
-		fault_hint(&follower->failed_turn, "cannot go back to release %u: %.200s",
+		fault_hint(&follower->failed_turn, "cannot roll back to release %u: %.200s",
 			name.sequence, f.status ? f.message : "its folder is gone");
 		return;
 	}
 	follower->failed_turn.hint[0] = '\0';
 	console_warn(&follower->session->console,
-		"release %u has failed in its turn: going back to release %u", c.current.sequence,
+		"release %u has failed in its turn: rolling back to release %u", c.current.sequence,
 		name.sequence);
 	if (follower->step != STEP_FETCH) {
 		job_stop(&follower->files.job, 0);
 		follower->files = (struct attempt){0};
 	}
-	follower->check_ms = 0;
 	settle(follower, 0);
 }
 
 void follower_resume(struct follower *follower)
 {
+	const char *command = follower->conf->command;
+
 	follower->current = store_current(&follower->store, &follower->folder);
 	follower->awaits_lookup = true;
+	follower->has_changed_files = command && store_is_command_barred(&follower->store, command,
+							 &follower->command.failure);
 	follower->failed_turn = (struct fault){0};
 	fault_set(&follower->failed_turn, EXIT_FAILED, "command", NULL, "%s",
 		follower->store.probation.phase == PROBATION_RUNNING

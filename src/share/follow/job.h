@@ -16,6 +16,7 @@
 struct job_result {
 	struct fault fault;
 	uint64_t fingerprint;     /* of a release that was verified (assemble.h) */
+	bool has_changed_files;   /* the command has changed its release */
 	_Atomic(bool) is_loading; /* it has made room, and fills the disk now */
 };
 

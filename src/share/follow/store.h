@@ -12,7 +12,8 @@
  *                                             is on probation, and whether there is a command
  *     releases/.dht-lock                      the lock, with the follower's name (presence.h)
  *     releases/.private/HASH                  a copy of a small private file, for dht share
- *     releases/.command-due                   --run has not succeeded since the last switch
+ *     releases/.command-due                   --run has not succeeded since the last switch; it
+ *                                             is empty, or says why that is not tried again
  *     releases/.removed                       after --remove: another channel may take the folder
  *
  * Only a folder with such a mark is dht's. `current` changes by one rename, to a whole release, and
@@ -125,6 +126,13 @@ struct addr store_noted_name(const char *path);
 void store_save_name(const struct store *s);
 
 bool store_is_command_due(const struct store *s);
+
+/* Notes that this command is not to be run again before the next switch, and why. An error is
+ * ignored: a restart of the follower then costs one more try. */
+void store_bar_command(const struct store *s, const char *command, const char *reason);
+
+/* Whether there is such a note for this very command. If so, sets f to its reason. */
+bool store_is_command_barred(const struct store *s, const char *command, struct fault *f);
 
 /* Notes that the current release has worked. */
 void store_command_done(struct store *s);
