@@ -133,6 +133,28 @@ static void tell_if_unpublished(struct session *s, const struct channel *c)
 	s->console.fault = (struct fault){0}; /* the service is set up in any case */
 }
 
+static bool has_option(const struct words *w, const char *name, size_t len)
+{
+	for (size_t i = 0; i < w->count; i++)
+		if (strncmp(w->items[i], name, len) == 0 && w->items[i][len] == '=')
+			return true;
+	return false;
+}
+
+/* old: from follow_unit_words(). */
+static void warn_of_dropped_options(
+	const struct console *c, const json_t *old, const struct words *now)
+{
+	for (size_t i = 1; i < json_array_size(old); i++) {
+		const char *word = json_string_value(json_array_get(old, i));
+		bool is_command = strstr(word, "--run=") == word; /* it has a warning of its own */
+		if (*word == '-' && !is_command && !has_option(now, word, strcspn(word, "=")))
+			console_warn(c,
+				"the service no longer has %s: to keep it, repeat that option",
+				word);
+	}
+}
+
 static int add_service(
 	struct session *s, const struct follower_conf *conf, const struct follow_args *given)
 {
@@ -140,6 +162,7 @@ static int add_service(
 	struct words w = {0};
 	char folder[PATH_MAX], former[PATH_MAX] = "";
 	bool had_command = follow_unit_has_command(&conf->channel);
+	json_t *old = follow_unit_words(&conf->channel);
 
 	follow_unit_exists(&conf->channel, former);
 	add_options(&w, &s->flags, given);
@@ -147,6 +170,9 @@ static int add_service(
 		.has_command = conf->command != NULL};
 	int status = w.is_cut ? connect_fault(s, DHT_ERR_MEMORY)
 	                      : follow_unit_add(&unit, &c->fault);
+	if (status == 0)
+		warn_of_dropped_options(c, old, &w);
+	json_decref(old);
 	while (w.count > 0)
 		free(w.items[--w.count]);
 	if (status != 0)

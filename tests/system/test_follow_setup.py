@@ -90,6 +90,32 @@ class Followers(test_local_users.Fleet):
         own.type("dht", "follow", "model", "--remove")
         self.assertFalse(own.path(DROP_IN).exists())
 
+    def test_a_repeated_join_prints_the_command_that_sets_what_it_has_ignored(self):
+        token, own = self.keyed_token(self.cluster(1)), self.machine(22)
+        own.path("/run/systemd/system").rmdir()
+        channel = Signer().channel
+        service = ("dht", "follow", channel, "/srv/files/it's 100%", "--service")
+
+        def cures(*options):
+            run = own.type("dht", "join", "--offline", "--follow", channel, *options, stdin=token)
+            return re.findall(r"warning: this machine follows model .*?, run: (.*)", run.stderr)
+
+        for _ in range(2):
+            self.assertEqual(cures("--share", "/srv/files", "--run", "true"), [])
+        own.type(*service, "--keep", "5")
+        for command in ("check", "echo \"$A\" 'b' \\x41 %n `c`", "a '\\n'\n\tb\n", "long " * 300):
+            before = own.path(DROP_IN).read_text()
+            cure, = cures("--run", command)
+            self.assertEqual(own.path(DROP_IN).read_text(), before)
+            self.assertNotIn("no longer", own.type("bash", "-c", cure).stderr)
+            cured = own.path(DROP_IN).read_text()
+            own.type(*service, "--keep", "5", "--run", command)
+            self.assertEqual(own.path(DROP_IN).read_text(), cured)
+            self.assertEqual(cures("--run", command) + cures(), [])
+        cure, = cures("--share", "/srv/other")
+        self.assertIn(" /srv/other/model --service --keep=5 --run 'long ", cure)
+        self.assertIn("no longer has --keep=5", own.type(*service).stderr)
+
     def test_old_drop_ins_become_those_that_this_version_writes(self):
         own = self.pair()
         own.path("/run/systemd/system").rmdir()

@@ -104,6 +104,36 @@ void text_fold(const char *text, size_t indent, size_t limit, FILE *out)
 	}
 }
 
+static bool has_control_character(const char *s)
+{
+	while ((unsigned char)*s >= ' ' && *s != 0x7f)
+		s++;
+	return *s != '\0';
+}
+
+void text_quote(const char *word, FILE *out)
+{
+	static const char plain[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+@:,=";
+	bool escapes = has_control_character(word);
+
+	if (*word && word[strspn(word, plain)] == '\0') {
+		fputs(word, out);
+		return;
+	}
+	fputs(escapes ? "$'" : "'", out);
+	for (const unsigned char *c = (const unsigned char *)word; *c; c++)
+		if (*c < ' ' || *c == 0x7f)
+			fprintf(out, "\\%03o", *c);
+		else if (escapes && strchr("'\\", *c))
+			fprintf(out, "\\%c", *c);
+		else if (*c == '\'')
+			fputs("'\\''", out);
+		else
+			putc(*c, out);
+	putc('\'', out);
+}
+
 void text_append(char *list, size_t size, const char *separator, const char *item)
 {
 	size_t len = strlen(list);

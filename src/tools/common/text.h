@@ -40,6 +40,9 @@ size_t text_width(const char *s);
  * line, with the same indent. */
 void text_fold(const char *text, size_t indent, size_t limit, FILE *out);
 
+/* Prints a word so that a shell reads it back unchanged. It stays on one line. */
+void text_quote(const char *word, FILE *out);
+
 /* Appends an item to a list, after the separator unless it is the first. Truncates to size. */
 void text_append(char *list, size_t size, const char *separator, const char *item);
 

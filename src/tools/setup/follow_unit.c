@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "base/hex.h"
 #include "sys/replace.h"
 #include "tools/common/outfile.h"
 #include "tools/common/own_path.h"
@@ -267,6 +268,54 @@ bool follow_unit_exists(const struct channel *c, char *folder)
 	}
 	free(text);
 	return exists;
+}
+
+/* The reverse of write_word(), also for single quotes or none. Returns the rest of the line. */
+static const char *read_word(const char *at, char *out)
+{
+	for (char quote = 0; *at && (quote || !strchr(" \t\r\n", *at)); at++) {
+		bool is_doubled = strchr("%$", *at) && at[1] == *at;
+		bool is_hex = strncmp(at, "\\x", 2) == 0 &&
+		              hex_decode(at + 2, strnlen(at + 2, 2), (uint8_t *)out, 1) == 1;
+
+		if (is_hex) {
+			out++;
+			at += 3;
+		} else if (is_doubled || (*at == '\\' && at[1])) {
+			*out++ = *++at;
+		} else if (*at == quote) {
+			quote = 0;
+		} else if (!quote && strchr("\"'", *at)) {
+			quote = *at;
+		} else {
+			*out++ = *at;
+		}
+	}
+	*out = '\0';
+	while (*at == ' ' || *at == '\t' || strncmp(at, "\\\n", 2) == 0)
+		at += *at == '\\' ? 2 : 1;
+	return at;
+}
+
+json_t *follow_unit_words(const struct channel *c)
+{
+	char *text = machine_read(names_of(c).file, &(struct fault){0});
+	const char *line = text ? strstr(text, "\nExecStart=") : NULL;
+	const char *at = line ? strstr(line, c->text) : NULL;
+	char *word = at ? malloc(strlen(at) + 2) : NULL;
+	json_t *words = json_array();
+
+	if (word) /* skips the channel, which somebody may have put in quotes */
+		at = read_word(strchr("\"'", at[-1]) ? at - 1 : at, word);
+	while (word && *at && !strchr("\r\n", *at)) {
+		at = read_word(at, word);
+		if (strcmp(word, "--run") == 0)
+			at = read_word(at, stpcpy(word, "--run="));
+		json_array_append_new(words, json_string_nocheck(word));
+	}
+	free(word);
+	free(text);
+	return words;
 }
 
 bool follow_unit_find(const char *name, struct channel *out)

@@ -30,6 +30,10 @@ bool follow_unit_exists(const struct channel *c, char *folder);
 /* Whether the unit is set up with --run. */
 bool follow_unit_has_command(const struct channel *c);
 
+/* Returns a new array with the words of the unit's command line after the channel: the folder, and
+ * the options. "--run COMMAND" becomes "--run=COMMAND". It is empty if there is no such unit. */
+json_t *follow_unit_words(const struct channel *c);
+
 /* Finds the channel for which the unit with this valid name is set up. */
 bool follow_unit_find(const char *name, struct channel *out);
 

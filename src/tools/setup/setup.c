@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <sodium.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -126,13 +127,16 @@ int setup_end(struct setup *s)
 
 void setup_warn(struct setup *s, const char *format, ...)
 {
-	char text[sizeof(s->fault->message)];
+	char *text;
 	va_list args;
 
 	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
+	int len = vasprintf(&text, format, args);
 	va_end(args);
+	if (len < 0)
+		return;
 	json_array_append_new(s->warnings, text_json(text));
+	free(text);
 }
 
 void setup_report(const struct setup *s)

@@ -4,9 +4,8 @@
 #include <stdlib.h>
 
 #include "base/exitcode.h"
+#include "tools/common/text.h"
 #include "tools/setup/effective_config.h"
-
-#define PLAIN "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+@:,"
 
 const struct opt server_setup_options[] = {
 	{"timeout", 't', OPT_MS, "T",
@@ -16,21 +15,6 @@ const struct opt server_setup_options[] = {
 };
 
 /* ---- The result ---- */
-
-static void print_for_shell(const char *word, FILE *out)
-{
-	if (word[strspn(word, PLAIN)] == '\0') {
-		fputs(word, out);
-		return;
-	}
-	putc('\'', out);
-	for (; *word; word++) {
-		if (*word == '\'')
-			fputs("'\\'", out);
-		putc(*word, out);
-	}
-	putc('\'', out);
-}
 
 /* The shell's own echo keeps the token out of ps(1), and out of the log of sudo. */
 static void print_join_command(const struct setup *s, const char *token)
@@ -47,7 +31,7 @@ static void print_join_command(const struct setup *s, const char *token)
 	fprintf(c->out, "echo %s | %sdhtctl join", token, getenv("SUDO_USER") ? "sudo " : "");
 	for (size_t i = 0; i < json_array_size(s->folders); i++) {
 		fputs(" --share ", c->out);
-		print_for_shell(json_string_value(json_array_get(s->folders, i)), c->out);
+		text_quote(json_string_value(json_array_get(s->folders, i)), c->out);
 	}
 	putc('\n', c->out);
 }
