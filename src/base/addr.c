@@ -69,13 +69,19 @@ struct ip ip_dummy(void)
 	return ip_from_v4((const uint8_t[]){192, 0, 0, 8});
 }
 
+bool ip_is_dummy(const struct ip *ip)
+{
+	const struct ip dummy = ip_dummy();
+
+	return ip_equal(ip, &dummy);
+}
+
 bool ip_is_reserved(const struct ip *ip)
 {
 	static const uint8_t translated[4] = {0, 0x64, 0xff, 0x9b};
-	const struct ip dummy = ip_dummy();
 
 	if (ip_is_v4(ip))
-		return ip_equal(ip, &dummy);
+		return ip_is_dummy(ip);
 	return ip->b[0] == 0 && !ip_is_loopback(ip) &&
 	       memcmp(ip->b, translated, sizeof(translated)) != 0;
 }
@@ -326,4 +332,12 @@ int addr_from_sockaddr(const void *sockaddr, struct addr *out)
 		return 0;
 	}
 	return DHT_EINVAL;
+}
+
+void addr_describe(const struct addr *a, char out[static ADDR_TEXT_MAX])
+{
+	if (ip_is_dummy(&a->ip))
+		snprintf(out, ADDR_TEXT_MAX, IP_DUMMY_TEXT ":%u", a->port);
+	else
+		addr_format(a, out);
 }

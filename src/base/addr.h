@@ -59,6 +59,9 @@ bool ip_is_link_local(const struct ip *ip);
 /* 192.0.0.8, the dummy address of RFC 7600, which no machine has and no router forwards. It is a
  * placeholder for an address that is not known yet. */
 struct ip ip_dummy(void);
+bool ip_is_dummy(const struct ip *ip);
+
+#define IP_DUMMY_TEXT "(no address yet)" /* what people are shown in its place */
 
 /* Whether no host can have ip: the dummy address, or one in ::/8 other than ::1 and 64:ff9b::/32
  * (IPv4 through a translator). Typing errors lead to such addresses: ::192.0.2.7 for an IPv4
@@ -134,6 +137,9 @@ int addr_parse(const char *text, uint16_t default_port, struct addr *out);
 
 /* "192.0.2.7:8470" or "[2001:db8::7]:8470". */
 void addr_format(const struct addr *a, char text[static ADDR_TEXT_MAX]);
+
+/* As addr_format(), for a message: the dummy address becomes IP_DUMMY_TEXT. */
+void addr_describe(const struct addr *a, char out[static ADDR_TEXT_MAX]);
 /* The same, but only the IP if the port is default_port. addr_parse() reads that back. */
 void addr_format_short(
 	const struct addr *a, unsigned default_port, char text[static ADDR_TEXT_MAX]);

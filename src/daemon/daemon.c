@@ -45,7 +45,7 @@ static void say_ready(const struct daemon *d)
 {
 	char text[ADDR_TEXT_MAX];
 
-	addr_format(&d->listeners.addrs[0], text);
+	addr_describe(&d->listeners.addrs[0], text);
 	if (d->conf.src.main_file)
 		log_info("configured by %s", d->conf.src.main_file);
 	log_event(LOG_EVENT_READY,
@@ -54,7 +54,7 @@ static void say_ready(const struct daemon *d)
 		"ready on %s (%zu worker%s)", text, d->worker_count,
 		d->worker_count == 1 ? "" : "s");
 	for (size_t i = 1; i < d->listeners.count; i++) {
-		addr_format(&d->listeners.addrs[i], text);
+		addr_describe(&d->listeners.addrs[i], text);
 		log_info(
 			i < d->listeners.clients ? "also on %s" : "BitTorrent tracker on %s", text);
 	}

@@ -168,7 +168,7 @@ int daemon_start_storage(struct daemon *d)
 	char *folder = folder_of(&d->conf), self[ADDR_TEXT_MAX];
 	int err = folder ? 0 : ENOMEM;
 
-	addr_format(
+	addr_describe(
 		&(struct addr){.ip = c->listen.address.ip, .port = (uint16_t)c->listen.client_port},
 		self);
 	conf.folder = folder;

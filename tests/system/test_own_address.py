@@ -8,6 +8,7 @@ import lab
 import network
 
 HERE, LATER, LATER_6, PEER = "192.0.2.11", "192.0.2.12", "2001:db8::12", "192.0.2.13"
+DUMMY, NO_ADDRESS = "192.0.0.8", "none on its machine matches listen.address: compare"
 YET = (": this machine has no such address yet; it is served as soon as it is there "
        "('ip address' lists this machine's)")
 
@@ -175,12 +176,30 @@ class OwnAddress(NetworkTest):
         run = subprocess.run([*own.starter, str(lab.DHT), "-S", "127.0.0.1", "put", "deadbeef"],
                              stdin=subprocess.DEVNULL, capture_output=True, text=True,
                              timeout=lab.PATIENCE, check=False)
-        self.assertIn("no host has the address 192.0.0.8", run.stderr)
+        self.assertIn(NO_ADDRESS, run.stderr)
+        self.assertNotIn(DUMMY, run.stdout + run.stderr)
         own.add(HERE + "/24")
         server.wait_line(rf"ready on {HERE}:8470")
         self.assertIn(HERE, self.run_dht(own, "127.0.0.1", "put", "deadbeef"))
         self.assertEqual(json.loads(self.ctl("-o", "json", "peers", server=server).stdout)["peers"],
                          [])
+
+    def test_no_message_shows_the_placeholder(self):
+        own = self.wire.place()
+        server = self.other_server({"listen": {"address": "eth0"}, "cluster": {"insecure": True}},
+                                   starter=own.starter)
+        for words in (["status"], ["partitions"], ["partitions", "--list"], ["explain", "abcd"],
+                      ["token", "--client"]):
+            run = self.ctl("-o", "table", *words, server=server)
+            self.assertIn("no address yet", run.stdout + run.stderr)
+            self.assertNotIn(DUMMY, run.stdout + run.stderr + server.log())
+        self.assertEqual(self.status(server)["address"], DUMMY)
+        # A local client finds the same address in /run/dht/address.
+        run = subprocess.run([*own.starter, str(lab.DHT), "-S", DUMMY, "ping"],
+                             stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                             timeout=lab.PATIENCE, check=False)
+        self.assertIn(NO_ADDRESS, run.stderr)
+        self.assertNotIn(DUMMY, run.stderr)
 
     def test_check_and_reload_say_it(self):
         own = self.wire.place(HERE + "/24")

@@ -179,7 +179,7 @@ struct control_answer daemon_add_peer(void *daemon, const struct control_call *c
 		return refusal;
 	/* A server has one address, so it can send to addresses of the same family only. */
 	if (ip_is_v4(&self.ip) != ip_is_v4(&id.ip)) {
-		addr_format(&self, at);
+		addr_describe(&self, at);
 		return control_refuse(CONTROL_REFUSED, "all members have addresses of one family",
 			"this server is %s and sends to no %s address", at,
 			ip_is_v4(&id.ip) ? "IPv4" : "IPv6");

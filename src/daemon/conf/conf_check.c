@@ -315,12 +315,12 @@ static void check_announced(const struct conf *conf, struct faults *f)
 	const struct addr *a = &conf->c.listen.announce;
 	const char *setting = "listen.announce";
 	const uint64_t others[] = {conf->c.listen.client_port, conf->c.listen.keepalive_port};
-	const struct ip *own = &conf->c.listen.address.ip, dummy = ip_dummy();
+	const struct ip *own = &conf->c.listen.address.ip;
 
 	if (ip_is_unspecified(&a->ip) || is_bad(conf, setting) || is_bad(conf, "listen.address"))
 		return;
 	/* If listen.address is an interface without an address yet, its family is unknown. */
-	if (!ip_equal(own, &dummy) && ip_is_v4(&a->ip) != ip_is_v4(own))
+	if (!ip_is_dummy(own) && ip_is_v4(&a->ip) != ip_is_v4(own))
 		faults_add(f, conf_place(conf, setting), setting,
 			"must be an IPv%d address, as listen.address is one",
 			ip_is_v4(&a->ip) ? 6 : 4);

@@ -31,7 +31,7 @@ int bind_fault(const struct conf *conf, const struct addr *a, const char *settin
 
 	if (is_shortage(why))
 		return DHT_ESYSTEM;
-	addr_format(a, text);
+	addr_describe(a, text);
 	faults_add(f, conf_place(conf, setting), setting, "cannot bind %s: %s%s", text,
 		strerror(why), cure(why));
 	return DHT_EINVAL;

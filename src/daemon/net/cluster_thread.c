@@ -204,10 +204,9 @@ static bool recall(struct cluster_thread *t)
  * would mistake the placeholder for a real address. */
 static void remember(struct cluster_thread *t)
 {
-	const struct ip dummy = ip_dummy();
 	uint8_t known[MEMBER_MEMORY];
 
-	if (!recall(t) || ip_equal(&t->parts.conf.member.self.ip, &dummy))
+	if (!recall(t) || ip_is_dummy(&t->parts.conf.member.self.ip))
 		return;
 	uint64_t epoch = members_memory_epoch(cluster_members(t->cluster));
 	if (epoch == t->remembered)

@@ -219,7 +219,7 @@ static void drop(struct inherited_socket *s)
 	struct addr at;
 
 	if (bound_to(s->fd, &at))
-		addr_format(&at, text);
+		addr_describe(&at, text);
 	log_warning("closed systemd's socket \"%s\" (%s), which is not needed: it must have "
 		    "FileDescriptorName=control, or a client address and port of dht.conf",
 		s->name, text);

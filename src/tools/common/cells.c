@@ -44,7 +44,11 @@ json_t *cell_place(const json_t *row, const char *key)
 	struct addr a = {.port = (uint16_t)port};
 	char text[ADDR_TEXT_MAX];
 
-	if (port == 0 || port > UINT16_MAX || ip_parse(ip, &a.ip) != 0)
+	if (ip_parse(ip, &a.ip) != 0)
+		return json_string(ip);
+	if (ip_is_dummy(&a.ip))
+		return json_string(IP_DUMMY_TEXT);
+	if (port == 0 || port > UINT16_MAX)
 		return json_string(ip);
 	addr_format(&a, text);
 	return json_string(text);

@@ -18,6 +18,13 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+/* For a dhtd whose listen.address is an interface or a network without an address. */
+#define FAULT_NO_ADDRESS                                                                           \
+	"dhtd has no address yet, because none on its machine matches listen.address"
+#define FAULT_NO_ADDRESS_HINT                                                                      \
+	"compare 'dhtctl status' with 'ip address' there, and start that network or correct the "  \
+	"setting"
+
 struct fault {
 	int status;       /* exit status; 0: nothing went wrong */
 	const char *code; /* one word for programs, "unreachable"; static */

@@ -268,6 +268,8 @@ static void where(const struct announce *a, const struct session *s, char text[s
 			text[n++] = ',';
 		memcpy(p.ip, ip.b, sizeof(p.ip));
 		dht_provider_format(&p, text + n);
+		if (a->ip_count == 0 && ip_is_dummy(&ip))
+			strcpy(text + n, IP_DUMMY_TEXT);
 		n += strlen(text + n);
 	}
 }
@@ -296,7 +298,9 @@ static bool is_nobodys(const struct ip *ip, bool named, char *why, size_t size)
 
 	ip_format(ip, text);
 	ip_format(&meant, v4);
-	if (ip_is_reserved(ip) && memcmp(ip->b, zero, 12) == 0 && memcmp(ip->b, zero, 13) != 0)
+	if (!named && ip_is_dummy(ip))
+		snprintf(why, size, FAULT_NO_ADDRESS ": " FAULT_NO_ADDRESS_HINT);
+	else if (ip_is_reserved(ip) && memcmp(ip->b, zero, 12) == 0 && memcmp(ip->b, zero, 13) != 0)
 		snprintf(why, size, "no host has the address %s: did you mean --ip %s?", text, v4);
 	else if (ip_is_reserved(ip) || !ip_is_unicast(ip))
 		snprintf(why, size,

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/addr.h"
 #include "base/exitcode.h"
 #include "tools/common/text.h"
 #include "tools/dhtctl/admin.h"
@@ -59,6 +60,9 @@ static json_t *owners_of(const json_t *row, const char *key)
 
 	for (size_t i = 0; i < json_array_size(owners); i++) {
 		const char *at = json_string_value(json_array_get(owners, i));
+		struct addr owner;
+		if (at && addr_parse(at, 0, &owner) == 0 && ip_is_dummy(&owner.ip))
+			at = IP_DUMMY_TEXT;
 		text_append(text, sizeof(text), " ", at ? at : "");
 	}
 	return *text ? json_string(text) : NULL;

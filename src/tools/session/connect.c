@@ -75,9 +75,21 @@ static const char *servers_of(const struct session *s)
 	return s->settings.server ? s->settings.server : CONNECT_DEFAULT_SERVER;
 }
 
+/* Whether the first server is this machine's, and has published a placeholder for its address. */
+static bool lacks_address(const struct session *s)
+{
+	const char *servers = servers_of(s);
+	char first[ADDR_TEXT_MAX];
+	struct addr a;
+
+	snprintf(first, sizeof(first), "%.*s", (int)strcspn(servers, ","), servers);
+	return addr_parse(first, DHT_PORT, &a) == 0 && ip_is_dummy(&a.ip);
+}
+
 void connect_waiting(const struct session *s)
 {
-	waiting_start("for an answer from %s", servers_of(s));
+	waiting_start(
+		"for an answer from %s", lacks_address(s) ? "dhtd " IP_DUMMY_TEXT : servers_of(s));
 }
 
 void connect_server(const struct session *s, char out[static CONNECT_SERVER_TEXT])
@@ -137,6 +149,8 @@ static int describe(const struct session *s, int error, struct fault *f)
 	if (!m)
 		return fault_set(f, EXIT_FAILED, "failed", NULL, "%s",
 			error == DHT_ERR_SYSTEM ? strerror(errno) : dht_strerror(error));
+	if (m->none && lacks_address(s))
+		return fault_set(f, m->status, m->code, FAULT_NO_ADDRESS_HINT, FAULT_NO_ADDRESS);
 	if (m->none && several(s, server))
 		return fault_set(f, m->status, m->code, m->hint, "none of %s %s", server, m->none);
 	connect_server(s, server);
@@ -167,6 +181,8 @@ int connect_silence(struct session *s, uint32_t wait_ms)
 
 	if (!all)
 		connect_server(s, server);
+	if (lacks_address(s))
+		return status;
 	text_micros((uint64_t)wait_ms * 1000, span);
 	snprintf(s->console.fault.message, sizeof(s->console.fault.message),
 		all ? "none of %s answered within %s" : "%s did not answer within %s", server,

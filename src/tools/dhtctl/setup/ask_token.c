@@ -161,6 +161,8 @@ int setup_ask_token(struct admin *a, const struct prefix *network, struct token 
 	json_t *config = status ? admin_ask(a, CONTROL "GetConfig", NULL) : NULL;
 	ip_parse(reply_text(status, "address"), &out->servers[0].peer.ip);
 	take_settings(config, out);
+	if (ip_is_dummy(&out->servers[0].peer.ip))
+		fault_set(f, EXIT_FAILED, "noAddress", FAULT_NO_ADDRESS_HINT, FAULT_NO_ADDRESS);
 	if (network)
 		out->network = *network;
 	else if (config)
