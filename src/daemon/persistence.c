@@ -160,7 +160,7 @@ int daemon_start_storage(struct daemon *d)
 		.cluster = c->cluster.name,
 		.interval_ms = c->storage.interval_ms,
 		.threads = (uint32_t)d->worker_count,
-		.first = c->storage.mode == STORAGE_SYNC,
+		.sync_mode = c->storage.mode == STORAGE_SYNC,
 		.off = c->storage.mode == STORAGE_OFF,
 		.optional = !is_asked_for(&d->conf),
 	};

@@ -83,7 +83,7 @@ static void fail_to(struct storage *st, const char *what, int err)
 	fail(st, what, why);
 }
 
-static void works(struct storage *st)
+static void clear_error(struct storage *st)
 {
 	if (error_log_is_over(&st->error_log))
 		log_event(LOG_EVENT_STORAGE_BACK, NULL, "storage: all is written again");
@@ -146,7 +146,7 @@ static void write_batch(struct storage *st)
 }
 
 /* Checks whether somebody has deleted or replaced the file, which writes alone do not reveal. */
-static void look_after(struct storage *st)
+static void check_still_linked(struct storage *st)
 {
 	char text[STORAGE_WHY_MAX];
 	int err = statefile_find(st->file);
@@ -160,7 +160,7 @@ static void look_after(struct storage *st)
 
 /* Validates the file's structure. That must precede the first write, but need not delay the start.
  * If remapping the file fails it is not damaged, and the next write handles the error. */
-static void look_over(struct storage *st)
+static void validate_file(struct storage *st)
 {
 	if (statefile_is_spent(st->file))
 		return;
@@ -182,14 +182,14 @@ static void open_file(struct storage *st)
 	struct statefile_found found;
 
 	if (st->file) {
-		look_after(st);
+		check_still_linked(st);
 		return;
 	}
 	if (!storage_open_file(st, &found)) {
 		fail(st, "cannot use", found.fault);
 		return;
 	}
-	look_over(st);
+	validate_file(st);
 	pthread_mutex_lock(&st->lock);
 	catch_up(st);
 	pthread_mutex_unlock(&st->lock);
@@ -246,7 +246,7 @@ static const struct {
 	[FLUSH_WRITE] = {write_batch, true},
 	[FLUSH_TELL] = {tell, false},
 	[FLUSH_SETTLE] = {settle, true},
-	[FLUSH_WELL] = {works, false},
+	[FLUSH_WELL] = {clear_error, false},
 	[FLUSH_MEMBERS] = {storage_write_members, false}, /* calls storage_begin_wait() itself */
 	[FLUSH_END] = {say_lost, false},
 };
@@ -332,7 +332,8 @@ static void flush(struct storage *st)
 			.interval_ms = atomic_load(&st->interval_ms),
 			.file = file_of(st),
 			.hurries = step == FLUSH_REST && atomic_exchange(&st->poked, false),
-			.new_members = step == FLUSH_REST && !st->first && storage_owes_members(st),
+			.new_members = step == FLUSH_REST && !st->sync_mode &&
+		                       storage_owes_members(st),
 			.stop_us = is_stopping(st) ? st->last_us : 0,
 		};
 		step = flusher_next(&st->flusher, &news);
@@ -381,7 +382,7 @@ static bool open_first(struct storage *st)
 		fail(st, "cannot use", found.fault);
 	bool late = end_opening(st, is_kept);
 	if (opened)
-		look_over(st);
+		validate_file(st);
 	if (is_kept)
 		return true;
 	if (late)
@@ -484,18 +485,18 @@ static struct storage *allocate(struct server *s, const struct storage_conf *con
 	atomic_init(&st->interval_ms, conf->interval_ms);
 	st->readers = conf->threads;
 	st->optional = conf->optional;
-	st->first = conf->first;
+	st->sync_mode = conf->sync_mode;
 	st->folder = strdup(conf->folder);
 	st->cluster = strdup(conf->cluster);
 	st->self = strdup(conf->self ? conf->self : "");
 	st->server = s;
-	st->checkpoint = conf->off ? NULL : checkpoint_new(s, conf->first);
-	flusher_init(&st->flusher, st->checkpoint, conf->first);
+	st->checkpoint = conf->off ? NULL : checkpoint_new(s, conf->sync_mode);
+	flusher_init(&st->flusher, st->checkpoint, conf->sync_mode);
 	st->members = calloc(1, sizeof(*st->members));
 	pthread_mutex_init(&st->lock, NULL);
 	thread_cond_init(&st->woken);
 	if (st->folder && st->cluster && st->self && (st->checkpoint || conf->off) && st->members &&
-		(!conf->first || waiters_init(&st->waiters, conf->threads)))
+		(!conf->sync_mode || waiters_init(&st->waiters, conf->threads)))
 		return st;
 	storage_free(st);
 	return NULL;

@@ -41,7 +41,7 @@ struct storage_conf {
 	const char *self;    /* this server's address, for the lock file */
 	uint64_t interval_ms;
 	uint32_t threads; /* threads for loading; in mode "sync" also the number of workers */
-	bool first;       /* mode "sync": save a change before it is acknowledged */
+	bool sync_mode;   /* mode "sync": save a change before it is acknowledged */
 	/* Mode "off": an existing state file is set aside. Only the member list is stored, if the
 	 * folder can be used. */
 	bool off;

@@ -59,7 +59,7 @@ struct storage {
 	_Atomic(uint64_t) interval_ms;
 	uint32_t readers;
 	bool optional;
-	bool first;                 /* mode "sync": answers wait for each write */
+	bool sync_mode;             /* mode "sync": answers wait for each write */
 	_Atomic(uint64_t) progress; /* counts up while records are read back */
 	uint8_t boot[BOOT_ID_LEN];
 	struct server *server;

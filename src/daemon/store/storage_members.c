@@ -23,7 +23,7 @@ void storage_keep_members(struct storage *st, const uint8_t *bytes, size_t len)
 		m->is_due = true;
 	}
 	pthread_mutex_unlock(&st->lock);
-	if (is_new && st->first)
+	if (is_new && st->sync_mode)
 		storage_hurry(st);
 }
 

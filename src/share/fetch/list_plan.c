@@ -114,7 +114,8 @@ struct way {
 	int read_only; /* why nothing can be written at near_len, or 0 */
 };
 
-/* The folders on the last way that exist, from the top down. The next way mostly shares them. */
+/* The existing parent folders of the previous path, from the top down. The next path mostly shares
+ * them. */
 struct trail {
 	char path[PATH_MAX];
 	size_t count;

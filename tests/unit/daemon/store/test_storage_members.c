@@ -29,14 +29,14 @@ static const struct policy policy = {
 static struct server *server;
 
 /* The interval is an hour, so the thread only writes when it is asked to. */
-static struct storage *start(bool first)
+static struct storage *start(bool sync_mode)
 {
 	static const struct server_seed seed = {.random = 7};
 	const struct storage_conf conf = {.folder = folder.path,
 		.cluster = "blue",
 		.interval_ms = 3600000,
 		.threads = 1,
-		.first = first};
+		.sync_mode = sync_mode};
 	struct now now = clock_now();
 	struct storage *st;
 
