@@ -211,7 +211,7 @@ static int withdraw(struct session *s, const struct follower_conf *conf, const c
 	if (err == DHT_ERR_PARTIAL)
 		return fault_set(&c->fault, EXIT_USAGE, "usage",
 			"dht follow CHANNEL FOLDER --remove",
-			"several followers without a dht share have this machine's address");
+			"several followers run at this machine's address, so name the folder");
 	if (err == DHT_ERR_ARGUMENT)
 		return fault_set(&c->fault, EXIT_NOT_PERMITTED, "notPermitted", "run it with sudo",
 			"another user has set this machine to follow %s", conf->channel.text);
@@ -309,7 +309,7 @@ static int check_args(const struct invocation *v, struct follower_conf *conf, st
 	if (given->min_free && strcmp(given->min_free, "0%") != 0 &&
 		size_parse(given->min_free, &conf->min_free) != 0)
 		return fault_set(f, EXIT_USAGE, "usage",
-			"give a size such as 20G, or a share such as 17%",
+			"give a size such as 20G, or a percentage such as 17%",
 			"'%.200s' is not a valid value for --min-free", given->min_free);
 	if (conf->folder && !*conf->folder)
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "the folder's name is empty");
@@ -353,7 +353,7 @@ static int follow(
 	if (conf->min_free > 0 && conf->min_free < (1 << 20) && !strchr(given->min_free, 'K'))
 		console_warn(&s->console,
 			"warning: --min-free %s has no unit, so it means bytes: give a size such "
-			"as 20G, or a share such as 17%%",
+			"as 20G, or a percentage such as 17%%",
 			given->min_free);
 	tell_if_withheld(&s->console, conf->folder, given->service);
 	if (given->service)

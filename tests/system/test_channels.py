@@ -224,7 +224,7 @@ class Releases(ChannelsTest):
         self.ends(running)
         self.assertIn("follows", self.ends(node.follow(channel=f"x{self.channel}").follower, 78))
         write(other.folder, {"current": "elsewhere"})
-        self.assertIn("not from dht", self.ends(other.follow().follower, 1))
+        self.assertIn("not made by dht", self.ends(other.follow().follower, 1))
 
 
 class Command(ChannelsTest):

@@ -81,7 +81,7 @@ class Followers(test_local_users.Fleet):
         channel = self.publish("1")["channel"]
         own.path("/run/systemd/system").rmdir()
         join = ("dht", "join", "--offline", "--share", "/srv/files", "--run", "echo $A")
-        own.type(*join, stdin=token, status=2)
+        self.assertIn("this machine is unchanged", own.type(*join, stdin=token, status=2).stderr)
         own.type(*join, "--follow", channel, stdin=token)
         text = own.path(DROP_IN).read_text()
         self.assertIn('"--run" "echo $$A"', text)

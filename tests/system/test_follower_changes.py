@@ -84,7 +84,7 @@ class Changes(ChannelsTest):
 
     def test_another_command_gets_a_try(self):
         self.origin.publish(files=self.files("echo evil >tool"))
-        self.ends(self.follow("--once"), 1)
+        self.assertIn("is at release 1: change --run", self.ends(self.follow("--once"), 1))
         self.command = "true"
         self.ends(self.follow("--once"))
 

@@ -175,7 +175,8 @@ class CannotStart(Names):
         self.ends(managed.follow("--managed").follower, 1)
         self.ends(service.follow(env=self.UNIT).follower, 1)
         self.ends(mistyped.follow("--min-free", "much", env=self.UNIT).follower, 2)
-        for node, why in ((managed, "is not from dht follow"), (service, "is not from dht follow"),
+        for node, why in ((managed, "was not made by dht follow"),
+                          (service, "was not made by dht follow"),
                           (mistyped, "--min-free")):
             self.row(node, why, state="interrupted")
         self.assertEqual(len(self.verdict(status=7)), 4)

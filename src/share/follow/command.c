@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/follow/command.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <pwd.h>
@@ -15,7 +16,7 @@
 #include "share/follow/job.h"
 #include "tools/common/child.h"
 
-#define LOOK_MS    20
+#define POLL_MS    20
 #define TAIL_MAX   300
 #define TAIL_LINES 5
 #define READS_MAX  16 /* at a time, as a process in the background may print without an end */
@@ -131,7 +132,7 @@ static int run_shell(struct command *c, const char *text)
 		child_execute((const char *[]){"/bin/sh", "-c", text, NULL});
 	}
 	for (siginfo_t ended = {0}; pid > 0 && ended.si_pid == 0;) {
-		poll(&(struct pollfd){.fd = c->output[0], .events = POLLIN}, 1, LOOK_MS);
+		poll(&(struct pollfd){.fd = c->output[0], .events = POLLIN}, 1, POLL_MS);
 		pass_output(c);
 		if (waitid(P_PID, (id_t)pid, &ended, WEXITED | WNOHANG | WNOWAIT) != 0)
 			break;
@@ -145,7 +146,8 @@ int command_run(const char *text, const struct store *s, struct fault *f)
 	char lines[TAIL_MAX + 3 * TAIL_LINES + 1];
 
 	if (pipe2(c.output, O_CLOEXEC) != 0 || fcntl(c.output[0], F_SETFL, O_NONBLOCK) != 0)
-		return fault_set(f, EXIT_FAILED, "system", NULL, "cannot start the command");
+		return fault_set(f, EXIT_FAILED, "system", NULL,
+			"its command could not be started: %s", strerror(errno));
 	set_variables(&c, s);
 	if (getenv(COMMAND_UNIT_VARIABLE))
 		leave_service_environment();

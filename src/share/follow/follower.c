@@ -7,9 +7,10 @@
 #include "sys/clock.h"
 #include "sys/notify.h"
 #include "tools/common/interrupt.h"
+#include "tools/common/text.h"
 #include "tools/session/connect.h"
 
-#define LOOK_MS  1000 /* between two looks at the folder and the clock */
+#define POLL_MS  1000 /* between two checks of the folder and the clock */
 #define GUARD_MS 100  /* the same while a download may use up --min-free */
 
 /* Opens the folder, or the one that has taken its place. Returns 0 or the exit status. */
@@ -51,6 +52,18 @@ static bool is_over(const struct follower *follower)
 	       (finder_is_done(&follower->finder) && follower->presence.pending == 0);
 }
 
+/* Ends the error of --once with the machine's state, and with what to do. */
+static void add_outcome(const struct follower *follower, struct fault *f)
+{
+	char state[FOLLOWER_STATE_MAX];
+
+	follower_describe_current(follower, state);
+	text_append(f->hint, sizeof(f->hint), "; ", state);
+	text_append(f->hint, sizeof(f->hint), ": ",
+		follower->has_changed_files ? CURE_CHANGED_FILES
+					    : "fix the cause, and repeat this command");
+}
+
 static int once_result(struct follower *follower)
 {
 	struct console *c = &follower->session->console;
@@ -61,14 +74,17 @@ static int once_result(struct follower *follower)
 		connect_fault(follower->session, follower->finder.error);
 	else if (follower->own.state.record.sequence == 0 && follower->finder.silence[0])
 		fault_set(&c->fault, EXIT_NO_ANSWER, "noAnswer", follower->finder.silence,
-			"no machine with a release of %s can be asked",
+			"cannot reach any machine that has a release of %s",
 			follower->conf->channel.text);
 	else if (follower->current.sequence == 0)
-		fault_set(&c->fault, EXIT_NOT_FOUND, "nobody", NULL, "nobody has a release of %s",
-			follower->conf->channel.text);
+		fault_set(&c->fault, EXIT_NOT_FOUND, "nobody",
+			"check the channel's name, or run 'dht publish' first",
+			"nobody has a release of %s", follower->conf->channel.text);
 	else if (follower->finder.silence[0])
-		console_warn(c, "a machine that may have a newer release cannot be asked: %s",
+		console_warn(c, "cannot reach a machine that may have a newer release: %s",
 			follower->finder.silence);
+	if (follower_failure(follower)->status != 0)
+		add_outcome(follower, &c->fault);
 	return c->fault.status;
 }
 
@@ -104,7 +120,7 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 		job_finish(&follower->history, &(struct fault){0});
 	job_reap_orphans((const struct job *[]){&files->job, &command->job, &follower->history}, 3);
 	if (dht_process(dht) != 0)
-		poll(NULL, 0, LOOK_MS);
+		poll(NULL, 0, POLL_MS);
 	return true;
 }
 
@@ -140,7 +156,7 @@ static int follow(struct follower *follower)
 	presence_step(&follower->presence, &follower->own);
 	notify_state("READY=1");
 	for (;;) {
-		uint64_t due_ms = sooner(finder_step(&follower->finder), clock_ms() + LOOK_MS);
+		uint64_t due_ms = sooner(finder_step(&follower->finder), clock_ms() + POLL_MS);
 		if (store_has_moved(&follower->store)) {
 			close_store(follower);
 			if (open_store(follower) != 0)
@@ -176,7 +192,8 @@ bool follower_await(const struct console *c, const char *folder, const char *cha
 			return true;
 		if (!was_told)
 			console_note(c,
-				"another dht follow keeps %s: waiting for its first release",
+				"another dht follow is running for %s: waiting for its first "
+				"release",
 				folder);
 		was_told = true;
 		poll(NULL, 0, GUARD_MS);

@@ -99,7 +99,7 @@ void follower_resume(struct follower *follower);
 /* Switches to the target. Returns false while that waits for a command to end. */
 bool follower_switch(struct follower *follower);
 
-void follower_go_back_if_due(struct follower *follower);
+void follower_roll_back_if_due(struct follower *follower);
 
 bool follower_owes_command(const struct follower *follower);
 
@@ -110,6 +110,13 @@ void follower_start_command(struct follower *follower);
 void follower_end_command(struct follower *follower);
 
 /* ---- follower_status.c ---- */
+
+#define FOLLOWER_STATE_MAX 48
+#define CURE_CHANGED_FILES "change --run or the release, so that the command only adds files"
+
+/* Writes "this machine is at release 7", or that it has none. */
+void follower_describe_current(
+	const struct follower *follower, char out[static FOLLOWER_STATE_MAX]);
 
 /* What stands in the way of the goal. Its status is 0 if nothing does. */
 const struct fault *follower_failure(const struct follower *follower);

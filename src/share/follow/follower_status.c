@@ -76,11 +76,11 @@ static void describe_lookup_error(
 			dht_strerror(finder->error));
 	else if (finder->withheld[0])
 		snprintf(out, REPORT_REASON_MAX,
-			"there is a newer release, and its holder cannot be asked: %s",
+			"there is a newer release, but its holder cannot be reached: %s",
 			finder->withheld);
 	else if (follower->presence.error != 0)
 		snprintf(out, REPORT_REASON_MAX,
-			"cannot announce this follower, so a verdict may miss it: %s",
+			"cannot announce this follower, so publishers may overlook it: %s",
 			dht_strerror(follower->presence.error));
 }
 
@@ -152,18 +152,25 @@ static const char *next_action(const struct follower *follower)
 	if (f != &follower->command.failure)
 		return "keeps trying";
 	if (follower->has_changed_files)
-		return "restores the file, but does not retry the command: change --run or the "
-		       "release so that the command only adds files";
+		return "restores the file, but does not retry the command: " CURE_CHANGED_FILES;
 	return "retries the command: if the release is bad, run 'dht publish --rollback'";
+}
+
+void follower_describe_current(const struct follower *follower, char out[static FOLLOWER_STATE_MAX])
+{
+	if (follower->current.sequence == 0)
+		strcpy(out, "this machine has no release yet");
+	else
+		snprintf(out, FOLLOWER_STATE_MAX, "this machine is at release %u",
+			follower->current.sequence);
 }
 
 static void log_trouble(const struct follower *follower, const char *trouble)
 {
-	char state[40] = "has no release yet";
+	char state[FOLLOWER_STATE_MAX];
 
-	if (follower->current.sequence != 0)
-		snprintf(state, sizeof(state), "is at release %u", follower->current.sequence);
-	console_warn(&follower->session->console, "%s; this machine %s, and %s", trouble, state,
+	follower_describe_current(follower, state);
+	console_warn(&follower->session->console, "%s; %s, and %s", trouble, state,
 		next_action(follower));
 }
 

@@ -151,8 +151,8 @@ static void choose_target(struct follower *follower)
 {
 	follower->current = store_current(&follower->store, &follower->folder);
 	const struct course c = follower_course(follower);
-	const struct record *first = course_to_run(&c), *second = second_choice(follower);
-	const struct record *r = second && (!first || follower->takes_second) ? second : first;
+	const struct record *to_run = course_to_run(&c), *second = second_choice(follower);
+	const struct record *r = second && (!to_run || follower->takes_second) ? second : to_run;
 	const struct record target = r ? *r : (struct record){0};
 
 	if (strcmp(store_name_of(&target).text, store_name_of(&follower->target).text) != 0) {
@@ -225,11 +225,11 @@ static void end_fetch(struct follower *follower, uint64_t fingerprint)
 		follower->wait_ms = sooner(2 * follower->wait_ms, WAIT_MAX_MS);
 }
 
-/* What cleaning and checking have found is told, and is no reason to try them again. */
+/* What cleaning and checking have found is logged, and is no reason to try them again. */
 void follower_end_step(struct follower *follower, uint64_t fingerprint)
 {
 	struct fault *f = &follower->files.failure;
-	bool only_tells = follower->step == STEP_CLEAN || follower->step == STEP_CHECK;
+	bool only_warns = follower->step == STEP_CLEAN || follower->step == STEP_CHECK;
 
 	if (follower->step == STEP_FETCH) {
 		end_fetch(follower, fingerprint);
@@ -240,9 +240,9 @@ void follower_end_step(struct follower *follower, uint64_t fingerprint)
 		follower->fingerprint = fingerprint;
 		plan_check(follower);
 	}
-	if (only_tells)
+	if (only_warns)
 		find_left_over(follower);
-	if (only_tells && f->status != 0) {
+	if (only_warns && f->status != 0) {
 		console_warn(&follower->session->console, "%s%s%s", f->message,
 			f->hint[0] ? ": " : "", f->hint);
 		*f = (struct fault){0};
@@ -323,7 +323,7 @@ void follower_advance(struct follower *follower)
 		follower->files.retry_ms = follower->files.pause_ms = 0;
 		choose_target(follower);
 	}
-	follower_go_back_if_due(follower);
+	follower_roll_back_if_due(follower);
 	fetch_history_if_due(follower);
 	guard_reserve(follower);
 	while (follower_may_try(&follower->files) && start_step(follower))

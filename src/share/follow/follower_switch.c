@@ -200,7 +200,7 @@ bool follower_switch(struct follower *follower)
 }
 
 /* The program is down meanwhile, so the former release is verified only after the switch. */
-void follower_go_back_if_due(struct follower *follower)
+void follower_roll_back_if_due(struct follower *follower)
 {
 	const struct course c = follower_course(follower);
 	struct fault f = {0};
@@ -241,5 +241,5 @@ void follower_resume(struct follower *follower)
 			: "the release has failed here before the follower restarted: see its log");
 	follower_note(follower, COURSE_NEW_RECORDS);
 	follower_note(follower, COURSE_START);
-	follower_go_back_if_due(follower);
+	follower_roll_back_if_due(follower);
 }

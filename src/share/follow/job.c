@@ -145,7 +145,7 @@ uint64_t job_finish(struct job *j, struct fault *f)
 		signal_session(j->pid, SIGKILL);
 	*f = status == 0 ? j->result->fault : (struct fault){0};
 	if (status != 0)
-		fault_set(f, EXIT_FAILED, "system", NULL, "a child process ended with status %d",
+		fault_set(f, EXIT_FAILED, "system", NULL, "a child process exited with status %d",
 			status);
 	munmap(j->result, sizeof(*j->result));
 	close(j->fd);

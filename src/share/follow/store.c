@@ -218,7 +218,7 @@ static int check_link(const struct store *s, struct fault *f)
 	if (s->takes_over && clear_empty_current(s->top))
 		return 0;
 	return fault_set(f, EXIT_FAILED, "file", "move it away, or choose another folder",
-		"%s/" CURRENT " is not from dht follow", s->path);
+		"%s/" CURRENT " was not made by dht follow", s->path);
 }
 
 static json_t *probation_json(const struct probation *p)
@@ -391,9 +391,11 @@ static int open_folders(struct store *s, const char *path, struct store_use use,
 			"%s/" STORE_RELEASES " belongs to another user", s->path);
 	s->lock = openat(s->releases, LOCK, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (s->lock < 0 || flock(s->lock, LOCK_EX | (use.takes_over ? 0 : LOCK_NB)) != 0)
-		return errno == EWOULDBLOCK ? fault_set(f, EXIT_FAILED, "busy", NULL,
-						      "%s is in use by another dht follow", s->path)
-		                            : write_fault(path, errno, f);
+		return errno == EWOULDBLOCK
+		               ? fault_set(f, EXIT_FAILED, "busy",
+					 "stop that follower, or choose another folder",
+					 "%s is in use by another dht follow", s->path)
+		               : write_fault(path, errno, f);
 	/* An earlier run may have had another umask. A sandbox may refuse the set-group-ID bit. */
 	if ((st.st_mode & ACCESSPERMS) != mode &&
 		fchmod(s->releases, mode | (st.st_mode & S_ISGID)))
@@ -467,13 +469,13 @@ static int read_state(struct store *s, struct fault *f)
 	if (error == 0) {
 		fault_set(f, EXIT_BAD_CONFIG, "otherChannel", NULL, "%s follows %s", s->path,
 			m.channel.text);
-		fault_hint(f, "to change that, first run dht follow with that channel, this folder "
-			      "and --remove");
+		fault_hint(f, "to switch channels, first run 'dht follow CHANNEL FOLDER --remove' "
+			      "with that channel");
 		return f->status;
 	}
-	fault_set(f, EXIT_BAD_CONFIG, "file", NULL, "cannot read the record of %s: %s", s->path,
+	fault_set(f, EXIT_BAD_CONFIG, "file", NULL, "cannot read the state file of %s: %s", s->path,
 		error == EBADMSG ? "it is damaged" : strerror(error));
-	fault_hint(f, "to start anew there, remove " STORE_RELEASES "/" STATE " in it");
+	fault_hint(f, "to start from scratch, remove " STORE_RELEASES "/" STATE " in it");
 	return f->status;
 }
 

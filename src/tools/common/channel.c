@@ -57,11 +57,10 @@ int channel_parse(struct channel *c, const char *text, struct fault *f)
 		return channel_missing("badChannel", f);
 	if (channel_is_name(text) || (at && !at[1]))
 		return fault_set(f, EXIT_USAGE, "badChannel", CHANNEL_HINT,
-			"'%.200s' is no channel, because it lacks the key that is to be trusted",
-			text);
+			"'%.200s' is not a channel, because it lacks the publisher's key", text);
 	if (!at)
-		return fault_set(
-			f, EXIT_USAGE, "badChannel", CHANNEL_HINT, "'%.200s' is no channel", text);
+		return fault_set(f, EXIT_USAGE, "badChannel", CHANNEL_HINT,
+			"'%.200s' is not a channel", text);
 	/* Only one in 16 of all values is a valid key, so this finds most typing errors. */
 	size_t len = strcspn(at + 1, SPACES);
 	if (at[1 + len + strspn(at + 1 + len, SPACES)] ||

@@ -142,7 +142,9 @@ static int check_announcing(struct joining *j)
 	if (err == DHT_ERR_AUTH_NEEDED || err == DHT_ERR_AUTH_FAILED)
 		return connect_fault(session, err);
 	if (err)
-		setup_warn(&j->setup, "the files may not get announced: a test at %s failed: %s",
+		setup_warn(&j->setup,
+			"a test request to %s failed (%s), so other machines may not find the "
+			"shared files: run 'dhtctl status' there",
 			j->cluster->server, dht_strerror(err));
 	return 0;
 }
@@ -216,7 +218,7 @@ static int plan_servers(struct joining *j)
 		return 0;
 	if (present && !is_inside && !s->args->force)
 		return fault_set(s->fault, EXIT_BAD_CONFIG, "otherCluster", "--force replaces it",
-			"%s leads to %s, which is in another cluster", s->client.server_place,
+			"%s points to %s, which is in another cluster", s->client.server_place,
 			present->server);
 	keep_present(j, &servers);
 	server_names_add(&servers, j->session->flags.settings.server);
@@ -282,7 +284,7 @@ static int apply_joining(struct setup *s)
 		return 0;
 	setup_pause(s, 0);
 	changes_ignore_interrupts(s);
-	changes_take_back(s, NULL);
+	changes_roll_back(s, NULL);
 	return s->fault->status;
 }
 

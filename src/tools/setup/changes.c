@@ -230,7 +230,7 @@ void changes_ignore_interrupts(struct setup *s)
 	fd_clear(&s->interrupt_fd);
 }
 
-void changes_take_back(struct setup *s, const struct unit *server)
+void changes_roll_back(struct setup *s, const struct unit *server)
 {
 	bool whole = undo_all(&s->undo);
 

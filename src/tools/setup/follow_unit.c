@@ -171,8 +171,9 @@ int follow_unit_check_channel(const struct channel *c, struct fault *f)
 static int check_name(const char *folder, struct fault *f)
 {
 	return strpbrk(folder, "\t\n\r\\")
-	               ? fault_set(f, EXIT_USAGE, "noFolder", NULL,
-				 "a service cannot have a folder with such a name")
+	               ? fault_set(f, EXIT_USAGE, "noFolder", "choose another name",
+				 "a service's folder cannot have a tab, line break or backslash in "
+				 "its name")
 	               : 0;
 }
 

@@ -180,7 +180,8 @@ static void set_run_fault(const char *name, int status, int errors_fd, struct fa
 	else if (status == CHILD_MISSING)
 		fault_set(f, EXIT_FAILED, "missing", NULL, "%s is not installed", name);
 	else
-		fault_set(f, EXIT_FAILED, "program", NULL, "%s ended with status %d", name, status);
+		fault_set(
+			f, EXIT_FAILED, "program", NULL, "%s exited with status %d", name, status);
 	free(errors);
 }
 

@@ -51,7 +51,7 @@ static void restart_followers(void)
 }
 
 /* A follower that has run has told dht share of itself, and would fail the verdicts from now on. */
-static void take_back_follower(const struct follow_unit *u, size_t made_folders)
+static void roll_back_follower(const struct follow_unit *u, size_t made_folders)
 {
 	follow_unit_remove(&u->channel, &(struct fault){0});
 	if (!u->starts_later && setup_has_systemd())
@@ -125,7 +125,7 @@ static void warn_of_ignored_options(struct setup *s, const struct follow_unit *w
 	if (given && (!old || strcmp(old, given) != 0))
 		warn_with_cure(s, &wanted->channel,
 			old ? "--run is ignored, and the follower keeps its old command. To "
-		              "replace it"
+			      "replace it"
 			    : "--run is ignored, and the follower has no command. To set it",
 			folder ? folder : wanted->folder, words);
 	if (folder && is_outside_given_folders(s, folder))
@@ -168,7 +168,7 @@ int changes_follow(struct setup *s)
 		channel_parse(&u.channel, s->args->follow.items[i], &(struct fault){0});
 		snprintf(folder, sizeof(folder), "%s/%s", s->follow_top, u.channel.name);
 		if (is_added[i])
-			take_back_follower(&u, missing[i]);
+			roll_back_follower(&u, missing[i]);
 	}
 	return s->fault->status;
 }

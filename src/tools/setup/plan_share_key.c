@@ -59,8 +59,8 @@ static bool suits_token(struct setup *s, const char *path, const char *text)
 		has_more |= !token_has(t, keys[i]);
 	if (suits && has_more)
 		setup_warn(s,
-			"%s also has a key that the token lacks: if the fleet has given that one "
-			"up, --force removes it",
+			"%s also has a key that the token lacks: if the fleet has retired that "
+			"key, --force removes it",
 			path);
 	explicit_bzero(keys, sizeof(keys));
 	return suits;

@@ -18,6 +18,7 @@
 #include "sys/text_json.h"
 #include "tools/common/interrupt.h"
 #include "tools/common/secret.h"
+#include "tools/common/text.h"
 #include "tools/setup/keytext.h"
 
 /* if it is not empty, an earlier run was killed before it restarted the services */
@@ -89,6 +90,7 @@ int setup_change(struct setup *s, int (*apply)(struct setup *s))
 	if (ftruncate(s->lock, 1) != 0)
 		return fault_set(
 			s->fault, EXIT_FAILED, "file", NULL, LOCK_FILE ": %s", strerror(errno));
+	s->has_begun_changes = true;
 	if (apply(s) == 0)
 		s->kept = undo_forget(&s->undo);
 	if (s->fault->status == 0 || !s->resumes)
@@ -106,6 +108,9 @@ int setup_pause(struct setup *s, int ms)
 
 int setup_end(struct setup *s)
 {
+	if (s->fault->status != 0 && !s->has_begun_changes)
+		text_append(
+			s->fault->hint, sizeof(s->fault->hint), "; ", "this machine is unchanged");
 	fd_close(s->lock);
 	fd_close(s->interrupt_fd);
 	explicit_bzero(&s->token, sizeof(s->token));

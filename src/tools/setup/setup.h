@@ -96,6 +96,7 @@ struct setup {
 	struct planned files[SETUP_FILES];
 
 	/* The changes. */
+	bool has_begun_changes;
 	bool resumes; /* an earlier run was killed, perhaps before its restarts */
 	struct undo undo;
 	struct unit share_unit;
@@ -195,7 +196,7 @@ bool plan_share_excludes(const struct prefix *network, int interrupt_fd, char *o
 /* Call it after plan_share(). */
 int plan_follow(struct setup *s);
 
-/* The last change. If it fails, it has taken its own part back. */
+/* The last change. If it fails, it has rolled its own part back. */
 int changes_follow(struct setup *s);
 
 /* ---- plan_share_key.c ---- */
@@ -238,7 +239,7 @@ int changes_start_share(struct setup *s, bool is_wanted, bool has_new_server);
 void changes_ignore_interrupts(struct setup *s);
 
 /* Restores the files, then `server` unless it is NULL, then dht-share. */
-void changes_take_back(struct setup *s, const struct unit *server);
+void changes_roll_back(struct setup *s, const struct unit *server);
 
 /* ---- verify.c: all but the first only add warnings ---- */
 

@@ -76,7 +76,7 @@ static int forget_discovered(struct setup *s)
 	return unlink(path) == 0 ? 0 : fault_file(s->fault, errno, "remove", path);
 }
 
-static void take_back(struct setup *s)
+static void roll_back(struct setup *s)
 {
 	struct dhtd_setup *d = s->dhtd;
 
@@ -87,7 +87,7 @@ static void take_back(struct setup *s)
 		/* Stop the server before the files are restored: it writes them on exit. */
 		changes_systemctl("stop", d->unit.name, NULL);
 	}
-	changes_take_back(s, &d->unit);
+	changes_roll_back(s, &d->unit);
 }
 
 /* With a share key, dht fetch needs the service even if nothing is shared. */
@@ -108,6 +108,6 @@ int apply_all(struct setup *s)
 		changes_follow(s) == 0)
 		return 0;
 	setup_pause(s, 0);
-	take_back(s);
+	roll_back(s);
 	return s->fault->status;
 }
