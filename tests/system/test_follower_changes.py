@@ -149,7 +149,7 @@ class Changes(ChannelsTest):
         self.follow()
         self.assertNotIn("sesame", json.dumps(self.row(self.node, "status 1")))
         self.assertNotIn("sesame", (self.node.folder / "releases/.command-due").read_text())
-        self.assertIn(f"release 1: this command has failed: {self.command}\n", self.stop())
+        self.assertIn(f"of the release; the command is: {self.command}\n", self.stop())
 
 
 if __name__ == "__main__":

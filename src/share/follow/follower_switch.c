@@ -65,7 +65,7 @@ static void note_success(struct follower *follower)
 
 void follower_end_command(struct follower *follower)
 {
-	const char *text = follower->conf->command;
+	const char *text = follower->conf->command, *reason = follower->command.failure.message;
 	bool is_first_try = follower->command.pause_ms == 0;
 
 	if (follower_end_attempt(follower, &follower->command)) {
@@ -74,10 +74,10 @@ void follower_end_command(struct follower *follower)
 	}
 	/* The text may hold a token, so it goes only to the log, and never into a struct fault. */
 	if (is_first_try)
-		console_warn(&follower->session->console, "release %u: this command has failed: %s",
-			follower->current.sequence, text);
+		console_warn(&follower->session->console, "release %u: %.*s; the command is: %s",
+			follower->current.sequence, (int)strcspn(reason, ":"), reason, text);
 	if (follower->has_changed_files) {
-		store_bar_command(&follower->store, text, follower->command.failure.message);
+		store_bar_command(&follower->store, text, reason);
 		follower->fingerprint = follower->check_ms = 0;
 	}
 	follower_note(follower, COURSE_COMMAND_FAILED);
