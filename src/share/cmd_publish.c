@@ -159,7 +159,10 @@ static void tell_published(const struct publication *p)
 		console_note(c, "release %u has these files already (file list %s)%s",
 			plan->record.sequence, list,
 			plan->record.is_staged ? ": continuing its batches" : "");
-	if (plan->step == PLAN_STAGE)
+	if (plan->step == PLAN_STAGE && record_is_rollback(&plan->record))
+		advice_tell_rollback(
+			c, &p->advice, "to continue after an interruption", plan->record.sequence);
+	else if (plan->step == PLAN_STAGE)
 		console_note(c, "if this command is interrupted, the fleet stays partly switched: "
 				"repeat it to continue");
 	if (plan->step == PLAN_STAGE_REVERT)
@@ -194,11 +197,13 @@ static void prepare_advice(struct publication *p, const char *name)
 	const struct publish_args *given = p->given;
 	const struct flags *flags = &p->session->flags;
 	struct advice *a = &p->advice;
-	char wait[UNITS_TEXT_MAX];
+	char wait[UNITS_TEXT_MAX], expected[12];
 
 	a->name = name;
 	duration_format(given->wait_ms, wait);
+	sprintf(expected, "%u", given->expected);
 	advice_add_option(a, "--batch", given->batch);
+	advice_add_option(a, "--expect", given->expected ? expected : NULL);
 	advice_add_option(a, "--wait", wait);
 	advice_add_option(a, "--signing-key", given->signing_key);
 	advice_add_option(a, "--key-file", given->key_file);

@@ -172,7 +172,7 @@ static void begin(struct world *w, struct job *j)
 		end(w, j);
 		return;
 	}
-	const uint8_t *list = j->list ? &j->list : plan_rollback_list(&j->view.state, &w->history);
+	const uint8_t *list = j->list ? &j->list : plan_rollback_list(&j->view, &w->history);
 	if (!list) {
 		oracle_job_refuses(w);
 		end(w, j);
@@ -180,8 +180,9 @@ static void begin(struct world *w, struct job *j)
 	}
 	j->list = request.list[0] = list[0];
 	j->is_rollback = request.is_rollback;
-	uint64_t id = rng_u64(&w->rng);
-	memcpy(request.id.b, &id, sizeof(id));
+	request.id = plan_make_id(rng_u64(&w->rng));
+	if (j->has_old_id)
+		request.id.b[0] = 0;
 	j->lead = (struct lead){
 		request.id, w->wait_ms, .batch = {w->batch, .is_percent = w->is_percent}};
 	const struct plan plan = plan_release(&j->view, &request, w->now_ms / 1000 - j->behind_s);

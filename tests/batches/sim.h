@@ -106,6 +106,7 @@ struct job {
 	uint64_t cut_from_ms, cut_until_ms;
 	enum cut_kind cut;
 	bool is_cut_at_revert; /* the cut begins when it has staged the revert */
+	bool has_old_id;       /* as dht 0.7.0 has */
 	bool is_repeated;      /* the next job starts if this one leaves a staged record */
 
 	enum job_state state;

@@ -323,6 +323,7 @@ static void draw_operator(struct world *w)
 	w->job_count = 2;
 	first->list = w->story == ROLLBACK ? 0 : RELEASE;
 	first->is_repeated = true;
+	first->has_old_id = w->seed % 2 == 0;
 	if (one_in(w, 2))
 		first->kill_ms = START_MS + world_between(w, 3000, 20000);
 	second->start_ms = NEVER;

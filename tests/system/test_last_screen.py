@@ -151,7 +151,8 @@ class LastScreen(BatchTest):
         self.fails(3).touch()
         screen = self.shows(Terminal(self, "--rollback", "--batch", 1, *self.WAIT),
                             "rollback .* has stopped: .* has failed in its turn",
-                            "1 machine has release 3", "2 machines have release 2", "to finish")
+                            "1 machine has release 3", "2 machines have release 2",
+                            "to finish the rollback, run: dht publish model --rollback --to 3")
         self.obey(screen, "to cancel")
         self.have(nodes, self.second)
 

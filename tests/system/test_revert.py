@@ -232,8 +232,15 @@ class Fleet(BatchTest):
         self.settled(healthy, former)
         self.row(broken, state="failed", sequence=2)
         notes = self.ends(self.stage({"bad-4": b""}), 7)
-        self.assertRegex(notes, f"(?s)has stopped: {broken.ip} has failed.*--ignore {broken.ip}")
+        self.assertRegex(notes, f"{broken.ip} is not done: failed.*\n.*1 machine does not work")
         self.settled(healthy, former)
+
+    def test_the_revert_does_not_wait_for_a_command_that_is_not_tried_again(self):
+        (node,) = self.fleet(1)
+        self.stop(node)
+        self.row(node.follow("--run", "echo >$DHT_RELEASE/a"), state="complete")
+        result = self.origin.publish("--batch", 1, "--wait", "1h", files=self.second, status=7)
+        self.assertEqual(result["outcome"], "split")
 
     def test_a_rollback_in_batches_resumes_the_revert(self):
         self.hold(3).touch()

@@ -66,7 +66,7 @@ class Rollback(BatchTest):
         self.cancel(4, "--rollback", "--to", 1)
         self.hold(4).unlink()
         self.roll_back("--batch", 1)
-        self.has_left_for_good()
+        self.have(self.nodes, self.first)
 
     def test_a_machine_that_crashes_in_its_turn_stays(self):
         canary = self.reboot(self.cancel(3, "--rollback"))
@@ -85,11 +85,21 @@ class Rollback(BatchTest):
         self.roll_back()
         canary = self.cancel(4, self.origin.source)
         self.hold(4).unlink()
-        for options in ((), ("--batch", 1)):
-            self.assertIn("--to 3", self.roll_back(*options, status=2)["error"]["hint"])
-        self.roll_back("--to", 3, "--batch", 1)
+        self.roll_back("--batch", 1)
         self.have(self.nodes, self.first)
         self.assertEqual(self.started(4), {canary.ip})
+
+    def test_it_asks_for_a_number_after_a_job_has_turned_it_around(self):
+        self.cancel(3, "--rollback")
+        self.hold(3).unlink()
+        self.hold(4).touch()
+        job = self.origin.sign(self.origin.source, "--batch", 1, *self.WAIT)
+        lab.wait_for(lambda: self.started(4), "a machine returns to the harmful files")
+        job.kill()
+        self.hold(4).unlink()
+        self.assertIn("--to 3 to undo", self.roll_back(status=2)["error"]["hint"])
+        self.roll_back("--to", 3, "--batch", 1)
+        self.have(self.nodes, self.first)
 
 
 lab.main()

@@ -35,6 +35,16 @@ bool history_has_rolled_back(
 	return false;
 }
 
+const struct record *history_find_rollback(const struct history *h, const struct record *newest)
+{
+	const struct record *end = h->records + first_below(h, newest->sequence);
+
+	for (const struct record *r = h->records; r < end; r++)
+		if (record_is_rollback(r) && !record_has_list(newest, r->list))
+			return r;
+	return NULL;
+}
+
 bool history_add(struct history *h, const struct record *r)
 {
 	size_t at = first_below(h, r->sequence);

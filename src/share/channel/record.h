@@ -11,7 +11,7 @@
  * A staged record is a second kind, for a rollout in batches: "release N will be that list, and
  * the machine at this address may switch to it now". It has the address behind the other fields,
  * IP 16 and PORT u16, and is signed over "dht trial 1". With the port 0 it lets nobody switch,
- * and the IP is random, so that two publishers of one second can tell their records apart.
+ * and the IP is a random id, so that two publishers of one second can tell their records apart.
  *
  * The highest sequence wins. Of two with the same, an ordinary record wins over a staged one, then
  * the later, and then the greater SHA-256.

@@ -56,6 +56,9 @@ struct follower_status {
 	enum command_state command;
 	bool has_failed_turn; /* for the staged release, and it takes no other turn for that */
 	uint64_t record_s;    /* the time of the record that it is heading for */
+
+	/* Nor does dht 0.7.0 say this. */
+	bool has_given_up; /* it does not try the failed command again before the next switch */
 };
 
 bool follower_heads_for(const struct follower_status *f, const struct record *r);
@@ -86,6 +89,7 @@ struct machine_turn {
 	bool has_switched; /* it has left the former release, or has been allowed to */
 	bool is_passed_over, is_newcomer;
 	bool is_early;       /* it has had a follower since before this publisher's first turn */
+	bool has_served;     /* its command was seen to have succeeded, for any release */
 	bool failed_before;  /* its command was failing while it waited for the new release */
 	bool shares_address; /* with a machine that was found earlier */
 	enum machine_trouble trouble;

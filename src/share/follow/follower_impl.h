@@ -48,7 +48,7 @@ struct follower {
 	enum step step;             /* the one that runs, or is to be tried again */
 	struct attempt files;       /* at that step */
 	struct attempt command;     /* for the current release */
-	bool has_changed_files;     /* the command has, so it is not tried again */
+	bool has_changed_files;     /* the command changed its release, and is not tried again */
 	struct fault failed_turn;   /* why the release on probation has failed, if it has */
 	uint64_t stop_ms;           /* when a command that holds up a switch is stopped */
 	uint64_t check_ms;

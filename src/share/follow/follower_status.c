@@ -126,6 +126,7 @@ static void fill_status(struct follower *follower, const char *lookup_error)
 	course_describe(&c, s);
 	s->report = describe(follower, s->sequence, lookup_error);
 	s->command = describe_command(follower);
+	s->has_given_up = follower->has_changed_files;
 	s->is_ready = awaits_turn(follower);
 	s->is_failing = follower_failure(follower)->status != 0;
 	s->is_stale = follower->finder.withheld[0];
@@ -153,7 +154,8 @@ static const char *next_action(const struct follower *follower)
 		return "keeps trying";
 	if (follower->has_changed_files)
 		return "restores the file, but does not retry the command: " CURE_CHANGED_FILES;
-	return "retries the command: if the release is bad, run 'dht publish --rollback'";
+	return "retries the command: if the release is bad, choose a good one from 'dht releases', "
+	       "and run 'dht publish NAME --rollback --to N'";
 }
 
 void follower_describe_current(const struct follower *follower, char out[static FOLLOWER_STATE_MAX])

@@ -80,7 +80,8 @@ void advice_tell_commands(
 			console_note(c, "to continue the rollout, run the same dht publish again");
 		advice_tell_rollback(c, a, "to roll back", former);
 	} else {
-		advice_tell_rollback(c, a, "to finish the rollback", former);
+		advice_tell_rollback(
+			c, a, "to finish the rollback", former ? former : goal->sequence);
 		if (former == 0)
 			advice_tell_rollback(
 				c, a, "to cancel the rollback instead", s->record.sequence);

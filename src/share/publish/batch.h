@@ -53,8 +53,9 @@ struct batch_tally {
 	size_t broken, checking; /* and of these, so many fail already, or have a command */
 	size_t unconfirmed;      /* they have succeeded since all were last asked */
 	size_t busy;             /* they run a command without a turn */
-	size_t down;             /* without a turn */
-	size_t waiting_fit;      /* the former release is expected to work there */
+	size_t down;             /* batch_is_down(), and not in a turn */
+	size_t back_failing; /* in their turn of a revert: they are back, and will not recover */
+	size_t waiting_fit;  /* the former release is expected to work there */
 	size_t proven, proven_by_command;
 	size_t restarting; /* they would switch back by an ordinary record, or are busy or down */
 	size_t answering, silent, never_heard;
@@ -90,6 +91,10 @@ enum batch_step {
 	BATCH_TURNS,  /* call batch_give_turns() */
 	BATCH_FINISH, /* sign the ordinary record */
 };
+
+/* As verdict_state(), without --ignore unreachable: batches first give a machine BATCH_SILENT_MS.
+ */
+enum verdict_state batch_state(const struct verdict_question *q, const struct verdict_machine *m);
 
 /* Whether a machine that counts will switch only by the ordinary record. */
 bool batch_goes_last(const struct verdict_question *q, const struct verdict_machine *m);

@@ -2,9 +2,7 @@
 /* Follows each machine through a rollout in batches, and counts the machines. */
 #include "share/publish/batch_impl.h"
 
-/* Batches give a machine BATCH_SILENT_MS before --ignore unreachable passes over it. */
-static enum verdict_state state_of(
-	const struct verdict_question *q, const struct verdict_machine *m)
+enum verdict_state batch_state(const struct verdict_question *q, const struct verdict_machine *m)
 {
 	struct verdict_question strict = *q;
 
@@ -14,7 +12,7 @@ static enum verdict_state state_of(
 
 bool batch_goes_last(const struct verdict_question *q, const struct verdict_machine *m)
 {
-	enum verdict_state state = state_of(q, m);
+	enum verdict_state state = batch_state(q, m);
 
 	if (state == VERDICT_OUT || state == VERDICT_SILENT || state == VERDICT_STOPPED)
 		return false;
@@ -55,10 +53,14 @@ bool batch_is_fit(const struct channel_state *s, const struct verdict_machine *m
 	return has_worked(s, m) && !m->turn.failed_before;
 }
 
+static bool retries_command(const struct follower_status *s)
+{
+	return s->command == COMMAND_FAILED && !s->has_failed_turn && !s->has_given_up;
+}
+
 bool batch_may_recover(const struct channel_state *s, const struct verdict_machine *m)
 {
-	return m->status.command == COMMAND_FAILED && !m->status.has_failed_turn &&
-	       batch_is_fit(s, m);
+	return retries_command(&m->status) && batch_is_fit(s, m);
 }
 
 /* ---- One machine ---- */
@@ -87,7 +89,7 @@ static bool is_outdated(const struct follower_status *s, const struct record *go
 static enum machine_trouble find_trouble(
 	const struct verdict_question *q, const struct verdict_machine *m)
 {
-	switch (state_of(q, m)) {
+	switch (batch_state(q, m)) {
 	case VERDICT_SILENT: return m->is_leaving ? TROUBLE_LEAVING : TROUBLE_SILENT;
 	case VERDICT_STOPPED: return TROUBLE_STOPPED;
 	case VERDICT_NOT_BEGUN: return m->status.takes_turns ? TROUBLE_NOT_BEGUN : TROUBLE_NONE;
@@ -111,7 +113,7 @@ static void follow_machine(
 	/* A publisher of dht 0.6.0 gives turns beside this one. */
 	if (shows_turn(m, q->goal))
 		turn->is_given = true;
-	if (state_of(q, m) == VERDICT_COMPLETE)
+	if (batch_state(q, m) == VERDICT_COMPLETE)
 		turn->has_succeeded = true;
 	else if (m->status.is_ready) /* it has lost its folder */
 		turn->has_succeeded = turn->is_confirmed = false;
@@ -119,6 +121,8 @@ static void follow_machine(
 		turn->has_switched = true;
 	if (m->has_status && !b->has_begun)
 		turn->is_early = true;
+	if (m->command == COMMAND_SUCCEEDED && m->status.current != 0)
+		turn->has_served = true;
 	if (m->status.is_ready && !b->is_revert)
 		turn->failed_before = m->command == COMMAND_FAILED;
 }
@@ -179,21 +183,26 @@ static bool is_newcomer(const struct observer *o, const struct verdict_machine *
 {
 	bool is_late = m->turn.is_early ? o->has_fit_passed : o->has_passed;
 
-	if (o->is_revert || !is_late || m->turn.has_switched || has_worked(&o->view->state, m))
+	if (o->is_revert || !is_late || m->turn.has_switched)
+		return false;
+	if (m->turn.has_served || has_worked(&o->view->state, m))
 		return false;
 	return m->command == COMMAND_FAILED || m->command == COMMAND_RUNNING;
 }
 
 static void note_failure(const struct observer *o, const struct verdict_machine *m)
 {
-	bool has_died = !o->is_revert && is_in_turn(o, m) && is_lost(o, m);
+	bool has_died = is_in_turn(o, m) && is_lost(o, m);
 
 	if (!has_died && !batch_has_failed(m, o->view->question.goal))
 		return;
-	if (o->is_revert && batch_may_recover(&o->view->state, m))
+	if (o->is_revert && (m->turn.is_passed_over || batch_may_recover(&o->view->state, m)))
 		return;
-	o->batch->failure = BATCH_TURN_FAILED;
 	o->batch->failed = (size_t)(m - o->view->machines);
+	if (o->is_revert && m->status.current == o->view->question.goal->sequence)
+		o->batch->tally.back_failing++;
+	else
+		o->batch->failure = BATCH_TURN_FAILED;
 }
 
 /* Whether the user should hear of the machine's trouble, because it will not pass by itself. */
@@ -271,7 +280,7 @@ static void count_progress(const struct observer *o, const struct verdict_machin
 		t->in_turn++;
 	} else if (batch_needs_turn(&o->view->state, m)) {
 		t->waiting++;
-		if (batch_is_fit(&o->view->state, m))
+		if (batch_is_fit(&o->view->state, m) && m->turn.trouble != TROUBLE_FAILING)
 			t->waiting_fit++;
 		if (m->command == COMMAND_RUNNING)
 			t->busy++;
@@ -281,7 +290,7 @@ static void count_progress(const struct observer *o, const struct verdict_machin
 			t->busy++;
 		return;
 	}
-	/* In a revert, a broken machine that cannot get the files must not hold the others. */
+	/* In a revert, a broken machine that cannot get the files takes at most its own place. */
 	bool is_broken = m->command == COMMAND_FAILED || m->turn.was_broken;
 	if (is_broken && m->turn.trouble != TROUBLE_FAILING)
 		t->broken++;
@@ -296,7 +305,7 @@ static void count_machine(const struct observer *o, struct verdict_machine *m)
 
 	m->turn.is_passed_over = is_passed_over(o, m);
 	m->turn.is_newcomer = is_newcomer(o, m);
-	if (state_of(q, m) == VERDICT_OUT)
+	if (batch_state(q, m) == VERDICT_OUT)
 		return;
 	note_failure(o, m);
 	count_silence(o, m);

@@ -118,9 +118,8 @@ int publication_check_list(struct publication *p)
 			"nothing is published, because nobody has release %u any more",
 			p->given->to);
 	if (err == DHT_ERR_TIMEOUT && p->given->rolls_back)
-		console_warn(&p->session->console,
-			"nobody shares that release any more: only followers that have kept it can "
-			"go back");
+		console_warn(&p->session->console, "nobody shares that release any more: only "
+						   "followers that have kept it can go back");
 	else if (err == DHT_ERR_TIMEOUT)
 		return fault_set(p->fault, EXIT_NOT_FOUND, "nobody",
 			p->folder ? "its folder has to be in a shared one"

@@ -96,9 +96,8 @@ static void tell_timed_out(const struct teller *t)
 	if (found->count == 0 || found->count < p->given->expected)
 		console_note(t->console,
 			"timed out after %s (--wait): too few machines follow the channel: %zu of "
-			"%u "
-			"expected: check the channel's name and --expect, and start the missing "
-			"followers",
+			"%u expected: check the channel's name and --expect, and "
+			"start the missing followers",
 			time, found->count,
 			p->given->expected ? p->given->expected : VERDICT_EXPECTED);
 	else if (open > 0)
@@ -199,7 +198,11 @@ static void tell_reverted(const struct teller *t)
 
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
 		switched += m->turn.has_switched;
-		returning += lead_is_returning(v, m);
+		if (!lead_is_returning(v, m))
+			continue;
+		bool has_no_row = verdict_state(&v->question, m) == VERDICT_OUT;
+		if (returning++ < NAMED_MAX && has_no_row)
+			console_note(t->console, "%s is unreachable", machine_name(&m->at).text);
 	}
 	if (returning > 0) {
 		tell_not_done(t, NAMED_MAX);
@@ -216,7 +219,7 @@ static void tell_reverted(const struct teller *t)
 		switched > 0 ? "all machines that had switched are back on"
 			     : "no machine has switched, so the fleet keeps",
 		former_of(p).text,
-		p->given->ignored.count > 0 ? ", except for any that --ignore leaves out" : "");
+		p->ignored.count > 0 ? ", except for any that --ignore leaves out" : "");
 	console_note(t->console, "next: %s; then run the same command again", t->cause.cure);
 }
 
@@ -230,8 +233,8 @@ static struct obstacle tell_unfinished(const struct teller *t)
 	switch (p->lead.end) {
 	case LEAD_NOT_PROMOTED:
 		console_warn(t->console,
-			"release %u has succeeded in all turns, but its rollout is not finished: "
-			"%s",
+			"release %u has succeeded in all turns, but its rollout "
+			"is not finished: %s",
 			sequence, o.what);
 		break;
 	case LEAD_NO_FORMER:

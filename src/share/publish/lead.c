@@ -277,9 +277,10 @@ static enum lead_step await_verdict(const struct moment *at)
 	return is_late(at) ? end(l, LEAD_NOT_DONE) : poll_later(at, verdict != VERDICT_OPEN);
 }
 
+/* The release may have killed a silent machine, so --ignore unreachable does not excuse it. */
 bool lead_is_returning(const struct fleet_view *v, const struct verdict_machine *m)
 {
-	enum verdict_state state = verdict_state(&v->question, m);
+	enum verdict_state state = batch_state(&v->question, m);
 
 	if (state == VERDICT_COMPLETE || state == VERDICT_OUT)
 		return false;
@@ -299,7 +300,7 @@ bool lead_awaits_recovery(
 
 static bool is_stuck(const struct fleet_view *v, const struct verdict_machine *m)
 {
-	enum verdict_state state = verdict_state(&v->question, m);
+	enum verdict_state state = batch_state(&v->question, m);
 
 	if (state == VERDICT_AT_WORK)
 		return m->status.report.state == REPORT_FAILED && !batch_may_recover(&v->state, m);

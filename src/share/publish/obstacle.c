@@ -61,8 +61,8 @@ bool obstacle_of_hold(struct obstacle *out, const struct lead *l, const struct f
 		break;
 	case BATCH_IN_DOUBT:
 		*out = obstacle("wait, or give --expect the number of followers",
-			"a dht server that has restarted in the last %d s may have forgotten "
-			"followers",
+			"a dht server that has restarted in the last %d s "
+			"may have forgotten followers",
 			VERDICT_DOUBT_S);
 		break;
 	case BATCH_TOO_FEW:
@@ -106,7 +106,6 @@ static enum delay delay_of(
 	               : DELAY_DOWNLOAD;
 }
 
-/* The former release itself may be lost, if it was replaced before it had arrived anywhere. */
 static struct obstacle of_delay(const struct lead *l, const struct fleet_view *v)
 {
 	const struct verdict_machine *worst = NULL;
@@ -119,12 +118,12 @@ static struct obstacle of_delay(const struct lead *l, const struct fleet_view *v
 		}
 	switch (delay) {
 	case DELAY_DOWN:
-		return of_machine(v, worst, "fails with the former release too",
-			"look for a cause outside the release, such as a database that is down, "
-			"and fix it");
+		return of_machine(v, worst, "keeps failing",
+			"fix that error, whose cause may be outside the release");
 	case DELAY_TROUBLE:
 		if (l->phase != LEAD_REVERTING || worst->turn.trouble != TROUBLE_FAILING)
 			return of_trouble(v, worst);
+		/* They may be lost, if their release was replaced before it had arrived. */
 		return of_machine(v, worst, "cannot get the former files",
 			"fix that error, choose another release with --to");
 	case DELAY_COMMAND:

@@ -5,13 +5,44 @@
 
 #define LIST_LEN sizeof(((struct record *)NULL)->list)
 
-/* A staged release with the previous files may be a rollback whose record does not say so: one of
- * dht 0.7.0, or one that was made with --list. */
-const uint8_t *plan_rollback_list(const struct channel_state *s, const struct history *h)
+static const uint8_t id_prefix[8] = {1}; /* 100::/64, where no machine is (RFC 6666) */
+
+struct ip plan_make_id(uint64_t random)
 {
+	struct ip id;
+
+	memcpy(id.b, id_prefix, sizeof(id_prefix));
+	memcpy(id.b + sizeof(id_prefix), &random, sizeof(random));
+	return id;
+}
+
+static bool has_id_prefix(const struct record *r)
+{
+	return memcmp(r->machine.ip.b, id_prefix, sizeof(id_prefix)) == 0;
+}
+
+/* dht 0.7.0 stages a rollback like any release. A turn has a machine's address in place of the
+ * publisher's id, so all copies of the staged record are looked at. */
+static bool may_be_old_rollback(const struct fleet_view *v)
+{
+	const struct record *staged = &v->state.staged;
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (record_is_release(&m->record, staged) && has_id_prefix(&m->record))
+			return false;
+	return !has_id_prefix(staged) && record_has_list(staged, v->state.record.previous);
+}
+
+const uint8_t *plan_rollback_list(const struct fleet_view *v, const struct history *h)
+{
+	const struct channel_state *s = &v->state;
+
 	if (!channel_state_is_staged(s))
 		return s->record.previous;
-	if (record_is_rollback(&s->staged) || !record_has_list(&s->staged, s->record.previous))
+	/* Either the user has cancelled a rollback, or a job has published the bad files again. */
+	if (record_has_list(&s->record, s->staged.list) && history_find_rollback(h, &s->record))
+		return NULL;
+	if (record_is_rollback(&s->staged) || !may_be_old_rollback(v))
 		return s->staged.previous;
 	return history_has_rolled_back(h, &s->record, s->staged.list) ? NULL : s->staged.list;
 }

@@ -25,7 +25,7 @@
 struct plan_request {
 	uint8_t list[32];
 	bool is_rollback, in_batches;
-	struct ip id; /* random, for this run */
+	struct ip id; /* of this run, from plan_make_id() */
 };
 
 enum plan_step {
@@ -43,9 +43,12 @@ struct plan {
 	struct record former;         /* a revert leads to its list; its number is 0 if not known */
 };
 
+/* The id's prefix tells later publishers that this one says in its records what is a rollback. */
+struct ip plan_make_id(uint64_t random);
+
 /* Returns the list to which --rollback leads without --to; zeros if there is none. Returns NULL if
  * the staged release may be either a rollback or the bad release again. */
-const uint8_t *plan_rollback_list(const struct channel_state *s, const struct history *h);
+const uint8_t *plan_rollback_list(const struct fleet_view *v, const struct history *h);
 
 struct plan plan_release(const struct fleet_view *v, const struct plan_request *r, uint64_t now_s);
 

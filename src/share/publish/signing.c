@@ -114,26 +114,26 @@ static int choose_numbered(struct publication *p, const struct history *h)
 	return 0;
 }
 
-static int refuse_rollback(struct publication *p)
+static int refuse_rollback(struct publication *p, const struct history *h)
 {
 	const struct channel_state *s = &p->fleet.view.state;
+	const struct record *rollback = history_find_rollback(h, &s->record);
 
 	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
 		"nothing is changed, because --rollback is ambiguous: the unfinished release %u "
-		"has "
-		"files that the fleet was rolled back from earlier",
+		"has files that an earlier rollback has left",
 		s->staged.sequence);
-	fault_hint(p->fault, "to undo release %u, run the same command with --to %u",
-		s->staged.sequence, s->record.sequence);
+	fault_hint(p->fault, "add --to %u to undo that release, or --to %u to finish it",
+		rollback ? rollback->sequence : s->record.sequence, s->staged.sequence);
 	return p->fault->status;
 }
 
 static int choose_previous(struct publication *p, const struct history *h)
 {
-	const uint8_t *list = plan_rollback_list(&p->fleet.view.state, h);
+	const uint8_t *list = plan_rollback_list(&p->fleet.view, h);
 
 	if (!list)
-		return refuse_rollback(p);
+		return refuse_rollback(p, h);
 	use_list(p, list);
 	if (memcmp(p->list.bytes, no_list, sizeof(no_list)) != 0)
 		return 0;
@@ -152,7 +152,7 @@ static int choose_rollback(struct publication *p)
 
 	history_add_state(&fetch.history, n);
 	if (p->given->to || !record_has_list(&n->before, n->record.previous) ||
-		record_has_list(&n->staged, n->record.previous))
+		channel_state_is_staged(n))
 		(void)history_fetch(&fetch, p->session->dht, HISTORY_FETCH_MACHINES);
 	if ((p->given->to ? choose_numbered(p, &fetch.history)
 			  : choose_previous(p, &fetch.history)) != 0)
@@ -195,8 +195,7 @@ int publication_check_not_overtaken(struct publication *p)
 	else
 		fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
 			"another publisher's release %u has overtaken this one, release %u, and "
-			"goes "
-			"to the fleet instead",
+			"goes to the fleet instead",
 			goal->sequence, own->sequence);
 	fault_hint(p->fault, "to see the fleet's state, run: dht progress %s", p->advice.name);
 	return p->fault->status;
@@ -264,10 +263,11 @@ static struct plan make_plan(struct publication *p)
 {
 	struct plan_request request = {
 		.is_rollback = p->given->rolls_back, .in_batches = p->lead.batch.number != 0};
+	uint64_t random;
 
 	memcpy(request.list, p->list.bytes, sizeof(request.list));
-	randombytes_buf(request.id.b, sizeof(request.id.b));
-	p->lead.id = request.id;
+	randombytes_buf(&random, sizeof(random));
+	p->lead.id = request.id = plan_make_id(random);
 	return plan_release(&p->fleet.view, &request, (uint64_t)time(NULL));
 }
 

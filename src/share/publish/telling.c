@@ -106,8 +106,7 @@ static bool note_machine(
 	else if (m->turn.is_newcomer && m->command == COMMAND_FAILED)
 		console_warn(c,
 			"%s is new, and its command has not succeeded yet: the rollout goes on, "
-			"and "
-			"that machine gets the release later",
+			"and that machine gets the release later",
 			name.text);
 	else if (m->turn.failed_before && m->turn.is_early && !m->turn.has_succeeded)
 		console_warn(c,
@@ -150,16 +149,14 @@ static void note_waiting(const struct teller *t, const struct console *c)
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
 		if (lead_awaits_recovery(l, v, m))
 			console_warn(c,
-				"the rollback waits for %s, whose command fails for the former "
-				"release too, and goes on when that command succeeds: dht progress "
-				"%s shows the error",
+				"the rollback waits for %s, whose command fails, until that "
+				"machine works again: dht progress %s shows the error",
 				machine_name(&m->at).text, t->publication->advice.name);
 	if (l->phase == LEAD_VERDICT && v->question.has_lookup &&
 		verdict_judge(&v->question, v->machines, v->count) == VERDICT_IN_DOUBT)
 		console_note(c,
 			"a dht server has just restarted, and may have forgotten followers: "
-			"waiting "
-			"up to %d s for them",
+			"waiting up to %d s for them",
 			VERDICT_DOUBT_S);
 }
 

@@ -88,12 +88,25 @@ static void a_rollback_returns_to_files_that_came_before_those_that_it_leaves(vo
 	assert_false(has_rolled_back("aaa", 'a'));
 }
 
+static void only_a_later_rollback_to_other_files_leaves_a_release(void **state)
+{
+	(void)state;
+	static struct history h = {
+		{{5, 0, {'b'}, {'b'}, .is_staged = true}, {4, 0, {'c'}, {'a'}, .is_staged = true},
+			{3, 0, {'a'}, {'a'}, .is_staged = true}},
+		3};
+	assert_int_equal(
+		history_find_rollback(&h, &(struct record){2, .list = {'b'}})->sequence, 3);
+	assert_null(history_find_rollback(&h, &(struct record){4, .list = {'b'}}));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_has_one_record_for_each_of_the_last_numbers),
 		cmocka_unit_test(pages_carry_only_what_is_signed),
 		cmocka_unit_test(a_rollback_returns_to_files_that_came_before_those_that_it_leaves),
+		cmocka_unit_test(only_a_later_rollback_to_other_files_leaves_a_release),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -61,7 +61,8 @@ static inline void bed_restart_directory(void)
  *                      earlier release, f has failed in its turn and gone back,
  *                      F likewise, and its command fails there too,
  *                      y has kept release 4, and its command fails there
- * Switched:            t its command runs, x that fails, c complete, N complete without a command
+ * Switched:            t its command runs, x that fails, X and is not tried again, c complete,
+ *                      N complete without a command
  * Takes no turns:      o complete with the ordinary record, O its command fails, D its download
  *                      fails, 1 complete with --once, 0 without a dht share
  * Without a status:    s stopped, - no follower, u unreachable, U unreachable after a shutdown
@@ -73,25 +74,25 @@ static inline struct follower_status bed_status(char letter)
 	struct follower_status s = {bed.current, goal->sequence, {goal->list[0]},
 		.report.state = REPORT_WAITING, .is_once = letter == '1',
 		.takes_turns = !strchr("oOD1", letter), .is_ready = strchr("rnbh6akK", letter),
-		.is_failing = strchr("bdBfFyxOD", letter), .command = COMMAND_SUCCEEDED,
-		.has_failed_turn = strchr("fF", letter),
+		.is_failing = strchr("bdBfFyxXOD", letter), .command = COMMAND_SUCCEEDED,
+		.has_failed_turn = strchr("fF", letter), .has_given_up = letter == 'X',
 		.record_s = strchr("6a", letter) ? 0 : goal->time_s};
 
 	if (letter == 'e')
 		s.sequence--;
 	if (strchr("kKy", letter))
 		s.current = 4;
-	if (strchr("txcNoO1", letter))
+	if (strchr("txXcNoO1", letter))
 		s.current = goal->sequence;
 	if (strchr("cNo1", letter))
 		s.report.state = REPORT_COMPLETE;
-	if (strchr("dBfFyxOD", letter))
+	if (strchr("dBfFyxXOD", letter))
 		s.report.state = REPORT_FAILED;
 	if (strchr("nN", letter))
 		s.command = COMMAND_NONE;
 	if (strchr("htK", letter))
 		s.command = COMMAND_RUNNING;
-	if (strchr("bBFyx", letter))
+	if (strchr("bBFyxX", letter))
 		s.command = COMMAND_FAILED;
 	if (strchr("6oOD", letter))
 		s.command = COMMAND_UNKNOWN;

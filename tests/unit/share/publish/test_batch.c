@@ -77,6 +77,7 @@ static void the_canary_goes_first_and_then_never_more_than_a_batch(void **state)
 	begin(2);
 	assert_string_equal(turns("lllll-"), "------");
 	assert_string_equal(turns("lrrrr-"), "-x----");
+	assert_true(bed.machines[1].turn.has_switched);
 	assert_string_equal(turns("rtrrr-"), "-x----");
 	assert_string_equal(turns("lcrrr-"), "-xxx--");
 	assert_string_equal(turns("lcrcr-"), "-xxxx-");
@@ -191,7 +192,7 @@ static void a_newcomer_gets_no_turn_until_its_command_has_succeeded(void **state
 	assert_string_equal(turns_after("rr", "clb"), "x--");
 	assert_string_equal(turns_after("br-", "crh"), "xx-");
 	assert_string_equal(turns("ccr"), "xxx");
-	assert_string_equal(turns("cch"), "xxx");
+	assert_string_equal(turns_after("rr", "crt"), "x--");
 	assert_string_equal(turns_after("r", "cb"), "xx");
 }
 
@@ -202,6 +203,18 @@ static void a_machine_that_was_there_before_the_canary_is_no_newcomer(void **sta
 	assert_string_equal(turns_after("crb", "crb"), "--x");
 	turns_after("rr", "trb");
 	assert_false(bed.machines[2].turn.is_newcomer);
+}
+
+static void a_machine_that_has_served_an_older_release_is_no_newcomer(void **state)
+{
+	(void)state;
+	for (uint32_t release = 0; release < 2; release++) {
+		begin(1);
+		bed.has_never_worked[2] = true;
+		bed.current = release;
+		turns("rrl");
+		assert_string_equal(turns("crh"), release ? "x-x" : "xx-");
+	}
 }
 
 /* ---- The check ---- */
@@ -326,6 +339,7 @@ static void a_failure_in_a_turn_is_one_whoever_has_given_the_turn(void **state)
 	begin(1);
 	assert_int_equal(after("rt")->failure, BATCH_NO_FAILURE);
 	assert_int_equal(after("rx")->failure, BATCH_TURN_FAILED);
+	assert_int_equal(after("cx")->failure, BATCH_TURN_FAILED);
 	assert_int_equal(after("rf")->failure, BATCH_TURN_FAILED);
 	assert_int_equal(batch.failed, 1);
 	assert_false(batch_has_failed(&bed.machines[1], &bed.view.state.record));
@@ -561,11 +575,13 @@ static void a_revert_fails_in_a_turn_only_if_waiting_cannot_help(void **state)
 	(void)state;
 	begin_revert(1);
 	assert_string_equal(turns("b"), "x");
-	assert_int_equal(after("x")->failure, BATCH_NO_FAILURE);
-	assert_int_equal(after("F")->failure, BATCH_TURN_FAILED);
-	assert_int_equal(after("d")->failure, BATCH_TURN_FAILED);
+	assert_int_equal(after("xr")->failure, BATCH_NO_FAILURE);
+	assert_int_equal(after("Fk")->failure, BATCH_TURN_FAILED);
+	assert_int_equal(after("dk")->failure, BATCH_TURN_FAILED);
+	assert_int_equal(after("Xr")->failure, BATCH_TURN_FAILED);
 	bed.has_never_worked[0] = true;
-	assert_int_equal(after("x")->failure, BATCH_TURN_FAILED);
+	assert_int_equal(after("xr")->failure, BATCH_TURN_FAILED);
+	assert_int_equal(after_lasting("ur", BATCH_SILENT_MS)->failure, BATCH_NO_FAILURE);
 }
 
 static void a_machine_that_was_broken_before_does_not_hold_up_a_revert(void **state)
@@ -575,7 +591,8 @@ static void a_machine_that_was_broken_before_does_not_hold_up_a_revert(void **st
 	bed.has_never_worked[0] = bed.has_never_worked[1] = true;
 	assert_string_equal(turns("yrr"), "--x");
 	assert_string_equal(turns("Krc"), "--x");
-	assert_string_equal(turns("yrc"), "-xx");
+	assert_string_equal(turns("yrcd"), "-xx-");
+	assert_string_equal(turns("yxcc"), "finish");
 	begin(1);
 	bed.has_never_worked[0] = true;
 	assert_string_equal(turns("rr"), "x-");
@@ -596,6 +613,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_machine_that_has_lost_its_folder_is_in_its_turn_again),
 		cmocka_unit_test(a_newcomer_gets_no_turn_until_its_command_has_succeeded),
 		cmocka_unit_test(a_machine_that_was_there_before_the_canary_is_no_newcomer),
+		cmocka_unit_test(a_machine_that_has_served_an_older_release_is_no_newcomer),
 		cmocka_unit_test(all_machines_are_asked_before_each_batch_and_before_the_end),
 		cmocka_unit_test(a_success_during_the_check_frees_no_place_yet),
 		cmocka_unit_test(a_check_outlasts_a_lost_request_but_not_a_long_hold),

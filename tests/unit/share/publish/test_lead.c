@@ -231,6 +231,9 @@ static void a_release_is_aborted_if_many_machines_die_with_it(void **state)
 	poll_for("cclll", 1000);
 	assert_int_equal(outcome("uulll"), LEAD_STAGE);
 	assert_int_equal(lead.cause, LEAD_MANY_DIED);
+	assert_int_equal(outcome("uuccc"), LEAD_REVERT);
+	assert_int_equal(next("uuccc"), LEAD_END);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
 }
 
 static void the_first_release_has_no_revert(void **state)

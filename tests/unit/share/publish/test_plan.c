@@ -169,13 +169,13 @@ static void a_rollback_reverts_a_staged_release_unless_that_is_a_rollback(void *
 	(void)state;
 	bed_init();
 	history = (struct history){{ordinary(3, 'z', 'y')}, 1};
-	assert_int_equal(plan_rollback_list(&bed.view.state, &history)[0], 'z');
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'z');
 	bed_spread(staged(5, 'b', 'a'));
-	assert_int_equal(plan_rollback_list(&bed.view.state, &history)[0], 'a');
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'a');
 	bed_spread(staged(5, 'y', 'y'));
-	assert_int_equal(plan_rollback_list(&bed.view.state, &history)[0], 'y');
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'y');
 	bed_spread(staged(5, 'z', 'a'));
-	assert_int_equal(plan_rollback_list(&bed.view.state, &history)[0], 'z');
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'z');
 	hear("f");
 	assert_string_equal(rollback_in_batches('z'), "staged 6 z, previous z");
 }
@@ -185,9 +185,38 @@ static void a_rollback_does_not_finish_a_release_that_was_rolled_back_before(voi
 	(void)state;
 	begin_with(staged(5, 'z', 'a'));
 	history = (struct history){{ordinary(3, 'z', 'a')}, 1};
-	assert_null(plan_rollback_list(&bed.view.state, &history));
+	assert_null(plan_rollback_list(&bed.view, &history));
 	bed_spread(staged(5, 'z', 'z'));
-	assert_int_equal(plan_rollback_list(&bed.view.state, &history)[0], 'z');
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'z');
+}
+
+static void the_previous_files_are_no_rollback_if_this_version_has_staged_them(void **state)
+{
+	(void)state;
+	struct record own = staged(5, 'z', 'a');
+	own.machine.ip = plan_make_id(7);
+	history.count = 0;
+	begin_with(own);
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'a');
+	begin_with(staged(5, 'z', 'a'));
+	hear("cr");
+	bed.machines[0].record = bed.view.state.staged;
+	bed.machines[1].record = own;
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'a');
+	bed.machines[1].record.sequence--;
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'z');
+}
+
+static void a_rollback_that_was_turned_around_is_not_guessed_at(void **state)
+{
+	(void)state;
+	begin_with(staged(6, 'a', 'a'));
+	history = (struct history){{staged(5, 'b', 'a')}, 1};
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'a');
+	history.records[0] = staged(5, 'z', 'z');
+	assert_null(plan_rollback_list(&bed.view, &history));
+	bed_spread(staged(6, 'z', 'z'));
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'z');
 }
 
 UNIT_MAIN()
@@ -208,6 +237,9 @@ UNIT_MAIN()
 		cmocka_unit_test(a_failed_release_without_a_revert_is_tried_under_the_next_number),
 		cmocka_unit_test(a_rollback_reverts_a_staged_release_unless_that_is_a_rollback),
 		cmocka_unit_test(a_rollback_does_not_finish_a_release_that_was_rolled_back_before),
+		cmocka_unit_test(
+			the_previous_files_are_no_rollback_if_this_version_has_staged_them),
+		cmocka_unit_test(a_rollback_that_was_turned_around_is_not_guessed_at),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
