@@ -242,7 +242,7 @@ static void judge_revert(struct world *w, const struct job *j)
 	const struct machine *culprit = j->real[j->lead.culprit];
 
 	expect(w, !j->is_rollback, "a rollback is reverted");
-	expect(w, w->story != ROLLBACK || r->list[0] == OLDEST || j->lead.plan.record.sequence == 3,
+	expect(w, !j->has_heard_rollback || r->list[0] == OLDEST,
 		"a failed hotfix brings the bad release back");
 	if (j->lead.cause == LEAD_TURN_FAILED && w->job_count == 1 && w->fault_count == 1)
 		expect(w, !culprit->came_after_canary || culprit->worked != 0,

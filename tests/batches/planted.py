@@ -106,7 +106,7 @@ FAULTS = [Fault(*row) for row in (
      LEAVING, 2),
     ("takes the bad release for a rollback", PLAN, "? NULL :", "? s->staged.list :",
      "heads for the bad release", 6),
-    ("reverts a hotfix to the bad release", PLAN, "? find_record(s, s->staged.previous)",
-     "? s->record", "brings the bad release back", 10),
+    ("reverts a hotfix to the bad release", PLAN, ": find_record(s, s->staged.previous)",
+     ": s->record", "brings the bad release back", 10),
     ("gives a newcomer a turn", TALLY, "= is_newcomer(o, m)", "= false", "being set up", 636),
 )]

@@ -111,6 +111,9 @@ static void deliver(struct world *w, struct job *j, struct request *r)
 	verdict_note_answer(m, &real->status);
 	m->record = *channel_state_goal(&real->held);
 	j->has_heard[real - w->machines] = true;
+	if (j->state == JOB_LISTENS && letter_of(real->current) == OLDEST &&
+		real->status.current == real->current.sequence)
+		j->has_heard_rollback = true;
 	if (real->status.report.state == REPORT_COMPLETE && real->status.list[0] == j->list)
 		j->has_heard_success[real - w->machines] = true;
 }

@@ -125,6 +125,7 @@ struct job {
 
 	/* For the oracle. */
 	bool has_heard[MACHINES_MAX], has_heard_success[MACHINES_MAX];
+	bool has_heard_rollback; /* before it began, of a machine that had gone back to OLDEST */
 	uint64_t turns_ms;
 };
 

@@ -59,13 +59,13 @@ class LastScreen(BatchTest):
     def obey(self, screen, purpose):
         """Runs the command that the screen names, with enough time."""
         words = shlex.split(re.search(f"{purpose}.*, run: dht (.*)", screen)[1])
-        self.ends(self.origin.start(*words, *self.WAIT))
+        return self.ends(self.origin.start(*words, *self.WAIT))
 
     def test_a_failed_check_in_a_long_table(self):
         nodes = self.fleet(7)
         screen = self.shows(self.publish({"bad": b""}, "--batch", 2, *self.WAIT),
                             "release 2 aborted: .* status 1: /.*/bad",
-                            "are back on the files of release 1: no rollback is needed", AGAIN)
+                            "are back on the files of release 1: no further rollback", AGAIN)
         self.assertIn(f"{self.in_order(nodes)[0].ip} has failed in its turn", screen)
         self.assertNotIn("is not done: waiting: it has the files", screen)
 
@@ -103,7 +103,7 @@ class LastScreen(BatchTest):
         self.stop(node)
         self.row(node, state="interrupted")
         self.shows(self.publish(self.second, "--batch", 1, *SHORT),
-                   f"{node.ip} has no running follower", "start dht follow there", AGAIN)
+                   f"{node.ip} has no running follower", "systemctl start dht-follow@", AGAIN)
 
     def test_too_few_followers(self):
         self.fleet(2)
@@ -128,7 +128,7 @@ class LastScreen(BatchTest):
         terminal, canary = self.in_a_turn(self.fleet(3))
         canary.switch_off()
         self.shows(terminal, f"{canary.ip} has failed in its turn: it has stopped answering",
-                   "1 machine does not work", "dht progress model")
+                   "1 machine is not back", "dht progress model")
 
     def test_a_cancelled_job(self):
         nodes = self.fleet(2)
@@ -153,13 +153,25 @@ class LastScreen(BatchTest):
                             "rollback .* has stopped: .* has failed in its turn",
                             "1 machine has release 3", "2 machines have release 2",
                             "to finish the rollback, run: dht publish model --rollback --to 3")
-        self.obey(screen, "to cancel")
+        self.assertIn("cancels the rollback from release 2", self.obey(screen, "to cancel"))
         self.have(nodes, self.second)
 
     def test_a_first_release_that_fails(self):
         self.row(self.follow(Node(self)))
         self.shows(self.publish({"bad": b""}, "--batch", 1, *self.WAIT),
                    "has failed in its turn", "no release to go back to", "corrected files")
+
+    def test_a_command_that_changes_its_release(self):
+        node = Node(self).follow("--run", "echo >$DHT_RELEASE/a")
+        self.origin.publish(files=self.first)
+        self.row(node, state="failed")
+        self.shows(Terminal(self, self.origin.source, *SHORT), "not tried again: change --run")
+
+    def test_the_warning_of_a_second_rollback_stays_on_the_screen(self):
+        self.fleet(1)
+        self.origin.publish(*self.WAIT, files=self.second)
+        self.origin.publish("--rollback", *self.WAIT)
+        self.shows(Terminal(self, "--rollback", *self.WAIT), "brings release 2 back", status=0)
 
     def test_the_reason_for_waiting_stays_on_the_screen(self):
         self.begin(self.followers(1))

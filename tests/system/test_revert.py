@@ -232,7 +232,7 @@ class Fleet(BatchTest):
         self.settled(healthy, former)
         self.row(broken, state="failed", sequence=2)
         notes = self.ends(self.stage({"bad-4": b""}), 7)
-        self.assertRegex(notes, f"{broken.ip} is not done: failed.*\n.*1 machine does not work")
+        self.assertRegex(notes, f"{broken.ip} is not done: failed.*\n.*1 machine is not back")
         self.settled(healthy, former)
 
     def test_the_revert_does_not_wait_for_a_command_that_is_not_tried_again(self):

@@ -53,7 +53,7 @@ class Rollback(BatchTest):
         self.fails(3).unlink()
         self.ends(publisher)
         self.has_left_for_good()
-        self.assertEqual(self.most_down(), 1)
+        self.assertEqual((self.most_down(), dict(self.history())[2]), (1, "earlier"))
 
     def test_a_repeat_without_batches_heads_for_the_same_files(self):
         self.fail_canary()

@@ -35,8 +35,8 @@ static bool wins(const struct record *staged, const struct record *own, const st
 	return memcmp(staged->list, own->list, sizeof(own->list)) > 0;
 }
 
-/* A revert has the staged record's own number if two publishers have chosen that at once, or if
- * one of dht 0.6.0 has closed it. */
+/* The record that promotes a rollback has the staged record's own number. So has a revert, if two
+ * publishers have chosen that number at once, or if one of dht 0.6.0 has closed it. */
 static bool has_just_ended(const struct channel_state *s)
 {
 	if (s->record.sequence == s->staged.sequence)

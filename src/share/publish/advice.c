@@ -79,11 +79,13 @@ void advice_tell_commands(
 		if (goal->is_staged)
 			console_note(c, "to continue the rollout, run the same dht publish again");
 		advice_tell_rollback(c, a, "to roll back", former);
+	} else if (former != 0) {
+		char purpose[64];
+		sprintf(purpose, "to finish the rollback to release %u", former);
+		advice_tell_rollback(c, a, purpose, former);
 	} else {
-		advice_tell_rollback(
-			c, a, "to finish the rollback", former ? former : goal->sequence);
-		if (former == 0)
-			advice_tell_rollback(
-				c, a, "to cancel the rollback instead", s->record.sequence);
+		advice_tell_rollback(c, a, "to finish the rollback", goal->sequence);
+		advice_tell_rollback(c, a, "to cancel it, and keep the release that it leaves",
+			s->record.sequence);
 	}
 }

@@ -64,7 +64,7 @@ void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms)
 		b->knows_fleet = true;
 	if (b->failure == BATCH_NO_FAILURE && t->lost_switched > b->size)
 		b->failure = BATCH_MANY_DIED;
-	/* Such machines stop a revert only if others would have to restart after them. */
+	/* A machine that is back and fails for good stops a revert only if others still wait. */
 	if (t->back_failing > 0 && t->waiting > 0)
 		b->failure = BATCH_TURN_FAILED;
 	b->is_through = t->waiting + t->in_turn == t->back_failing && b->knows_fleet &&

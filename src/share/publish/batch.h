@@ -92,8 +92,7 @@ enum batch_step {
 	BATCH_FINISH, /* sign the ordinary record */
 };
 
-/* As verdict_state(), without --ignore unreachable: batches first give a machine BATCH_SILENT_MS.
- */
+/* As verdict_state(), but a silent machine counts in spite of --ignore unreachable. */
 enum verdict_state batch_state(const struct verdict_question *q, const struct verdict_machine *m);
 
 /* Whether a machine that counts will switch only by the ordinary record. */

@@ -17,6 +17,19 @@ static const char *const outcome_names[] = {[OUTCOME_RELEASED] = "released",
 	[OUTCOME_INCOMPLETE] = "incomplete",
 	[OUTCOME_SPLIT] = "split"};
 
+struct former {
+	char text[40];
+};
+
+static struct former former_of(const struct publication *p)
+{
+	struct former former = {"the former files"};
+
+	if (p->lead.plan.former.sequence != 0)
+		sprintf(former.text, "the files of release %u", p->lead.plan.former.sequence);
+	return former;
+}
+
 /* ---- The machines ---- */
 
 static bool has_only_waited(const struct fleet_view *v, const struct rollout_machine *row)
@@ -96,8 +109,8 @@ static void tell_timed_out(const struct teller *t)
 	if (found->count == 0 || found->count < p->given->expected)
 		console_note(t->console,
 			"timed out after %s (--wait): too few machines follow the channel: %zu of "
-			"%u expected: check the channel's name and --expect, and "
-			"start the missing followers",
+			"%u expected: check the channel's name and --expect, "
+			"and start the missing followers",
 			time, found->count,
 			p->given->expected ? p->given->expected : VERDICT_EXPECTED);
 	else if (open > 0)
@@ -111,7 +124,17 @@ static void tell_timed_out(const struct teller *t)
 			time);
 }
 
-/* Repeating --rollback without --to would undo the rollback. */
+static void tell_if_not_retried(const struct fleet_view *v, const struct console *c)
+{
+	for (size_t i = 0; i < v->count; i++)
+		if (v->machines[i].status.has_given_up) {
+			console_note(c,
+				"but a command that has changed its release is not tried "
+				"again: change --run or the release, so that it only adds files");
+			return;
+		}
+}
+
 static void tell_standing(const struct publication *p, const struct console *c)
 {
 	const struct rollout *found = &p->fleet.followers;
@@ -124,10 +147,14 @@ static void tell_standing(const struct publication *p, const struct console *c)
 	console_note(c, "release %u %sstays published, and followers that are not done keep trying",
 		own->sequence,
 		p->lead.stands && !goes_back ? "has succeeded in all turns, so it " : "");
+	tell_if_not_retried(&p->fleet.view, c);
 	if (rollout_count(found, REPORT_UNREACHABLE) + rollout_count(found, REPORT_INTERRUPTED) > 0)
 		console_note(c, "if a machine is gone for good, add --ignore with its address");
 	if (goes_back) {
-		advice_tell_rollback(c, &p->advice, "to wait again", own->sequence);
+		console_note(
+			c, "do not run --rollback without --to, which would leave these files");
+		advice_tell_rollback(
+			c, &p->advice, "to wait again for this rollback", own->sequence);
 		return;
 	}
 	console_note(c, "to wait again, run the same command again");
@@ -153,19 +180,6 @@ static json_t *reason_json(const struct publication *p)
 	case LEAD_LAST_FAILED: return json_string("a follower has failed");
 	default: return json_string("the time is over");
 	}
-}
-
-struct former {
-	char text[40];
-};
-
-static struct former former_of(const struct publication *p)
-{
-	struct former former = {"the former files"};
-
-	if (p->lead.plan.former.sequence != 0)
-		sprintf(former.text, "the files of release %u", p->lead.plan.former.sequence);
-	return former;
 }
 
 void teller_abort(struct teller *t)
@@ -207,15 +221,15 @@ static void tell_reverted(const struct teller *t)
 	if (returning > 0) {
 		tell_not_done(t, NAMED_MAX);
 		console_warn(t->console,
-			"the fleet is rolled back to %s, but %zu machine%s not work with them yet",
-			former_of(p).text, returning, returning > 1 ? "s do" : " does");
+			"the fleet is rolled back to %s, but %zu machine%s not back in service",
+			former_of(p).text, returning, returning > 1 ? "s are" : " is");
 		console_note(t->console, "do not run --rollback, which would go further back");
 		console_note(t->console, "next: repair %s, and check with: dht progress %s",
 			returning > 1 ? "those machines" : "that machine", p->advice.name);
 		console_note(t->console, "before you publish again, %s", t->cause.cure);
 		return;
 	}
-	console_note(t->console, "%s %s%s: no rollback is needed",
+	console_note(t->console, "%s %s%s: no further rollback is needed",
 		switched > 0 ? "all machines that had switched are back on"
 			     : "no machine has switched, so the fleet keeps",
 		former_of(p).text,
@@ -233,8 +247,8 @@ static struct obstacle tell_unfinished(const struct teller *t)
 	switch (p->lead.end) {
 	case LEAD_NOT_PROMOTED:
 		console_warn(t->console,
-			"release %u has succeeded in all turns, but its rollout "
-			"is not finished: %s",
+			"release %u has succeeded in all turns, "
+			"but its rollout is not finished: %s",
 			sequence, o.what);
 		break;
 	case LEAD_NO_FORMER:
@@ -256,8 +270,9 @@ static struct obstacle tell_unfinished(const struct teller *t)
 				: "check this machine's network and the servers with dht ping");
 		break;
 	default:
-		console_warn(t->console, "the rollback (release %u) has stopped: %s",
-			p->lead.own.sequence, o.what);
+		console_warn(t->console,
+			"the rollback to %s, published as release %u, has stopped: %s",
+			former_of(p).text, p->lead.own.sequence, o.what);
 	}
 	return o;
 }
@@ -293,6 +308,8 @@ int teller_conclude(struct teller *t)
 		tell_verdict(t, is_done);
 	if (!is_done)
 		tell_failure(t);
+	if (p->warning[0] && (t->table.is_live || !is_done))
+		console_warn(t->console, "%s", p->warning);
 	if (!is_done && p->lead.cause != LEAD_NO_CAUSE && !json_object_get(t->document, "reason"))
 		json_object_set_new(t->document, "reason", reason_json(p));
 	json_object_set_new(t->document, "outcome",

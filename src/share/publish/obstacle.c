@@ -5,6 +5,9 @@
 
 #include "base/units.h"
 
+/* The files of a rollback may have been deleted everywhere. */
+#define LOST_FILES_CURE "choose another release with --to if nobody has the files; otherwise "
+
 __attribute__((format(printf, 2, 3))) static struct obstacle obstacle(
 	const char *cure, const char *format, ...)
 {
@@ -41,12 +44,17 @@ static struct obstacle of_trouble(const struct fleet_view *v, const struct verdi
 	case TROUBLE_LEAVING:
 		return of_machine(v, m, "is unreachable", "check the machine and its dht share");
 	case TROUBLE_STOPPED:
-		return of_machine(v, m, "has no running follower", "start dht follow there");
+		return of_machine(v, m, "has no running follower",
+			"start it there with systemctl start dht-follow@NAME");
 	case TROUBLE_FAILING:
-		return of_machine(v, m,
-			m->status.command == COMMAND_FAILED ? "is failing" : "cannot get the files",
-			"fix that error");
-	default: return of_machine(v, m, "does not begin the release", "restart dht follow there");
+		if (m->status.command == COMMAND_FAILED)
+			return of_machine(v, m, "is failing", "fix that error");
+		return of_machine(v, m, "cannot get the files",
+			record_is_rollback(v->question.goal) ? LOST_FILES_CURE "fix that error"
+							     : "fix that error");
+	default:
+		return of_machine(v, m, "does not begin the release",
+			"run systemctl restart dht-follow@NAME there");
 	}
 }
 
@@ -66,7 +74,8 @@ bool obstacle_of_hold(struct obstacle *out, const struct lead *l, const struct f
 			VERDICT_DOUBT_S);
 		break;
 	case BATCH_TOO_FEW:
-		*out = obstacle("start the missing followers, or lower --expect",
+		*out = obstacle("run dht follow CHANNEL FOLDER --service on the missing machines, "
+				"or lower --expect",
 			"too few machines follow the channel: %zu of %zu expected",
 			b->tally.counted,
 			v->question.expected ? v->question.expected : VERDICT_EXPECTED);
@@ -106,6 +115,18 @@ static enum delay delay_of(
 	               : DELAY_DOWNLOAD;
 }
 
+/* In an outage, each --ignore would take one more machine down. */
+static struct obstacle of_down(const struct fleet_view *v, const struct verdict_machine *m)
+{
+	struct obstacle o = of_machine(v, m, "keeps failing", "");
+
+	snprintf(o.cure, sizeof(o.cure),
+		"fix that error, which may be an outage that would hit any machine that restarts; "
+		"add --ignore %s only if the fault is that machine's own",
+		machine_name(&m->at).text);
+	return o;
+}
+
 static struct obstacle of_delay(const struct lead *l, const struct fleet_view *v)
 {
 	const struct verdict_machine *worst = NULL;
@@ -117,22 +138,16 @@ static struct obstacle of_delay(const struct lead *l, const struct fleet_view *v
 			worst = m;
 		}
 	switch (delay) {
-	case DELAY_DOWN:
-		return of_machine(v, worst, "keeps failing",
-			"fix that error, whose cause may be outside the release");
-	case DELAY_TROUBLE:
-		if (l->phase != LEAD_REVERTING || worst->turn.trouble != TROUBLE_FAILING)
-			return of_trouble(v, worst);
-		/* They may be lost, if their release was replaced before it had arrived. */
-		return of_machine(v, worst, "cannot get the former files",
-			"fix that error, choose another release with --to");
+	case DELAY_DOWN: return of_down(v, worst);
+	case DELAY_TROUBLE: return of_trouble(v, worst);
 	case DELAY_COMMAND:
-		return obstacle("see in that follower's log whether the command hangs, and if not, "
-				"give a longer --wait",
+		return obstacle("see there with journalctl -u dht-follow@NAME whether the command "
+				"hangs, and if not, give a longer --wait",
 			"the command was still running on %s", machine_name(&worst->at).text);
 	case DELAY_DOWNLOAD:
-		return obstacle("give a longer --wait", "%s did not have all files yet",
-			machine_name(&worst->at).text);
+		return obstacle(record_is_rollback(&l->own) ? LOST_FILES_CURE "give a longer --wait"
+							    : "give a longer --wait",
+			"%s did not have all files yet", machine_name(&worst->at).text);
 	default: return obstacle("give a longer --wait", "not all machines have had their turn");
 	}
 }

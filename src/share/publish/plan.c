@@ -81,12 +81,28 @@ static struct record find_record(const struct channel_state *s, const uint8_t li
 	return unknown;
 }
 
-/* A release that replaces an unfinished rollback is reverted to the list of that rollback. */
-static struct record find_former(const struct channel_state *s, const struct plan_request *r)
+static bool has_any_switched(const struct fleet_view *v)
 {
+	for (size_t i = 0; i < v->count; i++)
+		if (v->machines[i].status.current > v->state.record.sequence)
+			return true;
+	return false;
+}
+
+/* A release that replaces an unfinished rollback is reverted to the list of that rollback. But if
+ * the rollback has reached no machine, its files may be lost. */
+static struct record find_former(const struct fleet_view *v, const struct plan_request *r)
+{
+	const struct channel_state *s = &v->state;
+
 	if (r->is_rollback || record_has_list(&s->record, r->list))
 		return find_record(s, r->list);
-	return channel_state_is_staged(s) ? find_record(s, s->staged.previous) : s->record;
+	if (!channel_state_is_staged(s))
+		return s->record;
+	bool replaces_rollback = record_is_rollback(&s->staged) &&
+	                         !record_has_list(&s->staged, r->list);
+	return replaces_rollback && !has_any_switched(v) ? s->record
+	                                                 : find_record(s, s->staged.previous);
 }
 
 /* A later rollback leads to the last release that has worked somewhere. A new machine may take that
@@ -149,7 +165,7 @@ static enum plan_step choose_step(
 struct plan plan_release(const struct fleet_view *v, const struct plan_request *r, uint64_t now_s)
 {
 	const struct channel_state *s = &v->state;
-	struct plan p = {.former = find_former(s, r)};
+	struct plan p = {.former = find_former(v, r)};
 	uint32_t sequence = channel_state_goal(s)->sequence;
 
 	p.is_new = needs_number(v, r, &p.former);

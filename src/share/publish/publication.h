@@ -42,6 +42,7 @@ struct publication {
 	struct fleet fleet;
 	struct lead lead; /* with the batch number 0: no --batch */
 	struct advice advice;
+	char warning[200]; /* that this command undoes a rollback; or "" */
 	struct dht_hash list;
 	char made_list[PATH_MAX]; /* a new file, which goes if nothing is published; or "" */
 };

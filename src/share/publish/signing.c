@@ -36,9 +36,9 @@ int publication_check_namesake(struct publication *p)
 		return 0;
 	return fault_set(p->fault, EXIT_NOT_PERMITTED, "otherKey",
 		"sudo and another HOME have other keys: name the right one with --signing-key, or "
-		"begin a second channel of this name with --first",
+	        "begin a second channel of this name with --first",
 		"nothing is published, because this machine knows the channel %s, and its signing "
-		"key is not here",
+	        "key is not here",
 		answer.namesake);
 }
 
@@ -75,14 +75,14 @@ int publication_learn_newest(struct publication *p)
 	if (may_miss && remembers)
 		console_warn(&p->session->console,
 			"an unreachable machine may have a release after %u, which would replace "
-			"this one",
+		        "this one",
 			last);
 	else if (may_miss)
 		return fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer",
 			"check --neighbours and the share key, or use --ignore for machines that "
-			"are gone",
+		        "are gone",
 			"nothing is published, because the channel's last release is not known: "
-			"%zu of its machines are unreachable",
+		        "%zu of its machines are unreachable",
 			fleet->silent);
 	if (last > RECORD_SEQUENCE_MAX - (p->lead.batch.number != 0 ? PLAN_NUMBERS : 1))
 		return fault_set(p->fault, EXIT_FAILED, "full", "choose another name",
@@ -90,7 +90,7 @@ int publication_learn_newest(struct publication *p)
 	if (last != 0 && answer.namesake[0] && !p->was_named_whole)
 		console_warn(&p->session->console,
 			"this machine also knows %s, whose followers do not get this release: to "
-			"publish there, give that name and its --signing-key",
+		        "publish there, give that name and its --signing-key",
 			answer.namesake);
 	return last == 0 ? check_beginning(p) : 0;
 }
@@ -121,7 +121,7 @@ static int refuse_rollback(struct publication *p, const struct history *h)
 
 	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
 		"nothing is changed, because --rollback is ambiguous: the unfinished release %u "
-		"has files that an earlier rollback has left",
+	        "has files that an earlier rollback has left",
 		s->staged.sequence);
 	fault_hint(p->fault, "add --to %u to undo that release, or --to %u to finish it",
 		rollback ? rollback->sequence : s->record.sequence, s->staged.sequence);
@@ -167,9 +167,9 @@ static int choose_rollback(struct publication *p)
 	console_note(&p->session->console, "rolling back to the files of release %u", number);
 	if (!p->given->to && !channel_state_is_staged(n) &&
 		history_has_rolled_back(&fetch.history, &n->record, p->list.bytes))
-		console_warn(&p->session->console,
+		snprintf(p->warning, sizeof(p->warning),
 			"release %u was a rollback itself, so this one brings release %u back: to "
-			"go further back, use --rollback --to N, with N from 'dht releases'",
+		        "go further back, use --rollback --to N, with N from 'dht releases'",
 			n->record.sequence, number);
 	return 0;
 }
@@ -190,12 +190,12 @@ int publication_check_not_overtaken(struct publication *p)
 	else if (record_is_release(goal, own))
 		fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
 			"another publisher has overtaken this one, and continues the rollout of "
-			"release %u",
+		        "release %u",
 			own->sequence);
 	else
 		fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
 			"another publisher's release %u has overtaken this one, release %u, and "
-			"goes to the fleet instead",
+		        "goes to the fleet instead",
 			goal->sequence, own->sequence);
 	fault_hint(p->fault, "to see the fleet's state, run: dht progress %s", p->advice.name);
 	return p->fault->status;
@@ -271,7 +271,7 @@ static struct plan make_plan(struct publication *p)
 	return plan_release(&p->fleet.view, &request, (uint64_t)time(NULL));
 }
 
-static void tell_replaced(const struct publication *p, const struct plan *plan)
+static void tell_replaced(struct publication *p, const struct plan *plan)
 {
 	const struct channel_state *s = &p->fleet.view.state;
 
@@ -283,6 +283,12 @@ static void tell_replaced(const struct publication *p, const struct plan *plan)
 		                              : "all other machines now switch at once";
 	console_note(&p->session->console, "release %u was going out in batches, and %s",
 		s->staged.sequence, fate);
+	if (record_is_rollback(&s->staged) && !record_has_list(&s->staged, s->record.list) &&
+		record_has_list(&plan->record, s->record.list))
+		snprintf(p->warning, sizeof(p->warning),
+			"this command cancels the rollback from release %u: if that release is "
+			"bad, use --rollback --to %u",
+			s->record.sequence, s->staged.sequence);
 }
 
 /* If another command has made the key meanwhile, its channel may have a release already. */
@@ -321,6 +327,8 @@ int publication_begin(struct publication *p)
 	}
 	const struct plan plan = make_plan(p);
 	tell_replaced(p, &plan);
+	if (p->warning[0])
+		console_warn(&p->session->console, "%s", p->warning);
 	lead_begin(&p->lead, &p->fleet.view, &plan);
 	if (plan.record.is_staged) {
 		sign(p, (struct channel_state){.staged = plan.record});

@@ -382,6 +382,7 @@ static void a_release_that_replaces_a_rollback_is_reverted_to_its_list_in_batche
 	bed_init();
 	publish('z', 1);
 	bed.view.state.before = (struct record){0};
+	hear("crr");
 	publish('c', 1);
 	assert_int_equal(outcome("frr"), LEAD_STAGE);
 	assert_signed(7, 'z', true);

@@ -141,12 +141,17 @@ static void a_release_after_an_unfinished_rollback_never_leads_to_the_bad_one(vo
 	(void)state;
 	begin_with(staged(5, 'z', 'z'));
 	hear("r");
+	assert_string_equal(in_batches('c'), "staged 6 c, previous a");
+	hear("rc");
 	assert_string_equal(in_batches('c'), "staged 6 c, previous z");
 	assert_string_equal(text_of(plan.release.record), "6 c, previous z");
 	assert_int_equal(plan.former.sequence, 3);
 	bed.view.state.before = (struct record){0};
 	assert_string_equal(at_once('c'), "6 c, previous z");
 	assert_int_equal(plan.release.before.list[0], 0);
+	begin_with(staged(6, 'c', 'z'));
+	assert_string_equal(in_batches('d'), "staged 7 d, previous z");
+	assert_string_equal(in_batches('a'), "staged 7 a, previous a");
 }
 
 static void a_failed_release_without_a_revert_is_tried_under_the_next_number(void **state)
