@@ -36,9 +36,9 @@ int publication_check_namesake(struct publication *p)
 		return 0;
 	return fault_set(p->fault, EXIT_NOT_PERMITTED, "otherKey",
 		"sudo and another HOME have other keys: name the right one with --signing-key, or "
-	        "begin a second channel of this name with --first",
+		"begin a second channel of this name with --first",
 		"nothing is published, because this machine knows the channel %s, and its signing "
-	        "key is not here",
+		"key is not here",
 		answer.namesake);
 }
 
@@ -75,14 +75,14 @@ int publication_learn_newest(struct publication *p)
 	if (may_miss && remembers)
 		console_warn(&p->session->console,
 			"an unreachable machine may have a release after %u, which would replace "
-		        "this one",
+			"this one",
 			last);
 	else if (may_miss)
 		return fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer",
 			"check --neighbours and the share key, or use --ignore for machines that "
-		        "are gone",
+			"are gone",
 			"nothing is published, because the channel's last release is not known: "
-		        "%zu of its machines are unreachable",
+			"%zu of its machines are unreachable",
 			fleet->silent);
 	if (last > RECORD_SEQUENCE_MAX - (p->lead.batch.number != 0 ? PLAN_NUMBERS : 1))
 		return fault_set(p->fault, EXIT_FAILED, "full", "choose another name",
@@ -90,7 +90,7 @@ int publication_learn_newest(struct publication *p)
 	if (last != 0 && answer.namesake[0] && !p->was_named_whole)
 		console_warn(&p->session->console,
 			"this machine also knows %s, whose followers do not get this release: to "
-		        "publish there, give that name and its --signing-key",
+			"publish there, give that name and its --signing-key",
 			answer.namesake);
 	return last == 0 ? check_beginning(p) : 0;
 }
@@ -121,7 +121,7 @@ static int refuse_rollback(struct publication *p, const struct history *h)
 
 	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
 		"nothing is changed, because --rollback is ambiguous: the unfinished release %u "
-	        "has files that an earlier rollback has left",
+		"has files that an earlier rollback has left",
 		s->staged.sequence);
 	fault_hint(p->fault, "add --to %u to undo that release, or --to %u to finish it",
 		rollback ? rollback->sequence : s->record.sequence, s->staged.sequence);
@@ -169,7 +169,7 @@ static int choose_rollback(struct publication *p)
 		history_has_rolled_back(&fetch.history, &n->record, p->list.bytes))
 		snprintf(p->warning, sizeof(p->warning),
 			"release %u was a rollback itself, so this one brings release %u back: to "
-		        "go further back, use --rollback --to N, with N from 'dht releases'",
+			"go further back, use --rollback --to N, with N from 'dht releases'",
 			n->record.sequence, number);
 	return 0;
 }
@@ -190,12 +190,12 @@ int publication_check_not_overtaken(struct publication *p)
 	else if (record_is_release(goal, own))
 		fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
 			"another publisher has overtaken this one, and continues the rollout of "
-		        "release %u",
+			"release %u",
 			own->sequence);
 	else
 		fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
 			"another publisher's release %u has overtaken this one, release %u, and "
-		        "goes to the fleet instead",
+			"goes to the fleet instead",
 			goal->sequence, own->sequence);
 	fault_hint(p->fault, "to see the fleet's state, run: dht progress %s", p->advice.name);
 	return p->fault->status;

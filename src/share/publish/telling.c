@@ -26,7 +26,7 @@ void publication_tell_needed(const struct publication *p)
 			return;
 	console_note(&p->session->console,
 		"this machine must stay up, and %s must not change, until a follower has all of "
-	        "the release",
+		"the release",
 		p->folder);
 }
 
@@ -90,7 +90,7 @@ void teller_warn_unchecked(const struct teller *t, const struct console *c)
 	}
 	if (unchecked > 0 && p->lead.plan.step == PLAN_STAGE)
 		console_warn(c, "no follower has a command, so --batch has no health check that "
-		                "could stop a bad release: set one with dht follow --run");
+				"could stop a bad release: set one with dht follow --run");
 }
 
 /* Returns whether the machine is out of the usual order, and has got a note. */
@@ -106,12 +106,12 @@ static bool note_machine(
 	else if (m->turn.is_newcomer && m->command == COMMAND_FAILED)
 		console_warn(c,
 			"%s is new, and its command has not succeeded yet: the rollout goes on, "
-		        "and that machine gets the release later",
+			"and that machine gets the release later",
 			name.text);
 	else if (m->turn.failed_before && m->turn.is_early && !m->turn.has_succeeded)
 		console_warn(c,
 			"the command of %s is failing already, so that machine goes before the "
-		        "healthy ones: to leave it out, use --ignore %s",
+			"healthy ones: to leave it out, use --ignore %s",
 			name.text, name.text);
 	else
 		return false;
@@ -128,7 +128,7 @@ static void note_order(const struct teller *t, const struct console *c)
 	if (last > 0)
 		console_warn(c,
 			"%zu follower%s of dht 0.5.0 or without dht share cannot take turns, and "
-		        "will switch last, all at once",
+			"will switch last, all at once",
 			last, last > 1 ? "s" : "");
 	for (size_t i = 0; i < v->count && room > 0; i++)
 		if (note_machine(c, v, &v->machines[i]))
@@ -154,14 +154,14 @@ static void note_waiting(const struct teller *t, const struct console *c)
 		if (lead_awaits_recovery(l, v, m))
 			console_warn(c,
 				"the rollback waits for %s, whose command fails, and meanwhile "
-			        "spares the machines that still work: dht progress %s shows the "
-			        "error",
+				"spares the machines that still work: dht progress %s "
+				"shows the error",
 				machine_name(&m->at).text, t->publication->advice.name);
 	if (l->phase == LEAD_VERDICT && v->question.has_lookup &&
 		verdict_judge(&v->question, v->machines, v->count) == VERDICT_IN_DOUBT)
 		console_note(c,
 			"a dht server has just restarted, and may have forgotten followers: "
-		        "waiting up to %d s for them",
+			"waiting up to %d s for them",
 			VERDICT_DOUBT_S);
 }
 
