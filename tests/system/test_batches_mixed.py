@@ -133,7 +133,7 @@ class WithoutTurns(BatchTest):
         nodes = self.fleet(2)
         publisher, canary = self.held(nodes)
         publisher.kill()
-        self.assertIn("going back", self.reboot(canary).follower.stderr.readline())
+        self.assertIn("rolling back", self.reboot(canary).follower.stderr.readline())
         self.hold(2).unlink()
         Node(self, program=self.old).publish(*self.WAIT, "--expect", 2, files={"a": b"3"})
         self.have(nodes, {"a": b"3"})
