@@ -105,8 +105,13 @@ def azure(r):
 
 
 def at_most(size, status):
-    """A CDN that refuses to send more in one response."""
-    return lambda r: r.refuse(status) if r.end - r.first > size else r.serve()
+    """A CDN that refuses to send more in one response. The refusal comes before any range, so it
+    must not speed the store up in a row that expects several connections."""
+    def answer(r):
+        if r.server.row.connections == SEVERAL:
+            r.server.chance = SIZE // CHUNK
+        return r.refuse(status) if r.end - r.first > size else r.serve()
+    return answer
 
 
 def short_ranges(r):
