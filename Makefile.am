@@ -41,7 +41,10 @@ include $(top_srcdir)/src/wire/local.mk
 include $(top_srcdir)/src/sys/local.mk
 include $(top_srcdir)/src/client/local.mk
 include $(top_srcdir)/src/folder/local.mk
+include $(top_srcdir)/src/cli/local.mk
 include $(top_srcdir)/src/list/local.mk
+include $(top_srcdir)/src/session/local.mk
+include $(top_srcdir)/src/setup/local.mk
 include $(top_srcdir)/src/tools/local.mk
 if SERVICES
 include $(top_srcdir)/src/conf/local.mk
@@ -83,7 +86,10 @@ include $(top_srcdir)/tests/unit/core/local.mk
 include $(top_srcdir)/tests/unit/daemon/local.mk
 include $(top_srcdir)/tests/unit/http/local.mk
 include $(top_srcdir)/tests/unit/tools/local.mk
+include $(top_srcdir)/tests/unit/cli/local.mk
 include $(top_srcdir)/tests/unit/list/local.mk
+include $(top_srcdir)/tests/unit/session/local.mk
+include $(top_srcdir)/tests/unit/setup/local.mk
 endif
 if WHOLE
 include $(top_srcdir)/tests/unit/conf/local.mk

@@ -13,7 +13,7 @@
 #include "base/bom.h"
 #include "base/exitcode.h"
 #include "base/hex.h"
-#include "tools/common/text.h"
+#include "cli/text.h"
 #include "list/columns.h"
 #include "list/hashline.h"
 #include "list/lines.h"

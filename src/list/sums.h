@@ -35,7 +35,7 @@
 
 #include "folder/hidden.h"
 #include "folder/part_name.h"
-#include "tools/common/fault.h"
+#include "cli/fault.h"
 
 #define SUMS_NAME       "SHA256SUMS"
 #define SUMS_OTHER_NAME "SHA256SUMS.dht" /* where SUMS_NAME is somebody else's file */

@@ -14,9 +14,9 @@
 #include "share/fetch/progress.h"
 #include "share/fetch/list.h"
 #include "sys/replace.h"
-#include "tools/common/bad_hash.h"
-#include "tools/common/cells.h"
-#include "tools/session/connect.h"
+#include "cli/bad_hash.h"
+#include "cli/cells.h"
+#include "session/connect.h"
 #include "list/sums.h"
 
 #define WAIT_MAX_MS (30U * 86400 * 1000)

@@ -18,10 +18,10 @@
 #include "share/channel/presence.h"
 #include "share/peer_settings.h"
 #include "sys/replace.h"
-#include "tools/common/own_path.h"
-#include "tools/session/connect.h"
-#include "tools/session/sharer.h"
-#include "tools/setup/follow_unit.h"
+#include "cli/own_path.h"
+#include "session/connect.h"
+#include "session/sharer.h"
+#include "setup/follow_unit.h"
 
 #define DEFAULT_KEEP 2
 

@@ -16,10 +16,10 @@
 #include "share/containerd/hosts.h"
 #include "share/serve/service.h"
 #include "sys/text_json.h"
-#include "tools/common/cells.h"
-#include "tools/common/interrupt.h"
-#include "tools/common/render.h"
-#include "tools/session/session.h"
+#include "cli/cells.h"
+#include "cli/interrupt.h"
+#include "cli/render.h"
+#include "session/session.h"
 
 #define DEFAULT_DIR "/etc/containerd/certs.d"
 #define DEFAULT_URL "http://127.0.0.1:" OPT_DIGITS(SERVICE_PORT)

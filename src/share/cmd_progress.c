@@ -12,7 +12,7 @@
 #include "share/progress_table.h"
 #include "share/publish/advice.h"
 #include "sys/clock.h"
-#include "tools/session/connect.h"
+#include "session/connect.h"
 
 struct progress_args {
 	bool once, watch;

@@ -8,9 +8,9 @@
 #include "share/known.h"
 #include "share/peer_settings.h"
 #include "share/publish/publication.h"
-#include "tools/common/render.h"
-#include "tools/common/text.h"
-#include "tools/session/connect.h"
+#include "cli/render.h"
+#include "cli/text.h"
+#include "session/connect.h"
 
 #define WAIT_MAX_MS (30U * 86400 * 1000)
 

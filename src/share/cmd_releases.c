@@ -8,8 +8,8 @@
 #include "share/channel/history_fetch.h"
 #include "share/peer_settings.h"
 #include "share/progress_table.h"
-#include "tools/common/cells.h"
-#include "tools/session/connect.h"
+#include "cli/cells.h"
+#include "session/connect.h"
 
 struct releases_args {
 	const char *key_file;

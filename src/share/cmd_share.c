@@ -21,11 +21,11 @@
 #include "share/status.h"
 #include "sys/fd.h"
 #include "sys/notify.h"
-#include "tools/common/cells.h"
+#include "cli/cells.h"
 #include "sys/clock.h"
-#include "tools/common/interrupt.h"
-#include "tools/session/connect.h"
-#include "tools/session/session.h"
+#include "cli/interrupt.h"
+#include "session/connect.h"
+#include "session/session.h"
 
 #define TTL_MAX_S    (365 * 86400)
 #define STOP_S       15

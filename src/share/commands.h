@@ -3,7 +3,7 @@
 #ifndef DHT_SHARE_COMMANDS_H
 #define DHT_SHARE_COMMANDS_H
 
-#include "tools/common/subcommand.h"
+#include "cli/subcommand.h"
 
 extern const struct subcommand cmd_fetch;
 extern const struct subcommand cmd_follow;

@@ -15,7 +15,7 @@
 #include "share/serve/service.h"
 #include "sys/group.h"
 #include "sys/local_user.h"
-#include "tools/session/session.h"
+#include "session/session.h"
 
 #define KEY_SETTING    "share.key_file"
 #define MODE_SETTING   "share.encryption"

@@ -17,8 +17,8 @@
 #include "http/http.h"
 #include "share/tls/encryption.h"
 #include "share/settings.h"
-#include "tools/common/console.h"
-#include "tools/common/opts.h"
+#include "cli/console.h"
+#include "cli/opts.h"
 
 #define SHARE_FOLDERS_MAX 256
 #define SHARE_LISTEN_MAX  HTTP_LISTEN_MAX

@@ -9,8 +9,8 @@
 #include "base/hex.h"
 #include "share/channel/history_fetch.h"
 #include "share/config.h"
-#include "tools/session/connect.h"
-#include "tools/session/sharer.h"
+#include "session/connect.h"
+#include "session/sharer.h"
 
 #define ANSWER_MS   2000
 #define LIST_DIGITS 12

@@ -10,7 +10,7 @@
 
 #include "share/peers/neighbours.h"
 #include "share/serve/channels.h"
-#include "tools/common/console.h"
+#include "cli/console.h"
 
 struct known {
 	struct known_channel {

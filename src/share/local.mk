@@ -170,7 +170,7 @@ libshare_la_SOURCES = \
 
 # For the program and its tests.
 share_ldadd = libshare.la libhttp.la libfolder.la libsession.la libconf.la \
-	libtools.la libdht.la $(HTTPD_LIBS) $(CURL_LIBS) $(CONFIG_LIBS) $(INIH_LIBS) \
+	libcli.la libdht.la $(HTTPD_LIBS) $(CURL_LIBS) $(CONFIG_LIBS) $(INIH_LIBS) \
 	$(JANSSON_LIBS) $(SODIUM_LIBS) $(NETTLE_LIBS) -lpthread
 
 bin_PROGRAMS += dht-share

@@ -6,7 +6,7 @@
 #include "share/commands.h"
 #include "sys/local_user.h"
 #include "sys/readable.h"
-#include "tools/session/session.h"
+#include "session/session.h"
 
 static const struct subcommand *const commands[] = {&cmd_share, &cmd_fetch, &cmd_publish,
 	&cmd_follow, &cmd_progress, &cmd_releases, &cmd_mirror, NULL};

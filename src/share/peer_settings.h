@@ -4,7 +4,7 @@
 #ifndef DHT_SHARE_PEER_SETTINGS_H
 #define DHT_SHARE_PEER_SETTINGS_H
 
-#include "tools/common/console.h"
+#include "cli/console.h"
 
 /* key_file: the value of --key-file, which is borrowed until the process ends; NULL: this machine's
  * dht share is asked. Returns 0, or the exit status of the error. */

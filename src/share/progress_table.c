@@ -7,9 +7,9 @@
 
 #include "base/exitcode.h"
 #include "base/hex.h"
-#include "tools/common/cells.h"
-#include "tools/common/render.h"
-#include "tools/common/text.h"
+#include "cli/cells.h"
+#include "cli/render.h"
+#include "cli/text.h"
 
 #define CLEAR       "\033[H\033[J"
 #define SPARE_LINES 6 /* of the terminal: the header, the summary, the releases and the cursor */

@@ -5,7 +5,7 @@
 
 #include "share/channel/channel_state.h"
 #include "share/progress/rollout.h"
-#include "tools/common/console.h"
+#include "cli/console.h"
 
 struct progress_table {
 	struct console *console;

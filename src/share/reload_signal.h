@@ -14,7 +14,7 @@
 
 #include <sys/types.h>
 
-#include "tools/common/fault.h"
+#include "cli/fault.h"
 
 /* Blocks the signals that ask for a reload, and returns a signalfd for them, or -1 with errno. With
  * `hangup` SIGHUP is one of them, and is taken out of `interrupts`, from interrupt_open(). */

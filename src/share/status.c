@@ -7,9 +7,9 @@
 
 #include "sys/notify.h"
 #include "sys/clock.h"
-#include "tools/common/render.h"
-#include "tools/common/terminal.h"
-#include "tools/common/text.h"
+#include "cli/render.h"
+#include "cli/terminal.h"
+#include "cli/text.h"
 
 #define EVERY_MS     200
 #define TROUBLES_MAX 20

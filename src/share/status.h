@@ -15,7 +15,7 @@
 #include "folder/folders.h"
 #include "share/containerd/audit.h"
 #include "share/tls/encryption.h"
-#include "tools/common/console.h"
+#include "cli/console.h"
 
 #define STATUS_TEXT_MAX 440
 #define STATUS_KEYS_MAX 240

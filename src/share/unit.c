@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "sys/fd.h"
-#include "tools/common/child.h"
+#include "cli/child.h"
 
 /* Each word is SOURCE:DESTINATION:OPTIONS, with a - before it if the source may be missing. */
 static void read_binds(struct unit *u, char *words)

@@ -1,58 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-noinst_LTLIBRARIES += libtools.la libsetup.la libsession.la libdhttool.la
-
-# What dht and dhtctl have in common.
-libtools_la_SOURCES = \
-	src/tools/common/bad_hash.c src/tools/common/bad_hash.h \
-	src/tools/common/cells.c src/tools/common/cells.h \
-	src/tools/common/channel.c src/tools/common/channel.h \
-	src/tools/common/child.c src/tools/common/child.h \
-	src/tools/common/console.c src/tools/common/console.h \
-	src/tools/common/fault.c src/tools/common/fault.h \
-	src/tools/common/interrupt.c src/tools/common/interrupt.h \
-	src/tools/common/layout.c src/tools/common/layout.h \
-	src/tools/common/opts.c src/tools/common/opts.h \
-	src/tools/common/outfile.c src/tools/common/outfile.h \
-	src/tools/common/own_path.c src/tools/common/own_path.h \
-	src/tools/common/secret.c src/tools/common/secret.h \
-	src/tools/common/subcommand.c src/tools/common/subcommand.h \
-	src/tools/common/terminal.c src/tools/common/terminal.h \
-	src/tools/common/text.c src/tools/common/text.h \
-	src/tools/common/waiting.c src/tools/common/waiting.h \
-	src/tools/common/render.c src/tools/common/render.h
-libtools_la_LIBADD = libsys.la $(SODIUM_LIBS) $(JANSSON_LIBS)
-
-# What dhtctl init, dhtctl join and dht join have in common.
-libsetup_la_SOURCES = \
-	src/tools/setup/changes.c \
-	src/tools/setup/effective_config.c src/tools/setup/effective_config.h \
-	src/tools/setup/follow_unit.c src/tools/setup/follow_unit.h \
-	src/tools/setup/keytext.c src/tools/setup/keytext.h \
-	src/tools/setup/machine.c src/tools/setup/machine.h \
-	src/tools/setup/plan.c \
-	src/tools/setup/plan_client.c \
-	src/tools/setup/plan_follow.c \
-	src/tools/setup/plan_share.c \
-	src/tools/setup/plan_share_key.c \
-	src/tools/setup/setup.c src/tools/setup/setup.h \
-	src/tools/setup/token.c src/tools/setup/token.h \
-	src/tools/setup/undo.c src/tools/setup/undo.h \
-	src/tools/setup/verify.c
-libsetup_la_LIBADD = libprofile.la $(SODIUM_LIBS) $(JANSSON_LIBS)
-
-# What dht and dht-share have in common.
-libsession_la_SOURCES = \
-	src/tools/session/connect.c src/tools/session/connect.h \
-	src/tools/session/files.c src/tools/session/files.h \
-	src/tools/session/index.c src/tools/session/index.h \
-	src/tools/session/input.c src/tools/session/input.h \
-	src/tools/session/session.c src/tools/session/session.h \
-	src/tools/session/sharer.c src/tools/session/sharer.h \
-	src/tools/session/survey.c src/tools/session/survey.h
-libsession_la_LIBADD = liblist.la libfolder.la libsetup.la libtools.la libdht.la $(JANSSON_LIBS) \
-	$(NETTLE_LIBS) $(FTS_LIBS) -lpthread
-
 # All of dht but main, so that the tests can link it.
+noinst_LTLIBRARIES += libdhttool.la
 libdhttool_la_SOURCES = \
 	src/tools/dht/announce.c src/tools/dht/announce.h \
 	src/tools/dht/backlog.c src/tools/dht/backlog.h \
@@ -76,7 +24,7 @@ libdhttool_la_LIBADD = libsession.la
 
 bin_PROGRAMS += dht
 dht_SOURCES = src/tools/dht/main.c
-dht_LDADD = libdhttool.la libtools.la libdht.la $(INIH_LIBS) $(JANSSON_LIBS) -lpthread
+dht_LDADD = libdhttool.la libcli.la libdht.la $(INIH_LIBS) $(JANSSON_LIBS) -lpthread
 
 if SERVER
 # All of dhtctl but main, likewise.
@@ -127,9 +75,9 @@ libdhtctltool_la_SOURCES = \
 	src/tools/dhtctl/spool.c src/tools/dhtctl/spool.h \
 	src/tools/dhtctl/varlink_call.c src/tools/dhtctl/varlink_call.h \
 	src/tools/dhtctl/varlink_reply.c src/tools/dhtctl/varlink_reply.h
-libdhtctltool_la_LIBADD = libsetup.la libtools.la libdht.la libwire.la $(SODIUM_LIBS) $(JANSSON_LIBS)
+libdhtctltool_la_LIBADD = libsetup.la libcli.la libdht.la libwire.la $(SODIUM_LIBS) $(JANSSON_LIBS)
 
 bin_PROGRAMS += dhtctl
 dhtctl_SOURCES = src/tools/dhtctl/main.c
-dhtctl_LDADD = libdhtctltool.la libtools.la libdht.la $(SODIUM_LIBS) $(JANSSON_LIBS)
+dhtctl_LDADD = libdhtctltool.la libcli.la libdht.la $(SODIUM_LIBS) $(JANSSON_LIBS)
 endif

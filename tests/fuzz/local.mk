@@ -19,7 +19,7 @@ tests_fuzz_replay_client_LDADD = libclient.la
 tests_fuzz_replay_conf_SOURCES = tests/fuzz/fuzz_conf.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_conf_LDADD = $(fuzz_daemon_ldadd)
 
-fuzz_dump_ldadd = libdhtctltool.la libtools.la libdht.la $(SODIUM_LIBS) $(JANSSON_LIBS)
+fuzz_dump_ldadd = libdhtctltool.la libcli.la libdht.la $(SODIUM_LIBS) $(JANSSON_LIBS)
 tests_fuzz_replay_dump_SOURCES = tests/fuzz/fuzz_dump.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_dump_LDADD = $(fuzz_dump_ldadd)
 
@@ -54,7 +54,7 @@ tests_fuzz_replay_peer_LDADD = libwire.la
 tests_fuzz_replay_server_SOURCES = tests/fuzz/fuzz_server.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_server_LDADD = libcorecheck.la
 
-fuzz_sums_ldadd = libdhttool.la libtools.la libdht.la $(JANSSON_LIBS)
+fuzz_sums_ldadd = libdhttool.la libcli.la libdht.la $(JANSSON_LIBS)
 tests_fuzz_replay_sums_SOURCES = tests/fuzz/fuzz_sums.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_sums_LDADD = $(fuzz_sums_ldadd)
 

@@ -20,21 +20,19 @@ MAY = {
     "client": ("base/", "wire/", "client/"),
     "http": ("base/", "sys/", "http/"),
     "folder": ("base/", "sys/", "client/dht.h", "folder/"),
-    "tools/common": ("base/", "sys/", "client/dht.h", "tools/common/"),
-    "list": ("base/", "sys/", "client/dht.h", "client/profile.h", "folder/", "tools/common/",
-             "list/"),
-    "tools/setup": ("base/", "sys/", "client/dht.h", "client/profile.h", "client/server_names.h",
-                    "tools/common/", "tools/setup/"),
-    "tools/session": ("base/", "sys/", "client/dht.h", "client/profile.h", "client/server_names.h",
-                      "folder/", "list/", "tools/common/", "tools/session/"),
+    "cli": ("base/", "sys/", "client/dht.h", "cli/"),
+    "list": ("base/", "sys/", "client/dht.h", "client/profile.h", "folder/", "cli/", "list/"),
+    "session": ("base/", "sys/", "client/dht.h", "client/profile.h", "client/server_names.h",
+                "folder/", "cli/", "list/", "session/"),
+    "setup": ("base/", "sys/", "client/dht.h", "client/profile.h", "client/server_names.h", "cli/",
+              "setup/"),
     "tools/dht": ("base/", "sys/", "client/dht.h", "client/profile.h", "client/server_names.h",
-                  "folder/", "list/", "tools/common/", "tools/setup/", "tools/session/",
-                  "tools/dht/"),
+                  "folder/", "cli/", "list/", "session/", "setup/", "tools/dht/"),
     # dhtctl writes records to files in the same form as dhtd.
-    "tools/dhtctl": ("base/", "sys/", "client/dht.h", "wire/saved.h",
-                     "tools/common/", "tools/setup/", "tools/dhtctl/"),
+    "tools/dhtctl": ("base/", "sys/", "client/dht.h", "wire/saved.h", "cli/", "setup/",
+                     "tools/dhtctl/"),
     "share": ("base/", "sys/", "conf/", "client/dht.h", "client/resolve.h", "folder/", "http/",
-              "list/", "tools/common/", "tools/setup/follow_unit.h", "tools/session/", "share/"),
+              "cli/", "list/", "session/", "setup/follow_unit.h", "share/"),
 }
 # The folders of a layer, and the modules beside them, lowest first. A file may include the headers
 # of its own entry and of earlier ones.
@@ -56,9 +54,8 @@ APART = {"share/serve": "share/fetch/"}
 # A main.c starts its program. It may include only its own layer and the library's header.
 MAY_MAIN = {
     "daemon": ("daemon/",),
-    "tools/dht": ("base/exitcode.h", "client/dht.h", "tools/common/", "tools/session/",
-                  "tools/dht/"),
-    "tools/dhtctl": ("base/exitcode.h", "tools/common/", "tools/dhtctl/"),
+    "tools/dht": ("base/exitcode.h", "client/dht.h", "cli/", "session/", "tools/dht/"),
+    "tools/dhtctl": ("base/exitcode.h", "cli/", "tools/dhtctl/"),
 }
 # Headers that only one folder may include.
 PRIVATE = {"wire/fields.h": "wire"}

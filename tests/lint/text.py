@@ -86,13 +86,11 @@ def check_markers(path, text, found):
 
 
 def guard_of(path):
-    """The header guard that a file in src must have: DHT_CORE_TABLE_H. src/tools/common/opts.h has
-    DHT_TOOLS_OPTS_H, and the library's public header DHT_H."""
+    """The header guard that a file in src must have: DHT_CORE_TABLE_H. The library's public
+    header has DHT_H."""
     parts = path.relative_to(tree.SRC / "src").with_suffix("").parts
     if parts == ("client", "dht"):
         return "DHT_H"
-    if parts[:2] == ("tools", "common"):
-        parts = ("tools",) + parts[2:]
     return "_".join(("DHT",) + parts + ("H",)).upper().replace("-", "_")
 
 

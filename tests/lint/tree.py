@@ -18,8 +18,6 @@ BUILD = pathlib.Path(os.environ.get("BUILDDIR") or SRC / "build").resolve()
 # The linters' versions in Debian 12.
 VERSIONS = {"clang-format": "14", "clang-tidy": "14", "mypy": "1.0", "pyflakes3": "2.5",
             "shellcheck": "0.9"}
-LAYERS = ("base", "wire", "core", "sys", "conf", "daemon", "client", "http", "folder", "list",
-          "tools/common", "tools/session", "tools/dht", "tools/dhtctl", "share")
 
 
 def is_built(path):

@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "share/channel/former_names.h"
 #include "sys/clock.h"
-#include "tools/session/sharer.h"
+#include "session/sharer.h"
 
 #define ANSWER_MS  2000
 #define CONNECT_MS 1000

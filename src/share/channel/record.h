@@ -25,7 +25,7 @@
 
 #include "base/addr.h"
 #include "client/dht.h"
-#include "tools/common/channel.h"
+#include "cli/channel.h"
 
 #define RECORD_LEN          (64 + 4 + 8 + 32 + 32)
 #define RECORD_STAGED_LEN   (RECORD_LEN + 16 + 2)

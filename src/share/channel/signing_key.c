@@ -13,9 +13,9 @@
 #include "base/exitcode.h"
 #include "base/hex.h"
 #include "sys/replace.h"
-#include "tools/common/secret.h"
-#include "tools/common/text.h"
-#include "tools/session/session.h"
+#include "cli/secret.h"
+#include "cli/text.h"
+#include "session/session.h"
 
 #define PREFIX     TEXT_SIGNING_KEY " "
 #define PREFIX_LEN (sizeof(PREFIX) - 1)

@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "tools/common/console.h"
+#include "cli/console.h"
 
 #define SIGNING_KEY_NAME "signing.key"
 

@@ -17,7 +17,7 @@
 #include "share/containerd/hosts_text.h"
 #include "share/containerd/toml.h"
 #include "sys/fd.h"
-#include "tools/common/outfile.h"
+#include "cli/outfile.h"
 
 #define FILE_NAME  "hosts.toml"
 #define NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_:[]"

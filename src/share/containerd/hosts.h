@@ -14,7 +14,7 @@
 #include <stddef.h>
 
 #include "share/containerd/config_check.h"
-#include "tools/common/fault.h"
+#include "cli/fault.h"
 
 #define HOSTS_DEFAULT "_default"
 

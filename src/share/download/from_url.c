@@ -7,7 +7,7 @@
 
 #include "share/download/download_impl.h"
 #include "sys/clock.h"
-#include "tools/common/text.h"
+#include "cli/text.h"
 
 #define PATIENCE_MS  40000  /* retry for so long without progress: a server may be restarting */
 #define BUSY_MS      600000 /* or for so long, if it answers with Retry-After */

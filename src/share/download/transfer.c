@@ -9,7 +9,7 @@
 #include <sys/param.h>
 
 #include "sys/clock.h"
-#include "tools/common/text.h"
+#include "cli/text.h"
 
 #define LINE_STEP_MS 15 /* how often step() runs in a line, as it measures round trips */
 #define FAR_MS       3  /* with a shorter round trip to a machine, one connection fills the link */

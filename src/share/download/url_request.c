@@ -8,7 +8,7 @@
 #include <strings.h>
 #include <sys/param.h>
 
-#include "tools/common/text.h"
+#include "cli/text.h"
 
 /* A reply without a length that ends after so many bytes may have been cut off. */
 #define DOUBT_MIN ((uint64_t)1 << 20)

@@ -12,7 +12,7 @@
 #include "share/line/protocol.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
-#include "tools/session/sharer.h"
+#include "session/sharer.h"
 
 #define ANSWER_MS 2000 /* timeout for dht share to respond */
 #define AGAIN_MS  50   /* between attempts to reach a dht share that has gone */

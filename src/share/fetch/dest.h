@@ -24,7 +24,7 @@
 #include <sys/types.h>
 
 #include "sys/file_acl.h"
-#include "tools/common/fault.h"
+#include "cli/fault.h"
 
 #define DEST_HOLDER_MAX 160
 

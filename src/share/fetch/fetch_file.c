@@ -15,7 +15,7 @@
 #include "share/fetch/reuse.h"
 #include "sys/fd.h"
 #include "sys/file_limit.h"
-#include "tools/session/connect.h"
+#include "session/connect.h"
 
 #define IN_USE " is in use by another dht fetch: waiting"
 

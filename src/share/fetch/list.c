@@ -14,8 +14,8 @@
 #include "share/fetch/list_impl.h"
 #include "sys/clock.h"
 #include "sys/text_json.h"
-#include "tools/common/text.h"
-#include "tools/session/session.h"
+#include "cli/text.h"
+#include "session/session.h"
 
 #define LOCK_POLL_MS 100
 

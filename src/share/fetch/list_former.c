@@ -11,7 +11,7 @@
 
 #include "share/fetch/list_impl.h"
 #include "sys/fd.h"
-#include "tools/session/session.h"
+#include "session/session.h"
 
 #define NAMES_TOLD 10 /* most leftovers that the note names */
 

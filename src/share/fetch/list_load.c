@@ -11,7 +11,7 @@
 #include "share/line/local_service.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
-#include "tools/session/connect.h"
+#include "session/connect.h"
 
 /* After so many small files in a row have each taken this long to fail, the remaining small files
  * are given up. */

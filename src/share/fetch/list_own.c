@@ -19,9 +19,9 @@
 #include "share/fetch/list_impl.h"
 #include "sys/fd.h"
 #include "sys/replace.h"
-#include "tools/common/waiting.h"
-#include "tools/session/session.h"
-#include "tools/session/sharer.h"
+#include "cli/waiting.h"
+#include "session/session.h"
+#include "session/sharer.h"
 #include "list/sums_readers.h"
 
 #define SNIFF_AT    (1 << 20) /* a smaller file is verified before it is judged */

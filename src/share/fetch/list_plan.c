@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "share/fetch/list_impl.h"
-#include "tools/session/session.h"
+#include "session/session.h"
 
 #define BLOCK_MAX 4096 /* network file systems report blocks that small files do not fill */
 #define ACL_MAX   512

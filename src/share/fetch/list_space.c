@@ -14,8 +14,8 @@
 
 #include "base/exitcode.h"
 #include "share/fetch/list_impl.h"
-#include "tools/common/text.h"
-#include "tools/session/session.h"
+#include "cli/text.h"
+#include "session/session.h"
 
 #define EXTENTS 64 /* to read at a time */
 

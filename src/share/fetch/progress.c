@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "sys/clock.h"
-#include "tools/common/text.h"
-#include "tools/common/waiting.h"
+#include "cli/text.h"
+#include "cli/waiting.h"
 
 #define SAMPLE_MS 2000
 #define NAME_MIN  12 /* columns */

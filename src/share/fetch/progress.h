@@ -11,7 +11,7 @@
 #define DHT_SHARE_FETCH_PROGRESS_H
 
 #include "share/fetch/fetch_file.h"
-#include "tools/common/terminal.h"
+#include "cli/terminal.h"
 
 #define PROGRESS_BAR_MAX 1024
 

@@ -14,8 +14,8 @@
 #include "share/progress/reporter.h"
 #include "sys/fd.h"
 #include "sys/local_user.h"
-#include "tools/session/session.h"
-#include "tools/session/sharer.h"
+#include "session/session.h"
+#include "session/sharer.h"
 
 #define ANSWER_MS 2000 /* timeout for dht share to respond */
 #define LOOK_MS   1000 /* interval for checking that the fetch with the claim is running */

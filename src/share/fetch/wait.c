@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "sys/clock.h"
-#include "tools/common/text.h"
-#include "tools/common/waiting.h"
-#include "tools/session/connect.h"
+#include "cli/text.h"
+#include "cli/waiting.h"
+#include "session/connect.h"
 
 #define TURN_MS 5000 /* polling interval, when there are too many hashes to watch */
 

@@ -7,7 +7,7 @@
 #include "base/exitcode.h"
 #include "share/follow/assemble_impl.h"
 #include "sys/fd.h"
-#include "tools/session/session.h"
+#include "session/session.h"
 
 #define LIST_ROOM (16 << 20) /* with so much free, a list that does not fit is a provider's lie */
 

@@ -10,7 +10,7 @@
 #include "share/fetch/dest.h"
 #include "share/follow/assemble_impl.h"
 #include "sys/clock.h"
-#include "tools/session/session.h"
+#include "session/session.h"
 
 /* Which files are read. */
 enum suspects {

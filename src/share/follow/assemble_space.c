@@ -11,7 +11,7 @@
 #include "base/units.h"
 #include "share/follow/assemble_impl.h"
 #include "sys/clock.h"
-#include "tools/common/text.h"
+#include "cli/text.h"
 
 #define FREEING_MS  3000
 #define LOOK_MS     100

@@ -14,7 +14,7 @@
 #include "base/exitcode.h"
 #include "list/file_hash.h"
 #include "share/follow/job.h"
-#include "tools/common/child.h"
+#include "cli/child.h"
 
 #define POLL_MS    20
 #define TAIL_MAX   300

@@ -6,9 +6,9 @@
 #include "share/follow/follower_impl.h"
 #include "sys/clock.h"
 #include "sys/notify.h"
-#include "tools/common/interrupt.h"
-#include "tools/common/text.h"
-#include "tools/session/connect.h"
+#include "cli/interrupt.h"
+#include "cli/text.h"
+#include "session/connect.h"
 
 #define POLL_MS  1000 /* between two checks of the folder and the clock */
 #define GUARD_MS 100  /* the same while a download may use up --min-free */

@@ -22,8 +22,8 @@
 #define DHT_SHARE_FOLLOW_FOLLOWER_H
 
 #include "share/peers/neighbours.h"
-#include "tools/common/channel.h"
-#include "tools/session/session.h"
+#include "cli/channel.h"
+#include "session/session.h"
 
 #define FOLLOWER_PATIENCE_MS 10000
 

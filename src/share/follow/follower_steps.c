@@ -7,7 +7,7 @@
 #include "share/follow/follower_impl.h"
 #include "share/channel/history_fetch.h"
 #include "sys/clock.h"
-#include "tools/session/connect.h"
+#include "session/connect.h"
 
 #define WAIT_MAX_MS    600000
 #define WAIT_ONCE_MS   30000

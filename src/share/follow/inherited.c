@@ -9,7 +9,7 @@
 #include "base/exitcode.h"
 #include "share/follow/walk.h"
 #include "sys/file_acl.h"
-#include "tools/common/own_path.h"
+#include "cli/own_path.h"
 
 struct closing {
 	const struct store *store;

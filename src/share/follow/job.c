@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "tools/common/child.h"
+#include "cli/child.h"
 
 #define ASK_MS     5000
 #define SHUTDOWN_S 600

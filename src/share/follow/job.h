@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "tools/common/fault.h"
+#include "cli/fault.h"
 
 /* The job writes it, and the follower can read it meanwhile. */
 struct job_result {

@@ -11,7 +11,7 @@
 
 #include "share/fetch/dest.h"
 #include "share/line/agent_protocol.h"
-#include "tools/session/sharer.h"
+#include "session/sharer.h"
 
 #define ANSWER_MS 1000
 

@@ -7,7 +7,7 @@
 
 #include "sys/file_acl.h"
 #include "sys/local_user.h"
-#include "tools/session/sharer.h"
+#include "session/sharer.h"
 
 #define OWN_ENTRIES 5 /* that modes_set() adds to an ACL */
 

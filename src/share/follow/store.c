@@ -16,7 +16,7 @@
 #include "share/channel/message.h"
 #include "share/follow/inherited.h"
 #include "share/follow/walk.h"
-#include "tools/common/own_path.h"
+#include "cli/own_path.h"
 
 #define CURRENT     "current"
 #define NEW_CURRENT ".current"

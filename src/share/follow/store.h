@@ -65,7 +65,7 @@ struct store {
 };
 
 struct store_use {
-	bool has_command; /* so no other user may control the path (tools/common/own_path.h) */
+	bool has_command; /* so no other user may control the path (cli/own_path.h) */
 	bool is_once;     /* it does not stay, so nobody is to wait for it */
 	/* It waits for the lock, starts anew in another channel's folder, and replaces a `current`
 	 * that is a folder without files. */

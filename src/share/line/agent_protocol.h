@@ -16,7 +16,7 @@
  * passed on.
  *
  * Any local program can connect, or bind such a name, so a fetch checks whose socket it is
- * (tools/session/sharer.h). It passes no descriptor: dht share opens the file with its own
+ * (session/sharer.h). It passes no descriptor: dht share opens the file with its own
  * permissions, below its folder, and only if it is named like this hash's partial file and is the
  * caller's. When the connection closes, it knows that the fetch has ended. It takes a vouch only
  * from root and from its own user, and hashes the files of other users itself.

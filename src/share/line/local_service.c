@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "sys/fd.h"
-#include "tools/session/sharer.h"
+#include "session/sharer.h"
 
 #define ANSWER_MS 1000
 

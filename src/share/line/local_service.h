@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* local_service: finds the dht share of this machine for a path: the one that shares it, or else
- * the machine's own (tools/session/sharer.h). It asks with a hello that names no file. */
+ * the machine's own (session/sharer.h). It asks with a hello that names no file. */
 #ifndef DHT_SHARE_LINE_LOCAL_SERVICE_H
 #define DHT_SHARE_LINE_LOCAL_SERVICE_H
 

@@ -13,8 +13,8 @@
 #define DHT_SHARE_PEERS_NEIGHBOURS_H
 
 #include "base/addr.h"
-#include "tools/common/fault.h"
-#include "tools/common/opts.h"
+#include "cli/fault.h"
+#include "cli/opts.h"
 
 #define NEIGHBOURS_MAX OPTS_TEXTS_MAX
 

@@ -17,7 +17,7 @@
 #include <curl/curl.h>
 #include <stdbool.h>
 
-#include "tools/common/opts.h"
+#include "cli/opts.h"
 
 #define ORIGIN_URL_NAME_MAX  128
 #define ORIGIN_URL_REDIRECTS 20

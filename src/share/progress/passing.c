@@ -14,7 +14,7 @@
 #include "share/progress/report.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
-#include "tools/session/sharer.h"
+#include "session/sharer.h"
 
 #define ASK_MS (2 * LINE_REACH_MS)
 

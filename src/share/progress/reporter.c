@@ -10,7 +10,7 @@
 #include "share/progress/report.h"
 #include "sys/clock.h"
 #include "sys/thread.h"
-#include "tools/common/text.h"
+#include "cli/text.h"
 #include "list/sums.h"
 
 #define STUCK_MS       3000  /* without a byte from a source */

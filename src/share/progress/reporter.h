@@ -13,7 +13,7 @@
 #define DHT_SHARE_PROGRESS_REPORTER_H
 
 #include "share/progress/snapshot.h"
-#include "tools/common/fault.h"
+#include "cli/fault.h"
 
 enum reporter_topic {
 	REPORTER_LIST,

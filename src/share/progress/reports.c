@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "tools/common/text.h"
+#include "cli/text.h"
 
 struct entry {
 	uint8_t sha256[32];

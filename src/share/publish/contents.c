@@ -5,8 +5,8 @@
 #include "base/exitcode.h"
 #include "share/fetch/list.h"
 #include "share/publish/publication.h"
-#include "tools/session/connect.h"
-#include "tools/session/sharer.h"
+#include "session/connect.h"
+#include "session/sharer.h"
 
 #define LIST_MS      5000 /* for a list that has just been written to be announced */
 #define PRIVATE_TOLD 10

@@ -7,7 +7,7 @@
 #include "base/exitcode.h"
 #include "base/units.h"
 #include "share/publish/publication.h"
-#include "tools/session/connect.h"
+#include "session/connect.h"
 
 #define SHORT_TABLE 2 /* machines; the first rows of a longer table may be off the screen */
 #define NAMED_MAX   3 /* machines with their reasons, on a last screen */

@@ -18,8 +18,8 @@
 #include "share/channel/fleet.h"
 #include "share/channel/signing_key.h"
 #include "share/progress_table.h"
-#include "tools/session/index.h"
-#include "tools/session/session.h"
+#include "session/index.h"
+#include "session/session.h"
 
 struct publish_args {
 	struct index_args index; /* first, for index_options */

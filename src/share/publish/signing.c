@@ -8,7 +8,7 @@
 #include "share/channel/presence.h"
 #include "share/channel/history_fetch.h"
 #include "share/publish/publication.h"
-#include "tools/session/connect.h"
+#include "session/connect.h"
 
 static const uint8_t no_list[32];
 

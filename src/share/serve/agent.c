@@ -22,7 +22,7 @@
 #include "sys/thread.h"
 #include "sys/clock.h"
 #include "sys/local_user.h"
-#include "tools/session/sharer.h"
+#include "session/sharer.h"
 
 #define LOOK_MS  1000
 #define HELLO_MS 5000 /* timeout for a new connection's first message */
@@ -261,7 +261,7 @@ static bool serves_machine(const struct agent *a)
 	return false;
 }
 
-/* The last listener has a top of zeros: it is the machine's own socket (tools/session/sharer.h). */
+/* The last listener has a top of zeros: it is the machine's own socket (session/sharer.h). */
 static void update_listeners(struct agent *a)
 {
 	struct folders_top tops[AGENT_FOLDERS] = {{0}};

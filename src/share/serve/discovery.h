@@ -5,7 +5,7 @@
  *
  * A thread asks one server for the members every 5 s. If the answer has changed, and every 5 min,
  * it asks all known servers, and believes the cluster that most of them are in
- * (tools/session/survey.h). The list has that cluster's live servers, then servers that do not
+ * (session/survey.h). The list has that cluster's live servers, then servers that do not
  * answer: they may only be cut off, so nothing but a live server pushes them out. It has up to
  * DISCOVERY_SERVERS entries. While no server answers, it stays as it is.
  *
@@ -17,8 +17,8 @@
 #define DHT_SHARE_SERVE_DISCOVERY_H
 
 #include "share/peers/lookup.h"
-#include "tools/session/session.h"
-#include "tools/session/survey.h"
+#include "session/session.h"
+#include "session/survey.h"
 
 #define DISCOVERY_SERVERS  8
 #define DISCOVERY_TEXT_MAX (DISCOVERY_SERVERS * (DHT_ADDRESS_TEXT + 2))

@@ -11,8 +11,8 @@
 #include "client/dht.h"
 #include "share/peers/lookup.h"
 #include "share/serve/routes_impl.h"
-#include "tools/common/text.h"
-#include "tools/session/session.h"
+#include "cli/text.h"
+#include "session/session.h"
 
 #define PROVIDERS     20 /* providers in a response, unless the query sets "max" */
 #define PROVIDERS_MAX 1000

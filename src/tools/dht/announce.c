@@ -7,7 +7,7 @@
 
 #include "base/addr.h"
 #include "base/exitcode.h"
-#include "tools/session/connect.h"
+#include "session/connect.h"
 
 #define SCREEN_ROWS 20
 #define NOT_THERE   "notThere"

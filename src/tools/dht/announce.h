@@ -4,8 +4,8 @@
 #ifndef DHT_TOOLS_DHT_ANNOUNCE_H
 #define DHT_TOOLS_DHT_ANNOUNCE_H
 
-#include "tools/session/input.h"
-#include "tools/session/session.h"
+#include "session/input.h"
+#include "session/session.h"
 
 struct announce_args {
 	struct input_args input;

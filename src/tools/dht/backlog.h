@@ -15,7 +15,7 @@
 #include <poll.h>
 #include <stddef.h>
 
-#include "tools/common/console.h"
+#include "cli/console.h"
 
 #define BACKLOG_BYTES (1 << 20)
 #define BACKLOG_FDS   2

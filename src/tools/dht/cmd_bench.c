@@ -8,11 +8,11 @@
 
 #include "base/exitcode.h"
 #include "sys/text_json.h"
-#include "tools/common/cells.h"
+#include "cli/cells.h"
 #include "tools/dht/commands.h"
-#include "tools/session/connect.h"
+#include "session/connect.h"
 #include "tools/dht/load.h"
-#include "tools/session/session.h"
+#include "session/session.h"
 
 #define CONNECTIONS_MAX 64
 #define HASH_BYTES      32

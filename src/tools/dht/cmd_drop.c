@@ -2,7 +2,7 @@
 /* dht drop: withdraws what put announced. */
 #include "tools/dht/announce.h"
 #include "tools/dht/commands.h"
-#include "tools/session/connect.h"
+#include "session/connect.h"
 
 static int drop_all(struct announce *a, struct session *s, const struct announce_args *given)
 {

@@ -4,11 +4,11 @@
 
 #include "base/exitcode.h"
 #include "sys/text_json.h"
-#include "tools/common/secret.h"
-#include "tools/common/waiting.h"
+#include "cli/secret.h"
+#include "cli/waiting.h"
 #include "tools/dht/commands.h"
-#include "tools/session/connect.h"
-#include "tools/session/session.h"
+#include "session/connect.h"
+#include "session/session.h"
 
 #define PASSWORD_MAX 1024
 #define WAIT_S       10 /* a server stops within 5 s */

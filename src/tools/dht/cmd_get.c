@@ -4,9 +4,9 @@
 
 #include "base/exitcode.h"
 #include "tools/dht/commands.h"
-#include "tools/session/connect.h"
-#include "tools/session/input.h"
-#include "tools/session/session.h"
+#include "session/connect.h"
+#include "session/input.h"
+#include "session/session.h"
 
 struct get_args {
 	struct input_args input;

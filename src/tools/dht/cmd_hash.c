@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/exitcode.h"
-#include "tools/common/cells.h"
+#include "cli/cells.h"
 #include "tools/dht/commands.h"
-#include "tools/session/input.h"
-#include "tools/session/session.h"
+#include "session/input.h"
+#include "session/session.h"
 
 struct hash_args {
 	struct opt_texts dirs;

@@ -2,8 +2,8 @@
 /* dht index: writes a checksum list of a folder, and prints its hash. */
 #include "base/exitcode.h"
 #include "tools/dht/commands.h"
-#include "tools/session/index.h"
-#include "tools/session/session.h"
+#include "session/index.h"
+#include "session/session.h"
 
 static int index_run(const struct invocation *v)
 {

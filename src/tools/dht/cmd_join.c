@@ -8,10 +8,10 @@
 #include "base/units.h"
 #include "sys/clock.h"
 #include "tools/dht/commands.h"
-#include "tools/session/connect.h"
-#include "tools/session/survey.h"
-#include "tools/setup/machine.h"
-#include "tools/setup/setup.h"
+#include "session/connect.h"
+#include "session/survey.h"
+#include "setup/machine.h"
+#include "setup/setup.h"
 
 #define AGAIN_MS     250
 #define NOTE_MS      1000

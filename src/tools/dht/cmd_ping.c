@@ -2,11 +2,11 @@
 /* dht ping: checks whether a server answers. */
 #include "base/exitcode.h"
 #include "sys/text_json.h"
-#include "tools/common/cells.h"
-#include "tools/common/waiting.h"
+#include "cli/cells.h"
+#include "cli/waiting.h"
 #include "tools/dht/commands.h"
-#include "tools/session/connect.h"
-#include "tools/session/session.h"
+#include "session/connect.h"
+#include "session/session.h"
 
 static const struct column columns[] = {
 	{.key = "server", .title = "server"},

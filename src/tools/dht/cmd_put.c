@@ -5,10 +5,10 @@
 
 #include "base/exitcode.h"
 #include "base/units.h"
-#include "tools/common/interrupt.h"
+#include "cli/interrupt.h"
 #include "tools/dht/announce.h"
 #include "tools/dht/commands.h"
-#include "tools/session/connect.h"
+#include "session/connect.h"
 #include "tools/dht/put_dirs.h"
 #include "tools/dht/put_keep.h"
 

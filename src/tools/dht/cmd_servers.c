@@ -3,11 +3,11 @@
 #include <stdlib.h>
 
 #include "base/exitcode.h"
-#include "tools/common/cells.h"
-#include "tools/common/waiting.h"
+#include "cli/cells.h"
+#include "cli/waiting.h"
 #include "tools/dht/commands.h"
-#include "tools/session/connect.h"
-#include "tools/session/session.h"
+#include "session/connect.h"
+#include "session/session.h"
 
 static const struct column columns[] = {{.key = "ip", .title = "SERVER", .value = cell_place}, {0}};
 

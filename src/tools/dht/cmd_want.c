@@ -9,14 +9,14 @@
 #include "base/exitcode.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
-#include "tools/common/cells.h"
-#include "tools/common/interrupt.h"
-#include "tools/common/text.h"
-#include "tools/common/waiting.h"
+#include "cli/cells.h"
+#include "cli/interrupt.h"
+#include "cli/text.h"
+#include "cli/waiting.h"
 #include "tools/dht/commands.h"
-#include "tools/session/connect.h"
-#include "tools/session/input.h"
-#include "tools/session/session.h"
+#include "session/connect.h"
+#include "session/input.h"
+#include "session/session.h"
 
 #define WAIT_MAX_MS (UINT32_MAX - 1) /* libdht takes UINT32_MAX for 'for ever' */
 #define QUIET_MS    1000             /* watches fail in batches: wait this long, then warn once */

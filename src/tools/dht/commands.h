@@ -3,7 +3,7 @@
 #ifndef DHT_TOOLS_DHT_COMMANDS_H
 #define DHT_TOOLS_DHT_COMMANDS_H
 
-#include "tools/common/subcommand.h"
+#include "cli/subcommand.h"
 
 extern const struct subcommand cmd_bench;
 extern const struct subcommand cmd_drop;

@@ -3,7 +3,7 @@
 #include <stddef.h>
 
 #include "tools/dht/commands.h"
-#include "tools/session/session.h"
+#include "session/session.h"
 
 #define SHARE_PROGRAM "dht-share"
 

@@ -8,8 +8,8 @@
 
 #include "base/exitcode.h"
 #include "folder/hasher.h"
-#include "tools/common/text.h"
-#include "tools/session/connect.h"
+#include "cli/text.h"
+#include "session/connect.h"
 
 #define SLEEP_MS    60000 /* the longest poll() timeout, as poll() does not count time in suspend */
 #define FAULT_MS    1000  /* the pause after a failed system call */

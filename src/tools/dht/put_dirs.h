@@ -9,7 +9,7 @@
 #define DHT_TOOLS_DHT_PUT_DIRS_H
 
 #include "folder/folders.h"
-#include "tools/common/terminal.h"
+#include "cli/terminal.h"
 #include "tools/dht/announce.h"
 #include "tools/dht/backlog.h"
 

@@ -3,8 +3,8 @@
 
 #include "base/exitcode.h"
 #include "sys/clock.h"
-#include "tools/common/waiting.h"
-#include "tools/session/connect.h"
+#include "cli/waiting.h"
+#include "session/connect.h"
 
 #define SILENT_MS  2000 /* while renewals fail, resolve the servers' names this often */
 #define STALLED_MS 2000

@@ -8,8 +8,8 @@
 #include "sys/clock.h"
 #include "sys/fd.h"
 #include "sys/text_json.h"
-#include "tools/common/bad_hash.h"
-#include "tools/common/interrupt.h"
+#include "cli/bad_hash.h"
+#include "cli/interrupt.h"
 
 const char *const admin_outputs[] = {"table", "json", NULL};
 

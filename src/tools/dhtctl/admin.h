@@ -16,9 +16,9 @@
 #include <stdint.h>
 
 #include "client/dht.h"
-#include "tools/common/cells.h"
-#include "tools/common/render.h"
-#include "tools/common/subcommand.h"
+#include "cli/cells.h"
+#include "cli/render.h"
+#include "cli/subcommand.h"
 #include "tools/dhtctl/varlink_call.h"
 
 #define ADMIN_SOCKET   "/run/dht/control"

@@ -10,7 +10,7 @@
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 #include "tools/dhtctl/dump.h"
-#include "tools/common/outfile.h"
+#include "cli/outfile.h"
 
 struct export_args {
 	int format; /* an index into dump_formats, from 1; 0: the first */

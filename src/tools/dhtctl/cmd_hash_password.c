@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "tools/common/secret.h"
+#include "cli/secret.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/exitcode.h"
-#include "tools/common/waiting.h"
+#include "cli/waiting.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 #include "tools/dhtctl/dump.h"

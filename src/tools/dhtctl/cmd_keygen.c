@@ -8,7 +8,7 @@
 #include "base/hex.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
-#include "tools/setup/keytext.h"
+#include "setup/keytext.h"
 
 static int show_new_key(struct admin *a, const uint8_t key[static CLUSTERKEY_LEN])
 {

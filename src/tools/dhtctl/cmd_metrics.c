@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dhtctl metrics: shows the counters and the state as Prometheus reads them. */
 #include "base/exitcode.h"
-#include "tools/common/render.h"
+#include "cli/render.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 

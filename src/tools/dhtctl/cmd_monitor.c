@@ -2,7 +2,7 @@
 /* dhtctl monitor: shows the server's log as it is written, including lines that are below the
  * server's log level. */
 #include "sys/text_json.h"
-#include "tools/common/waiting.h"
+#include "cli/waiting.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/addr.h"
 #include "base/exitcode.h"
-#include "tools/common/text.h"
+#include "cli/text.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 

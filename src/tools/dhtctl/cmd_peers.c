@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/exitcode.h"
-#include "tools/common/text.h"
+#include "cli/text.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 

@@ -9,7 +9,7 @@
 #include "base/exitcode.h"
 #include "client/dht.h"
 #include "sys/text_json.h"
-#include "tools/common/text.h"
+#include "cli/text.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 #include "tools/dhtctl/report.h"

@@ -5,7 +5,7 @@
 #include "base/exitcode.h"
 #include "base/units.h"
 #include "sys/clock.h"
-#include "tools/common/waiting.h"
+#include "cli/waiting.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 

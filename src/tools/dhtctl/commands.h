@@ -3,7 +3,7 @@
 #ifndef DHT_TOOLS_DHTCTL_COMMANDS_H
 #define DHT_TOOLS_DHTCTL_COMMANDS_H
 
-#include "tools/common/subcommand.h"
+#include "cli/subcommand.h"
 
 extern const struct subcommand cmd_add_peer;
 extern const struct subcommand cmd_config;

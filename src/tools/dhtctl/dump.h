@@ -31,7 +31,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "tools/common/fault.h"
+#include "cli/fault.h"
 #include "tools/dhtctl/pages.h"
 
 #define DUMP_VERSION  1

@@ -10,8 +10,8 @@
 #include "base/clusterkey.h"
 #include "base/exitcode.h"
 #include "base/secretfile.h"
-#include "tools/common/secret.h"
-#include "tools/common/outfile.h"
+#include "cli/secret.h"
+#include "cli/outfile.h"
 
 /* Whether this path names the same inode for us as for the daemon, which may be in a container. */
 static bool is_the_same(const char *file, const char *id)

@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "tools/common/cells.h"
-#include "tools/common/text.h"
+#include "cli/cells.h"
+#include "cli/text.h"
 
 const char rates_head[] =
 	"requests/s  answers/s    drops/s     hits/s   misses/s    records     memory";

@@ -13,7 +13,7 @@
 
 #include "base/exitcode.h"
 #include "sys/fd.h"
-#include "tools/common/child.h"
+#include "cli/child.h"
 
 #define PROGRAM_MS 10000
 #define PACK_MS    60000

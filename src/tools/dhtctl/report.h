@@ -13,7 +13,7 @@
 #include <limits.h>
 #include <stdbool.h>
 
-#include "tools/common/fault.h"
+#include "cli/fault.h"
 
 #define REPORT_PREFIX   "dht-report-"
 #define REPORT_SUFFIX   ".tar.gz"

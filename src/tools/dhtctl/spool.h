@@ -12,7 +12,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "tools/common/fault.h"
+#include "cli/fault.h"
 #include "tools/dhtctl/pages.h"
 
 struct spool {

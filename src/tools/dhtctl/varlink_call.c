@@ -15,7 +15,7 @@
 #include "base/units.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
-#include "tools/common/waiting.h"
+#include "cli/waiting.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/varlink_reply.h"
 

@@ -24,7 +24,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "tools/common/fault.h"
+#include "cli/fault.h"
 
 #define VARLINK_REPLY_MAX (16u << 20)
 #define VARLINK_WAIT_MS   10000

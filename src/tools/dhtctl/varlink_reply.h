@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "tools/common/fault.h"
+#include "cli/fault.h"
 
 struct varlink_reply {
 	json_t *parameters; /* an object, never NULL; owned */

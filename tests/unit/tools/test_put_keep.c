@@ -3,7 +3,7 @@
 #include "../unit.h"
 
 #include "base/exitcode.h"
-#include "tools/session/connect.h"
+#include "session/connect.h"
 #include "tools/dht/put_keep.h"
 
 static void without_a_server_nothing_is_stored_or_withdrawn(void **state)

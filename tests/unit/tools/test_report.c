@@ -5,8 +5,8 @@
 #include <sys/eventfd.h>
 
 #include "base/exitcode.h"
-#include "scratch.h"
-#include "tools/common/child.h"
+#include "../scratch.h"
+#include "cli/child.h"
 #include "tools/dhtctl/report.h"
 
 static char *const says[] = {(char *)"echo", (char *)"said", NULL};

@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "tools/setup/effective_config.h"
+#include "setup/effective_config.h"
 
 /* Backs up a file in the server's storage.path for a rollback. If the server leaves another
  * cluster, the file is set aside for good: its records and members must not get into this one. */

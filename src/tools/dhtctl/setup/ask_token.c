@@ -5,9 +5,9 @@
 #include <stdlib.h>
 
 #include "base/exitcode.h"
-#include "tools/setup/keytext.h"
-#include "tools/setup/machine.h"
-#include "tools/setup/effective_config.h"
+#include "setup/keytext.h"
+#include "setup/machine.h"
+#include "setup/effective_config.h"
 
 static bool has_loopback(const struct prefix *network)
 {

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "base/exitcode.h"
-#include "tools/common/text.h"
-#include "tools/setup/effective_config.h"
+#include "cli/text.h"
+#include "setup/effective_config.h"
 
 const struct opt server_setup_options[] = {
 	{"timeout", 't', OPT_MS, "T",

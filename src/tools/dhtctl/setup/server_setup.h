@@ -7,13 +7,13 @@
  *                                                                      the changes are kept
  *
  * After a failure or an interrupt up to the mark, files and services are put back as they were
- * (tools/setup/setup.h). After the mark the other servers count on this one, so it stays.
+ * (setup/setup.h). After the mark the other servers count on this one, so it stays.
  */
 #ifndef DHT_TOOLS_DHTCTL_SETUP_SERVER_SETUP_H
 #define DHT_TOOLS_DHTCTL_SETUP_SERVER_SETUP_H
 
 #include "tools/dhtctl/admin.h"
-#include "tools/setup/setup.h"
+#include "setup/setup.h"
 
 extern const struct opt server_setup_options[];
 

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * opts: command-line options as a table, over getopt_long().
+ *
+ * Each row gives an option's name, kind, range, offset in a struct and line of help. The parser,
+ * its messages and --help all use the table. The target struct has to be zeroed first. Zero means
+ * 'not given', so that one source of settings can override another.
+ */
+#ifndef DHT_CLI_OPTS_H
+#define DHT_CLI_OPTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "cli/fault.h"
+
+#define OPTS_MAX       40 /* the most options, over all tables together */
+#define OPTS_TEXTS_MAX 256
+
+/* In a line of help, parentheses hold the default. These macros write it from the constant that the
+ * code uses, which has to be a plain number: OPT_DEFAULT(WAIT_S, "s") is " (10s)". */
+#define OPT_QUOTE(text)             #text
+#define OPT_DIGITS(constant)        OPT_QUOTE(constant)
+#define OPT_DEFAULT(constant, unit) " (" OPT_DIGITS(constant) unit ")"
+
+enum opt_kind {
+	OPT_FLAG,     /* bool */
+	OPT_TEXT,     /* const char *, borrowed from argv */
+	OPT_ANY_TEXT, /* the same, but it may be empty, as a variable that is not set */
+	OPT_TEXTS,    /* struct opt_texts */
+	OPT_NUMBER,   /* uint32_t */
+	OPT_MS,       /* uint32_t: a time in milliseconds */
+	OPT_SECONDS,  /* uint32_t: a time in whole seconds */
+	OPT_CHOICE,   /* int: 1 for the first of choices */
+};
+
+struct opt_texts {
+	const char *items[OPTS_TEXTS_MAX];
+	size_t count;
+};
+
+struct opt {
+	const char *name; /* NULL ends a table */
+	char letter;      /* 0: none */
+	enum opt_kind kind;
+	const char *value; /* the value's name in --help, such as "T"; NULL for a flag */
+	const char *help;
+	size_t offset;
+	uint32_t min, max; /* range of a number or time, in the unit that it is stored in */
+	const char *const *choices;
+};
+
+struct opt_set {
+	const struct opt *options; /* NULL: none */
+	void *target;
+};
+
+/* Parses argv from argv[1] on, and returns the index of the first operand. Operands between options
+ * are moved behind them, unless stop_at_operand is set. Parsing continues after an error, so that
+ * later options, such as the output format, are known when the error is printed. If several tables
+ * define the same short option, the last table wins. */
+int opts_parse(const struct opt_set *sets, size_t set_count, bool stop_at_operand, int argc,
+	char **argv, struct fault *f);
+
+/* Parses the value of option o, and stores it in the struct `target`. name is what error messages
+ * call the option. Returns 0, or EXIT_USAGE with f set. */
+int opts_assign(
+	const struct opt *o, const char *name, const char *value, void *target, struct fault *f);
+
+/* Prints a line of help for each option. */
+void opts_help(const struct opt *options, FILE *file);
+
+#endif

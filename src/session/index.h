@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* index: writes a checksum list of a folder, for dht index and dht publish. The hash of that list
+ * then identifies the whole folder. */
+#ifndef DHT_SESSION_INDEX_H
+#define DHT_SESSION_INDEX_H
+
+#include <limits.h>
+
+#include "client/dht.h"
+#include "list/sums.h"
+#include "cli/console.h"
+#include "cli/opts.h"
+
+struct index_result;
+
+struct index_args {
+	struct opt_texts excludes;
+	const char *to;
+	bool follows, verifies;
+	bool is_release; /* set by dht publish: leave out the bytecode that Python would rewrite */
+
+	/* If set, this is called before the list is written, so the result has no hash yet. It
+	 * returns 0, or an exit status, and then nothing is written. */
+	int (*approve)(void *arg, const struct index_result *r);
+	void *arg;
+};
+
+extern const struct opt index_options[];
+
+struct index_result {
+	struct dht_hash hash;
+	struct sums sums;
+	size_t files, left_out;
+	uint64_t bytes;
+	bool is_withheld;    /* dht share cannot offer all files; a warning has said why */
+	char made[PATH_MAX]; /* the list's path, if there was no such file before; or "" */
+};
+
+/* Writes a folder's list. Returns 0, or the exit status of the console's error. The caller frees
+ * out->sums in any case. */
+int index_write(struct console *c, const struct index_args *given, const char *folder,
+	struct index_result *out);
+
+#endif

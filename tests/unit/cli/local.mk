@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: BSD-2-Clause
+check_PROGRAMS += tests/unit/cli/all
+tests_unit_cli_all_LDADD = $(tools_test_ldadd)
+tests_unit_cli_all_SOURCES = $(unit_main) \
+	tests/unit/cli/test_bad_hash.c \
+	tests/unit/cli/test_cells.c \
+	tests/unit/cli/test_child.c \
+	tests/unit/cli/test_console.c \
+	tests/unit/cli/test_fault.c \
+	tests/unit/cli/test_interrupt.c \
+	tests/unit/cli/test_layout.c \
+	tests/unit/cli/test_opts.c \
+	tests/unit/cli/test_outfile.c \
+	tests/unit/cli/test_render.c \
+	tests/unit/cli/test_secret.c \
+	tests/unit/cli/test_subcommand.c \
+	tests/unit/cli/test_terminal.c \
+	tests/unit/cli/test_text.c \
+	tests/unit/cli/test_waiting.c
+
+# It starts itself, and so has a main() of its own.
+check_PROGRAMS += tests/unit/cli/test_subcommand_exec
+tests_unit_cli_test_subcommand_exec_SOURCES = tests/unit/cli/test_subcommand_exec.c
+tests_unit_cli_test_subcommand_exec_LDADD = $(tools_test_ldadd)
