@@ -120,9 +120,12 @@ int folders_new(struct folders **out, const struct folders_conf *conf)
 	f->event = conf->event;
 	f->arg = conf->arg;
 	f->once = conf->once;
+	f->user = geteuid();
 	hmap_init(&f->vouches, f->vouch_chains, VOUCH_CHAINS);
 	hmap_init(&f->inodes, f->inode_chains, INODE_CHAINS);
 	link_init(&f->vouch_order);
+	link_init(&f->later);
+	link_init(&f->fresh);
 	f->tables = piece_store_path(conf->cache_file);
 	pthread_mutex_init(&f->lock, NULL);
 	pthread_cond_init(&f->room, NULL);
@@ -303,8 +306,8 @@ int folders_fd(const struct folders *f)
 /* Returns the earliest of the timers that are set. */
 static uint64_t next_due(const struct folders *f)
 {
-	const uint64_t times[] = {f->later_ms, f->muted_ms, f->roots_ms, f->scan_ms, f->tell_ms,
-		f->learned ? f->save_ms : 0};
+	const uint64_t times[] = {f->later_ms, f->muted_ms ? f->muted_ms : f->fresh_ms, f->roots_ms,
+		f->scan_ms, f->tell_ms, f->learned ? f->save_ms : 0};
 	uint64_t due_ms = announcer_due_ms(&f->announcer);
 
 	for (size_t i = 0; i < sizeof(times) / sizeof(times[0]) && !f->interrupted; i++)
@@ -359,6 +362,7 @@ static void follow_files(struct folders *f, uint64_t now_ms)
 		scan_all(f);
 	hash_results(f);
 	watch_run(f);
+	scan_leave(f);
 	scan_run(f, now_ms);
 	files_try_again(f, now_ms);
 	events_run(f, now_ms);

@@ -6,7 +6,8 @@
 #include "folder/folders_impl.h"
 #include "sys/clock.h"
 
-#define VOUCH_MS 300000 /* the rename follows a sync, which may take long */
+#define VOUCH_MS    300000 /* the rename follows a sync, which may take long */
+#define VOUCHING_MS 1000   /* so long after a vouch, more are expected */
 
 struct vouch {
 	struct hmap_node by_stamp;
@@ -70,12 +71,14 @@ void fetched_forget(struct folders *f, const struct stamp *stamp)
 	pthread_mutex_unlock(&f->lock);
 }
 
-bool fetched_is_vouched(struct folders *f, const struct entry *e, struct hash_result *r)
+bool fetched_expects_more(const struct folders *f)
 {
-	/* The rename has changed the ctime, so only the mtime can show a later write. A network
-	 * file system may set that late. */
-	if (e->parent->kind != BENEATH_LOCAL)
-		return false;
+	return clock_boot_ms() < f->vouched_ms + VOUCHING_MS;
+}
+
+bool fetched_is_vouched(
+	struct folders *f, const struct entry *e, const struct stat *st, struct hash_result *r)
+{
 	pthread_mutex_lock(&f->lock);
 	struct vouch *v = find(f, &r->stamp);
 	bool found = v && clock_boot_ms() < v->until_ms;
@@ -84,8 +87,10 @@ bool fetched_is_vouched(struct folders *f, const struct entry *e, struct hash_re
 		drop(f, v);
 	}
 	pthread_mutex_unlock(&f->lock);
-	/* A list may have files that this process may not read. They must not be announced. */
-	found = found && files_may_read(e);
+	/* A list may have files that this process may not read. They must not be announced.
+	 * The mode answers that only for the owner, because an ACL can shut out any other user. */
+	bool owner_reads = st && st->st_uid == f->user && st->st_mode & S_IRUSR;
+	found = found && (owner_reads || files_may_read(e));
 	f->learned |= found;
 	return found;
 }

@@ -9,8 +9,10 @@
 #include "base/hex.h"
 #include "sys/clock.h"
 #include "folder/folders_impl.h"
+#include "folder/hidden.h"
 
 #define AGAIN_MS 1000
+#define FRESH_MS 20
 
 /* Backoff after an error that may be transient: the file is retried after 8 seconds, and the pause
  * doubles with each further error. The longest pause is 512 seconds, so the scan that runs every
@@ -42,22 +44,21 @@ static void count(struct folders *f, const struct entry *e, int sign)
 	case ENTRY_IDLE: f->counts.unreadable += one; break;
 	case ENTRY_OTHER:
 	case ENTRY_WRITTEN:
+	case ENTRY_FRESH:
 	case ENTRY_FOLDER: break;
 	}
 }
 
-/* Removes the file from f->later, the list of files to check again, if it is in that list. */
-static void hurry(struct folders *f, struct entry *e)
+static void begin_delay(struct link *list, struct entry *e)
 {
-	struct entry **at = &f->later;
+	e->held = e->is_delayed = true;
+	link_append(list, &e->delay);
+}
 
-	while (*at && *at != e)
-		at = &(*at)->next;
-	if (!*at)
-		return;
-	*at = e->next;
-	e->next = NULL;
-	e->held = false;
+static void end_delay(struct entry *e)
+{
+	link_remove(&e->delay);
+	e->held = e->is_delayed = false;
 }
 
 /* Sets the file's state and forgets its hash. The hash is withdrawn if no other file has it. */
@@ -73,8 +74,8 @@ static void change(struct folders *f, struct entry *e, enum entry_state state)
 	}
 	e->state = (uint8_t)state;
 	count(f, e, 1);
-	if (e->held)
-		hurry(f, e);
+	if (e->is_delayed)
+		end_delay(e);
 	if (state == ENTRY_WAITING && !e->held)
 		hash_soon(f, e);
 	else if (state == ENTRY_WAITING && e->hashing)
@@ -193,9 +194,7 @@ void files_written(struct folders *f, struct entry *e)
 	change(f, e, ENTRY_WRITTEN);
 	if (e->held)
 		return;
-	e->held = true;
-	e->next = f->later;
-	f->later = e;
+	begin_delay(&f->later, e);
 	if (f->later_ms == 0)
 		f->later_ms = clock_boot_ms() + AGAIN_MS;
 }
@@ -237,8 +236,41 @@ void files_try_again(struct folders *f, uint64_t now_ms)
 	if (f->later_ms == 0 || f->later_ms > now_ms)
 		return;
 	f->later_ms = 0;
-	while (f->later)
-		change(f, f->later, ENTRY_WAITING);
+	while (!link_alone(&f->later))
+		change(f, container_of(f->later.next, struct entry, delay), ENTRY_WAITING);
+}
+
+/* ---- Fresh files ---- */
+
+/* A file that was made with O_TMPFILE is whole when it gets its name, and IN_CREATE is its only
+ * event. If a download has made it, the vouch follows. Other new files are about to be written. A
+ * short wait tells these cases apart. */
+static void make_fresh(struct folders *f, struct entry *e)
+{
+	uint64_t now_ms = clock_boot_ms();
+
+	change(f, e, ENTRY_FRESH);
+	begin_delay(&f->fresh, e);
+	e->found_ms = (uint32_t)now_ms;
+	if (f->fresh_ms == 0)
+		f->fresh_ms = now_ms + FRESH_MS;
+}
+
+void files_take_fresh(struct folders *f, uint64_t now_ms)
+{
+	if (f->fresh_ms > now_ms)
+		return;
+	while (!link_alone(&f->fresh)) {
+		struct entry *e = container_of(f->fresh.next, struct entry, delay);
+		struct hash_result r = {.size = e->size, .stamp = e->stamp};
+		if ((uint32_t)now_ms - e->found_ms < FRESH_MS)
+			break;
+		if (!e->hung && fetched_is_vouched(f, e, NULL, &r))
+			files_read(f, e, &r);
+		else
+			change(f, e, ENTRY_WAITING);
+	}
+	f->fresh_ms = link_alone(&f->fresh) ? 0 : now_ms + FRESH_MS;
 }
 
 /* ---- Files that a scan has found ---- */
@@ -317,6 +349,35 @@ static bool is_remembered(
 	return hash_cache_find(&f->cache, &saved, r->sha256) != HASH_CACHE_MISSING;
 }
 
+/* Finds the hash of a new or changed file without reading it, or else decides when to read it. */
+static void seek_hash(
+	struct folders *f, struct entry *e, const struct stat *st, bool is_new, bool complete)
+{
+	struct hash_result r = {.size = e->size, .stamp = e->stamp};
+	/* Only in a stage does a download write to a file that has its name. There the vouch counts
+	 * after those writes. Elsewhere it counts at once, and any write voids it. */
+	bool is_staged = hidden_is_stage(e->parent->name), may_be_whole = complete || !is_staged;
+	bool was_held = e->held;
+
+	if (complete && e->state == ENTRY_WRITTEN)
+		change(f, e, ENTRY_IDLE);
+	/* A rename or a link changes the ctime, so only the mtime can show a write after the vouch.
+	 * A network file system may set the mtime late. */
+	bool takes_vouch = may_be_whole && !e->held && e->parent->kind == BENEATH_LOCAL;
+	bool is_known = (!was_held && has_moved(f, st, &r)) ||
+	                (takes_vouch && fetched_is_vouched(f, e, st, &r)) ||
+	                (!was_held && is_remembered(f, e, st, &r));
+	bool may_get_vouch = !complete || (f->started && fetched_expects_more(f));
+	if (is_known)
+		files_read(f, e, &r);
+	else if (takes_vouch && (is_new || is_staged) && may_get_vouch)
+		make_fresh(f, e);
+	else if (complete)
+		change(f, e, ENTRY_WAITING);
+	else
+		files_written(f, e);
+}
+
 void files_found(struct folders *f, struct entry *folder, const char *name, const struct stat *st,
 	bool complete)
 {
@@ -328,6 +389,9 @@ void files_found(struct folders *f, struct entry *folder, const char *name, cons
 
 	if (!e || (e->state != ENTRY_WRITTEN && stamp_equal(&e->stamp, &r.stamp) && !is_due(e)))
 		return;
+	if (e->state == ENTRY_FRESH)
+		change(f, e, ENTRY_IDLE);
+	bool is_new = !stamp_is_set(&e->stamp);
 	/* The file is unchanged, and only its folder was renamed. That changes the stamp on file
 	 * systems without stable inode numbers. */
 	bool same = e->state == ENTRY_KNOWN && stamp_equal(&e->stamp, &before);
@@ -346,17 +410,10 @@ void files_found(struct folders *f, struct entry *folder, const char *name, cons
 	if (same)
 		return;
 	e->links = names_count(folder, st);
-	bool is_known = is_linked ||
-	                (!e->held && (has_moved(f, st, &r) || is_remembered(f, e, st, &r)));
-	/* A new file has waited for its writer, who may have vouched for it. */
-	if (complete && e->state == ENTRY_WRITTEN)
-		change(f, e, ENTRY_IDLE);
-	if (is_known || (complete && !e->held && fetched_is_vouched(f, e, &r)))
+	if (is_linked)
 		files_read(f, e, &r);
-	else if (complete)
-		change(f, e, ENTRY_WAITING);
 	else
-		files_written(f, e);
+		seek_hash(f, e, st, is_new, complete);
 }
 
 /* ---- Files that have gone ---- */
@@ -367,6 +424,8 @@ static void take_out(struct folders *f, struct entry *e)
 {
 	bool folder = e->state == ENTRY_FOLDER;
 
+	if (e == f->visited)
+		scan_leave(f);
 	if (folder)
 		watch_remove(f, e);
 	else

@@ -64,6 +64,7 @@ struct folders {
 	struct folders_status status; /* the copy that other threads read */
 	struct root *roots;
 	size_t root_count;
+	uid_t user; /* the effective user of this process */
 	bool once;
 	bool started;     /* the first scan is hashed and announced */
 	uint64_t tell_ms; /* when to report entries that are still left out; 0: none */
@@ -86,7 +87,9 @@ struct folders {
 	uint64_t roots_ms; /* when to check the shared folders themselves; 0: never */
 	uint64_t scan_ms;  /* when the next full scan starts; 0: not scheduled */
 	uint64_t began_ms, took_ms;
-	uint64_t rest_ms; /* no full scan starts before this time */
+	uint64_t rest_ms;            /* no full scan starts before this time */
+	const struct entry *visited; /* the folder that scan_name() keeps open, or NULL */
+	int visited_fd;
 
 	/* Watching for changes. */
 	int inotify_fd;
@@ -99,8 +102,10 @@ struct folders {
 	bool told_seldom;    /* the user was warned of slow scans */
 	struct entry *moved; /* had IN_MOVED_FROM, and waits for its IN_MOVED_TO */
 	uint32_t cookie;     /* the last inotify cookie, which pairs the events of a rename */
-	struct entry *later; /* files that may still be written, linked by next */
+	struct link later;   /* files that may still be written */
 	uint64_t later_ms;   /* when to check those files again; 0: there are none */
+	struct link fresh;   /* the fresh files, the oldest first */
+	uint64_t fresh_ms;   /* when to check those; 0: there are none */
 	uint64_t muted_ms;   /* until when inotify wakes nobody; 0: it does */
 	atomic_bool doubt;   /* folders_open() has found a changed file: scan again */
 
@@ -134,8 +139,8 @@ struct folders {
 struct entry *files_entry(
 	struct folders *f, struct entry *folder, const char *name, enum entry_state kind);
 
-/* Records a regular file that was found. If it is new or has changed, it will be hashed: soon if
- * complete is set, otherwise after the delay of files_written(). */
+/* Records a regular file that was found. If it is new or has changed, it will be hashed, unless a
+ * download vouches for it. complete is false for IN_CREATE, which writes may follow. */
 void files_found(struct folders *f, struct entry *folder, const char *name, const struct stat *st,
 	bool complete);
 
@@ -159,6 +164,10 @@ void files_refused(struct folders *f, struct entry *e, int error);
 
 /* Queues the files that files_written() has delayed for hashing, once the delay is over. */
 void files_try_again(struct folders *f, uint64_t now_ms);
+
+/* Ends the wait of the fresh files that are due: each gets the hash of its vouch, or is queued for
+ * hashing. Read inotify first, which tells whether they are being written. */
+void files_take_fresh(struct folders *f, uint64_t now_ms);
 
 /* Removes a file or folder that no longer exists, with everything below it. */
 void files_lost(struct folders *f, struct entry *e);
@@ -196,8 +205,13 @@ void names_deleted(struct folders *f, struct entry *e);
 
 /* ---- folders_fetched.c ---- */
 
-/* Whether a download has vouched for the file with r->stamp; if so, copies its hash to r. */
-bool fetched_is_vouched(struct folders *f, const struct entry *e, struct hash_result *r);
+/* Whether a download has vouched for the local file with r->stamp; if so, copies its hash to r. st
+ * may be NULL, which costs a system call. */
+bool fetched_is_vouched(
+	struct folders *f, const struct entry *e, const struct stat *st, struct hash_result *r);
+
+/* Whether a download has just vouched for a file, so that more vouches are likely. */
+bool fetched_expects_more(const struct folders *f);
 
 /* The file with this stamp is written to, and its writer may set the mtime back. */
 void fetched_forget(struct folders *f, const struct stamp *stamp);
@@ -289,6 +303,10 @@ void scan_run(struct folders *f, uint64_t now_ms);
 /* Calls stat() on one name in the folder, and updates its entry. `complete` is passed to
  * files_found(). */
 void scan_name(struct folders *f, struct entry *folder, const char *name, bool complete);
+
+/* Closes the folder that scan_name() has kept open for the next name. Call it before newer events
+ * are read, and before waiting, as an open folder keeps its disk from being unmounted. */
+void scan_leave(struct folders *f);
 
 /* Whether this name is shared. If the user has named a single file, the other names in its folder
  * are not. Nor is the partial file of a download. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Scans folders for the files in them. */
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -141,6 +142,31 @@ static bool is_remote(const struct entry *folder)
 	return folder;
 }
 
+void scan_leave(struct folders *f)
+{
+	if (f->visited)
+		fd_close(f->visited_fd);
+	f->visited = NULL;
+}
+
+/* fstatat() with a whole path would follow symbolic links. So the folder is opened, and stays open,
+ * because the next event is mostly about the same folder. Returns 0 or an errno. */
+static int stat_local(
+	struct folders *f, const struct entry *folder, const char *name, struct stat *st)
+{
+	char path[PATH_MAX];
+
+	if (f->visited != folder) {
+		scan_leave(f);
+		(void)tree_path(folder, path);
+		f->visited_fd = beneath_open_folder(tree_root(folder)->fd, path);
+		if (f->visited_fd < 0)
+			return errno;
+		f->visited = folder;
+	}
+	return fstatat(f->visited_fd, name, st, AT_SYMLINK_NOFOLLOW) == 0 ? 0 : errno;
+}
+
 void scan_name(struct folders *f, struct entry *folder, const char *name, bool complete)
 {
 	struct fs_thread *t = f->fs;
@@ -150,11 +176,11 @@ void scan_name(struct folders *f, struct entry *folder, const char *name, bool c
 	size_t len = strlen(t->path), room = sizeof(t->path) - len;
 	if ((size_t)snprintf(t->path + len, room, "/%s", name) >= room)
 		t->error = ENAMETOOLONG;
-	else if (!fs_thread_set_base(t, tree_root(folder)->fd))
-		t->error = errno;
 	/* a local inode that was just used is cached, and cannot block */
 	else if (!is_remote(folder))
-		fs_thread_stat(t);
+		t->error = stat_local(f, folder, name, &t->st);
+	else if (!fs_thread_set_base(t, tree_root(folder)->fd))
+		t->error = errno;
 	else if (!hang_call(f, fs_thread_stat, folder, NULL))
 		return;
 	found(f, folder, name, &t->st, t->error, complete);

@@ -20,8 +20,7 @@
 
 #define SLICE_MS     20
 #define MUTE_MS      50
-#define VOUCHING_MS  1000 /* so long after a vouch, more are expected */
-#define PAIR_WAIT_MS 2    /* how long IN_MOVED_TO may lag behind its IN_MOVED_FROM */
+#define PAIR_WAIT_MS 2 /* how long IN_MOVED_TO may lag behind its IN_MOVED_FROM */
 
 void watch_add(struct folders *f, struct entry *folder, int watch)
 {
@@ -87,6 +86,7 @@ static void move_folder(struct folders *f, struct entry *to, const char *name)
 {
 	struct entry *there = tree_find(&f->tree, to, name);
 
+	scan_leave(f);
 	if (there)
 		files_lost(f, there);
 	pthread_mutex_lock(&f->lock);
@@ -207,13 +207,14 @@ void watch_run(struct folders *f)
 	_Alignas(struct inotify_event) char bytes[16384];
 	struct pollfd fd = {.fd = f->inotify_fd, .events = POLLIN};
 	uint64_t end_ms = clock_boot_ms() + SLICE_MS;
-	bool downloads = clock_boot_ms() < f->vouched_ms + VOUCHING_MS, is_drained = false;
+	bool downloads = fetched_expects_more(f), is_drained = false;
 
 	if (clock_boot_ms() < f->muted_ms)
 		return;
 	while (f->moved || (!f->interrupted && clock_boot_ms() < end_ms)) {
 		if (f->moved)
 			(void)poll(&fd, 1, PAIR_WAIT_MS);
+		scan_leave(f);
 		ssize_t len = read(f->inotify_fd, bytes, sizeof(bytes));
 		is_drained = len <= 0;
 		if (is_drained)
@@ -221,5 +222,6 @@ void watch_run(struct folders *f)
 		downloads |= take_events(f, bytes, (size_t)len);
 	}
 	lose_moved(f);
+	files_take_fresh(f, clock_boot_ms());
 	mute(f, downloads && is_drained ? clock_boot_ms() + MUTE_MS : 0);
 }

@@ -14,6 +14,7 @@
 
 #include "base/hmap.h"
 #include "base/keyed.h"
+#include "base/link.h"
 #include "folder/beneath.h"
 
 enum entry_state {
@@ -21,6 +22,7 @@ enum entry_state {
 	ENTRY_IDLE,    /* a file that cannot be read */
 	ENTRY_OTHER,   /* a symbolic link, a device, a socket or a FIFO */
 	ENTRY_WRITTEN, /* a file that is being written */
+	ENTRY_FRESH,   /* a new file that waits briefly for a vouch or a write */
 	ENTRY_WAITING, /* a file that is queued for hashing, or being hashed */
 	ENTRY_KNOWN,   /* a file whose hash is known */
 };
@@ -40,9 +42,12 @@ struct entry {
 		struct {
 			uint64_t size;
 			struct stamp stamp;
-			uint32_t content;          /* an index for contents.h; 0: none */
-			struct entry *before;      /* the previous file with this hash */
-			struct hmap_node by_inode; /* folders_names.c */
+			uint32_t content;     /* an index for contents.h; 0: none */
+			struct entry *before; /* the previous file with this hash */
+			union {
+				struct hmap_node by_inode; /* if it is known: folders_names.c */
+				struct link delay;         /* if is_delayed */
+			};
 		};
 		struct {
 			struct hmap_node by_watch; /* keyed by the watch descriptor */
@@ -53,8 +58,9 @@ struct entry {
 		};
 	};
 	union {
-		uint32_t again_s; /* a file with errors: when to retry it */
-		uint32_t device;  /* a folder: the low bits of its device's number */
+		uint32_t again_s;  /* a file with errors: when to retry it */
+		uint32_t found_ms; /* a fresh file: the low bits of the time when it was found */
+		uint32_t device;   /* a folder: the low bits of its device's number */
 	};
 	uint8_t errors; /* a file: how often reading it has failed since it last worked */
 	uint8_t links;  /* a file: names_count() when it was last seen */
@@ -66,6 +72,7 @@ struct entry {
 	uint8_t error;   /* the errno behind reason, or 0 */
 	uint8_t untold;  /* timer ticks until reason is reported to the user */
 	bool held;       /* a work queue or the hasher points to it: do not free it */
+	bool is_delayed; /* a file: it is held by the list of written files, or of fresh ones */
 	bool gone;       /* removed from the tree; the queue that holds it frees it */
 	bool hung;       /* it is on a mount that does not respond */
 	bool restless;   /* a file: it was written while it was read */

@@ -49,6 +49,13 @@ tests_unit_folder_test_folders_watch_LDADD = $(folder_test_ldadd)
 tests_unit_folder_test_folders_watch_LDFLAGS = $(folder_test_ldflags) \
 	-Wl,--wrap=time,--wrap=hash_done
 
+check_PROGRAMS += tests/unit/folder/test_folders_small
+tests_unit_folder_test_folders_small_SOURCES = $(unit_main) tests/unit/folder/test_folders_small.c \
+	$(folder_test_sources)
+tests_unit_folder_test_folders_small_LDADD = $(folder_test_ldadd)
+tests_unit_folder_test_folders_small_LDFLAGS = $(folder_test_ldflags) \
+	-Wl,--wrap=syscall,--wrap=faccessat,--wrap=tree_each
+
 check_PROGRAMS += tests/unit/folder/test_folders_hang
 tests_unit_folder_test_folders_hang_SOURCES = $(unit_main) tests/unit/folder/test_folders_hang.c \
 	$(folder_test_sources)

@@ -13,7 +13,7 @@
 #include <poll.h>
 #include <time.h>
 
-#include "../tools/scratch.h"
+#include "../scratch.h"
 #include "directory.h"
 #include "folder/folders.h"
 

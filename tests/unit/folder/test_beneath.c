@@ -6,7 +6,7 @@
 #include <linux/magic.h>
 #include <sys/vfs.h>
 
-#include "../tools/scratch.h"
+#include "../scratch.h"
 #include "folder/beneath.h"
 
 /* The headers of Linux have these since 5.17. */

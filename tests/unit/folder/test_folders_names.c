@@ -26,7 +26,8 @@ static struct stat begin_with_claim(struct rig *r, long mtime_ns)
 
 	rig_begin(r, scratch_path("d"), NULL);
 	rig_complete(r);
-	scratch_write("d/claimed", "truth", 0600);
+	scratch_write("claimed", "truth", 0600);
+	assert_int_equal(rename(scratch_path("claimed"), scratch_path("d/claimed")), 0);
 	assert_int_equal(utimensat(AT_FDCWD, scratch_path("d/claimed"), times, 0), 0);
 	assert_int_equal(stat(scratch_path("d/claimed"), &st), 0);
 	const struct stamp stamp = stamp_of(&st, 0);

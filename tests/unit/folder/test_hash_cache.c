@@ -5,7 +5,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
-#include "../tools/scratch.h"
+#include "../scratch.h"
 #include "folder/hash_cache.h"
 
 #define MANY 1000

@@ -5,7 +5,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 
-#include "../tools/scratch.h"
+#include "../scratch.h"
 #include "base/sha256.h"
 #include "directory.h"
 #include "folder/hasher.h"
