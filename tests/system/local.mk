@@ -51,6 +51,7 @@ gate_tests = \
 
 # Sequences of changes and faults, most of them on several machines: ./check scenarios.
 scenario_tests = \
+	tests/system/test_arrivals.py \
 	tests/system/test_bulk.py \
 	tests/system/test_batches.py \
 	tests/system/test_revert.py \

@@ -28,6 +28,12 @@
 #define HELLO_MS 5000 /* timeout for a new connection's first message */
 #define BATCH    64   /* most messages to read from one connection at a time */
 
+/* Waking this thread costs about as much as making a small file. So a connection that has brought
+ * BURST arrivals within a millisecond rests for REST_MS, and its next messages are read together.
+ */
+#define BURST   4
+#define REST_MS 1
+
 struct listener {
 	int fd; /* the listening socket; -1: its name is taken, or the folder is missing */
 	struct folders_top top;
@@ -42,6 +48,9 @@ struct client {
 	uint64_t size;       /* the file's size in its last status; UINT64_MAX: none yet */
 	uint8_t sha256[32];
 	struct channels *channels; /* not NULL: it is a dht follow */
+	uint64_t burst_ms;         /* the time of its last arrival */
+	unsigned burst;            /* the arrivals in that millisecond */
+	bool is_resting;           /* the next poll() ignores its messages */
 };
 
 struct agent {
@@ -193,7 +202,7 @@ static bool take_vouch(struct agent *a, const struct client *c, size_t len)
 	return send(c->fd, "", 1, MSG_NOSIGNAL) == 1;
 }
 
-static bool take_arrival(struct agent *a, const struct client *c, size_t len)
+static bool take_arrival(struct agent *a, struct client *c, size_t len)
 {
 	const size_t header = offsetof(struct agent_arrival, path);
 
@@ -207,6 +216,9 @@ static bool take_arrival(struct agent *a, const struct client *c, size_t len)
 		folders_vouch(a->routes->folders, &one.stamp, one.sha256, NULL);
 	}
 	upload_arrived(c->part, &one);
+	uint64_t now_ms = clock_ms();
+	c->burst = now_ms == c->burst_ms ? c->burst + 1 : 1;
+	c->burst_ms = now_ms;
 	return true;
 }
 
@@ -217,8 +229,10 @@ static bool take_statuses(struct agent *a, struct client *c)
 
 	for (int i = 0; i < BATCH; i++) {
 		ssize_t n = recv(c->fd, &a->vouch, sizeof(a->vouch), 0);
-		if (n <= 0)
+		if (n <= 0) {
+			c->is_resting = c->burst >= BURST && c->burst_ms == clock_ms();
 			return n < 0 && errno == EAGAIN;
+		}
 		if (a->text[0] == AGENT_VOUCH)
 			return take_vouch(a, c, (size_t)n);
 		if (a->text[0] == AGENT_ARRIVAL && take_arrival(a, c, (size_t)n))
@@ -300,8 +314,13 @@ static bool serve(struct agent *a, int wait_ms)
 		seats--;
 	for (size_t i = 0; i < a->listener_count; i++)
 		listeners[i] = (struct pollfd){.fd = a->listeners[i].fd, .events = POLLIN};
-	for (size_t i = 0; i < seats; i++)
-		clients[i] = (struct pollfd){.fd = a->clients[i].fd, .events = POLLIN};
+	for (size_t i = 0; i < seats; i++) {
+		struct client *c = &a->clients[i];
+		clients[i] = (struct pollfd){.fd = c->fd, .events = c->is_resting ? 0 : POLLIN};
+		if (c->is_resting)
+			wait_ms = REST_MS;
+		c->is_resting = false;
+	}
 	if (poll(fds, 1 + a->listener_count + seats, wait_ms) <= 0)
 		return false;
 	for (size_t i = 0; i < seats; i++) {
