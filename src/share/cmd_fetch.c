@@ -12,7 +12,7 @@
 #include "share/peer_settings.h"
 #include "share/fetch/wait.h"
 #include "share/fetch/progress.h"
-#include "share/fetch/list.h"
+#include "share/fetch_list/fetch_list.h"
 #include "sys/replace.h"
 #include "cli/bad_hash.h"
 #include "cli/cells.h"
@@ -25,16 +25,14 @@ struct fetch_args {
 	const char *to, *from, *list, *limit, *key_file;
 	uint64_t rate; /* made of limit */
 	uint32_t wait_ms, connections;
-	int in_place; /* 0, or an enum list_in_place plus 1 */
+	int in_place; /* 0, or an enum update_in_place plus 1 */
 	bool deletes, is_dry, verifies;
 	struct opt_texts neighbours, headers;
 	struct origin_url origin; /* made of from and headers */
 };
 
-static const char *const in_place_words[] = {[LIST_IN_PLACE_AUTO] = "auto",
-	[LIST_IN_PLACE_NEVER] = "never",
-	[LIST_IN_PLACE_ALWAYS] = "always",
-	NULL};
+static const char *const in_place_words[] = {
+	[IN_PLACE_AUTO] = "auto", [IN_PLACE_NEVER] = "never", [IN_PLACE_ALWAYS] = "always", NULL};
 
 static const struct opt options[] = {
 	{"save", 'o', OPT_TEXT, "FILE", "the file or folder to save to (./HASH)",
@@ -279,18 +277,18 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 {
 	const struct fetch_args *given = v->args;
 	struct session *s = v->context;
-	struct list_conf conf = {.list = given->list,
+	struct fetch_list_conf conf = {.list = given->list,
 		.url = given->from ? &given->origin : NULL,
 		.folder = given->to ? given->to : ".",
-		.near = near,
+		.fetch = {.near = near,
+			.wait_ms = given->wait_ms,
+			.rate = given->rate,
+			.connections = given->connections,
+			.verifies = given->verifies},
 		.deletes = given->deletes,
-		.in_place = given->in_place ? (enum list_in_place)(given->in_place - 1)
-	                                    : LIST_IN_PLACE_AUTO,
-		.is_dry = given->is_dry,
-		.verifies = given->verifies,
-		.wait_ms = given->wait_ms,
-		.rate = given->rate,
-		.connections = given->connections};
+		.in_place = given->in_place ? (enum update_in_place)(given->in_place - 1)
+	                                    : IN_PLACE_AUTO,
+		.is_dry = given->is_dry};
 	struct dht_hash hash;
 	struct stat st;
 	bool is_file = stat(given->list, &st) == 0 && !S_ISDIR(st.st_mode);
@@ -310,7 +308,7 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 			"give --list the list's hash",
 			"with --list, --from is the URL of the list itself");
 	size_t missing = replace_count_missing(conf.folder);
-	int status = list_fetch(s, &conf);
+	int status = fetch_list_run(s, &conf);
 	if (status != 0 && !conf.is_dry)
 		replace_unmake_folders(conf.folder, missing);
 	return status;

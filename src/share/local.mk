@@ -51,22 +51,33 @@ libshare_la_SOURCES = \
 	src/share/fetch/dest.c src/share/fetch/dest.h \
 	src/share/fetch/dest_folder.c \
 	src/share/fetch/fetch_file.c src/share/fetch/fetch_file.h \
-	src/share/fetch/list.c src/share/fetch/list.h \
-	src/share/fetch/list_check.c \
-	src/share/fetch/list_former.c \
-	src/share/fetch/list_impl.h \
-	src/share/fetch/list_load.c \
-	src/share/fetch/list_own.c \
-	src/share/fetch/list_plan.c \
-	src/share/fetch/list_reuse.c \
-	src/share/fetch/list_space.c \
-	src/share/fetch/list_stage.c \
+	src/share/fetch/fetcher.c src/share/fetch/fetcher.h \
+	src/share/fetch/list_file.c src/share/fetch/list_file.h \
 	src/share/fetch/progress.c src/share/fetch/progress.h \
 	src/share/fetch/reuse.c src/share/fetch/reuse.h \
 	src/share/fetch/wait.c src/share/fetch/wait.h \
+	src/share/update/aliases.c \
+	src/share/update/check.c \
+	src/share/update/commit.c \
+	src/share/update/former.c src/share/update/former.h \
+	src/share/update/item.c src/share/update/item.h \
+	src/share/update/load.c \
+	src/share/update/modes.c \
+	src/share/update/plan.c \
+	src/share/update/reuse.c \
+	src/share/update/room.c \
+	src/share/update/space.c src/share/update/space.h \
+	src/share/update/stage.c \
+	src/share/update/update.c src/share/update/update.h \
+	src/share/update/update_impl.h \
+	src/share/fetch_list/fetch_list.c src/share/fetch_list/fetch_list.h \
+	src/share/fetch_list/leftovers.c src/share/fetch_list/leftovers.h \
+	src/share/fetch_list/saved_lists.c src/share/fetch_list/saved_lists.h \
+	src/share/fetch_list/summary.c src/share/fetch_list/summary.h \
 	src/share/follow/assemble.c src/share/follow/assemble.h \
 	src/share/follow/assemble_check.c \
 	src/share/follow/assemble_copies.c \
+	src/share/follow/assemble_fetch.c \
 	src/share/follow/assemble_impl.h \
 	src/share/follow/assemble_prune.c \
 	src/share/follow/assemble_space.c \

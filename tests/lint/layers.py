@@ -42,15 +42,14 @@ ORDER = {
     "daemon": ("log", "conf", "store", "net", "control", "web", "service", "state", "load",
                "sockets", "persistence", "cluster", "health", "reload", "api", "startup", "daemon",
                "main"),
-    "share": ("tls", "peers", "line", "progress", "download", "fetch", "channel", "follow",
-              "containerd", "serve", "commands", "settings", "config", "peer_settings", "status",
-              "unit", "access", "reload_signal", "progress_table", "known", "publish", "cmd_fetch",
-              "cmd_progress", "cmd_publish", "cmd_releases",
-              "cmd_follow", "cmd_mirror",
-              "cmd_share", "main"),
+    "share": ("tls", "peers", "line", "progress", "download", "fetch", "update", "channel",
+              "follow", "containerd", "serve", "commands", "settings", "config", "peer_settings",
+              "status", "unit", "access", "reload_signal", "progress_table", "known", "publish",
+              "fetch_list", "cmd_fetch", "cmd_progress", "cmd_publish", "cmd_releases",
+              "cmd_follow", "cmd_mirror", "cmd_share", "main"),
 }
-# Folders that must not include each other, whatever their order.
-APART = {"share/serve": "share/fetch/"}
+# Folders that a folder must not include, whatever their order.
+APART = {"share/serve": ("share/fetch/", "share/update/"), "share/publish": "share/update/"}
 # A main.c starts its program. It may include only its own layer and the library's header.
 MAY_MAIN = {
     "daemon": ("daemon/",),

@@ -27,6 +27,7 @@
 #include "cli/fault.h"
 
 #define DEST_HOLDER_MAX 160
+#define DEST_PATH_MAX   (PATH_MAX + 128) /* a folder of a list, and a staged file's name */
 
 /* The owner and mode that a new file is to get. Zeros: those that the kernel gives it. */
 struct dest_access {
@@ -164,5 +165,13 @@ int dest_folder_link(struct dest_folder *d, const char *from, const char *to);
 
 /* Removes a file, a link or an empty folder. */
 int dest_folder_remove(struct dest_folder *d, const char *path);
+
+/* type is a d_type. Returns false to skip a folder's contents. */
+typedef bool dest_visitor(void *arg, const char *path, unsigned char type);
+
+/* Visits everything below a subfolder ("": the top). `leave` is called after a folder's contents,
+ * and may be NULL. Returns false if a folder cannot be read. */
+bool dest_folder_walk(const struct dest_folder *d, const char *folder, dest_visitor *enter,
+	dest_visitor *leave, void *arg);
 
 #endif

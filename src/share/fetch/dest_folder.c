@@ -310,3 +310,51 @@ int dest_folder_remove(struct dest_folder *d, const char *path)
 	dest_folder_forget(d);
 	return 0;
 }
+
+/* ---- Walking ---- */
+
+struct walk {
+	dest_visitor *enter, *leave;
+	void *arg;
+	char path[PATH_MAX];
+};
+
+static bool walk_below(const struct dest_folder *d, struct walk *w, size_t len)
+{
+	int fd = beneath_open_folder(d->top, len > 0 ? w->path : ".");
+	DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+	bool is_whole = dir != NULL;
+	struct stat st;
+
+	if (!dir && fd >= 0)
+		close(fd);
+	for (const struct dirent *e; dir && (e = readdir(dir));) {
+		unsigned char type = e->d_type;
+		if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0)
+			continue;
+		size_t end = len + (size_t)snprintf(w->path + len, sizeof(w->path) - len, "%s%s",
+					   len > 0 ? "/" : "", e->d_name);
+		if (type == DT_UNKNOWN && fstatat(fd, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0)
+			type = (unsigned char)IFTODT(st.st_mode);
+		if (end >= sizeof(w->path)) {
+			is_whole = false;
+		} else if (w->enter(w->arg, w->path, type) && type == DT_DIR) {
+			is_whole = walk_below(d, w, end) && is_whole;
+			if (w->leave)
+				w->leave(w->arg, w->path, type);
+		}
+	}
+	if (dir)
+		closedir(dir);
+	w->path[len] = '\0';
+	return is_whole;
+}
+
+bool dest_folder_walk(const struct dest_folder *d, const char *folder, dest_visitor *enter,
+	dest_visitor *leave, void *arg)
+{
+	struct walk w = {enter, leave, arg, ""};
+
+	snprintf(w.path, sizeof(w.path), "%s", folder);
+	return walk_below(d, &w, strlen(w.path));
+}

@@ -55,7 +55,7 @@ static bool on_step(void *arg, const struct transfer *t)
 	}
 	fetch_observe(fetch, t, fetch->dest.part);
 	fetch->progress(fetch->arg, &p);
-	return !fetch->wants || fetch->wants(fetch->arg, &p);
+	return !fetch->wants || fetch->wants(fetch->wants_arg, &p);
 }
 
 static void on_note(void *arg, const char *line)

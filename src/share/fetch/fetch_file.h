@@ -40,7 +40,7 @@ struct fetch {
 	/* May be NULL. Called after progress(); returns false to cancel the download, with the
 	 * error code "unwanted". */
 	bool (*wants)(void *arg, const struct fetch_progress *p);
-	void *arg;
+	void *arg, *wants_arg;
 	uint64_t rate;        /* the limit of --limit-rate, in bytes per second; 0: none */
 	uint32_t connections; /* of --connections; 0: the usual number */
 

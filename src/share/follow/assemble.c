@@ -7,7 +7,6 @@
 #include "base/exitcode.h"
 #include "share/follow/assemble_impl.h"
 #include "sys/fd.h"
-#include "session/session.h"
 
 #define LIST_ROOM (16 << 20) /* with so much free, a list that does not fit is a provider's lie */
 
@@ -16,35 +15,16 @@ static int file_fault(const struct assembly *a, int error)
 	return assemble_fault(a->conf->store, a->name.text, error, a->fault);
 }
 
-/* conf: what differs from the follower's options. */
-static int run_fetch(const struct assembly *a, struct list_conf conf)
-{
-	struct session *s = a->conf->session;
-
-	conf.folder = a->name.text;
-	conf.near = a->conf->fetch.near;
-	conf.wait_ms = a->conf->fetch.wait_ms;
-	conf.rate = a->conf->fetch.rate;
-	conf.connections = a->conf->fetch.connections;
-	conf.is_bare = true;
-	s->console.fault = (struct fault){0};
-	if (list_fetch(s, &conf) != 0)
-		*a->fault = s->console.fault;
-	return a->fault->status;
-}
-
 /* ---- The list ---- */
 
 static int download_list(struct assembly *a, const struct record *r)
 {
-	struct dht_hash hash = {.len = sizeof(r->list)};
 	int fd = openat(a->conf->store->releases, a->list,
 		O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
 
 	if (fd < 0)
 		return file_fault(a, errno);
-	memcpy(hash.bytes, r->list, sizeof(r->list));
-	run_fetch(a, (struct list_conf){.hash = &hash, .list_fd = &fd});
+	assemble_fetch_list(a, r->list, fd);
 	close(fd);
 	if (a->fault->cause == ENOSPC && !assemble_lacks_reserve(a->conf->store, LIST_ROOM))
 		a->fault->cause = 0;
@@ -162,7 +142,7 @@ static int fill_folder(struct assembly *a)
 		return a->fault->status;
 	const struct timespec began = assemble_now();
 	a->result->is_loading = true;
-	run_fetch(a, (struct list_conf){.list = a->list, .is_closed = modes.has_private});
+	assemble_fetch_files(a, modes.has_private);
 	a->result->is_loading = false;
 	if (a->fault->status != 0)
 		return a->fault->status;
@@ -193,7 +173,7 @@ void assemble_repair(
 	if (fchdir(conf->store->releases) != 0) {
 		file_fault(&a, errno);
 	} else if (assemble_read_list(conf->store, a.list, &a.sums, a.fault) == 0 &&
-		   run_fetch(&a, (struct list_conf){.list = a.list}) == 0) {
+		   assemble_fetch_files(&a, false) == 0) {
 		(void)assemble_prune(
 			conf->store, folder, &(struct pruner){PRUNE_TRACES, .sums = &a.sums});
 		assemble_seal(&a, began);

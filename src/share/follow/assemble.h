@@ -7,11 +7,12 @@
  *     assemble.c         gets the list, links, makes room, and fetches the rest
  *     assemble_check.c   compares a folder with its list, and sets the modes (modes.h)
  *     assemble_copies.c  keeps copies of small private files for dht share
+ *     assemble_fetch.c   downloads the list, and the files
  *     assemble_prune.c   removes names from a folder
  *     assemble_space.c   measures the disk, and deletes what keep.h says
  *
- * A new folder begins as hard links to the files that the kept releases have too. fetch/list.h then
- * verifies those, and gets the rest. It never changes a linked file, and replaces one that is
+ * A new folder begins as hard links to the files that the kept releases have too. update/update.h
+ * then verifies those, and gets the rest. It never changes a linked file, and replaces one that is
  * wrong. What an overtaken release has got so far is taken over.
  *
  * A release's fingerprint is a hash of its files' inode numbers, sizes and mtimes. While that stays
@@ -21,14 +22,14 @@
 #define DHT_SHARE_FOLLOW_ASSEMBLE_H
 
 #include "list/sums.h"
-#include "share/fetch/list.h"
+#include "share/fetch/fetcher.h"
 #include "share/follow/job.h"
 #include "share/follow/store.h"
 
 struct assemble_conf {
 	const struct store *store;
 	struct session *session;
-	struct list_conf fetch; /* with the neighbours, the limits and the time to wait */
+	struct fetcher_conf fetch;
 	size_t keep;
 	uint64_t min_free; /* bytes or a percentage, as size_parse() gives it */
 	uint64_t former;   /* as in struct keep_rules */

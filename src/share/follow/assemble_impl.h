@@ -21,6 +21,15 @@ struct assembly {
 /* For modes.h: a file that only the follower and dht share may read, whatever its size. */
 static const struct sums_entry assemble_for_reader = {.size = SUMS_NO_SIZE, .access = SUMS_OWNER};
 
+/* ---- assemble_fetch.c; both return 0, or the exit status of the error ---- */
+
+/* Downloads the list with this hash, and copies it into an open file. */
+int assemble_fetch_list(const struct assembly *a, const uint8_t sha256[static 32], int to);
+
+/* Gets the names of the list that the folder lacks, or has wrong. It changes no mode. is_closed:
+ * only dht share can enter the folder, so private files are made as public ones. */
+int assemble_fetch_files(const struct assembly *a, bool is_closed);
+
 /* ---- assemble_prune.c ---- */
 
 /* Sets *f to this errno for a name in `releases`, and returns the exit status. */

@@ -10,6 +10,7 @@
 #include "base/exitcode.h"
 #include "base/units.h"
 #include "share/follow/assemble_impl.h"
+#include "share/update/space.h"
 #include "sys/clock.h"
 #include "cli/text.h"
 
@@ -117,7 +118,7 @@ static uint64_t held_bytes(const struct walk_entry *e)
 
 	if (fd < 0)
 		return 0;
-	uint64_t bytes = list_bytes_held(fd, &e->st);
+	uint64_t bytes = space_held(fd, &e->st);
 	close(fd);
 	return bytes;
 }

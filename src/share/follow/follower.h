@@ -36,7 +36,7 @@ struct follower_conf {
 	bool is_managed;        /* take the folder over, and stop following at a signal */
 	struct neighbours near; /* with no network: the default ones */
 	uint64_t min_free;      /* bytes or a percentage, as size_parse() gives it */
-	uint64_t rate;          /* as in struct list_conf */
+	uint64_t rate;          /* as in struct fetcher_conf */
 	uint32_t connections;
 };
 

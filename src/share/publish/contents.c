@@ -3,7 +3,7 @@
 #include <sys/stat.h>
 
 #include "base/exitcode.h"
-#include "share/fetch/list.h"
+#include "share/fetch/list_file.h"
 #include "share/publish/publication.h"
 #include "session/connect.h"
 #include "session/sharer.h"
@@ -83,21 +83,18 @@ int publication_index(struct publication *p)
 	return p->fault->status;
 }
 
-/* Only a dry run, into no folder: it gets the list, and refuses a file that is none. */
+/* Gets the list, to refuse a file that is none. */
 static int read_list(struct publication *p)
 {
-	struct console *c = &p->session->console;
-	FILE *out = c->out, *nowhere = fopen("/dev/null", "we");
+	const struct fetcher_conf conf = {.near = &p->near};
+	struct list_file list;
+	struct fetcher f;
 
-	if (!nowhere)
-		return connect_fault(p->session, DHT_ERR_SYSTEM);
-	c->out = nowhere;
-	list_fetch(p->session, &(struct list_conf){.hash = &p->list,
-				       .folder = "/nonexistent",
-				       .near = &p->near,
-				       .is_dry = true});
-	c->out = out;
-	fclose(nowhere);
+	list_file_init(&list, p->list.bytes);
+	if (fetcher_init(&f, p->session, &conf, list.sha256) == 0)
+		list_file_get(&list, &f, NULL, NULL);
+	fetcher_fini(&f);
+	list_file_fini(&list);
 	if (p->fault->status != 0)
 		fault_hint(p->fault, "nothing is published");
 	return p->fault->status;

@@ -10,20 +10,11 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "share/fetch/list_impl.h"
-#include "session/session.h"
+#include "share/update/update_impl.h"
 
 #define BLOCK_MAX 4096 /* network file systems report blocks that small files do not fill */
 #define ACL_MAX   512
 #define TRAIL_MAX 16 /* deeper folders are examined again for each folder below them */
-
-int list_hash(struct release *r, const char *path, int fd, const struct stat *st,
-	uint8_t sha256[static 32], struct stamp *stamp)
-{
-	const struct file_reading reading = list_reading(r, path);
-
-	return file_hash(&r->fetch.cache, fd, st, &reading, sha256, stamp);
-}
 
 /* ---- Items ---- */
 
@@ -38,50 +29,50 @@ static int by_hash(const void *a, const void *b)
 /* A list does not name a folder that has contents and is not private. So such a folder gets an
  * entry here if it was private before. The top folder gets one if it is private. It is never opened
  * again, as lists of dht 0.4.0 do not say whether it is. */
-static int find_opened(struct release *r)
+static int find_opened(struct update *u)
 {
-	for (size_t i = 0; i < r->former.count; i++) {
-		struct sums_entry e = r->former.entries[i];
-		if (e.kind != SUMS_FOLDER || e.access == SUMS_PUBLIC || !r->sums.is_index ||
-			sums_find(&r->sums, e.name) || !sums_has_below(&r->sums, e.name) ||
-			sums_find(&r->opened, e.name))
+	for (size_t i = 0; i < u->former->sums.count; i++) {
+		struct sums_entry e = u->former->sums.entries[i];
+		if (e.kind != SUMS_FOLDER || e.access == SUMS_PUBLIC || !u->sums->is_index ||
+			sums_find(u->sums, e.name) || !sums_has_below(u->sums, e.name) ||
+			sums_find(&u->opened, e.name))
 			continue;
 		e.access = SUMS_PUBLIC;
-		if (sums_add(&r->opened, &e, r->fault) != 0)
+		if (sums_add(&u->opened, &e, u->fault) != 0)
 			break;
 	}
-	if (r->sums.top != SUMS_PUBLIC)
-		sums_add(&r->opened,
+	if (u->sums->top != SUMS_PUBLIC)
+		sums_add(&u->opened,
 			&(struct sums_entry){.name = (char[]){"."},
 				.size = SUMS_NO_SIZE,
 				.kind = SUMS_FOLDER,
-				.access = r->sums.top},
-			r->fault);
-	return r->fault->status;
+				.access = u->sums->top},
+			u->fault);
+	return u->fault->status;
 }
 
 /* Makes the items, and links those with equal hashes. */
-static int make_items(struct release *r)
+static int make_items(struct update *u)
 {
-	size_t count = r->sums.count + r->opened.count;
+	size_t count = u->sums->count + u->opened.count;
 
-	r->by_hash = calloc(count + 1, sizeof(struct item *));
-	r->items = calloc(count + 1, sizeof(*r->items));
-	if (!r->by_hash || !r->items)
-		return list_memory_fault(r);
-	for (; r->count < count; r->count++) {
-		const struct sums_entry *e = r->count < r->sums.count
-		                                     ? &r->sums.entries[r->count]
-		                                     : &r->opened.entries[r->count - r->sums.count];
+	u->by_hash = calloc(count + 1, sizeof(struct item *));
+	u->items = calloc(count + 1, sizeof(*u->items));
+	if (!u->by_hash || !u->items)
+		return fetcher_memory_fault(u->fetcher);
+	for (; u->count < count; u->count++) {
+		const struct sums_entry *e =
+			u->count < u->sums->count ? &u->sums->entries[u->count]
+						  : &u->opened.entries[u->count - u->sums->count];
 		bool is_large = e->size >= SMALL_FILE_MAX && e->size != SUMS_NO_SIZE;
-		r->items[r->count] = (struct item){
+		u->items[u->count] = (struct item){
 			e, .batched = is_large ? SMALL_LARGE : SMALL_LEFT};
 		if (sums_is_file(e))
-			r->by_hash[r->files++] = &r->items[r->count];
+			u->by_hash[u->files++] = &u->items[u->count];
 	}
-	qsort(r->by_hash, r->files, sizeof(struct item *), by_hash);
-	for (size_t i = 1; i < r->files; i++) {
-		struct item *before = r->by_hash[i - 1], *it = r->by_hash[i];
+	qsort(u->by_hash, u->files, sizeof(struct item *), by_hash);
+	for (size_t i = 1; i < u->files; i++) {
+		struct item *before = u->by_hash[i - 1], *it = u->by_hash[i];
 		if (memcmp(before->entry->sha256, it->entry->sha256, 32) == 0) {
 			before->twin = it;
 			it->ordinal = before->ordinal + 1;
@@ -155,19 +146,19 @@ static bool are_alike(const struct likeness *a, const struct likeness *b)
 	       memcmp(a->acls, b->acls, sizeof(a->acls)) == 0;
 }
 
-uint8_t list_find_disk(struct release *r, int folder)
+uint8_t update_find_disk(struct update *u, int folder)
 {
-	struct list_disk disk = {.free = UINT64_MAX, .block = 1};
+	struct update_disk disk = {.free = UINT64_MAX, .block = 1};
 	struct statvfs fs;
 	struct stat st;
 
 	if (fstat(folder, &st) != 0)
-		return LIST_DISKS;
-	for (size_t i = 0; i < r->disk_count; i++)
-		if (r->disks[i].device == st.st_dev)
+		return UPDATE_DISKS;
+	for (size_t i = 0; i < u->disk_count; i++)
+		if (u->disks[i].device == st.st_dev)
 			return (uint8_t)i;
-	if (r->disk_count == LIST_DISKS || (disk.folder = fcntl(folder, F_DUPFD_CLOEXEC, 0)) < 0)
-		return LIST_DISKS;
+	if (u->disk_count == UPDATE_DISKS || (disk.folder = fcntl(folder, F_DUPFD_CLOEXEC, 0)) < 0)
+		return UPDATE_DISKS;
 	disk.device = st.st_dev;
 	disk.volume = beneath_volume(folder);
 	disk.is_local = beneath_kind(folder) == BENEATH_LOCAL && beneath_place(folder) == 0;
@@ -175,13 +166,13 @@ uint8_t list_find_disk(struct release *r, int folder)
 		disk.free = (uint64_t)(geteuid() == 0 ? fs.f_bfree : fs.f_bavail) * fs.f_frsize;
 		disk.block = fs.f_frsize < BLOCK_MAX ? fs.f_frsize : BLOCK_MAX;
 	}
-	r->disks[r->disk_count] = disk;
-	return (uint8_t)r->disk_count++;
+	u->disks[u->disk_count] = disk;
+	return (uint8_t)u->disk_count++;
 }
 
 /* Opens the deepest folder of the trail that is on the way to `folder`, and cuts the trail there.
  */
-static int turn_back(struct release *r, struct trail *t, const char *folder)
+static int turn_back(struct update *u, struct trail *t, const char *folder)
 {
 	int fd = -1;
 
@@ -189,22 +180,22 @@ static int turn_back(struct release *r, struct trail *t, const char *folder)
 		size_t len = t->levels[t->count - 1].len;
 		t->path[len - 1] = '\0';
 		if (strncmp(t->path, folder, len - 1) == 0 && folder[len - 1] == '/' &&
-			(fd = beneath_open_folder(r->target.top, t->path)) >= 0)
+			(fd = beneath_open_folder(u->target->top, t->path)) >= 0)
 			break;
 	}
 	if (t->count == 0) {
-		t->levels[t->count++] = (struct level){.disk = list_find_disk(r, r->target.top)};
-		get_likeness(r->target.top, &t->levels[0].likeness);
+		t->levels[t->count++] = (struct level){.disk = update_find_disk(u, u->target->top)};
+		get_likeness(u->target->top, &t->levels[0].likeness);
 	}
 	strcpy(t->path, folder);
-	return fd >= 0 ? fd : r->target.top;
+	return fd >= 0 ? fd : u->target->top;
 }
 
 /* Goes down the folders that exist. A file is staged in the highest one that is like its own:
  * programs would take a strange name among their refs or manifests for one of those. */
-static void descend(struct release *r, struct way *w, struct trail *t)
+static void descend(struct update *u, struct way *w, struct trail *t)
 {
-	int at = turn_back(r, t, w->folder);
+	int at = turn_back(u, t, w->folder);
 	struct level l = t->levels[t->count - 1];
 	char name[NAME_MAX + 1];
 	struct stat st;
@@ -220,12 +211,12 @@ static void descend(struct release *r, struct way *w, struct trail *t)
 				                                   : ENOTDIR;
 			break;
 		}
-		if (at != r->target.top)
+		if (at != u->target->top)
 			close(at);
 		at = next;
 		get_likeness(at, &l.likeness);
 		l.len += len + 1;
-		l.disk = l.likeness.device == above.device ? l.disk : list_find_disk(r, at);
+		l.disk = l.likeness.device == above.device ? l.disk : update_find_disk(u, at);
 		l.stage_len = are_alike(&above, &l.likeness) ? l.stage_len : l.len;
 		if (t->count < TRAIL_MAX)
 			t->levels[t->count++] = l;
@@ -237,122 +228,75 @@ static void descend(struct release *r, struct way *w, struct trail *t)
 	                       (l.likeness.mode & (S_IWGRP | S_IWOTH));
 	if (faccessat(at, ".", W_OK | X_OK, 0) != 0)
 		w->read_only = errno;
-	if (at != r->target.top)
+	if (at != u->target->top)
 		close(at);
 }
 
 static void note_private(
-	struct release *r, struct way *w, const char *folder, enum sums_access access)
+	struct update *u, struct way *w, const char *folder, enum sums_access access)
 {
 	mode_t open = access == SUMS_OWNER ? S_IRWXG | S_IRWXO : S_IRWXO;
 	struct stat st;
 
 	w->is_in_private = w->is_in_private || access != SUMS_PUBLIC;
-	if (access > w->hidden && (beneath_stat(r->target.top, folder, &st) != 0 ||
+	if (access > w->hidden && (beneath_stat(u->target->top, folder, &st) != 0 ||
 					  !S_ISDIR(st.st_mode) || (st.st_mode & open)))
 		w->hidden = access;
 }
 
-static void find_way(struct release *r, struct way *w, const char *name, size_t len)
+static void find_way(struct update *u, struct way *w, const char *name, size_t len)
 {
-	*w = (struct way){.disk = LIST_DISKS};
+	*w = (struct way){.disk = UPDATE_DISKS};
 	memcpy(w->folder, name, len);
-	note_private(r, w, ".", r->sums.top);
+	note_private(u, w, ".", u->sums->top);
 	for (char *slash = w->folder; (slash = strchr(slash, '/')); *slash++ = '/') {
 		*slash = '\0';
-		const struct sums_entry *e = sums_find(&r->sums, w->folder);
-		note_private(r, w, w->folder, e ? e->access : SUMS_PUBLIC);
+		const struct sums_entry *e = sums_find(u->sums, w->folder);
+		note_private(u, w, w->folder, e ? e->access : SUMS_PUBLIC);
 	}
 }
 
 /* ---- What has the item's name ---- */
 
-static bool takes_mode(int fd, mode_t mode)
-{
-	struct stat st;
-
-	return fchmod(fd, mode) == 0 && fstat(fd, &st) == 0 && (st.st_mode & ACCESSPERMS) == mode;
-}
-
-/* Tries chmod on a new file. That stays if it has no effect, for dry runs, which may not try. */
-static bool keeps_modes(const struct release *r, int folder)
-{
-	struct stat st;
-
-	if (!r->conf->is_dry)
-		unlinkat(folder, HIDDEN_NO_MODES, 0);
-	int fd = r->conf->is_dry ? -1
-	                         : openat(folder, HIDDEN_NO_MODES,
-					   O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return !r->conf->is_dry || beneath_stat(folder, HIDDEN_NO_MODES, &st) != 0;
-	bool keeps = takes_mode(fd, 0700) && takes_mode(fd, 0644);
-	close(fd);
-	if (keeps)
-		unlinkat(folder, HIDDEN_NO_MODES, 0);
-	return keeps;
-}
-
-bool list_has_mode(struct release *r, const struct item *it, const struct stat *st)
-{
-	bool has = list_mode(r, it, st->st_mode) == (st->st_mode & ACCESSPERMS);
-
-	if (has || r->conf->is_bare)
-		return true;
-	if (it->disk == LIST_DISKS)
-		return false;
-	struct list_disk *disk = &r->disks[it->disk];
-	if (disk->modes == MODES_UNTRIED)
-		disk->modes = keeps_modes(r, disk->folder) ? MODES_KEPT : MODES_FIXED;
-	if (disk->modes == MODES_FIXED && it->entry->access != SUMS_PUBLIC) {
-		list_wipe(r);
-		console_warn(&r->session->console,
-			"%s/%s is private in the list, but its file system keeps no modes",
-			r->conf->folder, it->entry->name);
-		disk->modes = MODES_FIXED_AND_TOLD;
-	}
-	return disk->modes != MODES_KEPT;
-}
-
 static enum item_change compare_file(
-	struct release *r, struct item *it, int folder, const char *name, struct stat st)
+	struct update *u, struct item *it, int folder, const char *name, struct stat st)
 {
 	const struct sums_entry *e = it->entry;
-	const struct user_cache_key key = list_quick_key(r, it, &st);
+	const struct user_cache_key key = update_quick_key(u, it, &st);
 	uint8_t sha256[32];
 
 	it->was_read = e->size == (uint64_t)st.st_size &&
-	               user_cache_find(&r->fetch.cache, &key, sha256);
+	               user_cache_find(&u->fetcher->fetch.cache, &key, sha256);
 	if (!it->was_read) {
 		int fd = beneath_open_file(folder, name, &st);
 		if (fd < 0)
 			return ITEM_REPLACED;
 		it->was_read = (e->size == SUMS_NO_SIZE || e->size == (uint64_t)st.st_size) &&
-		               list_hash(r, e->name, fd, &st, sha256, &it->stamp) == 0;
+		               fetcher_hash(u->fetcher, e->name, fd, &st, sha256, &it->stamp) == 0;
 		close(fd);
 	}
 	it->seen = stamp_of(&st, 0);
 	if (it->was_read && memcmp(sha256, e->sha256, sizeof(sha256)) == 0) {
-		if (list_has_mode(r, it, &st))
+		if (update_has_mode(u, it, &st))
 			return ITEM_SAME;
 		/* Do not chmod a file with several hard links: one may be outside the folder. */
 		if (st.st_nlink == 1 && (st.st_uid == geteuid() || geteuid() == 0))
 			return ITEM_MODE;
 	}
 	if (it->was_read)
-		list_offer(r, e->name, sha256);
+		update_offer(u, e->name, sha256);
 	it->stamp = (struct stamp){0};
 	it->old_size = (uint64_t)st.st_blocks * 512;
 	return ITEM_REPLACED;
 }
 
 /* Compares an item whose folder exists. Sets *blocked if something is in its way. */
-static enum item_change compare(struct release *r, struct item *it, int *blocked)
+static enum item_change compare(struct update *u, struct item *it, int *blocked)
 {
 	const struct sums_entry *e = it->entry;
 	const char *name;
 	struct stat st;
-	int folder = dest_folder_parent(&r->target, e->name, false, &name);
+	int folder = dest_folder_parent(u->target, e->name, false, &name);
 
 	if (folder < 0 || fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 		return ITEM_NEW;
@@ -360,22 +304,22 @@ static enum item_change compare(struct release *r, struct item *it, int *blocked
 		*blocked = S_ISDIR(st.st_mode) ? ENOTEMPTY : S_ISLNK(st.st_mode) ? ELOOP : ENOTDIR;
 		return ITEM_KIND;
 	}
-	if (!r->target.is_new && (S_ISDIR(st.st_mode) || S_ISREG(st.st_mode)))
+	if (!u->target->is_new && (S_ISDIR(st.st_mode) || S_ISREG(st.st_mode)))
 		it->old_mode = st.st_mode;
 	if (e->kind == SUMS_FOLDER)
-		return list_has_mode(r, it, &st) ? ITEM_SAME : ITEM_MODE;
+		return update_has_mode(u, it, &st) ? ITEM_SAME : ITEM_MODE;
 	if (sums_is_file(e))
-		return S_ISREG(st.st_mode) ? compare_file(r, it, folder, name, st) : ITEM_REPLACED;
+		return S_ISREG(st.st_mode) ? compare_file(u, it, folder, name, st) : ITEM_REPLACED;
 	return dest_is_link_to(folder, name, e->target) ? ITEM_SAME : ITEM_REPLACED;
 }
 
 /* Returns the errno with which replacing the item, or making its folder private, would fail. */
-static int foresee(struct release *r, const struct item *it)
+static int foresee(struct update *u, const struct item *it)
 {
 	const char *name;
 	struct statx file;
 	struct stat above;
-	int folder = dest_folder_parent(&r->target, it->entry->name, false, &name);
+	int folder = dest_folder_parent(u->target, it->entry->name, false, &name);
 
 	if (folder < 0 || fstat(folder, &above) != 0 ||
 		statx(folder, name, AT_SYMLINK_NOFOLLOW, STATX_UID, &file) != 0)
@@ -404,7 +348,7 @@ static enum sums_access hiding_of(const struct item *it, const struct way *w)
 	return own > w->hidden && !w->has_other_writers && !keeps_group ? own : w->hidden;
 }
 
-static void plan_item(struct release *r, struct item *it, const struct way *w)
+static void plan_item(struct update *u, struct item *it, const struct way *w)
 {
 	const char *name = it->entry->name;
 	char obstacle[PATH_MAX];
@@ -414,12 +358,12 @@ static void plan_item(struct release *r, struct item *it, const struct way *w)
 	it->stage_len = (uint16_t)w->stage_len;
 	it->disk = w->disk;
 	it->is_in_private = w->is_in_private;
-	it->change = error ? ITEM_KIND : w->folder[w->near_len] ? ITEM_NEW : compare(r, it, &error);
+	it->change = error ? ITEM_KIND : w->folder[w->near_len] ? ITEM_NEW : compare(u, it, &error);
 	it->hidden = hiding_of(it, w);
 	if (it->change == ITEM_REPLACED || it->change == ITEM_MODE)
-		error = foresee(r, it);
+		error = foresee(u, it);
 	if (it->change == ITEM_REPLACED || (it->change == ITEM_MODE && error != 0))
-		r->is_staging = true;
+		u->is_staging = true;
 	if (it->change == ITEM_SAME || (it->change == ITEM_MODE && error == 0)) {
 		it->state = ITEM_PLACED;
 		return;
@@ -427,49 +371,63 @@ static void plan_item(struct release *r, struct item *it, const struct way *w)
 	if (error == ELOOP || error == ENOTDIR || error == ENOTEMPTY) {
 		snprintf(obstacle, sizeof(obstacle), "%.*s",
 			(int)(w->near_len + strcspn(name + w->near_len, "/")), name);
-		error = list_may_clear(r, obstacle) ? 0 : error;
+		error = former_may_clear(u->former, obstacle) ? 0 : error;
 	}
 	if (error != 0 || w->read_only != 0)
-		list_write_failed(r, it, error ? error : w->read_only);
+		update_write_failed(u, it, error ? error : w->read_only);
 	else if (it->change == ITEM_KIND)
-		r->is_staging = true;
+		u->is_staging = true;
 }
 
-int list_plan(struct release *r)
+/* Returns false after an error, or if it has stopped at the first difference. */
+static bool plan_items(struct update *u, bool stops_early)
 {
-	char staged[LIST_PATH_MAX];
+	char staged[DEST_PATH_MAX];
 	struct trail trail = {0};
 	struct way way;
 
-	if (find_opened(r) != 0 || make_items(r) != 0)
-		return r->fault->status;
-	r->is_staging = r->former.count > 0;
-	for (struct item *it = r->items; it < r->items + r->count; it++) {
+	if (find_opened(u) != 0 || make_items(u) != 0)
+		return false;
+	u->is_staging = u->former->sums.count > 0;
+	for (struct item *it = u->items; it < u->items + u->count; it++) {
 		assert(it->entry);
 		const char *name = it->entry->name;
 		size_t len = (size_t)(dest_last_name(name) - name);
-		bool is_new = it == r->items || strncmp(way.folder, name, len) != 0 ||
+		bool is_new = it == u->items || strncmp(way.folder, name, len) != 0 ||
 		              way.folder[len];
 		if (is_new)
-			find_way(r, &way, name, len);
-		if (is_new && r->target.top >= 0)
-			descend(r, &way, &trail);
-		plan_item(r, it, &way);
-		if (r->is_looking && it->change != ITEM_SAME)
-			return r->fault->status;
+			find_way(u, &way, name, len);
+		if (is_new && u->target->top >= 0)
+			descend(u, &way, &trail);
+		plan_item(u, it, &way);
+		if (stops_early && it->change != ITEM_SAME)
+			return false;
 		if (is_new || it->hidden != it[-1].hidden) {
-			list_staged_path(it, staged);
-			list_note_stage(r, staged);
+			item_staged_path(it, staged);
+			update_note_stage(u, staged);
 		}
 	}
-	list_check_case(r);
-	/* The mark may be from a crash, or have come with a copy of the folder. */
-	for (struct list_disk *d = r->disks; d < r->disks + r->disk_count; d++)
-		if (d->modes == MODES_UNTRIED &&
-			faccessat(d->folder, HIDDEN_NO_MODES, F_OK, 0) == 0)
-			d->modes = keeps_modes(r, d->folder) ? MODES_KEPT : MODES_FIXED;
-	for (struct item *it = r->items; it < r->items + r->count; it++)
-		if (list_is_wanted(it))
-			list_resume(r, it);
-	return r->fault->status;
+	update_check_case(u);
+	update_retry_modes(u);
+	return u->fault->status == 0;
+}
+
+bool update_matches(struct update *u)
+{
+	return plan_items(u, true) && !update_has_changes(u);
+}
+
+bool update_plan(struct update *u)
+{
+	struct fetch *fetch = &u->fetcher->fetch;
+
+	reuse_init(&u->reuse, fetch->session, u->target->path, fetch->rate);
+	u->reuse.reporter = fetch->reporter;
+	update_note_stage(u, HIDDEN_STAGE "/");
+	if (!plan_items(u, false))
+		return false;
+	for (struct item *it = u->items; it < u->items + u->count; it++)
+		if (item_is_wanted(it))
+			update_resume(u, it);
+	return u->fault->status == 0;
 }

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * fetcher: what the fetch of a list uses from its first step to its last: the connections, the time
+ * that --wait has left, the hash cache, and the progress line.
+ *
+ * Functions that return an int return 0, or the exit status of the error in `fault`, unless they
+ * say otherwise.
+ */
+#ifndef DHT_SHARE_FETCH_FETCHER_H
+#define DHT_SHARE_FETCH_FETCHER_H
+
+#include "share/fetch/progress.h"
+#include "share/fetch/wait.h"
+
+struct fetcher_conf {
+	const struct neighbours *near;
+	uint64_t wait_ms;     /* see wait.h */
+	uint64_t rate;        /* bytes per second; 0: no limit */
+	uint32_t connections; /* as in struct fetch */
+	bool verifies;        /* do not believe the hash cache */
+};
+
+struct fetcher {
+	struct fetcher_conf conf;
+	struct console *console;
+	struct fault *fault; /* the session's error; if it stays set, the whole fetch ends */
+	struct fetch fetch;
+	struct fetch_wait await;
+
+	/* The caller keeps these up to date, for the progress line and for dht progress. */
+	const char *loading;   /* the listed file that fetch_file() is downloading, or NULL */
+	uint64_t bytes, total; /* bytes downloaded, and to download in all (0: not known) */
+	uint64_t size;         /* the sum of all distinct files; 0: not known */
+
+	struct progress_bar bar;
+	struct progress reading;
+	const char *read_name; /* the file that is being read */
+};
+
+/* Borrows `list`, which is the list's hash. Call fetcher_fini() either way. */
+int fetcher_init(struct fetcher *f, struct session *s, const struct fetcher_conf *conf,
+	const uint8_t list[static 32]);
+void fetcher_fini(struct fetcher *f);
+
+/* Clears the progress line. */
+void fetcher_wipe(struct fetcher *f);
+void fetcher_note(struct fetcher *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Tells `dht progress` how far the list is. more: bytes of the file that is being downloaded. from:
+ * where bytes come from now, or NULL. */
+void fetcher_report(struct fetcher *f, uint64_t more, const char *from);
+
+/* Returns the callback that shows the reading of this file. */
+struct file_reading fetcher_reading(struct fetcher *f, const char *path);
+
+/* Hashes an open file, or takes its hash from the cache. stamp may be NULL. Returns 0 or an errno.
+ */
+int fetcher_hash(struct fetcher *f, const char *path, int fd, const struct stat *st,
+	uint8_t sha256[static 32], struct stamp *stamp);
+
+/* Saves the hashes so far. Only then can this fetch or another one find them in the cache. */
+void fetcher_save_hashes(struct fetcher *f);
+
+/* Waits until no other fetch has the folder; with --wait, no longer than that allows. takes: as for
+ * dest_folder_lock(). */
+int fetcher_lock(struct fetcher *f, struct dest_folder *d, bool takes);
+
+/* These set the error: an errno from writing to the folder, or a lack of memory. */
+int fetcher_folder_fault(struct fetcher *f, const struct dest_folder *d, int error);
+int fetcher_memory_fault(struct fetcher *f);
+
+#endif

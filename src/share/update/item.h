@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* item: an entry of a list, and how far an update (update.h) has come with it. Paths are relative
+ * to the folder. */
+#ifndef DHT_SHARE_UPDATE_ITEM_H
+#define DHT_SHARE_UPDATE_ITEM_H
+
+#include "list/sums.h"
+#include "share/download/small_files.h"
+#include "share/fetch/dest.h"
+
+/* How an entry differs from what the folder has. */
+enum item_change {
+	ITEM_SAME,
+	ITEM_NEW,
+	ITEM_KIND, /* a folder is in the way of a file or link, or the reverse */
+	ITEM_REPLACED,
+	ITEM_MODE,
+};
+
+enum item_state {
+	ITEM_MISSING,
+	ITEM_STAGED, /* a verified file under its staged name; in a dry run: it needs no download */
+	ITEM_PLACED, /* it has its name; its mode may be wrong still */
+};
+
+struct item {
+	const struct sums_entry *entry;
+	struct item *twin; /* the next file with the same hash */
+	unsigned ordinal;  /* the number of files with this hash before it */
+	enum item_change change;
+	enum item_state state;
+	bool is_changed; /* this fetch has made the change */
+	bool has_backup; /* what it replaces has a second name in the stage */
+	bool was_read;   /* the plan has hashed the file that has its name */
+	bool may_come;   /* --wait may still bring it */
+	uint8_t losses;  /* how often others have changed it during this fetch */
+
+	/* Prefixes of the name, each with its slash. */
+	uint16_t near_len;       /* the deepest folder that exists */
+	uint16_t stage_len;      /* the folder that has its stage */
+	uint8_t disk;            /* the index of its file system in `disks` */
+	enum sums_access hidden; /* who may look into its stage */
+	bool is_in_private;      /* the list has it in a private folder */
+	mode_t old_mode;         /* of the file or folder that has its name; 0: there is none */
+	uint64_t old_size;       /* the bytes that this file has on the disk */
+	char *source;       /* first of its hash only: an unlisted copy in the folder, or NULL */
+	struct stamp seen;  /* of the file, when it was last found to be right */
+	struct stamp stamp; /* the same if any write would show; or zeros */
+
+	enum small_files_result batched;
+	const char *code; /* the error code if it could not be fetched, or NULL */
+	char *why;
+	int cause; /* as in struct fault */
+};
+
+/* Whether the item is a file that is still to be got. */
+bool item_is_wanted(const struct item *it);
+
+/* Whether it has been given up, so that the folder lacks it. */
+bool item_has_failed(const struct item *it);
+
+/* If `it` is the first of a group of identical files, returns the group's file to get. Otherwise,
+ * or if none is wanted, returns NULL. */
+struct item *item_first_wanted(struct item *it);
+
+void item_give_up(struct item *it, const struct fault *f);
+
+/* These write paths in the item's stage: of the staged file, of its partial download, and of the
+ * backup of what it replaces. index: the item's, in its list. */
+void item_staged_path(const struct item *it, char out[static DEST_PATH_MAX]);
+void item_partial_path(const struct item *it, char out[static DEST_PATH_MAX]);
+void item_backup_path(const struct item *it, size_t index, char out[static DEST_PATH_MAX]);
+
+/* Returns the path that a staged or placed file has now. It may use the buffer. */
+const char *item_path(const struct item *it, char buffer[static DEST_PATH_MAX]);
+
+#endif

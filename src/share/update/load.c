@@ -1,0 +1,343 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Downloads the missing files of a list: the small ones side by side, then the large ones in order.
+ * All go through one line (download/release.h). */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/exitcode.h"
+#include "session/connect.h"
+#include "share/fetch/agent_client.h"
+#include "share/line/local_service.h"
+#include "share/update/update_impl.h"
+#include "sys/clock.h"
+#include "sys/fd.h"
+
+/* After so many small files in a row have each taken this long to fail, the remaining small files
+ * are given up. */
+#define SLOW_FAILURES   5
+#define SLOW_FAILURE_MS 1000
+
+/* One attempt to download all missing files. */
+struct loader {
+	struct update *update;
+	struct release_line line;
+	struct agent_client agent; /* reports the line's status */
+	char token[PATH_MAX];      /* see make_token(); "": there is none */
+};
+
+static void on_note(void *arg, const char *line)
+{
+	const struct loader *l = arg;
+
+	fetcher_note(l->update->fetcher, "%s", line);
+}
+
+static void give_up_all(struct item *first, const struct fault *f)
+{
+	for (struct item *it = first; it; it = it->twin)
+		if (item_is_wanted(it))
+			item_give_up(it, f);
+}
+
+/* ---- The line ---- */
+
+/* A file's turn in the line. The small files come first, then the large ones, and then those that
+ * have failed as small ones. */
+static uint64_t step_of(const struct update *u, const struct item *it, unsigned round)
+{
+	return 1 + round * u->sums->count + (size_t)(it - u->items);
+}
+
+/* dht share takes a release as it takes a file, by a partial file that is named after its key. */
+static bool make_token(struct loader *l)
+{
+	struct update *u = l->update;
+	char path[DEST_PATH_MAX];
+
+	part_name_format(path, sizeof(path), HIDDEN_STAGE "/", PART_DOWNLOAD, l->line.key, 0);
+	if (snprintf(l->token, PATH_MAX, "%s/%s", u->target->path, path) >= PATH_MAX) {
+		l->token[0] = '\0';
+		return false;
+	}
+	int fd = dest_folder_create(u->target, path, &(struct dest_access){0});
+	fd_close(fd);
+	return true;
+}
+
+static void leave_line(struct loader *l, bool is_whole)
+{
+	struct update *u = l->update;
+
+	release_end(&u->fetcher->fetch.download, is_whole);
+	agent_client_close(&l->agent);
+	if (l->token[0])
+		(void)dest_folder_remove(u->target, l->token + strlen(u->target->path) + 1);
+	l->token[0] = '\0';
+}
+
+static void join_line(struct loader *l)
+{
+	struct update *u = l->update;
+	struct release_line *line = &l->line;
+	struct download *d = &u->fetcher->fetch.download;
+	const struct item *last = NULL;
+	bool has_sizes = true;
+
+	*line = (struct release_line){.outlet = agent_client_outlet(&l->agent), .step = 1};
+	l->agent = (struct agent_client){.part = l->token, .sha256 = line->key, .fd = -1};
+	for (struct item *it = u->items; it < u->items + u->count; it++) {
+		uint64_t size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size;
+		if (!sums_is_file(it->entry) || it->ordinal > 0)
+			continue;
+		has_sizes = has_sizes && it->entry->size != SUMS_NO_SIZE;
+		line->total += size;
+		if (!item_first_wanted(it))
+			line->had += size;
+		else if (!last || it->batched == SMALL_LARGE || last->batched != SMALL_LARGE)
+			last = it;
+	}
+	line_release_key(u->sha256, line->key);
+	if (!last || !d->lookup || u->fetcher->fetch.unanswered || u->fault->status != 0 ||
+		(has_sizes && line->total - line->had < LINE_FILE_MIN) || !make_token(l))
+		return;
+	line->total = has_sizes ? line->total : 0;
+	/* A machine that has the list, or the file that comes last, probably has all. */
+	release_begin(d, line, u->sha256);
+	if (!d->release && d->error == 0 && d->answer.count == 0) {
+		agent_client_close(&l->agent);
+		release_begin(d, line, last->entry->sha256);
+	}
+	u->fetcher->fetch.unanswered = d->error;
+	d->was_answered = d->was_answered || d->error == 0;
+	if (!d->release)
+		agent_client_close(&l->agent);
+}
+
+/* ---- The files ---- */
+
+static bool on_small(void *arg, const struct small_file *job, const void *data, size_t len,
+	const struct addr *from)
+{
+	struct loader *l = arg;
+	struct update *u = l->update;
+	struct item *first = job->arg;
+	char at[ADDR_TEXT_MAX], path[DEST_PATH_MAX], whole[PATH_MAX];
+
+	assert(first);
+	for (struct item *it = first; it && u->fault->status == 0; it = it->twin) {
+		if (!item_is_wanted(it))
+			continue;
+		update_write(u, it, data, len);
+		if (it->state == ITEM_MISSING)
+			continue;
+		const char *name = item_path(it, path);
+		agent_client_arrived(&l->agent, job->sha256, name, &it->seen);
+		if (snprintf(whole, sizeof(whole), "%s/%s", u->target->path, name) < PATH_MAX)
+			fetch_observe(&u->fetcher->fetch, NULL, whole);
+	}
+	u->fetcher->bytes += len;
+	addr_format(from, at);
+	fetcher_report(u->fetcher, 0, at);
+	progress_bar_show(&u->fetcher->bar, &(struct fetch_progress){first->entry->name,
+						    u->fetcher->bytes, u->fetcher->total, at});
+	return u->fault->status == 0;
+}
+
+static struct dht_hash hash_of(const struct sums_entry *e)
+{
+	struct dht_hash hash = {.len = sizeof(e->sha256)};
+
+	memcpy(hash.bytes, e->sha256, sizeof(e->sha256));
+	return hash;
+}
+
+static void note_batched(struct item *first, enum small_files_result result)
+{
+	struct fault f = {0};
+
+	first->batched = result;
+	if (result != SMALL_NOBODY)
+		return;
+	fetch_nobody_fault(&(struct lookup_answer){0}, first->entry->sha256, &f);
+	give_up_all(first, &f);
+}
+
+static void fetch_small(struct loader *l)
+{
+	struct update *u = l->update;
+	struct fetch *fetch = &u->fetcher->fetch;
+	struct small_files_conf conf = {NULL, &fetch->download, on_small, on_note, l};
+	struct small_file *jobs = calloc(u->count + 1, sizeof(*jobs));
+	size_t start = (size_t)(clock_ms() * 2654435761U + (uint64_t)getpid() * 40503U), count = 0;
+	int err = jobs ? 0 : DHT_ERR_MEMORY;
+
+	/* Outside a line, machines start at different files, and so can help each other. */
+	start = conf.download->release ? 0 : start;
+	for (size_t i = 0; jobs && i < u->count; i++) {
+		struct item *it = &u->items[(start % u->count + i) % u->count];
+		if (item_first_wanted(it) && it->batched != SMALL_LARGE)
+			jobs[count++] = (struct small_file){it->entry->sha256, it, SMALL_LEFT,
+				it->entry->size, step_of(u, it, 0)};
+	}
+	if (count > 0 && (!conf.download->lookup || fetch->unanswered)) {
+		err = fetch->unanswered;
+	} else if (count > 0 && (fetch->session->dht || connect_open(fetch->session) == 0)) {
+		conf.dht = fetch->session->dht;
+		progress_bar_show(&u->fetcher->bar, &(struct fetch_progress){.name = ""});
+		err = small_files_fetch(&conf, jobs, count);
+		fetch->download.was_answered |= err == 0 || u->fetcher->bytes > 0;
+	}
+	for (size_t i = 0; i < count; i++)
+		note_batched(jobs[i].arg, jobs[i].result);
+	free(jobs);
+	if (err != 0)
+		connect_fault(fetch->session, err);
+}
+
+/* Downloads one file with fetch_file(), which retries and fails over. On failure, *f has the
+ * error. */
+static void fetch_one(struct loader *l, struct item *first, struct fault *f)
+{
+	struct update *u = l->update;
+	struct fetch *fetch = &u->fetcher->fetch;
+	struct dht_hash hash = hash_of(first->entry);
+	struct dest_access access;
+	const char *path = fetch->dest.name;
+	struct item *it;
+
+	while (u->fault->status == 0 && (it = item_first_wanted(first))) {
+		int error = update_prepare(u, it, &access);
+		if (error != 0) {
+			update_write_failed(u, it, error);
+			continue;
+		}
+		u->fetcher->loading = it->entry->name;
+		fetch->download.listed_size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size;
+		fetch->dest.access = &access;
+		reporter_begin(fetch->reporter, REPORTER_FILE, hash.bytes, path);
+		int status = fetch_file(fetch, &hash, path, NULL);
+		reporter_end(fetch->reporter, REPORTER_FILE, u->fault, !fetch->unanswered);
+		fetch->dest.access = NULL;
+		dest_close(&fetch->dest);
+		fetch->download.listed_size = 0;
+		if (status != 0) {
+			if (!fetch->unanswered) {
+				*f = *u->fault;
+				*u->fault = (struct fault){0};
+				give_up_all(first, f);
+			}
+			return;
+		}
+		uint64_t size = update_arrived(u, it, fetch->stamp);
+		*(fetch->is_reused ? &u->reused : &u->fetcher->bytes) += size;
+		l->line.had += size;
+		update_reuse_one(u, first);
+	}
+}
+
+static void fetch_rest(struct loader *l, enum small_files_result which)
+{
+	struct update *u = l->update;
+	unsigned failures = 0;
+	struct fault f = {0};
+
+	for (struct item *it = u->items; it < u->items + u->count && u->fault->status == 0; it++) {
+		if (!item_first_wanted(it) || it->batched != which)
+			continue;
+		if (which == SMALL_LEFT && failures >= SLOW_FAILURES) {
+			give_up_all(it, &(struct fault){EXIT_FAILED, "undelivered",
+						.message = "its providers have failed too often"});
+			continue;
+		}
+		uint64_t begun_ms = clock_ms();
+		f.status = 0;
+		l->line.step = step_of(u, it, which == SMALL_LARGE ? 1 : 2);
+		fetch_one(l, it, &f);
+		failures = f.status ? failures + (clock_ms() - begun_ms >= SLOW_FAILURE_MS) : 0;
+	}
+}
+
+/* Gives the group up unless a machine proves that it has the file. own: this machine's dht share,
+ * which may have it only under a name that the update replaces. */
+static bool find_provider(struct update *u, struct item *first, const struct addr *own)
+{
+	struct fetch *fetch = &u->fetcher->fetch;
+	const struct lookup_wish wish = {
+		first->entry->sha256, true, own, .except_count = own->port != 0};
+	struct lookup_answer answer = {0};
+	struct fault f = {0};
+
+	if (!fetch->unanswered)
+		fetch->unanswered = lookup_wait(fetch->download.lookup, &wish, &answer);
+	if (fetch->unanswered)
+		connect_fault(fetch->session, fetch->unanswered);
+	if (fetch->unanswered || answer.count > 0)
+		return answer.count > 0;
+	fetch_nobody_fault(&answer, first->entry->sha256, &f);
+	give_up_all(first, &f);
+	return false;
+}
+
+static void forget_failures(struct item *first)
+{
+	do
+		first->code = first->may_come ? NULL : first->code;
+	while ((first = first->twin));
+}
+
+bool update_await_providers(struct update *u)
+{
+	const struct addr own = local_service_find(u->target->path).at;
+	struct dht_hash hashes[WAIT_HASHES];
+	uint64_t begun_ms;
+	size_t missing;
+
+	do {
+		begun_ms = clock_ms();
+		missing = 0;
+		for (struct item *it = u->items; it < u->items + u->count; it++) {
+			if (!item_first_wanted(it))
+				continue;
+			forget_failures(it);
+			if (!update_is_at_hand(u, it) && !find_provider(u, it, &own) &&
+				missing++ < WAIT_HASHES)
+				hashes[missing - 1] = hash_of(it->entry);
+		}
+	} while (missing > 0 && (u->fault->status ? wait_for_servers(&u->fetcher->await)
+						  : wait_more(&u->fetcher->await, hashes, missing,
+							    clock_ms() - begun_ms + 1)));
+	return missing == 0;
+}
+
+void update_load(struct update *u)
+{
+	struct loader l = {.update = u};
+	struct dht_hash hashes[WAIT_HASHES];
+	uint64_t idle_ms;
+	size_t missing;
+
+	do {
+		update_claim(u);
+		uint64_t begun_ms = clock_ms();
+		size_t before = u->arrived;
+
+		join_line(&l);
+		fetch_small(&l);
+		fetch_rest(&l, SMALL_LARGE);
+		fetch_rest(&l, SMALL_LEFT);
+		fetcher_wipe(u->fetcher);
+		missing = 0;
+		for (size_t i = 0; i < u->count; i++)
+			if (item_first_wanted(&u->items[i]) && missing++ < WAIT_HASHES)
+				hashes[missing - 1] = hash_of(u->items[i].entry);
+		leave_line(&l, missing == 0);
+		idle_ms = u->arrived > before ? 0 : clock_ms() - begun_ms + 1;
+		/* Other fetches of this list must not have to wait as long as this one may. */
+		if (missing > 0)
+			reuse_release(&u->reuse, u->target->top, ".");
+	} while (missing > 0 &&
+		 (u->fault->status ? wait_for_servers(&u->fetcher->await)
+				   : wait_more(&u->fetcher->await, hashes, missing, idle_ms)));
+}

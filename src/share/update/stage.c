@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Writes a list's files under their staged names. */
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "share/update/update_impl.h"
+#include "sys/fd.h"
+
+void update_note_stage(struct update *u, const char *path)
+{
+	char stage[DEST_PATH_MAX];
+
+	snprintf(stage, sizeof(stage), "%.*s", (int)(dest_last_name(path) - path) - 1, path);
+	if (u->stages.count == 0 || strcmp(u->stages.entries[u->stages.count - 1].name, stage) != 0)
+		sums_add(&u->stages, &(struct sums_entry){.name = stage}, u->fault);
+}
+
+void update_remove_stages(struct update *u)
+{
+	for (size_t i = 0; i < u->stages.count && !u->is_dry; i++)
+		(void)dest_folder_remove(u->target, u->stages.entries[i].name);
+}
+
+void update_resume(struct update *u, struct item *it)
+{
+	const struct sums_entry *e = it->entry;
+	char path[DEST_PATH_MAX];
+	uint8_t sha256[32];
+	struct stat st;
+
+	item_staged_path(it, path);
+	int fd = beneath_open_file(u->target->top, path, &st);
+	if (fd < 0)
+		return;
+	const struct dest_access access = update_access(u, it);
+	/* Another user could change the file after it is verified. */
+	if ((st.st_uid == geteuid() || (access.is_like && st.st_uid == access.uid)) &&
+		st.st_nlink == 1 &&
+		fetcher_hash(u->fetcher, path, fd, &st, sha256, &it->stamp) == 0 &&
+		memcmp(sha256, e->sha256, sizeof(sha256)) == 0) {
+		if (!u->is_dry)
+			dest_access_apply(&access, fd);
+		it->state = ITEM_STAGED;
+		u->arrived++;
+	}
+	close(fd);
+}
+
+bool update_adopt(
+	struct update *u, struct item *it, const char *path, char to[static DEST_PATH_MAX])
+{
+	bool is_whole = part_name_parse(path, NULL) == PART_STAGED;
+	struct stat st;
+
+	(is_whole ? item_staged_path : item_partial_path)(it, to);
+	if (beneath_stat(u->target->top, to, &st) == 0 || !former_is_stale(u->former, path) ||
+		dest_folder_rename(u->target, path, to) != 0)
+		return false;
+	/* dht 0.4.0 has hidden the files of a private folder by their own modes. */
+	int fd = it->is_in_private && !hidden_is_own(path) && it->change != ITEM_REPLACED
+	                 ? beneath_open_file(u->target->top, to, &st)
+	                 : -1;
+	if (fd >= 0 && st.st_nlink == 1 && st.st_uid == geteuid())
+		(void)fchmod(fd, 0666 & ~u->umask & ~update_denied_by[it->entry->access]);
+	fd_close(fd);
+	if (is_whole)
+		update_resume(u, it);
+	return true;
+}
+
+int update_prepare(struct update *u, struct item *it, struct dest_access *a)
+{
+	char staged[DEST_PATH_MAX];
+
+	*a = update_access(u, it);
+	item_staged_path(it, staged);
+	dest_folder_forget(u->target);
+	return dest_find_staged(&u->fetcher->fetch.dest, u->target, staged);
+}
+
+/* Outside an update the file gets its name at once. is_fresh: it was made just now. */
+static void arrive(struct update *u, struct item *it, const char *path, bool is_fresh)
+{
+	it->state = ITEM_STAGED;
+	it->code = NULL;
+	u->arrived++;
+	if (!u->is_staging && (is_fresh || update_check_staged(u, it)) && !update_place(u, it))
+		(void)dest_folder_remove(u->target, path);
+}
+
+uint64_t update_arrived(struct update *u, struct item *it, struct stamp verified)
+{
+	char path[DEST_PATH_MAX];
+	struct stat st = {0};
+
+	item_staged_path(it, path);
+	(void)beneath_stat(u->target->top, path, &st);
+	it->seen = stamp_of(&st, 0);
+	it->stamp = stamp_same_contents(&verified, &it->seen) ? it->seen : (struct stamp){0};
+	arrive(u, it, path, false);
+	return (uint64_t)st.st_size;
+}
+
+/* Sets the mtime of a small file back by a nanosecond, so that even a write in this tick of the
+ * clock changes its stamp. Returns that, or zeros. A large file waits for the next tick instead. */
+static struct stamp seal(int fd, struct stat *st)
+{
+	const struct timespec times[] = {
+		{.tv_nsec = UTIME_OMIT}, {st->st_mtim.tv_sec, st->st_mtim.tv_nsec - 1}};
+
+	return futimens(fd, times) == 0 && fstat(fd, st) == 0 ? stamp_of(st, 0) : (struct stamp){0};
+}
+
+/* Makes the staged file, from `data` or else from `source`. */
+static int make_file(struct update *u, struct item *it, const void *data, size_t len, int source)
+{
+	const struct dest_access access = update_access(u, it);
+	const struct file_reading reading = fetcher_reading(u->fetcher, it->entry->name);
+	char path[DEST_PATH_MAX];
+	struct stat st = {0};
+
+	item_staged_path(it, path);
+	int fd = dest_folder_create(u->target, path, &access);
+	if (fd < 0)
+		return errno;
+	int error = data ? file_write(fd, data, len)
+	                 : file_copy(source, fd, it->entry->sha256, &reading);
+	if (error == 0)
+		dest_access_apply(&access, fd);
+	(void)fstat(fd, &st);
+	bool is_small = st.st_size < USER_CACHE_MIN && st.st_mtim.tv_nsec > 0;
+	bool needs_stamp = u->is_staging || update_is_quick(u, it);
+	it->stamp = is_small && needs_stamp ? seal(fd, &st) : user_cache_stamp(&st);
+	it->seen = stamp_of(&st, 0);
+	if (close(fd) != 0 && error == 0)
+		error = errno;
+	if (error == 0)
+		arrive(u, it, path, true);
+	else
+		(void)dest_folder_remove(u->target, path);
+	return error;
+}
+
+void update_write(struct update *u, struct item *it, const void *data, size_t len)
+{
+	int error = make_file(u, it, data, len, -1);
+
+	if (error != 0)
+		update_write_failed(u, it, error);
+}
+
+bool update_copy(struct update *u, struct item *it, int source)
+{
+	int error = make_file(u, it, NULL, 0, source);
+
+	if (error != 0 && error != ESTALE)
+		update_write_failed(u, it, error);
+	return error != ESTALE;
+}

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What the files of update.h share. Paths are relative to the target folder. Functions that return
+ * an int return 0 or an errno. */
+#ifndef DHT_SHARE_UPDATE_UPDATE_IMPL_H
+#define DHT_SHARE_UPDATE_UPDATE_IMPL_H
+
+#include "share/update/update.h"
+
+/* ---- update.c ---- */
+
+/* Gives the item up because of an errno. A full disk ends the whole fetch. */
+void update_write_failed(struct update *u, struct item *it, int error);
+
+/* Whether the item's file goes by user_cache_quick_key(). */
+static inline bool update_is_quick(const struct update *u, const struct item *it)
+{
+	return it->entry->size < USER_CACHE_MIN && it->disk < UPDATE_DISKS &&
+	       u->disks[it->disk].is_local;
+}
+
+/* Returns that key. For any other item, nothing is found or kept with it. */
+static inline struct user_cache_key update_quick_key(
+	const struct update *u, const struct item *it, const struct stat *st)
+{
+	return update_is_quick(u, it) ? user_cache_quick_key(st, u->disks[it->disk].volume)
+	                              : (struct user_cache_key){0};
+}
+
+/* ---- modes.c ---- */
+
+/* The permission bits that each enum sums_access rules out. */
+extern const mode_t update_denied_by[];
+
+/* Returns the mode that the item must have, if what has its name has this one now. */
+mode_t update_mode(const struct update *u, const struct item *it, mode_t old);
+
+/* Returns the owner and mode for the item's new file. */
+struct dest_access update_access(struct update *u, const struct item *it);
+
+/* Whether the item's file or folder has the right mode, as far as its file system keeps modes. */
+bool update_has_mode(struct update *u, const struct item *it, const struct stat *st);
+
+/* Tests the disks again that are marked as keeping no modes. */
+void update_retry_modes(struct update *u);
+
+/* ---- aliases.c ---- */
+
+/* Gives up the entries whose names the file system takes for those of others. */
+void update_check_case(struct update *u);
+
+void update_free_aliases(struct update *u);
+
+/* ---- check.c ---- */
+
+/* Whether the item's staged file is still right. If not, the item is missing again. */
+bool update_check_staged(struct update *u, struct item *it);
+
+/* The same for all that is staged, or was there already. */
+bool update_check_before(struct update *u);
+
+/* Gives up the items whose names do not have what they should. Counts the changes of modes. */
+void update_check_after(struct update *u);
+
+/* ---- reuse.c ---- */
+
+/* Records that a file in the folder has this hash, if the list wants that. */
+void update_offer(struct update *u, const char *path, const uint8_t sha256[static 32]);
+
+/* Whether the group's file is on this machine, and stays there during an update in place. */
+bool update_is_at_hand(struct update *u, const struct item *first);
+
+/* Whether the group's file is on this machine, and a reflink of it would need no space. */
+bool update_can_reflink(struct update *u, struct item *first);
+
+/* Copies the missing files of one group, or of all, from where this machine has them. */
+void update_reuse_one(struct update *u, struct item *first);
+void update_reuse_all(struct update *u);
+
+/* Claims the list (fetch/reuse.h). If another fetch is loading it, waits, and copies that one's
+ * files. */
+void update_claim(struct update *u);
+
+/* ---- load.c ---- */
+
+/* Whether each file to download has a provider. Waits for that while --wait allows, and then gives
+ * up those that have none. */
+bool update_await_providers(struct update *u);
+
+/* Downloads the missing files, and retries them while --wait allows. */
+void update_load(struct update *u);
+
+/* ---- stage.c ---- */
+
+/* Notes the stage that a path is in, for update_remove_stages(). */
+void update_note_stage(struct update *u, const char *path);
+
+/* Takes over the item's staged file if an earlier fetch has left it. */
+void update_resume(struct update *u, struct item *it);
+
+/* Moves a partial or staged file of the item's hash to where the item would have it, unless that
+ * name is taken. Returns whether it has, and then sets `to`. */
+bool update_adopt(
+	struct update *u, struct item *it, const char *path, char to[static DEST_PATH_MAX]);
+
+/* For a file that fetch_file() writes: opens u->fetcher->fetch.dest, and fills in the owner and
+ * mode. */
+int update_prepare(struct update *u, struct item *it, struct dest_access *a);
+
+/* Call it when the item's staged file is complete. verified: its stamp when it was verified, or
+ * zeros. Returns its size. */
+uint64_t update_arrived(struct update *u, struct item *it, struct stamp verified);
+
+/* Makes the item's file of these bytes, which the caller has verified. */
+void update_write(struct update *u, struct item *it, const void *data, size_t len);
+
+/* Makes the item's file a copy of an open file. Returns false if that has other contents. */
+bool update_copy(struct update *u, struct item *it, int source);
+
+/* ---- commit.c ---- */
+
+/* Makes the item's change. Returns whether it has worked. */
+bool update_place(struct update *u, struct item *it);
+
+/* Makes the folders ready for files that get their names as they arrive. */
+void update_make_way(struct update *u);
+
+/* Makes all changes that can be made, in an order that keeps the old release usable longest.
+ * If one fails in an update, the others are taken back where that is possible. */
+void update_commit(struct update *u);
+
+/* Finds out how far another process has come with update_commit(), so that this one can go on. */
+void update_take_over(struct update *u);
+
+#endif
