@@ -131,11 +131,21 @@ void contents_unlink(struct contents *c, struct entry *file)
 	file->content = 0;
 }
 
+static bool is_withheld(const struct entry *e)
+{
+	return e->hung || (e->parent && hidden_is_stage(e->parent->name));
+}
+
 bool contents_is_offered(const struct content *c)
 {
 	const struct entry *e = c->files;
 
-	while (e && (e->hung || (e->parent && hidden_is_stage(e->parent->name))))
+	while (e && is_withheld(e))
 		e = e->next;
 	return e;
+}
+
+bool contents_is_first_offered(const struct content *c)
+{
+	return c->files && !is_withheld(c->files);
 }

@@ -63,4 +63,8 @@ void contents_unlink(struct contents *c, struct entry *file);
  */
 bool contents_is_offered(const struct content *c);
 
+/* Whether the hash's first file shows that it is offered. This takes constant time, even if an
+ * update has staged thousands of equal files. */
+bool contents_is_first_offered(const struct content *c);
+
 #endif

@@ -93,7 +93,7 @@ static int start(struct folders *f, const struct folders_conf *conf)
 	f->announcer.lost = tell_lost;
 	f->announcer.arg = f;
 	hmap_init(&f->watches, f->watch_chains, WATCH_CHAINS);
-	if (!tree_init(&f->tree) || !contents_init(&f->contents) ||
+	if (!tree_init(&f->tree) || !names_resize(f) || !contents_init(&f->contents) ||
 		!announcer_init(&f->announcer, conf->places, conf->place_count) ||
 		!hash_cache_init(&f->cache, conf->cache_file))
 		return DHT_ERR_MEMORY;
@@ -122,7 +122,6 @@ int folders_new(struct folders **out, const struct folders_conf *conf)
 	f->once = conf->once;
 	f->user = geteuid();
 	hmap_init(&f->vouches, f->vouch_chains, VOUCH_CHAINS);
-	hmap_init(&f->inodes, f->inode_chains, INODE_CHAINS);
 	link_init(&f->vouch_order);
 	link_init(&f->later);
 	link_init(&f->fresh);
@@ -240,6 +239,7 @@ static void free_entries(struct folders *f)
 	free_list(f->unread);
 	free_list(f->reading);
 	tree_fini(&f->tree);
+	free(f->inodes.chains);
 	contents_fini(&f->contents);
 }
 

@@ -12,6 +12,14 @@
 
 #define TELL_MS 3000 /* an entry is reported at the second tick of this timer */
 
+/* A tick visits all entries, so the timer gets slower by a millisecond for so many of them. */
+#define ENTRIES_PER_MS 100
+
+static uint64_t next_tick_ms(const struct folders *f)
+{
+	return clock_boot_ms() + TELL_MS + f->tree.count / ENTRIES_PER_MS;
+}
+
 void events_send(struct folders *f, const struct folders_event *event)
 {
 	f->event(f->arg, event);
@@ -66,7 +74,7 @@ void events_left_out(struct folders *f, struct entry *e, enum folders_reason rea
 	if (e->untold && !f->started && reason != FOLDERS_WRITTEN)
 		tell_reason(f, e);
 	if (e->untold && f->tell_ms == 0)
-		f->tell_ms = clock_boot_ms() + TELL_MS;
+		f->tell_ms = next_tick_ms(f);
 }
 
 static void tell_if_lasting(void *folders, struct entry *e)
@@ -77,7 +85,7 @@ static void tell_if_lasting(void *folders, struct entry *e)
 		tell_reason(f, e);
 	} else if (e->untold > 1) {
 		e->untold--;
-		f->tell_ms = clock_boot_ms() + TELL_MS;
+		f->tell_ms = next_tick_ms(f);
 	}
 }
 

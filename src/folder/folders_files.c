@@ -81,7 +81,7 @@ static void change(struct folders *f, struct entry *e, enum entry_state state)
 	else if (state == ENTRY_WAITING && e->hashing)
 		e->hashing = HASHING_AGAIN;
 	pthread_mutex_unlock(&f->lock);
-	if (had && !contents_is_offered(&f->contents.items[had]))
+	if (had && !contents_is_first_offered(&f->contents.items[had]))
 		announcer_changed(&f->announcer, had);
 }
 
@@ -143,7 +143,7 @@ static bool is_misnamed(const struct entry *e, const uint8_t *sha256)
 void files_read(struct folders *f, struct entry *e, const struct hash_result *r)
 {
 	uint32_t i;
-	bool first;
+	bool may_be_new;
 
 	change(f, e, ENTRY_IDLE);
 	e->errors = 0;
@@ -155,7 +155,7 @@ void files_read(struct folders *f, struct entry *e, const struct hash_result *r)
 				.text = "its SHA-256 is not the one in its name"});
 	pthread_mutex_lock(&f->lock);
 	i = contents_add(&f->contents, r->sha256);
-	first = i && !contents_is_offered(&f->contents.items[i]);
+	may_be_new = i && !contents_is_first_offered(&f->contents.items[i]);
 	if (i) {
 		count(f, e, -1);
 		e->state = ENTRY_KNOWN;
@@ -170,7 +170,7 @@ void files_read(struct folders *f, struct entry *e, const struct hash_result *r)
 	}
 	events_left_out(f, e, FOLDERS_NO_REASON, 0);
 	events_about(f, e, (struct folders_event){.kind = FOLDERS_HASHED});
-	if (first)
+	if (may_be_new)
 		announcer_changed(&f->announcer, i);
 }
 
@@ -418,8 +418,8 @@ void files_found(struct folders *f, struct entry *folder, const char *name, cons
 
 /* ---- Files that have gone ---- */
 
-/* Removes the entry from the tree. A file is freed here, unless a queue or the hasher still points
- * to it. A folder is freed later by the caller, because its children still point to it. */
+/* Removes a file or an empty folder from the tree. It is freed here, unless a queue or the hasher
+ * still points to it. */
 static void take_out(struct folders *f, struct entry *e)
 {
 	bool folder = e->state == ENTRY_FOLDER;
@@ -435,63 +435,39 @@ static void take_out(struct folders *f, struct entry *e)
 	tree_take(&f->tree, e);
 	if (!folder)
 		count(f, e, -1);
-	if (!folder && !e->held)
+	if (!e->held)
 		free(e);
 	pthread_mutex_unlock(&f->lock);
 }
 
-struct sweep {
-	struct folders *folders;
-	bool unseen;                /* also remove what the last full scan has not seen */
-	struct entry *folders_gone; /* linked by chain */
-};
-
-static void sweep_one(void *sweep, struct entry *e)
-{
-	struct sweep *s = sweep;
-	bool gone = s->unseen && e->round != s->folders->round && e->parent && !e->parent->hung;
-
-	for (const struct entry *entry = e->parent; entry && !gone; entry = entry->parent)
-		gone = entry->gone;
-	if (!gone || !e->parent)
-		return;
-	bool folder = e->state == ENTRY_FOLDER;
-	take_out(s->folders, e);
-	if (folder) {
-		e->chain = s->folders_gone;
-		s->folders_gone = e;
-	}
-}
-
-static void sweep_all(struct sweep *s)
-{
-	struct entry *next;
-
-	tree_each(&s->folders->tree, sweep_one, s);
-	for (struct entry *e = s->folders_gone; e; e = next) {
-		next = e->chain;
-		if (!e->held)
-			free(e);
-	}
-}
-
-void files_sweep(struct folders *f)
-{
-	struct sweep s = {.folders = f, .unseen = true};
-
-	sweep_all(&s);
-}
-
 void files_lost(struct folders *f, struct entry *e)
 {
-	struct sweep s = {.folders = f, .folders_gone = e};
-	bool folder = e->state == ENTRY_FOLDER, empty = folder && e->inside == 0;
+	const struct entry *above = e->parent;
 
-	take_out(f, e);
-	if (folder)
-		e->chain = NULL;
-	if (folder && empty && !e->held)
-		free(e);
-	else if (folder && !empty)
-		sweep_all(&s);
+	while (e != above) {
+		while (e->state == ENTRY_FOLDER && e->child)
+			e = e->child;
+		struct entry *parent = e->parent;
+		take_out(f, e);
+		e = parent;
+	}
+}
+
+/* The entry that a walk comes to after e and all that is below it; NULL at the end. */
+static struct entry *entry_after(const struct entry *e)
+{
+	while (e && !e->sibling)
+		e = e->parent;
+	return e ? e->sibling : NULL;
+}
+
+void files_sweep(struct folders *f, struct entry *top)
+{
+	for (struct entry *e = top->child, *next; e; e = next) {
+		bool has_gone = e->round != f->round && !e->parent->hung;
+		bool enters = !has_gone && e->state == ENTRY_FOLDER && e->child;
+		next = enters ? e->child : entry_after(e);
+		if (has_gone)
+			files_lost(f, e);
+	}
 }

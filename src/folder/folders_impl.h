@@ -28,8 +28,7 @@
 #define RESULTS_MAX  256
 #define VOUCHES_MAX  131072 /* a further one evicts the oldest, whose file is then hashed */
 #define VOUCH_CHAINS 8192
-#define WATCH_CHAINS 4096
-#define INODE_CHAINS 65536
+#define WATCH_CHAINS 65536
 #define HANGS_MAX    16 /* with more hung mounts, all work but the renewals blocks */
 
 /* A path that the user has named to be shared: a folder, or a single file. A root never moves, as
@@ -55,7 +54,6 @@ struct folders {
 	struct tree tree;
 	struct contents contents;
 	struct hmap inodes; /* the known files, by stamp_key(); only this thread uses it */
-	struct hmap_node *inode_chains[INODE_CHAINS];
 	struct announcer announcer;
 	struct hash_cache cache;
 	char *tables;                 /* the folder of piece_store.h; NULL: none */
@@ -107,6 +105,8 @@ struct folders {
 	struct link fresh;   /* the fresh files, the oldest first */
 	uint64_t fresh_ms;   /* when to check those; 0: there are none */
 	uint64_t muted_ms;   /* until when inotify wakes nobody; 0: it does */
+	uint64_t burst_ms;   /* when burst was last reset */
+	size_t burst;        /* the events since then */
 	atomic_bool doubt;   /* folders_open() has found a changed file: scan again */
 
 	/* Hashing. */
@@ -172,8 +172,8 @@ void files_take_fresh(struct folders *f, uint64_t now_ms);
 /* Removes a file or folder that no longer exists, with everything below it. */
 void files_lost(struct folders *f, struct entry *e);
 
-/* Removes all entries that the last full scan has not found. */
-void files_sweep(struct folders *f);
+/* Removes all entries below a shared folder that the last full scan has not found. */
+void files_sweep(struct folders *f, struct entry *top);
 
 /* Records a name that exists, but for which stat() has failed with this error. */
 void files_found_closed(struct folders *f, struct entry *folder, const char *name, int error);
@@ -187,6 +187,9 @@ bool files_may_read(const struct entry *e);
 
 /* The file's number of hard links; 0 if its names cannot share a hash. */
 uint8_t names_count(const struct entry *folder, const struct stat *st);
+
+/* Gives f->inodes a size that suits the tree. Returns false when out of memory. */
+bool names_resize(struct folders *f);
 
 /* The file's hash has become known, or is forgotten. */
 void names_add(struct folders *f, struct entry *e);

@@ -8,6 +8,7 @@
  */
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "folder/folders_impl.h"
@@ -24,8 +25,29 @@ uint8_t names_count(const struct entry *folder, const struct stat *st)
 	return has_inodes && has_own_time && st->st_nlink <= LINKS_MAX ? (uint8_t)st->st_nlink : 0;
 }
 
+bool names_resize(struct folders *f)
+{
+	const struct hmap old = f->inodes;
+	size_t count = (f->tree.mask + 1) / 2;
+
+	if (old.mask + 1 == count)
+		return true;
+	struct hmap_node **chains = calloc(count, sizeof(*chains));
+	if (!chains)
+		return false;
+	hmap_init(&f->inodes, chains, count);
+	for (size_t i = 0; old.chains && i <= old.mask; i++)
+		for (struct hmap_node *n = old.chains[i], *next; n; n = next) {
+			next = n->next;
+			hmap_add(&f->inodes, n, n->fingerprint);
+		}
+	free(old.chains);
+	return true;
+}
+
 void names_add(struct folders *f, struct entry *e)
 {
+	(void)names_resize(f); /* without memory the table only gets slower */
 	if (e->links > 0)
 		hmap_add(&f->inodes, &e->by_inode, stamp_key(&e->stamp));
 }

@@ -64,7 +64,9 @@ static void end(struct folders *f)
 	f->all = false;
 	f->took_ms = now_ms - f->began_ms;
 	f->rest_ms = now_ms + f->took_ms;
-	files_sweep(f);
+	for (size_t i = 0; i < f->root_count; i++)
+		if (f->roots[i].folder)
+			files_sweep(f, f->roots[i].folder);
 }
 
 static void plan_next(struct folders *f)
@@ -194,7 +196,7 @@ static void cannot_read(struct folders *f, struct entry *e, int err)
 		return;
 	}
 	f->blind |= e->kind == BENEATH_REMOTE; /* no event comes when the error ends, so poll */
-	if (e->inside > 0 && e->reason == FOLDERS_NO_REASON)
+	if (e->child && e->reason == FOLDERS_NO_REASON)
 		scan_all(f); /* the full scan drops the files that were in it */
 	events_left_out(f, e, FOLDERS_UNREADABLE, err);
 }
@@ -238,7 +240,6 @@ static void take_folder(struct folders *f, struct entry *e)
 	e->volume = t->volume;
 	e->kind = (uint8_t)t->kind;
 	pthread_mutex_unlock(&f->lock);
-	e->device = (uint32_t)t->st.st_dev;
 	if (!f->once)
 		watch_add(f, e, t->watch);
 }

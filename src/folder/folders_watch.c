@@ -22,6 +22,11 @@
 #define MUTE_MS      50
 #define PAIR_WAIT_MS 2 /* how long IN_MOVED_TO may lag behind its IN_MOVED_FROM */
 
+/* After BURST events within BURST_MS, inotify is muted for that time, because a wakeup costs more
+ * than an event. The time is too short for the kernel's queue to overflow. */
+#define BURST    32
+#define BURST_MS 5
+
 void watch_add(struct folders *f, struct entry *folder, int watch)
 {
 	f->blind |= folder->kind == BENEATH_REMOTE;
@@ -125,21 +130,12 @@ static void changed_name(struct folders *f, struct entry *folder, const struct i
 	}
 }
 
-/* Handles IN_UNMOUNT, which every folder of the mount gets. Dropping the mount's top folder removes
- * all the others in one pass. */
-static void lose_mount(struct folders *f, struct entry *folder)
-{
-	while (folder->parent->parent && folder->parent->device == folder->device)
-		folder = folder->parent;
-	files_lost(f, folder);
-}
-
 static void changed(struct folders *f, struct entry *folder, const struct inotify_event *ev)
 {
 	/* Forget the files after an unmount: the next file system there may have other contents
 	 * with the same stamps. */
 	if (ev->mask & IN_UNMOUNT && folder->parent)
-		lose_mount(f, folder);
+		files_lost(f, folder);
 	else if (ev->len > 0 && scan_is_shared(f, folder, ev->name))
 		changed_name(f, folder, ev);
 	else if (ev->len == 0 && ev->mask & IN_ATTRIB)
@@ -183,6 +179,7 @@ static bool take_events(struct folders *f, const char *bytes, size_t len)
 		if (second)
 			lose_moved(f);
 		f->cookie = ev->cookie;
+		f->burst++;
 		downloads |= ev->mask & IN_MODIFY && ev->len > 0 && part_name_is_unshared(ev->name);
 		bytes += size;
 		len -= size;
@@ -211,6 +208,10 @@ void watch_run(struct folders *f)
 
 	if (clock_boot_ms() < f->muted_ms)
 		return;
+	if (clock_boot_ms() >= f->burst_ms + BURST_MS) {
+		f->burst_ms = clock_boot_ms();
+		f->burst = 0;
+	}
 	while (f->moved || (!f->interrupted && clock_boot_ms() < end_ms)) {
 		if (f->moved)
 			(void)poll(&fd, 1, PAIR_WAIT_MS);
@@ -223,5 +224,6 @@ void watch_run(struct folders *f)
 	}
 	lose_moved(f);
 	files_take_fresh(f, clock_boot_ms());
-	mute(f, downloads && is_drained ? clock_boot_ms() + MUTE_MS : 0);
+	bool pauses = is_drained && (downloads || f->burst >= BURST);
+	mute(f, pauses ? clock_boot_ms() + (downloads ? MUTE_MS : BURST_MS) : 0);
 }

@@ -174,7 +174,6 @@ void fs_thread_open_folder(struct fs_thread *t)
 		close(fd);
 		return;
 	}
-	(void)fstat(fd, &t->st);
 	t->place = beneath_place(fd);
 	t->volume = beneath_volume(fd);
 	if (t->events)

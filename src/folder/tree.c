@@ -69,6 +69,22 @@ static void remove_from_chain(struct tree *t, struct entry *e)
 	*at = e->chain;
 }
 
+static void add_to_folder(struct entry *e)
+{
+	e->listed_at = &e->parent->child;
+	e->sibling = e->parent->child;
+	if (e->sibling)
+		e->sibling->listed_at = &e->sibling;
+	e->parent->child = e;
+}
+
+static void remove_from_folder(struct entry *e)
+{
+	*e->listed_at = e->sibling;
+	if (e->sibling)
+		e->sibling->listed_at = e->listed_at;
+}
+
 /* Doubles the number of hash buckets. If memory runs out, the table only gets slower. */
 static void grow(struct tree *t)
 {
@@ -107,7 +123,7 @@ struct entry *tree_add(
 	if (state == ENTRY_FOLDER)
 		e->fd = -1;
 	if (parent)
-		parent->inside++;
+		add_to_folder(e);
 	if (t->count++ > t->mask)
 		grow(t);
 	put(t, e);
@@ -118,9 +134,9 @@ void tree_move(struct tree *t, struct entry *folder, struct entry *parent, const
 {
 	assert(folder->parent && strlen(name) <= NAME_MAX);
 	remove_from_chain(t, folder);
-	folder->parent->inside--;
+	remove_from_folder(folder);
 	folder->parent = parent;
-	parent->inside++;
+	add_to_folder(folder);
 	strcpy(folder->name, name);
 	put(t, folder);
 }
@@ -131,7 +147,7 @@ void tree_take(struct tree *t, struct entry *e)
 	t->count--;
 	e->gone = true;
 	if (e->parent)
-		e->parent->inside--;
+		remove_from_folder(e);
 }
 
 void tree_each(struct tree *t, void (*each)(void *arg, struct entry *e), void *arg)

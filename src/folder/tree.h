@@ -2,8 +2,7 @@
 /*
  * tree: a hash table of the folders and files below the shared ones, keyed by parent and name.
  *
- * A folder may have a million files, so an entry is small: it is one allocation with its name, and
- * a folder has no list of its children. To find a folder's children, iterate over all entries.
+ * A folder may have a million files, so an entry is small: it is one allocation with its name.
  */
 #ifndef DHT_FOLDER_TREE_H
 #define DHT_FOLDER_TREE_H
@@ -35,9 +34,11 @@ enum hashing {
 };
 
 struct entry {
-	struct entry *chain;  /* the next entry in the hash bucket */
-	struct entry *parent; /* the folder that it is in; NULL: it is a shared folder */
-	struct entry *next;   /* in a work queue, or among the files of one hash */
+	struct entry *chain;      /* the next entry in the hash bucket */
+	struct entry *parent;     /* the folder that it is in; NULL: it is a shared folder */
+	struct entry *next;       /* in a work queue, or among the files of one hash */
+	struct entry *sibling;    /* the next entry in its folder */
+	struct entry **listed_at; /* the child or sibling field that points to it */
 	union {
 		struct {
 			uint64_t size;
@@ -51,7 +52,7 @@ struct entry {
 		};
 		struct {
 			struct hmap_node by_watch; /* keyed by the watch descriptor */
-			uint32_t inside;           /* how many entries are in the folder */
+			struct entry *child;       /* the first entry in the folder, or NULL */
 			int fd;                    /* open for a shared folder; otherwise -1 */
 			uint64_t place;            /* stands in for the inode number (beneath.h) */
 			uint64_t volume;           /* for the hash cache (beneath.h) */
@@ -60,7 +61,6 @@ struct entry {
 	union {
 		uint32_t again_s;  /* a file with errors: when to retry it */
 		uint32_t found_ms; /* a fresh file: the low bits of the time when it was found */
-		uint32_t device;   /* a folder: the low bits of its device's number */
 	};
 	uint8_t errors; /* a file: how often reading it has failed since it last worked */
 	uint8_t links;  /* a file: names_count() when it was last seen */
@@ -106,7 +106,7 @@ struct entry *tree_add(
 /* Renames a folder, and moves it into parent. */
 void tree_move(struct tree *t, struct entry *folder, struct entry *parent, const char *name);
 
-/* Removes an entry from the table without freeing it. Its fields stay valid, except for chain. */
+/* Removes an entry from the table without freeing it. A folder must be empty. */
 void tree_take(struct tree *t, struct entry *e);
 
 /* Calls each() for every entry. The callback may remove the entry that it is given, and no

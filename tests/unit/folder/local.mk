@@ -54,7 +54,7 @@ tests_unit_folder_test_folders_small_SOURCES = $(unit_main) tests/unit/folder/te
 	$(folder_test_sources)
 tests_unit_folder_test_folders_small_LDADD = $(folder_test_ldadd)
 tests_unit_folder_test_folders_small_LDFLAGS = $(folder_test_ldflags) \
-	-Wl,--wrap=syscall,--wrap=faccessat,--wrap=tree_each
+	-Wl,--wrap=syscall,--wrap=faccessat,--wrap=tree_each,--wrap=contents_is_offered
 
 check_PROGRAMS += tests/unit/folder/test_folders_hang
 tests_unit_folder_test_folders_hang_SOURCES = $(unit_main) tests/unit/folder/test_folders_hang.c \

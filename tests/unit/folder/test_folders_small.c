@@ -13,12 +13,14 @@
 #define NOBODY 65534
 
 static struct rig r;
-static atomic_uint opens, access_checks, tree_walks;
+static atomic_uint opens, access_checks, tree_walks, hash_walks;
 
 long __real_syscall(long number, long a, long b, long c, long d);
 long __wrap_syscall(long number, long a, long b, long c, long d);
 int __real_faccessat(int folder, const char *path, int mode, int flags);
 int __wrap_faccessat(int folder, const char *path, int mode, int flags);
+bool __real_contents_is_offered(const struct content *c);
+bool __wrap_contents_is_offered(const struct content *c);
 void __real_tree_each(struct tree *t, void (*each)(void *, struct entry *), void *arg);
 void __wrap_tree_each(struct tree *t, void (*each)(void *, struct entry *), void *arg);
 
@@ -40,6 +42,12 @@ void __wrap_tree_each(struct tree *t, void (*each)(void *, struct entry *), void
 	__real_tree_each(t, each, arg);
 }
 
+bool __wrap_contents_is_offered(const struct content *c)
+{
+	hash_walks++;
+	return __real_contents_is_offered(c);
+}
+
 static void make_folder(const char *name)
 {
 	assert_int_equal(mkdir(scratch_path(name), 0755), 0);
@@ -54,7 +62,7 @@ static int begin(void **state)
 	make_folder("d/" HIDDEN_STAGE);
 	rig_begin(&r, scratch_path("d"), NULL);
 	rig_complete(&r);
-	opens = access_checks = tree_walks = 0;
+	opens = access_checks = tree_walks = hash_walks = 0;
 	return 0;
 }
 
@@ -222,6 +230,72 @@ static void an_old_event_does_not_lead_through_a_new_link(void **state)
 	assert_int_equal(r.hashed, 0);
 }
 
+static void fill(const char *folder)
+{
+	char name[64];
+
+	for (int i = 0; i < MANY; i++) {
+		snprintf(name, sizeof(name), "%s/%d", folder, i);
+		scratch_write(name, "equal", 0644);
+	}
+}
+
+static void a_folder_goes_without_a_walk_of_all_files(void **state)
+{
+	(void)state;
+	make_folder("d/sub/below");
+	fill("d/sub/below");
+	fill("d/sub");
+	fill("d");
+	rig_complete(&r);
+	rig_run(&r, STEP_MS);
+	tree_walks = 0;
+	assert_int_equal(rename(scratch_path("d/sub"), scratch_path("away")), 0);
+	process();
+	assert_int_equal(r.status.files, MANY);
+	assert_int_equal(tree_walks, 0);
+}
+
+static void equal_files_in_a_stage_do_not_visit_each_other(void **state)
+{
+	(void)state;
+	fill("d/" HIDDEN_STAGE);
+	rig_complete(&r);
+	assert_int_equal(r.status.hashed, MANY);
+	hash_walks = 0;
+	rig_skip(STEP_MS);
+	fill("d/" HIDDEN_STAGE);
+	process();
+	assert_in_range(hash_walks, 0, 1);
+}
+
+static void the_table_of_inodes_and_the_pause_of_reports_grow_with_the_tree(void **state)
+{
+	(void)state;
+	fill("d");
+	assert_int_equal(symlink("0", scratch_path("d/link")), 0);
+	process();
+	assert_true(r.folders->tell_ms > rig_skip(0) + 3000);
+	rig_complete(&r);
+	assert_in_range(r.folders->inodes.mask, MANY / 2, MANY);
+}
+
+static bool is_muted_after_processing(void)
+{
+	process();
+	return r.folders->muted_ms != 0;
+}
+
+static void only_a_burst_of_events_mutes_inotify(void **state)
+{
+	(void)state;
+	fill("d");
+	assert_true(is_muted_after_processing());
+	rig_skip(STEP_MS);
+	appear("d/a");
+	assert_false(is_muted_after_processing());
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 UNIT_MAIN()
@@ -235,6 +309,10 @@ UNIT_MAIN()
 		TEST(a_file_without_a_vouch_is_hashed_soon),
 		TEST(a_vouched_file_that_cannot_be_read_is_left_out),
 		TEST(an_old_event_does_not_lead_through_a_new_link),
+		TEST(a_folder_goes_without_a_walk_of_all_files),
+		TEST(equal_files_in_a_stage_do_not_visit_each_other),
+		TEST(the_table_of_inodes_and_the_pause_of_reports_grow_with_the_tree),
+		TEST(only_a_burst_of_events_mutes_inotify),
 	};
 
 	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);

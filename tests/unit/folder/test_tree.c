@@ -8,6 +8,15 @@
 
 #define MANY 5000
 
+static size_t children(const struct entry *folder)
+{
+	size_t count = 0;
+
+	for (const struct entry *e = folder->child; e; e = e->sibling)
+		count++;
+	return count;
+}
+
 static void entries_are_found_by_their_folder_and_name(void **state)
 {
 	struct tree t;
@@ -28,12 +37,12 @@ static void entries_are_found_by_their_folder_and_name(void **state)
 		assert_non_null(tree_find(&t, i % 2 ? a : b, name));
 		assert_null(tree_find(&t, i % 2 ? b : a, name));
 	}
-	assert_int_equal(a->inside, MANY / 2);
+	assert_int_equal(children(a), MANY / 2);
 	struct entry *one = tree_find(&t, a, "1");
 	tree_take(&t, one);
 	free(one);
 	assert_null(tree_find(&t, a, "1"));
-	assert_int_equal(a->inside, MANY / 2 - 1);
+	assert_int_equal(children(a), MANY / 2 - 1);
 	tree_fini(&t);
 }
 
