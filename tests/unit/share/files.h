@@ -8,7 +8,7 @@
 
 #include "../unit.h"
 
-#include "../tools/scratch.h"
+#include "../scratch.h"
 #include "sys/file_acl.h"
 
 #define FILES_TEST(name) cmocka_unit_test_setup_teardown(name, files_enter, scratch_remove)

@@ -6,7 +6,7 @@
 #include <signal.h>
 #include <sys/resource.h>
 
-#include "../tools/scratch.h"
+#include "../scratch.h"
 #include "sys/replace.h"
 
 static int folder = -1;
