@@ -32,7 +32,7 @@
  * BURST arrivals within a millisecond rests for REST_MS, and its next messages are read together.
  */
 #define BURST   4
-#define REST_MS 1
+#define REST_MS 2
 
 struct listener {
 	int fd; /* the listening socket; -1: its name is taken, or the folder is missing */
