@@ -47,15 +47,41 @@ const struct sums_entry *assemble_listed(
 	return !*e->path || sums_has_below(sums, e->path) ? implied : NULL;
 }
 
-static bool names_listed_hash(const struct sums *sums, const char *name)
+struct prune_walk {
+	struct pruner *pruner;
+	uint8_t (*hashes)[32]; /* those of the list, sorted; NULL until they are needed */
+};
+
+static int compare_hashes(const void *a, const void *b)
+{
+	return memcmp(a, b, 32);
+}
+
+/* An interrupted download may have staged all files, so each must not search the whole list.
+ * Without memory the answer is no, and the file is downloaded again. */
+static bool is_listed_hash(struct prune_walk *w, const uint8_t sha256[static 32])
+{
+	const struct sums *sums = w->pruner->sums;
+
+	if (!w->hashes) {
+		w->hashes = calloc(sums->count + 1, sizeof(*w->hashes));
+		if (!w->hashes)
+			return false;
+		for (size_t i = 0; i < sums->count; i++)
+			memcpy(w->hashes[i], sums->entries[i].sha256, sizeof(*w->hashes));
+		qsort(w->hashes, sums->count, sizeof(*w->hashes), compare_hashes);
+	}
+	return bsearch(sha256, w->hashes, sums->count, sizeof(*w->hashes), compare_hashes);
+}
+
+static bool names_listed_hash(struct prune_walk *w, const char *name)
 {
 	uint8_t sha256[32];
 
 	for (; strlen(name) >= 2 * sizeof(sha256); name++)
-		if (hex_decode(name, 2 * sizeof(sha256), sha256, sizeof(sha256)) > 0)
-			for (size_t i = 0; i < sums->count; i++)
-				if (memcmp(sums->entries[i].sha256, sha256, sizeof(sha256)) == 0)
-					return true;
+		if (hex_decode(name, 2 * sizeof(sha256), sha256, sizeof(sha256)) > 0 &&
+			is_listed_hash(w, sha256))
+			return true;
 	return false;
 }
 
@@ -82,8 +108,9 @@ static bool is_bytecode(const struct walk_entry *e)
 	       fnmatch("*/__pycache__/*.pyc*", e->path, 0) == 0;
 }
 
-static bool is_to_go(const struct pruner *p, const struct walk_entry *e)
+static bool is_to_go(struct prune_walk *w, const struct walk_entry *e)
 {
+	const struct pruner *p = w->pruner;
 	struct sums_entry implied;
 	const struct sums_entry *entry = assemble_listed(p->sums, e, &implied);
 	bool is_file = S_ISREG(e->st.st_mode);
@@ -94,7 +121,7 @@ static bool is_to_go(const struct pruner *p, const struct walk_entry *e)
 		if (entry)
 			return p->is_linked && is_file && e->st.st_nlink > 1 &&
 			       !p->is_linked[entry - p->sums->entries];
-		return !is_file || !names_listed_hash(p->sums, e->name);
+		return !is_file || !names_listed_hash(w, e->name);
 	case PRUNE_FINISH: return !entry;
 	case PRUNE_TRACES: return !entry && is_trace(e);
 	default: return entry || is_trace(e) || is_bytecode(e);
@@ -103,10 +130,11 @@ static bool is_to_go(const struct pruner *p, const struct walk_entry *e)
 
 static void prune_entry(void *arg, const struct walk_entry *e)
 {
-	struct pruner *p = arg;
+	struct prune_walk *w = arg;
+	struct pruner *p = w->pruner;
 	bool is_folder = S_ISDIR(e->st.st_mode);
 
-	if (!is_to_go(p, e)) {
+	if (!is_to_go(w, e)) {
 		if (is_folder || e->st.st_nlink == 1)
 			p->bytes += (uint64_t)e->st.st_blocks * 512;
 		return;
@@ -120,8 +148,10 @@ static void prune_entry(void *arg, const struct walk_entry *e)
 
 int assemble_prune(const struct store *s, const struct store_name *name, struct pruner *p)
 {
-	int error = walk_folder(&(struct walk){prune_entry, .arg = p}, s->releases, name->text);
+	struct prune_walk w = {.pruner = p};
+	int error = walk_folder(&(struct walk){prune_entry, .arg = &w}, s->releases, name->text);
 
+	free(w.hashes);
 	links_fini(&p->links);
 	return error ? error : p->error;
 }

@@ -76,6 +76,15 @@ static void a_listed_list_is_no_trace(void **state)
 	files_assert_there("r/" SUMS_NAME, true);
 }
 
+#define HEX_END "00000000000000000000000000000000000000000000000000000000000000"
+
+static void a_download_goes_on_with_the_parts_that_its_list_has(void **state)
+{
+	(void)state;
+	assert_pruning(PRUNE_BEGIN, LIST "# file 4\n01" HEX_END "  z\n",
+		"r/ r/" HEX ".part r/01" HEX_END ".part", "r/02" HEX_END ".part");
+}
+
 static void only_other_arrivals_are_dropped(void **state)
 {
 	const struct assembly heir = {.name = store_name_for(2, 0), .list = HEX ".list.part"};
@@ -115,6 +124,7 @@ UNIT_MAIN()
 		FILES_TEST(an_emptied_release_loses_its_folder),
 		FILES_TEST(a_repair_removes_only_the_traces_of_its_fetch),
 		FILES_TEST(a_listed_list_is_no_trace),
+		FILES_TEST(a_download_goes_on_with_the_parts_that_its_list_has),
 		FILES_TEST(only_other_arrivals_are_dropped),
 		cmocka_unit_test(a_private_top_does_not_close_the_folders_in_it),
 	};
