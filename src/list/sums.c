@@ -180,9 +180,13 @@ static const char *tidy_name(char *name)
 
 static void write_escaped(const char *text, const char *special, FILE *out)
 {
-	for (; *text; text++) {
-		if (strchr(special, *text))
-			putc('\\', out);
+	for (;; text++) {
+		size_t plain = strcspn(text, special);
+		fwrite(text, 1, plain, out);
+		text += plain;
+		if (!*text)
+			return;
+		putc('\\', out);
 		putc(*text == '\n' ? 'n' : *text == '\r' ? 'r' : *text, out);
 	}
 }

@@ -10,8 +10,8 @@
 #include "sys/file_acl.h"
 
 /* A name that is not private yet is as private as the list says. Nothing is opened, because the
- * owner of the folder may have made the name a link to a device. */
-static void look_at(struct sums_readers *r, int folder, const char *path, enum sums_access listed)
+ * owner of the folder may have made the name a link to a device. Returns whether it is there. */
+static bool look_at(struct sums_readers *r, int folder, const char *path, enum sums_access listed)
 {
 	char acl[sizeof(r->acl)], whole[PATH_MAX + 32];
 	struct stat st;
@@ -21,7 +21,7 @@ static void look_at(struct sums_readers *r, int folder, const char *path, enum s
 	if (!is_there || (st.st_mode & needed)) {
 		if (listed != SUMS_PUBLIC)
 			*r = (struct sums_readers){0600, .uid = (uid_t)-1, .gid = (gid_t)-1};
-		return;
+		return is_there;
 	}
 	snprintf(whole, sizeof(whole), "/proc/self/fd/%d/%s", folder, path);
 	ssize_t len = getxattr(whole, FILE_ACL_ACCESS, acl, sizeof(acl));
@@ -37,12 +37,15 @@ static void look_at(struct sums_readers *r, int folder, const char *path, enum s
 	                    (len <= 0 || memcmp(acl, r->acl, (size_t)len) == 0);
 	if (!is_known || st.st_gid != r->gid || !(st.st_mode & needed << 3) || !has_same_acl)
 		r->gid = (gid_t)-1;
+	return true;
 }
 
-void sums_readers_find(struct sums_readers *r, const struct sums *s, int folder, bool with_top)
+void sums_readers_find(struct sums_readers *r, const struct sums *s, int folder, bool with_top,
+	const bool *is_public)
 {
 	const char *before = "";
 	char path[PATH_MAX];
+	size_t missing_len = 0; /* of the folder above `before` that is not there, with its slash */
 
 	*r = (struct sums_readers){.mode = 0666};
 	if (with_top)
@@ -52,14 +55,21 @@ void sums_readers_find(struct sums_readers *r, const struct sums *s, int folder,
 			look_at(r, folder, e->name, e->access);
 		if (!sums_is_file(e))
 			continue;
-		for (const char *slash = e->name; (slash = strchr(slash, '/')); slash++) {
+		if (strncmp(before, e->name, missing_len) != 0)
+			missing_len = 0;
+		for (const char *slash = e->name; missing_len == 0 && (slash = strchr(slash, '/'));
+			slash++) {
 			size_t len = (size_t)(slash - e->name);
 			if (strncmp(before, e->name, len + 1) == 0)
 				continue;
 			snprintf(path, sizeof(path), "%.*s", (int)len, e->name);
-			look_at(r, folder, path, SUMS_PUBLIC);
+			if (!look_at(r, folder, path, SUMS_PUBLIC))
+				missing_len = len + 1;
 		}
-		look_at(r, folder, before = e->name, e->access);
+		before = e->name;
+		bool is_known = missing_len > 0 || (is_public && is_public[e - s->entries]);
+		if (!is_known || e->access != SUMS_PUBLIC)
+			look_at(r, folder, e->name, e->access);
 	}
 }
 

@@ -18,8 +18,10 @@ struct sums_readers {
 };
 
 /* Looks at the list's files below the open folder, and at the folders on the way. with_top: at that
- * folder too, because the list is kept outside. */
-void sums_readers_find(struct sums_readers *r, const struct sums *s, int folder, bool with_top);
+ * folder too, because the list is kept outside. is_public: NULL, or for each entry whether the
+ * caller has just seen that all users may read its file. */
+void sums_readers_find(struct sums_readers *r, const struct sums *s, int folder, bool with_top,
+	const bool *is_public);
 
 /* Closes an open list to all others, and gives it to these readers if that is allowed. */
 void sums_readers_apply(const struct sums_readers *r, int fd);

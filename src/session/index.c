@@ -487,7 +487,7 @@ static int save(struct index *x, struct dht_hash *hash)
 	int error = 0;
 
 	int folder = open(x->folder, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	sums_readers_find(&x->readers, &x->sums, folder, x->given->to != NULL);
+	sums_readers_find(&x->readers, &x->sums, folder, x->given->to != NULL, NULL);
 	fd_close(folder);
 	if (out)
 		sums_write(&x->sums, out);

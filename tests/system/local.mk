@@ -23,6 +23,7 @@ gate_tests = \
 	tests/system/test_watch.py \
 	tests/system/test_lifetime.py \
 	tests/system/test_lists.py \
+	tests/system/test_new_files.py \
 	tests/system/test_loss.py \
 	tests/system/test_losses.py \
 	tests/system/test_failover.py \

@@ -215,21 +215,21 @@ static int open_one(int at, const char *name, bool creates)
 
 /* Opens a folder below `top`; if `creates` is set, as mkdir -p does. Returns a descriptor, or -1
  * with errno. */
-static int open_below(int top, const char *path, bool creates)
+static int open_below(int top, char *path, bool creates)
 {
 	bool is_stage = hidden_is_stage(path);
-	int fd = is_stage ? -1 : beneath_open_folder(top, path), at = top;
-	char name[NAME_MAX + 1];
+	int fd = is_stage ? -1 : beneath_open_folder(top, path);
+	char *slash = strrchr(path, '/');
 
 	if (fd >= 0 || (!creates && !is_stage))
 		return fd;
-	for (size_t len; *path && at >= 0; path += len + (path[len] == '/'), at = fd) {
-		len = strcspn(path, "/");
-		snprintf(name, sizeof(name), "%.*s", (int)len, path);
-		fd = open_one(at, name, creates);
-		if (at != top)
-			fd_close(at);
-	}
+	if (!slash)
+		return open_one(top, path, creates);
+	*slash = '\0';
+	int parent = open_below(top, path, creates);
+	*slash = '/';
+	fd = parent < 0 ? -1 : open_one(parent, slash + 1, creates);
+	fd_close(parent);
 	return fd;
 }
 

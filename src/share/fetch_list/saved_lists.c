@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -174,7 +175,7 @@ static bool has_record(struct update *u, const struct sums *names)
 		return names->count == 0;
 	bool has = list_file_hash(names, wanted) && memcmp(found, wanted, sizeof(found)) == 0;
 	if (has) {
-		sums_readers_find(&readers, names, u->target->top, false);
+		sums_readers_find(&readers, names, u->target->top, false, NULL);
 		sums_readers_apply(&readers, fd);
 	}
 	close(fd);
@@ -191,7 +192,7 @@ static int write_record(const struct saved_lists *s, bool is_done)
 	int error = 0;
 
 	if (u->fault->status == 0 && names.count > 0) {
-		sums_readers_find(&readers, &names, u->target->top, false);
+		sums_readers_find(&readers, &names, u->target->top, false, NULL);
 		replace_open(&replace, readers.mode);
 		sums_readers_apply(&readers, replace.fd);
 		if (replace_stream(&replace))
@@ -290,13 +291,24 @@ static int save_as(
 	return error;
 }
 
+/* The update has just checked each file, so the modes are known. */
+static void find_readers(const struct update *u, struct sums_readers *readers)
+{
+	bool *is_public = calloc(u->sums->count + 1, sizeof(*is_public));
+
+	for (size_t i = 0; is_public && i < u->sums->count; i++)
+		is_public[i] = u->items[i].is_world_readable;
+	sums_readers_find(readers, u->sums, u->target->top, false, is_public);
+	free(is_public);
+}
+
 /* Closes the list that the folder has already, if its files have become private. */
 static void narrow(const struct saved_lists *s)
 {
 	struct update *u = s->update;
 	struct sums_readers readers;
 
-	sums_readers_find(&readers, u->sums, u->target->top, false);
+	find_readers(u, &readers);
 	int fd = readers.mode & S_IROTH ? -1 : open_own(u, s->name);
 	if (fd < 0)
 		return;
@@ -339,7 +351,7 @@ int saved_lists_finish(struct saved_lists *s)
 	if (!name)
 		return 0;
 	struct sums_readers readers;
-	sums_readers_find(&readers, u->sums, u->target->top, false);
+	find_readers(u, &readers);
 	if (strcmp(name, SUMS_NAME) != 0 && !sums_find(u->sums, SUMS_NAME))
 		fetcher_note(u->fetcher,
 			"%s/" SUMS_NAME " is not from dht, so it stays: the list is %s",

@@ -43,6 +43,7 @@ static bool is_in_place(struct update *u, struct item *it, struct stat *st)
 	if (!sums_is_file(e))
 		return e->kind == SUMS_LINK ? dest_is_link_to(folder, name, e->target)
 		                            : S_ISDIR(st->st_mode);
+	it->is_world_readable = st->st_mode & S_IROTH;
 	/* A rename or chmod of ours has changed the ctime. */
 	const struct stamp now = stamp_of(st, 0);
 	return (it->is_changed ? stamp_same_contents : stamp_equal)(&it->seen, &now) ||

@@ -41,6 +41,7 @@ struct item {
 	uint8_t disk;            /* the index of its file system in `disks` */
 	enum sums_access hidden; /* who may look into its stage */
 	bool is_in_private;      /* the list has it in a private folder */
+	bool is_world_readable;  /* the file with its name was, at the last check */
 	mode_t old_mode;         /* of the file or folder that has its name; 0: there is none */
 	uint64_t old_size;       /* the bytes that this file has on the disk */
 	char *source;       /* first of its hash only: an unlisted copy in the folder, or NULL */

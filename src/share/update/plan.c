@@ -276,6 +276,7 @@ static enum item_change compare_file(
 		close(fd);
 	}
 	it->seen = stamp_of(&st, 0);
+	it->is_world_readable = st.st_mode & S_IROTH;
 	if (it->was_read && memcmp(sha256, e->sha256, sizeof(sha256)) == 0) {
 		if (update_has_mode(u, it, &st))
 			return ITEM_SAME;
@@ -426,8 +427,6 @@ bool update_plan(struct update *u)
 	update_note_stage(u, HIDDEN_STAGE "/");
 	if (!plan_items(u, false))
 		return false;
-	for (struct item *it = u->items; it < u->items + u->count; it++)
-		if (item_is_wanted(it))
-			update_resume(u, it);
+	update_resume_all(u);
 	return u->fault->status == 0;
 }

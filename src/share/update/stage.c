@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Writes a list's files under their staged names. */
+/* Writes a list's files under their staged names, or with no name until they are complete. */
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -46,6 +46,36 @@ void update_resume(struct update *u, struct item *it)
 		u->arrived++;
 	}
 	close(fd);
+}
+
+static bool note_staged(void *found, const char *path, unsigned char type)
+{
+	(void)type;
+	*(bool *)found |= part_name_parse(path, NULL) == PART_STAGED;
+	return false;
+}
+
+static bool may_have_staged_files(const struct update *u)
+{
+	bool found = false;
+	struct stat st;
+
+	for (size_t i = 0; i < u->stages.count && !found; i++) {
+		const char *stage = u->stages.entries[i].name;
+		if (beneath_stat(u->target->top, stage, &st) == 0 &&
+			!dest_folder_walk(u->target, stage, note_staged, NULL, &found))
+			return true;
+	}
+	return found;
+}
+
+void update_resume_all(struct update *u)
+{
+	if (!may_have_staged_files(u))
+		return;
+	for (struct item *it = u->items; it < u->items + u->count; it++)
+		if (item_is_wanted(it))
+			update_resume(u, it);
 }
 
 bool update_adopt(
@@ -113,27 +143,47 @@ static struct stamp seal(int fd, struct stat *st)
 	return futimens(fd, times) == 0 && fstat(fd, st) == 0 ? stamp_of(st, 0) : (struct stamp){0};
 }
 
-/* Makes the staged file, from `data` or else from `source`. */
-static int make_file(struct update *u, struct item *it, const void *data, size_t len, int source)
+/* What a file is made of: verified bytes, or else an open file that may be wrong. */
+struct material {
+	const void *data;
+	size_t len;
+	int source;
+};
+
+/* Gives the item's new file its contents, owner and mode, and notes its stamps. */
+static int fill(struct update *u, struct item *it, int fd, const struct dest_access *access,
+	const struct material *from)
+{
+	const struct file_reading reading = fetcher_reading(u->fetcher, it->entry->name);
+	struct stat st = {0};
+	int error = from->data ? file_write(fd, from->data, from->len)
+	                       : file_copy(from->source, fd, it->entry->sha256, &reading);
+
+	if (error != 0)
+		return error;
+	bool has_access = !access->is_like && fstat(fd, &st) == 0 &&
+	                  dest_access_mode(access, st.st_mode) == (st.st_mode & 07777);
+	if (!has_access) {
+		dest_access_apply(access, fd);
+		(void)fstat(fd, &st);
+	}
+	bool is_small = st.st_size < USER_CACHE_MIN && st.st_mtim.tv_nsec > 0;
+	bool needs_stamp = u->is_staging || update_is_quick(u, it);
+	it->stamp = is_small && needs_stamp ? seal(fd, &st) : user_cache_stamp(&st);
+	it->seen = stamp_of(&st, 0);
+	return 0;
+}
+
+static int make_staged(struct update *u, struct item *it, const struct material *from)
 {
 	const struct dest_access access = update_access(u, it);
-	const struct file_reading reading = fetcher_reading(u->fetcher, it->entry->name);
 	char path[DEST_PATH_MAX];
-	struct stat st = {0};
 
 	item_staged_path(it, path);
 	int fd = dest_folder_create(u->target, path, &access);
 	if (fd < 0)
 		return errno;
-	int error = data ? file_write(fd, data, len)
-	                 : file_copy(source, fd, it->entry->sha256, &reading);
-	if (error == 0)
-		dest_access_apply(&access, fd);
-	(void)fstat(fd, &st);
-	bool is_small = st.st_size < USER_CACHE_MIN && st.st_mtim.tv_nsec > 0;
-	bool needs_stamp = u->is_staging || update_is_quick(u, it);
-	it->stamp = is_small && needs_stamp ? seal(fd, &st) : user_cache_stamp(&st);
-	it->seen = stamp_of(&st, 0);
+	int error = fill(u, it, fd, &access, from);
 	if (close(fd) != 0 && error == 0)
 		error = errno;
 	if (error == 0)
@@ -143,9 +193,69 @@ static int make_file(struct update *u, struct item *it, const void *data, size_t
 	return error;
 }
 
+/* Before Linux 6.10, only root may link a descriptor directly. */
+static int link_unnamed(int fd, int folder, const char *name)
+{
+	char path[32];
+
+	if (linkat(fd, "", folder, name, AT_EMPTY_PATH) == 0)
+		return 0;
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	return linkat(AT_FDCWD, path, folder, name, AT_SYMLINK_FOLLOW) == 0 ? 0 : errno;
+}
+
+/* Makes the file in its own folder, where it has no name until it is complete. That saves the
+ * staged name and the rename, and dht share has to look at one name only. */
+static int make_unstaged(struct update *u, struct item *it, const struct material *from)
+{
+	const struct dest_access access = update_access(u, it);
+	const char *name;
+	int folder = dest_folder_parent(u->target, it->entry->name, true, &name);
+	int fd = folder < 0 ? -1
+	                    : openat(folder, ".", O_TMPFILE | O_RDWR | O_CLOEXEC,
+				      dest_access_first(&access));
+
+	if (fd < 0)
+		return errno;
+	int error = fill(u, it, fd, &access, from);
+	if (error == 0)
+		error = link_unnamed(fd, folder, name);
+	close(fd);
+	if (error != 0)
+		return error;
+	it->state = ITEM_PLACED;
+	it->is_changed = true;
+	it->code = NULL;
+	u->arrived++;
+	return 0;
+}
+
+/* A network file system may report a failed write only at close(), when the file has its name. */
+static bool may_skip_stage(const struct update *u, const struct item *it)
+{
+	bool is_named_at_once = !u->is_staging && it->change == ITEM_NEW;
+	bool is_public = it->entry->access == SUMS_PUBLIC && it->hidden == SUMS_PUBLIC;
+
+	return is_named_at_once && is_public && update_is_quick(u, it) &&
+	       !u->disks[it->disk].needs_stage;
+}
+
+/* ESTALE: the source has other contents. */
+static int make_file(struct update *u, struct item *it, const struct material *from)
+{
+	if (may_skip_stage(u, it)) {
+		int error = make_unstaged(u, it, from);
+		if (error == 0 || error == ESTALE)
+			return error;
+		/* The file system may lack O_TMPFILE or hard links. Other errors come again. */
+		u->disks[it->disk].needs_stage = true;
+	}
+	return make_staged(u, it, from);
+}
+
 void update_write(struct update *u, struct item *it, const void *data, size_t len)
 {
-	int error = make_file(u, it, data, len, -1);
+	int error = make_file(u, it, &(struct material){data, len, -1});
 
 	if (error != 0)
 		update_write_failed(u, it, error);
@@ -153,7 +263,7 @@ void update_write(struct update *u, struct item *it, const void *data, size_t le
 
 bool update_copy(struct update *u, struct item *it, int source)
 {
-	int error = make_file(u, it, NULL, 0, source);
+	int error = make_file(u, it, &(struct material){.source = source});
 
 	if (error != 0 && error != ESTALE)
 		update_write_failed(u, it, error);

@@ -13,7 +13,8 @@
  *
  * Each file arrives in a hidden folder, a stage (folder/hidden.h). If something is replaced, or the
  * folder has a former list, no name changes until all files are staged. Otherwise each file gets
- * its name as it arrives, and so it does in an update in place.
+ * its name as it arrives, and so it does in an update in place. A new, small and public file then
+ * needs no stage.
  *
  * The folder may belong to another user, who may change it at any time. So all work goes through
  * the descriptor of the folder (fetch/dest.h), and only files that the fetch has made are written
@@ -37,7 +38,8 @@ struct update_disk {
 	uint64_t volume;      /* for the hash cache */
 	int folder;           /* the highest one on it */
 	uint64_t free, block; /* free: UINT64_MAX if it is not known */
-	bool is_local; /* and it has inode numbers: a file's stat is all that the cache needs */
+	bool is_local;    /* and it has inode numbers: a file's stat is all that the cache needs */
+	bool needs_stage; /* making a file without a name has failed there */
 	enum { MODES_UNTRIED, MODES_KEPT, MODES_FIXED, MODES_FIXED_AND_TOLD } modes;
 };
 

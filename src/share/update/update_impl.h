@@ -94,8 +94,9 @@ void update_load(struct update *u);
 /* Notes the stage that a path is in, for update_remove_stages(). */
 void update_note_stage(struct update *u, const char *path);
 
-/* Takes over the item's staged file if an earlier fetch has left it. */
+/* Take over the staged file of one item, or of all, if an earlier fetch has left it. */
 void update_resume(struct update *u, struct item *it);
+void update_resume_all(struct update *u);
 
 /* Moves a partial or staged file of the item's hash to where the item would have it, unless that
  * name is taken. Returns whether it has, and then sets `to`. */
