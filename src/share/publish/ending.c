@@ -152,7 +152,7 @@ static void tell_standing(const struct publication *p, const struct console *c)
 		console_note(c, "if a machine is gone for good, add --ignore with its address");
 	if (goes_back) {
 		console_note(
-			c, "do not run --rollback without --to, which would leave these files");
+			c, "do not run --rollback without --to, which would undo this rollback");
 		advice_tell_rollback(
 			c, &p->advice, "to wait again for this rollback", own->sequence);
 		return;

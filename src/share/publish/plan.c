@@ -40,11 +40,12 @@ const uint8_t *plan_rollback_list(const struct fleet_view *v, const struct histo
 	if (!channel_state_is_staged(s))
 		return s->record.previous;
 	/* Either the user has cancelled a rollback, or a job has published the bad files again. */
-	if (record_has_list(&s->record, s->staged.list) && history_find_rollback(h, &s->record))
+	if (record_has_list(&s->record, s->staged.list) &&
+		(!h || history_find_rollback(h, &s->record)))
 		return NULL;
 	if (record_is_rollback(&s->staged) || !may_be_old_rollback(v))
 		return s->staged.previous;
-	return history_has_rolled_back(h, &s->record, s->staged.list) ? NULL : s->staged.list;
+	return !h || history_has_rolled_back(h, &s->record, s->staged.list) ? NULL : s->staged.list;
 }
 
 struct record plan_stage(const struct channel_state *s, const struct record *release,

@@ -47,7 +47,8 @@ struct plan {
 struct ip plan_make_id(uint64_t random);
 
 /* Returns the list to which --rollback leads without --to; zeros if there is none. Returns NULL if
- * the staged release may be either a rollback or the bad release again. */
+ * the staged release may be either a rollback or the bad release again. h is NULL if the history
+ * could not be read. */
 const uint8_t *plan_rollback_list(const struct fleet_view *v, const struct history *h);
 
 struct plan plan_release(const struct fleet_view *v, const struct plan_request *r, uint64_t now_s);

@@ -128,10 +128,16 @@ static int refuse_rollback(struct publication *p, const struct history *h)
 	return p->fault->status;
 }
 
-static int choose_previous(struct publication *p, const struct history *h)
+static int choose_previous(struct publication *p, const struct history_fetch *fetch)
 {
+	const struct history *h = fetch->was_answered ? &fetch->history : NULL;
 	const uint8_t *list = plan_rollback_list(&p->fleet.view, h);
 
+	if (!list && !h)
+		return fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer",
+			"try again, or name the release with --to",
+			"nothing is changed, because this rollback needs the channel's history, "
+			"and no machine has sent it");
 	if (!list)
 		return refuse_rollback(p, h);
 	use_list(p, list);
@@ -154,8 +160,7 @@ static int choose_rollback(struct publication *p)
 	if (p->given->to || !record_has_list(&n->before, n->record.previous) ||
 		channel_state_is_staged(n))
 		(void)history_fetch(&fetch, p->session->dht, HISTORY_FETCH_MACHINES);
-	if ((p->given->to ? choose_numbered(p, &fetch.history)
-			  : choose_previous(p, &fetch.history)) != 0)
+	if ((p->given->to ? choose_numbered(p, &fetch.history) : choose_previous(p, &fetch)) != 0)
 		return p->fault->status;
 	uint32_t number = p->given->to;
 	for (size_t i = 0; i < fetch.history.count && number == 0; i++)

@@ -191,7 +191,9 @@ static void a_rollback_does_not_finish_a_release_that_was_rolled_back_before(voi
 	begin_with(staged(5, 'z', 'a'));
 	history = (struct history){{ordinary(3, 'z', 'a')}, 1};
 	assert_null(plan_rollback_list(&bed.view, &history));
+	assert_null(plan_rollback_list(&bed.view, NULL));
 	bed_spread(staged(5, 'z', 'z'));
+	assert_int_equal(plan_rollback_list(&bed.view, NULL)[0], 'z');
 	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'z');
 }
 
@@ -218,6 +220,7 @@ static void a_rollback_that_was_turned_around_is_not_guessed_at(void **state)
 	begin_with(staged(6, 'a', 'a'));
 	history = (struct history){{staged(5, 'b', 'a')}, 1};
 	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'a');
+	assert_null(plan_rollback_list(&bed.view, NULL));
 	history.records[0] = staged(5, 'z', 'z');
 	assert_null(plan_rollback_list(&bed.view, &history));
 	bed_spread(staged(6, 'z', 'z'));
