@@ -4,6 +4,7 @@ import ctypes
 import errno
 import os
 import struct
+import subprocess
 
 import faulty
 import lab
@@ -119,6 +120,19 @@ class NewFiles(SafetyTest):
         name = self.publish({"in/a": b"1", "inner": b"2"})
         with self.stopped_at(faulty.LINK, 1, "--list", name, "--delete"):  # the backup's
             self.assertEqual(mode(self.target / ".dht-former"), 0o600)
+
+    @needs_root
+    def test_a_user_other_than_root(self):
+        name = self.publish(TREE, MODES)
+        os.chown(self.target, OWNER, OWNER)
+        run = subprocess.run(["setpriv", f"--reuid={OWNER}", f"--regid={OWNER}", "--clear-groups",
+                              lab.DHT, *self.words("--list", name)], env=lab.clean_environment(),
+                             capture_output=True, timeout=lab.PATIENCE)
+        if run.returncode in (126, 127):
+            self.skipTest("other users cannot run what was built")
+        self.assertEqual(run.returncode, 0, run.stderr)
+        self.is_release(name)
+        self.assertEqual((self.renamed(), (self.target / "a").stat().st_uid), (set(), OWNER))
 
     @needs_root
     def test_a_file_gets_the_group_and_the_acl_of_its_folder(self):
