@@ -77,7 +77,8 @@ static bool is_restarting(struct member *m, uint64_t now_ms)
 	return is_upstream_down && was_away_lately;
 }
 
-/* A machine that needs only a little of a release does not wait for one that needs all. */
+/* A machine that needs only a little of a release does not wait for one that needs all. What it
+ * has received since it asked for the status does not count: the other machine has that too. */
 static bool is_far_ahead(const struct member *m)
 {
 	const struct line_status *source = &m->watch.source;
@@ -85,7 +86,7 @@ static bool is_far_ahead(const struct member *m)
 
 	if (!knows_sizes || source->role == LINE_WHOLE)
 		return false;
-	return m->has.size > source->size + m->conf.total / 2;
+	return m->heard_size > source->size + m->conf.total / 2;
 }
 
 static void judge(struct member *m, uint64_t now_ms)
@@ -127,12 +128,14 @@ bool member_poll(struct member *m, uint64_t now_ms, struct addr *to)
 	if (to->port == 0 || now_ms < m->polled_ms + line_check_ms(&m->watch))
 		return false;
 	m->polled_ms = now_ms;
+	m->polled_size = m->has.size;
 	return true;
 }
 
 void member_polled(struct member *m, const struct line_status *status, uint64_t now_ms)
 {
 	line_heard(&m->watch, status, (uint32_t)(now_ms - m->polled_ms), now_ms);
+	m->heard_size = m->polled_size;
 	if (m->upstream == UPSTREAM_UNTRIED)
 		m->upstream = UPSTREAM_ANSWERS;
 }

@@ -57,9 +57,11 @@ struct member {
 	/* The upstream machine. */
 	struct line_watch watch;
 	enum member_upstream upstream;
-	unsigned cuts;      /* how often in a row it has closed the connection early */
-	uint64_t polled_ms; /* when the last request for its status began */
-	uint64_t judged_ms; /* when it is judged next */
+	unsigned cuts;        /* how often in a row it has closed the connection early */
+	uint64_t polled_ms;   /* when the last request for its status began */
+	uint64_t polled_size; /* the bytes that this machine had then */
+	uint64_t heard_size;  /* the same, for the last request that was answered */
+	uint64_t judged_ms;   /* when it is judged next */
 
 	/* What dht share has been told. */
 	struct line_status told;

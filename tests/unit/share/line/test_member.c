@@ -68,10 +68,29 @@ static void a_relay_that_only_lags_blames_no_winner(void **state)
 	assert_int_equal(leave_winner(false, 5000000), 8480);
 }
 
+static void poll_upstream(void)
+{
+	assert_true(member_poll(m, now, &(struct addr){0}));
+}
+
+static void bytes_that_come_after_a_poll_are_no_lead(void **state)
+{
+	(void)state;
+	follow((struct member_conf){.is_release = true, .total = TOTAL});
+	poll_upstream();
+	progress((struct member_progress){.size = TOTAL - 1});
+	hear(0);
+	pass(LINE_CHECK_MS);
+	poll_upstream();
+	pass(100);
+	expect(MEMBER_FOLLOW, BEFORE);
+}
+
 static void who_needs_little_of_a_release_leaves_its_line(void **state)
 {
 	(void)state;
 	follow((struct member_conf){.is_release = true, .total = TOTAL, .size = TOTAL / 10 * 9});
+	poll_upstream();
 	hear(TOTAL / 2);
 	pass(100);
 	expect(MEMBER_FOLLOW, BEFORE);
@@ -195,10 +214,12 @@ static void only_a_release_in_progress_is_left_by_who_is_ahead(void **state)
 
 	(void)state;
 	follow((struct member_conf){.size = TOTAL / 10 * 9});
+	poll_upstream();
 	hear(0);
 	pass(100);
 	expect(MEMBER_FOLLOW, BEFORE);
 	follow(ahead);
+	poll_upstream();
 	member_polled(m, &(struct line_status){LINE_WHOLE, .size = 1, .total = 1}, now);
 	pass(100);
 	expect(MEMBER_FOLLOW, BEFORE);
@@ -208,6 +229,7 @@ static void the_upstream_machine_is_not_judged_for_each_chunk(void **state)
 {
 	(void)state;
 	follow((struct member_conf){.is_release = true, .total = TOTAL, .size = TOTAL - 1});
+	poll_upstream();
 	hear(0);
 	now += 9;
 	expect(MEMBER_FOLLOW, BEFORE);
@@ -327,6 +349,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_machine_that_has_answered_may_come_back),
 		cmocka_unit_test(it_waits_longer_while_its_own_service_restarts_too),
 		cmocka_unit_test(a_relay_that_only_lags_blames_no_winner),
+		cmocka_unit_test(bytes_that_come_after_a_poll_are_no_lead),
 		cmocka_unit_test(who_needs_little_of_a_release_leaves_its_line),
 		cmocka_unit_test(it_tries_one_new_line_after_wrong_bytes),
 		cmocka_unit_test(the_first_member_waits_for_a_head_that_restarts),
