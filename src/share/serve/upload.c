@@ -48,6 +48,7 @@ struct upload {
 	unsigned users;             /* waiting threads that hold a pointer to this */
 	uint64_t used_ms;           /* time of the last request or read */
 	struct line_roster *roster; /* the line's members; NULL: this machine is not its head */
+	bool is_small;              /* that line is for a single small file */
 
 	int fd;       /* the file being downloaded; -1: there is none */
 	bool is_open; /* a download is writing it */
@@ -127,13 +128,14 @@ static struct upload *find_file(const struct uploads *all, const uint8_t sha256[
 	return NULL;
 }
 
-/* Makes room for the next file of a long release: frees the oldest download that only lingers. */
+/* Makes room for the next of many files: frees the oldest download that only lingers, or the line
+ * of a small file that nobody reads. One fetch can begin hundreds of those in a second. */
 static void evict(struct uploads *all)
 {
 	for (struct link *l = all->files.next; l != &all->files; l = l->next) {
 		struct upload *u = container_of(l, struct upload, link);
-		if (u->fd >= 0 && !u->is_open && !u->roster && u->users == 0 &&
-			link_alone(&u->readers)) {
+		bool may_go = u->roster ? u->is_small : u->fd >= 0;
+		if (may_go && !u->is_open && u->users == 0 && link_alone(&u->readers)) {
 			free_file(u);
 			return;
 		}
@@ -206,11 +208,9 @@ void uploads_free(struct uploads *all)
 
 void uploads_full(struct uploads *all, const char *line)
 {
-	uint64_t now = clock_ms();
-
-	if (!all->warn || now < all->quiet_ms)
+	if (!all->warn || clock_ms() < all->quiet_ms)
 		return;
-	all->quiet_ms = now + WARN_MS;
+	all->quiet_ms = clock_ms() + WARN_MS;
 	all->warn(all->arg, line);
 }
 
@@ -567,8 +567,10 @@ static unsigned find_and_seat(struct uploads *all, struct reader *r,
 	r->file = r->line = r->is_checked ? find_or_add(all, key) : find_file(all, key);
 	if (!r->line)
 		return r->is_checked ? 0 : LINE_HTTP_GONE;
+	/* Only its first status shows that a part is a release, and a request may overtake that. */
 	if (!is_kind(r->line, claim->in_release))
-		return LINE_HTTP_GONE;
+		return r->line->is_open && r->line->status.role == LINE_JOINING ? LINE_HTTP_LATER
+		                                                                : LINE_HTTP_GONE;
 	if (claim->in_release && !r->is_checked)
 		status = find_in_release(r, sha256, claim->step);
 	r->file->users++;
@@ -677,6 +679,7 @@ static unsigned enrol(struct upload *u, const struct upload_request *r, const ch
 	if (join->if_idle && (is_busy(u, u->roster->line, now) || u->roster->count >= LINE_LONG))
 		return LINE_HTTP_PASSED;
 	u->used_ms = now;
+	u->is_small = !join->is_release && r->fd >= 0 && r->size < LINE_FILE_MIN;
 	snprintf(u->roster->zone, sizeof(u->roster->zone), "%s", zone);
 	line_enrol(u->roster, join,
 		join->is_release ? join->total

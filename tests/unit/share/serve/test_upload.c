@@ -136,6 +136,48 @@ static void a_file_has_one_part(void **state)
 	upload_close(p);
 }
 
+static void a_part_without_a_status_may_be_a_release(void **state)
+{
+	const struct line_claim claim = {.in_release = true, .release = {1}};
+	struct upload *p = upload_open(uploads, hash, ten_bytes());
+	struct http_stream s;
+	uint64_t total;
+
+	(void)state;
+	assert_int_equal(upload_read(uploads, &arriving, &claim, &s, &total), LINE_HTTP_LATER);
+	upload_update(p, &(struct line_status){.role = LINE_HEAD});
+	assert_int_equal(upload_read(uploads, &arriving, &claim, &s, &total), LINE_HTTP_GONE);
+	upload_close(p);
+}
+
+static void whole_parts_make_room_for_further_ones(void **state)
+{
+	(void)state;
+	for (unsigned i = 0; i < 2 * UPLOAD_FILES; i++) {
+		const uint8_t name[32] = {(uint8_t)i, (uint8_t)(i >> 8)};
+		struct upload *p = upload_open(uploads, name, ten_bytes());
+		assert_non_null(p);
+		upload_update(p, &(struct line_status){LINE_WHOLE, .size = 10, .total = 10});
+		upload_close(p);
+	}
+}
+
+static void only_lines_of_small_files_make_room(void **state)
+{
+	int fd = ten_bytes();
+	struct line_ticket t;
+
+	(void)state;
+	for (unsigned i = 0; i <= 2 * UPLOAD_FILES; i++) {
+		const uint8_t name[32] = {(uint8_t)i, (uint8_t)(i >> 8)};
+		const struct upload_request file = {
+			name, fd, .size = i < UPLOAD_FILES ? LINE_FILE_MIN - 1 : LINE_FILE_MIN};
+		assert_int_equal(upload_join(uploads, &file, "a", &(struct line_join){0}, &t),
+			i < 2 * UPLOAD_FILES ? 200 : LINE_HTTP_GONE);
+	}
+	close(fd);
+}
+
 static int set_up(void **state)
 {
 	(void)state;
@@ -161,6 +203,9 @@ UNIT_MAIN()
 		CASE(a_whole_part_lingers),
 		CASE(a_quiet_or_spoiled_line_is_not_continued),
 		CASE(a_file_has_one_part),
+		CASE(a_part_without_a_status_may_be_a_release),
+		CASE(whole_parts_make_room_for_further_ones),
+		CASE(only_lines_of_small_files_make_room),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
