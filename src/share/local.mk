@@ -48,6 +48,7 @@ libshare_la_SOURCES = \
 	src/share/download/verify.c src/share/download/verify.h \
 	src/share/download/width.c src/share/download/width.h \
 	src/share/fetch/agent_client.c src/share/fetch/agent_client.h \
+	src/share/fetch/growing.c src/share/fetch/growing.h \
 	src/share/fetch/dest.c src/share/fetch/dest.h \
 	src/share/fetch/dest_folder.c \
 	src/share/fetch/fetch_file.c src/share/fetch/fetch_file.h \

@@ -69,7 +69,7 @@ def _draw_any_plan(rng, kind):
 
 
 def _large(rng):
-    """A line needs 1 MiB, and a table of pieces 2 MiB."""
+    """A large file has 1 MiB, and a table of pieces needs 2 MiB."""
     return rng.randbytes(rng.choice([MIB, 2 * MIB, *(rng.randint(MIB, 4 * MIB) for _ in "123")]))
 
 

@@ -70,6 +70,7 @@ scenario_tests = \
 	tests/system/test_follow_setup.py \
 	tests/system/test_key_changes.py \
 	tests/system/test_line_faults.py \
+	tests/system/test_line_small.py \
 	tests/system/test_slow_pulls.py \
 	tests/system/test_sources.py \
 	tests/system/test_join.py \

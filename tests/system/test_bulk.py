@@ -117,7 +117,7 @@ class Gate(socketserver.BaseRequestHandler):
 
 class BulkTest(ReleaseTest):
     def release(self, count, size=2000):
-        """Makes the source and its list. With 1 MiB or more, its fetch joins a line."""
+        """Makes the source and its list. With 32 KiB or more, its fetch joins a line."""
         self.files = [seeded.data(size + at % 7) for at in range(count)]
         fill(self.source, {f"{at:04}": data for at, data in enumerate(self.files)})
         self.name = self.index()
@@ -139,13 +139,13 @@ class BulkTest(ReleaseTest):
 
 class Providers(BulkTest):
     def test_one_request_brings_many_files(self):
-        self.release(200)
+        self.release(200, 100)
         web = self.web(Many, self.files)
         self.arrives()
         self.assertEqual([len(names) for _, names in web.requests], [1, 8, 64, 127])
 
     def test_a_web_server_is_asked_for_each_file(self):
-        self.release(30)
+        self.release(30, 100)
         web = self.web(Single, self.files)
         self.arrives()
         self.assertEqual([method for method, _ in web.requests], ["GET"] * 30)

@@ -165,7 +165,7 @@ class LineTest(MachinesTest):
         holder.let_go()
         self.assertEqual([[sender["ip"] for sender in one.finish()["providers"]] for one in line],
                          [[one.ip] for one in (holder, *line[:-1])])
-        self.assert_copies({**dict.fromkeys([holder, *line], 1), line[-1]: 0})
+        self.assert_copies({**dict.fromkeys([holder, *line], 1), line[-1]: 0}, self.SIZE)
 
 
 class Line(LineTest):

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/sha256.h"
 #include "share/download/download_impl.h"
 #include "share/line/bulk.h"
@@ -15,6 +16,9 @@
 #define LAST_RATE    200 /* the least_rate of a file's last provider: the link may be slow */
 #define POLL_MS      500
 #define LINE_POLL_MS 15 /* in a line, which measures round trips */
+/* A file grows once it has been arriving for so long, and then at this interval. On a fast link
+ * hardly any file does, which saves the work. */
+#define GROW_MS 10
 /* Outside a line a request is for no more than this, so that a slow provider holds up little. */
 #define REQUEST_BYTES ((uint64_t)4 << 20)
 
@@ -55,6 +59,8 @@ struct batch {
 	uint64_t had;                /* bytes of the release, without those in the slots */
 	uint64_t largest;            /* of the files so far */
 	uint64_t told_ms;
+	const struct slot *growing; /* its file grows, or will at grow_ms; NULL: none */
+	uint64_t grow_ms;
 	bool doubts_head; /* it has failed to deliver a file, so all files are looked up */
 	bool is_ended;
 	int error;
@@ -186,6 +192,50 @@ static void look_up(struct batch *b, struct wish *w)
 	dht_answers_free(answers, count);
 }
 
+/* ---- The file that grows ---- */
+
+/* The size of the file that is arriving, as the response has it; 0: not known. */
+static size_t arriving_size(const struct slot *s)
+{
+	if (!s->source || s->file.len == 0)
+		return 0;
+	return (size_t)(s->request.is_accepted ? s->request.total : load_be64(s->file.size));
+}
+
+/* The next machine asks for the files in their order, so the earliest one is picked. */
+static const struct slot *pick_growing(const struct batch *b)
+{
+	const struct slot *best = NULL;
+
+	for (const struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
+		if (arriving_size(s) >= LINE_BYTES_MIN &&
+			(!best || first_wish(&s->wishes)->job < first_wish(&best->wishes)->job))
+			best = s;
+	return best;
+}
+
+static void grow(struct batch *b)
+{
+	const struct slot *s = b->growing;
+
+	if (!b->download->release || !b->download->line.passes_on || (s && clock_ms() < b->grow_ms))
+		return;
+	if (s)
+		b->conf->grow(b->conf->arg, first_wish(&s->wishes)->job, s->file.data, s->file.len,
+			arriving_size(s));
+	else
+		b->growing = pick_growing(b);
+	b->grow_ms = clock_ms() + GROW_MS;
+}
+
+static void end_growth(struct batch *b, const struct slot *s)
+{
+	if (b->growing != s)
+		return;
+	b->conf->end_growth(b->conf->arg);
+	b->growing = NULL;
+}
+
 /* ---- Receiving ---- */
 
 /* Brings the release's step and bytes up to date. */
@@ -237,6 +287,7 @@ static void take_file(struct batch *b, struct slot *s)
 	if (!b->is_ended &&
 		!b->conf->take(b->conf->arg, w->job, s->file.data, s->file.len, &s->source->at))
 		b->is_ended = true;
+	end_growth(b, s);
 	end_wish(w);
 	await_file(s);
 	/* On a slow disk, the files of one read from the socket take long. */
@@ -406,6 +457,7 @@ static void end_request(
 
 	if (end != ASKED_LEFT)
 		s->source->files_at_once = more < BULK_FILES_MAX ? more : BULK_FILES_MAX;
+	end_growth(b, s);
 	put_back(b, s);
 	peer_request_fini(&s->request);
 	sources_end(&b->sources, s->source, end, why);
@@ -568,8 +620,10 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 		for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
 			if (s->source && !peer_request_is_running(&s->request))
 				judge(b, s);
+		grow(b);
 	}
 	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++) {
+		end_growth(b, s);
 		put_back(b, s);
 		peer_request_fini(&s->request);
 		free(s->file.data);

@@ -8,8 +8,11 @@
  * for each file. The table of peers bars one that does not respond.
  *
  * In the line of a release (download/release.h), files are requested from the upstream machine or
- * the head, in their order: each is passed on when it is complete. That needs no directory. Outside
- * a line, or once the head has failed, files are looked up, SMALL_LOOKUP at a time.
+ * the head, in their order. That needs no directory. Outside a line, or once the head has failed,
+ * files are looked up, SMALL_LOOKUP at a time.
+ *
+ * If files were passed on only when complete, each machine of a line would add the time of the
+ * largest. So a file that is slow to arrive grows: the caller gets its bytes as they come.
  *
  * This is only the fast path. Files that it fails to get are left to download.h, which can wait and
  * retry, and reports what is wrong. The calling thread does the work, and blocks meanwhile.
@@ -45,6 +48,12 @@ struct small_files_conf {
 	bool (*take)(void *arg, const struct small_file *job, const void *data, size_t len,
 		const struct addr *from);
 	void (*note)(void *arg, const char *line); /* logs wrong bytes */
+	/* Receives the first `len` of the `total` bytes of the one file that grows, not verified.
+	 */
+	void (*grow)(void *arg, const struct small_file *job, const uint8_t *data, size_t len,
+		size_t total);
+	/* Follows the last grow() of a file: after its take(), or when its request has failed. */
+	void (*end_growth)(void *arg);
 	void *arg;
 };
 

@@ -82,10 +82,12 @@ static void begin_attempt(
 bool member_wants_line(const struct member *m, uint64_t total)
 {
 	bool is_free = m->state == MEMBER_NEW || m->state == MEMBER_OUTSIDE;
+	/* A relay passes on its client's file, and containerd writes that 1 MiB at a time. */
+	uint64_t least = m->conf.is_paced ? LINE_FILE_MIN : LINE_BYTES_MIN;
 
 	if (!is_free || total == UINT64_MAX)
 		return false;
-	return m->conf.is_release || total >= m->has.size + LINE_FILE_MIN;
+	return m->conf.is_release || total >= m->has.size + least;
 }
 
 bool member_found_holders(struct member *m, const struct sources *holders, uint64_t now_ms)

@@ -30,7 +30,9 @@
 
 #include "share/peers/zone.h"
 
-#define LINE_FILE_MIN ((uint64_t)1 << 20) /* smaller downloads need no line */
+/* A smaller file is a small file. Those of a release come first, so all versions must agree. */
+#define LINE_FILE_MIN  ((uint64_t)1 << 20)
+#define LINE_BYTES_MIN ((uint64_t)32 << 10) /* smaller downloads need no line */
 /* A ticket lists this many of the nearest upstream machines, then others at doubling intervals. */
 #define LINE_NEAREST  24
 #define LINE_BEFORE   32

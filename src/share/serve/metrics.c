@@ -59,8 +59,8 @@ static void write_traffic(struct exposition *e, struct metrics *m)
 		"Bytes sent to HTTP clients, including headers.");
 	exposition_number(e, NULL, NULL, m->sent(m->arg));
 	exposition_family(e, EXPOSITION_COUNTER, "dht_share_received_bytes",
-		"Bytes downloaded for container clients (relay), and by dht fetch for large files "
-		"in a shared folder (fetch).");
+		"Bytes downloaded for container clients (relay), and by dht fetch for large or "
+		"slowly arriving files in a shared folder (fetch).");
 	exposition_number(e, "by", "relay", m->counts.relayed_bytes);
 	exposition_number(e, "by", "fetch", m->counts.fetched_bytes);
 }

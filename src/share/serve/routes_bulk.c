@@ -84,7 +84,8 @@ static ssize_t read_file(struct bulk *b, uint8_t *buffer, size_t max)
 	return n > 0 ? n : -1;
 }
 
-/* It waits for a file only when it has nothing to send. */
+/* It waits for a file, or for more of a file that is still arriving, only when it has nothing to
+ * send. */
 static ssize_t read_files(void *arg, uint64_t at, void *buffer, size_t max)
 {
 	struct bulk *b = arg;
@@ -101,6 +102,8 @@ static ssize_t read_files(void *arg, uint64_t at, void *buffer, size_t max)
 		b->sent += (uint64_t)n;
 		if (b->sent == BULK_SIZE_LEN + b->size)
 			close_file(b);
+		else if (b->sent > BULK_SIZE_LEN)
+			break;
 	}
 	return (ssize_t)len;
 }

@@ -9,6 +9,7 @@
 #include "base/exitcode.h"
 #include "session/connect.h"
 #include "share/fetch/agent_client.h"
+#include "share/fetch/growing.h"
 #include "share/line/local_service.h"
 #include "share/update/update_impl.h"
 #include "sys/clock.h"
@@ -25,6 +26,8 @@ struct loader {
 	struct release_line line;
 	struct agent_client agent; /* reports the line's status */
 	char token[PATH_MAX];      /* see make_token(); "": there is none */
+	struct growing growing;
+	const struct item *growing_item; /* for which that was begun; or NULL */
 };
 
 static void on_note(void *arg, const char *line)
@@ -100,7 +103,7 @@ static void join_line(struct loader *l)
 	}
 	line_release_key(u->sha256, line->key);
 	if (!last || !d->lookup || u->fetcher->fetch.unanswered || u->fault->status != 0 ||
-		(has_sizes && line->total - line->had < LINE_FILE_MIN) || !make_token(l))
+		(has_sizes && line->total - line->had < LINE_BYTES_MIN) || !make_token(l))
 		return;
 	line->total = has_sizes ? line->total : 0;
 	/* A machine that has the list, or the file that comes last, probably has all. */
@@ -117,6 +120,43 @@ static void join_line(struct loader *l)
 
 /* ---- The files ---- */
 
+static void on_grow(
+	void *arg, const struct small_file *job, const uint8_t *data, size_t len, size_t total)
+{
+	struct loader *l = arg;
+	const struct item *it = item_first_wanted(job->arg);
+	char staged[DEST_PATH_MAX];
+
+	if (it && !l->growing_item && (l->agent.features & AGENT_SENDS_GROWING)) {
+		const struct dest_access access = update_access(l->update, it);
+		item_staged_path(it, staged);
+		growing_begin(&l->growing, l->update->target, staged, &access, total);
+		l->growing_item = it;
+	}
+	growing_extend(&l->growing, data, len);
+}
+
+static void on_growth_end(void *arg)
+{
+	struct loader *l = arg;
+
+	growing_cancel(&l->growing);
+	l->growing_item = NULL;
+}
+
+/* Makes the item's file of its verified bytes. Returns the stamp to vouch for. */
+static struct stamp write_small(struct loader *l, struct item *it, const void *data, size_t len)
+{
+	struct stamp stamp;
+
+	if (it == l->growing_item && growing_finish(&l->growing, data, len, &stamp)) {
+		(void)update_arrived(l->update, it, stamp);
+		return stamp;
+	}
+	update_write(l->update, it, data, len);
+	return it->seen;
+}
+
 static bool on_small(void *arg, const struct small_file *job, const void *data, size_t len,
 	const struct addr *from)
 {
@@ -129,11 +169,11 @@ static bool on_small(void *arg, const struct small_file *job, const void *data, 
 	for (struct item *it = first; it && u->fault->status == 0; it = it->twin) {
 		if (!item_is_wanted(it))
 			continue;
-		update_write(u, it, data, len);
+		const struct stamp stamp = write_small(l, it, data, len);
 		if (it->state == ITEM_MISSING)
 			continue;
 		const char *name = item_path(it, path);
-		agent_client_arrived(&l->agent, job->sha256, name, &it->seen);
+		agent_client_arrived(&l->agent, job->sha256, name, &stamp);
 		if (snprintf(whole, sizeof(whole), "%s/%s", u->target->path, name) < PATH_MAX)
 			fetch_observe(&u->fetcher->fetch, NULL, whole);
 	}
@@ -168,7 +208,8 @@ static void fetch_small(struct loader *l)
 {
 	struct update *u = l->update;
 	struct fetch *fetch = &u->fetcher->fetch;
-	struct small_files_conf conf = {NULL, &fetch->download, on_small, on_note, l};
+	struct small_files_conf conf = {
+		NULL, &fetch->download, on_small, on_note, on_grow, on_growth_end, l};
 	struct small_file *jobs = calloc(u->count + 1, sizeof(*jobs));
 	size_t start = (size_t)(clock_ms() * 2654435761U + (uint64_t)getpid() * 40503U), count = 0;
 	int err = jobs ? 0 : DHT_ERR_MEMORY;

@@ -45,7 +45,11 @@ static void far_holders_are_asked_when_all_near_ones_refuse(void **state)
 static void the_rest_of_a_file_may_be_too_small_for_a_line(void **state)
 {
 	(void)state;
-	begin((struct member_conf){.size = TOTAL - LINE_FILE_MIN + 1});
+	begin((struct member_conf){.size = TOTAL - LINE_BYTES_MIN});
+	assert_true(offer((const char *[]){HEAD}, 1, 1));
+	begin((struct member_conf){.size = TOTAL - LINE_BYTES_MIN + 1});
+	assert_false(offer((const char *[]){HEAD}, 1, 1));
+	begin((struct member_conf){.size = TOTAL - LINE_FILE_MIN + 1, .is_paced = true});
 	assert_false(offer((const char *[]){HEAD}, 1, 1));
 }
 

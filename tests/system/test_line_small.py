@@ -1,0 +1,224 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Files, changes and lists below 1 MiB in a line: they are passed on while they arrive.
+
+DHT_RELEASED: a folder with the programs of an earlier version, for a fleet with both.
+"""
+import http.client
+import os
+import resource
+import threading
+
+import lab
+import provider
+import raw
+import seeded
+from test_bulk import framed
+from test_line import CRAWL, ReleaseLineTest
+from test_releases import fill, sha
+
+RECEIVED = 'dht_share_received_bytes_total{by="fetch"}'
+
+
+class Trickling(provider.Provider):
+    """Sends a few bytes at a time, without a long pause, until `rest` is set."""
+
+    def __init__(self, data, name=None):
+        self.rest = threading.Event()
+        super().__init__(data, name)
+
+    def answer(self, handler, start):
+        self.begin(handler, start, len(self.data))
+        while not self.rest.wait(0.01):
+            handler.send(start, start + 10)
+            start += 10
+        handler.send(start, len(self.data))
+
+
+class SmallTest(ReleaseLineTest):
+    SIZE = 1_000_000
+
+    def index(self, files, mode=0o644, has_sizes=True):
+        """Makes a release in self.source. self.hash becomes the key of its line."""
+        self.files, self.source = files, self.folder / "source"
+        fill(self.source, files)
+        for name in files:
+            (self.source / name).chmod(mode)
+        if has_sizes:
+            lab.dht("index", self.source)
+        else:
+            (self.source / "SHA256SUMS").write_text(
+                "".join(f"{sha(data)}  {name}\n" for name, data in files.items()))
+        self.list = sha((self.source / "SHA256SUMS").read_bytes())
+        self.hash = sha(b"dht release " + bytes.fromhex(self.list))
+
+    def line_up(self, *programs):
+        """Returns the origin, which holds the files back, and a line of three machines."""
+        origin, = self.machines(1, self.source, holds=True)
+        line = [self.machines(1, program=one)[0] for one in programs or [lab.DHT] * 3]
+        for one in line:
+            self.fetch(one)
+            one.has_begun()
+        return origin, line
+
+    def growing(self, machine):
+        """Waits until the machine has a part of self.data on its disk, and returns the path."""
+        return lab.wait_for(
+            lambda: next((path for path in machine.shared.rglob(f"{sha(self.data)}.part")
+                          if path.stat().st_size > 0), None), f"the file grows at {machine.ip}")
+
+    def each_sends_one_copy(self, origin, line):
+        origin.let_go()
+        for one in line:
+            self.finish(one)
+        self.assert_copies({**dict.fromkeys([origin, *line], 1), line[-1]: 0}, self.SIZE)
+
+
+class Lines(SmallTest):
+    def is_passed_on(self):
+        origin, line = self.line_up()
+        inodes = [self.growing(one).stat().st_ino for one in reversed(line)]
+        self.each_sends_one_copy(origin, line)
+        self.assertEqual([(one.shared / "b").stat().st_ino for one in reversed(line)], inodes)
+        return line
+
+    def test_a_file_and_its_twin(self):
+        self.index({"b": self.data, "twin": self.data}, 0o755)
+        for one in self.is_passed_on():
+            self.assertTrue(all(os.access(one.shared / name, os.X_OK) for name in self.files))
+            self.assertEqual(one.metrics()[RECEIVED], self.SIZE)
+
+    def test_a_file_among_others_in_a_list_without_sizes(self):
+        self.index({"a": b"first", "b": self.data, "c": b"last"}, has_sizes=False)
+        self.is_passed_on()
+
+    def test_a_single_file(self):
+        (holder,), line = self.machines(1, data=self.data, holds=True), self.machines(3)
+        for one in line:
+            one.fetch()
+            one.has_begun()
+        self.finish_as_line(holder, line)
+
+    def test_a_list(self):
+        self.index({"a": b"only"}, has_sizes=False)
+        with open(self.source / "SHA256SUMS", "a") as file:
+            file.write(f"#{'':98}\n" * (self.SIZE // 100))
+        self.hash = self.list = sha((self.source / "SHA256SUMS").read_bytes())
+        origin, line = self.line_up()
+        self.assertEqual([one.status()["number"] for one in line], [1, 2, 3])
+        origin.let_go()
+        for one in line:
+            self.finish(one)
+
+    def test_a_few_bytes_need_no_line(self):
+        self.index({"a": seeded.data(30_000)})
+        (origin,), (one,) = self.machines(1, self.source), self.machines(1)
+        self.fetch(one)
+        self.finish(one)
+        self.assertEqual(origin.request(f"/v1/line/{self.hash}?members=1").status, 404)
+
+    def test_a_killed_fetch_is_passed_and_the_next_one_leaves_nothing(self):
+        self.index({"b": self.data})
+        origin, (first, second, third) = self.line_up()
+        self.growing(third)
+        second.process.kill()
+        origin.let_go()
+        self.finish(first)
+        self.assertNotIn("wrong bytes", self.finish(third))
+        self.assert_copies({origin: 1}, self.SIZE)
+        self.fetch(second)
+        self.finish(second)
+
+    def test_with_an_earlier_version(self):
+        """It joins only the line of a release of 1 MiB or more."""
+        self.index({"a": b"first", "b": self.data, "c": seeded.data(60_000)})
+        origin, line = self.line_up(lab.DHT, lab.released((0, 7)) / "dht-share")
+        lab.wait_for(lambda: line[1].status()["bytes"] >= CRAWL, "the file is passed on")
+        self.growing(line[0])
+        origin.let_go()
+        for one in line:
+            self.finish(one)
+
+    def test_no_file_grows_beside_the_service_of_0_7(self):
+        self.index({"b": self.data})
+        one, = self.machines(1, program=lab.released((0, 7), (0, 8)) / "dht-share")
+        origin, = self.machines(1, self.source, holds=True)
+        one.program = lab.DHT
+        self.fetch(one)
+        lab.wait_for(lambda: one.status().get("bytes", 0) >= CRAWL, "the file arrives")
+        origin.let_go()
+        self.finish(one)
+        self.assertEqual(one.metrics()[RECEIVED], 0)
+
+
+class OneMember(SmallTest):
+    """The head has only the list, and the test plays the provider and the next machine."""
+
+    def begin(self, sent=None, mode=0o644, old_mode=None):
+        self.index({"b": self.data}, mode)
+        (self.source / "b").unlink()
+        self.machines(1, self.source)
+        self.web_server = Trickling(sent or self.data, sha(self.data))
+        self.addCleanup(self.web_server.end)
+        self.addCleanup(self.web_server.rest.set)
+        self.client().ask(raw.announce(raw.txid(), [bytes.fromhex(sha(self.data))],
+                                       self.web_server.address, self.web_server.port))
+        self.one, = self.machines(1)
+        if old_mode:
+            (self.one.shared / "b").touch(old_mode)
+        self.fetch(self.one)
+        return self.growing(self.one)
+
+    def follow(self):
+        """Returns the response to a request for many files, and its first bytes."""
+        claim = f"{self.one.status()['line']} 2 release={self.hash} step=1"
+        answer = self.one.request(f"/v1/files/{sha(self.data)}", "POST", "", Dht_Line=claim)
+        return answer, answer.read(20)
+
+    def end(self, status=0):
+        self.web_server.rest.set()
+        return self.finish(self.one, status)
+
+    def test_a_response_does_not_wait_until_its_buffer_is_full(self):
+        self.begin()
+        answer, start = self.follow()
+        self.assertEqual(self.one.request(f"/sha256/{sha(self.data)}?hop=1").status, 404)
+        self.end()
+        self.assertTrue(start + answer.read() == framed(self.data))
+
+    def test_a_wrong_file_is_never_passed_on_whole(self):
+        self.begin(self.data[::-1])
+        answer, start = self.follow()
+        self.web_server.rest.set()
+        with self.assertRaises(http.client.IncompleteRead) as cut:
+            answer.read()
+        self.assertLess(len(start + cut.exception.partial), len(framed(self.data)))
+        self.assertIn("sent wrong bytes", self.one.process.communicate(timeout=lab.PATIENCE)[1])
+        self.assertFalse((self.one.shared / "b").exists())
+
+    def test_what_others_write_into_it_does_not_stay(self):
+        self.begin().write_bytes(bytes(2 * self.SIZE))
+        self.end()
+
+    def test_nor_does_a_file_that_takes_its_place(self):
+        part = self.begin()
+        part.unlink()
+        part.write_bytes(bytes(self.SIZE))
+        self.end()
+
+    def test_a_private_file_is_private_while_it_grows(self):
+        for how in ({"mode": 0o600}, {"old_mode": 0o600}):
+            self.setUp()
+            self.assertEqual(self.begin(**how).stat().st_mode, 0o100600)
+            self.end()
+            self.assertEqual((self.one.shared / "b").stat().st_mode, 0o100600)
+
+    def test_a_write_error_leaves_the_old_release(self):
+        part = self.begin(old_mode=0o644)
+        resource.prlimit(self.one.process.pid, resource.RLIMIT_FSIZE, (1, 1))
+        lab.wait_for(lambda: not part.exists(), "the partial file is removed")
+        self.files = {"b": b""}
+        self.assertIn("File too large", self.end(7))
+
+
+if __name__ == "__main__":
+    lab.main()
