@@ -20,6 +20,7 @@ import testbed  # noqa: E402
 
 NETWORK, DIRECTORY = "10.88.0.0/16", "10.88.0.254"
 MACHINES_MAX = 70
+METRICS = testbed.METRICS
 PATIENCE = 900  # seconds for anything
 wait_for = functools.partial(lab.wait_for, seconds=PATIENCE)
 

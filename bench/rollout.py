@@ -34,7 +34,7 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
          "staggered:8 holders:16 cut_off:16 slow_uplink:16 slow_downlink:16 url_dies:16 "
          "slow_provider:8 containerd_plain:8 containerd:8 small_files small_files_key "
          "model_folder model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8 "
-         "channel:16 batches:16").split()
+         "channel:16 batches:16 medium_files:16 small_change:16 small_list:16").split()
 TABLE += rollout_damage.TABLE + rollout_racks.TABLE
 FAULTY = ("cut_off slow_uplink slow_downlink url_dies slow_provider slow_and_shards damaged_link "
           "damaged_forwarder racks_faults").split()
@@ -44,6 +44,8 @@ IDLE_S = 180
 LONG = 8  # times the size
 FAULT_AT = 0.4  # of the file
 SOURCE = "files/next"  # the folder that a channel publishes
+SLOWER = 8  # for small releases, the links are so much slower, or the CPUs would be the limit
+NONE, HALF, ALL = slice(0), slice(0, None, 2), slice(None)  # of the machines
 ON_DISK = {"small_files", "small_files_key", "model_folder"}  # their machines have a real disk
 
 
@@ -367,6 +369,12 @@ def slow_and_shards(bed: Bench, count: int) -> None:
 
 # ---- A channel ----
 
+def released() -> pathlib.Path:
+    if "DHT_RELEASED" not in os.environ:
+        raise SystemExit("set DHT_RELEASED to the folder with the programs of an earlier version")
+    return pathlib.Path(os.environ["DHT_RELEASED"]) / "dht-share"
+
+
 def publishing(count: int, *options: object) -> Job:
     return running("dht", "publish", "model", *options, "--wait", "5m", "--expect", count)
 
@@ -381,14 +389,20 @@ def next_release(origin: Host, followers: Sequence[Host], size: int) -> Job:
                          for one in followers)
 
 
-def following(bed: Bench, count: int, *options: str) -> tuple[Host, list[Host], Job]:
-    """The publisher, followers that have a small first release, and the check for that."""
+def following(bed: Bench, count: int, *options: str, old_shares: slice = NONE,
+              old_follows: slice = NONE) -> tuple[Host, list[Host], Job]:
+    """The publisher, followers that have a small first release, and the check for that. The slices
+    pick the followers on which dht share, or dht follow, is that of DHT_RELEASED."""
     origin, *rest = bed.machines(count + 1)
+    origin.settings["metrics"] = [f"{origin.ip}:{links.METRICS}"]
+    for machine in rest[old_shares]:
+        machine.program = released()
     bed.share([origin, *rest])
     has_first = next_release(origin, rest, bed.size // 8)
     said = origin.spawn("dht", "publish", "model", SOURCE, stdout=subprocess.PIPE).communicate()[0]
     for machine in rest:
-        machine.spawn("dht", "follow", said.strip(), "files/model", *options)
+        machine.spawn(released() if machine in rest[old_follows] else "dht", "follow", said.strip(),
+                      "files/model", *options)
     if not publishing(count, SOURCE)(origin):
         raise SystemExit(origin.said())
     return origin, rest, has_first
@@ -435,6 +449,78 @@ def channel_idle(bed: Bench, count: int) -> None:
     base, *own = (sum(machine.traffic()) - was for machine, was in zip((other, *rest), before))
     print(f"an idle follower, key: {(max(own) - base) / IDLE_S:.0f} bytes a second, in and out, "
           f"beside {base / IDLE_S:.0f} of dht share")
+
+
+# ---- Small releases in a channel ----
+
+def slow_fleet(bed: Bench, count: int, **versions: slice) -> tuple[Host, list[Host]]:
+    bed.mbit, bed.size = bed.mbit / SLOWER, 1000
+    return following(bed, count, **versions)[:2]
+
+
+def publish_more(title: str, origin: Host, followers: Sequence[Host], files: dict[str, bytes],
+                 size: int = 0) -> None:
+    """Measures a release that adds or replaces these files. size: if not theirs."""
+    for name, data in files.items():
+        (origin.home / SOURCE / name).write_bytes(data)
+    measure(f"{title}, {origin.bed.mbit:g} Mbit/s", origin, [origin],
+            publishing(len(followers), SOURCE),
+            lambda _: all((one.shared / "model/current" / name).read_bytes() == data
+                          for one in followers for name, data in files.items()),
+            size=size or sum(map(len, files.values())), count=len(followers))
+
+
+@case
+def medium_files(bed: Bench, count: int, title: str = "", **versions: slice) -> None:
+    """Files below 1 MiB, which are requested in groups."""
+    origin, rest = slow_fleet(bed, count, **versions)
+    for number, kb in ((8, 1040), (12, 300), (36, 100)):
+        publish_more(f"{title}{number} files of {kb} kB", origin, rest,
+                     {str(i): os.urandom(kb * 1000) for i in range(number)})
+
+
+@case
+def medium_old(bed: Bench, count: int) -> None:
+    """This case and the next three are not in the table, because they need DHT_RELEASED."""
+    medium_files(bed, count, "all old: ", old_shares=ALL, old_follows=ALL)
+
+
+@case
+def medium_mixed(bed: Bench, count: int) -> None:
+    medium_files(bed, count, "half old: ", old_shares=HALF, old_follows=HALF)
+
+
+@case
+def medium_old_share(bed: Bench, count: int) -> None:
+    medium_files(bed, count, "old share: ", old_shares=ALL)
+
+
+@case
+def medium_old_follow(bed: Bench, count: int) -> None:
+    medium_files(bed, count, "old follow: ", old_follows=ALL)
+
+
+@case
+def small_change(bed: Bench, count: int) -> None:
+    """COPIES includes the packets of records, lists and polls for the verdict. The last line has
+    only what the origin's dht share has sent beyond that for 9 bytes: the file, and the tickets."""
+    origin, rest = slow_fleet(bed, count)
+
+    def sent_for(title: str, size: int) -> float:
+        before = origin.metrics()["dht_share_sent_bytes_total"]
+        publish_more(f"a change of {title}", origin, rest, {"a": os.urandom(size)}, 200_000)
+        return float(origin.metrics()["dht_share_sent_bytes_total"] - before)
+
+    others = sent_for("9 bytes, per 200 kB", 9)
+    print(f"  copies of the file itself: {(sent_for('200 kB', 200_000) - others) / 200_000:.2f}")
+
+
+@case
+def small_list(bed: Bench, count: int) -> None:
+    """The files are alike, and each takes 300 bytes of the list."""
+    origin, rest = slow_fleet(bed, count)
+    publish_more("a list of 300 kB", origin, rest, {f"{i:0224}": b"x" for i in range(1000)},
+                 300_000)
 
 
 # ---- The table ----
