@@ -11,6 +11,7 @@ shard   the bytes sent for a new version in a new folder, with 1 of 8 shards cha
 insert  the bytes sent for a large file with a few bytes more at its start, beside rsync
 many    CPU time and memory for many small files, beside a tenth as many; they are in tmpfs
 tree    a real tree, by default this Python's library, beside rsync; it is in tmpfs
+follow  a follower's CPU time for one changed file of many, beside a tenth as many; in tmpfs
 """
 import argparse
 import contextlib
@@ -45,6 +46,12 @@ TREE = """{count:,} files of an installed tree, {size:,.0f} MB, in tmpfs, with n
 time is that of both machines and of dhtd, until the services are idle again. Each figure is the
 best of {rounds}."""
 TREE_ROUNDS = 3
+FOLLOW = """`dht follow --keep {keep}` gets a release in which one file has changed, and deletes its
+oldest release. The files have 32 bytes, 50 in a folder, in tmpfs. The CPU time is counted until the
+services are idle again. The first row is the mean of {rounds} releases, and the second row is
+a single release."""
+KEEP, FOLLOW_ROUNDS = 3, 3
+MANY_FILES, FOLLOW_FILES = 100_000, 500_000
 
 
 @dataclasses.dataclass
@@ -164,7 +171,7 @@ def costs(origin: Host, other: Host, count: int) -> dict[str, list[Cost]]:
 
 
 def many(bed: Bench, args: argparse.Namespace) -> None:
-    count = args.files
+    count = args.files or MANY_FILES
     origin, other = bed.machines(2)
     bed.share([origin])
     few, all_of_them = costs(origin, other, count // 10), costs(origin, other, count)
@@ -244,14 +251,62 @@ def tree(bed: Bench, args: argparse.Namespace) -> None:
                              size=sum(path.stat().st_size for path in files) / 1e6))
 
 
-CASES = {"again": again, "shard": shard, "insert": insert, "many": many, "tree": tree}
+def cpu_of(pid: int) -> float:
+    """The seconds that a process and its ended children have used."""
+    times = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[11:15]
+    return sum(map(int, times)) / os.sysconf("SC_CLK_TCK")
+
+
+def follower_cpu(bed: Bench, count: int, rounds: int) -> list[float]:
+    """The seconds that dht follow and its dht share use for a release of so many files."""
+    origin, other = machines = bed.machines(2)
+    top = origin.shared / "app"
+    for number in range(count):
+        folder = top / f"package-{number // 2500}/lib/part-{number // 50}"
+        if number % 50 == 0:
+            folder.mkdir(parents=True)
+        (folder / f"module-{number}.js").write_text(f"{count:15} {number:15}\n")
+    bed.share([other])
+    origin.configure()
+    origin.start_service()
+    links.wait_for(lambda: "sharing " in origin.service.said(), "the origin shares")
+    publish = ["dht-share", "publish", "app", top]
+    follower = other.start("follow", run(origin, *publish).output, "files/app", "--keep", KEEP)
+    releases, used = other.shared / "app/releases", []
+    for number in range(KEEP + rounds):
+        if number > 0:
+            (top / "version").write_text(f"{count} {number}\n")
+        run(origin, *publish, "--wait", "14m", "--expect", 1)
+        links.wait_for(lambda: len(list(releases.glob("[0-9]*/"))) <= KEEP, "the oldest has gone")
+        settle()
+        used.append([cpu_of(follower.pid), cpu_of(other.service.pid)])
+    for machine in machines:
+        machine.switch_off()
+    return [(after - before) / rounds for before, after in zip(used[KEEP - 1], used[-1])]
+
+
+def follow(bed: Bench, args: argparse.Namespace) -> None:
+    most = args.files or FOLLOW_FILES
+    # tmpfs counts each hard link as an inode.
+    subprocess.run(["mount", "-o", f"remount,nr_inodes={most * 10 + 1000}", "."], check=True)
+    used = {count: follower_cpu(bed, count, rounds)
+            for count, rounds in ((most // 10, FOLLOW_ROUNDS), (most, 1))}
+    results.show(["one changed file of", "`dht follow`, s", "`dht share`, s", "both, s", "ratio"],
+                 [(f"{count:,}", *(f"{seconds:.2f}" for seconds in (*each, sum(each))),
+                   f"{sum(each) / sum(used[most // 10]):.1f}") for count, each in used.items()],
+                 FOLLOW.format(keep=KEEP, rounds=FOLLOW_ROUNDS))
+
+
+CASES = {"again": again, "shard": shard, "insert": insert, "many": many, "tree": tree,
+         "follow": follow}
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n", maxsplit=1)[0])
     parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(CASES))
     parser.add_argument("--gigabytes", type=float, default=2)
-    parser.add_argument("--files", type=int, default=100000)
+    parser.add_argument("--files", type=int, default=0,
+                        help=f"many: {MANY_FILES}, follow: {FOLLOW_FILES}")
     parser.add_argument("--tree", type=pathlib.Path, default=sysconfig.get_path("stdlib"))
     parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
@@ -260,8 +315,9 @@ def main() -> None:
         parser.error(f"it needs root, and the cases are: {', '.join(CASES)}")
     if args.inside:
         name, = args.cases
-        bed = Bench(args.build, int(args.gigabytes * 1e9), 0 if name == "tree" else 10000,
-                    in_memory=name in ("many", "tree"))
+        bed = Bench(args.build, int(args.gigabytes * 1e9),
+                    0 if name in ("tree", "follow") else 10000,
+                    in_memory=name in ("many", "tree", "follow"))
         CASES[name](bed, args)
         return
     for name in args.cases or CASES:
