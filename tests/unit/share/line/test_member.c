@@ -220,6 +220,8 @@ static void only_a_release_in_progress_is_left_by_who_is_ahead(void **state)
 	expect(MEMBER_FOLLOW, BEFORE);
 	follow(ahead);
 	poll_upstream();
+	member_polled(m, &(struct line_status){.role = LINE_JOINING}, now);
+	pass(100);
 	member_polled(m, &(struct line_status){LINE_WHOLE, .size = 1, .total = 1}, now);
 	pass(100);
 	expect(MEMBER_FOLLOW, BEFORE);
