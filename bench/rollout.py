@@ -463,6 +463,9 @@ def publish_more(title: str, origin: Host, followers: Sequence[Host], files: dic
     """Measures a release that adds or replaces these files. size: if not theirs."""
     for name, data in files.items():
         (origin.home / SOURCE / name).write_bytes(data)
+    for name in {hashlib.sha256(data).hexdigest() for data in files.values()}:
+        links.wait_for(lambda: origin.request(f"/sha256/{name}?hop=1", "HEAD").status == 200,
+                       "the origin has hashed the file")
     measure(f"{title}, {origin.bed.mbit:g} Mbit/s", origin, [origin],
             publishing(len(followers), SOURCE),
             lambda _: all((one.shared / "model/current" / name).read_bytes() == data

@@ -138,16 +138,15 @@ class Lines(SmallTest):
         for one in line:
             self.finish(one)
 
-    def test_no_file_grows_beside_the_service_of_0_7(self):
+    def test_beside_the_service_of_an_earlier_version(self):
         self.index({"b": self.data})
-        one, = self.machines(1, program=lab.released((0, 7), (0, 8)) / "dht-share")
+        line = self.machines(2, program=lab.released((0, 7)) / "dht-share")
         origin, = self.machines(1, self.source, holds=True)
-        one.program = lab.DHT
-        self.fetch(one)
-        lab.wait_for(lambda: one.status().get("bytes", 0) >= CRAWL, "the file arrives")
-        origin.let_go()
-        self.finish(one)
-        self.assertEqual(one.metrics()[RECEIVED], 0)
+        for one in line:
+            one.program = lab.DHT
+            self.fetch(one)
+            self.growing(one)
+        self.each_sends_one_copy(origin, line)
 
 
 class OneMember(SmallTest):

@@ -39,10 +39,8 @@ static bool say_hello(struct agent_client *agent, const char *folder, const char
 		recv(agent->fd, out, sizeof(*out), 0) >=
 			(ssize_t)offsetof(struct line_addresses, knows_zones) &&
 		out->count > 0 && out->count <= LINE_ADDRESSES &&
-		memchr(out->zone, '\0', sizeof(out->zone))) {
-		agent->features = out->features;
+		memchr(out->zone, '\0', sizeof(out->zone)))
 		return true;
-	}
 	agent_client_close(agent);
 	return false;
 }
@@ -163,5 +161,4 @@ void agent_client_arrived(struct agent_client *agent, const uint8_t sha256[stati
 void agent_client_close(struct agent_client *agent)
 {
 	fd_clear(&agent->fd);
-	agent->features = 0;
 }

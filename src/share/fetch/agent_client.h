@@ -11,7 +11,6 @@ struct agent_client {
 	const uint8_t *sha256;
 	int fd;
 	char folder[PATH_MAX]; /* that of `part`, below the shared one, with its slash */
-	uint64_t features;     /* of the dht share that is connected */
 	struct line_status told;
 	uint64_t again_ms; /* when to try again after the connection was lost */
 };

@@ -36,9 +36,6 @@
 #include "share/line/rules.h"
 
 #define LINE_ADDRESSES 16
-/* A feature: a response with many files (bulk.h) does not wait for a file that is still arriving.
- * Without it, such a file holds up the complete ones before it. */
-#define AGENT_SENDS_GROWING 1U
 
 /* The addresses at which other machines reach this machine's dht share. */
 struct line_addresses {
@@ -51,8 +48,6 @@ struct line_addresses {
 	/* The one of `at` that stands for the machine in verdicts and in dht progress. dht share
 	 * 0.6.0 does not send it, and takes the first. */
 	struct addr name;
-	/* dht share 0.7.0 does not send this. A narrower field would lie in its padding. */
-	uint64_t features;
 };
 
 struct outlet {

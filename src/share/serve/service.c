@@ -331,7 +331,6 @@ static struct line_addresses addresses_of(const struct service_conf *conf)
 	const char *zone = conf->routes.zone;
 
 	addresses.knows_zones = true;
-	addresses.features = AGENT_SENDS_GROWING;
 	addresses.is_limited = conf->upload_rate != 0;
 	snprintf(addresses.zone, sizeof(addresses.zone), "%s", zone ? zone : "");
 	return addresses;

@@ -127,7 +127,7 @@ static void on_grow(
 	const struct item *it = item_first_wanted(job->arg);
 	char staged[DEST_PATH_MAX];
 
-	if (it && !l->growing_item && (l->agent.features & AGENT_SENDS_GROWING)) {
+	if (it && !l->growing_item && l->agent.fd >= 0) {
 		const struct dest_access access = update_access(l->update, it);
 		item_staged_path(it, staged);
 		growing_begin(&l->growing, l->update->target, staged, &access, total);
