@@ -4,6 +4,7 @@
 DHT_RELEASED: a folder with the programs of an earlier version, for a fleet with both.
 """
 import http.client
+import json
 import os
 import resource
 import threading
@@ -12,7 +13,7 @@ import lab
 import provider
 import raw
 import seeded
-from test_bulk import framed
+from test_bulk import BulkTest, Many, framed
 from test_line import CRAWL, ReleaseLineTest
 from test_releases import fill, sha
 
@@ -217,6 +218,31 @@ class OneMember(SmallTest):
         lab.wait_for(lambda: not part.exists(), "the partial file is removed")
         self.files = {"b": b""}
         self.assertIn("File too large", self.end(7))
+
+
+class Hashing(Many):
+    """The head of a line. It lacks a file for the first three requests."""
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        ticket = {"line": 7, "number": 1, "totalBytes": 0, "before": []}
+        self.reply(200, json.dumps(ticket).encode())
+
+    def send_one(self, data):
+        if self.server.requests.count(("GET", [sha(data)])) <= 3:
+            self.reply(404)
+        else:
+            self.reply(200, data)
+
+
+class Head(BulkTest):
+    def test_the_first_member_waits_for_a_head_that_is_still_hashing(self):
+        """A file that is put off to the end would be asked for with HEAD first."""
+        self.release(1, 40_000)
+        web = self.web(Hashing, [*self.files, (self.source / "SHA256SUMS").read_bytes()])
+        self.assertNotIn("waiting for it", self.arrives().stderr)
+        self.assertEqual([method for method, names in web.requests if names != [self.name]],
+                         ["GET"] * 4)
 
 
 if __name__ == "__main__":

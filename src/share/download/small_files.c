@@ -19,6 +19,9 @@
 /* A file grows once it has been arriving for so long, and then at this interval. On a fast link
  * hardly any file does, which saves the work. */
 #define GROW_MS 10
+/* How often, for all files together, and how long to wait for a head that lacks a file. */
+#define HEAD_WAITS   20
+#define HEAD_WAIT_MS 50
 /* Outside a line a request is for no more than this, so that a slow provider holds up little. */
 #define REQUEST_BYTES ((uint64_t)4 << 20)
 
@@ -61,7 +64,9 @@ struct batch {
 	uint64_t told_ms;
 	const struct slot *growing; /* its file grows, or will at grow_ms; NULL: none */
 	uint64_t grow_ms;
-	bool doubts_head; /* it has failed to deliver a file, so all files are looked up */
+	unsigned head_waits;
+	uint64_t resume_ms; /* no request begins before this time */
+	bool doubts_head;   /* it has failed to deliver a file, so all files are looked up */
 	bool is_ended;
 	int error;
 	char body[BULK_FILES_MAX * BULK_LINE_MAX];
@@ -433,7 +438,7 @@ static struct provider *best_provider(struct batch *b, const struct wish *w)
 /* Does the next thing for a wish. Returns false if it has to wait. */
 static bool advance(struct batch *b, struct slot *s, struct wish *w)
 {
-	if (b->action.verb == MEMBER_PAUSE || clock_ms() < w->again_ms)
+	if (b->action.verb == MEMBER_PAUSE || clock_ms() < w->again_ms || clock_ms() < b->resume_ms)
 		return false;
 	struct provider *source = follows_line(b, w) ? sources_get(&b->sources, &b->action.to)
 	                                             : best_provider(b, w);
@@ -484,6 +489,15 @@ static void drop_provider(struct batch *b, const struct slot *s, struct wish *w)
 			w->candidates[i].port = 0;
 }
 
+/* A release may be published before the head has hashed all its files. If the first member skipped
+ * those, each machine behind it would get them from the head. Returns whether to ask again. */
+static bool await_hashing(struct batch *b)
+{
+	if (clock_ms() >= b->resume_ms && b->head_waits++ < HEAD_WAITS)
+		b->resume_ms = clock_ms() + HEAD_WAIT_MS;
+	return clock_ms() < b->resume_ms;
+}
+
 /* Lets the member deal with a failed request, after which the files are asked for again. Returns
  * false if it is not the member's business. */
 static bool fail_in_line(
@@ -495,8 +509,11 @@ static bool fail_in_line(
 		member_refused(b->download->member, why, clock_ms());
 		return true;
 	}
-	if (!is_head(b, &s->source->at) || may_have_others(w, &s->source->at) ||
-		!from_line_awaits_head(b->download))
+	if (!is_head(b, &s->source->at) || may_have_others(w, &s->source->at))
+		return false;
+	if (s->has_claim && status == LINE_HTTP_GONE && await_hashing(b))
+		return true;
+	if (!from_line_awaits_head(b->download))
 		return false;
 	w->again_ms = clock_ms() + POLL_MS;
 	return true;

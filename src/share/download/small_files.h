@@ -48,8 +48,7 @@ struct small_files_conf {
 	bool (*take)(void *arg, const struct small_file *job, const void *data, size_t len,
 		const struct addr *from);
 	void (*note)(void *arg, const char *line); /* logs wrong bytes */
-	/* Receives the first `len` of the `total` bytes of the one file that grows, not verified.
-	 */
+	/* Receives the first `len` of the `total` bytes of the file that grows, not verified. */
 	void (*grow)(void *arg, const struct small_file *job, const uint8_t *data, size_t len,
 		size_t total);
 	/* Follows the last grow() of a file: after its take(), or when its request has failed. */
