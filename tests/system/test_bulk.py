@@ -30,6 +30,15 @@ def bytes_read(pid):
     return int(pathlib.Path(f"/proc/{pid}/io").read_text().split()[1])
 
 
+def nobody(test):
+    how = {"user": 65534, "group": 65534, "extra_groups": []}
+    try:
+        subprocess.run([lab.DHT, "share", "--help"], check=True, capture_output=True, **how)
+    except (PermissionError, subprocess.CalledProcessError):
+        test.skipTest("this needs root, and a build that other users can run")
+    return how
+
+
 class Many(provider.Handler):
     """Has the files of its server, and notes each request: its method and its hashes."""
     disable_nagle_algorithm = True
@@ -230,15 +239,7 @@ class Vouches(BulkTest):
         self.assertLess(self.read_for_update(), 1)
 
     def test_the_word_of_another_user_does_not_count(self):
-        self.assertGreater(self.read_for_update(**self.nobody()), 1)
-
-    def nobody(self):
-        how = {"user": 65534, "group": 65534, "extra_groups": []}
-        try:
-            subprocess.run([lab.DHT, "share", "--help"], check=True, capture_output=True, **how)
-        except (PermissionError, subprocess.CalledProcessError):
-            self.skipTest("this needs root, and a build that other users can run")
-        return how
+        self.assertGreater(self.read_for_update(**nobody(self)), 1)
 
 
 class Route(BulkTest):

@@ -391,9 +391,9 @@ class ReleaseLineTest(LineTest):
         self.total = sum(map(len, self.files.values()))
         return self.machines(1, source, **more)[0]
 
-    def fetch(self, machine, *options):
+    def fetch(self, machine, *options, **how):
         machine.process = machine.start("fetch", "--neighbours", NEAR, "--list", self.list, "-o",
-                                        machine.shared, *options)
+                                        machine.shared, *options, **how)
 
     def finish(self, machine, status=0):
         out, err = machine.process.communicate(timeout=lab.PATIENCE)

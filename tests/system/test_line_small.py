@@ -13,7 +13,7 @@ import lab
 import provider
 import raw
 import seeded
-from test_bulk import BulkTest, Many, framed
+from test_bulk import BulkTest, Many, framed, nobody
 from test_line import CRAWL, ReleaseLineTest
 from test_releases import fill, sha
 
@@ -91,6 +91,16 @@ class Lines(SmallTest):
     def test_a_file_among_others_in_a_list_without_sizes(self):
         self.index({"a": b"first", "b": self.data, "c": b"last"}, has_sizes=False)
         self.is_passed_on()
+
+    def test_fetches_of_another_user(self):
+        self.index({"b": self.data})
+        (origin,), line = self.machines(1, self.source, holds=True), self.machines(2)
+        self.folder.chmod(0o755)
+        for one in line:
+            one.shared.chmod(0o777)
+            self.fetch(one, **nobody(self))
+            self.growing(one)
+        self.each_sends_one_copy(origin, line)
 
     def test_a_single_file(self):
         (holder,), line = self.machines(1, data=self.data, holds=True), self.machines(3)
