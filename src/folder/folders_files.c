@@ -40,11 +40,11 @@ static void count(struct folders *f, const struct entry *e, int sign)
 		f->counts.hashed += one;
 		f->counts.hashed_bytes += one * e->size;
 		break;
+	case ENTRY_FRESH:
 	case ENTRY_WAITING: f->pending += one; break;
 	case ENTRY_IDLE: f->counts.unreadable += one; break;
 	case ENTRY_OTHER:
 	case ENTRY_WRITTEN:
-	case ENTRY_FRESH:
 	case ENTRY_FOLDER: break;
 	}
 }

@@ -166,7 +166,8 @@ void files_refused(struct folders *f, struct entry *e, int error);
 void files_try_again(struct folders *f, uint64_t now_ms);
 
 /* Ends the wait of the fresh files that are due: each gets the hash of its vouch, or is queued for
- * hashing. Read inotify first, which tells whether they are being written. */
+ * hashing. If a file is being written and inotify has not said so yet, its event restarts the
+ * hashing. */
 void files_take_fresh(struct folders *f, uint64_t now_ms);
 
 /* Removes a file or folder that no longer exists, with everything below it. */

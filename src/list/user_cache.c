@@ -60,6 +60,16 @@ struct stamp user_cache_stamp(const struct stat *st)
 	               : (struct stamp){0};
 }
 
+struct stamp user_cache_seal(int fd, struct stat *st)
+{
+	const struct timespec times[] = {
+		{.tv_nsec = UTIME_OMIT}, {st->st_mtim.tv_sec, st->st_mtim.tv_nsec - 1}};
+
+	if (st->st_mtim.tv_nsec == 0 || futimens(fd, times) != 0 || fstat(fd, st) != 0)
+		return (struct stamp){0};
+	return stamp_of(st, 0);
+}
+
 /* Timers and cloud-init set no HOME. */
 static bool find_by_user(char out[static PATH_MAX])
 {

@@ -50,6 +50,11 @@ bool user_cache_settle(const struct timespec *t);
  * Returns zeros if it would not, or if the file is too small for the cache. */
 struct stamp user_cache_stamp(const struct stat *st);
 
+/* The same without a wait, for a small file: sets its mtime back by a nanosecond, so that even a
+ * write in this tick of the clock changes the stamp. *st is the file's stat, and is brought up to
+ * date. */
+struct stamp user_cache_seal(int fd, struct stat *st);
+
 /* Looks up a file's hash. Returns false if the cache does not have it. */
 bool user_cache_find(
 	struct user_cache *c, const struct user_cache_key *key, uint8_t sha256[static 32]);

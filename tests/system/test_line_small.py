@@ -209,7 +209,15 @@ class OneMember(SmallTest):
         self.begin().write_bytes(bytes(2 * self.SIZE))
         self.end()
 
-    def test_nor_does_a_file_that_takes_its_place(self):
+    def test_a_file_that_another_program_keeps_open_is_made_anew(self):
+        for old_mode in None, 0o644:
+            self.setUp()
+            with open(self.begin(old_mode=old_mode), "r+b") as file:
+                self.end()
+                self.assertEqual(os.fstat(file.fileno()).st_nlink, 0)
+            self.assertEqual(len(self.web_server.gets()), 1)
+
+    def test_a_file_that_takes_its_place_does_not_stay(self):
         part = self.begin()
         part.unlink()
         part.write_bytes(bytes(self.SIZE))

@@ -82,6 +82,12 @@ class NewFiles(SafetyTest):
         self.is_release(name)
         self.assertEqual(self.renamed(), {"a", "b", "empty", "run"})
 
+    def test_a_file_that_has_ignored_the_umask_goes_through_the_stage(self):
+        """An old kernel can be the reason. Here it is an ACL, whose rights the file must get."""
+        self.set_acl(self.target, acl(7, 7, 7, 5), DEFAULT_ACL)
+        self.fetch(self.publish({"a": b"1"}))
+        self.assertEqual((self.renamed(), mode(self.target / "a")), ({"a"}, 0o664))
+
     def test_a_fetch_that_dies_before_the_link_leaves_no_file(self):
         name = self.publish({"a": b"1"})
         with self.run_up_to(faulty.LINK, 1, "--list", name) as (process, is_hit):

@@ -32,7 +32,7 @@ static bool take_page(void *arg, size_t index, const char *text, size_t len)
 	struct paging *p = arg;
 	struct history page = {0};
 
-	p->fetch->was_answered = true;
+	p->fetch->was_answered |= text != NULL;
 	if (text)
 		history_read(&page, p->fetch->channel, text, len);
 	for (size_t i = 0; i < page.count; i++)

@@ -14,7 +14,7 @@ struct history_fetch {
 	const struct neighbours *near;
 	struct history history; /* the result is added to it */
 	size_t silent;          /* machines that could not be asked */
-	bool was_answered;      /* a machine has answered the request for its history */
+	bool was_answered;      /* a machine has sent its history */
 };
 
 /* Asks up to `most` machines. Returns 0 or an enum dht_error. */

@@ -51,7 +51,7 @@ struct small_files_conf {
 	/* Receives the first `len` of the `total` bytes of the file that grows, not verified. */
 	void (*grow)(void *arg, const struct small_file *job, const uint8_t *data, size_t len,
 		size_t total);
-	/* Follows the last grow() of a file: after its take(), or when its request has failed. */
+	/* No file grows any more. It follows the take() of that file, or the end of its request. */
 	void (*end_growth)(void *arg);
 	void *arg;
 };

@@ -91,24 +91,11 @@ static bool rewrite(int fd, const uint8_t *data, size_t len)
 	return copy >= 0 && close(copy) == 0;
 }
 
-/* Sets the mtime back by a nanosecond, so that even a write in this tick of the clock changes it.
- */
-static struct stamp seal_part(int fd)
-{
-	struct stat st;
-
-	if (fstat(fd, &st) != 0 || st.st_mtim.tv_nsec == 0)
-		return (struct stamp){0};
-	const struct timespec times[] = {
-		{.tv_nsec = UTIME_OMIT}, {st.st_mtim.tv_sec, st.st_mtim.tv_nsec - 1}};
-	return futimens(fd, times) == 0 && fstat(fd, &st) == 0 ? stamp_of(&st, 0)
-	                                                       : (struct stamp){0};
-}
-
 bool growing_finish(struct growing *g, const uint8_t *data, size_t len, struct stamp *stamp)
 {
 	struct dest *dest = &g->dest;
 	const char *part = dest_last_name(dest->part);
+	struct stat st;
 
 	if (!dest->is_found || len != g->total || !rewrite(dest->fd, data, len) ||
 		!dest_has_name(dest->folder, part, dest->fd)) {
@@ -116,7 +103,7 @@ bool growing_finish(struct growing *g, const uint8_t *data, size_t len, struct s
 		return false;
 	}
 	dest_access_apply(&g->access, dest->fd);
-	*stamp = seal_part(dest->fd);
+	*stamp = fstat(dest->fd, &st) == 0 ? user_cache_seal(dest->fd, &st) : (struct stamp){0};
 	g->len = len;
 	tell_service(g, LINE_WHOLE);
 	fd_clear(&dest->fd); /* dht share announces no file that is open for writing */

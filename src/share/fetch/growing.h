@@ -6,8 +6,8 @@
  * are also written to a partial file, which is made and offered as that of a large file is. When
  * the hash is right, the partial file is renamed, so the next machine can go on reading it.
  *
- * The last byte is offered only then. So the next machine never gets a whole file that is wrong,
- * and has no reason to take this machine for a liar.
+ * The last byte is offered only then. So a wrong file from upstream never arrives whole at the next
+ * machine, which would take this one for the liar.
  *
  * One file grows at a time. No error is reported: the partial file is removed, and the caller
  * writes the whole file in the usual way, which meets the error again if it lasts.

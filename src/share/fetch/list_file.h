@@ -29,9 +29,9 @@ int list_file_read(struct list_file *l, struct console *c, const char *path);
 /* Whether the open folder has the list, under a name that a fetch saves it by. */
 bool list_file_is_in(struct list_file *l, struct fetcher *f, int folder);
 
-/* Reads the list with the hash, and first downloads it unless the folder has it. The caller has
- * locked the folder, and calls list_file_discard() before closing it. If folder is NULL, a
- * temporary one is used. url: the fallback if no machine has the list, or NULL. */
+/* Reads the list with the hash, and first downloads it unless the folder has it. For a download
+ * the caller locks the folder, and calls list_file_discard() before closing it. If folder is NULL,
+ * a temporary one is used. url: the fallback if no machine has the list, or NULL. */
 int list_file_get(struct list_file *l, struct fetcher *f, struct dest_folder *folder,
 	const struct origin_url *url);
 

@@ -62,7 +62,7 @@ static bool has_nothing_to_do(struct command *c)
 	for (size_t i = 0; c->conf->deletes && i < c->former.sums.count; i++)
 		if (leftovers_has(&c->leftovers, &c->former.sums.entries[i]))
 			return false;
-	return !update_has_traces(&c->update) && saved_lists_are_current(&c->saved) &&
+	return !update_has_traces(&c->update) && saved_lists_confirm(&c->saved) &&
 	       c->fault->status == 0;
 }
 
@@ -143,7 +143,7 @@ static int run_locked(struct command *c)
 	if (c->conf->is_dry)
 		return run_dry(c);
 	change_folder(c);
-	update_end(&c->update);
+	update_hand_over(&c->update);
 	return c->fault->status ? c->fault->status : summary_of_update(&c->update, &c->leftovers);
 }
 

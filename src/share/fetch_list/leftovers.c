@@ -82,7 +82,7 @@ static void delete_one(const struct leftovers *l, const char *path)
 	struct update *u = l->update;
 	const char *name;
 
-	if (l->would_delete) {
+	if (u->is_dry) {
 		l->would_delete(l->arg, path);
 		return;
 	}

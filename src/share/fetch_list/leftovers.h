@@ -12,7 +12,7 @@ struct leftovers {
 	struct update *update; /* it has made its plan */
 	const char *download;  /* the path of the list's own download, which is no leftover */
 	bool deletes;          /* --delete was given */
-	/* For a dry run: gets each name that would be deleted, and nothing is removed. Or NULL. */
+	/* In a dry run nothing is removed, and this gets each name instead. */
 	void (*would_delete)(void *arg, const char *path);
 	void *arg;
 };

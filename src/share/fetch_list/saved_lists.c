@@ -316,7 +316,7 @@ static void narrow(const struct saved_lists *s)
 	close(fd);
 }
 
-bool saved_lists_are_current(const struct saved_lists *s)
+bool saved_lists_confirm(const struct saved_lists *s)
 {
 	for (size_t i = 0; i < SAVED_LISTS; i++)
 		if (s->found[i].error.status != 0 || s->found[i].was_indexed)

@@ -47,7 +47,7 @@ bool saved_lists_lack_list(const struct saved_lists *s);
 
 /* For a folder that matches the list: whether there is nothing to say or to save. If so, closes the
  * saved lists whose files have become private. */
-bool saved_lists_are_current(const struct saved_lists *s);
+bool saved_lists_confirm(const struct saved_lists *s);
 
 /* Before names change: records them in HIDDEN_FORMER, in case the fetch does not end. */
 int saved_lists_begin(const struct saved_lists *s);

@@ -19,7 +19,7 @@ void former_add(struct former *f, int fd, const char *source, struct fault *erro
 
 	if (sums_read_more(&f->sums, fd, source, error) == 0 &&
 		!(verdicts = calloc(f->sums.count + 1, 1)))
-		fault_no_memory(error);
+		fetcher_memory_fault(f->fetcher);
 	if (!verdicts) {
 		for (; f->sums.count > before; f->sums.count--) {
 			free(f->sums.entries[f->sums.count - 1].name);

@@ -20,7 +20,7 @@ struct former {
 	size_t deleted;             /* names that this fetch has removed */
 };
 
-/* Adds the names of an open list. After an error, which is stored in *error, none is added. */
+/* Adds the names of an open list. A bad list adds none, and sets *error. */
 void former_add(struct former *f, int fd, const char *source, struct fault *error);
 void former_fini(struct former *f);
 

@@ -144,17 +144,18 @@ static void on_growth_end(void *arg)
 	l->growing_item = NULL;
 }
 
-/* Makes the item's file of its verified bytes. Returns the stamp to vouch for. */
-static struct stamp write_small(struct loader *l, struct item *it, const void *data, size_t len)
+/* Makes the item's file of its verified bytes. Another program may have opened or linked the file
+ * that has grown. It then fails its check, and is made anew. */
+static void write_small(struct loader *l, struct item *it, const void *data, size_t len)
 {
 	struct stamp stamp;
 
-	if (it == l->growing_item && growing_finish(&l->growing, data, len, &stamp)) {
+	if (it == l->growing_item && growing_finish(&l->growing, data, len, &stamp))
 		(void)update_arrived(l->update, it, stamp);
-		return stamp;
-	}
-	update_write(l->update, it, data, len);
-	return it->seen;
+	if (it->state == ITEM_STAGED && !it->code)
+		(void)update_check_staged(l->update, it);
+	if (item_is_wanted(it))
+		update_write(l->update, it, data, len);
 }
 
 static bool on_small(void *arg, const struct small_file *job, const void *data, size_t len,
@@ -169,11 +170,11 @@ static bool on_small(void *arg, const struct small_file *job, const void *data, 
 	for (struct item *it = first; it && u->fault->status == 0; it = it->twin) {
 		if (!item_is_wanted(it))
 			continue;
-		const struct stamp stamp = write_small(l, it, data, len);
+		write_small(l, it, data, len);
 		if (it->state == ITEM_MISSING)
 			continue;
 		const char *name = item_path(it, path);
-		agent_client_arrived(&l->agent, job->sha256, name, &stamp);
+		agent_client_arrived(&l->agent, job->sha256, name, &it->seen);
 		if (snprintf(whole, sizeof(whole), "%s/%s", u->target->path, name) < PATH_MAX)
 			fetch_observe(&u->fetcher->fetch, NULL, whole);
 	}

@@ -110,7 +110,8 @@ int update_prepare(struct update *u, struct item *it, struct dest_access *a)
 	return dest_find_staged(&u->fetcher->fetch.dest, u->target, staged);
 }
 
-/* Outside an update the file gets its name at once. is_fresh: it was made just now. */
+/* Unless all files are staged first, the file gets its name at once. is_fresh: it was made just
+ * now. */
 static void arrive(struct update *u, struct item *it, const char *path, bool is_fresh)
 {
 	it->state = ITEM_STAGED;
@@ -133,16 +134,6 @@ uint64_t update_arrived(struct update *u, struct item *it, struct stamp verified
 	return (uint64_t)st.st_size;
 }
 
-/* Sets the mtime of a small file back by a nanosecond, so that even a write in this tick of the
- * clock changes its stamp. Returns that, or zeros. A large file waits for the next tick instead. */
-static struct stamp seal(int fd, struct stat *st)
-{
-	const struct timespec times[] = {
-		{.tv_nsec = UTIME_OMIT}, {st->st_mtim.tv_sec, st->st_mtim.tv_nsec - 1}};
-
-	return futimens(fd, times) == 0 && fstat(fd, st) == 0 ? stamp_of(st, 0) : (struct stamp){0};
-}
-
 /* What a file is made of: verified bytes, or else an open file that may be wrong. */
 struct material {
 	const void *data;
@@ -150,27 +141,26 @@ struct material {
 	int source;
 };
 
-/* Gives the item's new file its contents, owner and mode, and notes its stamps. */
+/* Gives the item's new file its contents, owner and mode, and notes its stamps. Sets *st. */
 static int fill(struct update *u, struct item *it, int fd, const struct dest_access *access,
-	const struct material *from)
+	const struct material *from, struct stat *st)
 {
 	const struct file_reading reading = fetcher_reading(u->fetcher, it->entry->name);
-	struct stat st = {0};
 	int error = from->data ? file_write(fd, from->data, from->len)
 	                       : file_copy(from->source, fd, it->entry->sha256, &reading);
 
 	if (error != 0)
 		return error;
-	bool has_access = !access->is_like && fstat(fd, &st) == 0 &&
-	                  dest_access_mode(access, st.st_mode) == (st.st_mode & 07777);
+	bool has_access = !access->is_like && fstat(fd, st) == 0 &&
+	                  dest_access_mode(access, st->st_mode) == (st->st_mode & 07777);
 	if (!has_access) {
 		dest_access_apply(access, fd);
-		(void)fstat(fd, &st);
+		(void)fstat(fd, st);
 	}
-	bool is_small = st.st_size < USER_CACHE_MIN && st.st_mtim.tv_nsec > 0;
+	bool is_small = st->st_size < USER_CACHE_MIN;
 	bool needs_stamp = u->is_staging || update_is_quick(u, it);
-	it->stamp = is_small && needs_stamp ? seal(fd, &st) : user_cache_stamp(&st);
-	it->seen = stamp_of(&st, 0);
+	it->stamp = is_small && needs_stamp ? user_cache_seal(fd, st) : user_cache_stamp(st);
+	it->seen = stamp_of(st, 0);
 	return 0;
 }
 
@@ -178,12 +168,13 @@ static int make_staged(struct update *u, struct item *it, const struct material 
 {
 	const struct dest_access access = update_access(u, it);
 	char path[DEST_PATH_MAX];
+	struct stat st = {0};
 
 	item_staged_path(it, path);
 	int fd = dest_folder_create(u->target, path, &access);
 	if (fd < 0)
 		return errno;
-	int error = fill(u, it, fd, &access, from);
+	int error = fill(u, it, fd, &access, from, &st);
 	if (close(fd) != 0 && error == 0)
 		error = errno;
 	if (error == 0)
@@ -209,6 +200,7 @@ static int link_unnamed(int fd, int folder, const char *name)
 static int make_unstaged(struct update *u, struct item *it, const struct material *from)
 {
 	const struct dest_access access = update_access(u, it);
+	struct stat st = {0};
 	const char *name;
 	int folder = dest_folder_parent(u->target, it->entry->name, true, &name);
 	int fd = folder < 0 ? -1
@@ -217,9 +209,10 @@ static int make_unstaged(struct update *u, struct item *it, const struct materia
 
 	if (fd < 0)
 		return errno;
-	int error = fill(u, it, fd, &access, from);
+	int error = fill(u, it, fd, &access, from, &st);
+	/* Before Linux 6.0, O_TMPFILE ignores the umask on a file system without ACLs. */
 	if (error == 0)
-		error = link_unnamed(fd, folder, name);
+		error = st.st_mode & u->umask ? EPERM : link_unnamed(fd, folder, name);
 	close(fd);
 	if (error != 0)
 		return error;
@@ -230,13 +223,14 @@ static int make_unstaged(struct update *u, struct item *it, const struct materia
 	return 0;
 }
 
-/* A network file system may report a failed write only at close(), when the file has its name. */
 static bool may_skip_stage(const struct update *u, const struct item *it)
 {
 	bool is_named_at_once = !u->is_staging && it->change == ITEM_NEW;
 	bool is_public = it->entry->access == SUMS_PUBLIC && it->hidden == SUMS_PUBLIC;
+	/* A network file system may report a failed write only at close(), after the link. */
+	bool is_small_and_local = update_is_quick(u, it);
 
-	return is_named_at_once && is_public && update_is_quick(u, it) &&
+	return is_named_at_once && is_public && is_small_and_local &&
 	       !u->disks[it->disk].needs_stage;
 }
 

@@ -250,7 +250,7 @@ void update_switch(struct update *u, void (*finish)(void *arg), void *arg)
 		close(ends[i]);
 }
 
-void update_end(struct update *u)
+void update_hand_over(struct update *u)
 {
 	char buffer[DEST_PATH_MAX];
 
@@ -278,6 +278,6 @@ int update_run(struct update *u)
 	bool can_end = !u->is_staging || update_is_going_well(u);
 	if (can_end && update_plan_space(u, NULL) && update_gather(u))
 		update_switch(u, confirm_only, u);
-	update_end(u);
+	update_hand_over(u);
 	return u->fault->status ? u->fault->status : update_missing_fault(u, u->fault);
 }

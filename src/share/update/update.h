@@ -20,6 +20,8 @@
  * the descriptor of the folder (fetch/dest.h), and only files that the fetch has made are written
  * to.
  *
+ *     update_init() ─▶ update_run(), or its steps ─▶ update_leave() ─▶ update_fini()
+ *
  * An error of one entry is stored in its item. An error of the session ends the whole update.
  */
 #ifndef DHT_SHARE_UPDATE_UPDATE_H
@@ -50,7 +52,7 @@ enum update_in_place {
 };
 
 struct update {
-	/* The caller sets these, zeros the rest, and calls update_init(). All are borrowed. */
+	/* The caller sets these, zeros the rest, and calls update_init(). */
 	struct fetcher *fetcher;
 	struct dest_folder *target;
 	const struct sums *sums;
@@ -69,6 +71,7 @@ struct update {
 	uint64_t reused; /* bytes copied from this machine */
 	uint64_t space;  /* bytes that the missing files need on the disk */
 
+	/* Private. */
 	struct fault *fault;   /* the session's */
 	struct item **by_hash; /* the files, sorted by hash */
 	struct sums opened;    /* folders without an entry whose mode matters, such as "." */
@@ -89,7 +92,8 @@ void update_fini(struct update *u);
  * session's error. A missing file is such an error. */
 int update_run(struct update *u);
 
-/* Tidies up, closes the folder, and lets signals through again. Call it after any other step. */
+/* Tidies up, closes the folder, and lets signals through again. Call it once, however far
+ * the steps have come. Only the result can be read afterwards, until update_fini(). */
 void update_leave(struct update *u);
 
 /* ---- The steps of update_run(), for a caller that has work to do between them ---- */
@@ -131,7 +135,7 @@ void update_switch(struct update *u, void (*finish)(void *arg), void *arg);
 void update_confirm(struct update *u, bool always);
 
 /* Lends the files to other fetches that wait for them, and puts them into the hash cache. */
-void update_end(struct update *u);
+void update_hand_over(struct update *u);
 
 /* ---- Questions ---- */
 

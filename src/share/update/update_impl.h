@@ -126,7 +126,7 @@ bool update_place(struct update *u, struct item *it);
 void update_make_way(struct update *u);
 
 /* Makes all changes that can be made, in an order that keeps the old release usable longest.
- * If one fails in an update, the others are taken back where that is possible. */
+ * If one fails and is_staging is set, the others are taken back where that is possible. */
 void update_commit(struct update *u);
 
 /* Finds out how far another process has come with update_commit(), so that this one can go on. */
