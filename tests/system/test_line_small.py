@@ -191,6 +191,7 @@ class OneMember(SmallTest):
     def test_a_response_does_not_wait_until_its_buffer_is_full(self):
         self.begin()
         answer, start = self.follow()
+        self.assertLess(self.web_server.sent, 50_000)  # the buffer has about 64 KiB
         self.assertEqual(self.one.request(f"/sha256/{sha(self.data)}?hop=1").status, 404)
         self.end()
         self.assertTrue(start + answer.read() == framed(self.data))
