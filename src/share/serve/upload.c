@@ -109,9 +109,10 @@ static void tidy(struct uploads *all, uint64_t now)
 	for (struct link *l = all->files.next, *next; l != &all->files; l = next) {
 		struct upload *u = container_of(l, struct upload, link);
 		uint64_t since = u->used_ms > u->closed_ms ? u->used_ms : u->closed_ms;
+		bool is_settling = u->is_release && now < u->closed_ms + RENAMED_MS;
 		struct stat st; /* a deleted file goes at once, so that its space comes free */
 		bool is_over = now >= since + (u->fd >= 0 ? UPLOAD_LINGER_MS : quiet_ms(u)) ||
-		               (fstat(u->fd, &st) == 0 && st.st_nlink == 0);
+		               (!is_settling && fstat(u->fd, &st) == 0 && st.st_nlink == 0);
 		next = l->next;
 		if (!u->is_open && u->users == 0 && link_alone(&u->readers) && is_over)
 			free_file(u);
@@ -508,16 +509,15 @@ static unsigned seat(struct reader *r, bool if_idle, uint64_t *total)
 static bool open_arrived(struct reader *r, const uint8_t sha256[static 32])
 {
 	struct upload *u = r->line;
-	struct uploads *all = u->uploads;
 	char path[PATH_MAX];
 	struct arrival one = {.path = path};
 
 	if (!arrivals_find(u->arrivals, sha256, &one))
 		return false;
 	u->users++;
-	pthread_mutex_unlock(&all->lock);
-	r->fd = arrivals_open(all->folders, &one, &r->opened);
-	pthread_mutex_lock(&all->lock);
+	pthread_mutex_unlock(&u->uploads->lock);
+	r->fd = arrivals_open(u->uploads->folders, &one, &r->opened);
+	pthread_mutex_lock(&u->uploads->lock);
 	u->users--;
 	return r->is_checked = r->fd >= 0;
 }

@@ -150,6 +150,21 @@ static void a_part_without_a_status_may_be_a_release(void **state)
 	upload_close(p);
 }
 
+static void a_whole_release_outlasts_its_deleted_part_briefly(void **state)
+{
+	struct upload *p = upload_open(uploads, hash, ten_bytes());
+	struct line_status status = {.role = LINE_WHOLE, .step = 1};
+
+	(void)state;
+	upload_update(p, &status);
+	upload_close(p);
+	uploads_tidy(uploads);
+	assert_int_equal(upload_status(uploads, &arriving, NULL, &status), 200);
+	test_clock_advance(UINT64_C(1000) * UPLOAD_LINGER_MS / 2);
+	uploads_tidy(uploads);
+	assert_int_equal(upload_status(uploads, &arriving, NULL, &status), LINE_HTTP_GONE);
+}
+
 static void whole_parts_make_room_for_further_ones(void **state)
 {
 	(void)state;
@@ -204,6 +219,7 @@ UNIT_MAIN()
 		CASE(a_quiet_or_spoiled_line_is_not_continued),
 		CASE(a_file_has_one_part),
 		CASE(a_part_without_a_status_may_be_a_release),
+		CASE(a_whole_release_outlasts_its_deleted_part_briefly),
 		CASE(whole_parts_make_room_for_further_ones),
 		CASE(only_lines_of_small_files_make_room),
 	};
