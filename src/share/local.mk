@@ -36,6 +36,7 @@ libshare_la_SOURCES = \
 	src/share/download/from_line.c \
 	src/share/download/from_provider.c \
 	src/share/download/from_url.c \
+	src/share/download/inbox.c src/share/download/inbox.h \
 	src/share/download/partial.c src/share/download/partial.h \
 	src/share/download/pieces.c src/share/download/pieces.h \
 	src/share/download/ranges.c src/share/download/ranges.h \

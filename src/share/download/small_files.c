@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/sha256.h"
 #include "share/download/download_impl.h"
-#include "share/line/bulk.h"
+#include "share/download/inbox.h"
+#include "share/download/sha256_lanes.h"
 #include "sys/clock.h"
 
 #define CANDIDATES   4   /* most providers to try for one file */
@@ -39,11 +39,12 @@ struct slot {
 	struct batch *batch;
 	struct provider *source; /* that is being asked; NULL: the slot is free */
 	struct peer_request request;
-	struct link wishes;      /* that have yet to come */
-	struct bulk_reader file; /* the first of them; its data has SMALL_FILE_MAX bytes */
-	unsigned delivered;      /* files that have come */
-	bool has_claim;          /* the request is part of a line */
-	bool follows;            /* it goes to the upstream machine */
+	struct link wishes;    /* that have not been verified yet */
+	struct inbox *inbox;   /* their bytes; it has whole files only during receive() */
+	struct wish *arriving; /* the first of them that is not whole, or NULL */
+	unsigned delivered;    /* files that have come */
+	bool has_claim;        /* the request is part of a line */
+	bool follows;          /* it goes to the upstream machine */
 	bool is_wrong, is_too_large;
 };
 
@@ -62,6 +63,7 @@ struct batch {
 	uint64_t had;                /* bytes of the release, without those in the slots */
 	uint64_t largest;            /* of the files so far */
 	uint64_t told_ms;
+	size_t lanes;               /* from sha256_lanes_count() */
 	const struct slot *growing; /* its file grows, or will at grow_ms; NULL: none */
 	uint64_t grow_ms;
 	unsigned head_waits;
@@ -202,9 +204,9 @@ static void look_up(struct batch *b, struct wish *w)
 /* The size of the file that is arriving, as the response has it; 0: not known. */
 static size_t arriving_size(const struct slot *s)
 {
-	if (!s->source || s->file.len == 0)
+	if (!s->source || s->inbox->file.len == 0)
 		return 0;
-	return (size_t)(s->request.is_accepted ? s->request.total : load_be64(s->file.size));
+	return (size_t)(s->request.is_accepted ? s->request.total : load_be64(s->inbox->file.size));
 }
 
 /* The next machine asks for the files in their order, so the earliest one is picked. */
@@ -226,8 +228,8 @@ static void grow(struct batch *b)
 	if (!b->download->release || !b->download->line.passes_on || (s && clock_ms() < b->grow_ms))
 		return;
 	if (s)
-		b->conf->grow(b->conf->arg, first_wish(&s->wishes)->job, s->file.data, s->file.len,
-			arriving_size(s));
+		b->conf->grow(b->conf->arg, first_wish(&s->wishes)->job, s->inbox->file.data,
+			s->inbox->file.len, arriving_size(s));
 	else
 		b->growing = pick_growing(b);
 	b->grow_ms = clock_ms() + GROW_MS;
@@ -254,47 +256,38 @@ static void count_progress(struct batch *b)
 	for (const struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++) {
 		if (!(w = first_wish(&s->wishes)))
 			continue;
-		line->had += s->file.len;
+		line->had += s->inbox->file.len;
 		step = w->job->step < step ? w->job->step : step;
 	}
 	line->step = step == UINT64_MAX ? line->step : step;
 	b->told_ms = clock_ms();
 }
 
-static void await_file(struct slot *s)
+static void await_file(struct slot *s, struct wish *w)
 {
-	const struct wish *w = first_wish(&s->wishes);
-	uint64_t size = w ? w->job->size : 0;
-
-	s->file = (struct bulk_reader){.data = s->file.data,
-		.size_max = size > 0 && size < SMALL_FILE_MAX ? size : SMALL_FILE_MAX - 1};
+	s->arriving = w;
+	inbox_await(s->inbox, w ? w->job->size : 0);
 }
 
-/* Hands the file that has arrived to the caller, if it is right. */
-static void take_file(struct batch *b, struct slot *s)
+/* Hands the slot's first file to the caller, if it is right. */
+static void take_file(struct batch *b, struct slot *s, const struct inbox_file *file)
 {
 	struct wish *w = first_wish(&s->wishes);
-	struct sha256_ctx state;
-	uint8_t found[32];
 
-	sha256_init(&state);
-	sha256_update(&state, s->file.len, s->file.data);
-	sha256_result(&state, found);
-	s->is_wrong = memcmp(found, w->job->sha256, sizeof(found)) != 0;
+	s->is_wrong = memcmp(file->sha256, w->job->sha256, sizeof(file->sha256)) != 0;
 	if (s->is_wrong)
 		return;
 	w->job->result = SMALL_DONE;
 	s->delivered++;
-	b->had += s->file.len;
-	b->largest = s->file.len > b->largest ? s->file.len : b->largest;
+	b->had += file->len;
+	b->largest = file->len > b->largest ? file->len : b->largest;
 	if (s->has_claim)
 		member_served(b->download->member);
 	if (!b->is_ended &&
-		!b->conf->take(b->conf->arg, w->job, s->file.data, s->file.len, &s->source->at))
+		!b->conf->take(b->conf->arg, w->job, file->data, file->len, &s->source->at))
 		b->is_ended = true;
 	end_growth(b, s);
 	end_wish(w);
-	await_file(s);
 	/* On a slow disk, the files of one read from the socket take long. */
 	if (b->download->release && clock_ms() >= b->told_ms + LINE_POLL_MS) {
 		count_progress(b);
@@ -302,9 +295,26 @@ static void take_file(struct batch *b, struct slot *s)
 	}
 }
 
+static void take_whole_files(struct batch *b, struct slot *s)
+{
+	inbox_hash(s->inbox, b->lanes);
+	for (size_t i = 0; i < s->inbox->count && !s->is_wrong; i++)
+		take_file(b, s, &s->inbox->whole[i]);
+	inbox_clear(s->inbox);
+}
+
+static void end_file(struct slot *s)
+{
+	struct wish *next = wish_after(&s->wishes, &s->arriving->link);
+
+	if (inbox_end_file(s->inbox))
+		take_whole_files(s->batch, s);
+	await_file(s, next);
+}
+
 static enum peer_take take_one(void *arg, const void *data, size_t len)
 {
-	struct bulk_reader *file = &((struct slot *)arg)->file;
+	struct bulk_reader *file = &((struct slot *)arg)->inbox->file;
 
 	if (len > file->size_max - file->len)
 		return PEER_STOP;
@@ -321,16 +331,24 @@ static enum peer_take take_many(void *arg, const void *data, size_t len)
 	if (peer_request_status(&s->request) != 200)
 		return PEER_STOP;
 	while (len > 0) {
-		if (link_alone(&s->wishes))
+		if (!s->arriving || s->is_wrong)
 			return PEER_STOP;
-		enum bulk_state state = bulk_read_file(&s->file, &bytes, &len);
+		enum bulk_state state = bulk_read_file(&s->inbox->file, &bytes, &len);
 		if (state == BULK_WHOLE)
-			take_file(s->batch, s);
+			end_file(s);
 		s->is_too_large = state == BULK_TOO_LARGE;
-		if (s->is_too_large || s->is_wrong)
+		if (s->is_too_large)
 			return PEER_STOP;
 	}
 	return PEER_TAKEN;
+}
+
+static void receive(struct batch *b)
+{
+	peer_pool_run(&b->pool, b->download->release ? LINE_POLL_MS : POLL_MS);
+	for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
+		if (s->source && s->inbox->count > 0)
+			take_whole_files(b, s);
 }
 
 /* ---- Asking ---- */
@@ -385,7 +403,7 @@ static void start_request(struct batch *b, struct slot *s, struct wish *w, struc
 {
 	char header[LINE_HEADER_MAX];
 
-	if (!s->file.data && !(s->file.data = malloc(SMALL_FILE_MAX))) {
+	if (!s->inbox && !(s->inbox = calloc(1, sizeof(*s->inbox)))) {
 		run_out_of_memory(b);
 		return;
 	}
@@ -401,7 +419,7 @@ static void start_request(struct batch *b, struct slot *s, struct wish *w, struc
 	}
 	uint32_t least_rate = may_have_others(w, &source->at) ? PEER_SLOW_RATE : LAST_RATE;
 	bool is_bulk = gather(b, s, w) > 1;
-	await_file(s);
+	await_file(s, w);
 	sources_begin(&b->sources, source);
 	peer_request_start(&s->request, &b->pool,
 		&(struct peer_ask){.to = source->at,
@@ -409,7 +427,7 @@ static void start_request(struct batch *b, struct slot *s, struct wish *w, struc
 			.route = is_bulk ? "files" : NULL,
 			.post = is_bulk ? b->body : NULL,
 			.header = s->has_claim ? header : NULL,
-			.size_max = s->file.size_max,
+			.size_max = s->inbox->file.size_max,
 			.may_lack_length = true,
 			.least_rate = s->follows ? 0 : least_rate,
 			.is_bulky = is_bulk,
@@ -530,17 +548,20 @@ static void judge(struct batch *b, struct slot *s)
 	const struct peer_request *r = &s->request;
 	struct peer_error why = peer_request_error(r);
 
-	if (r->is_accepted && r->result == CURLE_OK)
-		take_file(b, s);
+	if (r->is_accepted && r->result == CURLE_OK) {
+		end_file(s);
+		take_whole_files(b, s);
+	}
 	struct wish *w = first_wish(&s->wishes);
-	if (!w || (r->result == CURLE_OK && s->delivered > 0 && s->file.size_len == 0)) {
+	bool is_in_file = s->is_wrong || s->inbox->file.size_len > 0;
+	if (!w || (r->result == CURLE_OK && s->delivered > 0 && !is_in_file)) {
 		end_request(b, s, ASKED_DELIVERED, NULL);
 		return;
 	}
-	if (s->delivered > 0 || s->file.size_len > 0)
+	if (s->delivered > 0 || is_in_file)
 		why.kind = PEER_ERR_STOPPED;
 	bool is_too_large = s->is_too_large || r->flaw == peer_request_too_large;
-	if (is_too_large && w->job->size >= SMALL_FILE_MAX) {
+	if (is_too_large && !s->is_wrong && w->job->size >= SMALL_FILE_MAX) {
 		w->job->result = SMALL_LARGE;
 		end_wish(w);
 		end_request(b, s, ASKED_LEFT, NULL);
@@ -620,7 +641,9 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 	b->download = d;
 	b->lookup = d->lookup;
 	b->pool = (struct peer_pool){.connections = 4L * SMALL_SLOTS, .limit = &d->limit};
+	b->pool.run_bytes = INBOX_FULL - PEER_BUFFER; /* to have many files to hash at once */
 	b->had = d->release ? d->release->had : 0;
+	b->lanes = sha256_lanes_count();
 	b->jobs = jobs;
 	b->job_count = count;
 	link_init(&b->waiting);
@@ -633,9 +656,9 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 	if (!peer_pool_open(&b->pool))
 		run_out_of_memory(b);
 	while (fill_slots(b)) {
-		peer_pool_run(&b->pool, d->release ? LINE_POLL_MS : POLL_MS);
+		receive(b);
 		for (struct slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
-			if (s->source && !peer_request_is_running(&s->request))
+			if (s->source && (s->is_wrong || !peer_request_is_running(&s->request)))
 				judge(b, s);
 		grow(b);
 	}
@@ -643,7 +666,7 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 		end_growth(b, s);
 		put_back(b, s);
 		peer_request_fini(&s->request);
-		free(s->file.data);
+		free(s->inbox);
 	}
 	for (struct wish *w = first_wish(&b->waiting), *next; w; w = next) {
 		next = wish_after(&b->waiting, &w->link);

@@ -465,13 +465,14 @@ static bool is_slow(const struct peer_pool *pool, struct peer_request *r)
 static bool receive(struct peer_pool *pool)
 {
 	uint64_t first = pool->got_bytes, before;
+	size_t most = pool->run_bytes ? pool->run_bytes : PEER_BUFFER / 2;
 	int running;
 
 	do {
 		before = pool->got_bytes;
 		if (curl_multi_perform(pool->multi, &running) != CURLM_OK)
 			return false;
-	} while (pool->got_bytes > before && pool->got_bytes - first < PEER_BUFFER / 2 &&
+	} while (pool->got_bytes > before && pool->got_bytes - first < most &&
 		 (size_t)running == pool->count);
 	return true;
 }

@@ -9,6 +9,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/containerd/test_hosts.c \
 	tests/unit/share/containerd/test_hosts_text.c \
 	tests/unit/share/download/test_pieces.c \
+	tests/unit/share/download/test_inbox.c \
 	tests/unit/share/download/test_sha256_lanes.c \
 	tests/unit/share/peers/test_ratelimit.c \
 	tests/unit/share/peers/test_request.c \
