@@ -204,9 +204,19 @@ def settle() -> float:
     return now
 
 
-def timed(machine: Host, *command: object) -> tuple[float, float]:
-    """The seconds that a command takes, and the CPU time that it causes anywhere."""
-    cpu, begun = settle(), time.monotonic()
+def warm_memory(size: int) -> None:
+    """A virtual machine gives free memory back to its host, and is slow to get it again. Without
+    this, the command that follows a deletion would have an advantage."""
+    with tempfile.TemporaryFile(dir=".") as file:
+        file.writelines([bytes(size // 1000)] * 1000)
+
+
+def timed(machine: Host, size: int, *command: object) -> tuple[float, float]:
+    """The seconds that a command takes, and the CPU time that it causes anywhere. size: the
+    memory that its files may take."""
+    cpu = settle()
+    warm_memory(size)
+    begun = time.monotonic()
     run(machine, *command)
     return time.monotonic() - begun, settle() - cpu
 
@@ -228,17 +238,21 @@ def serve_tree(origin: Host, source: pathlib.Path) -> list[pathlib.Path]:
 def tree(bed: Bench, args: argparse.Namespace) -> None:
     origin, other = machines = bed.machines(2)
     files = serve_tree(origin, args.tree)
-    names = {one: run(origin, "dht", "index", f"files/{one}").output for one in "12"}
+    size = sum(path.stat().st_size for path in files)
+    # The service comes first, as on an installed machine. It makes tables of pieces only for the
+    # files that it hashes itself, and here it has the same hash cache as dht index.
     bed.share(machines)
+    names = {one: run(origin, "dht", "index", f"files/{one}").output for one in "12"}
     steps = {"first copy": "1", "every 100th file changed": "2", "no change": "2"}
     found: dict[str, list[tuple[float, ...]]] = {title: [] for title in steps}
     for _ in range(TREE_ROUNDS):
         run(other, "rm", "-rf", "copy", "files/tree")
         for title, one in steps.items():
             found[title].append(
-                timed(other, "rsync", "-a", "--delete", f"{origin.ip}::files/{one}/", "copy") +
-                timed(other, "dht-share", "fetch", "--list", names[one], "-o", "files/tree",
-                      "--delete", "--wait", "10m"))
+                timed(other, 2 * size, "rsync", "-a", "--delete", f"{origin.ip}::files/{one}/",
+                      "copy") +
+                timed(other, 2 * size, "dht-share", "fetch", "--list", names[one], "-o",
+                      "files/tree", "--delete", "--wait", "10m"))
         run(other, "diff", "-rq", "--no-dereference", "-x", "SHA256SUMS*", "copy", "files/tree")
     rows = []
     for title, rounds in found.items():
@@ -247,8 +261,7 @@ def tree(bed: Bench, args: argparse.Namespace) -> None:
             peer, own, own / peer, peer_cpu, own_cpu, own_cpu / peer_cpu))))
     results.show(["a real tree", "rsync, s", "dht, s", "ratio", "rsync's CPU time, s",
                   "dht's CPU time, s", "ratio"], rows,
-                 TREE.format(count=len(files), rounds=TREE_ROUNDS,
-                             size=sum(path.stat().st_size for path in files) / 1e6))
+                 TREE.format(count=len(files), rounds=TREE_ROUNDS, size=size / 1e6))
 
 
 def cpu_of(pid: int) -> float:
