@@ -25,6 +25,15 @@ PATIENCE = 900  # seconds for anything
 wait_for = functools.partial(lab.wait_for, seconds=PATIENCE)
 
 
+def warm_memory(size: int) -> None:
+    """The host of a virtual machine takes back memory that stays free. The command that uses it
+    next would pay for that."""
+    zeros = bytes(1_000_000)
+    with open(os.memfd_create("warm"), "wb") as file:
+        for _ in range(size // len(zeros)):
+            file.write(zeros)
+
+
 def isolated(command: Sequence[str]) -> list[str]:
     return [*testbed.ISOLATED, *command]
 

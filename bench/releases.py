@@ -44,7 +44,7 @@ those of the fetch alone, from one run. The ratios are to the same with {few:,} 
 TREE = """{count:,} files of an installed tree, {size:,.0f} MB, in tmpfs, with no limit on the link:
 `rsync -a --delete` from a daemon, and `dht fetch --list --delete` into a shared folder. The CPU
 time is that of both machines and of dhtd, until the services are idle again. Each figure is the
-best of {rounds}."""
+best of {rounds}. Just before each command, as much memory as it needs is written and freed."""
 TREE_ROUNDS = 3
 FOLLOW = """`dht follow --keep {keep}` gets a release in which one file has changed, and deletes its
 oldest release. The files have 32 bytes, 50 in a folder, in tmpfs. The CPU time is counted until the
@@ -204,18 +204,11 @@ def settle() -> float:
     return now
 
 
-def warm_memory(size: int) -> None:
-    """A virtual machine gives free memory back to its host, and is slow to get it again. Without
-    this, the command that follows a deletion would have an advantage."""
-    with tempfile.TemporaryFile(dir=".") as file:
-        file.writelines([bytes(size // 1000)] * 1000)
-
-
 def timed(machine: Host, size: int, *command: object) -> tuple[float, float]:
     """The seconds that a command takes, and the CPU time that it causes anywhere. size: the
     memory that its files may take."""
     cpu = settle()
-    warm_memory(size)
+    links.warm_memory(size)
     begun = time.monotonic()
     run(machine, *command)
     return time.monotonic() - begun, settle() - cpu

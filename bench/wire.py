@@ -67,7 +67,7 @@ class Run:
         for one in machines:
             one.spawn("sh", "-ec", f"rm -rf files/* plain; mkdir plain; {before}; sync -f .").wait()
         time.sleep(AFTER_S / 2)
-        warm_memory(self.bed.size * len(machines))
+        links.warm_memory(self.bed.size * len(machines))
         busy, start = busy_seconds(), time.monotonic()
         for one, process in [(one, one.spawn("sh", "-ec", line)) for one in machines]:
             if process.wait() != 0:
@@ -91,15 +91,6 @@ class Run:
         cells = [f"{statistics.median(column):.2f}" for column in zip(*results)]
         print("| " + " | ".join([title, *cells[:2], other[0], *cells[2:]]) + " |", flush=True)
         return min(result[4] for result in results)
-
-
-def warm_memory(size: int) -> None:
-    """The host of a virtual machine takes back memory that stays free. The command that uses it
-    next would pay for that."""
-    zeros = bytes(BLOCK)
-    with open(os.memfd_create("warm"), "wb") as file:
-        for _ in range(size // BLOCK):
-            file.write(zeros)
 
 
 def busy_seconds() -> float:
