@@ -49,11 +49,11 @@ libshare_la_SOURCES = \
 	src/share/download/verify.c src/share/download/verify.h \
 	src/share/download/width.c src/share/download/width.h \
 	src/share/fetch/agent_client.c src/share/fetch/agent_client.h \
-	src/share/fetch/growing.c src/share/fetch/growing.h \
 	src/share/fetch/dest.c src/share/fetch/dest.h \
 	src/share/fetch/dest_folder.c \
 	src/share/fetch/fetch_file.c src/share/fetch/fetch_file.h \
 	src/share/fetch/fetcher.c src/share/fetch/fetcher.h \
+	src/share/fetch/growing.c src/share/fetch/growing.h \
 	src/share/fetch/list_file.c src/share/fetch/list_file.h \
 	src/share/fetch/progress.c src/share/fetch/progress.h \
 	src/share/fetch/reuse.c src/share/fetch/reuse.h \

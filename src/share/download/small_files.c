@@ -419,7 +419,7 @@ static void start_request(struct batch *b, struct slot *s, struct wish *w, struc
 	}
 	uint32_t least_rate = may_have_others(w, &source->at) ? PEER_SLOW_RATE : LAST_RATE;
 	bool is_bulk = gather(b, s, w) > 1;
-	await_file(s, w);
+	await_file(s, first_wish(&s->wishes));
 	sources_begin(&b->sources, source);
 	peer_request_start(&s->request, &b->pool,
 		&(struct peer_ask){.to = source->at,

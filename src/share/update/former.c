@@ -170,7 +170,7 @@ bool former_may_clear(struct former *f, const char *path)
 int former_clear(struct former *f, const char *path)
 {
 	/* All or nothing: a file may have been changed since the plan. */
-	if (f->verdicts)
+	if (f->sums.count > 0)
 		memset(f->verdicts, VERDICT_OPEN, f->sums.count);
 	int error = clear(f, path, false);
 	return error ? error : clear(f, path, true);
