@@ -15,7 +15,7 @@
 
 #include "../scratch.h"
 #include "directory.h"
-#include "folder/folders.h"
+#include "folder/folders_impl.h"
 
 #define STEP_MS 50
 /* inotify tells of a change at once; without it, it is found after ten minutes. */
@@ -76,14 +76,14 @@ static inline void rig_end(struct rig *r)
 	directory_close(&r->dht);
 }
 
-/* Processes once. Then lets time pass, or waits for the hasher. */
+/* Processes once. Then lets time pass, or waits for the hasher. A fresh file waits for time. */
 static inline void rig_process(struct rig *r)
 {
 	struct pollfd fd = {.fd = folders_fd(r->folders), .events = POLLIN};
 
 	assert_int_equal(folders_process(r->folders), 0);
 	folders_status(r->folders, &r->status);
-	if (r->status.settled || r->status.asking)
+	if (r->status.settled || r->status.asking || !link_alone(&r->folders->fresh))
 		rig_skip(STEP_MS);
 	else
 		assert_true(poll(&fd, 1, 10) >= 0);

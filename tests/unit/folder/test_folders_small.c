@@ -6,7 +6,6 @@
 #include <sys/syscall.h>
 #include <sys/xattr.h>
 
-#include "folder/folders_impl.h"
 #include "folder/hidden.h"
 
 #define MANY   200
@@ -190,6 +189,7 @@ static void a_file_without_a_vouch_is_hashed_soon(void **state)
 	(void)state;
 	appear("d/a");
 	process();
+	assert_false(r.status.complete);
 	assert_in_range(folders_timeout_ms(r.folders), 0, STEP_MS);
 	assert_in_range(rig_wait(&r, "truth", true), 0, 5 * STEP_MS);
 }
