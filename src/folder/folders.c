@@ -125,6 +125,7 @@ int folders_new(struct folders **out, const struct folders_conf *conf)
 	link_init(&f->vouch_order);
 	link_init(&f->later);
 	link_init(&f->fresh);
+	hash_init(f);
 	f->tables = piece_store_path(conf->cache_file);
 	pthread_mutex_init(&f->lock, NULL);
 	pthread_cond_init(&f->room, NULL);
@@ -234,8 +235,6 @@ static void free_entries(struct folders *f)
 {
 	for (size_t i = 0; i < f->result_count; i++)
 		free_list(f->results[i].file);
-	for (size_t i = 0; i < SIZE_CLASSES; i++)
-		free_list(f->waiting[i]);
 	free_list(f->unread);
 	free_list(f->reading);
 	tree_fini(&f->tree);

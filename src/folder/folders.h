@@ -5,7 +5,7 @@
  *
  *     folders ─┬─▶ tree.h       every file and folder below the shared ones
  *              ├─▶ fs_thread.h  a thread that reads folders, so that only it blocks on a hung mount
- *              ├─▶ hasher.h     a thread that hashes files, small ones first
+ *              ├─▶ hasher.h     a thread that hashes files, new and small ones first
  *              ├─▶ hash_cache.h keeps the hashes over a restart
  *              ├─▶ piece_store.h  beside it, the tables of pieces of large files
  *              ├─▶ contents.h   the distinct hashes, and the files that have each

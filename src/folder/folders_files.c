@@ -80,7 +80,10 @@ static void change(struct folders *f, struct entry *e, enum entry_state state)
 		hash_soon(f, e);
 	else if (state == ENTRY_WAITING && e->hashing)
 		e->hashing = HASHING_AGAIN;
+	bool is_being_read = e->hashing != HASHING_NOT;
 	pthread_mutex_unlock(&f->lock);
+	if (is_being_read)
+		hasher_recheck(f->hasher, e);
 	if (had && !contents_is_first_offered(&f->contents.items[had]))
 		announcer_changed(&f->announcer, had);
 }
@@ -215,6 +218,7 @@ void files_modified(struct folders *f, struct entry *e)
 		return;
 	if (e->state != ENTRY_WRITTEN) /* not by the fetch that has made it */
 		fetched_forget(f, &e->stamp);
+	e->age = AGE_NEW;
 	set_open(f, e, true);
 	files_written(f, e);
 	for (struct entry *other; (other = names_other(f, e, &e->stamp));)
@@ -292,6 +296,8 @@ struct entry *files_entry(
 	if (!e) {
 		pthread_mutex_lock(&f->lock);
 		e = tree_add(&f->tree, folder, name, kind);
+		if (e)
+			e->has_arrived = folder != f->reading || folder->has_arrived;
 		if (e && kind != ENTRY_FOLDER)
 			count(f, e, 1);
 		pthread_mutex_unlock(&f->lock);
@@ -410,6 +416,7 @@ void files_found(struct folders *f, struct entry *folder, const char *name, cons
 	if (same)
 		return;
 	e->links = names_count(folder, st);
+	e->age = (uint8_t)hash_age(f, e, st);
 	if (is_linked)
 		files_read(f, e, &r);
 	else

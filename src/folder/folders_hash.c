@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Passes the files to the hasher, smallest first, and applies its results. */
+/* Passes the files to the hasher, by age and size, and applies its results. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,24 +7,53 @@
 #include <sys/eventfd.h>
 
 #include "folder/folders_impl.h"
+#include "sys/clock.h"
 
 /* The hasher wakes the thread of folders_process() after this many results. A wakeup for each
  * result would cost more than hashing a small file. */
 #define RESULTS_TOLD 64
 #define BIG          (1 << 20) /* pending results are delivered before such a file is hashed */
 
+#define MINUTE_S 60
+#define HOUR_S   3600
+#define DAY_S    86400
+
 static unsigned bits(uint64_t size)
 {
 	return size ? 64 - (unsigned)__builtin_clzll(size) : 0;
 }
 
+void hash_init(struct folders *f)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME_COARSE, &now);
+	f->start_us = clock_us_of(now);
+	for (size_t age = 0; age < HASHER_AGES; age++)
+		for (size_t i = 0; i < SIZE_CLASSES; i++)
+			link_init(&f->waiting[age][i]);
+}
+
+/* The ctime counts, because tar and rsync give new files an old mtime. A ctime far in the future
+ * is from before the clock was set back. */
+enum age hash_age(const struct folders *f, const struct entry *e, const struct stat *st)
+{
+	int64_t ago_s = llabs((int64_t)time(NULL) - st->st_ctim.tv_sec);
+
+	if (ago_s < HOUR_S && clock_us_of(st->st_ctim) >= f->start_us)
+		return AGE_NEW;
+	/* Moving a folder here leaves the ctime of its files as it is. */
+	if (ago_s < MINUTE_S || e->has_arrived)
+		return AGE_MINUTE;
+	if (ago_s < HOUR_S)
+		return AGE_HOUR;
+	return ago_s < DAY_S ? AGE_DAY : AGE_OLD;
+}
+
 void hash_soon(struct folders *f, struct entry *e)
 {
-	struct entry **list = &f->waiting[bits(e->size)];
-
-	e->held = true;
-	e->next = *list;
-	*list = e;
+	e->held = e->is_delayed = true;
+	link_append(&f->waiting[e->age][bits(e->size)], &e->delay);
 	f->more = true;
 }
 
@@ -35,32 +64,33 @@ void hash_wake(struct folders *f)
 	(void)eventfd_write(f->wake_fd, 1);
 }
 
-/* Pops the first file off a list, and frees those that have gone. Returns NULL if the list is
- * empty. */
-static struct entry *take(struct entry **list)
+/* Takes the last file out of the first queue that has files of fewer than `below` bytes. Returns
+ * NULL if there is none. */
+static struct entry *take(struct link queues[static SIZE_CLASSES], uint64_t below)
 {
-	struct entry *e;
+	unsigned end = below == UINT64_MAX ? SIZE_CLASSES : bits(below);
 
-	while ((e = *list)) {
-		*list = e->next;
-		e->next = NULL;
-		if (!e->gone)
-			break;
-		free(e);
-	}
-	return e;
+	for (unsigned i = 0; i < end; i++)
+		if (!link_alone(&queues[i])) {
+			struct entry *e = container_of(queues[i].prev, struct entry, delay);
+			link_remove(&e->delay);
+			e->is_delayed = false;
+			return e;
+		}
+	return NULL;
 }
 
-bool hash_next(void *folders, uint64_t below, struct hash_job *job)
+bool hash_next(void *folders, const struct hash_query *query, struct hash_job *job)
 {
 	struct folders *f = folders;
-	unsigned end = below == UINT64_MAX ? SIZE_CLASSES : bits(below);
 	struct entry *e = NULL;
 	bool told;
 
 	pthread_mutex_lock(&f->lock);
-	for (unsigned i = 0; i < end && !e; i++)
-		e = take(&f->waiting[i]);
+	for (unsigned i = 0; i < HASHER_AGES && !e; i++) {
+		job->age = (query->first_age + i) % HASHER_AGES;
+		e = take(f->waiting[job->age], query->below[job->age]);
+	}
 	if (e) {
 		e->hashing = HASHING_NOW;
 		job->file = e;

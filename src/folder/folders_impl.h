@@ -111,7 +111,8 @@ struct folders {
 
 	/* Hashing. */
 	struct hasher *hasher;
-	struct entry *waiting[SIZE_CLASSES];
+	uint64_t start_us; /* the time of folders_new(), by the clock that stamps files */
+	struct link waiting[HASHER_AGES][SIZE_CLASSES];
 	struct hash_result results[RESULTS_MAX];
 	size_t result_count;
 	pthread_cond_t room; /* signalled when results has free slots again */
@@ -280,6 +281,21 @@ bool roots_path(const struct folders *f, const struct entry *e, char path[static
 
 /* ---- folders_hash.c: between the files and the hasher ---- */
 
+/* How long ago a file had changed when it was found. Somebody probably waits for a new file. */
+enum age {
+	AGE_NEW, /* while this process was running */
+	AGE_MINUTE,
+	AGE_HOUR,
+	AGE_DAY,
+	AGE_OLD,
+};
+_Static_assert(AGE_OLD + 1 == HASHER_AGES, "the hasher has a list for each age");
+
+void hash_init(struct folders *f);
+
+/* Returns the age of a file that has just been found. */
+enum age hash_age(const struct folders *f, const struct entry *e, const struct stat *st);
+
 /* Queues the file for hashing. The caller holds the lock. */
 void hash_soon(struct folders *f, struct entry *e);
 
@@ -290,7 +306,7 @@ void hash_results(struct folders *f);
 void hash_wake(struct folders *f);
 
 /* The hasher's callbacks next and done. */
-bool hash_next(void *folders, uint64_t below, struct hash_job *job);
+bool hash_next(void *folders, const struct hash_query *query, struct hash_job *job);
 void hash_done(void *folders, const struct hash_result *result);
 
 /* ---- folders_scan.c: scanning folders ---- */

@@ -15,6 +15,7 @@
 
 #include "folder/piece_store.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 
 #define THREADS_MAX 32
 #define READ_LEN    (128 * 1024)
@@ -24,28 +25,37 @@
 #define END_MS      3000        /* a thread that takes longer to exit counts as stuck */
 #define LOW_NICE    10          /* gets about a tenth of a CPU that others compete for */
 
+#define TURN_READS  64 /* a turn is long enough that a rotating disk seldom seeks */
+#define ROUND_TURNS 8  /* the last turn of each round is for older files */
+
+/* A file that is being hashed. */
+struct reading {
+	struct reading *next; /* among the paused files */
+	int fd;
+	unsigned age;
+	uint64_t place;
+	struct piece_table *table; /* NULL if none is wanted */
+	struct sha256_ctx state;   /* used if there is no table */
+	struct hash_result result;
+};
+
 struct hasher {
 	struct hasher_conf conf;
 	pthread_mutex_t lock;
 	pthread_cond_t woken;
 	unsigned wakes; /* the number of hasher_wake() calls */
+	uint64_t reads; /* decides whose turn it is */
+	/* For each age, the smallest file first. Sizes halve, which keeps the lists short. Any
+	 * thread may resume a file, because the thread that has paused it may be stuck on a hung
+	 * mount. */
+	struct reading *paused[HASHER_AGES];
 	atomic_bool stopping;
 	atomic_uint_fast64_t bytes; /* read so far from the files that are being hashed */
 	unsigned count;
 	pthread_t threads[THREADS_MAX];
 };
 
-static void hash_one(struct hasher *h, const struct hash_job *job, uint8_t *buffer);
-
-/* Called between two reads of a big file: hashes the waiting files of at most half its size first.
- * The halving bounds the depth of the recursion. */
-static void hash_smaller(struct hasher *h, uint64_t size, uint8_t *buffer)
-{
-	struct hash_job job;
-
-	while (!atomic_load(&h->stopping) && h->conf.next(h->conf.arg, size / 2, &job))
-		hash_one(h, &job, buffer);
-}
+/* ---- One file ---- */
 
 static bool has_changed(int fd, uint64_t place, const struct stamp *known)
 {
@@ -86,94 +96,176 @@ static bool is_busy(int fd, const struct stat *st, const struct hash_job *job, b
 	       (job->restless && was_written_within(st, st->st_size / SPEED));
 }
 
-/* table: NULL if none is wanted. */
-static int read_all(struct hasher *h, int fd, uint64_t place, struct hash_result *out,
-	uint8_t *buffer, struct piece_table *table)
+/* Reports the result, and frees r. */
+static void finish(struct hasher *h, struct reading *r, int error)
 {
-	struct sha256_ctx state;
-	uint64_t bytes = 0;
-	ssize_t n;
-
-	sha256_init(&state);
-	if (table)
-		piece_table_init(table);
-	while ((n = read(fd, buffer, READ_LEN)) != 0) {
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0 || atomic_load(&h->stopping))
-			break;
-		if (table)
-			piece_table_add(table, buffer, (size_t)n);
-		else
-			sha256_update(&state, (size_t)n, buffer);
-		bytes += (uint64_t)n;
-		atomic_fetch_add(&h->bytes, (uint64_t)n);
-		if (out->size <= READ_LEN)
-			continue;
-		if (!h->conf.as_is && has_changed(fd, place, &out->stamp))
-			break;
-		hash_smaller(h, out->size, buffer);
-	}
-	atomic_fetch_sub(&h->bytes, bytes);
-	out->bytes_read = bytes;
-	sha256_result(table ? &table->hash : &state, out->sha256);
-	if (n < 0)
-		return errno;
-	if (atomic_load(&h->stopping))
-		return ECANCELED;
-	if (h->conf.as_is)
-		return 0;
-	if (has_changed(fd, place, &out->stamp))
-		return EAGAIN;
-	return bytes == out->size ? 0 : EOPNOTSUPP; /* its length differs from st_size */
+	r->result.error = error;
+	if (error == 0)
+		sha256_result(r->table ? &r->table->hash : &r->state, r->result.sha256);
+	if (error == 0 && r->table)
+		piece_store_save(h->conf.tables, r->result.sha256, r->table);
+	fd_close(r->fd);
+	atomic_fetch_sub(&h->bytes, r->result.bytes_read);
+	h->conf.done(h->conf.arg, &r->result);
+	free(r->table);
+	free(r);
 }
 
-static int hash_file(
-	struct hasher *h, const struct hash_job *job, struct hash_result *out, uint8_t *buffer)
+/* Returns 0 or an errno. */
+static int open_job(struct hasher *h, const struct hash_job *job, struct reading *r)
 {
 	struct stat st;
-	int fd = h->conf.open_file ? h->conf.open_file(job, &st)
-	                           : beneath_open_file(job->folder, job->path, &st);
-	int err;
 
-	if (fd < 0)
+	if (job->hung)
+		return ETIMEDOUT;
+	r->fd = h->conf.open_file ? h->conf.open_file(job, &st)
+	                          : beneath_open_file(job->folder, job->path, &st);
+	if (r->fd < 0)
 		return errno;
-	out->size = (uint64_t)st.st_size;
-	out->stamp = stamp_of(&st, job->place);
-	struct piece_table *table = h->conf.tables && out->size >= PIECES_FILE_MIN
-	                                    ? malloc(sizeof(*table))
-	                                    : NULL;
-	if (!h->conf.as_is && is_busy(fd, &st, job, &out->unsure))
-		err = EAGAIN;
-	else
-		err = read_all(h, fd, job->place, out, buffer, table);
-	if (err == 0 && table)
-		piece_store_save(h->conf.tables, out->sha256, table);
-	free(table);
-	close(fd);
-	return err;
+	r->result.size = (uint64_t)st.st_size;
+	r->result.stamp = stamp_of(&st, job->place);
+	if (!h->conf.as_is && is_busy(r->fd, &st, job, &r->result.unsure))
+		return EAGAIN;
+	sha256_init(&r->state);
+	if (h->conf.tables && r->result.size >= PIECES_FILE_MIN)
+		r->table = malloc(sizeof(*r->table));
+	if (r->table)
+		piece_table_init(r->table);
+	return 0;
 }
 
-static void hash_one(struct hasher *h, const struct hash_job *job, uint8_t *buffer)
+/* Returns NULL if the job has failed. Its result is then reported. */
+static struct reading *begin_job(struct hasher *h, const struct hash_job *job)
 {
-	struct hash_result result = {.file = job->file};
+	struct reading *r = malloc(sizeof(*r));
 
-	result.error = job->hung ? ETIMEDOUT : hash_file(h, job, &result, buffer);
-	h->conf.done(h->conf.arg, &result);
+	if (!r) {
+		h->conf.done(
+			h->conf.arg, &(struct hash_result){.file = job->file, .error = ENOMEM});
+		return NULL;
+	}
+	*r = (struct reading){
+		.fd = -1, .age = job->age, .place = job->place, .result.file = job->file};
+	int error = open_job(h, job, r);
+	if (error == 0)
+		return r;
+	finish(h, r, error);
+	return NULL;
+}
+
+/* Hashes the next block of a big file, or all of a small file. Returns EINPROGRESS if there is more
+ * to read, 0 at the end, or another errno. */
+static int read_more(struct hasher *h, struct reading *r, uint8_t buffer[static READ_LEN])
+{
+	struct hash_result *out = &r->result;
+	ssize_t n;
+
+	do {
+		if (atomic_load(&h->stopping))
+			return ECANCELED;
+		n = read(r->fd, buffer, READ_LEN);
+		if (n < 0)
+			return errno == EINTR ? EINPROGRESS : errno;
+		if (r->table)
+			piece_table_add(r->table, buffer, (size_t)n);
+		else
+			sha256_update(&r->state, (size_t)n, buffer);
+		out->bytes_read += (uint64_t)n;
+		atomic_fetch_add(&h->bytes, (uint64_t)n);
+	} while (n > 0 && out->size <= READ_LEN);
+	if (!h->conf.as_is && has_changed(r->fd, r->place, &out->stamp))
+		return EAGAIN;
+	if (n > 0)
+		return EINPROGRESS;
+	bool has_stated_size = out->bytes_read == out->size;
+	return h->conf.as_is || has_stated_size ? 0 : EOPNOTSUPP;
+}
+
+/* ---- The order of the files ---- */
+
+static void add_paused(struct reading **list, struct reading *r)
+{
+	while (*list && (*list)->result.size < r->result.size)
+		list = &(*list)->next;
+	r->next = *list;
+	*list = r;
+}
+
+/* The age that goes first in this turn. The older ages get the last turn of a round in rotation. */
+static unsigned favoured_age(uint64_t turn)
+{
+	if (turn % ROUND_TURNS < ROUND_TURNS - 1)
+		return 0;
+	return 1 + (unsigned)(turn / ROUND_TURNS % (HASHER_AGES - 1));
+}
+
+/* Pauses *current, unless it is NULL, and chooses what to read next. Returns true for a new job.
+ * Otherwise *current is the file to resume, or NULL if there is no work. */
+static bool choose(struct hasher *h, struct reading **current, struct hash_job *job)
+{
+	pthread_mutex_lock(&h->lock);
+	struct hash_query query = {.first_age = favoured_age(h->reads++ / TURN_READS)};
+	struct reading **best = NULL;
+
+	if (*current)
+		add_paused(&h->paused[(*current)->age], *current);
+	for (unsigned i = 0; i < HASHER_AGES && !best; i++) {
+		unsigned age = (query.first_age + i) % HASHER_AGES;
+		if (h->paused[age])
+			best = &h->paused[age];
+		query.below[age] = best ? (*best)->result.size / 2 : UINT64_MAX;
+	}
+	bool has_job = !atomic_load(&h->stopping) && h->conf.next(h->conf.arg, &query, job);
+	*current = NULL;
+	if (best && !has_job) {
+		*current = *best;
+		*best = (*best)->next;
+	}
+	pthread_mutex_unlock(&h->lock);
+	return has_job;
+}
+
+/* The file joins the newest files for one read. If it is unchanged, it then returns to its age. */
+void hasher_recheck(struct hasher *h, const void *file)
+{
+	pthread_mutex_lock(&h->lock);
+	for (unsigned age = 1; age < HASHER_AGES; age++) {
+		struct reading **at = &h->paused[age];
+		while (*at && (*at)->result.file != file)
+			at = &(*at)->next;
+		struct reading *r = *at;
+		if (r) {
+			*at = r->next;
+			add_paused(&h->paused[0], r);
+		}
+	}
+	pthread_mutex_unlock(&h->lock);
 }
 
 static void hash_all(struct hasher *h)
 {
 	uint8_t buffer[READ_LEN];
+	struct reading *r = NULL;
 	struct hash_job job;
 
-	while (!atomic_load(&h->stopping) && h->conf.next(h->conf.arg, UINT64_MAX, &job))
-		hash_one(h, &job, buffer);
+	while (choose(h, &r, &job) || r) {
+		if (!r)
+			r = begin_job(h, &job);
+		if (!r)
+			continue;
+		int error = read_more(h, r, buffer);
+		if (error != EINPROGRESS) {
+			finish(h, r, error);
+			r = NULL;
+		}
+	}
 }
+
+/* ---- Threads ---- */
 
 void hasher_run_here(const struct hasher_conf *conf)
 {
-	hash_all(&(struct hasher){.conf = *conf});
+	hash_all(&(struct hasher){.conf = *conf, .lock = PTHREAD_MUTEX_INITIALIZER});
 }
 
 static void *work(void *hasher)
@@ -258,6 +350,7 @@ void hasher_add_thread(struct hasher *h, unsigned stuck)
 
 	if (h->count < wanted && wanted <= THREADS_MAX)
 		(void)start_threads(h, wanted);
+	hasher_wake(h); /* for the files that a stuck thread has paused */
 }
 
 /* Stops the threads and frees h. deadline is by CLOCK_REALTIME, or NULL for none. Returns false if

@@ -2,8 +2,10 @@
 /*
  * hasher: a pool of threads that compute the SHA-256 of files.
  *
- * The owner supplies the files through a callback. Between the reads of a big file a thread asks
- * for smaller files and hashes those first, so that a big file does not delay them.
+ * The owner supplies the files through a callback, and gives each an age. Newer files go first, and
+ * among files of one age the smaller ones. A thread chooses again after each read, and pauses a big
+ * file for a newer file, or for a file of the same age and less than half its size. Every eighth
+ * turn starts at one of the older ages, so that new files cannot starve the old ones.
  */
 #ifndef DHT_FOLDER_HASHER_H
 #define DHT_FOLDER_HASHER_H
@@ -13,6 +15,8 @@
 #include <stdint.h>
 
 #include "folder/beneath.h"
+
+#define HASHER_AGES 5
 
 struct hash_result {
 	void *file; /* copied from the job */
@@ -25,8 +29,9 @@ struct hash_result {
 };
 
 struct hash_job {
-	void *file; /* the owner's handle, returned in the result */
-	int folder; /* a descriptor of the folder that path is relative to */
+	void *file;   /* the owner's handle, returned in the result */
+	unsigned age; /* below HASHER_AGES; the newest files have 0 */
+	int folder;   /* a descriptor of the folder that path is relative to */
 	char path[PATH_MAX];
 	uint64_t place; /* stands in for the inode number, or 0; see beneath_place() */
 	/* Somebody has written to the file and not closed it. If the kernel cannot say whether
@@ -41,10 +46,17 @@ struct hash_job {
 	bool hung;   /* its mount does not respond: the result is ETIMEDOUT */
 };
 
+/* The files that a thread would start now. */
+struct hash_query {
+	unsigned first_age; /* it prefers this age, then the older ones, then those from 0 on */
+	uint64_t below[HASHER_AGES]; /* a file must have fewer bytes; UINT64_MAX: no limit */
+};
+
 struct hasher_conf {
-	/* Fills in job with the next file of fewer than `below` bytes. Returns false if there is
-	 * none at the moment. */
-	bool (*next)(void *arg, uint64_t below, struct hash_job *job);
+	/* Fills in job with the next file that matches the query. Returns false if there is none at
+	 * the moment. It runs under the hasher's lock, so the owner must not call the hasher while
+	 * it holds a lock that next() takes. */
+	bool (*next)(void *arg, const struct hash_query *query, struct hash_job *job);
 	void (*done)(void *arg, const struct hash_result *result);
 	/* Opens job->file and fills in st. Returns a descriptor, or -1 with errno. If this is NULL,
 	 * the regular file job->path is opened beneath job->folder. */
@@ -68,6 +80,10 @@ unsigned hasher_cpus(void);
 
 /* Wakes the threads. Call it when next() has new files. */
 void hasher_wake(struct hasher *h);
+
+/* Call it when a job's file may have changed or gone. If the file is paused, a thread checks it
+ * soon, so that the result does not wait for other files. */
+void hasher_recheck(struct hasher *h, const void *file);
 
 /* Returns the bytes read so far from the files that are being hashed. */
 uint64_t hasher_bytes(const struct hasher *h);

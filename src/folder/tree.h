@@ -64,21 +64,23 @@ struct entry {
 	};
 	uint8_t errors; /* a file: how often reading it has failed since it last worked */
 	uint8_t links;  /* a file: names_count() when it was last seen */
+	uint8_t age;    /* a file: enum age, which decides how soon it is hashed */
 	uint8_t state;
-	uint8_t hashing; /* enum hashing; needs the lock */
-	uint8_t round;   /* the number of the last full scan that has found it */
-	uint8_t kind;    /* a folder: enum beneath_kind */
-	uint8_t reason;  /* enum folders_reason: why it is left out */
-	uint8_t error;   /* the errno behind reason, or 0 */
-	uint8_t untold;  /* timer ticks until reason is reported to the user */
-	bool held;       /* a work queue or the hasher points to it: do not free it */
-	bool is_delayed; /* a file: it is held by the list of written files, or of fresh ones */
-	bool gone;       /* removed from the tree; the queue that holds it frees it */
-	bool hung;       /* it is on a mount that does not respond */
-	bool restless;   /* a file: it was written while it was read */
-	bool open;       /* a file: somebody has written to it, and not closed it */
-	bool unsure;     /* a file: it may have changed without a new timestamp */
-	char name[];     /* for a shared folder, the path that the user gave */
+	uint8_t hashing;  /* enum hashing; needs the lock */
+	uint8_t round;    /* the number of the last full scan that has found it */
+	uint8_t kind;     /* a folder: enum beneath_kind */
+	uint8_t reason;   /* enum folders_reason: why it is left out */
+	uint8_t error;    /* the errno behind reason, or 0 */
+	uint8_t untold;   /* timer ticks until reason is reported to the user */
+	bool held;        /* a work queue or the hasher points to it: do not free it */
+	bool is_delayed;  /* a file: it is held by a list of written, fresh or waiting files */
+	bool has_arrived; /* inotify has reported it, or a folder above it, as a new name */
+	bool gone;        /* removed from the tree; the queue that holds it frees it */
+	bool hung;        /* it is on a mount that does not respond */
+	bool restless;    /* a file: it was written while it was read */
+	bool open;        /* a file: somebody has written to it, and not closed it */
+	bool unsure;      /* a file: it may have changed without a new timestamp */
+	char name[];      /* for a shared folder, the path that the user gave */
 };
 
 struct tree {

@@ -160,14 +160,15 @@ static int open_file(const struct hash_job *job, struct stat *st)
 	return -1;
 }
 
-/* Gives the hasher the next file. The hasher may ask for one smaller than `below`, to run ahead of
+/* Gives the hasher the next file. The hasher may ask for a small file, to run ahead of
  * a big file. It gets none then, because our caller waits for all files anyway. */
-static bool next_file(void *batch, uint64_t below, struct hash_job *job)
+static bool next_file(void *batch, const struct hash_query *query, struct hash_job *job)
 {
 	struct batch *b = batch;
 	size_t i;
 
-	while (below == UINT64_MAX && (i = atomic_fetch_add(&b->next, 1)) < b->files->count)
+	while (query->below[0] == UINT64_MAX &&
+		(i = atomic_fetch_add(&b->next, 1)) < b->files->count)
 		if (b->files->items[i].error == 0) {
 			*job = (struct hash_job){.file = &b->files->items[i]};
 			return true;

@@ -35,13 +35,13 @@ static int make_files(void **state)
 	return mkfifo(scratch_path("fifo"), 0600);
 }
 
-static bool next(void *arg, uint64_t below, struct hash_job *job)
+static bool next(void *arg, const struct hash_query *query, struct hash_job *job)
 {
 	struct owner *o = arg;
 	bool found;
 
 	pthread_mutex_lock(&o->lock);
-	found = o->given < COUNT(names) && (o->given == 0 || below != UINT64_MAX);
+	found = o->given < COUNT(names) && (o->given == 0 || query->below[0] != UINT64_MAX);
 	if (found) {
 		*job = (struct hash_job){
 			.file = (void *)(uintptr_t)names[o->given], .folder = o->folder};
