@@ -17,6 +17,10 @@
 
 #define STEP_MS 50
 
+/* One call counts at most this much towards the duration of a scan. The pause after a scan is a
+ * multiple of that duration, so a file server's short stall would hide new files for minutes. */
+#define COUNTED_MS 200
+
 /* Timeouts for a file system call. After a late answer the long timeout applies for SLOW_FOR_MS.
  * Otherwise a mount that is always slow would never be read. */
 #define PATIENCE_MS      8000
@@ -147,16 +151,12 @@ static bool give_up(struct folders *f, const struct entry *folder, const struct 
 	return true;
 }
 
-bool hang_call(
+static bool call_in_thread(
 	struct folders *f, fs_thread_call *call, const struct entry *folder, const struct root *r)
 {
 	uint64_t began_ms = clock_boot_ms(), now_ms = began_ms;
 	uint64_t patience_ms = began_ms < f->slow_until_ms ? LONG_PATIENCE_MS : PATIENCE_MS;
 
-	if (f->once) {
-		call(f->fs);
-		return true;
-	}
 	fs_thread_start(f->fs, call);
 	while (!fs_thread_wait(f->fs, STEP_MS)) {
 		now_ms = clock_boot_ms();
@@ -167,12 +167,25 @@ bool hang_call(
 			f->fs = NULL;
 			return false;
 		}
-		if (now_ms - began_ms >= patience_ms && give_up(f, folder, r)) {
-			f->began_ms += now_ms - began_ms; /* the wait does not count as scan time */
+		if (now_ms - began_ms >= patience_ms && give_up(f, folder, r))
 			return false;
-		}
 	}
 	if (now_ms - began_ms >= PATIENCE_MS)
 		f->slow_until_ms = now_ms + SLOW_FOR_MS;
 	return true;
+}
+
+bool hang_call(
+	struct folders *f, fs_thread_call *call, const struct entry *folder, const struct root *r)
+{
+	if (f->once) {
+		call(f->fs);
+		return true;
+	}
+	uint64_t began_ms = clock_boot_ms();
+	bool has_returned = call_in_thread(f, call, folder, r);
+	uint64_t took_ms = clock_boot_ms() - began_ms;
+	if (took_ms > COUNTED_MS)
+		f->began_ms += has_returned ? took_ms - COUNTED_MS : took_ms;
+	return has_returned;
 }

@@ -13,6 +13,7 @@
 static atomic_bool hangs, reads_hang; /* opening its folders, and reading its files */
 static atomic_uint stuck;             /* threads */
 static atomic_uint hang_ms;           /* of the clock, which a call that hangs lets pass */
+static atomic_uint stall_ms;          /* the same for one call that returns */
 static char nas[PATH_MAX];
 
 int __real_fstatfs(int fd, struct statfs *fs);
@@ -44,6 +45,7 @@ int __wrap_fstatfs(int fd, struct statfs *fs)
 
 	if (!is_on_nas(fd))
 		return err;
+	rig_skip(atomic_exchange(&stall_ms, 0));
 	if (atomic_load(&hangs)) {
 		rig_skip(atomic_exchange(&hang_ms, 0));
 		wait_while(&hangs);
@@ -108,6 +110,23 @@ static void a_network_folder_is_polled(void **state)
 	assert_true(rig_wait(&r, "from afar", true) < 5000);
 	scratch_write("outside", "there", 0600);
 	assert_int_equal(unlink(scratch_path("outside")), 0);
+	rig_end(&r);
+}
+
+static void stalls_do_not_put_off_the_next_scan_for_long(void **state)
+{
+	struct rig r;
+
+	(void)state;
+	rig_begin(&r, scratch_path("d"), NULL);
+	rig_complete(&r);
+	for (int i = 0; i < 4; i++) {
+		atomic_store(&stall_ms, 5000);
+		rig_skip(15000);
+		rig_process(&r);
+		rig_complete(&r);
+		assert_int_equal(atomic_exchange(&stall_ms, 0), 0);
+	}
 	rig_end(&r);
 }
 
@@ -208,6 +227,7 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_network_folder_is_polled),
+		cmocka_unit_test(stalls_do_not_put_off_the_next_scan_for_long),
 		cmocka_unit_test(the_rest_goes_on_while_a_mount_hangs),
 		cmocka_unit_test(it_may_hang_from_the_start),
 		cmocka_unit_test(a_stuck_hasher_is_replaced),
