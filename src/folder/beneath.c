@@ -149,6 +149,13 @@ enum beneath_writers beneath_writers(int fd)
 	return BENEATH_COMPLETE;
 }
 
+bool beneath_is_stale(int folder)
+{
+	struct stat st;
+
+	return fstat(folder, &st) != 0 && errno == ESTALE;
+}
+
 int beneath_stat(int folder, const char *path, struct stat *st)
 {
 	int fd = open_without_links(folder, path, O_PATH | O_NOFOLLOW, RESOLVE_BENEATH), err;

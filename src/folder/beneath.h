@@ -93,6 +93,10 @@ void beneath_park(int fd);
 /* Like dup(), but opens a parked file for reading again, if that is still allowed. */
 int beneath_unpark(int fd);
 
+/* Whether the open folder has a stale handle, as when another machine has deleted it on NFS. A new
+ * folder may then have its inode number, so comparing those does not show the change. */
+bool beneath_is_stale(int folder);
+
 /* Like lstat(), for a path below folder. Returns 0, or -1 with errno. */
 int beneath_stat(int folder, const char *path, struct stat *st);
 

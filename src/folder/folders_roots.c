@@ -121,6 +121,8 @@ static void check_root(struct folders *f, struct root *r)
 	struct fs_thread *thread = f->fs;
 
 	thread->where = r->where;
+	if (r->folder)
+		(void)fs_thread_set_base(thread, r->fd);
 	if (!hang_call(f, r->folder ? fs_thread_check_root : fs_thread_open_root, NULL, r) ||
 		!thread->is_new)
 		return;

@@ -134,8 +134,9 @@ void fs_thread_open_root(struct fs_thread *t)
 void fs_thread_check_root(struct fs_thread *t)
 {
 	t->is_new = false;
-	if (!root_path_is_there(&t->where))
+	if (!root_path_is_there(&t->where) || beneath_is_stale(t->base))
 		fs_thread_open_root(t);
+	fd_clear(&t->base);
 }
 
 void fs_thread_stat(struct fs_thread *t)

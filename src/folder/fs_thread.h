@@ -78,7 +78,7 @@ bool fs_thread_wait(struct fs_thread *t, unsigned wait_ms);
 /* ---- The calls, each with its arguments ─▶ results ---- */
 
 fs_thread_call fs_thread_open_root;  /* where ─▶ is_new, where, fd, error */
-fs_thread_call fs_thread_check_root; /* like fs_thread_open_root, but only if `where` has changed */
+fs_thread_call fs_thread_check_root; /* the same, but only if `where` no longer leads to base */
 fs_thread_call fs_thread_stat;       /* base, path ─▶ st, error */
 /* base, path, events ─▶ kind, place, watch, and as below */
 fs_thread_call fs_thread_open_folder;
