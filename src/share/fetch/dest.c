@@ -391,11 +391,36 @@ static int give_name(const struct dest *dest)
 	return is_fixed && is_writable(dest) ? overwrite(dest) : error;
 }
 
+/* Removes the partial files of this hash that have this owner, unless a fetch is using them. */
+static void remove_other_parts(const struct dest *dest, uid_t owner)
+{
+	char name[PART_NAME_MAX];
+	struct stat st;
+
+	for (size_t i = 0; i < NAMES; i++) {
+		part_name_format(name, sizeof(name), "", PART_DOWNLOAD, dest->sha256, i);
+		if (strcmp(name, dest_last_name(dest->part)) == 0)
+			continue;
+		int fd = beneath_open_file(dest->part_folder, name, &st);
+		if (fd < 0 && errno == ENOENT)
+			return;
+		if (fd >= 0 && st.st_uid == owner && flock(fd, LOCK_SH | LOCK_NB) == 0)
+			unlinkat(dest->part_folder, name, 0);
+		fd_close(fd);
+	}
+}
+
+/* Where the mount gives our files another owner, as with root_squash, no fetch resumes the partial
+ * file of an earlier one. It would stay for good. */
 int dest_finish(struct dest *dest, struct fault *f)
 {
+	struct stat own;
+	bool has_other_owner = fstat(dest->fd, &own) == 0 && own.st_uid != geteuid();
 	int error = give_name(dest);
 
 	fd_clear(&dest->fd);
+	if (error == 0 && has_other_owner)
+		remove_other_parts(dest, own.st_uid);
 	return error ? write_fault(dest, error, f) : 0;
 }
 

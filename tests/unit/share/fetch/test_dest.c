@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <string.h>
+#include <sys/file.h>
 
 #include "../files.h"
 #include "base/exitcode.h"
@@ -172,8 +173,16 @@ static void the_mount_may_decide_who_owns_a_file(void **state)
 	dest_leave(&p);
 	open_and_write(&p, "whole"); /* into another part: anybody may have written that one */
 	assert_content(scratch_path(HASH ".part"), "half");
-	assert_int_equal(remove(scratch_path(HASH ".part")), 0);
+	int running = open(scratch_write(HASH ".2.part", "in use", 0644), O_RDWR);
+	assert_int_equal(flock(running, LOCK_EX), 0);
+	bool is_foreign = chown(scratch_write(HASH ".3.part", "", 0644), user + 1, (gid_t)-1) == 0;
+	scratch_write(HASH ".4.part", "half", 0644);
 	assert_int_equal(dest_finish(&p, &f), 0);
+	close(running);
+	assert_int_equal(remove(scratch_path(HASH ".part")), -1);
+	assert_int_equal(remove(scratch_path(HASH ".2.part")), 0);
+	assert_int_equal(remove(scratch_path(HASH ".3.part")) == 0, is_foreign);
+	assert_int_equal(remove(scratch_path(HASH ".4.part")), -1);
 	assert_content(p.path, "whole");
 	assert_int_equal(remove(p.path), 0);
 	user = 0;
