@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* hidden: the names under which `dht fetch --list` keeps things of its own in a folder. At any
- * depth, nothing with such a name or below it is announced, or is part of a list. */
+/* hidden: the names under which `dht fetch --list` keeps things of its own in a folder, and those
+ * under which a file system keeps deleted files. At any depth, nothing with such a name or below it
+ * is announced, or is part of a list. */
 #ifndef DHT_FOLDER_HIDDEN_H
 #define DHT_FOLDER_HIDDEN_H
 
@@ -17,11 +18,16 @@
 #define HIDDEN_FORMER   ".dht-former"   /* names from dht that the saved list lacks */
 #define HIDDEN_SAVED    ".dht-saved"    /* stands in for the saved list's extended attribute */
 #define HIDDEN_NO_MODES ".dht-no-modes" /* chmod has no effect on this file system */
+#define HIDDEN_TRASH    ".dht-trash"    /* removed folders in which a file is still open */
 
 /* Whether the last component of the path is one of these folders. */
 bool hidden_is_stage(const char *path);
 
-/* Whether any component of the path is one of these names. */
+/* Whether the last component of the path is a name that NFS or FUSE gives to a file that is deleted
+ * or replaced while it is open. The name goes when the file is closed. */
+bool hidden_is_deleted(const char *path);
+
+/* Whether any component of the path is one of dht's names, or the path is a deleted file's. */
 bool hidden_is_own(const char *path);
 
 #endif

@@ -57,6 +57,7 @@ libshare_la_SOURCES = \
 	src/share/fetch/list_file.c src/share/fetch/list_file.h \
 	src/share/fetch/progress.c src/share/fetch/progress.h \
 	src/share/fetch/reuse.c src/share/fetch/reuse.h \
+	src/share/fetch/trash.c src/share/fetch/trash.h \
 	src/share/fetch/wait.c src/share/fetch/wait.h \
 	src/share/update/aliases.c \
 	src/share/update/check.c \

@@ -316,6 +316,20 @@ class Kinds(DiskTest):
             self.attach(after / folder, "mount", "-o", "loop", copy)
         self.assertEqual(named(after), contents(self.target))
 
+    def test_a_deleted_file_that_is_still_open_is_not_in_the_way(self):
+        """As NFS does, bindfs keeps such a file under a hidden name."""
+        self.need("bindfs", "/dev/fuse")
+        served, self.target = self.folder / "served", self.folder / "mounted"
+        served.mkdir()
+        self.attach(self.target, "bindfs", served)
+        self.fetch(self.publish({"kind/a": b"1", "kind/b": b"2", "gone/c": b"3"}))
+        with open(self.target / "kind/a"), open(self.target / "kind/b"), \
+                open(self.target / "gone/c"):
+            (self.target / "kind/a").unlink()
+            self.fetch(self.publish({"kind": b"4"}), "--delete")
+        self.assertEqual((served / "kind").read_bytes(), b"4")
+        self.assertFalse((served / "gone").exists())
+
     def test_the_lock_holds_between_two_mounts_of_a_file_server(self):
         """As NFS does, bindfs passes on the locks of files, but not those of folders."""
         self.need("bindfs", "/dev/fuse")

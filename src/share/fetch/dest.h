@@ -163,14 +163,15 @@ int dest_folder_rename(struct dest_folder *d, const char *from, const char *to);
 /* Gives a file or link a second name. */
 int dest_folder_link(struct dest_folder *d, const char *from, const char *to);
 
-/* Removes a file, a link or an empty folder. */
+/* Removes a file, a link or an empty folder (trash.h). */
 int dest_folder_remove(struct dest_folder *d, const char *path);
 
 /* type is a d_type. Returns false to skip a folder's contents. */
 typedef bool dest_visitor(void *arg, const char *path, unsigned char type);
 
-/* Visits everything below a subfolder ("": the top). `leave` is called after a folder's contents,
- * and may be NULL. Returns false if a folder cannot be read. */
+/* Visits everything below a subfolder ("": the top), except for deleted files that are still open.
+ * `leave` is called after a folder's contents, and may be NULL. Returns false if a folder cannot be
+ * read. */
 bool dest_folder_walk(const struct dest_folder *d, const char *folder, dest_visitor *enter,
 	dest_visitor *leave, void *arg);
 

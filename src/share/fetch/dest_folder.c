@@ -12,6 +12,7 @@
 #include "folder/beneath.h"
 #include "folder/hidden.h"
 #include "share/fetch/dest.h"
+#include "share/fetch/trash.h"
 #include "sys/fd.h"
 #include "sys/replace.h"
 
@@ -41,6 +42,8 @@ void dest_folder_forget(struct dest_folder *d)
 void dest_folder_close(struct dest_folder *d)
 {
 	dest_folder_forget(d);
+	if (d->lock >= 0)
+		trash_empty(d->top);
 	if (d->lock >= 0 && dest_has_name(d->top, HIDDEN_LOCK, d->lock))
 		unlinkat(d->top, HIDDEN_LOCK, 0);
 	fd_close(d->lock);
@@ -122,8 +125,9 @@ static int try_lock(struct dest_folder *d, bool takes, char holder[static DEST_H
 static int make_anew(struct dest_folder *d)
 {
 	struct stat st;
+	bool is_removed = fstat(d->top, &st) == 0 ? st.st_nlink == 0 : errno == ESTALE;
 
-	if (fstat(d->top, &st) != 0 || st.st_nlink > 0)
+	if (!is_removed)
 		return ENOENT;
 	dest_folder_close(d);
 	int error = dest_folder_open(d, d->path, true);
@@ -138,10 +142,10 @@ int dest_folder_lock(struct dest_folder *d, bool takes, char holder[static DEST_
 	int error = ESTALE;
 
 	snprintf(holder, DEST_HOLDER_MAX, "it has made " HIDDEN_LOCK);
-	takes = takes && faccessat(d->top, ".", W_OK, 0) == 0;
+	takes = takes && (faccessat(d->top, ".", W_OK, 0) == 0 || errno == ESTALE);
 	for (int i = 0; i < LOCK_TRIES && error == ESTALE; i++) {
 		error = try_lock(d, takes, holder);
-		if (error == ENOENT)
+		if (error == ENOENT || (error == ESTALE && beneath_is_stale(d->top)))
 			error = make_anew(d);
 	}
 	return error == ESTALE ? EWOULDBLOCK : error;
@@ -260,7 +264,7 @@ int dest_folder_create(struct dest_folder *d, const char *path, const struct des
 	if (folder < 0)
 		return -1;
 	int fd = openat(folder, name, flags, dest_access_first(a));
-	if (fd < 0 && errno == ENOENT) { /* somebody has removed the cached folder */
+	if (fd < 0 && (errno == ENOENT || errno == ESTALE)) { /* the cached folder was removed */
 		dest_folder_forget(d);
 		if ((folder = dest_folder_parent(d, path, true, &name)) >= 0)
 			fd = openat(folder, name, flags, dest_access_first(a));
@@ -296,6 +300,14 @@ int dest_folder_link(struct dest_folder *d, const char *from, const char *to)
 	return give_name(d, from, to, true);
 }
 
+/* A stage at the top is in nobody's way, so it stays for the next fetch if a file in it is open. */
+static int remove_folder(const struct dest_folder *d, int parent, const char *name)
+{
+	if (parent == d->top && hidden_is_stage(name))
+		return unlinkat(parent, name, AT_REMOVEDIR) == 0 ? 0 : errno;
+	return trash_remove_folder(d->top, parent, name);
+}
+
 int dest_folder_remove(struct dest_folder *d, const char *path)
 {
 	const char *name;
@@ -305,10 +317,12 @@ int dest_folder_remove(struct dest_folder *d, const char *path)
 		return errno;
 	if (unlinkat(folder, name, 0) == 0)
 		return 0;
-	if (errno != EISDIR || unlinkat(folder, name, AT_REMOVEDIR) != 0)
+	if (errno != EISDIR)
 		return errno;
-	dest_folder_forget(d);
-	return 0;
+	int error = remove_folder(d, folder, name);
+	if (error == 0)
+		dest_folder_forget(d);
+	return error;
 }
 
 /* ---- Walking ---- */
@@ -330,7 +344,8 @@ static bool walk_below(const struct dest_folder *d, struct walk *w, size_t len)
 		close(fd);
 	for (const struct dirent *e; dir && (e = readdir(dir));) {
 		unsigned char type = e->d_type;
-		if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0)
+		if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0 ||
+			hidden_is_deleted(e->d_name))
 			continue;
 		size_t end = len + (size_t)snprintf(w->path + len, sizeof(w->path) - len, "%s%s",
 					   len > 0 ? "/" : "", e->d_name);

@@ -96,6 +96,13 @@ static void delete_one(const struct leftovers *l, const char *path)
 			"cannot delete %s/%s: %s", u->target->path, path, strerror(error));
 }
 
+static bool are_siblings(const char *a, const char *b)
+{
+	size_t len = (size_t)(dest_last_name(a) - a);
+
+	return strncmp(a, b, len) == 0 && !strchr(b + len, '/');
+}
+
 void leftovers_delete(const struct leftovers *l, bool warns)
 {
 	struct update *u = l->update;
@@ -114,7 +121,9 @@ void leftovers_delete(const struct leftovers *l, bool warns)
 				"%s/%s is not in the list, but was changed, so it stays",
 				u->target->path, e->name);
 		}
-		if (!update_is_listed(u, e->name))
+		/* Trying to remove a folder reads it, so that is not done for each file. */
+		bool ends_folder = i == 0 || !are_siblings(e->name, e[-1].name);
+		if (ends_folder && !update_is_listed(u, e->name))
 			prune(u, e->name);
 	}
 }

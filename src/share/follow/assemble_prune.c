@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/hex.h"
+#include "share/fetch/trash.h"
 #include "share/follow/assemble_impl.h"
 #include "sys/fd.h"
 
@@ -49,6 +50,7 @@ const struct sums_entry *assemble_listed(
 
 struct prune_walk {
 	struct pruner *pruner;
+	int releases;
 	uint8_t (*hashes)[32]; /* those of the list, sorted; NULL until they are needed */
 };
 
@@ -139,20 +141,21 @@ static void prune_entry(void *arg, const struct walk_entry *e)
 			p->bytes += (uint64_t)e->st.st_blocks * 512;
 		return;
 	}
-	int error = is_folder ? (unlinkat(e->folder, e->name, AT_REMOVEDIR) == 0 ? 0 : errno)
+	int error = is_folder ? trash_remove_folder(w->releases, e->folder, e->name)
 	                      : links_remove(&p->links, e->folder, e->name, &e->st);
 	bool is_expected = error == ENOENT || (error == ENOTEMPTY && p->what != PRUNE_FINISH);
-	if (p->error == 0 && !is_expected)
+	if (p->error == 0 && !is_expected && !hidden_is_deleted(e->name))
 		p->error = error;
 }
 
 int assemble_prune(const struct store *s, const struct store_name *name, struct pruner *p)
 {
-	struct prune_walk w = {.pruner = p};
+	struct prune_walk w = {p, .releases = s->releases};
 	int error = walk_folder(&(struct walk){prune_entry, .arg = &w}, s->releases, name->text);
 
 	free(w.hashes);
 	links_fini(&p->links);
+	trash_empty(s->releases);
 	return error ? error : p->error;
 }
 
@@ -184,7 +187,7 @@ void assemble_drop_arrivals(const struct store *s, const struct assembly *heir)
 		if (!heir ||
 			renameat(s->releases, names[i].text, s->releases, heir->name.text) != 0) {
 			assemble_empty(s, &names[i]);
-			unlinkat(s->releases, names[i].text, AT_REMOVEDIR);
+			(void)trash_remove_folder(s->releases, s->releases, names[i].text);
 		}
 		unlinkat(s->releases, store_mark(&names[i], STORE_ARRIVING).text, 0);
 	}

@@ -16,6 +16,7 @@
 #include "share/channel/message.h"
 #include "share/follow/inherited.h"
 #include "share/follow/walk.h"
+#include "sys/fd.h"
 #include "cli/own_path.h"
 
 #define CURRENT     "current"
@@ -26,6 +27,11 @@
 #define LOCK        ".dht-lock"
 
 #define COMMAND_ID_LEN 64
+
+#define NOBODY 65534
+#define SQUASH_HINT                                                                                \
+	"the file system treats this user as another one, as NFS does with root_squash: "          \
+	"export the folder with no_root_squash, or run dht follow as an ordinary user"
 
 static const char *const marks[] = {
 	[STORE_WHOLE] = "list", [STORE_ARRIVING] = "next", [STORE_LEAVING] = "old"};
@@ -372,6 +378,28 @@ static struct flock sign_of_life(short type)
 	return (struct flock){.l_type = type, .l_whence = SEEK_SET};
 }
 
+/* Whether a file server seems to take root for the user nobody: it has given the folder to that
+ * user, or does not let root write to it. */
+static bool is_root_squashed(const char *path)
+{
+	int fd = geteuid() == 0 ? open(path, O_PATH | O_CLOEXEC) : -1;
+	struct stat st;
+	bool is_remote = fd >= 0 && fstat(fd, &st) == 0 && beneath_kind(fd) == BENEATH_REMOTE;
+
+	fd_close(fd);
+	return is_remote && (st.st_uid == NOBODY || (access(path, W_OK) != 0 && errno == EACCES));
+}
+
+/* s->path is the folder at which opening has failed. */
+static int explain_refusal(const struct store *s, struct fault *f)
+{
+	bool is_refusal = f->status == EXIT_NOT_PERMITTED || f->status == EXIT_BAD_CONFIG;
+
+	if (is_refusal && is_root_squashed(s->path))
+		fault_hint(f, SQUASH_HINT);
+	return f->status;
+}
+
 static int open_folders(struct store *s, const char *path, struct store_use use, struct fault *f)
 {
 	mode_t mask = umask(0077), mode = 0755 & ~mask;
@@ -387,7 +415,8 @@ static int open_folders(struct store *s, const char *path, struct store_use use,
 		fstat(s->releases, &st) != 0)
 		return write_fault(path, errno, f);
 	if (st.st_uid != geteuid())
-		return fault_set(f, EXIT_NOT_PERMITTED, "file", "run dht follow as that user",
+		return fault_set(f, EXIT_NOT_PERMITTED, "file",
+			s->is_new ? SQUASH_HINT : "run dht follow as that user",
 			"%s/" STORE_RELEASES " belongs to another user", s->path);
 	s->lock = openat(s->releases, LOCK, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (s->lock < 0 || flock(s->lock, LOCK_EX | (use.takes_over ? 0 : LOCK_NB)) != 0)
@@ -507,7 +536,9 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 
 	*s = (struct store){.top = -1, .releases = -1, .lock = -1, .channel = *c};
 	s->takes_over = use.takes_over;
-	if (open_folders(s, path, use, f) != 0 || read_state(s, f) != 0)
+	if (open_folders(s, path, use, f) != 0)
+		return explain_refusal(s, f);
+	if (read_state(s, f) != 0)
 		return f->status;
 	if (use.is_once) {
 		s->leaves_command = s->has_command && !use.has_command;
@@ -560,8 +591,12 @@ bool store_has_moved(const struct store *s)
 	struct stat own, named;
 
 	snprintf(path, sizeof(path), "%s/" STORE_RELEASES, s->path);
-	if (fstat(s->releases, &own) != 0 || lstat(path, &named) != 0)
+	int error = fstat(s->releases, &own) == 0 ? 0 : errno;
+	/* If the path itself is stale, the whole export is away, and nothing can be opened yet. */
+	if (lstat(path, &named) != 0)
 		return errno == ENOENT;
+	if (error != 0)
+		return error == ENOENT || error == ESTALE;
 	return own.st_dev != named.st_dev || own.st_ino != named.st_ino;
 }
 
@@ -580,13 +615,14 @@ int store_give_up(const char *path, const struct channel *c)
 	return error;
 }
 
-void store_discard(const struct store *s)
+void store_discard(struct store *s)
 {
 	bool is_busy = s->lock >= 0 && flock(s->lock, LOCK_EX | LOCK_NB) != 0;
 
 	if (!s->is_new || is_busy || has_entry(s->releases, STATE))
 		return;
 	unlinkat(s->releases, LOCK, 0);
+	fd_clear(&s->lock); /* NFS keeps an open file in its folder */
 	unlinkat(s->top, STORE_RELEASES, AT_REMOVEDIR);
 }
 

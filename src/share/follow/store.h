@@ -11,6 +11,7 @@
  *     releases/.channel                       its records (message.h), what has worked, what
  *                                             is on probation, and whether there is a command
  *     releases/.dht-lock                      the lock, with the follower's name (presence.h)
+ *     releases/.dht-trash/                    on NFS: removed folders with open files (trash.h)
  *     releases/.private/HASH                  a copy of a small private file, for dht share
  *     releases/.command-due                   --run has not succeeded since the last switch; it
  *                                             is empty, or says why that is not tried again
@@ -79,7 +80,7 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 void store_close(struct store *s);
 
 /* Removes what store_open() has made in the folder, unless a record has arrived since. */
-void store_discard(const struct store *s);
+void store_discard(struct store *s);
 
 /* Lets another channel take the folder over, if it is this channel's. The records stay, so that
  * this channel cannot be led to an old release if it is followed again. Returns 0 or an errno:

@@ -50,6 +50,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/line/test_member_fleet.c \
 	tests/unit/share/line/test_protocol.c \
 	tests/unit/share/fetch/test_progress.c \
+	tests/unit/share/fetch/test_trash.c \
 	tests/unit/share/peers/test_head.c \
 	tests/unit/share/peers/test_peer_table.c \
 	tests/unit/share/serve/test_manifest.c \

@@ -57,6 +57,12 @@ static void an_emptied_release_loses_its_folder(void **state)
 	assert_pruning(PRUNE_OWN, LIST, "other/", "r/ " LISTED);
 }
 
+static void a_file_that_nfs_has_kept_is_not_left_over(void **state)
+{
+	(void)state;
+	assert_pruning(PRUNE_OWN, LIST, "other/", "r/ r/.nfs00000000000a1b2c00000001 .dht-trash/");
+}
+
 static void a_repair_removes_only_the_traces_of_its_fetch(void **state)
 {
 	(void)state;
@@ -122,6 +128,7 @@ UNIT_MAIN()
 		FILES_TEST(a_name_of_another_kind_is_not_the_listed_one),
 		FILES_TEST(a_pipe_is_not_a_listed_folder),
 		FILES_TEST(an_emptied_release_loses_its_folder),
+		FILES_TEST(a_file_that_nfs_has_kept_is_not_left_over),
 		FILES_TEST(a_repair_removes_only_the_traces_of_its_fetch),
 		FILES_TEST(a_listed_list_is_no_trace),
 		FILES_TEST(a_download_goes_on_with_the_parts_that_its_list_has),

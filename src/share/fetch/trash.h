@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * trash: removes folders on NFS and FUSE, where a deleted file keeps a name while it is open.
+ *
+ * That name (folder/hidden.h) can be neither deleted nor renamed, so rmdir() fails for as long as a
+ * program runs. The folder is moved into HIDDEN_TRASH instead, which is closed to other users. The
+ * file's space comes free when the program closes it, and only the empty folder waits there.
+ */
+#ifndef DHT_SHARE_FETCH_TRASH_H
+#define DHT_SHARE_FETCH_TRASH_H
+
+/* Removes the folder with this name in `parent`, if it has nothing but deleted files. The trash is
+ * in `top`. Returns 0, or the errno of rmdir(). */
+int trash_remove_folder(int top, int parent, const char *name);
+
+/* Removes all from the trash that is no longer in use, and then the trash itself if it is empty. */
+void trash_empty(int top);
+
+#endif
