@@ -71,6 +71,7 @@ include $(top_srcdir)/bench/local.mk
 include $(top_srcdir)/tests/boot/local.mk
 include $(top_srcdir)/tests/rollouts/local.mk
 include $(top_srcdir)/tests/kubernetes/local.mk
+include $(top_srcdir)/tests/nfs/local.mk
 include $(top_srcdir)/tests/fuzz/local.mk
 include $(top_srcdir)/tests/lint/local.mk
 include $(top_srcdir)/tests/system/local.mk

@@ -13,7 +13,7 @@ stages_of() {
 	ci) echo gate scenarios lint asan clang rules batches smoke compare ;;
 	core) echo sim mutants model seeds ;;
 	hunt) echo fuzz tsan asan_system timing coverage ;;
-	sharing) echo batches_long rollouts upgrade channels followers others browser demo ;;
+	sharing) echo batches_long rollouts upgrade channels followers nfs others browser demo ;;
 	system) echo boot days fleet stress ;;
 	packages) echo deb dist package changeover ubuntu debian11 debian13 ;;
 	builds) echo tidy compilers new_gcc arm64 parts ;;
@@ -360,6 +360,12 @@ do_changeover() {
 	export DHT_OLD_DEBS="$out/deb-old"
 	old_packages 0.6.0 e8966341 && boot_tests test_changeover
 	unset DHT_OLD_DEBS
+}
+
+do_nfs() {
+	say 'real NFS, in an emulated guest'
+	install nfs && packages &&
+		step 'nfs/test_nfs' env BUILDDIR="$built" python3 -B tests/nfs/guest.py
 }
 
 # The packages with their unit tests, and with the flags that dpkg has on Ubuntu 24.04.
