@@ -44,6 +44,11 @@ def mount(test, place, squash="no_root_squash"):
     return far
 
 
+def stop(process):
+    process.send_signal(signal.SIGSTOP)
+    lab.wait_for(lambda: lab.is_stopped(process.pid), "the program stands still")
+
+
 class NfsTest(ChannelsTest):
     """The shared folder of self.node is on NFS, and is self.far on the server."""
     SIZE = 1200 << 10
@@ -108,10 +113,14 @@ class Followers(NfsTest):
     def test_the_folder_is_restored_on_the_server(self):
         self.node.follow()
         self.takes(1)
+        stop(self.node.follower)
+        old = os.open(self.node.folder / "releases", os.O_PATH)
+        self.addCleanup(os.close, old)
         shutil.copytree(self.far / "model", self.far / "backup", symlinks=True)
-        (self.far / "model").rename(self.far / "old")
+        shutil.rmtree(self.far / "model")
         (self.far / "backup").rename(self.far / "model")
-        shutil.rmtree(self.far / "old")
+        lab.wait_for(lambda: not os.path.exists(old), "the handle is stale")
+        self.node.follower.send_signal(signal.SIGCONT)
         self.takes(2)
 
     def test_the_export_is_away_for_a_while(self):
@@ -146,8 +155,7 @@ class Lists(NfsTest):
             fcntl.lockf(lock, fcntl.LOCK_EX)
             process = self.start_fetch({"a": b"1"})
             self.reads(process, "waiting")
-            process.send_signal(signal.SIGSTOP)
-            lab.wait_for(lambda: lab.is_stopped(process.pid), "the fetch stands still")
+            stop(process)
         shutil.rmtree(self.far / "model")
         process.send_signal(signal.SIGCONT)
         self.ends(process)
