@@ -44,6 +44,9 @@ libshare_la_SOURCES = \
 	src/share/download/repair.c \
 	src/share/download/sha256_lanes.c src/share/download/sha256_lanes.h \
 	src/share/download/small_files.c src/share/download/small_files.h \
+	src/share/download/small_files_impl.h \
+	src/share/download/small_receive.c \
+	src/share/download/small_wishes.c \
 	src/share/download/transfer.c src/share/download/transfer.h \
 	src/share/download/url_request.c src/share/download/url_request.h \
 	src/share/download/verify.c src/share/download/verify.h \

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What the files of small_files.h share. */
+#ifndef DHT_SHARE_DOWNLOAD_SMALL_FILES_IMPL_H
+#define DHT_SHARE_DOWNLOAD_SMALL_FILES_IMPL_H
+
+#include "share/download/download_impl.h"
+#include "share/download/inbox.h"
+#include "share/download/small_files.h"
+
+#define CANDIDATES 4 /* most providers to try for one file */
+#define POLL_MS    500
+
+/* A job that has been begun. It is waiting, or in a slot. */
+struct wish {
+	struct link link;
+	struct small_file *job;
+	bool is_looked_up;                  /* until then, only the line's head is a provider */
+	struct addr candidates[CANDIDATES]; /* those that were not tried yet; port 0: none */
+	bool is_lacking;                    /* the upstream machine cannot deliver it */
+	uint64_t again_ms;
+};
+
+struct small_slot {
+	struct small_batch *batch;
+	struct provider *source; /* that is being asked; NULL: the slot is free */
+	struct peer_request request;
+	struct link wishes;    /* that have not been verified yet */
+	struct inbox *inbox;   /* their bytes; it has whole files only during small_receive() */
+	struct wish *arriving; /* the first of them that is not whole, or NULL */
+	unsigned delivered;    /* files that have come */
+	bool has_claim;        /* the request is part of a line */
+	bool follows;          /* it goes to the upstream machine */
+	bool is_wrong, is_too_large;
+};
+
+struct small_batch {
+	const struct small_files_conf *conf;
+	struct download *download;
+	struct lookup *lookup;
+	struct peer_pool pool;
+	struct sources sources;
+	struct small_file *jobs; /* not begun yet */
+	size_t job_count;
+	struct link waiting; /* wishes, in the order of the jobs */
+	struct small_slot slots[SMALL_SLOTS];
+	struct member_action action; /* MEMBER_LOAD outside a line */
+	unsigned turn;               /* the member's, for the requests with a claim */
+	uint64_t had;                /* bytes of the release, without those in the slots */
+	uint64_t largest;            /* of the files so far */
+	uint64_t told_ms;
+	size_t lanes;                     /* from sha256_lanes_count() */
+	const struct small_slot *growing; /* its file grows, or will at grow_ms; NULL: none */
+	uint64_t grow_ms;
+	unsigned head_waits;
+	uint64_t resume_ms; /* no request begins before this time */
+	bool doubts_head;   /* it has failed to deliver a file, so all files are looked up */
+	bool is_ended;
+	int error;
+	char body[BULK_FILES_MAX * BULK_LINE_MAX];
+};
+
+/* The wish that follows `link` in a list, or NULL. */
+static inline struct wish *wish_after(const struct link *list, const struct link *link)
+{
+	return link->next == list ? NULL : container_of(link->next, struct wish, link);
+}
+
+static inline struct wish *wish_first(const struct link *list)
+{
+	return wish_after(list, list);
+}
+
+static inline void small_out_of_memory(struct small_batch *b)
+{
+	b->error = DHT_ERR_MEMORY;
+	b->is_ended = true;
+}
+
+static inline bool small_is_head(const struct small_batch *b, const struct addr *provider)
+{
+	return b->download->release && addr_equal(provider, &b->download->line.head);
+}
+
+/* ---- small_wishes.c ---- */
+
+/* Begins the next SMALL_LOOKUP jobs. */
+void wishes_add(struct small_batch *b);
+
+/* Takes the wish out of its list, and frees it. */
+void wish_end(struct wish *w);
+
+/* Lets the slot's wishes wait again. */
+void wishes_put_back(struct small_batch *b, struct small_slot *s);
+
+/* Looks up this wish, and those that wait behind it. */
+void wishes_look_up(struct small_batch *b, struct wish *w);
+
+/* ---- small_receive.c ---- */
+
+/* Prepares the slot to receive its wishes, and completes the request for them. */
+void small_prepare(struct small_slot *s, struct peer_ask *ask);
+
+/* Waits for the network once, and hands the files that have arrived to the caller. */
+void small_receive(struct small_batch *b);
+
+/* Gives the caller the bytes of the file that grows, if that is due. */
+void small_grow(struct small_batch *b);
+void small_end_growth(struct small_batch *b, const struct small_slot *s);
+
+/* Brings the release's step and bytes up to date. */
+void small_count_progress(struct small_batch *b);
+
+#endif
