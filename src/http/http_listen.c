@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -78,6 +79,9 @@ static int listen_at(struct addr *a, const struct http_conf *conf)
 		return -1;
 	if (conf->may_come_later)
 		let_come_later(fd, v4);
+	/* Connections inherit this. Without it, the last messages of a TLS handshake wait for the
+	 * acknowledgement of the first, which costs a round trip. */
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 	share_port(conf, fd, a->port, 1);
 	bool listens = setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
 	               (v4 || setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on)) == 0) &&

@@ -2,6 +2,8 @@
 #include "http/http.h"
 
 #include <microhttpd.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdio.h>
@@ -436,6 +438,23 @@ static void streams(void **state)
 	sem_wait(&letters.closed);
 }
 
+static void connections_inherit_nodelay(void **state)
+{
+	const struct addr at = http_address(server, 0);
+	int is_on = 0;
+
+	(void)state;
+	for (int fd = 3; fd < FD_SETSIZE && !is_on; fd++) {
+		struct sockaddr_storage name;
+		struct addr own;
+		if (getsockname(fd, (struct sockaddr *)&name, &(socklen_t){sizeof(name)}) == 0 &&
+			addr_from_sockaddr(&name, &own) == 0 && addr_equal(&own, &at))
+			getsockopt(
+				fd, IPPROTO_TCP, TCP_NODELAY, &is_on, &(socklen_t){sizeof(is_on)});
+	}
+	assert_true(is_on);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -450,6 +469,7 @@ UNIT_MAIN()
 		cmocka_unit_test_setup_teardown(a_greedy_client, start, stop),
 		cmocka_unit_test_setup_teardown(long_heads, start, stop),
 		cmocka_unit_test_setup_teardown(reasons, start, stop),
+		cmocka_unit_test_setup_teardown(connections_inherit_nodelay, start, stop),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
