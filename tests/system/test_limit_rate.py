@@ -52,6 +52,17 @@ class LimitRate(LimitTest):
         self.assertNotIn("wrong bytes", notes)
         self.assertEqual(len(list((self.folder / "got").glob("small*"))), 32)
 
+    def test_it_does_not_slow_down_those_behind(self):
+        """The machines with a limit would need a quarter of an hour."""
+        Peer(self, files={"file": self.data})
+        *limited, free = (Peer(self) for _ in range(3))
+        for one in limited:
+            one.fetch("--limit-rate", "2K")
+            lab.wait_for(lambda one=one: one.status().get("bytes"), "it is in the line")
+        free.fetch()
+        free.process.wait(lab.PATIENCE)
+        free.finish()
+
     def test_a_wrong_rate(self):
         for rate in ("fast", "10Mbit", "100", "-1"):
             self.assertIn("--limit-rate", self.ends(self.fetch(self.hash, "--limit-rate", rate), 2))
@@ -93,7 +104,8 @@ class UploadRate(LimitTest):
                 one.finish()
 
     def test_a_line_stays_as_it_is_at_a_crawl(self):
-        """In the long form, for longer than a member waits for a stalled machine."""
+        """In the long form, for longer than a member waits for a stalled machine. Only the first
+        member is overtaken, as a test."""
         Peer(self, files={"file": self.data}, settings={"upload_rate": "4K"})
         machines = [Peer(self) for _ in range(3)]
         for one in machines:
@@ -101,7 +113,7 @@ class UploadRate(LimitTest):
             lab.wait_for(lambda one=one: one.status().get("rateLimit") == 4096, "it has the limit")
         if lab.STRESS:
             time.sleep(15)
-            self.assertEqual([one.status()["number"] for one in machines], [1, 2, 3])
+            self.assertEqual([one.status()["number"] for one in machines], [4, 2, 3])
 
 
 class NotTooSlow(LimitTest):

@@ -248,6 +248,7 @@ static const struct status_field {
 	{"rate", U64, AT(rate)},
 	{"topRate", U64, AT(top_rate)},
 	{"rateLimit", U64, AT(rate_limit)},
+	{"ownLimit", U64, AT(own_limit)},
 	{"step", U64, AT(step)},
 	{"silentMs", U32, AT(silent_ms)},
 };

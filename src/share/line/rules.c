@@ -233,6 +233,7 @@ void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_m
 	out->rate = w->rate;
 	out->top_rate = w->top_rate;
 	out->rate_limit = line_lower_limit(w->limit, w->source.rate_limit);
+	out->own_limit = w->limit;
 	out->was_passed = w->was_passed;
 	out->is_narrow = is_far(w) && w->rate < 2 * w->narrow_rate;
 	out->depth = out->role == LINE_FIRST ? 1 : w->depth;
@@ -291,10 +292,7 @@ static bool has_proved_slow(struct line_watch *w, uint64_t rate)
  * whether it is the bottleneck. One test at the front of the line is enough. */
 static bool is_worth_a_probe(const struct line_watch *w, uint64_t seconds_left)
 {
-	bool is_paced = w->source.role == LINE_FIRST && w->source.rate_limit > 0 &&
-	                2 * w->source.rate > w->source.rate_limit;
-
-	return !w->has_tried && !is_paced && !w->source.is_waiting && seconds_left > PROBE_S &&
+	return !w->has_tried && !w->source.is_waiting && seconds_left > PROBE_S &&
 	       (w->source.role == LINE_WHOLE ||
 		       (w->source.role == LINE_FIRST && !w->source.has_tried));
 }
@@ -311,6 +309,30 @@ static bool is_lagging(const struct line_watch *w, const struct line_sample *now
 		theirs = stock < w->source.top_rate ? stock : w->source.top_rate;
 	uint64_t factor = is_far(w) && !has_own_queue(w) ? FAR_FACTOR : 2;
 	return theirs > factor * rate && lag > LAG + w->slack && lag > w->ticket.total / LAG_SHARE;
+}
+
+/* Whether the upstream member's own rate limit is what slows this machine down. No lag shows that,
+ * because the member passes on all that it gets. */
+static bool is_held_back(const struct line_watch *w, const struct line_sample *now, uint64_t rate)
+{
+	uint64_t limit = w->source.own_limit;
+	bool is_member = w->source.role == LINE_MEMBER || w->source.role == LINE_FIRST;
+	bool is_at_limit = limit > 0 && w->source.rate > limit / 2;
+	bool may_be_faster = w->limit == 0 || w->limit / 2 > limit;
+	bool keeps_up = rate > limit / 2 || now->own >= now->theirs;
+
+	return is_member && is_at_limit && may_be_faster && keeps_up;
+}
+
+/* A leaf cannot overtake, but it can turn to a machine with the whole file. There is none while the
+ * head loads from a URL, and then the ticket lists the head. */
+static enum line_verdict judge_as_leaf(
+	const struct line_watch *w, bool is_held, uint64_t seconds_left)
+{
+	bool head_has_all = !addrs_contain(w->ticket.before, w->ticket.count, &w->head);
+	bool may_gain = w->source.role == LINE_WHOLE || (is_held && head_has_all);
+
+	return may_gain && seconds_left > LEAF_S ? LINE_LEAVE : LINE_STAY;
 }
 
 static enum line_verdict overtake(struct line_watch *w)
@@ -385,10 +407,11 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	if (w->source.role == LINE_HEAD && w->lags < HEAD_LAGS)
 		lags = false;
 	if (w->ticket.place.is_leaf)
-		return w->source.role == LINE_WHOLE && seconds_left > LEAF_S ? LINE_LEAVE
-		                                                             : LINE_STAY;
+		return judge_as_leaf(w, is_held_back(w, now, rate), seconds_left);
 	if (w->ticket.place.is_probe)
 		return end_probe(w, rate);
+	if (is_held_back(w, now, rate))
+		return overtake(w);
 	/* The upstream machine is not at fault if it does not know the size yet, or has fewer bytes
 	 * than we have. */
 	if (w->source.total == 0 || (now->theirs < w->window.own && !w->source.is_slow) ||

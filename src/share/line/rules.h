@@ -78,6 +78,7 @@ struct line_status {
 	uint32_t depth;  /* 1 for the first member, 2 for the one behind it; 0: not known */
 	uint64_t rate, top_rate; /* bytes per second that it receives: now, and at best */
 	uint64_t rate_limit;     /* the lowest, in bytes per second, up to this machine; 0: none */
+	uint64_t own_limit;      /* its own limit for receiving; 0: none */
 	uint64_t step;           /* in a release: it is done with all files before this one */
 	struct addr source;      /* the machine that it downloads from; port 0: none */
 	/* dht share adds these. */

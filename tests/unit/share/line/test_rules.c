@@ -143,7 +143,7 @@ static void a_wait_or_a_limit_is_no_stall_and_is_handed_down(void **state)
 {
 	(void)state;
 	assert_true(stays_behind((struct line_status){LINE_HEAD, .is_waiting = true}, 0));
-	assert_true(stays_behind((struct line_status){LINE_FIRST, .rate_limit = 2000}, 2000));
+	assert_true(stays_behind((struct line_status){LINE_MEMBER, .rate_limit = 2000}, 2000));
 	assert_false(stays_behind((struct line_status){LINE_MEMBER, .rate_limit = 2000}, 0));
 	assert_false(stays_behind((struct line_status){.role = LINE_MEMBER}, 2000));
 }
@@ -463,6 +463,7 @@ static enum outcome play(struct scene *s)
 #define QUEUED               .rtt_ms = {300, 300}, .source.rtt_ms = 5
 #define WHOLE                .source.role = LINE_WHOLE, .source.size = 100 * MB
 #define FIRST                .source.role = LINE_FIRST
+#define AT_LIMIT             .source.rate = MB, .source.own_limit = MB
 
 static void a_small_lag_is_tolerated(void **state)
 {
@@ -579,7 +580,7 @@ static void the_front_of_a_line_is_tested_once(void **state)
 {
 	(void)state;
 	EXPECT(OVERTAKES, IN_STEP, FIRST, .source.rate = MB);
-	EXPECT(OVERTAKES, IN_STEP, FIRST, .source.rate = MB, .source.rate_limit = 2 * MB);
+	EXPECT(OVERTAKES, IN_STEP, FIRST, .source.rate = MB, .source.rate_limit = MB);
 	EXPECT(OVERTAKES, .own = MB, WHOLE, .source.rate = MB, .source.rate_limit = MB);
 	EXPECT(PROBES, IN_STEP, FIRST, FAR);
 	EXPECT(STAYS, IN_STEP, FIRST, .w.has_tried = true);
@@ -619,6 +620,21 @@ static void a_measurement_begins_with_the_first_status(void **state)
 	assert_int_equal(w.window.ms, 100);
 }
 
+static void a_member_at_its_own_limit_holds_nobody_back(void **state)
+{
+	(void)state;
+	EXPECT(OVERTAKES, IN_STEP, AT_LIMIT, .source.size = MB);
+	EXPECT(OVERTAKES, IN_STEP, AT_LIMIT, FIRST, .source.has_tried = true);
+	EXPECT(OVERTAKES, IN_STEP, AT_LIMIT, .w.limit = 3 * MB);
+	EXPECT(OVERTAKES, .theirs = MB, .had = 50 * MB, AT_LIMIT);
+	EXPECT(STAYS, IN_STEP, AT_LIMIT, .w.limit = 2 * MB);
+	EXPECT(STAYS, IN_STEP, AT_LIMIT, .source.role = LINE_HEAD);
+	EXPECT(STAYS, .own = MB / 2, .theirs = MB, AT_LIMIT);
+	EXPECT(STAYS, IN_STEP, .source.rate = MB, .source.own_limit = 2 * MB);
+	EXPECT(LEAVES, IN_STEP, AT_LIMIT, .place.is_leaf = true);
+	EXPECT(STAYS, IN_STEP, AT_LIMIT, .place.is_leaf = true, .w.head = ticket.before[0]);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -655,6 +671,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_limit_explains_a_speed_that_is_near_it),
 		cmocka_unit_test(only_its_own_group_stays_behind_a_narrow_link),
 		cmocka_unit_test(the_front_of_a_line_is_tested_once),
+		cmocka_unit_test(a_member_at_its_own_limit_holds_nobody_back),
 		cmocka_unit_test(a_download_that_neither_reports_nor_sends_is_dead),
 		cmocka_unit_test(a_long_fast_line_decides_sooner),
 		cmocka_unit_test(a_measurement_begins_with_the_first_status),
