@@ -218,6 +218,8 @@ bool download_prepare(struct download *d)
 	sources_init(&d->sources, &limits);
 	d->sources.listed_size = d->listed_size;
 	d->pool.connections = d->connections + CONNECTIONS;
+	/* The client of a relay has another source, which may be faster. */
+	d->pool.link = d->shares_lookup ? NULL : &d->link;
 	d->pool.limit = d->repairs.limit = &d->limit;
 	d->file = (struct download_file){.unproved_from = UINT64_MAX};
 	d->is_cancelled = false;

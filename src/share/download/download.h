@@ -88,6 +88,7 @@ struct download {
 	struct member *member;
 	struct sources sources;
 	struct peer_pool pool, repairs; /* for transfers, and for bad pieces during a transfer */
+	struct pace link;               /* this machine's own, if it seems slow */
 	struct width width;             /* for `source` */
 	struct line_client call;
 	unsigned call_turn; /* the member's turn when `call` began */

@@ -195,7 +195,10 @@ void release_begin(struct download *d, struct release_line *r, const uint8_t anc
 	d->release = r;
 	begin_member(d, &conf);
 	(void)from_line_offer(d, r->total);
-	download_look_up(d, anchor, &(struct sources_step){0});
+	download_look_up(d, anchor, &(struct sources_step){.proof_ms = d->limits->late_ms});
+	/* The holders may only be far away, and must not count as silent for the small files. */
+	if (d->answer.count == 0)
+		lookup_forget(d->lookup);
 	from_line_join_holder(d, anchor);
 	if (!d->line.is_placed)
 		release_end(d, false);

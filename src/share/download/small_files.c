@@ -12,6 +12,8 @@
 /* How often, for all files together, and how long to wait for a head that lacks a file. */
 #define HEAD_WAITS   20
 #define HEAD_WAIT_MS 50
+/* It leaves the line after so many lost files in a row. In a line, each costs several requests. */
+#define LOST_MAX 32
 /* Outside a line a request is for no more than this, so that a slow provider holds up little. */
 #define REQUEST_BYTES ((uint64_t)4 << 20)
 
@@ -51,6 +53,8 @@ static size_t gather(struct small_batch *b, struct small_slot *s, struct wish *w
 		if (follows_line(b, w) != s->follows ||
 			(!s->follows && !is_candidate(b, w, &s->source->at)))
 			continue;
+		if (count > 0 && (w->start || wish_first(&s->wishes)->start))
+			break;
 		if (count++ > 0)
 			len += bulk_write_line(w->job->sha256, w->job->step, b->body + len);
 		link_remove(&w->link);
@@ -121,10 +125,15 @@ static bool advance(struct small_batch *b, struct small_slot *s, struct wish *w)
 		return false;
 	struct provider *source = follows_line(b, w) ? sources_get(&b->sources, &b->action.to)
 	                                             : best_provider(b, w);
+	if (w->is_unannounced && !b->download->release) {
+		w->job->result = SMALL_NOBODY;
+		source = NULL;
+	}
+	b->lost += !source && w->is_unannounced;
 	if (!source && !w->is_looked_up)
 		wishes_look_up(b, w);
 	else if (!source)
-		wish_end(w);
+		wish_end(b, w);
 	else if (sources_has_room(&b->sources, source))
 		start_request(b, s, w, source);
 	else
@@ -134,6 +143,12 @@ static bool advance(struct small_batch *b, struct small_slot *s, struct wish *w)
 
 /* ---- A request has ended ---- */
 
+/* The start of the file may have been wrong, so this provider is not blamed. */
+static bool is_bad_resume(const struct small_slot *s)
+{
+	return s->request.ask.first > 0 && (s->is_wrong || peer_request_status(&s->request) == 416);
+}
+
 static void end_request(struct small_batch *b, struct small_slot *s, enum source_end end,
 	const struct peer_error *why)
 {
@@ -142,6 +157,8 @@ static void end_request(struct small_batch *b, struct small_slot *s, enum source
 	if (end != ASKED_LEFT)
 		s->source->files_at_once = more < BULK_FILES_MAX ? more : BULK_FILES_MAX;
 	small_end_growth(b, s);
+	if (s->arriving && !s->is_wrong && !is_bad_resume(s))
+		wish_keep_start(b, s->arriving, s->inbox->file.data, s->inbox->file.len);
 	wishes_put_back(b, s);
 	peer_request_fini(&s->request);
 	sources_end(&b->sources, s->source, end, why);
@@ -220,13 +237,14 @@ static void judge(struct small_batch *b, struct small_slot *s)
 	bool is_too_large = s->is_too_large || r->flaw == peer_request_too_large;
 	if (is_too_large && !s->is_wrong && w->job->size >= SMALL_FILE_MAX) {
 		w->job->result = SMALL_LARGE;
-		wish_end(w);
+		s->arriving = NULL;
+		wish_end(b, w);
 		end_request(b, s, ASKED_LEFT, NULL);
 		return;
 	}
-	if (s->is_wrong) {
+	if (s->is_wrong && !is_bad_resume(s)) {
 		blame(b, &why.provider);
-	} else if (is_void(b, s) || fail_in_line(b, s, w, &why)) {
+	} else if (is_bad_resume(s) || is_void(b, s) || fail_in_line(b, s, w, &why)) {
 		end_request(b, s, ASKED_LEFT, NULL);
 		return;
 	} else if (why.kind == PEER_ERR_SILENT ||
@@ -248,7 +266,7 @@ static void follow_line(struct small_batch *b)
 	small_count_progress(b);
 	d->file.slack = WIDTH * b->largest;
 	do {
-		if (!from_line_join(d))
+		if (b->lost >= LOST_MAX || !from_line_join(d))
 			release_end(d, false);
 		b->action = member_next(d->member, clock_ms());
 	} while (b->action.verb == MEMBER_JOIN);
@@ -297,7 +315,8 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 	b->conf = conf;
 	b->download = d;
 	b->lookup = d->lookup;
-	b->pool = (struct peer_pool){.connections = 4L * SMALL_SLOTS, .limit = &d->limit};
+	b->pool = (struct peer_pool){
+		.connections = 4L * SMALL_SLOTS, .limit = &d->limit, .link = &d->link};
 	b->pool.run_bytes = INBOX_FULL - PEER_BUFFER; /* to have many files to hash at once */
 	b->had = d->release ? d->release->had : 0;
 	b->lanes = sha256_lanes_count();
@@ -327,7 +346,7 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 	}
 	for (struct wish *w = wish_first(&b->waiting), *next; w; w = next) {
 		next = wish_after(&b->waiting, &w->link);
-		free(w);
+		wish_end(b, w);
 	}
 	/* download.h gets the files that are left, and gives each provider another chance. */
 	lookup_forget(b->lookup);

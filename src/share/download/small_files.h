@@ -14,6 +14,8 @@
  * If files were passed on only when complete, each machine of a line would add the time of the
  * largest. So a file that is slow to arrive grows: the caller gets its bytes as they come.
  *
+ * If a request ends in the middle of a file, the next one asks only for the rest.
+ *
  * This is only the fast path. Files that it fails to get are left to download.h, which can wait and
  * retry, and reports what is wrong. The calling thread does the work, and blocks meanwhile.
  */
@@ -47,6 +49,8 @@ struct small_files_conf {
 	/* Receives each verified file. Returns false to stop the batch. */
 	bool (*take)(void *arg, const struct small_file *job, const void *data, size_t len,
 		const struct addr *from);
+	/* Called regularly, with the bytes of the files that are still arriving. */
+	void (*progress)(void *arg, uint64_t bytes, const struct addr *from);
 	void (*note)(void *arg, const char *line); /* logs wrong bytes */
 	/* Receives the first `len` of the `total` bytes of the file that grows, not verified. */
 	void (*grow)(void *arg, const struct small_file *job, const uint8_t *data, size_t len,

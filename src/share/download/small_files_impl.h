@@ -16,8 +16,11 @@ struct wish {
 	struct small_file *job;
 	bool is_looked_up;                  /* until then, only the line's head is a provider */
 	struct addr candidates[CANDIDATES]; /* those that were not tried yet; port 0: none */
+	bool is_unannounced;                /* the directory names no provider */
 	bool is_lacking;                    /* the upstream machine cannot deliver it */
 	uint64_t again_ms;
+	uint8_t *start; /* what a request has brought before it ended, not verified; or NULL */
+	size_t start_len;
 };
 
 struct small_slot {
@@ -51,7 +54,9 @@ struct small_batch {
 	size_t lanes;                     /* from sha256_lanes_count() */
 	const struct small_slot *growing; /* its file grows, or will at grow_ms; NULL: none */
 	uint64_t grow_ms;
+	unsigned start_count; /* of the wishes that have a start */
 	unsigned head_waits;
+	unsigned lost;      /* files in a row that nobody has, not even the line */
 	uint64_t resume_ms; /* no request begins before this time */
 	bool doubts_head;   /* it has failed to deliver a file, so all files are looked up */
 	bool is_ended;
@@ -87,7 +92,11 @@ static inline bool small_is_head(const struct small_batch *b, const struct addr 
 void wishes_add(struct small_batch *b);
 
 /* Takes the wish out of its list, and frees it. */
-void wish_end(struct wish *w);
+void wish_end(struct small_batch *b, struct wish *w);
+
+/* Keeps a copy of the file's first bytes, if that is worth it and there is room. */
+void wish_keep_start(struct small_batch *b, struct wish *w, const uint8_t *data, size_t len);
+void wish_drop_start(struct small_batch *b, struct wish *w);
 
 /* Lets the slot's wishes wait again. */
 void wishes_put_back(struct small_batch *b, struct small_slot *s);
@@ -97,7 +106,8 @@ void wishes_look_up(struct small_batch *b, struct wish *w);
 
 /* ---- small_receive.c ---- */
 
-/* Prepares the slot to receive its wishes, and completes the request for them. */
+/* Prepares the slot to receive its wishes, and completes the request for them. A wish that has a
+ * start must be the only one, and is resumed. */
 void small_prepare(struct small_slot *s, struct peer_ask *ask);
 
 /* Waits for the network once, and hands the files that have arrived to the caller. */

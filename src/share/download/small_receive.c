@@ -91,6 +91,7 @@ static void take_file(struct small_batch *b, struct small_slot *s, const struct 
 		return;
 	w->job->result = SMALL_DONE;
 	s->delivered++;
+	b->lost = 0;
 	b->had += file->len;
 	b->largest = file->len > b->largest ? file->len : b->largest;
 	if (s->has_claim)
@@ -99,7 +100,7 @@ static void take_file(struct small_batch *b, struct small_slot *s, const struct 
 		!b->conf->take(b->conf->arg, w->job, file->data, file->len, &s->source->at))
 		b->is_ended = true;
 	small_end_growth(b, s);
-	wish_end(w);
+	wish_end(b, w);
 	/* On a slow disk, the files of one read from the socket take long. */
 	if (b->download->release && clock_ms() >= b->told_ms + LINE_POLL_MS) {
 		small_count_progress(b);
@@ -157,13 +158,35 @@ static enum peer_take take_many(void *arg, const void *data, size_t len)
 
 void small_prepare(struct small_slot *s, struct peer_ask *ask)
 {
-	await_file(s, wish_first(&s->wishes));
+	struct wish *w = wish_first(&s->wishes);
+
+	await_file(s, w);
+	if (w->start) {
+		(void)take_one(s, w->start, w->start_len);
+		ask->first = w->start_len;
+		wish_drop_start(s->batch, w);
+	}
 	s->delivered = 0;
 	s->is_wrong = s->is_too_large = false;
 	ask->size_max = s->inbox->file.size_max;
 	ask->may_lack_length = true;
 	ask->take = ask->route ? take_many : take_one;
 	ask->arg = s;
+}
+
+/* On a slow link, one file can take minutes. */
+static void report_arriving(const struct small_batch *b)
+{
+	const struct addr *from = NULL;
+	uint64_t bytes = 0;
+
+	for (const struct small_slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
+		if (s->source) {
+			bytes += s->inbox->file.len;
+			from = from ? from : &s->source->at;
+		}
+	if (from)
+		b->conf->progress(b->conf->arg, bytes, from);
 }
 
 void small_receive(struct small_batch *b)
@@ -176,4 +199,5 @@ void small_receive(struct small_batch *b)
 		if (s->source && s->inbox->count > 0)
 			take_whole_files(b, s);
 	}
+	report_arriving(b);
 }

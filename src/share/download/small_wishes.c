@@ -5,10 +5,29 @@
 
 #include "share/download/small_files_impl.h"
 
+#define START_MIN 8192 /* fewer bytes are not worth a request of their own for the rest */
+
 /* ---- Wishes ---- */
 
-void wish_end(struct wish *w)
+void wish_keep_start(struct small_batch *b, struct wish *w, const uint8_t *data, size_t len)
 {
+	if (len < START_MIN || b->start_count == SMALL_SLOTS || !(w->start = malloc(len)))
+		return;
+	memcpy(w->start, data, len);
+	w->start_len = len;
+	b->start_count++;
+}
+
+void wish_drop_start(struct small_batch *b, struct wish *w)
+{
+	b->start_count -= w->start != NULL;
+	free(w->start);
+	w->start = NULL;
+}
+
+void wish_end(struct small_batch *b, struct wish *w)
+{
+	wish_drop_start(b, w);
 	link_remove(&w->link);
 	free(w);
 }
@@ -60,11 +79,10 @@ static void pick_candidates(struct small_batch *b, struct wish *w, const struct 
 	size_t count = 0;
 
 	w->is_looked_up = true;
+	w->is_unannounced = a->provider_count == 0 && a->error == 0;
 	/* A head whose dht share is being restarted announces nothing. */
 	if (a->provider_count == 0 && b->download->release)
 		w->candidates[0] = b->download->line.head;
-	else if (a->provider_count == 0 && a->error == 0)
-		w->job->result = SMALL_NOBODY;
 	for (size_t i = 0; i < a->provider_count; i++) {
 		const struct addr one = lookup_address(&a->providers[i]);
 		if (one.port == 0 || !lookup_allows(b->lookup, &one.ip) ||

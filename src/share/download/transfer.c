@@ -13,8 +13,8 @@
 
 #define LINE_STEP_MS 15 /* how often step() runs in a line, as it measures round trips */
 #define FAR_MS       3  /* with a shorter round trip to a machine, one connection fills the link */
-/* A replaced request is read for WAKE_MS after each REST_MS. S3 closes an idle one after 20 s, and
- * an nginx that is set up by common hardening guides after 10 s. */
+/* A replaced request is read for WAKE_MS after each REST_MS. Socket buffers can hide a read from
+ * the server, so this is enough only for an idle timeout of 20 s, such as that of S3. */
 #define REST_MS    5000
 #define WAKE_MS    200
 #define WAKE_BYTES ((uint64_t)1 << 20) /* for a slow request; its server can then write again */

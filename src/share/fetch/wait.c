@@ -9,7 +9,8 @@
 #include "cli/waiting.h"
 #include "session/connect.h"
 
-#define TURN_MS 5000 /* polling interval, when there are too many hashes to watch */
+#define SAMPLE_MS         30000 /* how long one sample is watched */
+#define PAUSE_PER_FILE_MS 100
 
 static uint64_t less(uint64_t a, uint64_t b)
 {
@@ -76,33 +77,42 @@ bool wait_for_servers(struct fetch_wait *w)
 	return true;
 }
 
-bool wait_more(
-	struct fetch_wait *w, const struct dht_hash *hashes, size_t missing, uint64_t idle_ms)
+static uint64_t next_pause_ms(uint64_t last_ms, size_t count)
+{
+	uint64_t most_ms = less(WAIT_PAUSE_MS + (count - 1) * PAUSE_PER_FILE_MS, SAMPLE_MS);
+
+	return last_ms == 0 ? WAIT_PAUSE_MS : less(last_ms + last_ms / 8, most_ms);
+}
+
+bool wait_more(struct fetch_wait *w, const struct wait_files *missing, uint64_t idle_ms)
 {
 	struct session *s = w->fetch->session;
+	bool are_many = missing->count > 1, has_time = w->left_ms > 0;
 
 	w->left_ms -= less(w->left_ms, idle_ms);
-	if (w->left_ms == 0 || (!s->dht && connect_open(s) != 0))
+	if (w->left_ms == 0)
+		return has_time && missing->is_sample;
+	if (!s->dht && connect_open(s) != 0)
 		return false;
-	uint64_t end_ms = clock_ms() + w->left_ms;
-	reporter_wait(w->fetch->reporter, missing > 1 ? "nobody has the files yet, or delivers them"
-						      : "nobody has the file yet, or delivers it");
+	uint64_t end_ms = clock_ms() + w->left_ms, pause_ms = idle_ms > 0 ? w->pause_ms : 0;
+	reporter_wait(w->fetch->reporter, are_many ? "nobody has the files yet, or delivers them"
+						   : "nobody has the file yet, or delivers it");
 	connect_tell_unjoined(s);
-	waiting_start("until somebody has %s", missing > 1 ? "the files" : "the file");
-	if (w->was_told && idle_ms > 0)
-		poll(NULL, 0, (int)less(w->left_ms, WAIT_PAUSE_MS));
+	waiting_start("until somebody has %s", are_many ? "the files" : "the file");
+	poll(NULL, 0, (int)less(w->left_ms, pause_ms));
 	uint64_t wait_ms = less(
-		(uint64_t)clock_left_ms(end_ms), missing > WAIT_HASHES ? TURN_MS : UINT64_MAX);
+		(uint64_t)clock_left_ms(end_ms), missing->is_sample ? SAMPLE_MS : UINT64_MAX);
 	int err = wait_ms == 0 ? DHT_ERR_TIMEOUT
-	                       : dht_want(s->dht, hashes, less(missing, WAIT_HASHES),
+	                       : dht_want(s->dht, missing->hashes, missing->count,
 					 (uint32_t)wait_ms, NULL, NULL);
 	waiting_end();
 	w->left_ms = end_ms - less(end_ms, clock_ms());
-	/* Go on even after an error from the directory: the next attempt will report it. */
-	w->was_told = true;
+	w->pause_ms = next_pause_ms(err == DHT_ERR_TIMEOUT ? 0 : pause_ms, missing->count);
 	if (w->fetch->download.lookup)
 		lookup_forget(w->fetch->download.lookup);
-	return err == 0 || w->left_ms > 0 || missing > WAIT_HASHES;
+	/* Go on even after an error from the directory: the next attempt will report it. A file may
+	 * also have appeared during a long pause. */
+	return err == 0 || w->left_ms > 0 || missing->is_sample || pause_ms > WAIT_PAUSE_MS;
 }
 
 static int fetch_until_over(struct fetch_wait *w, const struct dht_hash *hash, const char *to,
@@ -110,7 +120,7 @@ static int fetch_until_over(struct fetch_wait *w, const struct dht_hash *hash, c
 {
 	struct fault *f = &w->fetch->session->console.fault;
 
-	w->was_told = false;
+	w->pause_ms = 0;
 	for (;;) {
 		uint64_t begun_ms = clock_ms();
 		bool is_last = w->left_ms == 0;
@@ -126,7 +136,9 @@ static int fetch_until_over(struct fetch_wait *w, const struct dht_hash *hash, c
 		else if (!wait_may_help(f))
 			return f->status;
 		*f = (struct fault){0};
-		if (!wait_more(w, hash, 1, clock_ms() - begun_ms + 1) && f->status != 0)
+		if (!wait_more(
+			    w, &(struct wait_files){hash, .count = 1}, clock_ms() - begun_ms + 1) &&
+			f->status != 0)
 			return f->status;
 	}
 }

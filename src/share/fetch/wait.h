@@ -3,7 +3,11 @@
  * wait: `dht fetch --wait`. Between two attempts, waits until some machine announces the file.
  *
  * All files share one time budget, and attempts that bring a file are not charged to it. While a
- * file is announced only by machines that do not deliver it, it is retried every WAIT_PAUSE_MS.
+ * file is announced only by machines that do not deliver it, it is retried after WAIT_PAUSE_MS.
+ * With many files that pause grows, because each attempt looks all of them up.
+ *
+ * If more than WAIT_HASHES files are missing, only a sample is watched and retried. That does not
+ * delay the end of a fetch, which needs those files too.
  *
  * It also waits for the dht servers: within that budget, and if they have answered this command
  * before, for at least WAIT_OUTAGE_MS. So a restart of a server ends no fetch.
@@ -13,7 +17,8 @@
 
 #include "share/fetch/fetch_file.h"
 
-#define WAIT_HASHES    1024 /* most hashes to watch; further ones are polled every few seconds */
+#define WAIT_HASHES    1024 /* most hashes to watch */
+#define WAIT_SAMPLE    64
 #define WAIT_PAUSE_MS  1000
 #define WAIT_OUTAGE_MS 30000
 
@@ -21,7 +26,7 @@
 struct fetch_wait {
 	struct fetch *fetch;
 	uint64_t left_ms;
-	bool was_told;               /* an earlier wait has ended, and no file has arrived since */
+	uint64_t pause_ms;           /* before the next wait, if the attempt brings nothing */
 	bool has_given_up;           /* on the dht servers */
 	uint64_t outage_ms, back_ms; /* when their last outage began, and when it ended */
 };
@@ -29,11 +34,17 @@ struct fetch_wait {
 /* Whether this error from fetch_file() may go away once another machine has the file. */
 bool wait_may_help(const struct fault *f);
 
-/* Waits after an attempt that has left `missing` files unfetched. hashes: the first WAIT_HASHES of
- * them. idle_ms: how long the attempt took, or 0 if it brought a file. Returns true to try again,
- * and false if the time is over or the session has an error. */
-bool wait_more(
-	struct fetch_wait *w, const struct dht_hash *hashes, size_t missing, uint64_t idle_ms);
+struct wait_files {
+	const struct dht_hash *hashes;
+	size_t count;
+	bool is_sample; /* more are missing, so the wait also ends now and then, and at the timeout
+	                 */
+};
+
+/* Waits after an attempt that has left files unfetched. idle_ms: how long the attempt took, or 0 if
+ * it brought a file. Returns true to try again, and false if the time is over or the session has an
+ * error. */
+bool wait_more(struct fetch_wait *w, const struct wait_files *missing, uint64_t idle_ms);
 
 /* Call it when the session has an error. If that says that no dht server answers, waits for one.
  * Returns true, with the error cleared, when one has answered. */

@@ -32,3 +32,13 @@ size_t pace_choose(const struct pace *current, const struct pace *others, size_t
 		return unknown;
 	return 2 * best_rate > 3 * current->rate ? best : count;
 }
+
+bool pace_gives_up(struct pace *link, uint64_t rate, uint64_t now_ms)
+{
+	if (rate < PACE_LINK_MIN)
+		return true;
+	if (pace_is_known(link, now_ms) && rate >= link->rate / 2)
+		return false;
+	pace_note(link, rate, 1000, now_ms);
+	return true;
+}

@@ -17,6 +17,7 @@
 
 #define PACE_WINDOW_MS 1000
 #define PACE_MEMORY_MS 60000
+#define PACE_LINK_MIN  4000 /* fewer bytes per second are always blamed on the provider */
 
 /* The measured speed of one provider. Initialize it with zeros. */
 struct pace {
@@ -32,5 +33,10 @@ bool pace_is_known(const struct pace *p, uint64_t now_ms);
  * only if the rest would take longer than this, times the number of providers tried. */
 size_t pace_choose(const struct pace *current, const struct pace *others, size_t count,
 	uint64_t left, uint32_t worth_ms, uint64_t now_ms);
+
+/* For a request that is slower than usual: whether to give it up. `link` has the speed of the last
+ * request that was given up. If the next one is about as fast, the cause is probably this machine's
+ * own link, and each further change of provider would only lose the bytes in flight. */
+bool pace_gives_up(struct pace *link, uint64_t rate, uint64_t now_ms);
 
 #endif

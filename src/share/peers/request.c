@@ -452,12 +452,14 @@ static bool is_slow(const struct peer_pool *pool, struct peer_request *r)
 {
 	bool is_excused = r->head.is_limited && !r->ask.doubts_limit;
 	uint64_t rate = is_excused ? LIMITED_RATE : r->ask.least_rate;
+	uint64_t got = r->got_bytes * pool->count * 1000 / PEER_SLOW_MS;
 
 	if (r->ask.least_rate == 0)
 		return false;
-	if (r->got_bytes * pool->count >= rate * PEER_SLOW_MS / 1000)
-		r->got_bytes = r->waited_ms = 0;
-	return r->waited_ms >= PEER_SLOW_MS;
+	if (got < rate && r->waited_ms < PEER_SLOW_MS)
+		return false;
+	r->got_bytes = r->waited_ms = 0;
+	return got < rate && (!pool->link || pace_gives_up(pool->link, got, clock_ms()));
 }
 
 /* Under TLS, libcurl 7 reads one record of 16 KiB in each call. Each run has a fixed cost for the

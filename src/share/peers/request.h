@@ -26,6 +26,7 @@
 #include "base/link.h"
 #include "share/peers/head.h"
 #include "share/peers/origin_url.h"
+#include "share/peers/pace.h"
 #include "share/peers/peer_error.h"
 #include "share/peers/ratelimit.h"
 #include "share/tls/pass_client.h"
@@ -34,11 +35,12 @@
 #define PEER_SLOW_MS   5000
 #define PEER_BUFFER    ((size_t)512 << 10) /* most bytes that are received at once */
 
-/* The caller sets the first three, and zeros the rest. It must not move once it is used. */
+/* The caller sets the first four, and zeros the rest. It must not move once it is used. */
 struct peer_pool {
 	long connections;        /* how many to keep open; 0: libcurl decides */
 	struct ratelimit *limit; /* for all that its requests receive; NULL: none */
 	size_t run_bytes;        /* a run ends after so many; 0: half of PEER_BUFFER */
+	struct pace *link;       /* for pace_gives_up(); NULL: a slow link is no excuse */
 
 	CURLM *multi;
 	struct link running; /* the oldest first */

@@ -28,7 +28,15 @@ struct loader {
 	char token[PATH_MAX];      /* see make_token(); "": there is none */
 	struct growing growing;
 	const struct item *growing_item; /* for which that was begun; or NULL */
+	/* If it is for a sample (wait.h): that has the missing files in this range of items. */
+	const struct item *from, *to;
 };
+
+/* Whether this attempt tries to get the item's group. */
+static bool is_due(const struct loader *l, struct item *it)
+{
+	return item_first_wanted(it) && (!l->to || (it >= l->from && it < l->to));
+}
 
 static void on_note(void *arg, const char *line)
 {
@@ -186,6 +194,15 @@ static bool on_small(void *arg, const struct small_file *job, const void *data, 
 	return u->fault->status == 0;
 }
 
+static void on_progress(void *arg, uint64_t bytes, const struct addr *from)
+{
+	const struct loader *l = arg;
+	char at[ADDR_TEXT_MAX];
+
+	addr_format(from, at);
+	fetcher_report(l->update->fetcher, bytes, at);
+}
+
 static struct dht_hash hash_of(const struct sums_entry *e)
 {
 	struct dht_hash hash = {.len = sizeof(e->sha256)};
@@ -210,7 +227,7 @@ static void fetch_small(struct loader *l)
 	struct update *u = l->update;
 	struct fetch *fetch = &u->fetcher->fetch;
 	struct small_files_conf conf = {
-		NULL, &fetch->download, on_small, on_note, on_grow, on_growth_end, l};
+		NULL, &fetch->download, on_small, on_progress, on_note, on_grow, on_growth_end, l};
 	struct small_file *jobs = calloc(u->count + 1, sizeof(*jobs));
 	size_t start = (size_t)(clock_ms() * 2654435761U + (uint64_t)getpid() * 40503U), count = 0;
 	int err = jobs ? 0 : DHT_ERR_MEMORY;
@@ -219,7 +236,7 @@ static void fetch_small(struct loader *l)
 	start = conf.download->release ? 0 : start;
 	for (size_t i = 0; jobs && i < u->count; i++) {
 		struct item *it = &u->items[(start % u->count + i) % u->count];
-		if (item_first_wanted(it) && it->batched != SMALL_LARGE)
+		if (is_due(l, it) && it->batched != SMALL_LARGE)
 			jobs[count++] = (struct small_file){it->entry->sha256, it, SMALL_LEFT,
 				it->entry->size, step_of(u, it, 0)};
 	}
@@ -286,7 +303,7 @@ static void fetch_rest(struct loader *l, enum small_files_result which)
 	struct fault f = {0};
 
 	for (struct item *it = u->items; it < u->items + u->count && u->fault->status == 0; it++) {
-		if (!item_first_wanted(it) || it->batched != which)
+		if (!is_due(l, it) || it->batched != which)
 			continue;
 		if (which == SMALL_LEFT && failures >= SLOW_FAILURES) {
 			give_up_all(it, &(struct fault){EXIT_FAILED, "undelivered",
@@ -306,8 +323,8 @@ static void fetch_rest(struct loader *l, enum small_files_result which)
 static bool find_provider(struct update *u, struct item *first, const struct addr *own)
 {
 	struct fetch *fetch = &u->fetcher->fetch;
-	const struct lookup_wish wish = {
-		first->entry->sha256, true, own, .except_count = own->port != 0};
+	const struct lookup_wish wish = {first->entry->sha256, true, own,
+		.except_count = own->port != 0, .proof_ms = sources_patient.late_ms};
 	struct lookup_answer answer = {0};
 	struct fault f = {0};
 
@@ -329,57 +346,101 @@ static void forget_failures(struct item *first)
 	while ((first = first->twin));
 }
 
+/* Returns whether to try again. */
+static bool await_files(struct update *u, const struct wait_files *missing, uint64_t idle_ms)
+{
+	struct fetch_wait *w = &u->fetcher->await;
+
+	return u->fault->status ? wait_for_servers(w) : wait_more(w, missing, idle_ms);
+}
+
 bool update_await_providers(struct update *u)
 {
 	const struct addr own = local_service_find(u->target->path).at;
-	struct dht_hash hashes[WAIT_HASHES];
+	struct dht_hash hashes[WAIT_SAMPLE];
+	struct wait_files missing;
 	uint64_t begun_ms;
-	size_t missing;
 
 	do {
 		begun_ms = clock_ms();
-		missing = 0;
+		missing = (struct wait_files){.hashes = hashes};
 		for (struct item *it = u->items; it < u->items + u->count; it++) {
 			if (!item_first_wanted(it))
 				continue;
 			forget_failures(it);
-			if (!update_is_at_hand(u, it) && !find_provider(u, it, &own) &&
-				missing++ < WAIT_HASHES)
-				hashes[missing - 1] = hash_of(it->entry);
+			if (update_is_at_hand(u, it) || find_provider(u, it, &own))
+				continue;
+			missing.is_sample = missing.count == WAIT_SAMPLE;
+			if (!missing.is_sample)
+				hashes[missing.count++] = hash_of(it->entry);
+			else if (u->fetcher->await.left_ms > 0)
+				break;
 		}
-	} while (missing > 0 && (u->fault->status ? wait_for_servers(&u->fetcher->await)
-						  : wait_more(&u->fetcher->await, hashes, missing,
-							    clock_ms() - begun_ms + 1)));
-	return missing == 0;
+	} while (missing.count > 0 && await_files(u, &missing, clock_ms() - begun_ms + 1));
+	return missing.count == 0;
+}
+
+/* Lists the files to wait for. Each sample begins where the last one has ended. */
+static struct wait_files find_missing(struct loader *l, struct dht_hash hashes[static WAIT_HASHES])
+{
+	struct update *u = l->update;
+	struct item *it, *end = u->items + u->count;
+	const struct item *next = NULL;
+	size_t count = 0;
+
+	for (it = u->items; it < end; it++) {
+		if (!item_first_wanted(it))
+			continue;
+		count++;
+		if (!next && l->to && it >= l->to)
+			next = it;
+	}
+	struct wait_files missing = {hashes, .is_sample = count > WAIT_HASHES};
+	l->from = missing.is_sample && next ? next : u->items;
+	count = missing.is_sample ? WAIT_SAMPLE : count;
+	for (it = u->items; it < end && missing.count < count; it++)
+		if (it >= l->from && item_first_wanted(it))
+			hashes[missing.count++] = hash_of(it->entry);
+	l->to = missing.is_sample ? it : NULL;
+	return missing;
+}
+
+/* A sample needs no line: if a file of it arrives, an attempt for all files follows. */
+static void load_files(struct loader *l)
+{
+	if (!l->to)
+		join_line(l);
+	fetch_small(l);
+	fetch_rest(l, SMALL_LARGE);
+	fetch_rest(l, SMALL_LEFT);
+	fetcher_wipe(l->update->fetcher);
 }
 
 void update_load(struct update *u)
 {
 	struct loader l = {.update = u};
 	struct dht_hash hashes[WAIT_HASHES];
-	uint64_t idle_ms;
-	size_t missing;
 
-	do {
+	for (;;) {
 		update_claim(u);
 		uint64_t begun_ms = clock_ms();
 		size_t before = u->arrived;
 
-		join_line(&l);
-		fetch_small(&l);
-		fetch_rest(&l, SMALL_LARGE);
-		fetch_rest(&l, SMALL_LEFT);
-		fetcher_wipe(u->fetcher);
-		missing = 0;
-		for (size_t i = 0; i < u->count; i++)
-			if (item_first_wanted(&u->items[i]) && missing++ < WAIT_HASHES)
-				hashes[missing - 1] = hash_of(u->items[i].entry);
-		leave_line(&l, missing == 0);
-		idle_ms = u->arrived > before ? 0 : clock_ms() - begun_ms + 1;
+		load_files(&l);
+		if (l.to && u->arrived > before) {
+			l.to = NULL;
+			load_files(&l);
+		}
+		const struct wait_files missing = find_missing(&l, hashes);
+		leave_line(&l, missing.count == 0);
+		if (missing.count == 0)
+			return;
 		/* Other fetches of this list must not have to wait as long as this one may. */
-		if (missing > 0)
-			reuse_release(&u->reuse, u->target->top, ".");
-	} while (missing > 0 &&
-		 (u->fault->status ? wait_for_servers(&u->fetcher->await)
-				   : wait_more(&u->fetcher->await, hashes, missing, idle_ms)));
+		reuse_release(&u->reuse, u->target->top, ".");
+		bool was_cut_short = u->fault->status != 0;
+		if (!await_files(u, &missing, u->arrived > before ? 0 : clock_ms() - begun_ms + 1))
+			return;
+		if (was_cut_short || u->fetcher->await.left_ms == 0)
+			l.to = NULL;
+	}
 }

@@ -32,11 +32,25 @@ static void it_goes_back_only_to_a_clearly_quicker_one(void **state)
 	assert_int_equal(pace_choose(&current, &other, 1, 100 * MB, 2000, 5000), 0);
 }
 
+static void a_slow_link_costs_one_change_a_minute(void **state)
+{
+	struct pace link = {0};
+
+	(void)state;
+	assert_true(pace_gives_up(&link, 2000, 1000) && pace_gives_up(&link, 2000, 2000));
+	assert_true(pace_gives_up(&link, 30000, 3000));
+	assert_false(pace_gives_up(&link, 15000, 4000));
+	assert_true(pace_gives_up(&link, 14000, 5000));
+	assert_false(pace_gives_up(&link, 14000, 4999 + PACE_MEMORY_MS));
+	assert_true(pace_gives_up(&link, 14000, 5000 + PACE_MEMORY_MS));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(others_are_tried_while_much_is_left),
 		cmocka_unit_test(it_goes_back_only_to_a_clearly_quicker_one),
+		cmocka_unit_test(a_slow_link_costs_one_change_a_minute),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
