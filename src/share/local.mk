@@ -89,6 +89,7 @@ libshare_la_SOURCES = \
 	src/share/follow/assemble_space.c \
 	src/share/follow/command.c src/share/follow/command.h \
 	src/share/follow/course.c src/share/follow/course.h \
+	src/share/follow/overtaken.c src/share/follow/overtaken.h \
 	src/share/follow/follower.c src/share/follow/follower.h \
 	src/share/follow/follower_impl.h \
 	src/share/follow/follower_status.c \

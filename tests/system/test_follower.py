@@ -298,6 +298,21 @@ class OtherUsers(ChannelsTest):
         self.ends(node.follow("--once", "--run", "true").follower)
         self.assertEqual(mode_of(logs), 0o777)
 
+    def test_private_files_without_share_users_get_one_warning(self):
+        limited = Node(self, serves=False)
+        limited.settings["users"] = ["root"]
+        nodes = [Node(self).follow(), limited.serve().follow()]
+        for node in nodes:
+            self.row(node, port=8480, state="complete")
+        for number, mode in enumerate((0o640, 0o600)):
+            write(self.origin.source, {"key": bytes([number])})
+            (self.origin.source / "key").chmod(mode)
+            self.origin.publish(self.origin.source, *self.WAIT, "--expect", "2")
+        for node, warned in zip(nodes, (["2"], [])):
+            node.follower.terminate()
+            lines = self.ends(node.follower).splitlines()
+            self.assertEqual([line.split()[2] for line in lines if "share.users" in line], warned)
+
     def test_a_lock_on_the_folder_does_not_pass_for_a_follower(self):
         node = Node(self)
         node.folder.mkdir()

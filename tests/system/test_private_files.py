@@ -72,13 +72,14 @@ class PrivateFiles(test_local_users.Fleet):
                    "--run", "chgrp -R crew $DHT_RELEASE")
         self.giver.type("dht", "publish", "model", NEXT, "--signing-key", "/run/signing.key",
                         "--wait", f"{lab.PATIENCE}s", "--expect", "1")
-        for name, mode, readers in (("open", 0o644, set(USERS)), ("group", 0o640, {"bob"}),
+        for name, mode, readers in (("open", 0o644, set(USERS)), ("group", 0o640, {"ann", "bob"}),
                                     ("keys/own", 0o600, set()), ("below", 0o600, set()),
                                     ("large", 0o640, {"ann"})):
             self.assertEqual((mode_of(self.current / name), self.readers(f"current/{name}")),
                              (mode, readers), name)
-        self.assertEqual(self.readers(f"releases/.private/{hashlib.sha256(b'group').hexdigest()}"),
-                         {"ann"})
+        self.assertEqual(self.copies(), ["keys/own", LARGE[1:]])
+        copy = hashlib.sha256(b"keys/own").hexdigest()
+        self.assertEqual(self.readers(f"releases/.private/{copy}"), {"ann"})
         self.giver.type("systemctl", "stop", "dht-share")
         self.giver.type("dht", "follow", self.channel, "/srv/copy", "--once")
         self.assertEqual(self.giver.path("/srv/copy/current/keys/own").stat().st_mode, 0o100600)
@@ -97,6 +98,17 @@ class PrivateFiles(test_local_users.Fleet):
         self.publish()
         self.follow("--keep", "1")
         self.assertFalse((self.releases / ".private").exists())
+
+    def test_the_copies_that_0_7_has_made_of_a_groups_files_go(self):
+        self.giver.put(f"{NEXT}/tool", "tool")
+        self.giver.type("chmod", "750", f"{NEXT}/tool")
+        self.publish(key="1")
+        self.follow()
+        os.removexattr(self.current / "tool", ACCESS)
+        (self.releases / ".private" / hashlib.sha256(b"tool").hexdigest()).write_text("tool")
+        self.assertNotIn("mode", self.follow().replace(FOLDER, ""))
+        self.assertEqual((mode_of(self.current / "tool"), self.readers("current/tool"),
+                          self.copies()), (0o750, {"ann"}, ["1"]))
 
     def test_an_inherited_acl_does_not_open_them(self):
         self.own.type("mkdir", FOLDER)

@@ -97,7 +97,9 @@ int fetcher_init(struct fetcher *f, struct session *s, const struct fetcher_conf
 	f->fetch.passing.list = list;
 	f->await = (struct fetch_wait){.fetch = &f->fetch, .left_ms = conf->wait_ms};
 	progress_start(&f->reading, "");
-	return fetch_init(&f->fetch, conf->near);
+	int status = fetch_init(&f->fetch, conf->near);
+	reporter_flag_stalls(f->fetch.reporter, conf->is_stalled);
+	return status;
 }
 
 void fetcher_fini(struct fetcher *f)

@@ -14,10 +14,11 @@
 
 struct fetcher_conf {
 	const struct neighbours *near;
-	uint64_t wait_ms;     /* see wait.h */
-	uint64_t rate;        /* bytes per second; 0: no limit */
-	uint32_t connections; /* as in struct fetch */
-	bool verifies;        /* do not believe the hash cache */
+	uint64_t wait_ms;          /* see wait.h */
+	uint64_t rate;             /* bytes per second; 0: no limit */
+	uint32_t connections;      /* as in struct fetch */
+	bool verifies;             /* do not believe the hash cache */
+	_Atomic(bool) *is_stalled; /* for reporter_flag_stalls(); may be NULL */
 };
 
 struct fetcher {

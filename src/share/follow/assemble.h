@@ -72,6 +72,10 @@ const char *assemble_find_change(struct assemble_snapshot *shot);
  * deleted, with what a fetch has left, and Python's bytecode. */
 void assemble_clean(const struct assemble_conf *conf, struct fault *f);
 
+/* The same during a download. The last two arguments are as in struct keep_rules. */
+void assemble_drop_surplus(
+	const struct assemble_conf *conf, uint64_t arriving, bool spares_previous);
+
 /* While less is free than --min-free asks for, deletes the releases that are older than the
  * previous one. arriving: as in struct keep_rules. */
 void assemble_restore_reserve(const struct assemble_conf *conf, uint64_t arriving);

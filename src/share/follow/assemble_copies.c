@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Keeps a copy of each small private file for dht share, which cannot read the file itself
+/* Keeps a copy of each private file that dht share cannot read, because it keeps its exact mode
  * (modes.h). A copy is named by its hash, so releases share it. */
 #include <errno.h>
 #include <fcntl.h>
@@ -80,7 +80,7 @@ int assemble_make_copies(const struct assembly *a, struct modes m)
 
 	m.is_arriving = false; /* other releases may have made these copies */
 	for (size_t i = 0; i < a->sums.count && m.reader != 0 && error == 0; i++) {
-		if (!modes_is_exact(&a->sums.entries[i]))
+		if (!modes_is_exact(m.umask, &a->sums.entries[i]))
 			continue;
 		if (copies < 0)
 			copies = open_copies(releases, &m);
@@ -101,6 +101,7 @@ static int by_name(const void *a, const void *b)
 /* Adds the names of a whole release's copies to a tree of tsearch(3). */
 static void note_needed(const struct store *s, const struct store_name *release, void **needed)
 {
+	const mode_t mask = modes_umask();
 	struct sums sums = {0};
 
 	assemble_read_list(s, store_mark(release, STORE_WHOLE).text, &sums, &(struct fault){0});
@@ -109,8 +110,8 @@ static void note_needed(const struct store *s, const struct store_name *release,
 		char name[2 * sizeof(e->sha256) + 1], *kept;
 
 		hex_encode(e->sha256, sizeof(e->sha256), name);
-		if (modes_is_exact(e) && !tfind(name, needed, by_name) && (kept = strdup(name)) &&
-			!tsearch(kept, needed, by_name))
+		if (modes_is_exact(mask, e) && !tfind(name, needed, by_name) &&
+			(kept = strdup(name)) && !tsearch(kept, needed, by_name))
 			free(kept);
 	}
 	sums_free(&sums);

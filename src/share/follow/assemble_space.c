@@ -61,6 +61,7 @@ static bool begins_folder(const char *name, const char *before)
 
 static uint64_t bytes_of_new(const struct sums *sums, const bool *is_linked, uint64_t block)
 {
+	const mode_t mask = modes_umask();
 	uint64_t bytes = 0;
 
 	for (size_t i = 0; i < sums->count; i++) {
@@ -68,7 +69,7 @@ static uint64_t bytes_of_new(const struct sums *sums, const bool *is_linked, uin
 		uint64_t more = begins_folder(e->name, i > 0 ? e[-1].name : "") ? block : 0;
 		if (sums_is_file(e) && !is_linked[i] && e->size != SUMS_NO_SIZE)
 			more += (e->size + block - 1) / block * block;
-		if (modes_is_exact(e) && !is_linked[i])
+		if (modes_is_exact(mask, e) && !is_linked[i])
 			more *= 2; /* with its copy */
 		bytes = more > UINT64_MAX - bytes ? UINT64_MAX : bytes + more;
 	}
@@ -311,6 +312,17 @@ void assemble_restore_reserve(const struct assemble_conf *conf, uint64_t arrivin
 		if (!delete_one(&k))
 			return;
 	}
+}
+
+void assemble_drop_surplus(
+	const struct assemble_conf *conf, uint64_t arriving, bool spares_previous)
+{
+	if (fchdir(conf->store->releases) != 0)
+		return;
+	struct kept k = find_kept(conf, arriving, spares_previous);
+	delete_first(
+		&k, keep_surplus(k.releases, k.count, k.may_go, conf->keep), &(struct fault){0});
+	free(k.releases);
 }
 
 void assemble_clean(const struct assemble_conf *conf, struct fault *f)

@@ -88,6 +88,17 @@ static int once_result(struct follower *follower)
 	return c->fault.status;
 }
 
+static void warn_of_exposure(struct follower *follower)
+{
+	if (!follower->has_told_exposed)
+		console_warn(&follower->session->console,
+			"release %u has private files, but any local user can fetch them from dht "
+			"share: use a share key, and set share.users on every machine; see "
+			"dht-security(7)",
+			follower->target.sequence);
+	follower->has_told_exposed = true;
+}
+
 /* Returns false after a signal. */
 static bool await_event(struct follower *follower, uint64_t due_ms)
 {
@@ -109,15 +120,18 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 	/* The command may have got the same signal, and then it has not failed. */
 	if (fds[0].revents)
 		return false;
-	if (fds[1].revents)
+	if (fds[1].revents) {
+		if (files->job.result->is_exposed)
+			warn_of_exposure(follower);
 		follower_end_step(follower, job_finish(&files->job, &files->failure));
+	}
 	if (fds[2].revents) {
 		follower->has_changed_files = command->job.result->has_changed_files;
 		job_finish(&command->job, &command->failure);
 		follower_end_command(follower);
 	}
 	if (fds[4].revents)
-		job_finish(&follower->history, &(struct fault){0});
+		follower_end_history(follower);
 	job_reap_orphans((const struct job *[]){&files->job, &command->job, &follower->history}, 3);
 	if (dht_process(dht) != 0)
 		poll(NULL, 0, POLL_MS);

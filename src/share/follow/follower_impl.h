@@ -7,6 +7,7 @@
 #include "share/channel/finder.h"
 #include "share/follow/follower.h"
 #include "share/channel/presence.h"
+#include "share/follow/overtaken.h"
 
 #define WAIT_MS  10000 /* for a machine to have the files, in the first try; it doubles */
 #define CHECK_MS 2000  /* between two checks of a small release */
@@ -43,6 +44,7 @@ struct follower {
 	struct store_name folder;  /* with its folder, */
 	uint64_t fingerprint;      /* and that as it was last verified; 0: not known */
 	struct ready ready;
+	struct overtaken overtaken;
 	bool takes_second;          /* the release to run has just failed, so another is fetched */
 	uint64_t wait_ms, fetch_ms; /* how long the next fetch waits, and when the last one began */
 	enum step step;             /* the one that runs, or is to be tried again */
@@ -57,6 +59,7 @@ struct follower {
 	bool is_clean, is_damaged;
 	bool ran_on_damage;                /* the command was started on a damaged release */
 	bool awaits_lookup;                /* for newer records, before it runs the command */
+	bool has_told_exposed;             /* that all local users can fetch private files */
 	bool has_told_none;                /* that nobody has a release */
 	char left_over[REPORT_REASON_MAX]; /* what stays in old releases; or "" */
 	char logged[REPORT_REASON_MAX];
@@ -74,6 +77,16 @@ void follower_advance(struct follower *follower);
 
 /* Call it when the job at a step has ended, with its error in `files`. */
 void follower_end_step(struct follower *follower, uint64_t fingerprint);
+
+/* Call it when the job for the history has ended. */
+void follower_end_history(struct follower *follower);
+
+/* Whether it works on a release that is older than the newest ordinary one. */
+static inline bool follower_has_old_target(const struct follower *follower)
+{
+	return follower->target.sequence != 0 &&
+	       follower->target.sequence < follower->own.state.record.sequence;
+}
 
 /* Whether a download runs that may use up --min-free. */
 bool follower_guards_reserve(const struct follower *follower);

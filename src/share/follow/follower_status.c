@@ -100,6 +100,9 @@ static struct report describe(
 		describe_failure(follower, r.reason);
 	} else if (is_fetching) {
 		r.state = REPORT_FETCHING;
+		if (follower_has_old_target(follower))
+			snprintf(r.reason, sizeof(r.reason), "it loads release %u first",
+				follower->target.sequence);
 	} else if (awaits_turn(follower)) {
 		snprintf(r.reason, sizeof(r.reason),
 			"it has the files of release %u, and waits for its turn", goal);
@@ -206,7 +209,9 @@ void follower_update_status(struct follower *follower)
 	else if (*trouble)
 		notify_passing("STATUS=%s; %s", current, trouble);
 	else if (r->state == REPORT_FETCHING)
-		notify_passing("STATUS=%s; fetching release %u", current, s->sequence);
+		notify_passing("STATUS=%s; fetching release %u", current,
+			follower_has_old_target(follower) ? follower->target.sequence
+							  : s->sequence);
 	else
 		notify_passing("STATUS=%s%s%s", current, r->reason[0] ? "; " : "", r->reason);
 }

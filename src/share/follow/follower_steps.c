@@ -18,9 +18,22 @@
 
 /* ---- The jobs ---- */
 
+static bool targets_goal(const struct follower *follower)
+{
+	const struct course c = follower_course(follower);
+
+	return record_is_release(&follower->target, course_goal(&c));
+}
+
+/* How long a fetch waits for files. One for another release must not hold up the goal. */
+static uint64_t patience_ms(const struct follower *follower)
+{
+	return targets_goal(follower) ? follower->wait_ms : WAIT_MS;
+}
+
 /* A job makes connections of its own, and prints only warnings. Nobody else may write to a release
  * from which a command may run something. */
-static struct assemble_conf enter_job(const struct follower *follower)
+static struct assemble_conf enter_job(const struct follower *follower, struct job_result *r)
 {
 	const struct follower_conf *conf = follower->conf;
 	const struct channel_state *state = &follower->own.state;
@@ -31,9 +44,10 @@ static struct assemble_conf enter_job(const struct follower *follower)
 		umask(umask(0077) | S_IWGRP | S_IWOTH);
 	return (struct assemble_conf){&follower->store, follower->session,
 		{.near = &conf->near,
-			.wait_ms = conf->is_once ? WAIT_ONCE_MS : follower->wait_ms,
+			.wait_ms = conf->is_once ? WAIT_ONCE_MS : patience_ms(follower),
 			.rate = conf->rate,
-			.connections = conf->connections},
+			.connections = conf->connections,
+			.is_stalled = &r->is_stalled},
 		conf->keep, conf->min_free,
 		channel_state_is_staged(state) ? keep_list_id(state->staged.previous) : 0};
 }
@@ -60,12 +74,16 @@ static void restore_reserve(
 static void work_at_step(const void *arg, struct job_result *r)
 {
 	const struct follower *follower = arg;
-	const struct assemble_conf conf = enter_job(follower);
+	const struct assemble_conf conf = enter_job(follower, r);
 	uint64_t list = keep_list_id(follower->target.list);
 	uint64_t known = list == follower->current.list      ? follower->fingerprint
 	                 : list == follower->ready.name.list ? follower->ready.fingerprint
 	                                                     : 0;
 
+	/* A follower that is always behind never gets to STEP_CLEAN. */
+	if (follower->step == STEP_FETCH && follower->overtaken.has_abandoned &&
+		!channel_state_is_staged(&follower->own.state))
+		assemble_drop_surplus(&conf, list, awaits_command(follower));
 	if (follower->step == STEP_FETCH)
 		assemble_release(&conf, &follower->target, known, r);
 	else if (follower->step == STEP_CHECK)
@@ -85,11 +103,31 @@ static void fetch_history(const void *arg, struct job_result *r)
 	struct neighbours near = follower->conf->near;
 	struct history_fetch fetch = {&follower->conf->channel, .near = &near};
 
-	(void)enter_job(follower), (void)r;
+	(void)enter_job(follower, r);
 	neighbours_default(&near);
-	if (connect_open(follower->session) == 0 &&
-		history_fetch(&fetch, follower->session->dht, HISTORY_FROM) == 0)
+	if (connect_open(follower->session) != 0 ||
+		history_fetch(&fetch, follower->session->dht, HISTORY_FROM) != 0)
+		return;
+	if (follower->presence.at.port != 0)
 		history_fetch_hand_over(&fetch, &follower->presence.at);
+	if (fetch.was_answered)
+		r->history = fetch.history;
+}
+
+static void start_history(struct follower *follower)
+{
+	if (follower->history.pid == 0)
+		(void)job_start(&follower->history, fetch_history, follower, &(struct fault){0});
+}
+
+void follower_end_history(struct follower *follower)
+{
+	const struct history *got = &follower->history.result->history;
+
+	for (size_t i = 0; i < got->count; i++)
+		history_add(&follower->overtaken.history, &got->records[i]);
+	follower->overtaken.asked_below = got->records[0].sequence;
+	job_finish(&follower->history, &(struct fault){0});
 }
 
 /* ---- Which release ---- */
@@ -146,7 +184,41 @@ bool follower_start_attempt(struct follower *follower, struct attempt *a, job_wo
 
 /* ---- The steps ---- */
 
-/* A newer release stops the download of an older one at once. */
+static bool is_fetching(const struct follower *follower)
+{
+	return follower->step == STEP_FETCH && follower->files.job.pid != 0;
+}
+
+static bool finishes_target(const struct follower *follower)
+{
+	const struct attempt *a = &follower->files;
+	enum overtaken_phase phase = OVERTAKEN_IDLE;
+
+	if (is_fetching(follower) && !a->job.result->is_stalled)
+		phase = OVERTAKEN_ADVANCING;
+	else if (follower_is_ready(follower, &follower->target) && a->failure.status == 0)
+		phase = OVERTAKEN_WHOLE;
+	return overtaken_goes_on(&follower->overtaken, &follower->target, phase,
+		follower->finder.withheld[0] || follower->finder.error != 0);
+}
+
+static void leave_target(struct follower *follower)
+{
+	bool abandons = is_fetching(follower);
+
+	job_stop(&follower->files.job, 0);
+	follower->files.failure = (struct fault){0};
+	follower->is_clean = false;
+	follower->overtaken.has_abandoned = abandons;
+	if (abandons && follower_has_old_target(follower))
+		console_note(&follower->session->console,
+			"stopping the download of release %u, because there is release %u",
+			follower->target.sequence, follower->own.state.record.sequence);
+	if (abandons && overtaken_needs_history(&follower->overtaken))
+		start_history(follower);
+}
+
+/* A newer release stops the download of an older one, unless overtaken.h lets that go on. */
 static void choose_target(struct follower *follower)
 {
 	follower->current = store_current(&follower->store, &follower->folder);
@@ -156,9 +228,9 @@ static void choose_target(struct follower *follower)
 	const struct record target = r ? *r : (struct record){0};
 
 	if (strcmp(store_name_of(&target).text, store_name_of(&follower->target).text) != 0) {
-		job_stop(&follower->files.job, 0);
-		follower->files.failure = (struct fault){0};
-		follower->is_clean = false;
+		if (finishes_target(follower))
+			return;
+		leave_target(follower);
 	}
 	follower->target = target;
 }
@@ -216,12 +288,12 @@ static void end_fetch(struct follower *follower, uint64_t fingerprint)
 		follower->wait_ms = WAIT_MS;
 		return;
 	}
-	bool has_waited = clock_ms() >= follower->fetch_ms + follower->wait_ms;
+	bool has_waited = clock_ms() >= follower->fetch_ms + patience_ms(follower);
 	follower->takes_second = !follower->takes_second && second_choice(follower);
 	follower_update_status(follower);
 	if (follower->conf->is_once ? follower->takes_second : has_waited)
 		follower->files.retry_ms = 0;
-	if (has_waited && !second_choice(follower))
+	if (has_waited && targets_goal(follower))
 		follower->wait_ms = sooner(2 * follower->wait_ms, WAIT_MAX_MS);
 }
 
@@ -271,8 +343,7 @@ static bool start_step(struct follower *follower)
 
 bool follower_guards_reserve(const struct follower *follower)
 {
-	return follower->conf->min_free != 0 && follower->step == STEP_FETCH &&
-	       follower->files.job.pid != 0;
+	return follower->conf->min_free != 0 && is_fetching(follower);
 }
 
 /* The release did fit when its download began, but other programs write to the disk too. */
@@ -298,6 +369,7 @@ static bool take_state(struct follower *follower)
 	follower->seen = *now;
 	if (channel_state_equal(now, &old))
 		return false;
+	history_add_state(&follower->overtaken.history, now);
 	/* If this fails, the switch tries again, and depends on it. */
 	(void)store_save(&follower->store, now, &(struct fault){0});
 	follower_note(follower, COURSE_NEW_RECORDS);
@@ -311,7 +383,7 @@ static void fetch_history_if_due(struct follower *follower)
 	if (follower_course(follower).self.port == 0 || follower->history.pid != 0)
 		return;
 	if (n->record.sequence > follower->history_known + 1 + (n->staged.sequence != 0))
-		(void)job_start(&follower->history, fetch_history, follower, &(struct fault){0});
+		start_history(follower);
 	follower->history_known = n->record.sequence;
 }
 
@@ -321,6 +393,8 @@ void follower_advance(struct follower *follower)
 		follower->takes_second = follower->is_clean = false;
 		follower->wait_ms = WAIT_MS;
 		follower->files.retry_ms = follower->files.pause_ms = 0;
+		choose_target(follower);
+	} else if (is_fetching(follower) && follower_has_old_target(follower)) {
 		choose_target(follower);
 	}
 	follower_roll_back_if_due(follower);

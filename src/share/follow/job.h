@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "cli/fault.h"
+#include "share/channel/history.h"
 
 /* The job writes it, and the follower can read it meanwhile. */
 struct job_result {
@@ -18,6 +19,9 @@ struct job_result {
 	uint64_t fingerprint;     /* of a release that was verified (assemble.h) */
 	bool has_changed_files;   /* the command has changed its release */
 	_Atomic(bool) is_loading; /* it has made room, and fills the disk now */
+	_Atomic(bool) is_stalled; /* its download gets no bytes (progress/reporter.h) */
+	bool is_exposed;          /* all local users can fetch the release's private files */
+	struct history history;   /* what other machines have sent of it */
 };
 
 struct job {

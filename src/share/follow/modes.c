@@ -71,11 +71,18 @@ static uid_t find_reader(uid_t last, const char **withheld)
 	return 0;
 }
 
+mode_t modes_umask(void)
+{
+	mode_t mask = umask(0077);
+
+	umask(mask);
+	return mask;
+}
+
 struct modes modes_for(const struct sums *sums, const char *list)
 {
-	struct modes m = {umask(0077), .has_private = sums->top != SUMS_PUBLIC};
+	struct modes m = {modes_umask(), .has_private = sums->top != SUMS_PUBLIC};
 
-	umask(m.umask);
 	for (size_t i = 0; i < sums->count && !m.has_private; i++)
 		m.has_private = sums->entries[i].access != SUMS_PUBLIC;
 	if (!m.has_private)
@@ -102,14 +109,16 @@ static mode_t reading_of(const struct sums_entry *e)
 	return e->kind == SUMS_FOLDER ? S_IROTH | S_IXOTH : S_IROTH;
 }
 
-bool modes_is_exact(const struct sums_entry *e)
+bool modes_is_exact(mode_t mask, const struct sums_entry *e)
 {
-	return e->access != SUMS_PUBLIC && sums_is_file(e) && e->size < MODES_SMALL;
+	bool group_reads = mode_of(&(struct modes){.umask = mask}, e) & S_IRGRP;
+
+	return e->access != SUMS_PUBLIC && !group_reads && sums_is_file(e) && e->size < MODES_SMALL;
 }
 
 static bool needs_reader(const struct modes *m, const struct sums_entry *e)
 {
-	return m->reader != 0 && e->access != SUMS_PUBLIC && !modes_is_exact(e);
+	return m->reader != 0 && e->access != SUMS_PUBLIC && !modes_is_exact(m->umask, e);
 }
 
 static bool names(const struct file_acl *acl, uid_t user)

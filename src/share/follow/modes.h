@@ -3,9 +3,9 @@
  * modes: the rights of a release's files and folders.
  *
  * They follow from the list and from this run's umask. What the list has private gets an ACL that
- * lets the reader pass it on: the user of this machine's own dht share. Small files get none,
- * because stat() shows an ACL's mask as the group's bits, and ssh or libpq refuse such a key. The
- * reader gets a copy of those (assemble_copies.c).
+ * lets the reader pass it on: the user of this machine's own dht share. stat() shows an ACL's mask
+ * as the group's bits, and ssh or libpq refuse a key that seems readable by its group. So a small
+ * file gets no ACL if that would change its mode, and the reader gets a copy (assemble_copies.c).
  *
  * Owner and group are left alone, and so are other entries of an ACL: by those the operator lets
  * his program read private files.
@@ -32,8 +32,10 @@ struct modes {
  * has been so far, so change that last. */
 struct modes modes_for(const struct sums *sums, const char *list);
 
-/* Whether this is a private file that gets no entry for the reader. */
-bool modes_is_exact(const struct sums_entry *e);
+mode_t modes_umask(void);
+
+/* Whether this is a private file that gets no entry for the reader. mask: the umask. */
+bool modes_is_exact(mode_t mask, const struct sums_entry *e);
 
 /* Whether a file or folder has the rights that this entry of a list calls for. A public folder may
  * have more, as the operator may have opened it for a program that writes there. */

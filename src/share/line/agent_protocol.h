@@ -48,6 +48,7 @@ struct line_addresses {
 	/* The one of `at` that stands for the machine in verdicts and in dht progress. dht share
 	 * 0.6.0 does not send it, and takes the first. */
 	struct addr name;
+	bool serves_all_users; /* share.users is not set; dht share 0.7.0 does not send it */
 };
 
 struct outlet {

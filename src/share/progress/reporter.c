@@ -14,6 +14,7 @@
 #include "list/sums.h"
 
 #define STUCK_MS       3000  /* without a byte from a source */
+#define STALLED_MS     10000 /* longer than a change of provider takes */
 #define RENEW_MS       20000 /* of the record for dht share; a server may have lost it */
 #define UNSERVED_MS    3000  /* least time between two records of a fetch without dht share */
 #define UNSERVED_TTL_S 15    /* such a record cannot tell that the fetch was killed */
@@ -50,6 +51,7 @@ struct reporter {
 	pthread_mutex_t lock; /* guards the rest; never held during I/O */
 	pthread_cond_t stop;
 	bool is_stopping;
+	_Atomic(bool) *is_stalled; /* may be NULL */
 	struct topic topics[REPORTER_TOPICS];
 	uint64_t grown_ms; /* when bytes last arrived, or the last download began */
 	char source[REPORT_SOURCE_MAX];
@@ -191,6 +193,9 @@ static void report_if_due(struct reporter *r, enum reporter_topic which)
 	bool is_due = t.is_on && clock_ms() >= t.begun_ms + REPORT_MS / 2;
 	if (is_due)
 		report = describe(r, which, clock_ms());
+	if (is_due && r->is_stalled && r->sent[which].is_asked_for)
+		*r->is_stalled = report.state != REPORT_FETCHING &&
+		                 clock_ms() >= r->grown_ms + STALLED_MS;
 	pthread_mutex_unlock(&r->lock);
 	if (is_due)
 		send_report(r, &r->sent[which], t.sha256, &report, true);
@@ -250,6 +255,8 @@ void reporter_free(struct reporter *r)
 	pthread_cond_signal(&r->stop);
 	pthread_mutex_unlock(&r->lock);
 	pthread_join(r->thread, NULL);
+	if (r->is_stalled)
+		*r->is_stalled = false;
 	discard(r);
 }
 
@@ -262,6 +269,15 @@ void reporter_connect(struct reporter *r, struct lookup *lookup)
 	pthread_mutex_lock(&r->sending);
 	r->lookup = lookup;
 	pthread_mutex_unlock(&r->sending);
+}
+
+void reporter_flag_stalls(struct reporter *r, _Atomic(bool) *flag)
+{
+	if (!r)
+		return;
+	pthread_mutex_lock(&r->lock);
+	r->is_stalled = flag;
+	pthread_mutex_unlock(&r->lock);
 }
 
 void reporter_begin(struct reporter *r, enum reporter_topic topic, const uint8_t sha256[static 32],

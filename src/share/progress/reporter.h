@@ -30,6 +30,10 @@ void reporter_free(struct reporter *r);
 /* Lets the reporter announce through `lookup`, which must outlive it. */
 void reporter_connect(struct reporter *r, struct lookup *lookup);
 
+/* From now on, *flag says whether the fetch is stuck or waiting, and has got no byte for some
+ * seconds. Work on the disk is no stall. flag may be NULL. */
+void reporter_flag_stalls(struct reporter *r, _Atomic(bool) *flag);
+
 /* Begins a topic. path: where it is saved, which decides the dht share to report to. */
 void reporter_begin(struct reporter *r, enum reporter_topic topic, const uint8_t sha256[static 32],
 	const char *path);

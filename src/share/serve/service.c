@@ -332,6 +332,7 @@ static struct line_addresses addresses_of(const struct service_conf *conf)
 
 	addresses.knows_zones = true;
 	addresses.is_limited = conf->upload_rate != 0;
+	addresses.serves_all_users = conf->encryption->users[0].name[0] == '\0';
 	snprintf(addresses.zone, sizeof(addresses.zone), "%s", zone ? zone : "");
 	return addresses;
 }

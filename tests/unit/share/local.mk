@@ -29,6 +29,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/serve/test_channels.c \
 	tests/unit/share/follow/test_course.c tests/unit/share/files.h \
 	tests/unit/share/follow/test_keep.c \
+	tests/unit/share/follow/test_overtaken.c \
 	tests/unit/share/follow/test_assemble_space.c \
 	tests/unit/share/follow/test_links.c \
 	tests/unit/share/follow/test_inherited.c \

@@ -154,10 +154,12 @@ static void the_entry_of_a_group_stays(void **state)
 	assert_int_equal(getxattr("it", FILE_ACL_ACCESS, NULL, 0), file_acl_len(count));
 }
 
-static void a_public_file_needs_no_copy(void **state)
+static void only_a_mode_that_an_acl_would_change_needs_a_copy(void **state)
 {
 	(void)state;
-	assert_false(modes_is_exact(&(struct sums_entry){.size = 1}));
+	assert_false(modes_is_exact(0077, &(struct sums_entry){.size = 1}));
+	assert_false(modes_is_exact(0027, &(struct sums_entry){.size = 1, .access = SUMS_GROUP}));
+	assert_true(modes_is_exact(0077, &(struct sums_entry){.size = 1, .access = SUMS_GROUP}));
 }
 
 UNIT_MAIN()
@@ -168,7 +170,7 @@ UNIT_MAIN()
 		FILES_TEST(a_file_of_an_earlier_release_keeps_its_acl),
 		FILES_TEST(a_folder_gets_back_the_entries_that_it_hands_down),
 		FILES_TEST(the_entry_of_a_group_stays),
-		FILES_TEST(a_public_file_needs_no_copy),
+		FILES_TEST(only_a_mode_that_an_acl_would_change_needs_a_copy),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/follow/overtaken.h"
+
+/* Returns the highest number that the history lacks, although it has room for it; or 0. */
+static uint32_t find_gap(const struct history *h)
+{
+	uint32_t number = h->records[0].sequence;
+
+	for (size_t i = 0; i < HISTORY_MAX; i++, number--)
+		if (i == h->count || h->records[i].sequence != number)
+			return number;
+	return 0;
+}
+
+bool overtaken_needs_history(const struct overtaken *o)
+{
+	uint32_t gap = find_gap(&o->history);
+
+	return gap != 0 && gap >= o->asked_below;
+}
+
+static bool returns_to_earlier_list(const struct history *h, const struct record *r)
+{
+	for (const struct record *old = r + 1; old < h->records + h->count; old++)
+		if (record_has_list(r, old->list) || record_has_list(r, old->previous))
+			return true;
+	return false;
+}
+
+static bool only_new_releases_follow(const struct history *h, const struct record *release)
+{
+	for (const struct record *r = h->records; r < h->records + h->count; r++) {
+		/* Another publisher may have won the release's own number. */
+		if (r->sequence <= release->sequence)
+			return r != h->records && record_is_release(r, release);
+		if (r->is_staged || returns_to_earlier_list(h, r))
+			return false;
+	}
+	return true;
+}
+
+bool overtaken_goes_on(const struct overtaken *o, const struct record *release,
+	enum overtaken_phase phase, bool is_stale)
+{
+	if (!o->has_abandoned || release->is_staged || phase == OVERTAKEN_IDLE)
+		return false;
+	if (phase == OVERTAKEN_WHOLE && (is_stale || overtaken_needs_history(o)))
+		return false;
+	return find_gap(&o->history) < release->sequence &&
+	       only_new_releases_follow(&o->history, release);
+}
