@@ -77,7 +77,7 @@ bench-releases: dhtd dht dht-share
 # One file to many machines at once, beside curl and libtorrent: as root, twenty minutes.
 .PHONY: bench-rollout
 EXTRA_DIST += bench/rollout.py bench/rollout_case.py bench/rollout_damage.py \
-	bench/rollout_racks.py bench/links.py \
+	bench/rollout_edge.py bench/rollout_racks.py bench/links.py \
 	bench/torrent_peer.py
 bench-rollout: dhtd dht dht-share
 	$(record) python3 -B $(top_srcdir)/bench/rollout.py --build $(abs_top_builddir)

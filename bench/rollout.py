@@ -23,6 +23,7 @@ from collections.abc import Sequence
 
 import links
 import rollout_damage
+import rollout_edge
 import rollout_racks
 from links import Bench, Host
 from rollout_case import (CASES, LEGEND, Job, case, fetching, has, has_folder, indexed, measure,
@@ -35,7 +36,7 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
          "slow_provider:8 containerd_plain:8 containerd:8 small_files small_files_key "
          "model_folder model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8 "
          "channel:16 batches:16 medium_files:16 small_change:16 small_list:16").split()
-TABLE += rollout_damage.TABLE + rollout_racks.TABLE
+TABLE += rollout_damage.TABLE + rollout_racks.TABLE + rollout_edge.TABLE
 FAULTY = ("cut_off slow_uplink slow_downlink url_dies slow_provider slow_and_shards damaged_link "
           "damaged_forwarder racks_faults").split()
 RUNS = 5  # of each of those
