@@ -227,7 +227,7 @@ static uint64_t hash_device(uint64_t device)
 	return keyed_hash64(key, &device, sizeof(device));
 }
 
-/* The device is mixed in with XOR, so that beneath_volume() can take it out again. */
+/* The device is mixed in with XOR, so that it can be taken out again. */
 struct stamp stamp_of(const struct stat *st, uint64_t place)
 {
 	const uint64_t file[] = {place ? place : st->st_ino, (uint64_t)st->st_size,
@@ -241,30 +241,45 @@ struct stamp stamp_of(const struct stat *st, uint64_t place)
 	};
 }
 
-uint64_t beneath_volume(int fd)
+static struct volume volume_of(uint64_t id, dev_t device)
 {
+	return (struct volume){{(uint32_t)(id >> 32), (uint32_t)id}, (uint32_t)device};
+}
+
+struct volume beneath_volume(int fd)
+{
+	static const uint8_t no_uuid[16];
 	struct statfs fs;
 	struct fs_uuid uuid = {0};
 	struct stat st;
 
 	if (fstatfs(fd, &fs) != 0 || fstat(fd, &st) != 0)
-		return 0;
+		return volume_of(0, 0);
 	/* The f_fsid of XFS is only its device number. */
-	if (fs.f_type == XFS_SUPER_MAGIC && ioctl(fd, GET_FS_UUID, &uuid) == 0)
-		return keyed_hash64(key, &uuid, sizeof(uuid));
+	if (fs.f_type == XFS_SUPER_MAGIC && ioctl(fd, GET_FS_UUID, &uuid) == 0) {
+		bool has_uuid = memcmp(uuid.bytes, no_uuid, sizeof(uuid.bytes)) != 0;
+		return volume_of(keyed_hash64(key, &uuid, sizeof(uuid)), has_uuid ? st.st_dev : 0);
+	}
 	if (fs.f_type == FUSE_SUPER_MAGIC)
-		return hash_device(st.st_dev);
+		return volume_of(hash_device(st.st_dev), 0);
 	uint64_t id = keyed_hash64(key, &fs.f_fsid, sizeof(fs.f_fsid));
 	/* Each subvolume has an ID, and gets whichever device number is free at the time. */
 	if ((uint32_t)fs.f_type == BTRFS_SUPER_MAGIC || fs.f_type == ZFS_SUPER_MAGIC)
-		return id ^ hash_device(st.st_dev);
-	return id;
+		return volume_of(id ^ hash_device(st.st_dev), 0);
+	/* ext4 makes its f_fsid from the UUID, which tune2fs can clear. */
+	if (fs.f_type == EXT4_SUPER_MAGIC && memcmp(&fs.f_fsid, no_uuid, sizeof(fs.f_fsid)) != 0)
+		return volume_of(id, st.st_dev);
+	return volume_of(id, 0);
 }
 
-struct stamp stamp_to_save(const struct stamp *s, uint64_t volume)
+struct stamp stamp_to_save(const struct stamp *s, struct volume volume)
 {
-	return (struct stamp){
-		{s->file[0] ^ (uint32_t)(volume >> 32), s->file[1] ^ (uint32_t)volume}, s->changed};
+	return (struct stamp){{s->file[0] ^ volume.id[0], s->file[1] ^ volume.id[1]}, s->changed};
+}
+
+struct stamp stamp_without_device(const struct stamp *saved, struct volume volume)
+{
+	return stamp_to_save(saved, volume_of(hash_device(volume.device), 0));
 }
 
 bool stamp_lasts(const struct stat *st)

@@ -42,8 +42,15 @@ struct stamp stamp_of(const struct stat *st, uint64_t place);
  * The device stays in the saved stamp as well, because a cloned disk has the ID of its original,
  * and some file systems have none. It is left out where the ID or the place is enough.
  */
-uint64_t beneath_volume(int fd);
-struct stamp stamp_to_save(const struct stamp *s, uint64_t volume);
+struct volume {
+	uint32_t id[2];
+	uint32_t device; /* set if the saved stamp has both this number and a real UUID */
+};
+struct volume beneath_volume(int fd);
+struct stamp stamp_to_save(const struct stamp *s, struct volume volume);
+
+/* Takes volume.device, which must be set, out of a saved stamp. */
+struct stamp stamp_without_device(const struct stamp *saved, struct volume volume);
 
 /* Whether the file's stamp can be trusted after a time in which nobody watched the file. That needs
  * a ctime that only the kernel sets. A ctime in whole seconds does not qualify: it is fixed in a

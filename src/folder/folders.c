@@ -151,10 +151,12 @@ static void list_one(void *list, struct entry *e)
 {
 	struct list *l = list;
 
-	if (e->state == ENTRY_KNOWN)
+	if (e->state != ENTRY_KNOWN)
+		return;
+	const struct hash_cache_key key = hash_cache_key(&e->stamp, e->size, e->parent->volume);
+	for (size_t i = 0; i < key.count; i++)
 		l->items[l->count++] = (struct hash_cache_item){
-			stamp_to_save(&e->stamp, e->parent->volume),
-			l->folders->contents.items[e->content].sha256};
+			key.stamps[i], l->folders->contents.items[e->content].sha256};
 }
 
 static bool is_known(void *folders, const uint8_t sha256[32])
@@ -172,7 +174,8 @@ static int save(struct folders *f)
 
 	if (!f->cache.path)
 		return 0;
-	list.items = calloc(f->tree.count + 1, sizeof(*list.items));
+	f->cache.keeps_expired = !f->saved_all && !scan_done(f);
+	list.items = calloc(HASH_CACHE_STAMPS * f->tree.count + 1, sizeof(*list.items));
 	if (list.items) {
 		tree_each(&f->tree, list_one, &list);
 		err = hash_cache_save(&f->cache, list.items, list.count);

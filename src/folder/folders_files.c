@@ -348,11 +348,13 @@ static bool has_moved(const struct folders *f, const struct stat *st, struct has
 static bool is_remembered(
 	struct folders *f, const struct entry *e, const struct stat *st, struct hash_result *r)
 {
-	const struct stamp saved = stamp_to_save(&r->stamp, e->parent->volume);
+	const struct hash_cache_key key = hash_cache_key(&r->stamp, r->size, e->parent->volume);
 
 	if (!stamp_lasts(st) || e->parent->kind == BENEATH_IMAGE)
 		return false;
-	return hash_cache_find(&f->cache, &saved, r->sha256) != HASH_CACHE_MISSING;
+	enum hash_cache_found found = hash_cache_find(&f->cache, &key, r->sha256);
+	f->learned |= found == HASH_CACHE_AGING;
+	return found != HASH_CACHE_MISSING;
 }
 
 /* Finds the hash of a new or changed file without reading it, or else decides when to read it. */

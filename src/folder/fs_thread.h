@@ -42,9 +42,9 @@ struct fs_thread {
 	int fd;      /* that new folder, or -1; the caller takes it and sets -1 */
 	struct stat st;
 	enum beneath_kind kind;
-	uint64_t place;  /* stands in for the inode number; see beneath_place() */
-	uint64_t volume; /* see beneath_volume() */
-	int watch;       /* the inotify watch descriptor, or a negative errno */
+	uint64_t place;       /* stands in for the inode number; see beneath_place() */
+	struct volume volume; /* see beneath_volume() */
+	int watch;            /* the inotify watch descriptor, or a negative errno */
 	struct fs_thread_name names[FS_THREAD_NAMES];
 	size_t count;
 	DIR *dir; /* NULL: there are no more names */

@@ -18,6 +18,7 @@
 
 #define BLOCK     16 /* records that are read together */
 #define DAYS_KEPT 30
+#define LARGE     (1 << 20) /* such a file is also found under another device number */
 /* mixed into the checksums; change it with the format */
 #define FORMAT UINT64_C(0x6468742073686101)
 
@@ -121,7 +122,16 @@ void hash_cache_fini(struct hash_cache *c)
 	free(c->path);
 }
 
-enum hash_cache_found hash_cache_find(
+struct hash_cache_key hash_cache_key(const struct stamp *stamp, uint64_t size, struct volume volume)
+{
+	struct hash_cache_key key = {{stamp_to_save(stamp, volume)}, 1};
+
+	if (size >= LARGE && volume.device != 0)
+		key.stamps[key.count++] = stamp_without_device(&key.stamps[0], volume);
+	return key;
+}
+
+static enum hash_cache_found find_record(
 	const struct hash_cache *c, const struct stamp *stamp, uint8_t sha256[static 32])
 {
 	size_t low = 0, high = (c->count + BLOCK - 1) / BLOCK, count;
@@ -144,6 +154,22 @@ enum hash_cache_found hash_cache_find(
 	return HASH_CACHE_MISSING;
 }
 
+enum hash_cache_found hash_cache_find(
+	const struct hash_cache *c, const struct hash_cache_key *key, uint8_t sha256[static 32])
+{
+	bool is_found = false, is_fresh = true;
+
+	/* The first record is read last, so that its hash is the result. */
+	for (size_t i = key->count; i-- > 0;) {
+		enum hash_cache_found found = find_record(c, &key->stamps[i], sha256);
+		is_found |= found != HASH_CACHE_MISSING;
+		is_fresh &= found == HASH_CACHE_FRESH;
+	}
+	if (!is_found)
+		return HASH_CACHE_MISSING;
+	return is_fresh ? HASH_CACHE_FRESH : HASH_CACHE_AGING;
+}
+
 /* ---- Writing ---- */
 
 static int compare_items(const void *a, const void *b)
@@ -157,6 +183,16 @@ static void write_record(FILE *file, struct record *r)
 {
 	r->check = check_of(r);
 	(void)fwrite(r, sizeof(*r), 1, file);
+}
+
+/* Whether another of the sorted items has the stamp of the first item, but a different hash. Files
+ * on cloned disks can be like that. */
+static bool is_ambiguous(const struct hash_cache_item *items, size_t count)
+{
+	for (size_t i = 1; i < count && stamp_equal(&items[0].stamp, &items[i].stamp); i++)
+		if (memcmp(items[0].sha256, items[i].sha256, 32) != 0)
+			return true;
+	return false;
 }
 
 /* Writes the new file: a sorted merge of the items and the unexpired records of the old file. */
@@ -179,7 +215,8 @@ static void write_all(
 			if (at > 0 && compare(&items[at - 1].stamp, &items[at].stamp) == 0)
 				continue; /* a hard link to the file before */
 			memcpy(own.sha256, items[at].sha256, sizeof(own.sha256));
-			write_record(file, &own);
+			if (!is_ambiguous(&items[at], count - at))
+				write_record(file, &own);
 		}
 		if (i == old->count)
 			break;
@@ -187,7 +224,7 @@ static void write_all(
 		bool is_replaced = (at > 0 &&
 					   stamp_same_contents(&items[at - 1].stamp, &r->stamp)) ||
 		                   (at < count && stamp_same_contents(&items[at].stamp, &r->stamp));
-		if (!is_replaced && r->day + DAYS_KEPT > today)
+		if (!is_replaced && (old->keeps_expired || r->day + DAYS_KEPT > today))
 			write_record(file, r);
 	}
 }

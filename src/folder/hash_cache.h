@@ -4,8 +4,13 @@
  * read again.
  *
  * The cache is a file of records sorted by stamp, each with a checksum. All stamps here come from
- * stamp_to_save(). The file is only ever replaced as a whole. If it is corrupt, or belongs to
+ * hash_cache_key(). The file is only ever replaced as a whole. If it is corrupt, or belongs to
  * another user, it counts as empty. The records of dht 0.6.0 and before match no file.
+ *
+ * A disk may get another device number at a reboot, but only that number tells cloned disks apart.
+ * Two small files are easily written within one tick of the clock, and are cheap to read again. So
+ * only a file of 1 MiB or more, on a disk with a UUID, gets a second record without the device.
+ * The first record has precedence. dht 0.7.0 uses only the first record, and preserves the second.
  *
  * Several processes may share one cache, and each preserves the records of the others. Records that
  * nobody has used for 30 days are dropped, and so are those of a file that has a new ctime.
@@ -19,6 +24,18 @@
 
 #include "folder/beneath.h"
 
+#define HASH_CACHE_STAMPS 2
+
+/* The stamps of one file's records. */
+struct hash_cache_key {
+	struct stamp stamps[HASH_CACHE_STAMPS];
+	size_t count;
+};
+
+/* stamp comes from stamp_of(), and size is the file's. */
+struct hash_cache_key hash_cache_key(
+	const struct stamp *stamp, uint64_t size, struct volume volume);
+
 /* A file's stamp and hash, for hash_cache_save(). The hash is borrowed. */
 struct hash_cache_item {
 	struct stamp stamp;
@@ -30,6 +47,7 @@ struct hash_cache {
 	int fd;               /* -1: there is no file yet */
 	size_t count;         /* the number of records in the file */
 	struct stamp *starts; /* the stamp of the first record in each block */
+	bool keeps_expired;   /* the owner sets this while it has not looked up all of its files */
 };
 
 /* Opens the cache file if it exists. path may be NULL. Returns false when out of memory. */
@@ -39,15 +57,16 @@ void hash_cache_fini(struct hash_cache *c);
 enum hash_cache_found {
 	HASH_CACHE_MISSING,
 	HASH_CACHE_FRESH,
-	HASH_CACHE_AGING, /* it was last saved before today, and expires unless it is saved again */
+	HASH_CACHE_AGING, /* save it again: a record is from before today, or is missing */
 };
 
-/* Looks up the hash of the file with this stamp. */
+/* Looks up the hash of the file with this key. */
 enum hash_cache_found hash_cache_find(
-	const struct hash_cache *c, const struct stamp *stamp, uint8_t sha256[static 32]);
+	const struct hash_cache *c, const struct hash_cache_key *key, uint8_t sha256[static 32]);
 
 /* Replaces the cache file with a merge of these items and its present records. Sorts items. Returns
- * 0 or an errno, which is EWOULDBLOCK while another process is saving. */
+ * 0 or an errno, which is EWOULDBLOCK while another process is saving. A stamp for which the items
+ * have different hashes gets no record. */
 int hash_cache_save(struct hash_cache *c, struct hash_cache_item *items, size_t count);
 
 #endif

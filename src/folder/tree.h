@@ -54,8 +54,8 @@ struct entry {
 			struct hmap_node by_watch; /* keyed by the watch descriptor */
 			struct entry *child;       /* the first entry in the folder, or NULL */
 			int fd;                    /* open for a shared folder; otherwise -1 */
+			struct volume volume;      /* for the hash cache (beneath.h) */
 			uint64_t place;            /* stands in for the inode number (beneath.h) */
-			uint64_t volume;           /* for the hash cache (beneath.h) */
 		};
 	};
 	union {

@@ -41,6 +41,7 @@ struct user_cache_key user_cache_key(int fd, const struct stat *st)
 	enum beneath_writers writers = beneath_writers(fd);
 	key.stamp = stamp_of(st, beneath_place(fd));
 	key.volume = beneath_volume(fd);
+	key.size = (uint64_t)st->st_size;
 	key.may_find = (kind == BENEATH_LOCAL || kind == BENEATH_REMOTE) &&
 	               writers != BENEATH_WRITTEN;
 	key.may_keep = key.may_find && user_cache_settle(&st->st_ctim) &&
@@ -48,9 +49,10 @@ struct user_cache_key user_cache_key(int fd, const struct stat *st)
 	return key;
 }
 
-struct user_cache_key user_cache_quick_key(const struct stat *st, uint64_t volume)
+struct user_cache_key user_cache_quick_key(const struct stat *st, struct volume volume)
 {
-	return (struct user_cache_key){stamp_of(st, 0), volume, stamp_lasts(st), stamp_lasts(st)};
+	return (struct user_cache_key){
+		stamp_of(st, 0), volume, (uint64_t)st->st_size, stamp_lasts(st), stamp_lasts(st)};
 }
 
 struct stamp user_cache_stamp(const struct stat *st)
@@ -112,16 +114,22 @@ static void add_note(struct user_cache *c, struct stamp stamp, const uint8_t *sh
 	memcpy(c->notes[c->count++].sha256, sha256, sizeof(c->notes->sha256));
 }
 
+static void add_notes(struct user_cache *c, struct hash_cache_key key, const uint8_t *sha256)
+{
+	for (size_t i = 0; i < key.count; i++)
+		add_note(c, key.stamps[i], sha256);
+}
+
 bool user_cache_find(
 	struct user_cache *c, const struct user_cache_key *key, uint8_t sha256[static 32])
 {
 	if (!key->may_find || c->is_distrusted)
 		return false;
 	open_cache(c);
-	const struct stamp saved = stamp_to_save(&key->stamp, key->volume);
+	const struct hash_cache_key saved = hash_cache_key(&key->stamp, key->size, key->volume);
 	enum hash_cache_found found = hash_cache_find(&c->cache, &saved, sha256);
 	if (found == HASH_CACHE_AGING)
-		add_note(c, saved, sha256);
+		add_notes(c, saved, sha256);
 	return found != HASH_CACHE_MISSING;
 }
 
@@ -131,7 +139,7 @@ void user_cache_keep(
 	if (!key->may_keep)
 		return;
 	open_cache(c);
-	add_note(c, stamp_to_save(&key->stamp, key->volume), sha256);
+	add_notes(c, hash_cache_key(&key->stamp, key->size, key->volume), sha256);
 }
 
 void user_cache_fini(struct user_cache *c)

@@ -30,7 +30,8 @@ struct user_cache {
 
 struct user_cache_key {
 	struct stamp stamp;
-	uint64_t volume; /* from beneath_volume() */
+	struct volume volume; /* from beneath_volume() */
+	uint64_t size;
 	bool may_find, may_keep;
 };
 
@@ -40,7 +41,7 @@ struct user_cache_key user_cache_key(int fd, const struct stat *st);
 
 /* The same without a system call, for a file on a local disk. It does not see an open mapping. To
  * keep a hash with it, the caller has to know that a write would have changed the mtime. */
-struct user_cache_key user_cache_quick_key(const struct stat *st, uint64_t volume);
+struct user_cache_key user_cache_quick_key(const struct stat *st, struct volume volume);
 
 /* Sleeps until a write would give a file a later timestamp than t. Returns false if t is in the
  * future. */

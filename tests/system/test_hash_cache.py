@@ -1,16 +1,20 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The hash cache, and files on two file systems that have the same inode number, size and times."""
+"""The hash cache: files on two file systems that have the same inode number, size and times, and
+disks that get another device number."""
 import hashlib
 import os
 import pathlib
 import platform
+import re
 import shutil
 
 import lab
 import mounts
+import testbed
 from machines import MachinesTest, Peer
 
 SIZE = 4096
+MIB = 1 << 20
 
 
 def metadata(path):
@@ -36,6 +40,11 @@ def make_twins(*folders):
 
 def hash_of(path):
     return hashlib.sha256(path.read_bytes()).hexdigest()
+
+
+def needs_id_of_xfs(test):
+    if tuple(map(int, platform.release().split(".")[:2])) < (6, 9):
+        test.skipTest("Linux does not tell the ID of XFS before 6.9")
 
 
 class Twins(MachinesTest):
@@ -109,8 +118,7 @@ class Twins(MachinesTest):
         self.take_turns("ext4", "8M")
 
     def test_two_disks_with_xfs_get_one_device_number(self):
-        if tuple(map(int, platform.release().split(".")[:2])) < (6, 9):
-            self.skipTest("Linux does not tell the ID of XFS before 6.9")
+        needs_id_of_xfs(self)
         self.take_turns("xfs", "300M")
 
     def test_subvolumes_keep_their_hashes_under_other_device_numbers(self):
@@ -126,6 +134,90 @@ class Twins(MachinesTest):
         mounts.attach(self, image, self.top)
         self.are_told_apart(reversed(paths))
         self.assertEqual(cache.stat().st_size, size)
+
+
+class Renumbered(MachinesTest):
+    def make_store(self, image, sizes=(MIB,) * 8):
+        self.machine, self.image, self.size = testbed.Machine(self.bed), image, sum(sizes)
+        mounts.attach(self, image, self.machine.shared)
+        for number, size in enumerate(sizes):
+            with open(self.machine.shared / str(number), "w") as file:
+                file.write(str(number))
+                file.truncate(size)
+
+    def renumber(self):
+        """Replaces the disk with a copy. The old device stays open, so its number is not free."""
+        top = self.machine.shared
+        device = os.open(mounts.run("findmnt", "-no", "SOURCE", top), os.O_RDONLY)
+        self.addCleanup(os.close, device)
+        mounts.run("umount", top)
+        mounts.run("cp", "--sparse=always", self.image, self.folder / "moved")
+        mounts.attach(self, self.folder / "moved", top)
+        self.assertNotEqual(top.stat().st_dev, os.fstat(device).st_rdev)
+
+    def percent_read(self, process):
+        text = pathlib.Path(f"/proc/{process.pid}/io").read_text()
+        return 100 * int(re.search(r"rchar: (\d+)", text)[1]) / self.size
+
+    def share(self):
+        """Runs dht share, and returns how many percent of the store it has read."""
+        self.machine.serve(env={"STATE_DIRECTORY": str(self.machine.home)})
+        percent = self.percent_read(self.machine.service)
+        path = self.machine.shared / "0"
+        with self.machine.request(f"/sha256/{hash_of(path)}") as response:
+            self.assertTrue(response.read() == path.read_bytes())
+        self.machine.service.end()
+        return percent
+
+    def index(self):
+        """The same for dht index, which has the user's cache."""
+        process = self.machine.start("index", self.machine.shared, "--save", self.folder / "list")
+        os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
+        percent = self.percent_read(process)
+        self.ends(process)
+        return percent
+
+    def reads_all(self):
+        self.assertGreaterEqual(min(self.share(), self.index()), 100)
+
+    def keeps_its_hashes(self, image):
+        self.make_store(image)
+        self.reads_all()
+        self.renumber()
+        self.assertLess(max(self.share(), self.index()), 10)
+
+    def test_ext4(self):
+        self.keeps_its_hashes(mounts.image(self, "ext4", "8M"))
+
+    def test_xfs(self):
+        needs_id_of_xfs(self)
+        self.keeps_its_hashes(mounts.image(self, "xfs", "300M"))
+
+    def test_a_disk_without_a_uuid_is_read_again(self):
+        image = mounts.image(self, "ext4", "8M")
+        mounts.run("tune2fs", "-U", "clear", image)
+        self.make_store(image)
+        self.reads_all()
+        self.renumber()
+        self.reads_all()
+
+    def reads_little(self, when):
+        for command in self.share, self.index:
+            percent = command()
+            print(f"{when}, dht {command.__name__} reads {percent:.3f} % of {self.size >> 20} MiB")
+            self.assertLess(percent, 1)
+
+    def test_an_upgrade_a_reboot_and_a_downgrade(self):
+        released = lab.released((0, 7)) / "dht"
+        self.make_store(mounts.image(self, "ext4", "8M"), [4 * MIB] * 64 + [SIZE] * 100)
+        self.machine.program = released
+        self.reads_all()
+        self.machine.program = lab.DHT
+        self.reads_little("after the upgrade")
+        self.renumber()
+        self.reads_little("under another device number")
+        self.machine.program = released
+        self.reads_little("after the downgrade")
 
 
 lab.main()

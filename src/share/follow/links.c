@@ -18,7 +18,7 @@
 /* A file whose ctime is about to change. */
 struct carried {
 	bool is_known; /* the cache has its hash */
-	uint64_t volume;
+	struct volume volume;
 	struct agent_mode file;
 };
 

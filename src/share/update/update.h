@@ -37,7 +37,7 @@
 
 struct update_disk {
 	dev_t device;
-	uint64_t volume;      /* for the hash cache */
+	struct volume volume; /* for the hash cache */
 	int folder;           /* the highest one on it */
 	uint64_t free, block; /* free: UINT64_MAX if it is not known */
 	bool is_local;    /* and it has inode numbers: a file's stat is all that the cache needs */

@@ -219,7 +219,7 @@ static bool is_believed(struct stamp saved)
 }
 
 /* dht 0.6.0 had a zero in place of the device. So its record may be that of another file. */
-static struct stamp stamp_without_device(const struct stat *st)
+static struct stamp stamp_of_0_6(const struct stat *st)
 {
 	static const uint8_t key[KEYED_KEY_LEN];
 	const uint64_t file[] = {0, st->st_ino, (uint64_t)st->st_size, (uint64_t)st->st_mtim.tv_sec,
@@ -237,9 +237,11 @@ static void only_a_record_of_the_same_file_system_is_believed(void **state)
 	(void)state;
 	assert_int_equal(fstat(fd, &st), 0);
 	const struct stamp stamp = stamp_of(&st, 0);
-	assert_true(is_believed(stamp_to_save(&stamp, beneath_volume(fd))));
-	assert_false(is_believed(stamp_to_save(&stamp, beneath_volume(fd) + 1)));
-	assert_false(is_believed(stamp_without_device(&st)));
+	struct volume volume = beneath_volume(fd);
+	assert_true(is_believed(stamp_to_save(&stamp, volume)));
+	volume.id[1]++;
+	assert_false(is_believed(stamp_to_save(&stamp, volume)));
+	assert_false(is_believed(stamp_of_0_6(&st)));
 	close(fd);
 }
 

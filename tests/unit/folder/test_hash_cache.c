@@ -6,6 +6,7 @@
 #include <sys/file.h>
 
 #include "../scratch.h"
+#include "base/checksum.h"
 #include "folder/hash_cache.h"
 
 #define MANY 1000
@@ -34,7 +35,7 @@ static size_t count_known(const struct hash_cache *m, const struct known known[s
 	size_t n = 0;
 
 	for (size_t i = 0; i < MANY; i++)
-		if (hash_cache_find(m, &known[i].stamp, sha256)) {
+		if (hash_cache_find(m, &(struct hash_cache_key){{known[i].stamp}, 1}, sha256)) {
 			assert_memory_equal(sha256, known[i].sha256, sizeof(sha256));
 			n++;
 		}
@@ -134,7 +135,7 @@ static void a_damaged_file_counts_as_empty(void **state)
 static void something_else_counts_as_empty(void **state)
 {
 	struct hash_cache m;
-	struct stamp stamp = {0};
+	const struct hash_cache_key key = {.count = 1};
 	uint8_t sha256[32];
 
 	(void)state;
@@ -144,11 +145,11 @@ static void something_else_counts_as_empty(void **state)
 	const char *const names[] = {"text", "fifo", "link", ".", "none"};
 	for (size_t i = 0; i < COUNT(names); i++) {
 		assert_true(hash_cache_init(&m, scratch_path(names[i])));
-		assert_false(hash_cache_find(&m, &stamp, sha256));
+		assert_false(hash_cache_find(&m, &key, sha256));
 		hash_cache_fini(&m);
 	}
 	assert_true(hash_cache_init(&m, NULL));
-	assert_false(hash_cache_find(&m, &stamp, sha256));
+	assert_false(hash_cache_find(&m, &key, sha256));
 	assert_int_equal(hash_cache_save(&m, NULL, 0), 0);
 	hash_cache_fini(&m);
 }
@@ -163,6 +164,55 @@ static void a_missing_folder_is_an_error(void **state)
 	hash_cache_fini(&m);
 }
 
+/* The key of a large file that has the same metadata on each clone of a disk. */
+static struct hash_cache_key key_on(uint32_t device)
+{
+	const struct stat st = {.st_dev = device, .st_ino = 12, .st_size = 1 << 20};
+	const struct stamp stamp = stamp_of(&st, 0);
+
+	return hash_cache_key(&stamp, (uint64_t)st.st_size, (struct volume){{5, 6}, device});
+}
+
+static void known_files_on_cloned_disks_are_told_apart(void **state)
+{
+	const struct hash_cache_key one = key_on(1), two = key_on(2), renumbered = key_on(3);
+	uint8_t hashes[2][32] = {{1}, {2}}, found[32];
+	struct hash_cache_item items[] = {{one.stamps[0], hashes[0]}, {one.stamps[1], hashes[0]},
+		{two.stamps[0], hashes[1]}, {two.stamps[1], hashes[1]}};
+	struct hash_cache cache;
+
+	(void)state;
+	assert_true(hash_cache_init(&cache, scratch_path("clones")));
+	assert_int_equal(hash_cache_save(&cache, items, 2), 0);
+	assert_int_equal(hash_cache_find(&cache, &renumbered, found), HASH_CACHE_AGING);
+	assert_int_equal(hash_cache_save(&cache, items + 2, 2), 0);
+	assert_int_not_equal(hash_cache_find(&cache, &one, found), HASH_CACHE_MISSING);
+	assert_memory_equal(found, hashes[0], sizeof(found));
+	assert_int_equal(hash_cache_save(&cache, items, COUNT(items)), 0);
+	assert_int_equal(hash_cache_find(&cache, &renumbered, found), HASH_CACHE_MISSING);
+	hash_cache_fini(&cache);
+}
+
+static void an_expired_record_stays_while_the_owner_may_need_it(void **state)
+{
+	uint64_t record[7] = {0}; /* of the year 1970; the checksum is last */
+	FILE *file = fopen(scratch_path("expired"), "w");
+	struct hash_cache cache;
+
+	(void)state;
+	record[6] = checksum64(record, 6 * sizeof(*record)) ^ UINT64_C(0x6468742073686101);
+	assert_int_equal(fwrite(record, sizeof(record), 1, file), 1);
+	fclose(file);
+	assert_true(hash_cache_init(&cache, scratch_path("expired")));
+	cache.keeps_expired = true;
+	assert_int_equal(hash_cache_save(&cache, NULL, 0), 0);
+	assert_int_equal(cache.count, 1);
+	cache.keeps_expired = false;
+	assert_int_equal(hash_cache_save(&cache, NULL, 0), 0);
+	assert_int_equal(cache.count, 0);
+	hash_cache_fini(&cache);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -172,6 +222,8 @@ UNIT_MAIN()
 		cmocka_unit_test(something_else_counts_as_empty),
 		cmocka_unit_test(a_missing_folder_is_an_error),
 		cmocka_unit_test(a_file_has_one_record_however_often_its_ctime_changes),
+		cmocka_unit_test(known_files_on_cloned_disks_are_told_apart),
+		cmocka_unit_test(an_expired_record_stays_while_the_owner_may_need_it),
 	};
 
 	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);
