@@ -402,9 +402,11 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	uint64_t seconds_left = beyond(w->ticket.total, now->own) / (rate + 1);
 	bool lags = is_lagging(w, now, rate);
 
-	/* A head's file grows in bursts if it loads ranges. To leave it costs a second download. */
+	/* A head's file grows in bursts if it loads ranges, and the last burst makes it whole. To
+	 * leave it costs a second download. */
 	w->lags = lags ? w->lags + 1 : 0;
-	if (w->source.role == LINE_HEAD && w->lags < HEAD_LAGS)
+	bool is_head = w->source.role == LINE_HEAD || addr_equal(line_source(w), &w->head);
+	if (is_head && w->lags < HEAD_LAGS)
 		lags = false;
 	if (w->ticket.place.is_leaf)
 		return judge_as_leaf(w, is_held_back(w, now, rate), seconds_left);

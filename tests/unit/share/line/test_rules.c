@@ -469,6 +469,8 @@ static void a_small_lag_is_tolerated(void **state)
 {
 	(void)state;
 	EXPECT(OVERTAKES, LAGGING);
+	EXPECT(STAYS, LAGGING, .source.role = LINE_WHOLE, .w.head = ticket.before[0],
+		.for_ms = 1000);
 	EXPECT(STAYS, LAGGING, .w.slack = 50 * MB);
 	EXPECT(STAYS, LAGGING, .total = 100000 * MB);
 	EXPECT(OVERTAKES, .own = 2 * MB, .theirs = 5 * MB);
