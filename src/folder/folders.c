@@ -79,6 +79,7 @@ static int start(struct folders *f, const struct folders_conf *conf)
 {
 	const struct hasher_conf hashing = {
 		.next = hash_next,
+		.is_hung = hash_is_hung,
 		.done = hash_done,
 		.arg = f,
 		.threads = conf->threads,

@@ -120,6 +120,7 @@ void hang_check(struct folders *f, uint64_t now_ms)
 		*h = f->hangs[--f->hang_count];
 		f->slow_until_ms = now_ms + SLOW_FOR_MS;
 		mark_all(f);
+		hasher_wake(f->hasher);
 		scan_all(f);
 	}
 }

@@ -109,6 +109,17 @@ bool hash_next(void *folders, const struct hash_query *query, struct hash_job *j
 	return e;
 }
 
+bool hash_is_hung(void *folders, const void *file)
+{
+	struct folders *f = folders;
+	const struct entry *e = file;
+
+	pthread_mutex_lock(&f->lock);
+	bool is_hung = e->hung;
+	pthread_mutex_unlock(&f->lock);
+	return is_hung;
+}
+
 void hash_done(void *folders, const struct hash_result *result)
 {
 	struct folders *f = folders;

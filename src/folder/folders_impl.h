@@ -305,8 +305,9 @@ void hash_results(struct folders *f);
 /* Wakes the thread of folders_process(). Any thread may call this. */
 void hash_wake(struct folders *f);
 
-/* The hasher's callbacks next and done. */
+/* The hasher's callbacks. */
 bool hash_next(void *folders, const struct hash_query *query, struct hash_job *job);
+bool hash_is_hung(void *folders, const void *file);
 void hash_done(void *folders, const struct hash_result *result);
 
 /* ---- folders_scan.c: scanning folders ---- */

@@ -199,6 +199,17 @@ static unsigned favoured_age(uint64_t turn)
 	return 1 + (unsigned)(turn / ROUND_TURNS % (HASHER_AGES - 1));
 }
 
+/* Returns the link to the first paused file of this age that may be read, or NULL. */
+static struct reading **find_resumable(struct hasher *h, unsigned age)
+{
+	bool takes_any = !h->conf.is_hung || atomic_load(&h->stopping);
+
+	for (struct reading **at = &h->paused[age]; *at; at = &(*at)->next)
+		if (takes_any || !h->conf.is_hung(h->conf.arg, (*at)->result.file))
+			return at;
+	return NULL;
+}
+
 /* Pauses *current, unless it is NULL, and chooses what to read next. Returns true for a new job.
  * Otherwise *current is the file to resume, or NULL if there is no work. */
 static bool choose(struct hasher *h, struct reading **current, struct hash_job *job)
@@ -211,8 +222,7 @@ static bool choose(struct hasher *h, struct reading **current, struct hash_job *
 		add_paused(&h->paused[(*current)->age], *current);
 	for (unsigned i = 0; i < HASHER_AGES && !best; i++) {
 		unsigned age = (query.first_age + i) % HASHER_AGES;
-		if (h->paused[age])
-			best = &h->paused[age];
+		best = find_resumable(h, age);
 		query.below[age] = best ? (*best)->result.size / 2 : UINT64_MAX;
 	}
 	bool has_job = !atomic_load(&h->stopping) && h->conf.next(h->conf.arg, &query, job);

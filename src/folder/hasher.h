@@ -57,6 +57,9 @@ struct hasher_conf {
 	 * the moment. It runs under the hasher's lock, so the owner must not call the hasher while
 	 * it holds a lock that next() takes. */
 	bool (*next)(void *arg, const struct hash_query *query, struct hash_job *job);
+	/* Whether a paused file's mount does not respond, so that it has to stay paused. It runs
+	 * under the same lock. May be NULL. */
+	bool (*is_hung)(void *arg, const void *file);
 	void (*done)(void *arg, const struct hash_result *result);
 	/* Opens job->file and fills in st. Returns a descriptor, or -1 with errno. If this is NULL,
 	 * the regular file job->path is opened beneath job->folder. */

@@ -20,6 +20,7 @@ struct owner {
 	const char *done[4];
 	struct hash_result results[4];
 	unsigned count;
+	_Atomic(bool) is_back; /* the mount of the big file */
 };
 
 static const char *const names[] = {"big", "small", "none", "fifo"};
@@ -96,6 +97,39 @@ static void small_files_go_before_the_rest_of_a_big_one(void **state)
 	close(o.folder);
 }
 
+static bool is_hung(void *arg, const void *file)
+{
+	const struct owner *o = arg;
+
+	return file == names[0] && !o->is_back;
+}
+
+/* Gives a file only to a thread that has nothing to resume. */
+static bool next_if_idle(void *arg, const struct hash_query *query, struct hash_job *job)
+{
+	return query->below[0] == UINT64_MAX && next(arg, &(struct hash_query){0}, job);
+}
+
+static void a_file_on_a_hung_mount_stays_paused(void **state)
+{
+	struct owner o = {.lock = PTHREAD_MUTEX_INITIALIZER};
+	const struct hasher_conf conf = {
+		.next = next_if_idle, .is_hung = is_hung, .done = done, .arg = &o, .threads = 1};
+
+	(void)state;
+	o.folder = open(scratch, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
+	struct hasher *h = hasher_new(&conf);
+	assert_non_null(h);
+	assert_int_equal(wait_for(&o, COUNT(names) - 1), COUNT(names) - 1);
+	o.is_back = true;
+	hasher_wake(h);
+	assert_int_equal(wait_for(&o, COUNT(names)), COUNT(names));
+	hasher_free(h);
+	assert_string_equal(o.results[3].file, "big");
+	assert_int_equal(o.results[3].error, 0);
+	close(o.folder);
+}
+
 /* It would take an hour to read. */
 static void a_file_that_changes_is_not_read_to_the_end(void **state)
 {
@@ -152,6 +186,7 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(small_files_go_before_the_rest_of_a_big_one),
+		cmocka_unit_test(a_file_on_a_hung_mount_stays_paused),
 		cmocka_unit_test(a_file_that_changes_is_not_read_to_the_end),
 		cmocka_unit_test(only_the_whole_file_is_confirmed),
 		cmocka_unit_test(a_big_file_does_not_hold_up_the_end),
