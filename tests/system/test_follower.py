@@ -308,10 +308,11 @@ class OtherUsers(ChannelsTest):
             write(self.origin.source, {"key": bytes([number])})
             (self.origin.source / "key").chmod(mode)
             self.origin.publish(self.origin.source, *self.WAIT, "--expect", "2")
-        for node, warned in zip(nodes, (["2"], [])):
+        for node, warnings in zip(nodes, (1, 0)):
             node.follower.terminate()
-            lines = self.ends(node.follower).splitlines()
-            self.assertEqual([line.split()[2] for line in lines if "share.users" in line], warned)
+            self.assertEqual(self.ends(node.follower).count("share.users"), warnings)
+        self.assertNotIn("share.users", self.ends(nodes[0].follow("--once").follower))
+        self.reads(nodes[0].follow().follower, "share.users")
 
     def test_a_lock_on_the_folder_does_not_pass_for_a_follower(self):
         node = Node(self)

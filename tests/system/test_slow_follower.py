@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Releases that come faster than a follower loads them."""
-import pathlib
 import threading
 
 import lab
@@ -39,20 +38,25 @@ class SlowFollower(ChannelsTest):
         self.node = Node(self).follow("--keep", "1")
         self.node.reaches(3)
 
-    def publish_slow(self, is_offered=True):
+    def offer(self, one):
+        self.addCleanup(one.end)
+        self.client().ask(raw.announce(raw.txid(), [bytes.fromhex(one.hash)], one.address,
+                                       one.port))
+        return one
+
+    def publish_slow(self):
         """Publishes a release whose only file is at the provider that is returned."""
-        slow = Trickling()
-        self.addCleanup(slow.end)
+        slow = self.offer(Trickling())
         self.addCleanup(slow.hurries.set)
-        if is_offered:
-            self.client().ask(raw.announce(raw.txid(), [bytes.fromhex(slow.hash)], slow.address,
-                                           slow.port))
-        write(self.folder / "made", {"file": slow.data})
+        self.publish_list({"file": slow.data})
+        return slow
+
+    def publish_list(self, files):
+        write(self.folder / "made", files)
         listed = lab.dht("index", self.folder / "made").stdout.strip()
         (self.folder / "made/SHA256SUMS").rename(self.origin.shared / listed)
         lab.wait_for(lambda: self.origin.ask(f"/sha256/{listed}?hop=1")[0] == 200, "it is shared")
         self.origin.publish("--list", listed)
-        return slow
 
     def fall_behind(self, first):
         """The follower abandons the download of `first`. Returns the provider of the release that
@@ -61,9 +65,6 @@ class SlowFollower(ChannelsTest):
         second = self.publish_slow()
         self.reads(self.node.follower, "stopping the download of release")
         lab.wait_for(second.gets, "the second download has begun")
-        pid = self.node.follower.pid
-        jobs = pathlib.Path(f"/proc/{pid}/task/{pid}/children")
-        lab.wait_for(lambda: len(jobs.read_text().split()) == 1, "it has the history")
         third = self.publish_slow()
         self.row(self.node, "first", state="fetching")
         return second, third
@@ -84,17 +85,34 @@ class SlowFollower(ChannelsTest):
         self.origin.publish("--rollback", "--to", "1")
         self.node.reaches(7)
 
+    def test_no_switch_while_a_record_is_lost(self):
+        """Any later release could be a rollback to the lost one, which is number 4."""
+        listed = self.origin.publish(self.origin.shared / "3")["list"]
+        self.origin.ask(f"/v1/channel/{self.signer.id.hex()}",
+                        self.signer.message(self.signer.record(5, listed)))
+        self.node.reaches(5)
+        loading, newest = self.fall_behind(self.publish_slow())
+        loading.hurries.set()
+        lab.wait_for(newest.gets, "it turns to the newest")
+        self.assertEqual(self.node.sequence(), 5)
+
     def test_batches_end_the_download(self):
         loading, _ = self.fall_behind(self.publish_slow())
         write(self.origin.source, {"version": b"7"})
         self.origin.sign(self.origin.source, "--batch", "1", *self.WAIT)
         self.assertTrue(loading.is_left.wait(lab.PATIENCE))
 
-    def test_a_lost_release_is_not_waited_for(self):
+    def test_a_release_whose_files_fail_is_not_finished(self):
+        class Failing(provider.Provider):
+            def answer(self, handler, start):
+                handler.reply(500)
+
         lab.wait_for(self.publish_slow().gets, "the first download has begun")
-        self.publish_slow(is_offered=False)
-        self.reads(self.node.follower, "stopping the download of release 4")
+        failing = [self.offer(Failing(seeded.data(1 << 20))) for _ in range(20)]
+        self.publish_list({f"{i:02}": one.data for i, one in enumerate(failing)})
+        lab.wait_for(failing[0].gets, "the second download has begun")
         self.origin.publish(files={"version": b"6"})
+        self.reads(self.node.follower, "stopping the download of release 5")
         self.node.reaches(6)
 
 

@@ -6,7 +6,6 @@
 
 #include "base/exitcode.h"
 #include "share/follow/assemble_impl.h"
-#include "share/line/local_service.h"
 #include "sys/fd.h"
 
 #define LIST_ROOM (16 << 20) /* with so much free, a list that does not fit is a provider's lie */
@@ -141,7 +140,6 @@ static int fill_folder(struct assembly *a)
 	modes.is_arriving = a->is_arriving = true;
 	if (prepare_folder(a, &modes) != 0)
 		return a->fault->status;
-	a->result->is_exposed = modes.has_private && local_service_find(".").serves_all_users;
 	const struct timespec began = assemble_now();
 	a->result->is_loading = true;
 	assemble_fetch_files(a, modes.has_private);

@@ -186,6 +186,7 @@ static int inspect(struct inspection *x)
 	free(x->is_found);
 	links_fini(&x->links);
 	a->result->fingerprint = x->fingerprint;
+	a->result->has_private = x->modes.has_private;
 	return a->fault->status;
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/exitcode.h"
 #include "share/follow/follower_impl.h"
+#include "share/line/local_service.h"
 #include "sys/clock.h"
 #include "sys/notify.h"
 #include "cli/interrupt.h"
@@ -88,15 +89,20 @@ static int once_result(struct follower *follower)
 	return c->fault.status;
 }
 
+/* --once may run every minute, so it warns only of a release that it has just fetched. */
 static void warn_of_exposure(struct follower *follower)
 {
-	if (!follower->has_told_exposed)
+	if (follower->has_checked_users ||
+		(follower->conf->is_once && follower->step != STEP_FETCH))
+		return;
+	const struct local_service service = local_service_find(follower->store.path);
+	follower->has_checked_users = service.at.port != 0;
+	if (service.serves_all_users)
 		console_warn(&follower->session->console,
-			"release %u has private files, but any local user can fetch them from dht "
-			"share: use a share key, and set share.users on every machine; see "
+			"%s has private files, but any local user can fetch them from dht share: "
+			"use a share key, and set share.users on every machine; see "
 			"dht-security(7)",
-			follower->target.sequence);
-	follower->has_told_exposed = true;
+			follower->store.path);
 }
 
 /* Returns false after a signal. */
@@ -121,7 +127,7 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 	if (fds[0].revents)
 		return false;
 	if (fds[1].revents) {
-		if (files->job.result->is_exposed)
+		if (files->job.result->has_private)
 			warn_of_exposure(follower);
 		follower_end_step(follower, job_finish(&files->job, &files->failure));
 	}

@@ -59,7 +59,7 @@ struct follower {
 	bool is_clean, is_damaged;
 	bool ran_on_damage;                /* the command was started on a damaged release */
 	bool awaits_lookup;                /* for newer records, before it runs the command */
-	bool has_told_exposed;             /* that all local users can fetch private files */
+	bool has_checked_users;            /* whether dht share serves all local users */
 	bool has_told_none;                /* that nobody has a release */
 	char left_over[REPORT_REASON_MAX]; /* what stays in old releases; or "" */
 	char logged[REPORT_REASON_MAX];

@@ -110,8 +110,7 @@ static void fetch_history(const void *arg, struct job_result *r)
 		return;
 	if (follower->presence.at.port != 0)
 		history_fetch_hand_over(&fetch, &follower->presence.at);
-	if (fetch.was_answered)
-		r->history = fetch.history;
+	r->history = fetch.history;
 }
 
 static void start_history(struct follower *follower)
@@ -126,7 +125,6 @@ void follower_end_history(struct follower *follower)
 
 	for (size_t i = 0; i < got->count; i++)
 		history_add(&follower->overtaken.history, &got->records[i]);
-	follower->overtaken.asked_below = got->records[0].sequence;
 	job_finish(&follower->history, &(struct fault){0});
 }
 
@@ -189,12 +187,24 @@ static bool is_fetching(const struct follower *follower)
 	return follower->step == STEP_FETCH && follower->files.job.pid != 0;
 }
 
+/* Whether only the history can tell if the target was rolled back. */
+static bool needs_history(const struct follower *follower)
+{
+	return follower->overtaken.has_abandoned && overtaken_needs_history(&follower->overtaken);
+}
+
+static bool awaits_history(const struct follower *follower)
+{
+	return follower->history.pid != 0 && needs_history(follower) &&
+	       follower_has_old_target(follower) && follower_is_ready(follower, &follower->target);
+}
+
 static bool finishes_target(const struct follower *follower)
 {
 	const struct attempt *a = &follower->files;
 	enum overtaken_phase phase = OVERTAKEN_IDLE;
 
-	if (is_fetching(follower) && !a->job.result->is_stalled)
+	if (is_fetching(follower) ? !a->job.result->is_stalled : awaits_history(follower))
 		phase = OVERTAKEN_ADVANCING;
 	else if (follower_is_ready(follower, &follower->target) && a->failure.status == 0)
 		phase = OVERTAKEN_WHOLE;
@@ -214,7 +224,7 @@ static void leave_target(struct follower *follower)
 		console_note(&follower->session->console,
 			"stopping the download of release %u, because there is release %u",
 			follower->target.sequence, follower->own.state.record.sequence);
-	if (abandons && overtaken_needs_history(&follower->overtaken))
+	if (needs_history(follower))
 		start_history(follower);
 }
 
@@ -237,6 +247,8 @@ static void choose_target(struct follower *follower)
 
 static enum step next_step(const struct follower *follower)
 {
+	if (awaits_history(follower))
+		return STEP_NONE;
 	if (follower->target.sequence != 0)
 		return follower_is_ready(follower, &follower->target) &&
 		                       follower->ready.may_switch && !is_only_prefetched(follower)
@@ -286,6 +298,9 @@ static void end_fetch(struct follower *follower, uint64_t fingerprint)
 		follower->ready = (struct ready){store_name_of(&follower->target), fingerprint,
 			!is_only_prefetched(follower)};
 		follower->wait_ms = WAIT_MS;
+		/* The first request may have timed out, because the download filled the link. */
+		if (needs_history(follower) && follower_has_old_target(follower))
+			start_history(follower);
 		return;
 	}
 	bool has_waited = clock_ms() >= follower->fetch_ms + patience_ms(follower);

@@ -17,10 +17,10 @@
 struct job_result {
 	struct fault fault;
 	uint64_t fingerprint;     /* of a release that was verified (assemble.h) */
+	bool has_private;         /* that release has private files */
 	bool has_changed_files;   /* the command has changed its release */
 	_Atomic(bool) is_loading; /* it has made room, and fills the disk now */
 	_Atomic(bool) is_stalled; /* its download gets no bytes (progress/reporter.h) */
-	bool is_exposed;          /* all local users can fetch the release's private files */
 	struct history history;   /* what other machines have sent of it */
 };
 

@@ -14,9 +14,7 @@ static uint32_t find_gap(const struct history *h)
 
 bool overtaken_needs_history(const struct overtaken *o)
 {
-	uint32_t gap = find_gap(&o->history);
-
-	return gap != 0 && gap >= o->asked_below;
+	return find_gap(&o->history) != 0;
 }
 
 static bool returns_to_earlier_list(const struct history *h, const struct record *r)

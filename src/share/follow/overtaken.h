@@ -19,8 +19,7 @@
 /* Initialize it with zeros. The caller keeps it up to date. */
 struct overtaken {
 	struct history history;
-	uint32_t asked_below; /* other machines have been asked for the records below this number */
-	bool has_abandoned;   /* the download before the present one */
+	bool has_abandoned; /* the download before the present one */
 };
 
 enum overtaken_phase {
@@ -29,7 +28,7 @@ enum overtaken_phase {
 	OVERTAKEN_WHOLE,
 };
 
-/* Whether a record is missing for which other machines have not been asked. */
+/* Whether one of the last HISTORY_MAX records is missing. --rollback --to reaches only those. */
 bool overtaken_needs_history(const struct overtaken *o);
 
 /* Whether to go on with the download of this release, or to switch to it if it is whole. Call it

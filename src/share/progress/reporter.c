@@ -52,6 +52,7 @@ struct reporter {
 	pthread_cond_t stop;
 	bool is_stopping;
 	_Atomic(bool) *is_stalled; /* may be NULL */
+	bool has_lost_file;        /* a file has failed, and no byte has arrived since */
 	struct topic topics[REPORTER_TOPICS];
 	uint64_t grown_ms; /* when bytes last arrived, or the last download began */
 	char source[REPORT_SOURCE_MAX];
@@ -194,8 +195,9 @@ static void report_if_due(struct reporter *r, enum reporter_topic which)
 	if (is_due)
 		report = describe(r, which, clock_ms());
 	if (is_due && r->is_stalled && r->sent[which].is_asked_for)
-		*r->is_stalled = report.state != REPORT_FETCHING &&
-		                 clock_ms() >= r->grown_ms + STALLED_MS;
+		*r->is_stalled = r->has_lost_file ||
+		                 (report.state != REPORT_FETCHING &&
+					 clock_ms() >= r->grown_ms + STALLED_MS);
 	pthread_mutex_unlock(&r->lock);
 	if (is_due)
 		send_report(r, &r->sent[which], t.sha256, &report, true);
@@ -328,6 +330,7 @@ void reporter_end(
 	struct report report = describe(r, topic, clock_ms());
 	bool is_asked_for = r->sent[topic].is_asked_for;
 	r->topics[topic].is_on = false;
+	r->has_lost_file = f->status != 0;
 	r->failure[0] = r->waits[0] = '\0';
 	if (is_asked_for)
 		r->source[0] = '\0';
@@ -356,6 +359,7 @@ static void set_bytes(struct reporter *r, struct topic *t, uint64_t bytes, bool 
 	if (is_loaded && bytes > t->bytes) {
 		r->grown_ms = clock_ms();
 		r->waits[0] = r->failure[0] = '\0';
+		r->has_lost_file = false;
 	}
 	t->bytes = bytes;
 }

@@ -30,7 +30,7 @@ void reporter_free(struct reporter *r);
 /* Lets the reporter announce through `lookup`, which must outlive it. */
 void reporter_connect(struct reporter *r, struct lookup *lookup);
 
-/* From now on, *flag says whether the fetch is stuck or waiting, and has got no byte for some
+/* From now on, *flag says whether the fetch has got no byte since a file has failed, or for some
  * seconds. Work on the disk is no stall. flag may be NULL. */
 void reporter_flag_stalls(struct reporter *r, _Atomic(bool) *flag);
 

@@ -62,7 +62,7 @@ static void a_first_a_staged_or_an_idle_download_ends(void **state)
 	assert_false(goes_on(OVERTAKEN_ADVANCING));
 }
 
-static void a_switch_needs_all_records_that_can_be_had(void **state)
+static void a_switch_needs_all_records(void **state)
 {
 	(void)state;
 	hear("abcd");
@@ -70,10 +70,7 @@ static void a_switch_needs_all_records_that_can_be_had(void **state)
 	assert_false(overtaken_goes_on(&known, &loading, OVERTAKEN_WHOLE, true));
 	hear("a.cd");
 	assert_true(overtaken_needs_history(&known) && goes_on(OVERTAKEN_ADVANCING));
-	known.asked_below = 2;
 	assert_false(goes_on(OVERTAKEN_WHOLE));
-	known.asked_below = 3;
-	assert_true(goes_on(OVERTAKEN_WHOLE));
 }
 
 static void a_download_outlasts_the_history(void **state)
@@ -92,7 +89,7 @@ UNIT_MAIN()
 		cmocka_unit_test(only_new_ordinary_releases_may_follow),
 		cmocka_unit_test(a_list_is_known_from_the_record_after_it),
 		cmocka_unit_test(a_first_a_staged_or_an_idle_download_ends),
-		cmocka_unit_test(a_switch_needs_all_records_that_can_be_had),
+		cmocka_unit_test(a_switch_needs_all_records),
 		cmocka_unit_test(a_download_outlasts_the_history),
 	};
 
