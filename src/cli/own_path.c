@@ -3,8 +3,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
@@ -12,6 +14,7 @@
 #include "sys/file_acl.h"
 
 #define LINKS_MAX 40 /* as in the kernel */
+#define NOBODY    65534
 
 struct way {
 	bool is_strict;
@@ -177,6 +180,29 @@ static int take_step(struct way *w, int *links)
 	return error;
 }
 
+/* Whether an NFS server seems to take root for the user nobody: it has given the folder to that
+ * user, or does not let root write to it. */
+static bool is_root_squashed(const char *folder)
+{
+	struct statfs fs;
+	struct stat st;
+
+	if (geteuid() != 0 || statfs(folder, &fs) != 0 || fs.f_type != NFS_SUPER_MAGIC)
+		return false;
+	if (access(folder, W_OK) != 0)
+		return errno == EACCES;
+	return stat(folder, &st) == 0 && st.st_uid == NOBODY;
+}
+
+int own_path_explain(const char *folder, struct fault *f)
+{
+	bool is_refusal = f->status == EXIT_NOT_PERMITTED || f->status == EXIT_BAD_CONFIG;
+
+	if (is_refusal && is_root_squashed(folder))
+		fault_hint(f, OWN_PATH_SQUASHED);
+	return f->status;
+}
+
 int own_path_open(const char *path, bool is_strict, char real[static PATH_MAX], struct fault *f)
 {
 	struct way w = {is_strict, .at = -1, .real = real, .fault = f};
@@ -198,5 +224,6 @@ int own_path_open(const char *path, bool is_strict, char real[static PATH_MAX], 
 		strcpy(real, "/");
 	if (error != 0)
 		fault_file(f, error, "write to", path);
+	own_path_explain(real, f);
 	return fd;
 }

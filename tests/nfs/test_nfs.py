@@ -206,7 +206,8 @@ class RootSquash(NfsTest):
     def test_the_follower_names_the_cause_and_the_cure_works(self):
         files = self.release(1)
         self.origin.publish(files=files)
-        self.assertIn("no_root_squash", self.ends(self.node.follow("--once").follower, 4))
+        for option in "--once", "--make-folder", "--service":
+            self.assertIn("no_root_squash", self.ends(self.node.follow(option).follower, 4))
         self.far.chmod(0o1777)
         lab.wait_for(lambda: os.access(self.node.shared, os.W_OK), "the client sees the mode")
         for options, status in ((), 4), (("--run", "true"), 78):

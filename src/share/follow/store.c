@@ -28,11 +28,6 @@
 
 #define COMMAND_ID_LEN 64
 
-#define NOBODY 65534
-#define SQUASH_HINT                                                                                \
-	"the file system treats this user as another one, as NFS does with root_squash: "          \
-	"export the folder with no_root_squash, or run dht follow as an ordinary user"
-
 static const char *const marks[] = {
 	[STORE_WHOLE] = "list", [STORE_ARRIVING] = "next", [STORE_LEAVING] = "old"};
 
@@ -378,28 +373,6 @@ static struct flock sign_of_life(short type)
 	return (struct flock){.l_type = type, .l_whence = SEEK_SET};
 }
 
-/* Whether a file server seems to take root for the user nobody: it has given the folder to that
- * user, or does not let root write to it. */
-static bool is_root_squashed(const char *path)
-{
-	int fd = geteuid() == 0 ? open(path, O_PATH | O_CLOEXEC) : -1;
-	struct stat st;
-	bool is_remote = fd >= 0 && fstat(fd, &st) == 0 && beneath_kind(fd) == BENEATH_REMOTE;
-
-	fd_close(fd);
-	return is_remote && (st.st_uid == NOBODY || (access(path, W_OK) != 0 && errno == EACCES));
-}
-
-/* s->path is the folder at which opening has failed. */
-static int explain_refusal(const struct store *s, struct fault *f)
-{
-	bool is_refusal = f->status == EXIT_NOT_PERMITTED || f->status == EXIT_BAD_CONFIG;
-
-	if (is_refusal && is_root_squashed(s->path))
-		fault_hint(f, SQUASH_HINT);
-	return f->status;
-}
-
 static int open_folders(struct store *s, const char *path, struct store_use use, struct fault *f)
 {
 	mode_t mask = umask(0077), mode = 0755 & ~mask;
@@ -416,7 +389,7 @@ static int open_folders(struct store *s, const char *path, struct store_use use,
 		return write_fault(path, errno, f);
 	if (st.st_uid != geteuid())
 		return fault_set(f, EXIT_NOT_PERMITTED, "file",
-			s->is_new ? SQUASH_HINT : "run dht follow as that user",
+			s->is_new ? OWN_PATH_SQUASHED : "run dht follow as that user",
 			"%s/" STORE_RELEASES " belongs to another user", s->path);
 	s->lock = openat(s->releases, LOCK, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (s->lock < 0 || flock(s->lock, LOCK_EX | (use.takes_over ? 0 : LOCK_NB)) != 0)
@@ -537,7 +510,7 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 	*s = (struct store){.top = -1, .releases = -1, .lock = -1, .channel = *c};
 	s->takes_over = use.takes_over;
 	if (open_folders(s, path, use, f) != 0)
-		return explain_refusal(s, f);
+		return own_path_explain(s->path, f);
 	if (read_state(s, f) != 0)
 		return f->status;
 	if (use.is_once) {
