@@ -146,6 +146,36 @@ class Followers(test_local_users.Fleet):
         own.type(UPGRADE)
         self.assertFalse(own.path(SANDBOX).exists())
 
+    def test_what_an_upgrade_takes_from_a_copied_unit(self):
+        own = self.machine(22)
+        new = (UPGRADE.parent / "dht-follow@.service.in").read_text()
+        sandbox = (UPGRADE.parent / "00-sandbox.conf.in").read_text()
+        sandbox = sandbox.replace("@sysconfdir@", "/etc").replace("/dev/shm", "/run /dev/shm")
+        old = new.replace("OOMPolicy=continue", "") + sandbox
+        edited = old.replace("ProtectHome=yes", "InaccessiblePaths = /a\\\n/b")
+        old_drop_in = 'ExecStart=dht follow a "/b"\nReadWritePaths= "/b"\n'
+
+        def upgrade(name, copy, drop_in=None):
+            """Returns the settings of each drop-in that the upgrade has added."""
+            unit = f"/etc/systemd/system/dht-follow@{name}.service"
+            own.put(unit, copy)
+            if drop_in:
+                own.put(f"{unit}.d/channel.conf", drop_in)
+            for _ in range(2):
+                own.type(UPGRADE)
+            return {path.stem: path.read_text().splitlines()[2:]
+                    for path in own.path(f"{unit}.d").glob("0*")}
+
+        self.assertEqual(upgrade("hardened", new + sandbox), {})
+        self.assertEqual(set(upgrade("same", old, old_drop_in)), {"00-copied-unit"})
+        self.assertEqual(set(upgrade("command", edited.replace("follow %i", "follow a b --run c"))),
+                         {"00-copied-unit", "00-sandbox"})
+        self.assertEqual(upgrade("edited", edited, old_drop_in)["01-own-sandbox"],
+                         ["InaccessiblePaths=/a /b", "ProtectHome=no"])
+        upgraded = old_drop_in + 'ExecStartPre=dht follow a "/b" --make-folder\n'
+        self.assertEqual(upgrade("upgraded", edited, upgraded)["01-own-sandbox"],
+                         ["InaccessiblePaths=/a /b"])
+
     def test_a_setup_that_broke_off_between_its_two_files_is_finished(self):
         own = self.pair()
         own.path("/run/systemd/system").rmdir()
