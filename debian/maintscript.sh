@@ -100,8 +100,9 @@ start_enabled_instances() {
 	done
 }
 
-# The archive of 0.6.0 leaves a removed package to dpkg. This ends postrm, because debhelper's part of
-# it would disable the archive's services.
+# This ends postrm, because debhelper's part of it would disable the archive's services. archive/install
+# purges a package only if its postrm has this function's name. It keeps dpkg from deleting the
+# settings, which the archive of 0.6.0 does not.
 end_purge_beside_archive() {
 	archive_is_installed || return 0
 	echo "$package: the keys, the records and the users stay, because the dht in /opt/dht uses them"

@@ -358,7 +358,8 @@ do_changeover() {
 	step 'changeover: the system to be booted' python3 -B tests/boot/debian.py bookworm:rpm ||
 		return
 	export DHT_OLD_DEBS="$out/deb-old"
-	old_packages 0.6.0 e8966341 && boot_tests test_changeover
+	old_packages 0.6.0 e8966341 && old_packages 0.7.0 888d703d &&
+		DHT_TEST_LIMIT=${DHT_TEST_LIMIT:-1800} boot_tests test_changeover
 	unset DHT_OLD_DEBS
 }
 

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The .deb files, the archive and the rpm in each order, also with those of 0.6.0, on a booted
+"""The .deb files, the archive and the rpm in each order, also with earlier ones, on a booted
 machine that runs a server and two followers. The second is either refused with nothing changed, or
 the machine ends with one working installation that has its keys, settings and records.
 
-DHT_OLD_DEBS and DHT_DEBS are as for test_follower_upgrade.py.
+DHT_OLD_DEBS and DHT_DEBS are as for test_follower_upgrade.py, with 0.6.0 and 0.7.0.
 """
 import json
+import re
 import unittest
 
 import days
@@ -23,24 +24,29 @@ APT = "apt-get -qy install"
 INSTALL = {"debs": APT + " {0}/*.deb",
            "archive": "rm -rf dht && tar -xf {0}/*.tar.gz && dht/install",
            "rpm": test_package.RPM + " -U {0}/*.rpm"}
+# Options for a build that may have the same version number as the installed one.
+REPLACE = {"debs": " --reinstall --allow-downgrades", "archive": "", "rpm": " --force"}
 REMOVE = {"debs": f"apt-get -qy remove {PACKAGES} libdht0",
           "archive": "/opt/dht/install --remove",
           "rpm": "rpm -e dht"}
-OLD, NEW = "/srv/old", "/srv/new"
+OLD, WITH_HOOK, NEW = "/srv/0.6.0", "/srv/0.7.0", "/srv/new"
 MODELS, UNIT_FOLDER = "/srv/models", "/etc/systemd/system"
 CHANNELS = {"plain": "", "run": "--run true"}  # with and without the sandbox
 UNITS = ("dht", "dht@second", "dht-share", *(f"dht-follow@{name}" for name in CHANNELS))
 SECOND_SERVER = 'listen: { address = "127.0.0.2"; };\n'
 CONFFILES = "/etc/dht/dht.conf /etc/dht/share.conf /etc/dht/client.ini"
 BINDS = {}
+needs_0_7 = unittest.skipUnless(test_upgrade.old_debs("0.7.0"), "DHT_OLD_DEBS lacks 0.7.0")
 
 
 def setUpModule():
     folder = test_package.scratch(unittest.addModuleCleanup)
-    make_archive(test_upgrade.OLD_DEBS / "0.6.0", test_upgrade.old_debs("0.6.0"), folder / "old")
+    for version in filter(test_upgrade.old_debs, ("0.6.0", "0.7.0")):
+        make_archive(test_upgrade.OLD_DEBS / version, test_upgrade.old_debs(version),
+                     folder / version)
+        BINDS[folder / version] = f"/srv/{version}"
     make_archive(manual.SOURCE, test_upgrade.chosen(test_boot.debs("dht-share")), folder / "new")
-    BINDS.update({folder / "old": OLD, folder / "new": NEW,
-                  manual.SOURCE / "python": "/srv/python"})
+    BINDS.update({folder / "new": NEW, manual.SOURCE / "python": "/srv/python"})
 
 
 class Machine(unittest.TestCase):
@@ -59,8 +65,8 @@ class Machine(unittest.TestCase):
         self.assertEqual(run.returncode != 0, fails, f"{text}\n{run.stdout}")
         return run.stdout
 
-    def install(self, way, version=NEW):
-        printed = self.sh(INSTALL[way].format(version))
+    def install(self, way, version=NEW, replace=False):
+        printed = self.sh(INSTALL[way].format(version) + (REPLACE[way] if replace else ""))
         self.assertNotRegex(printed, "(?i)error|failed")
         return printed
 
@@ -112,8 +118,19 @@ class Machine(unittest.TestCase):
 
     def refuses(self, text, message):
         before = self.state()
-        self.assertIn(message, self.sh(text, fails=True))
+        printed = self.sh(text, fails=True)
+        self.assertIn(message, printed)
         self.assertEqual(self.state(), before)
+        return printed
+
+    def replace_old_leftovers(self, way):
+        """Types the commands that the refusal names."""
+        printed = self.refuses(INSTALL[way].format(NEW), "packages of 0.6.0 or earlier are left")
+        for command in re.findall(r"(?m)^    (.*)", printed):
+            self.sh(f"cd {NEW}; {command}")
+
+    def dpkg_has_forgotten(self):
+        self.assertNotIn("dht", self.sh("dpkg -l | grep -v libdht; dpkg-divert --list"))
 
     def change(self, first, second, version=NEW):
         self.sh(REMOVE[first])
@@ -125,8 +142,12 @@ class FromDebs(Machine):
     def change_and_purge(self, version, way):
         self.begin_with("debs", version)
         self.refuses(INSTALL[way].format(NEW), "the Debian package dht is installed")
-        self.change("debs", way)
-        self.sh(PURGE)
+        self.sh(REMOVE["debs"])
+        if version == OLD:
+            self.replace_old_leftovers(way)
+        self.install(way)
+        self.works_from(way)
+        self.dpkg_has_forgotten()
         self.works_after_a_reboot(way)
 
     def test_to_the_archive(self):
@@ -141,6 +162,10 @@ class FromDebs(Machine):
     def test_old_packages_to_the_rpm(self):
         self.change_and_purge(OLD, "rpm")
 
+    @needs_0_7
+    def test_the_first_packages_that_may_be_purged(self):
+        self.change_and_purge(WITH_HOOK, "archive")
+
     def test_to_the_old_archive(self):
         self.begin_with("debs", edited="")
         # After a downgrade, a service with --run has to be set up anew.
@@ -153,12 +178,13 @@ class FromDebs(Machine):
     def test_an_upgrade_of_the_old_archive_takes_over_from_old_packages(self):
         self.begin_with("debs", OLD)
         self.change("debs", "archive", OLD)
+        self.replace_old_leftovers("archive")
         self.install("archive")
-        self.sh(PURGE)
+        self.dpkg_has_forgotten()
         self.works_after_a_reboot("archive")
 
-    def test_package_by_package_and_back_without_a_purge(self):
-        self.begin_with("debs", OLD)
+    def test_package_by_package_and_back(self):
+        self.begin_with("debs")
         self.sh("apt-get -qy remove dht dht-share")
         self.refuses(INSTALL["archive"].format(NEW), "the Debian package dht-client is installed")
         # As a package does that was built on Ubuntu 22.04.
@@ -168,12 +194,108 @@ class FromDebs(Machine):
         self.sh(f"{PURGE}; test ! -e /etc/dht; test ! -e /var/lib/dht")
 
 
+class Purge(Machine):
+    """The purge by which the archive takes over from removed packages."""
+
+    def setUp(self):
+        super().setUp()
+        self.install("debs")
+        self.sh(f"{REMOVE['debs']}; echo '# mine' | tee -a {CONFFILES}; cd /etc/dht; "
+                "cp dht.conf dht.conf.bak; mv share.conf linked; ln -s linked share.conf")
+        self.before = self.files()
+
+    def files(self):
+        return self.sh("find /etc/dht/ ! -type d -printf '%p %i %C@\\n' | sort; "
+                       "id _dht _dht-share; ls -d /var/lib/dht")
+
+    def install_with_dpkg_option(self, option, fails=False):
+        self.host.system.put(f"{option}\n", "/etc/dpkg/dpkg.cfg.d/test")
+        printed = self.sh(INSTALL["archive"].format(NEW), fails)
+        self.sh("rm /etc/dpkg/dpkg.cfg.d/test")
+        return printed
+
+    def test_the_installer_is_killed_after_it(self):
+        self.install_with_dpkg_option("post-invoke=kill -9 $(pgrep -x install)", fails=True)
+        self.assertEqual(self.files(), self.before)
+        self.install("archive")
+        self.assertEqual(self.files(), self.before)
+        self.dpkg_has_forgotten()
+
+    def test_it_fails_and_is_repeated_by_hand(self):
+        self.assertIn("could not purge", self.install_with_dpkg_option("pre-invoke=false"))
+        self.sh(f"{PURGE}; {REMOVE['archive']}")
+        self.assertEqual(self.files(), self.before)
+        self.dpkg_has_forgotten()
+
+    def test_the_folder_of_the_settings_is_a_link(self):
+        self.sh("mv /etc/dht /etc/moved; ln -s moved /etc/dht")
+        self.install("archive")
+        self.assertEqual(self.files(), self.before)
+
+
+@needs_0_7
+class AptHook(Machine):
+    """0.7.0 has installed a hook for apt, and has deleted the postrm of removed packages."""
+
+    def test_an_upgrade_removes_it(self):
+        self.install("debs", OLD)
+        self.sh(REMOVE["debs"])
+        find = "find /etc/apt /opt -name 50dht -o -name apt-hook"
+        for first, second in (("archive", "archive"), ("archive", "rpm"), ("rpm", "rpm")):
+            self.install(first, WITH_HOOK)
+            self.assertIn("\n/opt/", self.sh(find))
+            self.install(second, replace=True)
+            self.assertEqual(self.sh(find), "")
+            self.sh(REMOVE[second])
+
+
+class CopiedUnits(Machine):
+    """Under 0.6.0, the administrator has run 'systemctl edit --full'."""
+
+    def sandbox(self, name):
+        return self.sh(f"systemctl show dht-follow@{name} | grep -E '^(Protect|Private|Restrict|"
+                       "SystemCall|Capability|NoNew|Lock|MemoryDeny|ReadOnly|Inaccessible|KillMode|"
+                       "OOMPolicy)'").splitlines()
+
+    def upgrade(self, way, names, by_0_7=False):
+        self.begin_with(way, OLD, edited="")
+        copies = " ".join(f"{UNIT_FOLDER}/dht-follow@{name}.service" for name in names)
+        self.sh("sed s/ProtectHome=yes/ProtectHome=read-only/ "
+                "$(systemctl show --value -p FragmentPath dht-follow@run) >copy; "
+                f"tee {copies} <copy; systemctl daemon-reload")
+        if by_0_7:
+            self.sh(INSTALL[way].format(WITH_HOOK) + " || :")
+            self.publish()
+            self.host.until("sh", "-c", "! systemctl is-active dht-follow@run")
+        printed = self.install(way, replace=True)
+        self.works_from(way)
+        adapted = [self.sandbox(name) for name in CHANNELS]
+        self.assertIn("ProtectHome=read-only", self.sandbox("plain"))
+        for copy in copies.split():
+            self.assertIn(f"{copy} is a copy", printed)
+            self.sh(f"cmp copy {copy}; rm {copy}")
+        self.install(way, replace=True)
+        self.assertEqual(self.sh(f"find {UNIT_FOLDER} -name '00-copied*'"), "")
+        self.assertEqual([self.sandbox(name) for name in CHANNELS], adapted)
+
+    def test_instances_by_apt(self):
+        self.upgrade("debs", CHANNELS)
+
+    def test_the_template_by_the_archive(self):
+        self.upgrade("archive", [""])
+
+    @needs_0_7
+    def test_the_template_by_apt_after_0_7_has_stopped_the_follower(self):
+        self.upgrade("debs", [""], by_0_7=True)
+
+    @needs_0_7
+    def test_instances_by_the_archive_after_0_7_has_stopped_the_follower(self):
+        self.upgrade("archive", CHANNELS, by_0_7=True)
+
+
 class ToDebs(Machine):
     def change_and_purge(self, way, version):
         self.begin_with(way, version)
-        if version == NEW:
-            for debs in (OLD, NEW):
-                self.refuses(INSTALL["debs"].format(debs), REMOVE[way])
         for package in PACKAGES.split():
             self.refuses(f"dpkg -i {NEW}/{package}_*.deb", REMOVE[way])
         self.sh(PURGE)
@@ -190,6 +312,10 @@ class ToDebs(Machine):
 
     def test_from_the_rpm(self):
         self.change_and_purge("rpm", NEW)
+
+    @needs_0_7
+    def test_from_the_archive_with_the_apt_hook(self):
+        self.change_and_purge("archive", WITH_HOOK)
 
     def test_from_the_old_archive(self):
         self.change_and_purge("archive", OLD)
@@ -219,8 +345,10 @@ class Both(Machine):
         self.change("archive", "debs")
 
     def test_the_archive_stays(self):
-        self.change("debs", "archive")
-        self.sh(PURGE)
+        self.sh(REMOVE["debs"])
+        self.replace_old_leftovers("archive")
+        self.install("archive")
+        self.works_from("archive")
         self.works_after_a_reboot("archive")
 
 

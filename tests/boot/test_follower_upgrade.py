@@ -103,13 +103,17 @@ class Upgrade(unittest.TestCase):
     def test_2_the_upgrade(self):
         archive = make_archive(manual.SOURCE, test_upgrade.chosen(test_boot.debs("dht-share")),
                                self.scratch / "new")
-        for host in (self.apt_5, self.apt_6):
+        for host in (self.apt_5, self.apt_6, self.archive_5):
             for path in test_fleet.member_debs():
                 host.system.put(path, f"/var/tmp/new/{path.name}")
+        for host in (self.apt_5, self.apt_6):
             host.type("sh", "-c", "apt-get -qy install --reinstall /var/tmp/new/*",
                       seconds=lab.PATIENCE)
         self.archive_5.type("apt-get", "-qy", "remove", "libdht0", "dht-client", "dht-share",
                             seconds=lab.PATIENCE)
+        # The archive refuses what old packages leave, and names these steps.
+        self.archive_5.type("sh", "-c", "dpkg --unpack /var/tmp/new/dht-* && "
+                            "dpkg --remove dht-client dht-share", seconds=lab.PATIENCE)
         # Any user can lock a folder, which must not hold up the installer.
         self.archive_6.type("systemd-run", "--uid=daemon", "flock", "/etc", "sleep", "infinity")
         self.archive_6.until("sh", "-c", "! flock -n /etc true")
