@@ -9,6 +9,9 @@
 #define WIDTH     8   /* parallel requests to a provider that sends one file in each */
 #define GROWTH    8   /* a request asks for so many times the files that the last one brought */
 #define LAST_RATE 200 /* the least_rate of a file's last provider: the link may be slow */
+#define REQUEST_RATE                                                                               \
+	32000 /* the bytes per second of a slow link that each further request needs               \
+	       */
 /* How often, for all files together, and how long to wait for a head that lacks a file. */
 #define HEAD_WAITS   20
 #define HEAD_WAIT_MS 50
@@ -118,6 +121,14 @@ static struct provider *best_provider(struct small_batch *b, const struct wish *
 	return best;
 }
 
+/* On a slow link, parallel requests starve each other until they time out. */
+static bool link_has_room(const struct small_batch *b)
+{
+	const struct pace *link = &b->download->link;
+
+	return !pace_is_known(link, clock_ms()) || b->pool.count <= link->rate / REQUEST_RATE;
+}
+
 /* Does the next thing for a wish. Returns false if it has to wait. */
 static bool advance(struct small_batch *b, struct small_slot *s, struct wish *w)
 {
@@ -134,7 +145,7 @@ static bool advance(struct small_batch *b, struct small_slot *s, struct wish *w)
 		wishes_look_up(b, w);
 	else if (!source)
 		wish_end(b, w);
-	else if (sources_has_room(&b->sources, source))
+	else if (sources_has_room(&b->sources, source) && link_has_room(b))
 		start_request(b, s, w, source);
 	else
 		return false;

@@ -6,6 +6,7 @@
 void line_client_start(struct line_client *c, const struct addr *to,
 	const uint8_t sha256[static 32], const char *body, const struct line_claim *claim)
 {
+	uint32_t usual_ms = claim ? LINE_STATUS_MS : LINE_CLIENT_MS;
 	char header[LINE_HEADER_MAX];
 
 	line_client_cancel(c);
@@ -20,7 +21,7 @@ void line_client_start(struct line_client *c, const struct addr *to,
 			.route = c->route ? c->route : "line",
 			.post = body,
 			.header = claim ? header : NULL,
-			.timeout_ms = c->timeout_ms ? c->timeout_ms : LINE_CLIENT_MS,
+			.timeout_ms = c->timeout_ms ? c->timeout_ms : usual_ms,
 			.body = c->text,
 			.body_size = sizeof(c->text),
 			.body_len = &c->len});

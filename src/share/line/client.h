@@ -4,7 +4,7 @@
  * or to get its status, or to another route. It has a pool of its own (peers/request.h), so it can
  * run while a transfer does.
  *
- * A response that is longer than LINE_TEXT_MAX bytes, or takes longer than LINE_CLIENT_MS, is
+ * A response that is longer than LINE_TEXT_MAX bytes, or takes longer than its timeout, is
  * treated as no response.
  */
 #ifndef DHT_SHARE_LINE_CLIENT_H
@@ -14,6 +14,9 @@
 #include "share/peers/request.h"
 
 #define LINE_CLIENT_MS 1500
+/* A status poll blocks nobody. If it timed out in a long queue, each would need a new connection.
+ */
+#define LINE_STATUS_MS 20000
 #define LINE_REACH_MS  2500 /* for the test of /v1/reach/: enough for a lost SYN */
 
 /* Initialize it with zeros. It must not move. */
@@ -29,7 +32,7 @@ struct line_client {
 };
 
 /* Starts a request, and cancels the previous one. body: copied, for a POST; NULL: a GET.
- * claim: the requester's position, or NULL. */
+ * claim: the requester's position, for a status poll; or NULL. */
 void line_client_start(struct line_client *c, const struct addr *to,
 	const uint8_t sha256[static 32], const char *body, const struct line_claim *claim);
 

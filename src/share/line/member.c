@@ -4,10 +4,12 @@
 
 #include "share/line/member_impl.h"
 
-#define SPOILED_MAX 2  /* it joins no more after so many lines with wrong bytes */
-#define CUTS_MAX    3  /* it leaves an upstream machine after so many early disconnects */
-#define JUDGE_MS    10 /* how often it judges that machine */
-#define LATER_MS    20 /* before it asks that machine again */
+#define SPOILED_MAX  2      /* it joins no more after so many lines with wrong bytes */
+#define CUTS_MAX     3      /* it leaves an upstream machine after so many early disconnects */
+#define JUDGE_MS     10     /* how often it judges that machine */
+#define LATER_MS     20     /* before it asks that machine again */
+#define SLOW_RATE    100000 /* bytes per second */
+#define SLOW_POLL_MS 3000
 
 struct member *member_new(void)
 {
@@ -115,6 +117,14 @@ struct member_action member_next(struct member *m, uint64_t now_ms)
 	return (struct member_action){.verb = MEMBER_LOAD};
 }
 
+/* On a slow link, the polls of the first member would be a large part of its traffic. */
+static uint32_t poll_interval_ms(const struct member *m)
+{
+	bool is_slow = m->watch.top_rate > 0 && m->watch.top_rate < SLOW_RATE;
+
+	return m->state == MEMBER_FIRST && is_slow ? SLOW_POLL_MS : line_check_ms(&m->watch);
+}
+
 /* The first member polls too: the machine behind it compares their round-trip times, to tell whose
  * link is congested. */
 bool member_poll(struct member *m, uint64_t now_ms, struct addr *to)
@@ -125,7 +135,7 @@ bool member_poll(struct member *m, uint64_t now_ms, struct addr *to)
 		*to = m->conf.is_release ? m->head : m->source;
 	else
 		return false;
-	if (to->port == 0 || now_ms < m->polled_ms + line_check_ms(&m->watch))
+	if (to->port == 0 || now_ms < m->polled_ms + poll_interval_ms(m))
 		return false;
 	m->polled_ms = now_ms;
 	m->polled_size = m->has.size;

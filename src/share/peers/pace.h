@@ -17,7 +17,7 @@
 
 #define PACE_WINDOW_MS 1000
 #define PACE_MEMORY_MS 60000
-#define PACE_LINK_MIN  4000 /* fewer bytes per second are always blamed on the provider */
+#define PACE_LINK_MIN  3000 /* fewer bytes per second are always blamed on the provider */
 
 /* The measured speed of one provider. Initialize it with zeros. */
 struct pace {

@@ -13,9 +13,10 @@
 #include "share/tls/peer_tls.h"
 #include "sys/clock.h"
 
-#define CONNECT_MS   3000L
-#define LIMITED_RATE 200 /* bytes per second from a provider that shares its limit among many */
-#define URL_MAX      (ADDR_TEXT_MAX + IP_TEXT_MAX + 160)
+#define CONNECT_MS    3000L
+#define SLOW_PATIENCE 3   /* on a slow link, whose queue may hold seconds of data */
+#define LIMITED_RATE  200 /* bytes per second from a provider that shares its limit among many */
+#define URL_MAX       (ADDR_TEXT_MAX + IP_TEXT_MAX + 160)
 
 #ifndef SO_BUF_LOCK /* headers before Linux 5.15; setsockopt() then fails */
 #define SO_BUF_LOCK      (-1)
@@ -240,7 +241,8 @@ static bool aim_at_machine(struct peer_request *r, const struct peer_ask *ask)
 		return false;
 	return allow_only(r, is_tls) && (!is_tls || peer_tls_prepare(r->curl)) &&
 	       SET(r, CURLOPT_URL, url) && SET(r, CURLOPT_PROXY, "") &&
-	       (ask->timeout_ms != 0 || SET(r, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS));
+	       (ask->timeout_ms != 0 ||
+		       SET(r, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS * (long)r->patience));
 }
 
 static bool add_header(struct peer_request *r, const char *line)
@@ -302,7 +304,9 @@ void peer_request_start(struct peer_request *r, struct peer_pool *pool, const st
 	*r = (struct peer_request){.ask = *ask,
 		.result = CURLE_OUT_OF_MEMORY,
 		.curl = curl_easy_init(),
-		.needs_admission = ask->client != NULL};
+		.needs_admission = ask->client != NULL,
+		.patience = pool->link && pace_is_known(pool->link, clock_ms()) ? SLOW_PATIENCE
+	                                                                        : 1};
 	memcpy(r->sha256, ask->sha256, sizeof(r->sha256));
 	if (!r->curl || !peer_pool_open(pool) || !prepare(r, pool, ask) ||
 		curl_multi_add_handle(pool->multi, r->curl) != CURLM_OK)
@@ -452,11 +456,12 @@ static bool is_slow(const struct peer_pool *pool, struct peer_request *r)
 {
 	bool is_excused = r->head.is_limited && !r->ask.doubts_limit;
 	uint64_t rate = is_excused ? LIMITED_RATE : r->ask.least_rate;
-	uint64_t got = r->got_bytes * pool->count * 1000 / PEER_SLOW_MS;
+	uint64_t period_ms = (uint64_t)PEER_SLOW_MS * r->patience;
+	uint64_t got = r->got_bytes * pool->count * 1000 / period_ms;
 
 	if (r->ask.least_rate == 0)
 		return false;
-	if (got < rate && r->waited_ms < PEER_SLOW_MS)
+	if (got < rate && r->waited_ms < period_ms)
 		return false;
 	r->got_bytes = r->waited_ms = 0;
 	return got < rate && (!pool->link || pace_gives_up(pool->link, got, clock_ms()));

@@ -111,6 +111,7 @@ struct peer_request {
 	struct link link;
 	struct curl_slist *headers;
 	bool needs_admission;
+	unsigned patience;             /* multiplies its timeout for connecting, and PEER_SLOW_MS */
 	int locked_fd;                 /* plus 1; 0: its receive buffer is not locked */
 	uint64_t at;                   /* the offset in the file of the body's next byte */
 	uint64_t waited_ms, got_bytes; /* the current measurement of its speed */

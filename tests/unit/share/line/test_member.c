@@ -335,6 +335,33 @@ static void the_first_member_polls_for_the_machine_behind_it(void **state)
 	expect_poll(NULL);
 }
 
+/* Whether it polls at the usual interval, after two seconds at this speed. */
+static bool polls_as_usual(uint64_t rate)
+{
+	for (uint64_t second = 0; second <= 2; second++) {
+		now += 1000;
+		progress((struct member_progress){.size = rate * second});
+		while (member_report(m, now, &(struct line_status){0}))
+			continue;
+	}
+	poll_upstream();
+	now += LINE_CHECK_MS;
+	return member_poll(m, now, &(struct addr){0});
+}
+
+static void only_a_slow_first_member_polls_less_often(void **state)
+{
+	static const uint64_t rates[] = {0, 30000, 300000};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(rates); i++) {
+		lead((struct member_conf){.is_release = true});
+		assert_int_equal(polls_as_usual(rates[i]), rates[i] != 30000);
+	}
+	follow((struct member_conf){0});
+	assert_true(polls_as_usual(30000));
+}
+
 static void no_winner_is_awaited_and_a_relay_awaits_nobody(void **state)
 {
 	(void)state;
@@ -368,6 +395,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_rest_of_a_release_is_not_the_heads_to_say),
 		cmocka_unit_test(a_follower_polls_at_intervals),
 		cmocka_unit_test(the_first_member_polls_for_the_machine_behind_it),
+		cmocka_unit_test(only_a_slow_first_member_polls_less_often),
 		cmocka_unit_test(no_winner_is_awaited_and_a_relay_awaits_nobody),
 	};
 
