@@ -6,6 +6,7 @@ import lab
 import provider
 import raw
 import seeded
+import webserver
 from channels import ChannelsTest, Node, write
 
 
@@ -95,6 +96,25 @@ class SlowFollower(ChannelsTest):
         loading.hurries.set()
         lab.wait_for(newest.gets, "it turns to the newest")
         self.assertEqual(self.node.sequence(), 5)
+
+    def test_a_withheld_record_is_asked_for_again_before_the_switch(self):
+        """Its holder answers only when the download ends, as if that had filled the link."""
+        class Holder(webserver.Handler):
+            def do_POST(self):
+                self.rfile.read(int(self.headers["Content-Length"]))
+                self.reply(200 if loading.hurries.is_set() else 500, rollback)
+
+        listed = self.origin.publish(self.origin.shared / "3")["list"]
+        rollback, loading = self.signer.message(self.signer.record(5, listed)), self.publish_slow()
+        lab.wait_for(loading.gets, "the download has begun")
+        holder = webserver.Server((lab.address(), 0), Holder).start(self)
+        self.client().ask(raw.announce(raw.txid(), [bytes.fromhex(self.signer.key(5))],
+                                       *holder.server_address))
+        self.reads(self.node.follower, "its holder cannot be reached")
+        loading.hurries.set()
+        self.node.reaches(5)
+        self.node.follower.terminate()
+        self.assertNotIn("release 4", self.node.follower.stdout.read())
 
     def test_batches_end_the_download(self):
         loading, _ = self.fall_behind(self.publish_slow())

@@ -2,6 +2,7 @@
 #include "share/channel/finder.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "share/channel/message.h"
 #include "share/peers/fanout.h"
@@ -12,6 +13,10 @@
 #define PAUSE_MS     100
 #define PAUSE_MAX_MS 10000
 #define RETRY_MS     1000
+/* On a link that a download has filled, a round trip can take seconds. A request with TLS needs
+ * three, so its timeout grows with the round trip to the directory. */
+#define TRIPS        4
+#define EXTRA_MAX_MS 20000
 
 static uint64_t doubled(uint64_t ms, uint64_t least, uint64_t most)
 {
@@ -65,6 +70,9 @@ static void take_holders(struct finder *f, int error, const struct dht_answer *a
 	if (error != 0) {
 		f->error = error;
 		look_soon(f);
+	} else if (f->looked_ms != 0) {
+		f->trip_ms = clock_ms() - f->looked_ms;
+		f->looked_ms = 0;
 	}
 }
 
@@ -95,6 +103,7 @@ static void look(struct finder *f, uint64_t now)
 	f->error = 0;
 	f->silence[0] = '\0';
 	f->was_withheld = false;
+	f->looked_ms = now;
 	f->look_ms = now + FINDER_LOOK_MS;
 	f->retry_ms = doubled(f->retry_ms, RETRY_MS, FINDER_LOOK_MS);
 	if (!f->watch)
@@ -137,8 +146,9 @@ static bool ask(struct finder *f, size_t count)
 		machines[i].at = f->named[f->asked + i];
 	f->asked += count;
 	if (machines)
-		(void)fanout_ask(&(struct fanout_request){MESSAGE_ROUTE, f->channel->id, body,
-					 &near, take_answer, f},
+		(void)fanout_ask(
+			&(struct fanout_request){MESSAGE_ROUTE, f->channel->id, body, &near,
+				take_answer, f, (uint32_t)MIN(TRIPS * f->trip_ms, EXTRA_MAX_MS)},
 			machines, count);
 	bool has_records = !record_equal(&before, &f->state->record);
 	for (size_t i = 0; machines && !has_records && i < count; i++)
@@ -193,6 +203,11 @@ uint64_t finder_step(struct finder *f)
 		f->retry_ms = f->pause_ms = 0;
 	look(f, clock_ms());
 	return f->look_ms;
+}
+
+void finder_look_again(struct finder *f)
+{
+	f->look_ms = f->ask_ms = f->pause_ms = 0;
 }
 
 bool finder_is_done(const struct finder *f)

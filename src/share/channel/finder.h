@@ -41,10 +41,15 @@ struct finder {
 	bool is_newer[FINDER_NAMED];
 	size_t count, asked; /* the first `asked` of them were asked in vain */
 	uint64_t look_ms, tie_ms, ask_ms, retry_ms, pause_ms, tie_pause_ms;
+	uint64_t looked_ms; /* when the lookup began; 0: an answer has come */
+	uint64_t trip_ms;   /* how long that took */
 };
 
 /* Does what is due. It blocks while it asks machines. Returns the time of the next call. */
 uint64_t finder_step(struct finder *f);
+
+/* Makes the next step look up and ask all again. */
+void finder_look_again(struct finder *f);
 
 /* Whether it has looked for releases after the newest, and has nobody left to ask. */
 bool finder_is_done(const struct finder *f);

@@ -210,7 +210,7 @@ static int ask_due(struct fleet *f, struct round *r, const char *body)
 			m->at, .body = f->message_for ? f->message_for(f->arg, m) : NULL};
 	}
 	int err = fanout_ask(&(struct fanout_request){MESSAGE_ROUTE, f->channel->id, body, f->near,
-				     take_answer, r},
+				     take_answer, .arg = r},
 		r->targets, r->count);
 	for (size_t i = 0; i < r->count; i++) {
 		f->view.machines[r->indexes[i]].is_silent = !r->targets[i].has_answered;

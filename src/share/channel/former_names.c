@@ -53,8 +53,8 @@ int former_names_end_served(
 	if (!lasts)
 		return err;
 	neighbours_default(&near);
-	err = fanout_ask(
-		&(struct fanout_request){MESSAGE_ROUTE, c->id, NULL, &near, take_answer, &check},
+	err = fanout_ask(&(struct fanout_request){MESSAGE_ROUTE, c->id, NULL, &near, take_answer,
+				 .arg = &check},
 		&target, 1);
 	bool is_free = target.has_answered ? !check.is_in_use : target.is_absent;
 	return err == 0 && is_free ? shorten(dht, c, RECORD_FOLLOWER, at) : err;

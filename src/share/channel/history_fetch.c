@@ -72,7 +72,7 @@ int history_fetch(struct history_fetch *f, struct dht *dht, size_t most)
 	/* A machine with dht 0.5.0 has only its newest record. */
 	if (err == 0)
 		err = fanout_ask(&(struct fanout_request){MESSAGE_ROUTE, f->channel->id, NULL,
-					 f->near, take_state, &p},
+					 f->near, take_state, .arg = &p},
 			machines, count);
 	f->silent = count;
 	count = drop_finished(&p, machines, count);
@@ -81,7 +81,7 @@ int history_fetch(struct history_fetch *f, struct dht *dht, size_t most)
 		p = (struct paging){f, .below = p.next};
 		snprintf(body, sizeof(body), "%u\n", p.below);
 		err = fanout_ask(&(struct fanout_request){HISTORY_ROUTE, f->channel->id, body,
-					 f->near, take_page, &p},
+					 f->near, take_page, .arg = &p},
 			machines, count);
 		count = drop_finished(&p, machines, count);
 	}

@@ -26,6 +26,7 @@ struct attempt {
 struct ready {
 	struct store_name name;
 	uint64_t fingerprint;
+	bool awaits_finder; /* a newer record is known to exist, and may be a rollback */
 	bool may_switch; /* it was verified for the switch, and not while it waited for its turn */
 };
 

@@ -193,10 +193,14 @@ static bool needs_history(const struct follower *follower)
 	return follower->overtaken.has_abandoned && overtaken_needs_history(&follower->overtaken);
 }
 
-static bool awaits_history(const struct follower *follower)
+/* Whether the target is whole, and its switch waits for answers of other machines. */
+static bool awaits_records(const struct follower *follower)
 {
-	return follower->history.pid != 0 && needs_history(follower) &&
-	       follower_has_old_target(follower) && follower_is_ready(follower, &follower->target);
+	bool awaits_history = follower->history.pid != 0 && needs_history(follower) &&
+	                      follower_has_old_target(follower);
+
+	return follower_is_ready(follower, &follower->target) &&
+	       (awaits_history || follower->ready.awaits_finder);
 }
 
 static bool finishes_target(const struct follower *follower)
@@ -204,7 +208,7 @@ static bool finishes_target(const struct follower *follower)
 	const struct attempt *a = &follower->files;
 	enum overtaken_phase phase = OVERTAKEN_IDLE;
 
-	if (is_fetching(follower) ? !a->job.result->is_stalled : awaits_history(follower))
+	if (is_fetching(follower) ? !a->job.result->is_stalled : awaits_records(follower))
 		phase = OVERTAKEN_ADVANCING;
 	else if (follower_is_ready(follower, &follower->target) && a->failure.status == 0)
 		phase = OVERTAKEN_WHOLE;
@@ -223,7 +227,8 @@ static void leave_target(struct follower *follower)
 	if (abandons && follower_has_old_target(follower))
 		console_note(&follower->session->console,
 			"stopping the download of release %u, because there is release %u",
-			follower->target.sequence, follower->own.state.record.sequence);
+			follower->target.sequence,
+			channel_state_goal(&follower->own.state)->sequence);
 	if (needs_history(follower))
 		start_history(follower);
 }
@@ -247,7 +252,7 @@ static void choose_target(struct follower *follower)
 
 static enum step next_step(const struct follower *follower)
 {
-	if (awaits_history(follower))
+	if (awaits_records(follower))
 		return STEP_NONE;
 	if (follower->target.sequence != 0)
 		return follower_is_ready(follower, &follower->target) &&
@@ -290,17 +295,25 @@ static void find_left_over(struct follower *follower)
 	strcpy(follower->left_over, text);
 }
 
+/* Requests for records may have timed out because the download filled the link. */
+static void ask_again(struct follower *follower)
+{
+	if (needs_history(follower) && follower_has_old_target(follower))
+		start_history(follower);
+	follower->ready.awaits_finder = follower->finder.withheld[0];
+	if (follower->ready.awaits_finder)
+		finder_look_again(&follower->finder);
+}
+
 /* A fetch gives up soon at first, so that the log says what is missing. Having waited, it needs no
  * further pause. If there is a second choice, the two take turns. */
 static void end_fetch(struct follower *follower, uint64_t fingerprint)
 {
 	if (follower_end_attempt(follower, &follower->files)) {
 		follower->ready = (struct ready){store_name_of(&follower->target), fingerprint,
-			!is_only_prefetched(follower)};
+			.may_switch = !is_only_prefetched(follower)};
 		follower->wait_ms = WAIT_MS;
-		/* The first request may have timed out, because the download filled the link. */
-		if (needs_history(follower) && follower_has_old_target(follower))
-			start_history(follower);
+		ask_again(follower);
 		return;
 	}
 	bool has_waited = clock_ms() >= follower->fetch_ms + patience_ms(follower);
@@ -404,6 +417,8 @@ static void fetch_history_if_due(struct follower *follower)
 
 void follower_advance(struct follower *follower)
 {
+	if (finder_is_done(&follower->finder) || follower->finder.error != 0)
+		follower->ready.awaits_finder = false;
 	if (take_state(follower)) {
 		follower->takes_second = follower->is_clean = false;
 		follower->wait_ms = WAIT_MS;

@@ -44,7 +44,8 @@ static void start_call(struct fanout *f, struct slot *s)
 			.route = f->request->route,
 			.post = s->target->body ? s->target->body : f->request->body,
 			.closes = true,
-			.timeout_ms = FANOUT_MS - (uint32_t)s->tries * FANOUT_HEDGE_MS,
+			.timeout_ms = FANOUT_MS + f->request->extra_ms -
+	                              (uint32_t)s->tries * FANOUT_HEDGE_MS,
 			.body = c->text,
 			.body_size = sizeof(c->text),
 			.body_len = &c->len});

@@ -40,6 +40,7 @@ struct fanout_request {
 	 * more are needed. May be NULL. */
 	bool (*take)(void *arg, size_t index, const char *text, size_t len);
 	void *arg;
+	uint32_t extra_ms; /* is added to FANOUT_MS */
 };
 
 /* Returns 0 or DHT_ERR_MEMORY. */

@@ -132,7 +132,7 @@ static int ask_served(
 	for (size_t i = 0; i < rollout->count; i++)
 		targets[i].at = rollout->machines[i].at;
 	int err = fanout_ask(&(struct fanout_request){REPORT_ROUTE, hash->bytes, NULL, near,
-				     take_report, rollout},
+				     take_report, .arg = rollout},
 		targets, rollout->count);
 	for (size_t i = 0; i < rollout->count; i++) {
 		struct rollout_machine *m = &rollout->machines[i];
