@@ -9,9 +9,8 @@
 #define WIDTH     8   /* parallel requests to a provider that sends one file in each */
 #define GROWTH    8   /* a request asks for so many times the files that the last one brought */
 #define LAST_RATE 200 /* the least_rate of a file's last provider: the link may be slow */
-#define REQUEST_RATE                                                                               \
-	32000 /* the bytes per second of a slow link that each further request needs               \
-	       */
+/* On a slow link, each further request needs so many bytes per second. */
+#define REQUEST_RATE 32000
 /* How often, for all files together, and how long to wait for a head that lacks a file. */
 #define HEAD_WAITS   20
 #define HEAD_WAIT_MS 50
@@ -136,7 +135,7 @@ static bool advance(struct small_batch *b, struct small_slot *s, struct wish *w)
 		return false;
 	struct provider *source = follows_line(b, w) ? sources_get(&b->sources, &b->action.to)
 	                                             : best_provider(b, w);
-	if (w->is_unannounced && !b->download->release) {
+	if (w->is_unannounced && b->lost >= LOST_MAX) {
 		w->job->result = SMALL_NOBODY;
 		source = NULL;
 	}

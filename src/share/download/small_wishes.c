@@ -83,6 +83,8 @@ static void pick_candidates(struct small_batch *b, struct wish *w, const struct 
 	/* A head whose dht share is being restarted announces nothing. */
 	if (a->provider_count == 0 && b->download->release)
 		w->candidates[0] = b->download->line.head;
+	else if (w->is_unannounced)
+		w->job->result = SMALL_NOBODY;
 	for (size_t i = 0; i < a->provider_count; i++) {
 		const struct addr one = lookup_address(&a->providers[i]);
 		if (one.port == 0 || !lookup_allows(b->lookup, &one.ip) ||

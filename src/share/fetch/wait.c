@@ -119,6 +119,7 @@ static int fetch_until_over(struct fetch_wait *w, const struct dht_hash *hash, c
 	const struct origin_url *url)
 {
 	struct fault *f = &w->fetch->session->console.fault;
+	const struct wait_files missing = {hash, .count = 1};
 
 	w->pause_ms = 0;
 	for (;;) {
@@ -136,9 +137,7 @@ static int fetch_until_over(struct fetch_wait *w, const struct dht_hash *hash, c
 		else if (!wait_may_help(f))
 			return f->status;
 		*f = (struct fault){0};
-		if (!wait_more(
-			    w, &(struct wait_files){hash, .count = 1}, clock_ms() - begun_ms + 1) &&
-			f->status != 0)
+		if (!wait_more(w, &missing, clock_ms() - begun_ms + 1) && f->status != 0)
 			return f->status;
 	}
 }

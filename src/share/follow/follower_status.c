@@ -106,6 +106,8 @@ static struct report describe(
 	} else if (awaits_turn(follower)) {
 		snprintf(r.reason, sizeof(r.reason),
 			"it has the files of release %u, and waits for its turn", goal);
+	} else if (follower->step == STEP_NONE && follower->target.sequence != 0) {
+		strcpy(r.reason, "it asks other machines for newer releases before it switches");
 	} else if (is_behind(follower) || follower_owes_command(follower)) {
 		strcpy(r.reason, "the command is running");
 	} else if (goal == 0) {

@@ -14,7 +14,8 @@
  * The rule for slow: a request fails if fewer than least_rate bytes per second arrive during
  * PEER_SLOW_MS. The requests of a pool share that minimum, as they share this machine's link. Only
  * the time in which the pool waits for the network counts, so the caller may take as long as it
- * likes for the disk or for a client. A provider that has a rate limit only has to keep sending.
+ * likes for the disk or for a client. A provider that has a rate limit only has to keep sending. A
+ * pool with `link` allows for a slow link of its own (pace.h).
  *
  * One thread uses a pool and its requests.
  */
