@@ -142,7 +142,8 @@ def _lie(rollout):
 
 
 def _announce_former(rollout):
-    rollout.bed.machines[1].dht("put", rollout.releases[0].hash, "--port", PORT)
+    """With another port, because dht share may still withdraw its own announcement."""
+    rollout.bed.machines[1].dht("put", rollout.releases[0].hash, "--port", PORT + 1)
 
 
 PLANTED = dict(
