@@ -188,14 +188,22 @@ class Sharing(NfsTest):
         self.have([self.origin], {"kept": b"kept"})
 
     def test_the_shared_folder_is_made_anew_with_its_inode_number(self):
+        def has_same_inode():
+            if far.exists():
+                far.rename(self.far / str(far.stat().st_ino))
+            far.mkdir()
+            return far.stat().st_ino == inode
+
         far = self.far / "inner"
         far.mkdir()
         inode = far.stat().st_ino
         self.node.shared /= "inner"
         self.node.serve()
+        stop(self.node.service)
         far.rmdir()
-        far.mkdir()
-        self.assertEqual(far.stat().st_ino, inode)
+        # ext4 takes other free numbers first, and avoids one that was freed seconds ago.
+        lab.wait_for(has_same_inode, "a new folder gets the inode number")
+        self.node.service.send_signal(signal.SIGCONT)
         (far / "new").write_bytes(self.data)
         lab.wait_for(lambda: self.offers(self.data), "the new file is shared")
 
