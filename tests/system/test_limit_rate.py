@@ -104,8 +104,7 @@ class UploadRate(LimitTest):
                 one.finish()
 
     def test_a_line_stays_as_it_is_at_a_crawl(self):
-        """In the long form, for longer than a member waits for a stalled machine. Only the first
-        member is overtaken, as a test."""
+        """In the long form, for longer than a member waits for a stalled machine."""
         Peer(self, files={"file": self.data}, settings={"upload_rate": "4K"})
         machines = [Peer(self) for _ in range(3)]
         for one in machines:
@@ -113,7 +112,7 @@ class UploadRate(LimitTest):
             lab.wait_for(lambda one=one: one.status().get("rateLimit") == 4096, "it has the limit")
         if lab.STRESS:
             time.sleep(15)
-            self.assertEqual([one.status()["number"] for one in machines], [4, 2, 3])
+            self.assertEqual([one.status()["number"] for one in machines], [1, 2, 3])
 
 
 class NotTooSlow(LimitTest):

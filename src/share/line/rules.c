@@ -292,7 +292,12 @@ static bool has_proved_slow(struct line_watch *w, uint64_t rate)
  * whether it is the bottleneck. One test at the front of the line is enough. */
 static bool is_worth_a_probe(const struct line_watch *w, uint64_t seconds_left)
 {
-	return !w->has_tried && !w->source.is_waiting && seconds_left > PROBE_S &&
+	/* The head's limit would hold for this machine too. is_held_back() covers a member's own.
+	 */
+	bool is_paced = w->source.role == LINE_FIRST && w->source.rate_limit > 0 &&
+	                2 * w->source.rate > w->source.rate_limit;
+
+	return !w->has_tried && !is_paced && !w->source.is_waiting && seconds_left > PROBE_S &&
 	       (w->source.role == LINE_WHOLE ||
 		       (w->source.role == LINE_FIRST && !w->source.has_tried));
 }

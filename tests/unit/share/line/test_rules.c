@@ -143,7 +143,7 @@ static void a_wait_or_a_limit_is_no_stall_and_is_handed_down(void **state)
 {
 	(void)state;
 	assert_true(stays_behind((struct line_status){LINE_HEAD, .is_waiting = true}, 0));
-	assert_true(stays_behind((struct line_status){LINE_MEMBER, .rate_limit = 2000}, 2000));
+	assert_true(stays_behind((struct line_status){LINE_FIRST, .rate_limit = 2000}, 2000));
 	assert_false(stays_behind((struct line_status){LINE_MEMBER, .rate_limit = 2000}, 0));
 	assert_false(stays_behind((struct line_status){.role = LINE_MEMBER}, 2000));
 }
@@ -582,7 +582,7 @@ static void the_front_of_a_line_is_tested_once(void **state)
 {
 	(void)state;
 	EXPECT(OVERTAKES, IN_STEP, FIRST, .source.rate = MB);
-	EXPECT(OVERTAKES, IN_STEP, FIRST, .source.rate = MB, .source.rate_limit = MB);
+	EXPECT(OVERTAKES, IN_STEP, FIRST, .source.rate = MB, .source.rate_limit = 2 * MB);
 	EXPECT(OVERTAKES, .own = MB, WHOLE, .source.rate = MB, .source.rate_limit = MB);
 	EXPECT(PROBES, IN_STEP, FIRST, FAR);
 	EXPECT(STAYS, IN_STEP, FIRST, .w.has_tried = true);
