@@ -221,6 +221,7 @@ bool download_prepare(struct download *d)
 	/* The client of a relay has another source, which may be faster. */
 	d->pool.link = d->shares_lookup ? NULL : &d->link;
 	d->pool.limit = d->repairs.limit = &d->limit;
+	d->pool.transferred = d->repairs.transferred = &d->transferred;
 	d->file = (struct download_file){.unproved_from = UINT64_MAX};
 	d->is_cancelled = false;
 	return d->member || (d->member = member_new());

@@ -30,6 +30,15 @@
 
 struct release_line;
 
+/* An older version of a file. The provider is told its chunks, and leaves those out. */
+struct old_file {
+	/* Returns a regular file that is open for reading, which the download closes; or -1. It is
+	 * called only if a delta is worth trying, and perhaps several times. */
+	int (*open)(void *arg, const void *file);
+	void *arg;
+	const void *file;
+};
+
 /* What a download knows about its current file. */
 struct download_file {
 	bool is_open;           /* download_run() is at work on it */
@@ -63,6 +72,8 @@ struct download {
 	unsigned connections;         /* most for one file, which must be on the disk; 0: one */
 	struct outlet outlet;         /* passes the file on; zeros: to no other machine */
 	const struct origin_url *url; /* fallback if no provider delivers; NULL: none */
+	struct old_file old;          /* of the current file; zeros: there is none */
+	bool is_list;                 /* the current file is a list of files, and surely shrinks */
 	/* Called if no machine has the file and there is no URL; may be NULL. It may wait, and use
 	 * `election` and download_follow(). Returns whether to try again. */
 	bool (*await)(void *arg);
@@ -80,6 +91,7 @@ struct download {
 	struct release_line *release;    /* NULL: each file has a line of its own */
 	struct election election;
 	struct download_file file;
+	uint64_t transferred; /* bytes on the network, for all files so far, without headers */
 	bool is_cancelled;
 	bool was_answered; /* a dht server has answered a lookup, for this file or an earlier one */
 	uint64_t grown_ms, grown_size; /* when the size last changed, and to what */

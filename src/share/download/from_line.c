@@ -92,6 +92,7 @@ void from_line_tell(struct download *d, const struct transfer *t)
 	const struct member_progress progress = {.size = line_size(d),
 		.step = d->release ? d->release->step + d->file.is_withheld : 0,
 		.slack = d->file.slack,
+		.transferred = d->transferred,
 		.is_service_away = is_service_away(d)};
 	uint64_t now = clock_ms();
 

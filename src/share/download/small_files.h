@@ -41,6 +41,8 @@ struct small_file {
 	enum small_files_result result; /* SMALL_LEFT at the start */
 	uint64_t size;                  /* UINT64_MAX: not known */
 	uint64_t step;                  /* its turn in the release; the jobs are in this order */
+	struct old_file old;            /* zeros: there is none */
+	unsigned privacy;               /* 0: everybody may read it; higher: fewer users may */
 };
 
 struct small_files_conf {

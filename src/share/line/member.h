@@ -101,6 +101,8 @@ struct member_progress {
 	uint64_t step;        /* in a release: the turn of the first file that is not done */
 	uint64_t slack;       /* bytes that a machine may have received, and not pass on yet */
 	bool is_service_away; /* its dht share has gone, and is not back yet */
+	uint64_t transferred; /* bytes on the network so far; only its growth means something */
+	bool is_preparing;    /* it reads an old file, or sends the names of that file's chunks */
 };
 
 void member_progressed(struct member *m, const struct member_progress *now_has, uint64_t now_ms);

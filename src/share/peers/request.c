@@ -149,6 +149,8 @@ static size_t on_body(char *data, size_t one, size_t len, void *arg)
 		return CURL_WRITEFUNC_PAUSE;
 	r->got_bytes += len;
 	r->pool->got_bytes += len;
+	if (r->pool->transferred)
+		*r->pool->transferred += len;
 	if (r->pool->limit && r->pool->limit->rate)
 		ratelimit_pay(r->pool->limit, len, clock_ms());
 	return took == PEER_TAKEN ? len : 0;

@@ -36,12 +36,13 @@
 #define PEER_SLOW_MS   5000
 #define PEER_BUFFER    ((size_t)512 << 10) /* most bytes that are received at once */
 
-/* The caller sets the first four, and zeros the rest. It must not move once it is used. */
+/* The caller sets the first five, and zeros the rest. It must not move once it is used. */
 struct peer_pool {
 	long connections;        /* how many to keep open; 0: libcurl decides */
 	struct ratelimit *limit; /* for all that its requests receive; NULL: none */
 	size_t run_bytes;        /* a run ends after so many; 0: half of PEER_BUFFER */
 	struct pace *link;       /* for pace_gives_up(); NULL: a slow link is no excuse */
+	uint64_t *transferred;   /* the bytes that its requests receive are added to it; or NULL */
 
 	CURLM *multi;
 	struct link running; /* the oldest first */

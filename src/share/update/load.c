@@ -238,7 +238,7 @@ static void fetch_small(struct loader *l)
 		struct item *it = &u->items[(start % u->count + i) % u->count];
 		if (is_due(l, it) && it->batched != SMALL_LARGE)
 			jobs[count++] = (struct small_file){it->entry->sha256, it, SMALL_LEFT,
-				it->entry->size, step_of(u, it, 0)};
+				it->entry->size, .step = step_of(u, it, 0)};
 	}
 	if (count > 0 && (!conf.download->lookup || fetch->unanswered)) {
 		err = fetch->unanswered;
