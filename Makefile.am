@@ -4,7 +4,7 @@ AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir)/src -I$(top_builddir) $(DHT_CPPFLAGS
 	-DDHT_SYSCONFDIR='"$(sysconfdir)"'
 AM_CFLAGS = $(DHT_CFLAGS) $(SODIUM_CFLAGS) $(CONFIG_CFLAGS) $(INIH_CFLAGS) $(SYSTEMD_CFLAGS) \
 	$(JANSSON_CFLAGS) $(LMDB_CFLAGS) $(HTTPD_CFLAGS) $(CURL_CFLAGS) $(NETTLE_CFLAGS) \
-	$(CMOCKA_CFLAGS)
+	$(CODING_CFLAGS) $(CMOCKA_CFLAGS)
 # The stack's size is for musl, which otherwise gives a thread only 128 KiB.
 AM_LDFLAGS = $(DHT_SANITIZE) -Wl,-z,relro -Wl,-z,now -Wl,-z,stack-size=8388608
 

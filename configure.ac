@@ -102,8 +102,10 @@ AM_COND_IF([SERVER], [
 	PKG_CHECK_EXISTS([libsystemd >= 248],
 		[AC_DEFINE([HAVE_SD_EVENT_RATELIMIT], [1], [Event sources can have a rate limit.])])
 ])
-AM_COND_IF([SHARE], [DHT_NEEDS([CURL], [libcurl >= 7.74 libssl >= 1.1.1 libcrypto],
-	[--disable-share])])
+AM_COND_IF([SHARE], [
+	DHT_NEEDS([CURL], [libcurl >= 7.74 libssl >= 1.1.1 libcrypto], [--disable-share])
+	DHT_NEEDS([CODING], [libzstd >= 1.4.8 libxxhash >= 0.8], [--disable-share])
+])
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
 AM_CONDITIONAL([HAVE_CMOCKA], [test "x$have_cmocka" = xyes])
 

@@ -9,13 +9,13 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "folder/piece_store.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
+#include "sys/thread.h"
 
 #define THREADS_MAX 32
 #define READ_LEN    (128 * 1024)
@@ -23,7 +23,6 @@
 #define QUIET_S     60          /* a file unchanged for this long may be taken as complete */
 #define COARSE_S    3           /* timestamps in whole seconds may move in steps of two (FAT) */
 #define END_MS      3000        /* a thread that takes longer to exit counts as stuck */
-#define LOW_NICE    10          /* gets about a tenth of a CPU that others compete for */
 
 #define TURN_READS  64 /* a turn is long enough that a rotating disk seldom seeks */
 #define ROUND_TURNS 8  /* the last turn of each round is for older files */
@@ -283,8 +282,7 @@ static void *work(void *hasher)
 	struct hasher *h = hasher;
 
 	if (h->conf.threads == 0)
-		/* on Linux this affects only this thread */
-		(void)setpriority(PRIO_PROCESS, 0, LOW_NICE);
+		thread_lower_priority();
 	pthread_mutex_lock(&h->lock);
 	while (!atomic_load(&h->stopping)) {
 		unsigned wakes = h->wakes;

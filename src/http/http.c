@@ -42,7 +42,7 @@ struct http_request {
 	/* host and port, if the request target is an absolute URL; otherwise NULL */
 	char *authority;
 	char *body;
-	size_t length;
+	size_t length, body_max;
 	/* Guarded by the server's lock: */
 	struct MHD_Connection *connection; /* NULL: it was closed */
 	struct link link;                  /* in server.waiting until it is answered */
@@ -290,10 +290,10 @@ static void on_connection(void *arg, struct MHD_Connection *connection, void **c
 	count_connection(l->server, what == MHD_CONNECTION_NOTIFY_STARTED);
 }
 
-/* Appends to the request's body. Bytes beyond HTTP_BODY_MAX are counted, but not stored. */
+/* Appends to the request's body. Bytes beyond body_max are counted, but not stored. */
 static bool add_body(struct http_request *r, const char *data, size_t size)
 {
-	if (r->length + size <= HTTP_BODY_MAX) {
+	if (r->length + size <= r->body_max) {
 		char *body = realloc(r->body, r->length + size);
 		if (!body)
 			return false;
@@ -408,10 +408,10 @@ static enum MHD_Result count_host(
 /* Rejects a request with invalid headers before its body is read. A body that is only a little too
  * long, and already being sent, is read first: closing a socket with unread data resets the
  * connection, and the client might lose the response. */
-static enum MHD_Result check_head(struct MHD_Connection *connection)
+static enum MHD_Result check_head(struct MHD_Connection *connection, size_t body_max)
 {
 	const char *length = header_of(connection, "Content-Length");
-	unsigned long long most = header_of(connection, "Expect") ? HTTP_BODY_MAX : DRAIN_MAX;
+	unsigned long long most = header_of(connection, "Expect") ? body_max : DRAIN_MAX;
 	const union MHD_ConnectionInfo *head = MHD_get_connection_info(
 		connection, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE);
 	unsigned hosts = 0;
@@ -444,15 +444,18 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
 	if (c->conns == &l->unproved && !promote(l, connection))
 		return refuse_for_now(connection);
 	if (!r) {
-		*state = request_new(l, connection, method, path);
-		return *state && split_target(*state) ? check_head(connection) : MHD_NO;
+		*state = r = request_new(l, connection, method, path);
+		if (!r || !split_target(r))
+			return MHD_NO;
+		r->body_max = conf->body_max ? conf->body_max(r->path) : HTTP_BODY_MAX;
+		return check_head(connection, r->body_max);
 	}
 	if (*size) {
 		bool ok = add_body(r, data, *size);
 		*size = 0;
 		return ok ? MHD_YES : MHD_NO;
 	}
-	if (r->length > HTTP_BODY_MAX)
+	if (r->length > r->body_max)
 		return refuse(connection, 413, TOO_LONG);
 	r->owners++;
 	r->conn = &c->conn;

@@ -17,7 +17,7 @@
  *   response at HTTP_SLOWEST bytes per second or more, averaged over `idle_s`. So neither slow
  *   senders nor slow readers keep a connection for long.
  * - A request's headers may have HTTP_HEAD_MAX bytes (up to four times as many with libmicrohttpd
- *   0.9.72), and its body HTTP_BODY_MAX.
+ *   0.9.72), and its body usually HTTP_BODY_MAX.
  *
  * Each connection has its own thread, so the limit of connections also limits threads. A file on a
  * slow disk then delays no other client. libmicrohttpd also sends large files in chunks of 2 MB in
@@ -96,6 +96,9 @@ struct http_conf {
 	void (*handle)(void *arg, struct http_request *r);
 	/* Reports a refused connection. It may be called very often. May be NULL. */
 	void (*turned_away)(void *arg, const struct addr *client, enum http_refusal why);
+	/* Returns how many bytes the body of a request may have, up to 1 MiB. NULL: HTTP_BODY_MAX.
+	 */
+	size_t (*body_max)(const char *path);
 	struct http_tls tls;
 	void *arg;                 /* passed to the callbacks */
 	unsigned connections;      /* 0: HTTP_CONNECTIONS */

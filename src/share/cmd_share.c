@@ -269,6 +269,7 @@ static struct service_conf service_conf_of(struct sharing *sh, const struct shar
 		.audit = sh->audit,
 		.first_ms = config->conf.wait_for_first_ms,
 		.upload_rate = config->conf.upload_rate,
+		.compresses = config->conf.compress,
 		.encryption = &config->encryption,
 		.turned_away = tell_turned_away,
 		.note = tell_relay_trouble,

@@ -22,6 +22,11 @@ libshare_la_SOURCES = \
 	src/share/cmd_publish.c \
 	src/share/cmd_releases.c \
 	src/share/cmd_share.c \
+	src/share/coding/choice.c src/share/coding/choice.h \
+	src/share/coding/chunk.c src/share/coding/chunk.h \
+	src/share/coding/decoder.c src/share/coding/decoder.h \
+	src/share/coding/encoder.c src/share/coding/encoder.h \
+	src/share/coding/format.c src/share/coding/format.h \
 	src/share/commands.h \
 	src/share/config.c src/share/config.h \
 	src/share/containerd/audit.c src/share/containerd/audit.h \
@@ -31,18 +36,21 @@ libshare_la_SOURCES = \
 	src/share/containerd/detours.c src/share/containerd/detours.h \
 	src/share/containerd/ingest.c src/share/containerd/ingest.h \
 	src/share/containerd/toml.c src/share/containerd/toml.h \
+	src/share/download/coded.c src/share/download/coded.h \
 	src/share/download/download.c src/share/download/download.h \
 	src/share/download/download_impl.h \
 	src/share/download/from_line.c \
 	src/share/download/from_provider.c \
 	src/share/download/from_url.c \
 	src/share/download/inbox.c src/share/download/inbox.h \
+	src/share/download/old_chunks.c src/share/download/old_chunks.h \
 	src/share/download/partial.c src/share/download/partial.h \
 	src/share/download/pieces.c src/share/download/pieces.h \
 	src/share/download/ranges.c src/share/download/ranges.h \
 	src/share/download/release.h \
 	src/share/download/repair.c \
 	src/share/download/sha256_lanes.c src/share/download/sha256_lanes.h \
+	src/share/download/small_coded.c \
 	src/share/download/small_files.c src/share/download/small_files.h \
 	src/share/download/small_files_impl.h \
 	src/share/download/small_receive.c \
@@ -51,6 +59,7 @@ libshare_la_SOURCES = \
 	src/share/download/url_request.c src/share/download/url_request.h \
 	src/share/download/verify.c src/share/download/verify.h \
 	src/share/download/width.c src/share/download/width.h \
+	src/share/download/windows.c src/share/download/windows.h \
 	src/share/fetch/agent_client.c src/share/fetch/agent_client.h \
 	src/share/fetch/dest.c src/share/fetch/dest.h \
 	src/share/fetch/dest_folder.c \
@@ -158,6 +167,7 @@ libshare_la_SOURCES = \
 	src/share/serve/arrivals.c src/share/serve/arrivals.h \
 	src/share/serve/channels.c src/share/serve/channels.h \
 	src/share/serve/checkup.c src/share/serve/checkup.h \
+	src/share/serve/coder.c src/share/serve/coder.h \
 	src/share/serve/discovery.c src/share/serve/discovery.h \
 	src/share/serve/elected.c src/share/serve/elected.h \
 	src/share/serve/lend.c src/share/serve/lend.h \
@@ -189,7 +199,7 @@ libshare_la_SOURCES = \
 # For the program and its tests.
 share_ldadd = libshare.la libhttp.la libfolder.la libsession.la libconf.la \
 	libcli.la libdht.la $(HTTPD_LIBS) $(CURL_LIBS) $(CONFIG_LIBS) $(INIH_LIBS) \
-	$(JANSSON_LIBS) $(SODIUM_LIBS) $(NETTLE_LIBS) -lpthread
+	$(JANSSON_LIBS) $(SODIUM_LIBS) $(NETTLE_LIBS) $(CODING_LIBS) -lpthread
 
 bin_PROGRAMS += dht-share
 dht_share_SOURCES = src/share/main.c

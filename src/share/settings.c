@@ -90,6 +90,9 @@ static const struct setting settings[] = {
 		.initial = "\"0\"",
 		.help = "The maximum number of bytes per second that this machine sends to all "
 			"others together, such as \"50M\". 0 means no limit."},
+	{"share.compress", SETTING_BOOL, AT(compress), .live = true, .initial = "true",
+		.help = "Whether this machine compresses what it sends, and leaves out what the "
+			"receiver has, if the link is slow enough for that to save time."},
 	{"share.connections", SETTING_INT, 4, 16384, AT(connections), .live = true,
 		.initial = "512",
 		.help = "The maximum number of connections on each listening address. If most are "

@@ -27,6 +27,7 @@ struct share_values {
 	uint64_t connections, client_connections;
 	uint64_t idle_ms;
 	uint64_t upload_rate;
+	bool compress;
 	struct user_list users;
 	char *key_file;
 	uint64_t encryption; /* an enum encryption_mode */

@@ -8,6 +8,9 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <sys/resource.h>
+
+#define LOW_NICE 10
 
 int thread_start(pthread_t *thread, void *(*run)(void *arg), void *arg)
 {
@@ -33,6 +36,11 @@ void thread_name(const char *format, ...)
 	vsnprintf(name, sizeof(name), format, args);
 	va_end(args);
 	pthread_setname_np(pthread_self(), name);
+}
+
+void thread_lower_priority(void)
+{
+	(void)setpriority(PRIO_PROCESS, 0, LOW_NICE); /* on Linux this affects only this thread */
 }
 
 void thread_cond_init(pthread_cond_t *cond)

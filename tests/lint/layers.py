@@ -42,11 +42,11 @@ ORDER = {
     "daemon": ("log", "conf", "store", "net", "control", "web", "service", "state", "load",
                "sockets", "persistence", "cluster", "health", "reload", "api", "startup", "daemon",
                "main"),
-    "share": ("tls", "peers", "line", "progress", "download", "fetch", "update", "channel",
-              "follow", "containerd", "serve", "commands", "settings", "config", "peer_settings",
-              "status", "unit", "access", "reload_signal", "progress_table", "known", "publish",
-              "fetch_list", "cmd_fetch", "cmd_progress", "cmd_publish", "cmd_releases",
-              "cmd_follow", "cmd_mirror", "cmd_share", "main"),
+    "share": ("tls", "coding", "peers", "line", "progress", "download", "fetch", "update",
+              "channel", "follow", "containerd", "serve", "commands", "settings", "config",
+              "peer_settings", "status", "unit", "access", "reload_signal", "progress_table",
+              "known", "publish", "fetch_list", "cmd_fetch", "cmd_progress", "cmd_publish",
+              "cmd_releases", "cmd_follow", "cmd_mirror", "cmd_share", "main"),
 }
 # Folders that a folder must not include, whatever their order.
 APART = {"share/serve": ("share/fetch/", "share/update/"), "share/publish": "share/update/"}

@@ -26,7 +26,7 @@ TOP = HERE.parents[1]
 SRC = TOP / "src"
 CC = ["gcc", "-std=gnu17", "-D_GNU_SOURCE", f"-I{SRC}", "-fsanitize=address,undefined",
       "-fno-sanitize-recover=all"]
-LIBRARIES = ["-lcmocka", "-lsodium", "-ljansson", "-lnettle"]
+LIBRARIES = ["-lcmocka", "-lsodium", "-ljansson", "-lnettle", "-lzstd", "-lxxhash"]
 ENVIRONMENT = {"ASAN_OPTIONS": "detect_leaks=0:symbolize=0", "CMOCKA_TEST_ABORT": "1"}
 
 pool = concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0)))

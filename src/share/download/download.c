@@ -13,12 +13,41 @@
 
 /* ---- One transfer ---- */
 
+struct choice *download_choice(struct download *d, const struct addr *source, bool may_offer)
+{
+	struct source_choice *one = d->choices, *end = one + DOWNLOAD_CHOICES, *oldest = one;
+
+	for (; one < end && !addr_equal(&one->source, source); one++)
+		oldest = one->used_ms < oldest->used_ms ? one : oldest;
+	if (one == end) {
+		one = oldest;
+		*one = (struct source_choice){*source, .choice.is_offered = may_offer};
+	}
+	one->used_ms = clock_ms();
+	return &one->choice;
+}
+
+static void prepare_windows(const struct download *d, struct windows *w)
+{
+	bool is_other_size = d->listed_size != 0 && w->file.size != 0 &&
+	                     w->file.size != d->listed_size;
+
+	/* The layers that a relay loads are compressed already. */
+	if (d->shares_lookup || d->file.is_plain || is_other_size)
+		w->choice = NULL;
+	w->file.size = d->listed_size != 0 ? d->listed_size : w->file.size;
+	w->file.has_old = d->old.open != NULL;
+	w->file.is_list = d->is_list;
+	w->old = d->old;
+}
+
 bool download_step(struct download *d, const struct transfer *t)
 {
 	if (d->verify.size != d->grown_size) {
 		d->grown_size = d->verify.size;
 		d->grown_ms = clock_ms();
 	}
+	d->is_preparing = t && coded_is_preparing(t->windows.coded);
 	from_line_tell(d, t);
 	d->is_cancelled = d->is_cancelled || !d->step(d->arg, t);
 	return !d->is_cancelled;
@@ -27,6 +56,7 @@ bool download_step(struct download *d, const struct transfer *t)
 enum download_end download_transfer(struct download *d, struct transfer *t, enum transfer_end *how)
 {
 	unsigned taken_back = d->verify.taken_back;
+	uint64_t size = d->verify.size;
 	unsigned most = t->url && d->url->may_expire ? 1 : d->connections;
 
 	t->pool = &d->pool;
@@ -35,12 +65,16 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 	t->size = d->listed_size != 0 ? d->listed_size : t->size;
 	t->verify = &d->verify;
 	t->width = &d->width;
+	prepare_windows(d, &t->windows);
 	if (d->width.count == 0 || !addr_equal(&d->source, &t->from))
 		d->width = (struct width){.most = most, .count = 1};
 	d->source = t->from;
 	member_asks(d->member, &t->from);
 	(void)download_step(d, NULL); /* a short transfer may end before its first step */
 	*how = transfer_run(t);
+	d->is_preparing = false;
+	if (t->was_coded && size < d->file.coded_from)
+		d->file.coded_from = size;
 	from_line_tell(d, t);
 	/* Its answer would come late, and count as a round trip to the next provider. */
 	if (d->line.state == MEMBER_FIRST && !d->release)
@@ -222,7 +256,7 @@ bool download_prepare(struct download *d)
 	d->pool.link = d->shares_lookup ? NULL : &d->link;
 	d->pool.limit = d->repairs.limit = &d->limit;
 	d->pool.transferred = d->repairs.transferred = &d->transferred;
-	d->file = (struct download_file){.unproved_from = UINT64_MAX};
+	d->file = (struct download_file){.unproved_from = UINT64_MAX, .coded_from = UINT64_MAX};
 	d->is_cancelled = false;
 	return d->member || (d->member = member_new());
 }

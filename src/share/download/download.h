@@ -28,16 +28,9 @@
 #include "share/line/member.h"
 #include "share/peers/election.h"
 
-struct release_line;
+#define DOWNLOAD_CHOICES 32
 
-/* An older version of a file. The provider is told its chunks, and leaves those out. */
-struct old_file {
-	/* Returns a regular file that is open for reading, which the download closes; or -1. It is
-	 * called only if a delta is worth trying, and perhaps several times. */
-	int (*open)(void *arg, const void *file);
-	void *arg;
-	const void *file;
-};
+struct release_line;
 
 /* What a download knows about its current file. */
 struct download_file {
@@ -45,6 +38,8 @@ struct download_file {
 	bool was_offered;       /* outlet.open() has been called */
 	struct addr self;       /* where it is passed on; port 0: it is not */
 	uint64_t unproved_from; /* offset of the first byte from a line; UINT64_MAX: none */
+	uint64_t coded_from;    /* where the first transfer with coded bytes began; likewise */
+	bool is_plain;          /* coded bytes may have been wrong, so the rest is plain */
 	uint64_t slack;         /* see struct member_progress */
 	struct addr spoiler;    /* a provider that was left for its bad pieces; port 0: none */
 	uint64_t url_ms;        /* when the download first turned to the URL; 0: it has not */
@@ -102,6 +97,12 @@ struct download {
 	struct peer_pool pool, repairs; /* for transfers, and for bad pieces during a transfer */
 	struct pace link;               /* this machine's own, if it seems slow */
 	struct width width;             /* for `source` */
+	struct source_choice {
+		struct addr source;
+		uint64_t used_ms;
+		struct choice choice;
+	} choices[DOWNLOAD_CHOICES]; /* of the latest sources */
+	bool is_preparing;           /* see struct member_progress */
 	struct line_client call;
 	unsigned call_turn; /* the member's turn when `call` began */
 };

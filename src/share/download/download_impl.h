@@ -7,10 +7,14 @@
 
 /* ---- download.c ---- */
 
-/* Runs a transfer. The caller has set t->step, t->arg, and either t->from or t->url. If it returns
- * DOWNLOAD_GOES_ON, *how says how the transfer ended; TRANSFER_WHOLE then means that the file's
- * hash is wrong. */
+/* Runs a transfer. The caller has set t->step, t->arg, and either t->from or t->url. For a
+ * machine it has also set the choice and the size in t->windows. If it returns DOWNLOAD_GOES_ON,
+ * *how says how the transfer ended; TRANSFER_WHOLE then means that the file's hash is wrong. */
 enum download_end download_transfer(struct download *d, struct transfer *t, enum transfer_end *how);
+
+/* Returns what is known about coded requests to this machine. may_offer: what to assume until a
+ * plain response has shown whether it offers them. */
+struct choice *download_choice(struct download *d, const struct addr *source, bool may_offer);
 
 /* The common part of each transfer's step callback: reports progress to this machine's dht share
  * (agent_protocol.h) and to the download's caller. Returns false if the download is cancelled. */

@@ -93,6 +93,7 @@ void from_line_tell(struct download *d, const struct transfer *t)
 		.step = d->release ? d->release->step + d->file.is_withheld : 0,
 		.slack = d->file.slack,
 		.transferred = d->transferred,
+		.is_preparing = d->is_preparing,
 		.is_service_away = is_service_away(d)};
 	uint64_t now = clock_ms();
 
@@ -349,6 +350,7 @@ enum download_end from_line_spoiled(struct download *d)
 		return DOWNLOAD_BROKEN;
 	}
 	d->file.unproved_from = UINT64_MAX;
+	d->file.is_plain = true;
 	sources_restart(&d->sources);
 	member_spoiled(d->member, line_size(d), clock_ms());
 	if (is_unknown)
@@ -380,6 +382,7 @@ enum download_end from_line(struct download *d, const struct member_action *acti
 		.claim = &claim,
 		.size = action->total,
 		.may_wait = true,
+		.windows = {download_choice(d, &action->to, true), .file.size = action->total},
 		.step = on_step,
 		.arg = &v};
 	uint64_t size = d->verify.size;

@@ -14,6 +14,7 @@ struct visit {
 	struct provider *source;
 	uint64_t window_ms, window_size; /* at the start of the measurement of its speed */
 	uint64_t looked_ms;
+	uint64_t transferred; /* at the start of that measurement */
 };
 
 /* Handles a complete file with the wrong hash: reports the provider, and discards its part. */
@@ -62,6 +63,7 @@ static void measure(struct visit *v, uint64_t now)
 		d->lookup, &v->source->at, d->verify.size - v->window_size, now - v->window_ms);
 	lookup_inform(d->lookup, &d->sources);
 	v->window_ms = now;
+	v->transferred = d->transferred;
 	v->window_size = d->verify.size;
 }
 
@@ -84,9 +86,10 @@ static bool is_outpaced(struct visit *v, uint64_t now)
 {
 	struct download *d = v->download;
 	uint64_t left = bytes_left(d, v->source->size);
+	uint64_t rate = (d->transferred - v->transferred) * 1000 / (now - v->window_ms);
 
 	measure(v, now);
-	bool is_at_own_limit = d->limit.rate != 0 && v->source->pace.rate > d->limit.rate / 4 * 3;
+	bool is_at_own_limit = d->limit.rate != 0 && rate > d->limit.rate / 4 * 3;
 	if (is_at_own_limit || left < LINE_FILE_MIN || d->verify.blamed_count > 0)
 		return false;
 	if (now >= v->looked_ms + LOOK_MS && left / (v->source->pace.rate / 1000 + 1) > 3 * LOOK_MS)
@@ -134,6 +137,26 @@ static enum source_end note_failure(struct download *d, const struct transfer *t
 	return t->was_slow ? ASKED_TOO_SLOW : ASKED_FAILED;
 }
 
+/* The coding may be at fault for wrong bytes. So the provider is asked again, for plain ones. Bad
+ * pieces have been repaired already. */
+static enum download_end blame_coding(struct visit *v, bool is_whole)
+{
+	struct download *d = v->download;
+	uint64_t from = d->file.coded_from;
+
+	sources_end(&d->sources, v->source, ASKED_LEFT, NULL);
+	d->file.is_plain = true;
+	d->file.coded_from = UINT64_MAX;
+	if (!is_whole)
+		return DOWNLOAD_GOES_ON;
+	member_quit(d->member);
+	sources_restart(&d->sources);
+	if (verify_rewind(&d->verify, from) == 0)
+		return DOWNLOAD_GOES_ON;
+	d->error = errno;
+	return DOWNLOAD_BROKEN;
+}
+
 /* Handles a request that has not completed the file. */
 static enum download_end judge(
 	struct visit *v, const struct transfer *t, enum transfer_end how, bool is_probe)
@@ -142,7 +165,11 @@ static enum download_end judge(
 	bool is_refused = t->claim && t->failure.kind == PEER_ERR_STATUS &&
 	                  t->failure.code == LINE_HTTP_PASSED;
 	enum source_end end = ASKED_FAILED;
+	bool is_spoiled = how == TRANSFER_WHOLE && d->file.unproved_from < d->verify.size;
+	bool is_wrong = how == TRANSFER_WHOLE || t->failure.kind == PEER_ERR_LIED;
 
+	if (is_wrong && !is_spoiled && d->file.coded_from < d->verify.size)
+		return blame_coding(v, how == TRANSFER_WHOLE);
 	if (how == TRANSFER_LEFT)
 		end = ASKED_LEFT;
 	else if (is_refused)
@@ -151,7 +178,7 @@ static enum download_end judge(
 		end = note_failure(d, t);
 	sources_end(&d->sources, v->source, end, &t->failure);
 	if (how == TRANSFER_WHOLE)
-		return d->file.unproved_from < d->verify.size ? from_line_spoiled(d) : blame(d);
+		return is_spoiled ? from_line_spoiled(d) : blame(d);
 	if (is_refused && !is_probe) {
 		member_refused(d->member, &t->failure, clock_ms());
 		sources_restart(&d->sources);
@@ -161,13 +188,16 @@ static enum download_end judge(
 
 enum download_end from_provider(struct download *d, const struct sources_step *step)
 {
-	struct visit v = {d, step->source, clock_ms(), d->verify.size, clock_ms()};
+	struct visit v = {d, step->source, clock_ms(), d->verify.size, clock_ms(), d->transferred};
+	uint64_t size = v.source->size != UINT64_MAX ? v.source->size : 0;
 	bool claims = needs_claim(d, v.source);
 	struct line_claim claim = claims ? member_claim(d->member) : (struct line_claim){0};
 	struct transfer t = {.from = v.source->at,
 		.claim = claims || step->is_probe ? &claim : NULL,
 		/* One of them lies, and must not hold the download with a rate limit. */
 		.doubts_limit = sources_is_disputed(&d->sources, v.source),
+		.windows = {download_choice(d, &v.source->at, v.source->has_coding),
+			.file.size = size},
 		.step = on_step,
 		.arg = &v};
 	enum transfer_end how;

@@ -43,19 +43,21 @@ static bool may_have_others(const struct wish *w, const struct addr *provider)
 	return !w->is_looked_up;
 }
 
-/* Moves w into the slot, and those behind it that the same request may ask for. Returns their
- * number, and writes the request's body. */
-static size_t gather(struct small_batch *b, struct small_slot *s, struct wish *w)
+/* Moves w into the slot, and those behind it that the same request may ask for, with up to
+ * `most` bytes. Returns their number, and writes the request's body. */
+static size_t gather(struct small_batch *b, struct small_slot *s, struct wish *w, uint64_t most)
 {
 	size_t count = 0, len = 0;
 	uint64_t bytes = 0;
 
+	b->body[0] = '\0';
 	for (struct wish *next; w && (count == 0 || count < s->source->files_at_once); w = next) {
 		next = wish_after(&b->waiting, &w->link);
 		if (follows_line(b, w) != s->follows ||
 			(!s->follows && !is_candidate(b, w, &s->source->at)))
 			continue;
-		if (count > 0 && (w->start || wish_first(&s->wishes)->start))
+		bytes += w->job->size != UINT64_MAX ? w->job->size : b->largest;
+		if (count > 0 && (bytes > most || w->start || wish_first(&s->wishes)->start))
 			break;
 		if (count++ > 0)
 			len += bulk_write_line(w->job->sha256, w->job->step, b->body + len);
@@ -63,7 +65,6 @@ static size_t gather(struct small_batch *b, struct small_slot *s, struct wish *w
 		link_append(&s->wishes, &w->link);
 		if (w->job->size != UINT64_MAX && w->job->size > b->largest)
 			b->largest = w->job->size;
-		bytes += w->job->size != UINT64_MAX ? w->job->size : b->largest;
 		if (bytes >= REQUEST_BYTES && !s->has_claim)
 			break;
 	}
@@ -89,7 +90,8 @@ static void start_request(
 		line_write_header(&claim, header);
 	}
 	uint32_t least_rate = may_have_others(w, &source->at) ? PEER_SLOW_RATE : LAST_RATE;
-	bool is_bulk = gather(b, s, w) > 1;
+	const struct choice_plan plan = small_plan(s, w);
+	bool is_bulk = gather(b, s, w, plan.bytes) > 1 || choice_is_coded(&plan);
 	struct peer_ask ask = {.to = source->at,
 		.sha256 = w->job->sha256,
 		.route = is_bulk ? "files" : NULL,
@@ -99,7 +101,8 @@ static void start_request(
 		.is_bulky = is_bulk};
 	small_prepare(s, &ask);
 	sources_begin(&b->sources, source);
-	peer_request_start(&s->request, &b->pool, &ask);
+	if (!choice_is_coded(&plan) || !small_start_coded(s, &ask))
+		peer_request_start(&s->request, &b->pool, &ask);
 }
 
 /* The head is in this machine's zone if any holder of the list is. The others may be anywhere. */
@@ -171,6 +174,8 @@ static void end_request(struct small_batch *b, struct small_slot *s, enum source
 		wish_keep_start(b, s->arriving, s->inbox->file.data, s->inbox->file.len);
 	wishes_put_back(b, s);
 	peer_request_fini(&s->request);
+	coded_free(s->coded);
+	s->coded = NULL;
 	sources_end(&b->sources, s->source, end, why);
 	s->source = NULL;
 }
@@ -237,24 +242,32 @@ static void judge(struct small_batch *b, struct small_slot *s)
 	struct peer_error why = peer_request_error(r);
 	struct wish *w = wish_first(&s->wishes);
 	bool is_in_file = s->is_wrong || s->inbox->file.size_len > 0;
+	bool has_delivered = !w || (r->result == CURLE_OK && s->delivered > 0 && !is_in_file);
+	bool is_too_large = s->is_too_large || r->flaw == peer_request_too_large;
+	bool is_large = w && is_too_large && !s->is_wrong && w->job->size >= SMALL_FILE_MAX;
 
-	if (!w || (r->result == CURLE_OK && s->delivered > 0 && !is_in_file)) {
+	if (s->coded && !is_large)
+		coded_end(s->coded, has_delivered);
+	else if (!s->coded && has_delivered)
+		coded_note_plain(s->choice, r);
+	if (has_delivered) {
 		end_request(b, s, ASKED_DELIVERED, NULL);
 		return;
 	}
 	if (s->delivered > 0 || is_in_file)
 		why.kind = PEER_ERR_STOPPED;
-	bool is_too_large = s->is_too_large || r->flaw == peer_request_too_large;
-	if (is_too_large && !s->is_wrong && w->job->size >= SMALL_FILE_MAX) {
+	if (is_large) {
 		w->job->result = SMALL_LARGE;
 		s->arriving = NULL;
 		wish_end(b, w);
 		end_request(b, s, ASKED_LEFT, NULL);
 		return;
 	}
-	if (s->is_wrong && !is_bad_resume(s)) {
+	/* The coding may be at fault. The next request is plain, and shows what is wrong. */
+	bool is_excused = is_bad_resume(s) || (s->coded && !coded_has_stalled(s->coded));
+	if (s->is_wrong && !is_excused) {
 		blame(b, &why.provider);
-	} else if (is_bad_resume(s) || is_void(b, s) || fail_in_line(b, s, w, &why)) {
+	} else if (is_excused || is_void(b, s) || fail_in_line(b, s, w, &why)) {
 		end_request(b, s, ASKED_LEFT, NULL);
 		return;
 	} else if (why.kind == PEER_ERR_SILENT ||
@@ -345,7 +358,7 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 	while (fill_slots(b)) {
 		small_receive(b);
 		for (struct small_slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
-			if (s->source && (s->is_wrong || !peer_request_is_running(&s->request)))
+			if (s->source && (s->is_wrong || !small_is_running(s)))
 				judge(b, s);
 		small_grow(b);
 	}
@@ -353,6 +366,7 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 		small_end_growth(b, s);
 		wishes_put_back(b, s);
 		peer_request_fini(&s->request);
+		coded_free(s->coded);
 		free(s->inbox);
 	}
 	for (struct wish *w = wish_first(&b->waiting), *next; w; w = next) {
@@ -363,6 +377,7 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 	lookup_forget(b->lookup);
 	if (d->release)
 		d->release->had = b->had;
+	d->is_preparing = false;
 	int error = b->error;
 	peer_pool_fini(&b->pool);
 	free(b);

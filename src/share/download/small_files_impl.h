@@ -27,6 +27,9 @@ struct small_slot {
 	struct small_batch *batch;
 	struct provider *source; /* that is being asked; NULL: the slot is free */
 	struct peer_request request;
+	struct coded *coded; /* it runs the request; NULL: that is plain */
+	struct choice *choice;
+	struct choice_file file;
 	struct link wishes;    /* that have not been verified yet */
 	struct inbox *inbox;   /* their bytes; it has whole files only during small_receive() */
 	struct wish *arriving; /* the first of them that is not whole, or NULL */
@@ -85,6 +88,20 @@ static inline bool small_is_head(const struct small_batch *b, const struct addr 
 {
 	return b->download->release && addr_equal(provider, &b->download->line.head);
 }
+
+static inline bool small_is_running(const struct small_slot *s)
+{
+	return s->coded ? coded_is_running(s->coded) : peer_request_is_running(&s->request);
+}
+
+/* ---- small_coded.c ---- */
+
+/* Decides how the slot asks its source for this wish, and for those behind it. */
+struct choice_plan small_plan(struct small_slot *s, const struct wish *w);
+
+/* Starts a coded request in place of `plain`, for the slot's wishes. Returns false if out of
+ * memory. */
+bool small_start_coded(struct small_slot *s, const struct peer_ask *plain);
 
 /* ---- small_wishes.c ---- */
 

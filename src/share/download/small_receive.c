@@ -191,9 +191,17 @@ static void report_arriving(const struct small_batch *b)
 
 void small_receive(struct small_batch *b)
 {
-	peer_pool_run(&b->pool, b->download->release ? LINE_POLL_MS : POLL_MS);
+	int wait_ms = b->download->release ? LINE_POLL_MS : POLL_MS;
+
+	for (const struct small_slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
+		wait_ms = coded_is_busy(s->coded) ? 0 : wait_ms;
+	peer_pool_run(&b->pool, wait_ms);
+	b->download->is_preparing = false;
 	for (struct small_slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++) {
 		const struct peer_request *r = &s->request;
+		if (s->coded)
+			coded_advance(s->coded);
+		b->download->is_preparing |= coded_is_preparing(s->coded);
 		if (r->is_accepted && !peer_request_is_running(r) && r->result == CURLE_OK)
 			end_file(s);
 		if (s->source && s->inbox->count > 0)

@@ -12,7 +12,6 @@
 #include "cli/text.h"
 
 #define LINE_STEP_MS 15 /* how often step() runs in a line, as it measures round trips */
-#define FAR_MS       3  /* with a shorter round trip to a machine, one connection fills the link */
 /* A replaced request is read for WAKE_MS after each REST_MS. Socket buffers can hide a read from
  * the server, so this is enough only for an idle timeout of 20 s, such as that of S3. */
 #define REST_MS    5000
@@ -41,6 +40,21 @@ static bool continues_fallback(const struct transfer *t)
 	       strcmp(t->request->head.validator, t->fallback->head.validator) == 0;
 }
 
+/* Whether the current request to a machine has got bytes of the file. */
+static bool has_file(const struct transfer *t)
+{
+	return t->windows.coded ? t->request->head.is_coded : t->request->is_accepted;
+}
+
+/* Once the provider has accepted a request, it is busy with this transfer. */
+static void write_claim(struct transfer *t, bool is_first)
+{
+	struct line_claim claim = t->claim ? *t->claim : (struct line_claim){0};
+
+	claim.if_idle = claim.if_idle && is_first;
+	line_write_header(&claim, t->header);
+}
+
 /* Checks the response, unless that has been done. Returns whether its body is added to the file. */
 static bool accept_response(struct transfer *t)
 {
@@ -50,15 +64,17 @@ static bool accept_response(struct transfer *t)
 		return t->accepted;
 	if (peer_request_is_running(t->fallback) && !continues_fallback(t))
 		return false;
-	if (t->url ? !url_request_accept(t->url, t->request) : !t->request->is_accepted)
+	if (t->url ? !url_request_accept(t->url, t->request) : !has_file(t))
 		return false;
-	uint64_t total = t->url ? t->url->reported : t->request->total;
+	uint64_t total = t->windows.coded ? t->windows.file.size : t->request->total;
+	total = t->url ? t->url->reported : total;
 	t->total = t->url ? t->url->total : total;
 	t->refusal = verify_expect(t->verify, total);
 	text_bytes(total, size);
 	if (t->refusal)
 		return complain(t, " reports a file size of %s, but %s", size, t->refusal);
 	verify_begin(t->verify, &t->from);
+	write_claim(t, false);
 	t->behind = 0;
 	return t->accepted = true;
 }
@@ -103,6 +119,7 @@ static enum peer_take take_bytes(void *arg, const void *data, size_t len)
 		return PEER_STOP;
 	if (t->url)
 		t->total = t->url->total;
+	t->was_coded = t->was_coded || t->windows.coded;
 	size_t skipped = (size_t)MIN(len - done, t->behind);
 	t->behind -= skipped;
 	t->to_read -= MIN(t->to_read, len);
@@ -124,8 +141,9 @@ static void start(struct transfer *t)
 	struct peer_ask ask = {.to = t->from,
 		.sha256 = t->verify->sha256,
 		.header = t->claim ? t->header : NULL,
+		.continues = t->accepted,
 		.first = t->verify->size,
-		.size = t->size,
+		.size = t->accepted ? t->total : t->size,
 		.size_max = t->size_max,
 		.client = t->client,
 		.least_rate = t->url || t->may_wait ? 0 : PEER_SLOW_RATE,
@@ -140,7 +158,12 @@ static void start(struct transfer *t)
 	if (peer_request_is_running(t->fallback))
 		ask.least_rate = 1;
 	peer_request_fini(t->request);
-	peer_request_start(t->request, t->pool, &ask);
+	windows_start(&t->windows, t->request, t->pool, &ask, t->width);
+}
+
+static bool has_own_limit(const struct transfer *t)
+{
+	return t->pool->limit && t->pool->limit->rate != 0;
 }
 
 /* Prepares for ranges, if they may help. A provider's rate limit is for all its connections. */
@@ -152,12 +175,11 @@ static void consider_ranges(struct transfer *t)
 	if (t->width->most <= 1 || t->total < LINE_FILE_MIN || r->head.is_limited)
 		return;
 	t->width->trip_ms = t->url ? peer_request_trip_ms(r) : peer_pool_rtt(t->pool).least_ms;
-	if (!t->url && t->width->trip_ms < FAR_MS)
+	if (!t->url && t->width->trip_ms < WIDTH_FAR_MS)
 		return;
 	/* A cold cache would load a copy for each connection, and a member of a line sends no
 	 * faster than it receives. */
-	bool is_limited = t->pool->limit && t->pool->limit->rate != 0;
-	if (!t->url && !t->may_wait && !is_limited)
+	if (!t->url && !t->may_wait && !has_own_limit(t))
 		width_begin_wide(t->width, t->total - t->verify->size);
 	t->ranges = ranges_new(r, t->verify->file, t->total, t->width);
 }
@@ -170,12 +192,17 @@ static void swap_requests(struct transfer *t)
 	t->fallback = former;
 }
 
-/* Leaves the rest of the file to one request. */
-static void end_ranges(struct transfer *t)
+static void drop_ranges(struct transfer *t)
 {
 	ranges_free(t->ranges);
 	t->ranges = NULL;
 	t->is_replaced = t->is_considered = false;
+}
+
+/* Leaves the rest of the file to one request. */
+static void end_ranges(struct transfer *t)
+{
+	drop_ranges(t);
 	peer_request_lock_buffer(t->request, false);
 	bool is_alive = peer_request_is_running(t->request) && t->request->is_paused;
 	t->request->is_resting = !is_alive || t->behind > CATCH_UP_S * t->width->single_rate;
@@ -221,6 +248,8 @@ static bool run_ranges(struct transfer *t)
 
 static bool is_running(const struct transfer *t)
 {
+	if (t->windows.coded)
+		return coded_is_running(t->windows.coded);
 	return t->is_replaced ? t->verify->size < t->total : peer_request_is_running(t->request);
 }
 
@@ -242,11 +271,44 @@ static bool carry_on(struct transfer *t)
 	return t->accepted = true;
 }
 
+static void receive(struct transfer *t)
+{
+	int wait_ms = t->claim ? LINE_STEP_MS : TRANSFER_STEP_MS;
+
+	peer_pool_run(t->pool, coded_is_busy(t->windows.coded) ? 0 : wait_ms);
+	if (t->windows.coded)
+		coded_advance(t->windows.coded);
+}
+
+/* Finds out for the next window whether several connections may help. */
+static void note_distance(struct transfer *t)
+{
+	if (peer_request_is_running(t->request) && !t->request->is_paused)
+		t->width->trip_ms = peer_pool_rtt(t->pool).least_ms;
+	t->width->is_single |= t->request->head.is_limited || has_own_limit(t);
+}
+
+/* Starts the next window, if it is due. */
+static void advance_windows(struct transfer *t)
+{
+	struct windows *w = &t->windows;
+
+	if (w->is_bounded || (w->awaits_width && !t->ranges))
+		note_distance(t);
+	bool has_width = w->awaits_width && t->is_considered && (!t->ranges || t->width->is_single);
+	if (is_running(t) ? !has_width : !windows_end(w, t->request, t->verify->size))
+		return;
+	t->width->is_single |= has_width;
+	drop_ranges(t);
+	t->behind = 0;
+	start(t);
+}
+
 /* Runs the request until it ends, or has to be ended. Returns false if step() has ended it. */
 static bool run_request(struct transfer *t)
 {
 	while (is_running(t) || carry_on(t)) {
-		peer_pool_run(t->pool, t->claim ? LINE_STEP_MS : TRANSFER_STEP_MS);
+		receive(t);
 		/* A provider that ignores the range sends much before the first byte that is new.
 		 */
 		if (t->request->is_accepted)
@@ -255,15 +317,16 @@ static bool run_request(struct transfer *t)
 			peer_request_fini(t->fallback);
 			t->request->ask.least_rate = 0;
 		}
-		if (!flush(t) || t->refusal)
+		if (!flush(t) || t->refusal || t->is_stopped)
 			break;
 		/* A reply that is compared with the partial file has to prove equal first. */
 		bool adds = t->url && t->url->is_compared ? t->verify->size > t->url->had
 		                                          : t->accepted;
-		if (adds && !t->is_considered && is_running(t))
+		if (adds && !t->is_considered && !t->windows.is_bounded && is_running(t))
 			consider_ranges(t);
 		if (t->ranges && is_running(t) && !run_ranges(t))
 			break;
+		advance_windows(t);
 		if (is_running(t) && !t->step(t->arg, t))
 			return false;
 	}
@@ -292,13 +355,16 @@ static bool is_whole(struct transfer *t)
 		verify_begin(t->verify, &t->from);
 		return true;
 	}
-	if (r->result == CURLE_OK && t->accepted)
+	if (t->windows.coded ? t->verify->size == t->windows.file.size
+			     : r->result == CURLE_OK && r->is_accepted)
 		return true;
 	if (r->flaw)
 		return complain(t, " %s", r->flaw);
 	t->failure = peer_request_error(r);
+	if (has_file(t))
+		t->failure = (struct peer_error){t->from, PEER_ERR_STOPPED, 0};
 	t->was_slow = r->result == CURLE_OPERATION_TIMEDOUT;
-	t->was_cut = t->accepted && !t->was_slow;
+	t->was_cut = has_file(t) && !t->was_slow;
 	if (t->was_slow || t->was_cut)
 		return complain(t, " stopped: %s", curl_easy_strerror(r->result));
 	peer_error_format(&t->failure, t->text);
@@ -317,15 +383,11 @@ enum transfer_end transfer_run(struct transfer *t)
 		t->error = ENOMEM;
 		return TRANSFER_BROKEN;
 	}
-	struct line_claim claim = t->claim ? *t->claim : (struct line_claim){0};
-	line_write_header(&claim, t->header);
+	write_claim(t, true);
 	t->begun_ms = clock_ms();
 	t->request = &t->requests[0];
 	t->fallback = &t->requests[1];
 	start(t);
-	/* For further requests the provider is busy, with this transfer. */
-	claim.if_idle = false;
-	line_write_header(&claim, t->header);
 	if (!run_request(t))
 		end = TRANSFER_LEFT;
 	else if (t->error == 0 && !t->is_stopped && is_whole(t) &&
@@ -334,6 +396,7 @@ enum transfer_end transfer_run(struct transfer *t)
 	ranges_free(t->ranges);
 	peer_request_fini(t->request);
 	peer_request_fini(t->fallback);
+	windows_fini(&t->windows);
 	free(t->block);
 	return t->error != 0 ? TRANSFER_BROKEN : end;
 }

@@ -10,6 +10,8 @@
  * server does not close it. If it has to go on, it skips what the ranges have brought. It also goes
  * on if it is only a little behind, because a proxy may load all the rest anew for each request.
  *
+ * If the provider offers coded responses, several requests may follow each other (windows.h).
+ *
  * The calling thread does the work, and blocks meanwhile.
  */
 #ifndef DHT_SHARE_DOWNLOAD_TRANSFER_H
@@ -17,6 +19,7 @@
 
 #include "share/download/ranges.h"
 #include "share/download/url_request.h"
+#include "share/download/windows.h"
 #include "share/line/protocol.h"
 #include "share/peers/request.h"
 
@@ -36,6 +39,7 @@ struct transfer {
 	uint64_t size, size_max;        /* as in struct peer_ask */
 	bool doubts_limit;              /* likewise */
 	bool may_wait;                  /* no speed limit here: step() decides what is too slow */
+	struct windows windows;
 	/* Called as bytes arrive, and at least every TRANSFER_STEP_MS. Returns false to abort. */
 	bool (*step)(void *arg, const struct transfer *t);
 	void *arg;
@@ -44,6 +48,7 @@ struct transfer {
 	uint64_t begun_ms;
 	bool accepted;  /* the response's headers are valid, and its body is the file */
 	uint64_t total; /* the file's size as reported; 0: a URL gave none */
+	bool was_coded; /* some of the bytes that it has added */
 	bool was_slow;
 	bool was_cut; /* the provider closed the connection in the middle of the file */
 	struct peer_error failure;    /* why it failed; the kind may be PEER_ERR_NONE */

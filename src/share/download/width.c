@@ -44,6 +44,11 @@ uint64_t width_range(const struct width *w)
 	return clamp(round_bytes(w) / w->count, RANGE_MIN, WIDTH_WINDOW / (w->count + 1));
 }
 
+bool width_may_help(const struct width *w, uint64_t left)
+{
+	return w->most > 1 && w->trip_ms >= WIDTH_FAR_MS && left >= LEFT_MIN;
+}
+
 void width_begin_wide(struct width *w, uint64_t left)
 {
 	if (w->rate != 0 || w->is_narrow || left < WIDE_MIN)
@@ -73,6 +78,11 @@ static bool waits_for_network(const struct width_sample *s)
 	return 2 * s->waited_ms >= s->ms;
 }
 
+static bool has_queue(const struct width *w, const struct width_sample *s)
+{
+	return s->trip_ms > w->trip_ms * 3 / 2 + JITTER_MS;
+}
+
 static bool is_worth_a_probe(const struct width *w, const struct width_sample *s, uint64_t now_ms)
 {
 	bool has_changed = is_faster(w->rate, w->futile_rate) || is_faster(w->futile_rate, w->rate);
@@ -82,7 +92,7 @@ static bool is_worth_a_probe(const struct width *w, const struct width_sample *s
 	/* More connections help neither with a server that has stopped, nor with a busy machine. */
 	if (s->bytes == 0 || !waits_for_network(s))
 		return false;
-	if (s->trip_ms > w->trip_ms * 3 / 2 + JITTER_MS)
+	if (has_queue(w, s))
 		return false;
 	return s->left >= LEFT_MIN && s->left > w->rate * WORTH_PERIODS * width_period_ms(w) / 1000;
 }
@@ -105,6 +115,7 @@ void width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms)
 	bool has_gained = is_faster(rate, w->rate), is_rising = is_faster(rate, w->last_rate);
 
 	w->last_rate = rate;
+	w->is_single = w->count == 1 && (w->failures > 0 || has_queue(w, s));
 	if (w->before != 0 && !has_gained) {
 		count_miss(w, s, is_rising, now_ms);
 		return;

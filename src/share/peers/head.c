@@ -117,6 +117,10 @@ void head_add(struct head *h, const uint8_t sha256[static 32], const char *line,
 		h->has_files = true;
 	else if (skip_word(&t, HEAD_LIMIT ":"))
 		h->is_limited = true;
+	else if (skip_word(&t, HEAD_CODING ":"))
+		h->has_coding = h->has_coding || (skip_word(&t, "1") && length_of(&t) == 0);
+	else if (skip_word(&t, HEAD_CODED ":"))
+		h->is_coded = read_number(&t, &h->waited_us);
 	else if (skip_word(&t, ZONE_HEADER ":"))
 		read_zone(&t, h->zone);
 	else if (skip_word(&t, "Content-Range:"))

@@ -23,6 +23,13 @@
 #define HEAD_FILES "Dht-Files"
 /* With this header a provider says that it sends no more than so many bytes per second in all. */
 #define HEAD_LIMIT "Dht-Rate-Limit"
+/* With this header a provider offers coded responses (coding/format.h). Its value is 1. */
+#define HEAD_CODING "Dht-Coding"
+/* This header marks such a response. It says how many microseconds the sender has waited for the
+ * file. */
+#define HEAD_CODED "Dht-Coded"
+/* A request with this header is for the next part of a file, and does not count in the metrics. */
+#define HEAD_CONTINUES "Dht-Continues"
 
 #define HEAD_VALIDATOR_MAX 128
 
@@ -35,6 +42,9 @@ struct head {
 	bool has_table;      /* it has a HEAD_PIECES */
 	bool has_files;      /* it has a HEAD_FILES */
 	bool is_limited;     /* it has a HEAD_LIMIT */
+	bool has_coding;     /* it has a HEAD_CODING */
+	bool is_coded;       /* it has a HEAD_CODED, */
+	uint64_t waited_us;  /* with this value */
 	bool has_range;      /* it has a Content-Range with bytes */
 	uint64_t first;      /* the offset of that range's first byte */
 	uint64_t total;      /* the file's size in the Content-Range; 0: it has none */

@@ -65,11 +65,12 @@ void lookup_free(struct lookup *l);
 struct lookup_answer {
 	size_t count; /* number of providers that have proved to have the file */
 	struct addr providers[LOOKUP_PROVIDERS]; /* the near ones first, then the fastest */
-	uint64_t sizes[LOOKUP_PROVIDERS]; /* the file's size at each; UINT64_MAX: not reported */
-	bool has_table[LOOKUP_PROVIDERS]; /* it offers the file's table of pieces */
-	bool is_near[LOOKUP_PROVIDERS];   /* it is in this machine's zone (zone.h) */
-	uint32_t named;                   /* number of providers that the directory returned */
-	uint32_t outside;                 /* how many of those are outside `neighbours` */
+	uint64_t sizes[LOOKUP_PROVIDERS];  /* the file's size at each; UINT64_MAX: not reported */
+	bool has_table[LOOKUP_PROVIDERS];  /* it offers the file's table of pieces */
+	bool has_coding[LOOKUP_PROVIDERS]; /* it offers coded responses */
+	bool is_near[LOOKUP_PROVIDERS];    /* it is in this machine's zone (zone.h) */
+	uint32_t named;                    /* number of providers that the directory returned */
+	uint32_t outside;                  /* how many of those are outside `neighbours` */
 	uint32_t unheard;          /* how many more may have it, but have not responded yet */
 	bool has_late;             /* one has missed the usual time for its proof */
 	struct peer_error failure; /* the most informative failure of a provider */

@@ -169,11 +169,13 @@ static void note_proof(const struct check *c)
 		a->providers[at] = a->providers[at - 1];
 		a->sizes[at] = a->sizes[at - 1];
 		a->has_table[at] = a->has_table[at - 1];
+		a->has_coding[at] = a->has_coding[at - 1];
 		a->is_near[at] = false;
 	}
 	a->providers[at] = c->request.ask.to;
 	a->sizes[at] = peer_request_length(&c->request);
 	a->has_table[at] = c->request.head.has_table;
+	a->has_coding[at] = c->request.head.has_coding;
 	a->is_near[at] = is_near;
 	if (link_alone(&s->questions))
 		remember(s);

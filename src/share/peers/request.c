@@ -286,6 +286,12 @@ static bool prepare(
 		buffer = ratelimit_chunk(pool->limit, buffer);
 	if (ask->hop ? !origin_hop_aim(ask->hop, r->curl) : !aim_at_machine(r, ask))
 		return false;
+	/* With Expect, a large body would wait for a round trip. */
+	if (ask->post_len > 0 &&
+		(!add_header(r, "Expect:") || !SET(r, CURLOPT_POSTFIELDSIZE, (long)ask->post_len)))
+		return false;
+	if (ask->continues && !add_header(r, HEAD_CONTINUES ": yes"))
+		return false;
 	if (!set_headers(r, ask) || (is_ranged(ask) && !set_range(r)))
 		return false;
 	if (ask->post && !SET(r, CURLOPT_COPYPOSTFIELDS, ask->post))
@@ -453,7 +459,15 @@ static void resume(struct peer_pool *pool)
 	}
 }
 
-/* A new period begins as soon as the minimum has arrived. */
+static bool has_sent_more(struct peer_request *r)
+{
+	curl_off_t before = r->sent_bytes;
+
+	curl_easy_getinfo(r->curl, CURLINFO_SIZE_UPLOAD_T, &r->sent_bytes);
+	return r->sent_bytes > before;
+}
+
+/* A new period begins as soon as the minimum has arrived, or more of the request has been sent. */
 static bool is_slow(const struct peer_pool *pool, struct peer_request *r)
 {
 	bool is_excused = r->head.is_limited && !r->ask.doubts_limit;
@@ -463,6 +477,8 @@ static bool is_slow(const struct peer_pool *pool, struct peer_request *r)
 
 	if (r->ask.least_rate == 0)
 		return false;
+	if (has_sent_more(r))
+		r->waited_ms = 0;
 	if (got < rate && r->waited_ms < period_ms)
 		return false;
 	r->got_bytes = r->waited_ms = 0;

@@ -66,9 +66,11 @@ struct peer_ask {
 	const uint8_t *sha256;
 	const char *route;  /* ask for /v1/ROUTE/HASH; NULL: for the file */
 	const char *post;   /* the body of a POST, or NULL */
+	size_t post_len;    /* 0: it is a string */
 	const char *header; /* a further header line, or NULL */
 	bool is_head;       /* send HEAD */
 	bool closes;        /* do not keep the connection */
+	bool continues;     /* an earlier request, so the provider does not count it */
 
 	/* For the file. */
 	uint64_t first, end;     /* the range; end 0: up to the file's end */
@@ -117,6 +119,7 @@ struct peer_request {
 	int locked_fd;                 /* plus 1; 0: its receive buffer is not locked */
 	uint64_t at;                   /* the offset in the file of the body's next byte */
 	uint64_t waited_ms, got_bytes; /* the current measurement of its speed */
+	curl_off_t sent_bytes;         /* of `post` */
 };
 
 /* The flaw of a response with more than size_max bytes. */
@@ -147,6 +150,12 @@ uint64_t peer_request_trip_ms(const struct peer_request *r);
  * that is read now and then would get the largest buffer, and load that much in vain each time. It
  * needs Linux 5.15. */
 void peer_request_lock_buffer(struct peer_request *r, bool is_locked);
+
+/* Counts further bytes for the rule for slow: those that the body stands for, if it is coded. */
+static inline void peer_request_credit(struct peer_request *r, uint64_t bytes)
+{
+	r->got_bytes += bytes;
+}
 
 /* Classifies why a request that has ended did not deliver the file. The kind is PEER_ERR_NONE if it
  * has a flaw. */

@@ -63,6 +63,7 @@ void sources_found(struct sources *s, const struct lookup_answer *answer, int er
 		one->size = answer->sizes[i];
 		one->is_near = answer->is_near[i];
 		one->has_table = answer->has_table[i];
+		one->has_coding = answer->has_coding[i];
 	}
 	s->is_proved = s->is_proved || answer->count > 0;
 	bool has_room = r->count + LOOKUP_PROVIDERS <= s->limits.providers;

@@ -58,7 +58,7 @@ struct provider {
 	struct addr at;
 	/* What is known of it. The caller keeps these up to date. */
 	uint64_t size; /* of the file, as it reports it; UINT64_MAX: not known */
-	bool is_near, has_table, has_lied;
+	bool is_near, has_table, has_coding, has_lied;
 	struct pace pace;
 	unsigned files_at_once; /* to ask for in one request (line/bulk.h); 0: it takes only one */
 

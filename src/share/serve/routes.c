@@ -11,12 +11,14 @@
 #include "client/dht.h"
 #include "conf/setting.h"
 #include "http/csrf.h"
+#include "share/coding/format.h"
 #include "share/serve/checkup.h"
 #include "share/serve/routes_impl.h"
 #include "sys/fd.h"
 #include "sys/local_user.h"
 
 #define BY_HASH "sha256/"
+#define CODED   "/v1/coded"
 #define FOREIGN_NAME                                                                               \
 	"The host name in this request may belong to another site. Use an IP address in the URL, " \
 	"or add the name to share.names.\n"
@@ -30,6 +32,8 @@ static const struct route {
 	{"/v1/providers/", "GET, HEAD", routes_providers},
 	{"/v1/line/", "GET, HEAD, POST", routes_line},
 	{"/v1/files/", "POST", routes_bulk},
+	{CODED "-files/", "POST", routes_coded_files},
+	{CODED "/", "POST", routes_coded_range},
 	{"/v1/pieces/", "GET, HEAD", routes_pieces},
 	{"/v1/progress/", "GET, HEAD, POST", routes_progress},
 	{"/v1/channel/", "GET, HEAD, POST", routes_channel},
@@ -144,6 +148,11 @@ static bool answer_by_hash(const struct routes *routes, struct http_request *r, 
 	else
 		refuse_method(r, "GET, HEAD");
 	return true;
+}
+
+size_t routes_body_max(const char *path)
+{
+	return strncmp(path, CODED, strlen(CODED)) == 0 ? CODING_BODY_MAX : HTTP_BODY_MAX;
 }
 
 void routes_handle(void *arg, struct http_request *r)

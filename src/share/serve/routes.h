@@ -13,6 +13,8 @@
  *     GET /v1/providers/HASH                JSON: who has it
  *     GET, POST /v1/line/HASH               JSON: for the machines of a line (line/protocol.h)
  *     POST /v1/files/HASH                   the file and further ones, from here (line/bulk.h)
+ *     POST /v1/coded-files/HASH             the same, coded (coding/format.h)
+ *     POST /v1/coded/HASH                   a range of the file, coded
  *     GET /v1/pieces/HASH                   the file's table of pieces (folder/piece_table.h)
  *     GET /v1/health, /v1/mirror            whether it works (checkup.h)
  *     POST /v1/announce, /v1/withdraw       JSON: tells the directory what this machine has
@@ -55,6 +57,7 @@ struct routes {
 	struct channels *channels;
 	struct checkup *checkup;
 	struct throttle *throttle;     /* NULL: no rate limit */
+	_Atomic(unsigned) *coders;     /* for coder_start(); NULL: nothing is coded */
 	const char *zone;              /* the label of share.zone; NULL or "": none */
 	struct encryption *encryption; /* for share.users; needed with `reports` */
 	/* Other machines are asked by TLS, so a client could not follow a redirect to them. */
@@ -77,5 +80,8 @@ bool routes_admit(const struct routes *routes, const struct addr *client, const 
 
 /* The handle() callback for struct http_conf. arg is a struct routes. */
 void routes_handle(void *arg, struct http_request *r);
+
+/* Its body_max() callback. */
+size_t routes_body_max(const char *path);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Serves many files in one response (line/bulk.h). Each is opened when its turn comes, and passes
- * the rules of the line as a single one does. */
+/* Serves what only other dht programs ask for: many files in one response (line/bulk.h), and coded
+ * responses (coder.h). Each file is opened when its turn comes, and passes the rules of the line as
+ * a single one does. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,15 +11,17 @@
 #include "folder/folders.h"
 #include "share/line/bulk.h"
 #include "share/peers/head.h"
+#include "share/serve/coder.h"
 #include "share/serve/metrics.h"
 #include "share/serve/routes_impl.h"
 #include "share/serve/throttle.h"
 #include "share/serve/upload.h"
+#include "sys/clock.h"
 
 struct bulk {
 	struct folders *folders;
-	struct uploads *uploads; /* NULL: the request has no claim */
-	struct metrics_counts *counts;
+	struct uploads *uploads;       /* NULL: the request has no claim */
+	struct metrics_counts *counts; /* NULL: the request is not counted */
 	struct line_claim claim;
 	struct bulk_file files[BULK_FILES_MAX];
 	size_t count, done;
@@ -50,7 +53,7 @@ static unsigned open_next(struct bulk *b, bool may_wait)
 	b->is_open = status == 200;
 	if (!b->is_open && b->fd >= 0)
 		close(b->fd);
-	if (b->is_open)
+	if (b->is_open && b->counts)
 		b->counts->requests[METRICS_HERE]++;
 	return status;
 }
@@ -84,26 +87,38 @@ static ssize_t read_file(struct bulk *b, uint8_t *buffer, size_t max)
 	return n > 0 ? n : -1;
 }
 
+/* The read() of a struct coder_source. A file's size is a part of its own. */
+static ssize_t read_part(
+	void *arg, uint8_t *buffer, size_t max, bool may_wait, struct coder_part *part)
+{
+	struct bulk *b = arg;
+
+	if (!b->is_open && (b->done == b->count || open_next(b, may_wait) != 200))
+		return may_wait ? HTTP_STREAM_END : 0;
+	ssize_t n = read_file(b, buffer, max);
+	if (n <= 0)
+		return n;
+	b->sent += (uint64_t)n;
+	bool is_whole = b->sent == BULK_SIZE_LEN + b->size;
+	*part = (struct coder_part){b->done, is_whole || b->sent <= BULK_SIZE_LEN};
+	if (is_whole)
+		close_file(b);
+	return n;
+}
+
 /* It waits for a file, or for more of a file that is still arriving, only when it has nothing to
  * send. */
 static ssize_t read_files(void *arg, uint64_t at, void *buffer, size_t max)
 {
-	struct bulk *b = arg;
+	struct coder_part part = {.is_last = true};
 	size_t len = 0;
 
 	(void)at;
-	while (len < max) {
-		if (!b->is_open && (b->done == b->count || open_next(b, len == 0) != 200))
-			return len > 0 ? (ssize_t)len : HTTP_STREAM_END;
-		ssize_t n = read_file(b, (uint8_t *)buffer + len, max - len);
+	while (len < max && part.is_last) {
+		ssize_t n = read_part(arg, (uint8_t *)buffer + len, max - len, len == 0, &part);
 		if (n <= 0)
 			return len > 0 ? (ssize_t)len : n;
 		len += (size_t)n;
-		b->sent += (uint64_t)n;
-		if (b->sent == BULK_SIZE_LEN + b->size)
-			close_file(b);
-		else if (b->sent > BULK_SIZE_LEN)
-			break;
 	}
 	return (ssize_t)len;
 }
@@ -117,51 +132,126 @@ static void close_files(void *arg)
 	free(b);
 }
 
-static void answer_files(const struct routes *routes, struct http_request *r, struct bulk *b)
+/* Opens the first file of a request. If that fails, it answers the request and returns NULL. */
+static struct bulk *open_files(const struct routes *routes, struct http_request *r,
+	const char *hash, const char *lines, size_t len)
 {
-	struct http_stream stream = {read_files, close_files, b}, paced;
-	struct throttle *throttle = routes_throttle(routes, r);
-	bool is_paced = throttle && throttle_wrap(throttle, -1, &stream, &paced);
-	char rate[24];
-	const struct http_header headers[] = {{HEAD_FILES, "yes"}, {HEAD_LIMIT, rate}};
+	const char *header = http_header(r, LINE_HEADER);
+	struct bulk *b = calloc(1, sizeof(*b));
 
-	snprintf(rate, sizeof(rate), "%" PRIu64, throttle_rate(throttle));
+	if (!b) {
+		routes_text(r, 503, "Out of memory.\n");
+		return NULL;
+	}
+	unsigned status = bulk_read_request(lines, len, b->files + 1, &b->count);
+	if (status != 200 || !routes_read_hash(hash, b->files[0].sha256)) {
+		routes_text(r, status == 200 ? 400 : status,
+			"Name one file in the path, and up to 511 more in lines like HASH 0.\n");
+		free(b);
+		return NULL;
+	}
+	b->count++;
+	b->folders = routes->folders;
+	b->counts = http_header(r, HEAD_CONTINUES) ? NULL : routes->counts;
+	b->uploads = header && line_read_claim(header, &b->claim) ? routes->uploads : NULL;
+	b->files[0].step = b->claim.step;
+	if ((status = open_next(b, true)) == 200)
+		return b;
+	if (!b->uploads && b->counts)
+		b->counts->requests[METRICS_MISSED]++;
+	routes_line_refuse(r, status);
+	free(b);
+	return NULL;
+}
+
+/* coded: the value of HEAD_CODED, or NULL. */
+static void answer_stream(const struct routes *routes, struct http_request *r,
+	const struct http_stream *stream, const char *coded)
+{
+	struct throttle *throttle = routes_throttle(routes, r);
+	struct http_header headers[4] = {{HEAD_FILES, "yes"}};
+	struct http_stream paced;
+	size_t count = 1;
+	char rate[24];
+
+	if (routes->coders)
+		headers[count++] = (struct http_header){HEAD_CODING, "1"};
+	if (coded)
+		headers[count++] = (struct http_header){HEAD_CODED, coded};
+	if (throttle && throttle_wrap(throttle, -1, stream, &paced)) {
+		snprintf(rate, sizeof(rate), "%" PRIu64, throttle_rate(throttle));
+		headers[count++] = (struct http_header){HEAD_LIMIT, rate};
+		stream = &paced;
+	}
 	http_answer(r, &(struct http_answer){.status = 200,
 			       .type = "application/octet-stream",
 			       .headers = headers,
-			       .header_count = is_paced ? 2 : 1,
-			       .stream = is_paced ? &paced : &stream});
+			       .header_count = count,
+			       .stream = stream});
 }
 
 void routes_bulk(const struct routes *routes, struct http_request *r, const char *rest)
 {
-	const char *header = http_header(r, LINE_HEADER);
-	struct bulk *b = calloc(1, sizeof(*b));
+	size_t len;
+	const char *body = http_body(r, &len);
+	struct bulk *b = open_files(routes, r, rest, body, len);
+
+	if (b)
+		answer_stream(routes, r, &(struct http_stream){read_files, close_files, b}, NULL);
+}
+
+/* Sends only this range of the open file, and not its size. Returns false if the file is shorter.
+ */
+static bool keep_to_range(struct bulk *b, uint64_t first, uint64_t end)
+{
+	if (end > b->size)
+		return false;
+	b->sent = BULK_SIZE_LEN + first;
+	b->size = end;
+	return true;
+}
+
+static void answer_coded(
+	const struct routes *routes, struct http_request *r, const char *hash, bool is_range)
+{
+	uint64_t begun_us = clock_monotonic_us();
+	struct coding_request request;
+	struct http_stream stream;
+	char waited_us[24];
 	size_t len;
 	const char *body = http_body(r, &len);
 
-	if (!b) {
-		routes_text(r, 503, "Out of memory.\n");
+	if (!routes->coders) {
+		routes_text(r, 404, "This machine has share.compress = false.\n");
 		return;
 	}
-	unsigned status = bulk_read_request(body, len, b->files + 1, &b->count);
-	if (status != 200 || !routes_read_hash(rest, b->files[0].sha256)) {
-		routes_text(r, status == 200 ? 400 : status,
-			"Name one file in the path, and up to 511 more in lines like HASH 0.\n");
-		free(b);
+	if (!coding_read_request(body, len, is_range, &request)) {
+		routes_text(r, 400, "This is not a coded request. See dht-share-http(7).\n");
 		return;
 	}
-	b->count++;
-	b->folders = routes->folders;
-	b->counts = routes->counts;
-	b->uploads = header && line_read_claim(header, &b->claim) ? routes->uploads : NULL;
-	b->files[0].step = b->claim.step;
-	if ((status = open_next(b, true)) == 200) {
-		answer_files(routes, r, b);
+	struct bulk *b = open_files(routes, r, hash, request.lines, request.lines_len);
+	if (!b)
 		return;
+	snprintf(waited_us, sizeof(waited_us), "%" PRIu64, clock_monotonic_us() - begun_us);
+	if (is_range && !keep_to_range(b, request.first, request.end)) {
+		close_files(b);
+		routes_text(r, 416, "The range ends beyond the file.\n");
+	} else if (!coder_start(routes->coders, &request,
+			   &(struct coder_source){read_part, close_files, b},
+			   throttle_rate(routes_throttle(routes, r)), &stream)) {
+		close_files(b);
+		routes_text(r, 503, "Too many responses are being coded. Ask for plain bytes.\n");
+	} else {
+		answer_stream(routes, r, &stream, waited_us);
 	}
-	if (!b->uploads)
-		b->counts->requests[METRICS_MISSED]++;
-	routes_line_refuse(r, status);
-	free(b);
+}
+
+void routes_coded_files(const struct routes *routes, struct http_request *r, const char *rest)
+{
+	answer_coded(routes, r, rest, false);
+}
+
+void routes_coded_range(const struct routes *routes, struct http_request *r, const char *rest)
+{
+	answer_coded(routes, r, rest, true);
 }

@@ -49,6 +49,7 @@ struct wanted {
 	struct throttle *throttle; /* NULL: the response has no rate limit */
 	bool has_table;            /* the response says that /v1/pieces/ has the file's table */
 	bool offers_bulk;          /* the response says that /v1/files/ may be asked */
+	bool offers_coding;        /* likewise for /v1/coded/ */
 	const char *zone;          /* the label to send, or NULL */
 	/* Set for a local program that could not follow a redirect (proxy.h). */
 	struct lookup *proxy_lookup;
@@ -112,7 +113,7 @@ static void answer_file(const struct wanted *w, int fd, uint64_t size, const cha
 	char sum[SUM_SIZE], digest[ETAG_SIZE], rate[24];
 	struct http_file file = {fd, size, w->etag};
 	struct http_stream paced;
-	struct http_header headers[7] = {{"Digest", sum}, {"Cache-Control", "no-transform"}};
+	struct http_header headers[8] = {{"Digest", sum}, {"Cache-Control", "no-transform"}};
 	size_t count = 2;
 
 	if (w->is_container)
@@ -121,6 +122,8 @@ static void answer_file(const struct wanted *w, int fd, uint64_t size, const cha
 		headers[count++] = (struct http_header){HEAD_ADMITS, "yes"};
 	if (w->offers_bulk)
 		headers[count++] = (struct http_header){HEAD_FILES, "yes"};
+	if (w->offers_coding)
+		headers[count++] = (struct http_header){HEAD_CODING, "1"};
 	if (w->has_table)
 		headers[count++] = (struct http_header){HEAD_PIECES, "yes"};
 	if (w->zone && *w->zone)
@@ -345,12 +348,14 @@ static void answer_wanted(const struct routes *routes, struct wanted *w)
 
 	hex_encode(w->hash, 32, hex);
 	snprintf(w->etag, sizeof(w->etag), "\"sha256:%s\"", hex);
-	w->counts = strcmp(http_method(w->request), "GET") == 0 ? routes->counts : NULL;
+	if (strcmp(http_method(w->request), "GET") == 0 && !http_header(w->request, HEAD_CONTINUES))
+		w->counts = routes->counts;
 	w->throttle = routes_throttle(routes, w->request);
 	w->has_table = fd >= 0 && size >= PIECES_FILE_MIN && !w->is_container &&
 	               strcmp(http_method(w->request), "HEAD") == 0 &&
 	               folders_has_table(routes->folders, w->hash);
 	w->offers_bulk = !w->is_container && hop;
+	w->offers_coding = w->offers_bulk && routes->coders;
 	w->zone = strcmp(http_method(w->request), "HEAD") == 0 ? routes->zone : NULL;
 	if (answer_member(routes, w, fd))
 		return;

@@ -23,6 +23,8 @@ struct throttle *routes_throttle(const struct routes *routes, const struct http_
 
 /* routes_bulk.c */
 routes_run routes_bulk;
+routes_run routes_coded_files;
+routes_run routes_coded_range;
 
 /* routes_line.c */
 routes_run routes_line;

@@ -49,6 +49,7 @@ struct service {
 	struct metrics metrics;
 	struct checkup checkup;
 	struct throttle throttle;
+	_Atomic(unsigned) coders;
 	struct agent *agent;
 	struct line_addresses addresses;
 	struct encryption encryption;
@@ -183,6 +184,7 @@ static int start_servers(struct front *f, const struct service_conf *conf, char 
 	http.listen_count = conf->listen_count;
 	http.allow = allow;
 	http.handle = handle;
+	http.body_max = routes_body_max;
 	http.turned_away = turned_away;
 	http.arg = f;
 	http.connections = conf->connections;
@@ -236,6 +238,7 @@ static struct front *front_new(struct service *s, const struct service_conf *con
 	f->routes.must_relay = encryption_sends(conf->encryption) != NULL;
 	snprintf(f->zone, sizeof(f->zone), "%s", conf->routes.zone ? conf->routes.zone : "");
 	f->routes.zone = f->zone;
+	f->routes.coders = conf->compresses ? &s->coders : NULL;
 	if (conf->routes.names)
 		f->names = *conf->routes.names;
 	f->names.v = copy_of(f->names.v, f->names.count * sizeof(*f->names.v));

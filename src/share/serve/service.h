@@ -43,10 +43,11 @@ struct service_conf {
 	struct routes routes;
 	struct line_addresses addresses; /* the addresses that are announced */
 	struct ingest_stores stores;
-	struct audit *audit;                      /* borrowed */
-	uint64_t first_ms;                        /* see struct relays_conf */
-	const char *cache_file;                   /* of the hashes; see channels_new() */
-	uint64_t upload_rate;                     /* bytes per second; 0: no limit */
+	struct audit *audit;    /* borrowed */
+	uint64_t first_ms;      /* see struct relays_conf */
+	const char *cache_file; /* of the hashes; see channels_new() */
+	uint64_t upload_rate;   /* bytes per second; 0: no limit */
+	bool compresses;
 	const struct encryption_conf *encryption; /* copied */
 	/* Reports a refused client, from any thread. Rate-limited: each client and reason at most
 	 * once a minute, and up to SERVICE_TOLD in a minute. May be NULL. */

@@ -74,7 +74,7 @@ static struct demand demand_of(struct update *u, uint8_t disk, uint64_t block, b
 
 /* ---- The decision ---- */
 
-struct choice {
+struct decision {
 	const struct update_spare *spare;
 	bool is_in_place, deletes_first;
 	char why[128]; /* continues the folder's name */
@@ -91,7 +91,7 @@ static const char *hint_for(const struct update *u, const struct demand *d, bool
 	return deletes || u->former->sums.count == 0 ? NULL : "make room, or try --delete";
 }
 
-static void plan_disk(struct update *u, uint8_t index, struct choice *choice)
+static void plan_disk(struct update *u, uint8_t index, struct decision *choice)
 {
 	struct update_disk *disk = &u->disks[index];
 	struct demand d = demand_of(u, index, disk->block, false);
@@ -129,7 +129,7 @@ static void plan_disk(struct update *u, uint8_t index, struct choice *choice)
 bool update_plan_space(struct update *u, const struct update_spare *spare)
 {
 	bool is_forced = u->in_place == IN_PLACE_ALWAYS && u->is_staging && update_wants_any(u);
-	struct choice choice = {
+	struct decision choice = {
 		spare, is_forced, is_forced && spare, "is updated in place: the new files"};
 
 	for (size_t i = 0; i < u->disk_count && u->fault->status == 0; i++)

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * choice: decides whether a receiver asks for its next bytes plain or coded. Pure.
+ *
+ *     a plain sample ─▶ a fast link: plain
+ *                    └▶ a coded window ─▶ it has paid: the next one
+ *                                      └▶ it has not: plain for 0, 1, 3, 7 … times its size
+ *
+ * A window has paid if it has saved a tenth, and its work has taken less time than the plain bytes
+ * would have. Waiting is no work, because in a line the upstream machine sets the pace. Naming
+ * chunks rests in the same way if hardly any are found.
+ *
+ * A rest ends with its file, because the next file may be of another kind. What the trials cost is
+ * added up over all files, and may be 3 % of the plain time plus CHOICE_LOSS_US.
+ */
+#ifndef DHT_SHARE_CODING_CHOICE_H
+#define DHT_SHARE_CODING_CHOICE_H
+
+#include "share/coding/format.h"
+
+#define CHOICE_FAST     200000000 /* from so many bytes per second on, coding cannot keep up */
+#define CHOICE_LOSS_US  250000
+#define CHOICE_FILE_MIN 4096                /* fewer bytes are always plain */
+#define CHOICE_TRIAL    ((uint64_t)2 << 20) /* so many bytes are coded in a few milliseconds */
+
+/* What is known of one source. Initialize it with zeros. */
+struct choice {
+	bool is_offered; /* the caller keeps it up to date */
+
+	uint64_t link; /* the best speed so far, in bytes per second on the network */
+	bool is_sampled;
+	uint64_t sample_bytes, sample_us;
+	unsigned resamples;
+	uint64_t busy_us; /* the work of the windows that were mostly work */
+	uint64_t coded;   /* bytes of all windows so far */
+	bool has_paid;    /* the last window */
+	int64_t loss_us;
+	uint64_t barred, bar; /* plain bytes after a failed request: still to come, and in all */
+};
+
+/* One file, or one request for small files. The caller sets the first three, and zeros the rest. */
+struct choice_file {
+	uint64_t size; /* 0: not known yet */
+	bool has_old;
+	bool is_list;
+
+	struct choice_rest {
+		uint64_t until, next; /* an offset, and the length of the next rest */
+	} coding, naming;
+	int64_t shift;    /* a chunk's offset in the old file, less that in the new one */
+	bool aligns_ends; /* the ends of the files are tried in place of `shift` */
+};
+
+struct choice_plan {
+	enum { CHOICE_PLAIN, CHOICE_SAMPLE, CHOICE_COMPRESS, CHOICE_DELTA } kind;
+	uint64_t bytes; /* at most; it may be UINT64_MAX */
+};
+
+static inline bool choice_is_coded(const struct choice_plan *plan)
+{
+	return plan->kind >= CHOICE_COMPRESS;
+}
+
+/* How to ask for the bytes from the offset `at` on. */
+struct choice_plan choice_next(const struct choice *c, const struct choice_file *f, uint64_t at);
+
+struct choice_range {
+	uint64_t first, end;
+};
+
+/* The part of the old file whose chunks are named for a window. */
+struct choice_range choice_old_range(
+	const struct choice_file *f, struct choice_range window, uint64_t old_size);
+
+/* A plain request has ended. It has waited trip_us for its first byte, and body_us for the rest. */
+void choice_plain(struct choice *c, uint64_t bytes, uint64_t trip_us, uint64_t body_us);
+
+/* What a coded request has brought so far. */
+struct choice_window {
+	uint64_t first, bytes;
+	uint64_t transferred; /* in the response */
+	bool has_names;
+	uint64_t copied;      /* bytes from old files */
+	int64_t shift;        /* at the last long match */
+	uint64_t prepare_us;  /* for the scan, and for sending the names */
+	uint64_t sender_us;   /* for coding */
+	uint64_t receiver_us; /* for decoding and storing */
+	uint64_t all_us;
+};
+
+/* Whether to end a scan after `us`, because the plain bytes would have come by now. */
+bool choice_ends_scan(const struct choice *c, uint64_t bytes, uint64_t us);
+
+/* Whether to end a window, because the sender has too little CPU time for it. */
+bool choice_ends_window(const struct choice *c, const struct choice_window *w);
+
+/* A coded request has ended. */
+void choice_coded(struct choice *c, struct choice_file *f, const struct choice_window *w);
+
+/* In place of that: it was refused or cut, or could not be decoded. The next request is plain. */
+void choice_failed(struct choice *c, const struct choice_window *w);
+
+#endif

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * chunk: cuts bytes into chunks by their content, and names them. Pure.
+ *
+ * Whether a chunk ends at a byte depends on the 64 bytes up to there (the gear hash of Xia et al.,
+ * "FastCDC", 2016). So two versions of a file have the same chunks again soon after a change, even
+ * if bytes were inserted. Chunks have 2 KiB on average. All machines must cut alike.
+ */
+#ifndef DHT_SHARE_CODING_CHUNK_H
+#define DHT_SHARE_CODING_CHUNK_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define CHUNK_MIN 1024 /* only the last chunk may be shorter */
+#define CHUNK_MAX 8192
+
+/* Returns the length of the first chunk, or 0 if that needs more bytes. is_last: no more follow. */
+size_t chunk_cut(const uint8_t *data, size_t len, bool is_last);
+
+/* The name is no cryptographic hash. The SHA-256 of the file shows a collision. */
+uint64_t chunk_name(const void *data, size_t len, uint64_t seed);
+
+#endif

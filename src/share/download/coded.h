@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * coded: one coded request (coding/format.h), for a window of a file or for many small files. Its
+ * caller gets the same bytes as from a plain request.
+ *
+ *     coded_new() ─▶ peer_pool_run() and coded_advance(), while it is running ─▶ coded_end()
+ *
+ * It scans the old files, sends the request, and decodes the response. It works in short slices,
+ * so that the caller can keep reporting. The functions that only ask accept NULL.
+ */
+#ifndef DHT_SHARE_DOWNLOAD_CODED_H
+#define DHT_SHARE_DOWNLOAD_CODED_H
+
+#include "share/download/old_chunks.h"
+#include "share/peers/request.h"
+
+struct coded;
+
+/* All of it is borrowed. */
+struct coded_conf {
+	struct peer_pool *pool;
+	struct peer_request *request; /* unused; it is started after the scan */
+	struct choice *choice;
+	struct choice_file *file;
+};
+
+/* plain: the request that this one replaces: for a range with an end, or for files (line/bulk.h).
+ * Its take() must always have room. Returns NULL if out of memory. */
+struct coded *coded_new(const struct coded_conf *conf, const struct peer_ask *plain);
+
+/* Describes the window, or the next of the files. old may be NULL. */
+void coded_add(struct coded *c, uint64_t size, bool is_private, const struct old_file *old,
+	struct choice_range old_range);
+
+void coded_advance(struct coded *c);
+
+bool coded_is_running(const struct coded *c);
+
+/* Whether it has work to do, so that the pool must not wait. */
+bool coded_is_busy(const struct coded *c);
+
+/* Whether it is scanning, or sending names. */
+bool coded_is_preparing(const struct coded *c);
+
+/* Whether the provider has accepted the request, and then has become too slow. A plain request
+ * would be no faster. */
+bool coded_has_stalled(const struct coded *c);
+
+/* Tells the choice how a request has done that is no longer running. is_right: the caller has
+ * found nothing wrong with the bytes. */
+void coded_end(struct coded *c, bool is_right);
+
+/* Accepts NULL. The caller ends the request before the pool runs again. */
+void coded_free(struct coded *c);
+
+/* Tells the choice of a plain request that has succeeded. */
+void coded_note_plain(struct choice *choice, const struct peer_request *r);
+
+#endif

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * windows: divides a transfer into plain and coded requests, as coding/choice.h says. They follow
+ * each other on one connection. After a coded request has failed, a plain one asks the same source.
+ *
+ * A far machine may need several connections, and their ranges are plain (ranges.h). So a large
+ * file from there is coded only once width.h has found that one connection fills the link.
+ */
+#ifndef DHT_SHARE_DOWNLOAD_WINDOWS_H
+#define DHT_SHARE_DOWNLOAD_WINDOWS_H
+
+#include "share/download/coded.h"
+#include "share/download/width.h"
+
+struct windows {
+	/* The caller sets these, and zeros the rest. */
+	struct choice *choice; /* NULL: one plain request loads all */
+	struct choice_file file;
+	struct old_file old;
+
+	struct coded *coded; /* the current request; NULL: it is plain */
+	bool is_bounded;     /* it is coded, or ends before the file does */
+	bool awaits_width;   /* it is plain only until one connection has proved enough */
+};
+
+/* Starts the next request in r, which is unused. ask: for all the rest of the file. */
+void windows_start(struct windows *w, struct peer_request *r, struct peer_pool *pool,
+	struct peer_ask *ask, const struct width *width);
+
+/* Call it once when the request has ended, and the file has `size` bytes. Returns whether another
+ * request has to follow. */
+bool windows_end(struct windows *w, const struct peer_request *r, uint64_t size);
+
+void windows_fini(struct windows *w);
+
+#endif

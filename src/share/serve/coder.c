@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/serve/coder.h"
+
+#include <poll.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/socket.h>
+
+#include "share/coding/chunk.h"
+#include "share/coding/encoder.h"
+#include "sys/clock.h"
+#include "sys/fd.h"
+#include "sys/thread.h"
+
+#define WAIT_MS 100 /* most time in one read, as struct http_stream asks */
+/* Under a rate limit the source is still read so often, because the line's rules apply then. */
+#define READS_PER_S 4
+
+enum { OUTPUT, INPUT };
+
+struct coder {
+	_Atomic(unsigned) *running;
+	pthread_t thread;
+	int sockets[2];
+	_Atomic(bool) is_closed, is_complete;
+
+	/* Only the coder's thread uses these. */
+	struct coder_source source;
+	struct encoder *encoder;
+	bool is_private[CODING_FILES_MAX];
+	size_t file, read_max;
+	size_t unflushed; /* bytes of the source */
+	uint64_t work_us;
+};
+
+static void encode(struct coder *c, size_t len, const struct coder_part *part)
+{
+	uint64_t begun_us = clock_monotonic_us();
+
+	if (part->file != c->file && (c->is_private[c->file] || c->is_private[part->file]))
+		encoder_end_frame(c->encoder);
+	c->file = part->file;
+	encoder_add(c->encoder, len, part->is_last);
+	c->unflushed += len;
+	/* In the middle of a file, the next read may wait. */
+	if (!part->is_last || c->unflushed >= c->read_max) {
+		encoder_flush(c->encoder, c->work_us);
+		c->unflushed = 0;
+	}
+	c->work_us += clock_monotonic_us() - begun_us;
+}
+
+static bool hand_over(struct coder *c)
+{
+	const uint8_t *data;
+	ssize_t len = encoder_take(c->encoder, &data), n;
+
+	while (len > 0 && (n = send(c->sockets[INPUT], data, (size_t)len, MSG_NOSIGNAL)) > 0) {
+		data += n;
+		len -= n;
+	}
+	return len == 0;
+}
+
+static void *code_response(void *arg)
+{
+	struct coder *c = arg;
+	ssize_t n;
+
+	thread_name("coder");
+	thread_lower_priority();
+	do {
+		struct coder_part part = {c->file, false};
+		n = c->source.read(c->source.arg, encoder_room(c->encoder), c->read_max,
+			c->unflushed == 0, &part);
+		encode(c, (size_t)MAX(n, 0), &part);
+	} while (hand_over(c) && n >= 0 && !c->is_closed);
+	encoder_end_frame(c->encoder);
+	c->is_complete = n == HTTP_STREAM_END && hand_over(c);
+	shutdown(c->sockets[INPUT], SHUT_WR);
+	return NULL;
+}
+
+static ssize_t read_coded(void *arg, uint64_t at, void *buffer, size_t max)
+{
+	struct coder *c = arg;
+
+	(void)at;
+	if (poll(&(struct pollfd){c->sockets[OUTPUT], POLLIN, 0}, 1, WAIT_MS) != 1)
+		return 0;
+	ssize_t n = read(c->sockets[OUTPUT], buffer, max);
+	if (n != 0)
+		return n;
+	return c->is_complete ? HTTP_STREAM_END : -1;
+}
+
+static void free_coder(struct coder *c)
+{
+	fd_close(c->sockets[OUTPUT]);
+	fd_close(c->sockets[INPUT]);
+	encoder_free(c->encoder);
+	--*c->running;
+	free(c);
+}
+
+static void close_coded(void *arg)
+{
+	struct coder *c = arg;
+
+	c->is_closed = true;
+	fd_clear(&c->sockets[OUTPUT]);
+	pthread_join(c->thread, NULL);
+	c->source.close(c->source.arg);
+	free_coder(c);
+}
+
+static bool open_sockets(struct coder *c)
+{
+	int pair[2], size = (int)c->read_max;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) != 0)
+		return false;
+	memcpy(c->sockets, pair, sizeof(pair));
+	(void)setsockopt(c->sockets[INPUT], SOL_SOCKET, SO_SNDBUF, &size, sizeof(size));
+	return true;
+}
+
+bool coder_start(_Atomic(unsigned) *running, const struct coding_request *request,
+	const struct coder_source *source, uint64_t rate, struct http_stream *out)
+{
+	uint64_t read_max = rate == 0 ? ENCODER_ROOM : MAX(rate / READS_PER_S, CHUNK_MAX), secret;
+	struct coder *c = malloc(sizeof(*c));
+
+	if (!c)
+		return false;
+	*c = (struct coder){.running = running,
+		.sockets = {-1, -1},
+		.source = *source,
+		.read_max = (size_t)MIN(read_max, ENCODER_ROOM)};
+	memcpy(c->is_private, request->is_private, sizeof(c->is_private));
+	randombytes_buf(&secret, sizeof(secret));
+	if (++*running > CODERS_MAX || !(c->encoder = encoder_new(request, secret)) ||
+		!open_sockets(c) || thread_start(&c->thread, code_response, c) != 0) {
+		free_coder(c);
+		return false;
+	}
+	*out = (struct http_stream){read_coded, close_coded, c};
+	return true;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * coder: the body of a coded response (coding/format.h), as a stream.
+ *
+ *     a source ─▶ the coder's thread ─▶ a socket pair ─▶ the connection's thread
+ *
+ * The coder's thread has a low priority, so it yields to the machine's real work. The connection's
+ * thread could not get its priority back for later plain responses. Waits for the CPU count as work
+ * in what the receiver is told, so it turns to plain requests if this machine is too busy.
+ */
+#ifndef DHT_SHARE_SERVE_CODER_H
+#define DHT_SHARE_SERVE_CODER_H
+
+#include "http/http.h"
+#include "share/coding/format.h"
+
+#define CODERS_MAX 8
+
+/* What is known of the bytes of one read. */
+struct coder_part {
+	size_t file;  /* its index in the request */
+	bool is_last; /* a chunk has to end here */
+};
+
+struct coder_source {
+	/* As in struct http_stream, with the bytes of one file at a time. Unless may_wait is set,
+	 * it does not wait for the next file. */
+	ssize_t (*read)(
+		void *arg, uint8_t *buffer, size_t max, bool may_wait, struct coder_part *part);
+	void (*close)(void *arg);
+	void *arg;
+};
+
+/* Makes a stream, which closes the source. running: counts this machine's coders. rate: its limit
+ * in bytes per second, or 0. Returns false if CODERS_MAX are running or a resource is lacking, and
+ * then closes nothing. */
+bool coder_start(_Atomic(unsigned) *running, const struct coding_request *request,
+	const struct coder_source *source, uint64_t rate, struct http_stream *out);
+
+#endif
