@@ -552,9 +552,10 @@ do_parts() {
 	install musl || return
 	step 'no server' part no-server 'dht dht-share' 'lmdb liburcu-qsbr libsystemd' \
 		--disable-server &&
-		step 'no dht-share' part no-share 'dht dhtctl dhtd' libcurl --disable-share &&
+		step 'no dht-share' part no-share 'dht dhtctl dhtd' 'libcurl libzstd libxxhash' \
+			--disable-share &&
 		step 'only the client' part client dht \
-			'lmdb liburcu-qsbr libcurl libconfig libsystemd libmicrohttpd' \
+			'lmdb liburcu-qsbr libcurl libconfig libsystemd libmicrohttpd libzstd libxxhash' \
 			--disable-server --disable-share &&
 		step 'musl' tests/musl/build.sh "$out/musl" || return
 	mkdir -p "$out/mixed/.libs"

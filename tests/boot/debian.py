@@ -64,7 +64,7 @@ PODMAN = ("podman", "podman-compose", "podman-docker", "crun", "catatonit", "net
 BUILD_LIBRARIES = ("libcmocka-dev", "libconfig-dev", "libinih-dev", "libjansson-dev",
                    "libsodium-dev", "libsystemd-dev", "liblmdb-dev", "liburcu-dev",
                    "libmicrohttpd-dev", "libcurl4-openssl-dev", "nettle-dev", "libgnutls28-dev",
-                   "libssl-dev")
+                   "libssl-dev", "libzstd-dev", "libxxhash-dev")
 # Nothing may run in a machine unasked: no getty, no timer that would lock dpkg.
 MASKED = ("console-getty.service", "apt-daily.timer", "apt-daily-upgrade.timer",
           "dpkg-db-backup.timer", "e2scrub_all.timer", "e2scrub_reap.service", "fstrim.timer")
