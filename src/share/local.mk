@@ -63,6 +63,7 @@ libshare_la_SOURCES = \
 	src/share/fetch/agent_client.c src/share/fetch/agent_client.h \
 	src/share/fetch/dest.c src/share/fetch/dest.h \
 	src/share/fetch/dest_folder.c \
+	src/share/fetch/exposure.c src/share/fetch/exposure.h \
 	src/share/fetch/fetch_file.c src/share/fetch/fetch_file.h \
 	src/share/fetch/fetcher.c src/share/fetch/fetcher.h \
 	src/share/fetch/growing.c src/share/fetch/growing.h \
@@ -78,6 +79,7 @@ libshare_la_SOURCES = \
 	src/share/update/item.c src/share/update/item.h \
 	src/share/update/load.c \
 	src/share/update/modes.c \
+	src/share/update/old_files.c src/share/update/old_files.h \
 	src/share/update/plan.c \
 	src/share/update/reuse.c \
 	src/share/update/room.c \

@@ -84,6 +84,24 @@ int fetch_nobody_fault(
 						 : peer_error_format(&a->failure, text));
 }
 
+/* The new file gets the owner and mode of the one that it replaces, and so is as private. */
+static int open_replaced(void *exposure, const void *file)
+{
+	const struct dest *dest = file;
+	int fd = beneath_open_file(dest->folder, dest_last_name(dest->path), &(struct stat){0});
+
+	if (fd >= 0 && !exposure_is_served(exposure, fd))
+		fd_clear(&fd);
+	return fd;
+}
+
+static struct old_file find_replaced(struct fetch *fetch)
+{
+	const struct old_file old = {open_replaced, &fetch->exposure, &fetch->dest};
+
+	return old_file_size(&old) > 0 ? old : (struct old_file){0};
+}
+
 /* Downloads the bytes that the partial file lacks. Returns 0, or the exit status of the error. */
 static int complete(struct fetch *fetch, const char *name)
 {
@@ -193,6 +211,8 @@ static int fetch_into(struct fetch *fetch, struct dest *dest, const struct dht_h
 	partial_init(&file, dest->fd, (uint64_t)st.st_size);
 	if (verify_init(v, &file, &owner, hash->bytes)) {
 		fetch->download.outlet = agent_client_outlet(&agent);
+		if (!dest->is_staged)
+			fetch->download.old = find_replaced(fetch);
 		on_step(fetch, NULL);
 		status = complete(fetch, dest->name);
 		fetch->progress(fetch->arg, NULL);

@@ -7,6 +7,9 @@
  *
  * A file that this machine has already, or is loading, is copied instead (reuse.h).
  *
+ * The file that is replaced is the old file of the download, if exposure.h allows that. For a
+ * staged file, the caller sets download.old.
+ *
  * One fetch handles any number of files, one after the other, and reuses its connections. Once
  * the directory has failed to answer, it is not asked again until `unanswered` is cleared. The
  * calling thread blocks.
@@ -16,6 +19,7 @@
 
 #include "share/download/download.h"
 #include "share/fetch/dest.h"
+#include "share/fetch/exposure.h"
 #include "share/progress/passing.h"
 #include "share/progress/reporter.h"
 #include "share/peers/neighbours.h"
@@ -54,6 +58,7 @@ struct fetch {
 	struct stamp
 		stamp; /* of the last file when it was verified; zeros: others may have written */
 	struct user_cache cache;
+	struct exposure exposure;
 	int unanswered; /* the enum dht_error of a failed lookup, or 0 */
 };
 

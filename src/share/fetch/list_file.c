@@ -201,11 +201,13 @@ static int try_download(struct request *r)
 /* The first bytes are not verified, so one provider's word is not enough to refuse the list. */
 static int download_list(struct request *r)
 {
-	const struct download *d = &r->fetcher->fetch.download;
+	struct download *d = &r->fetcher->fetch.download;
 	int refused = 0;
 
 	r->fetcher->fetch.wants = wants_list;
 	r->fetcher->fetch.wants_arg = r;
+	d->is_list = true;
+	d->old = r->list->old;
 	while (try_download(r) != 0 && strcmp(r->fetcher->fault->code, "unwanted") == 0) {
 		remove_partial(r);
 		if (++refused == SNIFF_TRIES || d->source.port == 0)
@@ -216,6 +218,8 @@ static int download_list(struct request *r)
 		r->fetcher->await.left_ms = 0;
 	}
 	r->fetcher->fetch.wants = NULL;
+	d->is_list = false;
+	d->old = (struct old_file){0};
 	if (refused == 0 || r->fetcher->fault->status == 0) {
 		r->fetcher->await.left_ms = refused > 0 ? r->fetcher->conf.wait_ms
 		                                        : r->fetcher->await.left_ms;

@@ -17,6 +17,7 @@ struct list_file {
 	int fd; /* the file with that hash; -1: there is none, or the list was given by its path */
 	struct dest_folder *folder;                      /* that has the download, or NULL */
 	char path[sizeof(HIDDEN_STAGE) + PART_NAME_MAX]; /* of the download, in that folder */
+	struct old_file old; /* the former list; the caller may set it for list_file_get() */
 };
 
 /* sha256: the list's hash, or NULL for list_file_read(). */

@@ -155,6 +155,7 @@ static int get_list(struct command *c)
 	bool uses_folder = !c->conf->is_dry ||
 	                   list_file_is_in(&c->list, &c->fetcher, c->folder.top);
 
+	c->list.old = saved_lists_find_old(&c->saved);
 	return list_file_get(&c->list, &c->fetcher, uses_folder ? &c->folder : NULL, c->conf->url);
 }
 

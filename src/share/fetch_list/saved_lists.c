@@ -42,15 +42,19 @@ static void read_marks(const struct update *u, uint8_t marks[static 64])
 	fd_close(fd);
 }
 
-static bool is_ours(const struct update *u, int fd, const uint8_t sha256[static 32])
+static bool was_fetched(const struct update *u, int fd, const uint8_t sha256[static 32])
 {
 	uint8_t marks[64];
 
-	if (sums_is_index_file(fd) ||
-		(fgetxattr(fd, SUMS_FETCHED, marks, 32) == 32 && memcmp(marks, sha256, 32) == 0))
+	if (fgetxattr(fd, SUMS_FETCHED, marks, 32) == 32 && memcmp(marks, sha256, 32) == 0)
 		return true;
 	read_marks(u, marks);
 	return memcmp(marks, sha256, 32) == 0 || memcmp(marks + 32, sha256, 32) == 0;
+}
+
+static bool is_ours(const struct update *u, int fd, const uint8_t sha256[static 32])
+{
+	return sums_is_index_file(fd) || was_fetched(u, fd, sha256);
 }
 
 static bool was_indexed_here(int fd)
@@ -125,6 +129,43 @@ void saved_lists_accept(const struct saved_lists *s)
 		fetcher_note(u->fetcher,
 			"%s has no former list, so --delete removes only partial files this time",
 			u->target->path);
+}
+
+/* ---- The old file for a new list ---- */
+
+/* The new list may turn out to be public, so the old list has to be (fetch/exposure.h). */
+static bool may_be_old(const struct update *u, int fd, const struct stat *st)
+{
+	uint8_t sha256[32];
+
+	if (exposure_of_mode(st->st_mode) != SUMS_PUBLIC || (uint64_t)st->st_size > SUMS_BYTES_MAX)
+		return false;
+	return exposure_is_served(&u->fetcher->fetch.exposure, fd) ||
+	       (file_hash(NULL, fd, NULL, &(struct file_reading){0}, sha256, NULL) == 0 &&
+		       was_fetched(u, fd, sha256));
+}
+
+static int open_old_list(void *update, const void *name)
+{
+	const struct update *u = update;
+	struct stat st;
+	int fd = beneath_open_file(u->target->top, name, &st);
+
+	if (fd >= 0 && !may_be_old(u, fd, &st))
+		fd_clear(&fd);
+	return fd;
+}
+
+struct old_file saved_lists_find_old(const struct saved_lists *s)
+{
+	int top = s->update->target->top;
+	struct stat st;
+	const char *name = beneath_stat(top, SUMS_OTHER_NAME, &st) == 0 ? SUMS_OTHER_NAME
+	                                                                : SUMS_NAME;
+
+	if (beneath_stat(top, name, &st) != 0)
+		return (struct old_file){0};
+	return (struct old_file){open_old_list, s->update, name};
 }
 
 /* ---- The record of former names ---- */

@@ -36,6 +36,9 @@ struct saved_lists {
  */
 void saved_lists_read(struct saved_lists *s);
 
+/* Returns the saved list as the old file for the download of the new list, or zeros. */
+struct old_file saved_lists_find_old(const struct saved_lists *s);
+
 /* Says what was wrong with those lists, and marks a list of dht index as fetched. */
 void saved_lists_accept(const struct saved_lists *s);
 

@@ -31,8 +31,9 @@ struct assemble_conf {
 	struct session *session;
 	struct fetcher_conf fetch;
 	size_t keep;
-	uint64_t min_free; /* bytes or a percentage, as size_parse() gives it */
-	uint64_t former;   /* as in struct keep_rules */
+	uint64_t min_free;         /* bytes or a percentage, as size_parse() gives it */
+	uint64_t former;           /* as in struct keep_rules */
+	struct store_name current; /* the folder that deltas are made against, or zeros */
 };
 
 /* These set r->fault, or else r->fingerprint. known: the fingerprint so far; 0: not known. */

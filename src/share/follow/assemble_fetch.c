@@ -4,6 +4,7 @@
 #include "share/fetch/list_file.h"
 #include "share/follow/assemble_impl.h"
 #include "share/update/update.h"
+#include "sys/fd.h"
 
 static int lock_folder(const struct assembly *a, struct fetcher *f, struct dest_folder *folder)
 {
@@ -22,6 +23,20 @@ static int take_fault(const struct assembly *a)
 	return a->fault->status;
 }
 
+/* The lists of a channel are equally private, because its records have their hashes. */
+static int open_current_list(void *exposure, const void *assemble_conf)
+{
+	const struct assemble_conf *conf = assemble_conf;
+	const struct store_name mark = store_mark(&conf->current, STORE_WHOLE);
+	struct stat st;
+	int fd = beneath_open_file(conf->store->releases, mark.text, &st);
+
+	if (fd >= 0 && exposure_of_mode(st.st_mode) != SUMS_PUBLIC &&
+		!exposure_is_served(exposure, fd))
+		fd_clear(&fd);
+	return fd;
+}
+
 int assemble_fetch_list(const struct assembly *a, const uint8_t sha256[static 32], int to)
 {
 	struct session *s = a->conf->session;
@@ -31,6 +46,8 @@ int assemble_fetch_list(const struct assembly *a, const uint8_t sha256[static 32
 
 	s->console.fault = (struct fault){0};
 	list_file_init(&list, sha256);
+	if (a->conf->current.sequence != 0)
+		list.old = (struct old_file){open_current_list, &f.fetch.exposure, a->conf};
 	if (fetcher_init(&f, s, &a->conf->fetch, sha256) == 0 && lock_folder(a, &f, &folder) == 0 &&
 		list_file_get(&list, &f, &folder, NULL) == 0) {
 		int error = file_copy(list.fd, to, sha256, &(struct file_reading){0});
@@ -43,14 +60,29 @@ int assemble_fetch_list(const struct assembly *a, const uint8_t sha256[static 32
 	return take_fault(a);
 }
 
-/* The old files are the links that assemble.c has made in the folder. They need no former list,
+/* If this fails, the list stays empty, and there are no deltas. */
+static void read_current(const struct assemble_conf *conf, struct former *out)
+{
+	const struct store_name mark = store_mark(&conf->current, STORE_WHOLE);
+
+	if (conf->current.sequence == 0)
+		return;
+	out->folder->top = beneath_open_folder(conf->store->releases, conf->current.text);
+	if (assemble_read_list(conf->store, mark.text, &out->sums, &(struct fault){0}) != 0)
+		sums_free(&out->sums);
+}
+
+/* The former files are the links that assemble.c has made in the folder. They need no former list,
  * because assemble_prune() removes what is left over. */
 static void update_folder(const struct assembly *a, struct fetcher *f, const struct list_file *list)
 {
-	struct dest_folder folder;
+	struct dest_folder folder, current_folder = DEST_FOLDER_CLOSED;
+	struct former current = {.fetcher = f, .folder = &current_folder};
 	struct former former = {.fetcher = f, .folder = &folder};
-	struct update u = {f, &folder, &list->sums, list->sha256, .former = &former};
+	struct update u = {f, &folder, &list->sums, list->sha256, .former = &former,
+		.base = {&current, &a->sums}};
 
+	read_current(a->conf, &current);
 	update_init(&u);
 	reporter_begin(f->fetch.reporter, REPORTER_LIST, list->sha256, a->list);
 	if (lock_folder(a, f, &folder) == 0)
@@ -58,6 +90,8 @@ static void update_folder(const struct assembly *a, struct fetcher *f, const str
 	update_leave(&u);
 	reporter_end(f->fetch.reporter, REPORTER_LIST, f->fault, !f->fetch.unanswered);
 	update_fini(&u);
+	former_fini(&current);
+	dest_folder_close(&current_folder);
 }
 
 int assemble_fetch_files(const struct assembly *a, bool is_closed)

@@ -49,7 +49,8 @@ static struct assemble_conf enter_job(const struct follower *follower, struct jo
 			.connections = conf->connections,
 			.is_stalled = &r->is_stalled},
 		conf->keep, conf->min_free,
-		channel_state_is_staged(state) ? keep_list_id(state->staged.previous) : 0};
+		channel_state_is_staged(state) ? keep_list_id(state->staged.previous) : 0,
+		follower->folder};
 }
 
 /* Until the command has had its try, the program may still run in the release before. */

@@ -8,8 +8,6 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "sys/fd.h"
-
 enum verdict { VERDICT_OPEN, VERDICT_UNCHANGED, VERDICT_CHANGED };
 
 void former_add(struct former *f, int fd, const char *source, struct fault *error)
@@ -49,18 +47,29 @@ bool former_is_partial(const char *path, uint8_t sha256[static 32])
 	       strcmp(dest_last_name(path), HIDDEN_TEMP) == 0;
 }
 
-static bool is_named(const struct former *f, const struct sums_entry *e, const char *name)
+static bool is_named(const struct sums *sums, const struct sums_entry *e, const char *name)
 {
-	return e && e < f->sums.entries + f->sums.count && strcmp(e->name, name) == 0;
+	return e && e < sums->entries + sums->count && strcmp(e->name, name) == 0;
 }
 
-enum sums_access former_access(const struct former *f, const char *name)
+enum sums_access former_access(const struct sums *sums, const char *name)
 {
 	enum sums_access access = SUMS_PUBLIC;
 
-	for (const struct sums_entry *e = sums_find(&f->sums, name); is_named(f, e, name); e++)
+	for (const struct sums_entry *e = sums_find(sums, name); is_named(sums, e, name); e++)
 		access = e->access > access ? e->access : access;
 	return access;
+}
+
+bool former_has_file(const struct former *f, const char *name, uint64_t size, const uint8_t *sha256)
+{
+	const struct sums *sums = &f->sums;
+
+	for (const struct sums_entry *e = sums_find(sums, name); is_named(sums, e, name); e++)
+		if (sums_is_file(e) && (e->size == SUMS_NO_SIZE || e->size == size) &&
+			(!sha256 || memcmp(sha256, e->sha256, sizeof(e->sha256)) == 0))
+			return true;
+	return false;
 }
 
 /* Compares a file or link with the former entries of its name, from `first` on. */
@@ -69,21 +78,19 @@ static bool matches_former(struct former *f, const struct sums_entry *first)
 	const char *path = first->name, *name;
 	uint8_t sha256[32];
 	struct stat st;
-	bool is_hashed = false, is_same = false;
 	int fd = beneath_open_file(f->folder->top, path, &st);
-	int folder = fd < 0 ? dest_folder_parent(f->folder, path, false, &name) : -1;
 
-	for (const struct sums_entry *e = first; is_named(f, e, path) && !is_same; e++) {
-		if (e->kind == SUMS_LINK)
-			is_same = folder >= 0 && dest_is_link_to(folder, name, e->target);
-		if (fd < 0 || !sums_is_file(e) ||
-			(e->size != SUMS_NO_SIZE && e->size != (uint64_t)st.st_size))
-			continue;
-		is_hashed = is_hashed || fetcher_hash(f->fetcher, path, fd, &st, sha256, NULL) == 0;
-		is_same = is_hashed && memcmp(sha256, e->sha256, sizeof(sha256)) == 0;
+	if (fd >= 0) {
+		bool is_hashed = former_has_file(f, path, (uint64_t)st.st_size, NULL) &&
+		                 fetcher_hash(f->fetcher, path, fd, &st, sha256, NULL) == 0;
+		close(fd);
+		return is_hashed && former_has_file(f, path, (uint64_t)st.st_size, sha256);
 	}
-	fd_close(fd);
-	return is_same;
+	int folder = dest_folder_parent(f->folder, path, false, &name);
+	for (const struct sums_entry *e = first; folder >= 0 && is_named(&f->sums, e, path); e++)
+		if (e->kind == SUMS_LINK && dest_is_link_to(folder, name, e->target))
+			return true;
+	return false;
 }
 
 bool former_is_unchanged(struct former *f, const char *path, bool is_fresh)

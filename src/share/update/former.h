@@ -24,8 +24,12 @@ struct former {
 void former_add(struct former *f, int fd, const char *source, struct fault *error);
 void former_fini(struct former *f);
 
-/* Returns the most private access that a former list gave the name. */
-enum sums_access former_access(const struct former *f, const char *name);
+/* Returns the most private access that any entry of this name has. */
+enum sums_access former_access(const struct sums *sums, const char *name);
+
+/* Whether a former list has such a file. sha256: NULL for any contents. */
+bool former_has_file(
+	const struct former *f, const char *name, uint64_t size, const uint8_t *sha256);
 
 /* Whether a former list names this file or link as it is. Set is_fresh before a removal, because
  * hours may have passed since the last check. */

@@ -11,6 +11,7 @@
 #include "share/fetch/agent_client.h"
 #include "share/fetch/growing.h"
 #include "share/line/local_service.h"
+#include "share/update/old_files.h"
 #include "share/update/update_impl.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
@@ -26,6 +27,7 @@ struct loader {
 	struct release_line line;
 	struct agent_client agent; /* reports the line's status */
 	char token[PATH_MAX];      /* see make_token(); "": there is none */
+	struct old_files old;
 	struct growing growing;
 	const struct item *growing_item; /* for which that was begun; or NULL */
 	/* If it is for a sample (wait.h): that has the missing files in this range of items. */
@@ -222,6 +224,18 @@ static void note_batched(struct item *first, enum small_files_result result)
 	give_up_all(first, &f);
 }
 
+static struct small_file job_for(struct loader *l, struct item *first)
+{
+	const struct item *it = item_first_wanted(first);
+
+	return (struct small_file){.sha256 = first->entry->sha256,
+		.arg = first,
+		.size = first->entry->size,
+		.step = step_of(l->update, first, 0),
+		.old = old_files_find(&l->old, it),
+		.privacy = old_files_privacy(&l->old, it)};
+}
+
 static void fetch_small(struct loader *l)
 {
 	struct update *u = l->update;
@@ -237,8 +251,7 @@ static void fetch_small(struct loader *l)
 	for (size_t i = 0; jobs && i < u->count; i++) {
 		struct item *it = &u->items[(start % u->count + i) % u->count];
 		if (is_due(l, it) && it->batched != SMALL_LARGE)
-			jobs[count++] = (struct small_file){it->entry->sha256, it, SMALL_LEFT,
-				it->entry->size, .step = step_of(u, it, 0)};
+			jobs[count++] = job_for(l, it);
 	}
 	if (count > 0 && (!conf.download->lookup || fetch->unanswered)) {
 		err = fetch->unanswered;
@@ -274,6 +287,7 @@ static void fetch_one(struct loader *l, struct item *first, struct fault *f)
 		}
 		u->fetcher->loading = it->entry->name;
 		fetch->download.listed_size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size;
+		fetch->download.old = old_files_find(&l->old, it);
 		fetch->dest.access = &access;
 		reporter_begin(fetch->reporter, REPORTER_FILE, hash.bytes, path);
 		int status = fetch_file(fetch, &hash, path, NULL);
@@ -281,6 +295,7 @@ static void fetch_one(struct loader *l, struct item *first, struct fault *f)
 		fetch->dest.access = NULL;
 		dest_close(&fetch->dest);
 		fetch->download.listed_size = 0;
+		fetch->download.old = (struct old_file){0};
 		if (status != 0) {
 			if (!fetch->unanswered) {
 				*f = *u->fault;
@@ -410,9 +425,11 @@ static void load_files(struct loader *l)
 {
 	if (!l->to)
 		join_line(l);
+	old_files_init(&l->old, l->update);
 	fetch_small(l);
 	fetch_rest(l, SMALL_LARGE);
 	fetch_rest(l, SMALL_LEFT);
+	old_files_fini(&l->old);
 	fetcher_wipe(l->update->fetcher);
 }
 

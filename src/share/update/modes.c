@@ -18,7 +18,7 @@ static void add_listed(const struct update *u, const struct item *it, struct des
 	if (sums_is_file(e) && e->size != SUMS_NO_SIZE)
 		a->kind = e->kind == SUMS_EXECUTABLE ? DEST_EXECUTABLE : DEST_PLAIN;
 	/* What a list has made private, a later one opens again. What the user has, stays so. */
-	enum sums_access before = u->sums->is_index ? former_access(u->former, e->name)
+	enum sums_access before = u->sums->is_index ? former_access(&u->former->sums, e->name)
 	                                            : SUMS_PUBLIC;
 	if (before > e->access)
 		a->mode |= (a->mode & S_IXUSR ? 0777 : 0666) & update_denied_by[before] & ~u->umask;

@@ -6,7 +6,7 @@
  *     plan.c     compares each entry with the folder; modes.c and aliases.c help with that
  *     room.c     compares the total with the free space
  *     reuse.c    copies the missing files that this machine has
- *     load.c     downloads the others
+ *     load.c     downloads the others, as deltas against what old_files.h picks
  *     stage.c    writes what has arrived
  *     commit.c   gives it its names
  *     check.c    checks the files before that, and the names afterwards
@@ -51,6 +51,12 @@ enum update_in_place {
 	IN_PLACE_ALWAYS,
 };
 
+/* What deltas are made against. */
+struct update_base {
+	const struct former *former; /* the old files */
+	const struct sums *sums;     /* the new list, with all that is private marked so */
+};
+
 struct update {
 	/* The caller sets these, zeros the rest, and calls update_init(). */
 	struct fetcher *fetcher;
@@ -59,8 +65,9 @@ struct update {
 	const uint8_t *sha256; /* of the list; machines with the same hash form a line */
 	struct former *former; /* the old files, and what is known about them */
 	enum update_in_place in_place;
-	bool fixes_modes; /* of files and folders that are there already */
-	bool is_dry;      /* only plan, and write nothing */
+	bool fixes_modes;        /* of files and folders that are there already */
+	bool is_dry;             /* only plan, and write nothing */
+	struct update_base base; /* zeros: `former` and `sums` */
 
 	/* The plan and the result, which the caller may read. */
 	struct item *items; /* those of `sums`, in its order, and then those of `opened` */
