@@ -13,6 +13,10 @@
 	"machines in 25 racks fetch 10 GB at 10 Gbit/s. A hop takes 2 ms, a rack's link has\n"     \
 	"40 Gbit/s, and a machine pauses for 20 ms after each shard. *Faulty* machines send or\n"  \
 	"receive at a tenth, die, stop, or have a closed port.\n\n"                                \
+	"In the rows *compressed* and *delta* all links have a tenth of that speed. Each\n"        \
+	"100 MB shrink to between 1 and 48 %%, a machine decodes at most 1 GB/s, and the size\n"   \
+	"below is the coded one. With *delta*, a machine also scans its old file for 35 ms\n"      \
+	"before each 32 MiB, so that even a single machine needs 1.53.\n\n"                        \
 	"*Best*, *median* and *worst* are of %d seeds: the time of the slowest healthy\n"          \
 	"machine, as a multiple of size / link speed. On average *copies* left the origin, and\n"  \
 	"*cross* entered each other rack. *Cycles* counts how often machines read from each\n"     \
@@ -25,14 +29,14 @@ static int by_value(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static bool print_row(const char *title, unsigned shards, int faulty)
+static bool print_row(const char *title, struct fleet_conf conf, int faulty)
 {
 	uint64_t times[SEEDS], crossed = 0, sent = 0;
 	unsigned cycles = 0;
 	bool finished = true;
 
 	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-		struct fleet *f = fleet_data_centre(shards, faulty, seed);
+		struct fleet *f = fleet_data_centre(conf, faulty, seed);
 		finished = fleet_run(f, 20, true) && finished;
 		times[seed - 1] = fleet_slowest(f);
 		for (int i = 1; i < FLEET_RACKS; i++)
@@ -51,12 +55,19 @@ static bool print_row(const char *title, unsigned shards, int faulty)
 	return finished;
 }
 
+static bool print_rows(const char *title, struct fleet_conf conf)
+{
+	return print_row(title, conf, 0) && print_row(title, conf, 10);
+}
+
 int main(void)
 {
 	puts("| | faulty | best | median | worst | copies | cross | cycles |\n"
 	     "| --- | --- | --- | --- | --- | --- | --- | --- |");
-	bool finished = print_row("one file", 1, 0) && print_row("one file", 1, 10) &&
-	                print_row("30 shards", 30, 0) && print_row("30 shards", 30, 10);
+	bool finished = print_rows("one file", fleet_plain(1)) &&
+	                print_rows("30 shards", fleet_plain(30)) &&
+	                print_rows("compressed", fleet_coded(0)) &&
+	                print_rows("delta", fleet_coded(35));
 	printf(METHOD, SEEDS);
 	return finished ? EXIT_SUCCESS : EXIT_FAILURE;
 }

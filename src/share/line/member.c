@@ -120,7 +120,7 @@ struct member_action member_next(struct member *m, uint64_t now_ms)
 /* On a slow link, the polls of the first member would be a large part of its traffic. */
 static uint32_t poll_interval_ms(const struct member *m)
 {
-	bool is_slow = m->watch.top_rate > 0 && m->watch.top_rate < SLOW_RATE;
+	bool is_slow = m->watch.top_wire_rate > 0 && m->watch.top_wire_rate < SLOW_RATE;
 
 	return m->state == MEMBER_FIRST && is_slow ? SLOW_POLL_MS : line_check_ms(&m->watch);
 }
@@ -224,9 +224,16 @@ void member_opened(struct member *m, const struct line_addresses *addresses)
 
 void member_progressed(struct member *m, const struct member_progress *now_has, uint64_t now_ms)
 {
-	if (now_has->size != m->has.size)
+	if (now_has->size != m->has.size) {
 		m->grown_ms = now_ms;
+		m->preparing_ms = 0;
+	} else if (member_is_excused(m)) {
+		m->preparing_ms += now_ms - m->has_ms;
+		m->watch.prepared_ms += now_ms - m->has_ms;
+	}
 	m->has = *now_has;
+	m->has_ms = now_ms;
+	m->watch.transferred = now_has->transferred;
 	m->watch.slack = now_has->slack;
 }
 

@@ -7,7 +7,8 @@
 
 #include "share/line/member.h"
 
-#define MEMBER_HEADS 32 /* most providers that are asked for a position, for one file */
+#define MEMBER_HEADS      32 /* most providers that are asked for a position, for one file */
+#define MEMBER_PREPARE_MS 20000
 
 /* One attempt to get a position: the heads are asked in turn. */
 struct member_attempt {
@@ -36,11 +37,13 @@ struct member {
 	/* This machine. */
 	struct line_addresses addresses; /* empty: it passes nothing on */
 	struct member_progress has;
-	uint64_t total;     /* the file's size; 0: not known */
-	struct addr source; /* of its last request for bytes */
-	uint64_t grown_ms;  /* when its size last changed */
-	uint64_t away_ms;   /* since when its dht share is away; 0: it is not */
-	bool is_waiting;    /* for its disk, or for its head */
+	uint64_t has_ms;       /* when `has` was set */
+	uint64_t total;        /* the file's size; 0: not known */
+	struct addr source;    /* of its last request for bytes */
+	uint64_t grown_ms;     /* when its size last changed */
+	uint64_t preparing_ms; /* how long it has prepared requests since then */
+	uint64_t away_ms;      /* since when its dht share is away; 0: it is not */
+	bool is_waiting;       /* for its disk, or for its head */
 
 	/* Its line. */
 	struct member_attempt attempt;
@@ -79,6 +82,13 @@ static inline bool member_is_placed(const struct member *m)
 static inline bool member_is_asking(const struct member *m)
 {
 	return m->state == MEMBER_JOINING || m->state == MEMBER_DISPLACED;
+}
+
+/* Whether it gets no bytes because it prepares a request. That has a time limit, because an
+ * upstream machine that never responds looks the same. */
+static inline bool member_is_excused(const struct member *m)
+{
+	return m->has.is_preparing && m->preparing_ms < MEMBER_PREPARE_MS;
 }
 
 /* What each state takes for granted. */

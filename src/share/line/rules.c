@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/line/rules.h"
 
+#include <sys/param.h>
+
 /* In a long line the delays of all faults add up, and a needless move costs little. So from
  * QUICK_NUMBER on, members with fast links poll more often, and decide sooner. */
 #define QUICK_NUMBER   32
@@ -91,6 +93,12 @@ enum line_answer line_admit(
 
 /* ---- The downstream side: watching the upstream machine ---- */
 
+static struct line_sample sample_at(const struct line_watch *w, uint64_t ms)
+{
+	return (struct line_sample){
+		ms, w->size, w->source.size, w->transferred, w->source.transferred, w->prepared_ms};
+}
+
 /* Restarts all timeouts and measurements for the upstream machine. */
 static void begin_watch(struct line_watch *w, uint64_t now_ms)
 {
@@ -98,7 +106,7 @@ static void begin_watch(struct line_watch *w, uint64_t now_ms)
 	w->source_ms = w->window.ms = 0;
 	w->doubts = w->lags = 0;
 	w->source = (struct line_status){0};
-	w->grown = (struct line_sample){now_ms, w->size, 0};
+	w->grown = sample_at(w, now_ms);
 }
 
 static bool was_skipped(const struct line_watch *w, const struct addr *machine)
@@ -160,7 +168,7 @@ void line_move_up(struct line_watch *w, uint64_t now_ms)
 static bool is_quick(const struct line_watch *w)
 {
 	return w->ticket.place.number >= QUICK_NUMBER &&
-	       (w->top_rate >= QUICK_RATE || w->source.top_rate >= QUICK_RATE);
+	       (w->top_wire_rate >= QUICK_RATE || w->source.top_wire_rate >= QUICK_RATE);
 }
 
 uint32_t line_check_ms(const struct line_watch *w)
@@ -198,6 +206,11 @@ void line_heard(
 	w->rtt_ms[1] = w->rtt_ms[0];
 	w->rtt_ms[0] = rtt_ms > 0 ? rtt_ms : 1;
 	w->source = *source;
+	if (source->transferred == 0) {
+		w->source.transferred = source->size;
+		w->source.wire_rate = source->rate;
+		w->source.top_wire_rate = source->top_rate;
+	}
 	if (is_far(w))
 		w->least_rtt_ms = (uint32_t)line_lower_limit(w->least_rtt_ms, w->rtt_ms[0]);
 	bool is_ahead = source->place.line == w->ticket.place.line &&
@@ -216,6 +229,11 @@ static uint64_t beyond(uint64_t a, uint64_t b)
 	return a > b ? a - b : 0;
 }
 
+static uint64_t per_second(uint64_t from, uint64_t to, uint64_t ms)
+{
+	return beyond(to, from) * 1000 / ms;
+}
+
 uint64_t line_lower_limit(uint64_t a, uint64_t b)
 {
 	return a != 0 && (b == 0 || a < b) ? a : b;
@@ -224,18 +242,24 @@ uint64_t line_lower_limit(uint64_t a, uint64_t b)
 void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_ms)
 {
 	if (w->metered.ms != 0 && now_ms >= w->metered.ms + METER_MS) {
-		w->rate = beyond(out->size, w->metered.own) * 1000 / (now_ms - w->metered.ms);
-		w->top_rate = w->rate > w->top_rate ? w->rate : w->top_rate;
+		uint64_t ms = now_ms - w->metered.ms;
+		w->rate = per_second(w->metered.own, out->size, ms);
+		w->wire_rate = per_second(w->metered.own_wire, w->transferred, ms);
+		w->top_rate = MAX(w->top_rate, w->rate);
+		w->top_wire_rate = MAX(w->top_wire_rate, w->wire_rate);
 		w->metered.ms = 0;
 	}
 	if (w->metered.ms == 0)
-		w->metered = (struct line_sample){now_ms, out->size, 0};
+		w->metered = (struct line_sample){now_ms, out->size, .own_wire = w->transferred};
 	out->rate = w->rate;
 	out->top_rate = w->top_rate;
+	out->transferred = w->transferred;
+	out->wire_rate = w->wire_rate;
+	out->top_wire_rate = w->top_wire_rate;
 	out->rate_limit = line_lower_limit(w->limit, w->source.rate_limit);
 	out->own_limit = w->limit;
 	out->was_passed = w->was_passed;
-	out->is_narrow = is_far(w) && w->rate < 2 * w->narrow_rate;
+	out->is_narrow = is_far(w) && w->wire_rate < 2 * w->narrow_rate;
 	out->depth = out->role == LINE_FIRST ? 1 : w->depth;
 	out->is_slow = now_ms < w->slow_until_ms;
 	out->has_tried = w->has_tried;
@@ -246,7 +270,7 @@ void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_m
 
 /* Whether the upstream machine has stalled. It has not while it is itself receiving bytes, even if
  * it sends none. But if it does not know the file's size it cannot send, so its progress counts
- * only while no machine knows the size. */
+ * only while no machine knows the size. Nor can it send while this machine prepares a request. */
 static bool is_stalled(struct line_watch *w, uint64_t now_ms)
 {
 	uint64_t patience_ms = STALL_MS +
@@ -255,11 +279,13 @@ static bool is_stalled(struct line_watch *w, uint64_t now_ms)
 	bool may_send = w->source.total != 0 || w->ticket.total == 0;
 	uint64_t least = line_lower_limit(
 		STALL_BYTES, line_lower_limit(w->limit, w->source.rate_limit));
+	bool is_excused = w->source.is_waiting || w->prepared_ms > w->grown.prepared_ms;
 
-	if (w->source.is_waiting || beyond(w->size, w->grown.own) >= least ||
+	if (is_excused || beyond(w->size, w->grown.own) >= least ||
 		(may_send && beyond(w->source.size, w->grown.theirs) >= least))
 		w->grown = (struct line_sample){now_ms, w->size,
-			w->source.size > w->grown.theirs ? w->source.size : w->grown.theirs};
+			w->source.size > w->grown.theirs ? w->source.size : w->grown.theirs,
+			.prepared_ms = w->prepared_ms};
 	return now_ms - w->grown.ms >= patience_ms || now_ms - w->byte_ms >= NO_BYTE_MS;
 }
 
@@ -295,25 +321,43 @@ static bool is_worth_a_probe(const struct line_watch *w, uint64_t seconds_left)
 	/* The head's limit would hold for this machine too. is_held_back() covers a member's own.
 	 */
 	bool is_paced = w->source.role == LINE_FIRST && w->source.rate_limit > 0 &&
-	                2 * w->source.rate > w->source.rate_limit;
+	                2 * w->source.wire_rate > w->source.rate_limit;
 
 	return !w->has_tried && !is_paced && !w->source.is_waiting && seconds_left > PROBE_S &&
 	       (w->source.role == LINE_WHOLE ||
 		       (w->source.role == LINE_FIRST && !w->source.has_tried));
 }
 
-/* Whether the upstream machine gets bytes much faster than it passes them on. One that was
- * overtaken may be waiting for its new source, so it is measured by what it could have sent. */
-static bool is_lagging(const struct line_watch *w, const struct line_sample *now, uint64_t rate)
+/* The part of the measurement in which this machine was ready to receive. */
+static uint64_t receiving_ms(const struct line_watch *w, const struct line_sample *now)
+{
+	return beyond(now->ms - w->window.ms, now->prepared_ms - w->window.prepared_ms);
+}
+
+/* Whether the upstream machine gets bytes much faster than it passes them on, both in the file and
+ * on the wire. Either alone may only mean that the bytes shrink more for one of the two machines.
+ */
+static bool is_lagging(const struct line_watch *w, const struct line_sample *now,
+	uint64_t file_rate, uint64_t wire_rate)
 {
 	uint64_t ms = now->ms - w->window.ms, lag = beyond(now->theirs, now->own);
-	uint64_t theirs = beyond(now->theirs, w->window.theirs) * 1000 / ms;
-	uint64_t stock = beyond(now->theirs, w->window.own) * 1000 / ms;
+	uint64_t theirs = per_second(w->window.theirs, now->theirs, ms);
+	uint64_t their_wire = per_second(w->window.their_wire, now->their_wire, ms);
+	uint64_t stock = per_second(w->window.own, now->theirs, ms);
 
-	if (w->source.was_passed && w->source.top_rate > theirs)
+	/* A coded file grows in bursts, so only a lag of a whole measurement counts. */
+	bool is_coded = theirs / 2 > their_wire;
+	if (is_coded && now->own >= w->window.theirs)
+		return false;
+	/* A machine that was overtaken may be waiting for its new source, so it is measured by what
+	 * it could have sent. */
+	if (w->source.was_passed && w->source.top_rate > theirs) {
 		theirs = stock < w->source.top_rate ? stock : w->source.top_rate;
+		their_wire = w->source.top_wire_rate;
+	}
 	uint64_t factor = is_far(w) && !has_own_queue(w) ? FAR_FACTOR : 2;
-	return theirs > factor * rate && lag > LAG + w->slack && lag > w->ticket.total / LAG_SHARE;
+	bool is_slower = theirs > factor * file_rate && their_wire > factor * wire_rate;
+	return is_slower && lag > LAG + w->slack && lag > w->ticket.total / LAG_SHARE;
 }
 
 /* Whether the upstream member's own rate limit is what slows this machine down. No lag shows that,
@@ -322,7 +366,7 @@ static bool is_held_back(const struct line_watch *w, const struct line_sample *n
 {
 	uint64_t limit = w->source.own_limit;
 	bool is_member = w->source.role == LINE_MEMBER || w->source.role == LINE_FIRST;
-	bool is_at_limit = limit > 0 && w->source.rate > limit / 2;
+	bool is_at_limit = limit > 0 && w->source.wire_rate > limit / 2;
 	bool may_be_faster = w->limit == 0 || w->limit / 2 > limit;
 	bool keeps_up = rate > limit / 2 || now->own >= now->theirs;
 
@@ -403,9 +447,10 @@ static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
  * whether to stay. */
 static enum line_verdict judge_speed(struct line_watch *w, const struct line_sample *now)
 {
-	uint64_t rate = beyond(now->own, w->window.own) * 1000 / (now->ms - w->window.ms);
-	uint64_t seconds_left = beyond(w->ticket.total, now->own) / (rate + 1);
-	bool lags = is_lagging(w, now, rate);
+	uint64_t file_rate = per_second(w->window.own, now->own, receiving_ms(w, now));
+	uint64_t rate = per_second(w->window.own_wire, now->own_wire, receiving_ms(w, now));
+	uint64_t seconds_left = beyond(w->ticket.total, now->own) / (file_rate + 1);
+	bool lags = is_lagging(w, now, file_rate, rate);
 
 	/* A head's file grows in bursts if it loads ranges, and the last burst makes it whole. To
 	 * leave it costs a second download. */
@@ -444,7 +489,7 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	}
 	/* Only its own group has to share a narrow link with it, which shows after catching up. */
 	if (w->source.is_narrow && w->source.place.group != w->ticket.place.group)
-		return rate <= 2 * w->source.rate ? begin_probe(w, rate) : LINE_STAY;
+		return rate <= 2 * w->source.wire_rate ? begin_probe(w, rate) : LINE_STAY;
 	/* Wait for a second such measurement: during the first, the upstream machine may have fixed
 	 * the bottleneck itself. */
 	w->doubts = is_worth_a_probe(w, seconds_left) ? w->doubts + 1 : 0;
@@ -481,9 +526,10 @@ enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms
 	w->step_ms = now_ms;
 	if (is_dead(w, now_ms) || is_stalled(w, now_ms))
 		return overtake(w);
-	if (w->window.ms != 0 && w->source_ms < w->window.ms + window_ms)
+	const struct line_sample now = sample_at(w, w->source_ms);
+	bool is_short = now.ms < w->window.ms + window_ms || receiving_ms(w, &now) < window_ms / 2;
+	if (w->window.ms != 0 && is_short)
 		return LINE_STAY;
-	const struct line_sample now = {w->source_ms, size, w->source.size};
 	if (w->window.ms != 0)
 		verdict = judge_speed(w, &now);
 	w->window = now;

@@ -21,6 +21,10 @@
  *   another zone, it probes: it measures the next one upstream, without displacing anybody. If
  *   that is no faster, or a queue shows that it would not be, the next of its zone goes first.
  *
+ * Sizes are in bytes of the file. A coded transfer needs fewer bytes on the wire, and how many
+ * differs between machines and between parts of a file. So links and limits are judged by wire
+ * bytes.
+ *
  * A line has no length limit: a branch would halve the speed of both parts, while one more machine
  * adds only milliseconds. A head with LINE_LONG members sends newcomers to other holders of the
  * file, if one is idle.
@@ -74,13 +78,16 @@ struct line_status {
 	bool is_narrow;  /* it is behind a narrow link, which may be its own */
 	bool was_passed; /* it has lost a position, as another machine found it slow or dead */
 	uint32_t rtt_ms; /* round-trip time of its latest status polls; 0: none yet */
-	bool is_waiting; /* it, or one ahead, waits: for a web server, the head or its disk */
+	bool is_waiting; /* it, or one ahead, waits: for a web server, the head, a disk or a scan */
 	uint32_t depth;  /* 1 for the first member, 2 for the one behind it; 0: not known */
 	uint64_t rate, top_rate; /* bytes per second that it receives: now, and at best */
 	uint64_t rate_limit;     /* the lowest, in bytes per second, up to this machine; 0: none */
 	uint64_t own_limit;      /* its own limit for receiving; 0: none */
 	uint64_t step;           /* in a release: it is done with all files before this one */
 	struct addr source;      /* the machine that it downloads from; port 0: none */
+	/* Like size, rate and top_rate, but on the wire. Only the growth of `transferred` means
+	 * something. If it is 0, as from dht 0.7.0, the transfer counts as plain. */
+	uint64_t transferred, wire_rate, top_wire_rate;
 	/* dht share adds these. */
 	char zone[ZONE_MAX]; /* "": not known */
 	uint32_t silent_ms;  /* how long the download has not reported */
@@ -163,6 +170,8 @@ struct line_watch {
 	uint64_t slack;         /* bytes that the source may have, and cannot pass on yet */
 	uint64_t limit;         /* bytes per second that this machine may receive; 0: any */
 	bool is_sender_limited; /* this machine has a limit for sending */
+	uint64_t transferred;   /* this machine's bytes on the wire so far */
+	uint64_t prepared_ms;   /* the time that it has spent on preparing requests so far */
 
 	struct line_ticket ticket;
 	size_t at;          /* the source's index in the ticket */
@@ -170,7 +179,7 @@ struct line_watch {
 	unsigned doubts;    /* consecutive measurements that suggest overtaking as a test */
 	unsigned lags;      /* consecutive measurements in which it has not kept up */
 	unsigned futile;    /* consecutive moves up that have brought no speedup */
-	uint64_t left_rate; /* bytes per second from the previous, slow source; 0: none */
+	uint64_t left_rate; /* wire bytes per second from the previous, slow source; 0: none */
 	uint64_t slow_until_ms;
 	enum line_reason reason; /* for the next join */
 	bool was_passed;
@@ -181,12 +190,13 @@ struct line_watch {
 	/* the machines that it has overtaken, and skips in further tickets for this position */
 	struct addr skipped[LINE_BEFORE];
 	size_t skipped_count;
-	uint64_t rate, top_rate;
+	uint64_t rate, top_rate, wire_rate, top_wire_rate;
 
 	uint64_t size; /* this machine's bytes at the last line_step() */
 	uint64_t step_ms, heard_ms, byte_ms;
 	struct line_sample {
 		uint64_t ms, own, theirs;
+		uint64_t own_wire, their_wire, prepared_ms;
 	} window, grown, metered; /* at the start of a comparison, the last progress, of `rate` */
 	struct line_status source;
 	uint32_t rtt_ms[2];    /* round-trip times of the last two status polls; 0: none yet */

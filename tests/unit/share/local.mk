@@ -43,7 +43,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/publish/test_lead.c \
 	tests/unit/share/publish/test_plan.c \
 	tests/unit/share/channel/test_record.c \
-	tests/unit/share/line/test_rules.c \
+	tests/unit/share/line/test_rules.c tests/unit/share/line/scene.h \
 	tests/unit/share/line/test_member.c tests/unit/share/line/one_member.h \
 	tests/unit/share/line/test_member_join.c \
 	tests/unit/share/line/test_member_report.c \

@@ -4,10 +4,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define NEVER     UINT64_MAX
-#define NOBODY    (-1)
-#define SILENT_MS 1500 /* a join at a machine that does not answer takes so long */
-#define SLOW_MS   5000 /* and a request to a provider */
+#include "share/coding/format.h"
+
+#define NEVER       UINT64_MAX
+#define NOBODY      (-1)
+#define SILENT_MS   1500      /* a join at a machine that does not answer takes so long */
+#define SLOW_MS     5000      /* and a request to a provider */
+#define PART        100000000 /* so many bytes shrink alike */
+#define DECODE_RATE 1000000   /* bytes per ms */
 
 static struct addr address_of(int i)
 {
@@ -19,6 +23,21 @@ static uint64_t least(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
+/* To how many percent the file shrinks at this offset. */
+static uint64_t percent_at(uint64_t offset)
+{
+	return 1 + rng_mix(1 + offset / PART) % 48;
+}
+
+static uint64_t coded_size(uint64_t total)
+{
+	uint64_t size = 0;
+
+	for (uint64_t at = 0; at < total; at += PART)
+		size += least(PART, total - at) * percent_at(at) / 100;
+	return size;
+}
+
 struct fleet *fleet_new(const struct fleet_conf *conf, int askers, int heads, uint64_t seed)
 {
 	struct fleet *f = calloc(1, sizeof(*f) + (size_t)(FLEET_HEADS + askers) * sizeof(f->m[0]));
@@ -26,7 +45,8 @@ struct fleet *fleet_new(const struct fleet_conf *conf, int askers, int heads, ui
 	if (!f)
 		abort();
 	f->conf = *conf;
-	f->limit_ms = conf->total / conf->speed * conf->tick_ms;
+	uint64_t wire_size = conf->is_coded ? coded_size(conf->total) : conf->total;
+	f->limit_ms = wire_size / conf->speed * conf->tick_ms;
 	rng_init(&f->rng, seed);
 	f->count = FLEET_HEADS + askers;
 	f->heads = heads;
@@ -68,9 +88,25 @@ static void break_machine(struct fleet *f, struct machine *m, int kind)
 	m->is_closed = kind == 4;
 }
 
-struct fleet *fleet_data_centre(unsigned shards, int faulty, uint64_t seed)
+struct fleet_conf fleet_plain(unsigned shards)
 {
-	const struct fleet_conf conf = {2, UINT64_C(10000000000), 2500000, 10000000, shards, 20};
+	return (struct fleet_conf){
+		2, UINT64_C(10000000000), 2500000, 10000000, shards, .shard_ms = 20};
+}
+
+struct fleet_conf fleet_coded(uint64_t scan_ms)
+{
+	struct fleet_conf conf = fleet_plain(1);
+
+	conf.speed /= 10;
+	conf.rack_speed /= 10;
+	conf.is_coded = true;
+	conf.scan_ms = scan_ms;
+	return conf;
+}
+
+struct fleet *fleet_data_centre(struct fleet_conf conf, int faulty, uint64_t seed)
+{
 	struct fleet *f = fleet_new(&conf, 1000, 1, seed);
 
 	for (int i = FLEET_HEADS; i < f->count; i++) {
@@ -156,6 +192,16 @@ static uint32_t delay_ms(const struct fleet *f, const struct machine *m)
 
 /* ---- A machine's download ---- */
 
+static bool is_coded(const struct fleet *f, const struct machine *m, const struct machine *source)
+{
+	return f->conf.is_coded && !m->is_plain && !source->is_plain && !source->sends_plain;
+}
+
+static void begin_window(const struct fleet *f, struct machine *m, const struct machine *source)
+{
+	m->scanned_ms = is_coded(f, m, source) ? f->now + f->conf.scan_ms : 0;
+}
+
 static void cut_readers(struct fleet *f, int source)
 {
 	for (int r = f->m[source].first_reader; r != NOBODY; r = f->m[r].next_reader)
@@ -165,8 +211,10 @@ static void cut_readers(struct fleet *f, int source)
 static void report(struct fleet *f, int i)
 {
 	struct machine *m = &f->m[i];
-	const struct member_progress progress = {
-		.size = m->size, .is_service_away = has_fault(f, i, FLEET_RESTART)};
+	const struct member_progress progress = {.size = m->size,
+		.transferred = m->transferred,
+		.is_preparing = f->now < m->scanned_ms,
+		.is_service_away = has_fault(f, i, FLEET_RESTART)};
 
 	member_progressed(m->member, &progress, f->now);
 	while (member_report(m->member, f->now, &m->status)) {
@@ -229,6 +277,8 @@ static void poll_status(struct fleet *f, int i)
 	const struct machine *other = &f->m[m->polled];
 	struct line_status status = other->status;
 	status.silent_ms = other->done_ms ? 0 : (uint32_t)(f->now - other->told_ms);
+	if (m->is_plain || other->is_plain)
+		status.transferred = 0;
 	if (!other->is_old)
 		snprintf(status.zone, sizeof(status.zone), "%u", other->rack);
 	if (answers(f, i, m->polled))
@@ -257,6 +307,7 @@ static struct peer_error ask(struct fleet *f, int i, int source)
 	if (answer != LINE_SERVE)
 		return (struct peer_error){at, PEER_ERR_STATUS, statuses[answer]};
 	f->m[i].source = source;
+	begin_window(f, &f->m[i], &f->m[source]);
 	return (struct peer_error){at, PEER_ERR_NONE, 0};
 }
 
@@ -407,19 +458,36 @@ static void count_cycles(struct fleet *f)
 	}
 }
 
+/* The bytes that the links from the source carry for this machine in a tick. */
+static uint64_t link_share(
+	const struct fleet *f, const struct machine *m, const struct machine *source)
+{
+	uint64_t bytes = least(
+		is_choked(f, m) ? least(m->up, m->down) : m->down, source->up / source->readers);
+
+	if (m->rack == source->rack)
+		return bytes;
+	bytes = least(bytes, f->conf.rack_speed / f->racks[m->rack].in);
+	return least(bytes, f->conf.rack_speed / f->racks[source->rack].out);
+}
+
 static void receive(struct fleet *f, struct machine *m, struct machine *source)
 {
 	uint64_t shard = f->conf.total / f->conf.shards + 1, rest = shard - m->size % shard;
-	uint64_t bytes = least(least(source->status.size - m->size, rest),
-		least(is_choked(f, m) ? least(m->up, m->down) : m->down,
-			source->up / source->readers));
+	uint64_t bytes = least(source->status.size - m->size, rest), percent = 100;
+	uint64_t window_rest = CODING_WINDOW - m->size % CODING_WINDOW;
 
-	if (m->rack != source->rack) {
-		bytes = least(bytes, f->conf.rack_speed / f->racks[m->rack].in);
-		bytes = least(bytes, f->conf.rack_speed / f->racks[source->rack].out);
-		f->racks[m->rack].got += bytes;
+	if (is_coded(f, m, source)) {
+		percent = percent_at(m->size);
+		bytes = least(bytes, least(window_rest, DECODE_RATE * f->conf.tick_ms));
 	}
+	bytes = least(bytes, link_share(f, m, source) * 100 / percent);
+	if (bytes == window_rest)
+		begin_window(f, m, source);
+	if (m->rack != source->rack)
+		f->racks[m->rack].got += bytes;
 	m->size += bytes;
+	m->transferred += bytes * percent / 100;
 	m->byte_ms = f->now;
 	member_served(m->member);
 	source->sent += bytes;
@@ -430,11 +498,12 @@ static void receive(struct fleet *f, struct machine *m, struct machine *source)
 static void move_bytes(struct fleet *f)
 {
 	if (is_loading(f, 1) && !has_fault(f, 1, FLEET_HANG))
-		f->m[1].size = least(f->conf.total, f->m[1].size + f->conf.speed);
+		f->m[1].size = f->m[1].transferred = least(
+			f->conf.total, f->m[1].size + f->conf.speed);
 	for (struct machine *source = f->m; source < f->m + f->count; source++)
 		for (int r = source->first_reader; r != NOBODY; r = f->m[r].next_reader)
 			if (!f->m[r].was_cut && source->status.size > f->m[r].size &&
-				f->now > f->m[r].pause_ms)
+				f->now > f->m[r].pause_ms && f->now >= f->m[r].scanned_ms)
 				receive(f, &f->m[r], source);
 	for (int i = 1; i < f->count; i++) {
 		struct machine *m = &f->m[i];

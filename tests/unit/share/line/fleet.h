@@ -5,6 +5,9 @@
  *
  * A machine's uplink, and each rack's link in each direction, is shared equally among the transfers
  * that use it. Each machine delays the bytes by one tick. Every tick is searched for a cycle.
+ *
+ * In a coded transfer, each 100 MB of the file shrink to between 1 and 48 %, and a machine decodes
+ * at most 1 GB/s.
  */
 #ifndef DHT_TESTS_FLEET_H
 #define DHT_TESTS_FLEET_H
@@ -22,6 +25,8 @@ struct fleet_conf {
 	uint64_t rack_speed; /* of the link between a rack and the others */
 	unsigned shards;     /* the file is a release of so many */
 	uint64_t shard_ms;   /* a machine's pause after each, to sync it and ask for the next */
+	bool is_coded;
+	uint64_t scan_ms; /* a machine's pause before each coded window, to scan its old file */
 };
 
 enum fleet_fault {
@@ -44,10 +49,12 @@ struct machine {
 	uint64_t upload_limit; /* bytes per second that its dht share says it keeps to */
 	unsigned rack;
 	bool is_leaf;
-	bool queues;    /* a full link delays its packets, also the acknowledgements */
-	bool stalls;    /* it takes a position, and its download stops */
-	bool is_closed; /* it refuses connections */
-	bool is_old;    /* it joins and asks as dht 0.3.0 does */
+	bool queues;      /* a full link delays its packets, also the acknowledgements */
+	bool stalls;      /* it takes a position, and its download stops */
+	bool is_closed;   /* it refuses connections */
+	bool is_old;      /* it joins and asks as dht 0.3.0 does */
+	bool sends_plain; /* it has share.compress = false */
+	bool is_plain;    /* it knows nothing of coding or wire bytes, like dht 0.7.0 */
 
 	bool gave_up; /* it has reached the limit of joins */
 	struct member *member;
@@ -55,10 +62,11 @@ struct machine {
 	struct provider *provider; /* of its request, if that is not to an upstream machine */
 	struct line_status status; /* as its dht share has it */
 	uint64_t size, done_ms, sent, told_ms, pause_ms;
-	uint64_t blocked_ms; /* it sleeps, or waits for a response, until then */
-	uint64_t byte_ms;    /* when its request began, or last brought a byte */
-	int polled;          /* whose status it waits for, */
-	uint64_t polled_ms;  /* until then */
+	uint64_t transferred, scanned_ms; /* its bytes on the wire; the end of its scan */
+	uint64_t blocked_ms;              /* it sleeps, or waits for a response, until then */
+	uint64_t byte_ms;                 /* when its request began, or last brought a byte */
+	int polled;                       /* whose status it waits for, */
+	uint64_t polled_ms;               /* until then */
 	unsigned turn;
 	int source;                    /* that serves it now */
 	bool was_cut;                  /* by that machine */
@@ -71,7 +79,7 @@ struct fleet {
 	struct fleet_conf conf;
 	struct rng rng;
 	int count, heads;
-	uint64_t limit_ms; /* size / link speed */
+	uint64_t limit_ms; /* size on the wire / link speed */
 	uint64_t now, walks;
 	unsigned cycles;
 	struct rack {
@@ -88,10 +96,15 @@ struct fleet *fleet_new(const struct fleet_conf *conf, int askers, int heads, ui
 
 void fleet_free(struct fleet *f);
 
-/* 1,000 machines in 25 racks fetch 10 GB at 10 Gbit/s, with 2 ms a hop and 40 Gbit/s for each rack.
- * They start within half a second. `faulty` of them have, in turn: an uplink of a tenth, a downlink
- * of a tenth, a sudden death, a stopped download, a closed port. */
-struct fleet *fleet_data_centre(unsigned shards, int faulty, uint64_t seed);
+/* 10 GB at 10 Gbit/s, with 2 ms a hop and 40 Gbit/s for each rack. */
+struct fleet_conf fleet_plain(unsigned shards);
+
+/* The same as one coded file, on links of a tenth. */
+struct fleet_conf fleet_coded(uint64_t scan_ms);
+
+/* 1,000 machines in 25 racks. They start within half a second. `faulty` of them have, in turn: an
+ * uplink of a tenth, a downlink of a tenth, a sudden death, a stopped download, a closed port. */
+struct fleet *fleet_data_centre(struct fleet_conf conf, int faulty, uint64_t seed);
 
 bool fleet_is_healthy(const struct fleet *f, const struct machine *m);
 

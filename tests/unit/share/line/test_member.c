@@ -159,7 +159,7 @@ static void a_winner_is_not_blamed_after_a_probe(void **state)
 	for (int i = 0; i < 100 && member_next(m, now).verb == MEMBER_FOLLOW; i++) {
 		now += 100;
 		size += member_claim(m).place.is_probe ? 100000 : 0;
-		progress((struct member_progress){.size = size});
+		progress((struct member_progress){.size = size, .transferred = size});
 		member_polled(m, &narrow, now);
 	}
 	assert_true(size > 0);
@@ -340,7 +340,7 @@ static bool polls_as_usual(uint64_t rate)
 {
 	for (uint64_t second = 0; second <= 2; second++) {
 		now += 1000;
-		progress((struct member_progress){.size = rate * second});
+		progress((struct member_progress){.transferred = rate * second});
 		while (member_report(m, now, &(struct line_status){0}))
 			continue;
 	}
@@ -371,6 +371,27 @@ static void no_winner_is_awaited_and_a_relay_awaits_nobody(void **state)
 	assert_false(member_awaits_head(m, now));
 }
 
+/* For how long it stays behind a machine that answers polls, and sends nothing. */
+static uint64_t patience_ms(bool is_preparing)
+{
+	uint64_t ms = 0;
+
+	follow((struct member_conf){0});
+	for (unsigned turn = member_turn(m); turn == member_turn(m) && ms < 60000; ms += 100) {
+		progress((struct member_progress){.is_preparing = is_preparing});
+		hear(0);
+		pass(100);
+	}
+	return ms;
+}
+
+static void preparing_excuses_a_stall_for_a_while(void **state)
+{
+	(void)state;
+	assert_in_range(patience_ms(false), 5000, 6000);
+	assert_in_range(patience_ms(true), 25000, 26000);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -397,6 +418,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_first_member_polls_for_the_machine_behind_it),
 		cmocka_unit_test(only_a_slow_first_member_polls_less_often),
 		cmocka_unit_test(no_winner_is_awaited_and_a_relay_awaits_nobody),
+		cmocka_unit_test(preparing_excuses_a_stall_for_a_while),
 	};
 
 	return cmocka_run_group_tests(tests, start, stop);

@@ -10,7 +10,7 @@
 #define BEGIN_MS FLEET_BEGIN_MS
 #define HEADS    FLEET_HEADS
 
-static const struct fleet_conf slow_links = {TICK_MS, TOTAL, SPEED, SPEED, 1, 0};
+static const struct fleet_conf slow_links = {TICK_MS, TOTAL, SPEED, SPEED, .shards = 1};
 
 static void run_fleet(struct fleet *f, uint64_t limits)
 {
@@ -296,9 +296,33 @@ static void a_data_centre_with_faulty_machines(void **state)
 {
 	(void)state;
 	for (uint64_t seed = 1; seed <= (uint64_t)test_size(1, 10); seed++) {
-		racks_finish_within(fleet_data_centre(1, 10, seed), 200, 600);
-		racks_finish_within(fleet_data_centre(30, 10, seed), 250, 600);
+		racks_finish_within(fleet_data_centre(fleet_plain(1), 10, seed), 200, 600);
+		racks_finish_within(fleet_data_centre(fleet_plain(30), 10, seed), 250, 600);
 	}
+}
+
+/* Returns how many positions the head has given out. */
+static uint32_t positions_after(struct fleet *f)
+{
+	run_fleet(f, 5);
+	uint32_t positions = f->rosters[0].last;
+	fleet_free(f);
+	return positions;
+}
+
+static void plain_machines_do_not_keep_a_coded_line_moving(void **state)
+{
+	struct fleet_conf conf = fleet_coded(35);
+
+	(void)state;
+	conf.total /= 4;
+	struct fleet *f = fleet_new(&conf, 8, 1, 1);
+	for (int i = HEADS; i < f->count; i++)
+		f->m[i].sends_plain = true;
+	assert_in_range(positions_after(f), 8, 10);
+	f = fleet_new(&conf, 8, 1, 1);
+	f->m[HEADS + 4].is_plain = true;
+	assert_in_range(positions_after(f), 8, 16);
 }
 
 UNIT_MAIN()
@@ -320,6 +344,7 @@ UNIT_MAIN()
 		cmocka_unit_test(nobody_stays_behind_a_machine_with_a_narrow_link),
 		cmocka_unit_test(machines_with_one_limit_stay_in_their_order),
 		cmocka_unit_test(a_data_centre_with_faulty_machines),
+		cmocka_unit_test(plain_machines_do_not_keep_a_coded_line_moving),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

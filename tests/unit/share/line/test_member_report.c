@@ -134,6 +134,25 @@ static void only_the_first_member_says_that_it_waits_for_the_head(void **state)
 	assert_string_equal(roles(), "");
 }
 
+static bool waits_after_preparing(uint64_t ms, uint64_t size)
+{
+	now += ms;
+	progress((struct member_progress){.size = size, .is_preparing = true});
+	return report().is_waiting;
+}
+
+static void a_long_preparation_makes_the_line_wait_for_a_while(void **state)
+{
+	(void)state;
+	lead((struct member_conf){0});
+	assert_false(waits_after_preparing(0, 0));
+	assert_false(waits_after_preparing(250, 0));
+	assert_true(waits_after_preparing(250, 0));
+	assert_false(waits_after_preparing(20000, 0));
+	assert_false(waits_after_preparing(250, 1));
+	assert_true(waits_after_preparing(500, 1));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -145,6 +164,7 @@ UNIT_MAIN()
 		cmocka_unit_test(only_a_head_without_new_bytes_waits_for_its_web_server),
 		cmocka_unit_test(a_follower_waits_for_its_disk_until_its_next_request),
 		cmocka_unit_test(only_the_first_member_says_that_it_waits_for_the_head),
+		cmocka_unit_test(a_long_preparation_makes_the_line_wait_for_a_while),
 	};
 
 	return cmocka_run_group_tests(tests, start, stop);

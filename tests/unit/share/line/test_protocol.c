@@ -84,6 +84,9 @@ static void joins_and_statuses(void **state)
 		.total = 20,
 		.is_slow = true,
 		.zone = "b",
+		.transferred = 3,
+		.wire_rate = 5,
+		.top_wire_rate = 6,
 		.step = 4};
 	char *text = line_write_join(&j);
 
@@ -101,6 +104,7 @@ static void joins_and_statuses(void **state)
 	assert_true(READS(line_read_status, text, &s));
 	assert_true(s.role == LINE_FIRST && s.place.number == 2 && s.size == 10 && s.is_slow);
 	assert_true(strcmp(s.zone, "b") == 0 && s.step == 4);
+	assert_true(s.transferred == 3 && s.wire_rate == 5 && s.top_wire_rate == 6);
 	free(text);
 	assert_false(
 		READS(line_read_status, "{\"role\":\"head\",\"bytes\":-1,\"totalBytes\":1}", &s));

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/line/rules.h"
-#include "../../unit.h"
+#include "scene.h"
 
 #define PLACE(...) (&(struct line_place){.line = 7, __VA_ARGS__})
 
@@ -45,8 +44,6 @@ static void of_two_machines_one_is_served(void **state)
 	assert_false(line_beats(&(struct line_place){.line = 8, .number = 10}, newcomer));
 }
 
-static const struct line_ticket ticket = {{.line = 7, .number = 5}, 1000000000, 1, {{.port = 1}}};
-
 /* Runs a watch for up to a minute, with these bytes a second; theirs below 0: the source is silent.
  * Returns when it leaves the source; 0: it stays. */
 static uint64_t leaves_after(uint64_t own, int64_t theirs, uint64_t their_start)
@@ -60,6 +57,7 @@ static uint64_t leaves_after(uint64_t own, int64_t theirs, uint64_t their_start)
 			.total = ticket.total};
 		if (theirs >= 0 && ms % LINE_CHECK_MS == 0)
 			line_heard(&w, &source, 1, 1000 + ms);
+		w.transferred = own * ms / 1000;
 		if (line_step(&w, own * ms / 1000, 1000 + ms) != LINE_STAY)
 			return ms;
 	}
@@ -392,14 +390,17 @@ static void the_rate_is_measured_over_half_a_second(void **state)
 	(void)state;
 	assert_int_equal(describe(&w, STATUS(LINE_MEMBER, .size = 7000), 1000).rate, 0);
 	assert_int_equal(describe(&w, STATUS(LINE_MEMBER, .size = 7900), 1100).rate, 0);
+	w.transferred = 300;
 	assert_int_equal(describe(&w, STATUS(LINE_MEMBER, .size = 8000), 1500).rate, 2000);
 	const struct line_status later = describe(&w, STATUS(LINE_MEMBER, .size = 8100), 2000);
 	assert_true(later.rate == 200 && later.top_rate == 2000);
+	assert_true(later.transferred == 300 && later.wire_rate == 0 && later.top_wire_rate == 600);
 }
 
 static bool is_narrow(struct line_status source, uint64_t rate)
 {
-	struct line_watch w = {.zone = "a", .narrow_rate = 1000, .rate = rate, .source = source};
+	struct line_watch w = {
+		.zone = "a", .narrow_rate = 1000, .wire_rate = rate, .source = source};
 
 	return describe(&w, STATUS(LINE_MEMBER), 1000).is_narrow;
 }
@@ -414,56 +415,6 @@ static void a_narrow_link_is_slow_and_leads_to_another_zone(void **state)
 }
 
 /* ---- The verdict on a source ---- */
-
-#define MB UINT64_C(1000000)
-
-/* A member and its source at constant speeds. What is left out is 0, or as noted. */
-struct scene {
-	uint64_t own, theirs; /* bytes per second */
-	uint64_t had;         /* the member's bytes at the start */
-	uint64_t total;       /* 100 MB */
-	uint64_t for_ms;      /* 3 s */
-	uint32_t rtt_ms[2];   /* of the status polls, in turn */
-	struct line_place place;
-	struct line_watch w;
-	struct line_status source; /* a LINE_MEMBER */
-};
-
-enum outcome { STAYS, OVERTAKES, PROBES, KEEPS_PROBED, IS_SLOW, YIELDS, LEAVES };
-
-static enum outcome play(struct scene *s)
-{
-	uint64_t for_ms = s->for_ms ? s->for_ms : 3000;
-	enum line_verdict verdict = LINE_STAY;
-	struct line_ticket t = ticket;
-
-	t.place = s->w.ticket.place = s->place;
-	t.total = s->source.total = s->total ? s->total : 100 * MB;
-	if (s->source.role == LINE_JOINING)
-		s->source.role = LINE_MEMBER;
-	line_follow(&s->w, &t, s->had, 1000);
-	for (uint64_t ms = 0; ms <= for_ms && verdict == LINE_STAY; ms += 500) {
-		line_heard(&s->w, &s->source, s->rtt_ms[ms / 500 % 2], 1000 + ms);
-		verdict = line_step(&s->w, s->had + s->own * ms / 1000, 1000 + ms);
-		s->source.size += s->theirs / 2;
-	}
-	switch (verdict) {
-	case LINE_MOVE_UP: return s->w.ticket.place.is_probe ? PROBES : OVERTAKES;
-	case LINE_TO_END: return s->w.reason == LINE_SLOW ? IS_SLOW : YIELDS;
-	case LINE_AGAIN: return KEEPS_PROBED;
-	case LINE_LEAVE: return LEAVES;
-	default: return STAYS;
-	}
-}
-
-#define EXPECT(outcome, ...) assert_int_equal(play(&(struct scene){__VA_ARGS__}), outcome)
-#define LAGGING              .own = MB, .theirs = 10 * MB
-#define IN_STEP              .own = MB, .theirs = MB
-#define FAR                  .source.zone = "b", .w.least_rtt_ms = 1
-#define QUEUED               .rtt_ms = {300, 300}, .source.rtt_ms = 5
-#define WHOLE                .source.role = LINE_WHOLE, .source.size = 100 * MB
-#define FIRST                .source.role = LINE_FIRST
-#define AT_LIMIT             .source.rate = MB, .source.own_limit = MB
 
 static void a_small_lag_is_tolerated(void **state)
 {
@@ -602,7 +553,7 @@ static void a_download_that_neither_reports_nor_sends_is_dead(void **state)
 
 static void a_long_fast_line_decides_sooner(void **state)
 {
-	const struct line_watch quick = {.ticket.place.number = 32, .top_rate = 25 * MB};
+	const struct line_watch quick = {.ticket.place.number = 32, .top_wire_rate = 25 * MB};
 
 	(void)state;
 	assert_true(line_check_ms(&quick) < LINE_CHECK_MS);
@@ -635,6 +586,51 @@ static void a_member_at_its_own_limit_holds_nobody_back(void **state)
 	EXPECT(STAYS, IN_STEP, .source.rate = MB, .source.own_limit = 2 * MB);
 	EXPECT(LEAVES, IN_STEP, AT_LIMIT, .place.is_leaf = true);
 	EXPECT(STAYS, IN_STEP, AT_LIMIT, .place.is_leaf = true, .w.head = ticket.before[0]);
+}
+
+/* ---- Coded transfers ---- */
+
+static void a_lag_has_to_show_in_the_file_and_on_the_wire(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, LAGGING, .their_wire = MB);
+	EXPECT(STAYS, IN_STEP, .own_wire = MB / 10, .source.size = 50 * MB);
+	EXPECT(OVERTAKES, LAGGING, .their_wire = MB, .own_wire = MB / 10);
+	EXPECT(STAYS, LAGGING, .their_wire = MB, .own_wire = MB / 10, .for_ms = 1000);
+	EXPECT(STAYS, IN_STEP, .their_wire = MB,
+		.source = {.size = 50 * MB,
+			.top_rate = 9 * MB,
+			.top_wire_rate = MB,
+			.was_passed = true});
+}
+
+static void the_time_for_preparing_is_not_measured(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, LAGGING, .preparing_ms = 850, .for_ms = 9000);
+	EXPECT(STAYS, .theirs = MB, .preparing_ms = 1000);
+	EXPECT(STAYS, .preparing_ms = 1000, .for_ms = 9000);
+	EXPECT(OVERTAKES, LAGGING, .preparing_ms = 500);
+	EXPECT(OVERTAKES, .source.silent_ms = 3000, .preparing_ms = 1000);
+}
+
+#define SHRUNK IN_STEP, .own_wire = MB / 10, .their_wire = MB / 10, .source.wire_rate = MB / 10
+
+static void bytes_that_shrink_make_no_link_faster(void **state)
+{
+	(void)state;
+	EXPECT(YIELDS, SHRUNK, .place.is_probe = true, .w.probe_rate = MB / 10);
+	EXPECT(IS_SLOW, SHRUNK, .w = {.futile = 1, .left_rate = MB / 10});
+}
+
+static void limits_are_about_wire_bytes(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, SHRUNK, AT_LIMIT);
+	EXPECT(OVERTAKES, SHRUNK, .source.own_limit = MB / 10);
+	EXPECT(OVERTAKES, SHRUNK, FIRST, .source.rate = MB, .source.rate_limit = MB);
+	EXPECT(STAYS, SHRUNK, FIRST, .source.rate_limit = MB / 10);
+	EXPECT(OVERTAKES, LAGGING, .own_wire = MB / 10, .w.limit = MB);
 }
 
 UNIT_MAIN()
@@ -677,6 +673,10 @@ UNIT_MAIN()
 		cmocka_unit_test(a_download_that_neither_reports_nor_sends_is_dead),
 		cmocka_unit_test(a_long_fast_line_decides_sooner),
 		cmocka_unit_test(a_measurement_begins_with_the_first_status),
+		cmocka_unit_test(a_lag_has_to_show_in_the_file_and_on_the_wire),
+		cmocka_unit_test(the_time_for_preparing_is_not_measured),
+		cmocka_unit_test(bytes_that_shrink_make_no_link_faster),
+		cmocka_unit_test(limits_are_about_wire_bytes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* scene: plays a member and its source, and returns the verdict of the rules. */
+#ifndef DHT_TESTS_SCENE_H
+#define DHT_TESTS_SCENE_H
+
+#include "share/line/rules.h"
+#include "../../unit.h"
+
+static const struct line_ticket ticket = {{.line = 7, .number = 5}, 1000000000, 1, {{.port = 1}}};
+
+#define MB UINT64_C(1000000)
+
+/* A member and its source at constant speeds. What is left out is 0, or as noted. */
+struct scene {
+	uint64_t own, theirs;          /* bytes per second */
+	uint64_t own_wire, their_wire; /* the same on the wire; as in a plain transfer */
+	uint64_t preparing_ms;         /* of each second */
+	uint64_t had;                  /* the member's bytes at the start */
+	uint64_t total;                /* 100 MB */
+	uint64_t for_ms;               /* 3 s */
+	uint32_t rtt_ms[2];            /* of the status polls, in turn */
+	struct line_place place;
+	struct line_watch w;
+	struct line_status source; /* a LINE_MEMBER */
+};
+
+enum outcome { STAYS, OVERTAKES, PROBES, KEEPS_PROBED, IS_SLOW, YIELDS, LEAVES };
+
+static inline enum outcome play(struct scene *s)
+{
+	uint64_t for_ms = s->for_ms ? s->for_ms : 3000;
+	enum line_verdict verdict = LINE_STAY;
+	struct line_ticket t = ticket;
+
+	t.place = s->w.ticket.place = s->place;
+	t.total = s->source.total = s->total ? s->total : 100 * MB;
+	if (s->source.role == LINE_JOINING)
+		s->source.role = LINE_MEMBER;
+	line_follow(&s->w, &t, s->had, 1000);
+	for (uint64_t ms = 0; ms <= for_ms && verdict == LINE_STAY; ms += 500) {
+		s->w.transferred = (s->own_wire ? s->own_wire : s->own) * ms / 1000;
+		s->w.prepared_ms = s->preparing_ms * ms / 1000;
+		s->source.transferred += s->their_wire / 2;
+		line_heard(&s->w, &s->source, s->rtt_ms[ms / 500 % 2], 1000 + ms);
+		verdict = line_step(&s->w, s->had + s->own * ms / 1000, 1000 + ms);
+		s->source.size += s->theirs / 2;
+	}
+	switch (verdict) {
+	case LINE_MOVE_UP: return s->w.ticket.place.is_probe ? PROBES : OVERTAKES;
+	case LINE_TO_END: return s->w.reason == LINE_SLOW ? IS_SLOW : YIELDS;
+	case LINE_AGAIN: return KEEPS_PROBED;
+	case LINE_LEAVE: return LEAVES;
+	default: return STAYS;
+	}
+}
+
+#define EXPECT(outcome, ...) assert_int_equal(play(&(struct scene){__VA_ARGS__}), outcome)
+#define LAGGING              .own = MB, .theirs = 10 * MB
+#define IN_STEP              .own = MB, .theirs = MB
+#define FAR                  .source.zone = "b", .w.least_rtt_ms = 1
+#define QUEUED               .rtt_ms = {300, 300}, .source.rtt_ms = 5
+#define WHOLE                .source.role = LINE_WHOLE, .source.size = 100 * MB
+#define FIRST                .source.role = LINE_FIRST
+#define AT_LIMIT             .source.rate = MB, .source.own_limit = MB
+
+#endif
