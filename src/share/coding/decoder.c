@@ -8,15 +8,18 @@
 
 #include "base/bytes.h"
 
-#define MAGIC_FIRST 0x28 /* the first byte of a frame (RFC 8878, 3.1.1) */
+/* If a frame's header is bad, libzstd tries the input of that call as a format from before its
+ * version 1, whose window it does not limit. It needs four bytes for that, so it gets fewer. */
+#define HEADER_MAX  18 /* RFC 8878, 3.1.1 */
+#define HEADER_PART 3
 
 struct decoder {
 	ZSTD_DCtx *zstd;
 	uint32_t names;
 	uint32_t data_left; /* of the current CODING_DATA */
 	bool was_work;      /* the last instruction */
-	bool is_in_frame;
-	bool has_more; /* zstd may have output that needs no further input */
+	size_t frame_len;   /* bytes of the current frame so far */
+	bool has_more;      /* zstd may have output that needs no further input */
 	size_t at, len;
 	uint8_t plain[64 << 10];
 };
@@ -36,8 +39,9 @@ struct decoder *decoder_new(uint32_t names)
 
 void decoder_free(struct decoder *d)
 {
-	if (d)
-		ZSTD_freeDCtx(d->zstd);
+	if (!d)
+		return;
+	ZSTD_freeDCtx(d->zstd);
 	free(d);
 }
 
@@ -47,17 +51,16 @@ static bool decompress(struct decoder *d, const uint8_t **bytes, size_t *len)
 	ZSTD_outBuffer output = {d->plain, sizeof(d->plain), d->len - d->at};
 	ZSTD_inBuffer input = {*bytes, *len, 0};
 
-	/* libzstd also reads the formats before its version 1, and does not limit their windows. */
-	if (!d->is_in_frame && **bytes != MAGIC_FIRST)
-		return false;
+	if (d->frame_len < HEADER_MAX)
+		input.size = MIN(*len, HEADER_PART);
 	memmove(d->plain, d->plain + d->at, output.pos);
 	size_t result = ZSTD_decompressStream(d->zstd, &output, &input);
 	*bytes += input.pos;
 	*len -= input.pos;
 	d->at = 0;
 	d->len = output.pos;
-	d->is_in_frame = result != 0;
-	d->has_more = d->is_in_frame && output.pos == output.size;
+	d->frame_len = result == 0 ? 0 : d->frame_len + input.pos;
+	d->has_more = output.pos == output.size;
 	return !ZSTD_isError(result);
 }
 

@@ -71,8 +71,9 @@ struct encoder *encoder_new(const struct coding_request *r, uint64_t secret)
 
 void encoder_free(struct encoder *e)
 {
-	if (e)
-		ZSTD_freeCCtx(e->zstd);
+	if (!e)
+		return;
+	ZSTD_freeCCtx(e->zstd);
 	free(e);
 }
 
