@@ -5,7 +5,8 @@ fuzz_replays = tests/fuzz/replay_client tests/fuzz/replay_conf tests/fuzz/replay
 	tests/fuzz/replay_head tests/fuzz/replay_http tests/fuzz/replay_inside \
 	tests/fuzz/replay_checkpoint tests/fuzz/replay_msg tests/fuzz/replay_pages tests/fuzz/replay_peer \
 	tests/fuzz/replay_server tests/fuzz/replay_sums tests/fuzz/replay_line tests/fuzz/replay_record \
-	tests/fuzz/replay_pass tests/fuzz/replay_pieces tests/fuzz/replay_tracker tests/fuzz/replay_varlink
+	tests/fuzz/replay_pass tests/fuzz/replay_pieces tests/fuzz/replay_tracker tests/fuzz/replay_varlink \
+	tests/fuzz/replay_decoder tests/fuzz/replay_encoder
 
 EXTRA_PROGRAMS += $(fuzz_replays)
 CLEANFILES += $(fuzz_replays)
@@ -18,6 +19,12 @@ tests_fuzz_replay_client_LDADD = libclient.la
 
 tests_fuzz_replay_conf_SOURCES = tests/fuzz/fuzz_conf.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_conf_LDADD = $(fuzz_daemon_ldadd)
+
+tests_fuzz_replay_decoder_SOURCES = tests/fuzz/fuzz_decoder.c tests/fuzz/fuzz.h tests/fuzz/replay.c
+tests_fuzz_replay_decoder_LDADD = $(share_ldadd)
+
+tests_fuzz_replay_encoder_SOURCES = tests/fuzz/fuzz_encoder.c tests/fuzz/fuzz.h tests/fuzz/replay.c
+tests_fuzz_replay_encoder_LDADD = $(share_ldadd)
 
 fuzz_dump_ldadd = libdhtctltool.la libcli.la libdht.la $(SODIUM_LIBS) $(JANSSON_LIBS)
 tests_fuzz_replay_dump_SOURCES = tests/fuzz/fuzz_dump.c tests/fuzz/fuzz.h tests/fuzz/replay.c
@@ -75,7 +82,7 @@ fuzz_ldflags = $(AM_LDFLAGS) -fsanitize=fuzzer
 noinst_PROGRAMS += tests/fuzz/fuzz_client tests/fuzz/fuzz_conf tests/fuzz/fuzz_dump \
 	tests/fuzz/fuzz_head tests/fuzz/fuzz_http tests/fuzz/fuzz_inside tests/fuzz/fuzz_checkpoint \
 	tests/fuzz/fuzz_msg tests/fuzz/fuzz_pages tests/fuzz/fuzz_peer tests/fuzz/fuzz_server \
-	tests/fuzz/fuzz_pass tests/fuzz/fuzz_pieces \
+	tests/fuzz/fuzz_pass tests/fuzz/fuzz_pieces tests/fuzz/fuzz_decoder tests/fuzz/fuzz_encoder \
 	tests/fuzz/fuzz_sums tests/fuzz/fuzz_line tests/fuzz/fuzz_record \
 	tests/fuzz/fuzz_tracker tests/fuzz/fuzz_varlink
 tests_fuzz_fuzz_client_SOURCES = tests/fuzz/fuzz_client.c tests/fuzz/fuzz.h
@@ -84,6 +91,12 @@ tests_fuzz_fuzz_client_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_conf_SOURCES = tests/fuzz/fuzz_conf.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_conf_LDADD = $(fuzz_daemon_ldadd)
 tests_fuzz_fuzz_conf_LDFLAGS = $(fuzz_ldflags)
+tests_fuzz_fuzz_decoder_SOURCES = tests/fuzz/fuzz_decoder.c tests/fuzz/fuzz.h
+tests_fuzz_fuzz_decoder_LDADD = $(share_ldadd)
+tests_fuzz_fuzz_decoder_LDFLAGS = $(fuzz_ldflags)
+tests_fuzz_fuzz_encoder_SOURCES = tests/fuzz/fuzz_encoder.c tests/fuzz/fuzz.h
+tests_fuzz_fuzz_encoder_LDADD = $(share_ldadd)
+tests_fuzz_fuzz_encoder_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_dump_SOURCES = tests/fuzz/fuzz_dump.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_dump_LDADD = $(fuzz_dump_ldadd)
 tests_fuzz_fuzz_dump_LDFLAGS = $(fuzz_ldflags)

@@ -21,8 +21,11 @@ USES = {
     "folder": ("base", "folder"),
     "share": ("base", "folder", "share"),
 }
-# file → what else it may use, to read and write text in memory
+# file → what else it may use, to read and write bytes in memory
 IN_MEMORY = {
+    "src/share/coding/chunk.c": ("XXH3_*",),
+    "src/share/coding/decoder.c": ("ZSTD_*",),
+    "src/share/coding/encoder.c": ("ZSTD_*",),
     "src/share/containerd/hosts_text.c": ("toml_next", "toml_is", "toml_line_number",
                                           "open_memstream", "fput[cs]", "fwrite", "fprintf",
                                           "__fprintf_chk", "ferror", "fclose"),

@@ -14,8 +14,9 @@
 
 #include "ask.h"
 
-#define SIZE 300000
-#define TAG  "\"sha256:ab\""
+#define ROOMY 500000 /* the limit of a body at /roomy */
+#define SIZE  300000
+#define TAG   "\"sha256:ab\""
 
 /* libmicrohttpd 0.9.72 (Debian 11) sends a 304 without the optional Content-Length, and reports
  * an impossible size for a request's headers. */
@@ -226,6 +227,45 @@ static void bodies(void **state)
 		ask_read(fd);
 		assert_memory_equal(answer, "HTTP/1.1 413 ", 13);
 	}
+}
+
+static size_t body_max(const char *path)
+{
+	return strcmp(path, "/roomy") == 0 ? ROOMY : 3;
+}
+
+static void echo_body(void *arg, struct http_request *r)
+{
+	struct http_answer a = {.status = 200};
+
+	(void)arg;
+	a.body = http_body(r, &a.length);
+	http_answer(r, &a);
+}
+
+static void each_path_may_have_its_own_limit_for_bodies(void **state)
+{
+	static char too_long[ROOMY + 2];
+	const char *longest = too_long + 1;
+	struct addr at;
+	struct http_conf conf = {
+		.listen = &at, .listen_count = 1, .handle = echo_body, .body_max = body_max};
+	struct http_server *limited;
+	char reason[HTTP_REASON];
+
+	(void)state;
+	assert_int_equal(addr_parse("127.88.2.1:0", 0, &at), 0);
+	assert_int_equal(http_start(&limited, &conf, reason), 0);
+	at = http_address(limited, 0);
+	memset(too_long, 'x', ROOMY + 1);
+	assert_string_equal(ask_from(&at, NULL, "POST /roomy?a=b HTTP/1.1\r\n", longest), longest);
+	ask_from(&at, NULL, "POST /roomy HTTP/1.1\r\nExpect: 100-continue\r\n", longest);
+	has("HTTP/1.1 200 ");
+	ask_from(&at, NULL, "POST /roomy HTTP/1.1\r\n", too_long);
+	has("HTTP/1.1 413 ");
+	ask_from(&at, NULL, "POST /other HTTP/1.1\r\n", "four");
+	has("HTTP/1.1 413 ");
+	http_stop(limited);
 }
 
 static void has_length_of_304(const char *line)
@@ -460,6 +500,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(what_comes_in, start, stop),
 		cmocka_unit_test_setup_teardown(bodies, start, stop),
+		cmocka_unit_test(each_path_may_have_its_own_limit_for_bodies),
 		cmocka_unit_test_setup_teardown(streams, start, stop),
 		cmocka_unit_test_setup_teardown(files, start, stop),
 		cmocka_unit_test_setup_teardown(many_on_one_connection, start, stop),

@@ -4,12 +4,18 @@ share_test_ldadd = $(share_ldadd) $(SODIUM_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/share/all
 tests_unit_share_all_LDADD = $(share_test_ldadd)
 tests_unit_share_all_SOURCES = $(unit_main) \
+	tests/unit/share/coding/test_choice.c \
+	tests/unit/share/coding/test_chunk.c tests/unit/share/coding/bytes.h \
+	tests/unit/share/coding/test_decoder.c \
+	tests/unit/share/coding/test_encoder.c \
+	tests/unit/share/coding/test_format.c \
 	tests/unit/share/containerd/test_audit.c \
 	tests/unit/share/containerd/test_detours.c \
 	tests/unit/share/containerd/test_hosts.c \
 	tests/unit/share/containerd/test_hosts_text.c \
 	tests/unit/share/download/test_pieces.c \
 	tests/unit/share/download/test_inbox.c \
+	tests/unit/share/download/test_old_chunks.c \
 	tests/unit/share/download/test_sha256_lanes.c \
 	tests/unit/share/peers/test_ratelimit.c \
 	tests/unit/share/peers/test_request.c \

@@ -253,6 +253,32 @@ static void it_does_not_begin_wide_for_little_or_against_a_measurement(void **st
 	assert_int_equal(b.width.count, 1);
 }
 
+static void more_connections_may_help_only_with_many_bytes_from_far_away(void **state)
+{
+	(void)state;
+	assert_true(width_may_help(&(struct width){.most = 2, .trip_ms = WIDTH_FAR_MS}, 5 * MB));
+	assert_false(
+		width_may_help(&(struct width){.most = 2, .trip_ms = WIDTH_FAR_MS - 1}, 5 * MB));
+	assert_false(width_may_help(&(struct width){.most = 1, .trip_ms = 30}, 5 * MB));
+	assert_false(width_may_help(&(struct width){.most = 2, .trip_ms = 30}, 4 * MB));
+}
+
+static void a_futile_probe_or_a_queue_shows_that_one_is_enough(void **state)
+{
+	struct bed full = bed_of(MB, MB), queued = bed_of(MB, MB), wide = bed_of(2 * MB, MB);
+
+	(void)state;
+	(void)count_after(&full, 1);
+	assert_false(full.width.is_single);
+	(void)count_after(&full, 5000);
+	assert_true(full.width.is_single);
+	queued.trip_ms = 100;
+	(void)count_after(&queued, 1);
+	assert_true(queued.width.is_single);
+	assert_int_equal(count_after(&wide, 5000), 2);
+	assert_false(wide.width.is_single);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -272,6 +298,8 @@ UNIT_MAIN()
 		cmocka_unit_test(on_a_narrow_link_it_begins_anew_without_a_pause),
 		cmocka_unit_test(a_probe_does_not_fail_in_a_slow_start_or_on_a_busy_machine),
 		cmocka_unit_test(it_does_not_begin_wide_for_little_or_against_a_measurement),
+		cmocka_unit_test(more_connections_may_help_only_with_many_bytes_from_far_away),
+		cmocka_unit_test(a_futile_probe_or_a_queue_shows_that_one_is_enough),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

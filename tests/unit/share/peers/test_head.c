@@ -93,6 +93,31 @@ static void the_validator_is_a_strong_tag_or_else_the_date(void **state)
 	}
 }
 
+static void only_the_known_coding_is_an_offer(void **state)
+{
+	static const char *const wrong[] = {"Dht-Coding:", "Dht-Coding: 2", "Dht-Coding: 12",
+		"Dht-Coded: 1", "Dht-Coding: 1\nHTTP/1.1 200 OK\n"};
+
+	(void)state;
+	assert_true(read_lines("dht-coding: 1\r\n").has_coding);
+	assert_true(read_lines("Dht-Coding: 1\r\nDht-Coding: 2\r\n").has_coding);
+	for (size_t i = 0; i < COUNT(wrong); i++)
+		assert_false(read_lines(wrong[i]).has_coding);
+}
+
+static void a_coded_response_says_how_long_it_has_waited(void **state)
+{
+	static const char *const wrong[] = {
+		"Dht-Coded:", "Dht-Coded: -1", "Dht-Coded: 18446744073709551616", "Dht-Coding: 1"};
+	const struct head h = read_lines("Dht-Coded: 5000000000\r\n");
+
+	(void)state;
+	assert_true(h.is_coded && h.waited_us == 5000000000);
+	assert_true(read_lines("dht-coded: 0").is_coded);
+	for (size_t i = 0; i < COUNT(wrong); i++)
+		assert_false(read_lines(wrong[i]).is_coded);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -100,6 +125,8 @@ UNIT_MAIN()
 		cmocka_unit_test(ranges_are_read),
 		cmocka_unit_test(other_headers_are_noted),
 		cmocka_unit_test(the_validator_is_a_strong_tag_or_else_the_date),
+		cmocka_unit_test(only_the_known_coding_is_an_offer),
+		cmocka_unit_test(a_coded_response_says_how_long_it_has_waited),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,508 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/coding/choice.h"
+
+#include <sys/param.h>
+
+#include "../../unit.h"
+#include "bytes.h"
+
+#define MB        UINT64_C(1000000)
+#define SECOND_US UINT64_C(1000000)
+#define LINK      (10 * MB)
+#define HUGE_SIZE (100000 * MB)
+
+/* A receiver with one source. */
+struct bed {
+	struct choice choice;
+	struct choice_file file;
+	uint64_t at, now_us;
+	uint64_t link; /* bytes per second */
+	/* What a window sends and copies, in percent of its bytes: */
+	uint64_t sent, copied;
+	/* Its times, in percent of the plain time: */
+	uint64_t scan, sender, receiver, waiting;
+	int64_t shift;
+	bool refuses;
+};
+
+static void begin_file(struct bed *b, uint64_t size, bool has_old)
+{
+	b->file = (struct choice_file){size, .has_old = has_old};
+	b->at = 0;
+}
+
+static struct choice_plan plan_of(const struct bed *b)
+{
+	return choice_next(&b->choice, &b->file, b->at);
+}
+
+static struct choice_window window_of(const struct bed *b, uint64_t bytes, bool has_names)
+{
+	uint64_t plain_us = bytes * SECOND_US / b->link, scan = has_names ? b->scan : 0;
+	uint64_t cpu = MAX(b->sender, b->receiver);
+
+	return (struct choice_window){.first = b->at,
+		.bytes = bytes,
+		.transferred = bytes * b->sent / 100,
+		.has_names = has_names,
+		.copied = has_names ? bytes * b->copied / 100 : 0,
+		.shift = b->shift,
+		.prepare_us = plain_us * scan / 100,
+		.sender_us = plain_us * b->sender / 100,
+		.receiver_us = plain_us * b->receiver / 100,
+		.all_us = plain_us * (scan + MAX(cpu, b->sent) + b->waiting) / 100};
+}
+
+/* Makes the next request, and returns its plan. */
+static struct choice_plan request(struct bed *b)
+{
+	const struct choice_plan plan = plan_of(b);
+	uint64_t bytes = MIN(plan.bytes, b->file.size - b->at);
+	struct choice_window w = window_of(b, bytes, plan.kind == CHOICE_DELTA);
+
+	assert_true(bytes > 0);
+	if (!choice_is_coded(&plan)) {
+		w.all_us = bytes * SECOND_US / b->link;
+		choice_plain(&b->choice, bytes, 0, w.all_us);
+	} else if (b->refuses) {
+		w = (struct choice_window){.prepare_us = w.prepare_us, .all_us = w.prepare_us};
+		choice_failed(&b->choice, &w);
+	} else {
+		choice_coded(&b->choice, &b->file, &w);
+	}
+	b->at += w.bytes;
+	b->now_us += w.all_us;
+	return plan;
+}
+
+/* Returns how many bytes come before the next request of this kind, which it makes too. */
+static uint64_t bytes_before(struct bed *b, unsigned kind)
+{
+	uint64_t bytes = 0;
+
+	for (struct choice_plan plan; (plan = request(b)).kind != kind;)
+		bytes += plan.bytes;
+	return bytes;
+}
+
+static struct bed bed_of(uint64_t link)
+{
+	return (struct bed){
+		{.is_offered = true}, {.size = HUGE_SIZE}, .link = link, .sent = 30, .copied = 50};
+}
+
+static struct bed sampled_bed_of(uint64_t link, bool has_old)
+{
+	struct bed b = bed_of(link);
+
+	while (plan_of(&b).kind == CHOICE_SAMPLE)
+		request(&b);
+	begin_file(&b, HUGE_SIZE, has_old);
+	return b;
+}
+
+static bool stays_plain(const struct bed *b)
+{
+	return plan_of(b).kind == CHOICE_PLAIN && plan_of(b).bytes == UINT64_MAX;
+}
+
+/* ---- The sample ---- */
+
+static void without_an_offer_all_is_plain(void **state)
+{
+	struct bed b = bed_of(LINK);
+
+	(void)state;
+	b.choice.is_offered = false;
+	assert_true(stays_plain(&b));
+}
+
+static void a_few_bytes_are_plain(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, true);
+
+	(void)state;
+	b.at = b.file.size - CHOICE_FILE_MIN;
+	assert_int_equal(plan_of(&b).kind, CHOICE_DELTA);
+	b.at++;
+	assert_true(stays_plain(&b));
+}
+
+static void a_slow_link_is_coded_after_a_short_sample(void **state)
+{
+	(void)state;
+	for (uint64_t link = MB; link < CHOICE_FAST; link *= 2) {
+		struct bed b = sampled_bed_of(link, false);
+		assert_in_range(b.now_us, 50000, 100000);
+		assert_int_equal(plan_of(&b).kind, CHOICE_COMPRESS);
+	}
+}
+
+static void a_fast_link_stays_plain_after_a_shorter_sample(void **state)
+{
+	struct bed b = sampled_bed_of(CHOICE_FAST, true);
+
+	(void)state;
+	assert_true(stays_plain(&b));
+	b = sampled_bed_of(5000 * MB, true);
+	assert_true(stays_plain(&b) && b.now_us < 25000);
+}
+
+static void a_burst_does_not_make_the_next_sample_long(void **state)
+{
+	struct bed b = bed_of(100000 * MB);
+
+	(void)state;
+	request(&b);
+	assert_true(plan_of(&b).bytes < MB);
+}
+
+static void only_the_first_wait_is_no_part_of_a_sample(void **state)
+{
+	struct bed b = bed_of(LINK);
+
+	(void)state;
+	choice_plain(&b.choice, 64 * KIB, SECOND_US, 100);
+	assert_int_equal(plan_of(&b).kind, CHOICE_SAMPLE);
+	choice_plain(&b.choice, 64 * KIB, SECOND_US, 100);
+	assert_int_equal(plan_of(&b).kind, CHOICE_COMPRESS);
+	choice_plain(&b.choice, 20 * MB, SECOND_US, 100);
+	assert_int_equal(plan_of(&b).kind, CHOICE_COMPRESS);
+}
+
+static void a_file_of_unknown_size_begins_with_a_sample(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, false);
+
+	(void)state;
+	begin_file(&b, 0, true);
+	assert_int_equal(plan_of(&b).kind, CHOICE_SAMPLE);
+}
+
+static void a_list_needs_no_sample(void **state)
+{
+	struct bed b = bed_of(LINK);
+
+	(void)state;
+	b.file.is_list = true;
+	b.sender = 20;
+	for (int i = 0; i < 4; i++)
+		assert_int_equal(request(&b).kind, CHOICE_COMPRESS);
+}
+
+static void only_a_small_update_needs_no_sample(void **state)
+{
+	struct bed b = bed_of(LINK);
+
+	(void)state;
+	begin_file(&b, CHOICE_TRIAL / 2, false);
+	assert_int_equal(plan_of(&b).kind, CHOICE_SAMPLE);
+	begin_file(&b, CHOICE_TRIAL + 1, true);
+	assert_int_equal(plan_of(&b).kind, CHOICE_SAMPLE);
+	for (int i = 0; i < 3; i++) {
+		begin_file(&b, CHOICE_TRIAL / 2, true);
+		assert_int_equal(request(&b).kind, i < 2 ? CHOICE_DELTA : CHOICE_SAMPLE);
+	}
+}
+
+static unsigned samples_among(struct bed *b, unsigned windows)
+{
+	unsigned samples = 0;
+
+	for (unsigned i = 0; i < windows; i++)
+		samples += bytes_before(b, CHOICE_COMPRESS) > 0;
+	return samples;
+}
+
+static void while_work_sets_the_pace_it_samples_ever_more_rarely(void **state)
+{
+	struct bed b = sampled_bed_of(100 * MB, false);
+
+	(void)state;
+	b.sender = 10;
+	assert_int_equal(samples_among(&b, 100), 0);
+	b.sender = 50;
+	assert_in_range(samples_among(&b, 100), 3, 8);
+	assert_int_equal(samples_among(&b, 100), 1);
+}
+
+static void a_window_can_show_that_the_link_is_fast(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, true);
+
+	(void)state;
+	b.link = 300 * MB;
+	b.sent = 80;
+	request(&b);
+	assert_true(stays_plain(&b));
+}
+
+/* ---- Windows ---- */
+
+static void a_trial_that_pays_is_followed_by_aligned_windows(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, false);
+
+	(void)state;
+	assert_int_equal(request(&b).bytes, CHOICE_TRIAL);
+	assert_int_equal(request(&b).bytes, CODING_WINDOW - CHOICE_TRIAL);
+	assert_int_equal(request(&b).bytes, CODING_WINDOW);
+}
+
+static void no_window_is_made_short_to_align_it(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, true);
+
+	(void)state;
+	b.at = CODING_WINDOW - 1;
+	assert_in_range(plan_of(&b).bytes, CODING_WINDOW / 2, CODING_WINDOW);
+}
+
+static void a_very_slow_link_gets_fewer_names_at_a_time(void **state)
+{
+	const struct bed b = sampled_bed_of(10000, true);
+
+	(void)state;
+	assert_in_range(plan_of(&b).bytes, 64 * KIB, 2 * MB);
+}
+
+static bool trial_pays(struct bed b)
+{
+	request(&b);
+	return plan_of(&b).kind == CHOICE_COMPRESS && plan_of(&b).bytes > CHOICE_TRIAL;
+}
+
+static void a_window_must_save_a_tenth(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, false);
+
+	(void)state;
+	b.sent = 90;
+	assert_true(trial_pays(b));
+	b.sent = 91;
+	assert_false(trial_pays(b));
+}
+
+static void its_work_must_take_less_than_the_plain_bytes(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, false);
+
+	(void)state;
+	b.sender = 95;
+	assert_true(trial_pays(b));
+	b.sender = 105;
+	assert_false(trial_pays(b));
+}
+
+static void waiting_and_storing_are_no_work(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, false);
+
+	(void)state;
+	b.waiting = b.receiver = 500;
+	assert_true(trial_pays(b));
+}
+
+static void work_is_ended_when_the_plain_bytes_would_have_come(void **state)
+{
+	const struct bed b = sampled_bed_of(LINK, true);
+	struct choice_window w = {
+		.bytes = LINK, .sender_us = 2 * SECOND_US, .all_us = 2 * SECOND_US};
+
+	(void)state;
+	assert_false(choice_ends_scan(&b.choice, LINK, CHOICE_LOSS_US));
+	assert_true(choice_ends_scan(&b.choice, LINK, 2 * SECOND_US));
+	assert_true(choice_ends_window(&b.choice, &w));
+	w.all_us = SECOND_US; /* the sender cannot have worked for longer */
+	assert_false(choice_ends_window(&b.choice, &w));
+}
+
+static void work_is_not_ended_before_the_link_is_measured(void **state)
+{
+	struct bed b = bed_of(LINK);
+
+	(void)state;
+	begin_file(&b, MB, true);
+	request(&b);
+	assert_false(choice_ends_scan(&b.choice, MB, 100 * SECOND_US));
+}
+
+/* ---- Rests ---- */
+
+static void rests_double_until_a_window_pays(void **state)
+{
+	static const uint64_t trials[] = {0, 0, 1, 3, 7};
+	struct bed b = sampled_bed_of(LINK, false);
+
+	(void)state;
+	b.sent = 100;
+	for (size_t i = 0; i < COUNT(trials); i++)
+		assert_int_equal(bytes_before(&b, CHOICE_COMPRESS), trials[i] * CHOICE_TRIAL);
+	b.sent = 30;
+	bytes_before(&b, CHOICE_COMPRESS);
+	b.sent = 100;
+	assert_int_equal(request(&b).kind, CHOICE_COMPRESS);
+	assert_int_equal(request(&b).kind, CHOICE_COMPRESS);
+}
+
+static void a_rest_ends_with_its_file(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, false);
+
+	(void)state;
+	b.sent = 100;
+	while (plan_of(&b).kind != CHOICE_PLAIN)
+		request(&b);
+	begin_file(&b, HUGE_SIZE, false);
+	assert_int_equal(plan_of(&b).kind, CHOICE_COMPRESS);
+}
+
+static void naming_rests_if_it_finds_little(void **state)
+{
+	static const uint64_t windows[] = {0, 0, 1, 3, 7};
+	struct bed b = sampled_bed_of(LINK, true);
+
+	(void)state;
+	b.copied = 3;
+	for (int i = 0; i < 5; i++)
+		assert_int_equal(request(&b).kind, CHOICE_DELTA);
+	b.copied = 1;
+	for (size_t i = 0; i < COUNT(windows); i++)
+		assert_int_equal(bytes_before(&b, CHOICE_DELTA), windows[i] * CODING_WINDOW);
+}
+
+static void failures_in_a_row_are_followed_by_ever_more_plain_bytes(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, false);
+
+	(void)state;
+	b.refuses = true;
+	request(&b);
+	uint64_t first = bytes_before(&b, CHOICE_COMPRESS);
+	assert_in_range(first, 1, MB);
+	for (int i = 0; i < 50; i++)
+		assert_in_range(bytes_before(&b, CHOICE_COMPRESS), 2 * first, 1000 * MB);
+	b.refuses = false;
+	bytes_before(&b, CHOICE_COMPRESS);
+	b.refuses = true;
+	request(&b);
+	assert_int_equal(bytes_before(&b, CHOICE_COMPRESS), first);
+}
+
+static void work_that_saves_nothing_is_a_loss_even_if_it_delays_nothing(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, true);
+
+	(void)state;
+	b.sent = 100;
+	b.sender = 40;
+	request(&b);
+	begin_file(&b, HUGE_SIZE, true);
+	assert_int_equal(plan_of(&b).kind, CHOICE_PLAIN);
+}
+
+/* Promise 21, for a release of 100 files that neither shrink nor resemble their old versions. */
+static void check_futile_release(uint64_t link, uint64_t file_size, bool refuses)
+{
+	struct bed b = bed_of(link);
+	uint64_t plain_us = 0;
+
+	b.sent = 100;
+	b.copied = 0;
+	b.scan = 1 + 100 * link / (300 * MB);
+	b.sender = 100 * link / (150 * MB);
+	b.refuses = refuses;
+	for (int i = 0; i < 100; i++) {
+		for (begin_file(&b, file_size, true); b.at < file_size;)
+			request(&b);
+		plain_us += file_size * SECOND_US / link;
+		assert_in_range(b.now_us, 0, plain_us + plain_us / 20 + SECOND_US);
+	}
+}
+
+static void futile_coding_costs_at_most_a_twentieth_and_a_second(void **state)
+{
+	(void)state;
+	for (uint64_t link = 180 * MB; link > MB; link /= 3) {
+		for (uint64_t size = MB / 10; size <= 1000 * MB; size *= 10) {
+			check_futile_release(link, size, false);
+			check_futile_release(link, size, true);
+		}
+	}
+}
+
+/* ---- The old range ---- */
+
+static void assert_old_range(
+	const struct bed *b, struct choice_range mib, uint64_t first, uint64_t end)
+{
+	const struct choice_range window = {mib.first * MIB, mib.end * MIB};
+	const struct choice_range got = choice_old_range(&b->file, window, 1000 * MIB);
+
+	assert_int_equal(got.first, first * MIB);
+	assert_int_equal(got.end, end * MIB);
+}
+
+static void the_old_range_has_margins_within_the_old_file(void **state)
+{
+	const struct bed b = bed_of(LINK);
+
+	(void)state;
+	assert_old_range(&b, (struct choice_range){0, 32}, 0, 40);
+	assert_old_range(&b, (struct choice_range){100, 101}, 99, 102);
+	assert_old_range(&b, (struct choice_range){990, 1022}, 982, 1000);
+	assert_old_range(&b, (struct choice_range){2000, 2032}, 1000, 1000);
+}
+
+static void it_follows_the_last_match_and_after_misses_the_ends_in_turn(void **state)
+{
+	const struct choice_range window = {508, 532};
+	struct bed b = sampled_bed_of(LINK, true);
+
+	(void)state;
+	b.file.size = 1100 * MIB;
+	b.shift = -5 * (int64_t)MIB;
+	request(&b);
+	assert_old_range(&b, window, 495, 535);
+	b.copied = 0;
+	b.shift = 0;
+	request(&b);
+	assert_old_range(&b, window, 400, 440);
+	request(&b);
+	assert_old_range(&b, window, 495, 535);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(without_an_offer_all_is_plain),
+		cmocka_unit_test(a_few_bytes_are_plain),
+		cmocka_unit_test(a_slow_link_is_coded_after_a_short_sample),
+		cmocka_unit_test(a_fast_link_stays_plain_after_a_shorter_sample),
+		cmocka_unit_test(a_burst_does_not_make_the_next_sample_long),
+		cmocka_unit_test(only_the_first_wait_is_no_part_of_a_sample),
+		cmocka_unit_test(a_file_of_unknown_size_begins_with_a_sample),
+		cmocka_unit_test(a_list_needs_no_sample),
+		cmocka_unit_test(only_a_small_update_needs_no_sample),
+		cmocka_unit_test(while_work_sets_the_pace_it_samples_ever_more_rarely),
+		cmocka_unit_test(a_window_can_show_that_the_link_is_fast),
+		cmocka_unit_test(a_trial_that_pays_is_followed_by_aligned_windows),
+		cmocka_unit_test(no_window_is_made_short_to_align_it),
+		cmocka_unit_test(a_very_slow_link_gets_fewer_names_at_a_time),
+		cmocka_unit_test(a_window_must_save_a_tenth),
+		cmocka_unit_test(its_work_must_take_less_than_the_plain_bytes),
+		cmocka_unit_test(waiting_and_storing_are_no_work),
+		cmocka_unit_test(work_is_ended_when_the_plain_bytes_would_have_come),
+		cmocka_unit_test(work_is_not_ended_before_the_link_is_measured),
+		cmocka_unit_test(rests_double_until_a_window_pays),
+		cmocka_unit_test(a_rest_ends_with_its_file),
+		cmocka_unit_test(naming_rests_if_it_finds_little),
+		cmocka_unit_test(failures_in_a_row_are_followed_by_ever_more_plain_bytes),
+		cmocka_unit_test(work_that_saves_nothing_is_a_loss_even_if_it_delays_nothing),
+		cmocka_unit_test(futile_coding_costs_at_most_a_twentieth_and_a_second),
+		cmocka_unit_test(the_old_range_has_margins_within_the_old_file),
+		cmocka_unit_test(it_follows_the_last_match_and_after_misses_the_ends_in_turn),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
