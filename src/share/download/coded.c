@@ -285,12 +285,16 @@ bool coded_is_preparing(const struct coded *c)
 
 bool coded_has_stalled(const struct coded *c)
 {
-	return c && c->conf.request->result == CURLE_OPERATION_TIMEDOUT &&
-	       (is_accepted(c) || c->old.count == 0);
+	if (!c || c->conf.request->result != CURLE_OPERATION_TIMEDOUT)
+		return false;
+	return is_accepted(c) ? c->window.bytes > 0 : c->old.count == 0;
 }
 
 void coded_end(struct coded *c, bool is_right)
 {
+	/* All the time until such a timeout is lost. */
+	if (c->conf.request->result == CURLE_OPERATION_TIMEDOUT && !coded_has_stalled(c))
+		c->window.prepare_us = clock_monotonic_us() - c->begun_us;
 	if (c->state == CODED_FAILED || c->window.bytes == 0 || !is_right)
 		choice_failed(c->conf.choice, &c->window);
 	else

@@ -42,8 +42,8 @@ bool coded_is_busy(const struct coded *c);
 /* Whether it is scanning, or sending names. */
 bool coded_is_preparing(const struct coded *c);
 
-/* Whether the provider has accepted the request, and then has become too slow. A plain request
- * would be no faster. */
+/* Whether it has timed out as a plain request would have: not while it was sending names, or was
+ * waiting for the provider's coder to begin. */
 bool coded_has_stalled(const struct coded *c);
 
 /* Tells the choice how a request has done that is no longer running. is_right: the caller has

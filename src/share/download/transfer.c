@@ -299,6 +299,8 @@ static void advance_windows(struct transfer *t)
 	if (is_running(t) ? !has_width : !windows_end(w, t->request, t->verify->size))
 		return;
 	t->width->is_single |= has_width;
+	if (t->was_coded && t->verify->repaired > 0) /* the coding may be at fault */
+		w->choice = NULL;
 	drop_ranges(t);
 	t->behind = 0;
 	start(t);

@@ -21,7 +21,7 @@
 struct bulk {
 	struct folders *folders;
 	struct uploads *uploads;       /* NULL: the request has no claim */
-	struct metrics_counts *counts; /* NULL: the request is not counted */
+	struct metrics_counts *counts;
 	struct line_claim claim;
 	struct bulk_file files[BULK_FILES_MAX];
 	size_t count, done;
@@ -53,7 +53,7 @@ static unsigned open_next(struct bulk *b, bool may_wait)
 	b->is_open = status == 200;
 	if (!b->is_open && b->fd >= 0)
 		close(b->fd);
-	if (b->is_open && b->counts)
+	if (b->is_open && b->done > 0) /* the first file counts when the response begins */
 		b->counts->requests[METRICS_HERE]++;
 	return status;
 }
@@ -152,12 +152,12 @@ static struct bulk *open_files(const struct routes *routes, struct http_request 
 	}
 	b->count++;
 	b->folders = routes->folders;
-	b->counts = http_header(r, HEAD_CONTINUES) ? NULL : routes->counts;
+	b->counts = routes->counts;
 	b->uploads = header && line_read_claim(header, &b->claim) ? routes->uploads : NULL;
 	b->files[0].step = b->claim.step;
 	if ((status = open_next(b, true)) == 200)
 		return b;
-	if (!b->uploads && b->counts)
+	if (!b->uploads)
 		b->counts->requests[METRICS_MISSED]++;
 	routes_line_refuse(r, status);
 	free(b);
@@ -174,6 +174,8 @@ static void answer_stream(const struct routes *routes, struct http_request *r,
 	size_t count = 1;
 	char rate[24];
 
+	if (!http_header(r, HEAD_CONTINUES))
+		routes->counts->requests[METRICS_HERE]++;
 	if (routes->coders)
 		headers[count++] = (struct http_header){HEAD_CODING, "1"};
 	if (coded)
