@@ -56,7 +56,7 @@ def prepare(folder: pathlib.Path, megabytes: int) -> str:
         f'listen: {{ address = "{IP}"; }}; storage: {{ mode = "off"; }};\n'
         f'control: {{ socket = "{folder}/control"; }};\n')
     with open(folder / "file", "w+b") as file:
-        file.writelines([os.urandom(1000000)] * megabytes)
+        file.writelines(os.urandom(1000000) for _ in range(megabytes))
         file.seek(0)
         return hashlib.file_digest(file, "sha256").hexdigest()
 

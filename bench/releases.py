@@ -84,7 +84,7 @@ def fetch(machine: Host, name: str, folder: str, *options: str) -> Cost:
 def write_shard(path: pathlib.Path, size: int) -> None:
     path.parent.mkdir(exist_ok=True)
     with open(path, "wb") as file:
-        file.writelines([os.urandom(size // 100)] * 100)
+        file.writelines(os.urandom(size // 100) for _ in range(100))
 
 
 def model(bed: Bench) -> list[Host]:

@@ -51,10 +51,10 @@ class Run:
         """An origin with that many files and `count` others, all sharing; and the files' hashes."""
         machines, names = self.bed.machines(count + 1), []
         for i in range(files):
-            block, digest = os.urandom(BLOCK), hashlib.sha256()
+            digest = hashlib.sha256()
             with open(machines[0].shared / f"f{i}", "wb") as file:
-                for k in range((size or self.bed.size) // files // BLOCK):
-                    data = k.to_bytes(8, "big") + block[8:]
+                for _ in range((size or self.bed.size) // files // BLOCK):
+                    data = os.urandom(BLOCK)
                     file.write(data)
                     digest.update(data)
             names.append(digest.hexdigest())
