@@ -43,6 +43,18 @@ def hash_of(path: pathlib.Path) -> str:
         return hashlib.file_digest(file, "sha256").hexdigest()
 
 
+def variables_for(build: pathlib.Path, folder: str) -> dict[str, str]:
+    """Links a build's programs into a new folder. Returns the environment that selects them."""
+    programs = pathlib.Path(folder).resolve()
+    programs.mkdir()
+    # What libtool puts into the build folder are scripts, which are slow to start.
+    for path in [build / "dhtd", build / "dht", build / "dht-share",
+                 *(build / ".libs").glob("libdht.so*")]:
+        linked = build / ".libs" / path.name
+        (programs / path.name).symlink_to(linked if linked.exists() else path)
+    return {"PATH": f"{programs}:{os.environ['PATH']}:/usr/sbin", "LD_LIBRARY_PATH": str(programs)}
+
+
 def far_bridge(hub: Any, name: str, seconds: float, is_fast: bool = False) -> None:
     """Adds a bridge whose packets to and from the main one are delayed.
     is_fast: packets of up to 64 KiB pass whole."""
@@ -129,18 +141,10 @@ class Bench(testbed.Bed):  # type: ignore[misc]
             subprocess.run(["mount", "-t", "tmpfs", "bed", "."], check=True)
             os.chdir(os.getcwd())
         subprocess.run(["mount", "-t", "tmpfs", "bed", "/run"], check=True)
-        # What libtool puts into the build folder are scripts, which are slow to start.
-        programs = pathlib.Path("programs").resolve()
-        programs.mkdir()
-        for path in [build / "dhtd", build / "dht", build / "dht-share",
-                     *(build / ".libs").glob("libdht.so*")]:
-            linked = build / ".libs" / path.name
-            (programs / path.name).symlink_to(linked if linked.exists() else path)
         super().__init__(folder=pathlib.Path.cwd(), network=NETWORK, program="dht-share",
                          ips=[f"10.88.0.{number + 1}" for number in range(MACHINES_MAX)],
-                         PATH=f"{programs}:{os.environ['PATH']}:/usr/sbin", no_proxy="*",
-                         LD_LIBRARY_PATH=str(programs), DHT_SERVER=DIRECTORY)
-        server = testbed.Machine(self, DIRECTORY, "server")
+                         no_proxy="*", DHT_SERVER=DIRECTORY, **variables_for(build, "programs"))
+        server = self.server = testbed.Machine(self, DIRECTORY, "server")
         (server.home / "dht.conf").write_text(
             f'listen: {{ address = "{DIRECTORY}"; }}; storage: {{ mode = "off"; }};\n'
             f'tracker: {{ enabled = true; }}; control: {{ socket = "/run/control"; }};\n')

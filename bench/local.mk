@@ -69,10 +69,16 @@ bench-fetch: dhtd dht-share
 	$(record) python3 -B $(top_srcdir)/bench/fetch.py --build $(abs_top_builddir)
 
 # What the second release costs in reads, on the network, and for many files: as root.
-.PHONY: bench-releases
-EXTRA_DIST += bench/releases.py
+# Then compression and deltas. AGAINST is another build's folder, BENCH has options of updates.py.
+.PHONY: bench-releases bench-updates
+EXTRA_DIST += bench/pairs.py bench/releases.py bench/updates.py
 bench-releases: dhtd dht dht-share
 	$(record) python3 -B $(top_srcdir)/bench/releases.py --build $(abs_top_builddir)
+	$(MAKE) $(AM_MAKEFLAGS) bench-updates
+
+bench-updates: dhtd dht dht-share
+	other='$(AGAINST)'; $(record) python3 -B $(top_srcdir)/bench/updates.py \
+		--build $(abs_top_builddir) $${other:+--against "$$other"} $(BENCH)
 
 # One file to many machines at once, beside curl and libtorrent: as root, twenty minutes.
 .PHONY: bench-rollout

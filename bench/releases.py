@@ -335,4 +335,5 @@ def main() -> None:
                 cwd=folder, check=True)
 
 
-main()
+if __name__ == "__main__":
+    main()

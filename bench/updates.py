@@ -1,0 +1,339 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-2-Clause
+"""What compression and deltas gain, and what they cost. It needs root, rsync, time and npm.
+
+pairs    a channel goes from one real version to the next, beside rsync -z to one machine
+key      the same for the pair node, with a share key
+first    the pair npm, to machines that have nothing yet
+line     the pair node at 10 Mbit/s, to 1 follower and to 16
+list     the bytes for one changed file among many, beside the size of their list
+random   a large file at 1 Gbit/s, all of whose random bytes have changed
+header   the same, but only its header has changed
+busy     the same with new text, while other programs keep the sender's CPUs busy
+memory   the peak memory for the delta of a file that is ten times as large; it is on the disk
+
+pairs:NAME, key:NAME, first:NAME and line:NAME select one pair.
+"""
+import argparse
+import contextlib
+import itertools
+import json
+import os
+import pathlib
+import re
+import shutil
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator, Sequence
+
+import links
+import pairs
+import results
+from links import Bench, Host
+from releases import run, settle, start_rsync_daemon
+
+HERE = pathlib.Path(__file__).resolve().parent
+MB = 10**6
+FOLLOWERS, MBIT = 4, 40
+LINE_FOLLOWERS, LINE_MBIT = 16, 10
+FAST_MBIT = 1000
+DEFAULT_PAIRS = {"key": "node", "first": "npm", "line": "node"}
+Row = list[object]
+
+UPDATES = f"""The machines are network namespaces on one host, with their files in tmpfs. Links have
+{MBIT} Mbit/s, unless the row names a speed. rsync updates one machine from a daemon, with
+`-az --zc=zstd --delete`; unchanged files keep their times. dht's time is that of
+`dht publish --wait`, and the publisher no longer has the old version. The bytes are all that leave
+or enter the origin, with headers, lists and announcements. The last column has the most that enters
+any follower. Each figure is from one run."""
+LIST = """A channel with one follower. The bytes are all that the two machines send to each other
+during `dht publish --wait`, with headers. Their traffic with dhtd is beside that."""
+FAST = f"""`dht fetch -o` replaces a shared file at {FAST_MBIT} Mbit/s, in tmpfs. The ratio is to
+the time that the file's plain bytes need on the link. The text is random hex digits. A busy sender
+has half of the CPUs, with an endless loop on each, and the receiver has the other half."""
+MEMORY = f"""`dht fetch -o` replaces a shared file of random bytes whose header has changed, at
+{FAST_MBIT} Mbit/s. The figures are peak RSS; those of `dht share` are since its start."""
+
+
+def set_links(machines: Sequence[Host], mbit: float) -> None:
+    for machine in machines:
+        machine.set_speed(mbit)
+        machine.set_speed(mbit, is_down=True)
+
+
+def measure(machines: Sequence[Host],
+            job: Callable[[], object]) -> tuple[float, list[int], list[int]]:
+    """The seconds that a job takes, and the bytes that each machine receives and sends."""
+    before, begun = [machine.traffic() for machine in machines], time.monotonic()
+    job()
+    seconds, after = time.monotonic() - begun, [machine.traffic() for machine in machines]
+    received, sent = ([new[way] - old[way] for old, new in zip(before, after)] for way in (0, 1))
+    return seconds, received, sent
+
+
+# ---- Channels ----
+
+class Channel:
+    """An origin that publishes its folder `top`, and its followers."""
+
+    def __init__(self, bed: Bench, followers: int) -> None:
+        self.origin, *self.followers = self.machines = bed.machines(followers + 1)
+        self.top = self.origin.shared / "app"
+        self.top.mkdir()
+        (self.top / "version").write_text("1")
+
+    def overwrite(self, source: pathlib.Path) -> None:
+        """Unchanged files keep their times."""
+        run(self.origin, "rsync", "-rl", "--safe-links", "--executability", "--chmod=a+rX",
+            "--checksum", "--delete", "--exclude=.dht-*", f"{source}/", self.top)
+
+    def start(self) -> None:
+        """Brings the first release to all followers."""
+        self.origin.bed.share(self.machines)
+        name = run(self.origin, "dht-share", "publish", "app", self.top).output
+        for machine in self.followers:
+            machine.start("follow", name, "files/app")
+        self.publish()
+        settle()
+
+    def publish(self) -> None:
+        run(self.origin, "dht-share", "publish", "app", self.top, "--wait", "14m", "--expect",
+            len(self.followers))
+
+    def check(self, *more: pathlib.Path) -> None:
+        """Compares the followers' files, and those in more folders, with the origin's."""
+        for copy in (*more, *(machine.shared / "app/current" for machine in self.followers)):
+            run(self.origin, "diff", "-rq", "--no-dereference", "-x", ".dht-*", self.top,
+                f"{copy}/")
+
+
+def update(bed: Bench, args: argparse.Namespace, case: str, pair: str, followers: str) -> Row:
+    if case == "key":
+        bed.make_key()
+    channel = Channel(bed, int(followers))
+    origin, other = channel.machines[:2]
+    if case != "first":
+        channel.overwrite(args.pairs / pair / "old")
+    run(other, "cp", "-a", channel.top, "copy")
+    start_rsync_daemon(origin)
+    channel.start()
+    set_links(channel.machines, LINE_MBIT if case == "line" else MBIT)
+    channel.overwrite(args.pairs / pair / "new")
+    size = sum(path.lstat().st_size for path in channel.top.rglob("*") if path.is_file())
+    time.sleep(3)  # dht share hashes a file when that has been quiet for a while
+
+    def rsync() -> None:
+        run(other, "rsync", "-az", "--zc=zstd", "--delete", "--exclude=.dht-*",
+            f"{origin.ip}::files/app/", "copy")
+
+    cells = []
+    for job, copies in ((rsync, 1), (channel.publish, len(channel.followers))):
+        settle()
+        links.warm_memory(size * copies)
+        seconds, received, sent = measure(channel.machines, job)
+        cells += [f"{seconds:.1f}", f"{(received[0] + sent[0]) / MB:.2f}"]
+    channel.check(other.home / "copy")
+    remark = {"pairs": "", "key": ", with a share key", "first": ", as a first release",
+              "line": f", at {LINE_MBIT} Mbit/s"}[case]
+    return [pair + remark, f"{size / MB:.0f}", *cells[:2], followers, *cells[2:],
+            f"{max(received[1:]) / MB:.2f}"]
+
+
+def one_of_many(bed: Bench, args: argparse.Namespace, _: str) -> Row:
+    channel = Channel(bed, 1)
+    paths = [channel.top / f"part-{number // 50}/module-{number}.js"
+             for number in range(args.files - 1)]
+    for path in paths:
+        path.parent.mkdir(exist_ok=True)
+        path.write_bytes(os.urandom(32))
+    channel.start()
+    set_links(channel.machines, MBIT)
+    paths[len(paths) // 2].write_bytes(os.urandom(32))
+    received, sent = measure([bed.server, *channel.machines], channel.publish)[1:]
+    channel.check()
+    between, size = sum(sent[1:]) - received[0], (channel.top / ".dht-published").stat().st_size
+    return [f"{args.files:,}", f"{size / 1000:,.0f}", f"{between / 1000:,.0f}",
+            f"{100 * between / size:.1f}", f"{(received[0] + sent[0]) / 1000:,.0f}"]
+
+
+# ---- One large file ----
+
+def write_random(path: pathlib.Path, size: int, is_text: bool = False) -> None:
+    with open(path, "wb") as file:
+        for _ in range(size // MB):
+            file.write(os.urandom(MB // 2).hex().encode() if is_text else os.urandom(MB))
+
+
+class Transfer:
+    """A sender, whose file has a header of its own before `body`, and a receiver. `variables`
+    select their build."""
+
+    def __init__(self, bed: Bench, body: pathlib.Path, variables: dict[str, str]) -> None:
+        self.sender, self.receiver = self.machines = bed.machines(2)
+        for machine in self.machines:
+            machine.variables.update(variables)
+        set_links(self.machines, FAST_MBIT)
+        with open(body, "rb") as source, open(self.sender.shared / "large", "wb") as file:
+            file.write(os.urandom(300))
+            shutil.copyfileobj(source, file, MB)
+        self.hash = links.hash_of(self.sender.shared / "large")
+        self.target = self.receiver.shared / "large"
+
+    def fetch(self) -> int:
+        """Returns the peak memory in KiB."""
+        return run(self.receiver, "dht-share", "fetch", self.hash, "-o", self.target).memory
+
+    def put_back(self, old: pathlib.Path, name: str) -> None:
+        """Waits until the receiver shares the old file, whose hash is `name`."""
+        def is_shared() -> bool:
+            with self.receiver.request(f"/sha256/{name}?hop=1", "HEAD") as response:
+                return bool(response.status == 200)
+
+        self.target.unlink(missing_ok=True)
+        os.rename(shutil.copyfile(old, "copy"), self.target)
+        links.wait_for(is_shared, "the old file is shared")
+
+
+@contextlib.contextmanager
+def busy_sender(sender: Host) -> Iterator[None]:
+    """What this process starts meanwhile runs on the other CPUs."""
+    cpus = sorted(os.sched_getaffinity(0))
+    busy = cpus[:max(len(cpus) // 2, 1)]
+    run(sender, "taskset", "-apc", ",".join(map(str, busy)), sender.service.pid)
+    loops = [sender.spawn("taskset", "-c", cpu, "sh", "-c", "while :; do :; done") for cpu in busy]
+    os.sched_setaffinity(0, cpus[len(cpus) // 2:])
+    yield
+    os.sched_setaffinity(0, cpus)
+    for loop in loops:
+        loop.end()
+
+
+def fast(bed: Bench, args: argparse.Namespace, case: str) -> Row:
+    old, new = pathlib.Path("old"), pathlib.Path("old" if case == "header" else "new")
+    for path in {old, new}:
+        write_random(path, bed.size, is_text=case == "busy")
+    old_hash, transfers = links.hash_of(old), [Transfer(bed, new, {})]
+    if args.against:
+        transfers.append(Transfer(bed, new, links.variables_for(args.against, "against")))
+    bed.share([machine for one in transfers for machine in one.machines])
+    found: dict[Transfer, list[tuple[float, int]]] = {one: [] for one in transfers}
+    for one in transfers * args.rounds:
+        one.put_back(old, old_hash)
+        links.warm_memory(bed.size)
+        with busy_sender(one.sender) if case == "busy" else contextlib.nullcontext():
+            seconds, _, sent = measure(one.machines, one.fetch)
+        found[one].append((seconds, sum(sent)))
+    if any(links.hash_of(one.target) != one.hash for one in transfers):
+        raise SystemExit(f"{case}: the file has wrong contents")
+    seconds, size = map(statistics.median, zip(*found[transfers[0]]))
+    if args.against:
+        own, other = ([round(one, 2) for one, _ in rounds] for rounds in found.values())
+        print(f"{case}: {seconds / statistics.median(other):.2f} times as long as commit "
+              f"{results.commit_of(args.against)}: {own} s beside {other} s", file=sys.stderr)
+    title = {"random": "random bytes, all changed", "header": "random bytes, a changed header",
+             "busy": "text, all changed, from a busy sender"}[case]
+    return [f"{bed.size / 1e9:g} GB of {title}", f"{size / MB:,.1f}", f"{seconds:.2f}",
+            f"{seconds * FAST_MBIT * MB / 8 / bed.size:.2f}"]
+
+
+def memory(bed: Bench, *_: object) -> Row:
+    old, size = pathlib.Path("old"), 10 * bed.size
+    write_random(old, size)
+    transfer = Transfer(bed, old, {})
+    old.rename(transfer.target)
+    bed.share(transfer.machines)
+    peaks = [transfer.fetch()]
+    for machine in transfer.machines:
+        status = pathlib.Path(f"/proc/{machine.service.pid}/status").read_text()
+        peaks.append(int(re.findall(r"VmHWM:\s+(\d+)", status)[0]))
+    return [f"{size / 1e9:g} GB", f"{sum(transfer.sender.traffic()) / MB:,.1f}",
+            *(f"{peak * 1024 / MB:.0f}" for peak in peaks)]
+
+
+# ---- The tables ----
+
+CASES: dict[str, Callable[..., Row]] = {
+    "pairs": update, "key": update, "first": update, "line": update, "list": one_of_many,
+    "random": fast, "header": fast, "busy": fast, "memory": memory}
+TITLES = {
+    update: ["a real update", "size, MB", "rsync to one, s", "MB", "followers", "dht to all, s",
+             "MB", "into one, MB"],
+    one_of_many: ["one changed file of", "the list, kB", "transferred, kB", "% of the list",
+                  "with dhtd, kB"],
+    fast: ["an update on a fast link", "transferred, MB", "s", "ratio"],
+    memory: ["memory for a delta of", "transferred, MB", "`dht fetch`, MB",
+             "the sender's `dht share`, MB", "the receiver's, MB"]}
+
+
+def function_of(word: str) -> Callable[..., Row] | None:
+    return CASES.get(word.partition(":")[0])
+
+
+def rows_of(word: str, folder: pathlib.Path) -> list[str]:
+    """A word for each row of a case: CASE[:PAIR[:FOLLOWERS]]. folder: with the pairs."""
+    if function_of(word) is not update:
+        return [word]
+    case, _, pair = word.partition(":")
+    pair = pair or DEFAULT_PAIRS.get(case, "*")
+    names = sorted(path.parent.name for path in folder.glob(f"{pair}/new"))
+    if not names:
+        print(f"SKIP: {word}: there is no {folder}/{pair}/new", file=sys.stderr)
+    counts = (1, LINE_FOLLOWERS) if case == "line" else (FOLLOWERS,)
+    return [f"{case}:{name}:{count}" for name in names for count in counts]
+
+
+def run_row(word: str, args: argparse.Namespace) -> Row:
+    """Each row has a bed of its own."""
+    options = [f"--{name}={value}" for name, value in vars(args).items()
+               if value and name != "cases"]
+    with tempfile.TemporaryDirectory(prefix="dht-bench-", dir="/var/tmp") as folder:
+        return list(json.loads(subprocess.check_output(links.isolated(
+            [sys.executable, "-B", str(HERE / "updates.py"), f"--inside={word}", *options]),
+            cwd=folder)))
+
+
+def parse_arguments() -> argparse.Namespace:
+    def folder(text: str) -> pathlib.Path:
+        return pathlib.Path(text).resolve()
+
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("cases", nargs="*", metavar="CASE", default=list(CASES))
+    parser.add_argument("--pairs", type=folder, metavar="FOLDER",
+                        help="with NAME/old and NAME/new, in place of downloads into the build")
+    parser.add_argument("--gigabytes", type=float, default=1, help="of the large file")
+    parser.add_argument("--rounds", type=int, default=5, help="for the large file")
+    parser.add_argument("--files", type=int, default=100_000, help="for list")
+    parser.add_argument("--build", type=folder, default=HERE.parent / "build")
+    parser.add_argument("--against", type=folder, metavar="BUILD",
+                        help="takes turns with this build in random, header and busy")
+    parser.add_argument("--inside", help=argparse.SUPPRESS)
+    args = parser.parse_args()
+    if not all(map(function_of, args.cases)) or os.geteuid() != 0:
+        parser.error(f"it needs root, and the cases are: {', '.join(CASES)}")
+    return args
+
+
+def main() -> None:
+    args = parse_arguments()
+    if args.inside:
+        case, *more = args.inside.split(":")
+        os.umask(0o022)
+        bed = Bench(args.build, int(args.gigabytes * 1e9), 0, in_memory=case != "memory")
+        print(json.dumps(CASES[case](bed, args, case, *more)))
+        return
+    methods = {update: UPDATES, one_of_many: LIST, memory: MEMORY,
+               fast: f"{FAST} Each figure is the median of {args.rounds}."}
+    if not args.pairs and update in map(function_of, args.cases):
+        args.pairs = args.build / "pairs"
+        pairs.fill(args.pairs)
+        methods[update] += f"\n\n{pairs.LEGEND}"
+    words = [row for word in args.cases for row in rows_of(word, args.pairs)]
+    for function, rows in itertools.groupby(words, function_of):
+        results.show(TITLES[function], (run_row(word, args) for word in rows), methods[function])
+
+
+main()
