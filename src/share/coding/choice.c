@@ -53,7 +53,7 @@ static uint64_t window_size(const struct choice *c, uint64_t at, bool has_names)
 {
 	uint64_t past = at % CODING_WINDOW;
 	/* The machines of a line then pause for their scans at the same time. */
-	uint64_t bytes = past < CODING_WINDOW / 2 ? CODING_WINDOW - past : CODING_WINDOW;
+	uint64_t bytes = MAX(CODING_WINDOW - past, CODING_WINDOW / 2);
 
 	if (has_names)
 		return MIN(bytes, MAX(c->link * WINDOW_S, SAMPLE_MIN));
@@ -100,12 +100,14 @@ struct choice_range choice_old_range(
 
 bool choice_ends_scan(const struct choice *c, uint64_t bytes, uint64_t us)
 {
-	return c->link != 0 && us > link_us(c, bytes) + CHOICE_LOSS_US;
+	uint64_t worth_us = link_us(c, bytes) / (c->has_found ? 1 : LOSS_SHARE);
+
+	return c->link != 0 && us > worth_us + CHOICE_LOSS_US;
 }
 
 bool choice_ends_window(const struct choice *c, const struct choice_window *w)
 {
-	return choice_ends_scan(c, w->bytes, MIN(w->sender_us, w->all_us));
+	return c->link != 0 && MIN(w->sender_us, w->all_us) > link_us(c, w->bytes) + CHOICE_LOSS_US;
 }
 
 /* ---- Learning ---- */
@@ -140,10 +142,11 @@ static void note_trial(struct choice_rest *r, bool has_paid, const struct choice
 		*r = (struct choice_rest){w->first + w->bytes + r->next, 2 * r->next + w->bytes};
 }
 
-static void note_naming(struct choice_file *f, const struct choice_window *w)
+static void note_naming(struct choice *c, struct choice_file *f, const struct choice_window *w)
 {
 	bool has_found = w->copied * MATCH_SHARE >= w->bytes;
 
+	c->has_found = has_found;
 	note_trial(&f->naming, has_found, w);
 	f->aligns_ends = !has_found && !f->aligns_ends;
 	if (has_found)
@@ -169,12 +172,12 @@ void choice_coded(struct choice *c, struct choice_file *f, const struct choice_w
 	c->coded += w->bytes;
 	c->bar = 0;
 	if (w->has_names)
-		note_naming(f, w);
+		note_naming(c, f, w);
 	if (c->link == 0)
 		return;
 	c->link = MAX(c->link, rate_of(w->transferred, MAX(w->all_us, SAMPLE_US)));
 	/* The sender, the link and the receiver work at the same time. */
-	uint64_t plain_us = MAX(link_us(c, w->bytes), w->receiver_us);
+	uint64_t plain_us = MAX(link_us(c, w->bytes), w->storing_us);
 	uint64_t stream_us = MAX(link_us(c, w->transferred), w->receiver_us);
 	uint64_t coded_us = w->prepare_us + MAX(stream_us, sender_us);
 	c->has_paid = has_saved && coded_us <= plain_us;

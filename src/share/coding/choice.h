@@ -34,6 +34,7 @@ struct choice {
 	uint64_t busy_us; /* the work of the windows that were mostly work */
 	uint64_t coded;   /* bytes of all windows so far */
 	bool has_paid;    /* the last window */
+	bool has_found;   /* the last window with names */
 	int64_t loss_us;
 	uint64_t barred, bar; /* plain bytes after a failed request: still to come, and in all */
 };
@@ -85,10 +86,12 @@ struct choice_window {
 	uint64_t prepare_us;  /* for the scan, and for sending the names */
 	uint64_t sender_us;   /* for coding */
 	uint64_t receiver_us; /* for decoding and storing */
+	uint64_t storing_us;  /* the part of that which plain bytes need too */
 	uint64_t all_us;
 };
 
-/* Whether to end a scan after `us`, because the plain bytes would have come by now. */
+/* Whether to end a scan after `us`. It may take as long as the plain bytes only if the last one was
+ * of use. */
 bool choice_ends_scan(const struct choice *c, uint64_t bytes, uint64_t us);
 
 /* Whether to end a window, because the sender has too little CPU time for it. */

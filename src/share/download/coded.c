@@ -143,6 +143,13 @@ static void send_request(struct coded *c)
 		*c->conf.pool->transferred += (uint64_t)c->old.count * CODING_NAME_LEN;
 }
 
+/* After an incomplete scan, the next window gets the rest of the old file. */
+static void shorten_window(struct coded *c)
+{
+	c->size = MIN(c->size, MAX(c->old.bytes, CHOICE_TRIAL));
+	c->head.end = c->head.first + c->size;
+}
+
 static enum coded_state scan(struct coded *c)
 {
 	uint64_t begun_us = clock_monotonic_us(), us;
@@ -155,6 +162,8 @@ static enum coded_state scan(struct coded *c)
 	c->window.prepare_us += c->window.has_names ? us : 0;
 	if (has_more && !choice_ends_scan(c->conf.choice, c->size, c->window.prepare_us))
 		return CODED_SCANNING;
+	if (has_more && is_range(c))
+		shorten_window(c);
 	if (!(c->decoder = decoder_new(c->old.count)))
 		return CODED_FAILED;
 	send_request(c);
@@ -186,7 +195,10 @@ static bool deliver(struct coded *c, const uint8_t *data, size_t len)
 	if (is_range(c) && len > c->size - c->window.bytes)
 		return false;
 	c->window.bytes += len;
-	return c->plain.take(c->plain.arg, data, len) == PEER_TAKEN;
+	uint64_t begun_us = clock_monotonic_us();
+	bool is_taken = c->plain.take(c->plain.arg, data, len) == PEER_TAKEN;
+	c->window.storing_us += clock_monotonic_us() - begun_us;
+	return is_taken;
 }
 
 static bool copy_chunks(struct coded *c)

@@ -43,7 +43,8 @@ static void tell_file(struct download *d, enum line_role role)
 	const struct line_status status = {.role = role,
 		.place.number = UINT32_MAX,
 		.size = d->verify.size,
-		.total = d->file.total};
+		.total = d->file.total,
+		.transferred = d->transferred};
 
 	if (d->release && d->file.is_open && d->line.passes_on && !d->file.is_withheld)
 		d->outlet.tell(d->outlet.arg, &status);

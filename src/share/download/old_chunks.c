@@ -56,6 +56,7 @@ bool old_chunks_scan(struct old_chunks *o)
 		at += n;
 	}
 	file->left.first += at;
+	o->bytes += at;
 	o->scanned += is_last;
 	return true;
 }

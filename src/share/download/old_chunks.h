@@ -23,6 +23,7 @@ struct old_file {
 struct old_chunks {
 	uint64_t seed;
 	uint32_t count;
+	uint64_t bytes; /* of all chunks */
 	struct old_chunk {
 		uint64_t name, at;
 		uint32_t len, file;

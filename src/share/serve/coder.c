@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/serve/coder.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -32,8 +33,21 @@ struct coder {
 	bool is_private[CODING_FILES_MAX];
 	size_t file, read_max;
 	size_t unflushed; /* bytes of the source */
-	uint64_t work_us;
+	uint64_t work_us; /* in encode() */
+	int schedstat;    /* or -1 */
 };
+
+/* How long this thread has run, or has waited for a CPU; 0 if the kernel does not tell. On a busy
+ * machine it also waits each time that it wakes up, which no clock can tell from its sleep. */
+static uint64_t runnable_us(const struct coder *c)
+{
+	char text[64] = "", *rest;
+
+	if (c->schedstat < 0 || pread(c->schedstat, text, sizeof(text) - 1, 0) < 0)
+		return 0;
+	uint64_t running_ns = strtoull(text, &rest, 10);
+	return (running_ns + strtoull(rest, NULL, 10)) / 1000;
+}
 
 static void encode(struct coder *c, size_t len, const struct coder_part *part)
 {
@@ -46,7 +60,8 @@ static void encode(struct coder *c, size_t len, const struct coder_part *part)
 	c->unflushed += len;
 	/* In the middle of a file, the next read may wait. */
 	if (!part->is_last || c->unflushed >= c->read_max) {
-		encoder_flush(c->encoder, c->work_us);
+		uint64_t all_us = runnable_us(c);
+		encoder_flush(c->encoder, MAX(all_us, c->work_us));
 		c->unflushed = 0;
 	}
 	c->work_us += clock_monotonic_us() - begun_us;
@@ -71,6 +86,7 @@ static void *code_response(void *arg)
 
 	thread_name("coder");
 	thread_lower_priority();
+	c->schedstat = open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC);
 	do {
 		struct coder_part part = {c->file, false};
 		n = c->source.read(c->source.arg, encoder_room(c->encoder), c->read_max,
@@ -80,6 +96,7 @@ static void *code_response(void *arg)
 	encoder_end_frame(c->encoder);
 	c->is_complete = n == HTTP_STREAM_END && hand_over(c);
 	shutdown(c->sockets[INPUT], SHUT_WR);
+	fd_close(c->schedstat);
 	return NULL;
 }
 

@@ -20,7 +20,7 @@ struct bed {
 	/* What a window sends and copies, in percent of its bytes: */
 	uint64_t sent, copied;
 	/* Its times, in percent of the plain time: */
-	uint64_t scan, sender, receiver, waiting;
+	uint64_t scan, sender, receiver, storing, waiting;
 	int64_t shift;
 	bool refuses;
 };
@@ -50,6 +50,7 @@ static struct choice_window window_of(const struct bed *b, uint64_t bytes, bool 
 		.prepare_us = plain_us * scan / 100,
 		.sender_us = plain_us * b->sender / 100,
 		.receiver_us = plain_us * b->receiver / 100,
+		.storing_us = plain_us * b->storing / 100,
 		.all_us = plain_us * (scan + MAX(cpu, b->sent) + b->waiting) / 100};
 }
 
@@ -299,8 +300,10 @@ static void waiting_and_storing_are_no_work(void **state)
 	struct bed b = sampled_bed_of(LINK, false);
 
 	(void)state;
-	b.waiting = b.receiver = 500;
+	b.waiting = b.receiver = b.storing = 500;
 	assert_true(trial_pays(b));
+	b.storing = 50; /* the rest is decoding */
+	assert_false(trial_pays(b));
 }
 
 static void work_is_ended_when_the_plain_bytes_would_have_come(void **state)
@@ -317,6 +320,16 @@ static void work_is_ended_when_the_plain_bytes_would_have_come(void **state)
 	assert_false(choice_ends_window(&b.choice, &w));
 }
 
+static void a_scan_is_short_until_one_has_been_of_use(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, true);
+
+	(void)state;
+	assert_true(choice_ends_scan(&b.choice, LINK, SECOND_US));
+	request(&b);
+	assert_false(choice_ends_scan(&b.choice, LINK, SECOND_US));
+}
+
 static void work_is_not_ended_before_the_link_is_measured(void **state)
 {
 	struct bed b = bed_of(LINK);
@@ -325,6 +338,8 @@ static void work_is_not_ended_before_the_link_is_measured(void **state)
 	begin_file(&b, MB, true);
 	request(&b);
 	assert_false(choice_ends_scan(&b.choice, MB, 100 * SECOND_US));
+	assert_false(choice_ends_window(
+		&b.choice, &(struct choice_window){.sender_us = SECOND_US, .all_us = SECOND_US}));
 }
 
 /* ---- Rests ---- */
@@ -494,6 +509,7 @@ UNIT_MAIN()
 		cmocka_unit_test(waiting_and_storing_are_no_work),
 		cmocka_unit_test(work_is_ended_when_the_plain_bytes_would_have_come),
 		cmocka_unit_test(work_is_not_ended_before_the_link_is_measured),
+		cmocka_unit_test(a_scan_is_short_until_one_has_been_of_use),
 		cmocka_unit_test(rests_double_until_a_window_pays),
 		cmocka_unit_test(a_rest_ends_with_its_file),
 		cmocka_unit_test(naming_rests_if_it_finds_little),
