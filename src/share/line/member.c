@@ -228,11 +228,11 @@ void member_progressed(struct member *m, const struct member_progress *now_has, 
 		m->grown_ms = now_ms;
 		m->preparing_ms = 0;
 	} else if (member_is_excused(m)) {
-		m->preparing_ms += now_ms - m->has_ms;
-		m->watch.prepared_ms += now_ms - m->has_ms;
+		m->preparing_ms += now_ms - m->progress_ms;
+		m->watch.prepared_ms += now_ms - m->progress_ms;
 	}
 	m->has = *now_has;
-	m->has_ms = now_ms;
+	m->progress_ms = now_ms;
 	m->watch.transferred = now_has->transferred;
 	m->watch.slack = now_has->slack;
 }

@@ -37,7 +37,7 @@ struct member {
 	/* This machine. */
 	struct line_addresses addresses; /* empty: it passes nothing on */
 	struct member_progress has;
-	uint64_t has_ms;       /* when `has` was set */
+	uint64_t progress_ms;  /* when `has` was set */
 	uint64_t total;        /* the file's size; 0: not known */
 	struct addr source;    /* of its last request for bytes */
 	uint64_t grown_ms;     /* when its size last changed */
