@@ -7,7 +7,8 @@
 
 #include "../tests/unit/share/line/fleet.h"
 
-#define SEEDS 20
+#define SEEDS       20
+#define CODED_SEEDS 5 /* these runs take longer */
 #define METHOD                                                                                     \
 	"\nThis is a model, which runs the real code of the line in virtual time. 1,000\n"         \
 	"machines in 25 racks fetch 10 GB at 10 Gbit/s. A hop takes 2 ms, a rack's link has\n"     \
@@ -16,7 +17,7 @@
 	"In the rows *compressed* and *delta* all links have a tenth of that speed. Each\n"        \
 	"100 MB shrink to between 1 and 48 %%, a machine decodes at most 1 GB/s, and the size\n"   \
 	"below is the coded one. With *delta*, a machine also scans its old file for 35 ms\n"      \
-	"before each 32 MiB, so that even a single machine needs 1.53.\n\n"                        \
+	"before each 32 MiB, so even one machine needs 1.53. These rows have %d seeds.\n\n"        \
 	"*Best*, *median* and *worst* are of %d seeds: the time of the slowest healthy\n"          \
 	"machine, as a multiple of size / link speed. On average *copies* left the origin, and\n"  \
 	"*cross* entered each other rack. *Cycles* counts how often machines read from each\n"     \
@@ -32,10 +33,10 @@ static int by_value(const void *a, const void *b)
 static bool print_row(const char *title, struct fleet_conf conf, int faulty)
 {
 	uint64_t times[SEEDS], crossed = 0, sent = 0;
-	unsigned cycles = 0;
+	unsigned cycles = 0, seeds = conf.is_coded ? CODED_SEEDS : SEEDS;
 	bool finished = true;
 
-	for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+	for (uint64_t seed = 1; seed <= seeds; seed++) {
 		struct fleet *f = fleet_data_centre(conf, faulty, seed);
 		finished = fleet_run(f, 20, true) && finished;
 		times[seed - 1] = fleet_slowest(f);
@@ -45,11 +46,11 @@ static bool print_row(const char *title, struct fleet_conf conf, int faulty)
 		cycles += f->cycles;
 		fleet_free(f);
 	}
-	qsort(times, SEEDS, sizeof(times[0]), by_value);
-	uint64_t median = times[SEEDS / 2];
+	qsort(times, seeds, sizeof(times[0]), by_value);
+	uint64_t median = times[seeds / 2];
 	printf("| %s | %d | %.2f | %.2f | %.2f | %.2f | %.2f | %u |\n", title, faulty,
-		(double)times[0] / 100, (double)median / 100, (double)times[SEEDS - 1] / 100,
-		(double)sent / SEEDS / 100, (double)crossed / SEEDS / (FLEET_RACKS - 1) / 100,
+		(double)times[0] / 100, (double)median / 100, (double)times[seeds - 1] / 100,
+		(double)sent / seeds / 100, (double)crossed / seeds / (FLEET_RACKS - 1) / 100,
 		cycles);
 	fflush(stdout);
 	return finished;
@@ -68,6 +69,6 @@ int main(void)
 	                print_rows("30 shards", fleet_plain(30)) &&
 	                print_rows("compressed", fleet_coded(0)) &&
 	                print_rows("delta", fleet_coded(35));
-	printf(METHOD, SEEDS);
+	printf(METHOD, CODED_SEEDS, SEEDS);
 	return finished ? EXIT_SUCCESS : EXIT_FAILURE;
 }
