@@ -181,6 +181,17 @@ class Line(LineTest):
         self.assertEqual(third.finish()["providers"][0]["ip"], second.ip)
         self.assert_copies({web: 1, head: 1, second: 1, third: 0})
 
+    def test_the_metrics_show_what_compression_saves(self):
+        self.data = bytes(SIZE)
+        self.hash = hashlib.sha256(self.data).hexdigest()
+        self.machines(1, data=self.data)
+        one, = self.machines(1)
+        one.fetch("--limit-rate", "1M")
+        one.finish()
+        metrics = one.metrics()
+        self.assertEqual(metrics['dht_share_received_bytes_total{by="fetch"}'], SIZE)
+        self.assertIn(metrics['dht_share_transferred_bytes_total{by="fetch"}'], range(1, HALF))
+
     def test_all_at_once_from_a_machine_that_has_it(self):
         (holder,), machines = self.machines(1, data=self.data, holds=True), self.machines(4)
         for one in machines:

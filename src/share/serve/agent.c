@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "folder/folders.h"
@@ -44,8 +45,9 @@ struct client {
 	size_t listener;
 	bool is_own; /* its user is root or this process's, so its vouches count */
 	uint64_t came_ms;
-	struct upload *part; /* NULL: it has not named its file yet */
-	uint64_t size;       /* the file's size in its last status; UINT64_MAX: none yet */
+	struct upload *part;  /* NULL: it has not named its file yet */
+	uint64_t size;        /* the file's size in its last status; UINT64_MAX: none yet */
+	uint64_t transferred; /* the same for its bytes on the wire */
 	uint8_t sha256[32];
 	struct channels *channels; /* not NULL: it is a dht follow */
 	uint64_t burst_ms;         /* the time of its last arrival */
@@ -102,7 +104,8 @@ static void accept_client(struct agent *a, size_t listener)
 				.listener = listener,
 				.is_own = local_user_is_own(local_user_of(fd)),
 				.came_ms = clock_ms(),
-				.size = UINT64_MAX};
+				.size = UINT64_MAX,
+				.transferred = UINT64_MAX};
 			return;
 		}
 	uploads_full(a->routes->uploads,
@@ -222,6 +225,21 @@ static bool take_arrival(struct agent *a, struct client *c, size_t len)
 	return true;
 }
 
+static void count_bytes(
+	struct metrics_counts *counts, struct client *c, const struct line_status *status)
+{
+	uint64_t fetched = status->size - MIN(status->size, c->size);
+	uint64_t transferred = status->transferred - MIN(status->transferred, c->transferred);
+
+	c->size = status->size;
+	c->transferred = status->transferred;
+	/* A release's bytes are counted with its files. */
+	if (status->step != 0)
+		return;
+	counts->fetched_bytes += fetched;
+	counts->transferred_bytes += status->transferred != 0 ? transferred : fetched;
+}
+
 /* Reads status messages from a dht fetch. Returns false if it has disconnected, or sent garbage. */
 static bool take_statuses(struct agent *a, struct client *c)
 {
@@ -239,10 +257,7 @@ static bool take_statuses(struct agent *a, struct client *c)
 			continue;
 		if ((size_t)n > sizeof(a->text) || !line_read_status(a->text, (size_t)n, &status))
 			return false;
-		/* A release's bytes are counted with its files. */
-		if (status.step == 0 && status.size > c->size)
-			a->routes->counts->fetched_bytes += status.size - c->size;
-		c->size = status.size;
+		count_bytes(a->routes->counts, c, &status);
 		upload_update(c->part, &status);
 	}
 	return true;

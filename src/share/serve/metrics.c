@@ -63,6 +63,10 @@ static void write_traffic(struct exposition *e, struct metrics *m)
 		"slowly arriving files in a shared folder (fetch).");
 	exposition_number(e, "by", "relay", m->counts.relayed_bytes);
 	exposition_number(e, "by", "fetch", m->counts.fetched_bytes);
+	exposition_family(e, EXPOSITION_COUNTER, "dht_share_transferred_bytes",
+		"Bytes on the network for the received bytes, after compression and deltas.");
+	exposition_number(e, "by", "relay", m->counts.relayed_bytes);
+	exposition_number(e, "by", "fetch", m->counts.transferred_bytes);
 }
 
 static void write_containerd(struct exposition *e, const struct audit *audit)

@@ -30,8 +30,9 @@ enum metrics_result {
 struct metrics_counts {
 	_Atomic(uint64_t) requests[METRICS_RESULTS];
 	_Atomic(uint64_t) refusals[HTTP_REFUSALS];
-	_Atomic(uint64_t) relayed_bytes; /* downloaded by the relay */
-	_Atomic(uint64_t) fetched_bytes; /* downloaded by dht fetch as a member of a line */
+	_Atomic(uint64_t) relayed_bytes;     /* downloaded by the relay */
+	_Atomic(uint64_t) fetched_bytes;     /* downloaded by dht fetch as a member of a line */
+	_Atomic(uint64_t) transferred_bytes; /* on the wire, for fetched_bytes */
 };
 
 struct metrics {
