@@ -137,7 +137,14 @@ do_rollouts() {
 	seeds=${DHT_ROLLOUT_SEEDS:-1..100}
 	say "rollouts under random faults, seeds $seeds"
 	packages || return
-	set -- env BUILDDIR="$built" python3 -B tests/rollouts/run.py --logs "$out"
+	set -- env BUILDDIR="$built"
+	if git cat-file -e 888d703d 2>/dev/null; then
+		build_release 888d703d || return
+		set -- "$@" DHT_RELEASED="$old/usr/bin"
+	else
+		echo 'SKIP: rollouts with machines of 0.7.0: git has no commit 888d703d here'
+	fi
+	set -- "$@" python3 -B tests/rollouts/run.py --logs "$out"
 	step 'rollouts, planted faults' "$@" planted
 	step "rollouts, seeds $seeds" "$@" "$seeds"
 }
@@ -555,7 +562,8 @@ do_parts() {
 		step 'no dht-share' part no-share 'dht dhtctl dhtd' 'libcurl libzstd libxxhash' \
 			--disable-share &&
 		step 'only the client' part client dht \
-			'lmdb liburcu-qsbr libcurl libconfig libsystemd libmicrohttpd libzstd libxxhash' \
+			'lmdb liburcu-qsbr libcurl libconfig libsystemd libmicrohttpd
+			libzstd libxxhash' \
 			--disable-server --disable-share &&
 		step 'musl' tests/musl/build.sh "$out/musl" || return
 	mkdir -p "$out/mixed/.libs"

@@ -3,6 +3,7 @@
 
 It is an isolated bed (testbed.py). Logs go to the current folder."""
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -23,6 +24,7 @@ NETWORKS = {"": ("10.63.0.0/16", "10.63", 16),
             "fabric": ("10.62.0.0/15", "10.63", 16),
             "tailnet": ("100.64.0.0/10", "100.70", 32)}
 LINK_MBIT, DISK_BYTES = 16, 100 << 20
+RELEASED = os.environ.get("DHT_RELEASED")  # PREFIX/bin of an earlier version
 _BEGUN = time.monotonic()
 
 
@@ -61,7 +63,7 @@ class Host(testbed.Machine):
 
     def dht(self, *arguments):
         """Runs dht, and returns its JSON; {} if there is none."""
-        run = subprocess.run([*self.starter, lab.DHT, "-o", "json", *map(str, arguments)],
+        run = subprocess.run([*self.starter, self.program, "-o", "json", *map(str, arguments)],
                              env=self.environment(), capture_output=True, timeout=lab.PATIENCE,
                              check=False)
         return json.loads(run.stdout or "{}")
@@ -102,8 +104,12 @@ class Member(Host):
     """Has a disk of its own, and runs dht share for the folder `shared` there. `job` is the program
     that brings it the releases."""
 
-    def __init__(self, bed, name, ip, settings, has_fabric):
+    def __init__(self, bed, name, ip, settings, has_fabric, is_older):
         super().__init__(bed, name, ip, has_fabric)
+        if is_older and RELEASED:
+            self.program = pathlib.Path(RELEASED, "dht")
+            self.variables["LD_LIBRARY_PATH"] = f"{RELEASED}/../lib"
+            note(f"{name} runs {self.program}")
         self.disk = self.home / "disk"
         self.disk.mkdir()
         mounts.mount("none", self.disk, "tmpfs", options=f"size={DISK_BYTES},mode=755")
@@ -122,26 +128,33 @@ class Member(Host):
 
 
 class Bed(testbed.Bed):
-    """servers: how many. settings: for each machine's share.conf. `outsider` runs no service."""
+    """servers: how many. settings: for each machine's share.conf. older: the share of machines that
+    run RELEASED. `outsider` runs no service."""
 
-    def __init__(self, rng, servers, settings, subnets, has_key, kind):
+    def __init__(self, rng, servers, settings, subnets, has_key, kind, older):
         mounts.mount("none", "/run", "tmpfs", options="mode=755")
         self.rng = rng
         network, start, self.prefix = NETWORKS[kind]
         self.server_ips = [f"{start}.0.{number + 1}" for number in range(servers)]
         others = [f"{start}.{rng.randint(1, subnets)}.{number}"
                   for number in rng.sample(range(1, 255), len(settings) + 1)]
-        super().__init__(folder=pathlib.Path("/run"), network=network, ips=self.server_ips + others)
+        super().__init__(folder=pathlib.Path("/run"), network=network, ips=self.server_ips + others,
+                         program=lab.DHT)
         key = {"key_file": str(self.new_key("share"))} if has_key else {}
         # From this file a fetch learns that the service has a key, even while that is not running,
         # and which network it shares with.
-        (self._own_etc() / "share.conf").write_text(
-            lab.config_text({"share": {"to": [network], **key}}))
+        folders = [test_init.settings_folder()]
+        if RELEASED:
+            folders.append(pathlib.Path(RELEASED).parent / "etc/dht")
+        for etc in folders:
+            self._make_empty(etc)
+            (etc / "share.conf").write_text(lab.config_text({"share": {"to": [network], **key}}))
         self.servers = [Server(self, f"s{i}", ip) for i, ip in enumerate(self.server_ips)]
         self.outsider = Host(self, "outsider", others.pop())
         assert all(server.is_healthy() for server in self.servers), "the cluster does not form"
         self.machines = [Member(self, f"m{i}", ip, {**own, **key},
-                                kind == "fabric" and i > 0 and rng.random() < 0.7)
+                                kind == "fabric" and i > 0 and rng.random() < 0.7,
+                                rng.random() < older)
                          for i, (ip, own) in enumerate(zip(others, settings))]
         assert all(machine.is_sharing() for machine in self.machines), "dht share does not start"
         note(", ".join(f"{host.name} {host.ip}" for host in (*self.machines, self.outsider)))
@@ -154,9 +167,8 @@ class Bed(testbed.Bed):
             path.write_text(self.rng.randbytes(32).hex() + "\n")
         return path
 
-    def _own_etc(self):
-        """Puts an empty folder in the place where this build looks for its settings."""
-        etc = test_init.settings_folder()
+    def _make_empty(self, etc):
+        """Puts an empty folder in the place where a build looks for its settings."""
         if not etc.exists():
             above = next(folder for folder in etc.parents if folder.exists())
             upper, work = (tempfile.mkdtemp(dir=self.folder) for _ in range(2))
@@ -164,4 +176,3 @@ class Bed(testbed.Bed):
                          options=f"lowerdir={above},upperdir={upper},workdir={work}")
             etc.mkdir(parents=True)
         mounts.mount("none", etc, "tmpfs", options="mode=755")
-        return etc

@@ -246,6 +246,34 @@ def damage_partial(rollout, machine, rng):
     yield from ()
 
 
+def has_old_files(plan):
+    """Whether files are replaced, by updates that are neither given up nor undone."""
+    return plan.releases - plan.counts > 1 and not plan.overtakes and not is_pipeline(plan)
+
+
+@fault("receivers", fits=has_old_files)
+def change_old(rollout, machine, rng):
+    """Another program changes a file that the update is about to replace, and copies chunks of."""
+    receiver, release = rollout.receivers[machine], rollout.releases[-1]
+    folder = (receiver.folder / ("current" if has_channel(rollout.plan) else "")).resolve()
+    old = {name: data for name, data in oracle.read_folder(folder).items()
+           if name in release.files.keys() - {"SHA256SUMS"} and len(data) > oracle.MARK and
+           data not in release.files.values()}
+    if not old or receiver.is_done(release.number):
+        return
+    name = max(old, key=lambda one: len(old[one]))
+    data = old[name]
+    at = rng.randrange(len(data) * 3 // 4, len(data))  # the end is copied last
+    byte = bytes([data[at] ^ 1])
+    rollout.oracle.originals[data[:at] + byte + data[at + 1:]] = data
+    with contextlib.suppress(FileNotFoundError), open(folder / name, "r+b") as file:
+        if file.read() == data:  # or else it has just been replaced
+            note(f"  writes byte {at} of {file.name}")
+            os.pwrite(file.fileno(), byte, at)
+            yield
+            os.pwrite(file.fileno(), data[at:at + 1], at)
+
+
 def _write(path, at, byte):
     note(f"  writes byte {at} of {path}")
     with open(path, "r+b", buffering=0) as file:

@@ -12,6 +12,7 @@ import signal
 
 import lab
 from bed import note, now, until
+from plan import COUNTED_TEXT, MARK
 from testbed import PORT
 
 CHECKS = {
@@ -37,12 +38,14 @@ CHECKS = {
     "too_many_down": "19: more than a batch is out of service, on the way forward or back",
     "stays": "19: a release has failed in a machine's turn, and runs there again",
     "no_turn": "19: a machine has had a release that was aborted, without a turn",
+    "plain": "an update without faults has been sent without compression, or without deltas",
     "crash": "a program has ended unasked, or a sanitizer has found something",
 }
 # What a user keeps in each target folder.
 OWN_FILES = {"notes": b"my notes", "a/local.conf": b"my settings"}
 PATIENCE = 180  # seconds; promise 14 itself takes up to 120
-MARK = 32  # the bytes by which a partial file is recognized
+# What a machine may receive beside the coded bytes: plain samples, and the chunks around the edits.
+SAMPLE_BYTES, BYTES_PER_FILE = 700_000, 8000
 ENDING = {signal.SIGTERM, signal.SIGKILL}
 
 
@@ -67,16 +70,20 @@ def differing(these, those):
 class Oracle:
     def __init__(self, rollout):
         self.rollout, self.findings, self.patience = rollout, [], PATIENCE
+        self.originals = {}  # of the old files that a fault has changed, by their new contents
 
     def report(self, check, text):
         assert check in CHECKS, check
         note(f"WRONG {check}: {text}")
         self.findings.append((check, f"at {now():.0f} s, {text}"))
 
+    def restored(self, files):
+        return {name: self.originals.get(data, data) for name, data in files.items()}
+
     def named(self, files):
         """The hashes of those files that have the name of a release's file."""
         names = set().union(*(release.tree for release in self.rollout.prepared))
-        return {name: sha(data) for name, data in files.items() if name in names}
+        return {name: sha(data) for name, data in self.restored(files).items() if name in names}
 
     def partial(self, files, releases):
         """Of the files without such a name, those that begin like a file of these releases. Returns
@@ -162,7 +169,7 @@ class Oracle:
             return link.is_symlink() and os.readlink(link)
 
         seen = target()
-        files = read_folder(link.parent / seen) if seen else {}
+        files = self.restored(read_folder(link.parent / seen)) if seen else {}
         releases = self.rollout.prepared + self.rollout.others
         release = next((one for one in releases if one.files == files), None)
         number = int(re.search(r"\d+", seen)[0]) if seen else 0
@@ -187,6 +194,17 @@ class Oracle:
             answer = connection.getresponse()
             if answer.status == 200 and sha(answer.read()) != name:
                 self.report("wrong_reply", f"{machine.name}: {path}")
+
+    def judge_wire(self, received):
+        """received: each machine's bytes for the release of plan.draw_counted(). Returns which
+        part of the allowed bytes they are."""
+        old = self.rollout.releases[-2].files.values()
+        allowed = SAMPLE_BYTES + COUNTED_TEXT // 5 + sum(
+            min(len(data), BYTES_PER_FILE) + len(data) // 20 for data in old)
+        used = sum(received) / max(len(received), 1) / allowed
+        if used > 1:
+            self.report("plain", f"the machines have received {received} bytes, for {allowed} each")
+        return used
 
     # ---- The end, when all faults are over ----
 

@@ -95,7 +95,7 @@ class Pipeline(roles.ChannelPublisher):
 
     def prepare(self, number):
         self.step = self.draw_step(number)
-        self.files = {**plan.draw_folder(self.rng, self.files, True), "label": b"%d" % number,
+        self.files = {**self.draw(), "label": b"%d" % number,
                       "bad": "".join(f"{name}\n" for name in self.step.bad).encode()}
         self.write(number, self.files)
         return roles.Release(number, self.files, "version")

@@ -171,4 +171,5 @@ PLANTED = dict(
     too_many_down=PlantedPipeline(Step("1", then="rollback", interrupt_at=3), _roll_back_at_once),
     stays=PlantedPipeline(Step("1", ("m1",)), script=lambda text: f"({text}) || {{ {text}; }}"),
     no_turn=PlantedPipeline(Step("2", ("m1", "m2", "m3", "m4")), after=_run_without_turn),
+    plain=Planted(kind="file", counts=True, plain=1),
     crash=Planted(at_end=lambda rollout: os.kill(rollout.origin.service.pid, signal.SIGKILL)))

@@ -14,7 +14,6 @@ import signal
 import time
 
 import channels
-import lab
 import oracle
 import plan
 import webserver
@@ -42,6 +41,7 @@ class FilePublisher:
     through which they can be damaged unnoticed."""
     announces = True  # whether the origin does
     outcomes = ()     # words for the summary
+    files = {}        # of the newest release
 
     def __init__(self, rollout, rng):
         self.rollout, self.rng, self.machine = rollout, rng, rollout.origin
@@ -61,11 +61,18 @@ class FilePublisher:
     def link(self, number, name):
         return self.links / f"{number}-{name.replace('/', '-')}"
 
+    def draw(self):
+        return plan.draw_file(self.rng, self.files)
+
+    def write_next(self, number):
+        is_counted = self.rollout.plan.is_counted(number)
+        self.files = plan.draw_counted(self.rng, self.files) if is_counted else self.draw()
+        self.write(number, self.files)
+
     def prepare(self, number):
         """Puts a new release on the origin, and returns it. The receivers do not know of it yet."""
-        files = plan.draw_file(self.rng)
-        self.write(number, files)
-        return Release(number, files, "model")
+        self.write_next(number)
+        return Release(number, self.files, "model")
 
     def publish(self, release):
         """Called when the receivers are about to be told."""
@@ -82,28 +89,28 @@ class FilePublisher:
 
 
 class ListPublisher(FilePublisher):
-    files = {}
+    def draw(self):
+        return plan.draw_folder(self.rng, self.files, self.rollout.plan.delete)
 
     def prepare(self, number):
-        self.files = plan.draw_folder(self.rng, self.files, self.rollout.plan.delete)
-        self.write(number, self.files)
+        self.write_next(number)
         self.machine.dht("index", self.folder(number))
         listed = (self.folder(number) / "SHA256SUMS").read_bytes()
         return Release(number, {**self.files, "SHA256SUMS": listed}, "SHA256SUMS")
 
 
 class ChannelPublisher(FilePublisher):
-    files = {}
-
     def __init__(self, rollout, rng):
         super().__init__(rollout, rng)
         self.signer = channels.Signer(seed=rng.randbytes(32))
         self.key = self.signer.save(self.machine.home / "signing.key")
         self.records = []
 
+    def draw(self):
+        return plan.draw_folder(self.rng, self.files, True)
+
     def prepare(self, number):
-        self.files = plan.draw_folder(self.rng, self.files, True)
-        self.write(number, self.files)
+        self.write_next(number)
         return Release(number, self.files, "version")
 
     def publish(self, release):
@@ -170,9 +177,13 @@ class Receiver:
         self.folder = (machine.shared if self.is_shared else machine.disk) / "target"
         self.rate = rng.choice(["1M", "1.5M"]) if rng.random() < rollout.plan.limited else "0"
         self.has, self.has_given_up = 0, False
+        # It is away during these releases, so its old files are older than the others', or missing.
+        self.missed = {number for number in range(1, rollout.plan.releases - rollout.plan.counts)
+                       if rng.random() < rollout.plan.misses}
 
     def is_done(self, number):
-        return self.has >= number or self.has_given_up or self.machine.is_gone
+        return (self.has >= number or number in self.missed or self.has_given_up or
+                self.machine.is_gone)
 
     def run(self):
         """Runs in a thread of its own until is_done() for the plan's last release."""
@@ -192,7 +203,8 @@ class Fetcher(Receiver):
         self.has_skipped = False  # it has given a release up for a newer one
 
     def command(self, release):
-        chosen, words = self.rollout.plan, [lab.DHT, "fetch", "--limit-rate", self.rate]
+        chosen = self.rollout.plan
+        words = [self.machine.program, "fetch", "--limit-rate", self.rate]
         words += ["--wait", "1h"] * chosen.wait + ["--delete"] * chosen.delete
         if chosen.kind == "url":
             words += ["--from", f"http://{self.rollout.origin.ip}/release{release.number}/model"]
@@ -221,7 +233,7 @@ class Fetcher(Receiver):
     def run(self):
         rollout, failures, tried = self.rollout, 0, 0
         while not self.is_done(rollout.plan.releases):
-            if len(rollout.releases) == self.has or not self.machine.is_up:
+            if len(rollout.releases) in (self.has, *self.missed) or not self.machine.is_up:
                 time.sleep(0.05)
                 continue
             number = len(rollout.releases)
@@ -260,7 +272,7 @@ class Follower(Receiver):
         self.sequence, self.release = 0, None  # of its link
 
     def command(self):
-        return [lab.DHT, "follow", self.rollout.publisher.signer.channel, self.folder,
+        return [self.machine.program, "follow", self.rollout.publisher.signer.channel, self.folder,
                 "--limit-rate", self.rate, "--keep", self.keep]
 
     def lowest(self):
@@ -280,7 +292,11 @@ class Follower(Receiver):
         time.sleep(self.rng.random() * rollout.plan.stagger_s)
         while not self.is_done(rollout.plan.releases):
             job = machine.job
-            if machine.is_up and (not job or job.poll() is not None):
+            if len(rollout.prepared) in self.missed:
+                if job:
+                    job.end()
+                begun = now()
+            elif machine.is_up and (not job or job.poll() is not None):
                 if job and not job.hits & oracle.ENDING:
                     rollout.oracle.report("crash", f"{job.log.stem}: {job.said()[-200:]!r}")
                     self.has_given_up = True

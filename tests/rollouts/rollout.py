@@ -15,6 +15,7 @@ import oracle
 import pipeline
 import roles
 from bed import Bed, note, now, until
+from plan import coded_size, draw_settings
 
 FAULT_SECONDS = (0.2, 1, 2.5, 4, 7)  # around the timeouts of a line
 # Each kind's publisher and receiver, and its weight in the draw.
@@ -43,12 +44,11 @@ class Rollout:
         self.plan, self.rng, self.only = plan, rng, only
         self.prepared, self.releases = [], []  # the receivers know only of the latter
         self.others = []  # the releases of a second publisher
-        self.spans, self.tasks = [], []
+        self.spans, self.tasks, self.fault_tasks = [], [], []
         self.pool = concurrent.futures.ThreadPoolExecutor(100)
-        settings = [{"zone": rng.choice("abc")} if plan.zones == "labels" else {}
-                    for _ in range(plan.receivers + 1)]
+        settings = [draw_settings(rng, plan) for _ in range(plan.receivers + 1)]
         self.bed = Bed(self.fork(), plan.servers, settings, 3 if plan.zones == "subnets" else 1,
-                       plan.key, plan.network)
+                       plan.key, plan.network, plan.older)
         self.origin, self.oracle = self.bed.machines[0], oracle.Oracle(self)
         publisher, receiver, _ = KINDS[plan.kind]
         self.publisher = (publisher_class or publisher)(self, self.fork())
@@ -60,6 +60,7 @@ class Rollout:
 
     def spawn(self, function, *arguments):
         self.tasks.append(self.pool.submit(function, *arguments))
+        return self.tasks[-1]
 
     def wait(self, condition):
         """Waits without a limit, as the oracle ends what hangs. Raises a thread's exception."""
@@ -136,22 +137,31 @@ class Rollout:
 
             if name in self.only:
                 early += fault.is_early
-                self.spawn(self.inflict, name, victim, is_due, own.choice(FAULT_SECONDS), own,
-                           begun if fault.is_early else [])
+                self.fault_tasks.append(self.spawn(
+                    self.inflict, name, victim, is_due, own.choice(FAULT_SECONDS), own,
+                    begun if fault.is_early else []))
         self.wait(lambda: len(begun) >= early)
 
     # ---- The course ----
 
+    def wire_size(self, release):
+        """Roughly the bytes that bring a machine from the last release to this one."""
+        old = self.prepared[-1].files if self.prepared else {}
+        new = {data: name for name, data in release.files.items() if data not in old.values()}
+        if self.plan.kind == "url":
+            return sum(map(len, new))
+        return sum(coded_size(data, old.get(name, b"")) for data, name in new.items())
+
     def roll_out(self, number, rng):
-        """Returns the bytes that are new in this release."""
+        """Returns the release's wire_size()."""
         with self.origin.lock:
             release = self.publisher.prepare(number)
-        known = self.prepared[-1].blobs if self.prepared else {}
-        size = sum(len(data) for name, data in release.blobs.items() if name not in known)
+        size = self.wire_size(release)
         self.prepared.append(release)
         if not self.plan.wait:
             self.await_origin(self.prepared)
-        self.draw_faults(release, size, rng)
+        if not self.plan.is_counted(number):
+            self.draw_faults(release, size, rng)
         due = self.progress(self.origin) + rng.random() * size
         with self.origin.lock:
             note(f"RELEASE {number}: {release.hash}, {len(release.files)} files, {size} new bytes")
@@ -160,21 +170,33 @@ class Rollout:
             if self.plan.replaces and number > 1:
                 self.publisher.withdraw(self.releases[-2])
         self.publisher.see_through(release)
-        is_overtaken = self.plan.overtakes and number < self.plan.releases
+        is_overtaken = self.plan.overtakes and number < self.plan.releases - self.plan.counts
         self.wait(lambda: self.all_have(number) or
                   (is_overtaken and self.progress(self.origin) >= due))
         return size
+
+    def roll_out_counted(self):
+        """The last release, when all faults are over. Returns a word for the summary."""
+        self.wait(lambda: all(task.done() for task in self.fault_tasks))
+        # dht may use an old file if it is shared.
+        before = {machine: self.progress(machine) for machine, receiver in self.receivers.items()
+                  if machine.is_up and receiver.is_shared}
+        self.roll_out(self.plan.releases, self.fork())
+        used = self.oracle.judge_wire([self.progress(one) - before[one] for one in before])
+        return f"wire={used:.0%}"
 
     def run(self, before_the_end=lambda rollout: None):
         """Returns a summary. The findings are in the oracle."""
         for receiver in self.receivers.values():
             self.spawn(receiver.run)
-        size = sum(self.roll_out(number + 1, self.fork()) for number in range(self.plan.releases))
+        size = sum(self.roll_out(number + 1, self.fork())
+                   for number in range(self.plan.releases - self.plan.counts))
+        copies = self.origin.traffic()[1] / max(size, 1 << 20)
+        wire = [self.roll_out_counted()] if self.plan.counts else []
         self.wait(lambda: all(task.done() for task in self.tasks))
         for task in self.tasks:
             task.result()
-        copies = self.origin.traffic()[1] / max(size, 1 << 20)
         before_the_end(self)
         self.oracle.judge_end()
-        return " ".join([f"{now():.0f} s, {copies:.1f} copies | {self.plan} |",
+        return " ".join([f"{now():.0f} s, {copies:.1f} copies | {self.plan} |", *wire,
                          *self.publisher.outcomes, *(span.name for span in self.spans)])

@@ -4,7 +4,8 @@
 
 A seed decides the fleet, the options, the releases and the faults. Each seed has namespaces of its
 own, with no route out. The logs of one that fails are kept: begin with the file `events`. BUILDDIR
-names the build. The exit status is 0 if no seed has a finding."""
+names the build, and DHT_RELEASED the bin folder of an installed earlier version, for some of the
+machines. The exit status is 0 if no seed has a finding."""
 import argparse
 import concurrent.futures
 import json
@@ -49,8 +50,9 @@ def only_of(options):
     return only + ["--kind", options.kind] * bool(options.kind)
 
 
-def run_case(case, options):
-    """Runs it in namespaces of its own, and prints the verdict. Returns whether it has passed."""
+def run_case(case, options, is_alone=False):
+    """Runs it in namespaces of its own, and prints the verdict. Returns whether it has passed, or
+    None if it has to run alone: dht rightly sends plain bytes while other cases take the CPUs."""
     logs = pathlib.Path(tempfile.mkdtemp(prefix=f"dht-rollout-{case}-", dir=options.logs))
     with open(logs / "events", "w") as events:
         try:
@@ -61,6 +63,10 @@ def run_case(case, options):
         except subprocess.SubprocessError:
             summary, findings = "", [("no verdict", (logs / "events").read_text()[-300:])]
     is_planted = case in planted.PLANTED
+    if dict(findings).keys() == {"plain"} and not is_planted and not is_alone:
+        print(f"seed {case}: to be repeated alone: {summary}", flush=True)
+        shutil.rmtree(logs)
+        return None
     passed = case in dict(findings) if is_planted else not findings
     lines = [f"{'planted' if is_planted else 'seed'} {case}: {'ok' if passed else 'FAILED'}: "
              f"{summary}"]
@@ -115,6 +121,8 @@ def main():
         sys.exit(77)
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         passed = list(pool.map(lambda case: run_case(case, options), cases))
+    passed = [run_case(case, options, is_alone=True) if is_well is None else is_well
+              for case, is_well in zip(cases, passed)]
     failed = [case for case, is_well in zip(cases, passed) if not is_well]
     print(f"{len(cases)} cases, {len(failed)} failed")
     if failed:
