@@ -3,6 +3,7 @@
 gate_tests = \
 	tests/system/test_line.py \
 	tests/system/test_encrypt.py \
+	tests/system/test_coding.py \
 	tests/system/test_dhtctl.py \
 	tests/system/test_pieces.py \
 	tests/system/test_fetch.py \
@@ -16,6 +17,7 @@ gate_tests = \
 	tests/system/test_python.py \
 	tests/system/test_released_library.py \
 	tests/system/test_limit_rate.py \
+	tests/system/test_coding_flaws.py \
 	tests/system/test_reload.py \
 	tests/system/test_mirror.py \
 	tests/system/test_share_http.py \
@@ -147,6 +149,7 @@ EXTRA_DIST += $(gate_tests) $(scenario_tests) $(browser_tests) $(others_tests) \
 	tests/system/batches.py \
 	tests/system/browser.py \
 	tests/system/channels.py \
+	tests/system/coding.py \
 	tests/system/crash.py \
 	tests/system/day.py \
 	tests/system/faulty.py \
