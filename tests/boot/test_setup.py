@@ -16,7 +16,7 @@ import terminal
 import test_boot
 
 NETWORK = "192.0.2.0/24"
-MODEL = bytes(range(256)) * 20000
+MODEL = lab.random_bytes(5_120_000)
 SUM = hashlib.sha256(MODEL).hexdigest()
 KEY, CLIENT = "/etc/dht/cluster.key", "/etc/dht/client.ini.d/20-cluster.ini"
 CLIENT_INI = "/etc/dht/client.ini"

@@ -301,7 +301,7 @@ class Machines(machines.NetworkTest):
 
     def test_with_a_key_only_members_get_the_files(self):
         key = test_encrypt.new_key()
-        self.publish(key)
+        self.publish(key, compress=False)  # a busy machine may code a file in vain, and count it
         self.copy(test_encrypt.Host(self).share(key))
         self.assertEqual(self.origin.metric('requests_total{result="here"}'), self.FILES + 1)
         self.assertNotIn(self.files["0/0"], self.post(test_encrypt.Host(self)))

@@ -2,7 +2,6 @@
 """Five machines switch to a share key, and change it, with the commands of dht-security(7) and
 during a rollout. And what a capture of a rollout shows. The machines are those of test_join.py."""
 import hashlib
-import json
 import pathlib
 import socket
 import sys
@@ -125,14 +124,16 @@ class KeyChanges(test_join.Machines):
     def capture(self, *keys):
         """The packets of a rollout, in which any 64 bytes of a file have the phrase."""
         origin, *takers = self.fleet(3, *keys)
+        for machine in (origin, *takers):
+            machine.put("share.conf", "share: { compress = false; };\n")
+            machine.type("systemctl", "reload", "dht-share")
         with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(ETH_P_ALL)) as tap:
             tap.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 256 << 20)
             self.begin_rollout(origin, takers, [b"these weights are private, all. " * count
                                                 for count in (SHARD // 16, 100)])
             self.end_rollout()
-            progress = json.loads(origin.type("dht", "progress", self.list, "-o", "json",
-                                              status=None).stdout)
-            self.assertIn(takers[0].address, str(progress))
+            lab.wait_for(lambda: takers[0].address in origin.type(
+                "dht", "progress", self.list, "-o", "json", status=None).stdout, "its progress")
             tap.setblocking(False)
             packets = []
             try:

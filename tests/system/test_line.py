@@ -43,7 +43,12 @@ class Origin(webserver.Handler):
 
     def do_GET(self):
         web = self.server
-        start = int(self.headers.get("Range", "bytes=0-")[6:-1])
+        first, last = self.headers.get("Range", "bytes=0-")[6:].split("-")
+        start, size = int(first), len(web.data)
+        end = min(int(last or size) + 1, size)
+        if last and not self.path.startswith("/sha256/"):
+            self.reply(416)  # parallel ranges would pass the hold
+            return
         web.requests.append((self.path, start, self.headers.get("Authorization")))
         self.close_connection = True
         if self.path.endswith("/moved") or self.path.endswith("/missing"):
@@ -52,18 +57,17 @@ class Origin(webserver.Handler):
             self.send_header("Content-Length", "0")
             self.end_headers()
             return
-        self.send_response(206 if start else 200)
-        size = len(web.data)
-        if start:
-            self.send_header("Content-Range", f"bytes {start}-{size - 1}/{size}")
+        self.send_response(206 if start or last else 200)
+        if start or last:
+            self.send_header("Content-Range", f"bytes {start}-{end - 1}/{size}")
         if not self.path.endswith("/stream"):
-            self.send_header("Content-Length", str(size - start))
+            self.send_header("Content-Length", str(end - start))
         self.end_headers()
-        end = HALF if self.path.endswith("/breaks") and start == 0 else size
+        end = HALF if self.path.endswith("/breaks") and start == 0 else end
         for at in range(start, end, CHUNK):
             if at >= HALF and web.holds and web.rest.wait(web.pause_s):
                 time.sleep(CHUNK / STEADY)
-            web.sent.append(self.wfile.write(web.data[at:at + CHUNK]))
+            web.sent.append(self.wfile.write(web.data[at:min(at + CHUNK, end)]))
 
 
 class Member(testbed.Machine):

@@ -112,7 +112,7 @@ class Lines(SmallTest):
     def test_a_list(self):
         self.index({"a": b"only"}, has_sizes=False)
         with open(self.source / "SHA256SUMS", "a") as file:
-            file.write(f"#{'':98}\n" * (self.SIZE // 100))
+            file.writelines(f"#{seeded.data(49).hex()}\n" for _ in range(self.SIZE // 100))
         self.hash = self.list = sha((self.source / "SHA256SUMS").read_bytes())
         origin, line = self.line_up()
         self.assertEqual([one.status()["number"] for one in line], [1, 2, 3])
