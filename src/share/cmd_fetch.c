@@ -16,6 +16,7 @@
 #include "sys/replace.h"
 #include "cli/bad_hash.h"
 #include "cli/cells.h"
+#include "cli/text.h"
 #include "session/connect.h"
 #include "list/sums.h"
 
@@ -180,6 +181,7 @@ static json_t *fetch_one(
 	const struct fetch *f = await->fetch;
 	struct console *c = &f->session->console;
 	const struct verify *verify = &f->download.verify;
+	uint64_t before = f->download.transferred;
 	struct stat st;
 
 	if (wait_fetch(await, hash, given->to, given->from ? &given->origin : NULL) != 0)
@@ -188,11 +190,21 @@ static json_t *fetch_one(
 		console_note(c, "%s is only the list of a folder: to get its files, use --list",
 			f->dest.name);
 	bool from_url = given->from && has_url_part(verify);
-	return json_pack("{s:o, s:o, s:I, s:o, s:o*}", "hash", hash_json(hash), "file",
+	return json_pack("{s:o, s:o, s:I, s:I, s:o, s:o*}", "hash", hash_json(hash), "file",
 		render_text(c, f->dest.name), "bytes",
-		(json_int_t)(stat(f->dest.path, &st) == 0 ? st.st_size : 0), "providers",
-		providers_json(verify), "origin",
-		from_url ? render_text(c, given->origin.name) : NULL);
+		(json_int_t)(stat(f->dest.path, &st) == 0 ? st.st_size : 0), "transferredBytes",
+		(json_int_t)(f->download.transferred - before), "providers", providers_json(verify),
+		"origin", from_url ? render_text(c, given->origin.name) : NULL);
+}
+
+static json_t *cell_size(const json_t *row, const char *key)
+{
+	char size[TEXT_DURATION_MAX], gain[PROGRESS_GAIN_MAX];
+	uint64_t bytes = reply_number(row, key);
+
+	text_bytes(bytes, size);
+	progress_format_gain(bytes, reply_number(row, "transferredBytes"), gain);
+	return json_sprintf("%s%s", size, gain);
 }
 
 /* Formats where the file came from: "192.0.2.7:8480, 192.0.2.8:8480". */
@@ -217,7 +229,7 @@ static json_t *cell_providers(const json_t *row, const char *key)
 
 static const struct column columns[] = {
 	{.key = "file", .title = "FILE", .is_local_path = true},
-	{.key = "bytes", .title = "SIZE", .right = true, .only = OUTPUT_TABLE, .value = cell_bytes},
+	{.key = "bytes", .title = "SIZE", .right = true, .only = OUTPUT_TABLE, .value = cell_size},
 	{.key = "providers", .title = "FROM", .only = OUTPUT_TABLE, .value = cell_providers},
 	{0},
 };

@@ -299,7 +299,7 @@ class Fetch(ReleaseTest):
         self.assertEqual(json.loads(self.fetch(name, "--output", "json").stdout),
                          {"files": FILES + len(ODD) + 7, "new": 0, "bytes": 0, "missing": [],
                           "changed": False, "reusedBytes": 0, "deleted": 0, "leftOver": 0,
-                          "modesChanged": 0})
+                          "modesChanged": 0, "transferredBytes": 0})
 
         # What is damaged comes again, from this folder where it can. What is not listed stays.
         fill(self.target, {"weights": bytes(LARGE), "many/0/0": b"x", "mine": b"stays"})

@@ -95,3 +95,14 @@ void progress_bar_show(void *bar, const struct fetch_progress *p)
 	progress_bar_format(p, rate, (size_t)terminal_width(STDERR_FILENO), line);
 	progress_draw(&b->progress, line);
 }
+
+void progress_format_gain(uint64_t bytes, uint64_t transferred, char out[static PROGRESS_GAIN_MAX])
+{
+	char text[TEXT_DURATION_MAX];
+
+	out[0] = '\0';
+	if (transferred == 0 || transferred > bytes / 10 * 9)
+		return;
+	text_bytes(transferred, text);
+	snprintf(out, PROGRESS_GAIN_MAX, ", %s transferred", text);
+}

@@ -13,7 +13,8 @@
 #include "share/fetch/fetch_file.h"
 #include "cli/terminal.h"
 
-#define PROGRESS_BAR_MAX 1024
+#define PROGRESS_BAR_MAX  1024
+#define PROGRESS_GAIN_MAX 64
 
 /* Initialize it with zeros. */
 struct progress_bar {
@@ -31,5 +32,9 @@ void progress_bar_show(void *bar, const struct fetch_progress *p);
 /* Formats the progress line, in fewer than `width` columns. rate: bytes per second. */
 void progress_bar_format(const struct fetch_progress *p, uint64_t rate, size_t width,
 	char out[static PROGRESS_BAR_MAX]);
+
+/* For a summary: writes ", 25.0 MiB transferred" if compression or deltas have made that clearly
+ * less than the files' bytes, and "" otherwise. */
+void progress_format_gain(uint64_t bytes, uint64_t transferred, char out[static PROGRESS_GAIN_MAX]);
 
 #endif

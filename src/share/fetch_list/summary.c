@@ -33,6 +33,8 @@ int summary_of_update(const struct update *u, const struct leftovers *l)
 {
 	struct console *c = u->fetcher->console;
 	char bytes[TEXT_DURATION_MAX], reused[TEXT_DURATION_MAX], more[160] = "";
+	char gain[PROGRESS_GAIN_MAX];
+	uint64_t transferred = u->fetcher->fetch.download.transferred;
 	size_t there = 0, fetched = 0, changed = u->former->deleted,
 	       missing = update_count_missing(u);
 
@@ -49,6 +51,7 @@ int summary_of_update(const struct update *u, const struct leftovers *l)
 	size_t leftovers = missing == 0 && !l->deletes ? leftovers_tell(l) : 0;
 	text_bytes(u->fetcher->bytes, bytes);
 	text_bytes(u->reused, reused);
+	progress_format_gain(u->fetcher->bytes, transferred, gain);
 	int len = u->reused > 0 ? snprintf(more, sizeof(more), ", %s from this machine", reused)
 	                        : 0;
 	if (u->former->deleted > 0)
@@ -58,15 +61,16 @@ int summary_of_update(const struct update *u, const struct leftovers *l)
 		snprintf(more + len, sizeof(more) - (size_t)len, ", %zu mode%s changed",
 			u->modes_changed, u->modes_changed > 1 ? "s" : "");
 	if (!console_json(c))
-		console_line(c, "%s has %zu of %zu files: %zu new, %s downloaded%s",
-			u->target->path, there, u->files, fetched, bytes, more);
+		console_line(c, "%s has %zu of %zu files: %zu new, %s downloaded%s%s",
+			u->target->path, there, u->files, fetched, bytes, gain, more);
 	return render_document(c,
-		json_pack("{s:I, s:I, s:I, s:o, s:b, s:I, s:I, s:I, s:I}", "files",
+		json_pack("{s:I, s:I, s:I, s:o, s:b, s:I, s:I, s:I, s:I, s:I}", "files",
 			(json_int_t)u->files, "new", (json_int_t)fetched, "bytes",
 			(json_int_t)u->fetcher->bytes, "missing", list, "changed", changed > 0,
 			"reusedBytes", (json_int_t)u->reused, "deleted",
 			(json_int_t)u->former->deleted, "leftOver", (json_int_t)leftovers,
-			"modesChanged", (json_int_t)u->modes_changed),
+			"modesChanged", (json_int_t)u->modes_changed, "transferredBytes",
+			(json_int_t)transferred),
 		missing > 0 ? EXIT_PARTIAL : EXIT_DONE);
 }
 

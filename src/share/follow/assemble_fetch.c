@@ -13,6 +13,13 @@ static int lock_folder(const struct assembly *a, struct fetcher *f, struct dest_
 	return error ? fetcher_folder_fault(f, folder, error) : fetcher_lock(f, folder, true);
 }
 
+static void end_fetcher(const struct assembly *a, struct fetcher *f)
+{
+	a->result->bytes += f->bytes;
+	a->result->transferred += f->fetch.download.transferred;
+	fetcher_fini(f);
+}
+
 /* Makes the session's error that of the job. */
 static int take_fault(const struct assembly *a)
 {
@@ -56,7 +63,7 @@ int assemble_fetch_list(const struct assembly *a, const uint8_t sha256[static 32
 	}
 	list_file_fini(&list);
 	dest_folder_close(&folder);
-	fetcher_fini(&f);
+	end_fetcher(a, &f);
 	return take_fault(a);
 }
 
@@ -108,7 +115,7 @@ int assemble_fetch_files(const struct assembly *a, bool is_closed)
 			list.sums.entries[i].access = SUMS_PUBLIC;
 		if (fetcher_init(&f, s, &a->conf->fetch, list.sha256) == 0)
 			update_folder(a, &f, &list);
-		fetcher_fini(&f);
+		end_fetcher(a, &f);
 	}
 	list_file_fini(&list);
 	return take_fault(a);

@@ -105,6 +105,19 @@ static void warn_of_exposure(struct follower *follower)
 			follower->store.path);
 }
 
+/* A release may take several jobs: after a failure, or if it is fetched before its turn. */
+static void count_traffic(struct follower *follower, const struct job_result *r)
+{
+	uint64_t list = keep_list_id(follower->target.list);
+
+	if (follower->step != STEP_FETCH || r->transferred == 0)
+		return;
+	if (follower->traffic.list != list)
+		follower->traffic = (struct traffic){.list = list};
+	follower->traffic.bytes += r->bytes;
+	follower->traffic.transferred += r->transferred;
+}
+
 /* Returns false after a signal. */
 static bool await_event(struct follower *follower, uint64_t due_ms)
 {
@@ -129,6 +142,7 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 	if (fds[1].revents) {
 		if (files->job.result->has_private)
 			warn_of_exposure(follower);
+		count_traffic(follower, files->job.result);
 		follower_end_step(follower, job_finish(&files->job, &files->failure));
 	}
 	if (fds[2].revents) {

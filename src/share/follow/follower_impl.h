@@ -30,6 +30,12 @@ struct ready {
 	bool may_switch; /* it was verified for the switch, and not while it waited for its turn */
 };
 
+/* The sums of struct job_result for the last release that was downloaded, until its switch. */
+struct traffic {
+	uint64_t list; /* as keep.h has it */
+	uint64_t bytes, transferred;
+};
+
 struct follower {
 	struct session *session;
 	const struct follower_conf *conf;
@@ -45,6 +51,7 @@ struct follower {
 	struct store_name folder;  /* with its folder, */
 	uint64_t fingerprint;      /* and that as it was last verified; 0: not known */
 	struct ready ready;
+	struct traffic traffic;
 	struct overtaken overtaken;
 	bool takes_second;          /* the release to run has just failed, so another is fetched */
 	uint64_t wait_ms, fetch_ms; /* how long the next fetch waits, and when the last one began */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Switches a follower's link, forward or back, and runs the command there. */
 #include "base/exitcode.h"
+#include "cli/text.h"
 #include "share/follow/command.h"
 #include "share/follow/follower_impl.h"
 #include "sys/clock.h"
@@ -134,16 +135,34 @@ void follower_start_command(struct follower *follower)
 
 /* ---- The link ---- */
 
-static void tell_switch(const struct follower *follower)
+static struct traffic take_traffic(struct follower *follower)
+{
+	const struct traffic traffic = follower->traffic;
+
+	if (traffic.list != follower->current.list)
+		return (struct traffic){0};
+	follower->traffic = (struct traffic){0};
+	return traffic;
+}
+
+static void tell_switch(const struct follower *follower, struct traffic traffic)
 {
 	struct console *c = &follower->session->console;
-	char list[2 * DHT_HASH_MAX + 1];
+	char list[2 * DHT_HASH_MAX + 1], bytes[TEXT_DURATION_MAX], gain[PROGRESS_GAIN_MAX];
 
 	store_hash_list(&follower->store, &follower->folder, list);
+	text_bytes(traffic.bytes, bytes);
+	progress_format_gain(traffic.bytes, traffic.transferred, gain);
 	if (console_json(c))
 		render_event(c, NULL,
-			json_pack("{s:s, s:i, s:s}", "channel", follower->conf->channel.text,
-				"sequence", (int)follower->current.sequence, "list", list));
+			json_pack("{s:s, s:i, s:s, s:I, s:I}", "channel",
+				follower->conf->channel.text, "sequence",
+				(int)follower->current.sequence, "list", list, "bytes",
+				(json_int_t)traffic.bytes, "transferredBytes",
+				(json_int_t)traffic.transferred));
+	else if (gain[0])
+		console_line(c, "%s/current is release %u: %s downloaded%s", follower->store.path,
+			follower->current.sequence, bytes, gain);
 	else
 		console_line(c, "%s/current is release %u", follower->store.path,
 			follower->current.sequence);
@@ -164,7 +183,7 @@ static void settle(struct follower *follower, uint64_t fingerprint)
 	follower->is_clean = follower->is_damaged = false;
 	follower->fingerprint = fingerprint;
 	follower->awaits_lookup = false;
-	tell_switch(follower);
+	tell_switch(follower, take_traffic(follower));
 }
 
 /* A command that hangs must not hold up the release that would fix it. */

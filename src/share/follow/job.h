@@ -17,6 +17,8 @@
 struct job_result {
 	struct fault fault;
 	uint64_t fingerprint;     /* of a release that was verified (assemble.h) */
+	uint64_t bytes;           /* of the files that it has downloaded */
+	uint64_t transferred;     /* bytes on the network, for those and their list */
 	bool has_private;         /* that release has private files */
 	bool has_changed_files;   /* the command has changed its release */
 	_Atomic(bool) is_loading; /* it has made room, and fills the disk now */

@@ -24,9 +24,23 @@ static void the_line(void **state)
 	shows(&(struct fetch_progress){"a", 5, 0, NULL}, 0, 80, "a  5 B  0 B/s");
 }
 
+static void only_a_clear_gain_is_shown(void **state)
+{
+	char text[PROGRESS_GAIN_MAX];
+
+	(void)state;
+	progress_format_gain(1000, 900, text);
+	assert_string_equal(text, ", 900 B transferred");
+	progress_format_gain(1000, 901, text);
+	assert_string_equal(text, "");
+	progress_format_gain(1000, 0, text);
+	assert_string_equal(text, "");
+}
+
 UNIT_MAIN()
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(the_line)};
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_line), cmocka_unit_test(only_a_clear_gain_is_shown)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
