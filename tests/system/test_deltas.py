@@ -139,7 +139,7 @@ class Folders:
         result = self.update({name: edited(data) for name, data in files.items()})
         self.assertLess(result["transferredBytes"], SMALL)
         self.publish({"large": edited(files["large"])})
-        self.assertRegex(self.output(self.begin("table")),
+        self.assertRegex("".join(self.begin("table").communicate(timeout=lab.PATIENCE)),
                          r" 1\.0 MiB downloaded, [\d.]+ KiB transferred")
 
     def test_the_same_last_name_comes_first(self):

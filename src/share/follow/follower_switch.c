@@ -153,6 +153,9 @@ static void tell_switch(const struct follower *follower, struct traffic traffic)
 	store_hash_list(&follower->store, &follower->folder, list);
 	text_bytes(traffic.bytes, bytes);
 	progress_format_gain(traffic.bytes, traffic.transferred, gain);
+	if (gain[0] && !console_json(c))
+		console_note(
+			c, "release %u: %s downloaded%s", follower->current.sequence, bytes, gain);
 	if (console_json(c))
 		render_event(c, NULL,
 			json_pack("{s:s, s:i, s:s, s:I, s:I}", "channel",
@@ -160,9 +163,6 @@ static void tell_switch(const struct follower *follower, struct traffic traffic)
 				(int)follower->current.sequence, "list", list, "bytes",
 				(json_int_t)traffic.bytes, "transferredBytes",
 				(json_int_t)traffic.transferred));
-	else if (gain[0])
-		console_line(c, "%s/current is release %u: %s downloaded%s", follower->store.path,
-			follower->current.sequence, bytes, gain);
 	else
 		console_line(c, "%s/current is release %u", follower->store.path,
 			follower->current.sequence);
