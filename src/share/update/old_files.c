@@ -8,6 +8,8 @@
 #include "share/update/update_impl.h"
 #include "sys/fd.h"
 
+#define HASH_MAX (64 << 20) /* to read a larger file might take longer than its delta saves */
+
 void old_files_init(struct old_files *o, struct update *u)
 {
 	*o = (struct old_files){u, .base = {u->former, u->sums}};
@@ -163,15 +165,15 @@ static bool has_old_name(const struct old_files *o, const struct item *it)
 /* It checks the open file, because another user may put any file under that name at any time. */
 static bool is_as_listed(struct old_files *o, const char *name, int fd, const struct stat *st)
 {
-	const struct stamp stamp = stamp_of(st, 0);
+	struct fetcher *f = o->update->fetcher;
+	const struct user_cache_key key = user_cache_key(fd, st);
+	uint8_t sha256[32];
 
 	if (!former_has_file(o->base.former, name, (uint64_t)st->st_size, NULL))
 		return false;
-	if (!stamp_equal(&stamp, &o->hashed) &&
-		fetcher_hash(o->update->fetcher, name, fd, st, o->sha256, NULL) != 0)
-		memset(o->sha256, 0, sizeof(o->sha256));
-	o->hashed = stamp;
-	return former_has_file(o->base.former, name, (uint64_t)st->st_size, o->sha256);
+	bool is_known = st->st_size > HASH_MAX ? user_cache_find(&f->fetch.cache, &key, sha256)
+	                                       : fetcher_hash(f, name, fd, st, sha256, NULL) == 0;
+	return is_known && former_has_file(o->base.former, name, (uint64_t)st->st_size, sha256);
 }
 
 static bool may_use(

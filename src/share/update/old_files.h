@@ -17,8 +17,6 @@ struct old_files {
 	const struct sums_entry **by_name, **by_size; /* the files that a guess may pick */
 	size_t count;
 	bool is_collected, is_sorted;
-	struct stamp hashed; /* the last file that was hashed, as it is opened for each window */
-	uint8_t sha256[32];
 };
 
 void old_files_init(struct old_files *o, struct update *u);
