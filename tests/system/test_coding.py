@@ -326,6 +326,13 @@ class Routes(CodingTest):
         for route in ("files", "line", "progress", "channel"):
             self.assertEqual(self.post(holder, bytes((64 << 10) + 1), route).status, 413, route)
 
+    def test_a_response_with_files_ends_after_a_window(self):
+        self.use(compressible(2 * MIB))
+        holder, = self.machines(1, data=self.data)
+        body = coding.request(files=[self.hash] * 20, private=range(21))
+        frames = coding.decode(self.post(holder, body, "coded-files").read())
+        self.assertEqual(sum(map(len, frames)), coding.WINDOW + 512 * 8)
+
     def test_the_offer_follows_the_setting(self):
         holder, = self.machines(1, data=self.data)
         for compress, offer, status in ((False, None, 404), (True, "1", 200)):

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -20,13 +21,14 @@
 
 struct bulk {
 	struct folders *folders;
-	struct uploads *uploads;       /* NULL: the request has no claim */
+	struct uploads *uploads; /* NULL: the request has no claim */
 	struct metrics_counts *counts;
 	struct line_claim claim;
 	struct bulk_file files[BULK_FILES_MAX];
 	size_t count, done;
+	uint64_t room; /* the response ends after so many more bytes */
 
-	/* The file that is being sent: from `stream` in a line, and otherwise from fd. */
+	/* The file that is being sent: from `stream` if that has read(), and otherwise from fd. */
 	bool is_open;
 	int fd;
 	struct http_stream stream;
@@ -62,7 +64,7 @@ static void close_file(struct bulk *b)
 {
 	if (b->stream.close)
 		b->stream.close(b->stream.arg);
-	else
+	if (!b->stream.read)
 		close(b->fd);
 	b->is_open = false;
 	b->done++;
@@ -93,12 +95,15 @@ static ssize_t read_part(
 {
 	struct bulk *b = arg;
 
+	if (b->room == 0)
+		return HTTP_STREAM_END;
 	if (!b->is_open && (b->done == b->count || open_next(b, may_wait) != 200))
 		return may_wait ? HTTP_STREAM_END : 0;
-	ssize_t n = read_file(b, buffer, max);
+	ssize_t n = read_file(b, buffer, (size_t)MIN(max, b->room));
 	if (n <= 0)
 		return n;
 	b->sent += (uint64_t)n;
+	b->room -= (uint64_t)n;
 	bool is_whole = b->sent == BULK_SIZE_LEN + b->size;
 	*part = (struct coder_part){b->done, is_whole || b->sent <= BULK_SIZE_LEN};
 	if (is_whole)
@@ -151,6 +156,7 @@ static struct bulk *open_files(const struct routes *routes, struct http_request 
 		return NULL;
 	}
 	b->count++;
+	b->room = UINT64_MAX;
 	b->folders = routes->folders;
 	b->counts = routes->counts;
 	b->uploads = header && line_read_claim(header, &b->claim) ? routes->uploads : NULL;
@@ -213,10 +219,19 @@ static bool keep_to_range(struct bulk *b, uint64_t first, uint64_t end)
 	return true;
 }
 
+/* On a slow link the coder reads so seldom that the line would take its client for idle. So for a
+ * verified file the line watches the socket, as it does with sendfile(). */
+static void watch_socket(struct bulk *b, const struct http_request *r)
+{
+	if (b->stream.read && b->fd >= 0 && upload_by_sendfile(&b->stream, http_socket(r)) >= 0)
+		b->stream.read = NULL;
+}
+
 static void answer_coded(
 	const struct routes *routes, struct http_request *r, const char *hash, bool is_range)
 {
 	uint64_t begun_us = clock_monotonic_us();
+	uint64_t rate = throttle_rate(routes_throttle(routes, r));
 	struct coding_request request;
 	struct http_stream stream;
 	char waited_us[24];
@@ -235,12 +250,14 @@ static void answer_coded(
 	if (!b)
 		return;
 	snprintf(waited_us, sizeof(waited_us), "%" PRIu64, clock_monotonic_us() - begun_us);
+	b->room = CODING_WINDOW + BULK_FILES_MAX * BULK_SIZE_LEN;
+	if (is_range && rate == 0)
+		watch_socket(b, r);
 	if (is_range && !keep_to_range(b, request.first, request.end)) {
 		close_files(b);
 		routes_text(r, 416, "The range ends beyond the file.\n");
 	} else if (!coder_start(routes->coders, &request,
-			   &(struct coder_source){read_part, close_files, b},
-			   throttle_rate(routes_throttle(routes, r)), &stream)) {
+			   &(struct coder_source){read_part, close_files, b}, rate, &stream)) {
 		close_files(b);
 		routes_text(r, 503, "Too many responses are being coded. Ask for plain bytes.\n");
 	} else {
