@@ -4,6 +4,7 @@
 
 pairs    a channel goes from one real version to the next, beside rsync -z to one machine
 key      the same for the pair node, with a share key
+far      the pair node, from an origin that is 50 ms away
 first    the pair npm, to machines that have nothing yet
 line     the pair node at 10 Mbit/s, to 1 follower and to 16
 list     the bytes for one changed file among many, beside the size of their list
@@ -12,7 +13,7 @@ header   the same, but only its header has changed
 busy     the same with new text, while other programs keep the sender's CPUs busy
 memory   the peak memory for the delta of a file that is ten times as large; it is on the disk
 
-pairs:NAME, key:NAME, first:NAME and line:NAME select one pair.
+pairs:NAME, key:NAME, far:NAME, first:NAME and line:NAME select one pair.
 """
 import argparse
 import contextlib
@@ -40,7 +41,8 @@ MB = 10**6
 FOLLOWERS, MBIT = 4, 40
 LINE_FOLLOWERS, LINE_MBIT = 16, 10
 FAST_MBIT = 1000
-DEFAULT_PAIRS = {"key": "node", "first": "npm", "line": "node"}
+FAR_MS = 50
+DEFAULT_PAIRS = {"key": "node", "far": "node", "first": "npm", "line": "node"}
 Row = list[object]
 
 UPDATES = f"""The machines are network namespaces on one host, with their files in tmpfs. Links have
@@ -79,8 +81,11 @@ def measure(machines: Sequence[Host],
 class Channel:
     """An origin that publishes its folder `top`, and its followers."""
 
-    def __init__(self, bed: Bench, followers: int) -> None:
-        self.origin, *self.followers = self.machines = bed.machines(followers + 1)
+    def __init__(self, bed: Bench, followers: int, is_far: bool = False) -> None:
+        self.followers = bed.machines(followers)
+        rack = links.Rack(bed, 0, FAST_MBIT, FAR_MS) if is_far else None
+        self.origin = Host(bed, bed.count, rack)
+        self.machines = [self.origin, *self.followers]
         self.top = self.origin.shared / "app"
         self.top.mkdir()
         (self.top / "version").write_text("1")
@@ -113,7 +118,7 @@ class Channel:
 def update(bed: Bench, args: argparse.Namespace, case: str, pair: str, followers: str) -> Row:
     if case == "key":
         bed.make_key()
-    channel = Channel(bed, int(followers))
+    channel = Channel(bed, int(followers), is_far=case == "far")
     origin, other = channel.machines[:2]
     if case != "first":
         channel.overwrite(args.pairs / pair / "old")
@@ -137,7 +142,7 @@ def update(bed: Bench, args: argparse.Namespace, case: str, pair: str, followers
         cells += [f"{seconds:.1f}", f"{(received[0] + sent[0]) / MB:.2f}"]
     channel.check(other.home / "copy")
     remark = {"pairs": "", "key": ", with a share key", "first": ", as a first release",
-              "line": f", at {LINE_MBIT} Mbit/s"}[case]
+              "far": f", from {FAR_MS} ms away", "line": f", at {LINE_MBIT} Mbit/s"}[case]
     return [pair + remark, f"{size / MB:.0f}", *cells[:2], followers, *cells[2:],
             f"{max(received[1:]) / MB:.2f}"]
 
@@ -256,8 +261,8 @@ def memory(bed: Bench, *_: object) -> Row:
 # ---- The tables ----
 
 CASES: dict[str, Callable[..., Row]] = {
-    "pairs": update, "key": update, "first": update, "line": update, "list": one_of_many,
-    "random": fast, "header": fast, "busy": fast, "memory": memory}
+    "pairs": update, "key": update, "far": update, "first": update, "line": update,
+    "list": one_of_many, "random": fast, "header": fast, "busy": fast, "memory": memory}
 TITLES = {
     update: ["a real update", "size, MB", "rsync to one, s", "MB", "followers", "dht to all, s",
              "MB", "into one, MB"],

@@ -177,7 +177,7 @@ class Flaws(BulkTest):
 
         for fetch in (self.large_file, self.small_files):
             requests, _ = fetch(Right)
-            self.assertEqual(requests[requests.index("coded") + 1], "coded", requests)
+            self.assertEqual(set(requests[requests.index("coded"):][:2]), {"coded"}, requests)
 
     def test_the_request_says_which_files_are_private(self):
         class Noting(Offering):

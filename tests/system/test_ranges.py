@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dht fetch over several connections: how many, and from afar. test_origin_table.py has the kinds
 of origins."""
+import hashlib
+import json
 import os
 import re
 import subprocess
 import threading
 import time
 
+import coding
 import lab
 import machines
 import network
@@ -224,6 +227,15 @@ class Far(RangesTest):
     def test_a_provider(self):
         (self.share(self.there, "there") / "file").write_bytes(self.data)
         self.loads_over_several("--wait", "1m")
+
+    @lab.stress
+    def test_under_a_rate_limit_it_is_coded_even_after_a_rest(self):
+        data = seeded.data(5 << 20) + coding.compressible(40 << 20)
+        (self.share(self.there, "there") / "file").write_bytes(data)
+        process = self.inside(self.here, "fetch", hashlib.sha256(data).hexdigest(), "--wait", "1m",
+                              "-o", self.folder / "got", "--limit-rate", "2M", "--output", "json")
+        result, = json.loads(process.communicate(timeout=lab.PATIENCE)[0])["results"]
+        self.assertLess(result["transferredBytes"], len(data) / 2)
 
     def test_a_provider_that_requires_the_share_key(self):
         file = self.folder / "key"

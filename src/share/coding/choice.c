@@ -34,7 +34,7 @@ static uint64_t link_us(const struct choice *c, uint64_t bytes)
 static uint64_t sample_size(const struct choice *c)
 {
 	uint64_t rate = rate_of(c->sample_bytes, c->sample_us);
-	uint64_t missing = rate * (SAMPLE_US - c->sample_us) / SECOND_US;
+	uint64_t missing = rate * (SAMPLE_US - MIN(c->sample_us, SAMPLE_US)) / SECOND_US;
 
 	return MAX(MIN(missing, GROWTH * c->sample_bytes), SAMPLE_MIN);
 }
@@ -127,7 +127,7 @@ void choice_plain(struct choice *c, uint64_t bytes, uint64_t trip_us, uint64_t b
 	bool is_first = c->sample_bytes == 0 && !c->is_sampled;
 	c->sample_us += is_first ? body_us : trip_us + body_us;
 	c->sample_bytes += bytes;
-	if (c->sample_us < SAMPLE_US && c->sample_bytes < SAMPLE_MAX)
+	if (c->sample_bytes < (c->sample_us < SAMPLE_US ? SAMPLE_MAX : SAMPLE_MIN))
 		return;
 	c->link = MAX(c->link, rate_of(c->sample_bytes, c->sample_us));
 	c->is_sampled = true;

@@ -42,7 +42,7 @@ struct coded {
 	size_t file_count;
 	uint64_t size; /* of the window, or about that of the files */
 
-	uint64_t begun_us, asked_us, trip_us;
+	uint64_t asked_us, trip_us;
 	struct choice_window window;
 	struct old_chunks old;
 	struct decoder *decoder;
@@ -73,7 +73,6 @@ struct coded *coded_new(const struct coded_conf *conf, const struct peer_ask *pl
 	randombytes_buf(&c->old.seed, sizeof(c->old.seed));
 	c->head = (struct coding_request){plain->first, plain->end, .seed = c->old.seed};
 	c->window = (struct choice_window){.first = plain->first, .shift = conf->file->shift};
-	c->begun_us = clock_monotonic_us();
 	return c;
 }
 
@@ -152,14 +151,14 @@ static void shorten_window(struct coded *c)
 
 static enum coded_state scan(struct coded *c)
 {
-	uint64_t begun_us = clock_monotonic_us(), us;
+	uint64_t end_us = clock_monotonic_us() + SLICE_US, now_us;
 	bool has_more;
 
 	do {
 		has_more = old_chunks_scan(&c->old);
-		us = clock_monotonic_us() - begun_us;
-	} while (has_more && us < SLICE_US);
-	c->window.prepare_us += c->window.has_names ? us : 0;
+		now_us = clock_monotonic_us();
+	} while (has_more && now_us < end_us);
+	c->window.prepare_us = c->window.has_names ? now_us - c->conf.begun_us : 0;
 	if (has_more && !choice_ends_scan(c->conf.choice, c->size, c->window.prepare_us))
 		return CODED_SCANNING;
 	if (has_more && is_range(c))
@@ -246,7 +245,7 @@ static enum coded_state decode(struct coded *c)
 	memmove(c->queue, bytes, c->queue_len);
 	c->window.transferred += used;
 	c->window.receiver_us += now_us - begun_us;
-	c->window.all_us = now_us - c->begun_us;
+	c->window.all_us = now_us - c->conf.begun_us;
 	peer_request_credit(c->conf.request, decoded - MIN(decoded, used));
 	return state;
 }
@@ -306,8 +305,9 @@ void coded_end(struct coded *c, bool is_right)
 {
 	/* All the time until such a timeout is lost. */
 	if (c->conf.request->result == CURLE_OPERATION_TIMEDOUT && !coded_has_stalled(c))
-		c->window.prepare_us = clock_monotonic_us() - c->begun_us;
-	if (c->state == CODED_FAILED || c->window.bytes == 0 || !is_right)
+		c->window.prepare_us = clock_monotonic_us() - c->conf.begun_us;
+	bool has_worked = c->state == CODED_GIVEN_UP || (c->state != CODED_FAILED && is_right);
+	if (!has_worked || c->window.bytes == 0)
 		choice_failed(c->conf.choice, &c->window);
 	else
 		choice_coded(c->conf.choice, c->conf.file, &c->window);

@@ -16,12 +16,13 @@
 
 struct coded;
 
-/* All of it is borrowed. */
+/* The pointers are borrowed. */
 struct coded_conf {
 	struct peer_pool *pool;
 	struct peer_request *request; /* unused; it is started after the scan */
 	struct choice *choice;
 	struct choice_file *file;
+	uint64_t begun_us; /* when the caller began to prepare it */
 };
 
 /* plain: the request that this one replaces: for a range with an end, or for files (line/bulk.h).

@@ -196,8 +196,7 @@ enum download_end from_provider(struct download *d, const struct sources_step *s
 		.claim = claims || step->is_probe ? &claim : NULL,
 		/* One of them lies, and must not hold the download with a rate limit. */
 		.doubts_limit = sources_is_disputed(&d->sources, v.source),
-		.windows = {download_choice(d, &v.source->at, v.source->has_coding),
-			.file.size = size},
+		.windows = {download_choice(d, &v.source->at, false), .file.size = size},
 		.step = on_step,
 		.arg = &v};
 	enum transfer_end how;
@@ -206,6 +205,7 @@ enum download_end from_provider(struct download *d, const struct sources_step *s
 		sources_distrust(&d->sources, v.source);
 		return DOWNLOAD_GOES_ON;
 	}
+	t.windows.choice->is_offered = v.source->has_coding;
 	claim.if_idle = step->is_probe;
 	sources_begin(&d->sources, v.source);
 	enum download_end end = download_transfer(d, &t, &how);

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "share/download/small_files_impl.h"
+#include "sys/clock.h"
 
 #define OLD_FACTOR 4 /* of an old file, at most so many times the new size is scanned */
 
@@ -35,7 +36,8 @@ struct choice_plan small_plan(struct small_slot *s, const struct wish *w)
 
 bool small_start_coded(struct small_slot *s, const struct peer_ask *plain)
 {
-	const struct coded_conf conf = {&s->batch->pool, &s->request, s->choice, &s->file};
+	const struct coded_conf conf = {
+		&s->batch->pool, &s->request, s->choice, &s->file, clock_monotonic_us()};
 	const struct wish *w;
 	unsigned least = UINT_MAX;
 

@@ -283,9 +283,12 @@ static void receive(struct transfer *t)
 /* Finds out for the next window whether several connections may help. */
 static void note_distance(struct transfer *t)
 {
-	if (peer_request_is_running(t->request) && !t->request->is_paused)
+	const struct peer_request *r = t->request;
+
+	if (!t->ranges && peer_request_is_running(r) && !r->is_paused)
 		t->width->trip_ms = peer_pool_rtt(t->pool).least_ms;
-	t->width->is_single |= t->request->head.is_limited || has_own_limit(t);
+	if (r->head.is_limited || has_own_limit(t) || (t->is_considered && !t->ranges))
+		t->width->is_single = true;
 }
 
 /* Starts the next window, if it is due. */
@@ -293,13 +296,12 @@ static void advance_windows(struct transfer *t)
 {
 	struct windows *w = &t->windows;
 
-	if (w->is_bounded || (w->awaits_width && !t->ranges))
+	if (w->is_bounded || w->wide.is_on)
 		note_distance(t);
-	bool has_width = w->awaits_width && t->is_considered && (!t->ranges || t->width->is_single);
-	if (is_running(t) ? !has_width : !windows_end(w, t->request, t->verify->size))
+	bool ends_wide = w->wide.is_on && t->verify->size > w->wide.until && t->width->is_single;
+	if (is_running(t) ? !ends_wide : !windows_end(w, t->request, t->verify->size))
 		return;
-	t->width->is_single |= has_width;
-	if (t->was_coded && t->verify->repaired > 0) /* the coding may be at fault */
+	if (t->was_coded && t->verify->repaired > t->repaired) /* the coding may be at fault */
 		w->choice = NULL;
 	drop_ranges(t);
 	t->behind = 0;
@@ -387,6 +389,7 @@ enum transfer_end transfer_run(struct transfer *t)
 	}
 	write_claim(t, true);
 	t->begun_ms = clock_ms();
+	t->repaired = t->verify->repaired;
 	t->request = &t->requests[0];
 	t->fallback = &t->requests[1];
 	start(t);

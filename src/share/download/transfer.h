@@ -68,7 +68,8 @@ struct transfer {
 	uint64_t behind; /* bytes that they have brought, and the first request has yet to skip */
 	uint8_t *block;  /* bytes that are not in the file yet */
 	size_t block_len;
-	bool is_stopped; /* verify.h has ended the transfer */
+	unsigned repaired; /* pieces, before this transfer */
+	bool is_stopped;   /* verify.h has ended the transfer */
 };
 
 enum transfer_end {

@@ -3,45 +3,60 @@
 
 #include <sys/param.h>
 
-/* Returns a plain plan for all the rest, if ranges may do better than this plan. */
-static struct choice_plan leave_to_ranges(
-	struct windows *w, struct choice_plan plan, const struct width *width, uint64_t at)
-{
-	bool is_long_rest = plan.kind == CHOICE_PLAIN && plan.bytes >= CHOICE_TRIAL;
+#include "sys/clock.h"
 
-	if (w->file.is_list || !width_may_help(width, w->file.size - MIN(w->file.size, at)))
-		return plan;
-	if (width->is_single && !is_long_rest)
-		return plan;
-	w->awaits_width = !is_long_rest;
-	return (struct choice_plan){CHOICE_PLAIN, UINT64_MAX};
+/* Whether ranges may do better than this plan. They get another chance in each long rest. */
+static bool prefers_ranges(const struct windows *w, const struct choice_plan *plan,
+	const struct width *width, uint64_t at)
+{
+	bool is_long_rest = plan->kind == CHOICE_PLAIN && plan->bytes >= CODING_WINDOW;
+
+	if (w->file.is_list || plan->bytes == UINT64_MAX)
+		return false;
+	return width_may_help(width, w->file.size - MIN(w->file.size, at)) &&
+	       (!width->is_single || is_long_rest);
 }
 
-static void add_window(struct windows *w, struct choice_range window, bool has_names)
+static struct choice_plan plan_request(struct windows *w, const struct width *width, uint64_t at)
 {
-	uint64_t old_size = has_names ? old_file_size(&w->old) : 0;
+	static const struct choice_plan all_plain = {CHOICE_PLAIN, UINT64_MAX};
 
-	coded_add(w->coded, window.end - window.first, false, has_names ? &w->old : NULL,
-		choice_old_range(&w->file, window, old_size));
+	if (w->choice && w->wide.is_on)
+		choice_plain(
+			w->choice, at - w->wide.first, 0, clock_monotonic_us() - w->wide.begun_us);
+	w->wide.is_on = false;
+	if (!w->choice)
+		return all_plain;
+	const struct choice_plan plan = choice_next(w->choice, &w->file, at);
+	if (prefers_ranges(w, &plan, width, at)) {
+		uint64_t rest = plan.kind == CHOICE_PLAIN ? plan.bytes : 0;
+		w->wide = (struct wide_request){true, at, at + rest, clock_monotonic_us()};
+		return all_plain;
+	}
+	if (plan.kind == CHOICE_DELTA && w->old_size == 0) {
+		w->old_size = old_file_size(&w->old);
+		w->file.has_old = w->old_size > 0;
+		return choice_next(w->choice, &w->file, at);
+	}
+	return plan;
 }
 
 void windows_start(struct windows *w, struct peer_request *r, struct peer_pool *pool,
 	struct peer_ask *ask, const struct width *width)
 {
-	struct choice_plan plan = {CHOICE_PLAIN, UINT64_MAX};
-	uint64_t at = ask->first, size = w->file.size != 0 ? w->file.size : UINT64_MAX;
-	uint64_t left = size - MIN(size, at);
+	const struct coded_conf conf = {pool, r, w->choice, &w->file, clock_monotonic_us()};
+	const struct choice_plan plan = plan_request(w, width, ask->first);
+	uint64_t size = w->file.size != 0 ? w->file.size : UINT64_MAX;
+	uint64_t left = size - MIN(size, ask->first);
+	const struct choice_range window = {ask->first, ask->first + MIN(plan.bytes, left)};
 
 	windows_fini(w);
-	w->awaits_width = false;
-	if (w->choice)
-		plan = leave_to_ranges(w, choice_next(w->choice, &w->file, at), width, at);
 	w->is_bounded = plan.bytes < left || choice_is_coded(&plan);
-	ask->end = w->is_bounded ? at + MIN(plan.bytes, left) : 0;
-	if (choice_is_coded(&plan))
-		w->coded = coded_new(&(struct coded_conf){pool, r, w->choice, &w->file}, ask);
-	if (w->coded)
-		add_window(w, (struct choice_range){at, ask->end}, plan.kind == CHOICE_DELTA);
+	ask->end = w->is_bounded ? window.end : 0;
+	if (choice_is_coded(&plan) && (w->coded = coded_new(&conf, ask)))
+		coded_add(w->coded, window.end - window.first, false,
+			plan.kind == CHOICE_DELTA ? &w->old : NULL,
+			choice_old_range(&w->file, window, w->old_size));
 	else
 		peer_request_start(r, pool, ask);
 }

@@ -20,7 +20,13 @@ struct windows {
 
 	struct coded *coded; /* the current request; NULL: it is plain */
 	bool is_bounded;     /* it is coded, or ends before the file does */
-	bool awaits_width;   /* it is plain only until one connection has proved enough */
+	/* It is plain and for all the rest, so that ranges can take over. From the offset `until`
+	 * on, the caller starts the next request if one connection has proved enough. */
+	struct wide_request {
+		bool is_on;
+		uint64_t first, until, begun_us;
+	} wide;
+	uint64_t old_size; /* 0: the old file has not been opened yet */
 };
 
 /* Starts the next request in r, which is unused. ask: for all the rest of the file. */

@@ -171,6 +171,16 @@ static void only_the_first_wait_is_no_part_of_a_sample(void **state)
 	assert_int_equal(plan_of(&b).kind, CHOICE_COMPRESS);
 }
 
+static void a_few_late_bytes_are_no_sample(void **state)
+{
+	struct bed b = bed_of(LINK);
+
+	(void)state;
+	choice_plain(&b.choice, 300, 0, SECOND_US);
+	assert_int_equal(plan_of(&b).kind, CHOICE_SAMPLE);
+	assert_int_equal(plan_of(&b).bytes, 64 * KIB);
+}
+
 static void a_file_of_unknown_size_begins_with_a_sample(void **state)
 {
 	struct bed b = sampled_bed_of(LINK, false);
@@ -496,6 +506,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_fast_link_stays_plain_after_a_shorter_sample),
 		cmocka_unit_test(a_burst_does_not_make_the_next_sample_long),
 		cmocka_unit_test(only_the_first_wait_is_no_part_of_a_sample),
+		cmocka_unit_test(a_few_late_bytes_are_no_sample),
 		cmocka_unit_test(a_file_of_unknown_size_begins_with_a_sample),
 		cmocka_unit_test(a_list_needs_no_sample),
 		cmocka_unit_test(only_a_small_update_needs_no_sample),
