@@ -49,7 +49,8 @@ static uint64_t rest_size(const struct choice *c, const struct choice_file *f, u
 	return MAX(bytes, c->barred);
 }
 
-static uint64_t window_size(const struct choice *c, uint64_t at, bool has_names)
+static uint64_t window_size(
+	const struct choice *c, const struct choice_file *f, uint64_t at, bool has_names)
 {
 	uint64_t past = at % CODING_WINDOW;
 	/* The machines of a line then pause for their scans at the same time. */
@@ -57,7 +58,9 @@ static uint64_t window_size(const struct choice *c, uint64_t at, bool has_names)
 
 	if (has_names)
 		return MIN(bytes, MAX(c->link * WINDOW_S, SAMPLE_MIN));
-	return c->has_paid ? bytes : CHOICE_TRIAL;
+	if (c->has_paid)
+		return bytes;
+	return f->size > CHOICE_TRIAL ? CHOICE_PEEK : CHOICE_TRIAL;
 }
 
 struct choice_plan choice_next(const struct choice *c, const struct choice_file *f, uint64_t at)
@@ -72,7 +75,7 @@ struct choice_plan choice_next(const struct choice *c, const struct choice_file 
 	if (rest > 0)
 		return (struct choice_plan){CHOICE_PLAIN, MAX(rest, BAR_MIN)};
 	if (c->is_sampled)
-		plan.bytes = window_size(c, at, has_names);
+		plan.bytes = window_size(c, f, at, has_names);
 	else if (f->is_list)
 		plan.bytes = CODING_WINDOW;
 	else if (has_names && c->coded + f->size <= CHOICE_TRIAL)
@@ -139,7 +142,8 @@ static void note_trial(struct choice_rest *r, bool has_paid, const struct choice
 	if (has_paid)
 		*r = (struct choice_rest){0};
 	else
-		*r = (struct choice_rest){w->first + w->bytes + r->next, 2 * r->next + w->bytes};
+		*r = (struct choice_rest){
+			w->first + w->bytes + r->next, 2 * r->next + MAX(w->bytes, CHOICE_TRIAL)};
 }
 
 static void note_naming(struct choice *c, struct choice_file *f, const struct choice_window *w)
@@ -182,7 +186,9 @@ void choice_coded(struct choice *c, struct choice_file *f, const struct choice_w
 	uint64_t coded_us = w->prepare_us + MAX(stream_us, sender_us);
 	c->has_paid = has_saved && coded_us <= plain_us;
 	note_trial(&f->coding, c->has_paid, w);
-	add_loss(c, (int64_t)(has_saved ? coded_us - plain_us : work_us), w->bytes);
+	/* A trial cuts one plain request into three. */
+	uint64_t wasted_us = work_us + 2 * w->trip_us;
+	add_loss(c, (int64_t)(has_saved ? coded_us - plain_us : wasted_us), w->bytes);
 	note_work(c, work_us, w->all_us);
 }
 

@@ -4,7 +4,7 @@
  *
  *     a plain sample ─▶ a fast link: plain
  *                    └▶ a coded window ─▶ it has paid: the next one
- *                                      └▶ it has not: plain for 0, 1, 3, 7 … times its size
+ *                                      └▶ it has not: plain for 0, 1, 3, 7 … windows
  *
  * A window has paid if it has saved a tenth, and its work has taken less time than the plain bytes
  * would have. Waiting is no work, because in a line the upstream machine sets the pace. Naming
@@ -20,8 +20,9 @@
 
 #define CHOICE_FAST     200000000 /* from so many bytes per second on, coding cannot keep up */
 #define CHOICE_LOSS_US  250000
-#define CHOICE_FILE_MIN 4096                /* fewer bytes are always plain */
-#define CHOICE_TRIAL    ((uint64_t)2 << 20) /* so many bytes are coded in a few milliseconds */
+#define CHOICE_FILE_MIN 4096                  /* fewer bytes are always plain */
+#define CHOICE_TRIAL    ((uint64_t)2 << 20)   /* so many bytes are coded in a few milliseconds */
+#define CHOICE_PEEK     ((uint64_t)256 << 10) /* so many show whether a larger file shrinks */
 
 /* What is known of one source. Initialize it with zeros. */
 struct choice {
@@ -87,6 +88,7 @@ struct choice_window {
 	uint64_t sender_us;   /* for coding */
 	uint64_t receiver_us; /* for decoding and storing */
 	uint64_t storing_us;  /* the part of that which plain bytes need too */
+	uint64_t trip_us;     /* the round trip to the sender */
 	uint64_t all_us;
 };
 

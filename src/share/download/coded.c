@@ -42,7 +42,7 @@ struct coded {
 	size_t file_count;
 	uint64_t size; /* of the window, or about that of the files */
 
-	uint64_t asked_us, trip_us;
+	uint64_t asked_us;
 	struct choice_window window;
 	struct old_chunks old;
 	struct decoder *decoder;
@@ -178,11 +178,11 @@ static enum coded_state await_response(struct coded *c)
 	uint64_t us = clock_monotonic_us() - c->asked_us;
 
 	if (peer_request_is_running(r))
-		c->trip_us = 1000 * peer_pool_rtt(c->conf.pool).least_ms;
+		c->window.trip_us = 1000 * peer_pool_rtt(c->conf.pool).least_ms;
 	if (!is_accepted(c))
 		return peer_request_is_running(r) ? CODED_ASKING : CODED_FAILED;
 	us -= MIN(us, r->head.waited_us);
-	us -= MIN(us, c->trip_us);
+	us -= MIN(us, c->window.trip_us);
 	c->window.prepare_us += c->old.count > 0 ? us : 0;
 	return CODED_DECODING;
 }

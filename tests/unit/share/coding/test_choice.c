@@ -255,8 +255,8 @@ static void a_trial_that_pays_is_followed_by_aligned_windows(void **state)
 	struct bed b = sampled_bed_of(LINK, false);
 
 	(void)state;
-	assert_int_equal(request(&b).bytes, CHOICE_TRIAL);
-	assert_int_equal(request(&b).bytes, CODING_WINDOW - CHOICE_TRIAL);
+	assert_int_equal(request(&b).bytes, CHOICE_PEEK);
+	assert_int_equal(request(&b).bytes, CODING_WINDOW - CHOICE_PEEK);
 	assert_int_equal(request(&b).bytes, CODING_WINDOW);
 }
 
@@ -426,6 +426,21 @@ static void work_that_saves_nothing_is_a_loss_even_if_it_delays_nothing(void **s
 	assert_int_equal(plan_of(&b).kind, CHOICE_PLAIN);
 }
 
+static void the_round_trips_of_futile_trials_are_a_loss(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, false);
+
+	(void)state;
+	b.sent = 100;
+	begin_file(&b, MB, false);
+	assert_int_equal(plan_of(&b).bytes, CHOICE_TRIAL);
+	struct choice_window w = window_of(&b, MB, false);
+	w.trip_us = CHOICE_LOSS_US;
+	choice_coded(&b.choice, &b.file, &w);
+	begin_file(&b, MB, false);
+	assert_int_equal(plan_of(&b).kind, CHOICE_PLAIN);
+}
+
 /* Promise 21, for a release of 100 files that neither shrink nor resemble their old versions. */
 static void check_futile_release(uint64_t link, uint64_t file_size, bool refuses)
 {
@@ -526,6 +541,7 @@ UNIT_MAIN()
 		cmocka_unit_test(naming_rests_if_it_finds_little),
 		cmocka_unit_test(failures_in_a_row_are_followed_by_ever_more_plain_bytes),
 		cmocka_unit_test(work_that_saves_nothing_is_a_loss_even_if_it_delays_nothing),
+		cmocka_unit_test(the_round_trips_of_futile_trials_are_a_loss),
 		cmocka_unit_test(futile_coding_costs_at_most_a_twentieth_and_a_second),
 		cmocka_unit_test(the_old_range_has_margins_within_the_old_file),
 		cmocka_unit_test(it_follows_the_last_match_and_after_misses_the_ends_in_turn),
