@@ -101,7 +101,7 @@ EXTRA_DIST += bench/wire.py
 bench-wire: dhtd dht dht-share
 	$(record) python3 -B $(top_srcdir)/bench/wire.py --build $(abs_top_builddir)
 
-# Rollouts to 1,000 simulated machines: a minute or two.
+# Rollouts to 1,000 simulated machines: several minutes.
 .PHONY: bench-fleet
 EXTRA_PROGRAMS += bench/fleet
 CLEANFILES += bench/fleet

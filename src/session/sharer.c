@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "session/sharer.h"
 
+#include <errno.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
@@ -101,18 +102,45 @@ struct sharer_user sharer_user_of(int fd)
 	return u;
 }
 
+static bool is_member(const struct sharer_user *u, gid_t group)
+{
+	for (size_t i = 0; i < u->group_count; i++)
+		if (u->groups[i] == group)
+			return true;
+	return false;
+}
+
+bool sharer_may_read(const struct sharer_user *u, const char *path, const struct stat *st)
+{
+	mode_t needs = S_ISDIR(st->st_mode) ? S_IROTH | S_IXOTH : S_IROTH;
+	struct file_acl acl = {0};
+	bool is_in_group = false;
+
+	if (u->uid == 0 || u->uid == st->st_uid)
+		return u->uid == 0 || (st->st_mode >> 6 & needs) == needs;
+	if (lgetxattr(path, FILE_ACL_ACCESS, &acl, sizeof(acl)) < 0) {
+		mode_t has = st->st_mode >> (is_member(u, st->st_gid) ? 3 : 0);
+		return (errno == ENODATA || errno == ENOTSUP) && (has & needs) == needs;
+	}
+	for (size_t i = 0; i < FILE_ACL_ENTRIES; i++) {
+		const struct posix_acl_xattr_entry *e = &acl.entries[i];
+		unsigned tag = le16toh(e->e_tag);
+		uint32_t id = tag == ACL_GROUP_OBJ ? st->st_gid : le32toh(e->e_id);
+		bool grants = (le16toh(e->e_perm) & st->st_mode >> 3 & needs) == needs;
+		bool is_own_group = (tag == ACL_GROUP_OBJ || tag == ACL_GROUP) && is_member(u, id);
+		if ((tag == ACL_USER && id == u->uid) || (is_own_group && grants))
+			return grants;
+		is_in_group = is_in_group || is_own_group;
+	}
+	return !is_in_group && (st->st_mode & needs) == needs;
+}
+
 bool sharer_is_shut_out(const struct sharer_user *u, const char *path)
 {
-	bool is_member = false;
 	struct stat st;
 
-	if (u->uid == 0 || stat(path, &st) != 0)
-		return false;
-	for (size_t i = 0; i < u->group_count; i++)
-		is_member = is_member || u->groups[i] == st.st_gid;
-	mode_t has = st.st_mode >> (st.st_uid == u->uid ? 6 : is_member ? 3 : 0);
-	mode_t needs = S_ISDIR(st.st_mode) ? S_IROTH | S_IXOTH : S_IROTH;
-	return (has & needs) != needs && getxattr(path, FILE_ACL_ACCESS, NULL, 0) < 0;
+	return u->uid != 0 && stat(path, &st) == 0 && !sharer_may_read(u, path, &st) &&
+	       getxattr(path, FILE_ACL_ACCESS, NULL, 0) < 0;
 }
 
 mode_t sharer_find_closed(const struct sharer_user *u, const struct folders_top *top,

@@ -47,6 +47,9 @@ struct sharer_user {
 /* Reads that from a connection to it. If it cannot be told, the result is root. */
 struct sharer_user sharer_user_of(int fd);
 
+/* The access check of acl(5), for a file or folder with this stat. In doubt the user may not. */
+bool sharer_may_read(const struct sharer_user *u, const char *path, const struct stat *st);
+
 /* Whether the mode of a file or folder keeps that user from reading it. One that has an ACL is
  * taken to be open. */
 bool sharer_is_shut_out(const struct sharer_user *u, const char *path);
