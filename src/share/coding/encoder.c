@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/coding/encoder.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -38,6 +39,7 @@ struct run {
 
 static uint32_t *slot_of(struct encoder *e, uint64_t name)
 {
+	assert(e->count > 0);
 	uint32_t size = 2 * e->count;
 	uint32_t i = (uint32_t)chunk_name(&name, sizeof(name), e->secret) % size;
 
