@@ -171,6 +171,20 @@ class Flaws(BulkTest):
         for fetch in (self.large_file, self.small_files):
             self.survives(fetch, {fetch.__name__: stalling})
 
+    @lab.stress
+    def test_names_get_more_time_than_a_slow_response(self):
+        class SlowUplink(Offering):
+            def send_coded(self, data):
+                time.sleep(6)  # a provider is slow after 5 s
+                sending(response)(self, data)
+
+        self.addCleanup(os.umask, os.umask(0o022))
+        for handler in type("Earlier", (Offering,), {"offers": {}}), SlowUplink:
+            self.release(1, 2_000_000)
+            web = self.web(handler, self.files)
+            self.arrives()
+        self.assertEqual(web.requests, ["coded"])
+
     def test_a_response_without_a_flaw_is_used(self):
         class Right(Offering):
             send_coded = sending(response)

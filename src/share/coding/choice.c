@@ -10,13 +10,16 @@
 #define GROWTH     4 /* a sample's next request has at most so many times its bytes so far */
 #define MARGIN     ((uint64_t)8 << 20)
 /* A window is at most so many seconds of the link, so that its names take about one second. */
-#define WINDOW_S    128
-#define LOSS_SHARE  33 /* one part in so many of the plain time may be lost */
-#define MATCH_SHARE 50 /* naming is in vain unless it finds one part in so many */
-#define BUSY_US     ((uint64_t)500000)
-#define BAR_MIN     ((uint64_t)16 << 10)
-#define BAR_MAX     ((uint64_t)256 << 20)
-#define BAR_GROWTH  16
+#define WINDOW_S      128
+#define LOSS_SHARE    33 /* one part in so many of the plain time may be lost */
+#define MATCH_SHARE   50 /* naming is in vain unless it finds one part in so many */
+#define BUSY_US       ((uint64_t)500000)
+#define UPLINK_SHARE  64
+#define UPLINK_MIN    1000  /* bytes per second */
+#define UPLOAD_MAX_MS 25000 /* dht share does not wait much longer for a request */
+#define BAR_MIN       ((uint64_t)16 << 10)
+#define BAR_MAX       ((uint64_t)256 << 20)
+#define BAR_GROWTH    16
 
 static uint64_t rate_of(uint64_t bytes, uint64_t us)
 {
@@ -65,7 +68,7 @@ static uint64_t window_size(
 
 struct choice_plan choice_next(const struct choice *c, const struct choice_file *f, uint64_t at)
 {
-	bool has_names = f->has_old && at >= f->naming.until;
+	bool has_names = f->has_old && !c->shuns_names && at >= f->naming.until;
 	struct choice_plan plan = {has_names ? CHOICE_DELTA : CHOICE_COMPRESS, 0};
 	bool is_short = f->size != 0 && f->size < at + CHOICE_FILE_MIN;
 	uint64_t rest = rest_size(c, f, at);
@@ -93,12 +96,20 @@ static uint64_t clamp_offset(int64_t offset, uint64_t size)
 struct choice_range choice_old_range(
 	const struct choice_file *f, struct choice_range window, uint64_t old_size)
 {
+	uint64_t size = window.end - window.first;
 	uint64_t shift = f->aligns_ends ? old_size - f->size : (uint64_t)f->shift;
-	uint64_t margin = MIN(window.end - window.first, MARGIN);
+	uint64_t margin = MIN(MAX(size / 2, MIN(size, CHOICE_TRIAL)), MARGIN);
 
 	return (struct choice_range){
 		clamp_offset((int64_t)(window.first + shift - margin), old_size),
 		clamp_offset((int64_t)(window.end + shift + margin), old_size)};
+}
+
+uint32_t choice_upload_ms(const struct choice *c, uint32_t names)
+{
+	uint64_t rate = MAX(c->link / UPLINK_SHARE, UPLINK_MIN);
+
+	return (uint32_t)MIN((uint64_t)names * CODING_NAME_LEN * 1000 / rate, UPLOAD_MAX_MS);
 }
 
 bool choice_ends_scan(const struct choice *c, uint64_t bytes, uint64_t us)

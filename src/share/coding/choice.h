@@ -36,6 +36,7 @@ struct choice {
 	uint64_t coded;   /* bytes of all windows so far */
 	bool has_paid;    /* the last window */
 	bool has_found;   /* the last window with names */
+	bool shuns_names; /* the caller sets it if names have taken too long to send */
 	int64_t loss_us;
 	uint64_t barred, bar; /* plain bytes after a failed request: still to come, and in all */
 };
@@ -73,6 +74,9 @@ struct choice_range {
 /* The part of the old file whose chunks are named for a window. */
 struct choice_range choice_old_range(
 	const struct choice_file *f, struct choice_range window, uint64_t old_size);
+
+/* How long so many names may take to send. An uplink can be much slower than its downlink. */
+uint32_t choice_upload_ms(const struct choice *c, uint32_t names);
 
 /* A plain request has ended. It has waited trip_us for its first byte, and body_us for the rest. */
 void choice_plain(struct choice *c, uint64_t bytes, uint64_t trip_us, uint64_t body_us);

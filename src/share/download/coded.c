@@ -134,6 +134,7 @@ static void send_request(struct coded *c)
 			.header = c->header[0] ? c->header : NULL,
 			.continues = c->plain.continues,
 			.least_rate = c->plain.least_rate,
+			.upload_ms = choice_upload_ms(c->conf.choice, c->old.count),
 			.doubts_limit = c->plain.doubts_limit,
 			.is_bulky = true,
 			.take = take_response,
@@ -303,9 +304,14 @@ bool coded_has_stalled(const struct coded *c)
 
 void coded_end(struct coded *c, bool is_right)
 {
-	/* All the time until such a timeout is lost. */
-	if (c->conf.request->result == CURLE_OPERATION_TIMEDOUT && !coded_has_stalled(c))
-		c->window.prepare_us = clock_monotonic_us() - c->conf.begun_us;
+	const struct peer_request *r = c->conf.request;
+	uint64_t waited_us = clock_monotonic_us() - c->asked_us;
+
+	/* Compression needs no uplink, so it goes on. */
+	if (c->old.count > 0 && peer_request_status(r) == 0 && waited_us / 1000 >= PEER_SLOW_MS)
+		c->conf.choice->shuns_names = true;
+	else if (r->result == CURLE_OPERATION_TIMEDOUT && !coded_has_stalled(c))
+		c->window.prepare_us += waited_us;
 	bool has_worked = c->state == CODED_GIVEN_UP || (c->state != CODED_FAILED && is_right);
 	if (!has_worked || c->window.bytes == 0)
 		choice_failed(c->conf.choice, &c->window);

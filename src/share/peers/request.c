@@ -161,6 +161,8 @@ static size_t on_header(char *line, size_t one, size_t len, void *arg)
 	struct peer_request *r = arg;
 
 	(void)one;
+	if (r->ask.upload_ms > 0)
+		r->waited_ms = 0;
 	head_add(&r->head, r->sha256, line, len);
 	return len;
 }
@@ -459,15 +461,7 @@ static void resume(struct peer_pool *pool)
 	}
 }
 
-static bool has_sent_more(struct peer_request *r)
-{
-	curl_off_t before = r->sent_bytes;
-
-	curl_easy_getinfo(r->curl, CURLINFO_SIZE_UPLOAD_T, &r->sent_bytes);
-	return r->sent_bytes > before;
-}
-
-/* A new period begins as soon as the minimum has arrived, or more of the request has been sent. */
+/* A new period begins as soon as the minimum has arrived. */
 static bool is_slow(const struct peer_pool *pool, struct peer_request *r)
 {
 	bool is_excused = r->head.is_limited && !r->ask.doubts_limit;
@@ -477,8 +471,8 @@ static bool is_slow(const struct peer_pool *pool, struct peer_request *r)
 
 	if (r->ask.least_rate == 0)
 		return false;
-	if (has_sent_more(r))
-		r->waited_ms = 0;
+	if (r->ask.upload_ms > 0 && peer_request_status(r) == 0)
+		return r->waited_ms >= period_ms + r->ask.upload_ms;
 	if (got < rate && r->waited_ms < period_ms)
 		return false;
 	r->got_bytes = r->waited_ms = 0;

@@ -81,6 +81,7 @@ struct peer_ask {
 
 	uint32_t timeout_ms; /* for the whole request; 0: none */
 	uint32_t least_rate; /* for the rule for slow; 0: the caller decides what is too slow */
+	uint32_t upload_ms;  /* that rule gives `post` so much time, and begins with the response */
 	bool doubts_limit;   /* that rule holds even if the provider names a rate limit */
 	bool is_bulky;       /* receive up to PEER_BUFFER bytes at once */
 	/* Gets the body; of a file, only the range. It may run other pools. NULL with is_head, and
@@ -119,7 +120,6 @@ struct peer_request {
 	int locked_fd;                 /* plus 1; 0: its receive buffer is not locked */
 	uint64_t at;                   /* the offset in the file of the body's next byte */
 	uint64_t waited_ms, got_bytes; /* the current measurement of its speed */
-	curl_off_t sent_bytes;         /* of `post` */
 };
 
 /* The flaw of a response with more than size_max bytes. */

@@ -277,6 +277,18 @@ static void a_very_slow_link_gets_fewer_names_at_a_time(void **state)
 	assert_in_range(plan_of(&b).bytes, 64 * KIB, 2 * MB);
 }
 
+static void names_get_time_for_a_slow_uplink_and_compression_outlives_them(void **state)
+{
+	struct bed b = sampled_bed_of(32000, true);
+
+	(void)state;
+	assert_in_range(choice_upload_ms(&b.choice, 4000), 16000, 30000);
+	b = sampled_bed_of(LINK, true);
+	assert_in_range(choice_upload_ms(&b.choice, CODING_NAMES_MAX), 1, 5000);
+	b.choice.shuns_names = true;
+	assert_int_equal(plan_of(&b).kind, CHOICE_COMPRESS);
+}
+
 static bool trial_pays(struct bed b)
 {
 	request(&b);
@@ -530,6 +542,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_trial_that_pays_is_followed_by_aligned_windows),
 		cmocka_unit_test(no_window_is_made_short_to_align_it),
 		cmocka_unit_test(a_very_slow_link_gets_fewer_names_at_a_time),
+		cmocka_unit_test(names_get_time_for_a_slow_uplink_and_compression_outlives_them),
 		cmocka_unit_test(a_window_must_save_a_tenth),
 		cmocka_unit_test(its_work_must_take_less_than_the_plain_bytes),
 		cmocka_unit_test(waiting_and_storing_are_no_work),
