@@ -192,7 +192,9 @@ class Oracle:
             connection.sock.connect(("127.0.0.1", PORT))
             connection.request("GET", path)
             answer = connection.getresponse()
-            if answer.status == 200 and sha(answer.read()) != name:
+            # In parts, because the length may be a liar's.
+            body = b"".join(iter(lambda: answer.read(1 << 20), b""))
+            if answer.status == 200 and not answer.length and sha(body) != name:
                 self.report("wrong_reply", f"{machine.name}: {path}")
 
     def judge_wire(self, received):
