@@ -52,7 +52,8 @@ void windows_start(struct windows *w, struct peer_request *r, struct peer_pool *
 
 	windows_fini(w);
 	w->is_bounded = plan.bytes < left || choice_is_coded(&plan);
-	ask->end = w->is_bounded ? window.end : 0;
+	if (w->is_bounded)
+		ask->end = window.end;
 	if (choice_is_coded(&plan) && (w->coded = coded_new(&conf, ask)))
 		coded_add(w->coded, window.end - window.first, false,
 			plan.kind == CHOICE_DELTA ? &w->old : NULL,

@@ -29,7 +29,7 @@ struct windows {
 	uint64_t old_size; /* 0: the old file has not been opened yet */
 };
 
-/* Starts the next request in r, which is unused. ask: for all the rest of the file. */
+/* Starts the next request in r, which is unused. It may narrow the range of `ask`. */
 void windows_start(struct windows *w, struct peer_request *r, struct peer_pool *pool,
 	struct peer_ask *ask, const struct width *width);
 
