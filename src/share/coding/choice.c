@@ -207,5 +207,6 @@ void choice_failed(struct choice *c, const struct choice_window *w)
 {
 	c->bar = MIN(MAX(BAR_GROWTH * c->bar, BAR_MIN), BAR_MAX);
 	c->barred = c->bar;
-	add_loss(c, (int64_t)w->prepare_us, w->bytes);
+	uint64_t coded_us = w->prepare_us + link_us(c, w->transferred);
+	add_loss(c, (int64_t)(coded_us - link_us(c, w->bytes)), w->bytes);
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/download/width.h"
 
+#include <sys/param.h>
+
 #define PERIOD_MS     150
 #define PERIOD_MAX_MS 1000
 #define PROBE_PERIODS 3 /* a new connection has to shake hands, and starts slowly */
@@ -109,13 +111,23 @@ static void count_miss(
 		*w = (struct width){w->most, 1, w->trip_ms, .is_narrow = true};
 }
 
+/* A probe seems to gain if it follows a dip. Its connections then stay, but are not needed. */
+static void note_single(struct width *w, const struct width_sample *s, uint64_t rate)
+{
+	bool is_full = w->before == 0 && (w->failures > 0 || has_queue(w, s));
+
+	if (w->count == 1)
+		w->best_single = MAX(w->best_single, rate);
+	w->is_single = is_full && !is_faster(w->rate, w->best_single);
+}
+
 void width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms)
 {
 	uint64_t rate = s->bytes * 1000 / s->ms;
 	bool has_gained = is_faster(rate, w->rate), is_rising = is_faster(rate, w->last_rate);
 
 	w->last_rate = rate;
-	w->is_single = w->count == 1 && (w->failures > 0 || has_queue(w, s));
+	note_single(w, s, rate);
 	if (w->before != 0 && !has_gained) {
 		count_miss(w, s, is_rising, now_ms);
 		return;

@@ -40,6 +40,7 @@ struct width {
 	unsigned misses;      /* measurements of that probe that were not faster */
 	unsigned failures;    /* probes that have brought nothing */
 	uint64_t single_rate; /* of one connection, before the others came */
+	uint64_t best_single; /* the best measurement with one connection */
 	uint64_t worse_ms;    /* for how long all have been slower than that */
 	/* No probe before early_ms; nor before late_ms, if the speed is still about futile_rate. */
 	uint64_t early_ms, late_ms, futile_rate;

@@ -279,9 +279,27 @@ static void a_futile_probe_or_a_queue_shows_that_one_is_enough(void **state)
 	assert_false(wide.width.is_single);
 }
 
+static void connections_that_gain_only_after_a_dip_are_not_needed(void **state)
+{
+	const struct width_sample queued = {1000, 1000000, 1000, UINT32_MAX, 200};
+	struct width w = {8, 2, 20, .rate = 1000000, .is_warm = true, .best_single = 900000};
+
+	(void)state;
+	width_judge(&w, &queued, 1000);
+	assert_true(w.is_single);
+	w.best_single = 500000;
+	width_judge(&w, &queued, 2000);
+	assert_false(w.is_single);
+	w.best_single = 900000;
+	w.before = 1; /* a probe that is still running may gain */
+	width_judge(&w, &queued, 3000);
+	assert_false(w.is_single);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(connections_that_gain_only_after_a_dip_are_not_needed),
 		cmocka_unit_test(it_finds_the_number_that_fills_the_link),
 		cmocka_unit_test(a_futile_probe_is_repeated_late_or_at_another_speed),
 		cmocka_unit_test(there_is_no_probe_that_could_not_help),
