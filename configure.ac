@@ -109,6 +109,13 @@ AM_COND_IF([SHARE], [
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
 AM_CONDITIONAL([HAVE_CMOCKA], [test "x$have_cmocka" = xyes])
 
+# The guides in doc/ become manual pages.
+AC_ARG_VAR([LOWDOWN], [the converter from Markdown to manual pages])
+AC_PATH_PROG([LOWDOWN], [lowdown])
+AS_IF([test -z "$LOWDOWN"],
+	[AC_MSG_WARN([lowdown is missing, so the guides in doc/ get no manual pages])])
+AM_CONDITIONAL([HAVE_LOWDOWN], [test -n "$LOWDOWN"])
+
 # Where systemd and the shells look. Without these options everything stays below the prefix, so
 # that nothing is written outside it; systemd and the shells look below /usr and /usr/local.
 AC_DEFUN([DHT_FOLDER], [

@@ -5,8 +5,6 @@ dist_man_MANS = \
 	man/dht-metrics.7 \
 	man/dht-protocol.7 \
 	man/dht-python.7 \
-	man/dht-security.7 \
-	man/dht-troubleshooting.7 \
 	man/dht.1 \
 	man/dht_get.3 \
 	man/dht_hash_parse.3 \
@@ -20,8 +18,6 @@ dist_man_MANS = \
 	man/libdht.3
 if SERVER
 dist_man_MANS += \
-	man/dht-cluster.7 \
-	man/dht-container.7 \
 	man/dht-control.7 \
 	man/dht-storage.7 \
 	man/dht-tracker.7 \
@@ -31,13 +27,9 @@ dist_man_MANS += \
 endif
 if SHARE
 dist_man_MANS += \
-	man/dht-share-channels.7 \
 	man/dht-share-http.7 \
-	man/dht-share-recipes.7 \
-	man/dht-share-rollouts.7 \
 	man/dht-share.1 \
-	man/dht-share.conf.5 \
-	man/dht-tutorial.7
+	man/dht-share.conf.5
 endif
 
 man_get_links = man/links/dht_answers_free.3
@@ -86,6 +78,47 @@ nodist_man_MANS += man/links/dht-server.8
 endif
 CLEANFILES += $(nodist_man_MANS)
 
+# The guides are written in Markdown, and their pages are generated. Each is PAGE=GUIDE.
+guides = \
+	dht-cluster=cluster \
+	dht-container=containers \
+	dht-security=security \
+	dht-share-channels=channels \
+	dht-share-recipes=recipes \
+	dht-share-rollouts=rollouts \
+	dht-troubleshooting=troubleshooting \
+	dht-tutorial=tutorial
+if HAVE_LOWDOWN
+nodist_man_MANS += man/guides/dht-security.7 man/guides/dht-troubleshooting.7
+if SERVER
+nodist_man_MANS += man/guides/dht-cluster.7 man/guides/dht-container.7
+endif
+if SHARE
+nodist_man_MANS += man/guides/dht-share-channels.7 man/guides/dht-share-recipes.7 \
+	man/guides/dht-share-rollouts.7 man/guides/dht-tutorial.7
+endif
+endif
+
+from_guide = $(top_srcdir)/man/from-guide
+man_guide = $(AM_V_GEN)$(MKDIR_P) man/guides && \
+	LOWDOWN='$(LOWDOWN)' $(SHELL) $(from_guide) '$<' $(guides) >'$@.new' && mv '$@.new' '$@'
+man/guides/dht-cluster.7: doc/cluster.md $(from_guide)
+	$(man_guide)
+man/guides/dht-container.7: doc/containers.md $(from_guide)
+	$(man_guide)
+man/guides/dht-security.7: doc/security.md $(from_guide)
+	$(man_guide)
+man/guides/dht-share-channels.7: doc/channels.md $(from_guide)
+	$(man_guide)
+man/guides/dht-share-recipes.7: doc/recipes.md $(from_guide)
+	$(man_guide)
+man/guides/dht-share-rollouts.7: doc/rollouts.md $(from_guide)
+	$(man_guide)
+man/guides/dht-troubleshooting.7: doc/troubleshooting.md $(from_guide)
+	$(man_guide)
+man/guides/dht-tutorial.7: doc/tutorial.md $(from_guide)
+	$(man_guide)
+
 man_link = $(AM_V_GEN)$(MKDIR_P) man/links && \
 	basename '$<' | sed 's|.*\(.\)$$|.so man\1/&|' >'$@'
 man/links/dht-client.1: man/dht.1
@@ -107,7 +140,7 @@ $(man_process_links): man/dht_process.3
 $(man_put_links): man/dht_put.3
 	$(man_link)
 
-EXTRA_DIST += man/update.py
+EXTRA_DIST += man/from-guide man/update.py
 
 if WHOLE
 # Writes the files in etc, and the lists of settings in the manual, from the tables of settings.

@@ -88,19 +88,13 @@ def settings(build, *file):
             for piece in textwrap.wrap(sentence, 80, break_on_hyphens=False)]
 
 
-def example(name):
-    return [roff(line) for line in (SRC / "container" / name).read_text().splitlines()]
-
-
 def lists(build):
     """(page, list's name) → its lines, or None when they cannot be made here."""
     return {
         ("dht.conf.5", "settings"): settings(build),
         ("dht-share.conf.5", "settings"): settings(build, "share"),
-        ("dht-container.7", "compose"): example("compose.yaml"),
-        ("dht-container.7", "daemonset"): example("daemonset.yaml"),
         ("dht-metrics.7", "counters"): counters(),
-        ("dht-troubleshooting.7", "events"): events(),
+        ("dht-metrics.7", "events"): events(),
     }
 
 

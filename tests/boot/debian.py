@@ -56,7 +56,8 @@ LIBRARIES = {
     "trixie": ("libconfig11", "libinih1", "libsodium23", "libjansson4", "libsystemd0",
                "liburcu8t64", "liblmdb0", "libmicrohttpd12t64", "libnettle8t64"),
 }
-BUILD = ("build-essential", "debhelper", "dh-python", "dpkg-dev", "pkg-config", "xz-utils")
+BUILD = ("build-essential", "debhelper", "dh-python", "dpkg-dev", "lowdown", "pkg-config",
+         "xz-utils")
 # The package that knows the units' folder.
 UNIT_FOLDER = {"bullseye": "systemd", "bookworm": "systemd", "trixie": "systemd-dev"}
 PODMAN = ("podman", "podman-compose", "podman-docker", "crun", "catatonit", "netavark",

@@ -1,44 +1,50 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The commands that the documents show, with the output that they show for them.
 
-In a manual page they are in what .Dl and .Bd -literal display. There each has a prompt before it:
-"$ " for anybody, "# " for root. In Markdown they are in the indented blocks, which have the same
-prompts or are scripts for root, and in the sentences: code there that has a space is a command for
-root. A block in fences is a file.
+In a guide they are in the fenced blocks, and in a manual page in what .Dl and .Bd -literal display.
+There each has a prompt before it: "$ " for anybody, "# " for root. A block without one is a file.
+
+In the documents of FIRST_STEPS, an indented block without prompts is a script for root, and code in
+a sentence is a command for root if it has a space.
 """
 import dataclasses
 import pathlib
 import re
+import textwrap
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PROMPTS = ("# ", "$ ")
-MARKDOWN = ("README.md", "doc/install.md")
+FIRST_STEPS = ("README.md", "doc/install.md")
+# The guide to clusters is the first, because it sets up the cluster that the others use.
+GUIDES = tuple(f"doc/{name}.md" for name in (
+    "cluster", "containers", "security", "channels", "recipes", "rollouts", "troubleshooting",
+    "tutorial"))
 PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 
 # test_readme.py and test_manual.py type the commands of all sections but these: (document, section)
 # → the test that types them, and fails if one is left over.
 OTHER_TESTS = {
     ("README.md", "In Kubernetes"): "tests/kubernetes/test_cluster.py",
-    ("dht-cluster.7", "SETTING UP BY HAND"): "tests/boot/test_setup.py",
-    ("dht-container.7", "EXAMPLES"): "tests/boot/test_podman.py",
-    **{("dht-security.7", section): "tests/system/test_key_changes.py"
-       for section in ("SWITCHING TO A SHARE KEY", "CHANGING THE SHARE KEY")},
-    ("dht-container.7", "KUBERNETES"): "tests/kubernetes/test_cluster.py",
+    ("doc/cluster.md", "Setting up by hand"): "tests/boot/test_setup.py",
+    ("doc/containers.md", "Examples"): "tests/boot/test_podman.py",
+    **{("doc/security.md", section): "tests/system/test_key_changes.py"
+       for section in ("Switching to a share key", "Changing the share key")},
+    ("doc/containers.md", "Kubernetes"): "tests/kubernetes/test_cluster.py",
     ("dht-share.1", "DESCRIPTION"): "tests/boot/test_share.py",
-    **{("dht-share-recipes.7", section): "tests/boot/test_recipes.py"
-       for section in ("DESCRIPTION", "CONTAINERD", "NIX", "ARIA2", "CURL AND WGET", "NGINX")},
-    **{("dht-share-rollouts.7", section): "tests/system/test_rollout_recipes.py"
-       for section in ("A MODEL FOLDER", "ONE DOWNLOAD FROM S3 OR A WEB SERVER", "APT",
-                       "HUGGING FACE", "OLLAMA")},
-    **{("dht-share-channels.7", section): "tests/boot/test_channels.py"
-       for section in ("SETTING UP", "PUBLISHING A RELEASE", "THE VERDICT", "GOING BACK")},
-    **{("dht-share-channels.7", section): "tests/boot/test_batches.py"
-       for section in ("BATCHES", "THE FOLLOWER")},
-    ("dht-share-channels.7", "MOVING TO ANOTHER KEY"): "tests/boot/test_new_key.py",
-    ("dht-share-channels.7", "BEHIND A LOAD BALANCER"): "tests/boot/test_load_balancer.py",
-    **{("dht-tutorial.7", section): "tests/boot/test_tutorial.py"
-       for section in ("INSTALL", "JOIN", "THE FIRST RELEASE", "A RELEASE FROM CI",
-                       "A BAD RELEASE STOPS", "A ROLLBACK", "WHAT NEXT")},
+    **{("doc/recipes.md", section): "tests/boot/test_recipes.py"
+       for section in ("", "containerd", "Nix", "aria2", "curl and wget", "nginx")},
+    **{("doc/rollouts.md", section): "tests/system/test_rollout_recipes.py"
+       for section in ("A model folder", "One download from S3 or a web server", "apt",
+                       "Hugging Face", "ollama")},
+    **{("doc/channels.md", section): "tests/boot/test_channels.py"
+       for section in ("Setting up", "Publishing a release", "The verdict", "Going back")},
+    **{("doc/channels.md", section): "tests/boot/test_batches.py"
+       for section in ("Batches", "The follower")},
+    ("doc/channels.md", "Moving to another key"): "tests/boot/test_new_key.py",
+    ("doc/channels.md", "Behind a load balancer"): "tests/boot/test_load_balancer.py",
+    **{("doc/tutorial.md", section): "tests/boot/test_tutorial.py"
+       for section in ("Install", "Join", "The first release", "A release from CI",
+                       "A bad release stops", "A rollback", "What next")},
 }
 
 # Hashes of files, shortened or not, times, numbers of tries, and the width of columns.
@@ -95,15 +101,18 @@ def _goes_on(typed):
 
 
 def _markdown(document):
-    """The blocks of a Markdown file: in fences, indented, and in sentences."""
-    text = (SOURCE / document).read_text()
-    for match in re.finditer(r"^```\w*\n((?:.*\n)+?)```$|((?:^ {4}.*\n)+)|`(\w[^\s`]* [^`\n]+)`",
-                             text, re.M):
-        before = text[:match.start()]
-        fenced, indented, inline = match.groups()
-        block = fenced or inline or re.sub(r"^ {4}", "", indented, flags=re.M)
-        yield Block(document, before.count("\n") + 1, re.findall(r"^#+ (.*)", before, re.M)[-1],
-                    block, not fenced and not block.startswith(PROMPTS))
+    """The blocks of a Markdown file. Their section is the last heading with "##", or ""."""
+    text, section = (SOURCE / document).read_text(), ""
+    pattern = r"^## (?P<heading>.*)|^ *```\w*\n(?P<fenced>(?:.*\n)+?) *```$"
+    if document in FIRST_STEPS:
+        pattern += r"|(?P<indented>(?:^ {4}.*\n)+)|`(?P<inline>\w[^\s`]* [^`\n]+)`"
+    for match in re.finditer(pattern, text, re.M):
+        block = textwrap.dedent(match[match.lastgroup])
+        if match["heading"]:
+            section = block
+            continue
+        yield Block(document, text.count("\n", 0, match.start()) + 1, section, block,
+                    not match["fenced"] and not block.startswith(PROMPTS))
 
 
 def _page(path):
@@ -117,9 +126,8 @@ def _page(path):
 
 
 def blocks(document=None):
-    """The blocks of all documents, or those of one. dht-cluster(7) is the first page, because
-    it sets up the cluster that the others use."""
-    found = [block for name in MARKDOWN for block in _markdown(name)]
-    for path in sorted(SOURCE.glob(PAGES), key=lambda page: (page.stem != "dht-cluster", page)):
+    """The blocks of all documents, or those of one."""
+    found = [block for name in FIRST_STEPS + GUIDES for block in _markdown(name)]
+    for path in sorted(SOURCE.glob(PAGES)):
         found += _page(path)
     return [block for block in found if document in (None, block.document)]

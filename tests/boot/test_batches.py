@@ -25,7 +25,7 @@ PROGRAM = "import part\nprint(part.VERSION)\n"
 
 
 class Batches(test_channels.Site):
-    purpose, sections = "web", ("BATCHES", "THE FOLLOWER")
+    purpose, sections = "web", ("Batches", "The follower")
 
     @property
     def servers(self):
@@ -161,7 +161,7 @@ class Batches(test_channels.Site):
         self.first.system.put(PROGRAM, f"{APP}-next/main.py")
         self.first.system.put("x", f"{APP}-next/secret", mode=0o640, group="_dht-share")
         self.variables["channel"] = self.release_program(1)
-        lines, = (block.text for block in manual.blocks("dht-share-channels.7")
+        lines, = (block.text for block in manual.blocks("doc/channels.md")
                   if block.text.startswith("[Unit]"))
         unit = lines.replace("web", "app") + (
             f"User=app\nRemainAfterExit=yes\nType=exec\nExecStart=/bin/cat {APP}/current/main.py\n")

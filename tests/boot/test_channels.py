@@ -50,7 +50,7 @@ class Site(unittest.TestCase):
         cls.first.type("dhtctl", "init", "192.0.2.0/24", "--encrypt", "--share", "/srv/models",
                        seconds=lab.PATIENCE)
         cls.variables = {"token": cls.first.type("dhtctl", "token", "--client").stdout.strip()}
-        cls.commands = [command for block in manual.blocks("dht-share-channels.7")
+        cls.commands = [command for block in manual.blocks("doc/channels.md")
                         if block.section in cls.sections for command in block.commands()]
         cls.typed, cls.releases = set(), {}
 
@@ -77,7 +77,7 @@ class Site(unittest.TestCase):
 
 
 class Channels(Site):
-    sections = ("SETTING UP", "PUBLISHING A RELEASE", "THE VERDICT", "GOING BACK")
+    sections = ("Setting up", "Publishing a release", "The verdict", "Going back")
 
     def write(self, version):
         self.releases[version] = {"same": SAME, "own/weights": lab.random_bytes(SIZE),

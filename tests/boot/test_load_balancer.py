@@ -70,7 +70,7 @@ class Job:
 
 
 class LoadBalancer(test_channels.Site):
-    purpose, sections = "web", ("BEHIND A LOAD BALANCER",)
+    purpose, sections = "web", ("Behind a load balancer",)
 
     @property
     def servers(self):
@@ -179,7 +179,7 @@ class LoadBalancer(test_channels.Site):
 
     def put_shown(self, host, start, path):
         """Writes the file of the manual that starts so."""
-        text, = (block.text for block in manual.blocks("dht-share-channels.7")
+        text, = (block.text for block in manual.blocks("doc/channels.md")
                  if block.section in self.sections and block.text.startswith(start))
         host.system.put(text, path)
 

@@ -239,7 +239,7 @@ class Manual(unittest.TestCase):
 
     def test_commands(self):
         for block in manual.blocks():
-            if block.document in manual.MARKDOWN or \
+            if block.document in manual.FIRST_STEPS or \
                     (block.document, block.section) in manual.OTHER_TESTS:
                 continue
             with self.subTest(str(block)):

@@ -13,7 +13,7 @@ from test_channels import FOLDER, LLAMA, SAME, SOURCE
 
 
 class NewKey(test_channels.Site):
-    sections = ("MOVING TO ANOTHER KEY",)
+    sections = ("Moving to another key",)
 
     def publish(self, version, *options):
         self.first.system.put(version, f"{SOURCE}/version")
@@ -26,7 +26,7 @@ class NewKey(test_channels.Site):
     def test_1_the_programs_have_the_old_key_in_their_units(self):
         self.first.system.put(SAME, f"{SOURCE}/same")
         self.variables["old"] = old = self.publish("1")
-        lines, = (block.text for block in manual.blocks("dht-share-channels.7")
+        lines, = (block.text for block in manual.blocks("doc/channels.md")
                   if block.text.startswith("[Unit]"))
         unit = lines.replace("follow web", f"follow {old}").replace("web", "llama") + LLAMA
         self.assertIn(old, unit)

@@ -406,7 +406,7 @@ class Firewalls(unittest.TestCase):
         wanted = hashlib.sha256(b"shared").hexdigest()
         fetch = f"rm -f got && dht -S {server.address} fetch {wanted} -o got"
         other.enter(f"{fetch} --wait 2m")
-        lines = commands("dht-cluster.7", "THE FIREWALL")
+        lines = commands("doc/cluster.md", "The firewall")
         for program, close in (("firewall-cmd", START_FIREWALLD),
                                ("ufw", "systemctl stop firewalld && ufw default reject && "
                                        "ufw --force enable")):

@@ -61,8 +61,8 @@ def typed():
     """The lines to type: those in the Compose file's own comment, then those of the manual."""
     first = re.findall(r"^# (.*cluster\.key)$", (SOURCE / "container/compose.yaml").read_text(),
                        re.M)
-    return first + [command.text for block in manual.blocks("dht-container.7")
-                    for command in block.commands() if block.section == "EXAMPLES"]
+    return first + [command.text for block in manual.blocks("doc/containers.md")
+                    for command in block.commands() if block.section == "Examples"]
 
 
 class PodmanTest(unittest.TestCase):

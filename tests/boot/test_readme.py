@@ -47,7 +47,7 @@ class Readme(unittest.TestCase):
         *cls.servers, cls.member = cls.hosts
         cls.first = cls.servers[0]
         cls.followers = cls.servers[1:]
-        cls.left = [command for name in manual.MARKDOWN for block in manual.blocks(name)
+        cls.left = [command for name in manual.FIRST_STEPS for block in manual.blocks(name)
                     if (name, block.section) not in manual.OTHER_TESTS
                     for command in block.commands()]
         cls.values = {}  # README's placeholder → what it stands for

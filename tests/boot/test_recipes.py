@@ -17,7 +17,7 @@ import test_boot
 
 FIRST, SECOND = "192.0.2.11", "192.0.2.12"
 NOBODY = "192.0.2.99"
-PAGE = "dht-share-recipes.7"
+PAGE = "doc/recipes.md"
 COPY = f"{terminal.HOME}/model.bin"
 MODEL = lab.random_bytes(8 << 20)
 SUM = hashlib.sha256(MODEL).hexdigest()
@@ -117,7 +117,7 @@ class Recipes(unittest.TestCase):
 
     def test_04_nix(self):
         """The original address is one where nobody is."""
-        line = next(block.text for block in manual.blocks(PAGE) if block.section == "NIX")
+        line = next(block.text for block in manual.blocks(PAGE) if block.section == "Nix")
         self.second.system.put(line, "/etc/nix/nix.conf")
         made = self.second.type(
             "nix-build", "--no-out-link", "--option", "build-users-group", "", "-E",

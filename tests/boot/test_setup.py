@@ -87,8 +87,8 @@ class Machines(unittest.TestCase):
 
 class ByTheFile(Machines):
     def test_manual(self):
-        conf, script, wait, others = (block for block in manual.blocks("dht-cluster.7")
-                                      if block.section == "SETTING UP BY HAND")
+        conf, script, wait, others = (block for block in manual.blocks("doc/cluster.md")
+                                      if block.section == "Setting up by hand")
         once, *each = script.commands()
         self.first.type("sh", "-c", once.text)
         key = self.first.type("cat", KEY).stdout
@@ -201,7 +201,7 @@ class Setup(Machines):
         """The command is that of dht-cluster(7)."""
         self.first.system.put(MODEL, "/srv/models/model.bin")
         self.first.type("dht", "put", "0a", "--ip", "192.0.2.7")
-        command, = (command for block in manual.blocks("dht-cluster.7")
+        command, = (command for block in manual.blocks("doc/cluster.md")
                     for command in block.commands() if command.text.startswith("dhtctl init"))
         with terminal.Terminal(self.first.system) as shell:
             shell.type("umask 077")

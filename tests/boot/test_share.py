@@ -35,7 +35,7 @@ class Share(unittest.TestCase):
         days.at_once(cls.install, hosts)
         cls.first.system.put(MODEL, "/srv/models/model.bin")
         # The examples that repeat the guide are typed by its tests.
-        guide = [command for page in ("dht-share-rollouts.7", "dht-share-channels.7")
+        guide = [command for page in ("doc/rollouts.md", "doc/channels.md")
                  for block in manual.blocks(page) for command in block.commands()]
         cls.commands = [command for block in manual.blocks("dht-share.1")
                         for command in block.commands() if command not in guide]

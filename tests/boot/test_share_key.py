@@ -15,7 +15,7 @@ import terminal
 import test_boot
 import test_fleet
 
-KEY, PAGE = "/etc/dht/share.key", "dht-security.7"
+KEY, PAGE = "/etc/dht/share.key", "doc/security.md"
 MODEL = lab.random_bytes(3 << 20)
 SUM = hashlib.sha256(MODEL).hexdigest()
 
@@ -126,7 +126,7 @@ class ShareKey(unittest.TestCase):
         for host in hosts:
             host.system.put(new, "/root/new.key", 0o600)
         for block in manual.blocks(PAGE):
-            for host in hosts if block.section == "CHANGING THE SHARE KEY" else ():
+            for host in hosts if block.section == "Changing the share key" else ():
                 for command in 2 * list(block.commands()):
                     host.type("sh", "-ec", f"cd /root; {command.text}")
                 if "rm " not in block.text:

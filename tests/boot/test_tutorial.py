@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A new user follows dht-tutorial.7 on four fresh Debians. The commands are typed in its order, and
-must print what the page shows, where a line of three dots stands for any lines.
+"""A new user follows doc/tutorial.md on four fresh Debians. The commands are typed in its order,
+and must print what the page shows, where a line of three dots stands for any lines.
 
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
 """
@@ -45,7 +45,7 @@ class Tutorial(unittest.TestCase):
         for shell in shells:
             cls.addClassCleanup(shell.__exit__)
         cls.members = [cls.ci, *cls.webs]
-        cls.left = [command for block in manual.blocks("dht-tutorial.7")
+        cls.left = [command for block in manual.blocks("doc/tutorial.md")
                     for command in block.commands()]
 
     def type(self, part, *shells, status=0):

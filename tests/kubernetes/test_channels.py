@@ -379,7 +379,8 @@ class ChannelsTest(cluster.ClusterTest):
                     for pod in self.pods("follower")}
 
         before, files = followers(), self.weights_on(NODES)
-        upgrade, = (one for one in cluster.commands_in("dht-container.7") if "helm upgrade" in one)
+        upgrade, = (one for one in cluster.commands_in("doc/containers.md")
+                    if "helm upgrade" in one)
         self.type(re.sub(r"registry\.example/\S+", self.image.name, upgrade))
         wait_for(lambda: {"--min-free=17%" in pod["spec"]["containers"][0]["args"]
                           for pod in self.pods("follower")} == {True}, "the new chart's default")

@@ -190,8 +190,8 @@ class ChartTest(unittest.TestCase):
         self.assertIn("--reset-then-reuse-values", done.stderr)
 
     def test_each_printed_upgrade_keeps_the_values(self):
-        documents = [SOURCE / "README.md", *CHART.rglob("*.*"), *SOURCE.glob("man/*.[0-9]")]
-        text = "".join(path.read_text() for path in documents).replace("\\e\n", "")
+        documents = [SOURCE / "README.md", *CHART.rglob("*.*"), *SOURCE.glob("doc/*.md")]
+        text = "".join(path.read_text() for path in documents).replace("\\\n", "")
         commands = re.findall(r"helm upgrade dht .*", text)
         self.assertTrue(commands)
         self.assertEqual([one for one in commands if "reuse-values" not in one], [])

@@ -227,7 +227,7 @@ class KubernetesTest(cluster.ClusterTest):
         self.add_nodes("node6", prepare=lambda folder: None)  # it has no certs.d
         self.await_dht(["node6"])
         keys = self.keys()
-        commands = commands_in("dht-container.7", "KUBERNETES")
+        commands = commands_in("doc/containers.md", "Kubernetes")
         install, *others, uninstall = commands
         for command in others:
             self.type(command)

@@ -75,7 +75,7 @@ def check_lost_words(path, text, found):
 def check_references(path, text, found):
     for match in re.finditer(r"^\.Xr (\S+) (\d)", text, re.M):
         name = f"{match.group(1)}.{match.group(2)}"
-        if OWN.match(name) and not (MAN / name).exists():
+        if OWN.match(name) and name not in tree.manual_pages():
             found.add(path, line_of(text, match.start()), f"there is no page {name}")
 
 
@@ -203,16 +203,21 @@ def check_all_names(found):
 
 
 def check_messages_quoted(found):
-    """Checks that each message that these pages quote exists in the server's source. '...' and the
-    name of a setting stand for text that is filled in at run time."""
-    source = "".join(path.read_text() for path in tree.files(["src/daemon"], [".c"]))
+    """Checks that each message that these documents explain exists in the source. In the guide it
+    begins an item, a row or a heading. '...' and the name of a setting stand for text that is
+    filled in at run time."""
+    source = "".join(path.read_text() for path in tree.files(["src"], [".c"]))
     source = re.sub(r'"\s+"', "", source)
-    for path in (MAN / "dht-troubleshooting.7", MAN / "dht-storage.7"):
-        text = path.read_text()
-        for match in re.finditer(r"^\.It Do (.*) Dc$", text, re.M):
-            for piece in re.split(r" Dc , Do |\.\.\.|(?<=cluster\.)\w+", match.group(1)):
+    for name, pattern in (("doc/troubleshooting.md", r'^(?:-|\||#+) "((?:[^"\n]|", ")*)"'),
+                          ("man/dht-storage.7", r"^\.It Do (.*) Dc$")):
+        text = (tree.SRC / name).read_text()
+        quotes = list(re.finditer(pattern, text, re.M))
+        if not quotes:
+            found.add(name, 1, "no message could be read")
+        for match in quotes:
+            for piece in re.split(r' Dc , Do |", "|\.\.\.|(?<=cluster\.)\w+', match.group(1)):
                 if piece.strip() not in source:
-                    found.add(path, line_of(text, match.start()), f"no message has '{piece}'")
+                    found.add(name, line_of(text, match.start()), f"no message has '{piece}'")
 
 
 # ---- The protocol ----
@@ -265,7 +270,7 @@ def check_commands(found):
     blocks = examples.blocks()
     for block in blocks:
         if not block.commands() and any(map(COMMAND.match, block.text.splitlines())):
-            path = block.document if block.document in examples.MARKDOWN else MAN / block.document
+            path = block.document if block.document.endswith(".md") else MAN / block.document
             found.add(path, block.line, "no test types this: begin the block with '$ ' or '# '")
     with_commands = {(block.document, block.section) for block in blocks if block.commands()}
     for (document, name), test in examples.OTHER_TESTS.items():

@@ -61,6 +61,17 @@ def listed(name):
     return entries
 
 
+def guides():
+    """The generated manual pages: 'dht-cluster.7' → the path of its guide."""
+    pairs = re.findall(r"^\t(dht-[\w-]+)=(\w+)", (SRC / "man/local.mk").read_text(), re.M)
+    return {f"{page}.7": SRC / f"doc/{guide}.md" for page, guide in pairs}
+
+
+def manual_pages():
+    """All pages of the manual: 'dht.1' → the path of its source."""
+    return {**{path.name: path for path in (SRC / "man").glob("*.[1-9]")}, **guides()}
+
+
 def skip(reason):
     print(f"SKIP: {reason}")
     sys.exit(77)

@@ -24,7 +24,7 @@ ETH_P_ALL, SO_RCVBUFFORCE = 3, 33
 def steps(section):
     """The commands in a section of the manual, as one list for each block."""
     return [[command.text for command in block.commands()]
-            for block in manual.blocks("dht-security.7") if block.section == section]
+            for block in manual.blocks("doc/security.md") if block.section == section]
 
 
 class KeyChanges(test_join.Machines):
@@ -113,12 +113,12 @@ class KeyChanges(test_join.Machines):
 
     def test_a_switch_over_during_a_rollout(self):
         machines = self.fleet(5)
-        self.follow("SWITCHING TO A SHARE KEY", machines)
+        self.follow("Switching to a share key", machines)
         self.only_the_new_key_works(machines)
 
     def test_a_change_of_the_key_during_a_rollout(self):
         machines = self.fleet(5, OLD)
-        self.follow("CHANGING THE SHARE KEY", machines)
+        self.follow("Changing the share key", machines)
         self.only_the_new_key_works(machines)
 
     def capture(self, *keys):

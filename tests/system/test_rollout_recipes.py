@@ -85,7 +85,7 @@ class Recipes(test_share.ShareTest):
         self.first, self.other = Shell(self, test_share.ADDRESS), Shell(self, "192.0.2.8")
         self.origin = webserver.Server(("127.0.0.1", 8000), Origin, self.space.socket()).start(self)
         self.origin.files, self.origin.asked = {}, []
-        return [command.text for block in manual.blocks("dht-share-rollouts.7")
+        return [command.text for block in manual.blocks("doc/rollouts.md")
                 if block.section == section for command in block.commands()]
 
     def everywhere(self, **variables):
@@ -126,7 +126,7 @@ class Recipes(test_share.ShareTest):
         self.assertEqual(contents(target), contents(source))
 
     def test_a_model_folder(self):
-        index, fetch, update, check = self.begin("A MODEL FOLDER")
+        index, fetch, update, check = self.begin("A model folder")
         model = self.first.root / "srv/models/llama"
         fill(model, {"weights": seeded.data(LARGE), "config.json": b"1", "old/notes": b"old"})
         self.hand_over(index, fetch)
@@ -138,7 +138,7 @@ class Recipes(test_share.ShareTest):
         self.assertIn("no difference", self.other.run(check))
 
     def test_one_download_from_a_web_server(self):
-        signed, with_token = self.begin("ONE DOWNLOAD FROM S3 OR A WEB SERVER")
+        signed, with_token = self.begin("One download from S3 or a web server")
         for command, path in ((signed, "/signed?sig=1"), (with_token, "/private")):
             data, url = seeded.data(LARGE) + path.encode(), f"http://{ORIGIN}{path}"
             self.origin.files[path.partition("?")[0]] = data, {}
@@ -176,7 +176,7 @@ class Recipes(test_share.ShareTest):
         machine.run("apt-get update")
 
     def test_apt(self):
-        fetch, install = self.begin("APT", "apt-get")
+        fetch, install = self.begin("apt", "apt-get")
         index = "\n".join((self.add_package("large", "1:2.0+b1~x", LARGE, "Depends: small\n"),
                            self.add_package("small", "1", 99), self.add_package("rare", "1", 99)))
         self.origin.files["/./Packages"] = self.origin.files["/Packages"] = index.encode(), {}
@@ -210,7 +210,7 @@ class Recipes(test_share.ShareTest):
         return files
 
     def test_hugging_face(self):
-        export, download, index, fetch, offline = self.begin("HUGGING FACE", "hf")
+        export, download, index, fetch, offline = self.begin("Hugging Face", "hf")
         revisions = {1: self.add_revision(1)}
 
         def version():
@@ -264,7 +264,7 @@ class Recipes(test_share.ShareTest):
         lab.wait_for(lambda: machine.run("ollama list 2>/dev/null || :"), "ollama answers")
 
     def test_ollama(self):
-        export, pull, index, fetch, show = self.begin("OLLAMA", "ollama")
+        export, pull, index, fetch, show = self.begin("ollama", "ollama")
         self.add_ollama_model(1)
         self.everywhere(model=f"{ORIGIN}/org/tiny")
         for port, machine in enumerate((self.first, self.other), 11434):

@@ -1,0 +1,132 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The Markdown documents can be read on a forge and as manual pages: each link leads to a file and
+a heading that exist, no guide leads to roff, each section that a message or a page names is there,
+and the generated pages are whole. It also counts the words, because the manual must stay short."""
+import re
+import subprocess
+
+import tree
+
+LINK = re.compile(r"\[([^][]+)\]\(([^()]+)\)")
+# The index of the manual is the one document that links to the pages in roff.
+INDEX = tree.SRC / "doc/README.md"
+MANUAL_WORDS = 70000
+WORDS = {}
+
+
+def documents():
+    return [*tree.SRC.glob("*.md"),
+            *tree.files(["archive", "bench", "container", "doc", "tests"], [".md"])]
+
+
+def prose(path):
+    """A document without its fenced blocks. Its lines keep their numbers."""
+    return re.sub(r"(?ms)^ *```.*?^ *```$", lambda block: "\n" * block[0].count("\n"),
+                  path.read_text())
+
+
+def headings(path):
+    return re.findall(r"^#+ (.*)", prose(path), re.M)
+
+
+def anchors(path):
+    """What forges make of the headings."""
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings(path)}
+
+
+def link_error(path, text, target):
+    """What is wrong with a link in the document at path, or None."""
+    name, _, anchor = target.partition("#")
+    goal = (path.parent / name).resolve() if name else path
+    if not goal.exists():
+        return f"there is no {name}"
+    if anchor and anchor not in anchors(goal):
+        return f"{goal.name} has no heading #{anchor}"
+    if goal.parent.name == "man" and path != INDEX:
+        return f"a forge shows {name} as roff: name the page without a link"
+    if "\n" in text and path in tree.guides().values():
+        return "man/from-guide needs a link on one line"
+    return None
+
+
+def check_links(path, found):
+    text = prose(path)
+    for match in LINK.finditer(text):
+        error = "://" not in match[2] and link_error(path, *match.groups())
+        if error:
+            found.add(path, text.count("\n", 0, match.start()) + 1, error)
+
+
+def check_named_sections(found):
+    """Checks phrases such as "see ADDING A FOLDER in dht-cluster(7)" in messages and pages."""
+    pages = tree.manual_pages()
+    phrase = r"\b((?:[A-Z][A-Z0-9'-]* )*[A-Z][A-Z0-9'-]+) in (?:\.Xr )?(dht[\w.-]*)[( ](\d)"
+    for path in tree.files(["src", "man", "systemd", "debian", "etc", "doc"], [""]):
+        text = re.sub(r'"\s+"|(?<=\n) ?[*#] ', "", path.read_text(errors="replace"))
+        for section, name, number in re.findall(phrase, " ".join(text.split())):
+            page = pages.get(f"{name}.{number}")
+            if not page:
+                found.add(path, 1, f"there is no page {name}({number})")
+                continue
+            titles = headings(page) if page.suffix == ".md" else \
+                re.findall(r"^\.S[hs] (.*)", page.read_text(), re.M)
+            if not any(section.endswith(title.upper()) for title in titles):
+                found.add(path, 1, f"{name}({number}) has no section {section}")
+
+
+def roff_of(path):
+    if path.suffix != ".md":
+        return path.read_text()
+    pairs = [f"{page[:-2]}={guide.stem}" for page, guide in tree.guides().items()]
+    return subprocess.check_output(["sh", tree.SRC / "man/from-guide", path, *pairs], text=True)
+
+
+def rendered(path):
+    """A page as a terminal of 80 columns shows it."""
+    text = subprocess.check_output(["mandoc", "-Tascii"], input=roff_of(path), text=True)
+    return re.sub(".\b", "", text)
+
+
+def check_generated(path, page, found):
+    """Checks that the page has each line of the guide's blocks, and no Markdown outside them."""
+    lines = {line.strip() for line in page.splitlines()}
+    for block in re.finditer(r"(?ms)^ *```\w*\n(.*?)^ *```$", path.read_text()):
+        for line in map(str.strip, block[1].splitlines()):
+            if line.isascii() and line not in lines:
+                found.add(path, 1, f"its manual page lacks the line: {line}")
+            page = page.replace(f" {line}\n", "\n")
+    for line in re.findall(r".*(?:\]\(|`|\*\*|\| ---).*", page):
+        found.add(path, 1, f"its manual page shows Markdown: {line.strip()}")
+
+
+def check_manual(found):
+    total = 0
+    for name, path in sorted(tree.manual_pages().items()):
+        page = rendered(path)
+        if path.suffix == ".md":
+            check_generated(path, page, found)
+        total += len(page.split())
+        print(f"{len(page.split()):6} words in {name}")
+    print(f"{total:6} words in the manual")
+    if total > MANUAL_WORDS:
+        found.add("doc/README.md", 1, f"the manual has more than {MANUAL_WORDS} words")
+
+
+def main():
+    found = tree.Findings()
+    for path in documents():
+        check_links(path, found)
+    check_named_sections(found)
+    for name, most in WORDS.items():
+        words = len((tree.SRC / name).read_text().split())
+        print(f"{words:6} words in {name}")
+        if words > most:
+            found.add(name, 1, f"it has more than {most} words")
+    if not found.count:
+        tree.need("mandoc")
+        tree.need("lowdown")
+    check_manual(found)
+    found.end(f"{len(documents())} documents")
+
+
+main()
