@@ -3,6 +3,7 @@
 blames nobody. Each case has only one provider, so it would fail if it gave that up."""
 import os
 import re
+import select
 import struct
 import time
 
@@ -148,6 +149,15 @@ class Flaws(BulkTest):
         self.release(20, 20_000)
         return self.web(handler, self.files).requests, self.arrives().stderr
 
+    def update_from(self, provider_class):
+        """Replaces a file, so that the request has names. Returns the provider's requests."""
+        self.addCleanup(os.umask, os.umask(0o022))
+        for handler in type("Earlier", (Offering,), {"offers": {}}), provider_class:
+            self.release(1, 2_000_000)
+            web = self.web(handler, self.files)
+            self.arrives()
+        return web.requests
+
     def survives(self, fetch, flaws):
         for name, flaw in flaws.items():
             with self.subTest(name):
@@ -178,12 +188,18 @@ class Flaws(BulkTest):
                 time.sleep(6)  # a provider is slow after 5 s
                 sending(response)(self, data)
 
-        self.addCleanup(os.umask, os.umask(0o022))
-        for handler in type("Earlier", (Offering,), {"offers": {}}), SlowUplink:
-            self.release(1, 2_000_000)
-            web = self.web(handler, self.files)
-            self.arrives()
-        self.assertEqual(web.requests, ["coded"])
+        self.assertEqual(self.update_from(SlowUplink), ["coded"])
+
+    @lab.stress
+    def test_header_lines_without_end_are_slow(self):
+        class Chatty(Offering):
+            def send_coded(self, _):
+                self.wfile.write(b"HTTP/1.1 200 OK\r\n")
+                while not select.select([self.connection], [], [], 1)[0]:  # until it is closed
+                    self.wfile.write(b"More: 1\r\n")
+                self.close_connection = True
+
+        self.assertNotEqual(set(self.update_from(Chatty)), {"coded"})
 
     def test_a_response_without_a_flaw_is_used(self):
         class Right(Offering):

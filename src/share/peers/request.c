@@ -161,8 +161,9 @@ static size_t on_header(char *line, size_t one, size_t len, void *arg)
 	struct peer_request *r = arg;
 
 	(void)one;
-	if (r->ask.upload_ms > 0)
+	if (r->is_uploading)
 		r->waited_ms = 0;
+	r->is_uploading = false;
 	head_add(&r->head, r->sha256, line, len);
 	return len;
 }
@@ -315,6 +316,7 @@ void peer_request_start(struct peer_request *r, struct peer_pool *pool, const st
 		.result = CURLE_OUT_OF_MEMORY,
 		.curl = curl_easy_init(),
 		.needs_admission = ask->client != NULL,
+		.is_uploading = ask->upload_ms > 0,
 		.patience = pool->link && pace_is_known(pool->link, clock_ms()) ? SLOW_PATIENCE
 	                                                                        : 1};
 	memcpy(r->sha256, ask->sha256, sizeof(r->sha256));
@@ -471,7 +473,7 @@ static bool is_slow(const struct peer_pool *pool, struct peer_request *r)
 
 	if (r->ask.least_rate == 0)
 		return false;
-	if (r->ask.upload_ms > 0 && peer_request_status(r) == 0)
+	if (r->is_uploading)
 		return r->waited_ms >= period_ms + r->ask.upload_ms;
 	if (got < rate && r->waited_ms < period_ms)
 		return false;

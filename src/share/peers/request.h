@@ -116,6 +116,7 @@ struct peer_request {
 	struct link link;
 	struct curl_slist *headers;
 	bool needs_admission;
+	bool is_uploading;             /* it has upload_ms, and its response has not begun */
 	unsigned patience;             /* multiplies its timeout for connecting, and PEER_SLOW_MS */
 	int locked_fd;                 /* plus 1; 0: its receive buffer is not locked */
 	uint64_t at;                   /* the offset in the file of the body's next byte */
