@@ -8,6 +8,10 @@
  *
  * After a failure or an interrupt up to the mark, files and services are put back as they were
  * (setup/setup.h). After the mark the other servers count on this one, so it stays.
+ *
+ * A join succeeds only when it has met a server with the token's key, at another address than this
+ * machine's. It takes about 8 s, because the servers need that long to notice a blocked port. The
+ * seeds are the servers that the token names, or the live members if one of those is gone.
  */
 #ifndef DHT_TOOLS_DHTCTL_SETUP_SERVER_SETUP_H
 #define DHT_TOOLS_DHTCTL_SETUP_SERVER_SETUP_H
