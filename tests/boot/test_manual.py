@@ -238,7 +238,8 @@ class Manual(unittest.TestCase):
             self.assertIn(CLIENT, client.type("python3", "-", stdin=block.text).stdout)
 
     def test_commands(self):
-        for block in manual.blocks():
+        # dht-client.ini(5) is the first, because it makes the client key that later examples need.
+        for block in sorted(manual.blocks(), key=lambda one: one.document != "dht-client.ini.5"):
             if block.document in manual.FIRST_STEPS or \
                     (block.document, block.section) in manual.OTHER_TESTS:
                 continue
