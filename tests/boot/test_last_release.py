@@ -16,6 +16,8 @@ import test_boot
 import user_day
 
 HERE = pathlib.Path(__file__).resolve().parent
+UPGRADING = HERE.parents[1] / "doc/upgrading.md"
+QUOTE = "UPGRADING: "
 OLD_DEBS = pathlib.Path(os.environ.get("DHT_OLD_DEBS") or "/nonexistent")
 PACKAGES = ("dht", "dht-client", "dht-share", "libdht0")
 UPGRADED = "upgraded: "
@@ -52,44 +54,43 @@ def differences(old, new, upgraded):
 
 
 def read_list(text):
-    """Returns {pattern: the words of NEWS above it}."""
+    """Returns {pattern: the quotation above it}."""
     found, quote = {}, None
     for line in text.splitlines():
-        if line.startswith("NEWS: "):
-            quote = line.removeprefix("NEWS: ")
+        if line.startswith(QUOTE):
+            quote = line.removeprefix(QUOTE)
         elif line.strip() and not line.startswith("#"):
             found[line.strip()] = quote
     return found
 
 
-def news_since(version, text):
-    """All of NEWS above the heading of a release."""
-    lines = text.splitlines()
-    return "\n".join(lines[:lines.index(f"dht {version}")])
+def section_from(version, text):
+    """The section "From VERSION" of upgrading.md. Just after a release there is none."""
+    return text.partition(f"\n## From {version}\n")[2].partition("\n## ")[0]
 
 
 def matches(pattern, line):
     return re.fullmatch(".*".join(map(re.escape, pattern.split("*"))), line)
 
 
-def judge(lines, listed, news):
-    """Returns what is wrong. news: what NEWS has about the time since the last release."""
+def judge(lines, listed, section):
+    """Returns what is wrong. section: what upgrading.md tells the users of the last release."""
     wrong = [f"not listed: {line}" for line in lines
              if not any(matches(pattern, line) for pattern in listed)]
     for pattern, quote in listed.items():
         if not any(matches(pattern, line) for line in lines):
             wrong.append(f"listed, but no difference: {pattern}")
-        if not quote or " ".join(quote.split()) not in " ".join(news.split()):
-            wrong.append(f"listed, but NEWS does not say \"{quote}\": {pattern}")
+        if not quote or " ".join(quote.split()) not in " ".join(section.split()):
+            wrong.append(f"listed, but upgrading.md does not say \"{quote}\": {pattern}")
     return wrong
 
 
 class Rules(unittest.TestCase):
-    def test_a_difference_needs_a_line_of_the_list_and_that_needs_news(self):
-        listed = read_list("# a comment\nNEWS: keys are 0640\n\t* key: mode: 600 -> 640\n")
-        found, news = ["release 1: key: mode: 600 -> 640"], "* Now keys\n  are 0640."
-        self.assertEqual(judge(found, listed, news), [])
-        for lines, text in (([*found, "other"], news), ([], news), (found, "Nothing.")):
+    def test_a_difference_needs_a_line_of_the_list_and_that_needs_a_quotation(self):
+        listed = read_list("# a comment\nUPGRADING: keys are 0640\n\t* key: mode: 600 -> 640\n")
+        found, section = ["release 1: key: mode: 600 -> 640"], "- Now keys\n  are 0640."
+        self.assertEqual(judge(found, listed, section), [])
+        for lines, text in (([*found, "other"], section), ([], section), (found, "Nothing.")):
             self.assertEqual(len(judge(lines, listed, text)), 1)
 
     def test_an_upgrade_may_differ_from_a_new_installation(self):
@@ -97,20 +98,22 @@ class Rules(unittest.TestCase):
         self.assertEqual(differences({key: 1}, {key: 2}, {key: 2}), [f"{key}: 1 -> 2"])
         self.assertEqual(differences({key: 1}, {key: 1}, {}), [f"upgraded: {key}: 1 -> (none)"])
 
-    def test_only_news_above_the_last_release_counts(self):
-        new = "Unreleased\n  * Unlike dht 0.7.0\n    it does."
-        self.assertEqual(news_since("0.7.0", f"{new}\ndht 0.7.0\n  * Old.\n"), new)
+    def test_only_the_section_for_the_last_release_counts(self):
+        new = "### Scripts\n- New."
+        text = f"# Upgrading\nFrom 0.7.0\n## From 0.7.0\n{new}\n## From 0.6.0\n- Old.\n"
+        self.assertEqual(section_from("0.7.0", text), new)
+        self.assertEqual(section_from("0.8.0", text), "")
 
 
 class TheDay(unittest.TestCase):
-    def test_each_difference_is_in_news(self):
+    def test_each_difference_is_documented(self):
         old, new = debs_in(OLD_DEBS), debs_in(test_boot.DEBS)
         seen = days.at_once(lambda debs: observe(*debs), ((old, old), (new, new), (old, new)))
         lines = differences(*seen)
         print(f"{len(seen[1])} observations, {len(lines)} differences", *lines, sep="\n\t")
         version = old[0].name.split("_")[1]
-        news = news_since(version, (HERE.parents[1] / "NEWS").read_text())
-        wrong = judge(lines, read_list((HERE / "differences").read_text()), news)
+        section = section_from(version, UPGRADING.read_text())
+        wrong = judge(lines, read_list((HERE / "differences").read_text()), section)
         if wrong:
             self.fail("\n".join(["see tests/boot/differences", *wrong]))
 
