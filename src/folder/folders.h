@@ -12,13 +12,18 @@
  *              └─▶ announcer.h  announces them to the directory, through libdht
  *
  * A hash is announced only after a file with these contents was read here, or by a download that
- * vouches for it. It is withdrawn when the last such file has gone or changed.
+ * vouches for it. It is withdrawn when the last such file has gone or changed. dht fetch vouches
+ * for a file of 1 MiB or more, and for a list with 32 KiB or more to download, if the disk is
+ * local, it runs as root or as the service's user, and no other program had the file open for
+ * writing.
  *
  * Changes that inotify reports are seen at once. On network file systems it does not report them,
  * so all folders are scanned every two seconds, or less often if scanning would take over 2% of the
  * time. It also misses writes through a hard link outside the folders, so all folders are always
  * scanned every ten minutes. A file whose ctime has changed is hashed again, and folders_open()
  * does not return it before that, unless a rename or a hard link within the folders explains it.
+ * So if a link outside the folders is made or removed, the next request for a file above 64 MiB
+ * finds nothing.
  *
  * Everything in a folder but the partial files of downloads is either shared, or counted with the
  * reason why it is left out. A hung mount delays the work on other mounts by some seconds, and

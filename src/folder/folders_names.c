@@ -5,6 +5,10 @@
  * Making or removing a hard link changes the file's ctime, which otherwise means that it has to be
  * read again. So where a name that has come or gone explains the new ctime, and size and mtime are
  * the same, all names keep the hash. inotify reports a write through any name that is watched.
+ *
+ * So a write at about that time is missed if it keeps the size, restores the mtime, and goes
+ * through a link that is not watched: one outside the shared folders, or one not yet seen. A file
+ * with an mtime in whole seconds, or with over LINKS_MAX links, is always read again.
  */
 #include <fcntl.h>
 #include <stdio.h>

@@ -11,6 +11,8 @@
  * Two small files are easily written within one tick of the clock, and are cheap to read again. So
  * only a file of 1 MiB or more, on a disk with a UUID, gets a second record without the device.
  * The first record has precedence. dht 0.7.0 uses only the first record, and preserves the second.
+ * With a new device number, files on Btrfs, ZFS and FUSE keep their hashes, and so do those large
+ * files on ext4, and on XFS since Linux 6.9. All others are read again, also those on NFS.
  *
  * Several processes may share one cache, and each preserves the records of the others. Records that
  * nobody has used for 30 days are dropped, and so are those of a file that has a new ctime.
