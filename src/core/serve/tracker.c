@@ -10,6 +10,9 @@
  * Those count as seeders. A client that is still downloading has a flag in its record's version
  * (bit P in version.h), so all servers know that it is a leecher.
  *
+ * An untrusted client with a public address gets no peers in 10.0.0.0/8, 172.16.0.0/12,
+ * 192.168.0.0/16, 100.64.0.0/10 or fc00::/7, and no link-local or loopback ones.
+ *
  * Each download that a client completes becomes a record of its own, under the hash with the byte
  * TRACKER_COMPLETED_TAG appended. Its TTL is the setting records.max_ttl. So a scrape reports the
  * downloads completed within that time, up to the limit records.max_providers_per_hash.
