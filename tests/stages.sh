@@ -239,7 +239,7 @@ do_browser() {
 }
 
 do_others() {
-	say 'with Prometheus, nginx, containerd, apt, hf, ollama, BitTorrent and other languages'
+	say 'with Prometheus, nginx, containerd, Docker, apt, hf, ollama, BitTorrent, Go and others'
 	install others boot && packages || return
 	# Debian has neither hf nor ollama. Without micromamba, those in PATH are tested, if any.
 	if command -v micromamba >/dev/null && [ ! -e "$out/conda/bin/ollama" ]; then
@@ -248,7 +248,7 @@ do_others() {
 	fi
 	PATH=$PATH:$out/conda/bin
 	run_scripts others "$built" "$jobs" '$(others_tests) tests/system/test_key_clients.py'
-	boot_tests test_swarm &
+	boot_tests test_swarm test_docker &
 	boot_tests test_recipes test_containerd
 	wait
 }

@@ -12,7 +12,7 @@ mmdebstrap makes a root from the mirror that this machine's own apt uses. Each i
 - "rpm" is "boot" with rpm.
 - "build" has what the packages are built with.
 - "cross" has that for another architecture too, and an emulator for its programs.
-- "recipes" is "boot" with the programs of dht-share-recipes(7), and a registry of images.
+- "recipes" is "boot" with the programs of dht-share-recipes(7), podman, and a registry of images.
 - "podman" has what runs containers.
 - "web" is "boot" with nginx, haproxy and Python's virtual environments.
 - "torrents" has BitTorrent clients, and the libraries of dht's packages.
@@ -35,19 +35,21 @@ import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 
 SUITE = os.environ.get("DHT_BOOT_SUITE") or "bookworm"  # unless a test asks for another one
 CACHE = pathlib.Path(os.environ.get("DHT_BOOT_CACHE") or "/var/cache/dht-boot")
 FOREIGN = "arm64"  # the architecture of "cross"
 PURPOSES = ("boot", "bare", "firewalls", "rpm", "recipes", "web", "build", "cross", "podman",
             "torrents")
+KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
 BUILD_ROOT = 1800  # seconds for making a root
 
 SYSTEM = ("systemd", "systemd-sysv", "dbus", "python3", "procps", "iproute2", "adduser")
 BARE = ("systemd", "systemd-sysv", "dbus", "rpm")
 EXAMPLES = ("curl", "jq", "nftables", "openssl", "socat", "xxd")
 TORRENTS = ("aria2", "python3-libtorrent", "transmission-cli", "transmission-daemon")
-RECIPES = ("aria2", "containerd", "docker-registry", "nginx-light", "nix-bin", "wget")
+RECIPES = ("aria2", "containerd", "docker-registry", "nginx-light", "nix-bin", "podman", "wget")
 LIBRARIES = {
     "bullseye": ("libconfig9", "libinih1", "libsodium23", "libjansson4", "libsystemd0", "liburcu6",
                  "liblmdb0", "libmicrohttpd12", "libnettle8"),
@@ -143,6 +145,24 @@ def apt_files(suite):
     """The files that make apt in a root fetch as it does here: {path: text}."""
     return {"etc/apt/sources.list": "".join(f"deb {' '.join(row)}\n" for row in sources(suite)),
             "etc/apt/apt.conf.d/99lab": "".join(f"{line}\n" for line in _apt_options())}
+
+
+def unpack_unstable(folder, *packages):
+    """Unpacks packages of Debian's unstable release. It leaves this machine's apt as it is."""
+    mirror = next(address for address, release, _ in sources("trixie") if release == "trixie")
+    with tempfile.TemporaryDirectory() as work:
+        for name in ("lists/partial", "cache"):
+            pathlib.Path(work, name).mkdir(parents=True)
+        pathlib.Path(work, "sources.list").write_text(
+            f"deb [signed-by={KEYRING}] {mirror} unstable main\n")
+        apt = ["apt-get", "-qq", f"-oDir::Etc::SourceList={work}/sources.list",
+               "-oDir::Etc::SourceParts=-", f"-oDir::State::Lists={work}/lists",
+               f"-oDir::Cache={work}/cache", "-oAcquire::Languages=none"]
+        subprocess.run([*apt, "update"], check=True)
+        subprocess.run([*apt, "download", *(f"{name}/unstable" for name in packages)], check=True,
+                       cwd=work)
+        for path in pathlib.Path(work).glob("*.deb"):
+            subprocess.run(["dpkg-deb", "-x", path, folder], check=True)
 
 
 # ---- Making a root ----

@@ -14,7 +14,7 @@ import textwrap
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PROMPTS = ("# ", "$ ")
-FIRST_STEPS = ("README.md", "doc/install.md")
+FIRST_STEPS = ("README.md", "doc/install.md", "doc/building.md")
 # The guide to clusters is the first, because it sets up the cluster that the others use.
 GUIDES = tuple(f"doc/{name}.md" for name in (
     "cluster", "containers", "security", "channels", "recipes", "rollouts", "troubleshooting",
@@ -24,9 +24,11 @@ PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 # test_readme.py and test_manual.py type the commands of all sections but these: (document, section)
 # → the test that types them, and fails if one is left over.
 OTHER_TESTS = {
-    ("README.md", "In Kubernetes"): "tests/kubernetes/test_cluster.py",
+    ("README.md", "Container images"): "tests/kubernetes/test_cluster.py",
     ("doc/cluster.md", "Setting up by hand"): "tests/boot/test_setup.py",
     ("doc/containers.md", "Examples"): "tests/boot/test_podman.py",
+    **{("doc/containers.md", section): "tests/boot/test_docker.py"
+       for section in ("Docker", "An image as a release")},
     **{("doc/security.md", section): "tests/system/test_key_changes.py"
        for section in ("Switching to a share key", "Changing the share key")},
     ("doc/containers.md", "Kubernetes"): "tests/kubernetes/test_cluster.py",
@@ -40,6 +42,7 @@ OTHER_TESTS = {
        for section in ("Setting up", "Publishing a release", "The verdict", "Going back")},
     **{("doc/channels.md", section): "tests/boot/test_batches.py"
        for section in ("Batches", "The follower")},
+    ("doc/channels.md", "A CI job that does not wait for the fleet"): "tests/system/test_ci_job.py",
     ("doc/channels.md", "Moving to another key"): "tests/boot/test_new_key.py",
     ("doc/channels.md", "Behind a load balancer"): "tests/boot/test_load_balancer.py",
     **{("doc/tutorial.md", section): "tests/boot/test_tutorial.py"
@@ -127,7 +130,8 @@ def _page(path):
 
 def blocks(document=None):
     """The blocks of all documents, or those of one."""
-    found = [block for name in FIRST_STEPS + GUIDES for block in _markdown(name)]
+    found = [block for name in (*FIRST_STEPS, *GUIDES, "PROTOCOL.md")
+             for block in _markdown(name)]
     for path in sorted(SOURCE.glob(PAGES)):
         found += _page(path)
     return [block for block in found if document in (None, block.document)]

@@ -58,11 +58,15 @@ podman exec dht-pod-dht dhtctl status || [ $? = 8 ] # degraded: its seeds have n
 
 
 def typed():
-    """The lines to type: those in the Compose file's own comment, then those of the manual."""
-    first = re.findall(r"^# (.*cluster\.key)$", (SOURCE / "container/compose.yaml").read_text(),
-                       re.M)
-    return first + [command.text for block in manual.blocks("doc/containers.md")
-                    for command in block.commands() if block.section == "Examples"]
+    """The manual's lines."""
+    return [command.text for block in manual.blocks("doc/containers.md")
+            for command in block.commands() if block.section == "Examples"]
+
+
+def commented():
+    """The lines in the Compose file's own comment."""
+    text = (SOURCE / "container/compose.yaml").read_text()
+    return re.findall(r"^# (.*cluster\.key)$", text, re.M)
 
 
 class PodmanTest(unittest.TestCase):
@@ -78,6 +82,7 @@ class PodmanTest(unittest.TestCase):
     def test_three_servers_by_compose(self):
         lines = typed()
         self.assertEqual(len(lines), 6)
+        self.assertEqual([" ".join(line.split()) for line in lines[:2]], commented())
         start = time.monotonic()
         said = self.run_there("\n".join([
             "echo 'an image of a disk' >disk.img", *lines,

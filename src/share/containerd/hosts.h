@@ -3,9 +3,13 @@
  * hosts: puts the mirror into containerd's folder of registries (certs.d), and takes it out again.
  *
  * containerd reads one folder for each registry: its own if there is one, otherwise _default. Each
- * hosts.toml is replaced whole, and only if its text changes (hosts_text.h). Links stay links. A
- * folder that would hide one of a later root in config_path is not made. A
- * file that cannot be changed does not stop the work on the others. Two processes take turns.
+ * hosts.toml is replaced whole, and only if its text changes (hosts_text.h). It keeps its owner
+ * and mode. A symbolic link stays, and its target is changed. But a link that would have to name
+ * certificates is refused, because other folders may use the same file. A folder that would hide
+ * one of a later root in config_path is not made. A file that cannot be changed does not stop the
+ * work on the others. Two processes take turns.
+ *
+ * Docker with the containerd image store reads /etc/docker/certs.d in the same way.
  */
 #ifndef DHT_SHARE_CONTAINERD_HOSTS_H
 #define DHT_SHARE_CONTAINERD_HOSTS_H
