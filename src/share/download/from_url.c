@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Downloads from the file's origin URL. One elected machine does so, and the others get the file
- * from it through a line (line/rules.h). */
+/*
+ * Downloads from the file's origin URL. One elected machine does so, and the others get the file
+ * from it through a line (line/rules.h).
+ *
+ * If the hash is wrong, that machine may be at fault, so a second machine downloads the file. If
+ * its copy is wrong too, the machines behind these two fail without asking the URL themselves.
+ *
+ * A retry begins with the URL that the user gave, and not with the target of a redirect. Some CDNs
+ * refuse a request for all of a very large file. So after the status 400 or 413, the file is asked
+ * for in larger and larger portions. The URL must not expire meanwhile.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -13,6 +13,11 @@
  * If the provider offers coded responses, several requests may follow each other (windows.h).
  *
  * The calling thread does the work, and blocks meanwhile.
+ *
+ * The fallback wastes some traffic: one socket buffer at the start, and usually a megabyte every
+ * five seconds. A proxy may read further ahead for it, as nginx does by up to 1 GiB. Because of the
+ * socket buffers a server does not notice each read, so an idle timeout below 20 s may still close
+ * it.
  */
 #ifndef DHT_SHARE_DOWNLOAD_TRANSFER_H
 #define DHT_SHARE_DOWNLOAD_TRANSFER_H

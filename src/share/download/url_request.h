@@ -7,6 +7,9 @@
  * give no length, or send a sign-in page with the status 200. So a reply that starts at the first
  * byte is compared with the partial file, and adds to it only if they are equal. If they differ,
  * the reply's own hash decides which of the two is wrong.
+ *
+ * Without a Content-Length, the file cannot be passed on while it arrives. The other machines of a
+ * line then wait up to half an hour for this one to have all of it.
  */
 #ifndef DHT_SHARE_DOWNLOAD_URL_REQUEST_H
 #define DHT_SHARE_DOWNLOAD_URL_REQUEST_H

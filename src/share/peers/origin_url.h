@@ -10,6 +10,10 @@
  * scheme, host and port, or from http to https there. They are never sent after a redirect to
  * anywhere else, and neither is the default entry of .netrc. Path and query may be secret too, so
  * messages show only scheme, host and port.
+ *
+ * An entry of .netrc that names a host is always used for that host. The default entry is not used
+ * for a signed URL. Unless the environment names CA certificates, the system's are trusted,
+ * wherever Debian, RHEL, Fedora or SUSE keep them.
  */
 #ifndef DHT_SHARE_PEERS_ORIGIN_URL_H
 #define DHT_SHARE_PEERS_ORIGIN_URL_H

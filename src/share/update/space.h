@@ -1,5 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* space: how much of a disk comes free if a file is removed. */
+/*
+ * space: how much of a disk comes free if a file is removed.
+ *
+ * Nothing does if the file has another hard link, shares its extents with a snapshot or a reflink,
+ * is in a lower layer of overlayfs, or is open in a program. In doubt, nothing does.
+ */
 #ifndef DHT_SHARE_UPDATE_SPACE_H
 #define DHT_SHARE_UPDATE_SPACE_H
 

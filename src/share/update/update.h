@@ -23,6 +23,15 @@
  *     update_init() ─▶ update_run(), or its steps ─▶ update_leave() ─▶ update_fini()
  *
  * An error of one entry is stored in its item. An error of the session ends the whole update.
+ *
+ * New names are renamed first, then those that replace something, and the saved list last. Within
+ * each group, large files come before small ones, and links come last. SIGINT, SIGTERM and SIGHUP
+ * take effect only after the renames, and a child process finishes them if the fetch is killed. If
+ * a rename fails, the earlier ones are undone. That is impossible without hard links, or after a
+ * file has become a folder or the reverse.
+ *
+ * An update in place leaves a mix of both releases until it has succeeded, so it begins only when
+ * every file has a provider.
  */
 #ifndef DHT_SHARE_UPDATE_UPDATE_H
 #define DHT_SHARE_UPDATE_UPDATE_H
