@@ -19,7 +19,9 @@ check_PROGRAMS =
 check_LTLIBRARIES =
 check_DATA =
 EXTRA_PROGRAMS =
-EXTRA_DIST = archive bootstrap demo package README.md HACKING.md PROTOCOL.md NEWS COPYING .clang-format .clang-tidy .ci/run .ci/setup \
+dist_doc_DATA = PROTOCOL.md
+EXTRA_DIST = archive bootstrap demo package README.md HACKING.md NEWS COPYING .clang-format .clang-tidy .ci/run .ci/setup \
+	bench/README.md src/README.md tests/README.md \
 	tests/driver tests/link tests/stages.sh tests/musl/build.sh tests/musl/glibc.c \
 	tests/model/README.md tests/model/complete.pml tests/model/run.sh \
 	tests/batches/follower.c tests/batches/main.c tests/batches/oracle.c \
@@ -114,7 +116,7 @@ EXTRA_DIST += debian/.gitignore debian/changelog debian/control debian/copyright
 	debian/dht-client.install debian/dht-client.postinst \
 	debian/dht-client.preinst debian/dht-client.postrm debian/dht-share.dirs debian/dht-share.install \
 	debian/dht-share.postinst debian/dht-share.postrm debian/dht-share.preinst \
-	debian/dht-share.prerm \
+	debian/dht-share.prerm debian/dht-share.docs \
 	debian/dht.README.Debian debian/dht.dirs debian/dht.docs \
 	debian/dht.install debian/dht.postinst debian/dht.postrm debian/dht.preinst debian/dht.prerm \
 	debian/libdht0.preinst debian/maintscript.sh \

@@ -9,7 +9,7 @@
  * that hash. Until then a table proves nothing: its author may have made it up.
  *
  * A piece has 1 MiB, or the next power of two that gives fewer than PIECES_MAX values. The
- * encoding of a table is in dht-share-http(7).
+ * encoding of a table is in PROTOCOL.md.
  */
 #ifndef DHT_FOLDER_PIECE_TABLE_H
 #define DHT_FOLDER_PIECE_TABLE_H

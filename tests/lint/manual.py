@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The manual agrees with the source: its generated lists, the options of each program's --help, the
-exit statuses, libdht's functions, the protocol's messages and examples (those of PROTOCOL.md too).
+exit statuses, libdht's functions, and the messages and examples of PROTOCOL.md.
 mandoc finds nothing wrong, and no command is written so that the tests which type them miss it.
 
 man/update.py renews a list that differs. Programs that are not built are left out.
@@ -234,13 +234,11 @@ def message_types():
 
 
 def check_messages(types, found):
-    """Each message has its row in a table of PROTOCOL.md and of the manual."""
-    for path, row in ((PROTOCOL, r"^\| {} (?:\| )?{} \|"),
-                      (MAN / "dht-protocol.7", r"^\.It {} Ta {} Ta ")):
-        text = path.read_text()
-        for name, value in types.items():
-            if not re.search(row.format(value, name), text, re.M):
-                found.add(path, 1, f"no table has {value} {name}")
+    """Each message has its row in a table of PROTOCOL.md."""
+    text = PROTOCOL.read_text()
+    for name, value in types.items():
+        if not re.search(rf"^\| {value} (?:\| )?{name} \|", text, re.M):
+            found.add(PROTOCOL, 1, f"no table has {value} {name}")
     if len(types) < 47:
         found.add("src/wire", 1, f"only {len(types)} messages could be read")
 
@@ -324,17 +322,6 @@ def check_protocol(types, found):
         found.add(PROTOCOL, 1, f"{name} has no example")
 
 
-def check_wire(found):
-    path, known, seen = MAN / "dht-protocol.7", wire_examples(), 0
-    for line, text in literals(path.read_text()):
-        if re.fullmatch(r"[0-9a-f\s]+", text):
-            seen += 1
-            if re.sub(r"\s", "", text) not in known:
-                found.add(path, line, "these bytes are not in tests/unit/wire/*examples.h")
-    if seen < 14 or len(known) < 60:
-        found.add(path, 1, f"only {seen} examples of {len(known)} could be read")
-
-
 def check_c(found):
     """Checks that the examples for libdht compile without a warning."""
     compiler = os.environ.get("CC", "cc").split()
@@ -384,7 +371,6 @@ def main():
     types = message_types()
     check_messages(types, found)
     check_protocol(types, found)
-    check_wire(found)
     check_commands(found)
     check_c(found)
     if not mandoc and not found.count:

@@ -11,7 +11,7 @@ import json
 # what: the link "switches"; the command "begins", "succeeds" or "fails"; the follower "stops" or
 # "crashes". release: its number in the plan. list: its hash if the command tells it, or else "-".
 Event = collections.namedtuple("Event", "machine what sequence release list")
-STAGED_SEQUENCE, STAGED_ADDRESS = slice(64, 68), slice(140, 156)  # see dht-share-http(7)
+STAGED_SEQUENCE, STAGED_ADDRESS = slice(64, 68), slice(140, 156)  # see channel/record.h
 # After ten seconds of silence a machine holds nobody up in a revert. To the publisher, a
 # silence may look some seconds longer than its fault was.
 SILENT_S = 5

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Machines on loopback addresses that publish and follow channels, and a channel's records as
-dht-share-http(7) describes them."""
+PROTOCOL.md describes them."""
 import contextlib
 import ctypes
 import ctypes.util

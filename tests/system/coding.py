@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Coded requests and responses as dht-share-http(7) describes them, and data that shrinks."""
+"""Coded requests and responses as PROTOCOL.md describes them, and data that shrinks."""
 import ctypes
 import ctypes.util
 import struct

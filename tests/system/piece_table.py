@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Tables of pieces as dht-share-http(7) describes them, made with OpenSSL."""
+"""Tables of pieces as PROTOCOL.md describes them, made with OpenSSL."""
 import ctypes
 import ctypes.util
 import struct

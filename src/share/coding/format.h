@@ -6,7 +6,7 @@
  *     receiver ◀── a zstd stream of "these bytes" and "your chunks i to j" ───────── sender
  *
  * Only the transfer is coded. So the sender needs no old version, and its file may still be
- * arriving. dht-share-http(7) has the bytes.
+ * arriving. PROTOCOL.md has the bytes.
  */
 #ifndef DHT_SHARE_CODING_FORMAT_H
 #define DHT_SHARE_CODING_FORMAT_H

@@ -6,7 +6,7 @@
  *     GET  /v1/line/HASH               ─▶ a status
  *     GET  /sha256/HASH?hop=1 with the header Dht-Line, a claim ─▶ the file, also while it arrives
  *
- * A claim is the requester's position in its line. dht-share-http(7) lists the JSON fields and
+ * A claim is the requester's position in its line. PROTOCOL.md lists the JSON fields and
  * status codes. The line_read functions accept any bytes, ignore unknown fields, and return false
  * if the text is invalid. The JSON writers return a string that the caller frees, or NULL if out of
  * memory.

@@ -4,7 +4,7 @@
 #include "../../unit.h"
 #include "bytes.h"
 
-/* All versions must agree. The values come from a Python program that follows dht-share-http(7). */
+/* All versions must agree. The values come from a Python program that follows PROTOCOL.md. */
 static void cuts_and_names_never_change(void **state)
 {
 	static const struct {
