@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A new user follows README.md on three fresh Debians: a cluster from its dht.conf, and then a good
-and a bad release on the same machines. A fourth machine, which is no server, gets dht as
-doc/install.md says. The commands are typed as they stand there. They must print what is shown, and
-no other warning.
+"""A new user follows README.md on three fresh Debians: one server, a cluster from its dht.conf,
+and then releases on the same machines. A fourth machine, which is no server, gets dht as
+doc/install.md says. The commands are typed as they stand there, and in that order.
+They must print what is shown, and no other warning.
 
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
 """
@@ -33,8 +33,19 @@ ELSEWHERE = {
     "./check": "CI, and ./check boot runs this test",
     "./demo": "./check demo",
     "make bench": "nothing: these measure for minutes, and need a machine of their own",
-    "man -l": "tests/lint/manual.py has each page read by mandoc",
+    "apt-get install -y gcc": "./demo installs these packages; tests/lint/guides.py compares them",
+    ".ci/setup build": "./demo",
+    "./bootstrap": "each stage of ./check that builds",
+    "../configure": "the same",
+    "make install": "./check dist and parts",
+    "make uninstall": "the same",
+    "systemd-sysusers": "nothing: the packages' scripts take these steps",
 }
+
+
+def commands_of(document):
+    return [command for block in manual.blocks(document)
+            if (document, block.section) not in manual.OTHER_TESTS for command in block.commands()]
 
 
 class Readme(unittest.TestCase):
@@ -47,16 +58,14 @@ class Readme(unittest.TestCase):
         *cls.servers, cls.member = cls.hosts
         cls.first = cls.servers[0]
         cls.followers = cls.servers[1:]
-        cls.left = [command for name in manual.FIRST_STEPS for block in manual.blocks(name)
-                    if (name, block.section) not in manual.OTHER_TESTS
-                    for command in block.commands()]
+        cls.left = [command for name in manual.FIRST_STEPS for command in commands_of(name)
+                    if not command.text.startswith(tuple(ELSEWHERE))]
         cls.values = {}  # README's placeholder → what it stands for
 
     def take(self, part):
-        """The first command with this part that was not taken yet."""
-        command = next(command for command in self.left if part in command.text)
-        self.left.remove(command)
-        return command
+        """The next command of the documents, which must have this part."""
+        self.assertIn(part, self.left[0].text)
+        return self.left.pop(0)
 
     def filled_in(self, text):
         for placeholder, value in self.values.items():
@@ -108,7 +117,15 @@ class Readme(unittest.TestCase):
             self.assertIn("127.0.0.1:8470", self.type(host, "dht ping", root=False))
         days.at_once(install, self.servers)
 
-    def test_02_the_configuration_file(self):
+    def test_02_one_machine(self):
+        for part in ("systemctl start", "dht put", "dht get"):
+            self.type_and_compare(self.take(part), self.first)
+        self.assertIn("127.0.0.1", self.type(self.first, self.take("dhtctl peers").text))
+        self.assertRegex(self.type(self.first, self.take("dhtctl stats").text), r"announce +1\b")
+        self.type(self.first, self.take("dhtctl shutdown").text)
+        self.wait_until_stopped(self.first)
+
+    def test_03_a_cluster(self):
         self.type_and_compare(self.take("keygen"), self.first)
         key = self.first.type("cat", "/root/cluster.key").stdout
         for host in self.followers:
@@ -120,24 +137,15 @@ class Readme(unittest.TestCase):
         self.assertEqual(self.first.system.show("dht", "Type", "WatchdogUSec"),
                          {"Type": "notify", "WatchdogUSec": "10s"})
         self.wait_for_cluster()
-
-    def test_03_put_and_get(self):
-        self.type_and_compare(self.take("dht put"), self.first)
-        self.type_and_compare(self.take("dht get"), self.servers[1])
-
-    def test_04_administration(self):
-        """The server is stopped twice: by dhtctl, and by EXIT with the file's password."""
         self.assertIn("healthy", self.type(self.first, self.take("dhtctl status").text))
-        peers = self.type(self.first, self.take("dhtctl peers").text)
-        for host in self.servers[1:]:
-            self.assertIn(host.address, peers)
-        self.assertRegex(self.type(self.first, self.take("dhtctl stats").text), r"announce +1\b")
+        self.assertIn("192.0.2.7:8000",
+                      self.type(self.followers[0], "dht get --file /etc/os-release", root=False))
+
+    def test_04_exit_with_the_password_of_the_file(self):
         self.first.system.put(re.search(r'password = "(.*?)"', CONF)[1], "/root/word", mode=0o600)
-        start = self.take("systemctl start")
-        for stop in (self.take("dhtctl shutdown").text, "dht exit --password-file word"):
-            self.type(self.first, stop)
-            self.wait_until_stopped(self.first)
-            self.type_and_compare(start, self.first)
+        self.type(self.first, "dht exit --password-file word")
+        self.wait_until_stopped(self.first)
+        self.type(self.first, "systemctl start dht")
         self.wait_for_cluster()
 
     def test_05_a_first_release(self):
@@ -154,7 +162,29 @@ class Readme(unittest.TestCase):
         self.type_and_compare(self.take("dht progress"), self.followers[-1])
         self.check_release(self.followers, FILES)
 
-    def test_06_a_bad_release_stops(self):
+    def test_06_a_change_and_its_rollback(self):
+        self.type_and_compare(self.take("echo "), self.first)
+        self.type_and_compare(self.take("--wait"), self.first)
+        self.check_release(self.followers, {**FILES, "config.json": b'{"temperature": 2}\n'})
+        self.type_and_compare(self.take("--rollback"), self.first)
+        self.check_release(self.followers, FILES)
+
+    def test_07_a_file_from_a_web_server(self):
+        """Its log has the requests."""
+        data = FILES["weights"][::-1]
+        url, log = f"http://{self.first.address}:8000/model", "/root/web.log"
+        self.first.system.put(data, "/srv/web/model")
+        self.first.type("systemd-run", "--working-directory=/srv/web",
+                        f"--property=StandardError=file:{log}", "python3", "-m", "http.server")
+        text = self.take("--from").text.replace("URL", url)
+        text = text.replace("HASH", hashlib.sha256(data).hexdigest())
+        lab.wait_for(lambda: ":8000" in self.first.type("ss", "-Hltn").stdout, "the web server")
+        days.at_once(lambda host: self.type(host, text), self.servers)
+        for host in self.servers:
+            self.assertEqual(host.system.path("/srv/models/model.bin").read_bytes(), data)
+        self.assertEqual(self.first.type("cat", log).stdout.count("GET /model"), 1)
+
+    def test_08_a_bad_release_stops(self):
         def link_times():
             return [host.type("stat", "-c", "%z", CURRENT).stdout for host in self.followers]
 
@@ -170,7 +200,7 @@ class Readme(unittest.TestCase):
         self.check_output(publish, printed.replace(canary.address, self.followers[0].address))
         self.check_release(self.followers, FILES)
 
-    def test_07_a_machine_that_is_no_server(self):
+    def test_09_a_machine_that_is_no_server(self):
         """The copies are made as scp would, from the folder above the tree."""
         *patterns, target = self.take("scp ").text.split()[1:]
         paths = [path for pattern in patterns for path in test_boot.debs("dht-share")
@@ -183,7 +213,7 @@ class Readme(unittest.TestCase):
         token = self.first.type("dhtctl", "token", "--client").stdout.strip()
         self.type(self.member, f"echo {token} | dht join --share /srv/models --follow llama@KEY")
 
-    def test_08_a_repaired_release_and_a_rollback(self):
+    def test_10_a_repaired_release_and_a_rollback(self):
         self.first.system.put(b"[]\n", f"{FOLDER}/config.json", mode=0o600)
         self.first.type("rm", "-r", f"{FOLDER}/tokens")
         self.assertIn(f"may not read {FOLDER}/config.json",
@@ -191,12 +221,12 @@ class Readme(unittest.TestCase):
         self.first.type("chmod", "a+rX", f"{FOLDER}/config.json")
         self.type(self.first, f"dht publish llama@KEY {FOLDER} --expect 3 --wait 10m")
         self.check_release(self.hosts[1:], {"weights": FILES["weights"], "config.json": b"[]\n"})
-        self.type(self.first, self.take("--rollback").text)
+        self.type(self.first, "dht publish llama@KEY --rollback --wait 10m")
         self.check_release(self.hosts[1:], FILES)
         self.assertIn("3 machines: 3 complete",
                       self.type(self.member, "dht progress llama@KEY", root=False))
 
-    def test_09_it_is_encrypted(self):
+    def test_11_it_is_encrypted(self):
         """Plain HTTP gets the file from a machine's own service, and not from another's."""
         def get(address):
             run = self.member.type("sh", "-c", f"curl -sf --noproxy '*' "
@@ -206,24 +236,23 @@ class Readme(unittest.TestCase):
         for host in self.servers:
             self.assertEqual(get(host.address), hashlib.sha256().hexdigest())
 
-    def test_10_a_file_from_a_web_server(self):
-        """Its log has the requests."""
-        data = FILES["weights"][::-1]
-        url, log = f"http://{self.first.address}:8000/model", "/root/web.log"
-        self.first.system.put(data, "/srv/web/model")
-        self.first.type("systemd-run", "--working-directory=/srv/web",
-                        f"--property=StandardError=file:{log}", "python3", "-m", "http.server")
-        text = self.take("--from").text.replace("URL", url)
-        text = text.replace("HASH", hashlib.sha256(data).hexdigest())
-        lab.wait_for(lambda: ":8000" in self.first.type("ss", "-Hltn").stdout, "the web server")
-        days.at_once(lambda host: self.type(host, text), self.hosts)
-        for host in self.hosts:
-            self.assertEqual(host.system.path("/srv/models/model.bin").read_bytes(), data)
-        self.assertEqual(self.first.type("cat", log).stdout.count("GET /model"), 1)
+    def test_12_without_root_or_systemd(self):
+        """The installed programs stand in for those of a build folder."""
+        host = self.first
+        host.type("ln", "-s", "/usr/sbin/dhtd", "/usr/bin/dhtctl", "/usr/bin/dht", terminal.HOME)
+        with terminal.Terminal(host.system, root=False) as shell:
+            for part in ("try.conf", "./dhtd", " wait", " put", " get", " stats", " shutdown"):
+                status, printed = shell.type(self.take(part).text)
+                self.assertEqual(status, 0, printed)
+                if part == " get":
+                    self.assertRegex(printed, r"127\.0\.0\.\d+:8000")
+            self.assertEqual(shell.type("wait $!")[0], 0)
 
-    def test_11_all_was_typed(self):
-        self.assertEqual({next(filter(command.text.startswith, ELSEWHERE), command.text)
-                          for command in self.left}, set(ELSEWHERE))
+    def test_13_all_was_typed(self):
+        self.assertEqual(self.left, [])
+        texts = [command.text for name in manual.FIRST_STEPS for command in commands_of(name)]
+        for start in ELSEWHERE:
+            self.assertTrue(any(text.startswith(start) for text in texts), start)
 
 
 if __name__ == "__main__":
