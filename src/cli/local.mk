@@ -5,6 +5,7 @@ libcli_la_SOURCES = \
 	src/cli/cells.c src/cli/cells.h \
 	src/cli/channel.c src/cli/channel.h \
 	src/cli/child.c src/cli/child.h \
+	src/cli/completion.c src/cli/completion.h \
 	src/cli/console.c src/cli/console.h \
 	src/cli/fault.c src/cli/fault.h \
 	src/cli/interrupt.c src/cli/interrupt.h \

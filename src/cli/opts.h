@@ -3,8 +3,8 @@
  * opts: command-line options as a table, over getopt_long().
  *
  * Each row gives an option's name, kind, range, offset in a struct and line of help. The parser,
- * its messages and --help all use the table. The target struct has to be zeroed first. Zero means
- * 'not given', so that one source of settings can override another.
+ * its messages, --help and the shells' completions all use the table. The target struct has to be
+ * zeroed first. Zero means 'not given', so that one source of settings can override another.
  */
 #ifndef DHT_CLI_OPTS_H
 #define DHT_CLI_OPTS_H
@@ -49,6 +49,7 @@ struct opt {
 	const char *help;
 	size_t offset;
 	uint32_t min, max; /* range of a number or time, in the unit that it is stored in */
+	/* Ends with NULL. OPT_CHOICE takes only these; for other kinds the shells offer them. */
 	const char *const *choices;
 };
 

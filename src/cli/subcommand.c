@@ -12,7 +12,7 @@
 
 #define COMMANDS_MAX 40
 
-static const struct subcommand *find_command(const struct program *p, const char *name)
+const struct subcommand *subcommand_find(const struct program *p, const char *name)
 {
 	for (size_t i = 0; p->commands[i]; i++)
 		if (strcmp(p->commands[i]->name, name) == 0)
@@ -67,7 +67,7 @@ int subcommand_parse(const struct program *p, void *options_target, int argc, ch
 		out->help = true;
 	if (first >= argc || (out->help && argv[first][0] == '-'))
 		return f->status;
-	out->command = find_command(p, argv[first]);
+	out->command = subcommand_find(p, argv[first]);
 	if (!out->command && f->status == 0) {
 		fault_set(f, EXIT_USAGE, "usage", NULL, "'%s' is not a command", argv[first]);
 		hint_command(p, argv[first], f);

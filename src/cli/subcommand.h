@@ -28,6 +28,8 @@ struct subcommand {
 	const char *name;
 	const char *operands; /* "HASH...", or NULL */
 	int operands_max;
+	/* What the shells offer for an operand, ending with NULL; or NULL. */
+	const char *const *choices;
 	const char *summary; /* one line of the command's --help */
 	const char *brief;   /* a shorter summary for the program's --help; NULL: use `summary` */
 	const char *notes;   /* more lines for the command's --help, or NULL */
@@ -82,6 +84,9 @@ struct invocation {
 	char **argv;
 	bool help; /* the command line was 'help' or 'help COMMAND' */
 };
+
+/* Returns the command with this name, or NULL. */
+const struct subcommand *subcommand_find(const struct program *p, const char *name);
 
 /* Parses the command line; the global options go to options_target. Returns 0, or an exit status
  * with f set. The options are parsed even after an error. */

@@ -49,6 +49,7 @@ struct parse {
 	struct settings *into; /* the settings of this section; NULL before the first section */
 	int set_on[ROWS];      /* the line of each setting in this section; 0: not set */
 	bool found;            /* the wanted profile was there */
+	FILE *names;           /* gets a line with the name of each profile; or NULL */
 	struct profile_error *fault;
 };
 
@@ -110,6 +111,8 @@ static void section_enter(struct parse *p, const char *line)
 	memcpy(section, line + 1, n);
 	section[n] = '\0';
 	name = profile_name(section);
+	if (name && p->names)
+		fprintf(p->names, "%s\n", name);
 	if (strcmp(section, "default") == 0) {
 		p->into = &p->profile->defaults;
 	} else if (name && p->name && strcmp(name, p->name) == 0) {
@@ -488,6 +491,19 @@ static int missing(const char *const *paths, size_t n, const char *name, struct 
 	fail(f, NULL, "there is no profile '%s' in %s", name, looked);
 	snprintf(f->hint, sizeof(f->hint), "add [profile %s] to one of them", name);
 	return f->error;
+}
+
+void profile_print_names(FILE *out)
+{
+	struct profile profile = {0};
+	struct profile_error error = {0};
+	struct parse parse = {.profile = &profile, .names = out, .fault = &error};
+	char user[PATH_MAX];
+
+	profile_user_file(user);
+	if (load_with_drop_ins(&parse, PROFILE_SYSTEM_FILE) == 0 && user[0])
+		load_with_drop_ins(&parse, user);
+	profile_free(&profile);
 }
 
 int profile_load(struct profile *p, const char *const *paths, size_t path_count, const char *name,

@@ -30,6 +30,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include "base/addr.h"
 
@@ -106,6 +107,10 @@ int profile_find(
 /* With "discover = yes", adds the servers that this machine's services have found to s->server,
  * which then borrows from p. profile_find() does this itself. */
 void profile_discover(struct profile *p, struct settings *s);
+
+/* Prints the name of each profile in the system's and the user's file, one per line. It stops
+ * silently at an error in a file. */
+void profile_print_names(FILE *out);
 
 void profile_free(struct profile *p);
 

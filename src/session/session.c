@@ -8,6 +8,7 @@
 
 #include "base/exitcode.h"
 #include "cli/cells.h"
+#include "cli/completion.h"
 #include "cli/text.h"
 #include "session/connect.h"
 
@@ -123,6 +124,10 @@ int session_main(const struct program *p, int argc, char **argv)
 	struct invocation v;
 	int status;
 
+	if (completion_is_requested(argc, argv)) {
+		completion_answer(p, profile_print_names, argc, argv, stdout);
+		return EXIT_DONE;
+	}
 	console_init(&s.console, p->name);
 	refuse_signing_key(argc, argv, &s.console.fault);
 	subcommand_parse(p, &s.flags, argc, argv, &v, &s.console.fault);

@@ -14,6 +14,8 @@
 
 #define WAIT_MAX_MS (30U * 86400 * 1000)
 
+static const char *const ignore_choices[] = {"unreachable", NULL};
+
 static const struct opt options[] = {
 	{"list", 0, OPT_TEXT, "HASH", "publish this list, in place of a folder",
 		offsetof(struct publish_args, list), 0, 0, NULL},
@@ -31,7 +33,7 @@ static const struct opt options[] = {
 		"with --wait: demand N followers at least" OPT_DEFAULT(VERDICT_EXPECTED, ""),
 		offsetof(struct publish_args, expected), 1, INT32_MAX, NULL},
 	{"ignore", 0, OPT_TEXTS, "NETWORK", "do not wait for these; or 'unreachable'",
-		offsetof(struct publish_args, ignored), 0, 0, NULL},
+		offsetof(struct publish_args, ignored), 0, 0, ignore_choices},
 	{"signing-key", 0, OPT_TEXT, "FILE",
 		"sign with it (~/" PROFILE_USER_FOLDER "/dht/" SIGNING_KEY_NAME ")",
 		offsetof(struct publish_args, signing_key), 0, 0, NULL},

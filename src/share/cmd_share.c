@@ -46,7 +46,7 @@ static const struct opt options[] = {
 	{"key-file", 0, OPT_TEXT, "FILE", "use TLS, and serve only machines with this key",
 		offsetof(struct share_args, key_file), 0, 0, NULL},
 	{"encryption", 0, OPT_TEXT, "MODE", "accept, use or require TLS (as share.encryption)",
-		offsetof(struct share_args, encryption), 0, 0, NULL},
+		offsetof(struct share_args, encryption), 0, 0, encryption_mode_names},
 	{"listen", 0, OPT_TEXTS, "A:PORT",
 		"where to listen (own address in --to, port " OPT_DIGITS(SERVICE_PORT) ")",
 		offsetof(struct share_args, listen), 0, 0, NULL},

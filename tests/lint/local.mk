@@ -4,7 +4,6 @@ lint_tests += \
 	tests/lint/tidy.py \
 	tests/lint/catalog.py \
 	tests/lint/circles.py \
-	tests/lint/completions.py \
 	tests/lint/defaults.py \
 	tests/lint/format.py \
 	tests/lint/functions.py \

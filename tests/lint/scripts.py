@@ -5,9 +5,9 @@ import subprocess
 
 import tree
 
-TOP = ["bootstrap", "check", "demo", "package", ".ci/run", ".ci/setup"]
-FOLDERS = ["src", "tests", "bench", "debian", "completions", "container", "examples", "man",
-           "python", "archive", "systemd"]
+TOP = ["bootstrap", "check", "demo", "package", ".ci/run", ".ci/setup", "completions/dht"]
+FOLDERS = ["src", "tests", "bench", "debian", "container", "examples", "man", "python",
+           "archive", "systemd"]
 TYPED = ["python/dht", "examples/keep.py", "bench/client.py", "bench/failover.py",
          "bench/rollout.py", "bench/links.py", "bench/torrent_peer.py"]
 

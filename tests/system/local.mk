@@ -36,6 +36,7 @@ gate_tests = \
 	tests/system/test_cluster.py \
 	tests/system/test_cluster_name.py \
 	tests/system/test_init.py \
+	tests/system/test_completions.py \
 	tests/system/test_config.py \
 	tests/system/test_container.py \
 	tests/system/test_extended.py \

@@ -12,6 +12,7 @@
 #include "cli/interrupt.h"
 
 const char *const admin_outputs[] = {"table", "json", NULL};
+const char *const admin_levels[] = {"error", "warning", "notice", "info", "debug", NULL};
 
 #define JSON_CHOICE 2
 #define PAGES_MAX   65536 /* more pages than any real reply has */

@@ -38,6 +38,7 @@ const struct subcommand cmd_log_level = {
 	.name = "log-level",
 	.operands = "[LEVEL]",
 	.operands_max = 1,
+	.choices = admin_levels,
 	.summary = "show or change the server's log level",
 	.brief = "the log level",
 	.notes = "LEVEL is error, warning, notice, info or debug. It holds until the next start,\n"

@@ -15,7 +15,7 @@ struct monitor_args {
 
 static const struct opt options[] = {
 	{"level", 'l', OPT_TEXT, "L", "error, warning, notice, info or debug (" DEFAULT_LEVEL ")",
-		offsetof(struct monitor_args, level), 0, 0, NULL},
+		offsetof(struct monitor_args, level), 0, 0, admin_levels},
 	{"count", 'n', OPT_NUMBER, "N", "stop after N lines (never)",
 		offsetof(struct monitor_args, count), 1, UINT32_MAX, NULL},
 	{0},

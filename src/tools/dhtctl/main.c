@@ -5,6 +5,7 @@
 #include <stddef.h>
 
 #include "base/exitcode.h"
+#include "cli/completion.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
 
@@ -76,6 +77,10 @@ int main(int argc, char **argv)
 	struct admin admin = {0};
 	int status;
 
+	if (completion_is_requested(argc, argv)) {
+		completion_answer(&program, NULL, argc, argv, stdout);
+		return EXIT_DONE;
+	}
 	console_init(&admin.console, program.name);
 	subcommand_parse(&program, &admin.flags, argc, argv, &invocation, &admin.console.fault);
 	invocation.context = &admin;

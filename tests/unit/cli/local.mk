@@ -5,6 +5,7 @@ tests_unit_cli_all_SOURCES = $(unit_main) \
 	tests/unit/cli/test_bad_hash.c \
 	tests/unit/cli/test_cells.c \
 	tests/unit/cli/test_child.c \
+	tests/unit/cli/test_completion.c \
 	tests/unit/cli/test_console.c \
 	tests/unit/cli/test_fault.c \
 	tests/unit/cli/test_interrupt.c \

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * completion: tells a shell how a command line can go on, from the tables of commands and options.
+ *
+ *     program __complete [WORD]... CURRENT
+ *
+ * The scripts in completions/ pass the words after the program's name, up to the cursor. CURRENT
+ * may be empty. The answer has a line for each candidate, WORD or WORD<tab>DESCRIPTION, and the
+ * shell picks those that match. Or it is one line, ":files", ":folders" or ":hosts", and the shell
+ * lists those itself. If CURRENT is --OPTION=TEXT, the answer is for TEXT.
+ *
+ * The candidates for a value follow from its `choices`, or from its name in --help, such as FILE or
+ * FOLDER. Completing runs no command, contacts no server, and prints no error.
+ */
+#ifndef DHT_CLI_COMPLETION_H
+#define DHT_CLI_COMPLETION_H
+
+#include <stdbool.h>
+#include <stdio.h>
+
+#include "cli/subcommand.h"
+
+/* Whether main's arguments are such a request. */
+bool completion_is_requested(int argc, char *const *argv);
+
+/* Answers the request on `out`. print_profiles prints the candidates for a PROFILE, and may be
+ * NULL. If another program implements the command, that program replaces this process and answers
+ * on standard output; if it is not installed, the answer is empty. */
+void completion_answer(const struct program *p, void (*print_profiles)(FILE *out), int argc,
+	char *const *argv, FILE *out);
+
+#endif
