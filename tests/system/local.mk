@@ -140,6 +140,7 @@ browser_tests = \
 	tests/system/test_page.py \
 	tests/system/test_share_browser.py
 others_tests = \
+	tests/system/test_ci_job.py \
 	tests/system/test_examples.py \
 	tests/system/test_prometheus.py \
 	tests/system/test_rollout_recipes.py

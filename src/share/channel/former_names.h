@@ -7,6 +7,14 @@
  * see it end, because a name that simply vanishes may have been lost. And the name may be another
  * follower's, as when a disk was cloned: without a dht share, that follower renews it in time.
  *
+ * A follower saves its name in its folder, so a clone takes the original's name for its own former
+ * one. An address at which another follower answers is therefore left alone. But if the original
+ * is down when the clone starts, its name ends, and verdicts do not wait for it until it is back.
+ *
+ * A follower without a dht share gets a new id after a reboot, or in a new container. If its folder
+ * is lost, or it could not start before the reboot, the old id stays, and fails verdicts until it
+ * expires.
+ *
  * The functions block, and return 0 or an enum dht_error.
  */
 #ifndef DHT_SHARE_CHANNEL_FORMER_NAMES_H

@@ -7,6 +7,13 @@
  * follow. If its dht share has gone too, the machine is shutting down, and the announcement is
  * shortened. Without a dht share the follower announces its address with an id, and the directory
  * alone tells that it has finished a release: for PRESENCE_DONE_S after it has last said so.
+ *
+ * The id tells followers at one address apart, such as containers behind NAT. It has 16 bits, and
+ * two followers with the same id count as one: among ten, the chance is about 1 in 1,500.
+ *
+ * A follower that cannot start reports its error only if it is a service or has --managed.
+ * Otherwise one typing error in a shell would make all later verdicts fail. After an unknown
+ * option, or a number out of range, it reports nothing.
  */
 #ifndef DHT_SHARE_CHANNEL_PRESENCE_H
 #define DHT_SHARE_CHANNEL_PRESENCE_H

@@ -11,6 +11,10 @@
  * left, by their numbers; then those that have worked, from the earliest. No clock is involved.
  * For space, those of which a program or a snapshot holds a part come after all others, and last
  * those that are mostly held.
+ *
+ * A release that is mostly held is not deleted merely for the reserve or a quota. On NFS and SMB,
+ * open files cannot be seen. If a new release would not fit anyway, nothing is deleted, except that
+ * one release may go to make room for the list, which tells the size.
  */
 #ifndef DHT_SHARE_FOLLOW_KEEP_H
 #define DHT_SHARE_FOLLOW_KEEP_H

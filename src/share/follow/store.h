@@ -20,6 +20,7 @@
  * Only a folder with such a mark is dht's. `current` changes by one rename, to a whole release, and
  * only after its record is on the disk. A rollback writes no new block, and moves no folder: it
  * makes an alias, so that the link still has the release's number. An alias goes with its folder.
+ * Programs may have resolved `current` to an alias, so the last 100 aliases stay.
  *
  * All work is below the descriptor of `releases`. Only the follower's user can write there, even if
  * another owns the folder above.

@@ -21,6 +21,9 @@
  * publisher stops as soon as it hears of a newer one. Each step of the revert gets the time of
  * --wait anew.
  *
+ * A publisher that seems cut off from the servers or the fleet does not revert, because another one
+ * may be finishing the rollout.
+ *
  * On average it asks one machine each LEAD_REQUEST_MS at most.
  */
 #ifndef DHT_SHARE_PUBLISH_LEAD_H

@@ -8,6 +8,9 @@
  *     telling.c    --wait: what the user reads meanwhile
  *     ending.c     --wait: the verdict, and after a failure the fleet's state and the next command
  *
+ * A new key is saved just before the first record is signed, so an earlier failure leaves no key.
+ * The list is written before that, and has then already replaced an older .dht-published.
+ *
  * Functions that return an int return 0, or the exit status; an error is in `fault`.
  */
 #ifndef DHT_SHARE_PUBLISH_PUBLICATION_H

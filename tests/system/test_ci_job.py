@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Types the CI job of doc/channels.md that waits only until one follower has the files. It needs
+jq."""
+import os
+import pathlib
+import shutil
+import signal
+import sys
+
+import lab
+from channels import NEAR, ChannelsTest, Node, write
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
+import manual  # noqa: E402
+
+SECTION = "A CI job that does not wait for the fleet"
+TIMED_OUT = 124
+
+
+class Job(ChannelsTest):
+    """The job runs on self.origin, which has published release 1."""
+
+    def setUp(self):
+        if not shutil.which("jq"):
+            self.skipTest("jq is not in PATH")
+        super().setUp()
+        self.tools, self.calls = self.folder / "bin", self.folder / "calls"
+        self.tools.mkdir()
+        self.calls.touch()
+        # All machines are on loopback addresses, which neither program would use by itself.
+        self.add_tool("hostname", f"echo '{self.origin.ip} '")
+        self.add_tool("dht", f'echo "$3" >> {self.calls}\nexec {lab.DHT} "$@" --neighbours {NEAR}')
+        self.default_key = self.origin.home / ".config/dht/signing.key"
+        self.default_key.parent.mkdir(parents=True)
+        self.signer.save(self.default_key)
+        self.origin.publish(files=self.release(1))
+        self.files = self.release(2)
+
+    def add_tool(self, name, script):
+        (self.tools / name).write_text(f"#!/bin/sh\n{script}\n")
+        (self.tools / name).chmod(0o755)
+
+    def start_job(self, limit="10m"):
+        text, = (command.text for block in manual.blocks("doc/channels.md")
+                 if block.section == SECTION for command in block.commands())
+        text = text.replace("/srv/models/next", str(self.origin.source)).replace("10m", limit)
+        write(self.origin.source, self.files)
+        job = self.origin.spawn("sh", "-c", f"exec {text}", env={
+            "channel": self.channel, "PATH": f"{self.tools}:{os.environ['PATH']}"})
+        self.addCleanup(job.terminate)  # timeout passes that on to the loop
+        return job
+
+    def goes_on(self, job):
+        """The job must look at the fleet once more from start to end, and not be satisfied."""
+        def rounds():
+            return self.calls.read_text().count("progress")
+
+        enough = rounds() + 2
+        lab.wait_for(lambda: job.poll() is not None or rounds() >= enough, "another round")
+        self.assertIsNone(job.poll())
+
+    def follower_at_first_release(self):
+        node, = self.followers(1)
+        self.row(node, state="complete", sequence=1)
+        return node
+
+    def test_a_late_follower_gets_the_release_after_the_runner_is_gone(self):
+        quick, late = self.follower_at_first_release(), self.follower_at_first_release()
+        late.switch_off()
+        self.ends(self.start_job())
+        self.origin.switch_off()
+        shutil.rmtree(self.origin.home)
+        self.have([quick], self.files)
+        new = Node(self)
+        for node in (late.serve(), new):
+            node.follow().reaches(2)
+        self.have([late, new], self.files)
+
+    def test_an_earlier_release_does_not_count(self):
+        """The runner's dht share dies, so that the fleet is complete at release 1."""
+        node = self.follower_at_first_release()
+        node.switch_off()
+        job = self.start_job()
+        self.goes_on(job)
+        self.origin.service.end(signal.SIGKILL)
+        self.row(node.serve().follow(), state="complete", sequence=1)
+        self.goes_on(job)
+        self.origin.serve()
+        self.ends(job)
+        self.have([node], self.files)
+
+    def test_copies_that_would_not_reach_the_fleet_do_not_count(self):
+        unserved = Node(self, serves=False).follow()
+        self.origin.follow()
+        job = self.start_job()
+        for node in (self.origin, unserved):
+            node.reaches(2)
+        lab.wait_for(lambda: self.progress("--expect", "2").returncode == 0, "both are complete")
+        self.goes_on(job)
+        node = Node(self).follow()
+        self.ends(job)
+        self.have([node], self.files)
+
+    def test_it_fails_after_its_time_limit(self):
+        self.ends(self.start_job(limit="2s"), TIMED_OUT)
+
+    def test_it_fails_if_nothing_is_published(self):
+        self.follower_at_first_release()
+        self.default_key.unlink()
+        self.assertNotIn(self.start_job().wait(lab.PATIENCE), (0, TIMED_OUT))
+        self.assertEqual(self.calls.read_text(), "publish\n")
+
+
+lab.main()
