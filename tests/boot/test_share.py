@@ -34,11 +34,8 @@ class Share(unittest.TestCase):
         cls.before = test_boot.files(cls.second.system)
         days.at_once(cls.install, hosts)
         cls.first.system.put(MODEL, "/srv/models/model.bin")
-        # The examples that repeat the guide are typed by its tests.
-        guide = [command for page in ("doc/rollouts.md", "doc/channels.md")
-                 for block in manual.blocks(page) for command in block.commands()]
         cls.commands = [command for block in manual.blocks("dht-share.1")
-                        for command in block.commands() if command not in guide]
+                        for command in block.commands()]
 
     @staticmethod
     def prepare(host):
