@@ -22,6 +22,9 @@ static const struct {
 
 /* What the words before the cursor have said. */
 struct typed {
+	int argc; /* the words themselves, for `lookup` */
+	char **argv;
+	completion_lookup *lookup;
 	const struct subcommand *command;    /* NULL: none yet */
 	const struct opt *options[OPTS_MAX]; /* the program's, then the command's */
 	size_t option_count;
@@ -123,8 +126,10 @@ static void print_options(const struct typed *t, FILE *out)
 }
 
 /* Prints the candidates for the value that --help calls `name`. choices may be NULL. */
-static void print_value(const char *name, const char *const *choices, FILE *out)
+static void print_value(
+	const struct typed *t, const char *name, const char *const *choices, FILE *out)
 {
+	t->lookup(name, t->argc, t->argv, out);
 	for (size_t i = 0; choices && choices[i]; i++)
 		fprintf(out, "%s\n", choices[i]);
 	for (size_t i = 0; i < sizeof(shell_values) / sizeof(shell_values[0]); i++)
@@ -133,13 +138,13 @@ static void print_value(const char *name, const char *const *choices, FILE *out)
 }
 
 /* Prints the candidates for one word of a usage, such as "[FILE]" or "add|remove". */
-static void print_usage_word(char *word, const char *const *choices, FILE *out)
+static void print_usage_word(const struct typed *t, char *word, FILE *out)
 {
 	for (const char *name; (name = strsep(&word, "[]|."));)
 		if (islower((unsigned char)name[0]))
 			fprintf(out, "%s\n", name);
 		else if (name[0] != '\0')
-			print_value(name, choices, out);
+			print_value(t, name, t->command->choices, out);
 }
 
 /* Prints the candidates for the next operand, from the command's usage. If that has several forms,
@@ -160,7 +165,7 @@ static void print_operand(const struct typed *t, FILE *out)
 			form_fits = strcmp(word + strspn(word, "["), t->first_operand) == 0;
 		bool repeats = position < t->operand_count && strstr(word, "...");
 		if (form_fits && (position == t->operand_count || repeats))
-			print_usage_word(word, t->command->choices, out);
+			print_usage_word(t, word, out);
 		position++;
 	}
 }
@@ -170,11 +175,11 @@ bool completion_is_requested(int argc, char *const *argv)
 	return argc > 2 && strcmp(argv[1], "__complete") == 0;
 }
 
-void completion_answer(const struct program *p, void (*print_profiles)(FILE *out), int argc,
-	char *const *argv, FILE *out)
+void completion_answer(
+	const struct program *p, completion_lookup *lookup, int argc, char **argv, FILE *out)
 {
 	const char *current = argv[argc - 1];
-	struct typed t = {0};
+	struct typed t = {.argc = argc - 2, .argv = argv + 1, .lookup = lookup};
 
 	add_options(&t, p->options);
 	for (int i = 2; i < argc - 1; i++)
@@ -189,9 +194,7 @@ void completion_answer(const struct program *p, void (*print_profiles)(FILE *out
 	const struct opt *o = has_value ? find_long(&t, current) : t.awaits_value;
 
 	if (o && o->value) {
-		print_value(o->value, o->choices, out);
-		if (print_profiles && strcmp(o->value, "PROFILE") == 0)
-			print_profiles(out);
+		print_value(&t, o->value, o->choices, out);
 	} else if (is_option) {
 		if (!has_value)
 			print_options(&t, out);

@@ -10,7 +10,7 @@
  * lists those itself. If CURRENT is --OPTION=TEXT, the answer is for TEXT.
  *
  * The candidates for a value follow from its `choices`, or from its name in --help, such as FILE or
- * FOLDER. Completing runs no command, contacts no server, and prints no error.
+ * FOLDER, or the program looks them up. Completing runs no command, and prints no error.
  */
 #ifndef DHT_CLI_COMPLETION_H
 #define DHT_CLI_COMPLETION_H
@@ -23,10 +23,13 @@
 /* Whether main's arguments are such a request. */
 bool completion_is_requested(int argc, char *const *argv);
 
-/* Answers the request on `out`. print_profiles prints the candidates for a PROFILE, and may be
- * NULL. If another program implements the command, that program replaces this process and answers
- * on standard output; if it is not installed, the answer is empty. */
-void completion_answer(const struct program *p, void (*print_profiles)(FILE *out), int argc,
-	char *const *argv, FILE *out);
+/* Prints the candidates that only the program knows, for the value that --help calls `name`.
+ * argv has the words before the cursor, from argv[1] on, as main gets them. */
+typedef void completion_lookup(const char *name, int argc, char **argv, FILE *out);
+
+/* Answers the request on `out`. If another program implements the command, that program replaces
+ * this process and answers on standard output; if it is not installed, the answer is empty. */
+void completion_answer(
+	const struct program *p, completion_lookup *lookup, int argc, char **argv, FILE *out);
 
 #endif

@@ -118,6 +118,14 @@ static int session_end(struct session *s, int status)
 	return status;
 }
 
+static void print_profiles(const char *name, int argc, char **argv, FILE *out)
+{
+	(void)argc;
+	(void)argv;
+	if (strcmp(name, "PROFILE") == 0)
+		profile_print_names(out);
+}
+
 int session_main(const struct program *p, int argc, char **argv)
 {
 	struct session s = {0};
@@ -125,7 +133,7 @@ int session_main(const struct program *p, int argc, char **argv)
 	int status;
 
 	if (completion_is_requested(argc, argv)) {
-		completion_answer(p, profile_print_names, argc, argv, stdout);
+		completion_answer(p, print_profiles, argc, argv, stdout);
 		return EXIT_DONE;
 	}
 	console_init(&s.console, p->name);

@@ -121,5 +121,31 @@ class Fish(Shell, unittest.TestCase):
                          "progress\twatch a rollout")
 
 
+class Daemon(lab.FolderTest):
+    """dhtctl asks its daemon for the names that only the daemon knows."""
+
+    def candidates(self, socket, *words):
+        run = lab.dhtctl("__complete", "-s", socket, *words, "")
+        self.assertEqual((run.returncode, run.stderr), (0, ""))
+        return run.stdout.split()
+
+    def test_settings_peers_and_keys(self):
+        key = self.folder / "key"
+        key.touch(0o600)
+        key.write_text(lab.dhtctl("keygen").stdout)
+        server = lab.Server({"cluster": {"key_file": str(key)}})
+        self.addCleanup(server.end)
+        peer = lab.Server({"cluster": {"key_file": str(key), "seeds": [server.address]}})
+        self.addCleanup(peer.end)
+        socket = str(server.folder / "control")
+        lab.dhtctl("-s", socket, "wait", "--members", "2", "-t", f"{lab.PATIENCE}s")
+        self.assertIn("listen.address", self.candidates(socket, "config"))
+        self.assertEqual(self.candidates(socket, "drop-peer"), [peer.address])
+        self.assertEqual(self.candidates(socket, "add-peer"), [])
+        key_id, = self.candidates(socket, "keys", "use")
+        self.assertIn(f" {key_id},", key.read_text())
+        self.assertEqual(self.candidates(f"{socket}-missing", "config"), [])
+
+
 if __name__ == "__main__":
     lab.main()

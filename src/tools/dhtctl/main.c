@@ -3,11 +3,14 @@
 #include "config.h"
 
 #include <stddef.h>
+#include <string.h>
 
 #include "base/exitcode.h"
 #include "cli/completion.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
+
+#define COMPLETION_WAIT_MS 1000
 
 static const struct opt options[] = {
 	{"socket", 's', OPT_TEXT, "SOCKET", "the daemon's control socket (" ADMIN_SOCKET ")",
@@ -53,6 +56,41 @@ static const struct program program = {
 	.footer = "dhtctl help COMMAND says more. See dhtctl(8).",
 };
 
+/* The operands whose candidates the daemon knows. They are a field of each row of a reply. */
+static const struct daemon_names {
+	const struct subcommand *command;
+	const char *operand, *method, *rows, *field;
+} daemon_names[] = {
+	{&cmd_config, "SETTING", CONTROL "GetConfig", "settings", "path"},
+	{&cmd_drop_peer, "ADDRESS", CONTROL "ListPeers", "peers", "address"},
+	{&cmd_keys, "ID", CONTROL "ListKeys", "keys", "id"},
+	{0},
+};
+
+static void print_daemon_names(const char *operand, int argc, char **argv, FILE *out)
+{
+	const struct daemon_names *names = daemon_names;
+	struct admin a = {0};
+	struct invocation v;
+
+	subcommand_parse(&program, &a.flags, argc, argv, &v, &(struct fault){0});
+	while (names->command &&
+		(names->command != v.command || strcmp(names->operand, operand) != 0))
+		names++;
+	invocation_free(&v);
+	if (!names->command)
+		return;
+	admin_init(&a);
+	a.varlink.wait_ms = COMPLETION_WAIT_MS;
+	json_t *reply = admin_ask(&a, names->method, NULL);
+	const json_t *rows = json_object_get(reply, names->rows);
+
+	for (size_t i = 0; i < json_array_size(rows); i++)
+		fprintf(out, "%s\n", reply_text(json_array_get(rows, i), names->field));
+	json_decref(reply);
+	varlink_close(&a.varlink);
+}
+
 static int run_dhtctl(struct admin *a, const struct invocation *v)
 {
 	if (a->console.fault.status != 0)
@@ -78,7 +116,7 @@ int main(int argc, char **argv)
 	int status;
 
 	if (completion_is_requested(argc, argv)) {
-		completion_answer(&program, NULL, argc, argv, stdout);
+		completion_answer(&program, print_daemon_names, argc, argv, stdout);
 		return EXIT_DONE;
 	}
 	console_init(&admin.console, program.name);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "../unit.h"
 
+#include <string.h>
+
 #include "cli/completion.h"
 
 #define COMMANDS "copy\tcopies\nkeys\thas forms\nlevel\tsets it\nother\tis elsewhere\n"
@@ -32,14 +34,17 @@ static const struct subcommand other = {
 static const struct subcommand *const commands[] = {&copy, &keys, &level, &other, NULL};
 static const struct program program = {.name = "prog", .options = globals, .commands = commands};
 
-static void print_profiles(FILE *out)
+static void print_profiles(const char *name, int argc, char **argv, FILE *out)
 {
-	fputs("lab\n", out);
+	(void)argc;
+	(void)argv;
+	if (strcmp(name, "PROFILE") == 0)
+		fputs("lab\n", out);
 }
 
-static void check_answer(const char *expected, const char *const *words)
+static void check_answer(const char *expected, const char **words)
 {
-	char *const *argv = (char *const *)words;
+	char **argv = (char **)words;
 	char text[512] = "";
 	FILE *out = fmemopen(text, sizeof(text), "w");
 	int argc = 0;
