@@ -1,22 +1,19 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The Markdown documents can be read on a forge and as manual pages: each link leads to a file and
-a heading that exist, no guide leads to roff, each section that a message or a page names is there,
+a heading that exist, no link leads to roff, each section that a message or a page names is there,
 and the generated pages are whole. It also counts the words, because the manual must stay short."""
 import re
-import subprocess
 
 import tree
 
 LINK = re.compile(r"\[([^][]+)\]\(([^()]+)\)")
-# The index of the manual is the one document that links to the pages in roff.
-INDEX = tree.SRC / "doc/README.md"
-MANUAL_WORDS = 70000
-WORDS = {}
+MANUAL_WORDS = 52000
+WORDS = {"README.md": 1499, "HACKING.md": 4000, "NEWS": 2500}
 
 
 def documents():
     return [*tree.SRC.glob("*.md"),
-            *tree.files(["archive", "bench", "container", "doc", "tests"], [".md"])]
+            *tree.files(["archive", "bench", "container", "doc", "src", "tests"], [".md"])]
 
 
 def prose(path):
@@ -42,7 +39,7 @@ def link_error(path, text, target):
         return f"there is no {name}"
     if anchor and anchor not in anchors(goal):
         return f"{goal.name} has no heading #{anchor}"
-    if goal.parent.name == "man" and path != INDEX:
+    if goal in tree.manual_pages().values() and goal.suffix != ".md":
         return f"a forge shows {name} as roff: name the page without a link"
     if "\n" in text and path in tree.guides().values():
         return "man/from-guide needs a link on one line"
@@ -74,17 +71,13 @@ def check_named_sections(found):
                 found.add(path, 1, f"{name}({number}) has no section {section}")
 
 
-def roff_of(path):
-    if path.suffix != ".md":
-        return path.read_text()
-    pairs = [f"{page[:-2]}={guide.stem}" for page, guide in tree.guides().items()]
-    return subprocess.check_output(["sh", tree.SRC / "man/from-guide", path, *pairs], text=True)
-
-
-def rendered(path):
-    """A page as a terminal of 80 columns shows it."""
-    text = subprocess.check_output(["mandoc", "-Tascii"], input=roff_of(path), text=True)
-    return re.sub(".\b", "", text)
+def check_plain_build(found):
+    """README names the packages that .ci/setup installs, with which ./demo builds dht."""
+    readme = (tree.SRC / "README.md").read_text()
+    shown = re.search(r"apt-get install -y (gcc(?:.*\\\n)*.*)", readme)
+    needed = re.search(r"^build='(.*?)'", (tree.SRC / ".ci/setup").read_text(), re.M | re.S)
+    for name in sorted(set(shown[1].replace("\\", "").split()) ^ set(needed[1].split())):
+        found.add("README.md", 1, f"the plain build and .ci/setup disagree about {name}")
 
 
 def check_generated(path, page, found):
@@ -102,7 +95,7 @@ def check_generated(path, page, found):
 def check_manual(found):
     total = 0
     for name, path in sorted(tree.manual_pages().items()):
-        page = rendered(path)
+        page = tree.rendered(path)
         if path.suffix == ".md":
             check_generated(path, page, found)
         total += len(page.split())
@@ -117,6 +110,7 @@ def main():
     for path in documents():
         check_links(path, found)
     check_named_sections(found)
+    check_plain_build(found)
     for name, most in WORDS.items():
         words = len((tree.SRC / name).read_text().split())
         print(f"{words:6} words in {name}")

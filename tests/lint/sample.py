@@ -6,7 +6,6 @@ be clear at the first reading; fix the others, and all that are unclear for the 
 """
 import random
 import re
-import subprocess
 import sys
 
 import tree
@@ -34,15 +33,13 @@ def texts_in_code():
 
 def paragraphs():
     """Yields the manual's paragraphs of 25 words or more, with their page and section."""
-    for path in sorted((tree.SRC / "man").glob("*.[1-8]")):
-        page = subprocess.run(["mandoc", "-T", "ascii", path], capture_output=True, text=True,
-                              check=True).stdout
+    for name, path in sorted(tree.manual_pages().items()):
         section = ""
-        for block in re.sub(".\b", "", page).split("\n\n"):
+        for block in tree.rendered(path).split("\n\n"):
             if block[:1].isupper():
                 section, _, block = block.partition("\n")
             if len(WORD.findall(block)) >= 25:
-                yield f"{path.name}, {section}\n{block}"
+                yield f"{name}, {section}\n{block}"
 
 
 def main():

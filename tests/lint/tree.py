@@ -72,6 +72,15 @@ def manual_pages():
     return {**{path.name: path for path in (SRC / "man").glob("*.[1-9]")}, **guides()}
 
 
+def rendered(path):
+    """A page of the manual, or a guide's page, as a terminal of 80 columns shows it."""
+    roff = path.read_text()
+    if path.suffix == ".md":
+        pairs = [f"{page[:-2]}={guide.stem}" for page, guide in guides().items()]
+        roff = subprocess.check_output(["sh", SRC / "man/from-guide", path, *pairs], text=True)
+    return re.sub(".\b", "", subprocess.check_output(["mandoc", "-Tascii"], input=roff, text=True))
+
+
 def skip(reason):
     print(f"SKIP: {reason}")
     sys.exit(77)
