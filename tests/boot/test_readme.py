@@ -120,7 +120,7 @@ class Readme(unittest.TestCase):
     def test_02_one_machine(self):
         for part in ("systemctl start", "dht put", "dht get"):
             self.type_and_compare(self.take(part), self.first)
-        self.assertIn("127.0.0.1", self.type(self.first, self.take("dhtctl peers").text))
+        self.assertIn("no other servers", self.type(self.first, self.take("dhtctl peers").text))
         self.assertRegex(self.type(self.first, self.take("dhtctl stats").text), r"announce +1\b")
         self.type(self.first, self.take("dhtctl shutdown").text)
         self.wait_until_stopped(self.first)
@@ -138,6 +138,9 @@ class Readme(unittest.TestCase):
                          {"Type": "notify", "WatchdogUSec": "10s"})
         self.wait_for_cluster()
         self.assertIn("healthy", self.type(self.first, self.take("dhtctl status").text))
+        peers = self.type(self.first, "dhtctl peers")
+        for host in self.followers:
+            self.assertIn(host.address, peers)
         self.assertIn("192.0.2.7:8000",
                       self.type(self.followers[0], "dht get --file /etc/os-release", root=False))
 
