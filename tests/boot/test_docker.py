@@ -23,14 +23,20 @@ import test_boot
 
 FIRST, SECOND = "192.0.2.11", "192.0.2.12"
 REGISTRY = "registry.example:5000"
-IMAGE = f"{REGISTRY}/app:1"
+IMAGE, APP = f"{REGISTRY}/app:1", "docker.io/library/app:latest"
 BASE, OWN = 8 << 20, 1 << 20  # the sizes of an image's two layers
-# A machine that is itself a container has no firewall for Docker. The registry has no TLS.
+# The registry has no TLS. A machine that is itself a container has no firewall for Docker.
 DAEMON = {"iptables": False, "ip6tables": False, "bridge": "none", "userland-proxy": False,
           "insecure-registries": [REGISTRY]}
+# Nor can podman make the whiteouts of an overlay there.
+STORAGE = """[storage]
+driver = "vfs"
+runroot = "/run/containers/storage"
+graphroot = "/var/lib/containers/storage"
+"""
 PREPARE = f"""
 echo '{FIRST} registry.example' >>/etc/hosts
-for folder in /var/lib/containerd /var/lib/containers /var/lib/docker; do
+for folder in /var/lib/containerd /var/lib/docker; do
 	mkdir -p $folder && mount -t tmpfs -o mode=0700 tmpfs $folder
 done
 systemd-sysusers
@@ -70,6 +76,7 @@ class Docker(unittest.TestCase):
             terminal.make_user(host.system)
             host.system.put_tree(programs / "usr", "/usr")
             host.system.put(json.dumps(DAEMON), "/etc/docker/daemon.json")
+            host.system.put(STORAGE, "/etc/containers/storage.conf")
             host.system.put(images.REGISTRY_CONF, "/etc/docker/registry/config.yml")
             host.type("sh", "-ec", PREPARE, seconds=lab.PATIENCE)
         days.at_once(prepare, cls.hosts)
@@ -79,7 +86,7 @@ class Docker(unittest.TestCase):
         token = cls.first.type("dhtctl", "token", "--client").stdout
         cls.second.type("dht", "join", "--share", "/srv/dht", stdin=token, seconds=lab.PATIENCE)
         cls.first.system.put(lab.random_bytes(BASE), "/root/app/base")
-        cls.commands = [command for section in ("Docker", "An image as a release")
+        cls.commands = [command for section in ("An image as a release", "Docker")
                         for command in commands("doc/containers.md", section)]
         cls.variables = {}
 
@@ -94,18 +101,17 @@ class Docker(unittest.TestCase):
         for host in hosts:
             with terminal.Terminal(host.system, command.root, **self.variables) as shell:
                 got, printed = shell.type(command.text)
-            print(f"{host.address}: {command.text}\n{printed}")
-            self.assertEqual(got, status)
+            self.assertEqual(got, status, f"{host.address}: {command.text}\n{printed}")
         return printed
 
-    def build(self, name):
+    def build(self, name=APP):
         """Gives the first machine's Docker a new image, with the same first layer as all others.
         Returns its layers."""
         self.first.system.put(lab.random_bytes(OWN), "/root/app/own")
         self.first.type("sh", "-ec", BUILD, name, seconds=lab.PATIENCE)
         return self.layers(self.first, "docker", name)
 
-    def layers(self, host, program, name="app:latest"):
+    def layers(self, host, program, name=APP):
         shown = host.type(program, "image", "inspect", name).stdout
         return json.loads(shown)[0]["RootFS"]["Layers"]
 
@@ -121,9 +127,69 @@ class Docker(unittest.TestCase):
         return sum(link["stats64"]["rx"]["bytes"] for link in json.loads(shown)
                    if link["ifname"] != "lo")
 
+    # ---- An image as a release, while Docker has its classic store ----
+
+    def fill(self, command):
+        """Fills the folder, with a umask that would keep dht share out."""
+        self.type(manual.Command(f"umask 077; {command.text}", True), self.first)
+
+    def load_with(self, loader):
+        self.type(self.follow[loader], self.second)
+
+    def test_01_the_first_release(self):
+        Docker.former = self.build()
+        self.variables.update([self.next("next=").text.split("=")])
+        self.fill(self.next("docker save"))
+        printed = self.type(self.next("dht publish app"), self.first)
+        self.variables["channel"] = re.search(r"app@\w+", printed)[0]
+        Docker.follow = {loader: self.next(f"{loader} load") for loader in ("podman", "docker")}
+        self.load_with("podman")
+        self.second.until("podman", "image", "exists", APP, seconds=lab.PATIENCE)
+        self.assertEqual(self.layers(self.second, "podman"), self.former)
+
+    def test_02_only_the_changed_layer_travels(self):
+        layers = self.build()
+        self.assertEqual(layers[0], self.former[0])
+        Docker.refill, Docker.publish = self.next("docker save"), self.next("--wait")
+        self.fill(self.refill)
+        before = self.received()
+        self.type(self.publish, self.first)
+        self.assertIn(self.received() - before, range(OWN, 2 * OWN))
+        self.assertEqual(self.layers(self.second, "podman"), layers)
+        release = self.second.type("find", "/srv/dht/app/current/", "-size", "+512k").stdout
+        self.assertEqual(len(release.split()), len(layers))
+
+    def test_03_a_rollback(self):
+        self.type(self.next("--rollback"), self.first)
+        self.assertEqual(self.layers(self.second, "podman"), self.former)
+
+    def fails_without_a_layer(self):
+        self.build()
+        self.fill(self.refill)
+        self.first.type("find", self.variables["next"], "-size", "+512k", "-size", "-4M", "-delete")
+        self.assertRegex(self.type(self.publish, self.first, status=7),
+                         rf"(?s){SECOND}.*its command exited")
+
+    def test_04_a_failed_load_fails_the_release(self):
+        self.fails_without_a_layer()
+        self.assertEqual(self.layers(self.second, "podman"), self.former)
+
+    def ship(self, saver, loader):
+        layers = self.build()
+        self.fill(manual.Command(self.refill.text.replace("docker", saver), True))
+        self.type(self.publish, self.first)
+        self.assertEqual(self.layers(self.second, loader), layers)
+
+    def test_05_the_other_pairs_of_programs(self):
+        self.ship("podman", "podman")
+        self.load_with("docker")
+        self.ship("podman", "docker")
+        self.ship("docker", "docker")
+        self.fails_without_a_layer()
+
     # ---- Docker pulls through dht ----
 
-    def test_01_the_mirror(self):
+    def test_06_the_mirror(self):
         setting, = (json.loads(block.text) for block in manual.blocks("doc/containers.md")
                     if "containerd-snapshotter" in block.text)
         for host in self.hosts:
@@ -131,12 +197,12 @@ class Docker(unittest.TestCase):
         self.type(self.next("restart docker"), *self.hosts)
         self.type(self.next("dht mirror add"), *self.hosts)
 
-    def test_02_plain_http_needs_a_line_in_place_of_insecure_registries(self):
+    def test_07_plain_http_needs_a_line_in_place_of_insecure_registries(self):
         self.assertIn("HTTP response to HTTPS client",
                       self.first.type("docker", "pull", IMAGE, check=False).stderr)
         self.type(self.next("http://"), *self.hosts)
 
-    def test_03_both_offer_their_images(self):
+    def test_08_both_offer_their_images(self):
         """They go on sharing their folder, as the recipe tells them."""
         recipe = commands("doc/recipes.md", "containerd")
         start = next(at for at, command in enumerate(recipe) if "content.v1" in command.text)
@@ -144,7 +210,8 @@ class Docker(unittest.TestCase):
             command.text = command.text.replace('/blobs"', '/blobs", "/srv/dht"')
             self.type(command, *self.hosts)
 
-    def test_04_the_second_machine_gets_the_layers_from_the_first(self):
+    def test_09_the_second_machine_gets_the_layers_from_the_first(self):
+        self.first.system.put(lab.random_bytes(BASE), "/root/app/base")  # no release has this one
         layers = self.build(IMAGE)
         self.first.type("docker", "push", IMAGE)
         self.first.type("docker", "image", "rm", IMAGE)
@@ -162,7 +229,7 @@ class Docker(unittest.TestCase):
         self.assertRegex(self.type(self.next("mirror status"), self.second),
                          r"From neighbours +9\.\d+ M")
 
-    def test_05_without_dht_it_pulls_from_the_registry(self):
+    def test_10_without_dht_it_pulls_from_the_registry(self):
         self.second.type("docker", "image", "rm", IMAGE)
         self.second.type("systemctl", "stop", "dht-share")
         sent = self.sent_by_registry()
@@ -171,53 +238,14 @@ class Docker(unittest.TestCase):
         self.second.type("docker", "image", "rm", IMAGE)
         self.second.type("systemctl", "start", "dht-share")
 
-    # ---- An image as a release ----
+    def test_11_releases_work_with_this_store_too(self):
+        self.ship("docker", "docker")
+        self.fails_without_a_layer()
+        self.ship("podman", "docker")
+        self.load_with("podman")
+        self.ship("docker", "podman")
 
-    def fill(self, command):
-        """Fills the folder, with a umask that would keep dht share out."""
-        self.type(manual.Command(f"umask 077; {command.text}", True), self.first)
-
-    def test_06_the_first_release(self):
-        Docker.former = self.build("docker.io/library/app:latest")
-        self.variables.update([self.next("next=").text.split("=")])
-        self.fill(self.next("docker save"))
-        printed = self.type(self.next("dht publish app"), self.first)
-        self.variables["channel"] = re.search(r"app@\w+", printed)[0]
-        Docker.follow = self.next("podman load")
-        self.type(self.follow, self.second)
-        self.second.until("podman", "image", "exists", "app:latest", seconds=lab.PATIENCE)
-        self.assertEqual(self.layers(self.second, "podman"), self.former)
-
-    def test_07_only_the_changed_layer_travels(self):
-        layers = self.build("docker.io/library/app:latest")
-        self.assertEqual(layers[0], self.former[0])
-        Docker.refill, Docker.publish = self.next("docker save"), self.next("--wait")
-        self.fill(self.refill)
-        before = self.received()
-        self.type(self.publish, self.first)
-        self.assertIn(self.received() - before, range(OWN, 2 * OWN))
-        self.assertEqual(self.layers(self.second, "podman"), layers)
-        release = self.second.type("find", "/srv/dht/app/current/", "-size", "+512k").stdout
-        self.assertEqual(len(release.split()), len(layers))
-
-    def test_08_a_rollback(self):
-        self.type(self.next("--rollback"), self.first)
-        self.assertEqual(self.layers(self.second, "podman"), self.former)
-
-    def test_09_a_failed_load_fails_the_release(self):
-        self.first.type("find", self.variables["next"], "-size", "+512k", "-delete")
-        printed = self.type(self.publish, self.first, status=7)
-        self.assertRegex(printed, rf"(?s){SECOND}.*Error")
-        self.assertEqual(self.layers(self.second, "podman"), self.former)
-
-    def test_10_from_podman_to_docker(self):
-        layers = self.build("docker.io/library/app:latest")
-        self.type(manual.Command(self.follow.text.replace("podman", "docker"), True), self.second)
-        self.fill(manual.Command(self.refill.text.replace("docker", "podman"), True))
-        self.type(self.publish, self.first)
-        self.assertEqual(self.layers(self.second, "docker"), layers)
-
-    def test_11_all_was_typed(self):
+    def test_12_all_was_typed(self):
         self.assertEqual(self.commands, [])
 
 
