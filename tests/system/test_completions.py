@@ -19,6 +19,7 @@ CASES = {
     "dht -p '' help fet": "fetch",
     "dht --output=j": "--output=json",
     "dht -p la": "lab",
+    "dht -p a:": "a:b",
     "dht -p x": "x$(touch ran)",
     "dht wrong --ver": "--ver",
     "dht '' pi": "pi",
@@ -50,7 +51,8 @@ class Shell:
         self.addCleanup(home.cleanup)
         self.home = pathlib.Path(home.name)
         files = {"two words": "", "it's": "", "--odd": "", "file": "", "folder/file": "",
-                 ".config/dht/client.ini": "[profile lab]\n[profile x$(touch ran)]\n",
+                 ".config/dht/client.ini":
+                     "[profile lab]\n[profile a:b]\n[profile x$(touch ran)]\n",
                  ".bin/last": '#!/bin/sh\nfor word; do :; done\necho "${word%/}" >>.results\n'}
         for name, text in {**files, **self.files}.items():
             (self.home / name).parent.mkdir(parents=True, exist_ok=True)

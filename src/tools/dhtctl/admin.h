@@ -36,6 +36,7 @@ struct flags {
 
 /* The values of --output, terminated by NULL. */
 extern const char *const admin_outputs[];
+/* The log levels, terminated by NULL. */
 extern const char *const admin_levels[];
 
 struct admin {
