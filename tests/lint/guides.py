@@ -3,6 +3,7 @@
 a heading that exist, no link leads to roff, each section that a message or a page names is there,
 and the generated pages are whole. It also counts the words, because the manual must stay short."""
 import re
+import shutil
 
 import tree
 
@@ -116,10 +117,11 @@ def main():
         print(f"{words:6} words in {name}")
         if words > most:
             found.add(name, 1, f"it has more than {most} words")
-    if not found.count:
-        tree.need("mandoc")
-        tree.need("lowdown")
-    check_manual(found)
+    missing = [name for name in ("mandoc", "lowdown") if not shutil.which(name)]
+    if not missing:
+        check_manual(found)
+    elif not found.count:
+        tree.skip(f"{missing[0]} is not installed; the links were checked, and nothing found")
     found.end(f"{len(documents())} documents")
 
 

@@ -265,6 +265,9 @@ def literals(text):
 def check_commands(found):
     """The tests that type the examples see only commands with a prompt, and leave the sections of
     OTHER_TESTS to the tests named there."""
+    for path in tree.guides().values():
+        if f"doc/{path.name}" not in examples.GUIDES:
+            found.add("tests/boot/manual.py", 1, f"GUIDES lacks {path.name}")
     blocks = examples.blocks()
     for block in blocks:
         if not block.commands() and any(map(COMMAND.match, block.text.splitlines())):
