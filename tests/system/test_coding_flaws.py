@@ -199,7 +199,9 @@ class Flaws(BulkTest):
                     self.wfile.write(b"More: 1\r\n")
                 self.close_connection = True
 
-        self.assertNotEqual(set(self.update_from(Chatty)), {"coded"})
+        requests = self.update_from(Chatty)
+        self.assertEqual(requests[0], "coded")
+        self.assertNotEqual(requests[-1], "coded")
 
     def test_a_response_without_a_flaw_is_used(self):
         class Right(Offering):
