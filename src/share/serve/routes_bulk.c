@@ -243,7 +243,7 @@ static void answer_coded(
 		return;
 	}
 	if (!coding_read_request(body, len, is_range, &request)) {
-		routes_text(r, 400, "This is not a coded request. See dht-share-http(7).\n");
+		routes_text(r, 400, "This is not a coded request. See PROTOCOL.md.\n");
 		return;
 	}
 	struct bulk *b = open_files(routes, r, hash, request.lines, request.lines_len);
