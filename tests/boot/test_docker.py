@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Types what dht-container(7) shows for Docker and for an image as a release, on two machines.
+"""Types what doc/containers.md shows for Docker and for an image as a release, on two machines.
 
 They have podman, and Docker and containerd from Debian's unstable release. The first machine also
 has the dht server and a registry. No container is started.
