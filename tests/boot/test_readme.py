@@ -34,7 +34,6 @@ ELSEWHERE = {
     "./demo": "./check demo",
     "make bench": "nothing: these measure for minutes, and need a machine of their own",
     "apt-get install -y gcc": "./demo installs these packages; tests/lint/guides.py compares them",
-    ".ci/setup build": "./demo",
     "./bootstrap": "each stage of ./check that builds",
     "../configure": "the same",
     "make install": "./check dist and parts",
