@@ -81,10 +81,10 @@ class Docker(unittest.TestCase):
             host.type("sh", "-ec", PREPARE, seconds=lab.PATIENCE)
         days.at_once(prepare, cls.hosts)
         print(cls.first.type("dockerd", "--version").stdout, end="")
-        cls.first.type("dhtctl", "init", days.NETWORK, "--encrypt", "--share", "/srv/dht",
+        cls.first.type("dhtctl", "init", days.NETWORK, "--encrypt", "--share", "/srv/models",
                        seconds=lab.PATIENCE)
         token = cls.first.type("dhtctl", "token", "--client").stdout
-        cls.second.type("dht", "join", "--share", "/srv/dht", stdin=token, seconds=lab.PATIENCE)
+        cls.second.type("dht", "join", "--share", "/srv/models", stdin=token, seconds=lab.PATIENCE)
         cls.first.system.put(lab.random_bytes(BASE), "/root/app/base")
         cls.commands = [command for section in ("An image as a release", "Docker")
                         for command in commands("doc/containers.md", section)]
@@ -156,7 +156,7 @@ class Docker(unittest.TestCase):
         self.type(self.publish, self.first)
         self.assertIn(self.received() - before, range(OWN, 2 * OWN))
         self.assertEqual(self.layers(self.second, "podman"), layers)
-        release = self.second.type("find", "/srv/dht/app/current/", "-size", "+512k").stdout
+        release = self.second.type("find", "/srv/models/app/current/", "-size", "+512k").stdout
         self.assertEqual(len(release.split()), len(layers))
 
     def test_03_a_rollback(self):
@@ -207,7 +207,7 @@ class Docker(unittest.TestCase):
         recipe = commands("doc/recipes.md", "containerd")
         start = next(at for at, command in enumerate(recipe) if "content.v1" in command.text)
         for command in recipe[start:]:
-            command.text = command.text.replace('/blobs"', '/blobs", "/srv/dht"')
+            command.text = command.text.replace('/blobs"', '/blobs", "/srv/models"')
             self.type(command, *self.hosts)
 
     def test_09_the_second_machine_gets_the_layers_from_the_first(self):
