@@ -210,12 +210,13 @@ static void a_vouched_file_that_cannot_be_read_is_left_out(void **state)
 	assert_int_equal(chmod(scratch_path("d/own"), 0244), 0);
 	assert_int_equal(chmod(scratch_path(""), 0755), 0);
 	rig_end(&r);
-	assert_int_equal(seteuid(NOBODY), 0);
+	/* Before glibc 2.33, faccessat() checks the real user, in spite of AT_EACCESS. */
+	assert_int_equal(setresuid(NOBODY, NOBODY, 0), 0);
 	rig_begin(&r, scratch_path("d"), NULL);
 	vouch("d/denied");
 	vouch("d/own");
 	rig_complete(&r);
-	assert_int_equal(seteuid(0), 0);
+	assert_int_equal(setresuid(0, 0, 0), 0);
 	assert_int_equal(r.status.left_out[FOLDERS_UNREADABLE], 2);
 }
 
