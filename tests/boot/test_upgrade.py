@@ -188,10 +188,12 @@ class InTheMiddleOfARelease(Upgrade):
             host.type(*follow)
         self.publish(source, *wait, "--expect", "2")
         same = self.second.system.path(f"{self.FOLDER}/current/same").stat().st_ino
-        self.second.type(*follow, "--limit-rate", "4K")
+        # The third machine loads first. Behind the second in a line, it would be as slow.
+        self.second.type("systemctl", "stop", self.UNIT)
         self.publish(source, version="2")
-        self.second.until("sh", "-c", f"find {self.FOLDER} -name '*.part' -size +0 | grep .")
         self.third.until("grep", "2", f"{self.FOLDER}/ran")
+        self.second.type(*follow, "--limit-rate", "4K")
+        self.second.until("sh", "-c", f"find {self.FOLDER} -name '*.part' -size +0 | grep .")
         for host in self.hosts:
             self.upgrade(host, chosen(test_boot.debs("dht-share")))
         self.assertEqual(self.second.type("cat", f"{self.FOLDER}/current/version").stdout, "1")
