@@ -3,6 +3,7 @@
 
 All runs in a network namespace, as the address for a machine's own programs is always the same.
 """
+import contextlib
 import hashlib
 import os
 import pathlib
@@ -34,10 +35,11 @@ class Sharer:
 
     def says(self, text, seconds=lab.PATIENCE):
         """Waits until this is on standard output or error."""
-        lab.wait_for(lambda: text in self._text(self.out) + self._text(self.err) or
-                     self.process.poll() is not None, f"'{text}'", seconds)
+        with contextlib.suppress(AssertionError):  # the next one shows what it has printed
+            lab.wait_for(lambda: text in self._text(self.out) + self._text(self.err) or
+                         self.process.poll() is not None, f"'{text}'", seconds)
         found = self._text(self.out) + self._text(self.err)
-        assert text in found, found
+        assert text in found, f"no '{text}' in: {found}"
         return found
 
     def stop(self, number=signal.SIGTERM):
