@@ -135,3 +135,9 @@ def blocks(document=None):
     for path in sorted(SOURCE.glob(PAGES)):
         found += _page(path)
     return [block for block in found if document in (None, block.document)]
+
+
+def commands(document=None, *sections):
+    """The commands of all documents, of one, or of some of its sections, in the order shown."""
+    return [command for block in blocks(document) if not sections or block.section in sections
+            for command in block.commands()]

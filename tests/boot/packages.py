@@ -21,8 +21,8 @@ SECONDS = 3600  # for the build, as the machine may be busy
 
 def build_line(purpose):
     """The command of doc/install.md that builds the packages."""
-    text, = (command.text for block in manual.blocks("doc/install.md")
-             for command in block.commands() if "dpkg-buildpackage" in command.text)
+    text, = (command.text for command in manual.commands("doc/install.md")
+             if "dpkg-buildpackage" in command.text)
     return ["sh", "-c", f"{text} --host-arch={debian.FOREIGN}" if purpose == "cross" else text]
 
 

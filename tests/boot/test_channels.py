@@ -50,8 +50,7 @@ class Site(unittest.TestCase):
         cls.first.type("dhtctl", "init", "192.0.2.0/24", "--encrypt", "--share", "/srv/models",
                        seconds=lab.PATIENCE)
         cls.variables = {"token": cls.first.type("dhtctl", "token", "--client").stdout.strip()}
-        cls.commands = [command for block in manual.blocks("doc/channels.md")
-                        if block.section in cls.sections for command in block.commands()]
+        cls.commands = manual.commands("doc/channels.md", *cls.sections)
         cls.typed, cls.releases = set(), {}
 
     def command(self, end):

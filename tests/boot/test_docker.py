@@ -52,11 +52,6 @@ podman save "$0" | docker load
 """
 
 
-def commands(page, section):
-    return [command for block in manual.blocks(page) if block.section == section
-            for command in block.commands()]
-
-
 class Docker(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -87,7 +82,7 @@ class Docker(unittest.TestCase):
         cls.second.type("dht", "join", "--share", "/srv/models", stdin=token, seconds=lab.PATIENCE)
         cls.first.system.put(lab.random_bytes(BASE), "/root/app/base")
         cls.commands = [command for section in ("An image as a release", "Docker")
-                        for command in commands("doc/containers.md", section)]
+                        for command in manual.commands("doc/containers.md", section)]
         cls.variables = {}
 
     def next(self, part):
@@ -204,7 +199,7 @@ class Docker(unittest.TestCase):
 
     def test_08_both_offer_their_images(self):
         """They go on sharing their folder, as the recipe tells them."""
-        recipe = commands("doc/recipes.md", "containerd")
+        recipe = manual.commands("doc/recipes.md", "containerd")
         start = next(at for at, command in enumerate(recipe) if "content.v1" in command.text)
         for command in recipe[start:]:
             command.text = command.text.replace('/blobs"', '/blobs", "/srv/models"')

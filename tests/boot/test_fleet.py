@@ -30,7 +30,7 @@ WATCH = "while sleep 0.2; do dhtctl status >/run/status || cat /run/status >>/ru
 
 def documented(part):
     """The first command with this part in README.md, or else in the manual."""
-    command = next(command.text for block in manual.blocks() for command in block.commands()
+    command = next(command.text for command in manual.commands()
                    if part in command.text and "--share" in command.text)
     return command.removesuffix(" --follow llama@KEY")
 

@@ -61,8 +61,7 @@ def scratch(add_cleanup):
 
 
 def commands(document, section):
-    return [command.text for block in manual.blocks(document) if block.section == section
-            for command in block.commands()]
+    return [command.text for command in manual.commands(document, section)]
 
 
 INSTALL, = (text for text in commands("doc/install.md", "The archive") if text.startswith("tar "))

@@ -59,8 +59,7 @@ podman exec dht-pod-dht dhtctl status || [ $? = 8 ] # degraded: its seeds have n
 
 def typed():
     """The manual's lines."""
-    return [command.text for block in manual.blocks("doc/containers.md")
-            for command in block.commands() if block.section == "Examples"]
+    return [command.text for command in manual.commands("doc/containers.md", "Examples")]
 
 
 def commented():

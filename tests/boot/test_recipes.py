@@ -30,8 +30,7 @@ class Recipes(unittest.TestCase):
         cls.first, cls.second = cls.hosts = [
             days.Host(cls.bed, address, "recipes") for address in (FIRST, SECOND)]
         days.at_once(cls.prepare, cls.hosts)
-        cls.commands = [command for block in manual.blocks(PAGE)
-                        for command in block.commands()]
+        cls.commands = manual.commands(PAGE)
         cls.image = images.Image(FIRST)
 
     @staticmethod

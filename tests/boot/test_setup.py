@@ -201,8 +201,8 @@ class Setup(Machines):
         """The command is that of dht-cluster(7)."""
         self.first.system.put(MODEL, "/srv/models/model.bin")
         self.first.type("dht", "put", "0a", "--ip", "192.0.2.7")
-        command, = (command for block in manual.blocks("doc/cluster.md")
-                    for command in block.commands() if command.text.startswith("dhtctl init"))
+        command, = (command for command in manual.commands("doc/cluster.md")
+                    if command.text.startswith("dhtctl init"))
         with terminal.Terminal(self.first.system) as shell:
             shell.type("umask 077")
             status, printed = shell.type(command.text)

@@ -34,8 +34,7 @@ class Share(unittest.TestCase):
         cls.before = test_boot.files(cls.second.system)
         days.at_once(cls.install, hosts)
         cls.first.system.put(MODEL, "/srv/models/model.bin")
-        cls.commands = [command for block in manual.blocks("dht-share.1")
-                        for command in block.commands()]
+        cls.commands = manual.commands("dht-share.1")
 
     @staticmethod
     def prepare(host):

@@ -45,8 +45,7 @@ class Tutorial(unittest.TestCase):
         for shell in shells:
             cls.addClassCleanup(shell.__exit__)
         cls.members = [cls.ci, *cls.webs]
-        cls.left = [command for block in manual.blocks("doc/tutorial.md")
-                    for command in block.commands()]
+        cls.left = manual.commands("doc/tutorial.md")
 
     def type(self, part, *shells, status=0):
         """Types the page's next command, which must have this part, in each shell. The page shows

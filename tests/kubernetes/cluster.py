@@ -40,10 +40,9 @@ def name_of(item):
     return item["metadata"]["name"]
 
 
-def commands_in(document, section=None):
+def commands_in(document, *sections):
     return [" ".join(command.text.replace("\\\n", "").split())
-            for block in manual.blocks(document) if section in (None, block.section)
-            for command in block.commands()]
+            for command in manual.commands(document, *sections)]
 
 
 def figure(text):

@@ -41,8 +41,7 @@ class Job(ChannelsTest):
         (self.tools / name).chmod(0o755)
 
     def start_job(self, limit="10m"):
-        text, = (command.text for block in manual.blocks("doc/channels.md")
-                 if block.section == SECTION for command in block.commands())
+        text, = (command.text for command in manual.commands("doc/channels.md", SECTION))
         text = text.replace("/srv/models/next", str(self.origin.source)).replace("10m", limit)
         write(self.origin.source, self.files)
         job = self.origin.spawn("sh", "-c", f"exec {text}", env={

@@ -85,8 +85,7 @@ class Recipes(test_share.ShareTest):
         self.first, self.other = Shell(self, test_share.ADDRESS), Shell(self, "192.0.2.8")
         self.origin = webserver.Server(("127.0.0.1", 8000), Origin, self.space.socket()).start(self)
         self.origin.files, self.origin.asked = {}, []
-        return [command.text for block in manual.blocks("doc/rollouts.md")
-                if block.section == section for command in block.commands()]
+        return [command.text for command in manual.commands("doc/rollouts.md", section)]
 
     def everywhere(self, **variables):
         for machine in (self.first, self.other):
