@@ -247,14 +247,17 @@ class Together(PullTest):
         """Its containerd asks the mirror only when one of its other downloads has ended."""
         leader, other = Node(self), Node(self)
         self.assertEqual(leader.ask_mirror("2" * 64, kind="queued/blobs").status, 404)
-        leader.ingest(self.hash, 1).touch()
+        queued = leader.ingest(self.hash, 1)
+        queued.touch()
         with concurrent.futures.ThreadPoolExecutor() as pool, \
                 open(leader.ingest("2" * 64, 2), "wb", buffering=0) as running:
             answer = pool.submit(other.ask_mirror, self.hash, kind="queued/blobs")
             for _ in range(12):
                 running.write(b"x")
                 self.assertFalse(concurrent.futures.wait([answer], 0.5).done)
-            leader.put(self.data)
+            self.assertEqual(leader.ask_mirror(self.hash, kind="queued/blobs").status, 404)
+            queued.write_bytes(self.data)
+            queued.rename(leader.blobs / self.hash)
             self.assertTrue(answer.result().read() == self.data)
 
     @SLOW
