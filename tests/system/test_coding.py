@@ -114,13 +114,15 @@ class Savings(CodingTest):
 
 
 class Lines(CodingTest):
-    def copies_sent(self, *programs, rate=SLOW):
+    def copies_sent(self, *programs, rate=SLOW, line_rate=None):
         """How many copies of a release an origin and a line of three send together. The first
         file does not shrink, and holds the line back until all have joined."""
         self.index({"a": seeded.data(200_000), **small_files(), "z": compressible(self.SIZE)})
         origin, = self.machines(1, self.source, holds=True, program=programs[0])
         line = [self.machines(1, program=one)[0] for one in programs[1:]]
         for one in line:
+            if line_rate:
+                self.reload(one, upload_rate=line_rate)
             (one.shared / "SHA256SUMS").write_bytes((self.source / "SHA256SUMS").read_bytes())
             self.fetch(one)
             lab.wait_for(lambda one=one: one.status().get("line"), "it is in the line")
@@ -130,7 +132,8 @@ class Lines(CodingTest):
         return sum(one.sent_bytes() for one in (origin, *line)) / sum(map(len, self.files.values()))
 
     def test_each_machine_compresses(self):
-        self.assertLess(self.copies_sent(*[lab.DHT] * 4), 1)
+        """All links are slow. On an unlimited one, a sender that waits for the CPU sends plain."""
+        self.assertLess(self.copies_sent(*[lab.DHT] * 4, line_rate=SLOW), 1)
 
     def test_with_an_earlier_version(self):
         """It is the origin, in the middle, and at the end. The others still compress."""
