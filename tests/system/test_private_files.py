@@ -135,6 +135,8 @@ class PrivateFiles(test_local_users.Fleet):
         self.own.type("mount", "-t", "tmpfs", "-o", "size=1m,mode=755", "none", FOLDER)
         self.publish(key="1")
         self.follow()
+        # The deleted copy keeps its page. dht share may have it open, and would free that later.
+        self.own.type("cp", "-al", f"{FOLDER}/releases/.private", f"{FOLDER}/kept")
         self.as_in_0_6("ann")
         self.own.type("cp", "/dev/zero", f"{FOLDER}/filler", status=1)
         self.assertRegex(self.follow(), "not passed on.*No space left")
