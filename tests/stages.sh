@@ -302,7 +302,7 @@ old_packages() {
 
 # The same day of a user with the last release and with this build; see tests/boot/differences.
 do_compare() {
-	set -- 0.7.0 888d703d
+	set -- 0.8.0 73995977
 	say "what differs from the release $1"
 	if ! git cat-file -e "$2" 2>/dev/null; then
 		echo "SKIP: compare: git has no commit $2 here"
