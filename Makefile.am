@@ -13,7 +13,11 @@ sbin_PROGRAMS =
 lib_LTLIBRARIES =
 include_HEADERS =
 pkgconfig_DATA =
+# Only the parts of libdht are compiled through libtool, whose script is slow. The other folders are
+# plain archives. A variable NAME_ldadd has such an archive and all that it needs, in the linker's order.
 noinst_LTLIBRARIES =
+noinst_LIBRARIES =
+ARFLAGS = cr
 noinst_PROGRAMS =
 check_PROGRAMS =
 check_LTLIBRARIES =

@@ -5,14 +5,14 @@ bench_cluster_SOURCES = bench/cluster.c \
 	bench/meter.c bench/meter.h \
 	bench/scale.c bench/scale.h \
 	bench/world.c bench/world.h
-bench_cluster_LDADD = libsim.la
+bench_cluster_LDADD = $(sim_ldadd)
 bench_echo_SOURCES = bench/echo.c
 bench_load_SOURCES = bench/load.c bench/traffic.c bench/traffic.h
 bench_pace_SOURCES = bench/pace.c bench/traffic.c bench/traffic.h
 bench_ring_SOURCES = bench/ring.c
-bench_ring_LDADD = libcore.la
+bench_ring_LDADD = $(core_ldadd)
 bench_table_SOURCES = bench/table.c
-bench_table_LDADD = libcore.la
+bench_table_LDADD = $(core_ldadd)
 bench_tracker_SOURCES = bench/tracker.c bench/swarms.c bench/swarms.h \
 	bench/traffic.c bench/traffic.h
 EXTRA_DIST += bench/fetch.py

@@ -146,5 +146,5 @@ if WHOLE
 # Writes the files in etc, and the lists of settings in the manual, from the tables of settings.
 noinst_PROGRAMS += mkconf
 mkconf_SOURCES = man/mkconf.c
-mkconf_LDADD = libshare.la $(dhtd_LDADD)
+mkconf_LDADD = libshare.a $(daemon_ldadd)
 endif

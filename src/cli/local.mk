@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-noinst_LTLIBRARIES += libcli.la
-libcli_la_SOURCES = \
+noinst_LIBRARIES += libcli.a
+libcli_a_SOURCES = \
 	src/cli/bad_hash.c src/cli/bad_hash.h \
 	src/cli/cells.c src/cli/cells.h \
 	src/cli/channel.c src/cli/channel.h \
@@ -19,4 +19,3 @@ libcli_la_SOURCES = \
 	src/cli/text.c src/cli/text.h \
 	src/cli/waiting.c src/cli/waiting.h \
 	src/cli/render.c src/cli/render.h
-libcli_la_LIBADD = libsys.la $(SODIUM_LIBS) $(JANSSON_LIBS)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-noinst_LTLIBRARIES += libconf.la
-libconf_la_SOURCES = \
+noinst_LIBRARIES += libconf.a
+libconf_a_SOURCES = \
 	src/conf/conf_print.c src/conf/conf_print.h \
 	src/conf/conf_syntax.c src/conf/conf_syntax.h \
 	src/conf/conf_text.c src/conf/conf_text.h \
@@ -14,4 +14,3 @@ libconf_la_SOURCES = \
 	src/conf/textfile.c src/conf/textfile.h \
 	src/conf/value.c src/conf/value.h \
 	src/conf/value_hint.c src/conf/value_hint.h
-libconf_la_LIBADD = libsys.la $(CONFIG_LIBS) $(SODIUM_LIBS)

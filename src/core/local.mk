@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
-noinst_LTLIBRARIES += libcore.la
-libcore_la_SOURCES =
+noinst_LIBRARIES += libcore.a
+libcore_a_SOURCES =
 
-libcore_la_LIBADD = libwire.la
+core_ldadd = libcore.a libwire.la
 
 include $(top_srcdir)/src/core/io/local.mk
 include $(top_srcdir)/src/core/table/local.mk

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-noinst_LTLIBRARIES += libdaemon.la
-libdaemon_la_LIBADD = libconf.la libhashtext.la
-libdaemon_la_SOURCES = \
+noinst_LIBRARIES += libdaemon.a
+libdaemon_a_SOURCES = \
 	src/daemon/daemon.c src/daemon/daemon.h \
 	src/daemon/health.c src/daemon/health.h \
 	src/daemon/load.c src/daemon/load.h \
@@ -10,12 +9,13 @@ libdaemon_la_SOURCES = \
 	src/daemon/sockets.c src/daemon/sockets.h \
 	src/daemon/startup.c src/daemon/startup.h \
 	src/daemon/state.h
-nodist_libdaemon_la_SOURCES =
+nodist_libdaemon_a_SOURCES =
+daemon_ldadd = libdaemon.a libconf.a libhashtext.la $(core_ldadd) $(http_ldadd) $(CONFIG_LIBS) \
+	$(SYSTEMD_LIBS) $(LMDB_LIBS) $(URCU_LIBS)
 
 sbin_PROGRAMS += dhtd
 dhtd_SOURCES = src/daemon/main.c
-dhtd_LDADD = libdaemon.la libhttp.la libcore.la $(CONFIG_LIBS) $(SODIUM_LIBS) $(SYSTEMD_LIBS) \
-	$(JANSSON_LIBS) $(LMDB_LIBS) $(URCU_LIBS) -lpthread
+dhtd_LDADD = $(daemon_ldadd)
 
 include $(top_srcdir)/src/daemon/log/local.mk
 include $(top_srcdir)/src/daemon/conf/local.mk

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-noinst_LTLIBRARIES += libfolder.la
-libfolder_la_SOURCES = \
+noinst_LIBRARIES += libfolder.a
+libfolder_a_SOURCES = \
 	src/folder/announcer.c src/folder/announcer.h \
 	src/folder/beneath.c src/folder/beneath.h \
 	src/folder/contents.c src/folder/contents.h \
@@ -25,4 +25,4 @@ libfolder_la_SOURCES = \
 	src/folder/piece_table.c src/folder/piece_table.h \
 	src/folder/root_path.c src/folder/root_path.h \
 	src/folder/tree.c src/folder/tree.h
-libfolder_la_LIBADD = libsys.la libdht.la $(NETTLE_LIBS) $(SODIUM_LIBS) -lpthread
+folder_ldadd = libfolder.a $(sys_ldadd) libdht.la $(NETTLE_LIBS)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-noinst_LTLIBRARIES += libhttp.la
-libhttp_la_SOURCES = \
+noinst_LIBRARIES += libhttp.a
+libhttp_a_SOURCES = \
 	src/http/conns.c src/http/conns.h \
 	src/http/csrf.c src/http/csrf_own.c src/http/csrf.h \
 	src/http/demux.c src/http/demux.h \
@@ -10,4 +10,4 @@ libhttp_la_SOURCES = \
 	src/http/http_tls.c \
 	src/http/range.c src/http/range.h \
 	src/http/response.c src/http/response.h
-libhttp_la_LIBADD = libsys.la $(HTTPD_LIBS) -lpthread
+http_ldadd = libhttp.a $(sys_ldadd) $(HTTPD_LIBS)

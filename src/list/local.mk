@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-noinst_LTLIBRARIES += liblist.la
-liblist_la_SOURCES = \
+noinst_LIBRARIES += liblist.a
+liblist_a_SOURCES = \
 	src/list/columns.c src/list/columns.h \
 	src/list/file_hash.c src/list/file_hash.h \
 	src/list/hashline.c src/list/hashline.h \

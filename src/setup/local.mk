@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-noinst_LTLIBRARIES += libsetup.la
-libsetup_la_SOURCES = \
+noinst_LIBRARIES += libsetup.a
+libsetup_a_SOURCES = \
 	src/setup/changes.c \
 	src/setup/effective_config.c src/setup/effective_config.h \
 	src/setup/follow_unit.c src/setup/follow_unit.h \
@@ -15,4 +15,3 @@ libsetup_la_SOURCES = \
 	src/setup/token.c src/setup/token.h \
 	src/setup/undo.c src/setup/undo.h \
 	src/setup/verify.c
-libsetup_la_LIBADD = libprofile.la $(SODIUM_LIBS) $(JANSSON_LIBS)

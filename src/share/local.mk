@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
-noinst_LTLIBRARIES += libshare.la
+noinst_LIBRARIES += libshare.a
 
 # All of dht-share but main, so that the tests can link it.
-libshare_la_SOURCES = \
+libshare_a_SOURCES = \
 	src/share/access.c src/share/access.h \
 	src/share/channel/finder.c src/share/channel/finder.h \
 	src/share/channel/history.c src/share/channel/history.h \
@@ -199,9 +199,8 @@ libshare_la_SOURCES = \
 	src/share/unit.c src/share/unit.h
 
 # For the program and its tests.
-share_ldadd = libshare.la libhttp.la libfolder.la libsession.la libconf.la \
-	libcli.la libdht.la $(HTTPD_LIBS) $(CURL_LIBS) $(CONFIG_LIBS) $(INIH_LIBS) \
-	$(JANSSON_LIBS) $(SODIUM_LIBS) $(NETTLE_LIBS) $(CODING_LIBS) -lpthread
+share_ldadd = libshare.a libhttp.a libconf.a $(session_ldadd) $(HTTPD_LIBS) $(CURL_LIBS) \
+	$(CONFIG_LIBS) $(CODING_LIBS)
 
 bin_PROGRAMS += dht-share
 dht_share_SOURCES = src/share/main.c

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-noinst_LTLIBRARIES += libsys.la
-libsys_la_SOURCES = \
+noinst_LIBRARIES += libsys.a
+libsys_a_SOURCES = \
 	src/sys/heartbeat.h \
 	src/sys/clock.h \
 	src/sys/fd.h \
@@ -17,4 +17,4 @@ libsys_la_SOURCES = \
 	src/sys/replace.c src/sys/replace.h \
 	src/sys/text_json.c src/sys/text_json.h \
 	src/sys/thread.c src/sys/thread.h
-libsys_la_LIBADD = libbase.la $(JANSSON_LIBS) -lpthread
+sys_ldadd = libsys.a libbase.la $(JANSSON_LIBS) -lpthread

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 # All of dht but main, so that the tests can link it.
-noinst_LTLIBRARIES += libdhttool.la
-libdhttool_la_SOURCES = \
+noinst_LIBRARIES += libdhttool.a
+libdhttool_a_SOURCES = \
 	src/tools/dht/announce.c src/tools/dht/announce.h \
 	src/tools/dht/backlog.c src/tools/dht/backlog.h \
 	src/tools/dht/cmd_bench.c \
@@ -20,16 +20,16 @@ libdhttool_la_SOURCES = \
 	src/tools/dht/load.c src/tools/dht/load.h \
 	src/tools/dht/put_dirs.c src/tools/dht/put_dirs.h \
 	src/tools/dht/put_keep.c src/tools/dht/put_keep.h
-libdhttool_la_LIBADD = libsession.la
+dht_ldadd = libdhttool.a $(session_ldadd)
 
 bin_PROGRAMS += dht
 dht_SOURCES = src/tools/dht/main.c
-dht_LDADD = libdhttool.la libcli.la libdht.la $(INIH_LIBS) $(JANSSON_LIBS) -lpthread
+dht_LDADD = $(dht_ldadd)
 
 if SERVER
 # All of dhtctl but main, likewise.
-noinst_LTLIBRARIES += libdhtctltool.la
-libdhtctltool_la_SOURCES = \
+noinst_LIBRARIES += libdhtctltool.a
+libdhtctltool_a_SOURCES = \
 	src/tools/dhtctl/admin.c src/tools/dhtctl/admin.h \
 	src/tools/dhtctl/base64.c src/tools/dhtctl/base64.h \
 	src/tools/dhtctl/cmd_add_peer.c \
@@ -75,9 +75,9 @@ libdhtctltool_la_SOURCES = \
 	src/tools/dhtctl/spool.c src/tools/dhtctl/spool.h \
 	src/tools/dhtctl/varlink_call.c src/tools/dhtctl/varlink_call.h \
 	src/tools/dhtctl/varlink_reply.c src/tools/dhtctl/varlink_reply.h
-libdhtctltool_la_LIBADD = libsetup.la libcli.la libdht.la libwire.la $(SODIUM_LIBS) $(JANSSON_LIBS)
+dhtctl_ldadd = libdhtctltool.a libsetup.a libcli.a libprofile.la libwire.la $(sys_ldadd) libdht.la
 
 bin_PROGRAMS += dhtctl
 dhtctl_SOURCES = src/tools/dhtctl/main.c
-dhtctl_LDADD = libdhtctltool.la libcli.la libdht.la $(SODIUM_LIBS) $(JANSSON_LIBS)
+dhtctl_LDADD = $(dhtctl_ldadd)
 endif

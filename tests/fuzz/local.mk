@@ -18,7 +18,7 @@ tests_fuzz_replay_client_SOURCES = tests/fuzz/fuzz_client.c tests/fuzz/fuzz.h te
 tests_fuzz_replay_client_LDADD = libclient.la
 
 tests_fuzz_replay_conf_SOURCES = tests/fuzz/fuzz_conf.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_conf_LDADD = $(fuzz_daemon_ldadd)
+tests_fuzz_replay_conf_LDADD = $(daemon_ldadd)
 
 tests_fuzz_replay_decoder_SOURCES = tests/fuzz/fuzz_decoder.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_decoder_LDADD = $(share_ldadd)
@@ -26,56 +26,52 @@ tests_fuzz_replay_decoder_LDADD = $(share_ldadd)
 tests_fuzz_replay_encoder_SOURCES = tests/fuzz/fuzz_encoder.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_encoder_LDADD = $(share_ldadd)
 
-fuzz_dump_ldadd = libdhtctltool.la libcli.la libdht.la $(SODIUM_LIBS) $(JANSSON_LIBS)
 tests_fuzz_replay_dump_SOURCES = tests/fuzz/fuzz_dump.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_dump_LDADD = $(fuzz_dump_ldadd)
+tests_fuzz_replay_dump_LDADD = $(dhtctl_ldadd)
 
 tests_fuzz_replay_pieces_SOURCES = tests/fuzz/fuzz_pieces.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_pieces_LDADD = libfolder.la
+tests_fuzz_replay_pieces_LDADD = $(folder_ldadd)
 tests_fuzz_replay_pass_SOURCES = tests/fuzz/fuzz_pass.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_pass_LDADD = libshare.la libbase.la $(SODIUM_LIBS)
+tests_fuzz_replay_pass_LDADD = libshare.a libbase.la $(SODIUM_LIBS)
 tests_fuzz_replay_head_SOURCES = tests/fuzz/fuzz_head.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_head_LDADD = libshare.la libbase.la
+tests_fuzz_replay_head_LDADD = libshare.a libbase.la
 
 tests_fuzz_replay_http_SOURCES = tests/fuzz/fuzz_http.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_http_LDADD = $(fuzz_daemon_ldadd)
+tests_fuzz_replay_http_LDADD = $(daemon_ldadd)
 
 tests_fuzz_replay_inside_SOURCES = tests/fuzz/fuzz_inside.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_inside_LDADD = libcorecheck.la
+tests_fuzz_replay_inside_LDADD = $(corecheck_ldadd)
 
 tests_fuzz_replay_checkpoint_SOURCES = tests/fuzz/fuzz_checkpoint.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_checkpoint_LDADD = libcore.la
+tests_fuzz_replay_checkpoint_LDADD = $(core_ldadd)
 
 tests_fuzz_replay_msg_SOURCES = tests/fuzz/fuzz_msg.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_msg_LDADD = libwire.la
 
-fuzz_daemon_ldadd = libdaemon.la libhttp.la libcore.la $(CONFIG_LIBS) $(SODIUM_LIBS) $(SYSTEMD_LIBS) \
-	$(JANSSON_LIBS) $(LMDB_LIBS) $(URCU_LIBS) -lpthread
 tests_fuzz_replay_pages_SOURCES = tests/fuzz/fuzz_pages.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_pages_LDADD = $(fuzz_daemon_ldadd)
+tests_fuzz_replay_pages_LDADD = $(daemon_ldadd)
 
 fuzz_peer_sources = tests/fuzz/fuzz_peer.c tests/fuzz/fuzz.h tests/unit/wire/peer_walk.h
 tests_fuzz_replay_peer_SOURCES = $(fuzz_peer_sources) tests/fuzz/replay.c
 tests_fuzz_replay_peer_LDADD = libwire.la
 
 tests_fuzz_replay_server_SOURCES = tests/fuzz/fuzz_server.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_server_LDADD = libcorecheck.la
+tests_fuzz_replay_server_LDADD = $(corecheck_ldadd)
 
-fuzz_sums_ldadd = libdhttool.la libcli.la libdht.la $(JANSSON_LIBS)
 tests_fuzz_replay_sums_SOURCES = tests/fuzz/fuzz_sums.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_sums_LDADD = $(fuzz_sums_ldadd)
+tests_fuzz_replay_sums_LDADD = $(dht_ldadd)
 
 tests_fuzz_replay_record_SOURCES = tests/fuzz/fuzz_record.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_record_LDADD = $(share_ldadd)
 
 tests_fuzz_replay_line_SOURCES = tests/fuzz/fuzz_line.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_line_LDADD = libshare.la libsys.la libbase.la $(JANSSON_LIBS) $(NETTLE_LIBS)
+tests_fuzz_replay_line_LDADD = libshare.a libsys.a libbase.la $(JANSSON_LIBS) $(NETTLE_LIBS)
 
 tests_fuzz_replay_tracker_SOURCES = tests/fuzz/fuzz_tracker.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_tracker_LDADD = libcore.la
+tests_fuzz_replay_tracker_LDADD = $(core_ldadd)
 
 tests_fuzz_replay_varlink_SOURCES = tests/fuzz/fuzz_varlink.c tests/fuzz/fuzz.h tests/fuzz/replay.c
-tests_fuzz_replay_varlink_LDADD = $(fuzz_daemon_ldadd)
+tests_fuzz_replay_varlink_LDADD = $(daemon_ldadd)
 
 if FUZZERS
 fuzz_ldflags = $(AM_LDFLAGS) -fsanitize=fuzzer
@@ -89,7 +85,7 @@ tests_fuzz_fuzz_client_SOURCES = tests/fuzz/fuzz_client.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_client_LDADD = libclient.la
 tests_fuzz_fuzz_client_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_conf_SOURCES = tests/fuzz/fuzz_conf.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_conf_LDADD = $(fuzz_daemon_ldadd)
+tests_fuzz_fuzz_conf_LDADD = $(daemon_ldadd)
 tests_fuzz_fuzz_conf_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_decoder_SOURCES = tests/fuzz/fuzz_decoder.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_decoder_LDADD = $(share_ldadd)
@@ -98,51 +94,51 @@ tests_fuzz_fuzz_encoder_SOURCES = tests/fuzz/fuzz_encoder.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_encoder_LDADD = $(share_ldadd)
 tests_fuzz_fuzz_encoder_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_dump_SOURCES = tests/fuzz/fuzz_dump.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_dump_LDADD = $(fuzz_dump_ldadd)
+tests_fuzz_fuzz_dump_LDADD = $(dhtctl_ldadd)
 tests_fuzz_fuzz_dump_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_pieces_SOURCES = tests/fuzz/fuzz_pieces.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_pieces_LDADD = libfolder.la
+tests_fuzz_fuzz_pieces_LDADD = $(folder_ldadd)
 tests_fuzz_fuzz_pieces_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_pass_SOURCES = tests/fuzz/fuzz_pass.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_pass_LDADD = libshare.la libbase.la $(SODIUM_LIBS)
+tests_fuzz_fuzz_pass_LDADD = libshare.a libbase.la $(SODIUM_LIBS)
 tests_fuzz_fuzz_pass_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_head_SOURCES = tests/fuzz/fuzz_head.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_head_LDADD = libshare.la libbase.la
+tests_fuzz_fuzz_head_LDADD = libshare.a libbase.la
 tests_fuzz_fuzz_head_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_http_LDADD = $(fuzz_daemon_ldadd)
+tests_fuzz_fuzz_http_LDADD = $(daemon_ldadd)
 tests_fuzz_fuzz_http_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_inside_SOURCES = tests/fuzz/fuzz_inside.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_inside_LDADD = libcorecheck.la
+tests_fuzz_fuzz_inside_LDADD = $(corecheck_ldadd)
 tests_fuzz_fuzz_inside_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_checkpoint_SOURCES = tests/fuzz/fuzz_checkpoint.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_checkpoint_LDADD = libcore.la
+tests_fuzz_fuzz_checkpoint_LDADD = $(core_ldadd)
 tests_fuzz_fuzz_checkpoint_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_msg_SOURCES = tests/fuzz/fuzz_msg.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_msg_LDADD = libwire.la
 tests_fuzz_fuzz_msg_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_pages_SOURCES = tests/fuzz/fuzz_pages.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_pages_LDADD = $(fuzz_daemon_ldadd)
+tests_fuzz_fuzz_pages_LDADD = $(daemon_ldadd)
 tests_fuzz_fuzz_pages_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_peer_SOURCES = $(fuzz_peer_sources)
 tests_fuzz_fuzz_peer_LDADD = libwire.la
 tests_fuzz_fuzz_peer_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_server_SOURCES = tests/fuzz/fuzz_server.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_server_LDADD = libcorecheck.la
+tests_fuzz_fuzz_server_LDADD = $(corecheck_ldadd)
 tests_fuzz_fuzz_server_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_sums_SOURCES = tests/fuzz/fuzz_sums.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_sums_LDADD = $(fuzz_sums_ldadd)
+tests_fuzz_fuzz_sums_LDADD = $(dht_ldadd)
 tests_fuzz_fuzz_sums_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_record_SOURCES = tests/fuzz/fuzz_record.c tests/fuzz/fuzz.h
 tests_fuzz_fuzz_record_LDADD = $(share_ldadd)
 tests_fuzz_fuzz_record_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_line_SOURCES = tests/fuzz/fuzz_line.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_line_LDADD = libshare.la libsys.la libbase.la $(JANSSON_LIBS) $(NETTLE_LIBS)
+tests_fuzz_fuzz_line_LDADD = libshare.a libsys.a libbase.la $(JANSSON_LIBS) $(NETTLE_LIBS)
 tests_fuzz_fuzz_line_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_tracker_SOURCES = tests/fuzz/fuzz_tracker.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_tracker_LDADD = libcore.la
+tests_fuzz_fuzz_tracker_LDADD = $(core_ldadd)
 tests_fuzz_fuzz_tracker_LDFLAGS = $(fuzz_ldflags)
 tests_fuzz_fuzz_varlink_SOURCES = tests/fuzz/fuzz_varlink.c tests/fuzz/fuzz.h
-tests_fuzz_fuzz_varlink_LDADD = $(fuzz_daemon_ldadd)
+tests_fuzz_fuzz_varlink_LDADD = $(daemon_ldadd)
 tests_fuzz_fuzz_varlink_LDFLAGS = $(fuzz_ldflags)
 endif

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 # The simulator: tests/sim/dhtsim --seeds 1..1000 -j 2
-noinst_LTLIBRARIES += libsim.la
-libsim_la_SOURCES = \
+noinst_LIBRARIES += libsim.a
+libsim_a_SOURCES = \
 	tests/sim/ask.c \
 	tests/sim/audit.c tests/sim/audit.h \
 	tests/sim/basic.c tests/sim/basic.h \
@@ -31,11 +31,11 @@ libsim_la_SOURCES = \
 	tests/sim/sim.c tests/sim/sim.h \
 	tests/sim/spy.c tests/sim/spy.h \
 	tests/sim/witness.c tests/sim/witness.h
-libsim_la_LIBADD = libcorecheck.la
+sim_ldadd = libsim.a $(corecheck_ldadd)
 
 # The core with the checks of its invariants. The unit tests and the fuzzers use them too.
-noinst_LTLIBRARIES += libcorecheck.la
-libcorecheck_la_SOURCES = \
+noinst_LIBRARIES += libcorecheck.a
+libcorecheck_a_SOURCES = \
 	tests/unit/core/coordinate/coordinator_check.c \
 	tests/unit/core/coordinate/coordinator_check.h \
 	tests/unit/core/member/members_check.c \
@@ -46,12 +46,12 @@ libcorecheck_la_SOURCES = \
 	tests/unit/core/subscribe/subscriptions_check.h \
 	tests/unit/core/watch/watch_check.c \
 	tests/unit/core/watch/watch_check.h
-libcorecheck_la_LIBADD = libcore.la
+corecheck_ldadd = libcorecheck.a $(core_ldadd)
 
 EXTRA_PROGRAMS += tests/sim/dhtsim
 CLEANFILES += tests/sim/dhtsim
 tests_sim_dhtsim_SOURCES = tests/sim/main.c
-tests_sim_dhtsim_LDADD = libsim.la
+tests_sim_dhtsim_LDADD = $(sim_ldadd)
 
 # A few seeds, and those that once failed.
 EXTRA_DIST += tests/sim/mutants.py tests/sim/mutants.list tests/sim/mutants.md \
@@ -68,5 +68,5 @@ if HAVE_CMOCKA
 check_PROGRAMS += tests/sim/all
 tests_sim_all_SOURCES = $(unit_main) tests/sim/test_oracle.c tests/sim/test_parts.c \
 	tests/sim/test_runs.c
-tests_sim_all_LDADD = libsim.la $(CMOCKA_LIBS)
+tests_sim_all_LDADD = $(sim_ldadd) $(CMOCKA_LIBS)
 endif

@@ -190,5 +190,4 @@ EXTRA_PROGRAMS += tests/system/reload
 check_DATA += tests/system/reload
 CLEANFILES += tests/system/reload
 tests_system_reload_SOURCES = tests/system/reload.c
-tests_system_reload_LDADD = libdaemon.la libcore.la $(CONFIG_LIBS) $(SODIUM_LIBS) \
-	$(SYSTEMD_LIBS) $(JANSSON_LIBS) $(LMDB_LIBS) $(URCU_LIBS) -lpthread
+tests_system_reload_LDADD = $(daemon_ldadd)

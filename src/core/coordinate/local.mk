@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libcore_la_SOURCES += \
+libcore_a_SOURCES += \
 	src/core/coordinate/coordinate.c src/core/coordinate/coordinate.h \
 	src/core/coordinate/rtt.c src/core/coordinate/rtt.h \
 	src/core/coordinate/latest.c src/core/coordinate/latest.h \

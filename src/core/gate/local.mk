@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libcore_la_SOURCES += \
+libcore_a_SOURCES += \
 	src/core/gate/auth.c src/core/gate/auth.h \
 	src/core/gate/connection.c src/core/gate/connection.h \
 	src/core/gate/limit.c src/core/gate/limit.h \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libcore_la_SOURCES += \
+libcore_a_SOURCES += \
 	src/core/io/flow.h \
 	src/core/io/now.h \
 	src/core/io/outbox.h \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libcore_la_SOURCES += \
+libcore_a_SOURCES += \
 	src/core/member/member.c src/core/member/member.h \
 	src/core/member/member_beat.c \
 	src/core/member/member_dead.c \

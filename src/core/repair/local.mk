@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libcore_la_SOURCES += \
+libcore_a_SOURCES += \
 	src/core/repair/repair.c src/core/repair/repair.h \
 	src/core/repair/repair_compare.c \
 	src/core/repair/repair_impl.h \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libcore_la_SOURCES += \
+libcore_a_SOURCES += \
 	src/core/seal/envelope.c src/core/seal/envelope.h \
 	src/core/seal/mail.c src/core/seal/mail.h \
 	src/core/seal/rejected.c src/core/seal/rejected.h \

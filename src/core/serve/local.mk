@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libcore_la_SOURCES += \
+libcore_a_SOURCES += \
 	src/core/serve/handle_base.c \
 	src/core/serve/handle_ext.c \
 	src/core/serve/handle_lookup.c \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libcore_la_SOURCES += \
+libcore_a_SOURCES += \
 	src/core/state/authority.c src/core/state/authority.h \
 	src/core/state/pending_acks.c src/core/state/pending_acks.h \
 	src/core/state/import.c src/core/state/import.h \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libcore_la_SOURCES += \
+libcore_a_SOURCES += \
 	src/core/subscribe/subscriptions.c src/core/subscribe/subscriptions.h \
 	src/core/subscribe/subscriptions_ask.c \
 	src/core/subscribe/subscriptions_impl.h \

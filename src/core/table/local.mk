@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libcore_la_SOURCES += \
+libcore_a_SOURCES += \
 	src/core/table/blocks.c src/core/table/blocks.h \
 	src/core/table/bucket.h \
 	src/core/table/bucket_split.c src/core/table/bucket_split.h \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libdaemon_la_SOURCES += \
+libdaemon_a_SOURCES += \
 	src/daemon/api/api.h \
 	src/daemon/api/hashes.c \
 	src/daemon/api/keys.c \
@@ -12,7 +12,7 @@ libdaemon_la_SOURCES += \
 
 # The control protocol's description as a string. On top of the build folder: in a build in the tree
 # it would lie among the sources otherwise.
-nodist_libdaemon_la_SOURCES += control_idl.c
+nodist_libdaemon_a_SOURCES += control_idl.c
 control_varlink = $(top_srcdir)/src/daemon/api/org.dht.Control.varlink
 EXTRA_DIST += src/daemon/api/org.dht.Control.varlink
 CLEANFILES += control_idl.c

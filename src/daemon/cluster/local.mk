@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libdaemon_la_SOURCES += \
+libdaemon_a_SOURCES += \
 	src/daemon/cluster/key_watch.c src/daemon/cluster/key_watch.h \
 	src/daemon/cluster/keyring.c src/daemon/cluster/keyring.h \
 	src/daemon/cluster/keys.c src/daemon/cluster/keys.h \

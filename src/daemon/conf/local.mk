@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libdaemon_la_SOURCES += \
+libdaemon_a_SOURCES += \
 	src/daemon/conf/client_keys.c src/daemon/conf/client_keys.h \
 	src/daemon/conf/cmdline.c src/daemon/conf/cmdline.h \
 	src/daemon/conf/conf.c src/daemon/conf/conf.h \

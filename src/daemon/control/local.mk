@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libdaemon_la_SOURCES += \
+libdaemon_a_SOURCES += \
 	src/daemon/control/census.c src/daemon/control/census.h \
 	src/daemon/control/control.c src/daemon/control/control.h \
 	src/daemon/control/control_client.c src/daemon/control/control_client.h \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libdaemon_la_SOURCES += \
+libdaemon_a_SOURCES += \
 	src/daemon/log/log.c src/daemon/log/log.h \
 	src/daemon/log/log_events.h \
 	src/daemon/log/log_form.c src/daemon/log/log_form.h \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libdaemon_la_SOURCES += \
+libdaemon_a_SOURCES += \
 	src/daemon/net/address_file.c src/daemon/net/address_file.h \
 	src/daemon/net/bind_fault.c src/daemon/net/bind_fault.h \
 	src/daemon/net/cluster_thread.c src/daemon/net/cluster_thread.h \

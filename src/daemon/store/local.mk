@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libdaemon_la_SOURCES += \
+libdaemon_a_SOURCES += \
 	src/daemon/store/boot_id.c src/daemon/store/boot_id.h \
 	src/daemon/store/error_log.c src/daemon/store/error_log.h \
 	src/daemon/store/folder_owner.c src/daemon/store/folder_owner.h \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-libdaemon_la_SOURCES += \
+libdaemon_a_SOURCES += \
 	src/daemon/web/figures.c src/daemon/web/figures.h \
 	src/daemon/web/metrics.c src/daemon/web/metrics.h \
 	src/daemon/web/own_name.c src/daemon/web/own_name.h \
@@ -8,7 +8,7 @@ libdaemon_la_SOURCES += \
 	src/daemon/web/web.c src/daemon/web/web.h
 
 # The page as a string: on top of the build folder, for the same reason as control_idl.c.
-nodist_libdaemon_la_SOURCES += web_page.c
+nodist_libdaemon_a_SOURCES += web_page.c
 web_page = $(top_srcdir)/src/daemon/web/page
 EXTRA_DIST += src/daemon/web/page.html src/daemon/web/page.sh
 CLEANFILES += web_page.c

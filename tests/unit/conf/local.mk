@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 # These tests use the tables of dhtd and dht-share as their examples.
 check_PROGRAMS += tests/unit/conf/all
-tests_unit_conf_all_LDADD = $(daemon_test_ldadd) libshare.la
+tests_unit_conf_all_LDADD = libshare.a $(daemon_test_ldadd)
 tests_unit_conf_all_SOURCES = $(unit_main) \
 	tests/unit/conf/test_conf_print.c \
 	tests/unit/conf/test_conf_syntax.c \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-core_test_ldadd = libcorecheck.la $(SODIUM_LIBS) $(CMOCKA_LIBS) -lm -lpthread
+core_test_ldadd = $(corecheck_ldadd) $(CMOCKA_LIBS) -lm -lpthread
 
 # For the folders whose tests run whole servers.
 server_rigs = tests/unit/core/serve/rig.c tests/unit/core/serve/rig.h \

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-daemon_test_ldadd = libdaemon.la libhttp.la libcore.la $(CONFIG_LIBS) $(SODIUM_LIBS) $(SYSTEMD_LIBS) \
-	$(JANSSON_LIBS) $(LMDB_LIBS) $(URCU_LIBS) $(CMOCKA_LIBS) -lpthread
+daemon_test_ldadd = $(daemon_ldadd) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/daemon/all
 tests_unit_daemon_all_LDADD = $(daemon_test_ldadd)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 # The tests have a directory of their own instead of libdht.
-folder_test_ldadd = libfolder.la libbase.la $(SODIUM_LIBS) $(CMOCKA_LIBS) -lpthread
+folder_test_ldadd = $(folder_ldadd) $(CMOCKA_LIBS)
 folder_test_sources = tests/unit/folder/clock.c tests/unit/folder/directory.c
 # Without -no-install libtool makes a script of a test, which an emulator cannot run.
 folder_test_ldflags = $(AM_LDFLAGS) -no-install -Wl,--wrap=clock_gettime

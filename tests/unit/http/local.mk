@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 check_PROGRAMS += tests/unit/http/all
-tests_unit_http_all_LDADD = libhttp.la $(CMOCKA_LIBS) -lpthread
+tests_unit_http_all_LDADD = $(http_ldadd) $(CMOCKA_LIBS) -lpthread
 tests_unit_http_all_SOURCES = $(unit_main) tests/unit/http/ask.h \
 	tests/unit/http/test_conns.c \
 	tests/unit/http/test_csrf.c \

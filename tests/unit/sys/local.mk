@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 check_PROGRAMS += tests/unit/sys/all
-tests_unit_sys_all_LDADD = libsys.la $(CMOCKA_LIBS)
+tests_unit_sys_all_LDADD = $(sys_ldadd) $(CMOCKA_LIBS)
 tests_unit_sys_all_SOURCES = $(unit_main) \
 	tests/unit/sys/test_fd.c \
 	tests/unit/sys/test_group.c \

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-tools_test_ldadd = libdhttool.la libdhtctltool.la libcli.la libdht.la $(INIH_LIBS) \
-	$(SODIUM_LIBS) $(JANSSON_LIBS) $(CMOCKA_LIBS) -lpthread
+tools_test_ldadd = libdhtctltool.a libwire.la $(dht_ldadd) $(CMOCKA_LIBS)
 
 check_PROGRAMS += tests/unit/tools/all
 tests_unit_tools_all_LDADD = $(tools_test_ldadd)
