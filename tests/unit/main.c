@@ -3,6 +3,7 @@
  * The main() of the unit tests. A program holds the test files of one folder, and runs each in a
  * process of its own: `all` runs every file, `all test_shelf` only that one.
  */
+#include <netinet/in.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -22,6 +23,18 @@ void unit_add(struct unit_file *file)
 	while (*last)
 		last = &(*last)->next;
 	*last = file;
+}
+
+bool test_has_ipv6(void)
+{
+	const struct sockaddr_in6 at = {.sin6_family = AF_INET6, .sin6_addr = in6addr_loopback};
+	int fd = socket(AF_INET6, SOCK_DGRAM, 0);
+
+	if (fd < 0)
+		return false;
+	bool is_bound = bind(fd, (const struct sockaddr *)&at, sizeof(at)) == 0;
+	close(fd);
+	return is_bound;
 }
 
 static bool is_named(const struct unit_file *file, const char *name)

@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -64,13 +65,27 @@ void unit_add(struct unit_file *file);
 	}                                                                                          \
 	static int unit_run(void)
 
-/* Skips a test under qemu-user, which lacks some kernel features. The log shows the reason. */
+/* Skips the rest of a test. tests/report.sh shows the reason. */
+#define SKIP(why)                                                                                  \
+	do {                                                                                       \
+		print_message("SKIP: %s\n", why);                                                  \
+		skip();                                                                            \
+	} while (0)
+
+/* qemu-user lacks some kernel features. */
 #define SKIP_IF_EMULATED(why)                                                                      \
 	do {                                                                                       \
-		if (getenv("DHT_EMULATED")) {                                                      \
-			print_message("SKIP: %s\n", why);                                          \
-			skip();                                                                    \
-		}                                                                                  \
+		if (getenv("DHT_EMULATED"))                                                        \
+			SKIP(why);                                                                 \
+	} while (0)
+
+/* Whether this machine has the address ::1. Many containers do not. */
+bool test_has_ipv6(void);
+
+#define SKIP_WITHOUT_IPV6()                                                                        \
+	do {                                                                                       \
+		if (!test_has_ipv6())                                                              \
+			SKIP("this machine has no address ::1");                                   \
 	} while (0)
 
 #endif

@@ -193,7 +193,7 @@ static void the_array_has_small_pages(void **state)
 	bool here = false, small = false;
 
 	if (access("/sys/kernel/mm/transparent_hugepage", F_OK))
-		skip();
+		SKIP("this kernel has no transparent huge pages");
 	SKIP_IF_EMULATED("there is no smaps");
 	FILE *maps = fopen("/proc/self/smaps", "re");
 	assert_non_null(maps);

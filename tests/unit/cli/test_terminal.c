@@ -76,7 +76,7 @@ static void no_color_is_honoured(void **state)
 
 	(void)state;
 	if (fd < 0)
-		skip();
+		SKIP("no terminal can be opened here");
 	setenv("TERM", "xterm", 1);
 	unsetenv("NO_COLOR");
 	assert_true(terminal_colour(fd));

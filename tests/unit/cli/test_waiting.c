@@ -25,7 +25,7 @@ static void the_outermost_wait_speaks_once(void **state)
 
 	(void)state;
 	if (master < 0 || unlockpt(master) != 0)
-		skip();
+		SKIP("no terminal can be opened here");
 	int terminal = open(ptsname(master), O_RDWR | O_NOCTTY);
 	dup2(terminal, STDERR_FILENO);
 	waiting_init("prog");

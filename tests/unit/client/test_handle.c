@@ -397,7 +397,7 @@ static void a_base_put_names_the_present_address(void **state)
 
 	(void)state;
 	if (unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0)
-		skip();
+		SKIP("no user namespace can be made here");
 	move_to("127.0.0.1");
 	responder_start(&responder, 0);
 	options.servers = responder.address;

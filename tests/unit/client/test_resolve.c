@@ -74,10 +74,8 @@ static void names(void **state)
 	GIVES("nobody.invalid,192.0.2.7", "192.0.2.7:8470");
 	/* Every system should know localhost, but a minimal root file system has no /etc/hosts. */
 	struct addrinfo *found = NULL;
-	if (getaddrinfo("localhost", NULL, NULL, &found) != 0) {
-		print_message("SKIP: this system does not know localhost\n");
-		skip();
-	}
+	if (getaddrinfo("localhost", NULL, NULL, &found) != 0)
+		SKIP("this system does not know localhost");
 	freeaddrinfo(found);
 	int n = resolve_servers("localhost:5", all, MAX);
 	assert_true(n >= 1);

@@ -367,7 +367,7 @@ static void over_ipv6(void **state)
 	if (fd < 0 || bind(fd, (struct sockaddr *)&at, sizeof(at)) != 0) {
 		if (fd >= 0)
 			close(fd);
-		skip();
+		SKIP("this machine has no address ::1");
 	}
 	assert_int_equal(getsockname(fd, (struct sockaddr *)&at, &len), 0);
 	snprintf(list, sizeof(list), "[::1]:%u", ntohs(at.sin6_port));

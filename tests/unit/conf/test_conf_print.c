@@ -84,7 +84,7 @@ static void the_installed_files_are_this_table(void **state)
 		const struct setting_table *t = share ? &share_settings : &dhtd_settings;
 		read_installed(t, installed, sizeof(installed));
 		if (installed[0] == '\0')
-			skip();
+			SKIP("SRCDIR does not name the source tree");
 		char *text = initial_text(t);
 		assert_string_equal(installed, text);
 		free(text);

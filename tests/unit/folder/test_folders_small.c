@@ -205,7 +205,7 @@ static void a_vouched_file_that_cannot_be_read_is_left_out(void **state)
 	appear("d/own");
 	if (geteuid() != 0 || setxattr(scratch_path("d/denied"), "system.posix_acl_access", acl,
 				      sizeof(acl) - 1, 0) != 0)
-		skip();
+		SKIP("it needs root, and a file system with ACLs");
 	assert_int_equal(chown(scratch_path("d/own"), NOBODY, NOBODY), 0);
 	assert_int_equal(chmod(scratch_path("d/own"), 0244), 0);
 	assert_int_equal(chmod(scratch_path(""), 0755), 0);

@@ -211,7 +211,7 @@ static void so_are_files_of_another_user(void **state)
 
 	(void)state;
 	if (geteuid() != 0)
-		skip();
+		SKIP("it needs root");
 	for (size_t i = 0; i < COUNT(folders); i++)
 		assert_int_equal(chmod(scratch_path(folders[i]), 0755), 0);
 	scratch_write("d/a", "first", 0644);
@@ -254,7 +254,7 @@ static void another_users_old_file_is_not_read_again(void **state)
 
 	(void)state;
 	if (geteuid() != 0)
-		skip();
+		SKIP("it needs root");
 	assert_int_equal(chmod(scratch_path("d/a"), 0644), 0);
 	int fd = open(scratch_path("d/a"), O_RDWR | O_CLOEXEC);
 	atomic_store(&passed_s, 61);
@@ -276,7 +276,7 @@ static void what_another_user_changes_while_it_is_read_is_read_again(void **stat
 
 	(void)state;
 	if (geteuid() != 0)
-		skip();
+		SKIP("it needs root");
 	int fd = open(scratch_path("d/sub/b"), O_RDWR | O_CLOEXEC);
 	char *text = mmap(NULL, 6, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	assert_ptr_not_equal(text, MAP_FAILED);
@@ -305,7 +305,7 @@ static void only_what_stays_unreadable_is_named(void **state)
 
 	(void)state;
 	if (geteuid() != 0)
-		skip();
+		SKIP("it needs root");
 	assert_int_equal(seteuid(NOBODY), 0);
 	begin(&r);
 	for (int i = 0; i < 30; i++) {
@@ -339,7 +339,7 @@ static void a_folder_that_cannot_be_searched_is_named(void **state)
 
 	(void)state;
 	if (geteuid() != 0)
-		skip();
+		SKIP("it needs root");
 	set_mode_as_root("d/sub", 0744);
 	begin(&r);
 	assert_int_equal(r.troubles, 1);
@@ -556,7 +556,7 @@ static void beyond_the_limit_of_watches_it_looks_again(void **state)
 	snprintf(map, sizeof(map), "0 %u 1", geteuid());
 	if (unshare(CLONE_NEWUSER) != 0 || !set("/proc/self/uid_map", map) ||
 		!set("/proc/sys/user/max_inotify_watches", "1"))
-		skip();
+		SKIP("no user namespace can be made here");
 	begin(&r);
 	assert_int_equal(r.troubles, 1);
 	assert_non_null(strstr(r.trouble, "limit"));

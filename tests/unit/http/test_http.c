@@ -146,7 +146,7 @@ static int start(void **state)
 
 	(void)state;
 	assert_int_equal(addr_parse("127.88.2.1:0", 0, &at[0]), 0);
-	assert_int_equal(addr_parse("[::1]:0", 0, &at[1]), 0);
+	assert_int_equal(addr_parse(test_has_ipv6() ? "[::1]:0" : "127.88.2.2:0", 0, &at[1]), 0);
 	sem_init(&holding, 0, 0);
 	assert_int_equal(http_start(&server, &conf, reason), 0);
 	return 0;
@@ -310,6 +310,7 @@ static void files(void **state)
 /* One connection for several requests that come at once, and one for a client of 1996. */
 static void many_on_one_connection(void **state)
 {
+	SKIP_WITHOUT_IPV6();
 	int fd = connect_to(1);
 
 	(void)state;

@@ -77,7 +77,7 @@ static inline void files_grant(const char *path, const char *kind, mode_t mode, 
 	file_acl_add(&acl, &count, ACL_MASK, mode >> 3, FILE_ACL_NO_ID);
 	file_acl_add(&acl, &count, ACL_OTHER, mode, FILE_ACL_NO_ID);
 	if (setxattr(path, kind, &acl, file_acl_len(count), 0) != 0)
-		skip();
+		SKIP("this file system has no ACLs");
 }
 
 #endif

@@ -37,7 +37,7 @@ static struct pair connect_at(const char *ip)
 	socklen_t len = addr_to_sockaddr(&a, ip_is_v4(&a.ip), &at);
 	int listener = listen_at(&at, len);
 	if (listener < 0)
-		skip(); /* this machine has no such address */
+		SKIP("this machine has no address ::1");
 	assert_int_equal(getsockname(listener, (struct sockaddr *)&at, &len), 0);
 	p.client = socket(at.ss_family, SOCK_STREAM, 0);
 	assert_int_equal(connect(p.client, (struct sockaddr *)&at, len), 0);

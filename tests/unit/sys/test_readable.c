@@ -27,7 +27,7 @@ static void who_may_not_open_is_told_how(void **state)
 
 	(void)state;
 	if (!p || !g)
-		skip();
+		SKIP("this user or its group has no name");
 	readable_error(text, file, EACCES);
 	snprintf(want, sizeof(want),
 		"Permission denied: the server runs as %s: chown root:%s %s && chmod 640 %s",

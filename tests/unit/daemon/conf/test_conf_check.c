@@ -330,7 +330,7 @@ static void the_services_user_can_read(void **state)
 
 	(void)state;
 	if (!nobody || getuid() != 0)
-		skip();
+		SKIP("it needs root");
 	const struct group *g = getgrgid(nobody->pw_gid);
 	assert_int_equal(chmod(folder.path, 0755), 0);
 	folder_write(&folder, "hidden", "x\n", 0600);

@@ -418,7 +418,7 @@ static void only_root_and_the_group_may_besides(void **state)
 
 	(void)state;
 	if (geteuid() != 0)
-		skip();
+		SKIP("it needs root");
 	assert_int_equal(chmod(folder.path, 0711), 0);
 	assert_int_equal(control_socket_open(&s, path, "4242", true, false, reason), 0);
 	assert_int_equal(chmod(path, 0666), 0);
@@ -455,7 +455,7 @@ static void readers_come_in_and_change_nothing(void **state)
 
 	(void)state;
 	if (geteuid() != 0)
-		skip();
+		SKIP("it needs root");
 	assert_int_equal(chmod(folder.path, 0711), 0);
 	assert_int_equal(control_socket_open(&s, path, "4242", true, false, reason), 0);
 	expect_access(path, 12345, 4343, false);
@@ -494,7 +494,7 @@ static void nobody_is_never_taken_for_somebody(void **state)
 
 	(void)state;
 	if (geteuid() != 0)
-		skip();
+		SKIP("it needs root");
 	assert_int_equal(chmod(folder.path, 0711), 0);
 	assert_int_equal(open_at(&s, path), 0);
 	assert_int_equal(chmod(path, 0666), 0);
@@ -515,7 +515,7 @@ static void a_daemon_that_is_nobody_trusts_no_nobody(void **state)
 
 	(void)state;
 	if (geteuid() != 0)
-		skip();
+		SKIP("it needs root");
 	assert_int_equal(chmod(folder.path, 0711), 0);
 	assert_int_equal(open_at(&s, path), 0);
 	assert_int_equal(chmod(path, 0666), 0);

@@ -32,7 +32,7 @@ static void groups_are_let_in(void **state)
 
 	(void)state;
 	if (control_socket_set_acl(path, groups, 2) != 0 && errno == ENOTSUP)
-		skip();
+		SKIP("this file system has no ACLs");
 	expect_list(path, want, sizeof(want));
 	assert_int_equal(stat(path, &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0660);
@@ -46,7 +46,7 @@ static void the_files_own_group_needs_no_entry(void **state)
 
 	(void)state;
 	if (control_socket_set_acl(path, &own, 1) != 0 && errno == ENOTSUP)
-		skip();
+		SKIP("this file system has no ACLs");
 	assert_int_equal(stat(path, &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0660);
 	assert_int_equal(control_socket_set_acl(folder_path(&folder, "none"), &own, 1), -1);

@@ -289,7 +289,7 @@ static void without_a_journal_lines_go_to_its_stream(void **state)
 
 	(void)state;
 	if (access("/run/systemd/journal/socket", F_OK) == 0)
-		skip();
+		SKIP("this machine has a journal");
 	assert_int_equal(fstat(STDERR_FILENO, &st), 0);
 	snprintf(text, sizeof(text), "%llu:%llu", (unsigned long long)st.st_dev,
 		(unsigned long long)st.st_ino);

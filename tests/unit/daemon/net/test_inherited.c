@@ -54,7 +54,7 @@ static void sockets_are_found_by_name_and_address(void **state)
 	static struct inherited g;
 	struct addr one, two, six, stream_at, nowhere = {.port = 9};
 	int a = inet_at(SOCK_DGRAM, "127.0.0.1", &one), b = inet_at(SOCK_DGRAM, "127.0.0.2", &two);
-	int c = inet_at(SOCK_DGRAM, "::1", &six);
+	int c = inet_at(SOCK_DGRAM, test_has_ipv6() ? "::1" : "127.0.0.3", &six);
 	int s = inet_at(SOCK_STREAM, "127.0.0.1", &stream_at);
 	int pair[2];
 

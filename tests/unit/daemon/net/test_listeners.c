@@ -248,7 +248,7 @@ static void a_given_socket_of_another_user_is_one_workers(void **state)
 
 	(void)state;
 	if (geteuid() != 0)
-		skip();
+		SKIP("it needs root");
 	load(&conf, "listen: { address = \"127.0.0.31\"; " HEAD " }; };");
 	assert_int_equal(seteuid(65534), 0);
 	int fd = open_given(&inherited, "127.0.0.31:18470", false);

@@ -66,6 +66,7 @@ static void eight_workers_answer(void **state)
 static void workers_answer_by_ipv6(void **state)
 {
 	(void)state;
+	SKIP_WITHOUT_IPV6();
 	each_worker_answers("::1", 2);
 }
 
@@ -210,7 +211,7 @@ static void what_is_not_carried_says_nothing(void **state)
 	assert_int_equal(waitpid(pid, &status, 0), pid);
 	assert_true(WIFEXITED(status));
 	if (WEXITSTATUS(status) == 77)
-		skip();
+		SKIP("no user namespace can be made here");
 	assert_int_equal(WEXITSTATUS(status), 0);
 }
 

@@ -177,10 +177,6 @@ static void an_adopted_socket_is_as_good(void **state)
 	(void)state;
 	check_socket(adopt_at("127.0.0.1:0"), "127.0.0.1:0", "127.0.0.1:0");
 	check_socket(adopt_at("0.0.0.0:0"), "127.0.0.77:0", "127.0.0.1:0");
-	check_socket(adopt_at("[::1]:0"), "[::1]:0", "[::1]:0");
-	check_socket(adopt_at("[::]:0"), "[::1]:0", "[::1]:0");
-	/* The other code did not make it a socket for IPv6 only. */
-	check_socket(adopt_at("[::]:0"), "127.0.0.77:0", "127.0.0.1:0");
 
 	struct udp_socket s = adopt_at("127.0.0.1:0"), other;
 	struct addr at = bound_to(s.fd);
@@ -191,6 +187,12 @@ static void an_adopted_socket_is_as_good(void **state)
 	assert_int_equal(udp_overflows(&s), 0);
 	assert_int_equal(udp_adopt(&s, -1, &at), DHT_ESYSTEM);
 	assert_int_equal(errno, EBADF);
+
+	SKIP_WITHOUT_IPV6();
+	check_socket(adopt_at("[::1]:0"), "[::1]:0", "[::1]:0");
+	check_socket(adopt_at("[::]:0"), "[::1]:0", "[::1]:0");
+	/* The other code did not make it a socket for IPv6 only. */
+	check_socket(adopt_at("[::]:0"), "127.0.0.77:0", "127.0.0.1:0");
 }
 
 static void answers_leave_from_the_address_that_was_asked(void **state)
@@ -200,6 +202,7 @@ static void answers_leave_from_the_address_that_was_asked(void **state)
 	check_address("127.0.0.1:0", "127.0.0.1:0", "127.0.0.9:0");
 	check_address("0.0.0.0:0", "127.0.0.1:0", "127.0.0.1:0");
 	check_address("0.0.0.0:0", "127.0.0.77:0", "127.0.0.1:0");
+	SKIP_WITHOUT_IPV6();
 	check_address("[::1]:0", "[::1]:0", "[::1]:0");
 	check_address("[::]:0", "[::1]:0", "[::1]:0");
 }
@@ -229,6 +232,7 @@ static void answers_can_leave_from_another_port(void **state)
 
 static void ipv6_sockets_leave_ipv4_alone(void **state)
 {
+	SKIP_WITHOUT_IPV6();
 	struct udp_socket six = open_at("[::]:0"), four;
 	struct addr at = addr_of("0.0.0.0:0");
 
@@ -366,6 +370,7 @@ static void push(uint32_t socket, const char *to, uint16_t port)
 /* A datagram that cannot be sent does not affect the ones around it. */
 static void a_refused_datagram_is_stepped_over(void **state)
 {
+	SKIP_WITHOUT_IPV6();
 	struct udp_socket s[2] = {open_at("127.0.0.1:0"), open_at("[::1]:0")};
 	int four = client_at("127.0.0.1:0"), six = client_at("[::1]:0");
 	uint16_t four_port = bound_to(four).port, six_port = bound_to(six).port;
@@ -424,12 +429,15 @@ static void check_runs(const struct udp_socket *s, const char *client_address, c
 
 static void runs_arrive_as_their_datagrams(void **state)
 {
-	struct udp_socket four = open_at("0.0.0.0:0"), six = open_at("[::]:0");
+	struct udp_socket four = open_at("0.0.0.0:0");
 
 	(void)state;
 	check_runs(&four, "127.0.0.1:0", "127.0.0.9");
-	check_runs(&six, "[::1]:0", "::1");
 	udp_close(&four);
+
+	SKIP_WITHOUT_IPV6();
+	struct udp_socket six = open_at("[::]:0");
+	check_runs(&six, "[::1]:0", "::1");
 	udp_close(&six);
 }
 

@@ -51,7 +51,7 @@ static void test_page_is_whole(void **state)
 
 	(void)state;
 	if (!source)
-		skip();
+		SKIP("SRCDIR does not name the source tree");
 	snprintf(path, sizeof(path), "%s/src/daemon/web/page.html", source);
 	file = fopen(path, "r");
 	assert_non_null(file);

@@ -144,7 +144,7 @@ static void the_parts_of_others_are_not_used(void **state)
 	strcpy(part, scratch_write(HASH ".part", "theirs", 0666));
 	if (chown(part, 65534, 65534) != 0) {
 		assert_int_equal(remove(part), 0);
-		skip();
+		SKIP("it needs root");
 	}
 	find(&p, scratch, scratch_path(HASH), part);
 	assert_int_equal(dest_open(&p, &f), 0);
@@ -263,7 +263,7 @@ static struct stat applied_by(uid_t actor, struct dest_access a)
 	struct stat st;
 
 	if (chown(path, USER, 0) != 0)
-		skip();
+		SKIP("it needs root");
 	int fd = open(path, O_RDONLY);
 	a.is_like = true;
 	assert_int_equal(seteuid(actor), 0);
@@ -343,7 +343,7 @@ static void a_new_file_keeps_its_owner_and_a_member_may_give_it_his_group(void *
 
 	(void)state;
 	if (chown(path, USER, USER) != 0)
-		skip();
+		SKIP("it needs root");
 	int fd = open(path, O_RDONLY);
 	dest_access_apply(&(struct dest_access){0}, fd);
 	assert_int_equal(files_stat(path).st_uid, USER);

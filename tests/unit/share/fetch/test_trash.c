@@ -37,7 +37,7 @@ static void the_trash_of_a_third_user_is_not_used(void **state)
 	(void)state;
 	files_make("a/ a/" DELETED " .dht-trash/");
 	if (chown(HIDDEN_TRASH, geteuid() + 1, (gid_t)-1) != 0)
-		skip();
+		SKIP("it needs root");
 	assert_int_equal(trash_remove_folder(AT_FDCWD, AT_FDCWD, "a"), ENOTEMPTY);
 	assert_int_equal(chown("a", geteuid() + 1, (gid_t)-1), 0); /* as with root_squash */
 	assert_int_equal(trash_remove_folder(AT_FDCWD, AT_FDCWD, "a"), 0);

@@ -38,7 +38,7 @@ static void a_file_of_another_user_is_reported_and_not_changed(void **state)
 	(void)state;
 	files_make("releases/");
 	if (chown(scratch_write("releases/file", "", 0666), OTHER, OTHER) != 0)
-		skip();
+		SKIP("it needs root");
 	files_grant("releases", FILE_ACL_DEFAULT, 0775, OTHER);
 	assert_int_not_equal(revoke_here(), 0);
 	assert_int_equal(files_mode("releases/file"), 0666);

@@ -64,10 +64,8 @@ static void only_the_buffer_of_the_named_request_is_locked(void **state)
 
 	(void)state;
 	SKIP_IF_EMULATED("SO_BUF_LOCK cannot be set");
-	if (locks_of(listener) < 0) {
-		print_message("SKIP: SO_BUF_LOCK needs Linux 5.15\n");
-		skip();
-	}
+	if (locks_of(listener) < 0)
+		SKIP("SO_BUF_LOCK needs Linux 5.15");
 	assert_int_equal(bind(listener, (struct sockaddr *)&at, sizeof(at)), 0);
 	assert_int_equal(getsockname(listener, (struct sockaddr *)&at, &len), 0);
 	assert_int_equal(listen(listener, REQUESTS), 0);

@@ -75,7 +75,7 @@ static void a_file_is_read_in_one_piece(void **state)
 		manifest_type(fd, (uint64_t)size), "application/vnd.oci.image.index.v1+json");
 	close(fd);
 	if (before < 0)
-		skip();
+		SKIP("this kernel does not count the bytes that are read");
 	assert_in_range(count_reads() - before, 1, 10);
 }
 
