@@ -26,7 +26,8 @@ EXTRA_PROGRAMS =
 dist_doc_DATA = PROTOCOL.md
 EXTRA_DIST = archive bootstrap demo package README.md HACKING.md NEWS COPYING .clang-format .clang-tidy .ci/run .ci/setup \
 	bench/README.md src/README.md tests/README.md \
-	tests/driver tests/link tests/stages.sh tests/musl/build.sh tests/musl/glibc.c \
+	tests/driver tests/isolate/hide.c tests/isolate/run tests/isolate/tree.sh tests/link \
+	tests/releases tests/report.sh tests/stages.sh tests/musl/build.sh tests/musl/glibc.c \
 	tests/model/README.md tests/model/complete.pml tests/model/run.sh \
 	tests/batches/follower.c tests/batches/main.c tests/batches/oracle.c \
 	tests/batches/planted.py tests/batches/publisher.c tests/batches/run.py tests/batches/sim.h \
@@ -104,7 +105,8 @@ include $(top_srcdir)/tests/unit/share/local.mk
 endif
 endif
 
-TESTS = $(check_PROGRAMS) $(corpus_tests) $(replay_tests) $(lint_tests) $(system_tests)
+# The gate's tests. ./check names the other lists in TESTS.
+TESTS = $(check_PROGRAMS) $(corpus_tests) $(system_tests)
 AM_TESTS_ENVIRONMENT = SRCDIR='$(abs_top_srcdir)'; BUILDDIR='$(abs_top_builddir)'; \
 	export SRCDIR BUILDDIR;
 TEST_EXTENSIONS = .sh .py

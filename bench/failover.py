@@ -26,6 +26,7 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import Any
 
+import isolate
 import results
 import servers
 
@@ -163,7 +164,7 @@ class Trial:
 
 def measure(build: pathlib.Path) -> None:
     """Prints the figures of one build as JSON."""
-    servers.own_network()
+    isolate.enter(build, needs_network=True)
     with tempfile.TemporaryDirectory(prefix="dht-") as folder, \
             servers.Dhtd(build, pathlib.Path(folder), 3) as cluster:
         cluster.serve(build, 0, stores=True)

@@ -15,6 +15,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 
+import isolate
 import results
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -94,6 +95,7 @@ def main() -> None:
     parser.add_argument("--memory", default="/dev/shm", help="a tmpfs with room for two copies")
     parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
     args = parser.parse_args()
+    isolate.enter(args.build)
     with tempfile.TemporaryDirectory(prefix="dht-bench-", dir=args.memory) as name:
         folder = pathlib.Path(name)
         compare(folder, prepare(folder, args.megabytes), args)

@@ -16,6 +16,7 @@ import sys
 import tempfile
 import time
 
+import isolate
 import results
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -192,6 +193,7 @@ def main():
     parser.add_argument("--lifetimes", type=int, default=5)
     parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
     args = parser.parse_args()
+    isolate.enter(args.build)
     with tempfile.TemporaryDirectory(prefix="dht-bench-") as name:
         results.show(["what", "figures"], rows_of(args, pathlib.Path(name)),
                      METHOD.format(each=IN_DATAGRAM, **vars(args)))

@@ -12,6 +12,7 @@ import subprocess
 import sys
 import tempfile
 
+import isolate
 import results
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -35,6 +36,7 @@ def main() -> None:
     parser.add_argument("--pairs", type=int, default=7)
     parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
     args = parser.parse_args()
+    isolate.enter(args.build)
     pairs = []
     with tempfile.NamedTemporaryFile(prefix="dht-bench-") as file:
         file.writelines([os.urandom(1000000)] * args.megabytes)

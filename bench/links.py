@@ -143,7 +143,7 @@ class Bench(testbed.Bed):  # type: ignore[misc]
         subprocess.run(["mount", "-t", "tmpfs", "bed", "/run"], check=True)
         super().__init__(folder=pathlib.Path.cwd(), network=NETWORK, program="dht-share",
                          ips=[f"10.88.0.{number + 1}" for number in range(MACHINES_MAX)],
-                         no_proxy="*", DHT_SERVER=DIRECTORY, **variables_for(build, "programs"))
+                         DHT_SERVER=DIRECTORY, **variables_for(build, "programs"))
         server = self.server = testbed.Machine(self, DIRECTORY, "server")
         (server.home / "dht.conf").write_text(
             f'listen: {{ address = "{DIRECTORY}"; }}; storage: {{ mode = "off"; }};\n'

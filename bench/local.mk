@@ -24,8 +24,8 @@ CLEANFILES += bench/cluster bench/echo bench/load bench/pace bench/ring bench/ta
 .PHONY: bench bench-cluster bench-folder bench-hash bench-http bench-storage bench-tracker
 
 # Runs a command, and writes what it prints into the target's section of bench/RESULTS.md.
-record = python3 -B $(top_srcdir)/bench/results.py $@
-EXTRA_DIST += bench/RESULTS.md bench/results.py bench/servers.py
+record = BUILDDIR='$(abs_top_builddir)' python3 -B $(top_srcdir)/bench/results.py $@
+EXTRA_DIST += bench/RESULTS.md bench/isolate.py bench/results.py bench/servers.py
 
 # Requests beside their baselines: as root, a quarter of an hour. AGAINST is another build's folder.
 # BENCH has further options of run.py, such as '--rows refresh,get --storage off --seconds 0.2'.

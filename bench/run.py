@@ -30,6 +30,7 @@ import tempfile
 from collections.abc import Callable, Iterator, Sequence
 
 import client
+import isolate
 import results
 import servers
 
@@ -276,7 +277,7 @@ def main() -> None:
             sys.exit(f"{program} is not installed: run .ci/setup bench")
     if args.profile and not shutil.which("perf"):
         sys.exit("--profile needs perf")
-    servers.own_network()
+    isolate.enter(args.build, needs_network=True)
     report = Report(args)
     tables = {}
     for storage in args.storage if rows else ():

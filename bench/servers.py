@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Starts the servers that run.py compares, fills them with records, and puts a load on them.
 
-Each server has one thread for requests. They need a network namespace of their own (own_network()).
+Each server has one thread for requests. They need a network namespace of their own (isolate.py).
 """
 from __future__ import annotations
 
@@ -11,25 +11,15 @@ import json
 import os
 import pathlib
 import subprocess
-import sys
 import time
 from collections.abc import Iterator, Sequence
 
 TRACKER_PORT = 6969
 PATIENCE_S = 600
-IN_NETWORK = "DHT_BENCH_NETWORK"
 REDIS_KEY = "20 bytes"  # twelve digits follow
 REDIS_A_SECOND = 600_000  # about; redis-benchmark takes a number of requests, not a time
 
 ADDRESSES = (f"127.77.{n // 250}.{n % 250 + 1}" for n in itertools.count())
-
-
-def own_network() -> None:
-    """Starts this program again in a new network namespace. Needs root."""
-    if IN_NETWORK not in os.environ:
-        os.environ[IN_NETWORK] = "yes"
-        os.execvp("unshare", ["unshare", "--net", sys.executable, "-B", *sys.argv])
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 
 def pinned(words: Sequence[object]) -> list[str]:

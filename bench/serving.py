@@ -17,6 +17,7 @@ import sys
 import tempfile
 import time
 
+import isolate
 import results
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -157,6 +158,7 @@ def main():
     ap.add_argument("--seconds", type=float, default=2)
     ap.add_argument("--megabytes", type=int, default=512)
     args = ap.parse_args()
+    isolate.enter(args.build)
     for program in ("nginx", "curl", "wrk"):
         if not shutil.which(program):
             sys.exit(f"{program} is not installed: run .ci/setup bench")

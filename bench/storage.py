@@ -26,6 +26,7 @@ import sys
 import tempfile
 import time
 
+import isolate
 import results
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -366,6 +367,7 @@ def main():
     ap.add_argument("--seconds", type=float, help="of a round: 20 of refresh, 2 of sync")
     ap.add_argument("--rounds", type=int, help="3 times reload, 4 times refresh, 10 times sync")
     args = ap.parse_args()
+    isolate.enter(args.build)
     args.rounds = args.rounds or {"reload": 3, "refresh": 4, "sync": 10}[args.what]
     args.seconds = args.seconds or {"refresh": 20, "sync": 2}.get(args.what)
     args.build = args.build.resolve()

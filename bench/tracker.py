@@ -12,17 +12,16 @@ import json
 import os
 import statistics
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 
+import isolate
 import results
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 IP = "127.0.0.1"
 OURS = "6969"
-NETWORK = "DHT_BENCH_NETWORK"  # set in the network of this program
 CONF = """listen: { address = "%s"; workers = 1; };
 storage: { mode = "off"; };
 control: { socket = "%s/control"; };
@@ -131,10 +130,7 @@ def main():
     ap.add_argument("--seconds", type=float, default=2)
     ap.add_argument("--swarms", type=int, default=2000)
     args = ap.parse_args()
-    if NETWORK not in os.environ:
-        os.environ[NETWORK] = "yes"
-        os.execvp("unshare", ["unshare", "--net", sys.executable, *sys.argv])
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    isolate.enter(args.build, needs_network=True)
     with tempfile.TemporaryDirectory() as folder:
         os.chmod(folder, 0o755)
         bench = Bench(args, folder)

@@ -12,9 +12,9 @@ stages_of() {
 	all) for group in $groups; do stages_of "$group"; done ;;
 	ci) echo gate scenarios lint asan clang rules batches smoke compare ;;
 	core) echo sim mutants model seeds ;;
-	hunt) echo fuzz tsan asan_system timing coverage ;;
+	hunt) echo fuzz tsan asan_system timing lines coverage ;;
 	sharing) echo batches_long rollouts upgrade channels followers nfs others browser demo ;;
-	system) echo boot days fleet stress ;;
+	system) echo boot installed days fleet stress ;;
 	packages) echo deb dist package changeover ubuntu debian11 debian13 ;;
 	builds) echo tidy compilers new_gcc arm64 parts ;;
 	containers) echo image kubernetes helm ;;
@@ -32,13 +32,47 @@ configure() (
 	shift
 	[ ! -e "$dir/Makefile" ] || return 0
 	[ -e "$out/bootstrapped" ] || { ./bootstrap && : >"$out/bootstrapped"; } || return
-	mkdir -p "$dir" && cd "$dir" && "$top/configure" "$@"
+	mkdir -p "$dir" && cd "$dir" && "$top/configure" --disable-dependency-tracking "$@"
 )
 
 # build NAME CONFIGURE-ARGUMENTS…
 build() {
-	configure "$@" && make -s -C "$out/$1" -j "$jobs" &&
-		make -s -C "$out/$1" -j "$jobs" tests/system/faulty.la tests/system/reload
+	configure "$@" && make -s -C "$out/$1" -j "$jobs" test-programs
+}
+
+# ---- Earlier releases ----
+
+releases=$(sed -n 's/^\([0-9][0-9.]*\) .*/\1/p' tests/releases)
+
+# Builds the packages of releases from git's history, each only once: ./check keeps them for its
+# next runs. Says SKIP and fails if git lacks one: old_packages VERSION…
+old_packages() {
+	export DHT_OLD_DEBS="$out/releases"
+	for version in "$@"; do
+		commit=$(sed -n "s/^$version //p" tests/releases)
+		old=$DHT_OLD_DEBS/$version
+		[ ! -e "$old/built-$commit" ] || continue
+		if ! git cat-file -e "$commit" 2>/dev/null; then
+			echo "SKIP: the release $version: git has no commit $commit here"
+			return 1
+		fi
+		step "the packages of $version" build_release "$commit" "$old" || return
+	done
+}
+
+# libtool's script runs for each of their files, and starts sooner with dash than with bash. The
+# package with the static library would double the time: build_release COMMIT FOLDER
+build_release() (
+	rm -rf "$2" && mkdir -p "$2" && git archive "$1" | tar -x -C "$2" && cd "$2" || return
+	DEB_BUILD_OPTIONS='nocheck noautodbgsym noopt' DEB_CFLAGS_APPEND=-g0 CONFIG_SHELL=/bin/sh \
+		enable_static=no DH_OPTIONS=-Nlibdht-dev dpkg-buildpackage -b -us -uc -j"$jobs" &&
+		cp -P build-deb/.libs/libdht.so* debian/tmp/usr/lib && : >"built-$1"
+)
+
+# Names a release's programs to the tests. Call it in a subshell: use_release VERSION
+use_release() {
+	old_packages "$1" &&
+		export DHT_OLD_BUILD="$old/build-deb" DHT_RELEASED="$old/debian/tmp/usr/bin"
 }
 
 # ---- More of the gate's tests ----
@@ -51,7 +85,7 @@ do_scenarios() {
 # What takes much CPU time and seldom fails: the linters, and the simulator's fixed seeds.
 do_lint() {
 	say "the linters, and the simulator's fixed seeds"
-	packages && simulator || return
+	install lint && packages && simulator || return
 	DHT_TIDY=quick run_scripts lint "$built" "$jobs" '$(replay_tests) $(lint_tests)'
 }
 
@@ -99,55 +133,34 @@ do_seeds() {
 	wait
 }
 
-# Clusters and fleets that are mixed with earlier releases, which are built from git's history.
+# The tests that count the copies in a line, with the real dht-share. It needs an idle machine.
+do_lines() {
+	say 'lines of the real program'
+	packages || return
+	DHT_REAL_LINES=yes run_scripts lines "$built" 1 \
+		"$(system_tests_with 'lab\.patient|LineTest')"
+}
+
+# Clusters and fleets that are mixed with earlier releases. DHT_RELEASES chooses some of them.
 do_upgrade() {
-	beside_release 4da745b0
-	beside_release e9c0d571
-	beside_release b5dc660c
-	beside_release 50fc6514
-	beside_release e8966341
-	beside_release 888d703d
-}
-
-# Builds a commit in build-check/COMMIT/build, and installs it in usr beside that.
-build_release() {
-	old=$out/$1
-	mkdir -p "$old/build" && git archive "$1" | tar -x -C "$old" || return
-	step "the release $1" sh -c "cd '$old' && ./bootstrap && cd build &&
-		../configure --prefix='$old/usr' --disable-static CFLAGS=-O0 &&
-		make -s -j '$jobs' install"
-}
-
-beside_release() {
-	old=$out/$1
-	say "beside the release $1"
-	if ! git cat-file -e "$1" 2>/dev/null; then
-		echo "SKIP: upgrade: git has no commit $1 here"
-		return
-	fi
-	packages && build_release "$1" || return
-	export DHT_OLD_BUILD="$old/build" DHT_RELEASED="$old/usr/bin"
-	run_scripts "upgrade-$1" "$built" "$jobs" \
-		"$(system_tests_with 'lab\.(with_older|released)')"
-	unset DHT_OLD_BUILD DHT_RELEASED
+	for release in ${DHT_RELEASES:-$releases}; do
+		say "beside the release $release"
+		packages || return
+		(use_release "$release" && run_scripts "upgrade-$release" "$built" "$jobs" \
+			"$(system_tests_with 'lab\.(with_older|released)')")
+	done
 }
 
 # Fleets that fetch releases while faults come and go. A failure names its seed.
-do_rollouts() {
+do_rollouts() (
 	seeds=${DHT_ROLLOUT_SEEDS:-1..100}
 	say "rollouts under random faults, seeds $seeds"
 	packages || return
-	set -- env BUILDDIR="$built"
-	if git cat-file -e 888d703d 2>/dev/null; then
-		build_release 888d703d || return
-		set -- "$@" DHT_RELEASED="$old/usr/bin"
-	else
-		echo 'SKIP: rollouts with machines of 0.7.0: git has no commit 888d703d here'
-	fi
-	set -- "$@" python3 -B tests/rollouts/run.py --logs "$out"
+	use_release 0.7.0
+	set -- env BUILDDIR="$built" python3 -B tests/rollouts/run.py --logs "$out"
 	step 'rollouts, planted faults' "$@" planted
 	step "rollouts, seeds $seeds" "$@" "$seeds"
-}
+)
 
 # Whether the unit tests notice each condition of the pure modules.
 do_rules() {
@@ -282,46 +295,30 @@ do_boot() {
 		test_watchdog
 }
 
+do_installed() {
+	say './demo and the gate beside an installed dht, in a booted system'
+	install boot && packages &&
+		DHT_TEST_LIMIT=${DHT_TEST_LIMIT:-3600} boot_tests test_installed
+}
+
 do_days() {
 	say "an administrator's days, in booted systems"
 	install boot && packages || return
 	boot_tests test_setup test_day_reboots test_day_changes test_day_losses
 }
 
-# Builds an earlier release into DHT_OLD_DEBS: old_packages VERSION COMMIT
-# Without git's history, its test is skipped.
-# It leaves out the package with the static library, which would double the time.
-old_packages() {
-	git cat-file -e "$2" 2>/dev/null || return 0
-	mkdir -p "$DHT_OLD_DEBS/$1" && git archive "$2" | tar -x -C "$DHT_OLD_DEBS/$1" &&
-		step "the packages of $1" env -C "$DHT_OLD_DEBS/$1" \
-			DEB_BUILD_OPTIONS='nocheck noautodbgsym noopt' DEB_CFLAGS_APPEND=-g0 \
-			enable_static=no DH_OPTIONS=-Nlibdht-dev \
-			dpkg-buildpackage -b -us -uc -j"$jobs"
-}
-
 # The same day of a user with the last release and with this build; see tests/boot/differences.
 do_compare() {
-	set -- 0.8.0 73995977
+	set -- "$(echo "$releases" | tail -n 1)"
 	say "what differs from the release $1"
-	if ! git cat-file -e "$2" 2>/dev/null; then
-		echo "SKIP: compare: git has no commit $2 here"
-		return
-	fi
-	install boot compare && packages || return
-	export DHT_OLD_DEBS="$out/deb-last"
-	old_packages "$@" && boot_tests test_last_release
-	unset DHT_OLD_DEBS
+	old_packages "$1" && install boot compare && packages && boot_tests test_last_release
 }
 
 do_fleet() {
 	say 'machines that come and go, and an upgrade of the packages, in booted systems'
 	install boot && packages || return
-	export DHT_OLD_DEBS="$out/deb-old"
-	old_packages 0.3.0 e9c0d571 && old_packages 0.4.0 b5dc660c &&
-		old_packages 0.5.0 50fc6514 || return
+	old_packages 0.3.0 0.4.0 0.5.0
 	boot_tests test_fleet test_share_key test_upgrade
-	unset DHT_OLD_DEBS
 }
 
 do_channels() {
@@ -335,10 +332,7 @@ do_channels() {
 do_followers() {
 	say "an upgrade of earlier releases' followers, in booted systems"
 	install boot archive && packages || return
-	export DHT_OLD_DEBS="$out/deb-old"
-	old_packages 0.5.0 50fc6514 && old_packages 0.6.0 e8966341 || return
-	boot_tests test_follower_upgrade
-	unset DHT_OLD_DEBS
+	old_packages 0.5.0 0.6.0 && boot_tests test_follower_upgrade
 }
 
 # The archive and the rpm, from the gate's packages. conda-forge's sysroot has Alma 9's glibc.
@@ -364,10 +358,8 @@ do_changeover() {
 	install boot archive && packages || return
 	step 'changeover: the system to be booted' python3 -B tests/boot/debian.py bookworm:rpm ||
 		return
-	export DHT_OLD_DEBS="$out/deb-old"
-	old_packages 0.6.0 e8966341 && old_packages 0.7.0 888d703d &&
+	old_packages 0.6.0 0.7.0 &&
 		DHT_TEST_LIMIT=${DHT_TEST_LIMIT:-1800} boot_tests test_changeover
-	unset DHT_OLD_DEBS
 }
 
 do_nfs() {
@@ -400,8 +392,7 @@ do_debian11() {
 	wait
 	[ "$status" = 0 ] || return
 	run_tests debian11 python3 -B tests/boot/packages.py bullseye:build "$out/deb11" \
-		make -s -C build-deb -j "$jobs" check CFLAGS=-O1 "$link" \
-		lint_tests= replay_tests= system_tests= &
+		make -s -C build-deb -j "$jobs" check CFLAGS=-O1 "$link" system_tests= &
 	step '11: boot/test_setup' env DHT_BOOT_SUITE=bullseye DHT_DEBS="$out/deb11" \
 		python3 -B tests/boot/test_setup.py
 	wait
@@ -444,16 +435,12 @@ do_kubernetes() {
 		cluster_tests "$out/containerd2/usr/bin:$PATH" test_cluster test_images
 }
 
-do_helm() {
+do_helm() (
 	say "the chart's tests, upgrades and channels, with Debian's containerd"
 	install image kubernetes || return
-	if git cat-file -e 50fc6514 2>/dev/null; then
-		build_release 50fc6514 || return
-		export DHT_OLD_BUILD="$old/build"
-	fi
+	use_release 0.5.0
 	cluster_tests "$PATH" test_helm test_channels test_images
-	unset DHT_OLD_BUILD
-}
+)
 
 # cluster_tests PATH NAME…
 cluster_tests() {
@@ -499,7 +486,7 @@ packages_of() {
 
 do_tidy() {
 	say 'clang-tidy with its static analyser'
-	step 'configure' configure release --enable-werror || return
+	install lint && step 'configure' configure release --enable-werror || return
 	step 'clang-tidy' env BUILDDIR="$out/release" python3 -B tests/lint/tidy.py
 }
 
@@ -578,7 +565,8 @@ do_parts() {
 
 do_demo() {
 	say 'the demonstration'
-	step './demo' ./demo && step './demo, a second time' ./demo
+	step './demo' ./demo && step './demo, a second time' ./demo &&
+		step './demo prints at most 150 lines' test "$(wc -l <"$log")" -le 150
 }
 
 # Calls build or build_sim for the folder with AddressSanitizer and UndefinedBehaviorSanitizer.

@@ -44,6 +44,9 @@ import unittest
 
 import debian
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "system"))
+import cases  # noqa: E402
+
 PATIENCE = 120  # seconds for anything that usually takes no time; dozens of tests share a processor
 BOOT = 300  # seconds for a boot, and for a shutdown
 LIMIT = int(os.environ.get("DHT_TEST_LIMIT", "600"))  # seconds for one file of tests
@@ -501,10 +504,8 @@ class BootTest(unittest.TestCase):
 def main(purpose="boot"):
     """Runs the tests of the calling file. Ends with status 77 when no machine can boot here, or
     there can be no root for this purpose."""
+    os.umask(0o022)
     reason = why_not(purpose=purpose) or debian.why_not_made(purpose)
-    if reason:
-        print(f"SKIP: {reason}")
-        sys.exit(77)
     faulthandler.dump_traceback_later(LIMIT, exit=True)
     print(f"DHT_TEST_SEED={SEED}", file=sys.stderr, flush=True)
-    unittest.main(verbosity=2, failfast=True)
+    cases.main(reason, failfast=True)

@@ -17,6 +17,7 @@ EXTRA_DIST += \
 	tests/boot/namespaces.py \
 	tests/boot/origins.py \
 	tests/boot/packages.py \
+	tests/boot/releases.py \
 	tests/boot/swarm.py \
 	tests/boot/terminal.py \
 	tests/boot/test_batches.py \
@@ -32,6 +33,7 @@ EXTRA_DIST += \
 	tests/boot/test_follower_unit.py \
 	tests/boot/test_follower_upgrade.py \
 	tests/boot/test_image.py \
+	tests/boot/test_installed.py \
 	tests/boot/test_last_release.py \
 	tests/boot/test_load_balancer.py \
 	tests/boot/test_manual.py \

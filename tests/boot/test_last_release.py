@@ -12,6 +12,7 @@ import unittest
 
 import days
 import origins
+import releases
 import test_boot
 import user_day
 
@@ -24,8 +25,8 @@ UPGRADED = "upgraded: "
 AFTER_UPGRADE = ("noon: ", "release 2: ", "rollback: ")
 
 
-def debs_in(folder):
-    return [path for name in PACKAGES for path in folder.glob(f"{name}_*.deb")]
+def debs_in(folder, version="*"):
+    return [path for name in PACKAGES for path in folder.glob(f"{name}_{version}_*.deb")]
 
 
 def observe(first, second):
@@ -107,19 +108,18 @@ class Rules(unittest.TestCase):
 
 class TheDay(unittest.TestCase):
     def test_each_difference_is_documented(self):
-        old, new = debs_in(OLD_DEBS), debs_in(test_boot.DEBS)
+        old, new = debs_in(OLD_DEBS, releases.LAST), debs_in(test_boot.DEBS)
         seen = days.at_once(lambda debs: observe(*debs), ((old, old), (new, new), (old, new)))
         lines = differences(*seen)
         print(f"{len(seen[1])} observations, {len(lines)} differences", *lines, sep="\n\t")
-        version = old[0].name.split("_")[1]
-        section = section_from(version, UPGRADING.read_text())
+        section = section_from(releases.LAST, UPGRADING.read_text())
         wrong = judge(lines, read_list((HERE / "differences").read_text()), section)
         if wrong:
             self.fail("\n".join(["see tests/boot/differences", *wrong]))
 
 
 if __name__ == "__main__":
-    if not debs_in(OLD_DEBS) or not origins.NGINX:
+    if not debs_in(OLD_DEBS, releases.LAST) or not origins.NGINX:
         print("SKIP: it needs nginx, and the last release's packages in DHT_OLD_DEBS")
         raise SystemExit(77)
     days.main()

@@ -13,6 +13,7 @@ import unittest
 
 import bed
 import registry
+import releases
 from bed import wait_for
 
 import manual  # bed.py has put its folder into the path
@@ -175,8 +176,9 @@ class ClusterTest(unittest.TestCase):
         return self.helm("upgrade", "--install", "--create-namespace", "dht", CHART, "--set",
                          f"image={self.image.name}", *words, *(["--wait"] if wait else []))
 
-    def chart_of(self, commit):
+    def chart_of(self, version):
         """Unpacks the chart of an earlier release, and returns its folder."""
+        commit = releases.COMMITS[version]
         old = subprocess.run(["git", "-C", bed.SOURCE, "archive", commit, "container/chart"],
                              capture_output=True)
         if old.returncode:

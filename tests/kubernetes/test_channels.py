@@ -23,8 +23,6 @@ import registry
 from bed import wait_for
 from cluster import MB, NODES, figure, name_of
 
-RELEASED = "50fc6514"  # 0.5.0
-LAST_RELEASED = "e8966341"  # 0.6.0
 EVICTION_PERIOD = 10  # seconds between two looks of the kubelet at its disk
 MOST_COPIES = 1.1
 MODEL = 20 * MB
@@ -341,7 +339,7 @@ class ChannelsTest(cluster.ClusterTest):
         if not os.environ.get("DHT_OLD_BUILD"):
             self.skipTest("DHT_OLD_BUILD names no build of dht 0.5.0")
         old = self.registry.push("dht:old", *registry.image_of_build(os.environ["DHT_OLD_BUILD"]))
-        chart, weights = self.chart_of(RELEASED), os.urandom(MODEL)
+        chart, weights = self.chart_of("0.5.0"), os.urandom(MODEL)
         self.helm("install", "--create-namespace", "dht", chart, "--wait", "--set",
                   f"image={old.name}")
         manifest = self.example / "container/models/publish.yaml"
@@ -436,7 +434,7 @@ class ChannelsTest(cluster.ClusterTest):
         return weights
 
     def test_5_an_upgrade_a_new_node_a_full_disk_and_a_reboot(self):
-        node, first, chart = LARGE[1], os.urandom(MB), self.chart_of(LAST_RELEASED)
+        node, first, chart = LARGE[1], os.urandom(MB), self.chart_of("0.6.0")
         self.helm("install", "--create-namespace", "dht", chart, "--wait", "--set",
                   "image.repository={},image.tag={}".format(*self.image.name.split(":")))
         shutil.copytree(chart, self.example / "container/chart", dirs_exist_ok=True)

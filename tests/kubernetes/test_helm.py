@@ -10,8 +10,6 @@ import cluster
 from bed import wait_for
 from cluster import MB, NODES, name_of
 
-RELEASED = "b5dc660c"  # 0.4.0
-
 
 class HelmTest(cluster.ClusterTest):
     without_chart = ("test_3_a_wrong_platform_fails_the_test", "test_4_an_upgrade_from_0_4_0")
@@ -75,7 +73,7 @@ class HelmTest(cluster.ClusterTest):
         self.assert_test_fails("platform")
 
     def test_4_an_upgrade_from_0_4_0(self):
-        self.helm("install", "--create-namespace", "dht", self.chart_of(RELEASED), "--wait",
+        self.helm("install", "--create-namespace", "dht", self.chart_of("0.4.0"), "--wait",
                   "--set", f"image={self.image.name},share.settings.spool=1G")
         keys = self.keys()
         self.helm("upgrade", "dht", cluster.CHART, "--reuse-values", "--wait")

@@ -84,8 +84,8 @@ def definitions(objects, found):
 def check_share(sources, found):
     # Where libtool has made a wrapper script, the program is in .libs.
     program = tree.BUILD / ".libs/dht-share"
-    linked = symbols.Object(None, program if program.exists() else tree.BUILD / "dht-share").defined
-    ours = {sources[name] for name in linked if name in sources}
+    linked, = symbols.read({None: program if program.exists() else tree.BUILD / "dht-share"})
+    ours = {sources[name] for name in linked.defined if name in sources}
     if not ours:
         found.add("src/share", 1, "dht-share has no symbols to check")
     for source in sorted(ours):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Reads the symbols of the build's object files with nm, for purity.py and circles.py."""
 import fnmatch
+import os
 import subprocess
 
 import tree
@@ -18,11 +19,9 @@ def like(name, patterns):
 class Object:
     """The symbols of one object file, as nm lists them."""
 
-    def __init__(self, source, path):
+    def __init__(self, source, text):
         self.source = source
         self.undefined, self.defined, self.variables = set(), set(), set()
-        text = subprocess.run(["nm", "--format=sysv", str(path)], check=True, text=True,
-                              stdout=subprocess.PIPE).stdout
         for line in text.splitlines():
             fields = [field.strip() for field in line.split("|")]
             if len(fields) == 7 and fields[0] and fields[0] != "Name":
@@ -39,6 +38,15 @@ class Object:
         # loaded.
         if kind in "BbDdCcSsGg" and not section.startswith(".data.rel.ro"):
             self.variables.add(name)
+
+
+def read(paths):
+    """The objects for {source: path}. One nm reads them all, because it is slow to start."""
+    text = subprocess.check_output(["nm", "--format=sysv", *paths.values()], text=True,
+                                   env={**os.environ, "LC_ALL": "C"})
+    parts = text.split("\nSymbols from ")[1:]
+    assert len(parts) == len(paths), "nm has left out a file"
+    return list(map(Object, paths, parts))
 
 
 def object_of(source):
@@ -62,4 +70,4 @@ def load(folder, found):
     for source, path in paths.items():
         if not path:
             found.add(source, 1, "has no object: is it in its folder's local.mk?")
-    return [Object(source, path) for source, path in paths.items() if path]
+    return read({source: path for source, path in paths.items() if path})

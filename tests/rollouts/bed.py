@@ -24,7 +24,7 @@ NETWORKS = {"": ("10.63.0.0/16", "10.63", 16),
             "fabric": ("10.62.0.0/15", "10.63", 16),
             "tailnet": ("100.64.0.0/10", "100.70", 32)}
 LINK_MBIT, DISK_BYTES = 16, 100 << 20
-RELEASED = os.environ.get("DHT_RELEASED")  # PREFIX/bin of an earlier version
+RELEASED = os.environ.get("DHT_RELEASED")  # usr/bin of an earlier version's packages
 _BEGUN = time.monotonic()
 
 
@@ -143,10 +143,7 @@ class Bed(testbed.Bed):
         key = {"key_file": str(self.new_key("share"))} if has_key else {}
         # From this file a fetch learns that the service has a key, even while that is not running,
         # and which network it shares with.
-        folders = [test_init.settings_folder()]
-        if RELEASED:
-            folders.append(pathlib.Path(RELEASED).parent / "etc/dht")
-        for etc in folders:
+        for etc in {test_init.settings_folder(), pathlib.Path("/etc/dht")}:
             self._make_empty(etc)
             (etc / "share.conf").write_text(lab.config_text({"share": {"to": [network], **key}}))
         self.servers = [Server(self, f"s{i}", ip) for i, ip in enumerate(self.server_ips)]

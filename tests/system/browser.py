@@ -9,7 +9,6 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import urllib.error
 import urllib.request
@@ -116,7 +115,4 @@ class Browser:
 
 def main():
     """Runs the tests of the calling file, as lab.main() does. Skips them without a browser."""
-    if MISSING:
-        print(f"SKIP: {MISSING}")
-        sys.exit(77)
-    lab.main()
+    lab.main(why_not=MISSING)

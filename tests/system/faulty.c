@@ -8,6 +8,7 @@
  *     FAULTY_TRACE     gets each call that changes the folder, as a struct entry, its names and its
  *                      bytes; not set: nothing is written down
  *     FAULTY_MAP       the size in bytes for a map of LMDB that was to be of 64 MB
+ *     FAULTY_UNTIMED   if set, datagrams get no timestamps, so that no request counts as late
  *
  * It sees only calls that the program and LMDB make by name, not those that libc makes within
  * itself.
@@ -25,6 +26,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -464,6 +466,13 @@ SHOWN int clock_gettime(clockid_t clock_id, struct timespec *tp)
 	if (done == 0 && clock_id == CLOCK_BOOTTIME)
 		tp->tv_sec += atomic_load(&control->boot_ms) / 1000;
 	return (int)done;
+}
+
+SHOWN int setsockopt(int fd, int level, int optname, const void *optval, socklen_t optlen)
+{
+	if (level == SOL_SOCKET && optname == SO_TIMESTAMP && getenv("FAULTY_UNTIMED"))
+		return 0;
+	return (int)syscall(SYS_setsockopt, fd, level, optname, optval, optlen);
 }
 
 /* Makes the map's first size small, so that it has to grow while a test waits. */

@@ -39,6 +39,13 @@ class Control(ctypes.Structure):
                 ("rules", Rule * len(KINDS))]
 
 
+def preloaded(**variables):
+    """The environment for a program that is to run with faulty.c."""
+    if not LIBRARY.exists():
+        raise unittest.SkipTest("no faulty.so: 'make test-programs' builds it")
+    return {"LD_PRELOAD": str(LIBRARY), "ASAN_OPTIONS": "verify_asan_link_order=0", **variables}
+
+
 class Faulty(kept.Kept):
     """A Kept server whose folder is on a faulty disk. trace: record all calls that change the
     folder. rng: for use in a thread, which must not draw from the shared seeded stream."""
@@ -50,8 +57,7 @@ class Faulty(kept.Kept):
         with open(file, "r+b") as opened:
             self.map = mmap.mmap(opened.fileno(), 0)
         self.control = Control.from_buffer(self.map)
-        self.env = {"LD_PRELOAD": str(LIBRARY), "FAULTY_FOLDER": str(self.path),
-                    "FAULTY_CONTROL": str(file)}
+        self.env = preloaded(FAULTY_FOLDER=str(self.path), FAULTY_CONTROL=str(file))
         self.rng = rng or seeded.fork()
         self.boot_anew()
         self.trace = self.home / "trace" if trace else None
@@ -169,8 +175,7 @@ class WatchedTest(unittest.TestCase):
 
 def skip_unless_possible():
     """For the setUpModule() of tests that all need the library."""
-    if not LIBRARY.exists():
-        raise unittest.SkipTest("no faulty.so: make check builds it")
+    preloaded()
     server = lab.Server()
     instrumented = server.instrumented()
     server.end()

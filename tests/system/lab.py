@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The system tests' harness: runs real daemons and clients on this machine's loopback.
 
-Every test process has its own addresses in 127.64.0.0/10, so that tests can run in parallel. Every
-wait has a timeout. Only processes that were started here get signals, and they end with the test,
-however it ends."""
+A test is isolated from an installed dht (tests/isolate/run). Every test process has its own
+addresses in 127.64.0.0/10, so that tests can run in parallel. Every wait has a timeout. Only
+processes that were started here get signals, and they end with the test, however it ends."""
 import collections
 import contextlib
 import ctypes
@@ -26,6 +26,8 @@ import time
 import unittest
 import zlib
 
+import cases
+import isolation
 import raw
 import seeded
 
@@ -39,6 +41,8 @@ LINKED = BUILD / ".libs"
 DHT, DHTCTL = ((LINKED if (LINKED / name).exists() else BUILD) / name for name in ("dht", "dhtctl"))
 if LINKED.exists():
     os.environ["LD_LIBRARY_PATH"] = str(LINKED)
+# A program that is started by its name must not be the installed one.
+os.environ["PATH"] = f"{LINKED}:{BUILD}:{os.environ['PATH']}"
 GOLDEN = pathlib.Path(__file__).resolve().parent / "golden"
 REWRITE = os.environ.get("DHT_GOLDEN") == "write"
 PORT = 8470
@@ -148,6 +152,16 @@ def released(since, before=(sys.maxsize,)):
     return folder
 
 
+def patient():
+    """The dht-share for a test that counts the copies in a line: see patient.c. The stage `lines`
+    runs these tests with the real program."""
+    if os.environ.get("DHT_REAL_LINES"):
+        return DHT
+    program = BUILD / "tests/system/dht-share"
+    assert program.exists(), f"{program} is missing: 'make test-programs' builds it"
+    return program
+
+
 def catches(pid, program, number):
     """Whether a process has exec'd this program (before that it is a shell or Python), and handles
     or blocks the signal `number`."""
@@ -217,6 +231,8 @@ def _home():
 def clean_environment(**more):
     kept = {key: value for key, value in os.environ.items() if not key.startswith(("DHT_", "XDG_"))}
     kept.update({"HOME": _home().name, "LC_ALL": "C.UTF-8", "TSAN_OPTIONS": TSAN_OPTIONS}, **more)
+    if "LD_PRELOAD" in more and "LD_PRELOAD" in os.environ:  # tests/isolate/hide.c must stay
+        kept["LD_PRELOAD"] = f"{os.environ['LD_PRELOAD']} {more['LD_PRELOAD']}"
     return kept
 
 
@@ -586,7 +602,7 @@ def fresh_hash(length=20):
     return seeded.data(length)
 
 
-class _SeededResult(unittest.TextTestResult):
+class _SeededResult(cases.Result):
     def startTest(self, test):
         seeded.begin(test.id())
         super().startTest(test)
@@ -596,23 +612,14 @@ class _SeededResult(unittest.TextTestResult):
         seeded.begin("setUpClass")  # independent of what earlier cases have drawn
 
 
-class _SeededRunner(unittest.TextTestRunner):
-    resultclass = _SeededResult
-
-
-def main(timed_cases=None):
-    """Runs the tests of the calling file. Exits with status 77 if the programs are not built.
-    timed_cases: the classes and cases to run in ./check timing."""
+def main(timed_cases=None, why_not=None):
+    """Runs the tests of the calling file. timed_cases: the classes and cases to run in ./check
+    timing. why_not: a reason to skip them all."""
+    isolation.enter()
     if not all(program.exists() for program in (DHTD, DHT, DHTCTL)):
-        print(f"SKIP: no dhtd, dht and dhtctl in {BUILD}: build first, or set BUILDDIR")
-        sys.exit(77)
+        why_not = f"no dhtd, dht and dhtctl in {BUILD}: build first, or set BUILDDIR"
     faulthandler.dump_traceback_later(LIMIT, exit=True)
-    # nohup and a shell's & leave signals ignored, and the programs would inherit that. They do not
-    # inherit a handler.
-    for number in (signal.SIGHUP, signal.SIGINT, signal.SIGQUIT):
-        if signal.getsignal(number) == signal.SIG_IGN:
-            signal.signal(number, lambda *_: None)
     print(f"DHT_TEST_SEED={seeded.SEED}", file=sys.stderr, flush=True)
     seeded.begin("setUpClass")
-    unittest.main(verbosity=2, testRunner=_SeededRunner,
-                  defaultTest=timed_cases if TIMING else None)
+    cases.main(why_not or isolation.why_not(), _SeededResult,
+               defaultTest=timed_cases if TIMING else None)

@@ -19,6 +19,7 @@ gate_tests = \
 	tests/system/test_limit_rate.py \
 	tests/system/test_coding_flaws.py \
 	tests/system/test_reload.py \
+	tests/system/test_harness.py \
 	tests/system/test_mirror.py \
 	tests/system/test_share_http.py \
 	tests/system/test_control.py \
@@ -145,12 +146,13 @@ others_tests = \
 	tests/system/test_prometheus.py \
 	tests/system/test_rollout_recipes.py
 
-system_tests += $(gate_tests) $(scenario_tests)
+system_tests += $(gate_tests)
 
 EXTRA_DIST += tests/system/released
 EXTRA_DIST += $(gate_tests) $(scenario_tests) $(browser_tests) $(others_tests) \
 	tests/system/batches.py \
 	tests/system/browser.py \
+	tests/system/cases.py \
 	tests/system/channels.py \
 	tests/system/coding.py \
 	tests/system/crash.py \
@@ -158,6 +160,7 @@ EXTRA_DIST += $(gate_tests) $(scenario_tests) $(browser_tests) $(others_tests) \
 	tests/system/faulty.py \
 	tests/system/fleet.py \
 	tests/system/golden \
+	tests/system/isolation.py \
 	tests/system/judge.py \
 	tests/system/network.py \
 	tests/system/pictures.py \
@@ -191,3 +194,15 @@ check_DATA += tests/system/reload
 CLEANFILES += tests/system/reload
 tests_system_reload_SOURCES = tests/system/reload.c
 tests_system_reload_LDADD = $(daemon_ldadd)
+
+# dht-share for the tests of lines.
+EXTRA_PROGRAMS += tests/system/dht-share
+check_DATA += tests/system/dht-share
+CLEANFILES += tests/system/dht-share
+tests_system_dht_share_SOURCES = src/share/main.c tests/system/patient.c
+tests_system_dht_share_LDADD = $(share_ldadd)
+tests_system_dht_share_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=line_step
+
+# All that the system tests need.
+.PHONY: test-programs
+test-programs: all $(check_LTLIBRARIES) $(check_DATA)

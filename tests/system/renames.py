@@ -8,7 +8,6 @@ import pathlib
 import signal
 import subprocess
 import tempfile
-import unittest
 
 import faulty
 import lab
@@ -19,8 +18,6 @@ def hitting(folder, number, error=0, kind=faulty.RENAME, broken=None):
     """Yields the variables for a program, and the rule, whose `hits` is set once it has come to
     this call in the folder. The call fails with `error`, or else hangs. broken: other kinds of
     calls → the error with which they always fail."""
-    if not faulty.LIBRARY.exists():
-        raise unittest.SkipTest("no faulty.so: make check builds it")
     with tempfile.NamedTemporaryFile() as file:
         file.truncate(ctypes.sizeof(faulty.Control))
         rules = faulty.Control.from_buffer(mmap.mmap(file.fileno(), 0)).rules
@@ -29,8 +26,7 @@ def hitting(folder, number, error=0, kind=faulty.RENAME, broken=None):
         rule = rules[kind]
         rule.first, rule.count, rule.error = number, 1, error
         rule.delay_ms = 0 if error else faulty.HANGS
-        yield {"LD_PRELOAD": str(faulty.LIBRARY), "ASAN_OPTIONS": "verify_asan_link_order=0",
-               "FAULTY_FOLDER": str(folder), "FAULTY_CONTROL": file.name}, rule
+        yield faulty.preloaded(FAULTY_FOLDER=str(folder), FAULTY_CONTROL=file.name), rule
 
 
 def crash(process):

@@ -17,6 +17,7 @@ import mounts
 import seeded
 from channels import ChannelsTest, Node, contents, write
 from machines import NEAR
+from test_line import CRAWL
 
 
 def bytes_read(pid):
@@ -51,8 +52,20 @@ class Releases(ChannelsTest):
         self.assertEqual(self.origin.publish("--rollback", *self.WAIT, *ignored)["list"], lists[2])
 
     def test_the_origin_sends_one_copy(self):
-        nodes = self.followers(4, "--limit-rate", "4M")
-        self.origin.publish(*self.WAIT, files={"file": seeded.data(4 * self.SIZE)})
+        """The origin sends at a crawl until each follower has its position in the line."""
+        self.bed.program = lab.patient()
+        nodes = self.followers(4)
+        self.origin.reload(upload_rate=str(CRAWL))
+        listed = self.origin.publish(files={"file": seeded.data(4 * self.SIZE)})["list"]
+        line = hashlib.sha256(b"dht release " + bytes.fromhex(listed)).hexdigest()
+
+        def has_begun(node):
+            status, text = node.ask(f"/v1/line/{line}")
+            return status == 200 and json.loads(text).get("line") and json.loads(text)["bytes"]
+
+        lab.wait_for(lambda: all(map(has_begun, nodes)), "all are in the line")
+        self.origin.reload()
+        self.origin.publish(self.origin.source, *self.WAIT)
         self.assertLess(self.origin.metrics()["dht_share_sent_bytes_total"], 1.5 * 4 * self.SIZE)
         self.have(nodes, {"file": (self.origin.source / "file").read_bytes()})
 

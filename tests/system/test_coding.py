@@ -50,15 +50,11 @@ class CodingTest(SmallTest):
     def use(self, data):
         self.data, self.hash = data, sha(data)
 
-    def reload(self, machine, **settings):
-        machine.configure(**settings)
-        self.assertEqual(lab.dht("share", "--reload", machine.service.pid).returncode, 0)
-
     def pair(self, data, **settings):
         """Returns a machine that has the data and these settings, and one that has neither."""
         self.use(data)
         (holder,), (one,) = self.machines(1, data=data), self.machines(1)
-        self.reload(holder, **settings)
+        holder.reload(**settings)
         return holder, one
 
     def post(self, machine, body, route="coded", name=None, **headers):
@@ -83,7 +79,7 @@ class Savings(CodingTest):
 
     def sent_for_release(self, **settings):
         (origin,), (one,) = self.machines(1, self.source), self.machines(1)
-        self.reload(origin, **{"upload_rate": SLOW, **settings})
+        origin.reload(**{"upload_rate": SLOW, **settings})
         self.fetch(one)
         self.assertNotIn(origin.ip, self.finish(one))
         return origin.sent_bytes()
@@ -122,11 +118,11 @@ class Lines(CodingTest):
         line = [self.machines(1, program=one)[0] for one in programs[1:]]
         for one in line:
             if line_rate:
-                self.reload(one, upload_rate=line_rate)
+                one.reload(upload_rate=line_rate)
             (one.shared / "SHA256SUMS").write_bytes((self.source / "SHA256SUMS").read_bytes())
             self.fetch(one)
             lab.wait_for(lambda one=one: one.status().get("line"), "it is in the line")
-        self.reload(origin, upload_rate=rate)
+        origin.reload(upload_rate=rate)
         for one in line:
             self.assertNotRegex(self.finish(one), "wrong|damaged")
         return sum(one.sent_bytes() for one in (origin, *line)) / sum(map(len, self.files.values()))
@@ -205,7 +201,7 @@ class Interruptions(CodingTest):
     def test_compress_is_turned_off(self):
         """An open connection may get one more window with the former settings."""
         self.begin(tail=bytes(coding.WINDOW + 4 * MIB))
-        self.reload(self.holder, compress=False, upload_rate="100M")
+        self.holder.reload(compress=False, upload_rate="100M")
         self.go_on()
         self.assertEqual(self.one.finish(), "")
         self.assertGreater(self.holder.sent_bytes(), 6 * MIB)
@@ -213,7 +209,7 @@ class Interruptions(CodingTest):
     def test_the_sender_dies_and_another_sends_the_rest(self):
         self.begin()
         other, = self.machines(1, data=self.data)
-        self.reload(other, compress=False)
+        other.reload(compress=False)
         self.holder.switch_off()
         self.go_on()
         self.assertNotRegex(self.one.finish(), "wrong|damaged")
@@ -235,7 +231,7 @@ class Interruptions(CodingTest):
         kept = self.one.part.stat().st_size
         self.pause_in_window()
         self.assertGreater(self.one.part.stat().st_size, kept + (64 << 10))
-        self.reload(self.holder)
+        self.holder.reload()
         self.go_on()
         self.assertNotRegex(self.one.finish(), "wrong|damaged")
 
@@ -339,7 +335,7 @@ class Routes(CodingTest):
     def test_the_offer_follows_the_setting(self):
         holder, = self.machines(1, data=self.data)
         for compress, offer, status in ((False, None, 404), (True, "1", 200)):
-            self.reload(holder, compress=compress)
+            holder.reload(compress=compress)
             for answer in (holder.request(f"/sha256/{self.hash}?hop=1", "HEAD"),
                            self.post(holder, b"", "files")):
                 self.assertEqual(answer.headers["Dht-Coding"], offer)

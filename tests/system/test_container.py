@@ -8,7 +8,6 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import unittest
 
@@ -250,7 +249,4 @@ def why_not():
 
 
 if __name__ == "__main__":
-    if why_not():
-        print(f"SKIP: {why_not()}")
-        sys.exit(77)
-    lab.main()
+    lab.main(why_not=why_not())

@@ -652,7 +652,8 @@ class Changed(Ctl):
         secret = self.folder / "password"
         secret.touch(0o600)
         secret.write_text("geheim")
-        run = lab.dht("-S", server.address, "exit", "--password-file", secret)
+        run = lab.dht("-S", server.address, "exit", "--password-file", secret, "--wait",
+                      f"{lab.PATIENCE}s")
         self.assertEqual(run.returncode, 0, run.stderr)
 
     def test_wait_for_one_that_starts(self):

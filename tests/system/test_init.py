@@ -88,7 +88,7 @@ class Init(OwnEtc):
         script = pathlib.Path("/run/bin/systemctl")
         script.write_text(SYSTEMCTL % {"dhtctl": lab.DHTCTL})
         script.chmod(0o755)
-        self.env = {"PATH": f"/run/bin:{lab.BUILD}:{os.environ['PATH']}"}
+        self.env = {"PATH": f"/run/bin:{os.environ['PATH']}"}
         self.addCleanup(subprocess.run, [script, "stop", "dht"], env=lab.clean_environment())
 
     def ctl(self, status, *arguments):

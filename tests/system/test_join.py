@@ -71,7 +71,7 @@ class Host(testbed.Machine):
         super().__init__(bed, address, namespaces=("--mount-proc", "--pid", "--fork"))
         self.address, self.pid = address, self.space.holder.pid
         self.etc = test_init.settings_folder()
-        self.variables = {"PATH": f"/run/bin:{lab.BUILD}:{os.environ['PATH']}",
+        self.variables = {"PATH": f"/run/bin:{os.environ['PATH']}",
                           "ETC": str(self.etc)}
         self.type("sh", "-ec", PREPARE, address)
         self.put("/run/bin/systemctl", SYSTEMCTL).chmod(0o755)

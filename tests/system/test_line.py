@@ -75,7 +75,7 @@ class Member(testbed.Machine):
     which earlier versions lack."""
 
     def __init__(self, test, *options, data=None, program=None, holds=False, counts=True):
-        super().__init__(test.bed, program=program)
+        super().__init__(test.bed, program=lab.patient() if program in (None, lab.DHT) else program)
         self.test, self.options, self.process = test, options, None
         (self.shared / "below").mkdir()
         self.file, self.part = self.shared / "below/file", self.shared / f"below/{test.hash}.part"
@@ -91,8 +91,7 @@ class Member(testbed.Machine):
         self.start_service(*options)
 
     def let_go(self):
-        self.configure(upload_rate=str(STEADY))
-        self.test.assertEqual(lab.dht("share", "--reload", self.service.pid).returncode, 0)
+        self.reload(upload_rate=str(STEADY))
 
     def stop_service(self):
         self.service.terminate()
@@ -517,6 +516,7 @@ class Restarts(LineTest):
         """A web server poses as a member, and keeps the fetch at half of the file."""
         member, (head,), (asker,) = self.web(), self.machines(1, data=self.data), self.machines(1)
         member.pause_s = lab.PATIENCE
+        asker.program = lab.DHT  # the patient one would never leave the silent member
 
         def is_behind_the_member():
             """On a slow machine the head may have begun a new line in between."""

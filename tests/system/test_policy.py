@@ -3,6 +3,7 @@
 import os
 import time
 
+import faulty
 import fleet
 import lab
 import raw
@@ -19,8 +20,8 @@ class Policy(lab.LabTest):
     def setUpClass(cls):
         pass
 
-    def serve(self, settings):
-        self.server = self.other_server(settings)
+    def serve(self, settings, **more):
+        self.server = self.other_server(settings, **more)
         return self.client()
 
     def refused(self, client, datagram, transaction):
@@ -141,8 +142,11 @@ class Policy(lab.LabTest):
                          "all servers have all")
 
     def test_a_withdrawn_record_is_forgotten_at_its_end(self):
-        """A withdrawn record's memory is free no later than if it had not been withdrawn."""
-        client = self.serve({"records": {"max_memory": "1M"}})
+        """A withdrawn record's memory is free no later than if it had not been withdrawn. A
+        WITHDRAW that has waited in the socket leaves a long tombstone, so this server must not
+        learn how long it has waited."""
+        client = self.serve({"records": {"max_memory": "1M"}},
+                            env=faulty.preloaded(FAULTY_UNTIMED="yes"))
         keys = [lab.fresh_hash() for _ in range(50)]
         for _ in range(2):
             sent = [raw.announce(raw.txid(), keys, V4, ttl=2), raw.withdraw(raw.txid(), keys, V4),

@@ -34,6 +34,10 @@ def run(*arguments, stdin=b"", **environment):
     return done.returncode, done.stdout.decode(), done.stderr.decode()
 
 
+def setUpModule():
+    os.umask(0o077)
+
+
 class SavedForms(lab.FolderTest):
     def each(self, text, read, may_fail=True):
         """Saves a text in each form, and compares the results. read() returns (status, what was
@@ -160,5 +164,4 @@ class SavedForms(lab.FolderTest):
 
 
 if __name__ == "__main__":
-    os.umask(0o077)
     lab.main()

@@ -18,13 +18,14 @@ import subprocess
 import tempfile
 import threading
 
+import isolation
 import lab
 import network
 
 PORT, METRICS, LOOPBACK = 8480, 8481, "127.0.0.0/8"
 NOWHERE = "02:00:00:00:00:00"  # no machine has this Ethernet address
 # A bed behind this prefix has no route out, and all that it starts and mounts ends with it.
-ISOLATED = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"]
+ISOLATED = [isolation.RUN, "unshare", "--net", "--pid", "--mount-proc", "--kill-child"]
 
 
 def _ethernet(ip):
@@ -143,6 +144,12 @@ class Machine:
         self.start_service(*arguments, **options)
         self.wait_sharing()
         return self
+
+    def reload(self, **more):
+        """Gives its running dht share these settings beside its own."""
+        self.configure(**more)
+        run = lab.dht("share", "--reload", self.service.pid)
+        assert run.returncode == 0, run.stderr
 
     def logs(self, text):
         """Waits until dht share has written this text to its pipe."""

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: BSD-2-Clause
+# shellcheck shell=sh
+#
+# ./demo and ./check read this in the top folder, before they install or build anything. It sets the
+# environment of their builds, and refuses a tree that cannot be built. A proxy stays, for apt.
+
+# Debian's tools come first, because those are the ones that .ci/setup installs.
+export PATH="/usr/sbin:/usr/bin:/sbin:/bin:$PATH" LC_ALL=C.UTF-8
+unset LANGUAGE MAKEFLAGS CDPATH POSIXLY_CORRECT
+[ -w "${TMPDIR:-/tmp}" ] || unset TMPDIR
+umask 022
+
+refuse() {
+	printf '%s: %s\n' "${0##*/}" "$*" >&2
+	exit 2
+}
+
+# need_folder FOLDER: it is for a build, so this user has to be able to make or change it.
+need_folder() {
+	mkdir -p "$1" 2>/dev/null || refuse "cannot make $1: copy the tree to a folder of your own"
+	[ -w "$1" ] || refuse "cannot write to $1: remove it, or run this as its owner"
+}
+
+top=$(pwd -P)
+case $top in
+*[[:space:]]* | *[]\[\"\#\$%\&\'\(\)*,:\;\<=\>?\\\`\{\|\}]*)
+	refuse "make and libtool cannot build in '$top':" \
+		'move the tree to a path without spaces or special characters'
+	;;
+/etc/dht* | /run/dht* | /var/lib/dht*)
+	refuse "$top is hidden together with an installed dht: move the tree to another folder"
+	;;
+esac
+[ ! -e config.status ] || refuse 'the tree was configured in place: run "make distclean" first'
