@@ -12,7 +12,7 @@ stages_of() {
 	all) for group in $groups; do stages_of "$group"; done ;;
 	ci) echo gate scenarios lint asan clang rules batches smoke compare ;;
 	core) echo sim mutants model seeds ;;
-	hunt) echo fuzz tsan asan_system timing lines coverage ;;
+	hunt) echo fuzz tsan asan_system timing lines busy coverage ;;
 	sharing) echo batches_long rollouts upgrade channels followers nfs others browser demo ;;
 	system) echo boot installed days fleet stress ;;
 	packages) echo deb dist package changeover ubuntu debian11 debian13 ;;
@@ -93,6 +93,10 @@ simulator() {
 	step 'the simulator' make -s -C "$built" -j "$jobs" tests/sim/dhtsim bench/cluster
 }
 
+unit_tests() {
+	step 'the unit tests' make -s -C "$built" -j "$jobs" "$link" CFLAGS=-O1 check TESTS=
+}
+
 # The system tests in which a pattern is found.
 system_tests_with() {
 	grep -lE "$1" tests/system/test_*.py | xargs
@@ -111,9 +115,7 @@ do_stress() {
 # A benchmark: it needs an idle machine, and its tests run one at a time.
 do_timing() {
 	say 'the promises about time'
-	install browser && packages || return
-	step 'the unit tests' make -s -C "$built" -j "$jobs" "$link" CFLAGS=-O1 check TESTS= ||
-		return
+	install browser && packages && unit_tests || return
 	units=$(cd "$top" && grep -rlE 'TIMED\(' --include='test_*.c' tests/unit |
 		sed 's|\(.*\)/\(.*\)\.c|$(filter \1/all \1/\2,$(check_PROGRAMS))|' | tr '\n' ' ')
 	DHT_TIMING=yes run_programs timing "$built" \
@@ -131,6 +133,24 @@ do_seeds() {
 		run_scripts replay "$built" 1 '$(replay_tests)' &
 	DHT_TEST_SEED=$seed short_tests '$(gate_tests) $(scenario_tests)' "$built" CFLAGS=-O1
 	wait
+}
+
+# The gate's tests beside eight busy loops, DHT_ROUNDS times. The loops are in the same scheduling
+# group as the tests, so that they compete with each thread. They end when ./check does.
+do_busy() {
+	say "the gate's tests on a busy machine"
+	packages && unit_tests || return
+	loops=
+	for _ in $(seq 8); do
+		while kill -0 $$; do :; done >/dev/null 2>&1 &
+		loops="$loops $!"
+	done
+	for round in $(seq "${DHT_ROUNDS:-3}"); do
+		say "round $round"
+		short_tests '$(gate_tests)' "$built" CFLAGS=-O1
+	done
+	# shellcheck disable=SC2086 # one word for each process
+	kill $loops
 }
 
 # The tests that count the copies in a line, with the real dht-share. It needs an idle machine.

@@ -5,10 +5,10 @@
  *     HIDE_LIST     lines of "PREFIX ANCHOR DEVICE INODE"
  *     HIDE_SUFFIX   is added to the name of the abstract socket for passes
  *
- * A path, a user or a group whose name begins with a PREFIX does not exist, and cannot be made. The
- * prefix "@network" moves dht's ports, except on the loopback addresses that tests use. A line
- * applies only while its ANCHOR is still that inode. So a test that has mounted its own /etc, or
- * made its own network, sees what it has put there.
+ * A path that begins with a PREFIX does not exist, and cannot be made. The prefix "accounts" hides
+ * dht's users and groups. The prefix "network" moves dht's ports, except on the loopback addresses
+ * that tests use. A line applies only while its ANCHOR is still that inode. So a test that has
+ * mounted its own /etc, or made its own network, sees what it has put there.
  *
  * It sees only the calls that are listed here, and only absolute paths.
  */
@@ -25,7 +25,6 @@
 #include <sys/un.h>
 
 #define NOWHERE     "/proc/none/hidden" /* not even root can make it */
-#define NETWORK     "@network"
 #define PASS_SOCKET "\0dht-share/1/pass"
 #define FIRST_PORT  8470
 #define LAST_PORT   8481
@@ -62,7 +61,7 @@ static bool applies(const struct rule *r)
 
 static bool is_hidden(const char *name)
 {
-	for (const struct rule *r = rules; name && r < rules + rule_count; r++)
+	for (const struct rule *r = rules; r < rules + rule_count; r++)
 		if (strncmp(name, r->prefix, strlen(r->prefix)) == 0 && applies(r))
 			return true;
 	return false;
@@ -87,29 +86,44 @@ typedef long libc_function(long, ...);
 
 /* ---- Files, users and groups ---- */
 
-#define NAME_FIRST(function)                                                                       \
+static const char *visible(const char *path)
+{
+	return path && path[0] == '/' && is_hidden(path) ? NOWHERE : path;
+}
+
+static const char *visible_account(const char *name)
+{
+	return strncmp(name, "_dht", strlen("_dht")) == 0 && is_hidden("accounts") ? NOWHERE : name;
+}
+
+#define ACCOUNT(function)                                                                          \
 	REPLACE(function, const char *name, long b, long c, long d, long e)                        \
 	{                                                                                          \
-		return NEXT(function)((long)(is_hidden(name) ? NOWHERE : name), b, c, d, e);       \
+		return NEXT(function)((long)visible_account(name), b, c, d, e);                    \
 	}
-#define NAME_SECOND(function)                                                                      \
+#define PATH_FIRST(function)                                                                       \
+	REPLACE(function, const char *name, long b, long c, long d, long e)                        \
+	{                                                                                          \
+		return NEXT(function)((long)visible(name), b, c, d, e);                            \
+	}
+#define PATH_SECOND(function)                                                                      \
 	REPLACE(function, long a, const char *name, long c, long d, long e)                        \
 	{                                                                                          \
-		return NEXT(function)(a, is_hidden(name) ? NOWHERE : name, c, d, e);               \
+		return NEXT(function)(a, visible(name), c, d, e);                                  \
 	}
 
 /* clang-format off */
-NAME_FIRST(open) NAME_FIRST(open64) NAME_FIRST(__open_2) NAME_FIRST(__open64_2)
-NAME_SECOND(openat) NAME_SECOND(openat64) NAME_SECOND(__openat_2) NAME_SECOND(__openat64_2)
-NAME_FIRST(fopen) NAME_FIRST(fopen64) NAME_FIRST(opendir) NAME_FIRST(scandir) NAME_FIRST(scandir64)
-NAME_FIRST(glob) NAME_FIRST(glob64) NAME_FIRST(realpath) NAME_FIRST(__realpath_chk)
-NAME_FIRST(stat) NAME_FIRST(stat64) NAME_FIRST(lstat) NAME_FIRST(lstat64) NAME_SECOND(statx)
-NAME_SECOND(fstatat) NAME_SECOND(fstatat64) NAME_FIRST(access) NAME_SECOND(faccessat)
-NAME_SECOND(__xstat) NAME_SECOND(__xstat64) NAME_SECOND(__lxstat) NAME_SECOND(__lxstat64)
-NAME_FIRST(mkdir) NAME_SECOND(mkdirat) NAME_FIRST(mkostemp) NAME_FIRST(mkostemp64)
-NAME_FIRST(rename) NAME_FIRST(link) NAME_FIRST(chmod) NAME_FIRST(lchown)
-NAME_FIRST(unlink) NAME_SECOND(unlinkat) NAME_FIRST(rmdir) NAME_FIRST(remove)
-NAME_FIRST(getpwnam) NAME_FIRST(getpwnam_r) NAME_FIRST(getgrnam) NAME_FIRST(getgrnam_r)
+PATH_FIRST(open) PATH_FIRST(open64) PATH_FIRST(__open_2) PATH_FIRST(__open64_2)
+PATH_SECOND(openat) PATH_SECOND(openat64) PATH_SECOND(__openat_2) PATH_SECOND(__openat64_2)
+PATH_FIRST(fopen) PATH_FIRST(fopen64) PATH_FIRST(opendir) PATH_FIRST(scandir) PATH_FIRST(scandir64)
+PATH_FIRST(glob) PATH_FIRST(glob64) PATH_FIRST(realpath) PATH_FIRST(__realpath_chk)
+PATH_FIRST(stat) PATH_FIRST(stat64) PATH_FIRST(lstat) PATH_FIRST(lstat64) PATH_SECOND(statx)
+PATH_SECOND(fstatat) PATH_SECOND(fstatat64) PATH_FIRST(access) PATH_SECOND(faccessat)
+PATH_SECOND(__xstat) PATH_SECOND(__xstat64) PATH_SECOND(__lxstat) PATH_SECOND(__lxstat64)
+PATH_FIRST(mkdir) PATH_SECOND(mkdirat) PATH_FIRST(mkostemp) PATH_FIRST(mkostemp64)
+PATH_FIRST(rename) PATH_FIRST(link) PATH_FIRST(chmod) PATH_FIRST(lchown)
+PATH_FIRST(unlink) PATH_SECOND(unlinkat) PATH_FIRST(rmdir) PATH_FIRST(remove)
+ACCOUNT(getpwnam) ACCOUNT(getpwnam_r) ACCOUNT(getgrnam) ACCOUNT(getgrnam_r)
 
 /* ---- Sockets ---- */
 
@@ -135,16 +149,16 @@ static bool move_port(union address *a)
 	uint16_t port = ntohs(a->v4.sin_port); /* IPv6 has it in the same place */
 
 	a->v4.sin_port = htons((uint16_t)(port + PORT_SHIFT));
-	return port >= FIRST_PORT && port <= LAST_PORT && !is_for_tests(a) && is_hidden(NETWORK);
+	return port >= FIRST_PORT && port <= LAST_PORT && !is_for_tests(a) && is_hidden("network");
 }
 
 static bool move_name(union address *a, socklen_t *len)
 {
 	char *name = a->local.sun_path;
 
-	if (memcmp(name, PASS_SOCKET, sizeof(PASS_SOCKET)) == 0 && is_hidden(NETWORK))
+	if (memcmp(name, PASS_SOCKET, sizeof(PASS_SOCKET)) == 0 && is_hidden("network"))
 		strcat(name + 1, suffix);
-	else if (is_hidden(name))
+	else if (visible(name) != name)
 		strcpy(name, NOWHERE);
 	else
 		return false;
