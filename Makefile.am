@@ -27,7 +27,8 @@ dist_doc_DATA = PROTOCOL.md
 EXTRA_DIST = archive bootstrap demo package README.md HACKING.md NEWS COPYING .clang-format .clang-tidy .ci/run .ci/setup \
 	bench/README.md src/README.md tests/README.md \
 	tests/driver tests/isolate/hide.c tests/isolate/run tests/isolate/tree.sh tests/link \
-	tests/releases tests/report.sh tests/stages.sh tests/musl/build.sh tests/musl/glibc.c \
+	tests/build-release tests/releases tests/report.sh tests/stages.sh \
+	tests/musl/build.sh tests/musl/glibc.c \
 	tests/model/README.md tests/model/complete.pml tests/model/run.sh \
 	tests/batches/follower.c tests/batches/main.c tests/batches/oracle.c \
 	tests/batches/planted.py tests/batches/publisher.c tests/batches/run.py tests/batches/sim.h \
@@ -83,15 +84,15 @@ include $(top_srcdir)/tests/fuzz/local.mk
 include $(top_srcdir)/tests/lint/local.mk
 include $(top_srcdir)/tests/system/local.mk
 endif
+# The long ones first: make check -j then ends sooner.
 if HAVE_CMOCKA
-include $(top_srcdir)/tests/unit/base/local.mk
-include $(top_srcdir)/tests/unit/wire/local.mk
-include $(top_srcdir)/tests/unit/sys/local.mk
-include $(top_srcdir)/tests/unit/client/local.mk
-include $(top_srcdir)/tests/unit/folder/local.mk
+if WHOLE
+include $(top_srcdir)/tests/unit/share/local.mk
+include $(top_srcdir)/tests/unit/conf/local.mk
+endif
 if SERVER
-include $(top_srcdir)/tests/unit/core/local.mk
 include $(top_srcdir)/tests/unit/daemon/local.mk
+include $(top_srcdir)/tests/unit/core/local.mk
 include $(top_srcdir)/tests/unit/http/local.mk
 include $(top_srcdir)/tests/unit/tools/local.mk
 include $(top_srcdir)/tests/unit/cli/local.mk
@@ -99,10 +100,11 @@ include $(top_srcdir)/tests/unit/list/local.mk
 include $(top_srcdir)/tests/unit/session/local.mk
 include $(top_srcdir)/tests/unit/setup/local.mk
 endif
-if WHOLE
-include $(top_srcdir)/tests/unit/conf/local.mk
-include $(top_srcdir)/tests/unit/share/local.mk
-endif
+include $(top_srcdir)/tests/unit/folder/local.mk
+include $(top_srcdir)/tests/unit/client/local.mk
+include $(top_srcdir)/tests/unit/base/local.mk
+include $(top_srcdir)/tests/unit/wire/local.mk
+include $(top_srcdir)/tests/unit/sys/local.mk
 endif
 
 # The gate's tests. ./check names the other lists in TESTS.

@@ -43,36 +43,28 @@ build() {
 # ---- Earlier releases ----
 
 releases=$(sed -n 's/^\([0-9][0-9.]*\) .*/\1/p' tests/releases)
+last_release=$(echo "$releases" | tail -n 1)
+export DHT_OLD_DEBS="$out/releases" # ./check keeps this folder for its next runs
 
-# Builds the packages of releases from git's history, each only once: ./check keeps them for its
-# next runs. Says SKIP and fails if git lacks one: old_packages VERSION…
+# Says SKIP and fails if git lacks one of them: old_packages VERSION…
 old_packages() {
-	export DHT_OLD_DEBS="$out/releases"
 	for version in "$@"; do
-		commit=$(sed -n "s/^$version //p" tests/releases)
-		old=$DHT_OLD_DEBS/$version
-		[ ! -e "$old/built-$commit" ] || continue
-		if ! git cat-file -e "$commit" 2>/dev/null; then
-			echo "SKIP: the release $version: git has no commit $commit here"
-			return 1
-		fi
-		step "the packages of $version" build_release "$commit" "$old" || return
+		step "the packages of $version" tests/build-release "$version" "$DHT_OLD_DEBS" ||
+			return
 	done
 }
 
-# libtool's script runs for each of their files, and starts sooner with dash than with bash. The
-# package with the static library would double the time: build_release COMMIT FOLDER
-build_release() (
-	rm -rf "$2" && mkdir -p "$2" && git archive "$1" | tar -x -C "$2" && cd "$2" || return
-	DEB_BUILD_OPTIONS='nocheck noautodbgsym noopt' DEB_CFLAGS_APPEND=-g0 CONFIG_SHELL=/bin/sh \
-		enable_static=no DH_OPTIONS=-Nlibdht-dev dpkg-buildpackage -b -us -uc -j"$jobs" &&
-		cp -P build-deb/.libs/libdht.so* debian/tmp/usr/lib && : >"built-$1"
-)
-
 # Names a release's programs to the tests. Call it in a subshell: use_release VERSION
 use_release() {
-	old_packages "$1" &&
-		export DHT_OLD_BUILD="$old/build-deb" DHT_RELEASED="$old/debian/tmp/usr/bin"
+	old_packages "$1" && export DHT_OLD_BUILD="$DHT_OLD_DEBS/$1/build-deb" \
+		DHT_RELEASED="$DHT_OLD_DEBS/$1/debian/tmp/usr/bin"
+}
+
+# Builds the last release with the CPU time that the stages before `compare` leave unused. That
+# stage waits for the build, and repeats it if it has failed.
+build_ahead() {
+	env --default-signal chrt --idle 0 tests/build-release "$last_release" "$DHT_OLD_DEBS" \
+		>/dev/null 2>&1 &
 }
 
 # ---- More of the gate's tests ----
@@ -329,9 +321,9 @@ do_days() {
 
 # The same day of a user with the last release and with this build; see tests/boot/differences.
 do_compare() {
-	set -- "$(echo "$releases" | tail -n 1)"
-	say "what differs from the release $1"
-	old_packages "$1" && install boot compare && packages && boot_tests test_last_release
+	say "what differs from the release $last_release"
+	old_packages "$last_release" && install boot compare && packages &&
+		boot_tests test_last_release
 }
 
 do_fleet() {

@@ -6,6 +6,7 @@
 
 # Debian's tools come first, because those are the ones that .ci/setup installs.
 export PATH="/usr/sbin:/usr/bin:/sbin:/bin:$PATH" LC_ALL=C.UTF-8
+export CONFIG_SHELL=/bin/sh # for make's commands and libtool: dash starts sooner than bash
 unset LANGUAGE MAKEFLAGS CDPATH POSIXLY_CORRECT
 [ -w "${TMPDIR:-/tmp}" ] || unset TMPDIR
 umask 022

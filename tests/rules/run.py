@@ -104,7 +104,7 @@ class Build:
             target.with_suffix(".c").write_text(self.rewritten[source])
             source = target.with_suffix(".c")
         output_of(*CC, f"-iquote{self.folder}", f"-I{self.folder}", "-c", source, "-o", target)
-        undefined = re.findall(r"U (\w+)", output_of("nm", "-u", target))
+        undefined = re.findall(r" UND (\w+)", output_of("readelf", "-sW", target))
         return {self.homes[name] for name in undefined if name in self.homes}
 
     def survivors(self, module):

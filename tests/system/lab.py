@@ -144,7 +144,7 @@ def released(since, before=(sys.maxsize,)):
     """The folder DHT_RELEASED, with the programs of an earlier version. Skips the case if there is
     none, if it is older than `since`, such as (0, 3), or if it is not older than `before`."""
     if "DHT_RELEASED" not in os.environ:
-        raise unittest.SkipTest("DHT_RELEASED names no earlier version")
+        raise unittest.SkipTest("it runs in ./check upgrade")
     folder = pathlib.Path(os.environ["DHT_RELEASED"])
     version = subprocess.check_output([folder / "dht", "--version"], text=True).split()[1]
     if not since <= tuple(map(int, version.split("."))) < before:

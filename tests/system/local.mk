@@ -56,17 +56,20 @@ gate_tests = \
 
 # Sequences of changes and faults, most of them on several machines: ./check scenarios.
 scenario_tests = \
+	tests/system/test_update_disks.py \
+	tests/system/test_channels.py \
+	tests/system/test_progress.py \
+	tests/system/test_origin_table.py \
+	tests/system/test_ranges.py \
 	tests/system/test_arrivals.py \
 	tests/system/test_bulk.py \
 	tests/system/test_batches.py \
 	tests/system/test_revert.py \
 	tests/system/test_rollback.py \
 	tests/system/test_last_screen.py \
-	tests/system/test_batches_mixed.py \
 	tests/system/test_verdict.py \
 	tests/system/test_channel_names.py \
 	tests/system/test_channel_records.py \
-	tests/system/test_channels.py \
 	tests/system/test_follower.py \
 	tests/system/test_follower_changes.py \
 	tests/system/test_follower_names.py \
@@ -84,7 +87,6 @@ scenario_tests = \
 	tests/system/test_health.py \
 	tests/system/test_updates.py \
 	tests/system/test_update_safety.py \
-	tests/system/test_update_disks.py \
 	tests/system/test_user_files.py \
 	tests/system/test_hash_cache.py \
 	tests/system/test_join_key.py \
@@ -120,12 +122,9 @@ scenario_tests = \
 	tests/system/test_lost_records.py \
 	tests/system/test_clocks.py \
 	tests/system/test_private_files.py \
-	tests/system/test_progress.py \
 	tests/system/test_share_reload.py \
 	tests/system/test_key_clients.py \
 	tests/system/test_origin.py \
-	tests/system/test_origin_table.py \
-	tests/system/test_ranges.py \
 	tests/system/test_reuse.py \
 	tests/system/test_hints.py \
 	tests/system/test_translated.py \
@@ -133,8 +132,10 @@ scenario_tests = \
 	tests/system/test_flood.py \
 	tests/system/test_abuse.py \
 	tests/system/test_crowd.py \
-	tests/system/test_export.py \
-	tests/system/test_upgrade.py
+	tests/system/test_export.py
+
+# All their cases need an earlier release: ./check upgrade.
+EXTRA_DIST += tests/system/test_batches_mixed.py tests/system/test_upgrade.py
 
 # What these find depends on programs of other people: ./check browser, ./check others.
 browser_tests = \
