@@ -31,7 +31,8 @@ medians of the elapsed times, and of their ratios to the first row. The relay is
 def running(folder: pathlib.Path, ready: str, *command: object) -> Iterator[int]:
     """Runs a server, and yields its process id once it has printed the word `ready`."""
     with subprocess.Popen(list(map(str, command)), stdout=subprocess.PIPE, text=True,
-                          stderr=subprocess.STDOUT, env={"HOME": str(folder)}) as process:
+                          stderr=subprocess.STDOUT,
+                          env={**os.environ, "HOME": str(folder)}) as process:
         try:
             if not any(ready in line for line in process.stdout or ()):
                 raise SystemExit(f"{command[0]} has ended")

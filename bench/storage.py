@@ -64,7 +64,8 @@ class Dhtd:
         faulty.c: two clocks, and a rule for each of eight kinds of calls."""
         control, never, always = self.folder / "disk", [0] * 7, [0, 1, 1 << 40, 0, 0, 1, 0]
         control.write_bytes(struct.pack("58q", 0, 0, *never, *always, *never * 6))
-        return {"LD_PRELOAD": str(self.args.build / "tests/system/.libs/faulty.so"),
+        library = self.args.build / "tests/system/.libs/faulty.so"
+        return {"LD_PRELOAD": f"{os.environ.get('LD_PRELOAD', '')} {library}",
                 "FAULTY_FOLDER": f"{self.folder}/state", "FAULTY_CONTROL": str(control)}
 
     def __enter__(self):

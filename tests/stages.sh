@@ -60,10 +60,10 @@ use_release() {
 		DHT_RELEASED="$DHT_OLD_DEBS/$1/debian/tmp/usr/bin"
 }
 
-# Builds the last release with the CPU time that the stages before `compare` leave unused. That
-# stage waits for the build, and repeats it if it has failed.
+# Builds the last release at a low priority, as the stages before `compare` often leave a CPU idle.
+# That stage waits for the build, and repeats it if it has failed.
 build_ahead() {
-	env --default-signal chrt --idle 0 tests/build-release "$last_release" "$DHT_OLD_DEBS" \
+	env --default-signal nice tests/build-release "$last_release" "$DHT_OLD_DEBS" \
 		>/dev/null 2>&1 &
 }
 
@@ -150,7 +150,7 @@ do_lines() {
 	say 'lines of the real program'
 	packages || return
 	DHT_REAL_LINES=yes run_scripts lines "$built" 1 \
-		"$(system_tests_with 'lab\.patient|LineTest')"
+		"$(system_tests_with 'lab\.patient|LineTest|SmallTest|CodingTest')"
 }
 
 # Clusters and fleets that are mixed with earlier releases. DHT_RELEASES chooses some of them.

@@ -6,13 +6,13 @@ import pathlib
 import shutil
 import sys
 import tempfile
-import unittest
 
 import containerfile
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests/system"))
-import test_container  # noqa: E402 (only this path has it)
+import cases  # noqa: E402 (only this path has these)
+import test_container  # noqa: E402
 
 
 class ImageTest(test_container.ContainerTest):
@@ -30,10 +30,7 @@ class ImageTest(test_container.ContainerTest):
 
 def main():
     reason = containerfile.why_not() or test_container.why_not()
-    if reason:
-        print(f"SKIP: {reason}")
-        sys.exit(77)
-    unittest.main(defaultTest="ImageTest", verbosity=2, failfast=True)
+    cases.main(reason, defaultTest="ImageTest", failfast=True)
 
 
 if __name__ == "__main__":

@@ -5,7 +5,6 @@ archive DHT_IMAGE, which test_image.py makes."""
 import os
 import pathlib
 import re
-import sys
 import time
 import unittest
 
@@ -97,7 +96,4 @@ class PodmanTest(unittest.TestCase):
 
 if __name__ == "__main__":
     reason = "DHT_IMAGE names no image" if not IMAGE.exists() else lab.why_not(SUITE, "podman")
-    if reason:
-        print(f"SKIP: {reason}")
-        sys.exit(77)
-    unittest.main(verbosity=2)
+    lab.cases.main(reason)

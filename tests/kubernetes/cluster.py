@@ -11,7 +11,8 @@ import sys
 import time
 import unittest
 
-import bed
+import bed  # first: it puts tests/boot and tests/system on the path
+import cases
 import registry
 import releases
 from bed import wait_for
@@ -250,4 +251,4 @@ def main():
     """Runs the tests of the calling file. Ends with status 77 if no cluster can run here."""
     bed.skip_unless_possible()
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    unittest.main(verbosity=2)
+    cases.main()

@@ -12,6 +12,10 @@ import unittest
 
 import yaml
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "system"))
+import cases  # noqa: E402
+import isolation  # noqa: E402
+
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 CHART = SOURCE / "container/chart"
 IMAGE = "image=registry.example/dht:1"
@@ -239,7 +243,5 @@ class ChartTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not shutil.which("helm"):
-        print("SKIP: helm is not in PATH")
-        sys.exit(77)
-    unittest.main(verbosity=2)
+    isolation.enter()
+    cases.main(None if shutil.which("helm") else "helm is not in PATH")

@@ -50,14 +50,11 @@ def read(paths):
 
 
 def object_of(source):
-    """The object that the build made from a source, or None."""
+    """The newest object that the build made from a source, or None."""
     folder = tree.BUILD / source.relative_to(tree.SRC).parent
-    for place in (folder / ".libs", folder):
-        for path in sorted(place.glob(f"*{source.stem}.o")):
-            name = path.stem
-            if name == source.stem or name.endswith(f"_la-{source.stem}"):
-                return path
-    return None
+    paths = [path for place in (folder / ".libs", folder)
+             for path in place.glob(f"{source.stem}.o")]
+    return max(paths, key=os.path.getmtime, default=None)
 
 
 def load(folder, found):

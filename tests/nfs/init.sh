@@ -6,7 +6,7 @@
 # guest. guest.py says what the folders are.
 set -e
 export PATH=/usr/sbin:/usr/bin:/packages/usr/sbin TMPDIR=/disk BUILDDIR=/build
-export DHT_ISOLATED=guest # it has nothing of the host's /etc, /run, /var or network
+export DHT_ISOLATED=guest # the settings, state and network of the host's dht are not here
 
 /busybox mkdir -p /proc /sys /dev /run /disk /var/lib/nfs/v4recovery
 /busybox mount -t proc none /proc

@@ -153,9 +153,9 @@ def released(since, before=(sys.maxsize,)):
 
 
 def patient():
-    """The dht-share for a test that counts the copies in a line: see patient.c. The stage `lines`
-    runs these tests with the real program."""
-    if os.environ.get("DHT_REAL_LINES"):
+    """The dht-share for a test that counts the copies in a line: see patient.c. The stages `lines`
+    and `upgrade` run these tests with the real program."""
+    if "DHT_REAL_LINES" in os.environ or "DHT_RELEASED" in os.environ:
         return DHT
     program = BUILD / "tests/system/dht-share"
     assert program.exists(), f"{program} is missing: 'make test-programs' builds it"
