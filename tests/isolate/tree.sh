@@ -16,6 +16,12 @@ refuse() {
 	exit 2
 }
 
+# Prints the comment at the head of a script, and exits: show_help SCRIPT
+show_help() {
+	sed -n '4,$ { /^#/!q; s/^# \?//p; }' "$1"
+	exit 0
+}
+
 # need_folder FOLDER: it is for a build, so this user has to be able to make or change it.
 need_folder() {
 	mkdir -p "$1" 2>/dev/null || refuse "cannot make $1: copy the tree to a folder of your own"
