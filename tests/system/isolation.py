@@ -18,8 +18,10 @@ def enter(**variables):
 
 
 def why_not():
-    """Why no server can run on the loopback addresses, or None. Without namespaces, a program that
-    listens on all addresses has those too."""
+    """Why no server can be tested here, or None. Without namespaces, a program that listens on all
+    addresses has the loopback addresses too."""
+    if os.geteuid() == 65534:
+        return "dhtd takes no commands from the user nobody: run this as another user"
     for table in pathlib.Path("/proc/net").glob("[tu][cd]p*"):
         for digits in re.findall(r"^ *\d+: 0+:(\w+) ", table.read_text(), re.M):
             if int(digits, 16) in PORTS:

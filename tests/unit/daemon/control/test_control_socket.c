@@ -21,6 +21,12 @@
 
 static char reason[CONTROL_SOCKET_REASON];
 
+static void skip_as_nobody(void)
+{
+	if (geteuid() == OVERFLOW_ID || getegid() == OVERFLOW_ID)
+		SKIP("dhtd takes no commands from the user nobody or its group");
+}
+
 static const char *own_group(void)
 {
 	static char text[24];
@@ -116,6 +122,7 @@ static void a_group_gets_it(void **state)
 	struct stat st;
 
 	(void)state;
+	skip_as_nobody();
 	assert_int_equal(control_socket_open(&s, path, own_group(), true, false, reason), 0);
 	assert_int_equal(mode_of(path), 0660);
 	assert_int_equal(stat(path, &st), 0);
@@ -342,6 +349,7 @@ static void a_given_one_is_not_removed(void **state)
 	struct control_socket s;
 
 	(void)state;
+	skip_as_nobody();
 	int fd = bind_to(path, SOCK_STREAM);
 	assert_int_equal(listen(fd, 1), 0);
 	control_socket_adopt(&s, fd, own_group());
@@ -372,6 +380,7 @@ static void ourselves_may_change_things(void **state)
 	struct control_socket s;
 
 	(void)state;
+	skip_as_nobody();
 	assert_int_equal(open_at(&s, path), 0);
 	int fd = connect_to(path);
 	struct control_peer peer = accept_peer(&s);

@@ -142,7 +142,7 @@ static void the_parts_of_others_are_not_used(void **state)
 
 	(void)state;
 	strcpy(part, scratch_write(HASH ".part", "theirs", 0666));
-	if (chown(part, 65534, 65534) != 0) {
+	if (getuid() != 0 || chown(part, 65534, 65534) != 0) {
 		assert_int_equal(remove(part), 0);
 		SKIP("it needs root");
 	}
