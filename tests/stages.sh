@@ -145,7 +145,7 @@ do_busy() {
 	kill $loops
 }
 
-# The tests that count the copies in a line, with the real dht-share. It needs an idle machine.
+# The tests that count what machines send, with the real dht-share. It needs an idle machine.
 do_lines() {
 	say 'lines of the real program'
 	packages || return

@@ -153,7 +153,7 @@ def released(since, before=(sys.maxsize,)):
 
 
 def patient():
-    """The dht-share for a test that counts the copies in a line: see patient.c. The stages `lines`
+    """The dht-share for a test that counts what machines send: see patient.c. The stages `lines`
     and `upgrade` run these tests with the real program."""
     if "DHT_REAL_LINES" in os.environ or "DHT_RELEASED" in os.environ:
         return DHT

@@ -196,14 +196,16 @@ CLEANFILES += tests/system/reload
 tests_system_reload_SOURCES = tests/system/reload.c
 tests_system_reload_LDADD = $(daemon_ldadd)
 
-# dht-share for the tests of lines.
+# dht-share for the tests of lines and of coding.
 EXTRA_PROGRAMS += tests/system/dht-share
 check_DATA += tests/system/dht-share
 CLEANFILES += tests/system/dht-share
 tests_system_dht_share_SOURCES = src/share/main.c tests/system/patient.c
 tests_system_dht_share_LDADD = $(share_ldadd)
-tests_system_dht_share_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=line_step
+tests_system_dht_share_LDFLAGS = $(AM_LDFLAGS) -no-install \
+	-Wl,--wrap=line_step,--wrap=choice_ends_window,--wrap=choice_coded
 
-# All that the system tests need.
+# All that the system tests need. "all" starts a second make, so nothing may be built beside it.
 .PHONY: test-programs
-test-programs: all $(check_LTLIBRARIES) $(check_DATA)
+test-programs: all
+	$(MAKE) $(AM_MAKEFLAGS) $(check_LTLIBRARIES) $(check_DATA)

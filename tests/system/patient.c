@@ -1,16 +1,21 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * patient: makes a second dht-share, for the tests that count what each machine of a line sends.
+ * patient: makes a second dht-share, for the tests that count what each machine sends.
  *
- * The real program overtakes an upstream machine that is slow or silent, and on a busy host any
- * process can be both. This one judges its upstream machine only while that refuses connections.
- * tests/unit/share/line tests the rules for overtaking in virtual time.
+ * The real program overtakes an upstream machine that is slow or silent, and asks for plain bytes
+ * if coding is slow. On a busy host any process can be slow. This one judges its upstream machine
+ * only while that refuses connections, and a coded window only by its bytes. The unit tests of
+ * share/line and share/coding test the real rules in virtual time.
  */
 #include "base/link.h"
+#include "share/coding/choice.h"
 #include "share/line/member_impl.h"
 
 enum line_verdict __real_line_step(struct line_watch *w, uint64_t size, uint64_t now_ms);
 enum line_verdict __wrap_line_step(struct line_watch *w, uint64_t size, uint64_t now_ms);
+bool __wrap_choice_ends_window(const struct choice *c, const struct choice_window *w);
+void __real_choice_coded(struct choice *c, struct choice_file *f, const struct choice_window *w);
+void __wrap_choice_coded(struct choice *c, struct choice_file *f, const struct choice_window *w);
 
 enum line_verdict __wrap_line_step(struct line_watch *w, uint64_t size, uint64_t now_ms)
 {
@@ -19,4 +24,19 @@ enum line_verdict __wrap_line_step(struct line_watch *w, uint64_t size, uint64_t
 	if (m->upstream != UPSTREAM_DOWN)
 		return LINE_STAY;
 	return __real_line_step(w, size, now_ms);
+}
+
+bool __wrap_choice_ends_window(const struct choice *c, const struct choice_window *w)
+{
+	(void)c;
+	(void)w;
+	return false;
+}
+
+void __wrap_choice_coded(struct choice *c, struct choice_file *f, const struct choice_window *w)
+{
+	struct choice_window quick = *w;
+
+	quick.prepare_us = quick.sender_us = quick.receiver_us = quick.trip_us = 0;
+	__real_choice_coded(c, f, &quick);
 }

@@ -156,7 +156,7 @@ class Lines(CodingTest):
 
 class WithKey(machines.NetworkTest):
     def test_a_release_is_compressed_and_only_for_members(self):
-        key = test_encrypt.new_key()
+        key, self.bed.program = test_encrypt.new_key(), lab.patient()
         origin, member, stranger = (test_encrypt.Host(self) for _ in range(3))
         fill(origin.shared, {**small_files(), "large": compressible(4 * MIB)})
         lab.dht("index", origin.shared)

@@ -211,6 +211,10 @@ class Log(Control):
 
 
 class Hostile(Control):
+    def setUp(self):
+        """At a shared server, the last case's connections might still hold all places."""
+        self.server = self.other_server()
+
     def test_rubbish(self):
         self.expect_closed(b"x" * (1 << 20))
         self.expect_closed(seeded.data(1 << 20).replace(b"\0", b"x"))

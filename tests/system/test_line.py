@@ -268,20 +268,18 @@ class Line(LineTest):
         self.assertEqual((run.returncode, stranger.requests), (0, []), run.stderr)
 
     def test_a_member_with_another_size_gets_no_room_on_the_disk(self):
-        stranger, (head,) = self.web(holds=False), self.machines(1, data=self.data)
-        stranger.data, got = bytes(2 * SIZE), self.folder / "got"
-
-        def was_asked():
-            """On a slow machine the head may have begun a new line in between."""
-            head.request(f"/v1/line/{self.hash}", "POST", json.dumps({"member": stranger.at}))
-            run = lab.dht("-S", self.server.address, "fetch", "--neighbours", NEAR, self.hash,
-                          "-o", got)
-            self.assertEqual(run.returncode, 0, run.stderr)
-            self.assertNotIn("wrong bytes", run.stderr)
-            got.unlink()
-            return stranger.requests
-
-        lab.wait_for(was_asked, "the member is asked")
+        """A first member keeps the head from beginning a new line without the stranger."""
+        (head,), (first, asker) = self.machines(1, data=self.data, holds=True), self.machines(2)
+        stranger = self.web(holds=False)
+        stranger.data, asker.program = bytes(2 * SIZE), lab.DHT
+        first.fetch()
+        first.has_begun()
+        head.request(f"/v1/line/{self.hash}", "POST", json.dumps({"member": stranger.at}))
+        asker.fetch(form="plain")
+        lab.wait_for(lambda: any(path.startswith("/sha256/") for path, *_ in stranger.requests),
+                     "the member is asked")
+        head.let_go()
+        self.assertNotIn("wrong bytes", asker.finish())
 
     def test_bad_requests(self):
         head, = self.machines(1, data=self.data)

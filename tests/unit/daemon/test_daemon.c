@@ -113,11 +113,11 @@ static void it_runs_until_it_is_stopped(void **state)
 	(void)state;
 	snprintf(conf, sizeof(conf), "%s",
 		folder_write(&folder, "dht.conf",
-			"listen: { address = \"127.0.0.33\"; workers = 2; ports: { client = 18470; "
+			"listen: { address = \"127.0.0.33\"; workers = 2; ports: { client = 18478; "
 			"}; };",
 			0600));
 	pid_t pid = start("-c", conf, NULL);
-	wait_for("dhtd: ready on 127.0.0.33:18470 (2 workers)\n");
+	wait_for("dhtd: ready on 127.0.0.33:18478 (2 workers)\n");
 	kill(pid, SIGUSR1);
 	wait_for("dhtd: stats {\"requests\":{\"get\":0,");
 	kill(pid, SIGTERM);
@@ -150,7 +150,7 @@ static void too_few_files_are_no_fault_of_the_configuration(void **state)
 	snprintf(conf, sizeof(conf), "%s",
 		folder_write(&folder, "dht.conf",
 			"listen: { address = \"127.0.0.33\"; workers = 200; ports: { client = "
-			"18470; }; };",
+			"18478; }; };",
 			0600));
 	limit_child = 16;
 	pid_t pid = start("-c", conf, NULL);

@@ -9,8 +9,8 @@
 
 #include "../own_folder.h"
 
-/* These ports are far from the defaults, because a daemon may be running here. The first test that
- * opens a port owns it. */
+/* These ports are far from the defaults, because a daemon may be running here. No other program of
+ * the tests may use them, because a case binds them on all addresses. */
 #define HEAD "ports: { client = 18470;"
 
 static struct inherited none;
