@@ -321,8 +321,9 @@ class Server:
         return json.loads(self.wait_line(r"stats (\{.*\})", since).group(1))
 
     def memory_kb(self):
-        """Resident memory, in KiB."""
-        return self._status("VmRSS")
+        """The memory that it has allocated and used, in KiB. Pages of files do not count, because
+        the kernel drops and reloads them at any time."""
+        return self._status("RssAnon") + self._status("VmSwap")
 
     def instrumented(self):
         """Whether this is a sanitizer's build, whose shadow memory takes terabytes of addresses."""

@@ -79,7 +79,6 @@ class Records(lab.LabTest):
         print(f"\nresident: {resident} KiB, {full_resident} KiB with {MANY} records, "
               f"{self.server.memory_kb()} KiB after")
         if not self.server.instrumented():
-            # The system may also have taken back memory that was idle before.
             enough = max(resident + SLACK_KB, (resident + full_resident) // 2)
             lab.wait_for(lambda: self.server.memory_kb() < enough,
                          "resident memory back")
