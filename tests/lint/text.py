@@ -2,6 +2,7 @@
 """Rules for every text file: licence line, width, length, header guards, no paths of a particular
 machine, and no 'who' as a noun for a server or a client."""
 import os
+import pwd
 import re
 
 import tree
@@ -39,8 +40,10 @@ PRINTED = ["dht.catalog", "mutants.md"]
 
 
 def machine_paths():
-    """Folders of this machine, which no file in the tree may name."""
-    paths = {str(tree.SRC), str(tree.BUILD), os.environ.get("HOME", "")}
+    """Folders of this machine, which no file in the tree may name. $HOME is not the user's, but
+    the one that tests/isolate/run has made."""
+    homes = (account.pw_dir for account in pwd.getpwall() if account.pw_uid == os.getuid())
+    paths = {str(tree.SRC), str(tree.BUILD), *homes}
     return [path for path in paths if path.count("/") > 1]
 
 
