@@ -125,6 +125,13 @@ def older():
         DHTD = own
 
 
+def need_tree_outside(*folders):
+    """Skips a case that mounts something on these folders, if that would hide the programs."""
+    for folder in map(pathlib.Path, folders):
+        if folder in (*pathlib.Path(__file__).resolve().parents, *BUILD.resolve().parents):
+            raise unittest.SkipTest(f"its own {folder} would hide the tree")
+
+
 def wait_for(condition, what, seconds=PATIENCE):
     """Polls until condition() returns a true value, and returns it. It sleeps longer than a check
     takes, to leave the CPU to parallel tests."""

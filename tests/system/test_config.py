@@ -163,6 +163,7 @@ tracker: { interval = "1s"; };
     def test_the_records_of_another_server_are_left_alone(self):
         """A configuration without storage.path may be that of an instance: what is in /var/lib/dht
         belongs to dht.service."""
+        lab.need_tree_outside("/var/lib")
         (self.folder / "state").mkdir()
         server = lab.Server({"storage": {"path": str(self.folder / "state")}})
         self.addCleanup(server.end)

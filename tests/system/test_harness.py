@@ -62,8 +62,7 @@ class Installed(HarnessTest, test_init.OwnEtc):
 
     def setUp(self):
         super().setUp()
-        if pathlib.Path("/var/lib") in (*TOP.parents, *lab.BUILD.parents):
-            self.skipTest("its own /var/lib would hide the tree")
+        lab.need_tree_outside("/var/lib")
         self.mount("/var/lib", "-t", "tmpfs", "-o", "mode=755")
         for folder in ("/var/lib/dht", "/var/lib/models"):
             os.mkdir(folder, 0o700)

@@ -68,6 +68,7 @@ class Host(testbed.Machine):
     """A machine with /etc/dht, /run and /var/lib of its own. All its processes end with it."""
 
     def __init__(self, bed, address):
+        lab.need_tree_outside("/var/lib", "/srv")
         super().__init__(bed, address, namespaces=("--mount-proc", "--pid", "--fork"))
         self.address, self.pid = address, self.space.holder.pid
         self.etc = test_init.settings_folder()
