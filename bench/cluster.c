@@ -4,7 +4,7 @@
  *
  *     bench/cluster                         3, 10, 64, 100 and 1000 servers
  *     bench/cluster --loss 86400 1000       a day of lost datagrams at 1000 servers
- *     bench/cluster --quick 10              a few seconds, for make check
+ *     bench/cluster --quick 10              a few seconds, for ./check lint
  *
  * Progress goes to standard error. The column for 1000 servers needs about 10 GB and half an hour
  * of CPU time, the others together a quarter of an hour.

@@ -5,6 +5,7 @@ import contextlib
 import ctypes
 import fcntl
 import mmap
+import os
 import socket
 import struct
 import threading
@@ -43,7 +44,8 @@ def preloaded(**variables):
     """The environment for a program that is to run with faulty.c."""
     if not LIBRARY.exists():
         raise unittest.SkipTest("no faulty.so: 'make test-programs' builds it")
-    return {"LD_PRELOAD": str(LIBRARY), "ASAN_OPTIONS": "verify_asan_link_order=0", **variables}
+    libraries = f"{os.environ.get('LD_PRELOAD', '')} {LIBRARY}"  # tests/isolate/hide.c must stay
+    return {"LD_PRELOAD": libraries, "ASAN_OPTIONS": "verify_asan_link_order=0", **variables}
 
 
 class Faulty(kept.Kept):

@@ -238,8 +238,6 @@ def _home():
 def clean_environment(**more):
     kept = {key: value for key, value in os.environ.items() if not key.startswith(("DHT_", "XDG_"))}
     kept.update({"HOME": _home().name, "LC_ALL": "C.UTF-8", "TSAN_OPTIONS": TSAN_OPTIONS}, **more)
-    if "LD_PRELOAD" in more and "LD_PRELOAD" in os.environ:  # tests/isolate/hide.c must stay
-        kept["LD_PRELOAD"] = f"{os.environ['LD_PRELOAD']} {more['LD_PRELOAD']}"
     return kept
 
 

@@ -6,7 +6,6 @@ import pathlib
 import re
 import socket
 import subprocess
-import unittest
 
 import lab
 import raw
@@ -194,9 +193,13 @@ tracker: { interval = "1s"; };
             self.assertEqual(run.returncode, CONFIG, run.stderr)
             self.assertIn("LoadCredential= is there only while the unit runs", run.stderr)
 
-    @unittest.skipIf(os.path.exists("/var/lib/dht"), "it is there")
     def test_the_usual_folder_need_not_be_there_yet(self):
-        run = self.check("storage: { path = \"/var/lib/dht\"; };\n")
+        self.write("storage: { path = \"/var/lib/dht\"; };\n")
+        if os.path.exists("/var/lib/dht"):
+            lab.need_tree_outside("/var/lib")
+            run = self.run_with_mounts("mount -t tmpfs tmpfs /var/lib", "-c", self.conf, "--check")
+        else:
+            run = self.run_dhtd("-c", self.conf, "--check")
         self.assertEqual((run.returncode, run.stderr), (0, ""))
 
     def test_a_client_port_that_another_plane_will_have(self):
