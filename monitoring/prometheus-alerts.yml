@@ -194,7 +194,7 @@ groups:
           description: >-
             'dht progress {{ $labels.channel }}' shows the error. The follower tries again by
             itself, unless the release has failed in its turn. If the release is bad,
-            'dht publish --rollback' leads back, and with --batch a few machines at a time.
+            'dht publish --rollback --to N' leads back, and with --batch a few machines at a time.
 
       - alert: DhtFollowerNotRunning
         expr: dht_share_follower_running == 0 and dht_share_follower_expected == 1
@@ -209,10 +209,13 @@ groups:
             'dht follow {{ $labels.channel }} --remove' on it.
 
       # A machine that was off may still take a finished release for open, so it is compared with
-      # the newest release of all machines. A long rollout is not stuck while machines switch.
+      # the newest release of all machines. A long rollout is not stuck while machines switch, and
+      # a release that is only downloaded may wait for as long as it likes.
       - alert: DhtBatchesStuck
         expr: >-
           max by (job, channel) (dht_share_channel_trial)
+          > max by (job, channel) (dht_share_channel_newest)
+          and max by (job, channel) (dht_share_follower_current)
           > max by (job, channel) (dht_share_channel_newest)
           unless on (job, channel) changes(dht_share_follower_current[5m]) > 0
         for: 30m
@@ -221,6 +224,6 @@ groups:
         annotations:
           summary: 'Release {{ $value }} goes out in batches, and no machine switches any more.'
           description: >-
-            The fleet may be partly switched: see 'dht progress {{ $labels.channel }}'. If
-            'dht publish --batch' was interrupted, run it again to go on. To revert the release, or
-            to continue a rollback, use --rollback with --batch.
+            The fleet is partly switched, because the release is held with --stop-after, or its
+            'dht publish --batch' was interrupted. 'dht progress {{ $labels.channel }}' prints the
+            commands that go on, and that roll back.

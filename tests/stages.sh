@@ -13,7 +13,9 @@ stages_of() {
 	ci) echo gate scenarios lint asan clang rules batches smoke compare ;;
 	core) echo sim mutants model seeds ;;
 	hunt) echo fuzz tsan asan_system timing lines busy coverage ;;
-	sharing) echo batches_long rollouts upgrade channels followers nfs others browser demo ;;
+	sharing)
+		echo batches_long rollouts upgrade channels holds followers nfs others browser demo
+		;;
 	system) echo boot installed days fleet stress ;;
 	packages) echo deb dist package changeover ubuntu debian11 debian13 ;;
 	builds) echo tidy compilers new_gcc arm64 parts ;;
@@ -339,6 +341,13 @@ do_channels() {
 	step 'channels: the system to be booted' python3 -B tests/boot/debian.py bookworm:web &&
 		boot_tests test_channels test_batches test_load_balancer test_follower_unit \
 			test_new_key
+}
+
+do_holds() {
+	say 'a held release and a rollback on a bad day, behind haproxy'
+	install boot && packages && old_packages "$last_release" || return
+	step 'holds: the system to be booted' python3 -B tests/boot/debian.py bookworm:web &&
+		boot_tests test_hold
 }
 
 do_followers() {

@@ -21,14 +21,18 @@ static const struct opt options[] = {
 		offsetof(struct publish_args, list), 0, 0, NULL},
 	{"rollback", 0, OPT_FLAG, NULL, "go back to the previous release",
 		offsetof(struct publish_args, rolls_back), 0, 0, NULL},
-	{"to", 0, OPT_NUMBER, "N", "with --rollback: go back to release N",
-		offsetof(struct publish_args, to), 1, RECORD_SEQUENCE_MAX, NULL},
+	{"to", 0, OPT_TEXT, "N", "with --rollback: go to this number or label",
+		offsetof(struct publish_args, to), 0, 0, NULL},
+	{"label", 0, OPT_TEXT, "TEXT", "name the release by its version or commit",
+		offsetof(struct publish_args, label), 0, 0, NULL},
 	{"first", 0, OPT_FLAG, NULL, "the channel may be new: begin at release 1",
 		offsetof(struct publish_args, is_first), 0, 0, NULL},
 	{"wait", 0, OPT_MS, "T", "wait up to T until all followers have switched",
 		offsetof(struct publish_args, wait_ms), 1, WAIT_MAX_MS, NULL},
 	{"batch", 0, OPT_TEXT, "N", "with --wait: switch one, then N or N% at a time",
 		offsetof(struct publish_args, batch), 0, 0, NULL},
+	{"stop-after", 0, OPT_TEXT, "N", "with --batch: all download, but only N switch",
+		offsetof(struct publish_args, stop_after), 0, 0, NULL},
 	{"expect", 0, OPT_NUMBER, "N",
 		"with --wait: demand N followers at least" OPT_DEFAULT(VERDICT_EXPECTED, ""),
 		offsetof(struct publish_args, expected), 1, INT32_MAX, NULL},
@@ -70,6 +74,58 @@ static bool parse_ignored(const char *text, struct prefix *out)
 	return prefix_parse(ip, out) == 0;
 }
 
+static int check_names(struct publication *p)
+{
+	const struct publish_args *given = p->given;
+	uint64_t number;
+
+	if (given->label && given->rolls_back)
+		return fault_set(p->fault, EXIT_USAGE, "usage",
+			"to choose a release, use --rollback --to LABEL",
+			"--label cannot be combined with --rollback");
+	if (given->label && !label_is_text(given->label))
+		return fault_set(p->fault, EXIT_USAGE, "usage",
+			"give up to 64 letters, digits or ._+- without a leading -, and no number "
+			"that a release could have: write build-42 or g1234567",
+			"'%.200s' is not a value for --label", given->label);
+	if (given->to && !given->rolls_back)
+		return fault_set(p->fault, EXIT_USAGE, "usage", NULL, "--to needs --rollback");
+	if (!given->to || label_is_text(given->to))
+		return 0;
+	if (!text_parse_number(given->to, RECORD_SEQUENCE_MAX, &number) || number == 0)
+		return fault_set(p->fault, EXIT_USAGE, "usage",
+			"give a number or a label from dht releases",
+			"'%.200s' is not a value for --to", given->to);
+	p->to = (uint32_t)number;
+	return 0;
+}
+
+static int check_batches(struct publication *p)
+{
+	const struct publish_args *given = p->given;
+	struct batch *b = &p->lead.batch;
+	uint64_t number;
+
+	if (given->batch && !parse_batch(given->batch, b))
+		return fault_set(p->fault, EXIT_USAGE, "usage",
+			"give a number of machines, or 1% to 100%",
+			"'%.200s' is not a value for --batch", given->batch);
+	if (!given->stop_after)
+		return 0;
+	if (given->rolls_back)
+		return fault_set(p->fault, EXIT_USAGE, "usage", NULL,
+			"--stop-after cannot be combined with --rollback");
+	if (!given->batch)
+		return fault_set(p->fault, EXIT_USAGE, "usage", NULL,
+			"--stop-after needs --batch and --wait");
+	if (!text_parse_number(given->stop_after, INT32_MAX, &number))
+		return fault_set(p->fault, EXIT_USAGE, "usage", "give a number of machines, or 0",
+			"'%.200s' is not a value for --stop-after", given->stop_after);
+	b->stops = true;
+	b->stop_after = (uint32_t)number;
+	return 0;
+}
+
 static int check_args(struct publication *p, const struct invocation *v)
 {
 	const struct publish_args *given = p->given;
@@ -96,12 +152,8 @@ static int check_args(struct publication *p, const struct invocation *v)
 	if ((given->expected || given->batch) && !given->wait_ms)
 		return fault_set(p->fault, EXIT_USAGE, "usage", NULL, "%s needs --wait",
 			given->batch ? "--batch" : "--expect");
-	if (given->to && !given->rolls_back)
-		return fault_set(p->fault, EXIT_USAGE, "usage", NULL, "--to needs --rollback");
-	if (given->batch && !parse_batch(given->batch, &p->lead.batch))
-		return fault_set(p->fault, EXIT_USAGE, "usage",
-			"give a number of machines, or 1% to 100%",
-			"'%.200s' is not a value for --batch", given->batch);
+	if (check_names(p) != 0 || check_batches(p) != 0)
+		return p->fault->status;
 	for (size_t i = 0; i < given->ignored.count; i++)
 		if (strcmp(given->ignored.items[i], "unreachable") == 0)
 			p->fleet.view.question.ignores_unreachable = true;
@@ -164,7 +216,7 @@ static void tell_published(const struct publication *p)
 	if (plan->step == PLAN_STAGE && record_is_rollback(&plan->record))
 		advice_tell_rollback(
 			c, &p->advice, "to continue after an interruption", plan->record.sequence);
-	else if (plan->step == PLAN_STAGE)
+	else if (plan->step == PLAN_STAGE && !p->given->stop_after)
 		console_note(c, "if this command is interrupted, the fleet stays partly switched: "
 				"repeat it to continue");
 	if (plan->step == PLAN_STAGE_REVERT)
@@ -190,6 +242,7 @@ static int publish_and_tell(struct publication *p)
 	if (p->given->wait_ms)
 		return publication_await(p);
 	publication_tell_needed(p);
+	publication_tell_undo(p);
 	return render_document(c, publication_document(p), EXIT_DONE);
 }
 
@@ -202,11 +255,12 @@ static void prepare_advice(struct publication *p, const char *name)
 	char wait[UNITS_TEXT_MAX], expected[12];
 
 	a->name = name;
+	a->is_repeatable = !given->stop_after;
 	duration_format(given->wait_ms, wait);
 	sprintf(expected, "%u", given->expected);
 	advice_add_option(a, "--batch", given->batch);
 	advice_add_option(a, "--expect", given->expected ? expected : NULL);
-	advice_add_option(a, "--wait", wait);
+	advice_add_option(a, "--wait", given->wait_ms ? wait : NULL);
 	advice_add_option(a, "--signing-key", given->signing_key);
 	advice_add_option(a, "--key-file", given->key_file);
 	advice_add_option(a, "--server", flags->settings.server);
@@ -251,7 +305,8 @@ const struct subcommand cmd_publish = {
 	.summary = "make a folder the next release of a channel",
 	.notes = "It prints the channel, NAME@KEY, which 'dht follow' takes. That is no secret.\n"
 		 "Exit status with --wait: 0 all followers have switched, 7 not all in time.\n"
-		 "With --batch, the first failure aborts the release, and rolls it back.",
+		 "With --batch, the first failure aborts the release, and rolls it back.\n"
+		 "With --stop-after, the status is 0 when the release is held.",
 	.options = {options, index_options},
 	.args_size = sizeof(struct publish_args),
 	.example = "dht publish llama /srv/models/next --wait 10m",

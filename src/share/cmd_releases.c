@@ -45,8 +45,17 @@ static const struct column columns[] = {
 	{.key = "list", .title = "LIST", .only = OUTPUT_TABLE, .value = cell_short},
 	{.key = "list", .only = OUTPUT_PLAIN},
 	{.key = "state", .title = "STATE"},
+	{.key = "label", .title = "LABEL", .only = OUTPUT_TABLE},
 	{0},
 };
+
+static bool has_labels(const struct history *h)
+{
+	for (size_t i = 0; i < h->count; i++)
+		if (h->records[i].label.text[0])
+			return true;
+	return false;
+}
 
 /* A staged release is aborted by any later record, unless that finishes it as a rollback. Another
  * release is aborted if the next ordinary one passes over it, because it had failed. */
@@ -97,7 +106,11 @@ static int show_releases(struct session *s, struct history_fetch *fetch)
 	if (fetch->history.count == 0)
 		return fault_set(&c->fault, EXIT_NOT_FOUND, "nobody", NULL,
 			"nobody has a release of %s", fetch->channel->text);
-	return render_rows(c, columns, "releases",
+	struct column shown[sizeof(columns) / sizeof(columns[0])] = {{0}};
+	for (size_t i = 0; columns[i].key; i++)
+		if (strcmp(columns[i].key, "label") != 0 || has_labels(&fetch->history))
+			shown[i] = columns[i];
+	return render_rows(c, shown, "releases",
 		json_pack("{s:s, s:o}", "channel", fetch->channel->text, "releases",
 			releases_json(&fetch->history)),
 		EXIT_DONE);
@@ -129,7 +142,7 @@ const struct subcommand cmd_releases = {
 	.operands_max = 1,
 	.summary = "list the last releases of a channel",
 	.notes = "STATE is current, earlier, trial (a staged release) or given-up.\n"
-		 "'dht publish NAME --rollback --to N' rolls back to one of them.",
+		 "'dht publish NAME --rollback --to N' rolls back to one, by its number or label.",
 	.options = {options},
 	.args_size = sizeof(struct releases_args),
 	.example = "dht releases llama",

@@ -6,6 +6,7 @@ libshare_a_SOURCES = \
 	src/share/access.c src/share/access.h \
 	src/share/channel/finder.c src/share/channel/finder.h \
 	src/share/channel/history.c src/share/channel/history.h \
+	src/share/channel/label.c src/share/channel/label.h \
 	src/share/channel/message.c src/share/channel/message.h \
 	src/share/channel/channel_state.c src/share/channel/channel_state.h \
 	src/share/channel/former_names.c src/share/channel/former_names.h \
@@ -161,6 +162,7 @@ libshare_a_SOURCES = \
 	src/share/publish/obstacle.c src/share/publish/obstacle.h \
 	src/share/publish/plan.c src/share/publish/plan.h \
 	src/share/publish/publication.h \
+	src/share/publish/rollback.c \
 	src/share/publish/signing.c \
 	src/share/publish/telling.c \
 	src/share/publish/waiting.c \

@@ -122,6 +122,12 @@ static void scroll_away(const struct console *c)
 		fputc('\n', c->out);
 }
 
+static void print_label(const struct console *c, const struct record *r)
+{
+	if (r->label.text[0])
+		fprintf(c->out, " (%s)", r->label.text);
+}
+
 static void print_release(const struct console *c, const struct channel_state *n)
 {
 	const struct record *r = &n->record;
@@ -130,13 +136,17 @@ static void print_release(const struct console *c, const struct channel_state *n
 
 	text_duration(now_s > r->time_s ? now_s - r->time_s : 0, age);
 	hex_encode(r->list, 6, list);
-	if (r->sequence != 0)
-		fprintf(c->out, "newest known release: %u, list %s, published %s ago\n",
-			r->sequence, list, age);
+	if (r->sequence != 0) {
+		fprintf(c->out, "newest known release: %u", r->sequence);
+		print_label(c, r);
+		fprintf(c->out, ", list %s, published %s ago\n", list, age);
+	}
 	text_duration(now_s > n->staged.time_s ? now_s - n->staged.time_s : 0, age);
-	if (channel_state_is_staged(n))
-		fprintf(c->out, "release %u goes out in batches, begun %s ago\n",
-			n->staged.sequence, age);
+	if (channel_state_is_staged(n)) {
+		fprintf(c->out, "release %u", n->staged.sequence);
+		print_label(c, &n->staged);
+		fprintf(c->out, " goes out in batches, begun %s ago\n", age);
+	}
 }
 
 json_t *progress_table_channel(const struct channel *channel, const struct record *r)
@@ -144,9 +154,10 @@ json_t *progress_table_channel(const struct channel *channel, const struct recor
 	char list[65];
 
 	hex_encode(r->list, sizeof(r->list), list);
-	return json_pack("{s:s*, s:i, s:s*, s:o*}", "channel", channel ? channel->text : NULL,
+	return json_pack("{s:s*, s:i, s:s*, s:o*, s:s*}", "channel", channel ? channel->text : NULL,
 		"sequence", (int)r->sequence, "list", r->sequence ? list : NULL,
-		"publishedUnixSeconds", r->sequence ? json_integer((json_int_t)r->time_s) : NULL);
+		"publishedUnixSeconds", r->sequence ? json_integer((json_int_t)r->time_s) : NULL,
+		"label", r->label.text[0] ? r->label.text : NULL);
 }
 
 bool progress_table_is_used(const struct console *c)

@@ -134,7 +134,7 @@ static enum outcome outcome_of(const struct world *w, const struct machine *m)
 
 	if (m->crashes_going_back && m->is_going_back)
 		return CRASHES;
-	if (is_outage || w->now_ms < m->set_up_ms ||
+	if (is_outage || m->is_flaky || w->now_ms < m->set_up_ms ||
 		(w->fails_hotfix && letter_of(m->current) == HOTFIX))
 		return FAILS;
 	if (m->fails_always || (m->fails_former && letter_of(m->current) == FORMER))
@@ -149,6 +149,7 @@ static void end_command(struct world *w, struct machine *m)
 	if (outcome == HANGS) /* it has started during an outage */
 		outcome = FAILS;
 	m->command_ms = 0;
+	m->is_flaky = false;
 	oracle_command_ends(w, m, outcome);
 	if (outcome == CRASHES) {
 		m->crashes_going_back = false;

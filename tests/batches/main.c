@@ -30,9 +30,9 @@ static int run_seeds(uint64_t first, uint64_t last, const char *wanted)
 			return 1;
 	}
 	printf("seeds %" PRIu64 "..%" PRIu64 ": %zu findings; %zu machines; publishers: %zu done, "
-	       "%zu reverted, %zu overtaken, %zu cut off\n",
-		first, last, findings, machines, ends[LEAD_DONE], ends[LEAD_REVERTED],
-		ends[LEAD_OVERTAKEN], ends[LEAD_CUT_OFF]);
+	       "%zu held, %zu reverted, %zu overtaken, %zu cut off\n",
+		first, last, findings, machines, ends[LEAD_DONE], ends[LEAD_HELD],
+		ends[LEAD_REVERTED], ends[LEAD_OVERTAKEN], ends[LEAD_CUT_OFF]);
 	return findings > 0;
 }
 

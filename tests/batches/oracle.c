@@ -5,6 +5,7 @@
  * Only a machine that was broken before, or that something else has taken out or hidden, is
  * excused.
  */
+#include "share/peers/fanout.h"
 #include "sim.h"
 
 #define KNOWN_MS 20000 /* by then a publisher has noticed that a machine is silent */
@@ -58,6 +59,16 @@ static bool goes_back(const struct world *w, const struct machine *m)
 	return false;
 }
 
+static bool installs_what_is_left(const struct machine *m, struct course_release from)
+{
+	const struct record *staged = &m->state.staged;
+
+	if (m->version != THIS_VERSION || !channel_state_is_staged(&m->state))
+		return false;
+	return m->current.sequence > from.sequence && letter_of(m->current) == FORMER &&
+	       staged->previous[0] == OLDEST;
+}
+
 void oracle_switches(struct world *w, struct machine *m, struct course_release from)
 {
 	uint8_t list = letter_of(m->current);
@@ -71,6 +82,8 @@ void oracle_switches(struct world *w, struct machine *m, struct course_release f
 		"a machine goes back although nothing has failed");
 	expect(w, m->current.sequence >= from.sequence || !m->is_going_back,
 		"a machine returns to the release that the fleet is leaving");
+	expect(w, !installs_what_is_left(m, from),
+		"a late machine installs the release that is being left");
 	m->is_going_back = is_in_turn && goes_back(w, m);
 	m->has_failed = false;
 	m->is_out = m->has_command;
@@ -177,6 +190,25 @@ static size_t count_killed(const struct world *w, const struct job *j)
 	return count;
 }
 
+/* A rollback goes on beside dead machines, unless they are the majority, or one has died in its
+ * turn. */
+static void judge_rollback_turns(struct world *w, const struct job *j)
+{
+	size_t dead = 0;
+
+	for (size_t i = 0; i < j->view.count; i++) {
+		const struct machine *m = j->real[i];
+		if (m->power != CRASHED || m->down_ms + KNOWN_MS > w->now_ms)
+			continue;
+		dead++;
+		if (m->down_ms > j->start_ms + FANOUT_MS && j->has_heard[m - w->machines])
+			expect(w, !m->is_going_back || !m->is_out,
+				"a rollback goes on after a death in a turn");
+	}
+	expect(w, dead <= 1 || 2 * dead < j->view.count || w->ignores_unreachable,
+		"a rollback goes on although most machines are silent");
+}
+
 /* What has happened before the last turns must be known now. With a batch of one, so must all that
  * has happened before the last success. */
 void oracle_gives_turns(struct world *w, struct job *j)
@@ -188,13 +220,17 @@ void oracle_gives_turns(struct world *w, struct job *j)
 	expect(w, !has_heard_newer(j), "a publisher that was overtaken goes on");
 	if (j->lead.phase != LEAD_FORWARD)
 		return;
+	expect(w, w->expected <= w->count, "a turn is given although --expect is not met");
+	if (j->is_rollback) {
+		judge_rollback_turns(w, j);
+		return;
+	}
 	if (w->size == 1 && w->success_ms > since_ms && w->disturbed == 0)
 		since_ms = w->success_ms;
 	for (size_t i = 0; i < j->view.count; i++)
 		expect(w, !blocks_rollout(w, j->real[i], since_ms),
 			"a turn is given although the rollout cannot finish");
 	expect(w, count_killed(w, j) <= w->size, "the batches go on over dead machines");
-	expect(w, w->expected <= w->count, "a turn is given although --expect is not met");
 }
 
 static bool is_through(const struct job *j, const struct machine *m, size_t index)
@@ -224,8 +260,10 @@ static bool may_be_blamed(const struct world *w, const struct job *j, const stru
 static void judge_promotion(struct world *w, const struct job *j)
 {
 	bool has_lost_many = w->loss_permille > 10 || j->cut_from_ms != NEVER;
+	bool passes_over = w->ignores_unreachable || j->is_rollback;
 
-	for (size_t i = 0; i < j->view.count && !(w->ignores_unreachable && has_lost_many); i++)
+	expect(w, !j->stops, "--stop-after ends a rollout");
+	for (size_t i = 0; i < j->view.count && !(passes_over && has_lost_many); i++)
 		if (takes_turns(j->real[i]) && !j->real[i]->is_excused)
 			expect(w, letter_of(j->real[i]->current) == j->list,
 				"a machine gets no turn");
@@ -242,6 +280,9 @@ static void judge_revert(struct world *w, const struct job *j)
 	const struct machine *culprit = j->real[j->lead.culprit];
 
 	expect(w, !j->is_rollback, "a rollback is reverted");
+	expect(w,
+		!j->stops || j->lead.cause != LEAD_TIMED_OUT || w->jobs[0].turns_ms || j->turns_ms,
+		"a hold that has only downloaded is reverted");
 	expect(w, !j->has_heard_rollback || r->list[0] == OLDEST,
 		"a failed hotfix brings the bad release back");
 	if (j->lead.cause == LEAD_TURN_FAILED && w->job_count == 1 && w->fault_count == 1)
@@ -319,6 +360,41 @@ static void judge_outcome(struct world *w, const struct job *j)
 		expect(w, is_reverted, "the revert does not finish after an outage");
 }
 
+/* For any publisher, whatever has happened: it must not vouch for a machine that it knows of. */
+static void judge_reverted(struct world *w, const struct job *j)
+{
+	for (size_t i = 0; i < j->view.count; i++) {
+		const struct machine *m = j->real[i];
+		if (takes_turns(m) && m->power != SHUT_DOWN)
+			expect(w, letter_of(m->current) != j->list,
+				"the outcome 'reverted' hides a machine with the release");
+	}
+}
+
+static void judge_held(struct world *w, const struct job *j)
+{
+	size_t ahead = 0, switched = 0, able = 0;
+
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		bool has_switched = letter_of(m->current) == j->list;
+		if (!takes_turns(m))
+			continue;
+		able++;
+		switched += has_switched;
+		if (j->has_heard[m - w->machines] && m->cut_ms == 0 && m->down_ms == 0)
+			ahead += m->current.sequence > m->state.record.sequence;
+		if (has_switched && j->has_heard[m - w->machines] && j == &w->jobs[0])
+			expect(w, !m->is_out, "the outcome 'held' is false: a turn is not over");
+		if (!m->is_excused && !may_be_ignored(w, j, m) && w->loss_permille <= 10)
+			expect(w, m->kept & list_bit(j->list),
+				"the outcome 'held' is false: a machine lacks the files");
+	}
+	expect(w, ahead <= w->stop_after, "more machines than --stop-after have switched");
+	if (w->must_hold && w->count == w->honest)
+		expect(w, switched == (able < w->stop_after ? able : w->stop_after),
+			"too few machines have switched for --stop-after");
+}
+
 void oracle_job_ends(struct world *w, const struct job *j)
 {
 	const struct record *newest = &j->view.state.record;
@@ -330,7 +406,14 @@ void oracle_job_ends(struct world *w, const struct job *j)
 	if (w->job_count == 1 && has_clear_view(w, j) &&
 		(lead_is_reverting(&j->lead) || j->lead.end == LEAD_CUT_OFF))
 		judge_outcome(w, j);
-	if (j->lead.end != LEAD_DONE)
+	enum lead_outcome outcome = lead_outcome(&j->lead, &j->view);
+	if (outcome == OUTCOME_REVERTED)
+		judge_reverted(w, j);
+	if (outcome == OUTCOME_HELD)
+		judge_held(w, j);
+	expect(w, !w->must_hold || !j->stops || outcome == OUTCOME_HELD,
+		"a good release is not held");
+	if (outcome != OUTCOME_RELEASED)
 		return;
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
 		if (!is_liar(m) && !m->is_excused && !may_be_ignored(w, j, m))
@@ -365,6 +448,13 @@ void oracle_world_ends(struct world *w)
 		if (m->version == THIS_VERSION && is_healthy(m) && m->outcome != HANGS &&
 			m->outcome != KILLS && !is_promoted)
 			expect(w, !m->is_out || m->power != UP, "a machine stays out of service");
+		if (m->power == UP && !m->has_full_disk && record_is_rollback(&m->state.staged))
+			expect(w, is_liar(m) || m->current.sequence != 0,
+				"a new machine stays empty beside a rollback");
+		if (w->must_cure && !is_liar(m) && m->power == UP)
+			expect(w,
+				letter_of(m->current) == OLDEST && (!m->is_out || m->fails_always),
+				"the rollback does not cure a live machine");
 		if (w->is_calm && !is_liar(m) && m->power == UP)
 			expect(w, letter_of(m->current) == expected_list(w) && !m->is_out,
 				"the fleet does not get to the right release");

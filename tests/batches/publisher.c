@@ -186,8 +186,8 @@ static void begin(struct world *w, struct job *j)
 	request.id = plan_make_id(rng_u64(&w->rng));
 	if (j->has_old_id)
 		request.id.b[0] = 0;
-	j->lead = (struct lead){
-		request.id, w->wait_ms, .batch = {w->batch, .is_percent = w->is_percent}};
+	j->lead = (struct lead){request.id, w->wait_ms,
+		.batch = {w->batch, w->is_percent, j->stops, .stop_after = w->stop_after}};
 	const struct plan plan = plan_release(&j->view, &request, w->now_ms / 1000 - j->behind_s);
 	lead_begin(&j->lead, &j->view, &plan);
 	j->state = JOB_LEADS;

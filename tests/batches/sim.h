@@ -50,6 +50,7 @@ struct machine {
 	bool has_command, has_slow_disk, has_full_disk;
 	bool fails_former, fails_always;
 	bool crashes_going_back; /* once, in its command */
+	bool is_flaky;           /* its next command fails */
 	uint64_t set_up_ms;      /* its command fails until then */
 	enum outcome outcome;
 
@@ -107,6 +108,7 @@ struct job {
 	enum cut_kind cut;
 	bool is_cut_at_revert; /* the cut begins when it has staged the revert */
 	bool has_old_id;       /* as dht 0.7.0 has */
+	bool stops;            /* it has --stop-after */
 	bool is_repeated;      /* the next job starts if this one leaves a staged record */
 
 	enum job_state state;
@@ -136,7 +138,8 @@ enum fault_kind {
 	JOIN,
 	SWITCH_RESTARTS,
 	SERVER_RESTARTS,
-	FAULT_KINDS
+	FAULT_KINDS,
+	JOIN_BROKEN, /* a new machine whose command never succeeds */
 };
 
 struct fault_event {
@@ -158,7 +161,7 @@ struct world {
 	bool hides_honest;  /* a liar withdraws the others' announcements */
 
 	/* The publishers' options. */
-	uint32_t batch, wait_ms, expected;
+	uint32_t batch, wait_ms, expected, stop_after;
 	bool is_percent, ignores_unreachable;
 	size_t job_count;
 	struct job jobs[JOBS_MAX];
@@ -172,6 +175,8 @@ struct world {
 	bool has_troubled_machine;
 	bool is_everywhere; /* all machines have that outcome */
 	bool is_calm;       /* nothing but the release keeps the last publisher from its goal */
+	bool must_hold;     /* nothing keeps a publisher with --stop-after from its goal */
+	bool must_cure; /* the rollback has to reach all live machines, although it is not calm */
 	size_t fault_count;
 	struct fault_event faults[8];
 

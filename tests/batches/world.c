@@ -332,6 +332,59 @@ static void draw_operator(struct world *w)
 	w->is_calm = w->is_calm && w->story == ROLLBACK && second->list == 0;
 }
 
+/* The first job holds the release. The second goes on, gives up, repeats the hold, or holds the
+ * next release. */
+static void draw_hold(struct world *w, struct rng *rng)
+{
+	struct job *first = &w->jobs[0], *second = &w->jobs[1];
+	uint32_t next = rng_below(rng, 5);
+
+	w->job_count = 2;
+	w->stop_after = rng_below(rng, 6) == 0 ? MACHINES_MAX : rng_below(rng, 4);
+	first->stops = first->is_repeated = true;
+	second->start_ms = NEVER;
+	second->list = next == 1 ? 0 : next > 2 ? HOTFIX : RELEASE;
+	second->stops = next > 1;
+	w->is_calm = w->is_calm && w->fault_count == 0 && w->server_ms == 0;
+	w->must_hold = w->is_calm && w->outcome == SUCCEEDS && !w->has_troubled_machine;
+	w->is_calm = next == 0 ? w->is_calm : next == 1 && w->must_hold;
+}
+
+/* The site is down: machines are dead, a check is flaky, and an autoscaler adds a machine. Nobody
+ * repeats the rollback. */
+static void draw_bad_day(struct world *w, struct rng *rng)
+{
+	size_t deaths = rng_below(rng, 4);
+	struct machine *flaky = &w->machines[rng_below(rng, (uint32_t)w->honest)];
+
+	w->job_count = 1;
+	w->jobs[0].kill_ms = NEVER;
+	w->jobs[0].is_repeated = false;
+	w->must_cure = w->is_calm && w->fault_count == 0 && w->server_ms == 0 &&
+	               !w->has_troubled_machine && 2 * deaths < w->honest;
+	w->is_calm = w->is_only_outage = false;
+	flaky->is_flaky = flaky->version == THIS_VERSION && flaky->has_command;
+	for (size_t i = 0; i < deaths; i++)
+		w->faults[w->fault_count++] = (struct fault_event){
+			CRASH, START_MS, .lasts_ms = 1000000};
+	w->faults[w->fault_count++] = (struct fault_event){rng_below(rng, 2) ? JOIN : JOIN_BROKEN,
+		START_MS + 5000 + rng_below(rng, 20000), .lasts_ms = 1000000};
+}
+
+/* These have their own random numbers, so that they do not change the other worlds. */
+static void draw_hold_or_bad_day(struct world *w)
+{
+	struct rng rng;
+
+	rng_init(&rng, ~w->seed);
+	if (rng_below(&rng, 2) == 0)
+		return;
+	if (w->story == NEW_RELEASE && w->job_count == 1 && w->jobs[0].kill_ms == NEVER)
+		draw_hold(w, &rng);
+	else if (w->story == ROLLBACK && w->fault_count <= 3)
+		draw_bad_day(w, &rng);
+}
+
 struct world *world_draw(uint64_t seed)
 {
 	struct world *w = world_new(seed);
@@ -364,6 +417,7 @@ struct world *world_draw(uint64_t seed)
 		w->is_calm = false;
 	}
 	draw_outage(w);
+	draw_hold_or_bad_day(w);
 	return w;
 }
 
@@ -389,11 +443,15 @@ static void disturb(struct world *w, struct machine *m)
 }
 
 /* Before the canary has passed, nothing tells a machine that is being set up from a broken one. */
-static void join(struct world *w, uint64_t set_up_ms)
+static void join(struct world *w, uint64_t set_up_ms, bool is_broken)
 {
 	struct machine *m = add_machine(w, THIS_VERSION);
 
 	disturb(w, m);
+	m->fails_always = is_broken;
+	/* The machine from which it gets the ordinary record tells it of the rollback too. */
+	if (w->story == ROLLBACK)
+		machine_receive(w, m, &w->jobs[0].held);
 	if (set_up_ms > 100000 || one_in(w, 3))
 		return;
 	m->set_up_ms = w->now_ms + set_up_ms;
@@ -408,8 +466,8 @@ static void happen(struct world *w, const struct fault_event *f)
 	struct machine *m = any_honest(w);
 
 	world_trace(w, "fault %d for %llu ms", f->kind, (unsigned long long)f->lasts_ms);
-	if (f->kind == JOIN) {
-		join(w, f->lasts_ms);
+	if (f->kind == JOIN || f->kind == JOIN_BROKEN) {
+		join(w, f->lasts_ms, f->kind == JOIN_BROKEN);
 	} else if (f->kind == SWITCH_RESTARTS) {
 		for (size_t i = (size_t)(m - w->machines); i < w->honest; i++) {
 			if (f->lasts_ms > BATCH_SILENT_MS || w->machines[i].cut_ms != 0)
@@ -470,7 +528,10 @@ void world_run(struct world *w)
 		w->expected, w->loss_permille, w->jobs[1].list,
 		w->ignores_unreachable ? ", ignores unreachable" : "",
 		w->hides_honest ? ", hidden" : "", w->is_calm ? ", calm" : "");
-	world_trace(w, "story %d", w->story);
+	world_trace(w, "story %d%s", w->story, w->must_cure ? ", must cure" : "");
+	if (w->jobs[0].stops)
+		world_trace(
+			w, "--stop-after %u%s", w->stop_after, w->jobs[1].stops ? ", twice" : "");
 	if (w->outage_from_ms != 0)
 		world_trace(w, "an outage from %llu to %llu ms",
 			(unsigned long long)(w->outage_from_ms - START_MS),

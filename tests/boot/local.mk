@@ -35,6 +35,7 @@ EXTRA_DIST += \
 	tests/boot/test_image.py \
 	tests/boot/test_installed.py \
 	tests/boot/test_last_release.py \
+	tests/boot/test_hold.py \
 	tests/boot/test_load_balancer.py \
 	tests/boot/test_manual.py \
 	tests/boot/test_new_key.py \

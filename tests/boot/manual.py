@@ -42,7 +42,10 @@ OTHER_TESTS = {
        for section in ("Setting up", "Publishing a release", "The verdict", "Going back")},
     **{("doc/channels.md", section): "tests/boot/test_batches.py"
        for section in ("Batches", "The follower")},
-    ("doc/channels.md", "A CI job that does not wait for the fleet"): "tests/system/test_ci_job.py",
+    ("doc/channels.md", "Holding a release"): "tests/boot/test_hold.py",
+    **{("doc/channels.md", section): "tests/system/test_ci_job.py"
+       for section in ("A CI job that does not wait for the fleet", "A CI runner without root",
+                       "A time limit for the command")},
     ("doc/channels.md", "Moving to another key"): "tests/boot/test_new_key.py",
     ("doc/channels.md", "Behind a load balancer"): "tests/boot/test_load_balancer.py",
     **{("doc/tutorial.md", section): "tests/boot/test_tutorial.py"

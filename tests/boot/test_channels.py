@@ -33,6 +33,7 @@ def units_of(host):
 class Site(unittest.TestCase):
     """A server that publishes, and three other machines."""
     purpose, sections = "boot", ()
+    member_debs = staticmethod(test_fleet.member_debs)
 
     @classmethod
     def setUpClass(cls):
@@ -45,7 +46,7 @@ class Site(unittest.TestCase):
             host.boot()
             terminal.make_user(host.system)
             host.system.install(*(test_boot.debs("dht-share") if host is cls.first
-                                   else test_fleet.member_debs()))
+                                   else cls.member_debs()))
         days.at_once(prepare, hosts)
         cls.first.type("dhtctl", "init", "192.0.2.0/24", "--encrypt", "--share", "/srv/models",
                        seconds=lab.PATIENCE)
@@ -120,22 +121,23 @@ class Channels(Site):
         self.assertEqual(self.one.system.show(UNIT, "MainPID"), before)
 
     def test_3_three_releases_and_rollbacks(self):
-        for version in (2, 3):
+        for version, end in ((2, "next --wait 10m"), (3, "--label v1.4 --wait 10m")):
             self.write(version)
-            self.assertIn("2 machines: 2 complete", self.publish())
+            self.assertIn("2 machines: 2 complete", self.type(self.first, end))
             self.have(version, self.one, self.two)
             self.variables.setdefault("list", self.first.type(
                 "sha256sum", f"{SOURCE}/.dht-published").stdout.split()[0])
-        self.type(self.first, "--rollback --wait 1m")
+        self.type(self.first, "--to 2 --wait 1m")
         self.have(2, self.one, self.two)
         self.assertEqual(self.loaded(), b"2")
         self.assertEqual(self.two.system.path(f"{FOLDER}/current/same").stat().st_nlink, 2)
-        self.type(self.first, "--to 3 --wait 1m")
+        self.type(self.first, "--to v1.4 --wait 1m")
         self.have(3, self.one, self.two)
         self.type(self.first, "$list --wait 10m")
         self.have(2, self.one, self.two)
         self.assertIn("release: 6,", self.type(self.two, "progress $channel"))
-        self.assertRegex(self.type(self.two, "releases $channel"), r"(?m)^ *6 .*current")
+        self.assertRegex(self.type(self.two, "releases $channel"),
+                         r"(?m)^ *6 .*current.*\n *5 .*v1.4")
 
     def test_4_a_power_cut_in_the_middle(self):
         self.follow(self.two, "--limit-rate", "32K")
@@ -188,7 +190,8 @@ class Channels(Site):
     def test_7_the_command_keeps_its_text(self):
         text = "100% $HOME \\\\ \"x\"\n;"
         self.follow(self.two, "--run", f"printf %s '{text}' >/etc/said")
-        self.type(self.first, "--rollback --wait 1m")
+        self.first.type("dht", "publish", "llama", "--rollback", "--wait", "1m",
+                        seconds=lab.PATIENCE)
         self.assertEqual(self.two.system.path("/etc/said").read_text(), text)
 
     def test_8_a_join_that_fails_is_taken_back_and_a_server_follows_too(self):

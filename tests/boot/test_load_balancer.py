@@ -26,7 +26,7 @@ import test_channels
 
 SOURCE, WEB, SCRIPT = test_channels.SOURCE, "/srv/models/web", "/usr/local/sbin/switch-web"
 PUBLISH = "next --batch 1 --expect 3 --wait 30m"
-ROLLBACK = "--rollback --batch 1 --expect 3 --wait 30m"
+ROLLBACK = "--rollback --to $good --batch 1 --expect 3 --wait 30m"
 HOLD, HELD = "/run/hold", "/run/held"
 OUTAGE, OUTAGE_S = "/run/outage", 60  # with this file nginx goes on running, but cannot start
 CLIENTS, PAUSE = 2, 0.02  # each pauses for so many seconds between two requests
@@ -69,7 +69,8 @@ class Job:
         return self.process.returncode
 
 
-class LoadBalancer(test_channels.Site):
+class Balanced(test_channels.Site):
+    """haproxy on the first machine, in front of the other three."""
     purpose, sections = "web", ("Behind a load balancer",)
 
     @property
@@ -197,17 +198,23 @@ class LoadBalancer(test_channels.Site):
         host.type("dht", "join", "--share", "/srv/models", stdin=self.variables["token"])
         self.type(host, f"--run {SCRIPT}")
 
-    def test_1_setting_up(self):
+    def set_up_site(self):
         self.first.type("systemctl", "stop", "nginx")
         self.put_shown(self.first, "defaults", "/etc/haproxy/haproxy.cfg")
         self.first.type("systemctl", "restart", "haproxy")
         self.write("one")
         self.variables["channel"] = self.first.type("dht", "publish", "web", SOURCE).stdout.strip()
+        self.variables["good"] = "1"
         days.at_once(self.set_up_server, self.servers)
         self.ends(self.start(PUBLISH), 0)
         self.serve("one", "one", "one")
         for host in self.servers:
             host.type("systemctl", "enable", "--now", "witness")
+
+
+class LoadBalancer(Balanced):
+    def test_1_setting_up(self):
+        self.set_up_site()
 
     def test_2_a_good_release(self):
         self.write("two")

@@ -105,7 +105,7 @@ class Tutorial(unittest.TestCase):
         self.type("dht releases", self.ci)
         for _ in range(2):  # a job that is retried
             status, printed = self.ci.type('echo "$SIGNING_KEY" | dht publish $channel --rollback '
-                                           '--to 2 --signing-key - --wait 2m', seconds=lab.BOOT)
+                                           '--to 4 --signing-key - --wait 2m', seconds=lab.BOOT)
             self.assertEqual(status, 0, printed)
             self.assertIn("Open from 8 to 6", self.ci.type("curl 192.0.2.21:8000")[1])
         self.type("--remove", self.webs[1])

@@ -38,22 +38,29 @@ class Signer:
         path.write_text(f"dht-signing-key-1 {self.seed.hex()}\n")
         return path
 
-    def record(self, sequence, listed, previous=bytes(32), channel_id=None, time=None, place=b""):
-        fields = struct.pack(">IQ32s32s", sequence, time or NOW, bytes.fromhex(listed), previous)
-        text = (b"dht trial 1" if place else b"dht release 1") + (channel_id or self.id)
-        text += fields + place
+    def sign(self, text):
         signature = ctypes.create_string_buffer(64)
         _sodium.crypto_sign_detached(signature, None, text, ctypes.c_ulonglong(len(text)),
                                      self.secret)
-        return signature.raw + fields + place
+        return signature.raw
+
+    def record(self, sequence, listed, previous=bytes(32), channel_id=None, time=None, place=b""):
+        fields = struct.pack(">IQ32s32s", sequence, time or NOW, bytes.fromhex(listed), previous)
+        text = (b"dht trial 1" if place else b"dht release 1") + (channel_id or self.id)
+        return self.sign(text + fields + place) + fields + place
+
+    def label(self, sequence, listed, text, channel_id=None):
+        fields = struct.pack(">IQ", sequence, NOW)
+        signed = b"dht label 1" + (channel_id or self.id) + fields + bytes.fromhex(listed)
+        return f"{(self.sign(signed + text.encode()) + fields).hex()} {text}"
 
     def staged(self, sequence, listed, machine, **more):
         """machine: the address and port that it gives a turn; with the port 0, none."""
         place = ipaddress.ip_address(f"::ffff:{machine[0]}").packed + struct.pack(">H", machine[1])
         return self.record(sequence, listed, place=place, **more)
 
-    def message(self, record, field="record"):
-        return json.dumps({"channel": self.channel, field: record.hex()}).encode()
+    def message(self, record, field="record", **more):
+        return json.dumps({"channel": self.channel, field: record.hex(), **more}).encode()
 
     def key(self, number, role=HOLDER):
         return hashlib.sha256(self.id + struct.pack(">BI", role, number)).hexdigest()[:48]

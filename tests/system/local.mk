@@ -66,6 +66,8 @@ scenario_tests = \
 	tests/system/test_batches.py \
 	tests/system/test_revert.py \
 	tests/system/test_rollback.py \
+	tests/system/test_hold.py \
+	tests/system/test_labels.py \
 	tests/system/test_last_screen.py \
 	tests/system/test_verdict.py \
 	tests/system/test_channel_names.py \

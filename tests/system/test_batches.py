@@ -9,7 +9,7 @@ import signal
 
 import lab
 from batches import BatchTest
-from channels import NOW, Node, Signer, write
+from channels import FOLLOWER, NOW, Node, Signer, write
 from testbed import PORT
 
 
@@ -322,6 +322,41 @@ class Publishers(BatchTest):
                              f".*1 machine has release 2: {canary.ip}.*\n"
                              f".*1 machine has release 1: {other.ip}.*\n"
                              ".*same dht publish again\n.*to roll back.* --rollback --to 1 --batch")
+
+    def test_one_that_is_overtaken_has_an_outcome(self):
+        publisher, _ = self.held(self.fleet(2), form="json")
+        Node(self).publish(files={"a": b"3"})
+        result = json.loads(publisher.communicate(timeout=lab.PATIENCE)[0])
+        self.assertEqual((publisher.returncode, result["error"]["code"], result["outcome"]),
+                         (1, "overtaken", "split"))
+
+    def test_a_repeated_job_does_not_vouch_for_a_canary_that_it_has_not_heard(self):
+        publisher, canary = self.held(self.fleet(3))
+        publisher.kill()
+        canary.switch_off()
+        for _ in range(2):
+            result = self.origin.publish(self.origin.source, "--batch", 1, "--wait", "1s", status=7)
+            self.assertEqual((result["outcome"], result["failing"], canary.sequence()),
+                             ("split", 0, 2))
+
+    def test_a_channel_whose_machines_are_gone_begins_anew(self):
+        anew = ("--first", "--ignore", "unreachable")
+        self.origin.publish(files=self.first)
+        node = self.follow(Node(self))
+        self.row(node, state="complete")
+        lab.wait_for(lambda: node.ip in lab.dht(
+            "-S", self.server.address, "get", self.signer.key(0)).stdout, "it is a holder")
+        for machine in (self.origin, node):
+            machine.switch_off()
+        job = Node(self)
+        self.assertIn("does not cover followers",
+                      job.publish(*anew, files=self.second, status=6)["error"]["hint"])
+        lab.dht("-S", self.server.address, "drop", self.signer.key(0, FOLLOWER),
+                "--ip", node.ip, "--port", PORT)
+        for options in (anew[:1], anew[1:]):
+            error = job.publish(job.source, *options, status=6)["error"]
+            self.assertIn(" ".join(anew), error["hint"])
+        self.assertEqual(job.publish(job.source, *anew)["sequence"], 1)
 
     def test_an_ignored_sigint_stays_ignored(self):
         nodes = self.fleet(2)

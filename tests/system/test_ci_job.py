@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Types the CI job of doc/channels.md that waits only until one follower has the files. It needs
-jq."""
+"""Types the recipes of doc/channels.md: the CI job that waits only until one follower has the
+files, which needs jq; the runner without root; and the time limit."""
 import os
 import pathlib
+import shlex
 import shutil
 import signal
 import sys
@@ -108,6 +109,31 @@ class Job(ChannelsTest):
         self.default_key.unlink()
         self.assertNotIn(self.start_job().wait(lab.PATIENCE), (0, TIMED_OUT))
         self.assertEqual(self.calls.read_text(), "publish\n")
+
+
+class Recipes(ChannelsTest):
+    def test_a_runner_starts_its_own_dht_share(self):
+        node, = self.followers(1)
+        self.origin.publish(*self.WAIT, files=self.release(1))
+        self.origin.switch_off()
+        runner, files = Node(self, serves=False), self.release(2)
+        write(runner.home / "build/site", files)
+        script = "\n".join(command.text for command in manual.commands(
+            "doc/channels.md", "A CI runner without root"))
+        script = script.replace("192.0.2.0/24", f"{NEAR} --listen {runner.at}")
+        self.ends(runner.spawn("sh", "-c", f"{script} --neighbours {NEAR}", env={
+            "channel": self.channel, "SIGNING_KEY": self.key.read_text().strip()}))
+        self.have([node], files)
+
+    def test_a_command_that_hangs_fails_and_its_machine_goes_back(self):
+        command, = manual.commands("doc/channels.md", "A time limit for the command")
+        limit = shlex.split(command.text)[-1].rpartition(" ")[0].replace("5m", "1s")
+        node, = self.followers(1, "--run", f"test ! -e $DHT_RELEASE/hangs || {limit} sleep 9999")
+        self.origin.publish(*self.WAIT, files={"a": b"1"})
+        result = self.origin.publish("--batch", 1, *self.WAIT, files={"hangs": b""}, status=7)
+        self.assertEqual(result["outcome"], "reverted")
+        self.assertIn(f"status {TIMED_OUT}", result["machines"][0]["reason"])
+        self.have([node], {"a": b"1"})
 
 
 lab.main()

@@ -14,6 +14,7 @@ import struct
 import termios
 
 import lab
+import testbed
 from batches import BatchTest
 from channels import Node, write
 
@@ -68,6 +69,7 @@ class LastScreen(BatchTest):
                             "are back on the files of release 1: no further rollback", AGAIN)
         self.assertIn(f"{self.in_order(nodes)[0].ip} has failed in its turn", screen)
         self.assertNotIn("is not done: waiting: it has the files", screen)
+        self.assertNotIn("firewall", screen)
 
     def test_a_failed_check_without_batches(self):
         self.key = self.signer.save(self.folder / "the team's $key")
@@ -75,11 +77,11 @@ class LastScreen(BatchTest):
         self.origin.publish(files={"bad": b""})
         for node in nodes:
             self.row(node, state="failed")
-        self.assertEqual(self.origin.publish(self.origin.source, *SHORT, status=7)["outcome"],
-                         "incomplete")
+        result = self.origin.publish(self.origin.source, *SHORT, status=7)
+        self.assertEqual((result["outcome"], result["failing"]), ("incomplete", 2))
         self.obey(self.shows(Terminal(self, self.origin.source, *SHORT),
                              r"timed out after 1s \(--wait\): 2 of 2 machines are not done",
-                             "2 machines have release 2"), "to roll back")
+                             "2 machines have release 2", "--rollback --to 1"), "to roll back")
         self.have(nodes, self.first)
 
     def test_waiting_again_does_not_undo_a_rollback(self):
@@ -149,12 +151,43 @@ class LastScreen(BatchTest):
         nodes = self.fleet(3)
         self.origin.publish(*self.WAIT, files=self.second)
         self.fails(3).touch()
-        screen = self.shows(Terminal(self, "--rollback", "--batch", 1, *self.WAIT),
-                            "rollback .* has stopped: .* has failed in its turn",
+        self.reads(self.origin.sign("--rollback", "--batch", 1, *self.WAIT), "whose command fails")
+        screen = self.shows(Terminal(self, "--rollback", "--batch", 1, *SHORT),
+                            "rollback .* has stopped: timed out .* keeps failing",
                             "1 machine has release 3", "2 machines have release 2",
-                            "to finish the rollback, run: dht publish model --rollback --to 3")
+                            "to finish the rollback, run: dht publish model --rollback --to 4")
         self.assertIn("cancels the rollback from release 2", self.obey(screen, "to cancel"))
         self.have(nodes, self.second)
+
+    def test_a_success_prints_the_command_that_undoes_it(self):
+        nodes = self.fleet(2)
+        screen = self.shows(self.publish(self.second, "--batch", 1, *self.WAIT),
+                            "to undo this release, run: dht publish model --rollback --to 1 "
+                            "--batch 1 --wait 2m", status=0)
+        for _ in range(2):
+            self.assertNotIn("to undo", self.obey(screen, "to undo"))
+            self.have(nodes, self.first)
+        write(self.origin.source, {"a": b"4"})
+        self.assertRegex(self.ends(self.origin.sign(self.origin.source)),
+                         "to undo .* --rollback --to 3 --signing-key")
+
+    def test_a_rollback_after_a_revert(self):
+        self.fleet(1)
+        self.origin.publish("--batch", 1, *self.WAIT, files={"bad": b""}, status=7)
+        error = self.origin.publish("--rollback", status=5)["error"]
+        self.assertEqual(error["code"], "noRelease")
+        self.assertIn("the fleet is back already", error["message"])
+
+    def test_a_publisher_that_no_follower_reaches(self):
+        node, = self.fleet(1)
+        self.stop(node)
+        # This follower takes files from no other address, which is like a firewall before them.
+        testbed.Machine.start(node, "follow", self.channel, node.folder, "--neighbours", node.ip)
+        self.row(node, state="complete")
+        self.origin.publish(files=self.second)
+        self.row(node, state="fetching")
+        self.shows(Terminal(self, self.origin.source, *SHORT),
+                   f"cannot reach {self.origin.ip}, open TCP port {testbed.PORT} in its firewall")
 
     def test_a_first_release_that_fails(self):
         self.row(self.follow(Node(self)))

@@ -209,6 +209,11 @@ class Shipped(unittest.TestCase):
         self.check([self.case("DhtFollowerBehind", behind | ahead, {31: 1})
                     for behind in (follower("a"), follower("a", trial=2, complete=0))])
 
+    def test_a_release_that_is_only_downloaded(self):
+        series = follower("a", trial=2, complete=0) | follower("b", trial=2, complete=0)
+        self.check([self.case(name, series, {59: 0})
+                    for name in ("DhtFollowerBehind", "DhtBatchesStuck")])
+
     def test_batches_that_take_long(self):
         """A machine switches every 25 minutes."""
         series = {}

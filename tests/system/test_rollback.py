@@ -4,6 +4,7 @@
 Release 1 is good. Release 2 has passed its checks, and is harmful."""
 import lab
 from batches import BatchTest
+from channels import Node
 
 
 class Rollback(BatchTest):
@@ -26,14 +27,20 @@ class Rollback(BatchTest):
         return canary
 
     def fail_canary(self):
+        """The time runs out for a second publisher, when the canary is failing already."""
         self.fails(3).touch()
-        result = self.roll_back("--batch", 2, status=7)
-        self.assertEqual((result["outcome"], result.get("undoneBy")), ("split", None))
+        first = self.origin.sign("--rollback", "--batch", 2, *self.WAIT)
+        self.reads(first, "whose command fails")
         canary, *others = self.in_order(self.nodes)
         lab.wait_for(lambda: len(self.runs(canary)) > 1, "a second try")
+        result = self.origin.publish("--rollback", "--batch", 2, "--wait", "1s", status=7)
+        self.assertEqual((result["outcome"], result["failing"], result.get("undoneBy")),
+                         ("split", 1, None))
+        self.ends(first, 1)
         self.have([canary], self.first)
         self.have(others, self.second)
-        self.assertEqual(self.history(), [(3, "trial"), (2, "current"), (1, "earlier")])
+        self.assertEqual(self.history(),
+                         [(4, "trial"), (3, "trial"), (2, "current"), (1, "earlier")])
         return canary
 
     def has_left_for_good(self):
@@ -46,14 +53,68 @@ class Rollback(BatchTest):
         self.assertEqual([self.runs(node) for node in self.nodes], [["3 start", "3 end"]] * 3)
         self.assertEqual(self.history(), [(3, "current"), (2, "earlier"), (1, "earlier")])
 
-    def test_a_failure_stops_it_and_a_repeat_waits_for_that_machine(self):
+    def test_it_waits_for_the_next_try_of_a_failed_command(self):
         canary = self.fail_canary()
         publisher = self.origin.sign("--rollback", "--batch", 1, *self.WAIT)
-        self.reads(publisher, f"no machine gets a turn while {canary.ip} is failing")
+        self.reads(publisher, f"the rollback waits for {canary.ip}")
         self.fails(3).unlink()
         self.ends(publisher)
         self.has_left_for_good()
         self.assertEqual((self.most_down(), dict(self.history())[2]), (1, "earlier"))
+
+    def goes_on_without(self, node, bring_back):
+        """The other two go back one at a time, and the verdict waits for this machine."""
+        publisher = self.origin.sign("--rollback", "--batch", 1, "--expect", 3, *self.WAIT)
+        self.reads(publisher, "the batches go on without it")
+        for other in self.nodes:
+            if other is not node:
+                self.row(other, state="complete", sequence=3)
+        self.assertEqual((self.most_down(), publisher.poll()), (1, None))
+        bring_back(node)
+        self.ends(publisher)
+        self.has_left_for_good()
+
+    def test_it_passes_over_a_dead_machine(self):
+        self.nodes[0].switch_off()
+        self.goes_on_without(self.nodes[0], self.reboot)
+
+    def test_it_passes_over_a_stopped_follower(self):
+        self.stop(self.nodes[0])
+        self.goes_on_without(self.nodes[0], self.follow)
+
+    def test_a_death_in_a_turn_stops_it(self):
+        self.hold(3).touch()
+        publisher = self.origin.sign("--rollback", "--batch", 1, *self.WAIT)
+        canary = self.in_turn(self.nodes, 3)
+        canary.switch_off()
+        self.assertIn(f"has stopped: {canary.ip} has failed in its turn", self.ends(publisher, 7))
+        self.assertEqual(self.started(3), {canary.ip})
+
+    def test_a_new_machine_takes_its_files_without_a_turn_and_may_fail(self):
+        self.hold(3).touch()
+        publisher = self.origin.sign("--rollback", "--batch", 1, *self.WAIT)
+        self.in_turn(self.nodes, 3)
+        ready = self.folder / "ready"
+        new = Node(self).follow("--run", f"test -e {ready}")
+        self.row(new, state="failed")
+        self.assertEqual((new.sequence(), new.releases()), (3, [3]))
+        self.hold(3).unlink()
+        self.settled(self.nodes, self.first)
+        ready.touch()
+        self.ends(publisher)
+        self.has_left_for_good()
+
+    def test_a_machine_that_is_behind_does_not_install_the_release_that_is_left(self):
+        late, *others = self.nodes
+        self.stop(late)
+        self.origin.publish(*self.WAIT, "--ignore", late.ip, files={"a": b"3"})
+        self.hold(4).touch()
+        publisher = self.origin.sign("--rollback", "--to", 1, "--batch", 1, *self.WAIT)
+        self.in_turn(others, 4)
+        self.row(self.follow(late), "waits for its turn", sequence=2)
+        self.hold(4).unlink()
+        self.ends(publisher)
+        self.assertEqual(self.runs(late), ["4 start", "4 end"])
 
     def test_a_repeat_without_batches_heads_for_the_same_files(self):
         self.fail_canary()

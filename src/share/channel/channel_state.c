@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/channel/channel_state.h"
 
+static bool is_same(const struct record *a, const struct record *b)
+{
+	return record_equal(a, b) && strcmp(a->label.text, b->label.text) == 0;
+}
+
 bool channel_state_equal(const struct channel_state *a, const struct channel_state *b)
 {
-	return record_equal(&a->record, &b->record) && record_equal(&a->before, &b->before) &&
-	       record_equal(&a->staged, &b->staged);
+	return is_same(&a->record, &b->record) && is_same(&a->before, &b->before) &&
+	       is_same(&a->staged, &b->staged);
 }
 
 /* `before` is not signed for this use, so anybody can offer any old record. A rollback leads to a
@@ -44,6 +49,19 @@ static bool has_just_ended(const struct channel_state *s)
 	return s->record.sequence == s->staged.sequence + 1;
 }
 
+/* A label outlasts the record on which it came: an earlier version may pass a record on without it,
+ * or promote a staged release. */
+static void take_labels(struct channel_state *own, const struct channel_state *other)
+{
+	struct record *const records[] = {&own->record, &own->before, &own->staged};
+
+	for (size_t i = 0; i < sizeof(records) / sizeof(records[0]); i++) {
+		label_take(records[i], &other->record);
+		label_take(records[i], &other->before);
+		label_take(records[i], &other->staged);
+	}
+}
+
 bool channel_state_merge(
 	struct channel_state *own, const struct channel_state *other, const struct addr *self)
 {
@@ -58,6 +76,8 @@ bool channel_state_merge(
 		own->staged = other->staged;
 	if (!channel_state_is_staged(own) && !has_just_ended(own))
 		own->staged = (struct record){0};
+	take_labels(own, &old);
+	take_labels(own, other);
 	return !channel_state_equal(own, &old);
 }
 

@@ -38,6 +38,13 @@ static inline const struct record *channel_state_goal(const struct channel_state
 	return channel_state_is_staged(n) ? &n->staged : &n->record;
 }
 
+/* Whether the fleet is not to return to the ordinary release, whatever becomes of the staged one:
+ * that is a rollback from it, or has replaced such a rollback. */
+static inline bool channel_state_leaves_record(const struct channel_state *n)
+{
+	return channel_state_is_staged(n) && !record_has_list(&n->record, n->staged.previous);
+}
+
 /* Whether the staged record lets the machine at this address switch. */
 bool channel_state_has_turn(const struct channel_state *n, const struct addr *machine);
 

@@ -268,6 +268,7 @@ static void count_holder(struct fleet *f, size_t index)
 	bool has_goal = has_number && record_has_list(has, goal->list);
 
 	f->silent += f->view.machines[index].is_silent;
+	f->silent_followers += f->view.machines[index].is_silent && f->notes[index].is_named;
 	f->holders += has_goal;
 	f->view.has_tie = f->view.has_tie || (has_number && !has_goal && f->notes[index].is_old);
 }
@@ -291,7 +292,7 @@ static int sum_up(struct fleet *f)
 	                                         : 0;
 	if (!(found->machines = calloc(f->view.count + 1, sizeof(*found->machines))))
 		return DHT_ERR_MEMORY;
-	f->holders = f->silent = 0;
+	f->holders = f->silent = f->silent_followers = 0;
 	f->view.has_tie = false;
 	for (size_t i = 0; i < f->view.count; i++) {
 		const struct verdict_machine *m = &f->view.machines[i];
@@ -300,8 +301,10 @@ static int sum_up(struct fleet *f)
 		if (state == VERDICT_OUT)
 			continue;
 		/* It has a release, and no dht share that could say which. */
-		if (f->view.question.goal->sequence == 0 && m->at.port == 0 && is_holder(f, m))
+		if (f->view.question.goal->sequence == 0 && m->at.port == 0 && is_holder(f, m)) {
 			f->silent++;
+			f->silent_followers++;
+		}
 		struct rollout_machine *row = &found->machines[found->count++];
 		*row = (struct rollout_machine){.at = m->at,
 			.release = m->status.current,

@@ -28,7 +28,8 @@ struct fleet {
 	struct fleet_view view;
 	struct rollout followers; /* how far each is with the goal */
 	size_t holders;           /* machines that have answered with the goal */
-	size_t silent;            /* machines that could not be asked */
+	size_t silent;            /* machines that could not be asked, */
+	size_t silent_followers;  /* and those of them that are announced as followers */
 
 	time_t since_s, began_s; /* by this clock: the start of the channel, and of this round */
 	struct fleet_note *notes;

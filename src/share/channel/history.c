@@ -20,6 +20,16 @@ const struct record *history_find(const struct history *h, uint32_t sequence)
 	return at > 0 && h->records[at - 1].sequence == sequence ? &h->records[at - 1] : NULL;
 }
 
+uint32_t history_find_gap(const struct history *h)
+{
+	uint32_t number = h->records[0].sequence;
+
+	for (size_t i = 0; i < HISTORY_MAX; i++, number--)
+		if (i == h->count || h->records[i].sequence != number)
+			return number;
+	return 0;
+}
+
 bool history_has_rolled_back(
 	const struct history *h, const struct record *newest, const uint8_t list[static 32])
 {
@@ -45,12 +55,22 @@ const struct record *history_find_rollback(const struct history *h, const struct
 	return NULL;
 }
 
+static bool update(struct record *own, const struct record *r)
+{
+	const struct record old = *own;
+
+	if (!record_take(own, r))
+		return label_take(own, r);
+	label_take(own, &old);
+	return true;
+}
+
 bool history_add(struct history *h, const struct record *r)
 {
 	size_t at = first_below(h, r->sequence);
 
 	if (history_find(h, r->sequence))
-		return record_take(&h->records[at - 1], r);
+		return update(&h->records[at - 1], r);
 	if (r->sequence == 0 || at == HISTORY_MAX)
 		return false;
 	if (h->count < HISTORY_MAX)
@@ -68,6 +88,14 @@ bool history_add_state(struct history *h, const struct channel_state *n)
 	return changes + history_add(h, &n->staged) > 0;
 }
 
+static bool read_label(struct history *h, const struct channel *c, const char *line, size_t len)
+{
+	for (struct record *r = h->records; r < h->records + h->count; r++)
+		if (label_read(r, c, line, len))
+			return true;
+	return false;
+}
+
 bool history_read(struct history *h, const struct channel *c, const char *text, size_t len)
 {
 	size_t changes = 0;
@@ -77,6 +105,8 @@ bool history_read(struct history *h, const struct channel *c, const char *text, 
 		len -= (size_t)(end + 1 - text);
 		if (record_parse(&r, c, text, (size_t)(end - text)))
 			changes += history_add(h, &r);
+		else
+			changes += read_label(h, c, text, (size_t)(end - text));
 	}
 	return changes > 0;
 }
@@ -89,6 +119,20 @@ size_t history_write(const struct history *h, uint32_t below, size_t most, char 
 		hex_encode(h->records[at].bytes, record_len(&h->records[at]), out + len);
 		len += 2 * record_len(&h->records[at]);
 		out[len++] = '\n';
+	}
+	out[len] = '\0';
+	return len;
+}
+
+size_t history_write_labelled(const struct history *h, uint32_t below, size_t most, char *out)
+{
+	size_t len = history_write(h, below, most, out);
+
+	for (size_t at = first_below(h, below); at < h->count && most-- > 0; at++) {
+		size_t line = label_write(&h->records[at], out + len);
+		len += line;
+		if (line > 0)
+			out[len++] = '\n';
 	}
 	out[len] = '\0';
 	return len;

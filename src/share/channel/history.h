@@ -5,16 +5,22 @@
  * As text, in a file and between machines, each record is a line of hexadecimal digits. A request
  * to /v1/releases/ID begins with a line that has a number, and may bring records along. The
  * response has the next HISTORY_PAGE records below that number, the highest first.
+ *
+ * Labels are lines too. They follow all records, because dht 0.8.0 reads only the start of a file.
+ * It also drops a response of over 4,096 bytes, so a response has labels only if HISTORY_LABELS
+ * follows the request's number.
  */
 #ifndef DHT_SHARE_CHANNEL_HISTORY_H
 #define DHT_SHARE_CHANNEL_HISTORY_H
 
 #include "share/channel/channel_state.h"
 
-#define HISTORY_ROUTE "releases"
-#define HISTORY_MAX   100 /* the lowest number makes room for another */
-#define HISTORY_PAGE  12
-#define HISTORY_LINE  (2 * RECORD_STAGED_LEN + 1)
+#define HISTORY_ROUTE  "releases"
+#define HISTORY_LABELS " labels"
+#define HISTORY_MAX    100 /* the lowest number makes room for another */
+#define HISTORY_PAGE   12
+#define HISTORY_LINE   (2 * RECORD_STAGED_LEN + 1)
+#define HISTORY_ENTRY  (HISTORY_LINE + LABEL_LINE) /* a record and its label */
 
 /* Initialize it with zeros. */
 struct history {
@@ -26,11 +32,17 @@ struct history {
 bool history_add(struct history *h, const struct record *r);
 bool history_add_state(struct history *h, const struct channel_state *n);
 
-/* Accepts any bytes, and skips each line that is not a record of this channel. */
+/* Accepts any bytes, and skips each line that is no record or label of this channel. */
 bool history_read(struct history *h, const struct channel *c, const char *text, size_t len);
 
 /* Writes up to `most` records below this number, and a NUL. Returns the length. */
 size_t history_write(const struct history *h, uint32_t below, size_t most, char *out);
+
+/* The same, followed by the labels of those records. */
+size_t history_write_labelled(const struct history *h, uint32_t below, size_t most, char *out);
+
+/* Returns the highest number that the history lacks, although it has room for it; or 0. */
+uint32_t history_find_gap(const struct history *h);
 
 const struct record *history_find(const struct history *h, uint32_t sequence);
 

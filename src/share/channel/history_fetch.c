@@ -2,6 +2,7 @@
 #include "share/channel/history_fetch.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "share/channel/message.h"
 #include "share/peers/fanout.h"
@@ -9,6 +10,9 @@
 
 #define PAGES_MAX 40 /* enough for machines whose histories do not overlap */
 #define TOP       (RECORD_SEQUENCE_MAX + 1)
+#define HANDED    (HISTORY_PAGE * HISTORY_LINE / HISTORY_ENTRY) /* so many fit into a request */
+
+_Static_assert(HISTORY_PAGE *HISTORY_ENTRY < FANOUT_TEXT_MAX, "a page has to fit a response");
 
 struct paging {
 	struct history_fetch *fetch;
@@ -55,31 +59,21 @@ static size_t drop_finished(const struct paging *p, struct fanout_target *machin
 	return kept;
 }
 
-int history_fetch(struct history_fetch *f, struct dht *dht, size_t most)
+static int ask_machines(struct history_fetch *f, struct fanout_target *machines, size_t count)
 {
-	const struct dht_hash key = record_key(f->channel, RECORD_HOLDER, 0);
-	struct fanout_target machines[HISTORY_FETCH_MACHINES] = {0};
-	struct dht_answer *a = NULL;
 	struct paging p = {f, .next = TOP};
-	size_t count = 0;
-	char body[16];
-	int err = dht_get(dht, &key, 1, &a);
-
-	for (size_t i = 0; err == 0 && i < a->provider_count && count < most; i++)
-		if (a->providers[i].port != 0)
-			machines[count++].at = lookup_address(&a->providers[i]);
-	dht_answers_free(a, 1);
+	char body[16 + sizeof(HISTORY_LABELS)];
 	/* A machine with dht 0.5.0 has only its newest record. */
-	if (err == 0)
-		err = fanout_ask(&(struct fanout_request){MESSAGE_ROUTE, f->channel->id, NULL,
-					 f->near, take_state, .arg = &p},
-			machines, count);
-	f->silent = count;
+	int err = fanout_ask(&(struct fanout_request){MESSAGE_ROUTE, f->channel->id, NULL, f->near,
+				     take_state, .arg = &p},
+		machines, count);
+
+	f->silent += count;
 	count = drop_finished(&p, machines, count);
 	f->silent -= count;
 	for (int page = 0; err == 0 && count > 0 && page < PAGES_MAX; page++) {
 		p = (struct paging){f, .below = p.next};
-		snprintf(body, sizeof(body), "%u\n", p.below);
+		snprintf(body, sizeof(body), "%u" HISTORY_LABELS "\n", p.below);
 		err = fanout_ask(&(struct fanout_request){HISTORY_ROUTE, f->channel->id, body,
 					 f->near, take_page, .arg = &p},
 			machines, count);
@@ -88,14 +82,34 @@ int history_fetch(struct history_fetch *f, struct dht *dht, size_t most)
 	return err;
 }
 
+int history_fetch(struct history_fetch *f, struct dht *dht, size_t at_once)
+{
+	const struct dht_hash key = record_key(f->channel, RECORD_HOLDER, 0);
+	struct fanout_target machines[HISTORY_FETCH_MACHINES] = {0};
+	struct dht_answer *a = NULL;
+	size_t count = 0;
+	int err = dht_get(dht, &key, 1, &a);
+
+	for (size_t i = 0; err == 0 && i < a->provider_count && count < HISTORY_FETCH_MACHINES; i++)
+		if (a->providers[i].port != 0)
+			machines[count++].at = lookup_address(&a->providers[i]);
+	dht_answers_free(a, 1);
+	for (size_t at = 0; err == 0 && at < count; at += at_once) {
+		err = ask_machines(f, machines + at, MIN(at_once, count - at));
+		if (f->history.count > 0 && history_find_gap(&f->history) == 0)
+			break;
+	}
+	return err;
+}
+
 void history_fetch_hand_over(const struct history_fetch *f, const struct addr *to)
 {
 	const struct neighbours only = {{{to->ip, 128}}, .count = 1};
-	char body[2 + HISTORY_PAGE * HISTORY_LINE + 1] = "0\n";
+	char body[2 + HANDED * HISTORY_ENTRY + 1] = "0\n";
 
-	for (size_t at = 0; at < f->history.count; at += HISTORY_PAGE) {
-		history_write(
-			&f->history, f->history.records[at].sequence + 1, HISTORY_PAGE, body + 2);
+	for (size_t at = 0; at < f->history.count; at += HANDED) {
+		history_write_labelled(
+			&f->history, f->history.records[at].sequence + 1, HANDED, body + 2);
 		(void)fanout_ask(&(struct fanout_request){HISTORY_ROUTE, f->channel->id, body,
 					 .near = &only},
 			&(struct fanout_target){.at = *to}, 1);

@@ -17,8 +17,9 @@ struct history_fetch {
 	bool was_answered;      /* a machine has sent its history */
 };
 
-/* Asks up to `most` machines. Returns 0 or an enum dht_error. */
-int history_fetch(struct history_fetch *f, struct dht *dht, size_t most);
+/* Asks `at_once` machines, and then further ones while the history has a gap, because some may be
+ * off, or new. Returns 0 or an enum dht_error. */
+int history_fetch(struct history_fetch *f, struct dht *dht, size_t at_once);
 
 /* Brings the history to one machine's dht share. */
 void history_fetch_hand_over(const struct history_fetch *f, const struct addr *to);

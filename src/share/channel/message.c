@@ -45,18 +45,34 @@ static json_t *record_json(const struct record *r)
 	return r->sequence ? json_string(text) : NULL;
 }
 
+/* Returns NULL if there are none. */
+static json_t *labels_json(const struct channel_state *s)
+{
+	const struct record *const records[] = {&s->record, &s->before, &s->staged};
+	json_t *labels = NULL;
+	char line[LABEL_LINE];
+
+	for (size_t i = 0; i < sizeof(records) / sizeof(records[0]); i++) {
+		if (label_write(records[i], line) == 0)
+			continue;
+		labels = labels ? labels : json_array();
+		json_array_append_new(labels, json_string(line));
+	}
+	return labels;
+}
+
 static json_t *message_json(const struct message *m)
 {
 	char at[ADDR_TEXT_MAX];
 
 	addr_format(&m->at, at);
-	return json_pack("{s:s, s:o*, s:o*, s:o*, s:s*, s:o*, s:o*, s:s*}", "channel",
+	return json_pack("{s:s, s:o*, s:o*, s:o*, s:s*, s:o*, s:o*, s:s*, s:o*}", "channel",
 		m->channel.text, "record", record_json(&m->state.record), "before",
 		record_json(&m->state.before), "trial", record_json(&m->state.staged), "address",
 		m->at.port ? at : NULL, "follower",
 		m->has_follower ? follower_json(&m->follower) : NULL, "knownSeconds",
 		m->known_s ? json_integer((json_int_t)m->known_s - 1) : NULL, "namesake",
-		m->namesake[0] ? m->namesake : NULL);
+		m->namesake[0] ? m->namesake : NULL, "labels", labels_json(&m->state));
 }
 
 /* Releases the value. */
@@ -122,6 +138,19 @@ static bool read_record(struct record *r, const struct channel *c, const char *t
 	return !text || (record_parse(r, c, text, strlen(text)) && r->is_staged == is_staged);
 }
 
+/* A bad label is dropped, because it must not hold up a release. */
+static void read_labels(struct channel_state *s, const struct channel *c, const json_t *labels)
+{
+	for (size_t i = 0; i < json_array_size(labels); i++) {
+		const json_t *label = json_array_get(labels, i);
+		const char *line = json_string_value(label);
+		size_t len = json_string_length(label);
+		label_read(&s->record, c, line, len);
+		label_read(&s->before, c, line, len);
+		label_read(&s->staged, c, line, len);
+	}
+}
+
 static bool read_fields(struct message *m, json_t *all, const struct channel *expected)
 {
 	const char *channel, *record = NULL, *before = NULL, *staged = NULL, *at = NULL,
@@ -143,6 +172,7 @@ static bool read_fields(struct message *m, json_t *all, const struct channel *ex
 		!read_record(&state.before, &m->channel, before, false) ||
 		!read_record(&state.staged, &m->channel, staged, true))
 		return false;
+	read_labels(&state, &m->channel, json_object_get(all, "labels"));
 	channel_state_merge(&m->state, &state, NULL);
 	m->known_s = known_s >= 0 && known_s < INT32_MAX ? (uint64_t)known_s + 1 : 0;
 	snprintf(m->namesake, sizeof(m->namesake), "%s", namesake);

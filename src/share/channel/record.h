@@ -25,7 +25,7 @@
 
 #include "base/addr.h"
 #include "client/dht.h"
-#include "cli/channel.h"
+#include "share/channel/label.h"
 
 #define RECORD_LEN          (64 + 4 + 8 + 32 + 32)
 #define RECORD_STAGED_LEN   (RECORD_LEN + 16 + 2)
@@ -46,6 +46,7 @@ struct record {
 	bool is_staged;
 	struct addr machine;              /* of a staged record */
 	uint8_t bytes[RECORD_STAGED_LEN]; /* zeros follow the end */
+	struct label label;               /* it is not in `bytes` */
 };
 
 static inline size_t record_len(const struct record *r)

@@ -66,6 +66,12 @@ bool follower_heads_for(const struct follower_status *f, const struct record *r)
 /* Whether the follower has switched to this release, and its command has succeeded. */
 bool follower_has(const struct follower_status *f, const struct record *r);
 
+/* Whether its last download or command has failed. */
+static inline bool follower_is_failing(const struct follower_status *f)
+{
+	return f->is_failing || f->report.state == REPORT_FAILED || f->command == COMMAND_FAILED;
+}
+
 /* Whether the follower has ended with an error, which its report has. */
 static inline bool follower_cannot_run(const struct follower_status *f)
 {

@@ -32,7 +32,7 @@ struct assemble_conf {
 	struct fetcher_conf fetch;
 	size_t keep;
 	uint64_t min_free;         /* bytes or a percentage, as size_parse() gives it */
-	uint64_t former;           /* as in struct keep_rules */
+	uint64_t former, before;   /* as in struct keep_rules */
 	struct store_name current; /* the folder that deltas are made against, or zeros */
 };
 

@@ -95,7 +95,8 @@ static struct kept find_kept(
 	const struct store_name current = store_current(s, &(struct store_name){0});
 	struct store_name *names;
 	size_t count = store_list(s, STORE_WHOLE, &names);
-	struct kept k = {s, {&s->worked, current.list, arriving, conf->former, spares_previous},
+	struct kept k = {s,
+		{&s->worked, current.list, arriving, conf->former, spares_previous, conf->before},
 		.releases = calloc(count + 1, sizeof(*k.releases))};
 
 	for (; k.releases && k.count < count; k.count++)

@@ -43,6 +43,14 @@ static bool is_back_already(const struct course *c)
 	       !course_must_go_back(c);
 }
 
+/* A machine without a release serves nobody, so it needs no turn for a rollback. */
+static const struct record *instead_of_left_release(const struct course *c)
+{
+	const struct record *staged = &c->state->staged;
+
+	return c->current.sequence == 0 && record_is_rollback(staged) ? staged : NULL;
+}
+
 const struct record *course_to_run(const struct course *c)
 {
 	const struct channel_current current = {
@@ -52,6 +60,8 @@ const struct record *course_to_run(const struct course *c)
 		return NULL;
 	const struct record *r = channel_state_to_run(
 		c->state, course_has_failed_turn(c) ? &(struct addr){0} : &c->self, current);
+	if (r == &c->state->record && c->self.port != 0 && channel_state_leaves_record(c->state))
+		return instead_of_left_release(c);
 	return r && !is_same(c->current, release_of(r)) ? r : NULL;
 }
 

@@ -10,7 +10,8 @@
  * Without a former release it stays, and does not run the command again.
  *
  * A rollback has no probation, which would lead to the release that the fleet is leaving. After a
- * failure or a crash the follower stays, and tries the command again.
+ * failure or a crash the follower stays, and tries the command again. A follower that is new, or
+ * behind, does not install the release that is being left.
  *
  *     NONE ── a turn ──▶ RUNNING ── the command fails, or a start ──▶ FAILED
  *       ▲                 │ │ ▲                                         │

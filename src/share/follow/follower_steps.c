@@ -14,7 +14,7 @@
 #define CHECK_BYTES_MS 100 /* so much of a list adds 1 ms to CHECK_MS */
 #define RETRY_MS       1000
 #define RETRY_MAX_MS   30000
-#define HISTORY_FROM   3 /* machines that are asked for the history */
+#define HISTORY_FROM   3 /* machines that are asked for the history at a time */
 
 /* ---- The jobs ---- */
 
@@ -50,13 +50,31 @@ static struct assemble_conf enter_job(const struct follower *follower, struct jo
 			.is_stalled = &r->is_stalled},
 		conf->keep, conf->min_free,
 		channel_state_is_staged(state) ? keep_list_id(state->staged.previous) : 0,
-		follower->folder};
+		keep_list_id(state->before.list), follower->folder};
 }
 
 /* Until the command has had its try, the program may still run in the release before. */
 static bool awaits_command(const struct follower *follower)
 {
 	return follower_owes_command(follower) && follower->command.failure.status == 0;
+}
+
+/* Whether the target is fetched only to be ready for its turn. */
+static bool is_only_prefetched(const struct follower *follower)
+{
+	const struct course c = follower_course(follower);
+	const struct record *to_run = course_to_run(&c);
+
+	return follower->target.is_staged && !(to_run && to_run->is_staged);
+}
+
+/* STEP_CLEAN waits for an ordinary record, so held releases would pile up. An earlier one is
+ * deleted only now, because the new one has taken its unchanged files from there. The new one does
+ * not count for --keep. */
+static void drop_earlier_staged(const struct follower *follower, struct assemble_conf conf)
+{
+	conf.keep++;
+	assemble_drop_surplus(&conf, keep_list_id(follower->target.list), awaits_command(follower));
 }
 
 /* Other programs may use up the reserve while the follower is idle, or cannot go on. */
@@ -93,6 +111,8 @@ static void work_at_step(const void *arg, struct job_result *r)
 		assemble_repair(&conf, &follower->folder, r);
 	else
 		assemble_clean(&conf, &r->fault);
+	if (follower->step == STEP_FETCH && r->fault.status == 0 && is_only_prefetched(follower))
+		drop_earlier_staged(follower, conf);
 	restore_reserve(follower, &conf, r->fault.status != 0);
 }
 
@@ -106,6 +126,7 @@ static void fetch_history(const void *arg, struct job_result *r)
 
 	(void)enter_job(follower, r);
 	neighbours_default(&near);
+	history_add_state(&fetch.history, &follower->own.state);
 	if (connect_open(follower->session) != 0 ||
 		history_fetch(&fetch, follower->session->dht, HISTORY_FROM) != 0)
 		return;
@@ -143,15 +164,6 @@ static const struct record *second_choice(const struct follower *follower)
 	const struct record *r = course_to_prefetch(&c);
 
 	return r && r->is_staged && follower_is_ready(follower, r) ? NULL : r;
-}
-
-/* Whether the target is fetched only to be ready for its turn. */
-static bool is_only_prefetched(const struct follower *follower)
-{
-	const struct course c = follower_course(follower);
-	const struct record *to_run = course_to_run(&c);
-
-	return follower->target.is_staged && !(to_run && to_run->is_staged);
 }
 
 /* ---- Attempts ---- */

@@ -58,7 +58,9 @@ static size_t worth_of(const struct keep_rules *rules, uint64_t list)
 		return SPARED;
 	if (at == rules->worked->count)
 		return 0;
-	return at == 0 ? SPARED : rules->worked->count - at;
+	if (at == 0)
+		return SPARED;
+	return list == rules->before ? rules->worked->count : rules->worked->count - at;
 }
 
 enum rank { RANK_FREE, RANK_PARTLY_HELD, RANK_MOSTLY_HELD, RANK_SPARED };

@@ -8,7 +8,9 @@
  * release either, because a container may have mounted it, and that cannot be seen.
  *
  * The others go in this order: first those that have never worked here, or that a rollback has
- * left, by their numbers; then those that have worked, from the earliest. No clock is involved.
+ * left, by their numbers; then those that have worked, from the earliest. The ordinary release
+ * before the newest goes last, because on a canary held releases may have worked after it. No clock
+ * is involved.
  * For space, those of which a program or a snapshot holds a part come after all others, and last
  * those that are mostly held.
  *
@@ -44,6 +46,7 @@ struct keep_rules {
 	const struct keep_worked *worked;
 	uint64_t current, arriving, former;
 	bool spares_previous;
+	uint64_t before; /* the ordinary release to which a rollback of the newest one leads */
 };
 
 /* A folder with a whole release. */

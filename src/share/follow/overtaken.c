@@ -1,20 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/follow/overtaken.h"
 
-/* Returns the highest number that the history lacks, although it has room for it; or 0. */
-static uint32_t find_gap(const struct history *h)
-{
-	uint32_t number = h->records[0].sequence;
-
-	for (size_t i = 0; i < HISTORY_MAX; i++, number--)
-		if (i == h->count || h->records[i].sequence != number)
-			return number;
-	return 0;
-}
-
 bool overtaken_needs_history(const struct overtaken *o)
 {
-	return find_gap(&o->history) != 0;
+	return history_find_gap(&o->history) != 0;
 }
 
 static bool returns_to_earlier_list(const struct history *h, const struct record *r)
@@ -44,6 +33,6 @@ bool overtaken_goes_on(const struct overtaken *o, const struct record *release,
 		return false;
 	if (phase == OVERTAKEN_WHOLE && (is_stale || overtaken_needs_history(o)))
 		return false;
-	return find_gap(&o->history) < release->sequence &&
+	return history_find_gap(&o->history) < release->sequence &&
 	       only_new_releases_follow(&o->history, release);
 }

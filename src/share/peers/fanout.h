@@ -18,7 +18,7 @@
 #define FANOUT_MS       2500 /* timeout for one machine */
 #define FANOUT_HEDGE_MS 500
 #define FANOUT_TRIES    3
-#define FANOUT_TEXT_MAX 4096 /* a longer response is treated as none */
+#define FANOUT_TEXT_MAX 8192 /* a longer response is treated as none */
 #define FANOUT_WHY_MAX  128
 
 struct fanout_target {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/publish/advice.h"
 
+#include "base/hex.h"
 #include "base/secretfile.h"
 
 #define NAMED_MAX 20 /* machines in the line about one release */
@@ -65,6 +66,20 @@ void advice_tell_rollback(
 		c, "%s, run: dht publish %s --rollback%s%s", purpose, a->name, number, a->options);
 }
 
+/* The list's hash stands for the folder, which another machine may not have. */
+static void tell_continuation(
+	const struct console *c, const struct record *staged, const struct advice *a)
+{
+	char list[13];
+
+	hex_encode(staged->list, sizeof(list) / 2, list);
+	if (a->is_repeatable)
+		console_note(c, "to continue the rollout, run the same dht publish again");
+	else
+		console_note(c, "to continue the rollout, run: dht publish %s --list %s%s", a->name,
+			list, a->options);
+}
+
 /* With --to, a command means the same however often it is run. */
 void advice_tell_commands(
 	const struct console *c, const struct channel_state *s, const struct advice *a)
@@ -72,12 +87,17 @@ void advice_tell_commands(
 	const struct record *goal = channel_state_goal(s);
 	uint32_t former = record_has_list(&s->record, goal->previous) ? s->record.sequence : 0;
 
-	if (s->record.sequence == 0) {
+	if (s->record.sequence == 0 && a->is_repeatable) {
 		console_note(c, "to continue, run the same dht publish again, with corrected files "
 				"if they were the cause");
+	} else if (s->record.sequence == 0) {
+		tell_continuation(c, goal, a);
+		console_note(c, "if the release is bad, publish corrected files instead");
 	} else if (!record_is_rollback(goal)) {
 		if (goal->is_staged)
-			console_note(c, "to continue the rollout, run the same dht publish again");
+			tell_continuation(c, goal, a);
+		if (former == 0 && record_has_list(&s->before, goal->previous))
+			former = s->before.sequence;
 		advice_tell_rollback(c, a, "to roll back", former);
 	} else if (former != 0) {
 		char purpose[64];

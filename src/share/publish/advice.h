@@ -13,6 +13,7 @@
 struct advice {
 	const char *name;                 /* of the channel */
 	char options[ADVICE_OPTIONS_MAX]; /* with a space before each */
+	bool is_repeatable;               /* the user's own command would finish the rollout */
 };
 
 /* Adds an option, quoted for a shell. It does nothing if value is NULL. */

@@ -20,11 +20,16 @@ bool batch_revert_needs_turns(const struct batch *b)
 	return b->tally.restarting > b->size || !b->knows_fleet;
 }
 
+size_t batch_count_followers(const struct batch *b, const struct fleet_view *v)
+{
+	return b->tally.counted + (record_is_rollback(v->question.goal) ? b->tally.passed_over : 0);
+}
+
 static bool has_enough(const struct batch *b, const struct fleet_view *v)
 {
 	if (b->is_revert)
 		return true;
-	return b->tally.counted > 0 && b->tally.counted >= v->question.expected;
+	return b->tally.counted > 0 && batch_count_followers(b, v) >= v->question.expected;
 }
 
 static bool may_be_cut_off(const struct batch *b)
@@ -35,7 +40,7 @@ static bool may_be_cut_off(const struct batch *b)
 /* b->hold has what single machines cause. After the last success, their trouble holds nothing. */
 static enum batch_hold find_hold(const struct batch *b, const struct fleet_view *v)
 {
-	bool stands = b->is_through && !b->is_revert;
+	bool stands = b->is_through && !b->is_revert && !b->stops;
 
 	if (!v->question.has_lookup)
 		return BATCH_NO_SERVER;
@@ -78,14 +83,22 @@ struct places {
 	size_t limit;
 	size_t taken; /* by turns */
 	size_t busy;  /* by commands without a turn, which run or have failed */
+	size_t left;  /* turns that --stop-after allows */
 	bool needs_command;
 };
+
+static size_t turns_left(const struct batch *b)
+{
+	if (!b->stops)
+		return SIZE_MAX;
+	return b->stop_after > b->tally.turns ? b->stop_after - b->tally.turns : 0;
+}
 
 /* A success frees its place only when all machines have been asked after it. */
 static struct places find_places(const struct batch *b)
 {
 	const struct batch_tally *t = &b->tally;
-	struct places p = {b->size, t->in_turn, .busy = t->busy + t->down};
+	struct places p = {b->size, t->in_turn, t->busy + t->down, .left = turns_left(b)};
 	size_t proofs = t->checking > 0 ? t->proven_by_command : t->proven;
 
 	if (b->is_checked)
@@ -110,11 +123,15 @@ static bool awaits_turn(const struct fleet_view *v, const struct verdict_machine
 static bool may_have_turn(const struct batch *b, const struct fleet_view *v, const struct places *p,
 	const struct verdict_machine *m)
 {
-	if (p->taken >= p->limit)
+	bool is_reserved = p->left <= b->tally.ahead;
+
+	if (p->taken >= p->limit || p->left == 0)
+		return false;
+	if (is_reserved && !batch_is_ahead(&v->state, m))
 		return false;
 	if (m->command == COMMAND_FAILED)
 		return true;
-	if (b->tally.broken > 0)
+	if (b->tally.broken > 0 && !is_reserved)
 		return false;
 	if (m->command == COMMAND_RUNNING)
 		return true;
@@ -145,11 +162,27 @@ void batch_give_turns(struct batch *b, struct fleet_view *v)
 		m->turn.is_given = true;
 		m->turn.was_broken = m->command == COMMAND_FAILED;
 		p.taken++;
+		p.left--;
 		if (m->command == COMMAND_RUNNING)
 			p.busy--;
 	}
 	b->is_checked = false;
 	b->has_begun = b->has_given = true;
+}
+
+static bool has_reached_stop(const struct batch *b)
+{
+	const struct batch_tally *t = &b->tally;
+
+	return (turns_left(b) == 0 || t->waiting == 0) && t->open_turns + t->loading == 0;
+}
+
+/* Returns the step that is due if all machines still answer like this. */
+static enum batch_step find_step(const struct batch *b, const struct fleet_view *v)
+{
+	if (b->stops ? has_reached_stop(b) : b->is_through)
+		return b->stops ? BATCH_STOP : BATCH_FINISH;
+	return has_turn_to_give(b, v) ? BATCH_TURNS : BATCH_WAIT;
 }
 
 /* A check holds for BATCH_SILENT_MS, so it need not be a round in which all machines answer. */
@@ -165,12 +198,13 @@ enum batch_step batch_next(struct batch *b, struct fleet_view *v, uint64_t now_m
 			b->is_checked = false;
 		return BATCH_WAIT;
 	}
-	if (!b->is_through && !has_turn_to_give(b, v)) {
+	enum batch_step step = find_step(b, v);
+	if (step == BATCH_WAIT) {
 		b->is_checked = false;
 		return BATCH_WAIT;
 	}
 	if (b->is_checked)
-		return b->is_through ? BATCH_FINISH : BATCH_TURNS;
+		return step;
 	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
 		m->turn.is_confirmed = m->turn.has_succeeded;
 	b->is_checked = true;

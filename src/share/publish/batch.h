@@ -20,6 +20,15 @@
  * place until its command succeeds. Machines on which the former release had not worked go last,
  * because they are likely to keep their places.
  *
+ * A rollback from an ordinary release has a canary, and stops if a machine dies in its turn.
+ * Otherwise it gets through as a revert does: it passes over machines that are gone, and waits for
+ * the next try of a failed command. A machine without any release needs no turn for it (course.h),
+ * and is a newcomer.
+ *
+ * With --stop-after, only so many machines get a turn, those of earlier publishers included. The
+ * turns are kept for machines that are ahead, on an earlier held release, so that holds in a row
+ * leave no more machines off the ordinary release.
+ *
  * Followers that take no turns wait for the ordinary record, which is signed after the last batch.
  */
 #ifndef DHT_SHARE_PUBLISH_BATCH_H
@@ -48,7 +57,7 @@ enum batch_failure {
 
 /* Machines, by what batch_observe() has found. */
 struct batch_tally {
-	size_t counted, addresses, last;
+	size_t counted, passed_over, addresses, last;
 	size_t waiting, in_turn; /* these have not succeeded yet, */
 	size_t broken, checking; /* and of these, so many fail already, or have a command */
 	size_t unconfirmed;      /* they have succeeded since all were last asked */
@@ -57,6 +66,8 @@ struct batch_tally {
 	size_t back_failing; /* in their turn of a revert: they are back, and will not recover */
 	size_t waiting_fit;  /* the former release is expected to work there */
 	size_t proven, proven_by_command;
+	size_t turns, open_turns; /* of all publishers; the machine may have shut down since */
+	size_t loading, ahead;    /* they need a turn: and lack files; and have a staged release */
 	size_t restarting; /* they would switch back by an ordinary record, or are busy or down */
 	size_t answering, silent, never_heard;
 	size_t lost_lately, lost_switched;
@@ -66,6 +77,8 @@ struct batch {
 	/* The caller sets these. */
 	uint32_t number;
 	bool is_percent; /* of the addresses that have answered, and take turns */
+	bool stops;      /* after so many turns; it then never finishes */
+	uint32_t stop_after;
 	uint32_t former; /* a machine with a higher number has left the former release */
 	bool is_revert;
 
@@ -90,6 +103,7 @@ enum batch_step {
 	BATCH_CHECK,  /* ask all machines */
 	BATCH_TURNS,  /* call batch_give_turns() */
 	BATCH_FINISH, /* sign the ordinary record */
+	BATCH_STOP,   /* all have the files, and those that were to switch have succeeded */
 };
 
 /* As verdict_state(), but a silent machine counts in spite of --ignore unreachable. */
@@ -118,6 +132,9 @@ void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms);
 
 enum batch_step batch_next(struct batch *b, struct fleet_view *v, uint64_t now_ms);
 void batch_give_turns(struct batch *b, struct fleet_view *v);
+
+/* Returns how many machines count towards --expect. */
+size_t batch_count_followers(const struct batch *b, const struct fleet_view *v);
 
 /* Whether the publisher hears enough of the fleet to sign a record of the revert. */
 bool batch_may_revert(const struct batch *b, const struct fleet_view *v);

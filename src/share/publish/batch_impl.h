@@ -10,6 +10,9 @@ void batch_count(struct batch *b, struct fleet_view *v, uint64_t now_ms);
 
 bool batch_needs_turn(const struct channel_state *s, const struct verdict_machine *m);
 
+/* Whether the machine runs a staged release. */
+bool batch_is_ahead(const struct channel_state *s, const struct verdict_machine *m);
+
 /* Whether the former release has worked on the machine until this rollout. */
 bool batch_is_fit(const struct channel_state *s, const struct verdict_machine *m);
 

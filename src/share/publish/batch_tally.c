@@ -40,12 +40,16 @@ static bool has_worked(const struct channel_state *s, const struct verdict_machi
 	return m->status.worked == s->record.sequence;
 }
 
+bool batch_is_ahead(const struct channel_state *s, const struct verdict_machine *m)
+{
+	return m->status.current > s->record.sequence;
+}
+
 /* A command runs only after a switch. So if it fails for a list that has worked, the machine has
  * left that list, and has come back. */
 bool batch_is_down(const struct channel_state *s, const struct verdict_machine *m)
 {
-	return m->status.command == COMMAND_FAILED &&
-	       (has_worked(s, m) || m->status.current > s->record.sequence);
+	return m->status.command == COMMAND_FAILED && (has_worked(s, m) || batch_is_ahead(s, m));
 }
 
 bool batch_is_fit(const struct channel_state *s, const struct verdict_machine *m)
@@ -134,6 +138,7 @@ struct observer {
 	const struct fleet_view *view;
 	uint64_t now_ms;
 	bool is_revert;
+	bool goes_back;      /* in a revert, or in a rollback */
 	bool has_passed;     /* some machine has succeeded in its turn, */
 	bool has_fit_passed; /* and one that was healthy before */
 };
@@ -148,18 +153,32 @@ static bool is_lost(const struct observer *o, const struct verdict_machine *m)
 	return m->turn.trouble == TROUBLE_SILENT && has_lasted(o, m, BATCH_SILENT_MS);
 }
 
+static bool runs_goal(const struct observer *o, const struct verdict_machine *m)
+{
+	return m->status.current == o->view->question.goal->sequence && !m->status.is_ready;
+}
+
+/* The turn may be from an earlier publisher. */
+static bool has_had_turn(const struct observer *o, const struct verdict_machine *m)
+{
+	return m->turn.is_given || (runs_goal(o, m) && !m->turn.is_newcomer);
+}
+
 static bool is_in_turn(const struct observer *o, const struct verdict_machine *m)
 {
-	if (m->turn.has_succeeded)
-		return false;
-	if (m->turn.is_given)
-		return true;
-	return m->status.current == o->view->question.goal->sequence && !m->status.is_ready;
+	return has_had_turn(o, m) && !m->turn.has_succeeded;
+}
+
+/* Whether the batches go on without the machine if it is gone, although nobody has said so. In a
+ * rollback, the earlier release may be what has killed a machine in its turn. */
+static bool is_dispensable(const struct observer *o, const struct verdict_machine *m)
+{
+	return o->is_revert || (o->goes_back && !is_in_turn(o, m));
 }
 
 static bool is_passed_over(const struct observer *o, const struct verdict_machine *m)
 {
-	if (!o->is_revert)
+	if (!is_dispensable(o, m))
 		return o->view->question.ignores_unreachable && is_lost(o, m);
 	if (m->turn.trouble == TROUBLE_NONE || m->turn.trouble == TROUBLE_FAILING)
 		return false;
@@ -174,20 +193,41 @@ bool batch_needs_turn(const struct channel_state *s, const struct verdict_machin
 		return false;
 	if (!record_has_list(&s->record, s->staged.list))
 		return true;
-	return m->status.current > s->record.sequence;
+	return batch_is_ahead(s, m);
 }
 
 /* A publisher that takes over has not seen who came late. But broken machines go first, so one that
  * is still there after a healthy machine's turn has come late. */
+static bool has_come_late(const struct observer *o, const struct verdict_machine *m)
+{
+	const struct channel_state *s = &o->view->state;
+
+	if (o->goes_back && channel_state_leaves_record(s) && runs_goal(o, m))
+		return !m->turn.is_given;
+	if (o->is_revert || m->turn.has_switched)
+		return false;
+	return m->turn.is_early ? o->has_fit_passed : o->has_passed;
+}
+
 static bool is_newcomer(const struct observer *o, const struct verdict_machine *m)
 {
-	bool is_late = m->turn.is_early ? o->has_fit_passed : o->has_passed;
-
-	if (o->is_revert || !is_late || m->turn.has_switched)
-		return false;
-	if (m->turn.has_served || has_worked(&o->view->state, m))
+	if (o->goes_back && m->status.current == 0)
+		return m->turn.trouble == TROUBLE_FAILING; /* it cannot get the files */
+	if (!has_come_late(o, m) || m->turn.has_served || has_worked(&o->view->state, m))
 		return false;
 	return m->command == COMMAND_FAILED || m->command == COMMAND_RUNNING;
+}
+
+/* Whether the batches go on although the machine has failed. */
+static bool tolerates_failure(const struct observer *o, const struct verdict_machine *m)
+{
+	if (!o->goes_back)
+		return false;
+	if (m->turn.is_newcomer)
+		return true;
+	if (o->is_revert)
+		return m->turn.is_passed_over || batch_may_recover(&o->view->state, m);
+	return retries_command(&m->status) && !is_lost(o, m);
 }
 
 static void note_failure(const struct observer *o, const struct verdict_machine *m)
@@ -196,7 +236,7 @@ static void note_failure(const struct observer *o, const struct verdict_machine 
 
 	if (!has_died && !batch_has_failed(m, o->view->question.goal))
 		return;
-	if (o->is_revert && (m->turn.is_passed_over || batch_may_recover(&o->view->state, m)))
+	if (tolerates_failure(o, m))
 		return;
 	o->batch->failed = (size_t)(m - o->view->machines);
 	if (o->is_revert && m->status.current == o->view->question.goal->sequence)
@@ -221,9 +261,9 @@ static void note_hold(const struct observer *o, const struct verdict_machine *m)
 
 	if (m->turn.trouble == TROUBLE_NONE || b->hold == BATCH_MACHINE)
 		return;
-	if (o->is_revert && m->turn.trouble == TROUBLE_FAILING)
+	if (o->goes_back && m->turn.trouble == TROUBLE_FAILING)
 		return;
-	b->hold = !o->is_revert && needs_help(o, m) ? BATCH_MACHINE : BATCH_UNSURE;
+	b->hold = !is_dispensable(o, m) && needs_help(o, m) ? BATCH_MACHINE : BATCH_UNSURE;
 	b->held_by = (size_t)(m - o->view->machines);
 }
 
@@ -243,7 +283,9 @@ static void count_silence(const struct observer *o, const struct verdict_machine
 	t->silent++;
 	if (!m->turn.is_passed_over || o->is_revert || has_lasted(o, m, BATCH_LATELY_MS))
 		return;
-	t->lost_lately++;
+	/* The release that a rollback leaves may still be killing machines. */
+	if (!o->goes_back)
+		t->lost_lately++;
 	if (m->turn.has_switched)
 		t->lost_switched++;
 }
@@ -280,6 +322,8 @@ static void count_progress(const struct observer *o, const struct verdict_machin
 		t->in_turn++;
 	} else if (batch_needs_turn(&o->view->state, m)) {
 		t->waiting++;
+		if (batch_is_ahead(&o->view->state, m))
+			t->ahead++;
 		if (batch_is_fit(&o->view->state, m) && m->turn.trouble != TROUBLE_FAILING)
 			t->waiting_fit++;
 		if (m->command == COMMAND_RUNNING)
@@ -303,16 +347,24 @@ static void count_machine(const struct observer *o, struct verdict_machine *m)
 	const struct verdict_question *q = &o->view->question;
 	struct batch_tally *t = &o->batch->tally;
 
-	m->turn.is_passed_over = is_passed_over(o, m);
 	m->turn.is_newcomer = is_newcomer(o, m);
-	if (batch_state(q, m) == VERDICT_OUT)
+	m->turn.is_passed_over = is_passed_over(o, m);
+	bool is_out = batch_state(q, m) == VERDICT_OUT;
+	/* A machine that has shut down is likely to come back with the release. */
+	if (!is_out || m->is_silent) {
+		t->turns += has_had_turn(o, m);
+		t->open_turns += is_in_turn(o, m);
+	}
+	if (is_out)
 		return;
 	note_failure(o, m);
 	count_silence(o, m);
 	if (may_restart(o->batch, m) || batch_is_down(&o->view->state, m))
 		t->restarting++;
-	if (m->turn.is_passed_over)
+	if (m->turn.is_passed_over) {
+		t->passed_over++;
 		return;
+	}
 	t->counted++;
 	if (batch_goes_last(q, m)) {
 		t->last++;
@@ -320,6 +372,8 @@ static void count_machine(const struct observer *o, struct verdict_machine *m)
 	}
 	if (m->status.takes_turns && !m->turn.shares_address)
 		t->addresses++;
+	if (batch_needs_turn(&o->view->state, m) && !m->status.is_ready)
+		t->loading++;
 	note_hold(o, m);
 	if (!m->turn.is_newcomer)
 		count_progress(o, m);
@@ -337,7 +391,8 @@ static void compare_addresses(struct batch *b, struct fleet_view *v)
 
 void batch_count(struct batch *b, struct fleet_view *v, uint64_t now_ms)
 {
-	struct observer o = {b, v, now_ms, .is_revert = b->is_revert};
+	struct observer o = {
+		b, v, now_ms, b->is_revert, .goes_back = record_is_rollback(v->question.goal)};
 
 	b->tally = (struct batch_tally){0};
 	b->hold = BATCH_NO_HOLD;

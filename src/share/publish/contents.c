@@ -112,8 +112,7 @@ int publication_check_list(struct publication *p)
 	if (err == DHT_ERR_TIMEOUT && p->given->to)
 		return fault_set(p->fault, EXIT_NOT_FOUND, "nobody",
 			"publish a folder with its files again",
-			"nothing is published, because nobody has release %u any more",
-			p->given->to);
+			"nothing is published, because nobody has release %u any more", p->to);
 	if (err == DHT_ERR_TIMEOUT && p->given->rolls_back)
 		console_warn(&p->session->console, "nobody shares that release any more: only "
 						   "followers that have kept it can go back");

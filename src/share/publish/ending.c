@@ -7,6 +7,7 @@
 #include "base/exitcode.h"
 #include "base/units.h"
 #include "share/publish/publication.h"
+#include "cli/render.h"
 #include "session/connect.h"
 
 #define SHORT_TABLE 2 /* machines; the first rows of a longer table may be off the screen */
@@ -15,7 +16,8 @@
 static const char *const outcome_names[] = {[OUTCOME_RELEASED] = "released",
 	[OUTCOME_REVERTED] = "reverted",
 	[OUTCOME_INCOMPLETE] = "incomplete",
-	[OUTCOME_SPLIT] = "split"};
+	[OUTCOME_SPLIT] = "split",
+	[OUTCOME_HELD] = "held"};
 
 struct former {
 	char text[40];
@@ -75,6 +77,37 @@ static void tell_servers(const struct teller *t)
 			"announce the release's files: see dhtctl status on the servers");
 }
 
+/* Whether followers on other machines are up, and none of them has the release's files. */
+static bool has_reached_nobody(const struct publication *p)
+{
+	const struct fleet_view *v = &p->fleet.view;
+	bool is_awaited = false;
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		enum verdict_state state = verdict_state(&v->question, m);
+		if (addr_equal(&m->at, &p->service))
+			continue;
+		if (m->turn.has_switched || m->status.is_ready || m->status.has_failed_turn ||
+			m->status.current == p->lead.plan.record.sequence)
+			return false;
+		is_awaited = is_awaited || state == VERDICT_AT_WORK || state == VERDICT_UNSERVED;
+	}
+	return is_awaited;
+}
+
+/* The followers have the record, because the publisher connects to them. For the files they connect
+ * to its dht share. */
+static void tell_firewall(const struct teller *t)
+{
+	const struct publication *p = t->publication;
+
+	if (p->folder && p->service.port != 0 && has_reached_nobody(p))
+		console_warn(t->console,
+			"no follower has got the files from this machine: if they cannot reach %s, "
+			"open TCP port %u in its firewall",
+			machine_name(&p->service).text, p->service.port);
+}
+
 static void tell_verdict(struct teller *t, bool is_done)
 {
 	struct publication *p = t->publication;
@@ -87,13 +120,14 @@ static void tell_verdict(struct teller *t, bool is_done)
 		console_note(t->console, "the channel is %s", p->channel.text);
 	if (t->table.is_live && isatty(STDERR_FILENO))
 		teller_warn_unchecked(t, t->console);
-	if (is_done && !is_table)
+	if (is_done && p->lead.end == LEAD_DONE && !is_table)
 		console_note(t->console, "all followers have switched: %zu", t->told.count);
 	if (is_done)
 		return;
 	if (!is_table || t->told.count > SHORT_TABLE)
 		tell_not_done(t, is_table ? NAMED_MAX : SIZE_MAX);
 	tell_servers(t);
+	tell_firewall(t);
 }
 
 /* ---- A release that stands ---- */
@@ -161,7 +195,8 @@ static void tell_standing(const struct publication *p, const struct console *c)
 	if (rollout_count(found, REPORT_COMPLETE) == found->count)
 		return;
 	if (has_previous)
-		advice_tell_rollback(c, &p->advice, "to roll back if the release is bad", 0);
+		advice_tell_rollback(c, &p->advice, "to roll back if the release is bad",
+			publication_previous(p));
 	else
 		console_note(c, "if the release is bad, correct its files first");
 }
@@ -212,7 +247,7 @@ static void tell_reverted(const struct teller *t)
 
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
 		switched += m->turn.has_switched;
-		if (!lead_is_returning(v, m))
+		if (!lead_is_returning(&p->lead, v, m))
 			continue;
 		bool has_no_row = verdict_state(&v->question, m) == VERDICT_OUT;
 		if (returning++ < NAMED_MAX && has_no_row)
@@ -277,6 +312,34 @@ static struct obstacle tell_unfinished(const struct teller *t)
 	return o;
 }
 
+/* ---- A release that is held ---- */
+
+static void tell_held(const struct teller *t)
+{
+	const struct publication *p = t->publication;
+	size_t turns = p->lead.batch.tally.turns;
+
+	advice_tell_releases(t->console, &p->fleet.followers);
+	console_note(t->console,
+		"release %u is held: all followers that take turns have its files, and %zu ha%s "
+		"switched",
+		p->lead.own.sequence, turns, turns == 1 ? "s" : "ve");
+	advice_tell_commands(t->console, &p->fleet.view.state, &p->advice);
+}
+
+static void tell_not_held(const struct teller *t)
+{
+	const struct publication *p = t->publication;
+	const struct obstacle o = obstacle_of_stop(&p->lead, &p->fleet.view);
+
+	console_warn(t->console,
+		"release %u is not held yet: %s. This command has switched no machine, and the "
+		"downloads go on.",
+		p->lead.own.sequence, o.what);
+	advice_tell_releases(t->console, &p->fleet.followers);
+	console_note(t->console, "next: %s; then run the same command again", o.cure);
+}
+
 /* ---- The end ---- */
 
 static void tell_failure(const struct teller *t)
@@ -289,6 +352,8 @@ static void tell_failure(const struct teller *t)
 		tell_standing(p, t->console);
 	} else if (p->lead.end == LEAD_REVERTED) {
 		tell_reverted(t);
+	} else if (p->lead.end == LEAD_NOT_HELD) {
+		tell_not_held(t);
 	} else {
 		const struct obstacle o = tell_unfinished(t);
 		advice_tell_releases(t->console, &p->fleet.followers);
@@ -298,22 +363,51 @@ static void tell_failure(const struct teller *t)
 	}
 }
 
+static json_t *failing_json(const struct fleet_view *v)
+{
+	json_int_t count = 0;
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (m->has_status && !m->is_silent && verdict_state(&v->question, m) != VERDICT_OUT)
+			count += follower_is_failing(&m->status);
+	return json_integer(count);
+}
+
+/* The publisher does not know what the newer one will make of the fleet. */
+void publication_tell_overtaken(const struct publication *p)
+{
+	struct console *c = &p->session->console;
+
+	if (!console_json(c))
+		return;
+	render_document(c,
+		json_pack("{s:o, s:s}", "error", fault_json(p->fault), "outcome",
+			outcome_names[OUTCOME_SPLIT]),
+		EXIT_FAILED);
+	p->fault->shown = true;
+}
+
 /* The JSON has the machines as they were when the release was aborted, and not as they are now. */
 int teller_conclude(struct teller *t)
 {
 	struct publication *p = t->publication;
-	bool is_done = p->lead.end == LEAD_DONE;
+	bool is_done = p->lead.end == LEAD_DONE || p->lead.end == LEAD_HELD;
 
 	if (!t->document)
 		tell_verdict(t, is_done);
 	if (!is_done)
 		tell_failure(t);
+	else if (p->lead.end == LEAD_HELD)
+		tell_held(t);
+	else
+		publication_tell_undo(p);
 	if (p->warning[0] && (t->table.is_live || !is_done))
 		console_warn(t->console, "%s", p->warning);
 	if (!is_done && p->lead.cause != LEAD_NO_CAUSE && !json_object_get(t->document, "reason"))
 		json_object_set_new(t->document, "reason", reason_json(p));
 	json_object_set_new(t->document, "outcome",
 		json_string(outcome_names[lead_outcome(&p->lead, &p->fleet.view)]));
+	json_object_set_new(t->document, "failing", failing_json(&p->fleet.view));
 	if (console_json(t->console) && p->fault->status == 0)
 		progress_table_show(&t->table, json_incref(t->document), &t->told, false);
 	return is_done ? EXIT_DONE : EXIT_PARTIAL;
@@ -337,6 +431,9 @@ char *teller_write_farewell(const struct teller *t)
 			"their turn finish it by themselves",
 			p->lead.own.sequence);
 		advice_tell_releases(&c, &p->fleet.followers);
+		if (p->given->stop_after && !lead_is_reverting(&p->lead))
+			console_note(&c, "to go on only as far as --stop-after, run the same "
+					 "command again");
 		advice_tell_commands(&c, &state, &p->advice);
 	} else {
 		console_note(&c, "interrupted: release %u is published", p->lead.own.sequence);

@@ -183,8 +183,12 @@ static void blame(struct lead *l)
 static enum lead_step stop_batches(const struct moment *at)
 {
 	struct lead *l = at->lead;
+	const struct batch *b = &l->batch;
+	bool has_only_waited = !b->has_begun && b->tally.open_turns == 0;
 
 	blame(l);
+	if (b->stops && l->cause == LEAD_TIMED_OUT && has_only_waited)
+		return end(l, LEAD_NOT_HELD);
 	if (record_is_rollback(&l->own))
 		return end(l, LEAD_ROLLBACK_STOPPED);
 	return l->stands ? end(l, LEAD_NOT_PROMOTED) : abort_release(at);
@@ -198,6 +202,8 @@ static enum lead_step lead_batches(const struct moment *at)
 	if (b->failure != BATCH_NO_FAILURE)
 		return stop_batches(at);
 	enum batch_step step = batch_next(b, at->view, at->now_ms);
+	if (step == BATCH_STOP)
+		return end(l, LEAD_HELD);
 	if (step == BATCH_FINISH)
 		return l->phase == LEAD_REVERTING ? revert(at) : promote(at);
 	bool is_last_check = step == BATCH_CHECK && b->is_through;
@@ -227,6 +233,7 @@ static enum lead_step begin_revert(const struct moment *at)
 	const struct record back = plan_revert(&at->view->state, &l->plan.former, at->now_s);
 	l->phase = LEAD_REVERTING;
 	l->batch.is_revert = true;
+	l->batch.stops = false;
 	renew_time(at);
 	return stage(at, &back, at->now_s);
 }
@@ -277,13 +284,26 @@ static enum lead_step await_verdict(const struct moment *at)
 	return is_late(at) ? end(l, LEAD_NOT_DONE) : poll_later(at, verdict != VERDICT_OPEN);
 }
 
+/* Whether the machine has not said which release it has, since this publisher has taken over. A dht
+ * share forgets the release of a stopped follower when it restarts. */
+static bool is_unaccounted(
+	const struct lead *l, enum verdict_state state, const struct verdict_machine *m)
+{
+	if (state == VERDICT_SILENT)
+		return m->status.record_s < l->plan.record.time_s;
+	return state == VERDICT_STOPPED && m->status.current == 0;
+}
+
 /* The release may have killed a silent machine, so --ignore unreachable does not excuse it. */
-bool lead_is_returning(const struct fleet_view *v, const struct verdict_machine *m)
+bool lead_is_returning(
+	const struct lead *l, const struct fleet_view *v, const struct verdict_machine *m)
 {
 	enum verdict_state state = batch_state(&v->question, m);
 
 	if (state == VERDICT_COMPLETE || state == VERDICT_OUT)
 		return false;
+	if (l->has_predecessor && is_unaccounted(l, state, m))
+		return true;
 	return m->turn.has_switched || batch_is_down(&v->state, m);
 }
 
@@ -293,8 +313,8 @@ bool lead_awaits_recovery(
 	if (!record_is_release(v->question.goal, &l->own) ||
 		verdict_state(&v->question, m) != VERDICT_AT_WORK || m->status.is_ready)
 		return false;
-	if (l->phase == LEAD_REVERTING)
-		return batch_is_down(&v->state, m);
+	if (record_is_rollback(&l->own))
+		return batch_is_down(&v->state, m) && !m->turn.is_newcomer;
 	return l->phase == LEAD_RETURNING && batch_may_recover(&v->state, m);
 }
 
@@ -313,7 +333,7 @@ static enum lead_step await_return(const struct moment *at)
 	bool waits = has_just_fallen_silent(at);
 
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
-		if (lead_is_returning(v, m) && !is_stuck(v, m))
+		if (lead_is_returning(at->lead, v, m) && !is_stuck(v, m))
 			waits = true;
 	return waits && !is_late(at) ? poll_later(at, false) : end(at->lead, LEAD_REVERTED);
 }
@@ -322,12 +342,14 @@ enum lead_outcome lead_outcome(const struct lead *l, const struct fleet_view *v)
 {
 	switch (l->end) {
 	case LEAD_DONE: return OUTCOME_RELEASED;
-	case LEAD_NOT_DONE: return OUTCOME_INCOMPLETE;
+	case LEAD_HELD: return OUTCOME_HELD;
+	case LEAD_NOT_DONE:
+	case LEAD_NOT_HELD: return OUTCOME_INCOMPLETE;
 	case LEAD_REVERTED: break;
 	default: return OUTCOME_SPLIT;
 	}
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
-		if (lead_is_returning(v, m))
+		if (lead_is_returning(l, v, m))
 			return OUTCOME_SPLIT;
 	return OUTCOME_REVERTED;
 }
@@ -364,9 +386,10 @@ static const struct record *find_twin(const struct lead *l, const struct fleet_v
 /* If each has seen the other, the two must not choose the same time again. */
 static enum lead_step outrank(const struct moment *at, const struct record *twin)
 {
-	const struct lead *l = at->lead;
+	struct lead *l = at->lead;
 	bool is_greater = memcmp(l->id.b, twin->machine.ip.b, sizeof(l->id.b)) > 0;
 
+	l->has_predecessor = true;
 	return stage(at, &l->own, l->own.time_s + (is_greater ? 2 : 1));
 }
 
@@ -378,6 +401,7 @@ void lead_begin(struct lead *l, struct fleet_view *v, const struct plan *plan)
 	l->phase = LEAD_VERDICT;
 	if (!plan->record.is_staged)
 		return;
+	l->has_predecessor = v->state.staged.sequence != 0;
 	l->batch.is_revert = plan->step == PLAN_STAGE_REVERT;
 	l->phase = l->batch.is_revert ? LEAD_REVERTING : LEAD_FORWARD;
 	l->batch.former = record_is_rollback(&plan->record) ? v->state.record.sequence

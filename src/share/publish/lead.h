@@ -14,8 +14,10 @@
  *
  * FORWARD and REVERTING are the same batches (batch.h). A release without batches begins in
  * VERDICT. A revert that the user has asked for begins in REVERTING, and ends in VERDICT. A
- * rollback from an ordinary release goes FORWARD, but is never aborted: after a failure it only
- * stops.
+ * rollback from an ordinary release goes FORWARD, but is never aborted: it only stops.
+ *
+ * With --stop-after, the batches end with the release held: it stays staged, as after an
+ * interrupted publisher. A time-out reverts it only if this publisher has a turn to answer for.
  *
  * A release that has succeeded on all machines stands: later trouble takes nothing back. A
  * publisher stops as soon as it hears of a newer one. Each step of the revert gets the time of
@@ -62,6 +64,8 @@ enum lead_end {
 	LEAD_OVERTAKEN, /* by the fleet's goal */
 	LEAD_REVERTED,
 	/* After these, a release is still staged, or has failed after its promotion. */
+	LEAD_HELD,
+	LEAD_NOT_HELD,     /* --stop-after has timed out before any turn */
 	LEAD_NOT_PROMOTED, /* it stands, but the publisher may be cut off, or a new machine has
 	                      failed */
 	LEAD_NO_FORMER,
@@ -75,10 +79,11 @@ enum lead_outcome {
 	OUTCOME_REVERTED,   /* all machines that had switched are back, and work */
 	OUTCOME_INCOMPLETE, /* the release stands, and some machines are not done */
 	OUTCOME_SPLIT,      /* somebody must act */
+	OUTCOME_HELD,
 };
 
 struct lead {
-	/* The caller sets these, and the first two fields of `batch`. */
+	/* The caller sets these, and the first four fields of `batch`. */
 	struct ip id;
 	uint64_t wait_ms;
 	struct batch batch;
@@ -92,6 +97,7 @@ struct lead {
 	size_t culprit; /* the index of a machine */
 	enum lead_end end;
 	bool stands, has_promoted;
+	bool has_predecessor; /* another publisher may have given turns that it has not seen */
 
 	uint64_t end_ms, pause_ms;
 	uint64_t sweep_ms; /* when all machines are asked again */
@@ -112,10 +118,12 @@ bool lead_is_reverting(const struct lead *l);
 
 bool lead_is_overtaken(const struct lead *l, const struct channel_state *s);
 
-/* After a revert: whether the machine had switched, and does not work with the former list yet. */
-bool lead_is_returning(const struct fleet_view *v, const struct verdict_machine *m);
+/* After a revert: whether the machine may have switched, and is not known to work with the former
+ * list yet. */
+bool lead_is_returning(
+	const struct lead *l, const struct fleet_view *v, const struct verdict_machine *m);
 
-/* Whether a revert waits until this machine's command succeeds for the former list. */
+/* Whether a revert or a rollback waits until this machine's command succeeds. */
 bool lead_awaits_recovery(
 	const struct lead *l, const struct fleet_view *v, const struct verdict_machine *m);
 

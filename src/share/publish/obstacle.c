@@ -37,7 +37,7 @@ static struct obstacle of_machine(const struct fleet_view *v, const struct verdi
 	return o;
 }
 
-static struct obstacle of_trouble(const struct fleet_view *v, const struct verdict_machine *m)
+struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct verdict_machine *m)
 {
 	switch (m->turn.trouble) {
 	case TROUBLE_SILENT:
@@ -63,7 +63,7 @@ bool obstacle_of_hold(struct obstacle *out, const struct lead *l, const struct f
 	const struct batch *b = &l->batch;
 
 	switch (b->hold) {
-	case BATCH_MACHINE: *out = of_trouble(v, &v->machines[b->held_by]); break;
+	case BATCH_MACHINE: *out = obstacle_of_trouble(v, &v->machines[b->held_by]); break;
 	case BATCH_NO_SERVER:
 		*out = obstacle("check the servers with dht ping", "the dht servers do not answer");
 		break;
@@ -77,7 +77,7 @@ bool obstacle_of_hold(struct obstacle *out, const struct lead *l, const struct f
 		*out = obstacle("run dht follow CHANNEL FOLDER --service on the missing machines, "
 				"or lower --expect",
 			"too few machines follow the channel: %zu of %zu expected",
-			b->tally.counted,
+			batch_count_followers(b, v),
 			v->question.expected ? v->question.expected : VERDICT_EXPECTED);
 		if (v->question.expected <= VERDICT_EXPECTED)
 			strcpy(out->cure, "check the channel's name, and start the followers");
@@ -139,7 +139,7 @@ static struct obstacle of_delay(const struct lead *l, const struct fleet_view *v
 		}
 	switch (delay) {
 	case DELAY_DOWN: return of_down(v, worst);
-	case DELAY_TROUBLE: return of_trouble(v, worst);
+	case DELAY_TROUBLE: return obstacle_of_trouble(v, worst);
 	case DELAY_COMMAND:
 		return obstacle("see there with journalctl -u dht-follow@NAME whether the command "
 				"hangs, and if not, give a longer --wait",

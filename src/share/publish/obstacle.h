@@ -22,6 +22,9 @@ static inline struct machine_name machine_name(const struct addr *at)
 	return name;
 }
 
+/* For a machine whose turn.trouble is set. */
+struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct verdict_machine *m);
+
 /* Returns false if nothing holds the turns, or only what is likely to pass within seconds. */
 bool obstacle_of_hold(struct obstacle *out, const struct lead *l, const struct fleet_view *v);
 

@@ -3,6 +3,7 @@
  * publication: what `dht publish` does.
  *
  *     contents.c   makes or checks the release's list
+ *     rollback.c   chooses the list of a rollback
  *     signing.c    learns the channel's last number, signs all records, and spreads them
  *     waiting.c    --wait: does the steps of lead.h
  *     telling.c    --wait: what the user reads meanwhile
@@ -26,9 +27,9 @@
 
 struct publish_args {
 	struct index_args index; /* first, for index_options */
-	const char *list, *signing_key, *key_file, *batch;
+	const char *list, *signing_key, *key_file, *batch, *stop_after, *to, *label;
 	bool rolls_back, is_first;
-	uint32_t wait_ms, expected, to;
+	uint32_t wait_ms, expected;
 	struct opt_texts ignored, neighbours;
 };
 
@@ -43,11 +44,15 @@ struct publication {
 	bool was_named_whole; /* as NAME@KEY */
 	struct neighbours near, ignored;
 	struct fleet fleet;
-	struct lead lead; /* with the batch number 0: no --batch */
+	struct lead lead;       /* with the batch number 0: no --batch */
+	struct addr service;    /* this machine's dht share; or port 0 */
+	bool service_has_label; /* of the fleet's goal */
 	struct advice advice;
 	char warning[200]; /* that this command undoes a rollback; or "" */
 	struct dht_hash list;
-	char made_list[PATH_MAX]; /* a new file, which goes if nothing is published; or "" */
+	char label[LABEL_TEXT_LEN + 1]; /* for the release with that list; or "" */
+	uint32_t to;                    /* the release that --to names; 0: not known yet */
+	char made_list[PATH_MAX];       /* a new file, which goes if nothing is published; or "" */
 };
 
 /* What the user has been told so far. */
@@ -71,6 +76,11 @@ int publication_index(struct publication *p);
 
 /* Checks that some machine has the list. */
 int publication_check_list(struct publication *p);
+
+/* ---- rollback.c ---- */
+
+/* Sets `list` and `label` to those of the release to which --rollback leads. */
+int publication_choose_rollback(struct publication *p);
 
 /* ---- signing.c ---- */
 
@@ -101,6 +111,12 @@ json_t *publication_document(const struct publication *p);
 /* Says that the followers still need this machine's folder, if they do. */
 void publication_tell_needed(const struct publication *p);
 
+/* Returns the number of the release to which a rollback of this one leads; 0: it is not known. */
+uint32_t publication_previous(const struct publication *p);
+
+/* Prints the command that undoes a release which has been published for good, if one does. */
+void publication_tell_undo(const struct publication *p);
+
 /* Shows the machines after a round, and what the publisher waits for. */
 void teller_show_round(struct teller *t);
 
@@ -115,6 +131,9 @@ void teller_show_machine(
 /* Call these before and after a record of the revert is signed. */
 void teller_abort(struct teller *t);
 void teller_revert(struct teller *t);
+
+/* With JSON output, prints the error `overtaken` together with an outcome. */
+void publication_tell_overtaken(const struct publication *p);
 
 /* Says how it has ended, and returns the exit status. */
 int teller_conclude(struct teller *t);

@@ -6,11 +6,8 @@
 
 #include "base/exitcode.h"
 #include "share/channel/presence.h"
-#include "share/channel/history_fetch.h"
 #include "share/publish/publication.h"
 #include "session/connect.h"
-
-static const uint8_t no_list[32];
 
 /* Exchanges records with this machine's dht share. Without one, the answer is all zeros. */
 static struct message tell_service(struct publication *p)
@@ -59,6 +56,40 @@ static int check_beginning(struct publication *p)
 		"nothing is published, because no machine knows a release of %s", p->channel.text);
 }
 
+/* Whether an unreachable machine may have a release that this publisher does not know. */
+static bool may_miss_release(const struct publication *p)
+{
+	const struct fleet *fleet = &p->fleet;
+
+	if (channel_state_goal(&fleet->view.state)->sequence != 0)
+		return fleet_may_miss(fleet);
+	/* The user says that the former publishers are gone for good. But a follower is meant to
+	 * come back, and would then ignore releases whose numbers begin at 1 again. */
+	if (p->given->is_first && fleet->view.question.ignores_unreachable)
+		return fleet->silent_followers > 0;
+	return fleet->silent > 0;
+}
+
+static int refuse_unknown(struct publication *p)
+{
+	const struct fleet *fleet = &p->fleet;
+	const char *cure = "use --ignore with the addresses of machines that are gone";
+	bool may_begin = channel_state_goal(&fleet->view.state)->sequence == 0 &&
+	                 !p->given->rolls_back;
+
+	if (may_begin && fleet->silent_followers == 0)
+		cure = "if they are gone, start the channel anew with --first --ignore unreachable";
+	else if (may_begin)
+		cure = "if they are gone, give --ignore their addresses, because --first --ignore "
+		       "unreachable does not cover followers";
+	fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer", NULL,
+		"nothing is published, because the channel's last release is not known: %zu of its "
+		"machines are unreachable",
+		fleet->silent);
+	fault_hint(p->fault, "check --neighbours and the share key, or %s", cure);
+	return p->fault->status;
+}
+
 /* The fleet is the publisher's memory. A number that it has seen already would be ignored. */
 int publication_learn_newest(struct publication *p)
 {
@@ -70,7 +101,7 @@ int publication_learn_newest(struct publication *p)
 	if (err != 0)
 		return connect_fault(p->session, err);
 	uint32_t last = channel_state_goal(&fleet->view.state)->sequence;
-	bool may_miss = last == 0 ? fleet->silent > 0 : fleet_may_miss(fleet);
+	bool may_miss = may_miss_release(p);
 	/* Anybody can claim a newer release, and must not be able to stop the usual publisher. */
 	if (may_miss && remembers)
 		console_warn(&p->session->console,
@@ -78,12 +109,7 @@ int publication_learn_newest(struct publication *p)
 			"this one",
 			last);
 	else if (may_miss)
-		return fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer",
-			"check --neighbours and the share key, or use --ignore for machines that "
-			"are gone",
-			"nothing is published, because the channel's last release is not known: "
-			"%zu of its machines are unreachable",
-			fleet->silent);
+		return refuse_unknown(p);
 	if (last > RECORD_SEQUENCE_MAX - (p->lead.batch.number != 0 ? PLAN_NUMBERS : 1))
 		return fault_set(p->fault, EXIT_FAILED, "full", "choose another name",
 			"nothing is published, because the channel has used all release numbers");
@@ -95,90 +121,6 @@ int publication_learn_newest(struct publication *p)
 	return last == 0 ? check_beginning(p) : 0;
 }
 
-/* ---- Rollbacks ---- */
-
-static void use_list(struct publication *p, const uint8_t list[static 32])
-{
-	p->list.len = sizeof(no_list);
-	memcpy(p->list.bytes, list, sizeof(no_list));
-}
-
-static int choose_numbered(struct publication *p, const struct history *h)
-{
-	const struct record *r = history_find(h, p->given->to);
-
-	if (!r)
-		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease", "dht releases lists them",
-			"no machine knows a release %u of %s", p->given->to, p->channel.text);
-	use_list(p, r->list);
-	return 0;
-}
-
-static int refuse_rollback(struct publication *p, const struct history *h)
-{
-	const struct channel_state *s = &p->fleet.view.state;
-	const struct record *rollback = history_find_rollback(h, &s->record);
-
-	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
-		"nothing is changed, because --rollback is ambiguous: the unfinished release %u "
-		"has files that an earlier rollback has left",
-		s->staged.sequence);
-	fault_hint(p->fault, "add --to %u to undo that release, or --to %u to finish it",
-		rollback ? rollback->sequence : s->record.sequence, s->staged.sequence);
-	return p->fault->status;
-}
-
-static int choose_previous(struct publication *p, const struct history_fetch *fetch)
-{
-	const struct history *h = fetch->was_answered ? &fetch->history : NULL;
-	const uint8_t *list = plan_rollback_list(&p->fleet.view, h);
-
-	if (!list && !h)
-		return fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer",
-			"try again, or name the release with --to",
-			"nothing is changed, because this rollback needs the channel's history, "
-			"and no machine has sent it");
-	if (!list)
-		return refuse_rollback(p, h);
-	use_list(p, list);
-	if (memcmp(p->list.bytes, no_list, sizeof(no_list)) != 0)
-		return 0;
-	bool is_unknown = channel_state_goal(&p->fleet.view.state)->sequence == 0;
-	return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
-		is_unknown
-			? "no machine knows this channel, so check its name"
-			: "publish a corrected release, or choose one from dht releases with --to",
-		"%s has no earlier release that has worked", p->channel.text);
-}
-
-static int choose_rollback(struct publication *p)
-{
-	struct history_fetch fetch = {&p->channel, .near = &p->near};
-	const struct channel_state *n = &p->fleet.view.state;
-
-	history_add_state(&fetch.history, n);
-	if (p->given->to || !record_has_list(&n->before, n->record.previous) ||
-		channel_state_is_staged(n))
-		(void)history_fetch(&fetch, p->session->dht, HISTORY_FETCH_MACHINES);
-	if ((p->given->to ? choose_numbered(p, &fetch.history) : choose_previous(p, &fetch)) != 0)
-		return p->fault->status;
-	uint32_t number = p->given->to;
-	for (size_t i = 0; i < fetch.history.count && number == 0; i++)
-		if (record_has_list(&fetch.history.records[i], p->list.bytes) &&
-			!fetch.history.records[i].is_staged)
-			number = fetch.history.records[i].sequence;
-	if (number == 0)
-		return 0;
-	console_note(&p->session->console, "rolling back to the files of release %u", number);
-	if (!p->given->to && !channel_state_is_staged(n) &&
-		history_has_rolled_back(&fetch.history, &n->record, p->list.bytes))
-		snprintf(p->warning, sizeof(p->warning),
-			"release %u was a rollback itself, so this one brings release %u back: to "
-			"go further back, use --rollback --to N, with N from 'dht releases'",
-			n->record.sequence, number);
-	return 0;
-}
-
 /* ---- Signing ---- */
 
 int publication_check_not_overtaken(struct publication *p)
@@ -186,8 +128,8 @@ int publication_check_not_overtaken(struct publication *p)
 	const struct channel_state *s = &p->fleet.view.state;
 	const struct record *goal = channel_state_goal(s), *own = &p->lead.own;
 
-	if (!lead_is_overtaken(&p->lead, s))
-		return 0;
+	if (p->fault->status != 0 || !lead_is_overtaken(&p->lead, s))
+		return p->fault->status;
 	if (record_is_release(&s->record, &p->lead.plan.record) && lead_is_reverting(&p->lead))
 		fault_set(p->fault, EXIT_FAILED, "overtaken", NULL,
 			"the rollback is overtaken: another publisher has finished release %u",
@@ -203,6 +145,8 @@ int publication_check_not_overtaken(struct publication *p)
 			"goes to the fleet instead",
 			goal->sequence, own->sequence);
 	fault_hint(p->fault, "to see the fleet's state, run: dht progress %s", p->advice.name);
+	if (p->given->wait_ms)
+		publication_tell_overtaken(p);
 	return p->fault->status;
 }
 
@@ -218,13 +162,16 @@ static int no_service(struct publication *p)
 static int spread(struct publication *p)
 {
 	struct dht_hash keys[RECORD_KEYS_MAX];
-	const struct addr at = tell_service(p).at;
+	const struct message answer = tell_service(p);
+	const struct addr at = answer.at;
 	size_t count = record_held_keys(&p->channel, p->fleet.view.state.record.sequence, keys);
 	int err = at.port == 0 ? 0
 	                       : dht_put(p->session->dht, keys, count,
 					 &(struct dht_put_options){at.ip.b, at.port, RECORD_TTL_S},
 					 NULL, NULL);
 
+	p->service = at;
+	p->service_has_label = channel_state_goal(&answer.state)->label.text[0];
 	if (err != 0 && err != DHT_ERR_PARTIAL)
 		console_warn(&p->session->console,
 			"the release is not announced yet, and dht share goes on trying: %s",
@@ -235,11 +182,26 @@ static int spread(struct publication *p)
 	return publication_check_not_overtaken(p);
 }
 
+/* Labels the fleet's goal, unless it has a label. A revert gets that of the former release. */
+static void sign_label(struct publication *p)
+{
+	struct channel_state *s = &p->fleet.view.state;
+	struct record *goal = channel_state_is_staged(s) ? &s->staged : &s->record;
+	const struct record *former = &p->lead.plan.former;
+	const char *text = record_has_list(goal, p->list.bytes) ? p->label : "";
+
+	if (!*text && record_has_list(goal, former->list))
+		text = former->label.text;
+	if (*text && !goal->label.text[0])
+		label_sign(goal, text, (uint64_t)time(NULL), &p->channel, p->key.secret);
+}
+
 /* Signs the ordinary record in `next`, or else its staged one, and makes that the fleet's goal. */
 static void sign(struct publication *p, struct channel_state next)
 {
 	record_sign(next.record.sequence ? &next.record : &next.staged, &p->channel, p->key.secret);
 	channel_state_merge(&p->fleet.view.state, &next, NULL);
+	sign_label(p);
 }
 
 /* Returns the message that lets this machine switch, or NULL. */
@@ -253,6 +215,7 @@ static char *sign_turn(void *arg, const struct verdict_machine *m)
 	struct message turn = {p->channel, .state = p->fleet.view.state};
 	turn.state.staged = p->lead.own;
 	turn.state.staged.machine = m->at;
+	label_take(&turn.state.staged, &p->fleet.view.state.staged);
 	record_sign(&turn.state.staged, &p->channel, p->key.secret);
 	message_write(&turn, text);
 	return text;
@@ -309,18 +272,95 @@ static int save_key(struct publication *p)
 	return strcmp(drawn.text, p->channel.text) == 0 ? 0 : publication_learn_newest(p);
 }
 
+/* A rollback passes over machines that are gone, so a hold could not vouch for them. */
+static int check_hold(struct publication *p, const struct plan *plan)
+{
+	if (!p->given->stop_after || !record_is_rollback(&plan->record))
+		return 0;
+	return fault_set(p->fault, EXIT_USAGE, "usage", "to go back, leave out --stop-after",
+		"nothing is changed, because these files would roll the fleet back, and a rollback "
+		"cannot be held");
+}
+
 /* Does all that can fail before a record is signed. */
 static int prepare(struct publication *p)
 {
 	if ((p->folder ? publication_index(p) : publication_learn_newest(p)) != 0)
 		return p->fault->status;
-	if (p->given->rolls_back && choose_rollback(p) != 0)
+	if (p->given->rolls_back && publication_choose_rollback(p) != 0)
 		return p->fault->status;
-	if (make_plan(p).is_new && publication_check_list(p) != 0)
+	const struct plan plan = make_plan(p);
+	if (check_hold(p, &plan) != 0 || (plan.is_new && publication_check_list(p) != 0))
 		return p->fault->status;
 	if (p->fleet.view.count == 0 && tell_service(p).at.port == 0)
 		return no_service(p);
 	return p->is_key_new ? save_key(p) : 0;
+}
+
+/* An unfinished release that goes on under a new number keeps its label too. */
+static void choose_label(struct publication *p)
+{
+	const struct record *goal = channel_state_goal(&p->fleet.view.state);
+
+	if (p->given->label)
+		strcpy(p->label, p->given->label);
+	else if (!p->label[0] && record_has_list(goal, p->list.bytes))
+		strcpy(p->label, goal->label.text);
+}
+
+/* Call it before the first record is signed. It looks only at the records that it has at hand. */
+static void warn_of_reused_label(const struct publication *p)
+{
+	const struct channel_state *s = &p->fleet.view.state;
+	const struct record *const records[] = {&s->staged, &s->record, &s->before};
+
+	for (size_t i = 0; p->given->label && i < sizeof(records) / sizeof(records[0]); i++)
+		if (strcmp(records[i]->label.text, p->given->label) == 0 &&
+			!record_has_list(records[i], p->list.bytes)) {
+			console_warn(&p->session->console,
+				"release %u has other files with the label %s, so --rollback --to "
+				"will need a number",
+				records[i]->sequence, p->given->label);
+			return;
+		}
+}
+
+/* A dht share of 0.8.0 takes the record, and drops its label. */
+static void check_label(const struct publication *p)
+{
+	const struct fleet_view *v = &p->fleet.view;
+	const struct record *r = &p->lead.plan.record;
+	bool is_taken = p->service_has_label;
+
+	if (!p->given->label)
+		return;
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		is_taken = is_taken ||
+		           (record_is_release(&m->record, r) && m->record.label.text[0]);
+	if (strcmp(r->label.text, p->given->label) != 0)
+		console_warn(&p->session->console,
+			"the files have not changed, so release %u keeps its label %s, and does "
+			"not get %s",
+			r->sequence, r->label.text, p->given->label);
+	else if (!is_taken)
+		console_warn(&p->session->console,
+			"no machine has taken the label %s: upgrade dht share, and publish again",
+			r->label.text);
+}
+
+static void sign_first(struct publication *p, const struct plan *plan)
+{
+	if (plan->record.is_staged) {
+		sign(p, (struct channel_state){.staged = plan->record});
+		p->fleet.message_for = sign_turn;
+		p->fleet.arg = p;
+		return;
+	}
+	if (plan->step == PLAN_RELEASE)
+		sign(p, plan->release);
+	else
+		sign_label(p);
+	sodium_memzero(p->key.secret, sizeof(p->key.secret));
 }
 
 int publication_begin(struct publication *p)
@@ -335,14 +375,12 @@ int publication_begin(struct publication *p)
 	if (p->warning[0])
 		console_warn(&p->session->console, "%s", p->warning);
 	lead_begin(&p->lead, &p->fleet.view, &plan);
-	if (plan.record.is_staged) {
-		sign(p, (struct channel_state){.staged = plan.record});
-		p->fleet.message_for = sign_turn;
-		p->fleet.arg = p;
-		return spread(p);
-	}
-	if (plan.step == PLAN_RELEASE)
-		sign(p, plan.release);
-	sodium_memzero(p->key.secret, sizeof(p->key.secret));
-	return spread(p);
+	choose_label(p);
+	warn_of_reused_label(p);
+	sign_first(p, &plan);
+	if (spread(p) != 0)
+		return p->fault->status;
+	label_take(&p->lead.plan.record, channel_state_goal(&p->fleet.view.state));
+	check_label(p);
+	return 0;
 }

@@ -30,6 +30,21 @@ void publication_tell_needed(const struct publication *p)
 		p->folder);
 }
 
+uint32_t publication_previous(const struct publication *p)
+{
+	const struct plan *plan = &p->lead.plan;
+
+	return (plan->step == PLAN_NOTHING ? &p->fleet.view.state : &plan->release)
+	        ->before.sequence;
+}
+
+void publication_tell_undo(const struct publication *p)
+{
+	if (publication_previous(p) != 0 && !p->given->rolls_back)
+		advice_tell_rollback(&p->session->console, &p->advice, "to undo this release",
+			publication_previous(p));
+}
+
 /* ---- The machines ---- */
 
 void teller_show_machine(const struct teller *t, const struct rollout_machine *m, const char *words)
@@ -103,11 +118,14 @@ static bool note_machine(
 		return false;
 	if (batch_goes_last(&v->question, m))
 		console_note(c, "%s will switch last", name.text);
+	else if (m->turn.is_passed_over)
+		console_warn(c, "%s %s: the batches go on without it", name.text,
+			m->is_silent ? "is unreachable" : "does not begin the release");
 	else if (m->turn.is_newcomer && m->command == COMMAND_FAILED)
 		console_warn(c,
-			"%s is new, and its command has not succeeded yet: the rollout goes on, "
-			"and that machine gets the release later",
-			name.text);
+			"%s is new, and its command has not succeeded yet: the rollout goes on%s",
+			name.text,
+			m->turn.has_switched ? "" : ", and that machine gets the release later");
 	else if (m->turn.failed_before && m->turn.is_early && !m->turn.has_succeeded)
 		console_warn(c,
 			"the command of %s is failing already, so that machine goes before the "
@@ -135,6 +153,25 @@ static void note_order(const struct teller *t, const struct console *c)
 			room--;
 }
 
+/* Going back, a machine that fails holds up only itself, or its place in the batch. */
+static void note_failing(
+	const struct teller *t, const struct console *c, const struct verdict_machine *m)
+{
+	const struct lead *l = &t->publication->lead;
+	const struct fleet_view *v = &t->publication->fleet.view;
+	bool is_rollback = l->phase == LEAD_FORWARD && record_is_rollback(&l->own);
+
+	if (lead_awaits_recovery(l, v, m)) {
+		console_warn(c,
+			"the rollback waits for %s, whose command fails, and meanwhile spares the "
+			"machines that still work: dht progress %s shows the error",
+			machine_name(&m->at).text, t->publication->advice.name);
+	} else if (is_rollback && m->turn.trouble == TROUBLE_FAILING && !m->turn.is_newcomer) {
+		const struct obstacle o = obstacle_of_trouble(v, m);
+		console_warn(c, "the rollback cannot finish while %s: %s", o.what, o.cure);
+	}
+}
+
 static void note_waiting(const struct teller *t, const struct console *c)
 {
 	const struct lead *l = &t->publication->lead;
@@ -151,12 +188,7 @@ static void note_waiting(const struct teller *t, const struct console *c)
 	if (is_in_batches && obstacle_of_hold(&o, l, v))
 		console_warn(c, "no machine gets a turn while %s: %s", o.what, o.cure);
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
-		if (lead_awaits_recovery(l, v, m))
-			console_warn(c,
-				"the rollback waits for %s, whose command fails, and meanwhile "
-				"spares the machines that still work: dht progress %s "
-				"shows the error",
-				machine_name(&m->at).text, t->publication->advice.name);
+		note_failing(t, c, m);
 	if (l->phase == LEAD_VERDICT && v->question.has_lookup &&
 		verdict_judge(&v->question, v->machines, v->count) == VERDICT_IN_DOUBT)
 		console_note(c,

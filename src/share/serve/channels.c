@@ -64,7 +64,7 @@ static int open_folder(const struct channels *all)
 static void save_history(const struct held *h, int folder)
 {
 	char name[CHANNEL_TEXT_MAX + sizeof(HISTORY_SUFFIX)], temp[sizeof(name) + 4];
-	char text[HISTORY_MAX * HISTORY_LINE + 1];
+	char text[HISTORY_MAX * HISTORY_ENTRY + 1];
 	struct replace file = {.folder = folder, .name = name, .temp = temp};
 
 	snprintf(name, sizeof(name), "%s" HISTORY_SUFFIX, h->own.channel.text);
@@ -74,7 +74,8 @@ static void save_history(const struct held *h, int folder)
 		return;
 	}
 	replace_open(&file, 0666);
-	replace_write(&file, text, history_write(&h->history, UINT32_MAX, HISTORY_MAX, text));
+	replace_write(
+		&file, text, history_write_labelled(&h->history, UINT32_MAX, HISTORY_MAX, text));
 	(void)replace_finish(&file);
 }
 
@@ -100,7 +101,7 @@ static void save_held(const struct channels *all, const struct held *h, bool syn
 
 static void load_held(struct channels *all, int folder, const char *name)
 {
-	char text[HISTORY_MAX * HISTORY_LINE];
+	char text[HISTORY_MAX * HISTORY_ENTRY];
 	struct held *h = &all->held[all->count];
 	json_t *fields = NULL;
 	struct stat st;
@@ -411,19 +412,22 @@ unsigned channels_exchange(struct channels *all, const uint8_t id[static 32], co
 }
 
 unsigned channels_history(struct channels *all, const uint8_t id[static 32], const char *text,
-	size_t len, char out[static HISTORY_PAGE * HISTORY_LINE + 1])
+	size_t len, char out[static HISTORY_PAGE * HISTORY_ENTRY + 1])
 {
-	char number[12];
+	char start[12 + sizeof(HISTORY_LABELS)], *rest = start;
 
-	if (len > sizeof(number) + HISTORY_PAGE * HISTORY_LINE)
+	if (len > sizeof(start) + HISTORY_PAGE * HISTORY_LINE)
 		return 400;
-	snprintf(number, sizeof(number), "%.*s", (int)len, text ? text : "");
-	uint32_t below = text ? (uint32_t)strtoul(number, NULL, 10) : UINT32_MAX;
+	snprintf(start, sizeof(start), "%.*s", (int)len, text ? text : "");
+	uint32_t below = text ? (uint32_t)strtoul(start, &rest, 10) : UINT32_MAX;
+	bool wants_labels = strncmp(rest, HISTORY_LABELS, strlen(HISTORY_LABELS)) == 0;
 	pthread_mutex_lock(&all->lock);
 	struct held *h = find_held(all, id);
 	if (h && text && history_read(&h->history, &h->own.channel, text, len))
 		save_held(all, h, false);
-	if (h)
+	if (h && wants_labels)
+		history_write_labelled(&h->history, below, HISTORY_PAGE, out);
+	else if (h)
 		history_write(&h->history, below, HISTORY_PAGE, out);
 	pthread_mutex_unlock(&all->lock);
 	return h ? 200 : 404;
@@ -538,11 +542,10 @@ void channels_write_metrics(struct channels *all, struct exposition *e)
 			const struct follower_status *f = &m.follower;
 			bool is_complete = follower_has(f, channel_state_goal(&m.state)) &&
 			                   !f->is_stale;
-			bool is_failing = f->is_failing || f->report.state == REPORT_FAILED ||
-			                  f->command == COMMAND_FAILED;
 			const uint64_t values[] = {m.state.record.sequence, m.state.record.time_s,
 				channel_state_is_staged(&m.state) ? m.state.staged.sequence : 0,
-				f->current, is_complete, is_failing, !f->is_gone, h->follows};
+				f->current, is_complete, follower_is_failing(f), !f->is_gone,
+				h->follows};
 			if (i < 3 || m.has_follower)
 				exposition_number(e, "channel", m.channel.text, values[i]);
 		}

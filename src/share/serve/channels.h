@@ -60,7 +60,7 @@ unsigned channels_exchange(struct channels *all, const uint8_t id[static 32], co
 /* Takes a request for the history (channel/history.h), and writes the response. Returns the HTTP
  * status. */
 unsigned channels_history(struct channels *all, const uint8_t id[static 32], const char *text,
-	size_t len, char out[static HISTORY_PAGE * HISTORY_LINE + 1]);
+	size_t len, char out[static HISTORY_PAGE * HISTORY_ENTRY + 1]);
 
 /* Announces what is due. Call it every few seconds. */
 void channels_announce(

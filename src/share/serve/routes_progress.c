@@ -181,7 +181,7 @@ void routes_channel(const struct routes *routes, struct http_request *r, const c
 
 void routes_releases(const struct routes *routes, struct http_request *r, const char *rest)
 {
-	char text[HISTORY_PAGE * HISTORY_LINE + 1];
+	char text[HISTORY_PAGE * HISTORY_ENTRY + 1];
 	uint8_t id[32];
 	size_t length = 0;
 	const char *body = http_body(r, &length);

@@ -43,9 +43,11 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/follow/test_assemble_prune.c \
 	tests/unit/share/follow/test_modes.c \
 	tests/unit/share/channel/test_history.c \
+	tests/unit/share/channel/test_label.c \
 	tests/unit/share/channel/test_channel_state.c \
 	tests/unit/share/channel/test_verdict.c \
 	tests/unit/share/publish/test_batch.c tests/unit/share/publish/bed.h \
+	tests/unit/share/publish/test_batch_tally.c tests/unit/share/publish/turns.h \
 	tests/unit/share/publish/test_lead.c \
 	tests/unit/share/publish/test_plan.c \
 	tests/unit/share/channel/test_record.c \

@@ -143,6 +143,40 @@ static void the_goal_is_the_staged_release_until_that_is_aborted(void **state)
 	assert_int_equal(channel_state_goal(&aborted)->sequence, 3);
 }
 
+static struct record named(struct record r)
+{
+	strcpy(r.label.text, "v2");
+	return r;
+}
+
+static void a_label_is_a_change_and_outlasts_its_record(void **state)
+{
+	const struct record promoted = release(2, 'b', 'a');
+	struct channel_state n = {release(1, 'a', 0), .staged = staged(2, 'b', 5, NULL)};
+
+	(void)state;
+	assert_true(
+		channel_state_merge(&n, &(struct channel_state){.staged = named(n.staged)}, NULL));
+	channel_state_merge(&n, &(struct channel_state){.record = promoted}, NULL);
+	assert_string_equal(n.record.label.text, "v2");
+	channel_state_merge(
+		&n, &(struct channel_state){release(3, 'c', 'b'), .before = promoted}, NULL);
+	assert_string_equal(n.before.label.text, "v2");
+	assert_string_equal(n.record.label.text, "");
+}
+
+static void a_rollback_and_what_replaces_it_leave_the_ordinary_release(void **state)
+{
+	struct channel_state n = {release(2, 'b', 'a'), .staged = staged(3, 'c', 5, NULL)};
+
+	(void)state;
+	assert_true(channel_state_leaves_record(&n));
+	n.record = release(4, 'd', 'b');
+	assert_false(channel_state_leaves_record(&n));
+	n.record = release(1, 'a', 0);
+	assert_false(channel_state_leaves_record(&n));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -153,6 +187,8 @@ UNIT_MAIN()
 			nobody_switches_to_a_staged_record_before_its_turn_or_back_after_it),
 		cmocka_unit_test(after_a_revert_only_those_switch_that_had_switched),
 		cmocka_unit_test(the_goal_is_the_staged_release_until_that_is_aborted),
+		cmocka_unit_test(a_label_is_a_change_and_outlasts_its_record),
+		cmocka_unit_test(a_rollback_and_what_replaces_it_leave_the_ordinary_release),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,12 +5,13 @@
 #include "../../unit.h"
 
 static struct channel channel;
+static uint8_t secret[64];
 
 static struct record signed_record(uint32_t sequence, bool is_staged)
 {
 	static const uint8_t seed[32];
 	struct record r = {sequence, .is_staged = is_staged};
-	uint8_t key[32], secret[64];
+	uint8_t key[32];
 
 	crypto_sign_seed_keypair(key, secret, seed);
 	channel_make(&channel, "model", key, &(struct fault){0});
@@ -100,6 +101,41 @@ static void only_a_later_rollback_to_other_files_leaves_a_release(void **state)
 	assert_null(history_find_rollback(&h, &(struct record){4, .list = {'b'}}));
 }
 
+static void labels_follow_all_records_and_outlast_a_promotion(void **state)
+{
+	static struct history h, copy;
+	struct record r = signed_record(5, true);
+	char text[3 * HISTORY_ENTRY + 1];
+
+	(void)state;
+	assert_true(add(&h, 5, true) && add(&h, 4, false) && add(&h, 6, false));
+	label_sign(&r, "v5", 1, &channel, secret);
+	assert_true(history_add(&h, &r) && add(&h, 5, false));
+	size_t records = history_write(&h, 9, 9, text);
+	assert_true(history_read(&copy, &channel, text, records));
+	size_t len = history_write_labelled(&h, 9, 9, text);
+	assert_int_equal(len - records, 2 * LABEL_HEAD_LEN + strlen(" v5\n"));
+	assert_true(history_read(&copy, &channel, text + records, len - records));
+	assert_string_equal(history_find(&copy, 5)->label.text, "v5");
+	assert_int_equal(history_write_labelled(&h, 9, 1, text), 2 * RECORD_LEN + 1);
+	h.count = 1;
+	assert_int_equal(history_write_labelled(&h, 9, 9, text), 2 * RECORD_LEN + 1);
+}
+
+static void a_gap_is_a_missing_number_for_which_there_is_room(void **state)
+{
+	static struct history h;
+
+	(void)state;
+	add(&h, 3, false);
+	add(&h, 1, false);
+	assert_int_equal(history_find_gap(&h), 2);
+	add(&h, 2, false);
+	assert_int_equal(history_find_gap(&h), 0);
+	h.count = 2;
+	assert_int_equal(history_find_gap(&h), 1);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -107,6 +143,8 @@ UNIT_MAIN()
 		cmocka_unit_test(pages_carry_only_what_is_signed),
 		cmocka_unit_test(a_rollback_returns_to_files_that_came_before_those_that_it_leaves),
 		cmocka_unit_test(only_a_later_rollback_to_other_files_leaves_a_release),
+		cmocka_unit_test(labels_follow_all_records_and_outlast_a_promotion),
+		cmocka_unit_test(a_gap_is_a_missing_number_for_which_there_is_room),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -355,6 +355,19 @@ static void a_follower_cannot_run_if_it_has_ended_and_says_why(void **state)
 	assert_false(follower_cannot_run(&f));
 }
 
+static void a_follower_fails_by_its_download_or_its_command(void **state)
+{
+	struct follower_status f = {.report.state = REPORT_FETCHING};
+
+	(void)state;
+	assert_false(follower_is_failing(&f));
+	f.is_failing = true;
+	assert_true(follower_is_failing(&f));
+	assert_true(follower_is_failing(&(struct follower_status){.report.state = REPORT_FAILED}));
+	f = (struct follower_status){.report.state = REPORT_WAITING, .command = COMMAND_FAILED};
+	assert_true(follower_is_failing(&f));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -370,6 +383,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_release_is_passed_over_only_if_all_followers_have_answered),
 		cmocka_unit_test(a_thousand_followers_never_give_a_false_success),
 		cmocka_unit_test(a_follower_cannot_run_if_it_has_ended_and_says_why),
+		cmocka_unit_test(a_follower_fails_by_its_download_or_its_command),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -271,6 +271,36 @@ static void a_staged_release_without_a_note_goes_back_to_the_ordinary_one(void *
 	assert_int_equal(after(COURSE_COMMAND_FAILED), PROBATION_NONE);
 }
 
+/* ---- A machine that is late for a rollback ---- */
+
+static uint32_t late_machine_runs(struct course_release current, uint8_t staged_list)
+{
+	begin();
+	course.current = current;
+	records.staged = (struct record){5, 77, {staged_list}, {'z'}, .is_staged = true};
+	return number(course_to_run(&course));
+}
+
+static void it_does_not_install_the_release_that_is_being_left(void **state)
+{
+	(void)state;
+	assert_int_equal(late_machine_runs(release(2, 'y'), 'z'), 0);
+	assert_int_equal(number(course_to_prefetch(&course)), 5);
+	records.staged.machine = here;
+	assert_int_equal(number(course_to_run(&course)), 5);
+	assert_int_equal(late_machine_runs((struct course_release){0}, 'b'), 0);
+	hear_staged(5, 'b');
+	assert_int_equal(number(course_to_run(&course)), 4);
+}
+
+static void without_any_release_it_needs_no_turn_unless_it_takes_none(void **state)
+{
+	(void)state;
+	assert_int_equal(late_machine_runs((struct course_release){0}, 'z'), 5);
+	course.self.port = 0;
+	assert_int_equal(number(course_to_run(&course)), 4);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -291,6 +321,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_crash_before_the_switch_is_no_failure),
 		cmocka_unit_test(a_hotfix_goes_back_to_the_last_release_that_has_succeeded),
 		cmocka_unit_test(a_staged_release_without_a_note_goes_back_to_the_ordinary_one),
+		cmocka_unit_test(it_does_not_install_the_release_that_is_being_left),
+		cmocka_unit_test(without_any_release_it_needs_no_turn_unless_it_takes_none),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

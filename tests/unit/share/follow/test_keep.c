@@ -59,6 +59,8 @@ static void what_has_failed_or_was_rolled_back_goes_first(void **state)
 	assert_string_equal(sorted("abcde", "abde", rules).order, "cabd");
 	assert_string_equal(sorted("abcde", "abcdbe", rules).order, "cdab");
 	assert_string_equal(sorted("abcde", "dcbae", rules).order, "dcba");
+	assert_string_equal(
+		sorted("abcde", "abcde", (struct keep_rules){.before = 'b'}).order, "acdb");
 }
 
 static void the_reserve_alone_spares_the_previous_release(void **state)

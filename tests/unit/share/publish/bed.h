@@ -19,6 +19,7 @@ static struct {
 	struct verdict_machine machines[BED_MACHINES];
 	uint32_t current; /* the release of the machines that have not switched to the goal */
 	bool has_never_worked[BED_MACHINES]; /* the ordinary release, on that machine */
+	bool is_ahead[BED_MACHINES];         /* until its switch it has the staged release 5 */
 	uint64_t now_ms;
 } bed;
 
@@ -115,6 +116,8 @@ static inline void hear(const char *letters)
 			continue;
 		struct follower_status s = bed_status(letter);
 		s.worked = bed.has_never_worked[i] ? 0 : bed.view.state.record.sequence;
+		if (bed.is_ahead[i] && s.current == bed.current)
+			s.current = 5;
 		m->asked_ms = bed.now_ms;
 		m->is_silent = true;
 		if (!strchr("uU", letter))

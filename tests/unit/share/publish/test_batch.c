@@ -1,16 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* bed.h says what the letters mean. */
-#include "share/publish/batch.h"
-#include "bed.h"
-
-static struct batch batch;
-
-static void begin(uint32_t size)
-{
-	bed_init();
-	bed_spread(staged(5, 'b', 'a'));
-	batch = (struct batch){size, .former = 4};
-}
+#include "turns.h"
 
 static void begin_ignoring_unreachable(uint32_t size)
 {
@@ -24,44 +14,6 @@ static void begin_revert(uint32_t size)
 	bed_spread(staged(6, 'a', 'a'));
 	bed.current = 5;
 	batch.is_revert = true;
-}
-
-static const struct batch *after(const char *letters)
-{
-	hear(letters);
-	batch_observe(&batch, &bed.view, bed.now_ms);
-	return &batch;
-}
-
-/* The machines answer like this now, and still do after so much time. */
-static const struct batch *after_lasting(const char *letters, uint64_t ms)
-{
-	after(letters);
-	bed.now_ms += ms;
-	return after(letters);
-}
-
-static enum batch_step next(const char *letters)
-{
-	after(letters);
-	enum batch_step step = batch_next(&batch, &bed.view, bed.now_ms);
-	if (step == BATCH_TURNS)
-		batch_give_turns(&batch, &bed.view);
-	return step;
-}
-
-static bool is_given(const struct verdict_machine *m)
-{
-	return m->turn.is_given;
-}
-
-/* Gives all turns that these answers allow. Returns who has had one so far, or "finish". */
-static const char *turns(const char *letters)
-{
-	for (int round = 0; round < 4; round++)
-		if (next(letters) == BATCH_FINISH)
-			return "finish";
-	return bed_marks(is_given);
 }
 
 static bool may_revert(const char *letters)

@@ -368,7 +368,7 @@ static void a_rollback_has_a_canary_and_is_never_reverted(void **state)
 	publish('z', 2);
 	assert_string_equal(turns("rrr"), "x--");
 	assert_false(bed.machines[1].turn.has_switched);
-	assert_int_equal(ending("xrr"), LEAD_ROLLBACK_STOPPED);
+	assert_int_equal(ending("Xrr"), LEAD_ROLLBACK_STOPPED);
 	bed_init();
 	publish('z', 2);
 	assert_int_equal(outcome("cco"), LEAD_PROMOTE);
@@ -543,6 +543,75 @@ static void many_requests_make_the_pause_longer(void **state)
 	assert_int_equal(pause_after("tlllllllll"), 2 * 10 * LEAD_REQUEST_MS);
 }
 
+/* ---- Holds, and outcomes ---- */
+
+static void begin_hold(uint32_t stop_after)
+{
+	begin(1);
+	lead.batch.stops = true;
+	lead.batch.stop_after = stop_after;
+}
+
+static void a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out(void **state)
+{
+	(void)state;
+	begin_hold(1);
+	assert_int_equal(ending("cr"), LEAD_HELD);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_HELD);
+	begin_hold(1);
+	assert_int_equal(ending("cl"), LEAD_NOT_HELD);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_INCOMPLETE);
+	begin_hold(1);
+	assert_int_equal(outcome("tr"), LEAD_REVERT);
+	begin_hold(1);
+	turns("rl");
+	assert_int_equal(outcome("cl"), LEAD_REVERT);
+	begin_hold(1);
+	assert_int_equal(outcome("ccf"), LEAD_STAGE);
+	bed.current = 5;
+	assert_int_equal(outcome("cck"), LEAD_REVERT);
+}
+
+/* The second machine answers like this while the release is staged, and then like that. */
+static enum lead_outcome outcome_of_repeat(int jobs, const char *staged, const char *reverted)
+{
+	bed_init();
+	while (jobs-- > 0)
+		publish('b', 9);
+	assert_int_equal(outcome(staged), LEAD_REVERT);
+	assert_int_equal(ending(reverted), LEAD_REVERTED);
+	return lead_outcome(&lead, &bed.view);
+}
+
+static void a_repeated_job_vouches_only_for_machines_that_it_has_heard(void **state)
+{
+	(void)state;
+	assert_int_equal(outcome_of_repeat(1, "ru", "cu"), OUTCOME_REVERTED);
+	assert_int_equal(outcome_of_repeat(2, "ru", "cu"), OUTCOME_SPLIT);
+	assert_int_equal(outcome_of_repeat(2, "rs", "cs"), OUTCOME_SPLIT);
+	assert_int_equal(outcome_of_repeat(2, "fr", "cu"), OUTCOME_REVERTED);
+	bed.machines[1].is_silent = false;
+	bed.machines[1].status.is_gone = true;
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_REVERTED);
+	bed.machines[1].status = (struct follower_status){0};
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_REVERTED);
+}
+
+static void a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine(void **state)
+{
+	(void)state;
+	bed_init();
+	publish('z', 1);
+	bed.has_never_worked[1] = true;
+	assert_string_equal(turns("xxr"), "---");
+	assert_string_equal(bed_marks(is_awaited), "x--");
+	assert_int_equal(ending("xxr"), LEAD_ROLLBACK_STOPPED);
+	begin(1);
+	poll_for("cr", 1000);
+	poll_for("xr", 3000);
+	assert_string_equal(bed_marks(is_awaited), "--");
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -581,6 +650,9 @@ UNIT_MAIN()
 		cmocka_unit_test(all_machines_are_asked_while_the_verdict_is_in_doubt),
 		cmocka_unit_test(the_pause_is_short_after_a_turn_and_then_doubles_up_to_a_limit),
 		cmocka_unit_test(many_requests_make_the_pause_longer),
+		cmocka_unit_test(a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out),
+		cmocka_unit_test(a_repeated_job_vouches_only_for_machines_that_it_has_heard),
+		cmocka_unit_test(a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

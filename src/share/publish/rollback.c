@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* dht publish --rollback: chooses the release to which the fleet goes back. */
+#include "base/exitcode.h"
+#include "share/channel/history_fetch.h"
+#include "share/publish/publication.h"
+
+static const uint8_t no_list[32];
+
+static void use_list(struct publication *p, const uint8_t list[static 32])
+{
+	p->list.len = sizeof(no_list);
+	memcpy(p->list.bytes, list, sizeof(no_list));
+}
+
+/* Rollbacks repeat a label, so this takes the first release that has it. */
+static int find_labelled(struct publication *p, const struct history *h)
+{
+	const struct record *found = NULL;
+
+	for (const struct record *r = h->records; r < h->records + h->count; r++) {
+		if (strcmp(r->label.text, p->given->to) != 0)
+			continue;
+		if (found && !record_has_list(found, r->list))
+			return fault_set(p->fault, EXIT_USAGE, "usage",
+				"give --to a number from dht releases",
+				"nothing is changed, because the releases %u and %u have the label "
+				"%s, and different files",
+				r->sequence, found->sequence, p->given->to);
+		found = r;
+	}
+	p->to = found ? found->sequence : 0;
+	return 0;
+}
+
+static int choose_named(struct publication *p, const struct history *h)
+{
+	if (p->to == 0 && find_labelled(p, h) != 0)
+		return p->fault->status;
+	const struct record *r = history_find(h, p->to);
+	if (!r)
+		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease", "dht releases lists them",
+			"no machine knows a release %s of %s", p->given->to, p->channel.text);
+	use_list(p, r->list);
+	return 0;
+}
+
+static int refuse_rollback(struct publication *p, const struct history *h)
+{
+	const struct channel_state *s = &p->fleet.view.state;
+	const struct record *rollback = history_find_rollback(h, &s->record);
+
+	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
+		"nothing is changed, because --rollback is ambiguous: the unfinished release %u "
+		"has files that an earlier rollback has left",
+		s->staged.sequence);
+	fault_hint(p->fault, "add --to %u to undo that release, or --to %u to finish it",
+		rollback ? rollback->sequence : s->record.sequence, s->staged.sequence);
+	return p->fault->status;
+}
+
+static int choose_previous(struct publication *p, const struct history_fetch *fetch)
+{
+	const struct history *h = fetch->was_answered ? &fetch->history : NULL;
+	const uint8_t *list = plan_rollback_list(&p->fleet.view, h);
+
+	if (!list && !h)
+		return fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer",
+			"try again, or name the release with --to",
+			"nothing is changed, because this rollback needs the channel's history, "
+			"and no machine has sent it");
+	if (!list)
+		return refuse_rollback(p, h);
+	use_list(p, list);
+	if (memcmp(p->list.bytes, no_list, sizeof(no_list)) != 0)
+		return 0;
+	const struct channel_state *s = &p->fleet.view.state;
+	bool is_reverted = s->staged.sequence != 0 && !channel_state_is_staged(s) &&
+	                   record_has_list(&s->record, s->staged.previous);
+	if (is_reverted)
+		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
+			"see dht releases, and publish a corrected release",
+			"nothing is changed, because the fleet is back already: release %u of %s "
+			"has the files from before the aborted release",
+			s->record.sequence, p->channel.text);
+	bool is_unknown = channel_state_goal(s)->sequence == 0;
+	return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
+		is_unknown
+			? "no machine knows this channel, so check its name"
+			: "publish a corrected release, or choose one from dht releases with --to",
+		"%s has no earlier release that has worked", p->channel.text);
+}
+
+int publication_choose_rollback(struct publication *p)
+{
+	struct history_fetch fetch = {&p->channel, .near = &p->near};
+	const struct channel_state *n = &p->fleet.view.state;
+
+	history_add_state(&fetch.history, n);
+	if (p->given->to || !record_has_list(&n->before, n->record.previous) ||
+		channel_state_is_staged(n))
+		(void)history_fetch(&fetch, p->session->dht, HISTORY_FETCH_MACHINES);
+	if ((p->given->to ? choose_named(p, &fetch.history) : choose_previous(p, &fetch)) != 0)
+		return p->fault->status;
+	uint32_t number = p->to;
+	for (size_t i = 0; i < fetch.history.count && number == 0; i++)
+		if (record_has_list(&fetch.history.records[i], p->list.bytes) &&
+			!fetch.history.records[i].is_staged)
+			number = fetch.history.records[i].sequence;
+	if (number == 0)
+		return 0;
+	strcpy(p->label, history_find(&fetch.history, number)->label.text);
+	console_note(&p->session->console, "rolling back to the files of release %u%s%s", number,
+		p->label[0] ? ", " : "", p->label);
+	if (!p->given->to && !channel_state_is_staged(n) &&
+		history_has_rolled_back(&fetch.history, &n->record, p->list.bytes))
+		snprintf(p->warning, sizeof(p->warning),
+			"release %u was a rollback itself, so this one brings release %u back: to "
+			"go further back, use --rollback --to N, with N from 'dht releases'",
+			n->record.sequence, number);
+	return 0;
+}

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* How machines count in a rollback, and in a hold. bed.h says what the letters mean. */
+#include "turns.h"
+
+/* ---- A rollback from an ordinary release ---- */
+
+static void begin_rollback(uint32_t size)
+{
+	begin(size);
+	bed_spread(staged(5, 'z', 'z'));
+}
+
+static void a_rollback_passes_over_a_machine_that_is_gone(void **state)
+{
+	(void)state;
+	for (const char *gone = "uUsea"; *gone; gone++) {
+		const char letters[] = {*gone, 'r', 'r', '\0'};
+		begin_rollback(2);
+		assert_int_equal(after_lasting(letters, BATCH_SILENT_MS - 1)->hold, BATCH_UNSURE);
+		bed.now_ms++;
+		assert_string_equal(turns(letters), "-x-");
+	}
+	assert_string_equal(turns("acc"), "finish");
+}
+
+static void a_rollback_goes_on_while_most_machines_answer(void **state)
+{
+	(void)state;
+	begin_rollback(1);
+	assert_int_equal(after_lasting("uurrr", BATCH_SILENT_MS)->hold, BATCH_NO_HOLD);
+	assert_int_equal(after_lasting("uuurr", BATCH_SILENT_MS)->hold, BATCH_CUT_OFF);
+	begin_rollback(1);
+	after("ccrrr");
+	assert_int_equal(after_lasting("uurrr", BATCH_SILENT_MS)->failure, BATCH_MANY_DIED);
+}
+
+static void only_in_a_rollback_does_a_silent_machine_count_for_expect(void **state)
+{
+	(void)state;
+	begin_rollback(1);
+	bed.view.question.expected = 3;
+	assert_int_equal(after_lasting("ur", BATCH_SILENT_MS)->hold, BATCH_TOO_FEW);
+	assert_int_equal(after("urr")->hold, BATCH_NO_HOLD);
+	bed_spread(staged(5, 'b', 'a'));
+	bed.view.question.ignores_unreachable = true;
+	assert_int_equal(after("urr")->hold, BATCH_TOO_FEW);
+}
+
+static void in_a_rollback_a_failed_command_keeps_its_place_for_the_next_try(void **state)
+{
+	(void)state;
+	begin_rollback(2);
+	assert_string_equal(turns("rrrrr"), "x----");
+	assert_string_equal(turns("xrrrr"), "x----");
+	assert_int_equal(batch.failure, BATCH_NO_FAILURE);
+	assert_string_equal(turns("crrrr"), "xxx--");
+	assert_string_equal(turns("cxcrr"), "xxxx-");
+	assert_int_equal(after("cXccr")->failure, BATCH_TURN_FAILED);
+}
+
+static void a_machine_that_cannot_get_the_files_holds_up_no_rollback(void **state)
+{
+	(void)state;
+	begin_rollback(1);
+	assert_string_equal(turns("dr"), "-x");
+	assert_string_equal(turns("dc"), "-x");
+	bed.current = 0;
+	assert_string_equal(turns("lc"), "-x");
+	assert_string_equal(turns("dc"), "finish");
+	bed_spread(staged(5, 'b', 'a'));
+	assert_false(after("dc")->is_through);
+}
+
+static void a_machine_that_is_gone_in_its_turn_is_not_passed_over_in_a_rollback(void **state)
+{
+	(void)state;
+	begin_rollback(1);
+	turns("rr");
+	after("xr");
+	assert_int_equal(after_lasting("ur", BATCH_SILENT_MS)->failure, BATCH_TURN_FAILED);
+	assert_int_equal(after_lasting("sr", BATCH_SILENT_MS)->hold, BATCH_MACHINE);
+}
+
+/* The first machine runs the staged release without a turn, and the ordinary one has never worked
+ * there. */
+static const char *turns_beside_new_machine(struct record goal, const char *letters)
+{
+	begin(1);
+	bed_spread(goal);
+	batch.is_revert = goal.list[0] == 'a';
+	bed.current = batch.is_revert ? 5 : 4;
+	bed.has_never_worked[0] = true;
+	return turns(letters);
+}
+
+static void a_new_machine_takes_no_place_in_a_rollback_and_its_failure_stops_nothing(void **state)
+{
+	(void)state;
+	assert_string_equal(turns_beside_new_machine(staged(6, 'a', 'a'), "tr"), "--");
+	assert_string_equal(turns_beside_new_machine(staged(6, 'c', 'z'), "tr"), "--");
+	assert_string_equal(turns_beside_new_machine(staged(5, 'z', 'z'), "br"), "x-");
+	assert_string_equal(turns("xr"), "x-");
+	assert_string_equal(turns_beside_new_machine(staged(5, 'z', 'z'), "tr"), "-x");
+	assert_string_equal(turns("Xc"), "finish");
+	assert_int_equal(after_lasting("uc", BATCH_SILENT_MS)->hold, BATCH_NO_HOLD);
+	assert_true(bed.machines[0].turn.is_passed_over);
+}
+
+/* ---- --stop-after ---- */
+
+static void begin_hold(uint32_t size, uint32_t stop_after)
+{
+	begin(size);
+	batch.stops = true;
+	batch.stop_after = stop_after;
+}
+
+static void a_hold_ends_when_all_have_the_files_and_so_many_have_succeeded(void **state)
+{
+	(void)state;
+	begin_hold(3, 0);
+	assert_string_equal(turns("rlo"), "---");
+	assert_string_equal(turns("rro"), "stop");
+	begin_hold(3, 2);
+	assert_string_equal(turns("hhrr"), "x---");
+	assert_string_equal(turns("chrr"), "xx--");
+	assert_string_equal(turns("ctrr"), "xx--");
+	assert_string_equal(turns("ccrr"), "stop");
+}
+
+static void a_hold_counts_the_turns_of_earlier_publishers(void **state)
+{
+	(void)state;
+	begin_hold(1, 1);
+	assert_string_equal(turns("ccr"), "stop");
+	assert_string_equal(bed_marks(is_given), "---");
+}
+
+static void a_hold_never_finishes_and_vouches_for_each_machine(void **state)
+{
+	(void)state;
+	begin_hold(1, 9);
+	assert_string_equal(turns("cc"), "stop");
+	assert_string_equal(turns("cu"), "--");
+	begin_hold(1, 1);
+	assert_string_equal(turns("rr"), "x-");
+	after("Ur");
+	verdict_note_lookup(&bed.machines[0], false, 0);
+	batch_observe(&batch, &bed.view, bed.now_ms);
+	assert_int_equal(batch_next(&batch, &bed.view, bed.now_ms), BATCH_WAIT);
+	assert_string_equal(turns("-r"), "xx");
+}
+
+/* The machine is ready, and has an earlier held release. */
+static const char *turns_with_ahead(size_t ahead, const char *letters)
+{
+	bed_spread(staged(6, 'c', 'a'));
+	bed.is_ahead[ahead] = true;
+	return turns(letters);
+}
+
+static void the_next_hold_takes_the_same_machines(void **state)
+{
+	(void)state;
+	begin_hold(2, 0);
+	assert_string_equal(turns_with_ahead(0, "rl"), "--");
+	begin_hold(2, 1);
+	assert_string_equal(turns_with_ahead(2, "rrl"), "---");
+	assert_string_equal(turns("rrr"), "--x");
+	begin_hold(2, 1);
+	bed.has_never_worked[0] = true;
+	assert_string_equal(turns_with_ahead(2, "brr"), "--x");
+	begin_hold(2, 2);
+	assert_string_equal(turns_with_ahead(2, "rrr"), "x--");
+	assert_string_equal(turns("crr"), "x-x");
+}
+
+static void a_hold_is_not_reached_while_a_failing_machine_takes_the_place(void **state)
+{
+	(void)state;
+	begin_hold(1, 1);
+	assert_string_equal(turns_with_ahead(1, "br"), "--");
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_rollback_passes_over_a_machine_that_is_gone),
+		cmocka_unit_test(a_rollback_goes_on_while_most_machines_answer),
+		cmocka_unit_test(only_in_a_rollback_does_a_silent_machine_count_for_expect),
+		cmocka_unit_test(in_a_rollback_a_failed_command_keeps_its_place_for_the_next_try),
+		cmocka_unit_test(a_machine_that_cannot_get_the_files_holds_up_no_rollback),
+		cmocka_unit_test(
+			a_machine_that_is_gone_in_its_turn_is_not_passed_over_in_a_rollback),
+		cmocka_unit_test(
+			a_new_machine_takes_no_place_in_a_rollback_and_its_failure_stops_nothing),
+		cmocka_unit_test(a_hold_ends_when_all_have_the_files_and_so_many_have_succeeded),
+		cmocka_unit_test(a_hold_counts_the_turns_of_earlier_publishers),
+		cmocka_unit_test(a_hold_never_finishes_and_vouches_for_each_machine),
+		cmocka_unit_test(the_next_hold_takes_the_same_machines),
+		cmocka_unit_test(a_hold_is_not_reached_while_a_failing_machine_takes_the_place),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
