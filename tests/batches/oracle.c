@@ -385,7 +385,8 @@ static void judge_held(struct world *w, const struct job *j)
 			ahead += m->current.sequence > m->state.record.sequence;
 		if (has_switched && j->has_heard[m - w->machines] && j == &w->jobs[0])
 			expect(w, !m->is_out, "the outcome 'held' is false: a turn is not over");
-		if (!m->is_excused && !may_be_ignored(w, j, m) && w->loss_permille <= 10)
+		bool may_be_missed = w->hides_honest || w->loss_permille > 10;
+		if (!m->is_excused && !may_be_ignored(w, j, m) && !may_be_missed)
 			expect(w, m->kept & list_bit(j->list),
 				"the outcome 'held' is false: a machine lacks the files");
 	}

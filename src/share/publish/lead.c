@@ -284,14 +284,14 @@ static enum lead_step await_verdict(const struct moment *at)
 	return is_late(at) ? end(l, LEAD_NOT_DONE) : poll_later(at, verdict != VERDICT_OPEN);
 }
 
-/* Whether the machine has not said which release it has, since this publisher has taken over. A dht
- * share forgets the release of a stopped follower when it restarts. */
+/* Whether the follower has been away since before this publisher took over. Its last number does
+ * not help, because that may be of a release that an earlier job has aborted. */
 static bool is_unaccounted(
 	const struct lead *l, enum verdict_state state, const struct verdict_machine *m)
 {
-	if (state == VERDICT_SILENT)
-		return m->status.record_s < l->plan.record.time_s;
-	return state == VERDICT_STOPPED && m->status.current == 0;
+	bool is_away = state == VERDICT_SILENT || state == VERDICT_STOPPED;
+
+	return is_away && m->status.record_s < l->plan.record.time_s;
 }
 
 /* The release may have killed a silent machine, so --ignore unreachable does not excuse it. */

@@ -591,9 +591,7 @@ static void a_repeated_job_vouches_only_for_machines_that_it_has_heard(void **st
 	assert_int_equal(outcome_of_repeat(2, "rs", "cs"), OUTCOME_SPLIT);
 	assert_int_equal(outcome_of_repeat(2, "fr", "cu"), OUTCOME_REVERTED);
 	bed.machines[1].is_silent = false;
-	bed.machines[1].status.is_gone = true;
-	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_REVERTED);
-	bed.machines[1].status = (struct follower_status){0};
+	bed.machines[1].status.record_s = 0;
 	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_REVERTED);
 }
 
