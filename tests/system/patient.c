@@ -6,16 +6,26 @@
  * if coding is slow. On a busy host any process can be slow. This one judges its upstream machine
  * only while that refuses connections, and a coded window only by its bytes. The unit tests of
  * share/line and share/coding test the real rules in virtual time.
+ *
+ * A head forgets its line after a quiet second, which a slow machine needs to start a fetch. So a
+ * test can name an address in PATIENT_FIRST_MEMBER, which is then the first member of each line.
  */
+#include <stdlib.h>
+
 #include "base/link.h"
 #include "share/coding/choice.h"
 #include "share/line/member_impl.h"
+#include "share/line/roster.h"
 
 enum line_verdict __real_line_step(struct line_watch *w, uint64_t size, uint64_t now_ms);
 enum line_verdict __wrap_line_step(struct line_watch *w, uint64_t size, uint64_t now_ms);
 bool __wrap_choice_ends_window(const struct choice *c, const struct choice_window *w);
 void __real_choice_coded(struct choice *c, struct choice_file *f, const struct choice_window *w);
 void __wrap_choice_coded(struct choice *c, struct choice_file *f, const struct choice_window *w);
+void __real_line_enrol(
+	struct line_roster *r, const struct line_join *j, uint64_t total, struct line_ticket *out);
+void __wrap_line_enrol(
+	struct line_roster *r, const struct line_join *j, uint64_t total, struct line_ticket *out);
 
 enum line_verdict __wrap_line_step(struct line_watch *w, uint64_t size, uint64_t now_ms)
 {
@@ -39,4 +49,15 @@ void __wrap_choice_coded(struct choice *c, struct choice_file *f, const struct c
 
 	quick.prepare_us = quick.sender_us = quick.receiver_us = quick.trip_us = 0;
 	__real_choice_coded(c, f, &quick);
+}
+
+void __wrap_line_enrol(
+	struct line_roster *r, const struct line_join *j, uint64_t total, struct line_ticket *out)
+{
+	const char *address = getenv("PATIENT_FIRST_MEMBER");
+	struct line_join first = {0};
+
+	if (address && r->count == 0 && addr_parse(address, 0, &first.member) == 0)
+		__real_line_enrol(r, &first, total, out);
+	__real_line_enrol(r, j, total, out);
 }

@@ -262,17 +262,20 @@ class Coders(CodingTest):
 
     def test_beyond_the_limit_a_fetch_is_plain_until_a_client_leaves(self):
         """The coders wait for their clients, because a window is more than the sockets hold."""
-        holder, one = self.pair(compressible(MIB), idle="1h")
+        holder, one = self.pair(compressible(MIB))
         large = seeded.data(coding.WINDOW)
-        (holder.shared / "large").write_bytes(large)
         name = sha(large)
+        # A new service says when it has hashed the file, which a niced thread does.
+        holder.stop_service()
+        (holder.shared / "large").write_bytes(large)
+        holder.settings.update(idle="1h")
+        holder.serve()
 
         def ask(end):
             return self.post(holder, coding.request(0, end), name=name)
 
-        lab.wait_for(lambda: ask(coding.WINDOW).status == 200, "the large file is shared")
-        responses = [ask(coding.WINDOW) for _ in range(CODERS_MAX)]
-        self.assertEqual([each.status for each in responses], [200] * (CODERS_MAX - 1) + [503])
+        responses = [ask(coding.WINDOW) for _ in range(CODERS_MAX + 1)]
+        self.assertEqual([each.status for each in responses], [200] * CODERS_MAX + [503])
         before = holder.sent_bytes()
         one.fetch("--limit-rate", "4M", form="plain")
         self.assertEqual(one.finish(), "")

@@ -512,19 +512,16 @@ class Restarts(LineTest):
 
     def test_a_fetch_waits_for_the_service_of_the_only_holder(self):
         """A web server poses as a member, and keeps the fetch at half of the file."""
-        member, (head,), (asker,) = self.web(), self.machines(1, data=self.data), self.machines(1)
+        member = self.web()
+        self.bed.variables["PATIENT_FIRST_MEMBER"] = member.at
+        head, = self.machines(1, data=self.data)
+        del self.bed.variables["PATIENT_FIRST_MEMBER"]
+        asker, = self.machines(1)
         member.pause_s = lab.PATIENCE
         asker.program = lab.DHT  # the patient one would never leave the silent member
-
-        def is_behind_the_member():
-            """On a slow machine the head may have begun a new line in between."""
-            head.request(f"/v1/line/{self.hash}", "POST", json.dumps({"member": member.at})).read()
-            asker.file.unlink(missing_ok=True)
-            asker.fetch(form="plain")
-            lab.wait_for(lambda: member.requests or asker.process.poll() is not None, "it loads")
-            return member.requests
-
-        lab.wait_for(is_behind_the_member, "the member is asked")
+        head.request(f"/v1/line/{self.hash}", "POST", json.dumps({"member": member.at})).read()
+        asker.fetch(form="plain")
+        lab.wait_for(lambda: member.requests, "the member is asked")
         asker.process.send_signal(signal.SIGSTOP)
         head.stop_service()
         was_done = asker.file.exists() or asker.part.stat().st_size == SIZE
