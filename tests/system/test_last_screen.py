@@ -151,7 +151,8 @@ class LastScreen(BatchTest):
         nodes = self.fleet(3)
         self.origin.publish(*self.WAIT, files=self.second)
         self.fails(3).touch()
-        self.reads(self.origin.sign("--rollback", "--batch", 1, *self.WAIT), "whose command fails")
+        for _ in range(2):  # the first repeat takes a new number, and the next one does not
+            self.reads(self.origin.sign("--rollback", "--batch", 1, *self.WAIT), "command fails")
         screen = self.shows(Terminal(self, "--rollback", "--batch", 1, *SHORT),
                             "rollback .* has stopped: timed out .* keeps failing",
                             "1 machine has release 3", "2 machines have release 2",
