@@ -81,11 +81,13 @@ tests_unit_share_peers_test_lookup_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wra
 
 check_PROGRAMS += tests/unit/share/download/test_transfer
 tests_unit_share_download_test_transfer_SOURCES = $(unit_main) \
+	tests/unit/share/download/server.c tests/unit/share/download/server.h \
 	tests/unit/share/download/test_transfer.c
 tests_unit_share_download_test_transfer_LDADD = $(share_test_ldadd)
 tests_unit_share_download_test_transfer_LDFLAGS = $(AM_LDFLAGS) -no-install \
 	-Wl,--wrap=peer_request_start,--wrap=peer_request_fini,--wrap=peer_request_status \
 	-Wl,--wrap=peer_request_length,--wrap=peer_request_trip_ms \
+	-Wl,--wrap=peer_request_error,--wrap=curl_easy_getinfo \
 	-Wl,--wrap=peer_pool_run,--wrap=peer_pool_rtt,--wrap=peer_request_lock_buffer
 
 check_PROGRAMS += tests/unit/share/test_config

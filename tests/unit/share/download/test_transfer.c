@@ -1,225 +1,62 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Runs transfers in virtual time. A model of a server and its connections stands in for request.c.
- * Each run of the pool is one round trip. */
+/* Runs transfers in virtual time, against the model of server.h. */
 #include "share/download/transfer.h"
 #include "../../unit.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "../../test_seed.h"
-#include "base/rng.h"
+#include "../coding/bytes.h"
 #include "base/sha256.h"
+#include "server.h"
 #include "sys/clock.h"
 
-#define SIZE    ((uint64_t)8 << 20)
-#define TRIP_MS 30
-#define CALLS   (2 * WIDTH_MAX)
-#define NEVER   UINT64_MAX
+#define SIZE  ((uint64_t)8 << 20)
+#define LARGE ((uint64_t)48 << 20)
 
-/* A request at the server. */
-struct call {
-	struct peer_request *request; /* NULL: the entry is free */
-	long status;
-	uint64_t at, end;
-	uint64_t window; /* bytes in the next round trip */
-	unsigned trips;  /* until the response begins */
-	uint64_t sent_ms;
-	bool is_first, is_locked;
-};
-
-static struct server {
-	/* What kind it is. */
-	uint64_t size;
-	uint64_t each, link;    /* bytes in a round trip: on a connection, and on all together */
-	uint64_t cold;          /* on a new connection; it doubles with each round trip */
-	uint64_t buffered;      /* to a request that has rested */
-	uint64_t idle_ms;       /* it closes a connection that is not read for so long */
-	uint64_t quota_at;      /* after a request from beyond this offset it refuses all */
-	uint64_t ranges_at;     /* from beyond this one it serves only the whole rest */
-	bool delays;            /* it does not answer what it would refuse */
-	bool stalls;            /* the first request stops as soon as there is a range */
-	struct ratelimit limit; /* of the transfer; the model does not apply it */
+/* The receiver. */
+static struct bed {
+	struct choice choice;
+	bool is_coding;         /* it may ask for coded responses */
+	int old_fd;             /* 0: it has no old file */
+	unsigned connections;   /* at most */
+	struct ratelimit limit; /* the model does not apply it */
 	uint64_t most_ms;       /* the test ends the transfer then */
 
-	struct call calls[CALLS];
-	uint64_t unused[CALLS]; /* the windows of idle connections */
-	size_t unused_count;
-	struct rng rng;
-	bool is_over_quota;
-	unsigned requests, rests, ranges, peak;
-	uint64_t sent, begun_ms, took_ms;
-} server;
+	struct peer_error failure;
+	uint64_t size; /* of the file afterwards */
+	uint64_t begun_ms, took_ms;
+} bed;
 
-static uint8_t content[SIZE], digest[32];
+static uint8_t *noise, *content; /* LARGE bytes each */
 
-static struct call *call_of(const struct peer_request *r)
+static int make_noise(void **state)
 {
-	for (size_t i = 0; i < CALLS; i++)
-		if (server.calls[i].request == r)
-			return &server.calls[i];
-	return NULL;
-}
-
-void __wrap_peer_request_start(
-	struct peer_request *r, struct peer_pool *pool, const struct peer_ask *ask);
-void __wrap_peer_request_fini(struct peer_request *r);
-long __wrap_peer_request_status(const struct peer_request *r);
-uint64_t __wrap_peer_request_length(const struct peer_request *r);
-uint64_t __wrap_peer_request_trip_ms(const struct peer_request *r);
-void __wrap_peer_request_lock_buffer(struct peer_request *r, bool is_locked);
-struct peer_rtt __wrap_peer_pool_rtt(const struct peer_pool *pool);
-void __wrap_peer_pool_run(struct peer_pool *pool, int wait_ms);
-
-void __wrap_peer_request_start(
-	struct peer_request *r, struct peer_pool *pool, const struct peer_ask *ask)
-{
-	struct call *c = call_of(NULL);
-	bool is_new = server.unused_count == 0, is_tail = ask->end == server.size - 32;
-	bool is_range = ask->size != 0 && ask->end != 0 && !is_tail;
-
-	*r = (struct peer_request){.ask = *ask, .pool = pool};
-	*c = (struct call){r, ask->first || ask->end ? 206 : 200, ask->first,
-		ask->end ? ask->end : server.size,
-		.window = is_new ? server.cold : server.unused[--server.unused_count],
-		.trips = is_new ? 2 : 1, .sent_ms = clock_ms(), .is_first = server.requests++ == 0};
-	server.ranges += is_range;
-	server.rests += !is_range && !is_tail;
-	server.is_over_quota |= is_range && ask->first > server.quota_at;
-	if (server.is_over_quota || (is_range && ask->first > server.ranges_at))
-		c->status = 429;
-}
-
-void __wrap_peer_request_fini(struct peer_request *r)
-{
-	if (call_of(r))
-		*call_of(r) = (struct call){0};
-	*r = (struct peer_request){0};
-}
-
-long __wrap_peer_request_status(const struct peer_request *r)
-{
-	const struct call *c = call_of(r);
-
-	return c->trips > 0 || (c->status == 429 && server.delays) ? 0 : c->status;
-}
-
-uint64_t __wrap_peer_request_length(const struct peer_request *r)
-{
-	return call_of(r)->end - r->ask.first;
-}
-
-uint64_t __wrap_peer_request_trip_ms(const struct peer_request *r)
-{
-	(void)r;
-	return TRIP_MS;
-}
-
-void __wrap_peer_request_lock_buffer(struct peer_request *r, bool is_locked)
-{
-	if (peer_request_is_running(r))
-		call_of(r)->is_locked = is_locked;
-}
-
-struct peer_rtt __wrap_peer_pool_rtt(const struct peer_pool *pool)
-{
-	(void)pool;
-	return (struct peer_rtt){TRIP_MS, TRIP_MS};
-}
-
-static void end_call(struct call *c, CURLcode result)
-{
-	c->request->result = result;
-	c->request->pool = NULL;
-	if (result == CURLE_OK)
-		server.unused[server.unused_count++] = c->window;
-}
-
-static void send_body(struct call *c, uint64_t share)
-{
-	struct peer_request *r = c->request;
-	uint64_t most = MAX(MIN(c->window, share), c->is_locked ? server.buffered : 0);
-	/* Uneven steps, so that a request does not always arrive exactly at the start of a range.
-	 */
-	uint64_t step = most - rng_below(&server.rng, (uint32_t)(most / 4 + 1));
-	size_t len = (size_t)MIN(step, c->end - c->at);
-
-	/* The first request's buffer is locked while ranges bring the file, and only then. */
-	const struct transfer *t = r->ask.arg;
-	assert_int_equal(c->is_locked, c->is_first && t->is_replaced);
-	r->head = (struct head){.has_range = true, .first = r->ask.first, .total = server.size};
-	r->is_accepted = !r->ask.hop || r->ask.size != 0;
-	r->total = server.size;
-	r->pool->got_bytes += len;
-	assert_true(c->at + len <= SIZE);
-	enum peer_take took = r->ask.take(r->ask.arg, content + c->at, len);
-	server.sent += len;
-	c->at += len;
-	c->window = MIN(2 * c->window, server.each);
-	c->sent_ms = clock_ms();
-	if (took == PEER_STOP || c->at == c->end)
-		end_call(c, took == PEER_STOP ? CURLE_WRITE_ERROR : CURLE_OK);
-}
-
-static void time_out_if_due(struct call *c)
-{
-	if (clock_ms() - c->sent_ms >= (c->request->ask.least_rate ? PEER_SLOW_MS : 60000))
-		end_call(c, CURLE_OPERATION_TIMEDOUT);
-}
-
-static bool is_open(const struct call *c)
-{
-	return c->request && peer_request_is_running(c->request);
-}
-
-void __wrap_peer_pool_run(struct peer_pool *pool, int wait_ms)
-{
-	unsigned reading = 0;
-
-	(void)wait_ms;
-	test_clock_advance((uint64_t)TRIP_MS * 1000);
-	pool->waited_ms += TRIP_MS;
-	for (struct call *c = server.calls; c < server.calls + CALLS; c++)
-		reading += is_open(c) && !c->request->is_resting;
-	server.peak = MAX(server.peak, reading);
-	for (struct call *c = server.calls; c < server.calls + CALLS; c++) {
-		if (!is_open(c) || (c->trips > 0 && --c->trips > 0))
-			continue;
-		if (c->is_first && server.stalls && server.ranges > 0)
-			continue;
-		c->request->is_paused = c->request->is_resting;
-		if (c->status == 429 && server.delays)
-			time_out_if_due(c);
-		else if (c->status == 429)
-			end_call(c, CURLE_OK);
-		else if (clock_ms() - c->sent_ms >= server.idle_ms)
-			end_call(c, CURLE_PARTIAL_FILE);
-		else if (!c->request->is_resting)
-			send_body(c, server.link / MAX(reading, 1));
-	}
-}
-
-static int make_content(void **state)
-{
-	struct sha256_ctx hash;
-
 	(void)state;
-	for (uint64_t at = 0; at < SIZE; at += sizeof(at))
-		memcpy(content + at, &at, sizeof(at));
-	sha256_init(&hash);
-	sha256_update(&hash, SIZE, content);
-	sha256_result(&hash, digest);
+	noise = malloc(LARGE);
+	content = malloc(LARGE);
+	if (!noise || !content)
+		return 1;
+	fill_noise(noise, LARGE, 1);
 	return 0;
 }
 
-/* A server that gives each connection so many bytes in a round trip, and has no other limit. */
+static int free_noise(void **state)
+{
+	(void)state;
+	free(noise);
+	free(content);
+	return 0;
+}
+
 static void serve(uint64_t each)
 {
-	server = (struct server){SIZE, each, .link = NEVER, .cold = each, .idle_ms = NEVER,
-		.quota_at = NEVER, .ranges_at = NEVER, .most_ms = 3600000};
-	rng_init(&server.rng, test_seed());
+	server_begin(noise, SIZE, each);
+	bed = (struct bed){.connections = WIDTH_USUAL, .most_ms = 3600000};
 }
 
 static uint64_t alone_ms(void)
@@ -236,7 +73,23 @@ static const char *has_room(void *arg, uint64_t total)
 static bool is_in_time(void *arg, const struct transfer *t)
 {
 	(void)arg, (void)t;
-	return clock_ms() < server.begun_ms + server.most_ms;
+	return clock_ms() < bed.begun_ms + bed.most_ms;
+}
+
+static int open_old(void *arg, const void *file)
+{
+	(void)arg, (void)file;
+	return dup(bed.old_fd);
+}
+
+static bool is_start_of_content(const struct partial *file)
+{
+	void *data = mmap(NULL, file->size + 1, PROT_READ, MAP_SHARED, file->fd, 0);
+
+	assert_true(data != MAP_FAILED);
+	bool is_equal = memcmp(data, server.content, file->size) == 0;
+	munmap(data, file->size + 1);
+	return is_equal;
 }
 
 enum source { FROM_URL, FROM_SHARE, FROM_MEMBER };
@@ -244,37 +97,52 @@ enum source { FROM_URL, FROM_SHARE, FROM_MEMBER };
 /* Returns whether one transfer has brought the file. */
 static bool load(enum source source)
 {
+	static const uint8_t any_hash[32];
 	char text[] = "http://origin.example/file";
 	const struct origin_url origin = {.text = text};
 	struct origin_hop hop = {.origin = &origin};
-	struct width width = {.most = WIDTH_USUAL, .count = 1};
-	struct peer_pool pool = {.limit = &server.limit};
+	struct width width = {.most = bed.connections, .count = 1};
+	struct peer_pool pool = {.limit = &bed.limit};
 	struct partial file;
 	struct verify verify;
 	struct url_request url = {.hop = &hop, .verify = &verify};
 	struct transfer t = {&pool, &verify, &width, .url = source == FROM_URL ? &url : NULL,
 		.may_wait = source == FROM_MEMBER, .step = is_in_time};
 
+	if (bed.is_coding)
+		t.windows = (struct windows){&bed.choice, {server.size, .has_old = bed.old_fd != 0},
+			.old.open = open_old};
 	partial_init(&file, memfd_create("transfer", MFD_CLOEXEC), 0);
 	assert_true(
-		verify_init(&verify, &file, &(struct verify_owner){.expect = has_room}, digest));
+		verify_init(&verify, &file, &(struct verify_owner){.expect = has_room}, any_hash));
+	server.file = &file;
 	test_clock_stop();
-	server.begun_ms = clock_ms();
-	bool is_right = transfer_run(&t) == TRANSFER_WHOLE && verify_is_right(&verify);
-	server.took_ms = clock_ms() - server.begun_ms;
+	bed.begun_ms = clock_ms();
+	bool is_whole = transfer_run(&t) == TRANSFER_WHOLE && file.size == server.size;
+	bed.took_ms = clock_ms() - bed.begun_ms;
 	test_clock_resume();
+	bed.failure = t.failure;
+	bed.size = file.size;
+	assert_true(is_start_of_content(&file));
+	if (getenv("DHT_TRACE"))
+		printf("%u requests, %u coded, %u at a time, %lu + %lu bytes, %lu ms\n",
+			server.requests, server.windows, server.peak, (unsigned long)server.sent,
+			(unsigned long)server.names, (unsigned long)bed.took_ms);
 	verify_fini(&verify);
+	peer_pool_fini(&pool);
 	close(file.fd);
 	partial_fini(&file);
-	return is_right;
+	return is_whole;
 }
+
+/* ---- Plain bytes ---- */
 
 static void a_range_stands_in_for_a_first_request_that_stalls(void **state)
 {
 	(void)state;
 	serve(16384);
 	server.stalls = true;
-	server.most_ms = alone_ms() / 2;
+	bed.most_ms = alone_ms() / 2;
 	assert_true(load(FROM_URL));
 	assert_int_equal(server.rests, 1);
 }
@@ -287,7 +155,7 @@ static void the_first_request_does_not_outrun_the_ranges(void **state)
 		serve(32768);
 		server.cold = server.each / 1024;
 		assert_true(load(source));
-		assert_in_range(server.took_ms, 0, alone_ms() * 2 / 3);
+		assert_in_range(bed.took_ms, 0, alone_ms() * 2 / 3);
 	}
 }
 
@@ -299,7 +167,7 @@ static void the_first_request_goes_on_after_a_probe_that_fails(void **state)
 	assert_true(load(FROM_URL));
 	assert_true(server.ranges > 0);
 	assert_int_equal(server.rests, 1);
-	assert_in_range(server.took_ms, 0, alone_ms() * 115 / 100);
+	assert_in_range(bed.took_ms, 0, alone_ms() * 115 / 100);
 }
 
 static void a_new_request_saves_the_first_from_catching_up(void **state)
@@ -341,16 +209,119 @@ static void only_a_share_with_the_whole_file_gets_all_connections_at_once(void *
 	for (enum source source = FROM_URL; source <= FROM_MEMBER; source++) {
 		serve(16384);
 		server.size = (uint64_t)1 << 30;
-		server.most_ms = (uint64_t)3 * TRIP_MS;
+		bed.most_ms = (uint64_t)3 * TRIP_MS;
 		assert_false(load(source));
 		assert_int_equal(server.peak, source == FROM_SHARE ? WIDTH_USUAL : 1);
 	}
 	serve(16384);
 	server.size = (uint64_t)1 << 30;
-	server.most_ms = (uint64_t)3 * TRIP_MS;
-	server.limit.rate = 1000000;
+	bed.most_ms = (uint64_t)3 * TRIP_MS;
+	bed.limit.rate = 1000000;
 	assert_false(load(FROM_SHARE));
 	assert_int_equal(server.peak, 1);
+}
+
+/* ---- Coded windows ---- */
+
+enum place { NEAR, FAR, QUEUED };
+
+/* A machine with a file that does not shrink, behind a link of 25 MB/s. */
+static void offer(enum place place)
+{
+	static const uint64_t trips_ms[] = {[NEAR] = 2, [FAR] = 80, [QUEUED] = 20};
+
+	serve(0);
+	server.content = memcpy(content, noise, LARGE);
+	server.size = LARGE;
+	server.trip_ms = trips_ms[place];
+	server.least_ms = place == QUEUED ? 10 : server.trip_ms;
+	server.each = server.link = 25000 * server.trip_ms;
+	server.cold = 14600;
+	bed.is_coding = bed.choice.is_offered = true;
+}
+
+/* The receiver has that file, and the machine has put a few bytes before it. */
+static void offer_update(enum place place)
+{
+	static int old_fd;
+
+	if (old_fd == 0) {
+		old_fd = memfd_create("old", MFD_CLOEXEC);
+		assert_int_equal(write(old_fd, noise, LARGE), LARGE);
+	}
+	offer(place);
+	memmove(content + 11, content, LARGE - 11);
+	bed.old_fd = old_fd;
+}
+
+static void make_text(uint64_t first, uint64_t end)
+{
+	for (uint64_t at = first; at < end; at++)
+		content[at] &= 0x0f;
+}
+
+static uint64_t traffic(void)
+{
+	return server.sent + server.names;
+}
+
+static void a_near_machine_sends_a_delta_or_compresses_on_one_connection(void **state)
+{
+	(void)state;
+	offer_update(NEAR);
+	assert_true(load(FROM_SHARE));
+	assert_in_range(traffic(), 0, 3 * MIB);
+	assert_int_equal(server.peak, 1);
+	offer(NEAR);
+	make_text(0, LARGE);
+	assert_true(load(FROM_MEMBER));
+	assert_in_range(traffic(), 0, LARGE * 6 / 10);
+	assert_int_equal(server.peak, 1);
+}
+
+static void under_a_rate_limit_a_far_delta_has_one_connection(void **state)
+{
+	(void)state;
+	for (int is_own = 0; is_own <= 1; is_own++) {
+		offer_update(FAR);
+		server.is_limited = !is_own;
+		bed.limit.rate = is_own ? 25000000 : 0;
+		assert_true(load(FROM_SHARE));
+		assert_in_range(traffic(), 0, MIB);
+		assert_int_equal(server.peak, 1);
+	}
+}
+
+static void what_does_not_shrink_comes_in_ranges_from_far_away(void **state)
+{
+	(void)state;
+	offer(FAR);
+	server.each = server.link / 8;
+	assert_true(load(FROM_SHARE));
+	assert_in_range(server.peak, WIDTH_USUAL, WIDTH_USUAL + 1);
+}
+
+static void an_update_arrives_from_far_away_and_through_a_queue(void **state)
+{
+	(void)state;
+	for (enum place place = FAR; place <= QUEUED; place++) {
+		offer_update(place);
+		assert_true(load(FROM_SHARE));
+	}
+}
+
+static void a_member_that_is_overtaken_keeps_its_bytes_and_learns_why(void **state)
+{
+	(void)state;
+	for (enum place place = NEAR; place <= FAR; place++) {
+		offer(place);
+		make_text(0, LARGE);
+		server.is_limited = true;
+		server.overtaken_at = 10 * MIB;
+		assert_false(load(FROM_MEMBER));
+		assert_in_range(bed.size, 4 * MIB, LARGE - 1);
+		assert_int_equal(bed.failure.code, LINE_HTTP_PASSED);
+	}
 }
 
 UNIT_MAIN()
@@ -363,7 +334,12 @@ UNIT_MAIN()
 		cmocka_unit_test(the_fallback_outlasts_a_server_that_closes_idle_connections),
 		cmocka_unit_test(the_fallback_does_not_empty_large_buffers),
 		cmocka_unit_test(only_a_share_with_the_whole_file_gets_all_connections_at_once),
+		cmocka_unit_test(a_near_machine_sends_a_delta_or_compresses_on_one_connection),
+		cmocka_unit_test(under_a_rate_limit_a_far_delta_has_one_connection),
+		cmocka_unit_test(what_does_not_shrink_comes_in_ranges_from_far_away),
+		cmocka_unit_test(an_update_arrives_from_far_away_and_through_a_queue),
+		cmocka_unit_test(a_member_that_is_overtaken_keeps_its_bytes_and_learns_why),
 	};
 
-	return cmocka_run_group_tests(tests, make_content, NULL);
+	return cmocka_run_group_tests(tests, make_noise, free_noise);
 }
