@@ -57,6 +57,9 @@ libshare_a_SOURCES = \
 	src/share/download/small_receive.c \
 	src/share/download/small_wishes.c \
 	src/share/download/transfer.c src/share/download/transfer.h \
+	src/share/download/transfer_impl.h \
+	src/share/download/transfer_machine.c \
+	src/share/download/transfer_url.c \
 	src/share/download/url_request.c src/share/download/url_request.h \
 	src/share/download/verify.c src/share/download/verify.h \
 	src/share/download/width.c src/share/download/width.h \

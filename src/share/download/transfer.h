@@ -1,23 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * transfer: one HTTP request, to a provider or a URL, for the bytes that a download still lacks
- * (Range). It adds the response's body to the download. If one connection is too slow for a web
- * server or a far machine, ranges (ranges.h) take the request's place. When one
- * connection is left, a new request loads the rest.
+ * transfer: asks one machine or one URL for the bytes that a download still lacks, and adds them to
+ * the download. If one connection is too slow for a web server or a far machine, ranges (ranges.h)
+ * take the request's place. When one connection is left, a new request loads the rest.
  *
- * A web server may refuse that request, because of a quota or because the URL has expired. So the
- * first request stays open beside the ranges, as the fallback, and is read just enough that the
- * server does not close it. If it has to go on, it skips what the ranges have brought. It also goes
- * on if it is only a little behind, because a proxy may load all the rest anew for each request.
+ * If a machine offers coded responses, several requests may follow each other (windows.h).
  *
- * If the provider offers coded responses, several requests may follow each other (windows.h).
- *
- * The calling thread does the work, and blocks meanwhile.
- *
- * The fallback wastes some traffic: one socket buffer at the start, and usually a megabyte every
- * five seconds. A proxy may read further ahead for it, as nginx does by up to 1 GiB. Because of the
- * socket buffers a server does not notice each read, so an idle timeout below 20 s may still close
- * it.
+ * transfer_url.c and transfer_machine.c have the two loops, with their states. The calling thread
+ * does the work, and blocks meanwhile.
  */
 #ifndef DHT_SHARE_DOWNLOAD_TRANSFER_H
 #define DHT_SHARE_DOWNLOAD_TRANSFER_H
@@ -60,21 +50,11 @@ struct transfer {
 	char text[TRANSFER_TEXT_MAX]; /* why it failed, as a message; but see url->text */
 	const char *refusal;          /* why the size was refused, or NULL */
 	int error;                    /* the errno for TRANSFER_BROKEN */
+	bool is_stopped;              /* verify.h has ended the transfer */
 
 	/* Private to transfer.c. */
-	struct peer_request requests[2], *request;
-	struct peer_request *fallback; /* the former `request`, until the new one is accepted */
-	char header[LINE_HEADER_MAX];
-	bool is_considered;    /* whether to use ranges */
-	struct ranges *ranges; /* NULL: it keeps to one connection */
-	bool is_replaced;      /* they have taken the place of `request` */
-	uint64_t woken_ms;     /* when `request` last stopped resting, or was replaced */
-	uint64_t to_read;      /* at most, until it rests again */
-	uint64_t behind; /* bytes that they have brought, and the first request has yet to skip */
-	uint8_t *block;  /* bytes that are not in the file yet */
+	uint8_t *block; /* bytes that are not in the file yet */
 	size_t block_len;
-	unsigned repaired; /* pieces, before this transfer */
-	bool is_stopped;   /* verify.h has ended the transfer */
 };
 
 enum transfer_end {
