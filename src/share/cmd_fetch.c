@@ -182,9 +182,11 @@ static json_t *fetch_one(
 	struct console *c = &f->session->console;
 	const struct verify *verify = &f->download.verify;
 	uint64_t before = f->download.transferred;
+	const struct fetch_order order = {
+		hash, given->to, .url = given->from ? &given->origin : NULL};
 	struct stat st;
 
-	if (wait_fetch(await, hash, given->to, given->from ? &given->origin : NULL) != 0)
+	if (wait_fetch(await, &order) != 0)
 		return NULL;
 	if (is_index(f->dest.path))
 		console_note(c, "%s is only the list of a folder: to get its files, use --list",

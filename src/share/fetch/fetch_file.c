@@ -34,7 +34,7 @@ void fetch_observe(struct fetch *f, const struct transfer *t, const char *file)
 		.lookup = d->lookup};
 
 	/* A list is closed to dht share on purpose, until it is known not to be private. */
-	if (!f->wants)
+	if (!f->order.wants_list)
 		passing_step(&f->passing, &now);
 	if (passing_is_news(&f->passing, &now)) {
 		f->progress(f->arg, NULL);
@@ -55,7 +55,7 @@ static bool on_step(void *arg, const struct transfer *t)
 	}
 	fetch_observe(fetch, t, fetch->dest.part);
 	fetch->progress(fetch->arg, &p);
-	return !fetch->wants || fetch->wants(fetch->wants_arg, &p);
+	return !fetch->order.wants_list || fetch->order.wants_list(fetch->order.arg, &p);
 }
 
 static void on_note(void *arg, const char *line)
@@ -294,7 +294,7 @@ static int provide(
 	reuse_init(&reuse, fetch->session, dest->path, fetch->rate);
 	reuse.reporter = fetch->reporter;
 	/* A copy cannot be cancelled. */
-	int source = fetch->wants ? -1 : reuse_borrow(&reuse, hash->bytes);
+	int source = fetch->order.wants_list ? -1 : reuse_borrow(&reuse, hash->bytes);
 	if (source < 0) {
 		snprintf(note, sizeof(note), "%s" IN_USE, dest->part);
 		source = reuse_claim(&reuse, hash->bytes,
@@ -316,16 +316,26 @@ static int provide(
 	return f->status;
 }
 
-int fetch_file(
-	struct fetch *f, const struct dht_hash *hash, const char *to, const struct origin_url *url)
+static void take_order(struct fetch *f, const struct fetch_order *order)
+{
+	f->order = *order;
+	f->dest.access = order->access;
+	f->download.listed_size = order->listed_size;
+	f->download.old = order->old;
+	f->download.is_list = order->wants_list != NULL;
+}
+
+int fetch_file(struct fetch *f, const struct fetch_order *order)
 {
 	f->download.verify = (struct verify){0};
 	f->is_reused = false;
 	f->stamp = (struct stamp){0};
-	f->download.url = url;
-	int status = provide(f, &f->dest, to, hash);
+	f->download.url = order->url;
+	take_order(f, order);
+	int status = provide(f, &f->dest, order->to, order->hash);
 	if (status != 0)
 		dest_leave(&f->dest);
+	take_order(f, &(struct fetch_order){0});
 	return status;
 }
 

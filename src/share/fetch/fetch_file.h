@@ -8,7 +8,7 @@
  * A file that this machine has already, or is loading, is copied instead (reuse.h).
  *
  * The file that is replaced is the old file of the download, if exposure.h allows that. For a
- * staged file, the caller sets download.old.
+ * staged file, the caller names the old file.
  *
  * One fetch handles any number of files, one after the other, and reuses its connections. Once
  * the directory has failed to answer, it is not asked again until `unanswered` is cleared. The
@@ -34,6 +34,20 @@ struct fetch_progress {
 	const char *from; /* an address, or a URL's scheme and host; NULL: no transfer now */
 };
 
+/* What to fetch. Only the hash is needed. */
+struct fetch_order {
+	const struct dht_hash *hash; /* a SHA-256 */
+	const char *to;              /* as for dest_find(); unused while the fetch's dest is open */
+	const struct origin_url *url;     /* the fallback if no neighbour has the file */
+	const struct dest_access *access; /* as in struct dest */
+	uint64_t listed_size;             /* as in struct download */
+	struct old_file old;              /* of a staged file */
+	/* Makes it the order for a list. Called after the fetch's progress(); returns false to
+	 * cancel the download, with the error code "unwanted". */
+	bool (*wants_list)(void *arg, const struct fetch_progress *p);
+	void *arg;
+};
+
 struct fetch {
 	/* The caller sets these, and zeros the rest. */
 	struct session *session; /* receives errors and messages */
@@ -41,13 +55,11 @@ struct fetch {
 	 * NULL at the end and before a message is printed: it must then clear its line on the
 	 * terminal. */
 	void (*progress)(void *arg, const struct fetch_progress *p);
-	/* May be NULL. Called after progress(); returns false to cancel the download, with the
-	 * error code "unwanted". */
-	bool (*wants)(void *arg, const struct fetch_progress *p);
-	void *arg, *wants_arg;
+	void *arg;
 	uint64_t rate;        /* the limit of --limit-rate, in bytes per second; 0: none */
 	uint32_t connections; /* of --connections; 0: the usual number */
 
+	struct fetch_order order; /* zeros, except during fetch_file() */
 	struct download download; /* download.verify records where the last file came from */
 	const struct neighbours *near;
 	struct reporter *reporter;
@@ -84,11 +96,9 @@ int fetch_nobody_fault(
 void fetch_remember(struct fetch *f, int folder, const char *path, const struct stamp *stamp,
 	const uint8_t sha256[static 32], bool is_new);
 
-/* Fetches one file, unless it is already there with the right hash. hash: a SHA-256. to: as for
- * dest_find(), and unused while f->dest is open, as it stays until the caller's dest_close(). url:
- * the fallback if no neighbour has the file, or NULL. Returns 0, or the exit status of the error,
- * which is stored in the session. */
-int fetch_file(
-	struct fetch *f, const struct dht_hash *hash, const char *to, const struct origin_url *url);
+/* Fetches one file, unless it is already there with the right hash. f->dest stays open until the
+ * caller's dest_close(). Returns 0, or the exit status of the error, which is stored in the
+ * session. */
+int fetch_file(struct fetch *f, const struct fetch_order *order);
 
 #endif

@@ -192,10 +192,9 @@ static int try_download(struct request *r)
 	int error = dest_find_staged(&r->fetcher->fetch.dest, r->list->folder, r->list->path);
 	if (error != 0)
 		return fetcher_folder_fault(r->fetcher, r->list->folder, error);
-	r->fetcher->fetch.dest.access = &access;
-	int status = wait_fetch(&r->fetcher->await, &r->hash, r->fetcher->fetch.dest.name, r->url);
-	r->fetcher->fetch.dest.access = NULL;
-	return status;
+	return wait_fetch(&r->fetcher->await,
+		&(struct fetch_order){&r->hash, r->fetcher->fetch.dest.name, r->url, &access,
+			.old = r->list->old, .wants_list = wants_list, .arg = r});
 }
 
 /* The first bytes are not verified, so one provider's word is not enough to refuse the list. */
@@ -204,10 +203,6 @@ static int download_list(struct request *r)
 	struct download *d = &r->fetcher->fetch.download;
 	int refused = 0;
 
-	r->fetcher->fetch.wants = wants_list;
-	r->fetcher->fetch.wants_arg = r;
-	d->is_list = true;
-	d->old = r->list->old;
 	while (try_download(r) != 0 && strcmp(r->fetcher->fault->code, "unwanted") == 0) {
 		remove_partial(r);
 		if (++refused == SNIFF_TRIES || d->source.port == 0)
@@ -217,9 +212,6 @@ static int download_list(struct request *r)
 		*r->fetcher->fault = (struct fault){0};
 		r->fetcher->await.left_ms = 0;
 	}
-	r->fetcher->fetch.wants = NULL;
-	d->is_list = false;
-	d->old = (struct old_file){0};
 	if (refused == 0 || r->fetcher->fault->status == 0) {
 		r->fetcher->await.left_ms = refused > 0 ? r->fetcher->conf.wait_ms
 		                                        : r->fetcher->await.left_ms;

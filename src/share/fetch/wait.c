@@ -115,18 +115,19 @@ bool wait_more(struct fetch_wait *w, const struct wait_files *missing, uint64_t 
 	return err == 0 || w->left_ms > 0 || missing->is_sample || pause_ms > WAIT_PAUSE_MS;
 }
 
-static int fetch_until_over(struct fetch_wait *w, const struct dht_hash *hash, const char *to,
-	const struct origin_url *url)
+static int fetch_until_over(struct fetch_wait *w, struct fetch_order order)
 {
 	struct fault *f = &w->fetch->session->console.fault;
-	const struct wait_files missing = {hash, .count = 1};
+	const struct wait_files missing = {order.hash, .count = 1};
+	const struct origin_url *url = order.url;
 
 	w->pause_ms = 0;
 	for (;;) {
 		uint64_t begun_ms = clock_ms();
 		bool is_last = w->left_ms == 0;
 
-		if (fetch_file(w->fetch, hash, to, is_last ? url : NULL) == 0)
+		order.url = is_last ? url : NULL;
+		if (fetch_file(w->fetch, &order) == 0)
 			return 0;
 		if (!url && wait_for_servers(w))
 			continue;
@@ -142,13 +143,12 @@ static int fetch_until_over(struct fetch_wait *w, const struct dht_hash *hash, c
 	}
 }
 
-int wait_fetch(struct fetch_wait *w, const struct dht_hash *hash, const char *to,
-	const struct origin_url *url)
+int wait_fetch(struct fetch_wait *w, const struct fetch_order *order)
 {
 	struct fetch *f = w->fetch;
 
-	reporter_begin(f->reporter, REPORTER_FILE, hash->bytes, to ? to : ".");
-	int status = fetch_until_over(w, hash, to, url);
+	reporter_begin(f->reporter, REPORTER_FILE, order->hash->bytes, order->to ? order->to : ".");
+	int status = fetch_until_over(w, *order);
 	dest_close(&f->dest);
 	reporter_end(f->reporter, REPORTER_FILE, &f->session->console.fault, !f->unanswered);
 	return status;

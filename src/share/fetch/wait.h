@@ -52,7 +52,6 @@ bool wait_for_servers(struct fetch_wait *w);
 
 /* Retries fetch_file() while there is time left. The URL is used only when the time is over, or
  * when the directory does not answer. */
-int wait_fetch(struct fetch_wait *w, const struct dht_hash *hash, const char *to,
-	const struct origin_url *url);
+int wait_fetch(struct fetch_wait *w, const struct fetch_order *order);
 
 #endif

@@ -286,16 +286,13 @@ static void fetch_one(struct loader *l, struct item *first, struct fault *f)
 			continue;
 		}
 		u->fetcher->loading = it->entry->name;
-		fetch->download.listed_size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size;
-		fetch->download.old = old_files_find(&l->old, it);
-		fetch->dest.access = &access;
+		const struct fetch_order order = {&hash, path, .access = &access,
+			.listed_size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size,
+			.old = old_files_find(&l->old, it)};
 		reporter_begin(fetch->reporter, REPORTER_FILE, hash.bytes, path);
-		int status = fetch_file(fetch, &hash, path, NULL);
+		int status = fetch_file(fetch, &order);
 		reporter_end(fetch->reporter, REPORTER_FILE, u->fault, !fetch->unanswered);
-		fetch->dest.access = NULL;
 		dest_close(&fetch->dest);
-		fetch->download.listed_size = 0;
-		fetch->download.old = (struct old_file){0};
 		if (status != 0) {
 			if (!fetch->unanswered) {
 				*f = *u->fault;
