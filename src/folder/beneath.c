@@ -177,6 +177,15 @@ bool beneath_path_of(int fd, char target[static PATH_MAX])
 	return target[0] == '/';
 }
 
+bool beneath_is_unchanged(int fd, const struct stat *before)
+{
+	struct stat now;
+
+	return fstat(fd, &now) == 0 && now.st_size == before->st_size &&
+	       now.st_mtim.tv_sec == before->st_mtim.tv_sec &&
+	       now.st_mtim.tv_nsec == before->st_mtim.tv_nsec;
+}
+
 static int reopen(int fd, int flags)
 {
 	char proc[32];

@@ -93,6 +93,9 @@ enum beneath_writers beneath_writers(int fd);
  * or if /proc is not mounted; `target` is a string even then. */
 bool beneath_path_of(int fd, char target[static PATH_MAX]);
 
+/* Whether the open file still has the size and the mtime of `before`. */
+bool beneath_is_unchanged(int fd, const struct stat *before);
+
 /* Turns the descriptor into one with O_PATH, if it can. It still names the file, but others no
  * longer see the file as open. */
 void beneath_park(int fd);

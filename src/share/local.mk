@@ -177,6 +177,7 @@ libshare_a_SOURCES = \
 	src/share/serve/coder.c src/share/serve/coder.h \
 	src/share/serve/discovery.c src/share/serve/discovery.h \
 	src/share/serve/elected.c src/share/serve/elected.h \
+	src/share/serve/kept_files.c src/share/serve/kept_files.h \
 	src/share/serve/lend.c src/share/serve/lend.h \
 	src/share/serve/manifest.c src/share/serve/manifest.h \
 	src/share/serve/metrics.c src/share/serve/metrics.h \

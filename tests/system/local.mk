@@ -97,6 +97,7 @@ scenario_tests = \
 	tests/system/test_day_machines.py \
 	tests/system/test_day_settings.py \
 	tests/system/test_deltas.py \
+	tests/system/test_replaced.py \
 	tests/system/test_day_away.py \
 	tests/system/test_day_restarts.py \
 	tests/system/test_members.py \

@@ -7,6 +7,7 @@ limit makes the loopback so slow that a fetch asks for coded responses.
 DHT_RELEASED: a folder with the programs of an earlier version, for a fleet with both.
 """
 import contextlib
+import json
 import os
 import pathlib
 import signal
@@ -22,7 +23,7 @@ from test_bulk import framed
 from test_line_small import SmallTest
 from test_releases import contents, fill, sha
 
-MIB, SLOW, CODERS_MAX = 1 << 20, "256K", 8
+MIB, SLOW, CODERS_MAX, CODERS_EACH = 1 << 20, "256K", 32, 8
 SERVED = 'dht_share_requests_total{result="here"}'
 
 
@@ -57,8 +58,8 @@ class CodingTest(SmallTest):
         holder.reload(**settings)
         return holder, one
 
-    def post(self, machine, body, route="coded", name=None, **headers):
-        return machine.request(f"/v1/{route}/{name or self.hash}", "POST", body, **headers)
+    def post(self, machine, body, route="coded", name=None, **more):
+        return machine.request(f"/v1/{route}/{name or self.hash}", "POST", body, **more)
 
 
 class Savings(CodingTest):
@@ -271,15 +272,20 @@ class Coders(CodingTest):
         holder.settings.update(idle="1h")
         holder.serve()
 
-        def ask(end):
-            return self.post(holder, coding.request(0, end), name=name)
+        def ask(end, client=None):
+            return self.post(holder, coding.request(0, end), name=name, client=client)
 
-        responses = [ask(coding.WINDOW) for _ in range(CODERS_MAX + 1)]
-        self.assertEqual([each.status for each in responses], [200] * CODERS_MAX + [503])
-        before = holder.sent_bytes()
-        one.fetch("--limit-rate", "4M", form="plain")
+        responses = []
+        for _ in range(CODERS_MAX // CODERS_EACH):
+            client = lab.address()
+            responses += [ask(coding.WINDOW, client) for _ in range(CODERS_EACH)]
+            self.assertEqual(ask(1, client).status, 503)
+        self.assertEqual([each.status for each in responses], [200] * CODERS_MAX)
+        self.assertEqual(ask(1).status, 503)
+        one.fetch("--limit-rate", "4M", form="json")
+        result, = json.loads(one.process.stdout.read())["results"]
         self.assertEqual(one.finish(), "")
-        self.assertGreater(holder.sent_bytes() - before, MIB)
+        self.assertEqual(result["transferredBytes"] // MIB, 1)
         responses[0].close()
         lab.wait_for(lambda: ask(1).status == 200, "a coder is free")
         holder.stop_service()

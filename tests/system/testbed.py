@@ -161,23 +161,25 @@ class Machine:
 
     # ---- Requests ----
 
-    def connect(self, ip=None, port=PORT):
-        """A TCP connection from this machine, by default to itself."""
+    def connect(self, ip=None, port=PORT, client=None):
+        """A TCP connection from this machine, by default to itself. client: its own address."""
         connection = self.space.socket() if self.space else socket.socket()
         self.bed.defer(connection.close)
         connection.settimeout(lab.PATIENCE)
         try:
+            if client:
+                connection.bind((client, 0))
             connection.connect((ip or self.ip, port))
         except OSError:
             connection.close()
             raise
         return connection
 
-    def request(self, path, method="GET", body=None, port=PORT, **headers):
+    def request(self, path, method="GET", body=None, port=PORT, client=None, **headers):
         """An HTTP request from this machine to itself. The connection ends with the response that
         is returned. In a header's name, _ stands for -."""
         connection = http.client.HTTPConnection(self.ip, port)
-        with self.connect(port=port) as connection.sock:
+        with self.connect(port=port, client=client) as connection.sock:
             connection.request(method, path, body,
                                {name.replace("_", "-"): value for name, value in headers.items()})
             response = http.client.HTTPResponse(connection.sock, method=method)

@@ -15,6 +15,7 @@
 #include "share/serve/arrivals.h"
 #include "share/serve/channels.h"
 #include "share/serve/lend.h"
+#include "share/serve/kept_files.h"
 #include "share/serve/metrics.h"
 #include "share/serve/routes.h"
 #include "share/serve/upload.h"
@@ -315,6 +316,7 @@ static void update_listeners(struct agent *a)
 		if (c->fd >= 0 && !c->part && !c->channels && clock_ms() > c->came_ms + HELLO_MS)
 			close_client(c);
 	uploads_tidy(a->routes->uploads);
+	kept_files_tidy(a->routes->kept);
 }
 
 /* Polls all sockets once, and handles them. Returns true if agent_wake() was called. */

@@ -19,8 +19,8 @@ struct routes;
 
 /* Starts the thread that serves the sockets. Borrows routes, and copies `addresses`,
  * this machine's addresses. If there are none, the thread opens no socket, and only calls
- * uploads_tidy(). It counts the bytes that the connected fetches download in routes->counts.
- * Returns NULL if it cannot get memory or a thread. */
+ * uploads_tidy() and kept_files_tidy(). It counts the bytes that the connected fetches download in
+ * routes->counts. Returns NULL if it cannot get memory or a thread. */
 struct agent *agent_start(const struct routes *routes, const struct line_addresses *addresses);
 
 /* Replaces the addresses. Fetches that are connected keep those that they were told. */

@@ -22,7 +22,8 @@
 enum { OUTPUT, INPUT };
 
 struct coder {
-	_Atomic(unsigned) *running;
+	struct coders *all;
+	struct ip client;
 	pthread_t thread;
 	int sockets[2];
 	_Atomic(bool) is_closed, is_complete;
@@ -36,6 +37,31 @@ struct coder {
 	uint64_t work_us; /* in encode() */
 	int schedstat;    /* or -1 */
 };
+
+static bool take_seat(struct coders *all, const struct ip *client)
+{
+	unsigned own = 0;
+
+	pthread_mutex_lock(&all->lock);
+	for (size_t i = 0; i < all->count; i++)
+		own += ip_equal(&all->clients[i], client);
+	bool has_room = all->count < CODERS_MAX && own < CODERS_EACH;
+	if (has_room)
+		all->clients[all->count++] = *client;
+	pthread_mutex_unlock(&all->lock);
+	return has_room;
+}
+
+static void leave_seat(struct coders *all, const struct ip *client)
+{
+	size_t i = 0;
+
+	pthread_mutex_lock(&all->lock);
+	while (!ip_equal(&all->clients[i], client))
+		i++;
+	all->clients[i] = all->clients[--all->count];
+	pthread_mutex_unlock(&all->lock);
+}
 
 /* How long this thread has run, or has waited for a CPU; 0 if the kernel does not tell. On a busy
  * machine it also waits each time that it wakes up, which no clock can tell from its sleep. */
@@ -118,7 +144,7 @@ static void free_coder(struct coder *c)
 	fd_close(c->sockets[OUTPUT]);
 	fd_close(c->sockets[INPUT]);
 	encoder_free(c->encoder);
-	--*c->running;
+	leave_seat(c->all, &c->client);
 	free(c);
 }
 
@@ -144,22 +170,22 @@ static bool open_sockets(struct coder *c)
 	return true;
 }
 
-bool coder_start(_Atomic(unsigned) *running, const struct coding_request *request,
+bool coder_start(struct coders *all, const struct ip *client, const struct coding_request *request,
 	const struct coder_source *source, uint64_t rate, struct http_stream *out)
 {
 	uint64_t read_max = rate == 0 ? ENCODER_ROOM : MAX(rate / READS_PER_S, CHUNK_MAX), secret;
 	struct coder *c = malloc(sizeof(*c));
 
-	if (!c)
+	if (!c || !take_seat(all, client)) {
+		free(c);
 		return false;
-	*c = (struct coder){.running = running,
-		.sockets = {-1, -1},
-		.source = *source,
+	}
+	*c = (struct coder){all, *client, .sockets = {-1, -1}, .source = *source,
 		.read_max = (size_t)MIN(read_max, ENCODER_ROOM)};
 	memcpy(c->is_private, request->is_private, sizeof(c->is_private));
 	randombytes_buf(&secret, sizeof(secret));
-	if (++*running > CODERS_MAX || !(c->encoder = encoder_new(request, secret)) ||
-		!open_sockets(c) || thread_start(&c->thread, code_response, c) != 0) {
+	if (!(c->encoder = encoder_new(request, secret)) || !open_sockets(c) ||
+		thread_start(&c->thread, code_response, c) != 0) {
 		free_coder(c);
 		return false;
 	}

@@ -11,10 +11,20 @@
 #ifndef DHT_SHARE_SERVE_CODER_H
 #define DHT_SHARE_SERVE_CODER_H
 
+#include <pthread.h>
+
 #include "http/http.h"
 #include "share/coding/format.h"
 
-#define CODERS_MAX 8
+#define CODERS_MAX  32 /* each takes about 4 MB */
+#define CODERS_EACH 8  /* for one address; a far fetch uses CHOICE_LANES */
+
+/* The clients for which this machine is coding. Initialize the lock, and zero the rest. */
+struct coders {
+	pthread_mutex_t lock;
+	struct ip clients[CODERS_MAX];
+	size_t count;
+};
 
 /* What is known of the bytes of one read. */
 struct coder_part {
@@ -31,10 +41,11 @@ struct coder_source {
 	void *arg;
 };
 
-/* Makes a stream, which closes the source. running: counts this machine's coders. rate: its limit
- * in bytes per second, or 0. Returns false if CODERS_MAX are running or a resource is lacking, and
- * then closes nothing. */
-bool coder_start(_Atomic(unsigned) *running, const struct coding_request *request,
+/* Makes a stream, which closes the source. rate: this machine's limit in bytes per second, or
+ * 0. Returns false if too many coders are running or a resource is lacking, and then closes
+ * nothing.
+ */
+bool coder_start(struct coders *all, const struct ip *client, const struct coding_request *request,
 	const struct coder_source *source, uint64_t rate, struct http_stream *out);
 
 #endif

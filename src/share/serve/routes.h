@@ -32,7 +32,9 @@
 
 struct channels;
 struct checkup;
+struct coders;
 struct encryption;
+struct kept_files;
 struct uploads;
 struct lookup;
 struct folders;
@@ -56,8 +58,9 @@ struct routes {
 	struct reports *reports; /* NULL: /v1/progress/ is not served */
 	struct channels *channels;
 	struct checkup *checkup;
-	struct throttle *throttle;     /* NULL: no rate limit */
-	_Atomic(unsigned) *coders;     /* for coder_start(); NULL: nothing is coded */
+	struct throttle *throttle; /* NULL: no rate limit */
+	struct coders *coders;     /* NULL: nothing is coded */
+	struct kept_files *kept;
 	const char *zone;              /* the label of share.zone; NULL or "": none */
 	struct encryption *encryption; /* for share.users; needed with `reports` */
 	/* Other machines are asked by TLS, so a client could not follow a redirect to them. */

@@ -9,15 +9,18 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "folder/beneath.h"
 #include "folder/folders.h"
 #include "share/line/bulk.h"
 #include "share/peers/head.h"
 #include "share/serve/coder.h"
+#include "share/serve/kept_files.h"
 #include "share/serve/metrics.h"
 #include "share/serve/routes_impl.h"
 #include "share/serve/throttle.h"
 #include "share/serve/upload.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 
 struct bulk {
 	struct folders *folders;
@@ -26,22 +29,25 @@ struct bulk {
 	struct line_claim claim;
 	struct bulk_file files[BULK_FILES_MAX];
 	size_t count, done;
+	struct kept_use kept;
 	uint64_t room; /* the response ends after so many more bytes */
 
 	/* The file that is being sent: from `stream` if that has read(), and otherwise from fd. */
 	bool is_open;
 	int fd;
+	struct stat opened;
 	struct http_stream stream;
 	uint64_t size, sent; /* `sent` includes the bytes that tell the size */
 };
 
-/* Returns the HTTP status. */
-static unsigned open_next(struct bulk *b, bool may_wait)
+/* Begins the next file, for which b->fd and b->size are set. Returns the HTTP status. */
+static unsigned begin_file(struct bulk *b, bool may_wait)
 {
 	const struct bulk_file *file = &b->files[b->done];
 	unsigned status = 0;
 
-	b->fd = folders_open(b->folders, file->sha256, &b->size);
+	if (b->fd >= 0 && fstat(b->fd, &b->opened) != 0)
+		fd_clear(&b->fd);
 	b->stream = (struct http_stream){0};
 	b->sent = 0;
 	b->claim.step = file->step;
@@ -58,6 +64,12 @@ static unsigned open_next(struct bulk *b, bool may_wait)
 	if (b->is_open && b->done > 0) /* the first file counts when the response begins */
 		b->counts->requests[METRICS_HERE]++;
 	return status;
+}
+
+static unsigned open_next(struct bulk *b, bool may_wait)
+{
+	b->fd = folders_open(b->folders, b->files[b->done].sha256, &b->size);
+	return begin_file(b, may_wait);
 }
 
 static void close_file(struct bulk *b)
@@ -86,7 +98,7 @@ static ssize_t read_file(struct bulk *b, uint8_t *buffer, size_t max)
 	if (b->stream.read)
 		return b->stream.read(b->stream.arg, at, buffer, max);
 	ssize_t n = pread(b->fd, buffer, max, (off_t)at);
-	return n > 0 ? n : -1;
+	return n > 0 && beneath_is_unchanged(b->fd, &b->opened) ? n : -1;
 }
 
 /* The read() of a struct coder_source. A file's size is a part of its own. */
@@ -134,6 +146,7 @@ static void close_files(void *arg)
 
 	if (b->is_open)
 		close_file(b);
+	kept_end(b->kept);
 	free(b);
 }
 
@@ -161,7 +174,8 @@ static struct bulk *open_files(const struct routes *routes, struct http_request 
 	b->counts = routes->counts;
 	b->uploads = header && line_read_claim(header, &b->claim) ? routes->uploads : NULL;
 	b->files[0].step = b->claim.step;
-	if ((status = open_next(b, true)) == 200)
+	b->fd = routes_open(routes, r, b->files[0].sha256, &b->size);
+	if ((status = begin_file(b, true)) == 200)
 		return b;
 	if (!b->uploads)
 		b->counts->requests[METRICS_MISSED]++;
@@ -232,6 +246,7 @@ static void answer_coded(
 {
 	uint64_t begun_us = clock_monotonic_us();
 	uint64_t rate = throttle_rate(routes_throttle(routes, r));
+	const struct ip client = http_client(r).ip;
 	struct coding_request request;
 	struct http_stream stream;
 	char waited_us[24];
@@ -251,15 +266,19 @@ static void answer_coded(
 		return;
 	snprintf(waited_us, sizeof(waited_us), "%" PRIu64, clock_monotonic_us() - begun_us);
 	b->room = CODING_WINDOW + BULK_FILES_MAX * BULK_SIZE_LEN;
+	if (is_range && b->fd >= 0)
+		b->kept = kept_begin(routes->kept, &(struct kept_key){b->files[0].sha256, client},
+			b->fd, request.end < b->size);
 	if (is_range && rate == 0)
 		watch_socket(b, r);
 	if (is_range && !keep_to_range(b, request.first, request.end)) {
 		close_files(b);
 		routes_text(r, 416, "The range ends beyond the file.\n");
-	} else if (!coder_start(routes->coders, &request,
+	} else if (!coder_start(routes->coders, &client, &request,
 			   &(struct coder_source){read_part, close_files, b}, rate, &stream)) {
 		close_files(b);
-		routes_text(r, 503, "Too many responses are being coded. Ask for plain bytes.\n");
+		routes_text(r, 503,
+			"Too many responses are being coded. Ask again, or for plain bytes.\n");
 	} else {
 		answer_stream(routes, r, &stream, waited_us);
 	}

@@ -16,6 +16,7 @@
 #include "share/peers/lookup.h"
 #include "share/peers/head.h"
 #include "share/serve/checkup.h"
+#include "share/serve/kept_files.h"
 #include "share/serve/upload.h"
 #include "share/serve/manifest.h"
 #include "share/serve/metrics.h"
@@ -50,7 +51,8 @@ struct wanted {
 	bool has_table;            /* the response says that /v1/pieces/ has the file's table */
 	bool offers_bulk;          /* the response says that /v1/files/ may be asked */
 	bool offers_coding;        /* likewise for /v1/coded/ */
-	const char *zone;          /* the label to send, or NULL */
+	struct kept_use kept;
+	const char *zone; /* the label to send, or NULL */
 	/* Set for a local program that could not follow a redirect (proxy.h). */
 	struct lookup *proxy_lookup;
 	_Atomic(uint64_t) *proxy_bytes;
@@ -112,7 +114,7 @@ static void answer_file(const struct wanted *w, int fd, uint64_t size, const cha
 {
 	char sum[SUM_SIZE], digest[ETAG_SIZE], rate[24];
 	struct http_file file = {fd, size, w->etag};
-	struct http_stream paced;
+	struct http_stream paced, kept;
 	struct http_header headers[8] = {{"Digest", sum}, {"Cache-Control", "no-transform"}};
 	size_t count = 2;
 
@@ -135,6 +137,10 @@ static void answer_file(const struct wanted *w, int fd, uint64_t size, const cha
 		headers[count++] = (struct http_header){HEAD_LIMIT, rate};
 		file.fd = -1;
 		stream = &paced;
+	}
+	if (w->kept.file) {
+		kept = kept_wrap(w->kept, stream);
+		stream = kept.close ? &kept : NULL;
 	}
 	snprintf(digest, sizeof(digest), "%.*s", (int)strlen(w->etag) - 2, w->etag + 1);
 	format_sum(w->hash, sum);
@@ -323,6 +329,7 @@ static bool answer_member(const struct routes *routes, const struct wanted *w, i
 			total, "application/octet-stream", &stream);
 	} else if (status != 0) {
 		routes_line_refuse(w->request, status);
+		kept_end(w->kept);
 		fd_close(fd);
 	}
 	return status != 0;
@@ -338,13 +345,34 @@ struct throttle *routes_throttle(const struct routes *routes, const struct http_
 	return routes->throttle;
 }
 
+int routes_open(const struct routes *routes, const struct http_request *r,
+	const uint8_t sha256[static 32], uint64_t *size)
+{
+	int fd = folders_open(routes->folders, sha256, size);
+
+	if (fd >= 0 || !http_header(r, HEAD_CONTINUES))
+		return fd;
+	return kept_files_open(routes->kept, &(struct kept_key){sha256, http_client(r).ip}, size);
+}
+
+/* Only a fetch asks with hop=1 for one part after the other. */
+static void keep_file(const struct routes *routes, struct wanted *w, int fd, uint64_t size)
+{
+	const struct range part = http_part(w->request, w->etag, size);
+	bool has_more = part.status == 206 && part.first + part.length < size;
+
+	if (has_more || http_header(w->request, HEAD_CONTINUES))
+		w->kept = kept_begin(routes->kept,
+			&(struct kept_key){w->hash, http_client(w->request).ip}, fd, has_more);
+}
+
 static void answer_wanted(const struct routes *routes, struct wanted *w)
 {
 	const char *hop = http_query(w->request, "hop");
 	char hex[HEX_LEN + 1];
 	struct wanted *kept;
 	uint64_t size;
-	int fd = folders_open(routes->folders, w->hash, &size);
+	int fd = routes_open(routes, w->request, w->hash, &size);
 
 	hex_encode(w->hash, 32, hex);
 	snprintf(w->etag, sizeof(w->etag), "\"sha256:%s\"", hex);
@@ -357,6 +385,8 @@ static void answer_wanted(const struct routes *routes, struct wanted *w)
 	w->offers_bulk = !w->is_container && hop;
 	w->offers_coding = w->offers_bulk && routes->coders;
 	w->zone = strcmp(http_method(w->request), "HEAD") == 0 ? routes->zone : NULL;
+	if (fd >= 0 && w->offers_bulk)
+		keep_file(routes, w, fd, size);
 	if (answer_member(routes, w, fd))
 		return;
 	if (fd >= 0) {

@@ -12,6 +12,8 @@
 #include "share/serve/agent.h"
 #include "share/serve/channels.h"
 #include "share/serve/checkup.h"
+#include "share/serve/coder.h"
+#include "share/serve/kept_files.h"
 #include "share/serve/metrics.h"
 #include "share/tls/pass_client.h"
 #include "share/tls/pass_server.h"
@@ -49,7 +51,7 @@ struct service {
 	struct metrics metrics;
 	struct checkup checkup;
 	struct throttle throttle;
-	_Atomic(unsigned) coders;
+	struct coders coders;
 	struct agent *agent;
 	struct line_addresses addresses;
 	struct encryption encryption;
@@ -407,9 +409,10 @@ static int start_parts(struct service *s, const struct service_conf *conf, char 
 	routes->throttle = &s->throttle;
 	routes->reports = reports_new();
 	routes->uploads = uploads_new(routes->folders, conf->warn, conf->arg);
+	routes->kept = kept_files_new(routes->folders);
 	routes->channels = s->metrics.channels = channels_new(conf->cache_file);
 	s->addresses = addresses;
-	if (routes->uploads && routes->channels)
+	if (routes->uploads && routes->kept && routes->channels)
 		s->agent = agent_start(routes, &addresses);
 	const struct relays_conf relays = relays_conf_of(s, conf);
 	if (s->agent)
@@ -436,6 +439,7 @@ int service_start(
 	s->turned_away = conf->turned_away;
 	s->arg = conf->arg;
 	pthread_mutex_init(&s->lock, NULL);
+	pthread_mutex_init(&s->coders.lock, NULL);
 	throttle_init(&s->throttle, conf->upload_rate);
 	/* Each connection needs one descriptor for its socket, and one for the file that it
 	 * sends. */
@@ -536,10 +540,12 @@ void service_stop(struct service *s)
 	service_halt(s);
 	agent_stop(s->agent);
 	uploads_free(s->routes.uploads);
+	kept_files_free(s->routes.kept);
 	reports_free(s->routes.reports);
 	channels_free(s->routes.channels);
 	pass_server_stop(s->passes);
 	encryption_fini(&s->encryption);
+	pthread_mutex_destroy(&s->coders.lock);
 	throttle_fini(&s->throttle);
 	pthread_mutex_destroy(&s->lock);
 	free(s);

@@ -379,15 +379,6 @@ static ssize_t await_bytes(struct reader *r, uint64_t at, size_t max)
 	return 0;
 }
 
-static bool is_unchanged(int fd, const struct stat *before)
-{
-	struct stat now;
-
-	return fstat(fd, &now) == 0 && now.st_size == before->st_size &&
-	       now.st_mtim.tv_sec == before->st_mtim.tv_sec &&
-	       now.st_mtim.tv_nsec == before->st_mtim.tv_nsec;
-}
-
 /* Whether what was just read may be sent. If a download's file may not, it is dropped. */
 static bool is_still_shared(const struct reader *r)
 {
@@ -395,14 +386,14 @@ static bool is_still_shared(const struct reader *r)
 	struct uploads *all = u->uploads;
 
 	if (r->is_checked)
-		return is_unchanged(r->fd, &r->opened);
+		return beneath_is_unchanged(r->fd, &r->opened);
 	pthread_mutex_lock(&all->lock);
 	bool is_own = u->is_trusted || !all->folders;
 	bool is_whole = u->status.role == LINE_WHOLE && !u->is_trusted;
 	struct stat complete = u->complete;
 	pthread_mutex_unlock(&all->lock);
 	if ((is_own || folders_hold(all->folders, r->fd)) &&
-		(!is_whole || is_unchanged(r->fd, &complete)))
+		(!is_whole || beneath_is_unchanged(r->fd, &complete)))
 		return true;
 	pthread_mutex_lock(&all->lock);
 	if (r->round == u->round)

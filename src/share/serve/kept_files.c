@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/serve/kept_files.h"
+
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "folder/beneath.h"
+#include "folder/folders.h"
+#include "sys/clock.h"
+#include "sys/fd.h"
+
+#define DELETED " (deleted)" /* how the kernel ends the path of a name that is gone */
+
+struct kept_file {
+	uint8_t sha256[32];
+	struct ip client;
+	int fd; /* parked, or a follower would take its release for one in use; -1: the entry is
+	           free */
+	struct stat opened;
+	unsigned users;
+	uint64_t until_ms;
+};
+
+struct kept_files {
+	struct folders *folders;
+	pthread_mutex_t lock;
+	struct kept_file files[KEPT_FILES];
+};
+
+struct kept_files *kept_files_new(struct folders *folders)
+{
+	struct kept_files *all = calloc(1, sizeof(*all));
+
+	if (!all)
+		return NULL;
+	all->folders = folders;
+	pthread_mutex_init(&all->lock, NULL);
+	for (size_t i = 0; i < KEPT_FILES; i++)
+		all->files[i].fd = -1;
+	return all;
+}
+
+void kept_files_free(struct kept_files *all)
+{
+	if (!all)
+		return;
+	for (size_t i = 0; i < KEPT_FILES; i++)
+		fd_close(all->files[i].fd);
+	pthread_mutex_destroy(&all->lock);
+	free(all);
+}
+
+void kept_files_tidy(struct kept_files *all)
+{
+	uint64_t now_ms = clock_ms();
+
+	pthread_mutex_lock(&all->lock);
+	for (struct kept_file *f = all->files; f < all->files + KEPT_FILES; f++)
+		if (f->users == 0 && now_ms >= f->until_ms)
+			fd_clear(&f->fd);
+	pthread_mutex_unlock(&all->lock);
+}
+
+static struct kept_file *find_file(struct kept_files *all, const struct kept_key *key)
+{
+	for (struct kept_file *f = all->files; f < all->files + KEPT_FILES; f++)
+		if (f->fd >= 0 && ip_equal(&f->client, &key->client) &&
+			memcmp(f->sha256, key->sha256, sizeof(f->sha256)) == 0)
+			return f;
+	return NULL;
+}
+
+/* ---- Serving ---- */
+
+static bool is_as_it_was(int fd, const struct stat *before)
+{
+	struct stat now;
+
+	return beneath_is_unchanged(fd, before) && fstat(fd, &now) == 0 &&
+	       now.st_mode == before->st_mode && now.st_uid == before->st_uid &&
+	       now.st_gid == before->st_gid;
+}
+
+static bool is_deleted(int fd)
+{
+	char path[PATH_MAX];
+
+	(void)beneath_path_of(fd, path);
+	size_t len = strlen(path);
+	return len > strlen(DELETED) && strcmp(path + len - strlen(DELETED), DELETED) == 0;
+}
+
+int kept_files_open(struct kept_files *all, const struct kept_key *key, uint64_t *size)
+{
+	pthread_mutex_lock(&all->lock);
+	const struct kept_file *f = find_file(all, key);
+	int parked = f ? fcntl(f->fd, F_DUPFD_CLOEXEC, 0) : -1;
+	const struct stat opened = f ? f->opened : (struct stat){0};
+	pthread_mutex_unlock(&all->lock);
+	if (parked < 0)
+		return -1;
+	int fd = beneath_unpark(parked);
+	fd_close(parked);
+	bool is_readable = fd >= 0 && !(fcntl(fd, F_GETFL) & O_PATH);
+	if (!is_readable || !is_as_it_was(fd, &opened) ||
+		!(is_deleted(fd) || folders_hold(all->folders, fd)))
+		fd_clear(&fd);
+	*size = (uint64_t)opened.st_size;
+	return fd;
+}
+
+/* ---- Keeping ---- */
+
+static struct kept_file *make_room(struct kept_files *all)
+{
+	struct kept_file *best = NULL;
+
+	for (struct kept_file *f = all->files; f < all->files + KEPT_FILES; f++)
+		if (f->users == 0 && (!best || f->until_ms < best->until_ms))
+			best = f;
+	return best;
+}
+
+/* The newest descriptor is kept, because the same bytes may be in another file by now. */
+struct kept_use kept_begin(
+	struct kept_files *all, const struct kept_key *key, int fd, bool has_more)
+{
+	struct stat st;
+	int parked = fstat(fd, &st) == 0 ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
+
+	if (parked < 0)
+		return (struct kept_use){0};
+	beneath_park(parked);
+	pthread_mutex_lock(&all->lock);
+	struct kept_file *f = find_file(all, key);
+	if (f || (has_more && (f = make_room(all)))) {
+		int former = f->fd;
+		*f = (struct kept_file){
+			.client = key->client, .fd = parked, .opened = st, .users = f->users + 1};
+		memcpy(f->sha256, key->sha256, sizeof(f->sha256));
+		parked = former;
+	}
+	pthread_mutex_unlock(&all->lock);
+	fd_close(parked);
+	return (struct kept_use){all, f, has_more};
+}
+
+void kept_end(struct kept_use use)
+{
+	if (!use.file)
+		return;
+	pthread_mutex_lock(&use.all->lock);
+	use.file->users--;
+	use.file->until_ms = clock_ms() + (use.has_more ? KEPT_MS : KEPT_LAST_MS);
+	pthread_mutex_unlock(&use.all->lock);
+}
+
+struct wrapper {
+	struct kept_use use;
+	struct http_stream inner;
+};
+
+static ssize_t read_inner(void *arg, uint64_t at, void *buffer, size_t max)
+{
+	const struct wrapper *w = arg;
+
+	return w->inner.read(w->inner.arg, at, buffer, max);
+}
+
+static void close_wrapper(void *arg)
+{
+	struct wrapper *w = arg;
+
+	if (w->inner.close)
+		w->inner.close(w->inner.arg);
+	kept_end(w->use);
+	free(w);
+}
+
+struct http_stream kept_wrap(struct kept_use use, const struct http_stream *inner)
+{
+	struct wrapper *w = malloc(sizeof(*w));
+	const struct http_stream own = inner ? *inner : (struct http_stream){0};
+
+	if (!w) {
+		kept_end(use);
+		return own;
+	}
+	*w = (struct wrapper){use, own};
+	return (struct http_stream){own.read ? read_inner : NULL, close_wrapper, w};
+}

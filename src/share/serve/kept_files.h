@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * kept_files: keeps a shared file open between the requests of one download, so that the download
+ * survives if the file is replaced or deleted. A single request would have survived that too.
+ *
+ * A file is kept for the address that has asked for a part before its end. It stays while responses
+ * to that address send it, and for KEPT_MS more. It is no longer served once it has been written
+ * to, has another owner or mode, or has been moved out of the shared folders.
+ *
+ * If KEPT_FILES are kept, the one that is nearest to its end makes room, unless all are in use. All
+ * functions are thread-safe.
+ */
+#ifndef DHT_SHARE_SERVE_KEPT_FILES_H
+#define DHT_SHARE_SERVE_KEPT_FILES_H
+
+#include "http/http.h"
+
+#define KEPT_FILES   256
+#define KEPT_MS      10000
+#define KEPT_LAST_MS 2000 /* after a response that reaches the file's end */
+
+struct folders;
+struct kept_file;
+struct kept_files;
+
+/* Borrows folders. Returns NULL if out of memory. */
+struct kept_files *kept_files_new(struct folders *folders);
+
+/* Accepts NULL. No file may be in use. */
+void kept_files_free(struct kept_files *all);
+
+/* Closes the files whose time is over. Call it about once a second. */
+void kept_files_tidy(struct kept_files *all);
+
+struct kept_key {
+	const uint8_t *sha256;
+	struct ip client;
+};
+
+/* Like folders_open(), for a file that is no longer found there. */
+int kept_files_open(struct kept_files *all, const struct kept_key *key, uint64_t *size);
+
+/* One response. Zeros: its file is not kept. */
+struct kept_use {
+	struct kept_files *all;
+	struct kept_file *file;
+	bool has_more; /* it ends before the file does */
+};
+
+/* A response begins with the shared file fd, which is borrowed. */
+struct kept_use kept_begin(
+	struct kept_files *all, const struct kept_key *key, int fd, bool has_more);
+void kept_end(struct kept_use use);
+
+/* Returns a stream like `inner`, whose close() also calls kept_end(). inner may be NULL. */
+struct http_stream kept_wrap(struct kept_use use, const struct http_stream *inner);
+
+#endif

@@ -1,0 +1,100 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""A download that has begun goes on if its only provider replaces the file."""
+import http.client
+import os
+import pathlib
+import signal
+
+import coding
+import lab
+import seeded
+from test_coding import MIB, SLOW, CodingTest
+
+
+class Replaced(CodingTest):
+    SIZE = MIB
+
+    def setUp(self):
+        super().setUp()
+        self.client = lab.address()
+
+    def begin(self, is_coded=False):
+        """Starts a provider, and asks it for the first bytes. Returns its file."""
+        self.holder, = self.machines(1, data=self.data)
+        self.assertEqual(self.part(0, is_coded), self.data[:1000])
+        return self.holder.file
+
+    def part(self, first, is_coded=False, **more):
+        """Returns 1000 bytes, or the status of a refusal."""
+        more = {"client": self.client, **({"Dht_Continues": "yes"} if first else {}), **more}
+        if is_coded:
+            answer = self.post(self.holder, coding.request(first, first + 1000), **more)
+        else:
+            answer = self.holder.request(f"/sha256/{self.hash}?hop=1",
+                                         Range=f"bytes={first}-{first + 999}", **more)
+        if answer.status >= 300:
+            return answer.status
+        return coding.decode(answer.read())[0] if is_coded else answer.read()
+
+    def replace(self, file):
+        (self.folder / "new").write_bytes(b"new")
+        os.rename(self.folder / "new", file)
+
+    def test_only_that_download_gets_the_rest(self):
+        for begins_coded in False, True:
+            self.replace(self.begin(begins_coded))
+            for is_coded in False, True:
+                self.assertEqual(self.part(1000, is_coded), self.data[1000:2000])
+                self.assertEqual(self.part(1000, is_coded, client=lab.address()), 404)
+                self.assertEqual(self.part(0, is_coded), 404)
+
+    def test_not_after_a_write_or_once_it_is_private(self):
+        def write(file):
+            with open(file, "r+b") as opened:
+                self.replace(file)
+                opened.write(b"secret")
+                opened.flush()
+                os.utime(opened.fileno(), (1, 1))  # the clock may not have moved
+
+        def close(file):
+            file.chmod(0o600)
+            self.replace(file)
+
+        self.addCleanup(os.umask, os.umask(0o022))
+        for harm in write, close, lambda file: file.rename(self.folder / "elsewhere"):
+            harm(self.begin())
+            self.assertEqual([self.part(1000), self.part(1000, True)], [404, 404])
+
+    def test_the_file_is_closed_soon_after_its_last_part(self):
+        def is_open():
+            fds = pathlib.Path(f"/proc/{self.holder.service.pid}/fd")
+            return f"{file} (deleted)" in map(os.path.realpath, fds.iterdir())
+
+        self.replace(file := self.begin())
+        self.assertTrue(is_open())
+        self.assertEqual(self.part(self.SIZE - 1000), self.data[-1000:])
+        lab.wait_for(lambda: not is_open(), "its space has come free")
+
+    def test_a_coded_response_stops_at_a_write(self):
+        """The coder waits for its client, because a window is more than the sockets hold."""
+        self.use(seeded.data(coding.WINDOW))
+        file = self.begin()
+        answer = self.post(self.holder, coding.request(0, coding.WINDOW))
+        with open(file, "ab") as opened:
+            opened.write(b"more")
+        self.assertRaises(http.client.IncompleteRead, answer.read)
+
+    def test_a_fetch(self):
+        """The file does not shrink, so the fetch makes several requests."""
+        holder, one = self.pair(seeded.data(4 * MIB), upload_rate=SLOW)
+        one.fetch(form="plain")
+        lab.wait_for(lambda: one.part.exists() and one.part.stat().st_size > 100_000, "it has begun")
+        one.process.send_signal(signal.SIGSTOP)
+        self.replace(holder.file)
+        one.process.send_signal(signal.SIGCONT)
+        holder.reload()
+        self.assertEqual(one.finish(), "")
+
+
+if __name__ == "__main__":
+    lab.main()
