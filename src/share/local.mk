@@ -80,6 +80,7 @@ libshare_a_SOURCES = \
 	src/share/update/check.c \
 	src/share/update/commit.c \
 	src/share/update/former.c src/share/update/former.h \
+	src/share/update/guess.c src/share/update/guess.h \
 	src/share/update/item.c src/share/update/item.h \
 	src/share/update/load.c \
 	src/share/update/modes.c \

@@ -146,6 +146,21 @@ class Folders:
         self.update({"lib-1/a": self.data, "lib-1/b": seeded.data(SMALL + 100)})
         self.is_delta(self.update({"lib-2/a": edited(self.data)}))
 
+    def test_the_former_version_may_stay_beside_the_new_one(self):
+        files = {"data-01.db": self.data, "index.db": seeded.data(SMALL + 100)}
+        self.update(files)
+        self.is_delta(self.update({**files, "data-02.db": edited(self.data)}))
+
+    def test_a_guess_in_a_private_release_takes_no_file_that_is_more_private(self):
+        for top, old, new, may in ((0o750, 0o644, 0o644, True), (0o750, 0o640, 0o640, True),
+                                   (0o750, 0o600, 0o600, False), (0o700, 0o600, 0o600, True),
+                                   (0o700, 0o600, 0o644, False)):
+            with self.subTest(top=oct(top), old=oct(old), new=oct(new)):
+                self.data = seeded.data(SMALL)
+                self.update({"app-1": self.data}, {".": top, "app-1": old})
+                self.is_delta(self.update({"app-2": edited(self.data)}, {".": top, "app-2": new}),
+                              may)
+
     def test_a_private_file_serves_only_one_that_is_as_private(self):
         for before, after, may in (({"sub/a": 0o600}, {"sub/a": 0o600}, True),
                                    ({"sub/a": 0o600}, {"sub/a": 0o640}, False),
@@ -155,7 +170,6 @@ class Folders:
                 self.is_delta(self.update({"sub/a": edited(self.data)}, after), may)
 
     def test_a_private_file_is_not_named_in_a_request_for_a_public_one(self):
-        """The first request has only one file, so the private file is in the middle."""
         def release():
             return {**{name: seeded.data(9) for name in "abcdefg"}, "e": edited(self.data)}
 

@@ -97,7 +97,7 @@ static int open_replaced(void *exposure, const void *file)
 
 static struct old_file find_replaced(struct fetch *fetch)
 {
-	const struct old_file old = {open_replaced, &fetch->exposure, &fetch->dest};
+	const struct old_file old = {open_replaced, &fetch->exposure, .file = &fetch->dest};
 
 	return old_file_size(&old) > 0 ? old : (struct old_file){0};
 }

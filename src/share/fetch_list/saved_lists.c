@@ -165,7 +165,7 @@ struct old_file saved_lists_find_old(const struct saved_lists *s)
 
 	if (beneath_stat(top, name, &st) != 0)
 		return (struct old_file){0};
-	return (struct old_file){open_old_list, s->update, name};
+	return (struct old_file){open_old_list, s->update, .file = name};
 }
 
 /* ---- The record of former names ---- */

@@ -54,7 +54,7 @@ int assemble_fetch_list(const struct assembly *a, const uint8_t sha256[static 32
 	s->console.fault = (struct fault){0};
 	list_file_init(&list, sha256);
 	if (a->conf->current.sequence != 0)
-		list.old = (struct old_file){open_current_list, &f.fetch.exposure, a->conf};
+		list.old = (struct old_file){open_current_list, &f.fetch.exposure, .file = a->conf};
 	if (fetcher_init(&f, s, &a->conf->fetch, sha256) == 0 && lock_folder(a, &f, &folder) == 0 &&
 		list_file_get(&list, &f, &folder, NULL) == 0) {
 		int error = file_copy(list.fd, to, sha256, &(struct file_reading){0});

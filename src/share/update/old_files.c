@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "share/update/update_impl.h"
 #include "sys/fd.h"
@@ -19,8 +20,8 @@ void old_files_init(struct old_files *o, struct update *u)
 
 void old_files_fini(struct old_files *o)
 {
-	free(o->by_name);
-	free(o->by_size);
+	guess_fini(&o->guess);
+	free(o->notes);
 }
 
 /* ---- Privacy ---- */
@@ -40,10 +41,11 @@ static bool go_up(char *path)
 	return slash != NULL;
 }
 
-/* Returns the most private access that a list gives the name, or a folder above it. */
-static enum sums_access listed_access(const struct sums *sums, const char *name)
+/* Returns the most private access that a list gives the name, or a folder between it and the top.
+ */
+static enum sums_access inner_access(const struct sums *sums, const char *name)
 {
-	enum sums_access access = sums->top;
+	enum sums_access access = SUMS_PUBLIC;
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s", name);
@@ -53,7 +55,12 @@ static enum sums_access listed_access(const struct sums *sums, const char *name)
 	return access;
 }
 
-/* The same by the modes on the disk, which the user may have changed. */
+static enum sums_access listed_access(const struct sums *sums, const char *name)
+{
+	return stricter(sums->top, inner_access(sums, name));
+}
+
+/* The inner access by the modes on the disk, which the user may have changed. */
 static enum sums_access found_access(int top, const char *name, struct stat st)
 {
 	enum sums_access access = exposure_of_mode(st.st_mode);
@@ -67,89 +74,60 @@ static enum sums_access found_access(int top, const char *name, struct stat st)
 	return access;
 }
 
-enum sums_access old_files_privacy(const struct old_files *o, const struct item *it)
+static enum sums_access inner_privacy(const struct old_files *o, const struct item *it)
 {
 	const struct update *u = o->update;
 	mode_t mode = S_ISREG(it->old_mode) ? update_mode(u, it, it->old_mode) : 0666 & ~u->umask;
 
-	return stricter(listed_access(o->base.sums, it->entry->name), exposure_of_mode(mode));
+	return stricter(inner_access(o->base.sums, it->entry->name), exposure_of_mode(mode));
+}
+
+enum sums_access old_files_privacy(const struct old_files *o, const struct item *it)
+{
+	return stricter(o->base.sums->top, inner_privacy(o, it));
 }
 
 /* ---- The guess ---- */
 
-static int by_size(const void *a, const void *b)
-{
-	const struct sums_entry *const *x = a, *const *y = b;
+/* What guesses have found out about a former entry, as many of them compare the same. */
+struct old_note {
+	bool is_known, stays;
+	uint8_t access; /* the inner one */
+};
 
-	return ((*x)->size > (*y)->size) - ((*x)->size < (*y)->size);
+struct guessing {
+	struct old_files *files;
+	enum sums_access most_private;
+};
+
+static enum guess_fate judge_old(void *arg, const struct sums_entry *old)
+{
+	const struct guessing *g = arg;
+	const struct old_files *o = g->files;
+	const struct sums *sums = &o->base.former->sums;
+	struct old_note *note = &o->notes[old - sums->entries];
+
+	/* A file that has only moved stays too. */
+	if (!note->is_known)
+		*note = (struct old_note){true,
+			sums_find(o->base.sums, old->name) ||
+				update_find_hash(o->update, old->sha256),
+			(uint8_t)inner_access(sums, old->name)};
+	if (note->access > g->most_private)
+		return GUESS_BARRED;
+	return note->stays ? GUESS_STAYS : GUESS_VANISHES;
 }
 
-static int compare_last_names(const struct sums_entry *a, const struct sums_entry *b)
-{
-	return strcmp(dest_last_name(a->name), dest_last_name(b->name));
-}
-
-static int by_name(const void *a, const void *b)
-{
-	const struct sums_entry *const *x = a, *const *y = b;
-	int order = compare_last_names(*x, *y);
-
-	return order ? order : by_size(a, b);
-}
-
-/* A file that has only moved is no older version of another. Without memory, nothing is guessed. */
-static void collect_vanished(struct old_files *o)
+/* Returns NULL if there is none. */
+static const char *guess_name(struct old_files *o, const struct item *it)
 {
 	const struct sums *old = &o->base.former->sums;
+	struct guessing g = {o, MIN(old->top, inner_access(o->base.sums, it->entry->name))};
 
-	o->is_collected = true;
-	o->by_name = calloc(old->count + 1, sizeof(struct sums_entry *));
-	o->by_size = calloc(old->count + 1, sizeof(struct sums_entry *));
-	for (size_t i = 0; o->by_name && o->by_size && i < old->count; i++) {
-		const struct sums_entry *e = &old->entries[i];
-		if (!sums_is_file(e) || sums_find(o->base.sums, e->name) ||
-			update_find_hash(o->update, e->sha256) ||
-			listed_access(old, e->name) != SUMS_PUBLIC)
-			continue;
-		o->by_name[o->count] = o->by_size[o->count] = e;
-		o->count++;
-	}
-}
-
-/* Returns the vanished file of the nearest size, or NULL. is_namesake: it must have e's last name.
- */
-static const struct sums_entry *find_nearest(
-	const struct old_files *o, const struct sums_entry *e, bool is_namesake)
-{
-	const struct sums_entry **sorted = is_namesake ? o->by_name : o->by_size, *best = NULL;
-	size_t low = 0, high = o->count;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-		if ((is_namesake ? by_name : by_size)(&sorted[middle], &e) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	for (size_t i = low > 0 ? low - 1 : 0; i <= low && i < o->count; i++) {
-		if (is_namesake && compare_last_names(sorted[i], e) != 0)
-			continue;
-		if (!best || sorted[i]->size - e->size < e->size - best->size)
-			best = sorted[i];
-	}
-	return best;
-}
-
-/* There must be a vanished file. */
-static const char *guess_name(struct old_files *o, const struct sums_entry *e)
-{
-	if (!o->is_sorted) {
-		qsort(o->by_name, o->count, sizeof(struct sums_entry *), by_name);
-		qsort(o->by_size, o->count, sizeof(struct sums_entry *), by_size);
-		o->is_sorted = true;
-	}
-	const struct sums_entry *namesake = find_nearest(o, e, true);
-	return (namesake ? namesake : find_nearest(o, e, false))->name;
+	if (!o->notes && (o->notes = calloc(old->count, sizeof(*o->notes))))
+		guess_init(&o->guess, old);
+	const struct sums_entry *e = guess_pick(&o->guess, it->entry, judge_old, &g);
+	return e ? e->name : NULL;
 }
 
 /* ---- Opening ---- */
@@ -182,12 +160,14 @@ static bool may_use(
 	enum sums_access listed = listed_access(&o->base.former->sums, name);
 	enum sums_access found = found_access(o->base.former->folder->top, name, *st);
 	/* The umask alone makes no file of a list private. */
-	bool is_public = listed == SUMS_PUBLIC &&
-	                 found <= exposure_of_mode(0666 & ~o->update->umask);
+	enum sums_access usual = exposure_of_mode(0666 & ~o->update->umask);
+	bool is_public = listed == SUMS_PUBLIC && found <= usual;
+	bool may_guess = found <= stricter(usual, o->base.former->sums.top) &&
+	                 found <= inner_privacy(o, it);
 	bool is_more_private = listed > listed_access(o->base.sums, it->entry->name) ||
 	                       found > old_files_privacy(o, it);
 
-	if (is_more_private || (!is_public && !has_old_name(o, it)))
+	if (is_more_private || (!may_guess && !has_old_name(o, it)))
 		return false;
 	return exposure_is_served(&o->update->fetcher->fetch.exposure, fd) ||
 	       (is_public && is_as_listed(o, name, fd, st));
@@ -197,9 +177,9 @@ static int open_old(void *arg, const void *item)
 {
 	struct old_files *o = arg;
 	const struct item *it = item;
-	const char *name = has_old_name(o, it) ? it->entry->name : guess_name(o, it->entry);
+	const char *name = has_old_name(o, it) ? it->entry->name : guess_name(o, it);
 	struct stat st;
-	int fd = beneath_open_file(o->base.former->folder->top, name, &st);
+	int fd = name ? beneath_open_file(o->base.former->folder->top, name, &st) : -1;
 
 	if (fd >= 0 && !may_use(o, it, name, fd, &st))
 		fd_clear(&fd);
@@ -210,7 +190,7 @@ struct old_file old_files_find(struct old_files *o, const struct item *it)
 {
 	bool is_new = !has_old_name(o, it);
 
-	if (is_new && !o->is_collected)
-		collect_vanished(o);
-	return is_new && o->count == 0 ? (struct old_file){0} : (struct old_file){open_old, o, it};
+	if (is_new && o->base.former->sums.count == 0)
+		return (struct old_file){0};
+	return (struct old_file){open_old, o, it, .is_guess = is_new};
 }

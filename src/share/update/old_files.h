@@ -3,20 +3,21 @@
  * old_files: picks the old file (download/old_chunks.h) for each download of an update, within the
  * rules of fetch/exposure.h.
  *
- * It is the file of the same name. For a new name it is a guess: among the public files that have
- * vanished from the list, the one of the nearest size. Those with the same last name come first.
+ * It is the file of the same name. For a new name it is a guess (guess.h). That takes no file which
+ * is more private than its release as a whole. With the modes of the top folders left aside, the
+ * file must also be no more private than the new one.
  */
 #ifndef DHT_SHARE_UPDATE_OLD_FILES_H
 #define DHT_SHARE_UPDATE_OLD_FILES_H
 
+#include "share/update/guess.h"
 #include "share/update/update.h"
 
 struct old_files {
 	struct update *update;
 	struct update_base base;
-	const struct sums_entry **by_name, **by_size; /* the files that a guess may pick */
-	size_t count;
-	bool is_collected, is_sorted;
+	struct guess guess;
+	struct old_note *notes; /* for each former entry; NULL: nothing has been guessed yet */
 };
 
 void old_files_init(struct old_files *o, struct update *u);

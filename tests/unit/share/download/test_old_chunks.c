@@ -32,7 +32,7 @@ static int open_old(void *arg, const void *file)
 	return opened_fd;
 }
 
-static const struct old_file present = {open_old, NULL, ""}, missing = {open_old, NULL, NULL};
+static const struct old_file present = {open_old, .file = ""}, missing = {open_old, .file = NULL};
 
 static int set_up(void **state)
 {

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * guess: finds the file of a former list that is most likely the old version of a file with a new
+ * name. Pure.
+ *
+ * The words that two paths have in common decide first: at the start and at the end of the folder,
+ * and of the last name. Among equals a file that has vanished is the likelier one, and then the one
+ * of the nearest size. A file that is much smaller comes last, because it could save little.
+ *
+ * To be quick with large lists, it compares only the files that are next to the new one in one of
+ * four orders.
+ */
+#ifndef DHT_SHARE_UPDATE_GUESS_H
+#define DHT_SHARE_UPDATE_GUESS_H
+
+#include "list/sums.h"
+
+#define GUESS_ORDERS 4
+#define GUESS_NEAR   8 /* on each side, in each order */
+
+/* Initialize it with zeros. */
+struct guess {
+	const struct sums_entry **sorted[GUESS_ORDERS];
+	size_t count;
+};
+
+enum guess_fate { GUESS_BARRED, GUESS_STAYS, GUESS_VANISHES };
+
+/* Says whether an old file may be picked, and whether the new list still has it. */
+typedef enum guess_fate guess_judge(void *arg, const struct sums_entry *old);
+
+/* Borrows the former list. Without memory, nothing is guessed. */
+void guess_init(struct guess *g, const struct sums *old);
+void guess_fini(struct guess *g);
+
+/* Returns NULL if there is no file to pick. */
+const struct sums_entry *guess_pick(
+	const struct guess *g, const struct sums_entry *e, guess_judge *judge, void *arg);
+
+#endif
