@@ -44,6 +44,7 @@ libshare_a_SOURCES = \
 	src/share/download/from_provider.c \
 	src/share/download/from_url.c \
 	src/share/download/inbox.c src/share/download/inbox.h \
+	src/share/download/no_delta.c src/share/download/no_delta.h \
 	src/share/download/old_chunks.c src/share/download/old_chunks.h \
 	src/share/download/partial.c src/share/download/partial.h \
 	src/share/download/pieces.c src/share/download/pieces.h \
@@ -132,6 +133,7 @@ libshare_a_SOURCES = \
 	src/share/line/protocol.c src/share/line/protocol.h \
 	src/share/line/roster.c src/share/line/roster.h \
 	src/share/line/rules.c src/share/line/rules.h \
+	src/share/peers/distance.c src/share/peers/distance.h \
 	src/share/peers/election.c src/share/peers/election.h \
 	src/share/peers/fanout.c src/share/peers/fanout.h \
 	src/share/peers/head.c src/share/peers/head.h \

@@ -20,6 +20,12 @@
 #define BAR_MIN       ((uint64_t)16 << 10)
 #define BAR_MAX       ((uint64_t)256 << 20)
 #define BAR_GROWTH    16
+#define FAR_BYTES     8192 /* in each round trip */
+/* From far away, in round trips: what a trial costs, and what it costs to stop ranges. A sample
+ * costs that too, so it has to be worth more work. */
+#define TRIAL_TRIPS 4
+#define STOP_TRIPS  16
+#define BUSY_TRIPS  32
 
 static uint64_t rate_of(uint64_t bytes, uint64_t us)
 {
@@ -42,10 +48,24 @@ static uint64_t sample_size(const struct choice *c)
 	return MAX(MIN(missing, GROWTH * c->sample_bytes), SAMPLE_MIN);
 }
 
-/* The plain bytes that have to come before the next trial. */
+/* Whether round trips are what holds one connection back, and not a slow link or a limit. */
+static bool is_far(const struct choice *c, const struct choice_file *f)
+{
+	return f->connections > 1 && !c->is_limited && f->trip_ms >= CHOICE_FAR_MS &&
+	       c->link * f->trip_ms / 1000 >= FAR_BYTES;
+}
+
+static uint64_t far_trips_us(const struct choice *c, const struct choice_file *f, uint64_t count)
+{
+	return is_far(c, f) ? count * f->trip_ms * 1000 : 0;
+}
+
+/* The plain bytes that have to come before the next trial. While windows pay, they make up for a
+ * loss sooner than plain bytes would. */
 static uint64_t rest_size(const struct choice *c, const struct choice_file *f, uint64_t at)
 {
-	uint64_t excess_us = (uint64_t)MAX(c->loss_us - CHOICE_LOSS_US, 0);
+	int64_t allowed_us = CHOICE_LOSS_US + (int64_t)far_trips_us(c, f, TRIAL_TRIPS);
+	uint64_t excess_us = c->has_paid ? 0 : (uint64_t)MAX(c->loss_us - allowed_us, 0);
 	uint64_t bytes = excess_us * LOSS_SHARE / 1000 * c->link / 1000;
 
 	bytes = MAX(bytes, MAX(f->coding.until, at) - at);
@@ -59,6 +79,11 @@ static uint64_t window_size(
 	/* The machines of a line then pause for their scans at the same time. */
 	uint64_t bytes = MAX(CODING_WINDOW - past, CODING_WINDOW / 2);
 
+	if (is_far(c, f))
+		return (c->has_paid && !c->was_refused ? CODING_WINDOW : CHOICE_TRIAL) /
+		       CHOICE_LANES;
+	if (c->was_refused) /* it may be refused again, so its scan is kept short */
+		bytes = CHOICE_TRIAL;
 	if (has_names)
 		return MIN(bytes, MAX(c->link * WINDOW_S, SAMPLE_MIN));
 	if (c->has_paid)
@@ -66,26 +91,60 @@ static uint64_t window_size(
 	return f->size > CHOICE_TRIAL ? CHOICE_PEEK : CHOICE_TRIAL;
 }
 
+static enum choice_reason why_no_names(
+	const struct choice *c, const struct choice_file *f, uint64_t at)
+{
+	if (!f->has_old)
+		return CHOICE_NO_OLD;
+	if (c->shuns_names)
+		return CHOICE_SLOW_UPLINK;
+	return at < f->naming.until ? f->miss : CHOICE_NO_REASON;
+}
+
+static struct choice_plan plan_rest(
+	const struct choice *c, const struct choice_file *f, uint64_t bytes)
+{
+	bool is_wide = is_far(c, f) && bytes > CHOICE_PEEK;
+
+	return (struct choice_plan){is_wide ? CHOICE_RANGES : CHOICE_PLAIN, MAX(bytes, BAR_MIN),
+		f->has_old ? c->setback : CHOICE_NO_OLD};
+}
+
 struct choice_plan choice_next(const struct choice *c, const struct choice_file *f, uint64_t at)
 {
-	bool has_names = f->has_old && !c->shuns_names && at >= f->naming.until;
-	struct choice_plan plan = {has_names ? CHOICE_DELTA : CHOICE_COMPRESS, 0};
-	bool is_short = f->size != 0 && f->size < at + CHOICE_FILE_MIN;
+	struct choice_plan plan = {CHOICE_COMPRESS, 0, why_no_names(c, f, at)};
+	bool has_names = plan.reason == CHOICE_NO_REASON;
 	uint64_t rest = rest_size(c, f, at);
 
-	if (!c->is_offered || c->link >= CHOICE_FAST || is_short)
-		return (struct choice_plan){CHOICE_PLAIN, UINT64_MAX};
+	if (!c->is_offered)
+		return (struct choice_plan){CHOICE_PLAIN, UINT64_MAX, CHOICE_NOT_OFFERED};
+	if (c->link >= CHOICE_FAST)
+		return (struct choice_plan){CHOICE_PLAIN, UINT64_MAX, CHOICE_FAST_LINK};
+	if (f->size != 0 && f->size < at + CHOICE_FILE_MIN)
+		return (struct choice_plan){CHOICE_PLAIN, UINT64_MAX, CHOICE_NO_REASON};
 	if (rest > 0)
-		return (struct choice_plan){CHOICE_PLAIN, MAX(rest, BAR_MIN)};
+		return plan_rest(c, f, rest);
 	if (c->is_sampled)
 		plan.bytes = window_size(c, f, at, has_names);
-	else if (f->is_list)
+	else if (f->is_list && !is_far(c, f))
 		plan.bytes = CODING_WINDOW;
 	else if (has_names && c->coded + f->size <= CHOICE_TRIAL)
 		plan.bytes = CHOICE_TRIAL - c->coded; /* a sample would be much of a small update */
-	if (plan.bytes == 0 || f->size == 0)
-		return (struct choice_plan){CHOICE_SAMPLE, sample_size(c)};
+	if (plan.bytes == 0 || f->size == 0) {
+		bool is_wide = f->size != 0 && is_far(c, f);
+		return (struct choice_plan){
+			is_wide ? CHOICE_RANGES : CHOICE_SAMPLE, sample_size(c), CHOICE_FAST_LINK};
+	}
+	plan.kind = has_names ? CHOICE_DELTA : CHOICE_COMPRESS;
 	return plan;
+}
+
+/* There is only one after a window that has not paid, and after a failure. */
+unsigned choice_lanes(const struct choice *c, const struct choice_file *f)
+{
+	if (!is_far(c, f) || f->coding.next > 0 || c->bar > 0)
+		return 1;
+	return MIN(f->connections, CHOICE_LANES);
 }
 
 static uint64_t clamp_offset(int64_t offset, uint64_t size)
@@ -112,16 +171,34 @@ uint32_t choice_upload_ms(const struct choice *c, uint32_t names)
 	return (uint32_t)MIN((uint64_t)names * CODING_NAME_LEN * 1000 / rate, UPLOAD_MAX_MS);
 }
 
+/* How long the work before a window may take. */
+static uint64_t preparing_us(const struct choice *c, uint64_t bytes)
+{
+	return link_us(c, bytes) / (c->has_found ? 1 : LOSS_SHARE) + CHOICE_LOSS_US;
+}
+
 bool choice_ends_scan(const struct choice *c, uint64_t bytes, uint64_t us)
 {
-	uint64_t worth_us = link_us(c, bytes) / (c->has_found ? 1 : LOSS_SHARE);
+	return c->link != 0 && us > preparing_us(c, bytes);
+}
 
-	return c->link != 0 && us > worth_us + CHOICE_LOSS_US;
+/* Plain bytes would take the link from the coders, which would then stay taken for longer. */
+bool choice_ends_wait(const struct choice *c, uint64_t bytes, uint64_t us)
+{
+	return c->was_refused || us > preparing_us(c, bytes);
+}
+
+/* The part of a time that delays this window's bytes. */
+static uint64_t own_us(const struct choice_window *w, uint64_t us)
+{
+	return w->is_lane ? us / CHOICE_LANES : us;
 }
 
 bool choice_ends_window(const struct choice *c, const struct choice_window *w)
 {
-	return c->link != 0 && MIN(w->sender_us, w->all_us) > link_us(c, w->bytes) + CHOICE_LOSS_US;
+	uint64_t sender_us = own_us(w, MIN(w->sender_us, w->all_us));
+
+	return c->link != 0 && sender_us > link_us(c, w->bytes) + CHOICE_LOSS_US;
 }
 
 /* ---- Learning ---- */
@@ -135,23 +212,39 @@ static void add_loss(struct choice *c, int64_t loss_us, uint64_t bytes)
 
 void choice_plain(struct choice *c, uint64_t bytes, uint64_t trip_us, uint64_t body_us)
 {
-	c->barred -= MIN(c->barred, bytes);
-	add_loss(c, 0, bytes);
 	/* The first request may have waited until the upstream machine had begun. */
 	bool is_first = c->sample_bytes == 0 && !c->is_sampled;
+
+	c->barred -= MIN(c->barred, bytes);
 	c->sample_us += is_first ? body_us : trip_us + body_us;
 	c->sample_bytes += bytes;
-	if (c->sample_bytes < (c->sample_us < SAMPLE_US ? SAMPLE_MAX : SAMPLE_MIN))
-		return;
-	c->link = MAX(c->link, rate_of(c->sample_bytes, c->sample_us));
-	c->is_sampled = true;
-	c->sample_bytes = c->sample_us = 0;
+	if (c->sample_bytes >= (c->sample_us < SAMPLE_US ? SAMPLE_MAX : SAMPLE_MIN)) {
+		c->link = MAX(c->link, rate_of(c->sample_bytes, c->sample_us));
+		c->is_sampled = true;
+		c->sample_bytes = c->sample_us = 0;
+	}
+	add_loss(c, 0, bytes);
 }
 
+enum choice_reason choice_miss(const struct choice_window *w)
+{
+	if (w->copied * MATCH_SHARE >= w->bytes)
+		return CHOICE_NO_REASON;
+	return w->is_scan_cut ? CHOICE_SLOW_WORK : CHOICE_DIFFERENT;
+}
+
+static bool has_saved(const struct choice_window *w)
+{
+	return 10 * w->transferred <= 9 * w->bytes;
+}
+
+/* Windows that were under way together are one trial. */
 static void note_trial(struct choice_rest *r, bool has_paid, const struct choice_window *w)
 {
 	if (has_paid)
 		*r = (struct choice_rest){0};
+	else if (w->is_ahead && r->next > 0)
+		r->until += w->bytes;
 	else
 		*r = (struct choice_rest){
 			w->first + w->bytes + r->next, 2 * r->next + MAX(w->bytes, CHOICE_TRIAL)};
@@ -159,21 +252,47 @@ static void note_trial(struct choice_rest *r, bool has_paid, const struct choice
 
 static void note_naming(struct choice *c, struct choice_file *f, const struct choice_window *w)
 {
-	bool has_found = w->copied * MATCH_SHARE >= w->bytes;
+	bool is_same_miss = w->is_ahead && f->naming.next > 0;
 
-	c->has_found = has_found;
-	note_trial(&f->naming, has_found, w);
-	f->aligns_ends = !has_found && !f->aligns_ends;
-	if (has_found)
+	f->miss = choice_miss(w);
+	c->has_found = f->miss == CHOICE_NO_REASON;
+	note_trial(&f->naming, c->has_found, w);
+	f->aligns_ends = !c->has_found && (is_same_miss ? f->aligns_ends : !f->aligns_ends);
+	if (c->has_found)
 		f->shift = w->shift;
 }
 
-/* While the work sets the pace, the link may have become faster unnoticed. */
-static void note_work(struct choice *c, uint64_t work_us, uint64_t all_us)
+/* Notes what windows and scouts have in common. */
+static void note_window(struct choice *c, struct choice_file *f, const struct choice_window *w)
 {
-	if (2 * work_us > all_us)
-		c->busy_us += work_us;
-	if (c->busy_us >= BUSY_US << c->resamples) {
+	c->coded += w->bytes;
+	c->bar = 0;
+	if (w->has_names)
+		note_naming(c, f, w);
+}
+
+static void note_verdict(
+	struct choice *c, struct choice_file *f, const struct choice_window *w, bool has_paid)
+{
+	c->has_paid = has_paid;
+	note_trial(&f->coding, has_paid, w);
+	if (has_paid) {
+		c->was_refused = false;
+		return;
+	}
+	c->setback = has_saved(w) || w->is_scan_cut ? CHOICE_SLOW_WORK : CHOICE_DIFFERENT;
+	if (is_far(c, f)) /* the next trial is a scout, which needs ranges beside it */
+		f->coding.until = MAX(f->coding.until, w->first + w->bytes + CHOICE_TRIAL);
+}
+
+/* While the work sets the pace, the link may have become faster unnoticed. */
+static void note_work(struct choice *c, const struct choice_file *f, const struct choice_window *w)
+{
+	uint64_t work_us = w->prepare_us + MIN(w->sender_us, w->all_us);
+
+	if (2 * work_us > w->all_us)
+		c->busy_us += own_us(w, work_us);
+	if (c->busy_us >= (BUSY_US + far_trips_us(c, f, BUSY_TRIPS)) << c->resamples) {
 		c->resamples++;
 		c->is_sampled = false;
 	}
@@ -181,32 +300,53 @@ static void note_work(struct choice *c, uint64_t work_us, uint64_t all_us)
 
 void choice_coded(struct choice *c, struct choice_file *f, const struct choice_window *w)
 {
-	uint64_t sender_us = MIN(w->sender_us, w->all_us), work_us = w->prepare_us + sender_us;
-	bool has_saved = 10 * w->transferred <= 9 * w->bytes;
+	uint64_t prepare_us = own_us(w, w->prepare_us);
+	uint64_t sender_us = own_us(w, MIN(w->sender_us, w->all_us));
 
-	c->coded += w->bytes;
-	c->bar = 0;
-	if (w->has_names)
-		note_naming(c, f, w);
+	note_window(c, f, w);
 	if (c->link == 0)
 		return;
 	c->link = MAX(c->link, rate_of(w->transferred, MAX(w->all_us, SAMPLE_US)));
 	/* The sender, the link and the receiver work at the same time. */
 	uint64_t plain_us = MAX(link_us(c, w->bytes), w->storing_us);
 	uint64_t stream_us = MAX(link_us(c, w->transferred), w->receiver_us);
-	uint64_t coded_us = w->prepare_us + MAX(stream_us, sender_us);
-	c->has_paid = has_saved && coded_us <= plain_us;
-	note_trial(&f->coding, c->has_paid, w);
+	uint64_t coded_us = prepare_us + MAX(stream_us, sender_us);
+	bool is_slow = coded_us > plain_us, is_half = 2 * w->transferred <= w->bytes;
+	bool is_hiccup = is_slow && is_half && c->loss_us <= CHOICE_LOSS_US;
+	note_verdict(c, f, w, has_saved(w) && (!is_slow || is_hiccup));
 	/* A trial cuts one plain request into three. */
-	uint64_t wasted_us = work_us + 2 * w->trip_us;
-	add_loss(c, (int64_t)(has_saved ? coded_us - plain_us : wasted_us), w->bytes);
-	note_work(c, work_us, w->all_us);
+	uint64_t wasted_us = prepare_us + sender_us + own_us(w, 2 * w->trip_us);
+	add_loss(c, (int64_t)(has_saved(w) ? coded_us - plain_us : wasted_us), w->bytes);
+	if (!is_hiccup)
+		note_work(c, f, w);
+}
+
+/* A scout is too short to show how long the work takes. */
+bool choice_scouted(struct choice *c, struct choice_file *f, const struct choice_window *w)
+{
+	note_window(c, f, w);
+	note_verdict(c, f, w, has_saved(w));
+	uint64_t stopping_us = c->has_paid ? far_trips_us(c, f, STOP_TRIPS) : 0;
+	add_loss(c, (int64_t)(link_us(c, 2 * w->bytes) + stopping_us), 0); /* with its names */
+	return c->has_paid;
+}
+
+static void bar(struct choice *c, uint64_t bytes, enum choice_reason why)
+{
+	c->barred = c->bar = MIN(bytes, BAR_MAX);
+	c->setback = why;
 }
 
 void choice_failed(struct choice *c, const struct choice_window *w)
 {
-	c->bar = MIN(MAX(BAR_GROWTH * c->bar, BAR_MIN), BAR_MAX);
-	c->barred = c->bar;
-	uint64_t coded_us = w->prepare_us + link_us(c, w->transferred);
+	uint64_t coded_us = own_us(w, w->prepare_us) + link_us(c, w->transferred);
+
+	bar(c, MAX(BAR_GROWTH * c->bar, BAR_MIN), CHOICE_FAILED);
 	add_loss(c, (int64_t)(coded_us - link_us(c, w->bytes)), w->bytes);
+}
+
+void choice_refused(struct choice *c)
+{
+	bar(c, MAX(2 * c->bar, CHOICE_PEEK), CHOICE_REFUSED);
+	c->was_refused = true;
 }

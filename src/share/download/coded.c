@@ -12,10 +12,12 @@
 #include "share/coding/decoder.h"
 #include "share/line/bulk.h"
 #include "share/line/protocol.h"
+#include "share/peers/distance.h"
 #include "sys/clock.h"
 
 #define SLICE_US   10000
-#define LONG_MATCH 8 /* so many chunks in a row show where the old file has the window */
+#define PAUSE_US   50000 /* before it asks again for a coder; the pauses double */
+#define LONG_MATCH 8     /* so many chunks in a row show where the old file has the window */
 #define LINES_MAX  (BULK_FILES_MAX * BULK_LINE_MAX)
 
 static_assert(BULK_FILES_MAX == CODING_FILES_MAX, "each file has its bit in the request");
@@ -24,11 +26,13 @@ static_assert(CODING_HEAD_LEN + CODING_NAMES_MAX * CODING_NAME_LEN + LINES_MAX <
 
 enum coded_state {
 	CODED_SCANNING,
+	CODED_PAUSED, /* the sender has no free coder */
 	CODED_ASKING,
 	CODED_WAITING, /* all that has arrived is decoded */
 	CODED_DECODING,
 	CODED_COMPLETE,
 	CODED_GIVEN_UP, /* the sender is too busy */
+	CODED_REFUSED,  /* it has not got a coder in time */
 	CODED_FAILED,
 };
 
@@ -42,14 +46,17 @@ struct coded {
 	size_t file_count;
 	uint64_t size; /* of the window, or about that of the files */
 
-	uint64_t asked_us;
+	bool has_turn;
+	uint64_t hiccup_us;           /* the longest read of its scan */
+	uint64_t asked_us, waited_us; /* for the response's headers */
+	uint64_t paused_us, again_us; /* all its pauses, and when the last one ends */
 	struct choice_window window;
 	struct old_chunks old;
 	struct decoder *decoder;
 	uint32_t copy_first, copy_count; /* what is left of a DECODER_COPY */
 	/* The request's body; then what has arrived of the response, and is not decoded yet. */
-	size_t queue_len;
-	uint8_t queue[CODING_BODY_MAX];
+	size_t queue_at, queue_end, queue_size;
+	uint8_t queue[];
 };
 
 static bool is_range(const struct coded *c)
@@ -59,7 +66,9 @@ static bool is_range(const struct coded *c)
 
 struct coded *coded_new(const struct coded_conf *conf, const struct peer_ask *plain)
 {
-	struct coded *c = calloc(1, sizeof(*c));
+	/* Bytes that do not shrink grow a little. Only touched pages use memory. */
+	size_t size = CODING_BODY_MAX + (conf->is_ahead ? (size_t)(plain->end - plain->first) : 0);
+	struct coded *c = calloc(1, sizeof(*c) + size);
 
 	if (!c || !peer_pool_open(conf->pool)) {
 		free(c);
@@ -67,12 +76,16 @@ struct coded *coded_new(const struct coded_conf *conf, const struct peer_ask *pl
 	}
 	c->conf = *conf;
 	c->plain = *plain;
+	c->queue_size = size;
 	memcpy(c->sha256, plain->sha256, sizeof(c->sha256));
 	snprintf(c->header, sizeof(c->header), "%s", plain->header ? plain->header : "");
 	snprintf(c->lines, sizeof(c->lines), "%s", plain->post ? plain->post : "");
 	randombytes_buf(&c->old.seed, sizeof(c->old.seed));
 	c->head = (struct coding_request){plain->first, plain->end, .seed = c->old.seed};
-	c->window = (struct choice_window){.first = plain->first, .shift = conf->file->shift};
+	c->window = (struct choice_window){.first = plain->first,
+		.shift = conf->file->shift,
+		.is_lane = conf->is_lane,
+		.is_ahead = conf->is_ahead};
 	return c;
 }
 
@@ -109,14 +122,14 @@ static enum peer_take take_response(void *arg, const void *data, size_t len)
 
 	if (!is_accepted(c))
 		return PEER_STOP;
-	if (len > sizeof(c->queue) - c->queue_len)
-		return PEER_NO_ROOM;
-	memcpy(c->queue + c->queue_len, data, len);
-	c->queue_len += len;
+	if (len > c->queue_size - c->queue_end)
+		return c->has_turn ? PEER_NO_ROOM : PEER_STOP;
+	memcpy(c->queue + c->queue_end, data, len);
+	c->queue_end += len;
 	return PEER_TAKEN;
 }
 
-static void send_request(struct coded *c)
+static enum coded_state send_request(struct coded *c)
 {
 	uint8_t *at = c->queue + CODING_HEAD_LEN;
 
@@ -125,6 +138,7 @@ static void send_request(struct coded *c)
 	for (size_t i = 0; i < c->old.count; i++, at += CODING_NAME_LEN)
 		store_be64(at, c->old.chunks[i].name);
 	at = mempcpy(at, c->lines, strlen(c->lines));
+	peer_request_fini(c->conf.request);
 	peer_request_start(c->conf.request, c->conf.pool,
 		&(struct peer_ask){.to = c->plain.to,
 			.sha256 = c->sha256,
@@ -133,7 +147,7 @@ static void send_request(struct coded *c)
 			.post_len = (size_t)(at - c->queue),
 			.header = c->header[0] ? c->header : NULL,
 			.continues = c->plain.continues,
-			.least_rate = c->plain.least_rate,
+			.least_rate = c->has_turn ? c->plain.least_rate : 0,
 			.upload_ms = choice_upload_ms(c->conf.choice, c->old.count),
 			.doubts_limit = c->plain.doubts_limit,
 			.is_bulky = true,
@@ -141,6 +155,8 @@ static void send_request(struct coded *c)
 			.arg = c});
 	if (c->conf.pool->transferred)
 		*c->conf.pool->transferred += (uint64_t)c->old.count * CODING_NAME_LEN;
+	c->asked_us = clock_monotonic_us();
+	return CODED_ASKING;
 }
 
 /* After an incomplete scan, the next window gets the rest of the old file. */
@@ -150,25 +166,41 @@ static void shorten_window(struct coded *c)
 	c->head.end = c->head.first + c->size;
 }
 
+/* One slow read does not end the scan: the next one shows whether the disk is slow. */
 static enum coded_state scan(struct coded *c)
 {
-	uint64_t end_us = clock_monotonic_us() + SLICE_US, now_us;
+	uint64_t now_us = clock_monotonic_us(), end_us = now_us + SLICE_US;
 	bool has_more;
 
 	do {
+		uint64_t before_us = now_us;
 		has_more = old_chunks_scan(&c->old);
 		now_us = clock_monotonic_us();
+		c->hiccup_us = MAX(c->hiccup_us, now_us - before_us);
 	} while (has_more && now_us < end_us);
 	c->window.prepare_us = c->window.has_names ? now_us - c->conf.begun_us : 0;
-	if (has_more && !choice_ends_scan(c->conf.choice, c->size, c->window.prepare_us))
+	uint64_t steady_us = now_us - c->conf.begun_us - c->hiccup_us;
+	if (has_more && !choice_ends_scan(c->conf.choice, c->size, steady_us))
 		return CODED_SCANNING;
+	c->window.is_scan_cut = has_more;
 	if (has_more && is_range(c))
 		shorten_window(c);
-	if (!(c->decoder = decoder_new(c->old.count)))
-		return CODED_FAILED;
-	send_request(c);
-	c->asked_us = clock_monotonic_us();
-	return CODED_ASKING;
+	return (c->decoder = decoder_new(c->old.count)) ? send_request(c) : CODED_FAILED;
+}
+
+/* Only a delta is worth a wait. A window that is ahead asks again in its turn, when the one before
+ * it has freed a coder. */
+static enum coded_state take_refusal(struct coded *c)
+{
+	uint64_t pause_us = MAX(c->paused_us, PAUSE_US);
+
+	if (!c->has_turn)
+		return CODED_PAUSED;
+	c->paused_us += pause_us + c->waited_us;
+	c->again_us = clock_monotonic_us() + pause_us;
+	if (c->old.count == 0 || choice_ends_wait(c->conf.choice, c->size, c->paused_us))
+		return CODED_REFUSED;
+	return CODED_PAUSED;
 }
 
 /* Only the response shows when the names have arrived. A plain request would have needed the round
@@ -176,12 +208,13 @@ static enum coded_state scan(struct coded *c)
 static enum coded_state await_response(struct coded *c)
 {
 	const struct peer_request *r = c->conf.request;
-	uint64_t us = clock_monotonic_us() - c->asked_us;
+	uint64_t us = c->waited_us = clock_monotonic_us() - c->asked_us;
 
-	if (peer_request_is_running(r))
-		c->window.trip_us = 1000 * peer_pool_rtt(c->conf.pool).least_ms;
+	if (!is_accepted(c) && peer_request_is_running(r))
+		return CODED_ASKING;
 	if (!is_accepted(c))
-		return peer_request_is_running(r) ? CODED_ASKING : CODED_FAILED;
+		return peer_request_status(r) == 503 ? take_refusal(c) : CODED_FAILED;
+	c->window.trip_us = UINT64_C(1000) * distance_ms(&c->plain.to.ip);
 	us -= MIN(us, r->head.waited_us);
 	us -= MIN(us, c->window.trip_us);
 	c->window.prepare_us += c->old.count > 0 ? us : 0;
@@ -235,15 +268,21 @@ static enum coded_state take_step(struct coded *c, const uint8_t **bytes, size_t
 static enum coded_state decode(struct coded *c)
 {
 	uint64_t begun_us = clock_monotonic_us(), before = c->window.bytes, now_us;
-	const uint8_t *bytes = c->queue;
+	const uint8_t *first = c->queue + c->queue_at, *bytes = first;
+	size_t len = c->queue_end - c->queue_at;
 	enum coded_state state;
 
 	do {
-		state = take_step(c, &bytes, &c->queue_len);
+		state = take_step(c, &bytes, &len);
 		now_us = clock_monotonic_us();
 	} while (state == CODED_DECODING && now_us < begun_us + SLICE_US);
-	uint64_t used = (uint64_t)(bytes - c->queue), decoded = c->window.bytes - before;
-	memmove(c->queue, bytes, c->queue_len);
+	uint64_t used = (uint64_t)(bytes - first), decoded = c->window.bytes - before;
+	c->queue_at += used;
+	if (len <= CODING_BODY_MAX) { /* a longer queue is not worth moving */
+		memmove(c->queue, bytes, len);
+		c->queue_at = 0;
+		c->queue_end = len;
+	}
 	c->window.transferred += used;
 	c->window.receiver_us += now_us - begun_us;
 	c->window.all_us = now_us - c->conf.begun_us;
@@ -259,19 +298,30 @@ static enum coded_state judge_response(const struct coded *c)
 	bool lacks_bytes = is_range(c) && w->bytes < c->size;
 
 	/* A response that brings nothing could go on forever. */
-	if (w->transferred > 2 * w->bytes + sizeof(c->queue))
+	if (w->transferred > 2 * w->bytes + CODING_BODY_MAX)
 		return CODED_FAILED;
 	if (peer_request_is_running(r))
 		return choice_ends_window(c->conf.choice, w) ? CODED_GIVEN_UP : CODED_WAITING;
 	return r->result != CURLE_OK || lacks_bytes ? CODED_FAILED : CODED_COMPLETE;
 }
 
-void coded_advance(struct coded *c)
+void coded_prepare(struct coded *c)
 {
 	if (c->state == CODED_SCANNING)
 		c->state = scan(c);
 	if (c->state == CODED_ASKING)
 		c->state = await_response(c);
+}
+
+void coded_advance(struct coded *c)
+{
+	/* Until now it may have waited for the upstream machine, so it could not be slow. */
+	if (!c->has_turn)
+		peer_request_demand(c->conf.request, c->plain.least_rate);
+	c->has_turn = true;
+	if (c->state == CODED_PAUSED && clock_monotonic_us() >= c->again_us)
+		c->state = send_request(c);
+	coded_prepare(c);
 	if (c->state == CODED_WAITING || c->state == CODED_DECODING)
 		c->state = decode(c);
 	if (c->state == CODED_WAITING)
@@ -279,6 +329,21 @@ void coded_advance(struct coded *c)
 }
 
 /* ---- Its state ---- */
+
+uint64_t coded_range_end(const struct coded *c)
+{
+	return c->state == CODED_SCANNING ? 0 : c->head.end;
+}
+
+bool coded_is_refused(const struct coded *c)
+{
+	return c && c->state == CODED_PAUSED;
+}
+
+const struct choice_window *coded_window(const struct coded *c)
+{
+	return &c->window;
+}
 
 bool coded_is_running(const struct coded *c)
 {
@@ -302,21 +367,38 @@ bool coded_has_stalled(const struct coded *c)
 	return is_accepted(c) ? c->window.bytes > 0 : c->old.count == 0;
 }
 
-void coded_end(struct coded *c, bool is_right)
+/* Tells the choice if the request has not worked. Returns whether it has. */
+static bool check_end(struct coded *c, bool is_right)
 {
 	const struct peer_request *r = c->conf.request;
-	uint64_t waited_us = clock_monotonic_us() - c->asked_us;
 
+	if (c->state == CODED_REFUSED) {
+		choice_refused(c->conf.choice);
+		return false;
+	}
 	/* Compression needs no uplink, so it goes on. */
-	if (c->old.count > 0 && peer_request_status(r) == 0 && waited_us / 1000 >= PEER_SLOW_MS)
+	if (c->old.count > 0 && peer_request_status(r) == 0 && c->waited_us / 1000 >= PEER_SLOW_MS)
 		c->conf.choice->shuns_names = true;
 	else if (r->result == CURLE_OPERATION_TIMEDOUT && !coded_has_stalled(c))
-		c->window.prepare_us += waited_us;
+		c->window.prepare_us += clock_monotonic_us() - c->asked_us;
 	bool has_worked = c->state == CODED_GIVEN_UP || (c->state != CODED_FAILED && is_right);
-	if (!has_worked || c->window.bytes == 0)
+	if (!has_worked || c->window.bytes == 0) {
 		choice_failed(c->conf.choice, &c->window);
-	else
+		return false;
+	}
+	c->conf.choice->is_limited = r->head.is_limited;
+	return true;
+}
+
+void coded_end(struct coded *c, bool is_right)
+{
+	if (check_end(c, is_right))
 		choice_coded(c->conf.choice, c->conf.file, &c->window);
+}
+
+bool coded_end_scout(struct coded *c)
+{
+	return check_end(c, true) && choice_scouted(c->conf.choice, c->conf.file, &c->window);
 }
 
 void coded_note_plain(struct choice *choice, const struct peer_request *r)
@@ -324,6 +406,7 @@ void coded_note_plain(struct choice *choice, const struct peer_request *r)
 	curl_off_t bytes = 0, sent_us = 0, answered_us = 0, ended_us = 0;
 
 	choice->is_offered = r->head.has_coding;
+	choice->is_limited = r->head.is_limited;
 	curl_easy_getinfo(r->curl, CURLINFO_SIZE_DOWNLOAD_T, &bytes);
 	curl_easy_getinfo(r->curl, CURLINFO_PRETRANSFER_TIME_T, &sent_us);
 	curl_easy_getinfo(r->curl, CURLINFO_STARTTRANSFER_TIME_T, &answered_us);

@@ -6,7 +6,8 @@
  *     coded_new() ─▶ peer_pool_run() and coded_advance(), while it is running ─▶ coded_end()
  *
  * It scans the old files, sends the request, and decodes the response. It works in short slices,
- * so that the caller can keep reporting. The functions that only ask accept NULL.
+ * so that the caller can keep reporting. If all of the sender's coders are taken, it asks again for
+ * a while. The functions that only ask accept NULL.
  */
 #ifndef DHT_SHARE_DOWNLOAD_CODED_H
 #define DHT_SHARE_DOWNLOAD_CODED_H
@@ -23,6 +24,8 @@ struct coded_conf {
 	struct choice *choice;
 	struct choice_file *file;
 	uint64_t begun_us; /* when the caller began to prepare it */
+	bool is_lane;      /* others may run at the same time */
+	bool is_ahead;     /* it begins before its turn, and has room for its whole response */
 };
 
 /* plain: the request that this one replaces: for a range with an end, or for files (line/bulk.h).
@@ -34,6 +37,18 @@ void coded_add(struct coded *c, uint64_t size, bool is_private, const struct old
 	struct choice_range old_range);
 
 void coded_advance(struct coded *c);
+
+/* In place of that, before its turn: it scans and asks, and only keeps the response. */
+void coded_prepare(struct coded *c);
+
+/* Where its range ends; 0 during the scan, which may shorten it. */
+uint64_t coded_range_end(const struct coded *c);
+
+/* Whether the sender has had no coder for it, and it has yet to ask again. */
+bool coded_is_refused(const struct coded *c);
+
+/* What it has brought so far. */
+const struct choice_window *coded_window(const struct coded *c);
 
 bool coded_is_running(const struct coded *c);
 
@@ -50,6 +65,9 @@ bool coded_has_stalled(const struct coded *c);
 /* Tells the choice how a request has done that is no longer running. is_right: the caller has
  * found nothing wrong with the bytes. */
 void coded_end(struct coded *c, bool is_right);
+
+/* The same for a scout. Returns whether to code again. */
+bool coded_end_scout(struct coded *c);
 
 /* Accepts NULL. The caller ends the request before the pool runs again. */
 void coded_free(struct coded *c);

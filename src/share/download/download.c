@@ -47,7 +47,7 @@ bool download_step(struct download *d, const struct transfer *t)
 		d->grown_size = d->verify.size;
 		d->grown_ms = clock_ms();
 	}
-	d->is_preparing = t && coded_is_preparing(t->windows.coded);
+	d->is_preparing = t && coded_is_preparing(windows_front(&t->windows)->coded);
 	from_line_tell(d, t);
 	d->is_cancelled = d->is_cancelled || !d->step(d->arg, t);
 	return !d->is_cancelled;
@@ -56,7 +56,7 @@ bool download_step(struct download *d, const struct transfer *t)
 enum download_end download_transfer(struct download *d, struct transfer *t, enum transfer_end *how)
 {
 	unsigned taken_back = d->verify.taken_back;
-	uint64_t size = d->verify.size, transferred = d->transferred;
+	uint64_t size = d->verify.size;
 	unsigned most = t->url && d->url->may_expire ? 1 : d->connections;
 
 	t->pool = &d->pool;
@@ -66,18 +66,13 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 	t->verify = &d->verify;
 	t->width = &d->width;
 	prepare_windows(d, &t->windows);
-	/* The new source in a line is still sending to the machine that this one overtakes. Its
-	 * queue would pass for distance, and end the coding. */
-	bool stays_single = d->has_halved && t->claim;
 	if (d->width.count == 0 || !addr_equal(&d->source, &t->from))
-		d->width = (struct width){.most = most, .count = 1, .is_single = stays_single};
+		d->width = (struct width){.most = most, .count = 1};
 	d->source = t->from;
 	member_asks(d->member, &t->from);
 	(void)download_step(d, NULL); /* a short transfer may end before its first step */
 	*how = transfer_run(t);
 	d->is_preparing = false;
-	if (d->verify.size >= size + LINE_FILE_MIN && !d->is_list)
-		d->has_halved = d->transferred - transferred < (d->verify.size - size) / 2;
 	if (t->was_coded && size < d->file.coded_from)
 		d->file.coded_from = size;
 	from_line_tell(d, t);

@@ -103,7 +103,6 @@ struct download {
 		struct choice choice;
 	} choices[DOWNLOAD_CHOICES]; /* of the latest sources */
 	bool is_preparing;           /* see struct member_progress */
-	bool has_halved;             /* the last transfer has needed less than half of its bytes */
 	struct line_client call;
 	unsigned call_turn; /* the member's turn when `call` began */
 };

@@ -4,8 +4,10 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "share/download/download_impl.h"
+#include "share/peers/distance.h"
 #include "sys/clock.h"
 
 #define SERVED_BYTES 32768 /* a request that brings so many shows that the machine works */
@@ -95,6 +97,8 @@ void from_line_tell(struct download *d, const struct transfer *t)
 		.slack = d->file.slack,
 		.transferred = d->transferred,
 		.is_preparing = d->is_preparing,
+		.trip_ms = MAX(
+			distance_ms(&d->line.head.ip), distance_ms(&d->line.status.source.ip)),
 		.is_service_away = is_service_away(d)};
 	uint64_t now = clock_ms();
 

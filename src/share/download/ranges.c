@@ -29,6 +29,7 @@ struct ranges {
 	char header[sizeof("If-Range: ") + HEAD_VALIDATOR_MAX];
 	uint8_t *window; /* a ring of WIDTH_WINDOW bytes, or NULL. Only touched pages use memory */
 	bool has_worked; /* the server has sent bytes of a range */
+	bool leaves_one;
 	uint64_t grown_ms, grown_size;           /* when the file last grew, and to what */
 	uint64_t begun_ms, got_bytes, waited_ms; /* the pool's, when the measurement began */
 	struct range tail;
@@ -199,11 +200,11 @@ static void start_requests(struct ranges *r, bool has_lead, uint64_t now_ms)
 {
 	/* The range at the file's end is left to the lead, unless the server makes that wait. */
 	bool is_silent = r->has_worked && now_ms > r->grown_ms + SILENT_MS + 2 * r->width->trip_ms;
-	size_t running = has_lead;
+	size_t running = has_lead, most = MIN(r->width->count, r->width->most - r->leaves_one);
 
 	for (size_t i = 0; i < r->count; i++)
 		running += slot(r, i)->is_asked;
-	for (size_t i = 0; running < r->width->count && (i < r->count || extend(r)); i++) {
+	for (size_t i = 0; running < most && (i < r->count || extend(r)); i++) {
 		struct range *one = slot(r, i);
 		bool is_done = one->at == one->end || one->end <= r->file->size;
 		bool is_left = has_lead && !is_silent && one->first <= r->file->size;
@@ -227,7 +228,7 @@ static void measure(struct ranges *r, uint64_t now_ms)
 	if (sample.ms < width_period_ms(r->width))
 		return;
 	/* A web server's pauses would look like a queue. */
-	sample.trip_ms = r->ask.hop ? 0 : peer_pool_rtt(r->pool).now_ms;
+	sample.trip_ms = r->ask.hop ? 0 : peer_pool_trip_ms(r->pool);
 	if (r->begun_ms != 0)
 		width_judge(r->width, &sample, now_ms);
 	r->begun_ms = now_ms;
@@ -240,6 +241,11 @@ static void measure(struct ranges *r, uint64_t now_ms)
 static bool is_front_over(struct ranges *r)
 {
 	return slot(r, 0)->end <= r->file->size && (!slot(r, 0)->is_asked || r->count == SLOTS);
+}
+
+void ranges_leave_one(struct ranges *r, bool leaves_one)
+{
+	r->leaves_one = leaves_one;
 }
 
 bool ranges_advance(struct ranges *r, bool has_lead, uint64_t now_ms)

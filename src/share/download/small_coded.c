@@ -30,14 +30,14 @@ struct choice_plan small_plan(struct small_slot *s, const struct wish *w)
 	s->choice = download_choice(s->batch->download, &s->source->at, may_offer(s));
 	s->file = (struct choice_file){planned_size(w->job), .has_old = w->job->old.open != NULL};
 	if (w->start)
-		return (struct choice_plan){CHOICE_PLAIN, UINT64_MAX};
+		return (struct choice_plan){CHOICE_PLAIN, UINT64_MAX, CHOICE_NO_REASON};
 	return choice_next(s->choice, &s->file, 0);
 }
 
 bool small_start_coded(struct small_slot *s, const struct peer_ask *plain)
 {
-	const struct coded_conf conf = {
-		&s->batch->pool, &s->request, s->choice, &s->file, clock_monotonic_us()};
+	const struct coded_conf conf = {&s->batch->pool, &s->request, s->choice, &s->file,
+		.begun_us = clock_monotonic_us()};
 	const struct wish *w;
 	unsigned least = UINT_MAX;
 

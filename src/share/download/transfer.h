@@ -4,7 +4,7 @@
  * the download. If one connection is too slow for a web server or a far machine, ranges (ranges.h)
  * take the request's place. When one connection is left, a new request loads the rest.
  *
- * If a machine offers coded responses, several requests may follow each other (windows.h).
+ * If a machine offers coded responses, coding/choice.h picks the kind of each request.
  *
  * transfer_url.c and transfer_machine.c have the two loops, with their states. The calling thread
  * does the work, and blocks meanwhile.
@@ -44,6 +44,7 @@ struct transfer {
 	bool accepted;  /* the response's headers are valid, and its body is the file */
 	uint64_t total; /* the file's size as reported; 0: a URL gave none */
 	bool was_coded; /* some of the bytes that it has added */
+	uint64_t reasons[CHOICE_REASONS]; /* the bytes from a machine, by why they were no delta */
 	bool was_slow;
 	bool was_cut; /* the provider closed the connection in the middle of the file */
 	struct peer_error failure;    /* why it failed; the kind may be PEER_ERR_NONE */

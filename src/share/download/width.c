@@ -46,11 +46,6 @@ uint64_t width_range(const struct width *w)
 	return clamp(round_bytes(w) / w->count, RANGE_MIN, WIDTH_WINDOW / (w->count + 1));
 }
 
-bool width_may_help(const struct width *w, uint64_t left)
-{
-	return w->most > 1 && w->trip_ms >= WIDTH_FAR_MS && left >= LEFT_MIN;
-}
-
 void width_begin_wide(struct width *w, uint64_t left)
 {
 	if (w->rate != 0 || w->is_narrow || left < WIDE_MIN)
@@ -111,23 +106,12 @@ static void count_miss(
 		*w = (struct width){w->most, 1, w->trip_ms, .is_narrow = true};
 }
 
-/* A probe seems to gain if it follows a dip. Its connections then stay, but are not needed. */
-static void note_single(struct width *w, const struct width_sample *s, uint64_t rate)
-{
-	bool is_full = w->before == 0 && (w->failures > 0 || has_queue(w, s));
-
-	if (w->count == 1)
-		w->best_single = MAX(w->best_single, rate);
-	w->is_single = is_full && !is_faster(w->rate, w->best_single);
-}
-
 void width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms)
 {
 	uint64_t rate = s->bytes * 1000 / s->ms;
 	bool has_gained = is_faster(rate, w->rate), is_rising = is_faster(rate, w->last_rate);
 
 	w->last_rate = rate;
-	note_single(w, s, rate);
 	if (w->before != 0 && !has_gained) {
 		count_miss(w, s, is_rising, now_ms);
 		return;

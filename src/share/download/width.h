@@ -22,7 +22,6 @@
 
 #define WIDTH_USUAL  8
 #define WIDTH_MAX    32
-#define WIDTH_FAR_MS 3 /* with a shorter round trip to a machine, one connection fills the link */
 #define WIDTH_WINDOW ((uint64_t)32 << 20) /* the bytes of all ranges at a time */
 
 /* For one server. The caller sets the first three, and zeros the rest. */
@@ -35,12 +34,10 @@ struct width {
 	uint64_t last_rate;   /* in the latest measurement */
 	bool is_warm;         /* the first connection has stopped gaining speed */
 	bool is_narrow;       /* it has begun wide in vain */
-	bool is_single;       /* a probe, a queue or a rate limit has shown that one is enough */
 	unsigned before;      /* `count` before the current probe; 0: there is none */
 	unsigned misses;      /* measurements of that probe that were not faster */
 	unsigned failures;    /* probes that have brought nothing */
 	uint64_t single_rate; /* of one connection, before the others came */
-	uint64_t best_single; /* the best measurement with one connection */
 	uint64_t worse_ms;    /* for how long all have been slower than that */
 	/* No probe before early_ms; nor before late_ms, if the speed is still about futile_rate. */
 	uint64_t early_ms, late_ms, futile_rate;
@@ -56,9 +53,6 @@ struct width_sample {
 /* Begins with all connections, unless something has been measured, or few bytes are left.
  * trip_ms must not be 0. */
 void width_begin_wide(struct width *w, uint64_t left);
-
-/* Whether more than one connection to a machine may ever be tried for so many bytes. */
-bool width_may_help(const struct width *w, uint64_t left);
 
 /* How long to measure for each width_judge(). */
 uint64_t width_period_ms(const struct width *w);

@@ -5,78 +5,149 @@
 
 #include "sys/clock.h"
 
-/* Whether ranges may do better than this plan. They get another chance in each long rest. */
-static bool prefers_ranges(const struct windows *w, const struct choice_plan *plan,
-	const struct width *width, uint64_t at)
-{
-	bool is_long_rest = plan->kind == CHOICE_PLAIN && plan->bytes >= CODING_WINDOW;
+#define SCOUT_REACH (CODING_WINDOW / CHOICE_LANES) /* it names the chunks for so large a window */
 
-	if (w->file.is_list || plan->bytes == UINT64_MAX)
-		return false;
-	return width_may_help(width, w->file.size - MIN(w->file.size, at)) &&
-	       (!width->is_single || is_long_rest);
+static struct lane *lane_at(struct windows *w, size_t i)
+{
+	return &w->lanes[(w->front + i) % CHOICE_LANES];
 }
 
-static struct choice_plan plan_request(struct windows *w, const struct width *width, uint64_t at)
+struct choice_plan windows_plan(struct windows *w, uint64_t at)
 {
-	static const struct choice_plan all_plain = {CHOICE_PLAIN, UINT64_MAX};
-
-	if (w->choice && w->wide.is_on)
-		choice_plain(
-			w->choice, at - w->wide.first, 0, clock_monotonic_us() - w->wide.begun_us);
-	w->wide.is_on = false;
 	if (!w->choice)
-		return all_plain;
+		return (struct choice_plan){CHOICE_PLAIN, UINT64_MAX, CHOICE_FAILED};
 	const struct choice_plan plan = choice_next(w->choice, &w->file, at);
-	if (prefers_ranges(w, &plan, width, at)) {
-		uint64_t rest = plan.kind == CHOICE_PLAIN ? plan.bytes : 0;
-		w->wide = (struct wide_request){true, at, at + rest, clock_monotonic_us()};
-		return all_plain;
-	}
-	if (plan.kind == CHOICE_DELTA && w->old_size == 0) {
-		w->old_size = old_file_size(&w->old);
-		w->file.has_old = w->old_size > 0;
-		return choice_next(w->choice, &w->file, at);
-	}
-	return plan;
+	if (plan.kind != CHOICE_DELTA || w->old_size > 0)
+		return plan;
+	w->old_size = old_file_size(&w->old);
+	w->file.has_old = w->old_size > 0;
+	return choice_next(w->choice, &w->file, at);
 }
 
-void windows_start(struct windows *w, struct peer_request *r, struct peer_pool *pool,
-	struct peer_ask *ask, const struct width *width)
-{
-	const struct coded_conf conf = {pool, r, w->choice, &w->file, clock_monotonic_us()};
-	const struct choice_plan plan = plan_request(w, width, ask->first);
-	uint64_t size = w->file.size != 0 ? w->file.size : UINT64_MAX;
-	uint64_t left = size - MIN(size, ask->first);
-	const struct choice_range window = {ask->first, ask->first + MIN(plan.bytes, left)};
+/* ---- Starting ---- */
 
-	windows_fini(w);
-	w->is_bounded = plan.bytes < left || choice_is_coded(&plan);
-	if (w->is_bounded)
-		ask->end = window.end;
-	if (choice_is_coded(&plan) && (w->coded = coded_new(&conf, ask)))
-		coded_add(w->coded, window.end - window.first, false,
-			plan.kind == CHOICE_DELTA ? &w->old : NULL,
-			choice_old_range(&w->file, window, w->old_size));
-	else
-		peer_request_start(r, pool, ask);
+/* named: the part of the new file for which the old chunks are named. */
+static bool start_lane(struct windows *w, struct lane *l, const struct choice_plan *plan,
+	const struct peer_ask *ask, struct choice_range named)
+{
+	const struct coded_conf conf = {w->pool, &l->request, w->choice, &w->file,
+		clock_monotonic_us(), choice_lanes(w->choice, &w->file) > 1, w->count > 0};
+
+	*l = (struct lane){coded_new(&conf, ask), .reason = plan->reason};
+	if (l->coded)
+		coded_add(l->coded, ask->end - ask->first, false,
+			plan->kind == CHOICE_DELTA ? &w->old : NULL,
+			choice_old_range(&w->file, named, w->old_size));
+	return l->coded != NULL;
 }
 
-bool windows_end(struct windows *w, const struct peer_request *r, uint64_t size)
+bool windows_add(struct windows *w, const struct choice_plan *plan, const struct peer_ask *rest)
 {
-	if (w->coded) {
-		coded_end(w->coded, true);
-		return size < w->file.size && !coded_has_stalled(w->coded);
-	}
-	if (!w->choice || !r->is_accepted || r->result != CURLE_OK)
+	struct peer_ask ask = *rest;
+
+	ask.end = MIN(ask.first + plan->bytes, w->file.size);
+	if (!start_lane(
+		    w, lane_at(w, w->count), plan, &ask, (struct choice_range){ask.first, ask.end}))
 		return false;
-	coded_note_plain(w->choice, r);
-	w->file.size = r->total;
-	return w->is_bounded && size == r->ask.end && size < r->total;
+	w->count++;
+	return true;
 }
 
-void windows_fini(struct windows *w)
+void windows_ask_ahead(struct windows *w, struct peer_ask rest)
 {
-	coded_free(w->coded);
-	w->coded = NULL;
+	if (w->count + w->refusals >= choice_lanes(w->choice, &w->file))
+		return;
+	rest.first = coded_range_end(lane_at(w, w->count - 1)->coded);
+	rest.continues = true;
+	if (rest.first == 0)
+		return;
+	const struct choice_plan plan = windows_plan(w, rest.first);
+	if (choice_is_coded(&plan))
+		(void)windows_add(w, &plan, &rest);
+}
+
+static enum peer_take drop_bytes(void *arg, const void *data, size_t len)
+{
+	(void)arg, (void)data, (void)len;
+	return PEER_TAKEN;
+}
+
+void windows_scout(struct windows *w, const struct choice_plan *plan, struct peer_ask rest)
+{
+	uint64_t first = rest.first - MIN(rest.first, SCOUT_REACH / 2);
+
+	rest.end = MIN(rest.first + CHOICE_SCOUT, w->file.size);
+	rest.take = drop_bytes;
+	(void)start_lane(
+		w, &w->scout, plan, &rest, (struct choice_range){first, first + SCOUT_REACH});
+}
+
+/* ---- Running ---- */
+
+void windows_advance(struct windows *w)
+{
+	if (w->scout.coded)
+		coded_advance(w->scout.coded);
+	for (size_t i = 0; i < w->count; i++) {
+		struct lane *l = lane_at(w, i);
+		if (i == 0)
+			coded_advance(l->coded);
+		else
+			coded_prepare(l->coded);
+		if (coded_is_refused(l->coded) && !l->was_refused) {
+			l->was_refused = true;
+			w->refusals++;
+		}
+	}
+}
+
+bool windows_are_busy(const struct windows *w)
+{
+	const struct lane *last = &w->lanes[(w->front + w->count - 1) % CHOICE_LANES];
+	bool is_scanning = w->count > 0 && coded_range_end(last->coded) == 0;
+
+	return is_scanning || coded_is_busy(windows_front(w)->coded) ||
+	       coded_is_busy(w->scout.coded);
+}
+
+/* ---- Ending ---- */
+
+static void free_lane(struct lane *l)
+{
+	peer_request_fini(&l->request);
+	coded_free(l->coded);
+	l->coded = NULL;
+}
+
+enum choice_reason windows_end_front(struct windows *w)
+{
+	const struct lane *l = lane_at(w, 0);
+
+	coded_end(l->coded, true);
+	return l->reason != CHOICE_NO_REASON ? l->reason : choice_miss(coded_window(l->coded));
+}
+
+bool windows_shift(struct windows *w, uint64_t size)
+{
+	bool is_complete = coded_range_end(lane_at(w, 0)->coded) == size;
+
+	free_lane(lane_at(w, 0));
+	w->front = (w->front + 1) % CHOICE_LANES;
+	return --w->count > 0 && is_complete;
+}
+
+bool windows_end_scout(struct windows *w)
+{
+	if (!w->scout.coded || coded_is_running(w->scout.coded))
+		return false;
+	bool has_paid = coded_end_scout(w->scout.coded);
+	free_lane(&w->scout);
+	return has_paid;
+}
+
+void windows_drop(struct windows *w)
+{
+	free_lane(&w->scout);
+	while (w->count > 0)
+		free_lane(lane_at(w, --w->count));
 }

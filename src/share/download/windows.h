@@ -1,42 +1,72 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * windows: divides a transfer into plain and coded requests, as coding/choice.h says. They follow
- * each other on one connection. After a coded request has failed, a plain one asks the same source.
+ * windows: the coded requests of a transfer that are under way, as coding/choice.h plans them.
  *
- * A far machine may need several connections, and their ranges are plain (ranges.h). So a large
- * file from there is coded only once width.h has found that one connection fills the link.
+ *     |=============|###-|##--|#---|----|..............|
+ *       in the file   the front is decoded; the others scan, ask, and keep their responses
+ *
+ * From a near machine there is only the front. From far away, the scans, names and round trips of
+ * several windows overlap. If a window brings less than it was asked for, those behind it are
+ * dropped. Beside ranges there is no front, but there may be a scout.
  */
 #ifndef DHT_SHARE_DOWNLOAD_WINDOWS_H
 #define DHT_SHARE_DOWNLOAD_WINDOWS_H
 
 #include "share/download/coded.h"
-#include "share/download/width.h"
 
 struct windows {
 	/* The caller sets these, and zeros the rest. */
 	struct choice *choice; /* NULL: one plain request loads all */
 	struct choice_file file;
 	struct old_file old;
+	struct peer_pool *pool;
 
-	struct coded *coded; /* the current request; NULL: it is plain */
-	bool is_bounded;     /* it is coded, or ends before the file does */
-	/* It is plain and for all the rest, so that ranges can take over. From the offset `until`
-	 * on, the caller starts the next request if one connection has proved enough. */
-	struct wide_request {
-		bool is_on;
-		uint64_t first, until, begun_us;
-	} wide;
+	/* Private to windows.c. */
+	struct lane {
+		struct coded *coded;
+		struct peer_request request;
+		enum choice_reason reason;
+		bool was_refused;
+	} lanes[CHOICE_LANES]; /* a ring */
+	size_t front, count;
+	unsigned refusals; /* each has taken one lane away */
+	struct lane scout;
 	uint64_t old_size; /* 0: the old file has not been opened yet */
 };
 
-/* Starts the next request in r, which is unused. It may narrow the range of `ask`. */
-void windows_start(struct windows *w, struct peer_request *r, struct peer_pool *pool,
-	struct peer_ask *ask, const struct width *width);
+/* How to ask for the bytes from the offset `at` on. */
+struct choice_plan windows_plan(struct windows *w, uint64_t at);
 
-/* Call it once when the request has ended, and the file has `size` bytes. Returns whether another
- * request has to follow. */
-bool windows_end(struct windows *w, const struct peer_request *r, uint64_t size);
+/* Adds a window for a coded plan, in place of the request `rest` for all the rest. Returns false if
+ * out of memory. */
+bool windows_add(struct windows *w, const struct choice_plan *plan, const struct peer_ask *rest);
 
-void windows_fini(struct windows *w);
+/* Adds a further window behind the last one, if one is due. */
+void windows_ask_ahead(struct windows *w, struct peer_ask rest);
+
+/* Starts a scout for a coded plan, at the start of `rest`. */
+void windows_scout(struct windows *w, const struct choice_plan *plan, struct peer_ask rest);
+
+/* Call it after each run of the pool, which must not wait while they are busy. */
+void windows_advance(struct windows *w);
+bool windows_are_busy(const struct windows *w);
+
+/* The window whose bytes come now. Its `coded` is NULL if there is none. */
+static inline const struct lane *windows_front(const struct windows *w)
+{
+	return &w->lanes[w->front];
+}
+
+/* Call it once when the front has ended. Returns why it was no delta. */
+enum choice_reason windows_end_front(struct windows *w);
+
+/* Frees the front. Returns whether another window continues a file of this size. */
+bool windows_shift(struct windows *w, uint64_t size);
+
+/* Frees the scout if it has ended. Returns whether it says to code again. */
+bool windows_end_scout(struct windows *w);
+
+/* Ends all requests. The windows may be used again. */
+void windows_drop(struct windows *w);
 
 #endif

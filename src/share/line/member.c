@@ -235,6 +235,7 @@ void member_progressed(struct member *m, const struct member_progress *now_has, 
 	m->progress_ms = now_ms;
 	m->watch.transferred = now_has->transferred;
 	m->watch.slack = now_has->slack;
+	m->watch.trip_ms = now_has->trip_ms;
 }
 
 void member_busy(struct member *m)

@@ -103,6 +103,7 @@ struct member_progress {
 	bool is_service_away; /* its dht share has gone, and is not back yet */
 	uint64_t transferred; /* bytes on the network so far; only its growth means something */
 	bool is_preparing;    /* it reads an old file, or sends the names of that file's chunks */
+	uint32_t trip_ms;     /* see struct line_watch */
 };
 
 void member_progressed(struct member *m, const struct member_progress *now_has, uint64_t now_ms);

@@ -15,16 +15,23 @@
 /* a longer gap between steps means that this machine stalled */
 #define PAUSE_MS 500
 /* A machine is not keeping up if it is LAG bytes behind its source, and one in LAG_SHARE of all. */
-#define LAG_SHARE   250
-#define LAG         ((uint64_t)512 << 10)
-#define HEAD_LAGS   3  /* measurements in a row, if the source is a head */
-#define QUEUE_MS    50 /* extra round-trip time that jitter does not explain */
-#define FUTILE_MAX  2
-#define SLOW_MS     20000 /* how long a machine considers its own link slow */
-#define PROBE_S     10    /* with more download time left, overtaking as a test is worth its cost */
-#define LEAF_S      3
-#define STALL_BYTES 50000 /* fewer bytes in STALL_MS are no progress */
-#define STALL_MS    5000
+#define LAG_SHARE  250
+#define LAG        ((uint64_t)512 << 10)
+#define HEAD_LAGS  3  /* measurements in a row, if the source is a head */
+#define QUEUE_MS   50 /* extra round-trip time that jitter does not explain */
+#define FUTILE_MAX 2
+#define SLOW_MS    20000 /* how long a machine considers its own link slow */
+#define PROBE_S    10    /* with more download time left, overtaking as a test is worth its cost */
+#define LEAF_S     3
+#define FAR_MS     3
+/* Round trips: until a new connection has its first response, until the first member has its first
+ * bytes, and until its speed means something. */
+#define ANSWER_TRIPS 3
+#define BEGIN_TRIPS  10
+#define WARM_TRIPS   25
+#define LANES        4     /* of the requests from a far head, only the first can be passed on */
+#define STALL_BYTES  50000 /* fewer bytes in STALL_MS are no progress */
+#define STALL_MS     5000
 /* Added to the timeout for each position in the line: bytes reach later members later, and only
  * one member should switch its source. */
 #define STAGGER_MS  100
@@ -273,7 +280,7 @@ void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_m
  * only while no machine knows the size. Nor can it send while this machine prepares a request. */
 static bool is_stalled(struct line_watch *w, uint64_t now_ms)
 {
-	uint64_t patience_ms = STALL_MS +
+	uint64_t patience_ms = STALL_MS + BEGIN_TRIPS * (uint64_t)w->trip_ms +
 	                       STAGGER_MS *
 	                               (uint64_t)(w->depth < STAGGER_MAX ? w->depth : STAGGER_MAX);
 	bool may_send = w->source.total != 0 || w->ticket.total == 0;
@@ -313,6 +320,14 @@ static bool has_proved_slow(struct line_watch *w, uint64_t rate)
 	return w->futile >= FUTILE_MAX;
 }
 
+/* A source that keeps bytes back, until those before them have come, is faster than it seems. */
+static uint64_t seconds_left_at(const struct line_watch *w, uint64_t file_rate, uint64_t wire_rate)
+{
+	uint64_t factor = w->trip_ms >= FAR_MS ? w->source.wire_rate / (wire_rate + 1) : 1;
+
+	return beyond(w->ticket.total, w->size) / (file_rate * MIN(MAX(factor, 1), LANES) + 1);
+}
+
 /* Whether to overtake the upstream machine as a test. If it has the whole file, or downloads from a
  * machine that has, our lag behind it does not show how fast it could send. Only a test shows
  * whether it is the bottleneck. One test at the front of the line is enough. */
@@ -345,9 +360,10 @@ static bool is_lagging(const struct line_watch *w, const struct line_sample *now
 	uint64_t their_wire = per_second(w->window.their_wire, now->their_wire, ms);
 	uint64_t stock = per_second(w->window.own, now->theirs, ms);
 
-	/* A coded file grows in bursts, so only a lag of a whole measurement counts. */
-	bool is_coded = theirs / 2 > their_wire;
-	if (is_coded && now->own >= w->window.theirs)
+	/* A file that is coded or far grows in bursts, so only a lag of a whole measurement counts.
+	 */
+	bool has_bursts = theirs / 2 > their_wire || w->trip_ms >= FAR_MS;
+	if (has_bursts && now->own >= w->window.theirs)
 		return false;
 	/* A machine that was overtaken may be waiting for its new source, so it is measured by what
 	 * it could have sent. */
@@ -449,7 +465,7 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 {
 	uint64_t file_rate = per_second(w->window.own, now->own, receiving_ms(w, now));
 	uint64_t rate = per_second(w->window.own_wire, now->own_wire, receiving_ms(w, now));
-	uint64_t seconds_left = beyond(w->ticket.total, now->own) / (file_rate + 1);
+	uint64_t seconds_left = seconds_left_at(w, file_rate, rate);
 	bool lags = is_lagging(w, now, file_rate, rate);
 
 	/* A head's file grows in bursts if it loads ranges, and the last burst makes it whole. To
@@ -493,7 +509,7 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	/* Wait for a second such measurement: during the first, the upstream machine may have fixed
 	 * the bottleneck itself. */
 	w->doubts = is_worth_a_probe(w, seconds_left) ? w->doubts + 1 : 0;
-	if (w->doubts < 2)
+	if (w->doubts < 2 + WARM_TRIPS * w->trip_ms / 1000)
 		return LINE_STAY;
 	w->has_tried = true;
 	return is_far(w) ? begin_probe(w, rate) : overtake(w);
@@ -504,13 +520,14 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 static bool is_dead(const struct line_watch *w, uint64_t now_ms)
 {
 	unsigned haste = is_quick(w) ? 2 : 1;
+	unsigned dead_ms = LINE_DEAD_MS / haste + ANSWER_TRIPS * w->trip_ms;
 	unsigned silent_ms = w->source.is_waiting ? BUSY_MS : SILENT_MS / haste;
 
 	/* A head goes on reporting while it waits for its web server. */
 	if (w->source.role == LINE_HEAD)
 		silent_ms = STALL_MS;
-	return now_ms - w->heard_ms >= LINE_DEAD_MS / haste ||
-	       (w->source.silent_ms >= silent_ms && now_ms - w->byte_ms >= LINE_DEAD_MS / haste);
+	return now_ms - w->heard_ms >= dead_ms ||
+	       (w->source.silent_ms >= silent_ms && now_ms - w->byte_ms >= dead_ms);
 }
 
 enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms)

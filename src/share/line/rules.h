@@ -25,6 +25,9 @@
  * differs between machines and between parts of a file. So links and limits are judged by wire
  * bytes.
  *
+ * From a far head the first member gets its bytes late, and in bursts. To overtake it discards all
+ * that is under way, so the others have more patience.
+ *
  * A line has no length limit: a branch would halve the speed of both parts, while one more machine
  * adds only milliseconds. A head with LINE_LONG members sends newcomers to other holders of the
  * file, if one is idle.
@@ -172,6 +175,7 @@ struct line_watch {
 	bool is_sender_limited; /* this machine has a limit for sending */
 	uint64_t transferred;   /* this machine's bytes on the wire so far */
 	uint64_t prepared_ms;   /* the time that it has spent on preparing requests so far */
+	uint32_t trip_ms; /* the least round trip to the head, or to the source if it is longer */
 
 	struct line_ticket ticket;
 	size_t at;          /* the source's index in the ticket */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "client/dht.h"
+#include "share/peers/distance.h"
 #include "share/peers/request.h"
 #include "sys/clock.h"
 
@@ -119,8 +120,9 @@ static const struct call *find_result(const struct slot *s)
 static void advance_slot(struct fanout *f, struct slot *s)
 {
 	const struct call *result = find_result(s);
+	uint64_t hedge_ms = s->tries * FANOUT_HEDGE_MS + distance_allowance_ms(&s->target->at.ip);
 	bool is_due = result ? result->request.result != CURLE_OK
-	                     : clock_ms() >= s->began_ms + s->tries * FANOUT_HEDGE_MS;
+	                     : clock_ms() >= s->began_ms + hedge_ms;
 
 	if (is_due && s->tries < FANOUT_TRIES) {
 		start_call(f, s);

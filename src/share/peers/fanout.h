@@ -4,7 +4,7 @@
  *
  * In a large fleet some request is always lost. So a request is sent again if it fails, or has no
  * response after FANOUT_HEDGE_MS, up to FANOUT_TRIES times in all. The first response counts. A
- * request must therefore be safe to repeat.
+ * request must therefore be safe to repeat. Both times grow with the distance (distance.h).
  *
  * Only machines in the allowed networks are asked, because anybody may announce any address. The
  * calling thread blocks.

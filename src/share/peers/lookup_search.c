@@ -502,6 +502,7 @@ uint64_t searches_process(struct lookup *lookup)
 		next = l->next;
 		due_ms = sooner(due_ms, advance(container_of(l, struct search, link), now));
 	}
+	due_ms = sooner(due_ms, peer_pool_due_ms(&lookup->pool));
 	return sooner(due_ms, mark_overdue(lookup, now));
 }
 

@@ -8,8 +8,10 @@
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/hex.h"
+#include "share/peers/distance.h"
 #include "share/tls/peer_tls.h"
 #include "sys/clock.h"
 
@@ -26,6 +28,38 @@
 #define SET(r, option, value) (curl_easy_setopt((r)->curl, option, value) == CURLE_OK)
 
 const char peer_request_too_large[] = "reports a larger file size than the list has";
+
+/* ---- The distance ---- */
+
+static int on_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
+{
+	struct peer_request *r = arg;
+
+	(void)purpose;
+	r->new_fd = fd + 1;
+	return CURL_SOCKOPT_OK;
+}
+
+/* Notes the round trip of a new connection, once its handshake is over. */
+static void measure_distance(struct peer_request *r)
+{
+	struct tcp_info info = {.tcpi_min_rtt = UINT32_MAX};
+	socklen_t len = sizeof(info);
+
+	if (r->new_fd == 0 || getsockopt(r->new_fd - 1, IPPROTO_TCP, TCP_INFO, &info, &len) != 0 ||
+		info.tcpi_min_rtt == UINT32_MAX)
+		return;
+	distance_note(&r->ask.to.ip, info.tcpi_min_rtt / 1000);
+	r->new_fd = 0;
+}
+
+/* libcurl's own timeout could not grow during the request. */
+static uint64_t due_ms_of(const struct peer_request *r)
+{
+	if (r->ask.timeout_ms == 0)
+		return CLOCK_NEVER;
+	return r->begun_ms + r->ask.timeout_ms + distance_allowance_ms(&r->ask.to.ip);
+}
 
 /* ---- The response ---- */
 
@@ -161,6 +195,7 @@ static size_t on_header(char *line, size_t one, size_t len, void *arg)
 	struct peer_request *r = arg;
 
 	(void)one;
+	measure_distance(r);
 	if (r->is_uploading)
 		r->waited_ms = 0;
 	r->is_uploading = false;
@@ -232,6 +267,7 @@ static bool aim_at_machine(struct peer_request *r, const struct peer_ask *ask)
 
 	r->pass = peer_tls_state();
 	bool is_tls = r->pass != PASS_PLAIN;
+	long connect_ms = CONNECT_MS * (long)r->patience + distance_allowance_ms(&ask->to.ip);
 	addr_format(&ask->to, at);
 	hex_encode(r->sha256, 32, hash);
 	if (ask->client)
@@ -246,8 +282,8 @@ static bool aim_at_machine(struct peer_request *r, const struct peer_ask *ask)
 		return false;
 	return allow_only(r, is_tls) && (!is_tls || peer_tls_prepare(r->curl)) &&
 	       SET(r, CURLOPT_URL, url) && SET(r, CURLOPT_PROXY, "") &&
-	       (ask->timeout_ms != 0 ||
-		       SET(r, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS * (long)r->patience));
+	       SET(r, CURLOPT_SOCKOPTFUNCTION, on_socket) && SET(r, CURLOPT_SOCKOPTDATA, r) &&
+	       (ask->timeout_ms != 0 || SET(r, CURLOPT_CONNECTTIMEOUT_MS, connect_ms));
 }
 
 static bool add_header(struct peer_request *r, const char *line)
@@ -306,8 +342,7 @@ static bool prepare(
 	       SET(r, CURLOPT_WRITEFUNCTION, on_body) && SET(r, CURLOPT_WRITEDATA, r) &&
 	       SET(r, CURLOPT_ERRORBUFFER, ask->web_error) && SET(r, CURLOPT_NOSIGNAL, 1L) &&
 	       SET(r, CURLOPT_BUFFERSIZE, (long)buffer) &&
-	       SET(r, CURLOPT_FORBID_REUSE, (long)ask->closes) &&
-	       SET(r, CURLOPT_TIMEOUT_MS, (long)ask->timeout_ms);
+	       SET(r, CURLOPT_FORBID_REUSE, (long)ask->closes);
 }
 
 void peer_request_start(struct peer_request *r, struct peer_pool *pool, const struct peer_ask *ask)
@@ -317,6 +352,7 @@ void peer_request_start(struct peer_request *r, struct peer_pool *pool, const st
 		.curl = curl_easy_init(),
 		.needs_admission = ask->client != NULL,
 		.is_uploading = ask->upload_ms > 0,
+		.begun_ms = clock_ms(),
 		.patience = pool->link && pace_is_known(pool->link, clock_ms()) ? SLOW_PATIENCE
 	                                                                        : 1};
 	memcpy(r->sha256, ask->sha256, sizeof(r->sha256));
@@ -371,7 +407,7 @@ bool peer_pool_open(struct peer_pool *pool)
 }
 
 /* libcurl names the socket of a running request only in this way. */
-struct peer_rtt peer_pool_rtt(const struct peer_pool *pool)
+uint64_t peer_pool_trip_ms(const struct peer_pool *pool)
 {
 	fd_set sets[3] = {0};
 	struct tcp_info info = {0};
@@ -380,8 +416,7 @@ struct peer_rtt peer_pool_rtt(const struct peer_pool *pool)
 
 	curl_multi_fdset(pool->multi, &sets[0], &sets[1], &sets[2], &fd);
 	(void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len);
-	return (struct peer_rtt){info.tcpi_min_rtt == UINT32_MAX ? 0 : info.tcpi_min_rtt / 1000,
-		info.tcpi_rcv_rtt / 1000};
+	return info.tcpi_rcv_rtt / 1000;
 }
 
 /* Returns the socket of a request that is being read, or -1. */
@@ -426,9 +461,22 @@ static struct peer_request *request_at(struct link *l)
 	return container_of(l, struct peer_request, link);
 }
 
+uint64_t peer_pool_due_ms(const struct peer_pool *pool)
+{
+	uint64_t due_ms = CLOCK_NEVER;
+
+	for (struct link *l = pool->running.next; l != &pool->running; l = l->next)
+		due_ms = MIN(due_ms, due_ms_of(request_at(l)));
+	return due_ms;
+}
+
 /* Returns how long the pool may wait for the network. */
 static int shorten_wait(struct peer_pool *pool, int wait_ms)
 {
+	uint64_t due_ms = peer_pool_due_ms(pool);
+
+	if (due_ms != CLOCK_NEVER)
+		wait_ms = MIN(wait_ms, clock_left_ms(due_ms));
 	for (struct link *l = pool->running.next; l != &pool->running; l = l->next)
 		if (request_at(l)->is_paused && !request_at(l)->is_resting)
 			return limit_left_ms(pool) < wait_ms ? limit_left_ms(pool) : wait_ms;
@@ -515,10 +563,12 @@ void peer_pool_run(struct peer_pool *pool, int wait_ms)
 		end_request(pool, r, message->data.result);
 	}
 	for (struct link *l = pool->running.next, *next; l != &pool->running; l = next) {
+		struct peer_request *r = request_at(l);
 		next = l->next;
+		measure_distance(r);
 		if (has_failed)
-			end_request(pool, request_at(l), CURLE_OUT_OF_MEMORY);
-		else if (is_slow(pool, request_at(l)))
-			end_request(pool, request_at(l), CURLE_OPERATION_TIMEDOUT);
+			end_request(pool, r, CURLE_OUT_OF_MEMORY);
+		else if (clock_ms() >= due_ms_of(r) || is_slow(pool, r))
+			end_request(pool, r, CURLE_OPERATION_TIMEDOUT);
 	}
 }

@@ -17,6 +17,8 @@
  * likes for the disk or for a client. A provider that has a rate limit only has to keep sending. A
  * pool with `link` allows for a slow link of its own (pace.h).
  *
+ * The timeouts for a machine grow with its distance (distance.h), also during the first request.
+ *
  * One thread uses a pool and its requests.
  */
 #ifndef DHT_SHARE_PEERS_REQUEST_H
@@ -116,9 +118,11 @@ struct peer_request {
 	struct link link;
 	struct curl_slist *headers;
 	bool needs_admission;
-	bool is_uploading;             /* it has upload_ms, and its response has not begun */
-	unsigned patience;             /* multiplies its timeout for connecting, and PEER_SLOW_MS */
-	int locked_fd;                 /* plus 1; 0: its receive buffer is not locked */
+	bool is_uploading; /* it has upload_ms, and its response has not begun */
+	unsigned patience; /* multiplies its timeout for connecting, and PEER_SLOW_MS */
+	int locked_fd;     /* plus 1; 0: its receive buffer is not locked */
+	int new_fd;        /* plus 1: a new connection, until it has been measured */
+	uint64_t begun_ms;
 	uint64_t at;                   /* the offset in the file of the body's next byte */
 	uint64_t waited_ms, got_bytes; /* the current measurement of its speed */
 };
@@ -158,6 +162,13 @@ static inline void peer_request_credit(struct peer_request *r, uint64_t bytes)
 	r->got_bytes += bytes;
 }
 
+/* Applies the rule for slow from now on. */
+static inline void peer_request_demand(struct peer_request *r, uint32_t least_rate)
+{
+	r->ask.least_rate = least_rate;
+	r->got_bytes = r->waited_ms = 0;
+}
+
 /* Classifies why a request that has ended did not deliver the file. The kind is PEER_ERR_NONE if it
  * has a flaw. */
 struct peer_error peer_request_error(const struct peer_request *r);
@@ -168,14 +179,12 @@ bool peer_pool_open(struct peer_pool *pool);
 /* Waits up to wait_ms until something happens, and advances all requests. */
 void peer_pool_run(struct peer_pool *pool, int wait_ms);
 
-/* Round trips as the kernel has measured them; 0 if they are not known. */
-struct peer_rtt {
-	uint64_t least_ms;
-	uint64_t now_ms; /* of the data that arrives, with its time in queues */
-};
+/* When the first of the requests times out, for a caller that waits by itself; or CLOCK_NEVER. */
+uint64_t peer_pool_due_ms(const struct peer_pool *pool);
 
-/* For the connection of one of the pool's requests. */
-struct peer_rtt peer_pool_rtt(const struct peer_pool *pool);
+/* The round trip of the data that arrives for one of the pool's requests, with its time in queues;
+ * 0 if the kernel has not measured it. */
+uint64_t peer_pool_trip_ms(const struct peer_pool *pool);
 
 /* Closes the connections. No request may be running. The pool may be used again. */
 void peer_pool_fini(struct peer_pool *pool);

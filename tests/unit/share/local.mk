@@ -4,7 +4,7 @@ share_test_ldadd = $(share_ldadd) $(SODIUM_LIBS) $(CMOCKA_LIBS)
 check_PROGRAMS += tests/unit/share/all
 tests_unit_share_all_LDADD = $(share_test_ldadd)
 tests_unit_share_all_SOURCES = $(unit_main) \
-	tests/unit/share/coding/test_choice.c \
+	tests/unit/share/coding/test_choice.c tests/unit/share/coding/receiver.h \
 	tests/unit/share/coding/test_chunk.c tests/unit/share/coding/bytes.h \
 	tests/unit/share/coding/test_decoder.c \
 	tests/unit/share/coding/test_encoder.c \
@@ -15,8 +15,10 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/containerd/test_hosts_text.c \
 	tests/unit/share/download/test_pieces.c \
 	tests/unit/share/download/test_inbox.c \
+	tests/unit/share/download/test_no_delta.c \
 	tests/unit/share/download/test_old_chunks.c \
 	tests/unit/share/download/test_sha256_lanes.c \
+	tests/unit/share/peers/test_distance.c \
 	tests/unit/share/update/test_guess.c \
 	tests/unit/share/peers/test_ratelimit.c \
 	tests/unit/share/peers/test_request.c \
@@ -88,8 +90,9 @@ tests_unit_share_download_test_transfer_LDADD = $(share_test_ldadd)
 tests_unit_share_download_test_transfer_LDFLAGS = $(AM_LDFLAGS) -no-install \
 	-Wl,--wrap=peer_request_start,--wrap=peer_request_fini,--wrap=peer_request_status \
 	-Wl,--wrap=peer_request_length,--wrap=peer_request_trip_ms \
-	-Wl,--wrap=peer_request_error,--wrap=curl_easy_getinfo \
-	-Wl,--wrap=peer_pool_run,--wrap=peer_pool_rtt,--wrap=peer_request_lock_buffer
+	-Wl,--wrap=old_chunks_scan,--wrap=old_chunks_read \
+	-Wl,--wrap=peer_request_error,--wrap=curl_easy_getinfo,--wrap=distance_ms \
+	-Wl,--wrap=peer_pool_run,--wrap=peer_pool_trip_ms,--wrap=peer_request_lock_buffer
 
 check_PROGRAMS += tests/unit/share/test_config
 tests_unit_share_test_config_SOURCES = $(unit_main) tests/unit/share/test_config.c

@@ -1,111 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/coding/choice.h"
 
-#include <sys/param.h>
-
-#include "../../unit.h"
 #include "bytes.h"
-
-#define MB        UINT64_C(1000000)
-#define SECOND_US UINT64_C(1000000)
-#define LINK      (10 * MB)
-#define HUGE_SIZE (100000 * MB)
-
-/* A receiver with one source. */
-struct bed {
-	struct choice choice;
-	struct choice_file file;
-	uint64_t at, now_us;
-	uint64_t link; /* bytes per second */
-	/* What a window sends and copies, in percent of its bytes: */
-	uint64_t sent, copied;
-	/* Its times, in percent of the plain time: */
-	uint64_t scan, sender, receiver, storing, waiting;
-	int64_t shift;
-	bool refuses;
-};
-
-static void begin_file(struct bed *b, uint64_t size, bool has_old)
-{
-	b->file = (struct choice_file){size, .has_old = has_old};
-	b->at = 0;
-}
-
-static struct choice_plan plan_of(const struct bed *b)
-{
-	return choice_next(&b->choice, &b->file, b->at);
-}
-
-static struct choice_window window_of(const struct bed *b, uint64_t bytes, bool has_names)
-{
-	uint64_t plain_us = bytes * SECOND_US / b->link, scan = has_names ? b->scan : 0;
-	uint64_t cpu = MAX(b->sender, b->receiver);
-
-	return (struct choice_window){.first = b->at,
-		.bytes = bytes,
-		.transferred = bytes * b->sent / 100,
-		.has_names = has_names,
-		.copied = has_names ? bytes * b->copied / 100 : 0,
-		.shift = b->shift,
-		.prepare_us = plain_us * scan / 100,
-		.sender_us = plain_us * b->sender / 100,
-		.receiver_us = plain_us * b->receiver / 100,
-		.storing_us = plain_us * b->storing / 100,
-		.all_us = plain_us * (scan + MAX(cpu, b->sent) + b->waiting) / 100};
-}
-
-/* Makes the next request, and returns its plan. */
-static struct choice_plan request(struct bed *b)
-{
-	const struct choice_plan plan = plan_of(b);
-	uint64_t bytes = MIN(plan.bytes, b->file.size - b->at);
-	struct choice_window w = window_of(b, bytes, plan.kind == CHOICE_DELTA);
-
-	assert_true(bytes > 0);
-	if (!choice_is_coded(&plan)) {
-		w.all_us = bytes * SECOND_US / b->link;
-		choice_plain(&b->choice, bytes, 0, w.all_us);
-	} else if (b->refuses) {
-		w = (struct choice_window){.prepare_us = w.prepare_us, .all_us = w.prepare_us};
-		choice_failed(&b->choice, &w);
-	} else {
-		choice_coded(&b->choice, &b->file, &w);
-	}
-	b->at += w.bytes;
-	b->now_us += w.all_us;
-	return plan;
-}
-
-/* Returns how many bytes come before the next request of this kind, which it makes too. */
-static uint64_t bytes_before(struct bed *b, unsigned kind)
-{
-	uint64_t bytes = 0;
-
-	for (struct choice_plan plan; (plan = request(b)).kind != kind;)
-		bytes += plan.bytes;
-	return bytes;
-}
-
-static struct bed bed_of(uint64_t link)
-{
-	return (struct bed){
-		{.is_offered = true}, {.size = HUGE_SIZE}, .link = link, .sent = 30, .copied = 50};
-}
-
-static struct bed sampled_bed_of(uint64_t link, bool has_old)
-{
-	struct bed b = bed_of(link);
-
-	while (plan_of(&b).kind == CHOICE_SAMPLE)
-		request(&b);
-	begin_file(&b, HUGE_SIZE, has_old);
-	return b;
-}
-
-static bool stays_plain(const struct bed *b)
-{
-	return plan_of(b).kind == CHOICE_PLAIN && plan_of(b).bytes == UINT64_MAX;
-}
+#include "receiver.h"
 
 /* ---- The sample ---- */
 
@@ -311,8 +208,13 @@ static void its_work_must_take_less_than_the_plain_bytes(void **state)
 	struct bed b = sampled_bed_of(LINK, false);
 
 	(void)state;
+	b.sent = 60;
 	b.sender = 95;
 	assert_true(trial_pays(b));
+	struct bed later = b;
+	for (int i = 0; i < 5; i++)
+		request(&later);
+	assert_true(later.choice.loss_us < 0);
 	b.sender = 105;
 	assert_false(trial_pays(b));
 }
@@ -322,6 +224,7 @@ static void waiting_and_storing_are_no_work(void **state)
 	struct bed b = sampled_bed_of(LINK, false);
 
 	(void)state;
+	b.sent = 60;
 	b.waiting = b.receiver = b.storing = 500;
 	assert_true(trial_pays(b));
 	b.storing = 50; /* the rest is decoding */
@@ -524,6 +427,214 @@ static void it_follows_the_last_match_and_after_misses_the_ends_in_turn(void **s
 	assert_old_range(&b, window, 495, 535);
 }
 
+/* ---- Hiccups and refusals ---- */
+
+static void a_slow_window_that_has_halved_the_bytes_may_be_a_hiccup(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, true);
+
+	(void)state;
+	b.sent = 50;
+	b.scan = 200;
+	request(&b);
+	assert_int_equal(plan_of(&b).kind, CHOICE_DELTA);
+	struct bed again = b;
+	request(&again);
+	assert_int_equal(plan_of(&again).kind, CHOICE_PLAIN);
+	assert_int_equal(plan_of(&again).reason, CHOICE_SLOW_WORK);
+	b.scan = 0;
+	for (int i = 0; i < 5; i++)
+		assert_int_equal(request(&b).kind, CHOICE_DELTA);
+}
+
+static void after_refusals_it_asks_again_soon_with_a_short_scan(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, true);
+
+	(void)state;
+	for (unsigned i = 0; i < 4; i++) {
+		choice_refused(&b.choice);
+		assert_int_equal(plan_of(&b).reason, CHOICE_REFUSED);
+		assert_int_equal(request(&b).bytes, CHOICE_PEEK << i);
+		assert_int_equal(plan_of(&b).bytes, CHOICE_TRIAL);
+	}
+	assert_int_equal(request(&b).kind, CHOICE_DELTA);
+	assert_true(plan_of(&b).bytes > CHOICE_TRIAL);
+}
+
+static void it_waits_for_a_coder_as_for_a_scan_but_not_twice_in_vain(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, true);
+
+	(void)state;
+	assert_false(choice_ends_wait(&b.choice, LINK, CHOICE_LOSS_US));
+	assert_true(choice_ends_wait(&b.choice, LINK, SECOND_US));
+	choice_refused(&b.choice);
+	assert_true(choice_ends_wait(&b.choice, LINK, 1));
+	bytes_before(&b, CHOICE_DELTA);
+	assert_false(choice_ends_wait(&b.choice, LINK, SECOND_US));
+}
+
+/* ---- Reasons ---- */
+
+static void each_plan_says_why_it_is_no_delta(void **state)
+{
+	struct bed b = sampled_bed_of(CHOICE_FAST, true);
+
+	(void)state;
+	assert_int_equal(plan_of(&b).reason, CHOICE_FAST_LINK);
+	b.choice.is_offered = false;
+	assert_int_equal(plan_of(&b).reason, CHOICE_NOT_OFFERED);
+	b = sampled_bed_of(LINK, true);
+	assert_int_equal(plan_of(&b).reason, CHOICE_NO_REASON);
+	b.copied = 0;
+	bytes_before(&b, CHOICE_COMPRESS);
+	assert_int_equal(request(&b).reason, CHOICE_NO_REASON);
+	assert_int_equal(plan_of(&b).reason, CHOICE_DIFFERENT);
+	b.choice.shuns_names = true;
+	assert_int_equal(plan_of(&b).reason, CHOICE_SLOW_UPLINK);
+	b.sent = 100;
+	while (plan_of(&b).kind != CHOICE_PLAIN)
+		request(&b);
+	assert_int_equal(plan_of(&b).reason, CHOICE_DIFFERENT);
+	choice_failed(&b.choice, &(struct choice_window){0});
+	assert_int_equal(plan_of(&b).reason, CHOICE_FAILED);
+	b.file.has_old = false;
+	assert_int_equal(plan_of(&b).reason, CHOICE_NO_OLD);
+}
+
+static void a_scan_that_was_cut_says_nothing_of_the_old_file(void **state)
+{
+	struct bed b = sampled_bed_of(LINK, true);
+	const struct choice_window w = {.bytes = MB,
+		.transferred = MB,
+		.has_names = true,
+		.is_scan_cut = true,
+		.prepare_us = SECOND_US};
+
+	(void)state;
+	assert_int_equal(choice_miss(&w), CHOICE_SLOW_WORK);
+	choice_coded(&b.choice, &b.file, &w);
+	assert_int_equal(plan_of(&b).reason, CHOICE_SLOW_WORK);
+}
+
+/* ---- From far away ---- */
+
+static unsigned lanes_of(struct bed b, unsigned connections, uint32_t trip_ms)
+{
+	b.file.connections = connections;
+	b.file.trip_ms = trip_ms;
+	return choice_lanes(&b.choice, &b.file);
+}
+
+static void only_round_trips_call_for_several_windows(void **state)
+{
+	struct bed b = far_bed();
+
+	(void)state;
+	assert_int_equal(lanes_of(b, 8, CHOICE_FAR_MS), CHOICE_LANES);
+	assert_int_equal(lanes_of(b, 2, CHOICE_FAR_MS), 2);
+	assert_int_equal(lanes_of(b, 8, CHOICE_FAR_MS - 1), 1);
+	assert_int_equal(lanes_of(sampled_bed_of(50000, true), 8, FAR_MS), 1);
+	b.file.connections = 1;
+	assert_int_equal(plan_of(&b).bytes, CODING_WINDOW);
+	b.choice.is_limited = true;
+	assert_int_equal(lanes_of(b, 8, FAR_MS), 1);
+}
+
+static void far_windows_share_a_trial_and_then_a_whole_window(void **state)
+{
+	struct bed b = far_bed();
+
+	(void)state;
+	assert_int_equal(request(&b).bytes, CHOICE_TRIAL / CHOICE_LANES);
+	assert_int_equal(request(&b).bytes, CODING_WINDOW / CHOICE_LANES);
+	choice_refused(&b.choice);
+	assert_int_equal(lanes_of(b, 8, FAR_MS), 1);
+	assert_int_equal(request(&b).kind, CHOICE_PLAIN);
+	assert_int_equal(request(&b).bytes, CHOICE_TRIAL / CHOICE_LANES);
+	assert_int_equal(lanes_of(b, 8, FAR_MS), CHOICE_LANES);
+}
+
+static void windows_that_miss_together_are_one_trial_and_ranges_follow(void **state)
+{
+	struct bed b = far_bed();
+
+	(void)state;
+	b.sent = 100;
+	b.copied = 0;
+	end_lanes(&b, CHOICE_TRIAL / CHOICE_LANES, 2);
+	assert_int_equal(lanes_of(b, 8, FAR_MS), 1);
+	assert_true(b.file.aligns_ends);
+	assert_int_equal(plan_of(&b).kind, CHOICE_RANGES);
+	assert_int_equal(request(&b).bytes, CHOICE_TRIAL);
+	assert_int_equal(plan_of(&b).kind, CHOICE_DELTA);
+}
+
+static void a_miss_after_a_window_that_has_paid_begins_a_trial_of_its_own(void **state)
+{
+	struct bed b = far_bed();
+	struct choice_window w = {
+		.bytes = MB, .transferred = MB, .has_names = true, .is_ahead = true};
+
+	(void)state;
+	choice_coded(&b.choice, &b.file, &w);
+	assert_int_equal(lanes_of(b, 8, FAR_MS), 1);
+	assert_true(b.file.aligns_ends);
+}
+
+static void the_work_of_far_windows_overlaps(void **state)
+{
+	struct bed b = far_bed();
+	const struct choice_window w = {.bytes = LINK,
+		.sender_us = 2 * SECOND_US,
+		.all_us = 2 * SECOND_US,
+		.is_lane = true};
+
+	(void)state;
+	assert_false(choice_ends_window(&b.choice, &w));
+	b.sent = 60;
+	end_lanes(&b, 2 * MB, 3);
+	assert_int_equal(plan_of(&b).kind, CHOICE_DELTA);
+}
+
+static bool scout_pays(struct bed *b, uint64_t sent)
+{
+	b->sent = sent;
+	const struct choice_window w = window_of(b, CHOICE_SCOUT, true);
+	return choice_scouted(&b->choice, &b->file, &w);
+}
+
+static void a_scout_has_only_to_save_and_ending_the_ranges_is_a_loss(void **state)
+{
+	struct bed b = far_bed();
+
+	(void)state;
+	b.scan = 1000;
+	assert_false(scout_pays(&b, 95));
+	assert_int_equal(request(&b).bytes, CHOICE_TRIAL + CHOICE_SCOUT);
+	assert_true(scout_pays(&b, 85));
+	assert_int_equal(plan_of(&b).bytes, CODING_WINDOW / CHOICE_LANES);
+	assert_false(scout_pays(&b, 95));
+	assert_true(plan_of(&b).bytes > 10 * LINK);
+}
+
+static void a_later_sample_from_far_away_is_rare_and_goes_to_ranges(void **state)
+{
+	struct bed b = far_bed();
+	unsigned rounds = 0;
+
+	(void)state;
+	b.sent = 1;
+	for (; plan_of(&b).kind == CHOICE_DELTA; rounds++)
+		end_lanes(&b, 8 * MB, 4);
+	assert_in_range(rounds, 8, 12);
+	b.file.is_list = true;
+	assert_int_equal(plan_of(&b).kind, CHOICE_RANGES);
+	b.file.size = 0;
+	assert_int_equal(plan_of(&b).kind, CHOICE_SAMPLE);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -547,8 +658,8 @@ UNIT_MAIN()
 		cmocka_unit_test(its_work_must_take_less_than_the_plain_bytes),
 		cmocka_unit_test(waiting_and_storing_are_no_work),
 		cmocka_unit_test(work_is_ended_when_the_plain_bytes_would_have_come),
-		cmocka_unit_test(work_is_not_ended_before_the_link_is_measured),
 		cmocka_unit_test(a_scan_is_short_until_one_has_been_of_use),
+		cmocka_unit_test(work_is_not_ended_before_the_link_is_measured),
 		cmocka_unit_test(rests_double_until_a_window_pays),
 		cmocka_unit_test(a_rest_ends_with_its_file),
 		cmocka_unit_test(naming_rests_if_it_finds_little),
@@ -558,6 +669,18 @@ UNIT_MAIN()
 		cmocka_unit_test(futile_coding_costs_at_most_a_twentieth_and_a_second),
 		cmocka_unit_test(the_old_range_has_margins_within_the_old_file),
 		cmocka_unit_test(it_follows_the_last_match_and_after_misses_the_ends_in_turn),
+		cmocka_unit_test(a_slow_window_that_has_halved_the_bytes_may_be_a_hiccup),
+		cmocka_unit_test(after_refusals_it_asks_again_soon_with_a_short_scan),
+		cmocka_unit_test(it_waits_for_a_coder_as_for_a_scan_but_not_twice_in_vain),
+		cmocka_unit_test(each_plan_says_why_it_is_no_delta),
+		cmocka_unit_test(a_scan_that_was_cut_says_nothing_of_the_old_file),
+		cmocka_unit_test(only_round_trips_call_for_several_windows),
+		cmocka_unit_test(far_windows_share_a_trial_and_then_a_whole_window),
+		cmocka_unit_test(windows_that_miss_together_are_one_trial_and_ranges_follow),
+		cmocka_unit_test(a_miss_after_a_window_that_has_paid_begins_a_trial_of_its_own),
+		cmocka_unit_test(the_work_of_far_windows_overlaps),
+		cmocka_unit_test(a_scout_has_only_to_save_and_ending_the_ranges_is_a_loss),
+		cmocka_unit_test(a_later_sample_from_far_away_is_rare_and_goes_to_ranges),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -103,7 +103,8 @@ uint64_t __wrap_peer_request_length(const struct peer_request *r);
 uint64_t __wrap_peer_request_trip_ms(const struct peer_request *r);
 struct peer_error __wrap_peer_request_error(const struct peer_request *r);
 void __wrap_peer_request_lock_buffer(struct peer_request *r, bool is_locked);
-struct peer_rtt __wrap_peer_pool_rtt(const struct peer_pool *pool);
+uint64_t __wrap_peer_pool_trip_ms(const struct peer_pool *pool);
+uint32_t __wrap_distance_ms(const struct ip *machine);
 void __wrap_peer_pool_run(struct peer_pool *pool, int wait_ms);
 CURLcode __wrap_curl_easy_getinfo(CURL *curl, CURLINFO info, ...);
 
@@ -132,6 +133,7 @@ void __wrap_peer_request_start(
 		.window = is_new ? server.cold : server.unused[--server.unused_count],
 		.trips = is_new ? 2 : 1, .asked_ms = clock_ms(), .sent_ms = clock_ms(),
 		.is_first = server.requests++ == 0};
+	pool->count++;
 	if (ask->route)
 		take_coded_request(c, ask);
 	else
@@ -144,6 +146,8 @@ void __wrap_peer_request_fini(struct peer_request *r)
 {
 	struct call *c = call_of(r);
 
+	if (peer_request_is_running(r))
+		r->pool->count--;
 	if (c) {
 		free(c->coded);
 		*c = (struct call){0};
@@ -180,10 +184,16 @@ void __wrap_peer_request_lock_buffer(struct peer_request *r, bool is_locked)
 		call_of(r)->is_locked = is_locked;
 }
 
-struct peer_rtt __wrap_peer_pool_rtt(const struct peer_pool *pool)
+uint64_t __wrap_peer_pool_trip_ms(const struct peer_pool *pool)
 {
 	(void)pool;
-	return (struct peer_rtt){server.least_ms, server.trip_ms};
+	return server.trip_ms;
+}
+
+uint32_t __wrap_distance_ms(const struct ip *machine)
+{
+	(void)machine;
+	return server.requests > 0 ? (uint32_t)server.least_ms : 0;
 }
 
 /* Only what measures a plain request. */
@@ -208,6 +218,7 @@ CURLcode __wrap_curl_easy_getinfo(CURL *curl, CURLINFO info, ...)
 static void end_call(struct call *c, CURLcode result)
 {
 	c->request->result = result;
+	c->request->pool->count--;
 	c->request->pool = NULL;
 	if (result == CURLE_OK)
 		server.unused[server.unused_count++] = c->window;

@@ -3,6 +3,7 @@
 #include "share/download/transfer.h"
 #include "../../unit.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,8 +12,8 @@
 #include <unistd.h>
 
 #include "../coding/bytes.h"
-#include "base/sha256.h"
 #include "server.h"
+#include "share/download/no_delta.h"
 #include "sys/clock.h"
 
 #define SIZE  ((uint64_t)8 << 20)
@@ -27,7 +28,11 @@ static struct bed {
 	struct ratelimit limit; /* the model does not apply it */
 	uint64_t most_ms;       /* the test ends the transfer then */
 
+	/* These reads of the old file take a second each. */
+	unsigned first_slow_read, last_slow_read, reads;
+
 	struct peer_error failure;
+	struct no_delta no_delta;
 	uint64_t size; /* of the file afterwards */
 	uint64_t begun_ms, took_ms;
 } bed;
@@ -82,6 +87,32 @@ static int open_old(void *arg, const void *file)
 	return dup(bed.old_fd);
 }
 
+bool __real_old_chunks_scan(struct old_chunks *o);
+bool __wrap_old_chunks_scan(struct old_chunks *o);
+size_t __real_old_chunks_read(
+	struct old_chunks *o, uint32_t *first, uint32_t *count, const uint8_t **data);
+size_t __wrap_old_chunks_read(
+	struct old_chunks *o, uint32_t *first, uint32_t *count, const uint8_t **data);
+
+static void take_time_to_read(void)
+{
+	if (++bed.reads >= bed.first_slow_read && bed.reads <= bed.last_slow_read)
+		test_clock_advance(1000000);
+}
+
+bool __wrap_old_chunks_scan(struct old_chunks *o)
+{
+	take_time_to_read();
+	return __real_old_chunks_scan(o);
+}
+
+size_t __wrap_old_chunks_read(
+	struct old_chunks *o, uint32_t *first, uint32_t *count, const uint8_t **data)
+{
+	take_time_to_read();
+	return __real_old_chunks_read(o, first, count, data);
+}
+
 static bool is_start_of_content(const struct partial *file)
 {
 	void *data = mmap(NULL, file->size + 1, PROT_READ, MAP_SHARED, file->fd, 0);
@@ -122,6 +153,7 @@ static bool load(enum source source)
 	bed.took_ms = clock_ms() - bed.begun_ms;
 	test_clock_resume();
 	bed.failure = t.failure;
+	bed.no_delta = no_delta_of(t.reasons);
 	bed.size = file.size;
 	assert_true(is_start_of_content(&file));
 	if (getenv("DHT_TRACE"))
@@ -292,22 +324,110 @@ static void under_a_rate_limit_a_far_delta_has_one_connection(void **state)
 	}
 }
 
-static void what_does_not_shrink_comes_in_ranges_from_far_away(void **state)
-{
-	(void)state;
-	offer(FAR);
-	server.each = server.link / 8;
-	assert_true(load(FROM_SHARE));
-	assert_in_range(server.peak, WIDTH_USUAL, WIDTH_USUAL + 1);
-}
-
-static void an_update_arrives_from_far_away_and_through_a_queue(void **state)
+static void an_update_is_a_delta_from_far_away_and_through_a_queue(void **state)
 {
 	(void)state;
 	for (enum place place = FAR; place <= QUEUED; place++) {
 		offer_update(place);
-		assert_true(load(FROM_SHARE));
+		assert_true(load(place == FAR ? FROM_SHARE : FROM_MEMBER));
+		assert_in_range(traffic(), 0, MIB);
+		assert_int_equal(server.peak_coders, CHOICE_LANES);
+		assert_in_range(bed.took_ms, 0, 16 * server.trip_ms);
+		assert_int_equal(bed.no_delta.bytes, 0);
 	}
+}
+
+static void windows_and_scouts_keep_to_the_number_of_connections(void **state)
+{
+	(void)state;
+	for (unsigned most = 1; most <= 2; most++) {
+		offer_update(FAR);
+		fill_noise(content, LARGE / 2, 2);
+		server.each = server.link / 8;
+		bed.connections = most;
+		assert_true(load(FROM_SHARE));
+		assert_int_equal(server.peak, most);
+		assert_in_range(traffic(), 0, LARGE * 7 / 10);
+	}
+}
+
+/* Promise 21. */
+static void what_does_not_shrink_comes_as_fast_as_without_coding(void **state)
+{
+	(void)state;
+	for (uint64_t part = 1; part <= WIDTH_USUAL; part *= WIDTH_USUAL) {
+		uint64_t plain_ms = 0;
+		for (int is_coding = 0; is_coding <= 1; is_coding++) {
+			offer_update(FAR);
+			fill_noise(content, LARGE, 2);
+			server.each = server.link / part;
+			bed.is_coding = is_coding;
+			assert_true(load(FROM_SHARE));
+			plain_ms = is_coding ? plain_ms : bed.took_ms;
+		}
+		assert_in_range(bed.took_ms, 0, plain_ms * 105 / 100 + 1000);
+		assert_in_range(traffic(), LARGE, LARGE * 105 / 100);
+		assert_int_equal(bed.no_delta.reason, CHOICE_DIFFERENT);
+	}
+	assert_int_equal(server.peak, WIDTH_USUAL);
+}
+
+static void a_scout_finds_the_old_bytes_behind_an_insertion(void **state)
+{
+	(void)state;
+	offer_update(FAR);
+	memcpy(content + 5 * MIB, noise, LARGE - 5 * MIB);
+	fill_noise(content, 5 * MIB, 2);
+	assert_true(load(FROM_SHARE));
+	assert_in_range(traffic(), 5 * MIB, 18 * MIB);
+}
+
+static void few_coders_mean_fewer_windows_and_no_plain_bytes(void **state)
+{
+	(void)state;
+	offer_update(FAR);
+	server.coders = 1;
+	assert_true(load(FROM_SHARE));
+	assert_in_range(traffic(), 0, MIB);
+	assert_in_range(server.refusals, 1, CHOICE_LANES);
+}
+
+static void free_a_coder_after_a_while(void)
+{
+	server.coders = clock_ms() >= bed.begun_ms + 200;
+}
+
+static void a_delta_waits_a_while_for_a_coder(void **state)
+{
+	(void)state;
+	offer_update(NEAR);
+	server.each_trip = free_a_coder_after_a_while;
+	assert_true(load(FROM_SHARE));
+	assert_true(server.refusals > 0);
+	assert_in_range(server.sent, 0, 3 * MIB / 2);
+	offer_update(NEAR);
+	server.coders = 0;
+	assert_true(load(FROM_SHARE));
+	assert_in_range(bed.took_ms, 0, LARGE / 25000 * 8 / 7 * 105 / 100 + 1000);
+	assert_int_equal(bed.no_delta.reason, CHOICE_REFUSED);
+}
+
+static void one_slow_read_does_not_end_the_delta_but_a_slow_disk_does(void **state)
+{
+	(void)state;
+	for (unsigned read = 1; read < 400; read *= 7) {
+		offer_update(NEAR);
+		server.each = server.link = 125000 * server.trip_ms;
+		bed.first_slow_read = bed.last_slow_read = read;
+		assert_true(load(FROM_SHARE));
+		assert_true(bed.reads >= read);
+		assert_in_range(traffic(), 0, 6 * MIB);
+	}
+	offer_update(NEAR);
+	bed.last_slow_read = UINT_MAX;
+	assert_true(load(FROM_SHARE));
+	assert_in_range(bed.reads, 2, 6);
+	assert_int_equal(bed.no_delta.reason, CHOICE_SLOW_WORK);
 }
 
 static void a_member_that_is_overtaken_keeps_its_bytes_and_learns_why(void **state)
@@ -316,7 +436,6 @@ static void a_member_that_is_overtaken_keeps_its_bytes_and_learns_why(void **sta
 	for (enum place place = NEAR; place <= FAR; place++) {
 		offer(place);
 		make_text(0, LARGE);
-		server.is_limited = true;
 		server.overtaken_at = 10 * MIB;
 		assert_false(load(FROM_MEMBER));
 		assert_in_range(bed.size, 4 * MIB, LARGE - 1);
@@ -336,8 +455,13 @@ UNIT_MAIN()
 		cmocka_unit_test(only_a_share_with_the_whole_file_gets_all_connections_at_once),
 		cmocka_unit_test(a_near_machine_sends_a_delta_or_compresses_on_one_connection),
 		cmocka_unit_test(under_a_rate_limit_a_far_delta_has_one_connection),
-		cmocka_unit_test(what_does_not_shrink_comes_in_ranges_from_far_away),
-		cmocka_unit_test(an_update_arrives_from_far_away_and_through_a_queue),
+		cmocka_unit_test(an_update_is_a_delta_from_far_away_and_through_a_queue),
+		cmocka_unit_test(windows_and_scouts_keep_to_the_number_of_connections),
+		cmocka_unit_test(what_does_not_shrink_comes_as_fast_as_without_coding),
+		cmocka_unit_test(a_scout_finds_the_old_bytes_behind_an_insertion),
+		cmocka_unit_test(few_coders_mean_fewer_windows_and_no_plain_bytes),
+		cmocka_unit_test(a_delta_waits_a_while_for_a_coder),
+		cmocka_unit_test(one_slow_read_does_not_end_the_delta_but_a_slow_disk_does),
 		cmocka_unit_test(a_member_that_is_overtaken_keeps_its_bytes_and_learns_why),
 	};
 

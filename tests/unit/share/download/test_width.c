@@ -253,53 +253,9 @@ static void it_does_not_begin_wide_for_little_or_against_a_measurement(void **st
 	assert_int_equal(b.width.count, 1);
 }
 
-static void more_connections_may_help_only_with_many_bytes_from_far_away(void **state)
-{
-	(void)state;
-	assert_true(width_may_help(&(struct width){.most = 2, .trip_ms = WIDTH_FAR_MS}, 5 * MB));
-	assert_false(
-		width_may_help(&(struct width){.most = 2, .trip_ms = WIDTH_FAR_MS - 1}, 5 * MB));
-	assert_false(width_may_help(&(struct width){.most = 1, .trip_ms = 30}, 5 * MB));
-	assert_false(width_may_help(&(struct width){.most = 2, .trip_ms = 30}, 4 * MB));
-}
-
-static void a_futile_probe_or_a_queue_shows_that_one_is_enough(void **state)
-{
-	struct bed full = bed_of(MB, MB), queued = bed_of(MB, MB), wide = bed_of(2 * MB, MB);
-
-	(void)state;
-	(void)count_after(&full, 1);
-	assert_false(full.width.is_single);
-	(void)count_after(&full, 5000);
-	assert_true(full.width.is_single);
-	queued.trip_ms = 100;
-	(void)count_after(&queued, 1);
-	assert_true(queued.width.is_single);
-	assert_int_equal(count_after(&wide, 5000), 2);
-	assert_false(wide.width.is_single);
-}
-
-static void connections_that_gain_only_after_a_dip_are_not_needed(void **state)
-{
-	const struct width_sample queued = {1000, 1000000, 1000, UINT32_MAX, 200};
-	struct width w = {8, 2, 20, .rate = 1000000, .is_warm = true, .best_single = 900000};
-
-	(void)state;
-	width_judge(&w, &queued, 1000);
-	assert_true(w.is_single);
-	w.best_single = 500000;
-	width_judge(&w, &queued, 2000);
-	assert_false(w.is_single);
-	w.best_single = 900000;
-	w.before = 1; /* a probe that is still running may gain */
-	width_judge(&w, &queued, 3000);
-	assert_false(w.is_single);
-}
-
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(connections_that_gain_only_after_a_dip_are_not_needed),
 		cmocka_unit_test(it_finds_the_number_that_fills_the_link),
 		cmocka_unit_test(a_futile_probe_is_repeated_late_or_at_another_speed),
 		cmocka_unit_test(there_is_no_probe_that_could_not_help),
@@ -316,8 +272,6 @@ UNIT_MAIN()
 		cmocka_unit_test(on_a_narrow_link_it_begins_anew_without_a_pause),
 		cmocka_unit_test(a_probe_does_not_fail_in_a_slow_start_or_on_a_busy_machine),
 		cmocka_unit_test(it_does_not_begin_wide_for_little_or_against_a_measurement),
-		cmocka_unit_test(more_connections_may_help_only_with_many_bytes_from_far_away),
-		cmocka_unit_test(a_futile_probe_or_a_queue_shows_that_one_is_enough),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

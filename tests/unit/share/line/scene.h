@@ -54,6 +54,47 @@ static inline enum outcome play(struct scene *s)
 	}
 }
 
+/* Runs a watch for up to a minute, with these bytes a second; theirs below 0: the source is silent.
+ * Returns when it leaves the source; 0: it stays. */
+static inline uint64_t leaves_after(uint64_t own, int64_t theirs, uint64_t their_start)
+{
+	struct line_watch w = {0};
+
+	line_follow(&w, &ticket, 0, 1000);
+	for (uint64_t ms = 0; ms < 60000; ms += 100) {
+		struct line_status source = {.role = LINE_MEMBER,
+			.size = their_start + (uint64_t)theirs * ms / 1000,
+			.total = ticket.total};
+		if (theirs >= 0 && ms % LINE_CHECK_MS == 0)
+			line_heard(&w, &source, 1, 1000 + ms);
+		w.transferred = own * ms / 1000;
+		if (line_step(&w, own * ms / 1000, 1000 + ms) != LINE_STAY)
+			return ms;
+	}
+	return 0;
+}
+
+/* Whether a member stays for a minute behind a source that has this status, and gets `rate` bytes a
+ * second. */
+static inline bool stays_behind(struct line_status source, uint64_t rate)
+{
+	struct line_watch w = {0};
+	struct line_status own = {.role = LINE_MEMBER};
+
+	line_follow(&w, &ticket, 0, 1000);
+	source.total = ticket.total;
+	source.rate = rate;
+	for (uint64_t ms = 1000; ms < 60000; ms += 100) {
+		source.size = rate * (ms - 1000) / 1000;
+		line_heard(&w, &source, 1, ms);
+		if (line_step(&w, source.size, ms) != LINE_STAY)
+			return false;
+	}
+	line_describe(&w, &own, 60000);
+	assert_true(own.is_waiting == source.is_waiting && own.rate_limit == source.rate_limit);
+	return true;
+}
+
 #define EXPECT(outcome, ...) assert_int_equal(play(&(struct scene){__VA_ARGS__}), outcome)
 #define LAGGING              .own = MB, .theirs = 10 * MB
 #define IN_STEP              .own = MB, .theirs = MB

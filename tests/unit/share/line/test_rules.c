@@ -44,26 +44,6 @@ static void of_two_machines_one_is_served(void **state)
 	assert_false(line_beats(&(struct line_place){.line = 8, .number = 10}, newcomer));
 }
 
-/* Runs a watch for up to a minute, with these bytes a second; theirs below 0: the source is silent.
- * Returns when it leaves the source; 0: it stays. */
-static uint64_t leaves_after(uint64_t own, int64_t theirs, uint64_t their_start)
-{
-	struct line_watch w = {0};
-
-	line_follow(&w, &ticket, 0, 1000);
-	for (uint64_t ms = 0; ms < 60000; ms += 100) {
-		struct line_status source = {.role = LINE_MEMBER,
-			.size = their_start + (uint64_t)theirs * ms / 1000,
-			.total = ticket.total};
-		if (theirs >= 0 && ms % LINE_CHECK_MS == 0)
-			line_heard(&w, &source, 1, 1000 + ms);
-		w.transferred = own * ms / 1000;
-		if (line_step(&w, own * ms / 1000, 1000 + ms) != LINE_STAY)
-			return ms;
-	}
-	return 0;
-}
-
 static void a_source_is_left_only_for_its_own_fault(void **state)
 {
 	(void)state;
@@ -114,27 +94,6 @@ static void a_source_without_a_size_is_waited_for_only_if_nobody_knows_it(void *
 			line_heard(&w, &(struct line_status){.size = 1000 * ms}, 1, ms);
 		assert_int_equal(ms, total ? 6500 : 60000);
 	}
-}
-
-/* Whether a member stays for a minute behind a source that has this status, and gets `rate` bytes a
- * second. */
-static bool stays_behind(struct line_status source, uint64_t rate)
-{
-	struct line_watch w = {0};
-	struct line_status own = {.role = LINE_MEMBER};
-
-	line_follow(&w, &ticket, 0, 1000);
-	source.total = ticket.total;
-	source.rate = rate;
-	for (uint64_t ms = 1000; ms < 60000; ms += 100) {
-		source.size = rate * (ms - 1000) / 1000;
-		line_heard(&w, &source, 1, ms);
-		if (line_step(&w, source.size, ms) != LINE_STAY)
-			return false;
-	}
-	line_describe(&w, &own, 60000);
-	assert_true(own.is_waiting == source.is_waiting && own.rate_limit == source.rate_limit);
-	return true;
 }
 
 static void a_wait_or_a_limit_is_no_stall_and_is_handed_down(void **state)
@@ -633,12 +592,48 @@ static void limits_are_about_wire_bytes(void **state)
 	EXPECT(OVERTAKES, LAGGING, .own_wire = MB / 10, .w.limit = MB);
 }
 
+/* ---- A far head ---- */
+
+static void a_source_has_three_round_trips_more_to_answer_and_ten_to_send(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, .source.silent_ms = 3000, .w.trip_ms = 1000, .for_ms = 4000);
+	EXPECT(OVERTAKES, .source.silent_ms = 3000, .w.trip_ms = 1000, .for_ms = 4500);
+	EXPECT(STAYS, .w.trip_ms = 1000, .for_ms = 14500);
+	EXPECT(OVERTAKES, .w.trip_ms = 1000, .for_ms = 16000);
+}
+
+static void a_burst_from_far_away_is_no_lag(void **state)
+{
+	(void)state;
+	EXPECT(OVERTAKES, LAGGING, .for_ms = 1000, .w.trip_ms = 2);
+	EXPECT(STAYS, LAGGING, .for_ms = 1000, .w.trip_ms = 3);
+	EXPECT(OVERTAKES, LAGGING, .w.trip_ms = 3);
+}
+
+static void the_first_member_is_tested_once_it_has_had_time_to_gain_speed(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, IN_STEP, FIRST, .w.trip_ms = 80);
+	EXPECT(OVERTAKES, IN_STEP, FIRST, .w.trip_ms = 80, .for_ms = 4000);
+}
+
+#define KEEPS_BACK(factor) IN_STEP, FIRST, .their_wire = MB, .source.wire_rate = (factor)*MB + 9
+
+static void the_bytes_that_it_keeps_back_count_for_its_speed(void **state)
+{
+	(void)state;
+	EXPECT(OVERTAKES, KEEPS_BACK(4), .total = 40 * MB);
+	EXPECT(STAYS, KEEPS_BACK(4), .total = 40 * MB, .w.trip_ms = 3);
+	EXPECT(OVERTAKES, KEEPS_BACK(2), .total = 40 * MB, .w.trip_ms = 3);
+	EXPECT(OVERTAKES, KEEPS_BACK(9), .total = 60 * MB, .w.trip_ms = 3);
+	EXPECT(STAYS, KEEPS_BACK(0), .total = 10 * MB, .w.trip_ms = 3);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_those_behind_are_served),
-		cmocka_unit_test(the_source_knows_better_than_an_old_ticket),
-		cmocka_unit_test(a_queue_needs_no_probe_but_a_distance_does),
 		cmocka_unit_test(of_two_machines_one_is_served),
 		cmocka_unit_test(a_source_is_left_only_for_its_own_fault),
 		cmocka_unit_test(a_head_is_not_left_for_a_burst),
@@ -646,6 +641,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_wait_or_a_limit_is_no_stall_and_is_handed_down),
 		cmocka_unit_test(an_own_pause_is_not_held_against_the_source),
 		cmocka_unit_test(only_progress_allows_more_than_twelve_joins),
+		cmocka_unit_test(the_source_knows_better_than_an_old_ticket),
+		cmocka_unit_test(a_queue_needs_no_probe_but_a_distance_does),
 		cmocka_unit_test(the_first_member_is_a_member_and_an_empty_file_is_served),
 		cmocka_unit_test(machines_without_a_line_do_not_compete),
 		cmocka_unit_test(only_a_displacement_does_not_count_as_a_join),
@@ -669,14 +666,18 @@ UNIT_MAIN()
 		cmocka_unit_test(a_limit_explains_a_speed_that_is_near_it),
 		cmocka_unit_test(only_its_own_group_stays_behind_a_narrow_link),
 		cmocka_unit_test(the_front_of_a_line_is_tested_once),
-		cmocka_unit_test(a_member_at_its_own_limit_holds_nobody_back),
 		cmocka_unit_test(a_download_that_neither_reports_nor_sends_is_dead),
 		cmocka_unit_test(a_long_fast_line_decides_sooner),
 		cmocka_unit_test(a_measurement_begins_with_the_first_status),
+		cmocka_unit_test(a_member_at_its_own_limit_holds_nobody_back),
 		cmocka_unit_test(a_lag_has_to_show_in_the_file_and_on_the_wire),
 		cmocka_unit_test(the_time_for_preparing_is_not_measured),
 		cmocka_unit_test(bytes_that_shrink_make_no_link_faster),
 		cmocka_unit_test(limits_are_about_wire_bytes),
+		cmocka_unit_test(a_source_has_three_round_trips_more_to_answer_and_ten_to_send),
+		cmocka_unit_test(a_burst_from_far_away_is_no_lag),
+		cmocka_unit_test(the_first_member_is_tested_once_it_has_had_time_to_gain_speed),
+		cmocka_unit_test(the_bytes_that_it_keeps_back_count_for_its_speed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
