@@ -178,7 +178,7 @@ static bool is_index(const char *path)
 static json_t *fetch_one(
 	struct fetch_wait *await, const struct fetch_args *given, const struct dht_hash *hash)
 {
-	const struct fetch *f = await->fetch;
+	struct fetch *f = await->fetch;
 	struct console *c = &f->session->console;
 	const struct verify *verify = &f->download.verify;
 	uint64_t before = f->download.transferred;
@@ -186,17 +186,20 @@ static json_t *fetch_one(
 		hash, given->to, .url = given->from ? &given->origin : NULL};
 	struct stat st;
 
+	f->download.no_delta = (struct no_delta){0};
 	if (wait_fetch(await, &order) != 0)
 		return NULL;
+	progress_tell_no_delta(c, &f->download.no_delta);
 	if (is_index(f->dest.path))
 		console_note(c, "%s is only the list of a folder: to get its files, use --list",
 			f->dest.name);
 	bool from_url = given->from && has_url_part(verify);
-	return json_pack("{s:o, s:o, s:I, s:I, s:o, s:o*}", "hash", hash_json(hash), "file",
+	return json_pack("{s:o, s:o, s:I, s:I, s:o, s:o*, s:s*}", "hash", hash_json(hash), "file",
 		render_text(c, f->dest.name), "bytes",
 		(json_int_t)(stat(f->dest.path, &st) == 0 ? st.st_size : 0), "transferredBytes",
 		(json_int_t)(f->download.transferred - before), "providers", providers_json(verify),
-		"origin", from_url ? render_text(c, given->origin.name) : NULL);
+		"origin", from_url ? render_text(c, given->origin.name) : NULL, "noDeltaReason",
+		no_delta_text(&f->download.no_delta));
 }
 
 static json_t *cell_size(const json_t *row, const char *key)

@@ -75,6 +75,16 @@ class OneFile(DeltaTest):
         self.target.symlink_to(self.unshared)
         self.is_delta(self.replace(), False)
 
+    def test_the_summary_says_why_there_was_no_delta(self):
+        self.origin.reload(compress=False)
+        self.assertNotIn("noDeltaReason", self.finish(self.begin(seeded.data(LARGE))))
+        self.assertIn("share.compress", self.finish(self.begin(seeded.data(LARGE)))["noDeltaReason"])
+        self.origin.reload()
+        self.target = self.unshared
+        self.target.write_bytes(self.data)
+        notes = self.begin(seeded.data(LARGE), "--limit-rate", "2M", form="table").stderr.read()
+        self.assertRegex(notes, r"came without a delta, because .* not in a shared folder\n")
+
     def test_dht_share_must_be_able_to_read_it(self):
         if os.geteuid() != 0:
             self.skipTest("it needs root")
@@ -160,6 +170,21 @@ class Folders:
                 self.update({"app-1": self.data}, {".": top, "app-1": old})
                 self.is_delta(self.update({"app-2": edited(self.data)}, {".": top, "app-2": new}),
                               may)
+
+    def test_the_reason_for_no_delta_is_given_once(self):
+        def release():
+            return {name: seeded.data(LARGE) for name in "ab"}
+
+        self.assertNotIn("noDeltaReason", self.update(release()))
+        self.assertNotIn("noDeltaReason", self.update({**self.files, "new": seeded.data(LARGE)}))
+        self.publish(release())
+        notes = self.begin("table", "--limit-rate", "20M").communicate(timeout=lab.PATIENCE)[1]
+        self.assertEqual(notes.count("came without a delta, because"), 1, notes)
+        self.origin.reload(compress=False)
+        small = {str(number): seeded.data(SMALL) for number in range(20)}
+        self.update(small)
+        result = self.update({name: edited(data) for name, data in small.items()})
+        self.assertIn("share.compress", result["noDeltaReason"])
 
     def test_a_private_file_serves_only_one_that_is_as_private(self):
         for before, after, may in (({"sub/a": 0o600}, {"sub/a": 0o600}, True),

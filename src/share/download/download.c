@@ -73,6 +73,10 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 	(void)download_step(d, NULL); /* a short transfer may end before its first step */
 	*how = transfer_run(t);
 	d->is_preparing = false;
+	if (t->url && d->verify.size > size)
+		t->reasons[CHOICE_NOT_OFFERED] = d->verify.size - size;
+	for (size_t i = 0; i < CHOICE_REASONS; i++)
+		d->file.reasons[i] += t->reasons[i];
 	if (t->was_coded && size < d->file.coded_from)
 		d->file.coded_from = size;
 	from_line_tell(d, t);
@@ -286,6 +290,8 @@ enum download_end download_run(struct download *d)
 	/* Only now is the table proved that the pieces did not fit. */
 	if (end == DOWNLOAD_DONE && d->file.spoiler.port != 0 && d->verify.file->has_table)
 		lookup_lied(d->lookup, &d->file.spoiler);
+	if (d->old.open && !d->old.is_guess && !d->is_list)
+		no_delta_add(&d->no_delta, no_delta_of(d->file.reasons));
 	from_line_end(d, end == DOWNLOAD_DONE);
 	return end;
 }

@@ -23,6 +23,7 @@
 #ifndef DHT_SHARE_DOWNLOAD_DOWNLOAD_H
 #define DHT_SHARE_DOWNLOAD_DOWNLOAD_H
 
+#include "share/download/no_delta.h"
 #include "share/download/transfer.h"
 #include "share/line/client.h"
 #include "share/line/member.h"
@@ -44,6 +45,7 @@ struct download_file {
 	struct addr spoiler;    /* a provider that was left for its bad pieces; port 0: none */
 	uint64_t url_ms;        /* when the download first turned to the URL; 0: it has not */
 	bool has_suggested;     /* the user was told of --connections */
+	uint64_t reasons[CHOICE_REASONS]; /* as in struct transfer */
 	/* In a release. */
 	uint64_t total;   /* its size; 0: not known yet */
 	bool is_withheld; /* dht share may not read it, so the next machine must not wait for it */
@@ -86,7 +88,8 @@ struct download {
 	struct release_line *release;    /* NULL: each file has a line of its own */
 	struct election election;
 	struct download_file file;
-	uint64_t transferred; /* bytes on the network, for all files so far, without headers */
+	uint64_t transferred;     /* bytes on the network, for all files so far, without headers */
+	struct no_delta no_delta; /* likewise */
 	bool is_cancelled;
 	bool was_answered; /* a dht server has answered a lookup, for this file or an earlier one */
 	uint64_t grown_ms, grown_size; /* when the size last changed, and to what */

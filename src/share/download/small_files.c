@@ -91,6 +91,10 @@ static void start_request(
 	}
 	uint32_t least_rate = may_have_others(w, &source->at) ? PEER_SLOW_RATE : LAST_RATE;
 	const struct choice_plan plan = small_plan(s, w);
+	s->reason = plan.reason;
+	if (choice_is_coded(
+		    &plan)) /* the plan limits the bytes, and each request costs a round trip */
+		source->files_at_once = BULK_FILES_MAX;
 	bool is_bulk = gather(b, s, w, plan.bytes) > 1 || choice_is_coded(&plan);
 	struct peer_ask ask = {.to = source->at,
 		.sha256 = w->job->sha256,
@@ -378,6 +382,7 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 	if (d->release)
 		d->release->had = b->had;
 	d->is_preparing = false;
+	no_delta_add(&d->no_delta, no_delta_of(b->reasons));
 	int error = b->error;
 	peer_pool_fini(&b->pool);
 	free(b);

@@ -30,12 +30,13 @@ struct small_slot {
 	struct coded *coded; /* it runs the request; NULL: that is plain */
 	struct choice *choice;
 	struct choice_file file;
-	struct link wishes;    /* that have not been verified yet */
-	struct inbox *inbox;   /* their bytes; it has whole files only during small_receive() */
-	struct wish *arriving; /* the first of them that is not whole, or NULL */
-	unsigned delivered;    /* files that have come */
-	bool has_claim;        /* the request is part of a line */
-	bool follows;          /* it goes to the upstream machine */
+	enum choice_reason reason; /* of its plan */
+	struct link wishes;        /* that have not been verified yet */
+	struct inbox *inbox;       /* their bytes; it has whole files only during small_receive() */
+	struct wish *arriving;     /* the first of them that is not whole, or NULL */
+	unsigned delivered;        /* files that have come */
+	bool has_claim;            /* the request is part of a line */
+	bool follows;              /* it goes to the upstream machine */
 	bool is_wrong, is_too_large;
 };
 
@@ -49,10 +50,11 @@ struct small_batch {
 	size_t job_count;
 	struct link waiting; /* wishes, in the order of the jobs */
 	struct small_slot slots[SMALL_SLOTS];
-	struct member_action action; /* MEMBER_LOAD outside a line */
-	unsigned turn;               /* the member's, for the requests with a claim */
-	uint64_t had;                /* bytes of the release, without those in the slots */
-	uint64_t largest;            /* of the files so far */
+	struct member_action action;      /* MEMBER_LOAD outside a line */
+	unsigned turn;                    /* the member's, for the requests with a claim */
+	uint64_t had;                     /* bytes of the release, without those in the slots */
+	uint64_t largest;                 /* of the files so far */
+	uint64_t reasons[CHOICE_REASONS]; /* the files that have an old version count as one */
 	uint64_t told_ms;
 	size_t lanes;                     /* from sha256_lanes_count() */
 	const struct small_slot *growing; /* its file grows, or will at grow_ms; NULL: none */

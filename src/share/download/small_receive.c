@@ -90,6 +90,9 @@ static void take_file(struct small_batch *b, struct small_slot *s, const struct 
 	if (s->is_wrong)
 		return;
 	w->job->result = SMALL_DONE;
+	/* The plan was made for the request's first file, which may have had no old version. */
+	if (w->job->old.open && !w->job->old.is_guess)
+		b->reasons[s->reason == CHOICE_NO_OLD ? CHOICE_NO_REASON : s->reason] += file->len;
 	s->delivered++;
 	b->lost = 0;
 	b->had += file->len;

@@ -97,9 +97,12 @@ static int open_replaced(void *exposure, const void *file)
 
 static struct old_file find_replaced(struct fetch *fetch)
 {
-	const struct old_file old = {open_replaced, &fetch->exposure, .file = &fetch->dest};
+	const struct dest *dest = &fetch->dest;
+	struct stat st;
 
-	return old_file_size(&old) > 0 ? old : (struct old_file){0};
+	if (beneath_stat(dest->folder, dest_last_name(dest->path), &st) != 0 || st.st_size == 0)
+		return (struct old_file){0};
+	return (struct old_file){open_replaced, &fetch->exposure, .file = dest};
 }
 
 /* Downloads the bytes that the partial file lacks. Returns 0, or the exit status of the error. */

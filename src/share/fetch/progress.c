@@ -106,3 +106,12 @@ void progress_format_gain(uint64_t bytes, uint64_t transferred, char out[static 
 	text_bytes(transferred, text);
 	snprintf(out, PROGRESS_GAIN_MAX, ", %s transferred", text);
 }
+
+void progress_tell_no_delta(struct console *c, const struct no_delta *n)
+{
+	char bytes[TEXT_DURATION_MAX];
+
+	text_bytes(n->bytes, bytes);
+	if (n->bytes > 0 && !console_json(c))
+		console_note(c, "%s came without a delta, because %s", bytes, no_delta_text(n));
+}

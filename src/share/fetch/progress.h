@@ -10,6 +10,7 @@
 #ifndef DHT_SHARE_FETCH_PROGRESS_H
 #define DHT_SHARE_FETCH_PROGRESS_H
 
+#include "cli/console.h"
 #include "share/fetch/fetch_file.h"
 #include "cli/terminal.h"
 
@@ -36,5 +37,8 @@ void progress_bar_format(const struct fetch_progress *p, uint64_t rate, size_t w
 /* For a summary: writes ", 25.0 MiB transferred" if compression or deltas have made that clearly
  * less than the files' bytes, and "" otherwise. */
 void progress_format_gain(uint64_t bytes, uint64_t transferred, char out[static PROGRESS_GAIN_MAX]);
+
+/* For the same: says why files have come without a delta, if some have. JSON has a field for it. */
+void progress_tell_no_delta(struct console *c, const struct no_delta *n);
 
 #endif

@@ -116,6 +116,7 @@ static void count_traffic(struct follower *follower, const struct job_result *r)
 		follower->traffic = (struct traffic){.list = list};
 	follower->traffic.bytes += r->bytes;
 	follower->traffic.transferred += r->transferred;
+	no_delta_add(&follower->traffic.no_delta, r->no_delta);
 }
 
 /* Returns false after a signal. */

@@ -34,6 +34,7 @@ struct ready {
 struct traffic {
 	uint64_t list; /* as keep.h has it */
 	uint64_t bytes, transferred;
+	struct no_delta no_delta;
 };
 
 struct follower {

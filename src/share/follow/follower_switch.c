@@ -156,13 +156,15 @@ static void tell_switch(const struct follower *follower, struct traffic traffic)
 	if (gain[0] && !console_json(c))
 		console_note(
 			c, "release %u: %s downloaded%s", follower->current.sequence, bytes, gain);
+	progress_tell_no_delta(c, &traffic.no_delta);
 	if (console_json(c))
 		render_event(c, NULL,
-			json_pack("{s:s, s:i, s:s, s:I, s:I}", "channel",
+			json_pack("{s:s, s:i, s:s, s:I, s:I, s:s*}", "channel",
 				follower->conf->channel.text, "sequence",
 				(int)follower->current.sequence, "list", list, "bytes",
 				(json_int_t)traffic.bytes, "transferredBytes",
-				(json_int_t)traffic.transferred));
+				(json_int_t)traffic.transferred, "noDeltaReason",
+				no_delta_text(&traffic.no_delta)));
 	else
 		console_line(c, "%s/current is release %u", follower->store.path,
 			follower->current.sequence);

@@ -12,13 +12,15 @@
 
 #include "cli/fault.h"
 #include "share/channel/history.h"
+#include "share/download/no_delta.h"
 
 /* The job writes it, and the follower can read it meanwhile. */
 struct job_result {
 	struct fault fault;
-	uint64_t fingerprint;     /* of a release that was verified (assemble.h) */
-	uint64_t bytes;           /* of the files that it has downloaded */
-	uint64_t transferred;     /* bytes on the network, for those and their list */
+	uint64_t fingerprint; /* of a release that was verified (assemble.h) */
+	uint64_t bytes;       /* of the files that it has downloaded */
+	uint64_t transferred; /* bytes on the network, for those and their list */
+	struct no_delta no_delta;
 	bool has_private;         /* that release has private files */
 	bool has_changed_files;   /* the command has changed its release */
 	_Atomic(bool) is_loading; /* it has made room, and fills the disk now */
