@@ -97,6 +97,7 @@ scenario_tests = \
 	tests/system/test_day_machines.py \
 	tests/system/test_day_settings.py \
 	tests/system/test_deltas.py \
+	tests/system/test_far.py \
 	tests/system/test_replaced.py \
 	tests/system/test_day_away.py \
 	tests/system/test_day_restarts.py \
@@ -161,6 +162,7 @@ EXTRA_DIST += $(gate_tests) $(scenario_tests) $(browser_tests) $(others_tests) \
 	tests/system/coding.py \
 	tests/system/crash.py \
 	tests/system/day.py \
+	tests/system/far.py \
 	tests/system/faulty.py \
 	tests/system/fleet.py \
 	tests/system/golden \

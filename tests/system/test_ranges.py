@@ -5,14 +5,13 @@ import hashlib
 import json
 import os
 import re
-import subprocess
 import threading
 import time
 
 import coding
+import far
 import lab
 import machines
-import network
 import seeded
 import webserver
 from machines import MachinesTest, Peer
@@ -182,32 +181,13 @@ class Number(RangesTest):
         self.assertFalse(os.path.exists(self.folder / "got"))
 
 
-class Far(RangesTest):
+class Far(far.Ends, RangesTest):
     """A connection carries 64 kB in each round trip of 40 ms."""
-    THERE, HERE = "10.0.0.1", "10.0.0.2"
 
     def setUp(self):
         super().setUp()
-        link = network.FarLink([f"{self.THERE}/24", f"{self.HERE}/24"], 0.02)
-        self.addCleanup(link.end)
-        self.there, self.here = link.spaces
+        self.connect(0.02)
         self.there.run("sh", "-c", "echo 4096 65536 65536 > /proc/sys/net/ipv4/tcp_wmem")
-        self.other_server({"listen": {"address": self.THERE}}, starter=self.there.starter)
-
-    def inside(self, space, *words):
-        process = subprocess.Popen([*space.starter, lab.DHT, "-S", self.THERE, *words], text=True,
-                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                                   env=lab.clean_environment(HOME=str(self.folder)))
-        self.addCleanup(process.communicate)
-        self.addCleanup(process.kill)
-        return process
-
-    def share(self, space, name, *options):
-        folder = self.folder / name
-        folder.mkdir()
-        service = self.inside(space, "share", "--to", "10.0.0.0/24", *options, folder)
-        self.assertIn("sharing", service.stdout.readline())
-        return folder
 
     def loads_over_several(self, *options, then=lambda: None, key=()):
         got = self.share(self.here, "here", *key) / "file"
@@ -238,10 +218,7 @@ class Far(RangesTest):
         self.assertLess(result["transferredBytes"], len(data) / 2)
 
     def test_a_provider_that_requires_the_share_key(self):
-        file = self.folder / "key"
-        file.touch(0o600)
-        file.write_text(f"{seeded.data(32).hex()}\n")
-        key = ("--key-file", file, "--encryption", "require")
+        key = self.key_options()
         (self.share(self.there, "there", *key) / "file").write_bytes(self.data)
         self.loads_over_several("--wait", "1m", key=key)
 

@@ -148,7 +148,8 @@ static bool ask(struct finder *f, size_t count)
 	if (machines)
 		(void)fanout_ask(
 			&(struct fanout_request){MESSAGE_ROUTE, f->channel->id, body, &near,
-				take_answer, f, (uint32_t)MIN(TRIPS * f->trip_ms, EXTRA_MAX_MS)},
+				take_answer, f,
+				.extra_ms = (uint32_t)MIN(TRIPS * f->trip_ms, EXTRA_MAX_MS)},
 			machines, count);
 	bool has_records = !record_equal(&before, &f->state->record);
 	for (size_t i = 0; machines && !has_records && i < count; i++)

@@ -8,6 +8,8 @@
 #include "share/peers/lookup.h"
 #include "sys/clock.h"
 
+#define ROLES_MAX 3 /* in one lookup */
+
 /* What verdict.h need not know of a machine. */
 struct fleet_note {
 	uint16_t id; /* of a follower without a dht share; 0: it is of dht 0.6.0, or has one */
@@ -42,16 +44,13 @@ static bool make_room(struct fleet *f, size_t more)
 	return machines && notes;
 }
 
-static int add_named(struct fleet *f, enum record_role role, uint32_t number)
+static int take_named(struct fleet *f, enum record_role role, const struct dht_answer *a)
 {
-	const struct dht_hash key = record_key(f->channel, role, number);
-	struct dht_answer *a = NULL;
 	bool has_ids = role == RECORD_UNSERVED || role == RECORD_UNSERVED_DONE;
-	int err = dht_get(f->dht, &key, 1, &a);
 
-	if (err == 0 && !make_room(f, a->provider_count))
-		err = DHT_ERR_MEMORY;
-	for (size_t i = 0; err == 0 && i < a->provider_count; i++) {
+	if (!make_room(f, a->provider_count))
+		return DHT_ERR_MEMORY;
+	for (size_t i = 0; i < a->provider_count; i++) {
 		struct addr at = lookup_address(&a->providers[i]);
 		uint16_t id = has_ids ? at.port : 0;
 		at.port = has_ids ? 0 : at.port;
@@ -70,7 +69,22 @@ static int add_named(struct fleet *f, enum record_role role, uint32_t number)
 			note->ttl_s = a->providers[i].ttl_s;
 		}
 	}
-	dht_answers_free(a, 1);
+	return 0;
+}
+
+/* Looks the roles up together, in one round trip. */
+static int add_named(struct fleet *f, const enum record_role *roles, size_t count, uint32_t number)
+{
+	struct dht_hash keys[ROLES_MAX] = {0};
+	struct dht_answer *answers = NULL;
+
+	for (size_t i = 0; i < count; i++)
+		keys[i] = record_key(f->channel, roles[i], number);
+	int err = dht_get(f->dht, keys, count, &answers);
+	err = err == DHT_ERR_PARTIAL ? 0 : err;
+	for (size_t i = 0; err == 0 && i < count; i++)
+		err = answers[i].error ? answers[i].error : take_named(f, roles[i], &answers[i]);
+	dht_answers_free(answers, count);
 	return err;
 }
 
@@ -108,16 +122,13 @@ static bool is_ignored(const struct fleet *f, size_t index)
 /* The uptime is asked for afterwards, so that a restart in between shows. */
 static int look_up(struct fleet *f)
 {
+	static const enum record_role roles[] = {RECORD_HOLDER, RECORD_FOLLOWER, RECORD_UNSERVED};
 	struct dht_server_info server = {0};
 	uint64_t began_ms = clock_ms();
 
 	for (size_t i = 0; i < f->view.count; i++)
 		f->notes[i].is_named = f->notes[i].is_done = false;
-	int err = add_named(f, RECORD_HOLDER, 0);
-	if (err == 0)
-		err = add_named(f, RECORD_FOLLOWER, 0);
-	if (err == 0)
-		err = add_named(f, RECORD_UNSERVED, 0);
+	int err = add_named(f, roles, sizeof(roles) / sizeof(*roles), 0);
 	for (size_t i = 0; i < f->view.count; i++)
 		verdict_note_lookup(&f->view.machines[i],
 			err ? f->view.machines[i].is_named : f->notes[i].is_named,
@@ -125,7 +136,8 @@ static int look_up(struct fleet *f)
 	for (size_t i = 0; i < f->view.count; i++)
 		f->view.machines[i].is_ignored = is_ignored(f, i);
 	f->view.question.has_lookup = err == 0 && dht_ping(f->dht, &server) == 0;
-	uint64_t took_s = (clock_ms() - began_ms) / 1000;
+	uint64_t took_ms = clock_ms() - began_ms, took_s = took_ms / 1000;
+	f->lookup_ms = f->view.question.has_lookup ? took_ms : 0;
 	f->view.question.uptime_s = server.uptime_s > took_s ? server.uptime_s - (uint32_t)took_s
 	                                                     : 0;
 	f->began_s = time(NULL) - (time_t)took_s;
@@ -136,6 +148,7 @@ static int look_up(struct fleet *f)
  * former one of another follower, and then its success would count twice. */
 static int look_up_unserved(struct fleet *f)
 {
+	static const enum record_role roles[] = {RECORD_DONE, RECORD_UNSERVED_DONE};
 	const struct record *goal = channel_state_goal(&f->view.state);
 	struct follower_status done = {
 		goal->sequence, goal->sequence, .report.state = REPORT_COMPLETE};
@@ -143,9 +156,8 @@ static int look_up_unserved(struct fleet *f)
 
 	for (size_t i = 0; i < f->view.count; i++)
 		unserved += f->view.machines[i].at.port == 0;
-	int err = unserved > 0 ? add_named(f, RECORD_DONE, record_tag(goal)) : 0;
-	if (unserved > 0 && err == 0)
-		err = add_named(f, RECORD_UNSERVED_DONE, record_tag(goal));
+	size_t count = sizeof(roles) / sizeof(*roles);
+	int err = unserved > 0 ? add_named(f, roles, count, record_tag(goal)) : 0;
 	memcpy(done.list, goal->list, sizeof(done.list));
 	for (size_t i = 0; i < f->view.count; i++)
 		if (f->view.machines[i].at.port == 0) {
@@ -210,7 +222,7 @@ static int ask_due(struct fleet *f, struct round *r, const char *body)
 			m->at, .body = f->message_for ? f->message_for(f->arg, m) : NULL};
 	}
 	int err = fanout_ask(&(struct fanout_request){MESSAGE_ROUTE, f->channel->id, body, f->near,
-				     take_answer, .arg = r},
+				     take_answer, .arg = r, .repeats = true},
 		r->targets, r->count);
 	for (size_t i = 0; i < r->count; i++) {
 		f->view.machines[r->indexes[i]].is_silent = !r->targets[i].has_answered;

@@ -27,6 +27,7 @@ struct fleet {
 	/* The caller may add to its state, and sets `expected` and `ignores_unreachable`. */
 	struct fleet_view view;
 	struct rollout followers; /* how far each is with the goal */
+	uint64_t lookup_ms;       /* how long the dht servers have taken; 0 if they have failed */
 	size_t holders;           /* machines that have answered with the goal */
 	size_t silent;            /* machines that could not be asked, */
 	size_t silent_followers;  /* and those of them that are announced as followers */

@@ -345,6 +345,7 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 	b->pool = (struct peer_pool){
 		.connections = 4L * SMALL_SLOTS, .limit = &d->limit, .link = &d->link};
 	b->pool.transferred = &d->transferred;
+	b->pool.shares_connections = d->pool.shares_connections;
 	b->pool.run_bytes = INBOX_FULL - PEER_BUFFER; /* to have many files to hash at once */
 	b->had = d->release ? d->release->had : 0;
 	b->lanes = sha256_lanes_count();

@@ -367,6 +367,7 @@ int fetch_init(struct fetch *f, const struct neighbours *near)
 	f->reporter = reporter_new();
 	f->download = (struct download){.limits = &sources_patient,
 		.joins_lines = true,
+		.pool.shares_connections = true,
 		.limit.rate = f->rate,
 		.connections = f->connections ? f->connections : WIDTH_USUAL,
 		.step = on_step,

@@ -44,7 +44,7 @@ static void start_call(struct fanout *f, struct slot *s)
 			.sha256 = f->request->key,
 			.route = f->request->route,
 			.post = s->target->body ? s->target->body : f->request->body,
-			.closes = true,
+			.closes = !f->pool.shares_connections,
 			.timeout_ms = FANOUT_MS + f->request->extra_ms -
 	                              (uint32_t)s->tries * FANOUT_HEDGE_MS,
 			.body = c->text,
@@ -159,6 +159,8 @@ int fanout_ask(const struct fanout_request *r, struct fanout_target *targets, si
 	f->request = r;
 	f->targets = targets;
 	f->count = count;
+	f->pool.shares_connections = r->repeats && count <= FANOUT_WIDTH;
+	f->pool.connections = FANOUT_WIDTH;
 	while (advance_all(f))
 		peer_pool_run(&f->pool, f->pool.count > 0 ? POLL_MS : 0);
 	for (struct slot *s = f->slots; s < f->slots + FANOUT_WIDTH; s++)

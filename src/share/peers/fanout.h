@@ -41,6 +41,7 @@ struct fanout_request {
 	bool (*take)(void *arg, size_t index, const char *text, size_t len);
 	void *arg;
 	uint32_t extra_ms; /* is added to FANOUT_MS */
+	bool repeats;      /* this command will soon ask again, so it keeps its connections */
 };
 
 /* Returns 0 or DHT_ERR_MEMORY. */

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "base/hex.h"
 #include "share/peers/distance.h"
@@ -261,6 +262,18 @@ static curl_socket_t open_no_socket(void *arg, curlsocktype purpose, struct curl
 	return CURL_SOCKET_BAD;
 }
 
+/* libcurl cannot share connections among threads, and a child must not use its parent's. */
+static CURLSH *shared_connections(void)
+{
+	static _Thread_local CURLSH *share;
+	static _Thread_local pid_t owner;
+
+	if (owner != getpid() && (share = curl_share_init()))
+		curl_share_setopt(share, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT);
+	owner = getpid();
+	return share;
+}
+
 static bool aim_at_machine(struct peer_request *r, const struct peer_ask *ask)
 {
 	char at[ADDR_TEXT_MAX], hash[65], client[IP_TEXT_MAX] = "", url[URL_MAX];
@@ -324,6 +337,10 @@ static bool prepare(
 	if (pool->limit)
 		buffer = ratelimit_chunk(pool->limit, buffer);
 	if (ask->hop ? !origin_hop_aim(ask->hop, r->curl) : !aim_at_machine(r, ask))
+		return false;
+	/* Without a pass it must not get a connection that was made with one. */
+	if (pool->shares_connections && !ask->hop && r->pass <= PASS_READY &&
+		!SET(r, CURLOPT_SHARE, shared_connections()))
 		return false;
 	/* With Expect, a large body would wait for a round trip. */
 	if (ask->post_len > 0 &&

@@ -38,13 +38,16 @@
 #define PEER_SLOW_MS   5000
 #define PEER_BUFFER    ((size_t)512 << 10) /* most bytes that are received at once */
 
-/* The caller sets the first five, and zeros the rest. It must not move once it is used. */
+/* The caller sets the first six, and zeros the rest. It must not move once it is used. */
 struct peer_pool {
 	long connections;        /* how many to keep open; 0: libcurl decides */
 	struct ratelimit *limit; /* for all that its requests receive; NULL: none */
 	size_t run_bytes;        /* a run ends after so many; 0: half of PEER_BUFFER */
 	struct pace *link;       /* for pace_gives_up(); NULL: a slow link is no excuse */
 	uint64_t *transferred;   /* the bytes that its requests receive are added to it; or NULL */
+	/* Its connections to machines outlive it, for the other such pools of this thread. They are
+	 * closed when the process ends, so this is for commands. */
+	bool shares_connections;
 
 	CURLM *multi;
 	struct link running; /* the oldest first */
@@ -186,7 +189,7 @@ uint64_t peer_pool_due_ms(const struct peer_pool *pool);
  * 0 if the kernel has not measured it. */
 uint64_t peer_pool_trip_ms(const struct peer_pool *pool);
 
-/* Closes the connections. No request may be running. The pool may be used again. */
+/* Closes its own connections. No request may be running. The pool may be used again. */
 void peer_pool_fini(struct peer_pool *pool);
 
 #endif

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
@@ -61,7 +62,9 @@ static bool do_step(struct teller *t, enum lead_step step)
 
 	switch (step) {
 	case LEAD_POLL:
-		poll(NULL, 0, clock_left_ms(p->lead.poll_ms));
+		/* From far away, the lookups fill the pause. The machines are asked no sooner. */
+		poll(NULL, 0,
+			clock_left_ms(p->lead.poll_ms - MIN(p->fleet.lookup_ms, p->lead.poll_ms)));
 		t->error = fleet_poll(&p->fleet, FLEET_PUSH);
 		return true;
 	case LEAD_STAGE:
