@@ -78,7 +78,8 @@ class OneFile(DeltaTest):
     def test_the_summary_says_why_there_was_no_delta(self):
         self.origin.reload(compress=False)
         self.assertNotIn("noDeltaReason", self.finish(self.begin(seeded.data(LARGE))))
-        self.assertIn("share.compress", self.finish(self.begin(seeded.data(LARGE)))["noDeltaReason"])
+        result = self.finish(self.begin(seeded.data(LARGE)))
+        self.assertIn("share.compress", result["noDeltaReason"])
         self.origin.reload()
         self.target = self.unshared
         self.target.write_bytes(self.data)

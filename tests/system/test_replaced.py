@@ -88,7 +88,7 @@ class Replaced(CodingTest):
         """The file does not shrink, so the fetch makes several requests."""
         holder, one = self.pair(seeded.data(4 * MIB), upload_rate=SLOW)
         one.fetch(form="plain")
-        lab.wait_for(lambda: one.part.exists() and one.part.stat().st_size > 100_000, "it has begun")
+        lab.wait_for(lambda: one.part.exists() and one.part.stat().st_size > 10**5, "it has begun")
         one.process.send_signal(signal.SIGSTOP)
         self.replace(holder.file)
         one.process.send_signal(signal.SIGCONT)

@@ -20,6 +20,7 @@
 #define BAR_MIN       ((uint64_t)16 << 10)
 #define BAR_MAX       ((uint64_t)256 << 20)
 #define BAR_GROWTH    16
+#define USUAL_LINK    (CHOICE_FAST / 10)
 #define FAR_BYTES     8192 /* in each round trip */
 /* From far away, in round trips: what a trial costs, and what it costs to stop ranges. A sample
  * costs that too, so it has to be worth more work. */
@@ -188,17 +189,32 @@ bool choice_ends_wait(const struct choice *c, uint64_t bytes, uint64_t us)
 	return c->was_refused || us > preparing_us(c, bytes);
 }
 
-/* The part of a time that delays this window's bytes. */
+/* The part of a time that counts for this window. The other lanes have shared it, unless they are
+ * dropped. */
 static uint64_t own_us(const struct choice_window *w, uint64_t us)
 {
-	return w->is_lane ? us / CHOICE_LANES : us;
+	return w->is_lane && !w->is_given_up ? us / CHOICE_LANES : us;
+}
+
+static uint64_t sender_us_of(const struct choice_window *w)
+{
+	return MIN(w->sender_us, w->all_us);
+}
+
+/* Until ranges have run, a far link may be many times faster than it seems. So the speed of a busy
+ * sender is compared with that of an ordinary link. */
+static bool is_starved(const struct choice *c, const struct choice_window *w)
+{
+	uint64_t usual_us = CHOICE_LANES * w->bytes * SECOND_US / USUAL_LINK;
+
+	return w->is_lane && c->resamples == 0 && sender_us_of(w) > usual_us + BUSY_US;
 }
 
 bool choice_ends_window(const struct choice *c, const struct choice_window *w)
 {
-	uint64_t sender_us = own_us(w, MIN(w->sender_us, w->all_us));
+	uint64_t plain_us = link_us(c, w->bytes) * (w->is_lane ? CHOICE_LANES : 1);
 
-	return c->link != 0 && sender_us > link_us(c, w->bytes) + CHOICE_LOSS_US;
+	return c->link != 0 && (sender_us_of(w) > plain_us + CHOICE_LOSS_US || is_starved(c, w));
 }
 
 /* ---- Learning ---- */
@@ -288,11 +304,12 @@ static void note_verdict(
 /* While the work sets the pace, the link may have become faster unnoticed. */
 static void note_work(struct choice *c, const struct choice_file *f, const struct choice_window *w)
 {
-	uint64_t work_us = w->prepare_us + MIN(w->sender_us, w->all_us);
+	uint64_t work_us = w->prepare_us + sender_us_of(w);
 
 	if (2 * work_us > w->all_us)
 		c->busy_us += own_us(w, work_us);
-	if (c->busy_us >= (BUSY_US + far_trips_us(c, f, BUSY_TRIPS)) << c->resamples) {
+	uint64_t due_us = (BUSY_US + far_trips_us(c, f, BUSY_TRIPS)) << c->resamples;
+	if (c->busy_us >= due_us || is_starved(c, w)) {
 		c->resamples++;
 		c->is_sampled = false;
 	}
@@ -301,7 +318,7 @@ static void note_work(struct choice *c, const struct choice_file *f, const struc
 void choice_coded(struct choice *c, struct choice_file *f, const struct choice_window *w)
 {
 	uint64_t prepare_us = own_us(w, w->prepare_us);
-	uint64_t sender_us = own_us(w, MIN(w->sender_us, w->all_us));
+	uint64_t sender_us = own_us(w, sender_us_of(w));
 
 	note_window(c, f, w);
 	if (c->link == 0)

@@ -132,8 +132,9 @@ struct choice_window {
 	uint64_t storing_us;  /* the part of that which plain bytes need too */
 	uint64_t trip_us;     /* the round trip to the sender */
 	uint64_t all_us;
-	bool is_lane;  /* others have worked at the same time */
-	bool is_ahead; /* it was asked for before the last window had ended */
+	bool is_lane;     /* others have worked at the same time */
+	bool is_ahead;    /* it was asked for before the last window had ended */
+	bool is_given_up; /* by choice_ends_window() */
 };
 
 /* Why a window with names has found too few chunks to count as a delta; or CHOICE_NO_REASON. */

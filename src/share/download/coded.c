@@ -326,6 +326,7 @@ void coded_advance(struct coded *c)
 		c->state = decode(c);
 	if (c->state == CODED_WAITING)
 		c->state = judge_response(c);
+	c->window.is_given_up = c->state == CODED_GIVEN_UP;
 }
 
 /* ---- Its state ---- */

@@ -134,4 +134,28 @@ static inline void end_lanes(struct bed *b, uint64_t bytes, uint64_t trips)
 	}
 }
 
+static inline unsigned lanes_of(struct bed b, unsigned connections, uint32_t trip_ms)
+{
+	b.file.connections = connections;
+	b.file.trip_ms = trip_ms;
+	return choice_lanes(&b.choice, &b.file);
+}
+
+static inline bool scout_pays(struct bed *b, uint64_t sent)
+{
+	b->sent = sent;
+	const struct choice_window w = window_of(b, CHOICE_SCOUT, true);
+	return choice_scouted(&b->choice, &b->file, &w);
+}
+
+/* A window that has saved a third, and whose sender has worked all the time. */
+static inline struct choice_window lane_of(uint64_t bytes, uint64_t us)
+{
+	return (struct choice_window){.bytes = bytes,
+		.transferred = bytes * 2 / 3,
+		.sender_us = us,
+		.all_us = us,
+		.is_lane = true};
+}
+
 #endif

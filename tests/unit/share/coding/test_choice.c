@@ -520,13 +520,6 @@ static void a_scan_that_was_cut_says_nothing_of_the_old_file(void **state)
 
 /* ---- From far away ---- */
 
-static unsigned lanes_of(struct bed b, unsigned connections, uint32_t trip_ms)
-{
-	b.file.connections = connections;
-	b.file.trip_ms = trip_ms;
-	return choice_lanes(&b.choice, &b.file);
-}
-
 static void only_round_trips_call_for_several_windows(void **state)
 {
 	struct bed b = far_bed();
@@ -586,23 +579,31 @@ static void a_miss_after_a_window_that_has_paid_begins_a_trial_of_its_own(void *
 static void the_work_of_far_windows_overlaps(void **state)
 {
 	struct bed b = far_bed();
-	const struct choice_window w = {.bytes = LINK,
-		.sender_us = 2 * SECOND_US,
-		.all_us = 2 * SECOND_US,
-		.is_lane = true};
+	struct choice_window w = lane_of(LINK, 2 * SECOND_US);
 
 	(void)state;
 	assert_false(choice_ends_window(&b.choice, &w));
 	b.sent = 60;
 	end_lanes(&b, 2 * MB, 3);
 	assert_int_equal(plan_of(&b).kind, CHOICE_DELTA);
+	w.is_given_up = true;
+	choice_coded(&b.choice, &b.file, &w);
+	assert_false(b.choice.has_paid);
 }
 
-static bool scout_pays(struct bed *b, uint64_t sent)
+static void a_starved_sender_gets_the_link_measured_at_once_and_only_once(void **state)
 {
-	b->sent = sent;
-	const struct choice_window w = window_of(b, CHOICE_SCOUT, true);
-	return choice_scouted(&b->choice, &b->file, &w);
+	struct bed b = far_bed();
+	struct choice_window w = lane_of(3 * MB, 1200000);
+
+	(void)state;
+	assert_true(choice_ends_window(&b.choice, &w));
+	choice_coded(&b.choice, &b.file, &w);
+	assert_int_equal(request(&b).kind, CHOICE_RANGES);
+	assert_false(choice_ends_window(&b.choice, &w));
+	b = sampled_bed_of(MB, true);
+	w.is_lane = false;
+	assert_false(choice_ends_window(&b.choice, &w));
 }
 
 static void a_scout_has_only_to_save_and_ending_the_ranges_is_a_loss(void **state)
@@ -679,6 +680,7 @@ UNIT_MAIN()
 		cmocka_unit_test(windows_that_miss_together_are_one_trial_and_ranges_follow),
 		cmocka_unit_test(a_miss_after_a_window_that_has_paid_begins_a_trial_of_its_own),
 		cmocka_unit_test(the_work_of_far_windows_overlaps),
+		cmocka_unit_test(a_starved_sender_gets_the_link_measured_at_once_and_only_once),
 		cmocka_unit_test(a_scout_has_only_to_save_and_ending_the_ranges_is_a_loss),
 		cmocka_unit_test(a_later_sample_from_far_away_is_rare_and_goes_to_ranges),
 	};

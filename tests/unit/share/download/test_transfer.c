@@ -4,7 +4,6 @@
 #include "../../unit.h"
 
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -156,10 +155,6 @@ static bool load(enum source source)
 	bed.no_delta = no_delta_of(t.reasons);
 	bed.size = file.size;
 	assert_true(is_start_of_content(&file));
-	if (getenv("DHT_TRACE"))
-		printf("%u requests, %u coded, %u at a time, %lu + %lu bytes, %lu ms\n",
-			server.requests, server.windows, server.peak, (unsigned long)server.sent,
-			(unsigned long)server.names, (unsigned long)bed.took_ms);
 	verify_fini(&verify);
 	peer_pool_fini(&pool);
 	close(file.fd);

@@ -9,8 +9,11 @@
 #define CROWD 1000
 
 /* An old file. A private one may not be picked, and one with a hash stays. */
-#define FILE_OF(path, bytes, ...) {(char *)(path), .size = (bytes), __VA_ARGS__}
-#define KEPT                      .sha256 = {1}
+#define OLD(path, bytes, ...)                                                                      \
+	{                                                                                          \
+		(char *)(path), .size = (bytes), __VA_ARGS__                                       \
+	}
+#define KEPT .sha256 = {1}
 #define PICK(path, bytes, ...)                                                                     \
 	pick(path, bytes, (struct sums_entry[]){__VA_ARGS__},                                      \
 		sizeof((struct sums_entry[]){__VA_ARGS__}) / sizeof(struct sums_entry))
@@ -23,7 +26,7 @@ static enum guess_fate judge(void *arg, const struct sums_entry *old)
 	judged++;
 	return old->access != SUMS_PUBLIC ? GUESS_BARRED
 	       : old->sha256[0]           ? GUESS_STAYS
-					  : GUESS_VANISHES;
+	                                  : GUESS_VANISHES;
 }
 
 /* Returns the index of the file that is picked, or -1. */
@@ -43,42 +46,42 @@ static void common_words_decide_first(void **state)
 {
 	(void)state;
 	assert_int_equal(
-		PICK("data-02.db", 900, FILE_OF("other.db", 900), FILE_OF("data-01.db", 500, KEPT)), 1);
-	assert_int_equal(PICK("b.min.js", 900, FILE_OF("c.js", 900), FILE_OF("a.min.js", 500)), 1);
-	assert_int_equal(PICK("v2/lib/a", 900, FILE_OF("v1/bin/a", 900), FILE_OF("v1/lib/a", 500)), 1);
-	assert_int_equal(PICK("v2/a", 900, FILE_OF("v1/ab", 900), FILE_OF("v1/a", 500)), 1);
-	assert_int_equal(PICK("a/b/x", 900, FILE_OF("a/c/y", 900), FILE_OF("a/b/y", 500)), 1);
-	assert_int_equal(PICK("x", 900, FILE_OF("a/y", 900), FILE_OF("y", 500)), 1);
+		PICK("data-02.db", 900, OLD("other.db", 900), OLD("data-01.db", 500, KEPT)), 1);
+	assert_int_equal(PICK("b.min.js", 900, OLD("c.js", 900), OLD("a.min.js", 500)), 1);
+	assert_int_equal(PICK("v2/lib/a", 900, OLD("v1/bin/a", 900), OLD("v1/lib/a", 500)), 1);
+	assert_int_equal(PICK("v2/a", 900, OLD("v1/ab", 900), OLD("v1/a", 500)), 1);
+	assert_int_equal(PICK("a/b/x", 900, OLD("a/c/y", 900), OLD("a/b/y", 500)), 1);
+	assert_int_equal(PICK("x", 900, OLD("a/y", 900), OLD("y", 500)), 1);
 }
 
 static void only_whole_words_at_an_end_count_and_each_once(void **state)
 {
 	(void)state;
-	assert_int_equal(PICK("abcd1", 900, FILE_OF("abcd2", 500), FILE_OF("x", 900)), 1);
-	assert_int_equal(PICK("a-m-b", 900, FILE_OF("c-m-d", 500), FILE_OF("x", 900)), 1);
-	assert_int_equal(PICK("a-a", 900, FILE_OF("a-a-a", 500), FILE_OF("a-x", 900)), 1);
+	assert_int_equal(PICK("abcd1", 900, OLD("abcd2", 500), OLD("x", 900)), 1);
+	assert_int_equal(PICK("a-m-b", 900, OLD("c-m-d", 500), OLD("x", 900)), 1);
+	assert_int_equal(PICK("a-a", 900, OLD("a-a-a", 500), OLD("a-x", 900)), 1);
 }
 
 static void then_a_file_that_has_vanished_and_then_the_size(void **state)
 {
 	(void)state;
-	assert_int_equal(PICK("a-3", 900, FILE_OF("a-1", 900, KEPT), FILE_OF("a-2", 500)), 1);
-	assert_int_equal(PICK("a-3", 900, FILE_OF("a-1", 800), FILE_OF("a-2", 950), FILE_OF("a-4", 999)), 1);
+	assert_int_equal(PICK("a-3", 900, OLD("a-1", 900, KEPT), OLD("a-2", 500)), 1);
+	assert_int_equal(PICK("3", 900, OLD("1", 800), OLD("2", 950), OLD("4", 999)), 1);
 }
 
 static void a_much_smaller_file_comes_last(void **state)
 {
 	(void)state;
-	assert_int_equal(PICK("a-2", 800, FILE_OF("a-1", 99), FILE_OF("b", 500, KEPT)), 1);
-	assert_int_equal(PICK("a-2", 800, FILE_OF("a-1", 100), FILE_OF("b", 500)), 0);
-	assert_int_equal(PICK("a-2", SUMS_NO_SIZE, FILE_OF("a-1", 1), FILE_OF("b", 500)), 0);
+	assert_int_equal(PICK("a-2", 800, OLD("a-1", 99), OLD("b", 500, KEPT)), 1);
+	assert_int_equal(PICK("a-2", 800, OLD("a-1", 100), OLD("b", 500)), 0);
+	assert_int_equal(PICK("a-2", SUMS_NO_SIZE, OLD("a-1", 1), OLD("b", 500)), 0);
 }
 
 static void only_a_file_that_is_allowed_is_picked(void **state)
 {
 	(void)state;
-	assert_int_equal(PICK("a-2", 9, FILE_OF("a-1", 9, .access = SUMS_OWNER)), -1);
-	assert_int_equal(PICK("a-2", 9, FILE_OF("a-1", 9, .kind = SUMS_LINK)), -1);
+	assert_int_equal(PICK("a-2", 9, OLD("a-1", 9, .access = SUMS_OWNER)), -1);
+	assert_int_equal(PICK("a-2", 9, OLD("a-1", 9, .kind = SUMS_LINK)), -1);
 }
 
 /* The file `old` is in a crowd of random names. Half of it has about the new file's size, and the
@@ -97,9 +100,9 @@ static void assert_found_in_crowd(
 		uint64_t size = i % 2 ? 1000 + 10 * (i * 13 % CROWD) : 6000 + i % 4;
 		if (i % 2 && last_name)
 			strcpy(names[i] + 4, last_name);
-		all[i] = (struct sums_entry)FILE_OF(names[i], size);
+		all[i] = (struct sums_entry)OLD(names[i], size);
 	}
-	all[CROWD / 3] = (struct sums_entry)FILE_OF(old, old_size);
+	all[CROWD / 3] = (struct sums_entry)OLD(old, old_size);
 	assert_int_equal(pick(name, 6001, all, CROWD), CROWD / 3);
 	assert_in_range(judged, 1, 2 * GUESS_NEAR * GUESS_ORDERS);
 }
