@@ -38,7 +38,7 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
          "channel:16 batches:16 medium_files:16 small_change:16 small_list:16").split()
 TABLE += rollout_damage.TABLE + rollout_racks.TABLE + rollout_edge.TABLE
 FAULTY = ("cut_off slow_uplink slow_downlink url_dies slow_provider slow_and_shards damaged_link "
-          "damaged_forwarder racks_faults").split()
+          "damaged_forwarder sites_slow racks_faults").split()
 RUNS = 5  # of each of those
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 IDLE_S = 180

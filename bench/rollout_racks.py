@@ -3,10 +3,10 @@
 import random
 import time
 
-from links import Bench, Host, Rack
+from links import Bench, Host, Rack, wait_for
 from rollout_case import case, fetching, has, measure, release
 
-TABLE = "racks:15 racks_key:15 labels:15 zones:14 sites:11 racks_faults:15".split()
+TABLE = "racks:15 racks_key:15 labels:15 zones:14 sites:11 sites_slow:11 racks_faults:15".split()
 SCALE = 0.3  # of the size and the speeds, so that the sites' delay keeps up with the packets
 GAP = 0.05   # seconds between the starts
 WIDE = 50    # times a machine's link
@@ -62,6 +62,25 @@ def zones(bed: Bench, count: int) -> None:
 @case
 def sites(bed: Bench, count: int) -> None:
     roll_out("2 sites", lay_out(bed, count, [(WIDE, 0), (0.5, 30)]))
+
+
+@case
+def sites_slow(bed: Bench, count: int) -> None:
+    """The first machine of the far site receives at an eighth, and is left out of the figures."""
+    origin, *rest = lay_out(bed, count, [(WIDE, 0), (0.5, 30)])
+    slow = next(one for one in rest if one.rack is bed.racks[1])
+    name = release([origin])
+    bed.share([origin, *rest])
+    slow.set_speed(bed.mbit / 8, is_down=True)
+
+    def leave_out() -> Host:
+        wait_for(lambda: all((one.shared / "release").exists() or one is slow for one in rest),
+                 "the others have it")
+        slow.unplug()
+        return slow
+
+    measure("2 sites, the others beside a slow first one", origin, rest, fetching(name), has(name),
+            gap=GAP, fault=leave_out)
 
 
 @case

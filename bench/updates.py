@@ -4,16 +4,18 @@
 
 pairs    a channel goes from one real version to the next, beside rsync -z to one machine
 key      the same for the pair node, with a share key
-far      the pair node, from an origin that is 50 ms away
+far      the pairs node and npm, from an origin that is 50 ms away
+crowded  the pair jar, while other traffic fills the origin's link
 first    the pair npm, to machines that have nothing yet
 line     the pair node at 10 Mbit/s, to 1 follower and to 16
 list     the bytes for one changed file among many, beside the size of their list
 random   a large file at 1 Gbit/s, all of whose random bytes have changed
 header   the same, but only its header has changed
 busy     the same with new text, while other programs keep the sender's CPUs busy
+far_random, far_header, far_busy    those three, from 50 ms away
 memory   the peak memory for the delta of a file that is ten times as large; it is on the disk
 
-pairs:NAME, key:NAME, far:NAME, first:NAME and line:NAME select one pair.
+CASE:NAME selects one pair for one of the first six.
 """
 import argparse
 import contextlib
@@ -42,7 +44,8 @@ FOLLOWERS, MBIT = 4, 40
 LINE_FOLLOWERS, LINE_MBIT = 16, 10
 FAST_MBIT = 1000
 FAR_MS = 50
-DEFAULT_PAIRS = {"key": "node", "far": "node", "first": "npm", "line": "node"}
+DEFAULT_PAIRS = {"key": "node", "far": "n*", "crowded": "jar", "first": "npm", "line": "node"}
+STREAMS = 2  # of other traffic
 Row = list[object]
 
 UPDATES = f"""The machines are network namespaces on one host, with their files in tmpfs. Links have
@@ -50,7 +53,8 @@ UPDATES = f"""The machines are network namespaces on one host, with their files 
 `-az --zc=zstd --delete`; unchanged files keep their times. dht's time is that of
 `dht publish --wait`, and the publisher no longer has the old version. The bytes are all that leave
 or enter the origin, with headers, lists and announcements. The last column has the most that enters
-any follower. Each figure is from one run."""
+any follower. Other traffic is {STREAMS} endless TCP streams from the origin to a further machine;
+that row counts only the bytes that enter a receiver. Each figure is from one run."""
 LIST = """A channel with one follower. The bytes are all that the two machines send to each other
 during `dht publish --wait`, with headers. Their traffic with dhtd is beside that."""
 FAST = f"""`dht fetch -o` replaces a shared file at {FAST_MBIT} Mbit/s, in tmpfs. The ratio is to
@@ -115,6 +119,18 @@ class Channel:
                 f"{copy}/")
 
 
+def start_other_traffic(origin: Host) -> None:
+    sink = Host(origin.bed, origin.bed.count + 1)
+    for port in range(9001, 9001 + STREAMS):
+        with sink.space.socket() as listener, origin.space.socket() as sender:
+            listener.bind((sink.ip, port))
+            listener.listen()
+            sender.connect((sink.ip, port))
+            with listener.accept()[0] as receiver:
+                origin.spawn("sh", "-c", "exec cat /dev/zero >&0", stdin=sender)
+                sink.spawn("sh", "-c", "exec cat >/dev/null", stdin=receiver)
+
+
 def update(bed: Bench, args: argparse.Namespace, case: str, pair: str, followers: str) -> Row:
     if case == "key":
         bed.make_key()
@@ -135,14 +151,18 @@ def update(bed: Bench, args: argparse.Namespace, case: str, pair: str, followers
             f"{origin.ip}::files/app/", "copy")
 
     cells = []
+    if case == "crowded":
+        start_other_traffic(origin)
     for job, copies in ((rsync, 1), (channel.publish, len(channel.followers))):
         settle()
         links.warm_memory(size * copies)
         seconds, received, sent = measure(channel.machines, job)
-        cells += [f"{seconds:.1f}", f"{(received[0] + sent[0]) / MB:.2f}"]
+        traffic = max(received[1:]) if case == "crowded" else received[0] + sent[0]
+        cells += [f"{seconds:.1f}", f"{traffic / MB:.2f}"]
     channel.check(other.home / "copy")
     remark = {"pairs": "", "key": ", with a share key", "first": ", as a first release",
-              "far": f", from {FAR_MS} ms away", "line": f", at {LINE_MBIT} Mbit/s"}[case]
+              "crowded": ", beside other traffic", "far": f", from {FAR_MS} ms away",
+              "line": f", at {LINE_MBIT} Mbit/s"}[case]
     return [pair + remark, f"{size / MB:.0f}", *cells[:2], followers, *cells[2:],
             f"{max(received[1:]) / MB:.2f}"]
 
@@ -176,8 +196,14 @@ class Transfer:
     """A sender, whose file has a header of its own before `body`, and a receiver. `variables`
     select their build."""
 
-    def __init__(self, bed: Bench, body: pathlib.Path, variables: dict[str, str]) -> None:
-        self.sender, self.receiver = self.machines = bed.machines(2)
+    def __init__(self, bed: Bench, body: pathlib.Path, variables: dict[str, str],
+                 is_far: bool = False) -> None:
+        self.sender, self.receiver = bed.machines(2)
+        if is_far:
+            bridge = f"far{bed.count}"
+            links.far_bridge(bed.wire.hub, bridge, FAR_MS / 2000, is_fast=True)
+            bed.wire.hub.batch([f"link set {bed.wire.ports[self.sender.space]} master {bridge}"])
+        self.machines = [self.sender, self.receiver]
         for machine in self.machines:
             machine.variables.update(variables)
         set_links(self.machines, FAST_MBIT)
@@ -216,13 +242,14 @@ def busy_sender(sender: Host) -> Iterator[None]:
         loop.end()
 
 
-def fast(bed: Bench, args: argparse.Namespace, case: str) -> Row:
+def fast(bed: Bench, args: argparse.Namespace, word: str) -> Row:
+    case, is_far = word.removeprefix("far_"), word.startswith("far_")
     old, new = pathlib.Path("old"), pathlib.Path("old" if case == "header" else "new")
     for path in {old, new}:
         write_random(path, bed.size, is_text=case == "busy")
-    old_hash, transfers = links.hash_of(old), [Transfer(bed, new, {})]
+    old_hash, transfers = links.hash_of(old), [Transfer(bed, new, {}, is_far)]
     if args.against:
-        transfers.append(Transfer(bed, new, links.variables_for(args.against, "against")))
+        transfers.append(Transfer(bed, new, links.variables_for(args.against, "against"), is_far))
     bed.share([machine for one in transfers for machine in one.machines])
     found: dict[Transfer, list[tuple[float, int]]] = {one: [] for one in transfers}
     for one in transfers * args.rounds:
@@ -236,10 +263,11 @@ def fast(bed: Bench, args: argparse.Namespace, case: str) -> Row:
     seconds, size = map(statistics.median, zip(*found[transfers[0]]))
     if args.against:
         own, other = ([round(one, 2) for one, _ in rounds] for rounds in found.values())
-        print(f"{case}: {seconds / statistics.median(other):.2f} times as long as commit "
+        print(f"{word}: {seconds / statistics.median(other):.2f} times as long as commit "
               f"{results.commit_of(args.against)}: {own} s beside {other} s", file=sys.stderr)
     title = {"random": "random bytes, all changed", "header": "random bytes, a changed header",
              "busy": "text, all changed, from a busy sender"}[case]
+    title += f", {FAR_MS} ms away" if is_far else ""
     return [f"{bed.size / 1e9:g} GB of {title}", f"{size / MB:,.1f}", f"{seconds:.2f}",
             f"{seconds * FAST_MBIT * MB / 8 / bed.size:.2f}"]
 
@@ -261,8 +289,9 @@ def memory(bed: Bench, *_: object) -> Row:
 # ---- The tables ----
 
 CASES: dict[str, Callable[..., Row]] = {
-    "pairs": update, "key": update, "far": update, "first": update, "line": update,
-    "list": one_of_many, "random": fast, "header": fast, "busy": fast, "memory": memory}
+    "pairs": update, "key": update, "far": update, "crowded": update, "first": update,
+    "line": update, "list": one_of_many, "random": fast, "header": fast, "busy": fast,
+    "far_random": fast, "far_header": fast, "far_busy": fast, "memory": memory}
 TITLES = {
     update: ["a real update", "size, MB", "rsync to one, s", "MB", "followers", "dht to all, s",
              "MB", "into one, MB"],
@@ -314,7 +343,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--files", type=int, default=100_000, help="for list")
     parser.add_argument("--build", type=folder, default=HERE.parent / "build")
     parser.add_argument("--against", type=folder, metavar="BUILD",
-                        help="takes turns with this build in random, header and busy")
+                        help="takes turns with this build for the large file")
     parser.add_argument("--inside", help=argparse.SUPPRESS)
     args = parser.parse_args()
     if not all(map(function_of, args.cases)) or os.geteuid() != 0:
