@@ -84,7 +84,7 @@ class OneFile(DeltaTest):
         self.target = self.unshared
         self.target.write_bytes(self.data)
         notes = self.begin(seeded.data(LARGE), "--limit-rate", "2M", form="table").stderr.read()
-        self.assertRegex(notes, r"came without a delta, because .* not in a shared folder\n")
+        self.assertRegex(notes, r"came without a delta, because .* outside the shared folders")
 
     def test_dht_share_must_be_able_to_read_it(self):
         if os.geteuid() != 0:
@@ -178,12 +178,16 @@ class Folders:
 
         self.assertNotIn("noDeltaReason", self.update(release()))
         self.assertNotIn("noDeltaReason", self.update({**self.files, "new": seeded.data(LARGE)}))
+        renamed = {**self.files, "new-2": seeded.data(LARGE)}
+        del renamed["new"]
+        self.assertIn("noDeltaReason", self.update(renamed))
         self.publish(release())
         notes = self.begin("table", "--limit-rate", "20M").communicate(timeout=lab.PATIENCE)[1]
         self.assertEqual(notes.count("came without a delta, because"), 1, notes)
+        self.update({str(number): seeded.data(SMALL) for number in range(15)})
+        small = {name: seeded.data(SMALL) for name in self.files}
+        self.assertIn("too little in common", self.update(small)["noDeltaReason"])
         self.origin.reload(compress=False)
-        small = {str(number): seeded.data(SMALL) for number in range(20)}
-        self.update(small)
         result = self.update({name: edited(data) for name, data in small.items()})
         self.assertIn("share.compress", result["noDeltaReason"])
 
@@ -199,8 +203,9 @@ class Folders:
         def release():
             return {**{name: seeded.data(9) for name in "abcdefg"}, "e": edited(self.data)}
 
-        self.update(release(), {"e": 0o600})
-        self.is_delta(self.update(release(), {"e": 0o600}), False)
+        for modes in {"e": 0o600}, {"e": 0o600, ".": 0o700}:
+            self.update(release(), modes)
+            self.is_delta(self.update(release(), modes), False)
 
     def test_unshared_it_must_be_public_and_as_the_list_has_brought_it(self):
         self.target = self.unshared

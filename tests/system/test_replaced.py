@@ -56,23 +56,28 @@ class Replaced(CodingTest):
                 opened.flush()
                 os.utime(opened.fileno(), (1, 1))  # the clock may not have moved
 
+        def write_unseen(file):
+            before = file.stat()
+            while file.stat().st_ctime_ns == before.st_ctime_ns:
+                file.write_bytes(bytes(self.SIZE))
+                os.utime(file, ns=(before.st_atime_ns, before.st_mtime_ns))
+
         def close(file):
             file.chmod(0o600)
             self.replace(file)
 
         self.addCleanup(os.umask, os.umask(0o022))
-        for harm in write, close, lambda file: file.rename(self.folder / "elsewhere"):
+        for harm in write, write_unseen, close, lambda file: file.rename(self.folder / "elsewhere"):
             harm(self.begin())
             self.assertEqual([self.part(1000), self.part(1000, True)], [404, 404])
 
-    def test_the_file_is_closed_soon_after_its_last_part(self):
+    def test_the_file_is_closed_after_some_seconds(self):
         def is_open():
             fds = pathlib.Path(f"/proc/{self.holder.service.pid}/fd")
             return f"{file} (deleted)" in map(os.path.realpath, fds.iterdir())
 
         self.replace(file := self.begin())
         self.assertTrue(is_open())
-        self.assertEqual(self.part(self.SIZE - 1000), self.data[-1000:])
         lab.wait_for(lambda: not is_open(), "its space has come free")
 
     def test_a_coded_response_stops_at_a_write(self):

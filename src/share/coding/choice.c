@@ -79,14 +79,15 @@ static uint64_t window_size(
 	uint64_t past = at % CODING_WINDOW;
 	/* The machines of a line then pause for their scans at the same time. */
 	uint64_t bytes = MAX(CODING_WINDOW - past, CODING_WINDOW / 2);
+	unsigned lanes = is_far(c, f) ? CHOICE_LANES : 1;
 
-	if (is_far(c, f))
-		return (c->has_paid && !c->was_refused ? CODING_WINDOW : CHOICE_TRIAL) /
-		       CHOICE_LANES;
+	/* With names, a far trial has to reach beyond what was inserted at the file's start. */
+	if (lanes > 1)
+		bytes = c->has_paid ? CODING_WINDOW : CHOICE_TRIAL * (has_names ? CHOICE_LANES : 1);
 	if (c->was_refused) /* it may be refused again, so its scan is kept short */
 		bytes = CHOICE_TRIAL;
-	if (has_names)
-		return MIN(bytes, MAX(c->link * WINDOW_S, SAMPLE_MIN));
+	if (has_names || lanes > 1)
+		return MAX(MIN(bytes, c->link * WINDOW_S) / lanes, SAMPLE_MIN);
 	if (c->has_paid)
 		return bytes;
 	return f->size > CHOICE_TRIAL ? CHOICE_PEEK : CHOICE_TRIAL;
@@ -131,11 +132,10 @@ struct choice_plan choice_next(const struct choice *c, const struct choice_file 
 		plan.bytes = CODING_WINDOW;
 	else if (has_names && c->coded + f->size <= CHOICE_TRIAL)
 		plan.bytes = CHOICE_TRIAL - c->coded; /* a sample would be much of a small update */
-	if (plan.bytes == 0 || f->size == 0) {
-		bool is_wide = f->size != 0 && is_far(c, f);
-		return (struct choice_plan){
-			is_wide ? CHOICE_RANGES : CHOICE_SAMPLE, sample_size(c), CHOICE_FAST_LINK};
-	}
+	if (plan.bytes == 0 && f->size != 0 && is_far(c, f))
+		return (struct choice_plan){CHOICE_RANGES, sample_size(c), CHOICE_SLOW_WORK};
+	if (plan.bytes == 0 || f->size == 0)
+		return (struct choice_plan){CHOICE_SAMPLE, sample_size(c), CHOICE_FAST_LINK};
 	plan.kind = has_names ? CHOICE_DELTA : CHOICE_COMPRESS;
 	return plan;
 }
@@ -153,13 +153,16 @@ static uint64_t clamp_offset(int64_t offset, uint64_t size)
 	return MIN((uint64_t)MAX(offset, 0), size);
 }
 
-struct choice_range choice_old_range(
-	const struct choice_file *f, struct choice_range window, uint64_t old_size)
+/* From far away a miss is costly, so a trial or a scout names as much as a whole window does. */
+struct choice_range choice_old_range(const struct choice *c, const struct choice_file *f,
+	struct choice_range window, uint64_t old_size)
 {
 	uint64_t size = window.end - window.first;
 	uint64_t shift = f->aligns_ends ? old_size - f->size : (uint64_t)f->shift;
 	uint64_t margin = MIN(MAX(size / 2, MIN(size, CHOICE_TRIAL)), MARGIN);
+	uint64_t whole = is_far(c, f) ? MIN(CODING_WINDOW, c->link * WINDOW_S) / CHOICE_LANES : 0;
 
+	margin = MAX(margin, whole - MIN(whole, size / 2));
 	return (struct choice_range){
 		clamp_offset((int64_t)(window.first + shift - margin), old_size),
 		clamp_offset((int64_t)(window.end + shift + margin), old_size)};

@@ -109,8 +109,8 @@ struct choice_range {
 };
 
 /* The part of the old file whose chunks are named for a window. */
-struct choice_range choice_old_range(
-	const struct choice_file *f, struct choice_range window, uint64_t old_size);
+struct choice_range choice_old_range(const struct choice *c, const struct choice_file *f,
+	struct choice_range window, uint64_t old_size);
 
 /* How long so many names may take to send. An uplink can be much slower than its downlink. */
 uint32_t choice_upload_ms(const struct choice *c, uint32_t names);

@@ -341,9 +341,11 @@ bool coded_is_refused(const struct coded *c)
 	return c && c->state == CODED_PAUSED;
 }
 
-const struct choice_window *coded_window(const struct coded *c)
+enum choice_reason coded_miss(const struct coded *c)
 {
-	return &c->window;
+	if (c->conf.choice->shuns_names)
+		return CHOICE_SLOW_UPLINK;
+	return !is_range(c) && c->old.count == 0 ? CHOICE_NO_OLD : choice_miss(&c->window);
 }
 
 bool coded_is_running(const struct coded *c)

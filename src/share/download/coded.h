@@ -47,8 +47,8 @@ uint64_t coded_range_end(const struct coded *c);
 /* Whether the sender has had no coder for it, and it has yet to ask again. */
 bool coded_is_refused(const struct coded *c);
 
-/* What it has brought so far. */
-const struct choice_window *coded_window(const struct coded *c);
+/* Why its bytes so far are no delta; or CHOICE_NO_REASON. */
+enum choice_reason coded_miss(const struct coded *c);
 
 bool coded_is_running(const struct coded *c);
 

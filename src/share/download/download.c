@@ -290,7 +290,7 @@ enum download_end download_run(struct download *d)
 	/* Only now is the table proved that the pieces did not fit. */
 	if (end == DOWNLOAD_DONE && d->file.spoiler.port != 0 && d->verify.file->has_table)
 		lookup_lied(d->lookup, &d->file.spoiler);
-	if (d->old.open && !d->old.is_guess && !d->is_list)
+	if (d->old.open && !d->old.is_doubtful && !d->is_list)
 		no_delta_add(&d->no_delta, no_delta_of(d->file.reasons));
 	from_line_end(d, end == DOWNLOAD_DONE);
 	return end;

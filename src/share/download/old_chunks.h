@@ -17,7 +17,7 @@ struct old_file {
 	int (*open)(void *arg, const void *file);
 	void *arg;
 	const void *file;
-	bool is_guess; /* it may have nothing to do with the new file */
+	bool is_doubtful; /* it may have nothing to do with the new file */
 };
 
 /* Initialize it with zeros, and set the seed. */

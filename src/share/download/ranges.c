@@ -29,7 +29,6 @@ struct ranges {
 	char header[sizeof("If-Range: ") + HEAD_VALIDATOR_MAX];
 	uint8_t *window; /* a ring of WIDTH_WINDOW bytes, or NULL. Only touched pages use memory */
 	bool has_worked; /* the server has sent bytes of a range */
-	bool leaves_one;
 	uint64_t grown_ms, grown_size;           /* when the file last grew, and to what */
 	uint64_t begun_ms, got_bytes, waited_ms; /* the pool's, when the measurement began */
 	struct range tail;
@@ -196,11 +195,11 @@ static bool has_tail(struct ranges *r)
 	return false;
 }
 
-static void start_requests(struct ranges *r, bool has_lead, uint64_t now_ms)
+static void start_requests(struct ranges *r, bool has_lead, bool has_scout, uint64_t now_ms)
 {
 	/* The range at the file's end is left to the lead, unless the server makes that wait. */
 	bool is_silent = r->has_worked && now_ms > r->grown_ms + SILENT_MS + 2 * r->width->trip_ms;
-	size_t running = has_lead, most = MIN(r->width->count, r->width->most - r->leaves_one);
+	size_t running = has_lead, most = MIN(r->width->count, r->width->most - has_scout);
 
 	for (size_t i = 0; i < r->count; i++)
 		running += slot(r, i)->is_asked;
@@ -243,12 +242,7 @@ static bool is_front_over(struct ranges *r)
 	return slot(r, 0)->end <= r->file->size && (!slot(r, 0)->is_asked || r->count == SLOTS);
 }
 
-void ranges_leave_one(struct ranges *r, bool leaves_one)
-{
-	r->leaves_one = leaves_one;
-}
-
-bool ranges_advance(struct ranges *r, bool has_lead, uint64_t now_ms)
+bool ranges_advance(struct ranges *r, bool has_lead, bool has_scout, uint64_t now_ms)
 {
 	for (size_t i = 0; i < r->count; i++)
 		judge(r, slot(r, i), now_ms);
@@ -259,6 +253,6 @@ bool ranges_advance(struct ranges *r, bool has_lead, uint64_t now_ms)
 	while (r->count > 0 && (is_front_over(r) || (has_lead && !is_wide)))
 		drop_front(r);
 	if (is_wide && (!r->ask.hop || has_tail(r)))
-		start_requests(r, has_lead, now_ms);
+		start_requests(r, has_lead, has_scout, now_ms);
 	return is_wide || (r->count > 0 && slot(r, 0)->is_asked);
 }

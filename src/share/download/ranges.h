@@ -41,12 +41,9 @@ void ranges_free(struct ranges *r);
  */
 size_t ranges_next(struct ranges *r, const uint8_t **data, uint64_t now_ms);
 
-/* Says whether one of the most connections has to stay free for another request. */
-void ranges_leave_one(struct ranges *r, bool leaves_one);
-
 /* Measures, and starts requests. Call it after each run of the pool, when ranges_next() has no
- * more. has_lead: the lead has not been stopped. Returns false if the rest of the file needs a
- * lead. */
-bool ranges_advance(struct ranges *r, bool has_lead, uint64_t now_ms);
+ * more. has_lead: the lead has not been stopped. has_scout: one of the most connections has to stay
+ * free. Returns false if the rest of the file needs a lead. */
+bool ranges_advance(struct ranges *r, bool has_lead, bool has_scout, uint64_t now_ms);
 
 #endif

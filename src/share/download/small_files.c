@@ -91,9 +91,10 @@ static void start_request(
 	}
 	uint32_t least_rate = may_have_others(w, &source->at) ? PEER_SLOW_RATE : LAST_RATE;
 	const struct choice_plan plan = small_plan(s, w);
-	s->reason = plan.reason;
-	if (choice_is_coded(
-		    &plan)) /* the plan limits the bytes, and each request costs a round trip */
+	/* The plan is for the first file, which may be the only one without an old version. */
+	s->reason = plan.reason == CHOICE_NO_OLD ? s->choice->setback : plan.reason;
+	/* A coded plan limits the bytes, so the number of files need not grow slowly. */
+	if (choice_is_coded(&plan))
 		source->files_at_once = BULK_FILES_MAX;
 	bool is_bulk = gather(b, s, w, plan.bytes) > 1 || choice_is_coded(&plan);
 	struct peer_ask ask = {.to = source->at,
@@ -173,6 +174,7 @@ static void end_request(struct small_batch *b, struct small_slot *s, enum source
 
 	if (end != ASKED_LEFT)
 		s->source->files_at_once = more < BULK_FILES_MAX ? more : BULK_FILES_MAX;
+	b->reasons[s->coded ? coded_miss(s->coded) : s->reason] += s->replacing;
 	small_end_growth(b, s);
 	if (s->arriving && !s->is_wrong && !is_bad_resume(s))
 		wish_keep_start(b, s->arriving, s->inbox->file.data, s->inbox->file.len);

@@ -31,6 +31,7 @@ struct small_slot {
 	struct choice *choice;
 	struct choice_file file;
 	enum choice_reason reason; /* of its plan */
+	uint64_t replacing;        /* bytes that it has brought of files with an old version */
 	struct link wishes;        /* that have not been verified yet */
 	struct inbox *inbox;       /* their bytes; it has whole files only during small_receive() */
 	struct wish *arriving;     /* the first of them that is not whole, or NULL */

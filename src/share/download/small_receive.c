@@ -90,9 +90,8 @@ static void take_file(struct small_batch *b, struct small_slot *s, const struct 
 	if (s->is_wrong)
 		return;
 	w->job->result = SMALL_DONE;
-	/* The plan was made for the request's first file, which may have had no old version. */
-	if (w->job->old.open && !w->job->old.is_guess)
-		b->reasons[s->reason == CHOICE_NO_OLD ? CHOICE_NO_REASON : s->reason] += file->len;
+	if (w->job->old.open && !w->job->old.is_doubtful)
+		s->replacing += file->len;
 	s->delivered++;
 	b->lost = 0;
 	b->had += file->len;
@@ -170,6 +169,7 @@ void small_prepare(struct small_slot *s, struct peer_ask *ask)
 		wish_drop_start(s->batch, w);
 	}
 	s->delivered = 0;
+	s->replacing = 0;
 	s->is_wrong = s->is_too_large = false;
 	ask->size_max = s->inbox->file.size_max;
 	ask->may_lack_length = true;

@@ -5,8 +5,7 @@
 
 #include "share/download/transfer.h"
 
-/* ---- transfer.c. The functions that return a bool return false if the transfer has to end. ----
- */
+/* ---- transfer.c. Most of these return false if the transfer has to end. ---- */
 
 /* Writes the error message into t->text, after the provider's name. Returns false. */
 bool transfer_complain(struct transfer *t, const char *format, ...)

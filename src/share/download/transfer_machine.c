@@ -200,7 +200,8 @@ static void begin_leading(struct machine *m)
 	struct transfer *t = m->transfer;
 
 	m->state = MACHINE_LEADING;
-	t->width->trip_ms = distance_ms(&t->from.ip);
+	t->width->trip_ms = m->plan.kind == CHOICE_RANGES ? m->windows->file.trip_ms
+	                                                  : distance_ms(&t->from.ip);
 	if (!transfer_may_widen(t, &m->plain) || t->width->trip_ms < CHOICE_FAR_MS)
 		return;
 	/* A member of a line sends no faster than it receives. */
@@ -214,14 +215,17 @@ static bool run_scout(struct machine *m)
 {
 	const struct transfer *t = m->transfer;
 
-	if (m->windows->scout.coded)
-		return true;
-	if (m->plan.kind != CHOICE_RANGES || t->verify->size + SCOUT_LEFT > t->total)
-		return false;
+	if (m->plan.kind != CHOICE_RANGES || windows_have_scout(m->windows))
+		return windows_have_scout(m->windows);
 	const struct choice_plan plan = windows_plan(m->windows, t->verify->size);
-	if (choice_is_coded(&plan) && t->pool->count < t->width->most)
+	if (!choice_is_coded(&plan) && plan.reason != CHOICE_NO_REASON) {
+		count_bytes(m, m->plan.reason);
+		m->plan.reason = plan.reason;
+	}
+	bool is_due = choice_is_coded(&plan) && t->verify->size + SCOUT_LEFT <= t->total;
+	if (is_due && t->pool->count < t->width->most)
 		windows_scout(m->windows, &plan, ask_for_rest(m));
-	return choice_is_coded(&plan);
+	return is_due;
 }
 
 /* Adds what the ranges have brought. Returns false if the transfer has to end. */
@@ -238,8 +242,9 @@ static bool run_ranges(struct machine *m)
 	}
 	measure_ranges(m, SAMPLE_TRIPS);
 	bool returns_to_coding = windows_end_scout(m->windows);
-	ranges_leave_one(m->ranges, !returns_to_coding && run_scout(m));
-	bool are_enough = ranges_advance(m->ranges, m->state == MACHINE_LEADING, clock_ms());
+	bool has_scout = !returns_to_coding && run_scout(m);
+	bool are_enough = ranges_advance(
+		m->ranges, m->state == MACHINE_LEADING, has_scout, clock_ms());
 	if (is_running(m) && (returns_to_coding || (m->state == MACHINE_RANGES && !are_enough)))
 		start_request(m);
 	return true;

@@ -207,7 +207,7 @@ static bool run_ranges(struct web *w)
 		if (!transfer_add(t, data, len))
 			return false;
 	}
-	bool are_enough = ranges_advance(w->ranges, w->state == WEB_LEADING, clock_ms());
+	bool are_enough = ranges_advance(w->ranges, w->state == WEB_LEADING, false, clock_ms());
 	if (w->state == WEB_LEADING || t->verify->size == t->total)
 		return true;
 	wake_now_and_then(w);

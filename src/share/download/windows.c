@@ -5,7 +5,7 @@
 
 #include "sys/clock.h"
 
-#define SCOUT_REACH (CODING_WINDOW / CHOICE_LANES) /* it names the chunks for so large a window */
+#define RESTRAINT 4 /* a refusal or a failure takes a lane away for so many windows */
 
 static struct lane *lane_at(struct windows *w, size_t i)
 {
@@ -26,10 +26,10 @@ struct choice_plan windows_plan(struct windows *w, uint64_t at)
 
 /* ---- Starting ---- */
 
-/* named: the part of the new file for which the old chunks are named. */
 static bool start_lane(struct windows *w, struct lane *l, const struct choice_plan *plan,
-	const struct peer_ask *ask, struct choice_range named)
+	const struct peer_ask *ask)
 {
+	const struct choice_range window = {ask->first, ask->end};
 	const struct coded_conf conf = {w->pool, &l->request, w->choice, &w->file,
 		clock_monotonic_us(), choice_lanes(w->choice, &w->file) > 1, w->count > 0};
 
@@ -37,7 +37,7 @@ static bool start_lane(struct windows *w, struct lane *l, const struct choice_pl
 	if (l->coded)
 		coded_add(l->coded, ask->end - ask->first, false,
 			plan->kind == CHOICE_DELTA ? &w->old : NULL,
-			choice_old_range(&w->file, named, w->old_size));
+			choice_old_range(w->choice, &w->file, window, w->old_size));
 	return l->coded != NULL;
 }
 
@@ -46,8 +46,7 @@ bool windows_add(struct windows *w, const struct choice_plan *plan, const struct
 	struct peer_ask ask = *rest;
 
 	ask.end = MIN(ask.first + plan->bytes, w->file.size);
-	if (!start_lane(
-		    w, lane_at(w, w->count), plan, &ask, (struct choice_range){ask.first, ask.end}))
+	if (!start_lane(w, lane_at(w, w->count), plan, &ask))
 		return false;
 	w->count++;
 	return true;
@@ -55,7 +54,7 @@ bool windows_add(struct windows *w, const struct choice_plan *plan, const struct
 
 void windows_ask_ahead(struct windows *w, struct peer_ask rest)
 {
-	if (w->count + w->refusals >= choice_lanes(w->choice, &w->file))
+	if (w->count + howmany(w->restraint, RESTRAINT) >= choice_lanes(w->choice, &w->file))
 		return;
 	rest.first = coded_range_end(lane_at(w, w->count - 1)->coded);
 	rest.continues = true;
@@ -74,15 +73,17 @@ static enum peer_take drop_bytes(void *arg, const void *data, size_t len)
 
 void windows_scout(struct windows *w, const struct choice_plan *plan, struct peer_ask rest)
 {
-	uint64_t first = rest.first - MIN(rest.first, SCOUT_REACH / 2);
-
 	rest.end = MIN(rest.first + CHOICE_SCOUT, w->file.size);
 	rest.take = drop_bytes;
-	(void)start_lane(
-		w, &w->scout, plan, &rest, (struct choice_range){first, first + SCOUT_REACH});
+	(void)start_lane(w, &w->scout, plan, &rest);
 }
 
 /* ---- Running ---- */
+
+static void restrain(struct windows *w)
+{
+	w->restraint = MIN(w->restraint + RESTRAINT, RESTRAINT * CHOICE_LANES);
+}
 
 void windows_advance(struct windows *w)
 {
@@ -96,7 +97,7 @@ void windows_advance(struct windows *w)
 			coded_prepare(l->coded);
 		if (coded_is_refused(l->coded) && !l->was_refused) {
 			l->was_refused = true;
-			w->refusals++;
+			restrain(w);
 		}
 	}
 }
@@ -124,7 +125,7 @@ enum choice_reason windows_end_front(struct windows *w)
 	const struct lane *l = lane_at(w, 0);
 
 	coded_end(l->coded, true);
-	return l->reason != CHOICE_NO_REASON ? l->reason : choice_miss(coded_window(l->coded));
+	return l->reason != CHOICE_NO_REASON ? l->reason : coded_miss(l->coded);
 }
 
 bool windows_shift(struct windows *w, uint64_t size)
@@ -133,7 +134,12 @@ bool windows_shift(struct windows *w, uint64_t size)
 
 	free_lane(lane_at(w, 0));
 	w->front = (w->front + 1) % CHOICE_LANES;
-	return --w->count > 0 && is_complete;
+	w->restraint -= w->restraint > 0;
+	if (--w->count == 0 || !is_complete)
+		return false;
+	if (!coded_is_running(lane_at(w, 0)->coded))
+		restrain(w);
+	return coded_is_running(lane_at(w, 0)->coded);
 }
 
 bool windows_end_scout(struct windows *w)

@@ -29,7 +29,7 @@ struct windows {
 		bool was_refused;
 	} lanes[CHOICE_LANES]; /* a ring */
 	size_t front, count;
-	unsigned refusals; /* each has taken one lane away */
+	unsigned restraint; /* for so many more windows it uses fewer lanes */
 	struct lane scout;
 	uint64_t old_size; /* 0: the old file has not been opened yet */
 };
@@ -57,10 +57,15 @@ static inline const struct lane *windows_front(const struct windows *w)
 	return &w->lanes[w->front];
 }
 
+static inline bool windows_have_scout(const struct windows *w)
+{
+	return w->scout.coded != NULL;
+}
+
 /* Call it once when the front has ended. Returns why it was no delta. */
 enum choice_reason windows_end_front(struct windows *w);
 
-/* Frees the front. Returns whether another window continues a file of this size. */
+/* Frees the front. Returns whether another window is running, and continues a file of this size. */
 bool windows_shift(struct windows *w, uint64_t size);
 
 /* Frees the scout if it has ended. Returns whether it says to code again. */

@@ -3,6 +3,8 @@
 
 #include <sys/param.h>
 
+#include "share/coding/choice.h"
+
 /* In a long line the delays of all faults add up, and a needless move costs little. So from
  * QUICK_NUMBER on, members with fast links poll more often, and decide sooner. */
 #define QUICK_NUMBER   32
@@ -23,13 +25,11 @@
 #define SLOW_MS    20000 /* how long a machine considers its own link slow */
 #define PROBE_S    10    /* with more download time left, overtaking as a test is worth its cost */
 #define LEAF_S     3
-#define FAR_MS     3
 /* Round trips: until a new connection has its first response, until the first member has its first
  * bytes, and until its speed means something. */
 #define ANSWER_TRIPS 3
 #define BEGIN_TRIPS  10
 #define WARM_TRIPS   25
-#define LANES        4     /* of the requests from a far head, only the first can be passed on */
 #define STALL_BYTES  50000 /* fewer bytes in STALL_MS are no progress */
 #define STALL_MS     5000
 /* Added to the timeout for each position in the line: bytes reach later members later, and only
@@ -323,9 +323,10 @@ static bool has_proved_slow(struct line_watch *w, uint64_t rate)
 /* A source that keeps bytes back, until those before them have come, is faster than it seems. */
 static uint64_t seconds_left_at(const struct line_watch *w, uint64_t file_rate, uint64_t wire_rate)
 {
-	uint64_t factor = w->trip_ms >= FAR_MS ? w->source.wire_rate / (wire_rate + 1) : 1;
+	uint64_t factor = w->trip_ms >= CHOICE_FAR_MS ? w->source.wire_rate / (wire_rate + 1) : 1;
 
-	return beyond(w->ticket.total, w->size) / (file_rate * MIN(MAX(factor, 1), LANES) + 1);
+	return beyond(w->ticket.total, w->size) /
+	       (file_rate * MIN(MAX(factor, 1), CHOICE_LANES) + 1);
 }
 
 /* Whether to overtake the upstream machine as a test. If it has the whole file, or downloads from a
@@ -362,7 +363,7 @@ static bool is_lagging(const struct line_watch *w, const struct line_sample *now
 
 	/* A file that is coded or far grows in bursts, so only a lag of a whole measurement counts.
 	 */
-	bool has_bursts = theirs / 2 > their_wire || w->trip_ms >= FAR_MS;
+	bool has_bursts = theirs / 2 > their_wire || w->trip_ms >= CHOICE_FAR_MS;
 	if (has_bursts && now->own >= w->window.theirs)
 		return false;
 	/* A machine that was overtaken may be waiting for its new source, so it is measured by what

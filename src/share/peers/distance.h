@@ -3,7 +3,7 @@
  * distance: the least round trip to each machine, as this process has lately seen it.
  *
  * request.c notes what the kernel has measured for each new connection. A queue can make a machine
- * seem farther than it is, so nothing that costs bytes may depend on the distance.
+ * seem farther than it is, so the distance must never turn deltas off.
  *
  * The table has a fixed size, and a new entry overwrites the one in its slot. All functions are
  * thread-safe. There is no lock, so a child process can go on with the table.

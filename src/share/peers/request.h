@@ -17,7 +17,8 @@
  * likes for the disk or for a client. A provider that has a rate limit only has to keep sending. A
  * pool with `link` allows for a slow link of its own (pace.h).
  *
- * The timeouts for a machine grow with its distance (distance.h), also during the first request.
+ * The timeout for connecting to a machine grows with its distance (distance.h). So does timeout_ms,
+ * even if the distance is measured only during that request.
  *
  * One thread uses a pool and its requests.
  */

@@ -41,10 +41,8 @@ struct coder_source {
 	void *arg;
 };
 
-/* Makes a stream, which closes the source. rate: this machine's limit in bytes per second, or
- * 0. Returns false if too many coders are running or a resource is lacking, and then closes
- * nothing.
- */
+/* Makes a stream, which closes the source. rate: this machine's limit in bytes per second, or 0.
+ * Returns false, and closes nothing, if too many coders are running or a resource is lacking. */
 bool coder_start(struct coders *all, const struct ip *client, const struct coding_request *request,
 	const struct coder_source *source, uint64_t rate, struct http_stream *out);
 

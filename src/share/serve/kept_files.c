@@ -16,8 +16,7 @@
 struct kept_file {
 	uint8_t sha256[32];
 	struct ip client;
-	int fd; /* parked, or a follower would take its release for one in use; -1: the entry is
-	           free */
+	int fd; /* -1: the entry is free */
 	struct stat opened;
 	unsigned users;
 	uint64_t until_ms;
@@ -52,15 +51,23 @@ void kept_files_free(struct kept_files *all)
 	free(all);
 }
 
+/* To close a large deleted file takes long, so the lock is not held meanwhile. */
 void kept_files_tidy(struct kept_files *all)
 {
 	uint64_t now_ms = clock_ms();
+	int over[KEPT_FILES];
+	size_t count = 0;
 
 	pthread_mutex_lock(&all->lock);
-	for (struct kept_file *f = all->files; f < all->files + KEPT_FILES; f++)
-		if (f->users == 0 && now_ms >= f->until_ms)
-			fd_clear(&f->fd);
+	for (struct kept_file *f = all->files; f < all->files + KEPT_FILES; f++) {
+		if (f->fd < 0 || f->users > 0 || now_ms < f->until_ms)
+			continue;
+		over[count++] = f->fd;
+		f->fd = -1;
+	}
 	pthread_mutex_unlock(&all->lock);
+	while (count > 0)
+		fd_close(over[--count]);
 }
 
 static struct kept_file *find_file(struct kept_files *all, const struct kept_key *key)
@@ -74,13 +81,18 @@ static struct kept_file *find_file(struct kept_files *all, const struct kept_key
 
 /* ---- Serving ---- */
 
+/* A write may have restored the mtime. So only a link that has come or gone excuses a new ctime. */
 static bool is_as_it_was(int fd, const struct stat *before)
 {
 	struct stat now;
 
-	return beneath_is_unchanged(fd, before) && fstat(fd, &now) == 0 &&
-	       now.st_mode == before->st_mode && now.st_uid == before->st_uid &&
-	       now.st_gid == before->st_gid;
+	if (fstat(fd, &now) != 0)
+		return false;
+	const struct stamp was = stamp_of(before, 0), is = stamp_of(&now, 0);
+	bool has_same_access = now.st_mode == before->st_mode && now.st_uid == before->st_uid &&
+	                       now.st_gid == before->st_gid;
+	bool is_relinked = now.st_nlink != before->st_nlink && stamp_same_contents(&was, &is);
+	return has_same_access && (stamp_equal(&was, &is) || is_relinked);
 }
 
 static bool is_deleted(int fd)
@@ -123,28 +135,33 @@ static struct kept_file *make_room(struct kept_files *all)
 	return best;
 }
 
-/* The newest descriptor is kept, because the same bytes may be in another file by now. */
 struct kept_use kept_begin(
 	struct kept_files *all, const struct kept_key *key, int fd, bool has_more)
 {
-	struct stat st;
-	int parked = fstat(fd, &st) == 0 ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
+	struct kept_file fresh = {.client = key->client, .fd = fcntl(fd, F_DUPFD_CLOEXEC, 0)};
 
-	if (parked < 0)
+	if (fstat(fresh.fd, &fresh.opened) != 0) {
+		fd_close(fresh.fd);
 		return (struct kept_use){0};
-	beneath_park(parked);
+	}
+	memcpy(fresh.sha256, key->sha256, sizeof(fresh.sha256));
+	beneath_park(fresh.fd); /* or a follower would take its release for one in use */
 	pthread_mutex_lock(&all->lock);
 	struct kept_file *f = find_file(all, key);
-	if (f || (has_more && (f = make_room(all)))) {
-		int former = f->fd;
-		*f = (struct kept_file){
-			.client = key->client, .fd = parked, .opened = st, .users = f->users + 1};
-		memcpy(f->sha256, key->sha256, sizeof(f->sha256));
-		parked = former;
+	/* The same bytes may be in another file by now. */
+	bool is_kept = f && f->opened.st_ino == fresh.opened.st_ino;
+	if (!f && has_more)
+		f = make_room(all);
+	int unused = f && !is_kept ? f->fd : fresh.fd;
+	if (f && !is_kept) {
+		fresh.users = f->users;
+		*f = fresh;
 	}
+	if (f)
+		f->users++;
 	pthread_mutex_unlock(&all->lock);
-	fd_close(parked);
-	return (struct kept_use){all, f, has_more};
+	fd_close(unused);
+	return (struct kept_use){all, f};
 }
 
 void kept_end(struct kept_use use)
@@ -153,7 +170,7 @@ void kept_end(struct kept_use use)
 		return;
 	pthread_mutex_lock(&use.all->lock);
 	use.file->users--;
-	use.file->until_ms = clock_ms() + (use.has_more ? KEPT_MS : KEPT_LAST_MS);
+	use.file->until_ms = clock_ms() + KEPT_MS;
 	pthread_mutex_unlock(&use.all->lock);
 }
 

@@ -15,9 +15,8 @@
 
 #include "http/http.h"
 
-#define KEPT_FILES   256
-#define KEPT_MS      10000
-#define KEPT_LAST_MS 2000 /* after a response that reaches the file's end */
+#define KEPT_FILES 256
+#define KEPT_MS    10000
 
 struct folders;
 struct kept_file;
@@ -44,10 +43,10 @@ int kept_files_open(struct kept_files *all, const struct kept_key *key, uint64_t
 struct kept_use {
 	struct kept_files *all;
 	struct kept_file *file;
-	bool has_more; /* it ends before the file does */
 };
 
-/* A response begins with the shared file fd, which is borrowed. */
+/* A response begins with the shared file fd, which is borrowed. has_more: it ends before the file
+ * does. */
 struct kept_use kept_begin(
 	struct kept_files *all, const struct kept_key *key, int fd, bool has_more);
 void kept_end(struct kept_use use);

@@ -76,7 +76,16 @@ void guess_fini(struct guess *g)
 
 static bool ends_word(char c)
 {
-	return strchr("/-_.+~@ ", c) != NULL;
+	static const bool ends[256] = {['/'] = true,
+		['-'] = true,
+		['_'] = true,
+		['.'] = true,
+		['+'] = true,
+		['~'] = true,
+		['@'] = true,
+		[' '] = true};
+
+	return ends[(uint8_t)c];
 }
 
 /* Counts the whole words that two texts have in common at their starts and at their ends. */

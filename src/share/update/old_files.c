@@ -82,9 +82,9 @@ static enum sums_access inner_privacy(const struct old_files *o, const struct it
 	return stricter(inner_access(o->base.sums, it->entry->name), exposure_of_mode(mode));
 }
 
-enum sums_access old_files_privacy(const struct old_files *o, const struct item *it)
+unsigned old_files_privacy(const struct old_files *o, const struct item *it)
 {
-	return stricter(o->base.sums->top, inner_privacy(o, it));
+	return o->base.sums->top + inner_privacy(o, it);
 }
 
 /* ---- The guess ---- */
@@ -119,15 +119,22 @@ static enum guess_fate judge_old(void *arg, const struct sums_entry *old)
 }
 
 /* Returns NULL if there is none. */
-static const char *guess_name(struct old_files *o, const struct item *it)
+static const struct sums_entry *guess_old(struct old_files *o, const struct item *it)
 {
 	const struct sums *old = &o->base.former->sums;
 	struct guessing g = {o, MIN(old->top, inner_access(o->base.sums, it->entry->name))};
 
 	if (!o->notes && (o->notes = calloc(old->count, sizeof(*o->notes))))
 		guess_init(&o->guess, old);
-	const struct sums_entry *e = guess_pick(&o->guess, it->entry, judge_old, &g);
-	return e ? e->name : NULL;
+	return guess_pick(&o->guess, it->entry, judge_old, &g);
+}
+
+/* Whether the guess is likely enough to tell the user if it gives no delta. */
+static bool replaces_large_file(struct old_files *o, const struct item *it)
+{
+	const struct sums_entry *e = it->batched == SMALL_LARGE ? guess_old(o, it) : NULL;
+
+	return e && !o->notes[e - o->base.former->sums.entries].stays;
 }
 
 /* ---- Opening ---- */
@@ -165,7 +172,7 @@ static bool may_use(
 	bool may_guess = found <= stricter(usual, o->base.former->sums.top) &&
 	                 found <= inner_privacy(o, it);
 	bool is_more_private = listed > listed_access(o->base.sums, it->entry->name) ||
-	                       found > old_files_privacy(o, it);
+	                       found > stricter(o->base.sums->top, inner_privacy(o, it));
 
 	if (is_more_private || (!may_guess && !has_old_name(o, it)))
 		return false;
@@ -177,11 +184,11 @@ static int open_old(void *arg, const void *item)
 {
 	struct old_files *o = arg;
 	const struct item *it = item;
-	const char *name = has_old_name(o, it) ? it->entry->name : guess_name(o, it);
+	const struct sums_entry *e = has_old_name(o, it) ? it->entry : guess_old(o, it);
 	struct stat st;
-	int fd = name ? beneath_open_file(o->base.former->folder->top, name, &st) : -1;
+	int fd = e ? beneath_open_file(o->base.former->folder->top, e->name, &st) : -1;
 
-	if (fd >= 0 && !may_use(o, it, name, fd, &st))
+	if (fd >= 0 && !may_use(o, it, e->name, fd, &st))
 		fd_clear(&fd);
 	return fd;
 }
@@ -192,5 +199,5 @@ struct old_file old_files_find(struct old_files *o, const struct item *it)
 
 	if (is_new && o->base.former->sums.count == 0)
 		return (struct old_file){0};
-	return (struct old_file){open_old, o, it, .is_guess = is_new};
+	return (struct old_file){open_old, o, it, is_new && !replaces_large_file(o, it)};
 }

@@ -26,7 +26,8 @@ void old_files_fini(struct old_files *o);
 /* Returns the item's old file, or zeros if it surely has none. Makes no system call. */
 struct old_file old_files_find(struct old_files *o, const struct item *it);
 
-/* Returns who may read the item's new file. */
-enum sums_access old_files_privacy(const struct old_files *o, const struct item *it);
+/* Returns who may read the item's new file, as struct small_file has it. In a private release, a
+ * file that is private by its own mode ranks higher than the others. */
+unsigned old_files_privacy(const struct old_files *o, const struct item *it);
 
 #endif

@@ -392,7 +392,7 @@ static void assert_old_range(
 	const struct bed *b, struct choice_range mib, uint64_t first, uint64_t end)
 {
 	const struct choice_range window = {mib.first * MIB, mib.end * MIB};
-	const struct choice_range got = choice_old_range(&b->file, window, 1000 * MIB);
+	const struct choice_range got = choice_old_range(&b->choice, &b->file, window, 1000 * MIB);
 
 	assert_int_equal(got.first, first * MIB);
 	assert_int_equal(got.end, end * MIB);
@@ -540,6 +540,9 @@ static void far_windows_share_a_trial_and_then_a_whole_window(void **state)
 	struct bed b = far_bed();
 
 	(void)state;
+	assert_int_equal(plan_of(&b).bytes, CHOICE_TRIAL);
+	assert_old_range(&b, (struct choice_range){100, 102}, 93, 109);
+	b.file.has_old = false;
 	assert_int_equal(request(&b).bytes, CHOICE_TRIAL / CHOICE_LANES);
 	assert_int_equal(request(&b).bytes, CODING_WINDOW / CHOICE_LANES);
 	choice_refused(&b.choice);

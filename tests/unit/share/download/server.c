@@ -88,8 +88,11 @@ static void take_coded_request(struct call *c, const struct peer_ask *ask)
 		server.refusals++;
 		return;
 	}
+	if (++server.windows == server.failing_window) {
+		c->status = 500;
+		return;
+	}
 	encode(c, &request);
-	server.windows++;
 	server.peak_coders = MAX(server.peak_coders, count_coders());
 }
 

@@ -367,14 +367,29 @@ static void what_does_not_shrink_comes_as_fast_as_without_coding(void **state)
 	assert_int_equal(server.peak, WIDTH_USUAL);
 }
 
-static void a_scout_finds_the_old_bytes_behind_an_insertion(void **state)
+static void from_far_away_a_shift_costs_only_the_new_bytes(void **state)
+{
+	(void)state;
+	for (uint64_t shift = MIB; shift <= 5 * MIB; shift += 4 * MIB) {
+		offer_update(FAR);
+		memcpy(content + shift, noise, LARGE - shift);
+		fill_noise(content, shift, 2);
+		assert_true(load(FROM_SHARE));
+		assert_in_range(traffic(), shift, shift + MIB);
+		offer_update(FAR);
+		memcpy(content, noise + shift, server.size -= shift);
+		assert_true(load(FROM_SHARE));
+		assert_in_range(traffic(), 0, MIB);
+	}
+}
+
+static void a_scout_finds_the_old_bytes_behind_a_new_start(void **state)
 {
 	(void)state;
 	offer_update(FAR);
-	memcpy(content + 5 * MIB, noise, LARGE - 5 * MIB);
-	fill_noise(content, 5 * MIB, 2);
+	fill_noise(content, 12 * MIB, 2);
 	assert_true(load(FROM_SHARE));
-	assert_in_range(traffic(), 5 * MIB, 18 * MIB);
+	assert_in_range(traffic(), 12 * MIB, 28 * MIB);
 }
 
 static void few_coders_mean_fewer_windows_and_no_plain_bytes(void **state)
@@ -384,7 +399,32 @@ static void few_coders_mean_fewer_windows_and_no_plain_bytes(void **state)
 	server.coders = 1;
 	assert_true(load(FROM_SHARE));
 	assert_in_range(traffic(), 0, MIB);
-	assert_in_range(server.refusals, 1, CHOICE_LANES);
+	assert_in_range(server.refusals, 1, 2 * CHOICE_LANES);
+}
+
+static void no_window_that_fails_ends_the_transfer(void **state)
+{
+	(void)state;
+	for (unsigned number = 1; number <= 2 * CHOICE_LANES; number += 2) {
+		offer_update(FAR);
+		server.failing_window = number;
+		assert_true(load(FROM_SHARE));
+		assert_in_range(traffic(), 0, MIB);
+	}
+}
+
+static void free_all_coders_after_a_while(void)
+{
+	server.coders = clock_ms() >= bed.begun_ms + 800 ? CALLS : 1;
+}
+
+static void the_windows_come_back_when_coders_are_free_again(void **state)
+{
+	(void)state;
+	offer_update(FAR);
+	server.each_trip = free_all_coders_after_a_while;
+	assert_true(load(FROM_SHARE));
+	assert_true(server.refusals > 0 && server.peak_coders > 1);
 }
 
 static void free_a_coder_after_a_while(void)
@@ -453,8 +493,11 @@ UNIT_MAIN()
 		cmocka_unit_test(an_update_is_a_delta_from_far_away_and_through_a_queue),
 		cmocka_unit_test(windows_and_scouts_keep_to_the_number_of_connections),
 		cmocka_unit_test(what_does_not_shrink_comes_as_fast_as_without_coding),
-		cmocka_unit_test(a_scout_finds_the_old_bytes_behind_an_insertion),
+		cmocka_unit_test(from_far_away_a_shift_costs_only_the_new_bytes),
+		cmocka_unit_test(a_scout_finds_the_old_bytes_behind_a_new_start),
 		cmocka_unit_test(few_coders_mean_fewer_windows_and_no_plain_bytes),
+		cmocka_unit_test(no_window_that_fails_ends_the_transfer),
+		cmocka_unit_test(the_windows_come_back_when_coders_are_free_again),
 		cmocka_unit_test(a_delta_waits_a_while_for_a_coder),
 		cmocka_unit_test(one_slow_read_does_not_end_the_delta_but_a_slow_disk_does),
 		cmocka_unit_test(a_member_that_is_overtaken_keeps_its_bytes_and_learns_why),
