@@ -170,7 +170,7 @@ do_rollouts() (
 	seeds=${DHT_ROLLOUT_SEEDS:-1..100}
 	say "rollouts under random faults, seeds $seeds"
 	packages || return
-	use_release 0.7.0
+	use_release "$last_release"
 	set -- env BUILDDIR="$built" python3 -B tests/rollouts/run.py --logs "$out"
 	step 'rollouts, planted faults' "$@" planted
 	step "rollouts, seeds $seeds" "$@" "$seeds"
