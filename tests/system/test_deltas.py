@@ -35,6 +35,11 @@ class DeltaTest(ChannelsTest):
         for name, mode in (modes or {}).items():
             (folder / name).chmod(mode)
         self.files, self.list = files, self.origin.publish(folder)["list"]
+        for data in files.values():
+            if isinstance(data, bytes):
+                path = f"/sha256/{hashlib.sha256(data).hexdigest()}?hop=1"
+                lab.wait_for(lambda path=path: self.origin.request(path, "HEAD").status == 200,
+                             "the origin has hashed it")
 
     def output(self, process):
         text, notes = process.communicate(timeout=lab.PATIENCE)

@@ -89,7 +89,8 @@ struct download {
 	struct election election;
 	struct download_file file;
 	uint64_t transferred;     /* bytes on the network, for all files so far, without headers */
-	struct no_delta no_delta; /* likewise */
+	struct no_delta no_delta; /* likewise, but not for those of small_files.h */
+	uint64_t small_reasons[CHOICE_REASONS]; /* those count as one file */
 	bool is_cancelled;
 	bool was_answered; /* a dht server has answered a lookup, for this file or an earlier one */
 	uint64_t grown_ms, grown_size; /* when the size last changed, and to what */
@@ -141,6 +142,15 @@ bool download_trails_head(struct download *d);
 /* Bars the providers that have sent parts of the file, for that file. If it is whole, the last one
  * is spared: if it was the only one it is barred already, and otherwise it may be innocent. */
 void download_bar_senders(const struct download *d, bool is_whole, uint32_t span_ms);
+
+/* What to say of all files so far. */
+static inline struct no_delta download_no_delta(const struct download *d)
+{
+	struct no_delta all = d->no_delta;
+
+	no_delta_add(&all, no_delta_of(d->small_reasons));
+	return all;
+}
 
 /* Closes the connections. */
 void download_fini(struct download *d);

@@ -174,7 +174,7 @@ static void end_request(struct small_batch *b, struct small_slot *s, enum source
 
 	if (end != ASKED_LEFT)
 		s->source->files_at_once = more < BULK_FILES_MAX ? more : BULK_FILES_MAX;
-	b->reasons[s->coded ? coded_miss(s->coded) : s->reason] += s->replacing;
+	b->download->small_reasons[s->coded ? coded_miss(s->coded) : s->reason] += s->replacing;
 	small_end_growth(b, s);
 	if (s->arriving && !s->is_wrong && !is_bad_resume(s))
 		wish_keep_start(b, s->arriving, s->inbox->file.data, s->inbox->file.len);
@@ -385,7 +385,6 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 	if (d->release)
 		d->release->had = b->had;
 	d->is_preparing = false;
-	no_delta_add(&d->no_delta, no_delta_of(b->reasons));
 	int error = b->error;
 	peer_pool_fini(&b->pool);
 	free(b);

@@ -51,11 +51,10 @@ struct small_batch {
 	size_t job_count;
 	struct link waiting; /* wishes, in the order of the jobs */
 	struct small_slot slots[SMALL_SLOTS];
-	struct member_action action;      /* MEMBER_LOAD outside a line */
-	unsigned turn;                    /* the member's, for the requests with a claim */
-	uint64_t had;                     /* bytes of the release, without those in the slots */
-	uint64_t largest;                 /* of the files so far */
-	uint64_t reasons[CHOICE_REASONS]; /* the files that have an old version count as one */
+	struct member_action action; /* MEMBER_LOAD outside a line */
+	unsigned turn;               /* the member's, for the requests with a claim */
+	uint64_t had;                /* bytes of the release, without those in the slots */
+	uint64_t largest;            /* of the files so far */
 	uint64_t told_ms;
 	size_t lanes;                     /* from sha256_lanes_count() */
 	const struct small_slot *growing; /* its file grows, or will at grow_ms; NULL: none */

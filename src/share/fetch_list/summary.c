@@ -35,7 +35,7 @@ int summary_of_update(const struct update *u, const struct leftovers *l)
 	char bytes[TEXT_DURATION_MAX], reused[TEXT_DURATION_MAX], more[160] = "";
 	char gain[PROGRESS_GAIN_MAX];
 	uint64_t transferred = u->fetcher->fetch.download.transferred;
-	const struct no_delta *no_delta = &u->fetcher->fetch.download.no_delta;
+	const struct no_delta no_delta = download_no_delta(&u->fetcher->fetch.download);
 	size_t there = 0, fetched = 0, changed = u->former->deleted,
 	       missing = update_count_missing(u);
 
@@ -61,7 +61,7 @@ int summary_of_update(const struct update *u, const struct leftovers *l)
 	if (u->modes_changed > 0)
 		snprintf(more + len, sizeof(more) - (size_t)len, ", %zu mode%s changed",
 			u->modes_changed, u->modes_changed > 1 ? "s" : "");
-	progress_tell_no_delta(c, no_delta);
+	progress_tell_no_delta(c, &no_delta);
 	if (!console_json(c))
 		console_line(c, "%s has %zu of %zu files: %zu new, %s downloaded%s%s",
 			u->target->path, there, u->files, fetched, bytes, gain, more);
@@ -72,7 +72,7 @@ int summary_of_update(const struct update *u, const struct leftovers *l)
 			"reusedBytes", (json_int_t)u->reused, "deleted",
 			(json_int_t)u->former->deleted, "leftOver", (json_int_t)leftovers,
 			"modesChanged", (json_int_t)u->modes_changed, "transferredBytes",
-			(json_int_t)transferred, "noDeltaReason", no_delta_text(no_delta)),
+			(json_int_t)transferred, "noDeltaReason", no_delta_text(&no_delta)),
 		missing > 0 ? EXIT_PARTIAL : EXIT_DONE);
 }
 

@@ -17,7 +17,7 @@ static void end_fetcher(const struct assembly *a, struct fetcher *f)
 {
 	a->result->bytes += f->bytes;
 	a->result->transferred += f->fetch.download.transferred;
-	no_delta_add(&a->result->no_delta, f->fetch.download.no_delta);
+	no_delta_add(&a->result->no_delta, download_no_delta(&f->fetch.download));
 	fetcher_fini(f);
 }
 
