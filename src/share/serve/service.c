@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/serve/service.h"
 
+#include <malloc.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -441,6 +442,9 @@ int service_start(
 	pthread_mutex_init(&s->lock, NULL);
 	pthread_mutex_init(&s->coders.lock, NULL);
 	throttle_init(&s->throttle, conf->upload_rate);
+	/* Otherwise glibc raises these as coders are freed, and each thread's arena keeps some. */
+	mallopt(M_MMAP_THRESHOLD, 1 << 20);
+	mallopt(M_TRIM_THRESHOLD, 2 << 20);
 	/* Each connection needs one descriptor for its socket, and one for the file that it
 	 * sends. */
 	file_limit_raise();
