@@ -192,11 +192,16 @@ bool choice_ends_wait(const struct choice *c, uint64_t bytes, uint64_t us)
 	return c->was_refused || us > preparing_us(c, bytes);
 }
 
-/* The part of a time that counts for this window. The other lanes have shared it, unless they are
- * dropped. */
+/* Whether other lanes have worked meanwhile, and go on. */
+static bool is_shared(const struct choice_window *w)
+{
+	return w->is_lane && !w->is_given_up;
+}
+
+/* The part of a time that counts for this window. */
 static uint64_t own_us(const struct choice_window *w, uint64_t us)
 {
-	return w->is_lane && !w->is_given_up ? us / CHOICE_LANES : us;
+	return is_shared(w) ? us / CHOICE_LANES : us;
 }
 
 static uint64_t sender_us_of(const struct choice_window *w)
@@ -257,28 +262,31 @@ static bool has_saved(const struct choice_window *w)
 	return 10 * w->transferred <= 9 * w->bytes;
 }
 
-/* Windows that were under way together are one trial. */
-static void note_trial(struct choice_rest *r, bool has_paid, const struct choice_window *w)
+/* Windows that were under way together are one trial. Returns whether a new trial has failed. */
+static bool note_trial(struct choice_rest *r, const struct choice_file *f, bool has_paid,
+	const struct choice_window *w)
 {
+	uint64_t end = is_shared(w) ? f->asked : w->first + w->bytes;
+	bool has_failed = !has_paid && w->first >= r->tried;
+
 	if (has_paid)
 		*r = (struct choice_rest){0};
-	else if (w->is_ahead && r->next > 0)
-		r->until += w->bytes;
-	else
+	if (has_failed)
 		*r = (struct choice_rest){
-			w->first + w->bytes + r->next, 2 * r->next + MAX(w->bytes, CHOICE_TRIAL)};
+			end + r->next, 2 * r->next + MAX(w->bytes, CHOICE_TRIAL), end};
+	return has_failed;
 }
 
 static void note_naming(struct choice *c, struct choice_file *f, const struct choice_window *w)
 {
-	bool is_same_miss = w->is_ahead && f->naming.next > 0;
-
 	f->miss = choice_miss(w);
 	c->has_found = f->miss == CHOICE_NO_REASON;
-	note_trial(&f->naming, c->has_found, w);
-	f->aligns_ends = !c->has_found && (is_same_miss ? f->aligns_ends : !f->aligns_ends);
-	if (c->has_found)
+	if (note_trial(&f->naming, f, c->has_found, w))
+		f->aligns_ends = !f->aligns_ends;
+	if (c->has_found) {
+		f->aligns_ends = false;
 		f->shift = w->shift;
+	}
 }
 
 /* Notes what windows and scouts have in common. */
@@ -294,14 +302,14 @@ static void note_verdict(
 	struct choice *c, struct choice_file *f, const struct choice_window *w, bool has_paid)
 {
 	c->has_paid = has_paid;
-	note_trial(&f->coding, has_paid, w);
+	(void)note_trial(&f->coding, f, has_paid, w);
 	if (has_paid) {
 		c->was_refused = false;
 		return;
 	}
 	c->setback = has_saved(w) || w->is_scan_cut ? CHOICE_SLOW_WORK : CHOICE_DIFFERENT;
 	if (is_far(c, f)) /* the next trial is a scout, which needs ranges beside it */
-		f->coding.until = MAX(f->coding.until, w->first + w->bytes + CHOICE_TRIAL);
+		f->coding.until = MAX(f->coding.until, f->coding.tried + CHOICE_TRIAL);
 }
 
 /* While the work sets the pace, the link may have become faster unnoticed. */

@@ -69,16 +69,18 @@ struct choice {
 	uint64_t barred, bar; /* plain bytes after a failed request: still to come, and in all */
 };
 
-/* One file, or one request for small files. The caller sets the first five, and zeros the rest. */
+/* One file, or one request for small files. The caller sets the first six, and zeros the rest. */
 struct choice_file {
 	uint64_t size; /* 0: not known yet */
 	bool has_old;
 	bool is_list;
 	unsigned connections; /* that it may use; 0: one */
 	uint32_t trip_ms;     /* the least round trip to the source */
+	uint64_t asked;       /* where the last window that was asked for ends */
 
 	struct choice_rest {
 		uint64_t until, next; /* an offset, and the length of the next rest */
+		uint64_t tried;       /* where the windows of the last trial end */
 	} coding, naming;
 	enum choice_reason miss; /* why naming rests */
 	int64_t shift;           /* a chunk's offset in the old file, less that in the new one */
@@ -133,7 +135,6 @@ struct choice_window {
 	uint64_t trip_us;     /* the round trip to the sender */
 	uint64_t all_us;
 	bool is_lane;     /* others have worked at the same time */
-	bool is_ahead;    /* it was asked for before the last window had ended */
 	bool is_given_up; /* by choice_ends_window() */
 };
 

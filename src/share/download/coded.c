@@ -82,10 +82,8 @@ struct coded *coded_new(const struct coded_conf *conf, const struct peer_ask *pl
 	snprintf(c->lines, sizeof(c->lines), "%s", plain->post ? plain->post : "");
 	randombytes_buf(&c->old.seed, sizeof(c->old.seed));
 	c->head = (struct coding_request){plain->first, plain->end, .seed = c->old.seed};
-	c->window = (struct choice_window){.first = plain->first,
-		.shift = conf->file->shift,
-		.is_lane = conf->is_lane,
-		.is_ahead = conf->is_ahead};
+	c->window = (struct choice_window){
+		.first = plain->first, .shift = conf->file->shift, .is_lane = conf->is_lane};
 	return c;
 }
 

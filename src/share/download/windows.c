@@ -33,6 +33,7 @@ static bool start_lane(struct windows *w, struct lane *l, const struct choice_pl
 	const struct coded_conf conf = {w->pool, &l->request, w->choice, &w->file,
 		clock_monotonic_us(), choice_lanes(w->choice, &w->file) > 1, w->count > 0};
 
+	w->file.asked = ask->end;
 	*l = (struct lane){coded_new(&conf, ask), .reason = plan->reason};
 	if (l->coded)
 		coded_add(l->coded, ask->end - ask->first, false,

@@ -123,13 +123,13 @@ static inline struct bed far_bed(void)
 /* Windows that were under way together, with so many round trips of work each. */
 static inline void end_lanes(struct bed *b, uint64_t bytes, uint64_t trips)
 {
+	b->file.asked = b->at + CHOICE_LANES * bytes;
 	for (int i = 0; i < CHOICE_LANES; i++, b->at += bytes) {
 		struct choice_window w = window_of(b, bytes, true);
 		w.trip_us = FAR_MS * UINT64_C(1000);
 		w.prepare_us = trips * w.trip_us;
 		w.all_us += w.prepare_us;
 		w.is_lane = true;
-		w.is_ahead = i > 0;
 		choice_coded(&b->choice, &b->file, &w);
 	}
 }

@@ -567,16 +567,16 @@ static void windows_that_miss_together_are_one_trial_and_ranges_follow(void **st
 	assert_int_equal(plan_of(&b).kind, CHOICE_DELTA);
 }
 
-static void a_miss_after_a_window_that_has_paid_begins_a_trial_of_its_own(void **state)
+static void naming_rests_from_the_end_of_the_windows_that_were_under_way(void **state)
 {
 	struct bed b = far_bed();
-	struct choice_window w = {
-		.bytes = MB, .transferred = MB, .has_names = true, .is_ahead = true};
 
 	(void)state;
-	choice_coded(&b.choice, &b.file, &w);
-	assert_int_equal(lanes_of(b, 8, FAR_MS), 1);
-	assert_true(b.file.aligns_ends);
+	b.copied = 0;
+	end_lanes(&b, 8 * MIB, 0);
+	assert_int_equal(plan_of(&b).kind, CHOICE_DELTA);
+	end_lanes(&b, 8 * MIB, 0);
+	assert_int_equal(bytes_before(&b, CHOICE_DELTA), 8 * MIB);
 }
 
 static void the_work_of_far_windows_overlaps(void **state)
@@ -681,7 +681,7 @@ UNIT_MAIN()
 		cmocka_unit_test(only_round_trips_call_for_several_windows),
 		cmocka_unit_test(far_windows_share_a_trial_and_then_a_whole_window),
 		cmocka_unit_test(windows_that_miss_together_are_one_trial_and_ranges_follow),
-		cmocka_unit_test(a_miss_after_a_window_that_has_paid_begins_a_trial_of_its_own),
+		cmocka_unit_test(naming_rests_from_the_end_of_the_windows_that_were_under_way),
 		cmocka_unit_test(the_work_of_far_windows_overlaps),
 		cmocka_unit_test(a_starved_sender_gets_the_link_measured_at_once_and_only_once),
 		cmocka_unit_test(a_scout_has_only_to_save_and_ending_the_ranges_is_a_loss),
