@@ -47,9 +47,9 @@ struct coded {
 	uint64_t size; /* of the window, or about that of the files */
 
 	bool has_turn;
-	uint64_t hiccup_us;           /* the longest read of its scan */
-	uint64_t asked_us, waited_us; /* for the response's headers */
-	uint64_t paused_us, again_us; /* all its pauses, and when the last one ends */
+	uint64_t scanned_us, hiccup_us; /* its scan's last step, and the longest time between two */
+	uint64_t asked_us, waited_us;   /* for the response's headers */
+	uint64_t paused_us, again_us;   /* all its pauses, and when the last one ends */
 	struct choice_window window;
 	struct old_chunks old;
 	struct decoder *decoder;
@@ -66,7 +66,7 @@ static bool is_range(const struct coded *c)
 
 struct coded *coded_new(const struct coded_conf *conf, const struct peer_ask *plain)
 {
-	/* Bytes that do not shrink grow a little. Only touched pages use memory. */
+	/* Bytes that do not shrink grow a little. */
 	size_t size = CODING_BODY_MAX + (conf->is_ahead ? (size_t)(plain->end - plain->first) : 0);
 	struct coded *c = calloc(1, sizeof(*c) + size);
 
@@ -77,6 +77,7 @@ struct coded *coded_new(const struct coded_conf *conf, const struct peer_ask *pl
 	c->conf = *conf;
 	c->plain = *plain;
 	c->queue_size = size;
+	c->scanned_us = conf->begun_us;
 	memcpy(c->sha256, plain->sha256, sizeof(c->sha256));
 	snprintf(c->header, sizeof(c->header), "%s", plain->header ? plain->header : "");
 	snprintf(c->lines, sizeof(c->lines), "%s", plain->post ? plain->post : "");
@@ -164,17 +165,17 @@ static void shorten_window(struct coded *c)
 	c->head.end = c->head.first + c->size;
 }
 
-/* One slow read does not end the scan: the next one shows whether the disk is slow. */
+/* One stall does not end the scan: the next read shows whether the disk is slow. */
 static enum coded_state scan(struct coded *c)
 {
-	uint64_t now_us = clock_monotonic_us(), end_us = now_us + SLICE_US;
+	uint64_t end_us = clock_monotonic_us() + SLICE_US, now_us;
 	bool has_more;
 
 	do {
-		uint64_t before_us = now_us;
 		has_more = old_chunks_scan(&c->old);
 		now_us = clock_monotonic_us();
-		c->hiccup_us = MAX(c->hiccup_us, now_us - before_us);
+		c->hiccup_us = MAX(c->hiccup_us, now_us - c->scanned_us);
+		c->scanned_us = now_us;
 	} while (has_more && now_us < end_us);
 	c->window.prepare_us = c->window.has_names ? now_us - c->conf.begun_us : 0;
 	uint64_t steady_us = now_us - c->conf.begun_us - c->hiccup_us;
