@@ -361,9 +361,10 @@ static bool is_lagging(const struct line_watch *w, const struct line_sample *now
 	uint64_t their_wire = per_second(w->window.their_wire, now->their_wire, ms);
 	uint64_t stock = per_second(w->window.own, now->theirs, ms);
 
-	/* A file that is coded or far grows in bursts, so only a lag of a whole measurement counts.
-	 */
-	bool has_bursts = theirs / 2 > their_wire || w->trip_ms >= CHOICE_FAR_MS;
+	/* A coded file grows in bursts, and so does a far one when the bytes that were kept back
+	 * come free. Then only a lag of a whole measurement counts. */
+	bool is_far_burst = w->trip_ms >= CHOICE_FAR_MS && theirs / 5 > their_wire / 4;
+	bool has_bursts = theirs / 2 > their_wire || is_far_burst;
 	if (has_bursts && now->own >= w->window.theirs)
 		return false;
 	/* A machine that was overtaken may be waiting for its new source, so it is measured by what

@@ -606,9 +606,10 @@ static void a_source_has_three_round_trips_more_to_answer_and_ten_to_send(void *
 static void a_burst_from_far_away_is_no_lag(void **state)
 {
 	(void)state;
-	EXPECT(OVERTAKES, LAGGING, .for_ms = 1000, .w.trip_ms = 2);
-	EXPECT(STAYS, LAGGING, .for_ms = 1000, .w.trip_ms = 3);
-	EXPECT(OVERTAKES, LAGGING, .w.trip_ms = 3);
+	EXPECT(OVERTAKES, LAGGING, .their_wire = 7 * MB, .for_ms = 1000, .w.trip_ms = 2);
+	EXPECT(STAYS, LAGGING, .their_wire = 7 * MB, .for_ms = 1000, .w.trip_ms = 3);
+	EXPECT(OVERTAKES, LAGGING, .their_wire = 7 * MB, .w.trip_ms = 3);
+	EXPECT(OVERTAKES, LAGGING, .for_ms = 1000, .w.trip_ms = 3);
 }
 
 static void the_first_member_is_tested_once_it_has_had_time_to_gain_speed(void **state)
