@@ -73,17 +73,24 @@ static uint64_t rest_size(const struct choice *c, const struct choice_file *f, u
 	return MAX(bytes, c->barred);
 }
 
+/* Only the first of several windows can be passed on, and a change in the line drops the others. So
+ * a peek shows first whether a file without an old version shrinks. */
+static bool has_lanes(const struct choice *c, const struct choice_file *f)
+{
+	return is_far(c, f) && (c->has_paid || f->has_old);
+}
+
 static uint64_t window_size(
 	const struct choice *c, const struct choice_file *f, uint64_t at, bool has_names)
 {
 	uint64_t past = at % CODING_WINDOW;
 	/* The machines of a line then pause for their scans at the same time. */
 	uint64_t bytes = MAX(CODING_WINDOW - past, CODING_WINDOW / 2);
-	unsigned lanes = is_far(c, f) ? CHOICE_LANES : 1;
+	unsigned lanes = has_lanes(c, f) ? CHOICE_LANES : 1;
 
-	/* With names, a far trial has to reach beyond what was inserted at the file's start. */
+	/* A far trial has to reach beyond what was inserted at the file's start. */
 	if (lanes > 1)
-		bytes = c->has_paid ? CODING_WINDOW : CHOICE_TRIAL * (has_names ? CHOICE_LANES : 1);
+		bytes = c->has_paid ? CODING_WINDOW : CHOICE_TRIAL * CHOICE_LANES;
 	if (c->was_refused) /* it may be refused again, so its scan is kept short */
 		bytes = CHOICE_TRIAL;
 	if (has_names || lanes > 1)
@@ -143,7 +150,7 @@ struct choice_plan choice_next(const struct choice *c, const struct choice_file 
 /* There is only one after a window that has not paid, and after a failure. */
 unsigned choice_lanes(const struct choice *c, const struct choice_file *f)
 {
-	if (!is_far(c, f) || f->coding.next > 0 || c->bar > 0)
+	if (!has_lanes(c, f) || f->coding.next > 0 || c->bar > 0)
 		return 1;
 	return MIN(f->connections, CHOICE_LANES);
 }

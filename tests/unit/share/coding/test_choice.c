@@ -543,7 +543,8 @@ static void far_windows_share_a_trial_and_then_a_whole_window(void **state)
 	assert_int_equal(plan_of(&b).bytes, CHOICE_TRIAL);
 	assert_old_range(&b, (struct choice_range){100, 102}, 93, 109);
 	b.file.has_old = false;
-	assert_int_equal(request(&b).bytes, CHOICE_TRIAL / CHOICE_LANES);
+	assert_int_equal(lanes_of(b, 8, FAR_MS), 1);
+	assert_int_equal(request(&b).bytes, CHOICE_PEEK);
 	assert_int_equal(request(&b).bytes, CODING_WINDOW / CHOICE_LANES);
 	choice_refused(&b.choice);
 	assert_int_equal(lanes_of(b, 8, FAR_MS), 1);
