@@ -73,11 +73,11 @@ static uint64_t rest_size(const struct choice *c, const struct choice_file *f, u
 	return MAX(bytes, c->barred);
 }
 
-/* Only the first of several windows can be passed on, and a change in the line drops the others. So
- * a peek shows first whether a file without an old version shrinks. */
+/* Only the first of several windows can be passed on, and a change of the source drops the others.
+ * Behind a member of a line that happens too often. Without an old file, a peek comes first. */
 static bool has_lanes(const struct choice *c, const struct choice_file *f)
 {
-	return is_far(c, f) && (c->has_paid || f->has_old);
+	return is_far(c, f) && !f->is_from_member && (c->has_paid || f->has_old);
 }
 
 static uint64_t window_size(
@@ -89,8 +89,10 @@ static uint64_t window_size(
 	unsigned lanes = has_lanes(c, f) ? CHOICE_LANES : 1;
 
 	/* A far trial has to reach beyond what was inserted at the file's start. */
-	if (lanes > 1)
-		bytes = c->has_paid ? CODING_WINDOW : CHOICE_TRIAL * CHOICE_LANES;
+	if (is_far(c, f) && !c->has_paid)
+		bytes = CHOICE_TRIAL * CHOICE_LANES;
+	else if (lanes > 1)
+		bytes = CODING_WINDOW;
 	if (c->was_refused) /* it may be refused again, so its scan is kept short */
 		bytes = CHOICE_TRIAL;
 	if (has_names || lanes > 1)

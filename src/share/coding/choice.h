@@ -14,7 +14,7 @@
  * added up over all files, and may be 3 % of the plain time plus CHOICE_LOSS_US. A slow window that
  * has halved the bytes may be a hiccup, so it begins no rest unless that sum was used up before.
  *
- * From far away, CHOICE_LANES shorter windows are under way at a time. A rest goes to ranges, and
+ * From a far provider, CHOICE_LANES shorter windows run at a time. A far rest goes to ranges, and
  * so does a later sample, because one connection's speed is not the link's. To stop ranges costs
  * many round trips. So the next trial is a scout: a short window beside them, whose bytes are
  * dropped.
@@ -69,11 +69,12 @@ struct choice {
 	uint64_t barred, bar; /* plain bytes after a failed request: still to come, and in all */
 };
 
-/* One file, or one request for small files. The caller sets the first six, and zeros the rest. */
+/* One file, or one request for small files. The caller sets the first seven, and zeros the rest. */
 struct choice_file {
 	uint64_t size; /* 0: not known yet */
 	bool has_old;
 	bool is_list;
+	bool is_from_member;  /* of a line */
 	unsigned connections; /* that it may use; 0: one */
 	uint32_t trip_ms;     /* the least round trip to the source */
 	uint64_t asked;       /* where the last window that was asked for ends */

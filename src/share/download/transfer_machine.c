@@ -359,6 +359,7 @@ enum transfer_end transfer_from_machine(struct transfer *t)
 		t, &t->windows, .repaired = t->verify->repaired, .counted = t->verify->size};
 
 	t->windows.pool = t->pool;
+	t->windows.file.is_from_member = t->may_wait;
 	t->windows.file.connections = has_own_limit(t) ? 1 : t->width->most;
 	enum transfer_end end = run_loop(&m);
 	end_requests(&m);

@@ -5,7 +5,7 @@
  *     |=============|###-|##--|#---|----|..............|
  *       in the file   the front is decoded; the others scan, ask, and keep their responses
  *
- * From a near machine there is only the front. From far away, the scans, names and round trips of
+ * Usually there is only the front. From a far provider, the scans, names and round trips of
  * several windows overlap. If a window brings less than it was asked for, those behind it are
  * dropped. Beside ranges there is no front, but there may be a scout.
  */

@@ -529,6 +529,11 @@ static void only_round_trips_call_for_several_windows(void **state)
 	assert_int_equal(lanes_of(b, 2, CHOICE_FAR_MS), 2);
 	assert_int_equal(lanes_of(b, 8, CHOICE_FAR_MS - 1), 1);
 	assert_int_equal(lanes_of(sampled_bed_of(50000, true), 8, FAR_MS), 1);
+	b.file.is_from_member = true;
+	assert_int_equal(lanes_of(b, 8, FAR_MS), 1);
+	assert_int_equal(request(&b).bytes, CHOICE_TRIAL * CHOICE_LANES);
+	assert_int_equal(plan_of(&b).bytes, CODING_WINDOW - b.at);
+	b = far_bed();
 	b.file.connections = 1;
 	assert_int_equal(plan_of(&b).bytes, CODING_WINDOW);
 	b.choice.is_limited = true;

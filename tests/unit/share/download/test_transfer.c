@@ -324,11 +324,15 @@ static void an_update_is_a_delta_from_far_away_and_through_a_queue(void **state)
 	(void)state;
 	for (enum place place = FAR; place <= QUEUED; place++) {
 		offer_update(place);
-		assert_true(load(place == FAR ? FROM_SHARE : FROM_MEMBER));
+		assert_true(load(FROM_SHARE));
 		assert_in_range(traffic(), 0, MIB);
 		assert_int_equal(server.peak_coders, CHOICE_LANES);
 		assert_in_range(bed.took_ms, 0, 16 * server.trip_ms);
 		assert_int_equal(bed.no_delta.bytes, 0);
+		offer_update(place);
+		assert_true(load(FROM_MEMBER));
+		assert_in_range(traffic(), 0, MIB);
+		assert_int_equal(server.peak_coders, 1);
 	}
 }
 
