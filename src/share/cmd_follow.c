@@ -10,7 +10,7 @@
 #include "base/units.h"
 #include "share/commands.h"
 #include "share/known.h"
-#include "share/download/width.h"
+#include "share/peers/width.h"
 #include "share/peers/ratelimit.h"
 #include "share/follow/command.h"
 #include "share/follow/follower.h"

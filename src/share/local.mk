@@ -44,7 +44,7 @@ libshare_a_SOURCES = \
 	src/share/download/from_provider.c \
 	src/share/download/from_url.c \
 	src/share/download/inbox.c src/share/download/inbox.h \
-	src/share/download/no_delta.c src/share/download/no_delta.h \
+	src/share/coding/no_delta.c src/share/coding/no_delta.h \
 	src/share/download/old_chunks.c src/share/download/old_chunks.h \
 	src/share/download/partial.c src/share/download/partial.h \
 	src/share/download/pieces.c src/share/download/pieces.h \
@@ -63,7 +63,7 @@ libshare_a_SOURCES = \
 	src/share/download/transfer_url.c \
 	src/share/download/url_request.c src/share/download/url_request.h \
 	src/share/download/verify.c src/share/download/verify.h \
-	src/share/download/width.c src/share/download/width.h \
+	src/share/peers/width.c src/share/peers/width.h \
 	src/share/download/windows.c src/share/download/windows.h \
 	src/share/fetch/agent_client.c src/share/fetch/agent_client.h \
 	src/share/fetch/dest.c src/share/fetch/dest.h \
@@ -182,7 +182,7 @@ libshare_a_SOURCES = \
 	src/share/serve/elected.c src/share/serve/elected.h \
 	src/share/serve/kept_files.c src/share/serve/kept_files.h \
 	src/share/serve/lend.c src/share/serve/lend.h \
-	src/share/serve/manifest.c src/share/serve/manifest.h \
+	src/share/containerd/manifest.c src/share/containerd/manifest.h \
 	src/share/serve/metrics.c src/share/serve/metrics.h \
 	src/share/serve/proxy.c src/share/serve/proxy.h \
 	src/share/serve/relay.c src/share/serve/relay.h \

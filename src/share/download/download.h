@@ -23,7 +23,7 @@
 #ifndef DHT_SHARE_DOWNLOAD_DOWNLOAD_H
 #define DHT_SHARE_DOWNLOAD_DOWNLOAD_H
 
-#include "share/download/no_delta.h"
+#include "share/coding/no_delta.h"
 #include "share/download/transfer.h"
 #include "share/line/client.h"
 #include "share/line/member.h"

@@ -23,7 +23,7 @@
 #define DHT_SHARE_DOWNLOAD_RANGES_H
 
 #include "share/download/partial.h"
-#include "share/download/width.h"
+#include "share/peers/width.h"
 #include "share/peers/request.h"
 
 struct ranges;

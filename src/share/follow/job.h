@@ -12,7 +12,7 @@
 
 #include "cli/fault.h"
 #include "share/channel/history.h"
-#include "share/download/no_delta.h"
+#include "share/coding/no_delta.h"
 
 /* The job writes it, and the follower can read it meanwhile. */
 struct job_result {

@@ -12,7 +12,7 @@
 #include "share/containerd/detours.h"
 #include "share/download/download.h"
 #include "share/serve/elected.h"
-#include "share/serve/manifest.h"
+#include "share/containerd/manifest.h"
 #include "share/serve/silence.h"
 #include "sys/thread.h"
 #include "sys/clock.h"

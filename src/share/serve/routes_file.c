@@ -18,7 +18,7 @@
 #include "share/serve/checkup.h"
 #include "share/serve/kept_files.h"
 #include "share/serve/upload.h"
-#include "share/serve/manifest.h"
+#include "share/containerd/manifest.h"
 #include "share/serve/metrics.h"
 #include "share/serve/proxy.h"
 #include "share/serve/relay.h"

@@ -15,7 +15,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/containerd/test_hosts_text.c \
 	tests/unit/share/download/test_pieces.c \
 	tests/unit/share/download/test_inbox.c \
-	tests/unit/share/download/test_no_delta.c \
+	tests/unit/share/coding/test_no_delta.c \
 	tests/unit/share/download/test_old_chunks.c \
 	tests/unit/share/download/test_sha256_lanes.c \
 	tests/unit/share/peers/test_distance.c \
@@ -23,7 +23,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/peers/test_ratelimit.c \
 	tests/unit/share/peers/test_request.c \
 	tests/unit/share/download/test_verify.c \
-	tests/unit/share/download/test_width.c \
+	tests/unit/share/peers/test_width.c \
 	tests/unit/share/peers/test_pace.c \
 	tests/unit/share/tls/test_pass.c \
 	tests/unit/share/tls/test_encryption.c \
@@ -65,7 +65,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/fetch/test_trash.c \
 	tests/unit/share/peers/test_head.c \
 	tests/unit/share/peers/test_peer_table.c \
-	tests/unit/share/serve/test_manifest.c \
+	tests/unit/share/containerd/test_manifest.c \
 	tests/unit/share/peers/test_neighbours.c \
 	tests/unit/share/serve/test_discovery.c \
 	tests/unit/share/serve/test_service.c \

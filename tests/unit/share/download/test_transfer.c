@@ -12,7 +12,7 @@
 
 #include "../coding/bytes.h"
 #include "server.h"
-#include "share/download/no_delta.h"
+#include "share/coding/no_delta.h"
 #include "sys/clock.h"
 
 #define SIZE  ((uint64_t)8 << 20)

@@ -5,8 +5,8 @@
  * A client that has only an image's digest needs the Content-Type header to parse the manifest. A
  * shared folder does not store that type, so it is derived from the manifest's contents.
  */
-#ifndef DHT_SHARE_SERVE_MANIFEST_H
-#define DHT_SHARE_SERVE_MANIFEST_H
+#ifndef DHT_SHARE_CONTAINERD_MANIFEST_H
+#define DHT_SHARE_CONTAINERD_MANIFEST_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/download/no_delta.h"
+#include "share/coding/no_delta.h"
 
 static const char *const texts[CHOICE_REASONS] = {
 	[CHOICE_NOT_OFFERED] = "the source is a URL or an old dht, or has share.compress = false",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* no_delta: why files that have an old version have come without a delta, for the user. Pure. */
-#ifndef DHT_SHARE_DOWNLOAD_NO_DELTA_H
-#define DHT_SHARE_DOWNLOAD_NO_DELTA_H
+#ifndef DHT_SHARE_CODING_NO_DELTA_H
+#define DHT_SHARE_CODING_NO_DELTA_H
 
 #include "share/coding/choice.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/download/width.h"
+#include "share/peers/width.h"
 #include "../../unit.h"
 
 #define MB UINT64_C(1000000)

@@ -14,8 +14,8 @@
  * compared with the least that one connection carries with the default buffers of Linux. If it
  * fails, the link is narrow, and the download begins anew with one connection.
  */
-#ifndef DHT_SHARE_DOWNLOAD_WIDTH_H
-#define DHT_SHARE_DOWNLOAD_WIDTH_H
+#ifndef DHT_SHARE_PEERS_WIDTH_H
+#define DHT_SHARE_PEERS_WIDTH_H
 
 #include <stdbool.h>
 #include <stdint.h>

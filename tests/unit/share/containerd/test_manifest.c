@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/serve/manifest.h"
+#include "share/containerd/manifest.h"
 
 #include <stdio.h>
 #include <stdlib.h>

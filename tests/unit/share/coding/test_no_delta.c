@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/download/no_delta.h"
+#include "share/coding/no_delta.h"
 #include "../../unit.h"
 
 #define M NO_DELTA_MIN
