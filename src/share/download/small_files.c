@@ -167,6 +167,12 @@ static bool is_bad_resume(const struct small_slot *s)
 	return s->request.ask.first > 0 && (s->is_wrong || peer_request_status(&s->request) == 416);
 }
 
+static void count_reason(struct small_batch *b, struct small_slot *s)
+{
+	b->download->small_reasons[s->coded ? coded_miss(s->coded) : s->reason] += s->replacing;
+	s->replacing = 0;
+}
+
 static void end_request(struct small_batch *b, struct small_slot *s, enum source_end end,
 	const struct peer_error *why)
 {
@@ -174,7 +180,7 @@ static void end_request(struct small_batch *b, struct small_slot *s, enum source
 
 	if (end != ASKED_LEFT)
 		s->source->files_at_once = more < BULK_FILES_MAX ? more : BULK_FILES_MAX;
-	b->download->small_reasons[s->coded ? coded_miss(s->coded) : s->reason] += s->replacing;
+	count_reason(b, s);
 	small_end_growth(b, s);
 	if (s->arriving && !s->is_wrong && !is_bad_resume(s))
 		wish_keep_start(b, s->arriving, s->inbox->file.data, s->inbox->file.len);
@@ -370,6 +376,7 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 		small_grow(b);
 	}
 	for (struct small_slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++) {
+		count_reason(b, s); /* the last file may have come before its response has ended */
 		small_end_growth(b, s);
 		wishes_put_back(b, s);
 		peer_request_fini(&s->request);

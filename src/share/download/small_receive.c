@@ -169,7 +169,6 @@ void small_prepare(struct small_slot *s, struct peer_ask *ask)
 		wish_drop_start(s->batch, w);
 	}
 	s->delivered = 0;
-	s->replacing = 0;
 	s->is_wrong = s->is_too_large = false;
 	ask->size_max = s->inbox->file.size_max;
 	ask->may_lack_length = true;
