@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/exitcode.h"
+#include "base/path.h"
 #include "sys/replace.h"
 #include "cli/text.h"
 #include "setup/effective_config.h"
@@ -111,7 +112,7 @@ static bool is_outside_given_folders(const struct setup *s, const char *folder)
 
 	for (size_t i = 0; i < json_array_size(s->folders); i++)
 		if (realpath(json_string_value(json_array_get(s->folders, i)), top) &&
-			strncmp(folder, top, strlen(top)) == 0 && strchr("/", folder[strlen(top)]))
+			path_is_within(folder, top))
 			return false;
 	return json_array_size(s->folders) > 0;
 }
