@@ -133,6 +133,7 @@ scenario_tests = \
 	tests/system/test_hints.py \
 	tests/system/test_translated.py \
 	tests/system/test_own_address.py \
+	tests/system/test_journal.py \
 	tests/system/test_flood.py \
 	tests/system/test_abuse.py \
 	tests/system/test_crowd.py \
@@ -171,6 +172,7 @@ EXTRA_DIST += $(gate_tests) $(scenario_tests) $(browser_tests) $(others_tests) \
 	tests/system/network.py \
 	tests/system/pictures.py \
 	tests/system/kept.py \
+	tests/system/statefile.py \
 	tests/system/lab.py \
 	tests/system/ledger.py \
 	tests/system/machines.py \

@@ -9,9 +9,10 @@
 #include "core/state/lane.h"
 #include "core/state/apply.h"
 
-#define SCAN          64   /* records per call of table_scan() */
-#define JOURNAL_MIN   1024 /* a journal of up to this many pages is never too long */
-#define JOURNAL_OPS   1024 /* journal pages in a batch, at most */
+#define SCAN          64    /* records per call of table_scan() */
+#define JOURNAL_MIN   1024  /* a journal of up to this many pages is never too long */
+#define JOURNAL_LONG  32768 /* a start reads this many pages in about a second */
+#define JOURNAL_OPS   1024  /* journal pages in a batch, at most */
 #define DELETE_OPS    1024
 #define REST_PAGES    1024  /* rate limit: snapshot pages a second, to compact the journal */
 #define ROUND_PAGES   4096  /* snapshot pages a second while the journal is too long */
@@ -324,11 +325,18 @@ static bool begin_marked(struct checkpoint *cp, uint64_t now_ms)
 	return false;
 }
 
-/* After a restart, the server answers no request until it has read the journal. So the journal
- * should stay below an eighth of the size of the snapshots, and is compacted to a sixteenth when
- * there is time. Writing the snapshots for that takes CPU time from the workers. So under heavy
- * load it is rate-limited, and the journal grows for as long as one round through all snapshots
- * takes. When the load is over, batches follow each other without a pause. */
+/* The length at which the journal is compacted. Each compaction writes all snapshots again, which
+ * wears the disk, so the journal may grow as long as the snapshots. But after a restart the server
+ * answers no request until it has read the journal. So in a large table it gets JOURNAL_LONG pages,
+ * or a sixteenth of the snapshots if that is more. */
+static uint64_t journal_limit(const struct checkpoint *cp)
+{
+	uint64_t longest = cp->snapshots < JOURNAL_LONG ? cp->snapshots : JOURNAL_LONG;
+	uint64_t shortest = cp->snapshots / 16;
+
+	return cp->lacks_room || longest < shortest ? shortest : longest;
+}
+
 static bool journal_exceeds(const struct checkpoint *cp, uint64_t pages)
 {
 	uint64_t has = cp->next - cp->least;
@@ -336,9 +344,12 @@ static bool journal_exceeds(const struct checkpoint *cp, uint64_t pages)
 	return has > JOURNAL_MIN && has > pages;
 }
 
+/* Writing snapshots takes CPU time from the workers, so a compaction is rate-limited, and the
+ * journal grows for as long as one round through all snapshots takes. If it grows by another
+ * sixteenth of them, batches follow each other without a pause, as soon as the load allows it. */
 static bool is_too_long(const struct checkpoint *cp)
 {
-	return journal_exceeds(cp, cp->snapshots / 8);
+	return journal_exceeds(cp, journal_limit(cp) + cp->snapshots / 16);
 }
 
 static bool is_rush(const struct checkpoint *cp)
@@ -367,7 +378,7 @@ static void earn(struct checkpoint *cp, uint64_t now_ms)
  * withdraw such a record, and this server would serve it again if it restarted alone. */
 static bool begin_round(struct checkpoint *cp)
 {
-	bool too_long = journal_exceeds(cp, cp->snapshots / 16);
+	bool too_long = journal_exceeds(cp, journal_limit(cp));
 
 	if (cp->hurries || cp->credit == 0 || (!too_long && cp->least >= cp->gone))
 		return false;
@@ -610,6 +621,11 @@ void checkpoint_done(struct checkpoint *cp, bool written)
 void checkpoint_hurry(struct checkpoint *cp, bool hurries)
 {
 	cp->hurries = hurries;
+}
+
+void checkpoint_spare_room(struct checkpoint *cp, bool lacks_room)
+{
+	cp->lacks_room = lacks_room;
 }
 
 void checkpoint_settled(struct checkpoint *cp)

@@ -116,6 +116,10 @@ void checkpoint_done(struct checkpoint *cp, bool written);
  * journal is not compacted. */
 void checkpoint_hurry(struct checkpoint *cp, bool hurries);
 
+/* While `lacks_room` is true, the journal is compacted at a sixteenth of the snapshots' size. That
+ * keeps the file small, but writes several times as much. */
+void checkpoint_spare_room(struct checkpoint *cp, bool lacks_room);
+
 /* Call this when the file is new or was lost. Schedules the whole table for writing. */
 void checkpoint_restart(struct checkpoint *cp);
 

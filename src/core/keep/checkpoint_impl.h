@@ -43,7 +43,8 @@ struct checkpoint {
 
 	uint64_t gone; /* journal pages below this number must go: their records are obsolete */
 
-	bool hurries; /* no snapshot is written just to shorten the journal */
+	bool hurries;    /* no snapshot is written just to shorten the journal */
+	bool lacks_room; /* the journal is kept short, so that the file does not grow */
 	bool planned;
 	bool fresh;             /* the next batch must write the clock record */
 	bool timed;             /* the file that is being loaded has a clock record */

@@ -146,6 +146,9 @@ int statefile_forget(struct statefile *f);
  * reading. */
 void statefile_shrink(struct statefile *f, const _Atomic(bool) *stop);
 
+/* Whether the disk has too little free space for a long journal (checkpoint_spare_room()). */
+bool statefile_lacks_room(const struct statefile *f);
+
 /* The file's size in bytes. */
 uint64_t statefile_size(const struct statefile *f);
 

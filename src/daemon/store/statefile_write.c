@@ -16,6 +16,8 @@
 
 /* LMDB writes up to this much in one call. */
 #define ROOM_LEAST ((uint64_t)256 << 10)
+/* A long journal leaves this much space for the batches of a compaction. */
+#define ROOM_SPARE ((uint64_t)32 << 20)
 
 struct writing {
 	struct statefile *f;
@@ -89,6 +91,16 @@ static void run_writing(void *arg)
 		if (w->err)
 			return;
 	}
+}
+
+/* A long journal can double the file, and a new file must still fit beside it afterwards. */
+bool statefile_lacks_room(const struct statefile *f)
+{
+	struct statvfs v;
+
+	/* Some file systems in memory have no size. */
+	return fstatvfs(f->folder, &v) == 0 && v.f_blocks > 0 &&
+	       (uint64_t)v.f_bavail * v.f_frsize < 2 * statefile_size(f) + ROOM_SPARE;
 }
 
 /* LMDB reports a short write as EIO. Turn that into ENOSPC if the disk is full. */

@@ -183,6 +183,7 @@ static void open_file(struct storage *st)
 
 	if (st->file) {
 		check_still_linked(st);
+		checkpoint_spare_room(st->checkpoint, statefile_lacks_room(st->file));
 		return;
 	}
 	if (!storage_open_file(st, &found)) {

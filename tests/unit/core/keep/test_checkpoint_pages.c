@@ -241,14 +241,15 @@ static void rush(struct world *w)
 	}
 }
 
-/* A new member gets many records in a short time. The journal must stay short, because a start
- * reads all of it before the server answers. */
+/* A new member gets many records in a short time. On a disk with little room, the journal must be
+ * short again soon. */
 static void a_journal_after_a_rush(void **state)
 {
 	static struct world w;
 
 	(void)state;
 	setup_world(&w, test_seed());
+	checkpoint_spare_room(w.checkpoint, true);
 	rush(&w);
 	w.ms += 100;
 	write_batch(&w);
@@ -259,6 +260,81 @@ static void a_journal_after_a_rush(void **state)
 	assert_in_range(u.snapshots, RUSH / 70, RUSH / 30);
 	assert_in_range(u.journal, 0, u.snapshots / 8);
 	end_world(&w);
+}
+
+struct wear {
+	uint64_t snapshots, longest; /* pages: at the end, and the most that the journal has had */
+	uint64_t written;            /* pages of snapshots and journal */
+};
+
+/* Announces each record once, a thousand a second. */
+static void renew_all(struct world *w, uint32_t records, struct wear *wear)
+{
+	uint8_t hash[32] = {0};
+
+	for (uint32_t i = 0; i < records; i++) {
+		struct now now = now_of(w);
+		store_be32(hash, i);
+		struct table_key key = table_key_of((struct span){hash, sizeof(hash)});
+		struct record r = {.ip = ip_from_v4((const uint8_t[]){192, 0, 2, 7}), .port = 7};
+		r.version = version_next(&w->server->clock, now.wall_ms);
+		r.expiry_ms = now_mono_ms(&now) + records + records / 9;
+		lane_apply(server_lane(w->server, 0), &key, &r, now_mono_ms(&now));
+		if (i % 1000 != 999)
+			continue;
+		w->ms += 1000;
+		const struct checkpoint_moment at = moment_of(w);
+		now = now_of(w);
+		for (bool more = true; more;) {
+			const struct checkpoint_batch *b = checkpoint_plan(
+				w->checkpoint, &at, now_mono_ms(&now), &more);
+			if (!b)
+				break;
+			for (size_t k = 0; k < b->count; k++)
+				wear->written += b->ops[k].value.len > 0;
+			checkpoint_done(w->checkpoint, true);
+		}
+		const struct checkpoint_usage u = checkpoint_usage(w->checkpoint);
+		wear->snapshots = u.snapshots;
+		wear->longest = u.journal > wear->longest ? u.journal : wear->longest;
+	}
+}
+
+static struct wear wear_of(uint32_t records, bool lacks_room)
+{
+	static struct world w;
+	struct wear wear = {0};
+
+	setup_world(&w, test_seed());
+	checkpoint_spare_room(w.checkpoint, lacks_room);
+	renew_all(&w, records, &(struct wear){0});
+	renew_all(&w, records, &wear);
+	renew_all(&w, records, &wear);
+	end_world(&w);
+	return wear;
+}
+
+/* A compaction writes all snapshots again, so it waits until the journal is as long as they are. */
+static void renewals_are_written_about_twice(void **state)
+{
+	const uint32_t records = 200000, changed = 2 * records / 36;
+	const struct wear usual = wear_of(records, false), sparing = wear_of(records, true);
+
+	(void)state;
+	assert_in_range(usual.longest, usual.snapshots * 9 / 10, usual.snapshots * 17 / 16);
+	assert_in_range(usual.written, changed, changed * 5 / 2);
+	assert_in_range(sparing.longest, 1024, usual.snapshots / 5);
+}
+
+/* A start reads the whole journal before the server answers. */
+static void the_journal_of_a_large_table_is_limited(void **state)
+{
+	(void)state;
+	if (!test_size(0, 1))
+		SKIP("it runs in ./check stress");
+	const struct wear wear = wear_of(1600000, false);
+	assert_true(wear.snapshots > 40000);
+	assert_in_range(wear.longest, 32768, 32768 + wear.snapshots / 16);
 }
 
 /* The faster changes come, the sooner the next batch must be. Once a journal is full, a whole
@@ -296,6 +372,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_snapshot_that_lacks_a_page),
 		cmocka_unit_test(stamps_after_a_start),
 		cmocka_unit_test(a_journal_after_a_rush),
+		cmocka_unit_test(renewals_are_written_about_twice),
+		cmocka_unit_test(the_journal_of_a_large_table_is_limited),
 		cmocka_unit_test(a_rush_is_written_sooner),
 	};
 
