@@ -52,6 +52,16 @@ bench-storage: bench/pace dhtd dhtctl tests/system/faulty.la
 	$(record) sh -ec 'for part in reload refresh sync; do \
 		python3 -B $(top_srcdir)/bench/storage.py $$part --build $(abs_top_builddir) $(BENCH); done'
 
+# The bytes that renewals make a server write: a quarter of an hour. BENCH has options of wear.py.
+.PHONY: bench-wear
+EXTRA_PROGRAMS += bench/renew
+CLEANFILES += bench/renew
+EXTRA_DIST += bench/wear.py
+bench_renew_SOURCES = bench/renew.c
+bench_renew_LDADD = libdht.la
+bench-wear: bench/renew dhtd dhtctl
+	$(record) python3 -B $(top_srcdir)/bench/wear.py --build $(abs_top_builddir) $(BENCH)
+
 # Restarts under load in a booted Debian: as root, with the packages that ./check has built.
 .PHONY: bench-restart
 EXTRA_DIST += bench/restart.py

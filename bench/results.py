@@ -32,7 +32,8 @@ ratios carry over to another machine. Below each table are its legend and method
 # Files first, then the directory. A section that is not named here comes last.
 ORDER = ["bench-rollout", "bench-wire", "bench-updates", "bench-releases", "bench-fleet",
          "bench-fetch", "bench-http", "bench-hash", "bench-folder", "bench", "bench-failover",
-         "bench-restart", "bench-storage", "bench-tracker", "bench-table", "bench-cluster"]
+         "bench-restart", "bench-storage", "bench-wear", "bench-tracker", "bench-table",
+         "bench-cluster"]
 
 
 def table(titles: Sequence[object], rows: Iterable[Sequence[object]], method: str) -> Iterator[str]:

@@ -5,8 +5,9 @@ may be lost, and the pause must be short.
 DHT_DEBS is the folder of the .deb files; DHT_RESTARTS how often dhtd is restarted (5; 100 for the
 long run), DHT_RECORDS how many records there are (10000; 1000000), DHT_RATE requests a second
 (10000), DHT_PAUSE_MS the pause that 99 of 100 restarts may take (1000, as other work on the machine
-counts too).
+counts too). With DHT_LONGEST_JOURNAL the records are first renewed until a compaction is nearly due.
 """
+import itertools
 import math
 import os
 import pathlib
@@ -16,6 +17,7 @@ import time
 
 import lab
 import load
+import statefile  # lab.py has put its folder into the path
 import test_boot
 
 RESTARTS = int(os.environ.get("DHT_RESTARTS") or 5)
@@ -58,6 +60,27 @@ class Restart(lab.BootTest):
         cls.system.run("systemctl", "restart", "dht")
         cls.system.put(KEYS, "/root/keys.py")
         cls.system.run("sh", "-c", PUT.format(RECORDS), seconds=300)
+        if os.environ.get("DHT_LONGEST_JOURNAL"):
+            cls.lengthen_journal()
+
+    @classmethod
+    def lengthen_journal(cls):
+        """Renews a few records at a time. A shorter lifetime makes each renewal a change."""
+        def pages():
+            time.sleep(1.5)  # storage.interval
+            return statefile.pages(cls.system.path("/var/lib/dht/state"))
+
+        count = min(RECORDS, 15000)
+        step = count // statefile.RECORDS_IN_PAGE + 10
+        for turn in itertools.count():
+            now = pages()
+            limit = max(min(now.snapshots, statefile.LONGEST_JOURNAL), 1024)
+            is_whole = now.snapshots * statefile.RECORDS_IN_PAGE >= RECORDS
+            if is_whole and limit - 2 * step < now.journal <= limit and pages() == now:
+                break
+            cls.system.run("sh", "-c", PUT.format(count).replace("1d", f"{1400 - turn}m"))
+        print(f"the journal has {now.journal} pages, and the snapshots have {now.snapshots}",
+              file=sys.stderr)
 
     def restart(self, unit="dht"):
         """Restarts a unit, and returns (start, end)."""
