@@ -346,7 +346,7 @@ static void take_stock(struct folders *f)
 	s->error = f->announcer.error;
 	s->asking = !announcer_idle(&f->announcer);
 	s->settled = scan_done(f) && f->pending == 0 && !s->asking;
-	s->complete = scan_done(f) && f->pending == 0 &&
+	s->complete = scan_done(f) && !f->has_missed && f->pending == 0 &&
 	              (!f->announcer.set || s->announced == s->hashes);
 	f->started |= s->settled;
 	pthread_mutex_unlock(&f->lock);

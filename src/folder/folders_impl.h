@@ -72,6 +72,7 @@ struct folders {
 	struct hang hangs[HANGS_MAX];
 	size_t hang_count;
 	uint64_t slow_until_ms; /* use the long timeout until then: a mount was slow */
+	bool has_missed;        /* a mount answers again, and no full scan has begun since */
 	int interrupt_fd;
 	bool interrupted; /* shutting down: no file is accessed any more */
 
@@ -100,6 +101,7 @@ struct folders {
 	bool told_seldom;    /* the user was warned of slow scans */
 	struct entry *moved; /* had IN_MOVED_FROM, and waits for its IN_MOVED_TO */
 	uint32_t cookie;     /* the last inotify cookie, which pairs the events of a rename */
+	uint64_t exchanged;  /* the watch of a folder that was just swapped with another; or 0 */
 	struct link later;   /* files that may still be written */
 	uint64_t later_ms;   /* when to check those files again; 0: there are none */
 	struct link fresh;   /* the fresh files, the oldest first */

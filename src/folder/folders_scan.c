@@ -47,6 +47,7 @@ static void begin(struct folders *f, uint64_t now_ms)
 {
 	f->scan_ms = 0;
 	f->all = true;
+	f->has_missed = false;
 	f->round++;
 	f->blind = false;
 	f->began_ms = now_ms;

@@ -86,20 +86,54 @@ static void lose_moved(struct folders *f)
 		moved_away(f, e);
 }
 
-/* Applies the renaming of the folder f->moved. The files below it keep their hashes. */
+/* Applies the renaming of the folder f->moved. The files below it keep their hashes.
+ *
+ * A folder that has the new name already was either empty, and is gone, or the two were exchanged.
+ * So it gets the old name, and that name is checked. */
 static void move_folder(struct folders *f, struct entry *to, const char *name)
 {
+	struct entry *moved = f->moved, *from = moved->parent;
 	struct entry *there = tree_find(&f->tree, to, name);
+	bool swaps = there && there->state == ENTRY_FOLDER;
+	char old_name[NAME_MAX + 1];
 
+	snprintf(old_name, sizeof(old_name), "%s", moved->name);
+	f->moved = NULL;
 	scan_leave(f);
-	if (there)
+	if (there && !swaps)
 		files_lost(f, there);
 	pthread_mutex_lock(&f->lock);
-	tree_move(&f->tree, f->moved, to, name);
+	tree_move(&f->tree, moved, to, name);
+	if (swaps)
+		tree_move(&f->tree, there, from, old_name);
 	pthread_mutex_unlock(&f->lock);
-	f->moved->round = f->round;
-	scan_add(f, f->moved); /* a full scan in progress could otherwise miss it */
-	f->moved = NULL;
+	f->exchanged = swaps ? moved->by_watch.fingerprint : 0;
+	moved->round = f->round;
+	scan_add(f, moved); /* a full scan in progress could otherwise miss it */
+	scan_name(f, from, old_name, true);
+}
+
+static bool is_within(const struct entry *e, const struct entry *folder)
+{
+	while (e && e != folder)
+		e = e->parent;
+	return e;
+}
+
+/* Whether f->moved is a folder that can take the place of `there`, which may be NULL. A scan can be
+ * ahead of the events, and then the tree may have one of the two places inside the other. */
+static bool can_move(const struct folders *f, const struct entry *to, const struct entry *there)
+{
+	return f->moved && f->moved->state == ENTRY_FOLDER && !is_within(to, f->moved) &&
+	       !is_within(f->moved, there);
+}
+
+/* Whether IN_MOVED_FROM of this entry begins the second half of an exchange, which move_folder()
+ * has applied with the first half. */
+static bool ends_exchange(const struct folders *f, const struct entry *e)
+{
+	return f->exchanged != 0 && e->state == ENTRY_FOLDER &&
+	       e->by_watch.fingerprint == f->exchanged;
 }
 
 static void changed_name(struct folders *f, struct entry *folder, const struct inotify_event *ev)
@@ -109,7 +143,10 @@ static void changed_name(struct folders *f, struct entry *folder, const struct i
 
 	if (ev->mask & IN_DELETE && e)
 		names_deleted(f, e);
-	if (ev->mask & (IN_MOVED_FROM | IN_DELETE)) {
+	if (ev->mask & IN_MOVED_FROM && e && ends_exchange(f, e)) {
+		f->exchanged = 0;
+		scan_name(f, folder, ev->name, true);
+	} else if (ev->mask & (IN_MOVED_FROM | IN_DELETE)) {
 		/* The entry may already be a newer one of another kind with the same name, so
 		 * compare the kinds. */
 		if (ev->mask & IN_MOVED_FROM && e && !f->moved &&
@@ -119,7 +156,7 @@ static void changed_name(struct folders *f, struct entry *folder, const struct i
 			moved_away(f, e);
 		else if (e)
 			files_lost(f, e);
-	} else if (ev->mask & IN_MOVED_TO && f->moved && f->moved->state == ENTRY_FOLDER) {
+	} else if (ev->mask & IN_MOVED_TO && can_move(f, folder, e)) {
 		move_folder(f, folder, ev->name);
 	} else if (!(ev->mask & IN_MODIFY)) {
 		if (e && !is_folder && ev->mask & (IN_CLOSE_WRITE | IN_MOVED_TO))
@@ -213,7 +250,7 @@ void watch_run(struct folders *f)
 		f->burst = 0;
 	}
 	while (f->moved || (!f->interrupted && clock_boot_ms() < end_ms)) {
-		if (f->moved)
+		if (f->moved || f->exchanged)
 			(void)poll(&fd, 1, PAIR_WAIT_MS);
 		scan_leave(f);
 		ssize_t len = read(f->inotify_fd, bytes, sizeof(bytes));
@@ -223,6 +260,8 @@ void watch_run(struct folders *f)
 		downloads |= take_events(f, bytes, (size_t)len);
 	}
 	lose_moved(f);
+	if (is_drained)
+		f->exchanged = 0;
 	files_take_fresh(f, clock_boot_ms());
 	bool pauses = is_drained && (downloads || f->burst >= BURST);
 	mute(f, pauses ? clock_boot_ms() + (downloads ? MUTE_MS : BURST_MS) : 0);

@@ -122,8 +122,10 @@ static void tell_systemd(struct status *s, const char *text)
 
 void status_wipe(struct status *s)
 {
-	if (s->shown[0])
-		fputs("\r\033[K", s->console->err);
+	if (!s->shown[0])
+		return;
+	fputs("\r\033[K", s->console->err);
+	fflush(s->console->err);
 	s->shown[0] = '\0';
 }
 
@@ -142,6 +144,8 @@ static void tell(struct status *s, const struct folders_status *f)
 {
 	status_wipe(s);
 	s->told = true;
+	s->is_partial = f->hung_mounts > 0;
+	s->files = f->hashed;
 	memset(s->budgets, 0, sizeof(s->budgets));
 	if (console_json(s->console))
 		render_event(s->console, NULL,
@@ -177,17 +181,22 @@ static void add_problems(const struct status *s, char text[static STATUS_TEXT_MA
 	}
 }
 
+static bool is_time_to_tell(const struct status *s, const struct folders_status *f)
+{
+	if (f->hung_mounts > 0)
+		return f->complete && !s->told && f->hashed > 0;
+	return f->complete && (!s->told || s->is_partial);
+}
+
 int status_show(struct status *s, const struct folders_status *f)
 {
 	char text[STATUS_TEXT_MAX];
 	uint64_t now = clock_ms();
 
-	if (f->complete && !s->told) {
+	if (is_time_to_tell(s, f))
 		tell(s, f);
-		s->files = f->hashed;
-	} else if (now < s->next_ms) {
+	else if (now < s->next_ms)
 		return (int)(s->next_ms - now);
-	}
 	s->next_ms = now + EVERY_MS;
 	status_format(f, text);
 	add_problems(s, text);

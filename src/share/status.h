@@ -5,6 +5,9 @@
  *     hashed 12 of 24 files, 1.2 GiB of 3.0 GiB        redrawn in place on a terminal
  *     sharing 24 files                                 once, when all initial files are announced
  *
+ * While a mount does not answer, the second line waits for a first file, and it is repeated with
+ * the true number when all mounts have answered.
+ *
  * systemctl status shows the first line too. On a terminal it reappears when files change. It ends
  * with the files that are not shared, if any: "; left out: 2 unreadable, 1 symbolic link".
  * systemctl status also shows the share key: "; key 1a2b3c4d, encryption "use", 3 plain requests".
@@ -23,9 +26,10 @@
 struct status {
 	struct console *console;
 	struct encryption_status encryption; /* the caller keeps it current */
-	bool terminal; /* standard error is a terminal, so the line is redrawn */
-	bool told;     /* "sharing N files" has been printed */
-	size_t files;  /* the N of that message */
+	bool terminal;   /* standard error is a terminal, so the line is redrawn */
+	bool told;       /* "sharing N files" has been printed */
+	bool is_partial; /* a mount did not answer then, so the message is to be repeated */
+	size_t files;    /* the N of that message */
 	struct status_budget {
 		unsigned used;   /* warnings printed in this period */
 		uint64_t end_ms; /* when the period ends */

@@ -176,7 +176,13 @@ static void it_may_hang_from_the_start(void **state)
 	rig_complete(&r);
 	assert_true(directory_has(&r.dht, "here"));
 	assert_int_equal(r.status.hung_mounts, 1);
+	/* The first status that is complete without a hung mount has the mount's files. */
+	r.folders->rest_ms = rig_skip(0) + 5000;
 	answer_again();
+	struct rig_limit limit = rig_limit();
+	while ((r.status.hung_mounts > 0 || !r.status.complete) && rig_within(limit))
+		rig_process(&r);
+	assert_int_equal(r.status.hashed, 3);
 	rig_wait(&r, "there", true);
 	rig_end(&r);
 }

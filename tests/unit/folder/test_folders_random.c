@@ -54,7 +54,7 @@ static void change(void)
 {
 	const char *path = any_path();
 
-	switch (rng_below(&rng, 12)) {
+	switch (rng_below(&rng, 14)) {
 	case 0:
 	case 1:
 	case 2: write_some(path, O_CREAT | O_TRUNC); break;
@@ -67,6 +67,8 @@ static void change(void)
 	case 9: (void)!link(path, any_path()); break;
 	case 10: (void)!symlink("/proc/self/fdinfo", path); break; /* nothing can be made there */
 	case 11: (void)remove(path); break;
+	case 12:
+	case 13: (void)renameat2(AT_FDCWD, path, AT_FDCWD, any_path(), RENAME_EXCHANGE); break;
 	}
 }
 

@@ -80,15 +80,22 @@ static void another_name_changes_too(void **state)
 	rig_end(&r);
 }
 
-/* As "mv --exchange" does. Returns when the directory has all texts below d, but not `gone`. */
-static void exchange(struct rig *r, const char *one, const char *other, const char *gone)
+/* As "mv --exchange" does. */
+static void swap(const char *one, const char *other)
 {
-	static const char *const texts[] = {"first", "second", "secret"};
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s", scratch_path(one));
 	assert_int_equal(
 		renameat2(AT_FDCWD, path, AT_FDCWD, scratch_path(other), RENAME_EXCHANGE), 0);
+}
+
+/* Returns when the directory has all texts below d, but not `gone`. */
+static void exchange(struct rig *r, const char *one, const char *other, const char *gone)
+{
+	static const char *const texts[] = {"first", "second", "secret"};
+
+	swap(one, other);
 	rig_run(r, 100);
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
 		rig_wait(r, texts[i], strcmp(texts[i], gone) != 0);
@@ -114,6 +121,50 @@ static void exchanged_names_stay_shared(void **state)
 		exchange(&r, pairs[i][0], pairs[i][1], pairs[i][2]);
 		exchange(&r, pairs[i][0], pairs[i][1], "secret");
 	}
+	rig_end(&r);
+}
+
+/* A job builds beside the published folder, swaps the two, and may delete the old one at once. */
+static void exchanged_folders_keep_their_hashes(void **state)
+{
+	struct rig r;
+
+	(void)state;
+	begin(&r);
+	assert_int_equal(mkdir(scratch_path("d/built"), 0700), 0);
+	scratch_write("d/built/b", "built", 0600);
+	rig_wait(&r, "built", true);
+	size_t hashed = r.hashed;
+	for (int i = 0; i < 2; i++) {
+		swap("d/built", "d/sub");
+		rig_run(&r, 200);
+		close(rig_open(&r, "built"));
+		close(rig_open(&r, "second"));
+	}
+	swap("d/built", "d/sub");
+	assert_int_equal(unlink(scratch_path("d/built/b")) | rmdir(scratch_path("d/built")), 0);
+	rig_wait(&r, "second", false);
+	close(rig_open(&r, "built"));
+	assert_int_equal(r.hashed, hashed);
+	assert_int_equal(r.dht.drops, 1);
+	scratch_write("d/sub/b", "second", 0600);
+	rig_wait(&r, "second", true);
+	rig_end(&r);
+}
+
+/* The events of these two renames are those of an exchange. */
+static void a_folder_replaces_an_empty_one_and_goes_back(void **state)
+{
+	struct rig r;
+
+	(void)state;
+	assert_int_equal(mkdir(scratch_path("d/empty"), 0700), 0);
+	begin(&r);
+	assert_int_equal(rename(scratch_path("d/sub"), scratch_path("d/empty")), 0);
+	assert_int_equal(rename(scratch_path("d/empty"), scratch_path("d/sub")), 0);
+	rig_run(&r, 200);
+	close(rig_open(&r, "second"));
+	assert_int_equal(r.status.files, 2);
 	rig_end(&r);
 }
 
@@ -574,6 +625,8 @@ UNIT_MAIN()
 		cmocka_unit_test(changes_are_followed),
 		cmocka_unit_test(another_name_changes_too),
 		cmocka_unit_test(exchanged_names_stay_shared),
+		cmocka_unit_test(exchanged_folders_keep_their_hashes),
+		cmocka_unit_test(a_folder_replaces_an_empty_one_and_goes_back),
 		cmocka_unit_test(new_names_change_nothing),
 		cmocka_unit_test(a_file_is_left_alone_until_it_is_closed),
 		cmocka_unit_test(so_are_files_of_another_user),

@@ -82,6 +82,30 @@ static void expect(enum output output, const char *expected)
 	free(text);
 }
 
+static void a_mount_that_answers_late_is_counted(void **state)
+{
+	struct console c = {.program = "dht", .err = stderr, .output = OUTPUT_PLAIN};
+	struct folders_status hung = {.complete = true, .hung_mounts = 1};
+	char *text = NULL;
+	struct status s;
+	size_t size;
+
+	(void)state;
+	c.out = open_memstream(&text, &size);
+	status_init(&s, &c);
+	status_show(&s, &hung);
+	hung.hashed = 1;
+	for (int i = 0; i < 2; i++) {
+		status_show(&s, &hung);
+		status_show(&s, &hung);
+		status_show(&s, &hashing);
+		status_show(&s, &complete);
+	}
+	fclose(c.out);
+	assert_string_equal(text, "sharing 1 file\nsharing 2 files\n");
+	free(text);
+}
+
 static void it_tells_once_that_all_is_shared(void **state)
 {
 	(void)state;
@@ -144,6 +168,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_keys_and_the_mode_are_shown),
 		cmocka_unit_test(a_line_for_each_state),
 		cmocka_unit_test(the_line_says_what_is_left_out),
+		cmocka_unit_test(a_mount_that_answers_late_is_counted),
 		cmocka_unit_test(it_tells_once_that_all_is_shared),
 		cmocka_unit_test(only_the_first_troubles_are_printed),
 	};
