@@ -3,8 +3,6 @@
 
 #include "conf/named_address.h"
 
-#include <linux/ethtool.h>
-#include <linux/sockios.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +12,7 @@
 
 #include "base/err.h"
 #include "base/hex.h"
-#include "sys/fd.h"
+#include "sys/interface.h"
 
 #define INTERFACES_MAX 1024
 #define MATCHES_MAX    32 /* the most interfaces kept; the lowest ranked are dropped */
@@ -29,8 +27,8 @@ struct wanted {
 	bool alike; /* the address must have the same scope as the prefix */
 };
 
-/* Ranks interfaces by how likely other machines can reach them, the best first. */
-enum rank { ORDINARY, BRIDGE, INSIDE };
+/* Ranks addresses by how likely other machines reach this machine there, the best first. */
+enum rank { ORDINARY, BRIDGE, VIRTUAL_IP, INSIDE };
 
 /* The matching addresses: one per interface, the best first. */
 struct matches {
@@ -40,6 +38,7 @@ struct matches {
 		struct ip ip;
 		enum rank rank;
 	} v[MATCHES_MAX + 1];
+	struct interface_sources sources;
 };
 
 static bool is_network(const char *text, struct prefix *out)
@@ -83,36 +82,13 @@ bool named_address_is_for_guests(const char *name)
 	return strncmp(name, "br-", 3) == 0 && strspn(name + 3, "0123456789abcdef") == 12;
 }
 
-static bool has_default_route(const char *name)
+static enum rank rank_of(struct matches *m, const char *name, const struct ip *ip)
 {
-	FILE *f = fopen("/proc/self/net/route", "re");
-	char line[256], device[IF_NAMESIZE], mask[9];
-	bool found = false;
-
-	/* The columns are: interface, destination, gateway, flags, references, uses, metric,
-	 * mask. */
-	while (f && !found && fgets(line, sizeof(line), f))
-		found = sscanf(line, "%15s %*s %*s %*s %*s %*s %*s %8s", device, mask) == 2 &&
-		        strcmp(device, name) == 0 && strcmp(mask, "00000000") == 0;
-	if (f)
-		fclose(f);
-	return found;
-}
-
-static enum rank rank_of(const char *name)
-{
-	struct ethtool_drvinfo driver = {.cmd = ETHTOOL_GDRVINFO};
-	struct ifreq r = {0};
-	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-
-	snprintf(r.ifr_name, sizeof(r.ifr_name), "%s", name);
-	bool is_down = ioctl(fd, SIOCGIFFLAGS, &r) == 0 && !(r.ifr_flags & IFF_UP);
-	r.ifr_data = (void *)&driver;
-	bool is_bridge = ioctl(fd, SIOCETHTOOL, &r) == 0 && strcmp(driver.driver, "bridge") == 0;
-	fd_close(fd);
-	if (is_down || named_address_is_for_guests(name))
+	if (interface_is_down(name) || named_address_is_for_guests(name))
 		return INSIDE;
-	return is_bridge && !has_default_route(name) ? BRIDGE : ORDINARY;
+	if (interface_has_virtual_ip(&m->sources, name, ip))
+		return VIRTUAL_IP;
+	return interface_is_bridge(name) && !interface_has_default_route(name) ? BRIDGE : ORDINARY;
 }
 
 /* Orders matches by rank. Within a rank, IPv4 addresses keep the kernel's order. IPv6 addresses are
@@ -127,13 +103,12 @@ static bool is_before(const struct match *a, const struct match *b)
 
 static void add_match(struct matches *m, const char *name, const struct ip *ip)
 {
-	struct match new = {.ip = *ip};
+	struct match new = {.ip = *ip, .rank = rank_of(m, name, ip)};
 	size_t i = 0;
 
 	snprintf(new.name, sizeof(new.name), "%s", name);
 	while (i < m->count && strcmp(m->v[i].name, name) != 0)
 		i++;
-	new.rank = i < m->count ? m->v[i].rank : rank_of(name);
 	if (i < m->count && !is_before(&new, &m->v[i]))
 		return;
 	if (i == m->count && m->count < MATCHES_MAX)
@@ -184,13 +159,20 @@ static void find_v6(const struct wanted *w, struct matches *m)
 		fclose(f);
 }
 
-static struct ip find(const struct wanted *w, size_t index)
+static struct matches find_all(const struct wanted *w)
 {
 	struct matches m = {0};
 
 	find_v4(w, &m);
 	if (m.count == 0)
 		find_v6(w, &m);
+	return m;
+}
+
+static struct ip find(const struct wanted *w, size_t index)
+{
+	const struct matches m = find_all(w);
+
 	return index < m.count && (index == 0 || m.v[index].rank != INSIDE) ? m.v[index].ip
 	                                                                    : ip_dummy();
 }
@@ -207,6 +189,24 @@ struct ip named_address_find(const char *name)
 struct ip named_address_in(const struct prefix *network, size_t index)
 {
 	return find(&(struct wanted){.prefix = *network, .alike = true}, index);
+}
+
+bool named_address_is_virtual_ip(const struct ip *ip)
+{
+	const struct matches m = find_all(&(struct wanted){.prefix = {*ip, 8 * sizeof(ip->b)}});
+
+	/* The same address may be on an ordinary interface too. */
+	return m.count > 0 && m.v[0].rank == VIRTUAL_IP;
+}
+
+bool named_address_has_virtual_ip(const struct prefix *network)
+{
+	const struct matches m = find_all(&(struct wanted){.prefix = *network});
+
+	for (size_t i = 0; i < m.count; i++)
+		if (m.v[i].rank == VIRTUAL_IP)
+			return true;
+	return false;
 }
 
 int named_address_read(const char *text, struct named_address *out)

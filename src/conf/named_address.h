@@ -8,6 +8,7 @@
  *
  * A large network may also contain an address that leads only to this machine's containers, and is
  * the same on every machine. So a bridge without the default route ranks after other interfaces.
+ * After it comes a load balancer's virtual IP on lo or on a dummy interface (sys/interface.h).
  * Last come interfaces that are down, and those of Docker, Kubernetes and the like.
  *
  * This works without netlink, which the systemd unit does not allow.
@@ -40,6 +41,12 @@ struct ip named_address_find(const char *name);
  * that other machines can reach. Several interfaces may match: index 0 selects the best, and 1, 2,
  * … select the others, except those that are down or lead only to containers. */
 struct ip named_address_in(const struct prefix *network, size_t index);
+
+/* Whether this machine has this address only as a virtual IP. */
+bool named_address_is_virtual_ip(const struct ip *ip);
+
+/* Whether it has any virtual IP in the network. */
+bool named_address_has_virtual_ip(const struct prefix *network);
 
 /* Whether an interface leads to this machine's containers or virtual machines. It goes by the names
  * that container engines and hypervisors give. */

@@ -22,6 +22,7 @@
 #include "daemon/load.h"
 #include "daemon/log/log.h"
 #include "daemon/startup.h"
+#include "daemon/cluster/virtual_ip.h"
 #include "daemon/persistence.h"
 #include "daemon/service/restart.h"
 #include "daemon/sockets.h"
@@ -101,7 +102,7 @@ static int on_named(sd_event_source *s, uint64_t now_us, void *owner)
 	struct daemon *d = owner;
 
 	(void)now_us;
-	if (own_address_has_moved(&d->conf.c.listen.address)) {
+	if (own_address_has_moved(&d->conf.c.listen.address) || daemon_has_better_address(d)) {
 		d->moved = true;
 		loop_stop(d->loop, "a restart: listen.address now stands for another IP address");
 		return 0;

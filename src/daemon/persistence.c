@@ -64,6 +64,11 @@ static bool is_own(const struct conf *conf)
 	       strcmp(file, CMDLINE_DEFAULT_FILE) == 0;
 }
 
+char *daemon_members_folder(const struct conf *conf)
+{
+	return conf->c.storage.mode != STORAGE_OFF || is_own(conf) ? folder_of(conf) : NULL;
+}
+
 /* ---- Checks for the next start ---- */
 
 /* For storage.mode "off": warns and returns false if there is a state file, which the next start

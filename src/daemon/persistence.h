@@ -11,6 +11,10 @@
 int daemon_start_storage(struct daemon *d);
 void daemon_stop_storage(struct daemon *d);
 
+/* Returns a copy of the path of the folder in which the server stores its member list. Returns NULL
+ * if it has none, or if memory runs out. */
+char *daemon_members_folder(const struct conf *conf);
+
 /* Whether all stored records have been loaded. Only then does the server report that it is ready.
  */
 bool daemon_has_records(struct daemon *d);

@@ -19,6 +19,7 @@
 #include "daemon/cluster/members.h"
 #include "daemon/cluster/membership.h"
 #include "daemon/cluster/statistics.h"
+#include "daemon/cluster/virtual_ip.h"
 #include "daemon/conf/policy.h"
 #include "daemon/health.h"
 #include "daemon/log/log.h"
@@ -341,6 +342,7 @@ static const struct daemon_part {
 	int (*start)(struct daemon *d);
 	void (*stop)(struct daemon *d); /* may be NULL */
 } steps[] = {
+	{daemon_start_virtual_ip, NULL},
 	{daemon_start_listeners, daemon_stop_listeners},
 	{start_control_socket, stop_control_socket},
 	{daemon_start_address_file, daemon_stop_address_file},

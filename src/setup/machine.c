@@ -15,6 +15,7 @@
 
 #include "base/exitcode.h"
 #include "sys/fd.h"
+#include "sys/interface.h"
 #include "cli/child.h"
 
 #define TEXT_MAX  (1 << 20)
@@ -46,18 +47,25 @@ static struct prefix subnet_of(const struct ip *ip, struct ip mask)
 
 bool machine_address(const struct prefix *within, struct ip *ip, struct prefix *subnet)
 {
+	struct interface_sources sources = {0};
 	struct ifaddrs *all;
-	bool found = false;
-	struct ip mask;
+	bool found = false, is_own = false;
+	struct ip one, mask;
 
 	if (getifaddrs(&all) != 0)
 		return false;
-	for (const struct ifaddrs *i = all; i && !found; i = i->ifa_next)
-		found = ip_of(i->ifa_addr, ip) && ip_of(i->ifa_netmask, &mask) &&
-		        (within ? prefix_contains(within, ip) : ip_reach(ip) == IP_REACH_WIDE);
-	freeifaddrs(all);
-	if (found)
+	for (const struct ifaddrs *i = all; i && !is_own; i = i->ifa_next) {
+		if (!ip_of(i->ifa_addr, &one) || !ip_of(i->ifa_netmask, &mask) ||
+			!(within ? prefix_contains(within, &one) : ip_reach(&one) == IP_REACH_WIDE))
+			continue;
+		is_own = !interface_has_virtual_ip(&sources, i->ifa_name, &one);
+		if (found && !is_own)
+			continue;
+		found = true;
+		*ip = one;
 		*subnet = subnet_of(ip, mask);
+	}
+	freeifaddrs(all);
 	return found;
 }
 

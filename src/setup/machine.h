@@ -10,7 +10,8 @@
 #include "cli/fault.h"
 
 /* Finds an address of this machine in the network `within`, and the subnet of its interface. If
- * within is NULL, takes the first address that is neither loopback nor link-local. */
+ * within is NULL, takes the first address that is neither loopback nor link-local. A
+ * load balancer's virtual IP is taken only if no other address fits. */
 bool machine_address(const struct prefix *within, struct ip *ip, struct prefix *subnet);
 
 bool machine_has_address(const struct ip *ip, struct prefix *subnet);

@@ -8,6 +8,7 @@ libsys_a_SOURCES = \
 	src/sys/file_limit.h \
 	src/sys/group.c src/sys/group.h \
 	src/sys/guard.c src/sys/guard.h \
+	src/sys/interface.c src/sys/interface.h \
 	src/sys/local_user.c src/sys/local_user.h \
 	src/sys/notify.c src/sys/notify.h \
 	src/sys/number_json.h \

@@ -176,6 +176,10 @@ void members_recall(struct members *m, struct span memory);
 /* Serializes the member list for the next run of this server. Returns the length in bytes. */
 size_t members_memory(const struct members *m, uint8_t to[static MEMBER_MEMORY]);
 
+/* Finds the entries in such a list, for peer_entry_next(). The first is the server's own. Returns
+ * their number, or 0 for data in any other format. */
+uint16_t members_memory_entries(struct span memory, struct span *entries);
+
 /* Whether a member that was restored from the disk is still down, and this server has not gossiped
  * about it yet. */
 bool members_has_untold(const struct members *m);

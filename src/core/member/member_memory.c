@@ -133,15 +133,23 @@ static bool is_good(struct span entries, uint16_t count)
 	return entries.len == 0 && n == count && n > 0;
 }
 
-void members_recall(struct members *m, struct span memory)
+uint16_t members_memory_entries(struct span memory, struct span *entries)
 {
 	struct reader r = reader_of(memory.p, memory.len);
 	bool known = read_u8(&r) == FORMAT && read_u8(&r) == 0;
 	uint16_t count = read_u16(&r);
-	struct span entries = read_rest(&r);
+
+	*entries = read_rest(&r);
+	return !r.failed && known && is_good(*entries, count) ? count : 0;
+}
+
+void members_recall(struct members *m, struct span memory)
+{
+	struct span entries;
+	uint16_t count = members_memory_entries(memory, &entries);
 	struct peer_entry e;
 
-	if (r.failed || !known || !is_good(entries, count) || MUTANT(45))
+	if (count == 0 || MUTANT(45))
 		return;
 	peer_entry_next(&entries, &e);
 	recall_self(m, &e);

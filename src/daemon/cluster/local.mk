@@ -7,4 +7,5 @@ libdaemon_a_SOURCES += \
 	src/daemon/cluster/member_news.c src/daemon/cluster/member_news.h \
 	src/daemon/cluster/members.c src/daemon/cluster/members.h \
 	src/daemon/cluster/membership.c src/daemon/cluster/membership.h \
-	src/daemon/cluster/statistics.c src/daemon/cluster/statistics.h
+	src/daemon/cluster/statistics.c src/daemon/cluster/statistics.h \
+	src/daemon/cluster/virtual_ip.c src/daemon/cluster/virtual_ip.h

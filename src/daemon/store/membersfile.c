@@ -90,12 +90,17 @@ static void set_aside(int at, const char *folder, const char *why, struct statef
 			folder, why, strerror(err));
 }
 
+static int open_members(int at)
+{
+	return at < 0 ? -1 : openat(at, MEMBERS, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+}
+
 size_t membersfile_read(const char *folder, const char *cluster, uint8_t to[static MEMBERSFILE_MAX],
 	struct statefile_found *found)
 {
 	size_t len = 0;
 	int at = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	int fd = at < 0 ? -1 : openat(at, MEMBERS, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	int fd = open_members(at);
 	const char *why = fd < 0 && errno != ENOENT ? strerror(errno) : NULL;
 
 	*found = (struct statefile_found){0};
@@ -107,6 +112,17 @@ size_t membersfile_read(const char *folder, const char *cluster, uint8_t to[stat
 		set_aside(at, folder, why, found);
 	fd_close(at);
 	return why ? 0 : len;
+}
+
+size_t membersfile_peek(const char *folder, const char *cluster, uint8_t to[static MEMBERSFILE_MAX])
+{
+	size_t len = 0;
+	int at = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC), fd = open_members(at);
+	bool is_good = fd >= 0 && !read_file(fd, cluster, to, &len);
+
+	fd_close(fd);
+	fd_close(at);
+	return is_good ? len : 0;
 }
 
 /* ---- Writing ---- */

@@ -7,7 +7,7 @@
  *
  * Each write creates a new file, syncs it, and renames it over the old one. So a start finds either
  * the complete old list or the complete new one. Only the server that holds the folder's lock
- * (statefile.h) reads and writes the file. A release that does not know the file leaves it alone.
+ * (statefile.h) writes the file. A release that does not know the file leaves it alone.
  */
 #ifndef DHT_DAEMON_STORE_MEMBERSFILE_H
 #define DHT_DAEMON_STORE_MEMBERSFILE_H
@@ -24,6 +24,10 @@
  * says why. */
 size_t membersfile_read(const char *folder, const char *cluster, uint8_t to[static MEMBERSFILE_MAX],
 	struct statefile_found *found);
+
+/* The same, but it changes nothing, and needs no lock. */
+size_t membersfile_peek(
+	const char *folder, const char *cluster, uint8_t to[static MEMBERSFILE_MAX]);
 
 /* Writes len bytes, at most MEMBERSFILE_MAX. Returns 0 once they are on the disk. Otherwise it
  * returns an errno value, and a start finds either the new list or the old one. */

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+#include "config.h"
+
+#include "daemon/cluster/virtual_ip.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/exitcode.h"
+#include "core/member/member.h"
+#include "daemon/cluster/members.h"
+#include "daemon/log/log.h"
+#include "daemon/persistence.h"
+#include "daemon/store/membersfile.h"
+#include "sys/thread.h"
+
+#define READ_S 5 /* a disk that hangs must not keep the server from starting */
+
+/* The member list of the last run. It is static, because the thread may never end. */
+static struct {
+	char *folder;
+	char cluster[NAME_MAX + 1];
+	uint8_t bytes[MEMBERSFILE_MAX];
+	size_t len;
+} stored;
+
+static void *run_reader(void *unused)
+{
+	stored.len = membersfile_peek(stored.folder, stored.cluster, stored.bytes);
+	free(stored.folder);
+	return unused;
+}
+
+static struct span read_members(const struct conf *conf)
+{
+	const struct timespec until = {.tv_sec = time(NULL) + READ_S};
+	pthread_t thread;
+
+	snprintf(stored.cluster, sizeof(stored.cluster), "%s", conf->c.cluster.name);
+	stored.folder = daemon_members_folder(conf);
+	if (!stored.folder || thread_start(&thread, run_reader, NULL) != 0) {
+		free(stored.folder);
+		return (struct span){0};
+	}
+	if (pthread_timedjoin_np(thread, NULL, &until) == 0)
+		return (struct span){stored.bytes, stored.len};
+	pthread_detach(thread);
+	return (struct span){0};
+}
+
+/* Finds the address of the last run, and returns whether the server has had peers under it. A list
+ * that also names `best` is from a server that has moved away from there. Its peers are from before
+ * that move, unless one of them was up. */
+static bool find_last_address(struct span memory, const struct ip *best, struct ip *last)
+{
+	bool has_peers = false, has_moved = false, has_live_peer = false;
+	struct span entries;
+	struct peer_entry e;
+
+	if (members_memory_entries(memory, &entries) == 0 || !peer_entry_next(&entries, &e))
+		return false;
+	*last = e.id.ip;
+	while (peer_entry_next(&entries, &e)) {
+		has_peers = true;
+		has_moved |= ip_equal(&e.id.ip, best);
+		has_live_peer |= e.state == PEER_ALIVE || e.state == PEER_SUSPECT;
+	}
+	return has_live_peer || (has_peers && !has_moved);
+}
+
+int daemon_start_virtual_ip(struct daemon *d)
+{
+	struct named_address *address = &d->conf.c.listen.address;
+	char kept[IP_TEXT_MAX], other[IP_TEXT_MAX];
+	struct prefix network;
+	struct ip last;
+
+	if (prefix_parse(address->name, &network) != 0 || !named_address_has_virtual_ip(&network))
+		return EXIT_DONE;
+	d->is_on_virtual_ip = named_address_is_virtual_ip(&address->ip);
+	if (!find_last_address(read_members(&d->conf), &address->ip, &last) ||
+		ip_equal(&last, &address->ip) || !prefix_contains(&network, &last) ||
+		!named_address_is_virtual_ip(&last))
+		return EXIT_DONE;
+	ip_format(&last, kept);
+	ip_format(&address->ip, other);
+	log_info("listen.address: keeping %s, under which this server has had peers; if that is a "
+		 "load balancer's address, set listen.address to %s",
+		kept, other);
+	address->ip = last;
+	d->is_on_virtual_ip = false;
+	return EXIT_DONE;
+}
+
+bool daemon_has_better_address(struct daemon *d)
+{
+	const struct named_address *address = &d->conf.c.listen.address;
+
+	if (d->is_on_virtual_ip && daemon_census(d)->status.members > 1)
+		d->is_on_virtual_ip = false;
+	if (!d->is_on_virtual_ip)
+		return false;
+	const struct ip best = named_address_find(address->name);
+	return !ip_is_dummy(&best) && !ip_equal(&best, &address->ip);
+}

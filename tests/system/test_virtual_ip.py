@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""An address on lo or on a dummy interface is a load balancer's, unless the machine is a router."""
+import contextlib
+import subprocess
+
+import fleet
+import lab
+import test_own_address
+import test_share
+
+NETWORK, OWN, PEER, ON_LO = "192.0.2.0/24", "192.0.2.11", "192.0.2.13", "192.0.2.100"
+
+
+class VirtualIp(test_own_address.NetworkTest):
+    def machine(self, *addresses, device="lo"):
+        space = self.wire.place(*addresses)
+        if device != "lo" and subprocess.run(
+                [*space.starter, "ip", "link", "add", device, "up", "type", "dummy"],
+                capture_output=True).returncode != 0:
+            self.skipTest("this kernel has no dummy interfaces")
+        space.add(f"{ON_LO}/32", device)
+        return space
+
+    def serve(self, space, address=NETWORK, seeds=(), state="state"):
+        (self.folder / state).mkdir(exist_ok=True)
+        return self.other_server({"listen": {"address": address},
+                                  "storage": {"path": str(self.folder / state)},
+                                  "cluster": {"insecure": True, "seeds": list(seeds)}},
+                                 starter=space.starter)
+
+    def address_taken(self, space, address=NETWORK):
+        server = self.serve(space, address)
+        taken = fleet.status(server)["address"]
+        server.stop()
+        return taken
+
+    def shared_at(self, space, server, *options):
+        """Returns the addresses at which dht share listens for others, and those it announces."""
+        (self.folder / "file").write_text("text")
+        sharer = test_share.Sharer(space, "-S", server, "--to", NETWORK, *options,
+                                   self.folder / "file", home=self.folder)
+        try:
+            sharer.says("sharing")
+            listens = space.run("ss", "-Hltn", "src", NETWORK).split()[3::5]
+            found = self.run_dht(space, server, "get", "--file", str(self.folder / "file")).split()
+        finally:
+            sharer.stop()
+        return [sorted(at.removesuffix(":8480") for at in some) for some in (listens, found)]
+
+    def is_not_taken(self, space):
+        self.assertEqual(fleet.status(self.serve(space))["address"], OWN)
+        self.assertEqual(self.shared_at(space, OWN), [[OWN], [OWN]])
+        self.assertEqual(self.shared_at(space, OWN, "--listen", "0.0.0.0:8480")[1], [OWN])
+        self.assertEqual(self.shared_at(space, OWN, "--listen", f"{ON_LO}:8480")[1], [ON_LO])
+        self.assertIn(f"such as {NETWORK}", space.call(lab.dhtctl, "init", "a").stderr)
+
+    def test_it_is_not_taken_from_lo(self):
+        space = self.machine(f"{OWN}/24")
+        space.run("ip", "route", "add", "default", "via", PEER)
+        self.is_not_taken(space)
+
+    def test_it_is_not_taken_from_a_dummy_interface(self):
+        space = self.machine(device="dummy0")
+        self.wire.plug(space, "eth1")  # the kernel lists this one after dummy0
+        space.add(f"{OWN}/24", "eth1")
+        self.is_not_taken(space)
+
+    def test_it_serves_if_it_is_named_or_is_the_only_match(self):
+        for address in (ON_LO, f"{ON_LO}/32", "192.0.2.96/27"):
+            self.assertEqual(self.address_taken(self.machine(f"{OWN}/24"), address), ON_LO)
+        space = self.machine("198.51.100.1/24")
+        self.serve(space)
+        self.assertEqual(self.shared_at(space, ON_LO), [[ON_LO], [ON_LO]])
+
+    def test_it_serves_if_it_is_the_source_of_a_route(self):
+        for route in ("default", "10.0.0.0/8", "10.0.0.7/32"):
+            space = self.machine(f"{OWN}/24")
+            space.run("ip", "route", "add", route, "via", PEER, "src", ON_LO)
+            self.assertEqual(self.address_taken(space), ON_LO)
+        self.serve(space, OWN)
+        self.assertEqual(self.shared_at(space, OWN), [[ON_LO, OWN]] * 2)
+
+    def test_ipv6(self):
+        space = self.wire.place()
+        for address, device in (("2001:db8::11/64", "eth0"), ("2001:db8::1/128", "lo")):
+            space.run("ip", "address", "add", address, "dev", device, "nodad")
+        self.assertEqual(self.address_taken(space, "2001:db8::/64"), "2001:db8::11")
+        space.run("ip", "route", "add", "default", "via", "2001:db8::13", "src", "2001:db8::1")
+        self.assertEqual(self.address_taken(space, "2001:db8::/64"), "2001:db8::1")
+
+    def test_a_server_that_starts_before_dhcp_moves(self):
+        space = self.machine()
+        server = self.serve(space)
+        space.add(f"{OWN}/24")
+        server.wait_line(f"ready on {OWN}:8470")
+
+    def meet(self, space, address, release=contextlib.nullcontext):
+        """Lets a server on this machine meet a peer, which stops first."""
+        peer = self.serve(self.wire.place(f"{PEER}/24"), PEER, state="peer")
+        with release():
+            server = self.serve(space, address, [PEER])
+        lab.wait_for(lambda: fleet.status(server)["members"] == 2, "the peer")
+        for one in (peer, server):
+            one.stop()
+
+    def is_kept(self, space):
+        for _ in range(2):
+            server = self.serve(space)
+            self.assertEqual(fleet.status(server)["address"], ON_LO)
+            self.assertIn(f"keeping {ON_LO}", server.log())
+            self.assertEqual(self.shared_at(space, ON_LO), [[ON_LO, OWN]] * 2)
+            server.stop()
+
+    def test_a_server_keeps_it_if_it_has_had_peers_under_it(self):
+        space = self.machine(f"{OWN}/24")
+        self.assertEqual(self.address_taken(space, ON_LO), ON_LO)
+        self.assertEqual(self.address_taken(space), OWN)
+        (self.folder / "state/members").unlink()
+        self.meet(space, ON_LO)
+        self.is_kept(space)
+
+    def test_the_upgrade_of_a_router(self):
+        lab.released((0, 8), before=(0, 9))
+        space = self.machine(f"{OWN}/24")
+        self.meet(space, NETWORK, lab.older)
+        self.is_kept(space)
+
+    def test_peers_from_before_a_move_to_it_do_not_count(self):
+        space = self.machine(f"{OWN}/24")
+        self.meet(space, OWN)
+        self.assertEqual(self.address_taken(space, ON_LO), ON_LO)
+        self.assertEqual(self.address_taken(space), OWN)
+
+
+if __name__ == "__main__":
+    lab.main()
