@@ -2,10 +2,12 @@
 # Completions of dht(1) and dhtctl(8) for fish. The programs answer: see src/cli/completion.h.
 
 function __dht_complete -a program
-    command -q $program; or return
     set -l words (commandline -opc)
     set -l current (commandline -ct)
-    set -l answer (command $program __complete $words[2..] "$current" 2>/dev/null); or return
+    set -l answer
+    command -q $program
+    and set answer (command $program __complete $words[2..] "$current" 2>/dev/null)
+    or set answer :files
     set -l option (string match -r -- '^--[^=]*=' "$current")
     switch "$answer"
         case :files
@@ -17,6 +19,9 @@ function __dht_complete -a program
             printf '%s\n' "$option"(__fish_print_hostnames)
         case '*'
             printf '%s\n' "$option"$answer
+            # A path is completed as for any other program.
+            string match -qr -- '^(--[^=]*=)?[.~]|/' "$current"
+            and complete -C "__dht_unknown $current"
     end
 end
 

@@ -15,6 +15,8 @@ static const struct {
 	{"F", ":files"},
 	{"LIST", ":files"},
 	{"SOCKET", ":files"},
+	{"COMMAND", ":files"},
+	{"GLOB", ":files"},
 	{"FOLDER", ":folders"},
 	{"D", ":folders"},
 	{"S[,S]...", ":hosts"},
@@ -180,13 +182,16 @@ void completion_answer(
 {
 	const char *current = argv[argc - 1];
 	struct typed t = {.argc = argc - 2, .argv = argv + 1, .lookup = lookup};
+	bool is_known = true;
 
 	add_options(&t, p->options);
-	for (int i = 2; i < argc - 1; i++)
-		if (!read_word(&t, p, argv[i]))
-			return;
-	if (t.command && t.command->program) {
+	for (int i = 2; i < argc - 1 && is_known; i++)
+		is_known = read_word(&t, p, argv[i]);
+	bool is_elsewhere = t.command && t.command->program;
+	if (is_elsewhere)
 		subcommand_exec(t.command, argv, &(struct fault){0});
+	if (!is_known || is_elsewhere) { /* as a shell does for a program that it does not know */
+		fputs(":files\n", out);
 		return;
 	}
 	bool is_option = current[0] == '-' && !t.after_dashes && !t.awaits_value;

@@ -28,7 +28,8 @@ bool completion_is_requested(int argc, char *const *argv);
 typedef void completion_lookup(const char *name, int argc, char **argv, FILE *out);
 
 /* Answers the request on `out`. If another program implements the command, that program replaces
- * this process and answers on standard output; if it is not installed, the answer is empty. */
+ * this process and answers on standard output; if it is not installed, or the command is unknown,
+ * the answer is ":files". */
 void completion_answer(
 	const struct program *p, completion_lookup *lookup, int argc, char **argv, FILE *out);
 

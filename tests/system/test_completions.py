@@ -35,6 +35,9 @@ CASES = {
     "dht follow --run 'a b' channel f": "folder",
     "dht share --encryption r": "require",
     "dht mirror st": "status",
+    "dht get ./tw": "./two words",
+    "dht wrong tw": "two words",
+    "dht follow --run tw": "two words",
     "dhtctl log-level d": "debug",
     "dhtctl keys sa": "save",
     "dhtctl keys save tw": "two words",
@@ -88,16 +91,35 @@ class Shell:
         self.assertEqual(self.complete(CASES), CASES)
         self.assertFalse((self.home / "ran").exists())
 
+    def test_the_files_of_redirections(self):
+        """`last` fails, and leaves no result, unless its input is a file that exists."""
+        (self.home / "input").touch()
+        cases = {f"dht get --stdin {words}": "--stdin" for words in (
+            "< inp", "<inp", "< ./inp", "< two\\ w", "2>/dev/null < inp")}
+        cases.update({"dht ping > inp": "ping", "dht ping 2>>inp": "ping"})
+        self.assertEqual(self.complete(cases), cases)
+        self.assertFalse((self.home / "inp").exists())
+
+    def test_a_program_that_gives_no_answer(self):
+        (self.home / ".bin/dht").unlink()
+        (self.home / ".bin/dht").symlink_to(shutil.which("false"))
+        self.assertEqual(list(self.complete(["dht get tw"]).values()), ["two words"])
+
     def test_without_dht_share_its_commands_are_only_named(self):
         (self.home / ".bin/dht").unlink()
         shutil.copy(lab.DHT, self.home / ".bin/dht")
-        cases = {"dht mir": "mirror", "dht -o json mirror st": "st"}
+        cases = {"dht mir": "mirror", "dht -o json mirror st": "st",
+                 "dht share tw": "two words"}
         self.assertEqual(self.complete(cases), cases)
 
 
 class Bash(Shell, unittest.TestCase):
     command = ["bash", "--rcfile", ".bashrc"]
     files = {".bashrc": f"PS1='$ '; source '{SCRIPTS}/dht'"}
+
+    def test_a_redirection_is_no_argument(self):
+        cases = {"dht >/dev/null pi": "ping", "dht 2> /dev/null -o json pi": "ping"}
+        self.assertEqual(self.complete(cases), cases)
 
 
 class Zsh(Shell, unittest.TestCase):

@@ -77,9 +77,9 @@ static void commands_follow_global_options_and_help(void **state)
 	ANSWER(COMMANDS HELP, "--profile", "copy", "-ojson", "--output=json", "--wrong", "-x", "c");
 	ANSWER(COMMANDS, "help", "");
 	ANSWER("", "help", "copy", "");
-	ANSWER("", "wrong", "-");
-	ANSWER("", "", "");
-	ANSWER("", "other", "-");
+	ANSWER(":files\n", "wrong", "-");
+	ANSWER(":files\n", "", "");
+	ANSWER(":files\n", "other", "-");
 }
 
 static void options_are_those_of_the_parser(void **state)
