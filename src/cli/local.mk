@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 noinst_LIBRARIES += libcli.a
 libcli_a_SOURCES = \
+	src/cli/backlog.c src/cli/backlog.h \
 	src/cli/bad_hash.c src/cli/bad_hash.h \
 	src/cli/cells.c src/cli/cells.h \
 	src/cli/channel.c src/cli/channel.h \
@@ -14,6 +15,7 @@ libcli_a_SOURCES = \
 	src/cli/outfile.c src/cli/outfile.h \
 	src/cli/own_path.c src/cli/own_path.h \
 	src/cli/secret.c src/cli/secret.h \
+	src/cli/service_log.c src/cli/service_log.h \
 	src/cli/subcommand.c src/cli/subcommand.h \
 	src/cli/terminal.c src/cli/terminal.h \
 	src/cli/text.c src/cli/text.h \

@@ -14,6 +14,7 @@
 #include "base/exitcode.h"
 #include "base/secretfile.h"
 #include "sys/readable.h"
+#include "cli/service_log.h"
 
 /* Reads a line, whose end has to come within size bytes, without the byte order mark that some
  * editors put before a text. False on an error, with errno: EMSGSIZE when the line is longer,
@@ -132,8 +133,8 @@ static int file_read(
 		return fault_set(f, EXIT_FAILED, "system", NULL, "%s: %s", path, strerror(errno));
 	enum secretfile_care care = secretfile_care(st.st_mode, readable_is_mounted(fd));
 	if (care == SECRETFILE_SHOWN)
-		fprintf(stderr, "%s: warning: others can read %s\n", program_invocation_short_name,
-			path);
+		fprintf(service_log_stream(), "%s: warning: others can read %s\n",
+			program_invocation_short_name, path);
 	if (care == SECRETFILE_OPEN) {
 		fault_set(f, EXIT_NOT_PERMITTED, "exposedSecret", NULL,
 			"others can read or write %s", path);

@@ -9,6 +9,7 @@
 #include "base/err.h"
 #include "base/exitcode.h"
 #include "base/hex.h"
+#include "base/path.h"
 #include "conf/conf_print.h"
 #include "folder/folders.h"
 #include "share/access.h"
@@ -24,6 +25,7 @@
 #include "cli/cells.h"
 #include "sys/clock.h"
 #include "cli/interrupt.h"
+#include "cli/service_log.h"
 #include "session/connect.h"
 #include "session/session.h"
 
@@ -117,8 +119,7 @@ struct sharing {
 static bool is_hidden_by_unit(const struct folders_event *e)
 {
 	return e->error == ENOENT && e->path &&
-	       (strncmp(e->path, "/tmp/", strlen("/tmp/")) == 0 ||
-		       strncmp(e->path, "/var/tmp/", strlen("/var/tmp/")) == 0);
+	       (path_is_within(e->path, "/tmp") || path_is_within(e->path, "/var/tmp"));
 }
 
 static void on_event(void *arg, const struct folders_event *e)
@@ -520,6 +521,7 @@ static bool serve(struct sharing *sh)
 		int wait = sooner(folders_timeout_ms(sh->folders), status_show(&sh->status, &now));
 		if (sh->session->dht)
 			wait = sooner(wait, tell_directory(sh, now.error));
+		service_log_run();
 		if (poll(fds, 3, sooner(wait, clock_left_ms(look_ms))) < 0 || fds[0].revents)
 			continue;
 		if (fds[2].revents && !reload(sh))
@@ -625,7 +627,7 @@ static int share_folders(const struct invocation *v, struct share_config *config
 	int status;
 	bool moved;
 
-	if (!(sh.audit = audit_new()))
+	if (service_log_start(&sh.session->console) != 0 || !(sh.audit = audit_new()))
 		return connect_fault(sh.session, DHT_ERR_MEMORY);
 	sh.had_terminal = isatty(STDERR_FILENO);
 	/* before any thread starts, so that all threads block the signals */
@@ -634,6 +636,7 @@ static int share_folders(const struct invocation *v, struct share_config *config
 	do
 		status = share_once(&sh, &moved);
 	while (moved || awaits_servers(&sh, &status));
+	status = service_log_end(sh.signals, status);
 	close(sh.signals);
 	close(sh.reloads);
 	audit_free(sh.audit);

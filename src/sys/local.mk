@@ -11,6 +11,7 @@ libsys_a_SOURCES = \
 	src/sys/interface.c src/sys/interface.h \
 	src/sys/local_user.c src/sys/local_user.h \
 	src/sys/notify.c src/sys/notify.h \
+	src/sys/nowait.c src/sys/nowait.h \
 	src/sys/number_json.h \
 	src/sys/own_memory.c src/sys/own_memory.h \
 	src/sys/own_process.c src/sys/own_process.h \

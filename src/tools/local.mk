@@ -3,7 +3,6 @@
 noinst_LIBRARIES += libdhttool.a
 libdhttool_a_SOURCES = \
 	src/tools/dht/announce.c src/tools/dht/announce.h \
-	src/tools/dht/backlog.c src/tools/dht/backlog.h \
 	src/tools/dht/cmd_bench.c \
 	src/tools/dht/cmd_drop.c \
 	src/tools/dht/cmd_exit.c \

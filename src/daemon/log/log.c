@@ -19,6 +19,7 @@
 #include "daemon/log/log_out.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
+#include "sys/nowait.h"
 
 #define GATE_MS 1000
 
@@ -85,7 +86,7 @@ void log_open(void)
 	out.journal_fd = stderr_is_journal() ? socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0) : -1;
 	if (out.stderr_fd != STDERR_FILENO)
 		close(out.stderr_fd);
-	out.stderr_fd = log_out_own(STDERR_FILENO);
+	out.stderr_fd = nowait_open(STDERR_FILENO);
 	pthread_mutex_unlock(&out.lock);
 }
 
@@ -182,7 +183,7 @@ static bool put_stderr(const struct line *l)
 
 	out.text[0] = '\n';
 	char *end = out.text + 1 + log_form_write(out.text + 1, LOG_FORMED_MAX, out.form, &said);
-	size_t taken = log_out_write(out.stderr_fd, start, (size_t)(end - start));
+	size_t taken = nowait_write(out.stderr_fd, start, (size_t)(end - start));
 	if (taken > 0)
 		out.is_cut = start + taken < end;
 	return start + taken == end;

@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "list/file_hash.h"
 #include "share/follow/job.h"
 #include "cli/child.h"
+#include "cli/service_log.h"
 
 #define POLL_MS    20
 #define TAIL_MAX   300
@@ -80,7 +80,7 @@ static void pass_output(struct command *c)
 		c->has_ended = len == 0;
 		if (len <= 0)
 			return;
-		(void)file_write(STDERR_FILENO, text + c->tail_len, (size_t)len);
+		service_log_pass(text + c->tail_len, (size_t)len);
 		memcpy(text, c->tail, c->tail_len);
 		size_t total = c->tail_len + (size_t)len;
 		c->tail_len = total < TAIL_MAX ? total : TAIL_MAX;

@@ -2,8 +2,8 @@
 /*
  * command: runs the command of --run, in a job (job.h).
  *
- * Its output goes to the follower's standard error, and its last lines into the error if it fails.
- * What it leaves running in the background goes on, and can still print.
+ * Its output goes to the follower's standard error (service_log.h), and its last lines into the
+ * error if it fails. What it leaves running in the background goes on, and can still print.
  *
  * It is a plain child. If the follower dies while it runs, its whole process group is killed.
  */

@@ -11,7 +11,7 @@
 #include "folder/folders.h"
 #include "cli/terminal.h"
 #include "tools/dht/announce.h"
-#include "tools/dht/backlog.h"
+#include "cli/backlog.h"
 
 struct put_dirs {
 	struct session *session;

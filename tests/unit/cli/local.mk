@@ -2,6 +2,7 @@
 check_PROGRAMS += tests/unit/cli/all
 tests_unit_cli_all_LDADD = $(tools_test_ldadd)
 tests_unit_cli_all_SOURCES = $(unit_main) \
+	tests/unit/cli/test_backlog.c \
 	tests/unit/cli/test_bad_hash.c \
 	tests/unit/cli/test_cells.c \
 	tests/unit/cli/test_child.c \

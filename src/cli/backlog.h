@@ -6,11 +6,10 @@
  *     console ─▶ a queue in memory for each stream ─▶ the descriptor, as far as that takes it
  *
  * No result is lost: the command stops reading input while backlog_is_full(). Messages beyond
- * BACKLOG_BYTES are dropped, and counted in a later message. The descriptors stay in blocking mode,
- * as other processes share them; a terminal is opened a second time, in non-blocking mode.
+ * BACKLOG_BYTES are dropped, and counted in a later message. Only one thread may use it.
  */
-#ifndef DHT_TOOLS_DHT_BACKLOG_H
-#define DHT_TOOLS_DHT_BACKLOG_H
+#ifndef DHT_CLI_BACKLOG_H
+#define DHT_CLI_BACKLOG_H
 
 #include <poll.h>
 #include <stddef.h>
@@ -22,7 +21,7 @@
 
 struct backlog_queue {
 	FILE *direct; /* the console's own stream */
-	int fd;       /* its descriptor, or a second one for its terminal */
+	int fd;       /* its descriptor, or the second one that nowait_open() has made */
 	char *bytes;
 	size_t start, end, capacity; /* bytes[start..end) wait */
 	size_t limit;
@@ -39,6 +38,9 @@ struct backlog {
 /* Puts queues behind c's streams. b must not move until backlog_end(). Returns 0, or the exit
  * status of the error. */
 int backlog_start(struct backlog *b, struct console *c);
+
+/* The same for standard output alone. */
+int backlog_start_output(struct backlog *b, struct console *c);
 
 /* Fills in what poll() has to wait for before the next backlog_write(). */
 void backlog_fds(const struct backlog *b, struct pollfd fds[static BACKLOG_FDS]);

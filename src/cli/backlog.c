@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "tools/dht/backlog.h"
+#include "cli/backlog.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "sys/nowait.h"
 
 #define STALL_MS 1000
 
@@ -21,46 +22,24 @@ static struct pollfd poll_of(const struct backlog_queue *q)
 	return (struct pollfd){.fd = waiting(q) > 0 ? q->fd : -1, .events = POLLOUT};
 }
 
-/* Returns the descriptor to write to. poll() calls a terminal writable if it has any room, and a
- * longer write would block. After su, only /dev/tty may be open to us. The master side of a
- * pseudo-terminal cannot be opened again. */
-static int open_output(FILE *stream)
-{
-	const int flags = O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, fd = fileno(stream);
-	char path[64];
-
-	if (!isatty(fd) || ptsname_r(fd, path, sizeof(path)) == 0)
-		return fd;
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	int own = open(path, flags);
-	if (own < 0 && tcgetpgrp(fd) >= 0)
-		own = open("/dev/tty", flags);
-	return own < 0 ? fd : own;
-}
-
-static void close_queue(struct backlog_queue *q)
-{
-	if (q->fd != fileno(q->direct))
-		close(q->fd);
-	free(q->bytes);
-}
-
-/* A pipe that poll() calls writable takes PIPE_BUF bytes without blocking. A piece ends with a
- * line, because the other stream may go to the same reader. */
+/* A pipe takes up to PIPE_BUF bytes as a whole. A piece ends with a line, because the other stream
+ * may go to the same reader. */
 static void write_queue(struct backlog_queue *q)
 {
-	struct pollfd p = poll_of(q);
-
-	while (waiting(q) > 0 && poll(&p, 1, 0) > 0) {
+	while (waiting(q) > 0) {
 		const char *piece = q->bytes + q->start;
 		size_t len = waiting(q) < PIPE_BUF ? waiting(q) : PIPE_BUF;
 		const char *line_end = len < waiting(q) ? memrchr(piece, '\n', len) : NULL;
-		ssize_t n = write(p.fd, piece, line_end ? (size_t)(line_end - piece) + 1 : len);
-		if (n < 0 && (errno == EAGAIN || errno == EINTR))
+		if (line_end)
+			len = (size_t)(line_end - piece) + 1;
+		size_t taken = nowait_write(q->fd, piece, len);
+		q->start += taken;
+		if (taken == len)
+			continue;
+		if (errno == EAGAIN || errno == EINTR)
 			return;
-		if (n < 0)
-			q->error = errno;
-		q->start = n < 0 ? q->end : q->start + (size_t)n;
+		q->error = errno;
+		q->start = q->end;
 	}
 }
 
@@ -103,25 +82,46 @@ static ssize_t append(void *queue, const char *bytes, size_t len)
 	return (ssize_t)len;
 }
 
+/* Puts the queue behind *stream. Returns false when out of memory. */
+static bool open_queue(struct backlog_queue *q, FILE **stream, size_t limit)
+{
+	FILE *queued = fopencookie(q, "w", (cookie_io_functions_t){.write = append});
+
+	if (!queued)
+		return false;
+	*q = (struct backlog_queue){
+		.direct = *stream, .fd = nowait_open(fileno(*stream)), .limit = limit};
+	*stream = queued;
+	return true;
+}
+
+static void close_queue(struct backlog_queue *q, FILE **stream)
+{
+	if (!q->direct)
+		return;
+	fclose(*stream);
+	*stream = q->direct;
+	if (q->fd != fileno(q->direct))
+		close(q->fd);
+	free(q->bytes);
+}
+
+int backlog_start_output(struct backlog *b, struct console *c)
+{
+	*b = (struct backlog){0};
+	if (!open_queue(&b->out, &c->out, SIZE_MAX))
+		return fault_no_memory(&c->fault);
+	b->console = c;
+	return 0;
+}
+
 int backlog_start(struct backlog *b, struct console *c)
 {
-	const cookie_io_functions_t functions = {.write = append};
-	FILE *out = fopencookie(&b->out, "w", functions);
-	FILE *err = out ? fopencookie(&b->err, "w", functions) : NULL;
-
-	if (!err) {
-		if (out)
-			fclose(out);
-		return fault_no_memory(&c->fault);
-	}
-	*b = (struct backlog){
-		.console = c,
-		.out = {.direct = c->out, .fd = open_output(c->out), .limit = SIZE_MAX},
-		.err = {.direct = c->err, .fd = open_output(c->err), .limit = BACKLOG_BYTES},
-	};
-	setvbuf(err, NULL, _IOLBF, BUFSIZ);
-	c->out = out;
-	c->err = err;
+	if (backlog_start_output(b, c) != 0)
+		return c->fault.status;
+	if (!open_queue(&b->err, &c->err, BACKLOG_BYTES))
+		return backlog_end(b, -1, fault_no_memory(&c->fault));
+	setvbuf(c->err, NULL, _IOLBF, BUFSIZ);
 	return 0;
 }
 
@@ -174,12 +174,8 @@ int backlog_end(struct backlog *b, int signals, int status)
 		return status;
 	fflush(c->out);
 	write_rest(b, signals);
-	fclose(c->out);
-	fclose(c->err);
-	c->out = b->out.direct;
-	c->err = b->err.direct;
-	close_queue(&b->out);
-	close_queue(&b->err);
+	close_queue(&b->out, &c->out);
+	close_queue(&b->err, &c->err);
 	if (b->out.error)
 		status = console_output_fault(c, b->out.error);
 	*b = (struct backlog){0};

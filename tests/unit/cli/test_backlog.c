@@ -7,7 +7,7 @@
 
 #include "../unit.h"
 #include "base/exitcode.h"
-#include "tools/dht/backlog.h"
+#include "cli/backlog.h"
 
 static void messages_that_nobody_reads_are_limited_and_counted(void **state)
 {
