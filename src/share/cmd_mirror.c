@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -15,10 +14,12 @@
 #include "share/containerd/config_check.h"
 #include "share/containerd/hosts.h"
 #include "share/serve/service.h"
+#include "sys/fd.h"
 #include "sys/text_json.h"
 #include "cli/cells.h"
 #include "cli/interrupt.h"
 #include "cli/render.h"
+#include "cli/service_log.h"
 #include "session/session.h"
 
 #define DEFAULT_DIR "/etc/containerd/certs.d"
@@ -66,7 +67,8 @@ struct mirror {
 	/* The results of one pass over the folder. */
 	json_t *files, *warnings;
 	size_t failed;
-	json_t *told; /* the warnings of the pass before, which --keep does not repeat */
+	json_t *told;     /* the warnings of the pass before, which --keep does not repeat */
+	json_t *problems; /* of the status */
 };
 
 /* ---- Adding and removing ---- */
@@ -130,8 +132,11 @@ static int add(struct mirror *m, struct fault *f)
 {
 	const char *file = m->given->config, *dir = m->job.dir;
 	char beside[PATH_MAX], line[PATH_MAX + 200];
-	struct config_check config = {
-		.file = file ? file : beside, .dir = dir, .warn = add_warning, .arg = m};
+	struct config_check config = {.file = file ? file : beside,
+		.dir = dir,
+		.warn = add_warning,
+		.doubt = add_warning,
+		.arg = m};
 	struct hosts_job job = m->job;
 
 	begin_pass(m);
@@ -174,17 +179,19 @@ static int run_remove(struct mirror *m)
 	return show_files(m);
 }
 
+/* Whether the folder is on a read-only mount, or would be if it existed. */
+static bool is_read_only(const char *dir)
+{
+	return (access(dir, W_OK) != 0 && errno == EROFS) ||
+	       (mkdir(dir, 0755) != 0 && errno == EROFS);
+}
+
 /* Adds the mirror again and again, because registries get folders and certificates later, and k3s
  * writes the files anew at each start. */
-static int run_keep(struct mirror *m)
+static int keep_adding(struct mirror *m, int signals)
 {
-	struct pollfd signals = {.fd = interrupt_open(), .events = POLLIN};
+	bool was_writable = false;
 
-	if (signals.fd < 0)
-		return fault_set(&m->console->fault, EXIT_FAILED, "system", NULL,
-			"cannot wait for signals: %s", strerror(errno));
-	/* A closed log must not end the program before it has removed the mirror. */
-	signal(SIGPIPE, SIG_IGN);
 	begin_pass(m);
 	/* One that was killed may have had a longer list. */
 	if (m->job.count > 0)
@@ -193,9 +200,30 @@ static int run_keep(struct mirror *m)
 		struct fault f = {0};
 		if (add(m, &f) != 0)
 			add_warning(m, f.message);
-	} while (poll(&signals, 1, KEEP_MS) <= 0);
-	close(signals.fd);
+		/* If a node deletes the folder, a container loses its mount, until it restarts. */
+		bool is_writable = access(m->job.dir, W_OK) == 0;
+		if (was_writable && !is_writable && is_read_only(m->job.dir))
+			return fault_set(&m->console->fault, EXIT_FAILED, "file",
+				"a container has to restart, so that it is mounted again",
+				"%s has become read-only", m->job.dir);
+		was_writable |= is_writable;
+		service_log_run();
+	} while (!fd_is_ready(signals, POLLIN, KEEP_MS));
 	return run_remove(m);
+}
+
+static int run_keep(struct mirror *m)
+{
+	int signals = interrupt_open();
+
+	if (signals < 0)
+		return fault_set(&m->console->fault, EXIT_FAILED, "system", NULL,
+			"cannot wait for signals: %s", strerror(errno));
+	int status = service_log_start(m->console);
+	if (status == 0)
+		status = service_log_end(signals, keep_adding(m, signals));
+	close(signals);
+	return status;
 }
 
 static int run_add(struct mirror *m)
@@ -257,29 +285,47 @@ static CURLcode ask_service(const struct mirror *m, FILE *out)
 	return result;
 }
 
-static void add_problem(void *problems, const char *line)
+static void add_problem(void *arg, const char *line)
 {
+	const struct mirror *m = arg;
+
 	json_array_append_new(
-		problems, json_pack("{s:s, s:o}", "code", "config", "message", text_json(line)));
+		m->problems, json_pack("{s:s, s:o}", "code", "config", "message", text_json(line)));
+}
+
+static void tell_doubt(void *arg, const char *line)
+{
+	const struct mirror *m = arg;
+
+	console_warn(m->console, "warning: %s", line);
 }
 
 /* The configuration shows a problem before any pull does. */
-static void add_config_problems(const struct mirror *m, json_t *status)
+static void add_config_problems(struct mirror *m, json_t *status)
 {
 	char beside[PATH_MAX], line[PATH_MAX + 200];
 	struct config_check config = {.file = m->given->config ? m->given->config : beside,
 		.dir = m->job.dir,
 		.is_asked = json_integer_value(json_object_get(status, "requests")) > 0,
+		.major = (unsigned)json_integer_value(json_object_get(status, "containerdMajor")),
 		.warn = add_problem,
-		.arg = json_object_get(status, "problems")};
+		.doubt = tell_doubt,
+		.arg = m};
 
+	m->problems = json_object_get(status, "problems");
+	snprintf(line, sizeof(line),
+		"no hosts.toml in %s names the mirror: run dht mirror add; in Kubernetes, the log "
+		"of the container mirror says why it cannot write there",
+		m->job.dir);
+	if (!config.is_asked && hosts_lack_mirror(m->job.dir, m->url))
+		add_problem(m, line);
 	config_beside(m->job.dir, beside);
 	int error = config_check_read(&config);
 	snprintf(line, sizeof(line), "cannot read %s: %s", config.file, strerror(error));
 	if (error == 0)
 		config_check_warn(&config);
 	else if (m->given->config)
-		add_problem(config.arg, line);
+		add_problem(m, line);
 	else /* containerd may run on its defaults */
 		console_warn(m->console, "%s", line);
 }

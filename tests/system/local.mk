@@ -134,6 +134,7 @@ scenario_tests = \
 	tests/system/test_translated.py \
 	tests/system/test_own_address.py \
 	tests/system/test_virtual_ip.py \
+	tests/system/test_unread_log.py \
 	tests/system/test_journal.py \
 	tests/system/test_flood.py \
 	tests/system/test_abuse.py \

@@ -11,6 +11,7 @@ import tempfile
 import unittest
 
 import lab
+import test_share
 
 try:
     import tomllib
@@ -232,7 +233,8 @@ class Mirror(unittest.TestCase):
                  "no pods with both"),
                 (f'{listed}[plugins."io.containerd.{new}"]\nuse_local_image_pull = true', None),
                 (three, f"config_path in a section .*{new}"),
-                (right.replace("grpc.v1.cri", new), "config_path in a section .*grpc"),
+                (right.replace("grpc.v1.cri", new),
+                 "only if this machine runs containerd 1: .*config_path in a section .*grpc"),
                 (three.replace("grpc.v1.cri", new) + discard, "discard_unpacked_layers in a sec"),
                 (f'imports = ["gpu.toml"]\n{right}', "replaces all of it"),
                 (f'imports = ["gpu.toml", "last.toml"]\n{right}', None),
@@ -294,6 +296,62 @@ class Mirror(unittest.TestCase):
         keeper.terminate()
         self.assertEqual(keeper.wait(lab.PATIENCE), 0)
         self.assertEqual(self.snapshot(), before)
+
+
+class Status(test_share.ShareTest):
+    """The command of helm test, beside a real dht share."""
+    OLD, NEW = ('[plugins."io.containerd.grpc.v1.cri"', '[plugins."io.containerd.cri.v1.images"')
+
+    def setUp(self):
+        super().setUp()
+        self.serve()
+        self.share("--to", test_share.NETWORK, self.folder).says("sharing")
+        self.dir = self.home / "containerd/certs.d"
+        self.dir.mkdir(parents=True)
+        self.path = f'config_path = "{self.dir}"\n'
+
+    def status(self, config):
+        """Returns (the problems, standard error)."""
+        (self.dir.parent / "config.toml").write_text(f"version = 2\n{config}")
+        done = self.space.call(lab.dht, "-o", "json", "mirror", "status", "--dir", self.dir)
+        problems = [problem["message"] for problem in json.loads(done.stdout)["problems"]]
+        self.assertEqual(done.returncode, 8 if problems else 0)
+        return "\n".join(problems), done.stderr
+
+    def ask_as(self, version):
+        self.get(f"/v2/app/blobs/sha256:{'0' * 64}?ns=a HTTP/1.0\r\n"
+                 f"User-Agent: containerd/{version}\r\nX-End:")
+
+    def test_the_sections_of_containerd_2_in_a_file_of_version_2(self):
+        lab.dht("mirror", "add", "--dir", self.dir)
+        aks = f"{self.NEW}.registry]\n{self.path}"
+        problems, warnings = self.status(aks)
+        self.assertEqual(problems, "")
+        self.assertRegex(warnings, "only if this machine runs containerd 1: .* config_path")
+        self.assertIn("discard_unpacked_layers = true", self.status(
+            f"{aks}{self.NEW}]\ndiscard_unpacked_layers = true\n"
+            f"{self.OLD}.containerd]\ndiscard_unpacked_layers = false\n")[0])
+        self.assertIn("config_path in a section",
+                      self.status(f"{aks}{self.OLD}.registry.headers]\nX = []\n")[0])
+        (self.dir.parent / "gpu.toml").write_text(f"{self.OLD}.containerd.runtimes.gpu]\n")
+        self.assertEqual(self.status(f'imports = ["gpu.toml"]\n{aks}')[0], "")
+
+        keeps = f"{aks}{self.NEW}]\ndiscard_unpacked_layers = false\n"
+        self.ask_as("v2.0.4")
+        self.assertEqual(self.status(keeps), ("", ""))
+        self.ask_as("1.7.27")
+        self.assertRegex(self.status(keeps)[0],
+                         "config_path in a section .*\n.* discard_unpacked_layers in a section")
+
+    def test_a_folder_that_does_not_name_the_mirror(self):
+        config, hosts = f"{self.OLD}.registry]\n{self.path}", self.dir / "docker.io/hosts.toml"
+        self.assertIn("no hosts.toml", self.status(config)[0])
+        hosts.parent.mkdir()
+        for text, names in ((f'# [host."{URL}"]\n{OTHER}', False), (f'[host."{URL}0"]', False),
+                            (f'server = "{URL}"', False), (f'[host."{URL}/"]', True),
+                            ("[host.'http://localhost:8480']", True)):
+            hosts.write_text(text)
+            self.assertEqual(self.status(config)[0] == "", names, text)
 
 
 lab.main()

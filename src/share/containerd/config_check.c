@@ -35,32 +35,54 @@ __attribute__((format(printf, 2, 3))) static void complain(
 struct reading {
 	bool is_version_3;
 	bool has_section, has_path;
+	/* If a file of version 2 has both sections, containerd 2 takes the table `registry` from
+	 * SECTION_2 as a whole, and discard_unpacked_layers from SECTION_3. */
+	bool has_registry_2, has_discard_3;
+	struct toml_span path_3; /* config_path in SECTION_3 of such a file */
 };
+
+static bool is_containerd_2(const struct config_check *c)
+{
+	return c->major == 0 ? c->has_section_3 : c->major >= 2;
+}
+
+static void take_path(struct config_check *c, struct reading *r, struct toml_span path)
+{
+	r->has_path = true;
+	snprintf(c->config_path, PATH_MAX, "%.*s", (int)path.len, path.at);
+}
 
 static void read_setting(struct config_check *c, struct reading *r, struct toml *t)
 {
 	struct toml_span key = t->path[t->depth - 1], string;
 	bool is_registry = t->depth > 3 && toml_is(t->path[2], "registry");
-	bool is_stray = toml_is(t->path[1], r->is_version_3 ? SECTION_2 : SECTION_3);
+	bool is_in_2 = toml_is(t->path[1], SECTION_2), is_in_3 = toml_is(t->path[1], SECTION_3);
+	bool is_stray = r->is_version_3 ? is_in_2 : is_in_3 && c->major == 1;
 
+	c->has_section_3 |= is_in_3;
+	r->has_registry_2 |= is_in_2 && t->depth > 2 && toml_is(t->path[2], "registry");
 	c->has_mirrors |= is_registry && ((t->depth > 4 && toml_is(t->path[3], "mirrors")) ||
 						 (t->depth > 5 && toml_is(t->path[5], "tls")));
-	r->has_section |= !r->is_version_3 && toml_is(t->path[1], SECTION_2);
+	r->has_section |= !r->is_version_3 && is_in_2;
 	if (t->is_table)
 		return;
 	if (toml_is(key, "use_local_image_pull"))
 		c->pulls_locally = toml_is(t->value, "true");
-	if (toml_is(key, "discard_unpacked_layers") && is_stray)
+	if (toml_is(key, "discard_unpacked_layers") && is_stray) {
 		c->has_stray_discard = true;
-	else if (toml_is(key, "discard_unpacked_layers"))
+	} else if (toml_is(key, "discard_unpacked_layers") && !r->has_discard_3) {
 		c->discards = toml_is(t->value, "true");
+		r->has_discard_3 = is_in_3;
+	}
 	if (!is_registry || t->depth != 4 || !toml_is(key, "config_path") ||
 		!toml_next_string(&t->value, &string))
 		return;
-	c->has_stray_path |= is_stray;
-	r->has_path |= !is_stray;
-	if (!is_stray)
-		snprintf(c->config_path, PATH_MAX, "%.*s", (int)string.len, string.at);
+	if (is_stray)
+		c->has_stray_path = true;
+	else if (is_in_3 && !r->is_version_3)
+		r->path_3 = string;
+	else
+		take_path(c, r, string);
 }
 
 static struct reading read_settings(struct config_check *c, const char *text)
@@ -73,6 +95,10 @@ static struct reading read_settings(struct config_check *c, const char *text)
 			read_setting(c, &r, &t);
 		else if (!t.is_table && toml_is(t.path[0], "version"))
 			r.is_version_3 = strtol(t.value.at, NULL, 10) >= 3;
+	if (r.path_3.at && r.has_registry_2)
+		c->has_stray_path = true;
+	else if (r.path_3.at)
+		take_path(c, &r, r.path_3);
 	return r;
 }
 
@@ -217,7 +243,7 @@ static void warn_of_path(const struct config_check *c, const char *plugin)
 			"for one name, and then never ask the mirror: copy the other folders into "
 			"%s, name that alone, and restart containerd",
 			c->file, c->dir);
-	else if (c->is_replaced)
+	else if (c->is_replaced && !is_containerd_2(c))
 		complain(c,
 			"%s imports a file with a part of [plugins.\"%s\"], which in containerd 1 "
 			"replaces all of it: set config_path in the last such file too, and "
@@ -225,11 +251,12 @@ static void warn_of_path(const struct config_check *c, const char *plugin)
 			c->file, plugin);
 }
 
-void config_check_warn(const struct config_check *c)
+static void warn_of_all(const struct config_check *c)
 {
 	const char *plugin = c->is_version_3 ? SECTION_3 : SECTION_2;
 
-	if (!c->is_asked)
+	/* Another client of containerd 1 may have asked, such as ctr with --hosts-dir. */
+	if (!c->is_asked || (c->major == 1 && c->has_stray_path && !names_dir(c)))
 		warn_of_path(c, plugin);
 	if (c->has_stray_discard)
 		complain(c,
@@ -241,4 +268,28 @@ void config_check_warn(const struct config_check *c)
 			"%s has discard_unpacked_layers = true, so this machine keeps no layers "
 			"for others: set it to false, and restart containerd",
 			c->file);
+}
+
+static void pass_doubt(void *check, const char *line)
+{
+	const struct config_check *c = check;
+	char text[1100];
+
+	snprintf(text, sizeof(text), "only if this machine runs containerd 1: %s", line);
+	c->doubt(c->arg, text);
+}
+
+void config_check_warn(const struct config_check *c)
+{
+	struct config_check own = *c;
+	struct config_check old = {.file = c->file,
+		.dir = c->dir,
+		.is_asked = c->is_asked,
+		.major = 1,
+		.warn = pass_doubt,
+		.arg = &own};
+
+	warn_of_all(c);
+	if (c->major == 0 && c->has_section_3 && !c->is_version_3 && config_check_read(&old) == 0)
+		warn_of_all(&old);
 }

@@ -451,3 +451,22 @@ int hosts_remove(const struct hosts_job *job, struct fault *f)
 	fd_close(lock);
 	return f->status;
 }
+
+bool hosts_lack_mirror(const char *dir, const char *url)
+{
+	struct dirent **names = NULL;
+	char path[PATH_MAX];
+	int count = scandir(dir, &names, NULL, alphasort);
+	bool lacks = count >= 0 || errno != EACCES;
+
+	for (int i = 0; lacks && i < count; i++) {
+		if (!is_registry_folder(dir, names[i]->d_name))
+			continue;
+		snprintf(path, sizeof(path), "%s/%s/" FILE_NAME, dir, names[i]->d_name);
+		char *text = toml_read(path);
+		lacks = text ? !hosts_text_has_port(text, url) : errno != EACCES;
+		free(text);
+	}
+	free_names(names, count);
+	return lacks;
+}

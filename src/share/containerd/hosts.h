@@ -48,4 +48,8 @@ bool hosts_is_registry(const char *text);
 int hosts_add(const struct hosts_job *job, struct fault *f);
 int hosts_remove(const struct hosts_job *job, struct fault *f);
 
+/* Whether no hosts.toml in the folder names the mirror. A file that this user may not read counts
+ * as naming it. */
+bool hosts_lack_mirror(const char *dir, const char *url);
+
 #endif

@@ -51,6 +51,23 @@ bool hosts_text_has_hosts(const char *text)
 	return survey(&(struct toml){.text = text, .at = text}, "").has_hosts;
 }
 
+static bool ends_with_port(struct toml_span key, const char *url)
+{
+	const char *port = strrchr(url, ':'), *colon = memrchr(key.at, ':', key.len);
+
+	return colon && is_url((struct toml_span){colon, (size_t)(key.at + key.len - colon)}, port);
+}
+
+bool hosts_text_has_port(const char *text, const char *url)
+{
+	struct toml t = {.text = text, .at = text};
+
+	while (toml_next(&t))
+		if (toml_is(t.path[0], "host") && t.depth > 1 && ends_with_port(t.path[1], url))
+			return true;
+	return false;
+}
+
 /* Steps back over the comments right above a line, because they belong to it. */
 static const char *above_comments(const char *text, const char *line)
 {

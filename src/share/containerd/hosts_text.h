@@ -50,6 +50,10 @@ enum hosts_result hosts_text_add(
 /* Whether the text names any host. */
 bool hosts_text_has_hosts(const char *text);
 
+/* Whether it names a host with the port of this URL. The mirror has several names, such as
+ * localhost. */
+bool hosts_text_has_port(const char *text, const char *url);
+
 /* Returns the text without our lines, for the caller to free; NULL if out of memory. It needs no
  * valid TOML. Keys that were added to the mirror's table go with it. The certificates' names stay
  * if the text now needs them: others have added a host, or, if the mirror goes for_good, have

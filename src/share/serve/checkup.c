@@ -133,6 +133,8 @@ static void answer_mirror(struct checkup *c, struct http_request *r)
 	json_t *all = json_pack("{s:I, s:I, s:I, s:I, s:o}", "requests", (json_int_t)requests,
 		"hits", (json_int_t)hits, "misses", (json_int_t)(requests - hits), "receivedBytes",
 		(json_int_t)c->counts->relayed_bytes, "problems", problems);
+	if (c->containerd_major != 0)
+		json_object_set_new(all, "containerdMajor", json_integer(c->containerd_major));
 	if (hash)
 		json_object_set_new(all, "fetched", json_boolean(is_fetched));
 	char *text = json_dumps(all, 0);

@@ -31,6 +31,7 @@ struct checkup {
 	const struct metrics_counts *counts;
 	/* containerd's GET requests by digest, and how many of them got no 404 */
 	_Atomic(uint64_t) requests, hits;
+	_Atomic(unsigned) containerd_major; /* by the User-Agent of its last request; 0: unknown */
 };
 
 /* Returns false, and does not answer, if the request is for neither route. */

@@ -439,6 +439,18 @@ static bool read_v2(const char *rest, struct wanted *w)
 	return false;
 }
 
+/* Another machine's containerd may ask too, and may have another version. */
+static void note_containerd(struct checkup *checkup, struct http_request *r)
+{
+	const struct addr client = http_client(r), local = http_local(r);
+	unsigned long major = containerd_version(http_header(r, "User-Agent")) / 100;
+
+	if (major != 0 && routes_is_own(&client, &local))
+		checkup->containerd_major = (unsigned)major;
+	if (checkup->audit)
+		audit_asked(checkup->audit);
+}
+
 /* Handles the container registry API. A request for a tag gets 404, because only the registry knows
  * what the tag points to. So does a request without the query parameter "ns": such clients expect a
  * whole image from one source, which dht share cannot promise. */
@@ -447,8 +459,8 @@ void routes_v2(const struct routes *routes, struct http_request *r, const char *
 	struct wanted w = {.request = r, .form = MANIFEST, .is_container = true};
 
 	w.checkup = http_query(r, "ns") ? routes->checkup : NULL;
-	if (w.checkup && w.checkup->audit)
-		audit_asked(w.checkup->audit);
+	if (w.checkup)
+		note_containerd(w.checkup, r);
 	if (!*rest) {
 		routes_answer(r, 200, "application/json", "{}");
 	} else if (http_query(r, "ns") && read_v2(rest, &w)) {

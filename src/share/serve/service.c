@@ -419,7 +419,7 @@ static int start_parts(struct service *s, const struct service_conf *conf, char 
 	if (s->agent)
 		routes->relays = relays_new(&relays);
 	s->checkup = (struct checkup){
-		clock_ms(), routes->relays, conf->audit, routes->counts, 0, 0};
+		clock_ms(), routes->relays, conf->audit, routes->counts, 0, 0, 0};
 	s->metrics.checkup = &s->checkup;
 	return routes->relays ? 0 : no_memory(reason);
 }
