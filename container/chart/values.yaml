@@ -26,7 +26,7 @@ registries: []
 # for all nodes that share; or it names its nodes among those:
 #
 #   - channel: llama@KEY
-#     nodeSelector: { nvidia.com/gpu.present: "true" }
+#     nodeSelector: { models: large } # also on a permanent node, if the others can scale to zero
 #     tolerations: [{ key: nvidia.com/gpu, operator: Exists }] # if left out: share.tolerations
 follow: []
 # Each channel has a DaemonSet. Its pods take their other settings from `share`.

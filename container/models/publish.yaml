@@ -1,5 +1,6 @@
 # Gets a model's files, publishes them, and ends with the verdict. The script `publish` beside this
-# file adds the arguments, and runs it in the namespace of the chart, whose release is named dht.
+# file adds the arguments, and the names of the chart's ConfigMap and Secret. It runs the Job in the
+# chart's namespace, dht.
 # It needs Kubernetes 1.29 for the sidecar, and passes the Pod Security level "restricted".
 apiVersion: batch/v1
 kind: Job

@@ -6,7 +6,7 @@ metadata: { name: apps-llama }
 spec:
   # On a new node, a pod waits until the follower has this folder.
   hostPath: { path: /var/lib/dht-node/channels/llama, type: Directory }
-  # The channel's nodeSelector. It brings the pods to the nodes that have the channel.
+  # This brings the pods to the GPU nodes. All of those must match the channel's nodeSelector.
   nodeAffinity:
     required:
       nodeSelectorTerms: [{ matchExpressions: [{ key: gpu, operator: In, values: [large] }] }]

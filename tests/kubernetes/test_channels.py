@@ -41,7 +41,8 @@ def readme(word):
 
 class ChannelsTest(cluster.ClusterTest):
     without_chart = ("test_4_an_upgrade_from_0_5_0_downloads_nothing",
-                     "test_5_an_upgrade_a_new_node_a_full_disk_and_a_reboot")
+                     "test_5_an_upgrade_a_new_node_a_full_disk_and_a_reboot",
+                     "test_7_a_pool_scales_to_zero_under_another_release_name")
 
     def setUp(self):
         super().setUp()
@@ -58,8 +59,8 @@ class ChannelsTest(cluster.ClusterTest):
             self.bed.run(node, "rm", "-rf", f"{CHANNELS}/llama", f"{CHANNELS}/bert")
 
     def label_nodes(self):
-        self.kubectl("label", "nodes", *LARGE, "gpu=large", "--overwrite")
-        self.kubectl("label", "nodes", *SMALL, "gpu=small", "--overwrite")
+        self.kubectl("label", "nodes", *LARGE, "gpu=large", "models=large", "--overwrite")
+        self.kubectl("label", "nodes", *SMALL, "gpu=small", "models=small", "--overwrite")
         self.kubectl("taint", "nodes", *LARGE, "gpu:NoSchedule", "--overwrite")
         self.addCleanup(self.kubectl, "taint", "nodes", *LARGE, "gpu-", check=False)
 
@@ -313,7 +314,7 @@ class ChannelsTest(cluster.ClusterTest):
         # One pod is replaced, and another leaves for good. Only the time tells them apart.
         self.kubectl("delete", "pods", "-n", "dht", "-l", "dht/channel=bert", "--wait=false",
                      f"--field-selector=spec.nodeName={SMALL[0]}")
-        self.kubectl("label", "node", SMALL[1], "gpu-")
+        self.kubectl("label", "node", SMALL[1], "models-")
         wait_for(lambda: not self.get("pods", "-n", "dht", "-l", "dht/channel=bert",
                                       f"--field-selector=spec.nodeName={SMALL[1]}"), "its end")
         self.assertEqual(self.counted(bert), set(SMALL))
@@ -465,6 +466,33 @@ class ChannelsTest(cluster.ClusterTest):
         interrupt(self.start_job(readme("llama/1")), '"dht-signing" not found', signal.SIGINT)
         self.make_key()
         interrupt(self.start_job(readme("llama/1"), b"1"), "llama@", signal.SIGTERM)
+
+    def test_7_a_pool_scales_to_zero_under_another_release_name(self):
+        keys = {name: os.urandom(32).hex() for name in ("cluster", "share", "client")}
+        keys["client"] = f"nodes {keys['client']}"
+        self.kubectl("create", "namespace", "dht", check=False)
+        self.kubectl("create", "secret", "generic", "-n", "dht", "ours",
+                     *(f"--from-literal={name}.key={key}" for name, key in keys.items()))
+        self.addCleanup(self.kubectl, "delete", "secret", "-n", "dht", "ours")
+        self.addCleanup(self.helm, "uninstall", "models.prod", "--wait", "--cascade=foreground")
+        self.helm("install", "models.prod", cluster.CHART, "--wait", "--set",
+                  f"image={self.image.name},existingSecret=ours")
+        self.await_dht()
+        self.make_key()
+        job = self.start_job(readme("llama/1").replace("expect=2", "expect=3"), os.urandom(MB))
+        self.llama = self.await_channel(job)
+        self.kubectl("label", "node", SMALL[0], "models-")
+        self.type(f"permanent={SMALL[0]}\n{readme('$permanent')}")
+        self.type(readme("channels.yaml").replace(" dht -n", " models.prod -n")
+                  .replace("upgrade dht", "upgrade models.prod"))
+        self.finish(job)
+
+        for node in LARGE:
+            self.bed.shut_down(node)
+            self.remove_node(node)
+        self.add_nodes(*LARGE)
+        self.kubectl("label", "nodes", *LARGE, "models=large")
+        wait_for(lambda: set(self.weights_on(LARGE)) == set(LARGE), "the model on the new nodes")
 
 
 if __name__ == "__main__":

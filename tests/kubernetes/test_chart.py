@@ -119,8 +119,10 @@ class ChartTest(unittest.TestCase):
             pod = pod_of(render(values)["DaemonSet/dht-share"])
             self.assertEqual([one["hostPath"]["path"] for one in pod["volumes"]
                               if "hostPath" in one][2:],
-                             [root + CONTENT, os.path.dirname(settings)])
+                             [root + CONTENT, os.path.dirname(settings), settings])
             self.assertIn(f"--dir={settings}", pod["containers"][1]["args"])
+            self.assertEqual([mount["mountPath"] for mount in pod["containers"][1]["volumeMounts"]
+                              if "readOnly" not in mount], [settings])
 
     def test_dockers_certificates_are_mounted_only_where_they_count(self):
         self.assertNotIn("/etc/docker", str(render()))

@@ -75,6 +75,12 @@ class KubernetesTest(cluster.ClusterTest):
         app = self.deploy(image.name, ["node4"])  # only the registry resolves a tag
         wait_for(lambda: any(map(self.pull_errors, self.get("pods", "-l", f"app={app}"))),
                  "the failed pull of a tag")
+        # As doc/troubleshooting.md says, containerd shows the mirror's 404, and not the refusal.
+        app = self.deploy(self.registry.new_image(MB).pinned, ["node5"])
+        errors = wait_for(lambda: [error for pod in self.get("pods", "-l", f"app={app}")
+                                   for error in self.pull_errors(pod) if "sha256:" in error],
+                          "the failed pull of a digest")
+        self.assertIn("not found", errors[0])
 
     def test_03_a_registry_with_a_private_ca(self):
         self.assert_shared(NODES[:2], registry=bed.PRIVATE_CA)
@@ -221,6 +227,24 @@ class KubernetesTest(cluster.ClusterTest):
                 self.assertIn(setting, self.kubectl("logs", "-n", "dht", name_of(pod), "-c",
                                                     container).stdout)
 
+    def test_09_a_node_like_those_of_aks_is_right(self):
+        def prepare(folder):
+            (folder / "config.toml").write_text(
+                bed.CONTAINERD_3.format(cni=bed.CNI).replace("version = 3", "version = 2"))
+
+        def status():
+            return self.kubectl("exec", "-n", "dht", name_of(self.share_pod("node6")), "-c",
+                                "mirror", "--", "dht", "mirror", "status",
+                                "--dir=/etc/containerd/certs.d")
+
+        if "//1." in self.get("nodes")[0]["status"]["nodeInfo"]["containerRuntimeVersion"]:
+            self.skipTest("such a node needs containerd 2")
+        self.add_nodes("node6", prepare=prepare)
+        self.await_dht(["node6"])
+        self.assertIn("only if this machine runs containerd 1", status().stderr)
+        self.assert_shared(["node1", "node6"])
+        self.assertEqual(status().stderr, "")
+
     # ---- Helm, and nodes that come and go ----
 
     def test_10_uninstall_leaves_the_nodes_as_they_were_and_it_installs_again(self):
@@ -237,6 +261,7 @@ class KubernetesTest(cluster.ClusterTest):
         self.type(uninstall)
         wait_for(lambda: not self.get("pods", "-n", "dht"), "the end of dht's pods")
         fresh = self.bed.install_node("node9")
+        (self.bed.folder / "node6/etc/containerd/certs.d").rmdir()  # it is empty
         self.assertEqual(files_in(self.bed.folder / "node6/etc/containerd"), files_in(fresh))
         self.set_up_registries(fresh)
         for node in NODES:

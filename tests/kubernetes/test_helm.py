@@ -12,7 +12,8 @@ from cluster import MB, NODES, name_of
 
 
 class HelmTest(cluster.ClusterTest):
-    without_chart = ("test_3_a_wrong_platform_fails_the_test", "test_4_an_upgrade_from_0_4_0")
+    without_chart = ("test_3_a_wrong_platform_fails_the_test", "test_4_an_upgrade_from_0_4_0",
+                     "test_5_an_upgrade_from_0_8_0", "test_6_a_read_only_folder_fails_the_test")
 
     def assert_test_fails(self, reason):
         self.assertNotEqual(self.helm("test", "dht", check=False).returncode, 0)
@@ -80,6 +81,35 @@ class HelmTest(cluster.ClusterTest):
         self.assertEqual(self.keys(), keys)
         self.await_dht()
         self.helm("test", "dht")
+
+    def test_5_an_upgrade_from_0_8_0(self):
+        """Its mirror could write all of /etc/containerd, and has made certs.d on one node."""
+        self.add_nodes("node6", prepare=lambda folder: None)
+        settings, nodes = self.bed.folder / "node6/etc/containerd", [*NODES, "node6"]
+        self.helm("install", "--create-namespace", "dht", self.chart_of("0.8.0"), "--wait",
+                  "--set", f"image={self.image.name}")
+        self.await_dht(nodes)
+        keys = self.keys()
+        self.helm("upgrade", "dht", cluster.CHART, "--reset-then-reuse-values", "--wait")
+        self.assertEqual(self.keys(), keys)
+        self.await_dht(nodes)
+        self.helm("test", "dht")
+        pid = self.bed.run("node6", "pgrep", "-f", "mirror add --keep").stdout.strip()
+        self.assertIn("Read-only", self.bed.run(
+            "node6", "touch", f"/proc/{pid}/root/etc/containerd/config.toml", check=False).stderr)
+
+        # A node's own tools may make the folder anew.
+        self.bed.run("node6", "sh", "-c", "cd /etc/containerd; rm -r certs.d; mkdir certs.d")
+        wait_for((settings / "certs.d/_default/hosts.toml").exists, "the mirror in the new folder")
+
+    def test_6_a_read_only_folder_fails_the_test(self):
+        folder = "/etc/containerd/certs.d"
+        for node in NODES:
+            self.bed.run(node, "mount", "--bind", "-o", "ro", folder, folder)
+            self.addCleanup(self.bed.run, node, "umount", folder)
+        self.addCleanup(self.uninstall)
+        self.install()
+        self.assert_test_fails("no hosts.toml")
 
 
 if __name__ == "__main__":

@@ -107,7 +107,7 @@ spec:
         - { name: channels, mountPath: /run/channels, readOnly: true }
         {{- end }}
       {{- if $hasMirror }}
-      # Only this container can change containerd's files. It listens at no port, and has no key.
+      # Only this container can change containerd's hosts.toml files. It listens at no port, and has no key.
       - name: mirror
         {{- include "dht.image" . | nindent 8 }}
         command: [/usr/bin/dht, mirror, add]
@@ -116,7 +116,8 @@ spec:
         securityContext: {{- include "dht.unprivileged" . | nindent 10 }}
           {{- include "dht.root" . | nindent 10 }}
         volumeMounts:
-        - { name: containerd, mountPath: {{ dir $configPath | quote }} }
+        - { name: containerd, mountPath: {{ dir $configPath | quote }}, readOnly: true }
+        - { name: registries, mountPath: {{ quote $configPath }} }
         {{- with $dockerCerts }}
         - { name: docker-certs, mountPath: {{ quote . }}, readOnly: true }
         {{- end }}
@@ -143,10 +144,10 @@ spec:
           path: {{ include "dht.path" (list . "root") }}/io.containerd.content.v1.content
           type: DirectoryOrCreate
       {{- if $hasMirror }}
-      # The folder above config_path: dht checks config.toml there, and removes a config_path that
-      # it has created.
+      # The folder above config_path: dht checks config.toml there.
       - name: containerd
         hostPath: { path: {{ dir $configPath | quote }}, type: DirectoryOrCreate }
+      - { name: registries, hostPath: { path: {{ quote $configPath }}, type: DirectoryOrCreate } }
       {{- with $dockerCerts }}
       - { name: docker-certs, hostPath: { path: {{ quote . }}, type: DirectoryOrCreate } }
       {{- end }}
