@@ -17,7 +17,7 @@ SIZE = {"DHT_RESTARTS": "40", "DHT_RECORDS": "1000000", "DHT_TEST_LIMIT": "1200"
 FIGURES = re.compile(r"(\d+) restarts with (\d+) records: (\d+) requests at (\d+)/s, (\d+) lost, "
                      r"(\d+) empty; pause p50 (\d+) ms, p99 \d+ ms, max (\d+) ms")
 METHOD = """`systemctl restart dht` runs {} times in a booted Debian, on a server with {:,} records.
-They have been renewed until the journal is nearly due for compaction, which makes the start slowest.
+They have been renewed until the journal is nearly due for compaction, the worst case for a start.
 Meanwhile clients send {:,} requests a second, each only once. An *empty* reply lacks a record that
 the server had. The *pause* of a restart is the longest that a request waited during it."""
 

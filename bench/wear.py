@@ -28,11 +28,11 @@ SPEED = 18  # times as fast as with the defaults
 TTL_S, INTERVAL_MS = 1800 // SPEED, 1000 // SPEED
 RENEWED_EVERY_S = 0.9 * 1800
 PATIENCE_S = 20 * TTL_S
-METHOD = f"""libdht keeps the records announced with the calls that `dht share` makes. The lifetime of
-30 minutes and `storage.interval` are both divided by {SPEED}, so each write has as many renewals as
-with the defaults. After two compactions to settle, the bytes are counted by `wchar` over
-{{compactions}} more. A renewal changes {CHANGED} bytes. The size of the file is that before and after
-those compactions. Of three servers, the one that writes most is shown."""
+METHOD = f"""libdht keeps the records announced with the calls that `dht share` makes. The lifetime
+of 30 minutes and `storage.interval` are both divided by {SPEED}, so each write has as many renewals
+as with the defaults. After two compactions to settle, the bytes are counted by `wchar` over
+{{compactions}} more. A renewal changes {CHANGED} bytes. The size of the file is that before and
+after those compactions. Of three servers, the one that writes most is shown."""
 
 
 @dataclasses.dataclass

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #include "base/exitcode.h"
-#include "base/path.h"
 #include "sys/replace.h"
+#include "sys/path.h"
 #include "cli/text.h"
 #include "setup/effective_config.h"
 #include "setup/follow_unit.h"

@@ -15,6 +15,7 @@ libsys_a_SOURCES = \
 	src/sys/number_json.h \
 	src/sys/own_memory.c src/sys/own_memory.h \
 	src/sys/own_process.c src/sys/own_process.h \
+	src/sys/path.h \
 	src/sys/readable.c src/sys/readable.h \
 	src/sys/replace.c src/sys/replace.h \
 	src/sys/text_json.c src/sys/text_json.h \

@@ -5,7 +5,7 @@ may be lost, and the pause must be short.
 DHT_DEBS is the folder of the .deb files; DHT_RESTARTS how often dhtd is restarted (5; 100 for the
 long run), DHT_RECORDS how many records there are (10000; 1000000), DHT_RATE requests a second
 (10000), DHT_PAUSE_MS the pause that 99 of 100 restarts may take (1000, as other work on the machine
-counts too). With DHT_LONGEST_JOURNAL the records are first renewed until a compaction is nearly due.
+counts too). With DHT_LONGEST_JOURNAL the records are first renewed until a compaction is near.
 """
 import itertools
 import math

@@ -14,7 +14,6 @@ tests_unit_base_all_SOURCES = $(unit_main) \
 	tests/unit/base/test_hex.c \
 	tests/unit/base/test_keyed.c \
 	tests/unit/base/test_link.c \
-	tests/unit/base/test_path.c \
 	tests/unit/base/test_pool.c \
 	tests/unit/base/test_rng.c \
 	tests/unit/base/test_secretfile.c \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* path: compares paths as text. The caller resolves links, "." and "..". */
-#ifndef DHT_BASE_PATH_H
-#define DHT_BASE_PATH_H
+#ifndef DHT_SYS_PATH_H
+#define DHT_SYS_PATH_H
 
 #include <stdbool.h>
 #include <string.h>

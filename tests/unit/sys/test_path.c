@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "base/path.h"
+#include "sys/path.h"
 
 #include "../unit.h"
 
