@@ -133,7 +133,7 @@ def main() -> None:
         rows = [pool.submit(row_of, args, pathlib.Path(name), number, *case)
                 for number, case in enumerate(cases)]
         results.show(["records", "servers", "changed, GB a day", "written", "ratio",
-                      "the file before, MB", "after"], [row.result() for row in rows],
+                      "the file before, MB", "after"], (row.result() for row in rows),
                      METHOD.format(compactions=args.compactions))
 
 

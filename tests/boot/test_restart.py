@@ -74,7 +74,8 @@ class Restart(lab.BootTest):
         step = count // statefile.RECORDS_IN_PAGE + 10
         for turn in itertools.count():
             now = pages()
-            limit = max(min(now.snapshots, statefile.LONGEST_JOURNAL), 1024)
+            filled = RECORDS // statefile.RECORDS_IN_PAGE
+            limit = max(min(filled, statefile.LONGEST_JOURNAL), now.snapshots // 16, 1024)
             is_whole = now.snapshots * statefile.RECORDS_IN_PAGE >= RECORDS
             if is_whole and limit - 2 * step < now.journal <= limit and pages() == now:
                 break

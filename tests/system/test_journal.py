@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Renewals go to the journal, which grows as long as the snapshots unless the disk has little room.
+"""Renewals go to the journal, which grows as long as the records unless the disk has little room.
 tests/unit/core/keep/test_checkpoint_pages.c has the lengths, and bench/wear.py the bytes."""
 import kept
 import lab
@@ -8,7 +8,7 @@ import seeded
 import statefile
 import troubles
 
-RECORDS = 5000
+RECORDS = 80000  # with short hashes, so that they fill less than the longest journal
 SHORT = 1024  # JOURNAL_MIN: the pages of a journal that is kept short
 
 
@@ -21,17 +21,17 @@ class Journal(troubles.Trouble):
         place = self.place("batch", interval="50ms")
         mounts.mount("tmpfs", place.path, "tmpfs", 0, f"size={mib}m")
         self.addCleanup(mounts.unmount, place.path)
-        self.known = [seeded.data(32) for _ in range(RECORDS)]
+        self.known = [seeded.data(20) for _ in range(RECORDS)]
         place.start()
         return place
 
-    def renew(self, place, pages):
-        """Writes about so many pages of the journal. Each renewal of so short a lifetime counts."""
+    def announce_all(self, place):
+        """Waits now and then, because changes that come too fast go into snapshots at once."""
         with lab.Client(place.address) as client:
-            for _ in range(-(-pages * statefile.RECORDS_IN_PAGE // RECORDS)):
-                for at in range(0, RECORDS, 25):
-                    self.assertEqual(kept.store(client, self.known[at:at + 25]), 0)
-                place.server.wait_written(0.05)
+            for at in range(0, RECORDS, 25):
+                self.assertEqual(kept.store(client, self.known[at:at + 25]), 0)
+                if (at + 25) % 4000 == 0:
+                    place.server.wait_written(0.05)
 
     @staticmethod
     def pages(place):
@@ -39,15 +39,15 @@ class Journal(troubles.Trouble):
             return statefile.pages(place.path / "state")
 
     def with_long_journal(self):
-        """Nearly 3,000 partitions have records, and each would have a page of snapshot."""
+        """The journal is too long for a time, until the snapshots have grown as long."""
         def is_at_rest():
             now = self.pages(place)
             return now.journal <= now.snapshots and now
 
         place = self.on_disk(256)
-        self.renew(place, 2 * SHORT)
+        self.announce_all(place)
         pages = lab.wait_for(is_at_rest, "snapshots as long as the journal")
-        self.assertGreaterEqual(pages.journal, 2 * SHORT)
+        self.assertGreaterEqual(pages.journal, 1.5 * SHORT)
         return place, pages
 
     def test_it_stays_long_until_the_disk_fills(self):
@@ -58,7 +58,7 @@ class Journal(troubles.Trouble):
         place.server.wait_written(0.05)
         self.assertEqual(self.pages(place), before)
 
-        (place.path / "other").write_bytes(bytes(210 << 20))
+        (place.path / "other").write_bytes(bytes(220 << 20))
         lab.wait_for(lambda: self.pages(place).journal <= SHORT, "a short journal")
         self.assertIsNone(place.fault())
         place.kill()

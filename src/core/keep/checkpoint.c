@@ -12,6 +12,7 @@
 #define SCAN          64    /* records per call of table_scan() */
 #define JOURNAL_MIN   1024  /* a journal of up to this many pages is never too long */
 #define JOURNAL_LONG  32768 /* a start reads this many pages in about a second */
+#define PAGE_RECORDS  36    /* in a full page, with SHA-256 hashes and IPv4 addresses */
 #define JOURNAL_OPS   1024  /* journal pages in a batch, at most */
 #define DELETE_OPS    1024
 #define REST_PAGES    1024  /* rate limit: snapshot pages a second, to compact the journal */
@@ -325,13 +326,20 @@ static bool begin_marked(struct checkpoint *cp, uint64_t now_ms)
 	return false;
 }
 
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
 /* The length at which the journal is compacted. Each compaction writes all snapshots again, which
- * wears the disk, so the journal may grow as long as the snapshots. But after a restart the server
- * answers no request until it has read the journal. So in a large table it gets JOURNAL_LONG pages,
- * or a sixteenth of the snapshots if that is more. */
+ * wears the disk, so the journal may grow as long as the snapshots. Their pages are mostly empty in
+ * a small table, so its records count instead. But after a restart the server answers no request
+ * until it has read the journal. So in a large table it gets JOURNAL_LONG pages, or a sixteenth of
+ * the snapshots if that is more. */
 static uint64_t journal_limit(const struct checkpoint *cp)
 {
-	uint64_t longest = cp->snapshots < JOURNAL_LONG ? cp->snapshots : JOURNAL_LONG;
+	uint64_t filled = table_usage(cp->table).records / PAGE_RECORDS;
+	uint64_t longest = smaller(smaller(cp->snapshots, filled), JOURNAL_LONG);
 	uint64_t shortest = cp->snapshots / 16;
 
 	return cp->lacks_room || longest < shortest ? shortest : longest;

@@ -35,7 +35,10 @@ static int apply(struct statefile *f, MDB_txn *txn, const struct checkpoint_op *
 		int err = mdb_del(txn, f->dbi, &key, NULL);
 		return err == MDB_NOTFOUND ? 0 : err;
 	}
-	int err = f->in_order ? mdb_put(txn, f->dbi, &key, &value, MDB_APPEND) : MDB_KEYEXIST;
+	/* The journal's new keys come after all others. Without MDB_APPEND, LMDB would leave half
+	 * of each of its own pages empty. */
+	bool is_last = f->in_order || op->key[0] == CHECKPOINT_JOURNAL;
+	int err = is_last ? mdb_put(txn, f->dbi, &key, &value, MDB_APPEND) : MDB_KEYEXIST;
 	return err == MDB_KEYEXIST ? mdb_put(txn, f->dbi, &key, &value, 0) : err;
 }
 

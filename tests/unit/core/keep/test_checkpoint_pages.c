@@ -314,16 +314,17 @@ static struct wear wear_of(uint32_t records, bool lacks_room)
 	return wear;
 }
 
-/* A compaction writes all snapshots again, so it waits until the journal is as long as they are. */
-static void renewals_are_written_about_twice(void **state)
+/* A compaction writes all snapshots again, so it waits until each record has changed. */
+static void a_round_of_renewals_takes_one_compaction(void **state)
 {
 	const uint32_t records = 200000, changed = 2 * records / 36;
 	const struct wear usual = wear_of(records, false), sparing = wear_of(records, true);
 
 	(void)state;
-	assert_in_range(usual.longest, usual.snapshots * 9 / 10, usual.snapshots * 17 / 16);
-	assert_in_range(usual.written, changed, changed * 5 / 2);
-	assert_in_range(sparing.longest, 1024, usual.snapshots / 5);
+	assert_in_range(usual.longest, changed / 2, changed / 2 + usual.snapshots / 16);
+	assert_in_range(usual.written, changed, changed + 2 * usual.snapshots + 1000);
+	assert_in_range(sparing.longest, 1024, usual.snapshots / 7);
+	assert_true(sparing.written > 2 * usual.written);
 }
 
 /* A start reads the whole journal before the server answers. */
@@ -372,7 +373,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_snapshot_that_lacks_a_page),
 		cmocka_unit_test(stamps_after_a_start),
 		cmocka_unit_test(a_journal_after_a_rush),
-		cmocka_unit_test(renewals_are_written_about_twice),
+		cmocka_unit_test(a_round_of_renewals_takes_one_compaction),
 		cmocka_unit_test(the_journal_of_a_large_table_is_limited),
 		cmocka_unit_test(a_rush_is_written_sooner),
 	};
