@@ -6,6 +6,7 @@
 #include <linux/ethtool.h>
 #include <linux/sockios.h>
 #include <net/if.h>
+#include <net/route.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -63,6 +64,7 @@ bool interface_is_bridge(const char *name)
 struct route {
 	char device[IF_NAMESIZE];
 	struct prefix to;
+	unsigned flags;
 };
 
 /* The columns are: interface, destination, gateway, flags, references, uses, metric, mask. */
@@ -70,7 +72,7 @@ static bool read_v4_route(const char *line, struct route *r)
 {
 	uint32_t to, mask;
 
-	if (sscanf(line, "%15s %x %*x %*x %*s %*s %*s %x", r->device, &to, &mask) != 3)
+	if (sscanf(line, "%15s %x %*x %x %*s %*s %*s %x", r->device, &to, &r->flags, &mask) != 4)
 		return false;
 	r->to = (struct prefix){
 		ip_from_v4((const uint8_t *)&to), (uint8_t)(V4_BITS + __builtin_popcount(mask))};
@@ -83,8 +85,8 @@ static bool read_v6_route(const char *line, struct route *r)
 {
 	char hex[33];
 
-	return sscanf(line, "%32s %hhx %*s %*s %*s %*s %*s %*s %*s %15s", hex, &r->to.len,
-		       r->device) == 3 &&
+	return sscanf(line, "%32s %hhx %*s %*s %*s %*s %*s %*s %x %15s", hex, &r->to.len, &r->flags,
+		       r->device) == 4 &&
 	       hex_decode(hex, strlen(hex), r->to.ip.b, sizeof(r->to.ip.b)) == sizeof(r->to.ip.b);
 }
 
@@ -170,13 +172,21 @@ static bool leads_nowhere(const char *name)
 	return is_loopback(name) || has_driver(name, "dummy");
 }
 
+/* A route to a container may go through an interface without an address. The kernel then takes any
+ * address as the source, and lo's come first. */
+static bool shows_own_address(const struct route *r)
+{
+	return !leads_nowhere(r->device) &&
+	       (r->flags & RTF_GATEWAY || ask_kernel(r->device, SIOCGIFADDR, &(struct ifreq){0}));
+}
+
 static void read_sources(struct interface_sources *s, bool v4)
 {
 	FILE *routes = open_routes(v4);
 	struct route r;
 
 	for (int i = 0; i < ROUTES_MAX && next_route(routes, v4, &r); i++)
-		if (!leads_nowhere(r.device))
+		if (shows_own_address(&r))
 			add_source(s, &r);
 	if (routes)
 		fclose(routes);

@@ -57,6 +57,8 @@ class VirtualIp(test_own_address.NetworkTest):
     def test_it_is_not_taken_from_lo(self):
         space = self.machine(f"{OWN}/24")
         space.run("ip", "route", "add", "default", "via", PEER)
+        space.batch(["link add guest up type veth peer name its", "link set its up",
+                     "route add 10.1.2.3 dev guest"])
         self.is_not_taken(space)
 
     def test_it_is_not_taken_from_a_dummy_interface(self):
@@ -89,10 +91,25 @@ class VirtualIp(test_own_address.NetworkTest):
         self.assertEqual(self.address_taken(space, "2001:db8::/64"), "2001:db8::1")
 
     def test_a_server_that_starts_before_dhcp_moves(self):
-        space = self.machine()
+        """Its last run had peers, and DHCP now gives it another address."""
+        space = self.machine("192.0.2.12/24")
+        self.meet(space, NETWORK)
+        space.remove("192.0.2.12/24")
         server = self.serve(space)
+        self.assertEqual(fleet.status(server)["address"], ON_LO)
         space.add(f"{OWN}/24")
         server.wait_line(f"ready on {OWN}:8470")
+
+    def test_dht_share_leaves_it_when_the_server_has(self):
+        space = self.machine(f"{OWN}/24")
+        server = self.serve(space, ON_LO)
+        sharer = test_share.Sharer(space, "-S", PEER, "--to", NETWORK, self.folder / "state",
+                                   home=self.folder)
+        self.addCleanup(sharer.stop)
+        sharer.says(f"serving at http://{ON_LO}")
+        server.stop()
+        lab.wait_for(lambda: space.run("ss", "-Hltn", "src", NETWORK).split()[3::5] ==
+                     [f"{OWN}:8480"], "only the machine's own address")
 
     def meet(self, space, address, release=contextlib.nullcontext):
         """Lets a server on this machine meet a peer, which stops first."""

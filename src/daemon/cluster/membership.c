@@ -91,6 +91,7 @@ static bool make_cluster(struct daemon *d)
 		.seal = d->seal,
 		.conf = cluster_conf_of(&d->conf),
 		.has_seeds = d->conf.c.cluster.seeds.count != 0,
+		.is_provisional = d->is_on_virtual_ip,
 		.storage = d->members_storage,
 		.sockets = &d->peer_sockets,
 		.packet_queue = d->packet_queue,

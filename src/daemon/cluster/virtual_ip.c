@@ -49,10 +49,11 @@ static struct span read_members(const struct conf *conf)
 	return (struct span){0};
 }
 
-/* Finds the address of the last run, and returns whether the server has had peers under it. A list
- * that also names `best` is from a server that has moved away from there. Its peers are from before
- * that move, unless one of them was up. */
-static bool find_last_address(struct span memory, const struct ip *best, struct ip *last)
+/* Finds the address of the last run, and returns whether the server has had peers under it. A
+ * server that has moved lists its former address as a member that has left. Its peers may be from
+ * before that move, unless one of them was up. own: the machine's ordinary address; ip_dummy() if
+ * it has none yet. */
+static bool find_last_address(struct span memory, const struct ip *own, struct ip *last)
 {
 	bool has_peers = false, has_moved = false, has_live_peer = false;
 	struct span entries;
@@ -63,7 +64,7 @@ static bool find_last_address(struct span memory, const struct ip *best, struct 
 	*last = e.id.ip;
 	while (peer_entry_next(&entries, &e)) {
 		has_peers = true;
-		has_moved |= ip_equal(&e.id.ip, best);
+		has_moved |= e.state == PEER_LEFT && (ip_is_dummy(own) || ip_equal(&e.id.ip, own));
 		has_live_peer |= e.state == PEER_ALIVE || e.state == PEER_SUSPECT;
 	}
 	return has_live_peer || (has_peers && !has_moved);
@@ -79,9 +80,12 @@ int daemon_start_virtual_ip(struct daemon *d)
 	if (prefix_parse(address->name, &network) != 0 || !named_address_has_virtual_ip(&network))
 		return EXIT_DONE;
 	d->is_on_virtual_ip = named_address_is_virtual_ip(&address->ip);
-	if (!find_last_address(read_members(&d->conf), &address->ip, &last) ||
-		ip_equal(&last, &address->ip) || !prefix_contains(&network, &last) ||
-		!named_address_is_virtual_ip(&last))
+	const struct ip own = d->is_on_virtual_ip ? ip_dummy() : address->ip;
+	if (!find_last_address(read_members(&d->conf), &own, &last) ||
+		!prefix_contains(&network, &last) || !named_address_is_virtual_ip(&last))
+		return EXIT_DONE;
+	d->is_on_virtual_ip = false;
+	if (ip_equal(&last, &address->ip))
 		return EXIT_DONE;
 	ip_format(&last, kept);
 	ip_format(&address->ip, other);
@@ -89,7 +93,6 @@ int daemon_start_virtual_ip(struct daemon *d)
 		 "load balancer's address, set listen.address to %s",
 		kept, other);
 	address->ip = last;
-	d->is_on_virtual_ip = false;
 	return EXIT_DONE;
 }
 

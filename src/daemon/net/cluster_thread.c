@@ -211,6 +211,9 @@ static void remember(struct cluster_thread *t)
 	uint64_t epoch = members_memory_epoch(cluster_members(t->cluster));
 	if (epoch == t->remembered)
 		return;
+	t->parts.is_provisional &= cluster_status(t->cluster).members <= 1;
+	if (t->parts.is_provisional)
+		return;
 	t->remembered = epoch;
 	storage_keep_members(
 		t->parts.storage, known, members_memory(cluster_members(t->cluster), known));

@@ -31,6 +31,9 @@ struct cluster_parts {
 	struct cluster_conf conf; /* its pointers are borrowed, too */
 	uint64_t random;
 	bool has_seeds;
+	/* The server may soon take another address, so it stores no member list before it has a
+	 * peer. */
+	bool is_provisional;
 	struct storage *storage; /* stores the list of members; NULL: it is not stored */
 	struct peer_sockets *sockets;
 	struct packet_queue *packet_queue;
