@@ -109,14 +109,14 @@ int service_log_start(struct console *c)
 	return backlog_start_output(&out.backlog, c);
 }
 
-void service_log_run(void)
+void service_log_run(int signals)
 {
-	struct pollfd fds[BACKLOG_FDS];
+	struct pollfd fds[BACKLOG_FDS + 1] = {[BACKLOG_FDS] = {.fd = signals, .events = POLLIN}};
 
 	backlog_write(&out.backlog);
-	while (backlog_is_full(&out.backlog)) {
+	while (backlog_is_full(&out.backlog) && !fds[BACKLOG_FDS].revents) {
 		backlog_fds(&out.backlog, fds);
-		poll(fds, BACKLOG_FDS, -1);
+		poll(fds, BACKLOG_FDS + 1, -1);
 		backlog_write(&out.backlog);
 	}
 	flockfile(out.stream);

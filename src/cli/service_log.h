@@ -21,8 +21,10 @@
  * error. The other functions need this call, except for service_log_stream(). */
 int service_log_start(struct console *c);
 
-/* Writes what is waiting, as far as the readers take it. Call it every few seconds. */
-void service_log_run(void);
+/* Writes what is waiting, as far as the readers take it. Call it every few seconds. If too
+ * much is waiting, it blocks until the reader takes some, or the descriptor `signals` is readable.
+ */
+void service_log_run(int signals);
 
 /* Writes another program's output to standard error. That may be much at once, so this waits some
  * seconds for the reader before it drops anything. */

@@ -207,7 +207,7 @@ static int keep_adding(struct mirror *m, int signals)
 				"a container has to restart, so that it is mounted again",
 				"%s has become read-only", m->job.dir);
 		was_writable |= is_writable;
-		service_log_run();
+		service_log_run(signals);
 	} while (!fd_is_ready(signals, POLLIN, KEEP_MS));
 	return run_remove(m);
 }
@@ -300,6 +300,23 @@ static void tell_doubt(void *arg, const char *line)
 	console_warn(m->console, "warning: %s", line);
 }
 
+/* A containerd that asks the mirror may have it from another folder, or from config.toml. */
+static void check_hosts(struct mirror *m, const struct config_check *config)
+{
+	bool may_be_elsewhere = !m->given->dir || config->has_mirrors ||
+	                        strchr(config->config_path, ':');
+	char line[PATH_MAX + 200];
+
+	if ((config->is_asked && may_be_elsewhere) || !hosts_lack_mirror(m->job.dir, m->url))
+		return;
+	snprintf(line, sizeof(line),
+		"no hosts.toml in %s names the mirror: run dht mirror add; in Kubernetes, read the "
+		"log of the container mirror, or add the mirror yourself if mirror.enabled is "
+	        "false",
+		m->job.dir);
+	add_problem(m, line);
+}
+
 /* The configuration shows a problem before any pull does. */
 static void add_config_problems(struct mirror *m, json_t *status)
 {
@@ -313,14 +330,9 @@ static void add_config_problems(struct mirror *m, json_t *status)
 		.arg = m};
 
 	m->problems = json_object_get(status, "problems");
-	snprintf(line, sizeof(line),
-		"no hosts.toml in %s names the mirror: run dht mirror add; in Kubernetes, the log "
-		"of the container mirror says why it cannot write there",
-		m->job.dir);
-	if (!config.is_asked && hosts_lack_mirror(m->job.dir, m->url))
-		add_problem(m, line);
 	config_beside(m->job.dir, beside);
 	int error = config_check_read(&config);
+	check_hosts(m, &config);
 	snprintf(line, sizeof(line), "cannot read %s: %s", config.file, strerror(error));
 	if (error == 0)
 		config_check_warn(&config);

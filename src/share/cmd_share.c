@@ -521,7 +521,7 @@ static bool serve(struct sharing *sh)
 		int wait = sooner(folders_timeout_ms(sh->folders), status_show(&sh->status, &now));
 		if (sh->session->dht)
 			wait = sooner(wait, tell_directory(sh, now.error));
-		service_log_run();
+		service_log_run(sh->signals);
 		if (poll(fds, 3, sooner(wait, clock_left_ms(look_ms))) < 0 || fds[0].revents)
 			continue;
 		if (fds[2].revents && !reload(sh))

@@ -346,6 +346,9 @@ class Status(test_share.ShareTest):
     def test_a_folder_that_does_not_name_the_mirror(self):
         config, hosts = f"{self.OLD}.registry]\n{self.path}", self.dir / "docker.io/hosts.toml"
         self.assertIn("no hosts.toml", self.status(config)[0])
+        self.ask_as("2.1.0")
+        self.assertIn("no hosts.toml", self.status(config)[0])
+        self.assertEqual(self.status(config.replace('"\n', ':/other"\n'))[0], "")
         hosts.parent.mkdir()
         for text, names in ((f'# [host."{URL}"]\n{OTHER}', False), (f'[host."{URL}0"]', False),
                             (f'server = "{URL}"', False), (f'[host."{URL}/"]', True),

@@ -201,7 +201,7 @@ static int follow(struct follower *follower)
 		}
 		follower_advance(follower);
 		follower_update_status(follower);
-		service_log_run();
+		service_log_run(follower->signals);
 		due_ms = sooner(due_ms, presence_step(&follower->presence, &follower->own));
 		if (!channel_state_equal(&follower->seen, &follower->own.state))
 			continue;
