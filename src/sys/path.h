@@ -1,22 +1,34 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* path: compares paths as text. The caller resolves links, "." and "..". */
+/* path: compares paths as text. The caller resolves links and "..". */
 #ifndef DHT_SYS_PATH_H
 #define DHT_SYS_PATH_H
 
 #include <stdbool.h>
 #include <string.h>
 
-/* Whether `path` is this folder, or lies below it. Slashes at the end of the folder do not count,
- * so all absolute paths are within "/". No path is within "". */
+/* Skips slashes, and names that are only a dot. */
+static inline const char *path_next_name(const char *path)
+{
+	while (path[0] == '/' || (path[0] == '.' && (path[1] == '/' || !path[1])))
+		path++;
+	return path;
+}
+
+/* Whether `path` is this folder, or lies below it. Repeated slashes and "/./" do not count. All
+ * absolute paths are within "/", and no path is within "". */
 static inline bool path_is_within(const char *path, const char *folder)
 {
-	size_t len = strlen(folder);
-
-	if (len == 0)
+	if (!folder[0] || (path[0] == '/') != (folder[0] == '/'))
 		return false;
-	while (len > 0 && folder[len - 1] == '/')
-		len--;
-	return strncmp(path, folder, len) == 0 && (path[len] == '/' || (len > 0 && !path[len]));
+	while (*(folder = path_next_name(folder))) {
+		size_t len = strcspn(folder, "/");
+		path = path_next_name(path);
+		if (strcspn(path, "/") != len || strncmp(path, folder, len) != 0)
+			return false;
+		path += len;
+		folder += len;
+	}
+	return true;
 }
 
 #endif
