@@ -351,7 +351,8 @@ class Status(test_share.ShareTest):
         self.assertEqual(self.status(config.replace('"\n', ':/other"\n'))[0], "")
         hosts.parent.mkdir()
         for text, names in ((f'# [host."{URL}"]\n{OTHER}', False), (f'[host."{URL}0"]', False),
-                            (f'server = "{URL}"', False), (f'[host."{URL}/"]', True),
+                            (f'[host."{URL}"]\nca = "', False), (f'server = "{URL}"', True),
+                            (f'[host."{URL}/v2"]', True),
                             ("[host.'http://localhost:8480']", True)):
             hosts.write_text(text)
             self.assertEqual(self.status(config)[0] == "", names, text)

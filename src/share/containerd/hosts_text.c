@@ -51,21 +51,26 @@ bool hosts_text_has_hosts(const char *text)
 	return survey(&(struct toml){.text = text, .at = text}, "").has_hosts;
 }
 
-static bool ends_with_port(struct toml_span key, const char *url)
+/* Whether a URL has this port, such as ":8480". A path may follow. */
+static bool has_port(struct toml_span url, const char *port)
 {
-	const char *port = strrchr(url, ':'), *colon = memrchr(key.at, ':', key.len);
+	const char *at = memmem(url.at, url.len, port, strlen(port));
 
-	return colon && is_url((struct toml_span){colon, (size_t)(key.at + key.len - colon)}, port);
+	return at && (at + strlen(port) == url.at + url.len || at[strlen(port)] == '/');
 }
 
 bool hosts_text_has_port(const char *text, const char *url)
 {
 	struct toml t = {.text = text, .at = text};
+	struct toml_span server;
+	bool has = false;
 
 	while (toml_next(&t))
-		if (toml_is(t.path[0], "host") && t.depth > 1 && ends_with_port(t.path[1], url))
-			return true;
-	return false;
+		if (toml_is(t.path[0], "host") && t.depth > 1)
+			has |= has_port(t.path[1], strrchr(url, ':'));
+		else if (toml_is(t.path[0], "server") && toml_next_string(&t.value, &server))
+			has |= has_port(server, strrchr(url, ':'));
+	return has && !t.is_broken;
 }
 
 /* Steps back over the comments right above a line, because they belong to it. */

@@ -50,8 +50,8 @@ enum hosts_result hosts_text_add(
 /* Whether the text names any host. */
 bool hosts_text_has_hosts(const char *text);
 
-/* Whether it names a host with the port of this URL. The mirror has several names, such as
- * localhost. */
+/* Whether it is valid, and names a host with the port of this URL. The mirror has several names,
+ * such as localhost. */
 bool hosts_text_has_port(const char *text, const char *url);
 
 /* Returns the text without our lines, for the caller to free; NULL if out of memory. It needs no

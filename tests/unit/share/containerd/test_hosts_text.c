@@ -119,6 +119,31 @@ static void the_certificates_stay_if_the_text_now_needs_them(void **state)
 	assert_removal(BEGIN "\n" CA TABLE END OTHER, true, OTHER);
 }
 
+static void the_mirror_is_known_by_its_port(void **state)
+{
+	static const struct {
+		const char *text;
+		bool has;
+	} cases[] = {
+		{"[host.'http://localhost:8480']\n[host.'https://a']\n", true},
+		{"[host.'http://127.0.0.1:8480/v2']\n", true},
+		{"server = 'http://127.0.0.1:8480'\n", true},
+		{"[host.'http://127.0.0.1:84801']\n", false},
+		{"[host.'https://a']\n", false},
+		{"[other.'http://127.0.0.1:8480']\n", false},
+		{"[other.'http://127.0.0.1:8480']\n[host]\n", false},
+		{"other = 'http://127.0.0.1:8480'\n", false},
+		{"server = 1\n", false},
+		{"# [host.'http://127.0.0.1:8480']\n", false},
+		{"[host.'http://127.0.0.1:8480']\nca = '\n", false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++)
+		if (hosts_text_has_port(cases[i].text, "http://127.0.0.1:8480") != cases[i].has)
+			fail_msg("%s", cases[i].text);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -129,6 +154,7 @@ UNIT_MAIN()
 		cmocka_unit_test(some_texts_are_left_alone),
 		cmocka_unit_test(only_keys_of_the_mirror_go_with_it),
 		cmocka_unit_test(the_certificates_stay_if_the_text_now_needs_them),
+		cmocka_unit_test(the_mirror_is_known_by_its_port),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
