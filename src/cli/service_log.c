@@ -9,7 +9,9 @@
 #include <sys/mman.h>
 
 #include "cli/backlog.h"
+#include "cli/interrupt.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "sys/nowait.h"
 
 /* How long the reader may take no byte before text is dropped. */
@@ -109,16 +111,24 @@ int service_log_start(struct console *c)
 	return backlog_start_output(&out.backlog, c);
 }
 
-void service_log_run(int signals)
+static void await_room(void)
 {
+	int signals = interrupt_open();
 	struct pollfd fds[BACKLOG_FDS + 1] = {[BACKLOG_FDS] = {.fd = signals, .events = POLLIN}};
 
-	backlog_write(&out.backlog);
 	while (backlog_is_full(&out.backlog) && !fds[BACKLOG_FDS].revents) {
 		backlog_fds(&out.backlog, fds);
 		poll(fds, BACKLOG_FDS + 1, -1);
 		backlog_write(&out.backlog);
 	}
+	fd_close(signals);
+}
+
+void service_log_run(void)
+{
+	backlog_write(&out.backlog);
+	if (backlog_is_full(&out.backlog))
+		await_room();
 	flockfile(out.stream);
 	(void)tell_lost(0);
 	funlockfile(out.stream);
@@ -136,9 +146,13 @@ FILE *service_log_stream(void)
 	return out.stream ? out.stream : stderr;
 }
 
-int service_log_end(int signals, int status)
+/* A signal that has ended the command is still pending, so a second descriptor shows it too. */
+int service_log_end(int status)
 {
+	int signals = interrupt_open();
+
 	status = backlog_end(&out.backlog, signals, status);
+	fd_close(signals);
 	(void)tell_lost(OWN_PATIENCE_MS);
 	return status;
 }

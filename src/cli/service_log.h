@@ -21,10 +21,9 @@
  * error. The other functions need this call, except for service_log_stream(). */
 int service_log_start(struct console *c);
 
-/* Writes what is waiting, as far as the readers take it. Call it every few seconds. If too
- * much is waiting, it blocks until the reader takes some, or the descriptor `signals` is readable.
- */
-void service_log_run(int signals);
+/* Writes what is waiting, as far as the readers take it. Call it every few seconds. If too much is
+ * waiting, it blocks until the reader takes some, or a signal comes (interrupt.h). */
+void service_log_run(void);
 
 /* Writes another program's output to standard error. That may be much at once, so this waits some
  * seconds for the reader before it drops anything. */
@@ -33,8 +32,7 @@ void service_log_pass(const char *bytes, size_t len);
 /* Standard error, for code that has no console. */
 FILE *service_log_stream(void);
 
-/* Ends standard output as backlog_end() does. Standard error stays, for the command's last error.
- */
-int service_log_end(int signals, int status);
+/* Ends standard output as backlog_end() does. Standard error stays, for the last error. */
+int service_log_end(int status);
 
 #endif

@@ -19,6 +19,7 @@
 #include "share/peer_settings.h"
 #include "sys/replace.h"
 #include "cli/own_path.h"
+#include "cli/service_log.h"
 #include "session/connect.h"
 #include "session/sharer.h"
 #include "setup/follow_unit.h"
@@ -427,16 +428,20 @@ static void report_error(const struct invocation *v)
 static int follow_run(const struct invocation *v)
 {
 	struct session *s = v->context;
+	const struct follow_args *given = v->args;
+	bool follows = !given->service && !given->removes && !given->makes_folder;
 	struct follower_conf conf = {0};
-	int status = session_no_base(s, "dht follow");
 
+	if (follows && service_log_start(&s->console) != 0)
+		return s->console.fault.status;
+	int status = session_no_base(s, "dht follow");
 	if (status == 0)
 		status = check_args(v, &conf, &s->console.fault);
 	if (status == 0)
 		status = follow_named(v, &conf);
 	if (status != 0)
 		report_error(v);
-	return status;
+	return follows ? service_log_end(status) : status;
 }
 
 const struct subcommand cmd_follow = {

@@ -207,7 +207,7 @@ static int keep_adding(struct mirror *m, int signals)
 				"a container has to restart, so that it is mounted again",
 				"%s has become read-only", m->job.dir);
 		was_writable |= is_writable;
-		service_log_run(signals);
+		service_log_run();
 	} while (!fd_is_ready(signals, POLLIN, KEEP_MS));
 	return run_remove(m);
 }
@@ -221,7 +221,7 @@ static int run_keep(struct mirror *m)
 			"cannot wait for signals: %s", strerror(errno));
 	int status = service_log_start(m->console);
 	if (status == 0)
-		status = service_log_end(signals, keep_adding(m, signals));
+		status = service_log_end(keep_adding(m, signals));
 	close(signals);
 	return status;
 }
@@ -312,7 +312,7 @@ static void check_hosts(struct mirror *m, const struct config_check *config)
 	snprintf(line, sizeof(line),
 		"no hosts.toml in %s names the mirror: run dht mirror add; in Kubernetes, read the "
 		"log of the container mirror, or add the mirror yourself if mirror.enabled is "
-	        "false",
+		"false",
 		m->job.dir);
 	add_problem(m, line);
 }

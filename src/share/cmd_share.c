@@ -521,7 +521,7 @@ static bool serve(struct sharing *sh)
 		int wait = sooner(folders_timeout_ms(sh->folders), status_show(&sh->status, &now));
 		if (sh->session->dht)
 			wait = sooner(wait, tell_directory(sh, now.error));
-		service_log_run(sh->signals);
+		service_log_run();
 		if (poll(fds, 3, sooner(wait, clock_left_ms(look_ms))) < 0 || fds[0].revents)
 			continue;
 		if (fds[2].revents && !reload(sh))
@@ -627,7 +627,7 @@ static int share_folders(const struct invocation *v, struct share_config *config
 	int status;
 	bool moved;
 
-	if (service_log_start(&sh.session->console) != 0 || !(sh.audit = audit_new()))
+	if (!(sh.audit = audit_new()))
 		return connect_fault(sh.session, DHT_ERR_MEMORY);
 	sh.had_terminal = isatty(STDERR_FILENO);
 	/* before any thread starts, so that all threads block the signals */
@@ -636,7 +636,6 @@ static int share_folders(const struct invocation *v, struct share_config *config
 	do
 		status = share_once(&sh, &moved);
 	while (moved || awaits_servers(&sh, &status));
-	status = service_log_end(sh.signals, status);
 	close(sh.signals);
 	close(sh.reloads);
 	audit_free(sh.audit);
@@ -670,6 +669,8 @@ static int share_run(const struct invocation *v)
 	if (!args->config && v->argc == 0 && !only_look)
 		return fault_set(&s->console.fault, EXIT_USAGE, "usage",
 			"dht share FOLDER, or --config " CONF_SHARE_FILE, "no folder is given");
+	if (!only_look && service_log_start(&s->console) != 0)
+		return s->console.fault.status;
 	status = read_config(&config, v);
 	if (status == 0 && args->print_config)
 		status = print_config(&config, &s->console);
@@ -680,7 +681,7 @@ static int share_run(const struct invocation *v)
 	if (status == 0 && !only_look)
 		status = share_folders(v, &config);
 	share_config_fini(&config);
-	return status;
+	return only_look ? status : service_log_end(status);
 }
 
 const struct subcommand cmd_share = {

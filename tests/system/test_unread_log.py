@@ -49,8 +49,8 @@ class Unread(ChannelsTest):
         self.addCleanup(process.kill)
         return process
 
-    def follow(self, log, command):
-        node = Node(self)
+    def follow(self, log, command, serves=True):
+        node = Node(self, serves=serves)
         return self.start(node, log, "follow", self.channel, node.folder, "--neighbours", NEAR,
                           "--run", command)
 
@@ -78,6 +78,11 @@ class Unread(ChannelsTest):
         log.says(r"is release 1\n.*is release 2\n")
         self.assertIsNone(follower.poll())
 
+    def test_a_follower_starts_although_it_has_a_warning(self):
+        self.origin.publish(files={"version": b"1"})
+        self.follow(Log(self), f"touch {self.folder}/ran", serves=False)
+        lab.wait_for((self.folder / "ran").exists, "its command")
+
     def test_a_follower_stops_with_output_that_nobody_takes(self):
         follower = self.follow(Log(self), "true")
         self.origin.publish(*self.WAIT, "--expect", "1", files={"version": b"1"})
@@ -87,8 +92,8 @@ class Unread(ChannelsTest):
     def test_a_reader_that_keeps_reading_gets_all_output_of_the_command(self):
         """It prints many times what the pipe holds."""
         log = Log(self, is_full=False)
-        self.follow(log, "seq 100000")
         self.origin.publish(files={"version": b"1"})
+        self.follow(log, "seq 100000")
         log.says(r"(?m)^100000$")
         self.assertEqual(re.findall(r"(?m)^\d+$", log.text), list(map(str, range(1, 100001))))
 

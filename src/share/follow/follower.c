@@ -6,7 +6,6 @@
 #include "share/follow/follower_impl.h"
 #include "share/line/local_service.h"
 #include "sys/clock.h"
-#include "sys/fd.h"
 #include "sys/notify.h"
 #include "cli/interrupt.h"
 #include "cli/service_log.h"
@@ -201,7 +200,7 @@ static int follow(struct follower *follower)
 		}
 		follower_advance(follower);
 		follower_update_status(follower);
-		service_log_run(follower->signals);
+		service_log_run();
 		due_ms = sooner(due_ms, presence_step(&follower->presence, &follower->own));
 		if (!channel_state_equal(&follower->seen, &follower->own.state))
 			continue;
@@ -251,13 +250,7 @@ int follower_run(struct session *s, const struct follower_conf *conf)
 	follower->wait_ms = WAIT_MS;
 	follower->own = (struct message){conf->channel, .has_follower = true,
 		.follower = {.is_once = conf->is_once, .takes_turns = !conf->is_once}};
-	follower->signals = -1;
-	int status = service_log_start(&s->console);
-	if (status != 0) {
-		free(follower);
-		return status;
-	}
-	status = open_store(follower);
+	int status = open_store(follower);
 	if (status == 0 && (status = connect_open(s)) == 0) {
 		connect_learn(s);
 		follower->finder = (struct finder){
@@ -270,12 +263,11 @@ int follower_run(struct session *s, const struct follower_conf *conf)
 		s->dht = NULL;
 		if (follower->presence.fd >= 0)
 			close(follower->presence.fd);
+		close(follower->signals);
 	}
 	if (status != 0)
 		store_discard(&follower->store);
 	close_store(follower);
-	status = service_log_end(follower->signals, status);
-	fd_close(follower->signals);
 	free(follower);
 	return status;
 }
