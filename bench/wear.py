@@ -104,7 +104,7 @@ def row_of(args: argparse.Namespace, folder: pathlib.Path, number: int, records:
             server.control("wait", "--members", str(count), "--healthy")
         stack.enter_context(running(args.build / "bench/renew", ",".join(ips), records, TTL_S))
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            samples = list(pool.map(lambda server: server.measure(args.compactions), servers))
+            samples = list(pool.map(Server.measure, servers, [args.compactions] * count))
     ratio, before, after = max(
         ((last.written - first.written) / (last.renewals - first.renewals) / CHANGED, first.size,
          last.size) for first, last in samples)

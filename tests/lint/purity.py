@@ -26,7 +26,7 @@ IN_MEMORY = {
     "src/share/coding/chunk.c": ("XXH3_*",),
     "src/share/coding/decoder.c": ("ZSTD_*",),
     "src/share/coding/encoder.c": ("ZSTD_*",),
-    "src/share/containerd/hosts_text.c": ("toml_next", "toml_is", "toml_line_number",
+    "src/share/containerd/hosts_text.c": ("toml_next*", "toml_is", "toml_line_number",
                                           "open_memstream", "fput[cs]", "fwrite", "fprintf",
                                           "__fprintf_chk", "ferror", "fclose"),
     "src/share/line/protocol.c": ("json_*",),

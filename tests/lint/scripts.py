@@ -9,7 +9,7 @@ TOP = ["bootstrap", "check", "demo", "package", ".ci/run", ".ci/setup", "complet
 FOLDERS = ["src", "tests", "bench", "debian", "container", "examples", "man", "python",
            "archive", "systemd"]
 TYPED = ["python/dht", "examples/keep.py", "bench/client.py", "bench/failover.py",
-         "bench/rollout.py", "bench/links.py", "bench/torrent_peer.py"]
+         "bench/rollout.py", "bench/links.py", "bench/torrent_peer.py", "bench/wear.py"]
 
 
 def shell_scripts():
