@@ -300,14 +300,13 @@ static void tell_doubt(void *arg, const char *line)
 	console_warn(m->console, "warning: %s", line);
 }
 
-/* A containerd that asks the mirror may have it from another folder, or from config.toml. */
+/* A containerd that asks the mirror has it from elsewhere, unless it reads only this folder. */
 static void check_hosts(struct mirror *m, const struct config_check *config)
 {
-	bool may_be_elsewhere = !m->given->dir || config->has_mirrors ||
-	                        strchr(config->config_path, ':');
 	char line[PATH_MAX + 200];
 
-	if ((config->is_asked && may_be_elsewhere) || !hosts_lack_mirror(m->job.dir, m->url))
+	if ((config->is_asked && !config_check_names_only_dir(config)) ||
+		!hosts_lack_mirror(m->job.dir, m->url))
 		return;
 	snprintf(line, sizeof(line),
 		"no hosts.toml in %s names the mirror: run dht mirror add; in Kubernetes, read the "

@@ -96,7 +96,7 @@ static void run_writing(void *arg)
 	}
 }
 
-/* A long journal can double the file, and a new file must still fit beside it afterwards. */
+/* The file must be able to grow, and after a disk error a new file must fit beside it. */
 bool statefile_lacks_room(const struct statefile *f)
 {
 	struct statvfs v;

@@ -203,6 +203,11 @@ bool config_check_hides(const struct config_check *c, const char *name, char out
 	return false;
 }
 
+bool config_check_names_only_dir(const struct config_check *c)
+{
+	return is_same_folder(c->config_path, c->dir);
+}
+
 static bool names_dir(const struct config_check *c)
 {
 	char roots[PATH_MAX], *rest = roots;

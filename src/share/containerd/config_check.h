@@ -37,6 +37,9 @@ struct config_check {
 /* Returns 0, or an errno if the file cannot be read. */
 int config_check_read(struct config_check *c);
 
+/* Whether config_path is c->dir, and no list. */
+bool config_check_names_only_dir(const struct config_check *c);
+
 /* Warns of each setting that keeps the mirror from working. Call it when c->dir exists. */
 void config_check_warn(const struct config_check *c);
 
