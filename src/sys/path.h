@@ -14,19 +14,19 @@ static inline const char *path_next_name(const char *path)
 	return path;
 }
 
-/* Whether `path` is this folder, or lies below it. Repeated slashes and "/./" do not count. All
- * absolute paths are within "/", and no path is within "". */
-static inline bool path_is_within(const char *path, const char *folder)
+/* Whether `path` is the folder `top`, or lies below it. Repeated slashes and "/./" do not count.
+ * All absolute paths are within "/", and no path is within "". */
+static inline bool path_is_within(const char *path, const char *top)
 {
-	if (!folder[0] || (path[0] == '/') != (folder[0] == '/'))
+	if (!top[0] || (path[0] == '/') != (top[0] == '/'))
 		return false;
-	while (*(folder = path_next_name(folder))) {
-		size_t len = strcspn(folder, "/");
+	while (*(top = path_next_name(top))) {
+		size_t len = strcspn(top, "/");
 		path = path_next_name(path);
-		if (strcspn(path, "/") != len || strncmp(path, folder, len) != 0)
+		if (strcspn(path, "/") != len || strncmp(path, top, len) != 0)
 			return false;
 		path += len;
-		folder += len;
+		top += len;
 	}
 	return true;
 }
