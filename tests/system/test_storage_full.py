@@ -12,6 +12,7 @@ import troubles
 from mounts import BIND, READ_ONLY, REMOUNT, mount, own_mounts, unmount
 
 MIB = lab.size(1, 8)  # of a small disk
+HASH_BYTES = 32
 WRITTEN = 60  # seconds from when there is room again until all is on the disk
 
 
@@ -88,15 +89,16 @@ class Full(troubles.Trouble):
     def test_by_records(self):
         place = self.small("batch")
         place.start()
+        # The random hashes alone are larger than the disk, however tightly the server packs them.
         with lab.Client(place.address) as client:
-            for _ in range(875 * MIB):
-                keys = [seeded.data(20) for _ in range(25)]
+            while len(self.known) * HASH_BYTES <= MIB << 20:
+                keys = [seeded.data(HASH_BYTES) for _ in range(25)]
                 self.assertEqual(kept.announce(client, keys), 0)
                 self.known += keys
         place.wait_fault("No space left on device")
         known = list(self.known)
         count = self.some_while(place, lab.size(1, 5), (0,))
-        mount("tmpfs", place.path, "tmpfs", REMOUNT, "size=64m")
+        mount("tmpfs", place.path, "tmpfs", REMOUNT, "size=256m")
         self.assertNotIn("Input/output error", place.server.log())
         seconds = self.all_is_there(place, known, time.monotonic())
         size = place.status()["storage"]["fileBytes"] >> 20
