@@ -496,7 +496,7 @@ static const struct kind kinds[] = {
 		"an address in quotes, such as \"192.0.2.7\", or \"\""},
 	[SETTING_SERVERS] = {CONFIG_TYPE_LIST, read_server, sizeof(struct server_list),
 		sizeof(struct server_name),
-		"a list of servers, such as ( \"192.0.2.7\", \"[::1]:8471\" )"},
+		"a list of hosts, such as ( \"a.example.org\", \"192.0.2.7\" )"},
 	[SETTING_ENDPOINTS] = {CONFIG_TYPE_LIST, read_endpoint, sizeof(struct endpoint_list),
 		sizeof(struct addr),
 		"a list of addresses with ports, such as ( \"192.0.2.7:8480\" )"},

@@ -54,7 +54,8 @@ static const struct setting settings[] = {
 	{"share.neighbours", SETTING_PREFIXES, 0, 256, AT(neighbours), .live = true,
 		.initial = "()",
 		.help = "The networks to download files from. If the list is empty, these are all "
-			"private networks and this machine's own."},
+			"private networks, this machine's own, those of share.to, and the network "
+			"of the token with which this machine has joined."},
 	{"share.zone", SETTING_STRING, 0, 63, AT(zone), .live = true, .initial = "\"\"",
 		.is_label = true,
 		.help = "This machine's rack, site or availability zone. A rollout sends one copy "

@@ -20,7 +20,9 @@ int thread_start(pthread_t *thread, void *(*run)(void *arg), void *arg);
 /* Names the calling thread, for ps, top and gdb; cut to THREAD_NAME_MAX. */
 __attribute__((format(printf, 1, 2))) void thread_name(const char *format, ...);
 
-/* Leaves the calling thread about a tenth of a CPU that others compete for. It cannot be undone. */
+/* Leaves the calling thread about a tenth of a CPU that others compete for. It cannot be undone.
+ * A nice value counts only within one scheduling group. The kernel divides the CPU between services
+ * or containers by the weights of their control groups, so the thread does not yield to those. */
 void thread_lower_priority(void);
 
 /* Like pthread_cond_init(), for deadlines by CLOCK_MONOTONIC. */

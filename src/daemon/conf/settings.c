@@ -61,7 +61,9 @@ static const struct setting settings[] = {
 	{"password", SETTING_STRING, 0, SECRET_PASSWORD_MAX, AT(password), .initial = "\"\"", LIVE,
 		.secret = true,
 		.help = "The password of the EXIT message, which stops the server, as text or as a "
-			"hash from dhtctl hash-password. If it is empty, EXIT is refused."},
+			"hash from dhtctl hash-password. If it is empty, EXIT is refused. If it "
+			"is text, make the file private: dhtd refuses a password that other users "
+			"can read."},
 	{"password_file", SETTING_PATH, AT(password_file), LIVE, .initial = "\"\"",
 		.help = "A file that contains the password, instead of the setting password. Other "
 			"users must not be able to read it."},

@@ -278,7 +278,7 @@ static void bad_places_of_servers(void **state)
 			"\"[IPV6]:PORT\""},
 		{"cluster.seeds", "( \"0.0.0.0\" )", "\"0.0.0.0\" is not the address of one host"},
 		{"cluster.seeds", "\"a.example\"",
-			"must be a list of servers, such as ( \"192.0.2.7\", \"[::1]:8471\" ), "
+			"must be a list of hosts, such as ( \"a.example.org\", \"192.0.2.7\" ), "
 			"not a string"},
 	};
 
