@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The manual agrees with the source: its generated lists, the options of each program's --help, the
-exit statuses, libdht's functions, and the messages and examples of PROTOCOL.md.
+exit statuses, the error codes, libdht's functions, and the messages and examples of PROTOCOL.md.
 mandoc finds nothing wrong, and no command is written so that the tests which type them miss it.
 
 man/update.py renews a list that differs. Programs that are not built are left out.
@@ -13,6 +13,7 @@ import subprocess
 import tempfile
 from types import SimpleNamespace
 
+import error_codes
 import programs
 import tree
 
@@ -252,6 +253,17 @@ def check_alerts(found):
         found.add(page, 1, f"alert {name} {'is missing' if name in names else 'does not exist'}")
 
 
+def check_error_codes(found):
+    """The source has each code that dht(1) lists. interfaces.py notices a new code."""
+    page = MAN / "dht.1"
+    items = re.findall(r"^\.It Li (.*)", section(page.read_text(), "ERROR CODES"), re.M)
+    told = {code for item in items for code in item.split(" , ")}
+    for code in sorted(told - error_codes.in_source(tree.SRC)):
+        found.add(page, 1, f"no program has the error code {code}")
+    if not told:
+        found.add(page, 1, "no error code could be read")
+
+
 # ---- Examples ----
 
 def literals(text):
@@ -370,6 +382,7 @@ def main():
     check_functions(found)
     check_all_names(found)
     check_alerts(found)
+    check_error_codes(found)
     check_messages_quoted(found)
     types = message_types()
     check_messages(types, found)
