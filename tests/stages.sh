@@ -81,7 +81,19 @@ do_lint() {
 	say "the linters, and the simulator's fixed seeds"
 	install lint && packages && simulator || return
 	DHT_TIDY=quick run_scripts lint "$built" "$jobs" '$(replay_tests) $(lint_tests)'
+	step 'actionlint' lint_workflow
 }
+
+# Debian has no actionlint. Without micromamba, PATH must have it.
+lint_workflow() (
+	if command -v micromamba >/dev/null; then
+		micromamba create -y -p "$out/actionlint" --override-channels -c conda-forge \
+			--no-deps actionlint=1.7 || return
+	fi
+	PATH=$out/actionlint/bin:$PATH
+	command -v actionlint || { echo 'SKIP: it needs actionlint or micromamba'; return 77; }
+	actionlint .github/workflows/*.yml
+)
 
 simulator() {
 	step 'the simulator' make -s -C "$built" -j "$jobs" tests/sim/dhtsim bench/cluster
@@ -280,12 +292,35 @@ do_others() {
 	wait
 }
 
-# Debian's own checks have nothing to say against the packages.
+# Debian's own checks have nothing to say against the packages. They have their debug symbols, and
+# another build gives the same files.
 do_deb() {
-	say 'lintian'
+	say 'lintian, debug symbols, and a second build'
 	install deb && packages || return
 	step 'lintian' lintian --allow-root --fail-on error,warning,override \
 		"$out"/deb/dht_*.changes
+	step 'gdb shows the source of the packaged programs' shows_source
+	step 'another build gives the same packages' same_packages
+}
+
+shows_source() {
+	root=$out/debugged
+	for file in "$out"/deb/*.deb; do dpkg-deb -x "$file" "$root" || return; done
+	for program in "$root"/usr/*bin/*; do
+		gdb -nx -batch -iex "set debug-file-directory $root/usr/lib/debug" \
+			-iex "directory $top/src" -ex 'list main' "$program" |
+			grep 'int main(' || return
+	done
+}
+
+# That build has another folder and time zone, and its source is private and has old times.
+same_packages() {
+	clean_copy "$out/again"
+	find "$out/again" -exec touch -d 2020-01-01 {} + -exec chmod go= {} +
+	env -u DHT_DEBS TZ=JST-9 "$out/again/package" || return
+	for file in "$out"/deb/*.deb; do
+		cmp "$file" "$out/again/build-package/${file##*/}" || return
+	done
 }
 
 # ---- Booted systems ----
@@ -321,12 +356,14 @@ do_days() {
 	boot_tests test_setup test_day_reboots test_day_changes test_day_losses
 }
 
-# The same day of a user with the last release and with this build; see tests/boot/differences.
-do_compare() {
+# The interfaces of the last release and of this build, and the same day of a user with both; see
+# tests/boot/differences.
+do_compare() (
 	say "what differs from the release $last_release"
-	old_packages "$last_release" && install boot compare && packages &&
-		boot_tests test_last_release
-}
+	use_release "$last_release" && install boot compare && packages || return
+	run_scripts interfaces "$built" 1 tests/lint/interfaces.py
+	boot_tests test_last_release
+)
 
 do_fleet() {
 	say 'machines that come and go, and an upgrade of the packages, in booted systems'
@@ -652,8 +689,9 @@ do_dist() {
 # Prints the files of the tree that are not in the tarball; there are none.
 tarball_is_whole() {
 	tar -tf "$out"/dist/dht-*.tar.xz | sed 's|^[^/]*/||' | sort >"$out/dist/has"
-	(cd "$top" && find archive bench completions container debian etc examples man monitoring \
-		python src systemd tests -type f ! -name '*.pyc' | sort) >"$out/dist/should"
+	(cd "$top" && find .ci .github archive bench completions container debian doc etc examples \
+		man monitoring python src systemd tests -type f ! -name '*.pyc' | sort) \
+		>"$out/dist/should"
 	comm -13 "$out/dist/has" "$out/dist/should" >"$out/dist/missing"
 	cat "$out/dist/missing"
 	[ -s "$out/dist/should" ] && [ ! -s "$out/dist/missing" ]

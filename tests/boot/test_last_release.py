@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Compares this build with the last release: the same day (user_day.py) runs on both, and on a
-machine that is upgraded at noon. Each difference must be in the file `differences`.
+"""Compares this build with the last release: the same day (user_day.py) runs on both, on a machine
+that is upgraded at noon, and on one that is downgraded. Each difference must be in the file
+`differences`.
 
 DHT_DEBS is the folder of this build's .deb files, and DHT_OLD_DEBS that of the last release's.
 """
@@ -21,8 +22,7 @@ UPGRADING = HERE.parents[1] / "doc/upgrading.md"
 QUOTE = "UPGRADING: "
 OLD_DEBS = pathlib.Path(os.environ.get("DHT_OLD_DEBS") or "/nonexistent")
 PACKAGES = ("dht", "dht-client", "dht-share", "libdht0")
-UPGRADED = "upgraded: "
-AFTER_UPGRADE = ("noon: ", "release 2: ", "rollback: ")
+AFTERNOON = ("noon: ", "release 2: ", "rollback: ")
 
 
 def debs_in(folder, version="*"):
@@ -47,11 +47,17 @@ def compare(old, new, keys):
             if old.get(key) != new.get(key)]
 
 
-def differences(old, new, upgraded):
-    """A line for each. The upgraded machine gets one only where it is like neither of the two."""
-    keys = {key for key in {*old, *upgraded} if key.startswith(AFTER_UPGRADE)}
-    odd = {key for key in keys if upgraded.get(key) != new.get(key)}
-    return compare(old, new, {*old, *new}) + [UPGRADED + row for row in compare(old, upgraded, odd)]
+def like_neither(first, second, changed):
+    """A line for each thing in which a machine that has changed from the first version to the
+    second is like neither of the two."""
+    keys = {key for key in {*first, *changed} if key.startswith(AFTERNOON)}
+    return compare(first, changed, {key for key in keys if changed.get(key) != second.get(key)})
+
+
+def differences(old, new, upgraded, downgraded):
+    return [*compare(old, new, {*old, *new}),
+            *(f"upgraded: {line}" for line in like_neither(old, new, upgraded)),
+            *(f"downgraded: {line}" for line in like_neither(new, old, downgraded))]
 
 
 def read_list(text):
@@ -96,8 +102,10 @@ class Rules(unittest.TestCase):
 
     def test_an_upgrade_may_differ_from_a_new_installation(self):
         key = "release 2: x"
-        self.assertEqual(differences({key: 1}, {key: 2}, {key: 2}), [f"{key}: 1 -> 2"])
-        self.assertEqual(differences({key: 1}, {key: 1}, {}), [f"upgraded: {key}: 1 -> (none)"])
+        one, two = {key: 1}, {key: 2}
+        self.assertEqual(differences(one, two, two, one), [f"{key}: 1 -> 2"])
+        self.assertEqual(differences(one, one, {}, one), [f"upgraded: {key}: 1 -> (none)"])
+        self.assertEqual(differences(one, one, one, two), [f"downgraded: {key}: 1 -> 2"])
 
     def test_only_the_section_for_the_last_release_counts(self):
         new = "### Scripts\n- New."
@@ -109,7 +117,8 @@ class Rules(unittest.TestCase):
 class TheDay(unittest.TestCase):
     def test_each_difference_is_documented(self):
         old, new = debs_in(OLD_DEBS, releases.LAST), debs_in(test_boot.DEBS)
-        seen = days.at_once(lambda debs: observe(*debs), ((old, old), (new, new), (old, new)))
+        seen = days.at_once(lambda debs: observe(*debs),
+                            ((old, old), (new, new), (old, new), (new, old)))
         lines = differences(*seen)
         print(f"{len(seen[1])} observations, {len(lines)} differences", *lines, sep="\n\t")
         section = section_from(releases.LAST, UPGRADING.read_text())

@@ -449,6 +449,12 @@ class Files(unittest.TestCase):
         self.assertEqual(set((MADE / "SHA256SUMS").read_text().split()[1::2]),
                          {path.name for path in MADE.iterdir()} - {"SHA256SUMS"})
 
+    def test_the_source_and_the_debug_symbols_are_there(self):
+        source, = MADE.glob("dht-*.tar.xz")
+        self.assertRegex(here("tar", "-tf", source), r"(?m)^dht-[^/]+/configure$")
+        self.assertEqual({path.name.split("-dbgsym")[0] for path in MADE.glob("*-dbgsym_*.deb")},
+                         {"dht", "dht-client", "dht-share", "libdht0"})
+
     def test_the_checksums_of_other_files_are_not_replaced(self):
         sums = scratch(self.addCleanup) / "SHA256SUMS"
         sums.write_text(f"{'0' * 64}  other.tar.gz\n")

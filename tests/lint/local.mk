@@ -19,7 +19,9 @@ lint_tests += \
 	tests/lint/units.py
 
 EXTRA_DIST += $(lint_tests) \
+	tests/lint/error_codes.py \
 	tests/lint/face-files \
+	tests/lint/interfaces.py \
 	tests/negative.md \
 	tests/lint/programs.py \
 	tests/lint/pure-symbols \

@@ -13,9 +13,10 @@ FOLDERS = ["src", "tests", "bench", "examples", "python"]
 CODE = [".c", ".h", ".py", ".sh", ".go", ".js", ".rs"]
 SPDX = "SPDX-License-Identifier: BSD-2-Clause"
 EVERYWHERE = [*FOLDERS, "doc", "etc", "man", "systemd", "debian", "completions", "container", ".ci",
-              "archive"]
+              ".github", "archive"]
 TOP = ["bootstrap", "check", "demo", "configure.ac", "Makefile.am", "README.md", "HACKING.md",
-       "PROTOCOL.md", "NEWS", "COPYING", ".clang-format", ".clang-tidy", ".gitignore", "package"]
+       "PROTOCOL.md", "NEWS", "COPYING", ".clang-format", ".clang-tidy", ".gitignore", "package",
+       "SECURITY.md"]
 # The words are split, so that the check does not report this file.
 MARKERS = re.compile(r"\b(TO" r"DO|FIX" r"ME|XX" r"X)\b")
 HOMES = re.compile(r"/(?:home|Users)/[a-z][\w.-]*/")

@@ -1,0 +1,178 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""This build still has each interface of the last release, as doc/stability.md promises.
+
+abidiff compares libdht's functions and types. For the other interfaces, `interfaces.py --list`
+prints a line for each thing that a program may rely on, and each line of the last release must
+still be printed. tests/boot/test_last_release.py compares what the programs do.
+
+DHT_OLD_BUILD is the build folder of the last release, directly below its source.
+"""
+import importlib
+import inspect
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import error_codes
+import programs
+import tree
+
+HEADER = "src/client/dht.h"
+PAGE = "doc/stability.md"
+UPGRADING = "doc/upgrading.md"
+
+
+# ---- The lines of one build ----
+
+def constants():
+    """abidiff sees neither macros, nor the enums that functions return as int."""
+    text = (tree.SRC / HEADER).read_text()
+    for name, value in re.findall(r"^(?:#define |\t)(DHT_\w+)[ =]+([^,/\n]+)", text, re.M):
+        yield f"{name} = {value.strip()}"
+
+
+def options():
+    for name in ("dht", "dhtctl", "dhtd"):
+        for command in ([], *([word] for word in programs.commands_of(programs.help_of(name)))):
+            names, values = programs.options_of(programs.help_of(name, *command))
+            for option in names:
+                yield " ".join([name, *command, option]) + (" VALUE" if option in values else "")
+
+
+def settings():
+    """From the manual, whose lists manual.py compares with the programs' tables."""
+    for page in ("dht.conf.5", "dht-share.conf.5", "dht-client.ini.5"):
+        for name in re.findall(r"^\.It Ic (\S+)", (tree.SRC / "man" / page).read_text(), re.M):
+            yield f"{name} in {page}"
+
+
+def parameters(name, function):
+    listed = inspect.signature(function).parameters.values()
+    yield f"{name} requires {[one.name for one in listed if one.default is one.empty]}"
+    for index, one in enumerate(listed):
+        position = "by name" if one.kind == one.KEYWORD_ONLY else f"at position {index}"
+        yield f"{name} takes {one.replace(annotation=one.empty)} {position}"
+
+
+def python_object(name, value):
+    yield f"async {name}" if inspect.iscoroutinefunction(value) else name
+    if inspect.isfunction(value):
+        yield from parameters(name, value)
+    elif inspect.isclass(value):
+        yield from (f"{name} is a {base.__name__}" for base in value.__mro__[1:]
+                    if issubclass(base, (Exception, tuple)))
+        if hasattr(value, "_fields"):
+            yield f"{name} unpacks to {value._fields}"
+        yield from (f"{name}.{field}" for field in inspect.get_annotations(value)
+                    if not field.startswith("_"))
+        for member, inner in inspect.getmembers(value):
+            is_special_method = member.startswith("__") and inspect.isfunction(inner)
+            if is_special_method or not member.startswith("_"):
+                yield from python_object(f"{name}.{member}", inner)
+
+
+def python():
+    module = importlib.import_module("dht")
+    for name in module.__all__:
+        yield from python_object(name, getattr(module, name))
+
+
+def chart_values():
+    """From the schema, because Helm refuses a value that it lacks."""
+    schema = json.loads((tree.SRC / "container/chart/values.schema.json").read_text())
+
+    def walk(path, node):
+        if "$ref" in node:
+            node = schema["definitions"][node["$ref"].rpartition("/")[2]]
+        types = node.get("type", [])
+        for allowed in ([types] if isinstance(types, str) else types) + node.get("enum", []):
+            yield f"{path} takes {allowed}"
+        for name, inner in node.get("properties", {}).items():
+            yield from walk(f"{path}.{name}", inner)
+        for key in ("items", "additionalProperties"):
+            if isinstance(node.get(key), dict):
+                yield from walk(f"{path}[]", node[key])
+
+    return walk("Values", schema)
+
+
+def packages():
+    return re.findall(r"^Package: (.*)", (tree.SRC / "debian/control").read_text(), re.M)
+
+
+CODE = "error code"
+KINDS = {"constant": constants, "option": options, "setting": settings, "Python": python,
+         "chart": chart_values, "package": packages, CODE: lambda: error_codes.in_source(tree.SRC)}
+
+
+def print_list():
+    for kind, function in KINDS.items():
+        lines = sorted(set(function()))
+        assert lines, f"no line of the kind '{kind}' could be read"
+        print(*(f"{kind}: {line}" for line in lines), sep="\n")
+
+
+# ---- Two builds ----
+
+def lines_of(source, build):
+    variables = {**os.environ, "SRCDIR": source, "BUILDDIR": build,
+                 "PYTHONPATH": source / "python", "LD_LIBRARY_PATH": build / ".libs"}
+    return set(subprocess.check_output([sys.executable, "-B", __file__, "--list"], text=True,
+                                       env=variables).splitlines())
+
+
+def check_lines(old, new, found):
+    for line in sorted(old - new):
+        found.add(PAGE, 1, f"gone since the last release: {line}")
+    # If a code is renamed in only one of its places, nothing is gone, but there is a new code.
+    notes = (tree.SRC / UPGRADING).read_text()
+    for kind, _, code in (line.partition(": ") for line in sorted(new - old)):
+        if kind == CODE and f"`{code}`" not in notes:
+            found.add(UPGRADING, 1, f"does not name the new error code `{code}`")
+
+
+def write_abi(source, build, folder):
+    """Describes a build's libdht in a file, without the types that dht.h does not define."""
+    folder.mkdir()
+    header = pathlib.Path(shutil.copy(source / HEADER, folder))
+    text = subprocess.check_output(["abidw", "--headers-dir", folder, "--drop-private-types",
+                                    build / ".libs/libdht.so.0"], text=True)
+    for name in re.findall(r"^struct (\w+) \{", header.read_text(), re.M):
+        if f"name='{name}' size-in-bits" not in text:
+            sys.exit(f"libdht in {build} has no debug information for struct {name}: "
+                     "delete that build, and make it again with -g")
+    (folder / "abi").write_text(text)
+    return folder / "abi"
+
+
+def check_abi(old, new, found):
+    with tempfile.TemporaryDirectory() as folder:
+        files = (write_abi(*old, pathlib.Path(folder, "old")),
+                 write_abi(*new, pathlib.Path(folder, "new")))
+        run = subprocess.run(["abidiff", "--no-default-suppression", "--no-added-syms", *files],
+                             text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    if run.returncode != 0:
+        found.add(HEADER, 1, f"abidiff finds a change since the last release:\n{run.stdout}")
+
+
+def main():
+    if "DHT_OLD_BUILD" not in os.environ:
+        tree.skip("it runs in ./check compare")
+    tree.need("abidiff")
+    old_build = pathlib.Path(os.environ["DHT_OLD_BUILD"]).resolve()
+    old, new, found = (old_build.parent, old_build), (tree.SRC, tree.BUILD), tree.Findings()
+    check_abi(old, new, found)
+    promised = lines_of(*old)
+    check_lines(promised, lines_of(*new), found)
+    found.end(f"libdht's ABI, and {len(promised)} lines for the other interfaces")
+
+
+if sys.argv[1:] == ["--list"]:
+    print_list()
+else:
+    main()
