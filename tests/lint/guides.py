@@ -81,6 +81,13 @@ def check_plain_build(found):
         found.add("README.md", 1, f"the plain build and .ci/setup disagree about {name}")
 
 
+def check_named_tests(found):
+    page = tree.SRC / "doc/stability.md"
+    for name in re.findall(r"`(\w+/\w+\.py)`", page.read_text()):
+        if not (tree.SRC / "tests" / name).exists():
+            found.add(page, 1, f"there is no tests/{name}")
+
+
 def check_generated(path, page, found):
     """Checks that the page has each line of the guide's blocks, and no Markdown outside them."""
     lines = {line.strip() for line in page.splitlines()}
@@ -112,6 +119,7 @@ def main():
         check_links(path, found)
     check_named_sections(found)
     check_plain_build(found)
+    check_named_tests(found)
     for name, most in WORDS.items():
         words = len((tree.SRC / name).read_text().split())
         print(f"{words:6} words in {name}")
