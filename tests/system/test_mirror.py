@@ -353,6 +353,9 @@ class Status(test_share.ShareTest):
         for text, names in ((f'# [host."{URL}"]\n{OTHER}', False), (f'[host."{URL}0"]', False),
                             (f'[host."{URL}"]\nca = "', False), (f'server = "{URL}"', True),
                             (f'[host."{URL}/v2"]', True),
+                            ("[host.'http://192.0.2.7:8480']", True),
+                            ("[host.'http://198.51.100.8:8480']", False),
+                            ("[host.'https://localhost:8480']", False),
                             ("[host.'http://localhost:8480']", True)):
             hosts.write_text(text)
             self.assertEqual(self.status(config)[0] == "", names, text)

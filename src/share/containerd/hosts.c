@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "client/resolve.h"
 #include "share/containerd/hosts_text.h"
 #include "share/containerd/toml.h"
 #include "sys/fd.h"
@@ -452,6 +453,20 @@ int hosts_remove(const struct hosts_job *job, struct fault *f)
 	return f->status;
 }
 
+/* The route to an address of this machine has that address as its source. */
+static bool is_this_machine(const char *host)
+{
+	struct resolved found[8];
+	int count = resolve_servers(host, found, sizeof(found) / sizeof(found[0]));
+	bool is_own = false;
+
+	for (int i = 0; i < count && !is_own; i++) {
+		struct ip source = resolve_local(&found[i]);
+		is_own = ip_is_loopback(&found[i].addr.ip) || ip_equal(&found[i].addr.ip, &source);
+	}
+	return is_own;
+}
+
 bool hosts_lack_mirror(const char *dir, const char *url)
 {
 	struct dirent **names = NULL;
@@ -464,7 +479,7 @@ bool hosts_lack_mirror(const char *dir, const char *url)
 			continue;
 		snprintf(path, sizeof(path), "%s/%s/" FILE_NAME, dir, names[i]->d_name);
 		char *text = toml_read(path);
-		lacks = text ? !hosts_text_has_port(text, url) : errno != EACCES;
+		lacks = text ? !hosts_text_has_mirror(text, url, is_this_machine) : errno != EACCES;
 		free(text);
 	}
 	free_names(names, count);

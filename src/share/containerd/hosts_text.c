@@ -16,6 +16,9 @@
 #define NO_HOSTS    "; first host"
 #define NEW_LINE    "; new line break"
 
+#define SCHEME  "http://" /* containerd takes a URL without one for https */
+#define URL_MAX 300       /* enough for the scheme, a host name and a port */
+
 /* What a text has. */
 struct survey {
 	const char *first_table; /* NULL: none */
@@ -51,15 +54,22 @@ bool hosts_text_has_hosts(const char *text)
 	return survey(&(struct toml){.text = text, .at = text}, "").has_hosts;
 }
 
-/* Whether a URL has this port, such as ":8480". A path may follow. */
-static bool has_port(struct toml_span url, const char *port)
+/* Whether `named`, a URL of the file, leads to the mirror at `url`. It may have a path. */
+static bool is_mirror(struct toml_span named, const char *url, hosts_is_here *is_here)
 {
-	const char *at = memmem(url.at, url.len, port, strlen(port));
+	char text[URL_MAX] = "";
 
-	return at && (at + strlen(port) == url.at + url.len || at[strlen(port)] == '/');
+	snprintf(text, sizeof(text), "%.*s", (int)named.len, named.at);
+	if (strncmp(text, SCHEME, strlen(SCHEME)) != 0)
+		return false;
+	char *host = text + strlen(SCHEME);
+	host[strcspn(host, "/")] = '\0';
+	if (strcmp(text, url) == 0)
+		return true;
+	return strcmp(strrchr(text, ':'), strrchr(url, ':')) == 0 && is_here(host);
 }
 
-bool hosts_text_has_port(const char *text, const char *url)
+bool hosts_text_has_mirror(const char *text, const char *url, hosts_is_here *is_here)
 {
 	struct toml t = {.text = text, .at = text};
 	struct toml_span server;
@@ -67,9 +77,9 @@ bool hosts_text_has_port(const char *text, const char *url)
 
 	while (toml_next(&t))
 		if (toml_is(t.path[0], "host") && t.depth > 1)
-			has |= has_port(t.path[1], strrchr(url, ':'));
+			has |= is_mirror(t.path[1], url, is_here);
 		else if (toml_is(t.path[0], "server") && toml_next_string(&t.value, &server))
-			has |= has_port(server, strrchr(url, ':'));
+			has |= is_mirror(server, url, is_here);
 	return has && !t.is_broken;
 }
 

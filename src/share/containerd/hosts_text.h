@@ -50,9 +50,12 @@ enum hosts_result hosts_text_add(
 /* Whether the text names any host. */
 bool hosts_text_has_hosts(const char *text);
 
-/* Whether it is valid, and names a host with the port of this URL. The mirror has several names,
- * such as localhost. */
-bool hosts_text_has_port(const char *text, const char *url);
+/* Whether "HOST:PORT" is on this machine. */
+typedef bool hosts_is_here(const char *host);
+
+/* Whether the text is valid, and names the mirror: by `url`, or by that URL's port and another name
+ * of this machine, such as localhost. */
+bool hosts_text_has_mirror(const char *text, const char *url, hosts_is_here *is_here);
 
 /* Returns the text without our lines, for the caller to free; NULL if out of memory. It needs no
  * valid TOML. Keys that were added to the mirror's table go with it. The certificates' names stay

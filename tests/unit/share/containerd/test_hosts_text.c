@@ -119,7 +119,12 @@ static void the_certificates_stay_if_the_text_now_needs_them(void **state)
 	assert_removal(BEGIN "\n" CA TABLE END OTHER, true, OTHER);
 }
 
-static void the_mirror_is_known_by_its_port(void **state)
+static bool is_here(const char *host)
+{
+	return strncmp(host, "localhost:", 10) == 0;
+}
+
+static void the_mirror_is_known_by_its_machine_and_port(void **state)
 {
 	static const struct {
 		const char *text;
@@ -129,6 +134,12 @@ static void the_mirror_is_known_by_its_port(void **state)
 		{"[host.'http://127.0.0.1:8480/v2']\n", true},
 		{"server = 'http://127.0.0.1:8480'\n", true},
 		{"[host.'http://127.0.0.1:84801']\n", false},
+		{"[host.'http://localhost:8481']\n", false},
+		{"[host.'http://192.0.2.7:8480']\n", false},
+		{"[host.'http://a/b:8480']\n", false},
+		{"[host.'https://127.0.0.1:8480']\n", false},
+		{"[host.'127.0.0.1:8480']\n", false},
+		{"[host.'file://localhost:8480']\n", false},
 		{"[host.'https://a']\n", false},
 		{"[other.'http://127.0.0.1:8480']\n", false},
 		{"[other.'http://127.0.0.1:8480']\n[host]\n", false},
@@ -140,7 +151,8 @@ static void the_mirror_is_known_by_its_port(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
-		if (hosts_text_has_port(cases[i].text, "http://127.0.0.1:8480") != cases[i].has)
+		if (hosts_text_has_mirror(cases[i].text, "http://127.0.0.1:8480", is_here) !=
+			cases[i].has)
 			fail_msg("%s", cases[i].text);
 }
 
@@ -154,7 +166,7 @@ UNIT_MAIN()
 		cmocka_unit_test(some_texts_are_left_alone),
 		cmocka_unit_test(only_keys_of_the_mirror_go_with_it),
 		cmocka_unit_test(the_certificates_stay_if_the_text_now_needs_them),
-		cmocka_unit_test(the_mirror_is_known_by_its_port),
+		cmocka_unit_test(the_mirror_is_known_by_its_machine_and_port),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
