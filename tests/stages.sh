@@ -86,15 +86,15 @@ do_lint() {
 }
 
 # Debian has no actionlint. Without micromamba, PATH must have it.
-lint_workflow() (
+lint_workflow() {
 	if command -v micromamba >/dev/null; then
 		micromamba create -y -p "$out/actionlint" --override-channels -c conda-forge \
 			--no-deps actionlint=1.7 || return
 	fi
-	PATH=$out/actionlint/bin:$PATH
-	command -v actionlint || { echo 'SKIP: it needs actionlint or micromamba'; return 77; }
-	actionlint .github/workflows/*.yml
-)
+	linter=$(command -v "$out/actionlint/bin/actionlint" || command -v actionlint) ||
+		{ echo 'SKIP: it needs actionlint or micromamba'; return 77; }
+	"$linter" .github/workflows/*.yml
+}
 
 simulator() {
 	step 'the simulator' make -s -C "$built" -j "$jobs" tests/sim/dhtsim bench/cluster

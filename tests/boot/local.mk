@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 # Not part of `make check`: these need root, packages that were built before, and some minutes.
-# tests/stages.sh says which stage of ./check runs each.
+# tests/stages*.sh says which stage of ./check runs each.
 EXTRA_DIST += \
 	tests/boot/bench_control.py \
 	tests/boot/containerfile.py \

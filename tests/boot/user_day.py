@@ -26,6 +26,7 @@ HASH, NOBODYS = "5ca1ab1e" * 8, "0ddba11f" * 8
 LARGE_BYTES = 128 << 20  # several times as much as all other shared files together
 LARGE_HASH = hashlib.sha256(bytes(LARGE_BYTES)).hexdigest()
 WAIT = f"--wait {lab.PATIENCE}s"
+EXPORTS = ("ndjson", "compact")
 
 DROP_IN = "[Service]\nEnvironment=FROM_DROP_IN=yes\nEnvironmentFile=/etc/app.env\n"
 # The command of --run. Each line that it writes is NAME=VALUE.
@@ -284,6 +285,8 @@ class Day:
 
     def noon(self, debs):
         """Installs packages over the running services, and goes on with those."""
+        for form in EXPORTS:
+            self.type(f"dhtctl export --format {form} /root/{form}")
         before = user_units.invocations(self.system)
         self.install(debs)
         after = user_units.invocations(self.system)
@@ -291,6 +294,9 @@ class Day:
         assert before and not stale, f"the upgrade has not restarted {stale}"
         self.note_bytes_read("noon")
         self.note_sandboxes("noon")
+        for form in EXPORTS:
+            imported = json.loads(self.type(f"dhtctl -o json import /root/{form}").stdout)
+            assert imported["records"] > 0, imported
         self.write(2)
         self.release("release 2", 2, SOURCE)
         self.fetch("release 2")

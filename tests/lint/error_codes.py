@@ -8,6 +8,9 @@ TOKEN = re.compile(r'''/\*.*?\*/|"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|\w+|\S''', 
 TAKES_CODE = re.compile(r"(\w+)\(([^();{}]*)const char \*code\b")
 # In a table, and in a struct fault, the code follows the exit status.
 AFTER_STATUS = re.compile(r'\bEXIT_\w+,\s+"(\w+)"')
+# The problems of dht mirror status are tables whose rows begin with the code.
+PROBLEM_TABLES = ("audit.c", "checkup.c")
+PROBLEM = re.compile(r'\] = \{"(\w+)"')
 
 
 def positions(text):
@@ -40,4 +43,9 @@ def in_file(text, public):
 
 def in_source(top):
     public = positions("".join(path.read_text() for path in top.glob("src/**/*.h")))
-    return {code for path in top.glob("src/**/*.c") for code in in_file(path.read_text(), public)}
+    codes = set()
+    for path in top.glob("src/**/*.c"):
+        codes.update(in_file(path.read_text(), public))
+        if path.name in PROBLEM_TABLES:
+            codes.update(PROBLEM.findall(path.read_text()))
+    return codes

@@ -83,7 +83,7 @@ def check_plain_build(found):
 
 def check_named_tests(found):
     page = tree.SRC / "doc/stability.md"
-    for name in re.findall(r"`(\w+/\w+\.py)`", page.read_text()):
+    for name in re.findall(r"`(\w+/[\w/]+\.(?:py|c))`", page.read_text()):
         if not (tree.SRC / "tests" / name).exists():
             found.add(page, 1, f"there is no tests/{name}")
 

@@ -32,7 +32,7 @@ UPGRADING = "doc/upgrading.md"
 def constants():
     """abidiff sees neither macros, nor the enums that functions return as int."""
     text = (tree.SRC / HEADER).read_text()
-    for name, value in re.findall(r"^(?:#define |\t)(DHT_\w+)[ =]+([^,/\n]+)", text, re.M):
+    for name, value in re.findall(r"^(?:#define |\t)(DHT_\w+)(?: =\s+| +)([^,/\n]+)", text, re.M):
         yield f"{name} = {value.strip()}"
 
 
@@ -40,6 +40,7 @@ def options():
     for name in ("dht", "dhtctl", "dhtd"):
         for command in ([], *([word] for word in programs.commands_of(programs.help_of(name)))):
             names, values = programs.options_of(programs.help_of(name, *command))
+            yield " ".join([name, *command])
             for option in names:
                 yield " ".join([name, *command, option]) + (" VALUE" if option in values else "")
 
@@ -47,8 +48,10 @@ def options():
 def settings():
     """From the manual, whose lists manual.py compares with the programs' tables."""
     for page in ("dht.conf.5", "dht-share.conf.5", "dht-client.ini.5"):
-        for name in re.findall(r"^\.It Ic (\S+)", (tree.SRC / "man" / page).read_text(), re.M):
-            yield f"{name} in {page}"
+        for item in (tree.SRC / "man" / page).read_text().split("\n.It Ic ")[1:]:
+            name = f"{item.split()[0]} in {page}"
+            yield name
+            yield from (f"{name}: {line}" for line in re.findall(r"^Default: .*", item, re.M))
 
 
 def parameters(name, function):
@@ -70,6 +73,9 @@ def python_object(name, value):
             yield f"{name} unpacks to {value._fields}"
         yield from (f"{name}.{field}" for field in inspect.get_annotations(value)
                     if not field.startswith("_"))
+        if issubclass(value, Exception):
+            fields = re.findall(r"self\.([a-z]\w*)(?::| =) ", inspect.getsource(value))
+            yield from (f"{name}.{field}" for field in fields)
         for member, inner in inspect.getmembers(value):
             is_special_method = member.startswith("__") and inspect.isfunction(inner)
             if is_special_method or not member.startswith("_"):
@@ -101,13 +107,19 @@ def chart_values():
     return walk("Values", schema)
 
 
+def events():
+    """catalog.py compares this file with dhtd's table."""
+    return re.findall(r"^-- (\w+)", (tree.SRC / "systemd/dht.catalog").read_text(), re.M)
+
+
 def packages():
     return re.findall(r"^Package: (.*)", (tree.SRC / "debian/control").read_text(), re.M)
 
 
 CODE = "error code"
 KINDS = {"constant": constants, "option": options, "setting": settings, "Python": python,
-         "chart": chart_values, "package": packages, CODE: lambda: error_codes.in_source(tree.SRC)}
+         "chart": chart_values, "log event": events, "package": packages,
+         CODE: lambda: error_codes.in_source(tree.SRC)}
 
 
 def print_list():

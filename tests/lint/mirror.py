@@ -38,8 +38,8 @@ def main():
             found.add(source, 1, "has no unit test, and no reason in tests/lint/untested")
     for name in sorted(set(untested) - names):
         found.add("tests/lint/untested", 1, f"no such file: {name}")
-    for folder, stages in (("system", "system/local.mk"), ("boot", "stages.sh")):
-        text = (tree.SRC / "tests" / stages).read_text()
+    for folder, stages in (("system", "system/local.mk"), ("boot", "stages*.sh")):
+        text = "".join(path.read_text() for path in (tree.SRC / "tests").glob(stages))
         for test in sorted((tree.SRC / "tests" / folder).glob("test_*.py")):
             if not re.search(rf"\b{test.stem}\b", text):
                 found.add(test, 1, f"no stage runs it: name it in tests/{stages}")
