@@ -21,8 +21,8 @@ int thread_start(pthread_t *thread, void *(*run)(void *arg), void *arg);
 __attribute__((format(printf, 1, 2))) void thread_name(const char *format, ...);
 
 /* Leaves the calling thread about a tenth of a CPU that others compete for. It cannot be undone.
- * A nice value counts only within one scheduling group. The kernel divides the CPU between services
- * or containers by the weights of their control groups, so the thread does not yield to those. */
+ * A nice value counts only within one scheduling group. Where the CPU controller gives each service
+ * or container its own group, the thread does not yield to the other ones. */
 void thread_lower_priority(void);
 
 /* Like pthread_cond_init(), for deadlines by CLOCK_MONOTONIC. */

@@ -4,10 +4,10 @@
  *
  *     a source ─▶ the coder's thread ─▶ a socket pair ─▶ the connection's thread
  *
- * The coder's thread has a low priority, so it yields to the other threads of dht share, though not
- * to other services (sys/thread.h). The connection's thread could not get its priority back for
- * later plain responses. Waits for the CPU count as work in what the receiver is told, so it turns
- * to plain requests if this machine is too busy.
+ * The coder's thread has a low priority, so it yields to the other threads of dht share. It does
+ * not yield to a service in another scheduling group (sys/thread.h). The connection's thread could
+ * not get its priority back for later plain responses. Waits for the CPU count as work in what the
+ * receiver is told, so it turns to plain requests if this machine is too busy.
  */
 #ifndef DHT_SHARE_SERVE_CODER_H
 #define DHT_SHARE_SERVE_CODER_H

@@ -72,7 +72,8 @@ const struct subcommand cmd_shutdown = {
 	.name = "shutdown",
 	.summary = "stop the server, and wait until it has exited",
 	.brief = "stop the server",
-	.notes = "The unit then stays stopped until 'systemctl start dht'.\n"
+	.notes = "The unit then stays stopped until 'systemctl start dht', a reboot, or\n"
+		 "until the Debian package is reinstalled or upgraded.\n"
 		 "Exit status: 0 stopped, 6 still running after " OPT_DIGITS(
 			 WAIT_S) " s, 4 not permitted.",
 	.example = "dhtctl shutdown && systemctl start dht",
