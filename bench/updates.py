@@ -59,7 +59,8 @@ LIST = """A channel with one follower. The bytes are all that the two machines s
 during `dht publish --wait`, with headers. Their traffic with dhtd is beside that."""
 FAST = f"""`dht fetch -o` replaces a shared file at {FAST_MBIT} Mbit/s, in tmpfs. The ratio is to
 the time that the file's plain bytes need on the link. The text is random hex digits. A busy sender
-has half of the CPUs, with an endless loop on each, and the receiver has the other half."""
+has half of the CPUs, with an endless loop on each, and the receiver has the other half. The old
+file's hash is in the receiver's cache."""
 MEMORY = f"""`dht fetch -o` replaces a shared file of random bytes whose header has changed, at
 {FAST_MBIT} Mbit/s. The figures are peak RSS; those of `dht share` are since its start."""
 
@@ -218,7 +219,8 @@ class Transfer:
         return run(self.receiver, "dht-share", "fetch", self.hash, "-o", self.target).memory
 
     def put_back(self, old: pathlib.Path, name: str) -> None:
-        """Waits until the receiver shares the old file, whose hash is `name`."""
+        """Waits until the receiver shares the old file, whose hash is `name`, and has that hash in
+        its cache. dht share saves the cache only later, so a fetch would read the file again."""
         def is_shared() -> bool:
             with self.receiver.request(f"/sha256/{name}?hop=1", "HEAD") as response:
                 return bool(response.status == 200)
@@ -226,6 +228,7 @@ class Transfer:
         self.target.unlink(missing_ok=True)
         os.rename(shutil.copyfile(old, "copy"), self.target)
         links.wait_for(is_shared, "the old file is shared")
+        run(self.receiver, "dht-share", "fetch", name, "-o", self.target)
 
 
 @contextlib.contextmanager
@@ -329,6 +332,14 @@ def run_row(word: str, args: argparse.Namespace) -> Row:
             cwd=folder)))
 
 
+def compared_row(word: str, args: argparse.Namespace) -> Row:
+    """The other build's row goes to standard error. For the large file, fast() compares them."""
+    if args.against and function_of(word) is update:
+        other = run_row(word, argparse.Namespace(**{**vars(args), "build": args.against}))
+        print(f"commit {results.commit_of(args.against)}", *other, sep=" | ", file=sys.stderr)
+    return run_row(word, args)
+
+
 def parse_arguments() -> argparse.Namespace:
     def folder(text: str) -> pathlib.Path:
         return pathlib.Path(text).resolve()
@@ -343,7 +354,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--files", type=int, default=100_000, help="for list")
     parser.add_argument("--build", type=folder, default=HERE.parent / "build")
     parser.add_argument("--against", type=folder, metavar="BUILD",
-                        help="takes turns with this build for the large file")
+                        help="takes turns with this build for the pairs and the large file")
     parser.add_argument("--inside", help=argparse.SUPPRESS)
     args = parser.parse_args()
     if not all(map(function_of, args.cases)) or os.geteuid() != 0:
@@ -367,7 +378,8 @@ def main() -> None:
         methods[update] += f"\n\n{pairs.LEGEND}"
     words = [row for word in args.cases for row in rows_of(word, args.pairs)]
     for function, rows in itertools.groupby(words, function_of):
-        results.show(TITLES[function], (run_row(word, args) for word in rows), methods[function])
+        results.show(TITLES[function], (compared_row(word, args) for word in rows),
+                     methods[function])
 
 
 main()
