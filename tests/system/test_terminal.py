@@ -90,7 +90,8 @@ class Words(lab.FolderTest):
                            (f"dht put {self.folder}", "a folder: --dir"),
                            (f"dht get {self.folder}/file", "a file: --file"),
                            ("dht get -", "--stdin"), ("dhtctl restart", "systemctl restart dht"),
-                           ("dhtd status", "dhtctl"), ("dhtd -V", "dhtd 0.")):
+                           ("dhtd status", "dhtctl"),
+                           ("dhtd -V", f"dhtd {lab.dht('--version').stdout.split()[1]}\n")):
             name, *words = line.split()
             run = lab._run(PROGRAMS[name], words)
             self.assertIn(hint, run.stdout + run.stderr, line)
