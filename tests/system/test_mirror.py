@@ -350,10 +350,11 @@ class Status(test_share.ShareTest):
         self.assertIn("no hosts.toml", self.status(config)[0])
         self.assertEqual(self.status(config.replace('"\n', ':/other"\n'))[0], "")
         hosts.parent.mkdir()
+        self.space.add("192.0.2.8/24", "lo")  # a second address of this machine
         for text, names in ((f'# [host."{URL}"]\n{OTHER}', False), (f'[host."{URL}0"]', False),
                             (f'[host."{URL}"]\nca = "', False), (f'server = "{URL}"', True),
                             (f'[host."{URL}/v2"]', True),
-                            ("[host.'http://192.0.2.7:8480']", True),
+                            ("[host.'http://192.0.2.8:8480']", True),
                             ("[host.'http://198.51.100.8:8480']", False),
                             ("[host.'https://localhost:8480']", False),
                             ("[host.'http://localhost:8480']", True)):

@@ -15,6 +15,7 @@
 
 #include "base/exitcode.h"
 #include "client/resolve.h"
+#include "conf/named_address.h"
 #include "share/containerd/hosts_text.h"
 #include "share/containerd/toml.h"
 #include "sys/fd.h"
@@ -453,7 +454,6 @@ int hosts_remove(const struct hosts_job *job, struct fault *f)
 	return f->status;
 }
 
-/* The route to an address of this machine has that address as its source. */
 static bool is_this_machine(const char *host)
 {
 	struct resolved found[8];
@@ -461,8 +461,9 @@ static bool is_this_machine(const char *host)
 	bool is_own = false;
 
 	for (int i = 0; i < count && !is_own; i++) {
-		struct ip source = resolve_local(&found[i]);
-		is_own = ip_is_loopback(&found[i].addr.ip) || ip_equal(&found[i].addr.ip, &source);
+		struct ip ip = found[i].addr.ip;
+		struct ip own = named_address_in(&(struct prefix){ip, 8 * sizeof(ip.b)}, 0);
+		is_own = ip_is_loopback(&ip) || !ip_is_dummy(&own);
 	}
 	return is_own;
 }
