@@ -212,8 +212,10 @@ class Manual(unittest.TestCase):
                     if key not in shells:
                         shells[key] = stack.enter_context(terminal.Terminal(
                             self.hosts[key[0]].system, command.root, **VARIABLES))
+                # First all texts: one machine's command may delete the file that typed() reads.
+                texts = {address: self.typed(text, address) for address in addresses}
                 for status, printed in days.at_once(lambda address: self.enter(
-                        shells[address, command.root], self.typed(text, address)), addresses):
+                        shells[address, command.root], texts[address]), addresses):
                     self.assertEqual(status, 0, f"{text}\n{printed}")
                     if shows:
                         self.assertEqual(manual.masked(printed),
