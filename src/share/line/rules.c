@@ -416,10 +416,22 @@ static enum line_verdict call_self_slow(struct line_watch *w, uint64_t now_ms)
 	return LINE_TO_END;
 }
 
+/* A transfer begins with short requests (coding/choice.h), between which the queue drains. So a
+ * saturated link may delay only some polls, and by little. That alone proves nothing, but it is
+ * enough after a move that has brought no speedup. */
+static bool has_brief_queue(const struct line_watch *w)
+{
+	uint64_t most_ms = (uint64_t)w->source.rtt_ms + QUEUE_MS / 2;
+
+	return w->source.rtt_ms > 0 && MAX(w->rtt_ms[0], w->rtt_ms[1]) > most_ms;
+}
+
 /* For a lag behind a machine of its own zone. If it was no faster behind a link that seemed narrow,
  * that link is its own. */
 static bool is_own_fault(const struct line_watch *w, uint64_t rate)
 {
+	if (w->futile > 0 && has_brief_queue(w))
+		return true;
 	return has_own_queue(w) || (w->narrow_rate > 0 && FAR_FACTOR * rate >= w->narrow_rate);
 }
 

@@ -408,6 +408,16 @@ static void a_lasting_queue_shows_that_the_own_link_is_slow(void **state)
 	EXPECT(OVERTAKES, LAGGING, .rtt_ms = {5, 300}, .source.rtt_ms = 5);
 }
 
+static void after_a_futile_move_a_brief_queue_is_enough(void **state)
+{
+	(void)state;
+	EXPECT(IS_SLOW, LAGGING, .w.futile = 1, .rtt_ms = {45, 5}, .source.rtt_ms = 15);
+	EXPECT(IS_SLOW, LAGGING, .w.futile = 1, .rtt_ms = {5, 45}, .source.rtt_ms = 15);
+	EXPECT(OVERTAKES, LAGGING, .w.futile = 1, .rtt_ms = {45, 45}, .source.rtt_ms = 30);
+	EXPECT(OVERTAKES, LAGGING, .w.futile = 1, .rtt_ms = {45, 45});
+	EXPECT(STAYS, IN_STEP, .w.futile = 1, .rtt_ms = {45, 45}, .source.rtt_ms = 15);
+}
+
 static void two_futile_moves_show_that_the_own_link_is_slow(void **state)
 {
 	struct scene s = {IN_STEP, .w.left_rate = MB};
@@ -657,6 +667,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_small_lag_is_tolerated),
 		cmocka_unit_test(an_overtaken_source_is_measured_by_what_it_could_send),
 		cmocka_unit_test(a_lasting_queue_shows_that_the_own_link_is_slow),
+		cmocka_unit_test(after_a_futile_move_a_brief_queue_is_enough),
 		cmocka_unit_test(two_futile_moves_show_that_the_own_link_is_slow),
 		cmocka_unit_test(a_slow_machine_stays_for_a_while_and_then_probes),
 		cmocka_unit_test(a_known_narrow_link_is_probed_only_if_it_gets_much_slower),
