@@ -94,8 +94,9 @@ class Browser:
 
     def complaints(self):
         """What came on the console since the last call: errors, and violations of the page's
-        policy."""
-        return [one["message"] for one in self.call("POST", "/se/log", {"type": "browser"})]
+        policy. The messages of Chromium's own start page are left out."""
+        messages = (one["message"] for one in self.call("POST", "/se/log", {"type": "browser"}))
+        return [message for message in messages if not message.startswith("chrome://")]
 
     def develop(self, command, **parameters):
         """A command of Chromium's DevTools protocol."""
