@@ -11,7 +11,7 @@ import re
 import signal
 
 import lab
-from bed import note, now, until
+from bed import DISK_BYTES, note, now, until
 from plan import COUNTED_TEXT, MARK
 from testbed import PORT
 
@@ -191,10 +191,11 @@ class Oracle:
             connection.sock.settimeout(lab.PATIENCE)
             connection.sock.connect(("127.0.0.1", PORT))
             connection.request("GET", path)
-            answer = connection.getresponse()
-            # In parts, because the length may be a liar's.
-            body = b"".join(iter(lambda: answer.read(1 << 20), b""))
-            if answer.status == 200 and not answer.length and sha(body) != name:
+            with connection.getresponse() as answer:
+                if (answer.length or 0) > DISK_BYTES:
+                    return  # a liar's length, which the relay cannot check; this reply has no end
+                body = answer.read()
+            if answer.status == 200 and sha(body) != name:
                 self.report("wrong_reply", f"{machine.name}: {path}")
 
     def judge_wire(self, received):

@@ -8,6 +8,7 @@ names the build, and DHT_RELEASED the bin folder of an earlier version that read
 of the machines. The exit status is 0 if no seed has a finding."""
 import argparse
 import concurrent.futures
+import faulthandler
 import json
 import os
 import pathlib
@@ -33,6 +34,7 @@ LIMIT_S = 900  # against a hang of the test itself
 def run_inside(case, only, kind):
     """Runs a seed, or the planted fault of this name. Prints the result as JSON."""
     os.umask(0o022)
+    faulthandler.dump_traceback_later(LIMIT_S - 60)  # so the log of events shows what hangs
     rng = random.Random(case)
     if case in planted.PLANTED:
         one = planted.PLANTED[case]
