@@ -15,6 +15,7 @@
 #include <arpa/inet.h>
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -111,14 +112,34 @@ static const char *visible_account(const char *name)
 	{                                                                                          \
 		return NEXT(function)(a, visible(name), c, d, e);                                  \
 	}
+#define PATH_THIRD(function)                                                                       \
+	REPLACE(function, long a, long b, const char *name, long d, long e)                        \
+	{                                                                                          \
+		return NEXT(function)(a, b, visible(name), d, e);                                  \
+	}
+
+/* With an older glibc, dlsym() finds a version of realpath() that needs a buffer. */
+REPLACE(realpath, const char *name, char *out)
+{
+	char room[PATH_MAX];
+
+	if (!NEXT(realpath)((long)visible(name), out ? out : room))
+		return 0;
+	return (long)(out ? out : strdup(room));
+}
 
 /* clang-format off */
 PATH_FIRST(open) PATH_FIRST(open64) PATH_FIRST(__open_2) PATH_FIRST(__open64_2)
 PATH_SECOND(openat) PATH_SECOND(openat64) PATH_SECOND(__openat_2) PATH_SECOND(__openat64_2)
 PATH_FIRST(fopen) PATH_FIRST(fopen64) PATH_FIRST(opendir) PATH_FIRST(scandir) PATH_FIRST(scandir64)
-PATH_FIRST(glob) PATH_FIRST(glob64) PATH_FIRST(realpath) PATH_FIRST(__realpath_chk)
-PATH_FIRST(stat) PATH_FIRST(stat64) PATH_FIRST(lstat) PATH_FIRST(lstat64) PATH_SECOND(statx)
-PATH_SECOND(fstatat) PATH_SECOND(fstatat64) PATH_FIRST(access) PATH_SECOND(faccessat)
+PATH_FIRST(glob) PATH_FIRST(glob64) PATH_FIRST(__realpath_chk)
+PATH_SECOND(statx) PATH_FIRST(access) PATH_SECOND(faccessat)
+#if !defined(__GLIBC__) || __GLIBC_MINOR__ >= 33 /* an older glibc exports only __xstat and so on */
+PATH_FIRST(stat) PATH_FIRST(stat64) PATH_FIRST(lstat) PATH_FIRST(lstat64)
+PATH_SECOND(fstatat) PATH_SECOND(fstatat64)
+#else
+PATH_THIRD(__fxstatat) PATH_THIRD(__fxstatat64)
+#endif
 PATH_SECOND(__xstat) PATH_SECOND(__xstat64) PATH_SECOND(__lxstat) PATH_SECOND(__lxstat64)
 PATH_FIRST(mkdir) PATH_SECOND(mkdirat) PATH_FIRST(mkostemp) PATH_FIRST(mkostemp64)
 PATH_FIRST(rename) PATH_FIRST(link) PATH_FIRST(chmod) PATH_FIRST(lchown)
