@@ -344,6 +344,7 @@ static void windows_and_scouts_keep_to_the_number_of_connections(void **state)
 		fill_noise(content, LARGE / 2, 2);
 		server.each = server.link / 8;
 		bed.connections = most;
+		rng_init(&server.rng, 1); /* the traffic depends on where the scouts land */
 		assert_true(load(FROM_SHARE));
 		assert_int_equal(server.peak, most);
 		assert_in_range(traffic(), 0, LARGE * 7 / 10);
