@@ -35,6 +35,8 @@ def report(alert):
         tell("scrape", leechers=alert.incomplete, seeders=alert.complete)
     elif isinstance(alert, libtorrent.torrent_finished_alert):
         tell("finished")
+    elif isinstance(alert, (libtorrent.peer_connect_alert, libtorrent.peer_disconnected_alert)):
+        tell("peer", text=alert.message())
 
 
 def main():
