@@ -4,6 +4,7 @@ gate_tests = \
 	tests/system/test_line.py \
 	tests/system/test_encrypt.py \
 	tests/system/test_coding.py \
+	tests/system/test_publish_follow.py \
 	tests/system/test_dhtctl.py \
 	tests/system/test_pieces.py \
 	tests/system/test_fetch.py \

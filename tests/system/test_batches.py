@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""dht publish --batch stops a bad release at the canary (promise 19), and dht releases.
+"""dht publish --batch (promise 19), and dht releases.
 
-test_revert.py has what follows a failure, and test_batches_mixed.py has earlier versions."""
+test_publish_follow.py has a bad release that stops at the canary, test_revert.py has what follows a
+failure, and test_batches_mixed.py has earlier versions."""
 import json
 import os
 import shutil
@@ -28,25 +29,6 @@ class Batches(BatchTest):
         self.assertFalse(again["changed"])
         self.origin.publish("--rollback", "--batch", 3, *self.WAIT)
         self.have(nodes, self.first)
-
-    def test_a_bad_release_stops_at_the_canary(self):
-        nodes = self.fleet(4)
-        notes = self.ends(self.stage({"bad": b""}, batch=2), 7)
-        canary, *others = self.in_order(nodes)
-        self.assertRegex(notes, rf"{canary.ip} is not done: failed: .*status 1: /.*/bad\n")
-        self.assertRegex(notes, f"{canary.ip} has failed in its turn: .* release 3 leads back to")
-        self.assertNotIn("no follower has a command", notes)
-        self.assertEqual(self.runs(canary), ["2 start", "1 start", "1 end"])
-        self.settled(nodes, self.first)
-        self.assertEqual([node.sequence() for node in nodes], [1] * 4)
-        self.assertRegex(self.releases("table"), r"3 .* current\n +2 .* given-up\n +1 .* earlier")
-        self.origin.publish("--rollback", status=5)
-        # Neither a restart nor the next staged release makes a machine catch up with release 3.
-        for node in nodes:
-            self.reboot(node)
-        self.origin.publish("--batch", 4, *self.WAIT, files={"a": b"4"})
-        self.assertEqual([self.runs(node) for node in others], [["4 start", "4 end"]] * 3)
-        self.assertEqual(self.started(3), set())
 
     def test_a_later_failure_leads_all_back_that_had_switched(self):
         nodes = self.fleet(3)

@@ -26,31 +26,6 @@ def bytes_read(pid):
 
 
 class Releases(ChannelsTest):
-    def test_three_releases_and_a_rollback(self):
-        nodes, releases = self.followers(3), [self.release(n) for n in (1, 2, 3)]
-        releases[2]["moved/same"] = releases[2].pop("same")
-        lists = []
-        for sequence, files in enumerate(releases, 1):
-            result = self.origin.publish(*self.WAIT, "--expect", 3, files=files)
-            self.assertEqual((result["channel"], result["sequence"], len(result["machines"])),
-                             (self.channel, sequence, 3))
-            self.have(nodes, files)
-            lists.append(result["list"])
-        self.assertEqual(set(contents(self.origin.source)) - set(releases[2]), {".dht-published"})
-        for node in nodes:
-            self.assertEqual(node.releases(), [2, 3])
-            self.assertFalse(os.path.isabs(os.readlink(node.current)))
-            self.assertEqual((node.current / "moved/same").stat().st_nlink, 2)
-        # No file can come from the network now: each follower has only itself.
-        shutil.rmtree(self.origin.source)
-        for node in nodes[1:]:
-            node.switch_off()
-        ignored = [word for node in nodes[1:] for word in ("--ignore", node.ip)]
-        result = self.origin.publish("--rollback", *self.WAIT, *ignored)
-        self.assertEqual((result["sequence"], result["list"]), (4, lists[1]))
-        self.have(nodes[:1], releases[1])
-        self.assertEqual(self.origin.publish("--rollback", *self.WAIT, *ignored)["list"], lists[2])
-
     def test_the_origin_sends_one_copy(self):
         """The origin sends at a crawl until each follower has its position in the line."""
         self.bed.program = lab.patient()
