@@ -5,16 +5,6 @@
 
 #define RETRY_MS 4000
 
-static struct course_release release_of(const struct record *r)
-{
-	return (struct course_release){r->sequence, keep_list_id(r->list)};
-}
-
-static bool is_same(struct course_release a, struct course_release b)
-{
-	return a.sequence == b.sequence && a.list == b.list;
-}
-
 /* ---- What each version decides ---- */
 
 static struct course course_of(const struct machine *m)
@@ -37,9 +27,9 @@ static const struct record *to_run(const struct machine *m)
 	if (m->version == THIS_VERSION)
 		return course_to_run(&c);
 	const struct record *r = channel_state_to_run(&m->state, &m->at,
-		(struct channel_current){
-			m->current.sequence, m->current.list == release_of(&m->state.record).list});
-	return r && !is_same(m->current, release_of(r)) ? r : NULL;
+		(struct channel_current){m->current.sequence,
+			m->current.list == course_release_of(&m->state.record).list});
+	return r && !course_is_same(m->current, course_release_of(r)) ? r : NULL;
 }
 
 static bool is_behind(const struct machine *m)
@@ -49,7 +39,7 @@ static bool is_behind(const struct machine *m)
 	if (m->version == THIS_VERSION)
 		return course_is_behind(&c);
 	if (channel_state_is_staged(&m->state))
-		return !is_same(m->current, release_of(&m->state.staged));
+		return !course_is_same(m->current, course_release_of(&m->state.staged));
 	return to_run(m) != NULL;
 }
 
@@ -68,7 +58,8 @@ static bool may_run_command(const struct machine *m)
 	const struct record *next = to_run(m);
 
 	if (m->version != THIS_VERSION)
-		return !m->command_has_failed || !is_same(m->current, release_of(&m->state.staged));
+		return !m->command_has_failed ||
+		       !course_is_same(m->current, course_release_of(&m->state.staged));
 	return !course_must_go_back(&c) && !(next && m->kept & list_bit(next->list[0]));
 }
 
@@ -92,7 +83,7 @@ static void describe(struct machine *m)
 	struct follower_status s = {.takes_turns = m->version != VERSION_050};
 
 	course_describe(&c, &s);
-	s.is_ready = to_prefetch(m) == goal && is_same(m->ready, release_of(goal)) &&
+	s.is_ready = to_prefetch(m) == goal && course_is_same(m->ready, course_release_of(goal)) &&
 	             to_run(m) != goal;
 	s.is_failing = s.has_failed_turn ||
 	               (is_behind(m) ? m->fetch_has_failed : m->command_has_failed);
@@ -219,16 +210,16 @@ static void begin_switch(struct world *w, struct machine *m, const struct record
 	if (m->has_slow_disk)
 		m->switching = *r;
 	else
-		switch_to(w, m, release_of(r));
+		switch_to(w, m, course_release_of(r));
 }
 
 /* A release that was prefetched is verified once more in the turn. */
 static void advance_files(struct world *w, struct machine *m)
 {
 	const struct record *next = to_run(m), *r = next ? next : to_prefetch(m);
-	const struct course_release target = r ? release_of(r) : (struct course_release){0};
+	const struct course_release target = r ? course_release_of(r) : (struct course_release){0};
 
-	if (!is_same(target, m->target)) {
+	if (!course_is_same(target, m->target)) {
 		m->target = target;
 		m->fetch_ms = 0;
 		m->fetch_has_failed = false;
@@ -247,7 +238,7 @@ static void advance_files(struct world *w, struct machine *m)
 		m->ready = target;
 		m->is_verified = next != NULL;
 	}
-	bool is_ready = is_same(m->ready, target);
+	bool is_ready = course_is_same(m->ready, target);
 	if (is_ready && next && m->is_verified)
 		begin_switch(w, m, next);
 	else if (m->fetch_ms == 0 && !m->fetch_has_failed && (!is_ready || next))
@@ -275,7 +266,7 @@ void machine_halt(struct world *w, struct machine *m, enum power how, uint64_t l
 	world_trace(w, "machine %zu halts (%d) for %llu ms", (size_t)(m - w->machines), how,
 		(unsigned long long)lasts_ms);
 	if (how != CRASHED && m->switching.sequence != 0)
-		switch_to(w, m, release_of(&m->switching));
+		switch_to(w, m, course_release_of(&m->switching));
 	if (how != CRASHED)
 		note(m, COURSE_STOP);
 	if (how == SHUT_DOWN)
@@ -334,7 +325,7 @@ void machine_tick(struct world *w, struct machine *m)
 		machine_boot(w, m);
 	announce(w, m);
 	if (m->switching.sequence != 0)
-		switch_to(w, m, release_of(&m->switching));
+		switch_to(w, m, course_release_of(&m->switching));
 	m->switching = (struct record){0};
 	if (channel_state_merge(&m->state, &m->held, &m->at))
 		note(m, COURSE_NEW_RECORDS);

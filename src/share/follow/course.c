@@ -1,19 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/follow/course.h"
 
-static struct course_release release_of(const struct record *r)
-{
-	return (struct course_release){r->sequence, keep_list_id(r->list)};
-}
-
-static bool is_same(struct course_release a, struct course_release b)
-{
-	return a.sequence == b.sequence && a.list == b.list;
-}
-
 static bool runs_on_probation(const struct course *c)
 {
-	return is_same(c->current, c->probation.release);
+	return course_is_same(c->current, c->probation.release);
 }
 
 /* ---- Which release ---- */
@@ -26,7 +16,7 @@ const struct record *course_goal(const struct course *c)
 bool course_has_failed_turn(const struct course *c)
 {
 	return c->probation.phase == PROBATION_FAILED &&
-	       is_same(c->probation.release, release_of(course_goal(c)));
+	       course_is_same(c->probation.release, course_release_of(course_goal(c)));
 }
 
 bool course_must_go_back(const struct course *c)
@@ -62,7 +52,7 @@ const struct record *course_to_run(const struct course *c)
 		c->state, course_has_failed_turn(c) ? &(struct addr){0} : &c->self, current);
 	if (r == &c->state->record && c->self.port != 0 && channel_state_leaves_record(c->state))
 		return instead_of_left_release(c);
-	return r && !is_same(c->current, release_of(r)) ? r : NULL;
+	return r && !course_is_same(c->current, course_release_of(r)) ? r : NULL;
 }
 
 bool course_is_behind(const struct course *c)
@@ -71,7 +61,7 @@ bool course_is_behind(const struct course *c)
 
 	if (!goal->is_staged)
 		return course_to_run(c) != NULL;
-	return !is_same(c->current, release_of(goal)) && !is_back_already(c);
+	return !course_is_same(c->current, course_release_of(goal)) && !is_back_already(c);
 }
 
 const struct record *course_to_prefetch(const struct course *c)
@@ -99,7 +89,7 @@ void course_describe(const struct course *c, struct follower_status *s)
 /* While there is a note, no release has succeeded since its former one. */
 struct probation course_before_switch(const struct course *c, const struct record *next)
 {
-	struct probation p = {PROBATION_RUNNING, release_of(next), c->current};
+	struct probation p = {PROBATION_RUNNING, course_release_of(next), c->current};
 
 	if (!next->is_staged || record_is_rollback(next) || !c->has_command)
 		return (struct probation){0};
@@ -110,7 +100,7 @@ struct probation course_before_switch(const struct course *c, const struct recor
 
 static bool is_promoted(const struct course *c)
 {
-	const struct course_release newest = release_of(&c->state->record);
+	const struct course_release newest = course_release_of(&c->state->record);
 
 	return newest.list == c->probation.release.list &&
 	       newest.sequence >= c->probation.release.sequence;
@@ -121,12 +111,13 @@ static struct probation after_failure(const struct course *c)
 {
 	const struct channel_state *s = c->state;
 	struct probation p = c->probation;
-	bool is_in_turn = channel_state_is_staged(s) && is_same(c->current, release_of(&s->staged));
+	bool is_in_turn = channel_state_is_staged(s) &&
+	                  course_is_same(c->current, course_release_of(&s->staged));
 
 	if (runs_on_probation(c))
 		p.phase = PROBATION_FAILED;
 	else if (is_in_turn && !record_is_rollback(&s->staged))
-		p = (struct probation){PROBATION_FAILED, c->current, release_of(&s->record)};
+		p = (struct probation){PROBATION_FAILED, c->current, course_release_of(&s->record)};
 	return p;
 }
 

@@ -31,6 +31,16 @@ struct course_release {
 	uint64_t list; /* as keep.h has it */
 };
 
+static inline struct course_release course_release_of(const struct record *r)
+{
+	return (struct course_release){r->sequence, keep_list_id(r->list)};
+}
+
+static inline bool course_is_same(struct course_release a, struct course_release b)
+{
+	return a.sequence == b.sequence && a.list == b.list;
+}
+
 enum probation_phase {
 	PROBATION_NONE,
 	PROBATION_RUNNING,
