@@ -117,6 +117,11 @@ libshare_a_SOURCES = \
 	src/share/follow/keep.c src/share/follow/keep.h \
 	src/share/follow/links.c src/share/follow/links.h \
 	src/share/follow/modes.c src/share/follow/modes.h \
+	src/share/follow/steps.c src/share/follow/steps.h \
+	src/share/follow/steps_command.c \
+	src/share/follow/steps_impl.h \
+	src/share/follow/steps_status.c \
+	src/share/follow/steps_target.c \
 	src/share/follow/store.c src/share/follow/store.h \
 	src/share/follow/walk.c src/share/follow/walk.h \
 	src/share/peer_settings.c src/share/peer_settings.h \

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What a follower says of itself. */
+#include "steps_bed.h"
+
+static struct follower_status status;
+
+#define is_at(activity, report_state, command_state, failure)                                      \
+	do {                                                                                       \
+		assert_int_equal(steps_describe(&steps, &view, &status), activity);                \
+		assert_int_equal(status.report.state, report_state);                               \
+		assert_int_equal(status.command, command_state);                                   \
+		assert_int_equal(steps_failure(&steps, &view), failure);                           \
+		assert_int_equal(status.is_failing, (failure) != FAILURE_NONE);                    \
+		assert_int_equal(status.is_ready, (activity) == ACTIVITY_AWAITS_TURN);             \
+	} while (0)
+
+static void through_a_good_release(void **state)
+{
+	(void)state;
+	begin();
+	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
+	publish(5, 'b');
+	wake();
+	is_at(ACTIVITY_FETCHING, REPORT_FETCHING, COMMAND_SUCCEEDED, FAILURE_NONE);
+	view.is_withheld = view.is_looking_up = true;
+	step_succeeds();
+	is_at(ACTIVITY_AWAITS_RECORDS, REPORT_WAITING, COMMAND_SUCCEEDED, FAILURE_NONE);
+	assert_true(status.is_stale);
+	view.is_looking_up = false;
+	wake();
+	is_at(ACTIVITY_COMMAND, REPORT_WAITING, COMMAND_RUNNING, FAILURE_NONE);
+	handle((struct steps_event){.kind = STEPS_COMMAND_ENDED});
+	is_at(ACTIVITY_CLEANING, REPORT_WAITING, COMMAND_SUCCEEDED, FAILURE_NONE);
+	wake();
+	is_at(ACTIVITY_CLEANING, REPORT_WAITING, COMMAND_SUCCEEDED, FAILURE_NONE);
+	step_succeeds();
+	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
+}
+
+static void without_a_release_or_a_command(void **state)
+{
+	(void)state;
+	begin_empty();
+	view.course.has_command = false;
+	is_at(ACTIVITY_NO_RELEASE, REPORT_WAITING, COMMAND_NONE, FAILURE_NONE);
+}
+
+static void through_a_turn(void **state)
+{
+	(void)state;
+	begin();
+	stage(5, 'b');
+	wake();
+	is_at(ACTIVITY_FETCHING, REPORT_FETCHING, COMMAND_SUCCEEDED, FAILURE_NONE);
+	step_succeeds();
+	is_at(ACTIVITY_AWAITS_TURN, REPORT_WAITING, COMMAND_SUCCEEDED, FAILURE_NONE);
+	does(after(STEPS_CHECK_MS), "check");
+	is_at(ACTIVITY_AWAITS_TURN, REPORT_WAITING, COMMAND_SUCCEEDED, FAILURE_NONE);
+	give_turn();
+	wake();
+	is_at(ACTIVITY_FETCHING, REPORT_FETCHING, COMMAND_SUCCEEDED, FAILURE_NONE);
+	step_succeeds();
+	command_succeeds();
+	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
+}
+
+static void a_machine_that_has_gone_back_by_itself_needs_nothing_of_a_rollback(void **state)
+{
+	(void)state;
+	begin();
+	stage(5, 'z');
+	records.staged.previous[0] = 'z';
+	does(wake(), "save stop fetch");
+	view.course.current = release(3, 'z');
+	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
+	step_succeeds();
+	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
+}
+
+static void a_hanging_command_holds_the_next_release_up(void **state)
+{
+	(void)state;
+	begin_command();
+	publish(6, 'c');
+	wake();
+	step_succeeds();
+	is_at(ACTIVITY_COMMAND, REPORT_WAITING, COMMAND_RUNNING, FAILURE_NONE);
+}
+
+static void a_failed_download_counts_during_its_next_try(void **state)
+{
+	(void)state;
+	begin_command();
+	publish(6, 'c');
+	wake();
+	step_fails();
+	is_at(ACTIVITY_FAILING, REPORT_FAILED, COMMAND_RUNNING, FAILURE_STEP);
+	after(STEPS_RETRY_MS);
+	is_at(ACTIVITY_FAILING, REPORT_FETCHING, COMMAND_RUNNING, FAILURE_STEP);
+}
+
+static void a_damaged_release_is_not_complete(void **state)
+{
+	(void)state;
+	begin();
+	after(STEPS_CHECK_MS);
+	does(step_fails(), "repair");
+	is_at(ACTIVITY_FETCHING, REPORT_FETCHING, COMMAND_SUCCEEDED, FAILURE_NONE);
+	handle((struct steps_event){.kind = STEPS_STEP_ENDED});
+	is_at(ACTIVITY_COMMAND, REPORT_WAITING, COMMAND_SUCCEEDED, FAILURE_NONE);
+}
+
+static void a_repair_hides_a_failed_command_unless_that_has_done_the_damage(void **state)
+{
+	(void)state;
+	begin_command();
+	after(STEPS_CHECK_MS);
+	step_fails();
+	does(command_fails(), "repair");
+	is_at(ACTIVITY_FETCHING, REPORT_FETCHING, COMMAND_FAILED, FAILURE_NONE);
+	begin_command();
+	command_ends(true, true);
+	step_succeeds();
+	does(step_fails(), "repair");
+	is_at(ACTIVITY_FAILING, REPORT_FAILED, COMMAND_FAILED, FAILURE_COMMAND);
+	assert_true(status.has_given_up);
+}
+
+static void a_failed_turn_stays_in_the_status(void **state)
+{
+	(void)state;
+	begin_turn();
+	command_fails();
+	command_succeeds();
+	is_at(ACTIVITY_FAILING, REPORT_FAILED, COMMAND_SUCCEEDED, FAILURE_TURN);
+	assert_true(status.has_failed_turn);
+}
+
+static void so_does_a_crash_that_it_cannot_go_back_from(void **state)
+{
+	(void)state;
+	begin_turn();
+	fails_switch = true;
+	view.course.self.port = 0;
+	restart(false);
+	is_at(ACTIVITY_FAILING, REPORT_FAILED, COMMAND_FAILED, FAILURE_TURN);
+	view.owes_command = false;
+	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(through_a_good_release),
+		cmocka_unit_test(without_a_release_or_a_command),
+		cmocka_unit_test(through_a_turn),
+		cmocka_unit_test(
+			a_machine_that_has_gone_back_by_itself_needs_nothing_of_a_rollback),
+		cmocka_unit_test(a_hanging_command_holds_the_next_release_up),
+		cmocka_unit_test(a_failed_download_counts_during_its_next_try),
+		cmocka_unit_test(a_damaged_release_is_not_complete),
+		cmocka_unit_test(a_repair_hides_a_failed_command_unless_that_has_done_the_damage),
+		cmocka_unit_test(a_failed_turn_stays_in_the_status),
+		cmocka_unit_test(so_does_a_crash_that_it_cannot_go_back_from),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
