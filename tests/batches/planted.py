@@ -24,6 +24,10 @@ FAULTS = [Fault(*row) for row in (
      "", "crashes its machine again", 3),
     ("takes an orderly stop for a crash", COURSE, "p.phase = PROBATION_PAUSED;", ";",
      "nothing has failed", 189),
+    ("never stops a command that hangs", "follow/steps.c", "&& at->now_ms < command->stop_ms", "",
+     NOT_THERE, 49),
+    ("is complete before its command has ended", "follow/steps_status.c", "|| v->owes_command)",
+     ")", TOO_MANY, 9691),
     # The check.
     ("goes on beside a machine in trouble", TALLY, "note_hold(o, m);", "", CANNOT_FINISH, 30),
     ("does not ask again before a batch", LEAD,

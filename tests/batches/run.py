@@ -22,7 +22,9 @@ from planted import FAULTS
 HERE = pathlib.Path(__file__).resolve().parent
 SRC = HERE.parents[1] / "src"
 MODULES = ("share/publish/batch share/publish/batch_tally share/publish/lead share/publish/plan "
-           "share/follow/course share/channel/verdict share/channel/channel_state "
+           "share/follow/course share/follow/overtaken share/follow/steps "
+           "share/follow/steps_command share/follow/steps_status share/follow/steps_target "
+           "share/channel/verdict share/channel/channel_state "
            "share/channel/history share/channel/label share/channel/record base/addr base/hex "
            "base/rng").split()
 CC = ["gcc", "-std=gnu17", "-D_GNU_SOURCE", f"-I{SRC}", "-O1", "-fsanitize=undefined",

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * A simulation of rollouts in batches, in virtual time. The decisions are those of the real pure
- * modules: plan, lead, batch, verdict, channel_state and course. What stands around them in the
- * programs is modelled here:
+ * modules: plan, lead, batch, verdict, channel_state, steps and course. What stands around them in
+ * the programs is modelled here:
  *
- *     world.c       draws a fleet, its releases and its faults from a seed, and lets the time pass
- *     follower.c    a machine: its dht share, its follower and its program; or a liar
- *     publisher.c   dht publish --batch: the directory, and rounds of requests as in peers/fanout.h
- *     oracle.c      judges what the machines really do
+ *     world.c          draws a fleet, its releases and its faults from a seed, and lets time pass
+ *     machine.c        a machine: its dht share, its disk and its program; or a liar
+ *     follower.c       carries out the actions of follow/steps.h on a machine
+ *     old_follower.c   imitates the followers of dht 0.5.0 and 0.6.0
+ *     publisher.c      dht publish --batch: the directory, and rounds of requests (peers/fanout.h)
+ *     oracle.c         judges what the machines really do
  *
  * A list is a letter. The fleet has 'b' as release 2, after 'a'. The first publisher brings 'n',
  * and a hotfix is 'x'; `enum story` has the other beginnings. Records are not signed, so a liar
@@ -17,7 +19,7 @@
 #define DHT_TESTS_BATCHES_SIM_H
 
 #include "base/rng.h"
-#include "share/follow/course.h"
+#include "share/follow/steps.h"
 #include "share/publish/lead.h"
 
 #define TICK_MS      25
@@ -43,6 +45,13 @@ enum story {
 };
 
 enum power { UP, FOLLOWER_STOPPED, SHUT_DOWN, CRASHED };
+
+/* The memory of an earlier version's follower. */
+struct old_follower {
+	struct course_release target, ready;
+	bool is_verified;
+	uint64_t retry_ms, stop_ms; /* of the command */
+};
 
 struct machine {
 	struct addr at;
@@ -73,10 +82,11 @@ struct machine {
 
 	/* and its memory. */
 	uint64_t wake_ms;
-	struct course_release target, ready;
-	bool is_verified, fetch_has_failed, command_has_failed;
-	uint64_t fetch_ms, command_ms, retry_ms, stop_ms; /* when these end; 0: none runs */
-	struct record switching; /* it is blocked in the switch to this until wake_ms */
+	uint64_t job_ms, command_ms; /* when these end; 0: none runs */
+	bool fetch_has_failed, command_has_failed;
+	bool has_started;
+	bool is_switching; /* a slow disk blocks it until wake_ms */
+	struct old_follower old;
 
 	/* For the oracle. */
 	bool is_out;     /* of service */
@@ -88,6 +98,8 @@ struct machine {
 	bool came_after_canary;
 	uint64_t killed_ms;
 	uint32_t crashed_by; /* the number of the release that has last crashed it */
+
+	struct steps steps; /* more of the memory; it is large, and seldom read */
 };
 
 /* One request of a round. */
@@ -197,6 +209,12 @@ static inline uint8_t letter_of(struct course_release r)
 	return (uint8_t)(r.list >> 40);
 }
 
+/* Whether it has kept the files of this record, which may be NULL. */
+static inline bool machine_has(const struct machine *m, const struct record *r)
+{
+	return r && r->sequence != 0 && m->kept & list_bit(r->list[0]);
+}
+
 static inline bool is_liar(const struct machine *m)
 {
 	return m->version >= SAYS_COMPLETE;
@@ -224,14 +242,32 @@ void world_wake(struct world *w, struct machine *m, uint64_t at_ms);
 /* Fills in the bytes, by which records are compared. */
 void world_sign(struct record *r);
 
-/* ---- follower.c ---- */
+/* ---- machine.c ---- */
 
-void machine_boot(struct world *w, struct machine *m);
 void machine_halt(struct world *w, struct machine *m, enum power how, uint64_t lasts_ms);
 void machine_tick(struct world *w, struct machine *m);
 
 /* Its dht share takes records. */
 void machine_receive(struct world *w, struct machine *m, const struct channel_state *s);
+
+/* What a follower does on it. */
+void machine_start_fetch(struct world *w, struct machine *m, const struct record *r);
+void machine_switch(struct world *w, struct machine *m, struct course_release r);
+void machine_start_command(struct world *w, struct machine *m);
+void machine_note_success(struct machine *m);
+
+/* Returns whether it has the files now. */
+bool machine_end_fetch(struct world *w, struct machine *m, const struct record *r);
+
+/* Sets command_has_failed. Returns false if the command has crashed the machine. */
+bool machine_end_command(struct world *w, struct machine *m);
+
+/* ---- follower.c and old_follower.c ---- */
+
+void follower_start(struct world *w, struct machine *m);
+void follower_stop(struct world *w, struct machine *m);
+void follower_tick(struct world *w, struct machine *m);
+void old_follower_tick(struct world *w, struct machine *m);
 
 /* ---- publisher.c ---- */
 

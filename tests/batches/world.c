@@ -54,7 +54,7 @@ int crypto_hash_sha256(unsigned char *out, const unsigned char *in, unsigned lon
 
 void world_wake(struct world *w, struct machine *m, uint64_t at_ms)
 {
-	if (m->power != UP || m->switching.sequence != 0 || m->wake_ms <= at_ms)
+	if (m->power != UP || m->is_switching || m->wake_ms <= at_ms)
 		return;
 	m->wake_ms = at_ms;
 	if (at_ms < w->wake_ms)

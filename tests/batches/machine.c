@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* A machine: its power, its dht share, its disk and its program; or a liar. */
+#include "sim.h"
+
+static void lie(struct machine *m)
+{
+	const struct record *goal = channel_state_goal(&m->held);
+	bool has_turn = channel_state_has_turn(&m->held, &m->at);
+
+	m->status = (struct follower_status){goal->sequence, goal->sequence, {goal->list[0]},
+		.report.state = REPORT_COMPLETE, .takes_turns = true};
+	if (m->version != SAYS_BEHIND)
+		return;
+	m->status.current = 1;
+	m->status.is_ready = !has_turn;
+	m->status.is_failing = has_turn;
+	m->status.report.state = has_turn ? REPORT_FAILED : REPORT_WAITING;
+}
+
+/* ---- The command ---- */
+
+static enum outcome outcome_of(const struct world *w, const struct machine *m)
+{
+	bool is_outage = w->now_ms >= w->outage_from_ms && w->now_ms < w->outage_until_ms;
+
+	if (m->crashes_going_back && m->is_going_back)
+		return CRASHES;
+	if (is_outage || m->is_flaky || w->now_ms < m->set_up_ms ||
+		(w->fails_hotfix && letter_of(m->current) == HOTFIX))
+		return FAILS;
+	if (m->fails_always || (m->fails_former && letter_of(m->current) == FORMER))
+		return FAILS;
+	return letter_of(m->current) == RELEASE ? m->outcome : SUCCEEDS;
+}
+
+bool machine_end_command(struct world *w, struct machine *m)
+{
+	enum outcome outcome = m->has_command ? outcome_of(w, m) : SUCCEEDS;
+
+	if (outcome == HANGS) /* it has started during an outage */
+		outcome = FAILS;
+	m->command_ms = 0;
+	m->is_flaky = false;
+	oracle_command_ends(w, m, outcome);
+	if (outcome == CRASHES) {
+		m->crashes_going_back = false;
+		machine_halt(w, m, CRASHED, world_between(w, 3000, 30000));
+		return false;
+	}
+	m->command_has_failed = outcome == FAILS;
+	if (outcome == KILLS)
+		m->dies_ms = w->now_ms + 1000;
+	return true;
+}
+
+void machine_start_command(struct world *w, struct machine *m)
+{
+	m->command_ms = outcome_of(w, m) == HANGS
+	                        ? NEVER
+	                        : w->now_ms + world_between(w, w->command_ms / 6, w->command_ms);
+	oracle_command_starts(w, m);
+}
+
+/* ---- The disk ---- */
+
+void machine_note_success(struct machine *m)
+{
+	m->owes_command = false;
+	m->worked |= list_bit(letter_of(m->current));
+}
+
+void machine_switch(struct world *w, struct machine *m, struct course_release r)
+{
+	const struct course_release from = m->current;
+
+	m->current = r;
+	m->owes_command = true;
+	m->command_has_failed = false;
+	m->command_ms = m->dies_ms = 0;
+	oracle_switches(w, m, from);
+}
+
+void machine_start_fetch(struct world *w, struct machine *m, const struct record *r)
+{
+	m->job_ms = w->now_ms + world_between(w, TICK_MS, machine_has(m, r) ? 100 : 5000);
+}
+
+bool machine_end_fetch(struct world *w, struct machine *m, const struct record *r)
+{
+	bool had_failed = m->fetch_has_failed;
+
+	m->job_ms = 0;
+	m->fetch_has_failed = m->has_full_disk && !machine_has(m, r);
+	if (!m->fetch_has_failed)
+		m->kept |= list_bit(r->list[0]);
+	else if (!had_failed)
+		m->down_ms = w->now_ms;
+	return !m->fetch_has_failed;
+}
+
+/* ---- The machine ---- */
+
+void machine_receive(struct world *w, struct machine *m, const struct channel_state *s)
+{
+	struct channel_state known = *s;
+
+	if (m->version == VERSION_050)
+		known.staged = (struct record){0};
+	if (!channel_state_merge(&m->held, &known, &m->at))
+		return;
+	world_announce(w, &m->held);
+	if (is_liar(m))
+		lie(m);
+	world_wake(w, m, w->now_ms);
+}
+
+void machine_halt(struct world *w, struct machine *m, enum power how, uint64_t lasts_ms)
+{
+	world_trace(w, "machine %zu halts (%d) for %llu ms", (size_t)(m - w->machines), how,
+		(unsigned long long)lasts_ms);
+	if (how != CRASHED && m->version == THIS_VERSION)
+		follower_stop(w, m);
+	if (how == SHUT_DOWN)
+		m->named_ms = w->now_ms + RECORD_LEAVING_S * UINT64_C(1000);
+	m->power = how;
+	m->has_failed = m->has_failed || how == CRASHED;
+	m->is_excused = true;
+	m->down_ms = w->now_ms;
+	m->wake_ms = w->now_ms + lasts_ms;
+	m->job_ms = m->command_ms = m->dies_ms = 0;
+	m->fetch_has_failed = m->command_has_failed = m->is_switching = m->has_started = false;
+	m->old = (struct old_follower){0};
+	m->status = (struct follower_status){m->status.current, m->status.sequence,
+		{m->status.list[0]}, .report.state = REPORT_INTERRUPTED, .is_gone = true,
+		.takes_turns = m->status.takes_turns};
+}
+
+static void boot(struct world *w, struct machine *m)
+{
+	m->power = UP;
+	m->renews_ms = m->wake_ms = w->now_ms;
+}
+
+static void announce(struct world *w, struct machine *m)
+{
+	if (w->now_ms < m->cut_ms || w->now_ms < w->server_ms)
+		return;
+	if (w->gossip.record.sequence > m->held.record.sequence)
+		machine_receive(w, m, &w->gossip);
+	if (w->now_ms < m->renews_ms)
+		return;
+	m->named_ms = w->now_ms + RECORD_TTL_S * UINT64_C(1000);
+	m->renews_ms = w->now_ms + RECORD_RENEW_MS;
+}
+
+static void plan_wake(struct world *w, struct machine *m)
+{
+	const struct steps *s = &m->steps;
+	const uint64_t events[] = {m->job_ms, m->command_ms, m->dies_ms, s->attempt.retry_ms,
+		s->command.attempt.retry_ms, s->command.stop_ms, s->current.check_ms,
+		m->old.retry_ms, m->old.stop_ms};
+	bool has_missed = m->renews_ms <= w->now_ms ||
+	                  w->gossip.record.sequence > m->held.record.sequence;
+
+	m->wake_ms = has_missed ? w->now_ms + 1000 : m->renews_ms;
+	for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++)
+		if (events[i] > w->now_ms && events[i] < m->wake_ms)
+			m->wake_ms = events[i];
+}
+
+void machine_tick(struct world *w, struct machine *m)
+{
+	if (m->power != UP)
+		boot(w, m);
+	if (m->version == THIS_VERSION && !m->has_started)
+		follower_start(w, m);
+	announce(w, m);
+	if (m->dies_ms != 0 && w->now_ms >= m->dies_ms) {
+		m->killed_ms = w->now_ms;
+		machine_halt(w, m, CRASHED, 200000);
+	} else if (m->version == THIS_VERSION) {
+		follower_tick(w, m);
+	} else if (!is_liar(m)) {
+		old_follower_tick(w, m);
+	}
+	if (m->power != UP)
+		return;
+	if (m->is_switching) {
+		m->wake_ms = w->now_ms + world_between(w, 100, 800);
+		return;
+	}
+	if (m->state.record.sequence != 0 && m->worked & list_bit(m->state.record.list[0]) &&
+		!is_liar(m))
+		m->status.worked = m->state.record.sequence;
+	plan_wake(w, m);
+}
