@@ -108,9 +108,10 @@ libshare_a_SOURCES = \
 	src/share/follow/course.c src/share/follow/course.h \
 	src/share/follow/overtaken.c src/share/follow/overtaken.h \
 	src/share/follow/follower.c src/share/follow/follower.h \
+	src/share/follow/follower_actions.c \
 	src/share/follow/follower_impl.h \
+	src/share/follow/follower_jobs.c \
 	src/share/follow/follower_status.c \
-	src/share/follow/follower_steps.c \
 	src/share/follow/follower_switch.c \
 	src/share/follow/inherited.c src/share/follow/inherited.h \
 	src/share/follow/job.c src/share/follow/job.h \

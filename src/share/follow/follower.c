@@ -4,7 +4,6 @@
 
 #include "base/exitcode.h"
 #include "share/follow/follower_impl.h"
-#include "share/line/local_service.h"
 #include "sys/clock.h"
 #include "sys/notify.h"
 #include "cli/interrupt.h"
@@ -14,6 +13,11 @@
 
 #define POLL_MS  1000 /* between two checks of the folder and the clock */
 #define GUARD_MS 100  /* the same while a download may use up --min-free */
+
+static uint64_t sooner(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
 
 /* Opens the folder, or the one that has taken its place. Returns 0 or the exit status. */
 static int open_store(struct follower *follower)
@@ -25,30 +29,27 @@ static int open_store(struct follower *follower)
 
 	channel_state_merge(&follower->own.state, &follower->store.saved,
 		&follower->store.saved.staged.machine);
-	follower->history_known = follower->store.saved.record.sequence;
-	follower->seen = (struct channel_state){0};
-	follower->ready = (struct ready){0};
-	follower->fingerprint = 0;
 	follower->presence.has_tidied = false;
-	if (status == 0)
-		follower_resume(follower);
+	follower->is_open = status == 0;
+	if (follower->is_open)
+		follower_handle(follower, follower_resume(follower));
 	return status;
 }
 
 static void close_store(struct follower *follower)
 {
-	follower_note(follower, COURSE_STOP);
-	job_stop(&follower->files.job, 0);
-	job_stop(&follower->command.job, GRACE_MS);
-	follower->files = follower->command = (struct attempt){0};
-	job_stop(&follower->history, 0);
+	if (follower->is_open)
+		follower_handle(follower, (struct steps_event){.kind = STEPS_STOP});
+	job_stop(&follower->step_job, 0);
+	job_stop(&follower->command_job, GRACE_MS);
+	job_stop(&follower->history_job, 0);
 	store_close(&follower->store);
 }
 
 /* For --once: whether nothing more will happen. */
 static bool is_over(const struct follower *follower)
 {
-	if (follower->files.job.pid != 0 || follower->command.job.pid != 0)
+	if (follower->step_job.pid != 0 || follower->command_job.pid != 0)
 		return false;
 	return follower->finder.error != 0 ||
 	       (finder_is_done(&follower->finder) && follower->presence.pending == 0);
@@ -62,74 +63,47 @@ static void add_outcome(const struct follower *follower, struct fault *f)
 	follower_describe_current(follower, state);
 	text_append(f->hint, sizeof(f->hint), "; ", state);
 	text_append(f->hint, sizeof(f->hint), ": ",
-		follower->has_changed_files ? CURE_CHANGED_FILES
-					    : "fix the cause, and repeat this command");
+		follower->steps.command.has_changed_files
+			? CURE_CHANGED_FILES
+			: "fix the cause, and repeat this command");
 }
 
 static int once_result(struct follower *follower)
 {
 	struct console *c = &follower->session->console;
+	const struct fault *failure = follower_failure(follower);
 
-	if (follower_failure(follower)->status != 0)
-		c->fault = *follower_failure(follower);
+	if (failure)
+		c->fault = *failure;
 	else if (follower->finder.error != 0)
 		connect_fault(follower->session, follower->finder.error);
 	else if (follower->own.state.record.sequence == 0 && follower->finder.silence[0])
 		fault_set(&c->fault, EXIT_NO_ANSWER, "noAnswer", follower->finder.silence,
 			"cannot reach any machine that has a release of %s",
 			follower->conf->channel.text);
-	else if (follower->current.sequence == 0)
+	else if (follower->view.course.current.sequence == 0)
 		fault_set(&c->fault, EXIT_NOT_FOUND, "nobody",
 			"check the channel's name, or run 'dht publish' first",
 			"nobody has a release of %s", follower->conf->channel.text);
 	else if (follower->finder.silence[0])
 		console_warn(c, "cannot reach a machine that may have a newer release: %s",
 			follower->finder.silence);
-	if (follower_failure(follower)->status != 0)
+	if (failure)
 		add_outcome(follower, &c->fault);
 	return c->fault.status;
-}
-
-/* --once may run every minute, so it warns only of a release that it has just fetched. */
-static void warn_of_exposure(struct follower *follower)
-{
-	if (follower->has_checked_users ||
-		(follower->conf->is_once && follower->step != STEP_FETCH))
-		return;
-	const struct local_service service = local_service_find(follower->store.path);
-	follower->has_checked_users = service.at.port != 0;
-	if (service.serves_all_users)
-		console_warn(&follower->session->console,
-			"%s has private files, but any local user can fetch them from dht share: "
-			"use a share key, and set share.users on every machine; see "
-			"dht-security(7)",
-			follower->store.path);
-}
-
-/* A release may take several jobs: after a failure, or if it is fetched before its turn. */
-static void count_traffic(struct follower *follower, const struct job_result *r)
-{
-	uint64_t list = keep_list_id(follower->target.list);
-
-	if (follower->step != STEP_FETCH || r->transferred == 0)
-		return;
-	if (follower->traffic.list != list)
-		follower->traffic = (struct traffic){.list = list};
-	follower->traffic.bytes += r->bytes;
-	follower->traffic.transferred += r->transferred;
-	no_delta_add(&follower->traffic.no_delta, r->no_delta);
 }
 
 /* Returns false after a signal. */
 static bool await_event(struct follower *follower, uint64_t due_ms)
 {
 	struct dht *dht = follower->session->dht;
-	struct attempt *files = &follower->files, *command = &follower->command;
+	const struct job *jobs[] = {
+		&follower->step_job, &follower->command_job, &follower->history_job};
 	struct pollfd fds[] = {{.fd = follower->signals, .events = POLLIN},
-		{.fd = files->job.pid != 0 ? files->job.fd : -1, .events = POLLIN},
-		{.fd = command->job.pid != 0 ? command->job.fd : -1, .events = POLLIN},
+		{.fd = jobs[0]->pid != 0 ? jobs[0]->fd : -1, .events = POLLIN},
+		{.fd = jobs[1]->pid != 0 ? jobs[1]->fd : -1, .events = POLLIN},
 		{.fd = follower->presence.fd, .events = POLLIN},
-		{.fd = follower->history.pid != 0 ? follower->history.fd : -1, .events = POLLIN},
+		{.fd = jobs[2]->pid != 0 ? jobs[2]->fd : -1, .events = POLLIN},
 		{.fd = dht_fd(dht), .events = POLLIN}};
 	int dht_ms = dht_timeout_ms(dht);
 
@@ -141,20 +115,13 @@ static bool await_event(struct follower *follower, uint64_t due_ms)
 	/* The command may have got the same signal, and then it has not failed. */
 	if (fds[0].revents)
 		return false;
-	if (fds[1].revents) {
-		if (files->job.result->has_private)
-			warn_of_exposure(follower);
-		count_traffic(follower, files->job.result);
-		follower_end_step(follower, job_finish(&files->job, &files->failure));
-	}
-	if (fds[2].revents) {
-		follower->has_changed_files = command->job.result->has_changed_files;
-		job_finish(&command->job, &command->failure);
-		follower_end_command(follower);
-	}
+	if (fds[1].revents)
+		follower_handle(follower, follower_end_step(follower));
+	if (fds[2].revents)
+		follower_handle(follower, follower_end_command(follower));
 	if (fds[4].revents)
-		follower_end_history(follower);
-	job_reap_orphans((const struct job *[]){&files->job, &command->job, &follower->history}, 3);
+		follower_handle(follower, follower_end_history(follower, &(struct history){0}));
+	job_reap_orphans(jobs, sizeof(jobs) / sizeof(jobs[0]));
 	if (dht_process(dht) != 0)
 		poll(NULL, 0, POLL_MS);
 	return true;
@@ -198,11 +165,11 @@ static int follow(struct follower *follower)
 			if (open_store(follower) != 0)
 				return follower->session->console.fault.status;
 		}
-		follower_advance(follower);
+		follower_handle(follower, (struct steps_event){.kind = STEPS_WAKE});
 		follower_update_status(follower);
 		service_log_run();
 		due_ms = sooner(due_ms, presence_step(&follower->presence, &follower->own));
-		if (!channel_state_equal(&follower->seen, &follower->own.state))
+		if (!channel_state_equal(&follower->steps.seen, &follower->own.state))
 			continue;
 		if (!follower->conf->is_once)
 			end_former_names(follower);
@@ -247,7 +214,6 @@ int follower_run(struct session *s, const struct follower_conf *conf)
 		return connect_fault(s, DHT_ERR_MEMORY);
 	follower->session = s;
 	follower->conf = conf;
-	follower->wait_ms = WAIT_MS;
 	follower->own = (struct message){conf->channel, .has_follower = true,
 		.follower = {.is_once = conf->is_once, .takes_turns = !conf->is_once}};
 	int status = open_store(follower);

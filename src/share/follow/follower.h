@@ -4,19 +4,13 @@
  *
  *     finder.h, presence.h ─▶ a record ─▶ assemble.h ─▶ the switch ─▶ the command ─▶ deleting
  *
- *     follower.c          the loop, and --once
- *     follower_steps.c    what to do next
- *     follower_switch.c   the link and the command
- *     follower_status.c   what it says of itself
+ * steps.h decides what comes next, and these files do it:
  *
- * The next step follows from the records (course.h) and from what is on the disk (store.h),
- * so a restart goes on where the follower was. A step that fails is tried again, less and less
- * often. A newer record stops a download at once. The command runs beside the next release's
- * download, and is stopped FOLLOWER_PATIENCE_MS after that is whole. In between, the current
- * release is checked, and repaired if somebody has changed it.
- *
- * A command that changes a listed file has failed, because the repair would undo its work. It is
- * not run again for that release. No repair runs beside the command, as it would hide the change.
+ *     follower.c           the loop, and --once
+ *     follower_actions.c   what it sees, and who carries out each action
+ *     follower_jobs.c      the jobs that fetch, check and delete releases
+ *     follower_switch.c    the link and the command
+ *     follower_status.c    what it says of itself
  */
 #ifndef DHT_SHARE_FOLLOW_FOLLOWER_H
 #define DHT_SHARE_FOLLOW_FOLLOWER_H
@@ -24,8 +18,6 @@
 #include "share/peers/neighbours.h"
 #include "cli/channel.h"
 #include "session/session.h"
-
-#define FOLLOWER_PATIENCE_MS 10000
 
 struct follower_conf {
 	struct channel channel;

@@ -3,47 +3,19 @@
 #include "share/follow/follower_impl.h"
 #include "sys/notify.h"
 
-/* Whether `current` is not the goal, or not all of it. */
-static bool is_behind(const struct follower *follower)
+static enum steps_failure failure_kind(const struct follower *follower)
 {
-	const struct course c = follower_course(follower);
-
-	return follower->step == STEP_REPAIR || course_is_behind(&c);
-}
-
-static bool awaits_turn(const struct follower *follower)
-{
-	const struct course c = follower_course(follower);
-	const struct record *goal = course_goal(&c);
-
-	return goal->is_staged && course_to_prefetch(&c) == goal &&
-	       follower_is_ready(follower, goal) && course_to_run(&c) != goal;
+	return steps_failure(&follower->steps, &follower->view);
 }
 
 const struct fault *follower_failure(const struct follower *follower)
 {
-	const struct course c = follower_course(follower);
-
-	if (course_has_failed_turn(&c))
-		return &follower->failed_turn;
-	/* The repair of what the command has changed does not interrupt the command's failure. */
-	bool lacks_files = follower->has_changed_files ? course_is_behind(&c) : is_behind(follower);
-	if (lacks_files || !follower_owes_command(follower))
-		return &follower->files.failure;
-	return course_must_go_back(&c) ? &follower->failed_turn : &follower->command.failure;
-}
-
-static enum command_state describe_command(const struct follower *follower)
-{
-	const struct course c = follower_course(follower);
-
-	if (!c.has_command)
-		return COMMAND_NONE;
-	if (!follower_owes_command(follower))
-		return COMMAND_SUCCEEDED;
-	if (follower->command.failure.status != 0 || course_must_go_back(&c))
-		return COMMAND_FAILED;
-	return COMMAND_RUNNING;
+	switch (failure_kind(follower)) {
+	case FAILURE_STEP: return &follower->step_failure;
+	case FAILURE_COMMAND: return &follower->command_failure;
+	case FAILURE_TURN: return &follower->turn_failure;
+	default: return NULL;
+	}
 }
 
 static void describe_failure(const struct follower *follower, char out[static REPORT_REASON_MAX])
@@ -53,7 +25,7 @@ static void describe_failure(const struct follower *follower, char out[static RE
 	/* What is left over may be why the disk is full. */
 	if (f->hint[0])
 		snprintf(out, REPORT_REASON_MAX, "%.350s: %.140s", f->message, f->hint);
-	else if (follower->left_over[0] && is_behind(follower))
+	else if (follower->left_over[0] && steps_is_behind(&follower->steps, &follower->view))
 		snprintf(out, REPORT_REASON_MAX, "%.250s; %.240s", f->message, follower->left_over);
 	else
 		snprintf(out, REPORT_REASON_MAX, "%.490s", f->message);
@@ -84,57 +56,41 @@ static void describe_lookup_error(
 			dht_strerror(follower->presence.error));
 }
 
-static struct report describe(
-	const struct follower *follower, uint32_t goal, const char *lookup_error)
+static void describe_activity(const struct follower *follower, enum steps_activity activity,
+	const char *lookup_error, char out[static REPORT_REASON_MAX])
 {
-	bool is_fetching = is_behind(follower) && follower->files.job.pid != 0 &&
-	                   (follower->step == STEP_FETCH || follower->step == STEP_REPAIR);
-	bool is_cleaning = !channel_state_is_staged(&follower->own.state) &&
-	                   (!follower->is_clean || follower->step == STEP_CLEAN);
-	struct report r = {.state = REPORT_WAITING};
-
-	if (follower_failure(follower)->status != 0) {
-		bool is_retrying = is_fetching &&
-		                   follower_failure(follower) != &follower->command.failure;
-		r.state = is_retrying ? REPORT_FETCHING : REPORT_FAILED;
-		describe_failure(follower, r.reason);
-	} else if (is_fetching) {
-		r.state = REPORT_FETCHING;
-		if (follower_has_old_target(follower))
-			snprintf(r.reason, sizeof(r.reason), "it loads release %u first",
-				follower->target.sequence);
-	} else if (awaits_turn(follower)) {
-		snprintf(r.reason, sizeof(r.reason),
-			"it has the files of release %u, and waits for its turn", goal);
-	} else if (follower->step == STEP_NONE && follower->target.sequence != 0) {
-		strcpy(r.reason, "it asks other machines for newer releases before it switches");
-	} else if (is_behind(follower) || follower_owes_command(follower)) {
-		strcpy(r.reason, "the command is running");
-	} else if (goal == 0) {
-		snprintf(r.reason, sizeof(r.reason), "no release is known yet%s%.400s",
+	switch (activity) {
+	case ACTIVITY_FAILING: describe_failure(follower, out); break;
+	case ACTIVITY_FETCHING:
+		if (steps_has_old_target(&follower->steps, &follower->view))
+			snprintf(out, REPORT_REASON_MAX, "it loads release %u first",
+				follower->steps.target.sequence);
+		break;
+	case ACTIVITY_AWAITS_TURN:
+		snprintf(out, REPORT_REASON_MAX,
+			"it has the files of release %u, and waits for its turn",
+			follower->own.follower.sequence);
+		break;
+	case ACTIVITY_AWAITS_RECORDS:
+		strcpy(out, "it asks other machines for newer releases before it switches");
+		break;
+	case ACTIVITY_COMMAND: strcpy(out, "the command is running"); break;
+	case ACTIVITY_NO_RELEASE:
+		snprintf(out, REPORT_REASON_MAX, "no release is known yet%s%.400s",
 			*lookup_error ? ": " : "", lookup_error);
-	} else if (is_cleaning) {
-		strcpy(r.reason, "old releases are being deleted");
-	} else {
-		r.state = REPORT_COMPLETE;
-		strcpy(r.reason, *lookup_error ? lookup_error : follower->left_over);
+		break;
+	case ACTIVITY_CLEANING: strcpy(out, "old releases are being deleted"); break;
+	case ACTIVITY_COMPLETE: strcpy(out, *lookup_error ? lookup_error : follower->left_over);
 	}
-	return r;
 }
 
 static void fill_status(struct follower *follower, const char *lookup_error)
 {
 	struct follower_status *s = &follower->own.follower;
 	const struct record *newest = &follower->own.state.record;
-	const struct course c = follower_course(follower);
+	enum steps_activity activity = steps_describe(&follower->steps, &follower->view, s);
 
-	course_describe(&c, s);
-	s->report = describe(follower, s->sequence, lookup_error);
-	s->command = describe_command(follower);
-	s->has_given_up = follower->has_changed_files;
-	s->is_ready = awaits_turn(follower);
-	s->is_failing = follower_failure(follower)->status != 0;
-	s->is_stale = follower->finder.withheld[0];
+	describe_activity(follower, activity, lookup_error, s->report.reason);
 	s->worked = keep_has_worked(&follower->store.worked, keep_list_id(newest->list))
 	                    ? newest->sequence
 	                    : 0;
@@ -142,22 +98,22 @@ static void fill_status(struct follower *follower, const char *lookup_error)
 
 static uint32_t failing_release(const struct follower *follower)
 {
-	if (follower_failure(follower) == &follower->failed_turn)
+	uint32_t target = follower->steps.target.sequence;
+
+	if (failure_kind(follower) == FAILURE_TURN)
 		return follower->store.probation.release.sequence;
-	return follower->target.sequence ? follower->target.sequence : follower->current.sequence;
+	return target ? target : follower->view.course.current.sequence;
 }
 
 /* What the follower does about its failure, and what is left to the operator. */
 static const char *next_action(const struct follower *follower)
 {
-	const struct fault *f = follower_failure(follower);
-
-	if (f == &follower->failed_turn)
+	if (failure_kind(follower) == FAILURE_TURN)
 		return "does not retry the failed release: fix the cause, and run 'dht publish' "
 		       "again";
-	if (f != &follower->command.failure)
+	if (failure_kind(follower) != FAILURE_COMMAND)
 		return "keeps trying";
-	if (follower->has_changed_files)
+	if (follower->steps.command.has_changed_files)
 		return "restores the file, but does not retry the command: " CURE_CHANGED_FILES;
 	return "retries the command: if the release is bad, choose a good one from 'dht releases', "
 	       "and run 'dht publish NAME --rollback --to N'";
@@ -165,11 +121,11 @@ static const char *next_action(const struct follower *follower)
 
 void follower_describe_current(const struct follower *follower, char out[static FOLLOWER_STATE_MAX])
 {
-	if (follower->current.sequence == 0)
+	if (follower->view.course.current.sequence == 0)
 		strcpy(out, "this machine has no release yet");
 	else
 		snprintf(out, FOLLOWER_STATE_MAX, "this machine is at release %u",
-			follower->current.sequence);
+			follower->view.course.current.sequence);
 }
 
 static void log_trouble(const struct follower *follower, const char *trouble)
@@ -205,15 +161,16 @@ void follower_update_status(struct follower *follower)
 	if (s->current != 0)
 		snprintf(current, sizeof(current), "at release %u", s->current);
 	/* Any user can read this line, and what a command prints may be secret. */
-	if (s->is_failing && follower_failure(follower) != &follower->files.failure)
+	if (s->is_failing && failure_kind(follower) != FAILURE_STEP)
 		notify_passing("STATUS=%s; release %u: %.*s", current, failing_release(follower),
 			(int)strcspn(r->reason, ":"), r->reason);
 	else if (*trouble)
 		notify_passing("STATUS=%s; %s", current, trouble);
 	else if (r->state == REPORT_FETCHING)
 		notify_passing("STATUS=%s; fetching release %u", current,
-			follower_has_old_target(follower) ? follower->target.sequence
-							  : s->sequence);
+			steps_has_old_target(&follower->steps, &follower->view)
+				? follower->steps.target.sequence
+				: s->sequence);
 	else
 		notify_passing("STATUS=%s%s%s", current, r->reason[0] ? "; " : "", r->reason);
 }

@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Starts the jobs of a follower's steps and the one for the history, and takes their results. */
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "share/channel/history_fetch.h"
+#include "share/follow/follower_impl.h"
+#include "share/line/local_service.h"
+#include "session/connect.h"
+
+#define WAIT_ONCE_MS 30000
+#define HISTORY_FROM 3 /* machines that are asked for the history at a time */
+
+/* ---- In a job ---- */
+
+/* A job makes connections of its own, and prints only warnings. Nobody else may write to a release
+ * from which a command may run something. */
+static struct assemble_conf enter_job(const struct follower *follower, struct job_result *r)
+{
+	const struct follower_conf *conf = follower->conf;
+	const struct channel_state *state = &follower->own.state;
+	uint64_t wait_ms = steps_patience_ms(&follower->steps, &follower->view);
+
+	follower->session->dht = NULL;
+	follower->session->console.output = OUTPUT_JSON;
+	if (conf->command)
+		umask(umask(0077) | S_IWGRP | S_IWOTH);
+	return (struct assemble_conf){&follower->store, follower->session,
+		{.near = &conf->near,
+			.wait_ms = conf->is_once ? WAIT_ONCE_MS : wait_ms,
+			.rate = conf->rate,
+			.connections = conf->connections,
+			.is_stalled = &r->is_stalled},
+		conf->keep, conf->min_free,
+		channel_state_is_staged(state) ? keep_list_id(state->staged.previous) : 0,
+		keep_list_id(state->before.list), follower->folder};
+}
+
+/* Returns the fingerprint of the folder with this list, or 0 if that is not known. */
+static uint64_t known_fingerprint(const struct follower *follower, uint64_t list)
+{
+	const struct steps *s = &follower->steps;
+
+	if (list == follower->view.course.current.list)
+		return s->current.fingerprint;
+	return list == s->ready.release.list ? s->ready.fingerprint : 0;
+}
+
+static void fetch_target(
+	const struct follower *follower, struct assemble_conf conf, struct job_result *r)
+{
+	const struct steps *s = &follower->steps;
+	uint64_t list = keep_list_id(s->target.list);
+	bool spares_previous = steps_awaits_command(s, &follower->view);
+
+	/* A follower that is always behind never gets to STEP_CLEAN. */
+	if (s->overtaken.has_abandoned && !channel_state_is_staged(&follower->own.state))
+		assemble_drop_surplus(&conf, list, spares_previous);
+	assemble_release(&conf, &s->target, known_fingerprint(follower, list), r);
+	if (r->fault.status != 0) {
+		assemble_restore_reserve(&conf, list);
+	} else if (steps_only_prefetches(s, &follower->view)) {
+		/* STEP_CLEAN waits for an ordinary record, so held releases would pile up. An
+		 * earlier one is deleted only now, because the new one has taken its unchanged
+		 * files from there. The new one does not count for --keep. */
+		conf.keep++;
+		assemble_drop_surplus(&conf, list, spares_previous);
+	}
+}
+
+static void work_at_step(const void *arg, struct job_result *r)
+{
+	const struct follower *follower = arg;
+	const struct steps *s = &follower->steps;
+	const struct channel_state *state = &follower->own.state;
+	const struct assemble_conf conf = enter_job(follower, r);
+
+	switch (s->step) {
+	case STEP_FETCH: fetch_target(follower, conf, r); return;
+	case STEP_CHECK: assemble_check(&conf, &follower->folder, s->current.fingerprint, r); break;
+	case STEP_REPAIR: assemble_repair(&conf, &follower->folder, r); break;
+	default: assemble_clean(&conf, &r->fault);
+	}
+	/* Other programs may use up the reserve while the follower is idle. */
+	if (!steps_awaits_command(s, &follower->view))
+		assemble_restore_reserve(&conf,
+			channel_state_is_staged(state) ? keep_list_id(state->staged.list) : 0);
+}
+
+static void fetch_history(const void *arg, struct job_result *r)
+{
+	const struct follower *follower = arg;
+	struct neighbours near = follower->conf->near;
+	struct history_fetch fetch = {&follower->conf->channel, .near = &near};
+
+	(void)enter_job(follower, r);
+	neighbours_default(&near);
+	history_add_state(&fetch.history, &follower->own.state);
+	if (connect_open(follower->session) != 0 ||
+		history_fetch(&fetch, follower->session->dht, HISTORY_FROM) != 0)
+		return;
+	if (follower->presence.at.port != 0)
+		history_fetch_hand_over(&fetch, &follower->presence.at);
+	r->history = fetch.history;
+}
+
+/* ---- The history ---- */
+
+struct steps_event follower_start_history(struct follower *follower)
+{
+	int status = job_start(&follower->history_job, fetch_history, follower, &(struct fault){0});
+
+	return (struct steps_event){.kind = status == 0 ? STEPS_GO_ON : STEPS_HISTORY_ENDED};
+}
+
+struct steps_event follower_end_history(struct follower *follower, struct history *got)
+{
+	*got = follower->history_job.result->history;
+	job_finish(&follower->history_job, &(struct fault){0});
+	return (struct steps_event){STEPS_HISTORY_ENDED, .history = got};
+}
+
+/* ---- The steps ---- */
+
+/* --once may run every minute, so it warns only of a release that it has just fetched. */
+static void warn_of_exposure(struct follower *follower)
+{
+	if (follower->has_checked_users ||
+		(follower->conf->is_once && follower->steps.step != STEP_FETCH))
+		return;
+	const struct local_service service = local_service_find(follower->store.path);
+	follower->has_checked_users = service.at.port != 0;
+	if (service.serves_all_users)
+		console_warn(&follower->session->console,
+			"%s has private files, but any local user can fetch them from dht share: "
+			"use a share key, and set share.users on every machine; see "
+			"dht-security(7)",
+			follower->store.path);
+}
+
+/* A release may take several jobs: after a failure, or if it is fetched before its turn. */
+static void count_traffic(struct follower *follower, const struct job_result *r)
+{
+	uint64_t list = keep_list_id(follower->steps.target.list);
+
+	if (follower->steps.step != STEP_FETCH || r->transferred == 0)
+		return;
+	if (follower->traffic.list != list)
+		follower->traffic = (struct traffic){.list = list};
+	follower->traffic.bytes += r->bytes;
+	follower->traffic.transferred += r->transferred;
+	no_delta_add(&follower->traffic.no_delta, r->no_delta);
+}
+
+static void find_left_over(struct follower *follower)
+{
+	char text[REPORT_REASON_MAX] = "";
+	struct store_name *names;
+	size_t count = store_list(&follower->store, STORE_LEFT_OVER, &names);
+
+	if (count > 0)
+		snprintf(text, sizeof(text),
+			"files that dht has not written are left over in %zu old release%s "
+			"%.300s/" STORE_RELEASES "/%s",
+			count, count > 1 ? "s, such as" : ",", follower->store.path, names[0].text);
+	free(names);
+	if (*text && strcmp(text, follower->left_over) != 0)
+		console_warn(&follower->session->console, "%s: remove them yourself", text);
+	strcpy(follower->left_over, text);
+}
+
+/* The step's error is in step_failure. What cleaning and checking have found is only logged. */
+static struct steps_event step_result(struct follower *follower, uint64_t fingerprint)
+{
+	const struct fault *f = &follower->step_failure;
+	bool only_warns = follower->steps.step == STEP_CLEAN || follower->steps.step == STEP_CHECK;
+	struct stat list = {0};
+
+	if (only_warns)
+		find_left_over(follower);
+	if (only_warns && f->status != 0)
+		console_warn(&follower->session->console, "%s%s%s", f->message,
+			f->hint[0] ? ": " : "", f->hint);
+	(void)fstatat(follower->store.releases, store_mark(&follower->folder, STORE_WHOLE).text,
+		&list, 0);
+	return (struct steps_event){STEPS_STEP_ENDED, .has_failed = f->status != 0,
+		.fingerprint = fingerprint, .list_bytes = (uint64_t)list.st_size};
+}
+
+struct steps_event follower_start_step(struct follower *follower)
+{
+	struct fault f = {0};
+
+	if (job_start(&follower->step_job, work_at_step, follower, &f) == 0)
+		return (struct steps_event){.kind = STEPS_GO_ON};
+	follower->step_failure = f;
+	return step_result(follower, 0);
+}
+
+struct steps_event follower_end_step(struct follower *follower)
+{
+	struct job *job = &follower->step_job;
+
+	if (job->result->has_private)
+		warn_of_exposure(follower);
+	count_traffic(follower, job->result);
+	return step_result(follower, job_finish(job, &follower->step_failure));
+}
