@@ -70,7 +70,7 @@ void assemble_snapshot_fini(struct assemble_snapshot *shot);
 const char *assemble_find_change(struct assemble_snapshot *shot);
 
 /* Deletes the releases that --keep has no place for. Only the names of a release's list are
- * deleted, with what a fetch has left, and Python's bytecode. */
+ * deleted, with what a fetch has left, symbolic links, and Python's bytecode. */
 void assemble_clean(const struct assemble_conf *conf, struct fault *f);
 
 /* The same during a download. The last two arguments are as in struct keep_rules. */

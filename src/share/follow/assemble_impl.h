@@ -47,7 +47,7 @@ enum pruning {
 	PRUNE_BEGIN,  /* what the list lacks, except for partial files that it can use */
 	PRUNE_FINISH, /* all that the list lacks */
 	PRUNE_TRACES, /* what a fetch has added */
-	PRUNE_OWN,    /* that, what the list has, and Python's bytecode */
+	PRUNE_OWN,    /* that, what the list has, symbolic links, and Python's bytecode */
 };
 
 struct pruner {

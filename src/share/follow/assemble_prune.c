@@ -11,6 +11,7 @@
 #include "share/fetch/trash.h"
 #include "share/follow/assemble_impl.h"
 #include "sys/fd.h"
+#include "sys/path.h"
 
 int assemble_fault(const struct store *s, const char *name, int error, struct fault *f)
 {
@@ -51,7 +52,8 @@ const struct sums_entry *assemble_listed(
 struct prune_walk {
 	struct pruner *pruner;
 	int releases;
-	uint8_t (*hashes)[32]; /* those of the list, sorted; NULL until they are needed */
+	uint8_t (*hashes)[32];    /* those of the list, sorted; NULL until they are needed */
+	char last_link[PATH_MAX]; /* the path of the last symbolic link that was to go */
 };
 
 static int compare_hashes(const void *a, const void *b)
@@ -110,6 +112,15 @@ static bool is_bytecode(const struct walk_entry *e)
 	       fnmatch("*/__pycache__/*.pyc*", e->path, 0) == 0;
 }
 
+/* A symbolic link holds no data, and nor does a folder that was made for such links. A folder is
+ * visited after its contents, and stays unless it is empty by then. */
+static bool is_link_or_its_folder(struct prune_walk *w, const struct walk_entry *e)
+{
+	if (S_ISLNK(e->st.st_mode))
+		strcpy(w->last_link, e->path);
+	return path_is_within(w->last_link, e->path);
+}
+
 static bool is_to_go(struct prune_walk *w, const struct walk_entry *e)
 {
 	const struct pruner *p = w->pruner;
@@ -126,7 +137,7 @@ static bool is_to_go(struct prune_walk *w, const struct walk_entry *e)
 		return !is_file || !names_listed_hash(w, e->name);
 	case PRUNE_FINISH: return !entry;
 	case PRUNE_TRACES: return !entry && is_trace(e);
-	default: return entry || is_trace(e) || is_bytecode(e);
+	default: return is_link_or_its_folder(w, e) || entry || is_trace(e) || is_bytecode(e);
 	}
 }
 

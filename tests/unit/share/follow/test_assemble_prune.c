@@ -31,7 +31,7 @@ static void assert_pruning(enum pruning what, const char *list, const char *stay
 static void an_old_release_leaves_what_others_have_written(void **state)
 {
 	(void)state;
-	assert_pruning(PRUNE_OWN, LIST, "r/ r/log r/data/ r/own>log r/SHA256SUMS r/main.pyc",
+	assert_pruning(PRUNE_OWN, LIST, "r/ r/log r/data/ r/SHA256SUMS r/main.pyc",
 		LISTED " r/.dht-lock r/__pycache__/ r/__pycache__/a.pyc r/in/__pycache__/ "
 		       "r/in/__pycache__/a.pyc.7");
 }
@@ -39,7 +39,15 @@ static void an_old_release_leaves_what_others_have_written(void **state)
 static void a_name_of_another_kind_is_not_the_listed_one(void **state)
 {
 	(void)state;
-	assert_pruning(PRUNE_OWN, LIST, "r/ r/file/ r/folder>file r/link", "r/in/");
+	assert_pruning(PRUNE_OWN, LIST, "r/ r/file/ r/link", "r/in/");
+}
+
+static void a_link_goes_with_its_folders_and_what_it_leads_to_stays(void **state)
+{
+	(void)state;
+	assert_pruning(PRUNE_OWN, LIST, "out/ out/data r/ r/mixed/ r/mixed/log r/empty/",
+		"r/uploads>../out r/env>../out/data r/mixed/link>log r/a/ r/a/b/ "
+	        "r/a/b/gone>nothing");
 }
 
 static void a_pipe_is_not_a_listed_folder(void **state)
@@ -126,6 +134,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		FILES_TEST(an_old_release_leaves_what_others_have_written),
 		FILES_TEST(a_name_of_another_kind_is_not_the_listed_one),
+		FILES_TEST(a_link_goes_with_its_folders_and_what_it_leads_to_stays),
 		FILES_TEST(a_pipe_is_not_a_listed_folder),
 		FILES_TEST(an_emptied_release_loses_its_folder),
 		FILES_TEST(a_file_that_nfs_has_kept_is_not_left_over),
