@@ -85,8 +85,8 @@ class BatchTest(ChannelsTest):
     def goes_on(self, node):
         """Waits for a check, which shows that the follower has had seconds to do other things."""
         file = node.current.resolve() / "a"
-        file.chmod(0o755)
-        lab.wait_for(lambda: not file.stat().st_mode & 0o100, "the mode is restored")
+        file.chmod(0o600)
+        lab.wait_for(lambda: file.stat().st_mode & 0o004, "the mode is restored")
 
     def settled(self, nodes, files):
         for node in nodes:

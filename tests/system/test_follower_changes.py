@@ -57,6 +57,22 @@ class Changes(ChannelsTest):
             touch sub/data; cp tool copy; mv copy tool; ln -sf tool link"""))
         self.ends(self.follow("--once"))
 
+    def test_an_added_execute_bit_stays_until_a_list_changes_it(self):
+        tool = self.node.current / "tool"
+
+        def publish(script, mode=0o644):
+            write(self.origin.source, self.files(script))
+            (self.origin.source / "tool").chmod(mode)
+            self.origin.publish(self.origin.source, *self.WAIT)
+            return tool.stat().st_mode & 0o7777, tool.stat().st_ino
+
+        self.follow()
+        _, inode = publish("chmod 4755 tool")
+        lab.wait_for(lambda: tool.stat().st_mode & 0o7777 == 0o755, "set-user-ID is taken back")
+        self.assertEqual(publish("true"), (0o755, inode))
+        self.assertEqual(publish("true", 0o755)[0], 0o755)
+        self.assertEqual(publish("true 4")[0], 0o644)
+
     def test_a_file_with_the_same_inode_size_and_mtime_is_not_read(self):
         self.origin.publish(files=self.files("touch -r tool t; printf evil >tool; touch -r t tool"))
         self.ends(self.follow("--once"))

@@ -79,12 +79,13 @@ static void link_kept(struct assembly *a, int folder, bool *is_linked)
 	for (size_t i = 0, count = store_list(s, STORE_WHOLE, &kept); i < count; i++) {
 		struct sums old = {0};
 		int fd = beneath_open_folder(s->releases, kept[i].text);
+		bool is_current = strcmp(kept[i].text, a->conf->current.text) == 0;
 		if (fd < 0)
 			continue;
 		if (assemble_read_list(s, store_mark(&kept[i], STORE_WHOLE).text, &old,
 			    &(struct fault){0}) == 0)
-			links_make(&links, (struct links_folder){fd, &old},
-				(struct links_folder){folder, &a->sums}, is_linked);
+			links_make(&links, (struct links_folder){fd, &old, is_current},
+				(struct links_folder){folder, .sums = &a->sums}, is_linked);
 		sums_free(&old);
 		close(fd);
 	}

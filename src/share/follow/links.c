@@ -120,11 +120,12 @@ struct linking {
 	struct links *links;
 	struct dest_folder from, to;
 	mode_t others_writing; /* the rights to write that the umask does not allow */
+	bool is_from_current;
 };
 
 /* Returns whether the file needs no download. On a full disk that is so even without the link, as
  * the caller tries again when it has made room. */
-static bool link_file(struct linking *k, const char *old_path, const char *new_path)
+static bool link_file(struct linking *k, const char *old_path, const struct sums_entry *e)
 {
 	const char *old_name, *name;
 	struct stat st, there;
@@ -133,9 +134,12 @@ static bool link_file(struct linking *k, const char *old_path, const char *new_p
 	if (source < 0 || fstatat(source, old_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 		return false;
 	bool is_ours = st.st_uid == geteuid() && !(st.st_mode & k->others_writing);
+	bool has_added_bit = e->kind == SUMS_FILE && (st.st_mode & MODES_EXECUTE);
+	if (has_added_bit && !k->is_from_current)
+		return false;
 	if (!S_ISREG(st.st_mode) || !is_ours || links_count(k->links, &st) != 1)
 		return false;
-	int folder = dest_folder_parent(&k->to, new_path, true, &name);
+	int folder = dest_folder_parent(&k->to, e->name, true, &name);
 	if (folder < 0)
 		return errno == ENOSPC;
 	if (fstatat(folder, name, &there, AT_SYMLINK_NOFOLLOW) == 0) {
@@ -181,7 +185,7 @@ static void link_moved(
 			continue;
 		const struct sums_entry *old = bsearch(
 			e, sorted, had->count, sizeof(*sorted), by_contents);
-		has[i] = old && link_file(k, old->name, e->name);
+		has[i] = old && link_file(k, old->name, e);
 	}
 	free(sorted);
 }
@@ -189,7 +193,8 @@ static void link_moved(
 void links_make(struct links *l, struct links_folder from, struct links_folder to, bool *has)
 {
 	mode_t mask = umask(0077);
-	struct linking k = {l, DEST_FOLDER_CLOSED, DEST_FOLDER_CLOSED, mask & (S_IWGRP | S_IWOTH)};
+	struct linking k = {l, DEST_FOLDER_CLOSED, DEST_FOLDER_CLOSED, mask & (S_IWGRP | S_IWOTH),
+		from.is_current};
 
 	umask(mask);
 	k.from.top = from.fd;
@@ -198,7 +203,7 @@ void links_make(struct links *l, struct links_folder from, struct links_folder t
 		const struct sums_entry *e = &to.sums->entries[i],
 					*old = sums_find(from.sums, e->name);
 		if (!has[i] && sums_is_file(e) && old && by_contents(old, e) == 0)
-			has[i] = link_file(&k, old->name, e->name);
+			has[i] = link_file(&k, old->name, e);
 	}
 	if (from.sums->count > 0)
 		link_moved(&k, from.sums, to.sums, has);

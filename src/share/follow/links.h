@@ -24,11 +24,14 @@ struct links {
 struct links_folder {
 	int fd;
 	const struct sums *sums;
+	bool is_current;
 };
 
 /* Links each file of `to` that `from` has too, under any name, with the same mode. No file gets two
- * names in `to`, and none is taken that another user could change. has[i] says that entry i needs
- * no download, and is updated. A link that cannot be made is left out. */
+ * names in `to`, and none is taken that another user could change. A file with an added
+ * execute bit is taken only from the current release, because a list since then may have changed
+ * that bit. has[i] says that entry i needs no download, and is updated. A link that cannot be made
+ * is left out. */
 void links_make(struct links *l, struct links_folder from, struct links_folder to, bool *has);
 
 /* As unlinkat(), for a file or link with the stat *st. Returns 0 or an errno. */

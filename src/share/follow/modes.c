@@ -129,22 +129,33 @@ static bool names(const struct file_acl *acl, uid_t user)
 	return false;
 }
 
+static bool is_new(const struct modes *m, const struct sums_entry *e, const struct stat *st)
+{
+	return m->is_arriving && !(sums_is_file(e) && st->st_nlink > 1);
+}
+
+/* The execute bits that a file may keep. A new one may be from an overtaken release. */
+static mode_t lasting_execute_bits(
+	const struct modes *m, const struct sums_entry *e, const struct stat *st)
+{
+	return sums_is_file(e) && !is_new(m, e, st) ? st->st_mode & MODES_EXECUTE : 0;
+}
+
 /* Whether it has got its mode before, so that its ACL is not merely what it has inherited. With an
  * ACL, the group's bits are only a mask for its entries. */
 static bool is_settled(const struct modes *m, const struct sums_entry *e, const struct stat *st)
 {
-	bool is_linked = sums_is_file(e) && st->st_nlink > 1;
 	mode_t bits = (sums_is_file(e) ? 07777 : 0777) & ~(mode_t)(S_IRGRP | S_IXGRP);
+	mode_t wanted = mode_of(m, e) | lasting_execute_bits(m, e, st);
 
-	if (m->is_arriving && !is_linked)
-		return false;
-	return ((st->st_mode ^ mode_of(m, e)) & bits) == 0;
+	return !is_new(m, e, st) && ((st->st_mode ^ wanted) & bits) == 0;
 }
 
 bool modes_are_right(const struct modes *m, const struct sums_entry *e, int folder,
 	const char *name, const struct stat *st)
 {
-	mode_t wanted = mode_of(m, e), mode = st->st_mode & (sums_is_file(e) ? 07777 : 0777);
+	mode_t wanted = mode_of(m, e) | lasting_execute_bits(m, e, st);
+	mode_t mode = st->st_mode & (sums_is_file(e) ? 07777 : 0777);
 	char path[PATH_MAX];
 	struct file_acl acl = {0};
 
@@ -171,29 +182,39 @@ static void copy_entries(struct file_acl *to, size_t *count, const struct file_a
 	}
 }
 
+/* An added execute bit stays for those who may read the file. */
+static mode_t restored_mode(
+	const struct modes *m, const struct sums_entry *e, const struct stat *st)
+{
+	mode_t mode = mode_of(m, e);
+
+	return mode | (lasting_execute_bits(m, e, st) & mode >> 2);
+}
+
 /* Reads the ACL whose entries stay, and returns the mask for them. Inherited entries stay, unless
  * it is for its owner alone. A folder has them in its default ACL too, where they have outlasted
  * the time in which it was closed. */
-static mode_t read_lasting(
-	const struct modes *m, const struct sums_entry *e, int fd, struct file_acl *out)
+static mode_t read_lasting(const struct modes *m, const struct sums_entry *e, int fd,
+	const struct stat *st, struct file_acl *out)
 {
-	struct stat st;
-
-	if (e->access != SUMS_PUBLIC && fstat(fd, &st) == 0 && is_settled(m, e, &st) &&
-		(st.st_mode & S_IRGRP) && fgetxattr(fd, FILE_ACL_ACCESS, out, sizeof(*out)) > 0)
-		return st.st_mode >> 3;
+	if (e->access != SUMS_PUBLIC && is_settled(m, e, st) && (st->st_mode & S_IRGRP) &&
+		fgetxattr(fd, FILE_ACL_ACCESS, out, sizeof(*out)) > 0)
+		return st->st_mode >> 3;
 	if (e->access != SUMS_OWNER)
 		(void)fgetxattr(fd, sums_is_file(e) ? FILE_ACL_ACCESS : FILE_ACL_DEFAULT, out,
 			sizeof(*out));
-	return mode_of(m, e) >> 3;
+	return restored_mode(m, e, st) >> 3;
 }
 
 int modes_set(const struct modes *m, const struct sums_entry *e, int fd)
 {
 	struct file_acl new = {0}, old = {0};
 	size_t count = 0;
-	mode_t mode = mode_of(m, e), mask = read_lasting(m, e, fd, &old);
+	struct stat st;
 
+	if (fstat(fd, &st) != 0)
+		return errno;
+	mode_t mode = restored_mode(m, e, &st), mask = read_lasting(m, e, fd, &st, &old);
 	file_acl_add(&new, &count, ACL_USER_OBJ, mode >> 6, FILE_ACL_NO_ID);
 	copy_entries(&new, &count, &old, ACL_USER, m);
 	if (needs_reader(m, e)) {

@@ -7,8 +7,9 @@
  * as the group's bits, and ssh or libpq refuse a key that seems readable by its group. So a small
  * file gets no ACL if that would change its mode, and the reader gets a copy (assemble_copies.c).
  *
- * Owner and group are left alone, and so are other entries of an ACL: by those the operator lets
- * his program read private files.
+ * An execute bit that somebody has added to a file stays, because dht share can still pass that
+ * file on. Owner and group are left alone too, and so are other entries of an ACL: by those the
+ * operator lets his program read private files.
  */
 #ifndef DHT_SHARE_FOLLOW_MODES_H
 #define DHT_SHARE_FOLLOW_MODES_H
@@ -17,7 +18,8 @@
 
 #include "list/sums.h"
 
-#define MODES_SMALL (1 << 20) /* a private file below this size keeps its exact mode */
+#define MODES_EXECUTE (S_IXUSR | S_IXGRP | S_IXOTH)
+#define MODES_SMALL   (1 << 20) /* a private file below this size keeps its exact mode */
 
 struct modes {
 	mode_t umask;

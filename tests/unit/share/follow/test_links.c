@@ -10,9 +10,10 @@ static const struct sums_entry plain = {.name = name};
 static nlink_t links_for(struct sums_entry *wanted, size_t count)
 {
 	struct sums_entry had = plain;
-	const struct links_folder from = {open("old", O_RDONLY), &(struct sums){&had, .count = 1}};
+	const struct links_folder from = {
+		open("old", O_RDONLY), .sums = &(struct sums){&had, .count = 1}};
 	const struct links_folder to = {
-		open(".", O_RDONLY), &(struct sums){wanted, .count = count}};
+		open(".", O_RDONLY), .sums = &(struct sums){wanted, .count = count}};
 	struct links links = {0};
 
 	unlink(name);

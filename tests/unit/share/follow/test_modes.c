@@ -62,6 +62,9 @@ static void right_modes_are_left_alone(void **state)
 		uid_t user;
 	} cases[] = {
 		{&plain, 0644, 0},
+		{&plain, 0755, 0},
+		{&key, 0711, 0},
+		{&weights, 0751, READER},
 		{&folder, 02775, 0},
 		{&key, 0600, 0},
 		{&key, 0640, PROGRAM},
@@ -97,7 +100,12 @@ static void wrong_modes_are_corrected(void **state)
 		{&shared, &key, 04640, PROGRAM, 0600, 0, 0},
 		{&arriving, &key, 0640, PROGRAM, 0600, 0, 0},
 		{&arriving, &private_folder, 0750, PROGRAM, 0700, 0, 0},
-		{&shared, &plain, 0654, PROGRAM, 0644, 0, 1},
+		{&shared, &plain, 0664, PROGRAM, 0644, 0, 1},
+		{&shared, &plain, 04755, 0, 0755, 0, 0},
+		{&shared, &plain, 02755, 0, 0755, 0, 0},
+		{&shared, &plain, 0700, 0, 0744, 0, 0},
+		{&shared, &key, 0755, 0, 0700, 0, 0},
+		{&arriving, &plain, 0755, 0, 0644, 0, 0},
 		{&shared, &weights, 0600, 0, 0640, 1, 0},
 		{&shared, &weights, 0600, READER, 0640, 1, 0},
 		{&shared, &weights, 0600, PROGRAM, 0640, 1, 0},
