@@ -73,6 +73,37 @@ class Changes(ChannelsTest):
         self.assertEqual(publish("true", 0o755)[0], 0o755)
         self.assertEqual(publish("true 4")[0], 0o644)
 
+    def test_another_change_of_a_mode_is_taken_back_with_a_warning(self):
+        self.follow()
+        for script, name, mode in (("chmod 600 tool", "tool", 0o644),
+                                   ("chmod 700 sub", "sub", 0o755),
+                                   ("chmod u+s sub/data", "sub/data", 0o644)):
+            with self.subTest(script):
+                write(self.origin.source, self.files(script))
+                said = self.ends(self.origin.sign(self.origin.source, *self.WAIT))
+                self.assertRegex(said, f"warning: {self.node.ip}: .*before publishing: {name}\n")
+                self.row(self.node, name, state="complete")
+                lab.wait_for(lambda: (self.node.current / name).stat().st_mode & 0o7777 == mode,
+                             "the mode is restored")
+        write(self.origin.source, self.files("chmod +x tool; chmod g+w sub; echo >new"))
+        self.assertNotIn("warning", self.ends(self.origin.sign(self.origin.source, *self.WAIT)))
+        self.assertNotIn("mode", self.row(self.node).get("reason", ""))
+
+    def test_no_check_hides_the_mode_that_a_slow_command_has_changed(self):
+        self.origin.publish(files=self.files(f"chmod 600 tool; {self.waits}"))
+        self.reads(self.follow(), "tool had the mode 600")
+        lab.wait_for(self.hold.exists, "the command waits")
+        self.hold.unlink()
+        self.row(self.node, "before publishing: tool", state="complete")
+
+    def test_a_mode_that_was_wrong_before_is_not_blamed_on_the_command(self):
+        self.follow()
+        self.origin.publish(*self.WAIT, files=self.files(""))
+        script = self.node.current.resolve() / "script"
+        write(self.origin.source, self.files(f"chmod 600 {script}; false"))
+        self.ends(self.origin.sign(self.origin.source, "--batch", 1, *self.WAIT), 7)
+        self.assertNotIn("reason", self.row(self.node, state="complete"))
+
     def test_a_file_with_the_same_inode_size_and_mtime_is_not_read(self):
         self.origin.publish(files=self.files("touch -r tool t; printf evil >tool; touch -r t tool"))
         self.ends(self.follow("--once"))

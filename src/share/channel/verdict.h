@@ -59,6 +59,9 @@ struct follower_status {
 
 	/* Nor does dht 0.7.0 say this. */
 	bool has_given_up; /* it does not try the failed command again before the next switch */
+
+	/* Nor does dht 1.0.0 say this. */
+	bool has_warning; /* it is complete, and the report's reason is meant for the publisher */
 };
 
 bool follower_heads_for(const struct follower_status *f, const struct record *r);

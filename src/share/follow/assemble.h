@@ -24,6 +24,7 @@
 #include "list/sums.h"
 #include "share/fetch/fetcher.h"
 #include "share/follow/job.h"
+#include "share/follow/modes.h"
 #include "share/follow/store.h"
 
 struct assemble_conf {
@@ -31,9 +32,10 @@ struct assemble_conf {
 	struct session *session;
 	struct fetcher_conf fetch;
 	size_t keep;
-	uint64_t min_free;         /* bytes or a percentage, as size_parse() gives it */
-	uint64_t former, before;   /* as in struct keep_rules */
-	struct store_name current; /* the folder that deltas are made against, or zeros */
+	uint64_t min_free;            /* bytes or a percentage, as size_parse() gives it */
+	uint64_t former, before;      /* as in struct keep_rules */
+	struct store_name current;    /* the folder that deltas are made against, or zeros */
+	struct job_mode_watch *watch; /* of the command that is running, or NULL */
 };
 
 /* These set r->fault, or else r->fingerprint. known: the fingerprint so far; 0: not known. */
@@ -56,17 +58,21 @@ struct assemble_snapshot {
 	const struct store *store;
 	struct store_name folder;
 	struct sums sums;
-	uint64_t *stamps;    /* for each entry; 0: it is missing */
-	const char *changed; /* the result of assemble_find_change() */
+	uint64_t *stamps;  /* for each entry; 0: it is missing */
+	uint64_t ctime_us; /* the latest, by the clock of the file system */
+	struct job_mode_watch *watch;
+	struct modes modes;  /* for assemble_find_change(), */
+	const char *changed; /* and its result */
 };
 
 /* Leaves the working folder as it is. If the list cannot be read, the snapshot is empty. */
-void assemble_snapshot_init(
-	struct assemble_snapshot *shot, const struct store *s, const struct store_name *folder);
+void assemble_snapshot_init(struct assemble_snapshot *shot, const struct store *s,
+	const struct store_name *folder, struct job_mode_watch *watch);
 void assemble_snapshot_fini(struct assemble_snapshot *shot);
 
 /* Returns a listed name that has been deleted or has got wrong contents since the snapshot, or
- * NULL. It reads only the files whose inode, size or mtime has changed. Call it once. */
+ * NULL. It reads only the files whose inode, size or mtime has changed. It tells the
+ * watch of a mode that has become wrong, and changes the working folder. Call it once. */
 const char *assemble_find_change(struct assemble_snapshot *shot);
 
 /* Deletes the releases that --keep has no place for. Only the names of a release's list are

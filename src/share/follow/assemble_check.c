@@ -27,6 +27,7 @@ struct inspection {
 	bool sets_modes;
 	bool tells; /* a wrong mode is worth a warning */
 
+	bool has_told;
 	struct modes modes;
 	struct links links;
 	bool *is_found; /* for each entry */
@@ -93,6 +94,13 @@ static bool is_intact(
 
 /* ---- Modes ---- */
 
+/* A mode that was wrong before the command is not its doing. */
+static void note_wrong_mode(struct job_mode_watch *watch, const struct walk_entry *e)
+{
+	if (watch->since_us != 0 && clock_us_of(e->st.st_ctim) > watch->since_us && !watch->name[0])
+		snprintf(watch->name, sizeof(watch->name), "%s", *e->path ? e->path : ".");
+}
+
 static void set_mode(
 	struct inspection *x, const struct walk_entry *e, const struct sums_entry *entry)
 {
@@ -107,17 +115,20 @@ static void set_mode(
 	x->has_wrong_mode = true;
 	if (!x->sets_modes)
 		return;
+	if (x->tells && a->conf->watch)
+		note_wrong_mode(a->conf->watch, e);
 	int error = links_set_mode(&x->links, &x->modes, entry, e->folder, e->name, &e->st);
 	if (error != 0 && error != ENOTSUP)
 		fault_set(fault_because(a->fault, error), fault_file_status(error), "file", NULL,
 			"cannot set the mode of %s/" STORE_RELEASES "/%s/%s: %s", top, a->name.text,
 			e->path, strerror(error));
-	if (x->tells && fstatat(e->folder, e->name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	if (x->tells && !x->has_told &&
+		fstatat(e->folder, e->name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
 		st.st_mode != e->st.st_mode) {
 		console_warn(c,
 			"%s/" STORE_RELEASES "/%s/%s had the mode %03o: restoring the modes", top,
 			a->name.text, e->path, e->st.st_mode & 07777);
-		x->tells = false;
+		x->has_told = true;
 	}
 }
 
@@ -309,6 +320,18 @@ static void note_stamp(void *arg, const struct walk_entry *e)
 
 	if (entry)
 		shot->stamps[entry - shot->sums.entries] = nonzero_stamp(e);
+	if (clock_us_of(e->st.st_ctim) > shot->ctime_us)
+		shot->ctime_us = clock_us_of(e->st.st_ctim);
+}
+
+static void compare_mode(struct assemble_snapshot *shot, const struct walk_entry *e)
+{
+	struct sums_entry implied;
+	const struct sums_entry *entry = assemble_listed(&shot->sums, e, &implied);
+
+	if (entry && entry->kind != SUMS_LINK &&
+		!modes_are_right(&shot->modes, entry, e->folder, e->name, &e->st))
+		note_wrong_mode(shot->watch, e);
 }
 
 /* Clears the stamp, so that only those of deleted names remain. */
@@ -317,6 +340,7 @@ static void compare_stamp(void *arg, const struct walk_entry *e)
 	struct assemble_snapshot *shot = arg;
 	const struct sums_entry *entry = own_entry(&shot->sums, e);
 
+	compare_mode(shot, e);
 	if (!entry || shot->changed)
 		return;
 	uint64_t *stamp = &shot->stamps[entry - shot->sums.entries];
@@ -325,21 +349,22 @@ static void compare_stamp(void *arg, const struct walk_entry *e)
 	*stamp = 0;
 }
 
-void assemble_snapshot_init(
-	struct assemble_snapshot *shot, const struct store *s, const struct store_name *folder)
+void assemble_snapshot_init(struct assemble_snapshot *shot, const struct store *s,
+	const struct store_name *folder, struct job_mode_watch *watch)
 {
 	const struct store_name list = store_mark(folder, STORE_WHOLE);
-	const struct timespec began = assemble_now();
 
-	*shot = (struct assemble_snapshot){s, .folder = *folder};
+	*shot = (struct assemble_snapshot){s, *folder, .watch = watch};
 	if (assemble_read_list(s, list.text, &shot->sums, &(struct fault){0}) == 0)
 		shot->stamps = calloc(shot->sums.count + 1, sizeof(*shot->stamps));
 	if (!shot->stamps)
 		return;
 	(void)walk_folder(
 		&(struct walk){note_stamp, is_in_snapshot, shot}, s->releases, folder->text);
-	/* A write in the same tick as the download's last one would keep the mtime. */
-	(void)user_cache_settle(&began);
+	watch->since_us = shot->ctime_us;
+	/* A change in the same tick as the last one would keep the mtime and the ctime. */
+	const struct timespec now = assemble_now();
+	(void)user_cache_settle(&now);
 }
 
 void assemble_snapshot_fini(struct assemble_snapshot *shot)
@@ -353,7 +378,10 @@ const char *assemble_find_change(struct assemble_snapshot *shot)
 {
 	const struct walk walk = {compare_stamp, is_in_snapshot, shot};
 
-	if (!shot->stamps || walk_folder(&walk, shot->store->releases, shot->folder.text) != 0)
+	if (!shot->stamps || fchdir(shot->store->releases) != 0)
+		return NULL;
+	shot->modes = modes_for(&shot->sums, store_mark(&shot->folder, STORE_WHOLE).text);
+	if (walk_folder(&walk, shot->store->releases, shot->folder.text) != 0)
 		return shot->changed;
 	for (size_t i = 0; i < shot->sums.count && !shot->changed; i++)
 		if (shot->stamps[i] != 0)

@@ -37,9 +37,10 @@ struct follower {
 
 	/* For the log and the status. */
 	struct traffic traffic;
-	bool has_checked_users;            /* whether dht share serves all local users */
-	bool has_told_none;                /* that nobody has a release */
-	char left_over[REPORT_REASON_MAX]; /* what stays in old releases; or "" */
+	bool has_checked_users;               /* whether dht share serves all local users */
+	bool has_told_none;                   /* that nobody has a release */
+	char mode_warning[REPORT_REASON_MAX]; /* about the current release; or "" */
+	char left_over[REPORT_REASON_MAX];    /* what stays in old releases; or "" */
 	char logged[REPORT_REASON_MAX];
 };
 
@@ -54,6 +55,9 @@ bool follower_guards_reserve(const struct follower *follower);
 /* The functions of the next two files that return an event are for follower_handle(). */
 
 /* ---- follower_jobs.c ---- */
+
+/* For a job. Nobody else may write to a release from which a command may run something. */
+void follower_narrow_umask(const struct follower *follower);
 
 struct steps_event follower_start_step(struct follower *follower);
 struct steps_event follower_start_history(struct follower *follower);

@@ -13,18 +13,23 @@
 
 /* ---- In a job ---- */
 
-/* A job makes connections of its own, and prints only warnings. Nobody else may write to a release
- * from which a command may run something. */
+void follower_narrow_umask(const struct follower *follower)
+{
+	if (follower->conf->command)
+		umask(umask(0077) | S_IWGRP | S_IWOTH);
+}
+
+/* A job makes connections of its own, and prints only warnings. */
 static struct assemble_conf enter_job(const struct follower *follower, struct job_result *r)
 {
 	const struct follower_conf *conf = follower->conf;
 	const struct channel_state *state = &follower->own.state;
+	struct job_result *command = follower->command_job.result;
 	uint64_t wait_ms = steps_patience_ms(&follower->steps, &follower->view);
 
 	follower->session->dht = NULL;
 	follower->session->console.output = OUTPUT_JSON;
-	if (conf->command)
-		umask(umask(0077) | S_IWGRP | S_IWOTH);
+	follower_narrow_umask(follower);
 	return (struct assemble_conf){&follower->store, follower->session,
 		{.near = &conf->near,
 			.wait_ms = conf->is_once ? WAIT_ONCE_MS : wait_ms,
@@ -33,7 +38,8 @@ static struct assemble_conf enter_job(const struct follower *follower, struct jo
 			.is_stalled = &r->is_stalled},
 		conf->keep, conf->min_free,
 		channel_state_is_staged(state) ? keep_list_id(state->staged.previous) : 0,
-		keep_list_id(state->before.list), follower->folder};
+		keep_list_id(state->before.list), follower->folder,
+		.watch = command ? &command->modes : NULL};
 }
 
 /* Returns the fingerprint of the folder with this list, or 0 if that is not known. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What a follower says of itself: to dht share, in its log, and in systemd's status line. */
+#include "cli/text.h"
 #include "share/follow/follower_impl.h"
 #include "sys/notify.h"
 
@@ -56,6 +57,23 @@ static void describe_lookup_error(
 			dht_strerror(follower->presence.error));
 }
 
+static bool has_warning(const struct follower *follower)
+{
+	return follower->mode_warning[0];
+}
+
+/* What there is to say of a follower that is done. */
+static void describe_remarks(const struct follower *follower, const char *lookup_error,
+	char out[static REPORT_REASON_MAX])
+{
+	const char *remarks[] = {
+		follower->mode_warning, *lookup_error ? lookup_error : follower->left_over};
+
+	for (size_t i = 0; i < sizeof(remarks) / sizeof(remarks[0]); i++)
+		if (remarks[i][0])
+			text_append(out, REPORT_REASON_MAX, "; ", remarks[i]);
+}
+
 static void describe_activity(const struct follower *follower, enum steps_activity activity,
 	const char *lookup_error, char out[static REPORT_REASON_MAX])
 {
@@ -80,7 +98,7 @@ static void describe_activity(const struct follower *follower, enum steps_activi
 			*lookup_error ? ": " : "", lookup_error);
 		break;
 	case ACTIVITY_CLEANING: strcpy(out, "old releases are being deleted"); break;
-	case ACTIVITY_COMPLETE: strcpy(out, *lookup_error ? lookup_error : follower->left_over);
+	case ACTIVITY_COMPLETE: describe_remarks(follower, lookup_error, out);
 	}
 }
 
@@ -91,6 +109,7 @@ static void fill_status(struct follower *follower, const char *lookup_error)
 	enum steps_activity activity = steps_describe(&follower->steps, &follower->view, s);
 
 	describe_activity(follower, activity, lookup_error, s->report.reason);
+	s->has_warning = activity == ACTIVITY_COMPLETE && has_warning(follower);
 	s->worked = keep_has_worked(&follower->store.worked, keep_list_id(newest->list))
 	                    ? newest->sequence
 	                    : 0;
@@ -166,6 +185,8 @@ void follower_update_status(struct follower *follower)
 			(int)strcspn(r->reason, ":"), r->reason);
 	else if (*trouble)
 		notify_passing("STATUS=%s; %s", current, trouble);
+	else if (s->has_warning)
+		notify_passing("STATUS=%s; %.*s", current, (int)strcspn(r->reason, ":"), r->reason);
 	else if (r->state == REPORT_FETCHING)
 		notify_passing("STATUS=%s; fetching release %u", current,
 			steps_has_old_target(&follower->steps, &follower->view)

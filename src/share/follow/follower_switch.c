@@ -16,9 +16,10 @@ static void run_command(const void *arg, struct job_result *r)
 	struct assemble_snapshot before;
 	struct fault f = {0};
 
-	assemble_snapshot_init(&before, &follower->store, &follower->folder);
+	assemble_snapshot_init(&before, &follower->store, &follower->folder, &r->modes);
 	if (command_run(follower->conf->command, &follower->store, &f) != 0)
 		job_outlast_shutdown();
+	follower_narrow_umask(follower);
 	const char *changed = assemble_find_change(&before);
 	r->has_changed_files = changed != NULL;
 	if (changed)
@@ -59,12 +60,30 @@ struct steps_event follower_start_command(struct follower *follower)
 	return command_result(follower, false);
 }
 
+/* A later try may find the mode changed already, so the warning lasts until the next switch. */
+static void warn_of_mode(struct follower *follower, const char *name)
+{
+	if (follower->mode_warning[0])
+		return;
+	snprintf(follower->mode_warning, sizeof(follower->mode_warning),
+		"the follower takes back a mode that its command has changed, so set that mode "
+		"before publishing: %.200s",
+		name);
+	console_warn(&follower->session->console, "release %u: %s",
+		follower->view.course.current.sequence, follower->mode_warning);
+}
+
 struct steps_event follower_end_command(struct follower *follower)
 {
-	bool has_changed_files = follower->command_job.result->has_changed_files;
+	const struct job_result *r = follower->command_job.result;
+	bool has_changed_files = r->has_changed_files, has_changed_modes = r->modes.name[0];
 
+	if (has_changed_modes)
+		warn_of_mode(follower, r->modes.name);
 	job_finish(&follower->command_job, &follower->command_failure);
-	return command_result(follower, has_changed_files);
+	struct steps_event event = command_result(follower, has_changed_files);
+	event.has_changed_modes = has_changed_modes;
+	return event;
 }
 
 /* ---- The link ---- */
@@ -79,13 +98,14 @@ static struct traffic take_traffic(struct follower *follower, uint64_t list)
 	return traffic;
 }
 
-static void tell_switch(
+static void finish_switch(
 	struct follower *follower, const struct store_name *name, const struct store_name *folder)
 {
 	const struct traffic traffic = take_traffic(follower, name->list);
 	struct console *c = &follower->session->console;
 	char list[2 * DHT_HASH_MAX + 1], bytes[TEXT_DURATION_MAX], gain[PROGRESS_GAIN_MAX];
 
+	follower->mode_warning[0] = '\0';
 	store_hash_list(&follower->store, folder, list);
 	text_bytes(traffic.bytes, bytes);
 	progress_format_gain(traffic.bytes, traffic.transferred, gain);
@@ -119,7 +139,7 @@ struct steps_event follower_switch(struct follower *follower)
 	else if (store_save(store, &follower->own.state, f) == 0 &&
 		 store_note(store, course_before_switch(&follower->view.course, target), f) == 0 &&
 		 store_switch(store, &name, &folder, f) == 0)
-		tell_switch(follower, &name, &folder);
+		finish_switch(follower, &name, &folder);
 	return (struct steps_event){STEPS_STEP_ENDED, .has_failed = f->status != 0};
 }
 
@@ -140,7 +160,7 @@ struct steps_event follower_go_back(struct follower *follower)
 	console_warn(&follower->session->console,
 		"release %u has failed in its turn: rolling back to release %u",
 		c->current.sequence, name.sequence);
-	tell_switch(follower, &name, &folder);
+	finish_switch(follower, &name, &folder);
 	return (struct steps_event){.kind = STEPS_WENT_BACK};
 }
 

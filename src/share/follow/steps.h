@@ -68,6 +68,7 @@ struct steps_event {
 	enum steps_event_kind kind;
 	bool has_failed;
 	bool has_changed_files;        /* the command has; at the start, before the restart */
+	bool has_changed_modes;        /* the command has, and a check is to restore them */
 	uint64_t fingerprint;          /* of the release that the step has verified (assemble.h) */
 	uint64_t list_bytes;           /* the size of the current release's list, after a step */
 	uint32_t saved;                /* at the start: the number of the record on the disk */

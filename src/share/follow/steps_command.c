@@ -22,6 +22,8 @@ enum steps_action steps_end_command(const struct steps_call *at)
 {
 	struct steps *s = at->steps;
 
+	if (at->event->has_changed_modes)
+		s->current.check_ms = 0;
 	if (!at->event->has_failed)
 		return take_success(at);
 	steps_end_attempt(at, &s->command.attempt, true);

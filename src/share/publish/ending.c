@@ -54,6 +54,21 @@ static void tell_not_done(const struct teller *t, size_t most)
 			teller_show_machine(t, &found->machines[i], " is not done");
 }
 
+static void tell_warnings(const struct teller *t)
+{
+	const struct fleet_view *v = &t->publication->fleet.view;
+	size_t count = 0;
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (m->status.has_warning && verdict_state(&v->question, m) == VERDICT_COMPLETE &&
+			count++ < NAMED_MAX)
+			console_warn(t->console, "warning: %s: %s", machine_name(&m->at).text,
+				m->status.report.reason);
+	if (count > NAMED_MAX)
+		console_warn(t->console, "dht progress %s shows the warnings of all %zu machines",
+			t->publication->advice.name, count);
+}
+
 /* A server that is full keeps what it has, so only a new record shows it. */
 static bool are_servers_full(const struct publication *p)
 {
@@ -395,6 +410,7 @@ int teller_conclude(struct teller *t)
 
 	if (!t->document)
 		tell_verdict(t, is_done);
+	tell_warnings(t);
 	if (!is_done)
 		tell_failure(t);
 	else if (p->lead.end == LEAD_HELD)

@@ -42,6 +42,15 @@ static void one_that_has_changed_files_is_not_tried_again(void **state)
 	does(step_succeeds(), "");
 }
 
+static void changed_modes_are_restored_at_once(void **state)
+{
+	(void)state;
+	begin_command();
+	does(ends((struct steps_event){STEPS_COMMAND_ENDED, .has_changed_modes = true}),
+		"success clean");
+	does(step_succeeds(), "check");
+}
+
 static void no_repair_runs_beside_it_and_it_runs_beside_none(void **state)
 {
 	(void)state;
@@ -128,6 +137,7 @@ UNIT_MAIN()
 		cmocka_unit_test(it_is_tried_again_until_it_succeeds),
 		cmocka_unit_test(without_a_command_a_switch_is_a_success),
 		cmocka_unit_test(one_that_has_changed_files_is_not_tried_again),
+		cmocka_unit_test(changed_modes_are_restored_at_once),
 		cmocka_unit_test(no_repair_runs_beside_it_and_it_runs_beside_none),
 		cmocka_unit_test(a_success_on_a_damaged_release_does_not_count),
 		cmocka_unit_test(a_failure_on_a_damaged_release_is_tried_again),
