@@ -9,6 +9,7 @@
 #include "sys/clock.h"
 #include "cli/render.h"
 #include "cli/terminal.h"
+#include "share/follow/store.h"
 #include "cli/text.h"
 
 #define EVERY_MS     200
@@ -212,6 +213,9 @@ void status_trouble(struct status *s, const struct folders_event *e, uint64_t no
 {
 	struct status_budget *budget = &s->budgets[e->reason];
 
+	/* A follower makes such links itself, from the list and for --link. */
+	if (e->reason == FOLDERS_LINK && store_is_in_release(e->path))
+		return;
 	if (now_ms >= budget->end_ms)
 		*budget = (struct status_budget){.end_ms = now_ms + TROUBLES_MS};
 	if (budget->used == TROUBLES_MAX)

@@ -70,6 +70,17 @@ static struct store_name parse_start(const char *text)
 	               : (struct store_name){0};
 }
 
+bool store_is_in_release(const char *path)
+{
+	while ((path = strstr(path, "/" STORE_RELEASES "/"))) {
+		path += strlen("/" STORE_RELEASES);
+		const struct store_name name = parse_start(path + 1);
+		if (name.sequence != 0 && path[1 + strlen(name.text)] == '/')
+			return true;
+	}
+	return false;
+}
+
 /* Returns the release that a link names after this prefix, or zeros. */
 static struct store_name read_link(int folder, const char *link, const char *prefix)
 {

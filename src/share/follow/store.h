@@ -98,6 +98,9 @@ bool store_has_moved(const struct store *s);
 struct store_name store_name_for(uint32_t sequence, uint64_t list);
 struct store_name store_name_of(const struct record *r);
 
+/* Whether the path, as text, leads into the folder of a release. */
+bool store_is_in_release(const char *path);
+
 /* state: one of the first three. */
 struct store_name store_mark(const struct store_name *name, enum store_state state);
 
