@@ -30,7 +30,7 @@ struct follow_args {
 	const char *command, *limit, *min_free, *key_file;
 	uint32_t keep, connections;
 	bool once, service, removes, is_managed, makes_folder;
-	struct opt_texts neighbours;
+	struct opt_texts neighbours, links;
 };
 
 static const struct opt options[] = {
@@ -41,6 +41,8 @@ static const struct opt options[] = {
 		offsetof(struct follow_args, min_free), 0, 0, NULL},
 	{"run", 0, OPT_TEXT, "COMMAND", "run it after each switch, until it succeeds",
 		offsetof(struct follow_args, command), 0, 0, NULL},
+	{"link", 0, OPT_TEXTS, "NAME=TARGET", "make NAME in each release a link to TARGET",
+		offsetof(struct follow_args, links), 0, 0, NULL},
 	{"once", 0, OPT_FLAG, NULL, "catch up, and exit", offsetof(struct follow_args, once), 0, 0,
 		NULL},
 	{"service", 0, OPT_FLAG, NULL, "set up a service that follows, and exit",
@@ -64,7 +66,7 @@ static const struct opt options[] = {
 
 /* ---- The options of the service ---- */
 
-#define WORDS_MAX (OPTS_TEXTS_MAX + OPTS_MAX)
+#define WORDS_MAX (2 * OPTS_TEXTS_MAX + OPTS_MAX) /* --neighbours and --link can be repeated */
 
 struct words {
 	char *items[WORDS_MAX];
@@ -115,6 +117,8 @@ static void add_options(struct words *w, const struct flags *flags, const struct
 		add_text(w, "neighbours", "", given->neighbours.items[i]);
 	add_number(w, "keep", given->keep, "");
 	add_text(w, "min-free", "", given->min_free);
+	for (size_t i = 0; i < given->links.count; i++)
+		add_text(w, "link", "", given->links.items[i]);
 	add_text(w, "run", "", given->command);
 }
 
@@ -142,6 +146,14 @@ static bool has_option(const struct words *w, const char *name, size_t len)
 	return false;
 }
 
+/* The length of what says which option a word sets. Each NAME of --link is an option of its own. */
+static size_t option_len(const char *word)
+{
+	size_t skipped = strstr(word, "--link=") == word ? strlen("--link=") : 0;
+
+	return skipped + strcspn(word + skipped, "=");
+}
+
 /* old: from follow_unit_words(). */
 static void warn_of_dropped_options(
 	const struct console *c, const json_t *old, const struct words *now)
@@ -149,7 +161,7 @@ static void warn_of_dropped_options(
 	for (size_t i = 1; i < json_array_size(old); i++) {
 		const char *word = json_string_value(json_array_get(old, i));
 		bool is_command = strstr(word, "--run=") == word; /* it has a warning of its own */
-		if (*word == '-' && !is_command && !has_option(now, word, strcspn(word, "=")))
+		if (*word == '-' && !is_command && !has_option(now, word, option_len(word)))
 			console_warn(c,
 				"the service no longer has %s: to keep it, repeat that option",
 				word);
@@ -299,6 +311,7 @@ static int check_args(const struct invocation *v, struct follower_conf *conf, st
 			"--make-folder cannot be combined with --once, --service or --remove");
 	*conf = (struct follower_conf){.folder = v->argc > 1 ? v->argv[1] : NULL,
 		.command = given->command,
+		.linked = {given->links.items, given->links.count},
 		.keep = given->keep ? given->keep : DEFAULT_KEEP,
 		.is_once = given->once,
 		.is_managed = given->is_managed,
@@ -314,6 +327,8 @@ static int check_args(const struct invocation *v, struct follower_conf *conf, st
 			"'%.200s' is not a valid value for --min-free", given->min_free);
 	if (conf->folder && !*conf->folder)
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "the folder's name is empty");
+	if (linked_check(&conf->linked, f) != 0)
+		return f->status;
 	return neighbours_parse(&conf->near, &given->neighbours, f);
 }
 
@@ -332,6 +347,27 @@ static void tell_if_withheld(const struct console *c, const char *folder, bool i
 			"with the umask %03o, a dht share of another user may be unable to pass "
 			"new files on: use 022",
 			(unsigned)mask);
+}
+
+/* Nothing looks at the targets later, so the service needs no right to them. */
+static int check_targets(const struct linked *l, struct console *c)
+{
+	struct linked_item item;
+
+	for (size_t i = 0; i < l->count && !getenv(COMMAND_UNIT_VARIABLE); i++) {
+		linked_get(l, i, &item);
+		if (peer_settings_shares(item.target))
+			return fault_set(&c->fault, EXIT_USAGE, "usage",
+				"move it out of the shared folders, for example to /etc or "
+				"/var/lib",
+				"the target %.200s of --link is in a shared folder, so dht share "
+				"offers it to other machines",
+				item.target);
+		if (access(item.target, F_OK) != 0 && errno != EACCES)
+			console_warn(c, "warning: the target %s of --link does not exist yet",
+				item.target);
+	}
+	return 0;
 }
 
 static int make_folder(const struct follower_conf *conf, struct fault *f)
@@ -356,6 +392,8 @@ static int follow(
 			"warning: --min-free %s has no unit, so it means bytes: give a size such "
 			"as 20G, or a percentage such as 17%%",
 			given->min_free);
+	if (check_targets(&conf->linked, &s->console) != 0)
+		return s->console.fault.status;
 	tell_if_withheld(&s->console, conf->folder, given->service);
 	if (given->service)
 		return add_service(s, conf, given);

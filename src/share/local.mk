@@ -102,6 +102,7 @@ libshare_a_SOURCES = \
 	src/share/follow/assemble_copies.c \
 	src/share/follow/assemble_fetch.c \
 	src/share/follow/assemble_impl.h \
+	src/share/follow/assemble_linked.c \
 	src/share/follow/assemble_prune.c \
 	src/share/follow/assemble_space.c \
 	src/share/follow/command.c src/share/follow/command.h \
@@ -116,6 +117,7 @@ libshare_a_SOURCES = \
 	src/share/follow/inherited.c src/share/follow/inherited.h \
 	src/share/follow/job.c src/share/follow/job.h \
 	src/share/follow/keep.c src/share/follow/keep.h \
+	src/share/follow/linked.c src/share/follow/linked.h \
 	src/share/follow/links.c src/share/follow/links.h \
 	src/share/follow/modes.c src/share/follow/modes.h \
 	src/share/follow/steps.c src/share/follow/steps.h \

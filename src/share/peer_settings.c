@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peer_settings.h"
 
+#include <libgen.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "share/config.h"
 #include "share/tls/peer_tls.h"
+#include "sys/path.h"
+#include "session/sharer.h"
 
 /* Returns whether dht-share.service would ask others by TLS, if it were running. */
 static bool take_machine_settings(void)
@@ -35,4 +39,22 @@ int peer_settings_apply(const char *key_file, struct console *c)
 		peer_tls_use_keys(&keys, key_file);
 	explicit_bzero(&keys, sizeof(keys));
 	return status;
+}
+
+bool peer_settings_shares(const char *path)
+{
+	char given[PATH_MAX], real[PATH_MAX], top[PATH_MAX], *at = given;
+	struct share_values values = {0};
+	struct conf_sources sources;
+	bool shares = sharer_offers(path);
+
+	snprintf(given, sizeof(given), "%s", path);
+	for (; !realpath(at, real); at = dirname(at))
+		if (strlen(at) <= 1)
+			return shares;
+	(void)share_settings_load_machine(&sources, &values);
+	for (size_t i = 0; i < values.folders.count && !shares; i++)
+		shares = realpath(values.folders.v[i].path, top) && path_is_within(real, top);
+	reader_fini(&sources, &values);
+	return shares;
 }

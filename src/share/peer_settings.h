@@ -10,4 +10,8 @@
  * dht share is asked. Returns 0, or the exit status of the error. */
 int peer_settings_apply(const char *key_file, struct console *c);
 
+/* Whether a running dht share offers this path to other machines, or the machine's service would
+ * if it ran. The end of the path need not exist. */
+bool peer_settings_shares(const char *path);
+
 #endif

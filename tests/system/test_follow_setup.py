@@ -116,6 +116,20 @@ class Followers(test_local_users.Fleet):
         self.assertIn(" /srv/other/model --service --keep=5 --run 'long ", cure)
         self.assertIn("no longer has --keep=5", own.type(*service).stderr)
 
+    def test_the_service_saves_its_links_and_names_each_that_it_drops(self):
+        own = self.pair()
+        service = ("dht", "follow", self.publish("1")["channel"], FOLDER, "--service")
+        own.path("/run/systemd/system").rmdir()
+        own.type(*service, *(f"--link=n{number}=/etc" for number in range(256)),
+                 *["--neighbours=192.0.2.0/24"] * 256)
+        self.assertIn('"--link=n255=/etc"', own.path(DROP_IN).read_text())
+        said = own.type(*service, "--link=n1=/usr", "--neighbours=192.0.2.0/24").stderr
+        self.assertEqual(said.count("no longer has --link="), 255)
+        self.assertIn("no longer has --link=n10=/etc", said)
+        own.type("systemctl", "stop", "dht-share")
+        self.assertIn("is in a shared folder",
+                      own.type(*service, f"--link=a={FOLDER}/shared/a", status=2).stderr)
+
     def test_old_drop_ins_become_those_that_this_version_writes(self):
         own = self.pair()
         own.path("/run/systemd/system").rmdir()

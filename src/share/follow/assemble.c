@@ -205,6 +205,15 @@ static bool take_kept(struct assembly *a, const struct record *record, uint64_t 
 	return true;
 }
 
+static void link_release(const struct assembly *a)
+{
+	const struct assemble_conf *conf = a->conf;
+	const struct store_name folder = store_find(conf->store, &a->name);
+
+	assemble_link(conf->store, &folder, &conf->linked,
+		conf->goes_back ? &(struct fault){0} : a->fault);
+}
+
 /* A quota does not show in the free space, and neither does what others write meanwhile. So a disk
  * that refuses a write costs one old release, and the download goes on. */
 void assemble_release(const struct assemble_conf *conf, const struct record *record, uint64_t known,
@@ -220,8 +229,10 @@ void assemble_release(const struct assemble_conf *conf, const struct record *rec
 	do {
 		r->fault = (struct fault){0};
 		if (!take_kept(&a, record, known) && make_folder(&a) == 0 &&
-			get_list(&a, record) == 0)
+			get_list(&a, record) == 0 && assemble_refuse_clash(&a) == 0)
 			fill_folder(&a);
 		sums_free(&a.sums);
+		if (r->fault.status == 0)
+			link_release(&a);
 	} while (fault_is_full(&r->fault) && assemble_delete_one(conf, a.name.list));
 }

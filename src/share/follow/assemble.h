@@ -8,6 +8,7 @@
  *     assemble_check.c   compares a folder with its list, and sets the modes (modes.h)
  *     assemble_copies.c  keeps copies of small private files for dht share
  *     assemble_fetch.c   downloads the list, and the files
+ *     assemble_linked.c  makes the links of --link (linked.h)
  *     assemble_prune.c   removes names from a folder
  *     assemble_space.c   measures the disk, and deletes what keep.h says
  *
@@ -24,6 +25,7 @@
 #include "list/sums.h"
 #include "share/fetch/fetcher.h"
 #include "share/follow/job.h"
+#include "share/follow/linked.h"
 #include "share/follow/modes.h"
 #include "share/follow/store.h"
 
@@ -36,11 +38,14 @@ struct assemble_conf {
 	uint64_t former, before;      /* as in struct keep_rules */
 	struct store_name current;    /* the folder that deltas are made against, or zeros */
 	struct job_mode_watch *watch; /* of the command that is running, or NULL */
+	struct linked linked;
+	bool goes_back; /* the release may do without a link that it cannot have */
 };
 
 /* These set r->fault, or else r->fingerprint. known: the fingerprint so far; 0: not known. */
 
-/* Makes the release whole. If a kept folder has its list, that is checked and repaired instead. */
+/* Makes the release whole, with its links. If a kept folder has its list, that is checked and
+ * repaired instead. */
 void assemble_release(const struct assemble_conf *conf, const struct record *record, uint64_t known,
 	struct job_result *r);
 
@@ -52,6 +57,11 @@ void assemble_check(const struct assemble_conf *conf, const struct store_name *f
 /* Replaces such names, and leaves those that others have added. */
 void assemble_repair(
 	const struct assemble_conf *conf, const struct store_name *folder, struct job_result *r);
+
+/* Makes all links that a whole release lacks and can have. It can be called outside a job. Returns
+ * 0, or the exit status of the first error. */
+int assemble_link(const struct store *s, const struct store_name *folder, const struct linked *l,
+	struct fault *f);
 
 /* The names of a release's list, as they were at one moment. */
 struct assemble_snapshot {

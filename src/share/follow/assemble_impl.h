@@ -30,6 +30,11 @@ int assemble_fetch_list(const struct assembly *a, const uint8_t sha256[static 32
  * only dht share can enter the folder, so private files are made as public ones. */
 int assemble_fetch_files(const struct assembly *a, bool is_closed);
 
+/* ---- assemble_linked.c ---- */
+
+/* Fails if the list alone shows that a new release cannot have a link, and returns the status. */
+int assemble_refuse_clash(struct assembly *a);
+
 /* ---- assemble_prune.c ---- */
 
 /* Sets *f to this errno for a name in `releases`, and returns the exit status. */

@@ -31,9 +31,11 @@ static int open_store(struct follower *follower)
 		&follower->store.saved.staged.machine);
 	follower->presence.has_tidied = false;
 	follower->is_open = status == 0;
-	if (follower->is_open)
-		follower_handle(follower, follower_resume(follower));
-	return status;
+	if (status != 0)
+		return status;
+	follower_handle(follower, follower_resume(follower));
+	follower_link_current(follower);
+	return 0;
 }
 
 static void close_store(struct follower *follower)

@@ -15,6 +15,7 @@
 #ifndef DHT_SHARE_FOLLOW_FOLLOWER_H
 #define DHT_SHARE_FOLLOW_FOLLOWER_H
 
+#include "share/follow/linked.h"
 #include "share/peers/neighbours.h"
 #include "cli/channel.h"
 #include "session/session.h"
@@ -23,6 +24,7 @@ struct follower_conf {
 	struct channel channel;
 	const char *folder;
 	const char *command; /* for sh -c; or NULL */
+	struct linked linked;
 	size_t keep;
 	bool is_once;           /* end when there is no more to do, or at the first failure */
 	bool is_managed;        /* take the folder over, and stop following at a signal */

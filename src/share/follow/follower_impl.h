@@ -37,10 +37,11 @@ struct follower {
 
 	/* For the log and the status. */
 	struct traffic traffic;
-	bool has_checked_users;               /* whether dht share serves all local users */
-	bool has_told_none;                   /* that nobody has a release */
-	char mode_warning[REPORT_REASON_MAX]; /* about the current release; or "" */
-	char left_over[REPORT_REASON_MAX];    /* what stays in old releases; or "" */
+	bool has_checked_users; /* whether dht share serves all local users */
+	bool has_told_none;     /* that nobody has a release */
+	char mode_warning[REPORT_REASON_MAX],
+		link_warning[REPORT_REASON_MAX]; /* about the current release; or "" */
+	char left_over[REPORT_REASON_MAX];       /* what stays in old releases; or "" */
 	char logged[REPORT_REASON_MAX];
 };
 
@@ -70,6 +71,12 @@ struct steps_event follower_end_history(struct follower *follower, struct histor
 
 /* Call it when the folder has been opened. */
 struct steps_event follower_resume(struct follower *follower);
+
+/* Gives the current release the links of --link, as after a change of the options. */
+void follower_link_current(struct follower *follower);
+
+/* Takes the result of assemble_link() for this release, which is the current one. */
+void follower_note_links(struct follower *follower, uint32_t sequence, const struct fault *f);
 
 struct steps_event follower_switch(struct follower *follower);
 struct steps_event follower_go_back(struct follower *follower);

@@ -39,7 +39,23 @@ static struct assemble_conf enter_job(const struct follower *follower, struct jo
 		conf->keep, conf->min_free,
 		channel_state_is_staged(state) ? keep_list_id(state->staged.previous) : 0,
 		keep_list_id(state->before.list), follower->folder,
-		.watch = command ? &command->modes : NULL};
+		.watch = command ? &command->modes : NULL, .linked = conf->linked};
+}
+
+/* If that fails, *out stays as it is. */
+static void ask_for_history(const struct follower *follower, struct history *out)
+{
+	struct neighbours near = follower->conf->near;
+	struct history_fetch fetch = {&follower->conf->channel, .near = &near};
+
+	neighbours_default(&near);
+	history_add_state(&fetch.history, &follower->own.state);
+	if ((!follower->session->dht && connect_open(follower->session) != 0) ||
+		history_fetch(&fetch, follower->session->dht, HISTORY_FROM) != 0)
+		return;
+	if (follower->presence.at.port != 0)
+		history_fetch_hand_over(&fetch, &follower->presence.at);
+	*out = fetch.history;
 }
 
 /* Returns the fingerprint of the folder with this list, or 0 if that is not known. */
@@ -52,6 +68,30 @@ static uint64_t known_fingerprint(const struct follower *follower, uint64_t list
 	return list == s->ready.release.list ? s->ready.fingerprint : 0;
 }
 
+static bool is_way_back(const struct follower *follower, const struct history *h)
+{
+	const struct linked_past past = {&follower->store.worked, h, follower->folder.sequence};
+
+	return linked_is_way_back(&follower->view.course, &past, &follower->steps.target);
+}
+
+/* Only the whole history may show that a release which clashes with --link is a rollback. */
+static void assemble_target(
+	const struct follower *follower, struct assemble_conf conf, struct job_result *r)
+{
+	const struct record *target = &follower->steps.target;
+	uint64_t known = known_fingerprint(follower, keep_list_id(target->list));
+
+	conf.goes_back = is_way_back(follower, &follower->steps.overtaken.history);
+	assemble_release(&conf, target, known, r);
+	if (!r->fault.code || strcmp(r->fault.code, LINKED_CLASH) != 0)
+		return;
+	ask_for_history(follower, &r->history);
+	conf.goes_back = is_way_back(follower, &r->history);
+	if (conf.goes_back)
+		assemble_release(&conf, target, known, r);
+}
+
 static void fetch_target(
 	const struct follower *follower, struct assemble_conf conf, struct job_result *r)
 {
@@ -62,7 +102,7 @@ static void fetch_target(
 	/* A follower that is always behind never gets to STEP_CLEAN. */
 	if (s->overtaken.has_abandoned && !channel_state_is_staged(&follower->own.state))
 		assemble_drop_surplus(&conf, list, spares_previous);
-	assemble_release(&conf, &s->target, known_fingerprint(follower, list), r);
+	assemble_target(follower, conf, r);
 	if (r->fault.status != 0) {
 		assemble_restore_reserve(&conf, list);
 	} else if (steps_only_prefetches(s, &follower->view)) {
@@ -87,6 +127,8 @@ static void work_at_step(const void *arg, struct job_result *r)
 	case STEP_REPAIR: assemble_repair(&conf, &follower->folder, r); break;
 	default: assemble_clean(&conf, &r->fault);
 	}
+	if (s->step != STEP_CLEAN && r->fault.status == 0)
+		assemble_link(conf.store, &follower->folder, &conf.linked, &r->unlinked);
 	/* Other programs may use up the reserve while the follower is idle. */
 	if (!steps_awaits_command(s, &follower->view))
 		assemble_restore_reserve(&conf,
@@ -95,19 +137,8 @@ static void work_at_step(const void *arg, struct job_result *r)
 
 static void fetch_history(const void *arg, struct job_result *r)
 {
-	const struct follower *follower = arg;
-	struct neighbours near = follower->conf->near;
-	struct history_fetch fetch = {&follower->conf->channel, .near = &near};
-
-	(void)enter_job(follower, r);
-	neighbours_default(&near);
-	history_add_state(&fetch.history, &follower->own.state);
-	if (connect_open(follower->session) != 0 ||
-		history_fetch(&fetch, follower->session->dht, HISTORY_FROM) != 0)
-		return;
-	if (follower->presence.at.port != 0)
-		history_fetch_hand_over(&fetch, &follower->presence.at);
-	r->history = fetch.history;
+	(void)enter_job(arg, r);
+	ask_for_history(arg, &r->history);
 }
 
 /* ---- The history ---- */
@@ -206,9 +237,14 @@ struct steps_event follower_start_step(struct follower *follower)
 struct steps_event follower_end_step(struct follower *follower)
 {
 	struct job *job = &follower->step_job;
+	const struct fault unlinked = job->result->unlinked;
+	enum step step = follower->steps.step;
 
 	if (job->result->has_private)
 		warn_of_exposure(follower);
 	count_traffic(follower, job->result);
-	return step_result(follower, job_finish(job, &follower->step_failure));
+	uint64_t fingerprint = job_finish(job, &follower->step_failure);
+	if ((step == STEP_CHECK || step == STEP_REPAIR) && follower->step_failure.status == 0)
+		follower_note_links(follower, follower->view.course.current.sequence, &unlinked);
+	return step_result(follower, fingerprint);
 }

@@ -88,6 +88,27 @@ struct steps_event follower_end_command(struct follower *follower)
 
 /* ---- The link ---- */
 
+void follower_note_links(struct follower *follower, uint32_t sequence, const struct fault *f)
+{
+	char text[REPORT_REASON_MAX] = "";
+
+	if (f->status != 0)
+		snprintf(text, sizeof(text), "%.350s%s%.140s", f->message, f->hint[0] ? ": " : "",
+			f->hint);
+	if (*text && strcmp(text, follower->link_warning) != 0)
+		console_warn(&follower->session->console, "release %u: %s", sequence, text);
+	strcpy(follower->link_warning, text);
+}
+
+void follower_link_current(struct follower *follower)
+{
+	struct fault f = {0};
+
+	if (follower->folder.sequence != 0)
+		assemble_link(&follower->store, &follower->folder, &follower->conf->linked, &f);
+	follower_note_links(follower, follower->view.course.current.sequence, &f);
+}
+
 static struct traffic take_traffic(struct follower *follower, uint64_t list)
 {
 	const struct traffic traffic = follower->traffic;
@@ -98,14 +119,13 @@ static struct traffic take_traffic(struct follower *follower, uint64_t list)
 	return traffic;
 }
 
-static void finish_switch(
+static void tell_switch(
 	struct follower *follower, const struct store_name *name, const struct store_name *folder)
 {
 	const struct traffic traffic = take_traffic(follower, name->list);
 	struct console *c = &follower->session->console;
 	char list[2 * DHT_HASH_MAX + 1], bytes[TEXT_DURATION_MAX], gain[PROGRESS_GAIN_MAX];
 
-	follower->mode_warning[0] = '\0';
 	store_hash_list(&follower->store, folder, list);
 	text_bytes(traffic.bytes, bytes);
 	progress_format_gain(traffic.bytes, traffic.transferred, gain);
@@ -124,6 +144,21 @@ static void finish_switch(
 	fflush(c->out);
 }
 
+/* A program may use the release from the moment of the switch, so its links come first. If a new
+ * release could not have them, its fetch would have failed. Returns 0 or the exit status. */
+static int switch_link(struct follower *follower, const struct store_name *name,
+	const struct store_name *folder, struct fault *f)
+{
+	struct fault unlinked = {0};
+
+	assemble_link(&follower->store, folder, &follower->conf->linked, &unlinked);
+	if (store_switch(&follower->store, name, folder, f) != 0)
+		return f->status;
+	follower->mode_warning[0] = follower->link_warning[0] = '\0';
+	follower_note_links(follower, name->sequence, &unlinked);
+	return 0;
+}
+
 struct steps_event follower_switch(struct follower *follower)
 {
 	const struct record *target = &follower->steps.target;
@@ -138,8 +173,8 @@ struct steps_event follower_switch(struct follower *follower)
 		fault_file(f, ENOENT, "switch to", name.text);
 	else if (store_save(store, &follower->own.state, f) == 0 &&
 		 store_note(store, course_before_switch(&follower->view.course, target), f) == 0 &&
-		 store_switch(store, &name, &folder, f) == 0)
-		finish_switch(follower, &name, &folder);
+		 switch_link(follower, &name, &folder, f) == 0)
+		tell_switch(follower, &name, &folder);
 	return (struct steps_event){STEPS_STEP_ENDED, .has_failed = f->status != 0};
 }
 
@@ -151,7 +186,7 @@ struct steps_event follower_go_back(struct follower *follower)
 	const struct store_name folder = store_find(&follower->store, &name);
 	struct fault f = {0};
 
-	if (folder.sequence == 0 || store_switch(&follower->store, &name, &folder, &f) != 0) {
+	if (folder.sequence == 0 || switch_link(follower, &name, &folder, &f) != 0) {
 		fault_hint(&follower->turn_failure, "cannot roll back to release %u: %.200s",
 			name.sequence, f.status ? f.message : "its folder is gone");
 		return (struct steps_event){.kind = STEPS_GO_ON};
@@ -160,7 +195,7 @@ struct steps_event follower_go_back(struct follower *follower)
 	console_warn(&follower->session->console,
 		"release %u has failed in its turn: rolling back to release %u",
 		c->current.sequence, name.sequence);
-	finish_switch(follower, &name, &folder);
+	tell_switch(follower, &name, &folder);
 	return (struct steps_event){.kind = STEPS_WENT_BACK};
 }
 

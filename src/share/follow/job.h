@@ -30,7 +30,8 @@ struct job_result {
 	uint64_t transferred; /* bytes on the network, for those and their list */
 	struct no_delta no_delta;
 	struct job_mode_watch modes;
-	bool has_private;         /* that release has private files */
+	struct fault unlinked; /* why the current release lacks a link, after a check or a repair */
+	bool has_private;      /* that release has private files */
 	bool has_changed_files;   /* the command has changed its release */
 	_Atomic(bool) is_loading; /* it has made room, and fills the disk now */
 	_Atomic(bool) is_stalled; /* its download gets no bytes (progress/reporter.h) */

@@ -44,6 +44,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/follow/test_steps_target.c \
 	tests/unit/share/follow/test_overtaken.c \
 	tests/unit/share/follow/test_assemble_space.c \
+	tests/unit/share/follow/test_linked.c \
 	tests/unit/share/follow/test_links.c \
 	tests/unit/share/follow/test_inherited.c \
 	tests/unit/share/follow/test_store.c \

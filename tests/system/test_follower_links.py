@@ -1,0 +1,193 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""dht follow --link: a machine's own files are in each release from the switch on (promise 16), and
+dht writes nothing outside the follower's folder (promise 13)."""
+import os
+import shutil
+
+import lab
+from channels import ChannelsTest, Node, contents, write
+
+OWN = "cannot link conf/local: the release has that name itself"
+
+
+class LinksTest(ChannelsTest):
+    """The command logs the settings that it finds, and fails for a release with a file `bad`."""
+
+    def setUp(self):
+        super().setUp()
+        self.node, self.own, self.log = Node(self), self.folder / "own", self.folder / "log"
+        self.outside = {"settings": b"mine", "other": b"other", "uploads/photo": b"photo"}
+        write(self.own, self.outside)
+        self.links = {"conf/local": f"{self.own}/settings", "uploads": f"{self.own}/uploads"}
+
+    def tearDown(self):
+        self.assertEqual(contents(self.own), self.outside)
+
+    def files(self, version, **more):
+        return {"conf/default": b"default", "version": b"%d" % version, **more}
+
+    def follow(self, links=None, *options):
+        """Replaces a follower that runs."""
+        if self.node.follower and self.node.follower.poll() is None:
+            self.node.follower.terminate()
+            self.ends(self.node.follower)
+        links = self.links if links is None else links
+        return self.node.follow(
+            "--run", f"cd $DHT_RELEASE; echo $DHT_SEQUENCE $(cat conf/local) >>{self.log}; "
+            "test ! -e bad", *(f"--link={name}={target}" for name, target in links.items()),
+            *options).follower
+
+    def publish(self, files, *options, status=0):
+        """Returns what the publisher says."""
+        write(self.origin.source, files)
+        return self.ends(self.origin.sign(self.origin.source, *self.WAIT, *options), status)
+
+    def runs(self):
+        return self.log.read_text().splitlines()
+
+    def has(self, files, links=None):
+        self.have([self.node], {**files, **(self.links if links is None else links)})
+
+
+class Links(LinksTest):
+    def test_each_release_has_them_and_old_releases_go(self):
+        self.follow()
+        for version in range(1, 5):
+            self.assertNotIn("warning", self.publish(self.files(version)))
+            self.has(self.files(version))
+        self.assertEqual(self.runs(), [f"{version} mine" for version in range(1, 5)])
+        self.assertEqual(self.node.releases(), [3, 4])
+        self.assertNotIn("reason", self.row(self.node))
+
+    def test_dht_share_warns_of_other_links_only(self):
+        self.follow()
+        self.publish(self.files(1))
+        for name in ("first", "second"):
+            (self.node.shared / name).symlink_to("/nowhere")
+            self.node.logs(f"{name}: left out")
+        self.assertNotIn("/releases/1-", self.node.log)
+
+    def test_a_link_and_its_folder_come_back(self):
+        self.follow()
+        self.publish(self.files(1))
+        (self.node.current / "uploads").unlink()
+        shutil.rmtree(self.node.current / "conf")
+        lab.wait_for(lambda: all((self.node.current / name).exists() for name in self.links),
+                     "the links are back")
+        self.has(self.files(1))
+
+    def test_new_options_reach_the_current_release_and_the_way_back(self):
+        self.follow({})
+        self.publish(self.files(1))
+        self.publish(self.files(2))
+        (self.node.current / "uploads").symlink_to("../../elsewhere")
+        self.ends(self.follow(None, "--once"))
+        self.has(self.files(2))
+        links = {**self.links, "conf/local": f"{self.own}/other"}
+        self.follow(links)
+        self.origin.publish("--rollback", *self.WAIT)
+        self.has(self.files(1), links)
+        self.assertEqual(self.runs()[-1], "3 other")
+
+    def test_a_machine_that_goes_back_by_itself_has_them(self):
+        self.follow()
+        self.publish(self.files(1))
+        self.publish(self.files(2, bad=b""), "--batch", 1, status=7)
+        self.assertEqual(self.runs(), ["1 mine", "2 mine", "1 mine"])
+
+    def test_what_a_program_has_put_there_is_never_replaced(self):
+        self.follow({})
+        self.publish(self.files(1))
+        (self.node.current / "conf/local").write_text("precious")
+        self.follow()
+        self.row(self.node, "conf/local: a program has put a file", state="complete")
+        self.has(self.files(1), {**self.links, "conf/local": b"precious"})
+        (self.node.current / "conf/local").unlink()
+        lab.wait_for(lambda: "reason" not in self.row(self.node), "the warning ends")
+        self.has(self.files(1))
+
+    def test_no_link_in_a_release_is_followed(self):
+        self.follow({})
+        self.publish(self.files(1))
+        self.node.follower.terminate()
+        self.ends(self.node.follower)
+        shutil.rmtree(self.node.current / "conf")
+        (self.node.current / "conf").symlink_to(self.own)
+        self.reads(self.follow(), "cannot link conf/local")
+        self.row(self.node, state="failed")
+
+    def test_bad_values(self):
+        (self.folder / "alias").symlink_to(self.node.shared)
+        for value, words in (("uploads", "give NAME=TARGET"), ("../up=/x", "inside the release"),
+                             ("up=relative", "absolute path"),
+                             (f"up={self.node.folder}/shared/up", "is in a shared folder"),
+                             (f"up={self.folder}/alias/up", "is in a shared folder")):
+            with self.subTest(value):
+                self.assertIn(words, self.ends(self.node.follow("--link", value).follower, 2))
+                self.assertFalse(self.node.folder.exists())
+        self.origin.publish(files=self.files(1))
+        self.assertIn("does not exist yet",
+                      self.ends(self.follow({"up": f"{self.own}/missing"}, "--once")))
+
+
+class Clashes(LinksTest):
+    CLASHING = {"conf/local": b"published", "version": b"0"}
+
+    def test_a_new_release_is_refused_before_its_turn(self):
+        self.follow()
+        self.publish(self.files(1))
+        for files, words in ((self.CLASHING, f"{OWN}: leave it out with dht publish --exclude"),
+                             (self.files(2, **{"uploads/a": b""}), "link uploads: the release has"),
+                             ({"version": b"3"}, "the release has no folder conf"),
+                             ({"real/a": b"", "conf": "real"}, "the release has no folder conf")):
+            with self.subTest(words):
+                write(self.origin.source, files)
+                publisher = self.origin.sign(self.origin.source, "--batch", 1, *self.WAIT)
+                self.reads(publisher, words)
+                publisher.terminate()
+                publisher.communicate()
+        self.assertEqual(self.runs(), ["1 mine"])
+        self.publish(self.CLASHING, "--batch", 1, "--exclude", "local")
+        self.assertEqual(os.readlink(self.node.current / "conf/local"), self.links["conf/local"])
+
+    def test_it_is_refused_again_after_a_rollback(self):
+        self.follow()
+        self.publish(self.files(1))
+        for _ in range(2):
+            sequence = self.origin.publish(files=self.CLASHING)["sequence"]
+            self.row(self.node, OWN, sequence=sequence - 1)
+            self.origin.publish("--rollback", "--to", 1, *self.WAIT)
+        self.assertNotIn("published", self.log.read_text())
+
+    def test_a_held_release_is_refused_for_a_new_option(self):
+        self.follow({})
+        self.publish(self.files(1))
+        self.publish(self.CLASHING, "--batch", 1, "--stop-after", 0)
+        self.follow()
+        self.row(self.node, OWN, sequence=1)
+
+    def test_the_current_release_a_revert_and_a_rollback_keep_their_own(self):
+        self.follow({})
+        self.publish(self.CLASHING)
+        self.follow()
+        self.row(self.node, OWN, state="complete")
+        self.assertIn(f"warning: {self.node.ip}: {OWN}",
+                      self.publish(self.files(2, bad=b""), "--batch", 1, status=7))
+        self.assertNotIn("warning", self.publish(self.files(4)))
+        said = self.ends(self.origin.sign("--rollback", "--to", 1, "--batch", 1, *self.WAIT))
+        self.assertIn(f"warning: {self.node.ip}: {OWN}", said)
+        self.has(self.CLASHING, {"uploads": self.links["uploads"]})
+
+    def test_so_does_a_rollback_to_a_release_from_before_this_machine(self):
+        write(self.origin.shared / "first", self.CLASHING)
+        self.origin.publish(self.origin.shared / "first")
+        for version in (2, 3):
+            self.origin.publish(files=self.files(version))
+        self.ends(self.follow(None, "--once"))
+        self.origin.publish("--rollback", "--to", 1)
+        self.assertIn(OWN, self.ends(self.follow(None, "--once")))
+        self.assertEqual(self.runs(), ["3 mine", "4 published"])
+
+
+if __name__ == "__main__":
+    lab.main()
