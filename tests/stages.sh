@@ -348,6 +348,8 @@ do_channels() {
 	step 'channels: the system to be booted' python3 -B tests/boot/debian.py bookworm:web &&
 		boot_tests test_channels test_batches test_load_balancer test_follower_unit \
 			test_new_key
+	step 'channels: the system with a wiki' python3 -B tests/boot/debian.py bookworm:wiki &&
+		boot_tests test_application
 }
 
 do_holds() {

@@ -15,6 +15,7 @@ mmdebstrap makes a root from the mirror that this machine's own apt uses. Each i
 - "recipes" is "boot" with the programs of dht-share-recipes(7), podman, and a registry of images.
 - "podman" has what runs containers.
 - "web" is "boot" with nginx, haproxy and Python's virtual environments.
+- "wiki" is "boot" with nginx, php-fpm and DokuWiki.
 - "torrents" has BitTorrent clients, and the libraries of dht's packages.
 
 They are in DHT_BOOT_CACHE (/var/cache/dht-boot), one folder for each recipe. A changed recipe makes
@@ -41,7 +42,7 @@ SUITE = os.environ.get("DHT_BOOT_SUITE") or "bookworm"  # unless a test asks for
 CACHE = pathlib.Path(os.environ.get("DHT_BOOT_CACHE") or "/var/cache/dht-boot")
 FOREIGN = "arm64"  # the architecture of "cross"
 PURPOSES = ("boot", "bare", "firewalls", "rpm", "recipes", "web", "build", "cross", "podman",
-            "torrents")
+            "torrents", "wiki")
 KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
 BUILD_ROOT = 1800  # seconds for making a root
 
@@ -180,6 +181,8 @@ def _packages(suite, purpose):
         return _packages(suite, "boot") + RECIPES
     if purpose == "web":
         return _packages(suite, "boot") + ("haproxy", "nginx-light", "python3-venv")
+    if purpose == "wiki":
+        return _packages(suite, "boot") + ("dokuwiki", "nginx-light", "php-fpm")
     if purpose == "torrents":
         return SYSTEM + LIBRARIES[suite] + TORRENTS
     if purpose == "podman":

@@ -20,6 +20,7 @@ EXTRA_DIST += \
 	tests/boot/releases.py \
 	tests/boot/swarm.py \
 	tests/boot/terminal.py \
+	tests/boot/test_application.py \
 	tests/boot/test_batches.py \
 	tests/boot/test_boot.py \
 	tests/boot/test_changeover.py \

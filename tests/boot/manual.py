@@ -46,6 +46,7 @@ OTHER_TESTS = {
     **{("doc/channels.md", section): "tests/system/test_ci_job.py"
        for section in ("A CI job that does not wait for the fleet", "A CI runner without root",
                        "A time limit for the command")},
+    ("doc/channels.md", "Deploying an application"): "tests/boot/test_application.py",
     ("doc/channels.md", "Moving to another key"): "tests/boot/test_new_key.py",
     ("doc/channels.md", "Behind a load balancer"): "tests/boot/test_load_balancer.py",
     **{("doc/tutorial.md", section): "tests/boot/test_tutorial.py"
