@@ -97,6 +97,15 @@ libshare_a_SOURCES = \
 	src/share/fetch_list/leftovers.c src/share/fetch_list/leftovers.h \
 	src/share/fetch_list/saved_lists.c src/share/fetch_list/saved_lists.h \
 	src/share/fetch_list/summary.c src/share/fetch_list/summary.h \
+	src/share/steps/course.c src/share/steps/course.h \
+	src/share/steps/keep.c src/share/steps/keep.h \
+	src/share/steps/linked.c src/share/steps/linked.h \
+	src/share/steps/overtaken.c src/share/steps/overtaken.h \
+	src/share/steps/steps.c src/share/steps/steps.h \
+	src/share/steps/steps_command.c \
+	src/share/steps/steps_impl.h \
+	src/share/steps/steps_status.c \
+	src/share/steps/steps_target.c \
 	src/share/follow/assemble.c src/share/follow/assemble.h \
 	src/share/follow/assemble_check.c \
 	src/share/follow/assemble_copies.c \
@@ -106,8 +115,6 @@ libshare_a_SOURCES = \
 	src/share/follow/assemble_prune.c \
 	src/share/follow/assemble_space.c \
 	src/share/follow/command.c src/share/follow/command.h \
-	src/share/follow/course.c src/share/follow/course.h \
-	src/share/follow/overtaken.c src/share/follow/overtaken.h \
 	src/share/follow/follower.c src/share/follow/follower.h \
 	src/share/follow/follower_actions.c \
 	src/share/follow/follower_impl.h \
@@ -116,15 +123,8 @@ libshare_a_SOURCES = \
 	src/share/follow/follower_switch.c \
 	src/share/follow/inherited.c src/share/follow/inherited.h \
 	src/share/follow/job.c src/share/follow/job.h \
-	src/share/follow/keep.c src/share/follow/keep.h \
-	src/share/follow/linked.c src/share/follow/linked.h \
 	src/share/follow/links.c src/share/follow/links.h \
 	src/share/follow/modes.c src/share/follow/modes.h \
-	src/share/follow/steps.c src/share/follow/steps.h \
-	src/share/follow/steps_command.c \
-	src/share/follow/steps_impl.h \
-	src/share/follow/steps_status.c \
-	src/share/follow/steps_target.c \
 	src/share/follow/store.c src/share/follow/store.h \
 	src/share/follow/walk.c src/share/follow/walk.h \
 	src/share/peer_settings.c src/share/peer_settings.h \

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Carries out the actions of follow/steps.h, as src/share/follow/follower_actions.c does. */
+/* Carries out the actions of steps/steps.h, as src/share/follow/follower_actions.c does. */
 #include "sim.h"
 
 #define LIST_BYTES 6000000 /* such a release is checked once a minute, which saves CPU time */

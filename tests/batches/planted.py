@@ -8,7 +8,7 @@ import collections
 
 Fault = collections.namedtuple("Fault", "name file right wrong finding seed")
 
-COURSE, TALLY = "follow/course.c", "publish/batch_tally.c"
+COURSE, TALLY = "steps/course.c", "publish/batch_tally.c"
 BATCH, LEAD, PLAN = "publish/batch.c", "publish/lead.c", "publish/plan.c"
 TOO_MANY, NOT_THERE = "more than a batch is out", "does not get to the right release"
 CANARY, CANNOT_FINISH = "beyond the canary", "cannot finish"
@@ -24,9 +24,9 @@ FAULTS = [Fault(*row) for row in (
      "", "crashes its machine again", 3),
     ("takes an orderly stop for a crash", COURSE, "p.phase = PROBATION_PAUSED;", ";",
      "nothing has failed", 189),
-    ("never stops a command that hangs", "follow/steps.c", "&& at->now_ms < command->stop_ms", "",
+    ("never stops a command that hangs", "steps/steps.c", "&& at->now_ms < command->stop_ms", "",
      NOT_THERE, 49),
-    ("is complete before its command has ended", "follow/steps_status.c", "|| v->owes_command)",
+    ("is complete before its command has ended", "steps/steps_status.c", "|| v->owes_command)",
      ")", TOO_MANY, 9691),
     # The check.
     ("goes on beside a machine in trouble", TALLY, "note_hold(o, m);", "", CANNOT_FINISH, 30),

@@ -22,8 +22,8 @@ from planted import FAULTS
 HERE = pathlib.Path(__file__).resolve().parent
 SRC = HERE.parents[1] / "src"
 MODULES = ("share/publish/batch share/publish/batch_tally share/publish/lead share/publish/plan "
-           "share/follow/course share/follow/overtaken share/follow/steps "
-           "share/follow/steps_command share/follow/steps_status share/follow/steps_target "
+           "share/steps/course share/steps/overtaken share/steps/steps "
+           "share/steps/steps_command share/steps/steps_status share/steps/steps_target "
            "share/channel/verdict share/channel/channel_state "
            "share/channel/history share/channel/label share/channel/record base/addr base/hex "
            "base/rng").split()

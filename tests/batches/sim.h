@@ -6,7 +6,7 @@
  *
  *     world.c          draws a fleet, its releases and its faults from a seed, and lets time pass
  *     machine.c        a machine: its dht share, its disk and its program; or a liar
- *     follower.c       carries out the actions of follow/steps.h on a machine
+ *     follower.c       carries out the actions of steps/steps.h on a machine
  *     old_follower.c   imitates the followers of dht 0.5.0 and 0.6.0
  *     publisher.c      dht publish --batch: the directory, and rounds of requests (peers/fanout.h)
  *     oracle.c         judges what the machines really do
@@ -19,7 +19,7 @@
 #define DHT_TESTS_BATCHES_SIM_H
 
 #include "base/rng.h"
-#include "share/follow/steps.h"
+#include "share/steps/steps.h"
 #include "share/publish/lead.h"
 
 #define TICK_MS      25

@@ -43,7 +43,7 @@ ORDER = {
                "sockets", "persistence", "cluster", "health", "reload", "api", "startup", "daemon",
                "main"),
     "share": ("tls", "coding", "peers", "line", "progress", "download", "fetch", "update",
-              "channel", "follow", "containerd", "serve", "commands", "settings", "config",
+              "channel", "steps", "follow", "containerd", "serve", "commands", "settings", "config",
               "peer_settings", "status", "unit", "access", "reload_signal", "progress_table",
               "known", "publish", "fetch_list", "cmd_fetch", "cmd_progress", "cmd_publish",
               "cmd_releases", "cmd_follow", "cmd_mirror", "cmd_share", "main"),

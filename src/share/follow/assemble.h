@@ -25,7 +25,7 @@
 #include "list/sums.h"
 #include "share/fetch/fetcher.h"
 #include "share/follow/job.h"
-#include "share/follow/linked.h"
+#include "share/steps/linked.h"
 #include "share/follow/modes.h"
 #include "share/follow/store.h"
 

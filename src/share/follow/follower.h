@@ -15,7 +15,7 @@
 #ifndef DHT_SHARE_FOLLOW_FOLLOWER_H
 #define DHT_SHARE_FOLLOW_FOLLOWER_H
 
-#include "share/follow/linked.h"
+#include "share/steps/linked.h"
 #include "share/peers/neighbours.h"
 #include "cli/channel.h"
 #include "session/session.h"

@@ -7,7 +7,7 @@
 #include "share/channel/finder.h"
 #include "share/follow/follower.h"
 #include "share/channel/presence.h"
-#include "share/follow/steps.h"
+#include "share/steps/steps.h"
 
 #define GRACE_MS 5000 /* between SIGTERM and SIGKILL for the command */
 

@@ -31,7 +31,7 @@
 #include <limits.h>
 #include <sys/types.h>
 
-#include "share/follow/course.h"
+#include "share/steps/course.h"
 
 #define STORE_RELEASES "releases"
 

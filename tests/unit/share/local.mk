@@ -36,15 +36,15 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/progress/test_report.c \
 	tests/unit/share/progress/test_reports.c \
 	tests/unit/share/serve/test_channels.c \
-	tests/unit/share/follow/test_course.c tests/unit/share/files.h \
-	tests/unit/share/follow/test_keep.c \
-	tests/unit/share/follow/test_steps.c tests/unit/share/follow/steps_bed.h \
-	tests/unit/share/follow/test_steps_command.c \
-	tests/unit/share/follow/test_steps_status.c \
-	tests/unit/share/follow/test_steps_target.c \
-	tests/unit/share/follow/test_overtaken.c \
+	tests/unit/share/steps/test_course.c tests/unit/share/files.h \
+	tests/unit/share/steps/test_keep.c \
+	tests/unit/share/steps/test_linked.c \
+	tests/unit/share/steps/test_overtaken.c \
+	tests/unit/share/steps/test_steps.c tests/unit/share/steps/steps_bed.h \
+	tests/unit/share/steps/test_steps_command.c \
+	tests/unit/share/steps/test_steps_status.c \
+	tests/unit/share/steps/test_steps_target.c \
 	tests/unit/share/follow/test_assemble_space.c \
-	tests/unit/share/follow/test_linked.c \
 	tests/unit/share/follow/test_links.c \
 	tests/unit/share/follow/test_inherited.c \
 	tests/unit/share/follow/test_store.c \

@@ -47,7 +47,7 @@ static void a_link_goes_with_its_folders_and_what_it_leads_to_stays(void **state
 	(void)state;
 	assert_pruning(PRUNE_OWN, LIST, "out/ out/data r/ r/mixed/ r/mixed/log r/empty/",
 		"r/uploads>../out r/env>../out/data r/mixed/link>log r/a/ r/a/b/ "
-	        "r/a/b/gone>nothing");
+		"r/a/b/gone>nothing");
 }
 
 static void a_pipe_is_not_a_listed_folder(void **state)

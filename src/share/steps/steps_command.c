@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Decides when a follower runs its command, and takes the result. */
-#include "share/follow/steps_impl.h"
+#include "share/steps/steps_impl.h"
 
 bool steps_awaits_command(const struct steps *s, const struct steps_view *v)
 {

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/rng.h"
-#include "share/follow/keep.h"
+#include "share/steps/keep.h"
 #include "../../test_seed.h"
 #include "../../unit.h"
 

@@ -6,14 +6,14 @@
  * lacks its parent folder, is wrong for this machine, as one is that does not fit on its disk. But
  * that never blocks a way back: such a release keeps its own NAME.
  */
-#ifndef DHT_SHARE_FOLLOW_LINKED_H
-#define DHT_SHARE_FOLLOW_LINKED_H
+#ifndef DHT_SHARE_STEPS_LINKED_H
+#define DHT_SHARE_STEPS_LINKED_H
 
 #include <limits.h>
 
 #include "list/sums.h"
 #include "share/channel/history.h"
-#include "share/follow/course.h"
+#include "share/steps/course.h"
 
 #define LINKED_CLASH "linkClash" /* the code of an error that only another list can cure */
 

@@ -18,8 +18,8 @@
  * open files cannot be seen. If a new release would not fit anyway, nothing is deleted, except that
  * one release may go to make room for the list, which tells the size.
  */
-#ifndef DHT_SHARE_FOLLOW_KEEP_H
-#define DHT_SHARE_FOLLOW_KEEP_H
+#ifndef DHT_SHARE_STEPS_KEEP_H
+#define DHT_SHARE_STEPS_KEEP_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -19,11 +19,11 @@
  *       │                  PAUSED                                       │
  *       └────────── an ordinary record for that list, or a switch ──────┘
  */
-#ifndef DHT_SHARE_FOLLOW_COURSE_H
-#define DHT_SHARE_FOLLOW_COURSE_H
+#ifndef DHT_SHARE_STEPS_COURSE_H
+#define DHT_SHARE_STEPS_COURSE_H
 
 #include "share/channel/verdict.h"
-#include "share/follow/keep.h"
+#include "share/steps/keep.h"
 
 /* Zeros: none. */
 struct course_release {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/follow/keep.h"
+#include "share/steps/keep.h"
 
 #include <stdlib.h>
 #include <string.h>

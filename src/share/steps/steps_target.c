@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Chooses the release that a follower fetches, and takes the result of its download. */
-#include "share/follow/steps_impl.h"
+#include "share/steps/steps_impl.h"
 
 bool steps_has_old_target(const struct steps *s, const struct steps_view *v)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/follow/course.h"
+#include "share/steps/course.h"
 
 static bool runs_on_probation(const struct course *c)
 {

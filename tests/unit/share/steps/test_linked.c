@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/follow/linked.h"
+#include "share/steps/linked.h"
 #include "base/exitcode.h"
 #include "../../unit.h"
 

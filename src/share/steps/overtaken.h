@@ -11,8 +11,8 @@
  * does not say that it is a rollback: it only has the list of an earlier record. So this needs the
  * channel's history, and any doubt ends the download.
  */
-#ifndef DHT_SHARE_FOLLOW_OVERTAKEN_H
-#define DHT_SHARE_FOLLOW_OVERTAKEN_H
+#ifndef DHT_SHARE_STEPS_OVERTAKEN_H
+#define DHT_SHARE_STEPS_OVERTAKEN_H
 
 #include "share/channel/history.h"
 

@@ -22,11 +22,11 @@
  * A command that changes a listed file has failed, because the repair would undo its work. It is
  * not run again for that release. No repair runs beside the command, as it would hide the change.
  */
-#ifndef DHT_SHARE_FOLLOW_STEPS_H
-#define DHT_SHARE_FOLLOW_STEPS_H
+#ifndef DHT_SHARE_STEPS_STEPS_H
+#define DHT_SHARE_STEPS_STEPS_H
 
-#include "share/follow/course.h"
-#include "share/follow/overtaken.h"
+#include "share/steps/course.h"
+#include "share/steps/overtaken.h"
 
 #define STEPS_PATIENCE_MS    10000
 #define STEPS_WAIT_MS        10000 /* for a machine to have the files, at first; it doubles */

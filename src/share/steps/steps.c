@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/follow/steps_impl.h"
+#include "share/steps/steps_impl.h"
 
 void steps_note(const struct steps_call *at, enum course_event event)
 {

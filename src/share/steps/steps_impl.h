@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What the files of steps.h share. */
-#ifndef DHT_SHARE_FOLLOW_STEPS_IMPL_H
-#define DHT_SHARE_FOLLOW_STEPS_IMPL_H
+#ifndef DHT_SHARE_STEPS_STEPS_IMPL_H
+#define DHT_SHARE_STEPS_STEPS_IMPL_H
 
-#include "share/follow/steps.h"
+#include "share/steps/steps.h"
 
 #define STEPS_NEVER UINT64_MAX
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* A follower's surroundings for the tests of steps.h. Lists are letters. After begin(), the
  * follower is idle at release 4 with the list 'a', and has the whole history. */
-#ifndef DHT_TESTS_UNIT_SHARE_FOLLOW_STEPS_BED_H
-#define DHT_TESTS_UNIT_SHARE_FOLLOW_STEPS_BED_H
+#ifndef DHT_TESTS_UNIT_SHARE_STEPS_STEPS_BED_H
+#define DHT_TESTS_UNIT_SHARE_STEPS_STEPS_BED_H
 
-#include "share/follow/steps.h"
+#include "share/steps/steps.h"
 #include "../../unit.h"
 
 #define FINGERPRINT 77

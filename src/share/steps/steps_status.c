@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Says how far a follower is. A publisher's verdict and its batches rest on that. */
-#include "share/follow/steps_impl.h"
+#include "share/steps/steps_impl.h"
 
 bool steps_is_behind(const struct steps *s, const struct steps_view *v)
 {

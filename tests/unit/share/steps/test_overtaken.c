@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/follow/overtaken.h"
+#include "share/steps/overtaken.h"
 #include "../../unit.h"
 
 #include <ctype.h>

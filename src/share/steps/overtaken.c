@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/follow/overtaken.h"
+#include "share/steps/overtaken.h"
 
 bool overtaken_needs_history(const struct overtaken *o)
 {

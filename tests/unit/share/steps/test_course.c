@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Lists are letters. At first the follower runs release 4 with the list 'a'. */
-#include "share/follow/course.h"
+#include "share/steps/course.h"
 #include "../../unit.h"
 
 static const struct addr here = {{{1}}, 8480};
