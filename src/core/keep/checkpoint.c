@@ -354,10 +354,16 @@ static bool journal_exceeds(const struct checkpoint *cp, uint64_t pages)
 
 /* Writing snapshots takes CPU time from the workers, so a compaction is rate-limited, and the
  * journal grows for as long as one round through all snapshots takes. If it grows by another
- * sixteenth of them, batches follow each other without a pause, as soon as the load allows it. */
+ * sixteenth of them, batches follow each other without a pause, as soon as the load allows it.
+ * Those batches are large, and the file would have to grow for them. So a disk that has just filled
+ * up lowers the limit only as far as the journal has shrunk. */
 static bool is_too_long(const struct checkpoint *cp)
 {
-	return journal_exceeds(cp, journal_limit(cp) + cp->snapshots / 16);
+	uint64_t limit = journal_limit(cp);
+
+	if (cp->lacks_room && limit < cp->shrunk_to)
+		limit = cp->shrunk_to;
+	return journal_exceeds(cp, limit + cp->snapshots / 16);
 }
 
 static bool is_rush(const struct checkpoint *cp)
@@ -633,6 +639,9 @@ void checkpoint_hurry(struct checkpoint *cp, bool hurries)
 
 void checkpoint_spare_room(struct checkpoint *cp, bool lacks_room)
 {
+	uint64_t has = cp->next - cp->least;
+
+	cp->shrunk_to = cp->lacks_room ? smaller(cp->shrunk_to, has) : has;
 	cp->lacks_room = lacks_room;
 }
 

@@ -117,7 +117,8 @@ void checkpoint_done(struct checkpoint *cp, bool written);
 void checkpoint_hurry(struct checkpoint *cp, bool hurries);
 
 /* While `lacks_room` is true, the journal is compacted at a sixteenth of the snapshots' size. That
- * keeps the file small, but writes several times as much. */
+ * keeps the file small, but writes several times as much. A journal that is longer already is
+ * compacted at the usual pace. Call this before each round of batches. */
 void checkpoint_spare_room(struct checkpoint *cp, bool lacks_room);
 
 /* Call this when the file is new or was lost. Schedules the whole table for writing. */

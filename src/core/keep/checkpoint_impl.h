@@ -42,6 +42,8 @@ struct checkpoint {
 	uint32_t oldest;    /* the partition that last needed the journal's oldest page */
 
 	uint64_t gone; /* journal pages below this number must go: their records are obsolete */
+	/* The fewest pages that the journal has had since the disk lacks room. */
+	uint64_t shrunk_to;
 
 	bool hurries;    /* no snapshot is written just to shorten the journal */
 	bool lacks_room; /* the journal is kept short, so that the file does not grow */

@@ -327,6 +327,48 @@ static void a_round_of_renewals_takes_one_compaction(void **state)
 	assert_true(sparing.written > 2 * usual.written);
 }
 
+/* Plans one second's batches, and returns their number of pages. */
+static uint64_t write_a_second(struct world *w)
+{
+	uint64_t pages = 0;
+
+	w->ms += 1000;
+	const struct checkpoint_moment at = moment_of(w);
+	const struct now now = now_of(w);
+	checkpoint_spare_room(w->checkpoint, true);
+	for (bool more = true; more;) {
+		const struct checkpoint_batch *b = checkpoint_plan(
+			w->checkpoint, &at, now_mono_ms(&now), &more);
+		if (!b)
+			break;
+		for (size_t k = 0; k < b->count; k++)
+			pages += b->ops[k].value.len > 0;
+		checkpoint_done(w->checkpoint, true);
+	}
+	return pages;
+}
+
+/* The file has free pages for batches of the usual size, but could not grow for larger ones. */
+static void a_disk_that_fills_at_once_hurries_nothing(void **state)
+{
+	static struct world w;
+
+	(void)state;
+	setup_world(&w, test_seed());
+	do
+		renew_all(&w, 150000, &(struct wear){0});
+	while (checkpoint_usage(w.checkpoint).journal < 2500);
+	for (int s = 0; s < 30; s++)
+		assert_in_range(write_a_second(&w), 0, 1024 + 64);
+	assert_in_range(checkpoint_usage(w.checkpoint).journal, 0, 1024);
+	/* From now on the short journal counts. */
+	checkpoint_hurry(w.checkpoint, true);
+	renew_all(&w, 80000, &(struct wear){0});
+	checkpoint_hurry(w.checkpoint, false);
+	assert_true(write_a_second(&w) > 1024 + 64);
+	end_world(&w);
+}
+
 /* A start reads the whole journal before the server answers. */
 static void the_journal_of_a_large_table_is_limited(void **state)
 {
@@ -373,6 +415,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_snapshot_that_lacks_a_page),
 		cmocka_unit_test(stamps_after_a_start),
 		cmocka_unit_test(a_journal_after_a_rush),
+		cmocka_unit_test(a_disk_that_fills_at_once_hurries_nothing),
 		cmocka_unit_test(a_round_of_renewals_takes_one_compaction),
 		cmocka_unit_test(the_journal_of_a_large_table_is_limited),
 		cmocka_unit_test(a_rush_is_written_sooner),
