@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <sys/mman.h>
 
 #include "base/err.h"
 #include "base/exitcode.h"
@@ -364,6 +365,24 @@ static const struct daemon_part {
 
 #define STEPS (sizeof(steps) / sizeof(steps[0]))
 
+/* More than a step of the start needs, so also more than a failed step has freed again. */
+#define PROBE_MIB 64
+
+/* Names a lack of memory after a failed start. The error of the step may not show it: a thread that
+ * gets no stack fails with EAGAIN, and the stored records may have taken all that there was. */
+static void say_if_out_of_memory(void)
+{
+	const size_t size = (size_t)PROBE_MIB << 20;
+	void *probe = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+	if (probe != MAP_FAILED)
+		munmap(probe, size);
+	else
+		log_error("less than %d MiB of memory is left: raise the process's limit "
+			  "(LimitDATA=, LimitAS=), or add memory",
+			PROBE_MIB);
+}
+
 int daemon_start(struct daemon *d)
 {
 	size_t wanted = (size_t)d->conf.c.listen.workers;
@@ -374,6 +393,8 @@ int daemon_start(struct daemon *d)
 		d->worker_count = WORKERS_MAX;
 	while (d->started < STEPS && result == EXIT_DONE)
 		result = steps[d->started++].start(d);
+	if (result == EXIT_FAILED)
+		say_if_out_of_memory();
 	return result;
 }
 

@@ -112,6 +112,7 @@ scenario_tests = \
 	tests/system/test_disk_faults.py \
 	tests/system/test_storage_damage.py \
 	tests/system/test_storage_full.py \
+	tests/system/test_storage_memory.py \
 	tests/system/test_disk_stalls.py \
 	tests/system/test_disk_start_stop.py \
 	tests/system/test_storage_troubles.py \

@@ -507,6 +507,7 @@ int checkpoint_clock(struct checkpoint *cp, struct span value, const struct chec
 	struct checkpoint_clock clock;
 
 	atomic_store(&cp->server->restored_full, false);
+	atomic_store(&cp->server->out_of_memory, false);
 	cp->time_ms = cp->booted_after = 0;
 	cp->timed = value.len != 0;
 	if (value.len == 0)

@@ -165,8 +165,9 @@ struct checkpoint_load {
 	uint64_t pages, malformed;
 	uint64_t records, over, refused; /* records read, expired, and refused by the table */
 	uint64_t unread;                 /* refused because the table was full */
-	uint64_t aged; /* records whose version was moved back (checkpoint_aged()) */
-	int64_t alive; /* new records, minus those that withdrawals removed */
+	uint64_t aged;      /* records whose version was moved back (checkpoint_aged()) */
+	int64_t alive;      /* new records, minus those that withdrawals removed */
+	bool out_of_memory; /* set by the caller: it lacked the memory to read some pages */
 	bool begun;
 	struct table_filling filling;
 };
@@ -242,7 +243,9 @@ bool checkpoint_looks_good(const struct checkpoint_survey *s);
 
 /* Ends the loads of all threads, each with a `found` of its own, and sums them up in loads[0].
  * Returns DHT_EFULL if not all records fit into the table, or DHT_EMALFORMED if pages are damaged
- * or missing. After an error the page numbers are unknown, and the file must not be written to. */
+ * or missing. DHT_ENOMEM says that the process got too little memory: the file may be sound, and
+ * can be loaded again later. After an error the page numbers are unknown, and the file must not be
+ * written to. */
 int checkpoint_loaded(struct checkpoint *cp, struct checkpoint_load *loads, size_t n);
 
 #endif

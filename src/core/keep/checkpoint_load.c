@@ -375,6 +375,7 @@ static void join_load(struct checkpoint_load *to, const struct checkpoint_load *
 	to->unread += l->unread;
 	to->aged += l->aged;
 	to->alive += l->alive;
+	to->out_of_memory |= l->out_of_memory;
 }
 
 int checkpoint_loaded(struct checkpoint *cp, struct checkpoint_load *loads, size_t n)
@@ -385,6 +386,8 @@ int checkpoint_loaded(struct checkpoint *cp, struct checkpoint_load *loads, size
 		checkpoint_load_end(cp, &loads[i]);
 	for (size_t i = 1; i < n; i++)
 		join_load(&loads[0], &loads[i]);
+	if (loads[0].out_of_memory || atomic_load(&cp->server->out_of_memory))
+		return DHT_ENOMEM;
 	atomic_store(&cp->server->unread, false);
 	if (loads[0].unread)
 		return DHT_EFULL;

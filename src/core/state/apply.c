@@ -167,6 +167,8 @@ int server_restore(struct server *s, struct table_filling *f, const struct table
 	int change = table_fill(s->table, f, key, r, now_mono_ms(now));
 	if (change == DHT_EFULL || change == DHT_ENOMEM)
 		atomic_store(&s->restored_full, true);
+	if (change == DHT_ENOMEM)
+		atomic_store(&s->out_of_memory, true);
 	return change;
 }
 

@@ -61,6 +61,7 @@ struct server {
 	struct spin limiting;        /* guards the table's limits, and `restoring` */
 	int restoring;               /* threads that are loading records from disk */
 	_Atomic(bool) restored_full; /* the table was full while records were loaded */
+	_Atomic(bool) out_of_memory; /* that was because the process got no more memory */
 	struct watch *watch;
 	struct limit *limit;
 	struct proof_secrets cookies, connections;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "daemon/store/readback.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -111,6 +112,7 @@ static void read_journal(struct reader_thread *r)
 
 	r->err = statefile_each(
 		r->job->file, (struct span){&journal, 1}, (struct span){0}, take_dealt, r);
+	r->load.out_of_memory |= r->err == ENOMEM;
 }
 
 /* Loads this thread's range of snapshots. So that no key is left out, the first thread also reads
@@ -131,6 +133,7 @@ static void read_snapshots(struct reader_thread *r)
 			pass_to(r, r->end);
 		else
 			r->err = err;
+		r->load.out_of_memory |= err == ENOMEM;
 		r->next += err != 0;
 	}
 }
@@ -179,6 +182,8 @@ static int read_clock(const struct readback_job *job, const char **why)
 
 	int err = statefile_each(
 		job->file, (struct span){&clock, 1}, (struct span){&after, 1}, keep_value, &value);
+	if (err == ENOMEM)
+		return DHT_ENOMEM;
 	if (!err)
 		err = checkpoint_clock(job->checkpoint, value, &job->at, job->at.boot_ms);
 	*why = err == DHT_EINVAL ? "the file is newer than the system clock" : "it is damaged";
@@ -212,6 +217,10 @@ static void read_all(const struct readback_job *job, struct reader_thread *r)
 	statefile_want(job->file);
 	run_readers(r, read_journal);
 	read_journal_again(r);
+	/* The snapshots may have records that an unread page of the journal withdraws. */
+	for (uint32_t i = 0; i < r[0].count; i++)
+		if (r[i].load.out_of_memory)
+			return;
 	if (early) {
 		e->early.read = read_early;
 		e->file = job->file;
@@ -238,7 +247,7 @@ static int add_up(struct readback *out, const struct readback_job *job, struct r
 	int err = checkpoint_loaded(job->checkpoint, loads, n);
 	out->sum = loads[0];
 	out->sum.found = NULL;
-	out->sum.alive += atomic_load(&job->early->early.alive);
+	out->sum.alive += atomic_exchange(&job->early->early.alive, 0);
 	out->why = err == DHT_EFULL ? READBACK_FULL : READBACK_DAMAGED;
 	good &= loads[0].pages == statefile_count(job->file);
 	return err || good ? err : DHT_EMALFORMED;

@@ -31,6 +31,9 @@ const char *statefile_error(int error)
 	case EEXIST:
 		return "cannot rename the unusable file, as state.aside-1 to -9 all exist: move "
 		       "some away";
+	case ENOMEM:
+		return "Cannot allocate memory: raise the process's limit (LimitDATA=, LimitAS=), "
+		       "or add memory";
 	case EROFS:
 		return "Read-only file system: remount it, or, if the service's sandbox protects "
 		       "it, add it to ReadWritePaths= with 'systemctl edit dht'";
@@ -425,6 +428,7 @@ static const char *place_of(const struct statefile *f, const char *folder, int e
 static void say_fault(struct statefile_found *found, const char *place, int err)
 {
 	snprintf(found->fault, sizeof(found->fault), "%.200s: %s", place, statefile_error(err));
+	found->out_of_memory = err == ENOMEM;
 }
 
 struct statefile *statefile_open(

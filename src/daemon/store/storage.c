@@ -377,7 +377,8 @@ static bool open_first(struct storage *st)
 {
 	struct statefile_found found;
 	bool opened = storage_open_file(st, &found);
-	bool is_kept = opened || !st->optional || st->early_us || is_closed(st->folder);
+	bool may_pass = st->early_us || found.out_of_memory;
+	bool is_kept = opened || !st->optional || may_pass || is_closed(st->folder);
 
 	if (!opened && is_kept)
 		fail(st, "cannot use", found.fault);

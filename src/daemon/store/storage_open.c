@@ -25,21 +25,26 @@ struct checkpoint_moment storage_moment(const struct storage *st)
 	return m;
 }
 
+/* Counts the records that a load has added. An earlier load may have run out of memory. */
+static void count_loaded(struct storage *st, const struct checkpoint_load *r)
+{
+	pthread_mutex_lock(&st->lock);
+	int64_t loaded = (int64_t)st->state.loaded + r->alive;
+	st->state.loaded = loaded > 0 ? (uint64_t)loaded : 0;
+	pthread_mutex_unlock(&st->lock);
+}
+
 /* Logs how long loading has taken since since_us, and how much of that passed before the table was
  * usable. Clients wait only for that part. */
 static void say_read(struct storage *st, const struct checkpoint_load *r, uint64_t since_us)
 {
 	uint64_t end_us = clock_monotonic_us();
 	uint64_t usable_us = st->usable_us ? st->usable_us : end_us;
-	uint64_t alive = r->alive > 0 ? (uint64_t)r->alive : 0;
 
-	pthread_mutex_lock(&st->lock);
-	st->state.loaded = alive;
-	pthread_mutex_unlock(&st->lock);
 	if (r->records || r->over)
 		log_info("storage: %" PRIu64 " records read back in %.3f s, usable after %.3f s"
 			 " (%" PRIu64 " had expired, %" PRIu64 " refused)",
-			alive, (double)(end_us - since_us) / 1e6,
+			st->state.loaded, (double)(end_us - since_us) / 1e6,
 			(double)(usable_us - since_us) / 1e6, r->over, r->refused);
 }
 
@@ -77,7 +82,9 @@ static int read_back(struct storage *st, const char **why)
 	st->clock.read = job.at;
 	st->clock.skipped_ms = 0;
 	int err = readback(&r, &job);
-	say_read(st, &r.sum, since_us);
+	count_loaded(st, &r.sum);
+	if (err != DHT_ENOMEM)
+		say_read(st, &r.sum, since_us);
 	*why = r.why;
 	return err;
 }
@@ -140,6 +147,7 @@ bool storage_open_file(struct storage *st, struct statefile_found *found)
 	if (err == DHT_ENOMEM || early) {
 		snprintf(found->fault, sizeof(found->fault), "%.160s: %s", st->folder,
 			early ? why : statefile_error(ENOMEM));
+		found->out_of_memory = !early;
 		statefile_close(st->file);
 		st->file = NULL;
 		return false;

@@ -223,6 +223,27 @@ static bool write_batch(struct world *w)
 	return more;
 }
 
+/* The table may have got no memory, also in a load on demand, or a thread none to read pages. */
+static void a_lack_of_memory_is_no_fault_of_the_file(void **state)
+{
+	static struct world w;
+	static struct checkpoint_found found[2];
+
+	(void)state;
+	setup_world(&w, test_seed());
+	for (int in_table = 0; in_table < 2; in_table++) {
+		struct checkpoint_load loads[2] = {{.found = &found[0], .unread = 1},
+			{.found = &found[1], .out_of_memory = !in_table}};
+		atomic_store(&w.server->unread, true);
+		atomic_store(&w.server->out_of_memory, in_table);
+		assert_int_equal(checkpoint_loaded(w.checkpoint, loads, 2), DHT_ENOMEM);
+		assert_true(atomic_load(&w.server->unread));
+	}
+	load(&w, 0);
+	assert_false(atomic_load(&w.server->unread));
+	end_world(&w);
+}
+
 /* Stores many records one after the other, with a batch now and then. */
 static void rush(struct world *w)
 {
@@ -414,6 +435,7 @@ UNIT_MAIN()
 		cmocka_unit_test(pages_without_a_clock),
 		cmocka_unit_test(a_snapshot_that_lacks_a_page),
 		cmocka_unit_test(stamps_after_a_start),
+		cmocka_unit_test(a_lack_of_memory_is_no_fault_of_the_file),
 		cmocka_unit_test(a_journal_after_a_rush),
 		cmocka_unit_test(a_disk_that_fills_at_once_hurries_nothing),
 		cmocka_unit_test(a_round_of_renewals_takes_one_compaction),
