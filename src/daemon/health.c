@@ -83,6 +83,26 @@ static void check_clock(struct daemon *d, char told[static HEALTH_FAULT_MAX])
 			"server");
 }
 
+/* Logs a seed that listen.address has passed over. If the server is alone, that is the likely
+ * reason, and replaces the usual advice in `alone`. */
+static void check_seeds(struct daemon *d, char alone[static HEALTH_FAULT_MAX])
+{
+	char text[OWN_ADDRESS_SEED_MAX];
+
+	for (size_t i = 0; i < d->census.seed_count; i++) {
+		const struct addr *seed = &d->census.seeds[i];
+		if (!own_address_misses_seed(&d->conf, seed, text))
+			continue;
+		if (!addr_equal(seed, &d->missed_seed))
+			log_info("%s", text);
+		d->missed_seed = *seed;
+		if (alone[0])
+			snprintf(alone, HEALTH_FAULT_MAX,
+				"alone: none of cluster.seeds answers: %s", text);
+		return;
+	}
+}
+
 /* Problems that a change of this server's settings can cure. */
 static const enum health_trouble by_settings[] = {HEALTH_ADDRESS, HEALTH_STORAGE, HEALTH_WEB,
 	HEALTH_NAME, HEALTH_ALONE, HEALTH_WRONG_KEY, HEALTH_REPLICAS};
@@ -115,6 +135,7 @@ void daemon_check_health(struct daemon *d)
 	if (daemon_compare_clocks(d) || d->replaced.waits)
 		check_soon(d);
 	census_troubles(&d->census, facts.told);
+	check_seeds(d, facts.told[HEALTH_ALONE]);
 	check_clock(d, facts.told[HEALTH_VERSIONS]);
 	facts.starting = d->census.starting;
 	facts.changes = d->census.changes;

@@ -83,6 +83,7 @@ struct daemon {
 	struct hash_questions *hashes; /* HTTP lookups in progress; NULL before the first */
 	bool moved;                    /* listen.address now resolves to another IP address */
 	bool is_on_virtual_ip;         /* only until there is a better address (virtual_ip.h) */
+	struct addr missed_seed;       /* the last seed that own_address_misses_seed() has found */
 	bool served;                   /* all parts were started */
 	bool restarts;                 /* systemd stops this process to start it again */
 	bool awaited;                  /* the other members are told to wait for the restart */

@@ -111,6 +111,29 @@ class VirtualIp(test_own_address.NetworkTest):
         lab.wait_for(lambda: space.run("ss", "-Hltn", "src", NETWORK).split()[3::5] ==
                      [f"{OWN}:8480"], "only the machine's own address")
 
+    def test_a_seed_that_was_passed_over_is_named(self):
+        said = f"the seed {ON_LO} is on this machine, but listen.address has chosen {OWN}: set"
+        server = self.serve(self.machine(f"{OWN}/24"), seeds=[PEER, ON_LO])
+        server.wait_line(said)
+        self.assertIn(said, self.wait_alone(server))
+        self.serve(self.wire.place(f"{PEER}/24"), PEER, state="peer")
+        lab.wait_for(lambda: fleet.status(server)["members"] == 2, "the peer")
+        self.assertNotIn(said, str(fleet.status(server)["reasons"]))
+        self.assertEqual(sum(said in line and "degraded" not in line
+                             for line in server.log().splitlines()), 1)
+
+    def test_other_seeds_are_not_named(self):
+        space = self.machine(f"{OWN}/24")
+        for address, seeds in ((NETWORK, [OWN, PEER, f"{ON_LO}:9471"]), (OWN, [ON_LO])):
+            server = self.serve(space, address, seeds)
+            self.assertIn("are they running?", self.wait_alone(server))
+            self.assertNotIn("has chosen", server.log())
+            server.stop()
+
+    def wait_alone(self, server):
+        return lab.wait_for(lambda: [reason for reason in fleet.status(server)["reasons"]
+                                     if reason.startswith("alone")], "it is alone")[0]
+
     def meet(self, space, address, release=contextlib.nullcontext):
         """Lets a server on this machine meet a peer, which stops first."""
         peer = self.serve(self.wire.place(f"{PEER}/24"), PEER, state="peer")

@@ -116,3 +116,33 @@ bool own_address_has_moved(const struct named_address *a)
 	struct ip now = named_address_find(a->name);
 	return own_address_is_here(&now);
 }
+
+/* The first test is the cheap one. The second is needed because of ip_nonlocal_bind in IPv6, and
+ * because all of 127.0.0.0/8 is here. */
+static bool is_on_interface(const struct ip *ip)
+{
+	if (!own_address_is_here(ip))
+		return false;
+	struct ip found = named_address_in(&(struct prefix){*ip, 8 * sizeof(ip->b)}, 0);
+	return ip_equal(&found, ip);
+}
+
+bool own_address_misses_seed(
+	const struct conf *conf, const struct addr *seed, char text[static OWN_ADDRESS_SEED_MAX])
+{
+	const struct named_address *own = &conf->c.listen.address;
+	const struct addr self = conf_self(&conf->c).peer;
+	char named[IP_TEXT_MAX], chosen[IP_TEXT_MAX];
+	bool was_chosen = own->name[0] && !ip_is_dummy(&own->ip);
+	bool is_served = ip_equal(&seed->ip, &own->ip) || ip_equal(&seed->ip, &self.ip);
+
+	if (!was_chosen || is_served || seed->port != self.port || !is_on_interface(&seed->ip))
+		return false;
+	ip_format(&seed->ip, named);
+	ip_format(&own->ip, chosen);
+	snprintf(text, OWN_ADDRESS_SEED_MAX,
+		"the seed %.39s is on this machine, but listen.address has chosen %.39s: set "
+		"listen.address to the seed, unless that is a load balancer",
+		named, chosen);
+	return true;
+}

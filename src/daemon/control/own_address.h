@@ -15,6 +15,8 @@
 #include "daemon/conf/conf.h"
 #include "daemon/control/health.h"
 
+#define OWN_ADDRESS_SEED_MAX 210
+
 /* Whether datagrams to this address reach this machine. True for wildcards, and when the system
  * cannot say. */
 bool own_address_is_here(const struct ip *ip);
@@ -28,5 +30,11 @@ void own_address_trouble(const struct conf *conf, char told[static HEALTH_FAULT_
 /* Whether the configured interface or network now has a different address, and the machine no
  * longer has the old one. */
 bool own_address_has_moved(const struct named_address *a);
+
+/* Whether a seed is another address of this machine than the one that listen.address has chosen on
+ * its interface or in its network. Other servers then look for this one in the wrong place, unless
+ * the seed is a load balancer. Writes a message that says so. */
+bool own_address_misses_seed(
+	const struct conf *conf, const struct addr *seed, char text[static OWN_ADDRESS_SEED_MAX]);
 
 #endif
