@@ -109,18 +109,26 @@ static void on_done(struct requester *r, struct batch *b, uint32_t server, const
 }
 
 /* Fails the requests that the server refused to watch. Those that timed out are retried with the
- * next renewal. */
-static void end_unwatched(struct requester *r, struct batch *b, const struct msg_done *done)
+ * next renewal. So are those that may only lack room because of our own former port; returns
+ * whether there are any such. */
+static bool end_unwatched(struct requester *r, struct batch *b, const struct msg_done *done)
 {
+	bool waits = false;
+
 	for (size_t i = 0; i < b->count; i++) {
 		uint8_t status = done->statuses.p[i];
 		if (!b->requests[i] || status == DHT_STORED || status == DHT_BELOW_QUORUM ||
 			status == DHT_NOT_IN_TIME)
 			continue;
+		if (status == DHT_FULL && port_has_leftovers(r)) {
+			waits = true;
+			continue;
+		}
 		struct request *q = batch_remove(b, i);
 		q->status = status;
 		request_end(r, q, batch_error_of(status));
 	}
+	return waits;
 }
 
 static void on_watch_done(
@@ -130,7 +138,7 @@ static void on_watch_done(
 
 	if (!is_whole(b, &m->done))
 		return;
-	end_unwatched(r, b, &m->done);
+	bool waits = end_unwatched(r, b, &m->done);
 	if (b->live == 0) {
 		batch_free(r, b);
 		return;
@@ -141,15 +149,16 @@ static void on_watch_done(
 	bool check = others && WATCH_CHECK_US < half_us;
 	bool compare = !b->granted || b->granted_by != server || b->missed ||
 	               now_us - b->compared_us >= half_us;
+	uint64_t rest_us = check ? WATCH_CHECK_US : half_us;
 	b->server = server;
-	batch_grant(r, b, now_us + (check ? WATCH_CHECK_US : half_us));
-	if (!compare)
+	batch_grant(r, b, now_us + (waits && WATCH_PAUSE_US < rest_us ? WATCH_PAUSE_US : rest_us));
+	if (!compare && !waits)
 		return;
 	b->compared_us = now_us;
 	for (size_t i = 0; i < b->count; i++)
 		if (b->requests[i] && !b->requests[i]->cancelled)
 			watching_granted(r, b->requests[i], b->missed);
-	b->missed = false;
+	b->missed = waits;
 }
 
 static void on_event(struct requester *r, struct batch *b, uint32_t server, const struct msg *m)
@@ -329,6 +338,10 @@ void requester_input(struct requester *r, const struct requester_time *now,
 	struct batch *b = has_txid ? batch_find(r, m.txid) : NULL;
 	int server = b && !b->plain ? batch_asked(r, b, from) : -1;
 	if (server < 0)
+		return;
+	port_heard(r);
+	/* A former port has another subscription, with its own sequence numbers. */
+	if (b->kind == REQUEST_WATCH && path.generation != r->slots[0].generation)
 		return;
 	if (reason == MSG_GOOD)
 		take_answer(r, b, (uint32_t)server, &m);

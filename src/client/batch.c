@@ -11,7 +11,6 @@
 #define TRIES_PER_SERVER 2 /* before failing over, if enough tries are left */
 #define REFUSALS_EACH    2 /* a server that is just being restarted gets a second chance */
 #define LATE_MAX         3 /* 'not in time' replies before a batch stops retrying */
-#define WATCH_PAUSE_US   (5 * US_PER_S)
 
 struct batch *batch_find(const struct requester *r, const uint8_t txid[static MSG_TXID_LEN])
 {
@@ -438,6 +437,7 @@ static void give_up_batch(struct requester *r, struct batch *b, int error)
 static void no_answer(struct requester *r, struct batch *b)
 {
 	shrink_window(r);
+	port_failed(r, b);
 	b->missed = true;
 	if (batch_has_gaps(b))
 		b->tries = b->tries_here = 0;
@@ -496,6 +496,28 @@ void batches_watch_again(struct requester *r, const struct batch *farewell)
 		b->missed = true;
 		renew(r, b);
 	}
+}
+
+bool batches_renew_watches(struct requester *r)
+{
+	struct link *next;
+	bool any = false;
+
+	for (struct link *l = r->others.next; l != &r->others; l = next) {
+		struct batch *b = batch_of(l);
+		next = l->next;
+		/* A watch that is not granted yet goes on with its next try. */
+		if (b->granted)
+			renew(r, b);
+		else
+			any |= b->kind == REQUEST_WATCH;
+	}
+	for (struct link *l = r->due.next; l != &r->due; l = l->next) {
+		struct batch *b = batch_of(l);
+		b->missed |= b->granted;
+		any |= b->kind == REQUEST_WATCH;
+	}
+	return any;
 }
 
 void batch_ended(struct requester *r, struct batch *b)

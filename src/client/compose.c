@@ -8,8 +8,6 @@
 #include "wire/list.h"
 #include "wire/option.h"
 
-#define WATCH_DURATION_S 60
-
 /* Against amplification, a server sends an unverified client no more bytes than it received. We pad
  * requests to the size of a usual reply, which saves the round trip for a cookie. */
 #define PAD_TO          64

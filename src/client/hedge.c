@@ -107,6 +107,7 @@ bool hedge_output(struct requester *r, uint8_t *bytes, struct requester_datagram
 		*out = (struct requester_datagram){
 			.len = compose_batch(r, b, b->hedge_to, bytes),
 			.server = b->hedge_to,
+			.path.generation = r->slots[0].generation,
 		};
 		b->sent_count++;
 		return true;

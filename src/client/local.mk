@@ -28,6 +28,7 @@ libclient_la_SOURCES = \
 	src/client/keep_check.c \
 	src/client/keep_renew.c \
 	src/client/plain.c \
+	src/client/port.c \
 	src/client/providers.c src/client/providers.h \
 	src/client/request.c \
 	src/client/requester.c src/client/requester.h \

@@ -157,6 +157,7 @@ static void output_seen(struct requester *r, uint8_t *bytes, struct requester_da
 	*out = (struct requester_datagram){
 		.len = compose_seen(r, seen, bytes),
 		.server = seen->server,
+		.path.generation = r->slots[0].generation,
 	};
 	r->seen_first = (r->seen_first + 1) % SEENS_MAX;
 	r->seen_count--;
@@ -205,10 +206,11 @@ bool requester_output(struct requester *r, const struct requester_time *now, uin
 			batch_refused(r, b, DHT_ERR_UNREACHABLE);
 			continue;
 		}
+		b->generation = port_generation(r, b);
 		*out = (struct requester_datagram){
 			.len = len,
 			.server = b->server,
-			.path = {.slot = b->slot, .generation = r->slots[b->slot].generation},
+			.path = {.slot = b->slot, .generation = b->generation},
 		};
 		output_sent(r, b, more);
 		return true;
@@ -239,6 +241,7 @@ void requester_tick(struct requester *r, const struct requester_time *now)
 		return;
 	while ((b = first_due(r)))
 		batch_due(r, b);
+	port_check(r);
 	r->deadline_us = NEVER_US;
 	for (const struct link *l = r->others.next; l != &r->others; l = l->next)
 		if (batch_of(l)->deadline_us < r->deadline_us)
@@ -254,11 +257,12 @@ uint64_t requester_deadline(const struct requester *r)
 
 /* ---- Network errors ---- */
 
-static struct batch *flying_to(const struct requester *r, size_t server)
+static struct batch *flying_to(const struct requester *r, size_t server, uint32_t generation)
 {
 	for (const struct link *l = r->others.next; l != &r->others; l = l->next) {
 		struct batch *b = batch_of(l);
-		if (b->state == BATCH_FLYING && b->slot == 0 && b->server == server)
+		if (b->state == BATCH_FLYING && b->slot == 0 && b->server == server &&
+			b->generation == generation)
 			return b;
 	}
 	return NULL;
@@ -271,8 +275,11 @@ void requester_unreachable(struct requester *r, const struct requester_time *now
 
 	r->now = *now;
 	if (path.slot == 0) {
-		while ((b = flying_to(r, server)))
+		while ((b = flying_to(r, server, path.generation))) {
+			port_failed(r, b);
 			batch_refused(r, b, DHT_ERR_UNREACHABLE);
+		}
+		port_check(r);
 		return;
 	}
 	assert(path.slot < REQUESTER_SLOTS);

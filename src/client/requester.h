@@ -25,7 +25,8 @@
  * All requests avoid a server for a while that was silent or refused (servers.c). The window is
  * also halved when an answer does not come in time, and grows again answer by answer, so that a
  * full socket buffer does not lose the same datagrams again. Long before that, a lookup that is
- * late goes to another server too (hedge.c).
+ * late goes to another server too (hedge.c). If no server answers for some seconds, the requester
+ * takes a new source port (port.c).
  *
  * An answer counts when it carries the TXID of a batch, comes from the address (whatever the port)
  * of a server that this batch was sent to, and is of a type that answers it. Base messages have no
@@ -185,7 +186,8 @@ const struct dht_hash *request_hash_of(const struct request *q);
 
 /* Identifies the socket for a datagram and its replies. Slot 0 carries all extended messages. Every
  * other slot is a socket of its own. When a slot's generation changes, the caller must open a new
- * socket on another port, so that no reply to an earlier request can arrive there. */
+ * socket on another port, so that no reply to an earlier request can arrive there. Slot 0 may
+ * still use the generation before its newest, so the caller keeps that socket open. */
 struct requester_path {
 	uint16_t slot;
 	uint32_t generation;

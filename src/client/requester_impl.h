@@ -9,6 +9,7 @@
  *     compose.c    writes a batch as a datagram
  *     answer.c     finds the batch that a datagram answers
  *     watching.c   what a watch knows of its hash
+ *     port.c       a new source port after a silence of all servers
  *     plain.c      base messages, on slots
  *     requester.c  the order in which datagrams go out, and deadlines
  *
@@ -43,6 +44,9 @@
 #define US_PER_MS UINT64_C(1000)
 #define US_PER_S  UINT64_C(1000000)
 #define NEVER_US  UINT64_MAX
+
+#define WATCH_DURATION_S 60
+#define WATCH_PAUSE_US   (5 * US_PER_S) /* before a watch that has failed is tried again */
 
 #define TXID_CHAINS 1024
 #define SEENS_MAX   256   /* queued acks of events; beyond that the server resends */
@@ -136,6 +140,7 @@ struct batch {
 	uint64_t compared_us; /* a watch: when its hashes were last looked up */
 	uint64_t asked;       /* bitmap of the servers that the batch was sent to */
 	uint64_t hedged;      /* those of `asked` that got it as a hedge */
+	uint32_t generation;  /* of the socket from which it was last sent */
 	uint32_t hedge_to;    /* the server of the last hedge */
 	uint32_t server;      /* the server that is asked now, or that answered */
 	uint32_t granted_by;  /* an accepted watch: the server whose events count */
@@ -181,6 +186,15 @@ struct slot {
 	struct batch *batch; /* NULL: free */
 };
 
+/* The source port of the shared socket (port.c). */
+struct port {
+	uint64_t silent_us;  /* when the first of the unanswered tries was sent; 0: there is none */
+	uint64_t changed_us; /* 0: never */
+	/* Until then a server may have our watches under a former port too; 0: there were none. */
+	uint64_t leftovers_us;
+	bool is_stale; /* port_check() is to change it */
+};
+
 struct seen {
 	uint32_t server;
 	uint32_t seq;
@@ -216,6 +230,7 @@ struct requester {
 	struct hmap by_txid;
 	struct hmap_node *chains[TXID_CHAINS];
 	struct slot slots[REQUESTER_SLOTS];
+	struct port port;
 	uint32_t slots_used[REQUEST_KINDS]; /* sockets in use by batches of each kind */
 	uint32_t active;                    /* batches that count against the send window */
 	uint32_t window_now;                /* the send window; WINDOW_UNIT is one batch */
@@ -340,6 +355,10 @@ void batches_leave(struct requester *r, uint32_t server);
  * and they then look up the changes that they missed. */
 void batches_watch_again(struct requester *r, const struct batch *farewell);
 
+/* Resends all watches as `missed`, because their servers have to learn of a new source port.
+ * Returns whether there are any. */
+bool batches_renew_watches(struct requester *r);
+
 /* Called when the batch's last datagram was sent. Starts the timeout. */
 void batch_sent(struct requester *r, struct batch *b);
 
@@ -389,6 +408,23 @@ bool hedge_went_to(const struct batch *b, uint32_t server);
 
 /* A server has answered a lookup: updates the budget, the round-trip time and the detour. */
 void hedge_heard(struct requester *r, const struct batch *b, uint32_t server);
+
+/* ---- port.c ---- */
+
+/* Called when a try of the batch got no answer, or could not be delivered. */
+void port_failed(struct requester *r, const struct batch *b);
+
+/* Called when a server has answered on the shared socket. */
+void port_heard(struct requester *r);
+
+/* Takes a new source port, if port_failed() has found that due. It moves batches between lists. */
+void port_check(struct requester *r);
+
+/* The generation of the socket from which the batch is to be sent now. */
+uint32_t port_generation(const struct requester *r, const struct batch *b);
+
+/* Whether a server may still count our watches from a former port against its limits. */
+bool port_has_leftovers(const struct requester *r);
 
 /* ---- compose.c ---- */
 

@@ -19,7 +19,6 @@
 #define EVENTS_MAX   SOCKETS_MAX
 #define BUFFER_IN    (4 << 20)
 #define BUFFER_OUT   (1 << 20)
-#define TAG_V6       REQUESTER_SLOTS /* index in sockets.all of the shared IPv6 socket */
 
 static void sock_close(struct sock *sock)
 {
@@ -65,11 +64,17 @@ static int sock_open(struct sockets *s, uint32_t tag, bool v6)
 	return 0;
 }
 
+/* The index of a path's socket in sockets.all. */
+static uint32_t tag_of(struct requester_path path, bool v6)
+{
+	return path.slot != 0 ? path.slot - 1U : SOCKETS_OWN + (path.generation % 2) * 2 + v6;
+}
+
 /* The socket for a datagram, opened if necessary; NULL with errno. */
 static struct sock *sock_for(struct sockets *s, const struct requester_datagram *d, uint32_t *tag)
 {
 	bool v6 = s->servers[d->server].to.ss_family == AF_INET6;
-	*tag = d->path.slot == 0 && v6 ? TAG_V6 : d->path.slot;
+	*tag = tag_of(d->path, v6);
 	struct sock *sock = &s->all[*tag];
 
 	if (sock->fd >= 0 && sock->generation == d->path.generation)
@@ -187,7 +192,7 @@ static bool read_errors(struct sockets *s, struct sock *sock, struct requester_p
 static struct requester_path path_of(const struct sock *sock, uint32_t tag)
 {
 	return (struct requester_path){
-		.slot = (uint16_t)(tag == TAG_V6 ? 0 : tag),
+		.slot = (uint16_t)(tag < SOCKETS_OWN ? tag + 1 : 0),
 		.generation = sock->generation,
 	};
 }

@@ -7,8 +7,8 @@
  * its error queue says when nobody listens.
  *
  * The requester names a socket by a number, its slot (struct requester_path). Slot 0 has a socket
- * for each address family. Every other slot has one socket, for the family that it was last used
- * with, opened when there is something to send.
+ * for each address family and each of its last two generations. Every other slot has one socket,
+ * for the family that it was last used with. A socket is opened when there is something to send.
  *
  * Datagrams that do not fit a full send buffer stay queued here, and are sent first when it has
  * space again. Until then no more are fetched from the requester.
@@ -23,7 +23,8 @@
 #include "client/requester.h"
 #include "client/resolve.h"
 
-#define SOCKETS_MAX      (REQUESTER_SLOTS + 1)
+#define SOCKETS_OWN      (REQUESTER_SLOTS - 1) /* for the slots from 1 on */
+#define SOCKETS_MAX      (SOCKETS_OWN + 4)
 #define SOCKETS_SEND_MAX 32 /* datagrams in one system call, or waiting for room */
 
 struct sock {
@@ -36,7 +37,7 @@ struct sockets {
 	const struct resolved *servers;
 	size_t server_count;
 	size_t max_datagram;
-	/* one socket for each requester_path.slot, and a second one for slot 0 over IPv6 */
+	/* the sockets of the slots from 1 on, and then those of slot 0 */
 	struct sock all[SOCKETS_MAX];
 
 	uint8_t *out; /* SOCKETS_SEND_MAX × max_datagram */

@@ -113,6 +113,7 @@ scenario_tests = \
 	tests/system/test_storage_damage.py \
 	tests/system/test_storage_full.py \
 	tests/system/test_storage_memory.py \
+	tests/system/test_new_port.py \
 	tests/system/test_disk_stalls.py \
 	tests/system/test_disk_start_stop.py \
 	tests/system/test_storage_troubles.py \

@@ -18,6 +18,7 @@ tests_unit_client_all_SOURCES = $(unit_main) tests/unit/client/model.c tests/uni
 	tests/unit/client/test_hedge.c \
 	tests/unit/client/test_keep.c \
 	tests/unit/client/test_plain.c \
+	tests/unit/client/test_port.c \
 	tests/unit/client/test_profile.c \
 	tests/unit/client/test_providers.c \
 	tests/unit/client/test_request.c \
