@@ -153,7 +153,7 @@ class AsyncClient:
         error = self._engine.gone()
         if error:
             raise error
-        await asyncio.wrap_future(self._engine.opened)
+        await asyncio.wrap_future(self._engine.open())
         return self
 
     async def __aexit__(self, *_: object) -> None:

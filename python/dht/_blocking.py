@@ -97,7 +97,11 @@ class Client:
     def __init__(self, servers: str | None = None, *, profile: str | None = None,
                  timeout: float = 0, tries: int = 0, key: tuple[str, bytes] | None = None) -> None:
         self._engine = start_engine(self, servers, profile, timeout, tries, key)
-        self._engine.wait(self._engine.opened)
+        try:
+            self._engine.wait(self._engine.open())
+        except BaseException:
+            self._engine.close()  # the caller gets no object to close
+            raise
 
     def get(self, one: Hash) -> list[Provider]:
         """Returns the providers of the hash, in random order."""

@@ -17,7 +17,7 @@ import ctypes
 import itertools
 import os
 import queue
-import select
+import selectors
 import socket
 import sys
 import threading
@@ -29,7 +29,7 @@ from typing import Any, Protocol, TypeVar
 
 from . import _library
 from ._library import lib
-from ._values import Error, checked, error_of
+from ._values import Error, Unavailable, checked, error_of
 
 T = TypeVar("T")
 
@@ -81,10 +81,8 @@ def closed() -> Error:
 class Engine:
     def __init__(self, options: _library.Options, profile: bytes | None) -> None:
         self.handle = ctypes.c_void_p()
-        self.opened: Result[None] = Result()
         self.ended: Result[None] = Result()
-        for future in (self.opened, self.ended):
-            future.set_running_or_notify_cancel()  # so that nobody can cancel it
+        self.ended.set_running_or_notify_cancel()  # so that nobody can cancel it
         self.tasks: set[Task] = set()
         # The receivers of libdht's callbacks, by the number that it passes back.
         self.receivers: dict[int, Callable[..., None]] = {}
@@ -98,7 +96,7 @@ class Engine:
         self._bell, self._ear = socket.socketpair()
         self._bell.setblocking(False)
         self._bell_lock = threading.RLock()  # reentrant: a finalizer may call _ring() at any time
-        self._closing = self._released = False
+        self._was_opened = self._closing = self._released = False
         self._refusal: BaseException | None = None  # set when the thread takes no more work
         self._thread = threading.Thread(target=self._run, args=(options, profile), name="dht",
                                         daemon=True)
@@ -141,8 +139,16 @@ class Engine:
         self._work.put((work, future))
         self._ring()
         if self._refusal:
-            self._take_work()
+            self._take_work(self._refusal)
         return future
+
+    def open(self) -> Result[None]:
+        """Returns a future that says whether the handle could be opened."""
+        if not self._was_opened:
+            return self.submit(lambda future: resolve(future, None))
+        done: Result[None] = Result()
+        resolve(done, None)
+        return done
 
     def close(self) -> Result[None]:
         self._closing = True
@@ -170,13 +176,13 @@ class Engine:
         if receiver:
             receiver(number, *outcome)
 
-    def _take_work(self) -> None:
+    def _take_work(self, refusal: BaseException | None) -> None:
         with contextlib.suppress(queue.Empty):
             for _ in range(self._work.qsize()):
                 work, future = self._work.get_nowait()
                 try:
-                    if self._refusal:
-                        resolve(future, self._refusal)
+                    if refusal:
+                        resolve(future, refusal)
                     else:
                         work(future)
                 except Exception as error:
@@ -188,14 +194,34 @@ class Engine:
         if code != 0:
             raise error_of(code, why.value.decode(errors="replace"))
 
-    def _serve(self) -> None:
-        poll = select.poll()
-        poll.register(self._ear, select.POLLIN)
-        poll.register(lib.dht_fd(self.handle), select.POLLIN)
-        while not self._closing and (not self._released or self.tasks or self._work.qsize()):
-            if self._ear.fileno() in dict(poll.poll(lib.dht_timeout_ms(self.handle))):
+    def _is_needed(self) -> bool:
+        return not self._closing and (not self._released or bool(self.tasks or self._work.qsize()))
+
+    def _open_patiently(self, options: _library.Options, profile: bytes | None) -> bool:
+        """While no server's name resolves, the waiting calls fail, and the next call tries again.
+        Returns False if the client ends before that has succeeded."""
+        while True:
+            try:
+                self._open(options, profile)
+                return True
+            except Unavailable as error:
+                self._take_work(error)
+            while self._is_needed() and not self._work.qsize():
                 self._ear.recv(4096)
-            self._take_work()
+            if not self._is_needed():
+                return False
+
+    def _serve(self) -> None:
+        # eventlet removes poll(). Its select() is not limited to small descriptors.
+        selector = getattr(selectors, "PollSelector", selectors.SelectSelector)()
+        selector.register(self._ear, selectors.EVENT_READ)
+        selector.register(lib.dht_fd(self.handle), selectors.EVENT_READ)
+        while self._is_needed():
+            timeout_ms = 0 if self._work.qsize() else lib.dht_timeout_ms(self.handle)
+            ready = selector.select(None if timeout_ms < 0 else timeout_ms / 1000)
+            if any(key.fileobj is self._ear for key, _ in ready):
+                self._ear.recv(4096)
+            self._take_work(None)
             if lib.dht_process(self.handle) != 0:
                 time.sleep(FAULT_S)
             self.silent_ms = 0
@@ -207,9 +233,9 @@ class Engine:
     def _run(self, options: _library.Options, profile: bytes | None) -> None:
         refusal: Exception = closed()
         try:
-            self._open(options, profile)
-            resolve(self.opened, None)
-            self._serve()
+            self._was_opened = self._open_patiently(options, profile)
+            if self._was_opened:
+                self._serve()
         except Exception as error:
             refusal = error
         self._refusal = refusal
@@ -219,9 +245,8 @@ class Engine:
         if self.handle:
             lib.dht_process(self.handle)  # tells the servers which watches have ended
         lib.dht_close(self.handle)
-        self._take_work()
+        self._take_work(refusal)
         self._ear.close()
-        resolve(self.opened, refusal)
         resolve(self.ended, None)
         with self._bell_lock:  # last, because its holder may be waiting in a finalizer
             self._bell.close()

@@ -104,6 +104,30 @@ class Module(lab.FolderTest):
         nobody.close()
         self.assertRaisesRegex(dht.Error, "closed", nobody.get, b"a")
 
+    def test_a_name_is_looked_up_again_at_the_next_call(self):
+        async def calls():
+            client = dht.AsyncClient()
+            for call in (client.__aenter__, lambda: client.get(b"a"), lambda: client.keep(b"a"),
+                         lambda: client.watch(b"a").__anext__()):
+                with self.assertRaises(dht.Unavailable):
+                    await call()
+            os.environ["DHT_SERVER"] = self.server.address  # in place of a name that now resolves
+            async with client:
+                return await client.get(b"nobody's")
+
+        os.environ["DHT_SERVER"] = "no-such-host..invalid"
+        self.assertEqual(asyncio.run(asyncio.wait_for(calls(), lab.PATIENCE)), [])
+
+    def test_a_client_without_an_address_ends_its_thread(self):
+        before = set(threading.enumerate())
+        closed, forgotten = (dht.AsyncClient("no-such-host..invalid") for _ in range(2))
+        asyncio.run(asyncio.wait_for(closed.close(), lab.PATIENCE))
+        del forgotten
+        try:
+            dht.Client("no-such-host..invalid")
+        except dht.Unavailable:  # its traceback holds the client
+            lab.wait_for(lambda: set(threading.enumerate()) <= before, "the threads end")
+
     def test_a_call_that_is_done_in_part(self):
         server = self.other_server({"records": {"max_providers_per_hash": 1}})
         client = self.open(server.address, **PATIENT)
@@ -186,12 +210,39 @@ class Module(lab.FolderTest):
         self.assertEqual(os.waitpid(child, 0)[1], 0)
         self.assertEqual(len(self.client.get(b"parent's")), 1)
 
-    def run_program(self, text):
+    def run_program(self, text, python=sys.executable):
         run = subprocess.run(
-            [sys.executable, "-B", "-c", textwrap.dedent(text)], capture_output=True, text=True,
+            [python, "-B", "-c", textwrap.dedent(text)], capture_output=True, text=True,
             timeout=lab.PATIENCE, env={**os.environ, "PYTHONPATH": str(TOP / "python")})
         self.assertEqual((run.returncode, run.stderr), (0, ""))
         return run.stdout.splitlines()
+
+    def with_green_threads(self, module, patch):
+        """One green thread waits for an event that another one causes. Their descriptors are too
+        large for select(2)."""
+        python = shutil.which("python3", path=os.defpath)  # it has the distribution's modules
+        if not python or subprocess.call([python, "-c", f"import {module}"],
+                                         stderr=subprocess.DEVNULL):
+            self.skipTest(f"{module} is not installed")
+        self.assertEqual(self.run_program(f"""
+            {patch}
+            import os, resource, threading, dht
+            resource.setrlimit(resource.RLIMIT_NOFILE, (2048, 2048))
+            while os.dup(0) < 1024:
+                pass
+            with dht.Client(tries=30) as client, client.watch(b"{module}") as watch:
+                waiter = threading.Thread(target=lambda: print(next(watch).provider))
+                waiter.start()
+                with client.keep(b"{module}", ip="192.0.2.1", port=80):
+                    waiter.join()
+                print(client.get(b"{module}"))
+            """, python), ["192.0.2.1:80", "[]"])
+
+    def test_eventlet(self):
+        self.with_green_threads("eventlet", "import eventlet; eventlet.monkey_patch()")
+
+    def test_gevent(self):
+        self.with_green_threads("gevent", "from gevent import monkey; monkey.patch_all()")
 
     def test_what_is_left_at_the_exit_does_not_hang(self):
         self.assertEqual(self.run_program("""
