@@ -21,6 +21,9 @@ struct assembly {
 	bool in_comment;
 	char last;    /* the last character outside blanks and comments */
 	char bracket; /* the last bracket or brace seen */
+	unsigned settings, commas;
+	unsigned open; /* groups and lists that are not closed yet */
+	int err;       /* the error that has ended the assembly */
 };
 
 static int append(struct conf_text *t, const char *p, size_t len)
@@ -93,6 +96,40 @@ static bool is_number(char before, const char *p)
 	return isdigit((unsigned char)*p);
 }
 
+/* Counts a character outside strings and comments against the limits. */
+static void count_mark(struct assembly *a, char c)
+{
+	a->settings += c == '=' || c == ':';
+	a->commas += c == ',';
+	if (strchr("{([", c))
+		a->open++;
+	else if (strchr("})]", c) && a->open > 0)
+		a->open--;
+}
+
+static bool is_within_limits(const struct assembly *a)
+{
+	return a->settings <= CONF_SETTINGS_MAX && a->commas <= CONF_ELEMENTS_MAX &&
+	       a->open <= CONF_NESTING_MAX;
+}
+
+static void add_limit(struct assembly *a)
+{
+	if (a->open > CONF_NESTING_MAX)
+		faults_add(a->f, a->here, NULL, "groups and lists are nested more than %d deep",
+			CONF_NESTING_MAX);
+	else if (a->settings > CONF_SETTINGS_MAX)
+		faults_add(a->f, a->here, NULL,
+			"more than %d settings in one file and its includes", CONF_SETTINGS_MAX);
+	else if (a->commas > CONF_ELEMENTS_MAX)
+		faults_add(a->f, a->here, NULL,
+			"more than %d list elements in one file and its includes",
+			CONF_ELEMENTS_MAX);
+	else
+		faults_add(a->f, a->here, NULL, "more than %u MiB in one file and its includes",
+			CONF_TEXT_MAX >> 20);
+}
+
 /* Copies a line, without its newline. */
 static int copy_line(struct assembly *a, const char *line)
 {
@@ -115,8 +152,9 @@ static int copy_line(struct assembly *a, const char *line)
 				a->bracket = *p;
 			if (!isspace((unsigned char)*p))
 				a->last = p[n - 1];
+			count_mark(a, *p);
 		}
-		err = append(a->t, p, n);
+		err = is_within_limits(a) ? append(a->t, p, n) : DHT_EFULL;
 		if (err == 0)
 			err = append(a->t, more, strlen(more));
 	}
@@ -165,6 +203,8 @@ static int add_line(
 		add_file(a, name, here, depth + 1);
 		line = "";
 	}
+	if (a->err)
+		return a->err;
 	if (t->file_count > files)
 		begin_run(t, file, number);
 	a->here = here;
@@ -172,9 +212,12 @@ static int add_line(
 		err = copy_line(a, line);
 	if (err == 0)
 		err = append(t, "\n", 1);
-	if (err)
+	if (err == DHT_EFULL)
+		add_limit(a);
+	else if (err)
 		faults_add(a->f, here, NULL, "%s", err_text(err));
 	t->line_count++;
+	a->err = err;
 	return err;
 }
 

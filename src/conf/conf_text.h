@@ -13,7 +13,10 @@
  * makes libconfig read them correctly. A string must end on its line. If it does not, that is an
  * error, and the string is closed there so that the following lines still parse.
  *
- * Limits: CONF_FILES_MAX files, CONF_DEPTH_MAX levels of nesting, CONF_TEXT_MAX bytes in all.
+ * Limits: CONF_FILES_MAX files, CONF_DEPTH_MAX levels of includes, CONF_TEXT_MAX bytes in all.
+ * libconfig's time grows with the square of a group's settings, conf_syntax.h parses a text many
+ * times, and the parser's stack is finite. So the text is also limited in its settings, the
+ * elements of its lists, and their nesting. No valid configuration comes near these three limits.
  */
 #ifndef DHT_CONF_CONF_TEXT_H
 #define DHT_CONF_CONF_TEXT_H
@@ -28,6 +31,10 @@
 #define CONF_FILES_MAX 64
 #define CONF_DEPTH_MAX 8
 #define CONF_TEXT_MAX  (1u << 20)
+
+#define CONF_SETTINGS_MAX 1000
+#define CONF_ELEMENTS_MAX 10000
+#define CONF_NESTING_MAX  100
 
 struct conf_file {
 	char *name;

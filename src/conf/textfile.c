@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,13 +29,11 @@ static const char *wrong_kind(const struct stat *st)
 
 /* Reads a file of size bytes. Returns NULL, or an error message. The caller frees *text in either
  * case. */
-static const char *read_text(int fd, size_t size, size_t max, char **text)
+static const char *read_text(int fd, size_t size, char **text)
 {
 	size_t used = 0;
 	ssize_t n;
 
-	if (size > max)
-		return strerror(EFBIG);
 	*text = calloc(1, size + 2);
 	if (!*text)
 		return strerror(ENOMEM);
@@ -72,8 +71,13 @@ bool textfile_read(
 	t->mode = st.st_mode;
 	t->read_only_mount = readable_is_mounted(fd);
 	const char *wrong = wrong_kind(&st);
+	if (!wrong && (uint64_t)st.st_size > max) {
+		snprintf(why, READABLE_TEXT_MAX, "File too large: the limit is %zu bytes", max);
+		close(fd);
+		return false;
+	}
 	if (!wrong)
-		wrong = read_text(fd, (size_t)st.st_size, max, &t->text);
+		wrong = read_text(fd, (size_t)st.st_size, &t->text);
 	close(fd);
 	if (!wrong)
 		return true;

@@ -81,7 +81,32 @@ colour = "blue";
         os.truncate(self.conf, 600 << 20)  # which takes no room on the disk
         run = self.check()
         self.assertEqual(run.returncode, CONFIG, run.stderr)
-        self.assertIn("File too large", run.stderr)
+        self.assertIn("File too large: the limit is 1048576 bytes", run.stderr)
+
+    def test_each_limit_says_its_number_once(self):
+        self.write("#" * 600000, "half")
+        for text, line, error in (
+                ("".join(f"s{i} = 1;\n" for i in range(70000)), 1001, "more than 1000 settings"),
+                ("a = (" + "1,\n" * 70000 + "1);", 10001, "more than 10000 list elements"),
+                ("a = " + "(" * 70000, 1, "nested more than 100 deep"),
+                ("a: {\n" * 500, 101, "nested more than 100 deep"),
+                ("#" * 600000 + '\n@include "half"\n', 1, "more than 1 MiB")):
+            self.write(text, "included")
+            run = self.check('@include "included"\n@include "included"\n')
+            self.assertEqual(run.returncode, CONFIG, run.stderr)
+            self.assertEqual(re.findall(r"/(?:included|half|dht.conf):(\d+): ", run.stderr),
+                             [str(line)], run.stderr)
+            self.assertIn(error, run.stderr)
+
+    def test_too_many_client_keys(self):
+        self.write("".join(f"k{i} {'ab' * 32}\n" for i in range(4097)), "keys")
+        self.assertIn("at most 4096", self.check('clients: { keys_file = "keys"; };').stderr)
+
+    def test_the_longest_lists_and_marks_in_comments_are_within_the_limits(self):
+        networks = ", ".join(f'"2001:db8:{i:x}::/48"' for i in range(1024))
+        run = self.check(f"# {'=,(' * 20000}\n/* {'=,(' * 20000} */\nclients: {{ "
+                         f"allow = ({networks}); deny = ({networks}); trusted = ({networks}); }};")
+        self.assertNotEqual(run.returncode, CONFIG, run.stderr)
 
     def test_all_faults_of_the_cluster_at_once(self):
         found = self.faults("""\

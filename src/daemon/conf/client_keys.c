@@ -34,10 +34,11 @@ static const char *take_key(const char *line, void *list)
 
 	_Static_assert(AUTH_KEY_LEN == NAMED_KEY_LEN && AUTH_NAME_MAX == NAMED_KEY_NAME_MAX,
 		"a file's keys are those that requests are signed with");
+	_Static_assert(CLIENT_KEYS_MAX == 4096, "the message below says so");
 	if (!wrong && key.name_len == 0)
 		return NULL;
 	if (!wrong && l->count == CLIENT_KEYS_MAX)
-		wrong = "too many keys";
+		wrong = "too many keys: at most 4096 can be in use";
 	if (!wrong && has_name(l, &key))
 		wrong = "the name is listed twice";
 	if (!wrong) {

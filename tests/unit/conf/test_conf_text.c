@@ -183,7 +183,7 @@ static void what_is_no_text_is_refused(void **state)
 	free(big);
 	assert_int_equal(conf_text_read(&t, folder_path(&folder, "main.conf"), &f), DHT_EFULL);
 	assert_int_equal(f.count, 1);
-	assert_non_null(strstr(f.v[0].text, "main.conf:1: limit reached"));
+	assert_non_null(strstr(f.v[0].text, "main.conf:1: more than 1 MiB"));
 	conf_text_fini(&t);
 	faults_fini(&f);
 }

@@ -53,7 +53,7 @@ static void what_is_no_text_is_refused(void **state)
 		"it is UTF-16 text: save it as UTF-8");
 	const char *big = folder_write(&folder, "file", "", 0600);
 	assert_int_equal(truncate(big, TEXTFILE_MAX + 1), 0);
-	refuse(big, "File too large");
+	refuse(big, "File too large: the limit is 1048576 bytes");
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, make_folder, remove_folder)
