@@ -9,6 +9,7 @@ import io
 import json
 import os
 import pathlib
+import re
 import signal
 import socket
 import subprocess
@@ -330,6 +331,15 @@ class Golden(Ctl):
 
 class Shown(Ctl):
     """Tests that share one server and do not change it."""
+
+    def test_a_request_that_is_too_long(self):
+        """dhtctl refuses exactly what dhtd would not take."""
+        run = self.ctl("add-peer", "a" * 70000)
+        self.assertEqual(run.returncode, 2)
+        said = re.search(r"the request has (\d+) bytes, and dhtd takes at most 65536", run.stderr)
+        longest = 70000 - int(said[1]) + 65536
+        self.assertIn("has 65537 bytes", self.ctl("add-peer", "a" * (longest + 1)).stderr)
+        self.assertNotRegex(self.ctl("add-peer", "a" * longest).stderr, "at most|closed the")
 
     def test_nothing_is_reset(self):
         with self.client() as client:

@@ -224,11 +224,16 @@ static int send_call(
 
 	if (!text)
 		return fault_no_memory(f);
-	if (varlink_open(v, f) == 0) {
+	size_t len = strlen(text) + 1;
+	if (len > VARLINK_CALL_MAX) {
+		fault_set(f, EXIT_USAGE, "usage", NULL,
+			"the request has %zu bytes, and dhtd takes at most %d", len,
+			VARLINK_CALL_MAX);
+	} else if (varlink_open(v, f) == 0) {
 		v->method = method;
 		v->end_ms = clock_ms() + v->wait_ms;
 		errno = EPROTO; /* the error if unread data precedes the call */
-		sent = v->len == 0 && send_all(v, text, strlen(text) + 1);
+		sent = v->len == 0 && send_all(v, text, len);
 		if (!sent)
 			close_with_fault(v, f);
 	}

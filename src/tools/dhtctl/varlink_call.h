@@ -26,6 +26,7 @@
 
 #include "cli/fault.h"
 
+#define VARLINK_CALL_MAX  65536 /* with the NUL; dhtd closes the connection after a longer one */
 #define VARLINK_REPLY_MAX (16u << 20)
 #define VARLINK_WAIT_MS   10000
 
