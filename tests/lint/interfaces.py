@@ -45,6 +45,60 @@ def options():
                 yield " ".join([name, *command, option]) + (" VALUE" if option in values else "")
 
 
+def offered(*words):
+    """The words that a shell completes after these."""
+    text = subprocess.check_output([tree.BUILD / words[0], "__complete", *words[1:], ""], text=True)
+    return [line.split("\t")[0] for line in text.splitlines() if not line.startswith(":")]
+
+
+def choices():
+    """The verbs of commands, and the words that options take."""
+    for name in ("dht", "dhtctl"):
+        commands = programs.commands_of(programs.help_of(name))
+        for command in ([], *([word] for word in commands)):
+            _, values = programs.options_of(programs.help_of(name, *command))
+            for words in ([name, *command], *([name, *command, option] for option in values)):
+                yield from (" ".join([*words, word]) for word in offered(*words))
+
+
+def client_defaults():
+    """dht-client.ini(5) has them in prose. --help takes two of them from the code."""
+    text = (tree.SRC / "man/dht-client.ini.5").read_text().partition("\n.Sh FILES")[0]
+    for item in text.split("\n.It Ic ")[1:]:
+        words = " ".join(re.sub(r"^\.\w+", "", item, flags=re.M).split())
+        for default in re.findall(r"The default (.*?)\.(?: |$)", words):
+            yield f"{item.split()[0]}: the default {default}"
+    for option, default in re.findall(r"(--\w+) .*\((\d\w*)\)$", programs.help_of("dht"), re.M):
+        yield f"dht {option}: {default}"
+
+
+def paths():
+    """The absolute paths under FILES in the manual."""
+    for page in sorted((tree.SRC / "man").glob("*.[1-8]")):
+        section = page.read_text().partition("\n.Sh FILES\n")[2].partition("\n.Sh ")[0]
+        for item in re.findall(r"^\.It Pa (.*)", section, re.M):
+            yield from (word for word in item.split() if word.startswith("/"))
+
+
+def control():
+    """The methods, types and errors of the control socket, with the fields of each."""
+    text = re.sub(r"#.*", "", (tree.SRC / "src/daemon/api/org.dht.Control.varlink").read_text())
+    for item in re.split(r"^(?=method |type |error )", text, flags=re.M)[1:]:
+        name = re.match(r"\w+ \w+", item)[0]
+        yield name
+        for verb, part in zip(("has", "returns"), item.split("->")):
+            for field, kind in re.findall(r"(\w+): ([^,()\s]*)", part):
+                yield f"{name} {verb} {field}: {kind}"
+            for words in re.findall(r"\(([\w\s,]+)\)", part):
+                yield from (f"{name} {verb} the word {word}" for word in re.findall(r"\w+", words))
+
+
+def outputs():
+    """The script is this build's, also when the programs are those of the last release."""
+    script = pathlib.Path(__file__).resolve().parents[1] / "system/outputs.py"
+    return subprocess.check_output([sys.executable, "-B", script], text=True).splitlines()
+
+
 def settings():
     """From the manual, whose lists manual.py compares with the programs' tables."""
     for page in ("dht.conf.5", "dht-share.conf.5", "dht-client.ini.5"):
@@ -119,7 +173,8 @@ def packages():
 CODE = "error code"
 KINDS = {"constant": constants, "option": options, "setting": settings, "Python": python,
          "chart": chart_values, "log event": events, "package": packages,
-         CODE: lambda: error_codes.in_source(tree.SRC)}
+         "choice": choices, "client.ini": client_defaults, "path": paths, "control": control,
+         "output": outputs, CODE: lambda: error_codes.in_source(tree.SRC)}
 
 
 def print_list():

@@ -185,6 +185,7 @@ EXTRA_DIST += $(gate_tests) $(scenario_tests) $(browser_tests) $(others_tests) \
 	tests/system/testbed.py \
 	tests/system/mounts.py \
 	tests/system/nemesis.py \
+	tests/system/outputs.py \
 	tests/system/piece_table.py \
 	tests/system/provider.py \
 	tests/system/raw.py \
