@@ -12,7 +12,8 @@
 #include "conf/secret.h"
 #include "conf/setting.h"
 
-#define WORDS_MAX     200 /* words tried in one line; each costs a run of the parser */
+#define WORDS_MAX     200        /* words tried in one line; each costs a run of the parser */
+#define PARSED_MAX    (4u << 20) /* bytes in all those runs, so that a reload stays short */
 #define NAME_TEXT_MAX 41
 #define PATH_TEXT_MAX 256
 #define HINT_MAX      200
@@ -69,7 +70,7 @@ static const char *find_stop(const struct conf_text *t, unsigned line)
 	for (unsigned n = 1; n < line; n++)
 		word = strchr(word, '\n') + 1;
 	word += strspn(word, BLANKS);
-	for (int i = 0; i < WORDS_MAX && *word; i++) {
+	for (size_t i = 0; i < WORDS_MAX && i * t->len < PARSED_MAX && *word; i++) {
 		config_t parsed;
 		size_t len = strcspn(word, MARKS);
 		const char *end = word + (len ? len : 1);

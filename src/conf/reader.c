@@ -68,7 +68,8 @@ static void unknown(
 	for (; path[n] != '\0' && n < sizeof(lower) - 1; n++)
 		lower[n] = (char)tolower((unsigned char)path[n]);
 	lower[n] = '\0';
-	const char *near = setting_table_nearest(src->table, lower);
+	/* The search is slow, and a full list only counts further errors. */
+	const char *near = f->count < FAULTS_MAX ? setting_table_nearest(src->table, lower) : NULL;
 	if (near)
 		faults_add(f, at, path, "unknown setting (did you mean %s?)", near);
 	else

@@ -98,6 +98,11 @@ colour = "blue";
                              [str(line)], run.stderr)
             self.assertIn(error, run.stderr)
 
+    def test_the_word_of_a_syntax_error_is_not_sought_long_in_a_huge_file(self):
+        for comment, error in ((10, "syntax error near '}'"), (900000, "syntax error\n")):
+            run = self.check("#" * comment + "\na = 1; b = 2; c = 3; }\n")
+            self.assertIn(f":2: {error}", run.stderr)
+
     def test_too_many_client_keys(self):
         self.write("".join(f"k{i} {'ab' * 32}\n" for i in range(4097)), "keys")
         self.assertIn("at most 4096", self.check('clients: { keys_file = "keys"; };').stderr)
