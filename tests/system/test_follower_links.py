@@ -150,13 +150,15 @@ class Clashes(LinksTest):
         self.publish(self.CLASHING, "--batch", 1, "--exclude", "local")
         self.assertEqual(os.readlink(self.node.current / "conf/local"), self.links["conf/local"])
 
-    def test_it_is_refused_again_after_a_rollback(self):
+    def test_it_is_refused_again_after_a_rollback_and_after_a_good_release(self):
         self.follow()
         self.publish(self.files(1))
-        for _ in range(2):
+        write(self.origin.shared / "good", self.files(2))
+        for between in (("--rollback", "--to", 1), (self.origin.shared / "good",), ()):
             sequence = self.origin.publish(files=self.CLASHING)["sequence"]
             self.row(self.node, OWN, sequence=sequence - 1)
-            self.origin.publish("--rollback", "--to", 1, *self.WAIT)
+            if between:
+                self.origin.publish(*between, *self.WAIT)
         self.assertNotIn("published", self.log.read_text())
 
     def test_a_held_release_is_refused_for_a_new_option(self):

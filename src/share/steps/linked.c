@@ -102,6 +102,10 @@ bool linked_is_way_back(
 	if (list == c->current.list || list == past->worked->left ||
 		keep_has_worked(past->worked, list))
 		return true;
+	/* A publisher names the release before only for a release that is no rollback. */
+	if (r->is_staged ||
+		(record_is_release(r, &c->state->record) && c->state->before.sequence != 0))
+		return false;
 	for (const struct record *old = h->records; old < h->records + h->count; old++)
 		if (old->sequence < below && !old->is_staged && record_has_list(old, r->list))
 			return true;

@@ -96,6 +96,12 @@ static void a_way_back_leads_to_older_files_or_to_some_that_have_worked(void **s
 	history_add(&history, &(struct record){9, .list = {'i'}});
 	assert_true(is_way_back('a', 4) && is_way_back('e', 0));
 	assert_false(is_way_back('b', 4) || is_way_back('e', 4) || is_way_back('i', 0));
+	assert_false(linked_is_way_back(&course, &(struct linked_past){&worked, &history, 4},
+		&(struct record){9, .list = {'a'}, .is_staged = true}));
+	records.record = (struct record){9, .list = {'a'}};
+	assert_true(is_way_back('a', 4));
+	records.before.sequence = 8;
+	assert_true(!is_way_back('a', 4) && is_way_back('e', 0));
 	course.current.list = id_of('d');
 	worked = (struct keep_worked){{id_of('f')}, 1, .left = id_of('g')};
 	assert_true(is_way_back('d', 4) && is_way_back('f', 4) && is_way_back('g', 4));
