@@ -5,6 +5,7 @@ import os
 import shutil
 
 import lab
+import mounts
 from channels import ChannelsTest, Node, contents, write
 
 OWN = "cannot link conf/local: the release has that name itself"
@@ -115,6 +116,20 @@ class Links(LinksTest):
         (self.node.current / "conf").symlink_to(self.own)
         self.reads(self.follow(), "cannot link conf/local")
         self.row(self.node, state="failed")
+
+    def test_nothing_is_deleted_below_a_bind_mount(self):
+        mounts.own_mounts()
+        self.node = Node(self)
+        self.outside["uploads/alias"] = "photo"
+        write(self.own, self.outside)
+        self.follow({}, "--keep", 1)
+        self.publish(self.files(1))
+        place = self.node.current.resolve() / "mounted"
+        place.mkdir()
+        mounts.mount(str(self.own), place, "none", mounts.BIND)
+        self.addCleanup(mounts.unmount, place)
+        self.publish(self.files(2))
+        self.row(self.node, "left over")
 
     def test_bad_values(self):
         (self.folder / "alias").symlink_to(self.node.shared)

@@ -49,6 +49,17 @@ static void visit_contents(struct walker *w, const struct walk_entry *e)
 	closedir(dir);
 }
 
+/* A bind mount may be on the same device. Linux 5.8 and later say so. */
+static bool is_mounted(const struct walker *w, const struct walk_entry *e)
+{
+	struct statx x;
+
+	if (e->st.st_dev != w->device)
+		return true;
+	return *e->path && statx(e->folder, e->name, AT_SYMLINK_NOFOLLOW, 0, &x) == 0 &&
+	       (x.stx_attributes & STATX_ATTR_MOUNT_ROOT);
+}
+
 static void visit_entry(struct walker *w, int folder, const char *name)
 {
 	struct walk_entry e = {folder, name, .path = w->path};
@@ -60,7 +71,7 @@ static void visit_entry(struct walker *w, int folder, const char *name)
 	if (!*w->path)
 		w->device = e.st.st_dev;
 	if (S_ISDIR(e.st.st_mode) &&
-		(w->walk->enters ? w->walk->enters(w->walk->arg, &e) : e.st.st_dev == w->device))
+		(w->walk->enters ? w->walk->enters(w->walk->arg, &e) : !is_mounted(w, &e)))
 		visit_contents(w, &e);
 	w->walk->visit(w->walk->arg, &e);
 }

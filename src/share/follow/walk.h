@@ -17,7 +17,7 @@ struct walk_entry {
 struct walk {
 	/* Called for each entry; for a folder, after its contents. */
 	void (*visit)(void *arg, const struct walk_entry *e);
-	/* Whether to look into a folder. NULL: into those on the top's file system. */
+	/* Whether to look into a folder. NULL: into all but mount points. */
 	bool (*enters)(void *arg, const struct walk_entry *e);
 	void *arg;
 };
