@@ -96,6 +96,14 @@ class Changes(ChannelsTest):
         self.hold.unlink()
         self.row(self.node, "before publishing: tool", state="complete")
 
+    def test_nor_does_the_download_of_the_next_release(self):
+        self.origin.publish(files=self.files(f"chmod 600 tool; {self.waits}"))
+        follower = self.follow()
+        lab.wait_for(self.hold.exists, "the command waits")
+        self.origin.publish("--batch", 1, "--stop-after", 0, *self.WAIT, files=self.files(""))
+        self.hold.unlink()
+        self.reads(follower, "before publishing: tool")
+
     def test_a_mode_that_was_wrong_before_is_not_blamed_on_the_command(self):
         self.follow()
         self.origin.publish(*self.WAIT, files=self.files(""))

@@ -115,7 +115,8 @@ static void set_mode(
 	x->has_wrong_mode = true;
 	if (!x->sets_modes)
 		return;
-	if (x->tells && a->conf->watch)
+	/* The next release may share the file with the one whose command is running. */
+	if (a->conf->watch && (x->tells || (sums_is_file(entry) && e->st.st_nlink > 1)))
 		note_wrong_mode(a->conf->watch, e);
 	int error = links_set_mode(&x->links, &x->modes, entry, e->folder, e->name, &e->st);
 	if (error != 0 && error != ENOTSUP)
