@@ -12,7 +12,8 @@ OWN = "cannot link conf/local: the release has that name itself"
 
 
 class LinksTest(ChannelsTest):
-    """The command logs the settings that it finds, and fails for a release with a file `bad`."""
+    """The command logs the settings that it finds, runs the release's file `script`, and fails
+    for a release with a file `bad`."""
 
     def setUp(self):
         super().setUp()
@@ -35,8 +36,8 @@ class LinksTest(ChannelsTest):
         links = self.links if links is None else links
         return self.node.follow(
             "--run", f"cd $DHT_RELEASE; echo $DHT_SEQUENCE $(cat conf/local) >>{self.log}; "
-            "test ! -e bad", *(f"--link={name}={target}" for name, target in links.items()),
-            *options).follower
+            "test ! -e script || . ./script; test ! -e bad",
+            *(f"--link={name}={target}" for name, target in links.items()), *options).follower
 
     def publish(self, files, *options, status=0):
         """Returns what the publisher says."""
@@ -76,6 +77,14 @@ class Links(LinksTest):
         lab.wait_for(lambda: all((self.node.current / name).exists() for name in self.links),
                      "the links are back")
         self.has(self.files(1))
+
+    def test_what_the_command_does_to_one_is_not_undone_in_silence(self):
+        self.follow()
+        files = self.files(1, script=b"ln -sfn /elsewhere uploads")
+        self.assertRegex(self.publish(files), "warning: .* leave that link alone: uploads")
+        self.has(files)
+        self.assertRegex(self.publish(self.files(2, script=b"rm uploads; mkdir uploads")),
+                         "warning: .* a program has put a file or folder there")
 
     def test_new_options_reach_the_current_release_and_the_way_back(self):
         self.follow({})

@@ -210,7 +210,7 @@ static void link_release(const struct assembly *a)
 	const struct assemble_conf *conf = a->conf;
 	const struct store_name folder = store_find(conf->store, &a->name);
 
-	assemble_link(conf->store, &folder, &conf->linked,
+	assemble_link(conf->store, &folder, &conf->linked, NULL,
 		conf->goes_back ? &(struct fault){0} : a->fault);
 }
 

@@ -58,10 +58,11 @@ void assemble_check(const struct assemble_conf *conf, const struct store_name *f
 void assemble_repair(
 	const struct assemble_conf *conf, const struct store_name *folder, struct job_result *r);
 
-/* Makes all links that a whole release lacks and can have. It can be called outside a job. Returns
- * 0, or the exit status of the first error. */
+/* Makes all links that a whole release lacks and can have. It can be called outside a job. If it
+ * makes one, it writes its name to `made`, which has JOB_NAME_MAX bytes or is NULL. Returns 0, or
+ * the exit status of the first error. */
 int assemble_link(const struct store *s, const struct store_name *folder, const struct linked *l,
-	struct fault *f);
+	char *made, struct fault *f);
 
 /* The names of a release's list, as they were at one moment. */
 struct assemble_snapshot {

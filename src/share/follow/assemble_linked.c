@@ -37,14 +37,15 @@ static void link_fault(const struct linked_item *item, int error, struct fault *
 }
 
 /* The list is read only if a link is missing, because that takes long for a large release. */
-struct linking {
+struct maker {
 	const struct store *store;
 	const struct store_name *folder;
 	struct sums sums;
 	bool has_list;
+	char *made; /* as for assemble_link() */
 };
 
-static bool fits_list(struct linking *k, const struct linked_item *item, struct fault *f)
+static bool fits_list(struct maker *k, const struct linked_item *item, struct fault *f)
 {
 	const struct store_name list = store_mark(k->folder, STORE_WHOLE);
 
@@ -56,7 +57,7 @@ static bool fits_list(struct linking *k, const struct linked_item *item, struct 
 	return linked_find_clash(item, &k->sums, f) == 0;
 }
 
-static void link_item(struct linking *k, const struct linked_item *item, struct fault *f)
+static void link_item(struct maker *k, const struct linked_item *item, struct fault *f)
 {
 	const char *name = item->name + (item->parent[0] ? strlen(item->parent) + 1 : 0);
 	char path[sizeof(k->folder->text) + sizeof(item->parent)];
@@ -71,14 +72,16 @@ static void link_item(struct linking *k, const struct linked_item *item, struct 
 			link_fault(item, error, f);
 		else
 			(void)fsync(parent);
+		if (error == 0 && k->made)
+			snprintf(k->made, JOB_NAME_MAX, "%.*s", JOB_NAME_MAX - 1, item->name);
 	}
 	fd_close(parent);
 }
 
 int assemble_link(const struct store *s, const struct store_name *folder, const struct linked *l,
-	struct fault *f)
+	char *made, struct fault *f)
 {
-	struct linking k = {s, .folder = folder};
+	struct maker k = {s, folder, .made = made};
 	struct linked_item item;
 
 	for (size_t i = 0; i < l->count; i++) {

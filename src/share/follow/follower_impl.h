@@ -39,7 +39,7 @@ struct follower {
 	struct traffic traffic;
 	bool has_checked_users; /* whether dht share serves all local users */
 	bool has_told_none;     /* that nobody has a release */
-	char mode_warning[REPORT_REASON_MAX],
+	char undo_warning[REPORT_REASON_MAX],
 		link_warning[REPORT_REASON_MAX]; /* about the current release; or "" */
 	char left_over[REPORT_REASON_MAX];       /* what stays in old releases; or "" */
 	char logged[REPORT_REASON_MAX];

@@ -127,8 +127,14 @@ static void work_at_step(const void *arg, struct job_result *r)
 	case STEP_REPAIR: assemble_repair(&conf, &follower->folder, r); break;
 	default: assemble_clean(&conf, &r->fault);
 	}
-	if (s->step != STEP_CLEAN && r->fault.status == 0)
-		assemble_link(conf.store, &follower->folder, &conf.linked, &r->unlinked);
+	/* A command that is running looks at the links itself when it ends. */
+	r->has_linked = s->step != STEP_CLEAN && r->fault.status == 0 && !conf.watch;
+	if (r->has_linked)
+		assemble_link(
+			conf.store, &follower->folder, &conf.linked, r->relinked, &r->unlinked);
+	if (r->relinked[0])
+		console_warn(&follower->session->console,
+			"the link %s of --link was deleted or changed: restoring it", r->relinked);
 	/* Other programs may use up the reserve while the follower is idle. */
 	if (!steps_awaits_command(s, &follower->view))
 		assemble_restore_reserve(&conf,
@@ -238,13 +244,13 @@ struct steps_event follower_end_step(struct follower *follower)
 {
 	struct job *job = &follower->step_job;
 	const struct fault unlinked = job->result->unlinked;
-	enum step step = follower->steps.step;
+	bool has_linked = job->result->has_linked;
 
 	if (job->result->has_private)
 		warn_of_exposure(follower);
 	count_traffic(follower, job->result);
 	uint64_t fingerprint = job_finish(job, &follower->step_failure);
-	if ((step == STEP_CHECK || step == STEP_REPAIR) && follower->step_failure.status == 0)
+	if (has_linked)
 		follower_note_links(follower, follower->view.course.current.sequence, &unlinked);
 	return step_result(follower, fingerprint);
 }

@@ -59,14 +59,14 @@ static void describe_lookup_error(
 
 static bool has_warning(const struct follower *follower)
 {
-	return follower->link_warning[0] || follower->mode_warning[0];
+	return follower->link_warning[0] || follower->undo_warning[0];
 }
 
 /* What there is to say of a follower that is done. */
 static void describe_remarks(const struct follower *follower, const char *lookup_error,
 	char out[static REPORT_REASON_MAX])
 {
-	const char *remarks[] = {follower->link_warning, follower->mode_warning,
+	const char *remarks[] = {follower->link_warning, follower->undo_warning,
 		*lookup_error ? lookup_error : follower->left_over};
 
 	for (size_t i = 0; i < sizeof(remarks) / sizeof(remarks[0]); i++)

@@ -29,6 +29,8 @@ static void run_command(const void *arg, struct job_result *r)
 	else
 		r->fault = f;
 	assemble_snapshot_fini(&before);
+	assemble_link(&follower->store, &follower->folder, &follower->conf->linked, r->relinked,
+		&r->unlinked);
 }
 
 /* The command's error is in command_failure. */
@@ -60,17 +62,15 @@ struct steps_event follower_start_command(struct follower *follower)
 	return command_result(follower, false);
 }
 
-/* A later try may find the mode changed already, so the warning lasts until the next switch. */
-static void warn_of_mode(struct follower *follower, const char *name)
+/* A later try may find the change made already, so the warning outlasts it. */
+static void warn_of_undoing(struct follower *follower, const char *what, const char *name)
 {
-	if (follower->mode_warning[0])
+	if (!name[0] || follower->undo_warning[0])
 		return;
-	snprintf(follower->mode_warning, sizeof(follower->mode_warning),
-		"the follower takes back a mode that its command has changed, so set that mode "
-		"before publishing: %.200s",
-		name);
+	snprintf(follower->undo_warning, sizeof(follower->undo_warning),
+		"the follower takes back %s: %.*s", what, JOB_NAME_MAX - 1, name);
 	console_warn(&follower->session->console, "release %u: %s",
-		follower->view.course.current.sequence, follower->mode_warning);
+		follower->view.course.current.sequence, follower->undo_warning);
 }
 
 struct steps_event follower_end_command(struct follower *follower)
@@ -78,15 +78,20 @@ struct steps_event follower_end_command(struct follower *follower)
 	const struct job_result *r = follower->command_job.result;
 	bool has_changed_files = r->has_changed_files, has_changed_modes = r->modes.name[0];
 
-	if (has_changed_modes)
-		warn_of_mode(follower, r->modes.name);
+	warn_of_undoing(follower,
+		"a mode that its command has changed, so set that mode before publishing",
+		r->modes.name);
+	warn_of_undoing(follower,
+		"a link of --link that its command has changed, so leave that link alone",
+		r->relinked);
+	follower_note_links(follower, follower->view.course.current.sequence, &r->unlinked);
 	job_finish(&follower->command_job, &follower->command_failure);
 	struct steps_event event = command_result(follower, has_changed_files);
 	event.has_changed_modes = has_changed_modes;
 	return event;
 }
 
-/* ---- The link ---- */
+/* ---- The switch ---- */
 
 void follower_note_links(struct follower *follower, uint32_t sequence, const struct fault *f)
 {
@@ -105,7 +110,8 @@ void follower_link_current(struct follower *follower)
 	struct fault f = {0};
 
 	if (follower->folder.sequence != 0)
-		assemble_link(&follower->store, &follower->folder, &follower->conf->linked, &f);
+		assemble_link(
+			&follower->store, &follower->folder, &follower->conf->linked, NULL, &f);
 	follower_note_links(follower, follower->view.course.current.sequence, &f);
 }
 
@@ -146,15 +152,15 @@ static void tell_switch(
 
 /* A program may use the release from the moment of the switch, so its links come first. If a new
  * release could not have them, its fetch would have failed. Returns 0 or the exit status. */
-static int switch_link(struct follower *follower, const struct store_name *name,
+static int switch_current(struct follower *follower, const struct store_name *name,
 	const struct store_name *folder, struct fault *f)
 {
 	struct fault unlinked = {0};
 
-	assemble_link(&follower->store, folder, &follower->conf->linked, &unlinked);
+	assemble_link(&follower->store, folder, &follower->conf->linked, NULL, &unlinked);
 	if (store_switch(&follower->store, name, folder, f) != 0)
 		return f->status;
-	follower->mode_warning[0] = follower->link_warning[0] = '\0';
+	follower->undo_warning[0] = follower->link_warning[0] = '\0';
 	follower_note_links(follower, name->sequence, &unlinked);
 	return 0;
 }
@@ -173,7 +179,7 @@ struct steps_event follower_switch(struct follower *follower)
 		fault_file(f, ENOENT, "switch to", name.text);
 	else if (store_save(store, &follower->own.state, f) == 0 &&
 		 store_note(store, course_before_switch(&follower->view.course, target), f) == 0 &&
-		 switch_link(follower, &name, &folder, f) == 0)
+		 switch_current(follower, &name, &folder, f) == 0)
 		tell_switch(follower, &name, &folder);
 	return (struct steps_event){STEPS_STEP_ENDED, .has_failed = f->status != 0};
 }
@@ -186,7 +192,7 @@ struct steps_event follower_go_back(struct follower *follower)
 	const struct store_name folder = store_find(&follower->store, &name);
 	struct fault f = {0};
 
-	if (folder.sequence == 0 || switch_link(follower, &name, &folder, &f) != 0) {
+	if (folder.sequence == 0 || switch_current(follower, &name, &folder, &f) != 0) {
 		fault_hint(&follower->turn_failure, "cannot roll back to release %u: %.200s",
 			name.sequence, f.status ? f.message : "its folder is gone");
 		return (struct steps_event){.kind = STEPS_GO_ON};

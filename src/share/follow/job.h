@@ -14,12 +14,14 @@
 #include "share/channel/history.h"
 #include "share/coding/no_delta.h"
 
+#define JOB_NAME_MAX 200 /* of a file that a warning names */
+
 /* A mode that the command has changed. The command's job looks for one at its end. A check beside
  * the command writes here too, before it restores the mode. */
 struct job_mode_watch {
 	_Atomic(uint64_t)
-		since_us; /* the release's latest ctime before the command; 0: not known */
-	char name[200];   /* in the release; or "" */
+		since_us;        /* the release's latest ctime before the command; 0: not known */
+	char name[JOB_NAME_MAX]; /* in the release; or "" */
 };
 
 /* The job writes it, and the follower can read it meanwhile. */
@@ -30,7 +32,9 @@ struct job_result {
 	uint64_t transferred; /* bytes on the network, for those and their list */
 	struct no_delta no_delta;
 	struct job_mode_watch modes;
+	char relinked[JOB_NAME_MAX]; /* a link of --link that had to be restored; or "" */
 	struct fault unlinked; /* why the current release lacks a link, after a check or a repair */
+	bool has_linked;       /* `unlinked` is known */
 	bool has_private;      /* that release has private files */
 	bool has_changed_files;   /* the command has changed its release */
 	_Atomic(bool) is_loading; /* it has made room, and fills the disk now */
