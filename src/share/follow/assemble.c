@@ -205,13 +205,13 @@ static bool take_kept(struct assembly *a, const struct record *record, uint64_t 
 	return true;
 }
 
-static void link_release(const struct assembly *a)
+/* Returns whether that has failed. */
+static bool add_machine_links(const struct assembly *a)
 {
 	const struct assemble_conf *conf = a->conf;
 	const struct store_name folder = store_find(conf->store, &a->name);
 
-	assemble_link(conf->store, &folder, &conf->linked, NULL,
-		conf->goes_back ? &(struct fault){0} : a->fault);
+	return assemble_link(conf->store, &folder, &conf->linked, NULL, a->fault) != 0;
 }
 
 /* A quota does not show in the free space, and neither does what others write meanwhile. So a disk
@@ -220,6 +220,7 @@ void assemble_release(const struct assemble_conf *conf, const struct record *rec
 	struct job_result *r)
 {
 	struct assembly a = {conf, r, &r->fault, .name = store_name_of(record)};
+	bool lacks_link;
 
 	part_name_format(a.list, sizeof(a.list), "", PART_LIST, record->list, 0);
 	if (fchdir(conf->store->releases) != 0) {
@@ -232,7 +233,8 @@ void assemble_release(const struct assemble_conf *conf, const struct record *rec
 			get_list(&a, record) == 0 && assemble_refuse_clash(&a) == 0)
 			fill_folder(&a);
 		sums_free(&a.sums);
-		if (r->fault.status == 0)
-			link_release(&a);
+		lacks_link = r->fault.status == 0 && add_machine_links(&a);
 	} while (fault_is_full(&r->fault) && assemble_delete_one(conf, a.name.list));
+	if (lacks_link && conf->goes_back)
+		r->fault = (struct fault){0};
 }
