@@ -101,9 +101,13 @@ class Application(test_channels.Site):
             self.assertIn(f"version {version}.", self.page(host))
             self.assertTrue(self.upload(host) == UPLOAD)
 
-    def folders(self, host):
-        return [path for path in host.system.path(f"{WIKI}/releases").glob("[0-9]*")
-                if not path.is_symlink()]
+    def kept(self, host):
+        """Waits until only as many folders remain as --keep says, and returns their versions."""
+        def folders():
+            return [path for path in host.system.path(f"{WIKI}/releases").glob("[0-9]*")
+                    if not path.is_symlink()]
+        lab.wait_for(lambda: len(folders()) == KEEP, folders)
+        return sorted(int((path / "version").read_text()) for path in folders())
 
     def migrations(self, host):
         return host.system.path("/var/lib/wiki/migrations").read_text().split()
@@ -148,7 +152,7 @@ class Application(test_channels.Site):
                             *PUBLISH.split(), seconds=lab.PATIENCE)
             self.serves(9)
         for host in self.servers:
-            self.assertEqual(len(self.folders(host)), KEEP)
+            self.assertEqual(self.kept(host), [8, 9, 10])
 
     def test_3_a_failed_migration_stops_at_the_canary(self):
         self.write("bad")
@@ -165,8 +169,7 @@ class Application(test_channels.Site):
             self.type(self.first, PUBLISH)
         for host in self.servers:
             self.assertEqual(self.migrations(host)[-2:], ["11", "11"])
-            self.assertCountEqual([(path / "version").read_text() for path in self.folders(host)],
-                                  ["9\n", "11\n", "11\n"])
+            self.assertEqual(self.kept(host), [9, 11, 11])
 
     def test_5_the_health_check_notices_that_php_serves_the_old_release(self):
         for host in self.servers:
