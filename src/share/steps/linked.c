@@ -89,25 +89,34 @@ int linked_find_clash(const struct linked_item *item, const struct sums *sums, s
 	return 0;
 }
 
-bool linked_is_way_back(
-	const struct course *c, const struct linked_past *past, const struct record *r)
+/* A publisher names the release before only for a release that is no rollback. */
+static bool is_declared_new(const struct channel_state *s, const struct record *r)
 {
-	const struct record *staged = &c->state->staged;
+	if (record_has_list(r, s->staged.previous))
+		return false;
+	return r->is_staged || (record_is_release(r, &s->record) && s->before.sequence != 0);
+}
+
+static bool is_older(const struct linked_past *past, const struct record *r)
+{
 	const struct history *h = past->history;
-	uint64_t list = keep_list_id(r->list);
 	uint32_t below = past->arrived ? past->arrived : r->sequence;
 
-	if (record_is_rollback(staged) && record_has_list(staged, r->list))
-		return true;
-	if (list == c->current.list || list == past->worked->left ||
-		keep_has_worked(past->worked, list))
-		return true;
-	/* A publisher names the release before only for a release that is no rollback. */
-	if (r->is_staged ||
-		(record_is_release(r, &c->state->record) && c->state->before.sequence != 0))
-		return false;
 	for (const struct record *old = h->records; old < h->records + h->count; old++)
 		if (old->sequence < below && !old->is_staged && record_has_list(old, r->list))
 			return true;
 	return false;
+}
+
+bool linked_is_way_back(
+	const struct course *c, const struct linked_past *past, const struct record *r)
+{
+	uint64_t list = keep_list_id(r->list);
+
+	if (list == c->current.list || list == past->worked->left ||
+		keep_has_worked(past->worked, list))
+		return true;
+	if (channel_state_leaves_record(c->state) && record_is_rollback(r))
+		return true;
+	return !is_declared_new(c->state, r) && is_older(past, r);
 }

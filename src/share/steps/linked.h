@@ -47,8 +47,8 @@ struct linked_past {
 };
 
 /* Whether a switch to this release is a way back. An ordinary record does not say that it is a
- * rollback. So its files must have worked here, or be older than the current ones. Otherwise a
- * refused release would pass when it is published a second time. */
+ * rollback, and a revert leads to the last ordinary release even if that was refused here. So the
+ * files must have worked here, or be older than the current ones. */
 bool linked_is_way_back(
 	const struct course *c, const struct linked_past *past, const struct record *r);
 

@@ -105,11 +105,22 @@ static void a_way_back_leads_to_older_files_or_to_some_that_have_worked(void **s
 	course.current.list = id_of('d');
 	worked = (struct keep_worked){{id_of('f')}, 1, .left = id_of('g')};
 	assert_true(is_way_back('d', 4) && is_way_back('f', 4) && is_way_back('g', 4));
-	records.staged = (struct record){9, .list = {'e'}, {'d'}, .is_staged = true};
-	assert_false(is_way_back('e', 4));
-	records.staged.previous[0] = 'e';
-	assert_true(is_way_back('e', 4));
-	assert_false(is_way_back('i', 4));
+}
+
+static void a_revert_is_none_to_files_that_were_refused_and_a_rollback_in_batches_is(void **state)
+{
+	const struct linked_past past = {&worked, &history, 4};
+
+	(void)state;
+	history_add(&history, &(struct record){1, .list = {'a'}});
+	records = (struct channel_state){
+		{9, .list = {'a'}}, {.sequence = 7}, {8, .list = {'x'}, {'a'}, .is_staged = true}};
+	assert_true(is_way_back('a', 4));
+	records.staged = (struct record){10, .list = {'y'}, {'y'}, .is_staged = true};
+	assert_true(linked_is_way_back(&course, &past, &records.staged));
+	assert_false(is_way_back('a', 4));
+	records.record.list[0] = 'y';
+	assert_false(linked_is_way_back(&course, &past, &records.staged));
 }
 
 UNIT_MAIN()
@@ -119,6 +130,8 @@ UNIT_MAIN()
 		cmocka_unit_test(lengths_have_limits),
 		cmocka_unit_test(a_list_may_have_the_name_or_lack_its_folder),
 		cmocka_unit_test(a_way_back_leads_to_older_files_or_to_some_that_have_worked),
+		cmocka_unit_test(
+			a_revert_is_none_to_files_that_were_refused_and_a_rollback_in_batches_is),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
