@@ -364,8 +364,8 @@ static int check_targets(const struct linked *l, struct console *c)
 				"offers it to other machines",
 				item.target);
 		if (access(item.target, F_OK) != 0 && errno != EACCES)
-			console_warn(c, "warning: the target %s of --link does not exist yet",
-				item.target);
+			console_warn(c, "warning: cannot find the target %s of --link: %s",
+				item.target, strerror(errno));
 	}
 	return 0;
 }

@@ -150,7 +150,7 @@ class Links(LinksTest):
                 self.assertIn(words, self.ends(self.node.follow("--link", value).follower, 2))
                 self.assertFalse(self.node.folder.exists())
         self.origin.publish(files=self.files(1))
-        self.assertIn("does not exist yet",
+        self.assertIn("cannot find the target",
                       self.ends(self.follow({"up": f"{self.own}/missing"}, "--once")))
 
 

@@ -22,6 +22,7 @@ const struct fault *follower_failure(const struct follower *follower)
 static void describe_failure(const struct follower *follower, char out[static REPORT_REASON_MAX])
 {
 	const struct fault *f = follower_failure(follower);
+	uint32_t target = follower->steps.target.sequence;
 
 	/* What is left over may be why the disk is full. */
 	if (f->hint[0])
@@ -30,6 +31,10 @@ static void describe_failure(const struct follower *follower, char out[static RE
 		snprintf(out, REPORT_REASON_MAX, "%.250s; %.240s", f->message, follower->left_over);
 	else
 		snprintf(out, REPORT_REASON_MAX, "%.490s", f->message);
+	if (f == &follower->step_failure && target != 0 &&
+		target != follower->own.follower.sequence)
+		snprintf(out + strlen(out), REPORT_REASON_MAX - strlen(out),
+			" (in the earlier release %u)", target);
 	/* By default the kubelet deletes no image while the reserve is still free. */
 	if (follower->conf->is_managed && f->code && strcmp(f->code, "noRoom") == 0)
 		snprintf(out + strlen(out), REPORT_REASON_MAX - strlen(out),

@@ -107,11 +107,17 @@ void follower_note_links(struct follower *follower, uint32_t sequence, const str
 
 void follower_link_current(struct follower *follower)
 {
+	char made[JOB_NAME_MAX] = "";
 	struct fault f = {0};
 
 	if (follower->folder.sequence != 0)
 		assemble_link(
-			&follower->store, &follower->folder, &follower->conf->linked, NULL, &f);
+			&follower->store, &follower->folder, &follower->conf->linked, made, &f);
+	if (*made)
+		console_note(&follower->session->console,
+			"the current release has a new link %s: restart programs that have read "
+		        "the old one",
+			made);
 	follower_note_links(follower, follower->view.course.current.sequence, &f);
 }
 

@@ -17,16 +17,20 @@ void linked_get(const struct linked *l, size_t index, struct linked_item *out)
 	out->target = text + len + 1;
 }
 
-static bool has_plain_components(const char *name)
+/* Returns what to change, or NULL. */
+static const char *check_name(const char *name)
 {
 	for (;; name++) {
 		size_t len = strcspn(name, "/");
 		bool is_empty_or_dots = len <= 2 && strspn(name, ".") == len;
-		if (is_empty_or_dots || len > NAME_MAX)
-			return false;
+		if (is_empty_or_dots)
+			return "NAME must be a path inside the release, such as config/local.php, "
+			       "without '.' or '..', and without a slash at either end";
+		if (len > NAME_MAX)
+			return "NAME is too long";
 		name += len;
 		if (!*name)
-			return true;
+			return NULL;
 	}
 }
 
@@ -40,9 +44,9 @@ static const char *find_mistake(const struct linked *l, size_t index)
 	if (strlen(l->items[index]) >= PATH_MAX)
 		return "it is too long";
 	linked_get(l, index, &item);
-	if (!has_plain_components(item.name))
-		return "NAME must be a path inside the release, such as config/local.php, without "
-		       "'.' or '..', and without a slash at either end";
+	const char *mistake = check_name(item.name);
+	if (mistake)
+		return mistake;
 	if (hidden_is_own(item.name) || part_name_is_unshared(item.name))
 		return "dht uses that NAME itself";
 	if (*item.target != '/')
@@ -83,7 +87,7 @@ int linked_find_clash(const struct linked_item *item, const struct sums *sums, s
 			"cannot link %.200s: the release has that name itself", item->name);
 	if (item->parent[0] && !has_folder(sums, item->parent))
 		return fault_set(f, EXIT_FAILED, LINKED_CLASH,
-			"publish that folder, which may be empty, or change that --link",
+			"publish it as a folder, which may be empty, and not as a link",
 			"cannot link %.150s: the release has no folder %.130s", item->name,
 			item->parent);
 	return 0;

@@ -42,7 +42,7 @@ static void lengths_have_limits(void **state)
 	snprintf(text, sizeof(text), "%0*d=/t", NAME_MAX, 0);
 	assert_string_equal(mistake(text, NULL), "");
 	snprintf(text, sizeof(text), "%0*d=/t", NAME_MAX + 1, 0);
-	assert_non_null(strstr(mistake(text, NULL), "inside the release"));
+	assert_string_equal(mistake(text, NULL), "NAME is too long");
 	snprintf(text, sizeof(text), "a=/%0*d", PATH_MAX - 3, 0);
 	assert_string_equal(mistake(text, NULL), "it is too long");
 }
