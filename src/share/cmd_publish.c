@@ -196,6 +196,21 @@ static int find_channel(struct publication *p, const char *name)
 	return channel_make(&p->channel, name, p->key.public_key, p->fault);
 }
 
+/* Standard input may be redirected from a file. */
+static void warn_of_shared_key(const struct publication *p)
+{
+	char own[PATH_MAX];
+	const char *path = signing_key_path(p->given->signing_key, own);
+	bool is_input = path && strcmp(path, "-") == 0;
+
+	if (path && peer_settings_shares(is_input ? "/dev/stdin" : path))
+		console_warn(&p->session->console,
+			"warning: the signing key %s is in a shared folder, where other machines "
+		        "can "
+			"fetch it: move it out",
+			is_input ? "on standard input" : path);
+}
+
 static void tell_published(const struct publication *p)
 {
 	const struct console *c = &p->session->console;
@@ -233,6 +248,7 @@ static int publish_and_tell(struct publication *p)
 {
 	struct console *c = &p->session->console;
 
+	warn_of_shared_key(p);
 	if (p->given->list && known_is_short_list(p->given->list) &&
 		known_find_list(p->session, &p->near, &p->channel, p->given->list, &p->list) != 0)
 		return p->fault->status;

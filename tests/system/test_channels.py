@@ -169,6 +169,20 @@ class Releases(ChannelsTest):
             self.assertIn("ci/key", result["error"]["message"])
         self.assertEqual(self.origin.publish(self.origin.source, "--exclude", "ci")["sequence"], 1)
 
+    def test_a_signing_key_in_a_shared_folder_gets_a_warning(self):
+        write(self.origin.source, {"a": b"1"})
+        shared, alias = self.origin.shared / "key", self.folder / "alias"
+        alias.symlink_to(shared)
+
+        def warns(name, key, **more):
+            return "is in a shared folder" in self.ends(self.origin.start(
+                "publish", name, self.origin.source, "--signing-key", key, **more))
+        self.assertFalse(warns("model", self.key))
+        self.assertTrue(warns("other", shared), "a key that it makes")
+        self.assertTrue(warns("other", alias))
+        with shared.open() as file:
+            self.assertTrue(warns("other", "-", stdin=file))
+
     def test_a_list_without_a_file_takes_no_release_away(self):
         (node,), files = self.followers(1, "--keep", 1), self.release(1)
         self.origin.publish(*self.WAIT, files=files)

@@ -4,6 +4,7 @@
 #ifndef DHT_SHARE_CHANNEL_SIGNING_KEY_H
 #define DHT_SHARE_CHANNEL_SIGNING_KEY_H
 
+#include <limits.h>
 #include <stdint.h>
 
 #include "cli/console.h"
@@ -17,6 +18,9 @@ struct signing_key {
 
 /* Makes a key that is kept nowhere. Returns as below. */
 int signing_key_draw(struct signing_key *k, struct console *c);
+
+/* Returns `given`, or else the path of the user's own key; or NULL if he has no home folder. */
+const char *signing_key_path(const char *given, char own[static PATH_MAX]);
 
 /* Whether the file of signing_key_load() does not exist, and may be made. */
 bool signing_key_is_missing(const char *path);
