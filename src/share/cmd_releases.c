@@ -57,22 +57,6 @@ static bool has_labels(const struct history *h)
 	return false;
 }
 
-/* A staged release is aborted by any later record, unless that finishes it as a rollback. Another
- * release is aborted if the next ordinary one passes over it, because it had failed. */
-static bool is_aborted(const struct history *h, const struct record *r)
-{
-	const struct record *next = r - 1;
-
-	if (r->is_staged)
-		return !record_is_rollback(r) || !record_has_list(r, next->list);
-	if (next->sequence != r->sequence + 1)
-		return false;
-	while (record_is_rollback(next) && next > h->records)
-		next--;
-	return !next->is_staged && !record_has_list(r, next->previous) &&
-	       !record_has_list(r, next->list);
-}
-
 static json_t *releases_json(const struct history *h)
 {
 	json_t *list = json_array();
@@ -81,7 +65,7 @@ static json_t *releases_json(const struct history *h)
 	for (const struct record *r = h->records; r < h->records + h->count; r++) {
 		json_t *row = progress_table_channel(NULL, r);
 		const char *state = r->is_staged ? "trial" : "current";
-		if (r > h->records && is_aborted(h, r))
+		if (history_is_given_up(h, r))
 			state = "given-up";
 		else if (has_current)
 			state = "earlier";

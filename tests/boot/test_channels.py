@@ -121,7 +121,7 @@ class Channels(Site):
         self.assertEqual(self.one.system.show(UNIT, "MainPID"), before)
 
     def test_3_three_releases_and_rollbacks(self):
-        for version, end in ((2, "next --wait 10m"), (3, "--label v1.4 --wait 10m")):
+        for version, end in ((2, "next --wait 10m"), (3, "--label git-5031874 --wait 10m")):
             self.write(version)
             self.assertIn("2 machines: 2 complete", self.type(self.first, end))
             self.have(version, self.one, self.two)
@@ -131,13 +131,13 @@ class Channels(Site):
         self.have(2, self.one, self.two)
         self.assertEqual(self.loaded(), b"2")
         self.assertEqual(self.two.system.path(f"{FOLDER}/current/same").stat().st_nlink, 2)
-        self.type(self.first, "--to v1.4 --wait 1m")
+        self.type(self.first, "--to git-5031874 --wait 1m")
         self.have(3, self.one, self.two)
         self.type(self.first, "$list --wait 10m")
         self.have(2, self.one, self.two)
         self.assertIn("release: 6,", self.type(self.two, "progress $channel"))
         self.assertRegex(self.type(self.two, "releases $channel"),
-                         r"(?m)^ *6 .*current.*\n *5 .*v1.4")
+                         r"(?m)^ *6 .*current.*\n *5 .*git-5031874")
 
     def test_4_a_power_cut_in_the_middle(self):
         self.follow(self.two, "--limit-rate", "32K")

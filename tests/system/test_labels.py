@@ -79,6 +79,25 @@ class Labels(LabelTest):
             self.origin.publish("--rollback", "--to", word, status=status)
         self.assertEqual(len(self.labels()), 3)
 
+    def test_a_label_that_an_aborted_try_has_too_means_the_finished_release(self):
+        nodes = self.fleet(1)
+        tries = ("--label", "v2", "--batch", 1, *self.WAIT)
+        self.origin.publish(*tries, files={"bad": b"1"}, status=7)
+        self.origin.publish(*tries, files=self.second)
+        self.origin.publish(*tries, files={"bad": b"2"}, status=7)
+        self.name("v3", b"3")
+        said = self.ends(self.origin.sign("--rollback", "--to", "v2", *self.WAIT))
+        self.assertNotIn("given up", said)
+        self.have(nodes, self.second)
+
+    def test_a_rollback_to_a_release_that_was_given_up_warns(self):
+        self.fleet(1)
+        self.name("v2", b"2", "--batch", 1, "--stop-after", 1)
+        self.origin.publish("--rollback")
+        for word in ("v2", 2):
+            said = self.ends(self.origin.sign("--rollback", "--to", word, *self.WAIT))
+            self.assertEqual("release 2 was given up" in said, word == "v2", "it is finished now")
+
     def test_bad_labels(self):
         write(self.origin.source, self.first)
         for label in ("", "7", "0", "007", "16777215", "-x", "a b", "a/b", "é", "$(id)", "x" * 65):

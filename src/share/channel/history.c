@@ -55,6 +55,23 @@ const struct record *history_find_rollback(const struct history *h, const struct
 	return NULL;
 }
 
+/* A staged release is given up by any later record, unless that finishes it as a rollback. Another
+ * release is given up if the next ordinary one passes over it, because it had failed. */
+bool history_is_given_up(const struct history *h, const struct record *r)
+{
+	if (r == h->records)
+		return false;
+	const struct record *next = r - 1;
+	if (r->is_staged)
+		return !record_is_rollback(r) || !record_has_list(r, next->list);
+	if (next->sequence != r->sequence + 1)
+		return false;
+	while (record_is_rollback(next) && next > h->records)
+		next--;
+	return !next->is_staged && !record_has_list(r, next->previous) &&
+	       !record_has_list(r, next->list);
+}
+
 static bool update(struct record *own, const struct record *r)
 {
 	const struct record old = *own;

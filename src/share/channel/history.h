@@ -50,6 +50,10 @@ const struct record *history_find(const struct history *h, uint32_t sequence);
 bool history_has_rolled_back(
 	const struct history *h, const struct record *newest, const uint8_t list[static 32]);
 
+/* Whether this record of the history was aborted, replaced before it was finished, or has failed.
+ */
+bool history_is_given_up(const struct history *h, const struct record *r);
+
 /* Returns the last rollback from this ordinary record that was staged, or NULL. */
 const struct record *history_find_rollback(const struct history *h, const struct record *newest);
 

@@ -12,13 +12,19 @@ static void use_list(struct publication *p, const uint8_t list[static 32])
 	memcpy(p->list.bytes, list, sizeof(no_list));
 }
 
+static bool is_finished(const struct history *h, const struct record *r)
+{
+	return !r->is_staged && !history_is_given_up(h, r);
+}
+
 /* Rollbacks repeat a label, so this takes the first release that has it. */
-static int find_labelled(struct publication *p, const struct history *h)
+static int find_labelled(struct publication *p, const struct history *h, bool must_be_finished)
 {
 	const struct record *found = NULL;
 
 	for (const struct record *r = h->records; r < h->records + h->count; r++) {
-		if (strcmp(r->label.text, p->given->to) != 0)
+		if (strcmp(r->label.text, p->given->to) != 0 ||
+			(must_be_finished && !is_finished(h, r)))
 			continue;
 		if (found && !record_has_list(found, r->list))
 			return fault_set(p->fault, EXIT_USAGE, "usage",
@@ -32,14 +38,30 @@ static int find_labelled(struct publication *p, const struct history *h)
 	return 0;
 }
 
+static void warn_if_given_up(struct publication *p, const struct history *h, const struct record *r)
+{
+	for (const struct record *same = h->records; same < h->records + h->count; same++)
+		if (record_has_list(same, r->list) && is_finished(h, same))
+			return;
+	if (history_is_given_up(h, r))
+		snprintf(p->warning, sizeof(p->warning),
+			"release %u was given up, so its files may be bad: dht releases lists the "
+		        "others",
+			r->sequence);
+}
+
+/* A job that is tried again gives its label to other files, after a try that was aborted. */
 static int choose_named(struct publication *p, const struct history *h)
 {
-	if (p->to == 0 && find_labelled(p, h) != 0)
+	if (p->to == 0 && find_labelled(p, h, true) != 0)
+		return p->fault->status;
+	if (p->to == 0 && find_labelled(p, h, false) != 0)
 		return p->fault->status;
 	const struct record *r = history_find(h, p->to);
 	if (!r)
 		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease", "dht releases lists them",
 			"no machine knows a release %s of %s", p->given->to, p->channel.text);
+	warn_if_given_up(p, h, r);
 	use_list(p, r->list);
 	return 0;
 }

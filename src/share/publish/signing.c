@@ -308,11 +308,12 @@ static void choose_label(struct publication *p)
 		strcpy(p->label, goal->label.text);
 }
 
-/* Call it before the first record is signed. It looks only at the records that it has at hand. */
+/* Call it before the first record is signed. It looks only at the records that it has at hand, and
+ * not at a staged one, which this release replaces. */
 static void warn_of_reused_label(const struct publication *p)
 {
 	const struct channel_state *s = &p->fleet.view.state;
-	const struct record *const records[] = {&s->staged, &s->record, &s->before};
+	const struct record *const records[] = {&s->record, &s->before};
 
 	for (size_t i = 0; p->given->label && i < sizeof(records) / sizeof(records[0]); i++)
 		if (strcmp(records[i]->label.text, p->given->label) == 0 &&

@@ -136,6 +136,38 @@ static void a_gap_is_a_missing_number_for_which_there_is_room(void **state)
 	assert_int_equal(history_find_gap(&h), 1);
 }
 
+/* Each release is three letters: o or s for ordinary or staged, its list, and the previous one.
+ * Three dashes leave a number out. Returns whether the first release was given up. */
+static bool first_is_given_up(const char *releases)
+{
+	static struct history h;
+
+	h.count = 0;
+	for (uint32_t number = 1; *releases; number++, releases += releases[3] ? 4 : 3)
+		if (*releases != '-')
+			history_add(
+				&h, &(struct record){number, .list = {(uint8_t)releases[1]},
+					    {(uint8_t)releases[2]}, .is_staged = *releases == 's'});
+	return history_is_given_up(&h, &h.records[h.count - 1]);
+}
+
+static void a_release_is_given_up_if_a_later_one_passes_over_it(void **state)
+{
+	(void)state;
+	assert_false(first_is_given_up("sba"));
+	assert_true(first_is_given_up("sba sba"));
+	assert_true(first_is_given_up("saa oca"));
+	assert_false(first_is_given_up("saa oaz"));
+	assert_true(first_is_given_up("oba oca"));
+	assert_true(first_is_given_up("oba oca odb"));
+	assert_false(first_is_given_up("oba ocb"));
+	assert_false(first_is_given_up("oba oba"));
+	assert_false(first_is_given_up("oba --- oca"));
+	assert_false(first_is_given_up("oba sca"));
+	assert_false(first_is_given_up("oba saa"));
+	assert_true(first_is_given_up("oba saa oca"));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -145,6 +177,7 @@ UNIT_MAIN()
 		cmocka_unit_test(only_a_later_rollback_to_other_files_leaves_a_release),
 		cmocka_unit_test(labels_follow_all_records_and_outlast_a_promotion),
 		cmocka_unit_test(a_gap_is_a_missing_number_for_which_there_is_room),
+		cmocka_unit_test(a_release_is_given_up_if_a_later_one_passes_over_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
