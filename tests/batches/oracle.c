@@ -220,7 +220,9 @@ void oracle_gives_turns(struct world *w, struct job *j)
 	expect(w, !has_heard_newer(j), "a publisher that was overtaken goes on");
 	if (j->lead.phase != LEAD_FORWARD)
 		return;
-	expect(w, w->expected <= w->count, "a turn is given although --expect is not met");
+	bool has_most = 2 * w->count > w->expected || w->count + 1 >= w->expected;
+	expect(w, j->is_rollback ? has_most : w->expected <= w->count,
+		"a turn is given although --expect is not met");
 	if (j->is_rollback) {
 		judge_rollback_turns(w, j);
 		return;

@@ -25,11 +25,24 @@ size_t batch_count_followers(const struct batch *b, const struct fleet_view *v)
 	return b->tally.counted + (record_is_rollback(v->question.goal) ? b->tally.passed_over : 0);
 }
 
+/* A machine that has shut down is not even known any more. The verdict still demands all. */
+static bool has_most_of_expected(const struct batch_tally *t, size_t expected)
+{
+	size_t answering = t->counted + t->passed_over - t->silent - t->never_heard;
+
+	return 2 * answering > expected || answering + 1 >= expected;
+}
+
 static bool has_enough(const struct batch *b, const struct fleet_view *v)
 {
 	if (b->is_revert)
 		return true;
-	return b->tally.counted > 0 && batch_count_followers(b, v) >= v->question.expected;
+	if (b->tally.counted == 0)
+		return false;
+	if (record_is_rollback(v->question.goal) &&
+		has_most_of_expected(&b->tally, v->question.expected))
+		return true;
+	return batch_count_followers(b, v) >= v->question.expected;
 }
 
 static bool may_be_cut_off(const struct batch *b)

@@ -22,8 +22,8 @@
  *
  * A rollback from an ordinary release has a canary, and stops if a machine dies in its turn.
  * Otherwise it gets through as a revert does: it passes over machines that are gone, and waits for
- * the next try of a failed command. A machine without any release needs no turn for it (course.h),
- * and is a newcomer.
+ * the next try of a failed command. It needs only most of --expect, or all but one. A machine
+ * without any release needs no turn for it (course.h), and is a newcomer.
  *
  * With --stop-after, only so many machines get a turn, those of earlier publishers included. The
  * turns are kept for machines that are ahead, on an earlier held release, so that holds in a row

@@ -550,6 +550,27 @@ static void a_machine_that_was_broken_before_does_not_hold_up_a_revert(void **st
 	assert_string_equal(turns("rr"), "x-");
 }
 
+/* The machines that are not named have shut down. */
+static enum batch_hold hold_of_rollback(const char *letters, size_t expected)
+{
+	begin(1);
+	bed_spread(staged(5, 'z', 'z'));
+	bed.view.question.expected = expected;
+	return after_lasting(letters, BATCH_SILENT_MS)->hold;
+}
+
+static void a_rollback_needs_most_of_the_expected_or_all_but_one(void **state)
+{
+	(void)state;
+	assert_int_equal(hold_of_rollback("rrr", 5), BATCH_NO_HOLD);
+	assert_int_equal(hold_of_rollback("rrr", 6), BATCH_TOO_FEW);
+	assert_int_equal(hold_of_rollback("rrru", 6), BATCH_TOO_FEW);
+	assert_int_equal(hold_of_rollback("r", 2), BATCH_NO_HOLD);
+	assert_int_equal(hold_of_rollback("r", 3), BATCH_TOO_FEW);
+	assert_int_equal(hold_of_rollback("", 1), BATCH_TOO_FEW);
+	assert_int_equal(hold_of_rollback("ruu", 3), BATCH_CUT_OFF);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -601,6 +622,7 @@ UNIT_MAIN()
 		cmocka_unit_test(in_a_revert_a_failing_command_takes_a_place_until_it_succeeds),
 		cmocka_unit_test(a_revert_fails_in_a_turn_only_if_waiting_cannot_help),
 		cmocka_unit_test(a_machine_that_was_broken_before_does_not_hold_up_a_revert),
+		cmocka_unit_test(a_rollback_needs_most_of_the_expected_or_all_but_one),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
