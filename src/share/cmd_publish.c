@@ -13,6 +13,7 @@
 #include "session/connect.h"
 
 #define WAIT_MAX_MS (30U * 86400 * 1000)
+#define ONE_SOURCE  "give a name, and either a folder, --list, --rollback, --continue or --abort"
 
 static const char *const ignore_choices[] = {"unreachable", NULL};
 
@@ -23,6 +24,10 @@ static const struct opt options[] = {
 		offsetof(struct publish_args, rolls_back), 0, 0, NULL},
 	{"to", 0, OPT_TEXT, "N", "with --rollback: go to this number or label",
 		offsetof(struct publish_args, to), 0, 0, NULL},
+	{"continue", 0, OPT_TEXT, "N", "go on with the unfinished release N, or a label",
+		offsetof(struct publish_args, continued), 0, 0, NULL},
+	{"abort", 0, OPT_TEXT, "N", "revert the unfinished release N, or a label",
+		offsetof(struct publish_args, aborted), 0, 0, NULL},
 	{"label", 0, OPT_TEXT, "TEXT", "name the release by its version or commit",
 		offsetof(struct publish_args, label), 0, 0, NULL},
 	{"first", 0, OPT_FLAG, NULL, "the channel may be new: begin at release 1",
@@ -74,10 +79,42 @@ static bool parse_ignored(const char *text, struct prefix *out)
 	return prefix_parse(ip, out) == 0;
 }
 
+/* Sets *sequence, unless the text is a label. */
+static int parse_release(
+	struct publication *p, const char *option, const char *text, uint32_t *sequence)
+{
+	uint64_t number;
+
+	if (!text || label_is_text(text))
+		return 0;
+	if (!text_parse_number(text, RECORD_SEQUENCE_MAX, &number) || number == 0)
+		return fault_set(p->fault, EXIT_USAGE, "usage",
+			"give a number or a label from dht releases",
+			"'%.200s' is not a value for %s", text, option);
+	*sequence = (uint32_t)number;
+	return 0;
+}
+
+static int check_named(struct publication *p)
+{
+	const struct publish_args *given = p->given;
+	const char *option = given->aborted ? "--abort" : "--continue";
+
+	p->named = given->aborted ? given->aborted : given->continued;
+	if (!p->named)
+		return 0;
+	p->name = (struct plan_name){
+		.label = label_is_text(p->named) ? p->named : NULL, .aborts = given->aborted};
+	if (given->label || given->is_first)
+		return fault_set(p->fault, EXIT_USAGE, "usage", NULL,
+			"%s cannot be combined with %s", given->label ? "--label" : "--first",
+			option);
+	return parse_release(p, option, p->named, &p->name.sequence);
+}
+
 static int check_names(struct publication *p)
 {
 	const struct publish_args *given = p->given;
-	uint64_t number;
 
 	if (given->label && given->rolls_back)
 		return fault_set(p->fault, EXIT_USAGE, "usage",
@@ -90,14 +127,7 @@ static int check_names(struct publication *p)
 			"'%.200s' is not a value for --label", given->label);
 	if (given->to && !given->rolls_back)
 		return fault_set(p->fault, EXIT_USAGE, "usage", NULL, "--to needs --rollback");
-	if (!given->to || label_is_text(given->to))
-		return 0;
-	if (!text_parse_number(given->to, RECORD_SEQUENCE_MAX, &number) || number == 0)
-		return fault_set(p->fault, EXIT_USAGE, "usage",
-			"give a number or a label from dht releases",
-			"'%.200s' is not a value for --to", given->to);
-	p->to = (uint32_t)number;
-	return 0;
+	return parse_release(p, "--to", given->to, &p->to);
 }
 
 static int check_batches(struct publication *p)
@@ -112,9 +142,10 @@ static int check_batches(struct publication *p)
 			"'%.200s' is not a value for --batch", given->batch);
 	if (!given->stop_after)
 		return 0;
-	if (given->rolls_back)
+	if (given->rolls_back || given->aborted)
 		return fault_set(p->fault, EXIT_USAGE, "usage", NULL,
-			"--stop-after cannot be combined with --rollback");
+			"--stop-after cannot be combined with %s",
+			given->aborted ? "--abort" : "--rollback");
 	if (!given->batch)
 		return fault_set(p->fault, EXIT_USAGE, "usage", NULL,
 			"--stop-after needs --batch and --wait");
@@ -138,13 +169,14 @@ static int check_args(struct publication *p, const struct invocation *v)
 		return channel_missing("badChannel", p->fault);
 	if (v->argc > 1 && given->rolls_back)
 		return fault_set(p->fault, EXIT_USAGE, "usage",
-			"to choose a release, use --rollback --to N",
-			"give a name, and either a folder, --list or --rollback");
-	if ((v->argc > 1) + (given->list != NULL) + given->rolls_back != 1)
+			"to choose a release, use --rollback --to N", ONE_SOURCE);
+	int options_for_files = (given->list != NULL) + given->rolls_back +
+	                        (given->continued != NULL) + (given->aborted != NULL);
+	if ((v->argc > 1) + options_for_files != 1)
 		return fault_set(p->fault, EXIT_USAGE, "usage",
 			v->argc == 1 ? "dht publish NAME FOLDER; " CHANNEL_EMPTY_HINT
 				     : "dht publish NAME FOLDER",
-			"give a name, and either a folder, --list or --rollback");
+			ONE_SOURCE);
 	p->folder = v->argc > 1 ? v->argv[1] : NULL;
 	if (indexes && !p->folder)
 		return fault_set(p->fault, EXIT_USAGE, "usage", NULL,
@@ -152,7 +184,8 @@ static int check_args(struct publication *p, const struct invocation *v)
 	if ((given->expected || given->batch) && !given->wait_ms)
 		return fault_set(p->fault, EXIT_USAGE, "usage", NULL, "%s needs --wait",
 			given->batch ? "--batch" : "--expect");
-	if (check_names(p) != 0 || check_batches(p) != 0)
+	p->request.is_rollback = given->rolls_back;
+	if (check_named(p) != 0 || check_names(p) != 0 || check_batches(p) != 0)
 		return p->fault->status;
 	for (size_t i = 0; i < given->ignored.count; i++)
 		if (strcmp(given->ignored.items[i], "unreachable") == 0)
@@ -185,7 +218,7 @@ static int find_channel(struct publication *p, const char *name)
 			"--signing-key names another", "the signing key is not that of %s",
 			p->channel.text);
 	}
-	p->is_key_new = !p->given->rolls_back && signing_key_is_missing(path);
+	p->is_key_new = !publication_needs_release(p) && signing_key_is_missing(path);
 	if (signing_key_draw(&p->key, c) != 0 ||
 		channel_make(&p->channel, name, p->key.public_key, p->fault) != 0)
 		return p->fault->status;
@@ -206,7 +239,7 @@ static void warn_of_shared_key(const struct publication *p)
 	if (path && peer_settings_shares(is_input ? "/dev/stdin" : path))
 		console_warn(&p->session->console,
 			"warning: the signing key %s is in a shared folder, where other machines "
-		        "can "
+			"can "
 			"fetch it: move it out",
 			is_input ? "on standard input" : path);
 }
@@ -228,12 +261,9 @@ static void tell_published(const struct publication *p)
 		console_note(c, "release %u has these files already (file list %s)%s",
 			plan->record.sequence, list,
 			plan->record.is_staged ? ": continuing its batches" : "");
-	if (plan->step == PLAN_STAGE && record_is_rollback(&plan->record))
-		advice_tell_rollback(
-			c, &p->advice, "to continue after an interruption", plan->record.sequence);
-	else if (plan->step == PLAN_STAGE && !p->given->stop_after)
-		console_note(c, "if this command is interrupted, the fleet stays partly switched: "
-				"repeat it to continue");
+	if (plan->step == PLAN_STAGE && !p->given->stop_after)
+		advice_tell(c, &p->advice, "to continue after an interruption", "--continue",
+			plan->record.sequence);
 	if (plan->step == PLAN_STAGE_REVERT)
 		console_note(c, "release %u leads back: only machines with other files switch",
 			plan->record.sequence);
@@ -271,7 +301,6 @@ static void prepare_advice(struct publication *p, const char *name)
 	char wait[UNITS_TEXT_MAX], expected[12];
 
 	a->name = name;
-	a->is_repeatable = !given->stop_after;
 	duration_format(given->wait_ms, wait);
 	sprintf(expected, "%u", given->expected);
 	advice_add_option(a, "--batch", given->batch);
@@ -322,7 +351,8 @@ const struct subcommand cmd_publish = {
 	.notes = "It prints the channel, NAME@KEY, which 'dht follow' takes. That is no secret.\n"
 		 "Exit status with --wait: 0 all followers have switched, 7 not all in time.\n"
 		 "With --batch, the first failure aborts the release, and rolls it back.\n"
-		 "With --stop-after, the status is 0 when the release is held.",
+		 "With --stop-after, the status is 0 when the release is held.\n"
+		 "--continue and --abort exit with 5 if another release has replaced theirs.",
 	.options = {options, index_options},
 	.args_size = sizeof(struct publish_args),
 	.example = "dht publish llama /srv/models/next --wait 10m",

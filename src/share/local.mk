@@ -176,9 +176,11 @@ libshare_a_SOURCES = \
 	src/share/publish/obstacle.c src/share/publish/obstacle.h \
 	src/share/publish/plan.c src/share/publish/plan.h \
 	src/share/publish/publication.h \
+	src/share/publish/plan_jobs.c \
 	src/share/publish/rollback.c \
 	src/share/publish/signing.c \
 	src/share/publish/telling.c \
+	src/share/publish/unfinished.c \
 	src/share/publish/waiting.c \
 	src/share/reload_signal.c src/share/reload_signal.h \
 	src/share/serve/agent.c src/share/serve/agent.h \

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Behind haproxy: a release is held and finished from another machine, and a rollback gets through
-on a bad day (promises 18 and 19). Both also with followers of the last release. It types the
-commands of doc/channels.md.
+on a bad day. A fix or a night comes between a hold and its continuation (promises 18 and 19). All
+also with followers of the last release. It types the commands of doc/channels.md.
 
 DHT_DEBS is the folder of this build's .deb files, and DHT_OLD_DEBS that of the last release's. The
 tests tell one story, in the order of their names.
@@ -14,9 +14,10 @@ import releases
 import test_fleet
 import test_last_release
 import test_load_balancer
-from test_load_balancer import OUTAGE, PUBLISH, ROLLBACK, Job
+from test_load_balancer import OUTAGE, PUBLISH, ROLLBACK, SOURCE, Job
 
 KEY, DRAIN = "/root/.config/dht/signing.key", "/var/lib/nginx/drain"
+CONTINUE, ABORT = (f"--{verb} $held --batch 1 --wait 30m" for verb in ("continue", "abort"))
 
 
 class Hold(test_load_balancer.Balanced):
@@ -50,14 +51,14 @@ class Hold(test_load_balancer.Balanced):
         with self.no_request_fails("a held release"):
             self.ends(self.start("--stop-after 0 --wait 30m"), 0, "is held")
             self.serve("one", "one", "one")
-            self.variables["list"] = re.search(
-                r"--list (\w+)", other.type("dht", "progress", self.variables["channel"]).stderr)[1]
+            self.variables["held"] = re.search(r"--continue (\d+)", other.type(
+                "dht", "progress", self.variables["channel"]).stderr)[1]
             self.ends(self.start("--stop-after 1 --wait 30m"), 0, "1 has switched")
             self.serve("two", "one", "one")
             self.reboot(next(host for host in self.servers if self.get(host) == "two"))
             self.serve("two", "one", "one")
             self.first.type("systemctl", "stop", "dht-share")
-            job = Job(other, self.command("$list --batch 1 --wait 30m").text, self.variables)
+            job = Job(other, self.command(CONTINUE).text, self.variables)
             self.addCleanup(job.log.close)
             self.ends(job, 0, "--rollback --to 1 --batch 1 --wait 30m")
         self.serve("two", "two", "two")
@@ -83,6 +84,33 @@ class Hold(test_load_balancer.Balanced):
         dead.boot()
         self.ends(job, 0, f"{dead.address} is unreachable: the batches go on without it")
         self.serve("two", "two", "two")
+
+    def hold_release(self, page, count):
+        """Holds a release, and notes the number that the printed commands have."""
+        self.write(page)
+        job = self.start(f"--stop-after {count} --wait 30m")
+        self.ends(job, 0, "is held")
+        self.variables["held"], = set(re.findall(r"--(?:continue|abort) (\d+)", job.printed()))
+
+    def test_4_the_printed_commands_do_not_undo_a_fix(self):
+        with self.no_request_fails("a fix during a hold"):
+            self.hold_release("buggy", 1)
+            self.write("fix")
+            self.ends(self.start(PUBLISH), 0)
+            for command in (CONTINUE, ABORT):
+                self.ends(self.start(command), 5, "has been replaced")
+        self.serve("fix", "fix", "fix")
+
+    def test_5_a_missed_night_keeps_the_download(self):
+        *live, dead = self.servers
+        self.hold_release("night", 0)
+        self.first.type("rm", "-r", SOURCE)
+        dead.lose_power()
+        lab.wait_for(lambda: self.is_down(dead), self.statistics)
+        with self.no_request_fails("a missed night"):
+            self.ends(self.start(CONTINUE, " --wait 3s"), 7, "stays unfinished")
+            self.ends(self.start(CONTINUE, " --ignore unreachable"), 0)
+        self.assertEqual([self.get(host) for host in live], ["night", "night"])
 
 
 class HoldWithOlderFollowers(Hold):

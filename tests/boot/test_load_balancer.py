@@ -259,7 +259,7 @@ class LoadBalancer(Balanced):
         job = self.start(PUBLISH)
         host = self.in_turn(job)
         job.send(signal.SIGTERM)
-        self.ends(job, -signal.SIGTERM, "no further machine gets a turn", "--rollback --to")
+        self.ends(job, -signal.SIGTERM, "no further machine gets a turn", "--abort")
         self.let_go(host)
         self.row(host, state="complete")
         return host

@@ -2,6 +2,8 @@
 """A fleet for releases in batches, whose commands write a log, and wait or fail when told to."""
 import json
 import os
+import re
+import shlex
 
 import lab
 from channels import ChannelsTest, Node, write
@@ -67,6 +69,15 @@ class BatchTest(ChannelsTest):
         """Starts a publisher."""
         write(self.origin.source, files)
         return self.origin.sign(self.origin.source, "--batch", batch, *self.WAIT, *options, **more)
+
+    def stop_after(self, count, files, *options, status=0):
+        return self.origin.publish("--batch", 2, "--stop-after", count, *self.WAIT, *options,
+                                   files=files, status=status)
+
+    def obey(self, text, purpose, node, *more, status=0):
+        """Runs the command that the text names, on that machine."""
+        words = shlex.split(re.search(f"{purpose}.*, run: dht (.*)", text)[1])
+        return self.ends(node.start(*words, "--signing-key", self.key, *more), status)
 
     def in_turn(self, nodes, sequence):
         """Waits until one of these machines is held in its turn, and the others wait for theirs.

@@ -68,6 +68,7 @@ scenario_tests = \
 	tests/system/test_revert.py \
 	tests/system/test_rollback.py \
 	tests/system/test_hold.py \
+	tests/system/test_two_jobs.py \
 	tests/system/test_labels.py \
 	tests/system/test_last_screen.py \
 	tests/system/test_verdict.py \

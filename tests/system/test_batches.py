@@ -303,7 +303,7 @@ class Publishers(BatchTest):
                              "interrupted: no further machine gets a turn for release 2.*\n"
                              f".*1 machine has release 2: {canary.ip}.*\n"
                              f".*1 machine has release 1: {other.ip}.*\n"
-                             ".*same dht publish again\n.*to roll back.* --rollback --to 1 --batch")
+                             ".* --continue 2 --batch.*\n.*to roll back.* --abort 2 --batch")
 
     def test_one_that_is_overtaken_has_an_outcome(self):
         publisher, _ = self.held(self.fleet(2), form="json")

@@ -208,7 +208,7 @@ class Releases(ChannelsTest):
         first = self.origin.publish(*self.WAIT, files=self.release(1))["list"]
         self.origin.publish(*self.WAIT, files=self.release(2))
         node.switch_off()
-        self.assertIn("--rollback --to 3", self.ends(self.origin.start(
+        self.assertIn("--continue 3", self.ends(self.origin.start(
             "publish", "model", "--rollback", "--signing-key", self.key, "--wait", "1ms"), 7))
         node.serve()
         node.follow()

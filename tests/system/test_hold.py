@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dht publish --stop-after: all machines download, and only some switch (promises 18 and 19)."""
-import re
-import shlex
 import signal
 
 import lab
@@ -10,15 +8,6 @@ from channels import Node, write
 
 
 class Hold(BatchTest):
-    def stop_after(self, count, files, *options, status=0):
-        return self.origin.publish("--batch", 2, "--stop-after", count, *self.WAIT, *options,
-                                   files=files, status=status)
-
-    def obey(self, text, purpose, node):
-        """Runs the command that the text names, on that machine."""
-        words = shlex.split(re.search(f"{purpose}.*, run: dht (.*)", text)[1])
-        return self.ends(node.start(*words, "--signing-key", self.key))
-
     def test_download_hold_a_canary_and_go_on_from_another_machine(self):
         nodes = self.fleet(4)
         result = self.stop_after(0, self.second)
@@ -30,7 +19,7 @@ class Hold(BatchTest):
         self.origin.switch_off()
         self.row(self.reboot(self.in_order(nodes)[0]), state="complete", sequence=2)
         notes = self.progress(form="table").stderr
-        self.assertRegex(notes, r"--list \w+ --batch 1 --wait 30m\n.* --to 1 --batch 1 --wait 30m")
+        self.assertRegex(notes, r"--continue 2 --batch 1 --wait 30m\n.* --abort 2 --batch 1 --wait")
         self.obey(notes, "to continue", Node(self))
         self.assertEqual([self.runs(node) for node in nodes], [["2 start", "2 end"]] * 4)
         self.assertEqual(self.history()[0], (2, "current"))
@@ -38,7 +27,7 @@ class Hold(BatchTest):
     def test_the_printed_rollback_gives_it_up(self):
         nodes = self.fleet(3)
         notes = self.ends(self.stage(self.second, "--stop-after", 2))
-        self.assertRegex(notes, "release 2 is held: .* 2 have switched\n.*to continue .* --list ")
+        self.assertRegex(notes, "release 2 is held: .* 2 have switched\n.* --continue 2 ")
         self.assertNotIn("--stop-after", notes)
         self.obey(notes, "to roll back", self.origin)
         self.have(nodes, self.first)
@@ -89,13 +78,6 @@ class Hold(BatchTest):
         self.reads(publisher, "Rolling back")
         self.hold(2).unlink()
         self.ends(publisher, 7)
-
-    def test_files_that_lead_back_are_not_held(self):
-        self.fleet(2)
-        self.stop_after(1, self.second)
-        self.assertIn("a rollback cannot be held",
-                      self.stop_after(1, self.first, status=2)["error"]["message"])
-        self.assertEqual(self.history()[0], (2, "trial"))
 
     def test_a_first_release(self):
         node = self.follow(Node(self))

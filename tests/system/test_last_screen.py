@@ -57,7 +57,7 @@ class LastScreen(BatchTest):
         self.assertRegex(screen, "(?s)" + ".*".join(patterns))
         return screen
 
-    def obey(self, screen, purpose):
+    def follow_advice(self, screen, purpose):
         """Runs the command that the screen names, with enough time."""
         words = shlex.split(re.search(f"{purpose}.*, run: dht (.*)", screen)[1])
         return self.ends(self.origin.start(*words, *self.WAIT))
@@ -79,7 +79,7 @@ class LastScreen(BatchTest):
             self.row(node, state="failed")
         result = self.origin.publish(self.origin.source, *SHORT, status=7)
         self.assertEqual((result["outcome"], result["failing"]), ("incomplete", 2))
-        self.obey(self.shows(Terminal(self, self.origin.source, *SHORT),
+        self.follow_advice(self.shows(Terminal(self, self.origin.source, *SHORT),
                              r"timed out after 1s \(--wait\): 2 of 2 machines are not done",
                              "2 machines have release 2", "--rollback --to 1"), "to roll back")
         self.have(nodes, self.first)
@@ -90,7 +90,7 @@ class LastScreen(BatchTest):
         self.hold(3).touch()
         screen = self.shows(Terminal(self, "--rollback", *SHORT), "release 3 stays published")
         self.hold(3).unlink()
-        self.obey(screen, "to wait again")
+        self.follow_advice(screen, "to wait again")
         self.have(nodes, self.first)
 
     def test_an_unreachable_machine(self):
@@ -139,7 +139,7 @@ class LastScreen(BatchTest):
         screen = self.shows(terminal, "interrupted", "to continue", status=-signal.SIGTERM)
         self.hold(2).unlink()
         for _ in range(2):
-            self.obey(screen, "to roll back")
+            self.follow_advice(screen, "to roll back")
             self.have(nodes, self.first)
 
     def test_another_publisher(self):
@@ -156,8 +156,10 @@ class LastScreen(BatchTest):
         screen = self.shows(Terminal(self, "--rollback", "--batch", 1, *SHORT),
                             "rollback .* has stopped: timed out .* keeps failing",
                             "1 machine has release 3", "2 machines have release 2",
-                            "to finish the rollback, run: dht publish model --rollback --to 4")
-        self.assertIn("cancels the rollback from release 2", self.obey(screen, "to cancel"))
+                            "to finish the rollback, run: dht publish model --continue 4")
+        self.assertNotIn("--abort", screen)
+        self.assertIn("cancels the rollback from release 2",
+                      self.ends(self.origin.sign("--rollback", "--to", 2, *self.WAIT)))
         self.have(nodes, self.second)
 
     def test_a_success_prints_the_command_that_undoes_it(self):
@@ -166,7 +168,7 @@ class LastScreen(BatchTest):
                             "to undo this release, run: dht publish model --rollback --to 1 "
                             "--batch 1 --wait 2m", status=0)
         for _ in range(2):
-            self.assertNotIn("to undo", self.obey(screen, "to undo"))
+            self.assertNotIn("to undo", self.follow_advice(screen, "to undo"))
             self.have(nodes, self.first)
         write(self.origin.source, {"a": b"4"})
         self.assertRegex(self.ends(self.origin.sign(self.origin.source)),

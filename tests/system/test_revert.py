@@ -249,8 +249,7 @@ class Fleet(BatchTest):
         publisher.terminate()
         self.assertIn("to finish the rollback", self.ends(publisher, -signal.SIGTERM))
         advice = self.progress(form="table").stderr
-        self.assertRegex(advice, "release 3, which leads back,.*\n.*to finish.* --rollback --to 1")
-        self.assertNotIn("the same command", advice)
+        self.assertRegex(advice, "release 3, which leads back,.*\n.*to finish.* --continue 3")
         publisher = self.origin.sign("--rollback", "--batch", 1, *self.WAIT)
         self.reads(publisher, "release 3 leads back: only machines with other files switch")
         self.goes_on(held)

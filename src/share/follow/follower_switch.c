@@ -115,9 +115,7 @@ void follower_link_current(struct follower *follower)
 			&follower->store, &follower->folder, &follower->conf->linked, made, &f);
 	if (*made)
 		console_note(&follower->session->console,
-			"the current release has a new link %s: restart programs that have read "
-		        "the old one",
-			made);
+			"the current release has a new link %s, so reload its program", made);
 	follower_note_links(follower, follower->view.course.current.sequence, &f);
 }
 

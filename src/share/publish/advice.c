@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/publish/advice.h"
 
-#include "base/hex.h"
 #include "base/secretfile.h"
 
 #define NAMED_MAX 20 /* machines in the line about one release */
+#define COMMAND   "%s, run: dht publish %s %s %u%s"
 
 void advice_add_option(struct advice *a, const char *option, const char *value)
 {
@@ -55,57 +55,47 @@ void advice_tell_releases(const struct console *c, const struct rollout *followe
 	}
 }
 
+void advice_tell(const struct console *c, const struct advice *a, const char *purpose,
+	const char *option, uint32_t sequence)
+{
+	console_note(c, COMMAND, purpose, a->name, option, sequence, a->options);
+}
+
+/* A command must not be cut off, because it would then mean something else. */
+void advice_hint(struct fault *f, const struct advice *a, const char *purpose, const char *option,
+	uint32_t sequence)
+{
+	int len = snprintf(
+		f->hint, sizeof(f->hint), COMMAND, purpose, a->name, option, sequence, a->options);
+
+	if (len >= (int)sizeof(f->hint))
+		fault_hint(f, "%s, run dht publish with %s %u", purpose, option, sequence);
+}
+
 void advice_tell_rollback(
 	const struct console *c, const struct advice *a, const char *purpose, uint32_t to)
 {
-	char number[24] = "";
-
 	if (to != 0)
-		sprintf(number, " --to %u", to);
-	console_note(
-		c, "%s, run: dht publish %s --rollback%s%s", purpose, a->name, number, a->options);
-}
-
-/* The list's hash stands for the folder, which another machine may not have. */
-static void tell_continuation(
-	const struct console *c, const struct record *staged, const struct advice *a)
-{
-	char list[13];
-
-	hex_encode(staged->list, sizeof(list) / 2, list);
-	if (a->is_repeatable)
-		console_note(c, "to continue the rollout, run the same dht publish again");
+		advice_tell(c, a, purpose, "--rollback --to", to);
 	else
-		console_note(c, "to continue the rollout, run: dht publish %s --list %s%s", a->name,
-			list, a->options);
+		console_note(
+			c, "%s, run: dht publish %s --rollback%s", purpose, a->name, a->options);
 }
 
-/* With --to, a command means the same however often it is run. */
 void advice_tell_commands(
 	const struct console *c, const struct channel_state *s, const struct advice *a)
 {
 	const struct record *goal = channel_state_goal(s);
-	uint32_t former = record_has_list(&s->record, goal->previous) ? s->record.sequence : 0;
 
-	if (s->record.sequence == 0 && a->is_repeatable) {
-		console_note(c, "to continue, run the same dht publish again, with corrected files "
-				"if they were the cause");
-	} else if (s->record.sequence == 0) {
-		tell_continuation(c, goal, a);
-		console_note(c, "if the release is bad, publish corrected files instead");
-	} else if (!record_is_rollback(goal)) {
-		if (goal->is_staged)
-			tell_continuation(c, goal, a);
-		if (former == 0 && record_has_list(&s->before, goal->previous))
-			former = s->before.sequence;
-		advice_tell_rollback(c, a, "to roll back", former);
-	} else if (former != 0) {
-		char purpose[64];
-		sprintf(purpose, "to finish the rollback to release %u", former);
-		advice_tell_rollback(c, a, purpose, former);
+	if (!goal->is_staged) {
+		advice_tell_rollback(c, a, "to roll back", s->before.sequence);
+	} else if (record_is_rollback(goal)) {
+		advice_tell(c, a, "to finish the rollback", "--continue", goal->sequence);
 	} else {
-		advice_tell_rollback(c, a, "to finish the rollback", goal->sequence);
-		advice_tell_rollback(c, a, "to cancel it, and keep the release that it leaves",
-			s->record.sequence);
+		advice_tell(c, a, "to continue the rollout", "--continue", goal->sequence);
+		if (s->record.sequence == 0)
+			console_note(c, "if the release is bad, publish corrected files instead");
+		else
+			advice_tell(c, a, "to roll back", "--abort", goal->sequence);
 	}
 }

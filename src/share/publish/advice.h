@@ -6,6 +6,7 @@
 #include "share/channel/channel_state.h"
 #include "share/progress/rollout.h"
 #include "cli/console.h"
+#include "cli/fault.h"
 
 #define ADVICE_OPTIONS_MAX 2048
 
@@ -13,7 +14,6 @@
 struct advice {
 	const char *name;                 /* of the channel */
 	char options[ADVICE_OPTIONS_MAX]; /* with a space before each */
-	bool is_repeatable;               /* the user's own command would finish the rollout */
 };
 
 /* Adds an option, quoted for a shell. It does nothing if value is NULL. */
@@ -22,11 +22,20 @@ void advice_add_option(struct advice *a, const char *option, const char *value);
 /* Prints a line for each release that some machine has, from the highest number. */
 void advice_tell_releases(const struct console *c, const struct rollout *followers);
 
-/* Prints "PURPOSE, run: dht publish NAME --rollback ...". to: a release, or 0. */
+/* Prints "PURPOSE, run: dht publish NAME OPTION N ...". */
+void advice_tell(const struct console *c, const struct advice *a, const char *purpose,
+	const char *option, uint32_t sequence);
+
+/* Makes the same the hint of an error. */
+void advice_hint(struct fault *f, const struct advice *a, const char *purpose, const char *option,
+	uint32_t sequence);
+
+/* The same for --rollback. to: a release, or 0. */
 void advice_tell_rollback(
 	const struct console *c, const struct advice *a, const char *purpose, uint32_t to);
 
-/* Names the commands that finish a staged release, and that undo it. */
+/* Names the commands that finish a staged release, and that abort it. They act on that release or
+ * on none, however late they are run. */
 void advice_tell_commands(
 	const struct console *c, const struct channel_state *s, const struct advice *a);
 

@@ -184,11 +184,26 @@ static void tell_if_not_retried(const struct fleet_view *v, const struct console
 		}
 }
 
+/* The number of a revert may not be signed yet, and could then become that of another release. */
+static void tell_resumption(
+	const struct publication *p, const struct console *c, const char *purpose)
+{
+	const struct lead *l = &p->lead;
+	char option[48] = "--continue";
+
+	if (l->batch.stops && l->own.is_staged)
+		sprintf(option, "--stop-after %u --continue", l->batch.stop_after);
+	if (lead_is_reverting(l) && !l->has_promoted)
+		advice_tell(c, &p->advice, purpose, "--abort", l->plan.record.sequence);
+	else
+		advice_tell(c, &p->advice, purpose, option, l->own.sequence);
+}
+
 static void tell_standing(const struct publication *p, const struct console *c)
 {
 	const struct rollout *found = &p->fleet.followers;
 	const struct record *own = &p->lead.own;
-	bool goes_back = p->given->rolls_back || lead_is_reverting(&p->lead);
+	bool goes_back = p->request.is_rollback || lead_is_reverting(&p->lead);
 	bool has_previous = !sodium_is_zero(own->previous, sizeof(own->previous)) &&
 	                    !record_has_list(own, own->previous);
 
@@ -199,15 +214,11 @@ static void tell_standing(const struct publication *p, const struct console *c)
 	tell_if_not_retried(&p->fleet.view, c);
 	if (rollout_count(found, REPORT_UNREACHABLE) + rollout_count(found, REPORT_INTERRUPTED) > 0)
 		console_note(c, "if a machine is gone for good, add --ignore with its address");
-	if (goes_back) {
+	if (goes_back)
 		console_note(
 			c, "do not run --rollback without --to, which would undo this rollback");
-		advice_tell_rollback(
-			c, &p->advice, "to wait again for this rollback", own->sequence);
-		return;
-	}
-	console_note(c, "to wait again, run the same command again");
-	if (rollout_count(found, REPORT_COMPLETE) == found->count)
+	tell_resumption(p, c, goes_back ? "to wait again for this rollback" : "to wait again");
+	if (goes_back || rollout_count(found, REPORT_COMPLETE) == found->count)
 		return;
 	if (has_previous)
 		advice_tell_rollback(c, &p->advice, "to roll back if the release is bad",
@@ -284,7 +295,8 @@ static void tell_reverted(const struct teller *t)
 			     : "no machine has switched, so the fleet keeps",
 		former_of(p).text,
 		p->ignored.count > 0 ? ", except for any that --ignore leaves out" : "");
-	console_note(t->console, "next: %s; then run the same command again", t->cause.cure);
+	console_note(t->console, "next: %s; then %s", t->cause.cure,
+		p->named ? "publish the files again" : "run the same command again");
 }
 
 /* Says why no record has ended the batches, and returns what the user can do about it. */
@@ -348,11 +360,12 @@ static void tell_not_held(const struct teller *t)
 	const struct obstacle o = obstacle_of_stop(&p->lead, &p->fleet.view);
 
 	console_warn(t->console,
-		"release %u is not held yet: %s. This command has switched no machine, and the "
-		"downloads go on.",
-		p->lead.own.sequence, o.what);
+		"release %u %s: %s. This command has switched no machine, and the downloads go on.",
+		p->lead.own.sequence, p->lead.batch.stops ? "is not held yet" : "stays unfinished",
+		o.what);
 	advice_tell_releases(t->console, &p->fleet.followers);
-	console_note(t->console, "next: %s; then run the same command again", o.cure);
+	console_note(t->console, "next: %s", o.cure);
+	tell_resumption(p, t->console, "to try again");
 }
 
 /* ---- The end ---- */
@@ -447,10 +460,12 @@ char *teller_write_farewell(const struct teller *t)
 			"their turn finish it by themselves",
 			p->lead.own.sequence);
 		advice_tell_releases(&c, &p->fleet.followers);
-		if (p->given->stop_after && !lead_is_reverting(&p->lead))
-			console_note(&c, "to go on only as far as --stop-after, run the same "
-					 "command again");
-		advice_tell_commands(&c, &state, &p->advice);
+		if (p->lead.batch.stops)
+			tell_resumption(p, &c, "to go on only as far as --stop-after");
+		if (lead_is_reverting(&p->lead))
+			tell_resumption(p, &c, "to finish the rollback");
+		else
+			advice_tell_commands(&c, &state, &p->advice);
 	} else {
 		console_note(&c, "interrupted: release %u is published", p->lead.own.sequence);
 		tell_standing(p, &c);

@@ -184,10 +184,11 @@ static enum lead_step stop_batches(const struct moment *at)
 {
 	struct lead *l = at->lead;
 	const struct batch *b = &l->batch;
-	bool has_only_waited = !b->has_begun && b->tally.open_turns == 0;
+	bool has_only_waited = l->phase == LEAD_FORWARD && !b->has_begun &&
+	                       b->tally.open_turns == 0;
 
 	blame(l);
-	if (b->stops && l->cause == LEAD_TIMED_OUT && has_only_waited)
+	if ((b->stops || l->plan.keeps_hold) && l->cause == LEAD_TIMED_OUT && has_only_waited)
 		return end(l, LEAD_NOT_HELD);
 	if (record_is_rollback(&l->own))
 		return end(l, LEAD_ROLLBACK_STOPPED);

@@ -17,7 +17,8 @@
  * rollback from an ordinary release goes FORWARD, but is never aborted: it only stops.
  *
  * With --stop-after, the batches end with the release held: it stays staged, as after an
- * interrupted publisher. A time-out reverts it only if this publisher has a turn to answer for.
+ * interrupted publisher. A time-out reverts it only if this publisher has a turn to answer for. The
+ * same holds for --continue.
  *
  * A release that has succeeded on all machines stands: later trouble takes nothing back. A
  * publisher stops as soon as it hears of a newer one. Each step of the revert gets the time of
@@ -65,7 +66,7 @@ enum lead_end {
 	LEAD_REVERTED,
 	/* After these, a release is still staged, or has failed after its promotion. */
 	LEAD_HELD,
-	LEAD_NOT_HELD,     /* --stop-after has timed out before any turn */
+	LEAD_NOT_HELD,     /* --stop-after or --continue has timed out before any turn */
 	LEAD_NOT_PROMOTED, /* it stands, but the publisher may be cut off, or a new machine has
 	                      failed */
 	LEAD_NO_FORMER,

@@ -13,6 +13,9 @@
  * A rollback from an ordinary release is staged and promoted like a release, under one number. Its
  * staged record says that it is a rollback (record_is_rollback()), so neither a follower nor a
  * later publisher returns to the release that it leaves.
+ *
+ * There is no lock, so another job may come at any moment, and a printed command may be run days
+ * later. plan_jobs.c decides what such a job may do.
  */
 #ifndef DHT_SHARE_PUBLISH_PLAN_H
 #define DHT_SHARE_PUBLISH_PLAN_H
@@ -25,7 +28,8 @@
 struct plan_request {
 	uint8_t list[32];
 	bool is_rollback, in_batches;
-	struct ip id; /* of this run, from plan_make_id() */
+	struct ip id;    /* of this run, from plan_make_id() */
+	bool keeps_hold; /* a time-out before any turn reverts nothing */
 };
 
 enum plan_step {
@@ -41,6 +45,7 @@ struct plan {
 	struct record record;         /* to be signed first */
 	struct channel_state release; /* the ordinary record of that number, with the one before */
 	struct record former;         /* a revert leads to its list; its number is 0 if not known */
+	bool keeps_hold;              /* as in the request */
 };
 
 /* The id's prefix tells later publishers that this one says in its records what is a rollback. */
@@ -52,6 +57,33 @@ struct ip plan_make_id(uint64_t random);
 const uint8_t *plan_rollback_list(const struct fleet_view *v, const struct history *h);
 
 struct plan plan_release(const struct fleet_view *v, const struct plan_request *r, uint64_t now_s);
+
+enum plan_refusal {
+	PLAN_ALLOWED,
+	PLAN_UNKNOWN,   /* no record has the name */
+	PLAN_REPLACED,  /* by the newest record of the history */
+	PLAN_FINISHED,  /* so it cannot be aborted; */
+	PLAN_NO_FORMER, /* nor can the first release */
+	PLAN_ENDS_ROLLBACK,
+	PLAN_HOLDS_REVERT,
+};
+
+/* The value of --continue or --abort. */
+struct plan_name {
+	uint32_t sequence;
+	const char *label; /* or NULL, for the number */
+	bool aborts;
+};
+
+/* Sets the list of the request, is_rollback and keeps_hold, so that it acts on the named release.
+ * Repeated, an abort continues its own revert. The history must have the state's records. */
+enum plan_refusal plan_find_named(const struct channel_state *s, const struct history *h,
+	const struct plan_name *name, struct plan_request *out);
+
+/* Whether a job with --stop-after may carry this plan out. If the step is PLAN_STAGE_REVERT, it
+ * takes the canaries back, and holds nothing. */
+enum plan_refusal plan_check_hold(
+	const struct fleet_view *v, const struct plan *plan, uint32_t stop_after);
 
 /* Returns the staged record of this release. It is later than any that the fleet has shown, so the
  * machines take no more turns from another publisher. */

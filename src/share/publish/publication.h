@@ -4,6 +4,7 @@
  *
  *     contents.c   makes or checks the release's list
  *     rollback.c   chooses the list of a rollback
+ *     unfinished.c --continue and --abort, and whether a hold is allowed
  *     signing.c    learns the channel's last number, signs all records, and spreads them
  *     waiting.c    --wait: does the steps of lead.h
  *     telling.c    --wait: what the user reads meanwhile
@@ -28,6 +29,7 @@
 struct publish_args {
 	struct index_args index; /* first, for index_options */
 	const char *list, *signing_key, *key_file, *batch, *stop_after, *to, *label;
+	const char *continued, *aborted;
 	bool rolls_back, is_first;
 	uint32_t wait_ms, expected;
 	struct opt_texts ignored, neighbours;
@@ -37,7 +39,7 @@ struct publication {
 	struct session *session;
 	struct fault *fault;
 	const struct publish_args *given;
-	const char *folder; /* NULL: --list or --rollback */
+	const char *folder; /* NULL: an option names the files */
 	struct signing_key key;
 	bool is_key_new; /* it is saved only when nothing else can fail */
 	struct channel channel;
@@ -48,12 +50,21 @@ struct publication {
 	struct addr service;    /* this machine's dht share; or port 0 */
 	bool service_has_label; /* of the fleet's goal */
 	struct advice advice;
-	char warning[200]; /* that this command undoes a rollback; or "" */
+	char warning[200];     /* that this command undoes a rollback; or "" */
+	const char *named;     /* the value of --continue or --abort, or NULL; */
+	struct plan_name name; /* and what it means */
+	struct plan_request request;
 	struct dht_hash list;
 	char label[LABEL_TEXT_LEN + 1]; /* for the release with that list; or "" */
 	uint32_t to;                    /* the release that --to names; 0: not known yet */
 	char made_list[PATH_MAX];       /* a new file, which goes if nothing is published; or "" */
 };
+
+/* Whether the command works on a release that has been published before. */
+static inline bool publication_needs_release(const struct publication *p)
+{
+	return p->given->rolls_back || p->named;
+}
 
 /* What the user has been told so far. */
 struct teller {
@@ -81,6 +92,13 @@ int publication_check_list(struct publication *p);
 
 /* Sets `list` and `label` to those of the release to which --rollback leads. */
 int publication_choose_rollback(struct publication *p);
+
+/* ---- unfinished.c ---- */
+
+/* Sets `list` and `request` for --continue or --abort. */
+int publication_choose_named(struct publication *p);
+
+int publication_check_hold(struct publication *p, const struct plan *plan);
 
 /* ---- signing.c ---- */
 

@@ -46,7 +46,7 @@ static void warn_if_given_up(struct publication *p, const struct history *h, con
 	if (history_is_given_up(h, r))
 		snprintf(p->warning, sizeof(p->warning),
 			"release %u was given up, so its files may be bad: dht releases lists the "
-		        "others",
+			"others",
 			r->sequence);
 }
 

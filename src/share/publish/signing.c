@@ -42,7 +42,7 @@ int publication_check_namesake(struct publication *p)
 /* A fleet that is off, or that the directory has forgotten, would ignore a release 1. */
 static int check_beginning(struct publication *p)
 {
-	if (p->given->rolls_back)
+	if (publication_needs_release(p))
 		return 0;
 	/* The namesake may be of the key that another command has just made: see save_key(). */
 	if (p->is_key_new && !signing_key_is_missing(p->given->signing_key))
@@ -75,7 +75,7 @@ static int refuse_unknown(struct publication *p)
 	const struct fleet *fleet = &p->fleet;
 	const char *cure = "use --ignore with the addresses of machines that are gone";
 	bool may_begin = channel_state_goal(&fleet->view.state)->sequence == 0 &&
-	                 !p->given->rolls_back;
+	                 !publication_needs_release(p);
 
 	if (may_begin && fleet->silent_followers == 0)
 		cure = "if they are gone, start the channel anew with --first --ignore unreachable";
@@ -102,8 +102,10 @@ int publication_learn_newest(struct publication *p)
 		return connect_fault(p->session, err);
 	uint32_t last = channel_state_goal(&fleet->view.state)->sequence;
 	bool may_miss = may_miss_release(p);
-	/* Anybody can claim a newer release, and must not be able to stop the usual publisher. */
-	if (may_miss && remembers)
+	/* Anybody can claim a newer release, and must not be able to stop the usual publisher. But
+	 * --continue and --abort promise not to replace one. */
+	if (may_miss &&
+		(p->named ? last != 0 && fleet->view.question.ignores_unreachable : remembers))
 		console_warn(&p->session->console,
 			"an unreachable machine may have a release after %u, which would replace "
 			"this one",
@@ -229,14 +231,14 @@ int publication_sign_next(struct publication *p)
 
 static struct plan make_plan(struct publication *p)
 {
-	struct plan_request request = {
-		.is_rollback = p->given->rolls_back, .in_batches = p->lead.batch.number != 0};
+	struct plan_request *request = &p->request;
 	uint64_t random;
 
-	memcpy(request.list, p->list.bytes, sizeof(request.list));
+	request->in_batches = p->lead.batch.number != 0;
+	memcpy(request->list, p->list.bytes, sizeof(request->list));
 	randombytes_buf(&random, sizeof(random));
-	p->lead.id = request.id = plan_make_id(random);
-	return plan_release(&p->fleet.view, &request, (uint64_t)time(NULL));
+	p->lead.id = request->id = plan_make_id(random);
+	return plan_release(&p->fleet.view, request, (uint64_t)time(NULL));
 }
 
 static void tell_replaced(struct publication *p, const struct plan *plan)
@@ -272,16 +274,6 @@ static int save_key(struct publication *p)
 	return strcmp(drawn.text, p->channel.text) == 0 ? 0 : publication_learn_newest(p);
 }
 
-/* A rollback passes over machines that are gone, so a hold could not vouch for them. */
-static int check_hold(struct publication *p, const struct plan *plan)
-{
-	if (!p->given->stop_after || !record_is_rollback(&plan->record))
-		return 0;
-	return fault_set(p->fault, EXIT_USAGE, "usage", "to go back, leave out --stop-after",
-		"nothing is changed, because these files would roll the fleet back, and a rollback "
-		"cannot be held");
-}
-
 /* Does all that can fail before a record is signed. */
 static int prepare(struct publication *p)
 {
@@ -289,8 +281,12 @@ static int prepare(struct publication *p)
 		return p->fault->status;
 	if (p->given->rolls_back && publication_choose_rollback(p) != 0)
 		return p->fault->status;
+	if (p->named && publication_choose_named(p) != 0)
+		return p->fault->status;
 	const struct plan plan = make_plan(p);
-	if (check_hold(p, &plan) != 0 || (plan.is_new && publication_check_list(p) != 0))
+	/* The followers have kept the files to which a revert leads, or have those that go on. */
+	bool needs_list = plan.is_new && !p->named;
+	if (publication_check_hold(p, &plan) != 0 || (needs_list && publication_check_list(p) != 0))
 		return p->fault->status;
 	if (p->fleet.view.count == 0 && tell_service(p).at.port == 0)
 		return no_service(p);

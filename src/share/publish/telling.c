@@ -40,7 +40,7 @@ uint32_t publication_previous(const struct publication *p)
 
 void publication_tell_undo(const struct publication *p)
 {
-	if (publication_previous(p) != 0 && !p->given->rolls_back)
+	if (publication_previous(p) != 0 && !p->request.is_rollback)
 		advice_tell_rollback(&p->session->console, &p->advice, "to undo this release",
 			publication_previous(p));
 }

@@ -462,7 +462,7 @@ static void the_revert_has_no_canary_and_is_only_for_those_with_another_list(voi
 {
 	(void)state;
 	begin_revert(2);
-	bed.view.question.expected = 9;
+	bed.view.question.expected = 99;
 	assert_string_equal(turns("krrrr"), "-xx--");
 	assert_string_equal(turns("Kccrr"), "-xxx-");
 	assert_string_equal(turns("kcccr"), "-xxxx");

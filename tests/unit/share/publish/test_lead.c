@@ -572,6 +572,22 @@ static void a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out(void **st
 	assert_int_equal(outcome("cck"), LEAD_REVERT);
 }
 
+static void a_continuation_that_has_only_waited_leaves_the_hold(void **state)
+{
+	(void)state;
+	begin(1);
+	lead.plan.keeps_hold = true;
+	assert_int_equal(ending("cru"), LEAD_NOT_HELD);
+	begin(1);
+	lead.plan.keeps_hold = true;
+	assert_int_equal(outcome("tru"), LEAD_STAGE);
+	begin(1);
+	lead.plan.keeps_hold = true;
+	assert_int_equal(outcome("ccf"), LEAD_STAGE);
+	bed.current = 5;
+	assert_int_equal(ending("llk"), LEAD_ROLLBACK_STOPPED);
+}
+
 /* The second machine answers like this while the release is staged, and then like that. */
 static enum lead_outcome outcome_of_repeat(int jobs, const char *staged, const char *reverted)
 {
@@ -649,6 +665,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_pause_is_short_after_a_turn_and_then_doubles_up_to_a_limit),
 		cmocka_unit_test(many_requests_make_the_pause_longer),
 		cmocka_unit_test(a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out),
+		cmocka_unit_test(a_continuation_that_has_only_waited_leaves_the_hold),
 		cmocka_unit_test(a_repeated_job_vouches_only_for_machines_that_it_has_heard),
 		cmocka_unit_test(a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine),
 	};

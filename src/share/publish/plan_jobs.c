@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* What a job may do about the unfinished release of another one. */
+#include "share/publish/batch.h"
+#include "share/publish/plan.h"
+
+/* ---- --continue and --abort ---- */
+
+/* Returns the next record of the history if it has the next number and this list, or NULL. */
+static const struct record *successor(
+	const struct history *h, const struct record *r, const uint8_t list[static 32])
+{
+	const struct record *next = history_find(h, r->sequence + 1);
+
+	return next && record_has_list(next, list) ? next : NULL;
+}
+
+/* A release may go on under a new number. Returns its last record. */
+static const struct record *last_of(const struct history *h, const struct record *r)
+{
+	for (const struct record *next; (next = successor(h, r, r->list));)
+		r = next;
+	return r;
+}
+
+/* last: the last record of a release. */
+static bool is_reverted_by_newest(const struct history *h, const struct record *last)
+{
+	const struct record *revert = successor(h, last, last->previous);
+
+	return last->is_staged && revert && last_of(h, revert) == h->records;
+}
+
+static enum plan_refusal check_abort(const struct record *newest)
+{
+	if (!newest->is_staged)
+		return PLAN_FINISHED;
+	if (record_is_rollback(newest))
+		return PLAN_ENDS_ROLLBACK;
+	return memcmp(newest->previous, (uint8_t[32]){0}, 32) == 0 ? PLAN_NO_FORMER : PLAN_ALLOWED;
+}
+
+static enum plan_refusal take_named(
+	const struct history *h, const struct record *r, bool aborts, struct plan_request *out)
+{
+	const struct record *last = last_of(h, r);
+
+	memcpy(out->list, aborts ? last->previous : last->list, sizeof(out->list));
+	out->is_rollback = aborts || record_is_rollback(last);
+	out->keeps_hold = !out->is_rollback;
+	if (last == h->records)
+		return aborts ? check_abort(last) : PLAN_ALLOWED;
+	return aborts && is_reverted_by_newest(h, last) ? PLAN_ALLOWED : PLAN_REPLACED;
+}
+
+static bool has_name(const struct record *r, const struct plan_name *name)
+{
+	return name->label ? strcmp(r->label.text, name->label) == 0
+	                   : r->sequence == name->sequence;
+}
+
+/* A revert has the label of the former release, and that may be the label of the aborted one too.
+ * So all releases with the name are tried, and the newest says why none is allowed. */
+enum plan_refusal plan_find_named(const struct channel_state *s, const struct history *h,
+	const struct plan_name *name, struct plan_request *out)
+{
+	enum plan_refusal first = PLAN_UNKNOWN;
+
+	for (const struct record *r = h->records; r < h->records + h->count; r++) {
+		if (!has_name(r, name))
+			continue;
+		/* The history may be more recent than the state, by which the record is planned. */
+		if (!record_is_release(h->records, channel_state_goal(s)))
+			return PLAN_REPLACED;
+		enum plan_refusal refusal = take_named(h, r, name->aborts, out);
+		if (refusal == PLAN_ALLOWED)
+			return refusal;
+		if (first == PLAN_UNKNOWN)
+			first = refusal;
+	}
+	return first;
+}
+
+/* ---- Holds ---- */
+
+/* A rollback passes over machines that are gone, so a hold could not vouch for them. */
+enum plan_refusal plan_check_hold(
+	const struct fleet_view *v, const struct plan *plan, uint32_t stop_after)
+{
+	(void)stop_after;
+	(void)v;
+	return record_is_rollback(&plan->record) ? PLAN_HOLDS_REVERT : PLAN_ALLOWED;
+}

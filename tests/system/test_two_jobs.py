@@ -1,0 +1,135 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Another job, or a night, comes between two steps of a release (promises 18 and 19)."""
+import lab
+from batches import BatchTest
+from channels import Node
+from testbed import PORT
+
+FIX = {"a": b"fix"}
+
+
+class JobsTest(BatchTest):
+    BATCHES = ("--batch", 1, *BatchTest.WAIT)
+
+    def refused(self, status, *words):
+        """Returns the error's message and hint. Nothing may be published."""
+        before = self.history()
+        error = self.origin.publish(*words, status=status)["error"]
+        self.assertEqual(self.history(), before)
+        return f"{error['message']}: {error.get('hint')}"
+
+    def rolling_back(self):
+        """Returns the machines, and a rollback to release 1 whose canary waits."""
+        nodes = self.fleet(3)
+        self.origin.publish(*self.WAIT, files=self.second)
+        self.hold(3).touch()
+        publisher = self.origin.sign("--rollback", *self.BATCHES)
+        self.in_turn(nodes, 3)
+        return nodes, publisher
+
+
+class Named(JobsTest):
+    def test_the_printed_commands_do_not_undo_a_fix(self):
+        nodes = self.fleet(2)
+        said = self.ends(self.stage(self.second, "--stop-after", 1))
+        self.origin.publish("--label", "fix", *self.BATCHES, files=FIX)
+        for purpose in ("to continue", "to roll back"):
+            self.assertIn("release 2 has been replaced: the newest is release 3, fix",
+                          self.obey(said, purpose, self.origin, status=5))
+        self.have(nodes, FIX)
+
+    def test_a_label_widens_a_hold_and_continues_it_from_another_machine(self):
+        nodes, other = self.fleet(3), Node(self, serves=False)
+        self.stop_after(0, self.second, "--label", "v2")
+        self.origin.switch_off()
+        result = other.publish("--continue", "v2", "--stop-after", 2, *self.BATCHES)
+        self.assertEqual((result["outcome"], len(self.started(2))), ("held", 2))
+        for _ in range(2):
+            result = other.publish("--continue", "v2", *self.WAIT)
+            self.assertEqual([result[key] for key in ("outcome", "sequence", "label", "changed")],
+                             ["released", 2, "v2", False])
+        self.have(nodes, self.second)
+        self.assertRegex(self.refused(5, "--abort", 2), "is finished: .* --rollback --to 1 ")
+
+    def test_an_abort_can_be_repeated(self):
+        nodes = self.fleet(3)
+        self.stop_after(2, self.second, "--label", "v2")
+        self.hold(3).touch()
+        publisher = self.origin.sign("--abort", 2, *self.BATCHES)
+        lab.wait_for(lambda: self.started(3), "a machine goes back")
+        publisher.kill()
+        self.hold(3).unlink()
+        for name in ("v2", 2):
+            result = Node(self).publish("--abort", name, *self.BATCHES)
+            self.assertEqual(result["outcome"], "released")
+        self.have(nodes, self.first)
+        self.assertEqual(self.history(), [(4, "current"), (3, "earlier"), (2, "given-up"),
+                                          (1, "earlier")])
+        self.assertIn("has been replaced", self.refused(5, "--continue", 2))
+
+    def test_a_rollback_is_continued_and_not_aborted(self):
+        nodes, publisher = self.rolling_back()
+        publisher.kill()
+        self.assertRegex(self.refused(2, "--abort", 3), "cannot be aborted: .* --continue 3")
+        self.hold(3).unlink()
+        for _ in range(2):  # without batches it gets a new number
+            self.origin.publish("--continue", 3, *self.WAIT)
+        self.have(nodes, self.first)
+
+    def test_a_missed_night_leaves_the_hold_and_its_canary(self):
+        nodes = self.fleet(3)
+        self.stop_after(1, self.second)
+        *live, dead = self.in_order(nodes)
+        dead.switch_off()
+        result = self.origin.publish("--continue", 2, "--batch", 1, "--wait", "1s", status=7)
+        self.assertEqual((result["outcome"], self.history()[0]), ("incomplete", (2, "trial")))
+        self.origin.switch_off()
+        Node(self).publish("--continue", 2, *self.BATCHES, "--ignore", dead.ip)
+        self.have(live, self.second)
+
+    def test_an_unreachable_machine_may_have_a_fix(self):
+        self.fleet(1)
+        self.stop_after(0, self.second)
+        gone = Node(self, serves=False).ip
+        for number in (0, 2, 3):
+            lab.dht("-S", self.server.address, "put", self.signer.key(number), "--ip", gone,
+                    "--port", PORT)
+        for option in ("--continue", "--abort"):
+            self.assertIn("--ignore", self.refused(6, option, 2))
+        for ignored in (gone, "unreachable"):
+            self.origin.publish("--continue", 2, "--stop-after", 0, *self.BATCHES,
+                                "--ignore", ignored)
+
+    def test_bad_values(self):
+        self.fleet(1)
+        for option in ("--continue", "--abort"):
+            for words in ([""], ["0"], ["a b"], [1, "--rollback"], [1, "--label", "v"],
+                          [1, "--first"], [1, self.origin.shared],
+                          [1, "--continue", 1, "--abort", 1]):
+                self.refused(2, option, *words)
+            for name in (9, "v9"):
+                self.assertIn("no machine knows a release", self.refused(5, option, name))
+        self.refused(2, "--abort", 1, "--stop-after", 1, *self.BATCHES)
+
+
+class Holds(JobsTest):
+    def test_a_retried_job_does_not_revert_more_than_that(self):
+        self.fleet(3)
+        self.stop_after(2, FIX)
+        self.assertIn("--abort 2 ", self.stop_after(1, self.first, status=2)["error"]["hint"])
+        self.assertEqual(self.history()[0], (2, "trial"))
+
+
+class Rollbacks(JobsTest):
+    def test_one_begins_although_an_expected_machine_has_left(self):
+        *live, gone = self.fleet(3)
+        self.origin.publish(*self.WAIT, files=self.second)
+        gone.switch_off()
+        publisher = self.origin.sign("--rollback", "--expect", 3, "--ignore", gone.ip,
+                                     *self.BATCHES)
+        lab.wait_for(lambda: self.history()[0] == (3, "current"), "the rollback is finished")
+        self.have(live, self.first)
+        self.assertIsNone(publisher.poll(), "the verdict demands all")
+
+
+lab.main()

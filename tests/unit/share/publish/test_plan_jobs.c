@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* bed.h says what the letters mean. */
+#include "share/publish/plan.h"
+#include "bed.h"
+
+static struct history history;
+static struct plan_request request;
+
+static void add(struct record r, const char *label)
+{
+	strcpy(r.label.text, label);
+	history_add(&history, &r);
+	bed_spread(r);
+}
+
+/* Release 5 is held. */
+static void begin(void)
+{
+	bed_init();
+	history.count = 0;
+	add(ordinary(4, 'a', 'z'), "v4");
+	add(staged(5, 'b', 'a'), "v5");
+}
+
+static enum plan_refusal find(struct plan_name name)
+{
+	request = (struct plan_request){0};
+	return plan_find_named(&bed.view.state, &history, &name, &request);
+}
+
+#define continuing(n) find((struct plan_name){.sequence = (n)})
+#define aborting(n)   find((struct plan_name){(n), .aborts = true})
+
+#define leads_to(call, letter, goes_back)                                                          \
+	do {                                                                                       \
+		assert_int_equal(call, PLAN_ALLOWED);                                              \
+		assert_int_equal(request.list[0], letter);                                         \
+		assert_int_equal(request.is_rollback, goes_back);                                  \
+		assert_int_equal(request.keeps_hold, !(goes_back));                                \
+	} while (0)
+
+static void an_unfinished_release_is_continued_or_aborted(void **state)
+{
+	(void)state;
+	begin();
+	leads_to(continuing(5), 'b', false);
+	leads_to(aborting(5), 'a', true);
+	assert_int_equal(continuing(4), PLAN_REPLACED);
+	assert_int_equal(continuing(6), PLAN_UNKNOWN);
+	add(staged(6, 'b', 'a'), "");
+	leads_to(continuing(5), 'b', false);
+	leads_to(aborting(5), 'a', true);
+}
+
+static void a_finished_release_gives_its_verdict_and_cannot_be_aborted(void **state)
+{
+	(void)state;
+	begin();
+	add(ordinary(5, 'b', 'a'), "v5");
+	leads_to(continuing(5), 'b', false);
+	assert_int_equal(aborting(5), PLAN_FINISHED);
+	add(ordinary(6, 'a', 'b'), "v4");
+	assert_int_equal(aborting(5), PLAN_REPLACED);
+}
+
+static void a_replaced_release_is_left_alone(void **state)
+{
+	(void)state;
+	begin();
+	add(staged(6, 'x', 'a'), "");
+	assert_int_equal(continuing(5), PLAN_REPLACED);
+	assert_int_equal(aborting(5), PLAN_REPLACED);
+	begin();
+	add(staged(7, 'b', 'a'), "");
+	assert_int_equal(continuing(5), PLAN_REPLACED);
+	begin();
+	const struct record fix = staged(6, 'x', 'a');
+	history_add(&history, &fix);
+	assert_int_equal(continuing(6), PLAN_REPLACED);
+}
+
+static void an_abort_continues_its_own_revert_and_nothing_later(void **state)
+{
+	(void)state;
+	begin();
+	add(staged(6, 'a', 'a'), "v4");
+	leads_to(aborting(5), 'a', true);
+	leads_to(continuing(6), 'a', true);
+	assert_int_equal(continuing(5), PLAN_REPLACED);
+	assert_int_equal(aborting(6), PLAN_ENDS_ROLLBACK);
+	add(ordinary(7, 'a', 'z'), "v4");
+	leads_to(aborting(5), 'a', true);
+	add(ordinary(8, 'x', 'a'), "");
+	assert_int_equal(aborting(5), PLAN_REPLACED);
+}
+
+static void the_first_release_cannot_be_aborted(void **state)
+{
+	(void)state;
+	begin();
+	add(staged(6, 'x', 0), "");
+	assert_int_equal(aborting(6), PLAN_NO_FORMER);
+}
+
+static void a_label_means_the_newest_release_that_the_command_can_act_on(void **state)
+{
+	(void)state;
+	begin();
+	leads_to(find((struct plan_name){.label = "v5"}), 'b', false);
+	add(ordinary(6, 'a', 'z'), "v5");
+	leads_to(find((struct plan_name){.label = "v5", true}), 'a', true);
+	add(ordinary(7, 'x', 'a'), "v5");
+	leads_to(find((struct plan_name){.label = "v5"}), 'x', false);
+	assert_int_equal(find((struct plan_name){.label = "v5", true}), PLAN_FINISHED);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_unfinished_release_is_continued_or_aborted),
+		cmocka_unit_test(a_finished_release_gives_its_verdict_and_cannot_be_aborted),
+		cmocka_unit_test(a_replaced_release_is_left_alone),
+		cmocka_unit_test(an_abort_continues_its_own_revert_and_nothing_later),
+		cmocka_unit_test(the_first_release_cannot_be_aborted),
+		cmocka_unit_test(a_label_means_the_newest_release_that_the_command_can_act_on),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
