@@ -113,6 +113,16 @@ class Named(JobsTest):
 
 
 class Holds(JobsTest):
+    def test_a_hold_does_not_end_a_rollback_and_a_release_does(self):
+        nodes, publisher = self.rolling_back()
+        for files in (FIX, self.second):
+            error = self.stop_after(0, files, status=2)["error"]
+            self.assertRegex(error["hint"], "to finish the rollback, run: .* --continue 3 ")
+        self.assertIsNone(publisher.poll())
+        self.hold(3).unlink()
+        self.origin.publish(*self.BATCHES, files=FIX)
+        self.have(nodes, FIX)
+
     def test_a_retried_job_does_not_revert_more_than_that(self):
         self.fleet(3)
         self.stop_after(2, FIX)

@@ -87,6 +87,7 @@ enum plan_refusal plan_check_hold(
 	const struct fleet_view *v, const struct plan *plan, uint32_t stop_after)
 {
 	(void)stop_after;
-	(void)v;
+	if (record_is_rollback(channel_state_goal(&v->state)))
+		return PLAN_ENDS_ROLLBACK;
 	return record_is_rollback(&plan->record) ? PLAN_HOLDS_REVERT : PLAN_ALLOWED;
 }

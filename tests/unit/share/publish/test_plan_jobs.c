@@ -114,6 +114,29 @@ static void a_label_means_the_newest_release_that_the_command_can_act_on(void **
 	assert_int_equal(find((struct plan_name){.label = "v5", true}), PLAN_FINISHED);
 }
 
+static enum plan_refusal holding(uint8_t list, uint32_t stop_after)
+{
+	const struct plan plan = plan_release(
+		&bed.view, &(struct plan_request){{list}, .in_batches = true}, BED_NOW_S);
+
+	return plan_check_hold(&bed.view, &plan, stop_after);
+}
+
+static void a_hold_replaces_a_release_and_ends_no_rollback(void **state)
+{
+	(void)state;
+	begin();
+	assert_int_equal(holding('x', 1), PLAN_ALLOWED);
+	add(staged(5, 'z', 'z'), "");
+	for (const char *list = "xza"; *list; list++)
+		assert_int_equal(holding((uint8_t)*list, 1), PLAN_ENDS_ROLLBACK);
+	add(staged(6, 'x', 'z'), "");
+	assert_int_equal(holding('a', 1), PLAN_HOLDS_REVERT);
+	begin();
+	add(staged(6, 'a', 'a'), "");
+	assert_int_equal(holding('x', 1), PLAN_ENDS_ROLLBACK);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -123,6 +146,7 @@ UNIT_MAIN()
 		cmocka_unit_test(an_abort_continues_its_own_revert_and_nothing_later),
 		cmocka_unit_test(the_first_release_cannot_be_aborted),
 		cmocka_unit_test(a_label_means_the_newest_release_that_the_command_can_act_on),
+		cmocka_unit_test(a_hold_replaces_a_release_and_ends_no_rollback),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
