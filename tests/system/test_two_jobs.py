@@ -123,6 +123,14 @@ class Holds(JobsTest):
         self.origin.publish(*self.BATCHES, files=FIX)
         self.have(nodes, FIX)
 
+    def test_a_reverted_commit_takes_the_canary_back(self):
+        nodes = self.fleet(3)
+        self.stop_after(1, self.second)
+        for _ in range(2):
+            self.assertEqual(self.stop_after(1, self.first)["outcome"], "released")
+        self.have(nodes, self.first)
+        self.assertEqual(self.started(3), self.started(2))
+
     def test_a_retried_job_does_not_revert_more_than_that(self):
         self.fleet(3)
         self.stop_after(2, FIX)

@@ -404,6 +404,8 @@ void lead_begin(struct lead *l, struct fleet_view *v, const struct plan *plan)
 		return;
 	l->has_predecessor = v->state.staged.sequence != 0;
 	l->batch.is_revert = plan->step == PLAN_STAGE_REVERT;
+	if (l->batch.is_revert)
+		l->batch.stops = false;
 	l->phase = l->batch.is_revert ? LEAD_REVERTING : LEAD_FORWARD;
 	l->batch.former = record_is_rollback(&plan->record) ? v->state.record.sequence
 	                                                    : plan->former.sequence;

@@ -82,11 +82,38 @@ enum plan_refusal plan_find_named(const struct channel_state *s, const struct hi
 
 /* ---- Holds ---- */
 
+/* A follower that does not answer may have switched. */
+static bool may_have_switched(const struct fleet_view *v, const struct verdict_machine *m)
+{
+	enum verdict_state state = verdict_state(&v->question, m);
+
+	if (state == VERDICT_OUT)
+		return false;
+	if (state == VERDICT_SILENT || m->status.current > v->state.record.sequence)
+		return true;
+	return addr_equal(&m->record.machine, &m->at) && m->status.is_ready;
+}
+
+/* A job that is retried late brings the former files too, and must not revert a fix that is going
+ * out. So a hold takes back only as many machines as a hold would have switched. */
+static bool takes_canaries_back(
+	const struct fleet_view *v, const struct plan *plan, uint32_t stop_after)
+{
+	size_t switched = 0;
+
+	if (plan->step != PLAN_STAGE_REVERT || channel_state_leaves_record(&v->state))
+		return false;
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		switched += may_have_switched(v, m);
+	return switched <= stop_after;
+}
+
 /* A rollback passes over machines that are gone, so a hold could not vouch for them. */
 enum plan_refusal plan_check_hold(
 	const struct fleet_view *v, const struct plan *plan, uint32_t stop_after)
 {
-	(void)stop_after;
+	if (takes_canaries_back(v, plan, stop_after))
+		return PLAN_ALLOWED;
 	if (record_is_rollback(channel_state_goal(&v->state)))
 		return PLAN_ENDS_ROLLBACK;
 	return record_is_rollback(&plan->record) ? PLAN_HOLDS_REVERT : PLAN_ALLOWED;

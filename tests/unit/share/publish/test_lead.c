@@ -588,6 +588,19 @@ static void a_continuation_that_has_only_waited_leaves_the_hold(void **state)
 	assert_int_equal(ending("llk"), LEAD_ROLLBACK_STOPPED);
 }
 
+static void a_hold_that_leads_back_does_not_stop(void **state)
+{
+	const struct plan_request request = {{'a'}, .in_batches = true};
+
+	(void)state;
+	begin(1);
+	const struct plan plan = plan_release(&bed.view, &request, BED_NOW_S);
+	lead = (struct lead){.wait_ms = WAIT_MS, .batch = {1, .stops = true}};
+	lead_begin(&lead, &bed.view, &plan);
+	bed_spread(plan.record);
+	assert_int_equal(outcome("kk"), LEAD_REVERT);
+}
+
 /* The second machine answers like this while the release is staged, and then like that. */
 static enum lead_outcome outcome_of_repeat(int jobs, const char *staged, const char *reverted)
 {
@@ -666,6 +679,7 @@ UNIT_MAIN()
 		cmocka_unit_test(many_requests_make_the_pause_longer),
 		cmocka_unit_test(a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out),
 		cmocka_unit_test(a_continuation_that_has_only_waited_leaves_the_hold),
+		cmocka_unit_test(a_hold_that_leads_back_does_not_stop),
 		cmocka_unit_test(a_repeated_job_vouches_only_for_machines_that_it_has_heard),
 		cmocka_unit_test(a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine),
 	};

@@ -135,6 +135,31 @@ static void a_hold_replaces_a_release_and_ends_no_rollback(void **state)
 	begin();
 	add(staged(6, 'a', 'a'), "");
 	assert_int_equal(holding('x', 1), PLAN_ENDS_ROLLBACK);
+	assert_int_equal(holding('a', 1), PLAN_ALLOWED);
+}
+
+static enum plan_refusal reverting_the_commit(const char *letters, bool has_turn)
+{
+	begin();
+	hear(letters);
+	if (has_turn)
+		bed.machines[1].record.machine = bed.machines[1].at;
+	return holding('a', 1);
+}
+
+static void a_reverted_commit_takes_back_only_as_many_machines_as_a_hold_switches(void **state)
+{
+	(void)state;
+	assert_int_equal(reverting_the_commit("crr", false), PLAN_ALLOWED);
+	assert_int_equal(reverting_the_commit("cfr", true), PLAN_ALLOWED);
+	assert_int_equal(reverting_the_commit("ctr", false), PLAN_HOLDS_REVERT);
+	assert_int_equal(reverting_the_commit("crr", true), PLAN_HOLDS_REVERT);
+	assert_int_equal(reverting_the_commit("cur", false), PLAN_HOLDS_REVERT);
+	bed.view.question.ignores_unreachable = true;
+	assert_int_equal(holding('a', 1), PLAN_ALLOWED);
+	assert_int_equal(reverting_the_commit("ccr", false), PLAN_HOLDS_REVERT);
+	bed.machines[1].is_ignored = true;
+	assert_int_equal(holding('a', 1), PLAN_ALLOWED);
 }
 
 UNIT_MAIN()
@@ -147,6 +172,8 @@ UNIT_MAIN()
 		cmocka_unit_test(the_first_release_cannot_be_aborted),
 		cmocka_unit_test(a_label_means_the_newest_release_that_the_command_can_act_on),
 		cmocka_unit_test(a_hold_replaces_a_release_and_ends_no_rollback),
+		cmocka_unit_test(
+			a_reverted_commit_takes_back_only_as_many_machines_as_a_hold_switches),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
