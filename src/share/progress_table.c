@@ -58,7 +58,7 @@ static const struct column columns[] = {
 	{0},
 };
 
-static json_t *machine_json(const struct rollout_machine *m)
+json_t *progress_table_machine(const struct rollout_machine *m)
 {
 	char ip[IP_TEXT_MAX];
 
@@ -178,7 +178,7 @@ int progress_table_show(
 		if (strcmp(columns[i].key, t->release ? "zone" : "sequence") != 0)
 			shown[count++] = columns[i];
 	for (size_t i = 0; i < most; i++)
-		json_array_append_new(list, machine_json(&found->machines[i]));
+		json_array_append_new(list, progress_table_machine(&found->machines[i]));
 	json_object_set_new(document, "machines", list);
 	if (t->is_live && goes_on && !t->was_shown)
 		scroll_away(c);

@@ -27,4 +27,7 @@ json_t *progress_table_channel(const struct channel *channel, const struct recor
 int progress_table_show(
 	struct progress_table *t, json_t *document, const struct rollout *found, bool goes_on);
 
+/* Returns a new JSON object, as in the list "machines". */
+json_t *progress_table_machine(const struct rollout_machine *m);
+
 #endif

@@ -123,6 +123,15 @@ class Holds(JobsTest):
         self.origin.publish(*self.BATCHES, files=FIX)
         self.have(nodes, FIX)
 
+    def test_it_names_the_machines_that_stay_on_a_replaced_release(self):
+        nodes = self.fleet(3)
+        self.assertNotIn("onReplacedRelease", self.stop_after(1, self.second))
+        canary = self.in_order(nodes)[0]
+        left, = self.stop_after(0, FIX)["onReplacedRelease"]
+        self.assertEqual((left["ip"], left["sequence"]), (canary.ip, 2))
+        self.assertIn(f"{canary.ip} stays on release 2",
+                      self.ends(self.stage(FIX, "--stop-after", 0)))
+
     def test_a_reverted_commit_takes_the_canary_back(self):
         nodes = self.fleet(3)
         self.stop_after(1, self.second)

@@ -341,12 +341,39 @@ static struct obstacle tell_unfinished(const struct teller *t)
 
 /* ---- A release that is held ---- */
 
+/* A hold switches only some machines, so others may stay on a release that it has replaced. */
+static void tell_left_behind(const struct teller *t)
+{
+	const struct publication *p = t->publication;
+	const struct rollout *found = &p->fleet.followers;
+	json_t *names = json_array();
+
+	for (const struct rollout_machine *m = found->machines; m < found->machines + found->count;
+		m++) {
+		if (m->release <= p->fleet.view.state.record.sequence ||
+			m->release >= p->lead.own.sequence)
+			continue;
+		if (json_array_size(names) < NAMED_MAX)
+			console_warn(t->console,
+				"warning: %s stays on release %u, which this one has replaced",
+				machine_name(&m->at).text, m->release);
+		json_array_append_new(names, progress_table_machine(m));
+	}
+	if (json_array_size(names) > NAMED_MAX)
+		console_warn(t->console, "warning: so do %zu more machines",
+			json_array_size(names) - NAMED_MAX);
+	if (json_array_size(names) > 0)
+		json_object_set(t->document, "onReplacedRelease", names);
+	json_decref(names);
+}
+
 static void tell_held(const struct teller *t)
 {
 	const struct publication *p = t->publication;
 	size_t turns = p->lead.batch.tally.turns;
 
 	advice_tell_releases(t->console, &p->fleet.followers);
+	tell_left_behind(t);
 	console_note(t->console,
 		"release %u is held: all followers that take turns have its files, and %zu ha%s "
 		"switched",
@@ -364,6 +391,7 @@ static void tell_not_held(const struct teller *t)
 		p->lead.own.sequence, p->lead.batch.stops ? "is not held yet" : "stays unfinished",
 		o.what);
 	advice_tell_releases(t->console, &p->fleet.followers);
+	tell_left_behind(t);
 	console_note(t->console, "next: %s", o.cure);
 	tell_resumption(p, t->console, "to try again");
 }
