@@ -123,8 +123,8 @@ bool batch_is_down(const struct channel_state *s, const struct verdict_machine *
  * again, and the former release has worked there until this rollout. */
 bool batch_may_recover(const struct channel_state *s, const struct verdict_machine *m);
 
-/* Call it before a staged record is signed. The turns that machines have shown for that release
- * stay valid, and all others are void. */
+/* Call it before a staged record is signed. The turns and the successes that machines have shown
+ * for that release stay valid, and all others are void. */
 void batch_begin(struct batch *b, struct fleet_view *v, const struct record *staged);
 
 /* Takes the answers of a round. The functions below work on the result. */

@@ -78,7 +78,8 @@ void batch_begin(struct batch *b, struct fleet_view *v, const struct record *sta
 {
 	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
 		m->turn.is_given = shows_turn(m, staged);
-		m->turn.has_succeeded = m->turn.is_confirmed = m->turn.was_broken = false;
+		m->turn.has_succeeded = follower_has(&m->status, staged);
+		m->turn.is_confirmed = m->turn.was_broken = false;
 	}
 	b->is_checked = false;
 }

@@ -601,6 +601,15 @@ static void a_hold_that_leads_back_does_not_stop(void **state)
 	assert_int_equal(outcome("kk"), LEAD_REVERT);
 }
 
+static void a_success_under_an_earlier_publisher_outlasts_its_machine(void **state)
+{
+	(void)state;
+	begin(1);
+	hear("cc");
+	publish('b', 1);
+	assert_int_equal(outcome("cu"), LEAD_PROMOTE);
+}
+
 /* The second machine answers like this while the release is staged, and then like that. */
 static enum lead_outcome outcome_of_repeat(int jobs, const char *staged, const char *reverted)
 {
@@ -680,6 +689,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out),
 		cmocka_unit_test(a_continuation_that_has_only_waited_leaves_the_hold),
 		cmocka_unit_test(a_hold_that_leads_back_does_not_stop),
+		cmocka_unit_test(a_success_under_an_earlier_publisher_outlasts_its_machine),
 		cmocka_unit_test(a_repeated_job_vouches_only_for_machines_that_it_has_heard),
 		cmocka_unit_test(a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine),
 	};
