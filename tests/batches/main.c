@@ -13,8 +13,10 @@ static int run_seeds(uint64_t first, uint64_t last, const char *wanted)
 {
 	size_t findings = 0, machines = 0, ends[LEAD_ROLLBACK_STOPPED + 1] = {0};
 
-	for (uint64_t seed = first; seed <= last; seed++) {
-		struct world *w = world_draw(seed);
+	/* Each seed has two worlds. */
+	for (uint64_t run = 2 * first; run <= 2 * last + 1; run++) {
+		uint64_t seed = run / 2;
+		struct world *w = run % 2 ? world_of_jobs(seed) : world_draw(seed);
 		w->traces = first == last && !wanted;
 		world_run(w);
 		const char *finding = w->finding;

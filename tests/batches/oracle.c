@@ -10,7 +10,7 @@
 
 #define KNOWN_MS 20000 /* by then a publisher has noticed that a machine is silent */
 
-static void expect(struct world *w, bool holds, const char *finding)
+void oracle_expect(struct world *w, bool holds, const char *finding)
 {
 	if (!holds && !w->finding)
 		w->finding = finding;
@@ -66,7 +66,7 @@ static bool installs_what_is_left(const struct machine *m, struct course_release
 	if (m->version != THIS_VERSION || !channel_state_is_staged(&m->state))
 		return false;
 	return m->current.sequence > from.sequence && letter_of(m->current) == FORMER &&
-	       staged->previous[0] == OLDEST;
+	       staged->previous[0] == OLDEST && staged->list[0] != FORMER;
 }
 
 void oracle_switches(struct world *w, struct machine *m, struct course_release from)
@@ -78,11 +78,11 @@ void oracle_switches(struct world *w, struct machine *m, struct course_release f
 		m->version, m->is_excused ? ", excused" : "", m->current.sequence, list);
 	bool was_out = m->is_out;
 
-	expect(w, m->current.sequence >= from.sequence || m->has_failed,
+	oracle_expect(w, m->current.sequence >= from.sequence || m->has_failed,
 		"a machine goes back although nothing has failed");
-	expect(w, m->current.sequence >= from.sequence || !m->is_going_back,
+	oracle_expect(w, m->current.sequence >= from.sequence || !m->is_going_back,
 		"a machine returns to the release that the fleet is leaving");
-	expect(w, !installs_what_is_left(m, from),
+	oracle_expect(w, !installs_what_is_left(m, from),
 		"a late machine installs the release that is being left");
 	m->is_going_back = is_in_turn && goes_back(w, m);
 	m->has_failed = false;
@@ -93,24 +93,26 @@ void oracle_switches(struct world *w, struct machine *m, struct course_release f
 	if (is_in_turn && list == RELEASE && is_healthy(m) && !m->has_tried) {
 		m->has_tried = true;
 		w->tried++;
-		expect(w, !has_broken(w), "a healthy machine switches before a broken one");
+		oracle_expect(w, !has_broken(w), "a healthy machine switches before a broken one");
 	}
 	bool is_asked_for = w->story == ROLLBACK || (w->job_count > 1 && w->jobs[1].list == list);
-	expect(w, list != OLDEST || is_asked_for, "the fleet goes back beyond the former release");
-	expect(w, !w->settled || list == w->settled || m->is_excused,
+	oracle_expect(
+		w, list != OLDEST || is_asked_for, "the fleet goes back beyond the former release");
+	oracle_expect(w, !w->settled || list == w->settled || m->is_excused,
 		"a release is undone after status 0");
-	expect(w,
+	oracle_expect(w,
 		list != FORMER || m->has_left_former || was_out || !takes_turns(m) || m->is_excused,
 		"a machine restarts although it had never switched");
 	/* A follower of dht 0.6.0 tells only its number, so it may be led back twice. */
 	if (list != FORMER || m->version == THIS_VERSION)
 		m->has_left_former = list != FORMER;
-	expect(w, count_out(w) <= w->size, "more than a batch is out of service");
+	oracle_expect(w, count_out(w) <= w->size, "more than a batch is out of service");
 	if (!w->is_everywhere || w->outcome == SUCCEEDS || w->outcome == KILLS)
 		return;
-	expect(w, w->tried <= w->job_count + w->disturbed, "a bad release gets beyond the canary");
+	oracle_expect(
+		w, w->tried <= w->job_count + w->disturbed, "a bad release gets beyond the canary");
 	if (is_in_turn && list == RELEASE && w->disturbed == 0 && w->server_ms == 0)
-		expect(w, m->has_command, "the canary has no command");
+		oracle_expect(w, m->has_command, "the canary has no command");
 }
 
 void oracle_command_starts(struct world *w, struct machine *m)
@@ -118,7 +120,7 @@ void oracle_command_starts(struct world *w, struct machine *m)
 	bool is_promoted = m->state.record.list[0] == letter_of(m->current);
 
 	if (m->version == THIS_VERSION && letter_of(m->current) == RELEASE && !is_promoted)
-		expect(w, m->crashed_by != m->current.sequence,
+		oracle_expect(w, m->crashed_by != m->current.sequence,
 			"a release crashes its machine again");
 }
 
@@ -147,16 +149,16 @@ void oracle_job_begins(struct world *w, const struct job *j)
 		if (m->version == VERSION_060 && m->is_out &&
 			m->status.sequence != m->status.current)
 			m->is_excused = true;
-	if (j->list != w->settled)
+	if (j->list != w->settled && j->kind == PUBLISHES)
 		w->settled = 0;
-	if (j->is_rollback && channel_state_is_staged(&j->view.state))
-		expect(w, j->list == (w->story == ROLLBACK ? OLDEST : FORMER),
+	if (j->is_rollback && channel_state_is_staged(&j->view.state) && !w->has_other_jobs)
+		oracle_expect(w, j->list == (w->story == ROLLBACK ? OLDEST : FORMER),
 			"--rollback heads for the bad release");
 }
 
 void oracle_job_refuses(struct world *w)
 {
-	expect(w, w->story == RELEASE_AGAIN, "--rollback is refused without need");
+	oracle_expect(w, w->story == RELEASE_AGAIN, "--rollback is refused without need");
 }
 
 static bool has_heard_newer(const struct job *j)
@@ -202,10 +204,10 @@ static void judge_rollback_turns(struct world *w, const struct job *j)
 			continue;
 		dead++;
 		if (m->down_ms > j->start_ms + FANOUT_MS && j->has_heard[m - w->machines])
-			expect(w, !m->is_going_back || !m->is_out,
+			oracle_expect(w, !m->is_going_back || !m->is_out,
 				"a rollback goes on after a death in a turn");
 	}
-	expect(w, dead <= 1 || 2 * dead < j->view.count || w->ignores_unreachable,
+	oracle_expect(w, dead <= 1 || 2 * dead < j->view.count || w->ignores_unreachable,
 		"a rollback goes on although most machines are silent");
 }
 
@@ -217,11 +219,11 @@ void oracle_gives_turns(struct world *w, struct job *j)
 
 	world_trace(w, "publisher %zu gives turns", (size_t)(j - w->jobs));
 	j->turns_ms = w->now_ms;
-	expect(w, !has_heard_newer(j), "a publisher that was overtaken goes on");
+	oracle_expect(w, !has_heard_newer(j), "a publisher that was overtaken goes on");
 	if (j->lead.phase != LEAD_FORWARD)
 		return;
 	bool has_most = 2 * w->count > w->expected || w->count + 1 >= w->expected;
-	expect(w, j->is_rollback ? has_most : w->expected <= w->count,
+	oracle_expect(w, j->is_rollback ? has_most : w->expected <= w->count,
 		"a turn is given although --expect is not met");
 	if (j->is_rollback) {
 		judge_rollback_turns(w, j);
@@ -230,9 +232,9 @@ void oracle_gives_turns(struct world *w, struct job *j)
 	if (w->size == 1 && w->success_ms > since_ms && w->disturbed == 0)
 		since_ms = w->success_ms;
 	for (size_t i = 0; i < j->view.count; i++)
-		expect(w, !blocks_rollout(w, j->real[i], since_ms),
+		oracle_expect(w, !blocks_rollout(w, j->real[i], since_ms),
 			"a turn is given although the rollout cannot finish");
-	expect(w, count_killed(w, j) <= w->size, "the batches go on over dead machines");
+	oracle_expect(w, count_killed(w, j) <= w->size, "the batches go on over dead machines");
 }
 
 static bool is_through(const struct job *j, const struct machine *m, size_t index)
@@ -264,15 +266,25 @@ static void judge_promotion(struct world *w, const struct job *j)
 	bool has_lost_many = w->loss_permille > 10 || j->cut_from_ms != NEVER;
 	bool passes_over = w->ignores_unreachable || j->is_rollback;
 
-	expect(w, !j->stops, "--stop-after ends a rollout");
+	oracle_expect(w, !j->stops, "--stop-after ends a rollout");
 	for (size_t i = 0; i < j->view.count && !(passes_over && has_lost_many); i++)
 		if (takes_turns(j->real[i]) && !j->real[i]->is_excused)
-			expect(w, letter_of(j->real[i]->current) == j->list,
+			oracle_expect(w, letter_of(j->real[i]->current) == j->list,
 				"a machine gets no turn");
 	if (j->lead.plan.former.list[0] == FORMER && j->list != FORMER && !w->hides_honest &&
 		!w->ignores_unreachable)
-		expect(w, j->lead.own.previous[0] == FORMER,
+		oracle_expect(w, j->lead.own.previous[0] == FORMER,
 			"a release that has worked is passed over");
+}
+
+static bool has_open_turn(const struct world *w, const struct job *j)
+{
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
+		if (channel_state_has_turn(&m->held, &m->at) ||
+			m->current.sequence == j->named.sequence)
+			if (m->is_out || m->current.sequence != j->named.sequence || m->is_excused)
+				return true;
+	return false;
 }
 
 static void judge_revert(struct world *w, const struct job *j)
@@ -281,22 +293,29 @@ static void judge_revert(struct world *w, const struct job *j)
 	bool has_begun = j->turn.list[0] != j->list;
 	const struct machine *culprit = j->real[j->lead.culprit];
 
-	expect(w, !j->is_rollback, "a rollback is reverted");
-	expect(w,
+	oracle_expect(w, !j->is_rollback, "a rollback is reverted");
+	oracle_expect(w,
 		!j->stops || j->lead.cause != LEAD_TIMED_OUT || w->jobs[0].turns_ms || j->turns_ms,
 		"a hold that has only downloaded is reverted");
-	expect(w, !j->has_heard_rollback || r->list[0] == OLDEST,
+	oracle_expect(w,
+		j->kind != CONTINUES || j->lead.cause != LEAD_TIMED_OUT || j->turns_ms ||
+			has_open_turn(w, j),
+		"a --continue that has only waited reverts");
+	oracle_expect(w, !j->has_heard_rollback || r->list[0] == OLDEST,
 		"a failed hotfix brings the bad release back");
 	if (j->lead.cause == LEAD_TURN_FAILED && w->job_count == 1 && w->fault_count == 1)
-		expect(w, !culprit->came_after_canary || culprit->worked != 0,
+		oracle_expect(w, !culprit->came_after_canary || culprit->worked != 0,
 			"a machine that is being set up undoes the release");
-	expect(w, r->list[0] == j->lead.plan.record.previous[0],
+	oracle_expect(w, r->list[0] == j->lead.plan.record.previous[0],
 		"the revert leads to another list than the former one");
-	expect(w, r->previous[0] != j->list || w->story == RELEASE_AGAIN || j->list == FORMER,
+	oracle_expect(w,
+		r->previous[0] != j->list || w->story == RELEASE_AGAIN || j->list == FORMER,
 		"the revert names the failed list");
 	if (j->lead.cause == LEAD_TURN_FAILED)
-		expect(w, may_be_blamed(w, j, culprit), "a machine is blamed for a short silence");
-	expect(w, has_begun || j->lead.cause == LEAD_LAST_FAILED || !has_heard_all_succeed(w, j),
+		oracle_expect(
+			w, may_be_blamed(w, j, culprit), "a machine is blamed for a short silence");
+	oracle_expect(w,
+		has_begun || j->lead.cause == LEAD_LAST_FAILED || !has_heard_all_succeed(w, j),
 		"a release is undone although it has succeeded everywhere");
 }
 
@@ -307,8 +326,8 @@ void oracle_signs(struct world *w, const struct job *j, enum lead_step step)
 	/* It cannot miss machines that the directory has forgotten. A staged record moves none. */
 	bool may_stage = step == LEAD_STAGE && (!leads_back || j->view.count < w->honest);
 
-	expect(w, !has_heard_newer(j), "a publisher that was overtaken goes on");
-	expect(w, !is_cut_off || may_stage || j->view.count < 2,
+	oracle_expect(w, !has_heard_newer(j), "a publisher that was overtaken goes on");
+	oracle_expect(w, !is_cut_off || may_stage || j->view.count < 2,
 		"a publisher that is cut off moves the fleet");
 	if (step == LEAD_PROMOTE)
 		judge_promotion(w, j);
@@ -351,15 +370,16 @@ static void judge_outcome(struct world *w, const struct job *j)
 		not_back += letter_of(m->current) != FORMER;
 		out += m->is_out;
 	}
-	expect(w, !is_reverted || not_back + out == 0, "the outcome 'reverted' is false");
-	expect(w, j->lead.end != LEAD_CUT_OFF || 2 * halted >= w->honest,
+	oracle_expect(w, !is_reverted || not_back + out == 0, "the outcome 'reverted' is false");
+	oracle_expect(w, j->lead.end != LEAD_CUT_OFF || 2 * halted >= w->honest,
 		"a release is not reverted although most machines answer");
 	if (!has_only_this_version(w) || w->count > w->honest)
 		return;
 	if (halted + out == 0 && w->outage_from_ms == 0)
-		expect(w, not_back == 0, "a machine that was broken before holds up the revert");
+		oracle_expect(
+			w, not_back == 0, "a machine that was broken before holds up the revert");
 	if (w->is_only_outage && w->outage_until_ms - w->outage_from_ms < w->wait_ms / 2)
-		expect(w, is_reverted, "the revert does not finish after an outage");
+		oracle_expect(w, is_reverted, "the revert does not finish after an outage");
 }
 
 /* For any publisher, whatever has happened: it must not vouch for a machine that it knows of. */
@@ -368,7 +388,7 @@ static void judge_reverted(struct world *w, const struct job *j)
 	for (size_t i = 0; i < j->view.count; i++) {
 		const struct machine *m = j->real[i];
 		if (takes_turns(m) && m->power != SHUT_DOWN)
-			expect(w, letter_of(m->current) != j->list,
+			oracle_expect(w, letter_of(m->current) != j->list,
 				"the outcome 'reverted' hides a machine with the release");
 	}
 }
@@ -382,20 +402,32 @@ static void judge_held(struct world *w, const struct job *j)
 		if (!takes_turns(m))
 			continue;
 		able++;
-		switched += has_switched;
+		switched += has_switched && m->power == UP;
 		if (j->has_heard[m - w->machines] && m->cut_ms == 0 && m->down_ms == 0)
 			ahead += m->current.sequence > m->state.record.sequence;
 		if (has_switched && j->has_heard[m - w->machines] && j == &w->jobs[0])
-			expect(w, !m->is_out, "the outcome 'held' is false: a turn is not over");
+			oracle_expect(
+				w, !m->is_out, "the outcome 'held' is false: a turn is not over");
 		bool may_be_missed = w->hides_honest || w->loss_permille > 10;
 		if (!m->is_excused && !may_be_ignored(w, j, m) && !may_be_missed)
-			expect(w, m->kept & list_bit(j->list),
+			oracle_expect(w, m->kept & list_bit(j->list),
 				"the outcome 'held' is false: a machine lacks the files");
 	}
-	expect(w, ahead <= w->stop_after, "more machines than --stop-after have switched");
+	/* A hold leaves alone the machines that a rollout before it has switched. */
+	if (w->has_other_jobs)
+		ahead = j->turns_ms ? switched : 0;
+	oracle_expect(w, ahead <= w->stop_after, "more machines than --stop-after have switched");
 	if (w->must_hold && w->count == w->honest)
-		expect(w, switched == (able < w->stop_after ? able : w->stop_after),
+		oracle_expect(w, switched == (able < w->stop_after ? able : w->stop_after),
 			"too few machines have switched for --stop-after");
+}
+
+static bool is_alone(const struct world *w, const struct job *j)
+{
+	for (const struct job *other = w->jobs; other < w->jobs + w->job_count; other++)
+		if (other != j && other->state != JOB_UNBORN && other->state != JOB_ENDED)
+			return false;
+	return true;
 }
 
 void oracle_job_ends(struct world *w, const struct job *j)
@@ -414,15 +446,17 @@ void oracle_job_ends(struct world *w, const struct job *j)
 		judge_reverted(w, j);
 	if (outcome == OUTCOME_HELD)
 		judge_held(w, j);
-	expect(w, !w->must_hold || !j->stops || outcome == OUTCOME_HELD,
+	oracle_expect(w, !w->must_hold || !j->stops || outcome == OUTCOME_HELD,
 		"a good release is not held");
 	if (outcome != OUTCOME_RELEASED)
 		return;
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
 		if (!is_liar(m) && !m->is_excused && !may_be_ignored(w, j, m))
-			expect(w, letter_of(m->current) == j->list && !m->owes_command,
+			oracle_expect(w, letter_of(m->current) == j->list && !m->owes_command,
 				"status 0 is false");
-	if (j == &w->jobs[w->job_count - 1] || w->jobs[w->job_count - 1].list == j->list)
+	if (w->has_other_jobs ? is_alone(w, j)
+			      : j == &w->jobs[w->job_count - 1] ||
+					w->jobs[w->job_count - 1].list == j->list)
 		w->settled = j->list;
 }
 
@@ -441,8 +475,10 @@ void oracle_world_ends(struct world *w)
 {
 	bool has_success = false;
 
+	oracle_jobs_end(w);
 	for (const struct job *j = w->jobs; j < w->jobs + w->job_count; j++) {
-		expect(w, j->state == JOB_ENDED || j->start_ms == NEVER, "a publisher never ends");
+		oracle_expect(
+			w, j->state == JOB_ENDED || j->start_ms == NEVER, "a publisher never ends");
 		has_success = has_success || (j->has_concluded && j->lead.end == LEAD_DONE &&
 						     j->list == expected_list(w));
 	}
@@ -450,19 +486,20 @@ void oracle_world_ends(struct world *w)
 		bool is_promoted = m->state.record.list[0] == letter_of(m->current);
 		if (m->version == THIS_VERSION && is_healthy(m) && m->outcome != HANGS &&
 			m->outcome != KILLS && !is_promoted)
-			expect(w, !m->is_out || m->power != UP, "a machine stays out of service");
+			oracle_expect(
+				w, !m->is_out || m->power != UP, "a machine stays out of service");
 		if (m->power == UP && !m->has_full_disk && record_is_rollback(&m->state.staged))
-			expect(w, is_liar(m) || m->current.sequence != 0,
+			oracle_expect(w, is_liar(m) || m->current.sequence != 0,
 				"a new machine stays empty beside a rollback");
 		if (w->must_cure && !is_liar(m) && m->power == UP)
-			expect(w,
+			oracle_expect(w,
 				letter_of(m->current) == OLDEST && (!m->is_out || m->fails_always),
 				"the rollback does not cure a live machine");
 		if (w->is_calm && !is_liar(m) && m->power == UP)
-			expect(w, letter_of(m->current) == expected_list(w) && !m->is_out,
+			oracle_expect(w, letter_of(m->current) == expected_list(w) && !m->is_out,
 				"the fleet does not get to the right release");
 	}
 	if (w->is_calm &&
 		(w->story == ROLLBACK || w->jobs[w->job_count - 1].list == expected_list(w)))
-		expect(w, has_success, "a good release does not end with status 0");
+		oracle_expect(w, has_success, "a good release does not end with status 0");
 }

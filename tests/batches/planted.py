@@ -12,6 +12,7 @@ COURSE, TALLY = "steps/course.c", "publish/batch_tally.c"
 BATCH, LEAD, PLAN = "publish/batch.c", "publish/lead.c", "publish/plan.c"
 TOO_MANY, NOT_THERE = "more than a batch is out", "does not get to the right release"
 CANARY, CANNOT_FINISH = "beyond the canary", "cannot finish"
+JOBS, ANOTHER = "publish/plan_jobs.c", "acts on another release"
 LEAVING, NOT_CURED = "that the fleet is leaving", "does not cure"
 
 FAULTS = [Fault(*row) for row in (
@@ -79,7 +80,7 @@ FAULTS = [Fault(*row) for row in (
     ("leaves a failed machine that takes no turns", LEAD, "if (failed)",
      "if (false)", NOT_THERE, 1619),
     ("gives turns to machines that are back", TALLY,
-     "return batch_is_ahead(s, m);", "return true;", "never switched", 20),
+     "return batch_is_ahead(s, m);", "return true;", "never switched", 44),
     ("closes the revert with its own number", PLAN, "channel_state_goal(s)->sequence + 1",
      "s->record.sequence + 2", NOT_THERE, 2503),
     ("has no time left for the revert", LEAD, "later(at->lead->wait_ms, LEAD_STEP_MS)", "0",
@@ -149,4 +150,26 @@ FAULTS = [Fault(*row) for row in (
     ("holds in a turn", BATCH, "t->open_turns + t->loading", "t->loading", "turn is not over", 201),
     ("reverts a hold that has only downloaded", LEAD, "return end(l, LEAD_NOT_HELD);", ";",
      "only downloaded", 1),
+    # Other jobs.
+    ("continues a release that has been replaced", JOBS, "if (last == h->records) return aborts",
+     "if (last == h->records || !aborts) return aborts", ANOTHER, 2),
+    ("aborts a release that has been replaced", JOBS, "aborts && is_reverted_by_newest(h, last)",
+     "aborts", ANOTHER, 17),
+    ("aborts a finished release", JOBS, "if (!newest->is_staged)", "if (false)", ANOTHER, 9),
+    ("aborts a rollback", JOBS, "if (record_is_rollback(newest))", "if (false)", ANOTHER, 6),
+    ("cannot repeat an abort", JOBS, "aborts && is_reverted_by_newest(h, last)", "false",
+     "refused without need", 4),
+    ("lets a hold end a rollback", JOBS, "if (record_is_rollback(channel_state_goal(&v->state)))",
+     "if (false)", "a hold ends a rollback", 28),
+    ("reverts after a missed night", LEAD, "|| l->plan.keeps_hold", "", "only waited", 20),
+    ("demands all of --expect for a rollback", BATCH,
+     "has_most_of_expected(&b->tally, v->question.expected))", "false)", NOT_CURED, 119),
+    ("refuses a reverted commit", JOBS, "if (takes_canaries_back(v, plan, stop_after))",
+     "if (false)", "leaves the canary", 78),
+    ("lets a retried job revert a fix", JOBS, "return switched <= stop_after;", "return true;",
+     "more than a hold", 96),
+    ("holds the revert of a reverted commit", LEAD,
+     "if (l->batch.is_revert) l->batch.stops = false;", "", "a rollback does not end", 13),
+    ("forgets a success when it takes over", TALLY, "= follower_has(&m->status, staged);",
+     "= false;", "succeeded everywhere", 934),
 )]

@@ -166,22 +166,38 @@ static void end(struct world *w, struct job *j)
 		j[1].start_ms = w->now_ms + world_between(w, 100, 90000);
 }
 
-static void begin(struct world *w, struct job *j)
+/* Sets the request's list. Returns false if the job refuses. */
+static bool choose_list(struct world *w, struct job *j, struct plan_request *request)
 {
-	struct plan_request request = {{j->list}, .is_rollback = j->list == 0, .in_batches = true};
-
-	/* It knows no release, or cannot ask the directory. */
-	if (j->view.state.record.sequence == 0 || !j->view.question.has_lookup) {
-		end(w, j);
-		return;
+	if (j->kind != PUBLISHES) {
+		j->named = w->jobs[0].lead.plan.record;
+		const struct plan_name name = {j->named.sequence, .aborts = j->kind == ABORTS};
+		if (plan_find_named(&j->view.state, &w->history, &name, request) == PLAN_ALLOWED)
+			return true;
+		oracle_job_plans(w, j, NULL);
+		return false;
 	}
 	const uint8_t *list = j->list ? &j->list : plan_rollback_list(&j->view, &w->history);
 	if (!list) {
 		oracle_job_refuses(w);
+		return false;
+	}
+	request->is_rollback = j->list == 0;
+	request->list[0] = list[0];
+	return true;
+}
+
+static void begin(struct world *w, struct job *j)
+{
+	struct plan_request request = {.in_batches = true};
+
+	/* It knows no release, or cannot ask the directory. */
+	if (j->view.state.record.sequence == 0 || !j->view.question.has_lookup ||
+		!choose_list(w, j, &request)) {
 		end(w, j);
 		return;
 	}
-	j->list = request.list[0] = list[0];
+	j->list = request.list[0];
 	j->is_rollback = request.is_rollback;
 	request.id = plan_make_id(rng_u64(&w->rng));
 	if (j->has_old_id)
@@ -189,6 +205,13 @@ static void begin(struct world *w, struct job *j)
 	j->lead = (struct lead){request.id, w->wait_ms,
 		.batch = {w->batch, w->is_percent, j->stops, .stop_after = w->stop_after}};
 	const struct plan plan = plan_release(&j->view, &request, w->now_ms / 1000 - j->behind_s);
+	j->was_refused = j->stops &&
+	                 plan_check_hold(&j->view, &plan, w->stop_after) != PLAN_ALLOWED;
+	oracle_job_plans(w, j, j->was_refused ? NULL : &plan);
+	if (j->was_refused) {
+		end(w, j);
+		return;
+	}
 	lead_begin(&j->lead, &j->view, &plan);
 	j->state = JOB_LEADS;
 	oracle_job_begins(w, j);
@@ -237,6 +260,9 @@ void job_tick(struct world *w, struct job *j)
 	/* Its dht share outlives it, and announces an ordinary record when it can. */
 	if (!is_cut(w, j))
 		world_announce(w, &j->held);
+	if (j->late_ms != 0 && j->start_ms == NEVER && j[-1].state == JOB_ENDED &&
+		w->jobs[0].state == JOB_ENDED)
+		j->start_ms = w->now_ms + j->late_ms;
 	if (j->state == JOB_ENDED || w->now_ms < j->start_ms)
 		return;
 	if (w->now_ms >= j->kill_ms) {

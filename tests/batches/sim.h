@@ -10,6 +10,7 @@
  *     old_follower.c   imitates the followers of dht 0.5.0 and 0.6.0
  *     publisher.c      dht publish --batch: the directory, and rounds of requests (peers/fanout.h)
  *     oracle.c         judges what the machines really do
+ *     oracle_jobs.c    judges what a job does about the release of another one
  *
  * A list is a letter. The fleet has 'b' as release 2, after 'a'. The first publisher brings 'n',
  * and a hotfix is 'x'; `enum story` has the other beginnings. Records are not signed, so a liar
@@ -26,7 +27,7 @@
 #define START_MS     1000000
 #define NEVER        UINT64_MAX
 #define MACHINES_MAX 1100
-#define JOBS_MAX     2
+#define JOBS_MAX     3
 #define LIAR_PORTS   12
 #define OLDEST       'a'
 #define FORMER       'b'
@@ -112,9 +113,13 @@ struct request {
 enum job_state { JOB_UNBORN, JOB_LISTENS, JOB_CHECKS_LIST, JOB_LEADS, JOB_ENDED };
 enum cut_kind { CUT_FROM_ALL, CUT_FROM_FLEET, CUT_FROM_MOST };
 
+enum job_kind { PUBLISHES, CONTINUES, ABORTS };
+
 struct job {
-	uint8_t list; /* 0: --rollback */
+	enum job_kind kind; /* the last two name the first job's release */
+	uint8_t list;       /* 0: --rollback */
 	uint64_t start_ms, kill_ms;
+	uint64_t late_ms;  /* it starts this long after the jobs before it have ended; or 0 */
 	uint64_t behind_s; /* its clock */
 	uint64_t cut_from_ms, cut_until_ms;
 	enum cut_kind cut;
@@ -141,6 +146,8 @@ struct job {
 	bool has_heard[MACHINES_MAX], has_heard_success[MACHINES_MAX];
 	bool has_heard_rollback; /* before it began, of a machine that had gone back to OLDEST */
 	uint64_t turns_ms;
+	bool was_refused;    /* as a hold */
+	struct record named; /* the release that it names */
 };
 
 enum fault_kind {
@@ -185,9 +192,10 @@ struct world {
 	uint32_t loss_permille, command_ms;
 	enum outcome outcome;
 	bool has_troubled_machine;
-	bool is_everywhere; /* all machines have that outcome */
-	bool is_calm;       /* nothing but the release keeps the last publisher from its goal */
-	bool must_hold;     /* nothing keeps a publisher with --stop-after from its goal */
+	bool is_everywhere;  /* all machines have that outcome */
+	bool is_calm;        /* nothing but the release keeps the last publisher from its goal */
+	bool must_hold;      /* nothing keeps a publisher with --stop-after from its goal */
+	bool has_other_jobs; /* world_of_jobs() has drawn it */
 	bool must_cure; /* the rollback has to reach all live machines, although it is not calm */
 	size_t fault_count;
 	struct fault_event faults[8];
@@ -222,8 +230,10 @@ static inline bool is_liar(const struct machine *m)
 
 /* ---- world.c ---- */
 
-/* These return a world for free(). The second has 1,000 machines, a good release and no fault. */
+/* These return a world for free(). In the second, other jobs come between the steps of the first.
+ * The third has 1,000 machines, a good release and no fault. */
 struct world *world_draw(uint64_t seed);
+struct world *world_of_jobs(uint64_t seed);
 struct world *world_of_thousand(uint64_t seed, uint32_t percent, uint32_t loss_permille);
 
 /* Runs until all is over, or the oracle has a finding. */
@@ -285,5 +295,14 @@ void oracle_gives_turns(struct world *w, struct job *j);
 void oracle_signs(struct world *w, const struct job *j, enum lead_step step);
 void oracle_job_ends(struct world *w, const struct job *j);
 void oracle_world_ends(struct world *w);
+
+/* Notes the first finding. */
+void oracle_expect(struct world *w, bool holds, const char *finding);
+
+/* ---- oracle_jobs.c ---- */
+
+/* Call it when a job has listened, and has either a plan or NULL for a refusal. */
+void oracle_job_plans(struct world *w, const struct job *j, const struct plan *plan);
+void oracle_jobs_end(struct world *w);
 
 #endif

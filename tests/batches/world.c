@@ -421,6 +421,68 @@ struct world *world_draw(uint64_t seed)
 	return w;
 }
 
+/* ---- Other jobs ---- */
+
+/* The first job holds a release, rolls it out, or rolls back. It may be cancelled. */
+static void draw_first_job(struct world *w, struct job *j)
+{
+	if (one_in(w, 3)) {
+		w->story = ROLLBACK;
+		j->list = 0;
+	} else {
+		j->stops = !one_in(w, 3);
+	}
+	if (!j->stops && one_in(w, 2))
+		j->kill_ms = START_MS + world_between(w, 1000, 20000);
+}
+
+static void draw_other_job(struct world *w, struct job *j)
+{
+	switch (rng_below(&w->rng, 8)) {
+	case 0: j->list = HOTFIX; break;
+	case 1: j->list = HOTFIX, j->stops = true; break;
+	case 2: j->list = FORMER, j->stops = true; break; /* the commit is reverted */
+	case 3: j->list = w->jobs[0].list, j->stops = w->jobs[0].stops; break;
+	case 4: j->list = 0; break;
+	case 5: j->kind = ABORTS; break;
+	case 6: j->kind = CONTINUES, j->stops = w->story != ROLLBACK; break;
+	default: j->kind = CONTINUES;
+	}
+}
+
+/* The second job comes at any moment of the first, or after it. The third runs a command that the
+ * first has printed, or is a retry of the job for the former commit. Meanwhile a machine may go. */
+struct world *world_of_jobs(uint64_t seed)
+{
+	struct world *w = world_new(~seed);
+	struct job *second = &w->jobs[1], *third = &w->jobs[2];
+
+	for (size_t count = world_between(w, 3, 6); w->honest < count; w->honest++)
+		settle_machine(w, add_machine(w, THIS_VERSION));
+	w->has_other_jobs = true;
+	w->is_calm = false;
+	w->job_count = JOBS_MAX;
+	w->batch = (uint32_t)world_between(w, 1, 2);
+	w->stop_after = rng_below(&w->rng, 3);
+	w->wait_ms = 120000;
+	w->expected = one_in(w, 2) ? (uint32_t)w->honest : 0;
+	draw_first_job(w, w->jobs);
+	draw_other_job(w, second);
+	second->start_ms = START_MS + world_between(w, 500, 30000);
+	third->kind = (enum job_kind)rng_below(&w->rng, 3);
+	third->list = FORMER;
+	third->stops = third->kind == PUBLISHES;
+	third->start_ms = NEVER;
+	third->late_ms = world_between(w, 100, 30000);
+	if (second->list == HOTFIX && one_in(w, 2))
+		second->kill_ms = second->start_ms + world_between(w, 1000, 20000);
+	if (one_in(w, 3))
+		w->faults[w->fault_count++] = (struct fault_event){one_in(w, 2) ? CRASH : SHUTDOWN,
+			START_MS + world_between(w, 0, 30000) * !one_in(w, 3),
+			.lasts_ms = LIMIT_MS};
+	return w;
+}
+
 struct world *world_of_thousand(uint64_t seed, uint32_t percent, uint32_t loss_permille)
 {
 	struct world *w = world_new(seed);

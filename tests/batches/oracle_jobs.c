@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Judges what a job does about the release of another one. It goes by the letters of the lists and
+ * by the machines, and not by the numbers on which the publisher decides. */
+#include "sim.h"
+
+/* Whether only records with the named list, and then with the former one, have followed the named
+ * release. *is_reverted says whether there were any of the second kind. */
+static bool is_unreplaced(const struct world *w, const struct record *named, bool *is_reverted)
+{
+	*is_reverted = false;
+	for (size_t i = w->history.count; i-- > 0;) {
+		const struct record *r = &w->history.records[i];
+		if (r->sequence <= named->sequence ||
+			(!*is_reverted && r->list[0] == named->list[0]))
+			continue;
+		if (r->list[0] != named->previous[0] || record_is_rollback(named))
+			return false;
+		*is_reverted = true;
+	}
+	return true;
+}
+
+static void judge_named(struct world *w, const struct job *j, const struct plan *plan)
+{
+	const struct record *own = history_find(&w->history, j->named.sequence);
+	bool is_reverted;
+
+	/* Two publishers that take one number at the same moment cannot be told apart. */
+	if (!own || own->list[0] != j->named.list[0])
+		return;
+	bool is_newest = is_unreplaced(w, &j->named, &is_reverted) && !is_reverted;
+	bool has_heard_all = record_is_release(w->history.records, j->view.question.goal);
+	bool is_due = is_newest;
+	if (j->kind == ABORTS)
+		is_due = is_unreplaced(w, &j->named, &is_reverted) && own->is_staged &&
+		         !record_is_rollback(own);
+	oracle_expect(w, !plan || is_due, "a saved command acts on another release");
+	if (has_heard_all && !j->was_refused)
+		oracle_expect(w, plan || !is_due, "a saved command is refused without need");
+	if (plan)
+		oracle_expect(w,
+			plan->record.list[0] ==
+				(j->kind == ABORTS ? j->named.previous[0] : j->named.list[0]),
+			"a saved command leads to other files");
+}
+
+/* Counts the machines that have told the job of a staged release. */
+static size_t count_ahead(const struct job *j)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < j->view.count; i++)
+		count += j->machines[i].status.current > j->view.state.record.sequence &&
+		         j->real[i]->power == UP;
+	return count;
+}
+
+static void judge_hold(struct world *w, const struct job *j, const struct plan *plan)
+{
+	const struct channel_state *s = &j->view.state;
+	const struct job *first = w->jobs;
+
+	if (!channel_state_is_staged(s))
+		return;
+	bool leads_back = j->list == s->record.list[0];
+	if (plan && record_is_rollback(&s->staged))
+		oracle_expect(
+			w, j->list == s->staged.list[0] && leads_back, "a hold ends a rollback");
+	if (plan && leads_back)
+		oracle_expect(w, count_ahead(j) <= w->stop_after && !channel_state_leaves_record(s),
+			"a retried job reverts more than a hold");
+	bool is_held = first->has_concluded && first->lead.end == LEAD_HELD &&
+	               record_is_release(&s->staged, &first->lead.own) && j == first + 1;
+	if (is_held && leads_back && w->fault_count == 0)
+		oracle_expect(w, plan != NULL, "a reverted commit leaves the canary");
+}
+
+void oracle_job_plans(struct world *w, const struct job *j, const struct plan *plan)
+{
+	if (j->kind != PUBLISHES)
+		judge_named(w, j, plan);
+	if (j->stops && (plan || j->was_refused))
+		judge_hold(w, j, plan);
+}
+
+/* One machine at most is gone, so a rollback that has had its time must have cured all others. */
+void oracle_jobs_end(struct world *w)
+{
+	const struct job *last = NULL;
+
+	for (const struct job *j = w->jobs; w->has_other_jobs && j < w->jobs + w->job_count; j++)
+		if (j->lead.own.sequence != 0)
+			last = j;
+	if (!last || !last->has_concluded || !record_is_rollback(&last->lead.plan.record))
+		return;
+	if (last->lead.end == LEAD_OVERTAKEN || last->lead.cause == LEAD_TURN_FAILED)
+		return;
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
+		oracle_expect(w, m->power != UP || letter_of(m->current) == last->list,
+			"the rollback does not cure a live machine");
+	if (w->fault_count == 0)
+		oracle_expect(
+			w, last->lead.end == LEAD_DONE, "a rollback does not end with status 0");
+}
