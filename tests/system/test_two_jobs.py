@@ -76,6 +76,15 @@ class Named(JobsTest):
             self.origin.publish("--continue", 3, *self.WAIT)
         self.have(nodes, self.first)
 
+    def test_waiting_again_for_a_rollback_does_not_advise_to_undo_it(self):
+        self.fleet(1)
+        self.origin.publish(*self.WAIT, files=self.second)
+        self.hold(3).touch()
+        said = self.ends(self.origin.sign("--rollback", "--wait", "1s"), 7)
+        said = self.obey(said, "to wait again", self.origin, status=7)
+        self.assertIn("do not run --rollback", said)
+        self.assertNotIn("to roll back", said)
+
     def test_a_missed_night_leaves_the_hold_and_its_canary(self):
         nodes = self.fleet(3)
         self.stop_after(1, self.second)

@@ -203,9 +203,12 @@ static void tell_standing(const struct publication *p, const struct console *c)
 {
 	const struct rollout *found = &p->fleet.followers;
 	const struct record *own = &p->lead.own;
-	bool goes_back = p->request.is_rollback || lead_is_reverting(&p->lead);
 	bool has_previous = !sodium_is_zero(own->previous, sizeof(own->previous)) &&
 	                    !record_has_list(own, own->previous);
+	/* An ordinary record does not say that it is a rollback, but it then has no release before.
+	 */
+	bool names_rollback = p->named && has_previous && publication_previous(p) == 0;
+	bool goes_back = p->request.is_rollback || names_rollback || lead_is_reverting(&p->lead);
 
 	advice_tell_releases(c, found);
 	console_note(c, "release %u %sstays published, and followers that are not done keep trying",
