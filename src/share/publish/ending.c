@@ -196,7 +196,8 @@ static void tell_resumption(
 	if (lead_is_reverting(l) && !l->has_promoted)
 		advice_tell(c, &p->advice, purpose, "--abort", l->plan.record.sequence);
 	else
-		advice_tell(c, &p->advice, purpose, option, l->own.sequence);
+		advice_tell(c, &p->advice, purpose, option,
+			(lead_is_reverting(l) ? &l->own : &l->plan.record)->sequence);
 }
 
 static void tell_standing(const struct publication *p, const struct console *c)

@@ -75,7 +75,7 @@ static int refuse_rollback(struct publication *p, const struct history *h)
 		"nothing is changed, because --rollback is ambiguous: the unfinished release %u "
 		"has files that an earlier rollback has left",
 		s->staged.sequence);
-	fault_hint(p->fault, "add --to %u to undo that release, or --to %u to finish it",
+	fault_hint(p->fault, "add --to %u to undo that release, or use --continue %u to finish it",
 		rollback ? rollback->sequence : s->record.sequence, s->staged.sequence);
 	return p->fault->status;
 }

@@ -43,7 +43,7 @@ static int refuse_to_hold_revert(struct publication *p)
 
 	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
 		"nothing is changed, because these files would abort the unfinished release %u, "
-		"which may be on more machines than --stop-after, and a rollback cannot be held",
+	        "and a hold takes back only the canaries of a hold",
 		sequence);
 	advice_hint(p->fault, &p->advice, "to abort it", "--abort", sequence);
 	return p->fault->status;
@@ -80,6 +80,9 @@ int publication_choose_named(struct publication *p)
 		(void)history_fetch(&fetch, p->session->dht, HISTORY_FETCH_MACHINES);
 		refusal = plan_find_named(s, &fetch.history, &p->name, &p->request);
 	}
+	if (refusal == PLAN_UNKNOWN && fetch.history.count > 0 && !fetch.was_answered)
+		return fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer", "try again",
+			"nothing is changed, because no machine has sent the channel's history");
 	p->list.len = sizeof(p->request.list);
 	memcpy(p->list.bytes, p->request.list, sizeof(p->request.list));
 	return explain(p, refusal, fetch.history.records);
