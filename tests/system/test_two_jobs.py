@@ -141,6 +141,16 @@ class Holds(JobsTest):
         self.assertIn(f"{canary.ip} stays on release 2",
                       self.ends(self.stage(FIX, "--stop-after", 0)))
 
+    def test_and_those_that_a_replaced_rollback_has_not_reached(self):
+        _, rollback = self.rolling_back()
+        rollback.kill()
+        self.hold(3).unlink()
+        fix = self.stage(FIX, "--expect", 4)
+        self.reads(fix, "too few machines")
+        fix.kill()
+        left = self.stop_after(0, {"a": b"next"})["onReplacedRelease"]
+        self.assertEqual(sorted(row["sequence"] for row in left), [2, 2, 3])
+
     def test_a_reverted_commit_takes_the_canary_back(self):
         nodes = self.fleet(3)
         self.stop_after(1, self.second)

@@ -345,7 +345,16 @@ static struct obstacle tell_unfinished(const struct teller *t)
 
 /* ---- A release that is held ---- */
 
-/* A hold switches only some machines, so others may stay on a release that it has replaced. */
+/* A hold switches only some machines, so others may stay on a release that it has replaced. If that
+ * had replaced a rollback, they may also stay on the release that the fleet was leaving. */
+static bool is_left_behind(const struct publication *p, const struct rollout_machine *m)
+{
+	const struct channel_state *s = &p->fleet.view.state;
+	uint32_t last_good = channel_state_leaves_record(s) ? 0 : s->record.sequence;
+
+	return m->release > last_good && m->release < p->lead.own.sequence;
+}
+
 static void tell_left_behind(const struct teller *t)
 {
 	const struct publication *p = t->publication;
@@ -354,12 +363,11 @@ static void tell_left_behind(const struct teller *t)
 
 	for (const struct rollout_machine *m = found->machines; m < found->machines + found->count;
 		m++) {
-		if (m->release <= p->fleet.view.state.record.sequence ||
-			m->release >= p->lead.own.sequence)
+		if (!is_left_behind(p, m))
 			continue;
 		if (json_array_size(names) < NAMED_MAX)
 			console_warn(t->console,
-				"warning: %s stays on release %u, which this one has replaced",
+				"warning: %s stays on release %u, which was being replaced",
 				machine_name(&m->at).text, m->release);
 		json_array_append_new(names, progress_table_machine(m));
 	}
