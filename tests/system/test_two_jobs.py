@@ -67,6 +67,13 @@ class Named(JobsTest):
                                           (1, "earlier")])
         self.assertIn("has been replaced", self.refused(5, "--continue", 2))
 
+    def test_an_abort_does_not_vouch_for_an_unreachable_canary(self):
+        nodes = self.fleet(3)
+        self.stop_after(1, self.second)
+        self.in_order(nodes)[0].switch_off()
+        self.assertEqual(self.origin.publish("--abort", 2, "--wait", "1s", status=7)["outcome"],
+                         "split")
+
     def test_a_rollback_is_continued_and_not_aborted(self):
         nodes, publisher = self.rolling_back()
         publisher.kill()

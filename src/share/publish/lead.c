@@ -339,12 +339,24 @@ static enum lead_step await_return(const struct moment *at)
 	return waits && !is_late(at) ? poll_later(at, false) : end(at->lead, LEAD_REVERTED);
 }
 
+/* --abort has not seen the turns, so any machine that is not done may still run the release. */
+static bool abort_has_left_machines(const struct lead *l, const struct fleet_view *v)
+{
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		enum verdict_state state = verdict_state(&v->question, m);
+		if (l->plan.aborts && state != VERDICT_COMPLETE && state != VERDICT_OUT)
+			return true;
+	}
+	return false;
+}
+
 enum lead_outcome lead_outcome(const struct lead *l, const struct fleet_view *v)
 {
 	switch (l->end) {
 	case LEAD_DONE: return OUTCOME_RELEASED;
 	case LEAD_HELD: return OUTCOME_HELD;
 	case LEAD_NOT_DONE:
+		return abort_has_left_machines(l, v) ? OUTCOME_SPLIT : OUTCOME_INCOMPLETE;
 	case LEAD_NOT_HELD: return OUTCOME_INCOMPLETE;
 	case LEAD_REVERTED: break;
 	default: return OUTCOME_SPLIT;

@@ -30,6 +30,7 @@ struct plan_request {
 	bool is_rollback, in_batches;
 	struct ip id;    /* of this run, from plan_make_id() */
 	bool keeps_hold; /* a time-out before any turn reverts nothing */
+	bool aborts;     /* it is --abort */
 };
 
 enum plan_step {
@@ -45,7 +46,7 @@ struct plan {
 	struct record record;         /* to be signed first */
 	struct channel_state release; /* the ordinary record of that number, with the one before */
 	struct record former;         /* a revert leads to its list; its number is 0 if not known */
-	bool keeps_hold;              /* as in the request */
+	bool keeps_hold, aborts;      /* as in the request */
 };
 
 /* The id's prefix tells later publishers that this one says in its records what is a rollback. */
@@ -75,7 +76,7 @@ struct plan_name {
 	bool aborts;
 };
 
-/* Sets the list of the request, is_rollback and keeps_hold, so that it acts on the named release.
+/* Sets the list of the request and what kind it is, so that it acts on the named release.
  * Repeated, an abort continues its own revert. The history must have the state's records. */
 enum plan_refusal plan_find_named(const struct channel_state *s, const struct history *h,
 	const struct plan_name *name, struct plan_request *out);

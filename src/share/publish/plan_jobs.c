@@ -46,6 +46,7 @@ static enum plan_refusal take_named(
 
 	memcpy(out->list, aborts ? last->previous : last->list, sizeof(out->list));
 	out->is_rollback = aborts || record_is_rollback(last);
+	out->aborts = aborts;
 	out->keeps_hold = !out->is_rollback;
 	if (last == h->records)
 		return aborts ? check_abort(last) : PLAN_ALLOWED;

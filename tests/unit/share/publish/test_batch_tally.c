@@ -182,6 +182,16 @@ static void a_hold_is_not_reached_while_a_failing_machine_takes_the_place(void *
 	assert_string_equal(turns_with_ahead(1, "br"), "--");
 }
 
+static void a_success_under_an_earlier_publisher_outlasts_its_machine(void **state)
+{
+	(void)state;
+	begin(1);
+	hear("cc");
+	batch_begin(&batch, &bed.view, &bed.view.state.staged);
+	assert_int_equal(after_lasting("cu", BATCH_SILENT_MS)->failure, BATCH_NO_FAILURE);
+	assert_true(batch.is_through);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -199,6 +209,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_hold_never_finishes_and_vouches_for_each_machine),
 		cmocka_unit_test(the_next_hold_takes_the_same_machines),
 		cmocka_unit_test(a_hold_is_not_reached_while_a_failing_machine_takes_the_place),
+		cmocka_unit_test(a_success_under_an_earlier_publisher_outlasts_its_machine),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

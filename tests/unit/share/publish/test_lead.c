@@ -599,15 +599,12 @@ static void a_hold_that_leads_back_does_not_stop(void **state)
 	lead_begin(&lead, &bed.view, &plan);
 	bed_spread(plan.record);
 	assert_int_equal(outcome("kk"), LEAD_REVERT);
-}
-
-static void a_success_under_an_earlier_publisher_outlasts_its_machine(void **state)
-{
-	(void)state;
-	begin(1);
-	hear("cc");
-	publish('b', 1);
-	assert_int_equal(outcome("cu"), LEAD_PROMOTE);
+	lead.plan.aborts =
+		true; /* for an abort, a machine that is not done makes the fleet split */
+	assert_int_equal(ending("cu-"), LEAD_NOT_DONE);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
+	bed.view.question.ignores_unreachable = true;
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_INCOMPLETE);
 }
 
 /* The second machine answers like this while the release is staged, and then like that. */
@@ -689,7 +686,6 @@ UNIT_MAIN()
 		cmocka_unit_test(a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out),
 		cmocka_unit_test(a_continuation_that_has_only_waited_leaves_the_hold),
 		cmocka_unit_test(a_hold_that_leads_back_does_not_stop),
-		cmocka_unit_test(a_success_under_an_earlier_publisher_outlasts_its_machine),
 		cmocka_unit_test(a_repeated_job_vouches_only_for_machines_that_it_has_heard),
 		cmocka_unit_test(a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine),
 	};
