@@ -174,8 +174,9 @@ static int check_args(struct publication *p, const struct invocation *v)
 	                        (given->continued != NULL) + (given->aborted != NULL);
 	if ((v->argc > 1) + options_for_files != 1)
 		return fault_set(p->fault, EXIT_USAGE, "usage",
-			v->argc == 1 ? "dht publish NAME FOLDER; " CHANNEL_EMPTY_HINT
-				     : "dht publish NAME FOLDER",
+			v->argc == 1 && options_for_files == 0
+				? "dht publish NAME FOLDER; " CHANNEL_EMPTY_HINT
+				: "dht publish NAME FOLDER",
 			ONE_SOURCE);
 	p->folder = v->argc > 1 ? v->argv[1] : NULL;
 	if (indexes && !p->folder)
@@ -240,7 +241,7 @@ static void warn_of_shared_key(const struct publication *p)
 		console_warn(&p->session->console,
 			"warning: the signing key %s is in a shared folder, where other machines "
 			"can "
-			"fetch it: move it out",
+			"fetch it: move it out, and see dht-security(7) for a stolen key",
 			is_input ? "on standard input" : path);
 }
 

@@ -95,8 +95,8 @@ static bool may_have_switched(const struct fleet_view *v, const struct verdict_m
 	return addr_equal(&m->record.machine, &m->at) && m->status.is_ready;
 }
 
-/* A job that is retried late brings the former files too, and must not revert a fix that is going
- * out. So a hold takes back only as many machines as a hold would have switched. */
+/* A job that is retried late brings the former files too, and a running fix cannot be told from a
+ * hold. So a hold takes back only as many machines as a hold would have switched. */
 static bool takes_canaries_back(
 	const struct fleet_view *v, const struct plan *plan, uint32_t stop_after)
 {

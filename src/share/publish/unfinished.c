@@ -32,7 +32,9 @@ static int refuse_to_end_rollback(struct publication *p)
 
 	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
 		"nothing is changed, because release %u is an unfinished rollback, which %s",
-		sequence, p->name.aborts ? "cannot be aborted" : "a hold must not end");
+		sequence,
+		p->name.aborts ? "cannot be aborted"
+			       : "only a release without --stop-after may replace");
 	advice_hint(p->fault, &p->advice, "to finish the rollback", "--continue", sequence);
 	return p->fault->status;
 }
@@ -43,7 +45,7 @@ static int refuse_to_hold_revert(struct publication *p)
 
 	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
 		"nothing is changed, because these files would abort the unfinished release %u, "
-	        "and a hold takes back only the canaries of a hold",
+		"and a hold takes back only the canaries of a hold",
 		sequence);
 	advice_hint(p->fault, &p->advice, "to abort it", "--abort", sequence);
 	return p->fault->status;
