@@ -29,6 +29,7 @@ static void run_command(const void *arg, struct job_result *r)
 	else
 		r->fault = f;
 	assemble_snapshot_fini(&before);
+	r->has_linked = true;
 	assemble_link(&follower->store, &follower->folder, &follower->conf->linked, r->relinked,
 		&r->unlinked);
 }
@@ -84,7 +85,8 @@ struct steps_event follower_end_command(struct follower *follower)
 	warn_of_undoing(follower,
 		"a link of --link that its command has changed, so leave that link alone",
 		r->relinked);
-	follower_note_links(follower, follower->view.course.current.sequence, &r->unlinked);
+	if (r->has_linked)
+		follower_note_links(follower, follower->view.course.current.sequence, &r->unlinked);
 	job_finish(&follower->command_job, &follower->command_failure);
 	struct steps_event event = command_result(follower, has_changed_files);
 	event.has_changed_modes = has_changed_modes;

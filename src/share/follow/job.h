@@ -19,8 +19,8 @@
 /* A mode that the command has changed. The command's job looks for one at its end. A check beside
  * the command writes here too, before it restores the mode. */
 struct job_mode_watch {
-	_Atomic(uint64_t)
-		since_us;        /* the release's latest ctime before the command; 0: not known */
+	/* The latest ctime in the release before the command began; 0: not known yet. */
+	_Atomic(uint64_t) since_us;
 	char name[JOB_NAME_MAX]; /* in the release; or "" */
 };
 
@@ -31,15 +31,17 @@ struct job_result {
 	uint64_t bytes;       /* of the files that it has downloaded */
 	uint64_t transferred; /* bytes on the network, for those and their list */
 	struct no_delta no_delta;
-	struct job_mode_watch modes;
-	char relinked[JOB_NAME_MAX]; /* a link of --link that had to be restored; or "" */
-	struct fault unlinked; /* why the current release lacks a link, after a check or a repair */
-	bool has_linked;       /* `unlinked` is known */
-	bool has_private;      /* that release has private files */
+	bool has_private;         /* that release has private files */
 	bool has_changed_files;   /* the command has changed its release */
 	_Atomic(bool) is_loading; /* it has made room, and fills the disk now */
 	_Atomic(bool) is_stalled; /* its download gets no bytes (progress/reporter.h) */
 	struct history history;   /* what other machines have sent of it */
+
+	/* From the command, a check or a repair. */
+	struct job_mode_watch modes;
+	bool has_linked;             /* it has looked at the links of --link, with these results: */
+	char relinked[JOB_NAME_MAX]; /* one that it has restored; or "" */
+	struct fault unlinked;       /* why one is missing */
 };
 
 struct job {
