@@ -31,6 +31,8 @@ IN_MEMORY = {
                                           "__fprintf_chk", "ferror", "fclose"),
     "src/share/line/protocol.c": ("json_*",),
     "src/share/progress/report.c": ("json_*", "text_json"),
+    "src/share/steps/linked.c": ("sums_find", "sums_has_below", "hidden_is_own",
+                                 "part_name_is_unshared", "fault_set"),
 }
 
 
