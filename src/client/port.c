@@ -15,7 +15,7 @@
 #include "client/requester_impl.h"
 
 #define SILENCE_US      (5 * US_PER_S)
-#define CHANGE_EVERY_US (60 * US_PER_S) /* also how long a server recognises a retry */
+#define CHANGE_EVERY_US (MSG_REPEAT_WINDOW_MS * US_PER_MS)
 
 /* How long old subscriptions may last, with a margin. It counts from the first answer, because a
  * server that was paused takes the queued requests from the former port only when it goes on. */

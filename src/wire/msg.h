@@ -33,6 +33,10 @@
 #define MSG_SERVER_LEN       18 /* a server in SERVER_LIST */
 #define MSG_PROTOCOL_VERSION 2
 
+/* How long a server recognises repeats of a request. A client gives up long before that, and the
+ * network does not keep a datagram for longer. */
+#define MSG_REPEAT_WINDOW_MS 60000
+
 enum msg_type {
 	MSG_GET = 0,
 	MSG_PUT = 1,

@@ -16,10 +16,6 @@
 #include "core/subscribe/subscriptions.h"
 #include "wire/list.h"
 
-/* How long repeats of a request are recognised. A client gives up long before that, and the network
- * does not keep a datagram for longer. */
-#define REPEAT_WINDOW_MS 60000
-
 /* Extra memory while records are loaded: two regions for each block size (pool.h). */
 #define RESTORE_SPARE (UINT64_C(2) << 20)
 
@@ -84,7 +80,7 @@ static bool make_parts(struct server *s, const struct policy *policy,
 	s->table = table_new(&policy->limits, derive(seed, "table", secret), now_mono_ms(now));
 	s->watch = watch_new(derive(seed, "watch", secret));
 	s->limit = limit_new(derive(seed, "limit", secret));
-	s->carried_out = recent_new(derive(seed, "carried out", secret), REPEAT_WINDOW_MS);
+	s->carried_out = recent_new(derive(seed, "carried out", secret), MSG_REPEAT_WINDOW_MS);
 	s->told = recent_new(derive(seed, "told", secret), TOLD_WINDOW_MS);
 	derive(seed, "interest", s->subscriptions_secret);
 	s->macs = recent_new(derive(seed, "macs", secret), AUTH_SEEN_MS);
