@@ -29,10 +29,17 @@ static void new_txid(struct requester *r, struct batch *b)
 
 /* Whether the batch counts against the send window. A WANT does not, as it only waits. Nor does an
  * accepted watch, even during a renewal: with no server up it would retry for ever, and block all
- * other requests. */
+ * other requests. A write on the former port may never be answered either. */
 static bool is_active(const struct batch *b)
 {
-	return !b->granted && b->kind != REQUEST_WANT;
+	return !b->granted && b->kind != REQUEST_WANT && !b->on_former_port;
+}
+
+void batch_set_former(struct requester *r, struct batch *b, bool on_former_port)
+{
+	r->active -= is_active(b);
+	b->on_former_port = on_former_port;
+	r->active += is_active(b);
 }
 
 bool batch_has_gaps(const struct batch *b)
@@ -416,7 +423,8 @@ void batch_done(struct requester *r, struct batch *b)
 void batch_fail(struct requester *r, struct batch *b, int error)
 {
 	bool silence = error == DHT_ERR_TIMEOUT || error == DHT_ERR_UNREACHABLE;
-	bool nobody = silence && !b->pinned && r->heard_us <= b->first_sent_us;
+	bool nobody = silence && !b->pinned && r->heard_us <= b->first_sent_us &&
+	              !port_may_be_at_fault(r, b);
 
 	if (b->kind != REQUEST_LEARN)
 		r->trip = (struct requester_trip){.server = b->server, .tries = b->tries};
@@ -436,14 +444,17 @@ static void give_up_batch(struct requester *r, struct batch *b, int error)
 
 static void no_answer(struct requester *r, struct batch *b)
 {
-	shrink_window(r);
+	/* Silence on the former port says nothing about the network or the server. */
+	if (!b->on_former_port)
+		shrink_window(r);
 	port_failed(r, b);
 	b->missed = true;
 	if (batch_has_gaps(b))
 		b->tries = b->tries_here = 0;
 	bool last = b->tries >= b->tries_max;
 	if (last || b->tries_here >= tries_per_server(r, b)) {
-		servers_avoid(r, b->server);
+		if (!b->on_former_port)
+			servers_avoid(r, b->server);
 		if (!last)
 			try_elsewhere(r, b, servers_next(r, b->server));
 	} else {

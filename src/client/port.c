@@ -8,7 +8,7 @@
  *
  * - A retry of a write. From another port it would be carried out again, and could undo a later
  *   change. So a write that was sent keeps its port for as long as a server remembers it, and the
- *   former socket stays open.
+ *   former socket stays open. It must not hold up the requests from the new port meanwhile.
  * - A watch. All watches are renewed from the new port. The old subscriptions count against the
  *   server's limit for our address until they expire, so meanwhile the status 'full' ends no watch.
  */
@@ -41,8 +41,18 @@ void port_failed(struct requester *r, const struct batch *b)
 void port_heard(struct requester *r)
 {
 	r->port.silent_us = 0;
+	r->port.vain_changes = 0;
 	if (r->port.leftovers_us == NEVER_US)
 		r->port.leftovers_us = r->now.mono_us + LEFTOVERS_US;
+}
+
+static void leave_writes(struct requester *r, const struct link *ring)
+{
+	for (const struct link *l = ring->next; l != ring; l = l->next) {
+		struct batch *b = batch_of(l);
+		if (port_generation(r, b) != r->slots[b->slot].generation)
+			batch_set_former(r, b, true);
+	}
 }
 
 void port_check(struct requester *r)
@@ -53,6 +63,9 @@ void port_check(struct requester *r)
 	r->port.silent_us = 0;
 	r->port.changed_us = r->now.mono_us;
 	r->slots[0].generation++;
+	r->port.vain_changes++;
+	leave_writes(r, &r->due);
+	leave_writes(r, &r->others);
 	if (batches_renew_watches(r))
 		r->port.leftovers_us = NEVER_US;
 }
@@ -64,6 +77,11 @@ uint32_t port_generation(const struct requester *r, const struct batch *b)
 	bool is_from_former = b->slot == 0 && b->sent_count > 0 && b->generation + 1 == current;
 
 	return is_write && is_from_former && has_just_changed(r) ? b->generation : current;
+}
+
+bool port_may_be_at_fault(const struct requester *r, const struct batch *b)
+{
+	return b->on_former_port && r->port.vain_changes <= 1;
 }
 
 bool port_has_leftovers(const struct requester *r)

@@ -207,6 +207,7 @@ bool requester_output(struct requester *r, const struct requester_time *now, uin
 			continue;
 		}
 		b->generation = port_generation(r, b);
+		batch_set_former(r, b, b->generation != r->slots[b->slot].generation);
 		*out = (struct requester_datagram){
 			.len = len,
 			.server = b->server,

@@ -157,10 +157,12 @@ struct batch {
 	uint8_t challenges;
 	uint8_t auth_failures;
 	uint8_t hedges;
-	uint8_t late;  /* how many answers said 'not in time' */
-	bool pinned;   /* must not fail over to another server */
-	bool aside;    /* a lookup that did not start at the preferred server */
-	bool plain;    /* it is sent in the base protocol (plain.c) */
+	uint8_t late; /* how many answers said 'not in time' */
+	bool pinned;  /* must not fail over to another server */
+	bool aside;   /* a lookup that did not start at the preferred server */
+	bool plain;   /* it is sent in the base protocol (plain.c) */
+	/* a write that keeps the former source port (port.c) */
+	bool on_former_port;
 	bool granted;  /* a watch that a server has accepted */
 	bool missed;   /* events may be missing: its server was away or ended it */
 	uint16_t slot; /* index of its socket; 0: the shared socket */
@@ -192,6 +194,8 @@ struct port {
 	uint64_t changed_us; /* 0: never */
 	/* Until then a server may have our watches under a former port too; 0: there were none. */
 	uint64_t leftovers_us;
+	/* How often it has changed since a server last answered. */
+	uint32_t vain_changes;
 	bool is_stale; /* port_check() is to change it */
 };
 
@@ -332,6 +336,9 @@ void batch_set(struct requester *r, struct batch *b, enum batch_state state, uin
 /* Called when the server has accepted a watch. The batch is idle until its renewal at renew_us. */
 void batch_grant(struct requester *r, struct batch *b, uint64_t renew_us);
 
+/* Sets whether the batch is on the former port, where it takes no room in the send window. */
+void batch_set_former(struct requester *r, struct batch *b, bool on_former_port);
+
 /* The server ended a watch that it had granted: asks again, at another server if there is one. */
 void batch_ended(struct requester *r, struct batch *b);
 
@@ -422,6 +429,10 @@ void port_check(struct requester *r);
 
 /* The generation of the socket from which the batch is to be sent now. */
 uint32_t port_generation(const struct requester *r, const struct batch *b);
+
+/* Whether the batch may have failed only because it was kept on the former port. That is ruled out
+ * once a new port has got no answer for a whole minute, so a queue still fails in a long outage. */
+bool port_may_be_at_fault(const struct requester *r, const struct batch *b);
 
 /* Whether a server may still count our watches from a former port against its limits. */
 bool port_has_leftovers(const struct requester *r);

@@ -114,6 +114,128 @@ static void a_write_keeps_its_port_for_a_minute(void **state)
 	rig_stop(&rig);
 }
 
+/* Starts the writes "x" and "y", of which the send window takes only the first. */
+static void start_writes(struct rig *rig, uint32_t tries)
+{
+	rig_init(rig, 1);
+	rig->config.tries = tries;
+	rig->config.window = 1;
+	rig_start(rig);
+	rig_request(rig, REQUEST_PUT, "x");
+	assert_int_equal(rig_send(rig), 1);
+	rig_request(rig, REQUEST_DROP, "y");
+	assert_int_equal(rig_send(rig), 0);
+}
+
+/* Waits until the last datagram that is sent leaves from the new port. */
+static void wait_for_new_port(struct rig *rig)
+{
+	do
+		assert_int_not_equal(rig_wait_sent(rig), 0);
+	while (rig->sent[rig->count - 1].out.path.generation == 0);
+}
+
+static void a_write_on_the_former_port_leaves_the_window(void **state)
+{
+	struct rig rig;
+
+	(void)state;
+	start_writes(&rig, 1000);
+	wait_for_new_port(&rig);
+	assert_in_range(elapsed_ms(&rig), SILENCE_MS, 2 * SILENCE_MS);
+	rig_done(&rig, &rig.sent[rig.count - 1], DHT_STORED);
+	rig_end(&rig, "y", 0);
+	/* It counts again when it has moved to the new port. */
+	wait_for_new_port(&rig);
+	rig_request(&rig, REQUEST_GET, "z");
+	assert_int_equal(rig_send(&rig), 0);
+	rig_stop(&rig);
+}
+
+/* Sends and answers lookups, and returns how many datagrams the window took at first. */
+static size_t look_up_many(struct rig *rig)
+{
+	size_t first = 0;
+
+	rig_requests(rig, REQUEST_GET, 1000);
+	while (rig_send(rig) != 0) {
+		first = first ? first : rig->count;
+		for (size_t i = 0; i < rig->count; i++)
+			rig_providers(rig, &rig->sent[i], 1, 0);
+	}
+	rig_ends(rig, 1000, 0);
+	return first;
+}
+
+static void a_write_on_the_former_port_does_not_shrink_the_window(void **state)
+{
+	struct rig rig;
+
+	(void)state;
+	rig_init(&rig, 1);
+	rig.config.tries = 1000;
+	rig.config.window = 4;
+	rig_start(&rig);
+	rig_request(&rig, REQUEST_PUT, "x");
+	rig_wait(&rig, 2 * SILENCE_MS);
+	look_up_many(&rig);
+	assert_int_not_equal(rig_wait(&rig, MINUTE_MS / 2), 0);
+	assert_int_equal(look_up_many(&rig), 4);
+	rig_stop(&rig);
+}
+
+static void a_write_on_the_former_port_does_not_fail_the_queue(void **state)
+{
+	struct rig rig;
+	struct rig_sent put;
+
+	(void)state;
+	start_writes(&rig, 1000);
+	wait_for_new_port(&rig);
+	rig_keep(&rig, 0, &put);
+	rig_request(&rig, REQUEST_GET, "z");
+	rig_unreachable(&rig, &put);
+	assert_int_equal(rig_wait(&rig, RIG_TIMEOUT_MS), 1);
+	rig_unreachable(&rig, &put);
+	rig_end(&rig, "x", DHT_ERR_UNREACHABLE);
+	rig_quiet(&rig);
+	rig_stop(&rig);
+}
+
+static void a_write_on_the_former_port_blames_no_server(void **state)
+{
+	struct rig rig;
+	size_t server = 0;
+
+	(void)state;
+	start(&rig, 2);
+	rig_request(&rig, REQUEST_PUT, "x");
+	rig_wait(&rig, 2 * SILENCE_MS);
+	for (int i = 0; i < 4; i++) {
+		rig_request(&rig, REQUEST_GET, "y");
+		assert_int_equal(rig_send(&rig), 1);
+		assert_true(i == 0 || rig.sent[0].out.server == server);
+		server = rig.sent[0].out.server;
+		rig_providers(&rig, &rig.sent[0], 1, 0);
+		rig_end(&rig, "y", 0);
+		rig_wait_sent(&rig);
+	}
+	rig_stop(&rig);
+}
+
+/* Each write lasts longer than a minute here, so each ends on a former port. */
+static void the_queue_still_fails_in_a_long_outage(void **state)
+{
+	struct rig rig;
+
+	(void)state;
+	start_writes(&rig, 15);
+	rig_requests(&rig, REQUEST_PUT, 1000);
+	rig_wait(&rig, 4 * MINUTE_MS);
+	rig_ends(&rig, 1002, DHT_ERR_TIMEOUT);
+	rig_stop(&rig);
+}
+
 /* A paused server answers late, to the former port. */
 static void the_former_port_still_gets_answers(void **state)
 {
@@ -249,6 +371,11 @@ UNIT_MAIN()
 		cmocka_unit_test(any_answer_ends_the_silence),
 		cmocka_unit_test(one_silent_server_says_nothing_of_the_others),
 		cmocka_unit_test(a_write_keeps_its_port_for_a_minute),
+		cmocka_unit_test(a_write_on_the_former_port_leaves_the_window),
+		cmocka_unit_test(a_write_on_the_former_port_does_not_shrink_the_window),
+		cmocka_unit_test(a_write_on_the_former_port_does_not_fail_the_queue),
+		cmocka_unit_test(a_write_on_the_former_port_blames_no_server),
+		cmocka_unit_test(the_queue_still_fails_in_a_long_outage),
 		cmocka_unit_test(the_former_port_still_gets_answers),
 		cmocka_unit_test(a_hedge_leaves_from_the_new_port),
 		cmocka_unit_test(a_watch_starts_anew_at_the_new_port),
