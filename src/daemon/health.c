@@ -116,6 +116,7 @@ void daemon_check_health(struct daemon *d)
 	struct health_facts facts = {
 		.now_us = clock_now().mono_us,
 		.refused = d->counted[STATS_RECORDS_REFUSED],
+		.lacks_memory = server_lacks_memory(d->server),
 		.overflows = d->counted[STATS_RECEIVE_OVERFLOWS],
 		/* Count only the cluster thread's send errors. A worker's usually mean a bad client
 	         * address. */

@@ -38,12 +38,12 @@ class Memory(troubles.Trouble):
         self.full_bytes = data_bytes(self.kept.start())
         self.kept.server.stop()
 
-    def change(self, command, numbers):
+    def change(self, command, numbers, status=0):
         run = subprocess.run(
             [lab.DHT, "-S", self.kept.address, "--tries", "30", command, "--stdin", "--ip",
              kept.PROVIDER], input="\n".join(map(hash_of, numbers)), text=True,
             capture_output=True, timeout=lab.PATIENCE, check=False)
-        self.assertEqual(run.returncode, 0, run.stderr)
+        self.assertEqual(run.returncode, status, run.stderr)
 
     def has_all(self, count=RECORDS):
         status = self.kept.status()
@@ -88,6 +88,16 @@ class Memory(troubles.Trouble):
         server.stop()
         self.kept.start()
         self.has_all(RECORDS - len(withdrawn))
+
+    def test_a_running_server_names_the_cause_of_its_refusals(self):
+        server = self.kept.start()
+        usual = resource.getrlimit(resource.RLIMIT_DATA)
+        resource.prlimit(server.process.pid, resource.RLIMIT_DATA, (data_bytes(server), usual[1]))
+        self.change("put", range(RECORDS, 2 * RECORDS), status=7)
+        resource.prlimit(server.process.pid, resource.RLIMIT_DATA, usual)
+        refused, = [reason for reason in self.kept.status()["reasons"] if "refused" in reason]
+        self.assertIn(ADVICE, refused)
+        self.assertNotIn("records.max_records", server.log())
 
     def test_the_default_folder_is_not_given_up(self):
         """A server runs without a default folder that it cannot use, but this trouble may pass."""

@@ -229,6 +229,11 @@ void server_set_clock_lead(struct server *s, uint64_t ms)
 	atomic_store(&s->clock_lead_ms, ms);
 }
 
+bool server_lacks_memory(const struct server *s)
+{
+	return atomic_load(&s->refused_for_memory);
+}
+
 bool server_is_ahead(const struct server *s, const struct now *now)
 {
 	return lane_version_ahead(atomic_load(&s->clock.last), now);

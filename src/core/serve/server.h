@@ -106,6 +106,9 @@ void server_set_clock_lead(struct server *s, uint64_t ms);
  * Only a restart ends that. */
 bool server_is_ahead(const struct server *s, const struct now *now);
 
+/* Whether the latest record that was refused found no memory, although no limit was reached. */
+bool server_lacks_memory(const struct server *s);
+
 /* Handles one datagram. out needs room for LANE_OUT_MAX datagrams. The bytes are not kept. */
 enum lane_verdict lane_input(struct lane *l, const struct now *now, const struct flow *flow,
 	const uint8_t *bytes, size_t len, struct outbox *out, struct span *password);

@@ -72,6 +72,16 @@ static int save(
 	return l->pending_acks ? DHT_EBUSY : change;
 }
 
+static void count_refusal(struct lane *l, const struct table_wrote *wrote, int err)
+{
+	bool for_memory = err == DHT_ENOMEM;
+
+	/* All lanes share the flag, so write it only when it changes. */
+	if (!wrote->source_full && atomic_load(&l->server->refused_for_memory) != for_memory)
+		atomic_store(&l->server->refused_for_memory, for_memory);
+	stats_inc(&l->stats, wrote->source_full ? STATS_PEERS_REFUSED : STATS_RECORDS_REFUSED);
+}
+
 static int store(struct lane *l, const struct table_key *key, const struct record *r, bool news,
 	enum table_origin origin, uint64_t now_ms)
 {
@@ -82,8 +92,7 @@ static int store(struct lane *l, const struct table_key *key, const struct recor
 	/* A record that only counts a completed BitTorrent download is not important, so its
 	 * refusal is not counted. */
 	if (change < 0 && !tracker_is_completed(key->hash))
-		stats_inc(
-			&l->stats, wrote.source_full ? STATS_PEERS_REFUSED : STATS_RECORDS_REFUSED);
+		count_refusal(l, &wrote, change);
 	if (change < 0 && !wrote.hash_full && !version_is_withdrawal(r->version) && !MUTANT(53))
 		partition_state_set_overflowed(&l->server->parts, key->partition);
 	if (change == TABLE_REFRESHED)

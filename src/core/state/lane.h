@@ -62,6 +62,8 @@ struct server {
 	int restoring;               /* threads that are loading records from disk */
 	_Atomic(bool) restored_full; /* the table was full while records were loaded */
 	_Atomic(bool) out_of_memory; /* that was because the process got no more memory */
+	/* The latest refusal of a record was for a lack of memory, and not at a limit. */
+	_Atomic(bool) refused_for_memory;
 	struct watch *watch;
 	struct limit *limit;
 	struct proof_secrets cookies, connections;

@@ -95,6 +95,7 @@ void health_observe(struct health *h, const struct health_facts *facts)
 
 	h->now_us = facts->now_us;
 	h->starting = facts->starting;
+	h->lacks_memory = facts->lacks_memory;
 	observe(h, HEALTH_REFUSED, facts->refused, facts->now_us);
 	observe(h, HEALTH_OVERFLOWS, facts->overflows, facts->now_us);
 	/* While our address is missing, every send fails. Do not report that as a second reason. */
@@ -121,6 +122,14 @@ bool health_counts(const struct health *h, enum health_trouble which)
 	       h->now_us - h->since_us[which] >= rules[which].lasts_us;
 }
 
+static const char *cause_of(const struct health *h, enum health_trouble which)
+{
+	if (which == HEALTH_REFUSED && h->lacks_memory)
+		return "out of memory: raise the process's limit (LimitDATA=, LimitAS=), or add "
+		       "memory";
+	return sentences[which].why;
+}
+
 static size_t write_reasons(
 	const struct health *h, bool lasting, char reasons[HEALTH_TROUBLES][HEALTH_REASON_MAX])
 {
@@ -130,7 +139,7 @@ static size_t write_reasons(
 		if (h->grows[i].active)
 			snprintf(reasons[n++], HEALTH_REASON_MAX, "%s: %" PRIu64 " (%s)",
 				sentences[i].what, h->grows[i].count - h->grows[i].start_count,
-				sentences[i].why);
+				cause_of(h, (enum health_trouble)i));
 	for (int i = HEALTH_COUNTED; i < HEALTH_TROUBLES; i++)
 		if (health_counts(h, (enum health_trouble)i) &&
 			(!lasting || h->now_us - h->since_us[i] >= rules[i].quiet_us))

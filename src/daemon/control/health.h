@@ -27,7 +27,7 @@
 
 enum health_trouble {
 	/* Problems that show as a growing counter. */
-	HEALTH_REFUSED,   /* records refused at a limit */
+	HEALTH_REFUSED,   /* records refused at a limit, or for a lack of memory */
 	HEALTH_OVERFLOWS, /* datagrams lost before the daemon could read them */
 	HEALTH_UNSENT,    /* datagrams for other servers that the kernel refused */
 	HEALTH_COUNTED,
@@ -65,6 +65,7 @@ struct health_facts {
 	uint64_t refused;
 	uint64_t overflows;
 	uint64_t unsent;
+	bool lacks_memory; /* the latest record was refused for a lack of memory */
 	bool starting;     /* the server is still looking for the other members (member.h) */
 	uint64_t changes;  /* grows when a member restarts, or the cluster view changes */
 	uint64_t round_us; /* cluster.repair_interval; 0: this server owns all partitions */
@@ -83,6 +84,7 @@ struct health {
 	uint64_t since_us[HEALTH_TROUBLES];           /* when each current problem began */
 	uint64_t now_us;                              /* time of the last health_observe() */
 	bool starting;
+	bool lacks_memory;
 	uint64_t changes; /* the last value of health_facts' changes */
 	/* Since when partitions have been continuously out of sync; 0 if they are in sync. */
 	uint64_t backlog_us;

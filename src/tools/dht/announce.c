@@ -35,7 +35,8 @@ static const struct outcome outcomes[] = {
 	{DHT_REFUSED, "refused", EXIT_NOT_PERMITTED, "refused by the server's policy",
 		"a client may announce only its own address if dht.conf says third_party_put = "
 		"false"},
-	{DHT_FULL, "full", EXIT_FAILED, "the server is full", "one of " CONNECT_FULL " is reached"},
+	{DHT_FULL, "full", EXIT_FAILED, "the server is full",
+		"one of " CONNECT_FULL " is reached, or memory is short"},
 	{DHT_NOT_IN_TIME, "notInTime", EXIT_NO_ANSWER, NULL, NULL},
 	{DHT_NO_ANSWER, "noAnswer", EXIT_NO_ANSWER, NULL, NULL},
 };
