@@ -76,6 +76,8 @@ class Memory(troubles.Trouble):
         away.rename(self.kept.path)
         self.kept.wait_fault(f"Cannot allocate memory: {ADVICE}")
         self.assertIn(self.kept.status()["records"], range(1, RECORDS))
+        self.assertEqual(lab.dhtctl("-s", server.folder / "control", "export",
+                                    self.kept.home / "backup").returncode, 1)
         # A withdrawal takes no memory if its record is there.
         with lab.Client(self.kept.address) as client:
             keys = [bytes.fromhex(hash_of(number)) for number in range(0, RECORDS, 400)]

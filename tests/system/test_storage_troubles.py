@@ -20,6 +20,25 @@ class Folder(troubles.Trouble):
         place.path.mkdir()
         self.is_well(place)
 
+    def test_an_export_says_that_the_file_is_not_loaded(self):
+        place = self.with_records(mode="batch")
+        away = place.path.rename(place.path.with_name("away"))
+        export = ("-s", place.start().folder / "control", "export")
+        self.announce(place, count=3)
+        self.assertIn("the stored records are not loaded", " ".join(place.status()["notes"]))
+        backup = place.home / "backup"
+        backup.write_text("yesterday's")
+        for run in lab.dhtctl(*export, backup), lab.dhtctl(*export):
+            self.assertEqual(run.returncode, 1, run.stderr)
+            self.assertIn("has not loaded its stored records", run.stderr)
+        self.assertEqual(backup.read_text(), "yesterday's")
+        self.assertRegex(run.stdout.splitlines()[-1], r'"records": ?3,')
+        away.rename(place.path)
+        place.wait_mended()
+        self.assertEqual(place.status()["notes"], [])
+        self.assertEqual(lab.dhtctl(*export, backup).returncode, 0)
+        self.assertRegex(backup.read_text().splitlines()[-1], r'"records": ?23,')
+
     def test_deleted(self):
         place = self.place()
         place.start()

@@ -10,6 +10,7 @@
 #include "core/reply/reply.h"
 #include "daemon/control/transfer.h"
 #include "daemon/log/log.h"
+#include "daemon/persistence.h"
 #include "daemon/store/now.h"
 #include "sys/number_json.h"
 #include "wire/hash.h"
@@ -99,6 +100,10 @@ struct control_answer daemon_export(void *daemon, const struct control_call *cal
 	struct export *e = export_new(d->server, d->conf.c.cluster.name, server, &now);
 	if (!e)
 		return control_reply(NULL);
+	if (daemon_storage_state(d).is_unloaded && !export_mark_unloaded(e)) {
+		export_free(e);
+		return control_reply(NULL);
+	}
 	return (struct control_answer){.stream = {.next = next_item,
 					       .done = export_free,
 					       .state = e,

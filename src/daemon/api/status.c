@@ -27,12 +27,20 @@ static json_t *reasons_json(const struct daemon *d)
 	return control_whole(list, err);
 }
 
+static const char *unloaded_note(const struct storage_state *stored)
+{
+	if (!stored->is_unloaded || !stored->why[0])
+		return "";
+	return "the stored records are not loaded, but stay untouched on the disk; a restart loses "
+	       "the changes that are made meanwhile";
+}
+
 /* Returns the status's notes: things worth knowing that do not make the server degraded. */
 static json_t *notes_json(const struct daemon *d)
 {
 	char missing[HEALTH_FAULT_MAX], unmet[HEALTH_FAULT_MAX], seeds[SEEDS_FAULT_MAX];
 	const char *unread = health_counts(&d->health, HEALTH_UNREAD) ? "" : d->unread;
-	const char *notes[] = {missing, unmet, unread, seeds};
+	const char *notes[] = {unloaded_note(&d->stored), missing, unmet, unread, seeds};
 	json_t *list = json_array();
 	int err = 0;
 

@@ -52,6 +52,11 @@ struct export *export_new(
 	return e;
 }
 
+bool export_mark_unloaded(struct export *e)
+{
+	return json_object_set_new(e->origin, "notLoaded", json_true()) == 0;
+}
+
 void export_free(void *export)
 {
 	struct export *e = export;

@@ -30,6 +30,8 @@ struct export;
  * the first item. Returns NULL when out of memory. */
 struct export *export_new(
 	struct server *s, const char *cluster, const char *address, const struct now *now);
+/* Makes the first item say that stored records are missing. Returns false when out of memory. */
+bool export_mark_unloaded(struct export *e);
 void export_free(void *export);
 
 /* Returns the next reply of the Export method as a new reference; export_page() has its records.

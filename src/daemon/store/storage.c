@@ -492,6 +492,7 @@ static struct storage *allocate(struct server *s, const struct storage_conf *con
 	st->cluster = strdup(conf->cluster);
 	st->self = strdup(conf->self ? conf->self : "");
 	st->server = s;
+	st->state.is_unloaded = !conf->off;
 	st->checkpoint = conf->off ? NULL : checkpoint_new(s, conf->sync_mode);
 	flusher_init(&st->flusher, st->checkpoint, conf->sync_mode);
 	st->members = calloc(1, sizeof(*st->members));

@@ -58,6 +58,9 @@ struct storage_state {
 	uint64_t file_bytes;
 	uint64_t waiting;  /* partitions with changes that are still to be written */
 	uint64_t write_us; /* how long the last write took */
+	/* The folder may have records of this server that are not loaded. False for a file that was
+	 * set aside, because no retry loads that. */
+	bool is_unloaded;
 };
 
 struct storage;

@@ -118,6 +118,13 @@ static bool is_early(struct storage *st, int err)
 	return st->early_us && now_us - st->early_us < EARLY_US;
 }
 
+static void end_loading(struct storage *st)
+{
+	pthread_mutex_lock(&st->lock);
+	st->state.is_unloaded = false;
+	pthread_mutex_unlock(&st->lock);
+}
+
 bool storage_open_file(struct storage *st, struct statefile_found *found)
 {
 	const char *why;
@@ -129,11 +136,13 @@ bool storage_open_file(struct storage *st, struct statefile_found *found)
 		st->file = statefile_open(st->folder, st->cluster, st->self, found);
 		memcpy(st->owner, found->owner, sizeof(st->owner));
 	}
-	if (st->owner[0])
+	if (st->owner[0]) {
+		end_loading(st);
 		snprintf(found->fault, sizeof(found->fault),
 			"%.150s: it is the folder of the server at %s: give each server its own "
 			"storage.path",
 			st->folder, st->owner);
+	}
 	if (found->aside)
 		storage_say_aside(st, found);
 	if (!st->file)
@@ -142,8 +151,6 @@ bool storage_open_file(struct storage *st, struct statefile_found *found)
 	atomic_fetch_add(&st->progress, 1);
 	int err = read_back(st, &why);
 	bool early = is_early(st, err);
-	if (err == 0)
-		return true;
 	if (err == DHT_ENOMEM || early) {
 		snprintf(found->fault, sizeof(found->fault), "%.160s: %s", st->folder,
 			early ? why : statefile_error(ENOMEM));
@@ -152,7 +159,9 @@ bool storage_open_file(struct storage *st, struct statefile_found *found)
 		st->file = NULL;
 		return false;
 	}
-	statefile_condemn(st->file, why);
+	if (err)
+		statefile_condemn(st->file, why);
+	end_loading(st);
 	return true;
 }
 

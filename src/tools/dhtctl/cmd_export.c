@@ -27,6 +27,7 @@ struct exporting {
 	enum dump_format format;
 	FILE *file;
 	bool begun, ended;
+	bool is_unloaded; /* the server has not loaded its stored records */
 	struct dump_writer writer;
 	uint8_t page[SAVED_PAGE_MAX];
 };
@@ -45,6 +46,7 @@ static void begin(struct exporting *x, const json_t *item)
 	snprintf(head.server, sizeof(head.server), "%s", reply_text(item, "server"));
 	dump_begin(&x->writer, x->file, x->format, &head);
 	x->begun = true;
+	x->is_unloaded = json_is_true(json_object_get(item, "notLoaded"));
 }
 
 /* Decodes one base64 page of records, and writes them to the export. */
@@ -134,7 +136,13 @@ static int to_file(struct exporting *x, const char *name)
 	if (out.temp[0])
 		admin_catch_interrupt(x->admin);
 	x->file = out.file;
-	if (receive(x, f) != 0)
+	if (receive(x, f) == 0 && x->is_unloaded)
+		fault_set(f, EXIT_FAILED, "notLoaded",
+			"dhtctl status says why; 'dhtctl export > NEW-FILE' saves the records that "
+			"are in memory",
+			"no export is written, because the server has not loaded its stored "
+			"records");
+	if (f->status != 0)
 		outfile_drop(&out);
 	else
 		outfile_finish(&out, f);
@@ -152,7 +160,13 @@ static int to_output(struct exporting *x)
 	x->file = c->out;
 	if (receive(x, &c->fault) != 0)
 		return c->fault.status;
-	return console_written(c, EXIT_DONE);
+	int status = console_written(c, EXIT_DONE);
+	/* The export is still written, because a restart would lose the changes that it has. */
+	if (status == EXIT_DONE && x->is_unloaded)
+		return fault_set(&c->fault, EXIT_FAILED, "notLoaded", "dhtctl status says why",
+			"this export is no backup: the server has not loaded its stored records, "
+			"so it has only those in memory");
+	return status;
 }
 
 static int export_run(const struct invocation *v)
