@@ -113,7 +113,7 @@ class Memory(troubles.Trouble):
                                   "control": {"socket": str(self.kept.home / "control")}}),
             wait=False)
         server.expected += (1, -signal.SIGTERM)
-        server.wait_line(f"Cannot allocate memory: {ADVICE}.*retrying")
+        server.wait_line(f"Cannot allocate memory: {ADVICE}.*the start may fail; retrying")
 
 
 if __name__ == "__main__":

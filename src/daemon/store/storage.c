@@ -58,8 +58,9 @@ static void set_why(struct storage *st, const char *why)
 static void say_failed(struct storage *st, const char *text, const char *why, uint64_t now_us)
 {
 	if (error_log_is_due(&st->error_log, why, now_us))
-		log_event(LOG_EVENT_STORAGE_FAULT, NULL,
-			"storage: %s (requests are still answered; retrying every %d s)", text,
+		log_event(LOG_EVENT_STORAGE_FAULT, NULL, "storage: %s (%s; retrying every %d s)",
+			text,
+			st->may_not_start ? "the start may fail" : "requests are still answered",
 			FLUSHER_RETRY_MS / 1000);
 }
 
@@ -380,8 +381,10 @@ static bool open_first(struct storage *st)
 	bool may_pass = st->early_us || found.out_of_memory;
 	bool is_kept = opened || !st->optional || may_pass || is_closed(st->folder);
 
+	st->may_not_start = found.out_of_memory;
 	if (!opened && is_kept)
 		fail(st, "cannot use", found.fault);
+	st->may_not_start = false;
 	bool late = end_opening(st, is_kept);
 	if (opened)
 		validate_file(st);

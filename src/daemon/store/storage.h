@@ -16,7 +16,8 @@
  * A start waits until the table can be used (readback.h), as long as reading makes progress. After
  * 5 s without progress the server starts without the records, and loads them later. An unreadable
  * file is set aside; that is logged, and the server starts with what it could read. If the process
- * lacks the memory for all records, the file stays as it is, and each retry loads it again.
+ * lacks the memory for all records, the file stays as it is. The start then usually fails, because
+ * no memory is left for the other threads. If the server does run, each retry loads the file again.
  */
 #ifndef DHT_DAEMON_STORE_STORAGE_H
 #define DHT_DAEMON_STORE_STORAGE_H

@@ -71,7 +71,8 @@ struct storage {
 	uint64_t forget_us, early_us;
 	uint64_t usable_us; /* when loading on demand began; 0: it was not used */
 	struct error_log error_log;
-	bool remembers; /* LMDB still holds memory from the last write */
+	bool may_not_start; /* the error that is being logged may also end the start */
+	bool remembers;     /* LMDB still holds memory from the last write */
 	struct storage_members *members;
 	struct heartbeat heartbeat;
 	pthread_t thread;
