@@ -265,6 +265,7 @@ int conf_text_read(struct conf_text *t, const char *file, struct faults *f)
 		return DHT_ENOMEM;
 	}
 	int err = add_file(&a, name, (struct place){0}, 0);
+	t->setting_count = a.settings;
 	/* libconfig would silently ignore everything after the start of an unclosed comment. */
 	if (err == 0 && a.in_comment) {
 		faults_add(f, a.comment, NULL, "the comment that begins here is never closed");

@@ -56,6 +56,7 @@ struct conf_text {
 	char *text; /* ends with a NUL */
 	size_t len;
 	unsigned line_count;
+	unsigned setting_count;
 	struct conf_run runs[2 * CONF_FILES_MAX];
 	size_t run_count;
 	struct conf_file files[CONF_FILES_MAX];

@@ -23,6 +23,11 @@
 
 #define PATH_TEXT_MAX 256
 
+/* The hint for a syntax error parses its file many times. So only a few errors get one, and after
+ * the first only those in short files. */
+#define EXPLAINED_MAX  5
+#define SHORT_FILE_MAX 1024
+
 /* The state of a walk through one parsed file. */
 struct settings_walk {
 	const struct conf_text *text;
@@ -177,6 +182,19 @@ static void walk_group(struct settings_walk *w, const config_setting_t *g, const
 	}
 }
 
+/* Reports a syntax error, and returns the line from which on the values are ignored. */
+static unsigned add_syntax_error(
+	struct conf_sources *src, const struct conf_text *text, config_t *parsed, struct faults *f)
+{
+	unsigned line = (unsigned)config_error_line(parsed);
+	unsigned hints = text->len <= SHORT_FILE_MAX ? EXPLAINED_MAX : 1;
+
+	if (src->syntax_errors++ < hints)
+		return conf_syntax_fault(text, parsed, f);
+	faults_add(f, conf_text_place(text, line), NULL, "syntax error");
+	return line;
+}
+
 /* Reads one file with its includes, overriding earlier values. Records the files' names in the
  * order in which they are read. */
 static void read_one(struct conf_sources *src, void *values, const char *file, struct faults *f)
@@ -195,7 +213,7 @@ static void read_one(struct conf_sources *src, void *values, const char *file, s
 		 * string or comment has already been reported. */
 		if (!config_read_string(&parsed, text.text))
 			w.end = text.broken ? (unsigned)config_error_line(&parsed)
-			                    : conf_syntax_fault(&text, &parsed, f);
+			                    : add_syntax_error(src, &text, &parsed, f);
 		src->broken |= w.end != UINT_MAX || text.broken;
 		walk_group(&w, config_root_setting(&parsed), "");
 	}
@@ -225,11 +243,59 @@ static bool is_missing(const char *name, int error)
 	return error == ENOENT || (error == ENOTDIR && lstat(name, &st) != 0);
 }
 
+/* The size of the drop-ins so far, with their includes. */
+struct total {
+	size_t files, settings, bytes;
+};
+
+/* Adds a drop-in to the total. Its errors are reported when it is read. */
+static void measure(struct total *total, const char *folder, const char *name)
+{
+	struct conf_text text = {0};
+	struct faults ignored = {0};
+	char *file;
+
+	if (asprintf(&file, "%s/%s", folder, name) < 0)
+		return;
+	(void)conf_text_read(&text, file, &ignored);
+	total->files += text.file_count ? text.file_count : 1;
+	total->settings += text.setting_count;
+	total->bytes += text.len;
+	conf_text_fini(&text);
+	faults_fini(&ignored);
+	free(file);
+}
+
+/* Whether the drop-ins are within the limits; adds an error if not. This comes before they are
+ * parsed, because their own errors could fill the list and hide this one. */
+static bool fragments_fit(const char *folder, struct dirent **names, int n, struct faults *f)
+{
+	const struct place at = {.file = folder};
+	struct total total = {0};
+
+	for (int i = 0; i < n; i++) {
+		measure(&total, folder, names[i]->d_name);
+		if (total.files > READER_FILES_MAX)
+			faults_add(f, at, NULL, "more than %d drop-ins and includes",
+				READER_FILES_MAX);
+		else if (total.settings > READER_SETTINGS_MAX)
+			faults_add(f, at, NULL, "more than %d settings in all drop-ins",
+				READER_SETTINGS_MAX);
+		else if (total.bytes > READER_TEXT_MAX)
+			faults_add(f, at, NULL, "more than %u MiB in all drop-ins",
+				READER_TEXT_MAX >> 20);
+		else
+			continue;
+		return false;
+	}
+	return true;
+}
+
 /* Reads the files in FILE.d that end in .conf, in the order of their names. */
 static void read_fragments(
 	struct conf_sources *src, void *values, const char *file, struct faults *f)
 {
-	struct dirent **names;
+	struct dirent **names = NULL;
 	char *folder, *fragment, why[READABLE_TEXT_MAX];
 
 	if (asprintf(&folder, "%s.d", file) < 0) {
@@ -241,7 +307,9 @@ static void read_fragments(
 		readable_error(why, folder, errno);
 		faults_add(f, (struct place){.file = folder}, NULL, "cannot read: %s", why);
 	}
-	for (int i = 0; i < n; i++) {
+	bool fit = fragments_fit(folder, names, n, f);
+	src->broken |= !fit;
+	for (int i = 0; fit && i < n; i++) {
 		if (asprintf(&fragment, "%s/%s", folder, names[i]->d_name) < 0) {
 			faults_add(f, (struct place){.file = folder}, NULL, "%s",
 				err_text(DHT_ENOMEM));
@@ -249,10 +317,10 @@ static void read_fragments(
 			read_one(src, values, fragment, f);
 			free(fragment);
 		}
-		free(names[i]);
 	}
-	if (n >= 0)
-		free(names);
+	for (int i = 0; i < n; i++)
+		free(names[i]);
+	free(names);
 	free(folder);
 }
 

@@ -8,6 +8,9 @@
  * Every setting of every file is validated, and all errors go into a list (faults.h), sorted by
  * file and line. A value that a later file replaces by another gets a warning there.
  *
+ * A reload must end before the watchdog fires. So the files in FILE.d, with their includes, are
+ * limited together, in addition to the limits of each (conf_text.h).
+ *
  * In these functions, `values` is the program's struct that has a field for each setting.
  */
 #ifndef DHT_CONF_READER_H
@@ -18,6 +21,10 @@
 
 #include "conf/faults.h"
 #include "conf/setting.h"
+
+#define READER_FILES_MAX    10000
+#define READER_SETTINGS_MAX 50000
+#define READER_TEXT_MAX     (8u << 20)
 
 /* The words between a setting and the place that overrides it, in that warning. */
 #define READER_OVERRIDDEN " has no effect: it is overridden by "
@@ -38,6 +45,7 @@ struct conf_sources {
 	unsigned value_count;   /* how many values were read */
 	bool bad[SETTINGS_MAX]; /* the value was invalid, and was not stored */
 	bool broken;            /* reading stopped early, as after a syntax error */
+	unsigned syntax_errors;
 	/* The file names that main_file and from[] point to, the newest first. */
 	struct conf_name *names;
 };

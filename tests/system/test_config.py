@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import shutil
 import socket
 import subprocess
 
@@ -97,6 +98,28 @@ colour = "blue";
             self.assertEqual(re.findall(r"/(?:included|half|dht.conf):(\d+): ", run.stderr),
                              [str(line)], run.stderr)
             self.assertIn(error, run.stderr)
+
+    def check_drop_ins(self, count, text):
+        shutil.rmtree(self.folder / "dht.conf.d", ignore_errors=True)
+        for i in range(count):
+            self.write(text, f"dht.conf.d/{i}.conf")
+        return self.check('storage: { mode = "off"; };')
+
+    def test_the_drop_ins_are_limited_together(self):
+        for count, text, error in (
+                (51, "".join(f"s{i} = 1;\n" for i in range(999)), "50000 settings"),
+                (10001, "", "10000 drop-ins"), (9, "#" * 1000000, "8 MiB")):
+            run = self.check_drop_ins(count, text)
+            self.assertEqual(run.returncode, CONFIG, run.stderr)
+            self.assertRegex(run.stderr, rf"\A[^\n]*/dht.conf.d: more than {error}.*\n\Z")
+        run = self.check_drop_ins(2000, 'log: { level = "info"; };')
+        self.assertEqual(run.returncode, 0, run.stderr)
+
+    def test_only_the_first_syntax_errors_get_a_hint(self):
+        for comment, hints in ((10, 5), (2000, 1)):
+            run = self.check_drop_ins(8, "}\n" + "#" * comment)
+            self.assertEqual((run.returncode, run.stderr.count(":1: syntax error"),
+                              run.stderr.count(" near ")), (CONFIG, 8, hints), run.stderr)
 
     def test_the_word_of_a_syntax_error_is_not_sought_long_in_a_huge_file(self):
         for comment, error in ((10, "syntax error near '}'"), (900000, "syntax error\n")):
