@@ -574,7 +574,7 @@ class Shown(Ctl):
 
     def test_other_services(self):
         for answer, status, say in (
-                (b"", 3, "closed the connection"), (b'{"par', 3, "closed the connection"),
+                (b"", 3, "closed the connection"), (b'{"par', 3, "its 64 connections"),
                 (b"SSH-2.0-OpenSSH_9\r\n\0", 1, "does not speak Varlink"),
                 (b'{"error":"org.varlink.service.MethodNotFound"}\0', 1, "compare the versions"),
                 (b'{"error":"org.varlink.service.InterfaceNotFound"}\0', 1, "compare the versions"),

@@ -35,7 +35,7 @@
 
 #include "daemon/control/control_socket.h"
 
-#define CONTROL_CLIENTS_MAX 64
+#define CONTROL_CLIENTS_MAX 64 /* dhtctl names this number in a hint */
 #define CONTROL_MESSAGE_MAX 65536
 #define CONTROL_OUT_MAX     (1u << 20)
 #define CONTROL_STALL_MS    5000

@@ -183,13 +183,15 @@ static int read_mark(struct dump_reader *r, struct fault *f)
 /* Reads a line into r->text. Returns 1, 0 at the end of the file, or -1 with f set. */
 static int read_line(struct dump_reader *r, struct fault *f)
 {
+	_Static_assert(DUMP_LINE_MAX == 65536, "the message below says so");
 	int c = EOF;
 
 	r->line++;
 	r->len = 0;
 	while ((c = getc_unlocked(r->file)) != EOF && c != '\n') {
 		if (r->len == sizeof(r->text))
-			return fault_at(r, 0, "malformed", NULL, "the line is too long", f);
+			return fault_at(r, 0, "malformed", NULL,
+				"the line is too long: at most 65536 bytes", f);
 		r->text[r->len++] = (char)c;
 	}
 	if (ferror(r->file))

@@ -49,7 +49,7 @@ static const struct meaning meanings[] = {
 		"is it stopped or overloaded? systemctl status dht"},
 	{ECONNRESET, EXIT_UNREACHABLE, "closed", "dhtd at ",
 		" closed the connection before it answered",
-		"is it stopping, are too many others connected, or was it restarted? systemctl "
+		"is it stopping, are all its 64 connections in use, or was it restarted? systemctl "
 		"status dht"},
 	{EMSGSIZE, EXIT_FAILED, "tooLong", "dhtd at ", " sent a reply of more than 16 MiB", ""},
 	{EPROTO, EXIT_FAILED, "protocol", "the service at ", " does not speak Varlink",

@@ -400,7 +400,7 @@ static void a_line_has_a_limit(void **state)
 	line[DUMP_LINE_MAX + 1] = '\0';
 	assert_int_equal(read_bytes(line, DUMP_LINE_MAX, true, NULL), 1);
 	assert_int_equal(read_bytes(line, DUMP_LINE_MAX + 1, true, NULL), -1);
-	assert_string_equal(fault.message, "FILE:1: the line is too long");
+	assert_string_equal(fault.message, "FILE:1: the line is too long: at most 65536 bytes");
 	free(line);
 }
 
