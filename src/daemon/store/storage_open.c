@@ -209,7 +209,10 @@ static bool is_good(const char *folder, const char *cluster)
 	 * wrong. */
 	if (used)
 		return true;
-	if (err)
+	if (err == ENOMEM)
+		log_warning(
+			"storage: %s/state cannot be checked: %s", folder, statefile_error(err));
+	else if (err)
 		log_warning("storage: %s/state: %s: the next start sets it aside", folder,
 			statefile_error(err));
 	else if (survey.malformed)

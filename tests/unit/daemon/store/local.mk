@@ -18,4 +18,4 @@ tests_unit_daemon_store_test_statefile_read_SOURCES = $(unit_main) \
 	tests/unit/daemon/store/test_statefile_read.c
 tests_unit_daemon_store_test_statefile_read_LDADD = $(daemon_test_ldadd)
 tests_unit_daemon_store_test_statefile_read_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=mdb_env_open,--wrap=mdb_env_close
+	-Wl,--wrap=mdb_env_open,--wrap=mdb_env_close,--wrap=mdb_cursor_open

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "config.h"
 
+#include <errno.h>
 #include <lmdb.h>
 #include <signal.h>
 #include <stdio.h>
@@ -10,6 +11,7 @@
 #include <unistd.h>
 
 #include "daemon/store/statefile.h"
+#include "daemon/store/storage.h"
 #include "sys/guard.h"
 
 #include "../../unit.h"
@@ -165,6 +167,40 @@ static void a_fault_while_it_is_opened(void **state)
 	assert_non_null(file);
 }
 
+static bool lacks_memory;
+
+int __real_mdb_cursor_open(MDB_txn *txn, MDB_dbi dbi, MDB_cursor **cursor);
+int __wrap_mdb_cursor_open(MDB_txn *txn, MDB_dbi dbi, MDB_cursor **cursor);
+
+int __wrap_mdb_cursor_open(MDB_txn *txn, MDB_dbi dbi, MDB_cursor **cursor)
+{
+	return lacks_memory ? ENOMEM : __real_mdb_cursor_open(txn, dbi, cursor);
+}
+
+static void a_check_without_memory_does_not_blame_the_file(void **state)
+{
+	struct statefile_found found;
+	char said[512] = "";
+	FILE *log = tmpfile();
+	int usual = dup(STDERR_FILENO);
+
+	(void)state;
+	assert_non_null(log);
+	statefile_close(file);
+	dup2(fileno(log), STDERR_FILENO);
+	lacks_memory = true;
+	bool good = storage_check(folder, "cluster");
+	lacks_memory = false;
+	dup2(usual, STDERR_FILENO);
+	close(usual);
+	file = statefile_open(folder, "cluster", "", &found);
+	assert_true(pread(fileno(log), said, sizeof(said) - 1, 0) > 0);
+	fclose(log);
+	assert_false(good);
+	assert_non_null(strstr(said, "cannot be checked: Cannot allocate memory"));
+	assert_null(strstr(said, "aside"));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -172,6 +208,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_fault_of_who_reads),
 		cmocka_unit_test(who_looks_is_in_nobodys_way),
 		cmocka_unit_test(a_fault_while_it_is_opened),
+		cmocka_unit_test(a_check_without_memory_does_not_blame_the_file),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);
