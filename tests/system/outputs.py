@@ -7,6 +7,7 @@ tests/boot/user_day.py, whose only server has no peers and must not be stopped.
 import json
 import pathlib
 import re
+import select
 import sys
 
 import fleet
@@ -43,6 +44,7 @@ def print_plain(name, text):
 def first_event(*arguments):
     want = lab.start_dht(*arguments, "want", "--follow", HASH)
     try:
+        assert select.select([want.stdout], [], [], lab.PATIENCE)[0], "dht want prints nothing"
         return want.stdout.readline()
     finally:
         want.kill()

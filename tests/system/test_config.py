@@ -124,6 +124,7 @@ colour = "blue";
     def test_the_word_of_a_syntax_error_is_not_sought_long_in_a_huge_file(self):
         for comment, error in ((10, "syntax error near '}'"), (900000, "syntax error\n")):
             run = self.check("#" * comment + "\na = 1; b = 2; c = 3; }\n")
+            self.assertEqual(run.returncode, CONFIG, run.stderr)
             self.assertIn(f":2: {error}", run.stderr)
 
     def test_too_many_client_keys(self):
@@ -133,8 +134,9 @@ colour = "blue";
     def test_the_longest_lists_and_marks_in_comments_are_within_the_limits(self):
         networks = ", ".join(f'"2001:db8:{i:x}::/48"' for i in range(1024))
         run = self.check(f"# {'=,(' * 20000}\n/* {'=,(' * 20000} */\nclients: {{ "
-                         f"allow = ({networks}); deny = ({networks}); trusted = ({networks}); }};")
-        self.assertNotEqual(run.returncode, CONFIG, run.stderr)
+                         f"allow = ({networks}); deny = ({networks}); trusted = ({networks}); }};"
+                         'storage: { mode = "off"; };')
+        self.assertEqual(run.returncode, 0, run.stderr)
 
     def test_all_faults_of_the_cluster_at_once(self):
         found = self.faults("""\
