@@ -165,6 +165,7 @@ libshare_a_SOURCES = \
 	src/share/progress/reports.c src/share/progress/reports.h \
 	src/share/progress/rollout.c src/share/progress/rollout.h \
 	src/share/progress/snapshot.h \
+	src/share/progress/trace.c src/share/progress/trace.h \
 	src/share/progress_table.c src/share/progress_table.h \
 	src/share/publish/advice.c src/share/publish/advice.h \
 	src/share/publish/batch.c src/share/publish/batch.h \

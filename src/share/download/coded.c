@@ -2,6 +2,7 @@
 #include "share/download/coded.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "share/coding/decoder.h"
+#include "share/progress/trace.h"
 #include "share/line/bulk.h"
 #include "share/line/protocol.h"
 #include "share/peers/distance.h"
@@ -103,6 +105,10 @@ void coded_free(struct coded *c)
 {
 	if (!c)
 		return;
+	if (c->queue_end > c->queue_at)
+		trace(&c->plain.to,
+			"drops %zu kB that have arrived for the bytes from %" PRIu64 " kB on",
+			(c->queue_end - c->queue_at) / 1000, c->window.first / 1000);
 	old_chunks_fini(&c->old);
 	decoder_free(c->decoder);
 	free(c);
@@ -376,6 +382,7 @@ static bool check_end(struct coded *c, bool is_right)
 
 	if (c->state == CODED_REFUSED) {
 		choice_refused(c->conf.choice);
+		trace_window(&c->plain.to, &c->window, "has found no free coder");
 		return false;
 	}
 	/* Compression needs no uplink, so it goes on. */
@@ -386,6 +393,7 @@ static bool check_end(struct coded *c, bool is_right)
 	bool has_worked = c->state == CODED_GIVEN_UP || (c->state != CODED_FAILED && is_right);
 	if (!has_worked || c->window.bytes == 0) {
 		choice_failed(c->conf.choice, &c->window);
+		trace_window(&c->plain.to, &c->window, "has failed");
 		return false;
 	}
 	c->conf.choice->is_limited = r->head.is_limited;
@@ -394,13 +402,21 @@ static bool check_end(struct coded *c, bool is_right)
 
 void coded_end(struct coded *c, bool is_right)
 {
-	if (check_end(c, is_right))
-		choice_coded(c->conf.choice, c->conf.file, &c->window);
+	if (!check_end(c, is_right))
+		return;
+	choice_coded(c->conf.choice, c->conf.file, &c->window);
+	trace_window(
+		&c->plain.to, &c->window, c->conf.choice->has_paid ? "has paid" : "has not paid");
 }
 
 bool coded_end_scout(struct coded *c)
 {
-	return check_end(c, true) && choice_scouted(c->conf.choice, c->conf.file, &c->window);
+	if (!check_end(c, true))
+		return false;
+	bool has_paid = choice_scouted(c->conf.choice, c->conf.file, &c->window);
+	trace_window(&c->plain.to, &c->window,
+		has_paid ? "is a scout, and ends the ranges" : "is a scout, and has not paid");
+	return has_paid;
 }
 
 void coded_note_plain(struct choice *choice, const struct peer_request *r)

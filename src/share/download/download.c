@@ -2,6 +2,7 @@
 #include "share/download/download.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
 
@@ -53,10 +54,28 @@ bool download_step(struct download *d, const struct transfer *t)
 	return !d->is_cancelled;
 }
 
+/* size, transferred: the download's, before the transfer. */
+static void trace_end(const struct download *d, const struct transfer *t, enum transfer_end how,
+	uint64_t size, uint64_t transferred)
+{
+	static const char *const ends[] = {[TRANSFER_WHOLE] = "is complete",
+		[TRANSFER_FAILED] = "has failed",
+		[TRANSFER_LEFT] = "was left",
+		[TRANSFER_BROKEN] = "could not be stored"};
+	bool has_text = how == TRANSFER_FAILED && !t->url;
+
+	trace(&t->from,
+		"the transfer %s: from %" PRIu64 " to %" PRIu64 " kB in %" PRIu64
+		" ms, with %" PRIu64 " kB on the wire%s%s",
+		ends[how], size / 1000, d->verify.size / 1000, clock_ms() - t->begun_ms,
+		(d->transferred - transferred) / 1000, has_text ? "; " : "",
+		has_text ? t->text : "");
+}
+
 enum download_end download_transfer(struct download *d, struct transfer *t, enum transfer_end *how)
 {
 	unsigned taken_back = d->verify.taken_back;
-	uint64_t size = d->verify.size;
+	uint64_t size = d->verify.size, transferred = d->transferred;
 	unsigned most = t->url && d->url->may_expire ? 1 : d->connections;
 
 	t->pool = &d->pool;
@@ -73,6 +92,7 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 	(void)download_step(d, NULL); /* a short transfer may end before its first step */
 	*how = transfer_run(t);
 	d->is_preparing = false;
+	trace_end(d, t, *how, size, transferred);
 	if (t->url && d->verify.size > size)
 		t->reasons[CHOICE_NOT_OFFERED] = d->verify.size - size;
 	for (size_t i = 0; i < CHOICE_REASONS; i++)

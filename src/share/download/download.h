@@ -108,6 +108,7 @@ struct download {
 	} choices[DOWNLOAD_CHOICES]; /* of the latest sources */
 	bool is_preparing;           /* see struct member_progress */
 	struct line_client call;
+	unsigned traced;    /* the number of the member's last judgement that was traced */
 	unsigned call_turn; /* the member's turn when `call` began */
 };
 

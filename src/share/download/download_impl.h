@@ -4,6 +4,7 @@
 #define DHT_SHARE_DOWNLOAD_DOWNLOAD_IMPL_H
 
 #include "share/download/release.h"
+#include "share/progress/trace.h"
 
 /* ---- download.c ---- */
 

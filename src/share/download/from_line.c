@@ -102,6 +102,9 @@ void from_line_tell(struct download *d, const struct transfer *t)
 		.is_service_away = is_service_away(d)};
 	uint64_t now = clock_ms();
 
+	if (d->traced != member_judgement(d->member)->number)
+		trace_judgement(member_judgement(d->member));
+	d->traced = member_judgement(d->member)->number;
 	member_progressed(d->member, &progress, now);
 	if (t && t->accepted)
 		member_sized(d->member, t->total);
@@ -157,6 +160,7 @@ static void begin_member(struct download *d, struct member_conf *conf)
 	member_begin(d->member, conf, clock_ms());
 	d->line = member_view(d->member);
 	d->source = (struct addr){0};
+	d->traced = 0;
 }
 
 void from_line_begin(struct download *d)
@@ -243,6 +247,7 @@ static void ask_for_place(struct download *d, const struct member_action *action
 	free(text);
 	if (is_given)
 		sift(d, &ticket);
+	trace_join(&action->to, &action->join, is_given ? &ticket : NULL, status);
 	member_joined(d->member, status, is_given ? &ticket : NULL, clock_ms());
 }
 

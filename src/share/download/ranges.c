@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/download/ranges.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+
+#include "share/progress/trace.h"
 
 #define SLOTS      ((size_t)2 * WIDTH_MAX)
 #define SEAM       32
@@ -92,10 +95,16 @@ static void drop_front(struct ranges *r)
 
 void ranges_free(struct ranges *r)
 {
+	uint64_t unused = 0;
+
 	if (!r)
 		return;
-	while (r->count > 0)
-		drop_front(r);
+	for (; r->count > 0; drop_front(r))
+		unused += slot(r, 0)->at -
+		          MIN(slot(r, 0)->at, MAX(slot(r, 0)->first, r->file->size));
+	if (unused > 0)
+		trace(&r->ask.to, "drops %" PRIu64 " kB that have arrived in ranges",
+			unused / 1000);
 	end_request(&r->tail);
 	free(r->window);
 	free(r);

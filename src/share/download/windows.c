@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "share/progress/trace.h"
 #include "sys/clock.h"
 
 #define RESTRAINT 4 /* a refusal or a failure takes a lane away for so many windows */
@@ -62,8 +63,10 @@ void windows_ask_ahead(struct windows *w, struct peer_ask rest)
 	if (rest.first == 0)
 		return;
 	const struct choice_plan plan = windows_plan(w, rest.first);
-	if (choice_is_coded(&plan))
-		(void)windows_add(w, &plan, &rest);
+	if (!choice_is_coded(&plan))
+		return;
+	trace_plan(&rest.to, &plan, rest.first, w->choice, w->file.trip_ms);
+	(void)windows_add(w, &plan, &rest);
 }
 
 static enum peer_take drop_bytes(void *arg, const void *data, size_t len)

@@ -172,4 +172,7 @@ struct member_view {
 
 struct member_view member_view(const struct member *m);
 
+/* What member_next() has last decided about an upstream machine. Its number is 0 at first. */
+const struct line_judgement *member_judgement(const struct member *m);
+
 #endif

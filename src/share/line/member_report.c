@@ -99,3 +99,8 @@ struct member_view member_view(const struct member *m)
 		.spoiled = m->spoiled,
 		.self = member_address(m, &m->head.ip)};
 }
+
+const struct line_judgement *member_judgement(const struct member *m)
+{
+	return &m->watch.judgement;
+}

@@ -275,6 +275,16 @@ void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_m
 	out->rtt_ms = w->rtt_ms[0] > w->rtt_ms[1] ? w->rtt_ms[0] : w->rtt_ms[1];
 }
 
+enum line_verdict line_decide(struct line_watch *w, enum line_verdict verdict, const char *why)
+{
+	const struct addr *source = line_source(w);
+
+	w->judgement = (struct line_judgement){w->judgement.number + 1, verdict, why,
+		source ? *source : w->head, w->judged_rate, w->source.wire_rate,
+		beyond(w->source.size, w->size), {w->rtt_ms[0], w->rtt_ms[1]}, w->source.rtt_ms};
+	return verdict;
+}
+
 /* Whether the upstream machine has stalled. It has not while it is itself receiving bytes, even if
  * it sends none. But if it does not know the file's size it cannot send, so its progress counts
  * only while no machine knows the size. Nor can it send while this machine prepares a request. */
@@ -393,27 +403,27 @@ static bool is_held_back(const struct line_watch *w, const struct line_sample *n
 
 /* A leaf cannot overtake, but it can turn to a machine with the whole file. There is none while the
  * head loads from a URL, and then the ticket lists the head. */
-static enum line_verdict judge_as_leaf(
-	const struct line_watch *w, bool is_held, uint64_t seconds_left)
+static enum line_verdict judge_as_leaf(struct line_watch *w, bool is_held, uint64_t seconds_left)
 {
 	bool head_has_all = !addrs_contain(w->ticket.before, w->ticket.count, &w->head);
 	bool may_gain = w->source.role == LINE_WHOLE || (is_held && head_has_all);
 
-	return may_gain && seconds_left > LEAF_S ? LINE_LEAVE : LINE_STAY;
+	return line_decide(w, may_gain && seconds_left > LEAF_S ? LINE_LEAVE : LINE_STAY,
+		"this machine passes nothing on, and cannot overtake");
 }
 
-static enum line_verdict overtake(struct line_watch *w)
+static enum line_verdict overtake(struct line_watch *w, const char *why)
 {
 	skip(w, w->at);
-	return LINE_MOVE_UP;
+	return line_decide(w, LINE_MOVE_UP, why);
 }
 
-static enum line_verdict call_self_slow(struct line_watch *w, uint64_t now_ms)
+static enum line_verdict call_self_slow(struct line_watch *w, uint64_t now_ms, const char *why)
 {
 	w->futile = 0;
 	w->slow_until_ms = now_ms + SLOW_MS;
 	w->reason = LINE_SLOW;
-	return LINE_TO_END;
+	return line_decide(w, LINE_TO_END, why);
 }
 
 /* A transfer begins with short requests (coding/choice.h), between which the queue drains. So a
@@ -446,31 +456,31 @@ static bool needs_probe(const struct line_watch *w)
 static enum line_verdict begin_probe(struct line_watch *w, uint64_t rate)
 {
 	if (w->narrow_rate > 0 && FAR_FACTOR * rate >= w->narrow_rate)
-		return LINE_STAY;
+		return line_decide(w, LINE_STAY, "a probe has found nothing faster");
 	w->ticket.place.is_probe = true;
 	w->probe_from = w->at;
 	w->probe_rate = rate + 1;
-	return LINE_MOVE_UP;
+	return line_decide(w, LINE_MOVE_UP, "it probes whether the next machine is faster");
 }
 
 /* Lets the next machine of its zone try the link that seems narrow. */
-static enum line_verdict yield(struct line_watch *w, uint64_t narrow_rate)
+static enum line_verdict yield(struct line_watch *w, uint64_t narrow_rate, const char *why)
 {
 	w->narrow_rate = narrow_rate;
 	w->reason = LINE_FAR;
-	return LINE_TO_END;
+	return line_decide(w, LINE_TO_END, why);
 }
 
 static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 {
 	if (2 * rate < 3 * w->probe_rate) {
 		return_from_probe(w);
-		return yield(w, w->probe_rate);
+		return yield(w, w->probe_rate, "the probed machine was no faster");
 	}
 	w->ticket.place.is_probe = false;
 	for (size_t i = w->probe_from; i < w->at; i++)
 		skip(w, i);
-	return LINE_AGAIN;
+	return line_decide(w, LINE_AGAIN, "the probed machine is faster");
 }
 
 /* Compares the progress of the upstream machine with ours since the measurement began, and decides
@@ -482,6 +492,7 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	uint64_t seconds_left = seconds_left_at(w, file_rate, rate);
 	bool lags = is_lagging(w, now, file_rate, rate);
 
+	w->judged_rate = rate;
 	/* A head's file grows in bursts if it loads ranges, and the last burst makes it whole. To
 	 * leave it costs a second download. */
 	w->lags = lags ? w->lags + 1 : 0;
@@ -493,40 +504,47 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	if (w->ticket.place.is_probe)
 		return end_probe(w, rate);
 	if (is_held_back(w, now, rate))
-		return overtake(w);
+		return overtake(w, "the source keeps to its own rate limit");
 	/* The upstream machine is not at fault if it does not know the size yet, or has fewer bytes
 	 * than we have. */
-	if (w->source.total == 0 || (now->theirs < w->window.own && !w->source.is_slow) ||
-		now->ms < w->slow_until_ms)
-		return LINE_STAY;
+	if (w->source.total == 0 || (now->theirs < w->window.own && !w->source.is_slow))
+		return line_decide(w, LINE_STAY, "the source has nothing to send yet");
+	if (now->ms < w->slow_until_ms)
+		return line_decide(w, LINE_STAY, "its own link is slow");
 	if (w->limit > 0 && 2 * rate > w->limit)
-		return lags ? call_self_slow(w, now->ms) : LINE_STAY;
+		return lags ? call_self_slow(w, now->ms, "its own rate limit makes it lag")
+		            : line_decide(w, LINE_STAY, "it keeps to its own rate limit");
 	/* If both may send only so fast, nobody gains when they change places. */
 	if (w->is_sender_limited && w->source.rate_limit > 0 && 2 * rate > w->source.rate_limit)
-		return LINE_STAY;
-	if (has_proved_slow(w, rate) || (lags && !is_far(w) && is_own_fault(w, rate)))
-		return call_self_slow(w, now->ms);
+		return line_decide(w, LINE_STAY, "both machines have a limit for sending");
+	if (has_proved_slow(w, rate))
+		return call_self_slow(w, now->ms, "other sources were no faster");
+	if (lags && !is_far(w) && is_own_fault(w, rate))
+		return call_self_slow(w, now->ms, "it lags, and its own link is full");
 	/* No other source would be faster through the same queue. */
 	if (lags && w->narrow_rate == 0 && has_own_queue(w))
-		return yield(w, rate + 1);
+		return yield(w, rate + 1, "it lags, and the link into its zone is full");
 	/* A probe is compared with a whole measurement in which there was something to send. */
 	if (lags && needs_probe(w))
-		return beyond(w->window.theirs, w->window.own) > LAG ? begin_probe(w, rate)
-		                                                     : LINE_STAY;
+		return beyond(w->window.theirs, w->window.own) > LAG
+		               ? begin_probe(w, rate)
+		               : line_decide(w, LINE_STAY, "its lag is new");
 	if (lags || w->source.is_slow) {
 		w->left_rate = rate + 1;
-		return overtake(w);
+		return overtake(w, "the source passes the file on too slowly");
 	}
 	/* Only its own group has to share a narrow link with it, which shows after catching up. */
 	if (w->source.is_narrow && w->source.place.group != w->ticket.place.group)
-		return rate <= 2 * w->source.wire_rate ? begin_probe(w, rate) : LINE_STAY;
+		return rate <= 2 * w->source.wire_rate
+		               ? begin_probe(w, rate)
+		               : line_decide(w, LINE_STAY, "it is catching up");
 	/* Wait for a second such measurement: during the first, the upstream machine may have fixed
 	 * the bottleneck itself. */
 	w->doubts = is_worth_a_probe(w, seconds_left) ? w->doubts + 1 : 0;
 	if (w->doubts < 2 + WARM_TRIPS * w->trip_ms / 1000)
-		return LINE_STAY;
+		return line_decide(w, LINE_STAY, "it keeps up");
 	w->has_tried = true;
-	return is_far(w) ? begin_probe(w, rate) : overtake(w);
+	return is_far(w) ? begin_probe(w, rate) : overtake(w, "it tests the front of the line");
 }
 
 /* Whether the upstream machine does not answer, or its dht share answers for a download that has
@@ -555,8 +573,10 @@ enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms
 	if (now_ms - w->step_ms > PAUSE_MS)
 		begin_watch(w, now_ms);
 	w->step_ms = now_ms;
-	if (is_dead(w, now_ms) || is_stalled(w, now_ms))
-		return overtake(w);
+	if (is_dead(w, now_ms))
+		return overtake(w, "the source is silent");
+	if (is_stalled(w, now_ms))
+		return overtake(w, "the source has stalled");
 	const struct line_sample now = sample_at(w, w->source_ms);
 	bool is_short = now.ms < w->window.ms + window_ms || receiving_ms(w, &now) < window_ms / 2;
 	if (w->window.ms != 0 && is_short)

@@ -164,6 +164,24 @@ enum line_answer line_admit(
 
 /* ---- The downstream side: watching the upstream machine ---- */
 
+enum line_verdict {
+	LINE_STAY,
+	LINE_MOVE_UP, /* switch to the next upstream machine: call line_move_up() */
+	LINE_AGAIN,   /* send a new request to line_source(), with the ticket's place */
+	LINE_TO_END,  /* join again, with the watch's reason */
+	LINE_LEAVE,   /* leave the line, and download from a machine with the whole file */
+};
+
+/* A verdict with its reason and its inputs, for a trace. */
+struct line_judgement {
+	unsigned number; /* counts them */
+	enum line_verdict verdict;
+	const char *why; /* a clause, in static memory */
+	struct addr source;
+	uint64_t rate, source_rate, lag; /* wire bytes per second, and bytes of the file */
+	uint32_t rtt_ms[2], source_rtt_ms;
+};
+
 /* A member's measurements of its source, the upstream machine that it downloads from. Initialize it
  * with zeros for each file or release. */
 struct line_watch {
@@ -195,6 +213,7 @@ struct line_watch {
 	struct addr skipped[LINE_BEFORE];
 	size_t skipped_count;
 	uint64_t rate, top_rate, wire_rate, top_wire_rate;
+	uint64_t judged_rate; /* on the wire, in the last comparison */
 
 	uint64_t size; /* this machine's bytes at the last line_step() */
 	uint64_t step_ms, heard_ms, byte_ms;
@@ -206,14 +225,7 @@ struct line_watch {
 	uint32_t rtt_ms[2];    /* round-trip times of the last two status polls; 0: none yet */
 	uint32_t least_rtt_ms; /* the shortest to a source in another zone; 0: none yet */
 	uint64_t source_ms;    /* when `source` was received; 0: not yet */
-};
-
-enum line_verdict {
-	LINE_STAY,
-	LINE_MOVE_UP, /* switch to the next upstream machine: call line_move_up() */
-	LINE_AGAIN,   /* send a new request to line_source(), with the ticket's place */
-	LINE_TO_END,  /* join again, with the watch's reason */
-	LINE_LEAVE,   /* leave the line, and download from a machine with the whole file */
+	struct line_judgement judgement; /* the latest */
 };
 
 /* Starts to watch the upstream machines that a new ticket lists; the ticket is copied. size: the
@@ -237,6 +249,9 @@ void line_heard(
 /* Judges the upstream machine. Call it at least every 100 ms while there is one. A longer gap is
  * taken as a stall of this machine, and is not held against the upstream one. */
 enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms);
+
+/* Makes this the latest judgement, and returns the verdict. */
+enum line_verdict line_decide(struct line_watch *w, enum line_verdict verdict, const char *why);
 
 /* The lower of two rate limits, of which 0 means none. */
 uint64_t line_lower_limit(uint64_t a, uint64_t b);

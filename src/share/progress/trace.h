@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * trace: with DHT_TRACE=1, one line on standard error for each decision of a download, with its
+ * time, its reason and its measured inputs.
+ *
+ * The lines are for people, and may change. They name machines by their addresses. They never have
+ * a URL, a header or a file's name, because those can be secret. Any thread may call these.
+ */
+#ifndef DHT_SHARE_PROGRESS_TRACE_H
+#define DHT_SHARE_PROGRESS_TRACE_H
+
+#include "share/coding/choice.h"
+#include "share/line/rules.h"
+
+/* machine: the one that the line is about; port 0 for a web server. */
+void trace(const struct addr *machine, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
+/* A request for the bytes from `at` on is about to be sent. */
+void trace_plan(const struct addr *source, const struct choice_plan *plan, uint64_t at,
+	const struct choice *c, uint32_t trip_ms);
+
+/* A coded request has ended. outcome: what the choice has made of it. */
+void trace_window(const struct addr *source, const struct choice_window *w, const char *outcome);
+
+/* ticket: NULL if the head has given none. */
+void trace_join(const struct addr *head, const struct line_join *join,
+	const struct line_ticket *ticket, long http_status);
+
+void trace_judgement(const struct line_judgement *j);
+
+#endif
