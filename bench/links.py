@@ -52,7 +52,8 @@ def variables_for(build: pathlib.Path, folder: str) -> dict[str, str]:
                  *(build / ".libs").glob("libdht.so*")]:
         linked = build / ".libs" / path.name
         (programs / path.name).symlink_to(linked if linked.exists() else path)
-    return {"PATH": f"{programs}:{os.environ['PATH']}:/usr/sbin", "LD_LIBRARY_PATH": str(programs)}
+    return {"PATH": f"{programs}:{os.environ['PATH']}:/usr/sbin", "LD_LIBRARY_PATH": str(programs),
+            "DHT_TRACE": os.environ.get("DHT_TRACE", "")}
 
 
 def far_bridge(hub: Any, name: str, seconds: float, is_fast: bool = False) -> None:
@@ -135,6 +136,7 @@ class Bench(testbed.Bed):  # type: ignore[misc]
 
     def __init__(self, build: pathlib.Path, size: int, mbit: float, in_memory: bool) -> None:
         self.size, self.mbit, self.count = size, mbit, 0
+        self.run_number = 0  # among the runs of one case
         self.racks: list[Rack] = []  # the origin is in the first
         self.key: pathlib.Path | None = None  # the share key's file
         if in_memory:

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Many machines want one release at once: dht beside curl, libtorrent and rsync, on slow links.
 
-    bench/rollout.py [--megabytes N] [--mbit N] [CASE[:MACHINES] ...]
+    bench/rollout.py [--megabytes N] [--mbit N] [--against BUILD] [--runs N] [CASE[:MACHINES] ...]
 
 It needs root, and Debian's iproute2, nftables, curl, nginx-light, rsync, python3-libtorrent,
 aria2, containerd and docker-registry. --help names the cases; some are in the other rollout_*.py.
@@ -14,6 +14,7 @@ import io
 import json
 import os
 import pathlib
+import statistics
 import subprocess
 import sys
 import tarfile
@@ -37,8 +38,8 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
          "model_folder model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8 "
          "channel:16 batches:16 medium_files:16 small_change:16 small_list:16").split()
 TABLE += rollout_damage.TABLE + rollout_racks.TABLE + rollout_edge.TABLE
-FAULTY = ("cut_off slow_uplink slow_downlink url_dies slow_provider slow_and_shards damaged_link "
-          "damaged_forwarder sites_slow racks_faults").split()
+FAULTY = ("cut_off slow_uplink slow_anywhere slow_downlink url_dies slow_provider slow_and_shards "
+          "damaged_link damaged_forwarder sites_slow racks_faults").split()
 RUNS = 5  # of each of those
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 IDLE_S = 180
@@ -157,6 +158,15 @@ def slow_uplink(bed: Bench, count: int) -> None:
     """The starts are a little apart, so that the slow one is not the last by chance."""
     origin, rest, name = sharing(bed, count, slow=count // 3 + 1)
     measure("dht fetch, one uplink has a tenth", origin, rest, fetching(name), has(name), gap=0.01)
+
+
+@case
+def slow_anywhere(bed: Bench, count: int) -> None:
+    """The slow machine has another position in each run."""
+    origin, rest, name = sharing(bed, count)
+    rest[bed.run_number % count].set_speed(bed.mbit / 8)
+    measure("dht fetch, any one uplink has an eighth", origin, rest, fetching(name), has(name),
+            gap=0.01)
 
 
 @case
@@ -529,13 +539,27 @@ def small_list(bed: Bench, count: int) -> None:
 
 # ---- The table ----
 
-def run_case(args: argparse.Namespace, name: str) -> "subprocess.CompletedProcess[str]":
+def run_case(args: argparse.Namespace, name: str, build: pathlib.Path,
+             number: int) -> "subprocess.CompletedProcess[str]":
     with tempfile.TemporaryDirectory(prefix="dht-bench-") as folder:
         return subprocess.run(links.isolated([
-            sys.executable, "-B", str(HERE / "rollout.py"), "--inside",
-            f"--build={args.build.resolve()}", f"--megabytes={args.megabytes}",
+            sys.executable, "-B", str(HERE / "rollout.py"), f"--inside={number}",
+            f"--build={build.resolve()}", f"--megabytes={args.megabytes}",
             f"--mbit={args.mbit}", name]), cwd=folder, check=False, stdout=subprocess.PIPE,
             text=True)
+
+
+def compare(args: argparse.Namespace, name: str) -> bool:
+    """Runs a case with both builds in turns. Returns whether all runs have worked."""
+    builds = {"this": args.build, "other": args.against}
+    turns = [[run_case(args, name, build, number) for build in builds.values()]
+             for number in range(args.runs)]
+    for which, runs in zip(builds, zip(*turns)):
+        for rows in zip(*(run.stdout.splitlines() for run in runs if run.returncode == 0)):
+            times = [time_of(row) for row in rows]
+            print(f"{rows[0][:55]} {which:>6} {statistics.median(times):6.2f} {max(times):6.2f} ",
+                  *(f"{one:.2f}" for one in times), flush=True)
+    return all(run.returncode == 0 for turn in turns for run in turn)
 
 
 def main() -> None:
@@ -544,7 +568,10 @@ def main() -> None:
     parser.add_argument("--megabytes", type=float, default=40)
     parser.add_argument("--mbit", type=float, default=40, help="the speed of each link")
     parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
-    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
+    parser.add_argument("--against", type=pathlib.Path, metavar="BUILD",
+                        help="run this build too, in turns, and print the TIME of each run")
+    parser.add_argument("--runs", type=int, default=9, help="of each build, with --against")
+    parser.add_argument("--inside", type=int, help=argparse.SUPPRESS)
     parser.add_argument("cases", nargs="*", default=TABLE, metavar="CASE[:MACHINES]")
     args = parser.parse_args()
     wanted = [(name, int(count or 4)) for name, _, count in
@@ -553,16 +580,21 @@ def main() -> None:
            for name, count in wanted):
         parser.error(f"the cases are {', '.join(CASES)}, with up to {links.MACHINES_MAX - 4} "
                      "machines")
-    if args.inside:
+    if args.inside is not None:
         (name, count), = wanted
         bed = Bench(args.build, int(args.megabytes * 1e6), args.mbit, name not in ON_DISK)
+        bed.run_number = args.inside
         CASES[name](bed, count)
         return
+    if args.against:
+        print(f"{'TIME':46} MACHINES  BUILD MEDIAN  WORST  EACH RUN", flush=True)
+        sys.exit(not all([compare(args, f"{name}:{count}") for name, count in wanted]))
     print(f"{f'{args.megabytes:g} MB over {args.mbit:g} Mbit/s':46} MACHINES   TIME MEDIAN COPIES  "
           "CROSS  BUSY", flush=True)
     failed = False
     for name, count in wanted:
-        runs = [run_case(args, f"{name}:{count}") for _ in range(RUNS if name in FAULTY else 1)]
+        runs = [run_case(args, f"{name}:{count}", args.build, number)
+                for number in range(RUNS if name in FAULTY else 1)]
         failed |= any(run.returncode != 0 for run in runs)
         for rows in zip(*(run.stdout.splitlines() for run in runs)):
             print(sorted(rows, key=time_of)[len(rows) // 2] if name in FAULTY else rows[0],
