@@ -171,6 +171,37 @@ class LineTest(MachinesTest):
         self.assert_copies({**dict.fromkeys([holder, *line], 1), line[-1]: 0}, self.SIZE)
 
 
+class Trace(LineTest):
+    def traced(self, value, *options):
+        one, = self.machines(1)
+        one.variables["DHT_TRACE"] = value
+        one.fetch(*options, form="table")
+        return one
+
+    def test_it_tells_each_decision_with_its_time_and_reason(self):
+        web, (head, dying) = self.line(2)
+        last = self.traced("1", "--from", web.url)
+        last.has_half()
+        dying.process.kill()
+        web.rest.set()
+        said = last.finish()
+        for machine, text in ((head, "joins the line at position 2 with 0 kB, because it is new"),
+                              (dying, r"asks for a sample of the link's speed, \d+ kB from 0 kB"),
+                              (dying, r"moves up, because .*\(gets \d+ kB/s"),
+                              (head, r"the transfer is complete: from \d+ to 3145 kB")):
+            self.assertRegex(said, rf"(?m)^trace \d\d:\d\d:\d\d\.\d{{3}} {machine.at}: {text}")
+
+    def test_it_shows_no_secret_and_is_off_unless_asked_for(self):
+        for value in "0", "1":
+            web = self.web(holds=False)
+            url = web.url.replace("//", "//user:secret@") + "?token=secret"
+            one = self.traced(value, "--from", url, "--header", "X-Key: secret")
+            said = one.finish()
+            self.assertEqual("the URL: the transfer is complete" in said, value == "1", said)
+            self.assertNotIn("secret", said)
+            one.stop_service()
+
+
 class Line(LineTest):
     def test_a_file_is_passed_on_while_it_arrives(self):
         web, (head, second, third) = self.line(3)

@@ -198,7 +198,7 @@ void member_refused(struct member *m, const struct peer_error *why, uint64_t now
 		m->resume_ms = now_ms + LATER_MS;
 	/* After a disconnect it asks again: the next response gives the reason. */
 	else if (why->kind != PEER_ERR_STOPPED || ++m->cuts == CUTS_MAX)
-		obey(m, LINE_MOVE_UP, now_ms);
+		obey(m, line_decide(&m->watch, LINE_MOVE_UP, "the request has failed"), now_ms);
 }
 
 bool member_awaits_head(struct member *m, uint64_t now_ms)
