@@ -6,6 +6,10 @@
 #include <sys/param.h>
 
 #define SMALLER 8 /* a file is much smaller if it has less than one part in so many */
+/* What counts for an old file. A word outweighs its fate, and that outweighs all numbers. */
+#define WORD   512
+#define FATE   128
+#define NUMBER 1
 
 static const struct sums_entry *entry_at(const void *pointer)
 {
@@ -88,17 +92,44 @@ static bool ends_word(char c)
 	return ends[(uint8_t)c];
 }
 
-/* Counts the whole words that two texts have in common at their starts and at their ends. */
+static bool is_digit(char c)
+{
+	return c >= '0' && c <= '9';
+}
+
+/* For the word from `first` to `end`. Unrelated files often have the same number or hash of a build
+ * in their names, but a number also tells shards apart. A part of a version says nothing. */
+static unsigned weight_of(const char *text, size_t first, size_t end)
+{
+	bool has_digit = false, is_hex = true;
+
+	for (size_t i = first; i < end; i++) {
+		has_digit = has_digit || is_digit(text[i]);
+		is_hex = is_hex && (is_digit(text[i]) || (text[i] >= 'a' && text[i] <= 'f'));
+	}
+	if (!is_digit(text[first + (text[first] == 'v')]))
+		return has_digit && is_hex ? NUMBER : WORD;
+	bool follows_number = first >= 2 && text[first - 1] == '.' && is_digit(text[first - 2]);
+	return follows_number || (text[end] == '.' && is_digit(text[end + 1])) ? 0 : NUMBER;
+}
+
+/* Weighs the whole words that two texts have in common at their starts and at their ends. */
 static unsigned common_words(const char *a, size_t a_len, const char *b, size_t b_len)
 {
-	size_t len = MIN(a_len, b_len), start = 0;
-	unsigned count = 0;
+	size_t len = MIN(a_len, b_len), start = 0, first = 0, end = a_len;
+	unsigned sum = 0;
 
 	for (; start < len && a[start] == b[start]; start++)
-		count += ends_word(a[start]);
+		if (ends_word(a[start])) {
+			sum += weight_of(a, first, start);
+			first = start + 1;
+		}
 	for (size_t i = 1; i <= len - start && a[a_len - i] == b[b_len - i]; i++)
-		count += ends_word(a[a_len - i]);
-	return count + (start == MAX(a_len, b_len)); /* the last word of equal texts */
+		if (ends_word(a[a_len - i])) {
+			sum += weight_of(a, a_len - i + 1, end);
+			end = a_len - i;
+		}
+	return sum + (start == MAX(a_len, b_len) ? WORD : 0); /* the last word of equal texts */
 }
 
 /* Without the last slash. */
@@ -115,7 +146,7 @@ static unsigned likeness(const struct sums_entry *old, const struct sums_entry *
 
 	if (e->size != SUMS_NO_SIZE && old->size < e->size / SMALLER)
 		return 0;
-	return 1 + common_words(a, strlen(a), b, strlen(b)) +
+	return WORD + common_words(a, strlen(a), b, strlen(b)) +
 	       common_words(old->name, folder_len(old->name), e->name, folder_len(e->name));
 }
 
@@ -146,7 +177,7 @@ const struct sums_entry *guess_pick(
 		for (size_t i = at - MIN(at, GUESS_NEAR); i < end; i++) {
 			const struct sums_entry *old = g->sorted[order][i];
 			enum guess_fate fate = judge(arg, old);
-			unsigned rank = 2 * likeness(old, e) + fate;
+			unsigned rank = likeness(old, e) + FATE * fate;
 			uint64_t gap = MAX(old->size, e->size) - MIN(old->size, e->size);
 			bool is_better = rank > best_rank || (rank == best_rank && gap < best_gap);
 			if (fate != GUESS_BARRED && is_better) {

@@ -4,8 +4,9 @@
  * name. Pure.
  *
  * The words that two paths have in common decide first: at the start and at the end of the folder,
- * and of the last name. Among equals a file that has vanished is the likelier one, and then the one
- * of the nearest size. A file that is much smaller comes last, because it could save little.
+ * and of the last name. Among equals a file that has vanished is the likelier one. Then come the
+ * numbers and hashes in common, except for those of a version like 2.0.1, and then the nearest
+ * size. A file that is much smaller comes last, because it could save little.
  *
  * To be quick with large lists, it compares only the files that are next to the new one in one of
  * four orders.

@@ -62,6 +62,44 @@ static void only_whole_words_at_an_end_count_and_each_once(void **state)
 	assert_int_equal(PICK("a-a", 900, OLD("a-a-a", 500), OLD("a-x", 900)), 1);
 }
 
+static void a_version_does_not_count(void **state)
+{
+	(void)state;
+	assert_int_equal(
+		PICK("app-2.0.0.jar", 900, OLD("log-3.0.0.jar", 900), OLD("app-1.9.5.jar", 500)),
+		1);
+	assert_int_equal(
+		PICK("app-2.0.0.jar", 900, OLD("log-2.0.0.jar", 500), OLD("server-1.9.5.jar", 900)),
+		1);
+	assert_int_equal(PICK("a-v2.1", 900, OLD("b-v2.1", 500), OLD("c", 900)), 1);
+	assert_int_equal(PICK("2.0.1/a", 900, OLD("2.0.0/b", 900), OLD("1.9/a", 500)), 1);
+	assert_int_equal(
+		PICK("a.so.1.2.3", 900, OLD("b.so.1.2.3", 900), OLD("a.so.1.2.2", 500)), 1);
+}
+
+static void another_number_or_a_hash_decides_only_among_equals(void **state)
+{
+	(void)state;
+	assert_int_equal(PICK("a-2027-01-02", 900, OLD("b-2026-01-02", 900), OLD("a-7", 500)), 1);
+	assert_int_equal(PICK("a-f3c9.js", 900, OLD("b-f3c9.js", 900), OLD("a-e1.js", 500)), 1);
+	assert_int_equal(PICK("a-7", 900, OLD("b-7", 900, KEPT), OLD("c", 500)), 1);
+	assert_int_equal(
+		PICK("new-2-of-4.bin", 900, OLD("old-1-of-4.bin", 900), OLD("old-2-of-4.bin", 500)),
+		1);
+	assert_int_equal(PICK("b.2.x", 900, OLD("a.1.x", 900), OLD("a.2.x", 500)), 1);
+	assert_int_equal(PICK("b1-2", 900, OLD("a1-1", 900), OLD("a1-2", 500)), 1);
+	assert_int_equal(PICK("2-1x", 900, OLD("1-2x", 900), OLD("2-2x", 500)), 1);
+}
+
+static void other_words_with_digits_count(void **state)
+{
+	(void)state;
+	assert_int_equal(PICK("x264-2", 900, OLD("b", 900), OLD("x264-1", 500, KEPT)), 1);
+	assert_int_equal(PICK("face-2", 900, OLD("b", 900), OLD("face-1", 500, KEPT)), 1);
+	assert_int_equal(PICK("A1-2", 900, OLD("b", 900), OLD("A1-1", 500, KEPT)), 1);
+	assert_int_equal(PICK("#1-2", 900, OLD("b", 900), OLD("#1-1", 500, KEPT)), 1);
+}
+
 static void then_a_file_that_has_vanished_and_then_the_size(void **state)
 {
 	(void)state;
@@ -122,6 +160,9 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(common_words_decide_first),
 		cmocka_unit_test(only_whole_words_at_an_end_count_and_each_once),
+		cmocka_unit_test(a_version_does_not_count),
+		cmocka_unit_test(another_number_or_a_hash_decides_only_among_equals),
+		cmocka_unit_test(other_words_with_digits_count),
 		cmocka_unit_test(then_a_file_that_has_vanished_and_then_the_size),
 		cmocka_unit_test(a_much_smaller_file_comes_last),
 		cmocka_unit_test(only_a_file_that_is_allowed_is_picked),
