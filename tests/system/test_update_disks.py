@@ -203,6 +203,34 @@ class InPlace(DiskTest):
         self.fetch("-", stdin=f"{b}  a\n{c}  b\n{a}  c\n", status=7)
         self.is_release(self.first)
 
+    def keep_open(self, *names):
+        """As dht share does after a download: no lease shows such a descriptor."""
+        stack = self.enterContext(contextlib.ExitStack())
+        for name in names:
+            stack.callback(os.close, os.open(self.target / name, os.O_PATH))
+        return stack
+
+    def test_space_that_comes_free_late_is_waited_for(self):
+        self.mount(self.target, "5M")
+        small = {f"{i:02}": 100_000 for i in range(35)}
+        for sizes in dict.fromkeys("abc", MB), small:
+            first, second = (self.publish({name: seeded.data(size) for name, size in sizes.items()})
+                             for _ in "12")
+            self.fetch(first, "--delete")
+            with self.keep_open(*sizes):
+                process = self.start("--list", second, "--output", "table")
+                self.assertTrue(any("comes free" in line for line in process.stderr))
+            self.assertEqual(process.wait(lab.PATIENCE), 0)
+            self.is_release(second)
+
+    def test_but_not_for_ever(self):
+        self.mount(self.target, "5M")
+        self.fetch(self.first)
+        self.keep_open(*"abc")
+        said = self.fetch(self.second, "--output", "table", status=7).stderr
+        self.assertIn(os.strerror(errno.ENOSPC), said)
+        self.assertEqual(said.count("comes free"), 1)
+
     def test_open_mapped_and_linked_files_free_nothing(self):
         self.mount(self.folder / "disk", "5M")
         self.target = self.folder / "disk/target"

@@ -146,10 +146,19 @@ static bool are_alike(const struct likeness *a, const struct likeness *b)
 	       memcmp(a->acls, b->acls, sizeof(a->acls)) == 0;
 }
 
+void update_measure_disk(struct update_disk *disk)
+{
+	struct statvfs fs;
+
+	if (fstatvfs(disk->folder, &fs) != 0 || fs.f_blocks == 0 || fs.f_frsize == 0)
+		return;
+	disk->free = (uint64_t)(geteuid() == 0 ? fs.f_bfree : fs.f_bavail) * fs.f_frsize;
+	disk->block = fs.f_frsize < BLOCK_MAX ? fs.f_frsize : BLOCK_MAX;
+}
+
 uint8_t update_find_disk(struct update *u, int folder)
 {
 	struct update_disk disk = {.free = UINT64_MAX, .block = 1};
-	struct statvfs fs;
 	struct stat st;
 
 	if (fstat(folder, &st) != 0)
@@ -162,10 +171,7 @@ uint8_t update_find_disk(struct update *u, int folder)
 	disk.device = st.st_dev;
 	disk.volume = beneath_volume(folder);
 	disk.is_local = beneath_kind(folder) == BENEATH_LOCAL && beneath_place(folder) == 0;
-	if (fstatvfs(folder, &fs) == 0 && fs.f_blocks > 0 && fs.f_frsize > 0) {
-		disk.free = (uint64_t)(geteuid() == 0 ? fs.f_bfree : fs.f_bavail) * fs.f_frsize;
-		disk.block = fs.f_frsize < BLOCK_MAX ? fs.f_frsize : BLOCK_MAX;
-	}
+	update_measure_disk(&disk);
 	u->disks[u->disk_count] = disk;
 	return (uint8_t)u->disk_count++;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Whether the new files fit beside the old ones, or only in their place. */
 #include <errno.h>
+#include <poll.h>
 #include <string.h>
 
 #include "base/exitcode.h"
@@ -8,6 +9,10 @@
 #include "cli/text.h"
 #include "share/update/space.h"
 #include "share/update/update_impl.h"
+#include "sys/clock.h"
+
+#define AWAIT_MS      15000 /* longer than dht share keeps a file open (serve/kept_files.h) */
+#define AWAIT_STEP_MS 100
 
 /* ---- What is needed ---- */
 
@@ -148,7 +153,35 @@ bool update_plan_space(struct update *u, const struct update_spare *spare)
 		"has ended",
 		u->target->path, choice.why);
 	u->is_staging = false;
+	u->awaits_room = true;
 	if (spare && choice.deletes_first && !u->is_dry)
 		spare->remove(spare->arg);
 	return u->fault->status == 0;
+}
+
+/* ---- Space that comes free late ---- */
+
+static bool fits_now(struct update *u, const struct item *it)
+{
+	struct update_disk disk = u->disks[it->disk];
+
+	update_measure_disk(&disk);
+	return space_of(u, it, disk.block) <= disk.free;
+}
+
+/* For some seconds after another machine has fetched an old file, dht share keeps it open in a way
+ * that the plan cannot see. */
+bool update_await_room(struct update *u, const struct item *it)
+{
+	uint64_t end_ms = clock_ms() + AWAIT_MS;
+
+	if (!u->awaits_room || it->disk >= UPDATE_DISKS)
+		return false;
+	if (!fits_now(u, it))
+		fetcher_note(u->fetcher, "waiting until the space of the old files comes free");
+	while (u->awaits_room && !fits_now(u, it)) {
+		poll(NULL, 0, AWAIT_STEP_MS);
+		u->awaits_room = clock_ms() < end_ms;
+	}
+	return u->awaits_room;
 }

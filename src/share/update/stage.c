@@ -104,6 +104,7 @@ int update_prepare(struct update *u, struct item *it, struct dest_access *a)
 {
 	char staged[DEST_PATH_MAX];
 
+	(void)update_await_room(u, it);
 	*a = update_access(u, it);
 	item_staged_path(it, staged);
 	dest_folder_forget(u->target);
@@ -244,7 +245,8 @@ static int make_file(struct update *u, struct item *it, const struct material *f
 		/* The file system may lack O_TMPFILE or hard links. Other errors come again. */
 		u->disks[it->disk].needs_stage = true;
 	}
-	return make_staged(u, it, from);
+	int error = make_staged(u, it, from);
+	return error == ENOSPC && update_await_room(u, it) ? make_staged(u, it, from) : error;
 }
 
 void update_write(struct update *u, struct item *it, const void *data, size_t len)

@@ -96,7 +96,8 @@ struct update {
 	size_t disk_count;
 	struct aliases *aliases;
 	struct reuse reuse;
-	size_t arrived; /* files that this fetch has staged or placed */
+	bool awaits_room; /* it counts on the space of old files, and has not waited in vain */
+	size_t arrived;   /* files that this fetch has staged or placed */
 	mode_t umask;
 	sigset_t blocked; /* the caller's signal mask */
 };

@@ -26,6 +26,16 @@ static inline struct user_cache_key update_quick_key(
 	                              : (struct user_cache_key){0};
 }
 
+/* ---- plan.c ---- */
+
+/* Sets the disk's free space and block size, if its file system tells them. */
+void update_measure_disk(struct update_disk *disk);
+
+/* ---- room.c ---- */
+
+/* In an update in place, waits a while until the item's file fits. Returns whether it does. */
+bool update_await_room(struct update *u, const struct item *it);
+
 /* ---- modes.c ---- */
 
 /* The permission bits that each enum sums_access rules out. */
