@@ -116,9 +116,10 @@ static struct choice_plan plan_rest(
 	const struct choice *c, const struct choice_file *f, uint64_t bytes)
 {
 	bool is_wide = is_far(c, f) && bytes > CHOICE_PEEK;
+	enum choice_reason setback = c->shuns_names ? CHOICE_SLOW_UPLINK : c->setback;
 
 	return (struct choice_plan){is_wide ? CHOICE_RANGES : CHOICE_PLAIN, MAX(bytes, BAR_MIN),
-		f->has_old ? c->setback : CHOICE_NO_OLD};
+		f->has_old ? setback : CHOICE_NO_OLD};
 }
 
 struct choice_plan choice_next(const struct choice *c, const struct choice_file *f, uint64_t at)
@@ -303,6 +304,7 @@ static void note_window(struct choice *c, struct choice_file *f, const struct ch
 {
 	c->coded += w->bytes;
 	c->bar = 0;
+	c->has_timed_out = false;
 	if (w->has_names)
 		note_naming(c, f, w);
 }
@@ -378,6 +380,12 @@ void choice_failed(struct choice *c, const struct choice_window *w)
 {
 	uint64_t coded_us = own_us(w, w->prepare_us) + link_us(c, w->transferred);
 
+	/* Compression needs no uplink, so it goes on. */
+	if (c->has_timed_out && w->is_sending_names)
+		c->shuns_names = true;
+	else if (c->has_timed_out)
+		coded_us += own_us(w, w->futile_us);
+	c->has_timed_out = c->has_timed_out || w->futile_us > 0;
 	bar(c, MAX(BAR_GROWTH * c->bar, BAR_MIN), CHOICE_FAILED);
 	add_loss(c, (int64_t)(coded_us - link_us(c, w->bytes)), w->bytes);
 }

@@ -62,7 +62,8 @@ struct choice {
 	uint64_t coded;             /* bytes of all windows so far */
 	bool has_paid;              /* the last window */
 	bool has_found;             /* the last window with names */
-	bool shuns_names;           /* the caller sets it if names have taken too long to send */
+	bool has_timed_out;         /* a window has, and none has brought bytes since */
+	bool shuns_names;           /* they have taken too long to send, twice in a row */
 	bool was_refused;           /* since the last window that has paid */
 	enum choice_reason setback; /* why the last rest has begun */
 	int64_t loss_us;
@@ -135,8 +136,10 @@ struct choice_window {
 	uint64_t storing_us;  /* the part of that which plain bytes need too */
 	uint64_t trip_us;     /* the round trip to the sender */
 	uint64_t all_us;
-	bool is_lane;     /* others have worked at the same time */
-	bool is_given_up; /* by choice_ends_window() */
+	uint64_t futile_us;    /* it has timed out after so long, without a byte; 0: it has not */
+	bool is_sending_names; /* still, at that time */
+	bool is_lane;          /* others have worked at the same time */
+	bool is_given_up;      /* by choice_ends_window() */
 };
 
 /* Why a window with names has found too few chunks to count as a delta; or CHOICE_NO_REASON. */
@@ -160,7 +163,7 @@ void choice_coded(struct choice *c, struct choice_file *f, const struct choice_w
 bool choice_scouted(struct choice *c, struct choice_file *f, const struct choice_window *w);
 
 /* In place of both: it has got an error, was cut, or could not be decoded. The next request is
- * plain. */
+ * plain. One timeout may be an outage, so only the second in a row is held against the coding. */
 void choice_failed(struct choice *c, const struct choice_window *w);
 
 /* Likewise, but the sender has had no free coder. */

@@ -385,11 +385,11 @@ static bool check_end(struct coded *c, bool is_right)
 		trace_window(&c->plain.to, &c->window, "has found no free coder");
 		return false;
 	}
-	/* Compression needs no uplink, so it goes on. */
-	if (c->old.count > 0 && peer_request_status(r) == 0 && c->waited_us / 1000 >= PEER_SLOW_MS)
-		c->conf.choice->shuns_names = true;
-	else if (r->result == CURLE_OPERATION_TIMEDOUT && !coded_has_stalled(c))
-		c->window.prepare_us += clock_monotonic_us() - c->asked_us;
+	c->window.is_sending_names = c->old.count > 0 && peer_request_status(r) == 0 &&
+	                             c->waited_us / 1000 >= PEER_SLOW_MS;
+	if (c->window.is_sending_names ||
+		(r->result == CURLE_OPERATION_TIMEDOUT && !coded_has_stalled(c)))
+		c->window.futile_us = clock_monotonic_us() - c->asked_us;
 	bool has_worked = c->state == CODED_GIVEN_UP || (c->state != CODED_FAILED && is_right);
 	if (!has_worked || c->window.bytes == 0) {
 		choice_failed(c->conf.choice, &c->window);

@@ -496,6 +496,8 @@ static void each_plan_says_why_it_is_no_delta(void **state)
 	b.sent = 100;
 	while (plan_of(&b).kind != CHOICE_PLAIN)
 		request(&b);
+	assert_int_equal(plan_of(&b).reason, CHOICE_SLOW_UPLINK);
+	b.choice.shuns_names = false;
 	assert_int_equal(plan_of(&b).reason, CHOICE_DIFFERENT);
 	choice_failed(&b.choice, &(struct choice_window){0});
 	assert_int_equal(plan_of(&b).reason, CHOICE_FAILED);

@@ -88,7 +88,12 @@ static void take_coded_request(struct call *c, const struct peer_ask *ask)
 		server.refusals++;
 		return;
 	}
-	if (++server.windows == server.failing_window) {
+	if (++server.windows >= server.failing_window &&
+		server.windows < server.failing_window + server.silent_windows) {
+		c->status = 0;
+		return;
+	}
+	if (server.windows == server.failing_window) {
 		c->status = 500;
 		return;
 	}
@@ -288,7 +293,7 @@ static void respond(struct call *c, uint64_t share)
 	if (c->answered_ms == 0)
 		c->answered_ms = clock_ms();
 	c->request->is_paused = c->request->is_resting;
-	if (c->status == 429 && server.delays)
+	if (c->status == 0 || (c->status == 429 && server.delays))
 		time_out_if_due(c);
 	else if (c->status >= 400)
 		end_call(c, CURLE_OK);

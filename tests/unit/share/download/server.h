@@ -41,6 +41,7 @@ extern struct server {
 	uint64_t overtaken_at;   /* after so many bytes it serves another machine of the line */
 	unsigned coders;         /* it refuses further coded requests */
 	unsigned failing_window; /* the coded request with this number, from 1 on, gets an error */
+	unsigned silent_windows; /* so many from that one on get no answer instead */
 	bool delays;             /* it does not answer what it would refuse */
 	bool stalls;             /* the first request stops as soon as there is a range */
 	bool is_limited;         /* it says that it has a rate limit */

@@ -423,6 +423,23 @@ static void free_all_coders_after_a_while(void)
 	server.coders = clock_ms() >= bed.begun_ms + 800 ? CALLS : 1;
 }
 
+static void an_outage_does_not_end_the_deltas_but_a_slow_uplink_does(void **state)
+{
+	(void)state;
+	for (unsigned number = 1; number <= 2; number++) {
+		offer_update(NEAR);
+		server.failing_window = number;
+		server.silent_windows = 1;
+		assert_true(load(FROM_SHARE));
+		assert_in_range(traffic(), 0, 3 * MIB);
+	}
+	offer_update(NEAR);
+	server.failing_window = 1;
+	server.silent_windows = 2;
+	assert_true(load(FROM_SHARE));
+	assert_int_equal(bed.no_delta.reason, CHOICE_SLOW_UPLINK);
+}
+
 static void the_windows_come_back_when_coders_are_free_again(void **state)
 {
 	(void)state;
@@ -502,6 +519,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_scout_finds_the_old_bytes_behind_a_new_start),
 		cmocka_unit_test(few_coders_mean_fewer_windows_and_no_plain_bytes),
 		cmocka_unit_test(no_window_that_fails_ends_the_transfer),
+		cmocka_unit_test(an_outage_does_not_end_the_deltas_but_a_slow_uplink_does),
 		cmocka_unit_test(the_windows_come_back_when_coders_are_free_again),
 		cmocka_unit_test(a_delta_waits_a_while_for_a_coder),
 		cmocka_unit_test(one_slow_read_does_not_end_the_delta_but_a_slow_disk_does),
