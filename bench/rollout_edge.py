@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The cases of bench/rollout.py with the links of edge devices: slow, far away, or paid by the
 byte. They print lines of their own."""
+import hashlib
 import os
 import shutil
 import subprocess
@@ -10,9 +11,10 @@ import links
 from links import Bench, Host, Rack
 from rollout_case import Job, case, fetching, has, has_folder, indexed, release, running
 
-TABLE = "slow_file slow_tree far_key".split()
+TABLE = "slow_file slow_tree far_key far_holders:6".split()
 SLOW_KBIT, SLOW_RTT_MS, QUEUE_MS = 256, 50, 300
 FAR_RTT_MS = 700
+HOLDERS_RTT_MS = 80
 LOST_FILES = 10_000
 SETTLED_S, PERIOD_S = 700, 600  # by then, a follower begins a new try once in each period
 
@@ -52,6 +54,27 @@ def slow_tree(bed: Bench, count: int) -> None:
     sizes = dict(enumerate([400_000] * 3 + [1_100_000] + [200 * i for i in range(1, 85)]))
     fetch = indexed(holders[0], {f"{i:02}": size for i, size in sizes.items()})
     over_slow_link(f"{len(sizes)} files with 3 MB", holders, sum(sizes.values()), fetch, has_folder)
+
+
+@case
+def far_holders(bed: Bench, count: int) -> None:
+    """The file shrinks to half. One holder has another such file alone."""
+    holders, machine = bed.machines(count), edge_machine(bed, HOLDERS_RTT_MS)
+    files = [os.urandom(bed.size * 3 // 4).hex().encode() for _ in "12"]
+    (holders[0].shared / "alone").write_bytes(files[0])
+    for holder in holders:
+        (holder.shared / "common").write_bytes(files[1])
+    bed.share([*holders, machine])
+    costs = []
+    for name in (hashlib.sha256(data).hexdigest() for data in files):
+        received, begun = machine.traffic()[0], time.monotonic()
+        if not fetching(name)(machine) or not has(name)(machine):
+            raise SystemExit(machine.said())
+        costs.append((machine.traffic()[0] - received, time.monotonic() - begun))
+        (machine.shared / "release").unlink()
+    (one_bytes, one_seconds), (all_bytes, all_seconds) = costs
+    print(f"{count} holders, a round trip of {HOLDERS_RTT_MS} ms: {all_seconds / one_seconds:.2f} "
+          f"times the time of one, {all_bytes / one_bytes:.2f} times the bytes")
 
 
 def published(origin: Host, sizes: list[int]) -> str:

@@ -21,6 +21,7 @@
 #define BAR_MAX       ((uint64_t)256 << 20)
 #define BAR_GROWTH    16
 #define USUAL_LINK    (CHOICE_FAST / 10)
+#define GROWTH_MAX    800  /* percent; what a delta saves changes too much from window to window */
 #define FAR_BYTES     8192 /* in each round trip */
 /* From far away, in round trips: what a trial costs, and what it costs to stop ranges. A sample
  * costs that too, so it has to be worth more work. */
@@ -178,6 +179,11 @@ struct choice_range choice_old_range(const struct choice *c, const struct choice
 		clamp_offset((int64_t)(window.end + shift + margin), old_size)};
 }
 
+uint64_t choice_file_bytes(const struct choice *c, uint64_t transferred)
+{
+	return c->has_paid ? transferred * c->growth / 100 : transferred;
+}
+
 uint32_t choice_upload_ms(const struct choice *c, uint32_t names)
 {
 	uint64_t rate = MAX(c->link / UPLINK_SHARE, UPLINK_MIN);
@@ -313,6 +319,7 @@ static void note_verdict(
 	struct choice *c, struct choice_file *f, const struct choice_window *w, bool has_paid)
 {
 	c->has_paid = has_paid;
+	c->growth = MIN(100 * w->bytes / MAX(w->transferred, 1), GROWTH_MAX);
 	(void)note_trial(&f->coding, f, has_paid, w);
 	if (has_paid) {
 		c->was_refused = false;

@@ -61,6 +61,7 @@ struct choice {
 	uint64_t busy_us;           /* the work of the windows that were mostly work */
 	uint64_t coded;             /* bytes of all windows so far */
 	bool has_paid;              /* the last window */
+	uint64_t growth;            /* of that window's bytes when they were decoded, in percent */
 	bool has_found;             /* the last window with names */
 	bool has_timed_out;         /* a window has, and none has brought bytes since */
 	bool shuns_names;           /* they have taken too long to send, twice in a row */
@@ -115,6 +116,9 @@ struct choice_range {
 /* The part of the old file whose chunks are named for a window. */
 struct choice_range choice_old_range(const struct choice *c, const struct choice_file *f,
 	struct choice_range window, uint64_t old_size);
+
+/* About how many bytes of the file so many bytes on the network stand for now. */
+uint64_t choice_file_bytes(const struct choice *c, uint64_t transferred);
 
 /* How long so many names may take to send. An uplink can be much slower than its downlink. */
 uint32_t choice_upload_ms(const struct choice *c, uint32_t names);

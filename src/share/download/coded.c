@@ -105,10 +105,10 @@ void coded_free(struct coded *c)
 {
 	if (!c)
 		return;
-	if (c->queue_end > c->queue_at)
+	if (coded_kept(c) > 0)
 		trace(&c->plain.to,
 			"drops %zu kB that have arrived for the bytes from %" PRIu64 " kB on",
-			(c->queue_end - c->queue_at) / 1000, c->window.first / 1000);
+			coded_kept(c) / 1000, c->window.first / 1000);
 	old_chunks_fini(&c->old);
 	decoder_free(c->decoder);
 	free(c);
@@ -339,6 +339,11 @@ void coded_advance(struct coded *c)
 uint64_t coded_range_end(const struct coded *c)
 {
 	return c->state == CODED_SCANNING ? 0 : c->head.end;
+}
+
+size_t coded_kept(const struct coded *c)
+{
+	return c->queue_end - c->queue_at;
 }
 
 bool coded_is_refused(const struct coded *c)

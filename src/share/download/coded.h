@@ -44,6 +44,9 @@ void coded_prepare(struct coded *c);
 /* Where its range ends; 0 during the scan, which may shorten it. */
 uint64_t coded_range_end(const struct coded *c);
 
+/* The bytes of its response that have arrived, and are not decoded yet. */
+size_t coded_kept(const struct coded *c);
+
 /* Whether the sender has had no coder for it, and it has yet to ask again. */
 bool coded_is_refused(const struct coded *c);
 

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Downloads from a provider: a machine that has proved that it has the whole file. */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "share/download/download_impl.h"
 #include "sys/clock.h"
@@ -15,6 +17,10 @@ struct visit {
 	uint64_t window_ms, window_size; /* at the start of the measurement of its speed */
 	uint64_t looked_ms;
 	uint64_t transferred; /* at the start of that measurement */
+	struct windows *windows;
+	bool is_warm; /* the transfer has had time to gain speed */
+	/* Once another provider is chosen, it leaves at this time, or at this size. */
+	uint64_t leaves_ms, leaves_at;
 };
 
 /* Handles a complete file with the wrong hash: reports the provider, and discards its part. */
@@ -55,16 +61,25 @@ static uint64_t bytes_left(const struct download *d, uint64_t total)
 	return total - size;
 }
 
+static void begin_measurement(struct visit *v, uint64_t now)
+{
+	v->window_ms = now;
+	v->transferred = v->download->transferred;
+	v->window_size = v->download->verify.size;
+}
+
+/* With several windows or ranges, the file grows by only a part of what arrives. */
 static void measure(struct visit *v, uint64_t now)
 {
 	struct download *d = v->download;
+	uint64_t arrived = d->transferred - v->transferred;
 
-	lookup_measured(
-		d->lookup, &v->source->at, d->verify.size - v->window_size, now - v->window_ms);
+	if (v->windows->choice)
+		arrived = choice_file_bytes(v->windows->choice, arrived);
+	lookup_measured(d->lookup, &v->source->at, MAX(arrived, d->verify.size - v->window_size),
+		now - v->window_ms);
 	lookup_inform(d->lookup, &d->sources);
-	v->window_ms = now;
-	v->transferred = d->transferred;
-	v->window_size = d->verify.size;
+	begin_measurement(v, now);
 }
 
 /* A faster provider may have come. With the present one known, a silent directory costs little. */
@@ -97,6 +112,28 @@ static bool is_outpaced(struct visit *v, uint64_t now)
 	return sources_prefer_other(&d->sources, v->source, left, now);
 }
 
+static void begin_leaving(struct visit *v, uint64_t now)
+{
+	const struct download *d = v->download;
+	const struct provider *next = d->sources.round.chosen;
+	uint64_t kept = windows_kept(v->windows);
+	uint64_t asked = kept > 0 ? v->windows->file.asked - d->verify.size : 0;
+	char at[ADDR_TEXT_MAX];
+
+	v->windows->is_closing = true;
+	v->leaves_at = d->verify.size + asked;
+	v->leaves_ms = now + pace_drain_ms(&v->source->pace, &next->pace, asked,
+				     asked - MIN(asked, kept), now);
+	addr_format(&next->at, at);
+	trace(&v->source->at,
+		"changes to %s within %" PRIu64 " ms, because that %s (%" PRIu64
+		" kB/s here, %" PRIu64 " kB/s there; %" PRIu64 " kB to go)",
+		at, v->leaves_ms - now,
+		pace_is_known(&next->pace, now) ? "was faster" : "is not measured yet",
+		v->source->pace.rate / 1000, next->pace.rate / 1000,
+		bytes_left(d, v->source->size) / 1000);
+}
+
 /* A provider that stands in for one file says nothing about the upstream machine. */
 static void note_served(struct download *d, const struct transfer *t)
 {
@@ -112,7 +149,16 @@ static bool on_step(void *arg, const struct transfer *t)
 	note_served(v->download, t);
 	if (!download_step(v->download, t))
 		return false;
-	return now < v->window_ms + PACE_WINDOW_MS || !is_outpaced(v, now);
+	if (!v->is_warm &&
+		now >= t->begun_ms + PACE_START_TRIPS * (uint64_t)v->source->pace.trip_ms) {
+		v->is_warm = true;
+		begin_measurement(v, now);
+	}
+	bool is_due = v->is_warm && !v->windows->is_closing && now >= v->window_ms + PACE_WINDOW_MS;
+	if (is_due && is_outpaced(v, now))
+		begin_leaving(v, now);
+	return !v->windows->is_closing ||
+	       (now < v->leaves_ms && v->download->verify.size < v->leaves_at);
 }
 
 /* Another provider of a release's file may be in its line, and would refuse our position. */
@@ -188,7 +234,7 @@ static enum download_end judge(
 
 enum download_end from_provider(struct download *d, const struct sources_step *step)
 {
-	struct visit v = {d, step->source, clock_ms(), d->verify.size, clock_ms(), d->transferred};
+	struct visit v = {d, step->source, .looked_ms = clock_ms()};
 	uint64_t size = v.source->size != UINT64_MAX ? v.source->size : 0;
 	bool claims = needs_claim(d, v.source);
 	struct line_claim claim = claims ? member_claim(d->member) : (struct line_claim){0};
@@ -206,7 +252,13 @@ enum download_end from_provider(struct download *d, const struct sources_step *s
 		return DOWNLOAD_GOES_ON;
 	}
 	t.windows.choice->is_offered = v.source->has_coding;
+	v.windows = &t.windows;
+	begin_measurement(&v, clock_ms());
 	claim.if_idle = step->is_probe;
+	trace(&v.source->at,
+		"asks this provider, of %zu (in %s zone, measured at %" PRIu64 " kB/s)",
+		d->sources.round.count, v.source->is_near ? "this" : "another",
+		v.source->pace.rate / 1000);
 	sources_begin(&d->sources, v.source);
 	enum download_end end = download_transfer(d, &t, &how);
 	note_served(d, &t);

@@ -56,7 +56,8 @@ bool windows_add(struct windows *w, const struct choice_plan *plan, const struct
 
 void windows_ask_ahead(struct windows *w, struct peer_ask rest)
 {
-	if (w->count + howmany(w->restraint, RESTRAINT) >= choice_lanes(w->choice, &w->file))
+	if (w->is_closing ||
+		w->count + howmany(w->restraint, RESTRAINT) >= choice_lanes(w->choice, &w->file))
 		return;
 	rest.first = coded_range_end(lane_at(w, w->count - 1)->coded);
 	rest.continues = true;
@@ -113,6 +114,16 @@ bool windows_are_busy(const struct windows *w)
 
 	return is_scanning || coded_is_busy(windows_front(w)->coded) ||
 	       coded_is_busy(w->scout.coded);
+}
+
+uint64_t windows_kept(const struct windows *w)
+{
+	uint64_t bytes = 0;
+
+	for (size_t i = 1; i < w->count; i++)
+		bytes += choice_file_bytes(
+			w->choice, coded_kept(w->lanes[(w->front + i) % CHOICE_LANES].coded));
+	return bytes;
 }
 
 /* ---- Ending ---- */

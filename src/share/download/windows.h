@@ -20,6 +20,7 @@ struct windows {
 	struct choice_file file;
 	struct old_file old;
 	struct peer_pool *pool;
+	bool is_closing; /* the caller may set it at any time: no more windows are asked ahead */
 
 	/* Private to windows.c. */
 	struct lane {
@@ -50,6 +51,9 @@ void windows_scout(struct windows *w, const struct choice_plan *plan, struct pee
 /* Call it after each run of the pool, which must not wait while they are busy. */
 void windows_advance(struct windows *w);
 bool windows_are_busy(const struct windows *w);
+
+/* About how many bytes of the file have arrived for the windows behind the front. */
+uint64_t windows_kept(const struct windows *w);
 
 /* The window whose bytes come now. Its `coded` is NULL if there is none. */
 static inline const struct lane *windows_front(const struct windows *w)

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "share/peers/distance.h"
 #include "share/peers/lookup_impl.h"
 #include "share/peers/sources.h"
 #include "sys/thread.h"
@@ -180,7 +181,7 @@ bool lookup_lies(struct lookup *l, const struct addr *provider)
 void lookup_measured(
 	struct lookup *l, const struct addr *provider, uint64_t bytes, uint64_t took_ms)
 {
-	struct pace pace;
+	struct pace pace = {0};
 
 	pace_note(&pace, bytes, took_ms, clock_ms());
 	pthread_mutex_lock(&l->lock);
@@ -197,6 +198,7 @@ void lookup_inform(struct lookup *l, struct sources *sources)
 		one++) {
 		one->has_lied = peer_table_lies(&l->known, &one->at, now);
 		one->pace = peer_table_pace(&l->known, &one->at, now);
+		one->pace.trip_ms = distance_ms(&one->at.ip);
 	}
 	pthread_mutex_unlock(&l->lock);
 }

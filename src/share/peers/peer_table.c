@@ -136,7 +136,7 @@ struct pace peer_table_pace(
 {
 	const struct peer_table_habit h = find_habit(table, table->speeds, provider, now_ms);
 
-	return (struct pace){h.value, h.until_ms};
+	return (struct pace){.rate = h.value, .until_ms = h.until_ms};
 }
 
 void peer_table_clear(struct peer_table *table)

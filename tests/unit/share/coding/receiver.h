@@ -158,4 +158,59 @@ static inline struct choice_window lane_of(uint64_t bytes, uint64_t us)
 		.is_lane = true};
 }
 
+static inline unsigned samples_among(struct bed *b, unsigned windows)
+{
+	unsigned samples = 0;
+
+	for (unsigned i = 0; i < windows; i++)
+		samples += bytes_before(b, CHOICE_COMPRESS) > 0;
+	return samples;
+}
+
+static inline bool trial_pays(struct bed b)
+{
+	request(&b);
+	return plan_of(&b).kind == CHOICE_COMPRESS && plan_of(&b).bytes > CHOICE_TRIAL;
+}
+
+/* A window times out after five seconds. Returns the plain bytes before the next coded request. */
+static inline uint64_t times_out(struct bed *b, bool is_sending_names)
+{
+	uint64_t bytes = 0;
+
+	choice_failed(&b->choice, &(struct choice_window){.futile_us = 5 * SECOND_US,
+					  .is_sending_names = is_sending_names});
+	while (plan_of(b).kind == CHOICE_PLAIN)
+		bytes += request(b).bytes;
+	return bytes;
+}
+
+static inline uint64_t file_bytes_after(uint64_t sent)
+{
+	struct bed b = sampled_bed_of(LINK, true);
+
+	b.sent = sent;
+	request(&b);
+	return choice_file_bytes(&b.choice, 1000);
+}
+
+/* Promise 21, for a release of 100 files that neither shrink nor resemble their old versions. */
+static inline void check_futile_release(uint64_t link, uint64_t file_size, bool refuses)
+{
+	struct bed b = bed_of(link);
+	uint64_t plain_us = 0;
+
+	b.sent = 100;
+	b.copied = 0;
+	b.scan = 1 + 100 * link / (300 * MB);
+	b.sender = 100 * link / (150 * MB);
+	b.refuses = refuses;
+	for (int i = 0; i < 100; i++) {
+		for (begin_file(&b, file_size, true); b.at < file_size;)
+			request(&b);
+		plain_us += file_size * SECOND_US / link;
+		assert_in_range(b.now_us, 0, plain_us + plain_us / 20 + SECOND_US);
+	}
+}
+
 #endif

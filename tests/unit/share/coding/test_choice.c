@@ -113,15 +113,6 @@ static void only_a_small_update_needs_no_sample(void **state)
 	}
 }
 
-static unsigned samples_among(struct bed *b, unsigned windows)
-{
-	unsigned samples = 0;
-
-	for (unsigned i = 0; i < windows; i++)
-		samples += bytes_before(b, CHOICE_COMPRESS) > 0;
-	return samples;
-}
-
 static void while_work_sets_the_pace_it_samples_ever_more_rarely(void **state)
 {
 	struct bed b = sampled_bed_of(100 * MB, false);
@@ -186,10 +177,33 @@ static void names_get_time_for_a_slow_uplink_and_compression_outlives_them(void 
 	assert_int_equal(plan_of(&b).kind, CHOICE_COMPRESS);
 }
 
-static bool trial_pays(struct bed b)
+static void only_the_second_timeout_in_a_row_counts(void **state)
 {
-	request(&b);
-	return plan_of(&b).kind == CHOICE_COMPRESS && plan_of(&b).bytes > CHOICE_TRIAL;
+	(void)state;
+	for (int is_sending_names = 0; is_sending_names < 2; is_sending_names++) {
+		struct bed b = sampled_bed_of(LINK, true);
+		choice_failed(&b.choice, &(struct choice_window){0});
+		assert_in_range(times_out(&b, is_sending_names), 1, MB);
+		assert_int_equal(request(&b).kind, CHOICE_DELTA);
+		assert_in_range(times_out(&b, is_sending_names), 1, MB);
+		assert_int_equal(plan_of(&b).kind, CHOICE_DELTA);
+	}
+	struct bed b = sampled_bed_of(LINK, true), busy = b;
+	times_out(&b, true);
+	choice_failed(&b.choice, &(struct choice_window){0});
+	assert_in_range(times_out(&b, true), 1, 5 * MB);
+	assert_int_equal(plan_of(&b).reason, CHOICE_SLOW_UPLINK);
+	times_out(&busy, false);
+	assert_in_range(times_out(&busy, false), 100 * LINK, 200 * LINK);
+	assert_int_equal(plan_of(&busy).kind, CHOICE_DELTA);
+}
+
+static void wire_bytes_stand_for_as_many_as_in_the_last_window(void **state)
+{
+	(void)state;
+	assert_int_equal(file_bytes_after(50), 2000);
+	assert_int_equal(file_bytes_after(0), 8000);
+	assert_int_equal(file_bytes_after(95), 1000);
 }
 
 static void a_window_must_save_a_tenth(void **state)
@@ -354,25 +368,6 @@ static void the_round_trips_of_futile_trials_are_a_loss(void **state)
 	choice_coded(&b.choice, &b.file, &w);
 	begin_file(&b, MB, false);
 	assert_int_equal(plan_of(&b).kind, CHOICE_PLAIN);
-}
-
-/* Promise 21, for a release of 100 files that neither shrink nor resemble their old versions. */
-static void check_futile_release(uint64_t link, uint64_t file_size, bool refuses)
-{
-	struct bed b = bed_of(link);
-	uint64_t plain_us = 0;
-
-	b.sent = 100;
-	b.copied = 0;
-	b.scan = 1 + 100 * link / (300 * MB);
-	b.sender = 100 * link / (150 * MB);
-	b.refuses = refuses;
-	for (int i = 0; i < 100; i++) {
-		for (begin_file(&b, file_size, true); b.at < file_size;)
-			request(&b);
-		plain_us += file_size * SECOND_US / link;
-		assert_in_range(b.now_us, 0, plain_us + plain_us / 20 + SECOND_US);
-	}
 }
 
 static void futile_coding_costs_at_most_a_twentieth_and_a_second(void **state)
@@ -666,6 +661,8 @@ UNIT_MAIN()
 		cmocka_unit_test(no_window_is_made_short_to_align_it),
 		cmocka_unit_test(a_very_slow_link_gets_fewer_names_at_a_time),
 		cmocka_unit_test(names_get_time_for_a_slow_uplink_and_compression_outlives_them),
+		cmocka_unit_test(only_the_second_timeout_in_a_row_counts),
+		cmocka_unit_test(wire_bytes_stand_for_as_many_as_in_the_last_window),
 		cmocka_unit_test(a_window_must_save_a_tenth),
 		cmocka_unit_test(its_work_must_take_less_than_the_plain_bytes),
 		cmocka_unit_test(waiting_and_storing_are_no_work),

@@ -26,6 +26,8 @@ static struct bed {
 	unsigned connections;   /* at most */
 	struct ratelimit limit; /* the model does not apply it */
 	uint64_t most_ms;       /* the test ends the transfer then */
+	uint64_t closes_at; /* at this size it lets the windows finish, and ends there; 0: never */
+	uint64_t kept;      /* by the windows, when it began to close */
 
 	/* These reads of the old file take a second each. */
 	unsigned first_slow_read, last_slow_read, reads;
@@ -76,7 +78,15 @@ static const char *has_room(void *arg, uint64_t total)
 
 static bool is_in_time(void *arg, const struct transfer *t)
 {
-	(void)arg, (void)t;
+	struct windows *w = arg;
+
+	if (bed.closes_at != 0 && t->verify->size >= bed.closes_at && !w->is_closing) {
+		w->is_closing = true;
+		bed.closes_at = w->file.asked;
+		bed.kept = windows_kept(w);
+	}
+	if (w->is_closing && t->verify->size >= bed.closes_at)
+		return false;
 	return clock_ms() < bed.begun_ms + bed.most_ms;
 }
 
@@ -137,7 +147,7 @@ static bool load(enum source source)
 	struct verify verify;
 	struct url_request url = {.hop = &hop, .verify = &verify};
 	struct transfer t = {&pool, &verify, &width, .url = source == FROM_URL ? &url : NULL,
-		.may_wait = source == FROM_MEMBER, .step = is_in_time};
+		.may_wait = source == FROM_MEMBER, .step = is_in_time, .arg = &t.windows};
 
 	if (bed.is_coding)
 		t.windows = (struct windows){&bed.choice, {server.size, .has_old = bed.old_fd != 0},
@@ -336,6 +346,19 @@ static void an_update_is_a_delta_from_far_away_and_through_a_queue(void **state)
 	}
 }
 
+static void windows_that_may_finish_waste_nothing(void **state)
+{
+	(void)state;
+	offer(FAR);
+	make_text(0, LARGE);
+	server.link = server.each /= 10;
+	bed.closes_at = 4 * MIB;
+	assert_false(load(FROM_SHARE));
+	assert_in_range(bed.kept, 6 * MIB, 16 * MIB);
+	assert_in_range(bed.size, 24 * MIB, LARGE - 8 * MIB);
+	assert_in_range(server.sent, 0, bed.size * 55 / 100);
+}
+
 static void windows_and_scouts_keep_to_the_number_of_connections(void **state)
 {
 	(void)state;
@@ -513,6 +536,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_near_machine_sends_a_delta_or_compresses_on_one_connection),
 		cmocka_unit_test(under_a_rate_limit_a_far_delta_has_one_connection),
 		cmocka_unit_test(an_update_is_a_delta_from_far_away_and_through_a_queue),
+		cmocka_unit_test(windows_that_may_finish_waste_nothing),
 		cmocka_unit_test(windows_and_scouts_keep_to_the_number_of_connections),
 		cmocka_unit_test(what_does_not_shrink_comes_as_fast_as_without_coding),
 		cmocka_unit_test(from_far_away_a_shift_costs_only_the_new_bytes),

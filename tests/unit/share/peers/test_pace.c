@@ -6,7 +6,7 @@
 
 static void others_are_tried_while_much_is_left(void **state)
 {
-	struct pace current, others[2] = {{0}};
+	struct pace current = {0}, others[2] = {{0}};
 
 	(void)state;
 	pace_note(&current, MB, 1000, 5000);
@@ -19,7 +19,7 @@ static void others_are_tried_while_much_is_left(void **state)
 
 static void it_goes_back_only_to_a_clearly_quicker_one(void **state)
 {
-	struct pace current, other;
+	struct pace current = {0}, other = {0};
 
 	(void)state;
 	pace_note(&current, MB, 1000, 5000);
@@ -30,6 +30,34 @@ static void it_goes_back_only_to_a_clearly_quicker_one(void **state)
 	pace_note(&other, MB, 500, 5000);
 	assert_int_equal(pace_choose(&current, &other, 1, MB, 2000, 5000), 0);
 	assert_int_equal(pace_choose(&current, &other, 1, 100 * MB, 2000, 5000), 0);
+}
+
+static void a_far_provider_has_to_be_worth_its_start(void **state)
+{
+	struct pace current = {0}, others[2] = {{.trip_ms = 80}, {.trip_ms = 80}};
+
+	(void)state;
+	pace_note(&current, MB, 1000, 5000);
+	assert_int_equal(pace_choose(&current, others, 2, 17 * MB, 2000, 5000), 2);
+	assert_int_equal(pace_choose(&current, others, 2, 19 * MB, 2000, 5000), 0);
+	others[1].trip_ms = 0;
+	assert_int_equal(pace_choose(&current, others, 2, 3 * MB, 2000, 5000), 1);
+	pace_note(&others[0], 2 * MB, 1000, 5000);
+	assert_int_equal(pace_choose(&current, others, 1, 3 * MB, 2000, 5000), 1);
+	assert_int_equal(pace_choose(&current, others, 1, 4 * MB, 2000, 5000), 0);
+}
+
+static void windows_may_finish_unless_they_come_sooner_from_elsewhere(void **state)
+{
+	struct pace current = {0}, next = {0};
+
+	(void)state;
+	pace_note(&current, MB, 1000, 5000);
+	assert_in_range(pace_drain_ms(&current, &next, 20 * MB, 9 * MB, 5000), 9990, 10000);
+	assert_int_equal(pace_drain_ms(&current, &next, 20 * MB, 11 * MB, 5000), 0);
+	pace_note(&next, 10 * MB, 1000, 5000);
+	assert_in_range(pace_drain_ms(&current, &next, 20 * MB, MB, 5000), 1990, 2000);
+	assert_int_equal(pace_drain_ms(&current, &next, 20 * MB, 3 * MB, 5000), 0);
 }
 
 static void a_slow_link_costs_one_change_a_minute(void **state)
@@ -50,6 +78,8 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(others_are_tried_while_much_is_left),
 		cmocka_unit_test(it_goes_back_only_to_a_clearly_quicker_one),
+		cmocka_unit_test(a_far_provider_has_to_be_worth_its_start),
+		cmocka_unit_test(windows_may_finish_unless_they_come_sooner_from_elsewhere),
 		cmocka_unit_test(a_slow_link_costs_one_change_a_minute),
 	};
 
