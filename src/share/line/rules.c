@@ -84,6 +84,18 @@ bool line_beats(const struct line_place *rival, const struct line_place *asker)
 	return is_behind(rival, asker) ? knows_of(rival, asker) : !knows_of(asker, rival);
 }
 
+void line_turn_take(struct line_turn *t, const struct line_place *asker, uint64_t now_ms)
+{
+	if (asker->line != 0 && !asker->is_probe && !asker->is_leaf)
+		*t = (struct line_turn){*asker, now_ms};
+}
+
+/* A leaf gets the same ticket again, so it would use up its joins if that member has gone. */
+bool line_turn_beats(const struct line_turn *t, const struct line_place *asker, uint64_t now_ms)
+{
+	return !asker->is_leaf && now_ms < t->ms + LINE_TURN_MS && line_beats(&t->place, asker);
+}
+
 enum line_answer line_admit(
 	const struct line_status *self, const struct line_place *asker, bool is_beaten)
 {

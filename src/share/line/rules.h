@@ -48,6 +48,7 @@
 #define LINE_BEAT_MS  250 /* a download reports to its dht share at least this often */
 /* the upstream machine is dead after so long without a byte or a status */
 #define LINE_DEAD_MS  1500
+#define LINE_TURN_MS  2000 /* a reader that is idle for so long no longer blocks others */
 #define LINE_QUIET_MS 1000 /* a head that gets no request for this long starts a new line */
 
 /* A position in a line. Positions are ordered by group, and then by number. dht 0.3.0 sends no
@@ -157,8 +158,20 @@ enum line_answer {
 /* Whether the machine at `rival` is served rather than the one at `asker`. */
 bool line_beats(const struct line_place *rival, const struct line_place *asker);
 
+/* The last member that a machine has admitted. It counts as being served for LINE_TURN_MS more,
+ * because a transfer begins with short requests. The kernel takes each of their responses at once,
+ * so no rival would ever meet them. Initialize it with zeros. */
+struct line_turn {
+	struct line_place place;
+	uint64_t ms;
+};
+
+/* Call it when a request is admitted. */
+void line_turn_take(struct line_turn *t, const struct line_place *asker, uint64_t now_ms);
+bool line_turn_beats(const struct line_turn *t, const struct line_place *asker, uint64_t now_ms);
+
 /* Decides whether to serve a downstream machine, at the start and again for each chunk. is_beaten:
- * line_beats() holds for a machine that is being served. */
+ * line_beats() holds for a machine that is being served, or line_turn_beats() does. */
 enum line_answer line_admit(
 	const struct line_status *self, const struct line_place *asker, bool is_beaten);
 

@@ -18,10 +18,9 @@
 #include "sys/fd.h"
 #include "sys/thread.h"
 
-#define WAIT_MS   100 /* how often a waiting stream checks that its client is still there */
-#define LAG_MS    3   /* how often it looks at a part that lags behind its status */
-#define WARN_MS   60000
-#define ACTIVE_MS 2000 /* a reader that is idle for so long no longer blocks others */
+#define WAIT_MS 100 /* how often a waiting stream checks that its client is still there */
+#define LAG_MS  3   /* how often it looks at a part that lags behind its status */
+#define WARN_MS 60000
 /* The line of a release is quiet while its first member syncs a file. */
 #define RELEASE_QUIET_MS 5000
 #define RENAMED_MS       2000 /* for the shared folders to find a release's renamed files */
@@ -59,8 +58,7 @@ struct upload {
 	uint64_t told_ms;          /* when the download last reported */
 	struct arrivals *arrivals; /* of a release: its latest files; or NULL */
 	bool is_release;
-	struct line_place last_reader; /* of a release: it is between two files now */
-	uint64_t last_read_ms;
+	struct line_turn turn;
 	struct stat complete; /* the file's stat when the role became LINE_WHOLE */
 };
 
@@ -311,7 +309,7 @@ static void note_progress(struct upload *u, uint64_t now)
 
 static bool is_active(const struct reader *r, uint64_t now)
 {
-	return now < r->read_ms + ACTIVE_MS;
+	return now < r->read_ms + LINE_TURN_MS;
 }
 
 static bool is_beaten(const struct upload *u, const struct line_place *asker, uint64_t now)
@@ -321,14 +319,14 @@ static bool is_beaten(const struct upload *u, const struct line_place *asker, ui
 		if (is_active(r, now) && line_beats(&r->place, asker))
 			return true;
 	}
-	return now < u->last_read_ms + ACTIVE_MS && line_beats(&u->last_reader, asker);
+	return line_turn_beats(&u->turn, asker, now);
 }
 
 /* Whether the file is being sent to a machine outside the line with the id `line`. If line is 0,
  * any machine counts. */
 static bool is_busy(const struct upload *u, uint64_t line, uint64_t now)
 {
-	if (u->is_release && u->last_reader.line != line && now < u->last_read_ms + ACTIVE_MS)
+	if (u->is_release && u->turn.place.line != line && now < u->turn.ms + LINE_TURN_MS)
 		return true;
 	for (struct link *l = u->readers.next; l != &u->readers; l = l->next) {
 		const struct reader *r = container_of(l, struct reader, link);
@@ -443,8 +441,8 @@ static void reader_close(void *arg)
 		struct uploads *all = r->file->uploads;
 		pthread_mutex_lock(&all->lock);
 		note_progress(r->line, clock_ms());
-		if (line_is_same_place(&r->line->last_reader, &r->place))
-			r->line->last_read_ms = r->read_ms;
+		if (line_is_same_place(&r->line->turn.place, &r->place))
+			r->line->turn.ms = r->read_ms;
 		r->file->users--;
 		link_remove(&r->link);
 		pthread_mutex_unlock(&all->lock);
@@ -466,10 +464,8 @@ static enum line_answer admit_new(struct reader *r)
 
 	u->used_ms = r->read_ms = clock_ms();
 	enum line_answer answer = admit(r, r->read_ms);
-	if (answer == LINE_SERVE && u->is_release && !r->place.is_probe && !r->place.is_leaf) {
-		u->last_reader = r->place;
-		u->last_read_ms = r->read_ms;
-	}
+	if (answer == LINE_SERVE)
+		line_turn_take(&u->turn, &r->place, r->read_ms);
 	return answer;
 }
 

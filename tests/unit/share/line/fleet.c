@@ -11,6 +11,7 @@
 #define SILENT_MS   1500      /* a join at a machine that does not answer takes so long */
 #define SLOW_MS     5000      /* and a request to a provider */
 #define PART        100000000 /* so many bytes shrink alike */
+#define OPENING_USE 75        /* percent of a link that short requests use */
 #define DECODE_RATE 1000000   /* bytes per ms */
 
 static struct addr address_of(int i)
@@ -166,9 +167,10 @@ static bool answers(const struct fleet *f, int from, int to)
 static bool is_beaten(const struct fleet *f, int source, const struct line_place *asker)
 {
 	for (int r = f->m[source].first_reader; r != NOBODY; r = f->m[r].next_reader)
-		if (f->m[r].source == source && line_beats(&f->m[r].status.place, asker))
+		if (f->m[r].source == source && f->now >= f->m[r].opened_ms &&
+			line_beats(&f->m[r].status.place, asker))
 			return true;
-	return false;
+	return line_turn_beats(&f->m[source].served, asker, f->now);
 }
 
 /* An old machine reads only the number of a claim. */
@@ -307,6 +309,8 @@ static struct peer_error ask(struct fleet *f, int i, int source)
 	if (answer != LINE_SERVE)
 		return (struct peer_error){at, PEER_ERR_STATUS, statuses[answer]};
 	f->m[i].source = source;
+	f->m[i].opened_ms = f->now + f->conf.opening_ms;
+	line_turn_take(&f->m[source].served, place, f->now);
 	begin_window(f, &f->m[i], &f->m[source]);
 	return (struct peer_error){at, PEER_ERR_NONE, 0};
 }
@@ -481,7 +485,8 @@ static void receive(struct fleet *f, struct machine *m, struct machine *source)
 		percent = percent_at(m->size);
 		bytes = least(bytes, least(window_rest, DECODE_RATE * f->conf.tick_ms));
 	}
-	bytes = least(bytes, link_share(f, m, source) * 100 / percent);
+	uint64_t used = f->now < m->opened_ms ? OPENING_USE : 100;
+	bytes = least(bytes, link_share(f, m, source) * used / percent);
 	if (bytes == window_rest)
 		begin_window(f, m, source);
 	if (m->rack != source->rack)

@@ -27,6 +27,8 @@ struct fleet_conf {
 	uint64_t shard_ms;   /* a machine's pause after each, to sync it and ask for the next */
 	bool is_coded;
 	uint64_t scan_ms; /* a machine's pause before each coded window, to scan its old file */
+	/* For so long a transfer has only short requests, which its source does not see running. */
+	uint64_t opening_ms;
 };
 
 enum fleet_fault {
@@ -63,6 +65,8 @@ struct machine {
 	struct line_status status; /* as its dht share has it */
 	uint64_t size, done_ms, sent, told_ms, pause_ms;
 	uint64_t transferred, scanned_ms; /* its bytes on the wire; the end of its scan */
+	uint64_t opened_ms;               /* the end of its short requests */
+	struct line_turn served;          /* by its dht share */
 	uint64_t blocked_ms;              /* it sleeps, or waits for a response, until then */
 	uint64_t byte_ms;                 /* when its request began, or last brought a byte */
 	int polled;                       /* whose status it waits for, */

@@ -81,6 +81,23 @@ static void one_fault_at_any_place_costs_little(void **state)
 	}
 }
 
+/* If an overtaken machine went on beside the one that has overtaken it, both would get half, take
+ * their source for slow, and overtake that too. */
+static void short_requests_displace_a_machine_too(void **state)
+{
+	struct fleet_conf conf = slow_links;
+
+	(void)state;
+	conf.opening_ms = 1000;
+	for (int i = HEADS; i < HEADS + 12; i++)
+		for (int queues = 0; queues < 2; queues++) {
+			struct fleet *f = fleet_new(&conf, 12, 1, 1);
+			f->m[i].up = SPEED / 8;
+			f->m[i].queues = queues;
+			finishes_within(f, 135, 130);
+		}
+}
+
 static void a_long_line_is_left_in_peace(void **state)
 {
 	struct fleet *f = fleet_new(&slow_links, 1000, 1, 1);
@@ -331,6 +348,7 @@ UNIT_MAIN()
 		cmocka_unit_test(all_at_once_take_one_download),
 		cmocka_unit_test(late_comers_are_not_slower),
 		cmocka_unit_test(one_fault_at_any_place_costs_little),
+		cmocka_unit_test(short_requests_displace_a_machine_too),
 		cmocka_unit_test(a_long_line_is_left_in_peace),
 		cmocka_unit_test(each_live_machine_finishes),
 		cmocka_unit_test(few_machines_give_up_on_lines),

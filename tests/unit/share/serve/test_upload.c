@@ -79,6 +79,24 @@ static void readers_go_when_they_are_passed_or_the_place_changes(void **state)
 	upload_close(p);
 }
 
+static void a_short_request_passes_a_reader_too(void **state)
+{
+	struct upload *p = member(LINE_MEMBER, 4);
+	struct http_stream passed, s;
+
+	(void)state;
+	assert_int_equal(ask(7, 3, false, &passed), 200);
+	assert_int_equal(ask(7, 4, false, &s), 200);
+	s.close(s.arg);
+	assert_int_equal(take(&passed, 0), -1);
+	passed.close(passed.arg);
+	assert_int_equal(ask(7, 3, false, &passed), LINE_HTTP_PASSED);
+	test_clock_advance(UINT64_C(1000) * LINE_TURN_MS);
+	assert_int_equal(ask(7, 3, false, &s), 200);
+	s.close(s.arg);
+	upload_close(p);
+}
+
 static void a_whole_part_lingers(void **state)
 {
 	/* Any file that has a name will do: a deleted one does not linger. */
@@ -215,6 +233,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		CASE(a_part_is_sent_as_far_as_it_has_come),
 		CASE(readers_go_when_they_are_passed_or_the_place_changes),
+		CASE(a_short_request_passes_a_reader_too),
 		CASE(a_whole_part_lingers),
 		CASE(a_quiet_or_spoiled_line_is_not_continued),
 		CASE(a_file_has_one_part),
