@@ -146,6 +146,9 @@ void line_joined(struct line_joins *j, const struct line_place *was, const struc
 
 bool line_is_same_place(const struct line_place *a, const struct line_place *b);
 
+/* For two positions of one line. */
+bool line_is_behind(const struct line_place *a, const struct line_place *b);
+
 /* ---- The upstream side: serving a request for bytes ---- */
 
 enum line_answer {

@@ -61,6 +61,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/publish/test_plan_jobs.c \
 	tests/unit/share/channel/test_record.c \
 	tests/unit/share/line/test_rules.c tests/unit/share/line/scene.h \
+	tests/unit/share/line/test_rules_place.c \
 	tests/unit/share/line/test_member.c tests/unit/share/line/one_member.h \
 	tests/unit/share/line/test_member_join.c \
 	tests/unit/share/line/test_member_report.c \

@@ -8,7 +8,8 @@
 
 static const struct line_ticket ticket = {{.line = 7, .number = 5}, 1000000000, 1, {{.port = 1}}};
 
-#define MB UINT64_C(1000000)
+#define PLACE(...) (&(struct line_place){.line = 7, __VA_ARGS__})
+#define MB         UINT64_C(1000000)
 
 /* A member and its source at constant speeds. What is left out is 0, or as noted. */
 struct scene {
