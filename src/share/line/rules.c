@@ -23,7 +23,7 @@
 #define HEAD_LAGS  3  /* measurements in a row, if the source is a head */
 #define QUEUE_MS   50 /* extra round-trip time that jitter does not explain */
 #define FUTILE_MAX 2
-#define SLOW_MS    20000 /* how long a machine considers its own link slow */
+#define SLOW_MS    20000 /* how long a machine remembers that its own link seemed slow */
 #define PROBE_S    10    /* with more download time left, overtaking as a test is worth its cost */
 #define LEAF_S     3
 /* Round trips: until a new connection has its first response, until the first member has its first
@@ -260,10 +260,13 @@ static bool has_own_queue(const struct line_watch *w)
 /* Whether this machine is the slow one. Without queueing delay, a slow sender and a slow receiver
  * look the same. But if FUTILE_MAX consecutive other sources were not much faster, the receiver is
  * slow. */
-static bool has_proved_slow(struct line_watch *w, uint64_t rate)
+static bool has_proved_slow(struct line_watch *w, uint64_t rate, uint64_t now_ms)
 {
+	if (now_ms > w->futile_ms + SLOW_MS)
+		w->futile = 0;
 	if (w->left_rate == 0)
 		return false;
+	w->futile_ms = now_ms;
 	w->futile = 2 * rate < 3 * w->left_rate ? w->futile + 1 : 0;
 	w->left_rate = 0;
 	return w->futile >= FUTILE_MAX;
@@ -456,7 +459,7 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	/* If both may send only so fast, nobody gains when they change places. */
 	if (w->is_sender_limited && w->source.rate_limit > 0 && 2 * rate > w->source.rate_limit)
 		return line_decide(w, LINE_STAY, "both machines have a limit for sending");
-	if (has_proved_slow(w, rate))
+	if (has_proved_slow(w, rate, now->ms))
 		return call_self_slow(w, now->ms, "other sources were no faster");
 	if (lags && !is_far(w) && is_own_fault(w, rate))
 		return call_self_slow(w, now->ms, "it lags, and its own link is full");

@@ -217,6 +217,7 @@ struct line_watch {
 	unsigned doubts;    /* consecutive measurements that suggest overtaking as a test */
 	unsigned lags;      /* consecutive measurements in which it has not kept up */
 	unsigned futile;    /* consecutive moves up that have brought no speedup */
+	uint64_t futile_ms; /* when the last of them was judged */
 	uint64_t left_rate; /* wire bytes per second from the previous, slow source; 0: none */
 	uint64_t slow_until_ms;
 	enum line_reason reason; /* for the next join */

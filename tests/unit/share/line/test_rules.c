@@ -338,6 +338,21 @@ static void two_futile_moves_show_that_the_own_link_is_slow(void **state)
 	EXPECT(STAYS, IN_STEP, .w = {.futile = s.w.futile, .left_rate = MB / 2});
 }
 
+static unsigned futile_after(uint64_t for_ms)
+{
+	struct scene s = {IN_STEP, .w.left_rate = MB, .for_ms = for_ms};
+
+	assert_int_equal(play(&s), STAYS);
+	return s.w.futile;
+}
+
+static void a_futile_move_is_forgotten(void **state)
+{
+	(void)state;
+	assert_int_equal(futile_after(21000), 1);
+	assert_int_equal(futile_after(22000), 0);
+}
+
 static void a_slow_machine_stays_for_a_while_and_then_probes(void **state)
 {
 	(void)state;
@@ -573,6 +588,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_lasting_queue_shows_that_the_own_link_is_slow),
 		cmocka_unit_test(after_a_futile_move_a_brief_queue_is_enough),
 		cmocka_unit_test(two_futile_moves_show_that_the_own_link_is_slow),
+		cmocka_unit_test(a_futile_move_is_forgotten),
 		cmocka_unit_test(a_slow_machine_stays_for_a_while_and_then_probes),
 		cmocka_unit_test(a_known_narrow_link_is_probed_only_if_it_gets_much_slower),
 		cmocka_unit_test(a_source_that_is_known_to_be_slow_needs_no_probe),
