@@ -52,7 +52,7 @@ static void begin_watch(struct line_watch *w, uint64_t now_ms)
 	w->source_ms = w->window.ms = 0;
 	w->doubts = w->lags = 0;
 	w->source = (struct line_status){0};
-	w->grown = sample_at(w, now_ms);
+	w->begun = w->grown = sample_at(w, now_ms);
 }
 
 static bool was_skipped(const struct line_watch *w, const struct addr *machine)
@@ -101,7 +101,8 @@ static void return_from_probe(struct line_watch *w)
 {
 	w->ticket.place.is_probe = false;
 	w->at = w->probe_from;
-	w->narrow_rate = w->probe_rate;
+	if (!w->is_near_probe)
+		w->narrow_rate = w->probe_rate;
 }
 
 void line_move_up(struct line_watch *w, uint64_t now_ms)
@@ -272,13 +273,16 @@ static bool has_proved_slow(struct line_watch *w, uint64_t rate, uint64_t now_ms
 	return w->futile >= FUTILE_MAX;
 }
 
-/* A source that keeps bytes back, until those before them have come, is faster than it seems. */
-static uint64_t seconds_left_at(const struct line_watch *w, uint64_t file_rate, uint64_t wire_rate)
+/* From a far head the source gets several windows at once, and can pass on only the first. So its
+ * best speed on the wire counts, for bytes that shrink as those so far. */
+static uint64_t seconds_left_at(const struct line_watch *w, uint64_t file_rate)
 {
-	uint64_t factor = w->trip_ms >= CHOICE_FAR_MS ? w->source.wire_rate / (wire_rate + 1) : 1;
+	uint64_t percent = 100 * beyond(w->size, w->begun.own) /
+	                   (beyond(w->transferred, w->begun.own_wire) + 1);
+	uint64_t far_rate = w->trip_ms >= CHOICE_FAR_MS ? w->source.top_wire_rate * percent / 100
+	                                                : 0;
 
-	return beyond(w->ticket.total, w->size) /
-	       (file_rate * MIN(MAX(factor, 1), CHOICE_LANES) + 1);
+	return beyond(w->ticket.total, w->size) / (MAX(file_rate, far_rate) + 1);
 }
 
 /* Whether to overtake the upstream machine as a test. If it has the whole file, or downloads from a
@@ -400,6 +404,7 @@ static enum line_verdict begin_probe(struct line_watch *w, uint64_t rate)
 	if (w->narrow_rate > 0 && FAR_FACTOR * rate >= w->narrow_rate)
 		return line_decide(w, LINE_STAY, "a probe has found nothing faster");
 	w->ticket.place.is_probe = true;
+	w->is_near_probe = false;
 	w->probe_from = w->at;
 	w->probe_rate = rate + 1;
 	return line_decide(w, LINE_MOVE_UP, "it probes whether the next machine is faster");
@@ -413,10 +418,21 @@ static enum line_verdict yield(struct line_watch *w, uint64_t narrow_rate, const
 	return line_decide(w, LINE_TO_END, why);
 }
 
+static unsigned warm_measurements(const struct line_watch *w)
+{
+	return WARM_TRIPS * w->trip_ms / 1000;
+}
+
 static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 {
-	if (2 * rate < 3 * w->probe_rate) {
+	bool is_faster = 2 * rate >= 3 * w->probe_rate;
+
+	if (!is_faster && w->doubts++ < warm_measurements(w))
+		return line_decide(w, LINE_STAY, "the probe may still gain speed");
+	if (!is_faster) {
 		return_from_probe(w);
+		if (w->is_near_probe)
+			return line_decide(w, LINE_AGAIN, "the probed machine was no faster");
 		return yield(w, w->probe_rate, "the probed machine was no faster");
 	}
 	w->ticket.place.is_probe = false;
@@ -425,13 +441,26 @@ static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 	return line_decide(w, LINE_AGAIN, "the probed machine is faster");
 }
 
+/* A first member with a near head loses nothing if it is overtaken, and a probe would get only half
+ * of the head's link. */
+static enum line_verdict test_front(struct line_watch *w, uint64_t rate)
+{
+	w->has_tried = true;
+	if (!is_far(w) && w->trip_ms < CHOICE_FAR_MS)
+		return overtake(w, "it tests the front of the line");
+	enum line_verdict verdict = begin_probe(
+		w, is_far(w) ? rate : MAX(rate, w->source.top_wire_rate));
+	w->is_near_probe = !is_far(w);
+	return verdict;
+}
+
 /* Compares the progress of the upstream machine with ours since the measurement began, and decides
  * whether to stay. */
 static enum line_verdict judge_speed(struct line_watch *w, const struct line_sample *now)
 {
 	uint64_t file_rate = per_second(w->window.own, now->own, receiving_ms(w, now));
 	uint64_t rate = per_second(w->window.own_wire, now->own_wire, receiving_ms(w, now));
-	uint64_t seconds_left = seconds_left_at(w, file_rate, rate);
+	uint64_t seconds_left = seconds_left_at(w, file_rate);
 	bool lags = is_lagging(w, now, file_rate, rate);
 
 	w->judged_rate = rate;
@@ -483,10 +512,9 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	/* Wait for a second such measurement: during the first, the upstream machine may have fixed
 	 * the bottleneck itself. */
 	w->doubts = is_worth_a_probe(w, seconds_left) ? w->doubts + 1 : 0;
-	if (w->doubts < 2 + WARM_TRIPS * w->trip_ms / 1000)
+	if (w->doubts < 2 + warm_measurements(w))
 		return line_decide(w, LINE_STAY, "it keeps up");
-	w->has_tried = true;
-	return is_far(w) ? begin_probe(w, rate) : overtake(w, "it tests the front of the line");
+	return test_front(w, rate);
 }
 
 /* Whether the upstream machine does not answer, or its dht share answers for a download that has

@@ -26,7 +26,7 @@
  * bytes.
  *
  * From a far head the first member gets its bytes late, and in bursts. To overtake it discards all
- * that is under way, so the others have more patience.
+ * that is under way, so the others have more patience, and test it only with a probe.
  *
  * A line has no length limit: a branch would halve the speed of both parts, while one more machine
  * adds only milliseconds. A head with LINE_LONG members sends newcomers to other holders of the
@@ -225,6 +225,7 @@ struct line_watch {
 	uint32_t depth;
 	size_t probe_from;    /* during a probe: the index of the source to return to */
 	uint64_t probe_rate;  /* the speed from that source */
+	bool is_near_probe;   /* that source is in this zone, so no narrow link is in doubt */
 	uint64_t narrow_rate; /* the speed that a probe could not improve on; 0: none */
 	/* the machines that it has overtaken, and skips in further tickets for this position */
 	struct addr skipped[LINE_BEFORE];
@@ -237,7 +238,8 @@ struct line_watch {
 	struct line_sample {
 		uint64_t ms, own, theirs;
 		uint64_t own_wire, their_wire, prepared_ms;
-	} window, grown, metered; /* at the start of a comparison, the last progress, of `rate` */
+	} begun, window, grown, metered; /* at the start of the watch, of a comparison, the last
+	                                    progress, of `rate` */
 	struct line_status source;
 	uint32_t rtt_ms[2];    /* round-trip times of the last two status polls; 0: none yet */
 	uint32_t least_rtt_ms; /* the shortest to a source in another zone; 0: none yet */

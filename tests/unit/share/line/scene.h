@@ -25,7 +25,7 @@ struct scene {
 	struct line_status source; /* a LINE_MEMBER */
 };
 
-enum outcome { STAYS, OVERTAKES, PROBES, KEEPS_PROBED, IS_SLOW, YIELDS, LEAVES };
+enum outcome { STAYS, OVERTAKES, PROBES, KEEPS_PROBED, RETURNS, IS_SLOW, YIELDS, LEAVES };
 
 static inline enum outcome play(struct scene *s)
 {
@@ -38,6 +38,7 @@ static inline enum outcome play(struct scene *s)
 	if (s->source.role == LINE_JOINING)
 		s->source.role = LINE_MEMBER;
 	line_follow(&s->w, &t, s->had, 1000);
+	s->w.at = s->place.is_probe; /* the head, behind the ticket's only machine */
 	for (uint64_t ms = 0; ms <= for_ms && verdict == LINE_STAY; ms += 500) {
 		s->w.transferred = (s->own_wire ? s->own_wire : s->own) * ms / 1000;
 		s->w.prepared_ms = s->preparing_ms * ms / 1000;
@@ -49,7 +50,7 @@ static inline enum outcome play(struct scene *s)
 	switch (verdict) {
 	case LINE_MOVE_UP: return s->w.ticket.place.is_probe ? PROBES : OVERTAKES;
 	case LINE_TO_END: return s->w.reason == LINE_SLOW ? IS_SLOW : YIELDS;
-	case LINE_AGAIN: return KEEPS_PROBED;
+	case LINE_AGAIN: return s->w.skipped_count > 0 ? KEEPS_PROBED : RETURNS;
 	case LINE_LEAVE: return LEAVES;
 	default: return STAYS;
 	}

@@ -285,6 +285,22 @@ static void a_narrow_link_is_slow_and_leads_to_another_zone(void **state)
 
 /* ---- The verdict on a source ---- */
 
+static void a_verdict_comes_with_its_reason_and_its_inputs(void **state)
+{
+	struct scene s = {LAGGING, .rtt_ms = {7, 7}, .source = {.rate = 10 * MB, .rtt_ms = 3}};
+	const struct line_judgement *j = &s.w.judgement;
+
+	(void)state;
+	assert_int_equal(play(&s), OVERTAKES);
+	assert_true(j->number == 1 && j->verdict == LINE_MOVE_UP && j->source.port == 1);
+	assert_string_equal(j->why, "the source passes the file on too slowly");
+	assert_true(j->rate == MB && j->source_rate == 10 * MB && j->lag == 9 * MB);
+	assert_true(j->rtt_ms[0] == 7 && j->source_rtt_ms == 3);
+	s = (struct scene){IN_STEP, .place.is_probe = true, .w.head.port = 99};
+	assert_int_equal(play(&s), KEEPS_PROBED);
+	assert_int_equal(j->source.port, 99);
+}
+
 static void a_small_lag_is_tolerated(void **state)
 {
 	(void)state;
@@ -551,19 +567,54 @@ static void the_first_member_is_tested_once_it_has_had_time_to_gain_speed(void *
 {
 	(void)state;
 	EXPECT(STAYS, IN_STEP, FIRST, .w.trip_ms = 80);
-	EXPECT(OVERTAKES, IN_STEP, FIRST, .w.trip_ms = 80, .for_ms = 4000);
+	EXPECT(PROBES, IN_STEP, FIRST, .w.trip_ms = 80, .for_ms = 4000);
 }
 
-#define KEEPS_BACK(factor) IN_STEP, FIRST, .their_wire = MB, .source.wire_rate = (factor)*MB + 9
+#define KEEPS_BACK(factor)                                                                         \
+	IN_STEP, FIRST, .their_wire = MB, .source.top_wire_rate = (factor)*MB, .for_ms = 2000
 
 static void the_bytes_that_it_keeps_back_count_for_its_speed(void **state)
 {
 	(void)state;
 	EXPECT(OVERTAKES, KEEPS_BACK(4), .total = 40 * MB);
 	EXPECT(STAYS, KEEPS_BACK(4), .total = 40 * MB, .w.trip_ms = 3);
-	EXPECT(OVERTAKES, KEEPS_BACK(2), .total = 40 * MB, .w.trip_ms = 3);
-	EXPECT(OVERTAKES, KEEPS_BACK(9), .total = 60 * MB, .w.trip_ms = 3);
+	EXPECT(PROBES, KEEPS_BACK(2), .total = 40 * MB, .w.trip_ms = 3);
+	EXPECT(STAYS, KEEPS_BACK(2), .own_wire = MB / 2, .total = 40 * MB, .w.trip_ms = 3);
 	EXPECT(STAYS, KEEPS_BACK(0), .total = 10 * MB, .w.trip_ms = 3);
+}
+
+/* Probes the head behind a first member, and then gets so many bytes a second from it. */
+static struct scene probe_head(struct scene first, uint64_t rate, enum outcome expected)
+{
+	assert_int_equal(play(&first), PROBES);
+	struct scene s = {rate, WHOLE, .w = first.w, .place = first.w.ticket.place};
+	assert_int_equal(play(&s), expected);
+	return s;
+}
+
+static void a_probe_has_to_beat_its_best_speed_or_the_member_returns(void **state)
+{
+	const struct scene near = {KEEPS_BACK(2), .w.trip_ms = 3};
+	const struct scene far = {KEEPS_BACK(2), FAR, .w.is_near_probe = true};
+
+	(void)state;
+	const struct scene back = probe_head(near, 29 * MB / 10, RETURNS);
+	assert_int_equal(line_source(&back.w)->port, 1);
+	assert_int_equal(back.w.narrow_rate, 0);
+	probe_head(near, 31 * MB / 10, KEEPS_PROBED);
+	assert_int_equal(probe_head(far, 14 * MB / 10, YIELDS).w.narrow_rate, MB + 1);
+	probe_head(far, 16 * MB / 10, KEEPS_PROBED);
+	probe_head((struct scene){LAGGING, FAR, .w.is_near_probe = true}, MB, YIELDS);
+}
+
+static void a_probe_gets_time_to_gain_speed(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, IN_STEP, .place.is_probe = true, .w = {.probe_rate = MB, .trip_ms = 80},
+		.for_ms = 2000);
+	EXPECT(YIELDS, IN_STEP, .place.is_probe = true, .w = {.probe_rate = MB, .trip_ms = 80});
+	EXPECT(KEEPS_PROBED, IN_STEP, .place.is_probe = true,
+		.w = {.probe_rate = MB / 2, .trip_ms = 80}, .for_ms = 1000);
 }
 
 UNIT_MAIN()
@@ -583,6 +634,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_status_builds_on_that_of_the_source),
 		cmocka_unit_test(the_rate_is_measured_over_half_a_second),
 		cmocka_unit_test(a_narrow_link_is_slow_and_leads_to_another_zone),
+		cmocka_unit_test(a_verdict_comes_with_its_reason_and_its_inputs),
 		cmocka_unit_test(a_small_lag_is_tolerated),
 		cmocka_unit_test(an_overtaken_source_is_measured_by_what_it_could_send),
 		cmocka_unit_test(a_lasting_queue_shows_that_the_own_link_is_slow),
@@ -610,6 +662,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_burst_from_far_away_is_no_lag),
 		cmocka_unit_test(the_first_member_is_tested_once_it_has_had_time_to_gain_speed),
 		cmocka_unit_test(the_bytes_that_it_keeps_back_count_for_its_speed),
+		cmocka_unit_test(a_probe_has_to_beat_its_best_speed_or_the_member_returns),
+		cmocka_unit_test(a_probe_gets_time_to_gain_speed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
