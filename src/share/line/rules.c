@@ -25,6 +25,7 @@
 #define FUTILE_MAX 2
 #define SLOW_MS    20000 /* how long a machine remembers that its own link seemed slow */
 #define PROBE_S    10    /* with more download time left, overtaking as a test is worth its cost */
+#define PEAK_DECAY 8     /* a source's best speed loses one part in so many with each measurement */
 #define LEAF_S     3
 /* Round trips: until a new connection has its first response, until the first member has its first
  * bytes, and until its speed means something. */
@@ -51,6 +52,7 @@ static void begin_watch(struct line_watch *w, uint64_t now_ms)
 	w->step_ms = w->heard_ms = w->byte_ms = now_ms;
 	w->source_ms = w->window.ms = 0;
 	w->doubts = w->lags = 0;
+	w->source_peak = 0;
 	w->source = (struct line_status){0};
 	w->begun = w->grown = sample_at(w, now_ms);
 }
@@ -273,14 +275,21 @@ static bool has_proved_slow(struct line_watch *w, uint64_t rate, uint64_t now_ms
 	return w->futile >= FUTILE_MAX;
 }
 
+/* What a machine with the whole file once got says nothing about what it can send. */
+static void note_peak(struct line_watch *w)
+{
+	uint64_t peak = MAX(w->source.wire_rate, w->source_peak - w->source_peak / PEAK_DECAY);
+
+	w->source_peak = w->source.role == LINE_WHOLE ? 0 : peak;
+}
+
 /* From a far head the source gets several windows at once, and can pass on only the first. So its
- * best speed on the wire counts, for bytes that shrink as those so far. */
+ * recent best speed on the wire counts, for bytes that shrink as those so far. */
 static uint64_t seconds_left_at(const struct line_watch *w, uint64_t file_rate)
 {
 	uint64_t percent = 100 * beyond(w->size, w->begun.own) /
 	                   (beyond(w->transferred, w->begun.own_wire) + 1);
-	uint64_t far_rate = w->trip_ms >= CHOICE_FAR_MS ? w->source.top_wire_rate * percent / 100
-	                                                : 0;
+	uint64_t far_rate = w->trip_ms >= CHOICE_FAR_MS ? w->source_peak * percent / 100 : 0;
 
 	return beyond(w->ticket.total, w->size) / (MAX(file_rate, far_rate) + 1);
 }
@@ -448,8 +457,7 @@ static enum line_verdict test_front(struct line_watch *w, uint64_t rate)
 	w->has_tried = true;
 	if (!is_far(w) && w->trip_ms < CHOICE_FAR_MS)
 		return overtake(w, "it tests the front of the line");
-	enum line_verdict verdict = begin_probe(
-		w, is_far(w) ? rate : MAX(rate, w->source.top_wire_rate));
+	enum line_verdict verdict = begin_probe(w, is_far(w) ? rate : MAX(rate, w->source_peak));
 	w->is_near_probe = !is_far(w);
 	return verdict;
 }
@@ -460,6 +468,7 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 {
 	uint64_t file_rate = per_second(w->window.own, now->own, receiving_ms(w, now));
 	uint64_t rate = per_second(w->window.own_wire, now->own_wire, receiving_ms(w, now));
+	note_peak(w);
 	uint64_t seconds_left = seconds_left_at(w, file_rate);
 	bool lags = is_lagging(w, now, file_rate, rate);
 

@@ -571,7 +571,7 @@ static void the_first_member_is_tested_once_it_has_had_time_to_gain_speed(void *
 }
 
 #define KEEPS_BACK(factor)                                                                         \
-	IN_STEP, FIRST, .their_wire = MB, .source.top_wire_rate = (factor)*MB, .for_ms = 2000
+	IN_STEP, FIRST, .their_wire = MB, .source.wire_rate = (factor)*MB, .for_ms = 2000
 
 static void the_bytes_that_it_keeps_back_count_for_its_speed(void **state)
 {
@@ -605,6 +605,30 @@ static void a_probe_has_to_beat_its_best_speed_or_the_member_returns(void **stat
 	assert_int_equal(probe_head(far, 14 * MB / 10, YIELDS).w.narrow_rate, MB + 1);
 	probe_head(far, 16 * MB / 10, KEEPS_PROBED);
 	probe_head((struct scene){LAGGING, FAR, .w.is_near_probe = true}, MB, YIELDS);
+}
+
+/* The source has had ten times the speed in the first measurement. Returns when it is probed. */
+static uint64_t probes_after(enum line_role role)
+{
+	struct line_status source = {role, .total = 60 * MB, .wire_rate = 10 * MB};
+	struct line_watch w = {.trip_ms = 3};
+	uint64_t ms = 0;
+
+	line_follow(&w, &(struct line_ticket){ticket.place, source.total, .count = 1}, 0, 1000);
+	for (; !w.ticket.place.is_probe && ms < 50000; ms += 500) {
+		w.transferred = source.size = source.transferred = 1000 * ms + 1;
+		source.wire_rate = ms > 1000 ? MB : source.wire_rate;
+		line_heard(&w, &source, 1, 1000 + ms);
+		line_step(&w, source.size, 1000 + ms);
+	}
+	return ms;
+}
+
+static void a_former_speed_does_not_count_for_long(void **state)
+{
+	(void)state;
+	assert_in_range(probes_after(LINE_FIRST), 6000, 9000);
+	assert_in_range(probes_after(LINE_WHOLE), 2000, 3000);
 }
 
 static void a_probe_gets_time_to_gain_speed(void **state)
@@ -663,6 +687,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_first_member_is_tested_once_it_has_had_time_to_gain_speed),
 		cmocka_unit_test(the_bytes_that_it_keeps_back_count_for_its_speed),
 		cmocka_unit_test(a_probe_has_to_beat_its_best_speed_or_the_member_returns),
+		cmocka_unit_test(a_former_speed_does_not_count_for_long),
 		cmocka_unit_test(a_probe_gets_time_to_gain_speed),
 	};
 
