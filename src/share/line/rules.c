@@ -439,10 +439,12 @@ static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 	if (!is_faster && w->doubts++ < warm_measurements(w))
 		return line_decide(w, LINE_STAY, "the probe may still gain speed");
 	if (!is_faster) {
+		const char *why = "the probed machine was no faster";
+		enum line_verdict verdict = w->is_near_probe ? line_decide(w, LINE_AGAIN, why)
+		                                             : yield(w, w->probe_rate, why);
 		return_from_probe(w);
-		if (w->is_near_probe)
-			return line_decide(w, LINE_AGAIN, "the probed machine was no faster");
-		return yield(w, w->probe_rate, "the probed machine was no faster");
+		begin_watch(w, w->step_ms);
+		return verdict;
 	}
 	w->ticket.place.is_probe = false;
 	for (size_t i = w->probe_from; i < w->at; i++)
@@ -562,6 +564,7 @@ enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms
 		return LINE_STAY;
 	if (w->window.ms != 0)
 		verdict = judge_speed(w, &now);
-	w->window = now;
+	if (verdict == LINE_STAY)
+		w->window = now;
 	return verdict;
 }

@@ -601,6 +601,7 @@ static void a_probe_has_to_beat_its_best_speed_or_the_member_returns(void **stat
 	const struct scene back = probe_head(near, 29 * MB / 10, RETURNS);
 	assert_int_equal(line_source(&back.w)->port, 1);
 	assert_int_equal(back.w.narrow_rate, 0);
+	assert_true(back.w.grown.theirs == 0 && back.w.window.ms == 0);
 	probe_head(near, 31 * MB / 10, KEEPS_PROBED);
 	assert_int_equal(probe_head(far, 14 * MB / 10, YIELDS).w.narrow_rate, MB + 1);
 	probe_head(far, 16 * MB / 10, KEEPS_PROBED);
