@@ -171,7 +171,8 @@ struct line_turn {
 
 /* Call it when a request is admitted. */
 void line_turn_take(struct line_turn *t, const struct line_place *asker, uint64_t now_ms);
-bool line_turn_beats(const struct line_turn *t, const struct line_place *asker, uint64_t now_ms);
+bool line_turn_beats(const struct line_turn *t, const struct line_place *asker, bool is_release,
+	uint64_t now_ms);
 
 /* Decides whether to serve a downstream machine, at the start and again for each chunk. is_beaten:
  * line_beats() holds for a machine that is being served, or line_turn_beats() does. */

@@ -55,10 +55,13 @@ void line_turn_take(struct line_turn *t, const struct line_place *asker, uint64_
 		*t = (struct line_turn){*asker, now_ms};
 }
 
-/* A leaf gets the same ticket again, so it would use up its joins if that member has gone. */
-bool line_turn_beats(const struct line_turn *t, const struct line_place *asker, uint64_t now_ms)
+/* A leaf gets the same ticket again, so it would use up its joins if that member has gone. But in a
+ * release all requests may be short, so that it would never be displaced. */
+bool line_turn_beats(
+	const struct line_turn *t, const struct line_place *asker, bool is_release, uint64_t now_ms)
 {
-	return !asker->is_leaf && now_ms < t->ms + LINE_TURN_MS && line_beats(&t->place, asker);
+	return (is_release || !asker->is_leaf) && now_ms < t->ms + LINE_TURN_MS &&
+	       line_beats(&t->place, asker);
 }
 
 enum line_answer line_admit(

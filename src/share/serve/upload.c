@@ -319,7 +319,7 @@ static bool is_beaten(const struct upload *u, const struct line_place *asker, ui
 		if (is_active(r, now) && line_beats(&r->place, asker))
 			return true;
 	}
-	return line_turn_beats(&u->turn, asker, now);
+	return line_turn_beats(&u->turn, asker, u->is_release, now);
 }
 
 /* Whether the file is being sent to a machine outside the line with the id `line`. If line is 0,

@@ -170,7 +170,7 @@ static bool is_beaten(const struct fleet *f, int source, const struct line_place
 		if (f->m[r].source == source && f->now >= f->m[r].opened_ms &&
 			line_beats(&f->m[r].status.place, asker))
 			return true;
-	return line_turn_beats(&f->m[source].served, asker, f->now);
+	return line_turn_beats(&f->m[source].served, asker, false, f->now);
 }
 
 /* An old machine reads only the number of a claim. */

@@ -51,10 +51,11 @@ static void a_member_keeps_its_turn_between_its_requests(void **state)
 	line_turn_take(&t, PLACE(.number = 2, .is_probe = true), 1000);
 	line_turn_take(&t, PLACE(.number = 2, .is_leaf = true), 1000);
 	line_turn_take(&t, &(struct line_place){0}, 1000);
-	assert_true(line_turn_beats(&t, PLACE(.number = 6), 999 + LINE_TURN_MS));
-	assert_false(line_turn_beats(&t, PLACE(.number = 6), 1000 + LINE_TURN_MS));
-	assert_false(line_turn_beats(&t, PLACE(.number = 8), 1000));
-	assert_false(line_turn_beats(&t, PLACE(.number = 8, .is_leaf = true), 1000));
+	assert_true(line_turn_beats(&t, PLACE(.number = 6), false, 999 + LINE_TURN_MS));
+	assert_false(line_turn_beats(&t, PLACE(.number = 6), false, 1000 + LINE_TURN_MS));
+	assert_false(line_turn_beats(&t, PLACE(.number = 8), false, 1000));
+	assert_false(line_turn_beats(&t, PLACE(.number = 8, .is_leaf = true), false, 1000));
+	assert_true(line_turn_beats(&t, PLACE(.number = 8, .is_leaf = true), true, 1000));
 }
 
 static void the_first_member_is_a_member_and_an_empty_file_is_served(void **state)
