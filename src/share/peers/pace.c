@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peers/pace.h"
 
-#define COST_SHARE 10 /* tests may cost one part in so many of the time that is left */
-#define HOPE       2  /* so many times as fast an unmeasured provider is taken to be */
+#include <sys/param.h>
+
+#define COST_SHARE   10 /* tests may cost one part in so many of the time that is left */
+#define DRAIN_MAX_MS 10000
+#define HOPE         2 /* so many times as fast an unmeasured provider is taken to be */
 
 void pace_note(struct pace *p, uint64_t bytes, uint64_t took_ms, uint64_t now_ms)
 {
@@ -57,8 +60,9 @@ uint64_t pace_drain_ms(const struct pace *current, const struct pace *next, uint
 {
 	uint64_t elsewhere_ms = ms_for(
 		asked, pace_is_known(next, now_ms) ? next->rate : HOPE * current->rate);
+	uint64_t most_ms = MIN(elsewhere_ms, DRAIN_MAX_MS);
 
-	return ms_for(missing, current->rate) <= elsewhere_ms ? elsewhere_ms : 0;
+	return ms_for(missing, current->rate) <= most_ms ? most_ms : 0;
 }
 
 bool pace_gives_up(struct pace *link, uint64_t rate, uint64_t now_ms)

@@ -55,6 +55,8 @@ static void windows_may_finish_unless_they_come_sooner_from_elsewhere(void **sta
 	pace_note(&current, MB, 1000, 5000);
 	assert_in_range(pace_drain_ms(&current, &next, 20 * MB, 9 * MB, 5000), 9990, 10000);
 	assert_int_equal(pace_drain_ms(&current, &next, 20 * MB, 11 * MB, 5000), 0);
+	assert_int_equal(pace_drain_ms(&current, &next, 90 * MB, 9 * MB, 5000), 10000);
+	assert_int_equal(pace_drain_ms(&(struct pace){0}, &next, 20 * MB, MB, 5000), 0);
 	pace_note(&next, 10 * MB, 1000, 5000);
 	assert_in_range(pace_drain_ms(&current, &next, 20 * MB, MB, 5000), 1990, 2000);
 	assert_int_equal(pace_drain_ms(&current, &next, 20 * MB, 3 * MB, 5000), 0);
