@@ -74,7 +74,7 @@ static void measure(struct visit *v, uint64_t now)
 	struct download *d = v->download;
 	uint64_t arrived = d->transferred - v->transferred;
 
-	if (v->windows->choice)
+	if (v->windows->count > 0)
 		arrived = choice_file_bytes(v->windows->choice, arrived);
 	lookup_measured(d->lookup, &v->source->at, MAX(arrived, d->verify.size - v->window_size),
 		now - v->window_ms);
