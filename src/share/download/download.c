@@ -87,6 +87,8 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 	prepare_windows(d, &t->windows);
 	if (d->width.count == 0 || !addr_equal(&d->source, &t->from))
 		d->width = (struct width){.most = most, .count = 1};
+	if (!addr_equal(&d->source, &t->from))
+		d->source_ms = clock_ms();
 	d->source = t->from;
 	member_asks(d->member, &t->from);
 	(void)download_step(d, NULL); /* a short transfer may end before its first step */

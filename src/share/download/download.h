@@ -101,6 +101,7 @@ struct download {
 	struct peer_pool pool, repairs; /* for transfers, and for bad pieces during a transfer */
 	struct pace link;               /* this machine's own, if it seems slow */
 	struct width width;             /* for `source` */
+	uint64_t source_ms;             /* since when that is the source */
 	struct source_choice {
 		struct addr source;
 		uint64_t used_ms;

@@ -149,8 +149,8 @@ static bool on_step(void *arg, const struct transfer *t)
 	note_served(v->download, t);
 	if (!download_step(v->download, t))
 		return false;
-	if (!v->is_warm &&
-		now >= t->begun_ms + PACE_START_TRIPS * (uint64_t)v->source->pace.trip_ms) {
+	if (!v->is_warm && now >= v->download->source_ms +
+					   PACE_START_TRIPS * (uint64_t)v->source->pace.trip_ms) {
 		v->is_warm = true;
 		begin_measurement(v, now);
 	}
