@@ -7,9 +7,11 @@
 
 #define SMALLER 8 /* a file is much smaller if it has less than one part in so many */
 /* What counts for an old file. A word outweighs its fate, and that outweighs all numbers. */
-#define WORD   512
-#define FATE   128
-#define NUMBER 1
+#define WORD     4096
+#define END_WORD 3072 /* the rc1 or Final after a version says less than the name before it */
+#define FATE     256
+#define NUMBER   1
+#define HASH_MIN 6 /* characters; ec2 and bf16 are words */
 
 static const struct sums_entry *entry_at(const void *pointer)
 {
@@ -97,20 +99,28 @@ static bool is_digit(char c)
 	return c >= '0' && c <= '9';
 }
 
-/* For the word from `first` to `end`. Unrelated files often have the same number or hash of a build
- * in their names, but a number also tells shards apart. A part of a version says nothing. */
-static unsigned weight_of(const char *text, size_t first, size_t end)
+/* Whether the word from `first` to `end` is a number or a hash. Unrelated files often have the same
+ * one in their names, but a number also tells shards apart. */
+static bool is_number(const char *text, size_t first, size_t end)
 {
-	bool has_digit = false, is_hex = true;
+	bool is_hash = end - first >= HASH_MIN;
 
-	for (size_t i = first; i < end; i++) {
-		has_digit = has_digit || is_digit(text[i]);
-		is_hex = is_hex && (is_digit(text[i]) || (text[i] >= 'a' && text[i] <= 'f'));
-	}
-	if (!is_digit(text[first + (text[first] == 'v')]))
-		return has_digit && is_hex ? NUMBER : WORD;
+	for (size_t i = first; i < end; i++)
+		is_hash = is_hash && (is_digit(text[i]) || (text[i] >= 'a' && text[i] <= 'f'));
+	return is_hash || is_digit(text[first + (text[first] == 'v')]);
+}
+
+/* For a word after a separator, at the end of a text. The last parts of a version say nothing,
+ * unless they have leading zeros as shards do. */
+static unsigned weight_at_end(const char *text, size_t first, size_t end)
+{
 	bool follows_number = first >= 2 && text[first - 1] == '.' && is_digit(text[first - 2]);
-	return follows_number || (text[end] == '.' && is_digit(text[end + 1])) ? 0 : NUMBER;
+	bool is_version = follows_number || (text[end] == '.' && is_digit(text[end + 1]));
+	bool is_padded = text[first] == '0' && is_digit(text[first + 1]);
+
+	if (!is_number(text, first, end))
+		return END_WORD;
+	return is_version && !is_padded ? 0 : NUMBER;
 }
 
 /* Weighs the whole words that two texts have in common at their starts and at their ends. */
@@ -121,12 +131,12 @@ static unsigned common_words(const char *a, size_t a_len, const char *b, size_t 
 
 	for (; start < len && a[start] == b[start]; start++)
 		if (ends_word(a[start])) {
-			sum += weight_of(a, first, start);
+			sum += is_number(a, first, start) ? NUMBER : WORD;
 			first = start + 1;
 		}
 	for (size_t i = 1; i <= len - start && a[a_len - i] == b[b_len - i]; i++)
 		if (ends_word(a[a_len - i])) {
-			sum += weight_of(a, a_len - i + 1, end);
+			sum += weight_at_end(a, a_len - i + 1, end);
 			end = a_len - i;
 		}
 	return sum + (start == MAX(a_len, b_len) ? WORD : 0); /* the last word of equal texts */

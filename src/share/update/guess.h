@@ -5,7 +5,7 @@
  *
  * The words that two paths have in common decide first: at the start and at the end of the folder,
  * and of the last name. Among equals a file that has vanished is the likelier one. Then come the
- * numbers and hashes in common, except for those of a version like 2.0.1, and then the nearest
+ * numbers and hashes in common, except for the end of a version like 2.0.1, and then the nearest
  * size. A file that is much smaller comes last, because it could save little.
  *
  * To be quick with large lists, it compares only the files that are next to the new one in one of

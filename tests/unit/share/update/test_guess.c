@@ -65,6 +65,7 @@ static void only_whole_words_at_an_end_count_and_each_once(void **state)
 static void a_version_does_not_count(void **state)
 {
 	(void)state;
+	assert_int_equal(PICK("a-2.0-rc1", 900, OLD("b-3.0-rc1", 900), OLD("a-1.9", 500, KEPT)), 1);
 	assert_int_equal(
 		PICK("app-2.0.0.jar", 900, OLD("log-3.0.0.jar", 900), OLD("app-1.9.5.jar", 500)),
 		1);
@@ -80,8 +81,16 @@ static void a_version_does_not_count(void **state)
 static void another_number_or_a_hash_decides_only_among_equals(void **state)
 {
 	(void)state;
+	assert_int_equal(PICK("a-1.2.4", 900, OLD("a-3.0.0", 900), OLD("a-1.2.3", 500)), 1);
+	assert_int_equal(PICK("a-2.002", 900, OLD("a-1.001", 900), OLD("a-1.002", 500)), 1);
+	assert_int_equal(PICK("a-2.12", 900, OLD("a-1.12", 500), OLD("a-1.13", 900)), 1);
+	assert_int_equal(PICK("a-2-x", 900, OLD("b-1-x", 900), OLD("c-2-x", 500)), 1);
+	assert_int_equal(PICK("a-2.x", 900, OLD("b-1.x", 900), OLD("c-2.x", 500)), 1);
+	assert_int_equal(PICK("a-2-3", 900, OLD("b-1-3", 900), OLD("c-2-3", 500)), 1);
+	assert_int_equal(PICK("f3c9e0-a", 900, OLD("f3c9e0-b", 900), OLD("1-a", 500)), 1);
+	assert_int_equal(PICK(".1", 900, OLD("a.2", 900), OLD("a.1", 500)), 1);
 	assert_int_equal(PICK("a-2027-01-02", 900, OLD("b-2026-01-02", 900), OLD("a-7", 500)), 1);
-	assert_int_equal(PICK("a-f3c9.js", 900, OLD("b-f3c9.js", 900), OLD("a-e1.js", 500)), 1);
+	assert_int_equal(PICK("a-f3c9e0.js", 900, OLD("b-f3c9e0.js", 900), OLD("a-e1.js", 500)), 1);
 	assert_int_equal(PICK("a-7", 900, OLD("b-7", 900, KEPT), OLD("c", 500)), 1);
 	assert_int_equal(
 		PICK("new-2-of-4.bin", 900, OLD("old-1-of-4.bin", 900), OLD("old-2-of-4.bin", 500)),
@@ -94,10 +103,10 @@ static void another_number_or_a_hash_decides_only_among_equals(void **state)
 static void other_words_with_digits_count(void **state)
 {
 	(void)state;
-	assert_int_equal(PICK("x264-2", 900, OLD("b", 900), OLD("x264-1", 500, KEPT)), 1);
-	assert_int_equal(PICK("face-2", 900, OLD("b", 900), OLD("face-1", 500, KEPT)), 1);
-	assert_int_equal(PICK("A1-2", 900, OLD("b", 900), OLD("A1-1", 500, KEPT)), 1);
-	assert_int_equal(PICK("#1-2", 900, OLD("b", 900), OLD("#1-1", 500, KEPT)), 1);
+	assert_int_equal(PICK("x264ab-2", 900, OLD("b", 900), OLD("x264ab-1", 500, KEPT)), 1);
+	assert_int_equal(PICK("ec2-2", 900, OLD("b", 900), OLD("ec2-1", 500, KEPT)), 1);
+	assert_int_equal(PICK("A1abcd-2", 900, OLD("b", 900), OLD("A1abcd-1", 500, KEPT)), 1);
+	assert_int_equal(PICK("#1abcd-2", 900, OLD("b", 900), OLD("#1abcd-1", 500, KEPT)), 1);
 }
 
 static void then_a_file_that_has_vanished_and_then_the_size(void **state)
