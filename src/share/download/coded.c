@@ -387,7 +387,7 @@ static bool check_end(struct coded *c, bool is_right)
 
 	if (c->state == CODED_REFUSED) {
 		choice_refused(c->conf.choice);
-		trace_window(&c->plain.to, &c->window, "has found no free coder");
+		trace_window(&c->plain.to, &c->window, "was refused by the busy sender");
 		return false;
 	}
 	c->window.is_sending_names = c->old.count > 0 && peer_request_status(r) == 0 &&
@@ -410,8 +410,8 @@ void coded_end(struct coded *c, bool is_right)
 	if (!check_end(c, is_right))
 		return;
 	choice_coded(c->conf.choice, c->conf.file, &c->window);
-	trace_window(
-		&c->plain.to, &c->window, c->conf.choice->has_paid ? "has paid" : "has not paid");
+	trace_window(&c->plain.to, &c->window,
+		c->conf.choice->has_paid ? "has saved time" : "has saved no time");
 }
 
 bool coded_end_scout(struct coded *c)
@@ -420,7 +420,8 @@ bool coded_end_scout(struct coded *c)
 		return false;
 	bool has_paid = choice_scouted(c->conf.choice, c->conf.file, &c->window);
 	trace_window(&c->plain.to, &c->window,
-		has_paid ? "is a scout, and ends the ranges" : "is a scout, and has not paid");
+		has_paid ? "was a test, and replaces the ranges"
+			 : "was a test, and has saved too little");
 	return has_paid;
 }
 

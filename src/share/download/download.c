@@ -60,7 +60,7 @@ static void trace_end(const struct download *d, const struct transfer *t, enum t
 {
 	static const char *const ends[] = {[TRANSFER_WHOLE] = "is complete",
 		[TRANSFER_FAILED] = "has failed",
-		[TRANSFER_LEFT] = "was left",
+		[TRANSFER_LEFT] = "is ended by this machine",
 		[TRANSFER_BROKEN] = "could not be stored"};
 	bool has_text = how == TRANSFER_FAILED && !t->url;
 
@@ -90,6 +90,8 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 	if (!addr_equal(&d->source, &t->from))
 		d->source_ms = clock_ms();
 	d->source = t->from;
+	if (t->url)
+		trace(&t->from, "asks with up to %u connections", most);
 	member_asks(d->member, &t->from);
 	(void)download_step(d, NULL); /* a short transfer may end before its first step */
 	*how = transfer_run(t);

@@ -255,10 +255,7 @@ enum download_end from_provider(struct download *d, const struct sources_step *s
 	v.windows = &t.windows;
 	begin_measurement(&v, clock_ms());
 	claim.if_idle = step->is_probe;
-	trace(&v.source->at,
-		"asks this provider, of %zu (in %s zone, measured at %" PRIu64 " kB/s)",
-		d->sources.round.count, v.source->is_near ? "this" : "another",
-		v.source->pace.rate / 1000);
+	trace(&v.source->at, "chooses this provider among %zu", d->sources.round.count);
 	sources_begin(&d->sources, v.source);
 	enum download_end end = download_transfer(d, &t, &how);
 	note_served(d, &t);

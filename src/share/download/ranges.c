@@ -237,8 +237,12 @@ static void measure(struct ranges *r, uint64_t now_ms)
 		return;
 	/* A web server's pauses would look like a queue. */
 	sample.trip_ms = r->ask.hop ? 0 : peer_pool_trip_ms(r->pool);
+	unsigned count = r->width->count;
 	if (r->begun_ms != 0)
 		width_judge(r->width, &sample, now_ms);
+	if (r->width->count != count)
+		trace(&r->ask.to, "goes from %u to %u connections, at %" PRIu64 " kB/s", count,
+			r->width->count, sample.bytes / sample.ms);
 	r->begun_ms = now_ms;
 	r->got_bytes = r->pool->got_bytes;
 	r->waited_ms = r->pool->waited_ms;

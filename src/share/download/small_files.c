@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Starts the requests for small files, and deals with their ends. */
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "share/download/sha256_lanes.h"
@@ -97,6 +98,9 @@ static void start_request(
 	if (choice_is_coded(&plan))
 		source->files_at_once = BULK_FILES_MAX;
 	bool is_bulk = gather(b, s, w, plan.bytes) > 1 || choice_is_coded(&plan);
+	if (is_bulk)
+		trace(&source->at, "asks for small files, %s (link %" PRIu64 " kB/s)",
+			choice_is_coded(&plan) ? "compressed" : "plain", s->choice->link / 1000);
 	struct peer_ask ask = {.to = source->at,
 		.sha256 = w->job->sha256,
 		.route = is_bulk ? "files" : NULL,

@@ -157,7 +157,7 @@ static void start_request(struct machine *m)
 		w->choice = NULL;
 	w->file.trip_ms = distance_ms(&t->from.ip);
 	m->plan = windows_plan(w, ask.first);
-	trace_plan(&t->from, &m->plan, ask.first, w->choice, w->file.trip_ms);
+	trace_plan(&t->from, &m->plan, ask.first, w->choice, &w->file);
 	m->measured_us = clock_monotonic_us();
 	m->measured_bytes = t->pool->got_bytes;
 	m->state = MACHINE_CODED;

@@ -66,7 +66,7 @@ void windows_ask_ahead(struct windows *w, struct peer_ask rest)
 	const struct choice_plan plan = windows_plan(w, rest.first);
 	if (!choice_is_coded(&plan))
 		return;
-	trace_plan(&rest.to, &plan, rest.first, w->choice, w->file.trip_ms);
+	trace_plan(&rest.to, &plan, rest.first, w->choice, &w->file);
 	(void)windows_add(w, &plan, &rest);
 }
 

@@ -492,7 +492,7 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	if (w->source.total == 0 || (now->theirs < w->window.own && !w->source.is_slow))
 		return line_decide(w, LINE_STAY, "the source has nothing to send yet");
 	if (now->ms < w->slow_until_ms)
-		return line_decide(w, LINE_STAY, "its own link is slow");
+		return line_decide(w, LINE_STAY, "its own link or rate limit is too low");
 	if (w->limit > 0 && 2 * rate > w->limit)
 		return lags ? call_self_slow(w, now->ms, "its own rate limit makes it lag")
 		            : line_decide(w, LINE_STAY, "it keeps to its own rate limit");

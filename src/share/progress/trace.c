@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "cli/service_log.h"
 #include "share/coding/no_delta.h"
@@ -28,27 +29,29 @@ void trace(const struct addr *machine, const char *format, ...)
 		addr_format(machine, at);
 	clock_gettime(CLOCK_REALTIME, &now);
 	gmtime_r(&now.tv_sec, &day);
-	fprintf(service_log_stream(), "trace %02d:%02d:%02d.%03ld %s: %s\n", day.tm_hour,
+	const char *wipe = isatty(STDERR_FILENO) ? "\r\033[K" : ""; /* the progress bar */
+	fprintf(service_log_stream(), "%strace %02d:%02d:%02d.%03ld %s: %s\n", wipe, day.tm_hour,
 		day.tm_min, day.tm_sec, now.tv_nsec / 1000000, at, text);
 }
 
 void trace_plan(const struct addr *source, const struct choice_plan *plan, uint64_t at,
-	const struct choice *c, uint32_t trip_ms)
+	const struct choice *c, const struct choice_file *f)
 {
 	static const char *const kinds[] = {[CHOICE_PLAIN] = "plain bytes",
 		[CHOICE_SAMPLE] = "a sample of the link's speed",
 		[CHOICE_RANGES] = "plain ranges",
 		[CHOICE_COMPRESS] = "compressed bytes",
 		[CHOICE_DELTA] = "a delta"};
-	bool has_reason = plan->reason != CHOICE_NO_REASON && plan->kind != CHOICE_SAMPLE;
+	bool has_reason = plan->reason != CHOICE_NO_REASON && plan->kind != CHOICE_SAMPLE &&
+	                  f->has_old;
 	char bytes[32] = "the rest";
 
-	if (plan->bytes != UINT64_MAX)
+	if (plan->bytes < (f->size != 0 ? f->size - at : UINT64_MAX))
 		snprintf(bytes, sizeof(bytes), "%" PRIu64 " kB", plan->bytes / 1000);
 	trace(source,
 		"asks for %s, %s from %" PRIu64 " kB on (link %" PRIu64
 		" kB/s, round trip %u ms)%s%s",
-		kinds[plan->kind], bytes, at / 1000, c ? c->link / 1000 : 0, trip_ms,
+		kinds[plan->kind], bytes, at / 1000, c ? c->link / 1000 : 0, f->trip_ms,
 		has_reason ? "; no delta, because " : "",
 		has_reason ? no_delta_text(&(struct no_delta){.reason = plan->reason}) : "");
 }
@@ -56,10 +59,11 @@ void trace_plan(const struct addr *source, const struct choice_plan *plan, uint6
 void trace_window(const struct addr *source, const struct choice_window *w, const char *outcome)
 {
 	trace(source,
-		"the coded request %s: %" PRIu64 " kB as %" PRIu64 " kB in %" PRIu64
-		" ms (preparing %" PRIu64 " ms, coding %" PRIu64 " ms, decoding %" PRIu64 " ms)",
-		outcome, w->bytes / 1000, w->transferred / 1000, w->all_us / 1000,
-		w->prepare_us / 1000, w->sender_us / 1000, w->receiver_us / 1000);
+		"%s %s: %" PRIu64 " kB as %" PRIu64 " kB in %" PRIu64 " ms (preparing %" PRIu64
+		" ms, coding %" PRIu64 " ms, decoding %" PRIu64 " ms)",
+		w->has_names ? "the delta" : "the compression", outcome, w->bytes / 1000,
+		w->transferred / 1000, w->all_us / 1000, w->prepare_us / 1000, w->sender_us / 1000,
+		w->receiver_us / 1000);
 }
 
 void trace_join(const struct addr *head, const struct line_join *join,
@@ -87,7 +91,7 @@ void trace_judgement(const struct line_judgement *j)
 
 	trace(&j->source,
 		"%s, because %s (gets %" PRIu64 " kB/s, the source %" PRIu64 " kB/s; %" PRIu64
-		" kB behind; polls take %u and %u ms, the source's %u ms)",
+		" kB behind; round trips of %u and %u ms, the source's %u ms)",
 		verdicts[j->verdict], j->why, j->rate / 1000, j->source_rate / 1000, j->lag / 1000,
 		j->rtt_ms[1], j->rtt_ms[0], j->source_rtt_ms);
 }

@@ -18,7 +18,7 @@ void trace(const struct addr *machine, const char *format, ...)
 
 /* A request for the bytes from `at` on is about to be sent. */
 void trace_plan(const struct addr *source, const struct choice_plan *plan, uint64_t at,
-	const struct choice *c, uint32_t trip_ms);
+	const struct choice *c, const struct choice_file *f);
 
 /* A coded request has ended. outcome: what the choice has made of it. */
 void trace_window(const struct addr *source, const struct choice_window *w, const char *outcome);
