@@ -3,10 +3,12 @@
 import http.client
 import os
 import pathlib
+import shutil
 import signal
 
 import coding
 import lab
+import mounts
 import seeded
 from test_coding import MIB, SLOW, CodingTest
 
@@ -79,6 +81,23 @@ class Replaced(CodingTest):
         self.replace(file := self.begin())
         self.assertTrue(is_open())
         lab.wait_for(lambda: not is_open(), "its space has come free")
+
+    def test_not_on_a_tight_disk(self):
+        """An update in place needs the space, also while a slow client goes on asking."""
+        mounts.own_mounts()
+        self.holder, = self.machines(1)
+        disk = self.holder.shared / "disk"
+        disk.mkdir()
+        self.holder.stop_service()
+        mounts.mount("none", disk, "tmpfs", options="size=2M,mode=755")
+        self.addCleanup(mounts.unmount, disk)
+        (disk / "file").write_bytes(self.data)
+        self.holder.start_service()
+        self.holder.wait_sharing()
+        lab.wait_for(lambda: self.part(0) == self.data[:1000], "it is shared")
+        (disk / "file").unlink()
+        self.assertEqual(self.part(1000), 404)
+        lab.wait_for(lambda: shutil.disk_usage(disk).used == 0, "its space has come free")
 
     def test_a_coded_response_stops_at_a_write(self):
         """The coder waits for its client, because a window is more than the sockets hold."""

@@ -5,6 +5,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 
 #include "folder/beneath.h"
 #include "folder/folders.h"
@@ -12,6 +13,8 @@
 #include "sys/fd.h"
 
 #define DELETED " (deleted)" /* how the kernel ends the path of a name that is gone */
+
+#define TIGHT 2 /* a disk is tight if it has less free space than so many times the file's size */
 
 struct kept_file {
 	uint8_t sha256[32];
@@ -51,6 +54,17 @@ void kept_files_free(struct kept_files *all)
 	free(all);
 }
 
+/* An update in place counts on the space of the files that it replaces. */
+static bool is_in_the_way(int fd)
+{
+	struct statvfs fs;
+	struct stat st;
+
+	if (fstat(fd, &st) != 0 || st.st_nlink > 0 || fstatvfs(fd, &fs) != 0 || fs.f_blocks == 0)
+		return false;
+	return (uint64_t)fs.f_bavail * fs.f_frsize / TIGHT < (uint64_t)st.st_size;
+}
+
 /* To close a large deleted file takes long, so the lock is not held meanwhile. */
 void kept_files_tidy(struct kept_files *all)
 {
@@ -60,7 +74,7 @@ void kept_files_tidy(struct kept_files *all)
 
 	pthread_mutex_lock(&all->lock);
 	for (struct kept_file *f = all->files; f < all->files + KEPT_FILES; f++) {
-		if (f->fd < 0 || f->users > 0 || now_ms < f->until_ms)
+		if (f->fd < 0 || f->users > 0 || (now_ms < f->until_ms && !is_in_the_way(f->fd)))
 			continue;
 		over[count++] = f->fd;
 		f->fd = -1;
@@ -116,7 +130,7 @@ int kept_files_open(struct kept_files *all, const struct kept_key *key, uint64_t
 	int fd = beneath_unpark(parked);
 	fd_close(parked);
 	bool is_readable = fd >= 0 && !(fcntl(fd, F_GETFL) & O_PATH);
-	if (!is_readable || !is_as_it_was(fd, &opened) ||
+	if (!is_readable || !is_as_it_was(fd, &opened) || is_in_the_way(fd) ||
 		!(is_deleted(fd) || folders_hold(all->folders, fd)))
 		fd_clear(&fd);
 	*size = (uint64_t)opened.st_size;
