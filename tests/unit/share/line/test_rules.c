@@ -165,11 +165,13 @@ static void only_a_probe_comes_back_from_the_head(void **state)
 
 	(void)state;
 	w.ticket.place.is_probe = true;
+	w.probe_rate = MB;
 	line_move_up(&w, 1000);
 	assert_int_equal(line_source(&w)->port, 99);
 	pass_dead_source(&w);
 	assert_int_equal(line_source(&w)->port, 1);
 	assert_int_equal(w.skipped_count, 0);
+	assert_int_equal(w.narrow_rate, MB);
 	line_move_up(&w, w.step_ms);
 	line_move_up(&w, w.step_ms);
 	assert_null(line_source(&w));

@@ -2,6 +2,7 @@
 #include "share/update/guess.h"
 #include "../../unit.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/rng.h"
@@ -88,7 +89,9 @@ static void another_number_or_a_hash_decides_only_among_equals(void **state)
 	assert_int_equal(PICK("a-2.x", 900, OLD("b-1.x", 900), OLD("c-2.x", 500)), 1);
 	assert_int_equal(PICK("a-2-3", 900, OLD("b-1-3", 900), OLD("c-2-3", 500)), 1);
 	assert_int_equal(PICK("f3c9e0-a", 900, OLD("f3c9e0-b", 900), OLD("1-a", 500)), 1);
-	assert_int_equal(PICK(".1", 900, OLD("a.2", 900), OLD("a.1", 500)), 1);
+	char *hidden = strdup(".1"); /* a sanitizer sees a read before it */
+	assert_int_equal(PICK("a.1", 900, OLD("b.2", 900), OLD(hidden, 500)), 1);
+	free(hidden);
 	assert_int_equal(PICK("a-2027-01-02", 900, OLD("b-2026-01-02", 900), OLD("a-7", 500)), 1);
 	assert_int_equal(PICK("a-f3c9e0.js", 900, OLD("b-f3c9e0.js", 900), OLD("a-e1.js", 500)), 1);
 	assert_int_equal(PICK("a-7", 900, OLD("b-7", 900, KEPT), OLD("c", 500)), 1);
