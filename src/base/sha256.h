@@ -8,7 +8,8 @@
  *     sha256_result(&state, hash);
  *
  * A state is a plain value: it may be copied, and needs no clean-up. This module is only a header,
- * so that dhtd, which hashes no files, does not need the library.
+ * so that dhtd, which hashes no files, does not need the library. folder/sha256_lanes.h is faster
+ * for the contents of files.
  */
 #ifndef DHT_BASE_SHA256_H
 #define DHT_BASE_SHA256_H

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "folder/piece_store.h"
+#include "folder/sha256_lanes.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
 #include "sys/thread.h"
@@ -168,7 +169,7 @@ static int read_more(struct hasher *h, struct reading *r, uint8_t buffer[static 
 		if (r->table)
 			piece_table_add(r->table, buffer, (size_t)n);
 		else
-			sha256_update(&r->state, (size_t)n, buffer);
+			sha256_add(&r->state, (size_t)n, buffer);
 		out->bytes_read += (uint64_t)n;
 		atomic_fetch_add(&h->bytes, (uint64_t)n);
 	} while (n > 0 && out->size <= READ_LEN);
@@ -407,7 +408,7 @@ bool hasher_confirms(int fd, off_t size, const uint8_t sha256[static 32])
 
 	sha256_init(&state);
 	for (; at <= size && (n = pread(fd, buffer, sizeof(buffer), at)) > 0; at += n)
-		sha256_update(&state, (size_t)n, buffer);
+		sha256_add(&state, (size_t)n, buffer);
 	sha256_result(&state, found);
 	return at == size && memcmp(found, sha256, sizeof(found)) == 0;
 }

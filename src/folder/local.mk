@@ -24,5 +24,6 @@ libfolder_a_SOURCES = \
 	src/folder/piece_store.c src/folder/piece_store.h \
 	src/folder/piece_table.c src/folder/piece_table.h \
 	src/folder/root_path.c src/folder/root_path.h \
+	src/folder/sha256_lanes.c src/folder/sha256_lanes.h \
 	src/folder/tree.c src/folder/tree.h
 folder_ldadd = libfolder.a $(sys_ldadd) libdht.la $(NETTLE_LIBS)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "folder/sha256_lanes.h"
 
 #define MAGIC     "dhtpcs1"
 #define MAGIC_LEN 7
@@ -34,7 +35,7 @@ void piece_table_add(struct piece_table *t, const void *data, size_t len)
 		uint64_t room = t->piece - t->size % t->piece;
 		size_t n = len < room ? len : (size_t)room;
 
-		sha256_update(&t->hash, n, at);
+		sha256_add(&t->hash, n, at);
 		t->size += n;
 		at += n;
 		len -= n;

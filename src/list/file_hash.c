@@ -7,7 +7,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "base/sha256.h"
+#include "folder/sha256_lanes.h"
 
 #define READ_LEN (128 * 1024)
 
@@ -37,7 +37,7 @@ static int read_through(int fd, int copy, const struct file_reading *reading, ui
 			continue;
 		if (n <= 0)
 			return n == 0 || copy >= 0 ? ESTALE : errno;
-		sha256_update(&state, (size_t)n, buffer);
+		sha256_add(&state, (size_t)n, buffer);
 		error = copy >= 0 ? file_write(copy, buffer, (size_t)n) : 0;
 		done += n;
 		if (reading->show)

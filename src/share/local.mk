@@ -51,7 +51,6 @@ libshare_a_SOURCES = \
 	src/share/download/ranges.c src/share/download/ranges.h \
 	src/share/download/release.h \
 	src/share/download/repair.c \
-	src/share/download/sha256_lanes.c src/share/download/sha256_lanes.h \
 	src/share/download/small_coded.c \
 	src/share/download/small_files.c src/share/download/small_files.h \
 	src/share/download/small_files_impl.h \

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "share/download/sha256_lanes.h"
+#include "folder/sha256_lanes.h"
 
 void inbox_await(struct inbox *in, uint64_t size)
 {
@@ -30,40 +30,12 @@ void inbox_clear(struct inbox *in)
 
 /* ---- Hashing ---- */
 
-/* The first `busy` lanes each have a file, and the place in it that they have come to. */
-struct lanes {
-	size_t count, busy;
-	struct inbox_file *files[SHA256_LANES_MAX];
-	struct sha256_ctx states[SHA256_LANES_MAX];
-	const uint8_t *at[SHA256_LANES_MAX];
-};
-
-static size_t bytes_left(const struct lanes *l, size_t lane)
+static void finish_shortest(struct sha256_lanes *l)
 {
-	return l->files[lane]->len - (size_t)(l->at[lane] - l->files[lane]->data);
-}
+	struct sha256_ctx state;
+	struct inbox_file *file = sha256_lanes_end(l, &state);
 
-/* Advances all lanes until the first file ends, and frees the lane of that file. */
-static void finish_shortest(struct lanes *l)
-{
-	size_t first = 0;
-
-	for (size_t i = 1; i < l->busy; i++)
-		first = bytes_left(l, i) < bytes_left(l, first) ? i : first;
-	size_t len = bytes_left(l, first) / SHA256_BLOCK_SIZE * SHA256_BLOCK_SIZE;
-	if (l->busy > 1 && len > 0) {
-		for (size_t i = l->busy; i < l->count; i++)
-			l->at[i] = l->at[0]; /* an idle lane has to read something */
-		sha256_lanes_update(l->count, l->states, l->at, len);
-		for (size_t i = 0; i < l->busy; i++)
-			l->at[i] += len;
-	}
-	sha256_update(&l->states[first], bytes_left(l, first), l->at[first]);
-	sha256_result(&l->states[first], l->files[first]->sha256);
-	l->busy--;
-	l->files[first] = l->files[l->busy];
-	l->states[first] = l->states[l->busy];
-	l->at[first] = l->at[l->busy];
+	sha256_result(&state, file->sha256);
 }
 
 static int longest_first(const void *a, const void *b)
@@ -75,19 +47,19 @@ static int longest_first(const void *a, const void *b)
 }
 
 /* The long files begin first, so that the short ones keep the other lanes busy meanwhile. */
-void inbox_hash(struct inbox *in, size_t lanes)
+void inbox_hash(struct inbox *in)
 {
 	struct inbox_file *order[BULK_FILES_MAX];
-	struct lanes l = {.count = lanes};
+	struct sha256_lanes l = {0};
+	struct sha256_ctx start;
 
+	sha256_init(&start);
 	for (size_t i = 0; i < in->count; i++)
 		order[i] = &in->whole[i];
 	qsort(order, in->count, sizeof(order[0]), longest_first);
 	for (size_t i = 0; i < in->count; i++) {
-		l.files[l.busy] = order[i];
-		l.at[l.busy] = order[i]->data;
-		sha256_init(&l.states[l.busy]);
-		if (++l.busy == lanes)
+		sha256_lanes_begin(&l, order[i], &start, order[i]->data, order[i]->len);
+		if (l.busy == sha256_lanes_count())
 			finish_shortest(&l);
 	}
 	while (l.busy > 0)

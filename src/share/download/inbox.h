@@ -34,8 +34,8 @@ void inbox_await(struct inbox *in, uint64_t size);
 /* Adds the arriving file to the whole ones. Returns whether the inbox is full. */
 bool inbox_end_file(struct inbox *in);
 
-/* Hashes the whole files. lanes: as for sha256_lanes_update(). */
-void inbox_hash(struct inbox *in, size_t lanes);
+/* Hashes the whole files. */
+void inbox_hash(struct inbox *in);
 
 /* Forgets the whole files. The arriving one stays. */
 void inbox_clear(struct inbox *in);

@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #include "folder/hasher.h"
-#include "share/download/sha256_lanes.h"
+#include "folder/sha256_lanes.h"
 #include "sys/thread.h"
 
 #define CHUNK      ((size_t)128 << 10)   /* read at a time, for all lanes; it stays in the cache */
@@ -90,7 +90,7 @@ static int verify_pieces(const struct pieces *p, struct job *job, uint8_t *buffe
 {
 	struct sha256_ctx states[SHA256_LANES_MAX] = {0};
 	const uint8_t *data[SHA256_LANES_MAX] = {0};
-	size_t lanes = job->count > 1 ? p->lanes : 1, each = CHUNK / lanes;
+	size_t each = job->count > 1 ? CHUNK / p->lanes : CHUNK;
 
 	for (size_t i = 0; i < job->count; i++)
 		piece_table_start(&p->table, job->piece + i, &states[i]);
@@ -102,9 +102,7 @@ static int verify_pieces(const struct pieces *p, struct job *job, uint8_t *buffe
 			if (!data[i])
 				return errno;
 		}
-		for (size_t i = job->count; i < lanes; i++)
-			data[i] = data[0]; /* a lane without a piece has to read something */
-		sha256_lanes_update(lanes, states, data, n);
+		sha256_lanes_update(job->count, states, data, n);
 	}
 	for (size_t i = 0; i < job->count; i++)
 		job->fits[i] = piece_table_fits(&p->table, job->piece + i, &states[i], p->sha256);

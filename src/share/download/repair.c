@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "folder/sha256_lanes.h"
 #include "share/download/download_impl.h"
 #include "share/peers/table_request.h"
 #include "sys/clock.h"
@@ -73,7 +74,7 @@ static enum peer_take take_piece(void *arg, const void *data, size_t len)
 		r->error = errno;
 		return PEER_STOP;
 	}
-	sha256_update(&r->hash, len, data);
+	sha256_add(&r->hash, len, data);
 	r->at += len;
 	return PEER_TAKEN;
 }

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "share/download/sha256_lanes.h"
 #include "share/download/small_files_impl.h"
 #include "sys/clock.h"
 
@@ -360,7 +359,6 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 	b->pool.shares_connections = d->pool.shares_connections;
 	b->pool.run_bytes = INBOX_FULL - PEER_BUFFER; /* to have many files to hash at once */
 	b->had = d->release ? d->release->had : 0;
-	b->lanes = sha256_lanes_count();
 	b->jobs = jobs;
 	b->job_count = count;
 	link_init(&b->waiting);

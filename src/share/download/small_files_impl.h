@@ -56,7 +56,6 @@ struct small_batch {
 	uint64_t had;                /* bytes of the release, without those in the slots */
 	uint64_t largest;            /* of the files so far */
 	uint64_t told_ms;
-	size_t lanes;                     /* from sha256_lanes_count() */
 	const struct small_slot *growing; /* its file grows, or will at grow_ms; NULL: none */
 	uint64_t grow_ms;
 	unsigned start_count; /* of the wishes that have a start */

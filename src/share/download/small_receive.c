@@ -112,7 +112,7 @@ static void take_file(struct small_batch *b, struct small_slot *s, const struct 
 
 static void take_whole_files(struct small_batch *b, struct small_slot *s)
 {
-	inbox_hash(s->inbox, b->lanes);
+	inbox_hash(s->inbox);
 	for (size_t i = 0; i < s->inbox->count && !s->is_wrong; i++)
 		take_file(b, s, &s->inbox->whole[i]);
 	inbox_clear(s->inbox);

@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "cli/text.h"
+#include "folder/sha256_lanes.h"
 
 /* A reply without a length that ends after so many bytes may have been cut off. */
 #define DOUBT_MIN ((uint64_t)1 << 20)
@@ -190,7 +191,7 @@ size_t url_request_skip(struct url_request *u, const void *data, size_t len)
 		u->differs = true;
 		known = len;
 	}
-	sha256_update(&u->hash, known, data);
+	sha256_add(&u->hash, known, data);
 	u->seen += known;
 	if (!u->differs && u->seen == u->had && u->total == 0)
 		u->total = u->reported;

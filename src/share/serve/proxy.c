@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/checksum.h"
+#include "folder/sha256_lanes.h"
 #include "share/peers/sources.h"
 #include "share/peers/table_request.h"
 #include "sys/clock.h"
@@ -297,7 +298,7 @@ static bool piece_fits(const struct proxy *p)
 	struct sha256_ctx hash;
 
 	piece_table_start(table, piece, &hash);
-	sha256_update(&hash, (size_t)(p->next - p->first), p->block);
+	sha256_add(&hash, (size_t)(p->next - p->first), p->block);
 	return piece_table_fits(table, piece, &hash, p->sha256) &&
 	       (p->next < p->size || has_right_hash(&hash, p->sha256));
 }
@@ -308,7 +309,7 @@ static bool block_is_right(struct proxy *p)
 		return true;
 	if (p->check == CHECK_PIECES)
 		return piece_fits(p);
-	sha256_update(&p->hash, (size_t)(p->next - p->first), p->block);
+	sha256_add(&p->hash, (size_t)(p->next - p->first), p->block);
 	return p->next < p->size || has_right_hash(&p->hash, p->sha256);
 }
 

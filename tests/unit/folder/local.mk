@@ -20,6 +20,7 @@ tests_unit_folder_all_SOURCES = $(unit_main) $(folder_test_sources) \
 	tests/unit/folder/test_part_name.c \
 	tests/unit/folder/test_piece_store.c \
 	tests/unit/folder/test_piece_table.c \
+	tests/unit/folder/test_sha256_lanes.c \
 	tests/unit/folder/test_tree.c
 
 # A file that wraps functions is a program of its own.

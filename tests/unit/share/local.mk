@@ -17,7 +17,6 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/download/test_inbox.c \
 	tests/unit/share/coding/test_no_delta.c \
 	tests/unit/share/download/test_old_chunks.c \
-	tests/unit/share/download/test_sha256_lanes.c \
 	tests/unit/share/peers/test_distance.c \
 	tests/unit/share/update/test_guess.c \
 	tests/unit/share/peers/test_ratelimit.c \

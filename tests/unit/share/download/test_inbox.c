@@ -4,7 +4,7 @@
 #include "../../test_seed.h"
 #include "../../unit.h"
 #include "base/rng.h"
-#include "share/download/sha256_lanes.h"
+#include "folder/sha256_lanes.h"
 
 static struct inbox inbox;
 
@@ -15,7 +15,7 @@ static bool add_file(size_t len)
 	return inbox_end_file(&inbox);
 }
 
-static void compare_with_nettle(size_t lanes)
+static void compare_with_nettle(void)
 {
 	uint8_t right[32];
 	struct sha256_ctx state;
@@ -28,7 +28,7 @@ static void compare_with_nettle(size_t lanes)
 				rng_below(&r, 4) > 0 ? rng_below(&r, 3000) : 64 * rng_below(&r, 3));
 		for (size_t i = 0; i < inbox.bytes; i++)
 			inbox.buffer[i] = (uint8_t)rng_below(&r, 256);
-		inbox_hash(&inbox, lanes);
+		inbox_hash(&inbox);
 		for (size_t i = 0; i < count; i++) {
 			sha256_init(&state);
 			sha256_update(&state, inbox.whole[i].len, inbox.whole[i].data);
@@ -42,8 +42,9 @@ static void compare_with_nettle(size_t lanes)
 static void each_file_gets_its_own_hash(void **state)
 {
 	(void)state;
-	compare_with_nettle(1);
-	compare_with_nettle(sha256_lanes_count());
+	for (enum sha256_path path = SHA256_PATHS; path-- > 0;) /* the fastest stays in use */
+		if (sha256_use(path))
+			compare_with_nettle();
 }
 
 static void the_arriving_file_outlasts_the_whole_ones(void **state)
