@@ -9,6 +9,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -19,14 +20,21 @@
 #include "sys/thread.h"
 
 #define THREADS_MAX 32
-#define READ_LEN    (128 * 1024)
+#define READ_LEN    (64 * 1024) /* the blocks of all lanes together stay in the CPU's cache */
 #define SPEED       (256 << 20) /* the assumed reading speed, in bytes a second */
 #define QUIET_S     60          /* a file unchanged for this long may be taken as complete */
 #define COARSE_S    3           /* timestamps in whole seconds may move in steps of two (FAT) */
 #define END_MS      3000        /* a thread that takes longer to exit counts as stuck */
 
-#define TURN_READS  64 /* a turn is long enough that a rotating disk seldom seeks */
-#define ROUND_TURNS 8  /* the last turn of each round is for older files */
+#define AHEAD      ((uint64_t)4 << 20) /* a rotating disk reads this much between two seeks */
+#define AHEAD_STEP (128 << 10)         /* the kernel may ignore the rest of a longer request */
+
+#define TURN_READS  128 /* a turn is long enough that a rotating disk seldom seeks */
+#define ROUND_TURNS 8   /* the last turn of each round is for older files */
+#define SIZE_RATIO  16  /* a file does not join the lanes beside one that is so many times smaller \
+	                 */
+
+_Static_assert(PIECE_MIN % READ_LEN == 0, "no block reaches beyond the end of a piece");
 
 /* A file that is being hashed. */
 struct reading {
@@ -34,24 +42,36 @@ struct reading {
 	int fd;
 	unsigned age;
 	uint64_t place;
+	bool is_alone;  /* a read may block for long, so no other file waits in a lane meanwhile */
+	uint64_t ahead; /* the kernel was asked to read up to this offset */
+	uint8_t *block; /* what was read last, while it is in a lane */
+	size_t block_len;
 	struct piece_table *table; /* NULL if none is wanted */
-	struct sha256_ctx state;   /* used if there is no table */
+	struct sha256_ctx state;
 	struct hash_result result;
+};
+
+/* What one thread is hashing: a block of one file in each busy lane. */
+struct worker {
+	struct sha256_lanes lanes;
+	uint8_t *spare[SHA256_LANES_MAX]; /* the buffers from lanes.busy on are free */
+	size_t counted;                   /* its part of hasher.in_lanes */
 };
 
 struct hasher {
 	struct hasher_conf conf;
 	pthread_mutex_t lock;
 	pthread_cond_t woken;
-	unsigned wakes; /* the number of hasher_wake() calls */
+	unsigned wakes; /* how often the threads were woken */
 	uint64_t reads; /* decides whose turn it is */
-	/* For each age, the smallest file first. Sizes halve, which keeps the lists short. Any
-	 * thread may resume a file, because the thread that has paused it may be stuck on a hung
-	 * mount. */
+	/* For each age, the smallest file first. A file pauses others only if it has less than half
+	 * their size, which keeps the lists short. Any thread may resume a file, because the thread
+	 * that has paused it may be stuck on a hung mount. */
 	struct reading *paused[HASHER_AGES];
+	atomic_size_t in_lanes; /* the files that all threads are hashing; set under the lock */
 	atomic_bool stopping;
 	atomic_uint_fast64_t bytes; /* read so far from the files that are being hashed */
-	unsigned count;
+	unsigned wanted, count;     /* threads; more are started to make up for stuck ones */
 	pthread_t threads[THREADS_MAX];
 };
 
@@ -101,7 +121,7 @@ static void finish(struct hasher *h, struct reading *r, int error)
 {
 	r->result.error = error;
 	if (error == 0)
-		sha256_result(r->table ? &r->table->hash : &r->state, r->result.sha256);
+		sha256_result(&r->state, r->result.sha256);
 	if (error == 0 && r->table)
 		piece_store_save(h->conf.tables, r->result.sha256, r->table);
 	fd_close(r->fd);
@@ -126,6 +146,7 @@ static int open_job(struct hasher *h, const struct hash_job *job, struct reading
 	r->result.stamp = stamp_of(&st, job->place);
 	if (!h->conf.as_is && is_busy(r->fd, &st, job, &r->result.unsure))
 		return EAGAIN;
+	r->is_alone = job->remote || !S_ISREG(st.st_mode);
 	sha256_init(&r->state);
 	if (h->conf.tables && r->result.size >= PIECES_FILE_MIN)
 		r->table = malloc(sizeof(*r->table));
@@ -153,32 +174,67 @@ static struct reading *begin_job(struct hasher *h, const struct hash_job *job)
 	return NULL;
 }
 
-/* Hashes the next block of a big file, or all of a small file. Returns EINPROGRESS if there is more
- * to read, 0 at the end, or another errno. */
-static int read_more(struct hasher *h, struct reading *r, uint8_t buffer[static READ_LEN])
+/* Files that are read in turn would make a disk seek for each block. */
+static void read_ahead(struct reading *r)
 {
-	struct hash_result *out = &r->result;
-	ssize_t n;
+	uint64_t at = r->result.bytes_read, end = MIN(at + 2 * AHEAD, r->result.size);
 
-	do {
+	if (r->is_alone || r->result.size <= READ_LEN || r->ahead > at + AHEAD)
+		return;
+	for (r->ahead = MAX(r->ahead, at); r->ahead < end; r->ahead += AHEAD_STEP)
+		(void)posix_fadvise(r->fd, (off_t)r->ahead, AHEAD_STEP, POSIX_FADV_WILLNEED);
+}
+
+/* Fills r->block, unless the file ends first. Returns 0 or an errno. */
+static int read_block(struct hasher *h, struct reading *r)
+{
+	if (atomic_load(&h->in_lanes) > 1)
+		read_ahead(r);
+	for (r->block_len = 0; r->block_len < READ_LEN;) {
 		if (atomic_load(&h->stopping))
 			return ECANCELED;
-		n = read(r->fd, buffer, READ_LEN);
-		if (n < 0)
-			return errno == EINTR ? EINPROGRESS : errno;
-		if (r->table)
-			piece_table_add(r->table, buffer, (size_t)n);
-		else
-			sha256_add(&r->state, (size_t)n, buffer);
-		out->bytes_read += (uint64_t)n;
+		ssize_t n = read(r->fd, r->block + r->block_len, READ_LEN - r->block_len);
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n <= 0)
+			return n < 0 ? errno : 0;
+		r->block_len += (size_t)n;
+		r->result.bytes_read += (uint64_t)n;
 		atomic_fetch_add(&h->bytes, (uint64_t)n);
-	} while (n > 0 && out->size <= READ_LEN);
+	}
+	return 0;
+}
+
+/* Reads the file's next block into a free lane. After an error it reports the result. */
+static void begin_block(struct hasher *h, struct worker *w, struct reading *r)
+{
+	r->block = w->spare[w->lanes.busy];
+	int error = read_block(h, r);
+	if (error == 0)
+		sha256_lanes_begin(&w->lanes, r, &r->state, r->block, r->block_len);
+	else
+		finish(h, r, error);
+}
+
+/* Hashes until a block ends. Returns its file if there is more to read. Otherwise it reports the
+ * result, and returns NULL. */
+static struct reading *end_block(struct hasher *h, struct worker *w)
+{
+	struct sha256_ctx state;
+	struct reading *r = sha256_lanes_end(&w->lanes, &state);
+	const struct hash_result *out = &r->result;
+
+	w->spare[w->lanes.busy] = r->block;
+	r->state = state;
+	if (r->table)
+		piece_table_note(r->table, &state, r->block_len);
 	if (!h->conf.as_is && has_changed(r->fd, r->place, &out->stamp))
-		return EAGAIN;
-	if (n > 0)
-		return EINPROGRESS;
-	bool has_stated_size = out->bytes_read == out->size;
-	return h->conf.as_is || has_stated_size ? 0 : EOPNOTSUPP;
+		finish(h, r, EAGAIN);
+	else if (r->block_len < READ_LEN)
+		finish(h, r, h->conf.as_is || out->bytes_read == out->size ? 0 : EOPNOTSUPP);
+	else
+		return r;
+	return NULL;
 }
 
 /* ---- The order of the files ---- */
@@ -210,27 +266,77 @@ static struct reading **find_resumable(struct hasher *h, unsigned age)
 	return NULL;
 }
 
-/* Pauses *current, unless it is NULL, and chooses what to read next. Returns true for a new job.
- * Otherwise *current is the file to resume, or NULL if there is no work. */
-static bool choose(struct hasher *h, struct reading **current, struct hash_job *job)
+/* The caller has the lock. */
+static void wake_one(struct hasher *h)
 {
-	pthread_mutex_lock(&h->lock);
-	struct hash_query query = {.first_age = favoured_age(h->reads++ / TURN_READS)};
-	struct reading **best = NULL;
+	h->wakes++;
+	pthread_cond_signal(&h->woken);
+}
 
+/* Whether a thread has more files than the average thread. It then leaves further files to the
+ * others, because a file is hashed fastest by a thread that has no other file. */
+static bool has_fair_share(const struct hasher *h, size_t own, size_t others)
+{
+	return own * MIN(h->count, h->wanted) > own + others;
+}
+
+/* Fills in which new files the thread would start. Returns the link to the paused file that it
+ * would resume otherwise, or NULL. Files in the lanes share the disk and the CPU, so none may join
+ * a file that has a more urgent age, or is much smaller. */
+static struct reading **make_query(struct hasher *h, const struct worker *w, struct hash_query *q)
+{
+	bool is_in_lanes[HASHER_AGES] = {0};
+	uint64_t below = UINT64_MAX;
+
+	for (size_t i = 0; i < w->lanes.busy; i++) {
+		const struct reading *r = w->lanes.owners[i];
+		is_in_lanes[r->age] = true;
+		if (!h->conf.as_is && r->result.size < below / SIZE_RATIO)
+			below = MIN(below, MAX(r->result.size, READ_LEN) * SIZE_RATIO);
+	}
+	*q = (struct hash_query){.first_age = favoured_age(h->reads / TURN_READS)};
+	for (unsigned i = 0; i < HASHER_AGES; i++) {
+		unsigned age = (q->first_age + i) % HASHER_AGES;
+		struct reading **best = find_resumable(h, age);
+		q->below[age] = is_in_lanes[age] ? below : UINT64_MAX;
+		if (best) {
+			uint64_t size = (*best)->result.size;
+			bool may_join = size < q->below[age] && !(*best)->is_alone;
+			q->below[age] = MIN(q->below[age], size / 2);
+			return may_join || w->lanes.busy == 0 ? best : NULL;
+		}
+		if (is_in_lanes[age])
+			break;
+	}
+	return NULL;
+}
+
+/* Pauses *current, unless it is NULL, and chooses the file for a free lane. Returns true for a new
+ * job. Otherwise *current is the file to resume, or NULL if the lane stays free. */
+static bool choose(
+	struct hasher *h, struct worker *w, struct reading **current, struct hash_job *job)
+{
+	struct reading *last = *current, **best = NULL;
+	struct hash_query query;
+	bool has_job = false;
+
+	pthread_mutex_lock(&h->lock);
+	if (last)
+		add_paused(&h->paused[last->age], last);
+	size_t others = atomic_load(&h->in_lanes) - w->counted;
+	if (!has_fair_share(h, w->lanes.busy, others)) {
+		best = make_query(h, w, &query);
+		has_job = !atomic_load(&h->stopping) && h->conf.next(h->conf.arg, &query, job);
+	}
+	*current = best && !has_job ? *best : NULL;
 	if (*current)
-		add_paused(&h->paused[(*current)->age], *current);
-	for (unsigned i = 0; i < HASHER_AGES && !best; i++) {
-		unsigned age = (query.first_age + i) % HASHER_AGES;
-		best = find_resumable(h, age);
-		query.below[age] = best ? (*best)->result.size / 2 : UINT64_MAX;
-	}
-	bool has_job = !atomic_load(&h->stopping) && h->conf.next(h->conf.arg, &query, job);
-	*current = NULL;
-	if (best && !has_job) {
-		*current = *best;
 		*best = (*best)->next;
-	}
+	if (last && last != *current)
+		wake_one(h);
+	bool has_file = has_job || *current;
+	h->reads += has_file;
+	w->counted = w->lanes.busy + has_file;
+	atomic_store(&h->in_lanes, others + w->counted);
 	pthread_mutex_unlock(&h->lock);
 	return has_job;
 }
@@ -252,22 +358,51 @@ void hasher_recheck(struct hasher *h, const void *file)
 	pthread_mutex_unlock(&h->lock);
 }
 
-static void hash_all(struct hasher *h)
+/* Frees all lanes before a call that may block, so that other threads can resume their files. */
+static void pause_all(struct hasher *h, struct worker *w)
 {
-	uint8_t buffer[READ_LEN];
-	struct reading *r = NULL;
-	struct hash_job job;
-
-	while (choose(h, &r, &job) || r) {
-		if (!r)
-			r = begin_job(h, &job);
+	while (w->lanes.busy > 0) {
+		struct reading *r = end_block(h, w);
 		if (!r)
 			continue;
-		int error = read_more(h, r, buffer);
-		if (error != EINPROGRESS) {
-			finish(h, r, error);
-			r = NULL;
-		}
+		pthread_mutex_lock(&h->lock);
+		add_paused(&h->paused[r->age], r);
+		wake_one(h);
+		pthread_mutex_unlock(&h->lock);
+	}
+}
+
+/* Returns the file for a free lane, or NULL if there is none. Pauses r, unless it is NULL. */
+static struct reading *next_reading(struct hasher *h, struct worker *w, struct reading *r)
+{
+	struct hash_job job;
+
+	while (choose(h, w, &r, &job)) {
+		if (job.remote)
+			pause_all(h, w);
+		r = begin_job(h, &job);
+		if (r)
+			break;
+	}
+	return r;
+}
+
+static void hash_all(struct hasher *h)
+{
+	_Alignas(64) uint8_t buffers[SHA256_LANES_MAX][READ_LEN];
+	struct worker w = {0};
+	struct reading *r = NULL;
+
+	for (size_t i = 0; i < SHA256_LANES_MAX; i++)
+		w.spare[i] = buffers[i];
+	while ((r = next_reading(h, &w, r)) || w.lanes.busy > 0) {
+		bool wants_more = r && !r->is_alone;
+		if (r && r->is_alone)
+			pause_all(h, &w);
+		if (r)
+			begin_block(h, &w, r);
+		bool is_filling = wants_more && w.lanes.busy < sha256_lanes_count();
+		r = is_filling || w.lanes.busy == 0 ? NULL : end_block(h, &w);
 	}
 }
 
@@ -307,9 +442,11 @@ static int start_threads(struct hasher *h, unsigned wanted)
 	sigfillset(&all);
 	sigdelset(&all, SIGTTIN);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
+	pthread_mutex_lock(&h->lock);
 	do
 		err = pthread_create(&h->threads[h->count], NULL, work, h);
 	while (err == 0 && ++h->count < wanted);
+	pthread_mutex_unlock(&h->lock);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	return h->count > 0 ? 0 : err;
 }
@@ -317,15 +454,15 @@ static int start_threads(struct hasher *h, unsigned wanted)
 struct hasher *hasher_new(const struct hasher_conf *conf)
 {
 	struct hasher *h = calloc(1, sizeof(*h));
-	unsigned wanted = conf->threads < THREADS_MAX ? conf->threads : THREADS_MAX;
 	int err;
 
 	if (!h)
 		return NULL;
 	h->conf = *conf;
+	h->wanted = conf->threads ? MIN(conf->threads, THREADS_MAX) : 1;
 	pthread_mutex_init(&h->lock, NULL);
 	pthread_cond_init(&h->woken, NULL);
-	err = start_threads(h, wanted);
+	err = start_threads(h, h->wanted);
 	if (err == 0)
 		return h;
 	hasher_free(h);
@@ -355,7 +492,7 @@ uint64_t hasher_bytes(const struct hasher *h)
 
 void hasher_add_thread(struct hasher *h, unsigned stuck)
 {
-	unsigned wanted = (h->conf.threads ? h->conf.threads : 1) + stuck;
+	unsigned wanted = h->wanted + stuck;
 
 	if (h->count < wanted && wanted <= THREADS_MAX)
 		(void)start_threads(h, wanted);
@@ -401,7 +538,7 @@ void hasher_join(struct hasher *h)
 
 bool hasher_confirms(int fd, off_t size, const uint8_t sha256[static 32])
 {
-	uint8_t buffer[READ_LEN / 4], found[SHA256_DIGEST_SIZE];
+	uint8_t buffer[READ_LEN / 2], found[SHA256_DIGEST_SIZE];
 	struct sha256_ctx state;
 	off_t at = 0;
 	ssize_t n;

@@ -6,6 +6,10 @@
  * among files of one age the smaller ones. A thread chooses again after each read, and pauses a big
  * file for a newer file, or for a file of the same age and less than half its size. Every eighth
  * turn starts at one of the older ages, so that new files cannot starve the old ones.
+ *
+ * The threads share the files evenly. A thread hashes its files side by side, a block of each in a
+ * lane (sha256_lanes.h), and chooses a file for each lane that ends. A pipe or a remote file has
+ * its thread to itself, because a read from it may block.
  */
 #ifndef DHT_FOLDER_HASHER_H
 #define DHT_FOLDER_HASHER_H
@@ -67,7 +71,9 @@ struct hasher_conf {
 	void *arg;          /* any of the threads may call the callbacks */
 	unsigned threads;   /* 0: a single thread, at low priority */
 	const char *tables; /* where to keep the tables of large files (piece_store.h); or NULL */
-	bool as_is;         /* files that are being written are hashed too */
+	/* Files that are being written are hashed too. The owner waits for all files together, so a
+	 * large file may share the lanes with a small one. */
+	bool as_is;
 };
 
 struct hasher;

@@ -29,6 +29,14 @@ static void end_piece(struct piece_table *t)
 	t->piece *= 2;
 }
 
+void piece_table_note(struct piece_table *t, const struct sha256_ctx *after, size_t len)
+{
+	t->hash = *after;
+	t->size += len;
+	if (len > 0 && t->size % t->piece == 0)
+		end_piece(t);
+}
+
 void piece_table_add(struct piece_table *t, const void *data, size_t len)
 {
 	for (const uint8_t *at = data; len > 0;) {
@@ -36,11 +44,9 @@ void piece_table_add(struct piece_table *t, const void *data, size_t len)
 		size_t n = len < room ? len : (size_t)room;
 
 		sha256_add(&t->hash, n, at);
-		t->size += n;
+		piece_table_note(t, &t->hash, n);
 		at += n;
 		len -= n;
-		if (n == room)
-			end_piece(t);
 	}
 }
 

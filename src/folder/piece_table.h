@@ -39,6 +39,10 @@ struct piece_table {
 void piece_table_init(struct piece_table *t);
 void piece_table_add(struct piece_table *t, const void *data, size_t len);
 
+/* Adds `len` bytes that the caller has hashed, with the state after them. They must not reach
+ * beyond the end of a piece. */
+void piece_table_note(struct piece_table *t, const struct sha256_ctx *after, size_t len);
+
 /* Goes back to the start of the piece with offset `at`, which is at most t->size. Bytes may then be
  * added from t->size on, also to a decoded table. */
 void piece_table_rewind(struct piece_table *t, uint64_t at);

@@ -143,15 +143,19 @@ struct batch {
 	sem_t finished;          /* posted when left reaches 0 */
 };
 
+static bool is_stdin(const struct file *item)
+{
+	return !item->walked && strcmp(item->path, "-") == 0;
+}
+
 /* A file that the walk has found may have become a link or a pipe since: do not follow it, and do
  * not block on it. A file that the user has named may be anything that can be read. */
 static int open_file(const struct hash_job *job, struct stat *st)
 {
 	const struct file *item = job->file;
 	int guard = item->walked ? (item->is_link ? 0 : O_NOFOLLOW) | O_NONBLOCK : 0;
-	int fd = !item->walked && strcmp(item->path, "-") == 0
-	                 ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
-	                 : open(item->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | guard);
+	int fd = is_stdin(item) ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
+	                        : open(item->path, O_RDONLY | O_CLOEXEC | O_NOCTTY | guard);
 
 	if (fd < 0 || (fstat(fd, st) == 0 && (!item->walked || S_ISREG(st->st_mode))))
 		return fd;
@@ -170,7 +174,9 @@ static bool next_file(void *batch, const struct hash_query *query, struct hash_j
 	while (query->below[0] == UINT64_MAX &&
 		(i = atomic_fetch_add(&b->next, 1)) < b->files->count)
 		if (b->files->items[i].error == 0) {
-			*job = (struct hash_job){.file = &b->files->items[i]};
+			struct file *item = &b->files->items[i];
+			/* If standard input is named twice, two lanes must not read it in turn. */
+			*job = (struct hash_job){.file = item, .remote = is_stdin(item)};
 			return true;
 		}
 	return false;

@@ -58,6 +58,13 @@ tests_unit_folder_test_folders_small_LDADD = $(folder_test_ldadd)
 tests_unit_folder_test_folders_small_LDFLAGS = $(folder_test_ldflags) \
 	-Wl,--wrap=syscall,--wrap=faccessat,--wrap=tree_each,--wrap=contents_is_offered
 
+check_PROGRAMS += tests/unit/folder/test_hasher_lanes
+tests_unit_folder_test_hasher_lanes_SOURCES = $(unit_main) tests/unit/folder/test_hasher_lanes.c \
+	$(folder_test_sources)
+tests_unit_folder_test_hasher_lanes_LDADD = $(folder_test_ldadd)
+tests_unit_folder_test_hasher_lanes_LDFLAGS = $(folder_test_ldflags) \
+	-Wl,--wrap=read,--wrap=posix_fadvise,--wrap=sha256_lanes_end
+
 check_PROGRAMS += tests/unit/folder/test_folders_hang
 tests_unit_folder_test_folders_hang_SOURCES = $(unit_main) tests/unit/folder/test_folders_hang.c \
 	$(folder_test_sources)

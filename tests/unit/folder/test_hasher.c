@@ -23,7 +23,7 @@ struct owner {
 	_Atomic(bool) is_back; /* the mount of the big file */
 };
 
-static const char *const names[] = {"big", "small", "none", "fifo"};
+static const char *const names[] = {"big", "none", "fifo", "small"};
 
 static int make_files(void **state)
 {
@@ -86,11 +86,11 @@ static void small_files_go_before_the_rest_of_a_big_one(void **state)
 	assert_non_null(h);
 	assert_int_equal(wait_for(&o, COUNT(names)), COUNT(names));
 	hasher_free(h);
-	assert_string_equal(o.results[0].file, "small");
+	assert_string_equal(o.results[2].file, "small");
 	sha256_of("small", sha256);
-	assert_memory_equal(o.results[0].sha256, sha256, sizeof(sha256));
+	assert_memory_equal(o.results[2].sha256, sha256, sizeof(sha256));
+	assert_int_equal(o.results[0].error, ENOENT);
 	assert_int_equal(o.results[1].error, ENOENT);
-	assert_int_equal(o.results[2].error, ENOENT);
 	assert_string_equal(o.results[3].file, "big");
 	assert_int_equal(o.results[3].error, 0);
 	assert_int_equal(o.results[3].size, BIG);

@@ -1,0 +1,371 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* How the hasher fills its lanes and its threads from several files. */
+#include "../unit.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdatomic.h>
+#include <sys/param.h>
+
+#include "../scratch.h"
+#include "../test_seed.h"
+#include "base/rng.h"
+#include "folder/hasher.h"
+#include "folder/piece_store.h"
+#include "folder/sha256_lanes.h"
+
+#define KIB       (UINT64_C(1) << 10)
+#define MIB       (UINT64_C(1) << 20)
+#define ENDLESS   (MIB << 18) /* no test lasts until such a file is read */
+#define FILES_MAX 40
+
+enum mishap { NO_MISHAP, IS_WRITTEN, SHRINKS, FAILS, MISHAPS };
+
+struct file {
+	char name[16];
+	uint64_t size;
+	const uint8_t *data; /* NULL: the file is sparse */
+	unsigned age;
+	bool is_remote;
+	uint64_t held_for;  /* it is not given before the hasher has read so many bytes */
+	enum mishap mishap; /* happens when half of it is read */
+	int fd;
+	bool is_given;
+	uint64_t at, advised;           /* how far it was read, and asked for in advance */
+	uint64_t first_read, last_read; /* bed.read at those times */
+	struct hash_result result;
+};
+
+static struct bed {
+	struct file files[FILES_MAX];
+	size_t count;
+	_Atomic(uint64_t) read; /* from all files */
+	atomic_size_t done;
+	unsigned threads;      /* 0: the hasher runs in the test's thread */
+	size_t most_lanes;     /* that were busy at once in the test's thread */
+	atomic_size_t seen;    /* the threads that have ended a block */
+	atomic_size_t busy[2]; /* the lanes of each of those, when it last ended a block */
+} bed;
+
+static struct file *files_by_fd[256]; /* empty if the hasher has threads */
+static uint8_t bytes[4 * MIB];
+static struct rng rng;
+
+ssize_t __real_read(int fd, void *buffer, size_t len);
+ssize_t __wrap_read(int fd, void *buffer, size_t len);
+int __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice);
+void *__real_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state);
+void *__wrap_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state);
+
+ssize_t __wrap_read(int fd, void *buffer, size_t len)
+{
+	struct file *f = fd < (int)COUNT(files_by_fd) ? files_by_fd[fd] : NULL;
+
+	if (!f)
+		return __real_read(fd, buffer, len);
+	if (f->mishap != NO_MISHAP && f->at >= f->size / 2) {
+		const struct timespec times[] = {{1, 0}, {1, 0}};
+		if (f->mishap == FAILS)
+			return errno = EIO, -1;
+		if (f->mishap == SHRINKS)
+			assert_int_equal(truncate(scratch_path(f->name), (off_t)(f->size / 3)), 0);
+		else
+			assert_int_equal(futimens(fd, times), 0);
+	}
+	/* Some reads are interrupted, and some are short. */
+	if (f->data && rng_below(&rng, 16) == 0)
+		return errno = EINTR, -1;
+	if (f->data && rng_below(&rng, 8) == 0)
+		len = 1 + rng_below(&rng, (uint32_t)len);
+	ssize_t n = __real_read(fd, buffer, len);
+	if (f->at == 0)
+		f->first_read = bed.read;
+	f->at += (uint64_t)n;
+	bed.read += (uint64_t)n;
+	f->last_read = bed.read;
+	return n;
+}
+
+int __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice)
+{
+	struct file *f = files_by_fd[fd];
+
+	if (f && advice == POSIX_FADV_WILLNEED && (uint64_t)at <= MAX(f->advised, f->at))
+		f->advised = (uint64_t)(at + len);
+	return 0;
+}
+
+void *__wrap_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state)
+{
+	static _Thread_local size_t number; /* of this thread, from 1 on */
+
+	if (bed.threads == 0) {
+		bed.most_lanes = MAX(bed.most_lanes, l->busy);
+	} else {
+		number = number ? number : ++bed.seen;
+		bed.busy[number - 1] = l->busy;
+	}
+	return __real_sha256_lanes_end(l, state);
+}
+
+/* ---- The owner ---- */
+
+static bool next(void *arg, const struct hash_query *query, struct hash_job *job)
+{
+	(void)arg;
+	for (struct file *f = bed.files; f < bed.files + bed.count; f++)
+		if (!f->is_given && bed.read >= f->held_for && f->size < query->below[f->age]) {
+			f->is_given = true;
+			*job = (struct hash_job){.file = f, .age = f->age, .remote = f->is_remote};
+			return true;
+		}
+	return false;
+}
+
+static int open_file(const struct hash_job *job, struct stat *st)
+{
+	struct file *f = job->file;
+	int folder = open(scratch, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
+	int fd = beneath_open_file(folder, f->name, st);
+
+	close(folder);
+	if (fd >= 0 && bed.threads == 0)
+		files_by_fd[fd] = f;
+	f->fd = fd;
+	return fd;
+}
+
+static void done(void *arg, const struct hash_result *result)
+{
+	struct file *f = result->file;
+
+	(void)arg;
+	f->result = *result;
+	if (bed.threads == 0)
+		files_by_fd[f->fd] = NULL;
+	bed.done++;
+}
+
+static const struct hasher_conf plain = {.next = next, .done = done, .open_file = open_file};
+
+static struct file *add_file(uint64_t size, const uint8_t *data)
+{
+	struct file *f = &bed.files[bed.count];
+
+	*f = (struct file){.size = size, .data = data};
+	snprintf(f->name, sizeof(f->name), "%u", (unsigned)bed.count++);
+	int fd = open(scratch_path(f->name), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (data)
+		assert_int_equal(write(fd, data, size), size);
+	assert_int_equal(ftruncate(fd, (off_t)size), 0);
+	close(fd);
+	return f;
+}
+
+static void add_files(size_t count, uint64_t size)
+{
+	while (count-- > 0)
+		add_file(size, NULL);
+}
+
+/* Takes the path with the most lanes. */
+static int begin(void **state)
+{
+	(void)state;
+	bed = (struct bed){0};
+	(void)(sha256_use(SHA256_BY_AVX2) || sha256_use(SHA256_BY_SHA));
+	return 0;
+}
+
+/* ---- Results ---- */
+
+static uint64_t some_size(void)
+{
+	switch (rng_below(&rng, 8)) {
+	case 0: return rng_below(&rng, 130);
+	case 1: return 64 * KIB * rng_below(&rng, 4);
+	case 2: return 2 * MIB + MIB / 2 * rng_below(&rng, 3) + rng_below(&rng, 2);
+	default: return rng_below(&rng, 300 * KIB);
+	}
+}
+
+static void check_result(const struct file *f, const char *tables)
+{
+	static struct piece_table table;
+	static uint8_t right[PIECE_TABLE_MAX];
+	struct sha256_ctx state;
+	size_t len = 0;
+
+	assert_int_equal(f->result.error, f->mishap == FAILS ? EIO : f->mishap ? EAGAIN : 0);
+	if (f->mishap)
+		return;
+	sha256_init(&state);
+	sha256_update(&state, f->size, f->data);
+	sha256_result(&state, right);
+	assert_memory_equal(f->result.sha256, right, 32);
+	if (f->size < PIECES_FILE_MIN)
+		return;
+	uint8_t *saved = piece_store_load(tables, f->result.sha256, &len);
+	piece_table_init(&table);
+	piece_table_add(&table, f->data, f->size);
+	assert_int_equal(len, piece_table_encode(&table, right));
+	assert_memory_equal(saved, right, len);
+	free(saved);
+}
+
+static void each_path_agrees_with_nettle_whatever_happens_in_other_lanes(void **state)
+{
+	struct hasher_conf conf = plain;
+	char tables[PATH_MAX];
+
+	(void)state;
+	rng_init(&rng, test_seed());
+	for (size_t i = 0; i < sizeof(bytes); i++)
+		bytes[i] = (uint8_t)rng_below(&rng, 256);
+	snprintf(tables, sizeof(tables), "%s", scratch_path("tables"));
+	conf.tables = tables;
+	for (enum sha256_path path = 0; path < SHA256_PATHS; path++) {
+		if (!sha256_use(path))
+			continue;
+		bed = (struct bed){0};
+		while (bed.count < FILES_MAX) {
+			uint64_t size = some_size();
+			struct file *f = add_file(size, bytes + rng_below(&rng, MIB / 2));
+			f->age = rng_below(&rng, 2);
+			f->is_remote = rng_below(&rng, 16) == 0;
+			if (size > 2 && rng_below(&rng, 3) == 0)
+				f->mishap = rng_below(&rng, MISHAPS);
+		}
+		hasher_run_here(&conf);
+		assert_int_equal(bed.done, bed.count);
+		for (size_t i = 0; i < bed.count; i++)
+			check_result(&bed.files[i], tables);
+	}
+}
+
+/* ---- Who shares the lanes ---- */
+
+static void equal_files_fill_all_lanes(void **state)
+{
+	(void)state;
+	add_files(SHA256_LANES_MAX + 1, MIB);
+	hasher_run_here(&plain);
+	assert_int_equal(bed.done, bed.count);
+	assert_int_equal(bed.most_lanes, sha256_lanes_count());
+}
+
+/* Gives the file while large ones fill the lanes. None of those may be read until it is done. */
+static void goes_before_large_files(struct file *f, unsigned their_age)
+{
+	f->held_for = MIB;
+	while (bed.count <= SHA256_LANES_MAX)
+		add_file(8 * MIB, NULL)->age = their_age;
+	hasher_run_here(&plain);
+	assert_int_equal(bed.done, bed.count);
+	assert_true(f->first_read <= f->held_for + 128 * KIB);
+	assert_int_equal(f->last_read - f->first_read, f->size);
+}
+
+static void a_small_file_does_not_share_the_lanes_with_large_ones(void **state)
+{
+	(void)state;
+	goes_before_large_files(add_file(300 * KIB, NULL), 0);
+}
+
+static void a_new_file_does_not_share_the_lanes_with_old_ones(void **state)
+{
+	(void)state;
+	goes_before_large_files(add_file(4 * MIB, NULL), 1);
+}
+
+static void no_file_waits_in_a_lane_while_a_remote_file_is_read(void **state)
+{
+	(void)state;
+	add_file(MIB, NULL);
+	add_file(MIB, NULL)->is_remote = true;
+	add_file(MIB / 4, NULL)->is_remote = true;
+	add_file(2 * MIB, NULL)->is_remote = true;
+	hasher_run_here(&plain);
+	assert_int_equal(bed.done, bed.count);
+	assert_int_equal(bed.most_lanes, 1);
+}
+
+static void files_that_are_read_in_turn_are_read_ahead(void **state)
+{
+	(void)state;
+	if (sha256_lanes_count() == 1)
+		SKIP("this CPU has no lanes");
+	add_files(2, 16 * MIB);
+	bed.files[0].mishap = bed.files[1].mishap = FAILS;
+	hasher_run_here(&plain);
+	for (size_t i = 0; i < bed.count; i++)
+		assert_in_range(bed.files[i].advised - bed.files[i].at, 4 * MIB, 8 * MIB);
+}
+
+/* ---- Threads ---- */
+
+static struct hasher *start_two_threads(void)
+{
+	struct hasher_conf conf = plain;
+
+	conf.threads = bed.threads = 2;
+	conf.as_is = true;
+	struct hasher *h = hasher_new(&conf);
+	assert_non_null(h);
+	return h;
+}
+
+/* Waits until so many files are done, and both threads then go on with so many files each. */
+static void wait_for_shares(size_t done_count, size_t each)
+{
+	uint64_t end_ms = test_real_ms() + HANG_MS;
+	bool is_even = false;
+
+	while (bed.done < done_count && test_real_ms() < end_ms)
+		usleep(1000);
+	bed.busy[0] = bed.busy[1] = 0;
+	while (!is_even && test_real_ms() < end_ms) {
+		usleep(1000);
+		is_even = bed.busy[0] == each && bed.busy[1] == each;
+	}
+	assert_true(is_even);
+}
+
+static void two_threads_share_the_files_evenly(void **state)
+{
+	(void)state;
+	add_files(MAX(sha256_lanes_count(), 2), ENDLESS);
+	struct hasher *h = start_two_threads();
+	wait_for_shares(0, bed.count / 2);
+	hasher_join(h);
+	assert_int_equal(bed.done, bed.count);
+}
+
+/* The first thread to start gets the first file. The other thread may take two files then. */
+static void a_thread_that_has_finished_takes_over_a_file(void **state)
+{
+	(void)state;
+	add_file(32 * MIB, NULL);
+	add_files(2, ENDLESS);
+	struct hasher *h = start_two_threads();
+	wait_for_shares(1, 1);
+	hasher_join(h);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(
+			each_path_agrees_with_nettle_whatever_happens_in_other_lanes, begin),
+		cmocka_unit_test_setup(equal_files_fill_all_lanes, begin),
+		cmocka_unit_test_setup(
+			a_small_file_does_not_share_the_lanes_with_large_ones, begin),
+		cmocka_unit_test_setup(a_new_file_does_not_share_the_lanes_with_old_ones, begin),
+		cmocka_unit_test_setup(no_file_waits_in_a_lane_while_a_remote_file_is_read, begin),
+		cmocka_unit_test_setup(files_that_are_read_in_turn_are_read_ahead, begin),
+		cmocka_unit_test_setup(two_threads_share_the_files_evenly, begin),
+		cmocka_unit_test_setup(a_thread_that_has_finished_takes_over_a_file, begin),
+	};
+
+	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);
+}
