@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -14,8 +15,10 @@
 #include "folder/hasher.h"
 #include "sys/clock.h"
 
-#define FILES_PER_THREAD 8 /* for fewer files, another thread costs more than it saves */
-#define PROGRESS_MS      100
+/* Another thread pays for each THREAD_BYTES. Opening a file costs as much as hashing FILE_BYTES. */
+#define THREAD_BYTES ((uint64_t)256 << 10)
+#define FILE_BYTES   ((uint64_t)4 << 10)
+#define PROGRESS_MS  100
 
 static struct file *append(struct files *f, const char *path, struct fault *fault)
 {
@@ -196,30 +199,39 @@ static void store_result(void *batch, const struct hash_result *result)
 		sem_post(&b->finished);
 }
 
-static uint64_t total_bytes(const struct files *f)
+/* Adds up the sizes of the regular files, and stops once it has `enough`. */
+static uint64_t total_bytes(const struct files *f, uint64_t enough)
 {
 	uint64_t total = 0;
 	struct stat st;
 
-	for (size_t i = 0; i < f->count; i++)
+	for (size_t i = 0; i < f->count && total < enough; i++)
 		if (stat(f->items[i].path, &st) == 0 && S_ISREG(st.st_mode))
 			total += (uint64_t)st.st_size;
 	return total;
 }
 
+unsigned files_threads(const struct files *f, unsigned cpus)
+{
+	uint64_t work = f->count * FILE_BYTES, enough = (cpus - 1) * THREAD_BYTES;
+
+	if (work < enough)
+		work += total_bytes(f, enough - work);
+	return (unsigned)MIN(work / THREAD_BYTES + 1, MIN(cpus, MAX(f->count, 1)));
+}
+
 void files_hash(struct files *f, files_progress *progress, void *arg)
 {
 	struct batch b = {.files = f};
-	unsigned cpus = hasher_cpus(), useful = (unsigned)(f->count / FILES_PER_THREAD + 1);
 	const struct hasher_conf conf = {
 		.next = next_file,
 		.done = store_result,
 		.open_file = open_file,
 		.arg = &b,
-		.threads = useful < cpus ? useful : cpus,
+		.threads = files_threads(f, hasher_cpus()),
 		.as_is = true,
 	};
-	uint64_t total = progress ? total_bytes(f) : 0;
+	uint64_t total = progress ? total_bytes(f, UINT64_MAX) : 0;
 
 	for (size_t i = 0; i < f->count; i++)
 		b.left += f->items[i].error == 0;

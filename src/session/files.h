@@ -2,8 +2,8 @@
 /*
  * files: a list of the files that a command names, and their SHA-256 hashes.
  *
- * The paths are collected first. Then the threads of folder/hasher.h hash them, one thread for each
- * CPU. The results stay in the order of the list, and a folder's files are sorted by name.
+ * The paths are collected first. Then the threads of folder/hasher.h hash them, up to one thread
+ * for each CPU. The results stay in the order of the list, and a folder's files are sorted by name.
  *
  * Unlike folder/folders.h, this takes a folder as it is: with duplicates, with files that are being
  * written, and on any file system.
@@ -56,6 +56,9 @@ int files_walk(struct files *f, const char *dir, struct fault *fault);
 
 /* done is the bytes hashed so far, total the size of all regular files at the start. */
 typedef void files_progress(void *arg, uint64_t done, uint64_t total);
+
+/* How many threads pay for the bytes of these files: from 1 to cpus. */
+unsigned files_threads(const struct files *f, unsigned cpus);
 
 /* Hashes all files. progress may be NULL, and is called from this thread. */
 void files_hash(struct files *f, files_progress *progress, void *arg);

@@ -126,6 +126,31 @@ static void many_files_are_all_hashed(void **state)
 	files_free(&files);
 }
 
+static unsigned threads_for(size_t count, off_t size, unsigned cpus)
+{
+	struct files files = {0};
+	struct fault f = {0};
+
+	assert_int_equal(truncate(scratch_write("sized", "", 0600), size), 0);
+	while (files.count < count)
+		assert_int_equal(files_add(&files, scratch_path("sized"), &f), 0);
+	unsigned threads = files_threads(&files, cpus);
+	files_free(&files);
+	return threads;
+}
+
+static void threads_go_by_bytes(void **state)
+{
+	(void)state;
+	assert_int_equal(threads_for(0, 0, 8), 1);
+	assert_int_equal(threads_for(1, 1 << 30, 8), 1);
+	assert_int_equal(threads_for(3, 1 << 30, 8), 3);
+	assert_int_equal(threads_for(3, 1 << 30, 2), 2);
+	assert_int_equal(threads_for(3, 1 << 30, 1), 1);
+	assert_int_equal(threads_for(20, 100, 8), 1);
+	assert_int_equal(threads_for(1000, 0, 8), 8);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -134,6 +159,7 @@ UNIT_MAIN()
 		cmocka_unit_test(what_cannot_be_read_keeps_its_error),
 		cmocka_unit_test(a_walk_does_not_hang_or_stray),
 		cmocka_unit_test(many_files_are_all_hashed),
+		cmocka_unit_test(threads_go_by_bytes),
 	};
 
 	return cmocka_run_group_tests(tests, make_tree, scratch_remove);
