@@ -9,7 +9,7 @@
 #include "base/err.h"
 #include "base/units.h"
 #include "conf/value.h"
-#include "sys/own_memory.h"
+#include "sys/own_limits.h"
 
 #define COLUMNS 96
 #define TAB     8

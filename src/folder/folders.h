@@ -5,7 +5,7 @@
  *
  *     folders ─┬─▶ tree.h       every file and folder below the shared ones
  *              ├─▶ fs_thread.h  a thread that reads folders, so that only it blocks on a hung mount
- *              ├─▶ hasher.h     a thread that hashes files, new and small ones first
+ *              ├─▶ hasher.h     threads that hash files, new and small ones first
  *              ├─▶ hash_cache.h keeps the hashes over a restart
  *              ├─▶ piece_store.h  beside it, the tables of pieces of large files
  *              ├─▶ contents.h   the distinct hashes, and the files that have each
@@ -83,7 +83,7 @@ struct folders_conf {
 	size_t place_count;
 	void (*event)(void *arg, const struct folders_event *e);
 	void *arg;
-	unsigned threads; /* for hashing; 0: a single thread, at low priority */
+	unsigned threads; /* for hashing; 0: up to four, at low priority */
 	/* Scan only once, and do not watch for changes. Files that are being written are then
 	 * hashed as they are. */
 	bool once;

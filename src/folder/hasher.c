@@ -17,22 +17,25 @@
 #include "folder/sha256_lanes.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
+#include "sys/own_limits.h"
 #include "sys/thread.h"
 
-#define THREADS_MAX 32
-#define READ_LEN    (64 * 1024) /* the blocks of all lanes together stay in the CPU's cache */
-#define SPEED       (256 << 20) /* the assumed reading speed, in bytes a second */
-#define QUIET_S     60          /* a file unchanged for this long may be taken as complete */
-#define COARSE_S    3           /* timestamps in whole seconds may move in steps of two (FAT) */
-#define END_MS      3000        /* a thread that takes longer to exit counts as stuck */
+#define THREADS_MAX    32
+#define BACKGROUND_MAX 4           /* threads, if the owner names no number */
+#define READ_LEN       (64 * 1024) /* the blocks of all lanes together stay in the CPU's cache */
+#define SPEED          (256 << 20) /* the assumed reading speed, in bytes a second */
+#define QUIET_S        60          /* a file unchanged for this long may be taken as complete */
+#define COARSE_S       3           /* timestamps in whole seconds may move in steps of two (FAT) */
+#define END_MS         3000        /* a thread that takes longer to exit counts as stuck */
 
 #define AHEAD      ((uint64_t)4 << 20) /* a rotating disk reads this much between two seeks */
 #define AHEAD_STEP (128 << 10)         /* the kernel may ignore the rest of a longer request */
 
 #define TURN_READS  128 /* a turn is long enough that a rotating disk seldom seeks */
 #define ROUND_TURNS 8   /* the last turn of each round is for older files */
-#define SIZE_RATIO  16  /* a file does not join the lanes beside one that is so many times smaller \
-	                 */
+#define SIZE_RATIO                                                                                 \
+	16 /* a file does not join the lanes beside one that is so many times smaller              \
+	    */
 
 _Static_assert(PIECE_MIN % READ_LEN == 0, "no block reaches beyond the end of a piece");
 
@@ -417,6 +420,7 @@ static void *work(void *hasher)
 {
 	struct hasher *h = hasher;
 
+	thread_name("hasher");
 	if (h->conf.threads == 0)
 		thread_lower_priority();
 	pthread_mutex_lock(&h->lock);
@@ -459,7 +463,8 @@ struct hasher *hasher_new(const struct hasher_conf *conf)
 	if (!h)
 		return NULL;
 	h->conf = *conf;
-	h->wanted = conf->threads ? MIN(conf->threads, THREADS_MAX) : 1;
+	h->wanted = conf->threads ? MIN(conf->threads, THREADS_MAX)
+	                          : own_cpus_in("", MIN(hasher_cpus(), BACKGROUND_MAX));
 	pthread_mutex_init(&h->lock, NULL);
 	pthread_cond_init(&h->woken, NULL);
 	err = start_threads(h, h->wanted);

@@ -69,7 +69,7 @@ struct hasher_conf {
 	 * the regular file job->path is opened beneath job->folder. */
 	int (*open_file)(const struct hash_job *job, struct stat *st);
 	void *arg;          /* any of the threads may call the callbacks */
-	unsigned threads;   /* 0: a single thread, at low priority */
+	unsigned threads;   /* 0: up to four, within cpu.max, and at low priority */
 	const char *tables; /* where to keep the tables of large files (piece_store.h); or NULL */
 	/* Files that are being written are hashed too. The owner waits for all files together, so a
 	 * large file may share the lanes with a small one. */

@@ -13,7 +13,7 @@ libsys_a_SOURCES = \
 	src/sys/notify.c src/sys/notify.h \
 	src/sys/nowait.c src/sys/nowait.h \
 	src/sys/number_json.h \
-	src/sys/own_memory.c src/sys/own_memory.h \
+	src/sys/own_limits.c src/sys/own_limits.h \
 	src/sys/own_process.c src/sys/own_process.h \
 	src/sys/path.h \
 	src/sys/readable.c src/sys/readable.h \

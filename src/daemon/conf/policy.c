@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "daemon/conf/policy.h"
 
-#include "sys/own_memory.h"
+#include "sys/own_limits.h"
 
 /* Converts milliseconds to seconds, rounding up, because TTLs on the wire are whole seconds. */
 static uint32_t seconds(uint64_t ms)

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <stdatomic.h>
 #include <sys/param.h>
 
@@ -45,6 +46,8 @@ static struct bed {
 	size_t most_lanes;     /* that were busy at once in the test's thread */
 	atomic_size_t seen;    /* the threads that have ended a block */
 	atomic_size_t busy[2]; /* the lanes of each of those, when it last ended a block */
+	unsigned cpus, quota;  /* of the machine, and by cpu.max */
+	atomic_uint lowered;   /* threads that have lowered their priority */
 } bed;
 
 static struct file *files_by_fd[256]; /* empty if the hasher has threads */
@@ -53,6 +56,9 @@ static struct rng rng;
 
 ssize_t __real_read(int fd, void *buffer, size_t len);
 ssize_t __wrap_read(int fd, void *buffer, size_t len);
+int __wrap_sched_getaffinity(pid_t pid, size_t size, cpu_set_t *set);
+unsigned __wrap_own_cpus_in(const char *root, unsigned machine);
+void __wrap_thread_lower_priority(void);
 int __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice);
 void *__real_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state);
 void *__wrap_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state);
@@ -106,6 +112,26 @@ void *__wrap_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state)
 		bed.busy[number - 1] = l->busy;
 	}
 	return __real_sha256_lanes_end(l, state);
+}
+
+int __wrap_sched_getaffinity(pid_t pid, size_t size, cpu_set_t *set)
+{
+	(void)pid;
+	memset(set, 0, size);
+	for (unsigned i = 0; i < bed.cpus; i++)
+		CPU_SET(i, set);
+	return 0;
+}
+
+unsigned __wrap_own_cpus_in(const char *root, unsigned machine)
+{
+	(void)root;
+	return MIN(machine, bed.quota);
+}
+
+void __wrap_thread_lower_priority(void)
+{
+	bed.lowered++;
 }
 
 /* ---- The owner ---- */
@@ -352,6 +378,20 @@ static void a_thread_that_has_finished_takes_over_a_file(void **state)
 	hasher_join(h);
 }
 
+static void a_service_has_up_to_four_threads_at_low_priority(void **state)
+{
+	static const struct {
+		unsigned cpus, quota, threads;
+	} cases[] = {{1, 64, 1}, {3, 64, 3}, {64, 64, 4}, {64, 2, 2}};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		bed = (struct bed){.cpus = cases[i].cpus, .quota = cases[i].quota};
+		hasher_join(hasher_new(&plain));
+		assert_int_equal(bed.lowered, cases[i].threads);
+	}
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -365,6 +405,7 @@ UNIT_MAIN()
 		cmocka_unit_test_setup(files_that_are_read_in_turn_are_read_ahead, begin),
 		cmocka_unit_test_setup(two_threads_share_the_files_evenly, begin),
 		cmocka_unit_test_setup(a_thread_that_has_finished_takes_over_a_file, begin),
+		cmocka_unit_test(a_service_has_up_to_four_threads_at_low_priority),
 	};
 
 	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);

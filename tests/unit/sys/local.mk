@@ -7,7 +7,7 @@ tests_unit_sys_all_SOURCES = $(unit_main) \
 	tests/unit/sys/test_local_user.c \
 	tests/unit/sys/test_notify.c \
 	tests/unit/sys/test_nowait.c \
-	tests/unit/sys/test_own_memory.c \
+	tests/unit/sys/test_own_limits.c \
 	tests/unit/sys/test_own_process.c \
 	tests/unit/sys/test_path.c \
 	tests/unit/sys/test_readable.c \

@@ -3,7 +3,7 @@
 
 #include "base/err.h"
 #include "daemon/conf/policy.h"
-#include "sys/own_memory.h"
+#include "sys/own_limits.h"
 
 #include "../../unit.h"
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * own_memory: how much memory this process may use.
+ * own_limits: how much memory, and how many CPUs, this process may use.
  *
- * That is the machine's memory, or less if the process is in a cgroup with a limit, as in a
+ * That is what the machine has, or less if the process is in a cgroup with a limit, as in a
  * container or a unit with MemoryMax=. Limits of ancestors apply too, so the smallest one counts:
  * memory.max in version 2, memory.limit_in_bytes in version 1 (cgroups(7)). A process in a
  * container cannot see the cgroups above the container's own.
  */
-#ifndef DHT_SYS_OWN_MEMORY_H
-#define DHT_SYS_OWN_MEMORY_H
+#ifndef DHT_SYS_OWN_LIMITS_H
+#define DHT_SYS_OWN_LIMITS_H
 
 #include <stdint.h>
 
@@ -21,5 +21,9 @@ uint64_t own_memory_in(const char *root, uint64_t machine);
 /* Converts a size, which may be a percentage (base/units.h), to bytes. A percentage is taken of
  * `memory`, and the result is then at least 1 MiB. */
 uint64_t own_memory_share(uint64_t size, uint64_t memory);
+
+/* Lowers `machine` to the whole CPUs that cpu.max allows, which only version 2 has. The result is
+ * at least 1. root is "", except in tests. */
+unsigned own_cpus_in(const char *root, unsigned machine);
 
 #endif

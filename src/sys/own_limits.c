@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "config.h"
 
-#include "sys/own_memory.h"
+#include "sys/own_limits.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,20 +13,24 @@
 
 #define LEAST (UINT64_C(1) << 20)
 
-/* Lowers *limit to the number in the file. A missing file, or "max", means no limit. */
+enum resource { MEMORY, CPUS };
+
+/* Lowers *limit to the number in the file, or to the quotient if it has two numbers, as cpu.max
+ * does. A missing file, or "max", means no limit. */
 static void heed(const char *path, uint64_t *limit)
 {
 	FILE *in = fopen(path, "re");
-	uint64_t bytes;
+	uint64_t amount, period = 1;
 
 	if (!in)
 		return;
-	if (fscanf(in, "%" SCNu64, &bytes) == 1 && bytes < *limit)
-		*limit = bytes;
+	if (fscanf(in, "%" SCNu64 "%" SCNu64, &amount, &period) >= 1 && period > 0 &&
+		amount / period < *limit)
+		*limit = amount / period;
 	fclose(in);
 }
 
-/* Applies the memory limits of a cgroup and of all its ancestors. */
+/* Applies the limits of a cgroup and of all its ancestors. */
 static void heed_groups(const char *mount, char *group, const char *file, uint64_t *limit)
 {
 	char path[4096];
@@ -48,7 +52,7 @@ static void heed_groups(const char *mount, char *group, const char *file, uint64
 }
 
 /* A line of /proc/self/cgroup: 0::/GROUP in version 2, NUMBER:CONTROLLERS:/GROUP in version 1. */
-static void heed_line(const char *root, char *line, uint64_t *limit)
+static void heed_line(const char *root, char *line, enum resource what, uint64_t *limit)
 {
 	char mount[512], *group = strstr(line, ":/");
 
@@ -58,14 +62,14 @@ static void heed_line(const char *root, char *line, uint64_t *limit)
 	*group++ = '\0';
 	if (strcmp(line, "0:") == 0) {
 		snprintf(mount, sizeof(mount), "%s/sys/fs/cgroup", root);
-		heed_groups(mount, group, "memory.max", limit);
-	} else if (strstr(line, "memory")) {
+		heed_groups(mount, group, what == MEMORY ? "memory.max" : "cpu.max", limit);
+	} else if (what == MEMORY && strstr(line, "memory")) {
 		snprintf(mount, sizeof(mount), "%s/sys/fs/cgroup/memory", root);
 		heed_groups(mount, group, "memory.limit_in_bytes", limit);
 	}
 }
 
-uint64_t own_memory_in(const char *root, uint64_t machine)
+static uint64_t find_limit(const char *root, enum resource what, uint64_t machine)
 {
 	char path[512], *line = NULL;
 	uint64_t limit = machine;
@@ -76,10 +80,22 @@ uint64_t own_memory_in(const char *root, uint64_t machine)
 	if (!in)
 		return limit;
 	while (getline(&line, &size, in) > 0)
-		heed_line(root, line, &limit);
+		heed_line(root, line, what, &limit);
 	free(line);
 	fclose(in);
 	return limit;
+}
+
+unsigned own_cpus_in(const char *root, unsigned machine)
+{
+	unsigned cpus = (unsigned)find_limit(root, CPUS, machine);
+
+	return cpus > 0 ? cpus : 1;
+}
+
+uint64_t own_memory_in(const char *root, uint64_t machine)
+{
+	return find_limit(root, MEMORY, machine);
 }
 
 uint64_t own_memory(void)

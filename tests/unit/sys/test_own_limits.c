@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* Finding the memory limit of this process. The test makes a tree with files like those of the
+/* Finding the limits of this process. The test makes a tree with files like those of the
  * system, for machines and for control groups. */
-#include "sys/own_memory.h"
+#include "sys/own_limits.h"
 
 #include "base/units.h"
 #include "../daemon/folder.h"
@@ -25,17 +25,24 @@ static void write_file(const struct folder *f, const char *name, const char *tex
 	folder_write(f, name, text, 0600);
 }
 
-/* The limit that is found with this /proc/self/cgroup and these files. groups NULL: the first file
- * does not exist. */
+/* Makes a tree with this /proc/self/cgroup and these files. groups NULL: the first file does not
+ * exist. */
+static void make_tree(
+	struct folder *f, const char *groups, const struct limit *limits, size_t count)
+{
+	folder_make(f);
+	for (size_t i = 0; i < count; i++)
+		write_file(f, limits[i].path, limits[i].text);
+	if (groups)
+		write_file(f, "proc/self/cgroup", groups);
+}
+
+/* The memory limit that is found in such a tree. */
 static uint64_t found(const char *groups, const struct limit *limits, size_t count)
 {
 	struct folder f;
 
-	folder_make(&f);
-	for (size_t i = 0; i < count; i++)
-		write_file(&f, limits[i].path, limits[i].text);
-	if (groups)
-		write_file(&f, "proc/self/cgroup", groups);
+	make_tree(&f, groups, limits, count);
 	uint64_t bytes = own_memory_in(f.path, MACHINE);
 	folder_remove(&f);
 	return bytes;
@@ -93,6 +100,34 @@ static void version_1(void **state)
 	assert_int_equal(found("3:cpu,cpuacct:/a/b\n2:memory:/\n", limits, 3), MACHINE);
 }
 
+static void whole_cpus_of_the_lowest_quota(void **state)
+{
+	static const struct {
+		const char *service, *slice;
+		unsigned cpus;
+	} cases[] = {
+		{"max 100000\n", "max 100000\n", 4},
+		{"800000 100000\n", "max 100000\n", 4},
+		{"250000 100000\n", "max 100000\n", 2},
+		{"300000 100000\n", "20000 10000\n", 2},
+		{"50000 100000\n", "max 100000\n", 1},
+		{"50000 0\n", "", 4},
+	};
+	struct folder f;
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const struct limit limits[] = {
+			{"sys/fs/cgroup/a.slice/b.service/cpu.max", cases[i].service},
+			{"sys/fs/cgroup/a.slice/cpu.max", cases[i].slice},
+			{"sys/fs/cgroup/memory/memory.limit_in_bytes", "1\n"},
+		};
+		make_tree(&f, "2:memory:/\n0::/a.slice/b.service\n", limits, COUNT(limits));
+		assert_int_equal(own_cpus_in(f.path, 4), cases[i].cpus);
+		folder_remove(&f);
+	}
+}
+
 static void a_share_of_it(void **state)
 {
 	uint64_t own = own_memory();
@@ -112,6 +147,7 @@ UNIT_MAIN()
 		cmocka_unit_test(version_2),
 		cmocka_unit_test(a_container),
 		cmocka_unit_test(version_1),
+		cmocka_unit_test(whole_cpus_of_the_lowest_quota),
 		cmocka_unit_test(a_share_of_it),
 	};
 
