@@ -239,6 +239,7 @@ static void free_entries(struct folders *f)
 {
 	for (size_t i = 0; i < f->result_count; i++)
 		free_list(f->results[i].file);
+	hash_fini(f);
 	free_list(f->unread);
 	free_list(f->reading);
 	tree_fini(&f->tree);

@@ -17,6 +17,9 @@
  * local, it runs as root or as the service's user, and no other program had the file open for
  * writing.
  *
+ * A file whose hash is in the cache is announced at once. If its table of pieces is missing, the
+ * file is read afterwards, when no other file waits. The status does not count that work.
+ *
  * Changes that inotify reports are seen at once. On network file systems it does not report them,
  * so all folders are scanned every two seconds, or less often if scanning would take over 2% of the
  * time. It also misses writes through a hard link outside the folders, so all folders are always

@@ -373,10 +373,10 @@ static void seek_hash(
 	 * A network file system may set the mtime late. */
 	bool takes_vouch = may_be_whole && !e->held && e->parent->kind == BENEATH_LOCAL;
 	bool is_known = (!was_held && has_moved(f, st, &r)) ||
-	                (takes_vouch && fetched_is_vouched(f, e, st, &r)) ||
-	                (!was_held && is_remembered(f, e, st, &r));
+	                (takes_vouch && fetched_is_vouched(f, e, st, &r));
+	bool is_cached = !is_known && !was_held && is_remembered(f, e, st, &r);
 	bool may_get_vouch = !complete || (f->started && fetched_expects_more(f));
-	if (is_known)
+	if (is_known || is_cached)
 		files_read(f, e, &r);
 	else if (takes_vouch && (is_new || is_staged) && may_get_vouch)
 		make_fresh(f, e);
@@ -384,6 +384,8 @@ static void seek_hash(
 		change(f, e, ENTRY_WAITING);
 	else
 		files_written(f, e);
+	if (is_cached)
+		hash_for_table(f, &r);
 }
 
 void files_found(struct folders *f, struct entry *folder, const char *name, const struct stat *st,

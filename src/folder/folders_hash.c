@@ -18,9 +18,20 @@
 #define HOUR_S   3600
 #define DAY_S    86400
 
+/* A hash whose table of pieces is to be made. It names no entry, so its files may come and go. */
+struct missing_table {
+	struct link link;
+	uint8_t sha256[32];
+};
+
 static unsigned bits(uint64_t size)
 {
 	return size ? 64 - (unsigned)__builtin_clzll(size) : 0;
+}
+
+static const struct entry *first_file(const struct folders *f, const uint8_t sha256[static 32])
+{
+	return f->contents.items[contents_find(&f->contents, sha256)].files;
 }
 
 void hash_init(struct folders *f)
@@ -29,7 +40,7 @@ void hash_init(struct folders *f)
 
 	clock_gettime(CLOCK_REALTIME_COARSE, &now);
 	f->start_us = clock_us_of(now);
-	for (size_t age = 0; age < HASHER_AGES; age++)
+	for (size_t age = 0; age <= HASHER_AGES; age++)
 		for (size_t i = 0; i < SIZE_CLASSES; i++)
 			link_init(&f->waiting[age][i]);
 }
@@ -57,6 +68,24 @@ void hash_soon(struct folders *f, struct entry *e)
 	f->more = true;
 }
 
+void hash_for_table(struct folders *f, const struct hash_result *r)
+{
+	const struct entry *first = r->size >= PIECES_FILE_MIN ? first_file(f, r->sha256) : NULL;
+
+	/* If another file has the hash, the table was asked for when that file was found. */
+	if (!first || first->next || piece_store_has(f->tables, r->sha256) ||
+		!piece_store_has_room(f->tables))
+		return;
+	struct missing_table *table = malloc(sizeof(*table));
+	if (!table)
+		return;
+	memcpy(table->sha256, r->sha256, sizeof(table->sha256));
+	pthread_mutex_lock(&f->lock);
+	link_append(&f->waiting[HASHER_FOR_TABLE][bits(r->size)], &table->link);
+	pthread_mutex_unlock(&f->lock);
+	f->more = true;
+}
+
 /* ---- In the hasher's threads ---- */
 
 void hash_wake(struct folders *f)
@@ -64,36 +93,56 @@ void hash_wake(struct folders *f)
 	(void)eventfd_write(f->wake_fd, 1);
 }
 
-/* Takes the last file out of the first queue that has files of fewer than `below` bytes. Returns
+/* Takes the last item out of the first queue that has files of fewer than `below` bytes. Returns
  * NULL if there is none. */
-static struct entry *take(struct link queues[static SIZE_CLASSES], uint64_t below)
+static struct link *take(struct link queues[static SIZE_CLASSES], uint64_t below)
 {
 	unsigned end = below == UINT64_MAX ? SIZE_CLASSES : bits(below);
 
 	for (unsigned i = 0; i < end; i++)
 		if (!link_alone(&queues[i])) {
-			struct entry *e = container_of(queues[i].prev, struct entry, delay);
-			link_remove(&e->delay);
+			struct link *last = queues[i].prev;
+			link_remove(last);
+			return last;
+		}
+	return NULL;
+}
+
+/* Takes a file of job->age out of its queue, and sets job->file. Returns the entry to be read, or
+ * NULL. */
+static const struct entry *take_file(struct folders *f, uint64_t below, struct hash_job *job)
+{
+	for (struct link *l; (l = take(f->waiting[job->age], below));) {
+		if (job->age != HASHER_FOR_TABLE) {
+			struct entry *e = container_of(l, struct entry, delay);
+			job->file = e;
 			e->is_delayed = false;
+			e->hashing = HASHING_NOW;
 			return e;
 		}
+		struct missing_table *table = container_of(l, struct missing_table, link);
+		const struct entry *e = first_file(f, table->sha256);
+		if (e) {
+			job->file = table;
+			return e;
+		}
+		free(table);
+	}
 	return NULL;
 }
 
 bool hash_next(void *folders, const struct hash_query *query, struct hash_job *job)
 {
 	struct folders *f = folders;
-	struct entry *e = NULL;
+	const struct entry *e = NULL;
 	bool told;
 
 	pthread_mutex_lock(&f->lock);
-	for (unsigned i = 0; i < HASHER_AGES && !e; i++) {
-		job->age = (query->first_age + i) % HASHER_AGES;
-		e = take(f->waiting[job->age], query->below[job->age]);
+	for (unsigned i = 0; i <= HASHER_AGES && !e; i++) {
+		job->age = hash_query_age(query, i);
+		e = take_file(f, query->below[job->age], job);
 	}
 	if (e) {
-		e->hashing = HASHING_NOW;
-		job->file = e;
 		job->folder = tree_root(e)->fd;
 		job->place = beneath_place_of(e->parent->place, e->name);
 		job->open = e->open;
@@ -109,13 +158,18 @@ bool hash_next(void *folders, const struct hash_query *query, struct hash_job *j
 	return e;
 }
 
-bool hash_is_hung(void *folders, const void *file)
+bool hash_is_hung(void *folders, const void *file, unsigned age)
 {
 	struct folders *f = folders;
 	const struct entry *e = file;
 
 	pthread_mutex_lock(&f->lock);
-	bool is_hung = e->hung;
+	if (age == HASHER_FOR_TABLE) { /* any file with the hash may be the one that is open */
+		const struct missing_table *table = file;
+		for (e = first_file(f, table->sha256); e && !e->hung;)
+			e = e->next;
+	}
+	bool is_hung = e && e->hung;
 	pthread_mutex_unlock(&f->lock);
 	return is_hung;
 }
@@ -125,6 +179,10 @@ void hash_done(void *folders, const struct hash_result *result)
 	struct folders *f = folders;
 	bool enough;
 
+	if (result->age == HASHER_FOR_TABLE) { /* after an error, the next start tries again */
+		free(result->file);
+		return;
+	}
 	pthread_mutex_lock(&f->lock);
 	while (f->result_count == RESULTS_MAX && !f->closing)
 		pthread_cond_wait(&f->room, &f->lock);
@@ -139,6 +197,12 @@ void hash_done(void *folders, const struct hash_result *result)
 }
 
 /* ---- In the thread of folders_process() ---- */
+
+void hash_fini(struct folders *f)
+{
+	for (struct link *l; (l = take(f->waiting[HASHER_FOR_TABLE], UINT64_MAX));)
+		free(container_of(l, struct missing_table, link));
+}
 
 static void take_result(struct folders *f, const struct hash_result *r)
 {

@@ -114,7 +114,8 @@ struct folders {
 	/* Hashing. */
 	struct hasher *hasher;
 	uint64_t start_us; /* the time of folders_new(), by the clock that stamps files */
-	struct link waiting[HASHER_AGES][SIZE_CLASSES];
+	/* The queues of HASHER_FOR_TABLE hold missing tables, and the others hold entries. */
+	struct link waiting[HASHER_AGES + 1][SIZE_CLASSES];
 	struct hash_result results[RESULTS_MAX];
 	size_t result_count;
 	pthread_cond_t room; /* signalled when results has free slots again */
@@ -294,12 +295,17 @@ enum age {
 _Static_assert(AGE_OLD + 1 == HASHER_AGES, "the hasher has a list for each age");
 
 void hash_init(struct folders *f);
+void hash_fini(struct folders *f);
 
 /* Returns the age of a file that has just been found. */
 enum age hash_age(const struct folders *f, const struct entry *e, const struct stat *st);
 
 /* Queues the file for hashing. The caller holds the lock. */
 void hash_soon(struct folders *f, struct entry *e);
+
+/* Call it after files_read() for a hash from the cache, to which dht index adds hashes without
+ * tables. If the file lacks its table of pieces, it is read when no other file waits. */
+void hash_for_table(struct folders *f, const struct hash_result *r);
 
 /* Applies the results that the hasher's threads have delivered. */
 void hash_results(struct folders *f);
@@ -309,7 +315,7 @@ void hash_wake(struct folders *f);
 
 /* The hasher's callbacks. */
 bool hash_next(void *folders, const struct hash_query *query, struct hash_job *job);
-bool hash_is_hung(void *folders, const void *file);
+bool hash_is_hung(void *folders, const void *file, unsigned age);
 void hash_done(void *folders, const struct hash_result *result);
 
 /* ---- folders_scan.c: scanning folders ---- */

@@ -43,7 +43,6 @@ _Static_assert(PIECE_MIN % READ_LEN == 0, "no block reaches beyond the end of a 
 struct reading {
 	struct reading *next; /* among the paused files */
 	int fd;
-	unsigned age;
 	uint64_t place;
 	bool is_alone;  /* a read may block for long, so no other file waits in a lane meanwhile */
 	uint64_t ahead; /* the kernel was asked to read up to this offset */
@@ -70,7 +69,7 @@ struct hasher {
 	/* For each age, the smallest file first. A file pauses others only if it has less than half
 	 * their size, which keeps the lists short. Any thread may resume a file, because the thread
 	 * that has paused it may be stuck on a hung mount. */
-	struct reading *paused[HASHER_AGES];
+	struct reading *paused[HASHER_AGES + 1];
 	atomic_size_t in_lanes; /* the files that all threads are hashing; set under the lock */
 	atomic_bool stopping;
 	atomic_uint_fast64_t bytes; /* read so far from the files that are being hashed */
@@ -80,14 +79,23 @@ struct hasher {
 
 /* ---- One file ---- */
 
-static bool has_changed(int fd, uint64_t place, const struct stamp *known)
+static bool is_for_table(const struct reading *r)
+{
+	return r->result.age == HASHER_FOR_TABLE;
+}
+
+/* For a table the ctime does not count. A table is saved under the hash of the bytes that were
+ * read, so a missed write does no harm. */
+static bool has_changed(const struct reading *r)
 {
 	struct stat st;
 
-	if (fstat(fd, &st) != 0)
+	if (fstat(r->fd, &st) != 0)
 		return true;
-	struct stamp now = stamp_of(&st, place);
-	return !stamp_equal(known, &now);
+	struct stamp now = stamp_of(&st, r->place);
+	if (is_for_table(r))
+		return st.st_nlink == 0 || !stamp_same_contents(&r->result.stamp, &now);
+	return !stamp_equal(&r->result.stamp, &now);
 }
 
 static bool was_written_within(const struct stat *st, int64_t seconds)
@@ -128,7 +136,8 @@ static void finish(struct hasher *h, struct reading *r, int error)
 	if (error == 0 && r->table)
 		piece_store_save(h->conf.tables, r->result.sha256, r->table);
 	fd_close(r->fd);
-	atomic_fetch_sub(&h->bytes, r->result.bytes_read);
+	if (!is_for_table(r))
+		atomic_fetch_sub(&h->bytes, r->result.bytes_read);
 	h->conf.done(h->conf.arg, &r->result);
 	free(r->table);
 	free(r);
@@ -147,7 +156,7 @@ static int open_job(struct hasher *h, const struct hash_job *job, struct reading
 		return errno;
 	r->result.size = (uint64_t)st.st_size;
 	r->result.stamp = stamp_of(&st, job->place);
-	if (!h->conf.as_is && is_busy(r->fd, &st, job, &r->result.unsure))
+	if (!h->conf.as_is && !is_for_table(r) && is_busy(r->fd, &st, job, &r->result.unsure))
 		return EAGAIN;
 	r->is_alone = job->remote || !S_ISREG(st.st_mode);
 	sha256_init(&r->state);
@@ -161,15 +170,15 @@ static int open_job(struct hasher *h, const struct hash_job *job, struct reading
 /* Returns NULL if the job has failed. Its result is then reported. */
 static struct reading *begin_job(struct hasher *h, const struct hash_job *job)
 {
+	struct hash_result result = {.file = job->file, .age = job->age};
 	struct reading *r = malloc(sizeof(*r));
 
 	if (!r) {
-		h->conf.done(
-			h->conf.arg, &(struct hash_result){.file = job->file, .error = ENOMEM});
+		result.error = ENOMEM;
+		h->conf.done(h->conf.arg, &result);
 		return NULL;
 	}
-	*r = (struct reading){
-		.fd = -1, .age = job->age, .place = job->place, .result.file = job->file};
+	*r = (struct reading){.fd = -1, .place = job->place, .result = result};
 	int error = open_job(h, job, r);
 	if (error == 0)
 		return r;
@@ -203,7 +212,8 @@ static int read_block(struct hasher *h, struct reading *r)
 			return n < 0 ? errno : 0;
 		r->block_len += (size_t)n;
 		r->result.bytes_read += (uint64_t)n;
-		atomic_fetch_add(&h->bytes, (uint64_t)n);
+		if (!is_for_table(r))
+			atomic_fetch_add(&h->bytes, (uint64_t)n);
 	}
 	return 0;
 }
@@ -231,7 +241,7 @@ static struct reading *end_block(struct hasher *h, struct worker *w)
 	r->state = state;
 	if (r->table)
 		piece_table_note(r->table, &state, r->block_len);
-	if (!h->conf.as_is && has_changed(r->fd, r->place, &out->stamp))
+	if (!h->conf.as_is && has_changed(r))
 		finish(h, r, EAGAIN);
 	else if (r->block_len < READ_LEN)
 		finish(h, r, h->conf.as_is || out->bytes_read == out->size ? 0 : EOPNOTSUPP);
@@ -264,7 +274,7 @@ static struct reading **find_resumable(struct hasher *h, unsigned age)
 	bool takes_any = !h->conf.is_hung || atomic_load(&h->stopping);
 
 	for (struct reading **at = &h->paused[age]; *at; at = &(*at)->next)
-		if (takes_any || !h->conf.is_hung(h->conf.arg, (*at)->result.file))
+		if (takes_any || !h->conf.is_hung(h->conf.arg, (*at)->result.file, age))
 			return at;
 	return NULL;
 }
@@ -288,18 +298,18 @@ static bool has_fair_share(const struct hasher *h, size_t own, size_t others)
  * a file that has a more urgent age, or is much smaller. */
 static struct reading **make_query(struct hasher *h, const struct worker *w, struct hash_query *q)
 {
-	bool is_in_lanes[HASHER_AGES] = {0};
+	bool is_in_lanes[HASHER_AGES + 1] = {0};
 	uint64_t below = UINT64_MAX;
 
 	for (size_t i = 0; i < w->lanes.busy; i++) {
 		const struct reading *r = w->lanes.owners[i];
-		is_in_lanes[r->age] = true;
+		is_in_lanes[r->result.age] = true;
 		if (!h->conf.as_is && r->result.size < below / SIZE_RATIO)
 			below = MIN(below, MAX(r->result.size, READ_LEN) * SIZE_RATIO);
 	}
 	*q = (struct hash_query){.first_age = favoured_age(h->reads / TURN_READS)};
-	for (unsigned i = 0; i < HASHER_AGES; i++) {
-		unsigned age = (q->first_age + i) % HASHER_AGES;
+	for (unsigned i = 0; i <= HASHER_AGES; i++) {
+		unsigned age = hash_query_age(q, i);
 		struct reading **best = find_resumable(h, age);
 		q->below[age] = is_in_lanes[age] ? below : UINT64_MAX;
 		if (best) {
@@ -325,7 +335,7 @@ static bool choose(
 
 	pthread_mutex_lock(&h->lock);
 	if (last)
-		add_paused(&h->paused[last->age], last);
+		add_paused(&h->paused[last->result.age], last);
 	size_t others = atomic_load(&h->in_lanes) - w->counted;
 	if (!has_fair_share(h, w->lanes.busy, others)) {
 		best = make_query(h, w, &query);
@@ -369,7 +379,7 @@ static void pause_all(struct hasher *h, struct worker *w)
 		if (!r)
 			continue;
 		pthread_mutex_lock(&h->lock);
-		add_paused(&h->paused[r->age], r);
+		add_paused(&h->paused[r->result.age], r);
 		wake_one(h);
 		pthread_mutex_unlock(&h->lock);
 	}

@@ -21,10 +21,14 @@
 #include "folder/beneath.h"
 
 #define HASHER_AGES 5
+/* The age of a file whose hash is known, and which is read only for its table of pieces. It always
+ * comes last, and hasher_bytes() does not count it. A rename or a new link does not stop it. */
+#define HASHER_FOR_TABLE HASHER_AGES
 
 struct hash_result {
-	void *file; /* copied from the job */
-	int error;  /* 0, or errno; EAGAIN: the file is being written */
+	void *file; /* copied from the job, like age */
+	unsigned age;
+	int error; /* 0, or errno; EAGAIN: the file is being written */
 	uint64_t size;
 	uint64_t bytes_read; /* differs from size for a pipe, and after an error */
 	struct stamp stamp;
@@ -34,7 +38,7 @@ struct hash_result {
 
 struct hash_job {
 	void *file;   /* the owner's handle, returned in the result */
-	unsigned age; /* below HASHER_AGES; the newest files have 0 */
+	unsigned age; /* up to HASHER_FOR_TABLE; the newest files have 0 */
 	int folder;   /* a descriptor of the folder that path is relative to */
 	char path[PATH_MAX];
 	uint64_t place; /* stands in for the inode number, or 0; see beneath_place() */
@@ -53,8 +57,14 @@ struct hash_job {
 /* The files that a thread would start now. */
 struct hash_query {
 	unsigned first_age; /* it prefers this age, then the older ones, then those from 0 on */
-	uint64_t below[HASHER_AGES]; /* a file must have fewer bytes; UINT64_MAX: no limit */
+	uint64_t below[HASHER_AGES + 1]; /* a file must have fewer bytes; UINT64_MAX: no limit */
 };
+
+/* The age that the query prefers in this place, from 0 to HASHER_AGES. */
+static inline unsigned hash_query_age(const struct hash_query *query, unsigned rank)
+{
+	return rank < HASHER_AGES ? (query->first_age + rank) % HASHER_AGES : HASHER_FOR_TABLE;
+}
 
 struct hasher_conf {
 	/* Fills in job with the next file that matches the query. Returns false if there is none at
@@ -63,7 +73,7 @@ struct hasher_conf {
 	bool (*next)(void *arg, const struct hash_query *query, struct hash_job *job);
 	/* Whether a paused file's mount does not respond, so that it has to stay paused. It runs
 	 * under the same lock. May be NULL. */
-	bool (*is_hung)(void *arg, const void *file);
+	bool (*is_hung)(void *arg, const void *file, unsigned age);
 	void (*done)(void *arg, const struct hash_result *result);
 	/* Opens job->file and fills in st. Returns a descriptor, or -1 with errno. If this is NULL,
 	 * the regular file job->path is opened beneath job->folder. */

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -60,6 +61,18 @@ void piece_store_save(
 	replace_write(&r, bytes, len + CHECK_LEN);
 	(void)replace_finish(&r);
 	free(bytes);
+}
+
+bool piece_store_has_room(const char *store)
+{
+	struct statvfs fs;
+
+	if (!store)
+		return false;
+	(void)mkdir(store, 0700);
+	/* Some file systems state no size. */
+	return access(store, W_OK) == 0 && statvfs(store, &fs) == 0 &&
+	       (fs.f_blocks == 0 || (uint64_t)fs.f_bavail * fs.f_frsize >= FILE_MAX);
 }
 
 bool piece_store_has(const char *store, const uint8_t sha256[static 32])

@@ -19,6 +19,9 @@ char *piece_store_path(const char *hash_cache);
 void piece_store_save(
 	const char *store, const uint8_t sha256[static 32], const struct piece_table *t);
 
+/* Whether a table could be saved now. Creates the folder if needed. */
+bool piece_store_has_room(const char *store);
+
 bool piece_store_has(const char *store, const uint8_t sha256[static 32]);
 
 /* Returns the encoded table, which the caller frees; or NULL. */

@@ -315,6 +315,21 @@ class Tables(PiecesTest):
         self.assertIsNone(machine.table())
         self.assertIsNone(machine.get("/v1/pieces/../../hashes"))
 
+    def test_a_file_that_dht_index_has_hashed_gets_its_table(self):
+        machine = Service(self)
+        machine.stop()
+        machine.file.write_bytes(self.data)
+
+        def is_cached():
+            """The hash of a file that has only just changed is not kept."""
+            index = machine.start("index", machine.shared, "--save", machine.home / "list")
+            index.communicate(timeout=lab.PATIENCE)
+            return any(bytes.fromhex(self.hash) in cache.read_bytes()
+                       for cache in machine.home.glob(".cache/dht/hashes"))
+        lab.wait_for(is_cached, "dht index has saved the hash")
+        machine.serve()
+        self.assertEqual(lab.wait_for(machine.table, "the table is made"), self.table)
+
     def test_what_a_fetch_has_verified_is_not_read_again(self):
         """The provider has no table, so the fetch makes it."""
         machine = Service(self)

@@ -15,6 +15,7 @@ tests_unit_folder_all_SOURCES = $(unit_main) $(folder_test_sources) \
 	tests/unit/folder/test_folders_names.c \
 	tests/unit/folder/test_folders_order.c \
 	tests/unit/folder/test_folders_random.c \
+	tests/unit/folder/test_folders_tables.c \
 	tests/unit/folder/test_hash_cache.c \
 	tests/unit/folder/test_hasher.c \
 	tests/unit/folder/test_part_name.c \

@@ -97,10 +97,11 @@ static void small_files_go_before_the_rest_of_a_big_one(void **state)
 	close(o.folder);
 }
 
-static bool is_hung(void *arg, const void *file)
+static bool is_hung(void *arg, const void *file, unsigned age)
 {
 	const struct owner *o = arg;
 
+	(void)age;
 	return file == names[0] && !o->is_back;
 }
 

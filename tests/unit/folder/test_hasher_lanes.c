@@ -20,7 +20,7 @@
 #define ENDLESS   (MIB << 18) /* no test lasts until such a file is read */
 #define FILES_MAX 40
 
-enum mishap { NO_MISHAP, IS_WRITTEN, SHRINKS, FAILS, MISHAPS };
+enum mishap { NO_MISHAP, IS_WRITTEN, SHRINKS, FAILS, IS_DELETED, IS_LINKED };
 
 struct file {
 	char name[16];
@@ -63,6 +63,19 @@ int __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice);
 void *__real_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state);
 void *__wrap_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state);
 
+/* The clock that stamps files moves in ticks. */
+static void link_until_ctime_changes(const struct file *f)
+{
+	struct stat before, st;
+
+	assert_int_equal(fstat(f->fd, &before), 0);
+	do {
+		assert_int_equal(link(scratch_path(f->name), scratch_path("link")), 0);
+		assert_int_equal(unlink(scratch_path("link")), 0);
+		assert_int_equal(fstat(f->fd, &st), 0);
+	} while (st.st_ctim.tv_nsec == before.st_ctim.tv_nsec);
+}
+
 ssize_t __wrap_read(int fd, void *buffer, size_t len)
 {
 	struct file *f = fd < (int)COUNT(files_by_fd) ? files_by_fd[fd] : NULL;
@@ -75,6 +88,10 @@ ssize_t __wrap_read(int fd, void *buffer, size_t len)
 			return errno = EIO, -1;
 		if (f->mishap == SHRINKS)
 			assert_int_equal(truncate(scratch_path(f->name), (off_t)(f->size / 3)), 0);
+		else if (f->mishap == IS_DELETED)
+			(void)unlink(scratch_path(f->name));
+		else if (f->mishap == IS_LINKED)
+			link_until_ctime_changes(f);
 		else
 			assert_int_equal(futimens(fd, times), 0);
 	}
@@ -260,7 +277,7 @@ static void each_path_agrees_with_nettle_whatever_happens_in_other_lanes(void **
 			f->age = rng_below(&rng, 2);
 			f->is_remote = rng_below(&rng, 16) == 0;
 			if (size > 2 && rng_below(&rng, 3) == 0)
-				f->mishap = rng_below(&rng, MISHAPS);
+				f->mishap = rng_below(&rng, FAILS + 1);
 		}
 		hasher_run_here(&conf);
 		assert_int_equal(bed.done, bed.count);
@@ -302,6 +319,30 @@ static void a_new_file_does_not_share_the_lanes_with_old_ones(void **state)
 {
 	(void)state;
 	goes_before_large_files(add_file(4 * MIB, NULL), 1);
+}
+
+/* The file is large enough to last for the turns in which older files go first. */
+static void a_table_gets_no_turn_while_another_file_waits(void **state)
+{
+	struct file *f = add_file(160 * MIB, NULL);
+
+	(void)state;
+	f->age = HASHER_AGES - 1;
+	goes_before_large_files(f, HASHER_FOR_TABLE);
+}
+
+static void a_table_is_given_up_only_if_its_file_is_written_or_deleted(void **state)
+{
+	static const enum mishap mishaps[] = {IS_LINKED, IS_WRITTEN, IS_DELETED};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(mishaps); i++) {
+		struct file *f = add_file(2 * MIB, NULL);
+		f->age = HASHER_FOR_TABLE;
+		f->mishap = mishaps[i];
+		hasher_run_here(&plain);
+		assert_int_equal(f->result.error, f->mishap == IS_LINKED ? 0 : EAGAIN);
+	}
 }
 
 static void no_file_waits_in_a_lane_while_a_remote_file_is_read(void **state)
@@ -401,6 +442,9 @@ UNIT_MAIN()
 		cmocka_unit_test_setup(
 			a_small_file_does_not_share_the_lanes_with_large_ones, begin),
 		cmocka_unit_test_setup(a_new_file_does_not_share_the_lanes_with_old_ones, begin),
+		cmocka_unit_test_setup(a_table_gets_no_turn_while_another_file_waits, begin),
+		cmocka_unit_test_setup(
+			a_table_is_given_up_only_if_its_file_is_written_or_deleted, begin),
 		cmocka_unit_test_setup(no_file_waits_in_a_lane_while_a_remote_file_is_read, begin),
 		cmocka_unit_test_setup(files_that_are_read_in_turn_are_read_ahead, begin),
 		cmocka_unit_test_setup(two_threads_share_the_files_evenly, begin),

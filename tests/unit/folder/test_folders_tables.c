@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* The tables of pieces of files whose hashes come from the cache. */
+#include "rig.h"
+
+#include <fcntl.h>
+
+#define MIB     (INT64_C(1) << 20)
+#define ENDLESS (MIB << 18) /* no test lasts until such a file is read */
+
+static struct stat make_file(const char *name, off_t size)
+{
+	struct stat st;
+
+	assert_int_equal(truncate(scratch_write(name, "", 0600), size), 0);
+	assert_int_equal(stat(scratch_path(name), &st), 0);
+	return st;
+}
+
+/* Makes a file of zeros, and saves this hash for it, as dht index does. */
+static void make_cached(const char *name, off_t size, const uint8_t sha256[static 32])
+{
+	struct stat st = make_file(name, size);
+	int fd = open(scratch_path(name), O_RDONLY | O_CLOEXEC);
+	struct stamp stamp = stamp_of(&st, 0);
+	struct hash_cache_item item = {stamp_to_save(&stamp, beneath_volume(fd)), sha256};
+	struct hash_cache cache;
+
+	close(fd);
+	if (!stamp_lasts(&st))
+		SKIP("this file system has only whole seconds");
+	assert_true(hash_cache_init(&cache, scratch_path("hashes")));
+	assert_int_equal(hash_cache_save(&cache, &item, 1), 0);
+	hash_cache_fini(&cache);
+}
+
+static void hash_of_zeros(off_t size, uint8_t sha256[static 32])
+{
+	static const uint8_t zeros[1024];
+	struct sha256_ctx state;
+
+	sha256_init(&state);
+	for (off_t at = 0; at < size; at += (off_t)sizeof(zeros))
+		sha256_update(&state, sizeof(zeros), zeros);
+	sha256_result(&state, sha256);
+}
+
+static int make_folder(void **state)
+{
+	strcpy(strrchr(scratch, '-'), "-XXXXXX"); /* the last test has used the template up */
+	return scratch_make(state) == 0 ? mkdir(scratch_path("d"), 0700) : -1;
+}
+
+static void begin(struct rig *r)
+{
+	rig_begin(r, scratch_path("d"), scratch_path("hashes"));
+	rig_complete(r);
+}
+
+static void a_cached_file_gets_its_table(void **state)
+{
+	uint8_t sha256[32];
+	struct rig r;
+
+	(void)state;
+	hash_of_zeros(3 * MIB, sha256);
+	make_cached("d/shard", 3 * MIB, sha256);
+	begin(&r);
+	for (uint64_t end_ms = test_real_ms() + HANG_MS;
+		!folders_has_table(r.folders, sha256) && test_real_ms() < end_ms;)
+		usleep(1000);
+	assert_true(folders_has_table(r.folders, sha256));
+	rig_process(&r);
+	assert_int_equal(r.hashed, 1);
+	rig_end(&r);
+}
+
+static void nothing_waits_for_a_table(void **state)
+{
+	uint8_t sha256[32];
+	struct rig r;
+
+	(void)state;
+	sha256_of("endless", sha256);
+	make_cached("d/shard", ENDLESS, sha256);
+	begin(&r);
+	assert_true(directory_has(&r.dht, "endless"));
+	close(rig_open(&r, "endless"));
+	scratch_write("d/new", "new", 0600);
+	rig_wait(&r, "new", true);
+	rig_complete(&r);
+	assert_int_equal(r.status.hashed_bytes, r.status.bytes);
+	assert_int_equal(unlink(scratch_path("d/shard")), 0);
+	rig_wait(&r, "endless", false);
+	rig_end(&r);
+}
+
+/* Shares so many equal files whose hash is in the cache. Returns how many tables are queued then.
+ * An endless file keeps the hasher's thread from taking them. */
+static size_t tables_queued(off_t size, size_t copies)
+{
+	uint8_t sha256[32];
+	struct rig r;
+	char name[32];
+	size_t count = 0;
+
+	make_file("d/endless", ENDLESS);
+	sha256_of("shard", sha256);
+	(void)mkdir(scratch_path("release"), 0700);
+	for (size_t i = 0; i < copies; i++) {
+		snprintf(name, sizeof(name), "release/%zu", i);
+		make_cached(name, size, sha256);
+	}
+	rig_begin(&r, scratch_path("d"), scratch_path("hashes"));
+	struct rig_limit limit = rig_limit();
+	while (r.status.hashed_bytes == 0 && rig_within(limit))
+		rig_process(&r);
+	const char *const paths[] = {scratch_path("d"), scratch_path("release")};
+	folders_set_paths(r.folders, paths, COUNT(paths));
+	while (r.hashed < copies && rig_within(limit))
+		rig_process(&r);
+	assert_int_equal(r.hashed, copies);
+	pthread_mutex_lock(&r.folders->lock);
+	for (size_t i = 0; i < SIZE_CLASSES; i++) {
+		const struct link *queue = &r.folders->waiting[HASHER_FOR_TABLE][i];
+		for (const struct link *l = queue->next; l != queue; l = l->next)
+			count++;
+	}
+	pthread_mutex_unlock(&r.folders->lock);
+	rig_end(&r);
+	return count;
+}
+
+static void equal_files_are_read_once(void **state)
+{
+	(void)state;
+	assert_int_equal(tables_queued(2 * MIB, 3), 1);
+}
+
+static void a_small_file_is_not_read(void **state)
+{
+	(void)state;
+	assert_int_equal(tables_queued(2 * MIB - 1, 1), 0);
+}
+
+static void a_file_that_has_its_table_is_not_read(void **state)
+{
+	static const struct piece_table table = {.size = PIECES_FILE_MIN, .piece = PIECE_MIN};
+	uint8_t sha256[32];
+
+	(void)state;
+	sha256_of("shard", sha256);
+	piece_store_save(scratch_path("hashes.pieces"), sha256, &table);
+	assert_int_equal(tables_queued(2 * MIB, 1), 0);
+}
+
+static void a_file_is_not_read_if_its_table_cannot_be_saved(void **state)
+{
+	(void)state;
+	assert_int_equal(symlink("missing/folder", scratch_path("hashes.pieces")), 0);
+	assert_int_equal(tables_queued(2 * MIB, 1), 0);
+}
+
+#define IN_OWN_FOLDER(test) cmocka_unit_test_setup_teardown(test, make_folder, scratch_remove)
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		IN_OWN_FOLDER(a_cached_file_gets_its_table),
+		IN_OWN_FOLDER(nothing_waits_for_a_table),
+		IN_OWN_FOLDER(equal_files_are_read_once),
+		IN_OWN_FOLDER(a_small_file_is_not_read),
+		IN_OWN_FOLDER(a_file_that_has_its_table_is_not_read),
+		IN_OWN_FOLDER(a_file_is_not_read_if_its_table_cannot_be_saved),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
