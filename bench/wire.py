@@ -36,7 +36,9 @@ median of the rounds' ratios. GB/s is the size over the longest wait. CPU is the
 with both ends and the kernel, until {after} s after the end, for each GB that arrives. The complete
 partial file is in the page cache, and its time includes the lookup and the table. In the rows
 with a delay, curl loads four quarters, and a Python thread delays the packets. Just before each
-command, as much memory as it needs is written and freed.
+command, as much memory as it needs is written and freed. In the rows on hashing, the files have
+that size together, openssl runs once for each file on all CPUs, and dht share is timed until it has
+announced them.
 """
 
 
@@ -140,6 +142,22 @@ def three(run: Run) -> None:
             ("curl", curl(origin)))
 
 
+def hashing(run: Run) -> None:
+    """What an origin does before a rollout can begin. Each run starts without a hash cache."""
+    machine, = run.bed.machines(1)
+    openssl = ("openssl dgst", "ls new/* | xargs -n1 -P$(nproc) openssl dgst -sha256")
+    share = (f"dht-share share --to {links.NETWORK} --listen {machine.at} new > plain/out & "
+             "grep -q sharing plain/out; kill $!")
+    (machine.home / "new").mkdir()
+    for count, files in ((1, "one file"), (3, "3 files"), (8, "8 files")):
+        for i in range(count):
+            with open(machine.home / "new" / f"f{i}", "wb") as file:
+                file.writelines(os.urandom(BLOCK) for _ in range(run.bed.size // count // BLOCK))
+        for name, line in (("index", "dht index new --save plain/list"), ("share", share)):
+            run.row(f"dht {name} hashes {files}", [machine], [], line, openssl,
+                    "rm -rf .cache; mkfifo plain/out")
+
+
 def far(run: Run) -> None:
     """The first limit is the default of Linux."""
     (origin, machine), names = run.machines(1)
@@ -201,7 +219,7 @@ def disk_ranges(run: Run) -> None:
 
 CASES: dict[str, Callable[[Run], None]] = {
     case.__name__: case
-    for case in (one_file, key, shards, three, far, disk, disk_memory, disk_ranges)}
+    for case in (one_file, key, shards, three, hashing, far, disk, disk_memory, disk_ranges)}
 
 
 def main() -> None:
