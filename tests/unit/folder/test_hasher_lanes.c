@@ -42,9 +42,10 @@ static struct bed {
 	size_t count;
 	_Atomic(uint64_t) read; /* from all files */
 	atomic_size_t done;
-	unsigned threads;      /* 0: the hasher runs in the test's thread */
-	size_t most_lanes;     /* that were busy at once in the test's thread */
-	atomic_size_t seen;    /* the threads that have ended a block */
+	const struct sha256_lanes *lanes; /* of the test's thread, once a block has ended */
+	unsigned threads;                 /* 0: the hasher runs in the test's thread */
+	size_t most_lanes;                /* that were busy at once in the test's thread */
+	atomic_size_t seen;               /* the threads that have ended a block */
 	atomic_size_t busy[2]; /* the lanes of each of those, when it last ended a block */
 	unsigned cpus, quota;  /* of the machine, and by cpu.max */
 	atomic_uint lowered;   /* threads that have lowered their priority */
@@ -123,6 +124,7 @@ void *__wrap_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state)
 	static _Thread_local size_t number; /* of this thread, from 1 on */
 
 	if (bed.threads == 0) {
+		bed.lanes = l;
 		bed.most_lanes = MAX(bed.most_lanes, l->busy);
 	} else {
 		number = number ? number : ++bed.seen;
@@ -172,6 +174,8 @@ static int open_file(const struct hash_job *job, struct stat *st)
 	int fd = beneath_open_file(folder, f->name, st);
 
 	close(folder);
+	if (f->is_remote) /* even this call may hang */
+		assert_true(!bed.lanes || bed.lanes->busy == 0);
 	if (fd >= 0 && bed.threads == 0)
 		files_by_fd[fd] = f;
 	f->fd = fd;
@@ -350,11 +354,21 @@ static void no_file_waits_in_a_lane_while_a_remote_file_is_read(void **state)
 	(void)state;
 	add_file(MIB, NULL);
 	add_file(MIB, NULL)->is_remote = true;
-	add_file(MIB / 4, NULL)->is_remote = true;
-	add_file(2 * MIB, NULL)->is_remote = true;
+	bed.files[1].held_for = MIB / 4;
 	hasher_run_here(&plain);
 	assert_int_equal(bed.done, bed.count);
 	assert_int_equal(bed.most_lanes, 1);
+}
+
+static void a_remote_file_does_not_slow_a_smaller_file(void **state)
+{
+	struct file *local = add_file(MIB, NULL);
+
+	(void)state;
+	local->held_for = MIB;
+	add_file(8 * MIB, NULL)->is_remote = true;
+	hasher_run_here(&plain);
+	assert_int_equal(local->last_read - local->first_read, local->size);
 }
 
 static void files_that_are_read_in_turn_are_read_ahead(void **state)
@@ -446,6 +460,7 @@ UNIT_MAIN()
 		cmocka_unit_test_setup(
 			a_table_is_given_up_only_if_its_file_is_written_or_deleted, begin),
 		cmocka_unit_test_setup(no_file_waits_in_a_lane_while_a_remote_file_is_read, begin),
+		cmocka_unit_test_setup(a_remote_file_does_not_slow_a_smaller_file, begin),
 		cmocka_unit_test_setup(files_that_are_read_in_turn_are_read_ahead, begin),
 		cmocka_unit_test_setup(two_threads_share_the_files_evenly, begin),
 		cmocka_unit_test_setup(a_thread_that_has_finished_takes_over_a_file, begin),

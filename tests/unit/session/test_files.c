@@ -2,6 +2,7 @@
 #include "../unit.h"
 
 #include <errno.h>
+#include <fcntl.h>
 
 #include "../scratch.h"
 #include "session/files.h"
@@ -109,6 +110,25 @@ static void note_progress(void *arg, uint64_t done, uint64_t total)
 	*last = done;
 }
 
+static void standard_input_is_read_to_its_end_before_it_is_read_again(void **state)
+{
+	struct files files = {0};
+	struct fault f = {0};
+
+	(void)state;
+	assert_int_equal(truncate(scratch_write("input", "", 0600), 1 << 20), 0);
+	int before = dup(STDIN_FILENO), fd = open(scratch_path("input"), O_RDONLY | O_CLOEXEC);
+	assert_int_equal(dup2(fd, STDIN_FILENO), STDIN_FILENO);
+	assert_int_equal(files_add(&files, "-", &f) | files_add(&files, "-", &f), 0);
+	files_hash(&files, NULL, NULL);
+	assert_int_equal(dup2(before, STDIN_FILENO), STDIN_FILENO);
+	close(before);
+	close(fd);
+	assert_int_equal(files.items[0].size, 1 << 20);
+	assert_int_equal(files.items[1].size, 0);
+	files_free(&files);
+}
+
 static void many_files_are_all_hashed(void **state)
 {
 	const char *path = scratch_path("d/b");
@@ -158,6 +178,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_named_file_may_be_a_link),
 		cmocka_unit_test(what_cannot_be_read_keeps_its_error),
 		cmocka_unit_test(a_walk_does_not_hang_or_stray),
+		cmocka_unit_test(standard_input_is_read_to_its_end_before_it_is_read_again),
 		cmocka_unit_test(many_files_are_all_hashed),
 		cmocka_unit_test(threads_go_by_bytes),
 	};
