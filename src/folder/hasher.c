@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -33,9 +34,7 @@
 
 #define TURN_READS  128 /* a turn is long enough that a rotating disk seldom seeks */
 #define ROUND_TURNS 8   /* the last turn of each round is for older files */
-#define SIZE_RATIO                                                                                 \
-	16 /* a file does not join the lanes beside one that is so many times smaller              \
-	    */
+#define SIZE_RATIO  16  /* a file does not join the lanes beside a file 1/16 of its size */
 
 _Static_assert(PIECE_MIN % READ_LEN == 0, "no block reaches beyond the end of a piece");
 
@@ -400,11 +399,21 @@ static struct reading *next_reading(struct hasher *h, struct worker *w, struct r
 	return r;
 }
 
+/* Each busy lane holds a descriptor. The lanes of all threads get a quarter of the limit. */
+static size_t usable_lanes(const struct hasher *h)
+{
+	struct rlimit limit = {.rlim_cur = RLIM_INFINITY};
+
+	(void)getrlimit(RLIMIT_NOFILE, &limit);
+	return (size_t)MIN(sha256_lanes_count(), MAX(limit.rlim_cur / 4 / MAX(h->wanted, 1), 1));
+}
+
 static void hash_all(struct hasher *h)
 {
 	_Alignas(64) uint8_t buffers[SHA256_LANES_MAX][READ_LEN];
 	struct worker w = {0};
 	struct reading *r = NULL;
+	size_t lanes = usable_lanes(h);
 
 	for (size_t i = 0; i < SHA256_LANES_MAX; i++)
 		w.spare[i] = buffers[i];
@@ -414,7 +423,7 @@ static void hash_all(struct hasher *h)
 			pause_all(h, &w);
 		if (r)
 			begin_block(h, &w, r);
-		bool is_filling = wants_more && w.lanes.busy < sha256_lanes_count();
+		bool is_filling = wants_more && w.lanes.busy < lanes;
 		r = is_filling || w.lanes.busy == 0 ? NULL : end_block(h, &w);
 	}
 }

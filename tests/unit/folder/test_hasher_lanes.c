@@ -7,6 +7,7 @@
 #include <sched.h>
 #include <stdatomic.h>
 #include <sys/param.h>
+#include <sys/resource.h>
 
 #include "../scratch.h"
 #include "../test_seed.h"
@@ -188,7 +189,7 @@ static void done(void *arg, const struct hash_result *result)
 
 	(void)arg;
 	f->result = *result;
-	if (bed.threads == 0)
+	if (bed.threads == 0 && f->fd >= 0)
 		files_by_fd[f->fd] = NULL;
 	bed.done++;
 }
@@ -299,6 +300,23 @@ static void equal_files_fill_all_lanes(void **state)
 	hasher_run_here(&plain);
 	assert_int_equal(bed.done, bed.count);
 	assert_int_equal(bed.most_lanes, sha256_lanes_count());
+}
+
+static void a_low_limit_on_open_files_leaves_lanes_free(void **state)
+{
+	struct rlimit before;
+	int first_free = dup(STDERR_FILENO);
+
+	(void)state;
+	close(first_free);
+	add_files(SHA256_LANES_MAX, MIB);
+	assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+	const struct rlimit low = {(rlim_t)first_free + 6, before.rlim_max};
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &low), 0);
+	hasher_run_here(&plain);
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
+	for (size_t i = 0; i < bed.count; i++)
+		assert_int_equal(bed.files[i].result.bytes_read, MIB);
 }
 
 /* Gives the file while large ones fill the lanes. None of those may be read until it is done. */
@@ -453,6 +471,7 @@ UNIT_MAIN()
 		cmocka_unit_test_setup(
 			each_path_agrees_with_nettle_whatever_happens_in_other_lanes, begin),
 		cmocka_unit_test_setup(equal_files_fill_all_lanes, begin),
+		cmocka_unit_test_setup(a_low_limit_on_open_files_leaves_lanes_free, begin),
 		cmocka_unit_test_setup(
 			a_small_file_does_not_share_the_lanes_with_large_ones, begin),
 		cmocka_unit_test_setup(a_new_file_does_not_share_the_lanes_with_old_ones, begin),
