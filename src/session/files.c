@@ -214,7 +214,12 @@ static uint64_t total_bytes(const struct files *f, uint64_t enough)
 unsigned files_threads(const struct files *f, unsigned cpus)
 {
 	uint64_t work = f->count * FILE_BYTES, enough = (cpus - 1) * THREAD_BYTES;
+	size_t stdin_count = 0;
 
+	for (size_t i = 0; i < f->count; i++)
+		stdin_count += is_stdin(&f->items[i]);
+	if (stdin_count > 1) /* two threads would each get a part of the input */
+		return 1;
 	if (work < enough)
 		work += total_bytes(f, enough - work);
 	return (unsigned)MIN(work / THREAD_BYTES + 1, MIN(cpus, MAX(f->count, 1)));

@@ -120,6 +120,8 @@ static void standard_input_is_read_to_its_end_before_it_is_read_again(void **sta
 	int before = dup(STDIN_FILENO), fd = open(scratch_path("input"), O_RDONLY | O_CLOEXEC);
 	assert_int_equal(dup2(fd, STDIN_FILENO), STDIN_FILENO);
 	assert_int_equal(files_add(&files, "-", &f) | files_add(&files, "-", &f), 0);
+	assert_int_equal(files_add(&files, scratch_path("input"), &f), 0);
+	assert_int_equal(files_threads(&files, 4), 1);
 	files_hash(&files, NULL, NULL);
 	assert_int_equal(dup2(before, STDIN_FILENO), STDIN_FILENO);
 	close(before);
