@@ -31,6 +31,7 @@
 
 #define AHEAD      ((uint64_t)4 << 20) /* a rotating disk reads this much between two seeks */
 #define AHEAD_STEP (128 << 10)         /* the kernel may ignore the rest of a longer request */
+#define AHEAD_PART 16 /* all lanes together read ahead by at most 1/16 of the memory */
 
 #define TURN_READS  128 /* a turn is long enough that a rotating disk seldom seeks */
 #define ROUND_TURNS 8   /* the last turn of each round is for older files */
@@ -72,6 +73,7 @@ struct hasher {
 	atomic_size_t in_lanes; /* the files that all threads are hashing; set under the lock */
 	atomic_bool stopping;
 	atomic_uint_fast64_t bytes; /* read so far from the files that are being hashed */
+	uint64_t memory;            /* that this process may use */
 	unsigned wanted, count;     /* threads; more are started to make up for stuck ones */
 	pthread_t threads[THREADS_MAX];
 };
@@ -185,12 +187,14 @@ static struct reading *begin_job(struct hasher *h, const struct hash_job *job)
 	return NULL;
 }
 
-/* Files that are read in turn would make a disk seek for each block. */
-static void read_ahead(struct reading *r)
+/* Files that are read in turn would make a disk seek for each block. `share` is the most that
+ * this file may be read ahead. */
+static void read_ahead(struct reading *r, uint64_t share)
 {
-	uint64_t at = r->result.bytes_read, end = MIN(at + 2 * AHEAD, r->result.size);
+	uint64_t stretch = MIN(AHEAD, share / 2 / AHEAD_STEP * AHEAD_STEP);
+	uint64_t at = r->result.bytes_read, end = MIN(at + 2 * stretch, r->result.size);
 
-	if (r->is_alone || r->result.size <= READ_LEN || r->ahead > at + AHEAD)
+	if (r->is_alone || r->result.size <= READ_LEN || r->ahead > at + stretch)
 		return;
 	for (r->ahead = MAX(r->ahead, at); r->ahead < end; r->ahead += AHEAD_STEP)
 		(void)posix_fadvise(r->fd, (off_t)r->ahead, AHEAD_STEP, POSIX_FADV_WILLNEED);
@@ -199,8 +203,10 @@ static void read_ahead(struct reading *r)
 /* Fills r->block, unless the file ends first. Returns 0 or an errno. */
 static int read_block(struct hasher *h, struct reading *r)
 {
-	if (atomic_load(&h->in_lanes) > 1)
-		read_ahead(r);
+	size_t files = atomic_load(&h->in_lanes);
+
+	if (files > 1)
+		read_ahead(r, h->memory / AHEAD_PART / files);
 	for (r->block_len = 0; r->block_len < READ_LEN;) {
 		if (atomic_load(&h->stopping))
 			return ECANCELED;
@@ -432,7 +438,8 @@ static void hash_all(struct hasher *h)
 
 void hasher_run_here(const struct hasher_conf *conf)
 {
-	hash_all(&(struct hasher){.conf = *conf, .lock = PTHREAD_MUTEX_INITIALIZER});
+	hash_all(&(struct hasher){
+		.conf = *conf, .lock = PTHREAD_MUTEX_INITIALIZER, .memory = own_memory()});
 }
 
 static void *work(void *hasher)
@@ -482,6 +489,7 @@ struct hasher *hasher_new(const struct hasher_conf *conf)
 	if (!h)
 		return NULL;
 	h->conf = *conf;
+	h->memory = own_memory();
 	h->wanted = conf->threads ? MIN(conf->threads, THREADS_MAX)
 	                          : own_cpus_in("", MIN(hasher_cpus(), BACKGROUND_MAX));
 	pthread_mutex_init(&h->lock, NULL);

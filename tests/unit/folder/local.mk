@@ -64,7 +64,7 @@ tests_unit_folder_test_hasher_lanes_SOURCES = $(unit_main) tests/unit/folder/tes
 	$(folder_test_sources)
 tests_unit_folder_test_hasher_lanes_LDADD = $(folder_test_ldadd)
 tests_unit_folder_test_hasher_lanes_LDFLAGS = $(folder_test_ldflags) \
-	-Wl,--wrap=read,--wrap=posix_fadvise,--wrap=sha256_lanes_end \
+	-Wl,--wrap=read,--wrap=posix_fadvise,--wrap=sha256_lanes_end,--wrap=own_memory \
 	-Wl,--wrap=sched_getaffinity,--wrap=own_cpus_in,--wrap=thread_lower_priority
 
 check_PROGRAMS += tests/unit/folder/test_folders_hang

@@ -50,6 +50,7 @@ static struct bed {
 	atomic_size_t busy[2]; /* the lanes of each of those, when it last ended a block */
 	unsigned cpus, quota;  /* of the machine, and by cpu.max */
 	atomic_uint lowered;   /* threads that have lowered their priority */
+	uint64_t memory;       /* 0: plenty */
 } bed;
 
 static struct file *files_by_fd[256]; /* empty if the hasher has threads */
@@ -60,6 +61,7 @@ ssize_t __real_read(int fd, void *buffer, size_t len);
 ssize_t __wrap_read(int fd, void *buffer, size_t len);
 int __wrap_sched_getaffinity(pid_t pid, size_t size, cpu_set_t *set);
 unsigned __wrap_own_cpus_in(const char *root, unsigned machine);
+uint64_t __wrap_own_memory(void);
 void __wrap_thread_lower_priority(void);
 int __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice);
 void *__real_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state);
@@ -147,6 +149,11 @@ unsigned __wrap_own_cpus_in(const char *root, unsigned machine)
 {
 	(void)root;
 	return MIN(machine, bed.quota);
+}
+
+uint64_t __wrap_own_memory(void)
+{
+	return bed.memory ? bed.memory : UINT64_MAX;
 }
 
 void __wrap_thread_lower_priority(void)
@@ -401,6 +408,17 @@ static void files_that_are_read_in_turn_are_read_ahead(void **state)
 		assert_in_range(bed.files[i].advised - bed.files[i].at, 4 * MIB, 8 * MIB);
 }
 
+static void all_files_together_are_read_ahead_by_a_sixteenth_of_the_memory(void **state)
+{
+	(void)state;
+	bed.memory = 64 * MIB;
+	add_files(2, 16 * MIB);
+	bed.files[0].mishap = bed.files[1].mishap = FAILS;
+	hasher_run_here(&plain);
+	for (size_t i = 0; i < bed.count; i++)
+		assert_true(bed.files[i].advised <= bed.files[i].at + 2 * MIB);
+}
+
 /* ---- Threads ---- */
 
 static struct hasher *start_two_threads(void)
@@ -481,6 +499,8 @@ UNIT_MAIN()
 		cmocka_unit_test_setup(no_file_waits_in_a_lane_while_a_remote_file_is_read, begin),
 		cmocka_unit_test_setup(a_remote_file_does_not_slow_a_smaller_file, begin),
 		cmocka_unit_test_setup(files_that_are_read_in_turn_are_read_ahead, begin),
+		cmocka_unit_test_setup(
+			all_files_together_are_read_ahead_by_a_sixteenth_of_the_memory, begin),
 		cmocka_unit_test_setup(two_threads_share_the_files_evenly, begin),
 		cmocka_unit_test_setup(a_thread_that_has_finished_takes_over_a_file, begin),
 		cmocka_unit_test(a_service_has_up_to_four_threads_at_low_priority),
