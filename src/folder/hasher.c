@@ -284,6 +284,16 @@ static struct reading **find_resumable(struct hasher *h, unsigned age)
 	return NULL;
 }
 
+/* Returns the link to a paused table whose file has changed or gone, or NULL. A deleted file keeps
+ * its disk space while it is open. For a remote file even fstat() may hang, so it is left out. */
+static struct reading **find_stale_table(struct hasher *h)
+{
+	for (struct reading **at = &h->paused[HASHER_FOR_TABLE]; *at; at = &(*at)->next)
+		if (!(*at)->is_alone && has_changed(*at))
+			return at;
+	return NULL;
+}
+
 /* The caller has the lock. */
 static void wake_one(struct hasher *h)
 {
@@ -342,7 +352,9 @@ static bool choose(
 	if (last)
 		add_paused(&h->paused[last->result.age], last);
 	size_t others = atomic_load(&h->in_lanes) - w->counted;
-	if (!has_fair_share(h, w->lanes.busy, others)) {
+	if (h->reads % TURN_READS == 0)
+		best = find_stale_table(h); /* it ends after one more block */
+	if (!best && !has_fair_share(h, w->lanes.busy, others)) {
 		best = make_query(h, w, &query);
 		has_job = !atomic_load(&h->stopping) && h->conf.next(h->conf.arg, &query, job);
 	}

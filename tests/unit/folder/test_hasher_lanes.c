@@ -35,6 +35,8 @@ struct file {
 	bool is_given;
 	uint64_t at, advised;           /* how far it was read, and asked for in advance */
 	uint64_t first_read, last_read; /* bed.read at those times */
+	uint64_t ended;                 /* bed.read when its result came */
+	const struct file *replaces;    /* is deleted when this file is opened */
 	struct hash_result result;
 };
 
@@ -181,6 +183,8 @@ static int open_file(const struct hash_job *job, struct stat *st)
 	int folder = open(scratch, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 	int fd = beneath_open_file(folder, f->name, st);
 
+	if (f->replaces)
+		assert_int_equal(unlinkat(folder, f->replaces->name, 0), 0);
 	close(folder);
 	if (f->is_remote) /* even this call may hang */
 		assert_true(!bed.lanes || bed.lanes->busy == 0);
@@ -196,6 +200,7 @@ static void done(void *arg, const struct hash_result *result)
 
 	(void)arg;
 	f->result = *result;
+	f->ended = bed.read;
 	if (bed.threads == 0 && f->fd >= 0)
 		files_by_fd[f->fd] = NULL;
 	bed.done++;
@@ -419,6 +424,19 @@ static void all_files_together_are_read_ahead_by_a_sixteenth_of_the_memory(void 
 		assert_true(bed.files[i].advised <= bed.files[i].at + 2 * MIB);
 }
 
+static void a_paused_table_does_not_keep_a_deleted_file_open(void **state)
+{
+	struct file *old = add_file(64 * MIB, NULL), *new = add_file(32 * MIB, NULL);
+
+	(void)state;
+	old->age = HASHER_FOR_TABLE;
+	new->held_for = MIB;
+	new->replaces = old;
+	hasher_run_here(&plain);
+	assert_int_equal(old->result.error, EAGAIN);
+	assert_true(old->ended < new->size / 2);
+}
+
 /* ---- Threads ---- */
 
 static struct hasher *start_two_threads(void)
@@ -501,6 +519,7 @@ UNIT_MAIN()
 		cmocka_unit_test_setup(files_that_are_read_in_turn_are_read_ahead, begin),
 		cmocka_unit_test_setup(
 			all_files_together_are_read_ahead_by_a_sixteenth_of_the_memory, begin),
+		cmocka_unit_test_setup(a_paused_table_does_not_keep_a_deleted_file_open, begin),
 		cmocka_unit_test_setup(two_threads_share_the_files_evenly, begin),
 		cmocka_unit_test_setup(a_thread_that_has_finished_takes_over_a_file, begin),
 		cmocka_unit_test(a_service_has_up_to_four_threads_at_low_priority),
