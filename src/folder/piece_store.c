@@ -2,12 +2,12 @@
 #include "folder/piece_store.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -63,16 +63,21 @@ void piece_store_save(
 	free(bytes);
 }
 
+/* It allocates the space, because statvfs() does not show a user's quota. */
 bool piece_store_has_room(const char *store)
 {
-	struct statvfs fs;
+	char temp[PATH_MAX];
 
-	if (!store)
+	if (!store || snprintf(temp, sizeof(temp), "%s/XXXXXX", store) >= PATH_MAX)
 		return false;
 	(void)mkdir(store, 0700);
-	/* Some file systems state no size. */
-	return access(store, W_OK) == 0 && statvfs(store, &fs) == 0 &&
-	       (fs.f_blocks == 0 || (uint64_t)fs.f_bavail * fs.f_frsize >= FILE_MAX);
+	int fd = mkostemp(temp, O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	unlink(temp);
+	int error = posix_fallocate(fd, 0, FILE_MAX);
+	close(fd);
+	return error == 0 || error == EOPNOTSUPP;
 }
 
 bool piece_store_has(const char *store, const uint8_t sha256[static 32])

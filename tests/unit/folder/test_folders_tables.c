@@ -3,6 +3,10 @@
 #include "rig.h"
 
 #include <fcntl.h>
+#include <signal.h>
+#include <sys/resource.h>
+
+#include "folder/piece_store.h"
 
 #define MIB     (INT64_C(1) << 20)
 #define ENDLESS (MIB << 18) /* no test lasts until such a file is read */
@@ -160,6 +164,23 @@ static void a_file_is_not_read_if_its_table_cannot_be_saved(void **state)
 	assert_int_equal(tables_queued(2 * MIB, 1), 0);
 }
 
+/* The limit on the size of files stands in for a quota: statvfs() shows neither. */
+static void a_store_has_no_room_beyond_a_quota(void **state)
+{
+	struct rlimit before;
+
+	(void)state;
+	assert_true(piece_store_has_room(scratch_path("store")));
+	assert_int_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
+	void (*handler)(int) = signal(SIGXFSZ, SIG_IGN);
+	assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){0, before.rlim_max}), 0);
+	bool has_room = piece_store_has_room(scratch_path("store"));
+	assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
+	signal(SIGXFSZ, handler);
+	assert_false(has_room);
+	assert_int_equal(rmdir(scratch_path("store")), 0); /* nothing is left in it */
+}
+
 #define IN_OWN_FOLDER(test) cmocka_unit_test_setup_teardown(test, make_folder, scratch_remove)
 
 UNIT_MAIN()
@@ -171,6 +192,7 @@ UNIT_MAIN()
 		IN_OWN_FOLDER(a_small_file_is_not_read),
 		IN_OWN_FOLDER(a_file_that_has_its_table_is_not_read),
 		IN_OWN_FOLDER(a_file_is_not_read_if_its_table_cannot_be_saved),
+		IN_OWN_FOLDER(a_store_has_no_room_beyond_a_quota),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
