@@ -36,7 +36,7 @@ struct file {
 	uint64_t at, advised;           /* how far it was read, and asked for in advance */
 	uint64_t first_read, last_read; /* bed.read at those times */
 	uint64_t ended;                 /* bed.read when its result came */
-	const struct file *replaces;    /* is deleted when this file is opened */
+	const struct file *replaces;    /* is deleted when 1 MiB of this file is read */
 	struct hash_result result;
 };
 
@@ -101,6 +101,8 @@ ssize_t __wrap_read(int fd, void *buffer, size_t len)
 		else
 			assert_int_equal(futimens(fd, times), 0);
 	}
+	if (f->replaces && f->at == MIB)
+		assert_int_equal(unlink(scratch_path(f->replaces->name)), 0);
 	/* Some reads are interrupted, and some are short. */
 	if (f->data && rng_below(&rng, 16) == 0)
 		return errno = EINTR, -1;
@@ -183,8 +185,6 @@ static int open_file(const struct hash_job *job, struct stat *st)
 	int folder = open(scratch, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 	int fd = beneath_open_file(folder, f->name, st);
 
-	if (f->replaces)
-		assert_int_equal(unlinkat(folder, f->replaces->name, 0), 0);
 	close(folder);
 	if (f->is_remote) /* even this call may hang */
 		assert_true(!bed.lanes || bed.lanes->busy == 0);
