@@ -177,6 +177,17 @@ void files_read(struct folders *f, struct entry *e, const struct hash_result *r)
 		announcer_changed(&f->announcer, i);
 }
 
+void files_refute(struct folders *f, const uint8_t sha256[static 32], const struct stamp *stamp)
+{
+	struct entry *e = f->contents.items[contents_find(&f->contents, sha256)].files;
+
+	for (struct entry *next; e; e = next) {
+		next = e->next;
+		if (stamp_same_contents(&e->stamp, stamp))
+			change(f, e, ENTRY_WAITING);
+	}
+}
+
 void files_set_hung(struct folders *f, struct entry *e, bool hung)
 {
 	pthread_mutex_lock(&f->lock);

@@ -177,19 +177,24 @@ bool hash_is_hung(void *folders, const void *file, unsigned age)
 void hash_done(void *folders, const struct hash_result *result)
 {
 	struct folders *f = folders;
+	struct hash_result r = *result;
 	bool enough;
 
-	if (result->age == HASHER_FOR_TABLE) { /* after an error, the next start tries again */
-		free(result->file);
-		return;
+	if (r.age == HASHER_FOR_TABLE) { /* only a wrong hash is passed on, and without a file */
+		memcpy(r.sha256, ((struct missing_table *)r.file)->sha256, sizeof(r.sha256));
+		free(r.file);
+		r.file = NULL;
+		/* After an error, the next start tries again. */
+		if (r.error != 0 || memcmp(r.sha256, result->sha256, sizeof(r.sha256)) == 0)
+			return;
 	}
 	pthread_mutex_lock(&f->lock);
 	while (f->result_count == RESULTS_MAX && !f->closing)
 		pthread_cond_wait(&f->room, &f->lock);
 	if (!f->closing)
-		f->results[f->result_count++] = *result;
-	else if (((struct entry *)result->file)->gone)
-		free(result->file);
+		f->results[f->result_count++] = r;
+	else if (r.file && ((struct entry *)r.file)->gone)
+		free(r.file);
 	enough = f->result_count == RESULTS_TOLD;
 	pthread_mutex_unlock(&f->lock);
 	if (enough)
@@ -253,5 +258,8 @@ void hash_results(struct folders *f)
 	pthread_cond_broadcast(&f->room);
 	pthread_mutex_unlock(&f->lock);
 	for (size_t i = 0; i < count; i++)
-		take_result(f, &results[i]);
+		if (results[i].age == HASHER_FOR_TABLE)
+			files_refute(f, results[i].sha256, &results[i].stamp);
+		else
+			take_result(f, &results[i]);
 }

@@ -162,6 +162,9 @@ void files_closed(struct folders *f, struct entry *e, bool moved);
 /* Records the hash that was computed for the file, and has it announced. */
 void files_read(struct folders *f, struct entry *e, const struct hash_result *r);
 
+/* The file with this stamp does not have this hash. All its names are hashed again. */
+void files_refute(struct folders *f, const uint8_t sha256[static 32], const struct stamp *stamp);
+
 /* Marks the file as unreadable. If the error may be transient, like an I/O or network error, a
  * later scan of its folder retries it, with exponential backoff. */
 void files_refused(struct folders *f, struct entry *e, int error);

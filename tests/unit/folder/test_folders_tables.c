@@ -181,6 +181,28 @@ static void a_store_has_no_room_beyond_a_quota(void **state)
 	assert_int_equal(rmdir(scratch_path("store")), 0); /* nothing is left in it */
 }
 
+static void a_wrong_hash_in_the_cache_is_replaced(void **state)
+{
+	uint8_t wrong[32], right[32];
+	struct rig r;
+
+	(void)state;
+	sha256_of("wrong", wrong);
+	hash_of_zeros(3 * MIB, right);
+	make_cached("d/shard", 3 * MIB, wrong);
+	begin(&r);
+	for (uint64_t end_ms = test_real_ms() + HANG_MS;
+		!folders_has(r.folders, right) && test_real_ms() < end_ms; usleep(1000))
+		rig_process(&r);
+	assert_true(folders_has(r.folders, right));
+	rig_wait(&r, "wrong", false);
+	rig_end(&r);
+	begin(&r);
+	assert_true(folders_has(r.folders, right));
+	assert_int_equal(r.hashed, 1);
+	rig_end(&r);
+}
+
 #define IN_OWN_FOLDER(test) cmocka_unit_test_setup_teardown(test, make_folder, scratch_remove)
 
 UNIT_MAIN()
@@ -193,6 +215,7 @@ UNIT_MAIN()
 		IN_OWN_FOLDER(a_file_that_has_its_table_is_not_read),
 		IN_OWN_FOLDER(a_file_is_not_read_if_its_table_cannot_be_saved),
 		IN_OWN_FOLDER(a_store_has_no_room_beyond_a_quota),
+		IN_OWN_FOLDER(a_wrong_hash_in_the_cache_is_replaced),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
