@@ -74,13 +74,14 @@ void hash_for_table(struct folders *f, const struct hash_result *r)
 
 	/* If another file has the hash, the table was asked for when that file was found. */
 	if (!first || first->next || piece_store_has(f->tables, r->sha256) ||
-		!piece_store_has_room(f->tables))
+		f->missing_tables >= MISSING_TABLES_MAX || !piece_store_has_room(f->tables))
 		return;
 	struct missing_table *table = malloc(sizeof(*table));
 	if (!table)
 		return;
 	memcpy(table->sha256, r->sha256, sizeof(table->sha256));
 	pthread_mutex_lock(&f->lock);
+	f->missing_tables++;
 	link_append(&f->waiting[HASHER_FOR_TABLE][bits(r->size)], &table->link);
 	pthread_mutex_unlock(&f->lock);
 	f->more = true;
@@ -122,6 +123,7 @@ static const struct entry *take_file(struct folders *f, uint64_t below, struct h
 		}
 		struct missing_table *table = container_of(l, struct missing_table, link);
 		const struct entry *e = first_file(f, table->sha256);
+		f->missing_tables--;
 		if (e) {
 			job->file = table;
 			return e;

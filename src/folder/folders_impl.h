@@ -24,12 +24,13 @@
 #include "folder/fs_thread.h"
 #include "folder/tree.h"
 
-#define SIZE_CLASSES 65 /* one queue for each power of two of the file size */
-#define RESULTS_MAX  256
-#define VOUCHES_MAX  131072 /* a further one evicts the oldest, whose file is then hashed */
-#define VOUCH_CHAINS 8192
-#define WATCH_CHAINS 65536
-#define HANGS_MAX    16 /* with more hung mounts, all work but the renewals blocks */
+#define SIZE_CLASSES       65     /* one queue for each power of two of the file size */
+#define MISSING_TABLES_MAX 100000 /* further tables are left to the next start */
+#define RESULTS_MAX        256
+#define VOUCHES_MAX        131072 /* a further one evicts the oldest, whose file is then hashed */
+#define VOUCH_CHAINS       8192
+#define WATCH_CHAINS       65536
+#define HANGS_MAX          16 /* with more hung mounts, all work but the renewals blocks */
 
 /* A path that the user has named to be shared: a folder, or a single file. A root never moves, as
  * other threads know it by its index. It is unused if where.given is empty. */
@@ -116,6 +117,7 @@ struct folders {
 	uint64_t start_us; /* the time of folders_new(), by the clock that stamps files */
 	/* The queues of HASHER_FOR_TABLE hold missing tables, and the others hold entries. */
 	struct link waiting[HASHER_AGES + 1][SIZE_CLASSES];
+	atomic_size_t missing_tables; /* in those queues */
 	struct hash_result results[RESULTS_MAX];
 	size_t result_count;
 	pthread_cond_t room; /* signalled when results has free slots again */

@@ -75,6 +75,7 @@ static void a_cached_file_gets_its_table(void **state)
 	assert_true(folders_has_table(r.folders, sha256));
 	rig_process(&r);
 	assert_int_equal(r.hashed, 1);
+	assert_int_equal(r.folders->missing_tables, 0);
 	rig_end(&r);
 }
 
@@ -99,8 +100,9 @@ static void nothing_waits_for_a_table(void **state)
 }
 
 /* Shares so many equal files whose hash is in the cache. Returns how many tables are queued then.
- * An endless file keeps the hasher's thread from taking them. */
-static size_t tables_queued(off_t size, size_t copies)
+ * An endless file keeps the hasher's thread from taking them. `earlier` tables count as queued
+ * before, and are not in the result. */
+static size_t tables_queued_after(size_t earlier, off_t size, size_t copies)
 {
 	uint8_t sha256[32];
 	struct rig r;
@@ -118,6 +120,7 @@ static size_t tables_queued(off_t size, size_t copies)
 	struct rig_limit limit = rig_limit();
 	while (r.status.hashed_bytes == 0 && rig_within(limit))
 		rig_process(&r);
+	r.folders->missing_tables = earlier;
 	const char *const paths[] = {scratch_path("d"), scratch_path("release")};
 	folders_set_paths(r.folders, paths, COUNT(paths));
 	while (r.hashed < copies && rig_within(limit))
@@ -130,8 +133,14 @@ static size_t tables_queued(off_t size, size_t copies)
 			count++;
 	}
 	pthread_mutex_unlock(&r.folders->lock);
+	assert_int_equal(r.folders->missing_tables, earlier + count);
 	rig_end(&r);
 	return count;
+}
+
+static size_t tables_queued(off_t size, size_t copies)
+{
+	return tables_queued_after(0, size, copies);
 }
 
 static void equal_files_are_read_once(void **state)
@@ -203,6 +212,12 @@ static void a_wrong_hash_in_the_cache_is_replaced(void **state)
 	rig_end(&r);
 }
 
+static void a_full_queue_takes_no_table(void **state)
+{
+	(void)state;
+	assert_int_equal(tables_queued_after(MISSING_TABLES_MAX, 2 * MIB, 1), 0);
+}
+
 #define IN_OWN_FOLDER(test) cmocka_unit_test_setup_teardown(test, make_folder, scratch_remove)
 
 UNIT_MAIN()
@@ -216,6 +231,7 @@ UNIT_MAIN()
 		IN_OWN_FOLDER(a_file_is_not_read_if_its_table_cannot_be_saved),
 		IN_OWN_FOLDER(a_store_has_no_room_beyond_a_quota),
 		IN_OWN_FOLDER(a_wrong_hash_in_the_cache_is_replaced),
+		IN_OWN_FOLDER(a_full_queue_takes_no_table),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
