@@ -147,6 +147,7 @@ bool hash_next(void *folders, const struct hash_query *query, struct hash_job *j
 	if (e) {
 		job->folder = tree_root(e)->fd;
 		job->place = beneath_place_of(e->parent->place, e->name);
+		job->disk = e->parent->volume.id[0];
 		job->open = e->open;
 		job->restless = e->restless;
 		job->remote = e->parent->kind == BENEATH_REMOTE;

@@ -44,6 +44,7 @@ struct reading {
 	struct reading *next; /* among the paused files */
 	int fd;
 	uint64_t place;
+	uint32_t disk;
 	bool is_alone;  /* a read may block for long, so no other file waits in a lane meanwhile */
 	uint64_t ahead; /* the kernel was asked to read up to this offset */
 	uint8_t *block; /* what was read last, while it is in a lane */
@@ -179,7 +180,7 @@ static struct reading *begin_job(struct hasher *h, const struct hash_job *job)
 		h->conf.done(h->conf.arg, &result);
 		return NULL;
 	}
-	*r = (struct reading){.fd = -1, .place = job->place, .result = result};
+	*r = (struct reading){.fd = -1, .place = job->place, .disk = job->disk, .result = result};
 	int error = open_job(h, job, r);
 	if (error == 0)
 		return r;
@@ -284,6 +285,11 @@ static struct reading **find_resumable(struct hasher *h, unsigned age)
 	return NULL;
 }
 
+static bool is_on_other_disk(const struct worker *w, uint32_t disk)
+{
+	return w->lanes.busy > 0 && ((const struct reading *)w->lanes.owners[0])->disk != disk;
+}
+
 /* Returns the link to a paused table whose file has changed or gone, or NULL. A deleted file keeps
  * its disk space while it is open. For a remote file even fstat() may hang, so it is left out. */
 static struct reading **find_stale_table(struct hasher *h)
@@ -329,7 +335,8 @@ static struct reading **make_query(struct hasher *h, const struct worker *w, str
 		q->below[age] = is_in_lanes[age] ? below : UINT64_MAX;
 		if (best) {
 			uint64_t size = (*best)->result.size;
-			bool may_join = size < q->below[age] && !(*best)->is_alone;
+			bool may_join = size < q->below[age] && !(*best)->is_alone &&
+			                !is_on_other_disk(w, (*best)->disk);
 			q->below[age] = MIN(q->below[age], size / 2);
 			return may_join || w->lanes.busy == 0 ? best : NULL;
 		}
@@ -408,7 +415,7 @@ static struct reading *next_reading(struct hasher *h, struct worker *w, struct r
 	struct hash_job job;
 
 	while (choose(h, w, &r, &job)) {
-		if (job.remote)
+		if (job.remote || is_on_other_disk(w, job.disk))
 			pause_all(h, w);
 		r = begin_job(h, &job);
 		if (r)
@@ -437,7 +444,7 @@ static void hash_all(struct hasher *h)
 		w.spare[i] = buffers[i];
 	while ((r = next_reading(h, &w, r)) || w.lanes.busy > 0) {
 		bool wants_more = r && !r->is_alone;
-		if (r && r->is_alone)
+		if (r && (r->is_alone || is_on_other_disk(&w, r->disk)))
 			pause_all(h, &w);
 		if (r)
 			begin_block(h, &w, r);

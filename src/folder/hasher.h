@@ -42,6 +42,7 @@ struct hash_job {
 	int folder;   /* a descriptor of the folder that path is relative to */
 	char path[PATH_MAX];
 	uint64_t place; /* stands in for the inode number, or 0; see beneath_place() */
+	uint32_t disk;  /* files share the lanes only if this is equal, because a disk may stall */
 	/* Somebody has written to the file and not closed it. If the kernel cannot say whether
 	 * there is a writer, the file is hashed only once it is closed, or unchanged for a
 	 * minute. */

@@ -29,6 +29,7 @@ struct file {
 	const uint8_t *data; /* NULL: the file is sparse */
 	unsigned age;
 	bool is_remote;
+	uint32_t disk;
 	uint64_t held_for;  /* it is not given before the hasher has read so many bytes */
 	enum mishap mishap; /* happens when half of it is read */
 	int fd;
@@ -173,7 +174,8 @@ static bool next(void *arg, const struct hash_query *query, struct hash_job *job
 	for (struct file *f = bed.files; f < bed.files + bed.count; f++)
 		if (!f->is_given && bed.read >= f->held_for && f->size < query->below[f->age]) {
 			f->is_given = true;
-			*job = (struct hash_job){.file = f, .age = f->age, .remote = f->is_remote};
+			*job = (struct hash_job){
+				.file = f, .age = f->age, .remote = f->is_remote, .disk = f->disk};
 			return true;
 		}
 	return false;
@@ -186,7 +188,7 @@ static int open_file(const struct hash_job *job, struct stat *st)
 	int fd = beneath_open_file(folder, f->name, st);
 
 	close(folder);
-	if (f->is_remote) /* even this call may hang */
+	if (f->is_remote || f->disk != 0) /* even this call may hang */
 		assert_true(!bed.lanes || bed.lanes->busy == 0);
 	if (fd >= 0 && bed.threads == 0)
 		files_by_fd[fd] = f;
@@ -437,6 +439,17 @@ static void a_paused_table_does_not_keep_a_deleted_file_open(void **state)
 	assert_true(old->ended < new->size / 2);
 }
 
+static void no_file_waits_in_a_lane_while_another_disk_is_read(void **state)
+{
+	(void)state;
+	add_files(2, MIB);
+	bed.files[1].disk = 1;
+	bed.files[1].held_for = MIB / 4;
+	hasher_run_here(&plain);
+	assert_int_equal(bed.done, bed.count);
+	assert_int_equal(bed.most_lanes, 1);
+}
+
 /* ---- Threads ---- */
 
 static struct hasher *start_two_threads(void)
@@ -520,6 +533,7 @@ UNIT_MAIN()
 		cmocka_unit_test_setup(
 			all_files_together_are_read_ahead_by_a_sixteenth_of_the_memory, begin),
 		cmocka_unit_test_setup(a_paused_table_does_not_keep_a_deleted_file_open, begin),
+		cmocka_unit_test_setup(no_file_waits_in_a_lane_while_another_disk_is_read, begin),
 		cmocka_unit_test_setup(two_threads_share_the_files_evenly, begin),
 		cmocka_unit_test_setup(a_thread_that_has_finished_takes_over_a_file, begin),
 		cmocka_unit_test(a_service_has_up_to_four_threads_at_low_priority),
