@@ -199,15 +199,16 @@ static void store_result(void *batch, const struct hash_result *result)
 		sem_post(&b->finished);
 }
 
-/* Adds up the sizes of the regular files, and stops once it has `enough`. */
-static uint64_t total_bytes(const struct files *f, uint64_t enough)
+/* Adds up the sizes of the files, and stops once it has `enough`. A pipe or a device states no
+ * size, and counts as `unsized`. */
+static uint64_t total_bytes(const struct files *f, uint64_t unsized, uint64_t enough)
 {
 	uint64_t total = 0;
 	struct stat st;
 
 	for (size_t i = 0; i < f->count && total < enough; i++)
-		if (stat(f->items[i].path, &st) == 0 && S_ISREG(st.st_mode))
-			total += (uint64_t)st.st_size;
+		if (stat(f->items[i].path, &st) == 0)
+			total += S_ISREG(st.st_mode) ? (uint64_t)st.st_size : unsized;
 	return total;
 }
 
@@ -221,7 +222,7 @@ unsigned files_threads(const struct files *f, unsigned cpus)
 	if (stdin_count > 1) /* two threads would each get a part of the input */
 		return 1;
 	if (work < enough)
-		work += total_bytes(f, enough - work);
+		work += total_bytes(f, THREAD_BYTES, enough - work);
 	return (unsigned)MIN(work / THREAD_BYTES + 1, MIN(cpus, MAX(f->count, 1)));
 }
 
@@ -236,7 +237,7 @@ void files_hash(struct files *f, files_progress *progress, void *arg)
 		.threads = files_threads(f, hasher_cpus()),
 		.as_is = true,
 	};
-	uint64_t total = progress ? total_bytes(f, UINT64_MAX) : 0;
+	uint64_t total = progress ? total_bytes(f, 0, UINT64_MAX) : 0;
 
 	for (size_t i = 0; i < f->count; i++)
 		b.left += f->items[i].error == 0;
