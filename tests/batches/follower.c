@@ -2,13 +2,15 @@
 /* Carries out the actions of steps/steps.h, as src/share/follow/follower_actions.c does. */
 #include "sim.h"
 
-#define LIST_BYTES 6000000 /* such a release is checked once a minute, which saves CPU time */
+#define LIST_BYTES  6000000 /* such a release is checked once a minute, which saves CPU time */
+#define DELETION_MS 3600000 /* longer than any publisher waits, so nothing may wait for it */
 
 static struct steps_view look(const struct machine *m)
 {
 	struct steps_view v = {{&m->state, m->at, m->has_command, m->current, m->probation},
 		.owes_command = m->owes_command, .has_target = machine_has(m, &m->steps.target)};
 
+	v.has_leaving = m->has_leaving;
 	v.has_next = machine_has(m, course_to_run(&v.course));
 	return v;
 }
@@ -28,7 +30,7 @@ static struct steps_event carry_out(
 	case STEPS_GET_HISTORY:
 		return (struct steps_event){STEPS_HISTORY_ENDED, .history = &w->history};
 	case STEPS_START_JOB:
-		m->job_ms = w->now_ms + TICK_MS;
+		m->job_ms = w->now_ms + (m->steps.step == STEP_DELETE ? DELETION_MS : TICK_MS);
 		if (m->steps.step == STEP_FETCH)
 			machine_start_fetch(w, m, &m->steps.target);
 		break;
@@ -76,6 +78,9 @@ static void end_job(struct world *w, struct machine *m)
 	bool has_failed = m->steps.step == STEP_FETCH && !machine_end_fetch(w, m, &m->steps.target);
 
 	m->job_ms = 0;
+	/* A deletion holds up the checks, so only every fourth world has releases to delete. */
+	if (m->steps.step == STEP_CLEAN || m->steps.step == STEP_DELETE)
+		m->has_leaving = m->steps.step == STEP_CLEAN && w->seed % 4 == 3;
 	handle(w, m,
 		(struct steps_event){
 			STEPS_STEP_ENDED, has_failed, .fingerprint = 1, .list_bytes = LIST_BYTES});

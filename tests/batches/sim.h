@@ -80,6 +80,7 @@ struct machine {
 	struct probation probation;
 	uint32_t kept, worked; /* lists, as bits */
 	bool owes_command;
+	bool has_leaving; /* an old release is marked for deletion */
 
 	/* and its memory. */
 	uint64_t wake_ms;

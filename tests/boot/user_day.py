@@ -187,6 +187,9 @@ class Day:
             self.seen[f"{when}: --run: {name}"] = "set" if name.endswith(VARYING) else \
                 without_list(value)
         for name in ("app", "data"):
+            releases = self.system.path(f"{SHARED}/{name}/releases")
+            lab.wait_for(lambda releases=releases: not list(releases.glob(".*.old")),
+                         f"{name}: the old releases are deleted")
             self.note_file(when, f"{SHARED}/{name}")
 
     def note_sandboxes(self, when):

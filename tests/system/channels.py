@@ -147,7 +147,15 @@ class Node(testbed.Machine):
     def reaches(self, sequence):
         lab.wait_for(lambda: self.sequence() == sequence, f"{self.ip} has release {sequence}")
 
-    def releases(self):
+    def marked(self):
+        """The releases that are marked for deletion, and have not gone yet."""
+        names = (path.name for path in self.folder.glob("releases/.*.old"))
+        return sorted(int(name[1:].split("-")[0]) for name in names)
+
+    def releases(self, waits=True):
+        """waits: for the deletion, which goes on after the verdict."""
+        if waits:
+            lab.wait_for(lambda: not self.marked(), f"{self.ip} has deleted its old releases")
         names = (path.name for path in (self.folder / "releases").iterdir() if path.is_dir())
         return sorted(int(name.split("-")[0]) for name in names if name[0].isdigit())
 

@@ -76,6 +76,7 @@ scenario_tests = \
 	tests/system/test_channel_records.py \
 	tests/system/test_follower.py \
 	tests/system/test_follower_changes.py \
+	tests/system/test_follower_deletion.py \
 	tests/system/test_follower_links.py \
 	tests/system/test_follower_names.py \
 	tests/system/test_follower_space.py \

@@ -105,7 +105,7 @@ class Releases(ChannelsTest):
         (first / "sub/cache").write_bytes(b"3")
         self.origin.publish(*self.WAIT, files=self.release(2))
         self.origin.publish(*self.WAIT, files=self.release(3))
-        self.assertEqual((contents(first), node.releases()), ({"sub/cache": b"3"}, [1, 3, 7]))
+        self.assertEqual((node.releases(), contents(first)), ([1, 3, 7], {"sub/cache": b"3"}))
         self.assertLessEqual(mine.items(), contents(node.folder).items())
 
     def test_the_same_list_again_is_the_same_release(self):

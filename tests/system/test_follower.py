@@ -147,9 +147,9 @@ class Disks(ChannelsTest):
             (node.current / name).parent.mkdir(exist_ok=True)
             (node.current / name).write_bytes(b"x")
         top = node.current.resolve()
-        row, = self.origin.publish(*self.WAIT, files=self.release(3))["machines"]
+        self.origin.publish(*self.WAIT, files=self.release(3))
         self.assertEqual(node.releases(), [2, 3])
-        self.assertIn(f"left over in 1 old release, {top}", row["reason"])
+        self.row(node, f"left over in 1 old release, {top}")
         shutil.rmtree(top)
         lab.wait_for(lambda: "reason" not in self.row(node), "it is no longer shown")
 

@@ -199,7 +199,7 @@ class Paths(SpaceTest):
         self.publish(0)
         self.assertEqual((path / "words").read_bytes(), words)
         self.publish(0)
-        self.assertFalse(os.path.lexists(path))
+        lab.wait_for(lambda: not os.path.lexists(path), "the path has gone")
 
     def test_an_alias_that_is_right_is_not_made_anew(self):
         (node,) = self.followers(1)

@@ -70,14 +70,14 @@ class SlowFollower(ChannelsTest):
         self.row(self.node, "first", state="fetching")
         return second, third
 
-    def test_it_finishes_every_second_download_and_deletes_old_releases(self):
+    def test_it_finishes_every_second_download_and_gives_up_old_releases(self):
         newest = self.publish_slow()
         for number in (5, 7):
             loading, newest = self.fall_behind(newest)
             loading.hurries.set()
             self.node.reaches(number)
         lab.wait_for(newest.gets, "it turns to the newest")
-        self.assertEqual(self.node.releases(), [5, 7, 8])
+        self.assertEqual(set(self.node.releases(waits=False)) - set(self.node.marked()), {5, 7, 8})
         newest.hurries.set()
         self.node.reaches(8)
 

@@ -105,7 +105,7 @@ static int link_and_make_room(struct assembly *a, int folder, bool *is_linked)
 		link_kept(a, folder, is_linked);
 		p = (struct pruner){PRUNE_BEGIN, &a->sums, .is_linked = is_linked};
 		error = assemble_prune(s, &a->name, &p);
-		if (error == 0 && assemble_make_room(a, is_linked, p.bytes) == 0)
+		if (error == 0 && !assemble_make_room(a, is_linked, p.bytes))
 			return a->fault->status;
 	}
 	return file_fault(a, error);

@@ -86,16 +86,21 @@ void assemble_snapshot_fini(struct assemble_snapshot *shot);
  * watch of a mode that has become wrong, and changes the working folder. Call it once. */
 const char *assemble_find_change(struct assemble_snapshot *shot);
 
-/* Deletes the releases that --keep has no place for. Only the names of a release's list are
- * deleted, with what a fetch has left, symbolic links, and Python's bytecode. */
+/* Deletes unfinished downloads, restores the modes of private files, and marks the releases that
+ * --keep has no place for. It deletes those at once only if less is free than --min-free. */
 void assemble_clean(const struct assemble_conf *conf, struct fault *f);
 
-/* The same during a download. The last two arguments are as in struct keep_rules. */
-void assemble_drop_surplus(
+/* Only marks them, during a download. The last two arguments are as in struct keep_rules. */
+void assemble_mark_surplus(
 	const struct assemble_conf *conf, uint64_t arriving, bool spares_previous);
 
-/* While less is free than --min-free asks for, deletes the releases that are older than the
- * previous one. arriving: as in struct keep_rules. */
+/* Deletes the marked releases. Only the names of a release's list are deleted, with what a fetch
+ * has left, symbolic links, and Python's bytecode. It ends early once *stops is set; stops may be
+ * NULL. Returns whether a release has gone. */
+bool assemble_delete_marked(const struct store *s, const _Atomic(bool) *stops, struct fault *f);
+
+/* While less is free than --min-free asks for, deletes the marked releases, and then those that
+ * are older than the previous one. arriving: as in struct keep_rules. */
 void assemble_restore_reserve(const struct assemble_conf *conf, uint64_t arriving);
 
 /* Whether less is free than --min-free asks for. It can be called outside a job. */

@@ -188,7 +188,7 @@ static int inspect(struct inspection *x)
 	if (!x->is_found)
 		return assemble_fault(s, a->name.text, ENOMEM, a->fault);
 	int error = walk_folder(
-		&(struct walk){inspect_entry, is_listed, x}, s->releases, a->name.text);
+		&(struct walk){inspect_entry, is_listed, .arg = x}, s->releases, a->name.text);
 	/* A folder that was closed even to its owner has its mode back now. */
 	if (error != 0 && !(error == EACCES && x->has_wrong_mode))
 		assemble_fault(s, a->name.text, error, a->fault);
@@ -361,7 +361,7 @@ void assemble_snapshot_init(struct assemble_snapshot *shot, const struct store *
 	if (!shot->stamps)
 		return;
 	(void)walk_folder(
-		&(struct walk){note_stamp, is_in_snapshot, shot}, s->releases, folder->text);
+		&(struct walk){note_stamp, is_in_snapshot, .arg = shot}, s->releases, folder->text);
 	watch->since_us = shot->ctime_us;
 	/* A change in the same tick as the last one would keep the mtime and the ctime. */
 	const struct timespec now = assemble_now();
@@ -377,7 +377,7 @@ void assemble_snapshot_fini(struct assemble_snapshot *shot)
 /* A name in a folder that cannot be read is not known to be missing. */
 const char *assemble_find_change(struct assemble_snapshot *shot)
 {
-	const struct walk walk = {compare_stamp, is_in_snapshot, shot};
+	const struct walk walk = {compare_stamp, is_in_snapshot, .arg = shot};
 
 	if (!shot->stamps || fchdir(shot->store->releases) != 0)
 		return NULL;

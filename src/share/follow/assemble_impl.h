@@ -60,7 +60,8 @@ struct pruner {
 	const struct sums *sums;
 	/* For PRUNE_BEGIN, or NULL: any other entry loses a file that has a second name. */
 	const bool *is_linked;
-	uint64_t bytes; /* the result: the space that only the remaining names take */
+	const _Atomic(bool) *stops; /* as in struct walk */
+	uint64_t bytes;             /* the result: the space that only the remaining names take */
 	struct links links;
 	int error;
 };
@@ -102,11 +103,11 @@ void assemble_drop_copies(const struct store *s);
 /* ---- assemble_space.c ---- */
 
 /* Deletes old releases until the files of the list that are not linked fit. had: bytes that have
- * arrived already. Returns how many it has deleted. Sets the error if the files cannot fit. */
-size_t assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had);
+ * arrived already. Returns whether it has deleted any. Sets the error if the files cannot fit. */
+bool assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had);
 
-/* For a disk that has refused what seemed to fit: deletes one release, if that helps. Returns
- * whether it has. */
+/* For a disk that has refused what seemed to fit: deletes the marked releases, or else one more, if
+ * that helps. Returns whether it has deleted any. */
 bool assemble_delete_one(const struct assemble_conf *conf, uint64_t arriving);
 
 #endif

@@ -162,7 +162,8 @@ static void prune_entry(void *arg, const struct walk_entry *e)
 int assemble_prune(const struct store *s, const struct store_name *name, struct pruner *p)
 {
 	struct prune_walk w = {p, .releases = s->releases};
-	int error = walk_folder(&(struct walk){prune_entry, .arg = &w}, s->releases, name->text);
+	const struct walk walk = {prune_entry, .arg = &w, .stops = p->stops};
+	int error = walk_folder(&walk, s->releases, name->text);
 
 	free(w.hashes);
 	links_fini(&p->links);

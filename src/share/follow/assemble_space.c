@@ -17,6 +17,7 @@
 #define FREEING_MS  3000
 #define LOOK_MS     100
 #define ALIASES_MAX 100  /* as many as the history has releases */
+#define LEAVING_MAX 2    /* if more releases await their deletion, a download waits for it */
 #define BLOCK_MAX   4096 /* network file systems report blocks that small files do not fill */
 
 /* ---- The disk ---- */
@@ -83,7 +84,6 @@ struct kept {
 	struct keep_rules rules;
 	struct keep_release *releases; /* in the order in which they go */
 	size_t count, may_go;
-	bool is_weighed;
 	uint64_t held; /* the sum for those that may go */
 };
 
@@ -143,7 +143,6 @@ static void weigh_in_order(struct kept *k)
 {
 	struct weighing w = {0};
 
-	k->is_weighed = true;
 	k->held = 0;
 	for (struct keep_release *r = k->releases; r < k->releases + k->may_go; r++) {
 		const struct store_name name = store_name_for(r->sequence, r->list);
@@ -190,9 +189,10 @@ static void remove_aliases(const struct store *s)
 }
 
 /* What others have written stays, in a folder without a mark. */
-static void delete_leaving(const struct store *s, struct fault *f)
+bool assemble_delete_marked(const struct store *s, const _Atomic(bool) *stops, struct fault *f)
 {
 	struct store_name *names;
+	bool has_deleted = false;
 
 	for (size_t i = store_list(s, STORE_LEAVING, &names); i-- > 0;) {
 		const struct store_name mark = store_mark(&names[i], STORE_LEAVING);
@@ -200,41 +200,63 @@ static void delete_leaving(const struct store *s, struct fault *f)
 		int error = assemble_read_list(s, mark.text, &sums, &(struct fault){0}) != 0
 		                    ? 0
 		                    : assemble_prune(s, &names[i],
-					      &(struct pruner){PRUNE_OWN, .sums = &sums});
-		if (error == 0)
-			unlinkat(s->releases, mark.text, 0);
-		else
-			assemble_fault(s, names[i].text, error, f);
+					      &(struct pruner){PRUNE_OWN, &sums, .stops = stops});
 		sums_free(&sums);
+		if (error == ECANCELED)
+			break;
+		if (error != 0)
+			assemble_fault(s, names[i].text, error, f);
+		else if (unlinkat(s->releases, mark.text, 0) == 0)
+			has_deleted = true;
 	}
 	free(names);
-	assemble_drop_copies(s);
 	remove_aliases(s);
+	return has_deleted;
 }
 
-/* Deletes the first `count` releases. Returns how many of them are no longer whole. If they were
- * weighed, it waits a moment for their space: some file systems free it in the background, and dht
- * share may still have a file open. */
-static size_t delete_first(const struct kept *k, size_t count, struct fault *f)
+/* Marked releases go before any other is weighed, because their links keep shared files alive.
+ * Returns whether a release has gone. */
+static bool free_marked(const struct store *s)
+{
+	bool has_deleted = assemble_delete_marked(s, NULL, &(struct fault){0});
+
+	if (has_deleted)
+		(void)settled_space(s, 0);
+	return has_deleted;
+}
+
+/* Marks the first `count` releases for deletion. Returns whether any is no longer whole. */
+static bool mark_first(const struct kept *k, size_t count)
 {
 	int releases = k->store->releases;
-	uint64_t expected = 0;
 	size_t marked = 0;
 
-	for (size_t i = 0; i < count; i++)
-		expected += k->releases[i].bytes / 10 * 9;
-	expected += expected ? space_of(k->store, 0, &(uint64_t){0}).free : 0;
 	for (size_t i = 0; i < count; i++) {
 		const struct store_name name = store_name_for(
 			k->releases[i].sequence, k->releases[i].list);
 		marked += renameat(releases, store_mark(&name, STORE_WHOLE).text, releases,
 				  store_mark(&name, STORE_LEAVING).text) == 0;
 	}
-	delete_leaving(k->store, f);
+	assemble_drop_copies(k->store);
+	return marked > 0;
+}
+
+/* Deletes the first `count` releases, which have been weighed, and returns as mark_first(). It
+ * waits a moment for their space: some file systems free it in the background, and dht share may
+ * still have a file open. */
+static bool delete_first(const struct kept *k, size_t count, struct fault *f)
+{
+	uint64_t expected = 0;
+
+	for (size_t i = 0; i < count; i++)
+		expected += k->releases[i].bytes / 10 * 9;
+	expected += expected ? space_of(k->store, 0, &(uint64_t){0}).free : 0;
+	bool has_marked = mark_first(k, count);
+	assemble_delete_marked(k->store, NULL, f);
 	for (uint64_t end_ms = clock_ms() + FREEING_MS; clock_ms() < end_ms; poll(NULL, 0, LOOK_MS))
-		if (!k->is_weighed || settled_space(k->store, 0).free >= expected)
+		if (settled_space(k->store, 0).free >= expected)
 			break;
-	return marked;
+	return has_marked;
 }
 
 /* ---- The decisions ---- */
@@ -259,34 +281,37 @@ static void refuse(struct assembly *a, const struct keep_space *space, const str
 		space->reserve ? reserve : "");
 }
 
-size_t assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had)
+bool assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had)
 {
 	const struct store *s = a->conf->store;
 	uint64_t block;
 	size_t count = 0;
 
-	delete_leaving(s, &(struct fault){0});
+	if (store_count(s, STORE_LEAVING) > LEAVING_MAX && free_marked(s))
+		return true;
 	struct keep_space space = space_of(s, a->conf->min_free, &block);
 	uint64_t all = bytes_of_new(&a->sums, is_linked, block);
 	space.needed = all > had ? all - had : 0;
 	if (keep_make_room(&space, NULL, 0, &count))
-		return 0;
+		return false;
+	if (free_marked(s))
+		return true;
 	space.free = settled_space(s, a->conf->min_free).free;
 	struct kept k = find_kept(a->conf, a->name.list, false);
 	weigh(&k, FREEING_MS);
-	if (keep_make_room(&space, k.releases, k.may_go, &count))
-		count = delete_first(&k, count, &(struct fault){0});
-	else
+	bool can_fit = keep_make_room(&space, k.releases, k.may_go, &count);
+	if (!can_fit)
 		refuse(a, &space, &k);
+	bool has_deleted = can_fit && delete_first(&k, count, &(struct fault){0});
 	free(k.releases);
-	return count;
+	return has_deleted;
 }
 
 /* k must have been weighed. Frees its releases. */
 static bool delete_one(struct kept *k)
 {
 	bool helps = k->may_go > 0 && keep_is_worth_deleting(&k->releases[0]);
-	bool has = helps && delete_first(k, 1, &(struct fault){0}) > 0;
+	bool has = helps && delete_first(k, 1, &(struct fault){0});
 
 	free(k->releases);
 	return has;
@@ -295,8 +320,9 @@ static bool delete_one(struct kept *k)
 /* If not even the list has fit, the release's size is not known, but it needs the reserve. */
 bool assemble_delete_one(const struct assemble_conf *conf, uint64_t arriving)
 {
+	if (free_marked(conf->store))
+		return true;
 	struct kept k = find_kept(conf, arriving, false);
-
 	weigh(&k, FREEING_MS);
 	const struct keep_space space = settled_space(conf->store, conf->min_free);
 	if (!keep_make_room(&space, k.releases, k.may_go, &(size_t){0}))
@@ -308,6 +334,8 @@ bool assemble_delete_one(const struct assemble_conf *conf, uint64_t arriving)
 void assemble_restore_reserve(const struct assemble_conf *conf, uint64_t arriving)
 {
 	while (assemble_lacks_reserve(conf->store, conf->min_free)) {
+		if (free_marked(conf->store))
+			continue;
 		struct kept k = find_kept(conf, arriving, true);
 		weigh(&k, 0);
 		if (!delete_one(&k))
@@ -315,14 +343,12 @@ void assemble_restore_reserve(const struct assemble_conf *conf, uint64_t arrivin
 	}
 }
 
-void assemble_drop_surplus(
+void assemble_mark_surplus(
 	const struct assemble_conf *conf, uint64_t arriving, bool spares_previous)
 {
-	if (fchdir(conf->store->releases) != 0)
-		return;
 	struct kept k = find_kept(conf, arriving, spares_previous);
-	delete_first(
-		&k, keep_surplus(k.releases, k.count, k.may_go, conf->keep), &(struct fault){0});
+
+	mark_first(&k, keep_surplus(k.releases, k.count, k.may_go, conf->keep));
 	free(k.releases);
 }
 
@@ -337,9 +363,14 @@ void assemble_clean(const struct assemble_conf *conf, struct fault *f)
 	assemble_drop_arrivals(s, NULL);
 	assemble_check_private(conf);
 	struct kept k = find_kept(conf, 0, false);
+	size_t surplus = keep_surplus(k.releases, k.count, k.may_go, conf->keep);
 	/* What --keep frees may be enough for the reserve, so then wait for that space. */
-	if (assemble_lacks_reserve(s, conf->min_free))
+	if (assemble_lacks_reserve(s, conf->min_free)) {
 		weigh_in_order(&k);
-	delete_first(&k, keep_surplus(k.releases, k.count, k.may_go, conf->keep), f);
+		delete_first(&k, surplus, f);
+	} else {
+		mark_first(&k, surplus);
+		remove_aliases(s);
+	}
 	free(k.releases);
 }

@@ -42,7 +42,7 @@ static void close_store(struct follower *follower)
 {
 	if (follower->is_open)
 		follower_handle(follower, (struct steps_event){.kind = STEPS_STOP});
-	job_stop(&follower->step_job, 0);
+	follower_stop_step(follower);
 	job_stop(&follower->command_job, GRACE_MS);
 	job_stop(&follower->history_job, 0);
 	store_close(&follower->store);

@@ -40,6 +40,7 @@ static void look(struct follower *follower)
 		v->course.self = follower->presence.at;
 	v->has_target = is_kept(follower, &follower->steps.target);
 	v->has_next = is_kept(follower, course_to_run(&v->course));
+	v->has_leaving = store_count(store, STORE_LEAVING) > 0;
 	if (job->pid == 0)
 		return;
 	v->is_stalled = job->result->is_stalled;
@@ -74,7 +75,7 @@ static struct steps_event carry_out(struct follower *follower, enum steps_action
 	case STEPS_GET_HISTORY: return follower_start_history(follower);
 	case STEPS_LOOK_UP: finder_look_again(&follower->finder); break;
 	case STEPS_START_JOB: return follower_start_step(follower);
-	case STEPS_STOP_JOB: job_stop(&follower->step_job, 0); break;
+	case STEPS_STOP_JOB: follower_stop_step(follower); break;
 	case STEPS_ABANDON: abandon_download(follower); break;
 	case STEPS_KEEP_RESERVE: keep_reserve(follower); break;
 	case STEPS_REPORT: follower_update_status(follower); break;

@@ -9,7 +9,7 @@
 #include "share/channel/presence.h"
 #include "share/steps/steps.h"
 
-#define GRACE_MS 5000 /* between SIGTERM and SIGKILL for the command */
+#define GRACE_MS 5000 /* between SIGTERM and SIGKILL for the command, or a deletion */
 
 /* The sums of struct job_result for the last release that was downloaded, until its switch. */
 struct traffic {
@@ -62,6 +62,9 @@ void follower_narrow_umask(const struct follower *follower);
 
 struct steps_event follower_start_step(struct follower *follower);
 struct steps_event follower_start_history(struct follower *follower);
+
+/* Ends the step's job, if one runs. */
+void follower_stop_step(struct follower *follower);
 
 /* Call these when the job has ended. `got` must last as long as the event. */
 struct steps_event follower_end_step(struct follower *follower);

@@ -101,16 +101,16 @@ static void fetch_target(
 
 	/* A follower that is always behind never gets to STEP_CLEAN. */
 	if (s->overtaken.has_abandoned && !channel_state_is_staged(&follower->own.state))
-		assemble_drop_surplus(&conf, list, spares_previous);
+		assemble_mark_surplus(&conf, list, spares_previous);
 	assemble_target(follower, conf, r);
 	if (r->fault.status != 0) {
 		assemble_restore_reserve(&conf, list);
 	} else if (steps_only_prefetches(s, &follower->view)) {
 		/* STEP_CLEAN waits for an ordinary record, so held releases would pile up. An
-		 * earlier one is deleted only now, because the new one has taken its unchanged
+		 * earlier one is marked only now, because the new one has taken its unchanged
 		 * files from there. The new one does not count for --keep. */
 		conf.keep++;
-		assemble_drop_surplus(&conf, list, spares_previous);
+		assemble_mark_surplus(&conf, list, spares_previous);
 	}
 }
 
@@ -123,10 +123,13 @@ static void work_at_step(const void *arg, struct job_result *r)
 
 	switch (s->step) {
 	case STEP_FETCH: fetch_target(follower, conf, r); return;
+	case STEP_DELETE: assemble_delete_marked(conf.store, &r->is_stopping, &r->fault); return;
 	case STEP_CHECK: assemble_check(&conf, &follower->folder, s->current.fingerprint, r); break;
 	case STEP_REPAIR: assemble_repair(&conf, &follower->folder, r); break;
 	default: assemble_clean(&conf, &r->fault);
 	}
+	if (fault_is_full(&r->fault)) /* make room for the next try */
+		assemble_delete_marked(conf.store, NULL, &(struct fault){0});
 	/* A command that is running looks at the links itself when it ends. */
 	r->has_linked = s->step != STEP_CLEAN && r->fault.status == 0 && !conf.watch;
 	if (r->has_linked)
@@ -212,11 +215,12 @@ static void find_left_over(struct follower *follower)
 	strcpy(follower->left_over, text);
 }
 
-/* The step's error is in step_failure. What cleaning and checking have found is only logged. */
+/* The step's error is in step_failure. That of cleaning, deleting or checking is only logged. */
 static struct steps_event step_result(struct follower *follower, uint64_t fingerprint)
 {
 	const struct fault *f = &follower->step_failure;
-	bool only_warns = follower->steps.step == STEP_CLEAN || follower->steps.step == STEP_CHECK;
+	enum step step = follower->steps.step;
+	bool only_warns = step == STEP_CLEAN || step == STEP_DELETE || step == STEP_CHECK;
 	struct stat list = {0};
 
 	if (only_warns)
@@ -238,6 +242,13 @@ struct steps_event follower_start_step(struct follower *follower)
 		return (struct steps_event){.kind = STEPS_GO_ON};
 	follower->step_failure = f;
 	return step_result(follower, 0);
+}
+
+/* A deletion gets time to save the hash cache (links.h). Otherwise the next release would read the
+ * files again that it has unlinked so far. */
+void follower_stop_step(struct follower *follower)
+{
+	job_stop(&follower->step_job, follower->steps.step == STEP_DELETE ? GRACE_MS : 0);
 }
 
 struct steps_event follower_end_step(struct follower *follower)

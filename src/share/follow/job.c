@@ -158,6 +158,7 @@ void job_stop(struct job *j, int grace_ms)
 {
 	if (j->pid == 0)
 		return;
+	j->result->is_stopping = true;
 	if (grace_ms > 0 && getsid(j->pid) == j->pid) {
 		signal_session(j->pid, SIGTERM);
 		poll(&(struct pollfd){.fd = j->fd, .events = POLLIN}, 1, grace_ms);

@@ -31,11 +31,12 @@ struct job_result {
 	uint64_t bytes;       /* of the files that it has downloaded */
 	uint64_t transferred; /* bytes on the network, for those and their list */
 	struct no_delta no_delta;
-	bool has_private;         /* that release has private files */
-	bool has_changed_files;   /* the command has changed its release */
-	_Atomic(bool) is_loading; /* it has made room, and fills the disk now */
-	_Atomic(bool) is_stalled; /* its download gets no bytes (progress/reporter.h) */
-	struct history history;   /* what other machines have sent of it */
+	bool has_private;          /* that release has private files */
+	bool has_changed_files;    /* the command has changed its release */
+	_Atomic(bool) is_loading;  /* it has made room, and fills the disk now */
+	_Atomic(bool) is_stalled;  /* its download gets no bytes (progress/reporter.h) */
+	_Atomic(bool) is_stopping; /* job_stop() sets it */
+	struct history history;    /* what other machines have sent of it */
 
 	/* From the command, a check or a repair. */
 	struct job_mode_watch modes;
@@ -59,7 +60,7 @@ int job_start(struct job *j, job_work *work, const void *arg, struct fault *f);
 uint64_t job_finish(struct job *j, struct fault *f);
 
 /* Ends the job, if one runs. With grace_ms, the programs that it has started get SIGTERM, and that
- * much time, before SIGKILL. */
+ * much time, before SIGKILL. The job itself can watch is_stopping, and end in good order. */
 void job_stop(struct job *j, int grace_ms);
 
 /* Collects the ended children that are none of these jobs. Process 1 inherits all orphans. */

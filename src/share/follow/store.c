@@ -155,6 +155,15 @@ size_t store_list(const struct store *s, enum store_state state, struct store_na
 	return count;
 }
 
+size_t store_count(const struct store *s, enum store_state state)
+{
+	struct store_name *names;
+	size_t count = store_list(s, state, &names);
+
+	free(names);
+	return count;
+}
+
 struct store_name store_find(const struct store *s, const struct store_name *name)
 {
 	struct store_name *whole, found = {0};

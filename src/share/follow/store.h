@@ -6,7 +6,7 @@
  *     releases/7-9f86d081884c/                SEQUENCE-LIST: exactly the published files
  *     releases/.7-9f86d081884c.list           its list: the release is whole
  *     releases/.8-5e2b77c0a1d3.next           this one is arriving
- *     releases/.5-2c26b46b68ff.old            this one is being deleted
+ *     releases/.5-2c26b46b68ff.old            this one is marked for deletion
  *     releases/9-9f86d081884c -> 7-9f86d0…    an alias: release 9 has the list of a kept folder
  *     releases/.channel                       its records (message.h), what has worked, what
  *                                             is on probation, and whether there is a command
@@ -106,6 +106,7 @@ struct store_name store_mark(const struct store_name *name, enum store_state sta
 
 /* Finds the releases in this state, by falling numbers. The caller frees *out. */
 size_t store_list(const struct store *s, enum store_state state, struct store_name **out);
+size_t store_count(const struct store *s, enum store_state state);
 
 /* Returns the folder of a whole release with the list of this one, or zeros. */
 struct store_name store_find(const struct store *s, const struct store_name *name);

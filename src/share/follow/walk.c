@@ -24,6 +24,11 @@ static void note_error(struct walker *w, int error)
 		w->error = error;
 }
 
+static bool is_stopped(const struct walker *w)
+{
+	return w->walk->stops && *w->walk->stops;
+}
+
 static void visit_entry(struct walker *w, int folder, const char *name);
 
 static void visit_contents(struct walker *w, const struct walk_entry *e)
@@ -37,7 +42,7 @@ static void visit_contents(struct walker *w, const struct walk_entry *e)
 		fd_close(fd);
 		return;
 	}
-	for (const struct dirent *d; (d = readdir(dir));) {
+	for (const struct dirent *d; !is_stopped(w) && (d = readdir(dir));) {
 		if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
 			continue;
 		if ((size_t)snprintf(w->path + len, room, "%s%s", len ? "/" : "", d->d_name) < room)
@@ -73,7 +78,8 @@ static void visit_entry(struct walker *w, int folder, const char *name)
 	if (S_ISDIR(e.st.st_mode) &&
 		(w->walk->enters ? w->walk->enters(w->walk->arg, &e) : !is_mounted(w, &e)))
 		visit_contents(w, &e);
-	w->walk->visit(w->walk->arg, &e);
+	if (!is_stopped(w))
+		w->walk->visit(w->walk->arg, &e);
 }
 
 int walk_folder(const struct walk *w, int above, const char *name)
@@ -81,5 +87,5 @@ int walk_folder(const struct walk *w, int above, const char *name)
 	struct walker walker = {.walk = w};
 
 	visit_entry(&walker, above, name);
-	return walker.error;
+	return is_stopped(&walker) ? ECANCELED : walker.error;
 }

@@ -20,6 +20,7 @@ struct walk {
 	/* Whether to look into a folder. NULL: into all but mount points. */
 	bool (*enters)(void *arg, const struct walk_entry *e);
 	void *arg;
+	const _Atomic(bool) *stops; /* once it is set, the walk ends with ECANCELED; or NULL */
 };
 
 /* Visits the folder with this name, and all below it. Returns 0, or the first errno. */

@@ -99,6 +99,11 @@ static enum steps_action end_going_back(const struct steps_call *at)
 
 /* ---- The steps ---- */
 
+static bool is_deletion_due(const struct steps *s, const struct steps_view *v)
+{
+	return v->has_leaving && !s->has_tried_deletion;
+}
+
 static enum step choose_step(const struct steps_call *at)
 {
 	const struct steps *s = at->steps;
@@ -107,6 +112,9 @@ static enum step choose_step(const struct steps_call *at)
 
 	if (steps_awaits_records(s, v))
 		return STEP_NONE;
+	/* A switch that has failed may need the room. */
+	if (s->step == STEP_SWITCH && s->attempt.has_failed && is_deletion_due(s, v))
+		return STEP_DELETE;
 	if (s->target.sequence != 0)
 		return is_verified ? STEP_SWITCH : STEP_FETCH;
 	if (v->course.current.sequence == 0)
@@ -116,6 +124,8 @@ static enum step choose_step(const struct steps_call *at)
 	if (!s->is_clean && !steps_awaits_command(s, v) &&
 		!channel_state_is_staged(v->course.state))
 		return STEP_CLEAN;
+	if (is_deletion_due(s, v) && !steps_awaits_command(s, v))
+		return STEP_DELETE;
 	return at->now_ms >= s->current.check_ms ? STEP_CHECK : STEP_NONE;
 }
 
@@ -138,12 +148,14 @@ static enum steps_action decide_step(const struct steps_call *at)
 	}
 	if (step == STEP_CLEAN)
 		s->is_clean = true;
+	if (step == STEP_DELETE)
+		s->has_tried_deletion = true;
 	s->begin_ms = at->now_ms;
 	s->attempt.is_running = true;
 	return STEPS_START_JOB;
 }
 
-/* What cleaning and checking have found is no reason to try them again. */
+/* What cleaning, deleting and checking have found is no reason to try them again. */
 static enum steps_action end_step(const struct steps_call *at)
 {
 	struct steps *s = at->steps;
@@ -153,7 +165,7 @@ static enum steps_action end_step(const struct steps_call *at)
 		return steps_end_fetch(at);
 	if (s->step == STEP_SWITCH)
 		return end_switch(at);
-	if (s->step != STEP_CLEAN)
+	if (s->step == STEP_CHECK || s->step == STEP_REPAIR)
 		s->current = (struct steps_current){e->fingerprint,
 			at->now_ms + STEPS_CHECK_MS + e->list_bytes / STEPS_CHECK_BYTES_MS,
 			.is_damaged = e->has_failed};
@@ -168,6 +180,17 @@ static enum steps_action decide_reserve(const struct steps_call *at)
 		return STEPS_WAIT;
 	steps_end_attempt(at, &at->steps->attempt, true);
 	return STEPS_KEEP_RESERVE;
+}
+
+/* The verdict waits for cleaning, so cleaning must not wait for a deletion. */
+static enum steps_action decide_deletion(const struct steps_call *at)
+{
+	struct steps *s = at->steps;
+
+	if (s->step != STEP_DELETE || choose_step(at) != STEP_CLEAN)
+		return STEPS_WAIT;
+	s->attempt.is_running = false;
+	return STEPS_STOP_JOB;
 }
 
 /* ---- The records ---- */
@@ -272,6 +295,7 @@ static enum steps_action decide(const struct steps_call *at)
 	case DECIDE_GOING_BACK: return decide_going_back(at);
 	case DECIDE_HISTORY: decide_history(at); return STEPS_WAIT;
 	case DECIDE_RESERVE: return decide_reserve(at);
+	case DECIDE_DELETION: return decide_deletion(at);
 	case DECIDE_TARGET:
 		if (steps_may_try(at, &s->attempt))
 			return steps_choose_target(at);

@@ -11,9 +11,13 @@
  * There is one step at a time. It follows from the records (course.h) and from what is on the disk,
  * so a restart goes on where the follower was:
  *
- *     FETCH ──▶ SWITCH ──▶ CLEAN ──▶ NONE ◀──▶ CHECK ──▶ REPAIR
- *       ▲          └─ the command ─┘   │
- *       └──────── a new record ────────┘
+ *     FETCH ──▶ SWITCH ──▶ CLEAN ──▶ DELETE ──▶ NONE ◀──▶ CHECK ──▶ REPAIR
+ *       ▲          └─ the command ─┘              │
+ *       └────────────── a new record ─────────────┘
+ *
+ * CLEAN only marks the old releases that are to go, and the follower is complete after it. DELETE
+ * removes their files. That can take long, so it is stopped for a download or another CLEAN, and
+ * goes on afterwards.
  *
  * A step that fails is tried again, less and less often. A newer record stops a download at once,
  * unless overtaken.h lets it go on. The command runs beside the next release's download, and is
@@ -43,6 +47,7 @@ struct steps_view {
 	bool owes_command; /* the command has not succeeded since the last switch */
 	bool has_target;   /* a whole folder has the list of steps.target, */
 	bool has_next;     /* or that of course_to_run() */
+	bool has_leaving;  /* a release is marked for deletion */
 
 	bool is_stalled;    /* the download gets no bytes */
 	bool lacks_reserve; /* the download is writing, and less is free than --min-free */
@@ -93,7 +98,7 @@ enum steps_action {
 	STEPS_FAIL_TURN,    /* the failure of the command is that of the turn */
 };
 
-enum step { STEP_NONE, STEP_FETCH, STEP_SWITCH, STEP_CLEAN, STEP_CHECK, STEP_REPAIR };
+enum step { STEP_NONE, STEP_FETCH, STEP_SWITCH, STEP_CLEAN, STEP_DELETE, STEP_CHECK, STEP_REPAIR };
 
 /* After STEPS_WAKE, the decisions are taken in this order. */
 enum steps_decision {
@@ -103,7 +108,8 @@ enum steps_decision {
 	DECIDE_GOING_BACK,
 	DECIDE_HISTORY,
 	DECIDE_RESERVE,
-	DECIDE_TARGET, /* this one and the next are repeated while no job runs */
+	DECIDE_DELETION, /* this may stop a job too */
+	DECIDE_TARGET,   /* this one and the next are repeated while no job runs */
 	DECIDE_STEP,
 	DECIDE_COMMAND,
 };
@@ -154,8 +160,9 @@ struct steps {
 
 	struct steps_current current;
 	struct steps_command command;
-	bool leaves_suspect; /* the switch leaves a release that may have been changed */
-	bool is_clean;       /* old releases were deleted, and nothing has changed since */
+	bool leaves_suspect;     /* the switch leaves a release that may have been changed */
+	bool is_clean;           /* old releases were marked, and nothing has changed since */
+	bool has_tried_deletion; /* since the last such change */
 
 	enum { HISTORY_IDLE, HISTORY_DUE, HISTORY_ARRIVING } history_state;
 	uint32_t history_known; /* this machine has the history up to this release */

@@ -24,7 +24,7 @@ static inline uint64_t steps_least(uint64_t a, uint64_t b)
  * target, the current release, or what has worked. */
 static inline void steps_want_cleaning(struct steps *s)
 {
-	s->is_clean = false;
+	s->is_clean = s->has_tried_deletion = false;
 }
 
 /* ---- steps.c ---- */

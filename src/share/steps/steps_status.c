@@ -60,6 +60,8 @@ static enum steps_activity find_activity(const struct steps *s, const struct ste
 		return ACTIVITY_AWAITS_TURN;
 	if (s->step == STEP_NONE && s->target.sequence != 0)
 		return ACTIVITY_AWAITS_RECORDS;
+	if (s->step == STEP_DELETE && steps_is_behind(s, v))
+		return ACTIVITY_CLEANING;
 	if (steps_is_behind(s, v) || v->owes_command)
 		return ACTIVITY_COMMAND;
 	if (course_goal(c)->sequence == 0)

@@ -55,7 +55,7 @@ static inline void write_action(enum steps_action action)
 {
 	static const char *const names[] = {"", "save", "history", "look-up", "", "stop", "abandon",
 		"reserve", "report", "switch", "back", "command", "success", "fail-turn"};
-	static const char *const jobs[] = {"", "fetch", "", "clean", "check", "repair"};
+	static const char *const jobs[] = {"", "fetch", "", "clean", "delete", "check", "repair"};
 	size_t len = strlen(actions);
 
 	assert_true(len < sizeof(actions) - 20);
@@ -194,7 +194,16 @@ static inline void begin_command(void)
 	does(step_succeeds(), "switch stop command");
 }
 
-/* The same in its turn. */
+/* That has succeeded, and an old release is being deleted. */
+static inline void begin_deletion(void)
+{
+	begin_command();
+	does(command_succeeds(), "success clean");
+	view.has_leaving = true;
+	does(step_succeeds(), "delete");
+}
+
+/* As begin_command(), in its turn. */
 static inline void begin_turn(void)
 {
 	begin();

@@ -85,6 +85,73 @@ static void nothing_is_cleaned_before_the_first_try_or_beside_batches(void **sta
 	does(wake(), "save clean");
 }
 
+static void a_failed_deletion_is_no_damage_and_waits_for_the_next_change(void **state)
+{
+	(void)state;
+	begin_deletion();
+	does(wake(), "");
+	does(step_fails(), "");
+	assert_int_equal(steps.current.fingerprint, FINGERPRINT);
+	does(after(STEPS_CHECK_MS), "check");
+	does(step_succeeds(), "");
+	does(restart(false), "");
+	does(wake(), "save clean");
+	does(step_succeeds(), "delete");
+}
+
+static void the_next_release_and_its_command_go_before_a_deletion(void **state)
+{
+	(void)state;
+	begin_deletion();
+	publish(6, 'c');
+	does(wake(), "save stop fetch");
+	does(step_fails(), "report");
+	does(after(STEPS_RETRY_MS), "fetch");
+	does(step_succeeds(), "switch stop command");
+	does(command_succeeds(), "success clean");
+	does(step_succeeds(), "delete");
+}
+
+static void a_deletion_goes_on_beside_batches_and_gives_way_to_cleaning(void **state)
+{
+	(void)state;
+	begin_deletion();
+	stage(6, 'c');
+	does(wake(), "save stop fetch");
+	does(step_succeeds(), "stop delete");
+	give_turn();
+	does(wake(), "save stop fetch");
+	does(step_succeeds(), "switch stop command");
+	does(command_succeeds(), "success delete");
+	publish(6, 'c');
+	does(wake(), "save stop clean");
+	does(step_succeeds(), "delete");
+}
+
+static void a_deletion_makes_room_for_a_switch_that_has_failed(void **state)
+{
+	(void)state;
+	begin_deletion();
+	publish(6, 'c');
+	wake();
+	fails_switch = true;
+	does(step_succeeds(), "switch");
+	does(after(STEPS_RETRY_MS), "delete");
+	does(step_fails(), "switch");
+	does(after(STEPS_RETRY_MS), "switch");
+}
+
+static void a_switch_that_waits_for_the_command_starts_no_deletion(void **state)
+{
+	(void)state;
+	begin_command();
+	view.has_leaving = true;
+	publish(6, 'c');
+	wake();
+	does(step_succeeds(), "");
+	does(command_succeeds(), "success switch stop command");
+}
+
 static void a_failed_switch_is_tried_again(void **state)
 {
 	(void)state;
@@ -292,6 +359,11 @@ UNIT_MAIN()
 		cmocka_unit_test(once_tries_nothing_again),
 		cmocka_unit_test(a_failed_cleaning_is_no_damage_and_is_not_repeated),
 		cmocka_unit_test(nothing_is_cleaned_before_the_first_try_or_beside_batches),
+		cmocka_unit_test(a_failed_deletion_is_no_damage_and_waits_for_the_next_change),
+		cmocka_unit_test(the_next_release_and_its_command_go_before_a_deletion),
+		cmocka_unit_test(a_deletion_goes_on_beside_batches_and_gives_way_to_cleaning),
+		cmocka_unit_test(a_deletion_makes_room_for_a_switch_that_has_failed),
+		cmocka_unit_test(a_switch_that_waits_for_the_command_starts_no_deletion),
 		cmocka_unit_test(a_failed_switch_is_tried_again),
 		cmocka_unit_test(a_folder_that_is_deleted_before_the_switch_is_fetched_again),
 		cmocka_unit_test(a_hanging_command_is_stopped_and_its_release_is_suspect),

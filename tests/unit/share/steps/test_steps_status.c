@@ -37,6 +37,19 @@ static void through_a_good_release(void **state)
 	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
 }
 
+static void a_deletion_shows_only_if_a_switch_waits_for_it(void **state)
+{
+	(void)state;
+	begin_deletion();
+	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
+	publish(6, 'c');
+	wake();
+	fails_switch = true;
+	step_succeeds();
+	does(after(STEPS_RETRY_MS), "delete");
+	is_at(ACTIVITY_CLEANING, REPORT_WAITING, COMMAND_SUCCEEDED, FAILURE_NONE);
+}
+
 static void without_a_release_or_a_command(void **state)
 {
 	(void)state;
@@ -152,6 +165,7 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(through_a_good_release),
+		cmocka_unit_test(a_deletion_shows_only_if_a_switch_waits_for_it),
 		cmocka_unit_test(without_a_release_or_a_command),
 		cmocka_unit_test(through_a_turn),
 		cmocka_unit_test(

@@ -1,0 +1,207 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""A follower deletes its old releases after the verdict, and anything may happen meanwhile."""
+import errno
+import itertools
+import pathlib
+import re
+import signal
+
+import faulty
+import lab
+import renames
+import seeded
+from channels import ChannelsTest, Node, contents, fill
+
+MB = 1 << 20
+
+
+def proc(pid, name):
+    return pathlib.Path(f"/proc/{pid}/{name}").read_text()
+
+
+class DeletionTest(ChannelsTest):
+    def publish(self, **files):
+        """A release with these files, and a new one."""
+        files = {"sub/same": b"same", "link": "version", "version": seeded.data(9), **files}
+        self.origin.publish(*self.WAIT, files=files)
+        return files
+
+    def hinder(self, node, number, *options, folder=None, error=0):
+        """Restarts the follower. When it comes to delete the release that is current now, this
+        unlink in its folder hangs, or fails with `error`. Returns the rule of faulty.c."""
+        node.follower.end()
+        hitting = renames.hitting(folder or node.current.resolve(), number, error, faulty.UNLINK)
+        variables, rule = hitting.__enter__()
+        self.addCleanup(hitting.__exit__, None, None, None)
+        node.follow(*options, env=variables)
+        return rule
+
+    def hangs(self, node, *options):
+        """Publishes three releases, after which the deletion of the first one hangs halfway. Each
+        later try hangs too. Returns the rule, and the files of the releases."""
+        self.row(node.follow(*options))
+        files = [self.publish()]
+        rule = self.hinder(node, 3, *options)
+        rule.count = faulty.ALWAYS
+        files += [self.publish(), self.publish()]
+        lab.wait_for(lambda: rule.hits, "the deletion hangs")
+        self.assertEqual(node.marked(), [1])
+        return rule, files
+
+
+class GivesWay(DeletionTest):
+    def test_for_the_verdict_and_what_is_left_over_is_named_later(self):
+        node = Node(self)
+        rule, _ = self.hangs(node)
+        self.row(node, state="complete", sequence=3)
+        rule.first = 0
+        self.assertEqual(node.releases(), [2, 3])
+        top, = node.folder.glob("releases/2-*")
+        (top / "own").touch()
+        self.publish()
+        self.reads(node.follower, f"left over in 1 old release, {top}")
+        self.row(node, f"left over in 1 old release, {top}", state="complete")
+
+    def test_for_the_next_release(self):
+        node = Node(self)
+        rule, _ = self.hangs(node)
+        self.have([node], self.publish())
+        self.assertEqual(node.marked(), [1, 2])
+        rule.first = 0
+        self.assertEqual(node.releases(), [3, 4])
+
+    def test_for_a_rollback_even_on_a_full_disk(self):
+        node = self.small_disk("4m")
+        rule, files = self.hangs(node)
+        fill(node.folder)
+        self.origin.publish("--rollback", *self.WAIT)
+        self.have([node], files[1])
+        self.assertEqual(node.marked(), [1])
+        rule.first = 0
+        self.assertEqual(node.releases(), [2, 3, 4])  # 4 is a link to 2
+
+    def test_the_release_that_is_half_deleted_can_come_back(self):
+        node = Node(self)
+        rule, files = self.hangs(node)
+        self.origin.publish(*self.WAIT, files=files[0])
+        self.have([node], files[0])
+        rule.first = 0
+        self.assertEqual(node.releases(), [3, 4])
+        self.have([node], files[0])
+
+    def test_for_a_hold(self):
+        node, = self.followers(1, "--keep", 1)
+        self.publish()
+        hold = (*self.WAIT, "--batch", 1, "--stop-after", 0)
+        self.origin.publish(*hold, files={"a": b"2"})
+        rule = self.hinder(node, 1, "--keep", 1, folder=next(node.folder.glob("releases/2-*")))
+        self.origin.publish(*hold, files={"a": b"3"})
+        lab.wait_for(lambda: rule.hits, "the deletion hangs")
+        rule.first = 0
+        self.assertEqual(node.releases(), [1, 3])
+
+
+class MakesRoom(DeletionTest):
+    def interrupt(self, node, *options, **files):
+        """Leaves release 1 marked, with all its files, and the follower idle."""
+        options = ("--keep", 1, *options)
+        self.row(node.follow(*options))
+        self.publish(**files)
+        rule = self.hinder(node, 1, *options, error=errno.EIO)
+        rule.count = faulty.ALWAYS
+        self.publish()
+        self.reads(node.follower, "Input/output error")
+        rule.first = 0
+        self.assertEqual(node.marked(), [1])
+
+    def test_for_a_release_that_does_not_fit(self):
+        node = self.small_disk("5m")
+        self.interrupt(node, weights=seeded.data(3 * MB))
+        self.have([node], self.publish(weights=seeded.data(3 * MB)))
+
+    def test_for_a_release_that_the_disk_refuses_although_it_seemed_to_fit(self):
+        node = self.small_disk("5m,nr_inodes=130")
+        self.interrupt(node, **{f"a{n}": b"a%d" % n for n in range(70)})
+        self.have([node], self.publish(**{f"b{n}": b"b%d" % n for n in range(70)}))
+
+    def test_for_a_repair(self):
+        node = self.small_disk("5m")
+        self.interrupt(node, weights=seeded.data(MB))
+        files = contents(node.current)
+        fill(node.folder)
+        with open(node.current / "version", "r+b") as file:
+            file.write(b"damaged")
+        self.assertEqual(node.releases(), [2])
+        lab.wait_for(lambda: (node.current / "version").read_bytes() == files["version"],
+                     "the file is repaired")
+
+    def test_for_the_reserve(self):
+        node = self.small_disk("8m")
+        self.interrupt(node, "--min-free", "3M", weights=seeded.data(3 * MB))
+        (node.folder / "log").write_bytes(bytes(3 * MB))
+        self.assertEqual(node.releases(), [2])
+
+    def test_marked_releases_do_not_pile_up(self):
+        node, = self.followers(1, "--keep", 4)
+        for _ in range(4):
+            self.publish()
+        node.follower.end()
+        for mark in node.folder.glob("releases/.[123]-*.list"):
+            mark.rename(mark.with_suffix(".old"))
+        self.origin.publish(files={"a": b"5"})
+        log = self.folder / "log"
+        self.ends(node.follow("--once", "--run", f"ls -A {node.folder}/releases >{log}").follower)
+        self.assertNotIn(".old", log.read_text())
+
+
+class Interruptions(DeletionTest):
+    def test_a_death_before_any_unlink_loses_nothing_and_the_next_start_goes_on(self):
+        node, = self.followers(1, "--keep", 1)
+        self.publish()
+        for number in itertools.count(1):
+            node.follower.end()
+            old = node.sequence()
+            files = {"sub/same": b"same", "link": "version", "version": seeded.data(9)}
+            self.origin.publish(files=files)
+            self.ends(node.follow("--once").follower)
+            with renames.hitting(node.folder, number, kind=faulty.UNLINK) as (variables, rule):
+                process = node.follow("--once", "--keep", 1, env=variables).follower
+                lab.wait_for(lambda r=rule, p=process: r.hits or p.poll() is not None, "its end")
+                if not rule.hits:
+                    break
+                renames.crash(process)
+                process.communicate()  # its job has the pipes, and the folder's lock
+            self.ends(node.follow("--once", "--keep", 1).follower)
+            self.assertEqual((node.marked(), node.releases()), ([], [old + 1]), number)
+            self.have([node], files)
+        self.assertGreater(number, 6)
+
+    def test_the_files_that_a_stopped_deletion_has_unlinked_are_not_read_again(self):
+        node, large = Node(self), {f"large{n}": seeded.data(2 * MB) for n in range(8)}
+        self.row(node.follow("--keep", 1))
+        self.publish(**large)
+        rule = self.hinder(node, 8, "--keep", 1)
+        self.publish(**large)
+        lab.wait_for(lambda: rule.hits, "the deletion hangs")
+        pid = node.follower.pid
+        job, = proc(pid, f"task/{pid}/children").split()
+
+        def bytes_read():
+            return int(re.findall(r"rchar: (\d+)", proc(pid, "io"))[0])
+
+        def is_told_to_stop():
+            pending = re.findall(r"ShdPnd:\s*(\w+)", proc(job, "status"))[0]
+            return int(pending, 16) & 1 << signal.SIGTERM - 1
+
+        before = bytes_read()
+        rule.count = faulty.ALWAYS  # it must not go on to the next file
+        self.origin.publish(files={**large, "version": b"3"})
+        lab.wait_for(is_told_to_stop, "the deletion is to stop")
+        rule.first += 1
+        self.row(node, state="complete", sequence=3)
+        self.assertLess(bytes_read() - before, 2 * MB)
+        rule.first = 0
+        self.assertEqual(node.releases(), [3])
+
+
+lab.main()
