@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/publish/lead.h"
 
-#define PAUSE_MIN_MS 25  /* after a turn was given; it doubles */
-#define PAUSE_MS     200 /* between two rounds */
+#define PAUSE_MIN_MS 25  /* at first, and after a turn was given */
+#define PAUSE_MS     200 /* the longest between two rounds */
 #define SWEEP_MS     2000
 
 struct moment {
@@ -76,6 +76,15 @@ static enum lead_step poll_now(const struct moment *at, bool asks_all)
 	return LEAD_POLL;
 }
 
+/* Without batches the pause grows slowly, and stays a small part of the time so far, because the
+ * verdict is late by half a pause on average. */
+static uint64_t next_pause_ms(const struct lead *l)
+{
+	uint64_t pause_ms = l->plan.record.is_staged ? 2 * l->pause_ms : l->pause_ms + 1;
+
+	return pause_ms < PAUSE_MS ? pause_ms : PAUSE_MS;
+}
+
 static enum lead_step poll_later(const struct moment *at, bool asks_all)
 {
 	struct lead *l = at->lead;
@@ -83,7 +92,7 @@ static enum lead_step poll_later(const struct moment *at, bool asks_all)
 
 	if (poll_ms > l->end_ms)
 		poll_ms = l->end_ms;
-	l->pause_ms = 2 * l->pause_ms < PAUSE_MS ? 2 * l->pause_ms : PAUSE_MS;
+	l->pause_ms = next_pause_ms(l);
 	plan_round(at, poll_ms, asks_all || poll_ms >= l->sweep_ms);
 	return LEAD_POLL;
 }
@@ -410,10 +419,11 @@ void lead_begin(struct lead *l, struct fleet_view *v, const struct plan *plan)
 {
 	l->plan = *plan;
 	l->own = plan->record;
-	l->pause_ms = PAUSE_MS;
+	l->pause_ms = PAUSE_MIN_MS;
 	l->phase = LEAD_VERDICT;
 	if (!plan->record.is_staged)
 		return;
+	l->pause_ms = PAUSE_MS;
 	l->has_predecessor = v->state.staged.sequence != 0;
 	l->batch.is_revert = plan->step == PLAN_STAGE_REVERT;
 	if (l->batch.is_revert)

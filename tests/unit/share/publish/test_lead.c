@@ -120,7 +120,8 @@ static uint64_t time_to_pass_over(const char *before, const char *after, uint64_
 static void the_verdict_gives_a_machine_that_was_at_work_ten_seconds(void **state)
 {
 	(void)state;
-	assert_int_equal(time_to_pass_over("cx", "cu", WAIT_MS), BATCH_SILENT_MS);
+	assert_in_range(
+		time_to_pass_over("cx", "cu", WAIT_MS), BATCH_SILENT_MS, BATCH_SILENT_MS + 200);
 	assert_int_equal(time_to_pass_over("cx", "cu", 3000), 3000);
 	assert_true(time_to_pass_over("tu", "cu", WAIT_MS) < 1000);
 	assert_true(time_to_pass_over("t-", "cu", WAIT_MS) < 1000);
@@ -525,7 +526,7 @@ static uint64_t pause_after(const char *letters)
 	return bed.now_ms - began_ms;
 }
 
-static void the_pause_is_short_after_a_turn_and_then_doubles_up_to_a_limit(void **state)
+static void the_pause_doubles_after_a_turn_and_grows_slowly_without_batches(void **state)
 {
 	static const uint64_t pauses_ms[] = {0, 0, 25, 50, 100, 200, 200};
 
@@ -533,6 +534,9 @@ static void the_pause_is_short_after_a_turn_and_then_doubles_up_to_a_limit(void 
 	begin(1);
 	for (size_t i = 0; i < COUNT(pauses_ms); i++)
 		assert_int_equal(pause_after("r"), pauses_ms[i]);
+	begin(0);
+	for (uint64_t pause_ms = 25; pause_ms < 210; pause_ms++)
+		assert_int_equal(pause_after("l"), pause_ms < 200 ? pause_ms : 200);
 }
 
 static void many_requests_make_the_pause_longer(void **state)
@@ -681,7 +685,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_machine_that_was_passed_over_is_seldom_asked_until_the_verdict),
 		cmocka_unit_test(a_verdict_is_confirmed_by_all_machines_at_once),
 		cmocka_unit_test(all_machines_are_asked_while_the_verdict_is_in_doubt),
-		cmocka_unit_test(the_pause_is_short_after_a_turn_and_then_doubles_up_to_a_limit),
+		cmocka_unit_test(the_pause_doubles_after_a_turn_and_grows_slowly_without_batches),
 		cmocka_unit_test(many_requests_make_the_pause_longer),
 		cmocka_unit_test(a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out),
 		cmocka_unit_test(a_continuation_that_has_only_waited_leaves_the_hold),
