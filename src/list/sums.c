@@ -65,7 +65,13 @@ static int by_name(const void *a, const void *b)
 
 void sums_sort(struct sums *s)
 {
-	if (s->count > 0)
+	size_t in_order = 1;
+
+	/* A list of dht index is sorted already. */
+	while (in_order < s->count &&
+		by_name(&s->entries[in_order - 1], &s->entries[in_order]) <= 0)
+		in_order++;
+	if (in_order < s->count)
 		qsort(s->entries, s->count, sizeof(*s->entries), by_name);
 }
 
@@ -332,6 +338,19 @@ static int read_windows_path(struct reader *r, char *name)
 	return 0;
 }
 
+/* The fast path, for "HASH  NAME" as dht index writes it if nothing is escaped. */
+static bool read_plain_line(const char *line, struct dht_hash *hash, char *name)
+{
+	size_t len = strlen(line);
+
+	if (len <= HEX_LEN + 2 || memcmp(line + HEX_LEN, "  ", 2) != 0 ||
+		hex_decode(line, HEX_LEN, hash->bytes, sizeof(hash->bytes)) < 0)
+		return false;
+	hash->len = HEX_LEN / 2;
+	strcpy(name, line + HEX_LEN + 2);
+	return true;
+}
+
 static int read_file_line(struct reader *r, char *line)
 {
 	bool is_exact = r->is_index || r->lines.ending == '\0';
@@ -342,7 +361,8 @@ static int read_file_line(struct reader *r, char *line)
 	struct columns columns = r->columns;
 
 	columns_note(&columns, is_exact ? "" : line);
-	int found = hashline_read_named(line, &hash, name);
+	bool is_plain = r->is_index && read_plain_line(line, &hash, name);
+	int found = is_plain ? 1 : hashline_read_named(line, &hash, name);
 	if (found == 0)
 		return 0;
 	if (found < 0 || hash.len != sizeof(e.sha256))
@@ -381,7 +401,7 @@ static int read_line(struct reader *r, char *line, size_t len)
 	if (mark < 0)
 		return fault_set(r->fault, EXIT_USAGE, "badList", BOM_UTF16,
 			"%s is not a checksum list", r->source);
-	snprintf(r->whole, sizeof(r->whole), "%s", line + mark);
+	memcpy(r->whole, line + mark, len - (size_t)mark + 1);
 	if (strlen(line) != len)
 		return refuse_line(r, "has a zero byte", NULL);
 	line += mark;
@@ -465,11 +485,15 @@ static int check_names(struct sums *s, const char *source, struct fault *f)
 	if (twice)
 		return fault_set(f, EXIT_USAGE, "badList", NULL,
 			"%s has '%.200s' twice, with different contents", source, twice);
-	for (size_t i = 0; i < s->count; i++)
-		if (s->entries[i].kind != SUMS_FOLDER && sums_has_below(s, s->entries[i].name))
+	for (size_t i = 0; i + 1 < s->count; i++) {
+		const struct sums_entry *e = &s->entries[i];
+		/* If any other name begins with this name, the next one in the order does. */
+		bool is_prefix = strncmp(e->name, e[1].name, strlen(e->name)) == 0;
+		if (is_prefix && e->kind != SUMS_FOLDER && sums_has_below(s, e->name))
 			return fault_set(f, EXIT_USAGE, "badList", NULL,
 				"%s has names below '%.200s', which is not a folder", source,
-				s->entries[i].name);
+				e->name);
+	}
 	return 0;
 }
 

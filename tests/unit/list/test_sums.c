@@ -37,6 +37,9 @@ static void each_form_gives_its_name(void **state)
 		{HEX " * a (1)", "a (1)"}, {HEX "     ./a  ", "a"}, {HEX " \ta", "a"},
 		{" " HEX "     9 a/b", "a/b"}, {HEX "\t12\ta", "a"}, {HEX "  01 intro", "01 intro"},
 		{HEX "  Update", "Update"}, {SIGNED "- " HEX "  a\n" SIGNATURE "\n", "a"},
+		{"# dht index 1\n" HEX "   a\\n \n", " a\\n "}, {"# dht index 1\n" HEX "  \n", HEX},
+		{"# dht index 1\n" HEX " *a\n", "a"}, {"# dht index 1\n" HEX " a b\n", "a b"},
+		{"# dht index 1\n\\" HEX "  a\\n\n", "a\n"},
 		{"# folder x\n# file 1\n" HEX "  ..a", "..a"}};
 
 	(void)state;
@@ -72,6 +75,9 @@ static void flaws_are_named(void **state)
 		{"# dht index 1\n# file -1\n", "no size"},
 		{"# dht index 1\n# link a\n", "no target"},
 		{"# dht index 1\n# link a -> b\n# link a -> c\n", "twice"},
+		{"# dht index 1\n" HEX "  a/../b\n", "'" HEX "  a/../b' has '..'"},
+		{"# dht index 1\n" B64 "!!!!!!!!!!!!!!!!!!!!  a\n", "no SHA-256"},
+		{"# dht index 1\n" HEX "  b/c\n" HEX "  a\n" HEX "  b\n", "below 'b'"},
 		{"# dht index 1\n" HEX "  a", "within a line"}};
 
 	(void)state;
