@@ -37,6 +37,13 @@ const struct opt index_options[] = {
 	{0},
 };
 
+/* The file system of the last file that was found. */
+struct disk {
+	dev_t device;
+	bool is_local; /* so user_cache_quick_key() is right for its files */
+	struct volume volume;
+};
+
 struct index {
 	struct console *console;
 	const struct index_args *given;
@@ -45,6 +52,7 @@ struct index {
 	struct stat old_list;  /* of the file that is there now; zeros: none */
 	struct sums sums;      /* a file's size is SUMS_NO_SIZE until it is hashed */
 	struct user_cache cache;
+	struct disk disk;
 	bool has_matched[OPTS_TEXTS_MAX]; /* for each --exclude */
 	struct sums_readers readers;
 	size_t files, left_out, written; /* written: files that are open for writing */
@@ -193,6 +201,37 @@ static void warn_of_state(const struct index *x, const FTSENT *e, const char *na
 			e->fts_path, name);
 }
 
+static struct disk find_disk(const FTSENT *e)
+{
+	struct disk disk = {0};
+	struct stat st;
+	int fd = open(e->fts_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd >= 0 && fstat(fd, &st) == 0)
+		disk = (struct disk){st.st_dev,
+			beneath_kind(fd) == BENEATH_LOCAL && beneath_place(fd) == 0,
+			beneath_volume(fd)};
+	fd_close(fd);
+	return disk;
+}
+
+/* The fast path: completes the entry of a local file that the cache knows. The file is opened only
+ * to test for a writer. All other files are left to hash_all(), which also warns of writers. */
+static void take_cached(struct index *x, const FTSENT *e, struct sums_entry *entry)
+{
+	const struct stat *st = e->fts_statp;
+
+	if (st->st_dev != x->disk.device)
+		x->disk = find_disk(e);
+	const struct user_cache_key key = user_cache_quick_key(st, x->disk.volume);
+	if (!x->disk.is_local || !user_cache_find(&x->cache, &key, entry->sha256))
+		return;
+	int fd = open(e->fts_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd >= 0 && beneath_writers(fd) != BENEATH_WRITTEN)
+		entry->size = (uint64_t)st->st_size;
+	fd_close(fd);
+}
+
 /* Adds one entry to the list. name is relative to the indexed folder. A folder is listed only if it
  * is private, or nothing in it is listed. Returns 0, or the exit status of the error. */
 static int take_found(struct index *x, FTSENT *e, char *name)
@@ -218,6 +257,8 @@ static int take_found(struct index *x, FTSENT *e, char *name)
 		entry.kind = e->fts_statp->st_mode & S_IXUSR ? SUMS_EXECUTABLE : SUMS_FILE;
 		entry.access = access_of(e->fts_statp->st_mode);
 		x->files++;
+		if (!x->given->verifies)
+			take_cached(x, e, &entry);
 		return sums_add(&x->sums, &entry, f);
 	case FTS_SL: return take_link(x, e, &entry);
 	case FTS_SLNONE:

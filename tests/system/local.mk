@@ -86,6 +86,7 @@ scenario_tests = \
 	tests/system/test_line_small.py \
 	tests/system/test_slow_pulls.py \
 	tests/system/test_slow_follower.py \
+	tests/system/test_small_release.py \
 	tests/system/test_slow_links.py \
 	tests/system/test_sources.py \
 	tests/system/test_join.py \

@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""What a small release costs for each file that has not changed, in system calls."""
+import collections
+import re
+import shutil
+import subprocess
+
+import lab
+from channels import ChannelsTest, write
+
+FILES = 1000
+
+
+class UnchangedFiles(ChannelsTest):
+    def setUp(self):
+        super().setUp()
+        if not shutil.which("strace") or subprocess.run(["strace", "true"], check=False,
+                                                        capture_output=True).returncode:
+            self.skipTest("strace is missing, or may not trace")
+        self.trace = self.folder / "trace"
+        # LeakSanitizer does not work under ptrace.
+        self.traced = {"before": ("strace", "-f", "-y", "-o", self.trace),
+                       "env": {"ASAN_OPTIONS": "detect_leaks=0:verify_asan_link_order=0"}}
+        write(self.origin.source, {f"sub/module-{n}": b"%d" % n for n in range(FILES)})
+        self.origin.publish(self.origin.source)
+        (self.origin.source / "version").write_text("2")
+
+    def calls(self, pattern):
+        """Counts the calls of the trace that have this pattern, by their names."""
+        found = re.findall(rf"^\d+ +(\w+)\(.*{pattern}", self.trace.read_text(), re.M)
+        return collections.Counter("stat" if re.fullmatch(r"\w*stat(at|x)?(64)?", name) else name
+                                   for name in found)
+
+    def test_the_publisher_opens_it_only_to_test_for_a_writer(self):
+        self.origin.publish(self.origin.source, **self.traced)
+        calls = self.calls(r"module-500\b")
+        self.assertEqual(calls, {"stat": 2, "openat": 1, "fcntl": 3, "close": 1})
+
+
+lab.main()
