@@ -6,7 +6,7 @@ import shutil
 import subprocess
 
 import lab
-from channels import ChannelsTest, write
+from channels import ChannelsTest, Node, write
 
 FILES = 1000
 
@@ -35,6 +35,18 @@ class UnchangedFiles(ChannelsTest):
         self.origin.publish(self.origin.source, **self.traced)
         calls = self.calls(r"module-500\b")
         self.assertEqual(calls, {"stat": 2, "openat": 1, "fcntl": 3, "close": 1})
+
+    def test_the_follower_links_it_and_never_opens_it(self):
+        node = Node(self)
+        self.ends(node.follow("--once").follower)
+        self.origin.publish(self.origin.source)
+        self.ends(node.follow("--once", **self.traced).follower)
+        self.assertEqual(node.sequence(), 2)
+        calls = self.calls(r"module-500\b")
+        self.assertLessEqual(calls.pop("stat"), 9)  # seven, and one for each check that follows
+        self.assertEqual(calls, {"linkat": 1})
+        for name in ("fstatfs", "geteuid"):
+            self.assertLess(self.calls("")[name], FILES // 10, name)
 
 
 lab.main()

@@ -24,7 +24,10 @@ struct carried {
 
 static struct carried carry_begin(struct links *l, int folder, const struct stat *st)
 {
-	const struct user_cache_key key = user_cache_quick_key(st, beneath_volume(folder));
+	if (st->st_dev != l->device)
+		l->volume = beneath_volume(folder);
+	l->device = st->st_dev;
+	const struct user_cache_key key = user_cache_quick_key(st, l->volume);
 	struct carried c = {.volume = key.volume, .file.stamp = key.stamp};
 
 	c.is_known = S_ISREG(st->st_mode) && user_cache_find(&l->cache, &key, c.file.sha256);
@@ -119,6 +122,7 @@ nlink_t links_count(struct links *l, const struct stat *st)
 struct linking {
 	struct links *links;
 	struct dest_folder from, to;
+	uid_t user;
 	mode_t others_writing; /* the rights to write that the umask does not allow */
 	bool is_from_current;
 };
@@ -133,7 +137,7 @@ static bool link_file(struct linking *k, const char *old_path, const struct sums
 
 	if (source < 0 || fstatat(source, old_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 		return false;
-	bool is_ours = st.st_uid == geteuid() && !(st.st_mode & k->others_writing);
+	bool is_ours = st.st_uid == k->user && !(st.st_mode & k->others_writing);
 	bool has_added_bit = e->kind == SUMS_FILE && (st.st_mode & MODES_EXECUTE);
 	if (has_added_bit && !k->is_from_current)
 		return false;
@@ -142,14 +146,17 @@ static bool link_file(struct linking *k, const char *old_path, const struct sums
 	int folder = dest_folder_parent(&k->to, e->name, true, &name);
 	if (folder < 0)
 		return errno == ENOSPC;
-	if (fstatat(folder, name, &there, AT_SYMLINK_NOFOLLOW) == 0) {
+	const struct carried c = carry_begin(k->links, folder, &st);
+	int error = linkat(source, old_name, folder, name, 0) == 0 ? 0 : errno;
+	/* An earlier try, or an overtaken release, may have left something under this name. */
+	if (error != 0 && fstatat(folder, name, &there, AT_SYMLINK_NOFOLLOW) == 0) {
 		if (there.st_ino == st.st_ino)
 			return true;
 		(void)links_remove(k->links, folder, name, &there);
+		error = linkat(source, old_name, folder, name, 0) == 0 ? 0 : errno;
 	}
-	const struct carried c = carry_begin(k->links, folder, &st);
-	if (linkat(source, old_name, folder, name, 0) != 0)
-		return errno == ENOSPC;
+	if (error != 0)
+		return error == ENOSPC;
 	/* The old folder may be open to a user who has put his own file there meanwhile. */
 	if (fstatat(folder, name, &there, AT_SYMLINK_NOFOLLOW) == 0 && there.st_ino == st.st_ino) {
 		carry_end(k->links, &c, &there);
@@ -193,16 +200,18 @@ static void link_moved(
 void links_make(struct links *l, struct links_folder from, struct links_folder to, bool *has)
 {
 	mode_t mask = umask(0077);
-	struct linking k = {l, DEST_FOLDER_CLOSED, DEST_FOLDER_CLOSED, mask & (S_IWGRP | S_IWOTH),
-		from.is_current};
+	struct linking k = {l, DEST_FOLDER_CLOSED, DEST_FOLDER_CLOSED, geteuid(),
+		mask & (S_IWGRP | S_IWOTH), from.is_current};
 
 	umask(mask);
 	k.from.top = from.fd;
 	k.to.top = to.fd;
 	for (size_t i = 0; i < to.sums->count; i++) {
-		const struct sums_entry *e = &to.sums->entries[i],
-					*old = sums_find(from.sums, e->name);
-		if (!has[i] && sums_is_file(e) && old && by_contents(old, e) == 0)
+		const struct sums_entry *e = &to.sums->entries[i];
+		if (has[i] || !sums_is_file(e))
+			continue;
+		const struct sums_entry *old = sums_find(from.sums, e->name);
+		if (old && by_contents(old, e) == 0)
 			has[i] = link_file(&k, old->name, e);
 	}
 	if (from.sums->count > 0)

@@ -17,7 +17,9 @@
 struct links {
 	struct user_cache cache;
 	bool is_unheard;
-	void *counts; /* for links_count() */
+	dev_t device;         /* of the last file, */
+	struct volume volume; /* and its volume */
+	void *counts;         /* for links_count() */
 };
 
 /* A release's folder, opened, and its list. */
