@@ -41,12 +41,29 @@ static int get_list(struct assembly *a, const struct record *r)
 		*a->fault = (struct fault){0};
 		download_list(a, r);
 	}
-	if (a->fault->status != 0 || assemble_read_list(s, a->list, &a->sums, a->fault) != 0)
+	if (a->fault->status == 0 && a->sums.count == 0)
+		assemble_read_list(s, a->list, &a->sums, a->fault);
+	if (a->fault->status != 0)
 		return a->fault->status;
 	for (size_t i = 0; i < a->sums.count; i++)
 		if (sums_is_file(&a->sums.entries[i]))
 			return 0;
 	return fault_set(a->fault, EXIT_FAILED, "empty", NULL, "the release has no file");
+}
+
+/* If this fails, the list stays empty, and the release gives neither links nor deltas. */
+static void read_kept(const struct store *s, const struct store_name *folder, struct sums *out)
+{
+	const struct store_name mark = store_mark(folder, STORE_WHOLE);
+
+	if (folder->sequence != 0 && assemble_read_list(s, mark.text, out, &(struct fault){0}) != 0)
+		sums_free(out);
+}
+
+static void free_lists(struct assembly *a)
+{
+	sums_free(&a->sums);
+	sums_free(&a->current);
 }
 
 /* ---- A new folder ---- */
@@ -82,10 +99,11 @@ static void link_kept(struct assembly *a, int folder, bool *is_linked)
 		bool is_current = strcmp(kept[i].text, a->conf->current.text) == 0;
 		if (fd < 0)
 			continue;
-		if (assemble_read_list(s, store_mark(&kept[i], STORE_WHOLE).text, &old,
-			    &(struct fault){0}) == 0)
-			links_make(&links, (struct links_folder){fd, &old, is_current},
-				(struct links_folder){folder, .sums = &a->sums}, is_linked);
+		if (!is_current)
+			read_kept(s, &kept[i], &old);
+		links_make(&links,
+			(struct links_folder){fd, is_current ? &a->current : &old, is_current},
+			(struct links_folder){folder, .sums = &a->sums}, is_linked);
 		sums_free(&old);
 		close(fd);
 	}
@@ -139,6 +157,7 @@ static int fill_folder(struct assembly *a)
 	struct modes modes = modes_for(&a->sums, a->list);
 
 	modes.is_arriving = a->is_arriving = true;
+	read_kept(s, &a->conf->current, &a->current);
 	if (prepare_folder(a, &modes) != 0)
 		return a->fault->status;
 	const struct timespec began = assemble_now();
@@ -171,6 +190,7 @@ void assemble_repair(
 	const struct timespec began = assemble_now();
 
 	strcpy(a.list, store_mark(folder, STORE_WHOLE).text);
+	read_kept(conf->store, &conf->current, &a.current);
 	if (fchdir(conf->store->releases) != 0) {
 		file_fault(&a, errno);
 	} else if (assemble_read_list(conf->store, a.list, &a.sums, a.fault) == 0 &&
@@ -179,7 +199,7 @@ void assemble_repair(
 			conf->store, folder, &(struct pruner){PRUNE_TRACES, .sums = &a.sums});
 		assemble_seal(&a, began);
 	}
-	sums_free(&a.sums);
+	free_lists(&a);
 }
 
 /* Returns false if no whole folder has the release's list. One whose list is damaged is given up.
@@ -232,7 +252,7 @@ void assemble_release(const struct assemble_conf *conf, const struct record *rec
 		if (!take_kept(&a, record, known) && make_folder(&a) == 0 &&
 			get_list(&a, record) == 0 && assemble_refuse_clash(&a) == 0)
 			fill_folder(&a);
-		sums_free(&a.sums);
+		free_lists(&a);
 		lacks_link = r->fault.status == 0 && add_machine_links(&a);
 	} while (fault_is_full(&r->fault) && assemble_delete_one(conf, a.name.list));
 	if (lacks_link && conf->goes_back)

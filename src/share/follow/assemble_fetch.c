@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Downloads a release's list and its files into the release's folder. */
+#include <stdlib.h>
+
 #include "session/session.h"
 #include "share/fetch/list_file.h"
 #include "share/follow/assemble_impl.h"
@@ -45,7 +47,7 @@ static int open_current_list(void *exposure, const void *assemble_conf)
 	return fd;
 }
 
-int assemble_fetch_list(const struct assembly *a, const uint8_t sha256[static 32], int to)
+int assemble_fetch_list(struct assembly *a, const uint8_t sha256[static 32], int to)
 {
 	struct session *s = a->conf->session;
 	struct dest_folder folder = DEST_FOLDER_CLOSED;
@@ -61,6 +63,10 @@ int assemble_fetch_list(const struct assembly *a, const uint8_t sha256[static 32
 		int error = file_copy(list.fd, to, sha256, &(struct file_reading){0});
 		if (error != 0)
 			fetcher_folder_fault(&f, &folder, error);
+		if (error == 0 && list.sums.is_index) {
+			a->sums = list.sums;
+			list.sums = (struct sums){0};
+		}
 	}
 	list_file_fini(&list);
 	dest_folder_close(&folder);
@@ -68,36 +74,28 @@ int assemble_fetch_list(const struct assembly *a, const uint8_t sha256[static 32
 	return take_fault(a);
 }
 
-/* If this fails, the list stays empty, and there are no deltas. */
-static void read_current(const struct assemble_conf *conf, struct former *out)
-{
-	const struct store_name mark = store_mark(&conf->current, STORE_WHOLE);
-
-	if (conf->current.sequence == 0)
-		return;
-	out->folder->top = beneath_open_folder(conf->store->releases, conf->current.text);
-	if (assemble_read_list(conf->store, mark.text, &out->sums, &(struct fault){0}) != 0)
-		sums_free(&out->sums);
-}
-
 /* The former files are the links that assemble.c has made in the folder. They need no former list,
  * because assemble_prune() removes what is left over. */
-static void update_folder(const struct assembly *a, struct fetcher *f, const struct list_file *list)
+static void update_folder(const struct assembly *a, struct fetcher *f, const struct sums *sums,
+	const uint8_t sha256[static 32])
 {
+	const struct assemble_conf *conf = a->conf;
 	struct dest_folder folder, current_folder = DEST_FOLDER_CLOSED;
-	struct former current = {.fetcher = f, .folder = &current_folder};
+	struct former current = {.fetcher = f, .folder = &current_folder, .sums = a->current};
 	struct former former = {.fetcher = f, .folder = &folder};
-	struct update u = {f, &folder, &list->sums, list->sha256, .former = &former,
-		.base = {&current, &a->sums}};
+	struct update u = {
+		f, &folder, sums, sha256, .former = &former, .base = {&current, &a->sums}};
 
-	read_current(a->conf, &current);
+	if (conf->current.sequence != 0)
+		current_folder.top = beneath_open_folder(conf->store->releases, conf->current.text);
 	update_init(&u);
-	reporter_begin(f->fetch.reporter, REPORTER_LIST, list->sha256, a->list);
+	reporter_begin(f->fetch.reporter, REPORTER_LIST, sha256, a->list);
 	if (lock_folder(a, f, &folder) == 0)
 		update_run(&u);
 	update_leave(&u);
 	reporter_end(f->fetch.reporter, REPORTER_LIST, f->fault, !f->fetch.unanswered);
 	update_fini(&u);
+	current.sums = (struct sums){0}; /* it was only borrowed */
 	former_fini(&current);
 	dest_folder_close(&current_folder);
 }
@@ -105,19 +103,25 @@ static void update_folder(const struct assembly *a, struct fetcher *f, const str
 int assemble_fetch_files(const struct assembly *a, bool is_closed)
 {
 	struct session *s = a->conf->session;
-	struct list_file list;
+	struct sums_entry *opened = is_closed ? calloc(a->sums.count + 1, sizeof(*opened)) : NULL;
+	struct sums sums = a->sums;
+	uint8_t sha256[32];
 	struct fetcher f;
 
-	s->console.fault = (struct fault){0};
-	list_file_init(&list, NULL);
-	if (list_file_read(&list, &s->console, a->list) == 0) {
-		list.sums.top = SUMS_PUBLIC;
-		for (size_t i = 0; is_closed && i < list.sums.count; i++)
-			list.sums.entries[i].access = SUMS_PUBLIC;
-		if (fetcher_init(&f, s, &a->conf->fetch, list.sha256) == 0)
-			update_folder(a, &f, &list);
-		end_fetcher(a, &f);
+	if ((is_closed && !opened) || !list_file_hash(&a->sums, sha256)) {
+		free(opened);
+		return fault_no_memory(a->fault);
 	}
-	list_file_fini(&list);
+	for (size_t i = 0; opened && i < sums.count; i++) {
+		opened[i] = sums.entries[i];
+		opened[i].access = SUMS_PUBLIC;
+	}
+	sums.entries = opened ? opened : sums.entries;
+	sums.top = SUMS_PUBLIC;
+	s->console.fault = (struct fault){0};
+	if (fetcher_init(&f, s, &a->conf->fetch, sha256) == 0)
+		update_folder(a, &f, &sums, sha256);
+	end_fetcher(a, &f);
+	free(opened);
 	return take_fault(a);
 }

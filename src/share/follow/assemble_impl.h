@@ -15,6 +15,7 @@ struct assembly {
 	struct store_name name;
 	char list[PART_NAME_MAX]; /* the name of its list's file */
 	struct sums sums;
+	struct sums current; /* the current release's list, for links and deltas; it may be empty */
 	bool is_arriving;
 };
 
@@ -23,8 +24,9 @@ static const struct sums_entry assemble_for_reader = {.size = SUMS_NO_SIZE, .acc
 
 /* ---- assemble_fetch.c; both return 0, or the exit status of the error ---- */
 
-/* Downloads the list with this hash, and copies it into an open file. */
-int assemble_fetch_list(const struct assembly *a, const uint8_t sha256[static 32], int to);
+/* Downloads the list with this hash, and copies it into an open file. If it is in the format of
+ * dht index, it becomes a->sums too. */
+int assemble_fetch_list(struct assembly *a, const uint8_t sha256[static 32], int to);
 
 /* Gets the names of the list that the folder lacks, or has wrong. It changes no mode. is_closed:
  * only dht share can enter the folder, so private files are made as public ones. */

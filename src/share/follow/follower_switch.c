@@ -138,21 +138,22 @@ static void tell_switch(
 	struct console *c = &follower->session->console;
 	char list[2 * DHT_HASH_MAX + 1], bytes[TEXT_DURATION_MAX], gain[PROGRESS_GAIN_MAX];
 
-	store_hash_list(&follower->store, folder, list);
 	text_bytes(traffic.bytes, bytes);
 	progress_format_gain(traffic.bytes, traffic.transferred, gain);
 	if (gain[0] && !console_json(c))
 		console_note(c, "release %u: %s downloaded%s", name->sequence, bytes, gain);
 	progress_tell_no_delta(c, &traffic.no_delta);
-	if (console_json(c))
+	if (console_json(c)) {
+		store_hash_list(&follower->store, folder, list);
 		render_event(c, NULL,
 			json_pack("{s:s, s:i, s:s, s:I, s:I, s:s*}", "channel",
 				follower->conf->channel.text, "sequence", (int)name->sequence,
 				"list", list, "bytes", (json_int_t)traffic.bytes,
 				"transferredBytes", (json_int_t)traffic.transferred,
 				"noDeltaReason", no_delta_text(&traffic.no_delta)));
-	else
+	} else {
 		console_line(c, "%s/current is release %u", follower->store.path, name->sequence);
+	}
 	fflush(c->out);
 }
 
