@@ -11,6 +11,7 @@ shard   the bytes sent for a new version in a new folder, with 1 of 8 shards cha
 insert  the bytes sent for a large file with a few bytes more at its start, beside rsync
 many    CPU time and memory for many small files, beside a tenth as many; they are in tmpfs
 tree    a real tree, by default this Python's library, beside rsync; it is in tmpfs
+small   the time to the verdict for one changed file, beside cp -al and rsync; in tmpfs
 follow  a follower's CPU time for one changed file of many, beside a tenth as many; in tmpfs
 """
 import argparse
@@ -19,6 +20,7 @@ import dataclasses
 import os
 import pathlib
 import re
+import statistics
 import subprocess
 import sys
 import sysconfig
@@ -51,7 +53,12 @@ oldest release. The files have 32 bytes, 50 in a folder, in tmpfs. The CPU time 
 services are idle again. The first row is the mean of {rounds} releases, and the second row is
 a single release."""
 KEEP, FOLLOW_ROUNDS = 3, 3
-MANY_FILES, FOLLOW_FILES = 100_000, 500_000
+SMALL = """A channel with one follower, in tmpfs, with no limit on the link. dht's time is that of
+`dht publish --wait`, after which the follower deletes its oldest release. By hand, the same is
+`cp -al`, `rsync -a --delete` from a daemon, `ln -sfn`, and `rm -rf` of the oldest copy. The small
+files have 32 bytes, 50 in a folder. Each figure is the median of {rounds} releases."""
+SMALL_ROUNDS = 3
+MANY_FILES, SMALL_FILES, FOLLOW_FILES = 100_000, 50_000, 500_000
 
 
 @dataclasses.dataclass
@@ -214,12 +221,16 @@ def timed(machine: Host, size: int, *command: object) -> tuple[float, float]:
     return time.monotonic() - begun, settle() - cpu
 
 
+def copy_tree(origin: Host, source: pathlib.Path, to: pathlib.Path, *options: str) -> None:
+    run(origin, "rsync", "-rl", "--safe-links", "--executability", "--chmod=a+rX", *options,
+        f"{source}/", to)
+
+
 def serve_tree(origin: Host, source: pathlib.Path) -> list[pathlib.Path]:
     """Gives the origin the releases 1 and 2 of a tree, and an rsync daemon. Returns the files of
     the second."""
     first, second = origin.shared / "1", origin.shared / "2"
-    run(origin, "rsync", "-rl", "--safe-links", "--executability", "--chmod=a+rX", f"{source}/",
-        first)
+    copy_tree(origin, source, first)
     run(origin, "cp", "-a", first, second)
     files = sorted(path for path in second.rglob("*") if path.is_file() and not path.is_symlink())
     for path in files[::100]:
@@ -263,19 +274,76 @@ def cpu_of(pid: int) -> float:
     return sum(map(int, times)) / os.sysconf("SC_CLK_TCK")
 
 
-def follower_cpu(bed: Bench, count: int, rounds: int) -> list[float]:
-    """The seconds that dht follow and its dht share use for a release of so many files."""
-    origin, other = machines = bed.machines(2)
-    top = origin.shared / "app"
+def write_modules(top: pathlib.Path, count: int) -> None:
     for number in range(count):
         folder = top / f"package-{number // 2500}/lib/part-{number // 50}"
         if number % 50 == 0:
             folder.mkdir(parents=True)
         (folder / f"module-{number}.js").write_text(f"{count:15} {number:15}\n")
+
+
+def share_both(bed: Bench, origin: Host, other: Host) -> None:
     bed.share([other])
     origin.configure()
     origin.start_service()
     links.wait_for(lambda: "sharing " in origin.service.said(), "the origin shares")
+
+
+def allow_inodes(files: int) -> None:
+    """tmpfs counts each hard link as an inode."""
+    subprocess.run(["mount", "-o", f"remount,nr_inodes={files * 10 + 1000}", "."], check=True)
+
+
+def small_release(bed: Bench, contents: int | pathlib.Path) -> tuple[int, float, float]:
+    """contents: a number of small files, or a tree. Returns the number of files, and the seconds
+    for one changed file by hand and with dht."""
+    origin, other = machines = bed.machines(2)
+    top = origin.shared / "app"
+    if isinstance(contents, int):
+        write_modules(top, contents)
+    else:
+        # dht publish would leave Python's bytecode out, and rsync would not.
+        copy_tree(origin, contents, top, "--exclude=__pycache__")
+    count = sum(len(names) for _, _, names in os.walk(top))
+    start_rsync_daemon(origin)
+    share_both(bed, origin, other)
+    publish = ["dht-share", "publish", "app", top]
+    other.start("follow", run(origin, *publish).output, "files/app")
+    publish += ["--wait", "14m", "--expect", 1]
+    run(origin, *publish)
+    run(other, "cp", "-a", top, "copy0")
+    rounds = []
+    for number in range(1, SMALL_ROUNDS + 2):
+        (top / "version").write_text(f"{count} {number}\n")
+        script = (f"cp -al copy{number - 1} copy{number}; rsync -a --delete --exclude '.dht-*' "
+                  f"{origin.ip}::files/app/ copy{number}; ln -sfn copy{number} now; "
+                  f"rm -rf copy{number - 2}")
+        rounds.append((timed(other, 0, "sh", "-ec", script)[0], timed(origin, 0, *publish)[0]))
+    run(other, "diff", "-rq", "--no-dereference", "-x", ".dht-*", "now/", "files/app/current/")
+    for machine in machines:
+        machine.switch_off()
+    peer, own = map(statistics.median, zip(*rounds[1:]))  # the first round deletes nothing
+    return count, peer, own
+
+
+def small(bed: Bench, args: argparse.Namespace) -> None:
+    most = args.files or SMALL_FILES
+    allow_inodes(most + sum(len(names) for _, _, names in os.walk(args.tree)))
+    rows = []
+    for title, contents in (("{:,} small files", most // 10), ("{:,} small files", most),
+                            ("an installed tree of {:,} files", args.tree)):
+        count, peer, own = small_release(bed, contents)
+        rows.append((title.format(count), f"{peer:.2f}", f"{own:.2f}", f"{own / peer:.2f}"))
+    results.show(["one changed file of", "`cp -al` and rsync, s", "dht, to the verdict, s",
+                  "ratio"], rows, SMALL.format(rounds=SMALL_ROUNDS))
+
+
+def follower_cpu(bed: Bench, count: int, rounds: int) -> list[float]:
+    """The seconds that dht follow and its dht share use for a release of so many files."""
+    origin, other = machines = bed.machines(2)
+    top = origin.shared / "app"
+    write_modules(top, count)
+    share_both(bed, origin, other)
     publish = ["dht-share", "publish", "app", top]
     follower = other.start("follow", run(origin, *publish).output, "files/app", "--keep", KEEP)
     releases, used = other.shared / "app/releases", []
@@ -293,8 +361,7 @@ def follower_cpu(bed: Bench, count: int, rounds: int) -> list[float]:
 
 def follow(bed: Bench, args: argparse.Namespace) -> None:
     most = args.files or FOLLOW_FILES
-    # tmpfs counts each hard link as an inode.
-    subprocess.run(["mount", "-o", f"remount,nr_inodes={most * 10 + 1000}", "."], check=True)
+    allow_inodes(most)
     used = {count: follower_cpu(bed, count, rounds)
             for count, rounds in ((most // 10, FOLLOW_ROUNDS), (most, 1))}
     results.show(["one changed file of", "`dht follow`, s", "`dht share`, s", "both, s", "ratio"],
@@ -304,7 +371,7 @@ def follow(bed: Bench, args: argparse.Namespace) -> None:
 
 
 CASES = {"again": again, "shard": shard, "insert": insert, "many": many, "tree": tree,
-         "follow": follow}
+         "small": small, "follow": follow}
 
 
 def main() -> None:
@@ -312,7 +379,7 @@ def main() -> None:
     parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(CASES))
     parser.add_argument("--gigabytes", type=float, default=2)
     parser.add_argument("--files", type=int, default=0,
-                        help=f"many: {MANY_FILES}, follow: {FOLLOW_FILES}")
+                        help=f"many: {MANY_FILES}, small: {SMALL_FILES}, follow: {FOLLOW_FILES}")
     parser.add_argument("--tree", type=pathlib.Path, default=sysconfig.get_path("stdlib"))
     parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
@@ -322,8 +389,8 @@ def main() -> None:
     if args.inside:
         name, = args.cases
         bed = Bench(args.build, int(args.gigabytes * 1e9),
-                    0 if name in ("tree", "follow") else 10000,
-                    in_memory=name in ("many", "tree", "follow"))
+                    0 if name in ("tree", "small", "follow") else 10000,
+                    in_memory=name in ("many", "tree", "small", "follow"))
         CASES[name](bed, args)
         return
     for name in args.cases or CASES:
