@@ -43,7 +43,7 @@ class UnchangedFiles(ChannelsTest):
         self.ends(node.follow("--once", **self.traced).follower)
         self.assertEqual(node.sequence(), 2)
         calls = self.calls(r"module-500\b")
-        self.assertLessEqual(calls.pop("stat"), 9)  # seven, and one for each check that follows
+        self.assertLessEqual(calls.pop("stat"), 7)  # five, and one for each check that follows
         self.assertEqual(calls, {"linkat": 1})
         for name in ("fstatfs", "geteuid"):
             self.assertLess(self.calls("")[name], FILES // 10, name)

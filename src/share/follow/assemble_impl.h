@@ -63,7 +63,7 @@ struct pruner {
 	/* For PRUNE_BEGIN, or NULL: any other entry loses a file that has a second name. */
 	const bool *is_linked;
 	const _Atomic(bool) *stops; /* as in struct walk */
-	uint64_t bytes;             /* the result: the space that only the remaining names take */
+	uint64_t bytes; /* the result, with is_linked: the space of what is not linked */
 	struct links links;
 	int error;
 };

@@ -159,10 +159,22 @@ static void prune_entry(void *arg, const struct walk_entry *e)
 		p->error = error;
 }
 
+/* Whether the list alone shows that a regular file stays. With is_linked, the other files need a
+ * visit, because they count for the pruner's `bytes`. */
+static bool is_sure_to_stay(void *arg, const char *path)
+{
+	const struct pruner *p = ((const struct prune_walk *)arg)->pruner;
+	const struct sums_entry *entry = p->what == PRUNE_OWN ? NULL : sums_find(p->sums, path);
+
+	return entry && sums_is_file(entry) &&
+	       (!p->is_linked || p->is_linked[entry - p->sums->entries]);
+}
+
 int assemble_prune(const struct store *s, const struct store_name *name, struct pruner *p)
 {
 	struct prune_walk w = {p, .releases = s->releases};
-	const struct walk walk = {prune_entry, .arg = &w, .stops = p->stops};
+	const struct walk walk = {
+		prune_entry, .arg = &w, .skips = is_sure_to_stay, .stops = p->stops};
 	int error = walk_folder(&walk, s->releases, name->text);
 
 	free(w.hashes);

@@ -29,6 +29,11 @@ static bool is_stopped(const struct walker *w)
 	return w->walk->stops && *w->walk->stops;
 }
 
+static bool is_skipped(const struct walker *w, const struct dirent *d)
+{
+	return d->d_type == DT_REG && w->walk->skips && w->walk->skips(w->walk->arg, w->path);
+}
+
 static void visit_entry(struct walker *w, int folder, const char *name);
 
 static void visit_contents(struct walker *w, const struct walk_entry *e)
@@ -45,10 +50,11 @@ static void visit_contents(struct walker *w, const struct walk_entry *e)
 	for (const struct dirent *d; !is_stopped(w) && (d = readdir(dir));) {
 		if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
 			continue;
-		if ((size_t)snprintf(w->path + len, room, "%s%s", len ? "/" : "", d->d_name) < room)
-			visit_entry(w, fd, d->d_name);
-		else
+		int added = snprintf(w->path + len, room, "%s%s", len ? "/" : "", d->d_name);
+		if ((size_t)added >= room)
 			note_error(w, ENAMETOOLONG);
+		else if (!is_skipped(w, d))
+			visit_entry(w, fd, d->d_name);
 	}
 	w->path[len] = '\0';
 	closedir(dir);

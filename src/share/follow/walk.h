@@ -20,6 +20,8 @@ struct walk {
 	/* Whether to look into a folder. NULL: into all but mount points. */
 	bool (*enters)(void *arg, const struct walk_entry *e);
 	void *arg;
+	/* Whether a regular file needs no visit, which saves its stat(). May be NULL. */
+	bool (*skips)(void *arg, const char *path);
 	const _Atomic(bool) *stops; /* once it is set, the walk ends with ECANCELED; or NULL */
 };
 
