@@ -53,6 +53,7 @@ struct index {
 	struct sums sums;      /* a file's size is SUMS_NO_SIZE until it is hashed */
 	struct user_cache cache;
 	struct disk disk;
+	bool *was_cached; /* for each entry, whether take_cached() has completed it; or NULL */
 	bool has_matched[OPTS_TEXTS_MAX]; /* for each --exclude */
 	struct sums_readers readers;
 	size_t files, left_out, written; /* written: files that are open for writing */
@@ -317,6 +318,15 @@ static int collect(struct index *x)
 	return 0;
 }
 
+/* The mode and the hash of a cached file are from the same stat(). So if its entry is public, all
+ * users could read those contents, and save() need not look at the file again. */
+static void note_cached(struct index *x)
+{
+	x->was_cached = calloc(x->sums.count + 1, sizeof(*x->was_cached));
+	for (size_t i = 0; x->was_cached && i < x->sums.count; i++)
+		x->was_cached[i] = x->sums.entries[i].size != SUMS_NO_SIZE;
+}
+
 /* ---- Hashing ---- */
 
 /* A file that has to be read, as it was before that. */
@@ -528,7 +538,7 @@ static int save(struct index *x, struct dht_hash *hash)
 	int error = 0;
 
 	int folder = open(x->folder, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	sums_readers_find(&x->readers, &x->sums, folder, x->given->to != NULL, NULL);
+	sums_readers_find(&x->readers, &x->sums, folder, x->given->to != NULL, x->was_cached);
 	fd_close(folder);
 	if (out)
 		sums_write(&x->sums, out);
@@ -660,13 +670,15 @@ int index_write(struct console *c, const struct index_args *given, const char *f
 	int status = choose_list(&x);
 	if (status == 0)
 		status = collect(&x);
-	if (status == 0)
-		status = hash_all(&x);
-	if (status == 0)
+	if (status == 0) {
 		sums_sort(&x.sums);
+		note_cached(&x);
+		status = hash_all(&x);
+	}
 	*out = (struct index_result){{.len = 32}, x.sums, x.files, x.left_out, .bytes = x.bytes};
 	if (status == 0)
 		status = check_and_save(&x, out);
+	free(x.was_cached);
 	user_cache_fini(&x.cache);
 	return status;
 }

@@ -34,7 +34,7 @@ class UnchangedFiles(ChannelsTest):
     def test_the_publisher_opens_it_only_to_test_for_a_writer(self):
         self.origin.publish(self.origin.source, **self.traced)
         calls = self.calls(r"module-500\b")
-        self.assertEqual(calls, {"stat": 2, "openat": 1, "fcntl": 3, "close": 1})
+        self.assertEqual(calls, {"stat": 1, "openat": 1, "fcntl": 3, "close": 1})
 
     def test_the_follower_links_it_and_never_opens_it(self):
         node = Node(self)
