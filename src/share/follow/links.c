@@ -176,22 +176,30 @@ static int by_contents(const void *a, const void *b)
 	return order ? order : (int)x->access - (int)y->access;
 }
 
-/* Links the files that have moved to another name. */
+/* Links the files that have moved to another name. Usually few files are missing, so it sorts only
+ * the old entries whose hash begins as that of a missing one. */
 static void link_moved(
 	struct linking *k, const struct sums *had, const struct sums *wanted, bool *has)
 {
 	struct sums_entry *sorted = calloc(had->count + 1, sizeof(*sorted));
+	bool is_missing[UINT8_MAX + 1] = {0};
+	size_t count = 0;
 
 	if (!sorted)
 		return;
-	memcpy(sorted, had->entries, had->count * sizeof(*sorted));
-	qsort(sorted, had->count, sizeof(*sorted), by_contents);
+	for (size_t i = 0; i < wanted->count; i++)
+		if (!has[i] && sums_is_file(&wanted->entries[i]))
+			is_missing[wanted->entries[i].sha256[0]] = true;
+	for (size_t i = 0; i < had->count; i++)
+		if (is_missing[had->entries[i].sha256[0]])
+			sorted[count++] = had->entries[i];
+	qsort(sorted, count, sizeof(*sorted), by_contents);
 	for (size_t i = 0; i < wanted->count; i++) {
 		const struct sums_entry *e = &wanted->entries[i];
 		if (has[i] || !sums_is_file(e))
 			continue;
 		const struct sums_entry *old = bsearch(
-			e, sorted, had->count, sizeof(*sorted), by_contents);
+			e, sorted, count, sizeof(*sorted), by_contents);
 		has[i] = old && link_file(k, old->name, e);
 	}
 	free(sorted);
