@@ -17,6 +17,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -49,6 +50,7 @@ enum kind {
 	LINK,
 	CHMOD,
 	ALLOCATE,
+	TERMINATE, /* kill() with SIGTERM, whatever the folder */
 	KINDS
 };
 
@@ -448,6 +450,13 @@ SHOWN int fallocate(int fd, int mode, off_t offset, off_t len)
 	if (is_fd_inside(fd) && fails(ALLOCATE))
 		return -1;
 	return (int)syscall(SYS_fallocate, fd, mode, offset, len);
+}
+
+SHOWN int kill(pid_t pid, int sig)
+{
+	if (sig == SIGTERM && fails(TERMINATE))
+		return -1;
+	return (int)syscall(SYS_kill, pid, sig);
 }
 
 SHOWN void *mmap(void *addr, size_t len, int prot, int flags, int fd, off_t offset)

@@ -17,10 +17,11 @@ import lab
 import seeded
 
 LIBRARY = lab.BUILD / "tests/system/.libs/faulty.so"
-KINDS = range(11)
-WRITE, FDATASYNC, FSYNC, OPEN, MMAP, TRUNCATE, RENAME, UNLINK, LINK, CHMOD, ALLOCATE = KINDS
+KINDS = range(12)
+(WRITE, FDATASYNC, FSYNC, OPEN, MMAP, TRUNCATE, RENAME, UNLINK, LINK, CHMOD, ALLOCATE,
+ TERMINATE) = KINDS
 NAMES = ("write", "fdatasync", "fsync", "open", "mmap", "ftruncate", "rename", "unlink", "link",
-         "fchmod", "fallocate")
+         "fchmod", "fallocate", "kill")
 ALWAYS = 1 << 40
 HANGS = 3600 * 1000  # a delay that only heal() ends
 WATCHDOG_S = 3

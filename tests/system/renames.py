@@ -17,13 +17,14 @@ import lab
 def hitting(folder, number, error=0, kind=faulty.RENAME, broken=None):
     """Yields the variables for a program, and the rule, whose `hits` is set once it has come to
     this call in the folder. The call fails with `error`, or else hangs. broken: other kinds of
-    calls → the error with which they always fail."""
+    calls → the error with which they always fail. The rule's `siblings` are those of all kinds."""
     with tempfile.NamedTemporaryFile() as file:
         file.truncate(ctypes.sizeof(faulty.Control))
         rules = faulty.Control.from_buffer(mmap.mmap(file.fileno(), 0)).rules
         for other, code in (broken or {}).items():
             rules[other] = faulty.Rule(first=1, count=faulty.ALWAYS, error=code)
         rule = rules[kind]
+        rule.siblings = rules
         rule.first, rule.count, rule.error = number, 1, error
         rule.delay_ms = 0 if error else faulty.HANGS
         yield faulty.preloaded(FAULTY_FOLDER=str(folder), FAULTY_CONTROL=file.name), rule

@@ -4,7 +4,6 @@ import errno
 import itertools
 import pathlib
 import re
-import signal
 
 import faulty
 import lab
@@ -189,15 +188,16 @@ class Interruptions(DeletionTest):
         def bytes_read():
             return int(re.findall(r"rchar: (\d+)", proc(pid, "io"))[0])
 
-        def is_told_to_stop():
-            pending = re.findall(r"ShdPnd:\s*(\w+)", proc(job, "status"))[0]
-            return int(pending, 16) & 1 << signal.SIGTERM - 1
-
         before = bytes_read()
         rule.count = faulty.ALWAYS  # it must not go on to the next file
+        # The follower hangs before the job's time of grace begins, until the job has ended.
+        stop = rule.siblings[faulty.TERMINATE]
+        stop.count, stop.delay_ms, stop.first = faulty.ALWAYS, faulty.HANGS, 1
         self.origin.publish(files={**large, "version": b"3"})
-        lab.wait_for(is_told_to_stop, "the deletion is to stop")
+        lab.wait_for(lambda: stop.hits, "the deletion is to stop")
         rule.first += 1
+        lab.wait_for(lambda: "(zombie)" in proc(job, "status"), "the deletion has stopped")
+        stop.first = 0
         self.row(node, state="complete", sequence=3)
         self.assertLess(bytes_read() - before, 2 * MB)
         rule.first = 0
