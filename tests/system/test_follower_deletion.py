@@ -9,7 +9,7 @@ import faulty
 import lab
 import renames
 import seeded
-from channels import ChannelsTest, Node, contents, fill
+from channels import ChannelsTest, Node, contents, fill, write
 
 MB = 1 << 20
 
@@ -139,6 +139,13 @@ class MakesRoom(DeletionTest):
         self.interrupt(node, "--min-free", "3M", weights=seeded.data(3 * MB))
         (node.folder / "log").write_bytes(bytes(3 * MB))
         self.assertEqual(node.releases(), [2])
+
+    def test_the_private_copies_of_an_interrupted_download_go_too(self):
+        node = self.small_disk("5m")
+        self.row(node.follow())
+        self.publish()
+        write(node.folder / "releases/.private", {"0" * 64: bytes(3 * MB)})
+        self.have([node], self.publish(weights=seeded.data(3 * MB)))
 
     def test_marked_releases_do_not_pile_up(self):
         node, = self.followers(1, "--keep", 4)

@@ -296,6 +296,7 @@ bool assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had)
 		return false;
 	if (free_marked(s))
 		return true;
+	assemble_drop_copies(s); /* an interrupted download may have left some */
 	space.free = settled_space(s, a->conf->min_free).free;
 	struct kept k = find_kept(a->conf, a->name.list, false);
 	weigh(&k, FREEING_MS);
