@@ -140,6 +140,21 @@ class MakesRoom(DeletionTest):
         (node.folder / "log").write_bytes(bytes(3 * MB))
         self.assertEqual(node.releases(), [2])
 
+    def test_for_a_rollback_of_once(self):
+        node, files = self.small_disk("4m,nr_inodes=50"), []
+        for _ in range(3):
+            files.append({"version": seeded.data(9)})
+            self.origin.publish(files=files[-1])
+            self.ends(node.follow("--once", "--keep", 3).follower)
+        mark, = node.folder.glob("releases/.1-*.list")
+        mark.rename(mark.with_suffix(".old"))
+        with self.assertRaisesRegex(OSError, "No space"):
+            for number in itertools.count():
+                (node.folder / f"filler{number}").touch()
+        self.origin.publish("--rollback")
+        self.ends(node.follow("--once").follower)
+        self.have([node], files[1])
+
     def test_the_private_copies_of_an_interrupted_download_go_too(self):
         node = self.small_disk("5m")
         self.row(node.follow())

@@ -27,6 +27,11 @@ void steps_end_attempt(const struct steps_call *at, struct steps_attempt *a, boo
 	a->retry_ms = at->view->is_once ? STEPS_NEVER : at->now_ms + a->pause_ms;
 }
 
+static bool is_deletion_due(const struct steps *s, const struct steps_view *v)
+{
+	return v->has_leaving && !s->has_tried_deletion;
+}
+
 /* ---- The link ---- */
 
 static enum steps_action begin_switch(const struct steps_call *at, enum steps_action action)
@@ -70,8 +75,11 @@ static enum steps_action end_switch(const struct steps_call *at)
 	struct steps *s = at->steps;
 
 	steps_end_attempt(at, &s->attempt, at->event->has_failed);
-	if (at->event->has_failed)
+	if (at->event->has_failed) {
+		if (is_deletion_due(s, at->view))
+			s->attempt.retry_ms = 0; /* the deletion makes room, also with --once */
 		return STEPS_WAIT;
+	}
 	settle(at, s->ready.fingerprint);
 	s->ready = (struct steps_ready){0};
 	s->takes_second = false;
@@ -98,11 +106,6 @@ static enum steps_action end_going_back(const struct steps_call *at)
 }
 
 /* ---- The steps ---- */
-
-static bool is_deletion_due(const struct steps *s, const struct steps_view *v)
-{
-	return v->has_leaving && !s->has_tried_deletion;
-}
 
 static enum step choose_step(const struct steps_call *at)
 {

@@ -135,8 +135,7 @@ static void a_deletion_makes_room_for_a_switch_that_has_failed(void **state)
 	publish(6, 'c');
 	wake();
 	fails_switch = true;
-	does(step_succeeds(), "switch");
-	does(after(STEPS_RETRY_MS), "delete");
+	does(step_succeeds(), "switch delete");
 	does(step_fails(), "switch");
 	does(after(STEPS_RETRY_MS), "switch");
 }

@@ -45,8 +45,7 @@ static void a_deletion_shows_only_if_a_switch_waits_for_it(void **state)
 	publish(6, 'c');
 	wake();
 	fails_switch = true;
-	step_succeeds();
-	does(after(STEPS_RETRY_MS), "delete");
+	does(step_succeeds(), "switch delete");
 	is_at(ACTIVITY_CLEANING, REPORT_WAITING, COMMAND_SUCCEEDED, FAILURE_NONE);
 }
 
