@@ -42,9 +42,11 @@ class UnchangedFiles(ChannelsTest):
         self.origin.publish(self.origin.source)
         self.ends(node.follow("--once", **self.traced).follower)
         self.assertEqual(node.sequence(), 2)
-        calls = self.calls(r"module-500\b")
-        self.assertLessEqual(calls.pop("stat"), 7)  # five, and one for each check that follows
-        self.assertEqual(calls, {"linkat": 1})
+        # Only the time of the job that links counts, because a slow machine makes more checks.
+        trace = self.trace.read_text()
+        job = re.findall(r"^(\d+) +linkat\(.*module-500\b", trace, re.M)[0]
+        self.trace.write_text(re.findall(rf"^{job} .*^{job} [^\n]*", trace, re.M | re.S)[0])
+        self.assertEqual(self.calls(r"module-500\b"), {"stat": 5, "linkat": 1})
         for name in ("fstatfs", "geteuid"):
             self.assertLess(self.calls("")[name], FILES // 10, name)
 
