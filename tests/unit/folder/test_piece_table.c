@@ -53,6 +53,20 @@ static void each_piece_is_verified_alone(void **state)
 		assert_int_equal(fits(&decoded, piece, sha256), piece % 2 == 0);
 }
 
+/* The hasher notes an empty block at the end of a file, also of one that has shrunk to nothing. */
+static void an_empty_block_ends_no_piece(void **state)
+{
+	struct sha256_ctx other;
+
+	(void)state;
+	piece_table_init(&made);
+	piece_table_add(&made, file, PIECE_MIN);
+	decoded = made;
+	sha256_init(&other);
+	piece_table_note(&made, &other, 0);
+	assert_memory_equal(made.values[0], decoded.values[0], sizeof(made.values[0]));
+}
+
 static void hashing_goes_on_after_a_rewind(void **state)
 {
 	uint8_t sha256[32], again[32];
@@ -109,6 +123,7 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_piece_is_verified_alone),
+		cmocka_unit_test(an_empty_block_ends_no_piece),
 		cmocka_unit_test(hashing_goes_on_after_a_rewind),
 		cmocka_unit_test(pieces_grow_with_the_file),
 		cmocka_unit_test(the_encoding),
