@@ -1,16 +1,27 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """A download that has begun goes on if its only provider replaces the file."""
+import contextlib
 import http.client
 import os
 import pathlib
 import shutil
 import signal
+import subprocess
 
 import coding
 import lab
 import mounts
 import seeded
 from test_coding import MIB, SLOW, CodingTest
+
+
+def open_files(process):
+    """Their paths, without a request to their file systems."""
+    paths = []
+    for fd in pathlib.Path(f"/proc/{process.pid}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            paths.append(os.readlink(fd))
+    return paths
 
 
 class Replaced(CodingTest):
@@ -74,13 +85,37 @@ class Replaced(CodingTest):
             self.assertEqual([self.part(1000), self.part(1000, True)], [404, 404])
 
     def test_the_file_is_closed_after_some_seconds(self):
-        def is_open():
-            fds = pathlib.Path(f"/proc/{self.holder.service.pid}/fd")
-            return f"{file} (deleted)" in map(os.path.realpath, fds.iterdir())
-
         self.replace(file := self.begin())
-        self.assertTrue(is_open())
-        lab.wait_for(lambda: not is_open(), "its space has come free")
+        self.assertIn(f"{file} (deleted)", open_files(self.holder.service))
+        lab.wait_for(lambda: f"{file} (deleted)" not in open_files(self.holder.service),
+                     "its space has come free")
+
+    def test_a_kept_file_on_a_mount_that_hangs_blocks_nothing(self):
+        """bindfs stands for NFS. The thread that closes kept files also serves local programs."""
+        mounts.own_mounts()
+        if not shutil.which("bindfs") or not os.path.exists("/dev/fuse"):
+            self.skipTest("no bindfs, or no /dev/fuse")
+        self.holder, = self.machines(1)
+        self.holder.stop_service()
+        exported, file = self.folder / "exported", self.holder.shared / "nas/file"
+        for folder in exported, file.parent:
+            folder.mkdir()
+        (exported / "file").write_bytes(self.data)
+        server = subprocess.Popen(["bindfs", "-f", exported, file.parent])
+        try:
+            lab.wait_for(file.exists, "it is mounted")
+            self.addCleanup(mounts.unmount, file.parent)
+            self.holder.start_service()
+            self.holder.wait_sharing()
+            lab.wait_for(lambda: self.part(0) == self.data[:1000], "it is shared")
+            # bindfs closes its own descriptor only when the provider's close() has returned.
+            lab.wait_for(lambda: f"{exported}/file" not in open_files(server),
+                         "the response has closed the file")
+            server.send_signal(signal.SIGSTOP)
+            lab.wait_for(lambda: str(file) not in open_files(self.holder.service), "it is closed")
+        finally:
+            server.kill()
+            server.wait()
 
     def test_not_on_a_tight_disk(self):
         """An update in place needs the space, also while a slow client goes on asking."""

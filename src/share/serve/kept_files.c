@@ -54,15 +54,18 @@ void kept_files_free(struct kept_files *all)
 	free(all);
 }
 
-/* An update in place counts on the space of the files that it replaces. */
+/* An update in place counts on the space of the files that it replaces. The link count comes from
+ * the kernel's cache, because the server of a network folder may hang. */
 static bool is_in_the_way(int fd)
 {
 	struct statvfs fs;
-	struct stat st;
+	struct statx st;
 
-	if (fstat(fd, &st) != 0 || st.st_nlink > 0 || fstatvfs(fd, &fs) != 0 || fs.f_blocks == 0)
+	if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_NLINK | STATX_SIZE, &st) != 0)
 		return false;
-	return (uint64_t)fs.f_bavail * fs.f_frsize / TIGHT < (uint64_t)st.st_size;
+	if (st.stx_nlink > 0 || fstatvfs(fd, &fs) != 0 || fs.f_blocks == 0)
+		return false;
+	return (uint64_t)fs.f_bavail * fs.f_frsize / TIGHT < st.stx_size;
 }
 
 /* To close a large deleted file takes long, so the lock is not held meanwhile. */
