@@ -133,7 +133,9 @@ class Node(testbed.Machine):
         process = self.start("-o", "json", "publish", name, "--signing-key", self.test.key,
                              *arguments, **more)
         text, notes = process.communicate(timeout=2 * lab.PATIENCE)
-        self.test.assertEqual(process.returncode, status, text + notes)
+        if process.returncode != status:
+            self.test.fail("\n".join([text, notes, *(one.describe() for one in self.bed.processes),
+                                      f"dht publish: status {process.returncode}, not {status}"]))
         return json.loads(text)
 
     def sign(self, *arguments, form=None, **more):

@@ -69,6 +69,18 @@ class Process(subprocess.Popen):
     def said(self):
         return self.log.read_text(errors="replace")
 
+    def describe(self):
+        """A line for a test that has failed: how the process has ended or where its threads wait,
+        and its last unread messages."""
+        parts = [self.name, "running" if self.poll() is None else f"status {self.returncode}"]
+        if self.returncode is None:
+            with contextlib.suppress(OSError):
+                parts += [f"{(task / 'comm').read_text().strip()} in {(task / 'wchan').read_text()}"
+                          for task in pathlib.Path(f"/proc/{self.pid}/task").iterdir()]
+        if self.stderr and not self.stderr.closed and select.select([self.stderr], [], [], 0)[0]:
+            parts.append(repr(os.read(self.stderr.fileno(), 65536)[-500:]))
+        return ", ".join(parts)
+
 
 class Machine:
     """Its dht share serves the folder `shared`, with `settings`. A method that changes its link
