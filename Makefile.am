@@ -1,7 +1,9 @@
-# One non-recursive build: each folder's local.mk lists its own files.
+# One non-recursive build, for GNU make: each folder's local.mk lists its own files.
 ACLOCAL_AMFLAGS = -I m4
-AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir)/src -I$(top_builddir) $(DHT_CPPFLAGS) \
-	-DDHT_SYSCONFDIR='"$(sysconfdir)"'
+# The server's headers are for dhtd, the tests and the benchmarks. The rest of src cannot find them.
+server_include = $(if $(filter src/%,$(filter-out src/server/%,$@)),,-I$(top_srcdir)/src/server)
+AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir)/src -I$(top_srcdir)/src/common $(server_include) \
+	-I$(top_builddir) $(DHT_CPPFLAGS) -DDHT_SYSCONFDIR='"$(sysconfdir)"'
 AM_CFLAGS = $(DHT_CFLAGS) $(SODIUM_CFLAGS) $(CONFIG_CFLAGS) $(INIH_CFLAGS) $(SYSTEMD_CFLAGS) \
 	$(JANSSON_CFLAGS) $(LMDB_CFLAGS) $(HTTPD_CFLAGS) $(CURL_CFLAGS) $(NETTLE_CFLAGS) \
 	$(CODING_CFLAGS) $(CMOCKA_CFLAGS)
@@ -45,23 +47,23 @@ unit_main = tests/unit/main.c tests/unit/unit.h tests/unit/test_seed.h \
 	tests/unit/test_clock.c tests/unit/test_clock.h
 
 # configure may leave out the SERVER and SHARE. SERVICES: one of them is built; WHOLE: both are.
-include $(top_srcdir)/src/base/local.mk
-include $(top_srcdir)/src/wire/local.mk
-include $(top_srcdir)/src/sys/local.mk
+include $(top_srcdir)/src/common/base/local.mk
+include $(top_srcdir)/src/common/wire/local.mk
+include $(top_srcdir)/src/common/sys/local.mk
 include $(top_srcdir)/src/client/local.mk
-include $(top_srcdir)/src/folder/local.mk
-include $(top_srcdir)/src/cli/local.mk
-include $(top_srcdir)/src/list/local.mk
-include $(top_srcdir)/src/session/local.mk
-include $(top_srcdir)/src/setup/local.mk
+include $(top_srcdir)/src/common/folder/local.mk
+include $(top_srcdir)/src/common/cli/local.mk
+include $(top_srcdir)/src/common/list/local.mk
+include $(top_srcdir)/src/common/session/local.mk
+include $(top_srcdir)/src/common/setup/local.mk
 include $(top_srcdir)/src/tools/local.mk
 if SERVICES
-include $(top_srcdir)/src/conf/local.mk
-include $(top_srcdir)/src/http/local.mk
+include $(top_srcdir)/src/common/conf/local.mk
+include $(top_srcdir)/src/common/http/local.mk
 endif
 if SERVER
-include $(top_srcdir)/src/core/local.mk
-include $(top_srcdir)/src/daemon/local.mk
+include $(top_srcdir)/src/server/core/local.mk
+include $(top_srcdir)/src/server/daemon/local.mk
 endif
 if SHARE
 include $(top_srcdir)/src/share/local.mk

@@ -1,9 +1,9 @@
 AC_PREREQ([2.69])
 AC_INIT([dht], [1.0.0], [], [dht], [])
-AC_CONFIG_SRCDIR([src/core/serve/server.h])
+AC_CONFIG_SRCDIR([src/server/core/serve/server.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIR([m4])
-AM_INIT_AUTOMAKE([1.16 foreign subdir-objects no-dist-gzip dist-xz -Wall])
+AM_INIT_AUTOMAKE([1.16 foreign subdir-objects no-dist-gzip dist-xz -Wall -Wno-portability])
 AM_SILENT_RULES([yes])
 
 AC_PROG_CC
@@ -55,7 +55,7 @@ AC_ARG_ENABLE([fuzzers],
 AS_IF([test "x$enable_fuzzers" = xyes], [DHT_CFLAGS="$DHT_CFLAGS -fsanitize=fuzzer-no-link"])
 AM_CONDITIONAL([FUZZERS], [test "x$enable_fuzzers" = xyes])
 
-# Bugs for the simulator to find (src/base/mutant.h).
+# Bugs for the simulator to find (src/common/base/mutant.h).
 AC_ARG_ENABLE([mutants],
 	[AS_HELP_STRING([--enable-mutants], [plant bugs, to test the simulator; not to be used])],
 	[], [enable_mutants=no])

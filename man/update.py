@@ -45,7 +45,7 @@ def counters():
     groups = {"STATS_REQUESTS": "requests", "STATS_ANSWERS": "answers", "STATS_DROPS": "drops",
               "STATS_EVENTS": "events", "STATS_PEER_DROPS": "peerDrops",
               "STATS_CLUSTER": "cluster"}
-    lists = rows_of("src/core/io/stats.h")
+    lists = rows_of("src/server/core/io/stats.h")
     lines = []
     for macro, group in groups.items():
         lines += [f".Li {group} :", '.Bl -tag -width "receiveOverflows" -compact -offset indent']
@@ -69,7 +69,7 @@ def events():
     if subjects is None:
         return None
     lines = ['.Bl -tag -width "controlMissing" -compact -offset indent']
-    for _, name, message_id, level in rows_of("src/daemon/log/log_events.h")["LOG_EVENTS"]:
+    for _, name, message_id, level in rows_of("src/server/daemon/log/log_events.h")["LOG_EVENTS"]:
         lines += [f".It Li {name}", sentence(subjects.get(message_id, "?")),
                   f".Pq {level.lower()}, Li {message_id}"]
     return lines + [".El"]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """systemd/dht.catalog explains each event of the daemon's log, by its MESSAGE_ID, in the order of
-src/daemon/log/log_events.h, and journalctl can read it."""
+src/server/daemon/log/log_events.h, and journalctl can read it."""
 import pathlib
 import re
 import shutil
@@ -9,7 +9,7 @@ import tempfile
 
 import tree
 
-EVENTS = "src/daemon/log/log_events.h"
+EVENTS = "src/server/daemon/log/log_events.h"
 FILE = "systemd/dht.catalog"
 HEADERS = ("Subject", "Defined-By", "Documentation")
 COLUMNS = 80

@@ -15,7 +15,6 @@ import sys
 import symbols
 import tree
 
-SRC = tree.SRC / "src"
 SERVER = ("core", "daemon")
 CIRCLE_MAX = 3
 # Each of these folders is one state machine in several files, which may all call each other.
@@ -23,7 +22,7 @@ MACHINES = ("core/member", "core/repair", "core/table", "core/watch")
 
 
 def short(path):
-    return str(path.relative_to(SRC))
+    return str(tree.name_of(path))
 
 
 def circles(edges):
@@ -46,8 +45,8 @@ def circles(edges):
 def includes():
     for path in tree.files(["src"], [".c", ".h"]):
         for header in re.findall(r'^#include "([^"]+)"', path.read_text(), re.M):
-            if (SRC / header).exists():
-                yield path, SRC / header
+            if tree.find(header):
+                yield path, tree.find(header)
 
 
 def check_folders(edges, found):
@@ -77,7 +76,7 @@ def definitions(objects, found):
     for one in objects:
         for name in sorted(one.defined - {"main"}):
             if sources.setdefault(name, one.source) != one.source:
-                found.add(one.source, 1, f"{name} is defined in src/{short(sources[name])} too")
+                found.add(one.source, 1, f"{name} is defined in {short(sources[name])} too")
     return sources
 
 

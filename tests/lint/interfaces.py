@@ -82,7 +82,7 @@ def paths():
 
 def control():
     """The methods, types and errors of the control socket, with the fields of each."""
-    text = re.sub(r"#.*", "", (tree.SRC / "src/daemon/api/org.dht.Control.varlink").read_text())
+    text = re.sub(r"#.*", "", tree.find("daemon/api/org.dht.Control.varlink").read_text())
     for item in re.split(r"^(?=method |type |error )", text, flags=re.M)[1:]:
         name = re.match(r"\w+ \w+", item)[0]
         yield name

@@ -67,7 +67,7 @@ INCLUDE = re.compile(r'\s*#\s*include\s+([<"])([^>"]+)')
 def may_include(path, layer, header):
     allowed = MAY_MAIN.get(layer) if path.name == "main.c" else None
     allowed = allowed or MAY[layer]
-    apart = APART.get(str(path.parent.relative_to(tree.SRC / "src")))
+    apart = APART.get(str(tree.name_of(path).parent))
     if PRIVATE.get(header, layer) != layer or (apart and header.startswith(apart)):
         return False
     return any(header == one if "." in one else header.startswith(one) for one in allowed)
@@ -75,13 +75,13 @@ def may_include(path, layer, header):
 
 def entry_of(path):
     """The entry of ORDER for a file: its folder, or its module if it lies beside the folders."""
-    return path.relative_to(tree.SRC / "src").with_suffix("").parts[1]
+    return tree.name_of(path).with_suffix("").parts[1]
 
 
 def goes_up(path, layer, header):
     """Whether a file includes a header from higher up in its own layer."""
     order = ORDER.get(layer, ())
-    own, other = entry_of(path), entry_of(tree.SRC / "src" / header)
+    own, other = entry_of(path), entry_of(tree.find(header))
     return header.startswith(f"{layer}/") and own in order and other in order[order.index(own) + 1:]
 
 
@@ -91,14 +91,14 @@ def check(path, layer, found):
         if not match:
             continue
         kind, header = match.groups()
-        ours = (tree.SRC / "src" / header).exists()
+        ours = tree.find(header)
         if kind == "<":
             if ours:
                 found.add(path, number, f'"{header}" is the project\'s: quotes, not <>')
         elif header == "config.h":
             continue
         elif not ours:
-            found.add(path, number, f'no src/{header}: includes are written from src')
+            found.add(path, number, f"{header} is not in src, src/common or src/server")
         elif not may_include(path, layer, header):
             found.add(path, number, f"{layer} must not include {header}")
         elif goes_up(path, layer, header):

@@ -81,7 +81,7 @@ def check_references(path, text, found):
 
 
 def check_statuses(path, text, found):
-    header = "src/base/exitcode.h"
+    header = "src/common/base/exitcode.h"
     known = {int(n) for n in re.findall(r"= (\d+),", (tree.SRC / header).read_text())}
     if known != ALL:
         found.add(header, 1, f"{sorted(known)}, and {sorted(ALL)} in this test")
@@ -155,7 +155,7 @@ def check_lists(found):
         before, here, _ = update.split(path.read_text(), name)
         if any("?" in line for line in lines if name == "events"):
             found.add("systemd/dht.catalog", 1,
-                      "an event of src/daemon/log/log_events.h is missing")
+                      "an event of src/server/daemon/log/log_events.h is missing")
         if here != lines:
             found.add(path, before.count("\n") + 1,
                       f"the {name} differ from the source: run man/update.py")
@@ -198,7 +198,7 @@ def check_all_names(found):
     rows = (tree.SRC / profile).read_text()
     rows = re.search(r"row_names\[ROWS\] = \{(.*?)\}", rows, re.S).group(1)
     check_names("dht-client.ini.5", re.findall(r'"(\w+)"', rows), profile, found)
-    varlink = "src/daemon/api/org.dht.Control.varlink"
+    varlink = "src/server/daemon/api/org.dht.Control.varlink"
     methods = re.findall(r"^method (\w+)", (tree.SRC / varlink).read_text(), re.M)
     check_names("dht-control.7", methods, varlink, found)
 
@@ -227,7 +227,7 @@ def message_types():
     """NAME → number, of all messages of clients and servers."""
     types = {}
     for header, prefix in (("msg.h", "MSG"), ("peer.h", "PEER")):
-        text = (tree.SRC / "src/wire" / header).read_text()
+        text = (tree.SRC / "src/common/wire" / header).read_text()
         rows = re.search(rf"enum {prefix.lower()}_type (.*?)\b{prefix}_TYPE_", text, re.S)
         types.update((name, int(value))
                      for name, value in re.findall(rf"\b{prefix}_(\w+) = (\d+)", rows.group(1)))
@@ -241,7 +241,7 @@ def check_messages(types, found):
         if not re.search(rf"^\| {value} (?:\| )?{name} \|", text, re.M):
             found.add(PROTOCOL, 1, f"no table has {value} {name}")
     if len(types) < 47:
-        found.add("src/wire", 1, f"only {len(types)} messages could be read")
+        found.add("src/common/wire", 1, f"only {len(types)} messages could be read")
 
 
 def check_alerts(found):

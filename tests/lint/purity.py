@@ -23,7 +23,7 @@ USES = {
 }
 # file → what else it may use, to read and write bytes in memory
 IN_MEMORY = {
-    "src/folder/piece_table.c": ("sha256_add",),
+    "src/common/folder/piece_table.c": ("sha256_add",),
     "src/share/coding/chunk.c": ("XXH3_*",),
     "src/share/coding/decoder.c": ("ZSTD_*",),
     "src/share/coding/encoder.c": ("ZSTD_*",),
@@ -57,7 +57,7 @@ def main():
     for name in sorted(face):
         if not (tree.SRC / name).exists():
             found.add("tests/lint/face-files", 1, f"no such file: {name}")
-    objects = {layer: symbols.load(f"src/{layer}", found) for layer in USES}
+    objects = {layer: symbols.load(tree.find(layer), found) for layer in USES}
     for layer in "folder", "share":
         objects[layer] = [one for one in objects[layer] if is_called_pure(one.source)]
     pure = {layer: set() for layer in USES}

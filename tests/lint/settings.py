@@ -9,11 +9,12 @@ import tempfile
 import tree
 
 # file → its table
-TABLES = {"etc/dht.conf": "src/daemon/conf/settings.c", "etc/share.conf": "src/share/settings.c"}
+TABLES = {"etc/dht.conf": "src/server/daemon/conf/settings.c",
+          "etc/share.conf": "src/share/settings.c"}
 # file → the command that checks it
 FILES = {"etc/dht.conf": ("dhtd", "--check", "-c"),
          "etc/share.conf": ("dht-share", "share", "--check", "--config")}
-COUNTERS = "src/core/io/stats.h"
+COUNTERS = "src/server/core/io/stats.h"
 
 STRING = r'"(?:[^"\\]|\\.)*"'
 

@@ -92,7 +92,7 @@ def check_markers(path, text, found):
 def guard_of(path):
     """The header guard that a file in src must have: DHT_CORE_TABLE_H. The library's public
     header has DHT_H."""
-    parts = path.relative_to(tree.SRC / "src").with_suffix("").parts
+    parts = tree.name_of(path).with_suffix("").parts
     if parts == ("client", "dht"):
         return "DHT_H"
     return "_".join(("DHT",) + parts + ("H",)).upper().replace("-", "_")

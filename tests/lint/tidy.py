@@ -21,8 +21,8 @@ def flags():
     """The flags that the build compiles with, as far as an analyser needs them."""
     run = subprocess.run(["pkg-config", "--cflags", *LIBRARIES], text=True, stdout=subprocess.PIPE,
                          stderr=subprocess.DEVNULL)
-    return ["-std=gnu17", "-D_GNU_SOURCE", f"-I{tree.SRC}/src", f"-I{tree.BUILD}",
-            '-DDHT_SYSCONFDIR="/etc"', *run.stdout.split()]
+    return ["-std=gnu17", "-D_GNU_SOURCE", *(f"-I{top}" for top in tree.include_path()),
+            f"-I{tree.BUILD}", '-DDHT_SYSCONFDIR="/etc"', *run.stdout.split()]
 
 
 def tidy(paths, compile_flags):

@@ -42,13 +42,26 @@ def files(folders, suffixes):
     return found
 
 
+def include_path():
+    """The folders from which includes are written."""
+    return [SRC / "src/server", SRC / "src/common", SRC / "src"]
+
+
+def name_of(path):
+    """The name of a file of src as an include has it: core/x.h for src/server/core/x.h."""
+    return next(path.relative_to(top) for top in include_path() if top in path.parents)
+
+
+def find(name):
+    """The file or folder of src with this name, or None. This is the reverse of name_of()."""
+    return next((top / name for top in include_path() if (top / name).exists()), None)
+
+
 def layer_of(path):
-    """The layer of a file: 'core' for src/core/x.c, 'tools/dht' for src/tools/dht/x.c; None outside
-    src."""
-    parts = path.relative_to(SRC).parts
-    if parts[0] != "src":
-        return None
-    return "/".join(parts[1:3]) if parts[1] == "tools" else parts[1]
+    """The layer of a file of src: 'core' for src/server/core/x.c, and 'tools/dht' for
+    src/tools/dht/x.c."""
+    parts = name_of(path).parts
+    return "/".join(parts[:2]) if parts[0] == "tools" else parts[0]
 
 
 def listed(name):

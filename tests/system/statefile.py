@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Counts the pages in a server's file `state` (src/core/keep/checkpoint.h), also while it runs."""
+"""Counts the pages in a server's file `state` (core/keep/checkpoint.h), also while it runs."""
 import collections
 import ctypes
 import ctypes.util

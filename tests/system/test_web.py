@@ -19,7 +19,7 @@ import raw
 import seeded
 
 PORT = 9470
-QUEUE, CONNECTIONS = 32, 128  # src/daemon/web/web.h
+QUEUE, CONNECTIONS = 32, 128  # src/server/daemon/web/web.h
 HASH = b"\xaa\xbb\xcc"
 
 

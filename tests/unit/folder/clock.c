@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The clock of src/folder in its tests: it moves only when a test says so. Unlike test_clock.h it
- * leaves CLOCK_MONOTONIC alone, by which the kernel ends a wait for a probe. */
+/* The clock of src/common/folder in its tests: it moves only when a test says so. Unlike
+ * test_clock.h it leaves CLOCK_MONOTONIC alone, by which the kernel ends a wait for a probe. */
 #include "rig.h"
 
 #include <stdatomic.h>

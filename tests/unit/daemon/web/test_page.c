@@ -52,7 +52,7 @@ static void test_page_is_whole(void **state)
 	(void)state;
 	if (!source)
 		SKIP("SRCDIR does not name the source tree");
-	snprintf(path, sizeof(path), "%s/src/daemon/web/page.html", source);
+	snprintf(path, sizeof(path), "%s/src/server/daemon/web/page.html", source);
 	file = fopen(path, "r");
 	assert_non_null(file);
 	assert_int_equal(fread(text, 1, sizeof(text), file), web_page_length);

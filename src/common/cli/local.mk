@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: BSD-2-Clause
+noinst_LIBRARIES += libcli.a
+libcli_a_SOURCES = \
+	src/common/cli/backlog.c src/common/cli/backlog.h \
+	src/common/cli/bad_hash.c src/common/cli/bad_hash.h \
+	src/common/cli/cells.c src/common/cli/cells.h \
+	src/common/cli/channel.c src/common/cli/channel.h \
+	src/common/cli/child.c src/common/cli/child.h \
+	src/common/cli/completion.c src/common/cli/completion.h \
+	src/common/cli/console.c src/common/cli/console.h \
+	src/common/cli/fault.c src/common/cli/fault.h \
+	src/common/cli/interrupt.c src/common/cli/interrupt.h \
+	src/common/cli/layout.c src/common/cli/layout.h \
+	src/common/cli/opts.c src/common/cli/opts.h \
+	src/common/cli/outfile.c src/common/cli/outfile.h \
+	src/common/cli/own_path.c src/common/cli/own_path.h \
+	src/common/cli/secret.c src/common/cli/secret.h \
+	src/common/cli/service_log.c src/common/cli/service_log.h \
+	src/common/cli/subcommand.c src/common/cli/subcommand.h \
+	src/common/cli/terminal.c src/common/cli/terminal.h \
+	src/common/cli/text.c src/common/cli/text.h \
+	src/common/cli/waiting.c src/common/cli/waiting.h \
+	src/common/cli/render.c src/common/cli/render.h
