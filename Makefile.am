@@ -91,23 +91,23 @@ endif
 if HAVE_CMOCKA
 if WHOLE
 include $(top_srcdir)/tests/unit/share/local.mk
-include $(top_srcdir)/tests/unit/conf/local.mk
+include $(top_srcdir)/tests/unit/common/conf/local.mk
 endif
 if SERVER
-include $(top_srcdir)/tests/unit/daemon/local.mk
-include $(top_srcdir)/tests/unit/core/local.mk
-include $(top_srcdir)/tests/unit/http/local.mk
+include $(top_srcdir)/tests/unit/server/daemon/local.mk
+include $(top_srcdir)/tests/unit/server/core/local.mk
+include $(top_srcdir)/tests/unit/common/http/local.mk
 include $(top_srcdir)/tests/unit/tools/local.mk
-include $(top_srcdir)/tests/unit/cli/local.mk
-include $(top_srcdir)/tests/unit/list/local.mk
-include $(top_srcdir)/tests/unit/session/local.mk
-include $(top_srcdir)/tests/unit/setup/local.mk
+include $(top_srcdir)/tests/unit/common/cli/local.mk
+include $(top_srcdir)/tests/unit/common/list/local.mk
+include $(top_srcdir)/tests/unit/common/session/local.mk
+include $(top_srcdir)/tests/unit/common/setup/local.mk
 endif
-include $(top_srcdir)/tests/unit/folder/local.mk
+include $(top_srcdir)/tests/unit/common/folder/local.mk
 include $(top_srcdir)/tests/unit/client/local.mk
-include $(top_srcdir)/tests/unit/base/local.mk
-include $(top_srcdir)/tests/unit/wire/local.mk
-include $(top_srcdir)/tests/unit/sys/local.mk
+include $(top_srcdir)/tests/unit/common/base/local.mk
+include $(top_srcdir)/tests/unit/common/wire/local.mk
+include $(top_srcdir)/tests/unit/common/sys/local.mk
 endif
 
 # The gate's tests. ./check names the other lists in TESTS.

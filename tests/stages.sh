@@ -563,8 +563,9 @@ channels_under_ubsan() {
 }
 
 # The unit tests that have threads: all of the programs' and the library's, and some of the core's.
-threaded=$(printf 'tests/unit/%s/%% ' daemon client cli session setup tools http folder share base \
-	core/serve core/state core/reply core/coordinate core/subscribe core/seal core/table)
+threaded=$(printf 'tests/unit/%s/%% ' server/daemon client tools share
+	printf 'tests/unit/common/%s/%% ' cli session setup http folder base
+	printf 'tests/unit/server/core/%s/%% ' serve state reply coordinate subscribe seal table)
 
 do_tsan() {
 	say 'ThreadSanitizer'

@@ -23,7 +23,7 @@
 #include "wire/saved.h"
 
 #include "fuzz.h"
-#include "../unit/core/table/table_check.h"
+#include "../unit/server/core/table/table_check.h"
 
 #define MONO_MS UINT64_C(5000000)
 #define WALL_MS UINT64_C(1750000000000)

@@ -28,12 +28,12 @@
 #include "core/state/lane.h"
 #include "wire/list.h"
 
-#include "../unit/core/coordinate/coordinator_check.h"
-#include "../unit/core/member/members_check.h"
-#include "../unit/core/repair/repair_check.h"
-#include "../unit/core/subscribe/subscriptions_check.h"
+#include "../unit/server/core/coordinate/coordinator_check.h"
+#include "../unit/server/core/member/members_check.h"
+#include "../unit/server/core/repair/repair_check.h"
+#include "../unit/server/core/subscribe/subscriptions_check.h"
 #include "fuzz.h"
-#include "../unit/core/table/table_check.h"
+#include "../unit/server/core/table/table_check.h"
 
 #define MEMBERS   2
 #define PEER_PORT 8471

@@ -8,7 +8,7 @@
 
 #include "wire/peer.h"
 
-#include "../unit/wire/peer_walk.h"
+#include "../unit/common/wire/peer_walk.h"
 #include "fuzz.h"
 
 static uint8_t again[MSG_HEADER_LEN + UINT16_MAX];

@@ -19,7 +19,7 @@
 #include "core/serve/server.h"
 
 #include "fuzz.h"
-#include "../unit/core/table/table_check.h"
+#include "../unit/server/core/table/table_check.h"
 
 #define SOURCES  8
 #define TRUSTED  2 /* sources 0 and 1 are */

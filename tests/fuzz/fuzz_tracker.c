@@ -17,7 +17,7 @@
 #include "wire/tracker.h"
 
 #include "fuzz.h"
-#include "../unit/core/table/table_check.h"
+#include "../unit/server/core/table/table_check.h"
 
 #define SOURCES     4
 #define DATAGRAM    600

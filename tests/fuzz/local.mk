@@ -51,7 +51,7 @@ tests_fuzz_replay_msg_LDADD = libwire.la
 tests_fuzz_replay_pages_SOURCES = tests/fuzz/fuzz_pages.c tests/fuzz/fuzz.h tests/fuzz/replay.c
 tests_fuzz_replay_pages_LDADD = $(daemon_ldadd)
 
-fuzz_peer_sources = tests/fuzz/fuzz_peer.c tests/fuzz/fuzz.h tests/unit/wire/peer_walk.h
+fuzz_peer_sources = tests/fuzz/fuzz_peer.c tests/fuzz/fuzz.h tests/unit/common/wire/peer_walk.h
 tests_fuzz_replay_peer_SOURCES = $(fuzz_peer_sources) tests/fuzz/replay.c
 tests_fuzz_replay_peer_LDADD = libwire.la
 

@@ -295,7 +295,7 @@ def check_commands(found):
 
 def wire_examples():
     """The hexadecimal digits of every example in the unit tests, with macros replaced."""
-    folder = tree.SRC / "tests/unit/wire"
+    folder = tree.SRC / "tests/unit/common/wire"
     text = "".join((folder / name).read_text() for name in ("examples.h", "peer_examples.h"))
     words = dict(re.findall(r'^#define (\w+)\s+((?:"[^"]*"| |[A-Z]\w+)+)', text, re.M))
 
@@ -332,7 +332,7 @@ def check_protocol(types, found):
         if datagram[0] != types.get(name) or length != len(datagram) - 3:
             found.add(PROTOCOL, line, f"these bytes are no {name}")
         elif not arrow and any(one.hex() not in known for one in messages_in(datagram, types)):
-            found.add(PROTOCOL, line, "these bytes are not in tests/unit/wire/*examples.h")
+            found.add(PROTOCOL, line, "these bytes are not in tests/unit/common/wire/*examples.h")
     for name in sorted(types.keys() - shown - {"SEALED"}):
         found.add(PROTOCOL, 1, f"{name} has no example")
 

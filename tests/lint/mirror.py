@@ -11,7 +11,7 @@ import tree
 
 def tests_of(source):
     """For shelf.c: test_shelf.c and test_shelf_*.c, in the same folder below tests/unit."""
-    folder = tree.name_of(source).parent
+    folder = source.relative_to(tree.SRC / "src").parent
     folder = tree.SRC / "tests/unit" / (folder.parts[0] if folder.parts[0] == "tools" else folder)
     stem = source.stem
     found = [*folder.glob(f"test_{stem}.c"), *folder.glob(f"test_{stem}_*.c")]

@@ -11,7 +11,7 @@ FORMS = {"unit": ("tests/unit/{}.c", "static void {}(void **state)"),
 
 
 def check(found, line, shown):
-    """Checks one entry, such as 'unit/core/seal/test_seal: every_bit_counts, every_length'."""
+    """Checks an entry like 'unit/server/core/seal/test_seal: every_bit_counts, every_length'."""
     where, _, names = shown.partition(": ")
     kind, _, path = where.partition("/")
     if kind not in FORMS or not names:

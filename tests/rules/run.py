@@ -54,7 +54,7 @@ class Module:
         parts = [path for path in sorted(header.parent.glob(f"{header.stem}_*.c"))
                  if not path.with_suffix(".h").exists()]
         headers = "".join(path.read_text() for path in header.parent.glob("*.h"))
-        mirror = TOP / "tests/unit" / str(header.parent.relative_to(SRC)).removeprefix("common/")
+        mirror = TOP / "tests/unit" / header.parent.relative_to(SRC)
         for path in [header, header.with_suffix(".c"), *parts]:
             text, found = conditions.rewrite(path.read_text(), first + len(self.rules), headers)
             self.rules += [(path.relative_to(TOP), one) for one in found]

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../unit/core/member/members_check.h"
+#include "../unit/server/core/member/members_check.h"
 #include "chaos.h"
 #include "crowd.h"
 #include "fleet.h"

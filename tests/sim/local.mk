@@ -36,16 +36,16 @@ sim_ldadd = libsim.a $(corecheck_ldadd)
 # The core with the checks of its invariants. The unit tests and the fuzzers use them too.
 noinst_LIBRARIES += libcorecheck.a
 libcorecheck_a_SOURCES = \
-	tests/unit/core/coordinate/coordinator_check.c \
-	tests/unit/core/coordinate/coordinator_check.h \
-	tests/unit/core/member/members_check.c \
-	tests/unit/core/member/members_check.h \
-	tests/unit/core/repair/repair_check.c \
-	tests/unit/core/repair/repair_check.h \
-	tests/unit/core/subscribe/subscriptions_check.c \
-	tests/unit/core/subscribe/subscriptions_check.h \
-	tests/unit/core/watch/watch_check.c \
-	tests/unit/core/watch/watch_check.h
+	tests/unit/server/core/coordinate/coordinator_check.c \
+	tests/unit/server/core/coordinate/coordinator_check.h \
+	tests/unit/server/core/member/members_check.c \
+	tests/unit/server/core/member/members_check.h \
+	tests/unit/server/core/repair/repair_check.c \
+	tests/unit/server/core/repair/repair_check.h \
+	tests/unit/server/core/subscribe/subscriptions_check.c \
+	tests/unit/server/core/subscribe/subscriptions_check.h \
+	tests/unit/server/core/watch/watch_check.c \
+	tests/unit/server/core/watch/watch_check.h
 corecheck_ldadd = libcorecheck.a $(core_ldadd)
 
 EXTRA_PROGRAMS += tests/sim/dhtsim

@@ -4,11 +4,11 @@
 #include "core/coordinate/coordinate.h"
 #include "core/state/lane.h"
 
-#include "../unit/core/coordinate/coordinator_check.h"
-#include "../unit/core/member/members_check.h"
-#include "../unit/core/repair/repair_check.h"
-#include "../unit/core/table/table_check.h"
-#include "../unit/core/watch/watch_check.h"
+#include "../unit/server/core/coordinate/coordinator_check.h"
+#include "../unit/server/core/member/members_check.h"
+#include "../unit/server/core/repair/repair_check.h"
+#include "../unit/server/core/table/table_check.h"
+#include "../unit/server/core/watch/watch_check.h"
 #include "oracle.h"
 #include "place.h"
 

@@ -2,7 +2,7 @@
 """Servers that know only the original's messages between servers, byte by byte.
 
 They are written here, from the original's description and PROTOCOL.md. All messages are
-unencrypted, as they are without a key. tests/unit/core/member/test_member_base.c tests the same
+unencrypted, as they are without a key. The unit test test_member_base.c tests the same
 rules in the core, and what the server must refuse.
 """
 import ipaddress

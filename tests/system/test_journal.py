@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Renewals go to the journal, which grows as long as the records unless the disk has little room.
-tests/unit/core/keep/test_checkpoint_pages.c has the lengths, and bench/wear.py the bytes."""
+tests/unit/server/core/keep/test_checkpoint_pages.c has the lengths, and bench/wear.py the bytes."""
 import kept
 import lab
 import mounts

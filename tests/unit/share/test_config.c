@@ -7,7 +7,7 @@
 #include "base/exitcode.h"
 #include "share/config.h"
 
-#include "../daemon/own_folder.h"
+#include "../server/daemon/own_folder.h"
 
 static struct console console;
 static char notes[2048];

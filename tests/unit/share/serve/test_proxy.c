@@ -8,7 +8,7 @@
 #include "base/hex.h"
 #include "folder/piece_table.h"
 
-#include "../../http/ask.h"
+#include "../../common/http/ask.h"
 
 #define SMALL 900000 /* several blocks */
 #define LARGE (PROXY_WHOLE_MAX + PIECE_MIN)

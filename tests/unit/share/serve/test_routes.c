@@ -16,7 +16,7 @@
 #include "share/serve/silence.h"
 #include "sys/clock.h"
 
-#include "../../http/ask.h"
+#include "../../common/http/ask.h"
 
 /* Hashes of a file and of a manifest that are here, of one that others have, of one that nobody
  * has, and of one for which the directory does not answer. */

@@ -3,7 +3,7 @@
 
 #include "base/err.h"
 
-#include "../../http/ask.h"
+#include "../../common/http/ask.h"
 
 static struct addr parsed(const char *text)
 {

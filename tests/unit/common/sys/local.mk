@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: BSD-2-Clause
+check_PROGRAMS += tests/unit/common/sys/all
+tests_unit_common_sys_all_LDADD = $(sys_ldadd) $(CMOCKA_LIBS)
+tests_unit_common_sys_all_SOURCES = $(unit_main) \
+	tests/unit/common/sys/test_fd.c \
+	tests/unit/common/sys/test_group.c \
+	tests/unit/common/sys/test_local_user.c \
+	tests/unit/common/sys/test_notify.c \
+	tests/unit/common/sys/test_nowait.c \
+	tests/unit/common/sys/test_own_limits.c \
+	tests/unit/common/sys/test_own_process.c \
+	tests/unit/common/sys/test_path.c \
+	tests/unit/common/sys/test_readable.c \
+	tests/unit/common/sys/test_replace.c \
+	tests/unit/common/sys/test_text_json.c \
+	tests/unit/common/sys/test_thread.c

@@ -1,6 +1,0 @@
-# SPDX-License-Identifier: BSD-2-Clause
-check_PROGRAMS += tests/unit/core/cluster/all
-tests_unit_core_cluster_all_LDADD = $(core_test_ldadd)
-tests_unit_core_cluster_all_SOURCES = $(unit_main) tests/unit/core/seal/seal_rig.c \
-	tests/unit/core/cluster/test_explain.c \
-	tests/unit/core/cluster/test_survey.c

@@ -1,7 +1,0 @@
-# SPDX-License-Identifier: BSD-2-Clause
-check_PROGRAMS += tests/unit/core/keep/all
-tests_unit_core_keep_all_LDADD = $(core_test_ldadd)
-tests_unit_core_keep_all_SOURCES = $(unit_main) tests/unit/core/keep/checkpoint_rig.h \
-	tests/unit/core/keep/test_flusher.c \
-	tests/unit/core/keep/test_checkpoint.c \
-	tests/unit/core/keep/test_checkpoint_pages.c

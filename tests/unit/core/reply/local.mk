@@ -1,5 +1,0 @@
-# SPDX-License-Identifier: BSD-2-Clause
-check_PROGRAMS += tests/unit/core/reply/all
-tests_unit_core_reply_all_LDADD = $(core_test_ldadd)
-tests_unit_core_reply_all_SOURCES = $(unit_main) $(server_rigs) \
-	tests/unit/core/reply/test_save.c
