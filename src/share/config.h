@@ -3,8 +3,8 @@
  * config: what `dht share` offers, to which networks, and at which addresses.
  *
  * The settings come from share.conf, and the command line overrides that file's lists. Both are
- * parsed by src/conf, so the same mistake gets the same message. A dht share that names no key
- * or no users takes the machine's, so that it never works in the clear by oversight.
+ * parsed by src/common/conf, so the same mistake gets the same message. A dht share that names no
+ * key or no users takes the machine's, so that it never works in the clear by oversight.
  */
 #ifndef DHT_SHARE_CONFIG_H
 #define DHT_SHARE_CONFIG_H

@@ -118,8 +118,8 @@ static const char head[] =
 	"# the order of their names. 'dht share --check' reports what is wrong in them, and\n"
 	"# 'dht share --print-config' shows the resulting settings.\n\n";
 
-/* The top-level settings of dhtd's dht.conf. tests/unit/conf/test_setting.c compares this list with
- * dhtd's own table. */
+/* The top-level settings of dhtd's dht.conf. tests/unit/common/conf/test_setting.c compares this
+ * list with dhtd's own table. */
 static const char *const dhtd_names[] = {"listen", "password", "password_file", "cluster",
 	"records", "clients", "storage", "control", "tracker", "metrics", "log", NULL};
 

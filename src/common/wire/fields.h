@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * fields: reads and writes structs by a description of their fields. Only src/wire uses it.
+ * fields: reads and writes structs by a description of their fields. Only src/common/wire uses it.
  *
  *     #define FIELDS_OF struct addr
  *     static const struct field fields[] = {BYTES(ip), NUMBER(port), {0}};

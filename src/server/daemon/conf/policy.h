@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* policy: extracts from the configuration the settings that the server's core (src/core) needs. */
+/* policy: extracts from the configuration the settings that the server's core needs. */
 #ifndef DHT_DAEMON_CONF_POLICY_H
 #define DHT_DAEMON_CONF_POLICY_H
 
