@@ -21,8 +21,8 @@ import statistics
 import sys
 import time
 
+import artifacts
 import lab
-import test_boot
 
 PAIRS = int(os.environ.get("DHT_PAIRS") or 9)
 SECONDS = int(os.environ.get("DHT_SECONDS") or 2)
@@ -177,7 +177,7 @@ def measure(machine, attack):
 def main():
     with lab.System() as machine:
         machine.start()
-        machine.install(*test_boot.debs())
+        machine.install(*artifacts.debs())
         machine.run("systemctl", "start", "dht")
         machine.run("chmod", "0666", SOCKET)
         chosen = sys.argv[1:] or [attack.__name__ for attack in ATTACKS]
@@ -193,7 +193,7 @@ def main():
 
 
 if __name__ == "__main__":
-    reason = lab.why_not() or ("" if test_boot.debs() else "no packages in DHT_DEBS")
+    reason = lab.why_not() or ("" if artifacts.debs() else "no packages in DHT_DEBS")
     if reason:
         print(f"SKIP: {reason}")
         sys.exit(77)

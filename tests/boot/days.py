@@ -13,9 +13,9 @@ import pathlib
 import sys
 import unittest
 
+import artifacts
 import debian
 import lab
-import test_boot
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "system"))
 import testbed  # noqa: E402
@@ -60,9 +60,9 @@ class Host(testbed.Machine):
 
     def install(self, again=False):
         """Installs the packages. again: as an upgrade to the next version does."""
-        self.system.install(*test_boot.debs())
+        self.system.install(*artifacts.debs())
         if again:
-            paths = [f"/var/tmp/{path.name}" for path in test_boot.debs()]
+            paths = [f"/var/tmp/{path.name}" for path in artifacts.debs()]
             self.type("apt-get", "-qy", "install", "--reinstall", *paths, seconds=120)
 
     def shut_down(self):
@@ -188,7 +188,7 @@ class Day(unittest.TestCase):
 
 
 def main(purpose="boot"):
-    if not test_boot.debs():
+    if not artifacts.debs():
         print("SKIP: no packages in DHT_DEBS")
         raise SystemExit(77)
     lab.main(purpose)

@@ -2,7 +2,10 @@
 # Not part of `make check`: these need root, packages that were built before, and some minutes.
 # tests/stages*.sh says which stage of ./check runs each.
 EXTRA_DIST += \
+	tests/boot/artifacts.py \
+	tests/boot/balanced.py \
 	tests/boot/bench_control.py \
+	tests/boot/channel_site.py \
 	tests/boot/containerfile.py \
 	tests/boot/days.py \
 	tests/boot/debian.py \
@@ -15,9 +18,11 @@ EXTRA_DIST += \
 	tests/boot/load.py \
 	tests/boot/manual.py \
 	tests/boot/namespaces.py \
+	tests/boot/new_machines.py \
 	tests/boot/origins.py \
 	tests/boot/packages.py \
 	tests/boot/releases.py \
+	tests/boot/screens.py \
 	tests/boot/swarm.py \
 	tests/boot/terminal.py \
 	tests/boot/test_application.py \
@@ -33,10 +38,10 @@ EXTRA_DIST += \
 	tests/boot/test_fleet.py \
 	tests/boot/test_follower_unit.py \
 	tests/boot/test_follower_upgrade.py \
+	tests/boot/test_hold.py \
 	tests/boot/test_image.py \
 	tests/boot/test_installed.py \
 	tests/boot/test_last_release.py \
-	tests/boot/test_hold.py \
 	tests/boot/test_load_balancer.py \
 	tests/boot/test_manual.py \
 	tests/boot/test_new_key.py \

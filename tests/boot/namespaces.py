@@ -6,10 +6,10 @@ import os
 import pathlib
 import subprocess
 
+import artifacts
 import days
 import debian
 import lab
-import test_boot
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -32,8 +32,8 @@ class Site:
         self.bed = days.new_bed(self.stack.callback)
         self.system = lab.System(purpose=purpose)
         self.stack.callback(self.system.end)
-        names = [f"/packages/{path.name}" for path in test_boot.debs(*more)]
-        self.system.prepare("dpkg", "--install", *names, binds={test_boot.DEBS: "/packages"})
+        names = [f"/packages/{path.name}" for path in artifacts.debs(*more)]
+        self.system.prepare("dpkg", "--install", *names, binds={artifacts.DEBS: "/packages"})
 
     def end(self):
         self.stack.close()

@@ -10,11 +10,11 @@ import socket
 import sys
 import threading
 
+import channel_site
 import days
 import lab
-import test_channels
 
-SOURCE, WIKI, SCRIPT = test_channels.SOURCE, "/srv/models/wiki", "/usr/local/sbin/switch-wiki"
+SOURCE, WIKI, SCRIPT = channel_site.SOURCE, "/srv/models/wiki", "/usr/local/sbin/switch-wiki"
 PUBLISH, KEEP, PAUSE = "--batch 1 --wait 30m", 3, 0.05
 SITE = """server {
     listen 80;
@@ -38,7 +38,7 @@ exit($version == 'bad' ? 1 : 0);
 UPLOAD = b"%PDF-1.4\n" + lab.random_bytes(50000)
 
 
-class Application(test_channels.Site):
+class Application(channel_site.Site):
     purpose, sections = "wiki", ("Deploying an application",)
 
     @property

@@ -8,14 +8,14 @@ import contextlib
 import json
 import threading
 
+import artifacts
+import channel_site
 import days
 import lab
 import manual
 import terminal
-import test_channels
-import test_fleet
 
-SOURCE, WEB, APP = test_channels.SOURCE, "/srv/models/web", "/srv/models/app"
+SOURCE, WEB, APP = channel_site.SOURCE, "/srv/models/web", "/srv/models/app"
 SITE = "server { listen 80; location / { %s; } }\n"
 # nginx waits a moment before each start, so that servers that restart together are down together.
 SLOW_START = """[Service]
@@ -24,7 +24,7 @@ ExecStartPre=/bin/sh -c 'sleep 1; while test -e /hold; do sleep 0.1; done'
 PROGRAM = "import part\nprint(part.VERSION)\n"
 
 
-class Batches(test_channels.Site):
+class Batches(channel_site.Site):
     purpose, sections = "web", ("Batches", "The follower")
 
     @property
@@ -133,7 +133,7 @@ class Batches(test_channels.Site):
     def test_6_the_service_outlives_its_folder_and_its_package(self):
         self.two.type("rm", "-r", WEB)
         self.new.type("apt-get", "-qy", "remove", "dht-share", seconds=lab.PATIENCE)
-        self.new.system.install(*test_fleet.member_debs())
+        self.new.system.install(*artifacts.member_debs())
         self.write("return 200 six")
         self.dht(self.first, "publish", "web", SOURCE, "--wait", "3m", "--expect", "3")
         self.assertEqual([self.answer(self.two), self.answer(self.new)], ["six"] * 2)

@@ -5,8 +5,6 @@ DHT_DEBS is the folder of the .deb files. The tests tell one story: they run in 
 names, and each starts from what the one before has left.
 """
 import json
-import os
-import pathlib
 import re
 import socket
 import sys
@@ -15,35 +13,11 @@ import time
 
 import lab
 import load
+from artifacts import PACKAGES, debs, files, left_behind
 
-DEBS = pathlib.Path(os.environ.get("DHT_DEBS") or "/nonexistent")
-PACKAGES = ("dht", "dht-client", "libdht0", "libdht-dev")
 EXPOSURE_MAX = 1.2
 RELOADS = 30
 HASH = "5ca1ab1e" * 8
-
-
-def debs(*more):
-    """The packages' files: the newest of each package. more: further packages."""
-    found = {}
-    for path in sorted(DEBS.glob("*.deb"), key=lambda path: path.stat().st_mtime):
-        found[path.name.split("_")[0]] = path
-    return [found[name] for name in (*PACKAGES, *more) if name in found]
-
-
-def files(machine):
-    """All paths in places where a package may leave something."""
-    text = machine.run("find", "/etc", "/usr", "/var/lib", "/run", "/var/cache", "/opt",
-                       "-xdev", "-path", "/run/systemd", "-prune", "-o", "-print").stdout
-    return set(text.splitlines())
-
-
-def left_behind(machine, before):
-    """The files that are there and were not before, without those that Debian itself makes."""
-    known = re.compile(r"/(var/lib/dpkg|var/lib/apt|var/lib/systemd|var/cache/(apt|debconf|"
-                       r"man|ldconfig)|etc/(passwd|group|shadow|gshadow|subuid|subgid)-?$|"
-                       r"run/(user|systemd|sudo|udev|lock|utmp|log|dbus)|etc/ld\.so)")
-    return {path for path in files(machine) - before if not known.match(path)}
 
 
 class Story(lab.BootTest):

@@ -9,13 +9,11 @@ import json
 import re
 import unittest
 
+import artifacts
 import days
 import lab
 import manual
-import test_boot
-import test_package
-import test_upgrade
-from test_follower_upgrade import make_archive
+from artifacts import make_archive
 
 PACKAGES = "dht dht-client dht-share"
 PURGE = f"dpkg --purge {PACKAGES} libdht0"
@@ -23,7 +21,7 @@ APT = "apt-get -qy install"
 # The keys are the ways to install. {0} is the folder of a version.
 INSTALL = {"debs": APT + " {0}/*.deb",
            "archive": "rm -rf dht && tar -xf {0}/*.tar.gz && dht/install",
-           "rpm": test_package.RPM + " -U {0}/*.rpm"}
+           "rpm": artifacts.RPM + " -U {0}/*.rpm"}
 # Options for a build that may have the same version number as the installed one.
 REPLACE = {"debs": " --reinstall --allow-downgrades", "archive": "", "rpm": " --force"}
 REMOVE = {"debs": f"apt-get -qy remove {PACKAGES} libdht0",
@@ -36,16 +34,16 @@ UNITS = ("dht", "dht@second", "dht-share", *(f"dht-follow@{name}" for name in CH
 SECOND_SERVER = 'listen: { address = "127.0.0.2"; };\n'
 CONFFILES = "/etc/dht/dht.conf /etc/dht/share.conf /etc/dht/client.ini"
 BINDS = {}
-needs_0_7 = unittest.skipUnless(test_upgrade.old_debs("0.7.0"), "DHT_OLD_DEBS lacks 0.7.0")
+needs_0_7 = unittest.skipUnless(artifacts.old_debs("0.7.0"), "DHT_OLD_DEBS lacks 0.7.0")
 
 
 def setUpModule():
-    folder = test_package.scratch(unittest.addModuleCleanup)
-    for version in filter(test_upgrade.old_debs, ("0.6.0", "0.7.0")):
-        make_archive(test_upgrade.OLD_DEBS / version, test_upgrade.old_debs(version),
+    folder = artifacts.scratch(unittest.addModuleCleanup)
+    for version in filter(artifacts.old_debs, ("0.6.0", "0.7.0")):
+        make_archive(artifacts.OLD_DEBS / version, artifacts.old_debs(version),
                      folder / version)
         BINDS[folder / version] = f"/srv/{version}"
-    make_archive(manual.SOURCE, test_upgrade.chosen(test_boot.debs("dht-share")), folder / "new")
+    make_archive(manual.SOURCE, artifacts.chosen(artifacts.debs("dht-share")), folder / "new")
     BINDS.update({folder / "new": NEW, manual.SOURCE / "python": "/srv/python"})
 
 
@@ -409,7 +407,7 @@ class Python(Machine):
 
 
 if __name__ == "__main__":
-    if not test_upgrade.old_debs("0.6.0"):
+    if not artifacts.old_debs("0.6.0"):
         print("SKIP: DHT_OLD_DEBS lacks the packages of 0.6.0")
         raise SystemExit(77)
     days.main("rpm")

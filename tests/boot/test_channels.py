@@ -1,79 +1,15 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A channel on booted machines with a share key, by the commands of dht-share-channels(7): the
+"""A channel on booted machines with a share key, by the commands of doc/channels.md: the
 server publishes, two members follow, and a third comes later.
 
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
 """
-import json
 import re
-import unittest
 
+import artifacts
 import days
 import lab
-import manual
-import terminal
-import test_boot
-import test_fleet
-
-SOURCE, FOLDER, UNIT = "/srv/models/next", "/srv/models/llama", "dht-follow@llama"
-SAME, SIZE = lab.random_bytes(2 << 20), 3 << 20
-# A program that reads the release. Its reload fails while /etc/broken exists.
-LLAMA = f"""[Service]
-ExecStart=/bin/sleep infinity
-ExecReload=/bin/sh -ec 'test ! -e /etc/broken; cp {FOLDER}/current/version /var/lib/loaded'
-[Install]
-WantedBy=multi-user.target
-"""
-
-
-def units_of(host):
-    return list(host.system.path("/etc/systemd/system").rglob("dht-follow*"))
-
-
-class Site(unittest.TestCase):
-    """A server that publishes, and three other machines."""
-    purpose, sections = "boot", ()
-    member_debs = staticmethod(test_fleet.member_debs)
-
-    @classmethod
-    def setUpClass(cls):
-        cls.bed = days.new_bed(cls.addClassCleanup)
-        cls.first, cls.one, cls.two, cls.new = hosts = [
-            days.Host(cls.bed, address, purpose=cls.purpose)
-            for address in ("192.0.2.11", "192.0.2.21", "192.0.2.22", "192.0.2.23")]
-
-        def prepare(host):
-            host.boot()
-            terminal.make_user(host.system)
-            host.system.install(*(test_boot.debs("dht-share") if host is cls.first
-                                   else cls.member_debs()))
-        days.at_once(prepare, hosts)
-        cls.first.type("dhtctl", "init", "192.0.2.0/24", "--encrypt", "--share", "/srv/models",
-                       seconds=lab.PATIENCE)
-        cls.variables = {"token": cls.first.type("dhtctl", "token", "--client").stdout.strip()}
-        cls.commands = manual.commands("doc/channels.md", *cls.sections)
-        cls.typed, cls.releases = set(), {}
-
-    def command(self, end):
-        """The manual's command that ends so."""
-        command, = (command for command in self.commands if command.text.endswith(end))
-        self.typed.add(command.text)
-        return command
-
-    def type(self, host, end, more="", status=0):
-        """Types the manual's command that ends so, and returns what it prints."""
-        command = self.command(end)
-        with terminal.Terminal(host.system, command.root, **self.variables) as shell:
-            got, printed = shell.type(command.text + more, seconds=2 * lab.PATIENCE)
-        self.assertEqual(got, status, f"{host.address}: {command.text}\n{printed}")
-        return printed
-
-    def row(self, host, why="", **wanted):
-        def rows():
-            run = self.one.type("dht", "-o", "json", "progress", self.variables["channel"])
-            return json.loads(run.stdout)["machines"]
-        lab.wait_for(lambda: any({**wanted, "ip": host.address}.items() <= row.items() and
-                                 why in row.get("reason", "") for row in rows()), rows)
+from channel_site import FOLDER, LLAMA, SAME, SIZE, SOURCE, UNIT, Site, units_of
 
 
 class Channels(Site):
@@ -203,7 +139,7 @@ class Channels(Site):
         self.assertEqual(units_of(self.new), [])
         self.assertIn("2 machines: 2 complete", self.type(self.two, "progress $channel"))
         self.new.type("rmdir", f"{FOLDER}/current")
-        self.new.system.install(*test_boot.debs("dht-share"))
+        self.new.system.install(*artifacts.debs("dht-share"))
         self.new.type("dhtctl", "join", "--follow", self.variables["channel"],
                       stdin=self.first.type("dhtctl", "token").stdout, seconds=lab.PATIENCE)
         self.row(self.new, state="complete", sequence=11)

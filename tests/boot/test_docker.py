@@ -13,13 +13,13 @@ import subprocess
 import tempfile
 import unittest
 
+import artifacts
 import days
 import debian
 import images
 import lab
 import manual
 import terminal
-import test_boot
 
 FIRST, SECOND = "192.0.2.11", "192.0.2.12"
 REGISTRY = "registry.example:5000"
@@ -67,7 +67,7 @@ class Docker(unittest.TestCase):
 
         def prepare(host):
             host.boot()
-            host.system.install(*test_boot.debs("dht-share"))
+            host.system.install(*artifacts.debs("dht-share"))
             terminal.make_user(host.system)
             host.system.put_tree(programs / "usr", "/usr")
             host.system.put(json.dumps(DAEMON), "/etc/docker/daemon.json")

@@ -7,11 +7,12 @@ DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order
 import json
 import unittest
 
+import artifacts
 import days
 import lab
 import manual
 import terminal
-import test_boot
+from artifacts import member_debs
 
 FOLDER = "/srv/models/release"
 KNOWN = "/var/lib/dht-share/servers"
@@ -33,11 +34,6 @@ def documented(part):
     command = next(command.text for command in manual.commands()
                    if part in command.text and "--share" in command.text)
     return command.removesuffix(" --follow llama@KEY")
-
-
-def member_debs():
-    return [path for path in test_boot.debs("dht-share")
-            if path.name.split("_")[0] in ("dht-client", "dht-share", "libdht0")]
 
 
 class Fleet(unittest.TestCase):
@@ -93,7 +89,7 @@ class Fleet(unittest.TestCase):
             self.assertEqual(host.status()[1]["known"], 3)
 
     def test_1_one_command_each(self):
-        Fleet.servers = self.machines((11, 12, 13), test_boot.debs("dht-share"))
+        Fleet.servers = self.machines((11, 12, 13), artifacts.debs("dht-share"))
         Fleet.members = self.machines(range(21, 26), member_debs())
         self.type(self.servers[0], "dhtctl init")
         token = self.token_of()
@@ -133,7 +129,7 @@ class Fleet(unittest.TestCase):
     def test_4_each_server_is_replaced(self):
         """One member is off meanwhile for the second. The third server dies without a drain."""
         sleeper = self.members[-1]
-        for turn, new in enumerate(self.machines((14, 15, 16), test_boot.debs("dht-share"))):
+        for turn, new in enumerate(self.machines((14, 15, 16), artifacts.debs("dht-share"))):
             if turn == 1:
                 sleeper.shut_down()
             self.type(new, "dhtctl join", self.token_of())

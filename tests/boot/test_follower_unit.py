@@ -5,9 +5,9 @@ DHT_DEBS is the folder of the .deb files.
 """
 import unittest
 
+import artifacts
 import days
 import lab
-import test_boot
 
 SOURCE, FOLDER, UNIT = "/srv/models/next", "/srv/models/app", "dht-follow@app"
 DROP_INS = f"/etc/systemd/system/{UNIT}.service.d"
@@ -21,7 +21,7 @@ class Unit(unittest.TestCase):
     def setUpClass(cls):
         cls.host = host = days.Host(days.new_bed(cls.addClassCleanup), "192.0.2.11")
         host.boot()
-        host.system.install(*test_boot.debs("dht-share"))
+        host.system.install(*artifacts.debs("dht-share"))
         host.type("dhtctl", "init", days.NETWORK, "--encrypt", "--share", "/srv/models",
                   seconds=lab.PATIENCE)
         host.system.put("1", f"{SOURCE}/version")

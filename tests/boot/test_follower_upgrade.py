@@ -6,17 +6,13 @@ DHT_OLD_DEBS has these versions' .deb files, and the source of 0.6.0 in a folder
 DHT_DEBS has the new .deb files. The tests tell one story, in the order of their names.
 """
 import json
-import shutil
 import unittest
 
+import artifacts
 import days
 import lab
 import manual
-import test_boot
-import test_fleet
-import test_package
-import test_upgrade
-from test_package import here
+from artifacts import here, make_archive
 
 SOURCE, MODELS = "/srv/models/next", "/srv/models"
 # A channel with a command, and one without, in a folder whose name systemd's syntax has to quote.
@@ -30,15 +26,7 @@ def drop_ins(name):
 
 
 def old_member_debs(version):
-    return [path for path in test_upgrade.old_debs(version) if not path.name.startswith("dht_")]
-
-
-def make_archive(source, debs, folder):
-    folder.mkdir()
-    for path in debs:
-        shutil.copy(path, folder)
-    here(source / "archive/make", folder, folder)
-    return test_package.archive(folder)
+    return [path for path in artifacts.old_debs(version) if not path.name.startswith("dht_")]
 
 
 def install_archive(host, archive):
@@ -50,13 +38,13 @@ def install_archive(host, archive):
 class Upgrade(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.scratch = test_package.scratch(cls.addClassCleanup)
+        cls.scratch = artifacts.scratch(cls.addClassCleanup)
         cls.bed = days.new_bed(cls.addClassCleanup)
         cls.first, cls.new, *cls.followers = hosts = [
             days.Host(cls.bed, f"192.0.2.{number}") for number in range(11, 17)]
         cls.apt_5, cls.apt_6, cls.archive_5, cls.archive_6 = cls.followers
         days.at_once(days.Host.boot, hosts)
-        cls.first.system.install(*test_boot.debs("dht-share"))
+        cls.first.system.install(*artifacts.debs("dht-share"))
         cls.first.type("dhtctl", "init", days.NETWORK, "--encrypt", "--share", MODELS,
                        seconds=lab.PATIENCE)
         cls.token = cls.first.type("dhtctl", "token", "--client").stdout.strip()
@@ -94,17 +82,17 @@ class Upgrade(unittest.TestCase):
                               (self.archive_5, "0.5.0")):
             host.system.install(*old_member_debs(version))
         install_archive(self.archive_6, make_archive(
-            test_upgrade.OLD_DEBS / "0.6.0", test_upgrade.old_debs("0.6.0"), self.scratch / "old"))
+            artifacts.OLD_DEBS / "0.6.0", artifacts.old_debs("0.6.0"), self.scratch / "old"))
         days.at_once(self.set_up, self.followers)
         for host in self.followers:
             host.until("test", "-s", f"{FOLDERS['run']}/ran", seconds=lab.PATIENCE)
         self.publish(2, "--wait", "3m", "--expect", "4")
 
     def test_2_the_upgrade(self):
-        archive = make_archive(manual.SOURCE, test_upgrade.chosen(test_boot.debs("dht-share")),
+        archive = make_archive(manual.SOURCE, artifacts.chosen(artifacts.debs("dht-share")),
                                self.scratch / "new")
         for host in (self.apt_5, self.apt_6, self.archive_5):
-            for path in test_fleet.member_debs():
+            for path in artifacts.member_debs():
                 host.system.put(path, f"/var/tmp/new/{path.name}")
         for host in (self.apt_5, self.apt_6):
             host.type("sh", "-c", "apt-get -qy install --reinstall /var/tmp/new/*",
@@ -133,7 +121,7 @@ class Upgrade(unittest.TestCase):
 
     def test_4_a_new_machine_gets_the_key_with_the_publisher_off(self):
         self.first.type("systemctl", "stop", "dht-share")
-        self.new.system.install(*test_fleet.member_debs())
+        self.new.system.install(*artifacts.member_debs())
         self.set_up(self.new)
         for folder in FOLDERS.values():
             self.new.until("test", "-e", f"{folder}/current", seconds=lab.PATIENCE)
@@ -151,7 +139,7 @@ class Upgrade(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not (test_upgrade.old_debs("0.5.0") and test_upgrade.old_debs("0.6.0")):
+    if not (artifacts.old_debs("0.5.0") and artifacts.old_debs("0.6.0")):
         print("SKIP: DHT_OLD_DEBS lacks the packages of 0.5.0 or 0.6.0")
         raise SystemExit(77)
     days.main()

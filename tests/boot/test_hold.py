@@ -8,19 +8,18 @@ tests tell one story, in the order of their names.
 """
 import re
 
+import artifacts
+import balanced
 import days
 import lab
 import releases
-import test_fleet
-import test_last_release
-import test_load_balancer
-from test_load_balancer import OUTAGE, PUBLISH, ROLLBACK, SOURCE, Job
+from balanced import OUTAGE, PUBLISH, ROLLBACK, SOURCE, Job
 
 KEY, DRAIN = "/root/.config/dht/signing.key", "/var/lib/nginx/drain"
 CONTINUE, ABORT = (f"--{verb} $held --batch 1 --wait 30m" for verb in ("continue", "abort"))
 
 
-class Hold(test_load_balancer.Balanced):
+class Hold(balanced.Balanced):
     sections = ("Behind a load balancer", "Holding a release")
 
     def is_down(self, host):
@@ -29,7 +28,7 @@ class Hold(test_load_balancer.Balanced):
     def set_up_second_publisher(self):
         host = days.Host(self.bed, "192.0.2.12")
         host.boot()
-        host.system.install(*test_fleet.member_debs())
+        host.system.install(*artifacts.member_debs())
         host.type("dht", "join", "--share", "/srv/models", stdin=self.variables["token"])
         host.system.put(self.first.system.path(KEY).read_text(), KEY, mode=0o600)
         return host
@@ -116,7 +115,7 @@ class Hold(test_load_balancer.Balanced):
 class HoldWithOlderFollowers(Hold):
     @staticmethod
     def member_debs():
-        debs = test_last_release.debs_in(test_last_release.OLD_DEBS, releases.LAST)
+        debs = artifacts.debs_in(artifacts.OLD_DEBS, releases.LAST)
         return [path for path in debs if not path.name.startswith("dht_")]
 
 

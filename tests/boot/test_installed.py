@@ -10,9 +10,9 @@ import re
 import subprocess
 import unittest
 
+import artifacts
 import days
 import lab
-import test_boot
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 TREE, MODELS = "/usr/src/dht", "/srv/models"
@@ -34,7 +34,7 @@ class Installed(unittest.TestCase):
         cls.get_the_source(cls.host.system)
         for host in hosts:
             host.boot()
-            host.system.install(*test_boot.debs("dht-share"))
+            host.system.install(*artifacts.debs("dht-share"))
         cls.host.system.put("weights", f"{MODELS}/next/weights")
         cls.type("dht", "put", "--file", "/etc/os-release", "--ip", "192.0.2.7", "--ttl", "2h")
         said = cls.type("dhtctl", "init", days.NETWORK, "--encrypt", "--share", MODELS)

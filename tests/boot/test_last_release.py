@@ -6,27 +6,21 @@ that is upgraded at noon, and on one that is downgraded. Each difference must be
 DHT_DEBS is the folder of this build's .deb files, and DHT_OLD_DEBS that of the last release's.
 """
 import contextlib
-import os
 import pathlib
 import re
 import unittest
 
+import artifacts
 import days
 import origins
 import releases
-import test_boot
 import user_day
+from artifacts import OLD_DEBS, debs_in
 
 HERE = pathlib.Path(__file__).resolve().parent
 UPGRADING = HERE.parents[1] / "doc/upgrading.md"
 QUOTE = "UPGRADING: "
-OLD_DEBS = pathlib.Path(os.environ.get("DHT_OLD_DEBS") or "/nonexistent")
-PACKAGES = ("dht", "dht-client", "dht-share", "libdht0")
 AFTERNOON = ("noon: ", "release 2: ", "rollback: ")
-
-
-def debs_in(folder, version="*"):
-    return [path for name in PACKAGES for path in folder.glob(f"{name}_{version}_*.deb")]
 
 
 def observe(first, second):
@@ -116,7 +110,7 @@ class Rules(unittest.TestCase):
 
 class TheDay(unittest.TestCase):
     def test_each_difference_is_documented(self):
-        old, new = debs_in(OLD_DEBS, releases.LAST), debs_in(test_boot.DEBS)
+        old, new = debs_in(OLD_DEBS, releases.LAST), debs_in(artifacts.DEBS)
         seen = days.at_once(lambda debs: observe(*debs),
                             ((old, old), (new, new), (old, new), (new, old)))
         lines = differences(*seen)

@@ -14,12 +14,12 @@ import re
 import time
 import unittest
 
+import artifacts
 import days
 import debian
 import lab
 import manual
 import terminal
-import test_boot
 
 # The client's machine later becomes the new server, and has both addresses.
 CLIENT, FIRST, OLD, LAST, NEW = (f"192.0.2.{number}" for number in (7, 11, 12, 13, 14))
@@ -105,7 +105,7 @@ class Manual(unittest.TestCase):
         """A Debian with the packages, and a firewall."""
         host.boot()
         terminal.make_user(host.system)
-        host.system.install(*test_boot.debs("dht-share"))
+        host.system.install(*artifacts.debs("dht-share"))
         host.type("nft", "-f", "/etc/nftables.conf")
         host.type("nft", "-f", "-", stdin=FIREWALL)
 

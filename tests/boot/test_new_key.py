@@ -5,14 +5,14 @@ DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order
 """
 import re
 
+import channel_site
 import days
 import lab
 import manual
-import test_channels
-from test_channels import FOLDER, LLAMA, SAME, SOURCE
+from channel_site import FOLDER, LLAMA, SAME, SOURCE
 
 
-class NewKey(test_channels.Site):
+class NewKey(channel_site.Site):
     sections = ("Moving to another key",)
 
     def publish(self, version, *options):
@@ -77,7 +77,7 @@ class NewKey(test_channels.Site):
         run = self.new.type("dht", "join", "--follow", old, "--follow",
                             old.replace("llama", "other"), stdin=token, check=False)
         self.assertIn("/srv/models/other", run.stderr)
-        self.assertEqual((test_channels.units_of(self.new), self.obeying()), ([], set()))
+        self.assertEqual((channel_site.units_of(self.new), self.obeying()), ([], set()))
 
 
 if __name__ == "__main__":

@@ -11,53 +11,30 @@ import os
 import pathlib
 import re
 import shutil
-import subprocess
-import tempfile
 import unittest
 
+import artifacts
 import days
 import debian
 import lab
 import manual
 import terminal
-import test_boot
+from artifacts import DEBS, RPM, archive, here, scratch
 
-MADE = test_boot.DEBS
 FOLDER, CURRENT = "/srv/models/next", "/srv/models/llama/current"
 FOLLOWER = "dht-follow@llama"
 UNITS = ("dht", "dht-share", FOLLOWER)
 PATH = f"{lab.ENVIRONMENT['PATH']}:/opt/bin"  # as on systems with a read-only /usr
 GLIBC = r"/(ld-linux[\w-]*|lib(c|dl|m|pthread|resolv|rt))\.so"
-# Debian's rpm does not know what apt has installed.
-RPM = "rpm --nodeps"
 NEW = "# new in this version\n"
 COMMANDS_MAX = 8
 # Its unit is active before its rules are. A request waits for them.
 START_FIREWALLD = "systemctl start firewalld && firewall-cmd --reload"
 
 
-def archive(folder=MADE):
-    path, = folder.glob("dht-*.tar.gz")
-    return path
-
-
-def rpm(folder=MADE):
+def rpm(folder=DEBS):
     path, = folder.glob("dht-*.rpm")
     return path
-
-
-def here(*command, **more):
-    """Runs a command on this machine, and returns all that it prints."""
-    run = subprocess.run(list(map(str, command)), text=True, stdout=subprocess.PIPE,
-                         stderr=subprocess.STDOUT, timeout=lab.BOOT, **more)
-    assert run.returncode == 0, f"{command} ended with {run.returncode}:\n{run.stdout}"
-    return run.stdout
-
-
-def scratch(add_cleanup):
-    folder = pathlib.Path(tempfile.mkdtemp(prefix="dht-package-"))
-    add_cleanup(shutil.rmtree, folder)
-    return folder
 
 
 def commands(document, section):
@@ -84,7 +61,7 @@ class Host(days.Host):
         assert ended == status, f"{self.address}: {text}: status {ended}\n{printed}"
         return printed
 
-    def receive(self, folder=MADE):
+    def receive(self, folder=DEBS):
         """Gets the files of one version. What was unpacked before stays."""
         self.enter("rm -f dht-*")
         for path in (archive(folder), rpm(folder)):
@@ -113,7 +90,7 @@ def next_version(folder):
     """Makes the archive and the rpm of a later version, in which the defaults of two files of
     settings and a unit are new, and a page of the manual is gone."""
     for name in ("dht", "dht-client", "dht-share", "libdht0"):
-        path, = MADE.glob(f"{name}_*.deb")
+        path, = DEBS.glob(f"{name}_*.deb")
         tree = folder / name
         here("dpkg-deb", "--raw-extract", path, tree)
         here("sed", "-i", "s/^Version: .*/&.1/", tree / "DEBIAN/control")
@@ -330,7 +307,7 @@ class Refusals(unittest.TestCase):
 
     def test_the_debian_packages(self):
         host = self.host("bookworm", "boot")
-        host.system.install(*test_boot.debs("dht-share"))
+        host.system.install(*artifacts.debs("dht-share"))
         self.refuses(host, "the Debian package dht is installed")
         before = host.main_pids()
         host.enter("dht/install --remove")
@@ -445,21 +422,21 @@ class Files(unittest.TestCase):
         cls.top = cls.root / "dht"
 
     def test_the_checksums(self):
-        here("sha256sum", "--check", "SHA256SUMS", cwd=MADE)
-        self.assertEqual(set((MADE / "SHA256SUMS").read_text().split()[1::2]),
-                         {path.name for path in MADE.iterdir()} - {"SHA256SUMS"})
+        here("sha256sum", "--check", "SHA256SUMS", cwd=DEBS)
+        self.assertEqual(set((DEBS / "SHA256SUMS").read_text().split()[1::2]),
+                         {path.name for path in DEBS.iterdir()} - {"SHA256SUMS"})
 
     def test_the_source_and_the_debug_symbols_are_there(self):
-        source, = MADE.glob("dht-*.tar.xz")
+        source, = DEBS.glob("dht-*.tar.xz")
         self.assertRegex(here("tar", "-tf", source), r"(?m)^dht-[^/]+/configure$")
-        self.assertEqual({path.name.split("-dbgsym")[0] for path in MADE.glob("*-dbgsym_*.deb")},
+        self.assertEqual({path.name.split("-dbgsym")[0] for path in DEBS.glob("*-dbgsym_*.deb")},
                          {"dht", "dht-client", "dht-share", "libdht0"})
 
     def test_the_checksums_of_other_files_are_not_replaced(self):
         sums = scratch(self.addCleanup) / "SHA256SUMS"
         sums.write_text(f"{'0' * 64}  other.tar.gz\n")
         with self.assertRaisesRegex(AssertionError, "lists other files"):
-            here(manual.SOURCE / "package", sums.parent, env={**os.environ, "DHT_DEBS": str(MADE)})
+            here(manual.SOURCE / "package", sums.parent, env={**os.environ, "DHT_DEBS": str(DEBS)})
         self.assertIn("other.tar.gz", sums.read_text())
 
     def test_the_rpm_has_the_same_files(self):
@@ -493,7 +470,7 @@ class Files(unittest.TestCase):
             f'Dir::State::lists "{apt}/lists"; Dir::Cache "{apt}";\n')
         env = {**os.environ, "APT_CONFIG": str(apt / "conf")}
         here("apt-get", "update", env=env)
-        self.assertRegex(here(manual.SOURCE / "archive/make", MADE, apt / "out", env=env),
+        self.assertRegex(here(manual.SOURCE / "archive/make", DEBS, apt / "out", env=env),
                          r"\Awarning: libinih1 \S+ has an update to 999: .*\n\Z")
         for made in (archive, rpm):
             self.assertTrue(made(apt / "out").read_bytes() == made().read_bytes(), "reproducible")

@@ -10,12 +10,12 @@ import hashlib
 import re
 import unittest
 
+import artifacts
 import days
 import lab
 import manual
+import screens
 import terminal
-import test_boot
-import test_tutorial
 
 FOLDER, CURRENT = "/srv/models/next", "/srv/models/llama/current"
 FILES = {"weights": bytes(range(256)) * 20000, "config.json": b"{}\n", "tokens/words": b"a b c\n"}
@@ -80,7 +80,7 @@ class Readme(unittest.TestCase):
         return printed
 
     def check_output(self, command, printed):
-        self.assertTrue(test_tutorial.matches(map(self.filled_in, command.shown), printed),
+        self.assertTrue(screens.matches(map(self.filled_in, command.shown), printed),
                         f"{command.text}\n{printed}")
 
     def type_and_compare(self, command, *hosts):
@@ -110,7 +110,7 @@ class Readme(unittest.TestCase):
 
         def install(host):
             terminal.make_user(host.system)
-            for path in test_boot.debs("dht-share"):
+            for path in artifacts.debs("dht-share"):
                 host.system.put(path, f"/root/build-package/{path.name}")
             self.type(host, text)
             self.assertIn("127.0.0.1:8470", self.type(host, "dht ping", root=False))
@@ -205,7 +205,7 @@ class Readme(unittest.TestCase):
     def test_09_a_machine_that_is_no_server(self):
         """The copies are made as scp would, from the folder above the tree."""
         *patterns, target = self.take("scp ").text.split()[1:]
-        paths = [path for pattern in patterns for path in test_boot.debs("dht-share")
+        paths = [path for pattern in patterns for path in artifacts.debs("dht-share")
                  if path.match(pattern.removeprefix("../"))]
         self.assertEqual(len(paths), len(patterns))
         terminal.make_user(self.member.system)

@@ -8,12 +8,12 @@ import hashlib
 import re
 import unittest
 
+import artifacts
 import days
 import images
 import lab
 import manual
 import terminal
-import test_boot
 
 FIRST, SECOND = "192.0.2.11", "192.0.2.12"
 NOBODY = "192.0.2.99"
@@ -37,7 +37,7 @@ class Recipes(unittest.TestCase):
     def prepare(host):
         """A Debian with dht's packages. An image is unpacked where overlayfs can be."""
         host.boot()
-        host.system.install(*test_boot.debs("dht-share"))
+        host.system.install(*artifacts.debs("dht-share"))
         terminal.make_user(host.system)
         host.type("mount", "-t", "tmpfs", "tmpfs", "/var/lib/containerd")
         host.type("systemctl", "restart", "containerd")

@@ -15,10 +15,10 @@ import re
 import sys
 import time
 
+import artifacts
 import lab
 import load
 import statefile  # lab.py has put its folder into the path
-import test_boot
 
 RESTARTS = int(os.environ.get("DHT_RESTARTS") or 5)
 RECORDS = int(os.environ.get("DHT_RECORDS") or 10000)
@@ -55,7 +55,7 @@ class Restart(lab.BootTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.system.install(*test_boot.debs())
+        cls.system.install(*artifacts.debs())
         cls.system.put('records: { max_ttl = "2d"; };\n', "/etc/dht/dht.conf.d/50-test.conf")
         cls.system.run("systemctl", "restart", "dht")
         cls.system.put(KEYS, "/root/keys.py")
@@ -119,7 +119,7 @@ class Restart(lab.BootTest):
 
     def test_2_an_upgrade_under_load(self):
         pid = self.system.pid_of("dht")
-        package = next(path for path in test_boot.debs() if path.name.startswith("dht_"))
+        package = next(path for path in artifacts.debs() if path.name.startswith("dht_"))
         with load.Steady(self.system, RATE, RECORDS) as clients:
             time.sleep(1)
             self.system.run("dpkg", "-i", f"/var/tmp/{package.name}", seconds=60)
@@ -223,7 +223,7 @@ class Restart(lab.BootTest):
 
 
 if __name__ == "__main__":
-    if not test_boot.debs():
+    if not artifacts.debs():
         print("SKIP: no packages in DHT_DEBS")
         sys.exit(77)
     lab.main()

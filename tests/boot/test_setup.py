@@ -7,21 +7,15 @@ DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order
 """
 import hashlib
 import json
-import unittest
 
 import days
 import lab
 import manual
 import terminal
-import test_boot
+from new_machines import CLIENT, KEY, MODEL, NETWORK, UNITS, Machines
 
-NETWORK = "192.0.2.0/24"
-MODEL = lab.random_bytes(5_120_000)
-SUM = hashlib.sha256(MODEL).hexdigest()
-KEY, CLIENT = "/etc/dht/cluster.key", "/etc/dht/client.ini.d/20-cluster.ini"
 CLIENT_INI = "/etc/dht/client.ini"
 SERVER, SHARE = (f"/etc/dht/{name}.conf.d/20-cluster.conf" for name in ("dht", "share"))
-UNITS = ("dht", "dht-share")
 FIREWALL = """add table inet closed
 add chain inet closed input {{ type filter hook input priority 0; }}
 add rule inet closed input {} drop
@@ -49,40 +43,6 @@ def state(host):
 def untouched(host):
     """What stays the same if nothing is even restarted."""
     return files(host), units(host, "InvocationID")
-
-
-class Machines(unittest.TestCase):
-    addresses = days.ADDRESSES
-
-    @classmethod
-    def setUpClass(cls):
-        cls.bed = days.new_bed(cls.addClassCleanup)
-        cls.hosts = [days.Host(cls.bed, address) for address in cls.addresses]
-        days.at_once(cls.prepare, cls.hosts)
-        cls.first, cls.second, cls.third = cls.hosts
-
-    @staticmethod
-    def debs():
-        return test_boot.debs("dht-share")
-
-    @classmethod
-    def prepare(cls, host):
-        host.boot()
-        terminal.make_user(host.system)
-        host.system.install(*cls.debs())
-
-    def is_cluster(self, *hosts):
-        for host in hosts:
-            host.type("dhtctl", "wait", "--healthy", "--members", len(hosts), seconds=lab.PATIENCE)
-            self.assertEqual(host.status()[1]["known"], len(hosts))
-
-    def fetches(self, host):
-        def fetched():
-            return host.type("dht", "fetch", f"sha256:{SUM}", "-o", "/var/tmp/got", user="user",
-                             check=False).returncode == 0
-        lab.wait_for(fetched, f"the file at {host.address}")  # once the service has read it
-        self.assertEqual(host.system.path("/var/tmp/got").read_bytes(), MODEL)
-        host.type("rm", "/var/tmp/got")
 
 
 class ByTheFile(Machines):

@@ -8,11 +8,11 @@ import re
 import sys
 import unittest
 
+import artifacts
 import days
 import lab
 import manual
 import terminal
-import test_boot
 
 FIRST, SECOND = "192.0.2.11", "192.0.2.12"
 EXPOSURE_MAX = 1.5
@@ -31,7 +31,7 @@ class Share(unittest.TestCase):
         cls.first, cls.second = hosts = [days.Host(cls.bed, address)
                                          for address in (FIRST, SECOND)]
         days.at_once(cls.prepare, hosts)
-        cls.before = test_boot.files(cls.second.system)
+        cls.before = artifacts.files(cls.second.system)
         days.at_once(cls.install, hosts)
         cls.first.system.put(MODEL, "/srv/models/model.bin")
         cls.commands = manual.commands("dht-share.1")
@@ -43,7 +43,7 @@ class Share(unittest.TestCase):
 
     @staticmethod
     def install(host):
-        host.system.install(*test_boot.debs("dht-share"))
+        host.system.install(*artifacts.debs("dht-share"))
 
     def follow(self, part, then=()):
         """Types the manual's next command, which has this part. Returns what it prints."""
@@ -182,8 +182,8 @@ class Share(unittest.TestCase):
         for kind in ("passwd", "group"):
             self.assertNotEqual(second.type("getent", kind, "_dht-share", check=False).returncode,
                                 0)
-        second.type("apt-get", "-qy", "purge", *test_boot.PACKAGES, seconds=120)
-        left = test_boot.left_behind(second.system, self.before)
+        second.type("apt-get", "-qy", "purge", *artifacts.PACKAGES, seconds=120)
+        left = artifacts.left_behind(second.system, self.before)
         self.assertEqual({path for path in left if not path.startswith(terminal.HOME)}, set())
 
 

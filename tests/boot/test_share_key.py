@@ -8,12 +8,11 @@ import hashlib
 import re
 import unittest
 
+import artifacts
 import days
 import lab
 import manual
 import terminal
-import test_boot
-import test_fleet
 
 KEY, PAGE = "/etc/dht/share.key", "doc/security.md"
 MODEL = lab.random_bytes(3 << 20)
@@ -24,8 +23,8 @@ class ShareKey(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.bed = days.new_bed(cls.addClassCleanup)
-        debs = {"192.0.2.11": test_boot.debs("dht-share"), "192.0.2.12": test_boot.debs(),
-                "192.0.2.21": test_fleet.member_debs()}
+        debs = {"192.0.2.11": artifacts.debs("dht-share"), "192.0.2.12": artifacts.debs(),
+                "192.0.2.21": artifacts.member_debs()}
         cls.first, cls.bare, cls.member = hosts = [
             days.Host(cls.bed, address) for address in debs]
 
@@ -104,7 +103,7 @@ class ShareKey(unittest.TestCase):
         self.assertIn("only root may read", run.stderr)
 
     def test_3_dht_share_comes_later(self):
-        self.bare.system.install(*test_boot.debs("dht-share"))
+        self.bare.system.install(*artifacts.debs("dht-share"))
         self.assertNotEqual(self.bare.system.show("dht-share", "ActiveState")["ActiveState"],
                             "active")
         self.join(self.bare, "dhtctl", self.first.type("dhtctl", "token").stdout)

@@ -2,8 +2,8 @@
 """The shortest life of the package in a booted Debian: install, start, look, stop, reboot."""
 import json
 
+import artifacts
 import lab
-import test_boot
 
 HASH = "5ca1ab1e" * 8
 
@@ -16,7 +16,7 @@ class Smoke(lab.BootTest):
         return self.system.show("dht", "ActiveState")["ActiveState"]
 
     def test_a_record_outlives_a_shutdown_and_a_reboot(self):
-        self.system.install(*test_boot.debs())
+        self.system.install(*artifacts.debs())
         self.system.run("systemctl", "stop", "dht")
         self.system.run("systemctl", "start", "dht")
         self.assertEqual(self.answer("dhtctl", "peers"), {"peers": []})

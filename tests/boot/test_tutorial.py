@@ -7,28 +7,12 @@ DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order
 import re
 import unittest
 
+import artifacts
 import days
 import lab
 import manual
 import terminal
-import test_boot
-
-# Tokens, dates, ages, and which of the web machines is meant, as either may be the canary.
-VARIES = re.compile(r"\bdhtc?1\.\S+|\b\d{4}-\S+Z|\b\d+[ms]( \d+s)? ago|(?<=192\.0\.2\.2)[12]")
-WAITING = r"(?m)^\w+: waiting .*\n"  # said by a command that takes more than a second
-CLEAR_SCREEN = "\x1b[H\x1b[J"
-
-
-def words(text):
-    """The page breaks long lines, so only the words are compared."""
-    return manual.masked(" ".join(VARIES.sub("*", re.sub(WAITING, "", text)).split()))
-
-
-def matches(shown, printed):
-    """Whether the page shows what stays on the screen."""
-    parts = re.split(r"(?m)^\.\.\.$", "\n".join(shown))
-    return re.fullmatch(".*".join(re.escape(words(part)) for part in parts),
-                        words(printed.split(CLEAR_SCREEN)[-1]))
+from screens import matches
 
 
 class Tutorial(unittest.TestCase):
@@ -38,7 +22,7 @@ class Tutorial(unittest.TestCase):
         cls.hosts = hosts = [days.Host(cls.bed, f"192.0.2.{number}") for number in (11, 20, 21, 22)]
         days.at_once(days.Host.boot, hosts)
         for host in hosts:
-            for path in test_boot.debs("dht-share"):
+            for path in artifacts.debs("dht-share"):
                 host.system.put(path, f"/tmp/{path.name}")
         # The reader keeps one shell on each machine, which holds his variables.
         cls.server, cls.ci, *cls.webs = shells = [terminal.Terminal(host.system) for host in hosts]

@@ -6,30 +6,20 @@ DHT_OLD_DEBS is the folder of these versions' .deb files, and DHT_DEBS that of t
 """
 import hashlib
 import json
-import os
 import pathlib
 import subprocess
 import tempfile
 import unittest
 
+import artifacts
 import days
 import lab
-import test_boot
-import test_setup
+import new_machines
+from artifacts import OLD_DEBS, RUNTIME_PACKAGES, chosen, old_debs
 
-OLD_DEBS = pathlib.Path(os.environ.get("DHT_OLD_DEBS") or "/nonexistent")
-PACKAGES = ("dht", "dht-client", "dht-share", "libdht0")
 CLIENT = "/etc/dht/client.ini"
 MODELS = "/srv/models"
 RECORDS = [hashlib.sha256(b"%d" % number).hexdigest() for number in range(1000)]
-
-
-def chosen(paths):
-    return [path for path in paths if path.name.split("_")[0] in PACKAGES]
-
-
-def old_debs(version):
-    return chosen(OLD_DEBS.glob(f"*_{version}_*.deb"))
 
 
 def with_other_client_ini(deb, folder):
@@ -42,7 +32,7 @@ def with_other_client_ini(deb, folder):
     return changed
 
 
-class Upgrade(test_setup.Machines):
+class Upgrade(new_machines.Machines):
     def upgrade(self, host, debs):
         """There is no input, so dpkg fails if it has a question."""
         for path in debs:
@@ -50,7 +40,8 @@ class Upgrade(test_setup.Machines):
         said = host.type("apt-get", "-qy", "install", "--reinstall",
                          *(f"/var/tmp/new/{path.name}" for path in debs), seconds=lab.PATIENCE)
         self.assertNotIn("Configuration file", said.stdout + said.stderr)
-        self.assertNotIn("/etc/", host.type("dpkg", "--verify", *PACKAGES, check=False).stdout)
+        changed = host.type("dpkg", "--verify", *RUNTIME_PACKAGES, check=False).stdout
+        self.assertNotIn("/etc/", changed)
         self.assertEqual(host.type("sh", "-c", "ls -d /etc/dht/client*").stdout.split(),
                          [CLIENT, f"{CLIENT}.d"])
 
@@ -87,10 +78,10 @@ class RunningFleet(Upgrade):
 
         def services():
             return {host.system.show(unit, "InvocationID")["InvocationID"]
-                    for unit in test_setup.UNITS}
+                    for unit in new_machines.UNITS}
 
         files, started = own_files(), services()
-        self.upgrade(host, chosen(test_boot.debs("dht-share")))
+        self.upgrade(host, chosen(artifacts.debs("dht-share")))
         self.assertEqual(own_files(), files)
         self.assertFalse(services() & started)
         self.assertNotIn("0.4.0", host.type("dht-share", "--version").stdout)
@@ -98,8 +89,8 @@ class RunningFleet(Upgrade):
         self.assertEqual(host.found(RECORDS), set(RECORDS[1:]))
 
     def test_1_the_old_version_is_at_work(self):
-        self.first.system.put(test_setup.MODEL, f"{MODELS}/model.bin")
-        printed = self.first.type("dhtctl", "init", test_setup.NETWORK, "--encrypt", "--share",
+        self.first.system.put(new_machines.MODEL, f"{MODELS}/model.bin")
+        printed = self.first.type("dhtctl", "init", new_machines.NETWORK, "--encrypt", "--share",
                                   MODELS, seconds=lab.PATIENCE).stdout
         for host in self.hosts[1:]:
             host.type("sh", "-c", printed.splitlines()[-1], seconds=lab.PATIENCE)
@@ -112,9 +103,9 @@ class RunningFleet(Upgrade):
 
     def test_2_a_running_fetch_outlasts_the_upgrade_of_both_ends(self):
         """It is stopped meanwhile, so that it cannot end before."""
-        part = self.second.system.path(f"{MODELS}/{test_setup.SUM}.part")
+        part = self.second.system.path(f"{MODELS}/{new_machines.SUM}.part")
         self.second.type("systemd-run", "--unit=fetch", "--remain-after-exit", "dht", "fetch",
-                         test_setup.SUM, "-o", f"{MODELS}/model.bin", "--limit-rate", "300K",
+                         new_machines.SUM, "-o", f"{MODELS}/model.bin", "--limit-rate", "300K",
                          "--wait", "1m")
         lab.wait_for(lambda: part.exists() and part.stat().st_size > 0, "the first bytes")
         self.second.type("systemctl", "kill", "--signal=STOP", "fetch")
@@ -126,7 +117,7 @@ class RunningFleet(Upgrade):
                      {"SubState": "running"}, "the end of the fetch")
         self.assertEqual(self.second.system.show("fetch", "Result"), {"Result": "success"})
         self.assertEqual(self.second.system.path(f"{MODELS}/model.bin").read_bytes(),
-                         test_setup.MODEL)
+                         new_machines.MODEL)
 
     def test_3_a_folder_keeps_its_hash(self):
         name = self.third.type("dht", "index", f"{MODELS}/llama").stdout.strip()
@@ -144,7 +135,7 @@ class RunningFleet(Upgrade):
         self.fetches(self.third)
         self.assertEqual(self.third.type(
             "curl", "-s", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}",
-            f"http://{self.first.address}:8480/sha256/{test_setup.SUM}").stdout, "426")
+            f"http://{self.first.address}:8480/sha256/{new_machines.SUM}").stdout, "426")
         channel = self.first.type("dht", "publish", "next", f"{MODELS}/llama").stdout.strip()
         self.third.type("dht", "follow", channel, f"{MODELS}/next", "--service")
         self.first.type("dht", "publish", "next", f"{MODELS}/llama", "--wait", "1m",
@@ -177,7 +168,7 @@ class InTheMiddleOfARelease(Upgrade):
         return host.system.path(f"{self.FOLDER}/ran").read_text().split()
 
     def test_nothing_is_lost(self):
-        printed = self.first.type("dhtctl", "init", test_setup.NETWORK, "--encrypt", "--share",
+        printed = self.first.type("dhtctl", "init", new_machines.NETWORK, "--encrypt", "--share",
                                   MODELS, seconds=lab.PATIENCE).stdout
         source, wait, followers = f"{MODELS}/next", ("--wait", "2m"), self.hosts[1:]
         channel = self.publish(source, version="1").strip()
@@ -195,7 +186,7 @@ class InTheMiddleOfARelease(Upgrade):
         self.second.type(*follow, "--limit-rate", "4K")
         self.second.until("sh", "-c", f"find {self.FOLDER} -name '*.part' -size +0 | grep .")
         for host in self.hosts:
-            self.upgrade(host, chosen(test_boot.debs("dht-share")))
+            self.upgrade(host, chosen(artifacts.debs("dht-share")))
         self.assertEqual(self.second.type("cat", f"{self.FOLDER}/current/version").stdout, "1")
         self.second.type(*follow)
         self.publish(source, *wait, "--expect", "2")
@@ -221,13 +212,13 @@ class ClientIni(Upgrade):
 
     def test_it_asks_nothing_and_the_machines_stay_in_their_cluster(self):
         first, second, third = self.hosts
-        first.system.put(test_setup.MODEL, "/srv/models/model.bin")
-        printed = first.type("dhtctl", "init", test_setup.NETWORK, "--share", "/srv/models").stdout
+        first.system.put(new_machines.MODEL, "/srv/models/model.bin")
+        printed = first.type("dhtctl", "init", new_machines.NETWORK, "--share", MODELS).stdout
         second.type("sh", "-c", printed.splitlines()[-1])
         first.type("dht", "put", "0a", "--ip", "192.0.2.7")
         self.assertIn(CLIENT, second.type("dpkg", "--verify", "dht-client", check=False).stdout)
 
-        new = chosen(test_boot.debs("dht-share"))
+        new = chosen(artifacts.debs("dht-share"))
         with tempfile.TemporaryDirectory() as folder:
             later = [with_other_client_ini(path, pathlib.Path(folder))
                      if path.name.startswith("dht-client_") else path for path in new]
@@ -236,7 +227,7 @@ class ClientIni(Upgrade):
             self.upgrade(first, later)
             self.upgrade(second, later)  # it skips a release
         self.assertIn("server = 127.0.0.1, 192.0.2.11\n",
-                      second.type("cat", test_setup.CLIENT).stdout)
+                      second.type("cat", new_machines.CLIENT).stdout)
         self.is_cluster(first, second)
         self.assertIn("set up already", second.type("sh", "-c", printed.splitlines()[-1]).stdout)
         self.fetches(second)

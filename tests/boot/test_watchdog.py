@@ -8,10 +8,10 @@ import os
 import sys
 import time
 
+import artifacts
 import freeze
 import lab
 import load
-import test_boot
 
 BUSY_S = int(os.environ.get("DHT_BUSY_S") or 20)
 GRACE_S = 2
@@ -21,7 +21,7 @@ class Watchdog(lab.BootTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.system.install(*test_boot.debs())
+        cls.system.install(*artifacts.debs())
         cls.system.run("systemctl", "start", "dht")
 
     def restarts(self):
@@ -89,7 +89,7 @@ class Watchdog(lab.BootTest):
 
 
 if __name__ == "__main__":
-    if not test_boot.debs():
+    if not artifacts.debs():
         print("SKIP: no packages in DHT_DEBS")
         sys.exit(77)
     lab.main()

@@ -2,7 +2,7 @@
 """tests/unit mirrors src: each source file has a unit test, or a reason in the list 'untested'.
 
 A module of several files (table.c, table_merge.c, …) may have one test for all.
-Each system test and each booted test belongs to a stage of ./check.
+Each system test and each booted test belongs to a stage of ./check, and nothing imports it.
 """
 import re
 
@@ -43,6 +43,9 @@ def main():
         for test in sorted((tree.SRC / "tests" / folder).glob("test_*.py")):
             if not re.search(rf"\b{test.stem}\b", text):
                 found.add(test, 1, f"no stage runs it: name it in tests/{stages}")
+    for path in tree.files(["tests", "bench"], [".py"]):
+        for name in re.findall(r"^ *(?:from|import) (test_\w+)", path.read_text(), re.M):
+            found.add(path, 1, f"it imports {name}: move what they share into a module")
     found.end(f"{len(sources)} files")
 
 

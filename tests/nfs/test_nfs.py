@@ -14,8 +14,8 @@ import time
 import lab
 import mounts
 from channels import ChannelsTest, Node, contents, write
-from test_line_small import SmallTest
-from test_releases import sha
+from file_lists import sha
+from line_members import SmallTest
 
 EXPORTS = pathlib.Path("/disk/exports")
 USER = 1234

@@ -13,7 +13,7 @@ import time
 
 import lab
 import mounts
-import test_init
+import own_machine
 import testbed
 from testbed import Process
 
@@ -143,7 +143,7 @@ class Bed(testbed.Bed):
         key = {"key_file": str(self.new_key("share"))} if has_key else {}
         # From this file a fetch learns that the service has a key, even while that is not running,
         # and which network it shares with.
-        for etc in {test_init.settings_folder(), pathlib.Path("/etc/dht")}:
+        for etc in {own_machine.settings_folder(), pathlib.Path("/etc/dht")}:
             self._make_empty(etc)
             (etc / "share.conf").write_text(lab.config_text({"share": {"to": [network], **key}}))
         self.servers = [Server(self, f"s{i}", ip) for i, ip in enumerate(self.server_ips)]

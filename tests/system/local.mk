@@ -165,8 +165,10 @@ system_tests += $(gate_tests)
 
 EXTRA_DIST += tests/system/released
 EXTRA_DIST += $(gate_tests) $(scenario_tests) $(browser_tests) $(others_tests) \
+	tests/system/bare_peer.py \
 	tests/system/batches.py \
 	tests/system/browser.py \
+	tests/system/bulk_provider.py \
 	tests/system/cases.py \
 	tests/system/channels.py \
 	tests/system/coding.py \
@@ -174,33 +176,45 @@ EXTRA_DIST += $(gate_tests) $(scenario_tests) $(browser_tests) $(others_tests) \
 	tests/system/day.py \
 	tests/system/far.py \
 	tests/system/faulty.py \
+	tests/system/file_lists.py \
 	tests/system/fleet.py \
 	tests/system/golden \
 	tests/system/isolation.py \
+	tests/system/joining.py \
 	tests/system/judge.py \
-	tests/system/network.py \
-	tests/system/pictures.py \
 	tests/system/kept.py \
-	tests/system/statefile.py \
 	tests/system/lab.py \
 	tests/system/ledger.py \
+	tests/system/line_members.py \
 	tests/system/machines.py \
-	tests/system/testbed.py \
 	tests/system/mounts.py \
 	tests/system/nemesis.py \
+	tests/system/network.py \
 	tests/system/outputs.py \
+	tests/system/own_machine.py \
+	tests/system/own_network.py \
+	tests/system/pictures.py \
 	tests/system/piece_table.py \
 	tests/system/provider.py \
+	tests/system/pulling.py \
+	tests/system/python_module.py \
 	tests/system/raw.py \
-	tests/system/renames.py \
 	tests/system/released-state-0.2.0.xz \
 	tests/system/released-state.xz \
+	tests/system/renames.py \
 	tests/system/seeded.py \
+	tests/system/share_keys.py \
+	tests/system/sharing.py \
 	tests/system/standin.py \
+	tests/system/statefile.py \
+	tests/system/testbed.py \
 	tests/system/tracker.py \
+	tests/system/tracking.py \
 	tests/system/troubles.py \
 	tests/system/tsan-suppressions \
+	tests/system/updating.py \
 	tests/system/varlink.py \
+	tests/system/web_client.py \
 	tests/system/webserver.py
 
 # What the tests of the storage need beside the programs: built by make check, run by them.

@@ -12,9 +12,9 @@ import subprocess
 import sys
 
 import lab
+import own_network
 import raw
 import seeded
-import test_own_address
 
 SERVER, HONEST, FLOOD = "198.51.100.1", "198.51.100.2", "198.51.100.66"
 NOBODYS = "203.0.113.0/24"  # nobody answers there
@@ -86,7 +86,7 @@ class Watcher:
         return []
 
 
-class Abuse(test_own_address.NetworkTest):
+class Abuse(own_network.NetworkTest):
     def watcher(self, space):
         watcher = Watcher(space)
         self.addCleanup(watcher.socket.close)

@@ -7,7 +7,7 @@ import socket
 import time
 
 import lab
-import test_line
+import line_members
 
 FILES, PAUSE_S = 5000, 30e-6
 WAKEUPS_PER_MS = 6  # four arrivals, the rest after them, and one to spare
@@ -19,7 +19,7 @@ def agent_wakeups(pid):
     return int(re.findall(r"\nvoluntary_ctxt_switches:\s*(\d+)", status)[0])
 
 
-class Arrivals(test_line.LineTest):
+class Arrivals(line_members.LineTest):
     def test_a_burst_is_read_in_batches(self):
         """The limit grows with the time that the test takes, so a slow machine passes too."""
         one, = self.machines(1)

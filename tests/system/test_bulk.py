@@ -8,68 +8,19 @@ import http.client
 import pathlib
 import socket
 import socketserver
-import subprocess
 import threading
 import time
 
 import lab
 import machines
-import provider
-import raw
 import seeded
-import test_encrypt
-import webserver
-from test_releases import ReleaseTest, contents, fill, sha
-
-
-def framed(data):
-    return len(data).to_bytes(8, "big") + data
+import share_keys
+from bulk_provider import BulkTest, Many, framed, nobody
+from file_lists import contents, fill, sha
 
 
 def bytes_read(pid):
     return int(pathlib.Path(f"/proc/{pid}/io").read_text().split()[1])
-
-
-def nobody(test):
-    how = {"user": 65534, "group": 65534, "extra_groups": []}
-    try:
-        subprocess.run([lab.DHT, "share", "--help"], check=True, capture_output=True, **how)
-    except (PermissionError, subprocess.CalledProcessError):
-        test.skipTest("this needs root, and a build that other users can run")
-    return how
-
-
-class Many(provider.Handler):
-    """Has the files of its server, and notes each request: its method and its hashes."""
-    disable_nagle_algorithm = True
-
-    def note(self, more=()):
-        names = [self.path.partition("?")[0][-64:], *more]
-        self.server.requests.append((self.command, names))
-        return [self.server.files[name] for name in names]
-
-    def do_HEAD(self):
-        data, = self.note()
-        self.head(200, len(data), ETag=f'"sha256:{sha(data)}"')
-
-    def do_GET(self):
-        if self.path.startswith("/v1/"):
-            self.reply(404)
-        else:
-            self.send_one(*self.note())
-
-    def send_one(self, data):
-        self.reply(200, data, Dht_Files="yes")
-
-    def do_POST(self):
-        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
-        if self.path.startswith("/v1/files/"):
-            self.send_many(self.note(line[:64] for line in body.splitlines()))
-        else:
-            self.reply(404)
-
-    def send_many(self, files):
-        self.reply(200, b"".join(map(framed, files)), Dht_Files="yes")
 
 
 class Single(Many):
@@ -122,28 +73,6 @@ class Gate(socketserver.BaseRequestHandler):
             back.sendto(data, self.server.directory)
             while True:
                 front.sendto(back.recv(65536), self.client_address)
-
-
-class BulkTest(ReleaseTest):
-    def release(self, count, size=2000):
-        """Makes the source and its list. With 32 KiB or more, its fetch joins a line."""
-        self.files = [seeded.data(size + at % 7) for at in range(count)]
-        fill(self.source, {f"{at:04}": data for at, data in enumerate(self.files)})
-        self.name = self.index()
-
-    def web(self, handler, files):
-        server = webserver.Server((lab.address(), 0), handler).start(self)
-        server.files, server.requests = {sha(data): data for data in files}, []
-        keys = [bytes.fromhex(name) for name in server.files]
-        for at in range(0, len(keys), 32):
-            self.asker.ask(raw.announce(raw.txid(), keys[at:at + 32], *server.server_address))
-        return server
-
-    def arrives(self):
-        run = self.fetch(self.source / "SHA256SUMS")
-        for at, data in enumerate(self.files):
-            self.assertEqual((self.target / f"{at:04}").read_bytes(), data)
-        return run
 
 
 class Providers(BulkTest):
@@ -277,7 +206,7 @@ class Machines(machines.NetworkTest):
     FILES = 600
 
     def publish(self, *keys, **settings):
-        self.origin = test_encrypt.Host(self)
+        self.origin = share_keys.Host(self)
         self.files = {f"{at % 9}/{at}": seeded.data(2000) for at in range(self.FILES)}
         fill(self.origin.shared, self.files)
         self.name = lab.dht("index", self.origin.shared).stdout.strip()
@@ -297,17 +226,17 @@ class Machines(machines.NetworkTest):
         with contextlib.suppress(ConnectionError):
             connection.sendall(f"POST /v1/files/{first} HTTP/1.0\r\nContent-Length: 66\r\n\r\n"
                                f"{second} 0".encode())
-        return test_encrypt.read_all(connection)
+        return share_keys.read_all(connection)
 
     def test_with_a_key_only_members_get_the_files(self):
-        key = test_encrypt.new_key()
+        key = share_keys.new_key()
         self.publish(key, compress=False)  # a busy machine may code a file in vain, and count it
-        self.copy(test_encrypt.Host(self).share(key))
+        self.copy(share_keys.Host(self).share(key))
         self.assertEqual(self.origin.metric('requests_total{result="here"}'), self.FILES + 1)
-        self.assertNotIn(self.files["0/0"], self.post(test_encrypt.Host(self)))
+        self.assertNotIn(self.files["0/0"], self.post(share_keys.Host(self)))
 
     def test_only_the_networks_of_share_to_get_them(self):
-        friend, stranger = test_encrypt.Host(self), test_encrypt.Host(self)
+        friend, stranger = share_keys.Host(self), share_keys.Host(self)
         others = {f"10.47.0.{at + 1}/32" for at in range(len(self.bed.spaces) + 1)}
         self.publish(to=sorted(others - {f"{stranger.ip}/32"}), upload_rate="1M")
         answer = self.post(friend)
@@ -319,9 +248,9 @@ class Machines(machines.NetworkTest):
         """It is the provider, and then the one that fetches."""
         earlier = ["sh", "-c", 'shift; exec "$0" "$@"', lab.released((0, 4)) / "dht"]
         self.publish(before=earlier)
-        self.copy(test_encrypt.Host(self))
+        self.copy(share_keys.Host(self))
         self.publish()
-        self.copy(test_encrypt.Host(self), before=earlier)
+        self.copy(share_keys.Host(self), before=earlier)
 
 
 if __name__ == "__main__":

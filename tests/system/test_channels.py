@@ -16,8 +16,8 @@ import lab
 import mounts
 import seeded
 from channels import ChannelsTest, Node, contents, write
+from line_members import CRAWL
 from machines import NEAR
-from test_line import CRAWL
 
 
 def bytes_read(pid):

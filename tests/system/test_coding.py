@@ -17,13 +17,12 @@ import lab
 import machines
 import mounts
 import seeded
-import test_encrypt
+import share_keys
+from bulk_provider import framed
 from coding import compressible
-from test_bulk import framed
-from test_line_small import SmallTest
-from test_releases import contents, fill, sha
+from file_lists import contents, fill, sha
+from line_members import CODERS_EACH, CODERS_MAX, MIB, SLOW, CodingTest
 
-MIB, SLOW, CODERS_MAX, CODERS_EACH = 1 << 20, "256K", 32, 8
 SERVED = 'dht_share_requests_total{result="here"}'
 
 
@@ -43,23 +42,6 @@ def coders(machine):
 
 def small_files():
     return {f"small/{at:03}": compressible(40_000 + at) for at in range(100)}
-
-
-class CodingTest(SmallTest):
-    SIZE = 4 * MIB
-
-    def use(self, data):
-        self.data, self.hash = data, sha(data)
-
-    def pair(self, data, **settings):
-        """Returns a machine that has the data and these settings, and one that has neither."""
-        self.use(data)
-        (holder,), (one,) = self.machines(1, data=data), self.machines(1)
-        holder.reload(**settings)
-        return holder, one
-
-    def post(self, machine, body, route="coded", name=None, **more):
-        return machine.request(f"/v1/{route}/{name or self.hash}", "POST", body, **more)
 
 
 class Savings(CodingTest):
@@ -157,8 +139,8 @@ class Lines(CodingTest):
 
 class WithKey(machines.NetworkTest):
     def test_a_release_is_compressed_and_only_for_members(self):
-        key, self.bed.program = test_encrypt.new_key(), lab.patient()
-        origin, member, stranger = (test_encrypt.Host(self) for _ in range(3))
+        key, self.bed.program = share_keys.new_key(), lab.patient()
+        origin, member, stranger = (share_keys.Host(self) for _ in range(3))
         fill(origin.shared, {**small_files(), "large": compressible(4 * MIB)})
         lab.dht("index", origin.shared)
         listed = origin.shared / "SHA256SUMS"
@@ -174,7 +156,7 @@ class WithKey(machines.NetworkTest):
             with contextlib.suppress(ConnectionError):
                 connection.sendall(f"POST /v1/{route}/{name} HTTP/1.0\r\n"
                                    f"Content-Length: {len(body)}\r\n\r\n".encode() + body)
-            self.assertNotIn(b"Dht-Coded", test_encrypt.read_all(connection))
+            self.assertNotIn(b"Dht-Coded", share_keys.read_all(connection))
 
 
 class Interruptions(CodingTest):

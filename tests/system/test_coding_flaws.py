@@ -11,10 +11,10 @@ import coding
 import lab
 import provider
 import seeded
+from bulk_provider import BulkTest, framed
 from coding import COPY, frame, instruction, response
+from file_lists import sha
 from piece_table import PIECE, damaged, table_of
-from test_bulk import BulkTest, framed
-from test_releases import sha
 
 SAMPLE_S = 0.06  # a fetch measures the link for a little less
 

@@ -114,6 +114,9 @@ class Container:
 class ContainerTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
+        if "DHT_IMAGE_ROOT" in os.environ:  # from tests/boot/test_image.py
+            cls.image = pathlib.Path(os.environ["DHT_IMAGE_ROOT"])
+            return
         cls.image = pathlib.Path(tempfile.mkdtemp(prefix="dht-image-"))
         cls.addClassCleanup(shutil.rmtree, cls.image)
         cls.image.chmod(0o755)

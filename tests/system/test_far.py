@@ -7,8 +7,8 @@ import re
 import far
 import lab
 import seeded
+from file_lists import fill, sha
 from machines import MachinesTest
-from test_releases import fill, sha
 
 
 class Far(far.Ends, MachinesTest):

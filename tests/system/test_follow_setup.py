@@ -6,12 +6,11 @@ import pathlib
 import re
 import shlex
 
+import joining
 import lab
-import test_init
-import test_join
-import test_local_users
+import own_machine
 from channels import Signer
-from test_local_users import as_user
+from joining import as_user
 
 NEXT, FOLDER = "/srv/files/next", "/srv/files/model"
 DROP_IN = "/etc/systemd/system/dht-follow@model.service.d/channel.conf"
@@ -26,7 +25,7 @@ def as_in_0_5(text, folder):
     return f'{start}ReadWritePaths= "{folder}"\n{opened}{end}'
 
 
-class Followers(test_local_users.Fleet):
+class Followers(joining.Fleet):
     def publish(self, version, *more):
         self.giver.put(f"{NEXT}/version", version)
         return json.loads(self.giver.type("dht", "-o", "json", "publish", "model", NEXT,
@@ -217,5 +216,5 @@ class Followers(test_local_users.Fleet):
 
 
 if __name__ == "__main__":
-    test_join.NO_MACHINE = test_init.enter()
+    own_machine.enter()
     lab.main()

@@ -4,7 +4,7 @@ import json
 import shutil
 
 import lab
-import test_init
+import own_machine
 from channels import FOLLOWER, UNSERVED, ChannelsTest, Node
 from machines import NetworkTest
 
@@ -239,7 +239,7 @@ class Tailnet(Names, NetworkTest):
 
     def with_settings(self, conf):
         """A command prefix that makes this file the machine's share.conf."""
-        etc = test_init.settings_folder()
+        etc = own_machine.settings_folder()
         above = next(folder for folder in etc.parents if folder.exists())
         layer = self.folder / "layer" / etc.relative_to(above)
         layer.mkdir(parents=True)

@@ -14,7 +14,7 @@ import unittest
 
 import isolation
 import lab
-import test_init
+import own_machine
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 NO_NAMESPACES = ("setpriv", "--bounding-set", "-sys_admin")
@@ -51,7 +51,7 @@ class HarnessTest(lab.FolderTest):
         return run.stdout
 
 
-class Installed(HarnessTest, test_init.OwnEtc):
+class Installed(HarnessTest, own_machine.OwnEtc):
     """The test installs a dht in its own namespaces, and isolates a command from that."""
     way = ()
 

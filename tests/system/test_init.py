@@ -7,16 +7,12 @@ test_setup.py has several machines, with systemd and the packages.
 import json
 import os
 import pathlib
-import re
 import subprocess
-import unittest
 
 import lab
-import mounts
-import nemesis
+from own_machine import OwnEtc, enter, need_machine, run
 
 NETWORK = "192.0.2.0/24"
-NO_MACHINE = None
 SYSTEMCTL = """#!/bin/sh
 stop() {
 	[ -e /run/pid ] || return 0
@@ -37,48 +33,10 @@ esac
 """
 
 
-def run(*command):
-    subprocess.run([*map(str, command)], check=True, capture_output=True)
-
-
-def settings_folder():
-    """Where this build looks for dht.conf."""
-    text = subprocess.run([lab.DHTD, "--help"], text=True, capture_output=True).stdout
-    return pathlib.Path(re.search(r"(/\S*/dht)/dht\.conf", text)[1])
-
-
-class OwnEtc(lab.FolderTest):
-    """Each test has its own /run, /etc with the group _dht, and an empty folder for dht.conf."""
-
-    def mount(self, where, *options):
-        run("mount", *options, "none", where)
-        self.addCleanup(run, "umount", "-l", where)
-
-    def setUp(self):
-        super().setUp()
-        self.etc = settings_folder()
-        self.mount("/run", "-t", "tmpfs")
-        for name in ("systemd/system", "dht", "state", "bin"):
-            os.makedirs(f"/run/{name}")
-        above = next(folder for folder in self.etc.parents if folder.exists())
-        for n, folder in enumerate(sorted({"/etc", str(above)})):
-            os.mkdir(f"/run/upper{n}")
-            os.mkdir(f"/run/work{n}")
-            try:
-                self.mount(folder, "-t", "overlay", "-o",
-                           f"lowerdir={folder},upperdir=/run/upper{n},workdir=/run/work{n}")
-            except subprocess.CalledProcessError:
-                self.skipTest("there is no overlay file system here")
-        self.etc.mkdir(parents=True, exist_ok=True)
-        self.mount(self.etc, "-t", "tmpfs", "-o", "mode=755")
-        run("groupadd", "--force", "--system", "_dht")
-
-
 class Init(OwnEtc):
     @classmethod
     def setUpClass(cls):
-        if NO_MACHINE:
-            raise unittest.SkipTest(NO_MACHINE)
+        need_machine()
         run("ip", "address", "add", "192.0.2.11/24", "dev", "lo")
 
     def setUp(self):
@@ -128,14 +86,6 @@ class Init(OwnEtc):
         self.assertEqual(self.files(), before)
 
 
-def enter():
-    """Returns None, or why this process can have no machine of its own."""
-    try:
-        return nemesis.enter() or mounts.own_mounts()
-    except unittest.SkipTest as reason:
-        return str(reason)
-
-
 if __name__ == "__main__":
-    NO_MACHINE = enter()
+    enter()
     lab.main()

@@ -6,191 +6,16 @@ A machine is a network namespace on a bridge, with its own /etc/dht, /run and /v
 can make one. The servers that it joins run beside the bridge. tests/boot/test_fleet.py has booted
 machines.
 """
-import contextlib
-import hashlib
-import http.client
 import json
-import os
 import pathlib
-import subprocess
-import unittest
 
 import faulty
 import fleet
 import lab
-import network
-import test_init
-import testbed
+import own_machine
+from joining import NETWORK, WAIT, Machines
 
-NETWORK = "192.0.2.0/24"
 DROP_IN = "client.ini.d/20-cluster.ini"
-KNOWN = "/var/lib/dht-share/servers"
-WAIT = ("-t", f"{lab.PATIENCE}s")
-NO_MACHINE = None
-SYSTEMCTL = """#!/bin/sh
-pid=/run/$2.pid log=/run/$2.log
-runs() { [ -s "$pid" ] && grep -qs '^State:.[^Z]' "/proc/$(cat "$pid")/status"; }
-case $1 in
-is-active) runs ;;
-is-enabled) test -e "/var/lib/$2.enabled" ;;
-enable) touch "/var/lib/$2.enabled" ;;
-disable) rm "/var/lib/$2.enabled" ;;
-reload) dht-share share --reload "$(cat "$pid")" ;;
-stop | restart)
-	! runs || kill "$(cat "$pid")"
-	while runs; do sleep 0.05; done
-	[ "$1" = restart ] || exit 0
-	! test -e "/run/$2.broken" || { echo "Job for $2.service failed." >&2; exit 1; }
-	: >"$log"
-	if [ "$2" = dht ]; then
-		dhtd </dev/null >"$log" 2>&1 &
-	else
-		XDG_CACHE_HOME=/var/lib/cache \\
-			dht-share share --config "$ETC/share.conf" </dev/null >"$log" 2>&1 &
-	fi
-	echo $! >"$pid"
-	until grep -qs 'ready on\\|serving at\\|no folder' "$log"; do
-		runs && sleep 0.05 || exit 1
-	done
-	;;
-esac
-"""
-PREPARE = """
-for folder in /run /var/lib /srv "$ETC"; do mount -t tmpfs -o mode=755 none "$folder"; done
-mkdir -p /run/systemd/system /run/dht /run/bin /var/lib/dht "$ETC/dht.conf.d" "$ETC/share.conf.d"
-echo 'listen: { workers = 1; };' >"$ETC/dht.conf"
-: >"$ETC/share.conf"
-ip route add default via "${0%.*}.1"
-"""
-
-
-class Host(testbed.Machine):
-    """A machine with /etc/dht, /run and /var/lib of its own. All its processes end with it."""
-
-    def __init__(self, bed, address):
-        lab.need_tree_outside("/var/lib", "/srv")
-        super().__init__(bed, address, namespaces=("--mount-proc", "--pid", "--fork"))
-        self.address, self.pid = address, self.space.holder.pid
-        self.etc = test_init.settings_folder()
-        self.variables = {"PATH": f"/run/bin:{os.environ['PATH']}",
-                          "ETC": str(self.etc)}
-        self.type("sh", "-ec", PREPARE, address)
-        self.put("/run/bin/systemctl", SYSTEMCTL).chmod(0o755)
-
-    def end(self):
-        if self.space.holder.returncode is None:
-            self.bed.unplug(self.ip)
-
-    @property
-    def starter(self):
-        return ["nsenter", "-t", str(self.pid), "-n", "-m",
-                f"--pid=/proc/{self.pid}/ns/pid_for_children", "env"]
-
-    def type(self, *words, status=0, stdin=""):
-        """Runs a command, which must end with this status, unless that is None."""
-        done = subprocess.run([*self.starter, *map(str, words)], env=self.environment(),
-                              input=stdin, text=True, capture_output=True, timeout=2 * lab.PATIENCE)
-        assert status in (None, done.returncode), (words, done.returncode, done.stdout, done.stderr)
-        return done
-
-    def path(self, name):
-        """Where this process finds a file. A relative name is below /etc/dht."""
-        return pathlib.Path(f"/proc/{self.pid}/root{self.etc / name}")
-
-    def put(self, name, text):
-        self.path(name).parent.mkdir(parents=True, exist_ok=True)
-        self.path(name).write_text(text)
-        return self.path(name)
-
-    def files(self):
-        return {path: path.is_file() and path.read_bytes()
-                for name in (".", "/srv") for path in self.path(name).rglob("*")}
-
-    def sizes(self, folder):
-        """Of the files below a folder, which may be renamed meanwhile."""
-        for above, _, names in os.walk(self.path(folder)):
-            for name in names:
-                with contextlib.suppress(FileNotFoundError):
-                    yield os.stat(f"{above}/{name}").st_size
-
-    def join(self, token, *more, **how):
-        return self.type("dht", "join", *WAIT, *more, stdin=token, **how)
-
-    def knows(self, *servers):
-        """Waits until dht-share has stored these servers as the first ones."""
-        def first():
-            lines = self.path(KNOWN).read_text().splitlines() if self.path(KNOWN).exists() else []
-            return set(lines[1:1 + len(servers)]) == {server.address for server in servers}
-        lab.wait_for(first, f"the list of servers at {self.address}")
-
-    def share(self, text):
-        """Puts a file into the shared folder, and returns its hash."""
-        self.put("/srv/files/new", text)
-        return hashlib.sha256(text.encode()).hexdigest()
-
-    def fetch(self, digest, *more):
-        self.type("dht", "fetch", digest, "-o", "/run/got", "--wait", f"{lab.PATIENCE}s", *more)
-        return self.path("/run/got").read_text()
-
-
-class Machines(test_init.OwnEtc):
-    @classmethod
-    def setUpClass(cls):
-        if NO_MACHINE:
-            raise unittest.SkipTest(NO_MACHINE)
-        cls.bed = testbed.Bed(cls.addClassCleanup, network=NETWORK, hub=network.Own())
-        for address in ("198.51.100.1", *(f"192.0.2.{n}" for n in range(1, 10))):
-            cls.bed.wire.hub.add(f"{address}/24", network.HUB)
-
-    def setUp(self):
-        super().setUp()
-        subprocess.run(["useradd", "--system", "_dht-share"], capture_output=True)
-
-    def machine(self, address):
-        machine = Host(self.bed, address if "." in str(address) else f"192.0.2.{address}")
-        self.addCleanup(machine.end)
-        return machine
-
-    def cluster(self, *numbers, **settings):
-        servers = fleet.Fleet(0, lab.merged(fleet.BRISK, settings))
-        self.addCleanup(servers.end)
-        for number in numbers:
-            servers.add(address=f"192.0.2.{number}")
-        for server in servers.servers:
-            fleet.ctl(server, "wait", "--healthy", "--members", len(numbers), *WAIT)
-        return servers
-
-    def token(self, cluster, *more):
-        done = self.ctl("token", *more, server=cluster.alive()[0])
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return done.stdout
-
-    def keyed_token(self, cluster, *keys):
-        """A client's token from a server that has these share keys."""
-        (self.etc / "share.key").write_text("\n".join(keys or [64 * "7"]) + "\n")
-        return self.token(cluster, "--client")
-
-    def start(self, machine, *words):
-        """Starts a command, which ends with the machine at the latest."""
-        process = machine.spawn(*words)
-        self.addCleanup(process.__exit__, None, None, None)
-        self.addCleanup(machine.end)
-        return process
-
-    def plain_status(self, machine, digest):
-        """What a machine answers to a request for a file without TLS."""
-        with contextlib.closing(http.client.HTTPConnection(machine.address, 8480,
-                                                           timeout=lab.PATIENCE)) as connection:
-            connection.request("GET", f"/sha256/{digest}?hop=1")
-            return connection.getresponse().status
-
-    def ctl(self, *words, server):
-        return lab.dhtctl("-s", server.folder / "control", *words)
-
-    def refuses(self, machine, status, said, *words, stdin=""):
-        before = machine.files()
-        self.assertRegex(machine.type(*words, status=status, stdin=stdin).stderr, said)
-        self.assertEqual(machine.files(), before)
 
 
 class Join(Machines):
@@ -406,5 +231,5 @@ class Join(Machines):
 
 
 if __name__ == "__main__":
-    NO_MACHINE = test_init.enter()
+    own_machine.enter()
     lab.main()

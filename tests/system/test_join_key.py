@@ -4,10 +4,10 @@ are those of test_join.py."""
 import grp
 import json
 
+import joining
 import lab
-import test_init
-import test_join
-from test_join import NETWORK, WAIT
+import own_machine
+from joining import NETWORK, WAIT
 
 KEY, DROP_IN = "share.key", "share.conf.d/20-key.conf"
 
@@ -16,7 +16,7 @@ def keys(machine):
     return [line for line in machine.path(KEY).read_text().splitlines() if line[0] != "#"]
 
 
-class JoinKey(test_join.Machines):
+class JoinKey(joining.Machines):
     def test_both_tokens_carry_the_key(self):
         first, second, member = map(self.machine, (11, 12, 21))
         init = ("dhtctl", "init", NETWORK, *WAIT, "--encrypt", "--share", "/srv/files")
@@ -138,5 +138,5 @@ class JoinKey(test_join.Machines):
 
 
 if __name__ == "__main__":
-    test_join.NO_MACHINE = test_init.enter()
+    own_machine.enter()
     lab.main()

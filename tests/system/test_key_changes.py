@@ -6,10 +6,10 @@ import pathlib
 import socket
 import sys
 
+import joining
 import lab
+import own_machine
 import seeded
-import test_init
-import test_join
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
 import manual  # noqa: E402
@@ -27,7 +27,7 @@ def steps(section):
             for block in manual.blocks("doc/security.md") if block.section == section]
 
 
-class KeyChanges(test_join.Machines):
+class KeyChanges(joining.Machines):
     def fleet(self, count, *keys):
         cluster = self.cluster(1)
         token = self.keyed_token(cluster, *keys) if keys else self.token(cluster, "--client")
@@ -156,5 +156,5 @@ class KeyChanges(test_join.Machines):
 
 
 if __name__ == "__main__":
-    test_join.NO_MACHINE = test_init.enter()
+    own_machine.enter()
     lab.main()

@@ -7,15 +7,15 @@ import json
 import re
 import shutil
 
+import joining
 import lab
+import own_machine
 import seeded
-import test_init
-import test_join
 
 SIZE = 6 << 20
 
 
-class KeyClients(test_join.Machines):
+class KeyClients(joining.Machines):
     def setUp(self):
         super().setUp()
         self.giver, self.taker = self.machine(21), self.machine(22)
@@ -97,5 +97,5 @@ class KeyClients(test_join.Machines):
 
 
 if __name__ == "__main__":
-    test_join.NO_MACHINE = test_init.enter()
+    own_machine.enter()
     lab.main()

@@ -5,11 +5,11 @@ import signal
 import time
 
 import lab
+import line_members
 import machines
 import provider
 import raw
-import test_line
-from test_line import HALF, SIZE
+from line_members import HALF, SIZE
 
 
 class Near(provider.Missing):
@@ -19,7 +19,7 @@ class Near(provider.Missing):
         handler.head(200, self.length, ETag=f'"sha256:{self.hash}"', Dht_Zone="near")
 
 
-class LineFaultTest(test_line.ReleaseLineTest):
+class LineFaultTest(line_members.ReleaseLineTest):
     def holder(self, is_release):
         """Returns a machine that holds back a new file or release."""
         self.setUp()

@@ -13,9 +13,9 @@ import lab
 import provider
 import raw
 import seeded
-from test_bulk import BulkTest, Many, framed, nobody
-from test_line import CRAWL, ReleaseLineTest
-from test_releases import fill, sha
+from bulk_provider import BulkTest, Many, framed, nobody
+from file_lists import sha
+from line_members import CRAWL, SmallTest
 
 RECEIVED = 'dht_share_received_bytes_total{by="fetch"}'
 
@@ -33,45 +33,6 @@ class Trickling(provider.Provider):
             handler.send(start, start + 10)
             start += 10
         handler.send(start, len(self.data))
-
-
-class SmallTest(ReleaseLineTest):
-    SIZE = 1_000_000
-
-    def index(self, files, mode=0o644, has_sizes=True):
-        """Makes a release in self.source. self.hash becomes the key of its line."""
-        self.files, self.source = files, self.folder / "source"
-        fill(self.source, files)
-        for name in files:
-            (self.source / name).chmod(mode)
-        if has_sizes:
-            lab.dht("index", self.source)
-        else:
-            (self.source / "SHA256SUMS").write_text(
-                "".join(f"{sha(data)}  {name}\n" for name, data in files.items()))
-        self.list = sha((self.source / "SHA256SUMS").read_bytes())
-        self.hash = sha(b"dht release " + bytes.fromhex(self.list))
-
-    def line_up(self, *programs):
-        """Returns the origin, which holds the files back, and a line of three machines."""
-        origin, = self.machines(1, self.source, holds=True)
-        line = [self.machines(1, program=one)[0] for one in programs or [lab.DHT] * 3]
-        for one in line:
-            self.fetch(one)
-            one.has_begun()
-        return origin, line
-
-    def growing(self, machine):
-        """Waits until the machine has a part of self.data on its disk, and returns the path."""
-        return lab.wait_for(
-            lambda: next((path for path in machine.shared.rglob(f"{sha(self.data)}.part")
-                          if path.stat().st_size > 0), None), f"the file grows at {machine.ip}")
-
-    def each_sends_one_copy(self, origin, line):
-        origin.let_go()
-        for one in line:
-            self.finish(one)
-        self.assert_copies({**dict.fromkeys([origin, *line], 1), line[-1]: 0}, self.SIZE)
 
 
 class Lines(SmallTest):

@@ -3,16 +3,11 @@
 what they should. The machines are those of test_join.py."""
 import json
 import re
-import subprocess
 
 import lab
-import test_init
-import test_join
-from test_init import run
-from test_join import NETWORK
+import own_machine
+from joining import DROP_IN, KEY, MINE, USERS, Fleet, as_user
 
-KEY, DROP_IN, MINE = "share.key", "share.conf.d/20-key.conf", "share.conf.d/50-mine.conf"
-USERS = {"ann": 61001, "bob": 61002, "eve": 61003}
 # Listens at the sockets of dht share for the given folders, and prints what it is sent.
 IMPOSTOR = """
 import os, select, socket, sys
@@ -38,56 +33,6 @@ with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as one:
     one.send(bytes.fromhex(name[:64]) + name.encode().ljust(4096, b"\\0"))
     print(bool(one.recv(8192)))
 """
-
-
-def as_user(name):
-    return ("setpriv", "--reuid", name, "--regid", name, "--init-groups") if name != "root" else ()
-
-
-class Fleet(test_join.Machines):
-    def setUp(self):
-        super().setUp()
-        run("groupadd", "crew")
-        for name, number in USERS.items():
-            run("useradd", "--uid", number, "--user-group", name)
-        run("usermod", "--append", "--groups", "crew", "bob")
-        if subprocess.run([*as_user("eve"), lab.DHT, "fetch", "--help"], check=False,
-                          capture_output=True).returncode != 0:
-            self.skipTest("other users cannot run what was built")
-
-    def pair(self, has_key=True):
-        """Another machine, which has a file, and this one."""
-        cluster, self.giver, self.own = self.cluster(1), self.machine(21), self.machine(22)
-        token = self.keyed_token(cluster) if has_key else self.token(cluster, "--client")
-        for machine in (self.giver, self.own):
-            machine.join(token, "--share", "/srv/files")
-        self.own.type("install", "-d", "-m", "777", "/run/out")
-        self.far = self.giver.share("far")
-        self.near = self.own.share("near")
-        for digest in (self.far, self.near):
-            self.own.type("dht", "want", digest, "--wait", f"{lab.PATIENCE}s")
-        return self.own
-
-    def configure(self, machine, text):
-        machine.put(MINE, f'share: {{ patience = "1m"; {text} }};\n')
-        machine.type("systemctl", "reload", "dht-share")
-
-    def fetch(self, user, digest=None, status=0):
-        self.own.path("/run/out/got").unlink(missing_ok=True)
-        return self.own.type(*as_user(user), "dht", "fetch", digest or self.far, "-o",
-                             "/run/out/got", status=status).stderr
-
-    def curl(self, user, url, *more):
-        return int(self.own.type(*as_user(user), "curl", "-so", "/dev/null", "-w", "%{http_code}",
-                                 *more, url).stdout)
-
-    def by_hand(self, *words, user="root"):
-        """Shares a folder in place of the service."""
-        self.own.type("systemctl", "stop", "dht-share")
-        process = self.start(self.own, *as_user(user), "sh", "-c", 'echo $$; exec "$@"', "-", "dht",
-                             "share", "--to", NETWORK, *words, "/srv/files")
-        self.own.put("/run/dht-share.pid", process.stdout.readline())
-        self.assertIn("sharing", process.stdout.readline())
 
 
 class NeverInTheClear(Fleet):
@@ -315,5 +260,5 @@ class OtherUsers(Fleet):
 
 
 if __name__ == "__main__":
-    test_join.NO_MACHINE = test_init.enter()
+    own_machine.enter()
     lab.main()

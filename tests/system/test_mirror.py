@@ -11,7 +11,7 @@ import tempfile
 import unittest
 
 import lab
-import test_share
+import sharing
 
 try:
     import tomllib
@@ -298,14 +298,14 @@ class Mirror(unittest.TestCase):
         self.assertEqual(self.snapshot(), before)
 
 
-class Status(test_share.ShareTest):
+class Status(sharing.ShareTest):
     """The command of helm test, beside a real dht share."""
     OLD, NEW = ('[plugins."io.containerd.grpc.v1.cri"', '[plugins."io.containerd.cri.v1.images"')
 
     def setUp(self):
         super().setUp()
         self.serve()
-        self.share("--to", test_share.NETWORK, self.folder).says("sharing")
+        self.share("--to", sharing.NETWORK, self.folder).says("sharing")
         self.dir = self.home / "containerd/certs.d"
         self.dir.mkdir(parents=True)
         self.path = f'config_path = "{self.dir}"\n'

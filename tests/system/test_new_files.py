@@ -10,10 +10,9 @@ import faulty
 import lab
 import renames
 import seeded
-from test_releases import LARGE, contents, sha
-from test_update_safety import DEFAULT_ACL, GROUP, OWNER, READER, SafetyTest, acl, may_open, \
-    needs_root
-from test_updates import build, mode, named
+from file_lists import LARGE, contents, sha
+from updating import (DEFAULT_ACL, GROUP, OWNER, READER, SafetyTest, acl, build, may_open, mode,
+                      named, needs_root)
 
 IN_MOVED_TO, IN_CREATE = 0x80, 0x100
 TREE = {"a": b"1", "b": b"2", "empty": b"", "in/a": b"1", "run": b"3"}

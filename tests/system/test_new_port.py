@@ -6,7 +6,7 @@ import threading
 
 import fleet
 import lab
-from test_python import PATIENT, WHERE, dht, hashes
+from python_module import PATIENT, WHERE, dht, hashes
 
 WATCHES = 3000  # more than half of what a server allows one address
 

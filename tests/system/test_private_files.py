@@ -6,11 +6,10 @@ import json
 import os
 import struct
 
+import joining
 import lab
-import test_init
-import test_join
-import test_local_users
-from test_local_users import USERS, as_user
+import own_machine
+from joining import USERS, as_user
 
 NEXT, FOLDER = "/srv/files/next", "/srv/files/model"
 ACCESS, DEFAULT = "system.posix_acl_access", "system.posix_acl_default"
@@ -29,7 +28,7 @@ def mode_of(path):
     return path.stat().st_mode & 0o7777
 
 
-class PrivateFiles(test_local_users.Fleet):
+class PrivateFiles(joining.Fleet):
     def setUp(self):
         super().setUp()
         own = self.pair(has_key=False)
@@ -147,7 +146,7 @@ class PrivateFiles(test_local_users.Fleet):
 
     def test_the_dht_share_of_the_folders_owner_gets_nothing(self):
         self.own.type("install", "-d", "-o", "eve", FOLDER)
-        own_share = self.start(self.own, *as_user("eve"), "dht", "share", "--to", test_join.NETWORK,
+        own_share = self.start(self.own, *as_user("eve"), "dht", "share", "--to", joining.NETWORK,
                                "--listen", f"{self.own.address}:9000", FOLDER)
         self.assertIn("sharing", own_share.stdout.readline())
         self.publish(key="1", large=LARGE)
@@ -163,5 +162,5 @@ class PrivateFiles(test_local_users.Fleet):
 
 
 if __name__ == "__main__":
-    test_join.NO_MACHINE = test_init.enter()
+    own_machine.enter()
     lab.main()

@@ -6,10 +6,10 @@ import socket
 import tempfile
 import time
 
+import bare_peer
 import fleet
 import lab
 import raw
-import test_base_peers
 
 TEXT = (pathlib.Path(__file__).resolve().parents[2] / "PROTOCOL.md").read_text()
 ROW = re.compile(r" {4}(\w+) +([<>]) ([0-9a-f ]+)")
@@ -114,7 +114,7 @@ class Protocol(lab.LabTest):
         real, bare = {SERVER: raw.ip(server.address)}, None
         for name, way, datagram in rows:
             if datagram[0] == raw.NEW:
-                bare = test_base_peers.Bare(self, answers=False)
+                bare = bare_peer.Bare(self, answers=False)
                 real[datagram[3:]] = raw.ip(bare.address)
             text = (datagram[:3] + real.get(datagram[3:], datagram[3:])).hex()
             plane = "alive" if datagram[0] == raw.KEEP_ALIVE else "peer"

@@ -19,7 +19,7 @@ import network
 import provider
 import raw
 import seeded
-from test_share import Sharer
+from sharing import Sharer
 
 NETWORK, THERE, HERE, STRANGER = "192.0.2.0/24", "192.0.2.7", "192.0.2.8", "192.0.2.9"
 FRIEND = "192.0.2.10"

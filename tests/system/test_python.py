@@ -2,10 +2,8 @@
 """The Python module, with real servers."""
 import asyncio
 import concurrent.futures
-import ctypes
 import gc
 import os
-import pathlib
 import pickle
 import re
 import shutil
@@ -20,23 +18,7 @@ import unittest.mock
 
 import fleet
 import lab
-
-TOP = pathlib.Path(__file__).resolve().parents[2]
-LIBRARY = lab.LINKED / "libdht.so.0"
-WHERE = {"ip": "192.0.2.1", "port": 80}
-PATIENT = {"tries": 30}
-
-if re.search(rb"__[at]san_", LIBRARY.read_bytes()):
-    print("SKIP: Python cannot load a library that was built with a sanitizer")
-    sys.exit(77)
-ctypes.CDLL(str(LIBRARY))  # the module then finds this one by its name
-sys.path.insert(0, str(TOP / "python"))
-dht = __import__("dht")
-
-
-def hashes(count):
-    rng = lab.rng()
-    return [rng.randbytes(32) for _ in range(count)]
+from python_module import PATIENT, TOP, WHERE, dht, hashes
 
 
 def places(providers):

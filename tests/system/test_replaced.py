@@ -12,7 +12,7 @@ import coding
 import lab
 import mounts
 import seeded
-from test_coding import MIB, SLOW, CodingTest
+from line_members import MIB, SLOW, CodingTest
 
 
 def open_files(process):

@@ -3,8 +3,6 @@
 import json
 import mmap
 import os
-import pathlib
-import re
 import shutil
 import signal
 import socket
@@ -15,28 +13,9 @@ import lab
 import mounts
 import provider
 import seeded
-import test_share
-from test_releases import LARGE, NEAR, contents, fill, sha
-from test_updates import MB, NOBODY, UpdateTest
-
-
-def bytes_read(*arguments, env=None):
-    """Runs dht, and returns how many MB it has read."""
-    with subprocess.Popen([lab.DHT, *map(str, arguments)], env=env or lab.clean_environment(),
-                          stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
-        errors = process.stderr.read()
-        os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
-        text = pathlib.Path(f"/proc/{process.pid}/io").read_text(encoding="ascii")
-    assert process.returncode == 0, errors
-    return int(re.search(r"rchar: (\d+)", text)[1]) // MB
-
-
-def overwrite(path, data):
-    """Changes the file's first bytes, but neither its size nor its mtime."""
-    before = path.stat()
-    with open(path, "r+b") as file:
-        file.write(data)
-    os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))
+import sharing
+from file_lists import LARGE, NEAR, contents, fill, sha
+from updating import MB, NOBODY, UpdateTest, bytes_read, overwrite
 
 
 class Cache(UpdateTest):
@@ -196,7 +175,7 @@ class Reuse(UpdateTest):
         self.assertEqual([job.wait(lab.PATIENCE) for job in others], [0] * 3)
 
 
-class Machine(test_share.ShareTest):
+class Machine(sharing.ShareTest):
     """dht share has an address that is not loopback, so it is the machine's own."""
 
     def setUp(self):
@@ -205,7 +184,7 @@ class Machine(test_share.ShareTest):
         self.serve()
 
     def begin(self):
-        self.share("--to", test_share.NETWORK, self.folder).says("sharing ")
+        self.share("--to", sharing.NETWORK, self.folder).says("sharing ")
 
     def borrow(self, data, user):
         """Returns what this user gets for the hash."""

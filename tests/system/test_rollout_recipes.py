@@ -18,9 +18,9 @@ import sys
 import lab
 import renames
 import seeded
-import test_share
+import sharing
 import webserver
-from test_releases import contents, fill, sha
+from file_lists import contents, fill, sha
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
 import manual  # noqa: E402
@@ -53,8 +53,8 @@ class Shell:
         self.test, self.root = test, test.home / address
         for name in ("srv", "var"):
             (self.root / name).mkdir(parents=True)
-        self.variables = {"HOME": str(self.root), "DHT_SERVER": test_share.ADDRESS}
-        self.sharer = test.share("--to", test_share.NETWORK, "--listen", f"{address}:8480",
+        self.variables = {"HOME": str(self.root), "DHT_SERVER": sharing.ADDRESS}
+        self.sharer = test.share("--to", sharing.NETWORK, "--listen", f"{address}:8480",
                                  self.root / "srv", self.root / "var")
         self.sharer.says("sharing ")
 
@@ -75,14 +75,14 @@ class Shell:
         return run.stdout.strip()
 
 
-class Recipes(test_share.ShareTest):
+class Recipes(sharing.ShareTest):
     def begin(self, section, program="dht"):
         """Returns the commands of a section."""
         if program != "dht" and not shutil.which(program):
             self.skipTest(f"{program} is not in PATH")
         self.serve()
         self.space.add("192.0.2.8/24", "lo")
-        self.first, self.other = Shell(self, test_share.ADDRESS), Shell(self, "192.0.2.8")
+        self.first, self.other = Shell(self, sharing.ADDRESS), Shell(self, "192.0.2.8")
         self.origin = webserver.Server(("127.0.0.1", 8000), Origin, self.space.socket()).start(self)
         self.origin.files, self.origin.asked = {}, []
         return [command.text for command in manual.commands("doc/rollouts.md", section)]

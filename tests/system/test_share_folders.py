@@ -14,8 +14,8 @@ import subprocess
 
 import lab
 import mounts
-import test_share
-from test_share import ADDRESS, NETWORK, PLACE
+import sharing
+from sharing import ADDRESS, NETWORK, PLACE
 
 
 def run(*words, **more):
@@ -28,7 +28,7 @@ def setUpModule():
     mounts.own_mounts(also=mounts.NEWUTS)
 
 
-class Mounts(test_share.ShareTest):
+class Mounts(sharing.ShareTest):
     def need(self, program, device):
         if not shutil.which(program) or not os.path.exists(device):
             self.skipTest(f"no {program}, or no {device}")
@@ -161,7 +161,7 @@ class Mounts(test_share.ShareTest):
         self.assertFalse(self.is_announced("three"))
 
 
-class Names(test_share.ShareTest):
+class Names(sharing.ShareTest):
     def test_another_sites_name_is_refused(self):
         """At the address for other machines, too."""
         socket.sethostname("node7")

@@ -14,8 +14,8 @@ import threading
 
 import lab
 import mounts
-import test_share
-from test_share import ADDRESS, NETWORK, PLACE
+import sharing
+from sharing import ADDRESS, NETWORK, PLACE
 
 OTHER_ADDRESS, OTHER_NETWORK, OTHER_PLACE = "198.51.100.7", "198.51.100.0/24", "198.51.100.7:8480"
 CLIENT, OTHER_CLIENT = "192.0.2.9", "198.51.100.9"
@@ -30,7 +30,7 @@ def path_of(data):
     return f"/sha256/{hashlib.sha256(data).hexdigest()}"
 
 
-class Reload(test_share.ShareTest):
+class Reload(sharing.ShareTest):
     def setUp(self):
         super().setUp()
         self.space.add(f"{OTHER_ADDRESS}/24", "lo")
@@ -297,7 +297,7 @@ class Reload(test_share.ShareTest):
                 process.kill()
 
 
-class Check(test_share.ShareTest):
+class Check(sharing.ShareTest):
     def test_folders_that_are_missing(self):
         file, missing = self.home / "share.conf", self.home / "missing"
         for folders, status in (([self.folder], 0), ([self.folder, missing], 8)):

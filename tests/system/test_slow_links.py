@@ -7,8 +7,7 @@ import time
 import lab
 import provider
 import seeded
-from test_releases import fill
-from test_sources import SMALL, SourcesTest
+from file_lists import SMALL, SourcesTest, fill
 
 
 class CutOnce(provider.Provider):

@@ -6,7 +6,7 @@ import signal
 
 import lab
 import seeded
-from test_pulls import HALF, SIZE, Node, Pull, PullTest
+from pulling import HALF, SIZE, Node, Pull, PullTest
 
 
 class NeverWorse(PullTest):

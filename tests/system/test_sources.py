@@ -8,7 +8,6 @@ import mmap
 import os
 import pathlib
 import select
-import subprocess
 import tempfile
 import time
 import unittest
@@ -18,33 +17,10 @@ import machines
 import provider
 import raw
 import seeded
-import test_encrypt
+import share_keys
 import testbed
 import webserver
-from test_releases import LARGE, ReleaseTest, fill, sha
-
-SMALL = 300_000
-
-
-class SourcesTest(ReleaseTest):
-    def listed(self, data):
-        """Makes a list with this one file, and returns its path."""
-        fill(self.source, {"file": data})
-        self.index()
-        return self.source / "SHA256SUMS"
-
-    def run_with(self, starter, *arguments):
-        """Runs a fetch through another program."""
-        return subprocess.run([*starter, lab.DHT, *map(str, self.words(*arguments))], text=True,
-                              capture_output=True, timeout=lab.PATIENCE, check=False,
-                              stdin=subprocess.DEVNULL, env=lab.clean_environment())
-
-    def gets(self, data, is_listed):
-        """The file must arrive, alone or as that of a list."""
-        self.target = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
-        run = lab.dht(*self.words(*(("--list", self.listed(data)) if is_listed else (sha(data),))))
-        self.assertEqual(run.returncode, 0, run.stderr)
-        self.assertTrue((self.target / ("file" if is_listed else sha(data))).read_bytes() == data)
+from file_lists import LARGE, SMALL, SourcesTest, fill, sha
 
 
 class Oversized(provider.Provider):
@@ -264,17 +240,17 @@ class Resumed(machines.NetworkTest):
         """Returns the program's machine. The only provider's byte at this offset has decayed."""
         memory = tempfile.TemporaryDirectory(prefix="dht-lab-", dir="/dev/shm")
         self.addCleanup(memory.cleanup)
-        self.bed.folder, self.key = pathlib.Path(memory.name), test_encrypt.new_key()
+        self.bed.folder, self.key = pathlib.Path(memory.name), share_keys.new_key()
         self.data = seeded.data(size)
         self.hash = hashlib.sha256(self.data).hexdigest()
         # On tmpfs a write to a mapped page that was read before changes none of the file's times.
         with open(self.provide(), "r+b") as file, mmap.mmap(file.fileno(), 0) as pages:
             pages[damaged] ^= 1
-        return test_encrypt.Host(self).share(self.key)
+        return share_keys.Host(self).share(self.key)
 
     def provide(self):
         """Returns a link to the provider's file, outside its shared folder."""
-        host = test_encrypt.Host(self)
+        host = share_keys.Host(self)
         (host.home / "link").write_bytes(self.data)
         (host.shared / "file").hardlink_to(host.home / "link")
         host.share(self.key)

@@ -9,14 +9,7 @@ import lab
 import raw
 import tracker
 from tracker import COMPLETED, STARTED, STOPPED, Counts, Refused, Tracker
-
-ON = {"tracker": {"enabled": True}}
-ALL_OWNERS = {"cluster": {"write_quorum": 3}}  # have a change when its client gets the answer
-
-
-def source(number):
-    """An address of a client; the server is at another one."""
-    return f"127.{200 + number // 62500}.{number // 250 % 250}.{1 + number % 250}"
+from tracking import ALL_OWNERS, ON, TrackerTest, source
 
 
 def announce(client, torrent, count):
@@ -25,15 +18,6 @@ def announce(client, torrent, count):
             raw.announce(raw.txid(), [torrent], f"10.1.{i >> 8}.{i & 255}", 80)
             for i in range(count)):
         assert answer[0] == raw.DONE, answer.hex()
-
-
-class TrackerTest(lab.LabTest):
-    settings = ON
-
-    def at(self, number, server=None, **more):
-        one = Tracker((server or self.server).address, source(number), **more)
-        self.addCleanup(one.close)
-        return one
 
 
 class One(TrackerTest):

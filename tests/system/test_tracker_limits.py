@@ -2,8 +2,8 @@
 """What a public tracker keeps from strangers, and what it must still let them do."""
 import fleet
 import lab
-from test_tracker import ALL_OWNERS, ON, TrackerTest, source
 from tracker import COMPLETED, Refused, announce_body
+from tracking import ALL_OWNERS, ON, TrackerTest, source
 
 STRANGERS = lab.merged(ON, {"clients": {"trusted": ["127.0.0.1", source(0)]}})
 

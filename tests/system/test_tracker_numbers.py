@@ -5,8 +5,8 @@ import json
 import fleet
 import lab
 import raw
-from test_web import PORT, ask, metrics
 from tracker import COMPLETED, Tracker, announce_body
+from web_client import PORT, ask, metrics
 
 NUMBERS = ("torrents", "seeders", "leechers", "largestSwarms")
 

@@ -2,14 +2,14 @@
 """Servers whose addresses are translated on the way (listen.announce)."""
 import fleet
 import lab
-import test_own_address
+import own_network
 
 PLAIN, ONE_TO_ONE, MAPPED = "192.0.2.11", "192.0.2.12", "192.0.2.13"
 INNER, INNER_MAPPED = "172.17.1.2", "172.17.2.2"
 SHIFT = 10000
 
 
-class Translated(test_own_address.NetworkTest):
+class Translated(own_network.NetworkTest):
     def start(self, space, address, **listen):
         """Starts a server of a cluster whose seed is PLAIN."""
         settings = {"listen": {"address": address, "workers": 2, **listen},

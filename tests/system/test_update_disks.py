@@ -13,8 +13,8 @@ import lab
 import mounts
 import provider
 import seeded
-from test_releases import contents, fill, sha
-from test_updates import MB, UpdateTest, named
+from file_lists import contents, fill, sha
+from updating import MB, UpdateTest, named
 
 IN_PLACE = "one by one"
 

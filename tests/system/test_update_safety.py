@@ -11,9 +11,7 @@ import pathlib
 import pwd
 import shutil
 import socket
-import struct
 import subprocess
-import unittest
 
 import faulty
 import lab
@@ -22,75 +20,16 @@ import provider
 import raw
 import renames
 import seeded
-from test_releases import LARGE, fill, sha
-from test_reuse import bytes_read, overwrite
-from test_updates import MB, UpdateTest, build, everything, mode, named
+from file_lists import LARGE, fill, sha
+from updating import (DEFAULT_ACL, GROUP, MB, OWNER, READER, STRANGER, SafetyTest, acl, as_user,
+                      build, bytes_read, everything, may_open, mode, named, needs_root, overwrite)
 
-OWNER, READER, STRANGER, GROUP = range(61001, 61005)
 NO_SYMFOLLOW = 256
-ACCESS_ACL, DEFAULT_ACL = "system.posix_acl_access", "system.posix_acl_default"
-needs_root = unittest.skipUnless(os.geteuid() == 0, "it needs root, to be several users")
-
-
-@contextlib.contextmanager
-def as_user(user, group=None):
-    groups = os.getgroups()
-    os.setgroups([])
-    os.setegid(group or user)
-    os.seteuid(user)
-    try:
-        yield
-    finally:
-        os.seteuid(0)
-        os.setegid(0)
-        os.setgroups(groups)
-
-
-def may_open(path, user, group=None):
-    with as_user(user, group), contextlib.suppress(PermissionError):
-        os.close(os.open(path, os.O_RDONLY))
-        return True
-    return False
-
-
-def acl(owner, reader, group, others):
-    """An ACL that also names READER."""
-    entries = ((1, owner, -1), (2, reader, READER), (4, group, -1), (16, reader | group, -1),
-               (32, others, -1))
-    return struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *one) for one in entries)
 
 
 def state(folder):
     return {path: (path.lstat()[:7], path.is_file() and path.read_bytes())
             for path in (folder, *folder.rglob("*"))}
-
-
-class SafetyTest(UpdateTest):
-    def setUp(self):
-        super().setUp()
-        self.folder.chmod(0o755)
-
-    def held_update(self, tree, modes=None):
-        """Starts an update that has staged this tree, and waits for a last file. Returns the
-        process, and a function that lets it end and returns its messages."""
-        steady = self.offer(provider.Steady, seeded.data(LARGE))
-        text = (self.releases[self.publish(tree, modes)] / "SHA256SUMS").read_text()
-        (self.folder / "list").write_text(f"{text}# file {LARGE}\n{steady.hash}  ~last\n")
-        process = self.start("--list", self.folder / "list")
-        lab.wait_for(steady.gets, "the last file arrives")
-
-        def finish(status=0):
-            steady.hurry.set()
-            said = process.stderr.read()
-            self.assertEqual(process.wait(lab.PATIENCE), status, said)
-            return said
-        return process, finish
-
-    def set_acl(self, path, value, kind=ACCESS_ACL):
-        try:
-            os.setxattr(path, kind, value)
-        except OSError:
-            self.skipTest("the file system has no ACLs")
 
 
 @needs_root

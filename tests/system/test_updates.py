@@ -3,137 +3,20 @@
 
 DHT_RELEASED: a folder with the programs of an earlier version, for lists between the two.
 """
-import contextlib
 import errno
 import itertools
-import json
 import os
 import shutil
 import signal
 import subprocess
 
-import faulty
 import lab
 import mounts
 import provider
 import renames
 import seeded
-from test_releases import LARGE, NEAR, ReleaseTest, contents, fill, sha
-
-MB = 1 << 20
-NOBODY = 65534
-
-
-def build(folder, tree):
-    """tree: name → bytes for a file, str for a link, None for a folder."""
-    for name, value in tree.items():
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        if value is None:
-            (folder / name).mkdir(exist_ok=True)
-        elif isinstance(value, str):
-            (folder / name).symlink_to(value)
-        else:
-            (folder / name).write_bytes(value)
-
-
-def named(folder):
-    """The contents, without the files that dht keeps between two fetches."""
-    return {name: value for name, value in contents(folder).items()
-            if not any(part.startswith(".dht-") for part in name.split("/"))}
-
-
-def everything(folder):
-    return {path: (path.lstat().st_ino, path.lstat().st_ctime_ns)
-            for path in (folder, *folder.rglob("*"))}
-
-
-def mode(path):
-    return path.stat().st_mode & 0o777
-
-
-class UpdateTest(ReleaseTest):
-    """Each release is a folder below `source`."""
-
-    def setUp(self):
-        super().setUp()
-        self.addCleanup(os.umask, os.umask(0o022))
-        self.share()
-        self.releases = {}
-
-    def release(self, tree, modes=None):
-        """Returns its hash."""
-        folder = self.source / str(len(os.listdir(self.source)))
-        folder.mkdir()
-        build(folder, tree)
-        for name, bits in (modes or {}).items():
-            (folder / name).chmod(bits)
-        run = lab.dht("index", folder)
-        self.assertEqual(run.returncode, 0, run.stderr)
-        self.releases[run.stdout.strip()] = folder
-        return run.stdout.strip()
-
-    def publish(self, tree, modes=None):
-        """Like release(), and waits until all its files are announced."""
-        name = self.release(tree, modes)
-        self.is_shared(self.releases[name])
-        return name
-
-    def without(self, name, *files):
-        """Returns the path of a release's list, with a hash that nobody has for these files."""
-        text = (self.releases[name] / "SHA256SUMS").read_text()
-        for file in files:
-            old = sha((self.releases[name] / file).read_bytes())
-            text = text.replace(old, sha(old.encode()))
-        (self.folder / "list").write_text(text)
-        return self.folder / "list"
-
-    def result(self, name, *more, status=0):
-        return json.loads(self.fetch(name, "--output", "json", *more, status=status).stdout)
-
-    def is_release(self, name):
-        self.assertEqual(contents(self.target), contents(self.releases[name]))
-
-    @contextlib.contextmanager
-    def run_up_to(self, kind, number, *arguments, error=0, broken=None):
-        """Runs a fetch up to this call in the target. Yields the process, and whether it has come
-        that far. It goes on after the context, and the call then fails with `error`, if any."""
-        with renames.hitting(self.target, number, error, kind, broken) as (variables, rule):
-            process = lab.start_dht(*self.words(*arguments), env=variables)
-            try:
-                lab.wait_for(lambda: rule.hits or process.poll() is not None, f"call {number}")
-                yield process, rule.hits > 0
-                rule.first = 0
-                process.said = process.communicate(timeout=lab.PATIENCE)[1]
-            finally:
-                process.kill()
-
-    @contextlib.contextmanager
-    def stopped_at(self, *arguments, **options):
-        """Like run_up_to(), but the fetch must come that far, and must not crash afterwards."""
-        with self.run_up_to(*arguments, **options) as (process, is_hit):
-            self.assertTrue(is_hit)
-            yield process
-        self.assertGreaterEqual(process.returncode, 0, process.said)
-
-    def each_step(self, visit):
-        """Calls visit(kind, number) for each call of a fetch, until it returns False for a kind."""
-        for kind in faulty.OPEN, faulty.WRITE, faulty.FSYNC, faulty.RENAME, faulty.UNLINK:
-            number = 1
-            while visit(kind, number):
-                number += 1 if kind != faulty.WRITE or number < 8 else number
-            self.assertGreater(number, 2, faulty.NAMES[kind])
-
-    def needs_attributes(self):
-        try:
-            os.setxattr(self.folder, "user.test", b"")
-        except OSError:
-            self.skipTest("the file system has no extended attributes")
-
-    def mount(self, folder, size):
-        mounts.own_mounts()
-        folder.mkdir(parents=True, exist_ok=True)
-        mounts.mount("none", folder, "tmpfs", options=f"size={size},mode=755")
-        self.addCleanup(mounts.unmount, folder)
+from file_lists import LARGE, NEAR, contents, fill, sha
+from updating import MB, NOBODY, UpdateTest, build, everything, mode, named
 
 
 def revisions():

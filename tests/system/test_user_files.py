@@ -10,9 +10,8 @@ import lab
 import mounts
 import renames
 import seeded
-from test_releases import sha
-from test_update_safety import needs_root
-from test_updates import MB, NOBODY, UpdateTest, build, everything, mode, named
+from file_lists import sha
+from updating import MB, NOBODY, UpdateTest, build, everything, mode, named, needs_root
 
 ALWAYS = ("--in-place", "always")
 FAILED, PARTIAL = 1, 7  # exit statuses

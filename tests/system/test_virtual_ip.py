@@ -5,13 +5,13 @@ import subprocess
 
 import fleet
 import lab
-import test_own_address
-import test_share
+import own_network
+import sharing
 
 NETWORK, OWN, PEER, ON_LO = "192.0.2.0/24", "192.0.2.11", "192.0.2.13", "192.0.2.100"
 
 
-class VirtualIp(test_own_address.NetworkTest):
+class VirtualIp(own_network.NetworkTest):
     def machine(self, *addresses, device="lo"):
         space = self.wire.place(*addresses)
         if device != "lo" and subprocess.run(
@@ -37,7 +37,7 @@ class VirtualIp(test_own_address.NetworkTest):
     def shared_at(self, space, server, *options):
         """Returns the addresses at which dht share listens for others, and those it announces."""
         (self.folder / "file").write_text("text")
-        sharer = test_share.Sharer(space, "-S", server, "--to", NETWORK, *options,
+        sharer = sharing.Sharer(space, "-S", server, "--to", NETWORK, *options,
                                    self.folder / "file", home=self.folder)
         try:
             sharer.says("sharing")
@@ -103,7 +103,7 @@ class VirtualIp(test_own_address.NetworkTest):
     def test_dht_share_leaves_it_when_the_server_has(self):
         space = self.machine(f"{OWN}/24")
         server = self.serve(space, ON_LO)
-        sharer = test_share.Sharer(space, "-S", PEER, "--to", NETWORK, self.folder / "state",
+        sharer = sharing.Sharer(space, "-S", PEER, "--to", NETWORK, self.folder / "state",
                                    home=self.folder)
         self.addCleanup(sharer.stop)
         sharer.says(f"serving at http://{ON_LO}")

@@ -17,30 +17,10 @@ import lab
 import network
 import raw
 import seeded
+from web_client import PORT, ask, metrics, samples
 
-PORT = 9470
 QUEUE, CONNECTIONS = 32, 128  # src/server/daemon/web/web.h
 HASH = b"\xaa\xbb\xcc"
-
-
-def ask(server, path="/metrics", method="GET", port=PORT, **headers):
-    """(status, headers, body) of one request."""
-    link = http.client.HTTPConnection(server.address, port, timeout=lab.PATIENCE)
-    with contextlib.closing(link):
-        link.request(method, path, headers={k.replace("_", "-"): v for k, v in headers.items()})
-        answer = link.getresponse()
-        return answer.status, answer.headers, answer.read().decode()
-
-
-def samples(text):
-    """{"name{label}": number} of metrics."""
-    return {name: float(value) for name, value in re.findall(r"^([a-z]\S+) (\S+)$", text, re.M)}
-
-
-def metrics(server):
-    status, _, text = ask(server)
-    assert status == 200, text
-    return samples(text)
 
 
 def opened(server, sent=b""):
