@@ -113,7 +113,7 @@ endif
 # The gate's tests. ./check names the other lists in TESTS.
 TESTS = $(check_PROGRAMS) $(corpus_tests) $(system_tests)
 AM_TESTS_ENVIRONMENT = SRCDIR='$(abs_top_srcdir)'; BUILDDIR='$(abs_top_builddir)'; \
-	export SRCDIR BUILDDIR;
+	PYTHONPATH='$(abs_top_srcdir)/tests/system/harness'; export SRCDIR BUILDDIR PYTHONPATH;
 TEST_EXTENSIONS = .sh .py
 LOG_DRIVER = $(SHELL) $(top_srcdir)/tests/driver
 PY_LOG_DRIVER = $(LOG_DRIVER)

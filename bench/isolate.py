@@ -5,7 +5,7 @@ import pathlib
 import sys
 import tempfile
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "tests/system"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/system/harness"))
 import isolation  # noqa: E402
 
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The fleet of the benchmarks: limited links, racks and distant sites, around one dhtd.
 
-It is an isolated bed (tests/system/testbed.py), so no packet leaves, and nothing is left when its
+It is an isolated bed (the tests' testbed.py), so no packet leaves, and nothing is left when its
 process ends.
 """
 import functools
@@ -13,7 +13,7 @@ import sys
 from collections.abc import Sequence
 from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "tests/system"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/system/harness"))
 import lab  # noqa: E402
 import network  # noqa: E402
 import testbed  # noqa: E402

@@ -48,7 +48,7 @@ bench-cluster: bench/cluster
 
 # Reading back, beside redis-server, and refreshes with and without a disk: a quarter of an hour.
 # BENCH has further options of storage.py.
-bench-storage: bench/pace dhtd dhtctl tests/system/faulty.la
+bench-storage: bench/pace dhtd dhtctl tests/system/harness/faulty.la
 	$(record) sh -ec 'for part in reload refresh sync; do \
 		python3 -B $(top_srcdir)/bench/storage.py $$part --build $(abs_top_builddir) $(BENCH); done'
 

@@ -64,7 +64,7 @@ class Dhtd:
         faulty.c: two clocks, and a rule for each of eight kinds of calls."""
         control, never, always = self.folder / "disk", [0] * 7, [0, 1, 1 << 40, 0, 0, 1, 0]
         control.write_bytes(struct.pack("58q", 0, 0, *never, *always, *never * 6))
-        library = self.args.build / "tests/system/.libs/faulty.so"
+        library = self.args.build / "tests/system/harness/.libs/faulty.so"
         return {"LD_PRELOAD": f"{os.environ.get('LD_PRELOAD', '')} {library}",
                 "FAULTY_FOLDER": f"{self.folder}/state", "FAULTY_CONTROL": str(control)}
 
@@ -346,8 +346,8 @@ def one_and_three(args, folder, own_disks):
 
 
 def sync(args, folder):
-    if not (args.build / "tests/system/.libs/faulty.so").exists():
-        sys.exit("sync needs 'make tests/system/faulty.la'")
+    if not (args.build / "tests/system/harness/.libs/faulty.so").exists():
+        sys.exit("sync needs 'make tests/system/harness/faulty.la'")
     found = {"all on one disk": one_and_three(args, folder, False),
              "the disk alone": [statistics.median(disk_alone(folder, writers, args.seconds)
                                                   for _ in range(3)) for writers in (1, 3)]}

@@ -106,7 +106,7 @@ unit_tests() {
 
 # The system tests in which a pattern is found.
 system_tests_with() {
-	grep -lE "$1" tests/system/test_*.py | xargs
+	grep -lE "$1" tests/system/*/test_*.py | xargs
 }
 
 do_stress() {
@@ -287,7 +287,7 @@ do_others() {
 			-c conda-forge huggingface_hub 'ollama=*=cpu*'
 	fi
 	PATH=$PATH:$out/conda/bin
-	run_scripts others "$built" "$jobs" '$(others_tests) tests/system/test_key_clients.py'
+	run_scripts others "$built" "$jobs" '$(others_tests) tests/system/setup/test_key_clients.py'
 	boot_tests test_swarm test_docker &
 	boot_tests test_recipes test_containerd
 	wait
@@ -514,8 +514,7 @@ do_parts() {
 		"$out/no-server/.libs/dht-share" "$out/musl/dht" "$out/mixed" || return
 	cp "$out"/no-share/.libs/libdht.so* "$out/mixed/.libs"
 	for name in cli stream fetch; do
-		step "parts: test_$name" env BUILDDIR="$out/mixed" \
-			python3 -B "tests/system/test_$name.py"
+		step "parts: test_$name" env BUILDDIR="$out/mixed" tests/system/run "test_$name"
 	done
 }
 
@@ -536,9 +535,9 @@ do_asan() {
 		run_programs asan "$out/asan" '$(check_PROGRAMS) tests/fuzz/run-corpus.sh'
 }
 
-# tests/system/test_NAME.py for each NAME.
+# The path of the system test test_NAME.py, for each NAME.
 system_tests() {
-	printf 'tests/system/test_%s.py ' "$@"
+	for one in "$@"; do printf '%s ' tests/system/*/"test_$one.py"; done
 }
 
 do_asan_system() {

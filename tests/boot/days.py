@@ -17,7 +17,7 @@ import artifacts
 import debian
 import lab
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "system"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "system/harness"))
 import testbed  # noqa: E402
 
 NETWORK = "192.0.2.0/24"

@@ -12,7 +12,7 @@ import time
 import images
 import lab
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "system"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "system/harness"))
 import piece_table  # noqa: E402
 import webserver  # noqa: E402
 

@@ -44,7 +44,7 @@ import unittest
 
 import debian
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "system"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "system/harness"))
 import cases  # noqa: E402
 
 PATIENCE = 120  # seconds for anything that usually takes no time; dozens of tests share a processor

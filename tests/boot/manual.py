@@ -29,13 +29,13 @@ OTHER_TESTS = {
     ("doc/containers.md", "Examples"): "tests/boot/test_podman.py",
     **{("doc/containers.md", section): "tests/boot/test_docker.py"
        for section in ("Docker", "An image as a release")},
-    **{("doc/security.md", section): "tests/system/test_key_changes.py"
+    **{("doc/security.md", section): "tests/system/setup/test_key_changes.py"
        for section in ("Switching to a share key", "Changing the share key")},
     ("doc/containers.md", "Kubernetes"): "tests/kubernetes/test_cluster.py",
     ("dht-share.1", "DESCRIPTION"): "tests/boot/test_share.py",
     **{("doc/recipes.md", section): "tests/boot/test_recipes.py"
        for section in ("", "containerd", "Nix", "aria2", "curl and wget", "nginx")},
-    **{("doc/rollouts.md", section): "tests/system/test_rollout_recipes.py"
+    **{("doc/rollouts.md", section): "tests/system/files/test_rollout_recipes.py"
        for section in ("A model folder", "One download from S3 or a web server", "apt",
                        "Hugging Face", "ollama")},
     **{("doc/channels.md", section): "tests/boot/test_channels.py"
@@ -43,7 +43,7 @@ OTHER_TESTS = {
     **{("doc/channels.md", section): "tests/boot/test_batches.py"
        for section in ("Batches", "The follower")},
     ("doc/channels.md", "Holding a release"): "tests/boot/test_hold.py",
-    **{("doc/channels.md", section): "tests/system/test_ci_job.py"
+    **{("doc/channels.md", section): "tests/system/releases/test_ci_job.py"
        for section in ("A CI job that does not wait for the fleet", "A CI runner without root",
                        "A time limit for the command")},
     ("doc/channels.md", "Deploying an application"): "tests/boot/test_application.py",

@@ -21,7 +21,7 @@ import time
 import debian
 import lab
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "system"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "system/harness"))
 import webserver  # noqa: E402
 
 IP, STORE, PROXY, CACHE = "127.0.0.1", 9000, 9001, 9002

@@ -9,7 +9,7 @@ import tempfile
 
 import containerfile
 
-TEST = [sys.executable, "-B", containerfile.SOURCE / "tests/system/test_container.py"]
+TEST = [containerfile.SOURCE / "tests/system/run", "test_container"]
 
 
 def build_and_test(store):

@@ -32,7 +32,7 @@ ELSEWHERE = {
     "transmission-create": "test_swarm.py",
     "podman build": "test_image.py builds the image",
     "docker build": "the same, with podman",
-    "pip install": "tests/system/test_python.py installs the module from the source's folder",
+    "pip install": "tests/system/client/test_python.py installs the module from the source",
 }
 if debian.SUITE == "bookworm":
     ELSEWHERE["varlinkctl"] = "./check debian13: Debian 12 does not have it"

@@ -12,7 +12,7 @@ import unittest
 
 import yaml
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "system"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "system/harness"))
 import cases  # noqa: E402
 import isolation  # noqa: E402
 

@@ -95,7 +95,7 @@ def control():
 
 def outputs():
     """The script is this build's, also when the programs are those of the last release."""
-    script = pathlib.Path(__file__).resolve().parents[1] / "system/outputs.py"
+    script = pathlib.Path(__file__).resolve().parents[1] / "system/harness/outputs.py"
     return subprocess.check_output([sys.executable, "-B", script], text=True).splitlines()
 
 

@@ -322,7 +322,7 @@ def messages_in(datagram, types):
 
 def check_protocol(types, found):
     """PROTOCOL.md has an example of each message. Those with an arrow are exchanged with a real
-    server by tests/system/test_protocol.py; the others are in the unit tests."""
+    server by tests/system/protocol/test_protocol.py; the others are in the unit tests."""
     text, known, shown = PROTOCOL.read_text(), wire_examples(), set()
     for match in EXAMPLE.finditer(text):
         name, arrow, digits = match.groups()

@@ -40,7 +40,7 @@ def main():
         found.add("tests/lint/untested", 1, f"no such file: {name}")
     for folder, stages in (("system", "system/local.mk"), ("boot", "stages*.sh")):
         text = "".join(path.read_text() for path in (tree.SRC / "tests").glob(stages))
-        for test in sorted((tree.SRC / "tests" / folder).glob("test_*.py")):
+        for test in sorted((tree.SRC / "tests" / folder).rglob("test_*.py")):
             if not re.search(rf"\b{test.stem}\b", text):
                 found.add(test, 1, f"no stage runs it: name it in tests/{stages}")
     for path in tree.files(["tests", "bench"], [".py"]):

@@ -124,7 +124,7 @@ def main():
     check_machine()
     if not PACKAGES.exists():
         unpack_packages()
-    command = ["env", "PYTHONPATH=/tests/system", "python3", "-B", "/tests/nfs/test_nfs.py"]
+    command = ["/tests/system/run", "/tests/nfs/test_nfs.py"]
     with tempfile.TemporaryDirectory(prefix="dht-nfs-") as folder:
         sys.exit(boot(pathlib.Path(folder), command + sys.argv[1:]))
 

@@ -19,7 +19,7 @@ import sys
 import tempfile
 import traceback
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "system"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "system/harness"))
 import faults
 import lab
 import oracle

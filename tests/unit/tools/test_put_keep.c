@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* tests/system/test_stream.py runs the rest against a server. */
+/* tests/system/client/test_stream.py runs the rest against a server. */
 #include "../unit.h"
 
 #include "base/exitcode.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* tests/system/test_stream.py has standard output that is not read, or closed. */
+/* tests/system/client/test_stream.py has standard output that is not read, or closed. */
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* tests/system/test_terminal.py sees what the commands say. */
+/* tests/system/client/test_terminal.py sees what the commands say. */
 #include "../../unit.h"
 
 #include <fcntl.h>

@@ -6,7 +6,6 @@ fills the table. With its own address, which it can prove, it takes all places f
 can get. The honest requests must succeed: on an idle machine, 99 % of them within three tries. The
 server must not grow, and must still have all that it has acknowledged.
 """
-import pathlib
 import socket
 import subprocess
 import sys
@@ -31,7 +30,7 @@ FLOOD_RATE = 8000
 # On its machine HONEST and the addresses of NOBODYS are local, so that it can send from them.
 FLOODER = f"""
 import random, socket, sys, time
-sys.path.insert(0, {str(pathlib.Path(__file__).parent)!r})
+sys.path.insert(0, {str(lab.HARNESS)!r})
 import raw
 rng, sockets = random.Random({seeded.SEED}), []
 for source in ["{HONEST}", "{FLOOD}"] + ["203.0.113.%d" % i for i in range(1, 255)]:

@@ -9,7 +9,7 @@ import unittest
 import lab
 
 RELEASED = pathlib.Path(__file__).resolve().parent / "released"
-CURRENT = RELEASED.parents[2] / "src/client"
+CURRENT = lab.TOP / "src/client"
 LIBRARY = lab.LINKED / "libdht.so.0"
 
 

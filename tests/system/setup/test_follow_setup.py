@@ -2,7 +2,6 @@
 """Followers on machines that dht join has set up: in an image, and of users other than root. The
 machines are those of test_join.py."""
 import json
-import pathlib
 import re
 import shlex
 
@@ -15,7 +14,7 @@ from joining import as_user
 NEXT, FOLDER = "/srv/files/next", "/srv/files/model"
 DROP_IN = "/etc/systemd/system/dht-follow@model.service.d/channel.conf"
 SANDBOX = DROP_IN.replace("channel", "00-sandbox")
-UPGRADE = pathlib.Path(__file__).resolve().parents[2] / "systemd/upgrade-followers"
+UPGRADE = lab.TOP / "systemd/upgrade-followers"
 
 
 def as_in_0_5(text, folder):

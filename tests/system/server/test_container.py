@@ -13,7 +13,6 @@ import unittest
 
 import lab
 
-SOURCE = pathlib.Path(os.environ.get("SRCDIR") or pathlib.Path(__file__).resolve().parents[2])
 USER = 8470
 ADDRESS = 'listen: { address = "192.0.2.11"; };\n'
 MIB = 1 << 20
@@ -121,7 +120,7 @@ class ContainerTest(unittest.TestCase):
         cls.addClassCleanup(shutil.rmtree, cls.image)
         cls.image.chmod(0o755)
         # The folder is that of Containerfile, where the libraries have a relative path.
-        subprocess.run([SOURCE.resolve() / "container/root", cls.image, lab.DHTD, lab.DHTCTL,
+        subprocess.run([lab.TOP / "container/root", cls.image, lab.DHTD, lab.DHTCTL,
                         lab.DHT, lab.DHT.with_name("dht-share"), shutil.which("chown")],
                        check=True, timeout=lab.PATIENCE, cwd=lab.BUILD,
                        env={**os.environ, "LD_LIBRARY_PATH": ".libs"})
@@ -222,7 +221,7 @@ class ContainerTest(unittest.TestCase):
         self.assertEqual(container.run("/usr/bin/dhtctl", "wait", "-t", "2m").returncode, 0)
 
     def test_the_daemon_set_starts(self):
-        text = (SOURCE / "container/daemonset.yaml").read_text()
+        text = (lab.TOP / "container/daemonset.yaml").read_text()
         arguments = [word.replace("$(POD_IP)", "192.0.2.11")
                      for word in re.findall(r"- (--set=\S+)", text)]
         self.assertEqual(len(arguments), 4)

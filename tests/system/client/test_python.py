@@ -18,7 +18,7 @@ import unittest.mock
 
 import fleet
 import lab
-from python_module import PATIENT, TOP, WHERE, dht, hashes
+from python_module import PATIENT, WHERE, dht, hashes
 
 
 def places(providers):
@@ -195,7 +195,7 @@ class Module(lab.FolderTest):
     def run_program(self, text, python=sys.executable):
         run = subprocess.run(
             [python, "-B", "-c", textwrap.dedent(text)], capture_output=True, text=True,
-            timeout=lab.PATIENCE, env={**os.environ, "PYTHONPATH": str(TOP / "python")})
+            timeout=lab.PATIENCE, env={**os.environ, "PYTHONPATH": str(lab.TOP / "python")})
         self.assertEqual((run.returncode, run.stderr), (0, ""))
         return run.stdout.splitlines()
 
@@ -294,7 +294,7 @@ class Module(lab.FolderTest):
             """))
         run = subprocess.run(["mypy", "--strict", "user.py"], cwd=self.folder, text=True,
                              capture_output=True,
-                             env={**os.environ, "MYPYPATH": str(TOP / "python")})
+                             env={**os.environ, "MYPYPATH": str(lab.TOP / "python")})
         self.assertEqual(run.returncode, 0, run.stdout)
         self.assertIs(dht.Event[bytes].__origin__, dht.Event)
 
@@ -358,7 +358,7 @@ class Module(lab.FolderTest):
             self.assertEqual(later.result(lab.PATIENCE).hashes, 2)
 
     def test_its_version_is_the_project_s(self):
-        version = re.search(r'^version = "(.*)"', (TOP / "pyproject.toml").read_text(), re.M)
+        version = re.search(r'^version = "(.*)"', (lab.TOP / "pyproject.toml").read_text(), re.M)
         self.assertEqual(lab.dht("--version").stdout.split()[1], version.group(1))
 
     @lab.stress
@@ -377,7 +377,7 @@ class Module(lab.FolderTest):
         # ./check tests a copy of the tree, which is no checkout.
         repository = self.folder / "repository"
         run("git", "init", repository)
-        git = ("git", f"--git-dir={repository}/.git", f"--work-tree={TOP}", "-C", TOP,
+        git = ("git", f"--git-dir={repository}/.git", f"--work-tree={lab.TOP}", "-C", lab.TOP,
                "-c", "user.name=test", "-c", "user.email=test@dht.example")
         run(*git, "add", "pyproject.toml", "python")
         run(*git, "commit", "-m", "the module")
@@ -392,14 +392,14 @@ class Death(fleet.FleetTest):
     def test_the_example_keeps_its_hashes_through_the_death_of_its_server(self):
         """The program knows one server of three. Records that were renewed after its death have a
         higher version than any record had before."""
-        example, many = TOP / "examples/keep.py", hashes(10000)
+        example, many = lab.TOP / "examples/keep.py", hashes(10000)
         self.assertLessEqual(len(example.read_text().splitlines()), 15)
         cluster = self.fleet(3)
         named, living = cluster.servers[0], cluster.servers[1]
         keeper = subprocess.Popen(
             [sys.executable, "-B", example, "8000", "10"], text=True, stdin=subprocess.PIPE,
             stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-            env=lab.clean_environment(DHT_SERVER=named.address, PYTHONPATH=str(TOP / "python")))
+            env=lab.clean_environment(DHT_SERVER=named.address, PYTHONPATH=str(lab.TOP / "python")))
         self.addCleanup(keeper.__exit__, None, None, None)
         self.addCleanup(keeper.kill)
         keeper.stdin.write("\n".join(one.hex() for one in many))

@@ -2,7 +2,6 @@
 """Types the recipes of doc/channels.md: the CI job that waits only until one follower has the
 files, which needs jq; the runner without root; and the time limit."""
 import os
-import pathlib
 import shlex
 import shutil
 import signal
@@ -11,7 +10,7 @@ import sys
 import lab
 from channels import NEAR, ChannelsTest, Node, write
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
+sys.path.append(str(lab.TOP / "tests/boot"))
 import manual  # noqa: E402
 
 SECTION = "A CI job that does not wait for the fleet"

@@ -5,7 +5,6 @@ tests/lint/interfaces.py compares these lines with those of the last release. Th
 tests/boot/user_day.py, whose only server has no peers and must not be stopped.
 """
 import json
-import pathlib
 import re
 import select
 import sys
@@ -14,7 +13,7 @@ import fleet
 import isolation
 import lab
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
+sys.path.append(str(lab.TOP / "tests/boot"))
 json_shape = __import__("json_shape")
 
 HASH, WHERE = "5ca1ab1e" * 8, ("--ip", "192.0.2.7", "--port", "80")

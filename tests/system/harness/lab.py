@@ -31,10 +31,11 @@ import isolation
 import raw
 import seeded
 
-BUILD = pathlib.Path(os.environ.get("BUILDDIR") or
-                     pathlib.Path(__file__).resolve().parents[2] / "build").resolve()
+HARNESS = pathlib.Path(__file__).resolve().parent
+TOP = HARNESS.parents[2]
+BUILD = pathlib.Path(os.environ.get("BUILDDIR") or TOP / "build").resolve()
 DHTD = BUILD / "dhtd"
-TSAN_OPTIONS = f"suppressions={pathlib.Path(__file__).resolve().parent / 'tsan-suppressions'}"
+TSAN_OPTIONS = f"suppressions={HARNESS / 'tsan-suppressions'}"
 # Use the real binaries. libtool may have put wrapper scripts in their place, which take longer than
 # the programs.
 LINKED = BUILD / ".libs"
@@ -43,7 +44,7 @@ if LINKED.exists():
     os.environ["LD_LIBRARY_PATH"] = str(LINKED)
 # A program that is started by its name must not be the installed one.
 os.environ["PATH"] = f"{LINKED}:{BUILD}:{os.environ['PATH']}"
-GOLDEN = pathlib.Path(__file__).resolve().parent / "golden"
+GOLDEN = HARNESS / "golden"
 REWRITE = os.environ.get("DHT_GOLDEN") == "write"
 PORT = 8470
 PATIENCE = 120  # timeout in seconds against hangs; long, as dozens of tests share a CPU
@@ -164,7 +165,7 @@ def patient():
     and `upgrade` run these tests with the real program."""
     if "DHT_REAL_LINES" in os.environ or "DHT_RELEASED" in os.environ:
         return DHT
-    program = BUILD / "tests/system/dht-share"
+    program = BUILD / "tests/system/harness/dht-share"
     assert program.exists(), f"{program} is missing: 'make test-programs' builds it"
     return program
 

@@ -5,7 +5,7 @@ import pathlib
 import re
 import sys
 
-RUN = str(pathlib.Path(__file__).resolve().parents[1] / "isolate/run")
+RUN = str(pathlib.Path(__file__).resolve().parents[2] / "isolate/run")
 PORTS = (8470, 8471, 8472, 8480, 8481)
 
 

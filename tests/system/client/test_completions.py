@@ -11,7 +11,7 @@ import unittest
 
 import lab
 
-SCRIPTS = pathlib.Path(__file__).resolve().parents[2] / "completions"
+SCRIPTS = lab.TOP / "completions"
 # What is typed before the tab, and the last argument afterwards.
 CASES = {
     "dht pi": "ping",

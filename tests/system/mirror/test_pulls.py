@@ -10,7 +10,6 @@ import concurrent.futures
 import hashlib
 import json
 import os
-import pathlib
 import re
 import shutil
 import signal
@@ -277,7 +276,7 @@ class DoesItWork(PullTest):
         self.assertEqual(node.status("--fetch", "a&b").returncode, 2)
 
     def test_the_dashboard_names_only_metrics_that_exist(self):
-        text = (pathlib.Path(__file__).parents[2] / "monitoring/grafana-dashboard.json").read_text()
+        text = (lab.TOP / "monitoring/grafana-dashboard.json").read_text()
         # Only a machine with a channel has the others: see test_prometheus.py.
         shown = set(re.findall(r"dht_share_(?!channel_|follower_)\w+", text))
         metrics = Node(self).request("/metrics", port=METRICS).read().decode()

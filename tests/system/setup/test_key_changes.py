@@ -2,7 +2,6 @@
 """Five machines switch to a share key, and change it, with the commands of dht-security(7) and
 during a rollout. And what a capture of a rollout shows. The machines are those of test_join.py."""
 import hashlib
-import pathlib
 import socket
 import sys
 
@@ -11,7 +10,7 @@ import lab
 import own_machine
 import seeded
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
+sys.path.append(str(lab.TOP / "tests/boot"))
 import manual  # noqa: E402
 
 RELEASE, SHARD = "/srv/files/release", 2 << 20

@@ -19,7 +19,7 @@ import testbed
 import raw
 import tracker
 
-SHIPPED = pathlib.Path(__file__).resolve().parents[2] / "monitoring"
+SHIPPED = lab.TOP / "monitoring"
 ALERTS, DASHBOARD = SHIPPED / "prometheus-alerts.yml", SHIPPED / "grafana-dashboard.json"
 METRICS, PROMETHEUS = 9470, 9090
 HOUR = "+0x60"  # as promtool writes a value that stays for an hour, a minute each

@@ -16,7 +16,7 @@ import kept
 import lab
 import seeded
 
-LIBRARY = lab.BUILD / "tests/system/.libs/faulty.so"
+LIBRARY = lab.BUILD / "tests/system/harness/.libs/faulty.so"
 KINDS = range(12)
 (WRITE, FDATASYNC, FSYNC, OPEN, MMAP, TRUNCATE, RENAME, UNLINK, LINK, CHMOD, ALLOCATE,
  TERMINATE) = KINDS

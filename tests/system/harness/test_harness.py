@@ -16,7 +16,6 @@ import isolation
 import lab
 import own_machine
 
-TOP = pathlib.Path(__file__).resolve().parents[2]
 NO_NAMESPACES = ("setpriv", "--bounding-set", "-sys_admin")
 
 # It leaves each setting at its default, and so would meet an installed dht in each step.
@@ -141,8 +140,8 @@ class Skipped(unittest.TestCase):
 """
 
     def report(self, *command):
-        said = self.type("sh", TOP / "tests/driver", "--test-name", "it", "--log-file", "log",
-                         "--trs-file", "trs", "--", *command, PYTHONPATH=str(TOP / "tests/system"))
+        said = self.type("sh", lab.TOP / "tests/driver", "--test-name", "it", "--log-file", "log",
+                         "--trs-file", "trs", "--", *command, PYTHONPATH=str(lab.HARNESS))
         return [line.partition(" (")[0] for line in said.splitlines() if line[:3] != "   "]
 
     def test_a_file_passes_only_if_a_case_has_passed(self):
@@ -161,10 +160,10 @@ class Skipped(unittest.TestCase):
 class Paths(HarnessTest):
     def test_one_that_cannot_be_built_in_is_refused_at_once(self):
         for name in ("my files", "a:b", "it's", "a=b", "a,b"):
-            shutil.copytree(TOP / "tests/isolate", self.folder / name / "tests/isolate")
+            shutil.copytree(lab.TOP / "tests/isolate", self.folder / name / "tests/isolate")
             for script in ("check", "demo"):
                 self.assertIn("move the tree", self.type(
-                    shutil.copy(TOP / script, self.folder / name), status=2))
+                    shutil.copy(lab.TOP / script, self.folder / name), status=2))
             self.assertEqual(sorted(os.listdir(self.folder / name)), ["check", "demo", "tests"])
 
 

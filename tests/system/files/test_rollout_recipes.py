@@ -22,7 +22,7 @@ import sharing
 import webserver
 from file_lists import contents, fill, sha
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "boot"))
+sys.path.append(str(lab.TOP / "tests/boot"))
 import manual  # noqa: E402
 
 ORIGIN = "127.0.0.1:8000"

@@ -2,7 +2,6 @@
 """Tests the clients in examples/, in all their languages, with a real server and with an awkward
 one."""
 import os
-import pathlib
 import shutil
 import socket
 import struct
@@ -12,7 +11,7 @@ import threading
 import lab
 import raw
 
-EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples"
+EXAMPLES = lab.TOP / "examples"
 
 
 class Awkward:

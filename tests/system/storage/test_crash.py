@@ -126,12 +126,12 @@ class Truth:
 
 
 class Reload:
-    """The program tests/system/reload, which looks into one folder after the other."""
+    """The program tests/system/harness/reload, which looks into one folder after the other."""
 
     def __init__(self):
         self.log = tempfile.TemporaryFile()
         self.process = subprocess.Popen(
-            [str(lab.BUILD / "tests/system/reload")], stdin=subprocess.PIPE,
+            [str(lab.BUILD / "tests/system/harness/reload")], stdin=subprocess.PIPE,
             stdout=subprocess.PIPE, stderr=self.log, text=True, env=lab.clean_environment())
 
     def ask(self, folder):

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Makes the pictures in doc/ anew: dhtd's page, with a cluster of three that has something to do.
 
-    python3 tests/system/pictures.py        takes two minutes, and needs Chromium and pngquant
-    python3 tests/system/pictures.py 40 DIR the same with 40 servers, into another folder
+    tests/system/run pictures        takes two minutes, and needs Chromium and pngquant
+    tests/system/run pictures 40 DIR the same with 40 servers, into another folder
 """
 import hashlib
 import math
@@ -19,7 +19,7 @@ import lab
 import raw
 import tracker
 
-DOC = pathlib.Path(__file__).resolve().parents[2] / "doc"
+DOC = lab.TOP / "doc"
 PORT = 9470
 BUSY_S = 100  # so that the charts have something to show
 KEYS = [hashlib.sha256(b"%d" % n).digest() for n in range(5000)]

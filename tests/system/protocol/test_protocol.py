@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The exchanges in PROTOCOL.md, byte by byte with a real server, and its example of AUTH."""
-import pathlib
 import re
 import socket
 import tempfile
@@ -11,7 +10,7 @@ import fleet
 import lab
 import raw
 
-TEXT = (pathlib.Path(__file__).resolve().parents[2] / "PROTOCOL.md").read_text()
+TEXT = (lab.TOP / "PROTOCOL.md").read_text()
 ROW = re.compile(r" {4}(\w+) +([<>]) ([0-9a-f ]+)")
 MORE = re.compile(r" {19}([0-9a-f ]+)")
 PEERS = (raw.NEW, raw.DECO, raw.KEEP_ALIVE, raw.YES, raw.NEW_SERV)
