@@ -9,7 +9,7 @@ import tree
 
 LINK = re.compile(r"\[([^][]+)\]\(([^()]+)\)")
 MANUAL_WORDS = 52000
-WORDS = {"README.md": 1499, "HACKING.md": 4000, "NEWS": 2500}
+WORDS = {"README.md": 1499, "HACKING.md": 900, "NEWS": 2500}
 
 
 def documents():

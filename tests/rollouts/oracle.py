@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Judges a rollout by promises 10, 11, 13, 14 and 16 of HACKING.md; verdicts.py adds 18 and 19.
+"""Judges a rollout by promises 10, 11, 13, 14 and 16 of promises.md; verdicts.py adds 18 and 19.
 
 It knows the names that the releases have. Any other file is dht's own, whatever it is called. Its
 only bound on time is `patience`, against hangs. planted.py has a fault for each check."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The part of the oracle that judges verdicts and batches: promises 16, 18 and 19 of HACKING.md.
+"""The part of the oracle that judges verdicts and batches: promises 16, 18 and 19 of promises.md.
 
 A switch gets into the journal after it has happened, and a success before dht knows of it. So a
 turn is never longer in the journal than it really was, however busy the machine is."""
