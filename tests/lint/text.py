@@ -37,7 +37,7 @@ WHO = re.compile(
     rf"|{BEGIN}[Ww]ho(?!{GAP}(?:else|it|there)\b)(?:{GAP}{WORD})+?{GAP}{VERB}(?![^.;|]*\?)", re.M)
 QUOTED = re.compile(r'(?<!")"(?!")(?:\\.|[^"\\\n])*"')
 # journalctl and the simulator print the texts of these files.
-PRINTED = ["dht.catalog", "mutants.md"]
+PRINTED = ["dht.catalog"]
 
 
 def machine_paths():
