@@ -27,7 +27,8 @@ check_DATA =
 EXTRA_PROGRAMS =
 dist_doc_DATA = PROTOCOL.md
 EXTRA_DIST = archive bootstrap demo package README.md HACKING.md NEWS COPYING .clang-format .clang-tidy .ci/run .ci/setup \
-	.github/workflows/ci.yml SECURITY.md bench/README.md src/README.md tests/README.md \
+	.github/workflows/ci.yml .github/workflows/weekly.yml \
+	SECURITY.md bench/README.md src/README.md tests/README.md \
 	tests/driver tests/isolate/hide.c tests/isolate/run tests/isolate/tree.sh tests/link \
 	tests/build-release tests/releases tests/report.sh tests/stages.sh tests/stages-packages.sh \
 	tests/musl/build.sh tests/musl/glibc.c \

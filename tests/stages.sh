@@ -29,6 +29,11 @@ stages_of() {
 do_quick() { do_gate; }
 do_uses() { do_others; }
 
+# Says SKIP and fails if DHT_NOT_IDLE is set, as on a hosted runner: need_idle STAGE
+need_idle() {
+	[ -z "${DHT_NOT_IDLE:-}" ] || { echo "SKIP: $1: it needs an idle machine"; return 1; }
+}
+
 # Makes build-check/NAME a build folder, unless it is one: configure NAME CONFIGURE-ARGUMENTS…
 configure() (
 	dir=$out/$1
@@ -122,7 +127,7 @@ do_stress() {
 # A benchmark: it needs an idle machine, and its tests run one at a time.
 do_timing() {
 	say 'the promises about time'
-	install browser && packages && unit_tests || return
+	need_idle timing && install browser && packages && unit_tests || return
 	units=$(cd "$top" && grep -rlE 'TIMED\(' --include='test_*.c' tests/unit |
 		sed 's|\(.*\)/\(.*\)\.c|$(filter \1/all \1/\2,$(check_PROGRAMS))|' | tr '\n' ' ')
 	DHT_TIMING=yes run_programs timing "$built" \
@@ -163,13 +168,14 @@ do_busy() {
 # The tests that count what machines send, with the real dht-share. It needs an idle machine.
 do_lines() {
 	say 'lines of the real program'
-	packages || return
+	need_idle lines && packages || return
 	DHT_REAL_LINES=yes run_scripts lines "$built" 1 \
 		"$(system_tests_with 'lab\.patient|LineTest|SmallTest|CodingTest')"
 }
 
 # Clusters and fleets that are mixed with earlier releases. DHT_RELEASES chooses some of them.
 do_upgrade() {
+	need_idle upgrade || return
 	for release in ${DHT_RELEASES:-$releases}; do
 		say "beside the release $release"
 		packages || return

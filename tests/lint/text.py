@@ -36,7 +36,7 @@ WHO = re.compile(
     r"(?!(?:are|can|else|had|has|is|may|owns|was)\b)\w"
     rf"|{BEGIN}[Ww]ho(?!{GAP}(?:else|it|there)\b)(?:{GAP}{WORD})+?{GAP}{VERB}(?![^.;|]*\?)", re.M)
 QUOTED = re.compile(r'(?<!")"(?!")(?:\\.|[^"\\\n])*"')
-# journalctl and the simulator print the texts of these files.
+# journalctl prints the texts of these files.
 PRINTED = ["dht.catalog"]
 
 
