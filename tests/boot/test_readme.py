@@ -2,7 +2,7 @@
 """A new user follows README.md on three fresh Debians: one server, a cluster from its dht.conf,
 and then releases on the same machines. A fourth machine, which is no server, gets dht as
 doc/install.md says. The commands are typed as they stand there, and in that order.
-They must print what is shown, and no other warning.
+They must print what is shown, and no warning.
 
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
 """
@@ -21,7 +21,8 @@ FOLDER, CURRENT = "/srv/models/next", "/srv/models/llama/current"
 FILES = {"weights": bytes(range(256)) * 20000, "config.json": b"{}\n", "tokens/words": b"a b c\n"}
 SUM = hashlib.sha256(FILES["weights"]).hexdigest()
 CONF, = (block.text for block in manual.blocks("README.md") if not block.commands())
-SHOWN_WARNING = "warning: machines that joined earlier"
+# These machines are a cluster already when they get a share key. Fresh ones get no such warning.
+KEY_WARNING = "warning: machines that joined earlier"
 
 # The start of commands that are not typed here → what runs them instead.
 ELSEWHERE = {
@@ -75,7 +76,7 @@ class Readme(unittest.TestCase):
         with terminal.Terminal(host.system, root) as shell:
             got, printed = shell.type(self.filled_in(text), seconds=4 * lab.PATIENCE)
         self.assertEqual(got, status, f"{host.address}: {text}\n{printed}")
-        self.assertNotRegex(printed.replace(SHOWN_WARNING, ""), "(?i)warning|passes nothing on",
+        self.assertNotRegex(printed.replace(KEY_WARNING, ""), "(?i)warning|passes nothing on",
                             text)
         return printed
 
