@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Draws 25 comments, 25 messages and 10 paragraphs of the manual at random: sample.py SEED
+"""Draws 25 comments, 25 messages and 40 sentences of the manual at random: sample.py SEED
 
 This is no test. Give the output to a reader who does not know the project. Nine of ten texts should
 be clear at the first reading; fix the others, and all that are unclear for the same reason.
@@ -31,15 +31,16 @@ def texts_in_code():
                 [f"{path.relative_to(tree.SRC)}:{first + 1}", text, "--- in this code:", *around])
 
 
-def paragraphs():
-    """Yields the manual's paragraphs of 25 words or more, with their page and section."""
+def sentences():
+    """Yields the manual's sentences of eight words or more, with their place and paragraph."""
     for name, path in sorted(tree.manual_pages().items()):
         section = ""
         for block in tree.rendered(path).split("\n\n"):
             if block[:1].isupper():
                 section, _, block = block.partition("\n")
-            if len(WORD.findall(block)) >= 25:
-                yield f"{name}, {section}\n{block}"
+            for sentence in re.split(r"(?<=\.) ", " ".join(block.split())):
+                if sentence.endswith(".") and len(WORD.findall(sentence)) >= 8:
+                    yield f"{name}, {section}\n{sentence}\n--- in this paragraph:\n{block}"
 
 
 def main():
@@ -49,7 +50,7 @@ def main():
     code = list(texts_in_code())
     for kind, count, texts in (("comment", 25, [text for comment, text in code if comment]),
                                ("message", 25, [text for comment, text in code if not comment]),
-                               ("paragraph", 10, list(paragraphs()))):
+                               ("sentence", 40, list(sentences()))):
         for number, text in enumerate(draw.sample(texts, count), 1):
             print(f"==== {kind} {number} (of {len(texts)}): {text}\n")
 
