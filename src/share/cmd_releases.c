@@ -125,7 +125,7 @@ const struct subcommand cmd_releases = {
 	.operands = "CHANNEL",
 	.operands_max = 1,
 	.summary = "list the last releases of a channel",
-	.notes = "STATE is current, earlier, trial (a staged release) or given-up.\n"
+	.notes = "STATE is current, earlier, trial (an unfinished release) or given-up.\n"
 		 "'dht publish NAME --rollback --to N' rolls back to one, by its number or label.",
 	.options = {options},
 	.args_size = sizeof(struct releases_args),

@@ -86,7 +86,7 @@ static void describe_activity(const struct follower *follower, enum steps_activi
 	case ACTIVITY_FAILING: describe_failure(follower, out); break;
 	case ACTIVITY_FETCHING:
 		if (steps_has_old_target(&follower->steps, &follower->view))
-			snprintf(out, REPORT_REASON_MAX, "it loads release %u first",
+			snprintf(out, REPORT_REASON_MAX, "it downloads release %u first",
 				follower->steps.target.sequence);
 		break;
 	case ACTIVITY_AWAITS_TURN:
