@@ -15,13 +15,12 @@ bench_table_SOURCES = bench/table.c
 bench_table_LDADD = $(core_ldadd)
 bench_tracker_SOURCES = bench/tracker.c bench/swarms.c bench/swarms.h \
 	bench/traffic.c bench/traffic.h
-EXTRA_DIST += bench/fetch.py
 EXTRA_DIST += bench/client.py
-EXTRA_DIST += bench/folder.py bench/hash.py bench/serving.py bench/run.py bench/storage.py \
+EXTRA_DIST += bench/folder.py bench/serving.py bench/run.py bench/storage.py \
 	bench/tracker.py
 CLEANFILES += bench/cluster bench/echo bench/load bench/pace bench/ring bench/table bench/tracker
 
-.PHONY: bench bench-cluster bench-folder bench-hash bench-http bench-storage bench-tracker
+.PHONY: bench bench-cluster bench-folder bench-http bench-storage bench-tracker
 
 # Runs a command, and writes what it prints into the target's section of bench/RESULTS.md.
 record = BUILDDIR='$(abs_top_builddir)' python3 -B $(top_srcdir)/bench/results.py $@
@@ -73,11 +72,6 @@ bench-restart:
 bench-folder: dhtd dht dhtctl
 	$(record) python3 -B $(top_srcdir)/bench/folder.py --build $(abs_top_builddir) $(BENCH)
 
-# dht fetch and the relay, beside curl followed by openssl dgst.
-.PHONY: bench-fetch
-bench-fetch: dhtd dht-share
-	$(record) python3 -B $(top_srcdir)/bench/fetch.py --build $(abs_top_builddir)
-
 # What the second release costs in reads, on the network, and for many files: as root.
 # Then compression and deltas. AGAINST is another build's folder, BENCH has options of updates.py.
 .PHONY: bench-releases bench-updates
@@ -119,10 +113,6 @@ bench_fleet_SOURCES = bench/fleet.c tests/unit/share/line/fleet.c tests/unit/sha
 bench_fleet_LDADD = $(share_ldadd)
 bench-fleet: bench/fleet
 	$(record) bench/fleet
-
-# dht hash, beside openssl dgst.
-bench-hash: dht
-	$(record) python3 -B $(top_srcdir)/bench/hash.py --build $(abs_top_builddir)
 
 # How long other clients wait beside BitTorrent clients.
 bench-tracker: bench/pace bench/tracker dhtd

@@ -29,11 +29,10 @@ HEAD = """# Measured figures
 Each section is written by the command in its heading, which is run in the build folder. Only
 ratios carry over to another machine. Below each table are its legend and method.
 """
-# Files first, then the directory. A section that is not named here comes last.
-ORDER = ["bench-rollout", "bench-wire", "bench-updates", "bench-releases", "bench-fleet",
-         "bench-fetch", "bench-http", "bench-hash", "bench-folder", "bench", "bench-failover",
-         "bench-restart", "bench-storage", "bench-wear", "bench-tracker", "bench-table",
-         "bench-cluster"]
+# The server first, then files. A section that is not named here comes last.
+ORDER = ["bench", "bench-restart", "bench-failover", "bench-storage", "bench-wear", "bench-tracker",
+         "bench-table", "bench-cluster", "bench-rollout", "bench-updates", "bench-wire",
+         "bench-releases", "bench-fleet", "bench-http", "bench-folder"]
 
 
 def table(titles: Sequence[object], rows: Iterable[Sequence[object]], method: str) -> Iterator[str]:
