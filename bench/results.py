@@ -24,15 +24,31 @@ from collections.abc import Iterable, Iterator, Sequence
 
 TOP = pathlib.Path(__file__).resolve().parent.parent
 RESULTS = TOP / "bench/RESULTS.md"
-HEAD = """# Measured figures
-
-Each section is written by the command in its heading, which is run in the build folder. Only
-ratios carry over to another machine. Below each table are its legend and method.
-"""
+INTRODUCTION = """Each section is written by the command in its heading, which is run in the build
+folder. Only ratios carry over to another machine. Below each table are its legend and method."""
 # The server first, then files. A section that is not named here comes last.
 ORDER = ["bench", "bench-restart", "bench-failover", "bench-storage", "bench-wear", "bench-tracker",
          "bench-table", "bench-cluster", "bench-rollout", "bench-updates", "bench-wire",
          "bench-releases", "bench-fleet", "bench-http", "bench-folder"]
+# The table at the top, which README.md repeats: a case, its section, patterns for the start of some
+# rows there, and the result. In that, {0[2]} is the third number in the rest of the first row.
+HEADLINES = [
+    ("a GET", "bench", ["GET that finds one provider"],
+     "a bare UDP echo needs {0[2]} of dhtd's CPU time"),
+    ("lookups, 30 in a datagram", "bench", ["LOOKUP of 30, all found"],
+     "Redis needs {0[2]} times dhtd's CPU time"),
+    ("a BitTorrent announce", "bench", ["BEP 15 announce[^|]*"],
+     "opentracker needs {0[2]} times dhtd's CPU time"),
+    ("restarts under load", "bench-restart", [r"(?=\d)"], "{0[1]} of {0[0]} requests are lost"),
+    ("40 MB to 32 machines, at 40 Mbit/s", "bench-rollout",
+     ["dht fetch +32", "libtorrent, with dhtd as its tracker +32"],
+     "{0[0]} times as long as one download (libtorrent: {1[0]})"),
+    ("15 machines, of which one dies and one is slow", "bench-rollout",
+     ["4 racks, one machine dies and one is slow +15"], "{0[0]} times as long as one download"),
+    ("an update of Node.js to 4 machines", "bench-updates", [r"node \|"],
+     "{0[4]} s; rsync -z needs {0[1]} s for one"),
+    ("1 GB over an unlimited link", "bench-wire", [r"one file \|"], "{0[4]} of curl's speed"),
+]
 
 
 def table(titles: Sequence[object], rows: Iterable[Sequence[object]], method: str) -> Iterator[str]:
@@ -71,15 +87,34 @@ def machine() -> str:
             f"load average {os.getloadavg()[1]:.1f}")
 
 
+def headlines(sections: dict[str, str]) -> Iterator[Sequence[str]]:
+    """The rows of the table at the top. A case that was not measured is left out."""
+    for case, target, starts, result in HEADLINES:
+        rows = [re.findall(rf"^(?:\| )?{start}(.*)", sections.get(target, ""), re.M)
+                for start in starts]
+        if all(rows):
+            numbers = [re.findall(r"\d[\d,.]*", found[0]) for found in rows]
+            yield case, result.format(*numbers), f"`make {target}`"
+
+
+def read_sections() -> dict[str, str]:
+    parts = re.split(r"^## make (.+)\n", RESULTS.read_text() if RESULTS.exists() else "",
+                     flags=re.M)
+    return dict(zip(parts[1::2], parts[2::2]))
+
+
+def write_sections(sections: dict[str, str]) -> None:
+    names = [name for name in dict.fromkeys([*ORDER, *sections]) if name in sections]
+    RESULTS.write_text("\n".join([
+        "# Measured figures\n",
+        *table(["case", "result", "command"], headlines(sections), INTRODUCTION),
+        *(f"## make {name}\n\n{sections[name].strip()}\n" for name in names)]))
+
+
 def write_section(target: str, body: str) -> None:
     """Adds or replaces a section."""
-    text = RESULTS.read_text() if RESULTS.exists() else ""
-    parts = re.split(r"^## make (.+)\n", text, flags=re.M)
-    sections = dict(zip(parts[1::2], parts[2::2]))
-    sections[target] = f"Commit {commit_of(TOP)}, {time.strftime('%F')}. {machine()}.\n\n{body}"
-    names = [name for name in dict.fromkeys([*ORDER, *sections]) if name in sections]
-    RESULTS.write_text(HEAD + "".join(f"\n## make {name}\n\n{sections[name].strip()}\n"
-                                      for name in names))
+    origin = f"Commit {commit_of(TOP)}, {time.strftime('%F')}. {machine()}."
+    write_sections({**read_sections(), target: f"{origin}\n\n{body}"})
 
 
 def main() -> None:

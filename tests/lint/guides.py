@@ -81,6 +81,13 @@ def check_plain_build(found):
         found.add("README.md", 1, f"the plain build and .ci/setup disagree about {name}")
 
 
+def check_figures(found):
+    """README repeats the table that bench/results.py writes."""
+    table = (tree.SRC / "bench/RESULTS.md").read_text().split("\n\n")[1]
+    if f"\n\n{table}\n\n" not in (tree.SRC / "README.md").read_text():
+        found.add("README.md", 1, "its figures differ from the first table of bench/RESULTS.md")
+
+
 def check_named_tests(found):
     page = tree.SRC / "doc/stability.md"
     for name in re.findall(r"`(\w+/[\w/]+\.(?:py|c))`", page.read_text()):
@@ -119,6 +126,7 @@ def main():
         check_links(path, found)
     check_named_sections(found)
     check_plain_build(found)
+    check_figures(found)
     check_named_tests(found)
     for name, most in WORDS.items():
         words = len((tree.SRC / name).read_text().split())
