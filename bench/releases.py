@@ -39,7 +39,8 @@ SHARD = """The second machine has the first version in another shared folder. Se
 all headers."""
 INSERT = """The second machine has the old version, which is random data, and updates it with
 `rsync -a` from a daemon, or with `dht fetch --list`. The bytes are counted at the network
-interfaces, with all headers."""
+interfaces, with all headers. The link has no limit, and dht turns deltas off from 200 MB/s on.
+`make bench-updates` has a changed header on a slower link."""
 INSERT_FILE_BYTES, INSERTED_BYTES = 200_000_000, 300
 MANY = """`dht fetch --list --delete` of {count:,} files of 500 bytes, in tmpfs. The figures are
 those of the fetch alone, from one run. The ratios are to the same with {few:,} files."""
