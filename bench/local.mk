@@ -84,7 +84,7 @@ bench-updates: dhtd dht dht-share
 	other='$(AGAINST)'; $(record) python3 -B $(top_srcdir)/bench/updates.py \
 		--build $(abs_top_builddir) $${other:+--against "$$other"} $(BENCH)
 
-# One file to many machines at once, beside curl and libtorrent: as root, twenty minutes.
+# One file to many machines at once, beside curl and libtorrent: as root, about an hour.
 .PHONY: bench-rollout
 EXTRA_DIST += bench/rollout.py bench/rollout_case.py bench/rollout_damage.py \
 	bench/rollout_edge.py bench/rollout_racks.py bench/links.py \

@@ -40,7 +40,7 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
 TABLE += rollout_damage.TABLE + rollout_racks.TABLE + rollout_edge.TABLE
 FAULTY = ("cut_off slow_uplink slow_anywhere slow_downlink url_dies slow_provider slow_and_shards "
           "damaged_link damaged_forwarder sites_slow racks_faults").split()
-RUNS = 5  # of each of those
+RUNS = 9  # of each of those
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 IDLE_S = 180
 LONG = 8  # times the size
@@ -562,6 +562,11 @@ def compare(args: argparse.Namespace, name: str) -> bool:
     return all(run.returncode == 0 for turn in turns for run in turn)
 
 
+def median_and_worst(rows: Sequence[str]) -> str:
+    ordered = sorted(rows, key=time_of)
+    return f"{ordered[len(rows) // 2]} {time_of(ordered[-1]):6.2f}"
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n", maxsplit=1)[0],
                                      epilog=f"Cases: {' '.join(CASES)}")
@@ -570,7 +575,7 @@ def main() -> None:
     parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
     parser.add_argument("--against", type=pathlib.Path, metavar="BUILD",
                         help="run this build too, in turns, and print the TIME of each run")
-    parser.add_argument("--runs", type=int, default=9, help="of each build, with --against")
+    parser.add_argument("--runs", type=int, default=RUNS, help="of each build, with --against")
     parser.add_argument("--inside", type=int, help=argparse.SUPPRESS)
     parser.add_argument("cases", nargs="*", default=TABLE, metavar="CASE[:MACHINES]")
     args = parser.parse_args()
@@ -590,15 +595,14 @@ def main() -> None:
         print(f"{'TIME':46} MACHINES  BUILD MEDIAN  WORST  EACH RUN", flush=True)
         sys.exit(not all([compare(args, f"{name}:{count}") for name, count in wanted]))
     print(f"{f'{args.megabytes:g} MB over {args.mbit:g} Mbit/s':46} MACHINES   TIME MEDIAN COPIES  "
-          "CROSS  BUSY", flush=True)
+          "CROSS  BUSY  WORST", flush=True)
     failed = False
     for name, count in wanted:
         runs = [run_case(args, f"{name}:{count}", args.build, number)
                 for number in range(RUNS if name in FAULTY else 1)]
         failed |= any(run.returncode != 0 for run in runs)
         for rows in zip(*(run.stdout.splitlines() for run in runs)):
-            print(sorted(rows, key=time_of)[len(rows) // 2] if name in FAULTY else rows[0],
-                  flush=True)
+            print(median_and_worst(rows) if name in FAULTY else rows[0], flush=True)
     print(f"\n{LEGEND}\n{rollout_racks.LEGEND}")
     sys.exit(failed)
 

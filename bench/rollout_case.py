@@ -16,8 +16,8 @@ import links
 from links import Bench, Host
 
 LEGEND = """\
-A row with a dead or slow machine, or with damage, is the run with the median TIME of five. There,
-  TIME and CROSS can double from run to run. Each other row is one run.
+A row with a dead or slow machine, or with damage, is the run with the median TIME of nine, and
+  WORST is the highest TIME of those. Each other row is one run.
 TIME: the wait of the slowest machine, as a multiple of size / speed of the narrowest link. The
   packets' headers alone make 1.05. With racks it runs from the first start to the last end.
 MEDIAN: the wait of the middle machine.
