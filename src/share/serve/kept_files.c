@@ -21,6 +21,7 @@ struct kept_file {
 	struct ip client;
 	int fd; /* -1: the entry is free */
 	struct stat opened;
+	bool is_remote;
 	unsigned users;
 	uint64_t until_ms;
 };
@@ -54,18 +55,21 @@ void kept_files_free(struct kept_files *all)
 	free(all);
 }
 
-/* An update in place counts on the space of the files that it replaces. The link count comes from
- * the kernel's cache, because the server of a network folder may hang. */
+/* An update in place counts on the space of the files that it replaces. */
 static bool is_in_the_way(int fd)
 {
 	struct statvfs fs;
-	struct statx st;
+	struct stat st;
 
-	if (statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_NLINK | STATX_SIZE, &st) != 0)
+	if (fstat(fd, &st) != 0 || st.st_nlink > 0 || fstatvfs(fd, &fs) != 0 || fs.f_blocks == 0)
 		return false;
-	if (st.stx_nlink > 0 || fstatvfs(fd, &fs) != 0 || fs.f_blocks == 0)
-		return false;
-	return (uint64_t)fs.f_bavail * fs.f_frsize / TIGHT < st.stx_size;
+	return (uint64_t)fs.f_bavail * fs.f_frsize / TIGHT < (uint64_t)st.st_size;
+}
+
+/* A file in a network folder is not looked at, because its server may hang. */
+static bool is_over(const struct kept_file *f, uint64_t now_ms)
+{
+	return now_ms >= f->until_ms || (!f->is_remote && is_in_the_way(f->fd));
 }
 
 /* To close a large deleted file takes long, so the lock is not held meanwhile. */
@@ -77,7 +81,7 @@ void kept_files_tidy(struct kept_files *all)
 
 	pthread_mutex_lock(&all->lock);
 	for (struct kept_file *f = all->files; f < all->files + KEPT_FILES; f++) {
-		if (f->fd < 0 || f->users > 0 || (now_ms < f->until_ms && !is_in_the_way(f->fd)))
+		if (f->fd < 0 || f->users > 0 || !is_over(f, now_ms))
 			continue;
 		over[count++] = f->fd;
 		f->fd = -1;
@@ -162,6 +166,7 @@ struct kept_use kept_begin(
 		return (struct kept_use){0};
 	}
 	memcpy(fresh.sha256, key->sha256, sizeof(fresh.sha256));
+	fresh.is_remote = beneath_kind(fresh.fd) == BENEATH_REMOTE;
 	beneath_park(fresh.fd); /* or a follower would take its release for one in use */
 	pthread_mutex_lock(&all->lock);
 	struct kept_file *f = find_file(all, key);

@@ -6,7 +6,7 @@
  * A file is kept for the address that has asked for a part before its end. It stays while responses
  * to that address send it, and for KEPT_MS more. It is no longer served once it has been written
  * to, has another owner or mode, or has been moved out of the shared folders. Nor is a deleted file
- * kept on a disk that has little room.
+ * kept on a local disk that has little room.
  *
  * If KEPT_FILES are kept, the one that is nearest to its end makes room, unless all are in use. All
  * functions are thread-safe.

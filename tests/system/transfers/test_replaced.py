@@ -111,8 +111,10 @@ class Replaced(CodingTest):
             # bindfs closes its own descriptor only when the provider's close() has returned.
             lab.wait_for(lambda: f"{exported}/file" not in open_files(server),
                          "the response has closed the file")
+            file.unlink()
             server.send_signal(signal.SIGSTOP)
-            lab.wait_for(lambda: str(file) not in open_files(self.holder.service), "it is closed")
+            lab.wait_for(lambda: f"{file} (deleted)" not in open_files(self.holder.service),
+                         "it is no longer kept")
         finally:
             server.kill()
             server.wait()
