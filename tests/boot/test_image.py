@@ -18,7 +18,8 @@ def build_and_test(store):
     made = containerfile.buildah(store, "from", "--pull=never", "dht")
     root = containerfile.buildah(store, "mount", made)
     try:
-        return subprocess.call([*TEST, "--failfast"], env={**os.environ, "DHT_IMAGE_ROOT": root})
+        return subprocess.call([*TEST, "--failfast", *sys.argv[1:]],
+                               env={**os.environ, "DHT_IMAGE_ROOT": root})
     finally:
         containerfile.buildah(store, "umount", made)
 

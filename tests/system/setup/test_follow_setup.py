@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Followers on machines that dht join has set up: in an image, and of users other than root. The
-machines are those of test_join.py."""
+machines are those of joining.py."""
 import json
 import re
 import shlex

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dhtctl init --encrypt, and how the share key gets to other machines with the tokens. The machines
-are those of test_join.py."""
+are those of joining.py."""
 import grp
 import json
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Five machines switch to a share key, and change it, with the commands of dht-security(7) and
-during a rollout. And what a capture of a rollout shows. The machines are those of test_join.py."""
+during a rollout. And what a capture of a rollout shows. The machines are those of joining.py."""
 import hashlib
 import socket
 import sys

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """With a share key, local programs get files from other machines as they do without one. The
-machines are those of test_join.py. A program that is not installed is skipped."""
+machines are those of joining.py. A program that is not installed is skipped."""
 import base64
 import hashlib
 import json

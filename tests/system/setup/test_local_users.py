@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """A machine with a share key works in the clear only if it is told to, and its other users get only
-what they should. The machines are those of test_join.py."""
+what they should. The machines are those of joining.py."""
 import json
 import re
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The private files of a release, on a follower whose dht share runs as the user ann. The machines
-are those of test_join.py."""
+are those of joining.py."""
 import hashlib
 import json
 import os
