@@ -19,6 +19,7 @@
 #define THREAD_BYTES ((uint64_t)256 << 10)
 #define FILE_BYTES   ((uint64_t)4 << 10)
 #define PROGRESS_MS  100
+#define STREAMS_MAX  256 /* more pipes than this are not compared, and get one thread */
 
 static struct file *append(struct files *f, const char *path, struct fault *fault)
 {
@@ -212,14 +213,39 @@ static uint64_t total_bytes(const struct files *f, uint64_t unsized, uint64_t en
 	return total;
 }
 
+/* Whether a read consumes the bytes, as with a pipe. If so, this fills *st. */
+static bool is_stream(const struct file *item, struct stat *st)
+{
+	if (is_stdin(item))
+		return fstat(STDIN_FILENO, st) == 0;
+	return !item->walked && stat(item->path, st) == 0 && !S_ISREG(st->st_mode) &&
+	       !S_ISDIR(st->st_mode);
+}
+
+/* Whether a stream may be named twice, such as by "-" and /dev/stdin. */
+static bool may_repeat_a_stream(const struct files *f)
+{
+	struct stat seen[STREAMS_MAX], st;
+	size_t count = 0;
+
+	for (size_t i = 0; i < f->count; i++) {
+		if (!is_stream(&f->items[i], &st))
+			continue;
+		for (size_t k = 0; k < count; k++)
+			if (seen[k].st_dev == st.st_dev && seen[k].st_ino == st.st_ino)
+				return true;
+		if (count == STREAMS_MAX)
+			return true;
+		seen[count++] = st;
+	}
+	return false;
+}
+
 unsigned files_threads(const struct files *f, unsigned cpus)
 {
 	uint64_t work = f->count * FILE_BYTES, enough = (cpus - 1) * THREAD_BYTES;
-	size_t stdin_count = 0;
 
-	for (size_t i = 0; i < f->count; i++)
-		stdin_count += is_stdin(&f->items[i]);
-	if (stdin_count > 1) /* two threads would each get a part of the input */
+	if (may_repeat_a_stream(f)) /* two threads would each get a part of it */
 		return 1;
 	if (work < enough)
 		work += total_bytes(f, THREAD_BYTES, enough - work);

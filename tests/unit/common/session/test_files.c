@@ -173,16 +173,19 @@ static void threads_go_by_bytes(void **state)
 	assert_int_equal(threads_for(1000, 0, 8), 8);
 }
 
-static void each_pipe_gets_a_thread(void **state)
+static void each_pipe_gets_a_thread_unless_it_is_named_twice(void **state)
 {
 	struct files files = {0};
 	struct fault f = {0};
 
 	(void)state;
-	assert_int_equal(mkfifo(scratch_path("unsized"), 0600), 0);
-	while (files.count < 3)
-		assert_int_equal(files_add(&files, scratch_path("unsized"), &f), 0);
+	for (char name[] = "pipe1"; files.count < 3; name[4]++) {
+		assert_int_equal(mkfifo(scratch_path(name), 0600), 0);
+		assert_int_equal(files_add(&files, scratch_path(name), &f), 0);
+	}
 	assert_int_equal(files_threads(&files, 8), 3);
+	assert_int_equal(files_add(&files, scratch_path("./pipe2"), &f), 0);
+	assert_int_equal(files_threads(&files, 8), 1);
 	files_free(&files);
 }
 
@@ -196,7 +199,7 @@ UNIT_MAIN()
 		cmocka_unit_test(standard_input_is_read_to_its_end_before_it_is_read_again),
 		cmocka_unit_test(many_files_are_all_hashed),
 		cmocka_unit_test(threads_go_by_bytes),
-		cmocka_unit_test(each_pipe_gets_a_thread),
+		cmocka_unit_test(each_pipe_gets_a_thread_unless_it_is_named_twice),
 	};
 
 	return cmocka_run_group_tests(tests, make_tree, scratch_remove);
