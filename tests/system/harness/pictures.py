@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Makes the pictures in doc/ anew: dhtd's page, with a cluster of three that has something to do.
 
-    tests/system/run pictures        takes two minutes, and needs Chromium and pngquant
-    tests/system/run pictures 40 DIR the same with 40 servers, into another folder
+    python3 pictures.py        takes two minutes, and needs Chromium and pngquant
+    python3 pictures.py 40 DIR the same with 40 servers, into another folder
 """
 import hashlib
 import math
