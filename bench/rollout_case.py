@@ -66,10 +66,10 @@ def measure(title: str, origin: Host, machines: Sequence[Host], job: Job, is_rig
                    if machine is not victim}
     every, idle = (after - before for before, after in zip(ticks, processor_ticks()))
     sent = origin.bytes_sent() - sent
+    for machine in machines if os.environ.get("DHT_BENCH_LOGS") else ():
+        took = "left out" if machine is victim else f"{results[machine][0]:.1f} s"
+        print(machine.ip, took, machine.said(), file=sys.stderr)
     for machine, (_, worked) in results.items():
-        if os.environ.get("DHT_BENCH_LOGS"):
-            print(machine.ip, f"{results[machine][0]:.1f} s", machine.said(),
-                  file=sys.stderr)
         if not worked or not is_right(machine):
             raise SystemExit(f"{title}: {machine.name} failed: {machine.said()[-999:]}")
     times = [seconds / origin.bed.limit(size) for seconds, _ in results.values()]
