@@ -634,14 +634,16 @@ static void a_former_speed_does_not_count_for_long(void **state)
 	assert_in_range(probes_after(LINE_WHOLE), 2000, 3000);
 }
 
-static void a_probe_gets_time_to_gain_speed(void **state)
+#define PROBING(rate, trip)                                                                        \
+	IN_STEP, .place.is_probe = true, .w.probe_rate = (rate), .w.trip_ms = (trip)
+
+static void only_a_probe_of_the_front_gets_time_to_gain_speed(void **state)
 {
 	(void)state;
-	EXPECT(STAYS, IN_STEP, .place.is_probe = true, .w = {.probe_rate = MB, .trip_ms = 80},
-		.for_ms = 2000);
-	EXPECT(YIELDS, IN_STEP, .place.is_probe = true, .w = {.probe_rate = MB, .trip_ms = 80});
-	EXPECT(KEEPS_PROBED, IN_STEP, .place.is_probe = true,
-		.w = {.probe_rate = MB / 2, .trip_ms = 80}, .for_ms = 1000);
+	EXPECT(STAYS, PROBING(MB, 80), .w.is_near_probe = true, .for_ms = 2000);
+	EXPECT(RETURNS, PROBING(MB, 80), .w.is_near_probe = true);
+	EXPECT(KEEPS_PROBED, PROBING(MB / 2, 80), .w.is_near_probe = true, .for_ms = 1000);
+	EXPECT(YIELDS, PROBING(MB, 574), .for_ms = 1000); /* the queue of a slow downlink */
 }
 
 UNIT_MAIN()
@@ -691,7 +693,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_bytes_that_it_keeps_back_count_for_its_speed),
 		cmocka_unit_test(a_probe_has_to_beat_its_best_speed_or_the_member_returns),
 		cmocka_unit_test(a_former_speed_does_not_count_for_long),
-		cmocka_unit_test(a_probe_gets_time_to_gain_speed),
+		cmocka_unit_test(only_a_probe_of_the_front_gets_time_to_gain_speed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
