@@ -76,11 +76,11 @@ static enum lead_step poll_now(const struct moment *at, bool asks_all)
 	return LEAD_POLL;
 }
 
-/* Without batches the pause grows slowly, and stays a small part of the time so far, because the
- * verdict is late by half a pause on average. */
+/* Without batches the pause is about an eighth of the time so far. The verdict is late by half a
+ * pause on average, but the polls share the publisher's link with the release. */
 static uint64_t next_pause_ms(const struct lead *l)
 {
-	uint64_t pause_ms = l->plan.record.is_staged ? 2 * l->pause_ms : l->pause_ms + 1;
+	uint64_t pause_ms = l->plan.record.is_staged ? 2 * l->pause_ms : l->pause_ms * 9 / 8;
 
 	return pause_ms < PAUSE_MS ? pause_ms : PAUSE_MS;
 }

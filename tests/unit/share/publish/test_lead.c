@@ -535,7 +535,7 @@ static void the_pause_doubles_after_a_turn_and_grows_slowly_without_batches(void
 	for (size_t i = 0; i < COUNT(pauses_ms); i++)
 		assert_int_equal(pause_after("r"), pauses_ms[i]);
 	begin(0);
-	for (uint64_t pause_ms = 25; pause_ms < 210; pause_ms++)
+	for (uint64_t pause_ms = 25; pause_ms < 300; pause_ms += pause_ms / 8)
 		assert_int_equal(pause_after("l"), pause_ms < 200 ? pause_ms : 200);
 }
 
