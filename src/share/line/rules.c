@@ -437,7 +437,7 @@ static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 	bool is_faster = 2 * rate >= 3 * w->probe_rate;
 
 	/* A new connection to a distant head competes with the first member's, which has had time
-	 * to gain speed. Any other probe goes through a full link, whose queue would count as
+	 * to gain speed. Any other probe may go through a full link, whose queue would count as
 	 * distance, and the zone behind this machine waits meanwhile. */
 	if (!is_faster && w->is_near_probe && w->doubts++ < warm_measurements(w))
 		return line_decide(w, LINE_STAY, "the probe may still gain speed");

@@ -637,7 +637,7 @@ static void a_former_speed_does_not_count_for_long(void **state)
 #define PROBING(rate, trip)                                                                        \
 	IN_STEP, .place.is_probe = true, .w.probe_rate = (rate), .w.trip_ms = (trip)
 
-static void only_a_probe_of_the_front_gets_time_to_gain_speed(void **state)
+static void only_a_probe_of_a_near_front_gets_time_to_gain_speed(void **state)
 {
 	(void)state;
 	EXPECT(STAYS, PROBING(MB, 80), .w.is_near_probe = true, .for_ms = 2000);
@@ -693,7 +693,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_bytes_that_it_keeps_back_count_for_its_speed),
 		cmocka_unit_test(a_probe_has_to_beat_its_best_speed_or_the_member_returns),
 		cmocka_unit_test(a_former_speed_does_not_count_for_long),
-		cmocka_unit_test(only_a_probe_of_the_front_gets_time_to_gain_speed),
+		cmocka_unit_test(only_a_probe_of_a_near_front_gets_time_to_gain_speed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
