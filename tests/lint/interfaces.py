@@ -203,6 +203,18 @@ def check_lines(old, new, found):
             found.add(UPGRADING, 1, f"does not name the new error code `{code}`")
 
 
+def check_conffiles(old_source, found):
+    """If a file of etc changes, even in a comment, dpkg asks each user who has edited it."""
+    release = (tree.SRC / "tests/releases").read_text().split()[-2]
+    notes = (tree.SRC / UPGRADING).read_text().partition(f"\n## From {release}\n")[2]
+    items = [" ".join(item.split()) for item in notes.partition("\n## ")[0].split("\n- ")]
+    for old in sorted((old_source / "etc").iterdir()):
+        changed = old.read_bytes() != (tree.SRC / "etc" / old.name).read_bytes()
+        if changed and not any(f"`{old.name}`" in item and "step 2" in item for item in items):
+            found.add(UPGRADING, 1, f"does not say that `{old.name}` has changed since {release}, "
+                                    "so that step 2 applies")
+
+
 def write_abi(source, build, folder):
     """Describes a build's libdht in a file, without the types that dht.h does not define."""
     folder.mkdir()
@@ -234,6 +246,7 @@ def main():
     old_build = pathlib.Path(os.environ["DHT_OLD_BUILD"]).resolve()
     old, new, found = (old_build.parent, old_build), (tree.SRC, tree.BUILD), tree.Findings()
     check_abi(old, new, found)
+    check_conffiles(old_build.parent, found)
     promised = lines_of(*old)
     check_lines(promised, lines_of(*new), found)
     found.end(f"libdht's ABI, and {len(promised)} lines for the other interfaces")

@@ -175,7 +175,7 @@ static const struct setting settings[] = {
 			"clients.keys_file, and PUT is refused."},
 	{"clients.keys_file", SETTING_PATH, AT(clients.keys_file), LIVE, .initial = "\"\"",
 		.help = "The file with the clients' keys, one on each line: a name and 64 "
-			"hexadecimal digits. It may have 4096 keys."},
+			"hexadecimal digits."},
 	{"clients.rate", SETTING_INT, 0, 1000000000, AT(clients.rate), LIVE, .initial = "0",
 		.help = "The rate limit: requests per second from one address, or from one /64 for "
 			"IPv6. 0 means no limit."},
