@@ -24,6 +24,7 @@
 #define THREADS_MAX    32
 #define BACKGROUND_MAX 4           /* threads, if the owner names no number */
 #define READ_LEN       (64 * 1024) /* the blocks of all lanes together stay in the CPU's cache */
+#define CACHE_LINE     64
 #define SPEED          (256 << 20) /* the assumed reading speed, in bytes a second */
 #define QUIET_S        60          /* a file unchanged for this long may be taken as complete */
 #define COARSE_S       3           /* timestamps in whole seconds may move in steps of two (FAT) */
@@ -433,15 +434,18 @@ static size_t usable_lanes(const struct hasher *h)
 	return (size_t)MIN(sha256_lanes_count(), MAX(limit.rlim_cur / 4 / MAX(h->wanted, 1), 1));
 }
 
+/* The buffers of all lanes would overflow a small stack. The first is there all the same, so that
+ * hashing goes on when the heap is full. */
 static void hash_all(struct hasher *h)
 {
-	_Alignas(64) uint8_t buffers[SHA256_LANES_MAX][READ_LEN];
-	struct worker w = {0};
+	_Alignas(CACHE_LINE) uint8_t first[READ_LEN];
+	uint8_t *others = aligned_alloc(CACHE_LINE, (SHA256_LANES_MAX - 1) * sizeof(first));
+	struct worker w = {.spare = {first}};
 	struct reading *r = NULL;
-	size_t lanes = usable_lanes(h);
+	size_t lanes = others ? usable_lanes(h) : 1;
 
-	for (size_t i = 0; i < SHA256_LANES_MAX; i++)
-		w.spare[i] = buffers[i];
+	for (size_t i = 1; i < lanes; i++)
+		w.spare[i] = others + (i - 1) * sizeof(first);
 	while ((r = next_reading(h, &w, r)) || w.lanes.busy > 0) {
 		bool wants_more = r && !r->is_alone;
 		if (r && (r->is_alone || is_on_other_disk(&w, r->disk)))
@@ -451,6 +455,7 @@ static void hash_all(struct hasher *h)
 		bool is_filling = wants_more && w.lanes.busy < lanes;
 		r = is_filling || w.lanes.busy == 0 ? NULL : end_block(h, &w);
 	}
+	free(others);
 }
 
 /* ---- Threads ---- */

@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <sched.h>
 #include <stdatomic.h>
 #include <sys/param.h>
@@ -452,6 +453,30 @@ static void no_file_waits_in_a_lane_while_another_disk_is_read(void **state)
 
 /* ---- Threads ---- */
 
+static void *run_here(void *arg)
+{
+	hasher_run_here(&plain);
+	return arg;
+}
+
+/* With glibc, ulimit -s also limits the stack of each thread. */
+static void a_small_stack_is_enough(void **state)
+{
+	pthread_attr_t small;
+	pthread_t thread;
+
+	(void)state;
+	add_files(SHA256_LANES_MAX, MIB);
+	pthread_attr_init(&small);
+	assert_int_equal(pthread_attr_setstacksize(&small, 256 * KIB), 0);
+	assert_int_equal(pthread_attr_setguardsize(&small, MIB), 0);
+	assert_int_equal(pthread_create(&thread, &small, run_here, NULL), 0);
+	pthread_join(thread, NULL);
+	pthread_attr_destroy(&small);
+	assert_int_equal(bed.read, SHA256_LANES_MAX * MIB);
+	assert_int_equal(bed.most_lanes, sha256_lanes_count());
+}
+
 static struct hasher *start_two_threads(void)
 {
 	struct hasher_conf conf = plain;
@@ -534,6 +559,7 @@ UNIT_MAIN()
 			all_files_together_are_read_ahead_by_a_sixteenth_of_the_memory, begin),
 		cmocka_unit_test_setup(a_paused_table_does_not_keep_a_deleted_file_open, begin),
 		cmocka_unit_test_setup(no_file_waits_in_a_lane_while_another_disk_is_read, begin),
+		cmocka_unit_test_setup(a_small_stack_is_enough, begin),
 		cmocka_unit_test_setup(two_threads_share_the_files_evenly, begin),
 		cmocka_unit_test_setup(a_thread_that_has_finished_takes_over_a_file, begin),
 		cmocka_unit_test(a_service_has_up_to_four_threads_at_low_priority),
