@@ -73,8 +73,8 @@ void hash_for_table(struct folders *f, const struct hash_result *r)
 	const struct entry *first = r->size >= PIECES_FILE_MIN ? first_file(f, r->sha256) : NULL;
 
 	/* If another file has the hash, the table was asked for when that file was found. */
-	if (!first || first->next || piece_store_has(f->tables, r->sha256) ||
-		f->missing_tables >= MISSING_TABLES_MAX || !piece_store_has_room(f->tables))
+	if (!f->tables || !first || first->next || piece_store_has(f->tables, r->sha256) ||
+		f->missing_tables >= MISSING_TABLES_MAX)
 		return;
 	struct missing_table *table = malloc(sizeof(*table));
 	if (!table)

@@ -153,6 +153,8 @@ static int open_job(struct hasher *h, const struct hash_job *job, struct reading
 
 	if (job->hung)
 		return ETIMEDOUT;
+	if (is_for_table(r) && h->conf.tables && !piece_store_has_room(h->conf.tables))
+		return ENOSPC;
 	r->fd = h->conf.open_file ? h->conf.open_file(job, &st)
 	                          : beneath_open_file(job->folder, job->path, &st);
 	if (r->fd < 0)

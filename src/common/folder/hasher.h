@@ -22,7 +22,8 @@
 
 #define HASHER_AGES 5
 /* The age of a file whose hash is known, and which is read only for its table of pieces. It always
- * comes last, and hasher_bytes() does not count it. A rename or a new link does not stop it. */
+ * comes last, and hasher_bytes() does not count it. A rename or a new link does not stop it. If
+ * there is no room for the table, the file is not read, and the result is ENOSPC. */
 #define HASHER_FOR_TABLE HASHER_AGES
 
 struct hash_result {

@@ -166,11 +166,12 @@ static void a_file_that_has_its_table_is_not_read(void **state)
 	assert_int_equal(tables_queued(2 * MIB, 1), 0);
 }
 
-static void a_file_is_not_read_if_its_table_cannot_be_saved(void **state)
+/* A test for room takes milliseconds, so it is left to the hasher. It would make the folder. */
+static void the_announcement_does_not_wait_for_a_test_for_room(void **state)
 {
 	(void)state;
-	assert_int_equal(symlink("missing/folder", scratch_path("hashes.pieces")), 0);
-	assert_int_equal(tables_queued(2 * MIB, 1), 0);
+	assert_int_equal(tables_queued(2 * MIB, 1), 1);
+	assert_int_equal(access(scratch_path("hashes.pieces"), F_OK), -1);
 }
 
 /* The limit on the size of files stands in for a quota: statvfs() shows neither. */
@@ -228,7 +229,7 @@ UNIT_MAIN()
 		IN_OWN_FOLDER(equal_files_are_read_once),
 		IN_OWN_FOLDER(a_small_file_is_not_read),
 		IN_OWN_FOLDER(a_file_that_has_its_table_is_not_read),
-		IN_OWN_FOLDER(a_file_is_not_read_if_its_table_cannot_be_saved),
+		IN_OWN_FOLDER(the_announcement_does_not_wait_for_a_test_for_room),
 		IN_OWN_FOLDER(a_store_has_no_room_beyond_a_quota),
 		IN_OWN_FOLDER(a_wrong_hash_in_the_cache_is_replaced),
 		IN_OWN_FOLDER(a_full_queue_takes_no_table),

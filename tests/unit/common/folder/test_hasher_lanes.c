@@ -451,6 +451,20 @@ static void no_file_waits_in_a_lane_while_another_disk_is_read(void **state)
 	assert_int_equal(bed.most_lanes, 1);
 }
 
+static void a_file_is_not_read_if_its_table_cannot_be_saved(void **state)
+{
+	struct file *known = add_file(2 * MIB, NULL), *new = add_file(2 * MIB, NULL);
+	struct hasher_conf conf = plain;
+
+	(void)state;
+	known->age = HASHER_FOR_TABLE;
+	conf.tables = "/dev/null/tables";
+	hasher_run_here(&conf);
+	assert_int_equal(known->result.error, ENOSPC);
+	assert_int_equal(new->result.error, 0);
+	assert_int_equal(bed.read, new->size);
+}
+
 /* ---- Threads ---- */
 
 static void *run_here(void *arg)
@@ -559,6 +573,7 @@ UNIT_MAIN()
 			all_files_together_are_read_ahead_by_a_sixteenth_of_the_memory, begin),
 		cmocka_unit_test_setup(a_paused_table_does_not_keep_a_deleted_file_open, begin),
 		cmocka_unit_test_setup(no_file_waits_in_a_lane_while_another_disk_is_read, begin),
+		cmocka_unit_test_setup(a_file_is_not_read_if_its_table_cannot_be_saved, begin),
 		cmocka_unit_test_setup(a_small_stack_is_enough, begin),
 		cmocka_unit_test_setup(two_threads_share_the_files_evenly, begin),
 		cmocka_unit_test_setup(a_thread_that_has_finished_takes_over_a_file, begin),
