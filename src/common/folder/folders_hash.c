@@ -14,6 +14,8 @@
 #define RESULTS_TOLD 64
 #define BIG          (1 << 20) /* pending results are delivered before such a file is hashed */
 
+#define TABLE_TRIES 3 /* if the file that is read for a table changes or goes */
+
 #define MINUTE_S 60
 #define HOUR_S   3600
 #define DAY_S    86400
@@ -22,6 +24,8 @@
 struct missing_table {
 	struct link link;
 	uint8_t sha256[32];
+	uint64_t size;
+	unsigned failures;
 };
 
 static unsigned bits(uint64_t size)
@@ -68,6 +72,14 @@ void hash_soon(struct folders *f, struct entry *e)
 	f->more = true;
 }
 
+static void queue_table(struct folders *f, struct missing_table *table)
+{
+	pthread_mutex_lock(&f->lock);
+	f->missing_tables++;
+	link_append(&f->waiting[HASHER_FOR_TABLE][bits(table->size)], &table->link);
+	pthread_mutex_unlock(&f->lock);
+}
+
 void hash_for_table(struct folders *f, const struct hash_result *r)
 {
 	const struct entry *first = r->size >= PIECES_FILE_MIN ? first_file(f, r->sha256) : NULL;
@@ -79,11 +91,9 @@ void hash_for_table(struct folders *f, const struct hash_result *r)
 	struct missing_table *table = malloc(sizeof(*table));
 	if (!table)
 		return;
+	*table = (struct missing_table){.size = r->size};
 	memcpy(table->sha256, r->sha256, sizeof(table->sha256));
-	pthread_mutex_lock(&f->lock);
-	f->missing_tables++;
-	link_append(&f->waiting[HASHER_FOR_TABLE][bits(r->size)], &table->link);
-	pthread_mutex_unlock(&f->lock);
+	queue_table(f, table);
 	f->more = true;
 }
 
@@ -124,6 +134,9 @@ static const struct entry *take_file(struct folders *f, uint64_t below, struct h
 		struct missing_table *table = container_of(l, struct missing_table, link);
 		const struct entry *e = first_file(f, table->sha256);
 		f->missing_tables--;
+		/* A file that has failed may still be listed, so each try takes a later one. */
+		for (unsigned i = 0; e && e->next && i < table->failures; i++)
+			e = e->next;
 		if (e) {
 			job->file = table;
 			return e;
@@ -184,10 +197,15 @@ void hash_done(void *folders, const struct hash_result *result)
 	bool enough;
 
 	if (r.age == HASHER_FOR_TABLE) { /* only a wrong hash is passed on, and without a file */
-		memcpy(r.sha256, ((struct missing_table *)r.file)->sha256, sizeof(r.sha256));
-		free(r.file);
+		struct missing_table *table = r.file;
+		if ((r.error == EAGAIN || r.error == ENOENT) && ++table->failures < TABLE_TRIES) {
+			queue_table(f, table);
+			return;
+		}
+		memcpy(r.sha256, table->sha256, sizeof(r.sha256));
+		free(table);
 		r.file = NULL;
-		/* After an error, the next start tries again. */
+		/* After any other error, the next start tries again. */
 		if (r.error != 0 || memcmp(r.sha256, result->sha256, sizeof(r.sha256)) == 0)
 			return;
 	}

@@ -60,6 +60,14 @@ static void begin(struct rig *r)
 	rig_complete(r);
 }
 
+static void await_table(struct rig *r, const uint8_t sha256[static 32])
+{
+	for (uint64_t end_ms = test_real_ms() + HANG_MS;
+		!folders_has_table(r->folders, sha256) && test_real_ms() < end_ms;)
+		usleep(1000);
+	assert_true(folders_has_table(r->folders, sha256));
+}
+
 static void a_cached_file_gets_its_table(void **state)
 {
 	uint8_t sha256[32];
@@ -69,10 +77,7 @@ static void a_cached_file_gets_its_table(void **state)
 	hash_of_zeros(3 * MIB, sha256);
 	make_cached("d/shard", 3 * MIB, sha256);
 	begin(&r);
-	for (uint64_t end_ms = test_real_ms() + HANG_MS;
-		!folders_has_table(r.folders, sha256) && test_real_ms() < end_ms;)
-		usleep(1000);
-	assert_true(folders_has_table(r.folders, sha256));
+	await_table(&r, sha256);
 	rig_process(&r);
 	assert_int_equal(r.hashed, 1);
 	assert_int_equal(r.folders->missing_tables, 0);
@@ -99,33 +104,40 @@ static void nothing_waits_for_a_table(void **state)
 	rig_end(&r);
 }
 
-/* Shares so many equal files whose hash is in the cache. Returns how many tables are queued then.
- * An endless file keeps the hasher's thread from taking them. `earlier` tables count as queued
- * before, and are not in the result. */
-static size_t tables_queued_after(size_t earlier, off_t size, size_t copies)
+/* Shares equal files whose hash is in the cache. An endless file keeps the hasher's thread from
+ * making their table. `earlier` tables count as queued before. */
+static void begin_busy(
+	struct rig *r, size_t earlier, off_t size, size_t copies, const uint8_t sha256[static 32])
 {
-	uint8_t sha256[32];
-	struct rig r;
 	char name[32];
-	size_t count = 0;
 
 	make_file("d/endless", ENDLESS);
-	sha256_of("shard", sha256);
 	(void)mkdir(scratch_path("release"), 0700);
 	for (size_t i = 0; i < copies; i++) {
 		snprintf(name, sizeof(name), "release/%zu", i);
 		make_cached(name, size, sha256);
 	}
-	rig_begin(&r, scratch_path("d"), scratch_path("hashes"));
+	rig_begin(r, scratch_path("d"), scratch_path("hashes"));
 	struct rig_limit limit = rig_limit();
-	while (r.status.hashed_bytes == 0 && rig_within(limit))
-		rig_process(&r);
-	r.folders->missing_tables = earlier;
+	while (r->status.hashed_bytes == 0 && rig_within(limit))
+		rig_process(r);
+	r->folders->missing_tables = earlier;
 	const char *const paths[] = {scratch_path("d"), scratch_path("release")};
-	folders_set_paths(r.folders, paths, COUNT(paths));
-	while (r.hashed < copies && rig_within(limit))
-		rig_process(&r);
-	assert_int_equal(r.hashed, copies);
+	folders_set_paths(r->folders, paths, COUNT(paths));
+	while (r->hashed < copies && rig_within(limit))
+		rig_process(r);
+	assert_int_equal(r->hashed, copies);
+}
+
+/* Returns how many tables are queued after begin_busy(), without the earlier ones. */
+static size_t tables_queued_after(size_t earlier, off_t size, size_t copies)
+{
+	uint8_t sha256[32];
+	struct rig r;
+	size_t count = 0;
+
+	sha256_of("shard", sha256);
+	begin_busy(&r, earlier, size, copies, sha256);
 	pthread_mutex_lock(&r.folders->lock);
 	for (size_t i = 0; i < SIZE_CLASSES; i++) {
 		const struct link *queue = &r.folders->waiting[HASHER_FOR_TABLE][i];
@@ -147,6 +159,25 @@ static void equal_files_are_read_once(void **state)
 {
 	(void)state;
 	assert_int_equal(tables_queued(2 * MIB, 3), 1);
+}
+
+/* The hasher finds the first copy gone before the folders have heard of that. */
+static void another_copy_is_read_if_the_first_has_gone(void **state)
+{
+	uint8_t sha256[32];
+	char name[NAME_MAX + 16];
+	struct rig r;
+
+	(void)state;
+	hash_of_zeros(2 * MIB, sha256);
+	begin_busy(&r, 0, 2 * MIB, 2, sha256);
+	const struct contents *all = &r.folders->contents;
+	snprintf(name, sizeof(name), "release/%s",
+		all->items[contents_find(all, sha256)].files->name);
+	assert_int_equal(unlink(scratch_path(name)), 0);
+	assert_int_equal(unlink(scratch_path("d/endless")), 0);
+	await_table(&r, sha256);
+	rig_end(&r);
 }
 
 static void a_small_file_is_not_read(void **state)
@@ -227,6 +258,7 @@ UNIT_MAIN()
 		IN_OWN_FOLDER(a_cached_file_gets_its_table),
 		IN_OWN_FOLDER(nothing_waits_for_a_table),
 		IN_OWN_FOLDER(equal_files_are_read_once),
+		IN_OWN_FOLDER(another_copy_is_read_if_the_first_has_gone),
 		IN_OWN_FOLDER(a_small_file_is_not_read),
 		IN_OWN_FOLDER(a_file_that_has_its_table_is_not_read),
 		IN_OWN_FOLDER(the_announcement_does_not_wait_for_a_test_for_room),
