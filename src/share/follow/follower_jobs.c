@@ -104,6 +104,8 @@ static void fetch_target(
 		assemble_mark_surplus(&conf, list, spares_previous);
 	assemble_target(follower, conf, r);
 	if (r->fault.status != 0) {
+		/* STEP_DELETE waits for the download, which may go on failing for days. */
+		assemble_delete_marked(conf.store, NULL, &(struct fault){0});
 		assemble_restore_reserve(&conf, list);
 	} else if (steps_only_prefetches(s, &follower->view)) {
 		/* STEP_CLEAN waits for an ordinary record, so held releases would pile up. An

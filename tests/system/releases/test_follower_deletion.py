@@ -197,6 +197,19 @@ class Interruptions(DeletionTest):
             self.have([node], files)
         self.assertGreater(number, 6)
 
+    def test_a_release_that_nobody_has_does_not_hold_up_the_deletion(self):
+        node, = self.followers(1)
+        for _ in range(2):
+            self.publish()
+        node.follower.end()
+        mark, = node.folder.glob("releases/.1-*.list")
+        mark.rename(mark.with_suffix(".old"))
+        self.origin.publish(files={"lost": seeded.data(9)})
+        (self.origin.source / "lost").unlink()
+        node.follow()
+        self.assertNotIn(1, node.releases())
+        self.assertEqual(node.sequence(), 2)
+
     def test_the_files_that_a_stopped_deletion_has_unlinked_are_not_read_again(self):
         node, large = Node(self), {f"large{n}": seeded.data(2 * MB) for n in range(8)}
         self.row(node.follow("--keep", 1))
