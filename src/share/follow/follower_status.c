@@ -102,7 +102,7 @@ static void describe_activity(const struct follower *follower, enum steps_activi
 		snprintf(out, REPORT_REASON_MAX, "no release is known yet%s%.400s",
 			*lookup_error ? ": " : "", lookup_error);
 		break;
-	case ACTIVITY_CLEANING: strcpy(out, "it is cleaning up after the switch"); break;
+	case ACTIVITY_CLEANING: strcpy(out, "it is cleaning up old releases"); break;
 	case ACTIVITY_COMPLETE: describe_remarks(follower, lookup_error, out);
 	}
 }
