@@ -10,6 +10,7 @@ import os
 import pathlib
 import subprocess
 import sys
+import tempfile
 from collections.abc import Sequence
 from typing import Any
 
@@ -36,6 +37,21 @@ def warm_memory(size: int) -> None:
 
 def isolated(command: Sequence[str]) -> list[str]:
     return [*testbed.ISOLATED, *command]
+
+
+def run_case(command: Sequence[str], build: pathlib.Path, against: pathlib.Path | None) -> None:
+    """Runs one case of a benchmark in an isolated bed, and then again with the other build. That
+    build's figures go to standard error, so that they stay out of RESULTS.md."""
+    def run(one: pathlib.Path, output: int | None) -> str:
+        with tempfile.TemporaryDirectory(prefix="dht-bench-", dir="/var/tmp") as folder:
+            return subprocess.run(isolated([*command, f"--build={one.resolve()}"]), cwd=folder,
+                                  check=True, stdout=output, text=True).stdout
+
+    run(build, None)
+    if against:
+        for line in run(against, subprocess.PIPE).splitlines():
+            if line.startswith("|"):
+                print("the other build:", line, file=sys.stderr, flush=True)
 
 
 def hash_of(path: pathlib.Path) -> str:

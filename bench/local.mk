@@ -77,7 +77,8 @@ bench-folder: dhtd dht dhtctl
 .PHONY: bench-releases bench-updates
 EXTRA_DIST += bench/pairs.py bench/releases.py bench/updates.py
 bench-releases: dhtd dht dht-share
-	$(record) python3 -B $(top_srcdir)/bench/releases.py --build $(abs_top_builddir)
+	other='$(AGAINST)'; $(record) python3 -B $(top_srcdir)/bench/releases.py \
+		--build $(abs_top_builddir) $${other:+--against "$$other"}
 	$(MAKE) $(AM_MAKEFLAGS) bench-updates
 
 bench-updates: dhtd dht dht-share
@@ -99,11 +100,13 @@ bench-failover: dhtd dht dhtctl libdht.la
 	other='$(AGAINST)'; $(record) python3 -B $(top_srcdir)/bench/failover.py \
 		--build $(abs_top_builddir) $${other:+--against "$$other"}
 
-# dht fetch without a limit of the network, beside curl: as root, ten minutes, 25 GB of disk.
+# dht fetch without a limit of the network, beside curl: as root, twenty minutes, 25 GB of disk.
+# AGAINST is another build's folder, BENCH has options of wire.py.
 .PHONY: bench-wire
 EXTRA_DIST += bench/wire.py
 bench-wire: dhtd dht dht-share
-	$(record) python3 -B $(top_srcdir)/bench/wire.py --build $(abs_top_builddir)
+	other='$(AGAINST)'; $(record) python3 -B $(top_srcdir)/bench/wire.py \
+		--build $(abs_top_builddir) $${other:+--against "$$other"} $(BENCH)
 
 # Rollouts to 1,000 simulated machines: several minutes.
 .PHONY: bench-fleet

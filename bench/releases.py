@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What the second release costs with dht index and dht fetch --list.
 
-    bench/releases.py [--gigabytes N] [--files N] [--tree FOLDER] [CASE ...]
+    bench/releases.py [--gigabytes N] [--files N] [--tree FOLDER] [--against BUILD] [CASE ...]
 
 It needs root. Two machines, each a network namespace, share their folders.
 
@@ -24,7 +24,6 @@ import statistics
 import subprocess
 import sys
 import sysconfig
-import tempfile
 import time
 
 import links
@@ -383,6 +382,7 @@ def main() -> None:
                         help=f"many: {MANY_FILES}, small: {SMALL_FILES}, follow: {FOLLOW_FILES}")
     parser.add_argument("--tree", type=pathlib.Path, default=sysconfig.get_path("stdlib"))
     parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
+    parser.add_argument("--against", type=pathlib.Path, help="another build, to take turns with")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
     args = parser.parse_args()
     if set(args.cases) - set(CASES) or os.geteuid() != 0:
@@ -395,12 +395,9 @@ def main() -> None:
         CASES[name](bed, args)
         return
     for name in args.cases or CASES:
-        with tempfile.TemporaryDirectory(prefix="dht-bench-", dir="/var/tmp") as folder:
-            subprocess.run(links.isolated([
-                sys.executable, "-B", str(HERE / "releases.py"), name, "--inside",
-                f"--gigabytes={args.gigabytes}", f"--files={args.files}",
-                f"--tree={args.tree.resolve()}", f"--build={args.build.resolve()}"]),
-                cwd=folder, check=True)
+        links.run_case([sys.executable, "-B", str(HERE / "releases.py"), name, "--inside",
+                        f"--gigabytes={args.gigabytes}", f"--files={args.files}",
+                        f"--tree={args.tree.resolve()}"], args.build, args.against)
 
 
 if __name__ == "__main__":

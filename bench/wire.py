@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """What a gigabyte costs when the network is no limit: dht beside curl, which verifies nothing.
 
-    bench/wire.py [--gigabytes N] [--rounds N] [CASE ...]
+    bench/wire.py [--gigabytes N] [--rounds N] [--against BUILD] [CASE ...]
 
 It needs root, and Debian's iproute2, curl, nginx-light, openssl and time. The machines are those of
 links.py without their rate limits. The legend below the table has the method.
@@ -222,12 +222,18 @@ CASES: dict[str, Callable[[Run], None]] = {
     for case in (one_file, key, shards, three, hashing, far, disk, disk_memory, disk_ranges)}
 
 
+def notes_of(folder: pathlib.Path, build: pathlib.Path) -> pathlib.Path:
+    """The file in which the cases collect their notes on this build."""
+    return folder / str(build.resolve()).replace("/", "-")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n", maxsplit=1)[0])
     parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(CASES))
     parser.add_argument("--gigabytes", type=float, default=1)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
+    parser.add_argument("--against", type=pathlib.Path, help="another build, to take turns with")
     parser.add_argument("--notes", type=pathlib.Path, help=argparse.SUPPRESS)
     args = parser.parse_args()
     if set(args.cases) - set(CASES) or os.geteuid() != 0:
@@ -236,20 +242,21 @@ def main() -> None:
         in_memory = not args.cases[0].startswith("disk")
         run = Run(Bench(args.build, int(args.gigabytes * 1e9), 0, in_memory), args.rounds)
         CASES[args.cases[0]](run)
-        with open(args.notes, "a", encoding="utf-8") as file:
+        with open(notes_of(args.notes, args.build), "a", encoding="utf-8") as file:
             file.writelines(f"{note}\n" for note in run.notes)
         return
     print("| | GB/s | CPU s/GB | beside | GB/s | CPU s/GB | ratio of speed | ratio of CPU |\n"
           "| --- | --- | --- | --- | --- | --- | --- | --- |", flush=True)
-    with tempfile.NamedTemporaryFile("r") as notes:
+    with tempfile.TemporaryDirectory() as notes:
         for name in args.cases or CASES:
-            with tempfile.TemporaryDirectory(prefix="dht-bench-", dir="/var/tmp") as folder:
-                subprocess.run(links.isolated([
-                    sys.executable, "-B", str(HERE / "wire.py"), name, f"--notes={notes.name}",
-                    f"--gigabytes={args.gigabytes}", f"--rounds={args.rounds}",
-                    f"--build={args.build.resolve()}"]), cwd=folder, check=True)
+            links.run_case([sys.executable, "-B", str(HERE / "wire.py"), name, f"--notes={notes}",
+                            f"--gigabytes={args.gigabytes}", f"--rounds={args.rounds}"],
+                           args.build, args.against)
         print(LEGEND.format(size=args.gigabytes, rounds=args.rounds, after=AFTER_S))
-        print(notes.read(), end="")
+        print(notes_of(pathlib.Path(notes), args.build).read_text(), end="")
+        if args.against:
+            for line in notes_of(pathlib.Path(notes), args.against).read_text().splitlines():
+                print("the other build:", line, file=sys.stderr)
 
 
 main()
