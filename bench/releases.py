@@ -243,8 +243,7 @@ def tree(bed: Bench, args: argparse.Namespace) -> None:
     origin, other = machines = bed.machines(2)
     files = serve_tree(origin, args.tree)
     size = sum(path.stat().st_size for path in files)
-    # The service comes first, as on an installed machine. It makes tables of pieces only for the
-    # files that it hashes itself, and here it has the same hash cache as dht index.
+    # The service comes first, as on an installed machine.
     bed.share(machines)
     names = {one: run(origin, "dht", "index", f"files/{one}").output for one in "12"}
     steps = {"first copy": "1", "every 100th file changed": "2", "no change": "2"}
