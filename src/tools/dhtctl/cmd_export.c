@@ -46,7 +46,6 @@ static void begin(struct exporting *x, const json_t *item)
 	snprintf(head.server, sizeof(head.server), "%s", reply_text(item, "server"));
 	dump_begin(&x->writer, x->file, x->format, &head);
 	x->begun = true;
-	x->is_unloaded = json_is_true(json_object_get(item, "notLoaded"));
 }
 
 /* Decodes one base64 page of records, and writes them to the export. */
@@ -73,6 +72,7 @@ static int take_item(struct exporting *x, const json_t *item, struct fault *f)
 
 	if (!x->begun)
 		begin(x, item);
+	x->is_unloaded |= json_is_true(json_object_get(item, "notLoaded"));
 	if (json_is_string(page) && take_page(x, page, f) != 0)
 		return f->status;
 	if (!json_is_integer(records))

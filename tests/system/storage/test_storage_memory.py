@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The process gets too little memory for the records in its file."""
+import json
 import os
 import pathlib
 import re
@@ -65,6 +66,19 @@ class Memory(troubles.Trouble):
             self.kept.start()
             self.has_all()
         self.assertEqual((lacked[0], lacked[-1]), (True, False))
+
+    def test_an_export_during_the_load_is_whole(self):
+        """The control socket answers before a load from the page cache has ended."""
+        control = self.kept.start(wait=False).folder / "control"
+
+        def answered():
+            run = lab.dhtctl("-s", control, "-o", "json", "export", "--format", "compact",
+                             self.kept.home / "backup")
+            return run.returncode != 3 and run
+
+        run = lab.wait_for(answered, "the control socket answers")
+        self.assertEqual(run.returncode, 0, run.stdout)
+        self.assertEqual(json.loads(run.stdout)["records"], RECORDS)
 
     def test_a_limit_that_is_raised(self):
         """The folder comes late, so that the threads have their stacks before the records come."""

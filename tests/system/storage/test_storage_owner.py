@@ -69,6 +69,8 @@ class Owner(troubles.Trouble):
         time.sleep(6)  # the second server tries again every five seconds, and tells nobody
         second.wait_fault("give each server its own storage.path")
         self.serves(second)
+        export = lab.dhtctl("-s", second.server.folder / "control", "export", second.home / "out")
+        self.assertEqual(export.returncode, 0, export.stderr)  # none of its records is missing
         self.known = known
         first.start()
         self.is_well(first)

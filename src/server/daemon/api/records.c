@@ -89,6 +89,13 @@ static json_t *next_item(void *state, bool *last)
 	return export_next(state, last, &now);
 }
 
+static enum export_load load_of(void *daemon)
+{
+	if (!daemon_has_records(daemon))
+		return EXPORT_LOADING;
+	return daemon_storage_state(daemon).is_unloaded ? EXPORT_NOT_LOADED : EXPORT_LOADED;
+}
+
 struct control_answer daemon_export(void *daemon, const struct control_call *call)
 {
 	struct daemon *d = daemon;
@@ -100,10 +107,7 @@ struct control_answer daemon_export(void *daemon, const struct control_call *cal
 	struct export *e = export_new(d->server, d->conf.c.cluster.name, server, &now);
 	if (!e)
 		return control_reply(NULL);
-	if (daemon_storage_state(d).is_unloaded && !export_mark_unloaded(e)) {
-		export_free(e);
-		return control_reply(NULL);
-	}
+	export_await_load(e, load_of, d);
 	return (struct control_answer){.stream = {.next = next_item,
 					       .done = export_free,
 					       .state = e,

@@ -21,6 +21,9 @@ struct export
 	uint64_t wall_ms, mono_ms; /* the start of the export, by both clocks */
 	json_t *origin;            /* identifies this server in the first reply; NULL after that */
 
+	enum export_load (*ask)(void *owner); /* NULL: no load is awaited any more */
+	void *owner;
+
 	uint32_t partition; /* being read; TABLE_PARTITIONS: all have been read */
 	uint64_t cursor;
 	struct record_item items[ITEMS];
@@ -52,9 +55,10 @@ struct export *export_new(
 	return e;
 }
 
-bool export_mark_unloaded(struct export *e)
+void export_await_load(struct export *e, enum export_load (*ask)(void *owner), void *owner)
 {
-	return json_object_set_new(e->origin, "notLoaded", json_true()) == 0;
+	e->ask = ask;
+	e->owner = owner;
 }
 
 void export_free(void *export)
@@ -115,10 +119,17 @@ static size_t fill(struct export *e, uint64_t now_ms)
 json_t *export_next(struct export *e, bool *last, const struct now *now)
 {
 	json_t *item = e->origin ? e->origin : json_object();
-	size_t len = fill(e, now_mono_ms(now));
+	enum export_load load = e->ask ? e->ask(e->owner) : EXPORT_LOADED;
 	int err = 0;
 
 	e->origin = NULL;
+	*last = false;
+	if (load == EXPORT_LOADING)
+		return item;
+	e->ask = NULL;
+	if (load == EXPORT_NOT_LOADED)
+		err |= json_object_set_new(item, "notLoaded", json_true());
+	size_t len = fill(e, now_mono_ms(now));
 	sodium_bin2base64(e->text, sizeof(e->text), e->page, len, BASE64);
 	*last = export_is_over(e);
 	if (*last)

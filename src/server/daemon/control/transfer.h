@@ -30,8 +30,14 @@ struct export;
  * the first item. Returns NULL when out of memory. */
 struct export *export_new(
 	struct server *s, const char *cluster, const char *address, const struct now *now);
-/* Makes the first item say that stored records are missing. Returns false when out of memory. */
-bool export_mark_unloaded(struct export *e);
+
+/* Whether the table has the stored records. */
+enum export_load { EXPORT_LOADED, EXPORT_LOADING, EXPORT_NOT_LOADED };
+
+/* Holds back the records while ask() says EXPORT_LOADING, because a load can still fail. The items
+ * have no page meanwhile. If it then says EXPORT_NOT_LOADED, that item has "notLoaded". */
+void export_await_load(struct export *e, enum export_load (*ask)(void *owner), void *owner);
+
 void export_free(void *export);
 
 /* Returns the next reply of the Export method as a new reference; export_page() has its records.

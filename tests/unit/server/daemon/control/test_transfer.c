@@ -177,6 +177,41 @@ static void of_an_empty_table_there_is_one_item(void **state)
 	server_free(s);
 }
 
+static enum export_load load_of(void *load)
+{
+	return *(enum export_load *)load;
+}
+
+static void the_records_wait_for_the_end_of_a_load(void **state)
+{
+	struct now at = now_at(5000, WALL_MS);
+	struct server *s = server_at(&at);
+
+	(void)state;
+	fill(s, 10, &at);
+	for (int fails = 0; fails < 2; fails++) {
+		struct export *e = export_new(s, "lab", "192.0.2.1:8470", &at);
+		enum export_load load = EXPORT_LOADING;
+		bool last = true;
+
+		export_await_load(e, load_of, &load);
+		for (int i = 0; i < 3; i++) {
+			json_t *item = export_next(e, &last, &at);
+			assert_int_equal(json_object_size(item), i == 0 ? 3 : 0);
+			assert_null(export_page(e));
+			assert_false(last);
+			json_decref(item);
+		}
+		load = fails ? EXPORT_NOT_LOADED : EXPORT_LOADED;
+		json_t *item = export_next(e, &last, &at);
+		assert_int_equal(json_is_true(json_object_get(item, "notLoaded")), fails);
+		assert_non_null(export_page(e));
+		json_decref(item);
+		export_free(e);
+	}
+	server_free(s);
+}
+
 /* Each item is a bounded amount of work, whatever the table looks like. */
 static void an_item_is_not_long(void **state)
 {
@@ -255,6 +290,7 @@ UNIT_MAIN()
 		cmocka_unit_test(all_comes_back),
 		cmocka_unit_test(what_has_ended_meanwhile_stays_away),
 		cmocka_unit_test(of_an_empty_table_there_is_one_item),
+		cmocka_unit_test(the_records_wait_for_the_end_of_a_load),
 		cmocka_unit_test(an_item_is_not_long),
 		cmocka_unit_test(what_is_no_page_changes_nothing),
 	};
