@@ -161,12 +161,16 @@ static int to_output(struct exporting *x)
 	if (receive(x, &c->fault) != 0)
 		return c->fault.status;
 	int status = console_written(c, EXIT_DONE);
-	/* The export is still written, because a restart would lose the changes that it has. */
-	if (status == EXIT_DONE && x->is_unloaded)
-		return fault_set(&c->fault, EXIT_FAILED, "notLoaded", "dhtctl status says why",
-			"this export is no backup: the server has not loaded its stored records, "
-			"so it has only those in memory");
-	return status;
+	if (status != EXIT_DONE || !x->is_unloaded)
+		return status;
+	/* The export is still written, because a restart would lose the changes that it has. It
+	 * must stay fit for an import, so an error in JSON goes to standard error too. */
+	fault_set(&c->fault, EXIT_FAILED, "notLoaded", "dhtctl status says why",
+		"this export is no backup: the server has not loaded its stored records, so it has "
+		"only those in memory");
+	fault_print(&c->fault, c->program, console_json(c), c->err, c->err);
+	c->fault.shown = true;
+	return c->fault.status;
 }
 
 static int export_run(const struct invocation *v)

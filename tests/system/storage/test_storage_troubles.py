@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The storage folder or its file is missing, deleted or replaced while a server runs."""
+import json
 import os
 import pathlib
 import shutil
@@ -33,6 +34,9 @@ class Folder(troubles.Trouble):
             self.assertIn("has not loaded its stored records", run.stderr)
         self.assertEqual(backup.read_text(), "yesterday's")
         self.assertRegex(run.stdout.splitlines()[-1], r'"records": ?3,')
+        run = lab.dhtctl("-o", "json", *export)
+        self.assertEqual(json.loads(run.stderr)["error"]["code"], "notLoaded")
+        self.assertEqual(json.loads(run.stdout.splitlines()[-1])["records"], 3)
         away.rename(place.path)
         place.wait_mended()
         self.assertEqual(place.status()["notes"], [])
