@@ -197,12 +197,16 @@ static int add_line(
 
 	if (err == DHT_EMALFORMED) {
 		faults_add(a->f, here, NULL, "must be @include \"FILE\"");
+		t->failed_includes++;
 		line = "";
 		err = 0;
 	} else if (name) {
 		add_file(a, name, here, depth + 1);
+		t->failed_includes += t->file_count == files;
 		line = "";
 	}
+	if (!a->err && t->failed_includes > CONF_FILES_MAX)
+		a->err = DHT_ESYSTEM; /* each has its message */
 	if (a->err)
 		return a->err;
 	if (t->file_count > files)

@@ -61,12 +61,13 @@ struct conf_text {
 	size_t run_count;
 	struct conf_file files[CONF_FILES_MAX];
 	uint32_t file_count;
+	uint32_t failed_includes;
 	bool broken; /* a string or comment was not closed */
 };
 
 /* Reads file into t, which must be all zero. Returns 0, or an error code after adding a message to
- * f. An unreadable include only adds a message, and is skipped. The caller calls conf_text_fini()
- * in either case. */
+ * f. Up to CONF_FILES_MAX unreadable includes only add a message each, and are skipped. The caller
+ * calls conf_text_fini() in either case. */
 int conf_text_read(struct conf_text *t, const char *file, struct faults *f);
 void conf_text_fini(struct conf_text *t);
 

@@ -258,7 +258,7 @@ static void measure(struct total *total, const char *folder, const char *name)
 	if (asprintf(&file, "%s/%s", folder, name) < 0)
 		return;
 	(void)conf_text_read(&text, file, &ignored);
-	total->files += text.file_count ? text.file_count : 1;
+	total->files += (text.file_count ? text.file_count : 1) + text.failed_includes;
 	total->settings += text.setting_count;
 	total->bytes += text.len;
 	conf_text_fini(&text);

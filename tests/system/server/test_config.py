@@ -108,12 +108,20 @@ colour = "blue";
     def test_the_drop_ins_are_limited_together(self):
         for count, text, error in (
                 (51, "".join(f"s{i} = 1;\n" for i in range(999)), "50000 settings"),
-                (10001, "", "10000 drop-ins"), (9, "#" * 1000000, "8 MiB")):
+                (10001, "", "10000 drop-ins"), (9, "#" * 1000000, "8 MiB"),
+                (200, '@include "none"\n' * 60, "10000 drop-ins and includes")):
             run = self.check_drop_ins(count, text)
             self.assertEqual(run.returncode, CONFIG, run.stderr)
             self.assertRegex(run.stderr, rf"\A[^\n]*/dht.conf.d: more than {error}.*\n\Z")
         run = self.check_drop_ins(2000, 'log: { level = "info"; };')
         self.assertEqual(run.returncode, 0, run.stderr)
+
+    def test_a_file_is_given_up_after_many_includes_that_fail(self):
+        for line in '@include "none"\n', "@include\n":
+            run = self.check_drop_ins(1, line * 20000)
+            self.assertEqual(run.returncode, CONFIG, run.stderr)
+            self.assertIn("/0.conf:1: ", run.stderr)
+            self.assertNotIn("/0.conf:66: ", run.stderr)
 
     def test_only_the_first_syntax_errors_get_a_hint(self):
         for comment, hints in ((10, 5), (2000, 1)):

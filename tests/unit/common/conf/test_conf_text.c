@@ -198,8 +198,9 @@ static void includes_without_end_are_cut_off(void **state)
 	(void)state;
 	folder_write(
 		&folder, "main.conf", "@include \"main.conf\"\n@include \"main.conf\"\n", 0600);
-	assert_int_equal(conf_text_read(&t, folder_path(&folder, "main.conf"), &f), 0);
+	assert_int_not_equal(conf_text_read(&t, folder_path(&folder, "main.conf"), &f), 0);
 	assert_int_equal(t.file_count, CONF_FILES_MAX);
+	assert_int_equal(t.failed_includes, CONF_FILES_MAX + 1);
 	assert_true(faults_count(&f) > 0);
 	conf_text_fini(&t);
 	faults_fini(&f);
