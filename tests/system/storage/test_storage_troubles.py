@@ -26,7 +26,7 @@ class Folder(troubles.Trouble):
         away = place.path.rename(place.path.with_name("away"))
         export = ("-s", place.start().folder / "control", "export")
         self.announce(place, count=3)
-        self.assertIn("the stored records are not loaded", " ".join(place.status()["notes"]))
+        self.assertIn("any stored records are not loaded", " ".join(place.status()["notes"]))
         backup = place.home / "backup"
         backup.write_text("yesterday's")
         for run in lab.dhtctl(*export, backup), lab.dhtctl(*export):

@@ -31,7 +31,7 @@ static const char *unloaded_note(const struct storage_state *stored)
 {
 	if (!stored->is_unloaded || !stored->why[0])
 		return "";
-	return "the stored records are not loaded, but stay untouched on the disk; a restart loses "
+	return "any stored records are not loaded, and stay untouched on the disk; a restart loses "
 	       "the changes that are made meanwhile";
 }
 
