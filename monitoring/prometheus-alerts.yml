@@ -80,7 +80,8 @@ groups:
           summary: 'The dht server {{ $labels.instance }} is full: it refuses records.'
           description: >-
             Raise records.max_memory, records.max_records or records.max_providers_per_hash, or add
-            servers to the cluster. 'dhtctl reload' applies the settings.
+            servers to the cluster. 'dhtctl reload' applies the settings. If 'dhtctl status' says
+            that memory is short, raise the process's limit, or add memory.
 
       - alert: DhtNearLimit
         expr: >-

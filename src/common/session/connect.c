@@ -54,7 +54,9 @@ static const struct meaning meanings[] = {
 	{DHT_ERR_RATE_LIMITED, EXIT_NOT_PERMITTED, "rateLimited", "is rate-limiting this client",
 		"wait a little, or raise clients.rate there", NULL},
 	{DHT_ERR_FULL, EXIT_FAILED, "full", "is full",
-		"one of " CONNECT_FULL " is reached there, or it has too many watchers", NULL},
+		"one of " CONNECT_FULL
+		" is reached there, its memory is short, or it has too many watchers",
+		NULL},
 	{DHT_ERR_PROTOCOL, EXIT_FAILED, "protocol", "and this program do not understand each other",
 		"is it a dhtd? With an old one, try --base", NULL},
 	{DHT_ERR_ARGUMENT, EXIT_USAGE, "argument",

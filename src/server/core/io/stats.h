@@ -82,7 +82,7 @@
 	X(RECORDS_WITHDRAWN, "recordsWithdrawn", "records that were withdrawn")                    \
 	X(RECORDS_EXPIRED, "recordsExpired", "records that expired")                               \
 	X(RECORDS_REFUSED, "recordsRefused",                                                       \
-		"records refused because a limit in the section records was reached")              \
+		"records refused at a limit in the section records, or for lack of memory")        \
 	X(RECORDS_BLOCKED, "recordsBlocked", "records refused because their hash is blocked")      \
 	X(PEERS_REFUSED, "peersRefused",                                                           \
 		"BitTorrent peers refused because of tracker.max_peers_per_address")               \
