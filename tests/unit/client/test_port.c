@@ -114,6 +114,14 @@ static void a_write_keeps_its_port_for_a_minute(void **state)
 	rig_stop(&rig);
 }
 
+static void begin_writes(struct rig *rig)
+{
+	rig_request(rig, REQUEST_PUT, "x");
+	assert_int_equal(rig_send(rig), 1);
+	rig_request(rig, REQUEST_DROP, "y");
+	assert_int_equal(rig_send(rig), 0);
+}
+
 /* Starts the writes "x" and "y", of which the send window takes only the first. */
 static void start_writes(struct rig *rig, uint32_t tries)
 {
@@ -121,18 +129,15 @@ static void start_writes(struct rig *rig, uint32_t tries)
 	rig->config.tries = tries;
 	rig->config.window = 1;
 	rig_start(rig);
-	rig_request(rig, REQUEST_PUT, "x");
-	assert_int_equal(rig_send(rig), 1);
-	rig_request(rig, REQUEST_DROP, "y");
-	assert_int_equal(rig_send(rig), 0);
+	begin_writes(rig);
 }
 
 /* Waits until the last datagram that is sent leaves from the new port. */
-static void wait_for_new_port(struct rig *rig)
+static void wait_for_new_port(struct rig *rig, uint32_t former)
 {
 	do
 		assert_int_not_equal(rig_wait_sent(rig), 0);
-	while (rig->sent[rig->count - 1].out.path.generation == 0);
+	while (rig->sent[rig->count - 1].out.path.generation == former);
 }
 
 static void a_write_on_the_former_port_leaves_the_window(void **state)
@@ -141,12 +146,12 @@ static void a_write_on_the_former_port_leaves_the_window(void **state)
 
 	(void)state;
 	start_writes(&rig, 1000);
-	wait_for_new_port(&rig);
+	wait_for_new_port(&rig, 0);
 	assert_in_range(elapsed_ms(&rig), SILENCE_MS, 2 * SILENCE_MS);
 	rig_done(&rig, &rig.sent[rig.count - 1], DHT_STORED);
 	rig_end(&rig, "y", 0);
 	/* It counts again when it has moved to the new port. */
-	wait_for_new_port(&rig);
+	wait_for_new_port(&rig, 0);
 	rig_request(&rig, REQUEST_GET, "z");
 	assert_int_equal(rig_send(&rig), 0);
 	rig_stop(&rig);
@@ -184,21 +189,47 @@ static void a_write_on_the_former_port_does_not_shrink_the_window(void **state)
 	rig_stop(&rig);
 }
 
+/* The write x ends on the former port, while y has the window and z is queued. */
+static void only_the_write_fails(struct rig *rig, uint32_t former)
+{
+	struct rig_sent put;
+
+	wait_for_new_port(rig, former);
+	rig_keep(rig, 0, &put);
+	rig_request(rig, REQUEST_GET, "z");
+	rig_unreachable(rig, &put);
+	assert_int_equal(rig_wait(rig, RIG_TIMEOUT_MS), 1);
+	rig_unreachable(rig, &put);
+	rig_end(rig, "x", DHT_ERR_UNREACHABLE);
+	rig_quiet(rig);
+}
+
 static void a_write_on_the_former_port_does_not_fail_the_queue(void **state)
 {
 	struct rig rig;
-	struct rig_sent put;
 
 	(void)state;
 	start_writes(&rig, 1000);
-	wait_for_new_port(&rig);
-	rig_keep(&rig, 0, &put);
-	rig_request(&rig, REQUEST_GET, "z");
-	rig_unreachable(&rig, &put);
-	assert_int_equal(rig_wait(&rig, RIG_TIMEOUT_MS), 1);
-	rig_unreachable(&rig, &put);
-	rig_end(&rig, "x", DHT_ERR_UNREACHABLE);
-	rig_quiet(&rig);
+	only_the_write_fails(&rig, 0);
+	rig_stop(&rig);
+}
+
+static void nor_does_it_in_the_next_outage(void **state)
+{
+	struct rig rig;
+
+	(void)state;
+	start_writes(&rig, 1000);
+	only_the_write_fails(&rig, 0);
+	rig_wait_sent(&rig);
+	rig_done(&rig, &rig.sent[0], DHT_STORED);
+	rig_end(&rig, "y", 0);
+	assert_int_equal(rig_send(&rig), 1);
+	rig_providers(&rig, &rig.sent[0], 1, 0);
+	rig_end(&rig, "z", 0);
+	rig_wait(&rig, 2 * MINUTE_MS);
+	begin_writes(&rig);
+	only_the_write_fails(&rig, 1);
 	rig_stop(&rig);
 }
 
@@ -374,6 +405,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_write_on_the_former_port_leaves_the_window),
 		cmocka_unit_test(a_write_on_the_former_port_does_not_shrink_the_window),
 		cmocka_unit_test(a_write_on_the_former_port_does_not_fail_the_queue),
+		cmocka_unit_test(nor_does_it_in_the_next_outage),
 		cmocka_unit_test(a_write_on_the_former_port_blames_no_server),
 		cmocka_unit_test(the_queue_still_fails_in_a_long_outage),
 		cmocka_unit_test(the_former_port_still_gets_answers),
