@@ -280,7 +280,7 @@ static void spread_renewals_are_few_even_and_in_time(void **state)
 	dht_keep_spread(b.set);
 	add_many(&b, MANY);
 	pass(&b, 1000, DHT_STORED);
-	pass(&b, lifetimes * b.ttl_s * 1000, DHT_STORED);
+	pass(&b, (uint32_t)lifetimes * b.ttl_s * 1000, DHT_STORED);
 	assert_int_equal(b.expired + b.events[DHT_KEEP_LOST], 0);
 	assert_in_range(b.datagrams, least, least * 12 / 10);
 	assert_int_equal(b.most_at_once, KEEP_GROUP);
