@@ -86,8 +86,12 @@ static void prepare_stop(struct daemon *d)
  * the control socket before that. */
 static int on_reading(sd_event_source *s, uint64_t now_us, void *owner)
 {
-	if (daemon_has_records(owner)) {
-		say_ready(owner);
+	struct daemon *d = owner;
+
+	if (d->control)
+		control_wake(d->control); /* an export may wait for the records */
+	if (daemon_has_records(d)) {
+		say_ready(d);
 		return 0;
 	}
 	(void)now_us;

@@ -112,6 +112,7 @@ struct control_answer daemon_export(void *daemon, const struct control_call *cal
 					       .done = export_free,
 					       .state = e,
 					       .flows = true,
+					       .pauses = export_pauses,
 					       .page = export_page}};
 }
 

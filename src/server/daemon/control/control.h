@@ -86,6 +86,8 @@ struct control_stream {
 	void (*done)(void *state);
 	void *state;
 	bool flows; /* a bulk stream: next() never waits, so its NULL means out of memory */
+	/* Optional. Whether a bulk stream has to wait for control_wake() before its next item. */
+	bool (*pauses)(void *state);
 	/* Optional. Returns a long text to be sent as the field "page" of the current item
 	 * (varlink_reply_with()), or NULL if the item has none. The text is valid until the next
 	 * item. */

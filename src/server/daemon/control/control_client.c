@@ -65,10 +65,11 @@ static void end_stream(struct control_client *cl)
 static enum client_next pull(struct control_client *cl, uint64_t now_ms)
 {
 	bool last = false;
-	json_t *item = cl->stream.next(cl->stream.state, &last);
+	bool pauses = cl->stream.pauses && cl->stream.pauses(cl->stream.state);
+	json_t *item = pauses ? NULL : cl->stream.next(cl->stream.state, &last);
 	size_t len = 0;
 
-	if (!item && cl->stream.flows)
+	if (!item && cl->stream.flows && !pauses)
 		return CLIENT_CUT;
 	if (!item)
 		return cl->hung_up ? CLIENT_GONE : CLIENT_WAKES;

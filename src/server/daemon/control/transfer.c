@@ -23,6 +23,7 @@ struct export
 
 	enum export_load (*ask)(void *owner); /* NULL: no load is awaited any more */
 	void *owner;
+	bool was_held; /* the last item was empty because of the load */
 
 	uint32_t partition; /* being read; TABLE_PARTITIONS: all have been read */
 	uint64_t cursor;
@@ -59,6 +60,15 @@ void export_await_load(struct export *e, enum export_load (*ask)(void *owner), v
 {
 	e->ask = ask;
 	e->owner = owner;
+}
+
+bool export_pauses(void *export)
+{
+	struct export *e = export;
+	bool pauses = e->was_held && e->ask(e->owner) == EXPORT_LOADING;
+
+	e->was_held = false;
+	return pauses;
 }
 
 void export_free(void *export)
@@ -124,7 +134,8 @@ json_t *export_next(struct export *e, bool *last, const struct now *now)
 
 	e->origin = NULL;
 	*last = false;
-	if (load == EXPORT_LOADING)
+	e->was_held = load == EXPORT_LOADING;
+	if (e->was_held)
 		return item;
 	e->ask = NULL;
 	if (load == EXPORT_NOT_LOADED)

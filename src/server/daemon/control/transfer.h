@@ -38,6 +38,9 @@ enum export_load { EXPORT_LOADED, EXPORT_LOADING, EXPORT_NOT_LOADED };
  * have no page meanwhile. If it then says EXPORT_NOT_LOADED, that item has "notLoaded". */
 void export_await_load(struct export *e, enum export_load (*ask)(void *owner), void *owner);
 
+/* True once after each such item, if the load still runs: the next item can wait a while. */
+bool export_pauses(void *export);
+
 void export_free(void *export);
 
 /* Returns the next reply of the Export method as a new reference; export_page() has its records.

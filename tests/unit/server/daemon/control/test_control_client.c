@@ -68,11 +68,20 @@ static struct control_answer stream(void *arg, const struct control_call *call)
 		.stream = {.next = next_item, .done = free_stream, .state = arg}};
 }
 
+static bool is_paused;
+
+static bool pauses(void *state)
+{
+	(void)state;
+	return is_paused;
+}
+
 static struct control_answer flow(void *arg, const struct control_call *call)
 {
 	struct control_answer a = stream(arg, call);
 
 	a.stream.flows = true;
+	a.stream.pauses = pauses;
 	return a;
 }
 
@@ -390,6 +399,20 @@ static void a_flow_that_has_nothing_is_cut_off(void **state)
 	EXPECT("{\"parameters\":{\"left\":0},\"continues\":true}" NUL);
 }
 
+static void a_flow_that_pauses_waits_for_a_wake(void **state)
+{
+	(void)state;
+	owner.items = 1;
+	owner.ends = true;
+	is_paused = true;
+	PUT("{\"method\":\"t.t.Flow\",\"more\":true}" NUL);
+	assert_int_equal(run(1000), CLIENT_WAKES);
+	assert_int_equal(owner.items, 1);
+	is_paused = false;
+	assert_int_equal(run(1000), CLIENT_READS);
+	EXPECT("{\"parameters\":{\"left\":0}}" NUL);
+}
+
 static void who_only_stops_sending_is_answered(void **state)
 {
 	(void)state;
@@ -496,6 +519,7 @@ UNIT_MAIN()
 		TEST(a_stream_waits_for_its_reader),
 		TEST(who_reads_a_flow_may_take_longer),
 		TEST(a_flow_that_has_nothing_is_cut_off),
+		TEST(a_flow_that_pauses_waits_for_a_wake),
 		TEST(who_only_stops_sending_is_answered),
 		TEST(who_closes_is_gone),
 		TEST(its_time_runs_out),

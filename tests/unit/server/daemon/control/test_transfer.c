@@ -201,8 +201,13 @@ static void the_records_wait_for_the_end_of_a_load(void **state)
 			assert_null(export_page(e));
 			assert_false(last);
 			json_decref(item);
+			if (i < 2) {
+				assert_true(export_pauses(e));
+				assert_false(export_pauses(e));
+			}
 		}
 		load = fails ? EXPORT_NOT_LOADED : EXPORT_LOADED;
+		assert_false(export_pauses(e));
 		json_t *item = export_next(e, &last, &at);
 		assert_int_equal(json_is_true(json_object_get(item, "notLoaded")), fails);
 		assert_non_null(export_page(e));
