@@ -140,7 +140,7 @@ do_timing() {
 do_seeds() {
 	seed=${DHT_TEST_SEED:-$(($(od -An -N3 -tu4 /dev/urandom) + 10000000))}
 	say "new seeds: DHT_TEST_SEED=$seed"
-	packages && simulator || return
+	install origins && packages && simulator || return
 	DHT_SIM_SEEDS=${DHT_SIM_SEEDS:-$seed..$((seed + 149))} \
 		run_scripts replay "$built" 1 '$(replay_tests)' &
 	DHT_TEST_SEED=$seed short_tests '$(gate_tests) $(scenario_tests)' "$built" CFLAGS=-O1
@@ -215,7 +215,7 @@ do_batches_long() {
 # How many lines of src the gate and the scenarios run.
 do_coverage() {
 	say 'line coverage'
-	install coverage || return
+	install coverage origins || return
 	step 'coverage build' build coverage CFLAGS='-O1 --coverage' LDFLAGS=--coverage || return
 	# Some tests run the programs as another user, who has to write the counts too.
 	find "$out/coverage/src" -name '*.gcno' | sed 's/gcno$/gcda/' |
