@@ -168,7 +168,7 @@ do_busy() {
 # The tests that count what machines send, with the real dht-share. It needs an idle machine.
 do_lines() {
 	say 'lines of the real program'
-	need_idle lines && packages || return
+	need_idle lines && install origins && packages || return
 	DHT_REAL_LINES=yes run_scripts lines "$built" 1 \
 		"$(system_tests_with 'lab\.patient|LineTest|SmallTest|CodingTest')"
 }

@@ -346,7 +346,8 @@ class Table(MachinesTest):
                                       *header, url], capture_output=True, text=True, check=False)
             else:
                 run = lab.dht("-S", self.server.address, "fetch", "--neighbours", NEAR, name,
-                              "-o", got, "--from", url, *header, *row.options)
+                              "-o", got, "--from", url, *header, *row.options,
+                              program=lab.patient(), env={"PATIENT_PROBES": "yes"})
         has_arrived = run.returncode == 0 and got.read_bytes() == data
         got.unlink(missing_ok=True)
         return origin, has_arrived, f"status {run.returncode}: {run.stderr}"

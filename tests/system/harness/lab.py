@@ -422,9 +422,9 @@ def _run(program, arguments, seconds=PATIENCE, env=None, stdin=None, stdout=subp
         raise unittest.SkipTest("other users cannot run what was built") from error
 
 
-def dht(*arguments, **more):
+def dht(*arguments, program=DHT, **more):
     """Runs the client program, and waits for its end. more: seconds, env, stdin, stdout."""
-    return _run(DHT, arguments, **more)
+    return _run(program, arguments, **more)
 
 
 def dhtctl(*arguments, **more):

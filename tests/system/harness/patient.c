@@ -9,6 +9,9 @@
  *
  * A head forgets its line after a quiet second, which a slow machine needs to start a fetch. So a
  * test can name an address in PATIENT_FIRST_MEMBER, which is then the first member of each line.
+ *
+ * A server that lacks CPU time makes a probe with more connections fail, and the next one comes a
+ * minute later. With PATIENT_PROBES, no probe fails for being slow.
  */
 #include <stdlib.h>
 
@@ -16,6 +19,7 @@
 #include "share/coding/choice.h"
 #include "share/line/member_impl.h"
 #include "share/line/roster.h"
+#include "share/peers/width.h"
 
 enum line_verdict __real_line_step(struct line_watch *w, uint64_t size, uint64_t now_ms);
 enum line_verdict __wrap_line_step(struct line_watch *w, uint64_t size, uint64_t now_ms);
@@ -26,6 +30,8 @@ void __real_line_enrol(
 	struct line_roster *r, const struct line_join *j, uint64_t total, struct line_ticket *out);
 void __wrap_line_enrol(
 	struct line_roster *r, const struct line_join *j, uint64_t total, struct line_ticket *out);
+void __real_width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms);
+void __wrap_width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms);
 
 enum line_verdict __wrap_line_step(struct line_watch *w, uint64_t size, uint64_t now_ms)
 {
@@ -60,4 +66,11 @@ void __wrap_line_enrol(
 	if (address && r->count == 0 && addr_parse(address, 0, &first.member) == 0)
 		__real_line_enrol(r, &first, total, out);
 	__real_line_enrol(r, j, total, out);
+}
+
+void __wrap_width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms)
+{
+	if (getenv("PATIENT_PROBES"))
+		w->worse_ms = w->misses = 0;
+	__real_width_judge(w, s, now_ms);
 }
