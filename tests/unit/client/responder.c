@@ -41,7 +41,10 @@ void responder_nobody(char address[static 32], unsigned i)
 {
 	struct sockaddr_in at;
 
-	close(bound_socket(i, &at));
+	/* The socket stays open, or the client's own could get its port. It is connected to
+	 * itself, so the kernel refuses everybody else. */
+	int fd = bound_socket(i, &at);
+	assert_int_equal(connect(fd, (struct sockaddr *)&at, sizeof(at)), 0);
 	text_of(&at, address);
 }
 
