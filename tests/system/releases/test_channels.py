@@ -134,6 +134,13 @@ class Releases(ChannelsTest):
             self.assertIn(text, runs[0][1])
         self.assertNotIn(str(key), runs[1][1])
 
+    def test_a_machine_without_the_key_is_told_where_to_publish(self):
+        self.origin.publish(files=self.release(1))
+        for arguments in ((self.channel, self.origin.source), (self.channel, "--rollback"),
+                          ("model", "--rollback")):
+            self.assertRegex(self.ends(self.origin.start("publish", *arguments), 1),
+                             "(?s)signing.key cannot be read.*a machine that has the signing key")
+
     def test_what_is_not_published(self):
         self.origin.publish(files={"empty": None}, status=1)
         self.origin.publish(files={"a": b"a", "out": "/etc"}, status=1)
