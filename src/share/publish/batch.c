@@ -2,6 +2,28 @@
 /* Decides by the tally whether the rollout goes on, and gives out the turns. */
 #include "share/publish/batch_impl.h"
 
+const struct batch_rules *batch_rules(const struct batch *b)
+{
+	static const struct batch_rules rules[] = {
+		[BATCH_ROLLOUT] = {.has_canary = true,
+			EXPECTS_ALL,
+			AWAITS_ALL,
+			RETRIES_NONE,
+			.download_holds = true,
+			.empty_needs_turn = true,
+			.is_reverted = true},
+		[BATCH_REVERT] = {.has_canary = false,
+			EXPECTS_NONE,
+			AWAITS_NONE,
+			RETRIES_FIT,
+			.unfit_go_last = true,
+			.trouble_delays_end = true},
+		[BATCH_ROLLBACK] = {.has_canary = true, EXPECTS_MOST, AWAITS_IN_TURN, RETRIES_ALL},
+	};
+
+	return &rules[b->kind];
+}
+
 /* ---- Whether it goes on ---- */
 
 /* One silent machine is more likely to be dead than to be all that this publisher could reach. */
@@ -20,9 +42,10 @@ bool batch_revert_needs_turns(const struct batch *b)
 	return b->tally.restarting > b->size || !b->knows_fleet;
 }
 
-size_t batch_count_followers(const struct batch *b, const struct fleet_view *v)
+size_t batch_count_followers(const struct batch *b)
 {
-	return b->tally.counted + (record_is_rollback(v->question.goal) ? b->tally.passed_over : 0);
+	return b->tally.counted +
+	       (batch_rules(b)->expects == EXPECTS_ALL ? 0 : b->tally.passed_over);
 }
 
 /* A machine that has shut down is not even known any more. The verdict still demands all. */
@@ -35,14 +58,14 @@ static bool has_most_of_expected(const struct batch_tally *t, size_t expected)
 
 static bool has_enough(const struct batch *b, const struct fleet_view *v)
 {
-	if (b->is_revert)
+	if (batch_rules(b)->expects == EXPECTS_NONE)
 		return true;
 	if (b->tally.counted == 0)
 		return false;
-	if (record_is_rollback(v->question.goal) &&
+	if (batch_rules(b)->expects == EXPECTS_MOST &&
 		has_most_of_expected(&b->tally, v->question.expected))
 		return true;
-	return batch_count_followers(b, v) >= v->question.expected;
+	return batch_count_followers(b) >= v->question.expected;
 }
 
 static bool may_be_cut_off(const struct batch *b)
@@ -50,10 +73,10 @@ static bool may_be_cut_off(const struct batch *b)
 	return !hears_most(&b->tally) || b->tally.lost_lately > b->size;
 }
 
-/* b->hold has what single machines cause. After the last success, their trouble holds nothing. */
+/* b->hold has what single machines cause. */
 static enum batch_hold find_hold(const struct batch *b, const struct fleet_view *v)
 {
-	bool stands = b->is_through && !b->is_revert && !b->stops;
+	bool stands = b->is_through && !batch_rules(b)->trouble_delays_end && !b->stops;
 
 	if (!v->question.has_lookup)
 		return BATCH_NO_SERVER;
@@ -116,7 +139,7 @@ static struct places find_places(const struct batch *b)
 
 	if (b->is_checked)
 		p.taken += t->unconfirmed;
-	if (proofs == 0 && !b->is_revert) {
+	if (proofs == 0 && batch_rules(b)->has_canary) {
 		p.limit = 1;
 		p.needs_command = t->checking > 0;
 	}
@@ -150,7 +173,8 @@ static bool may_have_turn(const struct batch *b, const struct fleet_view *v, con
 		return true;
 	if (m->command == COMMAND_NONE && p->needs_command)
 		return false;
-	if (b->is_revert && b->tally.waiting_fit > 0 && !batch_is_fit(&v->state, m))
+	if (batch_rules(b)->unfit_go_last && b->tally.waiting_fit > 0 &&
+		!batch_is_fit(&v->state, m))
 		return false;
 	return p->taken + p->busy < p->limit;
 }

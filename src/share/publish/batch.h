@@ -5,25 +5,29 @@
  * A machine is in its turn from when it is given one until its command has succeeded. The canary
  * goes first, and has a command if any machine has. After its success, up to `size` machines are in
  * their turn at a time. Only a machine that has all files gets a turn, so a slow download holds
- * nobody up, except that machines whose command fails already go before all others. A command that
- * still runs for another release takes up a place, and its machine gets its turn in that place.
+ * nobody up, except that machines whose command fails already go before all others. A machine that
+ * is down, or whose command still runs for another release, takes up a place in the batch.
  *
  * Before any turns, all machines are asked again. Nobody gets one while the rollout could not
  * finish, or while this publisher may be cut off; `hold` says why.
  *
- * A newcomer has joined during the rollout, and its command has not succeeded yet. It may still be
- * being set up, so a failure there would say nothing of the release. Once the canary has passed, a
- * newcomer gets no turn, and the others do not wait for its command.
+ * A rollout brings a new release, a revert leads back from an unfinished one, and a rollback leads
+ * back from an ordinary one. Each staged record gets one of these three sets of rules:
  *
- * A revert has the same batches, without a canary. Only machines with another list take turns in
- * it, and those that are gone hold nobody up. A machine that is down (batch_is_down()) takes up a
- * place until its command succeeds. Machines on which the former release had not worked go last,
- * because they are likely to keep their places.
+ *                                   rollout           revert              rollback
+ *     a canary goes first           yes               no                  yes
+ *     machines needed of --expect   all               none                most, or all but one
+ *     a machine that is gone        is awaited        is passed over      is awaited in its turn
+ *     a failed command's next try   is not awaited    is, if it is fit    is awaited
+ *     a failed download             holds all turns   holds no other      holds no other
+ *     a machine without a release   needs a turn      needs none          needs none
+ *     machines that are not fit     go in any order   go last             go in any order
+ *     trouble after the last turn   is left alone     delays the end      is left alone
+ *     after a failure, the batches  are reverted      stop                stop
  *
- * A rollback from an ordinary release has a canary, and stops if a machine dies in its turn.
- * Otherwise it gets through as a revert does: it passes over machines that are gone, and waits for
- * the next try of a failed command. It needs only most of --expect, or all but one. A machine
- * without any release needs no turn for it (course.h), and is a newcomer.
+ * A machine is fit if the former release has worked there until this rollout. A newcomer has joined
+ * after the canary, and its command has not succeeded yet. It may still be being set up, so it gets
+ * no turn, and the others do not wait for its command.
  *
  * With --stop-after, only so many machines get a turn, those of earlier publishers included. The
  * turns are kept for machines that are ahead, on an earlier held release, so that holds in a row
@@ -38,6 +42,17 @@
 
 #define BATCH_SILENT_MS 10000 /* enough for a restart of dht share, or of a switch */
 #define BATCH_LATELY_MS 60000 /* --ignore unreachable passes over one batch in this time */
+
+enum batch_kind { BATCH_ROLLOUT, BATCH_REVERT, BATCH_ROLLBACK };
+
+/* The table above, in the order of its lines. */
+struct batch_rules {
+	bool has_canary;
+	enum { EXPECTS_ALL, EXPECTS_NONE, EXPECTS_MOST } expects;
+	enum { AWAITS_ALL, AWAITS_NONE, AWAITS_IN_TURN } awaits_gone;
+	enum { RETRIES_NONE, RETRIES_FIT, RETRIES_ALL } retries;
+	bool download_holds, empty_needs_turn, unfit_go_last, trouble_delays_end, is_reverted;
+};
 
 enum batch_hold {
 	BATCH_NO_HOLD,
@@ -79,8 +94,8 @@ struct batch {
 	bool is_percent; /* of the addresses that have answered, and take turns */
 	bool stops;      /* after so many turns; it then never finishes */
 	uint32_t stop_after;
-	uint32_t former; /* a machine with a higher number has left the former release */
-	bool is_revert;
+	uint32_t former;      /* a machine with a higher number has left the former release */
+	enum batch_kind kind; /* of the staged record; batch_begin() sets it */
 
 	/* batch_observe() sets these. */
 	struct batch_tally tally;
@@ -106,6 +121,8 @@ enum batch_step {
 	BATCH_STOP,   /* all have the files, and those that were to switch have succeeded */
 };
 
+const struct batch_rules *batch_rules(const struct batch *b);
+
 /* As verdict_state(), but a silent machine counts in spite of --ignore unreachable. */
 enum verdict_state batch_state(const struct verdict_question *q, const struct verdict_machine *m);
 
@@ -125,7 +142,8 @@ bool batch_may_recover(const struct channel_state *s, const struct verdict_machi
 
 /* Call it before a staged record is signed. The turns and the successes that machines have shown
  * for that release stay valid, and all others are void. */
-void batch_begin(struct batch *b, struct fleet_view *v, const struct record *staged);
+void batch_begin(
+	struct batch *b, struct fleet_view *v, const struct record *staged, bool is_revert);
 
 /* Takes the answers of a round. The functions below work on the result. */
 void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms);
@@ -134,7 +152,7 @@ enum batch_step batch_next(struct batch *b, struct fleet_view *v, uint64_t now_m
 void batch_give_turns(struct batch *b, struct fleet_view *v);
 
 /* Returns how many machines count towards --expect. */
-size_t batch_count_followers(const struct batch *b, const struct fleet_view *v);
+size_t batch_count_followers(const struct batch *b);
 
 /* Whether the publisher hears enough of the fleet to sign a record of the revert. */
 bool batch_may_revert(const struct batch *b, const struct fleet_view *v);

@@ -74,8 +74,13 @@ static bool shows_turn(const struct verdict_machine *m, const struct record *sta
 	return record_is_release(&m->record, staged) && addr_equal(&m->record.machine, &m->at);
 }
 
-void batch_begin(struct batch *b, struct fleet_view *v, const struct record *staged)
+void batch_begin(struct batch *b, struct fleet_view *v, const struct record *staged, bool is_revert)
 {
+	b->kind = record_is_rollback(staged) ? BATCH_ROLLBACK : BATCH_ROLLOUT;
+	if (is_revert) {
+		b->kind = BATCH_REVERT;
+		b->stops = false;
+	}
 	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
 		m->turn.is_given = shows_turn(m, staged);
 		m->turn.has_succeeded = follower_has(&m->status, staged);
@@ -128,7 +133,7 @@ static void follow_machine(
 		turn->is_early = true;
 	if (m->command == COMMAND_SUCCEEDED && m->status.current != 0)
 		turn->has_served = true;
-	if (m->status.is_ready && !b->is_revert)
+	if (m->status.is_ready && !batch_rules(b)->unfit_go_last)
 		turn->failed_before = m->command == COMMAND_FAILED;
 }
 
@@ -138,8 +143,7 @@ struct observer {
 	struct batch *batch;
 	const struct fleet_view *view;
 	uint64_t now_ms;
-	bool is_revert;
-	bool goes_back;      /* in a revert, or in a rollback */
+	const struct batch_rules *rules;
 	bool has_passed;     /* some machine has succeeded in its turn, */
 	bool has_fit_passed; /* and one that was healthy before */
 };
@@ -174,7 +178,9 @@ static bool is_in_turn(const struct observer *o, const struct verdict_machine *m
  * rollback, the earlier release may be what has killed a machine in its turn. */
 static bool is_dispensable(const struct observer *o, const struct verdict_machine *m)
 {
-	return o->is_revert || (o->goes_back && !is_in_turn(o, m));
+	if (o->rules->awaits_gone == AWAITS_IN_TURN)
+		return !is_in_turn(o, m);
+	return o->rules->awaits_gone == AWAITS_NONE;
 }
 
 static bool is_passed_over(const struct observer *o, const struct verdict_machine *m)
@@ -203,16 +209,16 @@ static bool has_come_late(const struct observer *o, const struct verdict_machine
 {
 	const struct channel_state *s = &o->view->state;
 
-	if (o->goes_back && channel_state_leaves_record(s) && runs_goal(o, m))
+	if (!o->rules->empty_needs_turn && channel_state_leaves_record(s) && runs_goal(o, m))
 		return !m->turn.is_given;
-	if (o->is_revert || m->turn.has_switched)
+	if (!o->rules->has_canary || m->turn.has_switched)
 		return false;
 	return m->turn.is_early ? o->has_fit_passed : o->has_passed;
 }
 
 static bool is_newcomer(const struct observer *o, const struct verdict_machine *m)
 {
-	if (o->goes_back && m->status.current == 0)
+	if (!o->rules->empty_needs_turn && m->status.current == 0)
 		return m->turn.trouble == TROUBLE_FAILING; /* it cannot get the files */
 	if (!has_come_late(o, m) || m->turn.has_served || has_worked(&o->view->state, m))
 		return false;
@@ -222,11 +228,11 @@ static bool is_newcomer(const struct observer *o, const struct verdict_machine *
 /* Whether the batches go on although the machine has failed. */
 static bool tolerates_failure(const struct observer *o, const struct verdict_machine *m)
 {
-	if (!o->goes_back)
+	if (o->rules->retries == RETRIES_NONE)
 		return false;
 	if (m->turn.is_newcomer)
 		return true;
-	if (o->is_revert)
+	if (o->rules->retries == RETRIES_FIT)
 		return m->turn.is_passed_over || batch_may_recover(&o->view->state, m);
 	return retries_command(&m->status) && !is_lost(o, m);
 }
@@ -240,7 +246,7 @@ static void note_failure(const struct observer *o, const struct verdict_machine 
 	if (tolerates_failure(o, m))
 		return;
 	o->batch->failed = (size_t)(m - o->view->machines);
-	if (o->is_revert && m->status.current == o->view->question.goal->sequence)
+	if (o->rules->unfit_go_last && m->status.current == o->view->question.goal->sequence)
 		o->batch->tally.back_failing++;
 	else
 		o->batch->failure = BATCH_TURN_FAILED;
@@ -262,7 +268,7 @@ static void note_hold(const struct observer *o, const struct verdict_machine *m)
 
 	if (m->turn.trouble == TROUBLE_NONE || b->hold == BATCH_MACHINE)
 		return;
-	if (o->goes_back && m->turn.trouble == TROUBLE_FAILING)
+	if (m->turn.trouble == TROUBLE_FAILING && !o->rules->download_holds)
 		return;
 	b->hold = !is_dispensable(o, m) && needs_help(o, m) ? BATCH_MACHINE : BATCH_UNSURE;
 	b->held_by = (size_t)(m - o->view->machines);
@@ -282,10 +288,11 @@ static void count_silence(const struct observer *o, const struct verdict_machine
 		return;
 	}
 	t->silent++;
-	if (!m->turn.is_passed_over || o->is_revert || has_lasted(o, m, BATCH_LATELY_MS))
+	if (!m->turn.is_passed_over || o->rules->awaits_gone == AWAITS_NONE ||
+		has_lasted(o, m, BATCH_LATELY_MS))
 		return;
 	/* The release that a rollback leaves may still be killing machines. */
-	if (!o->goes_back)
+	if (o->rules->awaits_gone == AWAITS_ALL)
 		t->lost_lately++;
 	if (m->turn.has_switched)
 		t->lost_switched++;
@@ -392,8 +399,7 @@ static void compare_addresses(struct batch *b, struct fleet_view *v)
 
 void batch_count(struct batch *b, struct fleet_view *v, uint64_t now_ms)
 {
-	struct observer o = {
-		b, v, now_ms, b->is_revert, .goes_back = record_is_rollback(v->question.goal)};
+	struct observer o = {b, v, now_ms, .rules = batch_rules(b)};
 
 	b->tally = (struct batch_tally){0};
 	b->hold = BATCH_NO_HOLD;

@@ -132,7 +132,7 @@ static enum lead_step stage(const struct moment *at, const struct record *releas
 	const struct record staged = plan_stage(
 		&at->view->state, release, &l->plan.former, &l->id, time_s);
 
-	batch_begin(&l->batch, at->view, &staged);
+	batch_begin(&l->batch, at->view, &staged, l->phase == LEAD_REVERTING);
 	return sign(at, LEAD_STAGE, (struct channel_state){.staged = staged});
 }
 
@@ -199,7 +199,7 @@ static enum lead_step stop_batches(const struct moment *at)
 	blame(l);
 	if ((b->stops || l->plan.keeps_hold) && l->cause == LEAD_TIMED_OUT && has_only_waited)
 		return end(l, LEAD_NOT_HELD);
-	if (record_is_rollback(&l->own))
+	if (!batch_rules(b)->is_reverted)
 		return end(l, LEAD_ROLLBACK_STOPPED);
 	return l->stands ? end(l, LEAD_NOT_PROMOTED) : abort_release(at);
 }
@@ -242,8 +242,6 @@ static enum lead_step begin_revert(const struct moment *at)
 		return revert(at);
 	const struct record back = plan_revert(&at->view->state, &l->plan.former, at->now_s);
 	l->phase = LEAD_REVERTING;
-	l->batch.is_revert = true;
-	l->batch.stops = false;
 	renew_time(at);
 	return stage(at, &back, at->now_s);
 }
@@ -425,13 +423,10 @@ void lead_begin(struct lead *l, struct fleet_view *v, const struct plan *plan)
 		return;
 	l->pause_ms = PAUSE_MS;
 	l->has_predecessor = v->state.staged.sequence != 0;
-	l->batch.is_revert = plan->step == PLAN_STAGE_REVERT;
-	if (l->batch.is_revert)
-		l->batch.stops = false;
-	l->phase = l->batch.is_revert ? LEAD_REVERTING : LEAD_FORWARD;
+	l->phase = plan->step == PLAN_STAGE_REVERT ? LEAD_REVERTING : LEAD_FORWARD;
 	l->batch.former = record_is_rollback(&plan->record) ? v->state.record.sequence
 	                                                    : plan->former.sequence;
-	batch_begin(&l->batch, v, &plan->record);
+	batch_begin(&l->batch, v, &plan->record, l->phase == LEAD_REVERTING);
 }
 
 /* Takes the round's answers. The last machine may succeed while the release is being aborted. */

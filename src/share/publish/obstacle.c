@@ -77,7 +77,7 @@ bool obstacle_of_hold(struct obstacle *out, const struct lead *l, const struct f
 		*out = obstacle("run dht follow CHANNEL FOLDER --service on the missing machines, "
 				"or lower --expect",
 			"too few machines follow the channel: %zu of %zu expected",
-			batch_count_followers(b, v),
+			batch_count_followers(b),
 			v->question.expected ? v->question.expected : VERDICT_EXPECTED);
 		if (v->question.expected <= VERDICT_EXPECTED)
 			strcpy(out->cure, "check the channel's name, and start the followers");

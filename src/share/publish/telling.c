@@ -159,7 +159,7 @@ static void note_failing(
 {
 	const struct lead *l = &t->publication->lead;
 	const struct fleet_view *v = &t->publication->fleet.view;
-	bool is_rollback = l->phase == LEAD_FORWARD && record_is_rollback(&l->own);
+	bool is_rollback = l->phase == LEAD_FORWARD && l->batch.kind == BATCH_ROLLBACK;
 
 	if (lead_awaits_recovery(l, v, m)) {
 		console_warn(c,

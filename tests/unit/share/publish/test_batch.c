@@ -13,7 +13,7 @@ static void begin_revert(uint32_t size)
 	begin(size);
 	bed_spread(staged(6, 'a', 'a'));
 	bed.current = 5;
-	batch.is_revert = true;
+	batch.kind = BATCH_REVERT;
 }
 
 static bool may_revert(const char *letters)
@@ -402,7 +402,7 @@ static void only_the_turns_that_machines_show_outlast_a_new_staged_record(void *
 	show_turn(1, 4, 1);
 	show_turn(2, 5, 2);
 	show_turn(3, 5, 2);
-	batch_begin(&batch, &bed.view, &bed.view.state.staged);
+	batch_begin(&batch, &bed.view, &bed.view.state.staged, false);
 	assert_string_equal(bed_marks(is_given), "--x-");
 }
 
@@ -555,6 +555,7 @@ static enum batch_hold hold_of_rollback(const char *letters, size_t expected)
 {
 	begin(1);
 	bed_spread(staged(5, 'z', 'z'));
+	batch.kind = BATCH_ROLLBACK;
 	bed.view.question.expected = expected;
 	return after_lasting(letters, BATCH_SILENT_MS)->hold;
 }

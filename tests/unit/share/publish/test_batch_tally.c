@@ -8,6 +8,7 @@ static void begin_rollback(uint32_t size)
 {
 	begin(size);
 	bed_spread(staged(5, 'z', 'z'));
+	batch.kind = BATCH_ROLLBACK;
 }
 
 static void a_rollback_passes_over_a_machine_that_is_gone(void **state)
@@ -42,6 +43,7 @@ static void only_in_a_rollback_does_a_silent_machine_count_for_expect(void **sta
 	assert_int_equal(after_lasting("ur", BATCH_SILENT_MS)->hold, BATCH_TOO_FEW);
 	assert_int_equal(after("urr")->hold, BATCH_NO_HOLD);
 	bed_spread(staged(5, 'b', 'a'));
+	batch.kind = BATCH_ROLLOUT;
 	bed.view.question.ignores_unreachable = true;
 	assert_int_equal(after("urr")->hold, BATCH_TOO_FEW);
 }
@@ -68,6 +70,7 @@ static void a_machine_that_cannot_get_the_files_holds_up_no_rollback(void **stat
 	assert_string_equal(turns("lc"), "-x");
 	assert_string_equal(turns("dc"), "finish");
 	bed_spread(staged(5, 'b', 'a'));
+	batch.kind = BATCH_ROLLOUT;
 	assert_false(after("dc")->is_through);
 }
 
@@ -87,8 +90,8 @@ static const char *turns_beside_new_machine(struct record goal, const char *lett
 {
 	begin(1);
 	bed_spread(goal);
-	batch.is_revert = goal.list[0] == 'a';
-	bed.current = batch.is_revert ? 5 : 4;
+	batch_begin(&batch, &bed.view, &goal, goal.list[0] == 'a');
+	bed.current = batch.kind == BATCH_REVERT ? 5 : 4;
 	bed.has_never_worked[0] = true;
 	return turns(letters);
 }
@@ -187,7 +190,7 @@ static void a_success_under_an_earlier_publisher_outlasts_its_machine(void **sta
 	(void)state;
 	begin(1);
 	hear("cc");
-	batch_begin(&batch, &bed.view, &bed.view.state.staged);
+	batch_begin(&batch, &bed.view, &bed.view.state.staged, false);
 	assert_int_equal(after_lasting("cu", BATCH_SILENT_MS)->failure, BATCH_NO_FAILURE);
 	assert_true(batch.is_through);
 }
