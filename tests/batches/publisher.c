@@ -38,7 +38,7 @@ static uint64_t look_up(struct world *w, struct job *j)
 			continue;
 		j->is_known[i] = true;
 		j->real[v->count] = &w->machines[i];
-		v->machines[v->count++].at = w->machines[i].at;
+		verdict_add_machine(v, w->machines[i].at);
 	}
 	for (size_t i = 0; i < v->count; i++) {
 		struct verdict_machine *m = &v->machines[i];
@@ -228,7 +228,7 @@ static size_t count_turns(const struct job *j)
 
 	for (size_t i = 0; i < j->view.count; i++) {
 		const struct verdict_machine *m = &j->machines[i];
-		count += m->turn.is_given && !addr_equal(&m->record.machine, &m->at) &&
+		count += turn_is_given(m->turn) && !addr_equal(&m->record.machine, &m->at) &&
 		         !m->is_silent;
 	}
 	return count;

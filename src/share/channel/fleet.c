@@ -57,7 +57,7 @@ static int take_named(struct fleet *f, enum record_role role, const struct dht_a
 		size_t index = index_of(f, at, id);
 		struct fleet_note *note = &f->notes[index];
 		if (index == f->view.count) {
-			f->view.machines[f->view.count++] = (struct verdict_machine){.at = at};
+			verdict_add_machine(&f->view, at);
 			*note = (struct fleet_note){.id = id};
 		}
 		if (role == RECORD_HOLDER) {

@@ -13,6 +13,16 @@ bool follower_has(const struct follower_status *f, const struct record *r)
 
 /* ---- One machine ---- */
 
+void verdict_add_machine(struct fleet_view *v, struct addr at)
+{
+	struct verdict_machine *m = &v->machines[v->count++];
+
+	*m = (struct verdict_machine){.at = at};
+	for (const struct verdict_machine *earlier = v->machines; earlier < m; earlier++)
+		if (earlier->at.port != 0 && ip_equal(&earlier->at.ip, &at.ip))
+			m->shares_address = true;
+}
+
 void verdict_note_lookup(struct verdict_machine *m, bool is_named, uint32_t ttl_s)
 {
 	m->is_fresh = false;

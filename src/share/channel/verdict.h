@@ -55,7 +55,7 @@ struct follower_status {
 	/* Nor does dht 0.6.0 say these. */
 	enum command_state command;
 	bool has_failed_turn; /* for the staged release, and it takes no other turn for that */
-	uint64_t record_s;    /* the time of the record that it is heading for */
+	uint64_t record_s;    /* the time of the record that it is heading for; or 0 */
 
 	/* Nor does dht 0.7.0 say this. */
 	bool has_given_up; /* it does not try the failed command again before the next switch */
@@ -90,25 +90,32 @@ enum machine_trouble {
 	TROUBLE_FAILING,
 };
 
-/* What publish/batch.h remembers of a machine. */
-struct machine_turn {
-	bool is_given, has_succeeded;
-	bool is_confirmed; /* all machines have been asked since its success */
-	bool was_broken;   /* its command was failing when it got its turn */
-	bool has_switched; /* it has left the former release, or has been allowed to */
-	bool is_passed_over, is_newcomer;
-	bool is_early;       /* it has had a follower since before this publisher's first turn */
-	bool has_served;     /* its command was seen to have succeeded, for any release */
-	bool failed_before;  /* its command was failing while it waited for the new release */
-	bool shares_address; /* with a machine that was found earlier */
-	enum machine_trouble trouble;
-	uint64_t trouble_ms; /* since when it has had that */
+/* A publisher finds the first four anew in each round, and remembers the others. */
+enum machine_turn {
+	TURN_AWAITED,
+	TURN_NEEDLESS,  /* it has the list to which a revert leads, or will get it */
+	TURN_DEFERRED,  /* it is a newcomer (publish/batch.h) */
+	TURN_INHERITED, /* it runs the staged release, and no turn was seen */
+	TURN_GIVEN,
+	TURN_SUCCEEDED,
+	TURN_CONFIRMED, /* all machines have been asked since its success */
+	TURN_UNSEEN,    /* it has succeeded, and no turn was seen */
+	TURN_KINDS,
 };
 
-/* Initialize it with zeros, and its address. */
+/* What a publisher has seen of a machine, and a later answer would not show. */
+struct machine_past {
+	bool was_broken;    /* its command was failing when it got its turn */
+	bool has_switched;  /* it has left the former release, or has been allowed to */
+	bool is_early;      /* it has had a follower since before this publisher's first turn */
+	bool has_served;    /* its command has succeeded, for any release */
+	bool failed_before; /* its command was failing while it waited for the new release */
+};
+
 struct verdict_machine {
 	struct addr at; /* port 0: it has no dht share, and only the directory speaks for it */
 	bool is_ignored;
+	bool shares_address; /* with a machine that was found earlier */
 
 	bool is_named;    /* as a follower, in the last lookup */
 	bool is_leaving;  /* when it was last named, its announcement was about to end */
@@ -119,12 +126,19 @@ struct verdict_machine {
 	bool has_status;
 	struct follower_status status; /* from its last answer, */
 	struct record record;          /* as is this, the goal of its dht share */
-	enum command_state command; /* for a follower of dht 0.6.0, as far as its answers show it */
 
 	uint64_t asked_ms; /* the start of the last round that has asked it, */
 	uint64_t heard_ms; /* and of the last one in which it has answered */
 	bool is_skipped;   /* the next round need not ask it */
-	struct machine_turn turn;
+
+	/* The rules of publish/batch.h go by these three, and that module sets all but the first.
+	 */
+	enum command_state command; /* for a follower of dht 0.6.0, as far as its answers show it */
+	enum machine_turn turn;
+	enum machine_trouble trouble;
+	uint64_t trouble_ms; /* since when it has had that */
+	bool is_passed_over;
+	struct machine_past past;
 };
 
 struct verdict_question {
@@ -144,6 +158,9 @@ struct fleet_view {
 	size_t count;
 	bool has_tie; /* a machine of dht 0.5.0 keeps to another record with the newest number */
 };
+
+/* Appends a machine. v->machines must have room for it. */
+void verdict_add_machine(struct fleet_view *v, struct addr at);
 
 /* Each round begins with this for all machines. ttl_s: of its announcement as a follower. */
 void verdict_note_lookup(struct verdict_machine *m, bool is_named, uint32_t ttl_s);

@@ -2,29 +2,22 @@
 /* Decides by the tally whether the rollout goes on, and gives out the turns. */
 #include "share/publish/batch_impl.h"
 
-const struct batch_rules *batch_rules(const struct batch *b)
-{
-	static const struct batch_rules rules[] = {
-		[BATCH_ROLLOUT] = {.has_canary = true,
-			EXPECTS_ALL,
-			AWAITS_ALL,
-			RETRIES_NONE,
-			.download_holds = true,
-			.empty_needs_turn = true,
-			.is_reverted = true},
-		[BATCH_REVERT] = {.has_canary = false,
-			EXPECTS_NONE,
-			AWAITS_NONE,
-			RETRIES_FIT,
-			.unfit_go_last = true,
-			.trouble_delays_end = true},
-		[BATCH_ROLLBACK] = {.has_canary = true, EXPECTS_MOST, AWAITS_IN_TURN, RETRIES_ALL},
-	};
-
-	return &rules[b->kind];
-}
+/* clang-format off */
+const struct batch_rules batch_rules[] = {
+	[BATCH_ROLLOUT]  = {.has_canary = true,  EXPECTS_ALL,  AWAITS_ALL,     RETRIES_NONE,
+	                    .download_holds = true, .empty_needs_turn = true, .is_reverted = true},
+	[BATCH_REVERT]   = {.has_canary = false, EXPECTS_NONE, AWAITS_NONE,    RETRIES_FIT,
+	                    .unfit_go_last = true, .trouble_delays_end = true},
+	[BATCH_ROLLBACK] = {.has_canary = true,  EXPECTS_MOST, AWAITS_IN_TURN, RETRIES_ALL},
+};
+/* clang-format on */
 
 /* ---- Whether it goes on ---- */
+
+static size_t count_open(const size_t by_turn[static TURN_KINDS])
+{
+	return by_turn[TURN_INHERITED] + by_turn[TURN_GIVEN];
+}
 
 /* One silent machine is more likely to be dead than to be all that this publisher could reach. */
 static bool hears_most(const struct batch_tally *t)
@@ -45,7 +38,7 @@ bool batch_revert_needs_turns(const struct batch *b)
 size_t batch_count_followers(const struct batch *b)
 {
 	return b->tally.counted +
-	       (batch_rules(b)->expects == EXPECTS_ALL ? 0 : b->tally.passed_over);
+	       (batch_rules[b->kind].expects == EXPECTS_ALL ? 0 : b->tally.passed_over);
 }
 
 /* A machine that has shut down is not even known any more. The verdict still demands all. */
@@ -58,11 +51,11 @@ static bool has_most_of_expected(const struct batch_tally *t, size_t expected)
 
 static bool has_enough(const struct batch *b, const struct fleet_view *v)
 {
-	if (batch_rules(b)->expects == EXPECTS_NONE)
+	if (batch_rules[b->kind].expects == EXPECTS_NONE)
 		return true;
 	if (b->tally.counted == 0)
 		return false;
-	if (batch_rules(b)->expects == EXPECTS_MOST &&
+	if (batch_rules[b->kind].expects == EXPECTS_MOST &&
 		has_most_of_expected(&b->tally, v->question.expected))
 		return true;
 	return batch_count_followers(b) >= v->question.expected;
@@ -76,7 +69,7 @@ static bool may_be_cut_off(const struct batch *b)
 /* b->hold has what single machines cause. */
 static enum batch_hold find_hold(const struct batch *b, const struct fleet_view *v)
 {
-	bool stands = b->is_through && !batch_rules(b)->trouble_delays_end && !b->stops;
+	bool stands = b->is_through && !batch_rules[b->kind].trouble_delays_end && !b->stops;
 
 	if (!v->question.has_lookup)
 		return BATCH_NO_SERVER;
@@ -106,10 +99,10 @@ void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms)
 	if (b->failure == BATCH_NO_FAILURE && t->lost_switched > b->size)
 		b->failure = BATCH_MANY_DIED;
 	/* A machine that is back and fails for good stops a revert only if others still wait. */
-	if (t->back_failing > 0 && t->waiting > 0)
+	if (t->back_failing > 0 && t->by_turn[TURN_AWAITED] > 0)
 		b->failure = BATCH_TURN_FAILED;
-	b->is_through = t->waiting + t->in_turn == t->back_failing && b->knows_fleet &&
-	                has_enough(b, v) && b->failure == BATCH_NO_FAILURE;
+	b->is_through = t->by_turn[TURN_AWAITED] + count_open(t->by_turn) == t->back_failing &&
+	                b->knows_fleet && has_enough(b, v) && b->failure == BATCH_NO_FAILURE;
 	b->hold = find_hold(b, v);
 }
 
@@ -130,30 +123,23 @@ static size_t turns_left(const struct batch *b)
 	return b->stop_after > b->tally.turns ? b->stop_after - b->tally.turns : 0;
 }
 
-/* A success frees its place only when all machines have been asked after it. */
+/* A success frees its place only when all machines have been asked after it. Anybody can say that
+ * it is complete, so a success stands for a canary only after a turn. */
 static struct places find_places(const struct batch *b)
 {
 	const struct batch_tally *t = &b->tally;
-	struct places p = {b->size, t->in_turn, t->busy + t->down, .left = turns_left(b)};
-	size_t proofs = t->checking > 0 ? t->proven_by_command : t->proven;
+	struct places p = {b->size, count_open(t->by_turn), t->busy, .left = turns_left(b)};
+	bool has_check = t->checking[TURN_AWAITED] + count_open(t->checking) > 0;
+	const size_t *proofs = has_check ? t->checking : t->by_turn;
 
 	if (b->is_checked)
-		p.taken += t->unconfirmed;
-	if (proofs == 0 && batch_rules(b)->has_canary) {
+		p.taken += t->by_turn[TURN_SUCCEEDED];
+	if (batch_rules[b->kind].has_canary &&
+		proofs[TURN_SUCCEEDED] + proofs[TURN_CONFIRMED] == 0) {
 		p.limit = 1;
-		p.needs_command = t->checking > 0;
+		p.needs_command = has_check;
 	}
 	return p;
-}
-
-static bool awaits_turn(const struct fleet_view *v, const struct verdict_machine *m)
-{
-	if (m->turn.is_given || !m->status.is_ready || m->turn.is_passed_over ||
-		m->turn.is_newcomer)
-		return false;
-	if (verdict_state(&v->question, m) != VERDICT_AT_WORK)
-		return false;
-	return batch_needs_turn(&v->state, m);
 }
 
 static bool may_have_turn(const struct batch *b, const struct fleet_view *v, const struct places *p,
@@ -161,6 +147,10 @@ static bool may_have_turn(const struct batch *b, const struct fleet_view *v, con
 {
 	bool is_reserved = p->left <= b->tally.ahead;
 
+	if (m->turn != TURN_AWAITED || !m->status.is_ready || m->is_passed_over)
+		return false;
+	if (verdict_state(&v->question, m) != VERDICT_AT_WORK)
+		return false;
 	if (p->taken >= p->limit || p->left == 0)
 		return false;
 	if (is_reserved && !batch_is_ahead(&v->state, m))
@@ -173,8 +163,7 @@ static bool may_have_turn(const struct batch *b, const struct fleet_view *v, con
 		return true;
 	if (m->command == COMMAND_NONE && p->needs_command)
 		return false;
-	if (batch_rules(b)->unfit_go_last && b->tally.waiting_fit > 0 &&
-		!batch_is_fit(&v->state, m))
+	if (batch_rules[b->kind].unfit_go_last && b->tally.fit > 0 && !batch_is_fit(&v->state, m))
 		return false;
 	return p->taken + p->busy < p->limit;
 }
@@ -184,7 +173,7 @@ static bool has_turn_to_give(const struct batch *b, const struct fleet_view *v)
 	const struct places p = find_places(b);
 
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
-		if (awaits_turn(v, m) && may_have_turn(b, v, &p, m))
+		if (may_have_turn(b, v, &p, m))
 			return true;
 	return false;
 }
@@ -194,10 +183,10 @@ void batch_give_turns(struct batch *b, struct fleet_view *v)
 	struct places p = find_places(b);
 
 	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
-		if (!awaits_turn(v, m) || !may_have_turn(b, v, &p, m))
+		if (!may_have_turn(b, v, &p, m))
 			continue;
-		m->turn.is_given = true;
-		m->turn.was_broken = m->command == COMMAND_FAILED;
+		m->turn = TURN_GIVEN;
+		m->past.was_broken = m->command == COMMAND_FAILED;
 		p.taken++;
 		p.left--;
 		if (m->command == COMMAND_RUNNING)
@@ -211,7 +200,8 @@ static bool has_reached_stop(const struct batch *b)
 {
 	const struct batch_tally *t = &b->tally;
 
-	return (turns_left(b) == 0 || t->waiting == 0) && t->open_turns + t->loading == 0;
+	return (turns_left(b) == 0 || t->by_turn[TURN_AWAITED] == 0) &&
+	       t->open_turns + t->loading == 0;
 }
 
 /* Returns the step that is due if all machines still answer like this. */
@@ -243,7 +233,8 @@ enum batch_step batch_next(struct batch *b, struct fleet_view *v, uint64_t now_m
 	if (b->is_checked)
 		return step;
 	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
-		m->turn.is_confirmed = m->turn.has_succeeded;
+		if (m->turn == TURN_SUCCEEDED)
+			m->turn = TURN_CONFIRMED;
 	b->is_checked = true;
 	b->checked_ms = now_ms;
 	return BATCH_CHECK;

@@ -54,6 +54,8 @@ struct batch_rules {
 	bool download_holds, empty_needs_turn, unfit_go_last, trouble_delays_end, is_reverted;
 };
 
+extern const struct batch_rules batch_rules[]; /* by enum batch_kind */
+
 enum batch_hold {
 	BATCH_NO_HOLD,
 	BATCH_UNSURE,  /* a machine has a trouble that is likely to pass within seconds */
@@ -73,19 +75,16 @@ enum batch_failure {
 /* Machines, by what batch_observe() has found. */
 struct batch_tally {
 	size_t counted, passed_over, addresses, last;
-	size_t waiting, in_turn; /* these have not succeeded yet, */
-	size_t broken, checking; /* and of these, so many fail already, or have a command */
-	size_t unconfirmed;      /* they have succeeded since all were last asked */
-	size_t busy;             /* they run a command without a turn */
-	size_t down;             /* batch_is_down(), and not in a turn */
+	size_t by_turn[TURN_KINDS];  /* those that count, and do not go last; */
+	size_t checking[TURN_KINDS]; /* and of these, so many have a command */
+	size_t broken;               /* they need a turn or are in it, and were failing before */
+	size_t busy;                 /* without a turn, they run a command or are down */
 	size_t back_failing; /* in their turn of a revert: they are back, and will not recover */
-	size_t waiting_fit;  /* the former release is expected to work there */
-	size_t proven, proven_by_command;
 	size_t turns, open_turns; /* of all publishers; the machine may have shut down since */
-	size_t loading, ahead;    /* they need a turn: and lack files; and have a staged release */
+	size_t loading, ahead,
+		fit;       /* they need a turn: lack files; have a staged release; are fit */
 	size_t restarting; /* they would switch back by an ordinary record, or are busy or down */
-	size_t answering, silent, never_heard;
-	size_t lost_lately, lost_switched;
+	size_t answering, silent, never_heard, lost_lately, lost_switched;
 };
 
 struct batch {
@@ -110,7 +109,6 @@ struct batch {
 	uint64_t checked_ms; /* at this time */
 	bool has_begun;      /* this publisher has given a turn */
 	bool has_given;      /* turns, in the last step */
-	size_t compared;     /* machines whose address has been compared with the earlier ones */
 };
 
 enum batch_step {
@@ -121,7 +119,10 @@ enum batch_step {
 	BATCH_STOP,   /* all have the files, and those that were to switch have succeeded */
 };
 
-const struct batch_rules *batch_rules(const struct batch *b);
+static inline bool turn_is_given(enum machine_turn turn)
+{
+	return turn >= TURN_GIVEN && turn <= TURN_CONFIRMED;
+}
 
 /* As verdict_state(), but a silent machine counts in spite of --ignore unreachable. */
 enum verdict_state batch_state(const struct verdict_question *q, const struct verdict_machine *m);
@@ -136,8 +137,7 @@ bool batch_has_failed(const struct verdict_machine *m, const struct record *stag
  * machine on which the ordinary release has never worked was broken before, and is not down. */
 bool batch_is_down(const struct channel_state *s, const struct verdict_machine *m);
 
-/* Whether the machine's command fails, and is worth waiting for in a revert: the follower tries it
- * again, and the former release has worked there until this rollout. */
+/* Whether the machine is fit, and its follower will try the failed command again. */
 bool batch_may_recover(const struct channel_state *s, const struct verdict_machine *m);
 
 /* Call it before a staged record is signed. The turns and the successes that machines have shown

@@ -8,12 +8,8 @@
 /* Sets b->tally, and the hold and the failure that single machines cause. */
 void batch_count(struct batch *b, struct fleet_view *v, uint64_t now_ms);
 
-bool batch_needs_turn(const struct channel_state *s, const struct verdict_machine *m);
-
-/* Whether the machine runs a staged release. */
+/* Whether the machine runs a staged release, and whether it is fit (batch.h). */
 bool batch_is_ahead(const struct channel_state *s, const struct verdict_machine *m);
-
-/* Whether the former release has worked on the machine until this rollout. */
 bool batch_is_fit(const struct channel_state *s, const struct verdict_machine *m);
 
 #endif

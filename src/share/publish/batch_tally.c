@@ -29,9 +29,9 @@ bool batch_has_failed(const struct verdict_machine *m, const struct record *stag
 	if (s->has_failed_turn)
 		return true;
 	/* The failure of a machine that is still ready is one with the release before. */
-	if (!s->is_failing || s->is_ready || m->turn.has_succeeded)
+	if (!s->is_failing || s->is_ready || m->turn >= TURN_SUCCEEDED)
 		return false;
-	return m->turn.is_given || s->current == staged->sequence;
+	return turn_is_given(m->turn) || s->current == staged->sequence;
 }
 
 /* Whether the list of the ordinary record has worked there. */
@@ -54,7 +54,7 @@ bool batch_is_down(const struct channel_state *s, const struct verdict_machine *
 
 bool batch_is_fit(const struct channel_state *s, const struct verdict_machine *m)
 {
-	return has_worked(s, m) && !m->turn.failed_before;
+	return has_worked(s, m) && !m->past.failed_before;
 }
 
 static bool retries_command(const struct follower_status *s)
@@ -67,33 +67,43 @@ bool batch_may_recover(const struct channel_state *s, const struct verdict_machi
 	return retries_command(&m->status) && batch_is_fit(s, m);
 }
 
-/* ---- One machine ---- */
+/* ---- The class of a machine ---- */
 
-static bool shows_turn(const struct verdict_machine *m, const struct record *staged)
+struct observer {
+	struct batch *batch;
+	const struct fleet_view *view;
+	uint64_t now_ms;
+	const struct batch_rules *rules;
+	bool has_passed;     /* some machine has succeeded in its turn, */
+	bool has_fit_passed; /* and one that was healthy before */
+};
+
+/* The machine's record shows a turn whichever publisher has given it. */
+static enum machine_turn find_known_turn(
+	const struct verdict_machine *m, const struct record *staged, bool has_succeeded)
 {
-	return record_is_release(&m->record, staged) && addr_equal(&m->record.machine, &m->at);
+	bool is_shown = record_is_release(&m->record, staged) &&
+	                addr_equal(&m->record.machine, &m->at);
+
+	if (!is_shown && !turn_is_given(m->turn))
+		return has_succeeded ? TURN_UNSEEN : TURN_AWAITED;
+	if (!has_succeeded)
+		return TURN_GIVEN;
+	return m->turn == TURN_CONFIRMED ? TURN_CONFIRMED : TURN_SUCCEEDED;
 }
 
 void batch_begin(struct batch *b, struct fleet_view *v, const struct record *staged, bool is_revert)
 {
 	b->kind = record_is_rollback(staged) ? BATCH_ROLLBACK : BATCH_ROLLOUT;
-	if (is_revert) {
+	if (is_revert)
 		b->kind = BATCH_REVERT;
-		b->stops = false;
-	}
+	b->stops = b->stops && !is_revert;
 	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
-		m->turn.is_given = shows_turn(m, staged);
-		m->turn.has_succeeded = follower_has(&m->status, staged);
-		m->turn.is_confirmed = m->turn.was_broken = false;
+		m->turn = TURN_AWAITED;
+		m->turn = find_known_turn(m, staged, follower_has(&m->status, staged));
+		m->past.was_broken = false;
 	}
 	b->is_checked = false;
-}
-
-/* A status from before the follower heard of this publisher says nothing of the turns that another
- * one has given. Followers of dht 0.6.0 do not say which record they mean. */
-static bool is_outdated(const struct follower_status *s, const struct record *goal)
-{
-	return s->command != COMMAND_UNKNOWN && s->record_s != goal->time_s;
 }
 
 static enum machine_trouble find_trouble(
@@ -106,101 +116,43 @@ static enum machine_trouble find_trouble(
 	case VERDICT_AT_WORK: break;
 	default: return TROUBLE_NONE;
 	}
-	if (is_outdated(&m->status, q->goal))
+	/* A status from before the follower heard of this publisher says nothing of the turns that
+	 * another one has given. */
+	if (m->status.record_s != 0 && m->status.record_s != q->goal->time_s)
 		return TROUBLE_NOT_BEGUN;
 	return m->status.is_failing && !m->status.is_ready ? TROUBLE_FAILING : TROUBLE_NONE;
 }
 
-static void follow_machine(
-	const struct batch *b, const struct verdict_question *q, struct verdict_machine *m)
+/* Takes what the machine's own answer shows. One that is ready again has lost its folder. */
+static void follow_machine(struct observer *o, struct verdict_machine *m)
 {
-	struct machine_turn *turn = &m->turn;
+	const struct verdict_question *q = &o->view->question;
 	enum machine_trouble trouble = find_trouble(q, m);
+	bool has_succeeded = batch_state(q, m) == VERDICT_COMPLETE ||
+	                     (m->turn >= TURN_SUCCEEDED && !m->status.is_ready);
 
-	if (trouble != turn->trouble)
-		turn->trouble_ms = m->asked_ms;
-	turn->trouble = trouble;
-	/* A publisher of dht 0.6.0 gives turns beside this one. */
-	if (shows_turn(m, q->goal))
-		turn->is_given = true;
-	if (batch_state(q, m) == VERDICT_COMPLETE)
-		turn->has_succeeded = true;
-	else if (m->status.is_ready) /* it has lost its folder */
-		turn->has_succeeded = turn->is_confirmed = false;
-	if (turn->is_given || m->status.current > b->former)
-		turn->has_switched = true;
-	if (m->has_status && !b->has_begun)
-		turn->is_early = true;
+	if (trouble != m->trouble)
+		m->trouble_ms = m->asked_ms;
+	m->trouble = trouble;
+	m->turn = find_known_turn(m, q->goal, has_succeeded);
+	if (turn_is_given(m->turn) || m->status.current > o->batch->former)
+		m->past.has_switched = true;
+	if (m->has_status && !o->batch->has_begun)
+		m->past.is_early = true;
 	if (m->command == COMMAND_SUCCEEDED && m->status.current != 0)
-		turn->has_served = true;
-	if (m->status.is_ready && !batch_rules(b)->unfit_go_last)
-		turn->failed_before = m->command == COMMAND_FAILED;
-}
-
-/* ---- The tally ---- */
-
-struct observer {
-	struct batch *batch;
-	const struct fleet_view *view;
-	uint64_t now_ms;
-	const struct batch_rules *rules;
-	bool has_passed;     /* some machine has succeeded in its turn, */
-	bool has_fit_passed; /* and one that was healthy before */
-};
-
-static bool has_lasted(const struct observer *o, const struct verdict_machine *m, uint64_t ms)
-{
-	return o->now_ms - m->turn.trouble_ms >= ms;
-}
-
-static bool is_lost(const struct observer *o, const struct verdict_machine *m)
-{
-	return m->turn.trouble == TROUBLE_SILENT && has_lasted(o, m, BATCH_SILENT_MS);
+		m->past.has_served = true;
+	if (m->status.is_ready && !o->rules->unfit_go_last)
+		m->past.failed_before = m->command == COMMAND_FAILED;
+	if (!has_succeeded || m->turn == TURN_UNSEEN)
+		return;
+	o->has_passed = true;
+	if (batch_is_fit(&o->view->state, m))
+		o->has_fit_passed = true;
 }
 
 static bool runs_goal(const struct observer *o, const struct verdict_machine *m)
 {
 	return m->status.current == o->view->question.goal->sequence && !m->status.is_ready;
-}
-
-/* The turn may be from an earlier publisher. */
-static bool has_had_turn(const struct observer *o, const struct verdict_machine *m)
-{
-	return m->turn.is_given || (runs_goal(o, m) && !m->turn.is_newcomer);
-}
-
-static bool is_in_turn(const struct observer *o, const struct verdict_machine *m)
-{
-	return has_had_turn(o, m) && !m->turn.has_succeeded;
-}
-
-/* Whether the batches go on without the machine if it is gone, although nobody has said so. In a
- * rollback, the earlier release may be what has killed a machine in its turn. */
-static bool is_dispensable(const struct observer *o, const struct verdict_machine *m)
-{
-	if (o->rules->awaits_gone == AWAITS_IN_TURN)
-		return !is_in_turn(o, m);
-	return o->rules->awaits_gone == AWAITS_NONE;
-}
-
-static bool is_passed_over(const struct observer *o, const struct verdict_machine *m)
-{
-	if (!is_dispensable(o, m))
-		return o->view->question.ignores_unreachable && is_lost(o, m);
-	if (m->turn.trouble == TROUBLE_NONE || m->turn.trouble == TROUBLE_FAILING)
-		return false;
-	return has_lasted(o, m, BATCH_SILENT_MS);
-}
-
-/* In a revert, a machine that is not beyond the ordinary record needs no turn. It has that
- * record's list, or will get it. */
-bool batch_needs_turn(const struct channel_state *s, const struct verdict_machine *m)
-{
-	if (m->turn.has_succeeded)
-		return false;
-	if (!record_has_list(&s->record, s->staged.list))
-		return true;
-	return batch_is_ahead(s, m);
 }
 
 /* A publisher that takes over has not seen who came late. But broken machines go first, so one that
@@ -210,19 +162,69 @@ static bool has_come_late(const struct observer *o, const struct verdict_machine
 	const struct channel_state *s = &o->view->state;
 
 	if (!o->rules->empty_needs_turn && channel_state_leaves_record(s) && runs_goal(o, m))
-		return !m->turn.is_given;
-	if (!o->rules->has_canary || m->turn.has_switched)
+		return !turn_is_given(m->turn);
+	if (!o->rules->has_canary || m->past.has_switched)
 		return false;
-	return m->turn.is_early ? o->has_fit_passed : o->has_passed;
+	return m->past.is_early ? o->has_fit_passed : o->has_passed;
 }
 
 static bool is_newcomer(const struct observer *o, const struct verdict_machine *m)
 {
 	if (!o->rules->empty_needs_turn && m->status.current == 0)
-		return m->turn.trouble == TROUBLE_FAILING; /* it cannot get the files */
-	if (!has_come_late(o, m) || m->turn.has_served || has_worked(&o->view->state, m))
+		return m->trouble == TROUBLE_FAILING; /* it cannot get the files */
+	if (!has_come_late(o, m) || m->past.has_served || has_worked(&o->view->state, m))
 		return false;
 	return m->command == COMMAND_FAILED || m->command == COMMAND_RUNNING;
+}
+
+/* Call it after follow_machine() for all machines. */
+static enum machine_turn find_turn(const struct observer *o, const struct verdict_machine *m)
+{
+	const struct channel_state *s = &o->view->state;
+
+	if (is_newcomer(o, m))
+		return TURN_DEFERRED;
+	if (m->turn != TURN_AWAITED)
+		return m->turn;
+	if (runs_goal(o, m))
+		return TURN_INHERITED;
+	bool keeps_list = record_has_list(&s->record, s->staged.list) && !batch_is_ahead(s, m);
+	return keeps_list ? TURN_NEEDLESS : TURN_AWAITED;
+}
+
+/* ---- What follows from the class ---- */
+
+static bool is_in_turn(const struct verdict_machine *m)
+{
+	return m->turn == TURN_INHERITED || m->turn == TURN_GIVEN;
+}
+
+static bool has_lasted(const struct observer *o, const struct verdict_machine *m, uint64_t ms)
+{
+	return o->now_ms - m->trouble_ms >= ms;
+}
+
+static bool is_lost(const struct observer *o, const struct verdict_machine *m)
+{
+	return m->trouble == TROUBLE_SILENT && has_lasted(o, m, BATCH_SILENT_MS);
+}
+
+/* Whether the batches go on without the machine if it is gone, although nobody has said so. In a
+ * rollback, the earlier release may be what has killed a machine in its turn. */
+static bool is_dispensable(const struct observer *o, const struct verdict_machine *m)
+{
+	if (o->rules->awaits_gone == AWAITS_IN_TURN)
+		return !is_in_turn(m);
+	return o->rules->awaits_gone == AWAITS_NONE;
+}
+
+static bool is_passed_over(const struct observer *o, const struct verdict_machine *m)
+{
+	if (!is_dispensable(o, m))
+		return o->view->question.ignores_unreachable && is_lost(o, m);
+	if (m->trouble == TROUBLE_NONE || m->trouble == TROUBLE_FAILING)
+		return false;
+	return has_lasted(o, m, BATCH_SILENT_MS);
 }
 
 /* Whether the batches go on although the machine has failed. */
@@ -230,23 +232,22 @@ static bool tolerates_failure(const struct observer *o, const struct verdict_mac
 {
 	if (o->rules->retries == RETRIES_NONE)
 		return false;
-	if (m->turn.is_newcomer)
+	if (m->turn == TURN_DEFERRED)
 		return true;
 	if (o->rules->retries == RETRIES_FIT)
-		return m->turn.is_passed_over || batch_may_recover(&o->view->state, m);
+		return m->is_passed_over || batch_may_recover(&o->view->state, m);
 	return retries_command(&m->status) && !is_lost(o, m);
 }
 
 static void note_failure(const struct observer *o, const struct verdict_machine *m)
 {
-	bool has_died = is_in_turn(o, m) && is_lost(o, m);
+	const struct record *goal = o->view->question.goal;
+	bool has_died = is_in_turn(m) && is_lost(o, m);
 
-	if (!has_died && !batch_has_failed(m, o->view->question.goal))
-		return;
-	if (tolerates_failure(o, m))
+	if ((!has_died && !batch_has_failed(m, goal)) || tolerates_failure(o, m))
 		return;
 	o->batch->failed = (size_t)(m - o->view->machines);
-	if (o->rules->unfit_go_last && m->status.current == o->view->question.goal->sequence)
+	if (o->rules->unfit_go_last && m->status.current == goal->sequence)
 		o->batch->tally.back_failing++;
 	else
 		o->batch->failure = BATCH_TURN_FAILED;
@@ -255,10 +256,10 @@ static void note_failure(const struct observer *o, const struct verdict_machine 
 /* Whether the user should hear of the machine's trouble, because it will not pass by itself. */
 static bool needs_help(const struct observer *o, const struct verdict_machine *m)
 {
-	switch (m->turn.trouble) {
-	case TROUBLE_SILENT: return !o->view->question.ignores_unreachable && !is_in_turn(o, m);
+	switch (m->trouble) {
+	case TROUBLE_SILENT: return !o->view->question.ignores_unreachable && !is_in_turn(m);
 	case TROUBLE_NOT_BEGUN: return has_lasted(o, m, BATCH_SILENT_MS);
-	default: return m->turn.trouble != TROUBLE_LEAVING;
+	default: return m->trouble != TROUBLE_LEAVING;
 	}
 }
 
@@ -266,36 +267,34 @@ static void note_hold(const struct observer *o, const struct verdict_machine *m)
 {
 	struct batch *b = o->batch;
 
-	if (m->turn.trouble == TROUBLE_NONE || b->hold == BATCH_MACHINE)
+	if (m->trouble == TROUBLE_NONE || b->hold == BATCH_MACHINE)
 		return;
-	if (m->turn.trouble == TROUBLE_FAILING && !o->rules->download_holds)
+	if (m->trouble == TROUBLE_FAILING && !o->rules->download_holds)
 		return;
 	b->hold = !is_dispensable(o, m) && needs_help(o, m) ? BATCH_MACHINE : BATCH_UNSURE;
 	b->held_by = (size_t)(m - o->view->machines);
 }
 
+/* ---- The tally ---- */
+
 static void count_silence(const struct observer *o, const struct verdict_machine *m)
 {
 	struct batch_tally *t = &o->batch->tally;
-	bool is_ignored = o->view->question.ignores_unreachable;
 
-	if (m->has_answered && !m->is_silent)
-		t->answering++;
-	if (m->turn.trouble != TROUBLE_SILENT)
+	t->answering += m->has_answered && !m->is_silent;
+	if (m->trouble != TROUBLE_SILENT)
 		return;
-	if (is_ignored && !m->has_answered) {
+	if (o->view->question.ignores_unreachable && !m->has_answered) {
 		t->never_heard++;
 		return;
 	}
 	t->silent++;
-	if (!m->turn.is_passed_over || o->rules->awaits_gone == AWAITS_NONE ||
+	if (!m->is_passed_over || o->rules->awaits_gone == AWAITS_NONE ||
 		has_lasted(o, m, BATCH_LATELY_MS))
 		return;
 	/* The release that a rollback leaves may still be killing machines. */
-	if (o->rules->awaits_gone == AWAITS_ALL)
-		t->lost_lately++;
-	if (m->turn.has_switched)
-		t->lost_switched++;
+	t->lost_lately += o->rules->awaits_gone == AWAITS_ALL;
+	t->lost_switched += m->past.has_switched;
 }
 
 /* A machine that has never answered may have had a turn from another publisher. */
@@ -303,73 +302,48 @@ static bool may_restart(const struct batch *b, const struct verdict_machine *m)
 {
 	if (m->status.current > b->former || m->status.command == COMMAND_RUNNING)
 		return true;
-	if (m->turn.is_given)
+	if (turn_is_given(m->turn))
 		return !m->status.has_failed_turn;
 	return m->is_silent && !m->has_answered;
 }
 
-/* Anybody can say that it is complete, so a success proves something only after a turn. */
-static void count_success(struct batch_tally *t, const struct verdict_machine *m)
-{
-	if (!m->turn.is_given)
-		return;
-	t->proven++;
-	if (m->command != COMMAND_NONE)
-		t->proven_by_command++;
-	if (!m->turn.is_confirmed)
-		t->unconfirmed++;
-}
-
 static void count_progress(const struct observer *o, const struct verdict_machine *m)
 {
+	const struct channel_state *s = &o->view->state;
 	struct batch_tally *t = &o->batch->tally;
+	bool is_awaited = m->turn == TURN_AWAITED, can_switch = m->trouble != TROUBLE_FAILING;
 
-	if (!is_in_turn(o, m) && batch_is_down(&o->view->state, m))
-		t->down++;
-	if (is_in_turn(o, m)) {
-		t->in_turn++;
-	} else if (batch_needs_turn(&o->view->state, m)) {
-		t->waiting++;
-		if (batch_is_ahead(&o->view->state, m))
-			t->ahead++;
-		if (batch_is_fit(&o->view->state, m) && m->turn.trouble != TROUBLE_FAILING)
-			t->waiting_fit++;
-		if (m->command == COMMAND_RUNNING)
-			t->busy++;
-	} else {
-		count_success(t, m);
-		if (m->status.command == COMMAND_RUNNING)
-			t->busy++;
-		return;
-	}
+	t->by_turn[m->turn]++;
+	t->checking[m->turn] += m->command != COMMAND_NONE;
+	t->loading += (is_awaited || m->turn == TURN_DEFERRED) && !m->status.is_ready;
+	t->ahead += is_awaited && batch_is_ahead(s, m);
+	t->fit += is_awaited && can_switch && batch_is_fit(s, m);
 	/* In a revert, a broken machine that cannot get the files takes at most its own place. */
-	bool is_broken = m->command == COMMAND_FAILED || m->turn.was_broken;
-	if (is_broken && m->turn.trouble != TROUBLE_FAILING)
-		t->broken++;
-	if (m->command != COMMAND_NONE)
-		t->checking++;
+	if ((is_awaited || is_in_turn(m)) && can_switch)
+		t->broken += m->command == COMMAND_FAILED || m->past.was_broken;
+	if (is_in_turn(m) || m->turn == TURN_DEFERRED)
+		return;
+	t->busy += (is_awaited ? m->command : m->status.command) == COMMAND_RUNNING;
+	t->busy += batch_is_down(s, m);
 }
 
-static void count_machine(const struct observer *o, struct verdict_machine *m)
+static void count_machine(const struct observer *o, const struct verdict_machine *m)
 {
 	const struct verdict_question *q = &o->view->question;
 	struct batch_tally *t = &o->batch->tally;
-
-	m->turn.is_newcomer = is_newcomer(o, m);
-	m->turn.is_passed_over = is_passed_over(o, m);
 	bool is_out = batch_state(q, m) == VERDICT_OUT;
+
 	/* A machine that has shut down is likely to come back with the release. */
 	if (!is_out || m->is_silent) {
-		t->turns += has_had_turn(o, m);
-		t->open_turns += is_in_turn(o, m);
+		t->turns += m->turn >= TURN_INHERITED;
+		t->open_turns += is_in_turn(m);
 	}
 	if (is_out)
 		return;
 	note_failure(o, m);
 	count_silence(o, m);
-	if (may_restart(o->batch, m) || batch_is_down(&o->view->state, m))
-		t->restarting++;
-	if (m->turn.is_passed_over) {
+	t->restarting += may_restart(o->batch, m) || batch_is_down(&o->view->state, m);
+	if (m->is_passed_over) {
 		t->passed_over++;
 		return;
 	}
@@ -378,41 +352,23 @@ static void count_machine(const struct observer *o, struct verdict_machine *m)
 		t->last++;
 		return;
 	}
-	if (m->status.takes_turns && !m->turn.shares_address)
-		t->addresses++;
-	if (batch_needs_turn(&o->view->state, m) && !m->status.is_ready)
-		t->loading++;
+	t->addresses += m->status.takes_turns && !m->shares_address;
 	note_hold(o, m);
-	if (!m->turn.is_newcomer)
-		count_progress(o, m);
-}
-
-static void compare_addresses(struct batch *b, struct fleet_view *v)
-{
-	for (; b->compared < v->count; b->compared++) {
-		struct verdict_machine *m = &v->machines[b->compared];
-		for (const struct verdict_machine *earlier = v->machines; earlier < m; earlier++)
-			if (earlier->at.port != 0 && ip_equal(&earlier->at.ip, &m->at.ip))
-				m->turn.shares_address = true;
-	}
+	count_progress(o, m);
 }
 
 void batch_count(struct batch *b, struct fleet_view *v, uint64_t now_ms)
 {
-	struct observer o = {b, v, now_ms, .rules = batch_rules(b)};
+	struct observer o = {b, v, now_ms, .rules = &batch_rules[b->kind]};
 
 	b->tally = (struct batch_tally){0};
 	b->hold = BATCH_NO_HOLD;
 	b->failure = BATCH_NO_FAILURE;
-	compare_addresses(b, v);
-	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
-		follow_machine(b, &v->question, m);
-		if (!m->turn.is_given || !m->turn.has_succeeded)
-			continue;
-		o.has_passed = true;
-		if (batch_is_fit(&v->state, m))
-			o.has_fit_passed = true;
-	}
 	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		follow_machine(&o, m);
+	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		m->turn = find_turn(&o, m);
+		m->is_passed_over = is_passed_over(&o, m);
 		count_machine(&o, m);
+	}
 }

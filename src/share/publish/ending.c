@@ -102,7 +102,7 @@ static bool has_reached_nobody(const struct publication *p)
 		enum verdict_state state = verdict_state(&v->question, m);
 		if (addr_equal(&m->at, &p->service))
 			continue;
-		if (m->turn.has_switched || m->status.is_ready || m->status.has_failed_turn ||
+		if (m->past.has_switched || m->status.is_ready || m->status.has_failed_turn ||
 			m->status.current == p->lead.plan.record.sequence)
 			return false;
 		is_awaited = is_awaited || state == VERDICT_AT_WORK || state == VERDICT_UNSERVED;
@@ -276,7 +276,7 @@ static void tell_reverted(const struct teller *t)
 	size_t switched = 0, returning = 0;
 
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
-		switched += m->turn.has_switched;
+		switched += m->past.has_switched;
 		if (!lead_is_returning(&p->lead, v, m))
 			continue;
 		bool has_no_row = verdict_state(&v->question, m) == VERDICT_OUT;

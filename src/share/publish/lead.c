@@ -23,7 +23,7 @@ static bool is_in_batches(const struct lead *l)
 
 bool lead_gives_turn(const struct lead *l, const struct verdict_machine *m)
 {
-	return is_in_batches(l) && m->turn.is_given && !m->turn.has_succeeded;
+	return is_in_batches(l) && m->turn == TURN_GIVEN;
 }
 
 bool lead_is_reverting(const struct lead *l)
@@ -36,7 +36,7 @@ bool lead_is_reverting(const struct lead *l)
 /* Whether the machine has nothing to tell until it gets its turn. */
 static bool is_idle(const struct verdict_machine *m)
 {
-	return m->status.is_ready && !m->turn.is_given && m->turn.trouble == TROUBLE_NONE &&
+	return m->status.is_ready && !turn_is_given(m->turn) && m->trouble == TROUBLE_NONE &&
 	       m->status.command != COMMAND_RUNNING;
 }
 
@@ -47,7 +47,7 @@ static bool may_skip(const struct moment *at, const struct verdict_machine *m, b
 	const struct lead *l = at->lead;
 
 	if (m->is_silent)
-		return m->turn.is_passed_over && l->phase != LEAD_VERDICT &&
+		return m->is_passed_over && l->phase != LEAD_VERDICT &&
 		       at->now_ms - m->asked_ms < BATCH_SILENT_MS;
 	if (verdict_state(&at->view->question, m) == VERDICT_COMPLETE)
 		return !asks_all || !m->is_follower;
@@ -199,7 +199,7 @@ static enum lead_step stop_batches(const struct moment *at)
 	blame(l);
 	if ((b->stops || l->plan.keeps_hold) && l->cause == LEAD_TIMED_OUT && has_only_waited)
 		return end(l, LEAD_NOT_HELD);
-	if (!batch_rules(b)->is_reverted)
+	if (!batch_rules[b->kind].is_reverted)
 		return end(l, LEAD_ROLLBACK_STOPPED);
 	return l->stands ? end(l, LEAD_NOT_PROMOTED) : abort_release(at);
 }
@@ -252,7 +252,7 @@ static const struct verdict_machine *find_last_failure(const struct moment *at)
 	const struct lead *l = at->lead;
 	const struct fleet_view *v = at->view;
 
-	if (!l->has_promoted || record_is_rollback(&l->plan.record))
+	if (!l->has_promoted || !batch_rules[l->batch.kind].is_reverted)
 		return NULL;
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
 		if (batch_goes_last(&v->question, m) && m->status.report.state == REPORT_FAILED &&
@@ -312,7 +312,7 @@ bool lead_is_returning(
 		return false;
 	if (l->has_predecessor && is_unaccounted(l, state, m))
 		return true;
-	return m->turn.has_switched || batch_is_down(&v->state, m);
+	return m->past.has_switched || batch_is_down(&v->state, m);
 }
 
 bool lead_awaits_recovery(
@@ -322,7 +322,7 @@ bool lead_awaits_recovery(
 		verdict_state(&v->question, m) != VERDICT_AT_WORK || m->status.is_ready)
 		return false;
 	if (record_is_rollback(&l->own))
-		return batch_is_down(&v->state, m) && !m->turn.is_newcomer;
+		return batch_is_down(&v->state, m) && m->turn != TURN_DEFERRED;
 	return l->phase == LEAD_RETURNING && batch_may_recover(&v->state, m);
 }
 

@@ -39,7 +39,7 @@ static struct obstacle of_machine(const struct fleet_view *v, const struct verdi
 
 struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct verdict_machine *m)
 {
-	switch (m->turn.trouble) {
+	switch (m->trouble) {
 	case TROUBLE_SILENT:
 	case TROUBLE_LEAVING:
 		return of_machine(v, m, "is unreachable", "check the machine and its dht share");
@@ -101,12 +101,12 @@ enum delay { DELAY_NONE, DELAY_DOWNLOAD, DELAY_COMMAND, DELAY_TROUBLE, DELAY_DOW
 static enum delay delay_of(
 	const struct lead *l, const struct fleet_view *v, const struct verdict_machine *m)
 {
-	if (verdict_state(&v->question, m) == VERDICT_OUT || m->turn.is_passed_over ||
-		m->turn.is_newcomer)
+	if (verdict_state(&v->question, m) == VERDICT_OUT || m->is_passed_over ||
+		m->turn == TURN_DEFERRED)
 		return DELAY_NONE;
 	if (lead_awaits_recovery(l, v, m))
 		return DELAY_DOWN;
-	if (m->turn.trouble != TROUBLE_NONE && m->turn.trouble != TROUBLE_NOT_BEGUN)
+	if (m->trouble != TROUBLE_NONE && m->trouble != TROUBLE_NOT_BEGUN)
 		return DELAY_TROUBLE;
 	if (m->command == COMMAND_RUNNING)
 		return DELAY_COMMAND;
@@ -177,7 +177,7 @@ static struct obstacle of_failed_turn(const struct lead *l, const struct fleet_v
 				"the machine back",
 			"%s has failed in its turn: it has stopped answering",
 			machine_name(&m->at).text);
-	if (m->turn.failed_before)
+	if (m->past.failed_before)
 		return of_machine(v, m, "has failed in its turn",
 			"repair the machine, whose command was failing before this release too");
 	struct obstacle o = of_machine(

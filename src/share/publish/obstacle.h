@@ -22,7 +22,7 @@ static inline struct machine_name machine_name(const struct addr *at)
 	return name;
 }
 
-/* For a machine whose turn.trouble is set. */
+/* For a machine whose trouble is set. */
 struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct verdict_machine *m);
 
 /* Returns false if nothing holds the turns, or only what is likely to pass within seconds. */

@@ -118,15 +118,15 @@ static bool note_machine(
 		return false;
 	if (batch_goes_last(&v->question, m))
 		console_note(c, "%s will switch last", name.text);
-	else if (m->turn.is_passed_over)
+	else if (m->is_passed_over)
 		console_warn(c, "%s %s: the batches go on without it", name.text,
 			m->is_silent ? "is unreachable" : "does not begin the release");
-	else if (m->turn.is_newcomer && m->command == COMMAND_FAILED)
+	else if (m->turn == TURN_DEFERRED && m->command == COMMAND_FAILED)
 		console_warn(c,
 			"%s is new, and its command has not succeeded yet: the rollout goes on%s",
 			name.text,
-			m->turn.has_switched ? "" : ", and that machine gets the release later");
-	else if (m->turn.failed_before && m->turn.is_early && !m->turn.has_succeeded)
+			m->past.has_switched ? "" : ", and that machine gets the release later");
+	else if (m->past.failed_before && m->past.is_early && m->turn < TURN_SUCCEEDED)
 		console_warn(c,
 			"the command of %s is failing already, so that machine goes before the "
 			"healthy ones: to leave it out, use --ignore %s",
@@ -166,7 +166,7 @@ static void note_failing(
 			"the rollback waits for %s, whose command fails, and meanwhile spares the "
 			"machines that still work: dht progress %s shows the error",
 			machine_name(&m->at).text, t->publication->advice.name);
-	} else if (is_rollback && m->turn.trouble == TROUBLE_FAILING && !m->turn.is_newcomer) {
+	} else if (is_rollback && m->trouble == TROUBLE_FAILING && m->turn != TURN_DEFERRED) {
 		const struct obstacle o = obstacle_of_trouble(v, m);
 		console_warn(c, "the rollback cannot finish while %s: %s", o.what, o.cure);
 	}

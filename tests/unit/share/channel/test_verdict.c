@@ -368,6 +368,20 @@ static void a_follower_fails_by_its_download_or_its_command(void **state)
 	assert_true(follower_is_failing(&f));
 }
 
+static void a_machine_shares_its_address_only_with_an_earlier_dht_share(void **state)
+{
+	static const struct addr found[] = {
+		{{{1}}, 0}, {{{1}}, 8480}, {{{2}}, 8480}, {{{1}}, 8481}};
+	struct verdict_machine machines[COUNT(found)];
+	struct fleet_view v = {.machines = machines};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(found); i++) {
+		verdict_add_machine(&v, found[i]);
+		assert_int_equal(machines[i].shares_address, i == 3);
+	}
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -384,6 +398,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_thousand_followers_never_give_a_false_success),
 		cmocka_unit_test(a_follower_cannot_run_if_it_has_ended_and_says_why),
 		cmocka_unit_test(a_follower_fails_by_its_download_or_its_command),
+		cmocka_unit_test(a_machine_shares_its_address_only_with_an_earlier_dht_share),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

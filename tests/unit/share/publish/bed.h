@@ -58,9 +58,9 @@ static inline void bed_restart_directory(void)
  * Ready for its turn:  r, n without a command, b broken, h with a hanging command, 6 of dht 0.6.0,
  *                      a with an answer from before this publisher began,
  *                      k and K have kept release 4, and K runs its command there
- * Not ready:           l loading, d its download fails, B so does its command, e heading for an
- *                      earlier release, f has failed in its turn and gone back,
- *                      F likewise, and its command fails there too,
+ * Not ready:           l loading, L while its command runs, d its download fails, B so does its
+ *                      command, e heading for an earlier release, f has failed in its turn and gone
+ *                      back, F likewise, and its command fails there too,
  *                      y has kept release 4, and its command fails there
  * Switched:            t its command runs, x that fails, X and is not tried again, c complete,
  *                      N complete without a command
@@ -77,7 +77,7 @@ static inline struct follower_status bed_status(char letter)
 		.takes_turns = !strchr("oOD1", letter), .is_ready = strchr("rnbh6akK", letter),
 		.is_failing = strchr("bdBfFyxXOD", letter), .command = COMMAND_SUCCEEDED,
 		.has_failed_turn = strchr("fF", letter), .has_given_up = letter == 'X',
-		.record_s = strchr("6a", letter) ? 0 : goal->time_s};
+		.record_s = letter == '6' ? 0 : goal->time_s - (letter == 'a')};
 
 	if (letter == 'e')
 		s.sequence--;
@@ -91,7 +91,7 @@ static inline struct follower_status bed_status(char letter)
 		s.report.state = REPORT_FAILED;
 	if (strchr("nN", letter))
 		s.command = COMMAND_NONE;
-	if (strchr("htK", letter))
+	if (strchr("htKL", letter))
 		s.command = COMMAND_RUNNING;
 	if (strchr("bBFyxX", letter))
 		s.command = COMMAND_FAILED;
@@ -106,10 +106,9 @@ static inline void hear(const char *letters)
 	for (size_t i = 0; letters[i]; i++) {
 		struct verdict_machine *m = &bed.machines[i];
 		char letter = letters[i];
-		if (i == bed.view.count) {
-			m->at = (struct addr){{{(uint8_t)(i + 1)}}, letter == '0' ? 0 : 8480};
-			bed.view.count++;
-		}
+		if (i == bed.view.count)
+			verdict_add_machine(&bed.view,
+				(struct addr){{{(uint8_t)(i + 1)}}, letter == '0' ? 0 : 8480});
 		verdict_note_lookup(
 			m, !strchr("-1", letter), letter == 'U' ? RECORD_LEAVING_S : RECORD_TTL_S);
 		if (!verdict_is_to_be_asked(m))

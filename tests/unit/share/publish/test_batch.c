@@ -29,7 +29,7 @@ static void the_canary_goes_first_and_then_never_more_than_a_batch(void **state)
 	begin(2);
 	assert_string_equal(turns("lllll-"), "------");
 	assert_string_equal(turns("lrrrr-"), "-x----");
-	assert_true(bed.machines[1].turn.has_switched);
+	assert_true(bed.machines[1].past.has_switched);
 	assert_string_equal(turns("rtrrr-"), "-x----");
 	assert_string_equal(turns("lcrrr-"), "-xxx--");
 	assert_string_equal(turns("lcrcr-"), "-xxxx-");
@@ -90,9 +90,9 @@ static void a_percentage_is_of_the_addresses_that_answer_and_take_turns(void **s
 	(void)state;
 	begin(100);
 	batch.is_percent = true;
-	hear("0rrruo-");
-	bed.machines[1].at.ip = bed.machines[2].at.ip = bed.machines[0].at.ip;
-	bed.machines[2].at.port++;
+	hear("0");
+	verdict_add_machine(&bed.view, (struct addr){bed.machines[0].at.ip, 8480});
+	verdict_add_machine(&bed.view, (struct addr){bed.machines[0].at.ip, 8481});
 	assert_int_equal(after("0rrruo-")->size, 2);
 }
 
@@ -154,7 +154,7 @@ static void a_machine_that_was_there_before_the_canary_is_no_newcomer(void **sta
 	assert_string_equal(turns_after("brb", "crb"), "x-x");
 	assert_string_equal(turns_after("crb", "crb"), "--x");
 	turns_after("rr", "trb");
-	assert_false(bed.machines[2].turn.is_newcomer);
+	assert_false(bed.machines[2].turn == TURN_DEFERRED);
 }
 
 static void a_machine_that_has_served_an_older_release_is_no_newcomer(void **state)

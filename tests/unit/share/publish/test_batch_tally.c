@@ -106,7 +106,7 @@ static void a_new_machine_takes_no_place_in_a_rollback_and_its_failure_stops_not
 	assert_string_equal(turns_beside_new_machine(staged(5, 'z', 'z'), "tr"), "-x");
 	assert_string_equal(turns("Xc"), "finish");
 	assert_int_equal(after_lasting("uc", BATCH_SILENT_MS)->hold, BATCH_NO_HOLD);
-	assert_true(bed.machines[0].turn.is_passed_over);
+	assert_true(bed.machines[0].is_passed_over);
 }
 
 /* ---- --stop-after ---- */
@@ -195,6 +195,39 @@ static void a_success_under_an_earlier_publisher_outlasts_its_machine(void **sta
 	assert_true(batch.is_through);
 }
 
+static void each_staged_record_gets_its_rules_and_a_revert_holds_nothing(void **state)
+{
+	const struct record back = staged(6, 'a', 'a');
+
+	(void)state;
+	begin_hold(1, 1);
+	batch_begin(&batch, &bed.view, &back, false);
+	assert_int_equal(batch.kind, BATCH_ROLLBACK);
+	assert_true(batch.stops);
+	batch_begin(&batch, &bed.view, &back, true);
+	assert_int_equal(batch.kind, BATCH_REVERT);
+	assert_false(batch.stops);
+}
+
+static void a_hold_waits_for_the_download_of_a_newcomer(void **state)
+{
+	(void)state;
+	begin_hold(1, 1);
+	bed.has_never_worked[1] = true;
+	turns("r");
+	assert_string_equal(turns("cL"), "x-");
+	assert_string_equal(turns("ch"), "stop");
+}
+
+static void an_older_follower_takes_a_place_while_its_command_may_still_run(void **state)
+{
+	(void)state;
+	begin(1);
+	hear("r6");
+	bed.machines[1].command = COMMAND_RUNNING;
+	assert_string_equal(turns("r6"), "-x");
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -213,6 +246,9 @@ UNIT_MAIN()
 		cmocka_unit_test(the_next_hold_takes_the_same_machines),
 		cmocka_unit_test(a_hold_is_not_reached_while_a_failing_machine_takes_the_place),
 		cmocka_unit_test(a_success_under_an_earlier_publisher_outlasts_its_machine),
+		cmocka_unit_test(each_staged_record_gets_its_rules_and_a_revert_holds_nothing),
+		cmocka_unit_test(a_hold_waits_for_the_download_of_a_newcomer),
+		cmocka_unit_test(an_older_follower_takes_a_place_while_its_command_may_still_run),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

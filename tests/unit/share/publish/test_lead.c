@@ -208,7 +208,7 @@ static void no_turn_is_given_when_the_time_is_over(void **state)
 	assert_int_equal(next("r"), LEAD_POLL);
 	assert_int_equal(next("r"), LEAD_REVERT);
 	assert_int_equal(lead.cause, LEAD_TIMED_OUT);
-	assert_false(bed.machines[0].turn.is_given);
+	assert_false(turn_is_given(bed.machines[0].turn));
 }
 
 static void a_failed_command_of_a_follower_without_turns_begins_the_revert(void **state)
@@ -368,7 +368,7 @@ static void a_rollback_has_a_canary_and_is_never_reverted(void **state)
 	bed_init();
 	publish('z', 2);
 	assert_string_equal(turns("rrr"), "x--");
-	assert_false(bed.machines[1].turn.has_switched);
+	assert_false(bed.machines[1].past.has_switched);
 	assert_int_equal(ending("Xrr"), LEAD_ROLLBACK_STOPPED);
 	bed_init();
 	publish('z', 2);

@@ -41,7 +41,7 @@ static inline enum batch_step next(const char *letters)
 
 static inline bool is_given(const struct verdict_machine *m)
 {
-	return m->turn.is_given;
+	return turn_is_given(m->turn);
 }
 
 /* Gives all turns that these answers allow. Returns who has had one so far, "finish" or "stop". */
