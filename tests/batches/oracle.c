@@ -295,15 +295,15 @@ static void judge_revert(struct world *w, const struct job *j)
 
 	oracle_expect(w, !j->is_rollback, "a rollback is reverted");
 	oracle_expect(w,
-		!j->stops || j->lead.cause != LEAD_TIMED_OUT || w->jobs[0].turns_ms || j->turns_ms,
+		!j->stops || j->lead.cause != BATCH_TIMED_OUT || w->jobs[0].turns_ms || j->turns_ms,
 		"a hold that has only downloaded is reverted");
 	oracle_expect(w,
-		j->kind != CONTINUES || j->lead.cause != LEAD_TIMED_OUT || j->turns_ms ||
+		j->kind != CONTINUES || j->lead.cause != BATCH_TIMED_OUT || j->turns_ms ||
 			has_open_turn(w, j),
 		"a --continue that has only waited reverts");
 	oracle_expect(w, !j->has_heard_rollback || r->list[0] == OLDEST,
 		"a failed hotfix brings the bad release back");
-	if (j->lead.cause == LEAD_TURN_FAILED && w->job_count == 1 && w->fault_count == 1)
+	if (j->lead.cause == BATCH_TURN_FAILED && w->job_count == 1 && w->fault_count == 1)
 		oracle_expect(w, !culprit->came_after_canary || culprit->worked != 0,
 			"a machine that is being set up undoes the release");
 	oracle_expect(w, r->list[0] == j->lead.plan.record.previous[0],
@@ -311,11 +311,11 @@ static void judge_revert(struct world *w, const struct job *j)
 	oracle_expect(w,
 		r->previous[0] != j->list || w->story == RELEASE_AGAIN || j->list == FORMER,
 		"the revert names the failed list");
-	if (j->lead.cause == LEAD_TURN_FAILED)
+	if (j->lead.cause == BATCH_TURN_FAILED)
 		oracle_expect(
 			w, may_be_blamed(w, j, culprit), "a machine is blamed for a short silence");
 	oracle_expect(w,
-		has_begun || j->lead.cause == LEAD_LAST_FAILED || !has_heard_all_succeed(w, j),
+		has_begun || j->lead.cause == BATCH_LAST_FAILED || !has_heard_all_succeed(w, j),
 		"a release is undone although it has succeeded everywhere");
 }
 

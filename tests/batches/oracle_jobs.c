@@ -93,7 +93,7 @@ void oracle_jobs_end(struct world *w)
 			last = j;
 	if (!last || !last->has_concluded || !record_is_rollback(&last->lead.plan.record))
 		return;
-	if (last->lead.end == LEAD_OVERTAKEN || last->lead.cause == LEAD_TURN_FAILED)
+	if (last->lead.end == LEAD_OVERTAKEN || last->lead.cause == BATCH_TURN_FAILED)
 		return;
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
 		oracle_expect(w, m->power != UP || letter_of(m->current) == last->list,

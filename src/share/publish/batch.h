@@ -66,10 +66,13 @@ enum batch_hold {
 	BATCH_CUT_OFF, /* too many machines are silent */
 };
 
+/* Why a release is aborted, or a rollback stops. The last two are found by lead.h. */
 enum batch_failure {
 	BATCH_NO_FAILURE,
-	BATCH_TURN_FAILED, /* that of `failed` */
+	BATCH_TURN_FAILED,
 	BATCH_MANY_DIED,   /* more than a batch, after their turns */
+	BATCH_LAST_FAILED, /* a follower that takes no turns */
+	BATCH_TIMED_OUT,
 };
 
 /* Machines, by what batch_observe() has found. */

@@ -237,12 +237,12 @@ static void tell_standing(const struct publication *p, const struct console *c)
 static json_t *reason_json(const struct publication *p)
 {
 	switch (p->lead.cause) {
-	case LEAD_TURN_FAILED:
+	case BATCH_TURN_FAILED:
 		return json_sprintf("%s has failed in its turn",
 			machine_name(&p->fleet.view.machines[p->lead.culprit].at).text);
-	case LEAD_MANY_DIED:
+	case BATCH_MANY_DIED:
 		return json_string("more than a batch of machines have gone silent with it");
-	case LEAD_LAST_FAILED: return json_string("a follower has failed");
+	case BATCH_LAST_FAILED: return json_string("a follower has failed");
 	default: return json_string("the time is over");
 	}
 }
@@ -472,7 +472,8 @@ int teller_conclude(struct teller *t)
 		publication_tell_undo(p);
 	if (p->warning[0] && (t->table.is_live || !is_done))
 		console_warn(t->console, "%s", p->warning);
-	if (!is_done && p->lead.cause != LEAD_NO_CAUSE && !json_object_get(t->document, "reason"))
+	if (!is_done && p->lead.cause != BATCH_NO_FAILURE &&
+		!json_object_get(t->document, "reason"))
 		json_object_set_new(t->document, "reason", reason_json(p));
 	json_object_set_new(t->document, "outcome",
 		json_string(outcome_names[lead_outcome(&p->lead, &p->fleet.view)]));

@@ -179,16 +179,6 @@ static enum lead_step abort_release(const struct moment *at)
 
 /* ---- Phases ---- */
 
-static void blame(struct lead *l)
-{
-	l->culprit = l->batch.failed;
-	switch (l->batch.failure) {
-	case BATCH_TURN_FAILED: l->cause = LEAD_TURN_FAILED; break;
-	case BATCH_MANY_DIED: l->cause = LEAD_MANY_DIED; break;
-	case BATCH_NO_FAILURE: l->cause = LEAD_TIMED_OUT; break;
-	}
-}
-
 static enum lead_step stop_batches(const struct moment *at)
 {
 	struct lead *l = at->lead;
@@ -196,8 +186,9 @@ static enum lead_step stop_batches(const struct moment *at)
 	bool has_only_waited = l->phase == LEAD_FORWARD && !b->has_begun &&
 	                       b->tally.open_turns == 0;
 
-	blame(l);
-	if ((b->stops || l->plan.keeps_hold) && l->cause == LEAD_TIMED_OUT && has_only_waited)
+	l->culprit = b->failed;
+	l->cause = b->failure == BATCH_NO_FAILURE ? BATCH_TIMED_OUT : b->failure;
+	if ((b->stops || l->plan.keeps_hold) && l->cause == BATCH_TIMED_OUT && has_only_waited)
 		return end(l, LEAD_NOT_HELD);
 	if (!batch_rules[b->kind].is_reverted)
 		return end(l, LEAD_ROLLBACK_STOPPED);
@@ -284,7 +275,7 @@ static enum lead_step await_verdict(const struct moment *at)
 	const struct verdict_machine *failed = find_last_failure(at);
 	if (failed) {
 		l->culprit = (size_t)(failed - v->machines);
-		l->cause = LEAD_LAST_FAILED;
+		l->cause = BATCH_LAST_FAILED;
 		return abort_release(at);
 	}
 	if (verdict == VERDICT_UNCONFIRMED)

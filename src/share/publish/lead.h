@@ -14,7 +14,7 @@
  *
  * FORWARD and REVERTING are the same batches (batch.h). A release without batches begins in
  * VERDICT. A revert that the user has asked for begins in REVERTING, and ends in VERDICT. A
- * rollback from an ordinary release goes FORWARD, but is never aborted: it only stops.
+ * rollback from an ordinary release goes FORWARD.
  *
  * With --stop-after, the batches end with the release held: it stays staged, as after an
  * interrupted publisher. A time-out reverts it only if this publisher has a turn to answer for. The
@@ -48,15 +48,6 @@ enum lead_step {
 	LEAD_PROMOTE,
 	LEAD_REVERT,
 	LEAD_END,
-};
-
-/* Why the release was aborted, or the rollback has stopped. */
-enum lead_cause {
-	LEAD_NO_CAUSE,
-	LEAD_TURN_FAILED, /* that of `culprit` */
-	LEAD_MANY_DIED,
-	LEAD_LAST_FAILED, /* `culprit`, a follower that takes no turns */
-	LEAD_TIMED_OUT,
 };
 
 enum lead_end {
@@ -94,7 +85,7 @@ struct lead {
 	struct record own;         /* the last record of this publisher */
 	struct channel_state next; /* to be signed: its record, or else its staged record */
 	uint64_t poll_ms;
-	enum lead_cause cause;
+	enum batch_failure cause;
 	size_t culprit; /* the index of a machine */
 	enum lead_end end;
 	bool stands, has_promoted;

@@ -190,13 +190,13 @@ static struct obstacle of_failed_turn(const struct lead *l, const struct fleet_v
 struct obstacle obstacle_of_stop(const struct lead *l, const struct fleet_view *v)
 {
 	switch (l->cause) {
-	case LEAD_TURN_FAILED: return of_failed_turn(l, v);
-	case LEAD_MANY_DIED:
+	case BATCH_TURN_FAILED: return of_failed_turn(l, v);
+	case BATCH_MANY_DIED:
 		return obstacle("find out whether the release has crashed those machines, and "
 				"bring them back",
 			"%zu machines have stopped answering after they had switched",
 			l->batch.tally.lost_switched);
-	case LEAD_LAST_FAILED:
+	case BATCH_LAST_FAILED:
 		return of_machine(v, &v->machines[l->culprit], "has failed after the last batch",
 			"fix the cause of that error");
 	default: return of_time_out(l, v);

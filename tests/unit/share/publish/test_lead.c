@@ -193,7 +193,7 @@ static void one_ordinary_record_leads_back_if_no_more_than_a_batch_has_switched(
 	assert_int_equal(next("rx"), LEAD_REVERT);
 	assert_signed(6, 'a', false);
 	assert_true(lead_is_reverting(&lead));
-	assert_int_equal(lead.cause, LEAD_TURN_FAILED);
+	assert_int_equal(lead.cause, BATCH_TURN_FAILED);
 	assert_int_equal(lead.culprit, 1);
 	poll_for("lt", LEAD_STEP_MS - 1000);
 	assert_int_equal(next("lc"), LEAD_END);
@@ -207,7 +207,7 @@ static void no_turn_is_given_when_the_time_is_over(void **state)
 	poll_for("l", WAIT_MS);
 	assert_int_equal(next("r"), LEAD_POLL);
 	assert_int_equal(next("r"), LEAD_REVERT);
-	assert_int_equal(lead.cause, LEAD_TIMED_OUT);
+	assert_int_equal(lead.cause, BATCH_TIMED_OUT);
 	assert_false(turn_is_given(bed.machines[0].turn));
 }
 
@@ -217,7 +217,7 @@ static void a_failed_command_of_a_follower_without_turns_begins_the_revert(void 
 	begin(1);
 	assert_int_equal(outcome("cco"), LEAD_PROMOTE);
 	assert_int_equal(next("ccO"), LEAD_POLL);
-	assert_int_equal(lead.cause, LEAD_LAST_FAILED);
+	assert_int_equal(lead.cause, BATCH_LAST_FAILED);
 	assert_int_equal(next("cco"), LEAD_STAGE); /* a later success changes nothing */
 	assert_signed(6, 'a', true);
 	bed.current = 5;
@@ -231,7 +231,7 @@ static void a_release_is_aborted_if_many_machines_die_with_it(void **state)
 	bed.view.question.ignores_unreachable = true;
 	poll_for("cclll", 1000);
 	assert_int_equal(outcome("uulll"), LEAD_STAGE);
-	assert_int_equal(lead.cause, LEAD_MANY_DIED);
+	assert_int_equal(lead.cause, BATCH_MANY_DIED);
 	assert_int_equal(outcome("uuccc"), LEAD_REVERT);
 	assert_int_equal(next("uuccc"), LEAD_END);
 	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
@@ -284,7 +284,7 @@ static void each_step_of_the_revert_gets_the_time_anew(void **state)
 	poll_for("llkk", LEAD_STEP_MS - 1000);
 	poll_for("rlkk", LEAD_STEP_MS);
 	assert_int_equal(ending("tlkk"), LEAD_ROLLBACK_STOPPED);
-	assert_int_equal(lead.cause, LEAD_TIMED_OUT);
+	assert_int_equal(lead.cause, BATCH_TIMED_OUT);
 }
 
 static bool is_awaited(const struct verdict_machine *m)
@@ -302,7 +302,7 @@ static void a_revert_waits_for_a_failing_command_until_its_step_times_out(void *
 	assert_string_equal(turns("xlku"), "x---");
 	assert_string_equal(bed_marks(is_awaited), "x---");
 	assert_int_equal(ending("xrkk"), LEAD_ROLLBACK_STOPPED);
-	assert_int_equal(lead.cause, LEAD_TIMED_OUT);
+	assert_int_equal(lead.cause, BATCH_TIMED_OUT);
 	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
 }
 
