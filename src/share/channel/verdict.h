@@ -62,6 +62,9 @@ struct follower_status {
 
 	/* Nor does dht 1.0.0 say this. */
 	bool has_warning; /* it is complete, and the report's reason is meant for the publisher */
+
+	/* Nor does dht 1.1.0 say this. */
+	bool refuses; /* it is failing, and only another list or other options would cure that */
 };
 
 bool follower_heads_for(const struct follower_status *f, const struct record *r);

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "cli/text.h"
 #include "share/fetch/dest.h"
 #include "share/follow/assemble_impl.h"
 #include "sys/fd.h"
@@ -95,14 +96,21 @@ int assemble_link(const struct store *s, const struct store_name *folder, const 
 	return f->status;
 }
 
+/* The error names all paths, so that one corrected release is enough. */
 int assemble_refuse_clash(struct assembly *a)
 {
 	struct linked_item item;
+	char others[sizeof(a->fault->message) / 2] = "";
 
 	for (size_t i = 0; i < a->conf->linked.count && !a->conf->goes_back; i++) {
 		linked_get(&a->conf->linked, i, &item);
-		if (linked_find_clash(&item, &a->sums, a->fault) != 0)
-			break;
+		if (a->fault->status == 0)
+			linked_find_clash(&item, &a->sums, a->fault);
+		else if (linked_find_clash(&item, &a->sums, &(struct fault){0}) != 0)
+			text_append(others, sizeof(others), ", ", item.name);
 	}
+	if (*others)
+		text_append(
+			a->fault->message, sizeof(a->fault->message), "; nor can it link ", others);
 	return a->fault->status;
 }

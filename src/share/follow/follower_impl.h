@@ -34,6 +34,7 @@ struct follower {
 	struct job step_job, command_job, history_job;
 	/* The text of each enum steps_failure. It counts only while `steps` has that failure. */
 	struct fault step_failure, command_failure, turn_failure;
+	struct fault refusal; /* of the goal; it outlasts the tries with an earlier release */
 
 	/* For the log and the status. */
 	struct traffic traffic;

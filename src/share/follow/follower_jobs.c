@@ -75,6 +75,11 @@ static bool is_way_back(const struct follower *follower, const struct history *h
 	return linked_is_way_back(&follower->view.course, &past, &follower->steps.target);
 }
 
+static bool has_code(const struct fault *f, const char *code)
+{
+	return f->code && strcmp(f->code, code) == 0;
+}
+
 /* Only the whole history may show that a release which clashes with --link is a rollback. */
 static void assemble_target(
 	const struct follower *follower, struct assemble_conf conf, struct job_result *r)
@@ -84,12 +89,15 @@ static void assemble_target(
 
 	conf.goes_back = is_way_back(follower, &follower->steps.overtaken.history);
 	assemble_release(&conf, target, known, r);
-	if (!r->fault.code || strcmp(r->fault.code, LINKED_CLASH) != 0)
+	r->is_refusal = has_code(&r->fault, "empty") || has_code(&r->fault, "badList");
+	if (!has_code(&r->fault, LINKED_CLASH))
 		return;
 	ask_for_history(follower, &r->history);
 	conf.goes_back = is_way_back(follower, &r->history);
 	if (conf.goes_back)
 		assemble_release(&conf, target, known, r);
+	else
+		r->is_refusal = linked_knows_enough(&follower->view.course, &r->history, target);
 }
 
 static void fetch_target(
@@ -257,7 +265,7 @@ struct steps_event follower_end_step(struct follower *follower)
 {
 	struct job *job = &follower->step_job;
 	const struct fault unlinked = job->result->unlinked;
-	bool has_linked = job->result->has_linked;
+	bool has_linked = job->result->has_linked, is_refusal = job->result->is_refusal;
 
 	if (job->result->has_private)
 		warn_of_exposure(follower);
@@ -265,5 +273,10 @@ struct steps_event follower_end_step(struct follower *follower)
 	uint64_t fingerprint = job_finish(job, &follower->step_failure);
 	if (has_linked)
 		follower_note_links(follower, follower->view.course.current.sequence, &unlinked);
-	return step_result(follower, fingerprint);
+	if (is_refusal &&
+		record_is_release(&follower->steps.target, course_goal(&follower->view.course)))
+		follower->refusal = follower->step_failure;
+	struct steps_event event = step_result(follower, fingerprint);
+	event.is_refusal = is_refusal;
+	return event;
 }

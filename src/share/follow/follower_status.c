@@ -12,7 +12,9 @@ static enum steps_failure failure_kind(const struct follower *follower)
 const struct fault *follower_failure(const struct follower *follower)
 {
 	switch (failure_kind(follower)) {
-	case FAILURE_STEP: return &follower->step_failure;
+	case FAILURE_STEP:
+		return follower->own.follower.refuses ? &follower->refusal
+		                                      : &follower->step_failure;
 	case FAILURE_COMMAND: return &follower->command_failure;
 	case FAILURE_TURN: return &follower->turn_failure;
 	default: return NULL;
@@ -126,6 +128,8 @@ static uint32_t failing_release(const struct follower *follower)
 
 	if (failure_kind(follower) == FAILURE_TURN)
 		return follower->store.probation.release.sequence;
+	if (follower->own.follower.refuses)
+		return follower->own.follower.sequence;
 	return target ? target : follower->view.course.current.sequence;
 }
 

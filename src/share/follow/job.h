@@ -31,10 +31,11 @@ struct job_result {
 	uint64_t bytes;       /* of the files that it has downloaded */
 	uint64_t transferred; /* bytes on the network, for those and their list */
 	struct no_delta no_delta;
-	bool has_private;          /* that release has private files */
-	bool has_changed_files;    /* the command has changed its release */
-	_Atomic(bool) is_loading;  /* it has made room, and fills the disk now */
-	_Atomic(bool) is_stalled;  /* its download gets no bytes (progress/reporter.h) */
+	bool has_private;         /* that release has private files */
+	bool is_refusal;          /* the fault is that of the release's list, so it will not pass */
+	bool has_changed_files;   /* the command has changed its release */
+	_Atomic(bool) is_loading; /* it has made room, and fills the disk now */
+	_Atomic(bool) is_stalled; /* its download gets no bytes (progress/reporter.h) */
 	_Atomic(bool) is_stopping; /* job_stop() sets it */
 	struct history history;    /* what other machines have sent of it */
 

@@ -124,3 +124,8 @@ bool linked_is_way_back(
 		return true;
 	return !is_declared_new(c->state, r) && is_older(past, r);
 }
+
+bool linked_knows_enough(const struct course *c, const struct history *h, const struct record *r)
+{
+	return is_declared_new(c->state, r) || (h->count > 0 && history_find_gap(h) == 0);
+}

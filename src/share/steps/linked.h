@@ -52,4 +52,7 @@ struct linked_past {
 bool linked_is_way_back(
 	const struct course *c, const struct linked_past *past, const struct record *r);
 
+/* Whether linked_is_way_back() would say the same with more records than this history has. */
+bool linked_knows_enough(const struct course *c, const struct history *h, const struct record *r);
+
 #endif

@@ -78,6 +78,7 @@ struct steps_event {
 	uint64_t list_bytes;           /* the size of the current release's list, after a step */
 	uint32_t saved;                /* at the start: the number of the record on the disk */
 	const struct history *history; /* what other machines have sent, or NULL */
+	bool is_refusal; /* a fetch has failed, and would do so at each try with this list */
 };
 
 /* An action that names an event is answered with that event, at once or when its job has ended. */
@@ -157,6 +158,7 @@ struct steps {
 	bool takes_second;          /* the release to run has just failed, so another is fetched */
 	uint64_t wait_ms, begin_ms; /* how long the next fetch waits, and when the last one began */
 	struct steps_ready ready;
+	struct course_release refused; /* its last fetch has ended in a refusal */
 
 	struct steps_current current;
 	struct steps_command command;

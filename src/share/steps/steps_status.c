@@ -95,6 +95,8 @@ enum steps_activity steps_describe(
 	out->has_given_up = s->command.has_changed_files;
 	out->is_ready = awaits_turn(s, &v->course);
 	out->is_failing = activity == ACTIVITY_FAILING;
+	out->refuses = out->is_failing && s->refused.sequence != 0 &&
+	               course_is_same(s->refused, course_release_of(course_goal(&v->course)));
 	out->is_stale = v->is_withheld;
 	return activity;
 }

@@ -143,6 +143,12 @@ static enum steps_action take_failure(const struct steps_call *at)
 
 enum steps_action steps_end_fetch(const struct steps_call *at)
 {
-	steps_end_attempt(at, &at->steps->attempt, at->event->has_failed);
+	struct steps *s = at->steps;
+
+	if (at->event->is_refusal && targets_goal(s, at->view))
+		s->refused = course_release_of(&s->target);
+	else if (course_is_same(s->refused, course_release_of(&s->target)))
+		s->refused = (struct course_release){0};
+	steps_end_attempt(at, &s->attempt, at->event->has_failed);
 	return at->event->has_failed ? take_failure(at) : take_success(at);
 }

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dht follow --link: a machine's own files are in each release from the switch on (promise 16), and
 dht writes nothing outside the follower's folder (promise 13)."""
+import json
 import os
 import shutil
 
@@ -173,6 +174,13 @@ class Clashes(LinksTest):
         self.assertEqual(self.runs(), ["1 mine"])
         self.publish(self.CLASHING, "--batch", 1, "--exclude", "local")
         self.assertEqual(os.readlink(self.node.current / "conf/local"), self.links["conf/local"])
+
+    def test_the_follower_says_that_it_refuses_and_names_all_paths(self):
+        self.follow()
+        self.origin.publish(files={**self.CLASHING, "uploads/a": b""})
+        self.row(self.node, f"{OWN}; nor can it link uploads", state="failed")
+        answer = json.loads(self.node.ask(f"/v1/channel/{self.signer.id.hex()}")[1])
+        self.assertIs(answer["follower"]["refuses"], True)
 
     def test_it_is_refused_again_after_a_rollback_and_after_a_good_release(self):
         self.follow()

@@ -123,6 +123,22 @@ static void a_revert_is_none_to_files_that_were_refused_and_a_rollback_in_batche
 	assert_false(linked_is_way_back(&course, &past, &records.staged));
 }
 
+static void a_refusal_is_final_for_a_new_release_or_with_the_whole_history(void **state)
+{
+	const struct record second = {2, .list = {'b'}},
+			    staged = {3, .list = {'c'}, .is_staged = true};
+
+	(void)state;
+	records = (struct channel_state){.record = second};
+	history = (struct history){0};
+	assert_true(linked_knows_enough(&course, &history, &staged));
+	assert_false(linked_knows_enough(&course, &history, &second));
+	history_add(&history, &second);
+	assert_false(linked_knows_enough(&course, &history, &second));
+	history_add(&history, &(struct record){1, .list = {'a'}});
+	assert_true(linked_knows_enough(&course, &history, &second));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -132,6 +148,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_way_back_leads_to_older_files_or_to_some_that_have_worked),
 		cmocka_unit_test(
 			a_revert_is_none_to_files_that_were_refused_and_a_rollback_in_batches_is),
+		cmocka_unit_test(a_refusal_is_final_for_a_new_release_or_with_the_whole_history),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -160,6 +160,49 @@ static void so_does_a_crash_that_it_cannot_go_back_from(void **state)
 	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
 }
 
+/* The next fetch fails. Returns whether the follower then says that it refuses its goal. */
+static bool refuses_after(uint32_t target, bool is_refusal)
+{
+	now_ms += 3600000;
+	wake();
+	assert_int_equal(steps.target.sequence, target);
+	handle((struct steps_event){STEPS_STEP_ENDED, true, .is_refusal = is_refusal});
+	steps_describe(&steps, &view, &status);
+	return status.refuses;
+}
+
+static void a_refusal_of_the_goal_lasts_until_its_fetch_ends_otherwise(void **state)
+{
+	(void)state;
+	begin();
+	publish(5, 'b');
+	assert_false(refuses_after(5, false));
+	assert_true(refuses_after(5, true));
+	assert_false(refuses_after(5, false));
+	stage(6, 'c');
+	assert_false(refuses_after(5, true));
+	assert_true(refuses_after(6, true));
+	assert_true(refuses_after(5, true));
+	assert_true(refuses_after(6, true));
+	assert_true(refuses_after(5, false));
+	assert_true(refuses_after(6, true));
+	now_ms += 3600000;
+	wake();
+	steps_describe(&steps, &view, &status);
+	assert_false(status.refuses); /* it gets the earlier release */
+	stage(7, 'd');
+	assert_false(refuses_after(5, false));
+}
+
+static void a_follower_without_a_goal_refuses_nothing(void **state)
+{
+	(void)state;
+	begin_empty();
+	steps.attempt.has_failed = true;
+	steps_describe(&steps, &view, &status);
+	assert_false(status.refuses);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -175,6 +218,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_repair_hides_a_failed_command_unless_that_has_done_the_damage),
 		cmocka_unit_test(a_failed_turn_stays_in_the_status),
 		cmocka_unit_test(so_does_a_crash_that_it_cannot_go_back_from),
+		cmocka_unit_test(a_refusal_of_the_goal_lasts_until_its_fetch_ends_otherwise),
+		cmocka_unit_test(a_follower_without_a_goal_refuses_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
