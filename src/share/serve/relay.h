@@ -14,14 +14,17 @@
  * client gets 404. So the response is delayed until the file is verified, the buffer (partial.h) is
  * full, or RELAY_LEAD_MS have passed. A manifest is always verified first. So is a file from a
  * provider that recently sent wrong bytes; if it is larger than the buffer, that provider is not
- * used. If other machines are slow, the client is sent to the registry (detours.h).
+ * used. One that has spoilt a response is not asked for that file for ten minutes. If other
+ * machines are slow, the client is sent to the registry (detours.h), and they are avoided for a
+ * minute or until the next manifest. One that passes on all of its own pull does not count as slow.
  *
  * With first_ms, the relays of several machines form lines (line/rules.h). Each passes its file on
  * from containerd's own download (ingest.h), so it writes nothing to the disk. If no machine has a
  * blob or a manifest, they elect one machine. Its client gets 404 and pulls from the registry, and
  * the others follow that download (elected.h). If it stops they elect again: the winner cuts its
  * response short, so that its client turns to the registry, and the other responses go on. A relay
- * waits up to first_ms for a byte, and not for machines that it cannot reach (silence.h).
+ * waits up to first_ms for a byte, and not for machines that it cannot reach (silence.h). Corrupt
+ * data fails the pulls of all machines behind its sender, so their retries form no line.
  *
  * containerd makes three requests at a time, and since 2.1 queues anew after a 404. Two machines
  * that had won different layers could then wait for each other. So they first elect one that leads
