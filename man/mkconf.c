@@ -51,7 +51,8 @@ static void print_row(const struct setting *s)
 	/* The default is on a line of text, because mdoc removes the quotes from a macro's
 	 * arguments. */
 	printf(".\nDefault: %s.\n", s->initial);
-	puts(s->live ? "It can change while the daemon runs." : "A change takes a restart.");
+	if (!s->live)
+		puts("A change takes a restart.");
 }
 
 static void print_manual(const struct setting_table *t)
