@@ -338,6 +338,7 @@ do_compare() (
 	say "what differs from the release $last_release"
 	use_release "$last_release" && install boot compare && packages || return
 	run_scripts interfaces "$built" 1 tests/lint/interfaces.py
+	run_scripts mixed-cluster "$built" 1 tests/system/cluster/test_upgrade.py
 	boot_tests test_last_release
 )
 

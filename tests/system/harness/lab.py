@@ -55,7 +55,7 @@ STRESS = bool(os.environ.get("DHT_STRESS"))  # the long form of the tests: ./che
 TIMING = bool(os.environ.get("DHT_TIMING"))  # check limits on real time: ./check timing
 OLDER = os.environ.get("DHT_OLD_BUILD")  # the build folder of the last release
 
-with_older = unittest.skipUnless(OLDER, "it runs in ./check upgrade")
+with_older = unittest.skipUnless(OLDER, "it runs in ./check compare and upgrade")
 # Decorators for cases that run only in one of these stages.
 stress = unittest.skipUnless(STRESS, "it runs in ./check stress")
 timing = unittest.skipUnless(TIMING, "it runs in ./check timing")
