@@ -146,7 +146,6 @@ static int describe(const struct session *s, int error, struct fault *f)
 {
 	const struct meaning *m = find_meaning(error);
 	char server[CONNECT_SERVER_TEXT];
-	const char *hint;
 
 	if (!m)
 		return fault_set(f, EXIT_FAILED, "failed", NULL, "%s",
@@ -156,7 +155,8 @@ static int describe(const struct session *s, int error, struct fault *f)
 	if (m->none && several(s, server))
 		return fault_set(f, m->status, m->code, m->hint, "none of %s %s", server, m->none);
 	connect_server(s, server);
-	hint = error == DHT_ERR_UNREACHABLE && is_here(server) ? HINT_HERE : m->hint;
+	bool is_local = is_here(server) || is_unconfigured(s);
+	const char *hint = error == DHT_ERR_UNREACHABLE && is_local ? HINT_HERE : m->hint;
 	if (error == DHT_ERR_UNREACHABLE && is_unconfigured(s) && access(RUN_FOLDER, F_OK) != 0)
 		hint = HINT_HERE ". To use a cluster's servers, run dht join";
 	return fault_set(f, m->status, m->code, hint, "%s %s", server, m->message);

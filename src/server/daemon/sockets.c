@@ -113,14 +113,6 @@ void daemon_publish_servers(struct daemon *d)
 		d->published = now;
 }
 
-void daemon_stop_address_file(struct daemon *d)
-{
-	const char *folder = run_folder(d);
-
-	if (folder)
-		address_file_remove(folder);
-}
-
 /* ---- systemd's file descriptor store ---- */
 
 /* The result of put_all(): counts of the receiving sockets that were not in systemd's store

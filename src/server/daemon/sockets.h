@@ -22,7 +22,6 @@ void daemon_retry_fdstore(struct daemon *d);
 
 /* Writes the file that tells local clients the server's address (address_file.h), if possible. */
 int daemon_start_address_file(struct daemon *d);
-void daemon_stop_address_file(struct daemon *d);
 
 /* Tells this machine's clients of the other servers in the last census, if those have changed. */
 void daemon_publish_servers(struct daemon *d);

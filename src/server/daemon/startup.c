@@ -346,7 +346,7 @@ static const struct daemon_part {
 	{daemon_start_virtual_ip, NULL},
 	{daemon_start_listeners, daemon_stop_listeners},
 	{start_control_socket, stop_control_socket},
-	{daemon_start_address_file, daemon_stop_address_file},
+	{daemon_start_address_file, NULL},
 	{start_server, stop_server},
 	{daemon_start_census, daemon_stop_census},
 	{daemon_start_storage, daemon_stop_storage},

@@ -2,7 +2,9 @@
 """The daemon must stop, however it is asked to, and lose no counter. On an idle machine that takes
 at most 5 seconds."""
 import contextlib
+import pathlib
 import signal
+import tempfile
 import threading
 import time
 
@@ -34,6 +36,13 @@ class Stop(lab.LabTest):
             start = time.monotonic()
             server.process.send_signal(sig)
             self.assertEqual(self.check(server, start)["requests"]["put"], 1)
+
+    def test_the_address_stays_for_clients_that_start_during_a_restart(self):
+        with tempfile.TemporaryDirectory() as folder:
+            server = self.other_server(env={"RUNTIME_DIRECTORY": folder})
+            server.stop()
+            self.assertEqual(pathlib.Path(folder, "address").read_text(),
+                             f"{server.address}:{lab.PORT}\n")
 
     def test_the_log_stays_short(self):
         """Only a log with debug lines has all counters."""

@@ -8,11 +8,8 @@
 #include <limits.h>
 #include <stdio.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "sys/replace.h"
-
-#define NAME "address"
 
 static struct ip nearest_address(const struct config *c)
 {
@@ -52,19 +49,11 @@ static int write_file(const char *folder, const char *name, const char *before,
 
 int address_file_write(const char *folder, const struct config *c)
 {
-	return write_file(folder, NAME, "", c, &(struct other_servers){0});
+	return write_file(folder, "address", "", c, &(struct other_servers){0});
 }
 
 int address_file_write_servers(
 	const char *folder, const struct config *c, const struct other_servers *others)
 {
 	return write_file(folder, "servers", "for ", c, others);
-}
-
-void address_file_remove(const char *folder)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/" NAME, folder);
-	unlink(path);
 }

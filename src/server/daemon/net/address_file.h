@@ -6,8 +6,10 @@
  * /run/dht/address if no server is configured, so it needs neither dht.conf nor the control socket,
  * which most users cannot open.
  *
- * FOLDER/servers has the cluster's other servers, in the format of client/server_names.h. It stays
- * when the server stops, because that is when clients need it.
+ * FOLDER/servers has the cluster's other servers, in the format of client/server_names.h.
+ *
+ * Both files stay when the server stops. A client reads them only once, and may start during a
+ * restart. Removing the package or the archive deletes them.
  */
 #ifndef DHT_DAEMON_NET_ADDRESS_FILE_H
 #define DHT_DAEMON_NET_ADDRESS_FILE_H
@@ -29,7 +31,5 @@ struct other_servers {
 /* Writes FOLDER/servers. Returns like address_file_write(). */
 int address_file_write_servers(
 	const char *folder, const struct config *c, const struct other_servers *others);
-
-void address_file_remove(const char *folder);
 
 #endif

@@ -26,7 +26,7 @@ static void assert_tells(const char *address, const char *more, const char *expe
 	assert_int_equal(fstat(fileno(file), &st), 0);
 	assert_int_equal(st.st_mode & 0777, 0644);
 	fclose(file);
-	address_file_remove(folder.path);
+	assert_int_equal(unlink(folder_path(&folder, "address")), 0);
 	assert_int_equal(rmdir(folder.path), 0);
 	assert_int_equal(address_file_write(folder.path, &c), -1);
 }
