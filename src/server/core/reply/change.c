@@ -85,6 +85,16 @@ struct ip change_asker(const struct request *rq)
 	return here && ip_is_unicast(self) && !ip_is_loopback(self) ? *self : *from;
 }
 
+enum stats_id change_may_put(const struct request *rq, const struct ip *ip)
+{
+	if (!ip_is_unicast(ip))
+		return STATS_DROP_BAD_PROVIDER;
+	if (rq->policy->third_party_put || ip_equal(ip, &rq->flow->remote.ip))
+		return DISPATCH_NEXT;
+	const struct ip asker = change_asker(rq);
+	return ip_equal(ip, &asker) ? DISPATCH_NEXT : STATS_DROP_POLICY;
+}
+
 enum stats_id change_may_announce(const struct request *rq, const struct ip *ip, bool own)
 {
 	const struct ip *self = &rq->policy->self.ip;

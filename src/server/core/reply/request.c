@@ -129,15 +129,6 @@ enum stats_id request_refuse(struct request *rq, enum msg_error_code code, enum 
 	return outcome;
 }
 
-enum stats_id request_may_put(const struct request *rq, const struct ip *ip)
-{
-	if (!ip_is_unicast(ip))
-		return STATS_DROP_BAD_PROVIDER;
-	if (!rq->policy->third_party_put && !ip_equal(ip, &rq->flow->remote.ip))
-		return STATS_DROP_POLICY;
-	return DISPATCH_NEXT;
-}
-
 enum stats_id request_check_source(const struct request *rq)
 {
 	const struct addr *remote = &rq->flow->remote;

@@ -119,10 +119,6 @@ enum stats_id request_answer(struct request *rq, int len, enum stats_id outcome)
 /* Refuses the request, with an ERROR if one may be sent. Returns outcome. */
 enum stats_id request_refuse(struct request *rq, enum msg_error_code code, enum stats_id outcome);
 
-/* Returns DISPATCH_NEXT if the request's source may announce this provider. Otherwise returns the
- * counter of the reason for refusing it. */
-enum stats_id request_may_put(const struct request *rq, const struct ip *ip);
-
 /* A fingerprint of the request's body and source. It leaves out the options, so that a retry with a
  * cookie or a new signature has the same fingerprint. */
 uint64_t request_fingerprint(const struct request *rq, struct span options);

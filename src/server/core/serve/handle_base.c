@@ -45,7 +45,7 @@ enum stats_id handle_put(struct request *rq)
 
 	if (!policy->base_put)
 		return STATS_DROP_POLICY;
-	enum stats_id refused = request_may_put(rq, &put->ip);
+	enum stats_id refused = change_may_put(rq, &put->ip);
 	if (refused != DISPATCH_NEXT)
 		return refused;
 

@@ -67,7 +67,7 @@ static enum stats_id change_apply(
 	}
 	if (coordinator_again(rq, fingerprint))
 		return outcome;
-	enum stats_id refused = request_may_put(rq, own ? &rq->flow->remote.ip : &c->record.ip);
+	enum stats_id refused = change_may_put(rq, &c->record.ip);
 	if (refused == DISPATCH_NEXT)
 		refused = change_may_announce(rq, &c->record.ip, own);
 	if (refused != DISPATCH_NEXT)
