@@ -93,17 +93,15 @@ static bool read_entry(int fd, char *out, size_t size)
 /* How a secret is read, and what to say when there is none. */
 struct form {
 	bool (*read)(int fd, char *out, size_t size);
-	const char *missing, *hint;
+	const char *missing, *hint, *service;
 };
 
-static const struct form first_line = {
-	read_line, "starts with an empty line", "the secret must be on its first line"};
 static const struct form first_entry = {read_entry, "is empty, or has nothing but comments",
-	"the secret must be on one of its lines"};
+	"the secret must be on one of its lines", NULL};
 
-void secret_hint_protect(struct fault *f, const char *path, bool shared)
+void secret_hint_protect(struct fault *f, const char *path, const char *service)
 {
-	const struct group *g = shared ? getgrnam(SECRETFILE_SERVICE) : NULL;
+	const struct group *g = service ? getgrnam(service) : NULL;
 	char fix[sizeof(f->hint)];
 	struct stat st;
 	bool known = stat(path, &st) == 0;
@@ -116,12 +114,12 @@ void secret_hint_protect(struct fault *f, const char *path, bool shared)
 	fault_hint(f, "%s", fix);
 }
 
-/* Whether the file may be dhtd's own password file, which the daemon must still be able to read. */
-static bool is_servers_password(const char *path, const struct form *form)
+/* Whether a service may use this file too, and must still be able to read it. */
+static bool is_machines(const char *path)
 {
 	static const char folder[] = DHT_SYSCONFDIR "/dht/";
 
-	return form == &first_line && strncmp(path, folder, strlen(folder)) == 0;
+	return strncmp(path, folder, strlen(folder)) == 0;
 }
 
 static int file_read(
@@ -139,7 +137,7 @@ static int file_read(
 		fault_set(f, EXIT_NOT_PERMITTED, "exposedSecret", NULL,
 			"others can read or write %s", path);
 		if (S_ISREG(st.st_mode))
-			secret_hint_protect(f, path, is_servers_password(path, form));
+			secret_hint_protect(f, path, is_machines(path) ? form->service : NULL);
 		else
 			fault_hint(f, "give a file that only you can read");
 		return f->status;
@@ -167,8 +165,11 @@ static int file_secret(
 	return status;
 }
 
-int secret_file(const char *path, char *out, size_t size, struct fault *f)
+int secret_file(const char *path, const char *service, char *out, size_t size, struct fault *f)
 {
+	const struct form first_line = {read_line, "starts with an empty line",
+		"the secret must be on its first line", service};
+
 	return file_secret(path, &first_line, out, size, f);
 }
 

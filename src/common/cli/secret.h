@@ -12,8 +12,9 @@
 
 #include "cli/fault.h"
 
-/* Reads the file's first line, without the newline. Returns 0, or an exit status with f set. */
-int secret_file(const char *path, char *out, size_t size, struct fault *f);
+/* Reads the file's first line, without the newline. Returns 0, or an exit status with f set.
+ * service: the group that must be able to read such a file in /etc/dht, for hints. */
+int secret_file(const char *path, const char *service, char *out, size_t size, struct fault *f);
 
 /* Like secret_file(), from standard input. */
 int secret_input(char *out, size_t size, struct fault *f);
@@ -26,8 +27,8 @@ int secret_entry(const char *path, char *out, size_t size, struct fault *f);
  * with f set. An interrupt restores the terminal before it ends the program. */
 int secret_ask(const char *prompt, char *out, size_t size, struct fault *f);
 
-/* Sets f's hint to a command that hides the file from other users. shared: dhtd must still be able
- * to read the file. */
-void secret_hint_protect(struct fault *f, const char *path, bool shared);
+/* Sets f's hint to a command that hides the file from other users. service: a group that must still
+ * be able to read the file, or NULL. */
+void secret_hint_protect(struct fault *f, const char *path, const char *service);
 
 #endif

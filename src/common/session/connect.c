@@ -9,6 +9,7 @@
 #include "base/exitcode.h"
 #include "client/server_names.h"
 #include "sys/clock.h"
+#include "sys/local_user.h"
 #include "cli/secret.h"
 #include "cli/text.h"
 #include "cli/waiting.h"
@@ -200,7 +201,7 @@ static int key_load(struct session *s, struct named_key *key)
 	char line[KEY_LINE_MAX];
 	const char *wrong;
 
-	if (secret_file(path, line, sizeof(line), &s->console.fault) != 0)
+	if (secret_file(path, LOCAL_USER_SHARE, line, sizeof(line), &s->console.fault) != 0)
 		return s->console.fault.status = EXIT_BAD_CONFIG;
 	wrong = secretfile_key(line, key);
 	explicit_bzero(line, sizeof(line));

@@ -69,8 +69,8 @@ static int exit_run(const struct invocation *v)
 
 	s->first_only = true;
 	if (given->password_file)
-		status = secret_file(
-			given->password_file, password, sizeof(password), &s->console.fault);
+		status = secret_file(given->password_file, SECRETFILE_SERVICE, password,
+			sizeof(password), &s->console.fault);
 	else
 		status = secret_ask("Password: ", password, sizeof(password), &s->console.fault);
 	if (status == 0)

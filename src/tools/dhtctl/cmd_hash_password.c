@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "base/secretfile.h"
 #include "cli/secret.h"
 #include "tools/dhtctl/admin.h"
 #include "tools/dhtctl/commands.h"
@@ -44,7 +45,7 @@ static int ask_twice(char out[static PASSWORD_SIZE], struct fault *f)
 static int obtain(const struct hash_args *given, char out[static PASSWORD_SIZE], struct fault *f)
 {
 	if (given->password_file)
-		return secret_file(given->password_file, out, PASSWORD_SIZE, f);
+		return secret_file(given->password_file, SECRETFILE_SERVICE, out, PASSWORD_SIZE, f);
 	if (isatty(STDIN_FILENO))
 		return ask_twice(out, f);
 	return secret_input(out, PASSWORD_SIZE, f);

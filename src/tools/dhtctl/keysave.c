@@ -48,7 +48,7 @@ static int check_mode(const char *file, struct fault *f)
 		return 0;
 	fault_set(
 		f, EXIT_NOT_PERMITTED, "exposedSecret", NULL, "others can read or write %s", file);
-	secret_hint_protect(f, file, geteuid() == 0);
+	secret_hint_protect(f, file, geteuid() == 0 ? SECRETFILE_SERVICE : NULL);
 	return f->status;
 }
 

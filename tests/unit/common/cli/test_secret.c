@@ -12,8 +12,9 @@ static void assert_secret(const char *content, const char *expected)
 	struct fault f = {0};
 	char secret[16];
 
-	assert_int_equal(
-		secret_file(scratch_write("secret", content, 0600), secret, sizeof(secret), &f), 0);
+	assert_int_equal(secret_file(scratch_write("secret", content, 0600), NULL, secret,
+				 sizeof(secret), &f),
+		0);
 	assert_string_equal(secret, expected);
 }
 
@@ -22,7 +23,7 @@ static void assert_refused(const char *path, int status, const char *code)
 	struct fault f = {0};
 	char secret[16];
 
-	assert_int_equal(secret_file(path, secret, sizeof(secret), &f), status);
+	assert_int_equal(secret_file(path, NULL, secret, sizeof(secret), &f), status);
 	assert_string_equal(f.code, code);
 	assert_non_null(strstr(f.message, path));
 }
@@ -58,7 +59,7 @@ static void a_file_for_others_is_refused(void **state)
 		assert_refused(
 			scratch_write("secret", "x", bad[i]), EXIT_NOT_PERMITTED, "exposedSecret");
 	for (size_t i = 0; i < COUNT(good); i++)
-		assert_int_equal(secret_file(scratch_write("secret", "x", good[i]), secret,
+		assert_int_equal(secret_file(scratch_write("secret", "x", good[i]), NULL, secret,
 					 sizeof(secret), &f),
 			0);
 }
@@ -70,10 +71,11 @@ static void only_a_file_is_to_be_closed_to_others(void **state)
 	char secret[16];
 
 	(void)state;
-	secret_file(scratch_write("secret", "x", 0604), secret, sizeof(secret), &f);
+	secret_file(scratch_write("secret", "x", 0604), NULL, secret, sizeof(secret), &f);
 	assert_non_null(strstr(f.hint, "chmod"));
 	f = (struct fault){0};
-	assert_int_equal(secret_file("/dev/null", secret, sizeof(secret), &f), EXIT_NOT_PERMITTED);
+	assert_int_equal(
+		secret_file("/dev/null", NULL, secret, sizeof(secret), &f), EXIT_NOT_PERMITTED);
 	assert_string_equal(f.hint, "give a file that only you can read");
 }
 
