@@ -10,7 +10,7 @@
 
 #include "base/bom.h"
 #include "base/secretfile.h"
-#include "client/dht.h"
+#include "client/handle.h"
 #include "client/profile.h"
 
 #define KEY_LINE_MAX 512
@@ -59,15 +59,19 @@ static int open_with(
 	o.servers = o.servers ? o.servers : s->server;
 	o.timeout_ms = o.timeout_ms ? o.timeout_ms : s->timeout_ms;
 	o.tries = o.tries ? o.tries : s->tries;
-	if (s->key_file && !o.key && !o.key_name) {
+	bool wants_key = s->key_file && !o.key && !o.key_name;
+	bool lacks_key = wants_key && eaccess(s->key_file, R_OK) != 0 && errno == EACCES;
+	if (wants_key && !lacks_key) {
 		err = load_key(s->key_file, &key, e);
 		o.key_name = key.name;
 		o.key = key.key;
 	}
 	if (err == 0)
 		err = dht_open(out, &o);
-	if (err == 0)
+	if (err == 0) {
 		dht_set_learning(*out, learns);
+		(*out)->lacks_key = lacks_key;
+	}
 	if (o.servers && (err == DHT_ERR_RESOLVE || err == DHT_ERR_ARGUMENT))
 		snprintf(e->message, sizeof(e->message), "%s (servers: %s)", dht_strerror(err),
 			o.servers);

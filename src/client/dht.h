@@ -154,7 +154,8 @@ int dht_open(struct dht **out, const struct dht_options *options);
  * client.ini and DHT_SERVER, as the program dht does. `profile` selects a section [profile NAME] of
  * client.ini; if it is NULL, the variable DHT_PROFILE does, if set. With a single server, discovery
  * is on (dht_set_learning()). May also return DHT_ERR_CONFIG. On an error, writes a message with
- * file and line to `why`, unless that is NULL. */
+ * file and line to `why`, unless that is NULL. If this user may not read the key that client.ini
+ * names, lookups work, and each put and drop fails with DHT_ERR_CONFIG. */
 int dht_open_configured(struct dht **out, const struct dht_options *options, const char *profile,
 	char *why, size_t why_size);
 
@@ -408,7 +409,7 @@ struct dht_keep;
 
 /* Creates an empty set in *out. Its hashes are announced once for each of the n `places` (address,
  * port and TTL), which are copied. With n = 0 they are announced as by dht_put() without options.
- * Fails with DHT_ERR_ARGUMENT or DHT_ERR_MEMORY. */
+ * Fails with DHT_ERR_ARGUMENT, DHT_ERR_MEMORY, or DHT_ERR_CONFIG (dht_open_configured()). */
 int dht_keep_open(
 	struct dht *d, const struct dht_put_options *places, size_t n, struct dht_keep **out);
 

@@ -279,6 +279,8 @@ int dht_process(struct dht *d)
 		find_local(d);
 	requester_tick(d->requester, &now);
 	for (int i = 0; i < ROUNDS_MAX; i++) {
+		if (d->lacks_key)
+			requester_fail_writes(d->requester, DHT_ERR_CONFIG);
 		err = sockets_send(&d->sockets, d->requester, &now);
 		if (err)
 			return err;
@@ -431,6 +433,8 @@ int dht_keep_open(
 	*out = NULL;
 	if (n > DHT_KEEP_PLACES_MAX || (n > 0 && !places))
 		return DHT_ERR_ARGUMENT;
+	if (d->lacks_key)
+		return DHT_ERR_CONFIG;
 	*out = keep_new(&d->keeps, d->requester, !d->base_only, n ? places : &sender, n ? n : 1);
 	return *out ? 0 : DHT_ERR_MEMORY;
 }

@@ -239,6 +239,16 @@ void request_fail_queued(struct requester *r, int error)
 	}
 }
 
+void requester_fail_writes(struct requester *r, int error)
+{
+	struct request *q;
+
+	while ((q = queue_first(r, REQUEST_PUT)) || (q = queue_first(r, REQUEST_DROP))) {
+		link_remove(&q->link);
+		request_end(r, q, error);
+	}
+}
+
 /* Fills in the outcome of a request that has ended. What the request found moves to the outcome. */
 static void fill_end(struct requester *r, struct request *q, struct outcome *out)
 {

@@ -181,6 +181,9 @@ bool requester_take(struct requester *r, struct outcome *out);
 /* Whether requester_take() might return something. */
 bool requester_has_news(const struct requester *r);
 
+/* Ends with this error all PUTs and DROPs that have not been sent yet. */
+void requester_fail_writes(struct requester *r, int error);
+
 /* The hash of a request; a view that is valid as long as the request is. */
 const struct dht_hash *request_hash_of(const struct request *q);
 

@@ -28,7 +28,7 @@ const char *dht_strerror(int error)
 	case DHT_ERR_PARTIAL: return "only some of the hashes succeeded";
 	case DHT_ERR_CANCELLED: return "cancelled";
 	case DHT_ERR_FULL: return "the server is full";
-	case DHT_ERR_CONFIG: return "the client's configuration is wrong";
+	case DHT_ERR_CONFIG: return "the client's configuration is wrong, or its key is unreadable";
 	default: return error > 0 ? "no error" : "unknown error";
 	}
 }

@@ -339,6 +339,7 @@ static int fetch_run(const struct invocation *v)
 	struct neighbours near;
 	int status = session_no_base(s, "dht fetch");
 
+	s->only_looks_up = true;
 	if (!fe)
 		status = fault_set(&s->console.fault, EXIT_FAILED, "memory", NULL, "out of memory");
 	if (status == 0)

@@ -165,6 +165,7 @@ static int progress_run(const struct invocation *v)
 	struct fault *f = &s->console.fault;
 	struct subject what = {0};
 
+	s->only_looks_up = true;
 	if (v->argc == 0 || !*v->argv[0])
 		return fault_set(f, EXIT_USAGE, v->argc == 0 ? "usage" : "notAHash",
 			CHANNEL_EMPTY_HINT, "no channel and no hash is given");

@@ -108,6 +108,7 @@ static int releases_run(const struct invocation *v)
 	struct channel channel;
 	struct neighbours near = {0};
 
+	s->only_looks_up = true;
 	if (v->argc == 0)
 		return channel_missing("usage", f);
 	if (session_no_base(s, "dht releases") != 0 ||

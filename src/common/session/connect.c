@@ -221,7 +221,9 @@ int connect_options(struct session *s, struct named_key *key, struct dht_options
 		.tries = s->settings.tries,
 		.base_only = s->flags.base,
 	};
-	if (!s->settings.key_file)
+	const char *file = s->settings.key_file;
+	bool may_skip_key = s->only_looks_up && !s->flags.settings.key_file;
+	if (!file || (may_skip_key && eaccess(file, R_OK) != 0 && errno == EACCES))
 		return 0;
 	if (key_load(s, key) != 0)
 		return s->console.fault.status;

@@ -36,6 +36,7 @@ struct session {
 	struct console console; /* console.fault holds the error, if there is one */
 	struct dht *dht;        /* NULL until connect_open() */
 	bool first_only;        /* of several servers, ask only the first */
+	bool only_looks_up;     /* the command changes no record, so it can do without a key */
 	bool checked_joined;    /* connect_tell_unjoined() has run */
 	/* the error if the last batch was large and unanswered, else 0 (connect_heard()) */
 	int silence;

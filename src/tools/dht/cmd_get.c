@@ -179,6 +179,7 @@ static int get_run(const struct invocation *v)
 	int status = input_open(
 		&g.input, &given->input, v->argc, v->argv, STDIN_FILENO, &s->console.fault);
 
+	s->only_looks_up = true;
 	if (status == 0)
 		status = connect_open(s);
 	if (status == 0)

@@ -32,6 +32,7 @@ static int ping_run(const struct invocation *v)
 	json_t *answer;
 	int err;
 
+	s->only_looks_up = true;
 	if (connect_open(s) != 0)
 		return s->console.fault.status;
 	connect_waiting(s);

@@ -19,6 +19,7 @@ static int servers_run(const struct invocation *v)
 	size_t count = 0;
 	int status, err;
 
+	s->only_looks_up = true;
 	if (session_no_base(s, "dht servers") != 0 || connect_open(s) != 0)
 		return s->console.fault.status;
 	connect_waiting(s);

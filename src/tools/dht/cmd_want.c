@@ -220,6 +220,7 @@ static int want_run(const struct invocation *v)
 	struct input in;
 	int status;
 
+	s->only_looks_up = true;
 	if (given->follow && session_no_base(s, "--follow") != 0)
 		return s->console.fault.status;
 	status = input_collect(
