@@ -64,28 +64,44 @@ static int sock_open(struct sockets *s, uint32_t tag, bool v6)
 	return 0;
 }
 
-/* The index of a path's socket in sockets.all. */
-static uint32_t tag_of(struct requester_path path, bool v6)
+/* Replaces a socket by a new one, on another port. Returns it, or NULL with errno set. */
+static struct sock *sock_renew(struct sockets *s, struct sock *sock, uint32_t generation, bool v6)
 {
-	return path.slot != 0 ? path.slot - 1U : SOCKETS_OWN + (path.generation % 2) * 2 + v6;
-}
-
-/* The socket for a datagram, opened if necessary; NULL with errno. */
-static struct sock *sock_for(struct sockets *s, const struct requester_datagram *d, uint32_t *tag)
-{
-	bool v6 = s->servers[d->server].to.ss_family == AF_INET6;
-	*tag = tag_of(d->path, v6);
-	struct sock *sock = &s->all[*tag];
-
-	if (sock->fd >= 0 && sock->generation == d->path.generation)
-		return sock;
 	/* After a fork another process may share the socket, and then close() would leave it in the
 	 * epoll set. */
 	if (sock->fd >= 0)
 		(void)epoll_ctl(s->epoll_fd, EPOLL_CTL_DEL, sock->fd, NULL);
 	sock_close(sock);
-	sock->generation = d->path.generation;
-	return sock_open(s, *tag, v6) == 0 ? sock : NULL;
+	sock->since = sock->generation = generation;
+	return sock_open(s, (uint32_t)(sock - s->all), v6) == 0 ? sock : NULL;
+}
+
+static bool sock_serves(const struct sock *sock, uint32_t generation)
+{
+	return sock->fd >= 0 && sock->since <= generation && generation <= sock->generation;
+}
+
+/* The socket for a datagram, opened if necessary; NULL with errno. */
+static struct sock *sock_for(struct sockets *s, const struct requester_datagram *d)
+{
+	bool v6 = s->servers[d->server].to.ss_family == AF_INET6;
+	uint32_t generation = d->path.generation;
+
+	if (d->path.slot != 0) {
+		struct sock *own = &s->all[d->path.slot - 1];
+		return sock_serves(own, generation) ? own : sock_renew(s, own, generation, v6);
+	}
+	struct sock *pair = &s->all[SOCKETS_OWN + 2 * v6];
+	bool is_second = pair[1].fd >= 0 && (pair[0].fd < 0 || pair[1].since > pair[0].since);
+	struct sock *newer = &pair[is_second], *older = &pair[!is_second];
+
+	if (sock_serves(newer, generation))
+		return newer;
+	if (sock_serves(older, generation) || sock_renew(s, older, generation, v6))
+		return older;
+	if (generation > newer->generation)
+		newer->generation = generation;
+	return newer->fd >= 0 ? newer : NULL;
 }
 
 int sockets_init(
@@ -200,9 +216,9 @@ static struct requester_path path_of(const struct sock *sock, uint32_t tag)
 /* ---- Sending ---- */
 
 /* Turns EPOLLOUT on or off. While blocked, datagrams wait until the socket is writable. */
-static int set_blocked(struct sockets *s, const struct sock *sock, uint32_t tag, bool blocked)
+static int set_blocked(struct sockets *s, const struct sock *sock, bool blocked)
 {
-	struct epoll_event event = {.events = EPOLLIN, .data.u32 = tag};
+	struct epoll_event event = {.events = EPOLLIN, .data.u32 = (uint32_t)(sock - s->all)};
 
 	if (blocked)
 		event.events |= EPOLLOUT;
@@ -277,8 +293,7 @@ static bool is_shortage(int error)
 static int send_first(struct sockets *s, struct requester *r, const struct requester_time *now)
 {
 	const struct requester_datagram *d = &s->waiting[s->first];
-	uint32_t tag;
-	struct sock *sock = sock_for(s, d, &tag);
+	struct sock *sock = sock_for(s, d);
 	int sent = sock ? try_run(s, sock, r, now) : -1;
 
 	if (sent > 0) {
@@ -288,7 +303,7 @@ static int send_first(struct sockets *s, struct requester *r, const struct reque
 	if (is_shortage(errno))
 		return DHT_ERR_SYSTEM;
 	if (sock && errno == EAGAIN)
-		return set_blocked(s, sock, tag, true);
+		return set_blocked(s, sock, true);
 	/* ENOBUFS means that the device's queue is full. Treat it as packet loss. */
 	if (errno != ENOBUFS)
 		requester_unreachable(r, now, d->path, d->server);
@@ -375,7 +390,7 @@ int sockets_receive(struct sockets *s, struct requester *r, const struct request
 		if (events[i].events & (EPOLLIN | EPOLLERR))
 			receive_all(s, sock, path, r, now);
 		if (events[i].events & EPOLLOUT)
-			(void)set_blocked(s, sock, tag, false);
+			(void)set_blocked(s, sock, false);
 	}
 	return 0;
 }

@@ -9,6 +9,7 @@
  * The requester names a socket by a number, its slot (struct requester_path). Slot 0 has a socket
  * for each address family and each of its last two generations. Every other slot has one socket,
  * for the family that it was last used with. A socket is opened when there is something to send.
+ * If slot 0 cannot open a socket for a new generation, its newest socket serves that one too.
  *
  * Datagrams that do not fit a full send buffer stay queued here, and are sent first when it has
  * space again. Until then no more are fetched from the requester.
@@ -28,8 +29,8 @@
 #define SOCKETS_SEND_MAX 32 /* datagrams in one system call, or waiting for room */
 
 struct sock {
-	int fd; /* -1: closed */
-	uint32_t generation;
+	int fd;                     /* -1: closed */
+	uint32_t since, generation; /* the first and the last generation that it serves */
 };
 
 struct sockets {

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """A NAT between libdht and its server has a stale entry for the client's port."""
+import resource
 import select
 import socket
 import threading
@@ -80,6 +81,22 @@ class NewPort(lab.LabTest):
                 lab.wait_for(lambda: self.watchers() == WATCHES, "the old subscriptions expire")
             other.put(keys[1:], **WHERE)
             self.sees(watch, "appeared", keys[1:])
+
+    def test_a_handle_without_descriptors_goes_on_with_its_port(self):
+        server, (first, second) = self.other_server(), hashes(2)
+        usual = resource.getrlimit(resource.RLIMIT_NOFILE)
+        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, usual)
+        with dht.Client(server.address, tries=5) as client, \
+                dht.Client(server.address, **PATIENT) as other:
+            watch = client.watch([first, second])
+            other.put(first, **WHERE)
+            self.sees(watch, "appeared", [first])
+            with server.paused():
+                resource.setrlimit(resource.RLIMIT_NOFILE, (3, usual[1]))
+                self.assertRaises(dht.Unavailable, client.get, first)
+            other.put(second, **WHERE)
+            self.sees(watch, "appeared", [second])
+            self.assertEqual(len(client.get(second)), 1)
 
 
 if __name__ == "__main__":

@@ -285,6 +285,54 @@ static void without_descriptors_nothing_is_lost(void **state)
 	responder_stop(&responder);
 }
 
+/* Lets a lookup time out, which makes the requester ask for a new port. Returns how many sockets
+ * are open after the next lookup, which must be answered. */
+static size_t sockets_after_silence(struct rig *rig, struct responder *responder)
+{
+	unsigned before = responder->received[16];
+	size_t open = 0;
+	struct outcome o;
+
+	responder->silent = true;
+	get(rig, 2);
+	while (!requester_take(rig->r, &o)) {
+		assert_int_equal(sockets_send(&rig->s, rig->r, &rig->now), 0);
+		rig->now.mono_us += 30000000;
+		requester_tick(rig->r, &rig->now);
+	}
+	assert_int_equal(o.error, DHT_ERR_TIMEOUT);
+	responder_expect(responder, 16, before + 6);
+	responder->silent = false;
+	get(rig, 2);
+	assert_int_equal(run(rig, 1), 1);
+	for (size_t i = 0; i < SOCKETS_MAX; i++)
+		open += rig->s.all[i].fd >= 0;
+	return open;
+}
+
+static void without_a_new_socket_the_old_one_stays(void **state)
+{
+	struct responder responder;
+	struct rlimit limit;
+	struct rig rig;
+
+	(void)state;
+	responder_start(&responder, 0);
+	start(&rig, responder.address, false);
+	get(&rig, 2);
+	assert_int_equal(run(&rig, 1), 1);
+	assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
+	/* The second time there is also a former socket, and closing it does not help. */
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){3, limit.rlim_max}), 0);
+		assert_int_equal(sockets_after_silence(&rig, &responder), 1);
+		assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
+		assert_int_equal(sockets_after_silence(&rig, &responder), 2);
+	}
+	stop(&rig);
+	responder_stop(&responder);
+}
+
 static void a_full_buffer_is_waited_for(void **state)
 {
 	struct responder responder;
@@ -398,6 +446,7 @@ UNIT_MAIN()
 		cmocka_unit_test(nobody_listens_anywhere),
 		cmocka_unit_test(no_way_is_as_good_as_nobody),
 		cmocka_unit_test(without_descriptors_nothing_is_lost),
+		cmocka_unit_test(without_a_new_socket_the_old_one_stays),
 		cmocka_unit_test(a_full_buffer_is_waited_for),
 		cmocka_unit_test(what_sending_may_say),
 		cmocka_unit_test(over_ipv6),
