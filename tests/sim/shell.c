@@ -218,7 +218,8 @@ static struct arrival arrival_of(
 
 	if (waited_us <= ARRIVAL_LATE_US)
 		return (struct arrival){0};
-	return (struct arrival){wall_ms * SIM_MS + p->queued_us % SIM_MS, waited_us};
+	return (struct arrival){
+		.wall_us = wall_ms * SIM_MS + p->queued_us % SIM_MS, .waited_us = waited_us};
 }
 
 static void client_input(struct sim *s, struct thread *t, struct datagram *p)

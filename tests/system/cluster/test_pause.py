@@ -11,6 +11,7 @@ import standin
 import tracker
 
 GIVES_UP_S = 0.6  # a client waits at least so long before it turns to another server
+NEW_PORT_S = 5.1  # after so long a silence libdht sends from another port
 COUNT = 10
 
 
@@ -82,6 +83,31 @@ class Pause(fleet.FleetTest):
                 time.sleep(GIVES_UP_S)
             for _ in range(3):
                 self.assertLessEqual(statuses(client.receive()), {0, kept.TIMED_OUT})
+            self.all_find(servers, there, gone)
+
+    def test_a_write_that_has_failed_does_not_undo_the_next_one_from_another_port(self):
+        """The ports decide which workers get the two writes, so many clients try it."""
+        for n in 1, 3:
+            servers = self.fleet(n, {"listen": {"workers": 4}}).servers
+            there, gone = fresh() + fresh(), fresh() + fresh()
+            pairs = [(withdraw([key]), announce([key])) for key in there]
+            pairs += [(announce([key]), withdraw([key])) for key in gone]
+            clients = [self.client(servers[0]) for _ in pairs]
+            with servers[0].paused():
+                time.sleep(GIVES_UP_S)
+                for failed, _ in pairs:
+                    self.client(servers[0]).send(failed)
+                time.sleep(NEW_PORT_S)
+                for client, (_, second) in zip(clients, pairs):
+                    client.send(second)
+            for client, (_, second) in zip(clients, pairs):
+                def is_stored(client=client, second=second):
+                    answer = client.receive()
+                    if answer[0] == raw.DONE and statuses(answer) == {0}:
+                        return True
+                    client.send(second)
+                    return False
+                lab.wait_for(is_stored, "the second write is acknowledged")
             self.all_find(servers, there, gone)
 
     def test_what_waits_in_the_sockets_during_a_restart(self):

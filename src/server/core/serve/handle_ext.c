@@ -43,6 +43,10 @@ static enum stats_id change_everywhere(
 	const struct view *v = request_view(rq);
 
 	change_stamp(rq, c);
+	/* A change that cannot be put in order counts as too late, and its client sends it again.
+	 * Base PUTs and the tracker's announces keep the guess, because nobody would retry them. */
+	if (rq->lane->arrival.is_vague)
+		c->record.expiry_ms = rq->now_ms;
 	if (!v)
 		return change_all(rq, c, fingerprint, outcome);
 	if (coordinator_write(rq, v, c, fingerprint, NULL))

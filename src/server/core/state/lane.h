@@ -32,6 +32,9 @@
 struct arrival {
 	uint64_t wall_us;   /* earliest possible arrival, by the wall clock; 0: no wait */
 	uint64_t waited_us; /* it has waited at least this long */
+	/* The arrival is so uncertain that wall_us may lie before an earlier change of the same
+	 * client, which another lane has yet to carry out. */
+	bool is_vague;
 };
 
 /* Shorter waits in the socket are ignored, as no client times out so soon. */

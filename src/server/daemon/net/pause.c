@@ -36,8 +36,9 @@ struct arrival pause_arrival(
 
 	if (ago_us + more_us <= ARRIVAL_LATE_US)
 		return (struct arrival){0};
-	return (struct arrival){
-		.wall_us = wall_us > more_us ? wall_us - more_us : 1, .waited_us = ago_us};
+	return (struct arrival){.wall_us = wall_us > more_us ? wall_us - more_us : 1,
+		.waited_us = ago_us,
+		.is_vague = more_us >= PAUSE_LONG_US};
 }
 
 bool pause_is_recent(const struct pause *p, uint64_t now_us)

@@ -24,6 +24,10 @@
 #define PAUSE_MIN_US    UINT64_C(400000)
 #define PAUSE_AROUND_US UINT64_C(250000)
 
+/* After a pause of this length a corrected arrival is vague. libdht may have moved to a new port
+ * meanwhile (client/port.c), so its next write may reach another worker than the one before. */
+#define PAUSE_LONG_US UINT64_C(5000000)
+
 /* All times are CLOCK_BOOTTIME, in microseconds. */
 struct pause {
 	_Atomic(uint64_t) awake_us;          /* when a worker last ran, roughly */

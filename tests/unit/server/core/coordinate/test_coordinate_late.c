@@ -36,8 +36,8 @@ static void announce_late(struct net *net, unsigned node, uint64_t ago_ms)
 	for (unsigned i = 0; i < 3; i++)
 		net_put(net, i, NET_HASH, 7, version_withdrawal(version_at(now.wall_ms - ago_ms)),
 			600000);
-	lane_set_arrival(
-		net->nodes[node].lane, (struct arrival){(now.wall_ms - 1000) * 1000, 1000000});
+	lane_set_arrival(net->nodes[node].lane,
+		(struct arrival){.wall_us = (now.wall_ms - 1000) * 1000, .waited_us = 1000000});
 	net_send(net, node, NET_CLIENT, ANNOUNCE);
 	lane_set_arrival(net->nodes[node].lane, (struct arrival){0});
 }

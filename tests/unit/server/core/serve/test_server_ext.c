@@ -202,6 +202,46 @@ static void announce_that_is_refused(void **state)
 		"14 000e 9011223344556677 0000003c 01 00");
 }
 
+/* dht share names the machine's address, and asks the server over loopback. */
+static void this_machine_is_no_third_party(void **state)
+{
+	static const char refused[] = "14 000e" TXID "00000000 01 02";
+	struct rig *r = *state;
+
+	r->policy.third_party_put = false;
+	r->policy.self.ip = rig_ip("192.0.2.7");
+	r->policy.bound = rig_ip("172.17.0.2");
+	r->trusted[0] = (struct prefix){.ip = rig_ip("0.0.0.0"), .len = 96};
+	server_set_policy(r->server, &r->policy);
+	for (int i = 0; i < 2; i++) {
+		const char *here = i ? "172.17.0.2:1000" : "127.0.0.1:1000";
+		rig_expect(r, here, "12 0024" TXID "0000003c 1f90" IP_8 "01" HASH_1, refused);
+		rig_expect(r, "172.17.0.3:1000", ANNOUNCE_7, refused);
+		rig_expect(r, here, ANNOUNCE_7, DONE_60);
+		rig_expect(r, here, LOOKUP_1, FOUND_7("0000003c"));
+		rig_expect(r, here, WITHDRAW_7, WITHDRAWN);
+		rig_expect(r, here, LOOKUP_1, NOBODY);
+	}
+}
+
+/* Nobody would repeat a base PUT, so that is stored. */
+static void a_change_with_a_vague_arrival_must_be_repeated(void **state)
+{
+	struct rig *r = *state;
+	const struct arrival vague = {.wall_us = (r->now.wall_ms - 12000) * 1000, .is_vague = true};
+
+	lane_set_arrival(r->lane, vague);
+	rig_expect(r, TRUSTED, ANNOUNCE_7, "14 000e" TXID "0000003c 01 04");
+	rig_expect(r, TRUSTED, LOOKUP_1, NOBODY);
+	lane_set_arrival(r->lane, (struct arrival){0});
+	rig_expect(r, TRUSTED, ANNOUNCE_7, DONE_60);
+	lane_set_arrival(r->lane, vague);
+	rig_expect(r, TRUSTED, "13 0020" TXID "1f90" IP_8 "01" HASH_1,
+		"14 000e" TXID "00000000 01 04");
+	rig_expect(r, TRUSTED, "01 0014" IP_8 "cafef00d", NULL);
+	rig_expect(r, TRUSTED, "00 0004 cafef00d", "03 0010" IP_8);
+}
+
 static void withdraw(void **state)
 {
 	rig_expect(*state, TRUSTED, ANNOUNCE_7, DONE_60);
@@ -558,6 +598,8 @@ UNIT_MAIN()
 		RIG_TEST(done_says_the_address),
 		RIG_TEST(nobodys_address_is_taken_back_only),
 		RIG_TEST(announce_that_is_refused),
+		RIG_TEST(this_machine_is_no_third_party),
+		RIG_TEST(a_change_with_a_vague_arrival_must_be_repeated),
 		RIG_TEST(withdraw),
 		RIG_TEST(only_the_same_port_is_withdrawn),
 		RIG_TEST(a_late_copy_changes_nothing),

@@ -49,12 +49,24 @@ static void stamps_at_the_end_of_a_pause_are_not_believed(void **state)
 	assert_false(pause_is_recent(&watch, START + 4300 * MS));
 }
 
+static void only_a_guess_after_a_long_pause_is_vague(void **state)
+{
+	(void)state;
+	pause_init(&watch, START);
+	assert_false(arrival(4900, 4900).is_vague);
+	assert_true(arrival(9800, 9900).is_vague);
+	assert_false(arrival(6000, 9900).is_vague);
+	assert_true(arrival(10100, 10100).is_vague);
+	assert_false(arrival(10150, 10250).is_vague);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_idle_worker_is_no_pause),
 		cmocka_unit_test(the_stamp_tells_how_long_it_waited),
 		cmocka_unit_test(stamps_at_the_end_of_a_pause_are_not_believed),
+		cmocka_unit_test(only_a_guess_after_a_long_pause_is_vague),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
