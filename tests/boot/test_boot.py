@@ -88,7 +88,7 @@ class Story(lab.BootTest):
             self.assertEqual(self.ctl(command).returncode, 0)
 
     def test_05_systemd_hears_of_it(self):
-        text = lab.wait_for(lambda: re.match(r"1 member, 1 records? of 1 hash",
+        text = lab.wait_for(lambda: re.match(r"1 member, 1 record of 1 hash,",
                                              self.state()["StatusText"]), "STATUS=", 15)
         self.assertTrue(text)
         self.system.run("systemctl", "start", "dht-wait-online.service")

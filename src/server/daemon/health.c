@@ -172,9 +172,10 @@ static void write_status(struct daemon *d)
 	unsigned members = d->census.status.members;
 
 	snprintf(d->status, sizeof(d->status),
-		"%u member%s, %" PRIu64 " records of %" PRIu64 " hashes, %" PRIu64
+		"%u member%s, %" PRIu64 " record%s of %" PRIu64 " hash%s, %" PRIu64
 		" requests/s%s%s%s",
-		members, members == 1 ? "" : "s", usage.records, usage.hashes, d->rate,
+		members, members == 1 ? "" : "s", usage.records, usage.records == 1 ? "" : "s",
+		usage.hashes, usage.hashes == 1 ? "" : "es", d->rate,
 		waits && !troubles ? "; settings wait for a restart (dhtctl status)" : "",
 		troubles ? "; degraded: " : "", troubles ? reasons[0] : "");
 }

@@ -42,10 +42,11 @@ static void say_read(struct storage *st, const struct checkpoint_load *r, uint64
 	uint64_t usable_us = st->usable_us ? st->usable_us : end_us;
 
 	if (r->records || r->over)
-		log_info("storage: %" PRIu64 " records read back in %.3f s, usable after %.3f s"
+		log_info("storage: %" PRIu64 " record%s read back in %.3f s, usable after %.3f s"
 			 " (%" PRIu64 " had expired, %" PRIu64 " refused)",
-			st->state.loaded, (double)(end_us - since_us) / 1e6,
-			(double)(usable_us - since_us) / 1e6, r->over, r->refused);
+			st->state.loaded, st->state.loaded == 1 ? "" : "s",
+			(double)(end_us - since_us) / 1e6, (double)(usable_us - since_us) / 1e6,
+			r->over, r->refused);
 }
 
 /* Callback from readback(): the table is usable, so the start need not wait for the rest. */
