@@ -252,9 +252,9 @@ struct storage_state daemon_storage_state(const struct daemon *d)
 {
 	struct storage_state state = {0};
 
-	if (d->storage)
-		storage_state(d->storage, &state);
-	return state;
+	if (d->members_storage)
+		storage_state(d->members_storage, &state);
+	return d->storage ? state : (struct storage_state){.has_set_aside = state.has_set_aside};
 }
 
 bool daemon_keeps_records(struct daemon *d)

@@ -73,6 +73,10 @@ static int take_item(struct exporting *x, const json_t *item, struct fault *f)
 	if (!x->begun)
 		begin(x, item);
 	x->is_unloaded |= json_is_true(json_object_get(item, "notLoaded"));
+	if (json_is_true(json_object_get(item, "setAside")))
+		console_warn(&x->admin->console,
+			"this export may lack records, because the server has set its state file "
+			"aside (its log says why): keep your earlier backups");
 	if (json_is_string(page) && take_page(x, page, f) != 0)
 		return f->status;
 	if (!json_is_integer(records))

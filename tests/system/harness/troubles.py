@@ -5,6 +5,7 @@ Whatever is wrong with the folder, a server must start, answer requests and say 
 the trouble is over, everything must be written again.
 """
 import hashlib
+import json
 import unittest
 
 import kept
@@ -14,6 +15,17 @@ import seeded
 
 def digest(path):
     return hashlib.sha256(path.read_bytes()).digest()
+
+
+def export_warns(server):
+    """Whether an export warns that records were set aside. It must succeed anyway, to a file and
+    to standard output, and the latter must stay fit for an import."""
+    export = ("-s", server.folder / "control", "-o", "json", "export")
+    runs = lab.dhtctl(*export, server.folder / "backup"), lab.dhtctl(*export)
+    assert [run.returncode for run in runs] == [0, 0], runs
+    assert "records" in [json.loads(line) for line in runs[1].stdout.splitlines()][-1]
+    warns, = {"has set its state file aside" in run.stderr for run in runs}
+    return warns
 
 
 class Trouble(unittest.TestCase):

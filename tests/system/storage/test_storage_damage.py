@@ -28,9 +28,11 @@ class Found(troubles.Trouble):
                 self.assertEqual(troubles.digest(place.path / "state.aside-1"), before)
         else:
             self.assertEqual(list(place.path.glob("*aside*")), [])
+        self.assertEqual(troubles.export_warns(place.server), bool(why))
         self.known = []
         self.serves(place)
         self.is_well(place)
+        self.assertFalse(troubles.export_warns(place.server))
 
     def test_another_clusters(self):
         place = self.with_records(cluster={"name": "another"})

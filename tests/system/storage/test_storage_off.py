@@ -8,6 +8,7 @@ import faulty
 import fleet
 import lab
 import raw
+import troubles
 
 KEPT, GONE = b"kept", b"gone"
 
@@ -37,6 +38,7 @@ class Off(lab.LabTest):
         server = self.start("off")
         server.wait_line(r"/state is out of date from now on: nothing is written while "
                          r'storage\.mode is "off"; renamed to state\.aside-1')
+        self.assertTrue(troubles.export_warns(server))
         self.announce(server, GONE)
         answer = self.ask(server, raw.withdraw(raw.txid(), [GONE], "192.0.2.7"))
         self.assertEqual(answer[0], raw.DONE)

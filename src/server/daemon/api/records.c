@@ -93,7 +93,10 @@ static enum export_load load_of(void *daemon)
 {
 	if (!daemon_has_records(daemon))
 		return EXPORT_LOADING;
-	return daemon_storage_state(daemon).is_unloaded ? EXPORT_NOT_LOADED : EXPORT_LOADED;
+	struct storage_state state = daemon_storage_state(daemon);
+	if (state.is_unloaded)
+		return EXPORT_NOT_LOADED;
+	return state.has_set_aside ? EXPORT_SET_ASIDE : EXPORT_LOADED;
 }
 
 struct control_answer daemon_export(void *daemon, const struct control_call *call)

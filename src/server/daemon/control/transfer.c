@@ -140,6 +140,8 @@ json_t *export_next(struct export *e, bool *last, const struct now *now)
 	e->ask = NULL;
 	if (load == EXPORT_NOT_LOADED)
 		err |= json_object_set_new(item, "notLoaded", json_true());
+	if (load == EXPORT_SET_ASIDE)
+		err |= json_object_set_new(item, "setAside", json_true());
 	size_t len = fill(e, now_mono_ms(now));
 	sodium_bin2base64(e->text, sizeof(e->text), e->page, len, BASE64);
 	*last = export_is_over(e);

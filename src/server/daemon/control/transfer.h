@@ -32,10 +32,11 @@ struct export *export_new(
 	struct server *s, const char *cluster, const char *address, const struct now *now);
 
 /* Whether the table has the stored records. */
-enum export_load { EXPORT_LOADED, EXPORT_LOADING, EXPORT_NOT_LOADED };
+enum export_load { EXPORT_LOADED, EXPORT_LOADING, EXPORT_NOT_LOADED, EXPORT_SET_ASIDE };
 
 /* Holds back the records while ask() says EXPORT_LOADING, because a load can still fail. The items
- * have no page meanwhile. If it then says EXPORT_NOT_LOADED, that item has "notLoaded". */
+ * have no page meanwhile. If it then says EXPORT_NOT_LOADED, that item has "notLoaded"; for
+ * EXPORT_SET_ASIDE it has "setAside". */
 void export_await_load(struct export *e, enum export_load (*ask)(void *owner), void *owner);
 
 /* True once after each such item, if the load still runs: the next item can wait a while. */

@@ -100,6 +100,7 @@ void storage_say_aside(struct storage *st, const struct statefile_found *found)
 	if (!is_members || !st->state.aside[0])
 		snprintf(st->state.aside, sizeof(st->state.aside), "%s: %.160s", found->name,
 			found->why);
+	st->state.has_set_aside |= !is_members;
 	pthread_mutex_unlock(&st->lock);
 	log_event(LOG_EVENT_STORAGE_ASIDE, NULL,
 		"storage: %s/%.*s could not be used: %s; renamed to %s", st->folder,
@@ -119,9 +120,10 @@ static bool is_early(struct storage *st, int err)
 	return st->early_us && now_us - st->early_us < EARLY_US;
 }
 
-static void end_loading(struct storage *st)
+static void end_loading(struct storage *st, bool sets_aside)
 {
 	pthread_mutex_lock(&st->lock);
+	st->state.has_set_aside |= sets_aside;
 	st->state.is_unloaded = false;
 	pthread_mutex_unlock(&st->lock);
 }
@@ -138,7 +140,7 @@ bool storage_open_file(struct storage *st, struct statefile_found *found)
 		memcpy(st->owner, found->owner, sizeof(st->owner));
 	}
 	if (st->owner[0]) {
-		end_loading(st);
+		end_loading(st, false);
 		snprintf(found->fault, sizeof(found->fault),
 			"%.150s: it is the folder of the server at %s: give each server its own "
 			"storage.path",
@@ -162,7 +164,7 @@ bool storage_open_file(struct storage *st, struct statefile_found *found)
 	}
 	if (err)
 		statefile_condemn(st->file, why);
-	end_loading(st);
+	end_loading(st, err != 0);
 	return true;
 }
 
@@ -171,6 +173,7 @@ void storage_retire_file(struct storage *st)
 	struct statefile_found found;
 
 	st->file = statefile_retire(st->folder, st->self, &found);
+	end_loading(st, found.aside);
 	if (found.aside)
 		log_event(LOG_EVENT_STORAGE_ASIDE, NULL,
 			"storage: %s/state is out of date from now on: %s; renamed to %s",
