@@ -117,6 +117,7 @@ scenario_tests = \
 	tests/system/storage/test_storage_damage.py \
 	tests/system/storage/test_storage_full.py \
 	tests/system/storage/test_storage_memory.py \
+	tests/system/storage/test_memory_max.py \
 	tests/system/client/test_new_port.py \
 	tests/system/storage/test_disk_stalls.py \
 	tests/system/storage/test_disk_start_stop.py \

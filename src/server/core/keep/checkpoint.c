@@ -508,6 +508,7 @@ int checkpoint_clock(struct checkpoint *cp, struct span value, const struct chec
 
 	atomic_store(&cp->server->restored_full, false);
 	atomic_store(&cp->server->out_of_memory, false);
+	atomic_store(&cp->server->outgrown, false);
 	cp->time_ms = cp->booted_after = 0;
 	cp->timed = value.len != 0;
 	if (value.len == 0)

@@ -244,8 +244,8 @@ bool checkpoint_looks_good(const struct checkpoint_survey *s);
 /* Ends the loads of all threads, each with a `found` of its own, and sums them up in loads[0].
  * Returns DHT_EFULL if not all records fit into the table, or DHT_EMALFORMED if pages are damaged
  * or missing. DHT_ENOMEM says that the process got too little memory: the file may be sound, and
- * can be loaded again later. After an error the page numbers are unknown, and the file must not be
- * written to. */
+ * can be loaded again later. So does DHT_ESPACE, if the limit was policy.max_restored, which nobody
+ * has chosen. After an error the page numbers are unknown, and the file must not be written to. */
 int checkpoint_loaded(struct checkpoint *cp, struct checkpoint_load *loads, size_t n);
 
 #endif

@@ -388,6 +388,8 @@ int checkpoint_loaded(struct checkpoint *cp, struct checkpoint_load *loads, size
 		join_load(&loads[0], &loads[i]);
 	if (loads[0].out_of_memory || atomic_load(&cp->server->out_of_memory))
 		return DHT_ENOMEM;
+	if (atomic_load(&cp->server->outgrown))
+		return DHT_ESPACE;
 	atomic_store(&cp->server->unread, false);
 	if (loads[0].unread)
 		return DHT_EFULL;

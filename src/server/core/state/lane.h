@@ -65,6 +65,8 @@ struct server {
 	int restoring;               /* threads that are loading records from disk */
 	_Atomic(bool) restored_full; /* the table was full while records were loaded */
 	_Atomic(bool) out_of_memory; /* that was because the process got no more memory */
+	_Atomic(bool) has_own_limit; /* loading is limited by policy.max_restored */
+	_Atomic(bool) outgrown;      /* the table was full under that limit */
 	/* The latest refusal of a record was for a lack of memory, and not at a limit. */
 	_Atomic(bool) refused_for_memory;
 	struct watch *watch;

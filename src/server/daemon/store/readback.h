@@ -57,10 +57,11 @@ struct readback {
  * Loads the job's whole file; nobody may write to it meanwhile. Returns 0, or:
  * - DHT_EMALFORMED if it is damaged, or DHT_EFULL if it exceeds the table's limits;
  * - DHT_EINVAL if it cannot be used until the wall clock is corrected;
- * - DHT_ENOMEM if the process lacks the memory to load all of it. The records that were loaded stay
- *   in the table, and the call may be repeated.
+ * - DHT_ENOMEM if the process lacks the memory to load all of it, or DHT_ESPACE if the records
+ *   exceed policy.max_restored. The records that were loaded stay in the table, and the call may be
+ *   repeated.
  *
- * For all but the last, out->why has the reason.
+ * For the first three, out->why has the reason.
  */
 int readback(struct readback *out, const struct readback_job *job);
 

@@ -45,6 +45,7 @@ struct statefile_found {
 	char name[64];                 /* the file's new name */
 	char fault[STATEFILE_WHY_MAX]; /* why nothing could be opened */
 	bool out_of_memory;            /* the fault is a lack of memory or address space */
+	bool is_too_large; /* the records exceed what the process may load (policy.max_restored) */
 	/* The address of the other running server that has locked the folder, or "" if there is
 	 * none or it is unknown. */
 	char owner[STATEFILE_OWNER_MAX];

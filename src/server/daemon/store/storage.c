@@ -378,7 +378,7 @@ static bool open_first(struct storage *st)
 {
 	struct statefile_found found;
 	bool opened = storage_open_file(st, &found);
-	bool may_pass = st->early_us || found.out_of_memory;
+	bool may_pass = st->early_us || found.out_of_memory || found.is_too_large;
 	bool is_kept = opened || !st->optional || may_pass || is_closed(st->folder);
 
 	st->may_not_start = found.out_of_memory;

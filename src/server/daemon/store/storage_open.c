@@ -16,6 +16,10 @@
  * write. */
 #define EARLY_US (UINT64_C(120) * 1000000)
 
+#define TOO_LARGE                                                                                  \
+	"its records do not fit in memory: add memory (MemoryMax=), or set records.max_memory, "   \
+	"which drops those that do not fit; then reload"
+
 struct checkpoint_moment storage_moment(const struct storage *st)
 {
 	struct now now = clock_now();
@@ -84,7 +88,7 @@ static int read_back(struct storage *st, const char **why)
 	st->clock.skipped_ms = 0;
 	int err = readback(&r, &job);
 	count_loaded(st, &r.sum);
-	if (err != DHT_ENOMEM)
+	if (err != DHT_ENOMEM && err != DHT_ESPACE)
 		say_read(st, &r.sum, since_us);
 	*why = r.why;
 	return err;
@@ -154,10 +158,12 @@ bool storage_open_file(struct storage *st, struct statefile_found *found)
 	atomic_fetch_add(&st->progress, 1);
 	int err = read_back(st, &why);
 	bool early = is_early(st, err);
-	if (err == DHT_ENOMEM || early) {
-		snprintf(found->fault, sizeof(found->fault), "%.160s: %s", st->folder,
-			early ? why : statefile_error(ENOMEM));
-		found->out_of_memory = !early;
+	found->out_of_memory = err == DHT_ENOMEM;
+	found->is_too_large = err == DHT_ESPACE;
+	if (found->out_of_memory || found->is_too_large || early) {
+		if (!early)
+			why = found->is_too_large ? TOO_LARGE : statefile_error(ENOMEM);
+		snprintf(found->fault, sizeof(found->fault), "%.80s: %s", st->folder, why);
 		statefile_close(st->file);
 		st->file = NULL;
 		return false;

@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""A server's control group has a memory limit, as with MemoryMax= or in a container. The limit here
+is a file in a private /sys/fs/cgroup, which dhtd reads and no kernel enforces."""
+import os
+import pathlib
+
+import fleet
+import kept
+import lab
+import troubles
+
+RECORDS = 200000
+LIMIT = 12000000  # too little for so many records
+MOUNT = """mount -t tmpfs tmpfs /sys/fs/cgroup; cd /sys/fs/cgroup; mkdir memory
+echo "$0" | tee memory.max >memory/memory.limit_in_bytes; exec "$@" """
+
+
+class MemoryMax(troubles.Trouble):
+    def setUp(self):
+        super().setUp()
+        if os.geteuid() != 0:
+            self.skipTest("only root can mount the folder")
+        self.kept = self.place("batch", listen={"workers": 1})
+
+    def start_limited(self):
+        return self.kept.start(starter=["unshare", "-m", "sh", "-ec", MOUNT, str(LIMIT)])
+
+    def change(self, command, numbers):
+        return lab.dht("-S", self.kept.address, "--tries", "30", command, "--stdin", "--ip",
+                       kept.PROVIDER, stdin="\n".join(f"{n:064}" for n in numbers)).returncode
+
+    def start_with_too_many(self):
+        self.kept.start()
+        self.assertEqual(self.change("put", range(RECORDS)), 0)
+        self.kept.server.stop()
+        self.before = troubles.digest(self.kept.path / "state")
+        server = self.start_limited()
+        self.kept.wait_fault("records.max_memory, which drops those that do not fit")
+        return server
+
+    def test_the_file_stays(self):
+        server = self.start_with_too_many()
+        status = self.kept.status()
+        self.assertIn("add memory (MemoryMax=)", status["storage"]["fault"])
+        self.assertEqual(status["health"], "degraded")
+        self.assertIn(status["records"], range(1, RECORDS))
+        self.assertEqual(lab.dhtctl("-s", server.folder / "control", "export",
+                                    self.kept.home / "backup").returncode, 1)
+        server.stop()
+        self.assertEqual(troubles.digest(self.kept.path / "state"), self.before)
+        self.kept.start()
+        status = self.kept.status()
+        self.assertEqual((status["records"], status["health"]), (RECORDS, "healthy"))
+
+    def test_more_memory_keeps_the_changes_of_meanwhile(self):
+        server = self.start_with_too_many()
+        with lab.Client(self.kept.address) as client:
+            keys = [bytes.fromhex(f"{number:064}") for number in range(0, RECORDS, 400)]
+            withdrawn = [int(key.hex()) for key in kept.found_of(client, keys)]
+        self.assertEqual(self.change("drop", withdrawn), 0)
+        groups = pathlib.Path(f"/proc/{server.process.pid}/root/sys/fs/cgroup")
+        for path in groups / "memory.max", groups / "memory/memory.limit_in_bytes":
+            path.unlink()
+        fleet.call(server, "Reload")
+        self.kept.wait_mended()
+        server.stop()
+        self.kept.start()
+        status = self.kept.status()
+        self.assertEqual((status["records"], status["health"]),
+                         (RECORDS - len(withdrawn), "healthy"))
+
+    def test_a_written_limit_drops_what_does_not_fit(self):
+        server = self.start_with_too_many()
+        server.conf.write_text(lab.config_text(
+            lab.merged(server.settings, {"records": {"max_memory": "50%"}})))
+        fleet.call(server, "Reload")
+        self.kept.wait_mended()
+        lab.wait_for(lambda: self.kept.status()["storage"]["setAside"], "the file is set aside")
+        self.assertEqual(troubles.digest(self.kept.path / "state.aside-1"), self.before)
+        self.assertTrue(troubles.export_warns(server))
+
+    def test_a_server_that_was_full_goes_on_storing(self):
+        """Its journal also has many records that have come and gone."""
+        self.start_limited()
+        for start in range(0, RECORDS, RECORDS // 4):
+            numbers = range(start, start + RECORDS // 4)
+            self.change("put", numbers)
+            self.change("drop", numbers)
+        self.assertNotEqual(self.change("put", range(RECORDS)), 0)
+        for first in (0, 100):
+            count = self.kept.status()["records"]
+            self.kept.server.stop()
+            self.start_limited()
+            status = self.kept.status()
+            self.assertEqual((status["records"], status["storage"]["fault"],
+                              status["storage"]["setAside"]), (count, None, None))
+            self.assertEqual(self.change("drop", range(first, first + 100)), 0)
+
+
+if __name__ == "__main__":
+    lab.main()
