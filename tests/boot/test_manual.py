@@ -96,7 +96,7 @@ class Manual(unittest.TestCase):
         days.at_once(cls.prepare, list(cls.hosts.values()))
         client = cls.hosts[NEW] = cls.hosts[CLIENT]
         client.system.put("Debian\n", f"{terminal.HOME}/debian-12.iso")
-        client.system.put(IMAGE, f"/srv/mirror/{SUM}")
+        client.system.put(IMAGE, f"/srv/mirror/sha256/{SUM}")
         client.type("systemd-run", "--working-directory=/srv/mirror", "python3", "-m",
                     "http.server", "8000")
 
