@@ -20,7 +20,7 @@ import subprocess
 import sys
 import textwrap
 import time
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 TOP = pathlib.Path(__file__).resolve().parent.parent
 RESULTS = TOP / "bench/RESULTS.md"
@@ -30,11 +30,19 @@ folder. Only ratios carry over to another machine. Below each table are its lege
 ORDER = ["bench", "bench-restart", "bench-failover", "bench-storage", "bench-wear", "bench-tracker",
          "bench-table", "bench-cluster", "bench-rollout", "bench-updates", "bench-wire",
          "bench-releases", "bench-fleet", "bench-http", "bench-folder"]
+
+
+def rate_beside_echo(row: Sequence[str]) -> str:
+    """row: dhtd's µs of CPU time for a request, the echo's, and the ratio of the latter to ours."""
+    return (f"{round(1e6 / float(row[0]), -3):,.0f} a second on one core, at "
+            f"{1 / float(row[2]):.1f} times the CPU time of a bare UDP echo")
+
+
 # The table at the top, which README.md repeats: a case, its section, patterns for the start of some
-# rows there, and the result. In that, {0[2]} is the third number in the rest of the first row.
-HEADLINES = [
-    ("a GET", "bench", ["GET that finds one provider"],
-     "a bare UDP echo needs {0[2]} of dhtd's CPU time"),
+# rows there, and the result. In that, {0[2]} is the third number in the rest of the first row. A
+# function gets the numbers of each row instead.
+HEADLINES: list[tuple[str, str, list[str], str | Callable[..., str]]] = [
+    ("single lookups", "bench", ["GET that finds one provider"], rate_beside_echo),
     ("lookups, 30 in a datagram", "bench", ["LOOKUP of 30, all found"],
      "Redis needs {0[2]} times dhtd's CPU time"),
     ("a BitTorrent announce", "bench", ["BEP 15 announce[^|]*"],
@@ -43,10 +51,10 @@ HEADLINES = [
     ("40 MB to 32 machines, at 40 Mbit/s", "bench-rollout",
      ["dht fetch +32", "libtorrent, with dhtd as its tracker +32"],
      "{0[0]} times as long as one download (libtorrent: {1[0]})"),
-    ("15 machines, of which one dies and one is slow", "bench-rollout",
+    ("15 machines at 12 Mbit/s, of which one dies and one is slow", "bench-rollout",
      ["4 racks, one machine dies and one is slow +15"],
      "{0[0]} times as long as one download (the worst of nine: {0[5]})"),
-    ("an update of Node.js to 4 machines", "bench-updates", [r"node \|"],
+    ("an update of Node.js to 4 machines, at 40 Mbit/s", "bench-updates", [r"node \|"],
      "{0[4]} s; rsync -z needs {0[1]} s for one"),
     ("1 GB over an unlimited link", "bench-wire", [r"one file \|"], "{0[4]} of curl's speed"),
 ]
@@ -95,7 +103,8 @@ def headlines(sections: dict[str, str]) -> Iterator[Sequence[str]]:
                 for start in starts]
         if all(rows):
             numbers = [re.findall(r"\d[\d,.]*", found[0]) for found in rows]
-            yield case, result.format(*numbers), f"`make {target}`"
+            write = result.format if isinstance(result, str) else result
+            yield case, write(*numbers), f"`make {target}`"
 
 
 def read_sections() -> dict[str, str]:
