@@ -83,6 +83,7 @@ guides = \
 	dht-cluster=cluster \
 	dht-container=containers \
 	dht-security=security \
+	dht-server-tutorial=server-tutorial \
 	dht-share-channels=channels \
 	dht-share-recipes=recipes \
 	dht-share-rollouts=rollouts \
@@ -90,8 +91,9 @@ guides = \
 	dht-tutorial=tutorial
 if HAVE_LOWDOWN
 nodist_man_MANS += man/guides/dht-security.7 man/guides/dht-troubleshooting.7
-if SERVER
 nodist_man_MANS += man/guides/dht-cluster.7 man/guides/dht-container.7
+if SERVER
+nodist_man_MANS += man/guides/dht-server-tutorial.7
 endif
 if SHARE
 nodist_man_MANS += man/guides/dht-share-channels.7 man/guides/dht-share-recipes.7 \
@@ -107,6 +109,8 @@ man/guides/dht-cluster.7: doc/cluster.md $(from_guide)
 man/guides/dht-container.7: doc/containers.md $(from_guide)
 	$(man_guide)
 man/guides/dht-security.7: doc/security.md $(from_guide)
+	$(man_guide)
+man/guides/dht-server-tutorial.7: doc/server-tutorial.md $(from_guide)
 	$(man_guide)
 man/guides/dht-share-channels.7: doc/channels.md $(from_guide)
 	$(man_guide)

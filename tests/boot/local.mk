@@ -50,6 +50,7 @@ EXTRA_DIST += \
 	tests/boot/test_readme.py \
 	tests/boot/test_recipes.py \
 	tests/boot/test_restart.py \
+	tests/boot/test_server_tutorial.py \
 	tests/boot/test_setup.py \
 	tests/boot/test_share.py \
 	tests/boot/test_share_key.py \

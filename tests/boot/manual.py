@@ -18,7 +18,7 @@ FIRST_STEPS = ("README.md", "doc/install.md", "doc/building.md")
 # The guide to clusters is the first, because it sets up the cluster that the others use.
 GUIDES = tuple(f"doc/{name}.md" for name in (
     "cluster", "containers", "security", "channels", "recipes", "rollouts", "troubleshooting",
-    "tutorial"))
+    "server-tutorial", "tutorial"))
 PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 
 # test_readme.py and test_manual.py type the commands of all sections but these: (document, section)
@@ -49,6 +49,9 @@ OTHER_TESTS = {
     ("doc/channels.md", "Deploying an application"): "tests/boot/test_application.py",
     ("doc/channels.md", "Moving to another key"): "tests/boot/test_new_key.py",
     ("doc/channels.md", "Behind a load balancer"): "tests/boot/test_load_balancer.py",
+    **{("doc/server-tutorial.md", section): "tests/boot/test_server_tutorial.py"
+       for section in ("Install", "Change a setting", "Announce and look up", "Three servers",
+                       "Kill one", "Freeze one")},
     **{("doc/tutorial.md", section): "tests/boot/test_tutorial.py"
        for section in ("Install", "Join", "The first release", "A release from CI",
                        "A bad release stops", "A rollback", "What next")},

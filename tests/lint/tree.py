@@ -76,7 +76,7 @@ def listed(name):
 
 def guides():
     """The generated manual pages: 'dht-cluster.7' → the path of its guide."""
-    pairs = re.findall(r"^\t(dht-[\w-]+)=(\w+)", (SRC / "man/local.mk").read_text(), re.M)
+    pairs = re.findall(r"^\t(dht-[\w-]+)=([\w-]+)", (SRC / "man/local.mk").read_text(), re.M)
     return {f"{page}.7": SRC / f"doc/{guide}.md" for page, guide in pairs}
 
 
