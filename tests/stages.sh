@@ -316,8 +316,8 @@ do_smoke() {
 do_boot() {
 	say 'the packages as the manual has them, in booted systems'
 	install boot && packages || return
-	boot_tests test_boot test_readme test_tutorial test_share test_manual test_restart \
-		test_watchdog
+	boot_tests test_boot test_readme test_server_tutorial test_tutorial test_share \
+		test_manual test_restart test_watchdog test_local_clients
 }
 
 do_installed() {

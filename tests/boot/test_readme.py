@@ -134,6 +134,7 @@ class Readme(unittest.TestCase):
             host.system.put(CONF, "/root/dht.conf")
         self.type_and_compare(self.take("install -m"), *self.servers)
         self.type_and_compare(self.take("systemctl restart"), *self.servers)
+        self.type_and_compare(self.take("try-restart dht-share"), *self.servers)
         self.assertEqual(self.first.system.show("dht", "Type", "WatchdogUSec"),
                          {"Type": "notify", "WatchdogUSec": "10s"})
         self.wait_for_cluster()
