@@ -18,20 +18,21 @@ RESTRICTED, = (block.text for block in manual.blocks("doc/security.md")
                if block.text.startswith("clients: {"))
 ADDRESS_FILE, KEY = "/run/dht/address", "/etc/dht/client.key"
 HASHES = [f"{number:040}" for number in range(100)]
-# Each restart waits in the middle for a put that has started, which is the worst moment for that.
+# Holds a restart between the old server's end and the new one's start.
+HOLD = """[Service]
+ExecStartPre=+sh -c 'touch /run/held; while test -e /run/hold; do sleep 0.1; done'
+"""
+# Three of the puts start at that moment.
 PUTS = f"""set -e
 for hash in {" ".join(HASHES)}; do
-    case $hash in
-    *25 | *50 | *75)
-        systemctl stop dht
-        dht --tries 30 want --wait 10m $hash >/dev/null & waiter=$!
-        dht --tries 30 put $hash >/dev/null & put=$!
-        sleep 0.2
-        systemctl start dht
-        wait $put
-        wait $waiter ;;
-    *) dht --tries 30 put $hash >/dev/null ;;
-    esac
+    case $hash in *25 | *50 | *75) ;; *) dht put $hash; continue ;; esac
+    rm -f /run/held; touch /run/hold
+    systemctl restart --no-block dht
+    until test -e /run/held; do sleep 0.1; done
+    dht put $hash &
+    until ss -uap | grep -q "pid=$!," || ! kill -0 $!; do sleep 0.1; done
+    rm /run/hold
+    wait $!
 done
 """
 
@@ -62,7 +63,9 @@ class LocalClients(unittest.TestCase):
             host.system.put(CONF, "/root/dht.conf")
             host.type("sh", "-ec", "\n".join(["cd", *steps[:3]]))
         self.wait_for_cluster()
-        self.first.type("sh", "-c", PUTS, seconds=4 * lab.PATIENCE)
+        self.first.system.put(HOLD, "/etc/systemd/system/dht.service.d/hold.conf")
+        self.first.type("systemctl", "daemon-reload")
+        self.first.type("bash", "-c", PUTS, seconds=4 * lab.PATIENCE)
         for host in self.hosts:
             self.assertEqual(host.found(HASHES), set(HASHES))
 
