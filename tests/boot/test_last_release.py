@@ -12,6 +12,7 @@ import unittest
 
 import artifacts
 import days
+import lab
 import origins
 import releases
 import user_day
@@ -106,6 +107,21 @@ class Rules(unittest.TestCase):
         text = f"# Upgrading\nFrom 0.7.0\n## From 0.7.0\n{new}\n## From 0.6.0\n- Old.\n"
         self.assertEqual(section_from("0.7.0", text), new)
         self.assertEqual(section_from("0.8.0", text), "")
+
+
+class Files(lab.BootTest):
+    def test_no_file_is_lost_between_the_packages(self):
+        """A file that moves to another package can vanish if dpkg unpacks in the wrong order."""
+        old, new = debs_in(OLD_DEBS, releases.LAST), debs_in(artifacts.DEBS)
+        for debs in old, new, old:
+            for path in debs:
+                self.system.put(path, f"/var/tmp/{path.name}")
+            self.system.run("apt-get", "-qy", "install", "--allow-downgrades",
+                            *(f"/var/tmp/{path.name}" for path in debs), seconds=lab.PATIENCE)
+            pages = [page for path in debs for page in re.findall(
+                r" \.(/usr/share/man/\S+\.gz)", artifacts.here("dpkg", "--contents", path))]
+            self.assertIn("/usr/share/man/man7/dht-cluster.7.gz", pages)
+            self.system.run("ls", "-L", *pages)
 
 
 class TheDay(unittest.TestCase):
