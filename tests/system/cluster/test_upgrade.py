@@ -27,6 +27,7 @@ class Upgrade(day.DayTest):
 
     def stop_when_whole(self, m):
         lab.wait_for(lambda: m.status()["records"] == len(self.there), "it has all records")
+        m.server.wait_written(1)  # a stop waits only two seconds for a busy disk
         m.stop()
 
     def test_one_after_the_other_and_back(self):
