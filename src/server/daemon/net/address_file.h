@@ -9,7 +9,7 @@
  * FOLDER/servers has the cluster's other servers, in the format of client/server_names.h.
  *
  * Both files stay when the server stops. A client reads them only once, and may start during a
- * restart. Removing the package or the archive deletes them.
+ * restart. Removing the package or the archive deletes the address.
  */
 #ifndef DHT_DAEMON_NET_ADDRESS_FILE_H
 #define DHT_DAEMON_NET_ADDRESS_FILE_H
