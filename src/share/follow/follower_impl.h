@@ -43,6 +43,7 @@ struct follower {
 	char undo_warning[REPORT_REASON_MAX],
 		link_warning[REPORT_REASON_MAX]; /* about the current release; or "" */
 	char left_over[REPORT_REASON_MAX];       /* what stays in old releases; or "" */
+	char undeleted[REPORT_REASON_MAX];       /* why the last deletion has failed; or "" */
 	char logged[REPORT_REASON_MAX];
 };
 

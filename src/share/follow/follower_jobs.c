@@ -235,6 +235,9 @@ static struct steps_event step_result(struct follower *follower, uint64_t finger
 
 	if (only_warns)
 		find_left_over(follower);
+	if (step == STEP_DELETE || store_count(&follower->store, STORE_LEAVING) == 0)
+		snprintf(follower->undeleted, sizeof(follower->undeleted), "%.490s",
+			step == STEP_DELETE ? f->message : "");
 	if (only_warns && f->status != 0)
 		console_warn(&follower->session->console, "%s%s%s", f->message,
 			f->hint[0] ? ": " : "", f->hint);

@@ -74,7 +74,7 @@ static void describe_remarks(const struct follower *follower, const char *lookup
 	char out[static REPORT_REASON_MAX])
 {
 	const char *remarks[] = {follower->link_warning, follower->undo_warning,
-		*lookup_error ? lookup_error : follower->left_over};
+		follower->undeleted, *lookup_error ? lookup_error : follower->left_over};
 
 	for (size_t i = 0; i < sizeof(remarks) / sizeof(remarks[0]); i++)
 		if (remarks[i][0])

@@ -113,6 +113,14 @@ class MakesRoom(DeletionTest):
         rule.first = 0
         self.assertEqual(node.marked(), [1])
 
+    def test_a_deletion_that_has_failed_is_reported_until_it_succeeds(self):
+        node = Node(self)
+        self.interrupt(node)
+        self.row(node, "Input/output error", state="complete")
+        self.publish()
+        self.assertEqual(node.releases(), [3])
+        lab.wait_for(lambda: "reason" not in self.row(node), "the warning has gone")
+
     def test_for_a_release_that_does_not_fit(self):
         node = self.small_disk("5m")
         self.interrupt(node, weights=seeded.data(3 * MB))
