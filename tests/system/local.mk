@@ -79,6 +79,7 @@ scenario_tests = \
 	tests/system/releases/test_follower_changes.py \
 	tests/system/releases/test_follower_deletion.py \
 	tests/system/releases/test_follower_links.py \
+	tests/system/releases/test_follower_mounts.py \
 	tests/system/releases/test_follower_names.py \
 	tests/system/releases/test_follower_space.py \
 	tests/system/setup/test_follow_setup.py \

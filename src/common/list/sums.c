@@ -17,6 +17,7 @@
 #include "list/columns.h"
 #include "list/hashline.h"
 #include "list/lines.h"
+#include "sys/path.h"
 
 #define FORMAT  "# dht index "
 #define HEADER  FORMAT "1"
@@ -49,12 +50,16 @@ int sums_add(struct sums *s, const struct sums_entry *e, struct fault *f)
 		s->entries = entries;
 		s->capacity = capacity;
 	}
-	struct sums_entry *kept = &s->entries[s->count++];
+	struct sums_entry *kept = &s->entries[s->count];
 	*kept = *e;
 	kept->name = strdup(e->name);
 	kept->target = e->target ? strdup(e->target) : NULL;
-	if (!kept->name || (e->target && !kept->target))
+	if (!kept->name || (e->target && !kept->target)) {
+		free(kept->name);
+		free(kept->target);
 		return fault_set(f, EXIT_FAILED, "memory", NULL, "out of memory for the list");
+	}
+	s->count++;
 	return 0;
 }
 
@@ -117,6 +122,14 @@ bool sums_has_below(const struct sums *s, const char *name)
 
 	return at < s->count && strncmp(s->entries[at].name, name, len) == 0 &&
 	       s->entries[at].name[len] == '/';
+}
+
+bool sums_covers(const struct sums *s, const char *name)
+{
+	for (size_t i = 0; i < s->count; i++)
+		if (!s->entries[i].name[0] || path_is_within(name, s->entries[i].name))
+			return true;
+	return false;
 }
 
 void sums_remove(struct sums *s, const char *name)

@@ -109,6 +109,10 @@ struct sums_entry *sums_find(const struct sums *s, const char *name);
 /* Whether a sorted list has a name that begins with this one and a slash. */
 bool sums_has_below(const struct sums *s, const char *name);
 
+/* Whether the list has this name, or a folder above it. The name "" stands for the top. The list
+ * need not be sorted, and should be short. */
+bool sums_covers(const struct sums *s, const char *name);
+
 /* Removes the entry with this name from a sorted list, if it has one. */
 void sums_remove(struct sums *s, const char *name);
 

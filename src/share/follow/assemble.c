@@ -64,6 +64,7 @@ static void free_lists(struct assembly *a)
 {
 	sums_free(&a->sums);
 	sums_free(&a->current);
+	sums_free(&a->mounts);
 }
 
 /* ---- A new folder ---- */
@@ -82,8 +83,14 @@ static int make_folder(struct assembly *a)
 		return file_fault(a, errno);
 	close(fd);
 	assemble_drop_arrivals(a->conf->store, a);
-	return mkdirat(releases, a->name.text, 0777) == 0 || errno == EEXIST ? 0
-	                                                                     : file_fault(a, errno);
+	if (mkdirat(releases, a->name.text, 0777) != 0 && errno != EEXIST)
+		return file_fault(a, errno);
+	if (assemble_find_mounts(a) != 0 || a->mounts.count == 0)
+		return a->fault->status;
+	return fault_set(a->fault, EXIT_FAILED, "file", "unmount it",
+		"cannot fetch the release, because %.200s/" STORE_RELEASES
+		"/%s/%.200s is a mount point",
+		a->conf->store->path, a->name.text, a->mounts.entries[0].name);
 }
 
 static void link_kept(struct assembly *a, int folder, bool *is_linked)
@@ -194,7 +201,7 @@ void assemble_repair(
 	if (fchdir(conf->store->releases) != 0) {
 		file_fault(&a, errno);
 	} else if (assemble_read_list(conf->store, a.list, &a.sums, a.fault) == 0 &&
-		   assemble_fetch_files(&a, false) == 0) {
+		   assemble_find_mounts(&a) == 0 && assemble_fetch_files(&a, false) == 0) {
 		(void)assemble_prune(
 			conf->store, folder, &(struct pruner){PRUNE_TRACES, .sums = &a.sums});
 		assemble_seal(&a, began);

@@ -16,6 +16,9 @@
  * then verifies those, and gets the rest. It never changes a linked file, and replaces one that is
  * wrong. What an overtaken release has got so far is taken over.
  *
+ * What is mounted in a release belongs to the machine. The names of the list that a mount hides are
+ * neither checked nor repaired.
+ *
  * A release's fingerprint is a hash of its files' inode numbers, sizes and mtimes. While that stays
  * the same, a check reads no file.
  */
@@ -73,6 +76,7 @@ struct assemble_snapshot {
 	uint64_t ctime_us; /* the latest, by the clock of the file system */
 	struct job_mode_watch *watch;
 	struct modes modes;  /* for assemble_find_change(), */
+	struct sums mounts;  /* the mount points that it has met, */
 	const char *changed; /* and its result */
 };
 

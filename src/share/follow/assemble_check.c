@@ -178,8 +178,16 @@ static void inspect_entry(void *arg, const struct walk_entry *e)
 		note_damage(x->assembly, e->path);
 }
 
+static void inspect_mount(void *arg, const struct walk_entry *e)
+{
+	struct assembly *a = ((struct inspection *)arg)->assembly;
+
+	assemble_note_mount(&a->mounts, e, a->fault);
+}
+
 static int inspect(struct inspection *x)
 {
+	const struct walk walk = {inspect_entry, is_listed, .arg = x, .meets_mount = inspect_mount};
 	const struct assembly *a = x->assembly;
 	const struct store *s = a->conf->store;
 
@@ -187,13 +195,12 @@ static int inspect(struct inspection *x)
 	x->is_found = calloc(a->sums.count + 1, sizeof(*x->is_found));
 	if (!x->is_found)
 		return assemble_fault(s, a->name.text, ENOMEM, a->fault);
-	int error = walk_folder(
-		&(struct walk){inspect_entry, is_listed, .arg = x}, s->releases, a->name.text);
+	int error = walk_folder(&walk, s->releases, a->name.text);
 	/* A folder that was closed even to its owner has its mode back now. */
 	if (error != 0 && !(error == EACCES && x->has_wrong_mode))
 		assemble_fault(s, a->name.text, error, a->fault);
 	for (size_t i = 0; i < a->sums.count && error == 0 && a->fault->status == 0; i++)
-		if (!x->is_found[i])
+		if (!x->is_found[i] && !sums_covers(&a->mounts, a->sums.entries[i].name))
 			note_damage(a, a->sums.entries[i].name);
 	free(x->is_found);
 	links_fini(&x->links);
@@ -271,6 +278,7 @@ void assemble_check(const struct assemble_conf *conf, const struct store_name *f
 	if (fchdir(conf->store->releases) == 0 && stat(a.list, &list) == 0 &&
 		assemble_read_list(conf->store, a.list, &a.sums, &(struct fault){0}) == 0)
 		check_folder(&a, &list, known);
+	sums_free(&a.mounts);
 	sums_free(&a.sums);
 }
 
@@ -350,6 +358,11 @@ static void compare_stamp(void *arg, const struct walk_entry *e)
 	*stamp = 0;
 }
 
+static void note_command_mount(void *arg, const struct walk_entry *e)
+{
+	assemble_note_mount(&((struct assemble_snapshot *)arg)->mounts, e, &(struct fault){0});
+}
+
 void assemble_snapshot_init(struct assemble_snapshot *shot, const struct store *s,
 	const struct store_name *folder, struct job_mode_watch *watch)
 {
@@ -372,12 +385,14 @@ void assemble_snapshot_fini(struct assemble_snapshot *shot)
 {
 	free(shot->stamps);
 	sums_free(&shot->sums);
+	sums_free(&shot->mounts);
 }
 
 /* A name in a folder that cannot be read is not known to be missing. */
 const char *assemble_find_change(struct assemble_snapshot *shot)
 {
-	const struct walk walk = {compare_stamp, is_in_snapshot, .arg = shot};
+	const struct walk walk = {
+		compare_stamp, is_in_snapshot, .arg = shot, .meets_mount = note_command_mount};
 
 	if (!shot->stamps || fchdir(shot->store->releases) != 0)
 		return NULL;
@@ -385,7 +400,7 @@ const char *assemble_find_change(struct assemble_snapshot *shot)
 	if (walk_folder(&walk, shot->store->releases, shot->folder.text) != 0)
 		return shot->changed;
 	for (size_t i = 0; i < shot->sums.count && !shot->changed; i++)
-		if (shot->stamps[i] != 0)
+		if (shot->stamps[i] != 0 && !sums_covers(&shot->mounts, shot->sums.entries[i].name))
 			shot->changed = shot->sums.entries[i].name;
 	return shot->changed;
 }

@@ -80,11 +80,12 @@ int assemble_make_copies(const struct assembly *a, struct modes m)
 
 	m.is_arriving = false; /* other releases may have made these copies */
 	for (size_t i = 0; i < a->sums.count && m.reader != 0 && error == 0; i++) {
-		if (!modes_is_exact(m.umask, &a->sums.entries[i]))
+		const struct sums_entry *e = &a->sums.entries[i];
+		if (!modes_is_exact(m.umask, e) || sums_covers(&a->mounts, e->name))
 			continue;
 		if (copies < 0)
 			copies = open_copies(releases, &m);
-		error = copies < 0 ? errno : copy_file(release, copies, &a->sums.entries[i], &m);
+		error = copies < 0 ? errno : copy_file(release, copies, e, &m);
 	}
 	fd_close(copies);
 	fd_close(release);

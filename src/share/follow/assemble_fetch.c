@@ -83,8 +83,8 @@ static void update_folder(const struct assembly *a, struct fetcher *f, const str
 	struct dest_folder folder, current_folder = DEST_FOLDER_CLOSED;
 	struct former current = {.fetcher = f, .folder = &current_folder, .sums = a->current};
 	struct former former = {.fetcher = f, .folder = &folder};
-	struct update u = {
-		f, &folder, sums, sha256, .former = &former, .base = {&current, &a->sums}};
+	struct update u = {f, &folder, sums, sha256, .former = &former,
+		.base = {&current, &a->sums}, .spared = a->mounts};
 
 	if (conf->current.sequence != 0)
 		current_folder.top = beneath_open_folder(conf->store->releases, conf->current.text);
@@ -103,25 +103,27 @@ static void update_folder(const struct assembly *a, struct fetcher *f, const str
 int assemble_fetch_files(const struct assembly *a, bool is_closed)
 {
 	struct session *s = a->conf->session;
-	struct sums_entry *opened = is_closed ? calloc(a->sums.count + 1, sizeof(*opened)) : NULL;
 	struct sums sums = a->sums;
 	uint8_t sha256[32];
 	struct fetcher f;
 
-	if ((is_closed && !opened) || !list_file_hash(&a->sums, sha256)) {
-		free(opened);
+	sums.entries = calloc(a->sums.count + 1, sizeof(*sums.entries));
+	if (!sums.entries || !list_file_hash(&a->sums, sha256)) {
+		free(sums.entries);
 		return fault_no_memory(a->fault);
 	}
-	for (size_t i = 0; opened && i < sums.count; i++) {
-		opened[i] = sums.entries[i];
-		opened[i].access = SUMS_PUBLIC;
+	sums.count = 0;
+	for (size_t i = 0; i < a->sums.count; i++) {
+		struct sums_entry e = a->sums.entries[i];
+		e.access = is_closed ? SUMS_PUBLIC : e.access;
+		if (!sums_covers(&a->mounts, e.name))
+			sums.entries[sums.count++] = e;
 	}
-	sums.entries = opened ? opened : sums.entries;
 	sums.top = SUMS_PUBLIC;
 	s->console.fault = (struct fault){0};
-	if (fetcher_init(&f, s, &a->conf->fetch, sha256) == 0)
+	if (fetcher_init(&f, s, &a->conf->fetch, sha256) == 0 && sums.count > 0)
 		update_folder(a, &f, &sums, sha256);
 	end_fetcher(a, &f);
-	free(opened);
+	free(sums.entries);
 	return take_fault(a);
 }

@@ -16,6 +16,7 @@ struct assembly {
 	char list[PART_NAME_MAX]; /* the name of its list's file */
 	struct sums sums;
 	struct sums current; /* the current release's list, for links and deltas; it may be empty */
+	struct sums mounts;  /* the mount points in the folder, which hide names of the list */
 	bool is_arriving;
 };
 
@@ -28,8 +29,9 @@ static const struct sums_entry assemble_for_reader = {.size = SUMS_NO_SIZE, .acc
  * dht index, it becomes a->sums too. */
 int assemble_fetch_list(struct assembly *a, const uint8_t sha256[static 32], int to);
 
-/* Gets the names of the list that the folder lacks, or has wrong. It changes no mode. is_closed:
- * only dht share can enter the folder, so private files are made as public ones. */
+/* Gets the names of the list that the folder lacks, or has wrong, except for those that a->mounts
+ * hide. It changes no mode. is_closed: only dht share can enter the folder, so private files are
+ * made as public ones. */
 int assemble_fetch_files(const struct assembly *a, bool is_closed);
 
 /* ---- assemble_linked.c ---- */
@@ -50,6 +52,12 @@ int assemble_read_list(const struct store *s, const char *name, struct sums *out
 const struct sums_entry *assemble_listed(
 	const struct sums *sums, const struct walk_entry *e, struct sums_entry *implied);
 
+/* Adds the entry's path to a list of mount points. Without memory it sets the error in f. */
+void assemble_note_mount(struct sums *mounts, const struct walk_entry *e, struct fault *f);
+
+/* Fills in a->mounts. Returns 0, or the exit status of the error. */
+int assemble_find_mounts(struct assembly *a);
+
 enum pruning {
 	PRUNE_BEGIN,  /* what the list lacks, except for partial files that it can use */
 	PRUNE_FINISH, /* all that the list lacks */
@@ -66,6 +74,7 @@ struct pruner {
 	uint64_t bytes; /* the result, with is_linked: the space of what is not linked */
 	struct links links;
 	int error;
+	char mount[JOB_NAME_MAX]; /* the mount point that has caused the error; or "" */
 };
 
 /* The caller sets the first fields. Returns 0, or the first errno. */

@@ -32,6 +32,9 @@ static void link_fault(const struct linked_item *item, int error, struct fault *
 	if (error == EEXIST)
 		fault_set(f, EXIT_FAILED, "file", "move it away",
 			"cannot link %.200s: a program has put a file or folder there", item->name);
+	else if (error == EXDEV)
+		fault_set(f, EXIT_FAILED, "file", "make the link in that volume yourself",
+			"cannot link %.200s: its folder is in a mounted volume", item->name);
 	else
 		fault_set(fault_because(f, error), fault_file_status(error), "file", NULL,
 			"cannot link %.200s: %s", item->name, strerror(error));
@@ -68,6 +71,8 @@ static void link_item(struct maker *k, const struct linked_item *item, struct fa
 	int parent = beneath_open_folder(k->store->releases, path), error = parent < 0 ? errno : 0;
 	bool is_there = parent >= 0 && dest_is_link_to(parent, name, item->target);
 	if (!is_there && fits_list(k, item, f)) {
+		if (error == 0 && walk_is_other_mount(k->store->releases, parent))
+			error = EXDEV;
 		error = error ? error : put_link(parent, name, item->target);
 		if (error != 0)
 			link_fault(item, error, f);

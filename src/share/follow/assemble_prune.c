@@ -49,6 +49,32 @@ const struct sums_entry *assemble_listed(
 	return !*e->path || sums_has_below(sums, e->path) ? implied : NULL;
 }
 
+/* ---- Mount points ---- */
+
+void assemble_note_mount(struct sums *mounts, const struct walk_entry *e, struct fault *f)
+{
+	if (!sums_covers(mounts, e->path))
+		sums_add(mounts, &(struct sums_entry){.name = (char *)e->path}, f);
+}
+
+static void note_assembly_mount(void *assembly, const struct walk_entry *e)
+{
+	struct assembly *a = assembly;
+
+	assemble_note_mount(&a->mounts, e, a->fault);
+}
+
+/* A folder that cannot be read is no error, because nothing can be changed in it either. */
+int assemble_find_mounts(struct assembly *a)
+{
+	const struct walk walk = {.arg = a, .meets_mount = note_assembly_mount};
+
+	(void)walk_folder(&walk, a->conf->store->releases, a->name.text);
+	return a->fault->status;
+}
+
+/* ---- Pruning ---- */
+
 struct prune_walk {
 	struct pruner *pruner;
 	int releases;
@@ -159,6 +185,18 @@ static void prune_entry(void *arg, const struct walk_entry *e)
 		p->error = error;
 }
 
+/* A mount point that is to go hides dht's own files, so a later try has to delete those. */
+static void spare_mount(void *arg, const struct walk_entry *e)
+{
+	struct prune_walk *w = arg;
+	struct pruner *p = w->pruner;
+
+	if (p->error != 0 || !is_to_go(w, e))
+		return;
+	p->error = EBUSY;
+	snprintf(p->mount, sizeof(p->mount), "%s", *e->path ? e->path : "its folder");
+}
+
 /* Whether the list alone shows that a regular file stays. With is_linked, the other files need a
  * visit, because they count for the pruner's `bytes`. */
 static bool is_sure_to_stay(void *arg, const char *path)
@@ -173,8 +211,8 @@ static bool is_sure_to_stay(void *arg, const char *path)
 int assemble_prune(const struct store *s, const struct store_name *name, struct pruner *p)
 {
 	struct prune_walk w = {p, .releases = s->releases};
-	const struct walk walk = {
-		prune_entry, .arg = &w, .skips = is_sure_to_stay, .stops = p->stops};
+	const struct walk walk = {prune_entry, .arg = &w, .skips = is_sure_to_stay,
+		.stops = p->stops, .meets_mount = spare_mount};
 	int error = walk_folder(&walk, s->releases, name->text);
 
 	free(w.hashes);

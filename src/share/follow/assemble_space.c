@@ -188,6 +188,27 @@ static void remove_aliases(const struct store *s)
 	free(names);
 }
 
+/* Returns 0 or an errno. Sets *f for any error but ECANCELED. */
+static int delete_release(const struct store *s, const struct store_name *name,
+	const _Atomic(bool) *stops, struct fault *f)
+{
+	const struct store_name mark = store_mark(name, STORE_LEAVING);
+	struct sums sums = {0};
+	struct pruner p = {PRUNE_OWN, &sums, .stops = stops};
+	bool has_list = assemble_read_list(s, mark.text, &sums, &(struct fault){0}) == 0;
+	int error = has_list ? assemble_prune(s, name, &p) : 0;
+
+	sums_free(&sums);
+	if (error == 0 && unlinkat(s->releases, mark.text, 0) != 0)
+		error = errno;
+	if (error != 0 && error != ECANCELED)
+		fault_set(fault_because(f, error), fault_file_status(error), "file",
+			"the follower tries again after the next release, or after a restart",
+			"cannot delete the old release %.200s/" STORE_RELEASES "/%s: %s%s", s->path,
+			name->text, p.mount, p.mount[0] ? " is a mount point" : strerror(error));
+	return error;
+}
+
 /* What others have written stays, in a folder without a mark. */
 bool assemble_delete_marked(const struct store *s, const _Atomic(bool) *stops, struct fault *f)
 {
@@ -195,19 +216,10 @@ bool assemble_delete_marked(const struct store *s, const _Atomic(bool) *stops, s
 	bool has_deleted = false;
 
 	for (size_t i = store_list(s, STORE_LEAVING, &names); i-- > 0;) {
-		const struct store_name mark = store_mark(&names[i], STORE_LEAVING);
-		struct sums sums = {0};
-		int error = assemble_read_list(s, mark.text, &sums, &(struct fault){0}) != 0
-		                    ? 0
-		                    : assemble_prune(s, &names[i],
-					      &(struct pruner){PRUNE_OWN, &sums, .stops = stops});
-		sums_free(&sums);
+		int error = delete_release(s, &names[i], stops, f);
 		if (error == ECANCELED)
 			break;
-		if (error != 0)
-			assemble_fault(s, names[i].text, error, f);
-		else if (unlinkat(s->releases, mark.text, 0) == 0)
-			has_deleted = true;
+		has_deleted = has_deleted || error == 0;
 	}
 	free(names);
 	remove_aliases(s);

@@ -72,8 +72,9 @@ static void visit(void *arg, const struct walk_entry *e)
 
 int inherited_revoke(const struct store *s, struct fault *f)
 {
-	int error = walk_folder(&(struct walk){visit, enters, .arg = &(struct closing){s, f}},
-		s->top, STORE_RELEASES);
+	const struct walk walk = {
+		visit, enters, .arg = &(struct closing){s, f}, .enters_mounted_top = true};
+	int error = walk_folder(&walk, s->top, STORE_RELEASES);
 
 	return error != 0 ? fault_file(f, error, "read", s->path) : f->status;
 }

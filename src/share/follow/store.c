@@ -223,10 +223,11 @@ static bool clear_empty_current(int top)
 {
 	char aside[64];
 	bool has_file = false;
+	const struct walk walk = {note_file, .arg = &has_file, .meets_mount = note_file};
 
 	if (unlinkat(top, CURRENT, AT_REMOVEDIR) == 0)
 		return true;
-	if (walk_folder(&(struct walk){note_file, .arg = &has_file}, top, CURRENT) != 0 || has_file)
+	if (walk_folder(&walk, top, CURRENT) != 0 || has_file)
 		return false;
 	snprintf(aside, sizeof(aside), ".empty-%08" PRIx32, randombytes_random());
 	return renameat(top, CURRENT, top, aside) == 0;

@@ -7,6 +7,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "sys/fd.h"
@@ -60,32 +61,57 @@ static void visit_contents(struct walker *w, const struct walk_entry *e)
 	closedir(dir);
 }
 
-/* A bind mount may be on the same device. Linux 5.8 and later say so. */
-static bool is_mounted(const struct walker *w, const struct walk_entry *e)
+static struct timespec time_of(struct statx_timestamp t)
+{
+	return (struct timespec){t.tv_sec, t.tv_nsec};
+}
+
+/* As fstatat(), but one call also says whether this is a mount point. Only Linux 5.8 and later say
+ * that, and a seccomp filter may refuse statx(). */
+static int examine(struct walk_entry *e, bool *is_mount_point)
 {
 	struct statx x;
 
-	if (e->st.st_dev != w->device)
-		return true;
-	return *e->path && statx(e->folder, e->name, AT_SYMLINK_NOFOLLOW, 0, &x) == 0 &&
-	       (x.stx_attributes & STATX_ATTR_MOUNT_ROOT);
+	if (statx(e->folder, e->name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, STATX_BASIC_STATS, &x))
+		return fstatat(e->folder, e->name, &e->st, AT_SYMLINK_NOFOLLOW);
+	e->st = (struct stat){.st_dev = makedev(x.stx_dev_major, x.stx_dev_minor),
+		.st_ino = x.stx_ino,
+		.st_mode = x.stx_mode,
+		.st_nlink = x.stx_nlink,
+		.st_uid = x.stx_uid,
+		.st_gid = x.stx_gid,
+		.st_size = (off_t)x.stx_size,
+		.st_blocks = (blkcnt_t)x.stx_blocks,
+		.st_mtim = time_of(x.stx_mtime),
+		.st_ctim = time_of(x.stx_ctime)};
+	*is_mount_point = x.stx_attributes & STATX_ATTR_MOUNT_ROOT;
+	return 0;
 }
 
 static void visit_entry(struct walker *w, int folder, const char *name)
 {
+	const struct walk *walk = w->walk;
 	struct walk_entry e = {folder, name, .path = w->path};
+	bool is_mount_point = false;
 
-	if (fstatat(folder, name, &e.st, AT_SYMLINK_NOFOLLOW) != 0) {
+	if (examine(&e, &is_mount_point) != 0) {
 		note_error(w, errno);
 		return;
 	}
-	if (!*w->path)
+	if (!*w->path) {
 		w->device = e.st.st_dev;
-	if (S_ISDIR(e.st.st_mode) &&
-		(w->walk->enters ? w->walk->enters(w->walk->arg, &e) : !is_mounted(w, &e)))
+		is_mount_point = is_mount_point && !walk->enters_mounted_top;
+	}
+	/* On overlayfs, an ordinary file may have another device than its folder. */
+	if (is_mount_point || (S_ISDIR(e.st.st_mode) && e.st.st_dev != w->device)) {
+		if (walk->meets_mount)
+			walk->meets_mount(walk->arg, &e);
+		return;
+	}
+	if (S_ISDIR(e.st.st_mode) && (!walk->enters || walk->enters(walk->arg, &e)))
 		visit_contents(w, &e);
-	if (!is_stopped(w))
-		w->walk->visit(w->walk->arg, &e);
+	if (walk->visit && !is_stopped(w))
+		walk->visit(walk->arg, &e);
 }
 
 int walk_folder(const struct walk *w, int above, const char *name)
@@ -94,4 +120,16 @@ int walk_folder(const struct walk *w, int above, const char *name)
 
 	visit_entry(&walker, above, name);
 	return is_stopped(&walker) ? ECANCELED : walker.error;
+}
+
+bool walk_is_other_mount(int folder, int other)
+{
+	struct statx a, b;
+
+	if (statx(folder, "", AT_EMPTY_PATH, STATX_MNT_ID, &a) != 0 ||
+		statx(other, "", AT_EMPTY_PATH, STATX_MNT_ID, &b) != 0)
+		return false;
+	if (a.stx_mask & b.stx_mask & STATX_MNT_ID)
+		return a.stx_mnt_id != b.stx_mnt_id;
+	return a.stx_dev_major != b.stx_dev_major || a.stx_dev_minor != b.stx_dev_minor;
 }

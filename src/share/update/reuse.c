@@ -125,6 +125,8 @@ static bool survey_one(void *arg, const char *path, unsigned char type)
 	struct update *u = s->update;
 	struct sums_entry part = {.size = SUMS_NO_SIZE};
 
+	if (sums_covers(&u->spared, path))
+		return false;
 	if (type == DT_DIR)
 		return may_enter(u, s, path);
 	if (former_is_partial(path, part.sha256)) {

@@ -77,6 +77,7 @@ struct update {
 	bool fixes_modes;        /* of files and folders that are there already */
 	bool is_dry;             /* only plan, and write nothing */
 	struct update_base base; /* zeros: `former` and `sums` */
+	struct sums spared;      /* files and folders that are not searched; it is only borrowed */
 
 	/* The plan and the result, which the caller may read. */
 	struct item *items; /* those of `sums`, in its order, and then those of `opened` */

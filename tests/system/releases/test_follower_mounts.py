@@ -1,0 +1,133 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""A follower changes nothing at or below a mount point in a release (promise 13)."""
+import os
+import shutil
+
+import lab
+import mounts
+import seeded
+from channels import ChannelsTest, Node, contents, write
+
+PARTIAL = "0" * 64 + ".new.part"  # a fetch deletes such a file wherever it finds one
+
+
+def state_of(folder):
+    """All that would show a change to the folder, or a second name for one of its files."""
+    return {str(path): (status.st_mode, status.st_ino, status.st_nlink, status.st_ctime_ns)
+            for path in (folder, *folder.rglob("*")) for status in (path.lstat(),)}
+
+
+class Mounts(ChannelsTest):
+    """The volume is on the follower's own file system, so its device number does not show it."""
+
+    def setUp(self):
+        super().setUp()
+        mounts.own_mounts()
+        self.node, self.volume = Node(self), self.folder / "volume"
+        write(self.volume, {"site.ini": b"mine", "same": b"same", "sub/photo": b"photo",
+                            "alias": "site.ini", PARTIAL: b"?", ".dht-stage": None})
+        self.volume.chmod(0o2770)
+        (self.volume / "same").chmod(0o600)
+        self.before = state_of(self.volume)
+
+    def tearDown(self):
+        self.assertEqual(state_of(self.volume), self.before)
+
+    def publish(self, **more):
+        files = {"conf/site.ini": b"sample", "conf/same": b"same", "conf/more": b"more",
+                 "uploads": None, "env": b"sample", "version": seeded.data(9), **more}
+        self.origin.publish(*self.WAIT, files=files)
+        return files
+
+    def mount(self, name, what=None):
+        place = self.node.current.resolve() / name
+        mounts.mount(str(what or self.volume), place, "none", mounts.BIND)
+        self.addCleanup(mounts.unmount, place)
+        return place
+
+    def repairs(self, files):
+        """Waits until the follower has checked and repaired the release."""
+        version = self.node.current / "version"
+        version.unlink()
+        lab.wait_for(lambda: version.exists() and version.read_bytes() == files["version"],
+                     "the release is repaired")
+        self.row(self.node, state="complete")
+
+    def test_a_repair_spares_mounted_folders_and_files(self):
+        self.row(self.node.follow())
+        files = self.publish()
+        (self.node.current / "added").mkdir()
+        for name in ("conf", "uploads", "added"):
+            self.mount(name)
+        self.mount("env", self.volume / "site.ini")
+        self.repairs(files)
+
+    def test_hidden_names_are_no_damage_and_the_next_release_has_the_published_files(self):
+        self.row(self.node.follow("--keep", 3))
+        self.publish()
+        self.mount("conf")
+        self.mount("env", self.volume / "site.ini")
+        self.node.follower.end()
+        self.assertNotIn("restoring", self.ends(self.node.follow("--once").follower))
+        self.row(self.node.follow("--keep", 3))
+        self.have([self.node], self.publish())
+
+    def test_a_mount_on_the_release_itself(self):
+        self.row(self.node.follow("--keep", 1))
+        self.publish()
+        self.mount("")
+        self.node.follower.end()
+        self.assertNotIn("restoring", self.ends(self.node.follow("--once").follower))
+        self.row(self.node.follow("--keep", 1))
+        self.have([self.node], self.publish())
+        self.reads(self.node.follower, "cannot delete")
+
+    def test_the_command_may_mount_over_published_names(self):
+        if not shutil.which("mount"):
+            self.skipTest("there is no mount(8)")
+        self.row(self.node.follow("--run", f"mount --bind {self.volume} $DHT_RELEASE/conf"))
+        files = self.publish()
+        self.addCleanup(mounts.unmount, self.node.current.resolve() / "conf")
+        self.assertNotIn("reason", self.row(self.node, state="complete"))
+        self.repairs(files)
+
+    def test_no_link_is_made_in_a_volume(self):
+        self.row(self.node.follow())
+        self.publish()
+        self.mount("conf")
+        self.node.follower.end()
+        self.node.follow("--link", f"conf/alias={self.folder}")
+        self.row(self.node, "cannot link conf/alias: its folder is in a mounted volume")
+
+    def test_no_release_arrives_in_a_folder_that_has_a_mount(self):
+        self.row(self.node.follow())
+        self.publish()
+        self.node.follower.end()
+        arrival = self.node.folder / "releases/2-000000000000"
+        (arrival / "conf").mkdir(parents=True)
+        (arrival.parent / ".2-000000000000.next").touch()
+        mounts.mount(str(self.volume), arrival / "conf", "none", mounts.BIND)
+        files = {"conf/site.ini": b"sample"}
+        self.origin.publish(files=files)
+        self.row(self.node.follow(), "/conf is a mount point: unmount it")
+        mounts.unmount(next(self.node.folder.glob("releases/2-*/conf")))
+        self.node.reaches(2)
+        self.have([self.node], files)
+
+    def test_an_old_release_is_deleted_after_its_volume_is_unmounted(self):
+        self.row(self.node.follow("--keep", 1))
+        self.publish()
+        place = self.node.current.resolve() / "conf"
+        mounts.mount(str(self.volume), place, "none", mounts.BIND)
+        self.publish()
+        self.row(self.node, f"cannot delete the old release {place.parent}: conf is a mount point",
+                 state="complete")
+        self.assertEqual(os.listdir(place.parent), ["conf"])
+        self.assertEqual(contents(place), contents(self.volume))
+        mounts.unmount(place)
+        self.publish()
+        self.assertEqual(self.node.releases(), [3])
+        lab.wait_for(lambda: "reason" not in self.row(self.node), "the warning has gone")
+
+
+lab.main()
