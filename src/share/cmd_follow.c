@@ -15,6 +15,7 @@
 #include "share/follow/command.h"
 #include "share/follow/follower.h"
 #include "share/follow/store.h"
+#include "share/follow/targets.h"
 #include "share/channel/presence.h"
 #include "share/peer_settings.h"
 #include "sys/replace.h"
@@ -29,7 +30,7 @@
 struct follow_args {
 	const char *command, *limit, *min_free, *key_file;
 	uint32_t keep, connections;
-	bool once, service, removes, is_managed, makes_folder;
+	bool once, service, removes, is_managed, makes_folder, deletes;
 	struct opt_texts neighbours, links;
 };
 
@@ -37,6 +38,8 @@ static const struct opt options[] = {
 	{"keep", 0, OPT_NUMBER, "N",
 		"keep N releases, with the current one" OPT_DEFAULT(DEFAULT_KEEP, ""),
 		offsetof(struct follow_args, keep), 1, 1000, NULL},
+	{"delete", 0, OPT_FLAG, NULL, "delete old releases whole, with uploads and caches",
+		offsetof(struct follow_args, deletes), 0, 0, NULL},
 	{"min-free", 0, OPT_TEXT, "SIZE", "leave this much of the disk free, or N%",
 		offsetof(struct follow_args, min_free), 0, 0, NULL},
 	{"run", 0, OPT_TEXT, "COMMAND", "run it after each switch, until it succeeds",
@@ -74,9 +77,11 @@ struct words {
 	bool is_cut; /* memory was lacking */
 };
 
+/* Adds --NAME=FOLDERVALUE, unless the value is NULL. Without a folder, it adds a flag. */
 static void add_text(struct words *w, const char *name, const char *folder, const char *value)
 {
-	if (value && asprintf(&w->items[w->count], "--%s=%s%s", name, folder, value) > 0)
+	if (value && asprintf(&w->items[w->count], "--%s%s%s%s", name, folder ? "=" : "",
+			     folder ? folder : "", value) > 0)
 		w->count++;
 	else if (value)
 		w->is_cut = true;
@@ -116,6 +121,7 @@ static void add_options(struct words *w, const struct flags *flags, const struct
 	for (size_t i = 0; i < given->neighbours.count; i++)
 		add_text(w, "neighbours", "", given->neighbours.items[i]);
 	add_number(w, "keep", given->keep, "");
+	add_text(w, "delete", NULL, given->deletes ? "" : NULL);
 	add_text(w, "min-free", "", given->min_free);
 	for (size_t i = 0; i < given->links.count; i++)
 		add_text(w, "link", "", given->links.items[i]);
@@ -141,7 +147,7 @@ static void tell_if_unpublished(struct session *s, const struct channel *c)
 static bool has_option(const struct words *w, const char *name, size_t len)
 {
 	for (size_t i = 0; i < w->count; i++)
-		if (strncmp(w->items[i], name, len) == 0 && w->items[i][len] == '=')
+		if (strncmp(w->items[i], name, len) == 0 && strcspn(w->items[i] + len, "=") == 0)
 			return true;
 	return false;
 }
@@ -314,6 +320,7 @@ static int check_args(const struct invocation *v, struct follower_conf *conf, st
 		.linked = {given->links.items, given->links.count},
 		.keep = given->keep ? given->keep : DEFAULT_KEEP,
 		.is_once = given->once,
+		.deletes_whole = given->deletes,
 		.is_managed = given->is_managed,
 		.connections = given->connections};
 	if (given->limit && !ratelimit_parse(given->limit, &conf->rate))
@@ -349,27 +356,6 @@ static void tell_if_withheld(const struct console *c, const char *folder, bool i
 			(unsigned)mask);
 }
 
-/* Nothing looks at the targets later, so the service needs no right to them. */
-static int check_targets(const struct linked *l, struct console *c)
-{
-	struct linked_item item;
-
-	for (size_t i = 0; i < l->count && !getenv(COMMAND_UNIT_VARIABLE); i++) {
-		linked_get(l, i, &item);
-		if (peer_settings_shares(item.target))
-			return fault_set(&c->fault, EXIT_USAGE, "usage",
-				"move it out of the shared folders, for example to /etc or "
-				"/var/lib",
-				"the target %.200s of --link is in a shared folder, so dht share "
-				"offers it to other machines",
-				item.target);
-		if (access(item.target, F_OK) != 0 && errno != EACCES)
-			console_warn(c, "warning: cannot find the target %s of --link: %s",
-				item.target, strerror(errno));
-	}
-	return 0;
-}
-
 static int make_folder(const struct follower_conf *conf, struct fault *f)
 {
 	char real[PATH_MAX];
@@ -392,7 +378,7 @@ static int follow(
 			"warning: --min-free %s has no unit, so it means bytes: give a size such "
 			"as 20G, or a percentage such as 17%%",
 			given->min_free);
-	if (check_targets(&conf->linked, &s->console) != 0)
+	if (targets_check(conf, &s->console) != 0)
 		return s->console.fault.status;
 	tell_if_withheld(&s->console, conf->folder, given->service);
 	if (given->service)

@@ -77,6 +77,7 @@ scenario_tests = \
 	tests/system/releases/test_channel_records.py \
 	tests/system/releases/test_follower.py \
 	tests/system/releases/test_follower_changes.py \
+	tests/system/releases/test_follower_delete.py \
 	tests/system/releases/test_follower_deletion.py \
 	tests/system/releases/test_follower_links.py \
 	tests/system/releases/test_follower_mounts.py \

@@ -99,8 +99,9 @@ void assemble_mark_surplus(
 	const struct assemble_conf *conf, uint64_t arriving, bool spares_previous);
 
 /* Deletes the marked releases. Only the names of a release's list are deleted, with what a fetch
- * has left, symbolic links, and Python's bytecode. It ends early once *stops is set; stops may be
- * NULL. Returns whether a release has gone. */
+ * has left, symbolic links, and Python's bytecode. With --delete all else goes too, and so do the
+ * left-over folders. It ends early once *stops is set; stops may be NULL. Returns whether a release
+ * has gone. */
 bool assemble_delete_marked(const struct store *s, const _Atomic(bool) *stops, struct fault *f);
 
 /* While less is free than --min-free asks for, deletes the marked releases, and then those that

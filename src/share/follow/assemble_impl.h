@@ -63,6 +63,7 @@ enum pruning {
 	PRUNE_FINISH, /* all that the list lacks */
 	PRUNE_TRACES, /* what a fetch has added */
 	PRUNE_OWN,    /* that, what the list has, symbolic links, and Python's bytecode */
+	PRUNE_NONE,
 };
 
 struct pruner {
@@ -71,6 +72,7 @@ struct pruner {
 	/* For PRUNE_BEGIN, or NULL: any other entry loses a file that has a second name. */
 	const bool *is_linked;
 	const _Atomic(bool) *stops; /* as in struct walk */
+	bool takes_all;             /* all else goes too, wherever the walk can tell mount points */
 	uint64_t bytes; /* the result, with is_linked: the space of what is not linked */
 	struct links links;
 	int error;

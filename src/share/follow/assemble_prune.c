@@ -154,6 +154,8 @@ static bool is_to_go(struct prune_walk *w, const struct walk_entry *e)
 	const struct sums_entry *entry = assemble_listed(p->sums, e, &implied);
 	bool is_file = S_ISREG(e->st.st_mode);
 
+	if (p->takes_all && e->knows_mounts)
+		return true;
 	switch (p->what) {
 	case PRUNE_BEGIN:
 		/* An overtaken release may have linked it with another mode, or under two names. */
@@ -163,6 +165,7 @@ static bool is_to_go(struct prune_walk *w, const struct walk_entry *e)
 		return !is_file || !names_listed_hash(w, e->name);
 	case PRUNE_FINISH: return !entry;
 	case PRUNE_TRACES: return !entry && is_trace(e);
+	case PRUNE_NONE: return false;
 	default: return is_link_or_its_folder(w, e) || entry || is_trace(e) || is_bytecode(e);
 	}
 }

@@ -111,6 +111,7 @@ struct weighing {
 	struct sums sums;
 	struct links links;
 	struct keep_release *release;
+	bool takes_all; /* as in struct pruner */
 };
 
 static uint64_t held_bytes(const struct walk_entry *e)
@@ -130,7 +131,8 @@ static void weigh_entry(void *arg, const struct walk_entry *e)
 {
 	struct weighing *w = arg;
 
-	if (!assemble_listed(&w->sums, e, &(struct sums_entry){0}))
+	if (!(w->takes_all && e->knows_mounts) &&
+		!assemble_listed(&w->sums, e, &(struct sums_entry){0}))
 		return;
 	if (!S_ISDIR(e->st.st_mode) && links_count(&w->links, &e->st) != e->st.st_nlink)
 		return;
@@ -141,7 +143,7 @@ static void weigh_entry(void *arg, const struct walk_entry *e)
 
 static void weigh_in_order(struct kept *k)
 {
-	struct weighing w = {0};
+	struct weighing w = {.takes_all = k->store->deletes_whole};
 
 	k->held = 0;
 	for (struct keep_release *r = k->releases; r < k->releases + k->may_go; r++) {
@@ -188,18 +190,22 @@ static void remove_aliases(const struct store *s)
 	free(names);
 }
 
-/* Returns 0 or an errno. Sets *f for any error but ECANCELED. */
+/* Deletes the files of a release, and then its mark, if it has one. Returns 0 or an errno, and sets
+ * *f for any error but ECANCELED. */
 static int delete_release(const struct store *s, const struct store_name *name,
 	const _Atomic(bool) *stops, struct fault *f)
 {
 	const struct store_name mark = store_mark(name, STORE_LEAVING);
 	struct sums sums = {0};
-	struct pruner p = {PRUNE_OWN, &sums, .stops = stops};
 	bool has_list = assemble_read_list(s, mark.text, &sums, &(struct fault){0}) == 0;
-	int error = has_list ? assemble_prune(s, name, &p) : 0;
 
+	if (!has_list)
+		sums_free(&sums);
+	struct pruner p = {has_list ? PRUNE_OWN : PRUNE_NONE, &sums, .stops = stops,
+		.takes_all = s->deletes_whole};
+	int error = has_list || p.takes_all ? assemble_prune(s, name, &p) : 0;
 	sums_free(&sums);
-	if (error == 0 && unlinkat(s->releases, mark.text, 0) != 0)
+	if (error == 0 && unlinkat(s->releases, mark.text, 0) != 0 && errno != ENOENT)
 		error = errno;
 	if (error != 0 && error != ECANCELED)
 		fault_set(fault_because(f, error), fault_file_status(error), "file",
@@ -209,11 +215,38 @@ static int delete_release(const struct store *s, const struct store_name *name,
 	return error;
 }
 
-/* What others have written stays, in a folder without a mark. */
+static bool has_folder(const struct store *s, const struct store_name *name)
+{
+	struct stat st;
+
+	return fstatat(s->releases, name->text, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       S_ISDIR(st.st_mode);
+}
+
+/* The current release looks left over too, if somebody has deleted its list. Returns whether a
+ * folder has gone. */
+static bool delete_left_over(const struct store *s, const _Atomic(bool) *stops, struct fault *f)
+{
+	struct store_name *names, current;
+	bool has_deleted = false;
+
+	(void)store_current(s, &current);
+	for (size_t i = store_list(s, STORE_LEFT_OVER, &names); i-- > 0;) {
+		if (strcmp(names[i].text, current.text) == 0 || !has_folder(s, &names[i]))
+			continue;
+		if (delete_release(s, &names[i], stops, f) == ECANCELED)
+			break;
+		has_deleted = has_deleted || !has_folder(s, &names[i]);
+	}
+	free(names);
+	return has_deleted;
+}
+
+/* Without --delete, what others have written stays, in a folder without a mark. */
 bool assemble_delete_marked(const struct store *s, const _Atomic(bool) *stops, struct fault *f)
 {
 	struct store_name *names;
-	bool has_deleted = false;
+	bool has_deleted = s->deletes_whole && delete_left_over(s, stops, f);
 
 	for (size_t i = store_list(s, STORE_LEAVING, &names); i-- > 0;) {
 		int error = delete_release(s, &names[i], stops, f);

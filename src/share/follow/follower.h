@@ -27,6 +27,7 @@ struct follower_conf {
 	struct linked linked;
 	size_t keep;
 	bool is_once;           /* end when there is no more to do, or at the first failure */
+	bool deletes_whole;     /* as in struct store_use */
 	bool is_managed;        /* take the folder over, and stop following at a signal */
 	struct neighbours near; /* with no network: the default ones */
 	uint64_t min_free;      /* bytes or a percentage, as size_parse() gives it */

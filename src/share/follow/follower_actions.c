@@ -40,7 +40,8 @@ static void look(struct follower *follower)
 		v->course.self = follower->presence.at;
 	v->has_target = is_kept(follower, &follower->steps.target);
 	v->has_next = is_kept(follower, course_to_run(&v->course));
-	v->has_leaving = store_count(store, STORE_LEAVING) > 0;
+	v->has_leaving = store_count(store, STORE_LEAVING) > 0 ||
+	                 (conf->deletes_whole && store_count(store, STORE_LEFT_OVER) > 0);
 	if (job->pid == 0)
 		return;
 	v->is_stalled = job->result->is_stalled;

@@ -213,15 +213,18 @@ static void find_left_over(struct follower *follower)
 	char text[REPORT_REASON_MAX] = "";
 	struct store_name *names;
 	size_t count = store_list(&follower->store, STORE_LEFT_OVER, &names);
+	bool deletes_whole = follower->conf->deletes_whole;
 
-	if (count > 0)
+	/* With --delete, a folder is worth a warning only if it has outlasted the deletion. */
+	if (count > 0 && (!deletes_whole || follower->steps.has_tried_deletion))
 		snprintf(text, sizeof(text),
 			"files that dht has not written are left over in %zu old release%s "
 			"%.300s/" STORE_RELEASES "/%s",
 			count, count > 1 ? "s, such as" : ",", follower->store.path, names[0].text);
 	free(names);
 	if (*text && strcmp(text, follower->left_over) != 0)
-		console_warn(&follower->session->console, "%s: remove them yourself", text);
+		console_warn(&follower->session->console, "%s: remove them yourself%s", text,
+			deletes_whole ? "" : ", or give dht follow the option --delete");
 	strcpy(follower->left_over, text);
 }
 
@@ -235,7 +238,7 @@ static struct steps_event step_result(struct follower *follower, uint64_t finger
 
 	if (only_warns)
 		find_left_over(follower);
-	if (step == STEP_DELETE || store_count(&follower->store, STORE_LEAVING) == 0)
+	if (step == STEP_DELETE || !follower->view.has_leaving)
 		snprintf(follower->undeleted, sizeof(follower->undeleted), "%.490s",
 			step == STEP_DELETE ? f->message : "");
 	if (only_warns && f->status != 0)

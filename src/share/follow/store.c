@@ -530,6 +530,7 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 
 	*s = (struct store){.top = -1, .releases = -1, .lock = -1, .channel = *c};
 	s->takes_over = use.takes_over;
+	s->deletes_whole = use.deletes_whole;
 	if (open_folders(s, path, use, f) != 0)
 		return own_path_explain(s->path, f);
 	if (read_state(s, f) != 0)

@@ -17,10 +17,11 @@
  *                                             is empty, or says why that is not tried again
  *     releases/.removed                       after --remove: another channel may take the folder
  *
- * Only a folder with such a mark is dht's. `current` changes by one rename, to a whole release, and
- * only after its record is on the disk. A rollback writes no new block, and moves no folder: it
- * makes an alias, so that the link still has the release's number. An alias goes with its folder.
- * Programs may have resolved `current` to an alias, so the last 100 aliases stay.
+ * Only a folder with such a mark is dht's, unless --delete is given. `current` changes by one
+ * rename, to a whole release, and only after its record is on the disk. A rollback writes no new
+ * block, and moves no folder: it makes an alias, so that the link still has the release's number.
+ * An alias goes with its folder. Programs may have resolved `current` to an alias, so the last 100
+ * aliases stay.
  *
  * All work is below the descriptor of `releases`. Only the follower's user can write there, even if
  * another owns the folder above.
@@ -63,6 +64,7 @@ struct store {
 	bool is_unsaved;     /* that note could not be written */
 	bool takes_over;     /* as in struct store_use */
 	bool has_command;    /* the last follower that was meant to stay has one */
+	bool deletes_whole;  /* as in struct store_use */
 	bool leaves_command; /* this one has --once and none, so the command stays due for that */
 };
 
@@ -72,6 +74,7 @@ struct store_use {
 	/* It waits for the lock, starts anew in another channel's folder, and replaces a `current`
 	 * that is a folder without files. */
 	bool takes_over;
+	bool deletes_whole; /* --delete: old releases go with all that is in them */
 };
 
 /* Makes the folder if it is missing, locks it, and reads its record. Returns 0, or the exit status

@@ -17,6 +17,7 @@ struct walker {
 	dev_t device;
 	char path[PATH_MAX]; /* it also limits the depth */
 	int error;
+	bool may_miss_mounts; /* it stays set for the rest of the walk */
 };
 
 static void note_error(struct walker *w, int error)
@@ -68,12 +69,13 @@ static struct timespec time_of(struct statx_timestamp t)
 
 /* As fstatat(), but one call also says whether this is a mount point. Only Linux 5.8 and later say
  * that, and a seccomp filter may refuse statx(). */
-static int examine(struct walk_entry *e, bool *is_mount_point)
+static int examine(const struct walker *w, struct walk_entry *e, bool *is_mount_point)
 {
 	struct statx x;
 
 	if (statx(e->folder, e->name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, STATX_BASIC_STATS, &x))
 		return fstatat(e->folder, e->name, &e->st, AT_SYMLINK_NOFOLLOW);
+	e->knows_mounts = !w->may_miss_mounts && (x.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT);
 	e->st = (struct stat){.st_dev = makedev(x.stx_dev_major, x.stx_dev_minor),
 		.st_ino = x.stx_ino,
 		.st_mode = x.stx_mode,
@@ -94,10 +96,11 @@ static void visit_entry(struct walker *w, int folder, const char *name)
 	struct walk_entry e = {folder, name, .path = w->path};
 	bool is_mount_point = false;
 
-	if (examine(&e, &is_mount_point) != 0) {
+	if (examine(w, &e, &is_mount_point) != 0) {
 		note_error(w, errno);
 		return;
 	}
+	w->may_miss_mounts = !e.knows_mounts;
 	if (!*w->path) {
 		w->device = e.st.st_dev;
 		is_mount_point = is_mount_point && !walk->enters_mounted_top;

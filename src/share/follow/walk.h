@@ -13,6 +13,9 @@ struct walk_entry {
 	const char *name;
 	const char *path; /* below the top; "" for that itself */
 	struct stat st;
+	/* Linux 5.8 and later say what is a mount point. If this is not set, the entry may be at
+	 * or below a bind mount of the same file system. */
+	bool knows_mounts;
 };
 
 struct walk {

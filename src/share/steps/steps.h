@@ -47,7 +47,8 @@ struct steps_view {
 	bool owes_command; /* the command has not succeeded since the last switch */
 	bool has_target;   /* a whole folder has the list of steps.target, */
 	bool has_next;     /* or that of course_to_run() */
-	bool has_leaving;  /* a release is marked for deletion */
+	bool has_leaving; /* a release is marked for deletion, or --delete is to delete what is left
+	                     of one */
 
 	bool is_stalled;    /* the download gets no bytes */
 	bool lacks_reserve; /* the download is writing, and less is free than --min-free */

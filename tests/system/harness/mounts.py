@@ -2,6 +2,7 @@
 """Mounts in a namespace that ends with the test's process. Only root can make one."""
 import ctypes
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -30,6 +31,12 @@ def own_mounts(also=0):
     if os.geteuid() != 0 or libc.unshare(NEWNS | also) != 0:
         raise unittest.SkipTest("cannot mount: no namespace of its own")
     mount("none", "/", "none", PRIVATE | RECURSIVE)
+
+
+def need_mount_roots():
+    """Raises SkipTest if statx() does not say what is a mount point."""
+    if tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) < (5, 8):
+        raise unittest.SkipTest("it needs Linux 5.8")
 
 
 def run(*command):

@@ -22,6 +22,7 @@ class Mounts(ChannelsTest):
 
     def setUp(self):
         super().setUp()
+        mounts.need_mount_roots()
         mounts.own_mounts()
         self.node, self.volume = Node(self), self.folder / "volume"
         write(self.volume, {"site.ini": b"mine", "same": b"same", "sub/photo": b"photo",
@@ -128,6 +129,22 @@ class Mounts(ChannelsTest):
         self.publish()
         self.assertEqual(self.node.releases(), [3])
         lab.wait_for(lambda: "reason" not in self.row(self.node), "the warning has gone")
+
+    def test_delete_spares_mounts_in_old_releases_and_in_left_over_folders(self):
+        self.row(self.node.follow("--keep", 1))
+        self.publish()
+        first = self.node.current.resolve()
+        write(first / "var", {"cache": b"cache", "volume": None, "file": b""})
+        self.mount("var/volume")
+        self.mount("var/file", self.volume / "site.ini")
+        self.publish()
+        self.row(self.node, "left over")
+        self.node.follower.end()
+        self.row(self.node.follow("--keep", 1, "--delete"), "is a mount point")
+        self.assertEqual(sorted(os.listdir(first / "var")), ["file", "volume"])
+        second = self.mount("conf").parent
+        self.publish()
+        lab.wait_for(lambda: os.listdir(second) == ["conf"], "all else is deleted")
 
 
 lab.main()

@@ -1,4 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
+#include <errno.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
 #include "share/follow/assemble_impl.h"
 #include "../files.h"
 
@@ -48,6 +55,34 @@ static void a_link_goes_with_its_folders_and_what_it_leads_to_stays(void **state
 	assert_pruning(PRUNE_OWN, LIST, "out/ out/data r/ r/mixed/ r/mixed/log r/empty/",
 		"r/uploads>../out r/env>../out/data r/mixed/link>log r/a/ r/a/b/ "
 		"r/a/b/gone>nothing");
+}
+
+/* As before Linux 5.8, or in a container whose filter refuses the call. */
+static void without_statx_a_whole_deletion_takes_only_the_own_files(void **state)
+{
+	struct sock_filter code[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_statx, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
+		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
+	struct pruner p = {PRUNE_OWN, &(struct sums){0}, .takes_all = true};
+	const struct store_name name = {.text = "r"};
+	int status;
+
+	(void)state;
+	files_make("r/ r/link>cache r/cache r/var/ r/var/log");
+	pid_t child = fork();
+	if (child == 0 && (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
+				  prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER,
+					  &(struct sock_fprog){4, code}) != 0))
+		_exit(77);
+	if (child == 0)
+		_exit(assemble_prune(&store, &name, &p) != 0);
+	assert_int_equal(waitpid(child, &status, 0), child);
+	if (WEXITSTATUS(status) == 77)
+		SKIP("there is no seccomp");
+	assert_int_equal(status, 0);
+	files_assert_there("r/cache r/var/log", true);
+	files_assert_there("r/link", false);
 }
 
 static void a_pipe_is_not_a_listed_folder(void **state)
@@ -135,6 +170,7 @@ UNIT_MAIN()
 		FILES_TEST(an_old_release_leaves_what_others_have_written),
 		FILES_TEST(a_name_of_another_kind_is_not_the_listed_one),
 		FILES_TEST(a_link_goes_with_its_folders_and_what_it_leads_to_stays),
+		FILES_TEST(without_statx_a_whole_deletion_takes_only_the_own_files),
 		FILES_TEST(a_pipe_is_not_a_listed_folder),
 		FILES_TEST(an_emptied_release_loses_its_folder),
 		FILES_TEST(a_file_that_nfs_has_kept_is_not_left_over),
