@@ -298,6 +298,7 @@ static enum steps_action decide(const struct steps_call *at)
 	case DECIDE_GOING_BACK: return decide_going_back(at);
 	case DECIDE_HISTORY: decide_history(at); return STEPS_WAIT;
 	case DECIDE_RESERVE: return decide_reserve(at);
+	case DECIDE_STALL: return steps_decide_stall(at);
 	case DECIDE_DELETION: return decide_deletion(at);
 	case DECIDE_TARGET:
 		if (steps_may_try(at, &s->attempt))

@@ -23,6 +23,8 @@
  * unless overtaken.h lets it go on. The command runs beside the next release's download, and is
  * stopped STEPS_PATIENCE_MS after that is whole.
  *
+ * A stalled download gives way to that of a staged release, because the batches wait for its files.
+ *
  * A command that changes a listed file has failed, because the repair would undo its work. It is
  * not run again for that release. No repair runs beside the command, as it would hide the change.
  */
@@ -110,6 +112,7 @@ enum steps_decision {
 	DECIDE_GOING_BACK,
 	DECIDE_HISTORY,
 	DECIDE_RESERVE,
+	DECIDE_STALL,
 	DECIDE_DELETION, /* this may stop a job too */
 	DECIDE_TARGET,   /* this one and the next are repeated while no job runs */
 	DECIDE_STEP,
@@ -156,7 +159,8 @@ struct steps {
 	struct channel_state seen; /* the records, as of the last STEPS_SAVE_RECORDS */
 	struct record target;      /* the release to fetch or to switch to; or zeros */
 	uint32_t abandoned;
-	bool takes_second;          /* the release to run has just failed, so another is fetched */
+	bool takes_second; /* the release to run has just failed or stalled, so another is fetched
+	                    */
 	uint64_t wait_ms, begin_ms; /* how long the next fetch waits, and when the last one began */
 	struct steps_ready ready;
 	struct course_release refused; /* its last fetch has ended in a refusal */

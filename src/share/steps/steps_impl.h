@@ -41,6 +41,7 @@ bool steps_is_ready(const struct steps *s, const struct record *r);
 bool steps_awaits_records(const struct steps *s, const struct steps_view *v);
 
 enum steps_action steps_choose_target(const struct steps_call *at);
+enum steps_action steps_decide_stall(const struct steps_call *at);
 enum steps_action steps_end_fetch(const struct steps_call *at);
 void steps_want_history(struct steps *s);
 

@@ -109,6 +109,19 @@ enum steps_action steps_choose_target(const struct steps_call *at)
 	return action;
 }
 
+/* A try for a release that nobody has may wait for ten minutes. No machine gets a turn meanwhile.
+ */
+enum steps_action steps_decide_stall(const struct steps_call *at)
+{
+	struct steps *s = at->steps;
+	const struct record *second = second_choice(s, at->view);
+
+	if (!at->view->is_stalled || !second || !second->is_staged)
+		return STEPS_WAIT;
+	s->takes_second = true;
+	return steps_choose_target(at);
+}
+
 /* ---- The end of a download ---- */
 
 /* Requests for records may have timed out because the download filled the link. */

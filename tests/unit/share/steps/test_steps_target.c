@@ -207,6 +207,36 @@ static void a_machine_that_is_behind_prefetches_while_it_cannot_catch_up(void **
 	assert_int_equal(steps.target.sequence, 5);
 }
 
+static void a_stalled_download_gives_way_to_a_staged_release(void **state)
+{
+	(void)state;
+	begin();
+	publish(5, 'b');
+	wake();
+	view.is_stalled = true;
+	does(wake(), "");
+	view.is_stalled = false;
+	stage(6, 'c');
+	does(wake(), "save");
+	view.is_stalled = true;
+	does(wake(), "stop fetch");
+	assert_int_equal(steps.target.sequence, 6);
+	does(wake(), "");
+	does(step_succeeds(), "stop fetch");
+	assert_int_equal(steps.target.sequence, 5);
+	give_turn();
+	does(wake(), "save stop fetch");
+	assert_int_equal(steps.target.sequence, 6);
+}
+
+static void a_stalled_download_does_not_give_way_to_the_release_before(void **state)
+{
+	(void)state;
+	begin_new_machine();
+	view.is_stalled = true;
+	does(wake(), "");
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -223,6 +253,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_new_machine_tries_two_releases_in_turns),
 		cmocka_unit_test(once_tries_the_second_choice_at_once),
 		cmocka_unit_test(a_machine_that_is_behind_prefetches_while_it_cannot_catch_up),
+		cmocka_unit_test(a_stalled_download_gives_way_to_a_staged_release),
+		cmocka_unit_test(a_stalled_download_does_not_give_way_to_the_release_before),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
