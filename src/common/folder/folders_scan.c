@@ -108,6 +108,8 @@ bool scan_is_shared(const struct folders *f, const struct entry *folder, const c
 
 	if (only[0])
 		return strcmp(only, name) == 0;
+	if (hidden_is_old_list(name))
+		return false;
 	return !part_name_is_unshared(name) && (!hidden_is_own(name) || hidden_is_stage(name));
 }
 

@@ -46,6 +46,16 @@ bool hidden_is_deleted(const char *path)
 	return is_numbered(name, ".nfs", 24) || is_numbered(name, ".fuse_hidden", 16);
 }
 
+bool hidden_is_old_list(const char *name)
+{
+	size_t digits = *name == '.' ? strspn(name + 1, "0123456789") : 0;
+
+	if (digits == 0 || name[1 + digits] != '-')
+		return false;
+	const char *list = name + digits + 2;
+	return strspn(list, "0123456789abcdef") == 12 && strcmp(list + 12, ".old") == 0;
+}
+
 bool hidden_is_own(const char *path)
 {
 	if (hidden_is_deleted(path))

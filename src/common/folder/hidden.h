@@ -27,6 +27,10 @@ bool hidden_is_stage(const char *path);
  * or replaced while it is open. The name goes when the file is closed. */
 bool hidden_is_deleted(const char *path);
 
+/* Whether this is the name of a release's list while a follower deletes that release
+ * (share/follow/store.h). Such a list is not offered, so that nobody rolls back to it. */
+bool hidden_is_old_list(const char *name);
+
 /* Whether any component of the path is one of dht's names, or the path is a deleted file's. */
 bool hidden_is_own(const char *path);
 

@@ -51,6 +51,26 @@ static int get_list(struct assembly *a, const struct record *r)
 	return fault_set(a->fault, EXIT_FAILED, "empty", NULL, "the release has no file");
 }
 
+/* A rollback may be signed just before its release is marked for deletion. Then no machine offers
+ * the list any more, so this takes it from the mark. Returns that release, or zeros. */
+static struct store_name take_marked_list(const struct assembly *a, const struct record *r)
+{
+	const struct store *s = a->conf->store;
+	struct store_name *names, found = {0};
+
+	for (size_t i = store_list(s, STORE_LEAVING, &names); i-- > 0;) {
+		const struct store_name mark = store_mark(&names[i], STORE_LEAVING);
+		if (names[i].list != a->name.list ||
+			!assemble_has_hash(NULL, s->releases, mark.text, r->list))
+			continue;
+		unlinkat(s->releases, a->list, 0);
+		if (linkat(s->releases, mark.text, s->releases, a->list, 0) == 0)
+			found = names[i];
+	}
+	free(names);
+	return found;
+}
+
 /* If this fails, the list stays empty, and the release gives neither links nor deltas. */
 static void read_kept(const struct store *s, const struct store_name *folder, struct sums *out)
 {
@@ -114,6 +134,11 @@ static void link_kept(struct assembly *a, int folder, bool *is_linked)
 		sums_free(&old);
 		close(fd);
 	}
+	int marked = beneath_open_folder(s->releases, a->marked.text);
+	if (marked >= 0)
+		links_make(&links, (struct links_folder){marked, .sums = &a->sums},
+			(struct links_folder){folder, .sums = &a->sums}, is_linked);
+	fd_close(marked);
 	links_fini(&links);
 	free(kept);
 }
@@ -256,6 +281,7 @@ void assemble_release(const struct assemble_conf *conf, const struct record *rec
 	}
 	do {
 		r->fault = (struct fault){0};
+		a.marked = take_marked_list(&a, record);
 		if (!take_kept(&a, record, known) && make_folder(&a) == 0 &&
 			get_list(&a, record) == 0 && assemble_refuse_clash(&a) == 0)
 			fill_folder(&a);

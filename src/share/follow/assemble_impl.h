@@ -17,6 +17,7 @@ struct assembly {
 	struct sums sums;
 	struct sums current; /* the current release's list, for links and deltas; it may be empty */
 	struct sums mounts;  /* the mount points in the folder, which hide names of the list */
+	struct store_name marked; /* a release with this list that awaits its deletion; or zeros */
 	bool is_arriving;
 };
 

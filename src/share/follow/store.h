@@ -6,7 +6,7 @@
  *     releases/7-9f86d081884c/                SEQUENCE-LIST: exactly the published files
  *     releases/.7-9f86d081884c.list           its list: the release is whole
  *     releases/.8-5e2b77c0a1d3.next           this one is arriving
- *     releases/.5-2c26b46b68ff.old            this one is marked for deletion
+ *     releases/.5-2c26b46b68ff.old            this one is marked for deletion, and is not offered
  *     releases/9-9f86d081884c -> 7-9f86d0…    an alias: release 9 has the list of a kept folder
  *     releases/.channel                       its records (message.h), what has worked, what
  *                                             is on probation, and whether there is a command

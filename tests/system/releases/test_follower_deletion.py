@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """A follower deletes its old releases after the verdict, and anything may happen meanwhile."""
 import errno
+import hashlib
 import itertools
 import pathlib
 import re
@@ -87,6 +88,33 @@ class GivesWay(DeletionTest):
         rule.first = 0
         self.assertEqual(node.releases(), [3, 4])
         self.have([node], files[0])
+
+    def test_a_rollback_to_the_release_that_is_half_deleted_is_refused(self):
+        node = Node(self)
+        self.hangs(node)
+        listed = hashlib.sha256(next(node.folder.glob("releases/.1-*.old")).read_bytes())
+        lab.wait_for(lambda: lab.dht("-S", self.server.address, "get",
+                                     listed.hexdigest()).returncode == 5, "the list is withdrawn")
+        refusal = self.origin.publish("--rollback", "--to", 1, *self.WAIT, status=5)
+        self.assertIn("nobody has release 1 any more", str(refusal))
+
+    def test_a_rollback_that_was_signed_in_time_takes_a_marked_release_back(self):
+        node, = self.followers(1)
+        first = self.publish()
+        self.publish()
+        node.follower.end()
+        self.origin.publish("--rollback", "--to", 1)
+        mark, = node.folder.glob("releases/.1-*.list")
+        listed = hashlib.sha256(mark.read_bytes()).hexdigest()
+        mark.rename(mark.with_suffix(".old"))
+        next(node.folder.glob("releases/1-*/sub/same")).unlink()
+        lab.wait_for(lambda: lab.dht("-S", self.server.address, "get", listed).returncode == 5,
+                     "the list is withdrawn")
+        node.follow().reaches(3)
+        self.have([node], first)
+        late = Node(self).follow()
+        late.reaches(3)
+        self.have([late], first)
 
     def test_for_a_hold(self):
         node, = self.followers(1, "--keep", 1)
