@@ -25,7 +25,7 @@ static int open_store(struct follower *follower)
 	const struct follower_conf *conf = follower->conf;
 	int status = store_open(&follower->store, conf->folder, &conf->channel,
 		(struct store_use){conf->command != NULL, conf->is_once, conf->is_managed,
-			conf->deletes_whole},
+			conf->linked.count > 0, conf->deletes_whole},
 		&follower->session->console.fault);
 
 	channel_state_merge(&follower->own.state, &follower->store.saved,

@@ -16,6 +16,7 @@
 #include "share/channel/message.h"
 #include "share/follow/inherited.h"
 #include "share/follow/walk.h"
+#include "share/steps/linked.h"
 #include "sys/fd.h"
 #include "cli/own_path.h"
 
@@ -260,8 +261,9 @@ static int write_state(const struct store *s, const struct channel_state *n)
 	for (size_t i = 0; i < s->worked.count; i++)
 		json_array_append_new(worked, json_integer((json_int_t)s->worked.lists[i]));
 	int error = message_save(&(struct message){s->channel, .state = *n},
-		json_pack("{s:o, s:o*, s:b, s:o*}", "worked", worked, "left", left, "hasCommand",
-			s->has_command, "probation", probation_json(&s->probation)),
+		json_pack("{s:o, s:o*, s:b, s:b, s:o*}", "worked", worked, "left", left,
+			"hasCommand", s->has_command, "hasLinks", s->has_links, "probation",
+			probation_json(&s->probation)),
 		s->releases, STATE, true);
 	if (error == 0)
 		unlinkat(s->releases, REMOVED, 0);
@@ -474,6 +476,7 @@ static int read_state(struct store *s, struct fault *f)
 		guess_worked(s);
 	s->worked.left = (uint64_t)json_integer_value(json_object_get(all, "left"));
 	s->has_command = json_is_true(json_object_get(all, "hasCommand"));
+	s->has_links = json_is_true(json_object_get(all, "hasLinks"));
 	const struct probation probation = read_probation(json_object_get(all, "probation"));
 	json_decref(all);
 	if (error == ENOENT)
@@ -523,6 +526,18 @@ struct addr store_noted_name(const char *path)
 	return name;
 }
 
+/* Notes the options that a later follower with --once has to know of. */
+static void note_use(struct store *s, struct store_use use)
+{
+	bool has_command = use.is_once ? s->has_command : use.has_command;
+	bool has_changed = s->has_command != has_command || s->has_links != use.has_links;
+
+	s->has_command = has_command;
+	s->has_links = use.has_links;
+	if (has_changed && channel_state_goal(&s->saved)->sequence != 0)
+		(void)write_state(s, &s->saved);
+}
+
 int store_open(struct store *s, const char *path, const struct channel *c, struct store_use use,
 	struct fault *f)
 {
@@ -535,6 +550,11 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 		return own_path_explain(s->path, f);
 	if (read_state(s, f) != 0)
 		return f->status;
+	const struct linked_start start = {
+		use.is_once, use.has_links, s->has_links, has_entry(s->releases, REMOVED)};
+	if (linked_check_start(start, s->path, f) != 0)
+		return f->status;
+	note_use(s, use);
 	if (use.is_once) {
 		s->leaves_command = s->has_command && !use.has_command;
 		return 0;
@@ -542,10 +562,6 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 	if (channel_state_goal(&s->saved)->sequence != 0) /* the same channel is followed again */
 		unlinkat(s->releases, REMOVED, 0);
 	s->name = read_name(s->lock);
-	bool has_changed = s->has_command != use.has_command;
-	s->has_command = use.has_command;
-	if (has_changed && channel_state_goal(&s->saved)->sequence != 0)
-		(void)write_state(s, &s->saved);
 	(void)fcntl(s->top, F_SETLK, &sign);
 	return 0;
 }

@@ -9,7 +9,8 @@
  *     releases/.5-2c26b46b68ff.old            this one is marked for deletion, and is not offered
  *     releases/9-9f86d081884c -> 7-9f86d0…    an alias: release 9 has the list of a kept folder
  *     releases/.channel                       its records (message.h), what has worked, what
- *                                             is on probation, and whether there is a command
+ *                                             is on probation, and whether there are a command
+ *                                             and links of --link
  *     releases/.dht-lock                      the lock, with the follower's name (presence.h)
  *     releases/.dht-trash/                    on NFS: removed folders with open files (trash.h)
  *     releases/.private/HASH                  a copy of a small private file, for dht share
@@ -64,6 +65,7 @@ struct store {
 	bool is_unsaved;     /* that note could not be written */
 	bool takes_over;     /* as in struct store_use */
 	bool has_command;    /* the last follower that was meant to stay has one */
+	bool has_links;      /* the last follower has --link */
 	bool deletes_whole;  /* as in struct store_use */
 	bool leaves_command; /* this one has --once and none, so the command stays due for that */
 };
@@ -74,6 +76,7 @@ struct store_use {
 	/* It waits for the lock, starts anew in another channel's folder, and replaces a `current`
 	 * that is a folder without files. */
 	bool takes_over;
+	bool has_links;
 	bool deletes_whole; /* --delete: old releases go with all that is in them */
 };
 

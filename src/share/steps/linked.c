@@ -70,6 +70,16 @@ int linked_check(const struct linked *l, struct fault *f)
 	return 0;
 }
 
+int linked_check_start(struct linked_start start, const char *folder, struct fault *f)
+{
+	if (!start.is_once || start.has_links || !start.had_links || start.was_removed)
+		return 0;
+	return fault_set(f, EXIT_USAGE, "usage",
+		"repeat its --link options; to do without them, first run 'dht follow CHANNEL "
+		"FOLDER --remove'",
+		"nothing is changed, because the last follower of %.300s had --link", folder);
+}
+
 /* ---- A release ---- */
 
 static bool has_folder(const struct sums *sums, const char *name)

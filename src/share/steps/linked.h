@@ -34,6 +34,18 @@ struct linked_item {
 
 void linked_get(const struct linked *l, size_t index, struct linked_item *out);
 
+/* How a follower is started, and what its folder has noted of the follower before it. */
+struct linked_start {
+	bool is_once, has_links;
+	bool had_links;
+	bool was_removed; /* with --remove, since then */
+};
+
+/* A follower that stays may drop the links on purpose. But --once is often typed by hand beside a
+ * stopped service, and would install a release without the machine's settings. Returns 0, or
+ * EXIT_USAGE with the error in f. */
+int linked_check_start(struct linked_start start, const char *folder, struct fault *f);
+
 /* Whether a release with this list can have the link. Returns 0, or the exit status of the error in
  * f. */
 int linked_find_clash(const struct linked_item *item, const struct sums *sums, struct fault *f);

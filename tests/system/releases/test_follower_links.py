@@ -141,6 +141,28 @@ class Links(LinksTest):
         self.publish(self.files(2))
         self.row(self.node, "left over")
 
+    def test_once_refuses_to_leave_out_the_links_of_the_last_follower(self):
+        def refuses():
+            self.assertIn("repeat its --link", self.ends(self.follow({}, "--once"), 2))
+
+        self.follow()
+        self.publish(self.files(1))
+        self.node.follower.end()
+        self.origin.publish(files=self.files(2))
+        refuses()
+        self.has(self.files(1))
+        self.ends(self.follow(None, "--once"))
+        self.has(self.files(2))
+        refuses()
+        self.follow({})
+        self.publish(self.files(3))
+        self.ends(self.follow({}, "--once"))
+        self.ends(self.follow(None, "--once"))
+        refuses()
+        self.ends(self.node.follow("--remove").follower)
+        for _ in range(2):
+            self.ends(self.follow({}, "--once"))
+
     def test_bad_values(self):
         (self.folder / "alias").symlink_to(self.node.shared)
         for value, words in (("uploads", "give NAME=TARGET"), ("../up=/x", "inside the release"),

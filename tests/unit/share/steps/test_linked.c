@@ -34,6 +34,19 @@ static void values_are_checked(void **state)
 	assert_string_equal(mistake("a/b=/t", "a/bc=/t"), "");
 }
 
+static void only_once_without_links_is_refused_after_a_follower_with_links(void **state)
+{
+	(void)state;
+	for (unsigned bits = 0; bits < 16; bits++) {
+		const struct linked_start start = {.is_once = bits & 1,
+			.had_links = bits & 2,
+			.has_links = bits & 4,
+			.was_removed = bits & 8};
+		assert_int_equal(linked_check_start(start, "f", &(struct fault){0}),
+			bits == 3 ? EXIT_USAGE : 0);
+	}
+}
+
 static void lengths_have_limits(void **state)
 {
 	char text[PATH_MAX + 1] = "";
@@ -143,6 +156,7 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(values_are_checked),
+		cmocka_unit_test(only_once_without_links_is_refused_after_a_follower_with_links),
 		cmocka_unit_test(lengths_have_limits),
 		cmocka_unit_test(a_list_may_have_the_name_or_lack_its_folder),
 		cmocka_unit_test(a_way_back_leads_to_older_files_or_to_some_that_have_worked),
