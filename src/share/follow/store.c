@@ -596,6 +596,16 @@ bool store_is_followed(const char *path, const char *channel, bool *has_release)
 	return runs && !is_other;
 }
 
+bool store_exists(const char *path)
+{
+	int top = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	bool exists = beneath_stat(top, STORE_RELEASES "/" LOCK, &(struct stat){0}) == 0 &&
+	              (!has_entry(top, CURRENT) || read_current(top).sequence != 0);
+
+	fd_close(top);
+	return exists;
+}
+
 bool store_has_moved(const struct store *s)
 {
 	char path[PATH_MAX + sizeof(STORE_RELEASES)];

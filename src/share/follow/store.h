@@ -98,6 +98,10 @@ int store_give_up(const char *path, const struct channel *c);
  * so, *has_release says whether `current` is there. Any user who can read the folder may ask. */
 bool store_is_followed(const char *path, const char *channel, bool *has_release);
 
+/* Whether a follower has ever run in this folder, so that `current` there is only ever a release.
+ */
+bool store_exists(const char *path);
+
 /* Whether somebody has deleted, renamed or mounted over the folder. */
 bool store_has_moved(const struct store *s);
 

@@ -48,6 +48,19 @@ static bool leads_to_own_release(const struct follower_conf *conf, const char *t
 	return leads_to_own(conf, target, STORE_RELEASES) || leads_to_own(conf, target, "current");
 }
 
+/* The files of another channel are meant to be shared. */
+static bool leads_to_other_current(const struct follower_conf *conf, const char *target)
+{
+	char folder[PATH_MAX];
+
+	for (const char *at = target; (at = linked_find_current(at)); at++) {
+		snprintf(folder, sizeof(folder), "%.*s/", (int)(at - target), target);
+		if (store_exists(folder))
+			return !leads_to_own_release(conf, target);
+	}
+	return false;
+}
+
 int targets_check(const struct follower_conf *conf, struct console *c)
 {
 	struct linked_item item;
@@ -63,10 +76,15 @@ int targets_check(const struct follower_conf *conf, struct console *c)
 		/* The service has been checked when it was set up, and may not see the targets. */
 		if (getenv(COMMAND_UNIT_VARIABLE))
 			continue;
-		if (peer_settings_shares(item.target))
+		if (peer_settings_shares(item.target) && !leads_to_other_current(conf, item.target))
 			return fault_set(&c->fault, EXIT_USAGE, "usage",
-				"move it out of the shared folders, for example to /etc or "
-				"/var/lib",
+				linked_find_current(item.target)
+					? "if it leads to the link 'current' of another follower, "
+			                  "start that follower first; otherwise move it out of the "
+			                  "shared folders"
+					: "move it out of the shared folders, for example to /etc "
+			                  "or "
+					  "/var/lib",
 				"the target %.200s of --link is in a shared folder, so dht share "
 				"offers it to other machines",
 				item.target);

@@ -6,7 +6,8 @@
 #include "share/follow/follower.h"
 
 /* Refuses a target that --delete would delete, or that dht share would offer to other machines, and
- * warns of a missing one. Returns 0, or the exit status of the console's error. */
+ * warns of a missing one. Another follower's `current` is allowed. Returns 0, or the exit status of
+ * the console's error. */
 int targets_check(const struct follower_conf *conf, struct console *c);
 
 #endif

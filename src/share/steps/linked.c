@@ -70,6 +70,19 @@ int linked_check(const struct linked *l, struct fault *f)
 	return 0;
 }
 
+const char *linked_find_current(const char *rest)
+{
+	const char *found = NULL;
+
+	for (const char *at = strchr(rest, '/'); at; at = strchr(at + 1, '/')) {
+		if (path_is_within(at, "/.."))
+			found = NULL;
+		else if (!found && path_is_within(at, "/current"))
+			found = at;
+	}
+	return found;
+}
+
 int linked_check_start(struct linked_start start, const char *folder, struct fault *f)
 {
 	if (!start.is_once || start.has_links || !start.had_links || start.was_removed)

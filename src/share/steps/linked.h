@@ -34,6 +34,10 @@ struct linked_item {
 
 void linked_get(const struct linked *l, size_t index, struct linked_item *out);
 
+/* Finds the first component "current" in the rest of a target, and returns a slash before it, or
+ * NULL. A component does not count if a ".." follows, which may lead out of it again. */
+const char *linked_find_current(const char *rest);
+
 /* How a follower is started, and what its folder has noted of the follower before it. */
 struct linked_start {
 	bool is_once, has_links;

@@ -7,7 +7,7 @@ import shutil
 
 import lab
 import mounts
-from channels import ChannelsTest, Node, contents, write
+from channels import ChannelsTest, Node, Signer, contents, write
 
 OWN = "cannot link conf/local: the release has that name itself"
 
@@ -162,6 +162,30 @@ class Links(LinksTest):
         self.ends(self.node.follow("--remove").follower)
         for _ in range(2):
             self.ends(self.follow({}, "--once"))
+
+    def test_one_may_lead_to_the_release_of_another_follower(self):
+        other, signer = self.node.shared / "weights", Signer("weights", self.signer.seed)
+
+        def refuses(target, words="is in a shared folder"):
+            self.assertIn(words, self.ends(self.follow({"a": target}, "--once"), 2))
+
+        refuses(other / "current", "start that follower first")
+        self.node.start("follow", signer.channel, other)
+        lab.wait_for((other / "releases/.dht-lock").exists, "it has started")
+        links = {"model": f"{other}/current/", "one": f"{other}//current/sub/one"}
+        self.follow(links)
+        self.publish(self.files(1))
+        for data in (b"first", b"second"):
+            self.origin.publish(*self.WAIT, name="weights", files={"sub/one": data})
+            self.assertEqual((self.node.current / "model/sub/one").read_bytes(), data)
+            self.assertEqual((self.node.current / "one").read_bytes(), data)
+        self.ends(self.follow(links, "--once"))
+        write(self.node.shared / "plain", {"current/secret": b"", "releases/.dht-lock": b""})
+        for target in (other / "secret", other / "releases/secret", other / "current.env",
+                       other / "current/../../secret", (other / "current").resolve(),
+                       self.node.current / "version", self.node.shared / "plain/current/secret"):
+            with self.subTest(target):
+                refuses(target)
 
     def test_bad_values(self):
         (self.folder / "alias").symlink_to(self.node.shared)

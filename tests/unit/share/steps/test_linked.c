@@ -47,6 +47,20 @@ static void only_once_without_links_is_refused_after_a_follower_with_links(void 
 	}
 }
 
+static void current_is_found_in_a_target_that_stays_below_it(void **state)
+{
+	static const char *const cases[][2] = {{"/a/current", "/current"},
+		{"/a/current/b/current/", "/current/b/current/"}, {"/a/../b/current", "/current"},
+		{"/a/current/..b", "/current/..b"}, {"/a/currents", "none"}, {"/a/b", "none"},
+		{"/a/current/b/../../c", "none"}, {"/a/current/..", "none"}};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const char *found = linked_find_current(cases[i][0]);
+		assert_string_equal(found ? found : "none", cases[i][1]);
+	}
+}
+
 static void lengths_have_limits(void **state)
 {
 	char text[PATH_MAX + 1] = "";
@@ -157,6 +171,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(values_are_checked),
 		cmocka_unit_test(only_once_without_links_is_refused_after_a_follower_with_links),
+		cmocka_unit_test(current_is_found_in_a_target_that_stays_below_it),
 		cmocka_unit_test(lengths_have_limits),
 		cmocka_unit_test(a_list_may_have_the_name_or_lack_its_folder),
 		cmocka_unit_test(a_way_back_leads_to_older_files_or_to_some_that_have_worked),
