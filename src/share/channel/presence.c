@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "share/channel/former_names.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "session/sharer.h"
 
 #define ANSWER_MS  2000
@@ -33,17 +34,24 @@ static int receive(int fd, const struct channel *c, struct message *out)
 	return len > 0 && message_read(out, text, (size_t)len, c) ? 1 : -1;
 }
 
+/* Returns whether dht share has answered. */
+static bool exchange(int fd, const struct message *m, struct message *answer)
+{
+	char text[MESSAGE_MAX];
+
+	return send(fd, text, message_write(m, text), MSG_NOSIGNAL) > 0 &&
+	       poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ANSWER_MS) == 1 &&
+	       receive(fd, &m->channel, answer) > 0;
+}
+
 int presence_tell(const char *folder, const struct message *m, struct message *answer)
 {
 	struct folders_top top;
-	char text[MESSAGE_MAX];
 	int fd = sharer_find(folder, &top);
 
 	if (fd < 0 && (fd = sharer_connect(&(struct folders_top){0})) < 0)
 		return -1;
-	if (send(fd, text, message_write(m, text), MSG_NOSIGNAL) > 0 &&
-		poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ANSWER_MS) == 1 &&
-		receive(fd, &m->channel, answer) > 0)
+	if (exchange(fd, m, answer))
 		return fd;
 	close(fd);
 	return -1;
@@ -54,6 +62,33 @@ static void take_answer(struct presence *p, struct message *own, const struct me
 	if (answer->at.port != 0)
 		p->at = answer->at;
 	channel_state_merge(&own->state, &answer->state, &p->at);
+}
+
+static pid_t process_of(int fd)
+{
+	struct ucred peer = {0};
+
+	(void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)});
+	return peer.pid;
+}
+
+/* While the folder's dht share restarts, the follower may connect to another one on this machine.
+ * That one must forget the follower again, or it would report it as stopped. */
+static void leave_stand_in(struct presence *p, const struct message *own)
+{
+	if (p->fd < 0 || own->follower.is_once || clock_ms() < p->look_ms)
+		return;
+	p->look_ms = clock_ms() + CONNECT_MS;
+	int fd = sharer_find(p->folder, &(struct folders_top){0});
+	bool is_stand_in = fd >= 0 && process_of(fd) != process_of(p->fd);
+	fd_close(fd);
+	if (!is_stand_in)
+		return;
+	(void)exchange(p->fd,
+		&(struct message){own->channel, .has_follower = true, .follower.is_gone = true},
+		&(struct message){0});
+	fd_clear(&p->fd);
+	p->connect_ms = 0;
 }
 
 static void talk(struct presence *p, struct message *own)
@@ -173,6 +208,7 @@ uint64_t presence_step(struct presence *p, struct message *own)
 
 	if (is_due)
 		p->told[0] = '\0'; /* the answer has the service's address, which may change */
+	leave_stand_in(p, own);
 	talk(p, own);
 	const struct record *newest = &own->state.record;
 	const struct record done = follower_has(&own->follower, newest) ? *newest : p->done;

@@ -36,6 +36,7 @@ struct presence {
 	size_t pending;     /* announcements */
 	int error;          /* the enum dht_error of the last one */
 	uint64_t connect_ms, announce_ms;
+	uint64_t look_ms; /* when it looks again which dht share has the folder */
 	char told[MESSAGE_MAX];
 };
 

@@ -86,6 +86,22 @@ class NewAddress(Names):
         self.assertIn((original.ip, 8480), self.names())
 
 
+class SecondDhtShare(Names):
+    def test_a_follower_returns_to_its_own(self):
+        """The second one shares the folder above, so the follower finds it in any case."""
+        (node,) = self.followers(1)
+        self.origin.publish(*self.WAIT, files={"a": b"1"})
+        second = Node(self, serves=False)
+        second.shared = node.home
+        second.serve()
+        node.service.end()
+        self.row(second, state="complete")
+        node.serve()
+        self.is_named(node.ip)
+        self.assertEqual([(row["ip"], row["state"]) for row in self.verdict()],
+                         [(node.ip, "complete")])
+
+
 class WithoutDhtShare(Names):
     """On the loopback, the server sees all these followers at one address, as behind NAT."""
 
