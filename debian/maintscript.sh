@@ -93,6 +93,14 @@ forget_archive() {
 	[ -s $archive_state/files ] || remove $archive_state
 }
 
+# Restarts or stops the followers that run: invoke_followers VERB
+invoke_followers() {
+	systemctl list-units --plain --no-legend --state=active,activating,reloading \
+		'dht-follow@*.service' | cut -d ' ' -f 1 |
+		xargs -r -d '\n' /usr/share/dht-share/defer-follower "deb-systemd-invoke $1" |
+		xargs -r -d '\n' deb-systemd-invoke "$1" || true
+}
+
 # start_enabled_instances TEMPLATE@
 start_enabled_instances() {
 	for link in "$units/multi-user.target.wants/$1"*.service; do

@@ -26,7 +26,7 @@ endif
 if SHARE
 systemdsystemunit_DATA += systemd/dht-share.service systemd/dht-follow@.service
 followunit_DATA += systemd/00-sandbox.conf
-dist_sharedata_SCRIPTS = systemd/upgrade-followers
+dist_sharedata_SCRIPTS = systemd/defer-follower systemd/upgrade-followers
 dist_sysusers_DATA += systemd/sysusers.d/dht-share.conf
 endif
 CLEANFILES += $(systemdsystemunit_DATA) $(followunit_DATA)

@@ -369,7 +369,8 @@ do_holds() {
 do_followers() {
 	say "an upgrade of earlier releases' followers, in booted systems"
 	install boot archive && packages || return
-	old_packages 0.5.0 0.6.0 && boot_tests test_follower_upgrade
+	old_packages 0.5.0 0.6.0 "$last_release" &&
+		boot_tests test_follower_upgrade test_own_packages
 }
 
 do_nfs() {

@@ -46,6 +46,7 @@ EXTRA_DIST += \
 	tests/boot/test_local_clients.py \
 	tests/boot/test_manual.py \
 	tests/boot/test_new_key.py \
+	tests/boot/test_own_packages.py \
 	tests/boot/test_package.py \
 	tests/boot/test_podman.py \
 	tests/boot/test_readme.py \
