@@ -14,7 +14,8 @@ LAYERS = 12
 
 
 class ImagesTest(cluster.ClusterTest):
-    without_chart = ("test_4_a_closed_port_delays_little",)
+    without_chart = ("test_3_the_first_retry_gets_an_image_from_a_slow_node_without_the_registry",
+                     "test_4_a_closed_port_delays_little")
 
     def test_1_twelve_layers_take_one_copy(self):
         """The last layers are queued for much longer than a download may stall."""
@@ -50,6 +51,8 @@ class ImagesTest(cluster.ClusterTest):
         self.assertTrue(1 <= copies <= MOST_COPIES, copies)
 
     def test_3_the_first_retry_gets_an_image_from_a_slow_node_without_the_registry(self):
+        self.install("--set", "share.settings.patience=1s")  # as doc/containers.md advises
+        self.await_dht()
         image = self.registry.new_image(8 * MB, 2 * MB, 2 * MB)
         self.run_on(image.name, ["node1"])
         self.await_announced([image.digest, *image.layers], ["node1"])
