@@ -84,6 +84,7 @@ guides = \
 	dht-container=containers \
 	dht-security=security \
 	dht-server-tutorial=server-tutorial \
+	dht-share-applications=applications \
 	dht-share-channels=channels \
 	dht-share-recipes=recipes \
 	dht-share-rollouts=rollouts \
@@ -96,6 +97,7 @@ if SERVER
 nodist_man_MANS += man/guides/dht-server-tutorial.7
 endif
 if SHARE
+nodist_man_MANS += man/guides/dht-share-applications.7
 nodist_man_MANS += man/guides/dht-share-channels.7 man/guides/dht-share-recipes.7 \
 	man/guides/dht-share-rollouts.7 man/guides/dht-tutorial.7
 endif
@@ -111,6 +113,8 @@ man/guides/dht-container.7: doc/containers.md $(from_guide)
 man/guides/dht-security.7: doc/security.md $(from_guide)
 	$(man_guide)
 man/guides/dht-server-tutorial.7: doc/server-tutorial.md $(from_guide)
+	$(man_guide)
+man/guides/dht-share-applications.7: doc/applications.md $(from_guide)
 	$(man_guide)
 man/guides/dht-share-channels.7: doc/channels.md $(from_guide)
 	$(man_guide)

@@ -171,7 +171,7 @@ class Balanced(channel_site.Site):
 
     def put_shown(self, host, start, path):
         """Writes the file of the manual that starts so."""
-        text, = (block.text for block in manual.blocks("doc/channels.md")
+        text, = (block.text for block in manual.blocks("doc/applications.md")
                  if block.section in self.sections and block.text.startswith(start))
         host.system.put(text, path)
 

@@ -45,7 +45,8 @@ class Site(unittest.TestCase):
         cls.first.type("dhtctl", "init", "192.0.2.0/24", "--encrypt", "--share", "/srv/models",
                        seconds=lab.PATIENCE)
         cls.variables = {"token": cls.first.type("dhtctl", "token", "--client").stdout.strip()}
-        cls.commands = manual.commands("doc/channels.md", *cls.sections)
+        cls.commands = [command for guide in ("doc/applications.md", "doc/channels.md")
+                        for command in manual.commands(guide, *cls.sections)]
         cls.typed, cls.releases = set(), {}
 
     def command(self, end):

@@ -17,8 +17,8 @@ PROMPTS = ("# ", "$ ")
 FIRST_STEPS = ("README.md", "doc/install.md", "doc/building.md")
 # The guide to clusters is the first, because it sets up the cluster that the others use.
 GUIDES = tuple(f"doc/{name}.md" for name in (
-    "cluster", "containers", "security", "channels", "recipes", "rollouts", "troubleshooting",
-    "server-tutorial", "tutorial"))
+    "cluster", "containers", "security", "channels", "applications", "recipes", "rollouts",
+    "troubleshooting", "server-tutorial", "tutorial"))
 PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 
 # test_readme.py and test_manual.py type the commands of all sections but these: (document, section)
@@ -43,12 +43,12 @@ OTHER_TESTS = {
     **{("doc/channels.md", section): "tests/boot/test_batches.py"
        for section in ("Batches", "The follower")},
     ("doc/channels.md", "Holding a release"): "tests/boot/test_hold.py",
-    **{("doc/channels.md", section): "tests/system/releases/test_ci_job.py"
-       for section in ("A CI job that does not wait for the fleet", "A CI runner without root",
-                       "A time limit for the command")},
-    ("doc/channels.md", "Deploying an application"): "tests/boot/test_application.py",
+    **{("doc/applications.md", section): "tests/system/releases/test_ci_job.py"
+       for section in ("A CI job that does not wait for the fleet", "A CI runner without root")},
+    ("doc/channels.md", "A time limit for the command"): "tests/system/releases/test_ci_job.py",
+    ("doc/applications.md", "Deploying an application"): "tests/boot/test_application.py",
     ("doc/channels.md", "Moving to another key"): "tests/boot/test_new_key.py",
-    ("doc/channels.md", "Behind a load balancer"): "tests/boot/test_load_balancer.py",
+    ("doc/applications.md", "Behind a load balancer"): "tests/boot/test_load_balancer.py",
     **{("doc/server-tutorial.md", section): "tests/boot/test_server_tutorial.py"
        for section in ("Install", "Change a setting", "Announce and look up", "Three servers",
                        "Kill one", "Freeze one")},

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Debian's DokuWiki runs under php-fpm and nginx on two machines, with linked settings and uploads.
-It types the commands of doc/channels.md.
+It types the commands of doc/applications.md.
 
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
 """
 import contextlib
 import http.client
+import re
 import socket
 import sys
 import threading
@@ -133,9 +134,8 @@ class Application(channel_site.Site):
         self.first.system.put(MIGRATION, f"{SOURCE}/bin/migrate.php")
         self.first.system.put("<?php readfile(__DIR__ . '/version');\n", f"{SOURCE}/version.php")
         self.write(0)
-        self.variables["channel"] = self.first.type("dht", "publish", "wiki", SOURCE).stdout.strip()
+        self.variables["channel"] = re.search(r"wiki@\w{64}", self.type(self.first, "/data"))[0]
         days.at_once(self.set_up_server, self.servers)
-        self.row(self.one, "leave it out with dht publish --exclude")
         self.type(self.first, PUBLISH, " --expect 2")
         for host in self.servers:
             self.assertIn(b'"success":true', self.request(

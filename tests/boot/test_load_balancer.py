@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Rollouts behind haproxy, set up as doc/channels.md shows: whatever goes wrong, no request
+"""Rollouts behind haproxy, set up as doc/applications.md shows: whatever goes wrong, no request
 of a steady client fails (promise 19).
 
 The test paces the turns: nginx does not start on a machine while that has the file HOLD.

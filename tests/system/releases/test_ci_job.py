@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Types the recipes of doc/channels.md: the CI job that waits only until one follower has the
+"""Types the recipes of the manual: the CI job that waits only until one follower has the
 files, which needs jq; the runner without root; and the time limit."""
 import os
 import shlex
@@ -41,7 +41,7 @@ class Job(ChannelsTest):
         (self.tools / name).chmod(0o755)
 
     def start_job(self, limit="10m"):
-        text, = (command.text for command in manual.commands("doc/channels.md", SECTION))
+        text, = (command.text for command in manual.commands("doc/applications.md", SECTION))
         text = text.replace("/srv/models/next", str(self.origin.source)).replace("10m", limit)
         write(self.origin.source, self.files)
         job = self.origin.spawn("sh", "-c", f"exec {text}", env={
@@ -118,7 +118,7 @@ class Recipes(ChannelsTest):
         runner, files = Node(self, serves=False), self.release(2)
         write(runner.home / "build/site", files)
         script = "\n".join(command.text for command in manual.commands(
-            "doc/channels.md", "A CI runner without root"))
+            "doc/applications.md", "A CI runner without root"))
         script = script.replace("192.0.2.0/24", f"{NEAR} --listen {runner.at}")
         self.ends(runner.spawn("sh", "-c", f"{script} --neighbours {NEAR}", env={
             "channel": self.channel, "SIGNING_KEY": self.key.read_text().strip()}))
