@@ -249,6 +249,19 @@ static struct client *find_client(struct channels *all, int fd)
 	return unused;
 }
 
+/* Whether this connection is that of a follower, and another one that stays has the channel too. */
+static bool has_companion(const struct channels *all, const struct held *h, int fd)
+{
+	bool is_follower = false, has_other = false;
+
+	for (const struct client *c = all->clients; c < all->clients + CHANNELS_FOLLOWERS; c++)
+		if (c->channel == h) {
+			is_follower = is_follower || c->fd == fd;
+			has_other = has_other || (c->fd != fd && !c->status.is_once);
+		}
+	return is_follower && has_other;
+}
+
 /* Only a follower's first message sets the machine to follow, so that --remove can come before the
  * follower ends. A second user's follower does not take the first one's right to remove it. */
 static void take_status(
@@ -317,7 +330,8 @@ bool channels_receive(struct channels *all, int fd, const char *text, size_t len
 		take_state(all, h, &m.state);
 		if (has_records && (!m.has_follower || m.follower.is_once))
 			note_user(all, h, uid);
-		if (is_trusted || h->follows)
+		bool leaves_companion = m.follower.is_gone && has_companion(all, h, fd);
+		if ((is_trusted || h->follows) && !leaves_companion)
 			take_status(all, h, c, &m, uid);
 		answer.state = h->own.state;
 		answer.known_s = known_s_of(h);

@@ -101,6 +101,20 @@ class SecondDhtShare(Names):
         self.assertEqual([(row["ip"], row["state"]) for row in self.verdict()],
                          [(node.ip, "complete")])
 
+    def test_the_second_one_keeps_its_own_follower(self):
+        (node,) = self.followers(1)
+        second = Node(self, serves=False)
+        second.shared = node.home
+        second.folder = node.home / "other"
+        self.row(second.serve().follow())
+        self.origin.publish(*self.WAIT, files={"a": b"1"})
+        lock = node.folder / "releases/.dht-lock"
+        for step, named in ((node.service.end, second), (node.serve, node)):
+            step()
+            lab.wait_for(lambda at=named.at: at.encode() in lock.read_bytes(), "it has moved")
+        second.follower.end()
+        self.row(second, "does not run there", sequence=1)
+
 
 class WithoutDhtShare(Names):
     """On the loopback, the server sees all these followers at one address, as behind NAT."""
