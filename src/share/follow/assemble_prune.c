@@ -64,7 +64,7 @@ static void note_assembly_mount(void *assembly, const struct walk_entry *e)
 	assemble_note_mount(&a->mounts, e, a->fault);
 }
 
-/* A folder that cannot be read is no error, because nothing can be changed in it either. */
+/* A folder that cannot be read is no error here. The fetch reports it. */
 int assemble_find_mounts(struct assembly *a)
 {
 	const struct walk walk = {.arg = a, .meets_mount = note_assembly_mount};

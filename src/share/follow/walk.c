@@ -36,6 +36,19 @@ static bool is_skipped(const struct walker *w, const struct dirent *d)
 	return d->d_type == DT_REG && w->walk->skips && w->walk->skips(w->walk->arg, w->path);
 }
 
+/* An automount point is mounted as soon as it is opened. */
+#define MOUNT_ATTRIBUTES (STATX_ATTR_MOUNT_ROOT | STATX_ATTR_AUTOMOUNT)
+
+/* This does not ask the file system, so it also works for a mount whose server has gone. */
+static bool is_mount_point_at(int folder, const char *name)
+{
+	const int flags = AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT |
+	                  AT_STATX_DONT_SYNC;
+	struct statx x;
+
+	return statx(folder, name, flags, 0, &x) == 0 && (x.stx_attributes & MOUNT_ATTRIBUTES);
+}
+
 static void visit_entry(struct walker *w, int folder, const char *name);
 
 static void visit_contents(struct walker *w, const struct walk_entry *e)
@@ -49,7 +62,11 @@ static void visit_contents(struct walker *w, const struct walk_entry *e)
 		fd_close(fd);
 		return;
 	}
-	for (const struct dirent *d; !is_stopped(w) && (d = readdir(dir));) {
+	/* Somebody may have mounted a volume since the folder was examined. */
+	bool is_late_mount = len > 0 && is_mount_point_at(fd, "");
+	if (is_late_mount)
+		note_error(w, EBUSY);
+	for (const struct dirent *d; !is_late_mount && !is_stopped(w) && (d = readdir(dir));) {
 		if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
 			continue;
 		int added = snprintf(w->path + len, room, "%s%s", len ? "/" : "", d->d_name);
@@ -73,8 +90,12 @@ static int examine(const struct walker *w, struct walk_entry *e, bool *is_mount_
 {
 	struct statx x;
 
-	if (statx(e->folder, e->name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, STATX_BASIC_STATS, &x))
-		return fstatat(e->folder, e->name, &e->st, AT_SYMLINK_NOFOLLOW);
+	if (statx(e->folder, e->name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, STATX_BASIC_STATS,
+		    &x)) {
+		*is_mount_point = is_mount_point_at(e->folder, e->name);
+		return *is_mount_point ? 0
+		                       : fstatat(e->folder, e->name, &e->st, AT_SYMLINK_NOFOLLOW);
+	}
 	e->knows_mounts = !w->may_miss_mounts && (x.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT);
 	e->st = (struct stat){.st_dev = makedev(x.stx_dev_major, x.stx_dev_minor),
 		.st_ino = x.stx_ino,
@@ -86,7 +107,7 @@ static int examine(const struct walker *w, struct walk_entry *e, bool *is_mount_
 		.st_blocks = (blkcnt_t)x.stx_blocks,
 		.st_mtim = time_of(x.stx_mtime),
 		.st_ctim = time_of(x.stx_ctime)};
-	*is_mount_point = x.stx_attributes & STATX_ATTR_MOUNT_ROOT;
+	*is_mount_point = x.stx_attributes & MOUNT_ATTRIBUTES;
 	return 0;
 }
 
@@ -100,7 +121,7 @@ static void visit_entry(struct walker *w, int folder, const char *name)
 		note_error(w, errno);
 		return;
 	}
-	w->may_miss_mounts = !e.knows_mounts;
+	w->may_miss_mounts = w->may_miss_mounts || (!e.knows_mounts && !is_mount_point);
 	if (!*w->path) {
 		w->device = e.st.st_dev;
 		is_mount_point = is_mount_point && !walk->enters_mounted_top;

@@ -83,6 +83,18 @@ class Mounts(ChannelsTest):
         self.have([self.node], self.publish())
         self.reads(self.node.follower, "cannot delete")
 
+    def test_a_mount_whose_server_has_gone_is_no_damage(self):
+        if not os.access("/dev/fuse", os.W_OK):
+            self.skipTest("there is no /dev/fuse")
+        self.row(self.node.follow())
+        files = self.publish()
+        place = self.node.current.resolve() / "conf"
+        with open("/dev/fuse", "r+b", 0) as fuse:
+            mounts.mount("none", place, "fuse",
+                         options=f"fd={fuse.fileno()},rootmode=40000,user_id=0,group_id=0")
+        self.addCleanup(mounts.unmount, place)
+        self.repairs(files)
+
     def test_the_command_may_mount_over_published_names(self):
         if not shutil.which("mount"):
             self.skipTest("there is no mount(8)")
