@@ -211,10 +211,21 @@ static bool is_sure_to_stay(void *arg, const char *path)
 	       (!p->is_linked || p->is_linked[entry - p->sums->entries]);
 }
 
+/* Some caches, such as Go's, make their folders read-only. Only root could empty those. */
+static bool open_up(void *arg, const struct walk_entry *e)
+{
+	const struct pruner *p = ((const struct prune_walk *)arg)->pruner;
+
+	if (p->takes_all && e->knows_mounts && (e->st.st_mode & S_IRWXU) != S_IRWXU)
+		(void)!fchmodat(e->folder, e->name, (e->st.st_mode & ALLPERMS) | S_IRWXU,
+			AT_SYMLINK_NOFOLLOW);
+	return true;
+}
+
 int assemble_prune(const struct store *s, const struct store_name *name, struct pruner *p)
 {
 	struct prune_walk w = {p, .releases = s->releases};
-	const struct walk walk = {prune_entry, .arg = &w, .skips = is_sure_to_stay,
+	const struct walk walk = {prune_entry, open_up, .arg = &w, .skips = is_sure_to_stay,
 		.stops = p->stops, .meets_mount = spare_mount};
 	int error = walk_folder(&walk, s->releases, name->text);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include <errno.h>
+#include <linux/capability.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sys/prctl.h>
@@ -57,7 +58,7 @@ static void a_link_goes_with_its_folders_and_what_it_leads_to_stays(void **state
 		"r/a/b/gone>nothing");
 }
 
-/* As before Linux 5.8, or in a container whose filter refuses the call. */
+/* As in a container whose filter refuses the call. */
 static void without_statx_a_whole_deletion_takes_only_the_own_files(void **state)
 {
 	struct sock_filter code[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
@@ -83,6 +84,27 @@ static void without_statx_a_whole_deletion_takes_only_the_own_files(void **state
 	assert_int_equal(status, 0);
 	files_assert_there("r/cache r/var/log", true);
 	files_assert_there("r/link", false);
+}
+
+static void a_whole_deletion_takes_read_only_folders_without_being_root(void **state)
+{
+	struct pruner p = {PRUNE_NONE, &(struct sums){0}, .takes_all = true};
+	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+	struct statx x;
+	int status;
+
+	(void)state;
+	if (statx(AT_FDCWD, ".", 0, 0, &x) != 0 || !(x.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT))
+		SKIP("it needs Linux 5.8");
+	files_make("r/ r/go/ r/go/mod/ r/go/mod/file");
+	assert_int_equal(chmod("r/go/mod", 0555) | chmod("r/go", 0), 0);
+	pid_t child = fork();
+	if (child == 0)
+		_exit(syscall(SYS_capset, &header, (struct __user_cap_data_struct[2]){0}) != 0 ||
+			assemble_prune(&store, &(struct store_name){.text = "r"}, &p) != 0);
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(status, 0);
+	files_assert_there("r", false);
 }
 
 static void a_pipe_is_not_a_listed_folder(void **state)
@@ -171,6 +193,7 @@ UNIT_MAIN()
 		FILES_TEST(a_name_of_another_kind_is_not_the_listed_one),
 		FILES_TEST(a_link_goes_with_its_folders_and_what_it_leads_to_stays),
 		FILES_TEST(without_statx_a_whole_deletion_takes_only_the_own_files),
+		FILES_TEST(a_whole_deletion_takes_read_only_folders_without_being_root),
 		FILES_TEST(a_pipe_is_not_a_listed_folder),
 		FILES_TEST(an_emptied_release_loses_its_folder),
 		FILES_TEST(a_file_that_nfs_has_kept_is_not_left_over),
