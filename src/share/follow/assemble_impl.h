@@ -64,7 +64,7 @@ enum pruning {
 	PRUNE_FINISH, /* all that the list lacks */
 	PRUNE_TRACES, /* what a fetch has added */
 	PRUNE_OWN,    /* that, what the list has, symbolic links, and Python's bytecode */
-	PRUNE_NONE,
+	PRUNE_NONE,   /* only what takes_all adds, for a folder without a list */
 };
 
 struct pruner {
@@ -77,7 +77,7 @@ struct pruner {
 	uint64_t bytes; /* the result, with is_linked: the space of what is not linked */
 	struct links links;
 	int error;
-	char mount[JOB_NAME_MAX]; /* the mount point that has caused the error; or "" */
+	char obstacle[JOB_NAME_MAX]; /* the name that has caused the error; or "" */
 };
 
 /* The caller sets the first fields. Returns 0, or the first errno. */

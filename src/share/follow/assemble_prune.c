@@ -170,6 +170,14 @@ static bool is_to_go(struct prune_walk *w, const struct walk_entry *e)
 	}
 }
 
+static void note_obstacle(struct pruner *p, const struct walk_entry *e, int error)
+{
+	if (p->error != 0)
+		return;
+	p->error = error;
+	snprintf(p->obstacle, sizeof(p->obstacle), "%s", *e->path ? e->path : "its folder");
+}
+
 static void prune_entry(void *arg, const struct walk_entry *e)
 {
 	struct prune_walk *w = arg;
@@ -184,20 +192,17 @@ static void prune_entry(void *arg, const struct walk_entry *e)
 	int error = is_folder ? trash_remove_folder(w->releases, e->folder, e->name)
 	                      : links_remove(&p->links, e->folder, e->name, &e->st);
 	bool is_expected = error == ENOENT || (error == ENOTEMPTY && p->what != PRUNE_FINISH);
-	if (p->error == 0 && !is_expected && !hidden_is_deleted(e->name))
-		p->error = error;
+	if (error != 0 && !is_expected && !hidden_is_deleted(e->name))
+		note_obstacle(p, e, error);
 }
 
-/* A mount point that is to go hides dht's own files, so a later try has to delete those. */
+/* The error keeps the release marked, so that it is deleted after the volume is unmounted. */
 static void spare_mount(void *arg, const struct walk_entry *e)
 {
 	struct prune_walk *w = arg;
-	struct pruner *p = w->pruner;
 
-	if (p->error != 0 || !is_to_go(w, e))
-		return;
-	p->error = EBUSY;
-	snprintf(p->mount, sizeof(p->mount), "%s", *e->path ? e->path : "its folder");
+	if (is_to_go(w, e))
+		note_obstacle(w->pruner, e, EBUSY);
 }
 
 /* Whether the list alone shows that a regular file stays. With is_linked, the other files need a

@@ -219,12 +219,12 @@ static void find_left_over(struct follower *follower)
 	if (count > 0 && (!deletes_whole || follower->steps.has_tried_deletion))
 		snprintf(text, sizeof(text),
 			"files that dht has not written are left over in %zu old release%s "
-			"%.300s/" STORE_RELEASES "/%s",
-			count, count > 1 ? "s, such as" : ",", follower->store.path, names[0].text);
+			"%.300s/" STORE_RELEASES "/%s: remove them yourself%s",
+			count, count > 1 ? "s, such as" : ",", follower->store.path, names[0].text,
+			deletes_whole ? "" : ", or give dht follow the option --delete");
 	free(names);
 	if (*text && strcmp(text, follower->left_over) != 0)
-		console_warn(&follower->session->console, "%s: remove them yourself%s", text,
-			deletes_whole ? "" : ", or give dht follow the option --delete");
+		console_warn(&follower->session->console, "%s", text);
 	strcpy(follower->left_over, text);
 }
 

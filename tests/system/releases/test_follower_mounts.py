@@ -133,7 +133,7 @@ class Mounts(ChannelsTest):
         place = self.node.current.resolve() / "conf"
         mounts.mount(str(self.volume), place, "none", mounts.BIND)
         self.publish()
-        self.row(self.node, f"cannot delete the old release {place.parent}: conf is a mount point",
+        self.row(self.node, f"cannot delete the old release {place.parent}: conf: it is a mount",
                  state="complete")
         self.assertEqual(os.listdir(place.parent), ["conf"])
         self.assertEqual(contents(place), contents(self.volume))
