@@ -97,8 +97,9 @@ static int make_folder(struct assembly *a)
 	unlinkat(releases, store_mark(&a->name, STORE_WHOLE).text, 0);
 	unlinkat(releases, store_mark(&a->name, STORE_LEAVING).text, 0);
 	unlinkat(releases, a->name.text, 0);
+	/* After a crash the mark may be a second name of a marked list, so it is not truncated. */
 	int fd = openat(releases, store_mark(&a->name, STORE_ARRIVING).text,
-		O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
+		O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666);
 	if (fd < 0)
 		return file_fault(a, errno);
 	close(fd);

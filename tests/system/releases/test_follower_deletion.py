@@ -3,6 +3,7 @@
 import errno
 import hashlib
 import itertools
+import os
 import pathlib
 import re
 
@@ -110,6 +111,8 @@ class GivesWay(DeletionTest):
         next(node.folder.glob("releases/1-*/sub/same")).unlink()
         lab.wait_for(lambda: lab.dht("-S", self.server.address, "get", listed).returncode == 5,
                      "the list is withdrawn")
+        # As after a crash between the two renames that make the release whole.
+        os.link(mark.with_suffix(".old"), mark.with_name(f".3-{listed[:12]}.next"))
         node.follow().reaches(3)
         self.have([node], first)
         late = Node(self).follow()
