@@ -531,10 +531,12 @@ static void note_use(struct store *s, struct store_use use)
 {
 	bool has_command = use.is_once ? s->has_command : use.has_command;
 	bool has_changed = s->has_command != has_command || s->has_links != use.has_links;
+	/* Saving would take back --remove, which alone has let this follower start. */
+	bool keeps_removed = use.is_once && !use.has_links;
 
 	s->has_command = has_command;
 	s->has_links = use.has_links;
-	if (has_changed && channel_state_goal(&s->saved)->sequence != 0)
+	if (has_changed && !keeps_removed && channel_state_goal(&s->saved)->sequence != 0)
 		(void)write_state(s, &s->saved);
 }
 

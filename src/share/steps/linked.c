@@ -88,7 +88,7 @@ int linked_check_start(struct linked_start start, const char *folder, struct fau
 	if (!start.is_once || start.has_links || !start.had_links || start.was_removed)
 		return 0;
 	return fault_set(f, EXIT_USAGE, "usage",
-		"repeat its --link options; to do without them, first run 'dht follow CHANNEL "
+		"repeat all its --link options; to do without them, first run 'dht follow CHANNEL "
 		"FOLDER --remove'",
 		"nothing is changed, because the last follower of %.300s had --link", folder);
 }

@@ -143,7 +143,7 @@ class Links(LinksTest):
 
     def test_once_refuses_to_leave_out_the_links_of_the_last_follower(self):
         def refuses():
-            self.assertIn("repeat its --link", self.ends(self.follow({}, "--once"), 2))
+            self.assertIn("repeat all its --link", self.ends(self.follow({}, "--once"), 2))
 
         self.follow()
         self.publish(self.files(1))
@@ -160,6 +160,9 @@ class Links(LinksTest):
         self.ends(self.follow(None, "--once"))
         refuses()
         self.ends(self.node.follow("--remove").follower)
+        self.ends(self.follow({}, "--once"))
+        self.assertTrue((self.node.folder / "releases/.removed").exists())
+        self.origin.publish(files=self.files(4))
         for _ in range(2):
             self.ends(self.follow({}, "--once"))
 
