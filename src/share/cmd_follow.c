@@ -77,15 +77,21 @@ struct words {
 	bool is_cut; /* memory was lacking */
 };
 
-/* Adds --NAME=FOLDERVALUE, unless the value is NULL. Without a folder, it adds a flag. */
 static void add_text(struct words *w, const char *name, const char *folder, const char *value)
 {
-	if (value && asprintf(&w->items[w->count], "--%s%s%s%s", name, folder ? "=" : "",
-			     folder ? folder : "", value) > 0)
+	if (value && asprintf(&w->items[w->count], "--%s=%s%s", name, folder, value) > 0)
 		w->count++;
 	else if (value)
 		w->is_cut = true;
 	w->items[w->count] = NULL;
+}
+
+static void add_flag(struct words *w, const char *flag)
+{
+	if ((w->items[w->count] = strdup(flag)))
+		w->items[++w->count] = NULL;
+	else
+		w->is_cut = true;
 }
 
 static void add_number(struct words *w, const char *name, uint32_t value, const char *unit)
@@ -121,7 +127,8 @@ static void add_options(struct words *w, const struct flags *flags, const struct
 	for (size_t i = 0; i < given->neighbours.count; i++)
 		add_text(w, "neighbours", "", given->neighbours.items[i]);
 	add_number(w, "keep", given->keep, "");
-	add_text(w, "delete", NULL, given->deletes ? "" : NULL);
+	if (given->deletes)
+		add_flag(w, "--delete");
 	add_text(w, "min-free", "", given->min_free);
 	for (size_t i = 0; i < given->links.count; i++)
 		add_text(w, "link", "", given->links.items[i]);

@@ -23,9 +23,12 @@ static uint64_t sooner(uint64_t a, uint64_t b)
 static int open_store(struct follower *follower)
 {
 	const struct follower_conf *conf = follower->conf;
-	int status = store_open(&follower->store, conf->folder, &conf->channel,
-		(struct store_use){conf->command != NULL, conf->is_once, conf->is_managed,
-			conf->linked.count > 0, conf->deletes_whole},
+	const struct store_use use = {.has_command = conf->command != NULL,
+		.is_once = conf->is_once,
+		.takes_over = conf->is_managed,
+		.has_links = conf->linked.count > 0,
+		.deletes_whole = conf->deletes_whole};
+	int status = store_open(&follower->store, conf->folder, &conf->channel, use,
 		&follower->session->console.fault);
 
 	channel_state_merge(&follower->own.state, &follower->store.saved,

@@ -11,6 +11,10 @@
 #include "share/peer_settings.h"
 #include "sys/path.h"
 
+#define MOVE_OUT                                                                                   \
+	"move it out of the shared folders, for example to /etc or /var/lib; for another "         \
+	"channel's files, start that follower first, and name its link 'current'"
+
 #define RESOLVED_MAX (2 * PATH_MAX + 16)
 
 /* As realpath(), but the end of the path need not exist. */
@@ -77,14 +81,7 @@ int targets_check(const struct follower_conf *conf, struct console *c)
 		if (getenv(COMMAND_UNIT_VARIABLE))
 			continue;
 		if (peer_settings_shares(item.target) && !leads_to_other_current(conf, item.target))
-			return fault_set(&c->fault, EXIT_USAGE, "usage",
-				linked_find_current(item.target)
-					? "if it leads to the link 'current' of another follower, "
-			                  "start that follower first; otherwise move it out of the "
-			                  "shared folders"
-					: "move it out of the shared folders, for example to /etc "
-			                  "or "
-					  "/var/lib",
+			return fault_set(&c->fault, EXIT_USAGE, "usage", MOVE_OUT,
 				"the target %.200s of --link is in a shared folder, so dht share "
 				"offers it to other machines",
 				item.target);

@@ -109,8 +109,8 @@ enum steps_action steps_choose_target(const struct steps_call *at)
 	return action;
 }
 
-/* A try for a release that nobody has may wait for ten minutes. No machine gets a turn meanwhile.
- */
+/* Stops a stalled download in favour of the staged release. The stalled one might wait for ten
+ * minutes, and no machine would get a turn meanwhile. */
 enum steps_action steps_decide_stall(const struct steps_call *at)
 {
 	struct steps *s = at->steps;
