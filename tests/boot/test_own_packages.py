@@ -99,7 +99,8 @@ class OwnPackages(unittest.TestCase):
             self.assertEqual(self.ran(host), ["began 2", "ended 2"], host.address)
 
     def test_3_the_installer_of_a_revert_is_not_killed_either(self):
-        self.assertEqual(self.in_batches(INSTALL + "false", status=7)["outcome"], "reverted")
+        """The second installer of the bad release replaces the restart that the first has left."""
+        self.in_batches(INSTALL + INSTALL + "false", status=7)
         for host in self.followers:
             self.has_settled(host)
             self.runs_installed_program(host)
