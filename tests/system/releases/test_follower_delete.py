@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dht follow --delete deletes old releases with all that is in them, and nothing else."""
+import contextlib
 import itertools
 import os
 import shutil
+import unittest
 
 import faulty
 import lab
@@ -88,10 +90,19 @@ class Delete(ChannelsTest):
         lab.wait_for(lambda: 2 not in node.releases(), "the aborted release has gone")
 
     def test_a_death_before_any_unlink_harms_nothing_and_the_next_start_goes_on(self):
+        can_mount = False
+        with contextlib.suppress(unittest.SkipTest):
+            mounts.own_mounts()
+            can_mount = True
         node, options = Node(self), ("--once", "--link", f"uploads={self.own}/uploads")
         self.publish()
         self.ends(node.follow(*options).follower)
         (node.folder / "releases/notes").write_text("mine")
+        volume = node.folder / "releases/998-000000000000/volume"
+        volume.mkdir(parents=True)
+        if can_mount:
+            mounts.mount(str(self.own), volume, "none", mounts.BIND)
+            self.addCleanup(mounts.unmount, volume)
         for number in itertools.count(1):
             self.litter(node.current)
             write(node.folder / "releases/999-000000000000", {"left/over": b"over"})
@@ -106,7 +117,7 @@ class Delete(ChannelsTest):
                 process.communicate()
             self.assertEqual(contents(self.own), self.outside)
             self.ends(node.follow(*options, "--keep", 1, "--delete").follower)
-            self.assertEqual(node.releases(), [node.sequence()], number)
+            self.assertEqual(node.releases(), [node.sequence()] + [998] * can_mount, number)
             self.have([node], files)
         self.assertGreater(number, 15)
         self.assertEqual((node.folder / "releases/notes").read_text(), "mine")
