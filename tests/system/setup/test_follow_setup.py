@@ -124,6 +124,10 @@ class Followers(joining.Fleet):
         said = own.type(*service, "--link=n1=/usr", "--neighbours=192.0.2.0/24").stderr
         self.assertEqual(said.count("no longer has --link="), 255)
         self.assertIn("no longer has --link=n10=/etc", said)
+        for _ in range(2):
+            self.assertNotIn("has --delete", own.type(*service, "--delete").stderr)
+        self.assertIn('"--delete"', own.path(DROP_IN).read_text())
+        self.assertIn("no longer has --delete", own.type(*service).stderr)
         own.type("systemctl", "stop", "dht-share")
         self.assertIn("is in a shared folder",
                       own.type(*service, f"--link=a={FOLDER}/shared/a", status=2).stderr)
