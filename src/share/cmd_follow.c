@@ -15,7 +15,7 @@
 #include "share/follow/command.h"
 #include "share/follow/follower.h"
 #include "share/follow/store.h"
-#include "share/follow/targets.h"
+#include "share/link_targets.h"
 #include "share/channel/presence.h"
 #include "share/peer_settings.h"
 #include "sys/replace.h"
@@ -385,7 +385,7 @@ static int follow(
 			"warning: --min-free %s has no unit, so it means bytes: give a size such "
 			"as 20G, or a percentage such as 17%%",
 			given->min_free);
-	if (targets_check(conf, &s->console) != 0)
+	if (link_targets_check(conf, &s->console) != 0)
 		return s->console.fault.status;
 	tell_if_withheld(&s->console, conf->folder, given->service);
 	if (given->service)

@@ -125,10 +125,10 @@ libshare_a_SOURCES = \
 	src/share/follow/links.c src/share/follow/links.h \
 	src/share/follow/modes.c src/share/follow/modes.h \
 	src/share/follow/store.c src/share/follow/store.h \
-	src/share/follow/targets.c src/share/follow/targets.h \
 	src/share/follow/walk.c src/share/follow/walk.h \
 	src/share/peer_settings.c src/share/peer_settings.h \
 	src/share/known.c src/share/known.h \
+	src/share/link_targets.c src/share/link_targets.h \
 	src/share/line/agent_protocol.h \
 	src/share/line/bulk.c src/share/line/bulk.h \
 	src/share/line/client.c src/share/line/client.h \

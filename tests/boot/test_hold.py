@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Behind haproxy: a release is held and finished from another machine, and a rollback gets through
 on a bad day. A fix or a night comes between a hold and its continuation (promises 18 and 19). All
-also with followers of the last release. It types the commands of the manual.
+also with followers of the last release. It types the commands of doc/channels.md.
 
 DHT_DEBS is the folder of this build's .deb files, and DHT_OLD_DEBS that of the last release's. The
 tests tell one story, in the order of their names.

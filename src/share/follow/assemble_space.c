@@ -209,10 +209,9 @@ static int delete_release(const struct store *s, const struct store_name *name,
 		error = errno;
 	if (error != 0 && error != ECANCELED)
 		fault_set(fault_because(f, error), fault_file_status(error), "file", NULL,
-			"cannot delete the old release %.200s/" STORE_RELEASES
-			"/%s: %s%s%s; the follower tries again after the next release, or after a "
-		        "restart",
-			s->path, name->text, p.obstacle, p.obstacle[0] ? ": " : "",
+			"cannot delete the old release %.200s/%s/%s: %s%s%s; the follower tries "
+			"again after the next release, or after a restart",
+			s->path, STORE_RELEASES, name->text, p.obstacle, p.obstacle[0] ? ": " : "",
 			p.error == EBUSY ? "it is a mount point" : strerror(error));
 	return error;
 }

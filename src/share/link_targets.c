@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/follow/targets.h"
+#include "share/link_targets.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -65,7 +65,7 @@ static bool leads_to_other_current(const struct follower_conf *conf, const char 
 	return false;
 }
 
-int targets_check(const struct follower_conf *conf, struct console *c)
+int link_targets_check(const struct follower_conf *conf, struct console *c)
 {
 	struct linked_item item;
 
