@@ -517,7 +517,7 @@ struct hasher *hasher_new(const struct hasher_conf *conf)
 	h->conf = *conf;
 	h->memory = own_memory();
 	h->wanted = conf->threads ? MIN(conf->threads, THREADS_MAX)
-	                          : own_cpus_in("", MIN(hasher_cpus(), BACKGROUND_MAX));
+	                          : MIN(hasher_cpus(), BACKGROUND_MAX);
 	pthread_mutex_init(&h->lock, NULL);
 	pthread_cond_init(&h->woken, NULL);
 	err = start_threads(h, h->wanted);
@@ -532,7 +532,9 @@ unsigned hasher_cpus(void)
 {
 	cpu_set_t cpus;
 
-	return sched_getaffinity(0, sizeof(cpus), &cpus) == 0 ? (unsigned)CPU_COUNT(&cpus) : 1;
+	if (sched_getaffinity(0, sizeof(cpus), &cpus) != 0)
+		return 1;
+	return own_cpus_in("", (unsigned)CPU_COUNT(&cpus));
 }
 
 void hasher_wake(struct hasher *h)

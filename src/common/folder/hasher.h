@@ -81,7 +81,7 @@ struct hasher_conf {
 	 * the regular file job->path is opened beneath job->folder. */
 	int (*open_file)(const struct hash_job *job, struct stat *st);
 	void *arg;          /* any of the threads may call the callbacks */
-	unsigned threads;   /* 0: up to four, within cpu.max, and at low priority */
+	unsigned threads;   /* 0: up to four of hasher_cpus(), at low priority */
 	const char *tables; /* where to keep the tables of large files (piece_store.h); or NULL */
 	/* Files that are being written are hashed too. The owner waits for all files together, so a
 	 * large file may share the lanes with a small one. */
@@ -96,7 +96,8 @@ struct hasher *hasher_new(const struct hasher_conf *conf);
 /* Hashes files in the caller's thread until next() has no more. */
 void hasher_run_here(const struct hasher_conf *conf);
 
-/* The number of CPUs that this process may use. More threads than that do not hash faster. */
+/* The number of CPUs that this process may use, by its affinity and by cpu.max. More threads than
+ * that do not hash faster. */
 unsigned hasher_cpus(void);
 
 /* Wakes the threads. Call it when next() has new files. */

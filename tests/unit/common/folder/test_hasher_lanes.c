@@ -553,6 +553,15 @@ static void a_service_has_up_to_four_threads_at_low_priority(void **state)
 	}
 }
 
+static void a_cpu_quota_limits_the_cpus_of_all_callers(void **state)
+{
+	(void)state;
+	bed = (struct bed){.cpus = 64, .quota = 6};
+	assert_int_equal(hasher_cpus(), 6);
+	bed = (struct bed){.cpus = 3, .quota = 6};
+	assert_int_equal(hasher_cpus(), 3);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -578,6 +587,7 @@ UNIT_MAIN()
 		cmocka_unit_test_setup(two_threads_share_the_files_evenly, begin),
 		cmocka_unit_test_setup(a_thread_that_has_finished_takes_over_a_file, begin),
 		cmocka_unit_test(a_service_has_up_to_four_threads_at_low_priority),
+		cmocka_unit_test(a_cpu_quota_limits_the_cpus_of_all_callers),
 	};
 
 	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);
