@@ -88,6 +88,7 @@ static void mark_all(struct folders *f)
 	tree_each(&f->tree, mark_folder, f);
 	tree_each(&f->tree, mark_file, f);
 	f->counts.hung_mounts = f->hang_count;
+	hasher_set_hung_mounts(f->hasher, (unsigned)f->hang_count);
 }
 
 static void tell_hang(struct folders *f, const struct hang *h, bool is_over)
@@ -113,7 +114,6 @@ void hang_check(struct folders *f, uint64_t now_ms)
 		*h = f->hangs[--f->hang_count];
 		f->slow_until_ms = now_ms + SLOW_FOR_MS;
 		mark_all(f);
-		hasher_wake(f->hasher);
 		f->has_missed = true;
 		scan_all(f);
 	}
@@ -141,8 +141,6 @@ static bool give_up(struct folders *f, const struct entry *folder, const struct 
 		strcpy(h->path, r->where.path);
 	mark_all(f);
 	tell_hang(f, h, false);
-	/* The hasher's threads may be stuck there, too. */
-	hasher_add_thread(f->hasher, (unsigned)f->hang_count);
 	return true;
 }
 

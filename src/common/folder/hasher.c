@@ -60,6 +60,7 @@ struct worker {
 	struct sha256_lanes lanes;
 	uint8_t *spare[SHA256_LANES_MAX]; /* the buffers from lanes.busy on are free */
 	size_t counted;                   /* its part of hasher.in_lanes */
+	unsigned number;                  /* of its thread, from 0 on */
 };
 
 struct hasher {
@@ -77,6 +78,8 @@ struct hasher {
 	atomic_uint_fast64_t bytes; /* read so far from the files that are being hashed */
 	uint64_t memory;            /* that this process may use */
 	unsigned wanted, count;     /* threads; more are started to make up for stuck ones */
+	unsigned spares;            /* how many threads beyond `wanted` may work at the moment */
+	unsigned numbered;          /* the threads that have taken their number */
 	pthread_t threads[THREADS_MAX];
 };
 
@@ -303,11 +306,17 @@ static struct reading **find_stale_table(struct hasher *h)
 	return NULL;
 }
 
-/* The caller has the lock. */
-static void wake_one(struct hasher *h)
+/* The caller has the lock. Waking only one thread might wake a spare thread that has to rest. */
+static void wake_all(struct hasher *h)
 {
 	h->wakes++;
-	pthread_cond_signal(&h->woken);
+	pthread_cond_broadcast(&h->woken);
+}
+
+/* A spare thread works only while a mount hangs. Otherwise the next hang could block it too. */
+static bool has_to_rest(struct hasher *h, const struct worker *w)
+{
+	return w->number >= h->wanted + h->spares && !atomic_load(&h->stopping);
 }
 
 /* Whether a thread has more files than the average thread. It then leaves further files to the
@@ -364,7 +373,7 @@ static bool choose(
 	size_t others = atomic_load(&h->in_lanes) - w->counted;
 	if (h->reads % TURN_READS == 0)
 		best = find_stale_table(h); /* it ends after one more block */
-	if (!best && !has_fair_share(h, w->lanes.busy, others)) {
+	if (!best && !has_to_rest(h, w) && !has_fair_share(h, w->lanes.busy, others)) {
 		best = make_query(h, w, &query);
 		has_job = !atomic_load(&h->stopping) && h->conf.next(h->conf.arg, &query, job);
 	}
@@ -372,7 +381,7 @@ static bool choose(
 	if (*current)
 		*best = (*best)->next;
 	if (last && last != *current)
-		wake_one(h);
+		wake_all(h);
 	bool has_file = has_job || *current;
 	h->reads += has_file;
 	w->counted = w->lanes.busy + has_file;
@@ -407,7 +416,7 @@ static void pause_all(struct hasher *h, struct worker *w)
 			continue;
 		pthread_mutex_lock(&h->lock);
 		add_paused(&h->paused[r->result.age], r);
-		wake_one(h);
+		wake_all(h);
 		pthread_mutex_unlock(&h->lock);
 	}
 }
@@ -433,16 +442,16 @@ static size_t usable_lanes(const struct hasher *h)
 	struct rlimit limit = {.rlim_cur = RLIM_INFINITY};
 
 	(void)getrlimit(RLIMIT_NOFILE, &limit);
-	return (size_t)MIN(sha256_lanes_count(), MAX(limit.rlim_cur / 4 / MAX(h->wanted, 1), 1));
+	return (size_t)MIN(sha256_lanes_count(), MAX(limit.rlim_cur / 4 / h->wanted, 1));
 }
 
 /* The buffers of all lanes would overflow a small stack. The first is there all the same, so that
  * hashing goes on when the heap is full. */
-static void hash_all(struct hasher *h)
+static void hash_all(struct hasher *h, unsigned number)
 {
 	_Alignas(CACHE_LINE) uint8_t first[READ_LEN];
 	uint8_t *others = aligned_alloc(CACHE_LINE, (SHA256_LANES_MAX - 1) * sizeof(first));
-	struct worker w = {.spare = {first}};
+	struct worker w = {.spare = {first}, .number = number};
 	struct reading *r = NULL;
 	size_t lanes = others ? usable_lanes(h) : 1;
 
@@ -464,8 +473,10 @@ static void hash_all(struct hasher *h)
 
 void hasher_run_here(const struct hasher_conf *conf)
 {
-	hash_all(&(struct hasher){
-		.conf = *conf, .lock = PTHREAD_MUTEX_INITIALIZER, .memory = own_memory()});
+	struct hasher h = {.conf = *conf, .memory = own_memory(), .wanted = 1};
+
+	pthread_mutex_init(&h.lock, NULL);
+	hash_all(&h, 0);
 }
 
 static void *work(void *hasher)
@@ -476,10 +487,11 @@ static void *work(void *hasher)
 	if (h->conf.threads == 0)
 		thread_lower_priority();
 	pthread_mutex_lock(&h->lock);
+	unsigned number = h->numbered++;
 	while (!atomic_load(&h->stopping)) {
 		unsigned wakes = h->wakes;
 		pthread_mutex_unlock(&h->lock);
-		hash_all(h);
+		hash_all(h, number);
 		pthread_mutex_lock(&h->lock);
 		while (wakes == h->wakes && !atomic_load(&h->stopping))
 			pthread_cond_wait(&h->woken, &h->lock);
@@ -540,8 +552,7 @@ unsigned hasher_cpus(void)
 void hasher_wake(struct hasher *h)
 {
 	pthread_mutex_lock(&h->lock);
-	h->wakes++;
-	pthread_cond_broadcast(&h->woken);
+	wake_all(h);
 	pthread_mutex_unlock(&h->lock);
 }
 
@@ -550,13 +561,16 @@ uint64_t hasher_bytes(const struct hasher *h)
 	return atomic_load(&h->bytes);
 }
 
-void hasher_add_thread(struct hasher *h, unsigned stuck)
+void hasher_set_hung_mounts(struct hasher *h, unsigned count)
 {
-	unsigned wanted = h->wanted + stuck;
+	unsigned wanted = h->wanted + count;
 
 	if (h->count < wanted && wanted <= THREADS_MAX)
 		(void)start_threads(h, wanted);
-	hasher_wake(h); /* for the files that a stuck thread has paused */
+	pthread_mutex_lock(&h->lock);
+	h->spares = count;
+	wake_all(h);
+	pthread_mutex_unlock(&h->lock);
 }
 
 /* Stops the threads and frees h. deadline is by CLOCK_REALTIME, or NULL for none. Returns false if

@@ -110,9 +110,9 @@ void hasher_recheck(struct hasher *h, const void *file);
 /* Returns the bytes read so far from the files that are being hashed. */
 uint64_t hasher_bytes(const struct hasher *h);
 
-/* Starts more threads if needed, to make up for `stuck` threads that may be blocked on hung
- * mounts. */
-void hasher_add_thread(struct hasher *h, unsigned stuck);
+/* Call it when a mount begins or ceases to hang. Threads may be blocked there, so one spare thread
+ * works for each hung mount. */
+void hasher_set_hung_mounts(struct hasher *h, unsigned count);
 
 /* Stops the threads, also in the middle of a file, and frees h. Returns false if a thread is stuck
  * in a system call and was abandoned. That thread may still call back, so the owner must not free

@@ -187,26 +187,39 @@ static void it_may_hang_from_the_start(void **state)
 	rig_end(&r);
 }
 
-static void a_stuck_hasher_is_replaced(void **state)
+static void hash_a_local_file_during_a_hang(struct rig *r)
+{
+	static const char *const names[] = {"d/nas/c", "d/nas/d", "d/new"};
+
+	atomic_store(&reads_hang, true);
+	scratch_write(names[0], "stuck", 0600);
+	scratch_write(names[1], "waits", 0600);
+	while (atomic_load(&stuck) == 0)
+		rig_process(r);
+	hang();
+	r->folders->slow_until_ms = 0; /* or the timeout would be two minutes after a hang */
+	scratch_write(names[2], "new", 0600);
+	rig_skip(2000);
+	rig_wait(r, "new", true);
+	answer_again();
+	rig_skip(2000);
+	rig_wait(r, "stuck", true);
+	rig_wait(r, "waits", true);
+	for (size_t i = 0; i < COUNT(names); i++)
+		assert_int_equal(unlink(scratch_path(names[i])), 0);
+	rig_wait(r, "new", false);
+}
+
+static void a_stuck_hasher_is_replaced_at_each_hang(void **state)
 {
 	struct rig r;
 
 	(void)state;
 	rig_begin(&r, scratch_path("d"), NULL);
 	rig_complete(&r);
-	atomic_store(&reads_hang, true);
-	scratch_write("d/nas/c", "stuck", 0600);
-	while (atomic_load(&stuck) == 0)
-		rig_process(&r);
-	hang();
-	scratch_write("d/new", "new", 0600);
-	rig_skip(2000);
-	rig_wait(&r, "new", true);
-	answer_again();
-	rig_skip(2000);
-	rig_wait(&r, "stuck", true);
+	for (int i = 0; i < 3; i++)
+		hash_a_local_file_during_a_hang(&r);
 	rig_end(&r);
-	assert_int_equal(unlink(scratch_path("d/new")) | unlink(scratch_path("d/nas/c")), 0);
 }
 
 /* The clock stands still, so only the signal can end the wait. */
@@ -236,7 +249,7 @@ UNIT_MAIN()
 		cmocka_unit_test(stalls_do_not_put_off_the_next_scan_for_long),
 		cmocka_unit_test(the_rest_goes_on_while_a_mount_hangs),
 		cmocka_unit_test(it_may_hang_from_the_start),
-		cmocka_unit_test(a_stuck_hasher_is_replaced),
+		cmocka_unit_test(a_stuck_hasher_is_replaced_at_each_hang),
 		cmocka_unit_test(a_signal_ends_the_wait),
 	};
 

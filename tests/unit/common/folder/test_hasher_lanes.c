@@ -34,7 +34,8 @@ struct file {
 	uint64_t held_for;  /* it is not given before the hasher has read so many bytes */
 	enum mishap mishap; /* happens when half of it is read */
 	int fd;
-	bool is_given;
+	atomic_bool is_given;
+	atomic_bool is_blocked;         /* opening it does not return meanwhile */
 	uint64_t at, advised;           /* how far it was read, and asked for in advance */
 	uint64_t first_read, last_read; /* bed.read at those times */
 	uint64_t ended;                 /* bed.read when its result came */
@@ -189,6 +190,8 @@ static int open_file(const struct hash_job *job, struct stat *st)
 	int fd = beneath_open_file(folder, f->name, st);
 
 	close(folder);
+	while (f->is_blocked)
+		usleep(1000);
 	if (f->is_remote || f->disk != 0) /* even this call may hang */
 		assert_true(!bed.lanes || bed.lanes->busy == 0);
 	if (fd >= 0 && bed.threads == 0)
@@ -539,6 +542,26 @@ static void a_thread_that_has_finished_takes_over_a_file(void **state)
 	hasher_join(h);
 }
 
+/* The one thread is blocked while it opens the first file. */
+static void a_spare_thread_works_only_while_a_mount_hangs(void **state)
+{
+	struct file *blocked = add_file(0, NULL), *other = add_file(ENDLESS, NULL);
+	struct hasher_conf conf = plain;
+
+	(void)state;
+	conf.threads = bed.threads = 1;
+	blocked->is_blocked = true;
+	assert_int_equal(unlink(scratch_path(blocked->name)), 0);
+	struct hasher *h = hasher_new(&conf);
+	WAIT_UNTIL(blocked->is_given);
+	hasher_set_hung_mounts(h, 1);
+	WAIT_UNTIL(other->is_given && bed.seen == 1);
+	hasher_set_hung_mounts(h, 0);
+	blocked->is_blocked = false;
+	WAIT_UNTIL(bed.seen == 2);
+	hasher_join(h);
+}
+
 static void a_service_has_up_to_four_threads_at_low_priority(void **state)
 {
 	static const struct {
@@ -586,6 +609,7 @@ UNIT_MAIN()
 		cmocka_unit_test_setup(a_small_stack_is_enough, begin),
 		cmocka_unit_test_setup(two_threads_share_the_files_evenly, begin),
 		cmocka_unit_test_setup(a_thread_that_has_finished_takes_over_a_file, begin),
+		cmocka_unit_test_setup(a_spare_thread_works_only_while_a_mount_hangs, begin),
 		cmocka_unit_test(a_service_has_up_to_four_threads_at_low_priority),
 		cmocka_unit_test(a_cpu_quota_limits_the_cpus_of_all_callers),
 	};
