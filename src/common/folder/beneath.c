@@ -136,6 +136,11 @@ static bool is_remote(int fd)
 	return is_on(fd, remote, sizeof(remote) / sizeof(remote[0]));
 }
 
+bool beneath_is_fuse(int fd)
+{
+	return is_on(fd, &(const unsigned long){FUSE_SUPER_MAGIC}, 1);
+}
+
 enum beneath_writers beneath_writers(int fd)
 {
 	/* The kernel grants a read lease only if nobody has the file open for writing. If somebody

@@ -122,4 +122,7 @@ enum beneath_kind {
 /* Returns the kind of file system that the open folder is on. */
 enum beneath_kind beneath_kind(int fd);
 
+/* Whether the open file is on a FUSE mount. */
+bool beneath_is_fuse(int fd);
+
 #endif

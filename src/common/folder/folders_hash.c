@@ -38,15 +38,35 @@ static const struct entry *first_file(const struct folders *f, const uint8_t sha
 	return f->contents.items[contents_find(&f->contents, sha256)].files;
 }
 
+static unsigned add_mount(struct folders *f, uint32_t id)
+{
+	for (size_t age = 0; age <= HASHER_AGES; age++)
+		for (size_t i = 0; i < SIZE_CLASSES; i++)
+			link_init(&f->waiting[f->mount_count][age][i]);
+	f->mount_ids[f->mount_count] = id;
+	return f->mount_count++;
+}
+
+/* Returns hash_job.mount for a file, which may be NULL. When all numbers are in use, further mounts
+ * share the last one. The caller has the lock. */
+static unsigned mount_of(struct folders *f, const struct entry *e)
+{
+	if (!e || e->parent->kind != BENEATH_REMOTE || f->once)
+		return 0;
+	uint32_t id = e->parent->volume.id[0];
+	for (unsigned i = 1; i < f->mount_count; i++)
+		if (f->mount_ids[i] == id || i == HASHER_MOUNTS - 1)
+			return i;
+	return add_mount(f, id);
+}
+
 void hash_init(struct folders *f)
 {
 	struct timespec now;
 
 	clock_gettime(CLOCK_REALTIME_COARSE, &now);
 	f->start_us = clock_us_of(now);
-	for (size_t age = 0; age <= HASHER_AGES; age++)
-		for (size_t i = 0; i < SIZE_CLASSES; i++)
-			link_init(&f->waiting[age][i]);
+	add_mount(f, 0);
 }
 
 /* The ctime counts, because tar and rsync give new files an old mtime. A ctime far in the future
@@ -68,7 +88,7 @@ enum age hash_age(const struct folders *f, const struct entry *e, const struct s
 void hash_soon(struct folders *f, struct entry *e)
 {
 	e->held = e->is_delayed = true;
-	link_append(&f->waiting[e->age][bits(e->size)], &e->delay);
+	link_append(&f->waiting[mount_of(f, e)][e->age][bits(e->size)], &e->delay);
 	f->more = true;
 }
 
@@ -76,7 +96,8 @@ static void queue_table(struct folders *f, struct missing_table *table)
 {
 	pthread_mutex_lock(&f->lock);
 	f->missing_tables++;
-	link_append(&f->waiting[HASHER_FOR_TABLE][bits(table->size)], &table->link);
+	unsigned mount = mount_of(f, first_file(f, table->sha256));
+	link_append(&f->waiting[mount][HASHER_FOR_TABLE][bits(table->size)], &table->link);
 	pthread_mutex_unlock(&f->lock);
 }
 
@@ -104,16 +125,20 @@ void hash_wake(struct folders *f)
 	(void)eventfd_write(f->wake_fd, 1);
 }
 
-/* Takes the last item out of the first queue that has files of fewer than `below` bytes. Returns
- * NULL if there is none. */
-static struct link *take(struct link queues[static SIZE_CLASSES], uint64_t below)
+/* Takes the last item out of the first queue of job->age that matches the query, and sets
+ * job->mount. Returns NULL if there is none. */
+static struct link *take(struct folders *f, const struct hash_query *query, struct hash_job *job)
 {
+	uint64_t below = query->below[job->age];
 	unsigned end = below == UINT64_MAX ? SIZE_CLASSES : bits(below);
 
 	for (unsigned i = 0; i < end; i++)
-		if (!link_alone(&queues[i])) {
-			struct link *last = queues[i].prev;
+		for (unsigned mount = 0; mount < f->mount_count; mount++) {
+			struct link *last = f->waiting[mount][job->age][i].prev;
+			if (query->is_taken[mount] || link_alone(last))
+				continue;
 			link_remove(last);
+			job->mount = mount;
 			return last;
 		}
 	return NULL;
@@ -121,9 +146,10 @@ static struct link *take(struct link queues[static SIZE_CLASSES], uint64_t below
 
 /* Takes a file of job->age out of its queue, and sets job->file. Returns the entry to be read, or
  * NULL. */
-static const struct entry *take_file(struct folders *f, uint64_t below, struct hash_job *job)
+static const struct entry *take_file(
+	struct folders *f, const struct hash_query *query, struct hash_job *job)
 {
-	for (struct link *l; (l = take(f->waiting[job->age], below));) {
+	for (struct link *l; (l = take(f, query, job));) {
 		if (job->age != HASHER_FOR_TABLE) {
 			struct entry *e = container_of(l, struct entry, delay);
 			job->file = e;
@@ -155,7 +181,7 @@ bool hash_next(void *folders, const struct hash_query *query, struct hash_job *j
 	pthread_mutex_lock(&f->lock);
 	for (unsigned i = 0; i <= HASHER_AGES && !e; i++) {
 		job->age = hash_query_age(query, i);
-		e = take_file(f, query->below[job->age], job);
+		e = take_file(f, query, job);
 	}
 	if (e) {
 		job->folder = tree_root(e)->fd;
@@ -226,7 +252,10 @@ void hash_done(void *folders, const struct hash_result *result)
 
 void hash_fini(struct folders *f)
 {
-	for (struct link *l; (l = take(f->waiting[HASHER_FOR_TABLE], UINT64_MAX));)
+	const struct hash_query all = {.below[HASHER_FOR_TABLE] = UINT64_MAX};
+	struct hash_job job = {.age = HASHER_FOR_TABLE};
+
+	for (struct link *l; (l = take(f, &all, &job));)
 		free(container_of(l, struct missing_table, link));
 }
 

@@ -115,9 +115,12 @@ struct folders {
 	/* Hashing. */
 	struct hasher *hasher;
 	uint64_t start_us; /* the time of folders_new(), by the clock that stamps files */
-	/* The queues of HASHER_FOR_TABLE hold missing tables, and the others hold entries. */
-	struct link waiting[HASHER_AGES + 1][SIZE_CLASSES];
-	atomic_size_t missing_tables; /* in those queues */
+	/* The queues of HASHER_FOR_TABLE hold missing tables, and the others hold entries. The
+	 * first index is hash_job.mount. */
+	struct link waiting[HASHER_MOUNTS][HASHER_AGES + 1][SIZE_CLASSES];
+	uint32_t mount_ids[HASHER_MOUNTS]; /* from their struct volume */
+	unsigned mount_count;              /* includes number 0, which has the local files */
+	atomic_size_t missing_tables;      /* in those queues */
 	struct hash_result results[RESULTS_MAX];
 	size_t result_count;
 	pthread_cond_t room; /* signalled when results has free slots again */

@@ -25,6 +25,7 @@
 #define BACKGROUND_MAX 4           /* threads, if the owner names no number */
 #define READ_LEN       (64 * 1024) /* the blocks of all lanes together stay in the CPU's cache */
 #define CACHE_LINE     64
+#define DISKS_MAX      64          /* further devices share the last struct disk */
 #define SPEED          (256 << 20) /* the assumed reading speed, in bytes a second */
 #define QUIET_S        60          /* a file unchanged for this long may be taken as complete */
 #define COARSE_S       3           /* timestamps in whole seconds may move in steps of two (FAT) */
@@ -40,12 +41,21 @@
 
 _Static_assert(PIECE_MIN % READ_LEN == 0, "no block reaches beyond the end of a piece");
 
+/* A device at which the threads take turns. Each has its own lock, because a device may stall. */
+struct disk {
+	dev_t device;
+	pthread_mutex_t lock;
+};
+
 /* A file that is being hashed. */
 struct reading {
 	struct reading *next; /* among the paused files */
 	int fd;
 	uint64_t place;
 	uint32_t disk;
+	unsigned mount;
+	dev_t device;
+	bool is_read_whole; /* it is read to its end under the lock of its disk */
 	bool is_alone;  /* a read may block for long, so no other file waits in a lane meanwhile */
 	uint64_t ahead; /* the kernel was asked to read up to this offset */
 	uint8_t *block; /* what was read last, while it is in a lane */
@@ -61,6 +71,9 @@ struct worker {
 	uint8_t *spare[SHA256_LANES_MAX]; /* the buffers from lanes.busy on are free */
 	size_t counted;                   /* its part of hasher.in_lanes */
 	unsigned number;                  /* of its thread, from 0 on */
+	unsigned mount;                   /* of the file that it has chosen last */
+	dev_t device;                     /* of the file that it has opened last, with as_is */
+	bool is_remote, is_fuse;          /* the kind of that device's file system */
 };
 
 struct hasher {
@@ -73,6 +86,7 @@ struct hasher {
 	 * their size, which keeps the lists short. Any thread may resume a file, because the thread
 	 * that has paused it may be stuck on a hung mount. */
 	struct reading *paused[HASHER_AGES + 1];
+	const struct worker *readers[HASHER_MOUNTS]; /* who reads each mount; NULL: nobody */
 	atomic_size_t in_lanes; /* the files that all threads are hashing; set under the lock */
 	atomic_bool stopping;
 	atomic_uint_fast64_t bytes; /* read so far from the files that are being hashed */
@@ -81,9 +95,25 @@ struct hasher {
 	unsigned spares;            /* how many threads beyond `wanted` may work at the moment */
 	unsigned numbered;          /* the threads that have taken their number */
 	pthread_t threads[THREADS_MAX];
+	struct disk disks[DISKS_MAX];
+	size_t disk_count;
 };
 
 /* ---- One file ---- */
+
+static struct disk *find_disk(struct hasher *h, dev_t device)
+{
+	size_t i = 0;
+
+	pthread_mutex_lock(&h->lock);
+	while (i < h->disk_count && i < DISKS_MAX - 1 && h->disks[i].device != device)
+		i++;
+	if (i == h->disk_count)
+		h->disks[h->disk_count++] = (struct disk){
+			.device = device, .lock = PTHREAD_MUTEX_INITIALIZER};
+	pthread_mutex_unlock(&h->lock);
+	return &h->disks[i];
+}
 
 static bool is_for_table(const struct reading *r)
 {
@@ -150,7 +180,8 @@ static void finish(struct hasher *h, struct reading *r, int error)
 }
 
 /* Returns 0 or an errno. */
-static int open_job(struct hasher *h, const struct hash_job *job, struct reading *r)
+static int open_job(
+	struct hasher *h, struct worker *w, const struct hash_job *job, struct reading *r)
 {
 	struct stat st;
 
@@ -166,7 +197,15 @@ static int open_job(struct hasher *h, const struct hash_job *job, struct reading
 	r->result.stamp = stamp_of(&st, job->place);
 	if (!h->conf.as_is && !is_for_table(r) && is_busy(r->fd, &st, job, &r->result.unsure))
 		return EAGAIN;
-	r->is_alone = job->remote || !S_ISREG(st.st_mode);
+	r->device = st.st_dev;
+	/* Asking for the kind of file system for each file would cost a request to its server. */
+	if (h->conf.as_is && w->device != st.st_dev) {
+		w->device = st.st_dev;
+		w->is_remote = beneath_kind(r->fd) == BENEATH_REMOTE;
+		w->is_fuse = beneath_is_fuse(r->fd);
+	}
+	r->is_alone = job->remote || w->is_remote || !S_ISREG(st.st_mode);
+	r->is_read_whole = w->is_fuse && S_ISREG(st.st_mode);
 	sha256_init(&r->state);
 	if (h->conf.tables && r->result.size >= PIECES_FILE_MIN)
 		r->table = malloc(sizeof(*r->table));
@@ -176,7 +215,7 @@ static int open_job(struct hasher *h, const struct hash_job *job, struct reading
 }
 
 /* Returns NULL if the job has failed. Its result is then reported. */
-static struct reading *begin_job(struct hasher *h, const struct hash_job *job)
+static struct reading *begin_job(struct hasher *h, struct worker *w, const struct hash_job *job)
 {
 	struct hash_result result = {.file = job->file, .age = job->age};
 	struct reading *r = malloc(sizeof(*r));
@@ -187,7 +226,8 @@ static struct reading *begin_job(struct hasher *h, const struct hash_job *job)
 		return NULL;
 	}
 	*r = (struct reading){.fd = -1, .place = job->place, .disk = job->disk, .result = result};
-	int error = open_job(h, job, r);
+	r->mount = job->mount;
+	int error = open_job(h, w, job, r);
 	if (error == 0)
 		return r;
 	finish(h, r, error);
@@ -283,11 +323,12 @@ static unsigned favoured_age(uint64_t turn)
 /* Returns the link to the first paused file of this age that may be read, or NULL. */
 static struct reading **find_resumable(struct hasher *h, unsigned age)
 {
-	bool takes_any = !h->conf.is_hung || atomic_load(&h->stopping);
-
-	for (struct reading **at = &h->paused[age]; *at; at = &(*at)->next)
-		if (takes_any || !h->conf.is_hung(h->conf.arg, (*at)->result.file, age))
+	for (struct reading **at = &h->paused[age]; *at; at = &(*at)->next) {
+		bool is_hung = h->conf.is_hung &&
+		               h->conf.is_hung(h->conf.arg, (*at)->result.file, age);
+		if (atomic_load(&h->stopping) || (!is_hung && !h->readers[(*at)->mount]))
 			return at;
+	}
 	return NULL;
 }
 
@@ -341,6 +382,8 @@ static struct reading **make_query(struct hasher *h, const struct worker *w, str
 			below = MIN(below, MAX(r->result.size, READ_LEN) * SIZE_RATIO);
 	}
 	*q = (struct hash_query){.first_age = favoured_age(h->reads / TURN_READS)};
+	for (size_t i = 0; i < HASHER_MOUNTS; i++)
+		q->is_taken[i] = h->readers[i];
 	for (unsigned i = 0; i <= HASHER_AGES; i++) {
 		unsigned age = hash_query_age(q, i);
 		struct reading **best = find_resumable(h, age);
@@ -370,6 +413,8 @@ static bool choose(
 	pthread_mutex_lock(&h->lock);
 	if (last)
 		add_paused(&h->paused[last->result.age], last);
+	if (h->readers[w->mount] == w)
+		h->readers[w->mount] = NULL;
 	size_t others = atomic_load(&h->in_lanes) - w->counted;
 	if (h->reads % TURN_READS == 0)
 		best = find_stale_table(h); /* it ends after one more block */
@@ -380,8 +425,13 @@ static bool choose(
 	*current = best && !has_job ? *best : NULL;
 	if (*current)
 		*best = (*best)->next;
-	if (last && last != *current)
+	unsigned mount = has_job ? job->mount : *current ? (*current)->mount : 0;
+	/* Another thread may take the file or the mount that this thread leaves. */
+	if ((last && last != *current) || (w->mount && w->mount != mount))
 		wake_all(h);
+	w->mount = mount;
+	if (mount)
+		h->readers[mount] = w;
 	bool has_file = has_job || *current;
 	h->reads += has_file;
 	w->counted = w->lanes.busy + has_file;
@@ -421,6 +471,20 @@ static void pause_all(struct hasher *h, struct worker *w)
 	}
 }
 
+/* Hashes a file of a FUSE mount while the other threads wait for that mount. That is only for
+ * as_is, where the owner does not number the mounts, and no file is urgent. */
+static void read_whole(struct hasher *h, struct worker *w, struct reading *r)
+{
+	struct disk *disk = find_disk(h, r->device);
+
+	pause_all(h, w);
+	pthread_mutex_lock(&disk->lock);
+	do
+		begin_block(h, w, r);
+	while (w->lanes.busy > 0 && end_block(h, w));
+	pthread_mutex_unlock(&disk->lock);
+}
+
 /* Returns the file for a free lane, or NULL if there is none. Pauses r, unless it is NULL. */
 static struct reading *next_reading(struct hasher *h, struct worker *w, struct reading *r)
 {
@@ -429,9 +493,11 @@ static struct reading *next_reading(struct hasher *h, struct worker *w, struct r
 	while (choose(h, w, &r, &job)) {
 		if (job.remote || is_on_other_disk(w, job.disk))
 			pause_all(h, w);
-		r = begin_job(h, &job);
-		if (r)
-			break;
+		struct reading *begun = begin_job(h, w, &job);
+		if (begun && !begun->is_read_whole)
+			return begun;
+		if (begun)
+			read_whole(h, w, begun);
 	}
 	return r;
 }
@@ -569,6 +635,8 @@ void hasher_set_hung_mounts(struct hasher *h, unsigned count)
 		(void)start_threads(h, wanted);
 	pthread_mutex_lock(&h->lock);
 	h->spares = count;
+	/* A blocked thread must not keep its mount. The others take theirs again at once. */
+	memset(h->readers, 0, sizeof(h->readers));
 	wake_all(h);
 	pthread_mutex_unlock(&h->lock);
 }

@@ -10,6 +10,9 @@
  * The threads share the files evenly. A thread hashes its files side by side, a block of each in a
  * lane (sha256_lanes.h), and chooses a file for each lane that ends. A pipe or a remote file has
  * its thread to itself, because a read from it may block.
+ *
+ * The disk behind a FUSE or network mount would seek between files that are read at once. So only
+ * one thread at a time reads from such a mount. With as_is that holds only for FUSE.
  */
 #ifndef DHT_FOLDER_HASHER_H
 #define DHT_FOLDER_HASHER_H
@@ -25,6 +28,8 @@
  * comes last, and hasher_bytes() does not count it. A rename or a new link does not stop it. If
  * there is no room for the table, the file is not read, and the result is ENOSPC. */
 #define HASHER_FOR_TABLE HASHER_AGES
+
+#define HASHER_MOUNTS 16 /* hash_job.mount is below this */
 
 struct hash_result {
 	void *file; /* copied from the job, like age */
@@ -44,6 +49,9 @@ struct hash_job {
 	char path[PATH_MAX];
 	uint64_t place; /* stands in for the inode number, or 0; see beneath_place() */
 	uint32_t disk;  /* files share the lanes only if this is equal, because a disk may stall */
+	/* The owner's number for the file's FUSE or network mount, from 1 on. It is 0 for a local
+	 * file, and with as_is. */
+	unsigned mount;
 	/* Somebody has written to the file and not closed it. If the kernel cannot say whether
 	 * there is a writer, the file is hashed only once it is closed, or unchanged for a
 	 * minute. */
@@ -60,6 +68,7 @@ struct hash_job {
 struct hash_query {
 	unsigned first_age; /* it prefers this age, then the older ones, then those from 0 on */
 	uint64_t below[HASHER_AGES + 1]; /* a file must have fewer bytes; UINT64_MAX: no limit */
+	bool is_taken[HASHER_MOUNTS];    /* another thread reads that mount, so its files wait */
 };
 
 /* The age that the query prefers in this place, from 0 to HASHER_AGES. */

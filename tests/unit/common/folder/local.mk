@@ -65,7 +65,8 @@ tests_unit_common_folder_test_hasher_lanes_SOURCES = $(unit_main) tests/unit/com
 tests_unit_common_folder_test_hasher_lanes_LDADD = $(folder_test_ldadd)
 tests_unit_common_folder_test_hasher_lanes_LDFLAGS = $(folder_test_ldflags) \
 	-Wl,--wrap=read,--wrap=posix_fadvise,--wrap=sha256_lanes_end,--wrap=own_memory \
-	-Wl,--wrap=sched_getaffinity,--wrap=own_cpus_in,--wrap=thread_lower_priority
+	-Wl,--wrap=sched_getaffinity,--wrap=own_cpus_in,--wrap=thread_lower_priority \
+	-Wl,--wrap=fstatfs
 
 check_PROGRAMS += tests/unit/common/folder/test_folders_hang
 tests_unit_common_folder_test_folders_hang_SOURCES = $(unit_main) tests/unit/common/folder/test_folders_hang.c \

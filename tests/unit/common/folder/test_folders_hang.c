@@ -14,7 +14,7 @@ static atomic_bool hangs, reads_hang; /* opening its folders, and reading its fi
 static atomic_uint stuck;             /* threads */
 static atomic_uint hang_ms;           /* of the clock, which a call that hangs lets pass */
 static atomic_uint stall_ms;          /* the same for one call that returns */
-static char nas[PATH_MAX];
+static char nas[PATH_MAX], other_mount[PATH_MAX];
 
 int __real_fstatfs(int fd, struct statfs *fs);
 int __wrap_fstatfs(int fd, struct statfs *fs);
@@ -22,13 +22,13 @@ ssize_t __real_read(int fd, void *buffer, size_t len);
 ssize_t __wrap_read(int fd, void *buffer, size_t len);
 FILE *__wrap_setmntent(const char *path, const char *mode);
 
-static bool is_on_nas(int fd)
+static bool is_on(int fd, const char *mount)
 {
 	char path[32], target[PATH_MAX] = "";
 
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	return readlink(path, target, sizeof(target) - 1) > 0 &&
-	       strncmp(target, nas, strlen(nas)) == 0;
+	       strncmp(target, mount, strlen(mount)) == 0;
 }
 
 static void wait_while(atomic_bool *flag)
@@ -43,7 +43,9 @@ int __wrap_fstatfs(int fd, struct statfs *fs)
 {
 	int err = __real_fstatfs(fd, fs);
 
-	if (!is_on_nas(fd))
+	if (is_on(fd, other_mount))
+		*fs = (struct statfs){.f_type = NFS_SUPER_MAGIC, .f_fsid = {{1, 2}}};
+	if (!is_on(fd, nas))
 		return err;
 	rig_skip(atomic_exchange(&stall_ms, 0));
 	if (atomic_load(&hangs)) {
@@ -56,7 +58,7 @@ int __wrap_fstatfs(int fd, struct statfs *fs)
 
 ssize_t __wrap_read(int fd, void *buffer, size_t len)
 {
-	if (atomic_load(&reads_hang) && is_on_nas(fd))
+	if (atomic_load(&reads_hang) && is_on(fd, nas))
 		wait_while(&reads_hang);
 	return __real_read(fd, buffer, len);
 }
@@ -81,6 +83,9 @@ static int make_files(void **state)
 	scratch_write("d/a", "here", 0600);
 	scratch_write("d/nas/sub/b", "there", 0600);
 	scratch_write("d/nas/same", "here", 0600);
+	mkdir(scratch_path("d/other"), 0700);
+	if (!realpath(scratch_path("d/other"), other_mount))
+		return -1;
 	return realpath(scratch_path("d/nas"), nas) ? 0 : -1;
 }
 
@@ -222,6 +227,36 @@ static void a_stuck_hasher_is_replaced_at_each_hang(void **state)
 	rig_end(&r);
 }
 
+/* Only the reads block, so the mount never counts as hung. Its files are the smallest, so
+ * the second thread would take one of them first. */
+static void a_mount_occupies_only_one_thread(void **state)
+{
+	static const char *const names[] = {"d/nas/c", "d/nas/d", "d/new", "d/other/new"};
+	struct rig r;
+
+	(void)state;
+	rig_begin(&r, scratch_path("d"), NULL);
+	rig_complete(&r);
+	hasher_set_hung_mounts(r.folders->hasher, 1); /* for a second thread */
+	atomic_store(&reads_hang, true);
+	scratch_write(names[0], "c", 0600);
+	scratch_write(names[1], "d", 0600);
+	while (atomic_load(&stuck) == 0)
+		rig_process(&r);
+	scratch_write(names[2], "on the local disk", 0600);
+	scratch_write(names[3], "on another mount", 0600);
+	rig_skip(2000);
+	rig_wait(&r, "on the local disk", true);
+	rig_wait(&r, "on another mount", true);
+	assert_int_equal(atomic_load(&stuck), 1);
+	answer_again();
+	rig_wait(&r, "c", true);
+	rig_wait(&r, "d", true);
+	rig_end(&r);
+	for (size_t i = 0; i < COUNT(names); i++)
+		assert_int_equal(unlink(scratch_path(names[i])), 0);
+}
+
 /* The clock stands still, so only the signal can end the wait. */
 static void a_signal_ends_the_wait(void **state)
 {
@@ -250,6 +285,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_rest_goes_on_while_a_mount_hangs),
 		cmocka_unit_test(it_may_hang_from_the_start),
 		cmocka_unit_test(a_stuck_hasher_is_replaced_at_each_hang),
+		cmocka_unit_test(a_mount_occupies_only_one_thread),
 		cmocka_unit_test(a_signal_ends_the_wait),
 	};
 

@@ -140,7 +140,7 @@ static size_t tables_queued_after(size_t earlier, off_t size, size_t copies)
 	begin_busy(&r, earlier, size, copies, sha256);
 	pthread_mutex_lock(&r.folders->lock);
 	for (size_t i = 0; i < SIZE_CLASSES; i++) {
-		const struct link *queue = &r.folders->waiting[HASHER_FOR_TABLE][i];
+		const struct link *queue = &r.folders->waiting[0][HASHER_FOR_TABLE][i];
 		for (const struct link *l = queue->next; l != queue; l = l->next)
 			count++;
 	}

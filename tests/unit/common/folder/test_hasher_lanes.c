@@ -4,11 +4,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <pthread.h>
 #include <sched.h>
 #include <stdatomic.h>
 #include <sys/param.h>
 #include <sys/resource.h>
+#include <sys/vfs.h>
 
 #include "../../scratch.h"
 #include "../../test_seed.h"
@@ -31,6 +33,7 @@ struct file {
 	unsigned age;
 	bool is_remote;
 	uint32_t disk;
+	unsigned mount;
 	uint64_t held_for;  /* it is not given before the hasher has read so many bytes */
 	enum mishap mishap; /* happens when half of it is read */
 	int fd;
@@ -52,10 +55,13 @@ static struct bed {
 	unsigned threads;                 /* 0: the hasher runs in the test's thread */
 	size_t most_lanes;                /* that were busy at once in the test's thread */
 	atomic_size_t seen;               /* the threads that have ended a block */
-	atomic_size_t busy[2]; /* the lanes of each of those, when it last ended a block */
-	unsigned cpus, quota;  /* of the machine, and by cpu.max */
-	atomic_uint lowered;   /* threads that have lowered their priority */
-	uint64_t memory;       /* 0: plenty */
+	atomic_size_t busy[2];      /* the lanes of each of those, when it last ended a block */
+	unsigned cpus, quota;       /* of the machine, and by cpu.max */
+	atomic_uint lowered;        /* threads that have lowered their priority */
+	uint64_t memory;            /* 0: plenty */
+	int fs_type;                /* what all files seem to be on; 0: a local disk */
+	_Atomic(void *) last_owner; /* of the block that has ended last */
+	atomic_uint switches;       /* how often that has changed */
 } bed;
 
 static struct file *files_by_fd[256]; /* empty if the hasher has threads */
@@ -69,6 +75,7 @@ unsigned __wrap_own_cpus_in(const char *root, unsigned machine);
 uint64_t __wrap_own_memory(void);
 void __wrap_thread_lower_priority(void);
 int __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice);
+int __wrap_fstatfs(int fd, struct statfs *fs);
 void *__real_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state);
 void *__wrap_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state);
 
@@ -129,10 +136,18 @@ int __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice)
 	return 0;
 }
 
+int __wrap_fstatfs(int fd, struct statfs *fs)
+{
+	(void)fd;
+	*fs = (struct statfs){.f_type = bed.fs_type};
+	return 0;
+}
+
 void *__wrap_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state)
 {
 	static _Thread_local size_t number; /* of this thread, from 1 on */
 
+	bed.switches += atomic_exchange(&bed.last_owner, l->owners[0]) != l->owners[0];
 	if (bed.threads == 0) {
 		bed.lanes = l;
 		bed.most_lanes = MAX(bed.most_lanes, l->busy);
@@ -174,10 +189,12 @@ static bool next(void *arg, const struct hash_query *query, struct hash_job *job
 {
 	(void)arg;
 	for (struct file *f = bed.files; f < bed.files + bed.count; f++)
-		if (!f->is_given && bed.read >= f->held_for && f->size < query->below[f->age]) {
+		if (!f->is_given && bed.read >= f->held_for && f->size < query->below[f->age] &&
+			!query->is_taken[f->mount]) {
 			f->is_given = true;
 			*job = (struct hash_job){
 				.file = f, .age = f->age, .remote = f->is_remote, .disk = f->disk};
+			job->mount = f->mount;
 			return true;
 		}
 	return false;
@@ -542,6 +559,43 @@ static void a_thread_that_has_finished_takes_over_a_file(void **state)
 	hasher_join(h);
 }
 
+static void threads_read_one_file_of_a_fuse_mount_at_a_time(void **state)
+{
+	(void)state;
+	bed.fs_type = 0x65735546; /* FUSE */
+	add_files(4, 16 * MIB);
+	struct hasher *h = start_two_threads();
+	WAIT_UNTIL(bed.done == bed.count);
+	hasher_join(h);
+	assert_in_range(bed.switches, 1, bed.count);
+	for (size_t i = 0; i < bed.count; i++)
+		assert_int_equal(bed.files[i].result.bytes_read, 16 * MIB);
+}
+
+static void no_thread_resumes_a_file_on_a_mount_that_another_thread_reads(void **state)
+{
+	struct file *large = add_file(ENDLESS, NULL), *small = add_file(64 * MIB, NULL);
+
+	(void)state;
+	large->is_remote = small->is_remote = true;
+	large->mount = small->mount = 1;
+	struct hasher *h = start_two_threads();
+	WAIT_UNTIL(bed.done == 1);
+	hasher_join(h);
+	assert_in_range(bed.switches, 2, 3); /* to the large file, to the small one, and back */
+}
+
+static void each_thread_reads_one_file_of_another_network_mount(void **state)
+{
+	(void)state;
+	bed.fs_type = NFS_SUPER_MAGIC;
+	add_files(4, ENDLESS);
+	struct hasher *h = start_two_threads();
+	wait_for_shares(0, 1);
+	assert_false(bed.files[2].is_given);
+	hasher_join(h);
+}
+
 /* The one thread is blocked while it opens the first file. */
 static void a_spare_thread_works_only_while_a_mount_hangs(void **state)
 {
@@ -551,6 +605,7 @@ static void a_spare_thread_works_only_while_a_mount_hangs(void **state)
 	(void)state;
 	conf.threads = bed.threads = 1;
 	blocked->is_blocked = true;
+	blocked->mount = other->mount = 1;
 	assert_int_equal(unlink(scratch_path(blocked->name)), 0);
 	struct hasher *h = hasher_new(&conf);
 	WAIT_UNTIL(blocked->is_given);
@@ -609,6 +664,10 @@ UNIT_MAIN()
 		cmocka_unit_test_setup(a_small_stack_is_enough, begin),
 		cmocka_unit_test_setup(two_threads_share_the_files_evenly, begin),
 		cmocka_unit_test_setup(a_thread_that_has_finished_takes_over_a_file, begin),
+		cmocka_unit_test_setup(threads_read_one_file_of_a_fuse_mount_at_a_time, begin),
+		cmocka_unit_test_setup(
+			no_thread_resumes_a_file_on_a_mount_that_another_thread_reads, begin),
+		cmocka_unit_test_setup(each_thread_reads_one_file_of_another_network_mount, begin),
 		cmocka_unit_test_setup(a_spare_thread_works_only_while_a_mount_hangs, begin),
 		cmocka_unit_test(a_service_has_up_to_four_threads_at_low_priority),
 		cmocka_unit_test(a_cpu_quota_limits_the_cpus_of_all_callers),
