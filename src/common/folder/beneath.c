@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -152,6 +153,15 @@ enum beneath_writers beneath_writers(int fd)
 		return errno == EAGAIN && !is_remote(fd) ? BENEATH_WRITTEN : BENEATH_UNKNOWN;
 	(void)fcntl(fd, F_SETLEASE, F_UNLCK);
 	return BENEATH_COMPLETE;
+}
+
+bool beneath_is_cached(int fd, uint64_t offset)
+{
+#ifdef RWF_NOWAIT /* musl has it since 1.2.5 */
+	return preadv2(fd, &(struct iovec){&(uint8_t){0}, 1}, 1, (off_t)offset, RWF_NOWAIT) == 1;
+#else
+	return (void)fd, (void)offset, false;
+#endif
 }
 
 bool beneath_is_stale(int folder)

@@ -89,6 +89,10 @@ int beneath_open_file(int folder, const char *path, struct stat *st);
 enum beneath_writers { BENEATH_COMPLETE, BENEATH_WRITTEN, BENEATH_UNKNOWN };
 enum beneath_writers beneath_writers(int fd);
 
+/* Whether the byte at this offset is in the page cache. It never waits for the disk, but may start
+ * a small read. Returns false if the file system cannot tell. */
+bool beneath_is_cached(int fd, uint64_t offset);
+
 /* Writes the absolute path that an open file has now. Returns false if it has none, like a pipe,
  * or if /proc is not mounted; `target` is a string even then. */
 bool beneath_path_of(int fd, char target[static PATH_MAX]);

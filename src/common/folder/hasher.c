@@ -14,10 +14,10 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "folder/io/disks.h"
 #include "folder/piece_store.h"
 #include "folder/sha256_lanes.h"
 #include "sys/clock.h"
-#include "sys/fd.h"
 #include "sys/own_limits.h"
 #include "sys/thread.h"
 
@@ -25,14 +25,11 @@
 #define BACKGROUND_MAX 4           /* threads, if the owner names no number */
 #define READ_LEN       (64 * 1024) /* the blocks of all lanes together stay in the CPU's cache */
 #define CACHE_LINE     64
-#define DISKS_MAX      64          /* further devices share the last struct disk */
 #define SPEED          (256 << 20) /* the assumed reading speed, in bytes a second */
 #define QUIET_S        60          /* a file unchanged for this long may be taken as complete */
 #define COARSE_S       3           /* timestamps in whole seconds may move in steps of two (FAT) */
 #define END_MS         3000        /* a thread that takes longer to exit counts as stuck */
 
-#define AHEAD      ((uint64_t)4 << 20) /* a rotating disk reads this much between two seeks */
-#define AHEAD_STEP (128 << 10)         /* the kernel may ignore the rest of a longer request */
 #define AHEAD_PART 16 /* all lanes together read ahead by at most 1/16 of the memory */
 
 #define TURN_READS  128 /* a turn is long enough that a rotating disk seldom seeks */
@@ -41,23 +38,15 @@
 
 _Static_assert(PIECE_MIN % READ_LEN == 0, "no block reaches beyond the end of a piece");
 
-/* A device at which the threads take turns. Each has its own lock, because a device may stall. */
-struct disk {
-	dev_t device;
-	pthread_mutex_t lock;
-};
-
 /* A file that is being hashed. */
 struct reading {
 	struct reading *next; /* among the paused files */
-	int fd;
+	struct disk_file in;
 	uint64_t place;
 	uint32_t disk;
 	unsigned mount;
-	dev_t device;
 	bool is_read_whole; /* it is read to its end under the lock of its disk */
 	bool is_alone;  /* a read may block for long, so no other file waits in a lane meanwhile */
-	uint64_t ahead; /* the kernel was asked to read up to this offset */
 	uint8_t *block; /* what was read last, while it is in a lane */
 	size_t block_len;
 	struct piece_table *table; /* NULL if none is wanted */
@@ -95,25 +84,9 @@ struct hasher {
 	unsigned spares;            /* how many threads beyond `wanted` may work at the moment */
 	unsigned numbered;          /* the threads that have taken their number */
 	pthread_t threads[THREADS_MAX];
-	struct disk disks[DISKS_MAX];
-	size_t disk_count;
 };
 
 /* ---- One file ---- */
-
-static struct disk *find_disk(struct hasher *h, dev_t device)
-{
-	size_t i = 0;
-
-	pthread_mutex_lock(&h->lock);
-	while (i < h->disk_count && i < DISKS_MAX - 1 && h->disks[i].device != device)
-		i++;
-	if (i == h->disk_count)
-		h->disks[h->disk_count++] = (struct disk){
-			.device = device, .lock = PTHREAD_MUTEX_INITIALIZER};
-	pthread_mutex_unlock(&h->lock);
-	return &h->disks[i];
-}
 
 static bool is_for_table(const struct reading *r)
 {
@@ -126,7 +99,7 @@ static bool has_changed(const struct reading *r)
 {
 	struct stat st;
 
-	if (fstat(r->fd, &st) != 0)
+	if (fstat(r->in.fd, &st) != 0)
 		return true;
 	struct stamp now = stamp_of(&st, r->place);
 	if (is_for_table(r))
@@ -171,7 +144,7 @@ static void finish(struct hasher *h, struct reading *r, int error)
 		sha256_result(&r->state, r->result.sha256);
 	if (error == 0 && r->table)
 		piece_store_save(h->conf.tables, r->result.sha256, r->table);
-	fd_close(r->fd);
+	disks_close(&r->in);
 	if (!is_for_table(r))
 		atomic_fetch_sub(&h->bytes, r->result.bytes_read);
 	h->conf.done(h->conf.arg, &r->result);
@@ -189,20 +162,20 @@ static int open_job(
 		return ETIMEDOUT;
 	if (is_for_table(r) && h->conf.tables && !piece_store_has_room(h->conf.tables))
 		return ENOSPC;
-	r->fd = h->conf.open_file ? h->conf.open_file(job, &st)
-	                          : beneath_open_file(job->folder, job->path, &st);
-	if (r->fd < 0)
+	r->in.fd = h->conf.open_file ? h->conf.open_file(job, &st)
+	                             : beneath_open_file(job->folder, job->path, &st);
+	if (r->in.fd < 0)
 		return errno;
-	r->result.size = (uint64_t)st.st_size;
+	r->result.size = r->in.size = (uint64_t)st.st_size;
 	r->result.stamp = stamp_of(&st, job->place);
-	if (!h->conf.as_is && !is_for_table(r) && is_busy(r->fd, &st, job, &r->result.unsure))
+	if (!h->conf.as_is && !is_for_table(r) && is_busy(r->in.fd, &st, job, &r->result.unsure))
 		return EAGAIN;
-	r->device = st.st_dev;
+	r->in.device = st.st_dev;
 	/* Asking for the kind of file system for each file would cost a request to its server. */
 	if (h->conf.as_is && w->device != st.st_dev) {
 		w->device = st.st_dev;
-		w->is_remote = beneath_kind(r->fd) == BENEATH_REMOTE;
-		w->is_fuse = beneath_is_fuse(r->fd);
+		w->is_remote = beneath_kind(r->in.fd) == BENEATH_REMOTE;
+		w->is_fuse = beneath_is_fuse(r->in.fd);
 	}
 	r->is_alone = job->remote || w->is_remote || !S_ISREG(st.st_mode);
 	r->is_read_whole = w->is_fuse && S_ISREG(st.st_mode);
@@ -225,7 +198,8 @@ static struct reading *begin_job(struct hasher *h, struct worker *w, const struc
 		h->conf.done(h->conf.arg, &result);
 		return NULL;
 	}
-	*r = (struct reading){.fd = -1, .place = job->place, .disk = job->disk, .result = result};
+	*r = (struct reading){
+		.in.fd = -1, .place = job->place, .disk = job->disk, .result = result};
 	r->mount = job->mount;
 	int error = open_job(h, w, job, r);
 	if (error == 0)
@@ -234,30 +208,18 @@ static struct reading *begin_job(struct hasher *h, struct worker *w, const struc
 	return NULL;
 }
 
-/* Files that are read in turn would make a disk seek for each block. `share` is the most that
- * this file may be read ahead. */
-static void read_ahead(struct reading *r, uint64_t share)
-{
-	uint64_t stretch = MIN(AHEAD, share / 2 / AHEAD_STEP * AHEAD_STEP);
-	uint64_t at = r->result.bytes_read, end = MIN(at + 2 * stretch, r->result.size);
-
-	if (r->is_alone || r->result.size <= READ_LEN || r->ahead > at + stretch)
-		return;
-	for (r->ahead = MAX(r->ahead, at); r->ahead < end; r->ahead += AHEAD_STEP)
-		(void)posix_fadvise(r->fd, (off_t)r->ahead, AHEAD_STEP, POSIX_FADV_WILLNEED);
-}
-
 /* Fills r->block, unless the file ends first. Returns 0 or an errno. */
 static int read_block(struct hasher *h, struct reading *r)
 {
 	size_t files = atomic_load(&h->in_lanes);
 
-	if (files > 1)
-		read_ahead(r, h->memory / AHEAD_PART / files);
+	if (files > 1 && !r->is_alone && r->result.size > READ_LEN)
+		disks_read_ahead(
+			&r->in, r->result.bytes_read, h->memory / AHEAD_PART / files, h->wanted);
 	for (r->block_len = 0; r->block_len < READ_LEN;) {
 		if (atomic_load(&h->stopping))
 			return ECANCELED;
-		ssize_t n = read(r->fd, r->block + r->block_len, READ_LEN - r->block_len);
+		ssize_t n = read(r->in.fd, r->block + r->block_len, READ_LEN - r->block_len);
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n <= 0)
@@ -475,14 +437,14 @@ static void pause_all(struct hasher *h, struct worker *w)
  * as_is, where the owner does not number the mounts, and no file is urgent. */
 static void read_whole(struct hasher *h, struct worker *w, struct reading *r)
 {
-	struct disk *disk = find_disk(h, r->device);
+	pthread_mutex_t *turn = disks_lock_of(r->in.device);
 
 	pause_all(h, w);
-	pthread_mutex_lock(&disk->lock);
+	pthread_mutex_lock(turn);
 	do
 		begin_block(h, w, r);
 	while (w->lanes.busy > 0 && end_block(h, w));
-	pthread_mutex_unlock(&disk->lock);
+	pthread_mutex_unlock(turn);
 }
 
 /* Returns the file for a free lane, or NULL if there is none. Pauses r, unless it is NULL. */

@@ -20,6 +20,7 @@ libfolder_a_SOURCES = \
 	src/common/folder/folders_roots.c \
 	src/common/folder/folders_watch.c \
 	src/common/folder/hidden.c src/common/folder/hidden.h \
+	src/common/folder/io/disks.c src/common/folder/io/disks.h \
 	src/common/folder/part_name.c src/common/folder/part_name.h \
 	src/common/folder/piece_store.c src/common/folder/piece_store.h \
 	src/common/folder/piece_table.c src/common/folder/piece_table.h \

@@ -31,6 +31,14 @@ tests_unit_common_folder_test_beneath_SOURCES = $(unit_main) tests/unit/common/f
 tests_unit_common_folder_test_beneath_LDADD = $(folder_test_ldadd)
 tests_unit_common_folder_test_beneath_LDFLAGS = $(folder_test_ldflags) -Wl,--wrap=fstatfs,--wrap=syscall
 
+check_PROGRAMS += tests/unit/common/folder/io/test_disks
+tests_unit_common_folder_io_test_disks_SOURCES = $(unit_main) \
+	tests/unit/common/folder/io/test_disks.c \
+	$(folder_test_sources)
+tests_unit_common_folder_io_test_disks_LDADD = $(folder_test_ldadd)
+tests_unit_common_folder_io_test_disks_LDFLAGS = $(folder_test_ldflags) \
+	-Wl,--wrap=posix_fadvise,--wrap=pread,--wrap=beneath_is_cached
+
 check_PROGRAMS += tests/unit/common/folder/test_folders
 tests_unit_common_folder_test_folders_SOURCES = $(unit_main) tests/unit/common/folder/test_folders.c \
 	$(folder_test_sources)
@@ -66,7 +74,7 @@ tests_unit_common_folder_test_hasher_lanes_LDADD = $(folder_test_ldadd)
 tests_unit_common_folder_test_hasher_lanes_LDFLAGS = $(folder_test_ldflags) \
 	-Wl,--wrap=read,--wrap=posix_fadvise,--wrap=sha256_lanes_end,--wrap=own_memory \
 	-Wl,--wrap=sched_getaffinity,--wrap=own_cpus_in,--wrap=thread_lower_priority \
-	-Wl,--wrap=fstatfs
+	-Wl,--wrap=fstatfs,--wrap=beneath_is_cached
 
 check_PROGRAMS += tests/unit/common/folder/test_folders_hang
 tests_unit_common_folder_test_folders_hang_SOURCES = $(unit_main) tests/unit/common/folder/test_folders_hang.c \

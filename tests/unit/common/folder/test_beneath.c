@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <sys/uio.h>
 #include <sys/vfs.h>
 
 #include "../../scratch.h"
@@ -197,6 +198,18 @@ static void only_a_local_lease_tells_of_a_writer(void **state)
 	close(fd);
 }
 
+static void a_byte_that_was_just_written_is_cached(void **state)
+{
+	int fd = open(scratch_write("cached", "ab", 0600), O_RDONLY | O_CLOEXEC);
+	char byte;
+
+	(void)state;
+	bool can_tell = preadv2(fd, &(struct iovec){&byte, 1}, 1, 0, RWF_NOWAIT) == 1;
+	assert_int_equal(beneath_is_cached(fd, 1), can_tell);
+	assert_false(beneath_is_cached(fd, 2));
+	close(fd);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -207,6 +220,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_stamp_tells_a_change),
 		cmocka_unit_test(files_on_two_devices_have_two_stamps),
 		cmocka_unit_test(only_a_local_lease_tells_of_a_writer),
+		cmocka_unit_test(a_byte_that_was_just_written_is_cached),
 	};
 
 	return cmocka_run_group_tests(tests, make_files, scratch_remove);

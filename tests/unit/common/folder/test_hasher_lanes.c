@@ -76,6 +76,7 @@ uint64_t __wrap_own_memory(void);
 void __wrap_thread_lower_priority(void);
 int __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice);
 int __wrap_fstatfs(int fd, struct statfs *fs);
+bool __wrap_beneath_is_cached(int fd, uint64_t offset);
 void *__real_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state);
 void *__wrap_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state);
 
@@ -134,6 +135,11 @@ int __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice)
 	if (f && advice == POSIX_FADV_WILLNEED && (uint64_t)at <= MAX(f->advised, f->at))
 		f->advised = (uint64_t)(at + len);
 	return 0;
+}
+
+bool __wrap_beneath_is_cached(int fd, uint64_t offset)
+{
+	return files_by_fd[fd] && offset < files_by_fd[fd]->advised;
 }
 
 int __wrap_fstatfs(int fd, struct statfs *fs)
