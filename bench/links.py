@@ -24,6 +24,8 @@ MACHINES_MAX = 70
 METRICS = testbed.METRICS
 PATIENCE = 900  # seconds for anything
 wait_for = functools.partial(lab.wait_for, seconds=PATIENCE)
+# Without TCP_NODELAY at both ends, each run of rsync waits about 0.1 s for delayed ACKs.
+RSYNC = ("rsync", "--sockopts=TCP_NODELAY")
 
 
 def warm_memory(size: int) -> None:
@@ -124,6 +126,14 @@ class Host(testbed.Machine):  # type: ignore[misc]
             with self.space.socket() as probe:
                 return bool(probe.connect_ex((self.ip, port)) == 0)
         wait_for(is_open, f"{self.name} answers at {port}")
+
+    def start_rsync_daemon(self) -> None:
+        """Its module `files` is the shared folder. Clients have to use RSYNC."""
+        (self.home / "rsyncd.conf").write_text(
+            "uid = 0\ngid = 0\nreverse lookup = no\nsocket options = TCP_NODELAY\n"
+            f"[files]\npath = {self.shared}\n")
+        self.spawn("rsync", "--daemon", "--no-detach", "--config=rsyncd.conf")
+        self.answers(873)
 
     def start_nginx(self, more: str = "") -> None:
         """more: directives for its server."""

@@ -28,7 +28,7 @@ import time
 
 import links
 import results
-from links import Bench, Host
+from links import RSYNC, Bench, Host
 
 HERE = pathlib.Path(__file__).resolve().parent
 SHARDS, ROUNDS = 8, 1
@@ -46,7 +46,8 @@ those of the fetch alone, from one run. The ratios are to the same with {few:,} 
 TREE = """{count:,} files of an installed tree, {size:,.0f} MB, in tmpfs, with no limit on the link:
 `rsync -a --delete` from a daemon, and `dht fetch --list --delete` into a shared folder. The CPU
 time is that of both machines and of dhtd, until the services are idle again. Each figure is the
-best of {rounds}. Just before each command, as much memory as it needs is written and freed."""
+best of {rounds}. Just before each command, as much memory as it needs is written and freed.
+rsync has `TCP_NODELAY` at both ends."""
 TREE_ROUNDS = 3
 FOLLOW = """`dht follow --keep {keep}` gets a release in which one file has changed, and deletes its
 oldest release. The files have 32 bytes, 50 in a folder, in tmpfs. The CPU time is counted until the
@@ -56,7 +57,8 @@ KEEP, FOLLOW_ROUNDS = 3, 3
 SMALL = """A channel with one follower, in tmpfs, with no limit on the link. dht's time is that of
 `dht publish --wait`, after which the follower deletes its oldest release. By hand, the same is
 `cp -al`, `rsync -a --delete` from a daemon, `ln -sfn`, and `rm -rf` of the oldest copy. The small
-files have 32 bytes, 50 in a folder. Each figure is the median of {rounds} releases."""
+files have 32 bytes, 50 in a folder. Each figure is the median of {rounds} releases. rsync has
+`TCP_NODELAY` at both ends."""
 SMALL_ROUNDS = 3
 MANY_FILES, SMALL_FILES, FOLLOW_FILES = 100_000, 50_000, 500_000
 
@@ -128,15 +130,9 @@ def shard(bed: Bench, _: argparse.Namespace) -> None:
                  SHARD)
 
 
-def start_rsync_daemon(origin: Host) -> None:
-    (origin.home / "rsyncd.conf").write_text(
-        f"uid = 0\ngid = 0\nreverse lookup = no\n[files]\npath = {origin.shared}\n")
-    origin.spawn("rsync", "--daemon", "--no-detach", "--config=rsyncd.conf")
-
-
 def insert(bed: Bench, _: argparse.Namespace) -> None:
     origin, other = machines = bed.machines(2)
-    start_rsync_daemon(origin)
+    origin.start_rsync_daemon()
     old = os.urandom(INSERT_FILE_BYTES)
     for version, data in (("1", old), ("2", os.urandom(INSERTED_BYTES) + old)):
         (origin.shared / version).mkdir()
@@ -145,7 +141,7 @@ def insert(bed: Bench, _: argparse.Namespace) -> None:
     bed.share(machines)
     fetch(other, names["1"], "files/dht")
     run(other, "cp", "-a", "files/dht", "copy")
-    commands = {"rsync": ["rsync", "-a", f"{origin.ip}::files/2/large", "copy/"],
+    commands = {"rsync": [*RSYNC, "-a", f"{origin.ip}::files/2/large", "copy/"],
                 "dht": ["dht-share", "fetch", "--list", names["2"], "-o", "files/dht",
                         "--wait", "10m"]}
     rows = []
@@ -235,7 +231,7 @@ def serve_tree(origin: Host, source: pathlib.Path) -> list[pathlib.Path]:
     files = sorted(path for path in second.rglob("*") if path.is_file() and not path.is_symlink())
     for path in files[::100]:
         path.write_bytes(path.read_bytes() + b"\n")
-    start_rsync_daemon(origin)
+    origin.start_rsync_daemon()
     return files
 
 
@@ -252,7 +248,7 @@ def tree(bed: Bench, args: argparse.Namespace) -> None:
         run(other, "rm", "-rf", "copy", "files/tree")
         for title, one in steps.items():
             found[title].append(
-                timed(other, 2 * size, "rsync", "-a", "--delete", f"{origin.ip}::files/{one}/",
+                timed(other, 2 * size, *RSYNC, "-a", "--delete", f"{origin.ip}::files/{one}/",
                       "copy") +
                 timed(other, 2 * size, "dht-share", "fetch", "--list", names[one], "-o",
                       "files/tree", "--delete", "--wait", "10m"))
@@ -304,7 +300,7 @@ def small_release(bed: Bench, contents: int | pathlib.Path) -> tuple[int, float,
         # dht publish would leave Python's bytecode out, and rsync would not.
         copy_tree(origin, contents, top, "--exclude=__pycache__")
     count = sum(len(names) for _, _, names in os.walk(top))
-    start_rsync_daemon(origin)
+    origin.start_rsync_daemon()
     share_both(bed, origin, other)
     publish = ["dht-share", "publish", "app", top]
     other.start("follow", run(origin, *publish).output, "files/app")
@@ -314,9 +310,9 @@ def small_release(bed: Bench, contents: int | pathlib.Path) -> tuple[int, float,
     rounds = []
     for number in range(1, SMALL_ROUNDS + 2):
         (top / "version").write_text(f"{count} {number}\n")
-        script = (f"cp -al copy{number - 1} copy{number}; rsync -a --delete --exclude '.dht-*' "
-                  f"{origin.ip}::files/app/ copy{number}; ln -sfn copy{number} now; "
-                  f"rm -rf copy{number - 2}")
+        script = (f"cp -al copy{number - 1} copy{number}; {' '.join(RSYNC)} -a --delete "
+                  f"--exclude '.dht-*' {origin.ip}::files/app/ copy{number}; "
+                  f"ln -sfn copy{number} now; rm -rf copy{number - 2}")
         rounds.append((timed(other, 0, "sh", "-ec", script)[0], timed(origin, 0, *publish)[0]))
     run(other, "diff", "-rq", "--no-dereference", "-x", ".dht-*", "now/", "files/app/current/")
     for machine in machines:

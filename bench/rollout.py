@@ -26,7 +26,7 @@ import links
 import rollout_damage
 import rollout_edge
 import rollout_racks
-from links import Bench, Host
+from links import RSYNC, Bench, Host
 from rollout_case import (CASES, LEGEND, Job, case, fetching, has, has_folder, indexed, measure,
                           release, running, sharing, time_of)
 
@@ -311,13 +311,10 @@ def beside_rsync(bed: Bench, title: str, sizes: dict[str, int]) -> None:
     origin, *rest = bed.machines(4)
     fetch = indexed(origin, sizes)
     bed.share([origin, rest[-1]])
-    (origin.home / "rsyncd.conf").write_text(
-        f"uid = 0\ngid = 0\nreverse lookup = no\n[files]\npath = {origin.shared}\n")
-    origin.spawn("rsync", "--daemon", "--no-detach", "--config=rsyncd.conf")
+    origin.start_rsync_daemon()
     module = f"{origin.ip}::files"
-    links.wait_for(lambda: running("rsync", f"{origin.ip}::")(origin), "rsync answers")
-    jobs = {"rsync -a": running("rsync", "-a", module, "files"),
-            "rsync -a --fsync": running("rsync", "-a", "--fsync", module, "files"),
+    jobs = {"rsync -a": running(*RSYNC, "-a", module, "files"),
+            "rsync -a --fsync": running(*RSYNC, "-a", "--fsync", module, "files"),
             "dht fetch --list": fetch}
     for machine, (way, job) in zip(rest, jobs.items()):
         if bed.key and job is not fetch:

@@ -35,8 +35,8 @@ from collections.abc import Callable, Iterator, Sequence
 import links
 import pairs
 import results
-from links import Bench, Host
-from releases import run, settle, start_rsync_daemon
+from links import RSYNC, Bench, Host
+from releases import run, settle
 
 HERE = pathlib.Path(__file__).resolve().parent
 MB = 10**6
@@ -50,11 +50,12 @@ Row = list[object]
 
 UPDATES = f"""The machines are network namespaces on one host, with their files in tmpfs. Links have
 {MBIT} Mbit/s, unless the row names a speed. rsync updates one machine from a daemon, with
-`-az --zc=zstd --delete`; unchanged files keep their times. dht's time is that of
-`dht publish --wait`, and the publisher no longer has the old version. The bytes are all that leave
-or enter the origin, with headers, lists and announcements. The last column has the most that enters
-any follower. Other traffic is {STREAMS} endless TCP streams from the origin to a further machine;
-that row counts only the bytes that enter a receiver. Each figure is from one run."""
+`TCP_NODELAY` at both ends, and `-az --zc=zstd --delete`; unchanged files keep their times. dht's
+time is that of `dht publish --wait`, and the publisher no longer has the old version. The bytes are
+all that leave or enter the origin, with headers, lists and announcements. The last column has the
+most that enters any follower. Other traffic is {STREAMS} endless TCP streams from the origin to a
+further machine; that row counts only the bytes that enter a receiver. Each figure is from one
+run."""
 LIST = """A channel with one follower. The bytes are all that the two machines send to each other
 during `dht publish --wait`, with headers. Their traffic with dhtd is beside that."""
 FAST = f"""`dht fetch -o` replaces a shared file at {FAST_MBIT} Mbit/s, in tmpfs. The ratio is to
@@ -140,7 +141,7 @@ def update(bed: Bench, args: argparse.Namespace, case: str, pair: str, followers
     if case != "first":
         channel.overwrite(args.pairs / pair / "old")
     run(other, "cp", "-a", channel.top, "copy")
-    start_rsync_daemon(origin)
+    origin.start_rsync_daemon()
     channel.start()
     set_links(channel.machines, LINE_MBIT if case == "line" else MBIT)
     channel.overwrite(args.pairs / pair / "new")
@@ -148,7 +149,7 @@ def update(bed: Bench, args: argparse.Namespace, case: str, pair: str, followers
     time.sleep(3)  # dht share hashes a file when that has been quiet for a while
 
     def rsync() -> None:
-        run(other, "rsync", "-az", "--zc=zstd", "--delete", "--exclude=.dht-*",
+        run(other, *RSYNC, "-az", "--zc=zstd", "--delete", "--exclude=.dht-*",
             f"{origin.ip}::files/app/", "copy")
 
     cells = []
