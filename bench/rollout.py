@@ -425,7 +425,7 @@ def channel(bed: Bench, count: int) -> None:
             next_release(origin, rest, bed.size), count=count)
     received = sum(machine.bytes_sent() for machine in rest)
     measure("dht publish --rollback --wait", origin, [origin], publishing(count, "--rollback"),
-            has_first, count=count)
+            has_first, count=count, in_seconds=True)
     if sum(machine.bytes_sent() for machine in rest) - received > bed.size // 8:
         raise SystemExit("the rollback has moved a file")
 
@@ -468,7 +468,8 @@ def slow_fleet(bed: Bench, count: int, **versions: slice) -> tuple[Host, list[Ho
 
 def publish_more(title: str, origin: Host, followers: Sequence[Host], files: dict[str, bytes],
                  size: int = 0) -> None:
-    """Measures a release that adds or replaces these files. size: if not theirs."""
+    """Measures a release that adds or replaces these files. size: the unit of COPIES for a
+    release that is too small to keep the link busy. Its time is given in seconds."""
     for name, data in files.items():
         (origin.home / SOURCE / name).write_bytes(data)
     for name in {hashlib.sha256(data).hexdigest() for data in files.values()}:
@@ -478,7 +479,8 @@ def publish_more(title: str, origin: Host, followers: Sequence[Host], files: dic
             publishing(len(followers), SOURCE),
             lambda _: all((one.shared / "model/current" / name).read_bytes() == data
                           for one in followers for name, data in files.items()),
-            size=size or sum(map(len, files.values())), count=len(followers))
+            size=size or sum(map(len, files.values())), count=len(followers),
+            in_seconds=size > 0)
 
 
 @case
@@ -522,7 +524,7 @@ def small_change(bed: Bench, count: int) -> None:
         publish_more(f"a change of {title}", origin, rest, {"a": os.urandom(size)}, 200_000)
         return float(origin.metrics()["dht_share_sent_bytes_total"] - before)
 
-    others = sent_for("9 bytes, per 200 kB", 9)
+    others = sent_for("9 bytes", 9)
     print(f"  copies of the file itself: {(sent_for('200 kB', 200_000) - others) / 200_000:.2f}")
 
 

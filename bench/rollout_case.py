@@ -20,8 +20,10 @@ A row with a dead or slow machine, or with damage, is the run with the median TI
   WORST is the highest TIME of those. Each other row is one run.
 TIME: the wait of the slowest machine, as a multiple of size / speed of the narrowest link. The
   packets' headers alone make 1.05. With racks it runs from the first start to the last end.
+  A row that says "in seconds" is not bound by the link, so its TIME and MEDIAN are seconds.
 MEDIAN: the wait of the middle machine.
 COPIES: what has left the origin. CROSS: the most that has entered a rack without the origin.
+  For a change of 9 bytes, COPIES is in units of 200 kB.
 key: the machines have a share key, so all that they send each other is TLS.
 BUSY: CPU time. Near 100 % the processors may have been the limit, and not the links."""
 
@@ -44,11 +46,12 @@ def processor_ticks() -> tuple[int, int]:
 
 def measure(title: str, origin: Host, machines: Sequence[Host], job: Job, is_right: Job, *,
             size: int = 0, gap: float = 0, at_once: bool = True, count: int = 0,
-            fault: Callable[[], Host] | None = None) -> None:
+            fault: Callable[[], Host] | None = None, in_seconds: bool = False) -> None:
     """Prints a row. gap: seconds between the starts. fault: returns a machine that does not count.
-    count: the machines that the job is about, if it runs on fewer."""
+    count: the machines that the job is about, if it runs on fewer. in_seconds: the link does not
+    decide the time."""
     size = size or origin.bed.size
-    title += ", key" * bool(origin.bed.key)
+    title += ", key" * bool(origin.bed.key) + ", in seconds" * in_seconds
 
     def timed(index: int) -> tuple[float, bool]:
         time.sleep(index * gap)
@@ -72,7 +75,8 @@ def measure(title: str, origin: Host, machines: Sequence[Host], job: Job, is_rig
     for machine, (_, worked) in results.items():
         if not worked or not is_right(machine):
             raise SystemExit(f"{title}: {machine.name} failed: {machine.said()[-999:]}")
-    times = [seconds / origin.bed.limit(size) for seconds, _ in results.values()]
+    unit = 1 if in_seconds else origin.bed.limit(size)
+    times = [seconds / unit for seconds, _ in results.values()]
     crossed = [(rack.bytes_received() - before) / size for rack, before in zip(racks, entered)]
     print(f"{title:46} {count or len(machines):8} {max(times):6.2f} "
           f"{statistics.median(times):6.2f} {sent / size:6.2f} "
