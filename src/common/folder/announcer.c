@@ -3,9 +3,14 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define GATHER_MS  50   /* a hash waits this long for others to share a datagram with */
 #define GATHER_MAX 1008 /* unless this many are waiting: 28 datagrams of 36 */
+
+/* A hash does not wait if no others are expected. When files trickle in, that would take a datagram
+ * for each. So it happens at most once in GATHER_MS, after a burst of this many. */
+#define AT_ONCE_BURST 4
 
 /* The servers' names are resolved again after this long without a reply: while announcements time
  * out, and while there are only libdht's checks, which get a reply every 20 s. */
@@ -221,6 +226,13 @@ static size_t pending_in(const struct dht_keep *set)
 	return now.pending;
 }
 
+static bool must_gather(const struct announcer *a, uint64_t now_ms)
+{
+	if (a->queued >= GATHER_MAX || a->stopping || now_ms >= a->since_ms + GATHER_MS)
+		return false;
+	return a->expects_more || a->paid_ms > now_ms + (AT_ONCE_BURST - 1) * GATHER_MS;
+}
+
 bool announcer_run(struct announcer *a, uint64_t now_ms)
 {
 	for (struct leaving **at = &a->leaving; *at;) {
@@ -237,8 +249,9 @@ bool announcer_run(struct announcer *a, uint64_t now_ms)
 		(void)dht_look_up_again(a->dht, SILENT_MS);
 	if (a->first && a->since_ms == 0)
 		a->since_ms = now_ms;
-	if (a->queued < GATHER_MAX && !a->stopping && now_ms < a->since_ms + GATHER_MS)
+	if (!a->first || must_gather(a, now_ms))
 		return true;
+	a->paid_ms = MIN(MAX(a->paid_ms, now_ms) + GATHER_MS, now_ms + AT_ONCE_BURST * GATHER_MS);
 	a->since_ms = 0;
 	while (a->first)
 		if (!take_first(a))

@@ -33,7 +33,10 @@ struct announcer {
 	size_t withheld;      /* hashes that have files, but are not offered */
 	uint32_t ttl_s;       /* the shortest TTL that a server has granted; 0: none yet */
 	int error;            /* enum dht_error: why the last request failed; 0: none is failing */
-	bool stopping;        /* every hash is to be withdrawn */
+	bool expects_more;    /* the caller sets it: further files await their hashes */
+	uint64_t paid_ms; /* each sending moves it into the future, which limits those that do not
+	                     wait */
+	bool stopping;    /* every hash is to be withdrawn */
 };
 
 /* The caller sets dht, contents, lock and lost first. places, the provider addresses to announce,

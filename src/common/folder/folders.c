@@ -355,6 +355,7 @@ static void take_stock(struct folders *f)
 
 int folders_announce(struct folders *f, uint64_t now_ms)
 {
+	f->announcer.expects_more = f->pending > 0 || !scan_done(f);
 	if (!announcer_run(&f->announcer, now_ms))
 		return DHT_ERR_MEMORY;
 	return f->announcer.dht ? dht_process(f->announcer.dht) : 0;

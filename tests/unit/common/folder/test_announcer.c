@@ -97,6 +97,7 @@ static void a_hash_waits_for_others(void **state)
 
 	(void)state;
 	begin(&r);
+	r.announcer.expects_more = true;
 	uint32_t i = add(&r, &file, "a");
 	assert_true(announcer_run(&r.announcer, r.now_ms));
 	assert_int_equal(r.dht.puts, 0);
@@ -108,6 +109,24 @@ static void a_hash_waits_for_others(void **state)
 	assert_int_equal(announcer_status(&r.announcer, i), DHT_STORED);
 	assert_int_equal(r.announcer.there, 1);
 	assert_true(r.contents.items[i].there);
+	end(&r);
+}
+
+static void a_few_hashes_go_at_once_if_no_more_are_expected(void **state)
+{
+	struct entry files[12] = {0};
+	struct rig r;
+
+	(void)state;
+	begin(&r);
+	for (size_t i = 0; i < 12; i++) {
+		if (i == 6) /* all have gone, and the burst is allowed again */
+			run(&r, 1000);
+		size_t before = r.dht.puts;
+		add(&r, &files[i], (char[]){(char)('a' + i), 0});
+		assert_true(announcer_run(&r.announcer, r.now_ms));
+		assert_int_equal(r.dht.puts - before, i % 6 < 4);
+	}
 	end(&r);
 }
 
@@ -179,6 +198,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_no_file_has_is_withdrawn),
 		cmocka_unit_test(a_hash_waits_for_others),
+		cmocka_unit_test(a_few_hashes_go_at_once_if_no_more_are_expected),
 		cmocka_unit_test(a_hash_is_remembered_until_it_is_withdrawn),
 		cmocka_unit_test(what_is_refused_is_not_there),
 		cmocka_unit_test(all_are_withdrawn_at_the_end),
