@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -15,8 +16,9 @@
 #include "share/follow/job.h"
 #include "cli/child.h"
 #include "cli/service_log.h"
+#include "sys/fd.h"
 
-#define POLL_MS    20
+#define POLL_MS    20 /* before Linux 5.3, which has no event for the end of a process */
 #define TAIL_MAX   300
 #define TAIL_LINES 5
 #define READS_MAX  16 /* at a time, as a process in the background may print without an end */
@@ -131,12 +133,16 @@ static int run_shell(struct command *c, const char *text)
 		dup2(c->output[1], STDERR_FILENO);
 		child_execute((const char *[]){"/bin/sh", "-c", text, NULL});
 	}
+	int process = (int)syscall(SYS_pidfd_open, pid, 0);
 	for (siginfo_t ended = {0}; pid > 0 && ended.si_pid == 0;) {
-		poll(&(struct pollfd){.fd = c->output[0], .events = POLLIN}, 1, POLL_MS);
+		poll((struct pollfd[]){{.fd = c->output[0], .events = POLLIN},
+			     {.fd = process, .events = POLLIN}},
+			2, process < 0 ? POLL_MS : -1);
 		pass_output(c);
 		if (waitid(P_PID, (id_t)pid, &ended, WEXITED | WNOHANG | WNOWAIT) != 0)
 			break;
 	}
+	fd_close(process);
 	return pid > 0 ? child_wait(pid) : CHILD_MISSING;
 }
 
