@@ -9,8 +9,8 @@
 
 #define LINE_POLL_MS 15 /* in a line, which measures round trips */
 /* A file grows once it has been arriving for so long, and then at this interval. On a fast link
- * hardly any file does, which saves the work. */
-#define GROW_MS 10
+ * hardly any file does, which saves the work. Each machine of a line adds this delay. */
+#define GROW_MS 2
 
 /* ---- The file that grows ---- */
 
@@ -195,6 +195,8 @@ void small_receive(struct small_batch *b)
 {
 	int wait_ms = b->download->release ? LINE_POLL_MS : POLL_MS;
 
+	if (b->growing)
+		wait_ms = GROW_MS;
 	for (const struct small_slot *s = b->slots; s < b->slots + SMALL_SLOTS; s++)
 		wait_ms = coded_is_busy(s->coded) ? 0 : wait_ms;
 	peer_pool_run(&b->pool, wait_ms);
