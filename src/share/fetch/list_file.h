@@ -39,6 +39,13 @@ int list_file_get(struct list_file *l, struct fetcher *f, struct dest_folder *fo
 /* Closes the file, and removes the download. The entries stay. */
 void list_file_discard(struct list_file *l);
 
+/* Leaves the download in its folder, so that dht share goes on passing it on. The caller removes
+ * it. */
+static inline void list_file_keep(struct list_file *l)
+{
+	l->folder = NULL;
+}
+
 /* Opens the folder's file of this name, and hashes it. Returns -1 if it cannot be a list. */
 int list_file_open(struct fetcher *f, int folder, const char *name, uint8_t sha256[static 32]);
 

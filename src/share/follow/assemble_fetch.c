@@ -63,6 +63,9 @@ int assemble_fetch_list(struct assembly *a, const uint8_t sha256[static 32], int
 		int error = file_copy(list.fd, to, sha256, &(struct file_reading){0});
 		if (error != 0)
 			fetcher_folder_fault(&f, &folder, error);
+		else
+			list_file_keep(
+				&list); /* for the next machine of the line, until PRUNE_FINISH */
 		if (error == 0 && list.sums.is_index) {
 			a->sums = list.sums;
 			list.sums = (struct sums){0};

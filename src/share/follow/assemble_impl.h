@@ -60,7 +60,8 @@ void assemble_note_mount(struct sums *mounts, const struct walk_entry *e, struct
 int assemble_find_mounts(struct assembly *a);
 
 enum pruning {
-	PRUNE_BEGIN,  /* what the list lacks, except for partial files that it can use */
+	PRUNE_BEGIN,  /* what the list lacks, except for downloaded lists, and partial files that it
+	                 can use */
 	PRUNE_FINISH, /* all that the list lacks */
 	PRUNE_TRACES, /* what a fetch has added */
 	PRUNE_OWN,    /* that, what the list has, symbolic links, and Python's bytecode */

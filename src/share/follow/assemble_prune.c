@@ -162,7 +162,8 @@ static bool is_to_go(struct prune_walk *w, const struct walk_entry *e)
 		if (entry)
 			return p->is_linked && is_file && e->st.st_nlink > 1 &&
 			       !p->is_linked[entry - p->sums->entries];
-		return !is_file || !names_listed_hash(w, e->name);
+		return !is_file || !(part_name_parse(e->name, NULL) == PART_LIST ||
+					   names_listed_hash(w, e->name));
 	case PRUNE_FINISH: return !entry;
 	case PRUNE_TRACES: return !entry && is_trace(e);
 	case PRUNE_NONE: return false;

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""What a small release costs for each file that has not changed, in system calls."""
+"""What a small release costs for each file that has not changed, in system calls, and what it
+leaves for the next machine of a line."""
 import collections
 import re
 import shutil
 import subprocess
 
 import lab
+import seeded
 from channels import ChannelsTest, Node, write
 
 FILES = 1000
@@ -49,6 +51,20 @@ class UnchangedFiles(ChannelsTest):
         self.assertEqual(self.calls(r"module-500\b"), {"stat": 5, "linkat": 1})
         for name in ("fstatfs", "geteuid"):
             self.assertLess(self.calls("")[name], FILES // 10, name)
+
+
+class Line(ChannelsTest):
+    def test_a_follower_keeps_the_list_for_its_line_until_the_release_is_whole(self):
+        node = Node(self)
+        files = {"held": seeded.data(9), "version": b"1"}
+        self.origin.publish(files=files)
+        (self.origin.source / "held").unlink()
+        node.follow()
+        lab.wait_for(lambda: list(node.folder.glob("releases/1-*/version")), "a file has arrived")
+        self.assertTrue(list(node.folder.glob("releases/1-*/.dht-stage/*.list.part")))
+        (self.origin.source / "held").write_bytes(files["held"])
+        node.reaches(1)
+        self.have([node], files)
 
 
 lab.main()

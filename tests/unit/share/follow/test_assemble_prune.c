@@ -153,7 +153,8 @@ static void a_download_goes_on_with_the_parts_that_its_list_has(void **state)
 {
 	(void)state;
 	assert_pruning(PRUNE_BEGIN, LIST "# file 4\n01" HEX_END "  z\n",
-		"r/ r/" HEX ".part r/01" HEX_END ".part", "r/02" HEX_END ".part");
+		"r/ r/" HEX ".part r/01" HEX_END ".part r/03" HEX_END ".list.part",
+		"r/02" HEX_END ".part");
 }
 
 static void only_other_arrivals_are_dropped(void **state)
