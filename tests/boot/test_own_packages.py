@@ -101,6 +101,8 @@ class OwnPackages(unittest.TestCase):
     def test_3_the_installer_of_a_revert_is_not_killed_either(self):
         """The second installer of the bad release replaces the restart that the first has left."""
         self.in_batches(INSTALL + INSTALL + "false", status=7)
+        lab.wait_for(lambda: any("ended 2" in self.ran(host) for host in self.followers),
+                     "the command has run for the former release")
         for host in self.followers:
             self.has_settled(host)
             self.runs_installed_program(host)
