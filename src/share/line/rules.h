@@ -174,6 +174,9 @@ void line_turn_take(struct line_turn *t, const struct line_place *asker, uint64_
 bool line_turn_beats(const struct line_turn *t, const struct line_place *asker, bool is_release,
 	uint64_t now_ms);
 
+/* Whether a member of another line than this one counts as being served. */
+bool line_turn_is_elsewhere(const struct line_turn *t, uint64_t line, uint64_t now_ms);
+
 /* Decides whether to serve a downstream machine, at the start and again for each chunk. is_beaten:
  * line_beats() holds for a machine that is being served, or line_turn_beats() does. */
 enum line_answer line_admit(

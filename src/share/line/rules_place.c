@@ -55,6 +55,11 @@ void line_turn_take(struct line_turn *t, const struct line_place *asker, uint64_
 		*t = (struct line_turn){*asker, now_ms};
 }
 
+bool line_turn_is_elsewhere(const struct line_turn *t, uint64_t line, uint64_t now_ms)
+{
+	return t->place.line != line && now_ms < t->ms + LINE_TURN_MS;
+}
+
 /* A leaf gets the same ticket again, so it would use up its joins if that member has gone. But in a
  * release all requests may be short, so that it would never be displaced. */
 bool line_turn_beats(

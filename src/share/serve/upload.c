@@ -323,10 +323,10 @@ static bool is_beaten(const struct upload *u, const struct line_place *asker, ui
 }
 
 /* Whether the file is being sent to a machine outside the line with the id `line`. If line is 0,
- * any machine counts. */
+ * any machine counts. A member also counts between two of its requests. */
 static bool is_busy(const struct upload *u, uint64_t line, uint64_t now)
 {
-	if (u->is_release && u->turn.place.line != line && now < u->turn.ms + LINE_TURN_MS)
+	if (line_turn_is_elsewhere(&u->turn, line, now))
 		return true;
 	for (struct link *l = u->readers.next; l != &u->readers; l = l->next) {
 		const struct reader *r = container_of(l, struct reader, link);

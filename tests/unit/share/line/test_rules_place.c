@@ -56,6 +56,9 @@ static void a_member_keeps_its_turn_between_its_requests(void **state)
 	assert_false(line_turn_beats(&t, PLACE(.number = 8), false, 1000));
 	assert_false(line_turn_beats(&t, PLACE(.number = 8, .is_leaf = true), false, 1000));
 	assert_true(line_turn_beats(&t, PLACE(.number = 8, .is_leaf = true), true, 1000));
+	assert_true(line_turn_is_elsewhere(&t, 0, 999 + LINE_TURN_MS));
+	assert_false(line_turn_is_elsewhere(&t, 0, 1000 + LINE_TURN_MS));
+	assert_false(line_turn_is_elsewhere(&t, t.place.line, 1000));
 }
 
 static void the_first_member_is_a_member_and_an_empty_file_is_served(void **state)
