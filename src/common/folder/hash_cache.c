@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -16,9 +17,10 @@
 #include "sys/fd.h"
 #include "sys/replace.h"
 
-#define BLOCK     16 /* records that are read together */
-#define DAYS_KEPT 30
-#define LARGE     (1 << 20) /* such a file is also found under another device number */
+#define BLOCK       16         /* records that are read together */
+#define PRELOAD_MAX (16 << 20) /* bytes */
+#define DAYS_KEPT   30
+#define LARGE       (1 << 20) /* such a file is also found under another device number */
 /* mixed into the checksums; change it with the format */
 #define FORMAT UINT64_C(0x6468742073686101)
 
@@ -70,7 +72,8 @@ static size_t read_checked(int fd, size_t number, struct record block[static BLO
 static void forget(struct hash_cache *c)
 {
 	free(c->starts);
-	c->starts = NULL;
+	free(c->records);
+	c->starts = c->records = NULL;
 	c->count = 0;
 	fd_clear(&c->fd);
 }
@@ -122,6 +125,17 @@ void hash_cache_fini(struct hash_cache *c)
 	free(c->path);
 }
 
+void hash_cache_preload(struct hash_cache *c)
+{
+	const size_t size = c->count * sizeof(struct record);
+	void *records = !c->records && size > 0 && size <= PRELOAD_MAX ? malloc(size) : NULL;
+
+	if (records && pread(c->fd, records, size, 0) == (ssize_t)size)
+		c->records = records;
+	else
+		free(records);
+}
+
 struct hash_cache_key hash_cache_key(const struct stamp *stamp, uint64_t size, struct volume volume)
 {
 	struct hash_cache_key key = {{stamp_to_save(stamp, volume)}, 1};
@@ -135,7 +149,8 @@ static enum hash_cache_found find_record(
 	const struct hash_cache *c, const struct stamp *stamp, uint8_t sha256[static 32])
 {
 	size_t low = 0, high = (c->count + BLOCK - 1) / BLOCK, count;
-	struct record block[BLOCK];
+	struct record buffer[BLOCK];
+	const struct record *block = buffer;
 
 	/* Binary search for the last block whose first stamp is not above stamp. */
 	while (high - low > 1) {
@@ -145,7 +160,12 @@ static enum hash_cache_found find_record(
 		else
 			high = middle;
 	}
-	count = high > 0 ? read_block(c->fd, low, block) : 0;
+	if (c->records) {
+		block = (const struct record *)c->records + low * BLOCK;
+		count = MIN(c->count - low * BLOCK, BLOCK);
+	} else {
+		count = high > 0 ? read_block(c->fd, low, buffer) : 0;
+	}
 	for (size_t i = 0; i < count; i++)
 		if (compare(&block[i].stamp, stamp) == 0 && block[i].check == check_of(&block[i])) {
 			memcpy(sha256, block[i].sha256, sizeof(block[i].sha256));

@@ -49,12 +49,16 @@ struct hash_cache {
 	int fd;               /* -1: there is no file yet */
 	size_t count;         /* the number of records in the file */
 	struct stamp *starts; /* the stamp of the first record in each block */
+	void *records;        /* all of the file after hash_cache_preload(); or NULL */
 	bool keeps_expired;   /* the owner sets this while it has not looked up all of its files */
 };
 
 /* Opens the cache file if it exists. path may be NULL. Returns false when out of memory. */
 bool hash_cache_init(struct hash_cache *c, const char *path);
 void hash_cache_fini(struct hash_cache *c);
+
+/* Reads the file into memory unless it is large, which saves a system call for each lookup. */
+void hash_cache_preload(struct hash_cache *c);
 
 enum hash_cache_found {
 	HASH_CACHE_MISSING,

@@ -12,10 +12,11 @@
 
 #include "client/profile.h"
 
-#define TICK_MAX_MS 50 /* a timestamp further ahead comes from another clock */
-#define QUIET_S     60 /* a write through a mapping has set a timestamp by then */
-#define SAVE_TRIES  50 /* while another process is saving */
-#define SAVE_GAP_MS 20
+#define TICK_MAX_MS  50  /* a timestamp further ahead comes from another clock */
+#define QUIET_S      60  /* a write through a mapping has set a timestamp by then */
+#define MANY_LOOKUPS 100 /* after this many, the cache is read into memory */
+#define SAVE_TRIES   50  /* while another process is saving */
+#define SAVE_GAP_MS  20
 
 bool user_cache_settle(const struct timespec *t)
 {
@@ -126,6 +127,8 @@ bool user_cache_find(
 	if (!key->may_find || c->is_distrusted)
 		return false;
 	open_cache(c);
+	if (++c->lookups == MANY_LOOKUPS)
+		hash_cache_preload(&c->cache);
 	const struct hash_cache_key saved = hash_cache_key(&key->stamp, key->size, key->volume);
 	enum hash_cache_found found = hash_cache_find(&c->cache, &saved, sha256);
 	if (found == HASH_CACHE_AGING)

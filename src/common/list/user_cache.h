@@ -20,6 +20,7 @@
 struct user_cache {
 	bool is_distrusted; /* the caller may set this: nothing is found, but hashes are kept */
 	bool is_open;
+	size_t lookups;
 	struct hash_cache cache;
 	struct user_cache_note {
 		struct stamp stamp;

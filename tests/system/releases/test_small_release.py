@@ -37,6 +37,7 @@ class UnchangedFiles(ChannelsTest):
         self.origin.publish(self.origin.source, **self.traced)
         calls = self.calls(r"module-500\b")
         self.assertEqual(calls, {"stat": 1, "openat": 1, "fcntl": 3, "close": 1})
+        self.assertLess(self.calls("/hashes>")["pread64"], FILES // 2)
 
     def test_the_follower_links_it_and_never_opens_it(self):
         node = Node(self)
