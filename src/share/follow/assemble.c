@@ -85,6 +85,8 @@ static void free_lists(struct assembly *a)
 	sums_free(&a->sums);
 	sums_free(&a->current);
 	sums_free(&a->mounts);
+	free(a->verified);
+	a->verified = NULL;
 }
 
 /* ---- A new folder ---- */
@@ -120,6 +122,11 @@ static void link_kept(struct assembly *a, int folder, bool *is_linked)
 	struct store_name *kept;
 	struct links links = {0};
 
+	free(a->verified);
+	a->verified = beneath_kind(folder) == BENEATH_LOCAL && beneath_place(folder) == 0
+	                      ? calloc(a->sums.count + 1, sizeof(*a->verified))
+	                      : NULL;
+	const struct links_folder to = {folder, &a->sums, .verified = a->verified};
 	memset(is_linked, 0, a->sums.count * sizeof(*is_linked));
 	for (size_t i = 0, count = store_list(s, STORE_WHOLE, &kept); i < count; i++) {
 		struct sums old = {0};
@@ -130,15 +137,15 @@ static void link_kept(struct assembly *a, int folder, bool *is_linked)
 		if (!is_current)
 			read_kept(s, &kept[i], &old);
 		links_make(&links,
-			(struct links_folder){fd, is_current ? &a->current : &old, is_current},
-			(struct links_folder){folder, .sums = &a->sums}, is_linked);
+			(struct links_folder){
+				fd, is_current ? &a->current : &old, .is_current = is_current},
+			to, is_linked);
 		sums_free(&old);
 		close(fd);
 	}
 	int marked = beneath_open_folder(s->releases, a->marked.text);
 	if (marked >= 0)
-		links_make(&links, (struct links_folder){marked, .sums = &a->sums},
-			(struct links_folder){folder, .sums = &a->sums}, is_linked);
+		links_make(&links, (struct links_folder){marked, .sums = &a->sums}, to, is_linked);
 	fd_close(marked);
 	links_fini(&links);
 	free(kept);

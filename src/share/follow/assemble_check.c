@@ -83,13 +83,18 @@ static bool matches_entry(const struct walk_entry *e, const struct sums_entry *e
 static bool is_intact(
 	struct inspection *x, const struct walk_entry *e, const struct sums_entry *entry)
 {
-	const struct stamp stamp = stamp_of(&e->st, 0);
+	const struct stamp stamp = stamp_of(&e->st, 0), *verified = x->assembly->verified;
+	bool has_changed = false;
 
+	if (verified && sums_is_file(entry)) {
+		verified += entry - x->assembly->sums.entries;
+		has_changed = stamp_is_set(verified) && !stamp_equal(verified, &stamp);
+	}
 	/* An odd factor makes the sum differ when two files have changed places. */
 	if (sums_is_file(entry))
 		x->fingerprint += stamp_key(&stamp) *
 		                  (2 * (uint64_t)(entry - x->assembly->sums.entries) + 1);
-	return matches_entry(e, entry, is_suspect(x, &e->st), &x->links.cache);
+	return matches_entry(e, entry, has_changed || is_suspect(x, &e->st), &x->links.cache);
 }
 
 /* ---- Modes ---- */

@@ -87,7 +87,7 @@ static void update_folder(const struct assembly *a, struct fetcher *f, const str
 	struct former current = {.fetcher = f, .folder = &current_folder, .sums = a->current};
 	struct former former = {.fetcher = f, .folder = &folder};
 	struct update u = {f, &folder, sums, sha256, .former = &former,
-		.base = {&current, &a->sums}, .spared = a->mounts};
+		.base = {&current, &a->sums}, .spared = a->mounts, .verified = a->verified};
 
 	if (conf->current.sequence != 0)
 		current_folder.top = beneath_open_folder(conf->store->releases, conf->current.text);

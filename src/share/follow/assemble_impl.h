@@ -18,6 +18,7 @@ struct assembly {
 	struct sums current; /* the current release's list, for links and deltas; it may be empty */
 	struct sums mounts;  /* the mount points in the folder, which hide names of the list */
 	struct store_name marked; /* a release with this list that awaits its deletion; or zeros */
+	struct stamp *verified;   /* while it arrives on a local disk: as in struct links_folder */
 	bool is_arriving;
 };
 

@@ -125,7 +125,19 @@ struct linking {
 	uid_t user;
 	mode_t others_writing; /* the rights to write that the umask does not allow */
 	bool is_from_current;
+	struct links_folder target;
 };
+
+/* st: the file after the link was made. */
+static void note_verified(const struct linking *k, const struct sums_entry *e,
+	const struct carried *c, const struct stat *st)
+{
+	const struct stamp now = stamp_of(st, 0);
+
+	if (k->target.verified && c->is_known && stamp_same_contents(&c->file.stamp, &now) &&
+		memcmp(c->file.sha256, e->sha256, sizeof(e->sha256)) == 0)
+		k->target.verified[e - k->target.sums->entries] = now;
+}
 
 /* Returns whether the file needs no download. On a full disk that is so even without the link, as
  * the caller tries again when it has made room. */
@@ -160,6 +172,7 @@ static bool link_file(struct linking *k, const char *old_path, const struct sums
 	/* The old folder may be open to a user who has put his own file there meanwhile. */
 	if (fstatat(folder, name, &there, AT_SYMLINK_NOFOLLOW) == 0 && there.st_ino == st.st_ino) {
 		carry_end(k->links, &c, &there);
+		note_verified(k, e, &c, &there);
 		return true;
 	}
 	unlinkat(folder, name, 0);
@@ -209,7 +222,7 @@ void links_make(struct links *l, struct links_folder from, struct links_folder t
 {
 	mode_t mask = umask(0077);
 	struct linking k = {l, DEST_FOLDER_CLOSED, DEST_FOLDER_CLOSED, geteuid(),
-		mask & (S_IWGRP | S_IWOTH), from.is_current};
+		mask & (S_IWGRP | S_IWOTH), from.is_current, to};
 
 	umask(mask);
 	k.from.top = from.fd;

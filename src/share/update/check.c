@@ -109,7 +109,7 @@ void update_check_after(struct update *u)
 
 	dest_folder_forget(u->target);
 	for (struct item *it = u->items; it < u->items + u->count; it++) {
-		if (it->state != ITEM_PLACED || it->code)
+		if (it->state != ITEM_PLACED || it->code || (it->is_vouched && !it->is_changed))
 			continue;
 		if (!is_in_place(u, it, &st)) {
 			give_up_changed(u, it);

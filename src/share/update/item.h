@@ -32,6 +32,7 @@ struct item {
 	bool is_changed; /* this fetch has made the change */
 	bool has_backup; /* what it replaces has a second name in the stage */
 	bool was_read;   /* the plan has hashed the file that has its name */
+	bool is_vouched; /* the caller has verified that file, and checks it afterwards */
 	bool may_come;   /* --wait may still bring it */
 	uint8_t losses;  /* how often others have changed it during this fetch */
 

@@ -303,8 +303,13 @@ static enum item_change compare(struct update *u, struct item *it, int *blocked)
 	const struct sums_entry *e = it->entry;
 	const char *name;
 	struct stat st;
-	int folder = dest_folder_parent(u->target, e->name, false, &name);
 
+	if (u->verified && sums_is_file(e) && stamp_is_set(&u->verified[it - u->items])) {
+		it->seen = u->verified[it - u->items];
+		it->was_read = it->is_vouched = true;
+		return ITEM_SAME;
+	}
+	int folder = dest_folder_parent(u->target, e->name, false, &name);
 	if (folder < 0 || fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 		return ITEM_NEW;
 	if (S_ISDIR(st.st_mode) != (e->kind == SUMS_FOLDER)) {

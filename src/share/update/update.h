@@ -78,6 +78,10 @@ struct update {
 	bool is_dry;             /* only plan, and write nothing */
 	struct update_base base; /* zeros: `former` and `sums` */
 	struct sums spared;      /* files and folders that are not searched; it is only borrowed */
+	/* For each entry, the stamp of a file that the caller has verified, or zeros; may be NULL.
+	 * The update takes such a file as right, so the caller has to compare its stamp afterwards.
+	 */
+	const struct stamp *verified;
 
 	/* The plan and the result, which the caller may read. */
 	struct item *items; /* those of `sums`, in its order, and then those of `opened` */

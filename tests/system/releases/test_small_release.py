@@ -2,6 +2,7 @@
 """What a small release costs for each file that has not changed, in system calls, and what it
 leaves for the next machine of a line."""
 import collections
+import os
 import re
 import shutil
 import subprocess
@@ -49,9 +50,28 @@ class UnchangedFiles(ChannelsTest):
         trace = self.trace.read_text()
         job = re.findall(r"^(\d+) +linkat\(.*module-500\b", trace, re.M)[0]
         self.trace.write_text(re.findall(rf"^{job} .*^{job} [^\n]*", trace, re.M | re.S)[0])
-        self.assertEqual(self.calls(r"module-500\b"), {"stat": 5, "linkat": 1})
+        self.assertEqual(self.calls(r"module-500\b"), {"stat": 3, "linkat": 1})
         for name in ("fstatfs", "geteuid"):
             self.assertLess(self.calls("")[name], FILES // 10, name)
+
+    def test_a_linked_file_that_is_changed_during_the_download_is_noticed(self):
+        node = Node(self)
+        self.ends(node.follow("--once").follower)
+        (self.origin.source / "version").write_bytes(seeded.data(9))
+        self.origin.publish(self.origin.source)
+        (self.origin.source / "version").rename(self.folder / "held")
+        process = node.follow("--once").follower
+        lab.wait_for(lambda: list(node.folder.glob("releases/2-*/sub/module-999")), "it is linked")
+        self.row(node, "nobody")
+        linked = node.current / "sub/module-500"
+        before = linked.stat()
+        linked.write_text("bad")
+        os.utime(linked, ns=(before.st_atime_ns, before.st_mtime_ns))
+        (self.folder / "held").rename(self.origin.source / "version")
+        process.wait(lab.PATIENCE)
+        self.assertEqual(node.sequence(), 1)
+        self.ends(node.follow("--once").follower)
+        self.assertEqual((node.sequence(), linked.read_text()), (2, "500"))
 
 
 class Line(ChannelsTest):
