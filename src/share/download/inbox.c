@@ -3,9 +3,20 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "folder/sha256_lanes.h"
+
+/* The buffer is not cleared, so that only the pages in use cost time. */
+struct inbox *inbox_new(void)
+{
+	struct inbox *in = malloc(sizeof(*in));
+
+	if (in)
+		memset(in, 0, offsetof(struct inbox, buffer));
+	return in;
+}
 
 void inbox_await(struct inbox *in, uint64_t size)
 {

@@ -27,8 +27,11 @@ struct inbox {
 	uint8_t buffer[INBOX_FULL + LINE_FILE_MIN];
 };
 
+/* Returns an empty inbox for free(), or NULL. */
+struct inbox *inbox_new(void);
+
 /* Begins the next file, which has less than LINE_FILE_MIN bytes, and at most `size` unless that is
- * 0. An inbox starts as zeros. */
+ * 0. */
 void inbox_await(struct inbox *in, uint64_t size);
 
 /* Adds the arriving file to the whole ones. Returns whether the inbox is full. */

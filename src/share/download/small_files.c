@@ -76,7 +76,7 @@ static void start_request(
 {
 	char header[LINE_HEADER_MAX];
 
-	if (!s->inbox && !(s->inbox = calloc(1, sizeof(*s->inbox)))) {
+	if (!s->inbox && !(s->inbox = inbox_new())) {
 		small_out_of_memory(b);
 		return;
 	}
