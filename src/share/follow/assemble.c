@@ -106,7 +106,8 @@ static int make_folder(struct assembly *a)
 		return file_fault(a, errno);
 	close(fd);
 	assemble_drop_arrivals(a->conf->store, a);
-	if (mkdirat(releases, a->name.text, 0777) != 0 && errno != EEXIST)
+	a->is_new = mkdirat(releases, a->name.text, 0777) == 0;
+	if (!a->is_new && errno != EEXIST)
 		return file_fault(a, errno);
 	if (assemble_find_mounts(a) != 0 || a->mounts.count == 0)
 		return a->fault->status;
@@ -161,6 +162,8 @@ static int link_and_make_room(struct assembly *a, int folder, bool *is_linked)
 
 	while (error == 0) {
 		link_kept(a, folder, is_linked);
+		if (a->is_new && assemble_has_room(a, is_linked))
+			return 0;
 		p = (struct pruner){PRUNE_BEGIN, &a->sums, .is_linked = is_linked};
 		error = assemble_prune(s, &a->name, &p);
 		if (error == 0 && !assemble_make_room(a, is_linked, p.bytes))

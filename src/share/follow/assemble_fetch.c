@@ -91,6 +91,7 @@ static void update_folder(const struct assembly *a, struct fetcher *f, const str
 
 	if (conf->current.sequence != 0)
 		current_folder.top = beneath_open_folder(conf->store->releases, conf->current.text);
+	u.skips_survey = a->is_new;
 	update_init(&u);
 	reporter_begin(f->fetch.reporter, REPORTER_LIST, sha256, a->list);
 	if (lock_folder(a, f, &folder) == 0)

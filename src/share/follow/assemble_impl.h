@@ -20,6 +20,7 @@ struct assembly {
 	struct store_name marked; /* a release with this list that awaits its deletion; or zeros */
 	struct stamp *verified;   /* while it arrives on a local disk: as in struct links_folder */
 	bool is_arriving;
+	bool is_new; /* this try has made the folder, so it has nothing from earlier downloads */
 };
 
 /* For modes.h: a file that only the follower and dht share may read, whatever its size. */
@@ -117,6 +118,9 @@ int assemble_make_copies(const struct assembly *a, struct modes m);
 void assemble_drop_copies(const struct store *s);
 
 /* ---- assemble_space.c ---- */
+
+/* Whether the files that are not linked fit, so that assemble_make_room() has nothing to do. */
+bool assemble_has_room(const struct assembly *a, const bool *is_linked);
 
 /* Deletes old releases until the files of the list that are not linked fit. had: bytes that have
  * arrived already. Returns whether it has deleted any. Sets the error if the files cannot fit. */

@@ -327,17 +327,32 @@ static void refuse(struct assembly *a, const struct keep_space *space, const str
 		space->reserve ? reserve : "");
 }
 
+static struct keep_space space_for(const struct assembly *a, const bool *is_linked, uint64_t had)
+{
+	uint64_t block;
+	struct keep_space space = space_of(a->conf->store, a->conf->min_free, &block);
+	uint64_t all = bytes_of_new(&a->sums, is_linked, block);
+
+	space.needed = all > had ? all - had : 0;
+	return space;
+}
+
+bool assemble_has_room(const struct assembly *a, const bool *is_linked)
+{
+	const struct keep_space space = space_for(a, is_linked, 0);
+
+	return store_count(a->conf->store, STORE_LEAVING) <= LEAVING_MAX &&
+	       keep_make_room(&space, NULL, 0, &(size_t){0});
+}
+
 bool assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had)
 {
 	const struct store *s = a->conf->store;
-	uint64_t block;
 	size_t count = 0;
 
 	if (store_count(s, STORE_LEAVING) > LEAVING_MAX && free_marked(s))
 		return true;
-	struct keep_space space = space_of(s, a->conf->min_free, &block);
-	uint64_t all = bytes_of_new(&a->sums, is_linked, block);
-	space.needed = all > had ? all - had : 0;
+	struct keep_space space = space_for(a, is_linked, had);
 	if (keep_make_room(&space, NULL, 0, &count))
 		return false;
 	if (free_marked(s))

@@ -273,7 +273,7 @@ int update_run(struct update *u)
 {
 	if (!update_plan(u))
 		return u->fault->status;
-	if (update_wants_any(u))
+	if (update_wants_any(u) && !u->skips_survey)
 		update_survey(u, false);
 	bool can_end = !u->is_staging || update_is_going_well(u);
 	if (can_end && update_plan_space(u, NULL) && update_gather(u))

@@ -74,8 +74,9 @@ struct update {
 	const uint8_t *sha256; /* of the list; machines with the same hash form a line */
 	struct former *former; /* the old files, and what is known about them */
 	enum update_in_place in_place;
-	bool fixes_modes;        /* of files and folders that are there already */
-	bool is_dry;             /* only plan, and write nothing */
+	bool fixes_modes;  /* of files and folders that are there already */
+	bool skips_survey; /* the folder has no partial or unlisted file that could be of use */
+	bool is_dry;       /* only plan, and write nothing */
 	struct update_base base; /* zeros: `former` and `sums` */
 	struct sums spared;      /* files and folders that are not searched; it is only borrowed */
 	/* For each entry, the stamp of a file that the caller has verified, or zeros; may be NULL.
