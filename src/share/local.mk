@@ -174,6 +174,7 @@ libshare_a_SOURCES = \
 	src/share/publish/contents.c \
 	src/share/publish/ending.c \
 	src/share/publish/lead.c src/share/publish/lead.h \
+	src/share/publish/lead_outcome.c \
 	src/share/publish/obstacle.c src/share/publish/obstacle.h \
 	src/share/publish/plan.c src/share/publish/plan.h \
 	src/share/publish/publication.h \

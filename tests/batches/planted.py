@@ -13,6 +13,7 @@ BATCH, LEAD, PLAN = "publish/batch.c", "publish/lead.c", "publish/plan.c"
 TOO_MANY, NOT_THERE = "more than a batch is out", "does not get to the right release"
 CANARY, CANNOT_FINISH = "beyond the canary", "cannot finish"
 JOBS, ANOTHER = "publish/plan_jobs.c", "acts on another release"
+OUTCOME = "publish/lead_outcome.c"
 LEAVING, NOT_CURED = "that the fleet is leaving", "does not cure"
 
 FAULTS = [Fault(*row) for row in (
@@ -102,7 +103,7 @@ FAULTS = [Fault(*row) for row in (
      "|| false && batch_may_recover(", "does not finish after an outage", 3906),
     ("reverts a broken machine first", BATCH, "b->tally.fit > 0", "false",
      "holds up the revert", 20477),
-    ("calls a failing fleet reverted", LEAD, "if (lead_is_returning(l, v, m))", "if (false)",
+    ("calls a failing fleet reverted", OUTCOME, "if (lead_is_returning(l, v, m))", "if (false)",
      "'reverted' is false", 34),
     ("treats a rollback as any release", PLAN, "r->is_rollback ||", "",
      "a rollback is reverted", 28),
@@ -135,9 +136,9 @@ FAULTS = [Fault(*row) for row in (
      "false && record_is", "stays empty", 2),
     ("gives a new machine a place in a rollback", TALLY, "return !turn_is_given(m->turn);",
      "return false;", NOT_CURED, 222),
-    ("vouches for a canary that it has not heard", LEAD, "l->has_predecessor &&", "false &&",
+    ("vouches for a canary that it has not heard", OUTCOME, "l->has_predecessor &&", "false &&",
      "'reverted' hides", 129),
-    ("vouches for a stopped follower", LEAD, "|| state == VERDICT_STOPPED; return is_away",
+    ("vouches for a stopped follower", OUTCOME, "|| state == VERDICT_STOPPED; return is_away",
      "; return is_away", "'reverted' hides", 4439),
     # Holds.
     ("does not count the turns of a hold", BATCH, "p.left--;", "", "than --stop-after", 175),

@@ -55,7 +55,8 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/channel/test_verdict.c \
 	tests/unit/share/publish/test_batch.c tests/unit/share/publish/bed.h \
 	tests/unit/share/publish/test_batch_tally.c tests/unit/share/publish/turns.h \
-	tests/unit/share/publish/test_lead.c \
+	tests/unit/share/publish/test_lead.c tests/unit/share/publish/leading.h \
+	tests/unit/share/publish/test_lead_outcome.c \
 	tests/unit/share/publish/test_plan.c \
 	tests/unit/share/publish/test_plan_jobs.c \
 	tests/unit/share/channel/test_record.c \

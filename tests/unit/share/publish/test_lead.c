@@ -1,93 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* bed.h says what the letters mean. */
-#include "share/publish/lead.h"
-#include "bed.h"
-
-#define WAIT_MS 30000
-
-static struct lead lead;
-
-/* Begins to publish a list; 'z' is a rollback. size: that of a batch, or 0. */
-static void publish(uint8_t list, uint32_t size)
-{
-	const struct plan_request request = {
-		{list}, list == 'z', .in_batches = size != 0, .id = {{7}}};
-	const struct plan plan = plan_release(&bed.view, &request, BED_NOW_S);
-
-	lead = (struct lead){request.id, WAIT_MS, .batch.number = size};
-	lead_begin(&lead, &bed.view, &plan);
-	bed_spread(plan.record);
-}
-
-static void begin(uint32_t size)
-{
-	bed_init();
-	publish('b', size);
-}
-
-/* Makes one round, signs what is to be signed, and waits until the next round is due. */
-static enum lead_step next(const char *letters)
-{
-	hear(letters);
-	enum lead_step step = lead_next(&lead, &bed.view, bed.now_ms, BED_NOW_S);
-	if (step == LEAD_POLL)
-		bed.now_ms = lead.poll_ms;
-	else if (step != LEAD_END)
-		bed_spread(step == LEAD_STAGE ? lead.next.staged : lead.next.record);
-	return step;
-}
-
-/* The machines answer like this until the publisher does something else than to ask them. */
-static enum lead_step outcome(const char *letters)
-{
-	enum lead_step step = LEAD_POLL;
-
-	for (int round = 0; step == LEAD_POLL && round < 1000; round++)
-		step = next(letters);
-	return step;
-}
-
-static enum lead_end ending(const char *letters)
-{
-	assert_int_equal(outcome(letters), LEAD_END);
-	return lead.end;
-}
-
-static void poll_for(const char *letters, uint64_t ms)
-{
-	uint64_t end_ms = bed.now_ms + ms;
-
-	for (int round = 0; bed.now_ms < end_ms; round++) {
-		assert_true(round < 1000);
-		assert_int_equal(next(letters), LEAD_POLL);
-	}
-}
-
-static bool gets_turn(const struct verdict_machine *m)
-{
-	return lead_gives_turn(&lead, m);
-}
-
-/* Returns whose requests carry a turn, when all have been heard to answer like this. */
-static const char *turns(const char *letters)
-{
-	poll_for(letters, 3000);
-	return bed_marks(gets_turn);
-}
-
-/* Returns whom the round after this one asks. */
-static const char *asked(const char *letters)
-{
-	assert_int_equal(next(letters), LEAD_POLL);
-	return bed_marks(verdict_is_to_be_asked);
-}
-
-static void assert_signed(uint32_t sequence, uint8_t list, bool is_staged)
-{
-	assert_int_equal(lead.own.sequence, sequence);
-	assert_int_equal(lead.own.list[0], list);
-	assert_int_equal(lead.own.is_staged, is_staged);
-}
+#include "leading.h"
 
 /* ---- Forward ---- */
 
@@ -258,14 +171,6 @@ static void a_publisher_that_may_be_cut_off_signs_nothing(void **state)
 
 /* ---- The revert in batches ---- */
 
-static void begin_revert(void)
-{
-	begin(1);
-	assert_int_equal(outcome("ccfr"), LEAD_STAGE);
-	assert_signed(6, 'a', true);
-	bed.current = 5;
-}
-
 static void the_revert_is_staged_and_then_closed_by_the_next_number(void **state)
 {
 	(void)state;
@@ -285,11 +190,6 @@ static void each_step_of_the_revert_gets_the_time_anew(void **state)
 	poll_for("rlkk", LEAD_STEP_MS);
 	assert_int_equal(ending("tlkk"), LEAD_ROLLBACK_STOPPED);
 	assert_int_equal(lead.cause, BATCH_TIMED_OUT);
-}
-
-static bool is_awaited(const struct verdict_machine *m)
-{
-	return lead_awaits_recovery(&lead, &bed.view, m);
 }
 
 static void a_revert_waits_for_a_failing_command_until_its_step_times_out(void **state)
@@ -316,48 +216,6 @@ static void a_revert_that_the_user_has_asked_for_ends_with_a_verdict(void **stat
 	assert_int_equal(outcome("ck"), LEAD_REVERT);
 	assert_false(lead_is_reverting(&lead));
 	assert_int_equal(ending("cc"), LEAD_DONE);
-}
-
-/* Returns how long the publisher waits after its revert. Only the first machine had switched. */
-static uint64_t time_to_return(const char *letters, enum lead_outcome expected)
-{
-	begin(1);
-	assert_int_equal(outcome("xr"), LEAD_REVERT);
-	assert_string_equal(bed_marks(is_awaited), "--");
-	uint64_t began_ms = bed.now_ms;
-	assert_int_equal(ending(letters), LEAD_REVERTED);
-	assert_int_equal(lead_outcome(&lead, &bed.view), expected);
-	return bed.now_ms - began_ms;
-}
-
-static void a_release_is_reverted_only_when_the_machines_work_again(void **state)
-{
-	(void)state;
-	assert_int_equal(time_to_return("cl", OUTCOME_REVERTED), 0);
-	assert_int_equal(time_to_return("-c", OUTCOME_REVERTED), 0);
-	assert_int_equal(time_to_return("tc", OUTCOME_SPLIT), LEAD_STEP_MS);
-	assert_int_equal(time_to_return("ec", OUTCOME_SPLIT), LEAD_STEP_MS);
-	assert_int_equal(time_to_return("cx", OUTCOME_SPLIT), LEAD_STEP_MS);
-	assert_string_equal(bed_marks(is_awaited), "-x");
-}
-
-static void machines_that_cannot_return_by_themselves_are_not_awaited(void **state)
-{
-	(void)state;
-	assert_int_equal(time_to_return("sc", OUTCOME_SPLIT), 0);
-	assert_int_equal(time_to_return("dc", OUTCOME_SPLIT), 0);
-	assert_string_equal(bed_marks(is_awaited), "--");
-	assert_in_range(time_to_return("uc", OUTCOME_SPLIT), BATCH_SILENT_MS, LEAD_STEP_MS - 1);
-}
-
-static void no_command_is_awaited_before_the_revert_is_signed(void **state)
-{
-	(void)state;
-	begin(1);
-	assert_int_equal(next("ccx"), LEAD_POLL);
-	assert_string_equal(bed_marks(is_awaited), "---");
-	assert_int_equal(lead_next(&lead, &bed.view, bed.now_ms, BED_NOW_S), LEAD_STAGE);
-	assert_string_equal(bed_marks(is_awaited), "---");
 }
 
 /* ---- Rollbacks ---- */
@@ -547,108 +405,6 @@ static void many_requests_make_the_pause_longer(void **state)
 	assert_int_equal(pause_after("tlllllllll"), 2 * 10 * LEAD_REQUEST_MS);
 }
 
-/* ---- Holds, and outcomes ---- */
-
-static void begin_hold(uint32_t stop_after)
-{
-	begin(1);
-	lead.batch.stops = true;
-	lead.batch.stop_after = stop_after;
-}
-
-static void a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out(void **state)
-{
-	(void)state;
-	begin_hold(1);
-	assert_int_equal(ending("cr"), LEAD_HELD);
-	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_HELD);
-	begin_hold(1);
-	assert_int_equal(ending("cl"), LEAD_NOT_HELD);
-	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_INCOMPLETE);
-	begin_hold(1);
-	assert_int_equal(outcome("tr"), LEAD_REVERT);
-	begin_hold(1);
-	turns("rl");
-	assert_int_equal(outcome("cl"), LEAD_REVERT);
-	begin_hold(1);
-	assert_int_equal(outcome("ccf"), LEAD_STAGE);
-	bed.current = 5;
-	assert_int_equal(outcome("cck"), LEAD_REVERT);
-}
-
-static void a_continuation_that_has_only_waited_leaves_the_hold(void **state)
-{
-	(void)state;
-	begin(1);
-	lead.plan.keeps_hold = true;
-	assert_int_equal(ending("cru"), LEAD_NOT_HELD);
-	begin(1);
-	lead.plan.keeps_hold = true;
-	assert_int_equal(outcome("tru"), LEAD_STAGE);
-	begin(1);
-	lead.plan.keeps_hold = true;
-	assert_int_equal(outcome("ccf"), LEAD_STAGE);
-	bed.current = 5;
-	assert_int_equal(ending("llk"), LEAD_ROLLBACK_STOPPED);
-}
-
-static void a_hold_that_leads_back_does_not_stop(void **state)
-{
-	const struct plan_request request = {{'a'}, .in_batches = true};
-
-	(void)state;
-	begin(1);
-	const struct plan plan = plan_release(&bed.view, &request, BED_NOW_S);
-	lead = (struct lead){.wait_ms = WAIT_MS, .batch = {1, .stops = true}};
-	lead_begin(&lead, &bed.view, &plan);
-	bed_spread(plan.record);
-	assert_int_equal(outcome("kk"), LEAD_REVERT);
-	lead.plan.aborts =
-		true; /* for an abort, a machine that is not done makes the fleet split */
-	assert_int_equal(ending("cu-"), LEAD_NOT_DONE);
-	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
-	bed.view.question.ignores_unreachable = true;
-	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_INCOMPLETE);
-}
-
-/* The second machine answers like this while the release is staged, and then like that. */
-static enum lead_outcome outcome_of_repeat(int jobs, const char *staged, const char *reverted)
-{
-	bed_init();
-	while (jobs-- > 0)
-		publish('b', 9);
-	assert_int_equal(outcome(staged), LEAD_REVERT);
-	assert_int_equal(ending(reverted), LEAD_REVERTED);
-	return lead_outcome(&lead, &bed.view);
-}
-
-static void a_repeated_job_vouches_only_for_machines_that_it_has_heard(void **state)
-{
-	(void)state;
-	assert_int_equal(outcome_of_repeat(1, "ru", "cu"), OUTCOME_REVERTED);
-	assert_int_equal(outcome_of_repeat(2, "ru", "cu"), OUTCOME_SPLIT);
-	assert_int_equal(outcome_of_repeat(2, "rs", "cs"), OUTCOME_SPLIT);
-	assert_int_equal(outcome_of_repeat(2, "fr", "cu"), OUTCOME_REVERTED);
-	bed.machines[1].is_silent = false;
-	bed.machines[1].status.record_s = 0;
-	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_REVERTED);
-}
-
-static void a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine(void **state)
-{
-	(void)state;
-	bed_init();
-	publish('z', 1);
-	bed.has_never_worked[1] = true;
-	assert_string_equal(turns("xxr"), "---");
-	assert_string_equal(bed_marks(is_awaited), "x--");
-	assert_int_equal(ending("xxr"), LEAD_ROLLBACK_STOPPED);
-	begin(1);
-	poll_for("cr", 1000);
-	poll_for("xr", 3000);
-	assert_string_equal(bed_marks(is_awaited), "--");
-}
-
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -669,9 +425,6 @@ UNIT_MAIN()
 		cmocka_unit_test(each_step_of_the_revert_gets_the_time_anew),
 		cmocka_unit_test(a_revert_waits_for_a_failing_command_until_its_step_times_out),
 		cmocka_unit_test(a_revert_that_the_user_has_asked_for_ends_with_a_verdict),
-		cmocka_unit_test(a_release_is_reverted_only_when_the_machines_work_again),
-		cmocka_unit_test(machines_that_cannot_return_by_themselves_are_not_awaited),
-		cmocka_unit_test(no_command_is_awaited_before_the_revert_is_signed),
 		cmocka_unit_test(a_rollback_has_a_canary_and_is_never_reverted),
 		cmocka_unit_test(
 			a_release_that_replaces_a_rollback_is_reverted_to_its_list_in_batches),
@@ -687,11 +440,6 @@ UNIT_MAIN()
 		cmocka_unit_test(all_machines_are_asked_while_the_verdict_is_in_doubt),
 		cmocka_unit_test(the_pause_doubles_after_a_turn_and_grows_slowly_without_batches),
 		cmocka_unit_test(many_requests_make_the_pause_longer),
-		cmocka_unit_test(a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out),
-		cmocka_unit_test(a_continuation_that_has_only_waited_leaves_the_hold),
-		cmocka_unit_test(a_hold_that_leads_back_does_not_stop),
-		cmocka_unit_test(a_repeated_job_vouches_only_for_machines_that_it_has_heard),
-		cmocka_unit_test(a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

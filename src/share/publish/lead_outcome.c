@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Judges which machines are back after a revert, and in which state the publisher leaves the fleet.
+ */
+#include "share/publish/lead.h"
+
+/* Whether the follower has been away since before this publisher took over. Its last number does
+ * not help, because that may be of a release that an earlier job has aborted. */
+static bool is_unaccounted(
+	const struct lead *l, enum verdict_state state, const struct verdict_machine *m)
+{
+	bool is_away = state == VERDICT_SILENT || state == VERDICT_STOPPED;
+
+	return is_away && m->status.record_s < l->plan.record.time_s;
+}
+
+/* The release may have killed a silent machine, so --ignore unreachable does not excuse it. */
+bool lead_is_returning(
+	const struct lead *l, const struct fleet_view *v, const struct verdict_machine *m)
+{
+	enum verdict_state state = batch_state(&v->question, m);
+
+	if (state == VERDICT_COMPLETE || state == VERDICT_OUT)
+		return false;
+	if (l->has_predecessor && is_unaccounted(l, state, m))
+		return true;
+	return m->past.has_switched || batch_is_down(&v->state, m);
+}
+
+bool lead_awaits_recovery(
+	const struct lead *l, const struct fleet_view *v, const struct verdict_machine *m)
+{
+	if (!record_is_release(v->question.goal, &l->own) ||
+		verdict_state(&v->question, m) != VERDICT_AT_WORK || m->status.is_ready)
+		return false;
+	if (record_is_rollback(&l->own))
+		return batch_is_down(&v->state, m) && m->turn != TURN_DEFERRED;
+	return l->phase == LEAD_RETURNING && batch_may_recover(&v->state, m);
+}
+
+/* --abort has not seen the turns, so any machine that is not done may still run the release. */
+static bool abort_has_left_machines(const struct lead *l, const struct fleet_view *v)
+{
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		enum verdict_state state = verdict_state(&v->question, m);
+		if (l->plan.aborts && state != VERDICT_COMPLETE && state != VERDICT_OUT)
+			return true;
+	}
+	return false;
+}
+
+enum lead_outcome lead_outcome(const struct lead *l, const struct fleet_view *v)
+{
+	switch (l->end) {
+	case LEAD_DONE: return OUTCOME_RELEASED;
+	case LEAD_HELD: return OUTCOME_HELD;
+	case LEAD_NOT_DONE:
+		return abort_has_left_machines(l, v) ? OUTCOME_SPLIT : OUTCOME_INCOMPLETE;
+	case LEAD_NOT_HELD: return OUTCOME_INCOMPLETE;
+	case LEAD_REVERTED: break;
+	default: return OUTCOME_SPLIT;
+	}
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (lead_is_returning(l, v, m))
+			return OUTCOME_SPLIT;
+	return OUTCOME_REVERTED;
+}

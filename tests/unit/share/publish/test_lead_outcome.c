@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* How a publisher ends. bed.h says what the letters mean. */
+#include "leading.h"
+
+/* ---- After a revert ---- */
+
+/* Returns how long the publisher waits after its revert. Only the first machine had switched. */
+static uint64_t time_to_return(const char *letters, enum lead_outcome expected)
+{
+	begin(1);
+	assert_int_equal(outcome("xr"), LEAD_REVERT);
+	assert_string_equal(bed_marks(is_awaited), "--");
+	uint64_t began_ms = bed.now_ms;
+	assert_int_equal(ending(letters), LEAD_REVERTED);
+	assert_int_equal(lead_outcome(&lead, &bed.view), expected);
+	return bed.now_ms - began_ms;
+}
+
+static void a_release_is_reverted_only_when_the_machines_work_again(void **state)
+{
+	(void)state;
+	assert_int_equal(time_to_return("cl", OUTCOME_REVERTED), 0);
+	assert_int_equal(time_to_return("-c", OUTCOME_REVERTED), 0);
+	assert_int_equal(time_to_return("tc", OUTCOME_SPLIT), LEAD_STEP_MS);
+	assert_int_equal(time_to_return("ec", OUTCOME_SPLIT), LEAD_STEP_MS);
+	assert_int_equal(time_to_return("cx", OUTCOME_SPLIT), LEAD_STEP_MS);
+	assert_string_equal(bed_marks(is_awaited), "-x");
+}
+
+static void machines_that_cannot_return_by_themselves_are_not_awaited(void **state)
+{
+	(void)state;
+	assert_int_equal(time_to_return("sc", OUTCOME_SPLIT), 0);
+	assert_int_equal(time_to_return("dc", OUTCOME_SPLIT), 0);
+	assert_string_equal(bed_marks(is_awaited), "--");
+	assert_in_range(time_to_return("uc", OUTCOME_SPLIT), BATCH_SILENT_MS, LEAD_STEP_MS - 1);
+}
+
+static void no_command_is_awaited_before_the_revert_is_signed(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(next("ccx"), LEAD_POLL);
+	assert_string_equal(bed_marks(is_awaited), "---");
+	assert_int_equal(lead_next(&lead, &bed.view, bed.now_ms, BED_NOW_S), LEAD_STAGE);
+	assert_string_equal(bed_marks(is_awaited), "---");
+}
+
+/* ---- Holds, and outcomes ---- */
+
+static void a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out(void **state)
+{
+	(void)state;
+	begin_hold(1);
+	assert_int_equal(ending("cr"), LEAD_HELD);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_HELD);
+	begin_hold(1);
+	assert_int_equal(ending("cl"), LEAD_NOT_HELD);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_INCOMPLETE);
+	begin_hold(1);
+	assert_int_equal(outcome("tr"), LEAD_REVERT);
+	begin_hold(1);
+	turns("rl");
+	assert_int_equal(outcome("cl"), LEAD_REVERT);
+	begin_hold(1);
+	assert_int_equal(outcome("ccf"), LEAD_STAGE);
+	bed.current = 5;
+	assert_int_equal(outcome("cck"), LEAD_REVERT);
+}
+
+static void a_continuation_that_has_only_waited_leaves_the_hold(void **state)
+{
+	(void)state;
+	begin(1);
+	lead.plan.keeps_hold = true;
+	assert_int_equal(ending("cru"), LEAD_NOT_HELD);
+	begin(1);
+	lead.plan.keeps_hold = true;
+	assert_int_equal(outcome("tru"), LEAD_STAGE);
+	begin(1);
+	lead.plan.keeps_hold = true;
+	assert_int_equal(outcome("ccf"), LEAD_STAGE);
+	bed.current = 5;
+	assert_int_equal(ending("llk"), LEAD_ROLLBACK_STOPPED);
+}
+
+static void a_hold_that_leads_back_does_not_stop(void **state)
+{
+	const struct plan_request request = {{'a'}, .in_batches = true};
+
+	(void)state;
+	begin(1);
+	const struct plan plan = plan_release(&bed.view, &request, BED_NOW_S);
+	lead = (struct lead){.wait_ms = WAIT_MS, .batch = {1, .stops = true}};
+	lead_begin(&lead, &bed.view, &plan);
+	bed_spread(plan.record);
+	assert_int_equal(outcome("kk"), LEAD_REVERT);
+	lead.plan.aborts =
+		true; /* for an abort, a machine that is not done makes the fleet split */
+	assert_int_equal(ending("cu-"), LEAD_NOT_DONE);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
+	bed.view.question.ignores_unreachable = true;
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_INCOMPLETE);
+}
+
+/* The second machine answers like this while the release is staged, and then like that. */
+static enum lead_outcome outcome_of_repeat(int jobs, const char *staged, const char *reverted)
+{
+	bed_init();
+	while (jobs-- > 0)
+		publish('b', 9);
+	assert_int_equal(outcome(staged), LEAD_REVERT);
+	assert_int_equal(ending(reverted), LEAD_REVERTED);
+	return lead_outcome(&lead, &bed.view);
+}
+
+static void a_repeated_job_vouches_only_for_machines_that_it_has_heard(void **state)
+{
+	(void)state;
+	assert_int_equal(outcome_of_repeat(1, "ru", "cu"), OUTCOME_REVERTED);
+	assert_int_equal(outcome_of_repeat(2, "ru", "cu"), OUTCOME_SPLIT);
+	assert_int_equal(outcome_of_repeat(2, "rs", "cs"), OUTCOME_SPLIT);
+	assert_int_equal(outcome_of_repeat(2, "fr", "cu"), OUTCOME_REVERTED);
+	bed.machines[1].is_silent = false;
+	bed.machines[1].status.record_s = 0;
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_REVERTED);
+}
+
+static void a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine(void **state)
+{
+	(void)state;
+	bed_init();
+	publish('z', 1);
+	bed.has_never_worked[1] = true;
+	assert_string_equal(turns("xxr"), "---");
+	assert_string_equal(bed_marks(is_awaited), "x--");
+	assert_int_equal(ending("xxr"), LEAD_ROLLBACK_STOPPED);
+	begin(1);
+	poll_for("cr", 1000);
+	poll_for("xr", 3000);
+	assert_string_equal(bed_marks(is_awaited), "--");
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_release_is_reverted_only_when_the_machines_work_again),
+		cmocka_unit_test(machines_that_cannot_return_by_themselves_are_not_awaited),
+		cmocka_unit_test(no_command_is_awaited_before_the_revert_is_signed),
+		cmocka_unit_test(a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out),
+		cmocka_unit_test(a_continuation_that_has_only_waited_leaves_the_hold),
+		cmocka_unit_test(a_hold_that_leads_back_does_not_stop),
+		cmocka_unit_test(a_repeated_job_vouches_only_for_machines_that_it_has_heard),
+		cmocka_unit_test(a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
