@@ -45,8 +45,8 @@ FAULTS = [Fault(*row) for row in (
      "over dead machines", 10000),
     ("takes a shutdown for a failure", TALLY, "m->is_leaving ? TROUBLE_LEAVING :", "",
      NOT_THERE, 60096),
-    ("ends with status 0 at a machine's first silence", LEAD, "!has_just_fallen_silent(at)",
-     "true", "status 0 is false", 27631),
+    ("ends with status 0 at a machine's first silence", LEAD, "|| !has_just_fallen_silent(at)",
+     "|| true", "status 0 is false", 27631),
     # Who goes first, and how many.
     ("has no canary", BATCH, "p.limit = 1;", "", CANARY, 18),
     ("takes a canary without a command", BATCH, "p.needs_command = has_check;", "",

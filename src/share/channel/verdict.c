@@ -108,20 +108,35 @@ bool verdict_trusts_directory(const struct verdict_question *q)
 	return q->has_lookup && (!has_restarted || q->uptime_s >= VERDICT_DOUBT_S);
 }
 
+/* Whether the machine has the files, and its command has failed with them. */
+static bool has_failed_with(const struct verdict_machine *m, const struct record *goal)
+{
+	return m->status.current == goal->sequence && m->command == COMMAND_FAILED;
+}
+
 enum verdict verdict_judge(
 	const struct verdict_question *q, const struct verdict_machine *machines, size_t count)
 {
-	size_t complete = 0, unconfirmed = 0;
+	size_t complete = 0, unconfirmed = 0, refusing = 0, failing = 0;
 
 	for (const struct verdict_machine *m = machines; m < machines + count; m++) {
 		enum verdict_state state = verdict_state(q, m);
-		if (state == VERDICT_OUT)
-			continue;
-		if (state != VERDICT_COMPLETE)
+		if (state == VERDICT_COMPLETE) {
+			complete++;
+			unconfirmed += m->is_follower && !m->is_fresh;
+		} else if (state == VERDICT_AT_WORK && m->status.refuses) {
+			refusing++;
+		} else if (state == VERDICT_AT_WORK && has_failed_with(m, q->goal)) {
+			failing++;
+		} else if (state != VERDICT_OUT) {
 			return VERDICT_OPEN;
-		complete++;
-		unconfirmed += m->is_follower && !m->is_fresh;
+		}
 	}
+	/* Followers that are not known yet may need the publisher's machine for the files. */
+	bool knows_all = complete + refusing + failing >= q->expected &&
+	                 verdict_trusts_directory(q);
+	if (refusing + failing > 0)
+		return refusing > 0 && knows_all ? VERDICT_REFUSED : VERDICT_OPEN;
 	if (complete < VERDICT_EXPECTED || complete < q->expected)
 		return VERDICT_TOO_FEW;
 	if (!verdict_trusts_directory(q))

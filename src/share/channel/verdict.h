@@ -91,6 +91,7 @@ enum machine_trouble {
 	TROUBLE_STOPPED,
 	TROUBLE_NOT_BEGUN,
 	TROUBLE_FAILING,
+	TROUBLE_REFUSES,
 };
 
 /* A publisher finds the first four anew in each round, and remembers the others. */
@@ -194,6 +195,7 @@ enum verdict {
 	VERDICT_UNCONFIRMED, /* it is done if those that were complete earlier say so once more */
 	VERDICT_IN_DOUBT,    /* all that count are complete, but the directory is not trusted */
 	VERDICT_TOO_FEW,
+	VERDICT_REFUSED, /* by a follower, and each other one is complete, or its command fails */
 	VERDICT_OPEN,
 };
 

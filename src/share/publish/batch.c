@@ -101,8 +101,12 @@ void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms)
 	/* A machine that is back and fails for good stops a revert only if others still wait. */
 	if (t->back_failing > 0 && t->by_turn[TURN_AWAITED] > 0)
 		b->failure = BATCH_TURN_FAILED;
-	b->is_through = t->by_turn[TURN_AWAITED] + count_open(t->by_turn) == t->back_failing &&
-	                b->knows_fleet && has_enough(b, v) && b->failure == BATCH_NO_FAILURE;
+	bool has_all = b->knows_fleet && has_enough(b, v) && b->failure == BATCH_NO_FAILURE;
+	size_t open = count_open(t->by_turn);
+	/* The others may need this machine for the files, and a turn may yet fail or succeed. */
+	if (has_all && t->refusing > 0 && t->loading + open == 0)
+		b->failure = BATCH_REFUSED;
+	b->is_through = has_all && t->by_turn[TURN_AWAITED] + open + t->refusing == t->back_failing;
 	b->hold = find_hold(b, v);
 }
 

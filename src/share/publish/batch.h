@@ -20,6 +20,7 @@
  *     a machine that is gone        is awaited        is passed over      is awaited in its turn
  *     a failed command's next try   is not awaited    is, if it is fit    is awaited
  *     a failed download             holds all turns   holds no other      holds no other
+ *     a follower that refuses       is a time-out     is passed over      is passed over
  *     a machine without a release   needs a turn      needs none          needs none
  *     machines that are not fit     go in any order   go last             go in any order
  *     trouble after the last turn   is left alone     delays the end      is left alone
@@ -45,7 +46,7 @@
 
 enum batch_kind { BATCH_ROLLOUT, BATCH_REVERT, BATCH_ROLLBACK };
 
-/* The table above, in the order of its lines. */
+/* The table above, in the order of its lines. `download_holds` decides on refusals too. */
 struct batch_rules {
 	bool has_canary;
 	enum { EXPECTS_ALL, EXPECTS_NONE, EXPECTS_MOST } expects;
@@ -71,14 +72,15 @@ enum batch_failure {
 	BATCH_NO_FAILURE,
 	BATCH_TURN_FAILED,
 	BATCH_MANY_DIED,   /* more than a batch, after their turns */
+	BATCH_REFUSED,     /* by a follower, and all others have the files */
 	BATCH_LAST_FAILED, /* a follower that takes no turns */
 	BATCH_TIMED_OUT,
 };
 
 /* Machines, by what batch_observe() has found. */
 struct batch_tally {
-	size_t counted, passed_over, addresses, last;
-	size_t by_turn[TURN_KINDS];  /* those that count, and do not go last; */
+	size_t counted, passed_over, addresses, last, refusing;
+	size_t by_turn[TURN_KINDS];  /* those that count, and neither go last nor refuse; */
 	size_t checking[TURN_KINDS]; /* and of these, so many have a command */
 	size_t broken;               /* they need a turn or are in it, and were failing before */
 	size_t busy;                 /* without a turn, they run a command or are down */

@@ -24,7 +24,7 @@ bool batch_has_failed(const struct verdict_machine *m, const struct record *stag
 {
 	const struct follower_status *s = &m->status;
 
-	if (!follower_heads_for(s, staged))
+	if (!follower_heads_for(s, staged) || s->refuses)
 		return false;
 	if (s->has_failed_turn)
 		return true;
@@ -120,6 +120,8 @@ static enum machine_trouble find_trouble(
 	 * another one has given. */
 	if (m->status.record_s != 0 && m->status.record_s != q->goal->time_s)
 		return TROUBLE_NOT_BEGUN;
+	if (m->status.refuses)
+		return TROUBLE_REFUSES;
 	return m->status.is_failing && !m->status.is_ready ? TROUBLE_FAILING : TROUBLE_NONE;
 }
 
@@ -220,6 +222,8 @@ static bool is_dispensable(const struct observer *o, const struct verdict_machin
 
 static bool is_passed_over(const struct observer *o, const struct verdict_machine *m)
 {
+	if (m->trouble == TROUBLE_REFUSES)
+		return !o->rules->download_holds;
 	if (!is_dispensable(o, m))
 		return o->view->question.ignores_unreachable && is_lost(o, m);
 	if (m->trouble == TROUBLE_NONE || m->trouble == TROUBLE_FAILING)
@@ -354,7 +358,10 @@ static void count_machine(const struct observer *o, const struct verdict_machine
 	}
 	t->addresses += m->status.takes_turns && !m->shares_address;
 	note_hold(o, m);
-	count_progress(o, m);
+	if (m->trouble == TROUBLE_REFUSES)
+		t->refusing++;
+	else
+		count_progress(o, m);
 }
 
 void batch_count(struct batch *b, struct fleet_view *v, uint64_t now_ms)

@@ -92,7 +92,8 @@ static void tell_servers(const struct teller *t)
 			"announce the release's files: see dhtctl status on the servers");
 }
 
-/* Whether followers on other machines are up, and none of them has the release's files. */
+/* Whether followers on other machines are up, and none of them has the release's files. A follower
+ * that refuses the release has got its list. */
 static bool has_reached_nobody(const struct publication *p)
 {
 	const struct fleet_view *v = &p->fleet.view;
@@ -103,7 +104,7 @@ static bool has_reached_nobody(const struct publication *p)
 		if (addr_equal(&m->at, &p->service))
 			continue;
 		if (m->past.has_switched || m->status.is_ready || m->status.has_failed_turn ||
-			m->status.current == p->lead.plan.record.sequence)
+			m->status.refuses || m->status.current == p->lead.plan.record.sequence)
 			return false;
 		is_awaited = is_awaited || state == VERDICT_AT_WORK || state == VERDICT_UNSERVED;
 	}
@@ -147,7 +148,7 @@ static void tell_verdict(struct teller *t, bool is_done)
 
 /* ---- A release that stands ---- */
 
-static void tell_timed_out(const struct teller *t)
+static void tell_why_not_done(const struct teller *t)
 {
 	const struct publication *p = t->publication;
 	const struct rollout *found = &p->fleet.followers;
@@ -155,7 +156,11 @@ static void tell_timed_out(const struct teller *t)
 	char time[UNITS_TEXT_MAX];
 
 	duration_format(p->given->wait_ms, time);
-	if (found->count == 0 || found->count < p->given->expected)
+	if (p->lead.cause == BATCH_REFUSED)
+		console_note(t->console,
+			"%zu of %zu machines are not done, and waiting would not help: %s", open,
+			found->count, obstacle_of_stop(&p->lead, &p->fleet.view).what);
+	else if (found->count == 0 || found->count < p->given->expected)
 		console_note(t->console,
 			"timed out after %s (--wait): too few machines follow the channel: %zu of "
 			"%u expected: check the channel's name and --expect, "
@@ -242,6 +247,9 @@ static json_t *reason_json(const struct publication *p)
 			machine_name(&p->fleet.view.machines[p->lead.culprit].at).text);
 	case BATCH_MANY_DIED:
 		return json_string("more than a batch of machines have gone silent with it");
+	case BATCH_REFUSED:
+		return json_sprintf("%s refuses the release",
+			machine_name(&p->fleet.view.machines[p->lead.culprit].at).text);
 	case BATCH_LAST_FAILED: return json_string("a follower has failed");
 	default: return json_string("the time is over");
 	}
@@ -415,7 +423,7 @@ static void tell_failure(const struct teller *t)
 	const struct publication *p = t->publication;
 
 	if (p->lead.end == LEAD_NOT_DONE) {
-		tell_timed_out(t);
+		tell_why_not_done(t);
 		publication_tell_needed(p);
 		tell_standing(p, t->console);
 	} else if (p->lead.end == LEAD_REVERTED) {

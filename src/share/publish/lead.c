@@ -179,6 +179,16 @@ static enum lead_step abort_release(const struct moment *at)
 
 /* ---- Phases ---- */
 
+/* Returns the index of a follower that refuses the fleet's goal. There must be one. */
+static size_t find_refuser(const struct fleet_view *v)
+{
+	const struct verdict_machine *m = v->machines;
+
+	while (verdict_state(&v->question, m) != VERDICT_AT_WORK || !m->status.refuses)
+		m++;
+	return (size_t)(m - v->machines);
+}
+
 static enum lead_step stop_batches(const struct moment *at)
 {
 	struct lead *l = at->lead;
@@ -186,9 +196,10 @@ static enum lead_step stop_batches(const struct moment *at)
 	bool has_only_waited = l->phase == LEAD_FORWARD && !b->has_begun &&
 	                       b->tally.open_turns == 0;
 
-	l->culprit = b->failed;
+	l->culprit = b->failure == BATCH_REFUSED ? find_refuser(at->view) : b->failed;
 	l->cause = b->failure == BATCH_NO_FAILURE ? BATCH_TIMED_OUT : b->failure;
-	if ((b->stops || l->plan.keeps_hold) && l->cause == BATCH_TIMED_OUT && has_only_waited)
+	bool is_time_out = l->cause == BATCH_TIMED_OUT || l->cause == BATCH_REFUSED;
+	if ((b->stops || l->plan.keeps_hold) && is_time_out && has_only_waited)
 		return end(l, LEAD_NOT_HELD);
 	if (!batch_rules[b->kind].is_reverted)
 		return end(l, LEAD_ROLLBACK_STOPPED);
@@ -278,6 +289,11 @@ static enum lead_step await_verdict(const struct moment *at)
 		l->cause = BATCH_LAST_FAILED;
 		return abort_release(at);
 	}
+	if (verdict == VERDICT_REFUSED && !has_just_fallen_silent(at)) {
+		l->cause = BATCH_REFUSED;
+		l->culprit = find_refuser(v);
+		return end(l, LEAD_NOT_DONE);
+	}
 	if (verdict == VERDICT_UNCONFIRMED)
 		return poll_now(at, true);
 	return is_late(at) ? end(l, LEAD_NOT_DONE) : poll_later(at, verdict != VERDICT_OPEN);
@@ -287,9 +303,11 @@ static bool is_stuck(const struct fleet_view *v, const struct verdict_machine *m
 {
 	enum verdict_state state = batch_state(&v->question, m);
 
-	if (state == VERDICT_AT_WORK)
-		return m->status.report.state == REPORT_FAILED && !batch_may_recover(&v->state, m);
-	return state == VERDICT_SILENT || state == VERDICT_STOPPED;
+	if (state != VERDICT_AT_WORK)
+		return state == VERDICT_SILENT || state == VERDICT_STOPPED;
+	if (m->status.refuses)
+		return true;
+	return m->status.report.state == REPORT_FAILED && !batch_may_recover(&v->state, m);
 }
 
 static enum lead_step await_return(const struct moment *at)

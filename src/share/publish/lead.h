@@ -20,6 +20,8 @@
  * interrupted publisher. A time-out reverts it only if this publisher has a turn to answer for. The
  * same holds for --continue.
  *
+ * A follower's refusal is an early time-out. It comes when no other machine is still at work.
+ *
  * A release that has succeeded on all machines stands: later trouble takes nothing back. A
  * publisher stops as soon as it hears of a newer one. Each step of the revert gets the time of
  * --wait anew.

@@ -37,6 +37,12 @@ static struct obstacle of_machine(const struct fleet_view *v, const struct verdi
 	return o;
 }
 
+static struct obstacle of_refusal(const struct fleet_view *v, const struct verdict_machine *m)
+{
+	return of_machine(
+		v, m, "refuses the release", "change the release or that follower's options");
+}
+
 struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct verdict_machine *m)
 {
 	switch (m->trouble) {
@@ -46,6 +52,7 @@ struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct ver
 	case TROUBLE_STOPPED:
 		return of_machine(v, m, "has no running follower",
 			"start it there with systemctl start dht-follow@NAME");
+	case TROUBLE_REFUSES: return of_refusal(v, m);
 	case TROUBLE_FAILING:
 		if (m->status.command == COMMAND_FAILED)
 			return of_machine(v, m, "is failing", "fix that error");
@@ -196,6 +203,7 @@ struct obstacle obstacle_of_stop(const struct lead *l, const struct fleet_view *
 				"bring them back",
 			"%zu machines have stopped answering after they had switched",
 			l->batch.tally.lost_switched);
+	case BATCH_REFUSED: return of_refusal(v, &v->machines[l->culprit]);
 	case BATCH_LAST_FAILED:
 		return of_machine(v, &v->machines[l->culprit], "has failed after the last batch",
 			"fix the cause of that error");

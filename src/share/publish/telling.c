@@ -108,6 +108,13 @@ void teller_warn_unchecked(const struct teller *t, const struct console *c)
 				"could stop a bad release: set one with dht follow --run");
 }
 
+static const char *why_passed_over(const struct verdict_machine *m)
+{
+	if (m->is_silent)
+		return "is unreachable";
+	return m->trouble == TROUBLE_REFUSES ? "refuses the release" : "does not begin the release";
+}
+
 /* Returns whether the machine is out of the usual order, and has got a note. */
 static bool note_machine(
 	const struct console *c, const struct fleet_view *v, const struct verdict_machine *m)
@@ -119,8 +126,8 @@ static bool note_machine(
 	if (batch_goes_last(&v->question, m))
 		console_note(c, "%s will switch last", name.text);
 	else if (m->is_passed_over)
-		console_warn(c, "%s %s: the batches go on without it", name.text,
-			m->is_silent ? "is unreachable" : "does not begin the release");
+		console_warn(
+			c, "%s %s: the batches go on without it", name.text, why_passed_over(m));
 	else if (m->turn == TURN_DEFERRED && m->command == COMMAND_FAILED)
 		console_warn(c,
 			"%s is new, and its command has not succeeded yet: the rollout goes on%s",

@@ -215,11 +215,9 @@ class Clashes(LinksTest):
                              ({"version": b"3"}, "the release has no folder conf"),
                              ({"real/a": b"", "conf": "real"}, "the release has no folder conf")):
             with self.subTest(words):
-                write(self.origin.source, files)
-                publisher = self.origin.sign(self.origin.source, "--batch", 1, *self.WAIT)
-                self.reads(publisher, words)
-                publisher.terminate()
-                publisher.communicate()
+                said = self.publish(files, "--batch", 1, status=7)
+                self.assertRegex(said, f"aborted: {self.node.ip} refuses the release: .*{words}")
+                self.assertNotIn("firewall", said)
         self.assertEqual(self.runs(), ["1 mine"])
         self.publish(self.CLASHING, "--batch", 1, "--exclude", "local")
         self.assertEqual(os.readlink(self.node.current / "conf/local"), self.links["conf/local"])
@@ -230,6 +228,19 @@ class Clashes(LinksTest):
         self.row(self.node, f"{OWN}; nor can it link uploads", state="failed")
         answer = json.loads(self.node.ask(f"/v1/channel/{self.signer.id.hex()}")[1])
         self.assertIs(answer["follower"]["refuses"], True)
+
+    def test_a_refusal_ends_the_wait_only_when_the_others_are_done(self):
+        gate = self.folder / "gate"
+        other = Node(self).follow("--run", f"until test -e {gate}; do sleep 0.05; done")
+        self.row(other)
+        self.follow()
+        write(self.origin.source, self.CLASHING)
+        publisher = self.origin.sign(self.origin.source, "--expect", 2, *self.WAIT)
+        self.reads(publisher, OWN)
+        gate.touch()
+        said = self.ends(publisher, 7)
+        self.assertRegex(said, f"1 of 2 machines are not done, .* refuses the release: {OWN}")
+        self.assertNotIn("firewall", said)
 
     def test_it_is_refused_again_after_a_rollback_and_after_a_good_release(self):
         self.follow()
@@ -248,6 +259,12 @@ class Clashes(LinksTest):
         self.publish(self.CLASHING, "--batch", 1, "--stop-after", 0)
         self.follow()
         self.row(self.node, OWN, sequence=1)
+        result = self.origin.publish("--continue", 2, "--batch", 1, *self.WAIT, status=7)
+        self.assertEqual((result["outcome"], result["reason"]),
+                         ("incomplete", f"{self.node.ip} refuses the release"))
+        self.follow({})
+        self.row(self.node, "waits for its turn")
+        self.origin.publish("--continue", 2, "--batch", 1, *self.WAIT)
 
     def test_the_current_release_a_revert_and_a_rollback_keep_their_own(self):
         self.follow({})

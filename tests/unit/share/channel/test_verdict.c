@@ -382,6 +382,36 @@ static void a_machine_shares_its_address_only_with_an_earlier_dht_share(void **s
 	}
 }
 
+static enum verdict verdict_beside(
+	const struct verdict_question *q, struct follower_status a, struct follower_status b)
+{
+	return verdict_judge(q, (struct verdict_machine[]){heard(true, &a), heard(true, &b)}, 2);
+}
+
+static void a_refusal_decides_when_all_others_are_known_and_have_the_files(void **state)
+{
+	const struct follower_status refusing = {4, 5, {'e'}, .refuses = true};
+	struct follower_status other = {5, 5, {'e'}, .command = COMMAND_FAILED};
+	struct verdict_question q = usual;
+
+	(void)state;
+	assert_int_equal(verdict_beside(&q, refusing, done), VERDICT_REFUSED);
+	assert_int_equal(verdict_beside(&q, refusing, other), VERDICT_REFUSED);
+	assert_int_equal(verdict_beside(&q, done, other), VERDICT_OPEN);
+	other.is_gone = true;
+	assert_int_equal(verdict_beside(&q, refusing, other), VERDICT_OPEN);
+	other = (struct follower_status){4, 5, {'e'}, .command = COMMAND_FAILED};
+	assert_int_equal(verdict_beside(&q, refusing, other), VERDICT_OPEN);
+	other = (struct follower_status){5, 5, {'e'}, .command = COMMAND_RUNNING};
+	assert_int_equal(verdict_beside(&q, refusing, other), VERDICT_OPEN);
+	other = (struct follower_status){3, 4, {'d'}, .refuses = true};
+	assert_int_equal(verdict_beside(&q, done, other), VERDICT_OPEN);
+	q.expected = 3;
+	assert_int_equal(verdict_beside(&q, refusing, done), VERDICT_OPEN);
+	q = usual, q.has_lookup = false;
+	assert_int_equal(verdict_beside(&q, refusing, done), VERDICT_OPEN);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -399,6 +429,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_follower_cannot_run_if_it_has_ended_and_says_why),
 		cmocka_unit_test(a_follower_fails_by_its_download_or_its_command),
 		cmocka_unit_test(a_machine_shares_its_address_only_with_an_earlier_dht_share),
+		cmocka_unit_test(a_refusal_decides_when_all_others_are_known_and_have_the_files),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

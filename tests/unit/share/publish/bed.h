@@ -61,7 +61,7 @@ static inline void bed_restart_directory(void)
  * Not ready:           l loading, L while its command runs, d its download fails, B so does its
  *                      command, e heading for an earlier release, f has failed in its turn and gone
  *                      back, F likewise, and its command fails there too,
- *                      y has kept release 4, and its command fails there
+ *                      y has kept release 4, and its command fails there, R it refuses
  * Switched:            t its command runs, x that fails, X and is not tried again, c complete,
  *                      N complete without a command
  * Takes no turns:      o complete with the ordinary record, O its command fails, D its download
@@ -75,8 +75,9 @@ static inline struct follower_status bed_status(char letter)
 	struct follower_status s = {bed.current, goal->sequence, {goal->list[0]},
 		.report.state = REPORT_WAITING, .is_once = letter == '1',
 		.takes_turns = !strchr("oOD1", letter), .is_ready = strchr("rnbh6akK", letter),
-		.is_failing = strchr("bdBfFyxXOD", letter), .command = COMMAND_SUCCEEDED,
+		.is_failing = strchr("bdRBfFyxXOD", letter), .command = COMMAND_SUCCEEDED,
 		.has_failed_turn = strchr("fF", letter), .has_given_up = letter == 'X',
+		.refuses = letter == 'R',
 		.record_s = letter == '6' ? 0 : goal->time_s - (letter == 'a')};
 
 	if (letter == 'e')
@@ -87,7 +88,7 @@ static inline struct follower_status bed_status(char letter)
 		s.current = goal->sequence;
 	if (strchr("cNo1", letter))
 		s.report.state = REPORT_COMPLETE;
-	if (strchr("dBfFyxXOD", letter))
+	if (strchr("dRBfFyxXOD", letter))
 		s.report.state = REPORT_FAILED;
 	if (strchr("nN", letter))
 		s.command = COMMAND_NONE;

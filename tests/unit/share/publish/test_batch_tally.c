@@ -109,6 +109,39 @@ static void a_new_machine_takes_no_place_in_a_rollback_and_its_failure_stops_not
 	assert_true(bed.machines[0].is_passed_over);
 }
 
+/* ---- A follower that refuses ---- */
+
+static void a_refusal_stops_a_rollout_when_the_others_have_the_files(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_string_equal(turns("Rrl"), "---");
+	assert_int_equal(batch.failure, BATCH_NO_FAILURE);
+	assert_int_equal(after("Rrt")->failure, BATCH_NO_FAILURE);
+	assert_int_equal(after("Rrf")->failure, BATCH_TURN_FAILED);
+	assert_int_equal(after("Rrc")->failure, BATCH_REFUSED);
+	assert_false(after("Rcc")->is_through);
+	bed.view.question.expected = 4;
+	assert_int_equal(after("Rcc")->failure, BATCH_NO_FAILURE);
+}
+
+static void a_refusal_in_a_turn_is_no_failed_turn(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_string_equal(turns("rl"), "x-");
+	assert_int_equal(after("Rl")->failure, BATCH_NO_FAILURE);
+	assert_int_equal(after("Rr")->failure, BATCH_REFUSED);
+}
+
+static void a_rollback_passes_over_a_follower_that_refuses(void **state)
+{
+	(void)state;
+	begin_rollback(1);
+	assert_string_equal(turns("Rr"), "-x");
+	assert_string_equal(turns("Rc"), "finish");
+}
+
 /* ---- --stop-after ---- */
 
 static void begin_hold(uint32_t size, uint32_t stop_after)
@@ -249,6 +282,9 @@ UNIT_MAIN()
 		cmocka_unit_test(each_staged_record_gets_its_rules_and_a_revert_holds_nothing),
 		cmocka_unit_test(a_hold_waits_for_the_download_of_a_newcomer),
 		cmocka_unit_test(an_older_follower_takes_a_place_while_its_command_may_still_run),
+		cmocka_unit_test(a_refusal_stops_a_rollout_when_the_others_have_the_files),
+		cmocka_unit_test(a_refusal_in_a_turn_is_no_failed_turn),
+		cmocka_unit_test(a_rollback_passes_over_a_follower_that_refuses),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -46,6 +46,49 @@ static void no_command_is_awaited_before_the_revert_is_signed(void **state)
 	assert_string_equal(bed_marks(is_awaited), "---");
 }
 
+/* ---- A follower that refuses ---- */
+
+static void a_refusal_ends_the_verdict_when_no_other_machine_is_at_work(void **state)
+{
+	(void)state;
+	begin(0);
+	bed.view.question.ignores_unreachable = true;
+	hear("Rclt");
+	bed.machines[0].is_ignored = true;
+	poll_for("RcRl", 1000);
+	poll_for("RcRu", BATCH_SILENT_MS - 1000);
+	assert_int_equal(next("RcRx"), LEAD_END);
+	assert_int_equal(lead.cause, BATCH_REFUSED);
+	assert_int_equal(lead.culprit, 2);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_INCOMPLETE);
+}
+
+static void a_refusal_reverts_what_a_time_out_would(void **state)
+{
+	(void)state;
+	begin(1);
+	uint64_t began_ms = bed.now_ms;
+	assert_int_equal(outcome("rR"), LEAD_REVERT);
+	assert_int_equal(lead.cause, BATCH_REFUSED);
+	assert_int_equal(lead.culprit, 1);
+	assert_int_equal(bed.now_ms, began_ms);
+	begin(1);
+	lead.plan.keeps_hold = true;
+	assert_int_equal(ending("crR"), LEAD_NOT_HELD);
+}
+
+static void a_revert_does_not_wait_for_a_follower_that_refuses_it(void **state)
+{
+	(void)state;
+	begin_revert();
+	assert_string_equal(turns("Rrkk"), "-x--");
+	assert_int_equal(outcome("Rckk"), LEAD_REVERT);
+	hear("Rccc");
+	bed.machines[0].status.report.state = REPORT_FETCHING; /* it tries again */
+	assert_int_equal(lead_next(&lead, &bed.view, bed.now_ms, BED_NOW_S), LEAD_END);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
+}
+
 /* ---- Holds, and outcomes ---- */
 
 static void a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out(void **state)
@@ -152,6 +195,9 @@ UNIT_MAIN()
 		cmocka_unit_test(a_hold_that_leads_back_does_not_stop),
 		cmocka_unit_test(a_repeated_job_vouches_only_for_machines_that_it_has_heard),
 		cmocka_unit_test(a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine),
+		cmocka_unit_test(a_refusal_ends_the_verdict_when_no_other_machine_is_at_work),
+		cmocka_unit_test(a_refusal_reverts_what_a_time_out_would),
+		cmocka_unit_test(a_revert_does_not_wait_for_a_follower_that_refuses_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
