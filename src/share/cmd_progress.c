@@ -89,8 +89,8 @@ static void tell_staged(const struct console *c, const struct subject *what)
 		"release %u%s has reached only the machines whose turn has come. If its dht "
 		"publish has ended, as after --stop-after, the fleet stays so.",
 		s->staged.sequence, record_is_rollback(&s->staged) ? ", which leads back," : "");
-	advice_tell_commands(
-		c, s, &(struct advice){what->channel.text, .options = " --batch 1 --wait 30m"});
+	advice_tell_commands(c, &what->fleet.view,
+		&(struct advice){what->channel.text, .options = " --batch 1 --wait 30m"});
 }
 
 /* Shows the machines, and again while `given` asks for that. Returns the exit status. */

@@ -158,7 +158,8 @@ void oracle_job_begins(struct world *w, const struct job *j)
 
 void oracle_job_refuses(struct world *w)
 {
-	oracle_expect(w, w->story == RELEASE_AGAIN, "--rollback is refused without need");
+	oracle_expect(w, w->story == RELEASE_AGAIN || w->hides_honest,
+		"--rollback is refused without need");
 }
 
 static bool has_heard_newer(const struct job *j)

@@ -93,7 +93,8 @@ FAULTS = [Fault(*row) for row in (
     ("names the failed list in a revert", PLAN, "memcpy(r.previous, former->previous,",
      "memcpy(r.previous, channel_state_goal(s)->list,", "names the failed list", 3),
     ("passes over a release by a restarted directory", "channel/verdict.c",
-     "has_witness && verdict_trusts_directory(&v->question)", "has_witness", "passed over", 128),
+     "&& verdict_trusts_directory(&v->question); } /* A machine", "; } /* A machine",
+     "passed over", 128),
     # Outages, and rollbacks that fail.
     ("does not count a failed command", TALLY, "t->busy += batch_is_down(s, m);", "",
      TOO_MANY, 97),
@@ -120,7 +121,7 @@ FAULTS = [Fault(*row) for row in (
     ("gives a newcomer a turn", TALLY, "if (is_newcomer(o, m))", "if (false)", "being set up",
      636),
     # A rollback on a bad day.
-    ("lets a dead machine block a rollback", BATCH, "EXPECTS_MOST, AWAITS_IN_TURN",
+    ("lets a dead machine block a rollback", TALLY, "EXPECTS_MOST, AWAITS_IN_TURN",
      "EXPECTS_MOST, AWAITS_ALL", NOT_CURED, 222),
     ("lets two dead machines block a rollback", BATCH, "|| t->answering > t->silent", "",
      NOT_CURED, 222),
@@ -128,7 +129,7 @@ FAULTS = [Fault(*row) for row in (
      "return", "most machines are silent", 2957),
     ("lets a flaky check end a rollback", TALLY, "return retries_command(&m->status) && !is_lost",
      "return false && !is_lost", NOT_CURED, 438),
-    ("goes on with a rollback after a death in a turn", BATCH, "AWAITS_IN_TURN, RETRIES_ALL",
+    ("goes on with a rollback after a death in a turn", TALLY, "AWAITS_IN_TURN, RETRIES_ALL",
      "AWAITS_NONE, RETRIES_FIT", "death in a turn", 1366),
     ("installs the release that is being left", COURSE, "return instead_of_left_release(c);", ";",
      "a late machine", 2),

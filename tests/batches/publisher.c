@@ -172,13 +172,13 @@ static bool choose_list(struct world *w, struct job *j, struct plan_request *req
 	if (j->kind != PUBLISHES) {
 		j->named = w->jobs[0].lead.plan.record;
 		const struct plan_name name = {j->named.sequence, .aborts = j->kind == ABORTS};
-		if (plan_find_named(&j->view.state, &w->history, &name, request) == PLAN_ALLOWED)
+		if (plan_find_named(&j->view, &w->history, &name, request) == PLAN_ALLOWED)
 			return true;
 		oracle_job_plans(w, j, NULL);
 		return false;
 	}
 	const uint8_t *list = j->list ? &j->list : plan_rollback_list(&j->view, &w->history);
-	if (!list) {
+	if (!list || list[0] == 0) {
 		oracle_job_refuses(w);
 		return false;
 	}

@@ -159,3 +159,27 @@ bool verdict_has_never_worked(const struct fleet_view *v, const struct record *r
 	}
 	return has_witness && verdict_trusts_directory(&v->question);
 }
+
+/* A machine that a revert has left alone keeps an earlier number for the same list. */
+static bool may_run_record(const struct channel_state *s, const struct follower_status *f)
+{
+	return f->current > s->before.sequence && f->current <= s->record.sequence;
+}
+
+/* A status that is not about the staged release may be from before the ordinary one too. */
+bool verdict_is_record_unused(const struct fleet_view *v)
+{
+	const struct channel_state *s = &v->state;
+	bool has_witness = false;
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		if (m->status.worked == s->record.sequence || may_run_record(s, &m->status))
+			return false;
+		if (verdict_state(&v->question, m) == VERDICT_OUT)
+			continue;
+		if (m->status.is_gone || !follower_heads_for(&m->status, &s->staged))
+			return false;
+		has_witness = true;
+	}
+	return has_witness && verdict_trusts_directory(&v->question);
+}

@@ -206,4 +206,8 @@ enum verdict verdict_judge(
  * from all who could speak for it. */
 bool verdict_has_never_worked(const struct fleet_view *v, const struct record *r);
 
+/* The same while a release is staged, for the ordinary one: whether that is known to have worked on
+ * no follower, and no follower runs it. A follower need not have got any release. */
+bool verdict_is_record_unused(const struct fleet_view *v);
+
 #endif

@@ -83,8 +83,9 @@ void advice_tell_rollback(
 }
 
 void advice_tell_commands(
-	const struct console *c, const struct channel_state *s, const struct advice *a)
+	const struct console *c, const struct fleet_view *v, const struct advice *a)
 {
+	const struct channel_state *s = &v->state;
 	const struct record *goal = channel_state_goal(s);
 
 	if (!goal->is_staged) {
@@ -93,7 +94,7 @@ void advice_tell_commands(
 		advice_tell(c, a, "to finish the rollback", "--continue", goal->sequence);
 	} else {
 		advice_tell(c, a, "to continue the rollout", "--continue", goal->sequence);
-		if (s->record.sequence == 0)
+		if (!plan_can_revert(v, goal->previous))
 			console_note(c, "if the release is bad, publish corrected files instead");
 		else
 			advice_tell(c, a, "to roll back", "--abort", goal->sequence);

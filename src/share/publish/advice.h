@@ -3,7 +3,7 @@
 #ifndef DHT_SHARE_PUBLISH_ADVICE_H
 #define DHT_SHARE_PUBLISH_ADVICE_H
 
-#include "share/channel/channel_state.h"
+#include "share/publish/plan.h"
 #include "share/progress/rollout.h"
 #include "cli/console.h"
 #include "cli/fault.h"
@@ -37,6 +37,6 @@ void advice_tell_rollback(
 /* Names the commands that finish a staged release, and that abort it. They act on that release or
  * on none, however late they are run. */
 void advice_tell_commands(
-	const struct console *c, const struct channel_state *s, const struct advice *a);
+	const struct console *c, const struct fleet_view *v, const struct advice *a);
 
 #endif

@@ -2,16 +2,6 @@
 /* Decides by the tally whether the rollout goes on, and gives out the turns. */
 #include "share/publish/batch_impl.h"
 
-/* clang-format off */
-const struct batch_rules batch_rules[] = {
-	[BATCH_ROLLOUT]  = {.has_canary = true,  EXPECTS_ALL,  AWAITS_ALL,     RETRIES_NONE,
-	                    .download_holds = true, .empty_needs_turn = true, .is_reverted = true},
-	[BATCH_REVERT]   = {.has_canary = false, EXPECTS_NONE, AWAITS_NONE,    RETRIES_FIT,
-	                    .unfit_go_last = true, .trouble_delays_end = true},
-	[BATCH_ROLLBACK] = {.has_canary = true,  EXPECTS_MOST, AWAITS_IN_TURN, RETRIES_ALL},
-};
-/* clang-format on */
-
 /* ---- Whether it goes on ---- */
 
 static size_t count_open(const size_t by_turn[static TURN_KINDS])

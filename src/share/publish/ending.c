@@ -327,8 +327,11 @@ static struct obstacle tell_unfinished(const struct teller *t)
 		break;
 	case LEAD_NO_FORMER:
 		console_warn(t->console,
-			"release %u aborted: %s. There is no release to go back to.", sequence,
-			o.what);
+			"release %u aborted: %s. There is no release to go back to%s.", sequence,
+			o.what,
+			p->lead.plan.former.sequence != 0 ? ", because the former one has never "
+							    "worked, and no follower runs it"
+							  : "");
 		break;
 	case LEAD_CUT_OFF:
 		console_warn(t->console,
@@ -398,7 +401,7 @@ static void tell_held(const struct teller *t)
 		"release %u is held: all followers that take turns have its files, and %zu ha%s "
 		"switched",
 		p->lead.own.sequence, turns, turns == 1 ? "s" : "ve");
-	advice_tell_commands(t->console, &p->fleet.view.state, &p->advice);
+	advice_tell_commands(t->console, &p->fleet.view, &p->advice);
 }
 
 static void tell_not_held(const struct teller *t)
@@ -435,7 +438,7 @@ static void tell_failure(const struct teller *t)
 		advice_tell_releases(t->console, &p->fleet.followers);
 		console_note(
 			t->console, "the fleet stays like this until you act: first %s", o.cure);
-		advice_tell_commands(t->console, &p->fleet.view.state, &p->advice);
+		advice_tell_commands(t->console, &p->fleet.view, &p->advice);
 	}
 }
 
@@ -502,8 +505,8 @@ char *teller_write_farewell(const struct teller *t)
 	if (!(c.err = open_memstream(&text, &len)))
 		return NULL;
 	if (p->lead.own.is_staged) {
-		struct channel_state state = p->fleet.view.state;
-		state.staged = p->lead.own;
+		struct fleet_view view = p->fleet.view;
+		view.state.staged = p->lead.own;
 		console_note(&c,
 			"interrupted: no further machine gets a turn for release %u, and those in "
 			"their turn finish it by themselves",
@@ -514,7 +517,7 @@ char *teller_write_farewell(const struct teller *t)
 		if (lead_is_reverting(&p->lead))
 			tell_resumption(p, &c, "to finish the rollback");
 		else
-			advice_tell_commands(&c, &state, &p->advice);
+			advice_tell_commands(&c, &view, &p->advice);
 	} else {
 		console_note(&c, "interrupted: release %u is published", p->lead.own.sequence);
 		tell_standing(p, &c);

@@ -236,7 +236,7 @@ static enum lead_step begin_revert(const struct moment *at)
 {
 	struct lead *l = at->lead;
 
-	if (record_has_list(&l->plan.former, (uint8_t[32]){0}))
+	if (!plan_can_revert(at->view, l->plan.former.list))
 		return end(l, LEAD_NO_FORMER);
 	if (!batch_may_revert(&l->batch, at->view))
 		return is_late(at) ? end(l, LEAD_CUT_OFF) : poll_later(at, true);

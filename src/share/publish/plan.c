@@ -5,6 +5,7 @@
 
 #define LIST_LEN sizeof(((struct record *)NULL)->list)
 
+static const uint8_t no_list[LIST_LEN];
 static const uint8_t id_prefix[8] = {1}; /* 100::/64, where no machine is (RFC 6666) */
 
 struct ip plan_make_id(uint64_t random)
@@ -33,6 +34,13 @@ static bool may_be_old_rollback(const struct fleet_view *v)
 	return !has_id_prefix(staged) && record_has_list(staged, v->state.record.previous);
 }
 
+bool plan_can_revert(const struct fleet_view *v, const uint8_t former[static 32])
+{
+	if (memcmp(former, no_list, LIST_LEN) == 0)
+		return false;
+	return !record_has_list(&v->state.record, former) || !verdict_is_record_unused(v);
+}
+
 const uint8_t *plan_rollback_list(const struct fleet_view *v, const struct history *h)
 {
 	const struct channel_state *s = &v->state;
@@ -43,8 +51,11 @@ const uint8_t *plan_rollback_list(const struct fleet_view *v, const struct histo
 	if (record_has_list(&s->record, s->staged.list) &&
 		(!h || history_find_rollback(h, &s->record)))
 		return NULL;
-	if (record_is_rollback(&s->staged) || !may_be_old_rollback(v))
+	if (record_is_rollback(&s->staged))
 		return s->staged.previous;
+	if (!may_be_old_rollback(v))
+		return plan_can_revert(v, s->staged.previous) ? s->staged.previous
+		                                              : s->record.previous;
 	return !h || history_has_rolled_back(h, &s->record, s->staged.list) ? NULL : s->staged.list;
 }
 
@@ -132,7 +143,7 @@ static bool is_dead_end(const struct fleet_view *v, const struct record *former)
 {
 	const struct record *staged = &v->state.staged;
 
-	if (v->state.record.sequence != 0 && !record_has_list(staged, former->list))
+	if (plan_can_revert(v, former->list) && !record_has_list(staged, former->list))
 		return false;
 	for (size_t i = 0; i < v->count; i++)
 		if (batch_has_failed(&v->machines[i], staged))

@@ -52,9 +52,13 @@ struct plan {
 /* The id's prefix tells later publishers that this one says in its records what is a rollback. */
 struct ip plan_make_id(uint64_t random);
 
-/* Returns the list to which --rollback leads without --to; zeros if there is none. Returns NULL if
- * the staged release may be either a rollback or the bad release again. h is NULL if the history
- * could not be read. */
+/* Whether the fleet's goal can be reverted to this list. It cannot if that is all zeros, or if it
+ * has never worked and no follower runs it: its files may be refused or lost. */
+bool plan_can_revert(const struct fleet_view *v, const uint8_t former[static 32]);
+
+/* Returns the list to which --rollback leads without --to; zeros if there is none. It skips a
+ * release that has never worked. Returns NULL if the staged release may be either a rollback or the
+ * bad release again. h is NULL if the history could not be read. */
 const uint8_t *plan_rollback_list(const struct fleet_view *v, const struct history *h);
 
 struct plan plan_release(const struct fleet_view *v, const struct plan_request *r, uint64_t now_s);
@@ -64,7 +68,7 @@ enum plan_refusal {
 	PLAN_UNKNOWN,   /* no record has the name */
 	PLAN_REPLACED,  /* by the newest record of the history */
 	PLAN_FINISHED,  /* so it cannot be aborted; */
-	PLAN_NO_FORMER, /* nor can the first release */
+	PLAN_NO_FORMER, /* nor can a release without a former one (plan_can_revert()) */
 	PLAN_ENDS_ROLLBACK,
 	PLAN_HOLDS_REVERT,
 };
@@ -78,7 +82,7 @@ struct plan_name {
 
 /* Sets the list of the request and what kind it is, so that it acts on the named release.
  * Repeated, an abort continues its own revert. The history must have the state's records. */
-enum plan_refusal plan_find_named(const struct channel_state *s, const struct history *h,
+enum plan_refusal plan_find_named(const struct fleet_view *v, const struct history *h,
 	const struct plan_name *name, struct plan_request *out);
 
 /* Whether a job with --stop-after may carry this plan out. If the step is PLAN_STAGE_REVERT, it

@@ -30,17 +30,17 @@ static bool is_reverted_by_newest(const struct history *h, const struct record *
 	return last->is_staged && revert && last_of(h, revert) == h->records;
 }
 
-static enum plan_refusal check_abort(const struct record *newest)
+static enum plan_refusal check_abort(const struct fleet_view *v, const struct record *newest)
 {
 	if (!newest->is_staged)
 		return PLAN_FINISHED;
 	if (record_is_rollback(newest))
 		return PLAN_ENDS_ROLLBACK;
-	return memcmp(newest->previous, (uint8_t[32]){0}, 32) == 0 ? PLAN_NO_FORMER : PLAN_ALLOWED;
+	return plan_can_revert(v, newest->previous) ? PLAN_ALLOWED : PLAN_NO_FORMER;
 }
 
-static enum plan_refusal take_named(
-	const struct history *h, const struct record *r, bool aborts, struct plan_request *out)
+static enum plan_refusal take_named(const struct fleet_view *v, const struct history *h,
+	const struct record *r, bool aborts, struct plan_request *out)
 {
 	const struct record *last = last_of(h, r);
 
@@ -49,7 +49,7 @@ static enum plan_refusal take_named(
 	out->aborts = aborts;
 	out->keeps_hold = !out->is_rollback;
 	if (last == h->records)
-		return aborts ? check_abort(last) : PLAN_ALLOWED;
+		return aborts ? check_abort(v, last) : PLAN_ALLOWED;
 	return aborts && is_reverted_by_newest(h, last) ? PLAN_ALLOWED : PLAN_REPLACED;
 }
 
@@ -61,7 +61,7 @@ static bool has_name(const struct record *r, const struct plan_name *name)
 
 /* A revert has the label of the former release, and that may be the label of the aborted one too.
  * So all releases with the name are tried, and the newest says why none is allowed. */
-enum plan_refusal plan_find_named(const struct channel_state *s, const struct history *h,
+enum plan_refusal plan_find_named(const struct fleet_view *v, const struct history *h,
 	const struct plan_name *name, struct plan_request *out)
 {
 	enum plan_refusal first = PLAN_UNKNOWN;
@@ -70,9 +70,9 @@ enum plan_refusal plan_find_named(const struct channel_state *s, const struct hi
 		if (!has_name(r, name))
 			continue;
 		/* The history may be more recent than the state, by which the record is planned. */
-		if (!record_is_release(h->records, channel_state_goal(s)))
+		if (!record_is_release(h->records, channel_state_goal(&v->state)))
 			return PLAN_REPLACED;
-		enum plan_refusal refusal = take_named(h, r, name->aborts, out);
+		enum plan_refusal refusal = take_named(v, h, r, name->aborts, out);
 		if (refusal == PLAN_ALLOWED)
 			return refusal;
 		if (first == PLAN_UNKNOWN)

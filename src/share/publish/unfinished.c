@@ -61,8 +61,11 @@ static int explain(struct publication *p, enum plan_refusal refusal, const struc
 	case PLAN_HOLDS_REVERT: return refuse_to_hold_revert(p);
 	case PLAN_NO_FORMER:
 		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
-			"publish a corrected release instead",
-			"nothing is changed, because there is no release before %s", p->named);
+			"publish a corrected release, or choose one from dht releases with "
+		        "--rollback --to",
+			"nothing is changed, because the release before %s has never worked, or "
+		        "there is none",
+			p->named);
 	default:
 		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease", "dht releases lists them",
 			"nothing is changed, because no machine knows a release %s of %s", p->named,
@@ -74,13 +77,13 @@ static int explain(struct publication *p, enum plan_refusal refusal, const struc
 int publication_choose_named(struct publication *p)
 {
 	struct history_fetch fetch = {&p->channel, .near = &p->near};
-	const struct channel_state *s = &p->fleet.view.state;
+	const struct fleet_view *v = &p->fleet.view;
 
-	history_add_state(&fetch.history, s);
-	enum plan_refusal refusal = plan_find_named(s, &fetch.history, &p->name, &p->request);
+	history_add_state(&fetch.history, &v->state);
+	enum plan_refusal refusal = plan_find_named(v, &fetch.history, &p->name, &p->request);
 	if (refusal != PLAN_ALLOWED) {
 		(void)history_fetch(&fetch, p->session->dht, HISTORY_FETCH_MACHINES);
-		refusal = plan_find_named(s, &fetch.history, &p->name, &p->request);
+		refusal = plan_find_named(v, &fetch.history, &p->name, &p->request);
 	}
 	if (refusal == PLAN_UNKNOWN && fetch.history.count > 0 && !fetch.was_answered)
 		return fault_set(p->fault, EXIT_NO_ANSWER, "noAnswer", "try again",

@@ -242,6 +242,19 @@ class Clashes(LinksTest):
         self.assertRegex(said, f"1 of 2 machines are not done, .* refuses the release: {OWN}")
         self.assertNotIn("firewall", said)
 
+    def test_a_failed_second_release_is_not_reverted_to_a_refused_first_one(self):
+        self.follow()
+        self.publish(self.CLASHING, status=7)
+        said = self.publish(self.files(2, bad=b""), "--batch", 1, status=7)
+        self.assertRegex(said, "(?s)has failed in its turn.*no release to go back to, because .*"
+                               f"1 machine has release 2: {self.node.ip}.*corrected files")
+        self.assertNotRegex(said + self.progress(form="plain").stderr, "--abort|rolled back")
+        for words in (("--abort", 2), ("--rollback",)):
+            error = self.origin.publish(*words, "--batch", 1, *self.WAIT, status=5)["error"]
+            self.assertRegex(error["message"], "has (never )?worked")
+        self.publish(self.files(3), "--batch", 1)
+        self.has(self.files(3))
+
     def test_it_is_refused_again_after_a_rollback_and_after_a_good_release(self):
         self.follow()
         self.publish(self.files(1))

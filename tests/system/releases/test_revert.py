@@ -291,10 +291,10 @@ class Fleet(BatchTest):
         publisher.stdout.readline()
         for node in nodes:
             node.follower.send_signal(signal.SIGCONT)
-        lab.wait_for(lambda: self.history()[0] == (4, "current"), "the revert is signed")
+        self.assertIn("no release to go back to", self.ends(publisher, 7))
+        self.assertEqual(self.history()[0], (3, "trial"))
         lab.wait_for(lambda: self.events(1)[1:], "the canary runs release 1")
         self.have(nodes, self.first)
-        publisher.kill()
         self.origin.publish("--rollback", *self.WAIT)
         self.have(nodes, self.first)
 

@@ -412,6 +412,35 @@ static void a_refusal_decides_when_all_others_are_known_and_have_the_files(void 
 	assert_int_equal(verdict_beside(&q, refusing, done), VERDICT_OPEN);
 }
 
+/* Release 5 is staged, after the releases 2 and 4. The first machine has had no release. */
+static bool is_unused_beside(struct verdict_machine other, struct verdict_question q)
+{
+	struct verdict_machine machines[] = {
+		heard(true, &(struct follower_status){0, 5, .list = {'e'}}), other};
+
+	return verdict_is_record_unused(&(struct fleet_view){
+		{{.sequence = 4}, {.sequence = 2}, goal}, q, machines, .count = 2});
+}
+
+static void a_release_is_unused_only_if_each_follower_shows_that(void **state)
+{
+	struct follower_status s = {.sequence = 5, .list = {'e'}};
+
+	(void)state;
+	for (s.current = 0; s.current <= 5; s.current++)
+		assert_int_equal(
+			is_unused_beside(heard(true, &s), usual), s.current <= 2 || s.current == 5);
+	s.current = 5;
+	assert_false(is_unused_beside(heard(true, &s), (struct verdict_question){.goal = &goal}));
+	assert_true(is_unused_beside(heard(false, NULL), usual));
+	assert_false(is_unused_beside(heard(true, NULL), usual));
+	s.is_gone = true;
+	assert_false(is_unused_beside(heard(true, &s), usual));
+	s.is_gone = false, s.worked = 4;
+	assert_false(is_unused_beside(heard(true, &s), usual));
+	assert_false(verdict_is_record_unused(&(struct fleet_view){.question = usual}));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -430,6 +459,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_follower_fails_by_its_download_or_its_command),
 		cmocka_unit_test(a_machine_shares_its_address_only_with_an_earlier_dht_share),
 		cmocka_unit_test(a_refusal_decides_when_all_others_are_known_and_have_the_files),
+		cmocka_unit_test(a_release_is_unused_only_if_each_follower_shows_that),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -46,6 +46,16 @@ static void no_command_is_awaited_before_the_revert_is_signed(void **state)
 	assert_string_equal(bed_marks(is_awaited), "---");
 }
 
+static void there_is_no_revert_to_a_release_that_has_never_worked_and_runs_nowhere(void **state)
+{
+	(void)state;
+	begin(1);
+	bed.current = 3;
+	bed.has_never_worked[0] = bed.has_never_worked[1] = true;
+	assert_int_equal(ending("fr"), LEAD_NO_FORMER);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
+}
+
 /* ---- A follower that refuses ---- */
 
 static void a_refusal_ends_the_verdict_when_no_other_machine_is_at_work(void **state)
@@ -198,6 +208,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_refusal_ends_the_verdict_when_no_other_machine_is_at_work),
 		cmocka_unit_test(a_refusal_reverts_what_a_time_out_would),
 		cmocka_unit_test(a_revert_does_not_wait_for_a_follower_that_refuses_it),
+		cmocka_unit_test(
+			there_is_no_revert_to_a_release_that_has_never_worked_and_runs_nowhere),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -227,6 +227,25 @@ static void a_rollback_that_was_turned_around_is_not_guessed_at(void **state)
 	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'z');
 }
 
+static void a_release_that_has_never_worked_is_no_way_back(void **state)
+{
+	const struct plan_request again = {{'b'}, .in_batches = true};
+
+	(void)state;
+	bed_init();
+	bed_spread(staged(5, 'b', 'a'));
+	bed.current = 0;
+	bed.has_never_worked[0] = true;
+	hear("f");
+	assert_int_equal(plan_rollback_list(&bed.view, NULL)[0], 'z');
+	assert_true(plan_can_revert(&bed.view, (uint8_t[32]){'z'}));
+	assert_int_equal(plan_release(&bed.view, &again, BED_NOW_S).record.sequence, 6);
+	/* A rollback that has begun goes on. */
+	bed_spread(staged(6, 'a', 'a'));
+	hear("r");
+	assert_int_equal(plan_rollback_list(&bed.view, &(struct history){0})[0], 'a');
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -248,6 +267,7 @@ UNIT_MAIN()
 		cmocka_unit_test(
 			the_previous_files_are_no_rollback_if_this_version_has_staged_them),
 		cmocka_unit_test(a_rollback_that_was_turned_around_is_not_guessed_at),
+		cmocka_unit_test(a_release_that_has_never_worked_is_no_way_back),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -25,7 +25,7 @@ static void begin(void)
 static enum plan_refusal find(struct plan_name name)
 {
 	request = (struct plan_request){0};
-	return plan_find_named(&bed.view.state, &history, &name, &request);
+	return plan_find_named(&bed.view, &history, &name, &request);
 }
 
 #define continuing(n) find((struct plan_name){.sequence = (n)})
@@ -162,6 +162,16 @@ static void a_reverted_commit_takes_back_only_as_many_machines_as_a_hold_switche
 	assert_int_equal(holding('a', 1), PLAN_ALLOWED);
 }
 
+static void a_release_is_not_aborted_to_one_that_has_never_worked(void **state)
+{
+	(void)state;
+	begin();
+	bed.current = 0;
+	bed.has_never_worked[0] = true;
+	hear("r");
+	assert_int_equal(aborting(5), PLAN_NO_FORMER);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -174,6 +184,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_hold_replaces_a_release_and_ends_no_rollback),
 		cmocka_unit_test(
 			a_reverted_commit_takes_back_only_as_many_machines_as_a_hold_switches),
+		cmocka_unit_test(a_release_is_not_aborted_to_one_that_has_never_worked),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
