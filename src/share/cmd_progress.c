@@ -8,6 +8,7 @@
 #include "share/commands.h"
 #include "share/known.h"
 #include "share/channel/fleet.h"
+#include "share/channel/history_fetch.h"
 #include "share/peer_settings.h"
 #include "share/progress_table.h"
 #include "share/publish/advice.h"
@@ -81,6 +82,18 @@ static json_t *collect(struct session *s, struct subject *what, bool may_be_empt
 	return document;
 }
 
+/* A revert does not say which release it leaves, so that takes the history. */
+static struct way_out find_ways(const struct subject *what)
+{
+	struct history_fetch fetch = {&what->channel, .near = &what->near};
+	const struct way_out ways = way_out_of_fleet(&what->fleet.view, &fetch.history);
+
+	if (ways.back.sequence != 0)
+		return ways;
+	(void)history_fetch(&fetch, what->fleet.dht, HISTORY_FETCH_MACHINES);
+	return way_out_of_fleet(&what->fleet.view, &fetch.history);
+}
+
 static void tell_staged(const struct console *c, const struct subject *what)
 {
 	const struct channel_state *s = &what->fleet.view.state;
@@ -89,8 +102,9 @@ static void tell_staged(const struct console *c, const struct subject *what)
 		"release %u%s has reached only the machines whose turn has come. If its dht "
 		"publish has ended, as after --stop-after, the fleet stays so.",
 		s->staged.sequence, record_is_rollback(&s->staged) ? ", which leads back," : "");
-	advice_tell_commands(c, &what->fleet.view,
-		&(struct advice){what->channel.text, .options = " --batch 1 --wait 30m"});
+	advice_tell_commands(c,
+		&(struct advice){what->channel.text, .options = " --batch 1 --wait 30m"},
+		find_ways(what));
 }
 
 /* Shows the machines, and again while `given` asks for that. Returns the exit status. */

@@ -184,6 +184,7 @@ libshare_a_SOURCES = \
 	src/share/publish/telling.c \
 	src/share/publish/unfinished.c \
 	src/share/publish/waiting.c \
+	src/share/publish/way_out.c src/share/publish/way_out.h \
 	src/share/reload_signal.c src/share/reload_signal.h \
 	src/share/serve/agent.c src/share/serve/agent.h \
 	src/share/serve/arrivals.c src/share/serve/arrivals.h \

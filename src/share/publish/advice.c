@@ -72,31 +72,46 @@ void advice_hint(struct fault *f, const struct advice *a, const char *purpose, c
 		fault_hint(f, "%s, run dht publish with %s %u", purpose, option, sequence);
 }
 
-void advice_tell_rollback(
-	const struct console *c, const struct advice *a, const char *purpose, uint32_t to)
+/* The command is not bound to the rollback, so the words say what it does when it is run late. */
+static void tell_cancellation(const struct console *c, const struct advice *a, uint32_t left)
 {
-	if (to != 0)
-		advice_tell(c, a, purpose, "--rollback --to", to);
-	else
-		console_note(
-			c, "%s, run: dht publish %s --rollback%s", purpose, a->name, a->options);
+	char purpose[160];
+
+	snprintf(purpose, sizeof(purpose),
+		"to cancel the rollback if its files do not work (this publishes release %u "
+		"again, even over a later release)",
+		left);
+	if (left != 0)
+		advice_tell(c, a, purpose, "--rollback --to", left);
 }
 
-void advice_tell_commands(
-	const struct console *c, const struct fleet_view *v, const struct advice *a)
+void advice_tell_way(
+	const struct console *c, const struct advice *a, struct way way, const char *purpose)
 {
-	const struct channel_state *s = &v->state;
-	const struct record *goal = channel_state_goal(s);
+	static const struct {
+		const char *purpose, *option;
+	} words[] = {
+		[WAY_CONTINUE] = {"to continue the rollout", "--continue"},
+		[WAY_FINISH_ROLLBACK] = {"to finish the rollback", "--continue"},
+		[WAY_FINISH_ABORT] = {"to finish the rollback", "--abort"},
+		[WAY_ABORT] = {"to roll back", "--abort"},
+		[WAY_UNDO] = {"to roll back if the release is bad", "--rollback --to"},
+	};
 
-	if (!goal->is_staged) {
-		advice_tell_rollback(c, a, "to roll back", s->before.sequence);
-	} else if (record_is_rollback(goal)) {
-		advice_tell(c, a, "to finish the rollback", "--continue", goal->sequence);
-	} else {
-		advice_tell(c, a, "to continue the rollout", "--continue", goal->sequence);
-		if (!plan_can_revert(v, goal->previous))
-			console_note(c, "if the release is bad, publish corrected files instead");
-		else
-			advice_tell(c, a, "to roll back", "--abort", goal->sequence);
-	}
+	if (way.kind == WAY_CANCEL)
+		tell_cancellation(c, a, way.sequence);
+	else if (way.kind == WAY_CORRECT)
+		console_note(c, "if the release is bad, publish corrected files instead");
+	else if (way.kind == WAY_UNDO && way.sequence == 0)
+		console_note(c, "%s, run: dht publish %s --rollback%s", words[way.kind].purpose,
+			a->name, a->options);
+	else if (way.kind != WAY_NONE)
+		advice_tell(c, a, purpose ? purpose : words[way.kind].purpose,
+			words[way.kind].option, way.sequence);
+}
+
+void advice_tell_commands(const struct console *c, const struct advice *a, struct way_out ways)
+{
+	advice_tell_way(c, a, ways.on, NULL);
+	advice_tell_way(c, a, ways.back, NULL);
 }

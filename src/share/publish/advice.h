@@ -3,7 +3,7 @@
 #ifndef DHT_SHARE_PUBLISH_ADVICE_H
 #define DHT_SHARE_PUBLISH_ADVICE_H
 
-#include "share/publish/plan.h"
+#include "share/publish/way_out.h"
 #include "share/progress/rollout.h"
 #include "cli/console.h"
 #include "cli/fault.h"
@@ -30,13 +30,11 @@ void advice_tell(const struct console *c, const struct advice *a, const char *pu
 void advice_hint(struct fault *f, const struct advice *a, const char *purpose, const char *option,
 	uint32_t sequence);
 
-/* The same for --rollback. to: a release, or 0. */
-void advice_tell_rollback(
-	const struct console *c, const struct advice *a, const char *purpose, uint32_t to);
+/* Prints the command for this way, if there is one. purpose: NULL for the usual words. */
+void advice_tell_way(
+	const struct console *c, const struct advice *a, struct way way, const char *purpose);
 
-/* Names the commands that finish a staged release, and that abort it. They act on that release or
- * on none, however late they are run. */
-void advice_tell_commands(
-	const struct console *c, const struct fleet_view *v, const struct advice *a);
+/* Prints both ways, with the usual words. */
+void advice_tell_commands(const struct console *c, const struct advice *a, struct way_out ways);
 
 #endif

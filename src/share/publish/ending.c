@@ -6,6 +6,7 @@
 
 #include "base/exitcode.h"
 #include "base/units.h"
+#include "share/channel/history_fetch.h"
 #include "share/publish/publication.h"
 #include "cli/render.h"
 #include "session/connect.h"
@@ -189,36 +190,34 @@ static void tell_if_not_retried(const struct fleet_view *v, const struct console
 		}
 }
 
-/* The number of a revert may not be signed yet, and could then become that of another release. */
+static struct way_out ways_of(const struct publication *p)
+{
+	return way_out_of_lead(&p->lead, &p->fleet.view, &p->history);
+}
+
+/* Prints the command that goes on as this one would have. */
 static void tell_resumption(
 	const struct publication *p, const struct console *c, const char *purpose)
 {
 	const struct lead *l = &p->lead;
-	char option[48] = "--continue";
+	char option[48];
 
+	sprintf(option, "--stop-after %u --continue", l->batch.stop_after);
 	if (l->batch.stops && l->own.is_staged)
-		sprintf(option, "--stop-after %u --continue", l->batch.stop_after);
-	if (lead_is_reverting(l) && !l->has_promoted)
-		advice_tell(c, &p->advice, purpose, "--abort", l->plan.record.sequence);
+		advice_tell(c, &p->advice, purpose, option, ways_of(p).on.sequence);
 	else
-		advice_tell(c, &p->advice, purpose, option,
-			(lead_is_reverting(l) ? &l->own : &l->plan.record)->sequence);
+		advice_tell_way(c, &p->advice, ways_of(p).on, purpose);
 }
 
 static void tell_standing(const struct publication *p, const struct console *c)
 {
 	const struct rollout *found = &p->fleet.followers;
-	const struct record *own = &p->lead.own;
-	bool has_previous = !sodium_is_zero(own->previous, sizeof(own->previous)) &&
-	                    !record_has_list(own, own->previous);
-	/* An ordinary record does not say that it is a rollback, but it then has no release before.
-	 */
-	bool names_rollback = p->named && has_previous && publication_previous(p) == 0;
-	bool goes_back = p->request.is_rollback || names_rollback || lead_is_reverting(&p->lead);
+	const struct way_out ways = ways_of(p);
+	bool goes_back = ways.on.kind != WAY_CONTINUE;
 
 	advice_tell_releases(c, found);
 	console_note(c, "release %u %sstays published, and followers that are not done keep trying",
-		own->sequence,
+		p->lead.own.sequence,
 		p->lead.stands && !goes_back ? "has succeeded in all turns, so it " : "");
 	tell_if_not_retried(&p->fleet.view, c);
 	if (rollout_count(found, REPORT_UNREACHABLE) + rollout_count(found, REPORT_INTERRUPTED) > 0)
@@ -227,13 +226,7 @@ static void tell_standing(const struct publication *p, const struct console *c)
 		console_note(
 			c, "do not run --rollback without --to, which would undo this rollback");
 	tell_resumption(p, c, goes_back ? "to wait again for this rollback" : "to wait again");
-	if (goes_back || rollout_count(found, REPORT_COMPLETE) == found->count)
-		return;
-	if (has_previous)
-		advice_tell_rollback(c, &p->advice, "to roll back if the release is bad",
-			publication_previous(p));
-	else
-		console_note(c, "if the release is bad, correct its files first");
+	advice_tell_way(c, &p->advice, ways.back, NULL);
 }
 
 /* ---- A release that is aborted ---- */
@@ -401,7 +394,7 @@ static void tell_held(const struct teller *t)
 		"release %u is held: all followers that take turns have its files, and %zu ha%s "
 		"switched",
 		p->lead.own.sequence, turns, turns == 1 ? "s" : "ve");
-	advice_tell_commands(t->console, &p->fleet.view, &p->advice);
+	advice_tell_commands(t->console, &p->advice, ways_of(p));
 }
 
 static void tell_not_held(const struct teller *t)
@@ -417,13 +410,28 @@ static void tell_not_held(const struct teller *t)
 	tell_left_behind(t);
 	console_note(t->console, "next: %s", o.cure);
 	tell_resumption(p, t->console, "to try again");
+	advice_tell_way(t->console, &p->advice, ways_of(p).back, NULL);
 }
 
 /* ---- The end ---- */
 
+/* A command that has taken over a rollback has not seen which release that leaves. */
+static void learn_left_release(struct publication *p)
+{
+	const struct way back = ways_of(p).back;
+
+	if (back.kind != WAY_CANCEL || back.sequence != 0 || p->lead.end == LEAD_REVERTED)
+		return;
+	struct history_fetch fetch = {&p->channel, .near = &p->near};
+	if (history_fetch(&fetch, p->session->dht, HISTORY_FETCH_MACHINES) == 0)
+		p->history = fetch.history;
+}
+
 static void tell_failure(const struct teller *t)
 {
 	const struct publication *p = t->publication;
+
+	learn_left_release(t->publication);
 
 	if (p->lead.end == LEAD_NOT_DONE) {
 		tell_why_not_done(t);
@@ -438,7 +446,7 @@ static void tell_failure(const struct teller *t)
 		advice_tell_releases(t->console, &p->fleet.followers);
 		console_note(
 			t->console, "the fleet stays like this until you act: first %s", o.cure);
-		advice_tell_commands(t->console, &p->fleet.view, &p->advice);
+		advice_tell_commands(t->console, &p->advice, ways_of(p));
 	}
 }
 
@@ -505,8 +513,6 @@ char *teller_write_farewell(const struct teller *t)
 	if (!(c.err = open_memstream(&text, &len)))
 		return NULL;
 	if (p->lead.own.is_staged) {
-		struct fleet_view view = p->fleet.view;
-		view.state.staged = p->lead.own;
 		console_note(&c,
 			"interrupted: no further machine gets a turn for release %u, and those in "
 			"their turn finish it by themselves",
@@ -514,10 +520,7 @@ char *teller_write_farewell(const struct teller *t)
 		advice_tell_releases(&c, &p->fleet.followers);
 		if (p->lead.batch.stops)
 			tell_resumption(p, &c, "to go on only as far as --stop-after");
-		if (lead_is_reverting(&p->lead))
-			tell_resumption(p, &c, "to finish the rollback");
-		else
-			advice_tell_commands(&c, &view, &p->advice);
+		advice_tell_commands(&c, &p->advice, ways_of(p));
 	} else {
 		console_note(&c, "interrupted: release %u is published", p->lead.own.sequence);
 		tell_standing(p, &c);

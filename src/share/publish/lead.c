@@ -199,7 +199,7 @@ static enum lead_step stop_batches(const struct moment *at)
 	l->culprit = b->failure == BATCH_REFUSED ? find_refuser(at->view) : b->failed;
 	l->cause = b->failure == BATCH_NO_FAILURE ? BATCH_TIMED_OUT : b->failure;
 	bool is_time_out = l->cause == BATCH_TIMED_OUT || l->cause == BATCH_REFUSED;
-	if ((b->stops || l->plan.keeps_hold) && is_time_out && has_only_waited)
+	if ((b->stops || l->plan.request.keeps_hold) && is_time_out && has_only_waited)
 		return end(l, LEAD_NOT_HELD);
 	if (!batch_rules[b->kind].is_reverted)
 		return end(l, LEAD_ROLLBACK_STOPPED);

@@ -42,7 +42,8 @@ static bool abort_has_left_machines(const struct lead *l, const struct fleet_vie
 {
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
 		enum verdict_state state = verdict_state(&v->question, m);
-		if (l->plan.aborts && state != VERDICT_COMPLETE && state != VERDICT_OUT)
+		if (l->plan.request.aborted != 0 && state != VERDICT_COMPLETE &&
+			state != VERDICT_OUT)
 			return true;
 	}
 	return false;

@@ -177,8 +177,7 @@ static enum plan_step choose_step(
 struct plan plan_release(const struct fleet_view *v, const struct plan_request *r, uint64_t now_s)
 {
 	const struct channel_state *s = &v->state;
-	struct plan p = {
-		.former = find_former(v, r), .keeps_hold = r->keeps_hold, .aborts = r->aborts};
+	struct plan p = {.former = find_former(v, r), .request = *r};
 	uint32_t sequence = channel_state_goal(s)->sequence;
 
 	p.is_new = needs_number(v, r, &p.former);

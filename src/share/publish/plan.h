@@ -28,9 +28,9 @@
 struct plan_request {
 	uint8_t list[32];
 	bool is_rollback, in_batches;
-	struct ip id;    /* of this run, from plan_make_id() */
-	bool keeps_hold; /* a time-out before any turn reverts nothing */
-	bool aborts;     /* it is --abort */
+	struct ip id;     /* of this run, from plan_make_id() */
+	bool keeps_hold;  /* a time-out before any turn reverts nothing */
+	uint32_t aborted; /* the number of the release that --abort names; or 0 */
 };
 
 enum plan_step {
@@ -46,7 +46,7 @@ struct plan {
 	struct record record;         /* to be signed first */
 	struct channel_state release; /* the ordinary record of that number, with the one before */
 	struct record former;         /* a revert leads to its list; its number is 0 if not known */
-	bool keeps_hold, aborts;      /* as in the request */
+	struct plan_request request;
 };
 
 /* The id's prefix tells later publishers that this one says in its records what is a rollback. */

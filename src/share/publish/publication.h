@@ -46,6 +46,7 @@ struct publication {
 	bool was_named_whole; /* as NAME@KEY */
 	struct neighbours near, ignored;
 	struct fleet fleet;
+	struct history history; /* at least the records that this command has replaced */
 	struct lead lead;       /* with the batch number 0: no --batch */
 	struct addr service;    /* this machine's dht share; or port 0 */
 	bool service_has_label; /* of the fleet's goal */
@@ -128,9 +129,6 @@ json_t *publication_document(const struct publication *p);
 
 /* Says that the followers still need this machine's folder, if they do. */
 void publication_tell_needed(const struct publication *p);
-
-/* Returns the number of the release to which a rollback of this one leads; 0: it is not known. */
-uint32_t publication_previous(const struct publication *p);
 
 /* Prints the command that undoes a release which has been published for good, if one does. */
 void publication_tell_undo(const struct publication *p);

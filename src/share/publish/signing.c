@@ -202,6 +202,7 @@ static void sign_label(struct publication *p)
 static void sign(struct publication *p, struct channel_state next)
 {
 	record_sign(next.record.sequence ? &next.record : &next.staged, &p->channel, p->key.secret);
+	history_add_state(&p->history, &p->fleet.view.state);
 	channel_state_merge(&p->fleet.view.state, &next, NULL);
 	sign_label(p);
 }

@@ -30,19 +30,13 @@ void publication_tell_needed(const struct publication *p)
 		p->folder);
 }
 
-uint32_t publication_previous(const struct publication *p)
-{
-	const struct plan *plan = &p->lead.plan;
-
-	return (plan->step == PLAN_NOTHING ? &p->fleet.view.state : &plan->release)
-	        ->before.sequence;
-}
-
 void publication_tell_undo(const struct publication *p)
 {
-	if (publication_previous(p) != 0 && !p->request.is_rollback)
-		advice_tell_rollback(&p->session->console, &p->advice, "to undo this release",
-			publication_previous(p));
+	uint32_t previous = way_out_previous(&p->lead, &p->fleet.view);
+
+	if (previous != 0 && !p->request.is_rollback)
+		advice_tell(&p->session->console, &p->advice, "to undo this release",
+			"--rollback --to", previous);
 }
 
 /* ---- The machines ---- */

@@ -158,9 +158,38 @@ class LastScreen(BatchTest):
                             "1 machine has release 3", "2 machines have release 2",
                             "to finish the rollback, run: dht publish model --continue 4")
         self.assertNotIn("--abort", screen)
+        self.assertRegex(self.progress(form="plain").stderr, "to cancel .* --rollback --to 2 ")
         self.assertIn("cancels the rollback from release 2",
-                      self.ends(self.origin.sign("--rollback", "--to", 2, *self.WAIT)))
+                      self.follow_advice(screen, "to cancel"))
         self.have(nodes, self.second)
+
+    def test_a_rollback_without_batches_that_fails(self):
+        nodes = self.fleet(1)
+        self.origin.publish(*self.WAIT, files=self.second)
+        self.fails(3).touch()
+        self.origin.publish("--rollback")
+        self.row(nodes[0], state="failed")
+        self.follow_advice(self.shows(Terminal(self, "--continue", 3, *SHORT)), "to cancel")
+        self.have(nodes, self.second)
+
+    def test_an_abort_that_cannot_finish(self):
+        nodes = self.fleet(2)
+        self.stop_after(1, self.second)
+        self.fails(3).touch()
+        self.origin.publish("--abort", 2)
+        self.row(self.in_order(nodes)[0], state="failed")
+        screen = self.shows(Terminal(self, "--abort", 2, *SHORT), "to wait again.* --abort 2 ")
+        self.assertNotIn("--continue", screen)
+        self.follow_advice(screen, "to cancel")
+        self.have(nodes, self.second)
+
+    def test_a_hold_that_cannot_be_reached(self):
+        nodes = self.fleet(1)
+        screen = self.shows(self.publish(self.second, "--batch", 1, "--stop-after", 0, "--expect",
+                                         2, *SHORT), "is not held yet", "to try again")
+        self.follow(Node(self))
+        self.follow_advice(screen, "to roll back")
+        self.have(nodes, self.first)
 
     def test_a_success_prints_the_command_that_undoes_it(self):
         nodes = self.fleet(2)

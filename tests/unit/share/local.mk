@@ -59,6 +59,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/publish/test_lead_outcome.c \
 	tests/unit/share/publish/test_plan.c \
 	tests/unit/share/publish/test_plan_jobs.c \
+	tests/unit/share/publish/test_way_out.c \
 	tests/unit/share/channel/test_record.c \
 	tests/unit/share/line/test_rules.c tests/unit/share/line/scene.h \
 	tests/unit/share/line/test_rules_place.c \

@@ -83,7 +83,7 @@ static void a_refusal_reverts_what_a_time_out_would(void **state)
 	assert_int_equal(lead.culprit, 1);
 	assert_int_equal(bed.now_ms, began_ms);
 	begin(1);
-	lead.plan.keeps_hold = true;
+	lead.plan.request.keeps_hold = true;
 	assert_int_equal(ending("crR"), LEAD_NOT_HELD);
 }
 
@@ -125,13 +125,13 @@ static void a_continuation_that_has_only_waited_leaves_the_hold(void **state)
 {
 	(void)state;
 	begin(1);
-	lead.plan.keeps_hold = true;
+	lead.plan.request.keeps_hold = true;
 	assert_int_equal(ending("cru"), LEAD_NOT_HELD);
 	begin(1);
-	lead.plan.keeps_hold = true;
+	lead.plan.request.keeps_hold = true;
 	assert_int_equal(outcome("tru"), LEAD_STAGE);
 	begin(1);
-	lead.plan.keeps_hold = true;
+	lead.plan.request.keeps_hold = true;
 	assert_int_equal(outcome("ccf"), LEAD_STAGE);
 	bed.current = 5;
 	assert_int_equal(ending("llk"), LEAD_ROLLBACK_STOPPED);
@@ -148,8 +148,8 @@ static void a_hold_that_leads_back_does_not_stop(void **state)
 	lead_begin(&lead, &bed.view, &plan);
 	bed_spread(plan.record);
 	assert_int_equal(outcome("kk"), LEAD_REVERT);
-	lead.plan.aborts =
-		true; /* for an abort, a machine that is not done makes the fleet split */
+	/* For an abort, a machine that is not done makes the fleet split. */
+	lead.plan.request.aborted = 5;
 	assert_int_equal(ending("cu-"), LEAD_NOT_DONE);
 	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
 	bed.view.question.ignores_unreachable = true;

@@ -44,7 +44,9 @@ static void an_unfinished_release_is_continued_or_aborted(void **state)
 	(void)state;
 	begin();
 	leads_to(continuing(5), 'b', false);
+	assert_int_equal(request.aborted, 0);
 	leads_to(aborting(5), 'a', true);
+	assert_int_equal(request.aborted, 5);
 	assert_int_equal(continuing(4), PLAN_REPLACED);
 	assert_int_equal(continuing(6), PLAN_UNKNOWN);
 	add(staged(6, 'b', 'a'), "");

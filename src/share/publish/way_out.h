@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/*
+ * way_out: chooses the commands that dht prints for a release that is not done everywhere. Pure.
+ *
+ * One command goes on, and the other turns back. So if either the release or the one that it
+ * replaces works, one of them leads to a fleet that works (promise 19). --continue and --abort act
+ * on their release or on none, however late they are run. --rollback is not bound in that way.
+ */
+#ifndef DHT_SHARE_PUBLISH_WAY_OUT_H
+#define DHT_SHARE_PUBLISH_WAY_OUT_H
+
+#include "share/publish/lead.h"
+
+enum way_kind {
+	WAY_NONE,
+	WAY_CONTINUE,        /* --continue N, for a release, */
+	WAY_FINISH_ROLLBACK, /* and for a rollback or a revert */
+	WAY_FINISH_ABORT,    /* --abort N once more */
+	WAY_ABORT,           /* --abort N */
+	WAY_UNDO,            /* --rollback --to N, from a finished release, */
+	WAY_CANCEL,          /* and from a rollback or a revert, to the release that it leaves */
+	WAY_CORRECT,         /* no command: the user has to publish other files */
+};
+
+struct way {
+	enum way_kind kind;
+	uint32_t sequence; /* N. For WAY_UNDO and WAY_CANCEL it is 0 if it is not known. */
+};
+
+struct way_out {
+	struct way on, back;
+};
+
+/* For a staged release that no publisher leads. Only WAY_CANCEL may need the history. */
+struct way_out way_out_of_fleet(const struct fleet_view *v, const struct history *h);
+
+/* For a publisher that ends now, or is interrupted. Its last record need not be signed yet. */
+struct way_out way_out_of_lead(
+	const struct lead *l, const struct fleet_view *v, const struct history *h);
+
+/* Returns the number of the release before the publisher's own; 0: it is not known. */
+uint32_t way_out_previous(const struct lead *l, const struct fleet_view *v);
+
+#endif
