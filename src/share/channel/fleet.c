@@ -262,8 +262,11 @@ static struct report report_of(const struct fleet *f, size_t index, enum verdict
 		strcpy(r.reason, "it has not finished, and has no dht share that could say why");
 	} else if (state == VERDICT_STOPPED && !follower_cannot_run(status)) {
 		r.state = REPORT_INTERRUPTED;
-		strcpy(r.reason, "dht follow does not run there: start it, or run dht follow "
-				 "CHANNEL --remove");
+		snprintf(r.reason, sizeof(r.reason),
+			"dht follow does not run there: start it, or %s",
+			verdict_is_replaced(&f->view.machines[index])
+				? "use --ignore unreachable if another machine has got this address"
+				: "run dht follow CHANNEL --remove");
 	} else if (state == VERDICT_NOT_BEGUN) {
 		snprintf(r.reason, sizeof(r.reason), "it has not begun release %u",
 			f->view.question.goal->sequence);

@@ -60,6 +60,7 @@ void verdict_note_answer(struct verdict_machine *m, const struct follower_status
 	m->has_answered = m->is_fresh = true;
 	m->heard_ms = m->asked_ms;
 	m->has_status = status != NULL;
+	m->has_had_status = m->has_had_status || m->has_status;
 	m->status = status ? *status : (struct follower_status){0};
 	m->command = infer_command(m);
 	m->is_follower = m->is_named || (status && !status->is_once);
@@ -73,6 +74,8 @@ static bool counts(const struct verdict_question *q, const struct verdict_machin
 	bool has_begun = m->status.is_once && m->status.sequence == q->goal->sequence;
 
 	if (m->is_ignored || (m->is_silent && (has_left || q->ignores_unreachable)))
+		return false;
+	if (q->ignores_unreachable && verdict_is_replaced(m))
 		return false;
 	if (m->at.port == 0 && has_left)
 		return false;

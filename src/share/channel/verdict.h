@@ -89,6 +89,7 @@ enum machine_trouble {
 	TROUBLE_SILENT,
 	TROUBLE_LEAVING, /* it is silent, and has shut down in good order */
 	TROUBLE_STOPPED,
+	TROUBLE_REPLACED, /* verdict_is_replaced() */
 	TROUBLE_NOT_BEGUN,
 	TROUBLE_FAILING,
 	TROUBLE_REFUSES,
@@ -128,6 +129,7 @@ struct verdict_machine {
 	bool has_answered; /* ever */
 	bool is_fresh;     /* in this round */
 	bool has_status;
+	bool has_had_status;           /* in any answer */
 	struct follower_status status; /* from its last answer, */
 	struct record record;          /* as is this, the goal of its dht share */
 
@@ -174,6 +176,13 @@ bool verdict_is_to_be_asked(const struct verdict_machine *m);
 
 /* status: NULL if its dht share knows of no follower. */
 void verdict_note_answer(struct verdict_machine *m, const struct follower_status *status);
+
+/* Whether a dht share answers at a follower's address, and has never shown a follower. Clouds reuse
+ * addresses, so the follower's machine may be gone. --ignore unreachable covers that too. */
+static inline bool verdict_is_replaced(const struct verdict_machine *m)
+{
+	return m->has_answered && !m->has_had_status;
+}
 
 enum verdict_state {
 	VERDICT_OUT, /* it does not count */

@@ -121,7 +121,7 @@ static enum machine_trouble find_trouble(
 {
 	switch (batch_state(q, m)) {
 	case VERDICT_SILENT: return m->is_leaving ? TROUBLE_LEAVING : TROUBLE_SILENT;
-	case VERDICT_STOPPED: return TROUBLE_STOPPED;
+	case VERDICT_STOPPED: return verdict_is_replaced(m) ? TROUBLE_REPLACED : TROUBLE_STOPPED;
 	case VERDICT_NOT_BEGUN: return m->status.takes_turns ? TROUBLE_NOT_BEGUN : TROUBLE_NONE;
 	case VERDICT_AT_WORK: break;
 	default: return TROUBLE_NONE;
@@ -221,6 +221,11 @@ static bool is_lost(const struct observer *o, const struct verdict_machine *m)
 	return m->trouble == TROUBLE_SILENT && has_lasted(o, m, BATCH_SILENT_MS);
 }
 
+static bool is_unreachable(const struct verdict_machine *m)
+{
+	return m->trouble == TROUBLE_SILENT || m->trouble == TROUBLE_REPLACED;
+}
+
 /* Whether the batches go on without the machine if it is gone, although nobody has said so. In a
  * rollback, the earlier release may be what has killed a machine in its turn. */
 static bool is_dispensable(const struct observer *o, const struct verdict_machine *m)
@@ -235,7 +240,8 @@ static bool is_passed_over(const struct observer *o, const struct verdict_machin
 	if (m->trouble == TROUBLE_REFUSES)
 		return !o->rules->download_holds;
 	if (!is_dispensable(o, m))
-		return o->view->question.ignores_unreachable && is_lost(o, m);
+		return o->view->question.ignores_unreachable && is_unreachable(m) &&
+		       has_lasted(o, m, BATCH_SILENT_MS);
 	if (m->trouble == TROUBLE_NONE || m->trouble == TROUBLE_FAILING)
 		return false;
 	return has_lasted(o, m, BATCH_SILENT_MS);
@@ -271,7 +277,8 @@ static void note_failure(const struct observer *o, const struct verdict_machine 
 static bool needs_help(const struct observer *o, const struct verdict_machine *m)
 {
 	switch (m->trouble) {
-	case TROUBLE_SILENT: return !o->view->question.ignores_unreachable && !is_in_turn(m);
+	case TROUBLE_SILENT:
+	case TROUBLE_REPLACED: return !o->view->question.ignores_unreachable && !is_in_turn(m);
 	case TROUBLE_NOT_BEGUN: return has_lasted(o, m, BATCH_SILENT_MS);
 	default: return m->trouble != TROUBLE_LEAVING;
 	}

@@ -32,7 +32,7 @@ static struct obstacle of_machine(const struct fleet_view *v, const struct verdi
 		has_reason ? m->status.report.reason : "");
 
 	snprintf(o.cure, sizeof(o.cure), "%s, or leave that machine out with --ignore %s%s", cure,
-		m->is_silent ? "unreachable" : name.text,
+		m->is_silent || verdict_is_replaced(m) ? "unreachable" : name.text,
 		v->question.expected > 1 ? " and a lower --expect" : "");
 	return o;
 }
@@ -50,6 +50,7 @@ struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct ver
 	case TROUBLE_LEAVING:
 		return of_machine(v, m, "is unreachable", "check the machine and its dht share");
 	case TROUBLE_STOPPED:
+	case TROUBLE_REPLACED:
 		return of_machine(v, m, "has no running follower",
 			"start it there with systemctl start dht-follow@NAME");
 	case TROUBLE_REFUSES: return of_refusal(v, m);

@@ -51,6 +51,20 @@ class WhoCounts(ChannelsTest):
         node.serve()
         self.assertEqual(len(self.origin.publish(self.origin.source, *self.WAIT)["machines"]), 1)
 
+    def test_ignoring_the_unreachable_covers_a_new_machine_and_no_stopped_follower(self):
+        _, stopped, dead = self.followers(3)
+        self.origin.publish(*self.WAIT, files=self.release(1))
+        dead.switch_off()
+        shutil.rmtree(dead.home)
+        self.row(Node(self, ip=dead.ip), "--ignore unreachable if another", state="interrupted")
+        ignoring = ("--ignore", "unreachable")
+        result = self.origin.publish(*self.WAIT, *ignoring, files=self.release(2))
+        self.assertNotIn(dead.ip, [row["ip"] for row in result["machines"]])
+        self.origin.publish(self.origin.source, "--wait", "1ms", status=7)
+        stopped.switch_off()
+        self.row(stopped.serve(), state="interrupted")
+        self.origin.publish(self.origin.source, "--wait", "1ms", *ignoring, status=7)
+
     def test_once_does_not_cancel_the_command_of_the_follower_that_stays(self):
         (node,) = self.followers(1, "--run", "false")
         self.origin.publish(files=self.release(1))

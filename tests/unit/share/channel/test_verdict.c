@@ -441,6 +441,23 @@ static void a_release_is_unused_only_if_each_follower_shows_that(void **state)
 	assert_false(verdict_is_record_unused(&(struct fleet_view){.question = usual}));
 }
 
+static void ignoring_the_unreachable_covers_an_address_that_has_shown_no_follower(void **state)
+{
+	struct verdict_question q = usual;
+	struct verdict_machine m = {.at.port = 8480};
+
+	(void)state;
+	q.ignores_unreachable = true;
+	verdict_note_lookup(&m, true, RECORD_TTL_S);
+	assert_false(verdict_is_replaced(&m));
+	verdict_note_answer(&m, NULL);
+	assert_int_equal(verdict_state(&usual, &m), VERDICT_STOPPED);
+	assert_int_equal(verdict_state(&q, &m), VERDICT_OUT);
+	verdict_note_answer(&m, &done);
+	verdict_note_answer(&m, NULL);
+	assert_int_equal(verdict_state(&q, &m), VERDICT_STOPPED);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -460,6 +477,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_machine_shares_its_address_only_with_an_earlier_dht_share),
 		cmocka_unit_test(a_refusal_decides_when_all_others_are_known_and_have_the_files),
 		cmocka_unit_test(a_release_is_unused_only_if_each_follower_shows_that),
+		cmocka_unit_test(
+			ignoring_the_unreachable_covers_an_address_that_has_shown_no_follower),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

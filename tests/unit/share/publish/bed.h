@@ -66,7 +66,8 @@ static inline void bed_restart_directory(void)
  *                      N complete without a command
  * Takes no turns:      o complete with the ordinary record, O its command fails, D its download
  *                      fails, 1 complete with --once, 0 without a dht share
- * Without a status:    s stopped, - no follower, u unreachable, U unreachable after a shutdown
+ * Without a status:    s stopped, S replaced by another machine, - no follower, u unreachable,
+ *                      U unreachable after a shutdown
  */
 static inline struct follower_status bed_status(char letter)
 {
@@ -120,8 +121,9 @@ static inline void hear(const char *letters)
 			s.current = 5;
 		m->asked_ms = bed.now_ms;
 		m->is_silent = true;
+		m->has_had_status = m->has_had_status || letter == 's';
 		if (!strchr("uU", letter))
-			verdict_note_answer(m, strchr("s-", letter) ? NULL : &s);
+			verdict_note_answer(m, strchr("sS-", letter) ? NULL : &s);
 	}
 }
 

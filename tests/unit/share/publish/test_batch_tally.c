@@ -142,6 +142,21 @@ static void a_rollback_passes_over_a_follower_that_refuses(void **state)
 	assert_string_equal(turns("Rc"), "finish");
 }
 
+/* ---- A new machine at a follower's address ---- */
+
+static void a_replaced_machine_is_passed_over_like_an_unreachable_one(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(after_lasting("Sr", BATCH_SILENT_MS)->hold, BATCH_MACHINE);
+	begin(1);
+	bed.view.question.ignores_unreachable = true;
+	assert_int_equal(after_lasting("Sr", BATCH_SILENT_MS - 1)->hold, BATCH_UNSURE);
+	bed.now_ms++;
+	assert_string_equal(turns("Sr"), "-x");
+	assert_int_equal(after_lasting("Scs", BATCH_SILENT_MS)->hold, BATCH_MACHINE);
+}
+
 /* ---- --stop-after ---- */
 
 static void begin_hold(uint32_t size, uint32_t stop_after)
@@ -285,6 +300,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_refusal_stops_a_rollout_when_the_others_have_the_files),
 		cmocka_unit_test(a_refusal_in_a_turn_is_no_failed_turn),
 		cmocka_unit_test(a_rollback_passes_over_a_follower_that_refuses),
+		cmocka_unit_test(a_replaced_machine_is_passed_over_like_an_unreachable_one),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
