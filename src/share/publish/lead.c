@@ -40,15 +40,23 @@ static bool is_idle(const struct verdict_machine *m)
 	       m->status.command != COMMAND_RUNNING;
 }
 
-/* A round lasts as long as its slowest request, so a machine that was passed over is seldom asked.
- * A follower with --once may have gone with its machine, and its success still counts. */
+/* Whether --ignore unreachable leaves the machine out, and it has not answered this command yet. */
+static bool is_presumed_dead(const struct fleet_view *v, const struct verdict_machine *m)
+{
+	return m->is_silent && !m->has_answered && v->question.ignores_unreachable;
+}
+
+/* A round lasts as long as its slowest request, so a silent machine that is not waited for is asked
+ * only once in BATCH_SILENT_MS. A follower with --once may have gone with its machine, and its
+ * success still counts. */
 static bool may_skip(const struct moment *at, const struct verdict_machine *m, bool asks_all)
 {
 	const struct lead *l = at->lead;
+	bool is_left_out = l->phase == LEAD_VERDICT ? is_presumed_dead(at->view, m)
+	                                            : m->is_passed_over;
 
 	if (m->is_silent)
-		return m->is_passed_over && l->phase != LEAD_VERDICT &&
-		       at->now_ms - m->asked_ms < BATCH_SILENT_MS;
+		return is_left_out && at->now_ms - m->asked_ms < BATCH_SILENT_MS;
 	if (verdict_state(&at->view->question, m) == VERDICT_COMPLETE)
 		return !asks_all || !m->is_follower;
 	return !asks_all && is_in_batches(l) && is_idle(m);
@@ -366,6 +374,8 @@ void lead_begin(struct lead *l, struct fleet_view *v, const struct plan *plan)
 	l->own = plan->record;
 	l->pause_ms = PAUSE_MIN_MS;
 	l->phase = LEAD_VERDICT;
+	for (struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		m->is_skipped = !plan->record.is_staged && is_presumed_dead(v, m);
 	if (!plan->record.is_staged)
 		return;
 	l->pause_ms = PAUSE_MS;

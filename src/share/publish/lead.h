@@ -98,7 +98,8 @@ struct lead {
 	uint64_t paid_ms;  /* when the requests so far are within the rate */
 };
 
-/* Call it after a round that has only listened, and before the plan's record is signed. */
+/* Call it after a round that has only listened, and before the plan's record is signed. It
+ * sets is_skipped for the round that brings that record. */
 void lead_begin(struct lead *l, struct fleet_view *v, const struct plan *plan);
 
 /* Call it after each round. It sets is_skipped of each machine for the next one. */

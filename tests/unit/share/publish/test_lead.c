@@ -348,6 +348,7 @@ static void a_machine_that_was_passed_over_is_seldom_asked_until_the_verdict(voi
 	(void)state;
 	begin(1);
 	bed.view.question.ignores_unreachable = true;
+	hear("ll");
 	poll_for("ul", BATCH_SILENT_MS + 1000);
 	uint64_t asked_ms = bed.machines[0].asked_ms;
 	assert_string_equal(asked("ul"), "-x");
@@ -355,6 +356,30 @@ static void a_machine_that_was_passed_over_is_seldom_asked_until_the_verdict(voi
 	assert_int_equal(bed.machines[0].asked_ms - asked_ms, BATCH_SILENT_MS + 200);
 	assert_int_equal(outcome("uc"), LEAD_PROMOTE);
 	assert_string_equal(bed_marks(verdict_is_to_be_asked), "xx");
+}
+
+/* Returns whom the round asks that brings an ordinary record. */
+static const char *asked_at_first(bool ignores_unreachable, uint32_t size)
+{
+	bed_init();
+	bed.view.question.ignores_unreachable = ignores_unreachable;
+	hear("ucc");
+	hear("uuc");
+	verdict_add_machine(&bed.view, (struct addr){{{4}}, 8480});
+	publish('b', size);
+	return bed_marks(verdict_is_to_be_asked);
+}
+
+static void an_ignored_machine_that_has_never_answered_is_asked_every_ten_seconds(void **state)
+{
+	(void)state;
+	assert_string_equal(asked_at_first(false, 0), "xxxx");
+	assert_string_equal(asked_at_first(true, 1), "xxxx");
+	assert_string_equal(asked_at_first(true, 0), "-xxx");
+	poll_for("lll", BATCH_SILENT_MS - 500);
+	assert_false(bed.machines[0].has_answered);
+	poll_for("lll", 1000);
+	assert_true(bed.machines[0].has_answered);
 }
 
 static void a_verdict_is_confirmed_by_all_machines_at_once(void **state)
@@ -440,6 +465,8 @@ UNIT_MAIN()
 		cmocka_unit_test(all_machines_are_asked_while_the_verdict_is_in_doubt),
 		cmocka_unit_test(the_pause_doubles_after_a_turn_and_grows_slowly_without_batches),
 		cmocka_unit_test(many_requests_make_the_pause_longer),
+		cmocka_unit_test(
+			an_ignored_machine_that_has_never_answered_is_asked_every_ten_seconds),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
