@@ -46,6 +46,7 @@ struct publication {
 	bool was_named_whole; /* as NAME@KEY */
 	struct neighbours near, ignored;
 	struct fleet fleet;
+	uint64_t listened_ms;   /* when the last round before the first record began */
 	struct history history; /* at least the records that this command has replaced */
 	struct lead lead;       /* with the batch number 0: no --batch */
 	struct addr service;    /* this machine's dht share; or port 0 */

@@ -117,6 +117,7 @@ int publication_choose_rollback(struct publication *p)
 	struct history_fetch fetch = {&p->channel, .near = &p->near};
 	const struct channel_state *n = &p->fleet.view.state;
 
+	p->warning[0] = p->label[0] = '\0'; /* it may be called again, for newer records */
 	history_add_state(&fetch.history, n);
 	if (p->given->to || !record_has_list(&n->before, n->record.previous) ||
 		channel_state_is_staged(n))

@@ -8,6 +8,13 @@
 #include "share/channel/presence.h"
 #include "share/publish/publication.h"
 #include "session/connect.h"
+#include "sys/clock.h"
+
+/* The answers of a round are fresh for this long after its start, plus the time of so many lookups,
+ * which stands for the distance. */
+#define FRESH_MS        100
+#define FRESH_LOOKUPS   3
+#define CATCH_UP_ROUNDS 2
 
 /* Exchanges records with this machine's dht share. Without one, the answer is all zeros. */
 static struct message tell_service(struct publication *p)
@@ -90,6 +97,12 @@ static int refuse_unknown(struct publication *p)
 	return p->fault->status;
 }
 
+static int listen_to_fleet(struct publication *p)
+{
+	p->listened_ms = clock_ms();
+	return fleet_poll(&p->fleet, FLEET_LISTEN);
+}
+
 /* The fleet is the publisher's memory. A number that it has seen already would be ignored. */
 int publication_learn_newest(struct publication *p)
 {
@@ -97,7 +110,7 @@ int publication_learn_newest(struct publication *p)
 
 	const struct message answer = tell_service(p);
 	bool remembers = channel_state_goal(&fleet->view.state)->sequence != 0;
-	int err = fleet_poll(&p->fleet, FLEET_LISTEN);
+	int err = listen_to_fleet(p);
 	if (err != 0)
 		return connect_fault(p->session, err);
 	uint32_t last = channel_state_goal(&fleet->view.state)->sequence;
@@ -275,11 +288,9 @@ static int save_key(struct publication *p)
 	return strcmp(drawn.text, p->channel.text) == 0 ? 0 : publication_learn_newest(p);
 }
 
-/* Does all that can fail before a record is signed. */
-static int prepare(struct publication *p)
+/* Chooses the files by the records that are known, and checks that they can be published. */
+static int choose_files(struct publication *p)
 {
-	if ((p->folder ? publication_index(p) : publication_learn_newest(p)) != 0)
-		return p->fault->status;
 	if (p->given->rolls_back && publication_choose_rollback(p) != 0)
 		return p->fault->status;
 	if (p->named && publication_choose_named(p) != 0)
@@ -288,6 +299,51 @@ static int prepare(struct publication *p)
 	/* The followers have kept the files to which a revert leads, or have those that go on. */
 	bool needs_list = plan.is_new && !p->named;
 	if (publication_check_hold(p, &plan) != 0 || (needs_list && publication_check_list(p) != 0))
+		return p->fault->status;
+	return 0;
+}
+
+/* Asks the machines that are not silent once more, which takes no long wait. */
+static int listen_again(struct publication *p)
+{
+	struct fleet_view *v = &p->fleet.view;
+
+	for (size_t i = 0; i < v->count; i++)
+		v->machines[i].is_skipped = v->machines[i].is_silent;
+	tell_service(p);
+	int err = listen_to_fleet(p);
+	for (size_t i = 0; i < v->count; i++)
+		v->machines[i].is_skipped = false;
+	return err ? connect_fault(p->session, err) : 0;
+}
+
+/* A silent machine makes a round or a request for the history last for seconds, in which another
+ * job may take the next number. There is no lock, so the time of one round remains for that. */
+static int catch_up(struct publication *p)
+{
+	const struct channel_state *s = &p->fleet.view.state;
+
+	for (int round = 0; round < CATCH_UP_ROUNDS; round++) {
+		const struct channel_state known = *s;
+		if (clock_ms() - p->listened_ms < FRESH_MS + FRESH_LOOKUPS * p->fleet.lookup_ms)
+			return 0;
+		if (listen_again(p) != 0)
+			return p->fault->status;
+		if (!channel_state_equal(s, &known) && choose_files(p) != 0)
+			return p->fault->status;
+	}
+	return 0;
+}
+
+/* Does all that can fail before a record is signed. */
+static int prepare(struct publication *p)
+{
+	if ((p->folder ? publication_index(p) : publication_learn_newest(p)) != 0 ||
+		choose_files(p) != 0 || catch_up(p) != 0)
+		return p->fault->status;
+	/* More machines may have switched meanwhile, under the same records. */
+	const struct plan plan = make_plan(p);
+	if (publication_check_hold(p, &plan) != 0)
 		return p->fault->status;
 	if (p->fleet.view.count == 0 && tell_service(p).at.port == 0)
 		return no_service(p);

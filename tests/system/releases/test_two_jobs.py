@@ -1,11 +1,16 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Another job, or a night, comes between two steps of a release (promises 18 and 19)."""
+import json
+import signal
+import socket
+
 import lab
 from batches import BatchTest
-from channels import Node
+from channels import Node, write
 from testbed import PORT
 
 FIX = {"a": b"fix"}
+TRIES = 3  # requests to a machine that does not answer, in one round
 
 
 class JobsTest(BatchTest):
@@ -171,6 +176,43 @@ class Holds(JobsTest):
         self.stop_after(2, FIX)
         self.assertIn("--abort 2 ", self.stop_after(1, self.first, status=2)["error"]["hint"])
         self.assertEqual(self.history()[0], (2, "trial"))
+
+
+class BesideADeadFollower(JobsTest):
+    def setUp(self):
+        super().setUp()
+        self.live, dead = self.fleet(2)
+        dead.switch_off()
+        self.hole = socket.create_server((dead.ip, PORT))
+        self.addCleanup(self.hole.close)
+        self.hole.settimeout(lab.PATIENCE)
+        self.other, self.spares = Node(self), ("--ignore", dead.ip)
+
+    def overtake(self, *words, waits=1):
+        """Starts a job, and publishes a fix while that waits for the dead machine for the Nth time.
+        Returns the job."""
+        job = self.origin.sign(*words, "--ignore", "unreachable", form="json")
+        for _ in range(TRIES * waits):
+            self.addCleanup(self.hole.accept()[0].close)
+        job.send_signal(signal.SIGSTOP)
+        self.other.publish(*self.spares, *self.WAIT, files=FIX)
+        self.hole.close()
+        job.send_signal(signal.SIGCONT)
+        return job
+
+    def test_the_job_that_has_waited_takes_the_next_number(self):
+        write(self.origin.source, self.second)
+        job = self.overtake(self.origin.source)
+        self.assertEqual(json.loads(job.communicate()[0])["sequence"], 3)
+
+    def test_so_does_one_that_has_waited_for_the_history(self):
+        job = self.overtake("--rollback", "--to", 1, waits=2)
+        self.assertEqual(json.loads(job.communicate()[0])["sequence"], 3)
+
+    def test_a_printed_command_that_has_waited_leaves_the_newer_release_alone(self):
+        self.stop_after(0, self.second, *self.spares)
+        self.ends(self.overtake("--continue", 2), 5)
+        self.have([self.live], FIX)
 
 
 class Rollbacks(JobsTest):
