@@ -76,14 +76,15 @@ static void handle(struct world *w, struct machine *m, struct steps_event event)
 static void end_job(struct world *w, struct machine *m)
 {
 	bool has_failed = m->steps.step == STEP_FETCH && !machine_end_fetch(w, m, &m->steps.target);
+	bool is_refusal = has_failed && m->refused & list_bit(m->steps.target.list[0]);
 
 	m->job_ms = 0;
 	/* A deletion holds up the checks, so only every fourth world has releases to delete. */
 	if (m->steps.step == STEP_CLEAN || m->steps.step == STEP_DELETE)
 		m->has_leaving = m->steps.step == STEP_CLEAN && w->seed % 4 == 3;
 	handle(w, m,
-		(struct steps_event){
-			STEPS_STEP_ENDED, has_failed, .fingerprint = 1, .list_bytes = LIST_BYTES});
+		(struct steps_event){STEPS_STEP_ENDED, has_failed, .fingerprint = 1,
+			.list_bytes = LIST_BYTES, .is_refusal = is_refusal && !m->hides_refusal});
 }
 
 static void take_command_result(struct world *w, struct machine *m)

@@ -28,6 +28,8 @@ static enum outcome outcome_of(const struct world *w, const struct machine *m)
 	if (is_outage || m->is_flaky || w->now_ms < m->set_up_ms ||
 		(w->fails_hotfix && letter_of(m->current) == HOTFIX))
 		return FAILS;
+	if (w->broken & list_bit(letter_of(m->current)))
+		return FAILS;
 	if (m->fails_always || (m->fails_former && letter_of(m->current) == FORMER))
 		return FAILS;
 	return letter_of(m->current) == RELEASE ? m->outcome : SUCCEEDS;
@@ -90,7 +92,8 @@ bool machine_end_fetch(struct world *w, struct machine *m, const struct record *
 	bool had_failed = m->fetch_has_failed;
 
 	m->job_ms = 0;
-	m->fetch_has_failed = m->has_full_disk && !machine_has(m, r);
+	bool is_denied = m->has_full_disk || (w->lost | m->refused) & list_bit(r->list[0]);
+	m->fetch_has_failed = is_denied && !machine_has(m, r);
 	if (!m->fetch_has_failed)
 		m->kept |= list_bit(r->list[0]);
 	else if (!had_failed)

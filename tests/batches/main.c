@@ -5,18 +5,22 @@
 
 #include "sim.h"
 
+#define WORLDS         3
 #define LOSS_PERMILLE  10
 #define LOSS_RATIO_MAX 1.3
 #define LOSS_RUNS      5
+
+/* Each seed has one world of each kind. */
+static struct world *(*const draws[WORLDS])(uint64_t) = {
+	world_draw, world_of_jobs, world_of_mishaps};
 
 static int run_seeds(uint64_t first, uint64_t last, const char *wanted)
 {
 	size_t findings = 0, machines = 0, ends[LEAD_ROLLBACK_STOPPED + 1] = {0};
 
-	/* Each seed has two worlds. */
-	for (uint64_t run = 2 * first; run <= 2 * last + 1; run++) {
-		uint64_t seed = run / 2;
-		struct world *w = run % 2 ? world_of_jobs(seed) : world_draw(seed);
+	for (uint64_t run = WORLDS * first; run < WORLDS * (last + 1); run++) {
+		uint64_t seed = run / WORLDS;
+		struct world *w = draws[run % WORLDS](seed);
 		w->traces = first == last && !wanted;
 		world_run(w);
 		const char *finding = w->finding;

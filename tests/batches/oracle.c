@@ -95,13 +95,15 @@ void oracle_switches(struct world *w, struct machine *m, struct course_release f
 		w->tried++;
 		oracle_expect(w, !has_broken(w), "a healthy machine switches before a broken one");
 	}
-	bool is_asked_for = w->story == ROLLBACK || (w->job_count > 1 && w->jobs[1].list == list);
+	bool is_asked_for = w->story == ROLLBACK || w->mishap == NEVER_WORKED ||
+	                    (w->job_count > 1 && w->jobs[1].list == list);
 	oracle_expect(
 		w, list != OLDEST || is_asked_for, "the fleet goes back beyond the former release");
 	oracle_expect(w, !w->settled || list == w->settled || m->is_excused,
 		"a release is undone after status 0");
 	oracle_expect(w,
-		list != FORMER || m->has_left_former || was_out || !takes_turns(m) || m->is_excused,
+		list != FORMER || m->has_left_former || was_out || !takes_turns(m) ||
+			m->is_excused || w->batch == 0,
 		"a machine restarts although it had never switched");
 	/* A follower of dht 0.6.0 tells only its number, so it may be led back twice. */
 	if (list != FORMER || m->version == THIS_VERSION)
@@ -151,7 +153,8 @@ void oracle_job_begins(struct world *w, const struct job *j)
 			m->is_excused = true;
 	if (j->list != w->settled && j->kind == PUBLISHES)
 		w->settled = 0;
-	if (j->is_rollback && channel_state_is_staged(&j->view.state) && !w->has_other_jobs)
+	if (j->is_rollback && channel_state_is_staged(&j->view.state) && !w->has_other_jobs &&
+		j->number == 0)
 		oracle_expect(w, j->list == (w->story == ROLLBACK ? OLDEST : FORMER),
 			"--rollback heads for the bad release");
 }
@@ -170,7 +173,9 @@ static bool has_heard_newer(const struct job *j)
 
 static bool blocks_rollout(const struct world *w, const struct machine *m, uint64_t since_ms)
 {
-	if (w->ignores_unreachable && (m->power == CRASHED || m->cut_ms != 0))
+	if (w->ignores_unreachable && (m->power >= CRASHED || m->cut_ms != 0))
+		return false;
+	if (w->mishap == NEVER_WORKED) /* it is the former release that cannot be fetched */
 		return false;
 	if (m->power == SHUT_DOWN || (m->power == UP && !m->fetch_has_failed))
 		return false;
@@ -273,7 +278,7 @@ static void judge_promotion(struct world *w, const struct job *j)
 			oracle_expect(w, letter_of(j->real[i]->current) == j->list,
 				"a machine gets no turn");
 	if (j->lead.plan.former.list[0] == FORMER && j->list != FORMER && !w->hides_honest &&
-		!w->ignores_unreachable)
+		!w->ignores_unreachable && w->mishap != NEVER_WORKED)
 		oracle_expect(w, j->lead.own.previous[0] == FORMER,
 			"a release that has worked is passed over");
 }
@@ -295,6 +300,8 @@ static void judge_revert(struct world *w, const struct job *j)
 	const struct machine *culprit = j->real[j->lead.culprit];
 
 	oracle_expect(w, !j->is_rollback, "a rollback is reverted");
+	oracle_expect(
+		w, w->mishap != NEVER_WORKED, "a revert leads to a release that has never worked");
 	oracle_expect(w,
 		!j->stops || j->lead.cause != BATCH_TIMED_OUT || w->jobs[0].turns_ms || j->turns_ms,
 		"a hold that has only downloaded is reverted");
@@ -477,6 +484,7 @@ void oracle_world_ends(struct world *w)
 	bool has_success = false;
 
 	oracle_jobs_end(w);
+	oracle_mishaps_end(w);
 	for (const struct job *j = w->jobs; j < w->jobs + w->job_count; j++) {
 		oracle_expect(
 			w, j->state == JOB_ENDED || j->start_ms == NEVER, "a publisher never ends");

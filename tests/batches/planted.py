@@ -13,7 +13,8 @@ BATCH, LEAD, PLAN = "publish/batch.c", "publish/lead.c", "publish/plan.c"
 TOO_MANY, NOT_THERE = "more than a batch is out", "does not get to the right release"
 CANARY, CANNOT_FINISH = "beyond the canary", "cannot finish"
 JOBS, ANOTHER = "publish/plan_jobs.c", "acts on another release"
-OUTCOME = "publish/lead_outcome.c"
+OUTCOME, WAY_OUT, VERDICT = "publish/lead_outcome.c", "publish/way_out.c", "channel/verdict.c"
+WAITS_OUT, NO_WAY = "waits out a refusal", "no printed command"
 LEAVING, NOT_CURED = "that the fleet is leaving", "does not cure"
 
 FAULTS = [Fault(*row) for row in (
@@ -177,4 +178,30 @@ FAULTS = [Fault(*row) for row in (
      "a rollback does not end", 13),
     ("forgets a success when it takes over", TALLY, "follower_has(&m->status, staged)",
      "false", "succeeded everywhere", 934),
+    # Mishaps.
+    ("waits for a refusal in batches", BATCH, "b->failure = BATCH_REFUSED;", ";", WAITS_OUT, 1),
+    ("waits for a refusal in the verdict", LEAD, "verdict == VERDICT_REFUSED", "false", WAITS_OUT,
+     1),
+    ("ends the batches at the first refusal", BATCH, "&& t->loading + open == 0", "",
+     "others download", 1),
+    ("ends the verdict at the first refusal", VERDICT, "refusing++;", "return VERDICT_REFUSED;",
+     "others download", 1),
+    ("reverts a hold for a refusal", LEAD, "|| l->cause == BATCH_REFUSED", "", "reverts a hold", 1),
+    ("reverts to a release that has never worked", PLAN, "!verdict_is_record_unused(v)", "true",
+     "never worked", 1),
+    ("advises to abort to such a release", WAY_OUT, "? WAY_ABORT : WAY_CORRECT",
+     "? WAY_ABORT : WAY_ABORT", "not advised", 1),
+    ("does not say how to cancel a rollback", WAY_OUT, "{WAY_CANCEL, left}", "{0}", NO_WAY, 1),
+    ("does not say how to cancel a revert", WAY_OUT, "find_left(h, &s->staged)", "0", NO_WAY, 1),
+    ("nor a rollback without batches", WAY_OUT, "has_failure = true;", ";", NO_WAY, 1),
+    ("continues an abort", WAY_OUT, "if (l->plan.request.aborted != 0)", "if (false)",
+     "prints --continue", 1),
+    ("waits for a replaced machine in the verdict", VERDICT, "&& verdict_is_replaced(m)",
+     "&& false", "that is gone", 1),
+    ("waits for it in the batches", TALLY, "|| m->trouble == TROUBLE_REPLACED", "", "that is gone",
+     1),
+    ("asks a dead follower in each round", LEAD, "? is_presumed_dead(at->view, m)", "? false",
+     "waited for again", 1),
+    ("asks it with the first record", LEAD, "&& is_presumed_dead(v, m)", "&& false",
+     "waited for again", 1),
 )]

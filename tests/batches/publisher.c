@@ -12,7 +12,7 @@ static bool is_cut(const struct world *w, const struct job *j)
 
 bool job_reaches(const struct world *w, const struct job *j, const struct machine *m)
 {
-	if (m->power > FOLLOWER_STOPPED || w->now_ms < m->cut_ms)
+	if (m->power == SHUT_DOWN || m->power == CRASHED || w->now_ms < m->cut_ms)
 		return false;
 	return !is_cut(w, j) ||
 	       (j->cut == CUT_FROM_MOST && (size_t)(m - w->machines) < w->honest / 3);
@@ -108,7 +108,7 @@ static void deliver(struct world *w, struct job *j, struct request *r)
 		return;
 	r->ends_ms = w->now_ms;
 	channel_state_merge(&j->view.state, &real->held, NULL);
-	verdict_note_answer(m, &real->status);
+	verdict_note_answer(m, real->power == REPLACED ? NULL : &real->status);
 	m->record = *channel_state_goal(&real->held);
 	j->has_heard[real - w->machines] = true;
 	if (j->state == JOB_LISTENS && letter_of(real->current) == OLDEST &&
@@ -131,8 +131,12 @@ static bool advance_round(struct world *w, struct job *j)
 	}
 	if (j->wake_ms != NEVER)
 		return false;
-	for (const struct request *r = j->requests; r < j->requests + j->request_count; r++)
+	bool has_waited = false;
+	for (const struct request *r = j->requests; r < j->requests + j->request_count; r++) {
 		j->machines[r->index].is_silent = !r->is_answered;
+		has_waited = has_waited || !r->is_answered;
+	}
+	j->silent_rounds += has_waited;
 	j->view.question.goal = channel_state_goal(&j->view.state);
 	j->is_in_round = false;
 	return true;
@@ -170,7 +174,8 @@ static void end(struct world *w, struct job *j)
 static bool choose_list(struct world *w, struct job *j, struct plan_request *request)
 {
 	if (j->kind != PUBLISHES) {
-		j->named = w->jobs[0].lead.plan.record;
+		j->named = j->number ? *history_find(&w->history, j->number)
+		                     : w->jobs[0].lead.plan.record;
 		const struct plan_name name = {j->named.sequence, .aborts = j->kind == ABORTS};
 		if (plan_find_named(&j->view, &w->history, &name, request) == PLAN_ALLOWED)
 			return true;
@@ -182,14 +187,14 @@ static bool choose_list(struct world *w, struct job *j, struct plan_request *req
 		oracle_job_refuses(w);
 		return false;
 	}
-	request->is_rollback = j->list == 0;
+	request->is_rollback = j->list == 0 || j->number != 0;
 	request->list[0] = list[0];
 	return true;
 }
 
 static void begin(struct world *w, struct job *j)
 {
-	struct plan_request request = {.in_batches = true};
+	struct plan_request request = {.in_batches = w->batch != 0};
 
 	/* It knows no release, or cannot ask the directory. */
 	if (j->view.state.record.sequence == 0 || !j->view.question.has_lookup ||
@@ -237,10 +242,13 @@ static size_t count_turns(const struct job *j)
 static void decide(struct world *w, struct job *j)
 {
 	size_t turns = count_turns(j);
+	bool had_cause = j->lead.cause != BATCH_NO_FAILURE;
 	enum lead_step step = lead_next(
 		&j->lead, &j->view, w->now_ms, w->now_ms / 1000 - j->behind_s);
 
 	j->wake_ms = j->lead.poll_ms;
+	if (!had_cause && j->lead.cause == BATCH_REFUSED)
+		oracle_notes_refusal(w, j);
 	if (step == LEAD_POLL && count_turns(j) > turns)
 		oracle_gives_turns(w, j);
 	if (step == LEAD_END) {
@@ -248,6 +256,7 @@ static void decide(struct world *w, struct job *j)
 			j->lead.end, j->lead.cause, j->lead.batch.hold);
 		j->has_concluded = true;
 		oracle_job_ends(w, j);
+		oracle_mishap_job_ends(w, j);
 		end(w, j);
 	} else if (step != LEAD_POLL) {
 		oracle_signs(w, j, step);

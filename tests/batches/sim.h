@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * A simulation of rollouts in batches, in virtual time. The decisions are those of the real pure
- * modules: plan, lead, batch, verdict, channel_state, steps and course. What stands around them in
- * the programs is modelled here:
+ * modules: plan, lead, batch, way_out, verdict, channel_state, steps and course. What stands around
+ * them in the programs is modelled here:
  *
  *     world.c          draws a fleet, its releases and its faults from a seed, and lets time pass
+ *     mishaps.c        draws releases that cannot be had or no longer work, and replaced machines
  *     machine.c        a machine: its dht share, its disk and its program; or a liar
  *     follower.c       carries out the actions of steps/steps.h on a machine
  *     old_follower.c   imitates the followers of dht 0.5.0 and 0.6.0
  *     publisher.c      dht publish --batch: the directory, and rounds of requests (peers/fanout.h)
  *     oracle.c         judges what the machines really do
  *     oracle_jobs.c    judges what a job does about the release of another one
+ *     oracle_mishaps.c judges the waits after a mishap, and runs the commands that were printed
  *
  * A list is a letter. The fleet has 'b' as release 2, after 'a'. The first publisher brings 'n',
  * and a hotfix is 'x'; `enum story` has the other beginnings. Records are not signed, so a liar
@@ -21,7 +23,7 @@
 
 #include "base/rng.h"
 #include "share/steps/steps.h"
-#include "share/publish/lead.h"
+#include "share/publish/way_out.h"
 
 #define TICK_MS      25
 #define START_MS     1000000
@@ -45,7 +47,15 @@ enum story {
 	RELEASE_AGAIN, /* 'b' was a rollback from 'n', which is published once more */
 };
 
-enum power { UP, FOLLOWER_STOPPED, SHUT_DOWN, CRASHED };
+enum mishap {
+	NO_MISHAP,
+	CANNOT_GET,    /* RELEASE is lost, or followers refuse it */
+	NEVER_WORKED,  /* so is FORMER, and RELEASE fails */
+	PAST_IS_BAD,   /* a rollback or an abort leads to files that no longer work, or are lost */
+	FOLLOWER_GONE, /* its machine is dead, or another one has its address */
+};
+
+enum power { UP, FOLLOWER_STOPPED, SHUT_DOWN, CRASHED, REPLACED /* a bare dht share */ };
 
 /* The memory of an earlier version's follower. */
 struct old_follower {
@@ -62,6 +72,8 @@ struct machine {
 	bool crashes_going_back; /* once, in its command */
 	bool is_flaky;           /* its next command fails */
 	uint64_t set_up_ms;      /* its command fails until then */
+	uint32_t refused;        /* lists, as bits */
+	bool hides_refusal;      /* as dht 1.1.0 does */
 	enum outcome outcome;
 
 	enum power power;
@@ -118,6 +130,7 @@ enum job_kind { PUBLISHES, CONTINUES, ABORTS };
 
 struct job {
 	enum job_kind kind; /* the last two name the first job's release */
+	uint32_t number;    /* or this one; with PUBLISHES, it is that of --rollback --to */
 	uint8_t list;       /* 0: --rollback */
 	uint64_t start_ms, kill_ms;
 	uint64_t late_ms;  /* it starts this long after the jobs before it have ended; or 0 */
@@ -127,6 +140,7 @@ struct job {
 	bool is_cut_at_revert; /* the cut begins when it has staged the revert */
 	bool has_old_id;       /* as dht 0.7.0 has */
 	bool stops;            /* it has --stop-after */
+	bool is_printed;       /* it is a command that the job before it has printed */
 	bool is_repeated;      /* the next job starts if this one leaves a staged record */
 
 	enum job_state state;
@@ -147,8 +161,9 @@ struct job {
 	bool has_heard[MACHINES_MAX], has_heard_success[MACHINES_MAX];
 	bool has_heard_rollback; /* before it began, of a machine that had gone back to OLDEST */
 	uint64_t turns_ms;
-	bool was_refused;    /* as a hold */
-	struct record named; /* the release that it names */
+	size_t silent_rounds; /* those that have waited in vain for a machine */
+	bool was_refused;     /* as a hold */
+	struct record named;  /* the release that it names */
 };
 
 enum fault_kind {
@@ -181,12 +196,15 @@ struct world {
 	bool hides_honest;  /* a liar withdraws the others' announcements */
 
 	/* The publishers' options. */
-	uint32_t batch, wait_ms, expected, stop_after;
+	uint32_t batch; /* 0: no --batch */
+	uint32_t wait_ms, expected, stop_after;
 	bool is_percent, ignores_unreachable;
 	size_t job_count;
 	struct job jobs[JOBS_MAX];
 
 	enum story story;
+	enum mishap mishap;
+	uint32_t lost, broken; /* lists that nobody offers, and whose command fails; as bits */
 	uint64_t outage_from_ms, outage_until_ms; /* all commands fail, for any release */
 	bool is_only_outage;                      /* without it, the world would be calm */
 	bool fails_hotfix;
@@ -237,6 +255,10 @@ struct world *world_draw(uint64_t seed);
 struct world *world_of_jobs(uint64_t seed);
 struct world *world_of_thousand(uint64_t seed, uint32_t percent, uint32_t loss_permille);
 
+/* The parts of a world. The first returns one without machines, whose channel has release 2. */
+struct world *world_new(uint64_t seed);
+struct machine *world_add_follower(struct world *w);
+
 /* Runs until all is over, or the oracle has a finding. */
 void world_run(struct world *w);
 
@@ -252,6 +274,11 @@ void world_wake(struct world *w, struct machine *m, uint64_t at_ms);
 
 /* Fills in the bytes, by which records are compared. */
 void world_sign(struct record *r);
+
+/* ---- mishaps.c ---- */
+
+/* Returns a world for free(). */
+struct world *world_of_mishaps(uint64_t seed);
 
 /* ---- machine.c ---- */
 
@@ -305,5 +332,12 @@ void oracle_expect(struct world *w, bool holds, const char *finding);
 /* Call it when a job has listened, and has either a plan or NULL for a refusal. */
 void oracle_job_plans(struct world *w, const struct job *j, const struct plan *plan);
 void oracle_jobs_end(struct world *w);
+
+/* ---- oracle_mishaps.c ---- */
+
+/* The first may also start the next job. */
+void oracle_mishap_job_ends(struct world *w, struct job *j);
+void oracle_notes_refusal(struct world *w, const struct job *j);
+void oracle_mishaps_end(struct world *w);
 
 #endif

@@ -95,6 +95,15 @@ static void settle_machine(struct world *w, struct machine *m)
 	m->renews_ms = w->now_ms + world_between(w, 0, RECORD_RENEW_MS);
 }
 
+struct machine *world_add_follower(struct world *w)
+{
+	struct machine *m = add_machine(w, THIS_VERSION);
+
+	settle_machine(w, m);
+	w->honest++;
+	return m;
+}
+
 static void add_past_release(struct world *w, uint8_t list)
 {
 	const struct record last = w->gossip.record;
@@ -107,7 +116,7 @@ static void add_past_release(struct world *w, uint8_t list)
 	channel_state_merge(&w->gossip, &next, NULL);
 }
 
-static struct world *world_new(uint64_t seed)
+struct world *world_new(uint64_t seed)
 {
 	struct world *w = calloc(1, sizeof(*w));
 
@@ -457,8 +466,8 @@ struct world *world_of_jobs(uint64_t seed)
 	struct world *w = world_new(~seed);
 	struct job *second = &w->jobs[1], *third = &w->jobs[2];
 
-	for (size_t count = world_between(w, 3, 6); w->honest < count; w->honest++)
-		settle_machine(w, add_machine(w, THIS_VERSION));
+	for (size_t count = world_between(w, 3, 6); w->honest < count;)
+		world_add_follower(w);
 	w->has_other_jobs = true;
 	w->is_calm = false;
 	w->job_count = JOBS_MAX;
@@ -487,8 +496,8 @@ struct world *world_of_thousand(uint64_t seed, uint32_t percent, uint32_t loss_p
 {
 	struct world *w = world_new(seed);
 
-	for (w->honest = 0; w->honest < 1000; w->honest++)
-		settle_machine(w, add_machine(w, THIS_VERSION));
+	while (w->honest < 1000)
+		world_add_follower(w);
 	w->batch = percent;
 	w->is_percent = true;
 	w->wait_ms = LIMIT_MS / 2;
@@ -563,6 +572,8 @@ static size_t batch_size(const struct world *w)
 {
 	size_t addresses = 0;
 
+	if (w->batch == 0)
+		return w->count;
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
 		addresses += m->version != VERSION_050 && m->at.port <= 9000;
 	size_t size = w->is_percent ? addresses * w->batch / 100 : w->batch;
@@ -590,7 +601,8 @@ void world_run(struct world *w)
 		w->expected, w->loss_permille, w->jobs[1].list,
 		w->ignores_unreachable ? ", ignores unreachable" : "",
 		w->hides_honest ? ", hidden" : "", w->is_calm ? ", calm" : "");
-	world_trace(w, "story %d%s", w->story, w->must_cure ? ", must cure" : "");
+	world_trace(
+		w, "story %d, mishap %d%s", w->story, w->mishap, w->must_cure ? ", must cure" : "");
 	if (w->jobs[0].stops)
 		world_trace(
 			w, "--stop-after %u%s", w->stop_after, w->jobs[1].stops ? ", twice" : "");

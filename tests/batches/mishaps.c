@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Draws a small fleet with one mishap. The last job is a command that the one before has printed,
+ * and runs only if that has left the release unfinished. */
+#include "sim.h"
+
+#define SEED_MASK UINT64_C(0x5555555555555555) /* for other random numbers than the seed's own */
+
+static bool one_in(struct world *w, uint32_t number)
+{
+	return rng_below(&w->rng, number) == 0;
+}
+
+/* Nobody offers the list, or machines refuse it: all of them, or at least the first. */
+static void deny(struct world *w, uint32_t lists, bool to_all)
+{
+	bool hides_refusal = one_in(w, 4);
+
+	if (one_in(w, 3)) {
+		w->lost = lists;
+		return;
+	}
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		m->hides_refusal = hides_refusal;
+		if (to_all || m == w->machines || one_in(w, 3))
+			m->refused = lists;
+	}
+}
+
+/* The first job holds the release, and the second names it. */
+static void hold_and_then(struct world *w, enum job_kind kind)
+{
+	w->jobs[0].stops = true;
+	w->jobs[1].kind = kind;
+	w->jobs[1].start_ms = NEVER;
+	w->jobs[1].late_ms = world_between(w, 100, 30000);
+	w->job_count = 2;
+}
+
+static void draw_cannot_get(struct world *w)
+{
+	deny(w, list_bit(RELEASE), one_in(w, 2));
+	if (w->batch != 0 && one_in(w, 3))
+		hold_and_then(w, CONTINUES);
+	else if (w->batch != 0)
+		w->jobs[0].stops = one_in(w, 2);
+}
+
+/* The machines have stayed on the release before, or have none. */
+static void draw_never_worked(struct world *w)
+{
+	bool is_empty = one_in(w, 2);
+
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		m->kept = m->worked = is_empty ? 0 : list_bit(OLDEST);
+		m->current = course_release_of(is_empty ? &(struct record){0} : &m->state.before);
+	}
+	deny(w, list_bit(FORMER) | (is_empty ? list_bit(OLDEST) : 0), true);
+	w->broken = list_bit(RELEASE);
+}
+
+static void draw_bad_past(struct world *w)
+{
+	if (w->batch != 0 && one_in(w, 2)) {
+		w->stop_after = (uint32_t)world_between(w, 1, 2);
+		w->broken = list_bit(FORMER);
+		hold_and_then(w, ABORTS);
+		return;
+	}
+	w->story = ROLLBACK;
+	w->jobs[0].list = 0;
+	if (!one_in(w, 3)) {
+		w->broken = list_bit(OLDEST);
+		return;
+	}
+	w->lost = list_bit(OLDEST);
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++)
+		m->kept = list_bit(FORMER);
+}
+
+static void draw_gone_follower(struct world *w)
+{
+	struct machine *m = world_add_follower(w);
+
+	machine_halt(w, m, one_in(w, 2) ? REPLACED : CRASHED, NEVER / 2);
+	w->disturbed++;
+	w->ignores_unreachable = true;
+}
+
+struct world *world_of_mishaps(uint64_t seed)
+{
+	struct world *w = world_new(seed ^ SEED_MASK);
+
+	for (size_t count = world_between(w, 1, 6); w->honest < count;)
+		world_add_follower(w);
+	w->mishap = (enum mishap)world_between(w, CANNOT_GET, FOLLOWER_GONE);
+	w->is_calm = false;
+	w->batch = (uint32_t)world_between(w, w->mishap == NEVER_WORKED, 2);
+	w->stop_after = rng_below(&w->rng, 3);
+	w->wait_ms = 120000;
+	switch (w->mishap) {
+	case CANNOT_GET: draw_cannot_get(w); break;
+	case NEVER_WORKED: draw_never_worked(w); break;
+	case PAST_IS_BAD: draw_bad_past(w); break;
+	default: draw_gone_follower(w);
+	}
+	w->jobs[w->job_count].start_ms = NEVER;
+	w->jobs[w->job_count++].is_printed = true;
+	return w;
+}
