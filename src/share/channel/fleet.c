@@ -16,7 +16,8 @@ struct fleet_note {
 	bool is_holder;
 	bool is_named, is_done; /* in this round's lookups */
 	uint32_t ttl_s;
-	bool is_old; /* its dht share is of version 0.5.0 */
+	bool is_old;       /* its dht share is of version 0.5.0 */
+	uint64_t first_ms; /* when it was first asked */
 	char silence[FANOUT_WHY_MAX];
 };
 
@@ -190,7 +191,83 @@ struct round {
 	struct fanout_target *targets;
 	size_t *indexes; /* in the view */
 	size_t count;
+	enum fleet_round kind;
+	bool awaits_all; /* the directory has ruled an early end out */
 };
+
+static bool is_silent(const struct verdict_machine *m)
+{
+	return m->is_silent;
+}
+
+/* Whether it is announced only as a holder, and has neither answered nor timed out so far. */
+static bool is_unheard_holder(const struct verdict_machine *m)
+{
+	return verdict_is_to_be_asked(m) && !m->is_follower && !m->has_answered;
+}
+
+/* Whether the directory has a release after this one for a machine of this kind, or cannot say. */
+static bool may_hold_newer(
+	const struct fleet *f, uint32_t sequence, bool (*is_meant)(const struct verdict_machine *))
+{
+	struct dht_hash keys[RECORD_KEYS_MAX];
+	struct dht_answer *answers = NULL;
+	size_t count = record_newer_keys(f->channel, sequence, keys);
+	bool may = count > 0 && dht_get(f->dht, keys, count, &answers) != 0;
+
+	for (size_t key = 0; answers && key < count; key++)
+		for (size_t i = 0; i < answers[key].provider_count; i++) {
+			size_t index = index_of(f, lookup_address(&answers[key].providers[i]), 0);
+			may = may || (index < f->view.count && is_meant(&f->view.machines[index]));
+		}
+	dht_answers_free(answers, count);
+	return may;
+}
+
+static void update_age(struct fleet *f)
+{
+	f->view.question.channel_age_s = f->since_s && f->began_s > f->since_s
+	                                         ? (uint64_t)(f->began_s - f->since_s)
+	                                         : 0;
+}
+
+/* Whether the round waits only for unheard holders that have had their time. A held release is not
+ * announced, so the followers have to speak for it. */
+static bool awaits_only_holders(const struct round *r)
+{
+	const struct fleet *f = r->fleet;
+	bool has_follower = false;
+
+	for (size_t i = 0; i < r->count; i++) {
+		size_t index = r->indexes[i];
+		bool has_had_time = clock_ms() - f->notes[index].first_ms >= FLEET_HOLDER_MS;
+		if (!r->targets[i].has_answered &&
+			!(is_unheard_holder(&f->view.machines[index]) && has_had_time))
+			return false;
+	}
+	for (const struct verdict_machine *m = f->view.machines;
+		m < f->view.machines + f->view.count; m++)
+		has_follower = has_follower || (m->is_follower && m->has_status && !m->is_silent);
+	return has_follower;
+}
+
+/* A holder matters if it may have a newer release. For a verdict it also matters if it has the
+ * newest one, because a follower with --once may have begun that there. */
+static bool has_heard_enough(void *arg)
+{
+	struct round *r = arg;
+	struct fleet *f = r->fleet;
+	uint32_t sequence = f->view.state.record.sequence;
+
+	if (r->awaits_all || sequence == 0 || !awaits_only_holders(r))
+		return false;
+	if (r->kind == FLEET_PUSH && !channel_state_is_staged(&f->view.state))
+		sequence--;
+	update_age(f);
+	r->awaits_all = !verdict_trusts_directory(&f->view.question) ||
+	                may_hold_newer(f, sequence, is_unheard_holder);
+	return !r->awaits_all;
+}
 
 static bool take_answer(void *arg, size_t target, const char *text, size_t len)
 {
@@ -217,15 +294,18 @@ static int ask_due(struct fleet *f, struct round *r, const char *body)
 		if (!verdict_is_to_be_asked(m))
 			continue;
 		m->asked_ms = clock_ms();
+		if (f->notes[i].first_ms == 0)
+			f->notes[i].first_ms = m->asked_ms;
 		r->indexes[r->count] = i;
 		r->targets[r->count++] = (struct fanout_target){
 			m->at, .body = f->message_for ? f->message_for(f->arg, m) : NULL};
 	}
 	int err = fanout_ask(&(struct fanout_request){MESSAGE_ROUTE, f->channel->id, body, f->near,
-				     take_answer, .arg = r, .repeats = true},
+				     take_answer, .arg = r, .repeats = true,
+				     .has_enough = f->is_in_hurry ? has_heard_enough : NULL},
 		r->targets, r->count);
 	for (size_t i = 0; i < r->count; i++) {
-		f->view.machines[r->indexes[i]].is_silent = !r->targets[i].has_answered;
+		f->view.machines[r->indexes[i]].is_silent = r->targets[i].why_not[0] != '\0';
 		strcpy(f->notes[r->indexes[i]].silence, r->targets[i].why_not);
 		free((void *)r->targets[i].body);
 	}
@@ -235,7 +315,7 @@ static int ask_due(struct fleet *f, struct round *r, const char *body)
 static int ask_machines(struct fleet *f, enum fleet_round kind)
 {
 	struct round r = {f, calloc(f->view.count + 1, sizeof(*r.targets)),
-		.indexes = calloc(f->view.count + 1, sizeof(*r.indexes))};
+		.indexes = calloc(f->view.count + 1, sizeof(*r.indexes)), .kind = kind};
 	char body[MESSAGE_MAX];
 
 	message_write(&(struct message){*f->channel, .state = f->view.state}, body);
@@ -302,9 +382,7 @@ static int sum_up(struct fleet *f)
 
 	rollout_fini(found);
 	f->view.question.goal = channel_state_goal(&f->view.state);
-	f->view.question.channel_age_s = f->since_s && f->began_s > f->since_s
-	                                         ? (uint64_t)(f->began_s - f->since_s)
-	                                         : 0;
+	update_age(f);
 	if (!(found->machines = calloc(f->view.count + 1, sizeof(*found->machines))))
 		return DHT_ERR_MEMORY;
 	f->holders = f->silent = f->silent_followers = 0;
@@ -343,20 +421,7 @@ int fleet_poll(struct fleet *f, enum fleet_round round)
 
 bool fleet_may_miss(const struct fleet *f)
 {
-	struct dht_hash keys[RECORD_KEYS_MAX];
-	struct dht_answer *answers = NULL;
-	size_t count = f->silent
-	                       ? record_newer_keys(f->channel, f->view.state.record.sequence, keys)
-	                       : 0;
-	bool may = count > 0 && dht_get(f->dht, keys, count, &answers) != 0;
-
-	for (size_t key = 0; answers && key < count; key++)
-		for (size_t i = 0; i < answers[key].provider_count; i++) {
-			size_t index = index_of(f, lookup_address(&answers[key].providers[i]), 0);
-			may = may || (index < f->view.count && f->view.machines[index].is_silent);
-		}
-	dht_answers_free(answers, count);
-	return may;
+	return f->silent > 0 && may_hold_newer(f, f->view.state.record.sequence, is_silent);
 }
 
 void fleet_fini(struct fleet *f)

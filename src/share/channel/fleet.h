@@ -2,6 +2,11 @@
 /*
  * fleet: asks a channel's holders and followers for their records, and how far they are. What
  * follows from that is decided by verdict.h. The calling thread blocks.
+ *
+ * A round lasts as long as its slowest request, and a CI runner stays announced as a holder for
+ * long after it has gone. So a caller in a hurry gives a holder that is no follower only
+ * FLEET_HOLDER_MS for its first answer, provided that all followers have answered, and that the
+ * directory shows that the holder has nothing to add. Such a holder is neither heard nor silent.
  */
 #ifndef DHT_SHARE_CHANNEL_FLEET_H
 #define DHT_SHARE_CHANNEL_FLEET_H
@@ -10,6 +15,8 @@
 
 #include "share/channel/message.h"
 #include "share/progress/rollout.h"
+
+#define FLEET_HOLDER_MS 180 /* with the last poll, that is 0.2 s */
 
 struct fleet_note;
 
@@ -23,6 +30,7 @@ struct fleet {
 	 * The function may be NULL. */
 	char *(*message_for)(void *arg, const struct verdict_machine *m);
 	void *arg;
+	bool is_in_hurry; /* see above */
 
 	/* The caller may add to its state, and sets `expected` and `ignores_unreachable`. */
 	struct fleet_view view;

@@ -161,7 +161,7 @@ int fanout_ask(const struct fanout_request *r, struct fanout_target *targets, si
 	f->count = count;
 	f->pool.shares_connections = r->repeats && count <= FANOUT_WIDTH;
 	f->pool.connections = FANOUT_WIDTH;
-	while (advance_all(f))
+	while (advance_all(f) && !(r->has_enough && r->has_enough(r->arg)))
 		peer_pool_run(&f->pool, f->pool.count > 0 ? POLL_MS : 0);
 	for (struct slot *s = f->slots; s < f->slots + FANOUT_WIDTH; s++)
 		free_slot(s);

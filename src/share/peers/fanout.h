@@ -28,7 +28,7 @@ struct fanout_target {
 	/* The result. */
 	bool has_answered;
 	bool is_absent;               /* it was asked, and has not even refused */
-	char why_not[FANOUT_WHY_MAX]; /* "" if it has answered, or take() had enough before */
+	char why_not[FANOUT_WHY_MAX]; /* "" if it has answered, or the caller had enough before */
 };
 
 struct fanout_request {
@@ -42,6 +42,9 @@ struct fanout_request {
 	void *arg;
 	uint32_t extra_ms; /* is added to FANOUT_MS */
 	bool repeats;      /* this command will soon ask again, so it keeps its connections */
+	/* Is called between the polls, which take up to 20 ms. Returns true if no more responses
+	 * are needed. May be NULL. */
+	bool (*has_enough)(void *arg);
 };
 
 /* Returns 0 or DHT_ERR_MEMORY. */

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Another job, or a night, comes between two steps of a release (promises 18 and 19)."""
+import contextlib
 import json
 import signal
 import socket
+import time
 
 import lab
 from batches import BatchTest
@@ -11,6 +13,17 @@ from testbed import PORT
 
 FIX = {"a": b"fix"}
 TRIES = 3  # requests to a machine that does not answer, in one round
+
+
+def requests_to(listener):
+    """Returns the start of each request that has come to a socket which nobody serves."""
+    listener.setblocking(False)
+    found = []
+    with contextlib.suppress(BlockingIOError):
+        while True:
+            with listener.accept()[0] as connection:
+                found.append(connection.recv(100))
+    return found
 
 
 class JobsTest(BatchTest):
@@ -213,6 +226,48 @@ class BesideADeadFollower(JobsTest):
         self.stop_after(0, self.second, *self.spares)
         self.ends(self.overtake("--continue", 2), 5)
         self.have([self.live], FIX)
+
+
+class BesideAFormerRunner(JobsTest):
+    def setUp(self):
+        super().setUp()
+        self.live, = self.fleet(1)
+        self.runner = Node(self)
+
+    def announces(self, sequence):
+        lab.wait_for(lambda: self.runner.ip in lab.dht("-S", self.server.address, "get",
+                                                       self.signer.key(sequence)).stdout,
+                     "the runner is announced")
+
+    def beside_slow_runner(self, *words):
+        """Starts a job, to which the runner answers late. Returns the job."""
+        self.runner.service.send_signal(signal.SIGSTOP)
+        job = self.origin.sign(*words, form="json")
+        time.sleep(0.8)
+        self.runner.service.send_signal(signal.SIGCONT)
+        return job
+
+    def test_no_round_waits_for_one_that_has_gone(self):
+        self.runner.publish(*self.WAIT, files=self.second)
+        self.runner.switch_off()
+        with socket.create_server((self.runner.ip, PORT)) as hole:
+            self.origin.publish(*self.WAIT, files=FIX)
+            # A holder whose request has timed out is not sent the new record.
+            self.assertIn(b"POST", [request[:4] for request in requests_to(hole)])
+
+    def test_a_slow_one_with_a_newer_release_is_waited_for(self):
+        self.stop(self.live)
+        self.runner.publish("--ignore", self.live.ip, "--ignore", self.origin.ip, files=self.second)
+        self.announces(2)
+        write(self.origin.source, FIX)
+        job = self.beside_slow_runner(self.origin.source)
+        self.assertEqual(json.loads(job.communicate()[0])["sequence"], 3)
+
+    def test_the_verdict_does_not_overlook_a_slow_machine_with_once(self):
+        self.origin.publish(*self.WAIT, files=self.second)
+        self.ends(self.runner.follow("--once", "--run", "false").follower, 1)
+        self.announces(2)
+        self.ends(self.beside_slow_runner(self.origin.source, "--wait", "1ms"), 7)
 
 
 class Rollbacks(JobsTest):
