@@ -226,6 +226,18 @@ class LastScreen(BatchTest):
         self.shows(self.publish({"bad": b""}, "--batch", 1, *self.WAIT),
                    "has failed in its turn", "no release to go back to", "corrected files")
 
+    def test_a_failed_release_after_one_that_is_lost(self):
+        node, = self.fleet(1)
+        self.stop(node)
+        runner = Node(self)
+        runner.publish(files=self.second)
+        runner.switch_off()
+        self.row(self.follow(node), state="fetching")
+        screen = self.shows(self.publish({"bad": b""}, "--batch", 1, *self.WAIT),
+                            "has failed in its turn", "no release to go back to", "corrected files")
+        self.assertNotIn("--abort", screen)
+        self.assertEqual(self.history()[0], (3, "trial"))
+
     def test_a_command_that_changes_its_release(self):
         node = Node(self).follow("--run", "echo >$DHT_RELEASE/a")
         self.origin.publish(files=self.first)
