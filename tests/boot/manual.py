@@ -45,7 +45,8 @@ OTHER_TESTS = {
     ("doc/channels.md", "Holding a release"): "tests/boot/test_hold.py",
     **{("doc/applications.md", section): "tests/system/releases/test_ci_job.py"
        for section in ("A CI job that does not wait for the fleet", "A CI runner without root")},
-    ("doc/channels.md", "A time limit for the command"): "tests/system/releases/test_ci_job.py",
+    **{("doc/channels.md", section): "tests/system/releases/test_ci_job.py"
+       for section in ("From CI", "A time limit for the command")},
     ("doc/applications.md", "Deploying an application"): "tests/boot/test_application.py",
     ("doc/channels.md", "Moving to another key"): "tests/boot/test_new_key.py",
     ("doc/applications.md", "Behind a load balancer"): "tests/boot/test_load_balancer.py",

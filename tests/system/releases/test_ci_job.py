@@ -124,6 +124,18 @@ class Recipes(ChannelsTest):
             "channel": self.channel, "SIGNING_KEY": self.key.read_text().strip()}))
         self.have([node], files)
 
+    def test_a_job_gets_the_number_of_its_release(self):
+        if not shutil.which("jq"):
+            self.skipTest("jq is not in PATH")
+        self.followers(2)
+        self.origin.publish(*self.WAIT, files=self.release(1))
+        write(self.origin.source, self.release(2))
+        words = f"{self.origin.source} --signing-key {self.key} --neighbours {NEAR}"
+        script = "\n".join(command.text.replace("/srv/models/next", words)
+                           for command in manual.commands("doc/channels.md", "From CI"))
+        job = self.origin.spawn("sh", "-ec", f"{script}\necho $held", env={"channel": self.channel})
+        self.assertEqual(job.communicate(timeout=lab.PATIENCE)[0], "2\n")
+
     def test_a_command_that_hangs_fails_and_its_machine_goes_back(self):
         command, = manual.commands("doc/channels.md", "A time limit for the command")
         limit = shlex.split(command.text)[-1].rpartition(" ")[0].replace("5m", "1s")
