@@ -90,7 +90,7 @@ static struct way_out find_ways(const struct subject *what)
 
 	if (ways.back.sequence != 0)
 		return ways;
-	(void)history_fetch(&fetch, what->fleet.dht, HISTORY_FETCH_MACHINES);
+	(void)history_fetch_from(&fetch, what->fleet.dht, &what->fleet.view);
 	return way_out_of_fleet(&what->fleet.view, &fetch.history);
 }
 

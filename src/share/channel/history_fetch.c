@@ -102,6 +102,20 @@ int history_fetch(struct history_fetch *f, struct dht *dht, size_t at_once)
 	return err;
 }
 
+int history_fetch_from(struct history_fetch *f, struct dht *dht, const struct fleet_view *v)
+{
+	struct fanout_target machines[HISTORY_FETCH_MACHINES] = {0};
+	size_t count = 0;
+
+	for (size_t i = 0; i < v->count && count < HISTORY_FETCH_MACHINES; i++)
+		if (v->machines[i].record.sequence != 0 && !v->machines[i].is_silent)
+			machines[count++].at = v->machines[i].at;
+	int err = ask_machines(f, machines, count);
+	if (err != 0 || (f->was_answered && history_find_gap(&f->history) == 0))
+		return err;
+	return history_fetch(f, dht, HISTORY_FETCH_MACHINES);
+}
+
 void history_fetch_hand_over(const struct history_fetch *f, const struct addr *to)
 {
 	const struct neighbours only = {{{to->ip, 128}}, .count = 1};

@@ -423,7 +423,7 @@ static void learn_left_release(struct publication *p)
 	if (back.kind != WAY_CANCEL || back.sequence != 0 || p->lead.end == LEAD_REVERTED)
 		return;
 	struct history_fetch fetch = {&p->channel, .near = &p->near};
-	if (history_fetch(&fetch, p->session->dht, HISTORY_FETCH_MACHINES) == 0)
+	if (history_fetch_from(&fetch, p->session->dht, &p->fleet.view) == 0)
 		p->history = fetch.history;
 }
 

@@ -121,7 +121,7 @@ int publication_choose_rollback(struct publication *p)
 	history_add_state(&fetch.history, n);
 	if (p->given->to || !record_has_list(&n->before, n->record.previous) ||
 		channel_state_is_staged(n))
-		(void)history_fetch(&fetch, p->session->dht, HISTORY_FETCH_MACHINES);
+		(void)history_fetch_from(&fetch, p->session->dht, &p->fleet.view);
 	if ((p->given->to ? choose_named(p, &fetch.history) : choose_previous(p, &fetch)) != 0)
 		return p->fault->status;
 	uint32_t number = p->to;

@@ -82,7 +82,7 @@ int publication_choose_named(struct publication *p)
 	history_add_state(&fetch.history, &v->state);
 	enum plan_refusal refusal = plan_find_named(v, &fetch.history, &p->name, &p->request);
 	if (refusal != PLAN_ALLOWED) {
-		(void)history_fetch(&fetch, p->session->dht, HISTORY_FETCH_MACHINES);
+		(void)history_fetch_from(&fetch, p->session->dht, v);
 		refusal = plan_find_named(v, &fetch.history, &p->name, &p->request);
 	}
 	if (refusal == PLAN_UNKNOWN && fetch.history.count > 0 && !fetch.was_answered)

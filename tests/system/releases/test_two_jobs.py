@@ -201,11 +201,11 @@ class BesideADeadFollower(JobsTest):
         self.hole.settimeout(lab.PATIENCE)
         self.other, self.spares = Node(self), ("--ignore", dead.ip)
 
-    def overtake(self, *words, waits=1):
-        """Starts a job, and publishes a fix while that waits for the dead machine for the Nth time.
-        Returns the job."""
+    def overtake(self, *words):
+        """Starts a job, and publishes a fix while that waits for the dead machine. Returns the job.
+        """
         job = self.origin.sign(*words, "--ignore", "unreachable", form="json")
-        for _ in range(TRIES * waits):
+        for _ in range(TRIES - 1):
             self.addCleanup(self.hole.accept()[0].close)
         job.send_signal(signal.SIGSTOP)
         self.other.publish(*self.spares, *self.WAIT, files=FIX)
@@ -218,9 +218,16 @@ class BesideADeadFollower(JobsTest):
         job = self.overtake(self.origin.source)
         self.assertEqual(json.loads(job.communicate()[0])["sequence"], 3)
 
-    def test_so_does_one_that_has_waited_for_the_history(self):
-        job = self.overtake("--rollback", "--to", 1, waits=2)
+    def test_so_does_a_rollback(self):
+        job = self.overtake("--rollback", "--to", 1)
         self.assertEqual(json.loads(job.communicate()[0])["sequence"], 3)
+
+    def test_a_rollback_waits_for_it_only_once(self):
+        self.stop(self.live)
+        self.origin.publish(*self.spares, files=self.second)
+        requests_to(self.hole)
+        self.origin.publish("--rollback", "--to", 1, "--ignore", "unreachable")
+        self.assertLessEqual(len(requests_to(self.hole)), TRIES)
 
     def test_a_printed_command_that_has_waited_leaves_the_newer_release_alone(self):
         self.stop_after(0, self.second, *self.spares)
@@ -257,6 +264,7 @@ class BesideAFormerRunner(JobsTest):
 
     def test_a_slow_one_with_a_newer_release_is_waited_for(self):
         self.stop(self.live)
+        self.runner.publish(files=self.first)  # it learns the last number
         self.runner.publish("--ignore", self.live.ip, "--ignore", self.origin.ip, files=self.second)
         self.announces(2)
         write(self.origin.source, FIX)
