@@ -166,10 +166,6 @@ install-data-local:
 			$(INSTALL_DATA) "$(srcdir)/etc/$$file" "$(etcdht)/$$file" || exit; \
 		fi; \
 	done
-if MUTANTS
-install-exec-local:
-	@echo 'there are mutants in this build: it is not installed' >&2; exit 1
-endif
 uninstall-local:
 	@set -- $(etc_files); for file; do \
 		rm -f "$(etcdht)/$$file.new"; \

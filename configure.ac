@@ -55,13 +55,6 @@ AC_ARG_ENABLE([fuzzers],
 AS_IF([test "x$enable_fuzzers" = xyes], [DHT_CFLAGS="$DHT_CFLAGS -fsanitize=fuzzer-no-link"])
 AM_CONDITIONAL([FUZZERS], [test "x$enable_fuzzers" = xyes])
 
-# Bugs for the simulator to find (src/common/base/mutant.h).
-AC_ARG_ENABLE([mutants],
-	[AS_HELP_STRING([--enable-mutants], [plant bugs, to test the simulator; not to be used])],
-	[], [enable_mutants=no])
-AS_IF([test "x$enable_mutants" = xyes], [DHT_CPPFLAGS="$DHT_CPPFLAGS -DDHT_MUTANTS"])
-AM_CONDITIONAL([MUTANTS], [test "x$enable_mutants" = xyes])
-
 AC_ARG_ENABLE([server],
 	[AS_HELP_STRING([--disable-server], [leave out dhtd and dhtctl, and so LMDB and liburcu])],
 	[], [enable_server=yes])
@@ -140,5 +133,3 @@ AC_SUBST([DHT_SANITIZE])
 AC_CONFIG_HEADERS([config.h])
 AC_CONFIG_FILES([Makefile src/client/dht.pc])
 AC_OUTPUT
-AS_IF([test "x$enable_mutants" = xyes],
-	[AC_MSG_WARN([there are mutants in this build: it is for the simulator and nothing else])])

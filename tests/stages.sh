@@ -262,7 +262,7 @@ same_runs() {
 # Whether the simulator finds bugs that are there; tests/sim/mutants.py has more of them.
 do_mutants() {
 	say 'planted bugs, for the simulator to find'
-	step 'mutants build' build_sim mutants --enable-mutants || return
+	step 'mutants build' python3 -B "$top/tests/sim/plant.py" "$out/mutants" || return
 	set -- python3 -B "$top/tests/sim/mutants.py" --quick --build "$out/mutants"
 	step 'mutants' "$@"
 	step "mutants of an administrator's days" "$@" --with admin 43 44 46 47 48

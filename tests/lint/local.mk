@@ -11,6 +11,7 @@ lint_tests += \
 	tests/lint/layers.py \
 	tests/lint/manual.py \
 	tests/lint/mirror.py \
+	tests/lint/mutants.py \
 	tests/lint/negative.py \
 	tests/lint/purity.py \
 	tests/lint/scripts.py \

@@ -53,9 +53,12 @@ CLEANFILES += tests/sim/dhtsim
 tests_sim_dhtsim_SOURCES = tests/sim/main.c
 tests_sim_dhtsim_LDADD = $(sim_ldadd)
 
+# The planted bugs, which are built in a copy of the sources.
+EXTRA_DIST += tests/sim/mutant.h tests/sim/mutants.list tests/sim/mutants.md tests/sim/mutants.py \
+	tests/sim/plant.py
+
 # A few seeds, and those that once failed.
-EXTRA_DIST += tests/sim/mutants.py tests/sim/mutants.list tests/sim/mutants.md \
-	tests/sim/seeds tests/sim/run-seeds.sh
+EXTRA_DIST += tests/sim/seeds tests/sim/run-seeds.sh
 replay_tests += tests/sim/run-seeds.sh
 tests/sim/run-seeds.log: tests/sim/dhtsim
 

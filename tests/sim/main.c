@@ -6,11 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/mutant.h"
-
 #include "run.h"
 
 #define EXIT_USAGE 2
+
+/* Only the build with planted bugs defines MUTANT (mutant.h). */
+#ifdef MUTANT
+unsigned dht_mutant;
+#endif
 
 struct arguments {
 	struct plan_options options;
@@ -40,7 +43,7 @@ static int usage(FILE *to, int status)
 		    "       dhtsim --seeds FIRST..LAST [-j JOBS] [--shrink] [--stop-at-first]\n"
 		    "       dhtsim --replay FILE\n"
 		    "options: --with CLASS,…  --without CLASS,…  --servers N  --until SECONDS"
-#ifdef DHT_MUTANTS
+#ifdef MUTANT
 		    "  --mutant N"
 #endif
 		    "\nclasses of faults:\n");
@@ -184,7 +187,7 @@ static bool take(int option, const char *value, struct arguments *a)
 	case 'o': a->stop = true; return true;
 	case 'f': a->replay = value; return true;
 	case 'h': a->help = true; return true;
-#ifdef DHT_MUTANTS
+#ifdef MUTANT
 	case 'm': dht_mutant = (unsigned)strtoul(value, &end, 0); return *end == '\0';
 #endif
 	default: return false;
@@ -207,7 +210,7 @@ static bool parse(int argc, char **argv, struct arguments *a)
 		{"stop-at-first", no_argument, NULL, 'o'},
 		{"replay", required_argument, NULL, 'f'},
 		{"help", no_argument, NULL, 'h'},
-#ifdef DHT_MUTANTS
+#ifdef MUTANT
 		{"mutant", required_argument, NULL, 'm'},
 #endif
 		{0},

@@ -1,15 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-2-Clause
-"""Plants the bugs of mutants.list one by one, and looks whether the simulator finds them.
+"""Switches on the bugs of mutants.list one by one, and looks whether the simulator finds them.
 
     tests/sim/mutants.py [--build DIR] [--seeds N] [--start SEED] [--first K] [-j JOBS]
                          [--quick] [--with CLASS,…] [--without CLASS,…] [NUMBER…]
 
-Builds what is missing in DIR (build-mutants), with --enable-mutants. The simulator must find each
-mutant within N seeds (500), which begin at SEED (1). The table has the first seed that finds it,
-and by which check; with --first K also how many of the first K seeds find it. A seed does not count
-when it fails without the mutant too. --quick takes a few mutants that are found soon, and 60 seeds.
---with and --without are dhtsim's. The exit status is 0 when all were found.
+First plant.py builds the simulator with all bugs in DIR (build-mutants). The simulator must find
+each mutant within N seeds (500), which begin at SEED (1). The table has the first seed that finds
+it, and by which check; with --first K also how many of the first K seeds find it. A seed does not
+count when it fails without the mutant too. --quick takes a few mutants that are found soon, and 60
+seeds. --with and --without are dhtsim's. The exit status is 0 when all were found.
 """
 import argparse
 import os
@@ -18,23 +18,11 @@ import re
 import subprocess
 import sys
 
-SRC = pathlib.Path(__file__).resolve().parents[2]
+sys.dont_write_bytecode = True
+import plant
+
 QUICK = (2, 4, 11, 13, 16, 20, 31, 56)
 QUICK_SEEDS = 60
-
-
-def mutants():
-    """The mutants: number → name."""
-    text = (SRC / "tests/sim/mutants.list").read_text()
-    return {int(number): name for number, name in re.findall(r"(?m)^(\d+) ([^:]+):", text)}
-
-
-def build(folder, jobs):
-    folder.mkdir(parents=True, exist_ok=True)
-    if not (folder / "Makefile").exists():
-        subprocess.run([SRC / "configure", "-q", "--enable-mutants"], cwd=folder, check=True)
-    subprocess.run(["make", "-s", f"-j{jobs}", "tests/sim/dhtsim"], cwd=folder, check=True)
-    return folder / "tests/sim/dhtsim"
 
 
 class Simulator:
@@ -84,7 +72,7 @@ class Simulator:
 
 def parse():
     parser = argparse.ArgumentParser(description=__doc__.split("\n")[0])
-    parser.add_argument("--build", type=pathlib.Path, default=SRC / "build-mutants")
+    parser.add_argument("--build", type=pathlib.Path, default=plant.TOP / "build-mutants")
     parser.add_argument("--seeds", type=int, default=500)
     parser.add_argument("--start", type=int, default=1)
     parser.add_argument("--first", type=int, default=0)
@@ -102,10 +90,10 @@ def parse():
 
 def main():
     args = parse()
-    names = mutants()
+    names = {bug.number: bug.name for bug in plant.read_bugs()}
     classes = [word for name, value in (("--with", args.more), ("--without", args.less)) if value
                for word in (name, value)]
-    simulator = Simulator(build(args.build.resolve(), args.jobs), args.jobs, classes)
+    simulator = Simulator(plant.build(args.build.resolve(), args.jobs), args.jobs, classes)
     missed = 0
     for number in args.numbers or names:
         found = simulator.first(number, args.start, args.start + args.seeds - 1)

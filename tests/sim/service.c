@@ -3,8 +3,6 @@
 
 #include <assert.h>
 
-#include "base/mutant.h"
-
 #include "oracle.h"
 #include "promises.h"
 #include "shell.h"
@@ -34,7 +32,7 @@ static void end(struct sim *s, struct node *n, enum server_state after,
 /* Whether a server has to hand over its records before it stops, as it has no disk for them. */
 static bool hands_over(const struct node *n)
 {
-	return n->keep.mode == KEEP_OFF || MUTANT(43);
+	return n->keep.mode == KEEP_OFF;
 }
 
 /* Stops the server once others have taken over its records, or the time is up. Without a disk,
@@ -63,9 +61,7 @@ void service_stop(struct sim *s, struct node *n)
 		promises_stop(s, n);
 	node_move(s, n, SERVER_LEAVING);
 	sim_count(s, TALLY_STOPS);
-	if (MUTANT(43))
-		cluster_set_leaving(n->cluster, true);
-	else if (hands_over(n))
+	if (hands_over(n))
 		cluster_hand_over(n->cluster);
 	shell_wake(s, n);
 	n->step.fire = stop_on;

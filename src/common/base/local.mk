@@ -15,7 +15,6 @@ libbase_la_SOURCES = \
 	src/common/base/hmap.h \
 	src/common/base/keyed.c src/common/base/keyed.h \
 	src/common/base/link.h \
-	src/common/base/mutant.h \
 	src/common/base/budget.h \
 	src/common/base/pool.c src/common/base/pool.h \
 	src/common/base/slab.c src/common/base/slab.h \
@@ -27,6 +26,3 @@ libbase_la_SOURCES = \
 	src/common/base/units.c src/common/base/units.h \
 	src/common/base/utf8.c src/common/base/utf8.h
 libbase_la_LIBADD = $(SODIUM_LIBS)
-if MUTANTS
-libbase_la_SOURCES += tests/sim/mutant.c
-endif

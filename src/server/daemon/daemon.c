@@ -15,7 +15,6 @@
 
 #include "base/err.h"
 #include "base/exitcode.h"
-#include "base/mutant.h"
 #include "daemon/cluster/membership.h"
 #include "daemon/conf/conf_check.h"
 #include "daemon/control/own_address.h"
@@ -298,7 +297,7 @@ int daemon_main(int argc, char **argv)
 	if (o.action == CMDLINE_HELP)
 		return print_text(cmdline_help);
 	if (o.action == CMDLINE_VERSION)
-		return print_text("dhtd " PACKAGE_VERSION MUTANT_VERSION "\n");
+		return print_text("dhtd " PACKAGE_VERSION "\n");
 	if (sodium_init() < 0) {
 		log_error("cannot get random numbers from the system");
 		return EXIT_FAILED;

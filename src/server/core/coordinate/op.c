@@ -149,7 +149,7 @@ static void leave_to_repair(struct coordinator *c, const struct op *op, unsigned
 	struct table_key key = op_key(&op->hashes[i]);
 
 	marks_set(&s->uneven, key.partition);
-	if (op->hashes[i].flags & WRITE_KEPT || op->client.type != MSG_WITHDRAW || MUTANT(64))
+	if (op->hashes[i].flags & WRITE_KEPT || op->client.type != MSG_WITHDRAW)
 		return;
 	if (lane_apply_from(c->lane, &key, &op->record, op->origin, op->start_us / 1000) >= 0)
 		marks_set(&s->imported, key.partition);

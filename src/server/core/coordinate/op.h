@@ -30,7 +30,6 @@
 #include "base/heap.h"
 #include "base/hmap.h"
 #include "base/link.h"
-#include "base/mutant.h"
 #include "base/rng.h"
 #include "core/reply/reply.h"
 #include "core/coordinate/coordinate.h"

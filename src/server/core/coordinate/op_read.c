@@ -544,8 +544,8 @@ void read_fetched(struct coordinator *c, const struct view *v, struct leg *leg,
 	} else {
 		take_hits(c, op, h, fetched, pkt, now);
 	}
-	if (fetched->total == 0 && (fetched->flags & PEER_FETCHED_COMPLETE || MUTANT(28)) &&
-		leg_is_to(leg, v) && view_owns(v, h->partition, leg->slot)) {
+	if (fetched->total == 0 && fetched->flags & PEER_FETCHED_COMPLETE && leg_is_to(leg, v) &&
+		view_owns(v, h->partition, leg->slot)) {
 		/* Do not trust the records that we kept as a former owner if this reply may lack
 		 * tombstones: if it is so long that some may not have fitted, or comes from dht
 		 * 0.1, which sends no tombstones and no PEER_FETCHED_OWNER. */

@@ -128,7 +128,7 @@ static uint64_t wait_us(const struct coordinator *c, const struct leg *leg)
 	if (op_is_read(leg->op))
 		return READ_AGAIN_US;
 	uint64_t us = (uint64_t)RTT_TIMEOUT_MAX_US << (leg->tries - 1);
-	return MUTANT(63) ? us : earlier(us, WRITE_AGAIN_MAX_US);
+	return earlier(us, WRITE_AGAIN_MAX_US);
 }
 
 static void leg_send(struct sending *s, struct leg *leg)

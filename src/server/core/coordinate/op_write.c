@@ -51,7 +51,7 @@ static struct tally tally_of(const struct view *v, const struct op *op, unsigned
  * server that knows no other one yet needs two, because no other server would find its copy. */
 static uint32_t needed(const struct view *v)
 {
-	uint32_t quorum = MUTANT(12) ? 1 : v->write_quorum;
+	uint32_t quorum = v->write_quorum;
 
 	if (!v->bootstrapped)
 		return quorum < 2 && v->known < 2 ? 2 : quorum;
@@ -67,7 +67,7 @@ static int status_of(const struct view *v, const struct op *op, unsigned i, bool
 	uint32_t need = needed(v);
 	uint32_t can = need < t.alive ? need : t.alive;
 
-	if (t.kept != 0 && t.kept >= can && (t.kept >= need || MUTANT(26)))
+	if (t.kept != 0 && t.kept >= need)
 		return STATUS_STORED;
 	/* A server that is still starting may yet find more owners before the deadline. */
 	if (t.kept != 0 && t.kept >= can)
@@ -153,7 +153,7 @@ static void set_latest(struct coordinator *c, const struct op *op, const struct 
 /* Whether another change of one of the op's records may have arrived at this server since. */
 static bool is_overtaken(const struct coordinator *c, const struct op *op)
 {
-	for (unsigned i = 0; i < op->count && !MUTANT(57); i++)
+	for (unsigned i = 0; i < op->count; i++)
 		if (latest_of(c, op, &op->hashes[i]) != op->record.version)
 			return true;
 	return false;
@@ -190,8 +190,7 @@ static uint64_t apply_own(
 	uint64_t now_ms = now_mono_ms(now);
 	struct table_key key = op_key(h);
 	const struct record *r = &op->record;
-	int change = MUTANT(11) ? TABLE_REFRESHED
-	                        : lane_apply_from(c->lane, &key, r, op->origin, now_ms);
+	int change = lane_apply_from(c->lane, &key, r, op->origin, now_ms);
 
 	h->flags = (uint16_t)(h->flags & ~(WRITE_KEPT | WRITE_FULL));
 	if (change != DHT_EBUSY)
@@ -246,8 +245,7 @@ static bool must_pass(
 	bool waited_for = now->mono_us < op->asks_until_us &&
 	                  (op->client.type == MSG_PUT || op->state == OP_OPEN);
 
-	return waited_for && !MUTANT(32) && op->stamps < OP_COPIES &&
-	       !lane_version_ahead(newer, now) &&
+	return waited_for && op->stamps < OP_COPIES && !lane_version_ahead(newer, now) &&
 	       version_order(newer) > version_order(op->record.version) && !is_overtaken(c, op);
 }
 
@@ -464,10 +462,7 @@ void write_run(struct coordinator *c, const struct view *v, struct op *op, const
 	}
 	legs_run(c, v, op, now);
 	if (op->state == OP_LINGERING && now->mono_us >= op->end_us) {
-		if (MUTANT(27))
-			heap_remove(&c->due, &op->due);
-		else
-			op_free(c, op);
+		op_free(c, op);
 		return;
 	}
 	if (op->state == OP_OPEN && now->mono_us >= op->end_us)

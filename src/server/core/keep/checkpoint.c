@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/keyed.h"
-#include "base/mutant.h"
 #include "core/keep/checkpoint_impl.h"
 #include "core/state/lane.h"
 #include "core/state/apply.h"
@@ -152,8 +151,6 @@ static void add_change(
 	struct span hash = {.p = item->hash, .len = item->hash_len};
 	struct record r = to_file(cp, &item->record);
 
-	if (MUTANT(40) && version_is_withdrawal(r.version))
-		return;
 	if (!saved_add(w, hash, &r)) {
 		end_journal_page(cp, w);
 		begin_page(cp, w, SAVED_JOURNAL);
@@ -194,7 +191,7 @@ static bool plan_deletes(struct checkpoint *cp)
 	if (cp->since[cp->oldest] == cp->least)
 		return false;
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {
-		if (cp->since[p] == 0 || cp->since[p] >= least || MUTANT(36))
+		if (cp->since[p] == 0 || cp->since[p] >= least)
 			continue;
 		least = cp->since[p];
 		cp->oldest = p;
@@ -254,8 +251,6 @@ static void add_items(
 	for (size_t i = 0; i < n; i++) {
 		struct span hash = {.p = items[i].hash, .len = items[i].hash_len};
 		struct record r = to_file(cp, &items[i].record);
-		if (MUTANT(40) && version_is_withdrawal(r.version))
-			continue;
 		if (saved_add(w, hash, &r))
 			continue;
 		put_page(cp, w);
@@ -486,7 +481,7 @@ int checkpoint_read_clock(
 	if (!out->by_wall) {
 		out->time_ms += at->boot_ms - boot_ms;
 	} else {
-		if (at->wall_ms + CHECKPOINT_BACK_MS < wall_ms && !MUTANT(39))
+		if (at->wall_ms + CHECKPOINT_BACK_MS < wall_ms)
 			return DHT_EINVAL;
 		out->time_ms += at->wall_ms > wall_ms ? at->wall_ms - wall_ms : 0;
 	}
@@ -524,7 +519,7 @@ int checkpoint_clock(struct checkpoint *cp, struct span value, const struct chec
 	if (err)
 		return err;
 	/* The difference may be negative: it is modulo 2^64, like the sums that use it. */
-	cp->time_ms = MUTANT(35) ? 0 : clock.time_ms - now_ms;
+	cp->time_ms = clock.time_ms - now_ms;
 	cp->expected = expected_in_each(clock.hashes);
 	cp->aged = lane_version_ahead(clock.newest, &wall);
 	cp->booted_after = clock.by_wall && !cp->aged ? clock.newest : 0;
@@ -615,8 +610,7 @@ static void take_back(struct checkpoint *cp)
 		partset_put(touched, p, false);
 		cp->since[p] = cp->undo.since[p];
 		cp->places[p] = cp->undo.places[p];
-		if (!MUTANT(37))
-			marks_set(&cp->server->missed, p);
+		marks_set(&cp->server->missed, p);
 	}
 	end_snapshot(cp);
 	cp->fresh = true;
@@ -663,7 +657,7 @@ void checkpoint_catch_up(struct checkpoint *cp)
 	end_snapshot(cp);
 	cp->fresh = true;
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
-		if (!table_is_empty(cp->table, p) && !MUTANT(38))
+		if (!table_is_empty(cp->table, p))
 			marks_set(&cp->server->missed, p);
 }
 

@@ -242,12 +242,10 @@ static uint64_t mix_of(const struct member *x)
 	return keyed_hash64(key, bytes, sizeof(bytes));
 }
 
-static bool is_candidate(const struct members *m, const struct member *x)
+static bool is_candidate(const struct member *x)
 {
 	bool up = x->state == PEER_ALIVE || x->state == PEER_SUSPECT;
 
-	if (MUTANT(7) && m->conf.self.ip.b[15] % 2)
-		up |= x->state == PEER_DEAD;
 	return up && x->start && x->has_profile;
 }
 
@@ -256,7 +254,7 @@ static void set_candidate(struct members *m, const struct member *x)
 	const struct peer_profile *p = &x->profile;
 	struct ring_member r = {.id = x->id};
 
-	if (is_candidate(m, x) && p->weight > 0) {
+	if (is_candidate(x) && p->weight > 0) {
 		r.weight = p->weight < WEIGHT_MAX ? p->weight : WEIGHT_MAX;
 		r.zone = ring_zone(p->zone, p->zone_len);
 		r.leaving = p->flags & PEER_MEMBER_LEAVING;
@@ -387,7 +385,7 @@ void members_end_hold(struct members *m)
 	}
 	for (uint16_t i = 0; i < m->count; i++) {
 		const struct member *x = &m->all[m->sorted[i]];
-		others += x->slot != 0 && is_candidate(m, x) && member_may_own(x);
+		others += x->slot != 0 && is_candidate(x) && member_may_own(x);
 	}
 	if (others >= m->replicas)
 		m->few_since_us = 0;

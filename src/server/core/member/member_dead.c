@@ -76,7 +76,7 @@ static bool call_next(struct members *m, struct mail *mail)
 			(!first || x->asked_us < first->asked_us))
 			first = x;
 	}
-	if (!first || m->now.mono_us - first->asked_us < MEMBER_DEAD_EVERY_US || MUTANT(59))
+	if (!first || m->now.mono_us - first->asked_us < MEMBER_DEAD_EVERY_US)
 		return false;
 	struct flow flow = {.remote = first->id, .socket = FLOW_ASK, .may_fail = true};
 	first->asked_us = m->now.mono_us;

@@ -41,7 +41,7 @@ static int update_order(const struct peer_entry *e, const struct member *x)
 
 	/* Any update wins over a state that was restored from the disk, except a "dead" or "left"
 	 * with an older incarnation. */
-	if (x->recalled && !MUTANT(49))
+	if (x->recalled)
 		return rank(e->state) >= rank(PEER_DEAD) && e->incarnation < x->incarnation ? -1
 		                                                                            : 1;
 	if (e->incarnation != x->incarnation)
@@ -140,8 +140,6 @@ static void hear_of_stranger(
 static bool is_accusation(const struct member *self, const struct peer_entry *e)
 {
 	if (e->start == 0 || e->incarnation < self->incarnation)
-		return false;
-	if ((MUTANT(18) && rank(e->state) == 1) || (MUTANT(19) && rank(e->state) > 1))
 		return false;
 	return e->state != PEER_ALIVE || e->incarnation > self->incarnation ||
 	       e->start != self->start;

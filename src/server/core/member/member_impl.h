@@ -25,7 +25,6 @@
 
 #include "base/heap.h"
 #include "base/link.h"
-#include "base/mutant.h"
 #include "base/rng.h"
 #include "core/member/member.h"
 #include "core/member/ring.h"

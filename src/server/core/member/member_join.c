@@ -120,8 +120,6 @@ uint16_t members_unmet_seeds(const struct members *m)
 {
 	uint16_t n = m->awaits_seeds;
 
-	if (MUTANT(48))
-		return 0;
 	for (size_t i = 0; i < MEMBER_HINTS; i++)
 		n += is_unmet(m, &m->contacts[i]);
 	return n;
@@ -533,7 +531,7 @@ void member_take_deco(struct members *m, const struct source *from, const struct
 	/* A member that was not drained will come back with the records on its disk, so it only
 	 * counts as dead. One that speaks only the base protocol owns no records, so it has
 	 * left. */
-	bool for_good = x->start == 0 || member_is_drained(x) || MUTANT(47);
+	bool for_good = x->start == 0 || member_is_drained(x);
 	x->stopped = !for_good;
 	member_set_state(m, x, for_good ? PEER_LEFT : PEER_DEAD);
 	member_news(m, x);

@@ -116,7 +116,7 @@ static void recall(struct members *m, const struct peer_entry *e)
 	x->stopped = e->state == STOPPED;
 	m->recalling |= x->recalled;
 	member_set_state(m, x, x->recalled ? PEER_DEAD : PEER_LEFT);
-	if (x->recalled && !MUTANT(45))
+	if (x->recalled)
 		members_seek(m, &x->id);
 }
 
@@ -149,7 +149,7 @@ void members_recall(struct members *m, struct span memory)
 	uint16_t count = members_memory_entries(memory, &entries);
 	struct peer_entry e;
 
-	if (count == 0 || MUTANT(45))
+	if (count == 0)
 		return;
 	peer_entry_next(&entries, &e);
 	recall_self(m, &e);

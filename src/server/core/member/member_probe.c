@@ -349,8 +349,7 @@ void members_check_late(struct members *m)
 	m->health += LATE_HEALTH;
 	if (m->health > MEMBER_HEALTH_MAX)
 		m->health = MEMBER_HEALTH_MAX;
-	if (!MUTANT(29))
-		forgive(m);
+	forgive(m);
 	if (now >= due + m->conf.suspect_after_us)
 		wake(m, now - due);
 }

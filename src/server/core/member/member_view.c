@@ -88,8 +88,6 @@ struct view *members_view(struct members *m)
 	v->epoch = epoch;
 	v->self = 0;
 	v->replicas = m->replicas;
-	if (MUTANT(6) && v->replicas > 1)
-		v->replicas--;
 	/* If there was no memory for a ring with the new replica count, the old count still
 	 * applies. The quorum must not exceed it. */
 	v->write_quorum = m->conf.write_quorum < m->replicas ? m->conf.write_quorum : m->replicas;

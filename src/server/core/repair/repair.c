@@ -182,8 +182,6 @@ bool repair_emptied(const struct repair *r)
 {
 	if (!r->view || r->owned != 0)
 		return false;
-	if (MUTANT(8))
-		return true;
 	for (uint32_t p = 0; p < TABLE_PARTITIONS && !r->keeps; p++)
 		if (!table_is_empty(r->table, p))
 			return false;

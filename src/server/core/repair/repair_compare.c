@@ -82,14 +82,12 @@ static void let_go(struct repair *r, uint32_t p, const struct now *now)
 	uint32_t owners = repair_owners(r, p);
 	enum partition_state state = partition_state_get(r->parts, p);
 
-	if (x->owned || owners == 0 || (owners & ~x->confirmed && !MUTANT(10)))
+	if (x->owned || owners == 0 || owners & ~x->confirmed)
 		return;
 	if (r->keeps) {
 		repair_mark(r, p, false, PARTITION_NONE);
 		return;
 	}
-	if (MUTANT(10))
-		x->digest = repair_digest(r, p, now_mono_ms(now));
 	repair_mark(r, p, false, PARTITION_PARTIAL);
 	if (table_drop(r->table, p, x->digest, now_mono_ms(now))) {
 		repair_mark(r, p, false, PARTITION_NONE);

@@ -22,7 +22,6 @@
 #ifndef DHT_CORE_REPAIR_REPAIR_IMPL_H
 #define DHT_CORE_REPAIR_REPAIR_IMPL_H
 
-#include "base/mutant.h"
 #include "base/rng.h"
 #include "core/state/lane.h"
 #include "core/member/partset.h"

@@ -243,10 +243,10 @@ static bool is_complete(const struct repair *r, uint32_t p, uint64_t now_us)
 	if (all & ~x->have || !r->view->bootstrapped)
 		return false;
 	bool offering = r->offered_us != 0 && now_us < r->offered_us + OFFERS_US;
-	bool few_lost = r->view->lost < r->view->least_quorum || MUTANT(44);
+	bool few_lost = r->view->lost < r->view->least_quorum;
 	bool all_asked = r->view->known - r->view->lost <= 1 + __builtin_popcount(all);
 	uint64_t wait_us = all_asked ? 0 : OFFERS_US;
-	if (!few_lost || offering || MUTANT(52))
+	if (!few_lost || offering)
 		wait_us = r->conf.interval_us;
 	return now_us >= x->since_us + wait_us;
 }

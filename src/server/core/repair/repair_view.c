@@ -90,8 +90,6 @@ static uint32_t comers(const struct change *c, uint32_t p)
 	const uint16_t *row = view_row(c->new, p);
 	uint32_t stood = c->first ? 0 : moved(c, p, UINT32_MAX), mask = 0;
 
-	if (MUTANT(46) || (MUTANT(44) && c->old->alive == 1))
-		return 0;
 	for (uint32_t i = 0; i < c->new->row_len; i++)
 		if (row[i] != RING_NONE && (has_come(c, row[i]) || !(stood >> i & 1)))
 			mask |= 1u << i;
@@ -119,8 +117,6 @@ static uint32_t count_forgotten(const struct change *c)
 /* Whether enough members were unreachable to form a write quorum among themselves. */
 static bool is_behind(const struct change *c)
 {
-	if (MUTANT(44))
-		return false;
 	return c->first || view_unseen(c->old) + count_forgotten(c) >= c->new->least_quorum;
 }
 
@@ -128,7 +124,7 @@ static bool is_behind(const struct change *c)
  * owner. */
 static void gain_partition(const struct change *c, uint32_t p)
 {
-	bool known = MUTANT(9) || c->new->alone;
+	bool known = c->new->alone;
 
 	repair_reset(c->r, p, c->now_us);
 	repair_mark(c->r, p, true, known ? PARTITION_COMPLETE : PARTITION_PARTIAL);

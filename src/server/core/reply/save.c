@@ -4,7 +4,6 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/mutant.h"
 #include "core/reply/reply.h"
 
 struct save_point lane_save_point(struct lane *l, const struct now *now)
@@ -83,7 +82,7 @@ enum stats_id done_when_saved(struct request *rq, struct writer *w, uint8_t coun
 	struct lane *l = rq->lane;
 	uint8_t *statuses = w->start + DONE_HEAD_LEN;
 
-	if (l->pending_acks && !MUTANT(33) && promises(statuses, count)) {
+	if (l->pending_acks && promises(statuses, count)) {
 		struct save_point since = rq->changed.turn ? rq->changed
 		                                           : lane_save_point(l, rq->now);
 		if (state_since(l, &since) == SAVED)
@@ -116,7 +115,7 @@ void stored_when_saved(struct peer_request *rq, uint64_t newer, uint8_t *statuse
 {
 	struct lane *l = rq->lane;
 
-	if (l->pending_acks && !MUTANT(34)) {
+	if (l->pending_acks) {
 		struct save_point since = lane_save_point(l, rq->now);
 		struct pending_ack *h = begin(l, PENDING_STORED, rq->flow, &since);
 		if (h) {

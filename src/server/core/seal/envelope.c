@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/seal/envelope.h"
 
-#include "base/mutant.h"
-
 static enum stats_id counter_of(enum seal_reason reason)
 {
 	static const enum stats_id counters[] = {
@@ -57,7 +55,7 @@ bool envelope_open(struct seal *s, const struct now *now, const struct flow *flo
 		return false;
 	}
 	bool proof_seen = shake_hands(s, now, flow, mail, out);
-	if ((!out->known && !proof_seen) || (MUTANT(24) && proof_seen)) {
+	if (!out->known && !proof_seen) {
 		struct peer_msg m = {.type = PEER_PROVE};
 		seal_prove(s, now, out, &m.prove);
 		if (mail_put(mail, flow, &m))

@@ -8,7 +8,6 @@
 
 #include "base/clusterkey.h"
 #include "base/keyed.h"
-#include "base/mutant.h"
 #include "base/spin.h"
 #include "core/seal/seal_session.h"
 #include "core/seal/rejected.h"
@@ -342,8 +341,6 @@ static bool cookie_good(const struct seal *s, const struct now *now, const struc
 	uint64_t time_us = load_be64(cookie);
 	uint8_t tag[COOKIE_TAG];
 
-	if (MUTANT(17))
-		return true;
 	if (time_us > now->mono_us || now->mono_us - time_us > SEAL_PROOF_MS * UINT64_C(1000))
 		return false;
 	cookie_tag(s, time_us, pkt, tag);

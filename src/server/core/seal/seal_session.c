@@ -9,7 +9,6 @@
 #include "base/hmap.h"
 #include "base/keyed.h"
 #include "base/link.h"
-#include "base/mutant.h"
 #include "base/spin.h"
 #include "core/seal/seal_skew.h"
 #include "core/seal/seal_window.h"
@@ -176,7 +175,7 @@ static struct window *window_of(struct session *x, uint16_t stream, struct windo
 static enum seal_reason admit(
 	struct session *x, const struct now *now, struct packet *pkt, struct window **spare)
 {
-	if (!ip_equal(&x->id.ip, &pkt->from.ip) && !MUTANT(25))
+	if (!ip_equal(&x->id.ip, &pkt->from.ip))
 		return SEAL_WRONG_ADDRESS;
 	if (pkt->time_us < x->floor_us)
 		return SEAL_REPLAYED;
@@ -189,8 +188,6 @@ static enum seal_reason admit(
 	pkt->known = true;
 	pkt->id = x->id;
 	pkt->sent_us = skew_ours(&x->skew, now->mono_us, pkt->time_us);
-	if (MUTANT(5))
-		pkt->sent_us = now->mono_us;
 	return SEAL_OPENED;
 }
 
@@ -315,7 +312,7 @@ static struct windows add_session(struct sessions *ss, const struct now *now, st
 
 	memcpy(x->start, pkt->start16, sizeof(x->start));
 	x->id = *id;
-	x->floor_us = MUTANT(15) ? 0 : pkt->time_us;
+	x->floor_us = pkt->time_us;
 	skew_init(&x->skew, now->mono_us, &(struct skew_sample){asked_us, pkt->time_us});
 	void_before(ss, by_id, asked_us);
 	hmap_add(&ss->by_id, &x->by_id, by_id);

@@ -15,7 +15,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/mutant.h"
 #include "core/seal/seal.h"
 
 #define WINDOW_WORDS (SEAL_WINDOW / 64 + 1)
@@ -45,8 +44,7 @@ static inline bool window_take(struct window *w, uint64_t number)
 		w->top = number;
 	}
 	bool seen = w->bits[word % WINDOW_WORDS] & bit;
-	if (!MUTANT(16) || number != w->top)
-		w->bits[word % WINDOW_WORDS] |= bit;
+	w->bits[word % WINDOW_WORDS] |= bit;
 	return !seen;
 }
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "base/err.h"
-#include "base/mutant.h"
 #include "core/reply/change.h"
 #include "core/coordinate/coordinate.h"
 #include "core/reply/reply.h"
@@ -79,8 +78,7 @@ int want_answer(struct lane *l, struct outbox *out, const struct table_key *key,
 	struct watch *watch = l->server->watch;
 	const struct view *v = lane_view(l);
 	/* An incomplete copy may have providers that were withdrawn. */
-	bool own = authority_sure(&l->server->parts, v, key->partition) != SURE_OF_NOTHING ||
-	           MUTANT(62);
+	bool own = authority_sure(&l->server->parts, v, key->partition) != SURE_OF_NOTHING;
 	uint64_t now_ms = now_mono_ms(now);
 	uint32_t total = 0;
 	size_t len = own ? have_build(l, out, key, room, now_ms, &total) : 0;

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "base/mutant.h"
 #include "core/reply/reply.h"
 #include "core/serve/handlers.h"
 #include "core/state/authority.h"
@@ -116,8 +115,6 @@ static bool may_know_more(const struct peer_request *rq)
 	const struct view *v = rq->view;
 	uint16_t slot = view_find(v, &rq->packet->id);
 
-	if (MUTANT(54))
-		return false;
 	if (slot == RING_NONE || v->members[slot].no_profile)
 		return true;
 	return !view_can_ask(v, slot) && view_unseen(v) >= v->least_quorum;

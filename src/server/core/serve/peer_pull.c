@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "base/mutant.h"
 #include "core/serve/handlers.h"
 #include "core/state/apply.h"
 
@@ -70,9 +69,8 @@ static void add_page(struct pull_reply *a, size_t size)
 
 	do {
 		size_t max = writer_left(&w) / ITEM_MAX;
-		size_t n = table_scan(rq->server->table, rq->msg.pull.partition ^ MUTANT(14),
-			&a->cursor, a->items, max < TABLE_SCAN_MIN ? max : TABLE_SCAN_MIN,
-			rq->now_ms);
+		size_t n = table_scan(rq->server->table, rq->msg.pull.partition, &a->cursor,
+			a->items, max < TABLE_SCAN_MIN ? max : TABLE_SCAN_MIN, rq->now_ms);
 		write_items(a, &w, n);
 		a->looked += (uint32_t)n + 1;
 	} while (!pull_is_over(a) && writer_left(&w) >= ITEM_MAX);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "base/err.h"
-#include "base/mutant.h"
 #include "core/reply/change.h"
 #include "core/reply/save.h"
 #include "core/serve/handlers.h"
@@ -37,8 +36,7 @@ static void end_older(struct peer_request *rq, const struct table_key *key, cons
 	struct record tombstone = *r;
 
 	tombstone.version = version_tombstone_before(r->version);
-	if (!MUTANT(58))
-		(void)lane_apply_foreign(rq->lane, key, &tombstone, TABLE_CLIENT, rq->now);
+	(void)lane_apply_foreign(rq->lane, key, &tombstone, TABLE_CLIENT, rq->now);
 }
 
 static enum peer_store_status apply_one(struct peer_request *rq, const struct table_key *key,
@@ -57,7 +55,7 @@ static enum peer_store_status apply_one(struct peer_request *rq, const struct ta
 	int change = lane_apply_foreign(rq->lane, key, r, origin, rq->now);
 	if (change == DHT_EINVAL || change == DHT_EBUSY)
 		return PEER_STORE_REFUSED;
-	if (change < 0 && !MUTANT(23))
+	if (change < 0)
 		return PEER_STORE_FULL;
 	if (!view_owns(rq->view, key->partition, rq->view->self))
 		return PEER_STORE_NOT_OWNER;

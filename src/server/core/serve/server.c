@@ -6,7 +6,6 @@
 #include <sodium.h>
 
 #include "base/err.h"
-#include "base/mutant.h"
 #include "core/coordinate/coordinate.h"
 #include "core/coordinate/latest.h"
 #include "core/reply/reply.h"
@@ -221,8 +220,7 @@ struct lane *server_cluster_lane(struct server *s)
 
 void lane_set_arrival(struct lane *l, struct arrival a)
 {
-	if (!MUTANT(56))
-		l->arrival = a;
+	l->arrival = a;
 }
 
 void server_set_clock_lead(struct server *s, uint64_t ms)

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/err.h"
-#include "base/mutant.h"
 #include "wire/tracker.h"
 
 /* If a version is further ahead than this, the clock that stamped it is wrong, and its record would
@@ -46,7 +45,7 @@ void lane_tell(struct lane *l, const struct table_key *key, enum msg_event_kind 
 	watch_post(s->watch, key,
 		&(struct watch_change){.kind = kind,
 			.origin = origin,
-			.again = again && !MUTANT(31),
+			.again = again,
 			.record = r,
 			.now_ms = now_ms});
 }
@@ -93,7 +92,7 @@ static int store(struct lane *l, const struct table_key *key, const struct recor
 	 * refusal is not counted. */
 	if (change < 0 && !tracker_is_completed(key->hash))
 		count_refusal(l, &wrote, change);
-	if (change < 0 && !wrote.hash_full && !version_is_withdrawal(r->version) && !MUTANT(53))
+	if (change < 0 && !wrote.hash_full && !version_is_withdrawal(r->version))
 		partition_state_set_overflowed(&l->server->parts, key->partition);
 	if (change == TABLE_REFRESHED)
 		stats_inc(&l->stats, STATS_RECORDS_REFRESHED);
@@ -161,8 +160,7 @@ int lane_apply_foreign(struct lane *l, const struct table_key *key, const struct
 
 void server_observe_restored(struct server *s, uint64_t newest)
 {
-	if (!MUTANT(42))
-		version_observe(&s->clock, newest);
+	version_observe(&s->clock, newest);
 }
 
 int server_restore(struct server *s, struct table_filling *f, const struct table_key *key,
@@ -189,8 +187,6 @@ bool lane_tell_record(const struct record *r, uint64_t now_ms, struct peer_recor
 {
 	uint64_t left_ms = r->expiry_ms > now_ms ? r->expiry_ms - now_ms : 0;
 
-	if (MUTANT(22))
-		left_ms += 10000 - left_ms % 10000;
 	uint64_t life = left_ms / PEER_LIFE_UNIT_MS;
 	*out = (struct peer_record){.ip = r->ip, .port = r->port, .version = r->version};
 	if (life <= 1)

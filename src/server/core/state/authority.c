@@ -32,11 +32,9 @@
  */
 #include "core/state/authority.h"
 
-#include "base/mutant.h"
-
 bool authority_is_cut_off(const struct view *v)
 {
-	return v->expected > 1 && v->known - v->lost == 1 && !MUTANT(60);
+	return v->expected > 1 && v->known - v->lost == 1;
 }
 
 bool authority_knows_hits(const struct partition_states *p, uint32_t partition)

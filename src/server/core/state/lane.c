@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "base/err.h"
-#include "base/mutant.h"
 #include "wire/list.h"
 
 struct mail lane_mail(struct lane *l, const struct now *now, struct outbox *out, size_t left)
@@ -20,8 +19,7 @@ struct mail lane_mail(struct lane *l, const struct now *now, struct outbox *out,
 
 uint64_t packet_expiry_ms(const struct packet *pkt, uint64_t life_ms)
 {
-	return (MUTANT(4) ? pkt->time_us : pkt->sent_us) / 1000 +
-	       (life_ms < LIFE_MAX_MS ? life_ms : LIFE_MAX_MS);
+	return pkt->sent_us / 1000 + (life_ms < LIFE_MAX_MS ? life_ms : LIFE_MAX_MS);
 }
 
 struct record packet_record(const struct packet *pkt, const struct peer_record *told)

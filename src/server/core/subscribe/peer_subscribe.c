@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The owner's side of subscriptions.h: other servers watch hashes in this server's table. */
-#include "base/mutant.h"
 #include "core/state/apply.h"
 #include "core/subscribe/subscriptions.h"
 #include "core/reply/request.h"
@@ -24,7 +23,7 @@ static uint8_t subscribe_one(struct peer_request *rq, struct span hash, uint64_t
 		return PEER_SUBSCRIBED_FULL;
 	table_sample(s->table, &key, &rq->lane->rng, 1, &one, &total, rq->now_ms);
 	/* The subscriber needs the tombstones too: another owner may have missed a withdrawal. */
-	if (!total && !for_wants && !MUTANT(65))
+	if (!total && !for_wants)
 		total = (uint32_t)table_graves(
 			s->table, &key, 0, WATCH_KNOWN_HASH, rq->lane->records, &next, rq->now_ms);
 	return total ? PEER_SUBSCRIBED_HAS : PEER_SUBSCRIBED_NOW;

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "base/keyed.h"
-#include "base/mutant.h"
 #include "core/state/authority.h"
 #include "core/subscribe/subscriptions_impl.h"
 
@@ -104,7 +103,7 @@ static bool follow(const struct subscriptions *i, struct entry *e, const struct 
 		const struct view_member *m = &v->members[row[o]];
 		uint64_t start = m->state == PEER_DEAD ? 0 : m->start;
 		uint32_t was = index_of_owner(&old, row[o]), is = e->owners++;
-		bool is_new = was == old.owners || (old.start[was] != start && !MUTANT(55));
+		bool is_new = was == old.owners || old.start[was] != start;
 		any_new |= is_new;
 		e->row[is] = row[o];
 		e->start[is] = start;

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "base/mutant.h"
 #include "core/state/apply.h"
 #include "core/state/authority.h"
 #include "core/subscribe/subscriptions_impl.h"
@@ -145,7 +144,7 @@ bool entry_compare(struct subscriptions *i, const struct entry *e, uint16_t owne
 	for (size_t n = 0; n < count; n++) {
 		const struct record *r = &page.records[n];
 		/* An incomplete copy may be from before a withdrawal. The caller looks again. */
-		if (!is_complete && !version_is_withdrawal(r->version) && !MUTANT(61))
+		if (!is_complete && !version_is_withdrawal(r->version))
 			continue;
 		watch_post(watch, &key,
 			&(struct watch_change){.kind = version_is_withdrawal(r->version)

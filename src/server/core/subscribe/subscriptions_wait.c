@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/mutant.h"
 #include "core/reply/reply.h"
 #include "core/subscribe/subscriptions_impl.h"
 #include "wire/list.h"
@@ -56,7 +55,7 @@ bool subscriptions_wait(struct subscriptions *i, struct waiting *w, struct reque
 		struct table_key key = table_key_of(hash);
 		w->entries[n] = entry_id_of(i, &key);
 	}
-	if (all_ready(i, subscriptions_view(i), w) || MUTANT(50)) {
+	if (all_ready(i, subscriptions_view(i), w)) {
 		promise(i, w, rq->now);
 		free(w);
 		return false;

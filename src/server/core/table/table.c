@@ -301,7 +301,7 @@ static bool open_key(
 {
 	struct shelf_key k = shelf_key_of(&t->stock, key->hash);
 	struct partition *part = &t->partitions[key->partition];
-	uint32_t now = MUTANT(3) ? 0 : tick_now(t, now_ms);
+	uint32_t now = tick_now(t, now_ms);
 
 	if (table_blocks(t, key))
 		return false;

@@ -24,7 +24,7 @@ uint64_t table_fingerprint(
 
 uint64_t table_digest_of(struct table_digest d)
 {
-	return rng_mix((MUTANT(13) ? 0 : d.sum) + d.count * SPREAD);
+	return rng_mix(d.sum + d.count * SPREAD);
 }
 
 bool table_is_empty(const struct table *t, uint32_t partition)

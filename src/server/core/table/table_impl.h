@@ -28,7 +28,6 @@
 #define DHT_CORE_TABLE_TABLE_IMPL_H
 
 #include "base/budget.h"
-#include "base/mutant.h"
 #include "base/spin.h"
 #include "core/table/provread.h"
 #include "core/table/shelf.h"
@@ -77,7 +76,7 @@ static inline void table_need(const struct table *t, uint32_t partition)
 {
 	struct table_source *s = atomic_load_explicit(&t->source, memory_order_acquire);
 
-	if (s && !MUTANT(41))
+	if (s)
 		s->fetch(s, partition);
 }
 

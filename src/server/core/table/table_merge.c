@@ -2,7 +2,6 @@
 #include "core/table/table_impl.h"
 
 #include "base/err.h"
-#include "base/mutant.h"
 
 /* One call of table_merge(). */
 struct merge {
@@ -35,9 +34,6 @@ static bool take_record(const struct merge *m)
 	struct table_filling *f = m->filling;
 	struct budget *records = &m->t->records;
 
-	if (MUTANT(51) && budget_is_limited(records) &&
-		budget_used(records) + atomic_load(&m->t->tombstones) >= atomic_load(&records->max))
-		return false;
 	/* Reserve in batches only if the number of records is not limited. Under a limit, one
 	 * thread's unused reservation could make another thread's record fail. */
 	if (f && f->records == 0 && !budget_is_limited(records) && budget_take(records, AHEAD))
@@ -86,7 +82,7 @@ static uint32_t last_return(const struct merge *m, const struct element *p)
 /* Whether a copy of an older version may outlive p, as far as is known. */
 static bool outlived(const struct element *p, const struct element *older)
 {
-	return (older->expiry > p->expiry || version_is_shortened(older->version)) && !MUTANT(30);
+	return older->expiry > p->expiry || version_is_shortened(older->version);
 }
 
 /* Merges m->new with a tombstone of the same or a newer version. The tombstone must outlive every
@@ -133,8 +129,6 @@ static enum table_change resolve_newer(struct merge *m, const struct element *ol
 	*write = !m->over;
 	if (m->over)
 		return TABLE_UNCHANGED;
-	if (MUTANT(1) && m->new.expiry < old->expiry)
-		m->new.expiry = old->expiry;
 	if (outlived(&m->new, old))
 		m->new.version = version_shortened(m->new.version);
 	return withdrawn(old) ? TABLE_APPEARED : TABLE_REFRESHED;
@@ -149,8 +143,7 @@ static enum table_change resolve(struct merge *m, const struct element *old, boo
 		*write = change != TABLE_UNCHANGED;
 		return change;
 	}
-	bool newer = version_order(m->new.version) > version_order(old->version);
-	if (MUTANT(21) || (newer && !MUTANT(2)))
+	if (version_order(m->new.version) > version_order(old->version))
 		return resolve_newer(m, old, write);
 	return withdrawn(old) ? resolve_buried(m, old, write) : resolve_not_newer(m, old, write);
 }
@@ -392,8 +385,6 @@ static int merge_locked(struct merge *m)
 
 	if (!write)
 		return (int)change;
-	if (MUTANT(20) && withdrawn(&m->new))
-		m->new.expiry = m->now + 1;
 	int err = found ? replace_provider(m, pos, e, &old, &at) : add_provider(m, pos, e);
 	if (err)
 		return err;

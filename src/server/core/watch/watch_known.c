@@ -6,7 +6,6 @@
  */
 #include <stdlib.h>
 
-#include "base/mutant.h"
 #include "core/table/version.h"
 #include "core/watch/watch_impl.h"
 
@@ -109,7 +108,7 @@ bool known_change(
 
 	if (t->clients == 0)
 		return false;
-	if (t->knowledge == KNOWS_EVENTS || MUTANT(31))
+	if (t->knowledge == KNOWS_EVENTS)
 		return !copy && !c->again;
 	struct known *k = known_find(t, &c->record->ip, c->record->port);
 	if (k && is_old(k, c->record, there))
