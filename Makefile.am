@@ -2,8 +2,9 @@
 ACLOCAL_AMFLAGS = -I m4
 # The server's headers are for dhtd, the tests and the benchmarks. The rest of src cannot find them.
 server_include = $(if $(filter src/%,$(filter-out src/server/%,$@)),,-I$(top_srcdir)/src/server)
+tests_include = $(if $(filter src/%,$@),,-I$(top_srcdir)/tests)
 AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir)/src -I$(top_srcdir)/src/common $(server_include) \
-	-I$(top_builddir) $(DHT_CPPFLAGS) -DDHT_SYSCONFDIR='"$(sysconfdir)"'
+	$(tests_include) -I$(top_builddir) $(DHT_CPPFLAGS) -DDHT_SYSCONFDIR='"$(sysconfdir)"'
 AM_CFLAGS = $(DHT_CFLAGS) $(SODIUM_CFLAGS) $(CONFIG_CFLAGS) $(INIH_CFLAGS) $(SYSTEMD_CFLAGS) \
 	$(JANSSON_CFLAGS) $(LMDB_CFLAGS) $(HTTPD_CFLAGS) $(CURL_CFLAGS) $(NETTLE_CFLAGS) \
 	$(CODING_CFLAGS) $(CMOCKA_CFLAGS)

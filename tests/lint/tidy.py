@@ -22,7 +22,8 @@ def flags():
     run = subprocess.run(["pkg-config", "--cflags", *LIBRARIES], text=True, stdout=subprocess.PIPE,
                          stderr=subprocess.DEVNULL)
     return ["-std=gnu17", "-D_GNU_SOURCE", *(f"-I{top}" for top in tree.include_path()),
-            f"-I{tree.BUILD}", '-DDHT_SYSCONFDIR="/etc"', *run.stdout.split()]
+            f"-I{tree.SRC}/tests", f"-I{tree.BUILD}", '-DDHT_SYSCONFDIR="/etc"',
+            *run.stdout.split()]
 
 
 def tidy(paths, compile_flags):

@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "../unit/unit.h"
+#include "unit/unit.h"
 
 /* Tests are in an endless loop if they take more CPU time than this: */
 #define FIRST_CPU_S 120 /* with all conditions on, */

@@ -25,7 +25,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parents[1]
 SRC = TOP / "src"
 COMMON = SRC / "common"
-CC = ["gcc", "-std=gnu17", "-D_GNU_SOURCE", f"-I{SRC}", f"-I{COMMON}",
+CC = ["gcc", "-std=gnu17", "-D_GNU_SOURCE", f"-I{SRC}", f"-I{COMMON}", f"-I{TOP}/tests",
       "-fsanitize=address,undefined", "-fno-sanitize-recover=all"]
 LIBRARIES = ["-lcmocka", "-lsodium", "-ljansson", "-lnettle", "-lzstd", "-lxxhash"]
 ENVIRONMENT = {"ASAN_OPTIONS": "detect_leaks=0:symbolize=0", "CMOCKA_TEST_ABORT": "1"}

@@ -4,7 +4,7 @@
 #include "fleet.h"
 #include "oracle.h"
 
-#include "../unit/unit.h"
+#include "unit/unit.h"
 
 #define HASH     5
 #define PROVIDER 3

@@ -8,8 +8,8 @@
 #include "plan.h"
 #include "sim.h"
 
-#include "../unit/test_seed.h"
-#include "../unit/unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 /* A seed always gives the same run, also with a spy; another seed gives another run. */
 #include "run.h"
 
-#include "../unit/unit.h"
+#include "unit/unit.h"
 
 #define UNTIL ((uint64_t)test_size(10, 45) * SIM_SECOND)
 

@@ -15,7 +15,7 @@
 #include "wire/hash.h"
 #include "wire/msg.h"
 
-#include "../unit.h"
+#include "unit/unit.h"
 
 #define MODEL_RECORDS  4096
 #define MODEL_FLYING   8192

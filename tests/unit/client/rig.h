@@ -12,7 +12,7 @@
 #include "client/requester.h"
 #include "wire/msg.h"
 
-#include "../unit.h"
+#include "unit/unit.h"
 
 #define RIG_SENT_MAX   512
 #define RIG_DATAGRAM   1232

@@ -10,7 +10,7 @@
 
 #include "client/dht.h"
 
-#include "../unit.h"
+#include "unit/unit.h"
 #include "responder.h"
 
 #define MANY           3000

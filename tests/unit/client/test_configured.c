@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../unit.h"
+#include "unit/unit.h"
 
-#include "../scratch.h"
+#include "unit/scratch.h"
 #include "client/handle.h"
 
 #define KEY "lab 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\r\n"

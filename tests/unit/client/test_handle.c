@@ -16,7 +16,7 @@
 
 #include "client/dht.h"
 
-#include "../unit.h"
+#include "unit/unit.h"
 #include "responder.h"
 
 /* What the callbacks were called with. */

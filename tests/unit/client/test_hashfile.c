@@ -6,7 +6,7 @@
 
 #include "client/dht.h"
 
-#include "../unit.h"
+#include "unit/unit.h"
 
 static void hash_of(FILE *f, const char *want)
 {

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "client/hashset.h"
 
-#include "../unit.h"
+#include "unit/unit.h"
 
 #define MANY 3000
 

@@ -3,7 +3,7 @@
 
 #include "client/dht.h"
 
-#include "../unit.h"
+#include "unit/unit.h"
 
 #define SHA1   "da39a3ee5e6b4b0d3255bfef95601890afd80709"
 #define SHA1_B "3I42H3S6NNFQ2MSVX7XZKYAYSCX5QBYJ" /* the same in base32 */

@@ -3,7 +3,7 @@
 
 #include "client/providers.h"
 
-#include "../unit.h"
+#include "unit/unit.h"
 
 static struct dht_provider provider(uint8_t ip, uint16_t port, uint32_t ttl_s)
 {

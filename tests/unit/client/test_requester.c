@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../test_seed.h"
+#include "unit/test_seed.h"
 #include "model.h"
 
 #define HASHES  120

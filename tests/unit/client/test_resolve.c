@@ -5,7 +5,7 @@
 #include "client/dht.h"
 #include "client/resolve.h"
 
-#include "../unit.h"
+#include "unit/unit.h"
 
 #define MAX 8
 

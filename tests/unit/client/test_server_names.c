@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../unit.h"
+#include "unit/unit.h"
 
-#include "../scratch.h"
+#include "unit/scratch.h"
 #include "client/server_names.h"
 
 static void assert_discovers(

@@ -11,7 +11,7 @@
 
 #include "client/sockets.h"
 
-#include "../unit.h"
+#include "unit/unit.h"
 #include "responder.h"
 
 int __real_sendmmsg(int fd, struct mmsghdr *messages, unsigned n, int flags);

@@ -5,7 +5,7 @@
 
 #include "client/dht.h"
 
-#include "../unit.h"
+#include "unit/unit.h"
 
 static void every_error_has_words_of_its_own(void **state)
 {

@@ -6,9 +6,9 @@
 #include <fcntl.h>
 #include <stdbool.h>
 
-#include "../unit.h"
+#include "unit/unit.h"
 
-#include "../scratch.h"
+#include "unit/scratch.h"
 #include "sys/file_acl.h"
 
 #define FILES_TEST(name) cmocka_unit_test_setup_teardown(name, files_enter, scratch_remove)

@@ -4,7 +4,7 @@
 
 #include "share/status.h"
 
-#include "../unit.h"
+#include "unit/unit.h"
 
 static const struct folders_status hashing = {
 	.files = 3, .hashed = 1, .bytes = 3 << 20, .hashed_bytes = 1 << 20, .hashes = 1};

@@ -2,7 +2,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../unit.h"
+#include "unit/unit.h"
 #include "share/unit.h"
 
 static void the_sandbox_hides_and_shows(void **state)

@@ -5,7 +5,7 @@
 #ifndef DHT_TESTS_COMMAND_H
 #define DHT_TESTS_COMMAND_H
 
-#include "../unit.h"
+#include "unit/unit.h"
 
 #include "base/exitcode.h"
 #include "service.h"

@@ -15,7 +15,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include "../scratch.h"
+#include "unit/scratch.h"
 
 #define SERVICE_CALLS    16
 #define SERVICE_CALL_MAX 512

@@ -5,7 +5,7 @@
 #include "tools/dhtctl/base64.h"
 #include "base/err.h"
 
-#include "../unit.h"
+#include "unit/unit.h"
 
 static void every_length_is_read(void **state)
 {

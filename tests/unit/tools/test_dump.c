@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../unit.h"
+#include "unit/unit.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "../test_seed.h"
+#include "unit/test_seed.h"
 #include "base/exitcode.h"
 #include "base/rng.h"
 #include "tools/dhtctl/dump.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../unit.h"
+#include "unit/unit.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* tests/system/client/test_stream.py runs the rest against a server. */
-#include "../unit.h"
+#include "unit/unit.h"
 
 #include "base/exitcode.h"
 #include "session/connect.h"

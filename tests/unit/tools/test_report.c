@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../unit.h"
+#include "unit/unit.h"
 
 #include <dirent.h>
 #include <sys/eventfd.h>
 
 #include "base/exitcode.h"
-#include "../scratch.h"
+#include "unit/scratch.h"
 #include "cli/child.h"
 #include "tools/dhtctl/report.h"
 

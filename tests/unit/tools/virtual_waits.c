@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* For the commands of dhtctl, time passes only while they pause: every answer comes in time. */
-#include "../unit.h"
+#include "unit/unit.h"
 
 #include "sys/clock.h"
 #include "tools/dhtctl/admin.h"

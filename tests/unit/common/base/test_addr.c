@@ -6,7 +6,7 @@
 #include "base/addr.h"
 #include "base/err.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static struct ip ip_of(const char *text)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "base/bom.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include "base/err.h"
 

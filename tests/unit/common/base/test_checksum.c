@@ -5,8 +5,8 @@
 
 #include "base/rng.h"
 
-#include "../../test_seed.h"
-#include "../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 
 #define MAX 2000
 

@@ -4,7 +4,7 @@
 #include "base/cursor.h"
 #include "base/err.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static const uint8_t bytes[] = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18};
 

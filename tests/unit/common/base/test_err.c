@@ -4,7 +4,7 @@
 
 #include "base/err.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void every_error_has_words_of_its_own(void **state)
 {

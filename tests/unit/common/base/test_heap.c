@@ -3,8 +3,8 @@
 
 #include "base/rng.h"
 
-#include "../../test_seed.h"
-#include "../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 #include "heap_check.h"
 
 #define NODES 200

@@ -5,7 +5,7 @@
 #include "base/err.h"
 #include "base/hex.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void every_byte_there_and_back(void **state)
 {

@@ -4,7 +4,7 @@
 #include "base/hex.h"
 #include "base/keyed.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static const uint8_t key[KEYED_KEY_LEN] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15};
 

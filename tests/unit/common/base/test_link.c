@@ -4,7 +4,7 @@
 
 #include "base/hmap.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 struct thing {
 	int n;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "base/rng.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 /* The numbers are those of the reference implementation (prng.di.unimi.it/xoshiro256starstar.c)
  * with the state 1, 2, 3, 4. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "base/slab.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <stdio.h>
 #include <string.h>

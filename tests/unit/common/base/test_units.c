@@ -3,8 +3,8 @@
 #include "base/rng.h"
 #include "base/units.h"
 
-#include "../../test_seed.h"
-#include "../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 
 static void durations_are_read(void **state)
 {

@@ -3,7 +3,7 @@
 
 #include "base/utf8.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 /* Says whether bytes are exactly one character. Unlike the code under test it has no table of
  * ranges: it computes the code point first and then checks it. */

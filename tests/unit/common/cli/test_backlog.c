@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 #include "base/exitcode.h"
 #include "cli/backlog.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include <string.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 #include "cli/bad_hash.h"
 
 #define DIGITS_32 "0123456789abcdef0123456789ABCDEF"

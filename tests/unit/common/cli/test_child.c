@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/eventfd.h>
 
-#include "../../scratch.h"
+#include "unit/scratch.h"
 #include "sys/clock.h"
 #include "cli/child.h"
 

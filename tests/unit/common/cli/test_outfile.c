@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <dirent.h>
 #include <sys/resource.h>
 
 #include "base/exitcode.h"
-#include "../../scratch.h"
+#include "unit/scratch.h"
 #include "cli/outfile.h"
 
 static struct outfile out;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <fcntl.h>
 
 #include "base/exitcode.h"
-#include "../../scratch.h"
+#include "unit/scratch.h"
 #include "cli/secret.h"
 
 static void assert_secret(const char *content, const char *expected)

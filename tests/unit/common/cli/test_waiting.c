@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* tests/system/client/test_terminal.py sees what the commands say. */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <fcntl.h>
 #include <signal.h>

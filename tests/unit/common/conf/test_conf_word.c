@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 /* Checks how libconfig prints the value, without its name. */
 static void read_as(const char *path, const char *word, const char *want)

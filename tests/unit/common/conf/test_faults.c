@@ -4,7 +4,7 @@
 
 #include "conf/faults.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static char shown[FAULTS_MAX + 2][64];
 static size_t shown_count;

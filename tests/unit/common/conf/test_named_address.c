@@ -3,7 +3,7 @@
 
 #include "base/err.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void names_are_read(void **state)
 {

@@ -5,7 +5,7 @@
 #include "base/err.h"
 #include "conf/server_name.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void good_ones_are_taken(void **state)
 {

@@ -5,7 +5,7 @@
 #include "daemon/conf/settings.h"
 #include "share/settings.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void every_row_is_complete(const struct setting_table *t, size_t size)
 {

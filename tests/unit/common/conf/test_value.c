@@ -10,7 +10,7 @@
 #include "daemon/conf/settings.h"
 #include "share/settings.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 /* The values come from a file of this name. */
 static char file_name[] = "/etc/dht/x.conf";

@@ -5,7 +5,7 @@
 
 #include "conf/value_hint.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void addresses(void **state)
 {

@@ -7,7 +7,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 void directory_open(struct dht *d)
 {

@@ -8,12 +8,12 @@
 #ifndef DHT_TESTS_UNIT_FOLDER_RIG_H
 #define DHT_TESTS_UNIT_FOLDER_RIG_H
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <poll.h>
 #include <time.h>
 
-#include "../../scratch.h"
+#include "unit/scratch.h"
 #include "directory.h"
 #include "folder/folders_impl.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -7,7 +7,7 @@
 #include <sys/uio.h>
 #include <sys/vfs.h>
 
-#include "../../scratch.h"
+#include "unit/scratch.h"
 #include "folder/beneath.h"
 
 /* The headers of Linux have these since 5.17. */

@@ -5,7 +5,7 @@
 
 #include <fcntl.h>
 
-#include "../../test_seed.h"
+#include "unit/test_seed.h"
 #include "base/rng.h"
 
 #define PAUSES   40

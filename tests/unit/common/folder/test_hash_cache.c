@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
 
-#include "../../scratch.h"
+#include "unit/scratch.h"
 #include "base/checksum.h"
 #include "folder/hash_cache.h"
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 
-#include "../../scratch.h"
+#include "unit/scratch.h"
 #include "base/sha256.h"
 #include "directory.h"
 #include "folder/hasher.h"

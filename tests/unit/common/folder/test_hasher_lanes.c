@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* How the hasher fills its lanes and its threads from several files. */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,8 +12,8 @@
 #include <sys/resource.h>
 #include <sys/vfs.h>
 
-#include "../../scratch.h"
-#include "../../test_seed.h"
+#include "unit/scratch.h"
+#include "unit/test_seed.h"
 #include "base/rng.h"
 #include "folder/hasher.h"
 #include "folder/piece_store.h"

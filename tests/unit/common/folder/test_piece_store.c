@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static const uint8_t one[32] = {1}, two[32] = {2};
 static struct piece_table table = {

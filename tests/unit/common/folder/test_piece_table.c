@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define SIZE (3 * PIECE_MIN + 12345)
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "folder/sha256_lanes.h"
 
-#include "../../test_seed.h"
-#include "../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 #include "base/rng.h"
 
 #define LEN_MAX 5000

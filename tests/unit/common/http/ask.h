@@ -11,7 +11,7 @@
 
 #include "base/addr.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static char answer[6 << 20]; /* the last one */
 

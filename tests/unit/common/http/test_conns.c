@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define IDLE_MS 1000
 #define SLOWEST 100

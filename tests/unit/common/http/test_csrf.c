@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "http/csrf.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void hosts(void **state)
 {

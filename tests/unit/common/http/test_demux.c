@@ -3,7 +3,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 #include "http/demux.h"
 
 #define HOUR_MS 3600000

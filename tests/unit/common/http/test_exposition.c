@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void write_all(struct exposition *e)
 {

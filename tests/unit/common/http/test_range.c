@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "http/range.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define TAG "\"sha256:ab\""
 

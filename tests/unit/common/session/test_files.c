@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <errno.h>
 #include <fcntl.h>
 
-#include "../../scratch.h"
+#include "unit/scratch.h"
 #include "session/files.h"
 
 /* The SHA-256 of "abc" (FIPS 180-2). */

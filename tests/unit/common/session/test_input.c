@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include "base/exitcode.h"
-#include "../../scratch.h"
+#include "unit/scratch.h"
 #include "session/input.h"
 
 #define ABC "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include "base/exitcode.h"
-#include "../../scratch.h"
+#include "unit/scratch.h"
 #include "session/session.h"
 
 /* Checks which server is asked, with this environment and command line. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../../unit.h"
+#include "unit/unit.h"
 
-#include "../../scratch.h"
+#include "unit/scratch.h"
 #include "setup/undo.h"
 
 static ino_t inode_of(const char *name)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "sys/fd.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void a_text_is_cut_to_fit(void **state)
 {

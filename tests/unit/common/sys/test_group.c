@@ -3,7 +3,7 @@
 
 #include "sys/group.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void names_and_numbers_are_found(void **state)
 {

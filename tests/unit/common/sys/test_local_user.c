@@ -10,7 +10,7 @@
 #include "base/addr.h"
 #include "sys/group.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 struct pair {
 	int client, server;

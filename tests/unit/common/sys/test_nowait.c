@@ -12,8 +12,8 @@
 
 #include "sys/nowait.h"
 
-#include "../../test_clock.h"
-#include "../../unit.h"
+#include "unit/test_clock.h"
+#include "unit/unit.h"
 
 static size_t fill(int fd)
 {

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define MORE (UINT64_C(16) << 20)
 

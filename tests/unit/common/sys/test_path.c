@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "sys/path.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void a_folder_has_itself_and_what_is_below(void **state)
 {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/resource.h>
 
-#include "../../scratch.h"
+#include "unit/scratch.h"
 #include "sys/replace.h"
 
 static int folder = -1;

@@ -3,7 +3,7 @@
 
 #include "sys/text_json.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void becomes(const char *text, const char *want)
 {

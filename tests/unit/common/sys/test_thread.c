@@ -6,7 +6,7 @@
 
 #include "sys/thread.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 struct seen {
 	sigset_t blocked;

@@ -14,7 +14,7 @@
 #include "base/hex.h"
 #include "wire/msg.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define TXID   "0102030405060708 "
 #define IP4    "00000000000000000000ffffc0000207 " /* 192.0.2.7 */

@@ -6,7 +6,7 @@
 #include "base/rng.h"
 #include "wire/msg.h"
 
-#include "../../test_seed.h"
+#include "unit/test_seed.h"
 #include "examples.h"
 
 static const enum msg_plane planes[] = {PLANE_CLIENT, PLANE_PEER, PLANE_KEEP_ALIVE};

@@ -6,7 +6,7 @@
 
 #include "base/rng.h"
 
-#include "../../test_seed.h"
+#include "unit/test_seed.h"
 #include "peer_examples.h"
 #include "peer_walk.h"
 

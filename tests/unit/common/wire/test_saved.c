@@ -7,8 +7,8 @@
 #include "base/rng.h"
 #include "wire/hash.h"
 
-#include "../../test_seed.h"
-#include "../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 
 #define PAGE  2000
 #define ITEMS 200

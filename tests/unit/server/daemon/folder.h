@@ -15,7 +15,7 @@
 
 #include "conf/faults.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define FOLDER_PATH_MAX 256
 

@@ -11,7 +11,7 @@
 #include "daemon/net/worker.h"
 #include "daemon/store/now.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define LAB_WORKERS_MAX 8
 

@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 /* Opens a socket that gets everything sent to systemd, until NOTIFY_SOCKET is unset. */
 static inline int listen_as_systemd(void)

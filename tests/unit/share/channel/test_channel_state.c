@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/channel/channel_state.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static const struct addr here = {{{1}}, 8480}, there = {{{2}}, 8480}, nowhere;
 

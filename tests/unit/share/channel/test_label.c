@@ -2,7 +2,7 @@
 #include <sodium.h>
 
 #include "share/channel/record.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static struct channel channel;
 static uint8_t secret[64];

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "share/channel/record.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 struct signer {
 	struct channel channel;

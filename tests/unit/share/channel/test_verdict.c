@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "base/rng.h"
 #include "share/channel/verdict.h"
-#include "../../test_seed.h"
-#include "../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 
 static const struct record goal = {5, .list = {'e'}};
 static const struct verdict_question usual = {&goal, .has_lookup = true, .uptime_s = 9999};

@@ -5,7 +5,7 @@
 
 #include <sys/param.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 #include "share/coding/choice.h"
 
 #define MB        UINT64_C(1000000)

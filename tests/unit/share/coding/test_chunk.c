@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/coding/chunk.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 #include "bytes.h"
 
 /* All versions must agree. The values come from a Python program that follows PROTOCOL.md. */

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define NAMES 10
 

@@ -10,8 +10,8 @@
 #include "share/coding/chunk.h"
 #include "share/coding/decoder.h"
 
-#include "../../test_seed.h"
-#include "../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 #include "bytes.h"
 
 #define FILES_MAX 4

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 /* Whether a body of `len` bytes with this head is accepted. */
 static bool is_accepted(struct coding_request r, size_t len, bool is_range)

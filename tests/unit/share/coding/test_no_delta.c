@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/coding/no_delta.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define M NO_DELTA_MIN
 

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static char top[32];
 static struct audit *audit;

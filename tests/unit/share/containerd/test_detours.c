@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/containerd/detours.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define MB UINT64_C(1000000)
 

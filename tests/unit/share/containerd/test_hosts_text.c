@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define URL    "http://127.0.0.1:8480"
 #define OTHER  "[host.\"https://cache.example\"]\n"

@@ -7,7 +7,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define OTHER "application/octet-stream"
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "server.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
-#include "../../test_seed.h"
+#include "unit/test_seed.h"
 #include "share/coding/encoder.h"
 #include "sys/clock.h"
 

@@ -8,7 +8,7 @@
 
 #include "share/coding/chunk.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 #include "../coding/bytes.h"
 
 #define SIZE (2 * sizeof(chunks.buffer))

@@ -5,7 +5,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define BLOCK 100003 /* so that blocks straddle the end of the ring */
 

@@ -4,8 +4,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "../../test_seed.h"
-#include "../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 #include "base/rng.h"
 #include "share/download/verify.h"
 

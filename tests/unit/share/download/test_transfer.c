@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Runs transfers in virtual time, against the model of server.h. */
 #include "share/download/transfer.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <limits.h>
 #include <stdlib.h>

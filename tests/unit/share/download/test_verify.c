@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <fcntl.h>
 #include <sodium.h>
@@ -7,7 +7,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "../../test_seed.h"
+#include "unit/test_seed.h"
 #include "base/rng.h"
 #include "share/download/verify.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/fetch/progress.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void shows(const struct fetch_progress *p, uint64_t rate, size_t width, const char *line)
 {

@@ -6,7 +6,7 @@
 #include <errno.h>
 
 #include "share/line/member.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define TOTAL      UINT64_C(100000000)
 #define RESTART_MS 15000

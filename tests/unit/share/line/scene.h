@@ -4,7 +4,7 @@
 #define DHT_TESTS_SCENE_H
 
 #include "share/line/rules.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static const struct line_ticket ticket = {{.line = 7, .number = 5}, 1000000000, 1, {{.port = 1}}};
 

@@ -3,7 +3,7 @@
 
 #include <jansson.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define READS(reader, text, out) reader(text, strlen(text), out)
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/line/roster.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define TOTAL 900
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peers/distance.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static struct ip machine(unsigned number)
 {

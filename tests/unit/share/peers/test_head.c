@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define HEX "ab00000000000000000000000000000000000000000000000000000000000000"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Lookups, between a directory and providers that the test plays. */
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

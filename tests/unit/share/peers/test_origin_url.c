@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peers/origin_url.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void a_name_has_no_secret(void **state)
 {

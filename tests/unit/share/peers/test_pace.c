@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peers/pace.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define MB UINT64_C(1000000)
 

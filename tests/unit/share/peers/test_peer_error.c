@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void the_address_and_what_happened(void **state)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peers/ratelimit.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void rates_are_read_as_by_curl(void **state)
 {

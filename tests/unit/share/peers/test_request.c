@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peers/request.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <linux/socket.h>
 #include <netinet/in.h>

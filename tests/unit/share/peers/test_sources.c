@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peers/sources.h"
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define SIZE UINT64_C(100000000)
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peers/zone.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void assert_zone(const char *label, const char *address, const char *expected)
 {

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static void a_report_survives_json(void **state)
 {

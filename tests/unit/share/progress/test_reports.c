@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/progress/reports.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static enum report_state state_at(struct reports *all, unsigned number, uint64_t now_ms)
 {

@@ -9,7 +9,7 @@
 #define DHT_TESTS_PUBLISH_BED_H
 
 #include "share/channel/verdict.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define BED_MACHINES 16
 #define BED_NOW_S    1000

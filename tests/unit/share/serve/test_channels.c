@@ -2,7 +2,7 @@
 #include <sodium.h>
 
 #include "share/serve/channels.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define STRANGER 2000 /* a client whose user is not trusted */
 

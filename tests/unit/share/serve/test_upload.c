@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "share/serve/upload.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static const uint8_t hash[32] = {1};
 static const struct upload_request arriving = {.sha256 = hash, .fd = -1};

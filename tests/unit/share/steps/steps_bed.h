@@ -5,7 +5,7 @@
 #define DHT_TESTS_UNIT_SHARE_STEPS_STEPS_BED_H
 
 #include "share/steps/steps.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #define FINGERPRINT 77
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Lists are letters. At first the follower runs release 4 with the list 'a'. */
 #include "share/steps/course.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 static const struct addr here = {{{1}}, 8480};
 

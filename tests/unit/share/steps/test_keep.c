@@ -3,8 +3,8 @@
 
 #include "base/rng.h"
 #include "share/steps/keep.h"
-#include "../../test_seed.h"
-#include "../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 
 #define DISK_MAX 64
 

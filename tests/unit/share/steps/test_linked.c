@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/steps/linked.h"
 #include "base/exitcode.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 /* Returns the hint, or "" if the values pass. second may be NULL. */
 static const char *mistake(const char *first, const char *second)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/steps/overtaken.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <ctype.h>
 

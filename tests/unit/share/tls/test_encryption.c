@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/tls/encryption.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 #include "share/tls/share_keys.h"
 
 static struct encryption_conf conf_of(enum encryption_mode mode, uint8_t first, uint8_t second)

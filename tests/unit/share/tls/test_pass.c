@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/tls/pass.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 #include "base/hex.h"
 
 #define NOW 1000000

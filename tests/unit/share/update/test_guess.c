@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/update/guess.h"
-#include "../../unit.h"
+#include "unit/unit.h"
 
 #include <stdlib.h>
 #include <string.h>

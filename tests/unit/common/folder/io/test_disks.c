@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* What is on order at disks that deliver nothing until somebody waits for it. */
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #include <fcntl.h>
 #include <stdatomic.h>

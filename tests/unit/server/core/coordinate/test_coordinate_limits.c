@@ -7,7 +7,7 @@
 #include "core/state/apply.h"
 #include "wire/list.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "../serve/net_rig.h"
 #include "../serve/rig.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/rng.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static void the_last_one_counts(void **state)
 {

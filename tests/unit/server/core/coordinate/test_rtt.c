@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static struct rtt rtt;
 static struct view *view;

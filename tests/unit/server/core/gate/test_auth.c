@@ -8,7 +8,7 @@
 #include "base/err.h"
 #include "wire/msg.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static const uint8_t secret[16] = {1, 2, 3};
 

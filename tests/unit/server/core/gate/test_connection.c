@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define WALL_MS UINT64_C(1750000000000)
 #define LIFE_S  7200

@@ -4,8 +4,8 @@
 #include "base/bytes.h"
 #include "base/rng.h"
 
-#include "../../../test_seed.h"
-#include "../../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 
 #define SECOND UINT64_C(1000000)
 

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define MINUTE_MS UINT64_C(60000)
 

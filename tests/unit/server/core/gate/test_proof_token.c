@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define NOW UINT64_C(1750000000)
 #define MID (NOW - NOW % TOKEN_EPOCH_S + 300) /* in the middle of an epoch */

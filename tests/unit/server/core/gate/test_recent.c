@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/gate/recent.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define WINDOW_MS 125000
 

@@ -4,7 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static void every_counter_is_described(void **state)
 {

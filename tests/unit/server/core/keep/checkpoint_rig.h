@@ -17,8 +17,8 @@
 #include "core/state/lane.h"
 #include "core/state/apply.h"
 
-#include "../../../test_seed.h"
-#include "../../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 
 #define HASHES    80
 #define PROVIDERS 6

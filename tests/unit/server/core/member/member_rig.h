@@ -15,7 +15,7 @@
 #include "base/rng.h"
 #include "core/member/member.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define NET_MAX      24
 #define NET_DATAGRAM 1232

@@ -11,7 +11,7 @@
 
 #include "core/member/ring.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 #include "core/member/ring_cost.h"
 
 /* The cost of one candidate for one partition, in units of 2^-48. Lower is better. */

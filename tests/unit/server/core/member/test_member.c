@@ -3,7 +3,7 @@
 #include "base/err.h"
 #include "core/member/view.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "member_scene.h"
 
 static uint64_t seed;

@@ -3,7 +3,7 @@
  * byte. */
 #include <string.h>
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "member_rig.h"
 #include "members_check.h"
 

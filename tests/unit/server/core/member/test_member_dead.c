@@ -2,7 +2,7 @@
 /* Dead members are forgotten after two minutes, and found again. */
 #include "member_scene.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 
 #define FORGET (2 * MINUTE)
 

@@ -2,7 +2,7 @@
 /* How members come and go, and what happens to servers that others only mention. */
 #include <stdio.h>
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "member_scene.h"
 #include "members_check.h"
 

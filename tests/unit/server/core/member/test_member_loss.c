@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Networks that lose, cut and repeat, and servers that stand still. */
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "member_rig.h"
 
 static uint64_t seed;

@@ -2,7 +2,7 @@
 /* What a server remembers of the members from its last run. */
 #include "core/member/view.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "member_rig.h"
 #include "members_check.h"
 

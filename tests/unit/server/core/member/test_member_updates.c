@@ -2,7 +2,7 @@
 /* What members say about themselves and about others, and how much of it a server believes. */
 #include <string.h>
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "member_scene.h"
 #include "members_check.h"
 

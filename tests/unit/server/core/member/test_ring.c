@@ -8,7 +8,7 @@
 #include "base/rng.h"
 #include "core/member/ring_cost.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "ring_rig.h"
 
 static const struct ring_member nobody;

@@ -7,7 +7,7 @@
 
 #include "base/rng.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "ring_rig.h"
 
 #define REPLICAS 3

@@ -5,7 +5,7 @@
 
 #include "base/rng.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "ring_rig.h"
 
 #define STEPS   test_size(10, 100)

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define SLOTS    4
 #define REPLICAS 3

@@ -17,8 +17,8 @@
 #include "core/serve/handlers.h"
 #include "core/state/apply.h"
 
-#include "../../../test_seed.h"
-#include "../../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 
 #define NODES       12
 #define INTERVAL_MS 2000

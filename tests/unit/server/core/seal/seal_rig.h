@@ -10,7 +10,7 @@
 
 #include "core/seal/seal.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define SIDE_DATAGRAM 1232
 #define SECOND_US     UINT64_C(1000000)

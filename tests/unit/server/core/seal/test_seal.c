@@ -5,7 +5,7 @@
 
 #include "base/rng.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "seal_rig.h"
 
 #define NONCE_AT  4 /* in an encrypted envelope; one less in an unencrypted one */

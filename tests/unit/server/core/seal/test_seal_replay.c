@@ -8,7 +8,7 @@
 #include "base/rng.h"
 #include "core/seal/seal_window.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "seal_rig.h"
 
 #define RECORDED 6000

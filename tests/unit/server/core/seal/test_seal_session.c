@@ -3,7 +3,7 @@
 
 #include "base/rng.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "seal_rig.h"
 
 struct pair {

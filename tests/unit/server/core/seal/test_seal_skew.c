@@ -5,7 +5,7 @@
 
 #include "base/rng.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "seal_rig.h"
 
 #define MS_NS UINT64_C(1000000)

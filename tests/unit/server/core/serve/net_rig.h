@@ -14,7 +14,7 @@
 #include "core/coordinate/op.h"
 #include "core/state/lane.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define NET_NODES     24
 #define NET_DATAGRAMS 4096

@@ -13,7 +13,7 @@
 
 #include "core/serve/server.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define RIG_DATAGRAM 1232
 

@@ -9,7 +9,7 @@
 
 #include "base/rng.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "rig.h"
 
 #define LANES   4

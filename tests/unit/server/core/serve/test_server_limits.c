@@ -7,7 +7,7 @@
 #include "base/rng.h"
 #include "core/gate/limit.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "rig.h"
 
 #define GET_AA  "00 0001 aa"

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define PART 7
 

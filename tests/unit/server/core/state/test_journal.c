@@ -6,7 +6,7 @@
 
 #include "base/rng.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static struct record record_of(uint64_t n)
 {

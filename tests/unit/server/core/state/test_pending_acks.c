@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/state/pending_acks.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static void the_next_batch_that_begins_has_it(void **state)
 {

@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "table_rig.h"
 
 struct crowd {

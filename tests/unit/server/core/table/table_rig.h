@@ -3,7 +3,7 @@
 #ifndef DHT_TESTS_TABLE_RIG_H
 #define DHT_TESTS_TABLE_RIG_H
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #include <stdbool.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/table/blocks.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #include <stdlib.h>
 #include <string.h>

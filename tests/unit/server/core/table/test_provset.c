@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "base/err.h"
 #include "core/table/provread.h"
 

@@ -4,7 +4,7 @@
 
 #include <time.h>
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 
 #define NOW   (EPOCH + 1000)
 #define SOON  (NOW + 10000)

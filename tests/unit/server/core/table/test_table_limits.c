@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "base/err.h"
 
 #define NOW  (EPOCH + 1000)

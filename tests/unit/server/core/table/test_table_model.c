@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 
 #define HASHES     64 /* the i-th hash has i + 1 bytes */
 #define PROVIDERS  2400

@@ -2,7 +2,7 @@
 /* Scans of a whole partition, in steps of any size, and while its records change. */
 #include "table_rig.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 #include "core/table/provset.h"
 
 #define NOW  (EPOCH + 1000)

@@ -7,7 +7,7 @@
 #include <sched.h>
 #include <stdatomic.h>
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 
 #define THREADS    4
 #define HASHES     6

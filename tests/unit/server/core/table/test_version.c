@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/table/version.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #include <pthread.h>
 

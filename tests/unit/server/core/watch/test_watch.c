@@ -6,8 +6,8 @@
 #include "base/rng.h"
 #include "core/watch/watch.h"
 
-#include "../../../test_seed.h"
-#include "../../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 
 #include "watch_check.h"
 

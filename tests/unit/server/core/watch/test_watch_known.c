@@ -6,7 +6,7 @@
 #include "core/table/version.h"
 #include "core/watch/watch.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #include "watch_check.h"
 

@@ -10,7 +10,7 @@
 #include "daemon/control/control_service.h"
 #include "daemon/log/log.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define WHO "user 1000 (process 77)"
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"

@@ -6,7 +6,7 @@
 
 #include "daemon/cluster/keyring.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static struct census census;
 static struct seal_keys keys;

@@ -10,7 +10,7 @@
 #include "daemon/cluster/member_names.h"
 #include "wire/msg.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 /* A member at 127.0.0.1. Its client port is a socket that the test reads. */
 struct fake {

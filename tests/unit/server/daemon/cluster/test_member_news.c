@@ -6,7 +6,7 @@
 
 #include "daemon/cluster/member_news.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static struct member_news news;
 static char told[200];

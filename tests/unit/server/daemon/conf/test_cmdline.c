@@ -9,7 +9,7 @@
 #include "daemon/conf/cmdline.h"
 #include "daemon/log/log.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define WORDS_MAX 6
 

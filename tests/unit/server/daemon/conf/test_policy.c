@@ -5,7 +5,7 @@
 #include "daemon/conf/policy.h"
 #include "sys/own_limits.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static void defaults_reach_the_core(void **state)
 {

@@ -5,7 +5,7 @@
 
 #include "daemon/control/census.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define NOW_MS  UINT64_C(1000000)
 #define WALL_MS UINT64_C(1699970580000) /* 2023-11-14 14:03:00 UTC */

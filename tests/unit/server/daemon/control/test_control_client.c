@@ -9,8 +9,8 @@
 #include "base/rng.h"
 #include "daemon/control/control_client.h"
 
-#include "../../../test_seed.h"
-#include "../../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 
 #define NUL "\0"
 

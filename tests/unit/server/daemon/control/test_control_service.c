@@ -7,7 +7,7 @@
 
 #include "daemon/control/control_service.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 /* What the methods of the test were called with. */
 struct owner {

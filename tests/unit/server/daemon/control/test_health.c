@@ -3,7 +3,7 @@
 
 #include "daemon/control/health.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define SECOND UINT64_C(1000000)
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static struct ip ip_of(const char *text)
 {

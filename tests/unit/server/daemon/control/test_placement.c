@@ -6,7 +6,7 @@
 
 #include "daemon/control/placement.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static struct partition_states parts;
 static struct view *view;

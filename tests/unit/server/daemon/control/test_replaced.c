@@ -3,7 +3,7 @@
 
 #include "daemon/control/replaced.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static struct census census;
 static struct replaced replaced;

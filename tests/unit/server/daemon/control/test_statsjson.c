@@ -4,7 +4,7 @@
 
 #include "daemon/control/statsjson.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static const char *const groups[] = {
 	"requests", "answers", "drops", "events", "peerDrops", "cluster"};

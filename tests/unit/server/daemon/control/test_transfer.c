@@ -9,8 +9,8 @@
 #include "wire/saved.h"
 #include "daemon/control/transfer.h"
 
-#include "../../../test_seed.h"
-#include "../../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 
 #define WALL_MS UINT64_C(1750000000000)
 #define MANY    5000

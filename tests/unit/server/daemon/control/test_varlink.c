@@ -7,7 +7,7 @@
 #include "base/err.h"
 #include "daemon/control/varlink.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static int parse(struct varlink_call *call, const char *text)
 {

@@ -10,7 +10,7 @@
 
 #include "daemon/log/log.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static int pipe_fds[2];
 static int real_stderr;

@@ -6,7 +6,7 @@
 
 #include "daemon/log/log_json.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static void expect(const struct log_line *line, const char *want)
 {

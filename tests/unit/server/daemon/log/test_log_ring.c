@@ -9,7 +9,7 @@
 
 #include "daemon/log/log.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static void (*const put[])(const char *format, ...) = {
 	log_error, log_warning, log_notice, log_info, log_debug};

@@ -5,7 +5,7 @@
 
 #include "daemon/log/log.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static void expect_clean(const char *from, const char *want)
 {

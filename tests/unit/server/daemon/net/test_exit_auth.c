@@ -12,7 +12,7 @@
 #include "daemon/log/log.h"
 #include "daemon/net/exit_auth.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static int right_fd;
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "daemon/net/latency.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static struct latency_sum sum_of(const struct latency *l)
 {

@@ -3,7 +3,7 @@
 
 #include "daemon/net/netstat.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define IP   "Ip: Forwarding InErrors\nIp: 1 64\n"
 #define LITE "UdpLite: InErrors MemErrors\nUdpLite: 9000 1000\n"

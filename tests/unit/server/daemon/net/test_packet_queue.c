@@ -8,7 +8,7 @@
 
 #include "daemon/net/packet_queue.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define WORKERS 3
 

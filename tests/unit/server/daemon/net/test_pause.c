@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "daemon/net/pause.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define MS      UINT64_C(1000)
 #define START   (100000 * MS)

@@ -11,7 +11,7 @@
 #include "daemon/log/log.h"
 #include "daemon/net/seeds.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define PORT     8471
 #define SEEN_MAX 64

@@ -11,7 +11,7 @@
 #include "base/err.h"
 #include "daemon/net/udp.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define MAX 600
 

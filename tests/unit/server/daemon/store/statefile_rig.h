@@ -11,7 +11,7 @@
 
 #include "daemon/store/statefile.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 struct place {
 	char folder[64];

@@ -6,7 +6,7 @@
 
 #include "daemon/store/boot_id.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static void systemd_is_asked_first(void **state)
 {

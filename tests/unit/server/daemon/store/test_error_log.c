@@ -5,7 +5,7 @@
 
 #include "daemon/store/error_log.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define SECOND UINT64_C(1000000)
 #define DAY    (86400 * SECOND)

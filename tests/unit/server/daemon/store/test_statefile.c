@@ -19,7 +19,7 @@
 #include "sys/clock.h"
 #include "sys/guard.h"
 
-#include "../../../test_seed.h"
+#include "unit/test_seed.h"
 
 #include "statefile_rig.h"
 

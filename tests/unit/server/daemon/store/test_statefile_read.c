@@ -14,7 +14,7 @@
 #include "daemon/store/storage.h"
 #include "sys/guard.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static char folder[64];
 static struct statefile *file;

@@ -10,7 +10,7 @@
 
 #include "daemon/store/statefile.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #include "../folder.h"
 

@@ -12,8 +12,8 @@
 #include "daemon/store/statepages.h"
 #include "sys/guard.h"
 
-#include "../../../test_seed.h"
-#include "../../../unit.h"
+#include "unit/test_seed.h"
+#include "unit/unit.h"
 
 #include "../folder.h"
 

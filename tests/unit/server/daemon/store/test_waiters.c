@@ -5,7 +5,7 @@
 
 #include "daemon/store/waiters.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static bool is_woken(const struct waiters *w, uint32_t index)
 {

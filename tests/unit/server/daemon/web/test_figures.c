@@ -7,7 +7,7 @@
 
 #include "sys/clock.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 static struct figures f;
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 #define FAMILIES_MAX 256
 

@@ -7,7 +7,7 @@
 
 #include "daemon/web/page.h"
 
-#include "../../../unit.h"
+#include "unit/unit.h"
 
 /* The policy has to name the hash of what stands between the element's tags, as a browser takes it.
  */
