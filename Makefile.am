@@ -1,10 +1,12 @@
 # One non-recursive build, for GNU make: each folder's local.mk lists its own files.
 ACLOCAL_AMFLAGS = -I m4
-# The server's headers are for dhtd, the tests and the benchmarks. The rest of src cannot find them.
-server_include = $(if $(filter src/%,$(filter-out src/server/%,$@)),,-I$(top_srcdir)/src/server)
-tests_include = $(if $(filter src/%,$@),,-I$(top_srcdir)/tests)
-AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir)/src -I$(top_srcdir)/src/common $(server_include) \
-	$(tests_include) -I$(top_builddir) $(DHT_CPPFLAGS) -DDHT_SYSCONFDIR='"$(sysconfdir)"'
+# A folder of src finds the headers of src/server or src/tools/lib only if it may use them:
+# include_for FOLDER,USERS. The tests and the benchmarks find all.
+include_for = $(if $(filter src/%,$(filter-out $(2),$@)),,-I$(top_srcdir)/$(1))
+AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir)/src -I$(top_srcdir)/src/common \
+	$(call include_for,src/server,src/server/%) \
+	$(call include_for,src/tools/lib,src/tools/% src/share/%) $(call include_for,tests,) \
+	-I$(top_builddir) $(DHT_CPPFLAGS) -DDHT_SYSCONFDIR='"$(sysconfdir)"'
 AM_CFLAGS = $(DHT_CFLAGS) $(SODIUM_CFLAGS) $(CONFIG_CFLAGS) $(INIH_CFLAGS) $(SYSTEMD_CFLAGS) \
 	$(JANSSON_CFLAGS) $(LMDB_CFLAGS) $(HTTPD_CFLAGS) $(CURL_CFLAGS) $(NETTLE_CFLAGS) \
 	$(CODING_CFLAGS) $(CMOCKA_CFLAGS)
@@ -54,11 +56,11 @@ include $(top_srcdir)/src/common/base/local.mk
 include $(top_srcdir)/src/common/wire/local.mk
 include $(top_srcdir)/src/common/sys/local.mk
 include $(top_srcdir)/src/client/local.mk
-include $(top_srcdir)/src/common/folder/local.mk
-include $(top_srcdir)/src/common/cli/local.mk
-include $(top_srcdir)/src/common/list/local.mk
-include $(top_srcdir)/src/common/session/local.mk
-include $(top_srcdir)/src/common/setup/local.mk
+include $(top_srcdir)/src/tools/lib/folder/local.mk
+include $(top_srcdir)/src/tools/lib/cli/local.mk
+include $(top_srcdir)/src/tools/lib/list/local.mk
+include $(top_srcdir)/src/tools/lib/session/local.mk
+include $(top_srcdir)/src/tools/lib/setup/local.mk
 include $(top_srcdir)/src/tools/local.mk
 if SERVICES
 include $(top_srcdir)/src/common/conf/local.mk
@@ -101,12 +103,12 @@ include $(top_srcdir)/tests/unit/server/daemon/local.mk
 include $(top_srcdir)/tests/unit/server/core/local.mk
 include $(top_srcdir)/tests/unit/common/http/local.mk
 include $(top_srcdir)/tests/unit/tools/local.mk
-include $(top_srcdir)/tests/unit/common/cli/local.mk
-include $(top_srcdir)/tests/unit/common/list/local.mk
-include $(top_srcdir)/tests/unit/common/session/local.mk
-include $(top_srcdir)/tests/unit/common/setup/local.mk
+include $(top_srcdir)/tests/unit/tools/lib/cli/local.mk
+include $(top_srcdir)/tests/unit/tools/lib/list/local.mk
+include $(top_srcdir)/tests/unit/tools/lib/session/local.mk
+include $(top_srcdir)/tests/unit/tools/lib/setup/local.mk
 endif
-include $(top_srcdir)/tests/unit/common/folder/local.mk
+include $(top_srcdir)/tests/unit/tools/lib/folder/local.mk
 include $(top_srcdir)/tests/unit/client/local.mk
 include $(top_srcdir)/tests/unit/common/base/local.mk
 include $(top_srcdir)/tests/unit/common/wire/local.mk

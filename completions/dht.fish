@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-# Completions of dht(1) and dhtctl(8) for fish. The programs answer: see src/common/cli/completion.h.
+# Completions of dht(1) and dhtctl(8) for fish. The programs answer: see src/tools/lib/cli/completion.h.
 
 function __dht_complete -a program
     set -l words (commandline -opc)

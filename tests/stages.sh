@@ -571,7 +571,7 @@ channels_under_ubsan() {
 
 # The unit tests that have threads: all of the programs' and the library's, and some of the core's.
 threaded=$(printf 'tests/unit/%s/%% ' server/daemon client tools share
-	printf 'tests/unit/common/%s/%% ' cli session setup http folder base
+	printf 'tests/unit/common/%s/%% ' http base
 	printf 'tests/unit/server/core/%s/%% ' serve state reply coordinate subscribe seal table)
 
 do_tsan() {

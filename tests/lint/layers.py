@@ -98,7 +98,7 @@ def check(path, layer, found):
         elif header == "config.h":
             continue
         elif not ours:
-            found.add(path, number, f"{header} is not in src, src/common or src/server")
+            found.add(path, number, f"{header} is not on the include path")
         elif not may_include(path, layer, header):
             found.add(path, number, f"{layer} must not include {header}")
         elif goes_up(path, layer, header):

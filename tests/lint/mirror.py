@@ -12,7 +12,8 @@ import tree
 def tests_of(source):
     """For shelf.c: test_shelf.c and test_shelf_*.c, in the same folder below tests/unit."""
     folder = source.relative_to(tree.SRC / "src").parent
-    folder = tree.SRC / "tests/unit" / (folder.parts[0] if folder.parts[0] == "tools" else folder)
+    is_program = folder.parts[0] == "tools" and folder.parts[1] != "lib"
+    folder = tree.SRC / "tests/unit" / ("tools" if is_program else folder)
     stem = source.stem
     found = [*folder.glob(f"test_{stem}.c"), *folder.glob(f"test_{stem}_*.c")]
     while not found and "_" in stem:

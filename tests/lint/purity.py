@@ -23,7 +23,7 @@ USES = {
 }
 # file → what else it may use, to read and write bytes in memory
 IN_MEMORY = {
-    "src/common/folder/piece_table.c": ("sha256_add",),
+    "src/tools/lib/folder/piece_table.c": ("sha256_add",),
     "src/share/coding/chunk.c": ("XXH3_*",),
     "src/share/coding/decoder.c": ("ZSTD_*",),
     "src/share/coding/encoder.c": ("ZSTD_*",),

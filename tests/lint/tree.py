@@ -44,7 +44,7 @@ def files(folders, suffixes):
 
 def include_path():
     """The folders from which includes are written."""
-    return [SRC / "src/server", SRC / "src/common", SRC / "src"]
+    return [SRC / "src/server", SRC / "src/common", SRC / "src/tools/lib", SRC / "src"]
 
 
 def name_of(path):

@@ -4,7 +4,7 @@
 
     tests/rules/run.py [MODULE…]        for example line/member; the default is all
 
-A module of src/share or src/common/folder is pure if its header's opening comment has that word.
+A module of src/share or src/tools/lib/folder is pure if its header's opening comment has that word.
 A condition survives if no test fails without it. The exit status is 0 if the survivors are exactly
 those in the file 'survivors'. conditions.py says what a condition is.
 
@@ -24,9 +24,9 @@ import conditions
 HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parents[1]
 SRC = TOP / "src"
-COMMON = SRC / "common"
-CC = ["gcc", "-std=gnu17", "-D_GNU_SOURCE", f"-I{SRC}", f"-I{COMMON}", f"-I{TOP}/tests",
-      "-fsanitize=address,undefined", "-fno-sanitize-recover=all"]
+LIB = SRC / "tools/lib"
+CC = ["gcc", "-std=gnu17", "-D_GNU_SOURCE", f"-I{SRC}", f"-I{SRC}/common", f"-I{LIB}",
+      f"-I{TOP}/tests", "-fsanitize=address,undefined", "-fno-sanitize-recover=all"]
 LIBRARIES = ["-lcmocka", "-lsodium", "-ljansson", "-lnettle", "-lzstd", "-lxxhash"]
 ENVIRONMENT = {"ASAN_OPTIONS": "detect_leaks=0:symbolize=0", "CMOCKA_TEST_ABORT": "1"}
 
@@ -64,7 +64,7 @@ class Module:
 
 def pure_modules():
     modules, first = {}, 0
-    for header in sorted([*SRC.glob("share/**/*.h"), *COMMON.glob("folder/**/*.h")]):
+    for header in sorted([*SRC.glob("share/**/*.h"), *LIB.glob("folder/**/*.h")]):
         opening = header.read_text().partition("\n#")[0]
         if re.search(r"\b[Pp]ure\b", opening):
             module = Module(header, first)
@@ -84,7 +84,7 @@ class Build:
         self.archive = folder / "src.a"
         (folder / "config.h").touch()
         for header in [path for path in self.rewritten if path.suffix == ".h"]:
-            copy = folder / header.relative_to(COMMON if COMMON in header.parents else SRC)
+            copy = folder / header.relative_to(LIB if LIB in header.parents else SRC)
             copy.parent.mkdir(parents=True, exist_ok=True)
             copy.write_text(self.rewritten.pop(header))
         done = set()

@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: BSD-2-Clause
+noinst_LIBRARIES += libcli.a
+libcli_a_SOURCES = \
+	src/tools/lib/cli/backlog.c src/tools/lib/cli/backlog.h \
+	src/tools/lib/cli/bad_hash.c src/tools/lib/cli/bad_hash.h \
+	src/tools/lib/cli/cells.c src/tools/lib/cli/cells.h \
+	src/tools/lib/cli/channel.c src/tools/lib/cli/channel.h \
+	src/tools/lib/cli/child.c src/tools/lib/cli/child.h \
+	src/tools/lib/cli/completion.c src/tools/lib/cli/completion.h \
+	src/tools/lib/cli/console.c src/tools/lib/cli/console.h \
+	src/tools/lib/cli/fault.c src/tools/lib/cli/fault.h \
+	src/tools/lib/cli/interrupt.c src/tools/lib/cli/interrupt.h \
+	src/tools/lib/cli/layout.c src/tools/lib/cli/layout.h \
+	src/tools/lib/cli/opts.c src/tools/lib/cli/opts.h \
+	src/tools/lib/cli/outfile.c src/tools/lib/cli/outfile.h \
+	src/tools/lib/cli/own_path.c src/tools/lib/cli/own_path.h \
+	src/tools/lib/cli/secret.c src/tools/lib/cli/secret.h \
+	src/tools/lib/cli/service_log.c src/tools/lib/cli/service_log.h \
+	src/tools/lib/cli/subcommand.c src/tools/lib/cli/subcommand.h \
+	src/tools/lib/cli/terminal.c src/tools/lib/cli/terminal.h \
+	src/tools/lib/cli/text.c src/tools/lib/cli/text.h \
+	src/tools/lib/cli/waiting.c src/tools/lib/cli/waiting.h \
+	src/tools/lib/cli/render.c src/tools/lib/cli/render.h
