@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The clock of src/common/folder in its tests: it moves only when a test says so. Unlike
+/* The clock of src/tools/lib/folder in its tests: it moves only when a test says so. Unlike
  * test_clock.h it leaves CLOCK_MONOTONIC alone, by which the kernel ends a wait for a probe. */
 #include "rig.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * directory: takes the place of libdht in the tests of src/common/folder. It is a directory in
+ * directory: takes the place of libdht in the tests of src/tools/lib/folder. It is a directory in
  * memory, and answers in dht_process().
  */
 #ifndef DHT_TESTS_UNIT_FOLDER_DIRECTORY_H
