@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * backlog: standard output and error for a command that must never block on them, because it has to
- * go on renewing while its reader hangs.
+ * backlog: standard output and error for a command that must never block on them. Such a command
+ * has to keep renewing its records on the servers even while the reader of its output hangs.
  *
  *     console ─▶ a queue in memory for each stream ─▶ the descriptor, as far as that takes it
  *
@@ -20,10 +20,10 @@
 #define BACKLOG_FDS   2
 
 struct backlog_queue {
-	FILE *direct; /* the console's own stream */
-	int fd;       /* its descriptor, or the second one that nowait_open() has made */
+	FILE *direct; /* the console's original stream, which backlog_end() restores */
+	int fd;       /* the descriptor of `direct`, or a non-blocking one from nowait_open() */
 	char *bytes;
-	size_t start, end, capacity; /* bytes[start..end) wait */
+	size_t start, end, capacity; /* bytes[start..end) are not written yet */
 	size_t limit;
 	size_t dropped; /* writes that were over the limit */
 	int error;      /* the errno of a failed write; all that follows is discarded */
@@ -35,8 +35,8 @@ struct backlog {
 	struct backlog_queue out, err;
 };
 
-/* Puts queues behind c's streams. b must not move until backlog_end(). Returns 0, or the exit
- * status of the error. */
+/* Replaces c's two streams by streams that write to the queues. b must not move in memory until
+ * backlog_end(). Returns 0, or the exit status of the error. */
 int backlog_start(struct backlog *b, struct console *c);
 
 /* The same for standard output alone. */
@@ -51,9 +51,9 @@ void backlog_write(struct backlog *b);
 /* Whether more than BACKLOG_BYTES wait for standard output. */
 bool backlog_is_full(const struct backlog *b);
 
-/* Waits until the rest is written, and gives the console its own streams back. Once the descriptor
- * `signals` is readable, it gives up on a reader that stalls for a second. Returns `status`, or
- * EXIT_FAILED if standard output has failed. */
+/* Waits until the queues are written, and restores the console's original streams. `signals` is a
+ * signalfd, or -1. After a signal has arrived, the function gives up if the reader takes nothing
+ * for a second. Returns `status`, or EXIT_FAILED if standard output has failed. */
 int backlog_end(struct backlog *b, int signals, int status);
 
 #endif

@@ -17,7 +17,8 @@ const char *reply_text(const json_t *object, const char *key);
 /* Returns an integer field; 0 if the field is not an integer, or is negative. */
 uint64_t reply_number(const json_t *object, const char *key);
 
-/* Whether a field is true, and whether it is this text. */
+/* reply_flag() returns whether a field is true. reply_is() returns whether a field equals
+ * `text`. */
 bool reply_flag(const json_t *object, const char *key);
 bool reply_is(const json_t *object, const char *key, const char *text);
 
@@ -26,8 +27,8 @@ bool reply_is(const json_t *object, const char *key, const char *text);
 /* The text, unless it is empty. */
 json_t *cell_text(const json_t *row, const char *key);
 
-/* The IP address with the port in "port": "[2001:db8::7]:8000". A text that is no address stays as
- * it is. */
+/* Formats the IP address in the field `key` together with the row's field "port", for example
+ * "[2001:db8::7]:8000". A text that is not an address is returned unchanged. */
 json_t *cell_place(const json_t *row, const char *key);
 
 /* Format seconds with text_duration(). cell_time_left() treats 0 as unknown, and returns NULL. */

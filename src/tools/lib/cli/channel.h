@@ -35,7 +35,8 @@ bool channel_is_name(const char *text);
 /* Whether the text is the channel's NAME, or its NAME@KEY. */
 bool channel_has_name(const struct channel *c, const char *text);
 
-/* Whether the text is meant as a channel, and not as a hash such as app@sha256:HASH. */
+/* Whether the user seems to mean a channel: the text has an '@' and no ':'. That tells it from a
+ * hash such as app@sha256:HASH. The channel need not be valid. */
 bool channel_is_meant(const char *text);
 
 #endif

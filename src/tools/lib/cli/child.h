@@ -23,13 +23,16 @@ enum child_end {
  * CHILD_SIGNALLED plus a signal, or an enum child_end. */
 int child_run(char *const *argv, int out_fd, int err_fd, int interrupt_fd, uint32_t timeout_ms);
 
-/* Waits for any child's end, without a limit. Returns as above. */
+/* Waits until the child process `pid` ends, without a timeout. Returns the same values as
+ * child_run(), except for enum child_end. */
 int child_wait(pid_t pid);
 
-/* Only starts the program. If err_fd is -1, its errors are discarded. Returns its id, or -1. */
+/* Starts the program, and does not wait for it. If err_fd is -1, its standard error is discarded.
+ * Returns its process id, or -1. */
 pid_t child_start(const char *const *argv, int out_fd, int err_fd);
 
-/* For a child: runs a program without the signals that the parent has blocked. */
+/* Call this in a child process after fork(). Unblocks all signals, and executes the program. Exits
+ * with CHILD_MISSING if that fails. */
 _Noreturn void child_execute(const char *const *argv);
 
 #endif

@@ -9,8 +9,9 @@
  * shell picks those that match. Or it is one line, ":files", ":folders" or ":hosts", and the shell
  * lists those itself. If CURRENT is --OPTION=TEXT, the answer is for TEXT.
  *
- * The candidates for a value follow from its `choices`, or from its name in --help, such as FILE or
- * FOLDER, or the program looks them up. Completing runs no command, and prints no error.
+ * The candidates for a value have three sources: its `choices`, its name in --help (such as FILE or
+ * FOLDER), and the program's completion_lookup function. Completing runs no command, and prints no
+ * error.
  */
 #ifndef DHT_CLI_COMPLETION_H
 #define DHT_CLI_COMPLETION_H
@@ -20,7 +21,7 @@
 
 #include "cli/subcommand.h"
 
-/* Whether main's arguments are such a request. */
+/* Whether main's arguments are a request for completion, that is, "__complete ...". */
 bool completion_is_requested(int argc, char *const *argv);
 
 /* Prints the candidates that only the program knows, for the value that --help calls `name`.

@@ -52,8 +52,8 @@ int console_written(struct console *c, int status);
  * EXIT_FAILED. */
 int console_output_fault(struct console *c, int error);
 
-/* The descriptor that the output ends up at. A stream that has none of its own, because it only
- * queues the text, leads to standard output. */
+/* Returns the descriptor that the output is finally written to. If c->out is a queue in memory
+ * (backlog.h), it has no descriptor, and the result is STDOUT_FILENO. */
 int console_fd(const struct console *c);
 
 /* Prints one line on standard output, with control characters replaced. */

@@ -39,7 +39,8 @@ struct fault {
 int fault_set(struct fault *f, int status, const char *code, const char *hint, const char *format,
 	...) __attribute__((format(printf, 5, 6)));
 
-/* Sets the cause of the error that is recorded next, unless f has one already. Returns f. */
+/* Stores an errno in f->cause, unless f already holds an error. Returns f, so that the call can be
+ * the first argument of fault_set(). */
 struct fault *fault_because(struct fault *f, int error);
 
 /* Whether the cause is a full disk, or a quota. */

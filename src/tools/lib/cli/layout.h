@@ -2,7 +2,7 @@
 /*
  * layout: prints a table's texts in aligned columns that fit a terminal.
  *
- * A table that is too wide takes the first of these ways that is enough:
+ * If a table is too wide, these steps are tried in order until it fits:
  *
  *  1. one blank between the columns instead of two
  *  2. if it has a single row: a line for each column, so that nothing is lost

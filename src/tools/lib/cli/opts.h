@@ -19,8 +19,9 @@
 #define OPTS_MAX       40 /* the most options, over all tables together */
 #define OPTS_TEXTS_MAX 256
 
-/* In a line of help, parentheses hold the default. These macros write it from the constant that the
- * code uses, which has to be a plain number: OPT_DEFAULT(WAIT_S, "s") is " (10s)". */
+/* A line of help shows an option's default in parentheses. These macros build that text from the
+ * constant that the code uses, which has to be a plain number. For example, OPT_DEFAULT(WAIT_S,
+ * "s") is " (10s)". */
 #define OPT_QUOTE(text)             #text
 #define OPT_DIGITS(constant)        OPT_QUOTE(constant)
 #define OPT_DEFAULT(constant, unit) " (" OPT_DIGITS(constant) unit ")"
@@ -28,12 +29,12 @@
 enum opt_kind {
 	OPT_FLAG,     /* bool */
 	OPT_TEXT,     /* const char *, borrowed from argv */
-	OPT_ANY_TEXT, /* the same, but it may be empty, as a variable that is not set */
+	OPT_ANY_TEXT, /* like OPT_TEXT, but may be "", as from an unset shell variable */
 	OPT_TEXTS,    /* struct opt_texts */
 	OPT_NUMBER,   /* uint32_t */
 	OPT_MS,       /* uint32_t: a time in milliseconds */
 	OPT_SECONDS,  /* uint32_t: a time in whole seconds */
-	OPT_CHOICE,   /* int: 1 for the first of choices */
+	OPT_CHOICE,   /* int: the position in `choices`, counted from 1 */
 };
 
 struct opt_texts {
@@ -49,7 +50,8 @@ struct opt {
 	const char *help;
 	size_t offset;
 	uint32_t min, max; /* range of a number or time, in the unit that it is stored in */
-	/* Ends with NULL. OPT_CHOICE takes only these; for other kinds the shells offer them. */
+	/* The possible values, ending with NULL. OPT_CHOICE accepts only these. For other kinds
+	 * they are only suggestions for shell completion. */
 	const char *const *choices;
 };
 

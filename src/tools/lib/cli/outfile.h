@@ -2,10 +2,10 @@
 /*
  * outfile: writes a file whole or not at all.
  *
- * The text goes to FILE.new-XXXXXX in the same folder, which only this user can read. Once all of
- * it is on the disk, that file takes FILE's place at once. If FILE is a symbolic link, the link
- * stays, and the file that it names is replaced, or made. If FILE exists and is no regular file (a
- * terminal, a pipe, /dev/null), the text is written to it directly.
+ * The text is written to FILE.new-XXXXXX in the same folder. Only this user can read that file.
+ * Once all of it is on the disk, it is renamed to FILE, which is atomic. If FILE is a symbolic
+ * link, the link stays, and its target is replaced or created. If FILE exists and is not a regular
+ * file (a terminal, a pipe, /dev/null), the text is written to it directly.
  */
 #ifndef DHT_CLI_OUTFILE_H
 #define DHT_CLI_OUTFILE_H

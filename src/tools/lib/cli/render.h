@@ -12,9 +12,10 @@
  *               192.0.2.7:80      1m 1s
  *     plain     192.0.2.7:80 1m 1s
  *
- * Each function frees the documents and rows that it is given, and takes a NULL for 'no memory'.
- * Those that return an int return the exit status: `status`, or that of a fault when something
- * could not be written.
+ * Each function frees the documents and rows that it is given. If one of them is NULL, the function
+ * reports "out of memory", so callers need not check their allocations. Functions that return an
+ * int return the exit status: `status`, or the status of the error if the output could not be
+ * written.
  */
 #ifndef DHT_CLI_RENDER_H
 #define DHT_CLI_RENDER_H
@@ -39,9 +40,9 @@ struct column {
 	enum cut cut;      /* what may be left out where a terminal is too narrow */
 	enum output only;  /* show only in OUTPUT_TABLE or only in OUTPUT_PLAIN */
 
-	/* The name of a local file, which a script may open. So in a pipe it keeps all control
-	 * characters but line ends. Any other text may come from another machine, and keeps none.
-	 */
+	/* Set this if the field is the name of a local file. A script may want to open that file,
+	 * so unless the output is a terminal, only line ends are replaced in it. Any other text may
+	 * come from another machine, so all its control characters are replaced. */
 	bool is_local_path;
 
 	/* Formats the field for display (cells.h), and returns NULL to treat it as missing. If this

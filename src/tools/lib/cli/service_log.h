@@ -7,8 +7,8 @@
  * process, whose dropped lines count too.
  *
  * Standard output loses nothing, because scripts wait for its lines. Only the main thread writes
- * there, and what the reader does not take waits in memory (backlog.h). The command stops only when
- * BACKLOG_BYTES are waiting, which takes about ten thousand lines.
+ * there, and what the reader does not take waits in memory (backlog.h). The command blocks only
+ * when BACKLOG_BYTES are waiting, which is about ten thousand lines.
  *
  * A process has one such log.
  */
@@ -32,7 +32,8 @@ void service_log_pass(const char *bytes, size_t len);
 /* Standard error, for code that has no console. */
 FILE *service_log_stream(void);
 
-/* Ends standard output as backlog_end() does. Standard error stays, for the last error. */
+/* Writes the rest of standard output and restores that stream, as backlog_end() does. Standard
+ * error remains the log, so that a final error message can still be printed. */
 int service_log_end(int status);
 
 #endif

@@ -26,7 +26,8 @@ void text_clean(char *s, bool for_terminal);
 /* The first word of a signing key. */
 #define TEXT_SIGNING_KEY "dht-signing-key-1"
 
-/* Whether the text is like the second word, with any spaces around it: 64 hexadecimal digits. */
+/* Whether the text looks like the second word of a signing key, which is its secret seed: 64
+ * hexadecimal digits. White space around them is ignored. */
 bool text_is_seed(const char *s);
 
 /* Cuts each token in s down to its prefix and "...". A token holds keys, and a message may quote an
