@@ -25,20 +25,21 @@ int connect_open(struct session *s);
  * "discover = yes", libdht asks for the other servers of the cluster. */
 void connect_learn(struct session *s);
 
-/* Whether no server is configured, and this machine's own has no other members. The packages start
- * such a server, which knows nothing of what the fleet has. */
+/* Whether no server is configured, so that the dhtd on this machine is asked, and that dhtd is
+ * alone in its cluster. This is the state after the packages are installed. Such a server knows
+ * nothing about the files on other machines. */
 bool connect_is_unjoined(const struct session *s);
 
-/* Prints a note if that is so, once in a session. */
+/* Prints the note CONNECT_UNJOINED if connect_is_unjoined() is true, at most once in a session. */
 void connect_tell_unjoined(struct session *s);
 
 /* Shows that the command is waiting for the servers, if that takes long (waiting.h). */
 void connect_waiting(const struct session *s);
 
-/* These let a command with many batches fail fast. connect_heard() records the result of a call for
- * count hashes. If a large batch got no reply at all, connect_skips() returns that error for the
- * next second, and otherwise 0. The batches that were queued behind it then fail without waiting
- * for timeouts of their own. */
+/* These let a command with many batches fail fast. connect_heard() records the result of a libdht
+ * call for `count` hashes. If a large batch got no reply at all, connect_skips() returns that error
+ * during the next second; at all other times it returns 0. The caller then fails the following
+ * batches at once, instead of waiting for a timeout for each of them. */
 void connect_heard(struct session *s, int error, size_t count);
 int connect_skips(const struct session *s);
 

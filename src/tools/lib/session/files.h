@@ -5,8 +5,8 @@
  * The paths are collected first. Then the threads of folder/hasher.h hash them, up to one thread
  * for each CPU. The results stay in the order of the list, and a folder's files are sorted by name.
  *
- * Unlike folder/folders.h, this takes a folder as it is: with duplicates, with files that are being
- * written, and on any file system.
+ * Unlike folder/folders.h, this module leaves no file out. It includes duplicates and files that
+ * are being written, and works on any file system.
  */
 #ifndef DHT_SESSION_FILES_H
 #define DHT_SESSION_FILES_H
@@ -24,8 +24,11 @@
 struct file {
 	char *path;
 	int error; /* 0, or the errno that kept it from being read */
+	/* The file was found by walking a folder, not named by the user. It must be a regular
+	 * file. */
 	bool walked;
-	bool is_link;         /* with walked: the path may be a symbolic link, which is followed */
+	/* Only if `walked`: the path may be a symbolic link, which is followed. */
+	bool is_link;
 	uint64_t size;        /* the bytes that files_hash() has read */
 	struct dht_hash hash; /* valid after files_hash(), when error is 0 */
 };
@@ -57,7 +60,8 @@ int files_walk(struct files *f, const char *dir, struct fault *fault);
 /* done is the bytes hashed so far, total the size of all regular files at the start. */
 typedef void files_progress(void *arg, uint64_t done, uint64_t total);
 
-/* How many threads pay for the bytes of these files: from 1 to cpus. */
+/* Returns how many threads are worth starting to hash these files, from 1 to `cpus`. The number
+ * grows with the count and the total size of the files. */
 unsigned files_threads(const struct files *f, unsigned cpus);
 
 /* Hashes all files. progress may be NULL, and is called from this thread. */

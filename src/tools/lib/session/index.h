@@ -17,7 +17,7 @@ struct index_args {
 	struct opt_texts excludes;
 	const char *to;
 	bool follows, verifies;
-	bool is_release; /* set by dht publish: leave out the bytecode that Python would rewrite */
+	bool is_release; /* set by dht publish: leave out .pyc files that Python would rewrite */
 
 	/* If set, this is called before the list is written, so the result has no hash yet. It
 	 * returns 0, or an exit status, and then nothing is written. */
@@ -32,8 +32,8 @@ struct index_result {
 	struct sums sums;
 	size_t files, left_out;
 	uint64_t bytes;
-	bool is_withheld;    /* dht share cannot offer all files; a warning has said why */
-	char made[PATH_MAX]; /* the list's path, if there was no such file before; or "" */
+	bool is_withheld;    /* dht share cannot serve all files; a warning has said why */
+	char made[PATH_MAX]; /* the list's path if this call has created the file; otherwise "" */
 };
 
 /* Writes a folder's list. Returns 0, or the exit status of the console's error. The caller frees

@@ -31,7 +31,7 @@ struct input_args {
 	struct opt_texts dirs;
 	bool from_stdin;
 	bool dirs_apart; /* set by the command: it scans the --dir folders itself */
-	bool signs;      /* set by the command: accept -HASH lines, and skip bad lines */
+	bool signs;      /* set by the command: accept -HASH (withdraw it), and skip bad lines */
 };
 
 /* The options for a command whose args struct starts with a struct input_args. */
@@ -73,7 +73,7 @@ void input_widen(struct input *in);
 /* Blocks until the batch has a hash. Returns false if the input ends first. */
 bool input_wait(struct input *in, struct fault *f);
 
-/* Like input_open(), but waits for the end of the input, and makes one batch of all. */
+/* Like input_open(), but waits for the end of the input, and puts all hashes in one batch. */
 int input_collect(struct input *in, const struct input_args *args, int argc, char **argv, int fd,
 	struct fault *f);
 

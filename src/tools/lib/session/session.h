@@ -38,7 +38,8 @@ struct session {
 	bool first_only;        /* of several servers, ask only the first */
 	bool only_looks_up;     /* the command changes no record, so it can do without a key */
 	bool checked_joined;    /* connect_tell_unjoined() has run */
-	/* the error if the last batch was large and unanswered, else 0 (connect_heard()) */
+	/* The libdht error if the last batch was large and got no reply, otherwise 0. silence_ms is
+	 * the time at which connect_heard() recorded it. */
 	int silence;
 	uint64_t silence_ms;
 };
@@ -85,7 +86,8 @@ json_t *found_json(const struct console *c, const struct dht_hash *hash, const c
 void show_found(struct renderer *r, const struct dht_hash *hash, const char *file,
 	const struct dht_provider *providers, size_t count, json_t *error);
 
-/* Sets the error for a signing key on the command line, without quoting it. Returns its status. */
+/* Sets the error which says that a secret signing key was given as an argument. The message does
+ * not repeat the key. Returns the error's exit status. */
 int session_signing_key_fault(struct fault *f);
 
 #endif

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * sharer: finds the `dht share` that shares a folder, by its abstract Unix socket for that folder.
- * share/line/agent_protocol.h says what is sent there.
+ * sharer: finds the `dht share` process that shares a folder. That process listens on an abstract
+ * Unix socket for each shared folder. share/line/agent_protocol.h describes the messages.
  *
- * Any user can bind such a name. A socket counts only if its user may act as this machine's service
- * (sys/local_user.h), or owns the folder, in which he can do as he likes anyway.
+ * Any user can bind an abstract name, so the user at the other end is checked. That user is trusted
+ * if it may act as this machine's service (sys/local_user.h). The folder's owner is trusted too,
+ * because the owner can change the folder's contents anyway.
  */
 #ifndef DHT_SESSION_SHARER_H
 #define DHT_SESSION_SHARER_H
@@ -16,22 +17,24 @@
 
 #include "folder/folders.h"
 
-/* Fills in the name of a shared folder's socket, and returns its length. A top of zeros gives the
- * socket of the machine's dht share, whatever it shares. */
+/* Fills in the address of a shared folder's socket, and returns its length. `top` identifies the
+ * folder. If it is all zeros, the result is the general socket of this machine's dht share, which
+ * belongs to no particular folder. */
 socklen_t sharer_address(const struct folders_top *top, struct sockaddr_un *out);
 
-/* Connects to that socket. Returns a descriptor that does not block, or -1. The folder's owner
- * does not count here. */
+/* Connects to the socket that sharer_address() names. Returns a non-blocking descriptor, or -1.
+ * Only the service's user is trusted here, not the folder's owner. */
 int sharer_connect(const struct folders_top *top);
 
-/* The same for the folder that has this status. */
+/* Like sharer_connect(), for the folder with this stat. It also trusts the folder's owner. */
 int sharer_connect_folder(const struct stat *folder);
 
-/* Connects to the socket of the nearest shared folder that is the path or above it, and sets *top.
- * The end of the path need not exist. Returns a descriptor, or -1 if no such folder is shared. */
+/* Finds the nearest shared folder: the path itself, or the closest folder above it. Connects to its
+ * socket, and sets *top. The last components of the path need not exist. Returns a descriptor, or
+ * -1 if no such folder is shared. */
 int sharer_find(const char *path, struct folders_top *top);
 
-/* The same, but the folder's owner does not count. */
+/* Like sharer_find(), but trusts only the service's user, not the folder's owner. */
 int sharer_find_service(const char *path);
 
 /* Whether sharer_find() finds a folder. */
@@ -44,18 +47,21 @@ struct sharer_user {
 	size_t group_count;
 };
 
-/* Reads that from a connection to it. If it cannot be told, the result is root. */
+/* Returns the user and groups of the dht share at the other end of the connection `fd`. If they
+ * cannot be determined, returns root. */
 struct sharer_user sharer_user_of(int fd);
 
-/* The access check of acl(5), for a file or folder with this stat. In doubt the user may not. */
+/* Whether the user may read the file or folder that has this path and stat, by the rules of acl(5).
+ * Returns false if the ACL cannot be read. */
 bool sharer_may_read(const struct sharer_user *u, const char *path, const struct stat *st);
 
-/* Whether the mode of a file or folder keeps that user from reading it. One that has an ACL is
- * taken to be open. */
+/* Whether the mode bits of a file or folder forbid the user to read it. If it has an ACL, it is
+ * assumed to be readable, and the result is false. */
 bool sharer_is_shut_out(const struct sharer_user *u, const char *path);
 
-/* Looks at the path, and at the folders between it and the shared one. Returns the mode of the
- * first that the user may not read, and writes its path; or returns 0. */
+/* Checks the path, and then each folder above it, up to but not including the shared folder `top`.
+ * For the first of them that the user may not read, writes its path to `out` and returns its mode.
+ * Returns 0 if the user may read them all. */
 mode_t sharer_find_closed(const struct sharer_user *u, const struct folders_top *top,
 	const char *path, char out[static PATH_MAX]);
 
