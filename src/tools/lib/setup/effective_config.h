@@ -40,7 +40,7 @@ json_t *effective_config_quote(const char *text);
  * string. */
 void effective_config_unquote(const char *value, char *out, size_t size);
 
-/* The same for a setting's value. */
+/* Like effective_config_unquote(), for the value of the setting at `path`. */
 void effective_config_text(const json_t *settings, const char *path, char *out, size_t size);
 
 /* Unquotes the next string in a value, such as an item of a list, and moves *at behind it. Returns

@@ -5,11 +5,13 @@
  *     setup_begin() ─▶ plan_*() ─▶ setup_change(): write, check, restart ─▶ setup_report()
  *
  * Planning changes nothing. If the changes fail or are interrupted, files and services are put back
- * as they were. What is right already is not written or restarted, so a second run changes nothing.
- * It also completes a run that was killed. The files are ordinary configuration: nothing else
- * remembers who wrote them. None of them belongs to a package.
+ * as they were. A file that is already correct is not written, and a service is not restarted
+ * without need, so a second run changes nothing. If a run was killed, the next run completes it.
+ * The files are ordinary configuration files: there is no separate record of which ones a setup has
+ * written. None of them belongs to a package.
  *
- * What a run takes away, and what does not work although it was set up, becomes a warning.
+ * The user gets a warning if a run removes an earlier setting, or if something does not work
+ * although the setup has succeeded.
  *
  * Unless noted, a function returns 0, or an exit status with s->fault set.
  */
@@ -39,7 +41,7 @@
 
 struct setup_args {
 	struct opt_texts share, follow;
-	const char *command; /* for the channels of --follow; or NULL */
+	const char *command; /* --run: the command for the channels of --follow; or NULL */
 	uint32_t timeout_ms;
 	bool force;
 	bool offline; /* only dht join has this option */
@@ -50,8 +52,8 @@ extern const struct opt setup_options[]; /* those that all three commands have *
 extern const struct setup_args setup_defaults;
 
 /* The files that the setup writes, in that order. The server's configuration is last, because once
- * it exists the machine counts as a member of the cluster. The share key comes before the folders,
- * so that a run that is killed shares nothing in the clear. */
+ * it exists the machine counts as a member of the cluster. The share key is written before the list
+ * of shared folders, so that a run that is killed in between shares nothing unencrypted. */
 enum setup_file {
 	SETUP_KEY,
 	SETUP_CLIENT,
@@ -80,8 +82,9 @@ struct unit {
 struct setup {
 	struct console *console;
 	const struct setup_args *args;
-	struct token token;      /* for init: only the network, and after planning the keys */
-	bool joins;              /* the token is another machine's */
+	struct token token; /* for init: only the network, and after planning the keys */
+	/* This is a join, not an init: the token came from another machine. */
+	bool joins;
 	struct dhtd_setup *dhtd; /* the rest of a server's setup; NULL for dht join */
 
 	struct fault *fault; /* the console's */
@@ -116,11 +119,13 @@ int setup_end(struct setup *s);
 
 bool setup_has_systemd(void);
 
-/* Calls apply(), and marks the time so that the next run can tell if this one was killed. */
+/* Calls apply(), which makes the changes. The lock file holds a mark while apply() runs. If this
+ * run is killed, the next run finds the mark, and sets s->resumes. */
 int setup_change(struct setup *s, int (*apply)(struct setup *s));
 
-/* Sleeps for so long, or until an interrupt. That replaces any other error, because Ctrl-C also
- * ends a program that was running. */
+/* Sleeps for `ms` milliseconds, or until an interrupt. After an interrupt, the error "interrupted"
+ * replaces any earlier error in s->fault. The reason is that Ctrl-C also kills a running child
+ * program, whose failure would be a misleading message. */
 int setup_pause(struct setup *s, int ms);
 
 /* Adds a warning for setup_report(). */
@@ -138,11 +143,12 @@ int setup_read_token(int argc, char **argv, const char *maker, struct token *out
 /* Sets s->own. Returns 0, or an exit status with f set. */
 int plan_own_address(struct setup *s, struct fault *f);
 
-/* Reads the current settings from dhtd or dht-share with --print-config. Returns NULL with f
- * set. */
+/* Returns the current settings of dhtd if `file` is SETUP_SERVER, and otherwise those of dht-share.
+ * It runs the program with --print-config. On an error, returns NULL with f set. */
 json_t *plan_read_settings(enum setup_file file, int interrupt_fd, struct fault *f);
 
-/* Reports that the setting `what` at `place` conflicts with the plan. With --force, returns 0. */
+/* Reports that the existing setting `what` conflicts with the plan. `place` is where it is set,
+ * such as "FILE:LINE". With --force, reports nothing and returns 0. */
 int plan_conflict(struct setup *s, const char *place, const char *what);
 
 /* Adds a setting to a planned file, unless the default or another file already has an acceptable
@@ -159,7 +165,8 @@ int plan_file(struct setup *s, enum setup_file file, char *text, bool ours);
 /* The group that may read a key's file. NULL: it does not exist. */
 const struct group *plan_key_group(enum setup_file file);
 
-/* Plans to write an existing key's file again if its service cannot read it, or others can. */
+/* Checks the permissions of an existing key file. If its service cannot read it, or other users
+ * can, plans to write the file again with the right owner and mode. */
 int plan_key_access(struct setup *s, enum setup_file file);
 
 /* ---- plan_client.c ---- */
@@ -173,22 +180,23 @@ void plan_known_servers(const struct setup *s, struct server_names *out);
 /* Whether the setting `server` in s->client is from the file that a setup writes. */
 bool plan_client_is_ours(const struct setup *s);
 
-/* Plans the drop-in that points clients at these servers. may_replace: other servers that are set
- * now are no conflict. */
+/* Plans the drop-in that points clients at these servers. If the current configuration names a
+ * server that is not among them, that is a conflict, unless may_replace is set. */
 int plan_client(struct setup *s, const struct server_names *servers, bool may_replace);
 
 /* ---- plan_share.c ---- */
 
 int plan_share(struct setup *s);
 
-/* Returns the folder above this absolute path that the services' sandboxes hide, or NULL. */
+/* The sandboxes of the services hide some folders, such as /home and /tmp. If this absolute path is
+ * in such a folder, returns that folder; otherwise NULL. */
 const char *plan_share_hidden_by(const char *path);
 
 /* The ports at which the folders of --share are served, for a firewall. */
 const char *plan_share_ports(const struct setup *s);
 
-/* Whether this machine shares folders, but not with all of the network. If so, writes a warning.
- * interrupt_fd may be -1. */
+/* Whether this machine shares folders, but share.to does not cover all of `network`. If so, `out`
+ * has the text of a warning. interrupt_fd may be -1. */
 bool plan_share_excludes(const struct prefix *network, int interrupt_fd, char *out, size_t size);
 
 /* ---- plan_follow.c ---- */
@@ -196,7 +204,8 @@ bool plan_share_excludes(const struct prefix *network, int interrupt_fd, char *o
 /* Call it after plan_share(). */
 int plan_follow(struct setup *s);
 
-/* The last change. If it fails, it has rolled its own part back. */
+/* Sets up a service for each channel of --follow. Call it as the last of the changes. If it fails,
+ * it removes the services that it has added; the caller rolls back the rest. */
 int changes_follow(struct setup *s);
 
 /* ---- plan_share_key.c ---- */
@@ -220,7 +229,8 @@ bool setup_allows_plain(const json_t *share);
 /* Makes the folders and writes the files of the plan, and checks that they take effect. */
 int changes_write(struct setup *s);
 
-/* Writes a configuration that changes_write() has written once more, from its planned settings. */
+/* Writes a configuration file again, from its planned settings. changes_write() must have written
+ * that file before. */
 int changes_rewrite(struct setup *s, enum setup_file file);
 
 /* Runs systemctl, and returns whether it succeeded. f may be NULL. Ctrl-C does not interrupt it, as
@@ -230,31 +240,35 @@ bool changes_systemctl(const char *verb, const char *unit, struct fault *f);
 int changes_restart(struct setup *s, struct unit *u);
 int changes_enable(struct setup *s, struct unit *u);
 
-/* Starts and enables dht-share if it is wanted. A running one is restarted if the machine has
- * other servers now, to which it must announce its files. Otherwise it is reloaded, which
- * interrupts no transfer. */
+/* Starts and enables dht-share if is_wanted is set. If dht-share is already running and the
+ * machine's servers have changed, it is restarted, because it must announce its files to the new
+ * servers. If only its folders or its key may have changed, it is reloaded, which interrupts no
+ * transfer. */
 int changes_start_share(struct setup *s, bool is_wanted, bool has_new_server);
 
-/* Makes the rest of the run deaf to interrupts, for a rollback. */
+/* Ignores interrupts for the rest of the run, so that they cannot abort a rollback. */
 void changes_ignore_interrupts(struct setup *s);
 
-/* Restores the files, then `server` unless it is NULL, then dht-share. */
+/* Restores the files. Then puts the unit `server`, unless it is NULL, and dht-share back in the
+ * state that they had before the run. */
 void changes_roll_back(struct setup *s, const struct unit *server);
 
-/* ---- verify.c: all but the first only add warnings ---- */
+/* ---- verify.c: verify_token() can fail; the other functions only add warnings ---- */
 
-/* Call it for a join, after plan_share_key(). Fails if dht-share on one of these machines would
- * refuse this one for its share key, and none is known to accept it. */
+/* Call it for a join, after plan_share_key(). Asks dht-share on these machines which share keys it
+ * accepts. Fails if at least one of them would refuse this machine because its share key is wrong
+ * or missing, and none of them is known to accept this machine. */
 int verify_token(struct setup *s, const struct server_names *machines);
 
-/* Passes on what a program's --check says. */
+/* Runs a program's --check, given as argv, and adds each line of its standard error as a
+ * warning. */
 void verify_program(struct setup *s, const char *const *argv);
 
-/* Looks for settings that keep this machine's clients from the cluster, or its files from the
- * network. */
+/* Warns of settings that stop this machine's clients from using the cluster, or that stop other
+ * machines in the network from fetching its files. */
 void verify_settings(struct setup *s);
 
-/* Asks dht-share on these machines whether it lets this one in. */
+/* Asks dht-share on these machines whether this machine may fetch from it, and warns if not. */
 void verify_fetching(struct setup *s, const struct server_names *machines);
 
 #endif

@@ -16,10 +16,10 @@
  * Field 1 has more servers, each a SERVER. Field 2 is padding. Field 128 has the share keys, of 32
  * bytes each, in the order of their file; with it a client's token is a secret too.
  *
- * A reader skips an unknown field below 128, and refuses
- * a token with an unknown one from 128 on. Version 0.3.0 reads a server's token if the name and the
- * fields have at most 64 bytes, and skips all fields. So a token with a field from 128 on must be
- * longer than that.
+ * A reader skips an unknown field whose type is below 128. It refuses the token if an unknown field
+ * has a type of 128 or more. Version 0.3.0 does not know that rule: it skips all fields, and
+ * accepts a server's token if the name and the fields together have at most 64 bytes. So a server's
+ * token with a field of type 128 or more is padded beyond that length, to make 0.3.0 refuse it.
  */
 #ifndef DHT_SETUP_TOKEN_H
 #define DHT_SETUP_TOKEN_H
@@ -63,7 +63,7 @@ int token_parse(const char *text, struct token *out);
 /* Whether the prefix of a token is somewhere in the text. */
 bool token_is_in(const char *text);
 
-/* Writes where server number i answers clients. */
+/* Formats the IP address and client port of t->servers[i]. */
 void token_client_address(const struct token *t, size_t i, char text[static ADDR_TEXT_MAX]);
 
 #endif

@@ -2,9 +2,10 @@
 /*
  * undo: remembers files before they change, so that all changes can be taken back.
  *
- * A file is remembered by a second name, FILE.old. So it comes back with its owner, mode and times,
- * and needs no room on a full disk. It must be changed by putting another file in its place, never
- * by writing to it. A symbolic link is remembered itself, and not followed.
+ * The backup of a file is a hard link, FILE.old. So the file is restored with its owner, mode and
+ * times, and the backup needs no space on a full disk. The caller must change the file by renaming
+ * another file over it. Writing to it would change the backup too. For a symbolic link, the link
+ * itself is backed up, not its target.
  */
 #ifndef DHT_SETUP_UNDO_H
 #define DHT_SETUP_UNDO_H
@@ -23,8 +24,8 @@ struct undo {
  * the backup. Returns 0, or an exit status with f set. */
 int undo_remember(struct undo *u, const char *path, bool stays, struct fault *f);
 
-/* Like undo_remember(), for a file that will be written to in place: a copy takes its name. Nobody
- * may have the file open. */
+/* Like undo_remember(), for a file that will be modified in place. The original becomes the backup,
+ * and a copy of it is put at `path`. No process may have the file open. */
 int undo_remember_copy(struct undo *u, const char *path, struct fault *f);
 
 /* Records that a folder was just created. Returns 0, or an exit status with f set. */
