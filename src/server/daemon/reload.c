@@ -180,7 +180,7 @@ static void warn_of_keys(struct daemon *d, const struct seal_keys *keys, struct 
 
 static void warn_of_memory(const struct daemon *d, const struct conf *conf, struct reading *r)
 {
-	if (!d->storage || !conf_diff_has(&r->diff, "records.max_memory"))
+	if (!d->storage || !conf_is_written(conf, "records.max_memory"))
 		return;
 	struct policy next = policy_of(conf);
 	uint64_t max = server_restored_max(&next);

@@ -22,20 +22,20 @@ class MemoryMax(troubles.Trouble):
             self.skipTest("only root can mount the folder")
         self.kept = self.place("batch", listen={"workers": 1})
 
-    def start_limited(self):
-        return self.kept.start(starter=["unshare", "-m", "sh", "-ec", MOUNT, str(LIMIT)])
+    def start_limited(self, limit=LIMIT):
+        return self.kept.start(starter=["unshare", "-m", "sh", "-ec", MOUNT, str(limit)])
 
     def change(self, command, numbers):
         return lab.dht("-S", self.kept.address, "--tries", "30", command, "--stdin", "--ip",
                        kept.PROVIDER, stdin="\n".join(f"{n:064}" for n in numbers)).returncode
 
-    def start_with_too_many(self):
+    def start_with_too_many(self, scale=1):
         self.kept.start()
-        self.assertEqual(self.change("put", range(RECORDS)), 0)
+        self.assertEqual(self.change("put", range(scale * RECORDS)), 0)
         self.kept.server.stop()
         self.before = troubles.digest(self.kept.path / "state")
-        server = self.start_limited()
-        self.kept.wait_fault("records.max_memory, which drops those that do not fit")
+        server = self.start_limited(scale * LIMIT)
+        self.kept.wait_fault("records.max_memory and restart, which drops those that do not fit")
         return server
 
     def test_the_file_stays(self):
@@ -69,15 +69,29 @@ class MemoryMax(troubles.Trouble):
         self.assertEqual((status["records"], status["health"]),
                          (RECORDS - len(withdrawn), "healthy"))
 
-    def test_a_written_limit_drops_what_does_not_fit(self):
-        server = self.start_with_too_many()
+    def test_a_reload_with_a_written_limit_warns_of_the_next_start(self):
+        """The value is that of the default, so no setting changes. The table is larger, because
+        a start allows 2 MiB beyond the limit."""
+        server = self.start_with_too_many(scale=2)
         server.conf.write_text(lab.config_text(
             lab.merged(server.settings, {"records": {"max_memory": "50%"}})))
-        fleet.call(server, "Reload")
+        run = lab.dhtctl("-s", server.folder / "control", "reload")
+        self.assertIn("the next start loads only as many", run.stdout + run.stderr)
         self.kept.wait_mended()
         lab.wait_for(lambda: self.kept.status()["storage"]["setAside"], "the file is set aside")
         self.assertEqual(troubles.digest(self.kept.path / "state.aside-1"), self.before)
         self.assertTrue(troubles.export_warns(server))
+
+    def test_a_written_limit_drops_what_does_not_fit_only_once(self):
+        self.start_with_too_many().stop()
+        self.kept.settings = lab.merged(self.kept.settings, {"records": {"max_memory": "50%"}})
+        self.start_limited()
+        lab.wait_for(lambda: self.kept.status()["storage"]["setAside"], "the file is set aside")
+        self.assertEqual(troubles.digest(self.kept.path / "state.aside-1"), self.before)
+        self.assertIn(self.kept.status()["records"], range(1, RECORDS))
+        self.kept.server.stop()
+        self.start_limited()
+        self.assertIsNone(self.kept.status()["storage"]["setAside"])
 
     def test_a_server_that_was_full_goes_on_storing(self):
         """Its journal also has many records that have come and gone."""

@@ -17,8 +17,8 @@
 #define EARLY_US (UINT64_C(120) * 1000000)
 
 #define TOO_LARGE                                                                                  \
-	"its records do not fit in memory: add memory (MemoryMax=), or set records.max_memory, "   \
-	"which drops those that do not fit; then reload"
+	"its records do not fit in memory: add memory (MemoryMax=) and reload, or set "            \
+	"records.max_memory and restart, which drops those that do not fit"
 
 struct checkpoint_moment storage_moment(const struct storage *st)
 {
