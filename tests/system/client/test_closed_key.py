@@ -8,6 +8,7 @@ import seeded
 from python_module import LIBRARY
 
 HASH = "aa" * 32
+NOT_FOUND = 5
 PUBLIC_KEY = "3b6a27bcceb6a42d62a3a8d02a6f0d73653215771de243a63ac048a18b59da29"
 # Without these capabilities a file's mode also holds for root.
 AS_USER = ("setpriv", "--bounding-set=-dac_override,-dac_read_search") if os.geteuid() == 0 else \
@@ -52,10 +53,11 @@ class ClosedKey(lab.FolderTest):
 
     def test_the_lookups_of_dht_share_get_an_answer(self):
         nobodys, channel = "bb" * 32, f"web@{PUBLIC_KEY}"
-        for words in (["fetch", nobodys, "-o", self.folder / "file"],
-                      ["progress", nobodys, "--once"], ["releases", channel]):
+        for words, status in ((["fetch", nobodys, "-o", self.folder / "file"], NOT_FOUND),
+                              (["progress", nobodys, "--once"], 0),
+                              (["releases", channel], NOT_FOUND)):
             run = self.run_as_user(lab.DHT, *words)
-            self.assertNotIn(run.returncode, (2, 78), (words, run.stderr))
+            self.assertEqual(run.returncode, status, (words, run.stderr))
 
     def test_changes_name_the_key(self):
         for words in (["put", HASH], ["put", "--keep", HASH], ["drop", HASH], ["bench"],
