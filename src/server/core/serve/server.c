@@ -178,7 +178,7 @@ void server_restoring(struct server *s, int more)
 		.grave_ms = policy->limits.grave_ms,
 	};
 	s->restoring += more;
-	atomic_store(&s->has_own_limit, policy->max_restored != 0);
+	atomic_store(&s->has_default_limit, policy->max_restored != 0);
 	table_set_limits(s->table, s->restoring ? &restoring : &policy->limits);
 	spin_unlock(&s->limiting);
 }

@@ -176,7 +176,7 @@ int server_restore(struct server *s, struct table_filling *f, const struct table
 		atomic_store(&s->restored_full, true);
 	if (change == DHT_ENOMEM)
 		atomic_store(&s->out_of_memory, true);
-	if (change == DHT_EFULL && atomic_load(&s->has_own_limit))
+	if (change == DHT_EFULL && atomic_load(&s->has_default_limit))
 		atomic_store(&s->outgrown, true);
 	return change;
 }

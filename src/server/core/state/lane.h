@@ -61,12 +61,12 @@ struct server {
 	struct version_clock clock;
 	_Atomic(uint64_t) clock_lead_ms; /* see server_set_clock_lead() */
 	struct table *table;
-	struct spin limiting;        /* guards the table's limits, and `restoring` */
-	int restoring;               /* threads that are loading records from disk */
-	_Atomic(bool) restored_full; /* the table was full while records were loaded */
-	_Atomic(bool) out_of_memory; /* that was because the process got no more memory */
-	_Atomic(bool) has_own_limit; /* loading is limited by policy.max_restored */
-	_Atomic(bool) outgrown;      /* the table was full under that limit */
+	struct spin limiting;            /* guards the table's limits, and `restoring` */
+	int restoring;                   /* threads that are loading records from disk */
+	_Atomic(bool) restored_full;     /* the table was full while records were loaded */
+	_Atomic(bool) out_of_memory;     /* that was because the process got no more memory */
+	_Atomic(bool) has_default_limit; /* loading is limited by policy.max_restored */
+	_Atomic(bool) outgrown;          /* the table was full under that limit */
 	/* The latest refusal of a record was for a lack of memory, and not at a limit. */
 	_Atomic(bool) refused_for_memory;
 	struct watch *watch;
