@@ -16,7 +16,8 @@
  * provider that recently sent wrong bytes; if it is larger than the buffer, that provider is not
  * used. One that has spoilt a response is not asked for that file for ten minutes. If other
  * machines are slow, the client is sent to the registry (detours.h), and they are avoided for a
- * minute or until the next manifest. One that passes on all of its own pull does not count as slow.
+ * minute or until the next manifest. A provider that is itself pulling from the registry, and
+ * passes on all that it gets, does not count as slow.
  *
  * With first_ms, the relays of several machines form lines (line/rules.h). Each passes its file on
  * from containerd's own download (ingest.h), so it writes nothing to the disk. If no machine has a
