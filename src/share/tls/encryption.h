@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * encryption: the share keys, the mode and the local users that `dht share` has now, and whom they
- * admit.
+ * encryption: the current share keys, encryption mode and trusted local users of `dht share`. It
+ * decides from them which requests are served.
  *
- * Each request is checked again, not only each handshake. So a removed key, an expired pass and the
- * mode "require" also count for connections that were opened earlier. A response that has begun is
- * finished. All functions are thread-safe.
+ * The check is repeated for each request, not only at the TLS handshake. So a removed key, an
+ * expired pass and the mode "require" also affect connections that were opened earlier. A response
+ * that has already begun is completed. All functions are thread-safe.
  */
 #ifndef DHT_SHARE_TLS_ENCRYPTION_H
 #define DHT_SHARE_TLS_ENCRYPTION_H
@@ -19,11 +19,11 @@
 #define ENCRYPTION_REFUSAL_MAX 400
 #define ENCRYPTION_USERS_MAX   64
 
-/* The steps of a switch-over, in their order. */
+/* A fleet goes through these modes in order when it switches from plain HTTP to TLS. */
 enum encryption_mode {
-	ENCRYPTION_ACCEPT,  /* serves plain HTTP and TLS; asks others in plain HTTP */
-	ENCRYPTION_USE,     /* serves both; asks by TLS */
-	ENCRYPTION_REQUIRE, /* serves plain HTTP only to loopback addresses; asks by TLS */
+	ENCRYPTION_ACCEPT,  /* serves plain HTTP and TLS; sends its requests in plain HTTP */
+	ENCRYPTION_USE,     /* serves both; sends its requests over TLS */
+	ENCRYPTION_REQUIRE, /* like ENCRYPTION_USE, but only loopback gets plain HTTP */
 	ENCRYPTION_MODES
 };
 
@@ -35,10 +35,11 @@ struct encryption_conf {
 	struct user_name users[ENCRYPTION_USERS_MAX]; /* share.users; the rest are "" */
 };
 
-/* What an admitted request came by, unless it came plain from a loopback address. */
+/* How an accepted request was authenticated: not at all (plain HTTP), with the first share key, or
+ * with another key. Plain requests from a loopback address are not counted. */
 enum encryption_by { ENCRYPTION_PLAIN, ENCRYPTION_FIRST_KEY, ENCRYPTION_OTHER_KEY, ENCRYPTION_BYS };
 
-/* All of the state that is no secret. */
+/* A copy of the state without the secret keys, for status output. */
 struct encryption_status {
 	size_t key_count;
 	char ids[SHARE_KEYS_MAX][SHARE_KEY_ID + 1];
@@ -52,10 +53,11 @@ struct encryption {
 	uint64_t requests[ENCRYPTION_BYS];
 };
 
-/* The keys with which other machines are asked; NULL: they are asked in plain HTTP. */
+/* Returns the keys to use for requests to other machines, or NULL if requests use plain HTTP. */
 const struct share_keys *encryption_sends(const struct encryption_conf *conf);
 
-/* Writes the HTTP response to a plain connection, and returns out. NULL: they are served. */
+/* If the mode requires TLS, writes the HTTP response (426) that refuses a plain connection, and
+ * returns out. Returns NULL if plain connections are served. */
 const char *encryption_refusal(
 	const struct encryption_conf *conf, char out[static ENCRYPTION_REFUSAL_MAX]);
 
@@ -63,11 +65,13 @@ void encryption_init(struct encryption *e, const struct encryption_conf *conf);
 void encryption_update(struct encryption *e, const struct encryption_conf *conf);
 void encryption_fini(struct encryption *e);
 
-/* As find_secret() of struct http_tls. */
+/* Implements find_secret() of struct http_tls. `identity` is the name of a client's pass. Writes
+ * the secret of that pass, or returns false and sets *why if the pass is not valid. */
 bool encryption_find_secret(struct encryption *e, const char *identity,
 	uint8_t secret[static HTTP_SECRET_LEN], enum http_refusal *why);
 
-/* Whether a request may be answered; if so, it is counted. identity: that of http_identity(). */
+/* Whether a request may be answered; if so, it is counted. `identity` is the result of
+ * http_identity(): the name of the client's pass, or NULL for plain HTTP. */
 bool encryption_admit(struct encryption *e, const struct ip *client, const char *identity);
 
 /* Makes a pass for a local program. Returns false if other machines are asked in plain HTTP. */

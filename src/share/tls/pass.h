@@ -5,8 +5,9 @@
  *     name     1.KEY-ID.UNTIL.NONCE        8, 16 and 32 hexadecimal digits; the PSK identity
  *     secret   BLAKE2b-256("dht share pass " name), keyed with the share key
  *
- * UNTIL is in Unix seconds. The name crosses the network in the clear. A provider computes the
- * secret from it, and so keeps no state. Who has one pass learns neither the key nor another pass.
+ * UNTIL is the expiry time, in Unix seconds. The name crosses the network unencrypted. A provider
+ * computes the secret from the name, and so keeps no state. A pass reveals neither the share key
+ * nor any other pass.
  */
 #ifndef DHT_SHARE_TLS_PASS_H
 #define DHT_SHARE_TLS_PASS_H
@@ -22,11 +23,11 @@
 #define PASS_NONCE_LEN  16
 #define PASS_LIFETIME_S 900
 
-/* The first key makes passes, and those of all are accepted. */
+/* New passes are made with the first key. A pass from any of the keys is accepted. */
 struct share_keys {
 	size_t count;
 	struct share_key {
-		char id[SHARE_KEY_ID + 1]; /* the start of BLAKE2b-256(bytes); no secret */
+		char id[SHARE_KEY_ID + 1]; /* the start of BLAKE2b-256(bytes); it is public */
 		uint8_t bytes[SHARE_KEY_LEN];
 	} key[SHARE_KEYS_MAX];
 };
@@ -40,7 +41,7 @@ enum pass_verdict {
 	PASS_GOOD,
 	PASS_MALFORMED,
 	PASS_UNKNOWN_KEY,
-	PASS_EXPIRED, /* or it ends more than twice its lifetime from now */
+	PASS_EXPIRED, /* also if it expires more than 2 * PASS_LIFETIME_S from now */
 };
 
 /* Sets key->id from key->bytes. */
@@ -50,8 +51,9 @@ void pass_name_key(struct share_key *key);
 void pass_make(struct pass *out, const struct share_key *key, uint64_t now_s,
 	const uint8_t nonce[static PASS_NONCE_LEN]);
 
-/* Checks a name, which may be any text. If it is good, *key is the one that it names. That the
- * client has the name's secret is for TLS to check. */
+/* Checks the name of a pass, which may be any text. With PASS_GOOD, *key is the share key that the
+ * name refers to. This does not prove that the client has the pass's secret: the TLS handshake
+ * checks that. */
 enum pass_verdict pass_check(const struct share_keys *keys, const char *name, uint64_t now_s,
 	const struct share_key **key);
 

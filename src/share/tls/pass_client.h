@@ -7,10 +7,13 @@
  *               ◀── closes the connection when its settings change: the fetch asks again ──
  *
  * The socket is abstract, so each network namespace has its own. It exists only while a dht share
- * with a key runs. Any user can bind its name, so the client sends nothing, and believes only root,
- * its own user and the service's. Another user's socket counts as none, which gains him nothing:
- * dht share does not start with a key while he has it. Once the client has met the service, only a
- * grant can make it use plain HTTP.
+ * with a key runs. Any user can bind its name, so the client sends nothing. It trusts the socket
+ * only if that belongs to root, to the client's own user or to the service's user.
+ *
+ * A socket of any other user is treated as missing. An attacker cannot turn off encryption that
+ * way, because dht share refuses to start with a key while the name is taken. Once the client has
+ * connected to the real service, a missing socket no longer means plain HTTP: only a grant can then
+ * allow plain HTTP.
  */
 #ifndef DHT_SHARE_TLS_PASS_CLIENT_H
 #define DHT_SHARE_TLS_PASS_CLIENT_H
@@ -28,9 +31,10 @@ struct pass_grant {
 	uint8_t unused[3];
 };
 
-#define PASS_REFUSAL_LEN 1 /* of the message that is sent in place of a grant */
+#define PASS_REFUSAL_LEN 1 /* the length of the message that refuses a grant */
 
-/* How other machines can be asked. After the first two: not at all, and why. */
+/* How requests to other machines are made: in plain HTTP, or over TLS with a pass. All later values
+ * mean that no request can be made, and give the reason. */
 enum pass_state {
 	PASS_PLAIN,
 	PASS_READY,
@@ -42,12 +46,12 @@ enum pass_state {
 };
 
 struct pass_client {
-	bool expects_service; /* or has met it */
+	bool expects_service; /* a service should be running, or the client has reached it before */
 	int fd;               /* the connection; -1: none */
-	bool is_waiting;      /* for its grant */
+	bool is_waiting;      /* connected, but the grant has not arrived yet */
 	struct pass_grant grant;
 	uint64_t granted_ms;  /* by CLOCK_BOOTTIME; 0: there is no grant */
-	enum pass_state lack; /* the state while there is no grant, or it has expired */
+	enum pass_state lack; /* the state to report while there is no valid grant */
 	uint64_t again_ms;    /* after a connection has timed out, the earliest time for the next */
 };
 
@@ -55,11 +59,11 @@ struct pass_client {
  * socket means plain HTTP. */
 void pass_client_init(struct pass_client *c, bool expects_service);
 
-/* Renews the grant if that is due. It may block for some seconds if the service hangs, but not
- * again and again. With PASS_READY, c->grant has a pass. */
+/* Renews the grant if that is due. If the service hangs, one call may block for some seconds, but
+ * the calls right after it return at once. With PASS_READY, c->grant has a pass. */
 enum pass_state pass_client_renew(struct pass_client *c);
 
-/* Whether the socket exists, and its user is one that is believed. */
+/* Whether the socket exists, and belongs to a user that the client trusts. */
 bool pass_client_would_believe(void);
 
 /* Fills in the socket's name, and returns its length. */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * pass_server: the side of `dht share` of tls/pass_client.h. It gives a pass to each program that
- * connects, unless share.users leaves its user out, and reads nothing. Those are the programs in
- * this network namespace that can get every file from 127.0.0.1 anyway.
+ * pass_server: the server for tls/pass_client.h, inside `dht share`. It gives a pass to each
+ * program that connects, unless share.users is set and does not include the program's user. It
+ * reads nothing from its clients. This is safe, because only programs in this network namespace can
+ * connect, and they can get every file from 127.0.0.1 anyway.
  *
  * It keeps the latest PASS_SERVER_CLIENTS connections. A fetch whose connection is closed asks
  * again.
@@ -22,7 +23,8 @@ struct pass_server;
  * thread tries again each second. Returns NULL if it cannot get memory or a thread. */
 struct pass_server *pass_server_start(struct encryption *e, bool *is_taken);
 
-/* Call it after encryption_update(). A running fetch asks again before its next request. */
+/* Call it after encryption_update(). It closes all client connections, so that each running fetch
+ * gets a new grant before its next request. */
 void pass_server_update(struct pass_server *p);
 
 /* p may be NULL. */

@@ -2,8 +2,8 @@
 /*
  * peer_tls: whether this process asks other machines by TLS, and with which pass (pass.h).
  *
- * That is one choice for the whole process, so that no request can be left out. Until it is made,
- * requests are plain. All functions are thread-safe.
+ * The choice is global to the process, so that no request can bypass it. Requests use plain HTTP
+ * until a peer_tls_use_*() function is called. All functions are thread-safe.
  *
  * The client's side of TLS is OpenSSL, inside libcurl. It speaks only TLS 1.3 and refuses every
  * certificate, so a handshake succeeds only with a server that knows the pass's secret.
@@ -19,11 +19,13 @@
  * made. */
 bool peer_tls_is_supported(void);
 
-/* Makes passes with these keys, which are copied; NULL: requests are plain. file: borrowed, and
- * read again whenever it changes; or NULL. */
+/* From now on, the process makes its own passes with these keys, which are copied. If keys is NULL,
+ * requests use plain HTTP. `file` is the key file, or NULL. It is borrowed, and the keys are read
+ * from it again whenever it changes. */
 void peer_tls_use_keys(const struct share_keys *keys, const char *file);
 
-/* Does as this machine's dht share says. expects_service: see pass_client_init(). */
+/* From now on, the process gets its passes from this machine's dht share, which also decides
+ * whether to use TLS. expects_service: see pass_client_init(). */
 void peer_tls_use_service(bool expects_service);
 
 /* How the next request is to be made. It may block, as pass_client_renew() does. */

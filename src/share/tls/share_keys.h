@@ -8,7 +8,8 @@
 #include "share/tls/pass.h"
 
 /* Reads 1 to SHARE_KEYS_MAX keys, which the caller must wipe. Returns 0, or a negative error with
- * messages added to f. `setting` names the file, and may be NULL; `at` is where it was written. */
+ * messages added to f. For those messages, `setting` is the name of the setting that has the file's
+ * path, or NULL, and `at` is that setting's position in the configuration. */
 int share_keys_read(const char *file, struct place at, const char *setting, struct share_keys *keys,
 	struct faults *f);
 
