@@ -4,8 +4,8 @@
  *
  *     encoder_room() ─▶ encoder_add() ─▶ perhaps encoder_flush() ─▶ encoder_take(), and again
  *
- * The next machine of a line can pass on only whole blocks of zstd, so these are kept short.
- * An encoder takes about 4 MB.
+ * In a line of machines, the receiver can decode and pass on only complete zstd blocks. So the
+ * blocks are kept short. An encoder uses about 4 MB of memory.
  */
 #ifndef DHT_SHARE_CODING_ENCODER_H
 #define DHT_SHARE_CODING_ENCODER_H

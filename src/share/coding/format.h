@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * format: the body of a coded request, and the instructions of its response. Pure.
+ * format: the body of a coded request, and the instructions of its response. "Coded" means that the
+ * bytes are compressed, and that chunks which the receiver already has are left out. Pure.
  *
  *     receiver ── a range or some files, and the names of the chunks that it has ──▶ sender
  *     receiver ◀── a zstd stream of "these bytes" and "your chunks i to j" ───────── sender
  *
- * Only the transfer is coded. So the sender needs no old version, and its file may still be
- * arriving. PROTOCOL.md has the bytes.
+ * The encoding exists only for the transfer: no delta is stored. So the sender needs no old
+ * version, and may still be receiving the file itself. PROTOCOL.md specifies the format.
  */
 #ifndef DHT_SHARE_CODING_FORMAT_H
 #define DHT_SHARE_CODING_FORMAT_H
@@ -31,7 +32,8 @@ struct coding_request {
 	 * much it has in common with the others. */
 	bool is_private[CODING_FILES_MAX];
 
-	/* These follow the head. Only coding_read_request() sets them, and points into the body. */
+	/* In the body, these come after the fixed-size head. Only coding_read_request() sets them.
+	 * They point into the body. */
 	const uint8_t *names;
 	const char *lines; /* the further files, as in line/bulk.h */
 	size_t lines_len;
@@ -39,7 +41,8 @@ struct coding_request {
 
 void coding_write_head(const struct coding_request *r, uint8_t out[static CODING_HEAD_LEN]);
 
-/* Parses a body, which may have any bytes. Returns false if it is no request of that kind. */
+/* Parses an untrusted body. is_range says whether a request for a range or for files is expected.
+ * Returns false if the body is not a valid request of that kind. */
 bool coding_read_request(const void *body, size_t len, bool is_range, struct coding_request *out);
 
 /* An instruction has its kind in 1 byte, a count in 3 bytes, and a value in 4 bytes. */
