@@ -1,17 +1,25 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * detours: decides when a relay sends its client to the registry because other machines are slow,
- * and remembers what has gone wrong with the latest blobs, for the client's next request.
+ * detours: a relay downloads a blob from other machines for its client, containerd. If those
+ * machines are slow, the relay gives up, and containerd makes a "detour" to the registry. This
+ * module decides when to give up. It also remembers what went wrong with the latest blobs, for the
+ * client's next request.
  *
- * Nobody knows how fast the registry would be. So the rule is a fixed one: all relays together have
- * received less than DETOUR_RATE while one has waited DETOUR_WINDOW_MS for the network.
+ * The registry's speed is unknown, so the threshold is fixed. A relay gives up if it has waited
+ * DETOUR_WINDOW_MS for the network, and in that time all relays together have received less than
+ * DETOUR_RATE.
  *
- * After a response that is cut short, containerd asks the mirror again, and has to get 404. So it
- * has whenever it resumes that blob, as the registry is sending it then. But if it asks for the
- * blob in a new pull, the registry has not delivered either. Such a request is for the first byte,
- * or it follows a manifest and has got no further than the last one. Then no relay gives up for
- * DETOUR_MEMORY_MS, nor one of that repository as long as one slow download follows the other. All
- * functions are thread-safe.
+ * After a response is cut short, containerd asks the mirror again. It must get 404, so that it
+ * turns to the registry. It must also get 404 whenever it resumes that blob later, because the
+ * registry is then sending it.
+ *
+ * If containerd asks for the blob in a new pull, however, the registry has failed too. A request
+ * belongs to a new pull if it starts at the first byte, or if it follows a request for a manifest
+ * and its offset is no higher than that of the previous request. Slow machines are then better than
+ * none, so no relay gives up for DETOUR_MEMORY_MS. For the blob's repository, that time is extended
+ * as long as slow downloads follow each other within DETOUR_GAP_MS.
+ *
+ * All functions are thread-safe.
  */
 #ifndef DHT_SHARE_CONTAINERD_DETOURS_H
 #define DHT_SHARE_CONTAINERD_DETOURS_H
@@ -30,10 +38,10 @@
 
 enum detour {
 	DETOUR_NONE,
-	DETOUR_NO_LINE, /* a line has sent wrong bytes, or none in time */
-	DETOUR_CUT,     /* it was slow, and the response was cut short */
-	DETOUR_SENT,    /* it was slow, and the client has got 404 */
-	DETOUR_RETRY,   /* it was slow, and that pull is over */
+	DETOUR_NO_LINE, /* a line of machines sent wrong bytes, or none in time: join no line */
+	DETOUR_CUT,     /* the download was slow, and the response was cut short */
+	DETOUR_SENT,    /* the download was slow, and a 404 sent the client to the registry */
+	DETOUR_RETRY,   /* the download was slow, and the client has begun a new pull since */
 };
 
 struct detour_request {
@@ -60,23 +68,26 @@ void detours_note(
 /* The client has asked for a manifest of this repository. */
 void detours_begin_pull(struct detours *d, const uint8_t repository[static 32]);
 
-/* Call it once for each request. After DETOUR_SENT the caller responds with 404, and after
- * DETOUR_RETRY it uses slow machines too. It never returns DETOUR_CUT. */
+/* Returns how to treat a request, from what happened to its blob before. Call it once for each
+ * request. With DETOUR_SENT the caller responds with 404, and with DETOUR_RETRY it uses slow
+ * machines too. It never returns DETOUR_CUT. */
 enum detour detours_ask(struct detours *d, const struct detour_request *r, uint64_t now_ms);
 
-/* Whether containerd has queued a blob in a new pull that was slow in the last one. That counts as
- * its request: since 2.1 containerd asks for the layers in any order, so others may come first. */
+/* Whether a new pull of containerd has queued a blob that was slow in the previous pull. If so,
+ * this has the same effect as detours_ask() for that blob. It is needed because containerd 2.1 and
+ * later ask for layers in any order, so requests for other layers may come first. */
 bool detours_finds_retry(struct detours *d, const struct ingest_stores *stores, uint64_t now_ms);
 
-/* How far a relay is. */
+/* A relay's progress at one moment. */
 struct detour_sample {
-	uint64_t waited_ms; /* for the network */
-	uint64_t size;      /* of its download */
-	uint64_t loaded;    /* by all relays */
+	uint64_t waited_ms; /* total time that it has waited for the network */
+	uint64_t size;      /* bytes of its blob so far */
+	uint64_t loaded;    /* bytes that all relays together have received */
 };
 
-/* Whether a relay should give up, with `left` bytes to come. It keeps *last, which this renews
- * after each window. */
+/* Whether a relay should give up. `left` is the number of bytes that it still needs. The caller
+ * stores *last between calls. This function sets it to *now after each DETOUR_WINDOW_MS of
+ * waiting. */
 bool detours_is_slow(struct detours *d, const struct detour_request *r, struct detour_sample *last,
 	const struct detour_sample *now, uint64_t left, uint64_t now_ms);
 

@@ -2,12 +2,15 @@
 /*
  * hosts: puts the mirror into containerd's folder of registries (certs.d), and takes it out again.
  *
- * containerd reads one folder for each registry: its own if there is one, otherwise _default. Each
- * hosts.toml is replaced whole, and only if its text changes (hosts_text.h). It keeps its owner
- * and mode. A symbolic link stays, and its target is changed. But a link that would have to name
- * certificates is refused, because other folders may use the same file. A folder that would hide
- * one of a later root in config_path is not made. A file that cannot be changed does not stop the
- * work on the others. Two processes take turns.
+ * For each registry, containerd reads one folder: the registry's own if it exists, otherwise
+ * _default. Each hosts.toml is rewritten as a whole, and only if its text changes (hosts_text.h).
+ * It keeps its owner and mode.
+ *
+ * If hosts.toml is a symbolic link, the link stays, and its target is changed. But the change is
+ * refused if it would have to add the folder's certificates to that target, because other folders
+ * may link to the same file. A folder is not created if it would hide another one
+ * (config_check_hides()). If one file cannot be changed, the others are still processed. A lock on
+ * the folder serializes concurrent processes.
  *
  * Docker with the containerd image store reads /etc/docker/certs.d in the same way.
  */
@@ -48,8 +51,8 @@ bool hosts_is_registry(const char *text);
 int hosts_add(const struct hosts_job *job, struct fault *f);
 int hosts_remove(const struct hosts_job *job, struct fault *f);
 
-/* Whether no hosts.toml in the folder names the mirror. A file that this user may not read counts
- * as naming it. */
+/* Whether the mirror is missing from every hosts.toml in the folder. Returns false if this user may
+ * not read one of them, because that file may have the mirror. */
 bool hosts_lack_mirror(const char *dir, const char *url);
 
 #endif

@@ -10,12 +10,14 @@
  *     # dht mirror: end
  *     [host."https://cache.example"]
  *
- * The lines go before the first table: keys above it are about the registry itself, and containerd
- * tries the hosts in their order. The first of the lines also says what else has to be undone, so
- * no state is kept elsewhere. Taking them out gives back the old text, byte for byte.
+ * The lines are inserted before the first table. They cannot go higher, because the keys above that
+ * table are about the registry itself. They must not go lower, because containerd tries the hosts
+ * in order. The "begin" line also records what else must be undone, such as a file that was
+ * created, so no state is kept elsewhere. Removing the lines restores the old text byte for byte.
  *
- * containerd reads a folder's certificates by itself only if it finds no hosts in hosts.toml. So
- * the first host that is added brings their names with it.
+ * containerd finds the certificate files in a folder automatically only if hosts.toml has no hosts.
+ * So if the mirror is the first host, the keys "ca" and "client" are added too, to name those
+ * files.
  */
 #ifndef DHT_SHARE_CONTAINERD_HOSTS_TEXT_H
 #define DHT_SHARE_CONTAINERD_HOSTS_TEXT_H
@@ -25,7 +27,7 @@
 /* What was there before the mirror. */
 struct hosts_past {
 	bool no_file;
-	unsigned no_folders; /* so many of the folders above the file were made for it */
+	unsigned no_folders; /* how many of the folders above the file were created for it */
 };
 
 struct hosts_wish {
@@ -57,10 +59,13 @@ typedef bool hosts_is_here(const char *host);
  * of this machine, such as localhost. */
 bool hosts_text_has_mirror(const char *text, const char *url, hosts_is_here *is_here);
 
-/* Returns the text without our lines, for the caller to free; NULL if out of memory. It needs no
- * valid TOML. Keys that were added to the mirror's table go with it. The certificates' names stay
- * if the text now needs them: others have added a host, or, if the mirror goes for_good, have
- * written anything into a file that we have made. */
+/* Returns the text without our lines, for the caller to free; NULL if out of memory. The text need
+ * not be valid TOML. Keys that others have added to the mirror's table are removed too. *past gets
+ * what the "begin" line has recorded. for_good is false if the caller will add the mirror again.
+ *
+ * Our keys "ca" and "client" are kept in two cases, because containerd then needs them: if others
+ * have added a host, or if for_good is set and others have written anything into a file that we
+ * created. */
 char *hosts_text_remove(const char *text, bool for_good, struct hosts_past *past);
 
 #endif

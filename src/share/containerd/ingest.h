@@ -7,12 +7,13 @@
  *     STORE/ingest/ANY/data    grows in steps of 1 MiB; at the end it is renamed to
  *     STORE/blobs/sha256/HASH
  *
- * containerd does not promise this layout, so the caller has to do without it if it is not found.
- * An aborted download stays behind. It is recognized at once if inotify reports that containerd has
- * closed the file, and otherwise when that has not grown for INGEST_STALL_MS.
+ * containerd does not guarantee this layout, so the caller must work without it if it is not found.
+ * The files of an aborted download stay in the store. The abort is detected at once if inotify
+ * reports that containerd has closed `data`, and otherwise when `data` has not grown for
+ * INGEST_STALL_MS.
  *
- * Since 2.1 containerd opens all files of a pull at once, and queues their downloads. So one that
- * has not begun to grow is not stalled while others in the store do.
+ * Since version 2.1, containerd opens all files of a pull at once, and queues their downloads. So a
+ * file that has not begun to grow does not count as stalled while other files in the store grow.
  */
 #ifndef DHT_SHARE_CONTAINERD_INGEST_H
 #define DHT_SHARE_CONTAINERD_INGEST_H
@@ -32,10 +33,11 @@ struct ingest_stores {
 	size_t count;
 };
 
-/* Judges shared folders by their names: a store, its blobs, or blobs/sha256. Does no I/O. */
+/* Derives the paths of possible content stores from the shared folders. It goes by a folder's name:
+ * that of a store itself, "blobs" or "sha256". Does no I/O. */
 void ingest_find_stores(struct ingest_stores *out, const char *const *folders, size_t count);
 
-/* Whether there are such paths, and none of them has a folder of blobs. */
+/* Whether `stores` has at least one path, but none of them has a readable folder "blobs". */
 bool ingest_lacks_store(const struct ingest_stores *stores);
 
 enum ingest_state {
@@ -70,7 +72,8 @@ void ingest_advance(struct ingest *i);
 
 void ingest_fini(struct ingest *i);
 
-/* Whether containerd has opened this download, and is busy with others. */
+/* Whether containerd has opened this blob's download but written nothing yet, and is busy with
+ * other downloads. */
 bool ingest_is_queued(const struct ingest_stores *stores, const uint8_t sha256[static 32]);
 
 #endif
