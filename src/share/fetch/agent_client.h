@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* agent_client: the side of `dht fetch` of line/agent_protocol.h. */
+/* agent_client: the connection over which `dht fetch` offers its partial file to this machine's dht
+ * share. It is the client of line/agent_protocol.h. */
 #ifndef DHT_SHARE_FETCH_AGENT_CLIENT_H
 #define DHT_SHARE_FETCH_AGENT_CLIENT_H
 
@@ -10,7 +11,8 @@ struct agent_client {
 	const char *part; /* the path of the partial file */
 	const uint8_t *sha256;
 	int fd;
-	char folder[PATH_MAX]; /* that of `part`, below the shared one, with its slash */
+	/* The folder of `part`, relative to the shared folder. It is "", or ends with a slash. */
+	char folder[PATH_MAX];
 	struct line_status told;
 	uint64_t again_ms; /* when to try again after the connection was lost */
 };
@@ -23,8 +25,9 @@ struct outlet agent_client_outlet(struct agent_client *a);
 void agent_client_vouch(
 	struct agent_client *a, const struct stat *st, const struct piece_table *table);
 
-/* Says where a small file of the release is, and vouches for it. path: relative to the release's
- * folder, which has `part` in its stage (folder/hidden.h). */
+/* Tells dht share that a small file of the release has arrived and is verified, so that it need not
+ * read the file. `path` is relative to the release's folder. a->part must be in the staging folder
+ * directly below that folder (HIDDEN_STAGE in folder/hidden.h). */
 void agent_client_arrived(struct agent_client *a, const uint8_t sha256[static 32], const char *path,
 	const struct stamp *stamp);
 

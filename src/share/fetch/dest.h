@@ -7,8 +7,8 @@
  * behind, and the next fetch resumes it. One process at a time locks it, and others wait. If it
  * belongs to another user, HASH.1.part is used, and so on.
  *
- * The destination's folder is opened once, and all further work goes through that descriptor. So
- * a link that somebody makes while the fetch waits is never followed.
+ * The destination's folder is opened once, and all further work goes through that descriptor. So a
+ * symbolic link that somebody creates while the fetch is running is never followed.
  *
  * An existing single file is replaced, as by cp: it must be writable, and keeps its owner, mode and
  * ACL. If it is a symbolic link that the kernel follows, the link's target is replaced; a dangling
@@ -31,7 +31,7 @@
 
 /* The owner and mode that a new file is to get. Zeros: those that the kernel gives it. */
 struct dest_access {
-	bool is_like; /* start from mode, uid, gid and acl, such as those of the old file */
+	bool is_like; /* start from mode, uid, gid and acl below, copied from another file */
 	mode_t mode;
 	uid_t uid;
 	gid_t gid;
@@ -41,12 +41,13 @@ struct dest_access {
 	struct file_acl acl;
 };
 
-/* Makes *a like the regular file with this name, or like the folder itself for ".". Returns false,
- * and leaves *a alone, if there is no such file. Follows no link. */
+/* Copies the owner, mode and ACL of the regular file `name` into *a, or those of the folder itself
+ * if name is ".". Returns false, and leaves *a unchanged, if there is no such file. Follows no
+ * symbolic link. */
 bool dest_access_like(struct dest_access *a, int folder, const char *name);
 
-/* Returns the mode for a file that has the mode `own` now. An executable file may be run by each
- * user that may read it. */
+/* Returns the mode that *a prescribes for a file whose current mode is `own`. If the file is to
+ * become executable, every user that may read it gets permission to execute it. */
 mode_t dest_access_mode(const struct dest_access *a, mode_t own);
 
 /* Gives the open file its owner, mode and ACL. Errors are tolerated: not every file system has
@@ -60,7 +61,8 @@ mode_t dest_access_first(const struct dest_access *a);
 /* Returns the last component of a path. */
 const char *dest_last_name(const char *path);
 
-/* Whether the open file still has this name. Its last holder may have renamed it. */
+/* Whether `name` in the folder still refers to the open file `fd`. The process that had locked the
+ * file before may have renamed it. */
 bool dest_has_name(int folder, const char *name, int fd);
 
 bool dest_is_link_to(int folder, const char *name, const char *target);
@@ -68,18 +70,19 @@ bool dest_is_link_to(int folder, const char *name, const char *target);
 /* ---- A single file ---- */
 
 struct dest {
-	/* The caller may set this. NULL: the file is like the one that it replaces. */
+	/* The caller may set this. NULL: copy owner, mode and ACL from the file that is
+	 * replaced. */
 	const struct dest_access *access;
 
 	uint8_t sha256[32];
 	char name[PATH_MAX]; /* the destination as the user gave it */
-	/* The same with symbolic links resolved, and the partial file. Only their last components
-	 * are used to open them, in the two folders. */
+	/* `path` is the destination with symbolic links resolved, and `part` is the partial file.
+	 * They are opened by their last components, relative to `folder` and `part_folder`. */
 	char path[PATH_MAX], part[PATH_MAX];
 	int folder, part_folder;
 	bool is_found;  /* the folders are open */
-	bool is_staged; /* it is from dest_find_staged() */
-	bool is_alone;  /* this fetch has locked that folder */
+	bool is_staged; /* the paths were set by dest_find_staged() */
+	bool is_alone;  /* this fetch holds the lock on the list's folder */
 	int fd;         /* of the partial file */
 	bool is_busy;   /* another process has locked the partial file */
 	bool is_apart;  /* the partial file is in a temporary folder */
@@ -94,8 +97,9 @@ int dest_find(struct dest *dest, const char *to, const uint8_t sha256[static 32]
 
 struct dest_folder;
 
-/* The same for a name of folder/part_name.h below a list's folder. Whatever has that name is
- * replaced, and never opened. Returns 0 or an errno. */
+/* Like dest_find(), for a staged file: one that gets a temporary name (folder/part_name.h) below a
+ * list's folder. `path` is relative to d. An existing file with that name is replaced, and never
+ * opened. Returns 0 or an errno. */
 int dest_find_staged(struct dest *dest, struct dest_folder *d, const char *path);
 
 /* Closes the folder, if it is open. The paths stay. */
@@ -125,7 +129,8 @@ struct dest_folder {
 	int top;     /* -1: the folder does not exist */
 	bool is_new; /* dest_folder_open() has made it */
 	int lock;    /* the locked file, or -1 */
-	/* The last subfolder that was used, and the last stage (folder/hidden.h). */
+	/* Cached descriptors: of the last ordinary subfolder that was used, and of the last staging
+	 * folder (folder/hidden.h). */
 	struct dest_inner {
 		int fd; /* -1: none */
 		char name[PATH_MAX];
@@ -140,9 +145,9 @@ struct dest_folder {
 int dest_folder_open(struct dest_folder *d, const char *path, bool creates);
 void dest_folder_close(struct dest_folder *d);
 
-/* Tries to lock the folder against other fetches of a list, until it is closed. EWOULDBLOCK: it is
- * locked, and `holder` says by whom. Unless `takes` is set, and for a user who may not write to the
- * folder, this only looks. */
+/* Tries to lock the folder against other fetches of a list, until dest_folder_close(). Returns
+ * EWOULDBLOCK if another fetch holds the lock; `holder` then describes that fetch. If `takes` is
+ * false, or this user may not write to the folder, it only tests the lock, and does not take it. */
 int dest_folder_lock(struct dest_folder *d, bool takes, char holder[static DEST_HOLDER_MAX]);
 
 /* Closes the cached subfolders, as others may have removed them. */

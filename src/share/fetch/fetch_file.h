@@ -5,10 +5,10 @@
  *     dest.h opens HASH.part ─▶ download.h fills it ─▶ dest.h renames it
  *                                └─▶ agent_client.h: dht share passes it on meanwhile
  *
- * A file that this machine has already, or is loading, is copied instead (reuse.h).
+ * If this machine already has the file, or is downloading it, the file is copied instead (reuse.h).
  *
- * The file that is replaced is the old file of the download, if exposure.h allows that. For a
- * staged file, the caller names the old file.
+ * The file that will be replaced serves as the old version for a delta, if exposure.h allows that.
+ * For a staged file (dest_find_staged()), the caller names the old version.
  *
  * One fetch handles any number of files, one after the other, and reuses its connections. Once
  * the directory has failed to answer, it is not asked again until `unanswered` is cleared. The
@@ -41,9 +41,10 @@ struct fetch_order {
 	const struct origin_url *url;     /* the fallback if no neighbour has the file */
 	const struct dest_access *access; /* as in struct dest */
 	uint64_t listed_size;             /* as in struct download */
-	struct old_file old;              /* of a staged file */
-	/* Makes it the order for a list. Called after the fetch's progress(); returns false to
-	 * cancel the download, with the error code "unwanted". */
+	struct old_file old;              /* for a staged file: the old version for a delta */
+	/* Set this if the file is a list. It is called after the fetch's progress(), at each step
+	 * of the download. It returns false to cancel the download, with the error code
+	 * "unwanted". */
 	bool (*wants_list)(void *arg, const struct fetch_progress *p);
 	void *arg;
 };
@@ -65,34 +66,37 @@ struct fetch {
 	struct reporter *reporter;
 	struct passing passing;
 	struct dest dest; /* the paths of the last file */
-	int watcher;      /* inotify, for writes of others to the partial file; or -1 */
+	int watcher;      /* inotify, to see other processes write to the partial file; or -1 */
 	bool is_reused;   /* the last file was copied from this machine (reuse.h) */
-	struct stamp
-		stamp; /* of the last file when it was verified; zeros: others may have written */
+	/* The last file's stamp at the time it was verified. Zeros if another process may have
+	 * written to the file. */
+	struct stamp stamp;
 	struct user_cache cache;
 	struct exposure exposure;
 	int unanswered; /* the enum dht_error of a failed lookup, or 0 */
 };
 
 /* Starts the lookup thread. Returns 0, or the exit status of the error. Call fetch_fini() either
- * way. near is borrowed. If the dht servers cannot be addressed, that is no error yet: it sets
- * `unanswered`. */
+ * way. near is borrowed. If the dht servers cannot be resolved or reached, it still returns 0, and
+ * stores the error in `unanswered`. */
 int fetch_init(struct fetch *f, const struct neighbours *near);
 void fetch_fini(struct fetch *f);
 
 /* Starts the lookup thread if fetch_init() could not. Returns 0 or an enum dht_error. */
 int fetch_connect(struct fetch *f);
 
-/* Tells the user and `dht progress` how this machine does in its line. fetch_file() does so
- * itself. t may be NULL. file: one that dht share should be passing on. */
+/* Reports the download's state to `dht progress`, and tells the user if this machine fails to pass
+ * the file on to other machines. fetch_file() calls it itself. t is the running transfer, or NULL.
+ * `file` is the path of a file that dht share should be passing on. */
 void fetch_observe(struct fetch *f, const struct transfer *t, const char *file);
 
 /* Says in *f why a lookup has found no provider, and returns the exit status. */
 int fetch_nobody_fault(
 	const struct lookup_answer *a, const uint8_t sha256[static 32], struct fault *f);
 
-/* Puts a file into the hash cache, if it still has the stamp with which it was verified. is_new:
- * this command has made it, so nobody has had time to map it. */
+/* Puts a file into the hash cache, if it still has the stamp that it had when it was verified. Set
+ * is_new if this command has just created the file. No other process has then had time to map it
+ * with mmap(), so it may be cached although its timestamps are very recent. */
 void fetch_remember(struct fetch *f, int folder, const char *path, const struct stamp *stamp,
 	const uint8_t sha256[static 32], bool is_new);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * fetcher: what the fetch of a list uses from its first step to its last: the connections, the time
- * that --wait has left, the hash cache, and the progress line.
+ * fetcher: the state that lasts for the whole fetch of a list: the connections, the remaining time
+ * of --wait, the hash cache, and the progress line.
  *
  * Functions that return an int return 0, or the exit status of the error in `fault`, unless they
  * say otherwise.
@@ -51,7 +51,7 @@ void fetcher_note(struct fetcher *f, const char *format, ...) __attribute__((for
  * where bytes come from now, or NULL. */
 void fetcher_report(struct fetcher *f, uint64_t more, const char *from);
 
-/* Returns the callback that shows the reading of this file. */
+/* Returns a callback that shows a progress bar while this local file is read. */
 struct file_reading fetcher_reading(struct fetcher *f, const char *path);
 
 /* Hashes an open file, or takes its hash from the cache. stamp may be NULL. Returns 0 or an errno.
@@ -62,8 +62,8 @@ int fetcher_hash(struct fetcher *f, const char *path, int fd, const struct stat 
 /* Saves the hashes so far. Only then can this fetch or another one find them in the cache. */
 void fetcher_save_hashes(struct fetcher *f);
 
-/* Waits until no other fetch has the folder; with --wait, no longer than that allows. takes: as for
- * dest_folder_lock(). */
+/* Waits until no other fetch holds the folder's lock. With --wait, it waits no longer than the
+ * remaining time. takes: as for dest_folder_lock(). */
 int fetcher_lock(struct fetcher *f, struct dest_folder *d, bool takes);
 
 /* These set the error: an errno from writing to the folder, or a lack of memory. */

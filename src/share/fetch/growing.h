@@ -6,11 +6,12 @@
  * are also written to a partial file, which is made and offered as that of a large file is. When
  * the hash is right, the partial file is renamed, so the next machine can go on reading it.
  *
- * The last byte is offered only then. So a wrong file from upstream never arrives whole at the next
- * machine, which would take this one for the liar.
+ * The last byte is offered only after the hash is verified. So a corrupt file from upstream never
+ * reaches the next machine in full. If it did, that machine would blame this one for the
+ * corruption.
  *
- * One file grows at a time. No error is reported: the partial file is removed, and the caller
- * writes the whole file in the usual way, which meets the error again if it lasts.
+ * Only one file is passed on like this at a time. Errors are not reported. The partial file is
+ * removed, and the caller writes the whole file in the usual way. A lasting error is reported then.
  */
 #ifndef DHT_SHARE_FETCH_GROWING_H
 #define DHT_SHARE_FETCH_GROWING_H
@@ -33,11 +34,13 @@ void growing_begin(struct growing *g, struct dest_folder *folder, const char *st
 
 /* The following functions do nothing if no file is growing. */
 
-/* Passes on what is new of the file's first `len` bytes. */
+/* `data` has the file's first `len` bytes. Writes and offers those that are new since the last
+ * call. */
 void growing_extend(struct growing *g, const uint8_t *data, size_t len);
 
 /* Completes the file with its verified contents, and gives it its owner, mode and staged name.
- * Returns whether that has worked. *stamp is then one that any write changes, or zeros. */
+ * Returns whether that has worked. *stamp is then the file's stamp, if any later write is sure to
+ * change that stamp; otherwise it is zeros. */
 bool growing_finish(struct growing *g, const uint8_t *data, size_t len, struct stamp *stamp);
 
 /* Removes the file. The machines that read it are disconnected, and ask again. */

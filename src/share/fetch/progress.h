@@ -38,7 +38,8 @@ void progress_bar_format(const struct fetch_progress *p, uint64_t rate, size_t w
  * less than the files' bytes, and "" otherwise. */
 void progress_format_gain(uint64_t bytes, uint64_t transferred, char out[static PROGRESS_GAIN_MAX]);
 
-/* For the same: says why files have come without a delta, if some have. JSON has a field for it. */
+/* For a summary: prints why files came without a delta, if any did. Prints nothing with JSON
+ * output, which has a field for the reason. */
 void progress_tell_no_delta(struct console *c, const struct no_delta *n);
 
 #endif

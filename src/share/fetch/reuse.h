@@ -2,13 +2,14 @@
 /*
  * reuse: gets files from this machine, so that they do not cross the network again.
  *
- * One source is this machine's dht share (line/lend_protocol.h): the one that shares the target, or
- * else the one that has the machine's own socket.
+ * The first source is a dht share on this machine (line/lend_protocol.h). It is the dht share that
+ * shares the destination, or else the one on the machine's general socket (session/sharer.h).
  *
- * The other is a dht fetch of the same user that is loading the same file or list. The first fetch
- * claims the hash, by binding an abstract Unix socket that is named after it. The others connect,
- * and wait. When the first is done, it lends them its file or folder. If it fails or dies, the next
- * one gets the claim. If it is stopped, the others go on alone.
+ * The second source is another dht fetch of the same user that is downloading the same file or
+ * list. The first fetch claims the hash, by binding an abstract Unix socket that is named after it.
+ * Later fetches connect, and wait. When the first is done, it sends them a descriptor of its file
+ * or folder. If it fails or dies, one of the waiting fetches gets the claim. If it is suspended, as
+ * by Ctrl-Z, the others download for themselves.
  *
  * Nothing that comes from here is trusted: the caller verifies its copy.
  */
@@ -36,14 +37,16 @@ void reuse_init(struct reuse *r, struct session *s, const char *path, uint64_t r
 /* Gives up a claim too. */
 void reuse_fini(struct reuse *r);
 
-/* Sets has[i] to 0 if dht share says that it lacks the i-th of these LEND_MANY hashes. */
+/* Asks dht share about LEND_MANY hashes at once. Sets has[i] to 0 if dht share says that it lacks
+ * hash number i. Otherwise, and if there is no answer, has[i] is not 0. */
 void reuse_ask_many(struct reuse *r, const uint8_t *hashes, uint8_t has[static LEND_MANY]);
 
 /* Returns a descriptor of the regular file that dht share has for this hash, or -1. */
 int reuse_borrow(struct reuse *r, const uint8_t sha256[static 32]);
 
-/* Claims the hash, and returns -1. If another fetch has claimed it, this prints the note,
- * waits, and returns a descriptor of that fetch's result instead. */
+/* Tries to claim the hash. If another fetch holds the claim, prints `note`, waits for that fetch,
+ * and returns a descriptor of its file or folder. Returns -1 if the caller has to download, usually
+ * because it now holds the claim. */
 int reuse_claim(struct reuse *r, const uint8_t sha256[static 32], const char *note);
 
 /* Gives up the claim, if there is one, and lends the file or folder to those that wait. */

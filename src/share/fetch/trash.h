@@ -2,9 +2,10 @@
 /*
  * trash: removes folders on NFS and FUSE, where a deleted file keeps a name while it is open.
  *
- * That name (folder/hidden.h) can be neither deleted nor renamed, so rmdir() fails for as long as a
- * program runs. The folder is moved into HIDDEN_TRASH instead, which is closed to other users. The
- * file's space comes free when the program closes it, and only the empty folder waits there.
+ * That hidden name (folder/hidden.h) can be neither deleted nor renamed, so rmdir() fails for as
+ * long as a program has the file open. The folder is moved into HIDDEN_TRASH instead, which other
+ * users cannot enter. The file's space is freed when the program closes it. Only the empty folder
+ * then remains in the trash.
  */
 #ifndef DHT_SHARE_FETCH_TRASH_H
 #define DHT_SHARE_FETCH_TRASH_H

@@ -2,15 +2,16 @@
 /*
  * wait: `dht fetch --wait`. Between two attempts, waits until some machine announces the file.
  *
- * All files share one time budget, and attempts that bring a file are not charged to it. While a
+ * All files share one time budget. An attempt that downloads a file is not charged to it. While a
  * file is announced only by machines that do not deliver it, it is retried after WAIT_PAUSE_MS.
  * With many files that pause grows, because each attempt looks all of them up.
  *
- * If more than WAIT_HASHES files are missing, only a sample is watched and retried. That does not
- * delay the end of a fetch, which needs those files too.
+ * If more than WAIT_HASHES files are missing, only a sample of them is watched and retried. This
+ * does not delay the end of the fetch, which cannot finish without the sampled files anyway.
  *
- * It also waits for the dht servers: within that budget, and if they have answered this command
- * before, for at least WAIT_OUTAGE_MS. So a restart of a server ends no fetch.
+ * The module also waits for dht servers that do not answer, within the same budget. If they have
+ * answered this command before, it waits at least WAIT_OUTAGE_MS, whatever the budget is. So the
+ * restart of a server does not make a fetch fail.
  */
 #ifndef DHT_SHARE_FETCH_WAIT_H
 #define DHT_SHARE_FETCH_WAIT_H
@@ -26,8 +27,8 @@
 struct fetch_wait {
 	struct fetch *fetch;
 	uint64_t left_ms;
-	uint64_t pause_ms;           /* before the next wait, if the attempt brings nothing */
-	bool has_given_up;           /* on the dht servers */
+	uint64_t pause_ms;           /* the pause after the next attempt, if that gets no file */
+	bool has_given_up;           /* waiting for the dht servers has timed out */
 	uint64_t outage_ms, back_ms; /* when their last outage began, and when it ended */
 };
 
@@ -37,8 +38,9 @@ bool wait_may_help(const struct fault *f);
 struct wait_files {
 	const struct dht_hash *hashes;
 	size_t count;
-	bool is_sample; /* more are missing, so the wait also ends now and then, and at the timeout
-	                 */
+	/* More files are missing than `hashes` has. The wait then also ends periodically, so that
+	 * the caller can take a new sample, and there is one last attempt after the timeout. */
+	bool is_sample;
 };
 
 /* Waits after an attempt that has left files unfetched. idle_ms: how long the attempt took, or 0 if
