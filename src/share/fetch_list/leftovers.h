@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * leftovers: what only the former lists of a folder name, and the partial files of earlier fetches.
- * `dht fetch --list --delete` removes them, unless somebody has changed them.
+ * leftovers: files in a folder that an earlier list had and the new list lacks, and the partial
+ * files of earlier fetches. `dht fetch --list --delete` removes them, unless somebody has changed
+ * them.
  */
 #ifndef DHT_SHARE_FETCH_LIST_LEFTOVERS_H
 #define DHT_SHARE_FETCH_LIST_LEFTOVERS_H
@@ -9,23 +10,25 @@
 #include "share/update/update.h"
 
 struct leftovers {
-	struct update *update; /* it has made its plan */
-	const char *download;  /* the path of the list's own download, which is no leftover */
+	struct update *update; /* the update; update_plan() must have run */
+	const char *download;  /* the path of the downloaded list, which is not a leftover */
 	bool deletes;          /* --delete was given */
 	/* In a dry run nothing is removed, and this gets each name instead. */
 	void (*would_delete)(void *arg, const char *path);
 	void *arg;
 };
 
-/* Whether the former entry is not in the list, and something of its kind still has its name. */
+/* Whether this entry of a former list is a leftover. That is so if the new list lacks its name, and
+ * the folder still has something of the same kind (file, link or empty folder) under that name. */
 bool leftovers_has(const struct leftovers *l, const struct sums_entry *e);
 
-/* Removes the leftovers that are unchanged, and the folders that this empties. warns: of each
- * changed one, which stays. */
+/* Removes the leftovers that are unchanged, and the folders that become empty. A leftover that was
+ * changed stays; if `warns` is set, a warning says so. */
 void leftovers_delete(const struct leftovers *l, bool warns);
 
-/* Removes the partial files that the finished list makes useless (`spent`), or the others, unless a
- * running fetch has them. */
+/* Removes partial files of earlier fetches, except those that a running fetch is using. If `spent`
+ * is set, it removes those that are useless once the folder matches the list. Otherwise it removes
+ * the others, which belong to other releases. */
 void leftovers_delete_partial(const struct leftovers *l, bool spent);
 
 /* Calls update_plan_space(). With --delete, that may remove the leftovers to make room. */
