@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * passing: finds out whether a fetch in a line passes its file on, and if not, why.
+ * passing: in a line (a chain of machines), each fetch passes its file on to the next machine. This
+ * module finds out whether this fetch does so, and if not, why.
  *
- * Either this machine's dht share has not taken the partial file, or other machines cannot connect
- * to it. Only another machine can see the latter, so the head of the line is asked to try, once for
- * each command.
+ * There are two possible causes. Either this machine's dht share has not accepted the partial file,
+ * or other machines cannot connect to that dht share. Only another machine can test the connection,
+ * so the head of the line is asked to try, once for each command.
  *
- * That is worth a message only if another machine fetches the same. The records that fetches
- * announce for `dht progress` show those (progress/report.h).
+ * The user is told only if another machine is fetching the same file or list. Such machines are
+ * found by the records that fetches announce for `dht progress` (progress/report.h).
  */
 #ifndef DHT_SHARE_PROGRESS_PASSING_H
 #define DHT_SHARE_PROGRESS_PASSING_H
@@ -19,7 +20,7 @@
 
 /* Initialize it with zeros. It must not move, and must outlive the download's lookup. */
 struct passing {
-	char why[PASSING_TEXT_MAX]; /* why nothing is passed on; "": nothing is known against it */
+	char why[PASSING_TEXT_MAX]; /* why nothing is passed on; "": no problem is known */
 	struct line_client call;
 	bool has_asked;
 	struct addr head, self;
@@ -27,7 +28,7 @@ struct passing {
 	const uint8_t *list; /* the caller may set this: the hash of the list that is fetched */
 	struct addr service; /* this machine's dht share; port 0: none */
 	uint64_t begun_ms, looked_ms;
-	_Atomic(bool) has_company; /* the lookup thread sets it */
+	_Atomic(bool) has_company; /* another machine fetches the same; set by the lookup thread */
 	bool was_told;
 };
 

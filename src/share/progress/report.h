@@ -5,12 +5,15 @@
  *     dht fetch ── POST /v1/progress/HASH ──▶ its dht share ◀── GET ── dht progress
  *         └── announces that dht share under REPORT_SERVED ──▶ the directory ◀──┘
  *
- * A fetch that no dht share serves has only the directory. It announces its own address under
- * REPORT_UNSERVED, with its state and percentage in place of a port. Either kind stays under
- * REPORT_BEGUN, with no port, until it ends in order: so a reboot does not hide it.
+ * A fetch on a machine without a suitable dht share can report only through the directory. It
+ * announces its own address under the key REPORT_UNSERVED, with its state and percentage encoded in
+ * the port number.
  *
- * A report is for people to read, and decides nothing. Its texts come from other machines, and may
- * have any characters.
+ * Both kinds of fetch also announce a record without a port under REPORT_BEGUN, and withdraw it
+ * when they succeed or fail. So a fetch that was cut off by a reboot is still visible.
+ *
+ * A report is only for people to read: no decision depends on it. Its texts come from other
+ * machines, and may have any characters.
  */
 #ifndef DHT_SHARE_PROGRESS_REPORT_H
 #define DHT_SHARE_PROGRESS_REPORT_H
@@ -22,7 +25,7 @@
 
 #define REPORT_ROUTE      "progress"
 #define REPORT_MS         1000 /* a running fetch reports this often */
-#define REPORT_SILENT_MS  5000 /* it is interrupted if it has not reported for so long */
+#define REPORT_SILENT_MS  5000 /* a fetch that is silent this long counts as interrupted */
 #define REPORT_TTL_S      3600 /* how long the last report is kept */
 #define REPORT_SOURCE_MAX 128
 #define REPORT_REASON_MAX 500
@@ -47,17 +50,20 @@ struct report {
 	uint64_t rate;         /* bytes per second */
 	char zone[ZONE_MAX];
 	char source[REPORT_SOURCE_MAX]; /* an address, or a URL's scheme and host; or "" */
-	/* why it has failed, is stuck, was skipped or passes nothing on; or "" */
+	/* Why the fetch has failed, is stuck, was skipped in its line, or passes nothing on; or
+	 * "". */
 	char reason[REPORT_REASON_MAX];
-	/* Only from a fetch that has succeeded to its dht share, which can then tell when that is
-	 * no longer true. */
+	/* These two are set only in the report that a successful fetch sends to its own dht share.
+	 * They let dht share notice when the files have been replaced or removed. */
 	uint32_t target; /* a hash of the path that it has written to; 0: not known */
 	bool is_shared;  /* dht share can see the file, or the saved list */
 };
 
 enum report_key { REPORT_SERVED, REPORT_UNSERVED, REPORT_BEGUN };
 
-/* The SHA-256 of "dht progress served ", "… unserved " or "… begun ", and the hash's 32 bytes. */
+/* Returns the key under which such records are announced in the directory. It is the SHA-256 of a
+ * text followed by the 32 bytes of the hash. The text is "dht progress served ", "dht progress
+ * unserved " or "dht progress begun ". */
 struct dht_hash report_key(const uint8_t sha256[static 32], enum report_key kind);
 
 const char *report_state_name(enum report_state state);
@@ -75,8 +81,9 @@ json_t *report_json(const struct report *r);
 bool report_read(const char *text, size_t len, struct report *out);
 bool report_unpack(json_t *all, struct report *out);
 
-/* The port of a record under REPORT_UNSERVED. report_from_port() gives `bytes` in percent, with a
- * total of 100 or 0, and returns false if the port means nothing. */
+/* These convert between a report and the port number of a record under REPORT_UNSERVED.
+ * report_from_port() sets `bytes` to the percentage and `total` to 100, or both to 0 if the
+ * percentage is unknown. It returns false if the port is not a valid encoding. */
 uint16_t report_to_port(const struct report *r);
 bool report_from_port(uint16_t port, struct report *out);
 

@@ -3,8 +3,9 @@
  * reporter: lets `dht progress` see this fetch (progress/report.h).
  *
  * A command reports on what the user has asked for: a file or a list. Within a list it also reports
- * on the file that it is downloading. A thread sends the reports every REPORT_MS, so they go on
- * while the fetch hashes or waits. A file that arrives sooner is not reported at all.
+ * on the file that it is downloading. Each of these is a "topic". A thread sends the reports every
+ * REPORT_MS, so they continue while the fetch hashes or waits. A file that is complete before its
+ * first report is due is not announced in the directory.
  *
  * A report that cannot be sent is dropped: it never fails a fetch. Only the thread that has made
  * the reporter may call these functions. They all accept NULL for it.
@@ -30,27 +31,31 @@ void reporter_free(struct reporter *r);
 /* Lets the reporter announce through `lookup`, which must outlive it. */
 void reporter_connect(struct reporter *r, struct lookup *lookup);
 
-/* From now on, *flag says whether the fetch has got no byte since a file has failed, or for some
- * seconds. Work on the disk is no stall. flag may be NULL. */
+/* From now on, the reporter sets *flag while the fetch is stalled. That means that no byte has
+ * arrived since a file failed, or that none has arrived for some seconds. Time spent on disk work
+ * does not count as a stall. flag may be NULL. */
 void reporter_flag_stalls(struct reporter *r, _Atomic(bool) *flag);
 
-/* Begins a topic. path: where it is saved, which decides the dht share to report to. */
+/* Starts to report on a file or list. `path` is where it will be saved. The reports go to the dht
+ * share that is responsible for that path. */
 void reporter_begin(struct reporter *r, enum reporter_topic topic, const uint8_t sha256[static 32],
 	const char *path);
 
-/* Ends a topic, if it was begun. f: the command's error, if its status is not 0. may_announce: the
- * dht servers answer. Blocks until the last report is sent. */
+/* Sends the last report on a topic, if the topic was begun, and blocks until it is sent. The topic
+ * has failed if f->status is not 0. Set may_announce to false if the dht servers do not answer. */
 void reporter_end(
 	struct reporter *r, enum reporter_topic topic, const struct fault *f, bool may_announce);
 
-/* Sets the bytes of the list's files that are there, and their sum; 0 if that is not known. from:
- * where small files come from, or NULL. */
+/* Sets the progress of the list. `bytes` is how much of its files is present, and `total` is their
+ * total size, or 0 if that is unknown. `from` is the source that bytes are arriving from, or
+ * NULL. */
 void reporter_count(struct reporter *r, uint64_t bytes, uint64_t total, const char *from);
 
 /* Call it at each step of a download. why: why this machine passes nothing on, or "". */
 void reporter_step(struct reporter *r, const struct snapshot *now, const char *why);
 
-/* Says what the fetch waits for, until the next bytes arrive, or the reason is "". */
+/* Reports that the fetch is waiting, and for what. That lasts until the next bytes arrive, or until
+ * a call with the reason "". */
 void reporter_wait(struct reporter *r, const char *reason);
 
 #endif

@@ -18,7 +18,8 @@ struct reports;
 struct reports *reports_new(void);
 void reports_free(struct reports *all);
 
-/* A success ends the reports of earlier ones at the same path. */
+/* Stores the report. If it is of a successful fetch, earlier reports with the same `target` are
+ * cleared, because this fetch has replaced their files. */
 void reports_put(struct reports *all, const uint8_t sha256[static 32], const struct report *r,
 	uint64_t now_ms);
 

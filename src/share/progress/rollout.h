@@ -11,11 +11,11 @@
 #include "share/peers/neighbours.h"
 
 struct rollout_machine {
-	struct addr at;   /* port 0: no dht share serves its fetch, and `report` has no bytes */
+	struct addr at;   /* its dht share; port 0: it has none, and only `percent` is known */
 	bool is_provider; /* it has announced the hash itself */
 	int percent;      /* -1: not known */
 	struct report report;
-	uint32_t release; /* for a channel: the one that it has switched to; 0: none */
+	uint32_t release; /* for a channel: the release that it has switched to; 0: none */
 };
 
 /* Initialize it with zeros. */

@@ -9,8 +9,8 @@
 
 struct snapshot {
 	const uint8_t *sha256;
-	const char *file;      /* its partial file, or a small one that has arrived */
-	uint64_t bytes, total; /* that are there, and the file's size; 0: not known */
+	const char *file;      /* the path of the partial file, or of a complete small file */
+	uint64_t bytes, total; /* the bytes so far, and the file's size (0: not known) */
 	const char *source;    /* of the running transfer; NULL: none runs */
 	bool is_loading;       /* that source has begun to send the file */
 	const char *failure;   /* why the last source has failed, or "" */

@@ -12,7 +12,8 @@
 #include "share/coding/choice.h"
 #include "share/line/rules.h"
 
-/* machine: the one that the line is about; port 0 for a web server. */
+/* Prints one line. `machine` is the machine that the message is about; its port is 0 for a web
+ * server. */
 void trace(const struct addr *machine, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
@@ -20,10 +21,10 @@ void trace(const struct addr *machine, const char *format, ...)
 void trace_plan(const struct addr *source, const struct choice_plan *plan, uint64_t at,
 	const struct choice *c, const struct choice_file *f);
 
-/* A coded request has ended. outcome: what the choice has made of it. */
+/* A coded request has ended. `outcome` is the verdict on it, such as "has saved time". */
 void trace_window(const struct addr *source, const struct choice_window *w, const char *outcome);
 
-/* ticket: NULL if the head has given none. */
+/* The head of a line has answered a request to join. ticket is NULL if it gave no position. */
 void trace_join(const struct addr *head, const struct line_join *join,
 	const struct line_ticket *ticket, long http_status);
 
