@@ -11,8 +11,9 @@
 const char *access_fault_of(const char *path);
 
 /* For --check: warns of each folder that is missing or cannot be read, and returns 0 or the exit
- * status. If root checks the service's own file, the process becomes the service's user for good,
- * and also warns of settings that this user cannot read. */
+ * status. If root checks the default share.conf, the process permanently switches to the user of
+ * dht-share.service. It then also warns of configuration and key files that this user cannot
+ * read. */
 int access_check(const struct share_config *config, struct console *c);
 
 #endif

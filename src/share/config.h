@@ -3,8 +3,9 @@
  * config: what `dht share` offers, to which networks, and at which addresses.
  *
  * The settings come from share.conf, and the command line overrides that file's lists. Both are
- * parsed by src/common/conf, so the same mistake gets the same message. A dht share that names no
- * key or no users takes the machine's, so that it never works in the clear by oversight.
+ * parsed by src/common/conf, so the same mistake gets the same message. If neither sets a share key
+ * or share.users, the value comes from the machine's default share.conf. So a dht share that is
+ * started by hand does not send unencrypted by accident.
  */
 #ifndef DHT_SHARE_CONFIG_H
 #define DHT_SHARE_CONFIG_H
@@ -48,8 +49,11 @@ struct share_config {
 	struct dht_put_options places[SHARE_LISTEN_MAX];
 	struct ip announced[SHARE_LISTEN_MAX];
 	size_t place_count;
-	struct addr name;    /* the one that stands for the machine in verdicts; or zeros */
-	bool has_given_name; /* the first is from share.listen, and from no wildcard */
+	/* The machine's name: the announced address that identifies it in the status of a rollout
+	 * (channel/verdict.h). Zeros if nothing is announced. */
+	struct addr name;
+	/* The first announced address is written out in share.listen, so it is the name. */
+	bool has_given_name;
 	struct resolved servers[SHARE_SERVERS_MAX];
 	size_t server_count;
 };
@@ -70,28 +74,31 @@ int share_config_read_keys(const char *file, struct place at, const char *settin
  * network of --to. */
 int share_config_locate(struct share_config *config, struct fault *f);
 
-/* Chooses the machine's name; call it after share_config_locate(). The order of share.listen
- * decides, and then which address leads to the servers. servers: as in client.ini, or NULL. It may
- * block to resolve them. */
+/* Chooses config->name; call it after share_config_locate(). If share.listen gives the first
+ * announced address explicitly, that is the name. Otherwise it is the address from which this
+ * machine reaches the dht servers. servers: as in client.ini, or NULL. It may block to resolve
+ * them. */
 void share_config_choose_name(struct share_config *config, const char *servers);
 
 /* Whether this machine currently has no address in the allowed network with this index (the setting
  * share.to). That network is then not served. */
 bool share_config_is_away(const struct share_config *config, size_t network);
 
-/* Whether this machine has a new address to announce, as after a new DHCP lease, or another name.
- * Sharing must then restart, beginning with share_config_locate(). */
+/* Whether this machine has a new address to announce, as after a new DHCP lease, or has lost a
+ * virtual IP, or would now choose another config->name. Sharing must then restart, beginning with
+ * share_config_locate(). */
 bool share_config_has_moved(const struct share_config *config);
 
-/* Adds these networks of share.to, and that of the token with which this machine has joined, to the
- * default neighbours. */
+/* Adds networks to the default neighbours (peers/neighbours.h): those in `to`, which is the setting
+ * share.to, and those that dht join has saved from its token. */
 void share_config_use_networks(const struct prefix_list *to);
 
-/* Makes this process ask other machines with the configuration's keys, if it sends by TLS. */
+/* Makes this process use the configured share keys for its requests to other machines, if the
+ * encryption mode is one that sends by TLS. */
 void share_config_use_keys(const struct share_config *config);
 
-/* Refuses a reload from TLS to plain HTTP that no setting asks for. Returns 0, or the exit status
- * of the error in *f. */
+/* Refuses a reload that would turn TLS off because the share key has gone, unless share.encryption
+ * is "accept". Returns 0, or the exit status of the error in *f. */
 int share_config_check_change(
 	const struct share_config *config, const struct share_config *next, struct fault *f);
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * known: the channels that this machine's dht share knows, by which a user may shorten the name of
- * a channel or the hash of a list.
+ * known: the channels that this machine's dht share knows. They are used to expand what a user has
+ * abbreviated: NAME for a channel's NAME@KEY, or the first digits of a list's hash.
  *
- * Any local user can add a channel there. So a short name must never choose a follower's key.
+ * Any local user can make dht share know a channel. So a follower must never take the signing key
+ * that it trusts from such an expansion.
  */
 #ifndef DHT_SHARE_KNOWN_H
 #define DHT_SHARE_KNOWN_H
@@ -18,32 +19,34 @@ struct known {
 		unsigned use; /* enum channel_use */
 	} items[CHANNELS_MAX];
 	size_t count;
-	bool is_answered; /* by a dht share, or by what it has saved */
+	bool is_answered; /* a dht share was reached, or its saved channels were found */
 };
 
-/* Asks the dht share for this folder, or else the machine's own. If there is neither, as when dht
- * share listens only on loopback addresses, it reads the user's saved channels. A dht share of
- * 0.6.0 names no channel. */
+/* Fills in k. It asks the dht share that shares this folder, or else the machine's service. If
+ * there is neither, as when dht share listens only on loopback addresses, it reads the user's saved
+ * channels. A dht share of 0.6.0 names no channel. */
 void known_load(struct known *k, const char *folder);
 
-/* Counts the channels that have this NAME or NAME@KEY, and these flags. */
+/* Counts the channels that match this NAME or NAME@KEY, and have all flags in `use`. *last gets the
+ * last match. */
 size_t known_count(const struct known *k, const char *name, unsigned use, struct channel *last);
 
 /* Prints a note for each channel. */
 void known_tell(const struct known *k, const struct console *c);
 
-/* Parses NAME@KEY. For a short name it takes the only such channel, or of several the only one with
- * the preferred use, and otherwise lists the channels. folder: as above. Returns 0, or the exit
- * status of the console's error. */
+/* Parses NAME@KEY. A bare NAME is accepted if exactly one known channel has that name, or if
+ * exactly one of several has the flag `preferred`. Otherwise it prints the known channels, and
+ * fails. folder: as for known_load(). Returns 0, or the exit status of the console's error. */
 int known_parse(struct channel *out, const char *name, const char *folder,
 	enum channel_use preferred, struct console *c);
 
 /* Whether the text has the form in which tables print the hash of a list. */
 bool known_is_short_list(const char *text);
 
-/* Finds the list with these digits in the signed histories of channels. Another list with the same
- * digits can be computed, so only some signers count: the key of `publishing`; or if that is NULL,
- * those of the user's own channels. Returns 0, or the exit status of the session's error. */
+/* Expands the first digits of a list's hash, by searching the signed histories of channels. An
+ * attacker can compute another list whose hash begins with the same digits. So only trusted
+ * channels are searched: those with the signing key of `publishing`, or if that is NULL, those that
+ * this user or root uses. Returns 0, or the exit status of the session's error. */
 struct session;
 int known_find_list(struct session *s, const struct neighbours *near,
 	const struct channel *publishing, const char *digits, struct dht_hash *out);

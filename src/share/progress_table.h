@@ -9,9 +9,11 @@
 
 struct progress_table {
 	struct console *console;
-	const struct channel_state *release; /* a channel's; NULL: the rollout is that of a hash */
-	bool is_live;                        /* each table replaces the last one on the terminal */
-	bool is_stream;                      /* JSON takes one line each time */
+	/* The channel whose release is shown. NULL: the table is about a file or a list that was
+	 * given by its hash. */
+	const struct channel_state *release;
+	bool is_live;   /* each table replaces the last one on the terminal */
+	bool is_stream; /* each JSON document is printed on one line */
 	bool was_shown;
 	const char *notes; /* lines that the caller prints below a live table; or NULL */
 };

@@ -35,20 +35,23 @@ struct share_values {
 
 extern const struct setting_table share_settings;
 
-/* Loads this machine's own settings, as reader_load() does, for a program that does not run by
- * them. key_file is CONF_SHARE_KEY_FILE if they name none, unless that is known not to exist.
- * Returns false if they have errors, or cannot be read: they then do not allow plain HTTP beside a
- * key, or beside the service's mark. */
+/* Loads the machine's default share.conf, as reader_load() does, for a program other than the
+ * service. If it sets no key_file, that becomes CONF_SHARE_KEY_FILE, unless this file is known not
+ * to exist.
+ *
+ * Returns false if the settings have errors or cannot be read. To be safe, v->encryption is then
+ * "require" if there is a key file, or the marker file of share_settings_mark(). */
 bool share_settings_load_machine(struct conf_sources *src, struct share_values *v);
 
-/* The service leaves a mark while it asks others by TLS. Its key may be anywhere, so only the mark
- * tells that to a user who cannot read the settings, while the service is down. */
+/* Creates or removes a marker file, which says that the service sends its requests by TLS. A user
+ * who cannot read share.conf does not know where the key is. While the service is down, the marker
+ * is his only way to learn that TLS is in use. */
 void share_settings_mark(bool encrypts);
 
 /* Whether share.encryption names a mode that sends by TLS. */
 bool share_settings_demand_key(const struct share_values *v);
 
-/* The mode that holds if there is a key. */
+/* The encryption mode to use if there is a share key. The default is "require". */
 enum encryption_mode share_settings_mode(const struct share_values *v);
 
 #endif

@@ -5,8 +5,8 @@
  *     hashed 12 of 24 files, 1.2 GiB of 3.0 GiB        redrawn in place on a terminal
  *     sharing 24 files                                 once, when all initial files are announced
  *
- * While a mount does not answer, the second line waits for a first file, and it is repeated with
- * the true number when all mounts have answered.
+ * If a mount hangs, the second line is printed only once at least one file is shared. It is printed
+ * again, with the full number, when all mounts have answered.
  *
  * systemctl status shows the first line too. On a terminal it reappears when files change. It ends
  * with the files that are not shared, if any: "; left out: 2 unreadable, 1 symbolic link".
@@ -28,13 +28,13 @@ struct status {
 	struct encryption_status encryption; /* the caller keeps it current */
 	bool terminal;   /* standard error is a terminal, so the line is redrawn */
 	bool told;       /* "sharing N files" has been printed */
-	bool is_partial; /* a mount did not answer then, so the message is to be repeated */
+	bool is_partial; /* a mount hung when it was printed, so it will be printed again */
 	size_t files;    /* the N of that message */
 	struct status_budget {
 		unsigned used;   /* warnings printed in this period */
 		uint64_t end_ms; /* when the period ends */
 	} budgets[FOLDERS_REASONS];
-	bool problems[AUDIT_PROBLEMS]; /* containerd's, as last logged */
+	bool problems[AUDIT_PROBLEMS]; /* which problems of containerd were last logged */
 	uint64_t next_ms;              /* the earliest time for the next redraw */
 	char shown[STATUS_TEXT_MAX];   /* the text now on the terminal; "": none */
 	char last[STATUS_TEXT_MAX + STATUS_KEYS_MAX + 2]; /* the last status sent to systemd */

@@ -25,7 +25,7 @@ struct unit {
 /* Fills in a zeroed u from what systemd says. Leaves it as it is if systemd does not run. */
 void unit_ask(struct unit *u);
 
-/* The same from the output of systemctl show. */
+/* Like unit_ask(), but parses output of systemctl show that the caller provides. */
 void unit_read(struct unit *u, FILE *shown);
 
 /* Writes the path by which this process reaches what the service sees at `path`, and returns NULL.

@@ -73,7 +73,8 @@ bool record_parse(struct record *out, const struct channel *c, const char *text,
 {
 	uint8_t bytes[RECORD_STAGED_LEN];
 
-	/* The length of an error is that of no record. */
+	/* If the text is not hex, hex_decode() returns a negative error. Cast to size_t, that is
+	 * not a valid length for a record, so record_read() refuses it. */
 	return record_read(out, c, bytes, (size_t)hex_decode(text, len, bytes, sizeof(bytes)));
 }
 
