@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * election: machines that want a file which no machine has elect one of them to download it from
- * its origin.
+ * election: if several machines want a file that no machine has yet, they elect one of themselves
+ * to download it from its origin.
  *
  * They use the directory for this, with two keys that are derived from the hash: one for
  * candidates, and one for winners. A candidate announces itself, waits ELECTION_WAIT_MS, and looks
@@ -12,8 +12,8 @@
  * machine wins. So does a machine that has found no winner within ELECTION_MS. The calling thread
  * blocks.
  *
- * A winner that finds the wrong file at the origin says so under a third key, as a witness. So the
- * others need not each download that file to find out.
+ * If the origin's file has the wrong hash, the winner announces itself under a third key, and is
+ * then called a witness. So the others need not each download that file to find out.
  */
 #ifndef DHT_SHARE_PEERS_ELECTION_H
 #define DHT_SHARE_PEERS_ELECTION_H
@@ -24,7 +24,8 @@
 #define ELECTION_MS      5000
 #define ELECTION_TTL_S   10
 #define ELECTION_SHUNNED 16
-#define ELECTION_WRONG_S 21600 /* a witness's TTL: it has to outlast another download */
+/* TTL of a witness's announcement. It must be longer than another download takes. */
+#define ELECTION_WRONG_S 21600
 
 struct election {
 	/* The caller sets these, and zeros the rest. */
@@ -37,7 +38,7 @@ struct election {
 	bool (*accept)(void *arg, const struct addr *winner);
 	void *arg;
 
-	struct addr shunned[ELECTION_SHUNNED]; /* the latest machines to ignore */
+	struct addr shunned[ELECTION_SHUNNED]; /* a ring of the machines to ignore */
 	size_t shunned_count;
 	uint64_t renew_ms;
 };
@@ -49,7 +50,8 @@ bool election_run(struct election *e);
 /* Returns true if a winner is announced, and accept() has agreed to download from it. */
 bool election_has_winner(struct election *e);
 
-/* Holds the election, unless this machine is a winner already. Returns whether it is one. */
+/* Runs the election and announces a win, unless the directory already lists this machine as a
+ * winner. Returns whether this machine is a winner. */
 bool election_is_won(struct election *e);
 
 /* Announces this machine as the winner. Returns false if a machine with a lower address has won
@@ -69,7 +71,8 @@ bool election_stands(struct election *e, const struct addr *winner);
  * password. */
 void election_testify(struct election *e, const char *origin);
 
-/* How many other machines have announced that since this time of clock_ms(). */
+/* How many other machines have called election_testify() for this origin since since_ms, which is a
+ * time of clock_ms(). */
 size_t election_witnesses(struct election *e, const char *origin, uint64_t since_ms);
 
 /* Ignores this machine as a winner or a candidate from now on. */

@@ -4,7 +4,8 @@
  *
  * In a large fleet some request is always lost. So a request is sent again if it fails, or has no
  * response after FANOUT_HEDGE_MS, up to FANOUT_TRIES times in all. The first response counts. A
- * request must therefore be safe to repeat. Both times grow with the distance (distance.h).
+ * request must therefore be safe to repeat. FANOUT_HEDGE_MS and FANOUT_MS are extended for a
+ * machine with a long round trip (distance.h).
  *
  * Only machines in the allowed networks are asked, because anybody may announce any address. The
  * calling thread blocks.
@@ -23,12 +24,14 @@
 
 struct fanout_target {
 	struct addr at;
-	const char *body; /* replaces that of the request; or NULL */
+	const char *body; /* overrides fanout_request.body for this machine; or NULL */
 
 	/* The result. */
 	bool has_answered;
-	bool is_absent;               /* it was asked, and has not even refused */
-	char why_not[FANOUT_WHY_MAX]; /* "" if it has answered, or the caller had enough before */
+	bool is_absent; /* it was asked, but sent no HTTP response at all */
+	/* Why there is no answer, as a message. It is "" if the machine has answered, or if the
+	 * caller ended the fanout early. */
+	char why_not[FANOUT_WHY_MAX];
 };
 
 struct fanout_request {

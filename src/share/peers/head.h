@@ -3,7 +3,8 @@
  * head: parses the HTTP response headers of a provider. Pure.
  *
  * libcurl parses the status and the length, and passes on each header line as it arrived. A
- * provider is not trusted, so a line may have any bytes and any length. Only a valid label is kept.
+ * provider is not trusted, so a line may have any bytes and any length. The zone label is kept only
+ * if it is valid.
  */
 #ifndef DHT_SHARE_PEERS_HEAD_H
 #define DHT_SHARE_PEERS_HEAD_H
@@ -21,12 +22,14 @@
 #define HEAD_PIECES "Dht-Pieces"
 /* With this header a provider offers to send many files in one response. */
 #define HEAD_FILES "Dht-Files"
-/* With this header a provider says that it sends no more than so many bytes per second in all. */
+/* With this header a provider reports its upload limit, in bytes per second for all its clients
+ * together. */
 #define HEAD_LIMIT "Dht-Rate-Limit"
-/* With this header a provider offers coded responses (coding/format.h). Its value is 1. */
+/* With this header a provider offers coded responses, which are compressed or are deltas
+ * (coding/format.h). Its value is 1. */
 #define HEAD_CODING "Dht-Coding"
-/* This header marks such a response. It says how many microseconds the sender has waited for the
- * file. */
+/* This header marks a coded response. Its value is how many microseconds the sender had to wait for
+ * the file. */
 #define HEAD_CODED "Dht-Coded"
 /* A request with this header is for the next part of a file, and does not count in the metrics. */
 #define HEAD_CONTINUES "Dht-Continues"

@@ -20,8 +20,9 @@
  * are queued: the caller limits their number.
  *
  * A caller that has another source can set directory_ms, the deadline for a lookup. libdht's
- * timeout is then shortened, so that a second server is asked in time. After a lookup has failed or
- * missed that deadline, queries fail at once with the same error for LOOKUP_SILENCE_MS.
+ * timeout is then shortened, so that a second dht server is tried before the deadline. After a
+ * lookup has failed or missed that deadline, queries fail at once with the same error for
+ * LOOKUP_SILENCE_MS.
  *
  * One thread makes all lookups. All functions except lookup_new() and lookup_free() are
  * thread-safe.
@@ -71,8 +72,8 @@ struct lookup_answer {
 	bool is_near[LOOKUP_PROVIDERS];    /* it is in this machine's zone (zone.h) */
 	uint32_t named;                    /* number of providers that the directory returned */
 	uint32_t outside;                  /* how many of those are outside `neighbours` */
-	uint32_t unheard;          /* how many more may have it, but have not responded yet */
-	bool has_late;             /* one has missed the usual time for its proof */
+	uint32_t unheard;          /* how many more may have the file, but have not responded yet */
+	bool has_late;             /* a provider has not responded within the usual timeout */
 	struct peer_error failure; /* the most informative failure of a provider */
 };
 
@@ -85,24 +86,26 @@ void lookup_ask(struct lookup *l, const uint8_t sha256[static 32], lookup_done *
 /* A query that bypasses the cache: its answer is neither read from there nor stored. */
 struct lookup_wish {
 	const uint8_t *sha256;
-	bool patient;              /* wait each provider's full timeout, until one has the file */
+	bool patient; /* wait up to the full timeout for a provider that has the file */
 	const struct addr *except; /* providers to skip */
 	size_t except_count;
 	uint32_t proof_ms; /* replaces LOOKUP_PROOF_MS, if it is longer */
 	/* A provider to ask in any case; port 0: none. If it has the file, the query does not wait
-	 * long for the directory, and does not fail with it. */
+	 * long for the directory, and succeeds even if the directory fails. */
 	struct addr known;
 };
 
 /* Runs a query, and blocks until it is answered. Returns 0, or the error as for lookup_done. */
 int lookup_wait(struct lookup *l, const struct lookup_wish *wish, struct lookup_answer *out);
 
-/* The same for providers that are not among the sources yet, to which it adds them. */
+/* Like lookup_wait(), but skips the providers that `sources` already has, and adds the new ones to
+ * it. */
 struct sources;
 int lookup_sources(struct lookup *l, const struct lookup_wish *wish, struct sources *sources,
 	struct lookup_answer *out);
 
-/* Tells the sources what is known of their providers' lies and speeds. */
+/* Updates each provider in `sources` with what is known about it: whether it has sent wrong bytes,
+ * its speed, and its round-trip time. */
 void lookup_inform(struct lookup *l, struct sources *sources);
 
 /* Excludes a provider from the answers. sha256: for this file only; NULL: for all files. span_ms:
@@ -110,7 +113,7 @@ void lookup_inform(struct lookup *l, struct sources *sources);
 void lookup_bar(
 	struct lookup *l, const struct peer_error *e, const uint8_t *sha256, uint32_t span_ms);
 
-/* Ends the exclusions with the code PEER_TOO_SLOW. */
+/* Lifts the exclusion of all providers that were excluded with the code PEER_TOO_SLOW. */
 void lookup_pardon_slow(struct lookup *l);
 
 /* Whether the provider is excluded, for this file or for all. */
@@ -122,11 +125,11 @@ bool lookup_is_barred(
 void lookup_lied(struct lookup *l, const struct addr *provider);
 bool lookup_lies(struct lookup *l, const struct addr *provider);
 
-/* Records that a provider has sent so many bytes in took_ms. */
+/* Records that a provider has sent `bytes` bytes in took_ms. */
 void lookup_measured(
 	struct lookup *l, const struct addr *provider, uint64_t bytes, uint64_t took_ms);
 
-/* Sets this machine's label (zone.h) for later queries. Returns whether it has changed. */
+/* Sets this machine's zone label (zone.h) for later queries. Returns whether it has changed. */
 bool lookup_set_zone(struct lookup *l, const char *label);
 
 /* Whether the address is in `neighbours`. */
@@ -155,8 +158,8 @@ typedef void lookup_put_done(void *arg, int error, const uint8_t *statuses, size
 void lookup_put(struct lookup *lookup, bool withdraw, const struct dht_hash *hashes, size_t count,
 	const struct dht_put_options *options, lookup_put_done *done, void *arg);
 
-/* The same for one hash. If it waits, it blocks until that is finished, and returns the error.
- * Otherwise it returns 0 at once. */
+/* Like lookup_put(), for one hash. With `waits` it blocks until the request has finished, and
+ * returns its error. Otherwise it returns 0 at once. */
 int lookup_put_one(struct lookup *lookup, bool withdraw, const struct dht_hash *hash,
 	const struct dht_put_options *options, bool waits);
 

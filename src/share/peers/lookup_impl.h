@@ -28,7 +28,7 @@ struct lookup {
 	struct link calls;    /* queued by other threads, not started yet */
 	bool stopping;
 	struct neighbours neighbours;
-	char zone[ZONE_MAX]; /* this machine's label, or "" */
+	char zone[ZONE_MAX]; /* this machine's zone label, or "" */
 	bool by_default;     /* `neighbours` has the default networks, which are refreshed */
 	struct peer_table known;
 	int silence;              /* nonzero: queries fail at once with this enum dht_error */
@@ -58,8 +58,8 @@ void lookup_hand_over(struct lookup *l, struct call *c);
 /* Takes ownership of the query, which is answered and freed later. False if out of memory. */
 bool searches_add(struct lookup *l, struct question *q);
 
-/* Whether another search can start. At the limit of searches, it first ends one that no query waits
- * for. */
+/* Whether another search can start. If LOOKUP_SEARCHES are running, it first ends a search for
+ * which no query is waiting. */
 bool searches_make_room(struct lookup *l);
 
 /* Handles the providers' responses and timeouts. Returns the latest time for the next call, on

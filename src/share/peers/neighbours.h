@@ -31,7 +31,8 @@ struct neighbours {
 	}
 
 /* Replaces the cluster's networks, for the whole process. It leaves out /0, loopback and link-local
- * networks, or any announcer could lead a fetch anywhere. Thread-safe. */
+ * networks. With those, anybody who announces an address could make a fetch connect to any host, or
+ * to a local service. Thread-safe. */
 void neighbours_set_cluster(const struct neighbours *networks);
 
 /* Fills in the default networks if n has none. Empty n and call it again from time to time, as the

@@ -32,8 +32,9 @@ struct origin_url {
 	char *text;
 	struct curl_slist *headers;
 	char name[ORIGIN_URL_NAME_MAX]; /* as from origin_url_name() */
-	/* It has a query, a password or a header. A server checks those only when a request begins,
-	 * so it may refuse the next one. */
+	/* The URL has a query or a password, or comes with a header, so it may carry credentials
+	 * that expire. A server checks them only when a request begins. So it may refuse the next
+	 * request although the current one still runs. */
 	bool may_expire;
 };
 

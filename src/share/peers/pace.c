@@ -3,9 +3,10 @@
 
 #include <sys/param.h>
 
-#define COST_SHARE   10 /* tests may cost one part in so many of the time that is left */
+#define COST_SHARE   10 /* tests may cost 1/COST_SHARE of the remaining time */
 #define DRAIN_MAX_MS 10000
-#define HOPE         2 /* so many times as fast an unmeasured provider is taken to be */
+/* Assume that a provider whose speed is unknown is this many times faster than the current one. */
+#define HOPE 2
 
 void pace_note(struct pace *p, uint64_t bytes, uint64_t took_ms, uint64_t now_ms)
 {

@@ -2,15 +2,17 @@
 /*
  * pace: decides when to switch to a provider that may be faster. Pure.
  *
- * Only trying another provider shows whether the current one is slow, or this machine's own link.
- * The next provider resumes the download. So while much of the file is left, each provider is
- * measured for PACE_WINDOW_MS, and the fastest then sends the rest. The more providers were tried,
- * the more must be left to try another. The table of peers keeps a measurement for PACE_MEMORY_MS,
- * so it also holds for the next file.
+ * A download may be slow because of the provider, or because of this machine's own link. Only
+ * trying another provider shows which. That provider resumes at the same offset. So while much of
+ * the file is left, each provider is measured for PACE_WINDOW_MS, and the fastest then sends the
+ * rest. Each provider that was tried raises the remaining download time that is needed to justify
+ * another test. The table of peers keeps a measurement for PACE_MEMORY_MS, so it also holds for the
+ * next file.
  *
- * A switch to a far provider costs PACE_START_TRIPS round trips, until its transfer has gained
- * speed. All tests together may cost a tenth of the time that is left. Bytes that have come ahead
- * of the file's end are lost with a switch, so the old provider may first fill the gaps.
+ * A switch costs PACE_START_TRIPS round trips for TCP's slow start, which matters if the latency is
+ * high. All tests together may cost a tenth of the remaining time. A switch also discards the
+ * ranges that have arrived out of order, so the old provider may first get time to fill the gaps
+ * between them.
  */
 #ifndef DHT_SHARE_PEERS_PACE_H
 #define DHT_SHARE_PEERS_PACE_H
@@ -28,8 +30,9 @@
 struct pace {
 	uint64_t rate;     /* bytes per second */
 	uint64_t until_ms; /* when the measurement expires */
-	uint32_t trip_ms; /* the provider's distance, also without a measurement; the caller sets it
-	                   */
+	/* The round-trip time to the provider. The caller sets it, even if the speed has not been
+	 * measured. */
+	uint32_t trip_ms;
 };
 
 void pace_note(struct pace *p, uint64_t bytes, uint64_t took_ms, uint64_t now_ms);
@@ -41,14 +44,16 @@ bool pace_is_known(const struct pace *p, uint64_t now_ms);
 size_t pace_choose(const struct pace *current, const struct pace *others, size_t count,
 	uint64_t left, uint32_t worth_ms, uint64_t now_ms);
 
-/* How long to wait for the current provider before a switch to `next`; 0: not at all. asked: the
- * bytes beyond the file's end that it was asked for. missing: how many of them have not come. */
+/* How long to let the current provider finish its open ranges before a switch to `next`; 0: switch
+ * at once. asked: the bytes that it was asked for and that are not in the partial file yet.
+ * missing: how many of those have not arrived. */
 uint64_t pace_drain_ms(const struct pace *current, const struct pace *next, uint64_t asked,
 	uint64_t missing, uint64_t now_ms);
 
-/* For a request that is slower than usual: whether to give it up. `link` has the speed of the last
- * request that was given up. If the next one is about as fast, the cause is probably this machine's
- * own link, and each further change of provider would only lose the bytes in flight. */
+/* Decides whether to abort a request that is below the minimum speed. `link` holds the speed of the
+ * last request that was aborted. If this request is at least half as fast, the cause is probably
+ * this machine's own link. The request then goes on, because another provider would be no faster,
+ * and a switch loses the bytes in flight. */
 bool pace_gives_up(struct pace *link, uint64_t rate, uint64_t now_ms);
 
 #endif

@@ -15,7 +15,8 @@
  * reported. */
 enum peer_error_kind {
 	PEER_ERR_NONE,
-	PEER_ERR_SILENT, /* no answer in time; code: 0, or PEER_SILENT_AGAIN if it had longer */
+	/* No answer in time. code: 0, or PEER_SILENT_AGAIN if the timeout had been extended. */
+	PEER_ERR_SILENT,
 	PEER_ERR_UNREACHABLE, /* code: the errno of the connection */
 	PEER_ERR_GARBLED,     /* its response is not HTTP */
 	PEER_ERR_STATUS,      /* code: the unexpected HTTP status */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * peer_table: the table of peers.
+ * peer_table: a cache of lookup results, and of how each provider has behaved.
  *
  * A file's providers are cached for PEER_FOUND_MS, and an empty result for PEER_NOBODY_MS. A
  * provider that does not respond, or lacks a file, is skipped for PEER_FAILED_MS. That time
@@ -61,7 +61,7 @@ void peer_table_failed(struct peer_table *table, const struct peer_error *e, con
 bool peer_table_fails(const struct peer_table *table, const struct addr *provider,
 	const uint8_t sha256[static 32], uint64_t now_ms, struct peer_error *out);
 
-/* Ends the failures with the code PEER_TOO_SLOW. */
+/* Forgets the failures that have the code PEER_TOO_SLOW. */
 void peer_table_pardon_slow(struct peer_table *table);
 
 /* Records that a provider answered late, after took_ms. It is no longer skipped as silent. */
@@ -75,7 +75,8 @@ uint32_t peer_table_lateness(
 void peer_table_lied(struct peer_table *table, const struct addr *provider, uint64_t now_ms);
 bool peer_table_lies(const struct peer_table *table, const struct addr *provider, uint64_t now_ms);
 
-/* The provider's measured speed; all zeros if there is none, or it has expired. */
+/* peer_table_paced() stores a provider's measured speed. peer_table_pace() returns it, or all zeros
+ * if there is none or it has expired. */
 void peer_table_paced(
 	struct peer_table *table, const struct addr *provider, const struct pace *pace);
 struct pace peer_table_pace(

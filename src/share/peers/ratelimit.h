@@ -3,8 +3,8 @@
  * ratelimit: spreads bytes over time, so that they flow at a given rate. Pure.
  *
  * A transfer moves up to ratelimit_chunk() bytes, pays for them, and waits until the time that
- * ratelimit_pay() returns. Transfers that share a limit so take turns. An idle limit saves up for
- * RATELIMIT_BURST_MS at most. The caller does any locking.
+ * ratelimit_pay() returns. In this way, transfers that share a limit take turns. After an idle
+ * time, a burst may use up to RATELIMIT_BURST_MS of the unused rate. The caller does any locking.
  */
 #ifndef DHT_SHARE_PEERS_RATELIMIT_H
 #define DHT_SHARE_PEERS_RATELIMIT_H
@@ -20,7 +20,7 @@
 /* Initialize it with zeros, and set `rate`. */
 struct ratelimit {
 	uint64_t rate;    /* bytes per second, from RATELIMIT_MIN to RATELIMIT_MAX; 0: no limit */
-	uint64_t paid_ns; /* the time until which the bytes so far use up the rate */
+	uint64_t paid_ns; /* when the bytes so far would have been moved at exactly `rate` */
 };
 
 /* Parses a rate as curl does: bytes per second, with an optional fraction, and K, M, G or T in
@@ -30,10 +30,10 @@ bool ratelimit_parse(const char *text, uint64_t *out);
 /* How many bytes to move at a time, up to `most`. */
 size_t ratelimit_chunk(const struct ratelimit *l, size_t most);
 
-/* Counts bytes that were moved. Returns when the next ones may be. */
+/* Counts bytes that were moved. Returns the time at which more bytes may be moved. */
 uint64_t ratelimit_pay(struct ratelimit *l, size_t bytes, uint64_t now_ms);
 
-/* When all bytes so far are paid for. */
+/* The time at which more bytes may be moved, as ratelimit_pay() has last returned it. */
 uint64_t ratelimit_due_ms(const struct ratelimit *l);
 
 #endif

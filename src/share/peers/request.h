@@ -7,15 +7,16 @@
  *     peer_request_start() ─▶ peer_pool_run(), until it has ended ─▶ peer_request_fini()
  *
  * A request to a machine connects to that address and to nothing else: it follows no redirect, uses
- * no proxy, and sends no credential. It uses TLS if the process does (peer_tls.h). If that has no
- * pass, the request fails before it connects. The bytes of a file reach the caller only if the
- * response has the range and the size that were asked for.
+ * no proxy, and sends no credential. It uses TLS if the process does (peer_tls.h). If the process
+ * needs a pass for TLS and has none, the request fails before it connects. The bytes of a file
+ * reach the caller only if the response has the range and the size that were asked for.
  *
- * The rule for slow: a request fails if fewer than least_rate bytes per second arrive during
+ * The minimum speed: a request fails if fewer than least_rate bytes per second arrive during
  * PEER_SLOW_MS. The requests of a pool share that minimum, as they share this machine's link. Only
  * the time in which the pool waits for the network counts, so the caller may take as long as it
- * likes for the disk or for a client. A provider that has a rate limit only has to keep sending. A
- * pool with `link` allows for a slow link of its own (pace.h).
+ * likes for the disk or for a client. A provider that has a rate limit only has to keep sending. If
+ * the pool has `link` set, a slow request goes on when this machine's own link seems to be the
+ * cause (pace.h).
  *
  * The timeout for connecting to a machine grows with its distance (distance.h). So does timeout_ms,
  * even if the distance is measured only during that request.
@@ -43,17 +44,20 @@
 struct peer_pool {
 	long connections;        /* how many to keep open; 0: libcurl decides */
 	struct ratelimit *limit; /* for all that its requests receive; NULL: none */
-	size_t run_bytes;        /* a run ends after so many; 0: half of PEER_BUFFER */
-	struct pace *link;       /* for pace_gives_up(); NULL: a slow link is no excuse */
-	uint64_t *transferred;   /* the bytes that its requests receive are added to it; or NULL */
-	/* Its connections to machines outlive it, for the other such pools of this thread. They are
-	 * closed when the process ends, so this is for commands. */
+	/* peer_pool_run() returns after this many bytes; 0: half of PEER_BUFFER. */
+	size_t run_bytes;
+	struct pace *link;     /* for pace_gives_up(); NULL: a slow request always fails */
+	uint64_t *transferred; /* the bytes that its requests receive are added to it; or NULL */
+	/* Its connections to machines stay open after peer_pool_fini(), for other pools of this
+	 * thread that have this flag. They are closed only when the process ends, so this is for
+	 * short-lived commands. */
 	bool shares_connections;
 
 	CURLM *multi;
 	struct link running; /* the oldest first */
 	size_t count;
-	/* So far. Waits for the rate limit do not count. */
+	/* Totals so far: bytes received, and time spent waiting for the network. Waits for the rate
+	 * limit do not count. */
 	uint64_t got_bytes, waited_ms;
 };
 
@@ -66,8 +70,10 @@ enum peer_take {
 /* What to ask for. Nothing is borrowed but `hop`, `web_error`, `arg` and the body. */
 struct peer_ask {
 	struct addr to;
-	const struct origin_hop *hop; /* ask this web server instead; checked only with `size` */
-	char *web_error;              /* with hop: CURL_ERROR_SIZE bytes for libcurl's message */
+	/* If not NULL, ask this web server instead of `to`. Its response is checked for the right
+	 * range and size only if `size` is set. */
+	const struct origin_hop *hop;
+	char *web_error; /* with hop: CURL_ERROR_SIZE bytes for libcurl's message */
 
 	const uint8_t *sha256;
 	const char *route;  /* ask for /v1/ROUTE/HASH; NULL: for the file */
@@ -76,22 +82,26 @@ struct peer_ask {
 	const char *header; /* a further header line, or NULL */
 	bool is_head;       /* send HEAD */
 	bool closes;        /* do not keep the connection */
-	bool continues;     /* an earlier request, so the provider does not count it */
+	/* It continues an earlier request, so the provider does not count it in its metrics. */
+	bool continues;
 
 	/* For the file. */
 	uint64_t first, end;     /* the range; end 0: up to the file's end */
 	uint64_t size;           /* refuse a file of another size; 0: any */
 	uint64_t size_max;       /* refuse a larger one; 0: any */
-	bool may_lack_length;    /* take() limits the size then */
+	bool may_lack_length;    /* accept no Content-Length; take() must then limit the size */
 	const struct ip *client; /* the provider must confirm that this machine may read it */
 
 	uint32_t timeout_ms; /* for the whole request; 0: none */
-	uint32_t least_rate; /* for the rule for slow; 0: the caller decides what is too slow */
-	uint32_t upload_ms;  /* that rule gives `post` so much time, and begins with the response */
-	bool doubts_limit;   /* that rule holds even if the provider names a rate limit */
-	bool is_bulky;       /* receive up to PEER_BUFFER bytes at once */
-	/* Gets the body; of a file, only the range. It may run other pools. NULL with is_head, and
-	 * with `body`. */
+	/* The minimum speed, in bytes per second. 0: the caller decides what is too slow. */
+	uint32_t least_rate;
+	/* Extra time for sending `post`. The minimum speed then applies only once the response
+	 * begins. */
+	uint32_t upload_ms;
+	bool doubts_limit; /* apply least_rate even if the provider reports a rate limit */
+	bool is_bulky;     /* receive up to PEER_BUFFER bytes at once */
+	/* Receives the response's body. For a file it gets only the requested range. It may run
+	 * other pools. Leave it NULL if is_head or `body` is set. */
 	enum peer_take (*take)(void *arg, const void *data, size_t len);
 	void *arg;
 
@@ -102,12 +112,12 @@ struct peer_ask {
 
 /* Initialize it with zeros. It must not move between its start and peer_request_fini(). */
 struct peer_request {
-	struct peer_ask ask; /* its pointers to what was not borrowed are stale */
+	struct peer_ask ask; /* a copy; only its borrowed pointers are still valid */
 	uint8_t sha256[32];
 	enum pass_state pass;
 	struct head head; /* the parsed response headers */
-	bool is_accepted; /* the body is the file, */
-	uint64_t total;   /* which has so many bytes; also set if it is refused for its size */
+	bool is_accepted; /* the headers are valid, and the body is the requested file */
+	uint64_t total;   /* the file's size; also set if it is refused for its size */
 
 	/* When it has ended. */
 	CURLcode result;  /* CURLE_WRITE_ERROR: take() has ended it, or the response was refused */
@@ -124,8 +134,8 @@ struct peer_request {
 	bool needs_admission;
 	bool is_uploading; /* it has upload_ms, and its response has not begun */
 	unsigned patience; /* multiplies its timeout for connecting, and PEER_SLOW_MS */
-	int locked_fd;     /* plus 1; 0: its receive buffer is not locked */
-	int new_fd;        /* plus 1: a new connection, until it has been measured */
+	int locked_fd;     /* the socket plus 1, if its receive buffer is locked; or 0 */
+	int new_fd;        /* a new socket plus 1, until its round trip is measured; or 0 */
 	uint64_t begun_ms;
 	uint64_t at;                   /* the offset in the file of the body's next byte */
 	uint64_t waited_ms, got_bytes; /* the current measurement of its speed */
@@ -155,18 +165,19 @@ uint64_t peer_request_length(const struct peer_request *r);
 /* The time from sending the request to the first byte of its response. */
 uint64_t peer_request_trip_ms(const struct peer_request *r);
 
-/* Keeps the kernel from enlarging the request's receive buffer, or lets it again. A resting request
- * that is read now and then would get the largest buffer, and load that much in vain each time. It
- * needs Linux 5.15. */
+/* Turns the kernel's autotuning of the request's receive buffer off, or on again. A request that
+ * has is_resting set, and is read only now and then, would grow the largest buffer. Each read would
+ * then download a whole buffer of bytes that are not needed. It needs Linux 5.15. */
 void peer_request_lock_buffer(struct peer_request *r, bool is_locked);
 
-/* Counts further bytes for the rule for slow: those that the body stands for, if it is coded. */
+/* Counts extra bytes towards the minimum speed. A coded body is shorter than the part of the file
+ * that it encodes, and the caller adds the difference here. */
 static inline void peer_request_credit(struct peer_request *r, uint64_t bytes)
 {
 	r->got_bytes += bytes;
 }
 
-/* Applies the rule for slow from now on. */
+/* Sets the minimum speed, and restarts its measurement. */
 static inline void peer_request_demand(struct peer_request *r, uint32_t least_rate)
 {
 	r->ask.least_rate = least_rate;
@@ -186,8 +197,8 @@ void peer_pool_run(struct peer_pool *pool, int wait_ms);
 /* When the first of the requests times out, for a caller that waits by itself; or CLOCK_NEVER. */
 uint64_t peer_pool_due_ms(const struct peer_pool *pool);
 
-/* The round trip of the data that arrives for one of the pool's requests, with its time in queues;
- * 0 if the kernel has not measured it. */
+/* The kernel's current estimate of the round-trip time on one of the pool's connections, including
+ * queueing delay; 0 if it has none. */
 uint64_t peer_pool_trip_ms(const struct peer_pool *pool);
 
 /* Closes its own connections. No request may be running. The pool may be used again. */

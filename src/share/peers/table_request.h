@@ -6,7 +6,7 @@
 #include "folder/piece_table.h"
 #include "share/peers/request.h"
 
-#define TABLE_REQUEST_TRIES 2 /* providers that are worth asking for one file's table */
+#define TABLE_REQUEST_TRIES 2 /* the most providers to ask for one file's table */
 
 /* It is too large for a stack. */
 struct table_request {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * zone: a group of machines with wide links between them, such as a rack, a site or a cloud's
+ * zone: a group of machines with fast links between them, such as a rack, a site or a cloud's
  * availability zone. Pure.
  *
  * A machine's zone is its label (share.zone). Without a label it is the /24 or /64 of its address,
