@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * agent_protocol: how a download offers its growing file to this machine's `dht share`, which
- * passes it on to other machines. A relay calls an outlet directly, and `dht fetch` has a Unix
- * socket in between:
+ * passes it on to other machines. The download calls the functions of a struct outlet. For a relay,
+ * which runs inside dht share, they act directly. For `dht fetch` they use a Unix socket:
  *
  *     dht fetch ── hello: the partial file's path below the shared folder ──▶ dht share
  *               ◀── the addresses at which other machines reach dht share ──
@@ -16,10 +16,13 @@
  * passed on.
  *
  * Any local program can connect, or bind such a name, so a fetch checks whose socket it is
- * (session/sharer.h). It passes no descriptor: dht share opens the file with its own
- * permissions, below its folder, and only if it is named like this hash's partial file and is the
- * caller's. When the connection closes, it knows that the fetch has ended. It takes a vouch only
- * from root and from its own user, and hashes the files of other users itself.
+ * (session/sharer.h). It passes no descriptor: dht share opens the file with its own permissions,
+ * below its folder, and only if it is named like this hash's partial file and is the caller's. When
+ * the connection closes, it knows that the fetch has ended.
+ *
+ * A vouch is the fetch's statement that the file has the right hash, so that dht share need not
+ * hash it again. dht share believes a vouch only from root and from its own user. It hashes the
+ * files of other users itself.
  *
  * Both sides are the same program, but their versions may differ. So the socket's name has a
  * version number, which must change with struct agent_hello. struct line_addresses may grow at its
@@ -45,8 +48,8 @@ struct line_addresses {
 	bool knows_zones;
 	char zone[ZONE_MAX]; /* the label of share.zone, or "" */
 	bool is_limited;     /* it has a share.upload_rate */
-	/* The one of `at` that stands for the machine in verdicts and in dht progress. dht share
-	 * 0.6.0 does not send it, and takes the first. */
+	/* The address in `at` that identifies the machine in the status of a rollout and in dht
+	 * progress. dht share 0.6.0 does not send this field, and uses at[0]. */
 	struct addr name;
 	bool serves_all_users; /* share.users is not set; dht share 0.7.0 does not send it */
 };
@@ -76,8 +79,8 @@ struct agent_vouch {
 	uint8_t table[PIECE_TABLE_MAX];
 };
 
-/* In place of a hello: a follower changes the mode of the file that has this stamp and this hash.
- * It counts as a vouch does. */
+/* A follower sends this instead of a hello when it changes the mode of a file. It says that the
+ * file with this stamp has this hash, and dht share believes it from the same users as a vouch. */
 struct agent_mode {
 	struct stamp stamp;
 	uint8_t sha256[32];
@@ -85,8 +88,9 @@ struct agent_mode {
 
 #define AGENT_ARRIVAL 'A'
 
-/* A small file of the release that the hello stands for. It is sent only up to the path's NUL.
- * After that may come the file's stamp, as a vouch, and another NUL. */
+/* Reports that a small file has arrived, which belongs to the release that the hello has named. The
+ * message ends after the path's NUL. Optionally the file's stamp and another NUL follow, which
+ * count as a vouch. */
 struct agent_arrival {
 	char kind; /* AGENT_ARRIVAL */
 	uint8_t sha256[32];

@@ -5,9 +5,10 @@
  *     POST /v1/files/HASH     the body has a line "HASH STEP" for each further file
  *     200                     for each file: its size in 8 bytes, big-endian, and its bytes
  *
- * The status is that of a request for the first file alone, also in a line (protocol.h). The
- * response ends before the first file that the provider cannot send. The client asks again from
- * there, and so learns why. STEP is the file's turn in a release.
+ * The HTTP status is the one that a request for only the first file would get. That includes the
+ * statuses for members of a line (protocol.h). The response ends before the first file that the
+ * provider cannot send. The client asks again from there, and so learns why. STEP is the file's
+ * number in the order in which all machines download a release.
  *
  * Only a provider whose last response had HEAD_FILES (peers/head.h) is asked like this.
  */
@@ -17,7 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define BULK_FILES_MAX 512 /* with the first */
+#define BULK_FILES_MAX 512 /* including the file that the path names */
 #define BULK_LINE_MAX  (64 + sizeof(" 18446744073709551615\n"))
 #define BULK_SIZE_LEN  8
 
@@ -38,8 +39,8 @@ unsigned bulk_read_request(const char *text, size_t len,
 /* One file of a response. The caller sets the first two, and zeros the rest. */
 struct bulk_reader {
 	uint8_t *data;
-	size_t size_max; /* data has room for so many bytes */
-	size_t len;      /* so many have arrived */
+	size_t size_max; /* the capacity of `data` */
+	size_t len;      /* the bytes that have arrived */
 
 	uint8_t size[BULK_SIZE_LEN];
 	size_t size_len;
@@ -47,7 +48,8 @@ struct bulk_reader {
 
 enum bulk_state { BULK_PARTIAL, BULK_WHOLE, BULK_TOO_LARGE };
 
-/* Takes what belongs to the file from the *len bytes at *bytes, and advances those. */
+/* Consumes the bytes that belong to this file from the *len bytes at *bytes. Advances *bytes and
+ * reduces *len accordingly. */
 enum bulk_state bulk_read_file(struct bulk_reader *r, const uint8_t **bytes, size_t *len);
 
 #endif

@@ -14,8 +14,8 @@
 #include "share/peers/request.h"
 
 #define LINE_CLIENT_MS 1500
-/* A status poll blocks nobody. If it timed out in a long queue, each would need a new connection.
- */
+/* The timeout of a status poll. It can be long, because nothing waits for a poll. With a short
+ * timeout, polls would fail on a congested link, and each would need a new connection. */
 #define LINE_STATUS_MS 20000
 #define LINE_REACH_MS  2500 /* for the test of /v1/reach/: enough for a lost SYN */
 

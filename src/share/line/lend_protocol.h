@@ -7,7 +7,7 @@
  *               ── LEND_MANY of them ──▶
  *               ◀── a byte for each: 1 if it has the file ──
  *
- * Questions may be repeated on one connection. An older dht share closes the connection.
+ * One connection may carry several requests. An older dht share closes the connection.
  *
  * No path is sent: it would show names to the borrower. Each end checks the other's user, and the
  * borrower verifies what it gets.
@@ -18,7 +18,8 @@
 #include <stdbool.h>
 
 #define LEND_QUESTION_LEN 32
-#define LEND_MANY         128 /* no other message to that socket is so long */
+/* Hashes in one request. No other message to that socket has this length. */
+#define LEND_MANY 128
 
 /* Sends the answer. file: -1 for none; the caller still owns it. Returns false on an error. */
 bool lend_send(int connection, int file);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* local_service: finds the dht share of this machine for a path: the one that shares it, or else
- * the machine's own (session/sharer.h). It asks with a hello that names no file. */
+/* local_service: finds the dht share of this machine for a path: the dht share that shares the
+ * path, or else the machine's service (session/sharer.h). It asks with a hello that names no
+ * file. */
 #ifndef DHT_SHARE_LINE_LOCAL_SERVICE_H
 #define DHT_SHARE_LINE_LOCAL_SERVICE_H
 

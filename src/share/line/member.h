@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * member: one machine's part in a line (rules.h), for a file or for a whole release. Pure.
+ * member: the state machine of one machine in a line (rules.h), for a file or for a whole release.
+ * Pure. In the comments below, "it" is this machine.
  *
  * The caller reports events, and does what member_next(), member_poll() and member_report() say.
  *
@@ -10,9 +11,10 @@
  *      OUTSIDE ───┘         DISPLACED ──┘         and from any state: HEAD, ALONE, WHOLE, FAILED
  *
  * What always holds:
- * - Its dht share hears that it serves nobody before it hears of another position.
- * - It joins only so often without progress (line_may_join()), and gives up on lines after two have
- *   sent wrong bytes. So a download ends, whatever the other machines do.
+ * - Before it reports a new position to its dht share, it reports that it serves nobody.
+ * - It joins only a limited number of times without progress (line_may_join()), and joins no more
+ *   lines after two lines have sent wrong bytes. So a download ends, whatever the other machines
+ *   do.
  */
 #ifndef DHT_SHARE_LINE_MEMBER_H
 #define DHT_SHARE_LINE_MEMBER_H
@@ -42,7 +44,9 @@ struct member_conf {
 	uint64_t size;      /* the bytes that this machine has at the start */
 	uint64_t limit;     /* bytes per second that it may receive; 0: any */
 	bool joins_lines;
-	bool is_paced;       /* a client sets its pace, so it may lag behind a machine that works */
+	/* A relay's client sets its speed, so it may lag although its upstream machine is
+	 * healthy. */
+	bool is_paced;
 	uint32_t restart_ms; /* how long a dht share may take to restart */
 };
 
@@ -66,8 +70,8 @@ enum member_verb {
 
 struct member_action {
 	enum member_verb verb;
-	/* With MEMBER_LOAD: an elected head that has failed, to be ignored in the next election;
-	 * or port 0. */
+	/* The machine to send the request to. With MEMBER_LOAD it is instead an elected head that
+	 * has failed and is to be ignored in the next election, or has port 0. */
 	struct addr to;
 	struct line_join join;
 	uint64_t total; /* the file's size, as the upstream machine has to report it; 0: any */
@@ -78,7 +82,8 @@ struct member_action {
  * ms, also during a request. */
 struct member_action member_next(struct member *m, uint64_t now_ms);
 
-/* A number that changes whenever the requests that were made for this member so far are void. */
+/* A generation counter. It changes with each change of state or of the upstream machine. The caller
+ * must then cancel the requests that it has started for this member. */
 unsigned member_turn(const struct member *m);
 
 /* What to send with a request; all zeros if it has no position. */
@@ -93,28 +98,33 @@ bool member_report(struct member *m, uint64_t now_ms, struct line_status *out);
 
 /* ---- What has happened on this machine ---- */
 
-/* Its dht share passes the file on, at these addresses. */
+/* Call it when this machine's dht share has agreed to pass the file on, at these addresses. */
 void member_opened(struct member *m, const struct line_addresses *addresses);
 
 struct member_progress {
-	uint64_t size;        /* the bytes that it has, of the file or of the release */
-	uint64_t step;        /* in a release: the turn of the first file that is not done */
-	uint64_t slack;       /* bytes that a machine may have received, and not pass on yet */
+	uint64_t size; /* the bytes that it has, of the file or of the release */
+	uint64_t step; /* in a release: the number of the first file that is not done */
+	/* How many bytes a machine may have received without being able to pass them on yet. That
+	 * much lag is normal. */
+	uint64_t slack;
 	bool is_service_away; /* its dht share has gone, and is not back yet */
 	uint64_t transferred; /* bytes on the network so far; only its growth means something */
-	bool is_preparing;    /* it reads an old file, or sends the names of that file's chunks */
-	uint32_t trip_ms;     /* see struct line_watch */
+	/* It prepares a delta request: it scans the old file, or sends the hashes of its chunks. */
+	bool is_preparing;
+	uint32_t trip_ms; /* see struct line_watch */
 };
 
 void member_progressed(struct member *m, const struct member_progress *now_has, uint64_t now_ms);
 
-/* It will be silent for a while, as it waits for its disk. That ends with its next request. */
+/* Call it before this machine blocks on its disk and stops reporting. The downstream machines then
+ * wait longer for it, until its next request. */
 void member_busy(struct member *m);
 
-/* Bytes from a line have proved wrong. It joins a new line, or none. size: what is left. */
+/* Call it when bytes from a line have proved wrong. The member joins a new line, or downloads
+ * alone. size: the bytes that remain after the wrong ones were discarded. */
 void member_spoiled(struct member *m, uint64_t size, uint64_t now_ms);
 
-/* It shall join no more lines. */
+/* Makes the member leave its line, and join no other. */
 void member_quit(struct member *m);
 
 void member_elected(struct member *m, uint64_t now_ms);
@@ -125,11 +135,13 @@ void member_end(struct member *m, bool is_whole);
 /* Whether it would join a line for a file of this size; UINT64_MAX: not known. */
 bool member_wants_line(const struct member *m, uint64_t total);
 
-/* Providers have been found. If it wants a line, it asks those that have not refused yet: the near
- * ones, and if they all refuse, the far ones. Returns whether it does. */
+/* Call it when providers have been found. If the member wants a line, it will ask them for a
+ * position: first those in its zone, then the others, but none that has refused before. Returns
+ * whether it has begun to join. */
 bool member_found_holders(struct member *m, const struct sources *holders, uint64_t now_ms);
 
-/* This machine was elected to get the file from its origin. */
+/* Call it when another machine, `winner`, was elected to get the file from its origin. The member
+ * then joins that machine's line. */
 void member_found_winner(struct member *m, const struct addr *winner, uint64_t now_ms);
 
 /* The response to MEMBER_JOIN. http_status: 0 if there was none. ticket: NULL unless it is valid. A
@@ -137,7 +149,8 @@ void member_found_winner(struct member *m, const struct addr *winner, uint64_t n
 void member_joined(
 	struct member *m, long http_status, const struct line_ticket *ticket, uint64_t now_ms);
 
-/* The response to member_poll(), with the same precaution for its `source`. */
+/* The response to member_poll(). The caller has cleared status->source if that address may not be
+ * asked. */
 void member_polled(struct member *m, const struct line_status *status, uint64_t now_ms);
 
 /* A request for bytes begins. from: port 0 for a URL. */
@@ -146,7 +159,8 @@ void member_asks(struct member *m, const struct addr *from);
 /* A response says that the file has this size. */
 void member_sized(struct member *m, uint64_t total);
 
-/* A request has brought a fair amount of bytes, or a provider has accepted one. */
+/* Call it when a request has delivered a fair amount of bytes, or when a provider has accepted a
+ * request. */
 void member_served(struct member *m);
 
 /* A request with a claim has failed. */
@@ -162,8 +176,8 @@ struct member_view {
 	enum member_state state;
 	struct line_status status; /* as last reported */
 	bool is_placed;
-	bool passes_on;   /* its dht share has taken the file */
-	struct addr head; /* that has last given it a position; port 0: none has */
+	bool passes_on;   /* its dht share has agreed to pass the file on */
+	struct addr head; /* the head that last gave it a position; port 0: none */
 	bool head_loads;  /* that head was elected, and downloads the file itself */
 	bool misses_head; /* member_awaits_head() has been called since the last progress */
 	unsigned spoiled; /* number of lines that have sent wrong bytes */

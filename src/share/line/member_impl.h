@@ -18,14 +18,15 @@ struct member_attempt {
 	bool head_loads;
 	unsigned busy;     /* how many have said that they are busy */
 	size_t first_busy; /* the index of the first of them */
-	bool insists;      /* it asks that one again, busy or not */
+	bool insists;      /* ask heads[first_busy] again, and do not accept "busy" */
 };
 
 /* What the upstream machine has shown so far. */
 enum member_upstream {
 	UPSTREAM_UNTRIED,
 	UPSTREAM_ANSWERS,
-	UPSTREAM_DOWN, /* it has refused a connection since, and sent no byte: a restart? */
+	/* It has answered before, but now refuses connections. It may be restarting. */
+	UPSTREAM_DOWN,
 };
 
 struct member {
@@ -39,11 +40,11 @@ struct member {
 	struct member_progress has;
 	uint64_t progress_ms;  /* when `has` was set */
 	uint64_t total;        /* the file's size; 0: not known */
-	struct addr source;    /* of its last request for bytes */
+	struct addr source;    /* where its last request for bytes went */
 	uint64_t grown_ms;     /* when its size last changed */
-	uint64_t preparing_ms; /* how long it has prepared requests since then */
+	uint64_t preparing_ms; /* time spent on preparing requests since grown_ms */
 	uint64_t away_ms;      /* since when its dht share is away; 0: it is not */
-	bool is_waiting;       /* for its disk, or for its head */
+	bool is_waiting;       /* it waits for its disk, or for its head to come back */
 
 	/* Its line. */
 	struct member_attempt attempt;
@@ -52,7 +53,7 @@ struct member {
 	size_t refuser_count;
 	struct addr head;
 	bool head_loads;
-	bool blames_head;      /* that elected head has failed it */
+	bool blames_head;      /* the head was elected, and has failed to deliver */
 	uint64_t head_gone_ms; /* since when the head does not offer the file; 0: it does */
 	unsigned spoiled;
 	uint64_t spoiled_line; /* the id of the last line that sent wrong bytes */
@@ -63,14 +64,14 @@ struct member {
 	unsigned cuts;        /* how often in a row it has closed the connection early */
 	uint64_t polled_ms;   /* when the last request for its status began */
 	uint64_t polled_size; /* the bytes that this machine had then */
-	uint64_t heard_size;  /* the same, for the last request that was answered */
+	uint64_t heard_size;  /* polled_size of the last poll that was answered */
 	uint64_t judged_ms;   /* when it is judged next */
 
 	/* What dht share has been told. */
 	struct line_status told;
 	uint64_t told_ms;
 	bool has_news;
-	bool must_cut; /* it has yet to hear that this machine serves nobody */
+	bool must_cut; /* the next report must say that this machine serves nobody */
 };
 
 static inline bool member_is_placed(const struct member *m)
@@ -84,14 +85,14 @@ static inline bool member_is_asking(const struct member *m)
 	return m->state == MEMBER_JOINING || m->state == MEMBER_DISPLACED;
 }
 
-/* Whether it gets no bytes because it prepares a request. That has a time limit, because an
- * upstream machine that never responds looks the same. */
+/* Whether this machine gets no bytes only because it is preparing a delta request. This counts for
+ * MEMBER_PREPARE_MS at most, because an upstream machine that never responds looks the same. */
 static inline bool member_is_excused(const struct member *m)
 {
 	return m->has.is_preparing && m->preparing_ms < MEMBER_PREPARE_MS;
 }
 
-/* What each state takes for granted. */
+/* Asserts the invariants of the current state. */
 static inline void member_check(const struct member *m)
 {
 	if (member_is_placed(m))
@@ -104,7 +105,7 @@ static inline void member_check(const struct member *m)
 		assert(line_source(&m->watch) == NULL);
 }
 
-/* Changes the state, and begins a new turn. */
+/* Changes the state, and increments the counter of member_turn(). */
 static inline void member_enter(struct member *m, enum member_state state)
 {
 	m->state = state;

@@ -23,19 +23,22 @@
 
 #define LINE_HTTP_GONE   404
 #define LINE_HTTP_PASSED 409 /* also sent by a busy machine to a request with if_idle */
-#define LINE_HTTP_LACKS  410 /* ask a holder for this file of the release, and stay in the line */
-#define LINE_HTTP_LATER  425
+/* The upstream machine lacks this file of the release. Get it from a provider, and stay in the
+ * line. */
+#define LINE_HTTP_LACKS 410
+#define LINE_HTTP_LATER 425
 
 struct line_claim {
 	struct line_place place;
 	bool if_idle;    /* refuse if busy with this file: the requester has other providers */
 	bool in_release; /* the position is in the line of this release: */
 	uint8_t release[32];
-	uint64_t step; /* the file's turn in the release */
+	uint64_t step; /* the file's number in the release's order of download */
 	uint64_t size; /* in a request for the status: the bytes that the requester has */
 };
 
-/* Computes what stands for HASH in /v1/line/HASH for the release with this list. */
+/* Computes the key of a release's line from the hash of its list. The key is the HASH in
+ * /v1/line/HASH. */
 void line_release_key(const uint8_t list[static 32], uint8_t out[static 32]);
 
 void line_write_claim(const struct line_claim *c, char text[static LINE_CLAIM_MAX]);

@@ -6,32 +6,39 @@
  *     head ─▶ a2 ─▶ a4 ─▶ b1 ─▶ b5 ─▶ c3 ─▶ b6       a, b, c: zones; digits: the order of arrival
  *             └─ group ┘  └─ group ┘        late
  *
- * A newcomer goes behind the last member of its zone, and the head's own zone comes first. So one
- * copy enters each zone. The member behind the newcomer is displaced: it joins again, keeps its
- * position, and gets a ticket that lists the newcomer. A machine starts a new group at the very end
+ * A newcomer goes behind the last member of its zone, and the head's own zone comes first. So the
+ * file crosses the link into each zone only once. The member behind the newcomer is displaced: it
+ * joins again, keeps its position, and gets a ticket that lists the newcomer. A machine starts a
+ * new group at the very end
  *
  * - if it is the first of its zone;
- * - if it is late, as all behind it would wait until it has caught up;
- * - if it is slow, or was overtaken a second time, or as the last of its group;
- * - if it has dht 0.3.0, which orders members by their numbers alone. Nobody is put ahead of such a
- *   member afterwards, so that both orders agree about it.
+ * - if it joins late, because all members behind it would have to wait until it has caught up;
+ * - if it is slow, or was overtaken twice, or was overtaken while it was the last of its group;
+ * - if it has dht 0.3.0, which orders members by their numbers alone. No later newcomer is put
+ *   ahead of such a member, so that the order by numbers and the order by groups agree about its
+ *   position.
  */
 #ifndef DHT_SHARE_LINE_ROSTER_H
 #define DHT_SHARE_LINE_ROSTER_H
 
 #include "share/line/rules.h"
 
-#define LINE_ROSTER 4096 /* beyond this many members, the head forgets the foremost */
-#define LINE_LATE   3    /* a newcomer delays others by at most the download divided by this */
+#define LINE_ROSTER 4096 /* beyond this many members, the head forgets the first one */
+/* A newcomer is late if it lacks more than 1/LINE_LATE of the file, compared with the member that
+ * would be behind it. */
+#define LINE_LATE 3
 
 struct line_member {
 	struct addr at;
 	char zone[ZONE_MAX];
 	struct line_place place;
-	uint64_t lag;     /* how many bytes it was behind the front when it got its position */
-	unsigned passes;  /* how often it was overtaken; finding itself slow counts twice */
-	bool is_exiled;   /* it was sent to the very end, and its zone does not follow it there */
-	bool has_yielded; /* it has let another member be the first of its zone (LINE_FAR) */
+	uint64_t lag;    /* its lag in bytes behind the first member, when it joined */
+	unsigned passes; /* how often it was overtaken; finding itself slow counts twice */
+	/* It was moved to the end of the line. Newcomers of its zone are not put behind it. */
+	bool is_exiled;
+	/* It has moved back, so that another member can try the slow link into its zone
+	 * (LINE_FAR). */
+	bool has_yielded;
 };
 
 /* Initialize it with zeros, and set `line` and `zone`. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * rules: how machines that fetch the same file at the same time form a line, and repair it.
- * Pure.
+ * rules: how machines that fetch the same file at the same time form a line, and repair it. A line
+ * is a chain of machines, each of which downloads from the one before it. Pure.
  *
  *     head ─▶ 1 ─▶ 2 ─▶ 3 ─▶ 4        each passes the file on while it arrives
  *     head ─▶ 1 ─▶ 3 ─▶ 4 ─▶ 2'       3 has overtaken 2, which has rejoined with the number 5
@@ -14,22 +14,26 @@
  * What always holds:
  * - A member serves only later positions of its own line, and no machine while it changes its
  *   position. So no cycle can form, whatever the heads say.
- * - Of two machines of one line that request the file, one is served: the later one if its ticket
- *   knows of the other, which it has then overtaken; otherwise the newcomer. So each machine sends
- *   one copy. The loser learns that from its source, and joins again.
- * - A narrow link between zones is not a slow machine. So before a member overtakes a machine of
- *   another zone, it probes: it measures the next one upstream, without displacing anybody. If
- *   that is no faster, or a queue shows that it would not be, the next of its zone goes first.
+ * - If two machines of one line request the file from a member, only one is served. The machine
+ *   with the later position wins if its ticket was issued after the other had joined, because it
+ *   has then overtaken the other on purpose. Otherwise the other machine is a newcomer that the
+ *   head has inserted, and wins. So each machine sends one copy. The loser learns that from its
+ *   source, and joins again.
+ * - A link between zones may be narrow (have little bandwidth), and no machine is to blame for
+ *   that. So before a member overtakes a machine of another zone, it probes: it measures the next
+ *   one upstream, without displacing anybody. If that is no faster, or queueing delay shows that
+ *   the link is saturated, the member lets the next machine of its zone take its position.
  *
  * Sizes are in bytes of the file. A coded transfer needs fewer bytes on the wire, and how many
  * differs between machines and between parts of a file. So links and limits are judged by wire
  * bytes.
  *
- * From a far head the first member gets its bytes late, and in bursts. To overtake it discards all
- * that is under way, so the others have more patience, and test it only with a probe.
+ * If the latency to the head is high, the first member gets its bytes late, and in bursts.
+ * Overtaking that member would discard all its bytes in flight. So the others wait longer for it,
+ * and probe before they overtake it.
  *
  * A line has no length limit: a branch would halve the speed of both parts, while one more machine
- * adds only milliseconds. A head with LINE_LONG members sends newcomers to other holders of the
+ * adds only milliseconds. A head with LINE_LONG members sends newcomers to another provider of the
  * file, if one is idle.
  */
 #ifndef DHT_SHARE_LINE_RULES_H
@@ -37,7 +41,8 @@
 
 #include "share/peers/zone.h"
 
-/* A smaller file is a small file. Those of a release come first, so all versions must agree. */
+/* A file below this size counts as small. The small files of a release are downloaded first, and
+ * all machines of a line need the same order. So this value must be the same in all versions. */
 #define LINE_FILE_MIN  ((uint64_t)1 << 20)
 #define LINE_BYTES_MIN ((uint64_t)32 << 10) /* smaller downloads need no line */
 /* A ticket lists this many of the nearest upstream machines, then others at doubling intervals. */
@@ -46,17 +51,18 @@
 #define LINE_LONG     64
 #define LINE_CHECK_MS 500 /* usual interval for polling the upstream machine's status */
 #define LINE_BEAT_MS  250 /* a download reports to its dht share at least this often */
-/* the upstream machine is dead after so long without a byte or a status */
+/* The upstream machine counts as dead after this time without a byte or a status. */
 #define LINE_DEAD_MS  1500
-#define LINE_TURN_MS  2000 /* a reader that is idle for so long no longer blocks others */
+#define LINE_TURN_MS  2000 /* a client that is idle for this long no longer blocks others */
 #define LINE_QUIET_MS 1000 /* a head that gets no request for this long starts a new line */
 
-/* A position in a line. Positions are ordered by group, and then by number. dht 0.3.0 sends no
- * group and no `seen`: 0 stands for a group of its own, and for its own number. */
+/* A position in a line. Positions are ordered by group, and then by number. dht 0.3.0 sends neither
+ * `group` nor `seen`. A `group` of 0 means that the member is alone in its group, and a `seen` of 0
+ * is read as `number`. */
 struct line_place {
 	uint64_t line;   /* the line's id, random from the head; 0: in no line */
 	uint32_t number; /* counts the positions that the head has given out, from 1 */
-	uint32_t group;  /* members of one zone that follow each other have the same */
+	uint32_t group;  /* shared by consecutive members of one zone */
 	uint32_t seen;   /* the last number that was given out when the ticket was written */
 	bool is_leaf;    /* it cannot pass the file on; the next member gets the same number */
 	bool is_probe;   /* it only measures its speed, and competes with no other machine */
@@ -77,18 +83,22 @@ struct line_status {
 	struct line_place place;
 	uint64_t size;   /* bytes that it has so far */
 	uint64_t total;  /* the file's size; 0: not known yet */
-	bool is_slow;    /* it has found that its own link is slow, from any source */
+	bool is_slow;    /* it was slow with any source, so its own link is slow */
 	bool has_tried;  /* it has already overtaken a machine, to test for more speed */
 	bool is_narrow;  /* it is behind a narrow link, which may be its own */
 	bool was_passed; /* it has lost a position, as another machine found it slow or dead */
 	uint32_t rtt_ms; /* round-trip time of its latest status polls; 0: none yet */
-	bool is_waiting; /* it, or one ahead, waits: for a web server, the head, a disk or a scan */
-	uint32_t depth;  /* 1 for the first member, 2 for the one behind it; 0: not known */
+	/* It or an upstream machine waits for a web server, the head, a disk, or the scan of an old
+	 * file. */
+	bool is_waiting;
+	uint32_t depth;          /* 1 for the first member, 2 for the one behind it; 0: not known */
 	uint64_t rate, top_rate; /* bytes per second that it receives: now, and at best */
-	uint64_t rate_limit;     /* the lowest, in bytes per second, up to this machine; 0: none */
-	uint64_t own_limit;      /* its own limit for receiving; 0: none */
-	uint64_t step;           /* in a release: it is done with all files before this one */
-	struct addr source;      /* the machine that it downloads from; port 0: none */
+	/* The lowest rate limit of this machine and all upstream ones, in bytes per second; 0:
+	 * none. */
+	uint64_t rate_limit;
+	uint64_t own_limit; /* its own limit for receiving; 0: none */
+	uint64_t step;      /* in a release: it is done with all files before this one */
+	struct addr source; /* the machine that it downloads from; port 0: none */
 	/* Like size, rate and top_rate, but on the wire. Only the growth of `transferred` means
 	 * something. If it is 0, as from dht 0.7.0, the transfer counts as plain. */
 	uint64_t transferred, wire_rate, top_wire_rate;
@@ -103,7 +113,7 @@ enum line_reason {
 	LINE_NEW,
 	LINE_OVERTAKEN, /* its source serves another machine */
 	LINE_SLOW,      /* its own link is slow */
-	LINE_FAR,       /* its own link is slow, or the link into its zone */
+	LINE_FAR,       /* either its own link or the link into its zone is slow */
 	LINE_REASONS,
 };
 
@@ -116,7 +126,8 @@ struct line_join {
 	char label[ZONE_MAX];
 	enum line_reason reason;
 	uint64_t size; /* bytes that it has */
-	/* A release is no file. So the head must have the file `anchor` instead. */
+	/* For a release, the line's key is not the hash of a file that the head could have. So the
+	 * head must have the file `anchor` instead. */
 	bool is_release;
 	uint8_t anchor[32];
 	uint64_t total; /* the bytes of the release that it lacks */
@@ -141,7 +152,8 @@ struct line_joins {
  * member, the others could otherwise overtake each other forever. */
 bool line_may_join(struct line_joins *j, uint64_t size);
 
-/* Takes the last attempt back if the machine was only displaced by a newcomer. */
+/* Does not count the last attempt, if the machine had to join again only because a newcomer was put
+ * ahead of it. */
 void line_joined(struct line_joins *j, const struct line_place *was, const struct line_place *is);
 
 bool line_is_same_place(const struct line_place *a, const struct line_place *b);
@@ -161,9 +173,10 @@ enum line_answer {
 /* Whether the machine at `rival` is served rather than the one at `asker`. */
 bool line_beats(const struct line_place *rival, const struct line_place *asker);
 
-/* The last member that a machine has admitted. It counts as being served for LINE_TURN_MS more,
- * because a transfer begins with short requests. The kernel takes each of their responses at once,
- * so no rival would ever meet them. Initialize it with zeros. */
+/* The last member that this machine has agreed to serve. It still counts as being served for
+ * LINE_TURN_MS after its request. A transfer begins with short requests, and each response fits
+ * into the socket's buffer at once. Without this record, this machine would never see the requests
+ * of two competing members at the same time. Initialize it with zeros. */
 struct line_turn {
 	struct line_place place;
 	uint64_t ms;
@@ -196,7 +209,7 @@ enum line_verdict {
 struct line_judgement {
 	unsigned number; /* counts them */
 	enum line_verdict verdict;
-	const char *why; /* a clause, in static memory */
+	const char *why; /* the reason in words; a static string */
 	struct addr source;
 	uint64_t rate, source_rate, lag; /* wire bytes per second, and bytes of the file */
 	uint32_t rtt_ms[2], source_rtt_ms;
@@ -220,7 +233,7 @@ struct line_watch {
 	bool has_tried;     /* since it last joined, it has overtaken a machine as a test */
 	unsigned doubts;    /* consecutive measurements that suggest overtaking as a test */
 	unsigned lags;      /* consecutive measurements in which it has not kept up */
-	unsigned futile;    /* consecutive moves up that have brought no speedup */
+	unsigned futile;    /* consecutive changes of source that have brought no speedup */
 	uint64_t futile_ms; /* when the last of them was judged */
 	uint64_t left_rate; /* wire bytes per second from the previous, slow source; 0: none */
 	uint64_t slow_until_ms;
@@ -229,7 +242,7 @@ struct line_watch {
 	uint32_t depth;
 	size_t probe_from;    /* during a probe: the index of the source to return to */
 	uint64_t probe_rate;  /* the speed from that source */
-	bool is_near_probe;   /* that source is in this zone, so no narrow link is in doubt */
+	bool is_near_probe;   /* that source is in this zone, so no link between zones is tested */
 	uint64_t narrow_rate; /* the speed that a probe could not improve on; 0: none */
 	/* the machines that it has overtaken, and skips in further tickets for this position */
 	struct addr skipped[LINE_BEFORE];
@@ -240,11 +253,13 @@ struct line_watch {
 
 	uint64_t size; /* this machine's bytes at the last line_step() */
 	uint64_t step_ms, heard_ms, byte_ms;
+	/* Samples of both machines' progress. begun: at the start of the watch. window: at the
+	 * start of the current comparison. grown: at the last progress. metered: at the start of
+	 * the measurement of `rate`. */
 	struct line_sample {
 		uint64_t ms, own, theirs;
 		uint64_t own_wire, their_wire, prepared_ms;
-	} begun, window, grown, metered; /* at the start of the watch, of a comparison, the last
-	                                    progress, of `rate` */
+	} begun, window, grown, metered;
 	struct line_status source;
 	uint32_t rtt_ms[2];    /* round-trip times of the last two status polls; 0: none yet */
 	uint32_t least_rtt_ms; /* the shortest to a source in another zone; 0: none yet */
@@ -262,11 +277,12 @@ const struct addr *line_source(const struct line_watch *w);
 
 void line_move_up(struct line_watch *w, uint64_t now_ms);
 
-/* Gives the upstream machine its full time again. */
+/* Restarts all timeouts and measurements for the upstream machine. */
 void line_excuse(struct line_watch *w, uint64_t now_ms);
 
-/* Records the status of the upstream machine, which took rtt_ms to arrive. The machine that it
- * downloads from is added to the ticket, which may be older than that machine's position. */
+/* Records the status of the upstream machine, which took rtt_ms to arrive. The upstream machine's
+ * own source is added to the ticket if it is missing, because it may have joined after the ticket
+ * was issued. */
 void line_heard(
 	struct line_watch *w, const struct line_status *source, uint32_t rtt_ms, uint64_t now_ms);
 
@@ -283,7 +299,8 @@ uint64_t line_lower_limit(uint64_t a, uint64_t b);
 /* How often to poll the upstream machine's status. */
 uint32_t line_check_ms(const struct line_watch *w);
 
-/* Measures this machine's speed by out->size, and fills in what the watch knows of its status. */
+/* Updates this machine's measured speed from out->size, which the caller has set. Then fills in the
+ * fields of the status that come from the watch. */
 void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_ms);
 
 #endif
