@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * former: the old files in a folder, and the former lists that name them.
+ * former: the old files in a folder, and the former lists: the lists of earlier fetches into that
+ * folder.
  *
- * dht may remove only its own temporary files, and what a former list names and nobody has changed
- * since. This module decides that. Paths are relative to the folder.
+ * This module decides what dht may remove. That is only its own temporary files, and the entries of
+ * a former list that nobody has changed since. Paths are relative to the folder.
  */
 #ifndef DHT_SHARE_UPDATE_FORMER_H
 #define DHT_SHARE_UPDATE_FORMER_H
@@ -20,7 +21,7 @@ struct former {
 	size_t deleted;             /* names that this fetch has removed */
 };
 
-/* Adds the names of an open list. A bad list adds none, and sets *error. */
+/* Adds the entries of the list in the open file fd. An invalid list adds none, and sets *error. */
 void former_add(struct former *f, int fd, const char *source, struct fault *error);
 void former_fini(struct former *f);
 
@@ -31,8 +32,9 @@ enum sums_access former_access(const struct sums *sums, const char *name);
 bool former_has_file(
 	const struct former *f, const char *name, uint64_t size, const uint8_t *sha256);
 
-/* Whether a former list names this file or link as it is. Set is_fresh before a removal, because
- * hours may have passed since the last check. */
+/* Whether this file or link is still as a former list describes it. The result is cached, and
+ * is_fresh bypasses the cache. Set it before a removal, because hours may have passed since the
+ * last check. */
 bool former_is_unchanged(struct former *f, const char *path, bool is_fresh);
 
 /* Whether the path is named as dht names its partial and staged files. If so, sets sha256. */
@@ -44,7 +46,8 @@ bool former_is_stale(const struct former *f, const char *path);
 /* Whether dht may remove this file, link or whole folder. */
 bool former_may_clear(struct former *f, const char *path);
 
-/* Removes it. Returns 0 or an errno; ENOTEMPTY or ENOTDIR if it may not. */
+/* Removes the file, link or whole folder. Returns 0 or an errno; ENOTEMPTY or ENOTDIR if dht may
+ * not remove it. */
 int former_clear(struct former *f, const char *path);
 
 #endif

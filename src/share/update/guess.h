@@ -3,13 +3,16 @@
  * guess: finds the file of a former list that is most likely the old version of a file with a new
  * name. Pure.
  *
- * The words that two paths have in common decide first: at the start and at the end of the folder,
- * and of the last name. Among equals a file that has vanished is the likelier one. Then come the
- * numbers and hashes in common, except for the end of a version like 2.0.1, and then the nearest
- * size. A file that is much smaller comes last, because it could save little.
+ * The old files are ranked first by the words that their path shares with the new path. Words are
+ * compared at the start and at the end of the folder's path, and of the file name. If that is a
+ * tie, a file that the new list no longer has is preferred. The next criterion is shared numbers
+ * and hashes, except for the last parts of a version like 2.0.1. The last criterion is the closest
+ * size. A file that is much smaller than the new one ranks below all others, because a delta
+ * against it would save little.
  *
- * To be quick with large lists, it compares only the files that are next to the new one in one of
- * four orders.
+ * To be quick with large lists, it sorts the old files in four ways: by file name, by the end of
+ * the path, by path, and by size. It compares only the files that are near the new one in one of
+ * these orders.
  */
 #ifndef DHT_SHARE_UPDATE_GUESS_H
 #define DHT_SHARE_UPDATE_GUESS_H

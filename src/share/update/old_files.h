@@ -3,9 +3,9 @@
  * old_files: picks the old file (download/old_chunks.h) for each download of an update, within the
  * rules of fetch/exposure.h.
  *
- * It is the file of the same name. For a new name it is a guess (guess.h). That takes no file which
- * is more private than its release as a whole. With the modes of the top folders left aside, the
- * file must also be no more private than the new one.
+ * The old file is the file at the same path. For a new path, it is guessed (guess.h). A guess never
+ * picks a file that is more private than the top folder of the old release. Nor does it pick a file
+ * that is more private than the new file; this comparison ignores the modes of the two top folders.
  */
 #ifndef DHT_SHARE_UPDATE_OLD_FILES_H
 #define DHT_SHARE_UPDATE_OLD_FILES_H
@@ -26,8 +26,8 @@ void old_files_fini(struct old_files *o);
 /* Returns the item's old file, or zeros if it surely has none. Makes no system call. */
 struct old_file old_files_find(struct old_files *o, const struct item *it);
 
-/* Returns who may read the item's new file, as struct small_file has it. In a private release, a
- * file that is private by its own mode ranks higher than the others. */
+/* Returns how private the item's new file is, as a value for small_file.privacy. In a private
+ * release, a file that is also private by its own mode gets a higher value than the other files. */
 unsigned old_files_privacy(const struct old_files *o, const struct item *it);
 
 #endif

@@ -2,8 +2,9 @@
 /*
  * space: how much of a disk comes free if a file is removed.
  *
- * Nothing does if the file has another hard link, shares its extents with a snapshot or a reflink,
- * is in a lower layer of overlayfs, or is open in a program. In doubt, nothing does.
+ * No space is freed if the file has another hard link, shares its extents with a snapshot or a
+ * reflink, is in a lower layer of overlayfs, or is open in a program. If that cannot be determined,
+ * assume that no space is freed.
  */
 #ifndef DHT_SHARE_UPDATE_SPACE_H
 #define DHT_SHARE_UPDATE_SPACE_H

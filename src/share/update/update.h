@@ -11,10 +11,10 @@
  *     commit.c   gives it its names
  *     check.c    checks the files before that, and the names afterwards
  *
- * Each file arrives in a hidden folder, a stage (folder/hidden.h). If something is replaced, or the
- * folder has a former list, no name changes until all files are staged. Otherwise each file gets
- * its name as it arrives, and so it does in an update in place. A new, small and public file then
- * needs no stage.
+ * Each file arrives in a hidden folder, a stage (folder/hidden.h). It is then renamed to its final
+ * path, or "gets its name". If anything is to be replaced, or the folder has a former list, nothing
+ * is renamed until all files are staged. Otherwise, and in an update in place, each file is renamed
+ * as soon as it arrives. A file that is new, small and public then skips the stage.
  *
  * The folder may belong to another user, who may change it at any time. So all work goes through
  * the descriptor of the folder (fetch/dest.h), and only files that the fetch has made are written
@@ -24,11 +24,11 @@
  *
  * An error of one entry is stored in its item. An error of the session ends the whole update.
  *
- * New names are renamed first, then those that replace something, and the saved list last. Within
- * each group, large files come before small ones, and links come last. SIGINT, SIGTERM and SIGHUP
- * take effect only after the renames, and a child process finishes them if the fetch is killed. If
- * a rename fails, the earlier ones are undone. That is impossible without hard links, or after a
- * file has become a folder or the reverse.
+ * Entries with new paths are renamed first, then those that replace something, and the saved list
+ * last. Within each group, large files come before small ones, and links come last. SIGINT, SIGTERM
+ * and SIGHUP take effect only after the renames, and a child process finishes them if the fetch is
+ * killed. If a rename fails, the earlier ones are undone. That is impossible without hard links, or
+ * after a file has become a folder or the reverse.
  *
  * An update in place leaves a mix of both releases until it has succeeded, so it begins only when
  * every file has a provider.
@@ -47,10 +47,12 @@
 struct update_disk {
 	dev_t device;
 	struct volume volume; /* for the hash cache */
-	int folder;           /* the highest one on it */
+	int folder;           /* a descriptor of the topmost folder on this file system */
 	uint64_t free, block; /* free: UINT64_MAX if it is not known */
-	bool is_local;    /* and it has inode numbers: a file's stat is all that the cache needs */
-	bool needs_stage; /* making a file without a name has failed there */
+	/* It is a local file system with stable inode numbers, so a file's stat is enough as its
+	 * key in the hash cache. */
+	bool is_local;
+	bool needs_stage; /* creating a file with O_TMPFILE has failed there */
 	enum { MODES_UNTRIED, MODES_KEPT, MODES_FIXED, MODES_FIXED_AND_TOLD } modes;
 };
 
@@ -63,7 +65,7 @@ enum update_in_place {
 /* What deltas are made against. */
 struct update_base {
 	const struct former *former; /* the old files */
-	const struct sums *sums;     /* the new list, with all that is private marked so */
+	const struct sums *sums;     /* the new list, with each private entry marked as private */
 };
 
 struct update {
@@ -74,7 +76,7 @@ struct update {
 	const uint8_t *sha256; /* of the list; machines with the same hash form a line */
 	struct former *former; /* the old files, and what is known about them */
 	enum update_in_place in_place;
-	bool fixes_modes;  /* of files and folders that are there already */
+	bool fixes_modes;  /* correct the modes of existing files and folders */
 	bool skips_survey; /* the folder has no partial or unlisted file that could be of use */
 	bool is_dry;       /* only plan, and write nothing */
 	struct update_base base; /* zeros: `former` and `sums` */
@@ -96,14 +98,18 @@ struct update {
 	/* Private. */
 	struct fault *fault;   /* the session's */
 	struct item **by_hash; /* the files, sorted by hash */
-	struct sums opened;    /* folders without an entry whose mode matters, such as "." */
-	struct sums stages;    /* those that may exist */
+	/* Extra entries for folders that the list does not name, but whose mode may have to change,
+	 * such as ".". */
+	struct sums opened;
+	struct sums stages; /* the stage folders that may exist */
 	struct update_disk disks[UPDATE_DISKS];
 	size_t disk_count;
 	struct aliases *aliases;
 	struct reuse reuse;
-	bool awaits_room; /* it counts on the space of old files, and has not waited in vain */
-	size_t arrived;   /* files that this fetch has staged or placed */
+	/* In an update in place: it may wait for the space of old files to be freed. This is
+	 * cleared when such a wait times out. */
+	bool awaits_room;
+	size_t arrived; /* files that this fetch has staged or placed */
 	mode_t umask;
 	sigset_t blocked; /* the caller's signal mask */
 };
@@ -111,8 +117,8 @@ struct update {
 void update_init(struct update *u);
 void update_fini(struct update *u);
 
-/* Takes all steps, in a folder that the caller has locked. Returns 0, or the exit status of the
- * session's error. A missing file is such an error. */
+/* Runs the whole update, in a folder that the caller has locked. Returns 0, or the exit status of
+ * the session's error. A missing file is such an error. */
 int update_run(struct update *u);
 
 /* Tidies up, closes the folder, and lets signals through again. Call it once, however far
@@ -125,11 +131,13 @@ void update_leave(struct update *u);
  */
 bool update_plan(struct update *u);
 
-/* In place of update_plan(): whether nothing has to change. It stops at the first difference. */
+/* An alternative to update_plan(): returns whether the folder already matches the list. It stops at
+ * the first difference. */
 bool update_matches(struct update *u);
 
 /* Searches the folder for files that the list wants under another name, and for partial files.
- * Moves those that it can use to their stages. is_thorough: it enters any number of folders. */
+ * Moves those that it can use to their stages. is_thorough: do not limit the number of unlisted
+ * folders that are searched. */
 void update_survey(struct update *u, bool is_thorough);
 
 /* Old files that the caller is going to delete anyway. */
@@ -146,15 +154,17 @@ bool update_plan_space(struct update *u, const struct update_spare *spare);
 /* Tells the fetcher how much there is to download. update_gather() does so itself. */
 void update_add_up_sizes(struct update *u);
 
-/* Stages or places every file that can be had. Returns whether the switch may follow. A dry run
- * only marks the files that need no download. */
+/* Copies or downloads every missing file that is available, into its stage or to its final path.
+ * Returns whether update_switch() may follow. A dry run only marks the files that need no
+ * download. */
 bool update_gather(struct update *u);
 
 /* Gives all entries their names, and then calls finish(), which has to call update_confirm().
  * Blocks all signals. If this process is killed meanwhile, a child process does the rest. */
 void update_switch(struct update *u, void (*finish)(void *arg), void *arg);
 
-/* Syncs the disks and checks the names, if the update has changed anything, or `always` is set. */
+/* Syncs the disks and checks that each path has what the list says, if the update has changed
+ * anything, or `always` is set. */
 void update_confirm(struct update *u, bool always);
 
 /* Lends the files to other fetches that wait for them, and puts them into the hash cache. */
@@ -172,13 +182,16 @@ bool update_is_going_well(const struct update *u);
 /* Sets *f if entries have been given up, and returns its exit status. */
 int update_missing_fault(const struct update *u, struct fault *f);
 
-/* Whether another fetch is running, or one has left something to tidy up or to try again. */
+/* Whether there is work even if the folder matches the list: another fetch holds the lock, an
+ * earlier fetch has left partial files or stages, or a disk had to be tested for whether it keeps
+ * modes. */
 bool update_has_traces(const struct update *u);
 
 /* Returns the first of the files with this hash, or NULL. */
 struct item *update_find_hash(const struct update *u, const uint8_t sha256[static 32]);
 
-/* Whether the list has this name or one below it, or the file system takes it for a listed name. */
+/* Whether the list has this name or one below it, or a name that is the same on a file system that
+ * ignores case. */
 bool update_is_listed(struct update *u, const char *name);
 
 /* ---- For a caller that deletes old files ---- */

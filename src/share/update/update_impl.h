@@ -11,14 +11,16 @@
 /* Gives the item up because of an errno. A full disk ends the whole fetch. */
 void update_write_failed(struct update *u, struct item *it, int error);
 
-/* Whether the item's file goes by user_cache_quick_key(). */
+/* Whether the item's file uses user_cache_quick_key() in the hash cache: it is small, and on a
+ * local disk. */
 static inline bool update_is_quick(const struct update *u, const struct item *it)
 {
 	return it->entry->size < USER_CACHE_MIN && it->disk < UPDATE_DISKS &&
 	       u->disks[it->disk].is_local;
 }
 
-/* Returns that key. For any other item, nothing is found or kept with it. */
+/* Returns the quick key of the item's file. For other items it returns zeros, a key under which the
+ * cache finds and stores nothing. */
 static inline struct user_cache_key update_quick_key(
 	const struct update *u, const struct item *it, const struct stat *st)
 {
@@ -41,7 +43,8 @@ bool update_await_room(struct update *u, const struct item *it);
 /* The permission bits that each enum sums_access rules out. */
 extern const mode_t update_denied_by[];
 
-/* Returns the mode that the item must have, if what has its name has this one now. */
+/* Returns the mode that the item must get. old: the current mode of the file or folder at its
+ * path. */
 mode_t update_mode(const struct update *u, const struct item *it, mode_t old);
 
 /* Returns the owner and mode for the item's new file. */
@@ -55,7 +58,8 @@ void update_retry_modes(struct update *u);
 
 /* ---- aliases.c ---- */
 
-/* Gives up the entries whose names the file system takes for those of others. */
+/* Gives up each entry whose name collides with another entry's on a file system that ignores
+ * case. */
 void update_check_case(struct update *u);
 
 void update_free_aliases(struct update *u);
@@ -65,10 +69,12 @@ void update_free_aliases(struct update *u);
 /* Whether the item's staged file is still right. If not, the item is missing again. */
 bool update_check_staged(struct update *u, struct item *it);
 
-/* The same for all that is staged, or was there already. */
+/* Checks all items that are staged or were already in place, before the renames. Returns whether
+ * all are still right. */
 bool update_check_before(struct update *u);
 
-/* Gives up the items whose names do not have what they should. Counts the changes of modes. */
+/* After the renames: gives up each item whose path does not hold what the list says. Counts the
+ * changes of modes. */
 void update_check_after(struct update *u);
 
 /* ---- reuse.c ---- */
@@ -76,7 +82,8 @@ void update_check_after(struct update *u);
 /* Records that a file in the folder has this hash, if the list wants that. */
 void update_offer(struct update *u, const char *path, const uint8_t sha256[static 32]);
 
-/* Whether the group's file is on this machine, and stays there during an update in place. */
+/* A group is all items with one hash, and `first` is its first item. Returns whether this machine
+ * has a file with that hash which an update in place will not replace. */
 bool update_is_at_hand(struct update *u, const struct item *first);
 
 /* Whether the group's file is on this machine, and a reflink of it would need no space. */
@@ -86,8 +93,8 @@ bool update_can_reflink(struct update *u, struct item *first);
 void update_reuse_one(struct update *u, struct item *first);
 void update_reuse_all(struct update *u);
 
-/* Claims the list (fetch/reuse.h). If another fetch is loading it, waits, and copies that one's
- * files. */
+/* Tells other fetches on this machine that this fetch downloads the list's files (fetch/reuse.h).
+ * If another fetch is already doing so, waits for it, and copies its files. */
 void update_claim(struct update *u);
 
 /* ---- load.c ---- */
@@ -108,8 +115,8 @@ void update_note_stage(struct update *u, const char *path);
 void update_resume(struct update *u, struct item *it);
 void update_resume_all(struct update *u);
 
-/* Moves a partial or staged file of the item's hash to where the item would have it, unless that
- * name is taken. Returns whether it has, and then sets `to`. */
+/* Moves a partial or staged file with the item's hash into the item's stage, unless its name there
+ * is taken. Returns true if it was moved, and `to` is then its new path. */
 bool update_adopt(
 	struct update *u, struct item *it, const char *path, char to[static DEST_PATH_MAX]);
 
@@ -121,7 +128,7 @@ int update_prepare(struct update *u, struct item *it, struct dest_access *a);
  * zeros. Returns its size. */
 uint64_t update_arrived(struct update *u, struct item *it, struct stamp verified);
 
-/* Makes the item's file of these bytes, which the caller has verified. */
+/* Creates the item's file from these bytes, which the caller has verified. */
 void update_write(struct update *u, struct item *it, const void *data, size_t len);
 
 /* Makes the item's file a copy of an open file. Returns false if that has other contents. */
@@ -132,14 +139,16 @@ bool update_copy(struct update *u, struct item *it, int source);
 /* Makes the item's change. Returns whether it has worked. */
 bool update_place(struct update *u, struct item *it);
 
-/* Makes the folders ready for files that get their names as they arrive. */
+/* For an update that renames each file as it arrives: removes what is in the way, creates the
+ * private folders, and renames the files that are already staged. */
 void update_make_way(struct update *u);
 
 /* Makes all changes that can be made, in an order that keeps the old release usable longest.
  * If one fails and is_staging is set, the others are taken back where that is possible. */
 void update_commit(struct update *u);
 
-/* Finds out how far another process has come with update_commit(), so that this one can go on. */
+/* For the child process that finishes a killed fetch: finds out which renames of update_commit()
+ * are already done. */
 void update_take_over(struct update *u);
 
 #endif
