@@ -3,15 +3,17 @@
  * course: decides which release a follower runs, and when it goes back by itself (promises 16 and
  * 19). Pure.
  *
- * A release to which the follower switches in its turn is on probation until the command has
- * succeeded. That is noted on the disk before the switch. If the command fails, or the follower
- * starts and finds that it was running, the release has failed. The follower then goes back to the
- * release that it had, needs no publisher for that, and takes no other turn for this number.
- * Without a former release it stays, and does not run the command again.
+ * In a rollout in batches, the publisher tells each machine when to switch to the staged release.
+ * That is the machine's turn. The new release is then on probation until the follower's command has
+ * succeeded. The probation is written to the disk before the switch. The release has failed if the
+ * command fails, or if the follower starts and finds the probation still running, as after a crash.
+ * The follower then goes back to its former release without the publisher's help, and accepts no
+ * further turn for that release number. If it has no former release, it stays on the failed one,
+ * and does not run the command again.
  *
- * A rollback has no probation, which would lead to the release that the fleet is leaving. After a
- * failure or a crash the follower stays, and tries the command again. A follower that is new, or
- * behind, does not install the release that is being left.
+ * A rollback has no probation, because going back from it would lead to the release that is being
+ * rolled back. After a failure or a crash in a rollback, the follower stays, and tries the command
+ * again. A follower that is new, or behind, does not install the release that is being rolled back.
  *
  *     NONE ── a turn ──▶ RUNNING ── the command fails, or a start ──▶ FAILED
  *       ▲                 │ │ ▲                                         │
@@ -28,7 +30,7 @@
 /* Zeros: none. */
 struct course_release {
 	uint32_t sequence;
-	uint64_t list; /* as keep.h has it */
+	uint64_t list; /* from keep_list_id() */
 };
 
 static inline struct course_release course_release_of(const struct record *r)
@@ -57,20 +59,23 @@ struct probation {
 /* A follower at one moment. */
 struct course {
 	const struct channel_state *state;
-	struct addr self; /* port 0: it takes no turns */
+	struct addr self; /* this machine's name; port 0: it takes no part in batches */
 	bool has_command;
 	struct course_release current;
 	struct probation probation;
 };
 
-/* The release that its status is about. */
+/* The goal: the release that the follower should reach, and that its status reports on. That is the
+ * staged release while there is one and the follower takes part in batches. Otherwise it is the
+ * newest ordinary release. */
 const struct record *course_goal(const struct course *c);
 
-/* Returns the release to which the link is to be switched, or NULL. */
+/* Returns the release to which the link `current` is to be switched, or NULL. */
 const struct record *course_to_run(const struct course *c);
 
-/* Returns a release to prefetch if there is nothing to switch to, or if its download has failed:
- * the staged one, or for a machine without any release the one before the newest. Or NULL. */
+/* Returns a release to download in advance, or NULL. The caller uses it if there is no release to
+ * switch to, or if that download has failed. It is the staged release. If none is staged, a machine
+ * without any release gets the release before the newest. */
 const struct record *course_to_prefetch(const struct course *c);
 
 /* Whether the current release is not what the goal asks for. */
@@ -88,14 +93,14 @@ void course_describe(const struct course *c, struct follower_status *s);
 
 enum course_event {
 	COURSE_START,
-	COURSE_STOP, /* in good order */
+	COURSE_STOP, /* the follower stops cleanly */
 	COURSE_NEW_RECORDS,
 	COURSE_COMMAND_STARTS,
 	COURSE_COMMAND_SUCCEEDED,
 	COURSE_COMMAND_FAILED,
 };
 
-/* These return the note that is to be written to the disk. */
+/* These return the new state of the probation, which the caller writes to the disk. */
 struct probation course_after(const struct course *c, enum course_event event);
 struct probation course_before_switch(const struct course *c, const struct record *next);
 

@@ -2,17 +2,21 @@
 /*
  * keep: decides which releases stay on a follower's disk. Pure.
  *
- * A release is known by its list, so two folders with one list are one release. These are spared:
- * the current one, the last one whose command has succeeded, the one that is arriving, and the one
- * to which a rollout in batches may have to go back. The reserve alone does not cost the previous
- * release either, because a container may have mounted it, and that cannot be seen.
+ * A release is identified by its list, so two folders with the same list count as one release. A
+ * release has worked if the follower's command has succeeded for it. These releases are never
+ * deleted: the current one, the last one that has worked, the one that is being downloaded, and the
+ * one to which a rollout in batches may have to go back. The previous release is not deleted merely
+ * to keep the reserve of free space (--min-free), because a container may have mounted it, and dht
+ * cannot detect that.
  *
- * The others go in this order: first those that have never worked here, or that a rollback has
- * left, by their numbers; then those that have worked, from the earliest. The ordinary release
- * before the newest goes last, because on a canary held releases may have worked after it. No clock
- * is involved.
- * For space, those of which a program or a snapshot holds a part come after all others, and last
- * those that are mostly held.
+ * The other releases are deleted in this order. First come those that have never worked here or
+ * were rolled back, lowest number first. Then come those that have worked, earliest first. The
+ * ordinary release before the newest is deleted last. It needs this rule because a canary machine
+ * may since have run staged releases that never reached the other machines. No clock is involved.
+ *
+ * Bytes are called held if deleting them frees no space, because a program has the file open or a
+ * snapshot shares it. When releases are deleted for space, partly held releases come after all
+ * others, and mostly held releases come last.
  *
  * A release that is mostly held is not deleted merely for the reserve or a quota. On NFS and SMB,
  * open files cannot be seen. If a new release would not fit anyway, nothing is deleted, except that
@@ -26,10 +30,11 @@
 
 #include "base/bytes.h"
 
-#define KEEP_WORKED_MAX 32 /* an earlier success is forgotten */
+#define KEEP_WORKED_MAX 32 /* successes to remember; older ones are forgotten */
 #define KEEP_ID_DIGITS  12
 
-/* A list is given as the start of its hash, which is in the name of its folder; 0: none. */
+/* Returns a list's id: the first digits of its hash, which are also in the name of the release's
+ * folder. The id 0 means no list. */
 static inline uint64_t keep_list_id(const uint8_t list[static 32])
 {
 	return load_be64(list) >> (64 - 4 * KEEP_ID_DIGITS);
@@ -39,7 +44,8 @@ static inline uint64_t keep_list_id(const uint8_t list[static 32])
 struct keep_worked {
 	uint64_t lists[KEEP_WORKED_MAX];
 	size_t count;
-	uint64_t left; /* what had worked last, if the latest success was a rollback */
+	/* If the latest success was a rollback, the list that was rolled back. Otherwise 0. */
+	uint64_t left;
 };
 
 struct keep_rules {
@@ -53,9 +59,11 @@ struct keep_rules {
 struct keep_release {
 	uint64_t list;
 	uint32_t sequence;
-	uint64_t bytes; /* that come free if it is deleted after those that are sorted before it */
-	uint64_t held;  /* bytes that would stay in use: in open files, or in snapshots */
-	size_t worth;   /* for keep_sort() */
+	/* The bytes that deleting it frees, once the releases that are sorted before it are
+	 * deleted. */
+	uint64_t bytes;
+	uint64_t held; /* bytes that would stay in use: in open files, or in snapshots */
+	size_t worth;  /* for keep_sort() */
 };
 
 struct keep_space {
@@ -63,20 +71,23 @@ struct keep_space {
 	uint64_t reserve; /* what has to stay free */
 };
 
-/* Notes that a list's command has succeeded. If it had before, this is a rollback, and the lists
- * that have worked since then are dropped. */
+/* Notes that a list's command has succeeded. If the list is already in w, this is a rollback, and
+ * the lists that have worked after it are removed from w. */
 void keep_note_success(struct keep_worked *w, uint64_t list);
 
 bool keep_has_worked(const struct keep_worked *w, uint64_t list);
 
-/* Sorts the releases in the order in which they go. Returns how many of them may go. The functions
- * below take that number, and say how many of the first ones are to be deleted. */
+/* Sorts the releases into the order of deletion, and returns how many of them may be deleted. The
+ * functions below take that number as may_go, and decide how many releases from the start of the
+ * array to delete. */
 size_t keep_sort(const struct keep_rules *rules, struct keep_release *releases, size_t count);
 
-/* For --keep: so that `keep` releases stay, or more if more are spared. */
+/* For --keep: returns how many to delete so that `keep` releases remain. More remain if more are
+ * protected. */
 size_t keep_surplus(const struct keep_release *releases, size_t count, size_t may_go, size_t keep);
 
-/* For space: as few as make room. Returns false if even all of them do not. */
+/* For space: sets *to_delete to the fewest releases that free enough. Returns false if even may_go
+ * releases do not. */
 bool keep_make_room(const struct keep_space *space, const struct keep_release *releases,
 	size_t may_go, size_t *to_delete);
 

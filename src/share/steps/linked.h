@@ -2,9 +2,10 @@
 /*
  * linked: the rules for `dht follow --link NAME=TARGET`. Pure: assemble_linked.c makes the links.
  *
- * Such a link belongs to the machine, and is in no list. A new release that has NAME itself, or
- * lacks its parent folder, is wrong for this machine, as one is that does not fit on its disk. But
- * that never blocks a way back: such a release keeps its own NAME.
+ * Such a link belongs to the machine, and is in no list. If a new release contains NAME itself, or
+ * lacks NAME's parent folder, this machine refuses the release, as it would refuse one that does
+ * not fit on its disk. But a return to an earlier release is never refused for that reason. The
+ * earlier release then keeps its own entry NAME, and gets no link.
  */
 #ifndef DHT_SHARE_STEPS_LINKED_H
 #define DHT_SHARE_STEPS_LINKED_H
@@ -15,7 +16,7 @@
 #include "share/channel/history.h"
 #include "share/steps/course.h"
 
-#define LINKED_CLASH "linkClash" /* the code of an error that only another list can cure */
+#define LINKED_CLASH "linkClash" /* error code; only a release with another list can fix it */
 
 /* The values of the option, as the user has typed them. */
 struct linked {
@@ -23,8 +24,8 @@ struct linked {
 	size_t count;
 };
 
-/* Returns 0, or EXIT_USAGE with the error in f. The other functions need values that have passed.
- */
+/* Returns 0, or EXIT_USAGE with the error in f. The other functions require values that have passed
+ * this check. */
 int linked_check(const struct linked *l, struct fault *f);
 
 struct linked_item {
@@ -34,20 +35,22 @@ struct linked_item {
 
 void linked_get(const struct linked *l, size_t index, struct linked_item *out);
 
-/* Finds the first component "current" in the rest of a target, and returns a slash before it, or
- * NULL. A component does not count if a ".." follows, which may lead out of it again. */
+/* Searches `rest`, which is a link's target or the end of one, for the first path component
+ * "current". Returns a pointer to the slash before it, or NULL. The component does not count if a
+ * ".." comes later, because that may lead out of it again. */
 const char *linked_find_current(const char *rest);
 
 /* How a follower is started, and what its folder has noted of the follower before it. */
 struct linked_start {
 	bool is_once, has_links;
 	bool had_links;
-	bool was_removed; /* with --remove, since then */
+	bool was_removed; /* `dht follow --remove` has been run since that follower */
 };
 
-/* A follower that stays may drop the links on purpose. But --once is often typed by hand beside a
- * stopped service, and would install a release without the machine's settings. Returns 0, or
- * EXIT_USAGE with the error in f. */
+/* Refuses --once without --link if the folder's last follower had links. A user often types --once
+ * by hand while the service is stopped, and it would then install a release without the machine's
+ * links. A long-running follower may drop the links, because that is likely to be on purpose.
+ * Returns 0, or EXIT_USAGE with the error in f. */
 int linked_check_start(struct linked_start start, const char *folder, struct fault *f);
 
 /* Whether a release with this list can have the link. Returns 0, or the exit status of the error in
@@ -58,17 +61,20 @@ int linked_find_clash(const struct linked_item *item, const struct sums *sums, s
 struct linked_past {
 	const struct keep_worked *worked;
 	const struct history *history;
-	uint32_t arrived; /* the number under which the current files have arrived; 0: there are
-	                     none */
+	/* The number of the release with which the current files were first installed; 0: there are
+	 * none. */
+	uint32_t arrived;
 };
 
-/* Whether a switch to this release is a way back. An ordinary record does not say that it is a
- * rollback, and a revert leads to the last ordinary release even if that was refused here. So the
- * files must have worked here, or be older than the current ones. */
+/* Whether a switch to this release returns to earlier files. The record alone does not show that:
+ * an ordinary record does not say that it is a rollback, and a revert leads to the last ordinary
+ * release even if this machine has refused that release. So it counts as a return if the release's
+ * files have worked here before, or were published before the current files. */
 bool linked_is_way_back(
 	const struct course *c, const struct linked_past *past, const struct record *r);
 
-/* Whether linked_is_way_back() would say the same with more records than this history has. */
+/* Whether this history is complete enough for linked_is_way_back(), so that more records would not
+ * change its answer. */
 bool linked_knows_enough(const struct course *c, const struct history *h, const struct record *r);
 
 #endif

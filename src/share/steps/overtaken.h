@@ -4,12 +4,12 @@
  * published. Pure.
  *
  * Usually the follower turns to the newer release at once. But if releases come faster than it can
- * load them, it would then never switch. So after it has abandoned one download, it finishes the
- * next, and switches to that release.
+ * download them, it would then never switch. So after it has abandoned one download, it finishes
+ * the next, and switches to that release.
  *
  * It must never switch to a release that was rolled back, or that batches are replacing. A record
- * does not say that it is a rollback: it only has the list of an earlier record. So this needs the
- * channel's history, and any doubt ends the download.
+ * does not say that it is a rollback: it only has the list of an earlier record. So the decision
+ * needs the channel's history. If the history leaves any doubt, the download is abandoned.
  */
 #ifndef DHT_SHARE_STEPS_OVERTAKEN_H
 #define DHT_SHARE_STEPS_OVERTAKEN_H
@@ -19,7 +19,7 @@
 /* Initialize it with zeros. The caller keeps it up to date. */
 struct overtaken {
 	struct history history;
-	bool has_abandoned; /* the download before the present one */
+	bool has_abandoned; /* the previous download was abandoned */
 };
 
 enum overtaken_phase {
@@ -28,7 +28,8 @@ enum overtaken_phase {
 	OVERTAKEN_WHOLE,
 };
 
-/* Whether one of the last HISTORY_MAX records is missing. --rollback --to reaches only those. */
+/* Whether one of the last HISTORY_MAX records is missing. Older records do not matter, because
+ * --rollback --to cannot go back to them. */
 bool overtaken_needs_history(const struct overtaken *o);
 
 /* Whether to go on with the download of this release, or to switch to it if it is whole. Call it

@@ -37,7 +37,8 @@ void steps_end_attempt(const struct steps_call *at, struct steps_attempt *a, boo
 
 bool steps_is_ready(const struct steps *s, const struct record *r);
 
-/* Whether the target is whole, and its switch waits for answers of other machines. */
+/* Whether the target is complete, but the switch waits for other machines to send the history or a
+ * newer record. */
 bool steps_awaits_records(const struct steps *s, const struct steps_view *v);
 
 enum steps_action steps_choose_target(const struct steps_call *at);
