@@ -9,7 +9,7 @@
  * If a provider stops or is very slow, the next one resumes at the same offset.
  *
  * If a provider offers the file's table of pieces, the file is verified on all CPUs while it
- * arrives, and a bad piece alone is loaded again.
+ * arrives, and only a bad piece is downloaded again.
  *
  * Machines that fetch the same large file form a line (line/rules.h). Only its
  * first machine downloads from a provider, and also tests whether another provider is faster
@@ -35,21 +35,23 @@ struct release_line;
 
 /* What a download knows about its current file. */
 struct download_file {
-	bool is_open;           /* download_run() is at work on it */
+	bool is_open;           /* download_run() is working on it */
 	bool was_offered;       /* outlet.open() has been called */
 	struct addr self;       /* where it is passed on; port 0: it is not */
 	uint64_t unproved_from; /* offset of the first byte from a line; UINT64_MAX: none */
-	uint64_t coded_from;    /* where the first transfer with coded bytes began; likewise */
+	uint64_t coded_from;    /* offset of the first transfer with coded bytes; or UINT64_MAX */
 	bool is_plain;          /* coded bytes may have been wrong, so the rest is plain */
 	uint64_t slack;         /* see struct member_progress */
-	struct addr spoiler;    /* a provider that was left for its bad pieces; port 0: none */
+	struct addr spoiler;    /* a provider that was dropped for bad pieces; port 0: none */
 	uint64_t url_ms;        /* when the download first turned to the URL; 0: it has not */
-	bool has_suggested;     /* the user was told of --connections */
+	bool has_suggested;     /* the hint about --connections has been printed */
 	uint64_t reasons[CHOICE_REASONS]; /* as in struct transfer */
 	/* In a release. */
-	uint64_t total;   /* its size; 0: not known yet */
-	bool is_withheld; /* dht share may not read it, so the next machine must not wait for it */
-	bool is_lacking;  /* the upstream machine does not have it */
+	uint64_t total; /* its size; 0: not known yet */
+	/* This machine's dht share is not allowed to read the file, so the next machine must not
+	 * wait for it. */
+	bool is_withheld;
+	bool is_lacking; /* the upstream machine does not have it */
 };
 
 struct download {
@@ -65,12 +67,14 @@ struct download {
 	 * joins_lines or url. */
 	const struct ip *client;
 	bool joins_lines;
-	struct ratelimit limit;       /* for all that it receives, over all files */
-	unsigned connections;         /* most for one file, which must be on the disk; 0: one */
+	struct ratelimit limit; /* for all that it receives, over all files */
+	/* The most connections for one file; 0: one. More than one needs a partial file on the
+	 * disk. */
+	unsigned connections;
 	struct outlet outlet;         /* passes the file on; zeros: to no other machine */
 	const struct origin_url *url; /* fallback if no provider delivers; NULL: none */
 	struct old_file old;          /* of the current file; zeros: there is none */
-	bool is_list;                 /* the current file is a list of files, and surely shrinks */
+	bool is_list;                 /* the current file is a list, which always compresses well */
 	/* Called if no machine has the file and there is no URL; may be NULL. It may wait, and use
 	 * `election` and download_follow(). Returns whether to try again. */
 	bool (*await)(void *arg);
@@ -84,13 +88,17 @@ struct download {
 	struct lookup_answer answer;     /* the answer of the latest lookup */
 	char failure[TRANSFER_TEXT_MAX]; /* why the last provider failed */
 	int error;                       /* the error code of a failure; see enum download_end */
-	struct member_view line;         /* its part in a line */
+	struct member_view line;         /* this machine's state in its line */
 	struct release_line *release;    /* NULL: each file has a line of its own */
 	struct election election;
 	struct download_file file;
-	uint64_t transferred;     /* bytes on the network, for all files so far, without headers */
-	struct no_delta no_delta; /* likewise, but not for those of small_files.h */
-	uint64_t small_reasons[CHOICE_REASONS]; /* those count as one file */
+	uint64_t transferred; /* bytes on the network, for all files so far, without headers */
+	/* Why the files so far did not come as deltas. The files of small_files.h are not
+	 * included. */
+	struct no_delta no_delta;
+	/* The bytes of all files of small_files.h, by the reason why they did not come as a
+	 * delta. */
+	uint64_t small_reasons[CHOICE_REASONS];
 	bool is_cancelled;
 	bool was_answered; /* a dht server has answered a lookup, for this file or an earlier one */
 	uint64_t grown_ms, grown_size; /* when the size last changed, and to what */
@@ -99,9 +107,9 @@ struct download {
 	struct member *member;
 	struct sources sources;
 	struct peer_pool pool, repairs; /* for transfers, and for bad pieces during a transfer */
-	struct pace link;               /* this machine's own, if it seems slow */
+	struct pace link;               /* the speed of this machine's own link, if it seems slow */
 	struct width width;             /* for `source` */
-	uint64_t source_ms;             /* since when that is the source */
+	uint64_t source_ms;             /* when `source` last changed */
 	struct source_choice {
 		struct addr source;
 		uint64_t used_ms;
@@ -110,7 +118,7 @@ struct download {
 	bool is_preparing;           /* see struct member_progress */
 	struct line_client call;
 	unsigned traced;    /* the number of the member's last judgement that was traced */
-	unsigned call_turn; /* the member's turn when `call` began */
+	unsigned call_turn; /* member_turn() when `call` began */
 };
 
 enum download_end {
@@ -138,14 +146,16 @@ enum download_follow {
  * then loses its head, `election` ignores that machine. */
 enum download_follow download_follow(struct download *d, const struct addr *head);
 
-/* Asks the head of its line. Returns whether that has more than the line's length explains. */
+/* Asks the head of the line for its status. Returns whether this machine is further behind the head
+ * than its position in the line explains. */
 bool download_trails_head(struct download *d);
 
-/* Bars the providers that have sent parts of the file, for that file. If it is whole, the last one
- * is spared: if it was the only one it is barred already, and otherwise it may be innocent. */
+/* Excludes the providers that have sent parts of the file from lookups for this file, for span_ms.
+ * With is_whole, the last provider is not excluded here. If it sent the whole file, it has been
+ * excluded already. Otherwise the wrong bytes may have come from another provider. */
 void download_bar_senders(const struct download *d, bool is_whole, uint32_t span_ms);
 
-/* What to say of all files so far. */
+/* Returns why the files so far did not come as deltas, for a message to the user. */
 static inline struct no_delta download_no_delta(const struct download *d)
 {
 	struct no_delta all = d->no_delta;

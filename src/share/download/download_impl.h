@@ -23,7 +23,7 @@ bool download_step(struct download *d, const struct transfer *t);
 
 enum download_end download_pause(struct download *d, unsigned ms);
 
-/* Prepares what lasts for all files. Returns false if out of memory. */
+/* Sets up the sources, the connection pools and the member. Returns false if out of memory. */
 bool download_prepare(struct download *d);
 
 /* Adds providers of this file to d->sources, and sets d->answer and d->error. */
@@ -45,13 +45,13 @@ void from_line_end(struct download *d, bool is_right);
  * d->line. Call it after each event. t: the running transfer, or NULL. */
 void from_line_tell(struct download *d, const struct transfer *t);
 
-/* Offers the file to this machine's dht share, unless that was done.
- * total: its size, or 0. Returns true if that has told the lookup this machine's zone, so that
- * earlier answers may be wrong about who is near. */
+/* Offers the file to this machine's dht share, unless that was done. total: its size, or 0. Returns
+ * true if the lookup has learned a new zone label for this machine from the reply. Earlier answers
+ * may then be wrong about which providers are in this zone. */
 bool from_line_offer(struct download *d, uint64_t total);
 
-/* Joins a line at one of d->sources, if the member wants to. sha256: what they were looked up for.
- */
+/* Asks the providers in d->sources for a position in their line, if the member wants one. sha256:
+ * the hash for which they were looked up. */
 void from_line_join_holder(struct download *d, const uint8_t sha256[static 32]);
 
 /* Asks heads for a position, as long as the member says so. Returns whether it has one. */

@@ -13,8 +13,7 @@
 #include "share/line/bulk.h"
 #include "share/line/rules.h"
 
-#define INBOX_FULL                                                                                 \
-	((size_t)2 << 20) /* with so many bytes of whole files, no further one may begin */
+#define INBOX_FULL ((size_t)2 << 20) /* full at this many bytes of whole files */
 
 struct inbox {
 	struct bulk_reader file; /* the one that is arriving */
@@ -27,7 +26,7 @@ struct inbox {
 	uint8_t buffer[INBOX_FULL + LINE_FILE_MIN];
 };
 
-/* Returns an empty inbox for free(), or NULL. */
+/* Returns an empty inbox, which the caller frees with free(). NULL if out of memory. */
 struct inbox *inbox_new(void);
 
 /* Begins the next file, which has less than LINE_FILE_MIN bytes, and at most `size` unless that is

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * old_chunks: the chunks of old files that one coded request names (coding/format.h).
+ * old_chunks: cuts old files into chunks for one delta request. The request lists the chunks by
+ * their hashes, which are called names (coding/format.h).
  *
  * Only one file is open at a time. It may change or vanish after its scan, so each chunk is checked
  * when it is read again. Chunks beyond CODING_NAMES_MAX are left out.
@@ -10,7 +11,8 @@
 
 #include "share/coding/choice.h"
 
-/* An older version of a file. The provider is told its chunks, and leaves those out. */
+/* An older version of a file. The request lists this file's chunks, and the provider leaves them
+ * out of its response. */
 struct old_file {
 	/* Returns a regular file that is open for reading, which the download closes; or -1. It is
 	 * called only if a delta is worth trying, and perhaps several times. */
@@ -33,7 +35,7 @@ struct old_chunks {
 	/* Private. */
 	struct old_part {
 		struct old_file old;
-		struct choice_range left; /* to scan */
+		struct choice_range left; /* the range that is still to be scanned */
 	} files[CODING_FILES_MAX];
 	uint32_t file_count, scanned;
 	const struct old_part *opened; /* the file of fd, or NULL */

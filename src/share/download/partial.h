@@ -11,9 +11,9 @@
  *       only     sent        may be    waits      to come  only hashed
  *       hashed               sent
  *
- * Without a table of pieces nothing can be verified before the end, so the client may take
- * everything that has arrived. Either way, the last PARTIAL_HELD bytes of its range are held back
- * until the whole file is verified.
+ * Without a table of pieces, nothing can be verified before the whole file has arrived, so the
+ * client may take everything that has arrived. Either way, the last PARTIAL_HELD bytes of its range
+ * are held back until the whole file is verified.
  *
  * One thread writes. The functions take the lock themselves.
  */
@@ -39,7 +39,7 @@ struct partial {
 	pthread_mutex_t lock; /* guards what follows, and struct pieces */
 	pthread_cond_t changed;
 	uint64_t size;
-	uint64_t checked; /* everything before this offset is hashed, or has fitted the table */
+	uint64_t checked; /* everything before this offset is hashed, or matches the table */
 	uint64_t lost;    /* the ring has nothing before this offset */
 	bool has_table;   /* the client takes only what is checked */
 
@@ -56,7 +56,8 @@ void partial_fini(struct partial *p);
 
 /* ---- The writer ---- */
 
-/* Prepares for pieces of this size. Returns false if a ring cannot hold them, or is in use. */
+/* Enlarges the ring, if necessary, for pieces of this size. Returns false if the ring would be too
+ * large, or has already been written to. */
 bool partial_fit(struct partial *p, uint64_t piece);
 
 /* Returns how many of the bytes were appended, which is fewer than len if the ring is full; or -1
@@ -79,14 +80,15 @@ int partial_cut(struct partial *p, uint64_t at);
 
 /* ---- The threads that verify ---- */
 
-/* Returns up to *len bytes that are not checked, in the ring or read into `buffer`, and sets *len.
- * It is less only at the end of the ring. Returns NULL with errno if the file cannot be read. */
+/* Returns a pointer to *len unchecked bytes from offset `at` on. It points into the ring, or to
+ * `buffer`, into which a file on the disk is read. *len is reduced only where the ring wraps
+ * around. Returns NULL with errno if the file cannot be read. */
 const uint8_t *partial_view(const struct partial *p, uint64_t at, size_t *len, uint8_t *buffer);
 
 /* ---- The client of a ring ---- */
 
-/* Sets the client's range, before it takes anything. Returns false if some of its bytes are lost
- * already. */
+/* Sets the client's range, before it takes anything. Returns false if the ring has already
+ * overwritten a part of that range. */
 bool partial_want(struct partial *p, uint64_t first, uint64_t end);
 
 /* Whether the client could take a byte. */

@@ -4,10 +4,11 @@
  *
  * With a table (folder/piece_table.h), up to one thread for each CPU verifies the pieces as they
  * become complete, several at a time where the CPU can (sha256_lanes.h). A piece is then good or
- * bad. Without a table, one thread hashes the file in order, and makes the table on the way.
+ * bad. Without a table, one thread hashes the file in order, and builds a table as it goes.
  *
  * Threads start only when there is work for them, so a small file gets none. Only the thread that
- * writes the file calls these functions. While it waits, it hashes too.
+ * writes the file calls these functions. When one of these functions has to wait, that thread helps
+ * to hash.
  */
 #ifndef DHT_SHARE_DOWNLOAD_PIECES_H
 #define DHT_SHARE_DOWNLOAD_PIECES_H
@@ -40,7 +41,8 @@ void pieces_await_room(struct pieces *p);
  * that they have, or zeros if there is a table. */
 bool pieces_are_right(struct pieces *p, uint8_t digest[static 32]);
 
-/* The table that was given; or the one that was made, which is valid after pieces_drain(). */
+/* Returns the table from pieces_use_table(). Without one it returns the table that was built while
+ * hashing, which is valid after pieces_drain(). */
 const struct piece_table *pieces_table(const struct pieces *p);
 
 /* Verifies the whole file against this table from now on, also what was hashed before. The file is
@@ -53,7 +55,7 @@ void pieces_drop_table(struct pieces *p);
 /* The number of bad pieces. *first gets the lowest, or PIECES_NONE. */
 size_t pieces_bad(struct pieces *p, size_t *first);
 
-/* Records that a bad piece has been replaced with bytes that fit. */
+/* Records that a bad piece has been replaced with bytes that match the table. */
 void pieces_repaired(struct pieces *p, size_t piece);
 
 /* Cuts the file at `at`; in a ring, possibly at the start of that piece. Returns 0, or -1 with the

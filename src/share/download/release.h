@@ -19,10 +19,12 @@ struct release_line {
 	struct outlet outlet;
 	uint64_t total; /* bytes of all files; 0: not known */
 	/* The caller keeps these up to date. */
-	uint64_t had;  /* bytes that are here, without those of download_run()'s file */
-	uint64_t step; /* the current file's turn, from 1; the same on all machines */
+	uint64_t had; /* bytes that this machine has, without the current file's */
+	/* The current file's number in the order of download, from 1. It is the same on all
+	 * machines. */
+	uint64_t step;
 
-	uint8_t anchor[32]; /* release_begin()'s */
+	uint8_t anchor[32]; /* as given to release_begin() */
 };
 
 /* Joins the line at a machine that has the file `anchor`. Sets d->release if that works, and

@@ -2,17 +2,19 @@
 /*
  * small_files: downloads many small files in parallel, into memory.
  *
- * It has up to SMALL_SLOTS requests at once, over kept-alive connections. A provider that offers it
- * gets one request at a time, for many files (line/bulk.h). Providers are not checked with HEAD
- * first: a wrong response costs less than SMALL_FILE_MAX bytes. peers/sources.h picks the provider
- * for each file. The table of peers bars one that does not respond.
+ * It has up to SMALL_SLOTS requests at once, over kept-alive connections. A provider that supports
+ * bulk requests (line/bulk.h) gets one request at a time, for many files. Providers are not checked
+ * with HEAD first: a wrong response costs less than SMALL_FILE_MAX bytes. peers/sources.h picks the
+ * provider for each file. A provider that does not respond is skipped for a while
+ * (peers/peer_table.h).
  *
  * In the line of a release (download/release.h), files are requested from the upstream machine or
  * the head, in their order. That needs no directory. Outside a line, or once the head has failed,
  * files are looked up, SMALL_LOOKUP at a time.
  *
- * If files were passed on only when complete, each machine of a line would add the time of the
- * largest. So a file that is slow to arrive grows: the caller gets its bytes as they come.
+ * If files were passed on only when complete, each machine of a line would add a delay as long as
+ * the download of the largest file. So if a file is slow to arrive, the caller gets its bytes as
+ * they come, and can pass them on. That file is called the growing file.
  *
  * If a request ends in the middle of a file, the next one asks only for the rest.
  *
@@ -40,9 +42,9 @@ struct small_file {
 	void *arg;
 	enum small_files_result result; /* SMALL_LEFT at the start */
 	uint64_t size;                  /* UINT64_MAX: not known */
-	uint64_t step;                  /* its turn in the release; the jobs are in this order */
-	struct old_file old;            /* zeros: there is none */
-	unsigned privacy;               /* 0: everybody may read it; higher: fewer users may */
+	uint64_t step;       /* its number in the release's order; the jobs are sorted by it */
+	struct old_file old; /* zeros: there is none */
+	unsigned privacy;    /* 0: everybody may read it; higher: fewer users may */
 };
 
 struct small_files_conf {
@@ -54,10 +56,12 @@ struct small_files_conf {
 	/* Called regularly, with the bytes of the files that are still arriving. */
 	void (*progress)(void *arg, uint64_t bytes, const struct addr *from);
 	void (*note)(void *arg, const char *line); /* logs wrong bytes */
-	/* Receives the first `len` of the `total` bytes of the file that grows, not verified. */
+	/* Receives the first `len` of the `total` bytes of the growing file. They are not verified
+	 * yet. */
 	void (*grow)(void *arg, const struct small_file *job, const uint8_t *data, size_t len,
 		size_t total);
-	/* No file grows any more. It follows the take() of that file, or the end of its request. */
+	/* Called when the growing file has ended: after its take(), or when its request has
+	 * ended. */
 	void (*end_growth)(void *arg);
 	void *arg;
 };

@@ -10,7 +10,8 @@
 #define CANDIDATES 4 /* most providers to try for one file */
 #define POLL_MS    500
 
-/* A job that has been begun. It is waiting, or in a slot. */
+/* A file of the batch on which work has begun. It is either in the list `waiting`, or in the slot
+ * that requests it. */
 struct wish {
 	struct link link;
 	struct small_file *job;
@@ -19,7 +20,7 @@ struct wish {
 	bool is_unannounced;                /* the directory names no provider */
 	bool is_lacking;                    /* the upstream machine cannot deliver it */
 	uint64_t again_ms;
-	uint8_t *start; /* what a request has brought before it ended, not verified; or NULL */
+	uint8_t *start; /* the unverified first bytes from an aborted request; or NULL */
 	size_t start_len;
 };
 
@@ -27,14 +28,14 @@ struct small_slot {
 	struct small_batch *batch;
 	struct provider *source; /* that is being asked; NULL: the slot is free */
 	struct peer_request request;
-	struct coded *coded; /* it runs the request; NULL: that is plain */
+	struct coded *coded; /* runs the request if it is coded; NULL for a plain one */
 	struct choice *choice;
 	struct choice_file file;
-	enum choice_reason reason; /* of its plan */
-	uint64_t replacing;        /* bytes that it has brought of files with an old version */
+	enum choice_reason reason; /* why the request was not planned as a delta */
+	uint64_t replacing;        /* bytes received of files that have an old version */
 	struct link wishes;        /* that have not been verified yet */
 	struct inbox *inbox;       /* their bytes; it has whole files only during small_receive() */
-	struct wish *arriving;     /* the first of them that is not whole, or NULL */
+	struct wish *arriving;     /* the first of `wishes` that is not whole, or NULL */
 	unsigned delivered;        /* files that have come */
 	bool has_claim;            /* the request is part of a line */
 	bool follows;              /* it goes to the upstream machine */
@@ -52,17 +53,18 @@ struct small_batch {
 	struct link waiting; /* wishes, in the order of the jobs */
 	struct small_slot slots[SMALL_SLOTS];
 	struct member_action action; /* MEMBER_LOAD outside a line */
-	unsigned turn;               /* the member's, for the requests with a claim */
+	unsigned turn;               /* member_turn() when the requests with a claim were started */
 	uint64_t had;                /* bytes of the release, without those in the slots */
-	uint64_t largest;            /* of the files so far */
+	uint64_t largest;            /* the size of the largest file so far */
 	uint64_t told_ms;
-	const struct small_slot *growing; /* its file grows, or will at grow_ms; NULL: none */
+	/* The slot with the growing file, whose bytes are next passed on at grow_ms; NULL: none. */
+	const struct small_slot *growing;
 	uint64_t grow_ms;
-	unsigned start_count; /* of the wishes that have a start */
+	unsigned start_count; /* how many wishes have `start` set */
 	unsigned head_waits;
 	unsigned lost;      /* files in a row that nobody has, not even the line */
 	uint64_t resume_ms; /* no request begins before this time */
-	bool doubts_head;   /* it has failed to deliver a file, so all files are looked up */
+	bool doubts_head;   /* the head has failed to deliver a file, so all are looked up */
 	bool is_ended;
 	int error;
 	char body[BULK_FILES_MAX * BULK_LINE_MAX];
@@ -97,7 +99,7 @@ static inline bool small_is_running(const struct small_slot *s)
 
 /* ---- small_coded.c ---- */
 
-/* Decides how the slot asks its source for this wish, and for those behind it. */
+/* Decides whether the slot's request for this wish and the following ones is plain or coded. */
 struct choice_plan small_plan(struct small_slot *s, const struct wish *w);
 
 /* Starts a coded request in place of `plain`, for the slot's wishes. Returns false if out of
@@ -116,7 +118,7 @@ void wish_end(struct small_batch *b, struct wish *w);
 void wish_keep_start(struct small_batch *b, struct wish *w, const uint8_t *data, size_t len);
 void wish_drop_start(struct small_batch *b, struct wish *w);
 
-/* Lets the slot's wishes wait again. */
+/* Moves the slot's wishes back to the list `waiting`. */
 void wishes_put_back(struct small_batch *b, struct small_slot *s);
 
 /* Looks up this wish, and those that wait behind it. */
@@ -124,14 +126,14 @@ void wishes_look_up(struct small_batch *b, struct wish *w);
 
 /* ---- small_receive.c ---- */
 
-/* Prepares the slot to receive its wishes, and completes the request for them. A wish that has a
- * start must be the only one, and is resumed. */
+/* Prepares the slot to receive its wishes, and completes the request for them. A wish that has
+ * `start` set must be the only one in the slot, and its download resumes after those bytes. */
 void small_prepare(struct small_slot *s, struct peer_ask *ask);
 
 /* Waits for the network once, and hands the files that have arrived to the caller. */
 void small_receive(struct small_batch *b);
 
-/* Gives the caller the bytes of the file that grows, if that is due. */
+/* Gives the caller the bytes of the growing file, if that is due. */
 void small_grow(struct small_batch *b);
 void small_end_growth(struct small_batch *b, const struct small_slot *s);
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * transfer: asks one machine or one URL for the bytes that a download still lacks, and adds them to
- * the download. If one connection is too slow for a web server or a far machine, ranges (ranges.h)
- * take the request's place. When one connection is left, a new request loads the rest.
+ * the download. If a single connection to a web server, or to a machine with high latency, is too
+ * slow, parallel range requests (ranges.h) replace the first request. When their number is back to
+ * one, a new request downloads the rest.
  *
  * If a machine offers coded responses, coding/choice.h picks the kind of each request.
  *
@@ -32,8 +33,8 @@ struct transfer {
 	struct url_request *url;        /* download from here instead, with its timeouts; or NULL */
 	const struct line_claim *claim; /* our position in a line; or NULL */
 	uint64_t size, size_max;        /* as in struct peer_ask */
-	bool doubts_limit;              /* likewise */
-	bool may_wait;                  /* no speed limit here: step() decides what is too slow */
+	bool doubts_limit;              /* as in struct peer_ask */
+	bool may_wait; /* no minimum speed applies: step() decides what is too slow */
 	struct windows windows;
 	/* Called as bytes arrive, and at least every TRANSFER_STEP_MS. Returns false to abort. */
 	bool (*step)(void *arg, const struct transfer *t);
@@ -43,8 +44,9 @@ struct transfer {
 	uint64_t begun_ms;
 	bool accepted;  /* the response's headers are valid, and its body is the file */
 	uint64_t total; /* the file's size as reported; 0: a URL gave none */
-	bool was_coded; /* some of the bytes that it has added */
-	uint64_t reasons[CHOICE_REASONS]; /* the bytes from a machine, by why they were no delta */
+	bool was_coded; /* some of the bytes came in a coded response */
+	/* The bytes received from a machine, by the reason why they did not come as a delta. */
+	uint64_t reasons[CHOICE_REASONS];
 	bool was_slow;
 	bool was_cut; /* the provider closed the connection in the middle of the file */
 	struct peer_error failure;    /* why it failed; the kind may be PEER_ERR_NONE */

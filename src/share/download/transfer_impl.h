@@ -14,7 +14,8 @@ bool transfer_complain(struct transfer *t, const char *format, ...)
 /* Returns a request for all the rest. The caller adds take() and its argument. */
 struct peer_ask transfer_ask(const struct transfer *t);
 
-/* Begins to add the body of a response, which says that the file has so many bytes. */
+/* Call it before the body of a response is added. total: the file's size, as the response reports
+ * it. */
 bool transfer_accept(struct transfer *t, uint64_t total);
 
 /* Takes the next bytes of that body. They are in the file after transfer_flush(). */
@@ -24,7 +25,8 @@ bool transfer_flush(struct transfer *t);
 /* Adds bytes that ranges have brought. */
 bool transfer_add(struct transfer *t, const uint8_t *data, size_t len);
 
-/* Whether the file is large enough for ranges, and the response r speaks for them. */
+/* Whether parallel range requests may be used: they are allowed, the file is large enough, and the
+ * response r reports no rate limit. */
 bool transfer_may_widen(const struct transfer *t, const struct peer_request *r);
 
 /* ---- The loops. With TRANSFER_WHOLE, the last bytes are not verified yet. ---- */

@@ -24,7 +24,7 @@
 enum url_result {
 	URL_FAILED,    /* another request would fail too */
 	URL_BUSY,      /* it failed, but a later request may work */
-	URL_TOO_MUCH,  /* it may serve the file if it is asked for less at a time */
+	URL_TOO_MUCH,  /* the server may accept a request for a smaller range */
 	URL_PARTLY,    /* the reply was complete, but the file may go on */
 	URL_TOO_SHORT, /* the range is beyond the end: ask with `from_start` */
 	URL_DIFFERS,   /* the server has a file, and the partial file is not its beginning */
@@ -36,8 +36,8 @@ struct url_request {
 	struct origin_hop *hop;
 	const struct verify *verify; /* its file is on the disk */
 	bool from_start;             /* send no Range */
-	uint64_t most;               /* ask for no more bytes than these; 0: for all the rest */
-	uint64_t total;              /* the file's size, from a reply that fits; 0: not known */
+	uint64_t most;               /* the most bytes to ask for; 0: all the rest */
+	uint64_t total;              /* the file's size, from an accepted reply; 0: not known */
 
 	enum url_result result;
 	char text[URL_TEXT_MAX]; /* what has gone wrong, as a message */
@@ -64,15 +64,16 @@ bool url_request_drops(struct url_request *u, const struct peer_request *r, size
  */
 bool url_request_accept(struct url_request *u, const struct peer_request *r);
 
-/* Takes the next bytes of the body. Returns how many of the first must not be added to the
+/* Takes the next bytes of the body. Returns how many bytes at their start must not be added to the
  * download, or SIZE_MAX if the request is to be aborted. */
 size_t url_request_skip(struct url_request *u, const void *data, size_t len);
 
-/* Call it when ranges have taken the request's place, and have ended. Sets u->result if the file is
- * complete; otherwise prepares u for another request. */
+/* Call it when parallel range requests (ranges.h) have replaced this request, and have ended. Sets
+ * u->result if the file is complete; otherwise prepares u for another request. */
 void url_request_replace(struct url_request *u);
 
-/* Call it when the request after url_request_replace() has failed, and the replaced one goes on. */
+/* Call it if the new request after url_request_replace() has failed, and the transfer falls back to
+ * the original request, which is still open. */
 void url_request_resume(struct url_request *u);
 
 /* Call it when the request has ended. Returns true if it was redirected, and u is prepared for the

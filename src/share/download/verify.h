@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * verify: a file that is put together from the bytes of several providers. It decides what is
- * loaded again when some of them are wrong.
+ * downloaded again when some of them are wrong.
  *
  *     |------ A ------|--- B ---|---------- C ----------|     each part records its provider
  *
- * With a table of pieces (pieces.h), a bad piece alone is loaded again. For a file on the disk that
- * waits until the end, so that the line behind this machine does not stall. If no provider has a
- * piece that fits, the table is taken to be false. It is dropped, with all that was replaced on its
- * word.
+ * With a table of pieces (pieces.h), only a bad piece is downloaded again. For a file on the disk,
+ * this repair waits until the download has ended, so that the line behind this machine does not
+ * stall. If no provider has a piece that matches, the table itself is assumed to be wrong. It is
+ * dropped, and the file is cut at the first byte that was replaced because of it.
  *
  * Without a table, the hash shows whether the whole file is right, but not which part is wrong. So
  * when the complete file is wrong, only the last part is discarded, and its provider is distrusted
@@ -24,10 +24,12 @@
 #include "share/download/pieces.h"
 
 #define VERIFY_PARTS 16 /* beyond this, all parts are merged into one without a provider */
-#define VERIFY_BLAME 64 /* after so many discarded parts, no provider is trusted any more */
-#define VERIFY_BAD   4  /* so many bad pieces are repaired at once, and their source is left */
+#define VERIFY_BLAME 64 /* after this many discarded parts, no provider is trusted any more */
+/* With this many bad pieces, the repair does not wait for the end of the download. A provider that
+ * has sent this many is dropped. */
+#define VERIFY_BAD 4
 
-/* What the owner of the file has a say in. Each callback may be NULL. */
+/* Callbacks to the owner of the file. Each may be NULL. */
 struct verify_owner {
 	/* Called when a provider reports that the file has `total` bytes. Returns NULL to accept,
 	 * or a static reason that continues "reports a file size of 3 MiB, but". Without it, a size
@@ -41,8 +43,9 @@ struct verify_owner {
 	void *arg;
 };
 
-/* Loads a bad piece again, with verify_rewrite(). source: who sent it. Returns 1 if the provider
- * *by had one that fits, 0 if none had and the table is to be dropped, or -1 with errno. */
+/* Downloads a bad piece again, and stores it with verify_rewrite(). source: the machine that sent
+ * the bad piece. Returns 1 if a provider had a matching piece, and sets *by to that provider.
+ * Returns 0 if none had, and the table is to be dropped, or -1 with errno. */
 typedef int verify_repair(void *arg, size_t piece, const struct addr *source, struct addr *by);
 
 /* The reason that verify_expect() returns when the disk is too full. */
@@ -74,9 +77,9 @@ struct verify {
 	verify_repair *repair; /* the caller sets it before verify_use_table() */
 	void *repair_arg;
 	unsigned table_tries;   /* the caller's count of requests for a table */
-	struct addr author;     /* who gave the table */
-	uint64_t replaced_from; /* the first byte that was replaced on its word; UINT64_MAX: none */
-	unsigned repaired;      /* number of pieces */
+	struct addr author;     /* the provider that sent the table */
+	uint64_t replaced_from; /* the first byte that a repair has changed; UINT64_MAX: none */
+	unsigned repaired;      /* number of pieces that were repaired */
 	unsigned damaged;       /* how many of them the last part's provider had sent */
 };
 
@@ -102,7 +105,7 @@ bool verify_is_complete(const struct verify *v);
 /* Returns NULL, or why a file of this size is refused (verify_owner.expect). */
 const char *verify_expect(const struct verify *v, uint64_t total);
 
-/* Whether this is the address that stands for the provider of bytes from an earlier run. */
+/* Whether this is the placeholder address of a part that has no known provider. */
 bool verify_is_nobody(const struct addr *from);
 
 /* Whether the first part has no known provider: it is from an earlier run, or from merged parts. */
