@@ -28,10 +28,9 @@ check_PROGRAMS =
 check_LTLIBRARIES =
 check_DATA =
 EXTRA_PROGRAMS =
-dist_doc_DATA = PROTOCOL.md
 EXTRA_DIST = archive bootstrap demo package README.md HACKING.md NEWS COPYING .clang-format .clang-tidy .ci/run .ci/setup \
 	.github/workflows/ci.yml .github/workflows/weekly.yml \
-	SECURITY.md bench/README.md src/README.md tests/README.md \
+	PROTOCOL.md SECURITY.md bench/README.md src/README.md tests/README.md \
 	tests/driver tests/isolate/hide.c tests/isolate/run tests/isolate/tree.sh tests/link \
 	tests/build-release tests/releases tests/report.sh tests/stages.sh tests/stages-packages.sh \
 	tests/musl/build.sh tests/musl/glibc.c \
@@ -160,6 +159,9 @@ EXTRA_DIST += doc etc/dht.conf etc/share.conf Containerfile .dockerignore contai
 	container/daemonset.yaml container/dht.conf container/root container/chart container/models
 etcdht = $(DESTDIR)$(sysconfdir)/dht
 install-data-local:
+	$(MKDIR_P) "$(DESTDIR)$(docdir)"
+	sed -E -f "$(srcdir)/doc/plain-links.sed" "$(srcdir)/PROTOCOL.md" >"$(DESTDIR)$(docdir)/PROTOCOL.md"
+	chmod 644 "$(DESTDIR)$(docdir)/PROTOCOL.md"
 	@set -- $(etc_files); for file; do \
 		$(MKDIR_P) "$(etcdht)/$$file.d" || exit; \
 		if [ -e "$(etcdht)/$$file" ] && ! cmp -s "$(srcdir)/etc/$$file" "$(etcdht)/$$file"; then \
@@ -170,6 +172,7 @@ install-data-local:
 		fi; \
 	done
 uninstall-local:
+	rm -f "$(DESTDIR)$(docdir)/PROTOCOL.md"
 	@set -- $(etc_files); for file; do \
 		rm -f "$(etcdht)/$$file.new"; \
 		if cmp -s "$(srcdir)/etc/$$file" "$(etcdht)/$$file"; then rm -f "$(etcdht)/$$file"; \

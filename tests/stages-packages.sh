@@ -12,6 +12,7 @@ do_deb() {
 	step 'lintian' lintian --allow-root --fail-on error,warning,override \
 		"$out"/deb/dht_*.changes
 	step 'gdb shows the source of the packaged programs' shows_source
+	step 'the documents have no dead links' has_no_dead_links "$out/debugged"
 	step 'another build gives the same packages' same_packages
 }
 

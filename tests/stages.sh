@@ -486,6 +486,13 @@ do_new_gcc() {
 		CC="$cc -isystem /usr/include/$arch"
 }
 
+# Prints the links to files, and the pictures, of the Markdown documents that are installed below a
+# folder. There are none, because they would be dead: see doc/plain-links.sed.
+has_no_dead_links() {
+	find "$1" '(' -name '*.md' -o -name '*.md.gz' ')' -exec zcat -f {} + >"$1.documents" &&
+		[ -s "$1.documents" ] && ! grep -E '\]\([^#:)][^:)]*\)|<img ' "$1.documents"
+}
+
 # Builds, installs and uninstalls where pkg-config lacks some libraries:
 # part NAME 'PROGRAMS' 'LIBRARIES' CONFIGURE-ARGUMENTS…
 part() (
@@ -500,7 +507,8 @@ part() (
 		make -s -C "$dir" -j "$jobs" install DESTDIR="$dir/root" || return
 	found=$(find "$dir/root" -path '*bin/*' -printf '%f\n' | LC_ALL=C sort | xargs)
 	echo "installed: $found"
-	[ "$found" = "$programs" ] && make -s -C "$dir" uninstall DESTDIR="$dir/root" &&
+	[ "$found" = "$programs" ] && has_no_dead_links "$dir/root" &&
+		make -s -C "$dir" uninstall DESTDIR="$dir/root" &&
 		! find "$dir/root" ! -type d | grep .
 )
 
