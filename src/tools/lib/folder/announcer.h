@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * announcer: keeps a set of libdht (dht_keep_open()) in step with the hashes of the shared files.
+ * announcer: announces the hashes of the shared files. It keeps them in a libdht set
+ * (dht_keep_open()), and updates that set as files come and go.
  *
  * A hash is added when the first file has it, and removed when no file has it any more. libdht
  * announces, renews, retries and withdraws, and announces again what the directory has lost. The
- * announcer records the results in the table of contents, and frees a hash's entry there once
- * neither a file nor the directory has it.
+ * announcer records the results in a struct contents. It frees a hash's entry in that table
+ * once no file has the hash, and the directory no longer has it either.
  */
 #ifndef DHT_FOLDER_ANNOUNCER_H
 #define DHT_FOLDER_ANNOUNCER_H
@@ -24,29 +25,30 @@ struct announcer {
 	void *arg;
 
 	struct dht_keep *set; /* NULL: there is no address to announce */
-	struct leaving
-		*leaving;     /* the list of addresses that have gone, until they are withdrawn */
+	/* A list of our former addresses whose announcements are still being withdrawn. */
+	struct leaving *leaving;
 	uint32_t first, last; /* the queue of contents that have changed */
 	uint32_t queued;      /* the length of the queue */
-	uint64_t since_ms;    /* since when the queue's first hash waits; 0: not set yet */
+	uint64_t since_ms;    /* when the queue's first hash began to wait; 0: not set yet */
 	size_t there;         /* hashes that the directory has */
-	size_t withheld;      /* hashes that have files, but are not offered */
+	size_t withheld;      /* hashes that have files, but fail contents_is_offered() */
 	uint32_t ttl_s;       /* the shortest TTL that a server has granted; 0: none yet */
 	int error;            /* enum dht_error: why the last request failed; 0: none is failing */
-	bool expects_more;    /* the caller sets it: further files await their hashes */
-	uint64_t paid_ms; /* each sending moves it into the future, which limits those that do not
-	                     wait */
-	bool stopping;    /* every hash is to be withdrawn */
+	bool expects_more;    /* set by the caller: more files are waiting to be hashed */
+	/* A rate limit for sending at once, without waiting to fill a batch. Each send moves this
+	 * time further into the future. If it is too far ahead, hashes wait for a batch. */
+	uint64_t paid_ms;
+	bool stopping; /* every hash is to be withdrawn */
 };
 
-/* The caller sets dht, contents, lock and lost first. places, the provider addresses to announce,
- * are copied. Returns false when out of memory. */
+/* The caller sets dht, contents, lock and lost first. `places` are the provider addresses to
+ * announce; they are copied. Returns false when out of memory. */
 bool announcer_init(struct announcer *a, const struct dht_put_options *places, size_t count);
 
 /* Cancels the requests in flight, and frees the set. libdht's handle must still be open. */
 void announcer_fini(struct announcer *a);
 
-/* Does folders_move(). Returns false when out of memory. */
+/* Changes the provider addresses; see folders_move(). Returns false when out of memory. */
 bool announcer_move(struct announcer *a, const struct folders_move *move);
 
 /* Call this when a hash has got its first usable file, or has lost its last one. The announcer
@@ -68,7 +70,7 @@ void announcer_stop(struct announcer *a);
  * no request was sent yet, or the reply has not come. */
 uint8_t announcer_status(const struct announcer *a, uint32_t content);
 
-/* Whether each change was tried once. */
+/* Whether every announcement and withdrawal has been tried at least once. */
 bool announcer_idle(const struct announcer *a);
 
 #endif

@@ -30,31 +30,33 @@ uint64_t beneath_place(int folder);
  * folder's is 0. */
 uint64_t beneath_place_of(uint64_t folder, const char *name);
 
-/* Computes a file's stamp. place comes from beneath_place_of(), and may be 0. Two new file systems
- * number their files alike, and a clock tick is long, so only the device tells such files apart. */
+/* Computes a file's stamp. `place` comes from beneath_place_of(), and may be 0. The stamp includes
+ * the device number. Without it, files on two new file systems could have the same stamp: they get
+ * the same inode numbers, and may be written within one tick of the clock. */
 struct stamp stamp_of(const struct stat *st, uint64_t place);
 
 /*
- * A device number identifies a file system only until that is unmounted. So a stamp that is saved
- * also has the file system's own ID. beneath_volume() returns it for an open file or folder, in the
- * form that stamp_to_save() takes.
+ * A device number identifies a file system only until it is unmounted. So a stamp that is saved to
+ * disk also includes the file system's own ID. beneath_volume() returns that ID for an open file or
+ * folder, and stamp_to_save() mixes it into a stamp.
  *
- * The device stays in the saved stamp as well, because a cloned disk has the ID of its original,
- * and some file systems have none. It is left out where the ID or the place is enough.
+ * The saved stamp usually still includes the device number, because a cloned disk has the same ID
+ * as its original, and some file systems have no ID. The device number is left out on Btrfs and
+ * ZFS, where the ID is enough, and on FUSE, where the hash of the path is.
  */
 struct volume {
 	uint32_t id[2];
-	uint32_t device; /* set if the saved stamp has both this number and a real UUID */
+	uint32_t device; /* the device number, if the file system has a real UUID; otherwise 0 */
 };
 struct volume beneath_volume(int fd);
 struct stamp stamp_to_save(const struct stamp *s, struct volume volume);
 
-/* Takes volume.device, which must be set, out of a saved stamp. */
+/* Returns a saved stamp with the device number removed from it. volume.device must not be 0. */
 struct stamp stamp_without_device(const struct stamp *saved, struct volume volume);
 
-/* Whether the file's stamp can be trusted after a time in which nobody watched the file. That needs
- * a ctime that only the kernel sets. A ctime in whole seconds does not qualify: it is fixed in a
- * reproducible image, and a copy of the mtime on FAT and sshfs. */
+/* Whether the file's stamp can be trusted after a period in which nobody watched the file. That
+ * needs a ctime that only the kernel sets. A ctime without a fraction of a second is not trusted:
+ * in a reproducible image it is a fixed value, and on FAT and sshfs it is a copy of the mtime. */
 bool stamp_lasts(const struct stat *st);
 
 /* Zeros stand for a stamp that is not known. */
@@ -100,8 +102,8 @@ bool beneath_path_of(int fd, char target[static PATH_MAX]);
 /* Whether the open file still has the size and the mtime of `before`. */
 bool beneath_is_unchanged(int fd, const struct stat *before);
 
-/* Turns the descriptor into one with O_PATH, if it can. It still names the file, but others no
- * longer see the file as open. */
+/* "Parks" a descriptor: replaces it by an O_PATH descriptor with the same number, if possible. It
+ * still refers to the file, but the file no longer counts as open for other processes. */
 void beneath_park(int fd);
 
 /* Like dup(), but opens a parked file for reading again, if that is still allowed. */

@@ -27,8 +27,8 @@ struct content {
 	bool queued : 1;   /* is in the queue */
 	bool kept : 1;     /* is in libdht's set */
 	bool sent : 1;     /* was in the set, and is not known to be withdrawn */
-	bool there : 1;    /* the directory has confirmed it */
-	bool withheld : 1; /* has files, but is not offered */
+	bool there : 1;    /* the directory has confirmed the announcement */
+	bool withheld : 1; /* has files, but contents_is_offered() is false */
 };
 
 struct contents {
@@ -58,13 +58,14 @@ void contents_remove(struct contents *c, uint32_t i);
 void contents_link(struct contents *c, uint32_t i, struct entry *file);
 void contents_unlink(struct contents *c, struct entry *file);
 
-/* Whether the hash is to be announced: one of its files is neither on a hung mount, nor staged by
- * an update (hidden.h). A staged file is still served, to the machines behind this one in a line.
- */
+/* Whether the hash should be announced. That needs at least one file with this hash that is neither
+ * on a hung mount, nor in the staging folder of an update (hidden.h). A staged file is not
+ * announced, but it is still served to the next machines in a line. */
 bool contents_is_offered(const struct content *c);
 
-/* Whether the hash's first file shows that it is offered. This takes constant time, even if an
- * update has staged thousands of equal files. */
+/* A shortcut for contents_is_offered() that checks only the first file. True means that the hash is
+ * offered; false means that it may or may not be. It takes constant time, even if an update has
+ * staged thousands of equal files. */
 bool contents_is_first_offered(const struct content *c);
 
 #endif

@@ -11,26 +11,30 @@
  *              ├─▶ contents.h   the distinct hashes, and the files that have each
  *              └─▶ announcer.h  announces them to the directory, through libdht
  *
- * A hash is announced only after a file with these contents was read here, or by a download that
- * vouches for it. It is withdrawn when the last such file has gone or changed. dht fetch vouches
- * for a file of 1 MiB or more, and for a list with 32 KiB or more to download, if the disk is
- * local, it runs as root or as the service's user, and no other program had the file open for
- * writing.
+ * A hash is announced only after a file with these contents was read here, or after a download has
+ * "vouched" for the file: it has verified the hash, and said so (folders_vouch()). The hash is
+ * withdrawn when the last such file has gone or changed.
+ *
+ * dht fetch vouches for a single file of 1 MiB or more, and for the files of a list that has 32 KiB
+ * or more to download. It does so only if the disk is local, it runs as root or as the service's
+ * user, and no other program had the file open for writing.
  *
  * A file whose hash is in the cache is announced at once. If its table of pieces is missing, the
- * file is read afterwards, when no other file waits. The status does not count that work.
+ * file is read later, when no other file is waiting. The status does not count that work.
  *
- * Changes that inotify reports are seen at once. On network file systems it does not report them,
- * so all folders are scanned every two seconds, or less often if scanning would take over 2% of the
- * time. It also misses writes through a hard link outside the folders, so all folders are always
- * scanned every ten minutes. A file whose ctime has changed is hashed again, and folders_open()
- * does not return it before that, unless a rename or a hard link within the folders explains it.
- * So if a link outside the folders is made or removed, the next request for a file above 64 MiB
- * finds nothing.
+ * Changes that inotify reports are seen at once. inotify does not report changes on network file
+ * systems. If there is one, all folders are scanned every two seconds, or less often if scanning
+ * would take over 2% of the time. inotify also misses writes through a hard link outside the
+ * folders, so all folders are always scanned every ten minutes.
  *
- * Everything in a folder but the partial files of downloads is either shared, or counted with the
- * reason why it is left out. A hung mount delays the work on other mounts by some seconds, and
- * never delays their renewals.
+ * A file whose ctime has changed is hashed again, unless a rename or a hard link within the folders
+ * explains the change. Until then, folders_open() verifies such a file itself if it has up to 64
+ * MiB, and does not return a larger one. So after a hard link outside the folders is made or
+ * removed, the next request for a file above 64 MiB finds nothing.
+ *
+ * Every entry of a folder is either shared, or counted with the reason why it is left out. The
+ * exception is the partial files of downloads. A hung mount delays the work on other mounts by some
+ * seconds, but never delays the renewal of their announcements.
  *
  * One thread waits for folders_fd() and calls folders_process(). Other threads may call only the
  * functions that say so.
@@ -97,7 +101,9 @@ struct folders_status {
 	uint64_t bytes, hashed_bytes; /* the size of all files, and how much of it is hashed */
 	size_t unreadable;            /* files that could not be hashed */
 	size_t left_out[FOLDERS_REASONS];
-	size_t hung_mounts;       /* of their files, left_out counts those known before the hang */
+	/* The number of hung mounts. left_out counts only those of their files that were known
+	 * before the hang. */
+	size_t hung_mounts;
 	size_t hashes, announced; /* distinct hashes, and how many of them are announced */
 	uint32_t ttl_s;           /* the shortest TTL that a server has granted; 0: none yet */
 	int error;                /* enum dht_error of the last failed request; 0: none */
@@ -111,9 +117,9 @@ struct folders_status {
  * errno. */
 int folders_new(struct folders **out, const struct folders_conf *conf);
 
-/* Replaces the shared paths by up to FOLDERS_PATHS_MAX others, each shorter than PATH_MAX. Those
- * that stay are not read again. The files of the others are withdrawn; descriptors from
- * folders_open() stay valid. Call it between two folders_process(). */
+/* Replaces the shared paths by up to FOLDERS_PATHS_MAX others, each shorter than PATH_MAX. Paths
+ * that were already shared are not read again. The files of removed paths are withdrawn, but
+ * descriptors from folders_open() stay valid. Call it between calls of folders_process(). */
 void folders_set_paths(struct folders *f, const char *const *paths, size_t count);
 
 /* A change of the provider addresses, or of their TTL. No ip in it is NULL. */
@@ -124,9 +130,9 @@ struct folders_move {
 	size_t gone_count;
 };
 
-/* Announces all files anew. dht is the handle of folders_conf, or a new one if that was NULL.
- * Returns 0, DHT_ERR_MEMORY, or DHT_ERR_SYSTEM with errno; after an error the old addresses stay.
- */
+/* Changes the provider addresses, and announces all files again. dht is the handle from
+ * folders_conf, or a new handle if that was NULL. Returns 0, DHT_ERR_MEMORY, or DHT_ERR_SYSTEM with
+ * errno; after an error the old addresses stay. */
 int folders_move(struct folders *f, struct dht *dht, const struct folders_move *move);
 
 /* Returns a descriptor that is readable when folders_process() has work to do. */
@@ -160,7 +166,7 @@ int folders_list(struct folders *f,
  * call this. */
 int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size);
 
-/* Whether a file with this hash is shared. It asks no disk. Any thread may call this. */
+/* Whether a file with this hash is shared. It does no disk I/O. Any thread may call this. */
 bool folders_has(struct folders *f, const uint8_t sha256[static 32]);
 
 struct folders_top {
@@ -185,12 +191,13 @@ int folders_open_below(struct folders *f, size_t top, const char *path);
  * Any thread may call this. */
 bool folders_hold(struct folders *f, int fd);
 
-/* Takes a download's word that the file with this stamp has this hash and table, which may be NULL.
- * When the file gets its name, it is announced without being read. Any thread may call this. */
+/* Records that a download has verified the file with this stamp: it has this hash and this table of
+ * pieces. table may be NULL. When the file appears under its final name, it is announced without
+ * being read. Any thread may call this. */
 void folders_vouch(struct folders *f, const struct stamp *stamp, const uint8_t sha256[static 32],
 	const struct piece_table *table);
 
-/* The table of pieces for a hash, as piece_store.h has it. Any thread may call these. */
+/* These call piece_store_has() and piece_store_load() for the hash. Any thread may call them. */
 bool folders_has_table(const struct folders *f, const uint8_t sha256[static 32]);
 uint8_t *folders_table(const struct folders *f, const uint8_t sha256[static 32], size_t *len);
 

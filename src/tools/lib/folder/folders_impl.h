@@ -30,14 +30,16 @@
 #define VOUCHES_MAX        131072 /* a further one evicts the oldest, whose file is then hashed */
 #define VOUCH_CHAINS       8192
 #define WATCH_CHAINS       65536
-#define HANGS_MAX          16 /* with more hung mounts, all work but the renewals blocks */
+#define HANGS_MAX          16 /* with more hung mounts, everything but renewals blocks */
 
-/* A path that the user has named to be shared: a folder, or a single file. A root never moves, as
- * other threads know it by its index. It is unused if where.given is empty. */
+/* A path that the user has named to be shared: a folder, or a single file. A root keeps its
+ * position in the array, because other threads refer to it by its index. The slot is unused if
+ * where.given is empty. */
 struct root {
 	struct root_path where;
 	struct entry *folder; /* NULL: the path does not exist at the moment */
-	/* the open folder; keeps its number when reopened, as other threads may be using it */
+	/* The open folder. The descriptor keeps its number when the folder is reopened, because
+	 * other threads may be using it. */
 	int fd;
 	bool told;                 /* the user was told that it cannot be opened */
 	struct folders_top shared; /* needs the lock; zeros for a single file, or if missing */
@@ -66,14 +68,14 @@ struct folders {
 	uid_t user; /* the effective user of this process */
 	bool once;
 	bool started;     /* the first scan is hashed and announced */
-	uint64_t tell_ms; /* when to report entries that are still left out; 0: none */
+	uint64_t tell_ms; /* when to report entries that are still left out; 0: no timer */
 
 	/* Calls that may hang. */
 	struct fs_thread *fs; /* NULL once interrupted */
 	struct hang hangs[HANGS_MAX];
 	size_t hang_count;
 	uint64_t slow_until_ms; /* use the long timeout until then: a mount was slow */
-	bool has_missed;        /* a mount answers again, and no full scan has begun since */
+	bool has_missed;        /* a hung mount has recovered, and no full scan has begun since */
 	int interrupt_fd;
 	bool interrupted; /* shutting down: no file is accessed any more */
 
@@ -83,7 +85,7 @@ struct folders {
 	uint64_t last_place;   /* that folder's path hash (beneath.h) at its previous scan */
 	bool reread;           /* that folder has to be scanned once more */
 	uint8_t round;
-	bool all;          /* a full scan is running: what it does not find has gone */
+	bool all;          /* a full scan is running; entries that it does not find are removed */
 	uint64_t roots_ms; /* when to check the shared folders themselves; 0: never */
 	uint64_t scan_ms;  /* when the next full scan starts; 0: not scheduled */
 	uint64_t began_ms, took_ms;
@@ -105,9 +107,9 @@ struct folders {
 	uint64_t exchanged;  /* the watch of a folder that was just swapped with another; or 0 */
 	struct link later;   /* files that may still be written */
 	uint64_t later_ms;   /* when to check those files again; 0: there are none */
-	struct link fresh;   /* the fresh files, the oldest first */
+	struct link fresh;   /* the files in the state ENTRY_FRESH, the oldest first */
 	uint64_t fresh_ms;   /* when to check those; 0: there are none */
-	uint64_t muted_ms;   /* until when inotify wakes nobody; 0: it does */
+	uint64_t muted_ms;   /* inotify events are not read until this time; 0: not muted */
 	uint64_t burst_ms;   /* when burst was last reset */
 	size_t burst;        /* the events since then */
 	atomic_bool doubt;   /* folders_open() has found a changed file: scan again */
@@ -115,12 +117,14 @@ struct folders {
 	/* Hashing. */
 	struct hasher *hasher;
 	uint64_t start_us; /* the time of folders_new(), by the clock that stamps files */
-	/* The queues of HASHER_FOR_TABLE hold missing tables, and the others hold entries. The
-	 * first index is hash_job.mount. */
+	/* The queues of work for the hasher, by mount (hash_job.mount), age and size. The queues of
+	 * the age HASHER_FOR_TABLE hold hashes whose table of pieces is missing. The others hold
+	 * entries. */
 	struct link waiting[HASHER_MOUNTS][HASHER_AGES + 1][SIZE_CLASSES];
 	uint32_t mount_ids[HASHER_MOUNTS]; /* from their struct volume */
 	unsigned mount_count;              /* includes number 0, which has the local files */
-	atomic_size_t missing_tables;      /* in those queues */
+	/* The number of items in the queues of HASHER_FOR_TABLE. */
+	atomic_size_t missing_tables;
 	struct hash_result results[RESULTS_MAX];
 	size_t result_count;
 	pthread_cond_t room; /* signalled when results has free slots again */
@@ -128,7 +132,7 @@ struct folders {
 	struct hmap_node *vouch_chains[VOUCH_CHAINS];
 	struct link vouch_order; /* the oldest first */
 	size_t vouch_count;
-	_Atomic(uint64_t) vouched_ms; /* when the last one came */
+	_Atomic(uint64_t) vouched_ms; /* the time of the last folders_vouch() */
 	bool closing;
 	bool more;        /* there are new files for the hasher */
 	bool learned;     /* there are hashes that the cache file lacks */
@@ -149,7 +153,7 @@ struct entry *files_entry(
 	struct folders *f, struct entry *folder, const char *name, enum entry_state kind);
 
 /* Records a regular file that was found. If it is new or has changed, it will be hashed, unless a
- * download vouches for it. complete is false for IN_CREATE, which writes may follow. */
+ * download vouches for it. `complete` is false after IN_CREATE, because writes may follow. */
 void files_found(struct folders *f, struct entry *folder, const char *name, const struct stat *st,
 	bool complete);
 
@@ -167,7 +171,8 @@ void files_closed(struct folders *f, struct entry *e, bool moved);
 /* Records the hash that was computed for the file, and has it announced. */
 void files_read(struct folders *f, struct entry *e, const struct hash_result *r);
 
-/* The file with this stamp does not have this hash. All its names are hashed again. */
+/* Reports that the file with this stamp has turned out not to have this hash. The file is hashed
+ * again, under each of its hard links. */
 void files_refute(struct folders *f, const uint8_t sha256[static 32], const struct stamp *stamp);
 
 /* Marks the file as unreadable. If the error may be transient, like an I/O or network error, a
@@ -177,9 +182,9 @@ void files_refused(struct folders *f, struct entry *e, int error);
 /* Queues the files that files_written() has delayed for hashing, once the delay is over. */
 void files_try_again(struct folders *f, uint64_t now_ms);
 
-/* Ends the wait of the fresh files that are due: each gets the hash of its vouch, or is queued for
- * hashing. If a file is being written and inotify has not said so yet, its event restarts the
- * hashing. */
+/* Processes the files in the state ENTRY_FRESH whose short wait is over. If a download has vouched
+ * for a file meanwhile, the file gets that hash. Otherwise it is queued for hashing. If the file is
+ * in fact still being written, the later inotify event restarts the hashing. */
 void files_take_fresh(struct folders *f, uint64_t now_ms);
 
 /* Removes a file or folder that no longer exists, with everything below it. */
@@ -196,27 +201,32 @@ void files_set_hung(struct folders *f, struct entry *e, bool hung);
 
 bool files_may_read(const struct entry *e);
 
-/* ---- folders_names.c: files with several names ---- */
+/* ---- folders_names.c: files with several names (hard links) ---- */
 
-/* The file's number of hard links; 0 if its names cannot share a hash. */
+/* Returns the file's number of hard links. Returns 0 if a hash must not be copied between its
+ * links, for example because the file system has no stable inode numbers. */
 uint8_t names_count(const struct entry *folder, const struct stat *st);
 
 /* Gives f->inodes a size that suits the tree. Returns false when out of memory. */
 bool names_resize(struct folders *f);
 
-/* The file's hash has become known, or is forgotten. */
+/* These add a file to f->inodes when its hash becomes known, and remove it when the hash is
+ * forgotten. */
 void names_add(struct folders *f, struct entry *e);
 void names_remove(struct folders *f, struct entry *e);
 
-/* A known name other than e of the file with this stamp, whatever its ctime; or NULL. */
+/* Returns another hard link of the file with this stamp: an entry other than e whose hash is known.
+ * The ctime is not compared. Returns NULL if there is none. */
 struct entry *names_other(const struct folders *f, const struct entry *e, const struct stamp *s);
 
-/* Whether the file with r->stamp is known by another name, and has only gained or lost a link
- * since. If so, copies its hash to r, and gives the other names that stamp. */
+/* Whether the file with r->stamp is already known under another hard link, and its new ctime is
+ * explained by a link that was added or removed. If so, copies its hash to r, and updates the stamp
+ * of the other links. */
 bool names_explain(
 	struct folders *f, struct entry *e, const struct stat *st, struct hash_result *r);
 
-/* Call it before files_lost() for a deleted name: inotify does not report the others. */
+/* Call it before files_lost() when a name was deleted. It checks the file's other hard links, whose
+ * ctime has changed without an inotify event. */
 void names_deleted(struct folders *f, struct entry *e);
 
 /* ---- folders_fetched.c ---- */
@@ -229,10 +239,12 @@ bool fetched_is_vouched(
 /* Whether a download has just vouched for a file, so that more vouches are likely. */
 bool fetched_expects_more(const struct folders *f);
 
-/* The file with this stamp is written to, and its writer may set the mtime back. */
+/* Drops the vouch for the file with this stamp. Call it when somebody writes to the file, because
+ * the writer may restore the mtime, and the vouch would then still match. */
 void fetched_forget(struct folders *f, const struct stamp *stamp);
 
-/* Drops the oldest vouches, as far as they have ended by this time. The caller has the lock. */
+/* Drops the vouches that have expired by now_ms, and the oldest one if the table is full. The
+ * caller holds the lock. */
 void fetched_expire(struct folders *f, uint64_t now_ms);
 
 /* ---- folders_events.c: events for the user ---- */
@@ -260,9 +272,9 @@ int folders_announce(struct folders *f, uint64_t now_ms);
 
 /* ---- folders_hang.c: mounts that hang ---- */
 
-/* Makes a file system call in the thread of f->fs, and waits for it. The call accesses `folder`,
- * or the shared path r if folder is NULL. Returns false if it has timed out or was interrupted;
- * f->fs is then a new helper thread, or NULL. No entry is added or freed meanwhile. */
+/* Makes a file system call in the thread of f->fs, and waits for it. The call accesses `folder`, or
+ * the shared path r if folder is NULL. Returns false if it has timed out or was interrupted; f->fs
+ * is then a new helper thread, or NULL. No entry is added or freed during the wait. */
 bool hang_call(
 	struct folders *f, fs_thread_call *call, const struct entry *folder, const struct root *r);
 
@@ -292,7 +304,8 @@ bool roots_path(const struct folders *f, const struct entry *e, char path[static
 
 /* ---- folders_hash.c: between the files and the hasher ---- */
 
-/* How long ago a file had changed when it was found. Somebody probably waits for a new file. */
+/* How long before it was found a file last changed. Newer files are hashed first, because somebody
+ * is probably waiting for them. */
 enum age {
 	AGE_NEW, /* while this process was running */
 	AGE_MINUTE,
@@ -311,8 +324,9 @@ enum age hash_age(const struct folders *f, const struct entry *e, const struct s
 /* Queues the file for hashing. The caller holds the lock. */
 void hash_soon(struct folders *f, struct entry *e);
 
-/* Call it after files_read() for a hash from the cache, to which dht index adds hashes without
- * tables. If the file lacks its table of pieces, it is read when no other file waits. */
+/* Call it after files_read() if the hash came from the cache. Such a hash may have no table of
+ * pieces, because dht index saves none. If the table is missing, the file is queued to be read when
+ * no other file is waiting. */
 void hash_for_table(struct folders *f, const struct hash_result *r);
 
 /* Applies the results that the hasher's threads have delivered. */

@@ -78,10 +78,10 @@ bool fs_thread_wait(struct fs_thread *t, unsigned wait_ms);
 /* ---- The calls, each with its arguments ─▶ results ---- */
 
 fs_thread_call fs_thread_open_root;  /* where ─▶ is_new, where, fd, error */
-fs_thread_call fs_thread_check_root; /* the same, but only if `where` no longer leads to base */
+fs_thread_call fs_thread_check_root; /* likewise, but only if `where` no longer leads to base */
 fs_thread_call fs_thread_stat;       /* base, path ─▶ st, error */
-/* base, path, events ─▶ kind, place, watch, and as below */
+/* base, path, events ─▶ kind, place, watch, and the results of fs_thread_read_folder() */
 fs_thread_call fs_thread_open_folder;
-fs_thread_call fs_thread_read_folder; /* p->only ─▶ names, count, dir, error */
+fs_thread_call fs_thread_read_folder; /* t->only ─▶ names, count, dir, error */
 
 #endif

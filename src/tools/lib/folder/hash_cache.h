@@ -7,12 +7,16 @@
  * hash_cache_key(). The file is only ever replaced as a whole. If it is corrupt, or belongs to
  * another user, it counts as empty. The records of dht 0.6.0 and before match no file.
  *
- * A disk may get another device number at a reboot, but only that number tells cloned disks apart.
- * Two small files are easily written within one tick of the clock, and are cheap to read again. So
- * only a file of 1 MiB or more, on a disk with a UUID, gets a second record without the device.
- * The first record has precedence. dht 0.7.0 uses only the first record, and preserves the second.
- * With a new device number, files on Btrfs, ZFS and FUSE keep their hashes, and so do those large
- * files on ext4, and on XFS since Linux 6.9. All others are read again, also those on NFS.
+ * The key of a record includes the device number, because only that number tells cloned disks
+ * apart. But a disk may get another device number at a reboot. So a file of 1 MiB or more, on a
+ * disk with a UUID, gets a second record without the device number. Smaller files get none: two of
+ * them are easily written within one tick of the clock, and so could be confused, and they are
+ * cheap to read again. The first record has precedence. dht 0.7.0 uses only the first record, and
+ * preserves the second.
+ *
+ * When the device number changes, all files on Btrfs, ZFS and FUSE keep their hashes. So do the
+ * files with a second record on ext4, and on XFS since Linux 6.9. All other files are read again,
+ * including those on NFS.
  *
  * Several processes may share one cache, and each preserves the records of the others. Records that
  * nobody has used for 30 days are dropped, and so are those of a file that has a new ctime.
@@ -50,7 +54,8 @@ struct hash_cache {
 	size_t count;         /* the number of records in the file */
 	struct stamp *starts; /* the stamp of the first record in each block */
 	void *records;        /* all of the file after hash_cache_preload(); or NULL */
-	bool keeps_expired;   /* the owner sets this while it has not looked up all of its files */
+	/* Set by the owner until it has looked up all its files: drop no old record. */
+	bool keeps_expired;
 };
 
 /* Opens the cache file if it exists. path may be NULL. Returns false when out of memory. */
@@ -63,7 +68,9 @@ void hash_cache_preload(struct hash_cache *c);
 enum hash_cache_found {
 	HASH_CACHE_MISSING,
 	HASH_CACHE_FRESH,
-	HASH_CACHE_AGING, /* save it again: a record is from before today, or is missing */
+	/* Found, but the caller should save it again: a record was last used before today, or one
+	 * of the two is missing. */
+	HASH_CACHE_AGING,
 };
 
 /* Looks up the hash of the file with this key. */

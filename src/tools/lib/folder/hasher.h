@@ -2,17 +2,18 @@
 /*
  * hasher: a pool of threads that compute the SHA-256 of files.
  *
- * The owner supplies the files through a callback, and gives each an age. Newer files go first, and
- * among files of one age the smaller ones. A thread chooses again after each read, and pauses a big
- * file for a newer file, or for a file of the same age and less than half its size. Every eighth
- * turn starts at one of the older ages, so that new files cannot starve the old ones.
+ * The owner supplies the files through a callback, and gives each an age, which is a priority
+ * class. Newer files go first, and among files of one age the smaller ones. A thread chooses again
+ * after each read. It pauses a big file in favour of a newer file, or of a file with the same age
+ * and less than half its size. Reads are grouped into turns, and in every eighth turn one of the
+ * older ages goes first, so that new files cannot starve old ones.
  *
- * The threads share the files evenly. A thread hashes its files side by side, a block of each in a
- * lane (sha256_lanes.h), and chooses a file for each lane that ends. A pipe or a remote file has
- * its thread to itself, because a read from it may block.
+ * The files are spread evenly over the threads. A thread hashes several files at once, one block of
+ * each in a lane (sha256_lanes.h). Whenever a lane becomes free, it chooses a file for that lane. A
+ * pipe or a remote file gets a thread to itself, because a read from it may block.
  *
- * The disk behind a FUSE or network mount would seek between files that are read at once. So only
- * one thread at a time reads from such a mount. With as_is that holds only for FUSE.
+ * Only one thread at a time reads from a FUSE or network mount, because concurrent reads would make
+ * the disk behind it seek. With hasher_conf.as_is, this limit applies only to FUSE.
  */
 #ifndef DHT_FOLDER_HASHER_H
 #define DHT_FOLDER_HASHER_H
@@ -48,7 +49,9 @@ struct hash_job {
 	int folder;   /* a descriptor of the folder that path is relative to */
 	char path[PATH_MAX];
 	uint64_t place; /* stands in for the inode number, or 0; see beneath_place() */
-	uint32_t disk;  /* files share the lanes only if this is equal, because a disk may stall */
+	/* Identifies the disk. A thread hashes files together only if they are on the same disk, so
+	 * that a stalled disk does not hold up the files of others. */
+	uint32_t disk;
 	/* The owner's number for the file's FUSE or network mount, from 1 on. It is 0 for a local
 	 * file, and with as_is. */
 	unsigned mount;
@@ -64,14 +67,16 @@ struct hash_job {
 	bool hung;   /* its mount does not respond: the result is ETIMEDOUT */
 };
 
-/* The files that a thread would start now. */
+/* Describes which files a thread is willing to start now. */
 struct hash_query {
-	unsigned first_age; /* it prefers this age, then the older ones, then those from 0 on */
-	uint64_t below[HASHER_AGES + 1]; /* a file must have fewer bytes; UINT64_MAX: no limit */
-	bool is_taken[HASHER_MOUNTS];    /* another thread reads that mount, so its files wait */
+	unsigned first_age; /* the order of preference: this age, the older ones, then from 0 on */
+	/* For each age, a file must have fewer bytes than this. UINT64_MAX means no limit. */
+	uint64_t below[HASHER_AGES + 1];
+	bool is_taken[HASHER_MOUNTS]; /* another thread reads that mount, so its files wait */
 };
 
-/* The age that the query prefers in this place, from 0 to HASHER_AGES. */
+/* Returns the age at position `rank` in the query's order of preference. rank is from 0 to
+ * HASHER_AGES. */
 static inline unsigned hash_query_age(const struct hash_query *query, unsigned rank)
 {
 	return rank < HASHER_AGES ? (query->first_age + rank) % HASHER_AGES : HASHER_FOR_TABLE;
@@ -92,8 +97,9 @@ struct hasher_conf {
 	void *arg;          /* any of the threads may call the callbacks */
 	unsigned threads;   /* 0: up to four of hasher_cpus(), at low priority */
 	const char *tables; /* where to keep the tables of large files (piece_store.h); or NULL */
-	/* Files that are being written are hashed too. The owner waits for all files together, so a
-	 * large file may share the lanes with a small one. */
+	/* Hash each file as it is, even if it is being written. This is for an owner that waits
+	 * until all files are done. No file is urgent then, so a thread may hash a large file
+	 * together with a small one. */
 	bool as_is;
 };
 
@@ -119,8 +125,8 @@ void hasher_recheck(struct hasher *h, const void *file);
 /* Returns the bytes read so far from the files that are being hashed. */
 uint64_t hasher_bytes(const struct hasher *h);
 
-/* Call it when a mount begins or ceases to hang. Threads may be blocked there, so one spare thread
- * works for each hung mount. */
+/* Call it when a mount begins or ceases to hang. A thread may be blocked on each hung mount, so the
+ * hasher runs one extra thread for each. */
 void hasher_set_hung_mounts(struct hasher *h, unsigned count);
 
 /* Stops the threads, also in the middle of a file, and frees h. Returns false if a thread is stuck

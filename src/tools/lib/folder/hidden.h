@@ -1,21 +1,22 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* hidden: the names under which `dht fetch --list` keeps things of its own in a folder, and those
- * under which a file system keeps deleted files. At any depth, nothing with such a name or below it
- * is announced, or is part of a list. */
+/* hidden: the names of the files and folders that `dht fetch --list` creates for its own use, and
+ * the names under which NFS and FUSE keep deleted files. An entry with such a name, at any depth,
+ * is neither announced nor put into a list. The same holds for everything below it. */
 #ifndef DHT_FOLDER_HIDDEN_H
 #define DHT_FOLDER_HIDDEN_H
 
 #include <stdbool.h>
 
-/* Folders for files that do not have their names yet. The last two are closed to other users, for
- * private files, and for those of a private folder that is not there yet. */
+/* Staging folders, or "stages": files wait here until they get their final names. In the last two,
+ * access is limited to the group or to the owner. They are for private files, and for the files of
+ * a private folder that does not exist yet. */
 #define HIDDEN_STAGE       ".dht-stage"
 #define HIDDEN_STAGE_GROUP ".dht-stage-group"
 #define HIDDEN_STAGE_OWNER ".dht-stage-owner"
 
-#define HIDDEN_LOCK     ".dht-lock"     /* locked by the running fetch, and says which it is */
+#define HIDDEN_LOCK     ".dht-lock"     /* locked by the running fetch; its text names that fetch */
 #define HIDDEN_TEMP     ".dht-new"      /* a file that is about to be renamed in its folder */
-#define HIDDEN_FORMER   ".dht-former"   /* names from dht that the saved list lacks */
+#define HIDDEN_FORMER   ".dht-former"   /* entries from dht that the saved list lacks */
 #define HIDDEN_SAVED    ".dht-saved"    /* stands in for the saved list's extended attribute */
 #define HIDDEN_NO_MODES ".dht-no-modes" /* chmod has no effect on this file system */
 #define HIDDEN_TRASH    ".dht-trash"    /* removed folders in which a file is still open */

@@ -4,9 +4,10 @@
  *
  *     start ─ piece 0 ─▶ value 0 ─ piece 1 ─▶ value 1 ─ … ─ the rest, and padding ─▶ the hash
  *
- * SHA-256 is serial only the first time that it is computed. With its state after each piece, every
- * piece can be verified alone. If all pieces fit, the whole computation was done, and the file has
- * that hash. Until then a table proves nothing: its author may have made it up.
+ * The first computation of a SHA-256 is serial. But given its internal state after each piece,
+ * every piece can be verified on its own: hashing the piece from the previous state must give the
+ * next state. If that holds for all pieces, the file has the hash. Until all are checked, a table
+ * proves nothing, because its author may have made it up.
  *
  * A piece has 1 MiB, or the next power of two that gives fewer than PIECES_MAX values. The
  * encoding of a table is in PROTOCOL.md.
@@ -56,7 +57,8 @@ uint64_t piece_table_length(const struct piece_table *t, size_t piece);
 /* Sets `out` to the state of SHA-256 at the start of a piece. */
 void piece_table_start(const struct piece_table *t, size_t piece, struct sha256_ctx *out);
 
-/* Whether a piece fits. `end` began as piece_table_start(), and has taken the piece's bytes. */
+/* Whether a piece matches the table, or for the last piece, the file's hash. `end` is the state
+ * from piece_table_start(), after the piece's bytes were added to it. */
 bool piece_table_fits(const struct piece_table *t, size_t piece, const struct sha256_ctx *end,
 	const uint8_t sha256[static 32]);
 

@@ -2,10 +2,10 @@
 /*
  * sha256_lanes: SHA-256 for the contents of files, by the fastest path that the CPU has.
  *
- * One computation is serial, so a CPU is faster if it advances several at once, each in a lane.
- * Each SHA instruction waits for the result of the one before, and a second computation fills the
- * gaps. A CPU without those instructions runs eight computations side by side in its vector
- * registers. Nettle has no call for either.
+ * One SHA-256 computation is serial, so a CPU is faster if it interleaves several. Each of them is
+ * called a lane. On a CPU with SHA instructions, each instruction waits for the result of the
+ * previous one, and a second computation uses that idle time. A CPU without those instructions runs
+ * eight computations side by side in its vector registers. The library Nettle offers neither.
  *
  * The states are Nettle's (base/sha256.h), and all paths give the same results. Any thread may call
  * any function.
@@ -28,8 +28,8 @@ enum sha256_path {
 	SHA256_PATHS
 };
 
-/* For tests: takes this path from now on. Returns false if the CPU cannot run it. No lanes may be
- * busy. */
+/* For tests: uses this implementation from now on. Returns false if the CPU cannot run it. No lanes
+ * may be busy. */
 bool sha256_use(enum sha256_path path);
 
 /* Like sha256_update(). It is faster on a CPU with AVX2 that has no SHA instructions. */
@@ -57,8 +57,8 @@ struct sha256_lanes {
 	size_t left[SHA256_LANES_MAX];
 };
 
-/* Gives the data to a free lane, which borrows it until the lane ends. `state` is copied, and has
- * taken a multiple of SHA256_BLOCK_SIZE so far. */
+/* Starts hashing the data in a free lane, which borrows it until the lane ends. `state` is copied.
+ * The number of bytes that it has hashed so far must be a multiple of SHA256_BLOCK_SIZE. */
 void sha256_lanes_begin(struct sha256_lanes *l, void *owner, const struct sha256_ctx *state,
 	const uint8_t *data, size_t len);
 

@@ -21,7 +21,7 @@ enum entry_state {
 	ENTRY_IDLE,    /* a file that cannot be read */
 	ENTRY_OTHER,   /* a symbolic link, a device, a socket or a FIFO */
 	ENTRY_WRITTEN, /* a file that is being written */
-	ENTRY_FRESH,   /* a new file that waits briefly for a vouch or a write */
+	ENTRY_FRESH,   /* a new file; it waits briefly in case a vouch or a write follows */
 	ENTRY_WAITING, /* a file that is queued for hashing, or being hashed */
 	ENTRY_KNOWN,   /* a file whose hash is known */
 };
@@ -46,7 +46,7 @@ struct entry {
 			uint32_t content;     /* an index for contents.h; 0: none */
 			struct entry *before; /* the previous file with this hash */
 			union {
-				struct hmap_node by_inode; /* if it is known: folders_names.c */
+				struct hmap_node by_inode; /* with ENTRY_KNOWN: in folders.inodes */
 				struct link delay;         /* if is_delayed */
 			};
 		};
@@ -66,15 +66,16 @@ struct entry {
 	uint8_t links;  /* a file: names_count() when it was last seen */
 	uint8_t age;    /* a file: enum age, which decides how soon it is hashed */
 	uint8_t state;
-	uint8_t hashing;  /* enum hashing; needs the lock */
-	uint8_t round;    /* the number of the last full scan that has found it */
-	uint8_t kind;     /* a folder: enum beneath_kind */
-	uint8_t reason;   /* enum folders_reason: why it is left out */
-	uint8_t error;    /* the errno behind reason, or 0 */
-	uint8_t untold;   /* timer ticks until reason is reported to the user */
-	bool held;        /* a work queue or the hasher points to it: do not free it */
-	bool is_delayed;  /* a file: it is held by a list of written, fresh or waiting files */
-	bool has_arrived; /* inotify has reported it, or a folder above it, as a new name */
+	uint8_t hashing; /* enum hashing; needs the lock */
+	uint8_t round;   /* the number of the last full scan that has found it */
+	uint8_t kind;    /* a folder: enum beneath_kind */
+	uint8_t reason;  /* enum folders_reason: why it is left out */
+	uint8_t error;   /* the errno behind reason, or 0 */
+	uint8_t untold;  /* timer ticks until reason is reported to the user */
+	bool held;       /* a work queue or the hasher points to it: do not free it */
+	/* A file: `delay` links it into a list of written, fresh or waiting files. */
+	bool is_delayed;
+	bool has_arrived; /* it, or a folder above it, was created or moved here while watched */
 	bool gone;        /* removed from the tree; the queue that holds it frees it */
 	bool hung;        /* it is on a mount that does not respond */
 	bool restless;    /* a file: it was written while it was read */
