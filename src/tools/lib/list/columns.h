@@ -7,8 +7,8 @@
  *      HASH   1234 name   Debian's Release and .dsc files
  *     HASH Uname          shasum -U; also "^" and "?" for its other modes
  *
- * Each of these lines could also have an odd name in the format of sha256sum. So a form counts only
- * if all lines of the list have it.
+ * Each of these lines could also be an ordinary line of sha256sum with an unusual file name. So a
+ * form is recognized only if all lines of the list have it.
  */
 #ifndef DHT_LIST_COLUMNS_H
 #define DHT_LIST_COLUMNS_H

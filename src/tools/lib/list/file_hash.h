@@ -12,8 +12,9 @@ struct file_reading {
 	void *arg;
 };
 
-/* Hashes an open file with the stat *st, or takes its hash from the cache. Sets *stamp, which may
- * be NULL, if any later write would change it. Without a cache, st and stamp are not used. */
+/* Hashes an open file with the stat *st, or takes its hash from the cache. Also sets *stamp to the
+ * file's stamp, but only if any later write is sure to change that stamp. stamp may be NULL. If
+ * cache is NULL, st and stamp are not used. */
 int file_hash(struct user_cache *cache, int fd, const struct stat *st,
 	const struct file_reading *reading, uint8_t sha256[static 32], struct stamp *stamp);
 

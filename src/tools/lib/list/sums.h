@@ -38,10 +38,11 @@
 #include "cli/fault.h"
 
 #define SUMS_NAME       "SHA256SUMS"
-#define SUMS_OTHER_NAME "SHA256SUMS.dht" /* where SUMS_NAME is somebody else's file */
+#define SUMS_OTHER_NAME "SHA256SUMS.dht" /* used if SUMS_NAME exists and is not from dht */
 #define SUMS_PUBLISHED  ".dht-published" /* where dht publish saves its list */
-/* Extended attributes of a saved list. The first has its hash, and says that a fetch has saved it.
- * The second has its inode number, and says that dht index has made it in this very folder. */
+/* Extended attributes of a saved list. SUMS_FETCHED holds the list's hash, and means that a fetch
+ * has saved the list. SUMS_INDEXED holds its inode number, and means that dht index has written
+ * this very file; a copy has another inode number. */
 #define SUMS_FETCHED     "user.dht.list"
 #define SUMS_INDEXED     "user.dht.indexed"
 #define SUMS_ENTRIES_MAX 4000000
@@ -57,7 +58,7 @@ struct sums_entry {
 	char *name;
 	char *target; /* the target of a symbolic link */
 	uint8_t sha256[32];
-	uint64_t size; /* SUMS_NO_SIZE: the list has neither the size nor the mode */
+	uint64_t size; /* SUMS_NO_SIZE if the list gives neither the size nor the mode */
 	enum sums_kind kind;
 	enum sums_access access;
 };
@@ -69,8 +70,8 @@ struct sums {
 	enum sums_access top; /* of the folder itself; SUMS_PUBLIC: the list does not say */
 	bool is_index;        /* it has the format of dht index */
 	bool is_signed;       /* it has a signature, which was not checked */
-	/* How the names were read, if that was a guess: static text that continues "the list".
-	 * Otherwise NULL. */
+	/* If the format of the names had to be guessed, a static text that says how they were read.
+	 * It is printed after the words "the list". Otherwise NULL. */
 	const char *remark;
 };
 

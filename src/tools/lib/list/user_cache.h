@@ -2,9 +2,9 @@
 /*
  * user_cache: the user's hash cache (folder/hash_cache.h), for a command that runs once.
  *
- * A file is known by its stamp. A stamp proves nothing if a write may leave it as it is: within one
- * tick of the kernel's clock, through a mapping that is still open, or on a file system with coarse
- * or fixed times. Such files are not kept.
+ * A file is identified by its stamp. In three cases a write may leave the stamp unchanged: within
+ * one tick of the kernel's clock, through a memory mapping that is still open, and on a file system
+ * with coarse or fixed timestamps. The hashes of such files are not cached.
  *
  * The cache is only an aid, so its errors are ignored.
  */
@@ -13,12 +13,13 @@
 
 #include "folder/hash_cache.h"
 
-/* A smaller file is quicker to read than to wait a tick for, or to save the cache for. */
+/* For a smaller file, reading it again is faster than waiting for a clock tick or saving the
+ * cache. */
 #define USER_CACHE_MIN (1 << 20)
 
 /* Initialize it with zeros. The cache file is opened on demand. */
 struct user_cache {
-	bool is_distrusted; /* the caller may set this: nothing is found, but hashes are kept */
+	bool is_distrusted; /* the caller may set this: lookups fail, but new hashes are stored */
 	bool is_open;
 	size_t lookups;
 	struct hash_cache cache;
@@ -40,21 +41,23 @@ struct user_cache_key {
  * file has just changed, this sleeps until the clock's next tick. */
 struct user_cache_key user_cache_key(int fd, const struct stat *st);
 
-/* The same without a system call, for a file on a local disk. It does not see an open mapping. To
- * keep a hash with it, the caller has to know that a write would have changed the mtime. */
+/* Like user_cache_key() for a file on a local disk, but without a system call. It cannot detect a
+ * writer that has the file mapped. So the caller may store a hash under this key only if it knows
+ * that a write would have changed the mtime. */
 struct user_cache_key user_cache_quick_key(const struct stat *st, struct volume volume);
 
 /* Sleeps until a write would give a file a later timestamp than t. Returns false if t is in the
  * future. */
 bool user_cache_settle(const struct timespec *t);
 
-/* Returns the stamp of a file that has just been written, once a further write would change it.
- * Returns zeros if it would not, or if the file is too small for the cache. */
+/* Returns the stamp of a file that has just been written. It first sleeps until the clock's next
+ * tick, so that any further write changes the stamp. Returns zeros if that cannot be ensured, or if
+ * the file is too small for the cache. */
 struct stamp user_cache_stamp(const struct stat *st);
 
-/* The same without a wait, for a small file: sets its mtime back by a nanosecond, so that even a
- * write in this tick of the clock changes the stamp. *st is the file's stat, and is brought up to
- * date. */
+/* Like user_cache_stamp(), but for a small file, and without sleeping. It sets the file's mtime
+ * back by a nanosecond, so that even a write in the same tick of the clock changes the stamp. *st
+ * is the file's stat, and is updated. */
 struct stamp user_cache_seal(int fd, struct stat *st);
 
 /* Looks up a file's hash. Returns false if the cache does not have it. */
