@@ -12,10 +12,10 @@
  *     assemble_prune.c   removes names from a folder
  *     assemble_space.c   measures the disk, and deletes what keep.h says
  *
- * A new folder begins as hard links to the files that the kept releases have too. If the hash cache
- * knows such a file, it is only checked for changes at the end. update/update.h verifies the
- * others, and gets the rest. It never changes a linked file, and replaces one that is wrong. What
- * an overtaken release has got so far is taken over.
+ * A new folder begins as hard links to the files that the kept releases have too. A small file that
+ * the hash cache knows is only checked for changes at the end. update/update.h verifies the other
+ * links, and downloads what is missing. It never changes a linked file, and replaces one that is
+ * wrong. What an overtaken release has got so far is taken over.
  *
  * What is mounted in a release belongs to the machine. The names of the list that a mount hides are
  * neither checked nor repaired.

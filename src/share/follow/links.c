@@ -128,13 +128,16 @@ struct linking {
 	struct links_folder target;
 };
 
-/* st: the file after the link was made. */
+/* st: the file after the link was made. A large file is left to the update, which opens it to test
+ * for a writer, because a write through a mapping may leave the stamp as it is. */
 static void note_verified(const struct linking *k, const struct sums_entry *e,
 	const struct carried *c, const struct stat *st)
 {
 	const struct stamp now = stamp_of(st, 0);
 
-	if (k->target.verified && c->is_known && stamp_same_contents(&c->file.stamp, &now) &&
+	if (!k->target.verified || e->size >= USER_CACHE_MIN)
+		return;
+	if (c->is_known && stamp_same_contents(&c->file.stamp, &now) &&
 		memcmp(c->file.sha256, e->sha256, sizeof(e->sha256)) == 0)
 		k->target.verified[e - k->target.sums->entries] = now;
 }

@@ -27,8 +27,8 @@ struct links_folder {
 	int fd;
 	const struct sums *sums;
 	bool is_current;
-	/* For the folder that gets the links; or NULL. If the hash cache says that a linked file
-	 * has the hash of its entry, the file's new stamp is written here, at the entry's index. */
+	/* For the folder that gets the links; or NULL. If the hash cache says that a small linked
+	 * file has the hash of its entry, the file's new stamp is written at the entry's index. */
 	struct stamp *verified;
 };
 

@@ -2,6 +2,7 @@
 """What a small release costs for each file that has not changed, in system calls, and what it
 leaves for the next machine of a line."""
 import collections
+import mmap
 import os
 import re
 import shutil
@@ -74,6 +75,21 @@ class UnchangedFiles(ChannelsTest):
         self.assertEqual(node.sequence(), 1)
         self.ends(node.follow("--once").follower)
         self.assertEqual((node.sequence(), linked.read_text()), (2, "500"))
+
+
+class MappedFiles(ChannelsTest):
+    def test_a_large_file_that_is_open_for_writing_is_read_again(self):
+        """On tmpfs, a write to a mapped page that was read before sets no timestamp."""
+        node = self.small_disk("32m")
+        files = {"large": self.data, "version": b"1"}
+        self.origin.publish(files=files)
+        self.ends(node.follow("--once").follower)
+        with open(node.current / "large", "r+b") as file, mmap.mmap(file.fileno(), 0) as mapped:
+            mapped[0] ^= 1
+            files["version"] = b"2"
+            self.origin.publish(files=files)
+            self.ends(node.follow("--once").follower)
+            self.have([node], files)
 
 
 class Line(ChannelsTest):
