@@ -157,14 +157,14 @@ static void link_kept(struct assembly *a, int folder, bool *is_linked)
 static int link_and_make_room(struct assembly *a, int folder, bool *is_linked)
 {
 	const struct store *s = a->conf->store;
-	struct pruner p = {PRUNE_BEGIN, .sums = &a->sums};
+	struct pruner p = {PRUNE_BEGIN, .sums = &a->sums, .list = a->list};
 	int error = assemble_prune(s, &a->name, &p);
 
 	while (error == 0) {
 		link_kept(a, folder, is_linked);
 		if (a->is_new && assemble_has_room(a, is_linked))
 			return 0;
-		p = (struct pruner){PRUNE_BEGIN, &a->sums, .is_linked = is_linked};
+		p = (struct pruner){PRUNE_BEGIN, &a->sums, .is_linked = is_linked, .list = a->list};
 		error = assemble_prune(s, &a->name, &p);
 		if (error == 0 && !assemble_make_room(a, is_linked, p.bytes))
 			return a->fault->status;

@@ -61,11 +61,11 @@ int assemble_fetch_list(struct assembly *a, const uint8_t sha256[static 32], int
 	if (fetcher_init(&f, s, &a->conf->fetch, sha256) == 0 && lock_folder(a, &f, &folder) == 0 &&
 		list_file_get(&list, &f, &folder, NULL) == 0) {
 		int error = file_copy(list.fd, to, sha256, &(struct file_reading){0});
-		if (error != 0)
-			fetcher_folder_fault(&f, &folder, error);
+		/* The next machine of the line needs the download. PRUNE_FINISH removes it. */
+		if (error == 0)
+			list_file_keep(&list);
 		else
-			list_file_keep(
-				&list); /* for the next machine of the line, until PRUNE_FINISH */
+			fetcher_folder_fault(&f, &folder, error);
 		if (error == 0 && list.sums.is_index) {
 			a->sums = list.sums;
 			list.sums = (struct sums){0};

@@ -62,8 +62,7 @@ void assemble_note_mount(struct sums *mounts, const struct walk_entry *e, struct
 int assemble_find_mounts(struct assembly *a);
 
 enum pruning {
-	PRUNE_BEGIN,  /* what the list lacks, except for downloaded lists, and partial files that it
-	                 can use */
+	PRUNE_BEGIN,  /* what the list lacks, except for partial files that it can use */
 	PRUNE_FINISH, /* all that the list lacks */
 	PRUNE_TRACES, /* what a fetch has added */
 	PRUNE_OWN,    /* that, what the list has, symbolic links, and Python's bytecode */
@@ -75,6 +74,8 @@ struct pruner {
 	const struct sums *sums;
 	/* For PRUNE_BEGIN, or NULL: any other entry loses a file that has a second name. */
 	const bool *is_linked;
+	/* For PRUNE_BEGIN, or NULL: the name of the list's download, which stays for the line. */
+	const char *list;
 	const _Atomic(bool) *stops; /* as in struct walk */
 	bool takes_all;             /* all else goes too, wherever the walk can tell mount points */
 	uint64_t bytes; /* the result, with is_linked: the space of what is not linked */

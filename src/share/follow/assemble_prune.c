@@ -147,6 +147,11 @@ static bool is_link_or_its_folder(struct prune_walk *w, const struct walk_entry 
 	return path_is_within(w->last_link, e->path);
 }
 
+static bool is_kept_list(const struct pruner *p, const struct walk_entry *e)
+{
+	return p->list && strcmp(e->name, p->list) == 0;
+}
+
 static bool is_to_go(struct prune_walk *w, const struct walk_entry *e)
 {
 	const struct pruner *p = w->pruner;
@@ -162,8 +167,7 @@ static bool is_to_go(struct prune_walk *w, const struct walk_entry *e)
 		if (entry)
 			return p->is_linked && is_file && e->st.st_nlink > 1 &&
 			       !p->is_linked[entry - p->sums->entries];
-		return !is_file || !(part_name_parse(e->name, NULL) == PART_LIST ||
-					   names_listed_hash(w, e->name));
+		return !is_file || !(is_kept_list(p, e) || names_listed_hash(w, e->name));
 	case PRUNE_FINISH: return !entry;
 	case PRUNE_TRACES: return !entry && is_trace(e);
 	case PRUNE_NONE: return false;
@@ -186,7 +190,7 @@ static void prune_entry(void *arg, const struct walk_entry *e)
 	bool is_folder = S_ISDIR(e->st.st_mode);
 
 	if (!is_to_go(w, e)) {
-		if (is_folder || e->st.st_nlink == 1)
+		if (is_folder || (e->st.st_nlink == 1 && !is_kept_list(p, e)))
 			p->bytes += (uint64_t)e->st.st_blocks * 512;
 		return;
 	}

@@ -105,5 +105,16 @@ class Line(ChannelsTest):
         node.reaches(1)
         self.have([node], files)
 
+    def test_the_list_of_an_overtaken_release_is_not_kept(self):
+        node = Node(self)
+        for sequence in (1, 2):
+            self.origin.publish(files={"held": seeded.data(9), f"version-{sequence}": self.data})
+            (self.origin.source / "held").unlink()
+            if sequence == 1:
+                node.follow()
+            lab.wait_for(lambda n=sequence: list(node.folder.glob(f"releases/{n}-*/version-{n}")),
+                         "a file has arrived")
+        self.assertEqual(len(list(node.folder.glob("releases/*/.dht-stage/*.list.part"))), 1)
+
 
 lab.main()

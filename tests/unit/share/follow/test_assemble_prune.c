@@ -153,8 +153,20 @@ static void a_download_goes_on_with_the_parts_that_its_list_has(void **state)
 {
 	(void)state;
 	assert_pruning(PRUNE_BEGIN, LIST "# file 4\n01" HEX_END "  z\n",
-		"r/ r/" HEX ".part r/01" HEX_END ".part r/03" HEX_END ".list.part",
-		"r/02" HEX_END ".part");
+		"r/ r/" HEX ".part r/01" HEX_END ".part",
+		"r/02" HEX_END ".part r/03" HEX_END ".list.part");
+}
+
+static void the_kept_list_stays_and_does_not_count_as_arrived(void **state)
+{
+	struct pruner p = {PRUNE_BEGIN, &(struct sums){0}, .list = HEX ".list.part"};
+
+	(void)state;
+	files_make("r/");
+	scratch_write("r/" HEX ".list.part", LIST, 0644);
+	assert_int_equal(assemble_prune(&store, &(struct store_name){.text = "r"}, &p), 0);
+	files_assert_there("r/" HEX ".list.part", true);
+	assert_int_equal(p.bytes, files_stat("r").st_blocks * 512);
 }
 
 static void only_other_arrivals_are_dropped(void **state)
@@ -201,6 +213,7 @@ UNIT_MAIN()
 		FILES_TEST(a_repair_removes_only_the_traces_of_its_fetch),
 		FILES_TEST(a_listed_list_is_no_trace),
 		FILES_TEST(a_download_goes_on_with_the_parts_that_its_list_has),
+		FILES_TEST(the_kept_list_stays_and_does_not_count_as_arrived),
 		FILES_TEST(only_other_arrivals_are_dropped),
 		cmocka_unit_test(a_private_top_does_not_close_the_folders_in_it),
 	};
