@@ -38,26 +38,24 @@ static const struct entry *first_file(const struct folders *f, const uint8_t sha
 	return f->contents.items[contents_find(&f->contents, sha256)].files;
 }
 
-static unsigned add_mount(struct folders *f, uint32_t id)
+static unsigned add_mount(struct folders *f, dev_t device)
 {
 	for (size_t age = 0; age <= HASHER_AGES; age++)
 		for (size_t i = 0; i < SIZE_CLASSES; i++)
 			link_init(&f->waiting[f->mount_count][age][i]);
-	f->mount_ids[f->mount_count] = id;
+	f->mount_devices[f->mount_count] = device;
 	return f->mount_count++;
 }
 
-/* Returns hash_job.mount for a file, which may be NULL. When all numbers are in use, further mounts
- * share the last one. The caller has the lock. */
-static unsigned mount_of(struct folders *f, const struct entry *e)
+/* A struct volume would not tell mounts apart, because all NFS mounts have the same f_fsid. */
+unsigned hash_mount(struct folders *f, enum beneath_kind kind, dev_t device)
 {
-	if (!e || e->parent->kind != BENEATH_REMOTE || f->once)
+	if (kind != BENEATH_REMOTE || f->once)
 		return 0;
-	uint32_t id = e->parent->volume.id[0];
 	for (unsigned i = 1; i < f->mount_count; i++)
-		if (f->mount_ids[i] == id || i == HASHER_MOUNTS - 1)
+		if (f->mount_devices[i] == device || i == HASHER_MOUNTS - 1)
 			return i;
-	return add_mount(f, id);
+	return add_mount(f, device);
 }
 
 void hash_init(struct folders *f)
@@ -88,7 +86,7 @@ enum age hash_age(const struct folders *f, const struct entry *e, const struct s
 void hash_soon(struct folders *f, struct entry *e)
 {
 	e->held = e->is_delayed = true;
-	link_append(&f->waiting[mount_of(f, e)][e->age][bits(e->size)], &e->delay);
+	link_append(&f->waiting[e->parent->mount][e->age][bits(e->size)], &e->delay);
 	f->more = true;
 }
 
@@ -96,7 +94,8 @@ static void queue_table(struct folders *f, struct missing_table *table)
 {
 	pthread_mutex_lock(&f->lock);
 	f->missing_tables++;
-	unsigned mount = mount_of(f, first_file(f, table->sha256));
+	const struct entry *file = first_file(f, table->sha256);
+	unsigned mount = file ? file->parent->mount : 0;
 	link_append(&f->waiting[mount][HASHER_FOR_TABLE][bits(table->size)], &table->link);
 	pthread_mutex_unlock(&f->lock);
 }

@@ -121,8 +121,8 @@ struct folders {
 	 * the age HASHER_FOR_TABLE hold hashes whose table of pieces is missing. The others hold
 	 * entries. */
 	struct link waiting[HASHER_MOUNTS][HASHER_AGES + 1][SIZE_CLASSES];
-	uint32_t mount_ids[HASHER_MOUNTS]; /* from their struct volume */
-	unsigned mount_count;              /* includes number 0, which has the local files */
+	dev_t mount_devices[HASHER_MOUNTS];
+	unsigned mount_count; /* includes number 0, which has the local files */
 	/* The number of items in the queues of HASHER_FOR_TABLE. */
 	atomic_size_t missing_tables;
 	struct hash_result results[RESULTS_MAX];
@@ -317,6 +317,10 @@ _Static_assert(AGE_OLD + 1 == HASHER_AGES, "the hasher has a list for each age")
 
 void hash_init(struct folders *f);
 void hash_fini(struct folders *f);
+
+/* Returns hash_job.mount for the files of a folder. When all numbers are in use, further mounts
+ * share the last one. The caller holds the lock. */
+unsigned hash_mount(struct folders *f, enum beneath_kind kind, dev_t device);
 
 /* Returns the age of a file that has just been found. */
 enum age hash_age(const struct folders *f, const struct entry *e, const struct stat *st);

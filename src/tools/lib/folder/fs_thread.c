@@ -175,6 +175,8 @@ void fs_thread_open_folder(struct fs_thread *t)
 		close(fd);
 		return;
 	}
+	struct stat st;
+	t->device = t->kind == BENEATH_REMOTE && fstat(fd, &st) == 0 ? st.st_dev : 0;
 	t->place = beneath_place(fd);
 	t->volume = beneath_volume(fd);
 	if (t->events)

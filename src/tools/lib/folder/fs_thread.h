@@ -42,6 +42,7 @@ struct fs_thread {
 	int fd;      /* that new folder, or -1; the caller takes it and sets -1 */
 	struct stat st;
 	enum beneath_kind kind;
+	dev_t device;         /* only for BENEATH_REMOTE; otherwise 0 */
 	uint64_t place;       /* stands in for the inode number; see beneath_place() */
 	struct volume volume; /* see beneath_volume() */
 	int watch;            /* the inotify watch descriptor, or a negative errno */
@@ -80,7 +81,7 @@ bool fs_thread_wait(struct fs_thread *t, unsigned wait_ms);
 fs_thread_call fs_thread_open_root;  /* where ─▶ is_new, where, fd, error */
 fs_thread_call fs_thread_check_root; /* likewise, but only if `where` no longer leads to base */
 fs_thread_call fs_thread_stat;       /* base, path ─▶ st, error */
-/* base, path, events ─▶ kind, place, watch, and the results of fs_thread_read_folder() */
+/* base, path, events ─▶ kind, device, place, watch, and the results of fs_thread_read_folder() */
 fs_thread_call fs_thread_open_folder;
 fs_thread_call fs_thread_read_folder; /* t->only ─▶ names, count, dir, error */
 

@@ -69,6 +69,7 @@ struct entry {
 	uint8_t hashing; /* enum hashing; needs the lock */
 	uint8_t round;   /* the number of the last full scan that has found it */
 	uint8_t kind;    /* a folder: enum beneath_kind */
+	uint8_t mount;   /* a folder: hash_job.mount for its files */
 	uint8_t reason;  /* enum folders_reason: why it is left out */
 	uint8_t error;   /* the errno behind reason, or 0 */
 	uint8_t untold;  /* timer ticks until reason is reported to the user */

@@ -81,4 +81,4 @@ tests_unit_tools_lib_folder_test_folders_hang_SOURCES = $(unit_main) tests/unit/
 	$(folder_test_sources)
 tests_unit_tools_lib_folder_test_folders_hang_LDADD = $(folder_test_ldadd)
 tests_unit_tools_lib_folder_test_folders_hang_LDFLAGS = $(folder_test_ldflags) \
-	-Wl,--wrap=fstatfs,--wrap=read,--wrap=setmntent
+	-Wl,--wrap=fstatfs,--wrap=fstat,--wrap=read,--wrap=setmntent

@@ -18,6 +18,8 @@ static char nas[PATH_MAX], other_mount[PATH_MAX];
 
 int __real_fstatfs(int fd, struct statfs *fs);
 int __wrap_fstatfs(int fd, struct statfs *fs);
+int __real_fstat(int fd, struct stat *st);
+int __wrap_fstat(int fd, struct stat *st);
 ssize_t __real_read(int fd, void *buffer, size_t len);
 ssize_t __wrap_read(int fd, void *buffer, size_t len);
 FILE *__wrap_setmntent(const char *path, const char *mode);
@@ -39,12 +41,13 @@ static void wait_while(atomic_bool *flag)
 	atomic_fetch_sub(&stuck, 1);
 }
 
+/* The f_fsid of every NFS mount is 0, so only the device tells two mounts apart. */
 int __wrap_fstatfs(int fd, struct statfs *fs)
 {
 	int err = __real_fstatfs(fd, fs);
 
 	if (is_on(fd, other_mount))
-		*fs = (struct statfs){.f_type = NFS_SUPER_MAGIC, .f_fsid = {{1, 2}}};
+		*fs = (struct statfs){.f_type = NFS_SUPER_MAGIC};
 	if (!is_on(fd, nas))
 		return err;
 	rig_skip(atomic_exchange(&stall_ms, 0));
@@ -52,7 +55,16 @@ int __wrap_fstatfs(int fd, struct statfs *fs)
 		rig_skip(atomic_exchange(&hang_ms, 0));
 		wait_while(&hangs);
 	}
-	fs->f_type = NFS_SUPER_MAGIC;
+	*fs = (struct statfs){.f_type = NFS_SUPER_MAGIC};
+	return err;
+}
+
+int __wrap_fstat(int fd, struct stat *st)
+{
+	int err = __real_fstat(fd, st);
+
+	if (err == 0 && S_ISDIR(st->st_mode) && is_on(fd, other_mount))
+		st->st_dev++;
 	return err;
 }
 
