@@ -143,6 +143,29 @@ static void a_quiet_or_spoiled_line_is_not_continued(void **state)
 	upload_close(p);
 }
 
+static void a_holder_is_busy_between_two_requests_of_a_member(void **state)
+{
+	const struct upload_request file = {hash, ten_bytes(), .size = 10};
+	const struct line_claim claim = {.place = {.line = 7, .number = 3}};
+	const struct line_join newcomer = {.if_idle = true};
+	struct line_ticket t;
+	struct http_stream s;
+	uint64_t total;
+
+	(void)state;
+	assert_int_equal(
+		upload_read(uploads, &(struct upload_request){hash, dup(file.fd), .size = 10},
+			&claim, &s, &total),
+		200);
+	s.close(s.arg);
+	test_clock_advance(UINT64_C(1000) * (LINE_QUIET_MS - 1));
+	uploads_tidy(uploads);
+	assert_int_equal(upload_join(uploads, &file, "a", &newcomer, &t), LINE_HTTP_PASSED);
+	test_clock_advance(UINT64_C(1000) * LINE_TURN_MS);
+	assert_int_equal(upload_join(uploads, &file, "a", &newcomer, &t), 200);
+	close(file.fd);
+}
+
 static void a_file_has_one_part(void **state)
 {
 	struct upload *p = upload_open(uploads, hash, ten_bytes());
@@ -236,6 +259,7 @@ UNIT_MAIN()
 		CASE(a_short_request_passes_a_reader_too),
 		CASE(a_whole_part_lingers),
 		CASE(a_quiet_or_spoiled_line_is_not_continued),
+		CASE(a_holder_is_busy_between_two_requests_of_a_member),
 		CASE(a_file_has_one_part),
 		CASE(a_part_without_a_status_may_be_a_release),
 		CASE(a_whole_release_outlasts_its_deleted_part_briefly),
