@@ -2,7 +2,7 @@
 #include "share/download/inbox.h"
 
 #include <assert.h>
-#include <stdlib.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -55,13 +55,26 @@ static void order_in_turn(struct disk_file *f, uint64_t from, uint64_t end, bool
 
 	if ((is_needed ? pthread_mutex_lock(&d->lock) : pthread_mutex_trylock(&d->lock)) != 0)
 		return;
-	if (d->last && is_needed)
+	if (d->last && is_needed) /* reading the previous stretch's last byte waits for it */
 		(void)!pread(d->last->fd, &byte, 1, (off_t)d->last->ahead - 1);
 	if (!d->last || is_needed || beneath_is_cached(d->last->fd, d->last->ahead - 1)) {
 		order(f, from, end);
 		d->last = f;
 	}
 	pthread_mutex_unlock(&d->lock);
+}
+
+/* If each thread orders such a file, together they order at most half a stretch. */
+static bool is_small(const struct disk_file *f, unsigned threads)
+{
+	return f->size <= AHEAD / 2 / threads;
+}
+
+/* Asking for a byte that is not cached starts a read out of turn. So after the first miss, which
+ * sets f->disk, the rest of the file counts as not cached. */
+static bool is_cached(const struct disk_file *f, uint64_t from, uint64_t end)
+{
+	return !f->disk && beneath_is_cached(f->fd, from) && beneath_is_cached(f->fd, end - 1);
 }
 
 void disks_read_ahead(struct disk_file *f, uint64_t at, uint64_t share, unsigned threads)
@@ -71,11 +84,9 @@ void disks_read_ahead(struct disk_file *f, uint64_t at, uint64_t share, unsigned
 
 	if (from > at + stretch || from >= end)
 		return;
-	if (f->size <= AHEAD / 2 / threads) /* one in each thread is half a stretch */
+	if (is_small(f, threads))
 		order(f, from, end);
-	/* A check that fails starts a read out of turn, so a file is not checked again after that.
-	 */
-	else if (!f->disk && beneath_is_cached(f->fd, from) && beneath_is_cached(f->fd, end - 1))
+	else if (is_cached(f, from, end))
 		f->ahead = end;
 	else
 		order_in_turn(f, from, end, from == at);
