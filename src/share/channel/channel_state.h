@@ -3,10 +3,14 @@
  * channel_state: the signed records that a machine needs to know of a channel, and which release
  * follows from them. Pure.
  *
- * A release is staged while no ordinary record has reached its number. The ordinary record of that
- * number promotes it, which lets everybody switch. The ordinary record of the next number reverts
- * it, or closes a staged revert. The staged record is then still passed on, so that machines that
- * have the right list already can tell that they have nothing to do.
+ * There are two kinds of record (record.h). An ordinary record lets every machine switch to its
+ * release. A staged record is for a rollout in batches, and lets only one named machine switch.
+ *
+ * Release N is staged as long as the newest ordinary record has a number below N. The ordinary
+ * record N promotes the release: all machines may then switch. The ordinary record N + 1 instead
+ * reverts it; or, if N was itself a revert in batches, completes that revert. After the record N +
+ * 1, machines still pass the staged record on. From it, a machine that never left the right list
+ * can tell that it has nothing to do.
  */
 #ifndef DHT_SHARE_CHANNEL_CHANNEL_STATE_H
 #define DHT_SHARE_CHANNEL_CHANNEL_STATE_H
@@ -15,13 +19,17 @@
 
 /* Zeros: nothing is known. Each of the three may be missing. */
 struct channel_state {
-	struct record record; /* the newest ordinary one */
-	struct record before; /* that of record.previous, unless `record` is a rollback */
-	struct record staged; /* an open one, or one that `record` has just ended */
+	struct record record; /* the newest ordinary record */
+	/* The earlier ordinary record whose list is record.previous. It is missing if `record` is a
+	 * rollback. */
+	struct record before;
+	/* The record of a rollout in batches that runs, or that `record` has just ended. */
+	struct record staged;
 };
 
-/* Takes what is newer in `other`, and returns whether there was any. Of the staged records of one
- * rollout, the one that names `self` wins. self may be NULL. */
+/* Copies the records of `other` that are newer into `own`, and returns whether there were any. A
+ * rollout has one staged record for each machine's turn; of these, the record that names `self`
+ * wins. self may be NULL. */
 bool channel_state_merge(
 	struct channel_state *own, const struct channel_state *other, const struct addr *self);
 
@@ -38,8 +46,9 @@ static inline const struct record *channel_state_goal(const struct channel_state
 	return channel_state_is_staged(n) ? &n->staged : &n->record;
 }
 
-/* Whether the fleet is not to return to the ordinary release, whatever becomes of the staged one:
- * that is a rollback from it, or has replaced such a rollback. */
+/* Whether the newest ordinary release is being rolled back, so that the fleet must not return to it
+ * even if the staged release fails. That is so if the staged release is a rollback from it, or has
+ * replaced such a rollback. */
 static inline bool channel_state_leaves_record(const struct channel_state *n)
 {
 	return channel_state_is_staged(n) && !record_has_list(&n->record, n->staged.previous);

@@ -2,14 +2,18 @@
 /*
  * finder: gets a channel's newer records from other machines.
  *
- * It watches the key of the next release, so all followers hear of that at once. Every
- * FINDER_LOOK_MS it also looks up the keys of all newer ones (record.h). It asks a few of the
- * machines that are named there, and if they have nothing newer, the rest. It also compares its
- * record with two holders of the same number, because two publishers can choose that: soon after
- * each release, and then less and less often, down to once in FINDER_TIE_MS.
+ * It watches the directory's key for the next release number, so all followers hear of a new
+ * release at once. Every FINDER_LOOK_MS it also looks up the keys of all higher numbers (record.h).
+ * It asks a few of the machines that the directory returns, and the others only if those have
+ * nothing newer.
  *
- * Anybody can announce these keys. A machine that was asked in vain cannot wake the finder again
- * before the next lookup, and each vain round doubles the pause before the next one.
+ * Two publishers may choose the same number for different releases. So the finder also compares its
+ * record with two other machines that hold the same number. It does so soon after each release, and
+ * then less and less often, down to once in FINDER_TIE_MS.
+ *
+ * Anybody can announce these keys. So a machine that had nothing newer is not asked again before
+ * the next lookup. Each round of requests that finds nothing doubles the pause before the next
+ * round.
  */
 #ifndef DHT_SHARE_CHANNEL_FINDER_H
 #define DHT_SHARE_CHANNEL_FINDER_H
@@ -19,36 +23,37 @@
 
 #define FINDER_LOOK_MS 60000
 #define FINDER_TIE_MS  900000
-#define FINDER_NAMED   1024 /* machines between two lookups; further ones wait for the next */
+/* The most machines to ask between two lookups. Further machines wait for the next lookup. */
+#define FINDER_NAMED 1024
 
 /* The caller sets the first four fields, and zeros the rest. It must not move. */
 struct finder {
-	struct dht *dht; /* the caller runs dht_process(), and closes it before the finder goes */
+	struct dht *dht; /* the caller runs dht_process(), and closes it before freeing this */
 	const struct channel *channel;
 	const struct neighbours *near; /* with no network: the default ones */
 	struct channel_state *state;   /* the caller may add to it too */
 
-	uint32_t sequence; /* what the rest is about */
+	uint32_t sequence; /* the release number to which the fields below refer */
 	struct dht_request *watch;
-	size_t pending;                    /* lookups */
+	size_t pending;                    /* lookups that are running */
 	int error;                         /* the enum dht_error of the last lookup */
 	char silence[ADDR_TEXT_MAX + 200]; /* a machine that could not be asked, and why; or "" */
-	/* The same for one that is named as having a newer release. It lasts until a lookup has
-	 * ended without such a machine. */
+	/* Like `silence`, for a machine that the directory lists as having a newer release. It is
+	 * cleared when a lookup has ended without such a machine. */
 	char withheld[ADDR_TEXT_MAX + 200];
-	bool was_withheld; /* since the last lookup */
+	bool was_withheld; /* `withheld` has been set since the last lookup */
 	struct addr named[FINDER_NAMED];
 	bool is_newer[FINDER_NAMED];
-	size_t count, asked; /* the first `asked` of them were asked in vain */
+	size_t count, asked; /* entries in `named`; the first `asked` had nothing newer */
 	uint64_t look_ms, tie_ms, ask_ms, retry_ms, pause_ms, tie_pause_ms;
 	uint64_t looked_ms; /* when the lookup began; 0: an answer has come */
-	uint64_t trip_ms;   /* how long that took */
+	uint64_t trip_ms;   /* how long the last lookup took until its first answer */
 };
 
 /* Does what is due. It blocks while it asks machines. Returns the time of the next call. */
 uint64_t finder_step(struct finder *f);
 
-/* Makes the next step look up and ask all again. */
+/* Makes the next finder_step() do a new lookup, and ask all machines again. */
 void finder_look_again(struct finder *f);
 
 /* Whether it has looked for releases after the newest, and has nobody left to ask. */

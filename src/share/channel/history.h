@@ -3,8 +3,9 @@
  * history: the last records of a channel, one for each number. Pure.
  *
  * As text, in a file and between machines, each record is a line of hexadecimal digits. A request
- * to /v1/releases/ID begins with a line that has a number, and may bring records along. The
- * response has the next HISTORY_PAGE records below that number, the highest first.
+ * to /v1/releases/ID begins with a line that has a release number. Further lines may carry records
+ * for the receiver to keep. The response has the next HISTORY_PAGE records below that number, the
+ * highest first.
  *
  * Labels are lines too. They follow all records, because dht 0.8.0 reads only the start of a file.
  * It also drops a response of over 4,096 bytes, so a response has labels only if HISTORY_LABELS
@@ -17,14 +18,14 @@
 
 #define HISTORY_ROUTE  "releases"
 #define HISTORY_LABELS " labels"
-#define HISTORY_MAX    100 /* the lowest number makes room for another */
+#define HISTORY_MAX    100 /* when full, the lowest number is dropped */
 #define HISTORY_PAGE   12
 #define HISTORY_LINE   (2 * RECORD_STAGED_LEN + 1)
 #define HISTORY_ENTRY  (HISTORY_LINE + LABEL_LINE) /* a record and its label */
 
 /* Initialize it with zeros. */
 struct history {
-	struct record records[HISTORY_MAX]; /* by falling numbers */
+	struct record records[HISTORY_MAX]; /* highest number first */
 	size_t count;
 };
 
@@ -46,7 +47,8 @@ uint32_t history_find_gap(const struct history *h);
 
 const struct record *history_find(const struct history *h, uint32_t sequence);
 
-/* Whether the fleet has gone from the list of this ordinary record to `list`, and has come back. */
+/* Whether `newest` is a rollback from `list`: the history shows that the fleet had the list of
+ * `newest` before, and then had `list`. newest: an ordinary record. */
 bool history_has_rolled_back(
 	const struct history *h, const struct record *newest, const uint8_t list[static 32]);
 
@@ -54,7 +56,8 @@ bool history_has_rolled_back(
  */
 bool history_is_given_up(const struct history *h, const struct record *r);
 
-/* Returns the last rollback from this ordinary record that was staged, or NULL. */
+/* Returns the latest staged record that is a rollback from the ordinary record `newest`, or
+ * NULL. */
 const struct record *history_find_rollback(const struct history *h, const struct record *newest);
 
 #endif

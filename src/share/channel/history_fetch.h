@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* history_fetch: collects a channel's history (history.h) from the machines that hold its records.
- * None need have all of it. The calling thread blocks. */
+ * No single machine needs to have the whole history. The calling thread blocks. */
 #ifndef DHT_SHARE_CHANNEL_HISTORY_FETCH_H
 #define DHT_SHARE_CHANNEL_HISTORY_FETCH_H
 
@@ -8,7 +8,7 @@
 #include "share/channel/verdict.h"
 #include "share/peers/neighbours.h"
 
-#define HISTORY_FETCH_MACHINES 32 /* of a larger fleet, so many are drawn */
+#define HISTORY_FETCH_MACHINES 32 /* the most machines to ask, however large the fleet */
 
 struct history_fetch {
 	const struct channel *channel;
@@ -22,11 +22,12 @@ struct history_fetch {
  * off, or new. Returns 0 or an enum dht_error. */
 int history_fetch(struct history_fetch *f, struct dht *dht, size_t at_once);
 
-/* The same after a round (fleet.h), in which silent machines have cost enough time. They are asked
- * only if the history of those that have answered has a gap. */
+/* Like history_fetch(), for use after a round of fleet.h. It first asks only the machines that have
+ * answered in that round, so as not to wait for the silent ones again. It asks others only if the
+ * history still has a gap. */
 int history_fetch_from(struct history_fetch *f, struct dht *dht, const struct fleet_view *v);
 
-/* Brings the history to one machine's dht share. */
+/* Sends the history to one machine's dht share. */
 void history_fetch_hand_over(const struct history_fetch *f, const struct addr *to);
 
 #endif

@@ -6,9 +6,9 @@
  * The signature is over "dht label 1", the channel's id, SEQUENCE, TIME, the release's list, and
  * TEXT. It is not a part of the record's bytes, because earlier versions must still read those.
  *
- * In memory a label hangs on a record, and holds for each record with that number and list. A
- * release keeps its first label: of two, the earlier wins, and then the lesser text. No follower
- * acts on a label.
+ * In memory, a label is stored in a struct record. It applies to every record with the same number
+ * and list. A release keeps its first label: of two labels, the one with the earlier time wins, and
+ * at equal times the one whose text sorts first. No follower acts on a label.
  */
 #ifndef DHT_SHARE_CHANNEL_LABEL_H
 #define DHT_SHARE_CHANNEL_LABEL_H
@@ -17,7 +17,7 @@
 
 #define LABEL_TEXT_LEN 64
 #define LABEL_HEAD_LEN (64 + 4 + 8)
-#define LABEL_LINE     (2 * LABEL_HEAD_LEN + 1 + LABEL_TEXT_LEN + 1) /* with its end */
+#define LABEL_LINE     (2 * LABEL_HEAD_LEN + 1 + LABEL_TEXT_LEN + 1) /* with the newline or NUL */
 
 /* All zeros: there is none. */
 struct label {
@@ -35,15 +35,15 @@ bool label_is_text(const char *text);
 void label_sign(struct record *r, const char *text, uint64_t time_s, const struct channel *c,
 	const uint8_t secret[static 64]);
 
-/* Accepts any bytes. The record takes the label if the channel's key has signed it for this
- * release, and it wins. Returns whether it has. */
+/* Parses a label from any bytes. Stores it in r if the channel's key has signed it for this
+ * release, and it wins over the label that r has. Returns whether it was stored. */
 bool label_read(struct record *r, const struct channel *c, const char *line, size_t len);
 
 /* Writes the record's label and a NUL, and returns the length; 0 if it has none. */
 size_t label_write(const struct record *r, char out[static LABEL_LINE]);
 
-/* Takes the label of `other` if that is a record of the same release, and its label wins. Returns
- * whether it has. */
+/* Copies the label of `other` to `own`, if both are records of the same release and that label
+ * wins. Returns whether it was copied. */
 bool label_take(struct record *own, const struct record *other);
 
 #endif

@@ -5,9 +5,9 @@
  *     dht follow, dht publish ◀── its Unix socket ──▶ this machine's dht share
  *     dht follow, dht publish, dht progress ◀── /v1/channel/ID ──▶ the dht share of another
  *
- * Each side sends the newest records that it has, and keeps the newer ones. A follower adds
- * its status, and stays connected: so dht share knows when it has gone, and can pass it a record.
- * A message is also what both keep on their disks.
+ * Each side sends the newest records that it has, and keeps the newer ones. A follower adds its
+ * status, and stays connected: so dht share knows when it has gone, and can pass it a record. A
+ * follower and dht share also use this format to save a channel's records on the disk.
  */
 #ifndef DHT_SHARE_CHANNEL_MESSAGE_H
 #define DHT_SHARE_CHANNEL_MESSAGE_H
@@ -25,9 +25,11 @@ struct message {
 	struct follower_status follower;
 
 	/* From dht share. */
-	struct addr at;   /* the address that stands for its machine in verdicts; or port 0 */
-	uint64_t known_s; /* for how long it has known the channel, plus 1; 0: it does not say */
-	char namesake[CHANNEL_TEXT_MAX]; /* to its own machine: this name with another key; or "" */
+	struct addr at;   /* the address that identifies its machine in verdicts; or port 0 */
+	uint64_t known_s; /* seconds since it first heard of the channel, plus 1; 0: not sent */
+	/* Sent only to local programs: another known channel with the same name and a different
+	 * key; or "". */
+	char namesake[CHANNEL_TEXT_MAX];
 };
 
 /* Returns the length of the text, or 0 if out of memory. */
@@ -42,8 +44,9 @@ bool message_read(struct message *m, const char *text, size_t len, const struct 
  * releases. Returns 0, an errno, or EBADMSG if the file has no message. */
 int message_load(struct message *m, json_t **all, int folder, const char *name);
 
-/* Replaces such a file. more: an object with further fields, which is released; or NULL. It works
- * on a full disk too, if the file exists. Returns 0 or an errno. */
+/* Writes the message to a file below `folder`, replacing the old file. more: an object with further
+ * fields, which is released; or NULL. It works on a full disk too, if the file exists. Returns 0 or
+ * an errno. */
 int message_save(const struct message *m, json_t *more, int folder, const char *name, bool syncs);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * record: the signed statement "release N of this channel is that list", and the keys under which
- * the directory names those who hold one. Pure.
+ * record: the signed statement "release N of this channel is that list", and the directory keys
+ * under which the machines that hold a record announce themselves. Pure.
  *
  *     SIGNATURE 64, SEQUENCE u32, TIME u64, LIST 32, PREVIOUS 32        numbers are big-endian
  *
@@ -13,12 +13,14 @@
  * IP 16 and PORT u16, and is signed over "dht trial 1". With the port 0 it lets nobody switch,
  * and the IP is a random id, so that two publishers of one second can tell their records apart.
  *
- * The highest sequence wins. Of two with the same, an ordinary record wins over a staged one, then
- * the later, and then the greater SHA-256.
+ * The highest sequence wins. If two records have the same sequence, an ordinary record wins over a
+ * staged one. If that is a tie too, the later time wins, and then the greater SHA-256 of the
+ * record.
  *
  * A holder of release 13, binary 1101, announces the numbers 1101, 1100, 1000 and 0. So a machine
  * with an older release finds all holders of any newer one under a few numbers, and the directory's
- * answer is empty while there is nothing new. Holders of old releases cannot hide them.
+ * answer is empty while there is nothing new. An answer has limited room, but holders of old
+ * releases cannot crowd the newer ones out of it, because they announce other keys.
  */
 #ifndef DHT_SHARE_CHANNEL_RECORD_H
 #define DHT_SHARE_CHANNEL_RECORD_H
@@ -33,8 +35,8 @@
 #define RECORD_SEQUENCE_MAX ((UINT32_C(1) << RECORD_BITS) - 1)
 #define RECORD_KEYS_MAX     (RECORD_BITS + 1)
 #define RECORD_TTL_S        1800  /* of all announcements for a channel */
-#define RECORD_RENEW_MS     60000 /* a server may have lost them */
-#define RECORD_LEAVING_S    20    /* the TTL of a follower whose machine shuts down in good order */
+#define RECORD_RENEW_MS     60000 /* announcements are renewed often: a server may lose them */
+#define RECORD_LEAVING_S    20    /* the TTL of a follower whose machine shuts down cleanly */
 #define RECORD_FORMER_S     10    /* the TTL of a name that a follower no longer has */
 
 /* All zeros: there is no release. */
@@ -42,10 +44,10 @@ struct record {
 	uint32_t sequence;
 	uint64_t time_s;      /* Unix time by the publisher's clock */
 	uint8_t list[32];     /* the SHA-256 of the release's list */
-	uint8_t previous[32]; /* that to which a rollback leads; for the first release, zeros */
+	uint8_t previous[32]; /* the list to which a rollback leads; zeros for the first release */
 	bool is_staged;
 	struct addr machine;              /* of a staged record */
-	uint8_t bytes[RECORD_STAGED_LEN]; /* zeros follow the end */
+	uint8_t bytes[RECORD_STAGED_LEN]; /* the signed form, padded with zeros */
 	struct label label;               /* it is not in `bytes` */
 };
 
@@ -65,8 +67,9 @@ static inline bool record_is_release(const struct record *a, const struct record
 	return a->sequence == b->sequence && record_has_list(a, b->list);
 }
 
-/* A staged record names the list to which the fleet returns if the release fails. A rollback names
- * its own list there, because nothing may lead back to the release that it leaves. */
+/* Whether this staged record is a rollback. In a staged record, `previous` is the list to which the
+ * fleet returns if the release fails. A rollback has its own list there, because the fleet must
+ * never return to the release that is being rolled back. */
 static inline bool record_is_rollback(const struct record *r)
 {
 	return r->is_staged && record_has_list(r, r->previous);
@@ -84,16 +87,18 @@ bool record_parse(struct record *out, const struct channel *c, const char *text,
 
 bool record_equal(const struct record *a, const struct record *b);
 
-/* Replaces *own by `other` if that wins, and returns whether it did. */
+/* Replaces *own by `other` if `other` wins by the rules above, and returns whether it did. */
 bool record_take(struct record *own, const struct record *other);
 
 enum record_role {
-	RECORD_HOLDER,   /* it has a record whose sequence begins with this number */
+	RECORD_HOLDER,   /* it has a record whose sequence has this binary prefix (see above) */
 	RECORD_FOLLOWER, /* it runs dht follow; the number is 0 */
-	RECORD_DONE,     /* it has finished the release with this tag, and no dht share says so */
+	/* It has finished the release whose record_tag() is the number. Only a follower without a
+	 * dht share announces this. */
+	RECORD_DONE,
 
-	/* Followers without a dht share may have one address, behind NAT. So they also announce
-	 * these in place of the two above, with an id as the port. */
+	/* Several followers without a dht share may be behind one NAT address. So besides
+	 * RECORD_FOLLOWER and RECORD_DONE, they announce these two, with an id as the port. */
 	RECORD_UNSERVED,
 	RECORD_UNSERVED_DONE,
 };
@@ -101,11 +106,13 @@ enum record_role {
 /* Tells records apart, also two with the same sequence. */
 uint32_t record_tag(const struct record *r);
 
-/* It has 24 bytes, so it is the hash of no file. */
+/* Returns the directory key for this role and number. It has 24 bytes, so it cannot collide with a
+ * file's SHA-256. */
 struct dht_hash record_key(const struct channel *c, enum record_role role, uint32_t number);
 
-/* The keys that a holder of this release announces, and those under which the holders of all newer
- * ones are. Both return the number of keys. */
+/* record_held_keys() writes the keys that a holder of this release announces. record_newer_keys()
+ * writes the keys to look up to find the holders of all newer releases. Both return the number of
+ * keys. */
 size_t record_held_keys(
 	const struct channel *c, uint32_t sequence, struct dht_hash out[static RECORD_KEYS_MAX]);
 size_t record_newer_keys(

@@ -16,7 +16,8 @@ struct signing_key {
 	uint8_t public_key[32], secret[64];
 };
 
-/* Makes a key that is kept nowhere. Returns as below. */
+/* Generates a random key in memory, without saving it. Returns 0, or the exit status of the
+ * error. */
 int signing_key_draw(struct signing_key *k, struct console *c);
 
 /* Returns `given`, or else the path of the user's own key; or NULL if he has no home folder. */
@@ -30,12 +31,14 @@ bool signing_key_is_missing(const char *path);
  * exit status of the error. */
 int signing_key_load(struct signing_key *k, const char *given, struct console *c);
 
-/* Writes a drawn key to that missing file, but not below the folder `published`, which may be NULL.
- * If another command has made the file meanwhile, *k becomes its key. Returns as above. */
+/* Writes a key from signing_key_draw() to the key file, which does not exist yet. given: as for
+ * signing_key_load(). It refuses a file below the folder `published`, which may be NULL. If another
+ * command has created the file meanwhile, *k becomes the key in that file. Returns 0, or the exit
+ * status of the error. */
 int signing_key_save(
 	struct signing_key *k, const char *given, const char *published, struct console *c);
 
-/* Whether a file with this size and hash is a copy of the key's. */
+/* Whether a file with this size and hash is a copy of the key file. */
 bool signing_key_is_file(
 	const struct signing_key *k, uint64_t size, const uint8_t sha256[static 32]);
 

@@ -3,13 +3,14 @@
  * verdict: which machines count as followers of a channel, how far each is, and whether the fleet
  * has a release (promise 18). Pure: fleet.h asks, and tells this module what it has heard.
  *
- * A machine counts if its dht share says that it is set to follow. One that does not answer counts
- * if the directory has ever named it, or it has said so before. It stops counting when it has
- * shortened its announcement, to shut down or for a new address, and that has run out. A follower
- * with --once counts only for a release that it has begun.
+ * A machine counts if its dht share says that it is set to follow (serve/channels.h). A machine
+ * that does not answer counts if the directory has ever listed it as a follower, or if it has said
+ * earlier that it follows. A machine that shuts down or changes its address announces itself with a
+ * short TTL, and stops counting when that announcement has expired. A follower with --once counts
+ * only for a release that it has begun.
  *
- * A machine is complete only while its follower vouches for the release, so a success needs a round
- * in which all have answered.
+ * A machine is complete only as long as its follower keeps reporting that it has the release. So a
+ * success needs one round in which all machines have answered.
  *
  * The directory is the only source of machines that have not been asked yet. If its server has
  * started after the channel began, it may have lost them. They announce themselves again within
@@ -26,7 +27,7 @@
 #define VERDICT_DOUBT_S (RECORD_RENEW_MS / 1000 + 15)
 #define VERDICT_SLACK_S 2 /* ages are whole seconds, and are taken at different moments */
 
-/* How the command of --run has fared for a follower's current release. */
+/* The state of the command of --run for a follower's current release. */
 enum command_state {
 	COMMAND_UNKNOWN,
 	COMMAND_NONE, /* the follower has none */
@@ -36,35 +37,41 @@ enum command_state {
 	COMMAND_STATES,
 };
 
-/* As a report, it is for people and verdicts. It never decides what a machine runs. */
+/* What a follower reports about itself. It is shown to people and used for verdicts, but never
+ * decides which release a machine runs. */
 struct follower_status {
 	uint32_t current;     /* the release that the link leads to; 0: none */
 	uint32_t sequence;    /* the release that the follower is heading for, */
 	uint8_t list[32];     /* with its list, */
 	struct report report; /* and how far it is with that */
 	bool is_once;         /* it runs with --once */
-	bool is_gone;         /* it has ended; if it says so itself, for good */
+	/* The follower has ended. If the follower itself sends this, the machine stops following
+	 * the channel. */
+	bool is_gone;
 
-	/* dht 0.5.0 says none of these. */
+	/* dht 0.5.0 and earlier do not send the fields from here on. */
 	bool takes_turns; /* it switches in a batch when it gets its turn */
 	bool is_ready;    /* it has the staged release, and waits for its turn */
 	bool is_failing;  /* its last try has failed, even if it is trying again now */
 	bool is_stale;    /* it knows that there is a newer record, and cannot get that */
-	uint32_t worked;  /* the newest ordinary record, if its list has worked there; or 0 */
+	/* The number of the newest ordinary record, if the command has succeeded for its list on
+	 * that machine; otherwise 0. */
+	uint32_t worked;
 
-	/* Nor does dht 0.6.0 say these. */
+	/* dht 0.6.0 does not send the fields from here on. */
 	enum command_state command;
-	bool has_failed_turn; /* for the staged release, and it takes no other turn for that */
-	uint64_t record_s;    /* the time of the record that it is heading for; or 0 */
+	/* The staged release has failed in its turn; it takes no second turn. */
+	bool has_failed_turn;
+	uint64_t record_s; /* the time of the record that it is heading for; or 0 */
 
-	/* Nor does dht 0.7.0 say this. */
+	/* dht 0.7.0 does not send the fields from here on. */
 	bool has_given_up; /* it does not try the failed command again before the next switch */
 
-	/* Nor does dht 1.0.0 say this. */
+	/* dht 1.0.0 does not send the fields from here on. */
 	bool has_warning; /* it is complete, and the report's reason is meant for the publisher */
 
-	/* Nor does dht 1.1.0 say this. */
-	bool refuses; /* it is failing, and only another list or other options would cure that */
+	/* dht 1.1.0 does not send this field. */
+	bool refuses; /* it is failing, and only another list or other options would fix that */
 };
 
 bool follower_heads_for(const struct follower_status *f, const struct record *r);
@@ -87,7 +94,7 @@ static inline bool follower_cannot_run(const struct follower_status *f)
 enum machine_trouble {
 	TROUBLE_NONE,
 	TROUBLE_SILENT,
-	TROUBLE_LEAVING, /* it is silent, and has shut down in good order */
+	TROUBLE_LEAVING, /* it is silent, and has shut down cleanly */
 	TROUBLE_STOPPED,
 	TROUBLE_REPLACED, /* verdict_is_replaced() */
 	TROUBLE_NOT_BEGUN,
@@ -95,20 +102,21 @@ enum machine_trouble {
 	TROUBLE_REFUSES,
 };
 
-/* A publisher finds the first four anew in each round, and remembers the others. */
+/* Where a machine is in a rollout in batches. A publisher derives the first four values anew in
+ * each round, and remembers the others. */
 enum machine_turn {
 	TURN_AWAITED,
-	TURN_NEEDLESS,  /* it has the list to which a revert leads, or will get it */
+	TURN_NEEDLESS,  /* it needs no turn: it has the list of the revert, or will get it */
 	TURN_DEFERRED,  /* it is a newcomer (publish/batch.h) */
-	TURN_INHERITED, /* it runs the staged release, and no turn was seen */
+	TURN_INHERITED, /* it runs the staged release, but this publisher has seen no turn */
 	TURN_GIVEN,
 	TURN_SUCCEEDED,
 	TURN_CONFIRMED, /* all machines have been asked since its success */
-	TURN_UNSEEN,    /* it has succeeded, and no turn was seen */
+	TURN_UNSEEN,    /* it has succeeded, but this publisher has seen no turn */
 	TURN_KINDS,
 };
 
-/* What a publisher has seen of a machine, and a later answer would not show. */
+/* What a publisher remembers about a machine, because its later answers would no longer show it. */
 struct machine_past {
 	bool was_broken;    /* its command was failing when it got its turn */
 	bool has_switched;  /* it has left the former release, or has been allowed to */
@@ -118,60 +126,62 @@ struct machine_past {
 };
 
 struct verdict_machine {
-	struct addr at; /* port 0: it has no dht share, and only the directory speaks for it */
+	struct addr at; /* port 0: it has no dht share, and is known only from the directory */
 	bool is_ignored;
-	bool shares_address; /* with a machine that was found earlier */
+	bool shares_address; /* it has the same IP address as a machine found earlier */
 
-	bool is_named;    /* as a follower, in the last lookup */
-	bool is_leaving;  /* when it was last named, its announcement was about to end */
-	bool is_follower; /* by all that is known so far */
+	bool is_named;    /* the last lookup has listed it as a follower */
+	bool is_leaving;  /* when it was last listed, its announcement had a short TTL */
+	bool is_follower; /* it is set to follow, according to all that is known so far */
 	bool is_silent;
-	bool has_answered; /* ever */
-	bool is_fresh;     /* in this round */
+	bool has_answered; /* it has answered in some round */
+	bool is_fresh;     /* it has answered in this round */
 	bool has_status;
-	bool has_had_status;           /* in any answer */
-	struct follower_status status; /* from its last answer, */
-	struct record record;          /* as is this, the goal of its dht share */
+	bool has_had_status;           /* some answer of it had a follower's status */
+	struct follower_status status; /* from its last answer */
+	struct record record;          /* the goal of its dht share, from its last answer */
 
 	uint64_t asked_ms; /* the start of the last round that has asked it, */
 	uint64_t heard_ms; /* and of the last one in which it has answered */
 	bool is_skipped;   /* the next round need not ask it */
 
-	/* The rules of publish/batch.h go by these three, and that module sets all but the first.
-	 */
-	enum command_state command; /* for a follower of dht 0.6.0, as far as its answers show it */
+	/* publish/batch.h decides by `command`, `turn` and `trouble`. It also sets the fields from
+	 * `turn` on. */
+	enum command_state command; /* status.command; for dht 0.6.0, inferred from its answers */
 	enum machine_turn turn;
 	enum machine_trouble trouble;
-	uint64_t trouble_ms; /* since when it has had that */
+	uint64_t trouble_ms; /* since when it has had this trouble */
 	bool is_passed_over;
 	struct machine_past past;
 };
 
 struct verdict_question {
 	const struct record *goal;
-	size_t expected; /* at least so many machines have to count, and at least one */
+	size_t expected; /* the fewest machines that must count; one is always needed */
 	bool ignores_unreachable;
 	bool has_lookup;        /* the directory has answered in this round, */
 	uint32_t uptime_s;      /* and its server had been up for so long before that */
-	uint64_t channel_age_s; /* by the machine that has known it for the longest time */
+	uint64_t channel_age_s; /* according to the machine that has known it longest */
 };
 
-/* All that a publisher has heard. question.goal is that of `state`. */
+/* All that a publisher has heard. question.goal is channel_state_goal() of `state`. */
 struct fleet_view {
 	struct channel_state state;
 	struct verdict_question question;
 	struct verdict_machine *machines; /* in the order in which they were found */
 	size_t count;
-	bool has_tie; /* a machine of dht 0.5.0 keeps to another record with the newest number */
+	bool has_tie; /* a machine of dht 0.5.0 has another list under the newest number */
 };
 
 /* Appends a machine. v->machines must have room for it. */
 void verdict_add_machine(struct fleet_view *v, struct addr at);
 
-/* Each round begins with this for all machines. ttl_s: of its announcement as a follower. */
+/* Call it for each machine at the start of a round. is_named: the directory lists it as a follower.
+ * ttl_s: the TTL of that announcement. */
 void verdict_note_lookup(struct verdict_machine *m, bool is_named, uint32_t ttl_s);
 
-/* A mere holder that did not answer is not asked again. */
+/* Whether to ask the machine in the next round. A machine that only holds a record, and is no
+ * follower, is not asked again once it has failed to answer. */
 bool verdict_is_to_be_asked(const struct verdict_machine *m);
 
 /* status: NULL if its dht share knows of no follower. */
@@ -201,22 +211,26 @@ bool verdict_trusts_directory(const struct verdict_question *q);
 
 enum verdict {
 	VERDICT_DONE,
-	VERDICT_UNCONFIRMED, /* it is done if those that were complete earlier say so once more */
-	VERDICT_IN_DOUBT,    /* all that count are complete, but the directory is not trusted */
+	/* All are complete, but some have not said so in this round, and must be asked again. */
+	VERDICT_UNCONFIRMED,
+	VERDICT_IN_DOUBT, /* all that count are complete, but the directory is not trusted */
 	VERDICT_TOO_FEW,
-	VERDICT_REFUSED, /* by a follower, and each other one is complete, or its command fails */
+	/* A follower refuses the release. Every other follower is complete, refuses too, or has a
+	 * failing command. */
+	VERDICT_REFUSED,
 	VERDICT_OPEN,
 };
 
 enum verdict verdict_judge(
 	const struct verdict_question *q, const struct verdict_machine *machines, size_t count);
 
-/* Whether the release of this ordinary record is known to have worked nowhere. That takes an answer
- * from all who could speak for it. */
+/* Whether it is certain that the release of this ordinary record has worked on no machine. That
+ * requires an answer from every machine that counts. */
 bool verdict_has_never_worked(const struct fleet_view *v, const struct record *r);
 
-/* The same while a release is staged, for the ordinary one: whether that is known to have worked on
- * no follower, and no follower runs it. A follower need not have got any release. */
+/* For use while a release is staged: whether it is certain that the newest ordinary release has
+ * worked on no follower, and that no follower runs it. Unlike for verdict_has_never_worked(),
+ * followers that have no release at all are enough as evidence. */
 bool verdict_is_record_unused(const struct fleet_view *v);
 
 #endif
