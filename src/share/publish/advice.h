@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* advice: tells the user where a fleet is that no publisher leads, and how he can go on. */
+/* advice: when no publisher is running for an unfinished release, tells the user which release each
+ * machine has, and which commands he can run next. */
 #ifndef DHT_SHARE_PUBLISH_ADVICE_H
 #define DHT_SHARE_PUBLISH_ADVICE_H
 
@@ -26,15 +27,15 @@ void advice_tell_releases(const struct console *c, const struct rollout *followe
 void advice_tell(const struct console *c, const struct advice *a, const char *purpose,
 	const char *option, uint32_t sequence);
 
-/* Makes the same the hint of an error. */
+/* Like advice_tell(), but stores the text as the hint of the error in f. */
 void advice_hint(struct fault *f, const struct advice *a, const char *purpose, const char *option,
 	uint32_t sequence);
 
-/* Prints the command for this way, if there is one. purpose: NULL for the usual words. */
+/* Prints the command for this way, if there is one. purpose: NULL for the default text. */
 void advice_tell_way(
 	const struct console *c, const struct advice *a, struct way way, const char *purpose);
 
-/* Prints both ways, with the usual words. */
+/* Prints the command that goes on and the command that goes back, each with its default purpose. */
 void advice_tell_commands(const struct console *c, const struct advice *a, struct way_out ways);
 
 #endif

@@ -2,17 +2,20 @@
 /*
  * batch: decides which machines may switch to a staged release next (promise 19). Pure.
  *
- * A machine is in its turn from when it is given one until its command has succeeded. The canary
- * goes first, and has a command if any machine has. After its success, up to `size` machines are in
- * their turn at a time. Only a machine that has all files gets a turn, so a slow download holds
- * nobody up, except that machines whose command fails already go before all others. A machine that
- * is down, or whose command still runs for another release, takes up a place in the batch.
+ * A turn is the publisher's permission for one machine to switch. The machine is in its turn until
+ * its command has succeeded. One machine, the canary, goes first. If any machine has a command, the
+ * canary is such a machine. After its success, up to `size` machines are in their turn at a time.
+ * Only a machine that has all files gets a turn, so a slow download does not delay the other
+ * machines. The exception is a machine whose command is already failing: it goes first, and the
+ * others wait for it. A machine that is down, or whose command still runs for another release,
+ * takes up a place in the batch.
  *
- * Before any turns, all machines are asked again. Nobody gets one while the rollout could not
- * finish, or while this publisher may be cut off; `hold` says why.
+ * Before it gives out turns, the publisher asks all machines again. No machine gets a turn while
+ * something would keep the rollout from finishing, or while this publisher may be cut off from the
+ * fleet. The field `hold` gives the reason.
  *
- * A rollout brings a new release, a revert leads back from an unfinished one, and a rollback leads
- * back from an ordinary one. Each staged record gets one of these three sets of rules:
+ * A rollout installs a new release. A revert undoes a rollout that has not finished. A rollback
+ * undoes a finished release. Each staged record gets one of these three sets of rules:
  *
  *                                   rollout           revert              rollback
  *     a canary goes first           yes               no                  yes
@@ -27,12 +30,13 @@
  *     after a failure, the batches  are reverted      stop                stop
  *
  * A machine is fit if the former release has worked there until this rollout. A newcomer has joined
- * after the canary, and its command has not succeeded yet. It may still be being set up, so it gets
- * no turn, and the others do not wait for its command.
+ * after the canary, and its command has not succeeded yet. Its installation may not be finished, so
+ * it gets no turn, and the others do not wait for its command.
  *
- * With --stop-after, only so many machines get a turn, those of earlier publishers included. The
- * turns are kept for machines that are ahead, on an earlier held release, so that holds in a row
- * leave no more machines off the ordinary release.
+ * With --stop-after N, only N machines get a turn, including those that earlier publishers gave
+ * one. The release then stays staged, and is called held. The N turns go first to machines that
+ * still run an earlier held release. So several held releases in a row do not move more and more
+ * machines off the ordinary release.
  *
  * Followers that take no turns wait for the ordinary record, which is signed after the last batch.
  */
@@ -41,12 +45,17 @@
 
 #include "share/channel/verdict.h"
 
-#define BATCH_SILENT_MS 10000 /* enough for a restart of dht share, or of a switch */
-#define BATCH_LATELY_MS 60000 /* --ignore unreachable passes over one batch in this time */
+/* How long a machine may be silent before it counts as gone. That is enough for a restart of dht
+ * share, or of a network switch. */
+#define BATCH_SILENT_MS 10000
+/* Within this time, --ignore unreachable skips at most one batch of machines that have gone
+ * silent. */
+#define BATCH_LATELY_MS 60000
 
 enum batch_kind { BATCH_ROLLOUT, BATCH_REVERT, BATCH_ROLLBACK };
 
-/* The table above, in the order of its lines. `download_holds` decides on refusals too. */
+/* The table above, in the order of its lines. `download_holds` covers two lines: a failed download,
+ * and a follower that refuses. */
 struct batch_rules {
 	bool has_canary;
 	enum { EXPECTS_ALL, EXPECTS_NONE, EXPECTS_MOST } expects;
@@ -59,8 +68,8 @@ extern const struct batch_rules batch_rules[]; /* by enum batch_kind */
 
 enum batch_hold {
 	BATCH_NO_HOLD,
-	BATCH_UNSURE,  /* a machine has a trouble that is likely to pass within seconds */
-	BATCH_MACHINE, /* the trouble of `held_by` */
+	BATCH_UNSURE,  /* a machine has a problem that is likely to end within seconds */
+	BATCH_MACHINE, /* the machine `held_by` has a problem that needs the user's help */
 	BATCH_NO_SERVER,
 	BATCH_IN_DOUBT, /* the directory may have forgotten followers */
 	BATCH_TOO_FEW,
@@ -71,34 +80,42 @@ enum batch_hold {
 enum batch_failure {
 	BATCH_NO_FAILURE,
 	BATCH_TURN_FAILED,
-	BATCH_MANY_DIED,   /* more than a batch, after their turns */
-	BATCH_REFUSED,     /* by a follower, and all others have the files */
-	BATCH_LAST_FAILED, /* a follower that takes no turns */
+	BATCH_MANY_DIED,   /* more machines than one batch have gone silent after their turns */
+	BATCH_REFUSED,     /* a follower refuses the release, and all others have the files */
+	BATCH_LAST_FAILED, /* a follower that takes no turns has failed after the promotion */
 	BATCH_TIMED_OUT,
 };
 
-/* Machines, by what batch_observe() has found. */
+/* Counts of machines, as batch_observe() has classified them. */
 struct batch_tally {
 	size_t counted, passed_over, addresses, last, refusing;
-	size_t by_turn[TURN_KINDS];  /* those that count, and neither go last nor refuse; */
-	size_t checking[TURN_KINDS]; /* and of these, so many have a command */
-	size_t broken;               /* they need a turn or are in it, and were failing before */
-	size_t busy;                 /* without a turn, they run a command or are down */
-	size_t back_failing; /* in their turn of a revert: they are back, and will not recover */
-	size_t turns, open_turns; /* of all publishers; the machine may have shut down since */
-	size_t loading, ahead,
-		fit;       /* they need a turn: lack files; have a staged release; are fit */
-	size_t restarting; /* they would switch back by an ordinary record, or are busy or down */
+	size_t by_turn[TURN_KINDS];  /* the machines that count, unless they go last or refuse */
+	size_t checking[TURN_KINDS]; /* those in by_turn that have a command */
+	size_t broken; /* they need a turn or are in it; their command failed before it */
+	size_t busy;   /* outside a turn, they run a command or are down (batch_is_down()) */
+	/* They have switched back in their turn of a revert, but their command fails and is not
+	 * expected to recover. */
+	size_t back_failing;
+	/* The turns that any publisher has given, and those of them that have not succeeded yet.
+	 * They include machines that have shut down since. */
+	size_t turns, open_turns;
+	/* Of the machines that still need a turn: those that lack files, those that run an earlier
+	 * staged release, and those that are fit. */
+	size_t loading, ahead, fit;
+	/* The machines that a revert without batches would restart, and those that are running a
+	 * command or are down. */
+	size_t restarting;
 	size_t answering, silent, never_heard, lost_lately, lost_switched;
 };
 
 struct batch {
 	/* The caller sets these. */
 	uint32_t number;
-	bool is_percent; /* of the addresses that have answered, and take turns */
-	bool stops;      /* after so many turns; it then never finishes */
+	/* `number` is a percentage of the addresses that have answered and take turns. */
+	bool is_percent;
+	bool stops; /* stop after stop_after turns, and never promote the release */
 	uint32_t stop_after;
-	uint32_t former;      /* a machine with a higher number has left the former release */
+	uint32_t former;      /* the former release's number; a machine above it has switched */
 	enum batch_kind kind; /* of the staged record; batch_begin() sets it */
 
 	/* batch_observe() sets these. */
@@ -113,7 +130,7 @@ struct batch {
 	bool is_checked;     /* all machines have been asked since the last turns, */
 	uint64_t checked_ms; /* at this time */
 	bool has_begun;      /* this publisher has given a turn */
-	bool has_given;      /* turns, in the last step */
+	bool has_given;      /* the last step has given turns */
 };
 
 enum batch_step {
@@ -121,7 +138,7 @@ enum batch_step {
 	BATCH_CHECK,  /* ask all machines */
 	BATCH_TURNS,  /* call batch_give_turns() */
 	BATCH_FINISH, /* sign the ordinary record */
-	BATCH_STOP,   /* all have the files, and those that were to switch have succeeded */
+	BATCH_STOP,   /* for --stop-after: all have the files, and all turns have succeeded */
 };
 
 static inline bool turn_is_given(enum machine_turn turn)
@@ -132,7 +149,8 @@ static inline bool turn_is_given(enum machine_turn turn)
 /* As verdict_state(), but a silent machine counts in spite of --ignore unreachable. */
 enum verdict_state batch_state(const struct verdict_question *q, const struct verdict_machine *m);
 
-/* Whether a machine that counts will switch only by the ordinary record. */
+/* Whether the machine counts but takes no turns, so that it switches only when the ordinary record
+ * is signed. */
 bool batch_goes_last(const struct verdict_question *q, const struct verdict_machine *m);
 
 /* Whether the machine's last answer says that this staged release has failed in its turn. */
@@ -145,8 +163,8 @@ bool batch_is_down(const struct channel_state *s, const struct verdict_machine *
 /* Whether the machine is fit, and its follower will try the failed command again. */
 bool batch_may_recover(const struct channel_state *s, const struct verdict_machine *m);
 
-/* Call it before a staged record is signed. The turns and the successes that machines have shown
- * for that release stay valid, and all others are void. */
+/* Call it before a staged record is signed. The turns and successes that machines have reported for
+ * that same release are kept. All other turns are forgotten. */
 void batch_begin(
 	struct batch *b, struct fleet_view *v, const struct record *staged, bool is_revert);
 
@@ -159,10 +177,12 @@ void batch_give_turns(struct batch *b, struct fleet_view *v);
 /* Returns how many machines count towards --expect. */
 size_t batch_count_followers(const struct batch *b);
 
-/* Whether the publisher hears enough of the fleet to sign a record of the revert. */
+/* Whether the directory and most machines answer, so that the publisher may sign a record of the
+ * revert. */
 bool batch_may_revert(const struct batch *b, const struct fleet_view *v);
 
-/* Whether an ordinary record could restart more than a batch, if it led back. */
+/* Whether the revert has to go in batches, because a revert by one ordinary record could restart
+ * more machines at once than a batch has. */
 bool batch_revert_needs_turns(const struct batch *b);
 
 #endif

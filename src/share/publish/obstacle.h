@@ -22,13 +22,14 @@ static inline struct machine_name machine_name(const struct addr *at)
 	return name;
 }
 
-/* For a machine whose trouble is set. */
+/* Describes the problem of a machine whose `trouble` is not TROUBLE_NONE. */
 struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct verdict_machine *m);
 
-/* Returns false if nothing holds the turns, or only what is likely to pass within seconds. */
+/* Describes why no machine gets a turn. Returns false if nothing blocks the turns, or if the cause
+ * is likely to end within seconds. */
 bool obstacle_of_hold(struct obstacle *out, const struct lead *l, const struct fleet_view *v);
 
-/* Call it in the round in which l->cause is set. */
+/* Describes why the batches have stopped. Call it in the round in which l->cause is set. */
 struct obstacle obstacle_of_stop(const struct lead *l, const struct fleet_view *v);
 
 #endif

@@ -43,23 +43,24 @@ struct publication {
 	struct signing_key key;
 	bool is_key_new; /* it is saved only when nothing else can fail */
 	struct channel channel;
-	bool was_named_whole; /* as NAME@KEY */
+	bool was_named_whole; /* the user has given the channel as NAME@KEY */
 	struct neighbours near, ignored;
 	struct fleet fleet;
 	uint64_t listened_ms;   /* when the last round before the first record began */
 	struct history history; /* at least the records that this command has replaced */
-	struct lead lead;       /* with the batch number 0: no --batch */
+	struct lead lead;       /* lead.batch.number is 0 without --batch */
 	struct addr service;    /* this machine's dht share; or port 0 */
-	bool service_has_label; /* of the fleet's goal */
+	bool service_has_label; /* that dht share has the label of the fleet's goal */
 	struct advice advice;
-	char warning[200];     /* that this command undoes a rollback; or "" */
+	char warning[200];     /* a warning that this command undoes a rollback; or "" */
 	const char *named;     /* the value of --continue or --abort, or NULL; */
 	struct plan_name name; /* and what it means */
 	struct plan_request request;
 	struct dht_hash list;
 	char label[LABEL_TEXT_LEN + 1]; /* for the release with that list; or "" */
 	uint32_t to;                    /* the release that --to names; 0: not known yet */
-	char made_list[PATH_MAX];       /* a new file, which goes if nothing is published; or "" */
+	/* A new list file, to be deleted if nothing is published; or "". */
+	char made_list[PATH_MAX];
 };
 
 /* Whether the command works on a release that has been published before. */
@@ -73,7 +74,7 @@ struct teller {
 	struct publication *publication;
 	struct console *console;
 	struct progress_table table;
-	struct rollout told; /* the machines, as the log has them */
+	struct rollout told; /* the machines' states, as they were last printed */
 	json_t *document;    /* NULL until the verdict has been told */
 	int error;           /* the enum dht_error of the last round */
 	char *notes;         /* the lines about what the last round has waited for; or NULL */
@@ -83,8 +84,8 @@ struct teller {
 
 /* ---- contents.c ---- */
 
-/* Sets `list` to that of the folder. It calls publication_learn_newest() before it writes the list.
- */
+/* Makes the list of the folder, and sets p->list to its hash. It calls publication_learn_newest()
+ * before it writes the list. */
 int publication_index(struct publication *p);
 
 /* Checks that some machine has the list. */
@@ -128,16 +129,18 @@ int publication_await(struct publication *p);
 /* Returns a new JSON document about the release. */
 json_t *publication_document(const struct publication *p);
 
-/* Says that the followers still need this machine's folder, if they do. */
+/* Tells the user to keep this machine up and the folder unchanged, unless a follower already has
+ * the release. */
 void publication_tell_needed(const struct publication *p);
 
-/* Prints the command that undoes a release which has been published for good, if one does. */
+/* Prints the command that undoes this release after its ordinary record is signed. Prints nothing
+ * for a rollback, or if the previous release is not known. */
 void publication_tell_undo(const struct publication *p);
 
 /* Shows the machines after a round, and what the publisher waits for. */
 void teller_show_round(struct teller *t);
 
-/* Warns if the batches cannot notice a bad release. */
+/* Warns if no follower has a command, because the batches then cannot detect a bad release. */
 void teller_warn_unchecked(const struct teller *t, const struct console *c);
 
 void teller_show_machine(
@@ -152,7 +155,7 @@ void teller_revert(struct teller *t);
 /* With JSON output, prints the error `overtaken` together with an outcome. */
 void publication_tell_overtaken(const struct publication *p);
 
-/* Says how it has ended, and returns the exit status. */
+/* Prints the result of the command, and returns the exit status. */
 int teller_conclude(struct teller *t);
 
 /* Returns the lines that say in which state the publisher would leave the fleet if it were

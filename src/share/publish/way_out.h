@@ -2,9 +2,10 @@
 /*
  * way_out: chooses the commands that dht prints for a release that is not done everywhere. Pure.
  *
- * One command goes on, and the other turns back. So if either the release or the one that it
- * replaces works, one of them leads to a fleet that works (promise 19). --continue and --abort act
- * on their release or on none, however late they are run. --rollback is not bound in that way.
+ * dht prints two commands: one continues the release, and the other goes back to the former
+ * release. So if either release works, one of the commands leads to a working fleet (promise 19).
+ * --continue and --abort act only on the release that they name, and do nothing if it has been
+ * replaced, so they are safe to run late. --rollback has no such protection.
  */
 #ifndef DHT_SHARE_PUBLISH_WAY_OUT_H
 #define DHT_SHARE_PUBLISH_WAY_OUT_H
@@ -13,12 +14,12 @@
 
 enum way_kind {
 	WAY_NONE,
-	WAY_CONTINUE,        /* --continue N, for a release, */
-	WAY_FINISH_ROLLBACK, /* and for a rollback or a revert */
+	WAY_CONTINUE,        /* --continue N, for a new release */
+	WAY_FINISH_ROLLBACK, /* --continue N, for a rollback or a revert */
 	WAY_FINISH_ABORT,    /* --abort N once more */
 	WAY_ABORT,           /* --abort N */
-	WAY_UNDO,            /* --rollback --to N, from a finished release, */
-	WAY_CANCEL,          /* and from a rollback or a revert, to the release that it leaves */
+	WAY_UNDO,            /* --rollback --to N, to undo a finished release */
+	WAY_CANCEL,          /* --rollback --to N, to undo a rollback or a revert */
 	WAY_CORRECT,         /* no command: the user has to publish other files */
 };
 
@@ -31,7 +32,8 @@ struct way_out {
 	struct way on, back;
 };
 
-/* For a staged release that no publisher leads. Only WAY_CANCEL may need the history. */
+/* For a staged release whose publisher is no longer running. Only WAY_CANCEL may need the
+ * history. */
 struct way_out way_out_of_fleet(const struct fleet_view *v, const struct history *h);
 
 /* For a publisher that ends now, or is interrupted. Its last record need not be signed yet. */
