@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * assemble: makes the folder of a release in a store (store.h), checks it, and deletes old ones.
- * That changes the working folder and takes long, so it runs in jobs (job.h), and may be killed at
- * any point.
+ * These functions call chdir() and take long, so they run in child processes called jobs (job.h),
+ * which may be killed at any point.
  *
  *     assemble.c         gets the list, links, makes room, and fetches the rest
  *     assemble_check.c   compares a folder with its list, and sets the modes (modes.h)
@@ -12,13 +12,14 @@
  *     assemble_prune.c   removes names from a folder
  *     assemble_space.c   measures the disk, and deletes what keep.h says
  *
- * A new folder begins as hard links to the files that the kept releases have too. A small file that
- * the hash cache knows is only checked for changes at the end. update/update.h verifies the other
- * links, and downloads what is missing. It never changes a linked file, and replaces one that is
- * wrong. What an overtaken release has got so far is taken over.
+ * A new folder is first filled with hard links to identical files in the releases that are still on
+ * the disk. A small file that the hash cache knows is only checked for changes at the end.
+ * update/update.h verifies the other links, and downloads what is missing. It never changes a
+ * linked file, and replaces one that is wrong. If a download was abandoned for a newer release, the
+ * new folder takes over its files.
  *
- * What is mounted in a release belongs to the machine. The names of the list that a mount hides are
- * neither checked nor repaired.
+ * dht does not touch a file system that is mounted inside a release. The entries of the list that
+ * such a mount hides are neither checked nor repaired.
  *
  * A release's fingerprint is a hash of its files' inode numbers, sizes and mtimes. While that stays
  * the same, a check reads no file.
@@ -43,32 +44,39 @@ struct assemble_conf {
 	struct store_name current;    /* the folder that deltas are made against, or zeros */
 	struct job_mode_watch *watch; /* of the command that is running, or NULL */
 	struct linked linked;
-	bool goes_back; /* the release may do without a link that it cannot have */
+	/* This is a return to an earlier release, so it does not fail if a link of --link cannot be
+	 * made. */
+	bool goes_back;
 };
 
-/* These set r->fault, or else r->fingerprint. known: the fingerprint so far; 0: not known. */
+/* The next three functions set r->fault on an error, and otherwise r->fingerprint. known: the
+ * release's fingerprint at its last check; 0: not known. */
 
-/* Makes the release whole, with its links. If a kept folder has its list, that is checked and
- * repaired instead. */
+/* Creates the complete folder of the release, with the links of --link. If a folder with the same
+ * list is already on the disk, that folder is checked and repaired instead. */
 void assemble_release(const struct assemble_conf *conf, const struct record *record, uint64_t known,
 	struct job_result *r);
 
-/* Restores the modes of a whole release. Fails if a name of its list is missing, or has other
- * contents. Without a fingerprint, it reads the files that have changed since the last check. */
+/* Checks a complete release against its list, and restores wrong modes. Fails if a listed entry is
+ * missing, or has other contents. If `known` is 0, it reads the files that have changed since the
+ * last check. */
 void assemble_check(const struct assemble_conf *conf, const struct store_name *folder,
 	uint64_t known, struct job_result *r);
 
-/* Replaces such names, and leaves those that others have added. */
+/* Restores the listed entries that are missing or changed. Files that other programs have added are
+ * left alone. */
 void assemble_repair(
 	const struct assemble_conf *conf, const struct store_name *folder, struct job_result *r);
 
-/* Makes all links that a whole release lacks and can have. It can be called outside a job. If it
- * makes one, it writes its name to `made`, which has JOB_NAME_MAX bytes or is NULL. Returns 0, or
- * the exit status of the first error. */
+/* Creates each link of --link that is missing in a complete release, unless it clashes with the
+ * release's list. It can be called outside a job. If it creates a link, it writes the link's name
+ * to `made`, which has JOB_NAME_MAX bytes or is NULL. Returns 0, or the exit status of the first
+ * error. */
 int assemble_link(const struct store *s, const struct store_name *folder, const struct linked *l,
 	char *made, struct fault *f);
 
-/* The names of a release's list, as they were at one moment. */
+/* The state of a release's listed entries before the command runs. It is used to find out what the
+ * command has changed. */
 struct assemble_snapshot {
 	const struct store *store;
 	struct store_name folder;
@@ -76,33 +84,36 @@ struct assemble_snapshot {
 	uint64_t *stamps;  /* for each entry; 0: it is missing */
 	uint64_t ctime_us; /* the latest, by the clock of the file system */
 	struct job_mode_watch *watch;
-	struct modes modes;  /* for assemble_find_change(), */
-	struct sums mounts;  /* the mount points that it has met, */
-	const char *changed; /* and its result */
+	struct modes modes;  /* these three are for assemble_find_change() */
+	struct sums mounts;  /* the mount points that it has found */
+	const char *changed; /* its result */
 };
 
-/* Leaves the working folder as it is. If the list cannot be read, the snapshot is empty. */
+/* Takes the snapshot. It does not call chdir(). If the list cannot be read, the snapshot is
+ * empty. */
 void assemble_snapshot_init(struct assemble_snapshot *shot, const struct store *s,
 	const struct store_name *folder, struct job_mode_watch *watch);
 void assemble_snapshot_fini(struct assemble_snapshot *shot);
 
 /* Returns a listed name that has been deleted or has got wrong contents since the snapshot, or
- * NULL. It reads only the files whose inode, size or mtime has changed. It tells the
- * watch of a mode that has become wrong, and changes the working folder. Call it once. */
+ * NULL. It reads only the files whose inode, size or mtime has changed. If a mode has become wrong,
+ * it records the entry's name in shot->watch. It calls chdir(). Call it once. */
 const char *assemble_find_change(struct assemble_snapshot *shot);
 
-/* Deletes unfinished downloads, restores the modes of private files, and marks the releases that
- * --keep has no place for. It deletes those at once only if less is free than --min-free. */
+/* Deletes unfinished downloads, restores the modes of private files, and marks the releases beyond
+ * --keep for deletion. It deletes the marked releases at once only if the free space is below
+ * --min-free. */
 void assemble_clean(const struct assemble_conf *conf, struct fault *f);
 
-/* Only marks them, during a download. The last two arguments are as in struct keep_rules. */
+/* Marks the releases beyond --keep for deletion, and does nothing else. It is for use during a
+ * download. The last two arguments are as in struct keep_rules. */
 void assemble_mark_surplus(
 	const struct assemble_conf *conf, uint64_t arriving, bool spares_previous);
 
-/* Deletes the marked releases. Only the names of a release's list are deleted, with what a fetch
- * has left, symbolic links, and Python's bytecode. With --delete all else goes too, and so do the
- * left-over folders. It ends early once *stops is set; stops may be NULL. Returns whether a release
- * has gone. */
+/* Deletes the marked releases. It deletes only the entries of a release's list, dht's own temporary
+ * files, symbolic links, and Python's bytecode. With --delete it also deletes everything else in
+ * the release, and the folders in the state STORE_LEFT_OVER. It ends early once *stops is set;
+ * stops may be NULL. Returns whether a release has gone. */
 bool assemble_delete_marked(const struct store *s, const _Atomic(bool) *stops, struct fault *f);
 
 /* While less is free than --min-free asks for, deletes the marked releases, and then those that

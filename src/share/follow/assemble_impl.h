@@ -18,7 +18,9 @@ struct assembly {
 	struct sums current; /* the current release's list, for links and deltas; it may be empty */
 	struct sums mounts;  /* the mount points in the folder, which hide names of the list */
 	struct store_name marked; /* a release with this list that awaits its deletion; or zeros */
-	struct stamp *verified;   /* while it arrives on a local disk: as in struct links_folder */
+	/* As in struct links_folder. It is set only while the release is downloaded to a local
+	 * disk. */
+	struct stamp *verified;
 	bool is_arriving;
 	bool is_new; /* this try has made the folder, so it has nothing from earlier downloads */
 };
@@ -32,14 +34,15 @@ static const struct sums_entry assemble_for_reader = {.size = SUMS_NO_SIZE, .acc
  * dht index, it becomes a->sums too. */
 int assemble_fetch_list(struct assembly *a, const uint8_t sha256[static 32], int to);
 
-/* Gets the names of the list that the folder lacks, or has wrong, except for those that a->mounts
- * hide. It changes no mode. is_closed: only dht share can enter the folder, so private files are
- * made as public ones. */
+/* Downloads the entries of the list that are missing or wrong in the folder, except for those that
+ * a->mounts hide. It changes no mode. is_closed: no other user except dht share can enter the
+ * folder, so private files are created with the modes of public ones. */
 int assemble_fetch_files(const struct assembly *a, bool is_closed);
 
 /* ---- assemble_linked.c ---- */
 
-/* Fails if the list alone shows that a new release cannot have a link, and returns the status. */
+/* Fails if the list of a new release clashes with a link of --link. Returns 0 or the exit
+ * status. */
 int assemble_refuse_clash(struct assembly *a);
 
 /* ---- assemble_prune.c ---- */
@@ -51,7 +54,8 @@ int assemble_fault(const struct store *s, const char *name, int error, struct fa
 int assemble_read_list(const struct store *s, const char *name, struct sums *out, struct fault *f);
 
 /* Returns the list's entry for a name of the folder, or NULL if that is not listed, or is of
- * another kind. A folder that the list only implies gets one in *implied. */
+ * another kind. For a folder that has no entry of its own, but contains listed entries, it fills in
+ * *implied and returns that. */
 const struct sums_entry *assemble_listed(
 	const struct sums *sums, const struct walk_entry *e, struct sums_entry *implied);
 
@@ -62,23 +66,25 @@ void assemble_note_mount(struct sums *mounts, const struct walk_entry *e, struct
 int assemble_find_mounts(struct assembly *a);
 
 enum pruning {
-	PRUNE_BEGIN,  /* what the list lacks, except for partial files that it can use */
-	PRUNE_FINISH, /* all that the list lacks */
-	PRUNE_TRACES, /* what a fetch has added */
-	PRUNE_OWN,    /* that, what the list has, symbolic links, and Python's bytecode */
-	PRUNE_NONE,   /* only what takes_all adds, for a folder without a list */
+	PRUNE_BEGIN,  /* remove what is not in the list, except for partial files that it needs */
+	PRUNE_FINISH, /* remove everything that is not in the list */
+	PRUNE_TRACES, /* remove only dht's own temporary files */
+	PRUNE_OWN,    /* remove those, the listed entries, symbolic links, and Python's bytecode */
+	PRUNE_NONE,   /* remove nothing unless takes_all is set; for a folder without a list */
 };
 
 struct pruner {
 	enum pruning what;
 	const struct sums *sums;
-	/* For PRUNE_BEGIN, or NULL: any other entry loses a file that has a second name. */
+	/* For PRUNE_BEGIN: which entries of the list have just been linked; or NULL. The file of
+	 * any other entry is removed if it has a second hard link. */
 	const bool *is_linked;
-	/* For PRUNE_BEGIN, or NULL: the name of the list's download, which stays for the line. */
+	/* For PRUNE_BEGIN: the name of the downloaded list's file, or NULL. That file is not
+	 * removed, so that the next machine of the line can still get it. */
 	const char *list;
 	const _Atomic(bool) *stops; /* as in struct walk */
-	bool takes_all;             /* all else goes too, wherever the walk can tell mount points */
-	uint64_t bytes; /* the result, with is_linked: the space of what is not linked */
+	bool takes_all; /* remove everything else too, if the walk can detect mount points */
+	uint64_t bytes; /* set if is_linked is: the disk space of what stays and is not linked */
 	struct links links;
 	int error;
 	char obstacle[JOB_NAME_MAX]; /* the name that has caused the error; or "" */
@@ -90,8 +96,9 @@ int assemble_prune(const struct store *s, const struct store_name *name, struct 
 /* Empties the folder of a release that is not whole. */
 void assemble_empty(const struct store *s, const struct store_name *name);
 
-/* Deletes the releases that have not finished arriving, except for `heir`, which may be NULL. That
- * takes over the folder of one of them, unless it has files of its own. */
+/* Deletes the releases that have not finished arriving, except for `heir`, which may be NULL.
+ * `heir` takes over the folder of one of the others by a rename, unless its own folder already has
+ * files. */
 void assemble_drop_arrivals(const struct store *s, const struct assembly *heir);
 
 /* ---- assemble_check.c ---- */
@@ -103,11 +110,12 @@ bool assemble_has_hash(
 /* The time that a file would get now. */
 struct timespec assemble_now(void);
 
-/* Finishes a folder whose files a fetch has verified since this time: sets the modes, and the
- * fingerprint. Returns 0, or the exit status of the error. */
+/* Finishes a folder after a fetch has verified its files: sets the modes, and computes the
+ * fingerprint. since: when that fetch began. Returns 0, or the exit status of the error. */
 int assemble_seal(struct assembly *a, struct timespec since);
 
-/* Restores the modes of all whole releases with private files for dht share, and makes copies. */
+/* For each complete release that has private files which dht share serves: restores the modes, and
+ * makes the missing copies (assemble_copies.c). */
 void assemble_check_private(const struct assemble_conf *conf);
 
 /* ---- assemble_copies.c ---- */
@@ -127,8 +135,9 @@ bool assemble_has_room(const struct assembly *a, const bool *is_linked);
  * arrived already. Returns whether it has deleted any. Sets the error if the files cannot fit. */
 bool assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had);
 
-/* For a disk that has refused what seemed to fit: deletes the marked releases, or else one more, if
- * that helps. Returns whether it has deleted any. */
+/* Call it when a write has failed for lack of space although the release seemed to fit, as with a
+ * quota. Deletes the marked releases. If there are none, it deletes one more old release, if that
+ * helps. Returns whether it has deleted any. */
 bool assemble_delete_one(const struct assemble_conf *conf, uint64_t arriving);
 
 #endif

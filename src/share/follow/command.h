@@ -3,9 +3,10 @@
  * command: runs the command of --run, in a job (job.h).
  *
  * Its output goes to the follower's standard error (service_log.h), and its last lines into the
- * error if it fails. What it leaves running in the background goes on, and can still print.
+ * error if it fails. Processes that it leaves in the background keep running, and can still print.
  *
- * It is a plain child. If the follower dies while it runs, its whole process group is killed.
+ * The command is an ordinary child process. If the follower dies while it runs, its whole process
+ * group is killed.
  */
 #ifndef DHT_SHARE_FOLLOW_COMMAND_H
 #define DHT_SHARE_FOLLOW_COMMAND_H
@@ -15,7 +16,7 @@
 #define COMMAND_UNIT_VARIABLE "DHT_FOLLOW_UNIT" /* dht-follow@.service sets it */
 
 /* Runs `text` with sh, for the store's current release. Returns 0, or the exit status of the error
- * in f. The command's output begins after the first colon of its message. */
+ * in f. In the error's message, everything after the first colon is output of the command. */
 int command_run(const char *text, const struct store *s, struct fault *f);
 
 #endif

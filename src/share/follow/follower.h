@@ -26,9 +26,11 @@ struct follower_conf {
 	const char *command; /* for sh -c; or NULL */
 	struct linked linked;
 	size_t keep;
-	bool is_once;           /* end when there is no more to do, or at the first failure */
-	bool deletes_whole;     /* as in struct store_use */
-	bool is_managed;        /* take the folder over, and stop following at a signal */
+	bool is_once;       /* end when there is no more to do, or at the first failure */
+	bool deletes_whole; /* as in struct store_use */
+	/* For --managed: take the folder over from another channel, and stop counting as a follower
+	 * when a signal ends the process. */
+	bool is_managed;
 	struct neighbours near; /* with no network: the default ones */
 	uint64_t min_free;      /* bytes or a percentage, as size_parse() gives it */
 	uint64_t rate;          /* as in struct fetcher_conf */
@@ -38,9 +40,10 @@ struct follower_conf {
 /* Runs until a signal arrives. Returns the exit status. */
 int follower_run(struct session *s, const struct follower_conf *conf);
 
-/* For --once beside a follower that stays: waits for its first release. It does not wait for the
- * command, which may be starting the very program that waits here. channel: NAME@KEY or NAME.
- * Returns false if there is no such follower, or it ends. */
+/* For --once, if a long-running follower already has this folder: waits until that follower has its
+ * first release. It does not wait for the follower's command, because the command may be starting
+ * the very program that is waiting here. channel: NAME@KEY or NAME. Returns false if there is no
+ * such follower, or if it ends. */
 bool follower_await(const struct console *c, const char *folder, const char *channel);
 
 #endif

@@ -11,9 +11,10 @@
 
 #define GRACE_MS 5000 /* between SIGTERM and SIGKILL for the command, or a deletion */
 
-/* The sums of struct job_result for the last release that was downloaded, until its switch. */
+/* The byte counts of struct job_result, added up over all jobs for the last downloaded release.
+ * They are kept until the switch to that release, which logs them. */
 struct traffic {
-	uint64_t list; /* as keep.h has it */
+	uint64_t list; /* from keep_list_id() */
 	uint64_t bytes, transferred;
 	struct no_delta no_delta;
 };
@@ -22,27 +23,28 @@ struct follower {
 	struct session *session;
 	const struct follower_conf *conf;
 	struct store store;
-	bool is_open; /* the store is, and `steps` has started */
+	bool is_open; /* the store is open, and `steps` has started */
 	struct finder finder;
 	struct presence presence;
 	struct message own; /* with the newest records, and the status */
 	int signals;
 
 	struct steps steps;
-	struct steps_view view;   /* as of the last look, */
-	struct store_name folder; /* as is the folder of the current release */
+	struct steps_view view;   /* refreshed before each call of steps_next() */
+	struct store_name folder; /* the current release's folder; refreshed with `view` */
 	struct job step_job, command_job, history_job;
 	/* The text of each enum steps_failure. It counts only while `steps` has that failure. */
 	struct fault step_failure, command_failure, turn_failure;
-	struct fault refusal; /* of the goal; it outlasts the tries with an earlier release */
+	/* Why the goal was refused. It is kept while the follower tries an earlier release. */
+	struct fault refusal;
 
 	/* For the log and the status. */
 	struct traffic traffic;
-	bool has_checked_users; /* whether dht share serves all local users */
-	bool has_told_none;     /* that nobody has a release */
+	bool has_checked_users; /* it has checked whether dht share serves all local users */
+	bool has_told_none;     /* it has logged that nobody has a release */
 	char undo_warning[REPORT_REASON_MAX],
 		link_warning[REPORT_REASON_MAX]; /* about the current release; or "" */
-	char left_over[REPORT_REASON_MAX];       /* what stays in old releases; or "" */
+	char left_over[REPORT_REASON_MAX];       /* a warning about files left in old releases */
 	char undeleted[REPORT_REASON_MAX];       /* why the last deletion has failed; or "" */
 	char logged[REPORT_REASON_MAX];
 };
@@ -59,7 +61,8 @@ bool follower_guards_reserve(const struct follower *follower);
 
 /* ---- follower_jobs.c ---- */
 
-/* For a job. Nobody else may write to a release from which a command may run something. */
+/* Call it in a job. If the follower has a command, it adds write access for group and others to the
+ * umask, because the command may run programs from the release. */
 void follower_narrow_umask(const struct follower *follower);
 
 struct steps_event follower_start_step(struct follower *follower);

@@ -16,8 +16,9 @@
 
 #define JOB_NAME_MAX 200 /* of a file that a warning names */
 
-/* A mode that the command has changed. The command's job looks for one at its end. A check beside
- * the command writes here too, before it restores the mode. */
+/* Records a file whose mode the follower's command has changed. The command's job looks for such a
+ * file when the command has ended. A check that runs at the same time as the command also records
+ * the file here, before it restores the mode. */
 struct job_mode_watch {
 	/* The latest ctime in the release before the command began; 0: not known yet. */
 	_Atomic(uint64_t) since_us;
@@ -31,19 +32,19 @@ struct job_result {
 	uint64_t bytes;       /* of the files that it has downloaded */
 	uint64_t transferred; /* bytes on the network, for those and their list */
 	struct no_delta no_delta;
-	bool has_private;         /* that release has private files */
-	bool is_refusal;          /* the fault is that of the release's list, so it will not pass */
-	bool has_changed_files;   /* the command has changed its release */
-	_Atomic(bool) is_loading; /* it has made room, and fills the disk now */
-	_Atomic(bool) is_stalled; /* its download gets no bytes (progress/reporter.h) */
+	bool has_private;          /* that release has private files */
+	bool is_refusal;           /* the release's list causes the error, so a retry cannot help */
+	bool has_changed_files;    /* the command has changed its release */
+	_Atomic(bool) is_loading;  /* it has made room, and is now writing the release's files */
+	_Atomic(bool) is_stalled;  /* its download gets no bytes (progress/reporter.h) */
 	_Atomic(bool) is_stopping; /* job_stop() sets it */
-	struct history history;    /* what other machines have sent of it */
+	struct history history;    /* the channel's history, as other machines have sent it */
 
 	/* From the command, a check or a repair. */
 	struct job_mode_watch modes;
-	bool has_linked;             /* it has looked at the links of --link, with these results: */
-	char relinked[JOB_NAME_MAX]; /* one that it has restored; or "" */
-	struct fault unlinked;       /* why one is missing */
+	bool has_linked; /* it has checked the links of --link; the next two are the result */
+	char relinked[JOB_NAME_MAX]; /* a link that it has restored; or "" */
+	struct fault unlinked;       /* why a link is missing */
 };
 
 struct job {
@@ -61,17 +62,20 @@ int job_start(struct job *j, job_work *work, const void *arg, struct fault *f);
 uint64_t job_finish(struct job *j, struct fault *f);
 
 /* Ends the job, if one runs. With grace_ms, the programs that it has started get SIGTERM, and that
- * much time, before SIGKILL. The job itself can watch is_stopping, and end in good order. */
+ * much time, before SIGKILL. The job itself can watch is_stopping, and end cleanly. */
 void job_stop(struct job *j, int grace_ms);
 
-/* Collects the ended children that are none of these jobs. Process 1 inherits all orphans. */
+/* Reaps all ended child processes other than these jobs. That is needed if the follower is process
+ * 1, which inherits all orphans. */
 void job_reap_orphans(const struct job *const *jobs, size_t count);
 
-/* For a job that has failed. While systemd shuts the machine down, this waits until the job is
- * stopped, so that the failure does not count: no service can be started then. */
+/* Call it in a job whose command has failed. If systemd is shutting the machine down, this blocks
+ * until the job is stopped, so that the failure is never reported. No service can be started during
+ * a shutdown, so such a failure is not the release's fault. */
 void job_outlast_shutdown(void);
 
-/* For a job: when the follower ends before it, the programs that it has started are killed too. */
+/* Call it in a job. If the follower then ends before the job does, the programs that the job has
+ * started are killed too. */
 void job_guard_session(void);
 
 /* As fork(), for a child that is killed when its parent ends. */

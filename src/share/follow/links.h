@@ -3,9 +3,12 @@
  * links: makes and removes the hard links by which releases share their files.
  *
  * That changes a file's ctime, so the hash cache would forget it, and each release would read all
- * unchanged files again. A hash that the cache has just before is therefore kept for the new ctime.
- * The same holds for a change of the mode. dht share sees links for itself; before a new mode, the
- * one of the working folder gets a vouch for a large file.
+ * unchanged files again. So if the cache has the file's hash just before the change, this module
+ * stores the hash again under the new ctime. It does the same when it changes a mode.
+ *
+ * dht share recognizes a new hard link by itself, but would hash a file again after a change of its
+ * mode. So before the mode of a large file changes, this module sends the hash to the dht share
+ * that shares the working folder (struct agent_mode).
  */
 #ifndef DHT_SHARE_FOLLOW_LINKS_H
 #define DHT_SHARE_FOLLOW_LINKS_H
@@ -17,8 +20,8 @@
 struct links {
 	struct user_cache cache;
 	bool is_unheard;
-	dev_t device;         /* of the last file, */
-	struct volume volume; /* and its volume */
+	dev_t device;         /* of the last file */
+	struct volume volume; /* of that device */
 	void *counts;         /* for links_count() */
 };
 
@@ -32,11 +35,11 @@ struct links_folder {
 	struct stamp *verified;
 };
 
-/* Links each file of `to` that `from` has too, under any name, with the same mode. No file gets two
- * names in `to`, and none is taken that another user could change. A file with an added
- * execute bit is taken only from the current release, because a list since then may have changed
- * that bit. has[i] says that entry i needs no download, and is updated. A link that cannot be made
- * is left out. */
+/* For each file in the list of `to`, makes a hard link to a file of `from` with the same contents
+ * and mode, whatever its name. It never links one file under two names in `to`, and never links a
+ * file that another user could change. If somebody has added an execute bit to a file, the file is
+ * linked only from the current release, because a later list may have changed that bit. has[i] says
+ * that entry i needs no download, and is updated. A link that cannot be made is skipped. */
 void links_make(struct links *l, struct links_folder from, struct links_folder to, bool *has);
 
 /* As unlinkat(), for a file or link with the stat *st. Returns 0 or an errno. */
@@ -46,7 +49,8 @@ int links_remove(struct links *l, int folder, const char *name, const struct sta
 int links_set_mode(struct links *l, const struct modes *m, const struct sums_entry *e, int folder,
 	const char *name, const struct stat *st);
 
-/* Returns how often it has been called for this file, this time included. */
+/* Counts the hard links that the caller has seen of a file. Returns how often it has been called
+ * for this inode, including this call. */
 nlink_t links_count(struct links *l, const struct stat *st);
 
 /* Saves the cache. */

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * modes: the rights of a release's files and folders.
+ * modes: the permissions of a release's files and folders.
  *
- * They follow from the list and from this run's umask. What the list has private gets an ACL that
- * lets the reader pass it on: the user of this machine's own dht share. stat() shows an ACL's mask
- * as the group's bits, and ssh or libpq refuse a key that seems readable by its group. So a small
- * file gets no ACL if that would change its mode, and the reader gets a copy (assemble_copies.c).
+ * They follow from the list and from this run's umask. The user of this machine's dht share is
+ * called the reader. An entry that is private in the list gets an ACL entry for the reader, so that
+ * dht share can pass it on. stat() shows an ACL's mask as the group's bits, and ssh or libpq refuse
+ * a key that seems readable by its group. So a small file gets no ACL if that would change its
+ * mode, and the reader gets a copy (assemble_copies.c).
  *
  * An execute bit that somebody has added to a file stays, because dht share can still pass that
- * file on. Owner and group are left alone too, and so are other entries of an ACL: by those the
- * operator lets his program read private files.
+ * file on. Owner and group are left alone too, and so are other entries of an ACL: the operator
+ * uses such entries to let his own program read private files.
  */
 #ifndef DHT_SHARE_FOLLOW_MODES_H
 #define DHT_SHARE_FOLLOW_MODES_H
@@ -23,15 +24,18 @@
 
 struct modes {
 	mode_t umask;
-	bool has_private;     /* the list has something private */
-	bool is_arriving;     /* the caller sets it: the operator has not seen the folder yet */
-	uid_t reader;         /* 0 if he needs no ACL, or is not known */
-	uid_t former;         /* a reader of earlier runs, who loses his entries; or 0 */
+	bool has_private; /* the list has something private */
+	/* The caller sets it while the folder is still being downloaded. The operator cannot have
+	 * changed any permissions in it yet. */
+	bool is_arriving;
+	uid_t reader;         /* 0 if the reader needs no ACL, or is not known */
+	uid_t former;         /* an earlier reader, whose ACL entries are removed; or 0 */
 	const char *withheld; /* why a dht share that runs cannot read private files; or NULL */
 };
 
-/* For a list whose folder and file are in the working folder. The file's ACL says who the reader
- * has been so far, so change that last. */
+/* Determines the permissions for a release. list: the name of the list's file. That file and the
+ * release's folder must be in the working folder. The ACL of the list's file records who the reader
+ * has been so far, so change that ACL last. */
 struct modes modes_for(const struct sums *sums, const char *list);
 
 mode_t modes_umask(void);

@@ -18,11 +18,12 @@
  *                                             is empty, or says why that is not tried again
  *     releases/.removed                       after --remove: another channel may take the folder
  *
- * Only a folder with such a mark is dht's, unless --delete is given. `current` changes by one
- * rename, to a whole release, and only after its record is on the disk. A rollback writes no new
- * block, and moves no folder: it makes an alias, so that the link still has the release's number.
- * An alias goes with its folder. Programs may have resolved `current` to an alias, so the last 100
- * aliases stay.
+ * The files that end in .list, .next and .old are called marks. dht deletes only a folder that has
+ * a mark, unless --delete is given. `current` changes by one rename, to a whole release, and only
+ * after its record is on the disk. A rollback allocates no new disk block, and renames no folder.
+ * It creates an alias, which is a symbolic link to the old folder, so that the target of `current`
+ * still shows the new release number. An alias is deleted together with its folder. Programs may
+ * have resolved `current` to an alias, so the last 100 aliases stay.
  *
  * All work is below the descriptor of `releases`. Only the follower's user can write there, even if
  * another owns the folder above.
@@ -42,42 +43,46 @@ enum store_state {
 	STORE_ARRIVING,
 	STORE_LEAVING,
 	STORE_ALIAS,
-	STORE_LEFT_OVER, /* a folder without a mark: it has only what others have written */
+	/* A folder without a mark. It remains of a deleted release, and holds only files that other
+	 * programs have written. */
+	STORE_LEFT_OVER,
 };
 
 /* The name of a release's folder, or of its mark. Zeros: none. */
 struct store_name {
 	char text[32];
 	uint32_t sequence;
-	uint64_t list; /* as keep.h has it */
+	uint64_t list; /* from keep_list_id() */
 };
 
 struct store {
 	char path[PATH_MAX]; /* absolute */
 	int top, releases, lock;
 	struct channel channel;
-	struct channel former; /* that the folder was taken over from; or zeros */
+	struct channel former; /* the channel that had the folder before a takeover; or zeros */
 	struct channel_state saved;
 	struct keep_worked worked;
 	struct probation probation;
-	struct addr name;    /* under which the follower was last announced; or zeros */
-	bool is_new;         /* store_open() has made `releases` */
-	bool is_unsaved;     /* that note could not be written */
-	bool takes_over;     /* as in struct store_use */
-	bool has_command;    /* the last follower that was meant to stay has one */
-	bool has_links;      /* the last follower has --link */
-	bool deletes_whole;  /* as in struct store_use */
-	bool leaves_command; /* this one has --once and none, so the command stays due for that */
+	struct addr name;   /* the address that the follower last announced; or zeros */
+	bool is_new;        /* store_open() has made `releases` */
+	bool is_unsaved;    /* `probation` could not be written to the disk */
+	bool takes_over;    /* as in struct store_use */
+	bool has_command;   /* the last follower without --once had a command */
+	bool has_links;     /* the last follower has --link */
+	bool deletes_whole; /* as in struct store_use */
+	/* This follower has --once and no command, but the long-running follower has one. So the
+	 * command stays due until that follower runs again. */
+	bool leaves_command;
 };
 
 struct store_use {
-	bool has_command; /* so no other user may control the path (cli/own_path.h) */
-	bool is_once;     /* it does not stay, so nobody is to wait for it */
-	/* It waits for the lock, starts anew in another channel's folder, and replaces a `current`
-	 * that is a folder without files. */
+	bool has_command; /* it has --run, so no other user may control the path (cli/own_path.h) */
+	bool is_once;     /* it has --once, so store_is_followed() does not report it */
+	/* For --managed. The follower waits for the lock, takes over a folder that follows another
+	 * channel, and replaces `current` if that is a folder without files. */
 	bool takes_over;
 	bool has_links;
-	bool deletes_whole; /* --delete: old releases go with all that is in them */
+	bool deletes_whole; /* --delete: also delete unlisted files in old releases */
 };
 
 /* Makes the folder if it is missing, locks it, and reads its record. Returns 0, or the exit status
@@ -89,17 +94,18 @@ void store_close(struct store *s);
 /* Removes what store_open() has made in the folder, unless a record has arrived since. */
 void store_discard(struct store *s);
 
-/* Lets another channel take the folder over, if it is this channel's. The records stay, so that
- * this channel cannot be led to an old release if it is followed again. Returns 0 or an errno:
- * EEXIST if that was done before, and ENOENT if the folder is not this channel's. */
+/* Lets another channel take the folder over, if it is this channel's. The records stay on the disk.
+ * So if this channel is followed here again, a replayed old record cannot downgrade the machine.
+ * Returns 0 or an errno: EEXIST if that was done before, and ENOENT if the folder is not this
+ * channel's. */
 int store_give_up(const char *path, const struct channel *c);
 
 /* Whether a running follower keeps the folder at this channel, which is NAME@KEY or only NAME. If
  * so, *has_release says whether `current` is there. Any user who can read the folder may ask. */
 bool store_is_followed(const char *path, const char *channel, bool *has_release);
 
-/* Whether a follower has ever run in this folder, so that `current` there is only ever a release.
- */
+/* Whether this is a follower's folder: a follower has run in it, and `current` is either missing or
+ * a link to a release. */
 bool store_exists(const char *path);
 
 /* Whether somebody has deleted, renamed or mounted over the folder. */
@@ -111,18 +117,19 @@ struct store_name store_name_of(const struct record *r);
 /* Whether the path, as text, leads into the folder of a release. */
 bool store_is_in_release(const char *path);
 
-/* state: one of the first three. */
+/* Returns the name of a release's mark. state: STORE_WHOLE, STORE_ARRIVING or STORE_LEAVING. */
 struct store_name store_mark(const struct store_name *name, enum store_state state);
 
-/* Finds the releases in this state, by falling numbers. The caller frees *out. */
+/* Lists the releases in this state, highest number first, and returns their count. The caller frees
+ * *out. */
 size_t store_list(const struct store *s, enum store_state state, struct store_name **out);
 size_t store_count(const struct store *s, enum store_state state);
 
 /* Returns the folder of a whole release with the list of this one, or zeros. */
 struct store_name store_find(const struct store *s, const struct store_name *name);
 
-/* Returns the name that `current` has, or zeros. *folder is the same, or what that is an alias of.
- * Removes the link if somebody has deleted the release. */
+/* Returns the release that `current` points to, or zeros. *folder gets the release's folder, which
+ * differs if `current` points to an alias. Removes the link if somebody has deleted that folder. */
 struct store_name store_current(const struct store *s, struct store_name *folder);
 
 /* Writes the hash of a whole release's list as dht prints it; or "" if that cannot be read. */
@@ -135,10 +142,12 @@ int store_note(struct store *s, struct probation p, struct fault *f);
 int store_switch(struct store *s, const struct store_name *name, const struct store_name *folder,
 	struct fault *f);
 
-/* Returns the follower's name for a folder that is not open; zeros if it cannot be read. */
+/* Reads the follower's saved name (store.name) from a folder, without opening the store. Returns
+ * zeros if it cannot be read. */
 struct addr store_noted_name(const char *path);
 
-/* If this fails, a former name only lasts until it expires. */
+/* Saves s->name. An error is ignored: if the name changes later, its old announcement is then not
+ * ended early, but expires by itself. */
 void store_save_name(const struct store *s);
 
 bool store_is_command_due(const struct store *s);

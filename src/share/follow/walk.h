@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* walk: visits all that is in a folder, by descriptors. It follows no link, whatever other users
- * rename meanwhile. It neither visits nor enters a mount point, because what is mounted in a
- * release belongs to the machine. */
+ * rename meanwhile. It neither visits nor enters a mount point, because dht must not touch a file
+ * system that is mounted inside a release. */
 #ifndef DHT_SHARE_FOLLOW_WALK_H
 #define DHT_SHARE_FOLLOW_WALK_H
 
@@ -9,12 +9,12 @@
 #include <sys/stat.h>
 
 struct walk_entry {
-	int folder; /* it has this name in this open folder */
+	int folder; /* the open folder that contains it */
 	const char *name;
-	const char *path; /* below the top; "" for that itself */
+	const char *path; /* relative to the walk's top folder; "" for the top itself */
 	struct stat st;
-	/* Linux 5.8 and later say what is a mount point. If this is not set, the entry may be at
-	 * or below a bind mount of the same file system. */
+	/* Whether the kernel reports mount points, as Linux 5.8 and later do. If this is not set,
+	 * the entry may be at or below a bind mount of the same file system. */
 	bool knows_mounts;
 };
 
