@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * agent: the side of `dht share` of line/agent_protocol.h. It listens at a Unix socket for each
- * shared folder, and gives the partial files of this machine's fetches to upload.h, and the
+ * agent: the server side of line/agent_protocol.h, in `dht share`. It listens at a Unix socket for
+ * each shared folder, and gives the partial files of this machine's fetches to upload.h, and the
  * messages of its followers to channels.h.
  *
  * One thread serves up to AGENT_CLIENTS fetches. Further fetches do not pass their files on.

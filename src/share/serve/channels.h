@@ -3,14 +3,15 @@
  * channels: the records of each channel that this machine publishes or follows, and the status of
  * its followers (channel/message.h).
  *
- * Once a follower has been there, the machine is set to follow. That is kept on the disk, and is
- * announced, until root or the follower's user removes it. So a follower that has stopped still
- * counts in a verdict.
+ * Once a follower without --once has connected, the machine is "set to follow" the channel. This
+ * state is saved on the disk and announced to the directory, until root or the follower's user
+ * removes it. So a follower that has stopped still counts in a verdict.
  *
  * Only a program of this machine can add a channel. Any client may bring a newer record for one,
  * because that is signed. Records are announced, and kept on the disk, so that a release can be
- * found after its publisher has ended, and after a restart. Beyond CHANNELS_MAX, a new channel
- * replaces the one without a follower that was used least recently. All functions are thread-safe.
+ * found after its publisher has ended, and after a restart. If there are CHANNELS_MAX channels, a
+ * new channel replaces the least recently used one that has no follower. All functions are
+ * thread-safe.
  */
 #ifndef DHT_SHARE_SERVE_CHANNELS_H
 #define DHT_SHARE_SERVE_CHANNELS_H
@@ -20,7 +21,7 @@
 #include "share/line/agent_protocol.h"
 
 #define CHANNELS_MAX       256
-#define CHANNELS_FOLLOWERS 64         /* a further one goes on as if no dht share ran */
+#define CHANNELS_FOLLOWERS 64         /* further followers act as if no dht share were running */
 #define CHANNELS_REQUEST   "channels" /* at the Unix socket; channels_list() has the response */
 #define CHANNELS_LIST_MAX  (CHANNELS_MAX * (CHANNEL_TEXT_MAX + 2) + 1)
 
@@ -41,9 +42,10 @@ struct channels *channels_new(const char *cache_file);
 void channels_free(struct channels *all);
 
 /* Takes a message from a program of this machine, and answers on its connection fd. at: this
- * machine's name. A program that is not trusted brings only its records, and only while there
- * is room. uid: its user. Returns whether it is taken as a follower, whose connection is to stay
- * open. Call channels_disconnect() before closing it. */
+ * machine's name. From a program that is not trusted, only the records are accepted, and a new
+ * channel only if the table is not full. uid: the program's user. Returns true if the program is
+ * accepted as a follower; its connection must then stay open. Call channels_disconnect() before
+ * closing it. */
 bool channels_receive(struct channels *all, int fd, const char *text, size_t len,
 	const struct addr *at, uid_t uid, bool is_trusted);
 void channels_disconnect(struct channels *all, int fd);
@@ -52,8 +54,9 @@ void channels_disconnect(struct channels *all, int fd);
  * NAME@KEY. Returns the length. */
 size_t channels_list(struct channels *all, uid_t uid, char out[static CHANNELS_LIST_MAX]);
 
-/* Takes the message of an HTTP client, unless text is NULL, and fills in the answer. Of several
- * followers it has the one that is furthest behind. Returns the HTTP status. */
+/* Takes the message of an HTTP client, unless text is NULL, and fills in the answer. If several
+ * followers are connected, the answer has the status of the one that is furthest behind. Returns
+ * the HTTP status. */
 unsigned channels_exchange(struct channels *all, const uint8_t id[static 32], const char *text,
 	size_t len, struct message *out);
 
@@ -66,8 +69,9 @@ unsigned channels_history(struct channels *all, const uint8_t id[static 32], con
 void channels_announce(
 	struct channels *all, struct lookup *lookup, const struct line_addresses *addresses);
 
-/* Shortens the announcements as a follower, so that the machine leaves the verdicts unless it is
- * back soon. It waits a moment for the servers. */
+/* Announces this machine as a follower once more, with the short TTL RECORD_LEAVING_S. So it stops
+ * counting in verdicts unless it comes back soon. It waits up to two seconds for the dht
+ * servers. */
 void channels_leave(struct channels *all, struct lookup *lookup);
 
 void channels_write_metrics(struct channels *all, struct exposition *e);

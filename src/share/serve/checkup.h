@@ -5,8 +5,8 @@
  *     GET /v1/health   200, or 503 if the main thread or a relay is stuck; for a liveness probe
  *     GET /v1/mirror   JSON: what the mirror has done for containerd, and what is wrong (audit.h)
  *
- * For a program of this machine the second one also asks the servers. With ?fetch=HASH it loads the
- * beginning of that file from another machine.
+ * If the client is on this machine, /v1/mirror also tests whether the dht servers answer. With
+ * ?fetch=HASH it also downloads the beginning of that file from another machine, as a test.
  *
  * Health does not depend on the dht servers or on containerd, because a restart would not fix
  * those. Neither route names a file or a machine, so the metrics' addresses serve them too.

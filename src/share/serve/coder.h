@@ -5,9 +5,11 @@
  *     a source ─▶ the coder's thread ─▶ a socket pair ─▶ the connection's thread
  *
  * The coder's thread has a low priority, so it yields to the other threads of dht share. It does
- * not yield to a service in another scheduling group (sys/thread.h). The connection's thread could
- * not get its priority back for later plain responses. Waits for the CPU count as work in what the
- * receiver is told, so it turns to plain requests if this machine is too busy.
+ * not yield to a service in another scheduling group (sys/thread.h). A separate thread is needed
+ * because the connection's thread could not raise its priority again for later plain responses.
+ *
+ * The response tells the receiver how long the coding took. That time includes waits for a CPU, so
+ * the receiver switches to plain requests if this machine is too busy.
  */
 #ifndef DHT_SHARE_SERVE_CODER_H
 #define DHT_SHARE_SERVE_CODER_H
@@ -18,7 +20,7 @@
 #include "share/coding/format.h"
 
 #define CODERS_MAX  32 /* each takes about 4 MB */
-#define CODERS_EACH 8  /* for one address; a far fetch uses CHOICE_LANES */
+#define CODERS_EACH 8  /* per client address; a fetch with high latency uses CHOICE_LANES */
 
 /* The clients for which this machine is coding. Initialize the lock, and zero the rest. */
 struct coders {
@@ -30,7 +32,7 @@ struct coders {
 /* What is known of the bytes of one read. */
 struct coder_part {
 	size_t file;  /* its index in the request */
-	bool is_last; /* a chunk has to end here */
+	bool is_last; /* these are the file's last bytes, so a chunk has to end here */
 };
 
 struct coder_source {

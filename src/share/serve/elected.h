@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * elected: what the machine does that was elected to pull a blob from the registry (relay.h).
+ * elected: the work of a machine that has been elected to pull a blob from the registry (relay.h).
  *
  *     the registry ─▶ containerd ─▶ ingest.h ─▶ upload.h ─▶ a line of other machines
  *
- * It keeps its win, and its lead of the repository, announced until the blob is in a shared folder,
- * and heads a line from containerd's running download. If that stops, it withdraws the win, and the
- * others elect anew. Where it cannot see the download, they wait for the whole blob.
+ * Until the blob is in a shared folder, the machine keeps renewing two announcements: as the winner
+ * for the blob, and as the leader of the repository. It is also the head of a line, and serves the
+ * blob from the file that containerd is downloading. If that download stops, it withdraws the
+ * announcements, and the other machines hold a new election. If it cannot see containerd's file,
+ * they wait until the blob is complete.
  */
 #ifndef DHT_SHARE_SERVE_ELECTED_H
 #define DHT_SHARE_SERVE_ELECTED_H
@@ -18,14 +20,14 @@
 struct elected {
 	/* The caller sets these, and zeros the rest. */
 	uint8_t sha256[32];
-	struct election election; /* a copy of the one that was won */
+	struct election election; /* a copy of the election that this machine has won */
 	uint8_t repository[32];
 	struct folders *folders;
 	struct uploads *uploads;
 	struct ingest_stores stores;
 	uint64_t first_ms; /* how long to keep the win without seeing a download */
 
-	struct election lead; /* for the repository */
+	struct election lead; /* the election of the repository's leader */
 	struct ingest ingest;
 	struct upload *part; /* the download as offered to other machines, or NULL */
 	/* How long the download has been open without growing at all. Any thread may read it. */
@@ -36,14 +38,14 @@ struct elected {
 struct upload *elected_offer(
 	struct uploads *uploads, const struct ingest *i, const uint8_t sha256[static 32]);
 
-/* Looks for the download. Call it before the client is sent to the registry: a download that fails
- * at once leaves no trace. */
+/* Looks for containerd's download. Call it before the client is sent to the registry, because a
+ * download that fails at once could not be found afterwards. */
 void elected_begin(struct elected *e);
 
-/* Does the work of up to 100 ms. Returns false when it is over. */
+/* Does one step, which blocks for up to 100 ms. Returns false when there is no more to do. */
 bool elected_step(struct elected *e);
 
-/* Returns true if the download has stopped before its end. */
+/* Cleans up. Returns true if the download has stopped before its end. */
 bool elected_end(struct elected *e);
 
 #endif

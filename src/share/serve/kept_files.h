@@ -3,13 +3,14 @@
  * kept_files: keeps a shared file open between the requests of one download, so that the download
  * survives if the file is replaced or deleted. A single request would have survived that too.
  *
- * A file is kept for the address that has asked for a part before its end. It stays while responses
- * to that address send it, and for KEPT_MS more. It is no longer served once it has been written
- * to, has another owner or mode, or has been moved out of the shared folders. Nor is a deleted file
- * kept on a local disk that has little room.
+ * A file is kept open for a client address when that client asks for a range that ends before the
+ * file does. It stays open while it is being sent to that address, and for KEPT_MS afterwards. It
+ * is no longer served once it has been written to, has another owner or mode, or has been moved out
+ * of the shared folders. A deleted file is also closed if it is on a local disk with little free
+ * space.
  *
- * If KEPT_FILES are kept, the one that is nearest to its end makes room, unless all are in use. All
- * functions are thread-safe.
+ * If KEPT_FILES files are open, a new one replaces the idle file that would expire first. If none
+ * is idle, the new file is not kept. All functions are thread-safe.
  */
 #ifndef DHT_SHARE_SERVE_KEPT_FILES_H
 #define DHT_SHARE_SERVE_KEPT_FILES_H
@@ -37,7 +38,8 @@ struct kept_key {
 	struct ip client;
 };
 
-/* Like folders_open(), for a file that is no longer found there. */
+/* Opens the file that is kept for this client, as folders_open() would. Call it when the file is no
+ * longer found in the shared folders. */
 int kept_files_open(struct kept_files *all, const struct kept_key *key, uint64_t *size);
 
 /* One response. Zeros: its file is not kept. */
@@ -46,8 +48,8 @@ struct kept_use {
 	struct kept_file *file;
 };
 
-/* A response begins with the shared file fd, which is borrowed. has_more: it ends before the file
- * does. */
+/* Call it when a response begins to send the shared file fd, which is borrowed. has_more: the
+ * response's range ends before the file does. */
 struct kept_use kept_begin(
 	struct kept_files *all, const struct kept_key *key, int fd, bool has_more);
 void kept_end(struct kept_use use);

@@ -2,8 +2,9 @@
 /*
  * metrics: GET /metrics of `dht share`, for Prometheus.
  *
- * The metrics have their own listening addresses, which serve only checkup.h besides. So a
- * machine that scrapes them needs no access to the files. The metrics name no file and no machine.
+ * The metrics have their own listening addresses, which serve nothing else except the routes of
+ * checkup.h. So a machine that scrapes them needs no access to the files. The metrics name no file
+ * and no machine.
  */
 #ifndef DHT_SHARE_SERVE_METRICS_H
 #define DHT_SHARE_SERVE_METRICS_H
@@ -45,8 +46,8 @@ struct metrics {
 	void *arg;
 };
 
-/* Serves the metrics until http_stop(). Of `where` only the addresses and the servers to replace
- * count. Borrows m. Errors as http_start(). */
+/* Serves the metrics until http_stop(). Only the fields `listen` and `replaces` of `where` are
+ * used, with their counts. Borrows m. Errors as http_start(). */
 int metrics_start(struct http_server **out, struct metrics *m, const struct http_conf *where,
 	char reason[static HTTP_REASON]);
 

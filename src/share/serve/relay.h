@@ -8,39 +8,44 @@
  * The client never talks to a provider, and none of its headers reaches one. The whole file is
  * hashed, even if the client wants only a range. The client gets its last bytes only if the hash is
  * right; otherwise its connection is closed. If a provider offers a table of pieces, the client
- * gets only pieces that fit, and a bad one is loaded again.
+ * gets only verified pieces, and a bad piece is downloaded again.
  *
  * Until the response has begun, wrong bytes cost only time: the next provider is asked, or the
  * client gets 404. So the response is delayed until the file is verified, the buffer (partial.h) is
  * full, or RELAY_LEAD_MS have passed. A manifest is always verified first. So is a file from a
  * provider that recently sent wrong bytes; if it is larger than the buffer, that provider is not
- * used. One that has spoilt a response is not asked for that file for ten minutes. If other
- * machines are slow, the client is sent to the registry (detours.h), and they are avoided for a
- * minute or until the next manifest. A provider that is itself pulling from the registry, and
- * passes on all that it gets, does not count as slow.
+ * used. A provider whose wrong bytes have made a response fail is not asked for that file for ten
+ * minutes. If other machines are slow, the client is sent to the registry (detours.h), and they are
+ * avoided for a minute or until the next manifest. A provider that is itself pulling from the
+ * registry, and passes on all that it gets, does not count as slow.
  *
- * With first_ms, the relays of several machines form lines (line/rules.h). Each passes its file on
- * from containerd's own download (ingest.h), so it writes nothing to the disk. If no machine has a
- * blob or a manifest, they elect one machine. Its client gets 404 and pulls from the registry, and
- * the others follow that download (elected.h). If it stops they elect again: the winner cuts its
- * response short, so that its client turns to the registry, and the other responses go on. A relay
- * waits up to first_ms for a byte, and not for machines that it cannot reach (silence.h). Corrupt
- * data fails the pulls of all machines behind its sender, so their retries form no line.
+ * If first_ms is set, the relays of several machines form lines (line/rules.h). Each passes its
+ * file on from containerd's own download (ingest.h), so it writes nothing to the disk. If no
+ * machine has a blob or a manifest, they elect one machine. Its client gets 404 and pulls from the
+ * registry, and the others follow that download (elected.h). If that download stops, they hold a
+ * new election. The new winner aborts its response, so that its client turns to the registry. The
+ * responses on the other machines go on. A relay waits up to first_ms for a byte, and not for
+ * machines that it cannot reach (silence.h). Corrupt data fails the pulls of all machines behind
+ * its sender, so their retries form no line.
  *
- * containerd makes three requests at a time, and since 2.1 queues anew after a 404. Two machines
- * that had won different layers could then wait for each other. So they first elect one that leads
- * the repository, and leave each blob to it for RELAY_DEFER_MS, or while its containerd has the
- * blob queued. One that wins a blob after that leads as well: it pulls another image. Leaders of
- * images that share layers can still wait for each other. So one whose own wins have been queued
- * for RELAY_YIELD_MS or RELAY_DEFER_MS waits for no download that has not begun.
+ * containerd makes three requests at a time, and since version 2.1 it puts a request back into its
+ * queue after a 404. Two machines that had won different layers could then wait for each other. So
+ * the machines first elect a leader for the repository. For each blob, they give the leader
+ * RELAY_DEFER_MS to win it, or longer while the leader's containerd has the blob queued. A machine
+ * that wins a blob after that time is pulling another image, and becomes a leader too. Leaders of
+ * images that share layers can still deadlock. So if a blob that a machine has won has been queued
+ * for too long, the machine stops waiting for other machines' downloads that have not begun. The
+ * limit is RELAY_YIELD_MS for the machine with the lower address, and RELAY_DEFER_MS for the other.
  *
- * containerd 2.3 gives a mirror 30 s to begin its response. So that begins after RELAY_SILENCE_MS
- * at the latest, if need be with 404, unless the client names itself as an older containerd.
+ * containerd 2.3 gives a mirror 30 s to begin its response. So the response begins after
+ * RELAY_SILENCE_MS at the latest, if necessary as a 404. This does not apply if the User-Agent
+ * shows an older containerd.
  *
  * Each relay has a thread, and buffers PARTIAL_RING bytes or four pieces. RELAY_AT_ONCE relays work
  * at a time. Further ones queue as long as their clients wait: the caller limits their number. Up
- * to RELAY_FIRSTS threads of elected relays outlive their clients, to follow their pulls.
- * For further blobs the other machines see this one as gone.
+ * to RELAY_FIRSTS threads of elected relays outlive their clients, to pass on what containerd
+ * pulls. If this machine wins more blobs than that, it withdraws from those elections, and another
+ * machine pulls the blob too.
  */
 #ifndef DHT_SHARE_SERVE_RELAY_H
 #define DHT_SHARE_SERVE_RELAY_H
@@ -88,8 +93,8 @@ void relays_update(struct relays *all, const struct relays_conf *conf);
 struct relays_conf relays_conf(struct relays *all);
 struct silence *relays_silence(struct relays *all);
 
-/* The longest time for which a relay has given no sign of life, although it does not wait for its
- * client. */
+/* For the health check: the longest time that any running relay has gone without a sign of life. A
+ * relay that is waiting for its client does not count. */
 uint64_t relays_stuck_ms(struct relays *all);
 
 /* Waits until all relays have ended, which they do once the HTTP server is stopped. Accepts
@@ -119,8 +124,9 @@ struct relay_job {
 	void *arg;
 };
 
-/* Call it for each request for a manifest, with which a pull begins. Machines that were too slow
- * get another chance then, because there may be no registry. repository: as in a job. */
+/* Call it for each request for a manifest, with which a pull begins. Machines that were excluded as
+ * too slow are then tried again, because there may be no registry to fall back to. repository: as
+ * in struct relay_job. */
 void relays_begin_pull(struct relays *all, const uint8_t repository[static 32]);
 
 /* Starts a relay, and copies the job. Call it from the HTTP server's handle() callback. */

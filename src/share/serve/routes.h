@@ -63,7 +63,8 @@ struct routes {
 	struct kept_files *kept;
 	const char *zone;              /* the label of share.zone; NULL or "": none */
 	struct encryption *encryption; /* for share.users; needed with `reports` */
-	/* Other machines are asked by TLS, so a client could not follow a redirect to them. */
+	/* Requests to other machines use TLS. A client could not follow a redirect to them, so dht
+	 * share downloads the file for a local client (proxy.h). */
 	bool must_relay;
 };
 
@@ -74,8 +75,9 @@ bool routes_is_own(const struct addr *client, const struct addr *local);
 /* The user of this machine who has sent the request, as local_user_of() tells it. */
 uid_t routes_user(const struct http_request *r);
 
-/* A report stands for the machine. So its user must be trusted, or be in charge of a shared folder:
- * as its owner, or in a group that may write there. */
+/* Whether this user may send progress reports and follower statuses. Other machines take those as
+ * the state of the whole machine. So the user must be trusted, or own a shared folder, or be in a
+ * group that may write to one. */
 bool routes_may_report(const struct routes *routes, uid_t uid);
 
 /* Whether the client may read this machine's files. */
@@ -84,7 +86,7 @@ bool routes_admit(const struct routes *routes, const struct addr *client, const 
 /* The handle() callback for struct http_conf. arg is a struct routes. */
 void routes_handle(void *arg, struct http_request *r);
 
-/* Its body_max() callback. */
+/* The body_max() callback for struct http_conf. */
 size_t routes_body_max(const char *path);
 
 #endif

@@ -50,8 +50,8 @@ void routes_answer_json(struct http_request *r, char *text);
 /* Answers with one line of text. */
 void routes_text(struct http_request *r, unsigned status, const char *line);
 
-/* Like folders_open(). The next request of a download may also get a file that is kept for it
- * (kept_files.h). */
+/* Like folders_open(). If the file has been replaced or deleted during this client's download, it
+ * opens the file that was kept for the client (kept_files.h). */
 int routes_open(const struct routes *routes, const struct http_request *r,
 	const uint8_t sha256[static 32], uint64_t *size);
 

@@ -25,9 +25,10 @@
 #include "share/serve/relay.h"
 #include "share/serve/routes.h"
 
-#define SERVICE_PORT    8480
-#define SERVICE_TOLD    32
-#define SERVICE_RELOADS 64 /* earlier settings under which transfers may still be running */
+#define SERVICE_PORT 8480
+#define SERVICE_TOLD 32
+/* The most sets of old servers that may still be finishing transfers after reloads. */
+#define SERVICE_RELOADS 64
 
 struct audit;
 struct service;
@@ -39,20 +40,20 @@ struct service_conf {
 	const struct addr *metrics; /* addresses that serve the metrics, to any client */
 	size_t metrics_count;
 	/* The lists are copied. The folders and routes.lookup are borrowed until service_stop().
-	 * Besides these two, only `to`, announcers, names and zone count. */
+	 * The only other fields of `routes` that are used are `to`, announcers, names and zone. */
 	struct routes routes;
 	struct line_addresses addresses; /* the addresses that are announced */
 	struct ingest_stores stores;
 	struct audit *audit;    /* borrowed */
 	uint64_t first_ms;      /* see struct relays_conf */
-	const char *cache_file; /* of the hashes; see channels_new() */
+	const char *cache_file; /* the path of the hash cache; see channels_new() */
 	uint64_t upload_rate;   /* bytes per second; 0: no limit */
 	bool compresses;
 	const struct encryption_conf *encryption; /* copied */
 	/* Reports a refused client, from any thread. Rate-limited: each client and reason at most
 	 * once a minute, and up to SERVICE_TOLD in a minute. May be NULL. */
 	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);
-	uploads_warn *warn; /* reports a limit or a taken socket; may be NULL */
+	uploads_warn *warn; /* reports a limit, or a socket name in use; may be NULL */
 	relays_note *note;
 	void *arg; /* passed to the callbacks */
 	/* Limits, as in http_conf; 0: the defaults. */

@@ -2,9 +2,10 @@
 /*
  * silence: remembers that other machines do not answer the relays, as behind a firewall.
  *
- * An elected machine that is silent is ignored for SILENCE_MS. After two in a row the fault is
- * probably not theirs, so this machine waits for no other for that time. Silent providers do not
- * lead to that, because announcements outlive their machines. All functions are thread-safe.
+ * If the winner of an election does not answer, it is ignored for SILENCE_MS. If two winners in a
+ * row do not answer, the problem is probably on this machine's side. It then takes part in no
+ * election for SILENCE_MS. Providers that do not answer have no such effect, because a machine's
+ * announcements remain for a while after it has gone. All functions are thread-safe.
  */
 #ifndef DHT_SHARE_SERVE_SILENCE_H
 #define DHT_SHARE_SERVE_SILENCE_H
@@ -22,7 +23,7 @@ struct silence {
 	pthread_mutex_t lock;
 	struct addr winners[SILENCE_WINNERS]; /* the latest first */
 	uint64_t until_ms;
-	unsigned winner_count, failures; /* since a machine last answered */
+	unsigned winner_count, failures; /* both counted since a machine last answered */
 };
 
 /* Another machine has answered. */
@@ -35,11 +36,12 @@ void silence_of_winner(struct silence *s, const struct addr *winner);
 /* Makes the election ignore the silent winners. Returns false if it should not be held. */
 bool silence_allows(struct silence *s, struct election *e);
 
-/* Whether so many requests in a row have failed that the administrator should know. */
+/* Whether to report the problem to the administrator: SILENCE_WINNERS winners or SILENCE_FAILURES
+ * requests in a row have not answered. */
 bool silence_lasts(struct silence *s);
 
-/* Returns 0 if the machine's kernel accepts a connection, as it does for a busy or frozen service;
- * otherwise an errno. */
+/* Opens a TCP connection as a test. Returns 0 if the machine's kernel accepts a connection, as it
+ * does for a busy or frozen service; otherwise an errno. */
 int silence_knock(const struct addr *machine, int wait_ms);
 
 #endif

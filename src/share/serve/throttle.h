@@ -28,9 +28,9 @@ void throttle_set_rate(struct throttle *t, uint64_t rate);
 /* 0 if there is no limit, or t is NULL. */
 uint64_t throttle_rate(struct throttle *t);
 
-/* Makes a stream that keeps to the limit. Its bytes come from fd, or from `inner` if fd is -1.
- * inner may be NULL otherwise. The new stream closes both. Returns false if out of memory, and then
- * closes nothing. */
+/* Makes a stream that keeps to the limit. Its bytes come from fd, or from `inner` if fd is -1. With
+ * a valid fd, inner may be NULL. The new stream closes both. Returns false if out of memory, and
+ * then closes nothing. */
 bool throttle_wrap(
 	struct throttle *t, int fd, const struct http_stream *inner, struct http_stream *out);
 

@@ -9,12 +9,13 @@
  *
  * A part is a file that is still being downloaded. It is read from where it is being written. It is
  * sent only to requests with the Dht-Line header (protocol.h), because those clients verify the
- * hash themselves. Once complete, it is kept for UPLOAD_LINGER_MS after its last use, which bridges
- * the time until the shared folders have hashed it. No byte of it is sent once it has left the
- * shared folders, can no longer be opened there, or was changed after it was complete.
+ * hash themselves. Once complete, it is kept for UPLOAD_LINGER_MS after its last use, which covers
+ * the time until dht share has found and hashed it in the shared folders. No byte of it is sent
+ * once it has left the shared folders, can no longer be opened there, or was changed after it was
+ * complete.
  *
- * A release has one line for all its files. Its fetch registers an empty part under the release's
- * key, whose status admits the readers of each file.
+ * A release has one line for all its files. The fetch registers an empty part under the release's
+ * key. The status of that part decides which machines may read each file of the release.
  *
  * It tracks up to UPLOAD_FILES files. For further files it assigns no positions and
  * accepts no part; complete files are still sent. All functions are thread-safe.
@@ -56,11 +57,12 @@ void uploads_tidy(struct uploads *all);
  * on failure. Returns NULL if a limit is reached, or the file is already being downloaded. */
 struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32], int fd);
 
-/* Says that the part is sent although it is outside the shared folders, and that its owner may
- * still change its times. It may be shorter than its status says: readers then wait. */
+/* Marks a part as containerd's own download. It is then sent although it is outside the shared
+ * folders, and even if its timestamps change. The file may be shorter than its status says: readers
+ * then wait. */
 void upload_trust(struct upload *u);
 
-/* Says where a small file of the release u is. */
+/* Records the path of a small file that has just arrived. u: the part of its release. */
 void upload_arrived(struct upload *u, const struct arrival *one);
 void upload_update(struct upload *u, const struct line_status *status);
 
@@ -80,11 +82,13 @@ struct upload_request {
 	bool is_hurried; /* upload_read() does not wait */
 };
 
-/* claim: the requester's, or NULL. It tells a head how far its line has come. */
+/* Returns this machine's status for the file. claim: the requester's, or NULL. From the claim, a
+ * head learns how many bytes its line has received. */
 unsigned upload_status(struct uploads *all, const struct upload_request *r,
 	const struct line_claim *claim, struct line_status *out);
 
-/* zone: this machine's. For a release, r->fd is the join's anchor. */
+/* Gives the requester a position in the line that this machine heads. zone: this machine's. For a
+ * release, r->fd is the file that join->anchor names. */
 unsigned upload_join(struct uploads *all, const struct upload_request *r, const char *zone,
 	const struct line_join *join, struct line_ticket *out);
 
