@@ -40,8 +40,8 @@ struct fleet {
 	struct rollout followers; /* each follower's progress towards the goal */
 	uint64_t lookup_ms;       /* how long the dht servers have taken; 0 if they have failed */
 	size_t holders;           /* machines that have answered with the goal */
-	size_t silent;            /* machines that could not be asked, */
-	size_t silent_followers;  /* and those of them that are announced as followers */
+	size_t silent;            /* machines that could not be asked */
+	size_t silent_followers;  /* the silent machines that are announced as followers */
 
 	/* By this machine's clock: when the channel began, and when this round began. */
 	time_t since_s, began_s;

@@ -46,7 +46,7 @@ struct record {
 	uint8_t list[32];     /* the SHA-256 of the release's list */
 	uint8_t previous[32]; /* the list to which a rollback leads; zeros for the first release */
 	bool is_staged;
-	struct addr machine;              /* of a staged record */
+	struct addr machine;              /* in a staged record: the machine that may switch */
 	uint8_t bytes[RECORD_STAGED_LEN]; /* the signed form, padded with zeros */
 	struct label label;               /* it is not in `bytes` */
 };

@@ -41,9 +41,9 @@ enum command_state {
  * decides which release a machine runs. */
 struct follower_status {
 	uint32_t current;     /* the release that the link leads to; 0: none */
-	uint32_t sequence;    /* the release that the follower is heading for, */
-	uint8_t list[32];     /* with its list, */
-	struct report report; /* and how far it is with that */
+	uint32_t sequence;    /* the number of the release that the follower is heading for */
+	uint8_t list[32];     /* the list of that release */
+	struct report report; /* the follower's progress with that release */
 	bool is_once;         /* it runs with --once */
 	/* The follower has ended. If the follower itself sends this, the machine stops following
 	 * the channel. */
@@ -141,8 +141,8 @@ struct verdict_machine {
 	struct follower_status status; /* from its last answer */
 	struct record record;          /* the goal of its dht share, from its last answer */
 
-	uint64_t asked_ms; /* the start of the last round that has asked it, */
-	uint64_t heard_ms; /* and of the last one in which it has answered */
+	uint64_t asked_ms; /* the start of the last round that has asked it */
+	uint64_t heard_ms; /* the start of the last round in which it has answered */
 	bool is_skipped;   /* the next round need not ask it */
 
 	/* publish/batch.h decides by `command`, `turn` and `trouble`. It also sets the fields from
@@ -159,8 +159,8 @@ struct verdict_question {
 	const struct record *goal;
 	size_t expected; /* the fewest machines that must count; one is always needed */
 	bool ignores_unreachable;
-	bool has_lookup;        /* the directory has answered in this round, */
-	uint32_t uptime_s;      /* and its server had been up for so long before that */
+	bool has_lookup;        /* the directory has answered in this round */
+	uint32_t uptime_s;      /* the uptime of the dht server, at the start of that lookup */
 	uint64_t channel_age_s; /* according to the machine that has known it longest */
 };
 

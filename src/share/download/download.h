@@ -114,7 +114,7 @@ struct download {
 		struct addr source;
 		uint64_t used_ms;
 		struct choice choice;
-	} choices[DOWNLOAD_CHOICES]; /* of the latest sources */
+	} choices[DOWNLOAD_CHOICES]; /* what is known about coding, for each recent source */
 	bool is_preparing;           /* see struct member_progress */
 	struct line_client call;
 	unsigned traced;    /* the number of the member's last judgement that was traced */

@@ -33,7 +33,7 @@ struct small_slot {
 	struct choice_file file;
 	enum choice_reason reason; /* why the request was not planned as a delta */
 	uint64_t replacing;        /* bytes received of files that have an old version */
-	struct link wishes;        /* that have not been verified yet */
+	struct link wishes;        /* the files of its request that are not verified yet */
 	struct inbox *inbox;       /* their bytes; it has whole files only during small_receive() */
 	struct wish *arriving;     /* the first of `wishes` that is not whole, or NULL */
 	unsigned delivered;        /* files that have come */

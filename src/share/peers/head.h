@@ -46,8 +46,8 @@ struct head {
 	bool has_files;      /* it has a HEAD_FILES */
 	bool is_limited;     /* it has a HEAD_LIMIT */
 	bool has_coding;     /* it has a HEAD_CODING */
-	bool is_coded;       /* it has a HEAD_CODED, */
-	uint64_t waited_us;  /* with this value */
+	bool is_coded;       /* it has a HEAD_CODED */
+	uint64_t waited_us;  /* the value of that header */
 	bool has_range;      /* it has a Content-Range with bytes */
 	uint64_t first;      /* the offset of that range's first byte */
 	uint64_t total;      /* the file's size in the Content-Range; 0: it has none */

@@ -73,7 +73,7 @@ struct provider {
 /* One pass over the providers. */
 struct sources_round {
 	uint64_t begun_ms, size; /* the time and the download's size at its start */
-	size_t count;            /* of `all` */
+	size_t count;            /* providers in `all` */
 	size_t asked;            /* how many of them were asked; distrusted ones are not */
 	size_t too_large;        /* how many reported a size that the disk cannot hold */
 	bool is_begun, has_more; /* has_more: another lookup may find further providers */
@@ -153,7 +153,7 @@ enum source_end {
 	/* It has closed the connection while this machine is in a line. Another member may have
 	 * overtaken this machine. */
 	ASKED_CUT,
-	ASKED_TOO_LARGE, /* for the disk */
+	ASKED_TOO_LARGE, /* the size that it reports does not fit on the disk */
 	ASKED_TOO_SLOW,
 	ASKED_FAILED,
 };

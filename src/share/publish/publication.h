@@ -54,7 +54,7 @@ struct publication {
 	struct advice advice;
 	char warning[200];     /* a warning that this command undoes a rollback; or "" */
 	const char *named;     /* the value of --continue or --abort, or NULL; */
-	struct plan_name name; /* and what it means */
+	struct plan_name name; /* `named`, parsed */
 	struct plan_request request;
 	struct dht_hash list;
 	char label[LABEL_TEXT_LEN + 1]; /* for the release with that list; or "" */
