@@ -139,8 +139,13 @@ static int check_announcing(struct joining *j)
 	if (connect_open(session) != 0)
 		return j->setup.fault->status;
 	int err = dht_drop(session->dht, &hash, 1, NULL, &status);
-	if (err == DHT_ERR_AUTH_NEEDED || err == DHT_ERR_AUTH_FAILED)
-		return connect_fault(session, err);
+	if (err == DHT_ERR_AUTH_NEEDED || err == DHT_ERR_AUTH_FAILED) {
+		int exit_status = connect_fault(session, err);
+		/* --key would not help, because the service has to sign too. */
+		if (err == DHT_ERR_AUTH_NEEDED)
+			fault_hint(j->setup.fault, "set key = FILE in client.ini");
+		return exit_status;
+	}
 	if (err)
 		setup_warn(&j->setup,
 			"a test request to %s failed (%s), so other machines may not find the "

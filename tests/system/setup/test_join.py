@@ -118,8 +118,8 @@ class Join(Machines):
         keys.write_text(f"lab {64 * '7'}\n")
         cluster = self.cluster(1, clients={"keys_file": str(keys), "require_auth": True})
         machine, token = self.machine(21), self.token(cluster, "--client")
-        self.refuses(machine, 4, "requires a key", "dht", "join", "--share", "/srv/files",
-                     stdin=token)
+        self.refuses(machine, 4, "requires a key: set key = FILE in client.ini;", "dht",
+                     "join", "--share", "/srv/files", stdin=token)
         machine.put("lab.key", keys.read_text()).chmod(0o600)
         machine.put("client.ini", "[default]\nkey = lab.key\n")
         machine.join(token, "--share", "/srv/files")
