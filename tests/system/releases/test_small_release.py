@@ -57,6 +57,14 @@ class UnchangedFiles(ChannelsTest):
         for name in ("fstatfs", "geteuid"):
             self.assertLess(self.calls("")[name], FILES // 10, name)
 
+    def test_the_follower_waits_for_its_command_without_a_timer(self):
+        self.ends(Node(self).follow("--once", "--run", "sleep 0.2", **self.traced).follower)
+        trace = self.trace.read_text()
+        if re.search(r"pidfd_open.* = -1", trace):
+            self.skipTest("the kernel has no pidfd_open")
+        waits = re.findall(r"poll\(.*pidfd.*\], 2, (-1|NULL|[\d{])", trace)
+        self.assertIn(set(waits), ({"-1"}, {"NULL"}))
+
     def test_a_linked_file_that_is_changed_during_the_download_is_noticed(self):
         node = Node(self)
         self.ends(node.follow("--once").follower)
