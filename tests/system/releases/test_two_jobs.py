@@ -257,10 +257,26 @@ class BesideAFormerRunner(JobsTest):
     def test_no_round_waits_for_one_that_has_gone(self):
         self.runner.publish(*self.WAIT, files=self.second)
         self.runner.switch_off()
+        self.hold(3).touch()
+        write(self.origin.source, FIX)
         with socket.create_server((self.runner.ip, PORT)) as hole:
-            self.origin.publish(*self.WAIT, files=FIX)
-            # A holder whose request has timed out is not sent the new record.
-            self.assertIn(b"POST", [request[:4] for request in requests_to(hole)])
+            hole.settimeout(lab.PATIENCE)
+            job = self.origin.sign(self.origin.source, *self.WAIT)
+            # After a round that has waited until the timeout, a holder is not asked again.
+            for _ in range(3 * TRIES):
+                self.addCleanup(hole.accept()[0].close)
+        self.hold(3).unlink()
+        self.ends(job)
+
+    def test_a_slow_one_is_waited_for_if_no_follower_can_tell_of_its_hold(self):
+        alone = ("--ignore", self.live.ip)
+        self.runner.publish(files=self.first)  # it learns the last number
+        self.runner.publish(*alone, "--ignore", self.origin.ip, "--batch", 1, "--stop-after", 0,
+                            "--wait", "1ms", files=self.second, status=7)
+        self.announces(0)
+        write(self.origin.source, FIX)
+        job = self.beside_slow_runner(self.origin.source, *alone)
+        self.assertEqual(json.loads(job.communicate()[0])["sequence"], 3)
 
     def test_a_slow_one_with_a_newer_release_is_waited_for(self):
         self.stop(self.live)
