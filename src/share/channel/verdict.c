@@ -169,6 +169,15 @@ static bool may_run_record(const struct channel_state *s, const struct follower_
 	return f->current > s->before.sequence && f->current <= s->record.sequence;
 }
 
+/* A follower that does not count for the verdict may still run the release. It may be rebooting,
+ * and then bring the only copy of the files back. */
+static bool may_have_release(const struct verdict_question *q, const struct verdict_machine *m)
+{
+	if (verdict_state(q, m) != VERDICT_OUT)
+		return true;
+	return m->is_follower && m->at.port != 0 && !verdict_is_replaced(m);
+}
+
 /* A status that is not about the staged release may be from before the ordinary one too. */
 bool verdict_is_record_unused(const struct fleet_view *v)
 {
@@ -178,7 +187,7 @@ bool verdict_is_record_unused(const struct fleet_view *v)
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
 		if (m->status.worked == s->record.sequence || may_run_record(s, &m->status))
 			return false;
-		if (verdict_state(&v->question, m) == VERDICT_OUT)
+		if (!may_have_release(&v->question, m))
 			continue;
 		if (m->status.is_gone || !follower_heads_for(&m->status, &s->staged))
 			return false;

@@ -441,6 +441,22 @@ static void a_release_is_unused_only_if_each_follower_shows_that(void **state)
 	assert_false(verdict_is_record_unused(&(struct fleet_view){.question = usual}));
 }
 
+static void a_follower_that_is_left_out_may_run_the_release(void **state)
+{
+	struct verdict_machine unheard = {.at.port = 1, .is_follower = true, .is_silent = true};
+	struct verdict_question ignoring = usual;
+
+	(void)state;
+	ignoring.ignores_unreachable = true;
+	assert_false(is_unused_beside(unheard, ignoring));
+	unheard.is_leaving = true;
+	assert_false(is_unused_beside(unheard, usual));
+	unheard.is_leaving = unheard.is_silent = false;
+	unheard.is_ignored = true;
+	assert_false(is_unused_beside(unheard, usual));
+	assert_true(is_unused_beside(heard(true, NULL), ignoring)); /* it has been replaced */
+}
+
 static void ignoring_the_unreachable_covers_an_address_that_has_shown_no_follower(void **state)
 {
 	struct verdict_question q = usual;
@@ -477,6 +493,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_machine_shares_its_address_only_with_an_earlier_dht_share),
 		cmocka_unit_test(a_refusal_decides_when_all_others_are_known_and_have_the_files),
 		cmocka_unit_test(a_release_is_unused_only_if_each_follower_shows_that),
+		cmocka_unit_test(a_follower_that_is_left_out_may_run_the_release),
 		cmocka_unit_test(
 			ignoring_the_unreachable_covers_an_address_that_has_shown_no_follower),
 	};
