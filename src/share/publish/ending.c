@@ -225,7 +225,10 @@ static void tell_standing(const struct publication *p, const struct console *c)
 	if (goes_back)
 		console_note(
 			c, "do not run --rollback without --to, which would undo this rollback");
-	tell_resumption(p, c, goes_back ? "to wait again for this rollback" : "to wait again");
+	const char *purpose = goes_back ? "to wait again for this rollback" : "to wait again";
+	if (p->lead.cause == BATCH_REFUSED && !lead_is_reverting(&p->lead))
+		purpose = "to wait again after changing that follower's options";
+	tell_resumption(p, c, purpose);
 	advice_tell_way(c, &p->advice, ways.back, NULL);
 }
 

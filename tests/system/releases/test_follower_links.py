@@ -240,6 +240,7 @@ class Clashes(LinksTest):
         gate.touch()
         said = self.ends(publisher, 7)
         self.assertRegex(said, f"1 of 2 machines are not done, .* refuses the release: {OWN}")
+        self.assertIn("to wait again after changing that follower's options, run", said)
         self.assertNotIn("firewall", said)
 
     def test_a_failed_second_release_is_not_reverted_to_a_refused_first_one(self):
