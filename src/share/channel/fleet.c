@@ -206,7 +206,8 @@ static bool is_unheard_holder(const struct verdict_machine *m)
 	return verdict_is_to_be_asked(m) && !m->is_follower && !m->has_answered;
 }
 
-/* Whether the directory has a release after this one for a machine of this kind, or cannot say. */
+/* Whether a machine that `is_meant` selects is announced for a release after `sequence`. Also true
+ * if the lookup fails. */
 static bool may_hold_newer(
 	const struct fleet *f, uint32_t sequence, bool (*is_meant)(const struct verdict_machine *))
 {
@@ -231,8 +232,8 @@ static void update_age(struct fleet *f)
 	                                         : 0;
 }
 
-/* Whether the round waits only for unheard holders that have had their time. A held release is not
- * announced, so the followers have to speak for it. */
+/* Whether the round waits only for unheard holders that have had FLEET_HOLDER_MS. A follower must
+ * have answered, because a held release is not announced, so only a follower can report it. */
 static bool awaits_only_holders(const struct round *r)
 {
 	const struct fleet *f = r->fleet;

@@ -10,8 +10,8 @@
 #include "session/connect.h"
 #include "sys/clock.h"
 
-/* The answers of a round are fresh for this long after its start, plus the time of so many lookups,
- * which stands for the distance. */
+/* A record is signed without asking again if the last round began less than FRESH_MS ago. The time
+ * of FRESH_LOOKUPS lookups is added, because rounds take longer at high latency. */
 #define FRESH_MS        100
 #define FRESH_LOOKUPS   3
 #define CATCH_UP_ROUNDS 2
@@ -317,8 +317,9 @@ static int listen_again(struct publication *p)
 	return err ? connect_fault(p->session, err) : 0;
 }
 
-/* A silent machine makes a round or a request for the history last for seconds, in which another
- * job may take the next number. There is no lock, so the time of one round remains for that. */
+/* A silent machine delays a round, or a request for the history, by seconds. Another job may take
+ * the next number meanwhile, so this asks again. There is no lock, so two jobs that sign within the
+ * time of one round can still take the same number. */
 static int catch_up(struct publication *p)
 {
 	const struct channel_state *s = &p->fleet.view.state;

@@ -62,9 +62,9 @@ static int explain(struct publication *p, enum plan_refusal refusal, const struc
 	case PLAN_NO_FORMER:
 		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
 			"publish a corrected release, or choose one from dht releases with "
-		        "--rollback --to",
+			"--rollback --to",
 			"nothing is changed, because the release before %s has never worked, or "
-		        "there is none",
+			"there is none",
 			p->named);
 	default:
 		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease", "dht releases lists them",

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/publish/way_out.h"
 
-/* Returns the release from which this record leads back: the last ordinary one if that has other
- * files, and else the unfinished one since then. */
+/* Returns the number of the release that the record `back` leaves; or 0. For a rollback that is the
+ * last ordinary release. A revert has the files of that release, and leaves the newest unfinished
+ * release that has other files. */
 static uint32_t find_left(const struct history *h, const struct record *back)
 {
 	const struct record *r;
@@ -51,8 +52,9 @@ static bool leads_back(const struct lead *l, const struct fleet_view *v)
 	return l->plan.request.keeps_hold && has_previous(&l->own) && way_out_previous(l, v) == 0;
 }
 
-/* A --continue of a revert would call a machine that is not back merely incomplete. Besides, the
- * number of a revert may not be signed yet, and could then become that of another release. */
+/* A revert goes on with --abort. If a machine is not back, --continue would report the outcome
+ * "incomplete" instead of "split". And the revert's number may not be signed yet, so another
+ * release could take it. */
 static struct way find_way_on(const struct lead *l, const struct fleet_view *v)
 {
 	if (l->plan.request.aborted != 0)
@@ -66,7 +68,8 @@ static struct way find_way_on(const struct lead *l, const struct fleet_view *v)
 	return (struct way){WAY_FINISH_ABORT, l->plan.record.sequence};
 }
 
-/* After an ordinary record, turning back is for a release that may be at fault. */
+/* For a publisher whose last record is an ordinary one. A rollback can be cancelled if a follower
+ * fails with it. Any other release can be undone if some machine is not done. */
 static struct way find_way_back(
 	const struct lead *l, const struct fleet_view *v, const struct history *h, bool is_rollback)
 {
