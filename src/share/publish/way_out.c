@@ -47,7 +47,9 @@ static bool has_previous(const struct record *r)
 /* An ordinary record does not say that it is a rollback, but it then has no release before. */
 static bool leads_back(const struct lead *l, const struct fleet_view *v)
 {
-	if (l->plan.request.is_rollback || record_is_rollback(&l->own))
+	if (l->own.is_staged)
+		return record_is_rollback(&l->own);
+	if (l->plan.request.is_rollback)
 		return true;
 	return l->plan.request.keeps_hold && has_previous(&l->own) && way_out_previous(l, v) == 0;
 }

@@ -256,6 +256,13 @@ class Clashes(LinksTest):
         self.publish(self.files(3), "--batch", 1)
         self.has(self.files(3))
 
+    def test_a_second_try_of_that_release_is_no_rollback_and_blames_no_machine(self):
+        self.follow()
+        self.publish(self.CLASHING, status=7)
+        self.publish(self.files(2, bad=b""), "--batch", 1, status=7)
+        said = self.ends(self.origin.sign("--continue", 2, "--batch", 1, *self.WAIT), 7)
+        self.assertRegex(said, "to continue the rollout, run: .* --continue 3 ")
+
     def test_it_is_refused_again_after_a_rollback_and_after_a_good_release(self):
         self.follow()
         self.publish(self.files(1))

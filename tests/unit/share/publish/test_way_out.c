@@ -54,6 +54,9 @@ static void an_unfinished_release_is_continued_and_aborted_or_corrected(void **s
 	bed.has_never_worked[0] = true;
 	hear("r");
 	lead_prints(WAY_CONTINUE, 5, WAY_CORRECT, 0);
+	lead.plan.request.keeps_hold = true;
+	lead.plan.release.before = (struct record){0};
+	lead_prints(WAY_CONTINUE, 5, WAY_CORRECT, 0);
 }
 
 static void a_rollback_is_cancelled_by_the_release_that_it_leaves(void **state)
