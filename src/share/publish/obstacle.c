@@ -176,6 +176,15 @@ static struct obstacle of_time_out(const struct lead *l, const struct fleet_view
 
 /* ---- Failures ---- */
 
+/* If no release has worked on any machine, an earlier failure says nothing against the machine. */
+static bool has_any_release_worked(const struct fleet_view *v)
+{
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (m->status.worked != 0 || m->past.has_served)
+			return true;
+	return false;
+}
+
 static struct obstacle of_failed_turn(const struct lead *l, const struct fleet_view *v)
 {
 	const struct verdict_machine *m = &v->machines[l->culprit];
@@ -185,7 +194,7 @@ static struct obstacle of_failed_turn(const struct lead *l, const struct fleet_v
 				"the machine back",
 			"%s has failed in its turn: it has stopped answering",
 			machine_name(&m->at).text);
-	if (m->past.failed_before)
+	if (m->past.failed_before && has_any_release_worked(v))
 		return of_machine(v, m, "has failed in its turn",
 			"repair the machine, whose command was failing before this release too");
 	struct obstacle o = of_machine(

@@ -262,6 +262,7 @@ class Clashes(LinksTest):
         self.publish(self.files(2, bad=b""), "--batch", 1, status=7)
         said = self.ends(self.origin.sign("--continue", 2, "--batch", 1, *self.WAIT), 7)
         self.assertRegex(said, "to continue the rollout, run: .* --continue 3 ")
+        self.assertIn("in the release or on the machine", said)
 
     def test_it_is_refused_again_after_a_rollback_and_after_a_good_release(self):
         self.follow()
