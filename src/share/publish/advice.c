@@ -78,8 +78,8 @@ static void tell_cancellation(const struct console *c, const struct advice *a, u
 	char purpose[160];
 
 	snprintf(purpose, sizeof(purpose),
-		"to cancel the rollback if its files do not work (this publishes release %u "
-		"again, even over a later release)",
+		"to cancel the rollback if its files do not work (this switches all machines to "
+		"release %u, even after a later release)",
 		left);
 	if (left != 0)
 		advice_tell(c, a, purpose, "--rollback --to", left);
