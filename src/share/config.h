@@ -93,8 +93,9 @@ bool share_config_has_moved(const struct share_config *config);
  * share.to, and those that dht join has saved from its token. */
 void share_config_use_networks(const struct prefix_list *to);
 
-/* Makes this process use the configured share keys for its requests to other machines, if the
- * encryption mode is one that sends by TLS. */
+/* If the encryption mode sends by TLS, makes this process use the configured share keys for its
+ * requests to other machines, and creates the marker file of share_settings_mark(). Otherwise it
+ * clears the keys that the process has used, and removes the marker file. */
 void share_config_use_keys(const struct share_config *config);
 
 /* Refuses a reload that would turn TLS off because the share key has gone, unless share.encryption

@@ -48,7 +48,8 @@ bool share_settings_load_machine(struct conf_sources *src, struct share_values *
  * is his only way to learn that TLS is in use. */
 void share_settings_mark(bool encrypts);
 
-/* Whether share.encryption names a mode that sends by TLS. */
+/* Whether share.encryption is set to "use" or "require", which need a share key. It is false for
+ * "accept", and for the default. */
 bool share_settings_demand_key(const struct share_values *v);
 
 /* The encryption mode to use if there is a share key. The default is "require". */

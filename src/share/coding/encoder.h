@@ -32,7 +32,8 @@ uint8_t *encoder_room(struct encoder *e);
  * a file or the range ends here. */
 void encoder_add(struct encoder *e, size_t len, bool is_last);
 
-/* Lets the receiver decode all that has been coded. work_us: for CODING_WORK. */
+/* Lets the receiver decode all that has been coded. work_us is the total time spent on coding this
+ * response so far. It is sent to the receiver as CODING_WORK. */
 void encoder_flush(struct encoder *e, uint64_t work_us);
 
 /* The bytes that follow are compressed without the earlier ones. Call it at the end, too. */

@@ -73,8 +73,9 @@ struct download {
 	unsigned connections;
 	struct outlet outlet;         /* passes the file on; zeros: to no other machine */
 	const struct origin_url *url; /* fallback if no provider delivers; NULL: none */
-	struct old_file old;          /* of the current file; zeros: there is none */
-	bool is_list;                 /* the current file is a list, which always compresses well */
+	/* An older version of the current file, as the base for a delta; zeros: there is none. */
+	struct old_file old;
+	bool is_list; /* the current file is a list, which always compresses well */
 	/* Called if no machine has the file and there is no URL; may be NULL. It may wait, and use
 	 * `election` and download_follow(). Returns whether to try again. */
 	bool (*await)(void *arg);

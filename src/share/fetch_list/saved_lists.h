@@ -28,8 +28,10 @@ struct saved_lists {
 	const struct list_file *list;
 	bool saves; /* the list is to be saved in the folder */
 
-	const char *name; /* the list's name, if the folder has it already */
-	bool had_record;  /* HIDDEN_FORMER exists, and may have entries that no saved list has */
+	/* The name under which the folder has this list. It is NULL if the folder does not have the
+	 * list yet, and also if `saves` is false. */
+	const char *name;
+	bool had_record; /* HIDDEN_FORMER exists, and may have entries that no saved list has */
 	struct saved_list {
 		struct fault error; /* why this file is ignored, if it is */
 		bool was_indexed;   /* it is the list being fetched, and dht index wrote it here */

@@ -106,7 +106,8 @@ const char *assemble_find_change(struct assemble_snapshot *shot);
 void assemble_clean(const struct assemble_conf *conf, struct fault *f);
 
 /* Marks the releases beyond --keep for deletion, and does nothing else. It is for use during a
- * download. The last two arguments are as in struct keep_rules. */
+ * download. `arriving` is the keep_list_id() of the release being downloaded, which is never
+ * marked. With spares_previous, the previous release is not marked either. */
 void assemble_mark_surplus(
 	const struct assemble_conf *conf, uint64_t arriving, bool spares_previous);
 

@@ -25,7 +25,8 @@ enum peer_error_kind {
 	PEER_ERR_LIED,
 	PEER_ERR_NO_PASS, /* it was not asked; code: the enum pass_state */
 	/* It may be at its connection limit. code: 429 or 503 without Retry-After; 0: it closed the
-	 * connection without a response; or PEER_NO_HANDSHAKE. */
+	 * connection without a response; or PEER_NO_HANDSHAKE: the TLS handshake failed, for any
+	 * reason. */
 	PEER_ERR_REFUSED,
 	PEER_ERR_FULL, /* 429 or 503 with Retry-After */
 };

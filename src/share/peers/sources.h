@@ -93,7 +93,9 @@ struct sources {
 
 	struct sources_round round;
 	unsigned rounds;
-	bool is_proved;     /* a provider has proved that it has the file, in any round */
+	/* A provider has proved that it has the file, in this round or an earlier one. Only
+	 * sources_start_over() clears it. */
+	bool is_proved;
 	bool is_lenient;    /* lookups now wait limits.late_ms for each provider */
 	unsigned idle;      /* consecutive rounds without progress */
 	unsigned waits;     /* consecutive waits for a provider */

@@ -36,8 +36,9 @@ struct coder_part {
 };
 
 struct coder_source {
-	/* As in struct http_stream, with the bytes of one file at a time. Unless may_wait is set,
-	 * it does not wait for the next file. */
+	/* Copies up to max bytes, all from one file, fills in *part, and returns how many. It
+	 * returns 0 if there are none yet, HTTP_STREAM_END at the end of the response, and -1 if it
+	 * has failed. Unless may_wait is set, it does not wait for the next file. */
 	ssize_t (*read)(
 		void *arg, uint8_t *buffer, size_t max, bool may_wait, struct coder_part *part);
 	void (*close)(void *arg);

@@ -30,7 +30,8 @@ struct kept_files *kept_files_new(struct folders *folders);
 /* Accepts NULL. No file may be in use. */
 void kept_files_free(struct kept_files *all);
 
-/* Closes the files whose time is over. Call it about once a second. */
+/* Closes the files that have been idle for KEPT_MS. It closes an idle file earlier if the file has
+ * been deleted and its local disk is nearly full. Call it about once a second. */
 void kept_files_tidy(struct kept_files *all);
 
 struct kept_key {

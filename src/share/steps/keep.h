@@ -50,7 +50,11 @@ struct keep_worked {
 
 struct keep_rules {
 	const struct keep_worked *worked;
+	/* These releases are never deleted: the current one, the one being downloaded, and the one
+	 * to which a rollout in batches may have to go back. Each is a keep_list_id(), or 0. */
 	uint64_t current, arriving, former;
+	/* Also keep the previous release: the one that worked just before the current one, or the
+	 * one that a rollback has left. */
 	bool spares_previous;
 	uint64_t before; /* the ordinary release to which a rollback of the newest one leads */
 };

@@ -21,10 +21,11 @@
 	"the file system treats this user as another one, as NFS does with root_squash: "          \
 	"export the folder with no_root_squash, or run dht follow as an ordinary user"
 
-/* Opens the folder, and creates the missing folders of the path. All users may read those, whatever
- * the umask is. Writes the absolute path, with links resolved, to `real`. Returns a descriptor for
- * reading; or -1, with the error in f. The error's status is EXIT_BAD_CONFIG if the path is refused
- * because another user could redirect it. */
+/* Opens the folder, and creates the missing folders of the path. All users may read the new
+ * folders, whatever the umask is. The umask still decides whether the group and others may write to
+ * them. Writes the absolute path, with links resolved, to `real`. Returns a descriptor for reading;
+ * or -1, with the error in f. The error's status is EXIT_BAD_CONFIG if the path is refused because
+ * another user could redirect it. */
 int own_path_open(const char *path, bool is_strict, char real[static PATH_MAX], struct fault *f);
 
 /* Sets f's hint to OWN_PATH_SQUASHED if f is a permission error for this folder, and NFS's

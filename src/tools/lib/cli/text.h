@@ -30,8 +30,9 @@ void text_clean(char *s, bool for_terminal);
  * hexadecimal digits. White space around them is ignored. */
 bool text_is_seed(const char *s);
 
-/* Cuts each token in s down to its prefix and "...". A token holds keys, and a message may quote an
- * argument that was given in the wrong place. */
+/* Replaces each token in s by "dht1..." or "dhtc1...". A token holds keys, and a message may quote
+ * an argument that was given in the wrong place. A word with fewer than 24 characters after the
+ * prefix is left alone, because it is more likely a host name. */
 void text_hide_tokens(char *s);
 
 /* The width of UTF-8 text in columns, one for each character and none for colours ("\033[1m"). */

@@ -106,9 +106,9 @@ struct folders {
 	uint32_t cookie;     /* the last inotify cookie, which pairs the events of a rename */
 	uint64_t exchanged;  /* the watch of a folder that was just swapped with another; or 0 */
 	struct link later;   /* files that may still be written */
-	uint64_t later_ms;   /* when to check those files again; 0: there are none */
+	uint64_t later_ms;   /* when to check those files again; 0: no check is scheduled */
 	struct link fresh;   /* the files in the state ENTRY_FRESH, the oldest first */
-	uint64_t fresh_ms;   /* when to check those; 0: there are none */
+	uint64_t fresh_ms;   /* when to check the fresh files; 0: no check is scheduled */
 	uint64_t muted_ms;   /* inotify events are not read until this time; 0: not muted */
 	uint64_t burst_ms;   /* when burst was last reset */
 	size_t burst;        /* the events since then */

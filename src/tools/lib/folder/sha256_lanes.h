@@ -4,8 +4,9 @@
  *
  * One SHA-256 computation is serial, so a CPU is faster if it interleaves several. Each of them is
  * called a lane. On a CPU with SHA instructions, each instruction waits for the result of the
- * previous one, and a second computation uses that idle time. A CPU without those instructions runs
- * eight computations side by side in its vector registers. The library Nettle offers neither.
+ * previous one, and a second computation uses that idle time. A CPU that lacks those instructions
+ * but has AVX2 runs eight computations side by side in its vector registers. The library Nettle
+ * offers neither. Both paths exist only on x86-64. All other CPUs use Nettle, with one lane.
  *
  * The states are Nettle's (base/sha256.h), and all paths give the same results. Any thread may call
  * any function.

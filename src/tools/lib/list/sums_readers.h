@@ -27,7 +27,7 @@ void sums_readers_find(struct sums_readers *r, const struct sums *s, int folder,
 
 /* Sets the permissions of an open list so that only these readers can read it. It also sets the
  * list's owner and group to theirs, if this process may. Does nothing if all users may read the
- * files. */
+ * files, or if the list has several hard links, because its other names may be anywhere. */
 void sums_readers_apply(const struct sums_readers *r, int fd);
 
 #endif
