@@ -64,8 +64,9 @@ struct share_config {
 int share_config_read(struct share_config *config, const struct share_args *args,
 	char *const *folders, size_t count, struct console *c);
 
-/* Reads a file with share keys, and prints its warnings. `at` and `setting` are as for
- * share_keys_read(). Returns 0, or the exit status of the last error. */
+/* Reads a file with share keys, and prints its warnings. For the messages, `setting` is the name of
+ * the setting that has the file's path, or NULL, and `at` is its position in the configuration.
+ * Returns 0, or the exit status of the last error. */
 int share_config_read_keys(const char *file, struct place at, const char *setting,
 	struct share_keys *keys, struct console *c);
 

@@ -36,7 +36,8 @@ void known_tell(const struct known *k, const struct console *c);
 
 /* Parses NAME@KEY. A bare NAME is accepted if exactly one known channel has that name, or if
  * exactly one of several has the flag `preferred`. Otherwise it prints the known channels, and
- * fails. folder: as for known_load(). Returns 0, or the exit status of the console's error. */
+ * fails. The known channels are those that known_load() finds for `folder`. Returns 0, or the exit
+ * status of the console's error. */
 int known_parse(struct channel *out, const char *name, const char *folder,
 	enum channel_use preferred, struct console *c);
 

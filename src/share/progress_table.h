@@ -29,7 +29,8 @@ json_t *progress_table_channel(const struct channel *channel, const struct recor
 int progress_table_show(
 	struct progress_table *t, json_t *document, const struct rollout *found, bool goes_on);
 
-/* Returns a new JSON object, as in the list "machines". */
+/* Returns a new JSON object that describes the machine. It is one element of the array "machines"
+ * in the JSON output. */
 json_t *progress_table_machine(const struct rollout_machine *m);
 
 #endif

@@ -162,9 +162,11 @@ struct choice_window {
 	uint64_t first, bytes;
 	uint64_t transferred; /* in the response */
 	bool has_names;
-	bool is_scan_cut;     /* choice_ends_scan() has ended the scan early */
-	uint64_t copied;      /* bytes from old files */
-	int64_t shift;        /* as in struct choice_file, at the last long run of matches */
+	bool is_scan_cut; /* choice_ends_scan() has ended the scan early */
+	uint64_t copied;  /* bytes from old files */
+	/* A chunk's offset in the old file minus its offset in the new file, at the last long run
+	 * of matches. */
+	int64_t shift;
 	uint64_t prepare_us;  /* for the scan, and for sending the names */
 	uint64_t sender_us;   /* for coding */
 	uint64_t receiver_us; /* for decoding and storing */

@@ -41,11 +41,12 @@ struct download_file {
 	uint64_t unproved_from; /* offset of the first byte from a line; UINT64_MAX: none */
 	uint64_t coded_from;    /* offset of the first transfer with coded bytes; or UINT64_MAX */
 	bool is_plain;          /* coded bytes may have been wrong, so the rest is plain */
-	uint64_t slack;         /* see struct member_progress */
+	uint64_t slack;         /* bytes that may have arrived, and cannot be passed on yet */
 	struct addr spoiler;    /* a provider that was dropped for bad pieces; port 0: none */
 	uint64_t url_ms;        /* when the download first turned to the URL; 0: it has not */
 	bool has_suggested;     /* the hint about --connections has been printed */
-	uint64_t reasons[CHOICE_REASONS]; /* as in struct transfer */
+	/* The bytes received, by the reason why they did not come as a delta. */
+	uint64_t reasons[CHOICE_REASONS];
 	/* In a release. */
 	uint64_t total; /* its size; 0: not known yet */
 	/* This machine's dht share is not allowed to read the file, so the next machine must not
@@ -88,9 +89,10 @@ struct download {
 	struct addr source;              /* the machine being downloaded from; port 0: the URL */
 	struct lookup_answer answer;     /* the answer of the latest lookup */
 	char failure[TRANSFER_TEXT_MAX]; /* why the last provider failed */
-	int error;                       /* the error code of a failure; see enum download_end */
-	struct member_view line;         /* this machine's state in its line */
-	struct release_line *release;    /* NULL: each file has a line of its own */
+	/* An enum dht_error after DOWNLOAD_NO_DIRECTORY, or an errno after DOWNLOAD_BROKEN. */
+	int error;
+	struct member_view line;      /* this machine's state in its line */
+	struct release_line *release; /* NULL: each file has a line of its own */
 	struct election election;
 	struct download_file file;
 	uint64_t transferred; /* bytes on the network, for all files so far, without headers */
@@ -116,7 +118,8 @@ struct download {
 		uint64_t used_ms;
 		struct choice choice;
 	} choices[DOWNLOAD_CHOICES]; /* what is known about coding, for each recent source */
-	bool is_preparing;           /* see struct member_progress */
+	/* It prepares a delta request: it scans the old file, or sends the hashes of its chunks. */
+	bool is_preparing;
 	struct line_client call;
 	unsigned traced;    /* the number of the member's last judgement that was traced */
 	unsigned call_turn; /* member_turn() when `call` began */

@@ -32,8 +32,10 @@ struct transfer {
 	const struct ip *client;
 	struct url_request *url;        /* download from here instead, with its timeouts; or NULL */
 	const struct line_claim *claim; /* our position in a line; or NULL */
-	uint64_t size, size_max;        /* as in struct peer_ask */
-	bool doubts_limit;              /* as in struct peer_ask */
+	/* A file is refused if its size is not `size`, or is above size_max. 0: no such check. */
+	uint64_t size, size_max;
+	/* Apply the minimum speed even if the provider says that it has a rate limit. */
+	bool doubts_limit;
 	bool may_wait; /* no minimum speed applies: step() decides what is too slow */
 	struct windows windows;
 	/* Called as bytes arrive, and at least every TRANSFER_STEP_MS. Returns false to abort. */
@@ -49,11 +51,13 @@ struct transfer {
 	uint64_t reasons[CHOICE_REASONS];
 	bool was_slow;
 	bool was_cut; /* the provider closed the connection in the middle of the file */
-	struct peer_error failure;    /* why it failed; the kind may be PEER_ERR_NONE */
-	char text[TRANSFER_TEXT_MAX]; /* why it failed, as a message; but see url->text */
-	const char *refusal;          /* why the size was refused, or NULL */
-	int error;                    /* the errno for TRANSFER_BROKEN */
-	bool is_stopped;              /* verify.h has ended the transfer */
+	struct peer_error failure; /* why it failed; the kind may be PEER_ERR_NONE */
+	/* Why it failed, as a message. For a URL the message is in url->text instead, unless
+	 * `refusal` or is_stopped is set. */
+	char text[TRANSFER_TEXT_MAX];
+	const char *refusal; /* why the size was refused, or NULL */
+	int error;           /* the errno for TRANSFER_BROKEN */
+	bool is_stopped;     /* verify.h has ended the transfer */
 
 	/* Private to transfer.c. */
 	uint8_t *block; /* bytes that are not in the file yet */

@@ -37,11 +37,17 @@ struct fetch_progress {
 /* What to fetch. Only the hash is needed. */
 struct fetch_order {
 	const struct dht_hash *hash; /* a SHA-256 */
-	const char *to;              /* as for dest_find(); unused while the fetch's dest is open */
-	const struct origin_url *url;     /* the fallback if no neighbour has the file */
-	const struct dest_access *access; /* as in struct dest */
-	uint64_t listed_size;             /* as in struct download */
-	struct old_file old;              /* for a staged file: the old version for a delta */
+	/* The file or folder to save to; NULL: the current folder. It is not used while the fetch's
+	 * dest is open. */
+	const char *to;
+	const struct origin_url *url; /* the fallback if no neighbour has the file */
+	/* The owner and mode that the file is to get. NULL: copy owner, mode and ACL from the file
+	 * that is replaced. */
+	const struct dest_access *access;
+	/* The size that a list gives for the file; 0: not known. A provider that reports another
+	 * size is refused. */
+	uint64_t listed_size;
+	struct old_file old; /* for a staged file: the old version for a delta */
 	/* Set this if the file is a list. It is called after the fetch's progress(), at each step
 	 * of the download. It returns false to cancel the download, with the error code
 	 * "unwanted". */
@@ -58,7 +64,7 @@ struct fetch {
 	void (*progress)(void *arg, const struct fetch_progress *p);
 	void *arg;
 	uint64_t rate;        /* the limit of --limit-rate, in bytes per second; 0: none */
-	uint32_t connections; /* of --connections; 0: the usual number */
+	uint32_t connections; /* the most for one file, from --connections; 0: WIDTH_USUAL */
 
 	struct fetch_order order; /* zeros, except during fetch_file() */
 	struct download download; /* download.verify records where the last file came from */

@@ -14,9 +14,9 @@
 
 struct fetcher_conf {
 	const struct neighbours *near;
-	uint64_t wait_ms;          /* see wait.h */
+	uint64_t wait_ms;          /* the time budget of --wait, for all files; 0: no --wait */
 	uint64_t rate;             /* bytes per second; 0: no limit */
-	uint32_t connections;      /* as in struct fetch */
+	uint32_t connections;      /* the most for one file; 0: WIDTH_USUAL */
 	bool verifies;             /* do not believe the hash cache */
 	_Atomic(bool) *is_stalled; /* for reporter_flag_stalls(); may be NULL */
 };
@@ -63,7 +63,8 @@ int fetcher_hash(struct fetcher *f, const char *path, int fd, const struct stat 
 void fetcher_save_hashes(struct fetcher *f);
 
 /* Waits until no other fetch holds the folder's lock. With --wait, it waits no longer than the
- * remaining time. takes: as for dest_folder_lock(). */
+ * remaining time. It then takes the lock, if `takes` is set and this user may write to the
+ * folder. */
 int fetcher_lock(struct fetcher *f, struct dest_folder *d, bool takes);
 
 /* These set the error: an errno from writing to the folder, or a lack of memory. */

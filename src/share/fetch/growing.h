@@ -28,7 +28,8 @@ struct growing {
 	uint64_t again_ms; /* no file is offered before this time */
 };
 
-/* Begins a file of `total` bytes. staged: the name that it is to get, as for dest_find_staged(). */
+/* Begins a file of `total` bytes. staged: the temporary name that it is to get, as a path relative
+ * to `folder`. */
 void growing_begin(struct growing *g, struct dest_folder *folder, const char *staged,
 	const struct dest_access *access, size_t total);
 

@@ -39,8 +39,11 @@ struct assemble_conf {
 	struct session *session;
 	struct fetcher_conf fetch;
 	size_t keep;
-	uint64_t min_free;            /* bytes or a percentage, as size_parse() gives it */
-	uint64_t former, before;      /* as in struct keep_rules */
+	uint64_t min_free; /* bytes or a percentage, as size_parse() gives it */
+	/* Each is a keep_list_id(), or 0. `former` is the release to which a rollout in batches may
+	 * have to go back, and is never deleted. `before` is the release to which a rollback of the
+	 * newest one leads, and is deleted last. */
+	uint64_t former, before;
 	struct store_name current;    /* the folder that deltas are made against, or zeros */
 	struct job_mode_watch *watch; /* of the command that is running, or NULL */
 	struct linked linked;
@@ -117,8 +120,9 @@ void assemble_mark_surplus(
  * stops may be NULL. Returns whether a release has gone. */
 bool assemble_delete_marked(const struct store *s, const _Atomic(bool) *stops, struct fault *f);
 
-/* While less is free than --min-free asks for, deletes the marked releases, and then those that
- * are older than the previous one. arriving: as in struct keep_rules. */
+/* While less is free than --min-free asks for, deletes the marked releases, and then those that are
+ * older than the previous one. `arriving` is the keep_list_id() of the release being downloaded,
+ * which is never deleted. */
 void assemble_restore_reserve(const struct assemble_conf *conf, uint64_t arriving);
 
 /* Whether less is free than --min-free asks for. It can be called outside a job. */

@@ -18,8 +18,9 @@ struct assembly {
 	struct sums current; /* the current release's list, for links and deltas; it may be empty */
 	struct sums mounts;  /* the mount points in the folder, which hide names of the list */
 	struct store_name marked; /* a release with this list that awaits its deletion; or zeros */
-	/* As in struct links_folder. It is set only while the release is downloaded to a local
-	 * disk. */
+	/* For each entry of the list, the stamp of its file, if that is a small linked file whose
+	 * hash the cache has confirmed. The array is set only while the release is downloaded to a
+	 * local disk. */
 	struct stamp *verified;
 	bool is_arriving;
 	bool is_new; /* this try has made the folder, so it has nothing from earlier downloads */
@@ -82,7 +83,7 @@ struct pruner {
 	/* For PRUNE_BEGIN: the name of the downloaded list's file, or NULL. That file is not
 	 * removed, so that the next machine of the line can still get it. */
 	const char *list;
-	const _Atomic(bool) *stops; /* as in struct walk */
+	const _Atomic(bool) *stops; /* once it is set, the walk ends with ECANCELED; or NULL */
 	bool takes_all; /* remove everything else too, if the walk can detect mount points */
 	uint64_t bytes; /* set if is_linked is: the disk space of what stays and is not linked */
 	struct links links;

@@ -27,13 +27,13 @@ struct follower_conf {
 	struct linked linked;
 	size_t keep;
 	bool is_once;       /* end when there is no more to do, or at the first failure */
-	bool deletes_whole; /* as in struct store_use */
+	bool deletes_whole; /* --delete: also delete unlisted files in old releases */
 	/* For --managed: take the folder over from another channel, and stop counting as a follower
 	 * when a signal ends the process. */
 	bool is_managed;
 	struct neighbours near; /* with no network: the default ones */
 	uint64_t min_free;      /* bytes or a percentage, as size_parse() gives it */
-	uint64_t rate;          /* as in struct fetcher_conf */
+	uint64_t rate;          /* the download limit in bytes per second; 0: no limit */
 	uint32_t connections;
 };
 

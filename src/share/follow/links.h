@@ -42,10 +42,12 @@ struct links_folder {
  * that entry i needs no download, and is updated. A link that cannot be made is skipped. */
 void links_make(struct links *l, struct links_folder from, struct links_folder to, bool *has);
 
-/* As unlinkat(), for a file or link with the stat *st. Returns 0 or an errno. */
+/* Removes the file or symbolic link `name`, whose stat is *st, from the open folder. Returns 0 or
+ * an errno. */
 int links_remove(struct links *l, int folder, const char *name, const struct stat *st);
 
-/* As modes_set(). */
+/* Gives `name` in the open folder the permissions that the entry e calls for. Returns 0 or an
+ * errno, which is ESTALE if `name` is no longer the file with the stat *st. */
 int links_set_mode(struct links *l, const struct modes *m, const struct sums_entry *e, int folder,
 	const char *name, const struct stat *st);
 

@@ -66,10 +66,10 @@ struct store {
 	struct addr name;   /* the address that the follower last announced; or zeros */
 	bool is_new;        /* store_open() has made `releases` */
 	bool is_unsaved;    /* `probation` could not be written to the disk */
-	bool takes_over;    /* as in struct store_use */
+	bool takes_over;    /* --managed: may take the folder over from another channel */
 	bool has_command;   /* the last follower without --once had a command */
 	bool has_links;     /* the last follower has --link */
-	bool deletes_whole; /* as in struct store_use */
+	bool deletes_whole; /* --delete: also delete unlisted files in old releases */
 	/* This follower has --once and no command, but the long-running follower has one. So the
 	 * command stays due until that follower runs again. */
 	bool leaves_command;

@@ -111,7 +111,9 @@ struct member_progress {
 	uint64_t transferred; /* bytes on the network so far; only its growth means something */
 	/* It prepares a delta request: it scans the old file, or sends the hashes of its chunks. */
 	bool is_preparing;
-	uint32_t trip_ms; /* see struct line_watch */
+	/* The shortest round-trip time to the head of the line, or to the source if that is
+	 * longer. */
+	uint32_t trip_ms;
 };
 
 void member_progressed(struct member *m, const struct member_progress *now_has, uint64_t now_ms);

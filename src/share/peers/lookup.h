@@ -95,7 +95,8 @@ struct lookup_wish {
 	struct addr known;
 };
 
-/* Runs a query, and blocks until it is answered. Returns 0, or the error as for lookup_done. */
+/* Runs a query, and blocks until it is answered. Returns 0, or the enum dht_error of a failed
+ * lookup. The answer is empty then. */
 int lookup_wait(struct lookup *l, const struct lookup_wish *wish, struct lookup_answer *out);
 
 /* Like lookup_wait(), but skips the providers that `sources` already has, and adds the new ones to

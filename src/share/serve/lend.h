@@ -15,7 +15,8 @@
 /* Answers a request for one file. Returns false if the connection is broken. */
 bool lend_answer(int connection, struct folders *folders, const uint8_t sha256[static 32]);
 
-/* The same for a request with LEND_MANY hashes. */
+/* Answers a request with LEND_MANY hashes. It lends no file, and only sends one byte for each hash:
+ * whether the user could borrow that file. Returns false if the connection is broken. */
 bool lend_answer_many(int connection, struct folders *folders, const uint8_t *hashes);
 
 #endif

@@ -47,7 +47,8 @@ struct metrics {
 };
 
 /* Serves the metrics until http_stop(). Only the fields `listen` and `replaces` of `where` are
- * used, with their counts. Borrows m. Errors as http_start(). */
+ * used, with their counts. Borrows m. Returns 0, DHT_EBUSY if an address is in use, DHT_ESYSTEM or
+ * DHT_ENOMEM. On an error `reason` gets a message. */
 int metrics_start(struct http_server **out, struct metrics *m, const struct http_conf *where,
 	char reason[static HTTP_REASON]);
 

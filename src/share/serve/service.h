@@ -44,10 +44,14 @@ struct service_conf {
 	struct routes routes;
 	struct line_addresses addresses; /* the addresses that are announced */
 	struct ingest_stores stores;
-	struct audit *audit;    /* borrowed */
-	uint64_t first_ms;      /* see struct relays_conf */
-	const char *cache_file; /* the path of the hash cache; see channels_new() */
-	uint64_t upload_rate;   /* bytes per second; 0: no limit */
+	struct audit *audit; /* borrowed */
+	/* How long containerd waits for the machine that is elected to pull a layer
+	 * (share.wait_for_first); 0: there is no election. */
+	uint64_t first_ms;
+	/* The path of the hash cache. The records of channels are saved in the folder "channels"
+	 * beside it. NULL: they are not saved. */
+	const char *cache_file;
+	uint64_t upload_rate; /* bytes per second; 0: no limit */
 	bool compresses;
 	const struct encryption_conf *encryption; /* copied */
 	/* Reports a refused client, from any thread. Rate-limited: each client and reason at most
@@ -56,7 +60,8 @@ struct service_conf {
 	uploads_warn *warn; /* reports a limit, or a socket name in use; may be NULL */
 	relays_note *note;
 	void *arg; /* passed to the callbacks */
-	/* Limits, as in http_conf; 0: the defaults. */
+	/* The most connections, in total and for each client, and the seconds after which an idle
+	 * connection is closed. 0: the default from http/http.h. */
 	unsigned connections, connections_each;
 	uint32_t idle_s;
 };

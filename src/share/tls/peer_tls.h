@@ -25,7 +25,8 @@ bool peer_tls_is_supported(void);
 void peer_tls_use_keys(const struct share_keys *keys, const char *file);
 
 /* From now on, the process gets its passes from this machine's dht share, which also decides
- * whether to use TLS. expects_service: see pass_client_init(). */
+ * whether to use TLS. Set expects_service if the settings say that a service with a key should run.
+ * Otherwise a missing socket of the service means plain HTTP. */
 void peer_tls_use_service(bool expects_service);
 
 /* How the next request is to be made. It may block, as pass_client_renew() does. */

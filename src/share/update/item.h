@@ -56,7 +56,7 @@ struct item {
 	enum small_files_result batched;
 	const char *code; /* the error code if it could not be fetched, or NULL */
 	char *why;
-	int cause; /* as in struct fault */
+	int cause; /* the errno if a write has failed, or 0 */
 };
 
 /* Whether the item is a file that still has to be downloaded or copied. */

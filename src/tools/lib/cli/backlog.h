@@ -39,7 +39,7 @@ struct backlog {
  * backlog_end(). Returns 0, or the exit status of the error. */
 int backlog_start(struct backlog *b, struct console *c);
 
-/* The same for standard output alone. */
+/* Like backlog_start(), but replaces only standard output. */
 int backlog_start_output(struct backlog *b, struct console *c);
 
 /* Fills in what poll() has to wait for before the next backlog_write(). */

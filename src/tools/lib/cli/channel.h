@@ -25,8 +25,8 @@ int channel_make(
 	struct channel *c, const char *name, const uint8_t key[static 32], struct fault *f);
 int channel_parse(struct channel *c, const char *text, struct fault *f);
 
-/* Records that the command line has no channel, and returns EXIT_USAGE. code: as in struct fault.
- */
+/* Records that the command line has no channel, and returns EXIT_USAGE. `code` names the error for
+ * programs, in one word. It must be a static string. */
 int channel_missing(const char *code, struct fault *f);
 
 /* Whether the text is a valid NAME, without a key. */

@@ -49,7 +49,8 @@ bool fault_is_full(const struct fault *f);
 /* Returns the exit status for the errno of a failed file operation. */
 int fault_file_status(int error);
 
-/* Like fault_set(), for "cannot WHAT PATH" with an errno, and for "out of memory". */
+/* These record an error as fault_set() does. The first records "cannot WHAT PATH" with the text of
+ * an errno, and the second "out of memory". */
 int fault_file(struct fault *f, int error, const char *what, const char *path);
 int fault_no_memory(struct fault *f);
 

@@ -48,7 +48,7 @@ bool announcer_init(struct announcer *a, const struct dht_put_options *places, s
 /* Cancels the requests in flight, and frees the set. libdht's handle must still be open. */
 void announcer_fini(struct announcer *a);
 
-/* Changes the provider addresses; see folders_move(). Returns false when out of memory. */
+/* Changes the provider addresses that are announced. Returns false when out of memory. */
 bool announcer_move(struct announcer *a, const struct folders_move *move);
 
 /* Call this when a hash has got its first usable file, or has lost its last one. The announcer

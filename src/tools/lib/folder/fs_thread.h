@@ -42,9 +42,10 @@ struct fs_thread {
 	int fd;      /* that new folder, or -1; the caller takes it and sets -1 */
 	struct stat st;
 	enum beneath_kind kind;
-	dev_t device;         /* only for BENEATH_REMOTE; otherwise 0 */
-	uint64_t place;       /* stands in for the inode number; see beneath_place() */
-	struct volume volume; /* see beneath_volume() */
+	dev_t device; /* only for BENEATH_REMOTE; otherwise 0 */
+	/* A hash of the folder's path if the file system has no stable inode numbers, or 0. */
+	uint64_t place;
+	struct volume volume; /* the file system's own ID */
 	int watch;            /* the inotify watch descriptor, or a negative errno */
 	struct fs_thread_name names[FS_THREAD_NAMES];
 	size_t count;
@@ -78,9 +79,11 @@ bool fs_thread_wait(struct fs_thread *t, unsigned wait_ms);
 
 /* ---- The calls, each with its arguments ─▶ results ---- */
 
-fs_thread_call fs_thread_open_root;  /* where ─▶ is_new, where, fd, error */
-fs_thread_call fs_thread_check_root; /* likewise, but only if `where` no longer leads to base */
-fs_thread_call fs_thread_stat;       /* base, path ─▶ st, error */
+fs_thread_call fs_thread_open_root; /* where ─▶ is_new, where, fd, error */
+/* Calls fs_thread_open_root() if `where` no longer leads to base, or base is stale. Otherwise it
+ * only clears is_new. */
+fs_thread_call fs_thread_check_root;
+fs_thread_call fs_thread_stat; /* base, path ─▶ st, error */
 /* base, path, events ─▶ kind, device, place, watch, and the results of fs_thread_read_folder() */
 fs_thread_call fs_thread_open_folder;
 fs_thread_call fs_thread_read_folder; /* t->only ─▶ names, count, dir, error */

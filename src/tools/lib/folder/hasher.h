@@ -48,7 +48,8 @@ struct hash_job {
 	unsigned age; /* up to HASHER_FOR_TABLE; the newest files have 0 */
 	int folder;   /* a descriptor of the folder that path is relative to */
 	char path[PATH_MAX];
-	uint64_t place; /* stands in for the inode number, or 0; see beneath_place() */
+	/* A hash of the path, if the file system has no stable inode numbers; otherwise 0. */
+	uint64_t place;
 	/* Identifies the disk. A thread hashes files together only if they are on the same disk, so
 	 * that a stalled disk does not hold up the files of others. */
 	uint32_t disk;

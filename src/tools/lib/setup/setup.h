@@ -93,7 +93,7 @@ struct setup {
 	/* The plan. */
 	struct ip own;          /* this machine's address in the network */
 	json_t *server, *share; /* the settings on the disk (effective_config.h); NULL: not read */
-	struct profile client;  /* the same for /etc/dht/client.ini */
+	struct profile client;  /* the settings in /etc/dht/client.ini */
 	json_t *folders;        /* the folders of --share, as absolute paths */
 	char follow_top[PATH_MAX]; /* the shared folder for the channels of --follow */
 	struct planned files[SETUP_FILES];
