@@ -32,7 +32,7 @@ struct fleet {
 	 * usual one. This module frees it. The function pointer may be NULL. */
 	char *(*message_for)(void *arg, const struct verdict_machine *m);
 	void *arg;
-	bool is_in_hurry; /* see above */
+	bool is_in_hurry; /* wait only FLEET_HOLDER_MS for holders that do not matter (see above) */
 
 	/* The caller may merge records into view.state, and sets `expected` and
 	 * `ignores_unreachable` in view.question. */

@@ -39,7 +39,7 @@ bool history_read(struct history *h, const struct channel *c, const char *text, 
 /* Writes up to `most` records below this number, and a NUL. Returns the length. */
 size_t history_write(const struct history *h, uint32_t below, size_t most, char *out);
 
-/* The same, followed by the labels of those records. */
+/* Like history_write(), but also writes the labels of those records, after the records. */
 size_t history_write_labelled(const struct history *h, uint32_t below, size_t most, char *out);
 
 /* Returns the highest number that the history lacks, although it has room for it; or 0. */

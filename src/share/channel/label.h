@@ -31,7 +31,8 @@ struct record;
  * for an option or a release's number. */
 bool label_is_text(const char *text);
 
-/* Gives the record this label. secret: as for record_sign(). */
+/* Gives the record this label. secret: the signing key in libsodium's form, which includes the
+ * public key. */
 void label_sign(struct record *r, const char *text, uint64_t time_s, const struct channel *c,
 	const uint8_t secret[static 64]);
 

@@ -82,7 +82,7 @@ void record_sign(struct record *r, const struct channel *c, const uint8_t secret
  * them for this channel. */
 bool record_read(struct record *out, const struct channel *c, const uint8_t *bytes, size_t len);
 
-/* The same for hexadecimal text. */
+/* Like record_read(), for a record in hexadecimal. */
 bool record_parse(struct record *out, const struct channel *c, const char *text, size_t len);
 
 bool record_equal(const struct record *a, const struct record *b);

@@ -31,10 +31,10 @@ bool signing_key_is_missing(const char *path);
  * exit status of the error. */
 int signing_key_load(struct signing_key *k, const char *given, struct console *c);
 
-/* Writes a key from signing_key_draw() to the key file, which does not exist yet. given: as for
- * signing_key_load(). It refuses a file below the folder `published`, which may be NULL. If another
- * command has created the file meanwhile, *k becomes the key in that file. Returns 0, or the exit
- * status of the error. */
+/* Writes a key from signing_key_draw() to the key file, which does not exist yet. given: the file's
+ * path, or NULL for the user's own key file. It refuses a file below the folder `published`, which
+ * may be NULL. If another command has created the file meanwhile, *k becomes the key in that file.
+ * Returns 0, or the exit status of the error. */
 int signing_key_save(
 	struct signing_key *k, const char *given, const char *published, struct console *c);
 
