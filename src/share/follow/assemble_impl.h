@@ -137,8 +137,10 @@ bool assemble_has_room(const struct assembly *a, const bool *is_linked);
 bool assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had);
 
 /* Call it when a write has failed for lack of space although the release seemed to fit, as with a
- * quota. Deletes the marked releases. If there are none, it deletes one more old release, if that
- * helps. Returns whether it has deleted any. */
+ * quota. Deletes the releases that are marked for deletion. If that deletes none, it deletes the
+ * next old release, unless most of that release's space would stay in use (open files, snapshots),
+ * or --min-free could not be met even without all old releases. arriving: the keep_list_id() of the
+ * release being downloaded, which is spared. Returns whether it has deleted any. */
 bool assemble_delete_one(const struct assemble_conf *conf, uint64_t arriving);
 
 #endif

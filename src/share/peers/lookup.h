@@ -35,7 +35,7 @@
 #include "share/peers/pace.h"
 #include "share/peers/peer_error.h"
 
-#define LOOKUP_PROVIDERS   6    /* a search stops when it has found this many providers */
+#define LOOKUP_PROVIDERS   6    /* the most providers in one answer */
 #define LOOKUP_SEARCHES    64   /* hashes at a time */
 #define LOOKUP_PATIENCE_MS 100  /* default wait for a provider's response */
 #define LOOKUP_PROOF_MS    2000 /* timeout of a HEAD request, unless patience_ms is longer */

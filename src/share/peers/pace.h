@@ -50,10 +50,11 @@ size_t pace_choose(const struct pace *current, const struct pace *others, size_t
 uint64_t pace_drain_ms(const struct pace *current, const struct pace *next, uint64_t asked,
 	uint64_t missing, uint64_t now_ms);
 
-/* Decides whether to abort a request that is below the minimum speed. `link` holds the speed of the
- * last request that was aborted. If this request is at least half as fast, the cause is probably
- * this machine's own link. The request then goes on, because another provider would be no faster,
- * and a switch loses the bytes in flight. */
+/* Returns whether to abort a request that is below the minimum speed. Below PACE_LINK_MIN it is
+ * always aborted. Otherwise it goes on if it is at least half as fast as the speed in `link`: the
+ * cause is then probably this machine's own link, so another provider would be no faster, and a
+ * switch would lose the bytes in flight. If it is slower, or `link` has no recent speed, it is
+ * aborted, and `link` keeps its speed for PACE_MEMORY_MS. */
 bool pace_gives_up(struct pace *link, uint64_t rate, uint64_t now_ms);
 
 #endif

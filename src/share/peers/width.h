@@ -42,7 +42,9 @@ struct width {
 	unsigned misses;      /* measurements of that probe that were not faster */
 	unsigned failures;    /* failed probes; each doubles the pause before the next */
 	uint64_t single_rate; /* the speed of one connection, before more were opened */
-	uint64_t worse_ms;    /* for how long all together have been slower than single_rate */
+	/* How long single_rate has been over 25 % higher than the speed of all connections
+	 * together, without a break. It is reset when the network is not the bottleneck. */
+	uint64_t worse_ms;
 	/* No probe starts before early_ms. If the speed is still about futile_rate, at which the
 	 * last probe failed, no probe starts before late_ms. */
 	uint64_t early_ms, late_ms, futile_rate;

@@ -163,8 +163,9 @@ bool batch_is_down(const struct channel_state *s, const struct verdict_machine *
 /* Whether the machine is fit, and its follower will try the failed command again. */
 bool batch_may_recover(const struct channel_state *s, const struct verdict_machine *m);
 
-/* Call it before a staged record is signed. The turns and successes that machines have reported for
- * that same release are kept. All other turns are forgotten. */
+/* Call it before the record `staged` is signed. Resets each machine's turn. A machine keeps its
+ * turn or success only if its last answer shows one for this release (the same number and list), as
+ * when an earlier publisher has begun the rollout. */
 void batch_begin(
 	struct batch *b, struct fleet_view *v, const struct record *staged, bool is_revert);
 

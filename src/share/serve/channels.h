@@ -55,8 +55,8 @@ void channels_disconnect(struct channels *all, int fd);
 size_t channels_list(struct channels *all, uid_t uid, char out[static CHANNELS_LIST_MAX]);
 
 /* Takes the message of an HTTP client, unless text is NULL, and fills in the answer. If several
- * followers are connected, the answer has the status of the one that is furthest behind. Returns
- * the HTTP status. */
+ * followers are connected, the answer has the status of one that lacks the release, if any does:
+ * the one with the worst state (the lowest enum report_state). Returns the HTTP status. */
 unsigned channels_exchange(struct channels *all, const uint8_t id[static 32], const char *text,
 	size_t len, struct message *out);
 

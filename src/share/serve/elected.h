@@ -42,7 +42,8 @@ struct upload *elected_offer(
  * download that fails at once could not be found afterwards. */
 void elected_begin(struct elected *e);
 
-/* Does one step, which blocks for up to 100 ms. Returns false when there is no more to do. */
+/* Renews the announcements, and waits up to 100 ms for the download to change. Disk I/O may add to
+ * that time. Call it in a loop, until it returns false. */
 bool elected_step(struct elected *e);
 
 /* Cleans up. Returns true if the download has stopped before its end. */

@@ -42,7 +42,7 @@ struct metrics {
 	struct checkup *checkup;
 	struct folders *folders;
 	struct encryption *encryption;
-	uint64_t (*sent)(void *arg); /* returns the bytes that clients have received */
+	uint64_t (*sent)(void *arg); /* returns the total bytes sent to clients, with headers */
 	void *arg;
 };
 

@@ -78,7 +78,8 @@ int service_start(
 int service_update(
 	struct service *s, const struct service_conf *conf, char reason[static HTTP_REASON]);
 
-/* Tells the service that the main thread is alive. Call it every few seconds. */
+/* Records for the health check that the main thread is alive, and renews the announcements of
+ * channels that are due. Call it every few seconds. */
 void service_beat(struct service *s);
 
 /* Call it before the service stops for good (channels_leave()). s may be NULL. */

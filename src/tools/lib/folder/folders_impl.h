@@ -135,7 +135,7 @@ struct folders {
 	_Atomic(uint64_t) vouched_ms; /* the time of the last folders_vouch() */
 	bool closing;
 	bool more;        /* there are new files for the hasher */
-	bool learned;     /* there are hashes that the cache file lacks */
+	bool learned;     /* the cache file needs saving: a record is missing or out of date */
 	bool saved_all;   /* the cache was saved after the first scan was hashed */
 	uint64_t save_ms; /* when to save the cache next */
 
