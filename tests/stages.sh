@@ -25,10 +25,6 @@ stages_of() {
 	esac
 }
 
-# Other names of stages.
-do_quick() { do_gate; }
-do_uses() { do_others; }
-
 # Says SKIP and fails if DHT_NOT_IDLE is set, as on a hosted runner: need_idle STAGE
 need_idle() {
 	[ -z "${DHT_NOT_IDLE:-}" ] || { echo "SKIP: $1: it needs an idle machine"; return 1; }
