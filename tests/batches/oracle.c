@@ -154,9 +154,13 @@ void oracle_job_begins(struct world *w, const struct job *j)
 	if (j->list != w->settled && j->kind == PUBLISHES)
 		w->settled = 0;
 	if (j->is_rollback && channel_state_is_staged(&j->view.state) && !w->has_other_jobs &&
-		j->number == 0)
-		oracle_expect(w, j->list == (w->story == ROLLBACK ? OLDEST : FORMER),
+		j->number == 0) {
+		/* If the publisher hears only a liar, it believes that a release has never worked.
+		 */
+		bool may_skip = w->hides_honest && j->list == OLDEST;
+		oracle_expect(w, may_skip || j->list == (w->story == ROLLBACK ? OLDEST : FORMER),
 			"--rollback heads for the bad release");
+	}
 }
 
 void oracle_job_refuses(struct world *w)
