@@ -455,6 +455,11 @@ static void a_follower_that_is_left_out_may_run_the_release(void **state)
 	unheard.is_ignored = true;
 	assert_false(is_unused_beside(unheard, usual));
 	assert_true(is_unused_beside(heard(true, NULL), ignoring)); /* it has been replaced */
+	unheard.is_follower = false;
+	assert_true(is_unused_beside(unheard, usual));
+	unheard.is_follower = true,
+	unheard.at.port = 0; /* it has no dht share that could offer files */
+	assert_true(is_unused_beside(unheard, usual));
 }
 
 static void ignoring_the_unreachable_covers_an_address_that_has_shown_no_follower(void **state)

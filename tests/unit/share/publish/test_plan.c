@@ -175,6 +175,8 @@ static void a_rollback_reverts_a_staged_release_unless_that_is_a_rollback(void *
 	bed_init();
 	history = (struct history){{ordinary(3, 'z', 'y')}, 1};
 	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'z');
+	bed.view.state.staged = staged(3, 'y', 'a'); /* the record 4 has reverted it */
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'z');
 	bed_spread(staged(5, 'b', 'a'));
 	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'a');
 	bed_spread(staged(5, 'y', 'y'));
