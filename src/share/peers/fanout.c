@@ -31,7 +31,8 @@ struct fanout {
 	size_t count, next;
 	bool has_enough;
 	struct peer_pool pool;
-	struct slot slots[FANOUT_WIDTH];
+	size_t width; /* the number of slots, at most FANOUT_WIDTH */
+	struct slot slots[];
 };
 
 static void start_call(struct fanout *f, struct slot *s)
@@ -137,7 +138,7 @@ static bool advance_all(struct fanout *f)
 {
 	bool is_busy = false;
 
-	for (struct slot *s = f->slots; s < f->slots + FANOUT_WIDTH; s++) {
+	for (struct slot *s = f->slots; s < f->slots + f->width; s++) {
 		if (s->target)
 			advance_slot(f, s);
 		if (f->has_enough)
@@ -150,7 +151,8 @@ static bool advance_all(struct fanout *f)
 
 int fanout_ask(const struct fanout_request *r, struct fanout_target *targets, size_t count)
 {
-	struct fanout *f = calloc(1, sizeof(*f));
+	size_t width = count < FANOUT_WIDTH ? count : FANOUT_WIDTH;
+	struct fanout *f = calloc(1, sizeof(*f) + width * sizeof(f->slots[0]));
 
 	for (struct fanout_target *t = targets; t < targets + count; t++)
 		*t = (struct fanout_target){t->at, .body = t->body};
@@ -159,11 +161,12 @@ int fanout_ask(const struct fanout_request *r, struct fanout_target *targets, si
 	f->request = r;
 	f->targets = targets;
 	f->count = count;
+	f->width = width;
 	f->pool.shares_connections = r->repeats && count <= FANOUT_WIDTH;
 	f->pool.connections = FANOUT_WIDTH;
 	while (advance_all(f) && !(r->has_enough && r->has_enough(r->arg)))
 		peer_pool_run(&f->pool, f->pool.count > 0 ? POLL_MS : 0);
-	for (struct slot *s = f->slots; s < f->slots + FANOUT_WIDTH; s++)
+	for (struct slot *s = f->slots; s < f->slots + f->width; s++)
 		free_slot(s);
 	peer_pool_fini(&f->pool);
 	free(f);
