@@ -94,9 +94,11 @@ forget_archive() {
 }
 
 # Restarts or stops the followers that run: invoke_followers VERB
+# systemctl only lists them. deb-systemd-invoke does the rest, so that policy-rc.d is obeyed.
 invoke_followers() {
-	systemctl list-units --plain --no-legend --state=active,activating,reloading \
-		'dht-follow@*.service' | cut -d ' ' -f 1 |
+	running=$(systemctl list-units --plain --no-legend --state=active,activating,reloading \
+		'dht-follow@*.service') || true
+	printf %s "$running" | cut -d ' ' -f 1 |
 		xargs -r -d '\n' /usr/share/dht-share/defer-follower "deb-systemd-invoke $1" |
 		xargs -r -d '\n' deb-systemd-invoke "$1" || true
 }
