@@ -8,6 +8,7 @@
 
 #include "folder/folders.h"
 #include "folder/hasher.h"
+#include "folder/part_name.h"
 
 struct arrivals {
 	size_t count; /* of all that were added */
@@ -64,4 +65,15 @@ int arrivals_open(struct folders *folders, const struct arrival *one, struct sta
 		return fd;
 	close(fd);
 	return -1;
+}
+
+bool arrivals_is_deleted_list(int fd)
+{
+	char path[PATH_MAX];
+	char *suffix = beneath_path_of(fd, path) ? strstr(path, ".part (deleted)") : NULL;
+
+	if (!suffix)
+		return false;
+	suffix[strlen(".part")] = '\0';
+	return part_name_parse(path, NULL) == PART_LIST;
 }

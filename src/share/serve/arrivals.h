@@ -39,4 +39,7 @@ void arrivals_free(struct arrivals *a);
  * more, or does not have the recorded hash. */
 int arrivals_open(struct folders *folders, const struct arrival *one, struct stat *st);
 
+/* Whether this open file has been deleted, and had the name of a downloaded list (PART_LIST). */
+bool arrivals_is_deleted_list(int fd);
+
 #endif

@@ -102,6 +102,14 @@ static uint64_t quiet_ms(const struct upload *u)
 	return u->is_release ? RELEASE_QUIET_MS : LINE_QUIET_MS;
 }
 
+/* A small release may be whole, and its list deleted, before the next machine has read the list. */
+static bool is_list_just_deleted(const struct upload *u, uint64_t now)
+{
+	bool is_recent = u->is_open || now < u->closed_ms + RENAMED_MS;
+
+	return u->status.role == LINE_WHOLE && is_recent && arrivals_is_deleted_list(u->fd);
+}
+
 static void tidy(struct uploads *all, uint64_t now)
 {
 	for (struct link *l = all->files.next, *next; l != &all->files; l = next) {
@@ -110,7 +118,8 @@ static void tidy(struct uploads *all, uint64_t now)
 		bool is_settling = u->is_release && now < u->closed_ms + RENAMED_MS;
 		struct stat st; /* a deleted file goes at once, so that its space comes free */
 		bool is_over = now >= since + (u->fd >= 0 ? UPLOAD_LINGER_MS : quiet_ms(u)) ||
-		               (!is_settling && fstat(u->fd, &st) == 0 && st.st_nlink == 0);
+		               (!is_settling && fstat(u->fd, &st) == 0 && st.st_nlink == 0 &&
+				       !is_list_just_deleted(u, now));
 		next = l->next;
 		if (!u->is_open && u->users == 0 && link_alone(&u->readers) && is_over)
 			free_file(u);
@@ -390,14 +399,16 @@ static bool is_still_shared(const struct reader *r)
 	bool is_whole = u->status.role == LINE_WHOLE && !u->is_trusted;
 	struct stat complete = u->complete;
 	pthread_mutex_unlock(&all->lock);
-	if ((is_own || folders_hold(all->folders, r->fd)) &&
-		(!is_whole || beneath_is_unchanged(r->fd, &complete)))
+	bool is_unchanged = !is_whole || beneath_is_unchanged(r->fd, &complete);
+	if (is_unchanged && (is_own || folders_hold(all->folders, r->fd)))
 		return true;
 	pthread_mutex_lock(&all->lock);
-	if (r->round == u->round)
+	bool is_same_part = r->round == u->round;
+	bool is_kept = is_same_part && is_unchanged && is_list_just_deleted(u, clock_ms());
+	if (is_same_part && !is_kept)
 		drop_part(u);
 	pthread_mutex_unlock(&all->lock);
-	return false;
+	return is_kept;
 }
 
 static ssize_t reader_read(void *arg, uint64_t at, void *buffer, size_t max)

@@ -12,7 +12,8 @@
  * hash themselves. Once complete, it is kept for UPLOAD_LINGER_MS after its last use, which covers
  * the time until dht share has found and hashed it in the shared folders. No byte of it is sent
  * once it has left the shared folders, can no longer be opened there, or was changed after it was
- * complete.
+ * complete. One exception: a list that has been deleted is sent until two seconds after its
+ * download.
  *
  * A release has one line for all its files. The fetch registers an empty part under the release's
  * key. The status of that part decides which machines may read each file of the release.

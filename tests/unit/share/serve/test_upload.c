@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "share/serve/upload.h"
+#include "folder/part_name.h"
 #include "unit/unit.h"
 
 static const uint8_t hash[32] = {1};
@@ -206,6 +207,27 @@ static void a_whole_release_outlasts_its_deleted_part_briefly(void **state)
 	assert_int_equal(upload_status(uploads, &arriving, NULL, &status), LINE_HTTP_GONE);
 }
 
+static void of_deleted_parts_only_a_whole_list_lingers_briefly(void **state)
+{
+	(void)state;
+	for (enum part_kind kind = PART_DOWNLOAD; kind <= PART_LIST; kind++) {
+		char folder[] = "/tmp/dht-upload-XXXXXX", beside[64], path[160];
+		struct line_status status = {.role = LINE_WHOLE};
+		snprintf(beside, sizeof(beside), "%s/", mkdtemp(folder));
+		assert_true(part_name_format(path, sizeof(path), beside, kind, hash, 0));
+		struct upload *p = upload_open(uploads, hash, creat(path, 0600));
+		upload_update(p, &status);
+		upload_close(p);
+		assert_int_equal(unlink(path) | rmdir(folder), 0);
+		uploads_tidy(uploads);
+		assert_int_equal(upload_status(uploads, &arriving, NULL, &status),
+			kind == PART_LIST ? 200 : LINE_HTTP_GONE);
+		test_clock_advance(UINT64_C(1000) * UPLOAD_LINGER_MS / 2);
+		uploads_tidy(uploads);
+		assert_int_equal(upload_status(uploads, &arriving, NULL, &status), LINE_HTTP_GONE);
+	}
+}
+
 static void whole_parts_make_room_for_further_ones(void **state)
 {
 	(void)state;
@@ -263,6 +285,7 @@ UNIT_MAIN()
 		CASE(a_file_has_one_part),
 		CASE(a_part_without_a_status_may_be_a_release),
 		CASE(a_whole_release_outlasts_its_deleted_part_briefly),
+		CASE(of_deleted_parts_only_a_whole_list_lingers_briefly),
 		CASE(whole_parts_make_room_for_further_ones),
 		CASE(only_lines_of_small_files_make_room),
 	};
