@@ -70,10 +70,6 @@ int arrivals_open(struct folders *folders, const struct arrival *one, struct sta
 bool arrivals_is_deleted_list(int fd)
 {
 	char path[PATH_MAX];
-	char *suffix = beneath_path_of(fd, path) ? strstr(path, ".part (deleted)") : NULL;
 
-	if (!suffix)
-		return false;
-	suffix[strlen(".part")] = '\0';
-	return part_name_parse(path, NULL) == PART_LIST;
+	return beneath_deleted_path(fd, path) && part_name_parse(path, NULL) == PART_LIST;
 }

@@ -12,8 +12,6 @@
 #include "sys/clock.h"
 #include "sys/fd.h"
 
-#define DELETED " (deleted)" /* how the kernel ends the path of a name that is gone */
-
 #define TIGHT 2 /* a disk is tight if it has less free space than so many times the file's size */
 
 struct kept_file {
@@ -120,9 +118,7 @@ static bool is_deleted(int fd)
 {
 	char path[PATH_MAX];
 
-	(void)beneath_path_of(fd, path);
-	size_t len = strlen(path);
-	return len > strlen(DELETED) && strcmp(path + len - strlen(DELETED), DELETED) == 0;
+	return beneath_deleted_path(fd, path);
 }
 
 int kept_files_open(struct kept_files *all, const struct kept_key *key, uint64_t *size)

@@ -192,6 +192,18 @@ bool beneath_path_of(int fd, char target[static PATH_MAX])
 	return target[0] == '/';
 }
 
+bool beneath_deleted_path(int fd, char target[static PATH_MAX])
+{
+	static const char suffix[] = " (deleted)"; /* the kernel adds it to such a path */
+
+	(void)beneath_path_of(fd, target);
+	size_t len = strlen(target);
+	if (len <= strlen(suffix) || strcmp(target + len - strlen(suffix), suffix) != 0)
+		return false;
+	target[len - strlen(suffix)] = '\0';
+	return true;
+}
+
 bool beneath_is_unchanged(int fd, const struct stat *before)
 {
 	struct stat now;

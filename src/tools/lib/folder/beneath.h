@@ -99,6 +99,10 @@ bool beneath_is_cached(int fd, uint64_t offset);
  * or if /proc is not mounted; `target` is a string even then. */
 bool beneath_path_of(int fd, char target[static PATH_MAX]);
 
+/* Returns true if the name by which the file was opened has been deleted, and writes the absolute
+ * path of that name. The file may still have other names. */
+bool beneath_deleted_path(int fd, char target[static PATH_MAX]);
+
 /* Whether the open file still has the size and the mtime of `before`. */
 bool beneath_is_unchanged(int fd, const struct stat *before);
 
