@@ -4,6 +4,7 @@ import contextlib
 import json
 import signal
 import socket
+import subprocess
 import time
 
 import lab
@@ -250,6 +251,9 @@ class BesideAFormerRunner(JobsTest):
         """Starts a job, to which the runner answers late. Returns the job."""
         self.runner.service.send_signal(signal.SIGSTOP)
         job = self.origin.sign(*words, form="json")
+        ss = [*self.runner.starter, "ss", "-Hltn", "src", f"{self.runner.ip}:{PORT}"]
+        lab.wait_for(lambda: int(subprocess.check_output(ss).split()[1]) > 0,
+                     "a connection waits for the runner")
         time.sleep(0.8)
         self.runner.service.send_signal(signal.SIGCONT)
         return job
