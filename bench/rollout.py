@@ -37,7 +37,7 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
          "slow_provider:8 containerd_plain:8 containerd:8 small_files small_files_key "
          "model_folder model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8 "
          "channel:16 batches:16 medium_files:16 small_change:16 small_list:16").split()
-TABLE += rollout_damage.TABLE + rollout_racks.TABLE + rollout_edge.TABLE
+TABLE += rollout_damage.TABLE + rollout_racks.TABLE + rollout_edge.TABLE + ["channel_idle:2"]
 FAULTY = ("cut_off slow_uplink slow_anywhere slow_downlink url_dies slow_provider slow_and_shards "
           "damaged_link damaged_forwarder sites_slow racks_faults").split()
 RUNS = 9  # of each of those
@@ -441,8 +441,8 @@ def batches(bed: Bench, count: int) -> None:
 
 @case
 def channel_idle(bed: Bench, count: int) -> None:
-    """Not in the table: it prints the traffic of a follower that has the newest release, beyond
-    that of a machine that only shares the same files."""
+    """Prints the traffic of a follower that has the newest release, beyond that of a machine that
+    only shares the same files."""
     bed.make_key()
     origin, other, *rest = bed.machines(count + 2)
     release([origin, other], 1000)
