@@ -83,7 +83,7 @@ struct choice {
 	/* Whether the last window with names has matched enough old chunks. */
 	bool has_found;
 	bool has_timed_out; /* a window has timed out, and no window has succeeded since */
-	/* Send no more names: uploading them was too slow twice in a row. */
+	/* Send no more names: after a timeout, another request has failed while uploading them. */
 	bool shuns_names;
 	/* The sender has refused a window since the last one that paid. */
 	bool was_refused;

@@ -7,7 +7,7 @@
  *
  * The registry's speed is unknown, so the threshold is fixed. A relay gives up if it has waited
  * DETOUR_WINDOW_MS for the network, and in that time all relays together have received less than
- * DETOUR_RATE.
+ * DETOUR_RATE bytes per second.
  *
  * After a response is cut short, containerd asks the mirror again. It must get 404, so that it
  * turns to the registry. It must also get 404 whenever it resumes that blob later, because the

@@ -54,7 +54,7 @@ uint64_t pace_drain_ms(const struct pace *current, const struct pace *next, uint
  * always aborted. Otherwise it goes on if it is at least half as fast as the speed in `link`: the
  * cause is then probably this machine's own link, so another provider would be no faster, and a
  * switch would lose the bytes in flight. If it is slower, or `link` has no recent speed, it is
- * aborted, and `link` keeps its speed for PACE_MEMORY_MS. */
+ * aborted, and its speed is stored in `link` for PACE_MEMORY_MS. */
 bool pace_gives_up(struct pace *link, uint64_t rate, uint64_t now_ms);
 
 #endif

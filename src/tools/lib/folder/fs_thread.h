@@ -81,7 +81,7 @@ bool fs_thread_wait(struct fs_thread *t, unsigned wait_ms);
 
 fs_thread_call fs_thread_open_root; /* where ─▶ is_new, where, fd, error */
 /* Calls fs_thread_open_root() if `where` no longer leads to base, or base is stale. Otherwise it
- * only clears is_new. */
+ * clears is_new. It closes base in both cases. */
 fs_thread_call fs_thread_check_root;
 fs_thread_call fs_thread_stat; /* base, path ─▶ st, error */
 /* base, path, events ─▶ kind, device, place, watch, and the results of fs_thread_read_folder() */
