@@ -255,7 +255,7 @@ same_runs() {
 	done
 }
 
-# Whether the simulator finds bugs that are there; tests/sim/mutants.py has more of them.
+# Whether the simulator finds bugs that are there; tests/sim/mutants.list has more of them.
 do_mutants() {
 	say 'planted bugs, for the simulator to find'
 	step 'mutants build' python3 -B "$top/tests/sim/plant.py" "$out/mutants" || return
