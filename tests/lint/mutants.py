@@ -39,7 +39,9 @@ def main():
     for line, reason in errors:
         found.add(plant.LIST, line, reason)
     for file, message in compiler_errors(planted):
-        found.add(plant.LIST, 1, f"with its bugs, {file} does not compile: {message}")
+        lines = [one.line for bug in bugs for one in bug.replacements if one.file == file]
+        found.add(plant.LIST, max(lines, default=1),
+                  f"with the bugs of the lines {lines}, {file} does not compile: {message}")
     found.end(f"{len(bugs)} bugs")
 
 

@@ -73,7 +73,7 @@ def read_bugs():
             if mark != "- ":
                 replacement.new.append(text)
         else:
-            fail(at, "this line does not have the format that the top of the file describes")
+            fail(at, "this line must be a title, or begin with '@ ', '- ', '+ ' or two spaces")
     check_numbers(bugs)
     return bugs
 
@@ -81,9 +81,14 @@ def read_bugs():
 def replace(text, replacement):
     """Returns the text with one replacement. Raises ValueError unless it fits exactly one place."""
     words = " ".join(replacement.old).split()
+    if not words:
+        raise ValueError("it needs a line that is removed or stays")
     matches = list(re.finditer(r"\s+".join(map(re.escape, words)), text))
-    if len(matches) != 1:
-        raise ValueError(f"its text occurs {len(matches)} times in {replacement.file}")
+    if not matches:
+        raise ValueError(f"its text is not in {replacement.file}, or an earlier bug has changed it")
+    if len(matches) > 1:
+        raise ValueError(f"its text occurs {len(matches)} times in {replacement.file}; "
+                         "add lines that stay, until it occurs once")
     before, after = text[:matches[0].start()], text[matches[0].end():]
     indentation = re.match(r"\s*", before.rpartition("\n")[2])[0]
     return before + f"\n{indentation}".join(replacement.new) + after
