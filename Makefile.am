@@ -160,8 +160,11 @@ EXTRA_DIST += doc etc/dht.conf etc/share.conf Containerfile .dockerignore contai
 etcdht = $(DESTDIR)$(sysconfdir)/dht
 install-data-local:
 	$(MKDIR_P) "$(DESTDIR)$(docdir)"
-	sed -E -f "$(srcdir)/doc/plain-links.sed" "$(srcdir)/PROTOCOL.md" >"$(DESTDIR)$(docdir)/PROTOCOL.md"
-	chmod 644 "$(DESTDIR)$(docdir)/PROTOCOL.md"
+	for file in PROTOCOL.md bench/RESULTS.md; do \
+		to="$(DESTDIR)$(docdir)/$${file##*/}"; \
+		sed -E -f "$(srcdir)/doc/plain-links.sed" "$(srcdir)/$$file" >"$$to" && \
+			chmod 644 "$$to" || exit; \
+	done
 	@set -- $(etc_files); for file; do \
 		$(MKDIR_P) "$(etcdht)/$$file.d" || exit; \
 		if [ -e "$(etcdht)/$$file" ] && ! cmp -s "$(srcdir)/etc/$$file" "$(etcdht)/$$file"; then \
@@ -172,7 +175,7 @@ install-data-local:
 		fi; \
 	done
 uninstall-local:
-	rm -f "$(DESTDIR)$(docdir)/PROTOCOL.md"
+	rm -f "$(DESTDIR)$(docdir)/PROTOCOL.md" "$(DESTDIR)$(docdir)/RESULTS.md"
 	@set -- $(etc_files); for file; do \
 		rm -f "$(etcdht)/$$file.new"; \
 		if cmp -s "$(srcdir)/etc/$$file" "$(etcdht)/$$file"; then rm -f "$(etcdht)/$$file"; \
