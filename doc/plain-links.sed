@@ -6,3 +6,7 @@
 # The name of a file is enough: [NEWS](../NEWS) and [reply.c](src/reply.c) become their paths.
 s,\[([^][]*[^][/])/?\]\((\.\./)*(([^():#]*/)?\1)(#[^()]*)?\),\3,g
 s,\[([^][]+)\]\((\.\./)*([^():#]+)(#[^()]*)?\),\1 (\3),g
+# The guides are installed as manual pages.
+s,(^|[ (])(doc/)?(server-tutorial|tutorial|cluster|security|troubleshooting)\.md,\1dht-\3(7),g
+s,(^|[ (])(doc/)?(channels|applications|rollouts|recipes)\.md,\1dht-share-\3(7),g
+s,(^|[ (])(doc/)?containers\.md,\1dht-container(7),g
