@@ -229,10 +229,10 @@ def bucket(bed: Bench, count: int) -> None:
     name, link = release([origin]), f"http://{origin.ip}/release"
     origin.start_nginx(f"limit_rate {int(bed.mbit * 1e6 / 8 / 6)};")
     bed.share(rest)
-    measure("a sixth for each connection: aria2 -x8", origin, [alone],
+    measure("a slow origin: aria2 -x8", origin, [alone],
             running("aria2c", "-q", "--no-conf", "-x8", "-s8", "-k1M", "-d", "files", link),
             has(name))
-    measure("a sixth for each connection: dht fetch --from", origin, rest,
+    measure("a slow origin: dht fetch --from", origin, rest,
             fetching(name, "--from", link), has(name))
 
 

@@ -24,6 +24,7 @@ TIME: the wait of the slowest machine, as a multiple of size / speed of the narr
 MEDIAN: the wait of the middle machine.
 COPIES: what has left the origin. CROSS: the most that has entered a rack without the origin.
   For a change of 9 bytes, COPIES is in units of 200 kB.
+a slow origin: it limits each connection to a sixth of the link's speed.
 key: the machines have a share key, so all that they send each other is TLS.
 BUSY: CPU time. Near 100 % the processors may have been the limit, and not the links."""
 
