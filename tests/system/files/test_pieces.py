@@ -301,7 +301,8 @@ class FalseTables(PiecesTest):
         first = self.offer(self.data, damaged(self.table, 16 + 32))
         self.second(first)
         self.assertTrue(relay.get(f"/v2/image/blobs/sha256:{self.hash}?ns=registry") == self.data)
-        self.assertIn(1, first.pieces)
+        # The wrong value ends piece 1 and begins piece 2. Either thread may finish first.
+        self.assertIn(set(first.pieces), ({1}, {2}))
 
 
 class Tables(PiecesTest):
