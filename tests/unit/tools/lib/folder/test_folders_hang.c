@@ -239,6 +239,17 @@ static void a_stuck_hasher_is_replaced_at_each_hang(void **state)
 	rig_end(&r);
 }
 
+static bool is_fstat_wrapped(void)
+{
+	struct stat real, seen;
+	int fd = open(other_mount, O_RDONLY | O_CLOEXEC);
+
+	assert_int_equal(stat(other_mount, &real), 0);
+	assert_int_equal(fstat(fd, &seen), 0);
+	close(fd);
+	return seen.st_dev != real.st_dev;
+}
+
 /* Only the reads block, so the mount never counts as hung. Its files are the smallest, so
  * the second thread would take one of them first. */
 static void a_mount_occupies_only_one_thread(void **state)
@@ -247,6 +258,8 @@ static void a_mount_occupies_only_one_thread(void **state)
 	struct rig r;
 
 	(void)state;
+	if (!is_fstat_wrapped())
+		SKIP("before glibc 2.33, fstat() is an inline function");
 	rig_begin(&r, scratch_path("d"), NULL);
 	rig_complete(&r);
 	hasher_set_hung_mounts(r.folders->hasher, 1); /* for a second thread */
