@@ -227,8 +227,7 @@ static bool open_up(void *arg, const struct walk_entry *e)
 	const struct pruner *p = ((const struct prune_walk *)arg)->pruner;
 
 	if (p->takes_all && e->knows_mounts && (e->st.st_mode & S_IRWXU) != S_IRWXU)
-		(void)!fchmodat(e->folder, e->name, (e->st.st_mode & ALLPERMS) | S_IRWXU,
-			AT_SYMLINK_NOFOLLOW);
+		beneath_chmod_folder(e->folder, e->name, (e->st.st_mode & ALLPERMS) | S_IRWXU);
 	return true;
 }
 

@@ -182,12 +182,22 @@ int beneath_stat(int folder, const char *path, struct stat *st)
 	return err;
 }
 
+struct proc_path {
+	char text[32];
+};
+
+static struct proc_path proc_path(int fd)
+{
+	struct proc_path path;
+
+	snprintf(path.text, sizeof(path.text), "/proc/self/fd/%d", fd);
+	return path;
+}
+
 bool beneath_path_of(int fd, char target[static PATH_MAX])
 {
-	char proc[32];
+	ssize_t len = readlink(proc_path(fd).text, target, PATH_MAX - 1);
 
-	snprintf(proc, sizeof(proc), "/proc/self/fd/%d", fd);
-	ssize_t len = readlink(proc, target, PATH_MAX - 1);
 	target[len > 0 ? len : 0] = '\0';
 	return target[0] == '/';
 }
@@ -215,10 +225,17 @@ bool beneath_is_unchanged(int fd, const struct stat *before)
 
 static int reopen(int fd, int flags)
 {
-	char proc[32];
+	return open(proc_path(fd).text, flags | O_CLOEXEC);
+}
 
-	snprintf(proc, sizeof(proc), "/proc/self/fd/%d", fd);
-	return open(proc, flags | O_CLOEXEC);
+/* Before glibc 2.32, fchmodat() refuses AT_SYMLINK_NOFOLLOW. */
+void beneath_chmod_folder(int above, const char *name, mode_t mode)
+{
+	int fd = openat(above, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+
+	if (fd >= 0)
+		(void)chmod(proc_path(fd).text, mode);
+	fd_close(fd);
 }
 
 void beneath_park(int fd)

@@ -106,6 +106,9 @@ bool beneath_deleted_path(int fd, char target[static PATH_MAX]);
 /* Whether the open file still has the size and the mtime of `before`. */
 bool beneath_is_unchanged(int fd, const struct stat *before);
 
+/* Tries to change the mode of a folder, which need not be readable. Follows no symbolic link. */
+void beneath_chmod_folder(int above, const char *name, mode_t mode);
+
 /* "Parks" a descriptor: replaces it by an O_PATH descriptor with the same number, if possible. It
  * still refers to the file, but the file no longer counts as open for other processes. */
 void beneath_park(int fd);

@@ -210,6 +210,17 @@ static void a_byte_that_was_just_written_is_cached(void **state)
 	close(fd);
 }
 
+static void the_mode_of_a_folder_is_not_changed_through_a_link(void **state)
+{
+	struct stat st;
+
+	(void)state;
+	beneath_chmod_folder(AT_FDCWD, scratch_path("d/sub"), 0750);
+	beneath_chmod_folder(AT_FDCWD, scratch_path("d/near"), 0777);
+	assert_int_equal(stat(scratch_path("d/sub"), &st), 0);
+	assert_int_equal(st.st_mode & ALLPERMS, 0750);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -221,6 +232,7 @@ UNIT_MAIN()
 		cmocka_unit_test(files_on_two_devices_have_two_stamps),
 		cmocka_unit_test(only_a_local_lease_tells_of_a_writer),
 		cmocka_unit_test(a_byte_that_was_just_written_is_cached),
+		cmocka_unit_test(the_mode_of_a_folder_is_not_changed_through_a_link),
 	};
 
 	return cmocka_run_group_tests(tests, make_files, scratch_remove);
