@@ -89,11 +89,20 @@ class Traffic:
                       for op in ops]
 
 
+def boot_offset_ns():
+    """The boot clock minus the monotonic one, from two readings that nothing has interrupted."""
+    while True:
+        before = time.monotonic_ns()
+        boot = time.clock_gettime_ns(time.CLOCK_BOOTTIME)
+        if time.monotonic_ns() - before < 10**6:
+            return boot - before
+
+
 class Truth:
     """What a start may find of each record."""
 
-    def __init__(self, ops, boot_ns):
-        self.ops, self.boot_ns = ops, boot_ns  # boot_ns: the boot clock minus the monotonic one
+    def __init__(self, ops):
+        self.ops, self.boot_ns = ops, boot_offset_ns()
 
     def faults(self, found, sure, crashed, loaded_ms):
         """found: the END of each hash; sure: what was acknowledged by then must be there."""
@@ -232,8 +241,7 @@ class Crash(unittest.TestCase):
 
     def check(self, mode, count, changes):
         entries, traffic = self.record(mode, changes)
-        boot_ns = time.clock_gettime_ns(time.CLOCK_BOOTTIME) - time.monotonic_ns()
-        truth, reload = Truth(traffic.ops, boot_ns), Reload()
+        truth, reload = Truth(traffic.ops), Reload()
         self.addCleanup(reload.close)
         kinds, wrong, aside, slowest = collections.Counter(), [], [], 0
         started = time.monotonic()
@@ -268,8 +276,7 @@ class Crash(unittest.TestCase):
         disk, room = crash.Disk(), self.folder / "image"
         for entry in entries:
             disk.take(entry)
-        boot_ns = time.clock_gettime_ns(time.CLOCK_BOOTTIME) - time.monotonic_ns()
-        truth, reload = Truth(traffic.ops, boot_ns), Reload()
+        truth, reload = Truth(traffic.ops), Reload()
         self.addCleanup(reload.close)
         wrong, aside, empty, count = [], 0, 0, max(lab.size(40, 100), IMAGES // 4)
         for _ in range(count):
