@@ -12,7 +12,7 @@ stages_of() {
 	case $1 in
 	all) for group in $groups; do stages_of "$group"; done ;;
 	ci) echo gate scenarios lint asan clang rules batches smoke compare ;;
-	core) echo sim mutants model seeds ;;
+	core) echo sim sim_builds mutants model seeds ;;
 	hunt) echo fuzz tsan asan_system timing lines busy coverage ;;
 	sharing)
 		echo batches_long rollouts upgrade channels holds followers nfs others browser demo
@@ -226,14 +226,17 @@ do_coverage() {
 
 # ---- The simulator and the model ----
 
-# Many seeds; other builds must give the very same traces.
 do_sim() {
 	seeds=${DHT_SIM_SEEDS:-1..150}
 	say "the simulator, seeds $seeds"
+	step 'sim build' build_sim release --enable-werror &&
+		step "sim, seeds $seeds" "$out/release/tests/sim/dhtsim" --seeds "$seeds" -j "$jobs"
+}
+
+do_sim_builds() {
+	say 'four builds of the simulator give the same traces'
 	install clang || return
 	step 'sim build' build_sim release --enable-werror || return
-	step "sim, seeds $seeds" "$out/release/tests/sim/dhtsim" --seeds "$seeds" -j "$jobs" ||
-		return
 	step 'sim build, -O0' build_sim sim-O0 CFLAGS='-g -O0' || return
 	step 'sim build, clang' build_sim clang --enable-werror CC=clang || return
 	step 'sim build, asan' asan build_sim || return
