@@ -33,6 +33,7 @@ EXTRA_DIST = archive bootstrap demo package README.md HACKING.md NEWS COPYING .c
 	PROTOCOL.md SECURITY.md bench/README.md src/README.md tests/README.md \
 	tests/driver tests/isolate/hide.c tests/isolate/run tests/isolate/tree.sh tests/link \
 	tests/build-release tests/releases tests/report.sh tests/stages.sh tests/stages-packages.sh \
+	tests/stages-containers.sh \
 	tests/musl/build.sh tests/musl/glibc.c \
 	tests/model/README.md tests/model/complete.pml tests/model/run.sh \
 	tests/batches/follower.c tests/batches/machine.c tests/batches/main.c \

@@ -2,8 +2,8 @@
 # shellcheck shell=sh disable=SC2016,SC2034,SC2154 # make expands $(…); ./check shares variables
 #
 # The stages of ./check, which reads this file: one function do_STAGE for each. A stage installs and
-# builds what it needs, and ends within 15 minutes on two cores. The stages of the group `packages`
-# are in stages-packages.sh.
+# builds what it needs, and ends within 15 minutes on two cores. The groups `packages` and
+# `containers` are in stages-packages.sh and stages-containers.sh.
 
 groups='ci core hunt sharing system packages builds containers'
 
@@ -20,7 +20,7 @@ stages_of() {
 	system) echo boot installed days fleet stress ;;
 	packages) echo deb dist package changeover ubuntu debian11 debian13 ;;
 	builds) echo tidy compilers new_gcc arm64 parts ;;
-	containers) echo image kubernetes helm ;;
+	containers) echo image kubernetes pulls helm pod_releases pod_upgrades ;;
 	*) echo "$1" ;;
 	esac
 }
@@ -376,54 +376,6 @@ do_nfs() {
 	say 'real NFS, in an emulated guest'
 	install nfs && packages &&
 		step 'nfs/test_nfs' env BUILDDIR="$built" python3 -B tests/nfs/guest.py
-}
-
-# The image that Containerfile makes: the system tests of containers run with it, and so does what
-# the manual says is typed.
-do_image() {
-	say 'the container image'
-	install image boot && step 'release build, gcc' build release --enable-werror || return
-	export DHT_IMAGE="$out/image.tar"
-	step 'boot/test_image' env BUILDDIR="$out/release" python3 -B tests/boot/test_image.py ||
-		return
-	step 'podman: the system to run it in' python3 -B tests/boot/debian.py trixie:podman &&
-		step 'boot/test_podman' python3 -B tests/boot/test_podman.py
-}
-
-# The Helm chart on real kubelets. Debian has no Kubernetes; without micromamba, PATH must have it.
-do_kubernetes() {
-	say 'the chart on Kubernetes, with containerd 2'
-	install image kubernetes || return
-	step 'containerd 2' python3 -B tests/kubernetes/containerd2.py "$out/containerd2" &&
-		cluster_tests "$out/containerd2/usr/bin:$PATH" test_cluster test_images
-}
-
-do_helm() (
-	say "the chart's tests, upgrades and channels, with Debian's containerd"
-	install image kubernetes || return
-	use_release 0.5.0
-	cluster_tests "$PATH" test_helm test_channels test_images
-)
-
-# cluster_tests PATH NAME…
-cluster_tests() {
-	programs=$1
-	shift
-	names=$*
-	if command -v micromamba >/dev/null; then
-		step 'Kubernetes and Helm' micromamba create -y -p "$out/kube" --override-channels \
-			-c conda-forge kubernetes-server=1.34 kubernetes-node=1.34 \
-			kubernetes-client=1.34 kubernetes-helm=4 etcd coredns || return
-	fi
-	set -- env PATH="$out/kube/bin:$programs" DHT_BED= DHT_IMAGE="$out/image.tar" python3 -B
-	step 'kubernetes/test_chart' "$@" tests/kubernetes/test_chart.py
-	step 'a cluster can run here' "$@" tests/kubernetes/bed.py possible || return
-	[ -e "$out/image.tar" ] ||
-		step 'the image' "$@" tests/boot/containerfile.py "$out/image.tar" || return
-	for name in $names; do
-		step "kubernetes/$name" "$@" "tests/kubernetes/$name.py"
-		grep -a '^FIGURE: ' "$out/kubernetes-test-${name#test_}.log"
-	done
 }
 
 # Another architecture, on this machine: the packages, and the tests of each module in an emulator.
