@@ -13,7 +13,7 @@ import kept
 import lab
 import troubles
 
-RECORDS = 500000
+RECORDS, STEP = 500000, 10000
 PERCENTS = (30, 40, 50, 60, 70, 80, 85, 90, 95, 100, 110, 150)  # of what a full server takes
 ADVICE = "raise the process's limit"
 
@@ -39,12 +39,13 @@ class Memory(troubles.Trouble):
         self.full_bytes = data_bytes(self.kept.start())
         self.kept.server.stop()
 
-    def change(self, command, numbers, status=0):
+    def change(self, command, numbers, statuses=(0,)):
         run = subprocess.run(
             [lab.DHT, "-S", self.kept.address, "--tries", "30", command, "--stdin", "--ip",
              kept.PROVIDER], input="\n".join(map(hash_of, numbers)), text=True,
             capture_output=True, timeout=lab.PATIENCE, check=False)
-        self.assertEqual(run.returncode, status, run.stderr)
+        self.assertIn(run.returncode, statuses, run.stderr)
+        return run.returncode
 
     def has_all(self, count=RECORDS):
         status = self.kept.status()
@@ -109,7 +110,9 @@ class Memory(troubles.Trouble):
         server = self.kept.start()
         usual = resource.getrlimit(resource.RLIMIT_DATA)
         resource.prlimit(server.process.pid, resource.RLIMIT_DATA, (data_bytes(server), usual[1]))
-        self.change("put", range(RECORDS, 2 * RECORDS), status=7)
+        # A refusal is slow, because the allocator asks the kernel each time. So stop at the first.
+        self.assertTrue(any(self.change("put", range(first, first + STEP), statuses=(0, 7))
+                            for first in range(RECORDS, 2 * RECORDS, STEP)))
         resource.prlimit(server.process.pid, resource.RLIMIT_DATA, usual)
         refused, = [reason for reason in self.kept.status()["reasons"] if "refused" in reason]
         self.assertIn(ADVICE, refused)
