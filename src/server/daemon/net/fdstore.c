@@ -45,12 +45,12 @@ bool fdstore_forget(const char *name)
 	return notify_with_fd(-1, "FDSTOREREMOVE=1\nFDNAME=%s", name);
 }
 
-void fdstore_settle(void)
+bool fdstore_settle(void)
 {
 	int ends[2];
 
 	if (pipe2(ends, O_CLOEXEC) != 0)
-		return;
+		return false;
 	/* systemd closes the file that comes with BARRIER=1 once it has handled all earlier
 	 * messages. */
 	struct pollfd closed = {.fd = ends[0]};
@@ -59,4 +59,5 @@ void fdstore_settle(void)
 	if (told)
 		poll(&closed, 1, FDSTORE_SETTLE_MS);
 	close(ends[0]);
+	return told;
 }

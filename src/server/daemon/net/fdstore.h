@@ -50,7 +50,8 @@ bool fdstore_put(enum fdstore_role role, int fd);
 bool fdstore_forget(const char *name);
 
 /* Waits up to FDSTORE_SETTLE_MS until systemd has handled all earlier messages. Until then it still
- * holds the removed sockets, so their addresses are in use. */
-void fdstore_settle(void);
+ * holds the removed sockets, so their addresses are in use. Returns false at once if systemd cannot
+ * be asked, as when its queue is full, so retry later. */
+bool fdstore_settle(void);
 
 #endif

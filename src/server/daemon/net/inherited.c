@@ -186,9 +186,11 @@ static void wait_until_dropped(struct inherited *g)
 {
 	const struct timespec pause = {.tv_nsec = PAUSE_MS * 1000000};
 
-	for (int ms = 0; ms < FDSTORE_SETTLE_MS && !inherited_forget_again(g); ms += PAUSE_MS)
+	for (int ms = 0; ms < FDSTORE_SETTLE_MS; ms += PAUSE_MS) {
+		if (inherited_forget_again(g) && fdstore_settle())
+			return;
 		nanosleep(&pause, NULL);
-	fdstore_settle();
+	}
 }
 
 static bool is_unwanted(

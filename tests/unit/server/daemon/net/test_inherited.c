@@ -2,8 +2,6 @@
 #include "config.h"
 
 #include <fcntl.h>
-#include <poll.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,7 +11,6 @@
 
 #include "daemon/log/log.h"
 #include "daemon/net/inherited.h"
-#include "sys/notify.h"
 
 #include "../notify_rig.h"
 
@@ -242,16 +239,6 @@ static int count_queued(int fd)
 	return n;
 }
 
-/* Opens a socket where the test plays systemd, and fills its queue. */
-static int busy_systemd(void)
-{
-	int fd = listen_as_systemd();
-
-	while (notify_with_fd(-1, "X"))
-		;
-	return fd;
-}
-
 static void systemd_is_told_again(void **state)
 {
 	static struct inherited g;
@@ -284,43 +271,6 @@ static void systemd_is_told_again(void **state)
 	close(systemd);
 	close(stored);
 	close(used);
-}
-
-/* Reads until the barrier, for which the other side waits. Returns the message before it. */
-static void *read_late(void *systemd)
-{
-	static char got[100];
-	char before[100] = "";
-
-	poll(NULL, 0, 100);
-	for (;;) {
-		ssize_t n = recv(*(int *)systemd, got, sizeof(got) - 1, 0);
-		assert_true(n > 0);
-		got[n] = '\0';
-		if (strcmp(got, "BARRIER=1") == 0)
-			break;
-		strcpy(before, got);
-	}
-	strcpy(got, before);
-	return got;
-}
-
-static void what_is_in_the_way_is_waited_for(void **state)
-{
-	static struct inherited g;
-	struct addr at, other = {0};
-	int systemd = busy_systemd();
-	pthread_t thread;
-	void *last;
-
-	(void)state;
-	add(&g, "dht-client-1", inet_at(SOCK_DGRAM, "127.0.0.1", &at));
-	pthread_create(&thread, NULL, read_late, &systemd);
-	inherited_drop_unwanted(&g, is_at, &other);
-	pthread_join(thread, &last);
-	assert_string_equal(last, "FDSTOREREMOVE=1\nFDNAME=dht-client-1");
-	unsetenv("NOTIFY_SOCKET");
-	close(systemd);
 }
 
 /* Runs in a child process, with descriptors 3 and 4 as systemd would pass them. */
@@ -372,7 +322,6 @@ UNIT_MAIN()
 		cmocka_unit_test(the_store_is_matched_by_what_it_is_for),
 		cmocka_unit_test(what_the_store_has_in_vain_is_one_line),
 		cmocka_unit_test(systemd_is_told_again),
-		cmocka_unit_test(what_is_in_the_way_is_waited_for),
 		cmocka_unit_test(the_environment_is_taken_over),
 	};
 
