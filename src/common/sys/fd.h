@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <unistd.h>
 
 /* Closes the descriptor, if there is one. errno stays as it is. */
@@ -24,6 +25,20 @@ static inline void fd_clear(int *fd)
 {
 	fd_close(*fd);
 	*fd = -1;
+}
+
+struct fd_link {
+	char path[32];
+};
+
+/* Returns the descriptor's link in /proc, for calls that only take a path. The link leads to the
+ * open file even if that was renamed or deleted. */
+static inline struct fd_link fd_link(int fd)
+{
+	struct fd_link link;
+
+	snprintf(link.path, sizeof(link.path), "/proc/self/fd/%d", fd);
+	return link;
 }
 
 /* Waits up to wait_ms for these events of poll(), or for an error. A signal ends the wait. */

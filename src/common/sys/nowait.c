@@ -8,11 +8,12 @@
 #include <limits.h>
 #include <poll.h>
 #include <stdbool.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "sys/fd.h"
 
 /* Whether a write to fd can block because nobody reads. A write to a socket cannot, because
  * write_some() uses MSG_DONTWAIT. */
@@ -31,8 +32,7 @@ int nowait_open(int fd)
 	/* The master side of a pseudo-terminal cannot be opened again. */
 	if (!can_stall(fd) || ptsname_r(fd, path, sizeof(path)) == 0)
 		return fd;
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	int own = open(path, flags);
+	int own = open(fd_link(fd).path, flags);
 	if (own < 0 && tcgetpgrp(fd) >= 0) /* after su, only this name may be open to us */
 		own = open("/dev/tty", flags);
 	return own >= 0 ? own : fd;

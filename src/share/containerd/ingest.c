@@ -157,15 +157,11 @@ static bool is_stored(const struct ingest *i)
 
 static void watch(struct ingest *i)
 {
-	char path[32];
+	const uint32_t changes = IN_MODIFY | IN_CLOSE_WRITE | IN_MOVE_SELF;
 
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", i->fd);
 	i->events = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
-	if (i->events >= 0 &&
-		inotify_add_watch(i->events, path, IN_MODIFY | IN_CLOSE_WRITE | IN_MOVE_SELF) < 0) {
-		close(i->events);
-		i->events = -1;
-	}
+	if (i->events >= 0 && inotify_add_watch(i->events, fd_link(i->fd).path, changes) < 0)
+		fd_clear(&i->events);
 }
 
 static struct search search_stores(const struct ingest *i)

@@ -182,10 +182,9 @@ static bool was_touched(void *arg)
  * as a shared one. */
 static bool is_untouched(struct fetch *fetch, int fd, struct stat *st)
 {
-	char link[32];
-
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-	int reader = beneath_kind(fd) == BENEATH_LOCAL ? open(link, O_RDONLY | O_CLOEXEC) : -1;
+	if (beneath_kind(fd) != BENEATH_LOCAL)
+		return false;
+	int reader = open(fd_link(fd).path, O_RDONLY | O_CLOEXEC);
 	if (reader < 0)
 		return false;
 	bool is = flock(fd, LOCK_SH | LOCK_NB) == 0 && flock(reader, LOCK_SH | LOCK_NB) == 0 &&
@@ -204,13 +203,12 @@ static int fetch_into(struct fetch *fetch, struct dest *dest, const struct dht_h
 	struct verify *v = &fetch->download.verify;
 	struct partial file;
 	struct stat st;
-	char link[32];
+	int status;
 
 	if (fstat(dest->fd, &st) != 0)
 		return fault_set(f, EXIT_FAILED, "file", NULL, "cannot read %s: %s", dest->part,
 			strerror(errno));
-	snprintf(link, sizeof(link), "/proc/self/fd/%d", dest->fd);
-	int watch = inotify_add_watch(fetch->watcher, link, IN_CLOSE_WRITE), status;
+	int watch = inotify_add_watch(fetch->watcher, fd_link(dest->fd).path, IN_CLOSE_WRITE);
 	partial_init(&file, dest->fd, (uint64_t)st.st_size);
 	if (verify_init(v, &file, &owner, hash->bytes)) {
 		fetch->download.outlet = agent_client_outlet(&agent);

@@ -188,12 +188,9 @@ static int make_staged(struct update *u, struct item *it, const struct material 
 /* Before Linux 6.10, only root may link a descriptor directly. */
 static int link_unnamed(int fd, int folder, const char *name)
 {
-	char path[32];
-
 	if (linkat(fd, "", folder, name, AT_EMPTY_PATH) == 0)
 		return 0;
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	return linkat(AT_FDCWD, path, folder, name, AT_SYMLINK_FOLLOW) == 0 ? 0 : errno;
+	return linkat(AT_FDCWD, fd_link(fd).path, folder, name, AT_SYMLINK_FOLLOW) == 0 ? 0 : errno;
 }
 
 /* Makes the file in its own folder, where it has no name until it is complete. That saves the

@@ -182,21 +182,9 @@ int beneath_stat(int folder, const char *path, struct stat *st)
 	return err;
 }
 
-struct proc_path {
-	char text[32];
-};
-
-static struct proc_path proc_path(int fd)
-{
-	struct proc_path path;
-
-	snprintf(path.text, sizeof(path.text), "/proc/self/fd/%d", fd);
-	return path;
-}
-
 bool beneath_path_of(int fd, char target[static PATH_MAX])
 {
-	ssize_t len = readlink(proc_path(fd).text, target, PATH_MAX - 1);
+	ssize_t len = readlink(fd_link(fd).path, target, PATH_MAX - 1);
 
 	target[len > 0 ? len : 0] = '\0';
 	return target[0] == '/';
@@ -225,7 +213,7 @@ bool beneath_is_unchanged(int fd, const struct stat *before)
 
 static int reopen(int fd, int flags)
 {
-	return open(proc_path(fd).text, flags | O_CLOEXEC);
+	return open(fd_link(fd).path, flags | O_CLOEXEC);
 }
 
 /* Before glibc 2.32, fchmodat() refuses AT_SYMLINK_NOFOLLOW. */
@@ -234,7 +222,7 @@ void beneath_chmod_folder(int above, const char *name, mode_t mode)
 	int fd = openat(above, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 
 	if (fd >= 0)
-		(void)chmod(proc_path(fd).text, mode);
+		(void)chmod(fd_link(fd).path, mode);
 	fd_close(fd);
 }
 

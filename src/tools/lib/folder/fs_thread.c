@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
@@ -149,11 +148,8 @@ void fs_thread_stat(struct fs_thread *t)
  * has changed. */
 static int watch_folder(const struct fs_thread *t, int fd)
 {
-	char path[32];
-	int watch;
+	int watch = inotify_add_watch(t->inotify_fd, fd_link(fd).path, t->events);
 
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	watch = inotify_add_watch(t->inotify_fd, path, t->events);
 	return watch >= 0 ? watch : -errno;
 }
 
