@@ -46,9 +46,8 @@ class Installed(unittest.TestCase):
 
     @staticmethod
     def get_the_source(system):
-        """Without build-aux, a script `configure` from an earlier build would not work."""
         archive = subprocess.check_output(["tar", "-C", SOURCE, "-c", "--exclude=./build*",
-                                           "--exclude=./configure", "--exclude=./.git", "."])
+                                           "--exclude=./.git", "."])
         system.prepare("mkdir", TREE)
         system.prepare("tar", "-C", TREE, "--no-same-owner", "-x", stdin=archive)
         system.apt()
