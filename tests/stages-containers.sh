@@ -70,6 +70,7 @@ cluster_test() (
 	step 'a cluster can run here' python3 -B tests/kubernetes/bed.py possible || return
 	[ -e "$DHT_IMAGE" ] ||
 		step 'the image' python3 -B tests/boot/containerfile.py "$DHT_IMAGE" || return
-	step "kubernetes/test_$name" python3 -B "tests/kubernetes/test_$name.py" "$@"
+	step "kubernetes/test_$name, containerd $(containerd --version | cut -d ' ' -f 3)" \
+		python3 -B "tests/kubernetes/test_$name.py" "$@"
 	grep -a '^FIGURE: ' "$log"
 )
