@@ -2,6 +2,7 @@
 """A follower's folder: what stays on a tight disk, exact modes, other users, and the command."""
 import contextlib
 import fcntl
+import hashlib
 import json
 import os
 import pathlib
@@ -326,10 +327,11 @@ class OtherUsers(ChannelsTest):
             self.origin.publish(files=self.release(2))
 
     def test_a_lock_on_a_partial_file_does_not_hold_up_a_release(self):
-        node = Node(self)
-        self.origin.publish(files={"weights": seeded.data(4 << 20)})
+        node, weights = Node(self), seeded.data(4 << 20)
+        self.origin.publish(files={"weights": weights})
         node.follow("--limit-rate", "4K")
-        part, = lab.wait_for(lambda: [path for path in node.folder.glob("releases/2-*/*/*.part")
+        name = f"{hashlib.sha256(weights).hexdigest()}.part"
+        part, = lab.wait_for(lambda: [path for path in node.folder.glob(f"releases/2-*/*/{name}")
                                       if path.stat().st_size > 0], "the download has begun")
         with open(part) as held:
             node.follower.terminate()
