@@ -15,7 +15,8 @@ stages_of() {
 	core) echo sim sim_builds mutants model seeds ;;
 	hunt) echo fuzz tsan asan_system timing lines busy coverage ;;
 	sharing)
-		echo batches_long rollouts upgrade channels holds followers nfs others browser demo
+		echo batches_long rollouts upgrade upgrade_old channels holds followers nfs others \
+			browser demo
 		;;
 	system) echo boot installed days fleet stress ;;
 	packages) echo deb dist package changeover ubuntu debian11 debian13 ;;
@@ -169,16 +170,20 @@ do_lines() {
 		"$(system_tests_with 'lab\.patient|LineTest|SmallTest|CodingTest')"
 }
 
-# Clusters and fleets that are mixed with earlier releases. DHT_RELEASES chooses some of them.
-do_upgrade() {
+# Clusters and fleets that are mixed with each of these releases: beside_releases VERSIONS
+beside_releases() {
 	need_idle upgrade || return
-	for release in ${DHT_RELEASES:-$releases}; do
+	for release in $1; do
 		say "beside the release $release"
 		packages || return
 		(use_release "$release" && run_scripts "upgrade-$release" "$built" "$jobs" \
 			"$(system_tests_with 'lab\.(with_older|released)')")
 	done
 }
+
+# A release takes nearly three minutes, so they are in two stages.
+do_upgrade() { beside_releases "${DHT_RELEASES:-$(echo "$releases" | tail -n 4)}"; }
+do_upgrade_old() { beside_releases "$(echo "$releases" | head -n -4)"; }
 
 # Fleets that fetch releases while faults come and go. A failure names its seed.
 do_rollouts() (
