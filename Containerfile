@@ -3,7 +3,7 @@
 #
 #     podman build --format docker -t dht .      (or: docker build -t dht -f Containerfile .)
 #
-# dht-container(7) says how it is used.
+# container/README.md says how it is used.
 ARG DEBIAN=docker.io/library/debian:13-slim
 FROM ${DEBIAN} AS build
 COPY . /src

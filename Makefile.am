@@ -157,7 +157,8 @@ if SHARE
 etc_files += share.conf
 endif
 EXTRA_DIST += doc etc/dht.conf etc/share.conf Containerfile .dockerignore container/compose.yaml \
-	container/daemonset.yaml container/dht.conf container/root container/chart container/models
+	container/daemonset.yaml container/dht.conf container/root container/chart container/models \
+	container/README.md
 etcdht = $(DESTDIR)$(sysconfdir)/dht
 install-data-local:
 	$(MKDIR_P) "$(DESTDIR)$(docdir)"

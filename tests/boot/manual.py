@@ -17,8 +17,8 @@ PROMPTS = ("# ", "$ ")
 FIRST_STEPS = ("README.md", "doc/install.md", "doc/building.md")
 # The guide to clusters is the first, because it sets up the cluster that the others use.
 GUIDES = tuple(f"doc/{name}.md" for name in (
-    "cluster", "containers", "security", "channels", "applications", "recipes", "rollouts",
-    "troubleshooting", "server-tutorial", "tutorial"))
+    "cluster", "containers", "kubernetes", "security", "channels", "applications", "recipes",
+    "rollouts", "troubleshooting", "server-tutorial", "tutorial"))
 PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 
 # test_readme.py and test_manual.py type the commands of all sections but these: (document, section)
@@ -26,12 +26,13 @@ PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 OTHER_TESTS = {
     ("README.md", "Container images"): "tests/kubernetes/test_cluster.py",
     ("doc/cluster.md", "Setting up by hand"): "tests/boot/test_setup.py",
-    ("doc/containers.md", "Examples"): "tests/boot/test_podman.py",
+    ("container/README.md", "Examples"): "tests/boot/test_podman.py",
     **{("doc/containers.md", section): "tests/boot/test_docker.py"
        for section in ("Docker", "An image as a release")},
     **{("doc/security.md", section): "tests/system/setup/test_key_changes.py"
        for section in ("Switching to a share key", "Changing the share key")},
-    ("doc/containers.md", "Kubernetes"): "tests/kubernetes/test_cluster.py",
+    **{("doc/kubernetes.md", section): "tests/kubernetes/test_cluster.py"
+       for section in ("Installing", "Does it work?", "Upgrading and removing")},
     ("dht-share.1", "DESCRIPTION"): "tests/boot/test_share.py",
     **{("doc/recipes.md", section): "tests/boot/test_recipes.py"
        for section in ("", "containerd", "Nix", "aria2", "curl and wget", "nginx")},
@@ -138,7 +139,7 @@ def _page(path):
 
 def blocks(document=None):
     """The blocks of all documents, or those of one."""
-    found = [block for name in (*FIRST_STEPS, *GUIDES, "PROTOCOL.md")
+    found = [block for name in (*FIRST_STEPS, *GUIDES, "container/README.md", "PROTOCOL.md")
              for block in _markdown(name)]
     for path in sorted(SOURCE.glob(PAGES)):
         found += _page(path)

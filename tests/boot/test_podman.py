@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Does what dht-container(7) says, in a machine without a network: types its command lines, and
+"""Does what container/README.md says, in a machine without a network: types its commands, and
 plays the file for Kubernetes. podman does the work, also under docker's name. The image is the
 archive DHT_IMAGE, which test_image.py makes."""
 import os
@@ -58,7 +58,7 @@ podman exec dht-pod-dht dhtctl status || [ $? = 8 ] # degraded: its seeds have n
 
 def typed():
     """The manual's lines."""
-    return [command.text for command in manual.commands("doc/containers.md", "Examples")]
+    return [command.text for command in manual.commands("container/README.md", "Examples")]
 
 
 def commented():

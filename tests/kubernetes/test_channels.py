@@ -378,7 +378,7 @@ class ChannelsTest(cluster.ClusterTest):
                     for pod in self.pods("follower")}
 
         before, files = followers(), self.weights_on(NODES)
-        upgrade, = (one for one in cluster.commands_in("doc/containers.md")
+        upgrade, = (one for one in cluster.commands_in("doc/kubernetes.md")
                     if "helm upgrade" in one)
         self.type(re.sub(r"registry\.example/\S+", self.image.name, upgrade))
         wait_for(lambda: {"--min-free=17%" in pod["spec"]["containers"][0]["args"]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The chart and container/daemonset.yaml on real kubelets, used as dht-container(7) says.
+"""The chart and container/daemonset.yaml on real kubelets, used as doc/kubernetes.md says.
 
     test_cluster.py [-k PATTERN]        bed.py says how to keep the cluster between runs
 """
@@ -251,7 +251,7 @@ class KubernetesTest(cluster.ClusterTest):
         self.add_nodes("node6", prepare=lambda folder: None)  # it has no certs.d
         self.await_dht(["node6"])
         keys = self.keys()
-        commands = commands_in("doc/containers.md", "Kubernetes")
+        commands = commands_in("doc/kubernetes.md")
         install, *others, uninstall = commands
         for command in others:
             self.type(command)

@@ -51,7 +51,7 @@ class ImagesTest(cluster.ClusterTest):
         self.assertTrue(1 <= copies <= MOST_COPIES, copies)
 
     def test_3_the_first_retry_gets_an_image_from_a_slow_node_without_the_registry(self):
-        self.install("--set", "share.settings.patience=1s")  # as doc/containers.md advises
+        self.install("--set", "share.settings.patience=1s")  # as doc/kubernetes.md advises
         self.await_dht()
         image = self.registry.new_image(8 * MB, 2 * MB, 2 * MB)
         self.run_on(image.name, ["node1"])
