@@ -46,6 +46,8 @@ static const struct opt options[] = {
 	{"signing-key", 0, OPT_TEXT, "FILE",
 		"sign with it (~/" PROFILE_USER_FOLDER "/dht/" SIGNING_KEY_NAME ")",
 		offsetof(struct publish_args, signing_key), 0, 0, NULL},
+	{"print-channel", 0, OPT_FLAG, NULL, "only print NAME@KEY; this needs no server",
+		offsetof(struct publish_args, prints_channel), 0, 0, NULL},
 	NEIGHBOURS_OPTION(struct publish_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
 		offsetof(struct publish_args, key_file), 0, 0, NULL},
@@ -157,6 +159,13 @@ static int check_batches(struct publication *p)
 	return 0;
 }
 
+/* A script that gives these expects a release, and must not get status 0 without one. */
+static bool asks_for_release(const struct publish_args *given)
+{
+	return given->list || given->rolls_back || given->continued || given->aborted ||
+	       given->label || given->is_first || given->wait_ms;
+}
+
 static int check_args(struct publication *p, const struct invocation *v)
 {
 	const struct publish_args *given = p->given;
@@ -167,12 +176,17 @@ static int check_args(struct publication *p, const struct invocation *v)
 		return channel_missing("usage", p->fault);
 	if (!*v->argv[0])
 		return channel_missing("badChannel", p->fault);
+	if (given->prints_channel && (v->argc > 1 || asks_for_release(given)))
+		return fault_set(p->fault, EXIT_USAGE, "usage",
+			"dht publish NAME --print-channel [--signing-key FILE]",
+			"--print-channel publishes nothing, so it takes no folder, and no option "
+			"for a release");
 	if (v->argc > 1 && given->rolls_back)
 		return fault_set(p->fault, EXIT_USAGE, "usage",
 			"to choose a release, use --rollback --to N", ONE_SOURCE);
 	int options_for_files = (given->list != NULL) + given->rolls_back +
 	                        (given->continued != NULL) + (given->aborted != NULL);
-	if ((v->argc > 1) + options_for_files != 1)
+	if ((v->argc > 1) + options_for_files != 1 && !given->prints_channel)
 		return fault_set(p->fault, EXIT_USAGE, "usage",
 			v->argc == 1 && options_for_files == 0
 				? "dht publish NAME FOLDER; " CHANNEL_EMPTY_HINT
@@ -224,7 +238,7 @@ static int find_channel(struct publication *p, const char *name)
 		channel_make(&p->channel, name, p->key.public_key, p->fault) != 0)
 		return p->fault->status;
 	if (p->is_key_new)
-		return publication_check_namesake(p);
+		return p->given->prints_channel ? 0 : publication_check_namesake(p);
 	if (signing_key_load(&p->key, path, c) != 0)
 		return p->fault->status;
 	return channel_make(&p->channel, name, p->key.public_key, p->fault);
@@ -243,6 +257,21 @@ static void warn_of_shared_key(const struct publication *p)
 			"can "
 			"fetch it: move it out, and see dht-security(7) for a stolen key",
 			is_input ? "on standard input" : path);
+}
+
+/* If another command has made the key meanwhile, the channel is that of its key. */
+static int print_channel(struct publication *p, const char *name)
+{
+	struct console *c = &p->session->console;
+
+	if (p->is_key_new &&
+		(signing_key_save(&p->key, p->given->signing_key, NULL, c) != 0 ||
+			channel_make(&p->channel, name, p->key.public_key, p->fault) != 0))
+		return p->fault->status;
+	warn_of_shared_key(p);
+	if (!console_json(c))
+		console_line(c, "%s", p->channel.text);
+	return render_document(c, json_pack("{s:s}", "channel", p->channel.text), EXIT_DONE);
 }
 
 static void tell_published(const struct publication *p)
@@ -328,8 +357,12 @@ static int publish_run(const struct invocation *v)
 		.view.question.expected = p.given->expected};
 	p.lead.wait_ms = p.given->wait_ms;
 	if (session_no_base(s, "dht publish") != 0 || check_args(&p, v) != 0 ||
-		find_channel(&p, v->argv[0]) != 0 ||
-		peer_settings_apply(p.given->key_file, &s->console) != 0 || connect_open(s) != 0) {
+		find_channel(&p, v->argv[0]) != 0) {
+		status = p.fault->status;
+	} else if (p.given->prints_channel) {
+		status = print_channel(&p, v->argv[0]);
+	} else if (peer_settings_apply(p.given->key_file, &s->console) != 0 ||
+		   connect_open(s) != 0) {
 		status = p.fault->status;
 	} else {
 		prepare_advice(&p, v->argv[0]);

@@ -30,7 +30,7 @@ struct publish_args {
 	struct index_args index; /* first, for index_options */
 	const char *list, *signing_key, *key_file, *batch, *stop_after, *to, *label;
 	const char *continued, *aborted;
-	bool rolls_back, is_first;
+	bool rolls_back, is_first, prints_channel;
 	uint32_t wait_ms, expected;
 	struct opt_texts ignored, neighbours;
 };

@@ -97,6 +97,58 @@ class ShortNames(NamesTest):
                 self.assertIn("$channel", self.says(self.origin, command, *empty, *rest, status=2))
 
 
+class PrintChannel(NamesTest):
+    """No server runs at the address that these commands get."""
+
+    def printed(self, name, key, *more, status=0, stdin=""):
+        run = lab.dht("-S", lab.address(), "publish", name, "--print-channel", "--signing-key", key,
+                      *more, stdin=stdin)
+        self.assertEqual(run.returncode, status, run.stderr)
+        return run.stdout
+
+    def test_it_prints_the_channel_of_a_key(self):
+        for name in ("model", self.channel):
+            self.assertEqual(self.printed(name, self.key), f"{self.channel}\n")
+            self.assertEqual(self.printed(name, "-", stdin=self.key.read_text()),
+                             f"{self.channel}\n")
+        self.assertEqual(json.loads(self.printed("model", self.key, "-o", "json")),
+                         {"channel": self.channel})
+        self.assertEqual(self.printed(Signer().channel, self.key, status=4), "")
+        self.assertEqual(self.printed("model", "-", status=1), "")
+
+    def test_a_missing_key_is_made_only_for_a_valid_short_name(self):
+        self.key = self.folder / "new-key"
+        self.printed(self.channel, self.key, status=1)
+        self.printed("no name", self.key, status=2)
+        self.assertFalse(self.key.exists())
+        self.channel, = set(self.printed("model", self.key).strip() for _ in range(2))
+        self.assertEqual(self.key.stat().st_mode & 0o777, 0o600)
+        self.assertEqual(Signer(seed=bytes.fromhex(self.key.read_text().split()[1])).channel,
+                         self.channel)
+
+    def test_commands_that_make_the_key_at_once_print_one_channel(self):
+        processes = [self.origin.start("publish", "model", "--print-channel", "--signing-key",
+                                       self.folder / "new-key") for _ in range(8)]
+        self.assertEqual({one.communicate(timeout=lab.PATIENCE)[0] for one in processes},
+                         {self.printed("model", self.folder / "new-key")})
+
+    def test_the_first_publication_needs_first(self):
+        channel = self.says(self.origin, "publish", "model", "--print-channel", "--signing-key",
+                            self.key).strip()
+        self.assertIn("--first", self.origin.publish(files=self.files, name=channel,
+                                                     status=5)["error"]["hint"])
+        self.assertEqual(self.origin.publish("--first", files=self.files, name=channel)["sequence"],
+                         1)
+
+    def test_what_asks_for_a_release_is_refused(self):
+        key = self.folder / "new-key"
+        for more in ([self.folder], ["--list", "0" * 64], ["--rollback"], ["--continue", "1"],
+                     ["--abort", "1"], ["--label", "v1"], ["--first"], ["--wait", "1s"],
+                     ["--batch", "1"], ["--to", "1"], ["--exclude", "a"]):
+            self.assertEqual(self.printed("model", key, *more, status=2), "")
+        self.assertFalse(key.exists())
+
+
 class AnotherKey(NamesTest):
     def test_only_remove_frees_the_folder(self):
         (node,), old = self.followers(1), self.channel
