@@ -187,7 +187,7 @@ static int add_service(
 	struct console *c = &s->console;
 	struct words w = {0};
 	char folder[PATH_MAX], former[PATH_MAX] = "";
-	bool had_command = follow_unit_has_command(&conf->channel);
+	bool had_command = follow_unit_has_command(&conf->channel), is_changed = false;
 	json_t *old = follow_unit_words(&conf->channel);
 
 	follow_unit_exists(&conf->channel, former);
@@ -195,7 +195,7 @@ static int add_service(
 	const struct follow_unit unit = {conf->channel, conf->folder, (const char *const *)w.items,
 		.has_command = conf->command != NULL};
 	int status = w.is_cut ? connect_fault(s, DHT_ERR_MEMORY)
-	                      : follow_unit_add(&unit, &c->fault);
+	                      : follow_unit_add(&unit, &is_changed, &c->fault);
 	if (status == 0)
 		warn_of_dropped_options(c, old, &w);
 	json_decref(old);
@@ -215,8 +215,8 @@ static int add_service(
 		console_line(c, "dht-follow@%s.service keeps %s/current at the newest release.",
 			conf->channel.name, folder);
 	return render_document(c,
-		json_pack("{s:s, s:o}", "channel", conf->channel.text, "folder",
-			render_text(c, folder)),
+		json_pack("{s:s, s:o, s:b}", "channel", conf->channel.text, "folder",
+			render_text(c, folder), "changed", is_changed),
 		EXIT_DONE);
 }
 

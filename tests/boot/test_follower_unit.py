@@ -3,6 +3,7 @@
 
 DHT_DEBS is the folder of the .deb files.
 """
+import json
 import unittest
 
 import artifacts
@@ -70,6 +71,24 @@ class Unit(unittest.TestCase):
         self.assertIn("no longer runs a command", self.follow())
         self.assertNotIn("no longer", self.follow())
         self.assertIn(f"{FOLDER}/current is no longer updated", self.follow(folder=f"{FOLDER}/b"))
+
+    def test_json_says_whether_the_service_has_changed(self):
+        def is_changed(*options):
+            run = self.host.type("dht", "-o", "json", "follow", self.channel, FOLDER, *options)
+            return json.loads(run.stdout)["changed"]
+
+        def changes_once(*options):
+            self.assertIs(is_changed(*options), True, options)
+            process = self.host.system.pid_of(UNIT)
+            self.assertIs(is_changed(*options), False, options)
+            self.assertEqual(self.host.system.pid_of(UNIT), process)
+
+        for options in ((), ("--keep", "3"), ("--run", "true"), ("--run", ":"), ()):
+            changes_once("--service", *options)
+        for verb in ("stop", "disable"):
+            self.host.type("systemctl", verb, UNIT)
+            changes_once("--service")
+        changes_once("--remove")
 
     def test_remove_frees_a_folder_beside_the_service_of_another_key(self):
         other = f"app@58{'66' * 31}"  # the base point of Ed25519 is a valid key

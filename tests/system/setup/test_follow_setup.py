@@ -48,6 +48,20 @@ class Followers(joining.Fleet):
         self.publish("2", "--wait", f"{lab.PATIENCE}s")
         self.assertEqual(image.path(f"{FOLDER}/current/version").read_text(), "2")
 
+    def test_json_says_whether_the_service_of_an_image_has_changed(self):
+        own = self.machine(22)
+        own.path("/run/systemd/system").rmdir()
+        follow = ("dht", "-o", "json", "follow", Signer().channel, FOLDER, "--service")
+
+        def changes(*options):
+            return [json.loads(own.type(*follow, *options).stdout)["changed"] for _ in range(2)]
+
+        for options in ((), ("--keep", "3"), ("--run", "true"), ()):
+            self.assertEqual(changes(*options), [True, False], options)
+        for undoing in (("systemctl", "disable", "dht-follow@model.service"), ("rmdir", FOLDER)):
+            own.type(*undoing)
+            self.assertEqual(changes(), [True, False], undoing)
+
     def test_the_folder_of_a_service(self):
         own = self.pair()
         follow = ("dht", "follow", self.publish("1")["channel"], "--service")

@@ -198,8 +198,17 @@ bool follow_unit_has_command(const struct channel *c)
 	return access(names_of(c).sandbox, F_OK) == 0;
 }
 
+/* Whether start_unit() would neither enable the unit nor start it. */
+static bool is_started(const struct follow_unit *u, const char *unit)
+{
+	if (!changes_systemctl("is-enabled", unit, NULL))
+		return false;
+	return u->starts_later || !setup_has_systemd() ||
+	       changes_systemctl("is-active", unit, NULL);
+}
+
 /* Writes the drop-in, and starts the unit. */
-static int install(const struct follow_unit *u, struct fault *f)
+static int install(const struct follow_unit *u, bool *is_changed, struct fault *f)
 {
 	const struct names n = names_of(&u->channel);
 	struct fault ignored = {0};
@@ -207,6 +216,8 @@ static int install(const struct follow_unit *u, struct fault *f)
 	bool was_free = follow_unit_has_command(&u->channel);
 	bool is_new = old && text && (strcmp(old, text) != 0 || was_free != u->has_command);
 
+	if (is_changed)
+		*is_changed = is_new || !is_started(u, n.unit);
 	if (!old || !text)
 		fault_no_memory(f);
 	else if ((is_new && write_drop_ins(&n, text, u->has_command, f) != 0) ||
@@ -233,7 +244,7 @@ static int check_visible(const struct follow_unit *u, struct fault *f)
 		hidden);
 }
 
-int follow_unit_add(const struct follow_unit *u, struct fault *f)
+int follow_unit_add(const struct follow_unit *u, bool *is_changed, struct fault *f)
 {
 	struct follow_unit resolved = *u;
 	char folder[PATH_MAX];
@@ -249,7 +260,9 @@ int follow_unit_add(const struct follow_unit *u, struct fault *f)
 		close(fd);
 	resolved.folder = folder;
 	if (fd >= 0 && check_name(folder, f) == 0 && check_visible(&resolved, f) == 0)
-		install(&resolved, f);
+		install(&resolved, is_changed, f);
+	if (is_changed && missing > 0)
+		*is_changed = true;
 	if (f->status != 0)
 		replace_unmake_folders(u->folder, missing);
 	return f->status;

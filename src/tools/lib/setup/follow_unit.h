@@ -21,8 +21,10 @@ struct follow_unit {
 };
 
 /* Writes the drop-in, and enables and starts the unit. A unit that is already running is restarted
- * only if the drop-in has changed. On a failure, all changes are rolled back. */
-int follow_unit_add(const struct follow_unit *u, struct fault *f);
+ * only if the drop-in has changed. On a failure, all changes are rolled back. is_changed, unless it
+ * is NULL, learns whether the folder was made, a drop-in was written, or the unit was enabled or
+ * started. */
+int follow_unit_add(const struct follow_unit *u, bool *is_changed, struct fault *f);
 
 /* Whether the unit is set up for this channel, with whatever options. If so, and its drop-in names
  * its folder, writes that to `folder`, which has PATH_MAX bytes or is NULL. */

@@ -160,7 +160,7 @@ int changes_follow(struct setup *s)
 		if (follow_unit_exists(&u.channel, NULL))
 			warn_of_ignored_options(s, &u);
 		else
-			is_added[i] = follow_unit_add(&u, s->fault) == 0;
+			is_added[i] = follow_unit_add(&u, NULL, s->fault) == 0;
 		if (is_added[i])
 			json_array_append_new(s->written,
 				json_sprintf(FOLLOW_UNIT_FOLDERS "%s.service.d", u.channel.name));
