@@ -181,6 +181,17 @@ static void warn_of_dropped_options(
 	}
 }
 
+/* old: from follow_unit_words(). */
+static bool has_command(const json_t *old, const char *command)
+{
+	for (size_t i = 1; i < json_array_size(old); i++) {
+		const char *word = json_string_value(json_array_get(old, i));
+		if (strstr(word, "--run=") == word && strcmp(word + strlen("--run="), command) == 0)
+			return true;
+	}
+	return false;
+}
+
 static int add_service(
 	struct session *s, const struct follower_conf *conf, const struct follow_args *given)
 {
@@ -189,6 +200,7 @@ static int add_service(
 	char folder[PATH_MAX], former[PATH_MAX] = "";
 	bool had_command = follow_unit_has_command(&conf->channel), is_changed = false;
 	json_t *old = follow_unit_words(&conf->channel);
+	bool is_command_new = conf->command && !has_command(old, conf->command);
 
 	follow_unit_exists(&conf->channel, former);
 	add_options(&w, &s->flags, given);
@@ -211,6 +223,9 @@ static int add_service(
 		console_warn(c, "the service no longer runs a command: to keep it, repeat --run");
 	if (*former && strcmp(former, folder) != 0)
 		console_warn(c, "the service has moved: %s/current is no longer updated", former);
+	else if (*former && is_command_new && has_release)
+		console_note(c, "the new command first runs with the next release%s",
+			had_command ? ", or now if the former command has failed" : "");
 	if (!console_json(c))
 		console_line(c, "dht-follow@%s.service keeps %s/current at the newest release.",
 			conf->channel.name, folder);

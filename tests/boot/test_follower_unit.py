@@ -90,6 +90,18 @@ class Unit(unittest.TestCase):
             changes_once("--service")
         changes_once("--remove")
 
+    def test_a_new_command_waits_for_the_next_release_unless_the_former_has_failed(self):
+        note, ran = "first runs with the next release", f"echo $DHT_SEQUENCE >>{FOLDER}/ran"
+        self.assertNotIn(note, self.follow("--run", "false"))
+        self.host.until("test", "-e", f"{FOLDER}/current", seconds=lab.PATIENCE)
+        self.assertIn(f"{note}, or now if", self.follow("--run", ran))
+        self.says()
+        self.assertNotIn(note, self.follow("--run", ran, "--keep", "3"))
+        self.assertNotIn(note, self.follow())
+        self.assertIn(f"{note}\n", self.follow("--run", f"{ran}; true"))
+        self.says()
+        self.assertEqual(self.read("ran"), "1\n")
+
     def test_remove_frees_a_folder_beside_the_service_of_another_key(self):
         other = f"app@58{'66' * 31}"  # the base point of Ed25519 is a valid key
         self.host.type("dht", "follow", self.channel, FOLDER, "--once")
