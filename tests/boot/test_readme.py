@@ -153,6 +153,9 @@ class Readme(unittest.TestCase):
         self.wait_for_cluster()
 
     def test_05_a_first_release(self):
+        # The bad release removes this file, so the reader has to be asked for it.
+        self.assertRegex((manual.SOURCE / "README.md").read_text(),
+                         rf"your files and a config\.json into\s{FOLDER}")
         for name, data in FILES.items():
             self.first.system.put(data, f"{FOLDER}/{name}")
         for part, placeholder, pattern in (("dhtctl init", "TOKEN", r"echo (\S+)"),
