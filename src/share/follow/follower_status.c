@@ -117,7 +117,7 @@ static void fill_status(struct follower *follower, const char *lookup_error)
 
 	describe_activity(follower, activity, lookup_error, s->report.reason);
 	s->has_warning = activity == ACTIVITY_COMPLETE && has_warning(follower);
-	s->worked = keep_has_worked(&follower->store.worked, keep_list_id(newest->list))
+	s->worked = keep_has_ordinary_worked(&follower->store.worked, keep_list_id(newest->list))
 	                    ? newest->sequence
 	                    : 0;
 }

@@ -261,8 +261,9 @@ static int write_state(const struct store *s, const struct channel_state *n)
 	for (size_t i = 0; i < s->worked.count; i++)
 		json_array_append_new(worked, json_integer((json_int_t)s->worked.lists[i]));
 	int error = message_save(&(struct message){s->channel, .state = *n},
-		json_pack("{s:o, s:o*, s:b, s:b, s:o*}", "worked", worked, "left", left,
-			"hasCommand", s->has_command, "hasLinks", s->has_links, "probation",
+		json_pack("{s:o, s:o*, s:I, s:b, s:b, s:o*}", "worked", worked, "left", left,
+			"workedOrdinary", (json_int_t)s->worked.ordinary, "hasCommand",
+			s->has_command, "hasLinks", s->has_links, "probation",
 			probation_json(&s->probation)),
 		s->releases, STATE, true);
 	if (error == 0)
@@ -273,8 +274,8 @@ static int write_state(const struct store *s, const struct channel_state *n)
 
 int store_save(struct store *s, const struct channel_state *n, struct fault *f)
 {
+	keep_note_ordinary(&s->worked, keep_list_id(n->record.list));
 	int error = channel_state_equal(&s->saved, n) ? 0 : write_state(s, n);
-
 	if (error != 0)
 		return write_fault(s->path, error, f);
 	s->saved = *n;
@@ -382,6 +383,7 @@ void store_command_done(struct store *s)
 {
 	if (s->leaves_command)
 		return;
+	keep_note_ordinary(&s->worked, keep_list_id(s->saved.record.list));
 	keep_note_success(&s->worked, store_current(s, &(struct store_name){0}).list);
 	(void)write_state(s, &s->saved);
 	unlinkat(s->releases, DUE, 0);
@@ -475,6 +477,7 @@ static int read_state(struct store *s, struct fault *f)
 	if (!worked)
 		guess_worked(s);
 	s->worked.left = (uint64_t)json_integer_value(json_object_get(all, "left"));
+	s->worked.ordinary = (uint64_t)json_integer_value(json_object_get(all, "workedOrdinary"));
 	s->has_command = json_is_true(json_object_get(all, "hasCommand"));
 	s->has_links = json_is_true(json_object_get(all, "hasLinks"));
 	const struct probation probation = read_probation(json_object_get(all, "probation"));

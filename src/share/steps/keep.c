@@ -21,6 +21,16 @@ bool keep_has_worked(const struct keep_worked *w, uint64_t list)
 	return position_of(w, list) < w->count;
 }
 
+bool keep_has_ordinary_worked(const struct keep_worked *w, uint64_t list)
+{
+	return list == w->ordinary || keep_has_worked(w, list);
+}
+
+void keep_note_ordinary(struct keep_worked *w, uint64_t list)
+{
+	w->ordinary = keep_has_ordinary_worked(w, list) ? list : 0;
+}
+
 void keep_note_success(struct keep_worked *w, uint64_t list)
 {
 	size_t at = position_of(w, list);

@@ -46,6 +46,9 @@ struct keep_worked {
 	size_t count;
 	/* If the latest success was a rollback, the list that was rolled back. Otherwise 0. */
 	uint64_t left;
+	/* The list of the newest ordinary release, if that has worked; or 0. A staged release with
+	 * earlier files removes it from `lists`, but may yet be aborted. */
+	uint64_t ordinary;
 };
 
 struct keep_rules {
@@ -80,6 +83,11 @@ struct keep_space {
 void keep_note_success(struct keep_worked *w, uint64_t list);
 
 bool keep_has_worked(const struct keep_worked *w, uint64_t list);
+
+/* Both take the list of the newest ordinary record. Call the first when that record changes, and
+ * before keep_note_success(). */
+void keep_note_ordinary(struct keep_worked *w, uint64_t list);
+bool keep_has_ordinary_worked(const struct keep_worked *w, uint64_t list);
 
 /* Sorts the releases into the order of deletion, and returns how many of them may be deleted. The
  * functions below take that number as may_go, and decide how many releases from the start of the

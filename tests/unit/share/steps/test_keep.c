@@ -250,6 +250,22 @@ static void releases_failures_and_rollbacks_on_any_disk(void **state)
 		live(&rng);
 }
 
+static void the_ordinary_release_has_worked_until_another_one_is_published(void **state)
+{
+	struct keep_worked w = {{2, 1}, .count = 2};
+
+	(void)state;
+	for (uint64_t staged = 1; staged < 2 * KEEP_WORKED_MAX; staged += 2) {
+		keep_note_ordinary(&w, 2);
+		keep_note_success(&w, staged);
+		assert_false(keep_has_worked(&w, 2));
+		assert_true(keep_has_ordinary_worked(&w, 2));
+	}
+	keep_note_ordinary(&w, 4);
+	assert_false(keep_has_ordinary_worked(&w, 4));
+	assert_false(keep_has_ordinary_worked(&w, 2));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -261,6 +277,7 @@ UNIT_MAIN()
 		cmocka_unit_test(keep_counts_lists_and_not_folders),
 		cmocka_unit_test(as_few_go_as_make_room_and_none_in_vain),
 		cmocka_unit_test(releases_failures_and_rollbacks_on_any_disk),
+		cmocka_unit_test(the_ordinary_release_has_worked_until_another_one_is_published),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
