@@ -72,6 +72,9 @@ struct follower_status {
 
 	/* dht 1.1.0 does not send this field. */
 	bool refuses; /* it is failing, and only another list or other options would fix that */
+
+	/* dht 1.2.0 does not send this field. */
+	bool refuses_record; /* it has refused the newest ordinary release, whatever its goal is */
 };
 
 bool follower_heads_for(const struct follower_status *f, const struct record *r);

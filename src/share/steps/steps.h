@@ -179,6 +179,9 @@ struct steps {
 	uint64_t wait_ms, begin_ms; /* how long the next fetch waits, and when the last one began */
 	struct steps_ready ready;
 	struct course_release refused; /* a release whose last fetch ended with is_refusal */
+	/* An ordinary release that it has refused, even if that was not its goal, and has not
+	 * fetched since. */
+	struct course_release refused_record;
 
 	struct steps_current current;
 	struct steps_command command;

@@ -158,6 +158,10 @@ enum steps_action steps_end_fetch(const struct steps_call *at)
 {
 	struct steps *s = at->steps;
 
+	if (!s->target.is_staged && at->event->is_refusal)
+		s->refused_record = course_release_of(&s->target);
+	else if (!s->target.is_staged && !at->event->has_failed)
+		s->refused_record = (struct course_release){0};
 	if (at->event->is_refusal && targets_goal(s, at->view))
 		s->refused = course_release_of(&s->target);
 	else if (course_is_same(s->refused, course_release_of(&s->target)))

@@ -200,7 +200,42 @@ static void a_follower_without_a_goal_refuses_nothing(void **state)
 	begin_empty();
 	steps.attempt.has_failed = true;
 	steps_describe(&steps, &view, &status);
-	assert_false(status.refuses);
+	assert_false(status.refuses || status.refuses_record);
+}
+
+static bool refuses_record_after(uint32_t target, bool is_refusal)
+{
+	refuses_after(target, is_refusal);
+	return status.refuses_record;
+}
+
+static void a_refusal_of_the_ordinary_release_lasts_until_that_is_fetched(void **state)
+{
+	(void)state;
+	begin();
+	publish(5, 'b');
+	assert_false(refuses_record_after(5, false));
+	assert_true(refuses_record_after(5, true));
+	assert_true(refuses_record_after(5, false));
+	stage(6, 'c');
+	assert_true(refuses_record_after(5, true));
+	assert_true(refuses_record_after(6, true));
+	assert_true(refuses_record_after(5, true));
+	after(3600000);
+	step_succeeds();
+	assert_true(steps_is_behind(&steps, &view));
+	steps_describe(&steps, &view, &status);
+	assert_true(status.is_ready && status.refuses_record);
+	after(3600000);
+	step_succeeds();
+	steps_describe(&steps, &view, &status);
+	assert_false(status.refuses_record);
+
+	begin();
+	publish(5, 'b');
+	assert_true(refuses_record_after(5, true));
+	publish(6, 'c');
+	assert_false(refuses_record_after(6, false));
 }
 
 UNIT_MAIN()
@@ -220,6 +255,7 @@ UNIT_MAIN()
 		cmocka_unit_test(so_does_a_crash_that_it_cannot_go_back_from),
 		cmocka_unit_test(a_refusal_of_the_goal_lasts_until_its_fetch_ends_otherwise),
 		cmocka_unit_test(a_follower_without_a_goal_refuses_nothing),
+		cmocka_unit_test(a_refusal_of_the_ordinary_release_lasts_until_that_is_fetched),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
