@@ -31,7 +31,7 @@ OWN = re.compile(r"^(lib)?dht")
 ALL = {0, 1, 2, 3, 4, 5, 6, 7, 8, 78}
 # For a page that does not explain its program's global options: the page that does.
 OPTIONS_OF = {"dht-share.1": "dht.1"}
-STATUSES = {"dht.1": ALL - {8}, "dhtctl.8": ALL, "dhtd.8": {0, 1, 2, 8, 78}}
+STATUSES = {"dht.1": ALL, "dhtctl.8": ALL, "dhtd.8": {0, 1, 2, 8, 78}}
 
 
 def pages():
