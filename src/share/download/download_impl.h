@@ -75,8 +75,8 @@ verify_repair repair_piece;
 
 /* ---- from_url.c ---- */
 
-/* Downloads the file from d->url. Returns DOWNLOAD_GOES_ON if another machine was elected to do
- * that, and this one has joined its line. alone: the directory is unreachable, so skip the
+/* Downloads the file from the order's URL. Returns DOWNLOAD_GOES_ON if another machine was elected
+ * to do that, and this one has joined its line. alone: the directory is unreachable, so skip the
  * election. */
 enum download_end from_url(struct download *d, bool alone);
 

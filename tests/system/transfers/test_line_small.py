@@ -53,6 +53,19 @@ class Lines(SmallTest):
         self.index({"a": b"first", "b": self.data, "c": b"last"}, has_sizes=False)
         self.is_passed_on()
 
+    def test_a_url_for_the_list_does_not_end_the_wait_for_a_holder_that_restarts(self):
+        self.index({f"{i}": seeded.data(20_000) for i in range(20)})
+        (origin,), (one,) = self.machines(1, self.source, holds=True), self.machines(1)
+        web = self.web()
+        web.data, web.holds = (self.source / "SHA256SUMS").read_bytes(), False
+        self.fetch(one, "--from", web.url)
+        lab.wait_for(lambda: any(one.shared.glob("[0-9]*")), "a file has arrived")
+        origin.stop_service()
+        self.assertTrue(any("waiting for it" in line for line in one.process.stderr))
+        origin.serve(self.source)
+        origin.let_go()
+        self.finish(one)
+
     def test_fetches_of_another_user(self):
         self.index({"b": self.data})
         (origin,), line = self.machines(1, self.source, holds=True), self.machines(2)
