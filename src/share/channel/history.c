@@ -72,11 +72,20 @@ bool history_is_given_up(const struct history *h, const struct record *r)
 	       !record_has_list(r, next->list);
 }
 
+static bool is_turn_of(const struct record *turn, const struct record *r)
+{
+	return turn->machine.port != 0 && r->machine.port == 0 && turn->time_s == r->time_s;
+}
+
+/* A turn is kept only for want of the record that it was made from. That has the publisher's id,
+ * which --rollback may need (publish/plan.h). */
 static bool update(struct record *own, const struct record *r)
 {
 	const struct record old = *own;
 
-	if (!record_take(own, r))
+	if (is_turn_of(own, r))
+		*own = *r;
+	else if (is_turn_of(r, own) || !record_take(own, r))
 		return label_take(own, r);
 	label_take(own, &old);
 	return true;

@@ -168,6 +168,34 @@ static void a_release_is_given_up_if_a_later_one_passes_over_it(void **state)
 	assert_true(first_is_given_up("oba saa oca"));
 }
 
+static struct record turn_of(struct record r, uint16_t port, uint64_t time_s)
+{
+	r.machine.port = port;
+	r.time_s = time_s;
+	record_sign(&r, &channel, secret);
+	return r;
+}
+
+static void a_turn_is_kept_only_for_want_of_the_staged_record_itself(void **state)
+{
+	static struct history h;
+	const struct record staged = signed_record(5, true), ordinary = signed_record(5, false);
+
+	(void)state;
+	for (uint16_t port = 1; port < 20; port++) {
+		const struct record turn = turn_of(staged, port, 0),
+				    later = turn_of(staged, port, 1);
+		h.count = 0;
+		assert_true(history_add(&h, &turn));
+		assert_false(history_add(&h, &turn));
+		assert_true(history_add(&h, &staged));
+		assert_false(history_add(&h, &turn) || history_add(&h, &staged));
+		assert_true(history_add(&h, &later));
+		assert_false(history_add(&h, &staged));
+		assert_true(history_add(&h, &ordinary));
+	}
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -178,6 +206,7 @@ UNIT_MAIN()
 		cmocka_unit_test(labels_follow_all_records_and_outlast_a_promotion),
 		cmocka_unit_test(a_gap_is_a_missing_number_for_which_there_is_room),
 		cmocka_unit_test(a_release_is_given_up_if_a_later_one_passes_over_it),
+		cmocka_unit_test(a_turn_is_kept_only_for_want_of_the_staged_record_itself),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
