@@ -26,7 +26,9 @@ static struct steps_event carry_out(
 	struct world *w, struct machine *m, const struct steps_view *v, enum steps_action action)
 {
 	switch (action) {
-	case STEPS_SAVE_RECORDS: return (struct steps_event){.kind = STEPS_RECORDS_SAVED};
+	case STEPS_SAVE_RECORDS:
+		machine_note_records(m);
+		return (struct steps_event){.kind = STEPS_RECORDS_SAVED};
 	case STEPS_GET_HISTORY:
 		return (struct steps_event){STEPS_HISTORY_ENDED, .history = &w->history};
 	case STEPS_START_JOB:
@@ -128,4 +130,6 @@ void follower_tick(struct world *w, struct machine *m)
 	const struct steps_view v = look(m);
 	m->status = (struct follower_status){.takes_turns = true};
 	steps_describe(&m->steps, &v, &m->status);
+	if (m->is_forgetful)
+		m->status.refuses_record = false;
 }

@@ -65,10 +65,17 @@ void machine_start_command(struct world *w, struct machine *m)
 
 /* ---- The disk ---- */
 
+void machine_note_records(struct machine *m)
+{
+	if (m->version == THIS_VERSION && !m->is_forgetful)
+		keep_note_ordinary(&m->worked, keep_list_id(m->state.record.list));
+}
+
 void machine_note_success(struct machine *m)
 {
 	m->owes_command = false;
-	m->worked |= list_bit(letter_of(m->current));
+	machine_note_records(m);
+	keep_note_success(&m->worked, m->current.list);
 }
 
 void machine_switch(struct world *w, struct machine *m, struct course_release r)
@@ -135,7 +142,7 @@ void machine_halt(struct world *w, struct machine *m, enum power how, uint64_t l
 	m->old = (struct old_follower){0};
 	m->status = (struct follower_status){m->status.current, m->status.sequence,
 		{m->status.list[0]}, .report.state = REPORT_INTERRUPTED, .is_gone = true,
-		.takes_turns = m->status.takes_turns};
+		.takes_turns = m->status.takes_turns, .worked = m->status.worked};
 }
 
 static void boot(struct world *w, struct machine *m)
@@ -192,8 +199,7 @@ void machine_tick(struct world *w, struct machine *m)
 		m->wake_ms = w->now_ms + world_between(w, 100, 800);
 		return;
 	}
-	if (m->state.record.sequence != 0 && m->worked & list_bit(m->state.record.list[0]) &&
-		!is_liar(m))
+	if (keep_has_ordinary_worked(&m->worked, keep_list_id(m->state.record.list)) && !is_liar(m))
 		m->status.worked = m->state.record.sequence;
 	plan_wake(w, m);
 }

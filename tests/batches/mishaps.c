@@ -20,7 +20,7 @@ static void deny(struct world *w, uint32_t lists, bool to_all)
 		return;
 	}
 	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
-		m->hides_refusal = hides_refusal;
+		m->is_forgetful = m->hides_refusal = hides_refusal;
 		if (to_all || m == w->machines || one_in(w, 3))
 			m->refused = lists;
 	}
@@ -45,17 +45,69 @@ static void draw_cannot_get(struct world *w)
 		w->jobs[0].stops = one_in(w, 2);
 }
 
-/* The machines have stayed on the release before, or have none. */
+static void draw_gone_follower(struct world *w)
+{
+	struct machine *m = world_add_follower(w);
+
+	machine_halt(w, m, one_in(w, 2) ? REPLACED : CRASHED, NEVER / 2);
+	w->disturbed++;
+	w->ignores_unreachable = true;
+}
+
+/* The machines have stayed on the release before, or FORMER was the first, and they have none. */
+static void draw_former_denied(struct world *w)
+{
+	bool is_first = one_in(w, 2);
+
+	if (is_first)
+		w->gossip.before = (struct record){0};
+	w->gossip.record.previous[0] = w->gossip.before.list[0];
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		m->held = m->state = w->gossip;
+		m->kept = is_first ? 0 : list_bit(OLDEST);
+		m->worked = (struct keep_worked){{list_id(OLDEST)}, .count = !is_first};
+		m->current = course_release_of(&m->state.before);
+	}
+	deny(w, list_bit(FORMER) | (is_first ? list_bit(OLDEST) : 0), true);
+}
+
+static void draw_former_failing(struct world *w)
+{
+	w->broken = list_bit(FORMER);
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
+		m->worked = (struct keep_worked){{list_id(OLDEST)}, .count = 1};
+		m->was_broken = m->owes_command = m->command_has_failed = true;
+	}
+}
+
+/* One more follower may be gone, if the others can say that they have rejected FORMER. */
 static void draw_never_worked(struct world *w)
 {
-	bool is_empty = one_in(w, 2);
+	if (one_in(w, 3))
+		draw_former_failing(w);
+	else
+		draw_former_denied(w);
+	w->broken |= list_bit(RELEASE);
+	if (!w->lost && !w->machines[0].hides_refusal && one_in(w, 2))
+		draw_gone_follower(w);
+}
 
-	for (struct machine *m = w->machines; m < w->machines + w->count; m++) {
-		m->kept = m->worked = is_empty ? 0 : list_bit(OLDEST);
-		m->current = course_release_of(is_empty ? &(struct record){0} : &m->state.before);
-	}
-	deny(w, list_bit(FORMER) | (is_empty ? list_bit(OLDEST) : 0), true);
-	w->broken = list_bit(RELEASE);
+/* The release is held, perhaps on all machines. It is then aborted or rolled back, at once or after
+ * it has been continued. */
+static void draw_earlier_files(struct world *w)
+{
+	static const enum job_kind kinds[] = {ABORTS, PUBLISHES, CONTINUES};
+
+	w->batch = (uint32_t)world_between(w, 1, 2);
+	w->stop_after = (uint32_t)world_between(w, 1, 6);
+	w->jobs[0].list = OLDEST;
+	w->jobs[1].list = 0;
+	hold_and_then(w, kinds[rng_below(&w->rng, 3)]);
+	if (w->jobs[1].kind != CONTINUES)
+		return;
+	w->jobs[2] = w->jobs[1];
+	w->jobs[2].kind = PUBLISHES;
+	w->job_count = 3;
 }
 
 static void draw_bad_past(struct world *w)
@@ -77,15 +129,6 @@ static void draw_bad_past(struct world *w)
 		m->kept = list_bit(FORMER);
 }
 
-static void draw_gone_follower(struct world *w)
-{
-	struct machine *m = world_add_follower(w);
-
-	machine_halt(w, m, one_in(w, 2) ? REPLACED : CRASHED, NEVER / 2);
-	w->disturbed++;
-	w->ignores_unreachable = true;
-}
-
 struct world *world_of_mishaps(uint64_t seed)
 {
 	struct world *w = world_new(seed ^ SEED_MASK);
@@ -100,6 +143,7 @@ struct world *world_of_mishaps(uint64_t seed)
 	switch (w->mishap) {
 	case CANNOT_GET: draw_cannot_get(w); break;
 	case NEVER_WORKED: draw_never_worked(w); break;
+	case EARLIER_FILES: draw_earlier_files(w); return w;
 	case PAST_IS_BAD: draw_bad_past(w); break;
 	default: draw_gone_follower(w);
 	}

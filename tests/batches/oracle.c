@@ -96,6 +96,7 @@ void oracle_switches(struct world *w, struct machine *m, struct course_release f
 		oracle_expect(w, !has_broken(w), "a healthy machine switches before a broken one");
 	}
 	bool is_asked_for = w->story == ROLLBACK || w->mishap == NEVER_WORKED ||
+	                    w->mishap == EARLIER_FILES ||
 	                    (w->job_count > 1 && w->jobs[1].list == list);
 	oracle_expect(
 		w, list != OLDEST || is_asked_for, "the fleet goes back beyond the former release");
@@ -316,7 +317,7 @@ static void judge_revert(struct world *w, const struct job *j)
 	oracle_expect(w, !j->has_heard_rollback || r->list[0] == OLDEST,
 		"a failed hotfix brings the bad release back");
 	if (j->lead.cause == BATCH_TURN_FAILED && w->job_count == 1 && w->fault_count == 1)
-		oracle_expect(w, !culprit->came_after_canary || culprit->worked != 0,
+		oracle_expect(w, !culprit->came_after_canary || culprit->worked.count != 0,
 			"a machine that is being set up undoes the release");
 	oracle_expect(w, r->list[0] == j->lead.plan.record.previous[0],
 		"the revert leads to another list than the former one");

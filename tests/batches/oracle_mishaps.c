@@ -83,7 +83,8 @@ static void take_way_out(struct world *w, struct job *j)
 	oracle_expect(w, j->kind != ABORTS || ways.on.kind == WAY_FINISH_ABORT,
 		"an --abort prints --continue");
 	if (w->mishap == NEVER_WORKED)
-		oracle_expect(w, ways.back.kind == WAY_CORRECT, "corrected files are not advised");
+		oracle_expect(w, works(w, OLDEST) ? back == OLDEST : ways.back.kind == WAY_CORRECT,
+			"the right way back is not advised");
 	if (on != 0 && works(w, on))
 		run(w, j + 1, ways.on);
 	else if (w->mishap == NEVER_WORKED || (back != 0 && works(w, back)))
@@ -92,12 +93,22 @@ static void take_way_out(struct world *w, struct job *j)
 		oracle_expect(w, false, "no printed command leads out");
 }
 
+/* The user may interrupt a printed rollback, and is then told how to cancel it. */
+void oracle_mishap_job_begins(struct world *w, const struct job *j)
+{
+	if (w->mishap == NEVER_WORKED && j->is_printed && j->is_rollback)
+		oracle_expect(w,
+			target_of(w, way_out_of_lead(&j->lead, &j->view, &w->history).back) !=
+				FORMER,
+			"a printed command leads to a release that has never worked");
+}
+
 void oracle_mishap_job_ends(struct world *w, struct job *j)
 {
 	bool is_settled = j->lead.end == LEAD_DONE ||
 	                  lead_outcome(&j->lead, &j->view) == OUTCOME_REVERTED;
 
-	if (w->mishap == NO_MISHAP)
+	if (w->mishap == NO_MISHAP || w->mishap == EARLIER_FILES)
 		return;
 	if (j->is_printed) {
 		oracle_expect(w, j->lead.end == LEAD_DONE, "a printed command does not succeed");
@@ -116,6 +127,9 @@ void oracle_mishap_job_ends(struct world *w, struct job *j)
 
 void oracle_mishaps_end(struct world *w)
 {
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
+		oracle_expect(w, w->mishap != EARLIER_FILES || letter_of(m->current) == FORMER,
+			"a release with earlier files is not undone");
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
 		if (w->mishap != NO_MISHAP && m->power == UP)
 			oracle_expect(w,

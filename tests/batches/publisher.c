@@ -220,6 +220,7 @@ static void begin(struct world *w, struct job *j)
 	lead_begin(&j->lead, &j->view, &plan);
 	j->state = JOB_LEADS;
 	oracle_job_begins(w, j);
+	oracle_mishap_job_begins(w, j);
 	if (plan.step != PLAN_NOTHING)
 		sign(w, j,
 			plan.record.is_staged ? (struct channel_state){.staged = plan.record}

@@ -23,7 +23,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 SRC = HERE.parents[1] / "src"
 MODULES = ("share/publish/batch share/publish/batch_tally share/publish/lead share/publish/plan "
            "share/publish/lead_outcome share/publish/plan_jobs share/publish/way_out "
-           "share/steps/course share/steps/overtaken share/steps/steps "
+           "share/steps/course share/steps/keep share/steps/overtaken share/steps/steps "
            "share/steps/steps_command share/steps/steps_status share/steps/steps_target "
            "share/channel/verdict share/channel/channel_state "
            "share/channel/history share/channel/label share/channel/record "

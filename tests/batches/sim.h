@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * A simulation of rollouts in batches, in virtual time. The decisions are those of the real pure
- * modules: plan, lead, batch, way_out, verdict, channel_state, steps and course. What stands around
- * them in the programs is modelled here:
+ * modules: plan, lead, batch, way_out, verdict, channel_state, steps, course and keep. What stands
+ * around them in the programs is modelled here:
  *
  *     world.c          draws a fleet, its releases and its faults from a seed, and lets time pass
  *     mishaps.c        draws releases that cannot be had or no longer work, and replaced machines
@@ -50,7 +50,8 @@ enum story {
 enum mishap {
 	NO_MISHAP,
 	CANNOT_GET,    /* RELEASE is lost, or followers refuse it */
-	NEVER_WORKED,  /* so is FORMER, and RELEASE fails */
+	NEVER_WORKED,  /* so is FORMER, or it fails everywhere; and RELEASE fails */
+	EARLIER_FILES, /* the new release has the files of OLDEST, as after git revert */
 	PAST_IS_BAD,   /* a rollback or an abort leads to files that no longer work, or are lost */
 	FOLLOWER_GONE, /* its machine is dead, or another one has its address */
 };
@@ -74,6 +75,7 @@ struct machine {
 	uint64_t set_up_ms;      /* its command fails until then */
 	uint32_t refused;        /* lists, as bits */
 	bool hides_refusal;      /* as dht 1.1.0 does */
+	bool is_forgetful; /* as dht 1.2.0: it notes nothing about the ordinary release as such */
 	enum outcome outcome;
 
 	enum power power;
@@ -90,7 +92,8 @@ struct machine {
 	struct channel_state state;
 	struct course_release current;
 	struct probation probation;
-	uint32_t kept, worked; /* lists, as bits */
+	uint32_t kept; /* lists, as bits */
+	struct keep_worked worked;
 	bool owes_command;
 	bool has_leaving; /* an old release is marked for deletion */
 
@@ -236,6 +239,11 @@ static inline uint8_t letter_of(struct course_release r)
 	return (uint8_t)(r.list >> 40);
 }
 
+static inline uint64_t list_id(uint8_t list)
+{
+	return keep_list_id((uint8_t[32]){list});
+}
+
 /* Whether it has kept the files of this record, which may be NULL. */
 static inline bool machine_has(const struct machine *m, const struct record *r)
 {
@@ -292,6 +300,7 @@ void machine_receive(struct world *w, struct machine *m, const struct channel_st
 void machine_start_fetch(struct world *w, struct machine *m, const struct record *r);
 void machine_switch(struct world *w, struct machine *m, struct course_release r);
 void machine_start_command(struct world *w, struct machine *m);
+void machine_note_records(struct machine *m);
 void machine_note_success(struct machine *m);
 
 /* Returns whether it has the files now. */
@@ -334,6 +343,8 @@ void oracle_job_plans(struct world *w, const struct job *j, const struct plan *p
 void oracle_jobs_end(struct world *w);
 
 /* ---- oracle_mishaps.c ---- */
+
+void oracle_mishap_job_begins(struct world *w, const struct job *j);
 
 /* The first may also start the next job. */
 void oracle_mishap_job_ends(struct world *w, struct job *j);

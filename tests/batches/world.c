@@ -90,7 +90,8 @@ static void settle_machine(struct world *w, struct machine *m)
 	m->state = m->held;
 	m->current = (struct course_release){
 		w->gossip.record.sequence, keep_list_id(w->gossip.record.list)};
-	m->kept = m->worked = list_bit(OLDEST) | list_bit(FORMER);
+	m->kept = list_bit(OLDEST) | list_bit(FORMER);
+	m->worked = (struct keep_worked){{list_id(FORMER), list_id(OLDEST)}, .count = 2};
 	m->named_ms = w->now_ms + RECORD_TTL_S * UINT64_C(1000);
 	m->renews_ms = w->now_ms + world_between(w, 0, RECORD_RENEW_MS);
 }
@@ -155,6 +156,7 @@ static void draw_fleet(struct world *w)
 			version = i > 1 && one_in(w, 4) ? VERSION_050 : VERSION_060;
 		struct machine *m = add_machine(w, version);
 		m->has_command = i < 2 || version == VERSION_060 || !has_copies || one_in(w, 2);
+		m->is_forgetful = is_mixed && i % 2 == 1;
 		m->has_slow_disk = version == THIS_VERSION && one_in(w, 3);
 		settle_machine(w, m);
 	}
@@ -187,7 +189,7 @@ static void draw_troubled_machine(struct world *w)
 	w->has_troubled_machine = true;
 	m->was_broken = m->owes_command;
 	if (m->owes_command)
-		m->worked = list_bit(OLDEST);
+		m->worked = (struct keep_worked){{list_id(OLDEST)}, .count = 1};
 	w->is_calm = w->is_calm && m->fails_former && w->outcome == SUCCEEDS;
 }
 

@@ -147,51 +147,51 @@ enum verdict verdict_judge(
 	return unconfirmed > 0 ? VERDICT_UNCONFIRMED : VERDICT_DONE;
 }
 
+/* ---- What has worked ---- */
+
+/* What a machine shows about an ordinary release. */
+enum evidence {
+	EVIDENCE_NONE,     /* it is no follower */
+	EVIDENCE_UNKNOWN,  /* it has not said, and may be rebooting with the only copy */
+	EVIDENCE_EMPTY,    /* it has no release, and is still getting this one */
+	EVIDENCE_NOT_YET,  /* it runs another release, or heads for a later one */
+	EVIDENCE_REJECTED, /* it has refused the release, or has failed with it */
+	EVIDENCE_WORKED,
+	EVIDENCE_KINDS,
+};
+
+static enum evidence find_evidence(
+	const struct fleet_view *v, const struct verdict_machine *m, const struct record *r)
+{
+	const struct follower_status *s = &m->status;
+	bool runs_it = s->current == r->sequence;
+	bool is_outdated = channel_state_is_staged(&v->state) && s->sequence < r->sequence;
+
+	if (s->worked == r->sequence || follower_has(s, r))
+		return EVIDENCE_WORKED;
+	if (!runs_it && (!m->has_status || s->is_gone || is_outdated)) {
+		bool is_mere_name = m->at.port == 0 || verdict_is_replaced(m);
+		bool may_follow = counts(&v->question, m) || (m->is_follower && !is_mere_name);
+		return may_follow ? EVIDENCE_UNKNOWN : EVIDENCE_NONE;
+	}
+	/* A canary that has gone back by itself runs the command again. */
+	if (s->refuses_record || has_failed_with(m, r) || (runs_it && s->has_failed_turn))
+		return EVIDENCE_REJECTED;
+	return s->current != 0 || s->sequence > r->sequence ? EVIDENCE_NOT_YET : EVIDENCE_EMPTY;
+}
+
 bool verdict_has_never_worked(const struct fleet_view *v, const struct record *r)
 {
-	bool has_witness = false;
+	size_t count[EVIDENCE_KINDS] = {0}, silent = 0;
 
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
-		const struct follower_status *s = &m->status;
-		if (verdict_state(&v->question, m) == VERDICT_SILENT)
-			return false;
-		if (s->worked == r->sequence || follower_has(s, r))
-			return false;
-		if (s->current == r->sequence || (!s->is_gone && s->current != 0))
-			has_witness = true;
+		count[find_evidence(v, m, r)]++;
+		silent += verdict_state(&v->question, m) == VERDICT_SILENT;
 	}
-	return has_witness && verdict_trusts_directory(&v->question);
-}
-
-/* A machine that a revert has left alone keeps an earlier number for the same list. */
-static bool may_run_record(const struct channel_state *s, const struct follower_status *f)
-{
-	return f->current > s->before.sequence && f->current <= s->record.sequence;
-}
-
-/* A follower that does not count for the verdict may still run the release. It may be rebooting,
- * and then bring the only copy of the files back. */
-static bool may_have_release(const struct verdict_question *q, const struct verdict_machine *m)
-{
-	if (verdict_state(q, m) != VERDICT_OUT)
-		return true;
-	return m->is_follower && m->at.port != 0 && !verdict_is_replaced(m);
-}
-
-/* A status that is not about the staged release may be from before the ordinary one too. */
-bool verdict_is_record_unused(const struct fleet_view *v)
-{
-	const struct channel_state *s = &v->state;
-	bool has_witness = false;
-
-	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
-		if (m->status.worked == s->record.sequence || may_run_record(s, &m->status))
-			return false;
-		if (!may_have_release(&v->question, m))
-			continue;
-		if (m->status.is_gone || !follower_heads_for(&m->status, &s->staged))
-			return false;
-		has_witness = true;
-	}
-	return has_witness && verdict_trusts_directory(&v->question);
+	size_t heard = count[EVIDENCE_EMPTY] + count[EVIDENCE_NOT_YET] + count[EVIDENCE_REJECTED];
+	if (count[EVIDENCE_WORKED] > 0 || heard < count[EVIDENCE_UNKNOWN] ||
+		!verdict_trusts_directory(&v->question))
+		return false;
+	size_t missing = channel_state_is_staged(&v->state) ? count[EVIDENCE_UNKNOWN] : silent;
+	return count[EVIDENCE_REJECTED] > 0 || (count[EVIDENCE_NOT_YET] > 0 && missing == 0);
 }

@@ -227,13 +227,13 @@ enum verdict {
 enum verdict verdict_judge(
 	const struct verdict_question *q, const struct verdict_machine *machines, size_t count);
 
-/* Whether it is certain that the release of this ordinary record has worked on no machine. That
- * requires an answer from every machine that counts. */
+/* Whether the followers show that r, the newest ordinary release, has worked on none of them. Every
+ * way back is decided by this (promise 19).
+ *
+ * At least half of them must have answered, whatever --ignore says, and one of those must have
+ * refused the release or failed with it. If they only lack it, all must have answered. While no
+ * release is staged, the answer cannot stop a revert, so "all" is then those that the verdict waits
+ * for. */
 bool verdict_has_never_worked(const struct fleet_view *v, const struct record *r);
-
-/* For use while a release is staged: whether it is certain that the newest ordinary release has
- * worked on no follower, and that no follower runs it. Unlike for verdict_has_never_worked(),
- * followers that have no release at all are enough as evidence. */
-bool verdict_is_record_unused(const struct fleet_view *v);
 
 #endif

@@ -322,12 +322,11 @@ static struct obstacle tell_unfinished(const struct teller *t)
 			sequence, o.what);
 		break;
 	case LEAD_NO_FORMER:
-		console_warn(t->console,
-			"release %u aborted: %s. There is no release to go back to%s.", sequence,
-			o.what,
-			p->lead.plan.former.sequence != 0 ? ", because the former one has never "
-							    "worked, and no follower runs it"
-							  : "");
+		console_warn(t->console, "release %u aborted: %s. %s.", sequence, o.what,
+			p->lead.plan.former.sequence != 0
+				? "It is not reverted, because the former release has worked on no "
+				  "follower"
+				: "There is no release to go back to");
 		break;
 	case LEAD_CUT_OFF:
 		console_warn(t->console,

@@ -164,6 +164,7 @@ static enum lead_step promote(const struct moment *at)
 
 	release.record.time_s = at->now_s;
 	at->lead->has_promoted = true;
+	at->lead->could_revert = plan_can_revert(at->view, at->lead->plan.former.list);
 	leave_batches(at);
 	return sign(at, LEAD_PROMOTE, release);
 }
@@ -244,7 +245,7 @@ static enum lead_step begin_revert(const struct moment *at)
 {
 	struct lead *l = at->lead;
 
-	if (!plan_can_revert(at->view, l->plan.former.list))
+	if (l->has_promoted ? !l->could_revert : !plan_can_revert(at->view, l->plan.former.list))
 		return end(l, LEAD_NO_FORMER);
 	if (!batch_may_revert(&l->batch, at->view))
 		return is_late(at) ? end(l, LEAD_CUT_OFF) : poll_later(at, true);

@@ -22,23 +22,35 @@ static bool has_id_prefix(const struct record *r)
 	return memcmp(r->machine.ip.b, id_prefix, sizeof(id_prefix)) == 0;
 }
 
-/* dht 0.7.0 stages a rollback like any release. A turn has a machine's address in place of the
- * publisher's id, so all copies of the staged record are looked at. */
-static bool may_be_old_rollback(const struct fleet_view *v)
+/* A turn has a machine's address in place of the publisher's id. Returns the copy of the staged
+ * record that says most about its publisher; that is a turn only if all are. */
+static const struct record *find_best_copy(const struct fleet_view *v, const struct history *h)
 {
-	const struct record *staged = &v->state.staged;
+	const struct record *best = &v->state.staged;
+	const struct record *kept = h ? history_find(h, best->sequence) : NULL;
 
-	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
-		if (record_is_release(&m->record, staged) && has_id_prefix(&m->record))
-			return false;
-	return !has_id_prefix(staged) && record_has_list(staged, v->state.record.previous);
+	for (size_t i = 0; i <= v->count && !has_id_prefix(best); i++) {
+		const struct record *r = i < v->count ? &v->machines[i].record : kept;
+		if (r && record_is_release(r, best) && r->machine.port == 0)
+			best = r;
+	}
+	return best;
 }
 
 bool plan_can_revert(const struct fleet_view *v, const uint8_t former[static 32])
 {
 	if (memcmp(former, no_list, LIST_LEN) == 0)
 		return false;
-	return !record_has_list(&v->state.record, former) || !verdict_is_record_unused(v);
+	return !record_has_list(&v->state.record, former) ||
+	       !verdict_has_never_worked(v, &v->state.record);
+}
+
+const uint8_t *plan_fallback(const struct channel_state *s)
+{
+	const uint8_t *list = s->record.previous;
+
+	return record_has_list(&s->staged, list) || record_has_list(&s->record, list) ? no_list
+	                                                                              : list;
 }
 
 const uint8_t *plan_rollback_list(const struct fleet_view *v, const struct history *h)
@@ -53,10 +65,14 @@ const uint8_t *plan_rollback_list(const struct fleet_view *v, const struct histo
 		return NULL;
 	if (record_is_rollback(&s->staged))
 		return s->staged.previous;
-	if (!may_be_old_rollback(v))
+	const struct record *copy = find_best_copy(v, h);
+	if (has_id_prefix(copy) || !record_has_list(copy, s->record.previous))
 		return plan_can_revert(v, s->staged.previous) ? s->staged.previous
-		                                              : s->record.previous;
-	return !h || history_has_rolled_back(h, &s->record, s->staged.list) ? NULL : s->staged.list;
+		                                              : plan_fallback(s);
+	/* dht 0.7.0 stages a rollback like any release. */
+	if (!h || copy->machine.port != 0 || history_has_rolled_back(h, &s->record, s->staged.list))
+		return NULL;
+	return s->staged.list;
 }
 
 struct record plan_stage(const struct channel_state *s, const struct record *release,

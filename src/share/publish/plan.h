@@ -54,10 +54,14 @@ struct plan {
  * rollbacks in its staged records, which dht 0.7.0 did not. */
 struct ip plan_make_id(uint64_t random);
 
-/* Whether the fleet's goal can be reverted to this list. It cannot if the list is all zeros. Nor
- * can it if that release has never worked and no follower runs it, because the followers may have
- * refused its files, or no machine may have them. */
+/* Whether the fleet's goal can be reverted to this list. It cannot if the list is all zeros, or if
+ * that release has worked on no follower. A publisher never goes further back by itself, because a
+ * follower that lies could then downgrade the fleet. */
 bool plan_can_revert(const struct fleet_view *v, const uint8_t former[static 32]);
+
+/* For a staged release that cannot be reverted: returns the list of the release before the former
+ * one. Returns zeros if there is none, or if going there would promote the staged release. */
+const uint8_t *plan_fallback(const struct channel_state *s);
 
 /* Returns the list to which --rollback leads without --to; zeros if there is none. It skips a
  * release that has never worked. Returns NULL if it cannot tell whether the staged release is a

@@ -30,12 +30,23 @@ static bool is_reverted_by_newest(const struct history *h, const struct record *
 	return last->is_staged && revert && last_of(h, revert) == h->records;
 }
 
+/* A machine that a revert has left alone keeps an earlier number for the same list. */
+static bool may_run_record(const struct channel_state *s, const struct follower_status *f)
+{
+	return f->current > s->before.sequence && f->current <= s->record.sequence &&
+	       !f->refuses_record;
+}
+
+/* Scripts rely on --abort to return to the release that followers run, even if it fails there. */
 static enum plan_refusal check_abort(const struct fleet_view *v, const struct record *newest)
 {
 	if (!newest->is_staged)
 		return PLAN_FINISHED;
 	if (record_is_rollback(newest))
 		return PLAN_ENDS_ROLLBACK;
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (may_run_record(&v->state, &m->status))
+			return PLAN_ALLOWED;
 	return plan_can_revert(v, newest->previous) ? PLAN_ALLOWED : PLAN_NO_FORMER;
 }
 

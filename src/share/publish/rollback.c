@@ -73,7 +73,7 @@ static int refuse_rollback(struct publication *p, const struct history *h)
 
 	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
 		"nothing is changed, because --rollback is ambiguous: the unfinished release %u "
-		"has files that an earlier rollback has left",
+		"has earlier files, and may be a rollback itself",
 		s->staged.sequence);
 	fault_hint(p->fault, "add --to %u to undo that release, or use --continue %u to finish it",
 		rollback ? rollback->sequence : s->record.sequence, s->staged.sequence);
@@ -104,6 +104,14 @@ static int choose_previous(struct publication *p, const struct history_fetch *fe
 			"nothing is changed, because the fleet is back already: release %u of %s "
 			"has the files from before the aborted release",
 			s->record.sequence, p->channel.text);
+	bool would_promote = s->before.sequence != 0 && record_has_list(&s->staged, s->before.list);
+	if (would_promote)
+		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
+			"use --continue, or choose a release from dht releases with --to",
+			"nothing is changed, because release %u has never worked, and the "
+			"unfinished "
+			"release %u has the files of the one before",
+			s->record.sequence, s->staged.sequence);
 	bool is_unknown = channel_state_goal(s)->sequence == 0;
 	return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
 		is_unknown

@@ -51,6 +51,21 @@ static int refuse_to_hold_revert(struct publication *p)
 	return p->fault->status;
 }
 
+static int refuse_without_former(struct publication *p)
+{
+	const struct way back = way_out_of_fleet(&p->fleet.view, &p->history).back;
+
+	fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
+		"publish a corrected release, or choose one from dht releases with --rollback --to",
+		"nothing is changed, because the release before %s has never worked, or there is "
+		"none",
+		p->named);
+	if (back.kind == WAY_UNDO && back.sequence != 0)
+		advice_hint(p->fault, &p->advice, "to roll back further", "--rollback --to",
+			back.sequence);
+	return p->fault->status;
+}
+
 static int explain(struct publication *p, enum plan_refusal refusal, const struct record *newest)
 {
 	switch (refusal) {
@@ -59,13 +74,7 @@ static int explain(struct publication *p, enum plan_refusal refusal, const struc
 	case PLAN_FINISHED: return refuse_finished(p);
 	case PLAN_ENDS_ROLLBACK: return refuse_to_end_rollback(p);
 	case PLAN_HOLDS_REVERT: return refuse_to_hold_revert(p);
-	case PLAN_NO_FORMER:
-		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
-			"publish a corrected release, or choose one from dht releases with "
-			"--rollback --to",
-			"nothing is changed, because the release before %s has never worked, or "
-			"there is none",
-			p->named);
+	case PLAN_NO_FORMER: return refuse_without_former(p);
 	default:
 		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease", "dht releases lists them",
 			"nothing is changed, because no machine knows a release %s of %s", p->named,

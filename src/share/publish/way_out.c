@@ -19,18 +19,33 @@ static uint32_t find_left(const struct history *h, const struct record *back)
 	return unfinished;
 }
 
-struct way_out way_out_of_fleet(const struct fleet_view *v, const struct history *h)
+static bool is_list(const uint8_t list[static 32])
+{
+	return memcmp(list, (uint8_t[32]){0}, 32) != 0;
+}
+
+static struct way find_way_from_staged(const struct fleet_view *v, const struct history *h)
 {
 	const struct channel_state *s = &v->state;
-	uint32_t sequence = s->staged.sequence;
 
-	if (record_is_rollback(&s->staged)) {
-		uint32_t left = channel_state_leaves_record(s) ? s->record.sequence
-		                                               : find_left(h, &s->staged);
-		return (struct way_out){{WAY_FINISH_ROLLBACK, sequence}, {WAY_CANCEL, left}};
+	if (!record_is_rollback(&s->staged)) {
+		if (plan_can_revert(v, s->staged.previous))
+			return (struct way){WAY_ABORT, s->staged.sequence};
+		return (struct way){
+			is_list(plan_fallback(s)) ? WAY_UNDO : WAY_CORRECT, s->before.sequence};
 	}
-	enum way_kind back = plan_can_revert(v, s->staged.previous) ? WAY_ABORT : WAY_CORRECT;
-	return (struct way_out){{WAY_CONTINUE, sequence}, {back, sequence}};
+	if (!channel_state_leaves_record(s))
+		return (struct way){WAY_CANCEL, find_left(h, &s->staged)};
+	return (struct way){
+		plan_can_revert(v, s->record.list) ? WAY_CANCEL : WAY_CORRECT, s->record.sequence};
+}
+
+struct way_out way_out_of_fleet(const struct fleet_view *v, const struct history *h)
+{
+	const struct record *staged = &v->state.staged;
+	enum way_kind on = record_is_rollback(staged) ? WAY_FINISH_ROLLBACK : WAY_CONTINUE;
+
+	return (struct way_out){{on, staged->sequence}, find_way_from_staged(v, h)};
 }
 
 uint32_t way_out_previous(const struct lead *l, const struct fleet_view *v)
@@ -40,8 +55,7 @@ uint32_t way_out_previous(const struct lead *l, const struct fleet_view *v)
 
 static bool has_previous(const struct record *r)
 {
-	return !record_has_list(r, r->previous) &&
-	       memcmp(r->previous, (uint8_t[32]){0}, sizeof(r->previous)) != 0;
+	return !record_has_list(r, r->previous) && is_list(r->previous);
 }
 
 /* An ordinary record does not say that it is a rollback, but it then has no release before. */
@@ -70,6 +84,17 @@ static struct way find_way_on(const struct lead *l, const struct fleet_view *v)
 	return (struct way){WAY_FINISH_ABORT, l->plan.record.sequence};
 }
 
+/* The record of a rollback does not name the release that it leaves if that has never worked. */
+static struct way find_cancellation(const struct lead *l, const struct history *h)
+{
+	uint32_t number = find_left(h, &l->own);
+	const struct record *left = history_find(h, number);
+	bool is_passed_over = left && !left->is_staged && !record_has_list(left, l->own.previous);
+
+	return (struct way){
+		is_passed_over && !lead_is_reverting(l) ? WAY_CORRECT : WAY_CANCEL, number};
+}
+
 /* For a publisher whose last record is an ordinary one. A rollback can be cancelled if a follower
  * fails with it. Any other release can be undone if some machine is not done. */
 static struct way find_way_back(
@@ -85,8 +110,7 @@ static struct way find_way_back(
 			has_failure = true;
 	}
 	if (is_rollback)
-		return has_failure ? (struct way){WAY_CANCEL, find_left(h, &l->own)}
-		                   : (struct way){0};
+		return has_failure ? find_cancellation(l, h) : (struct way){0};
 	if (is_complete)
 		return (struct way){0};
 	return (struct way){has_previous(&l->own) ? WAY_UNDO : WAY_CORRECT, way_out_previous(l, v)};
@@ -101,5 +125,5 @@ struct way_out way_out_of_lead(
 	if (!l->own.is_staged)
 		return (struct way_out){on, find_way_back(l, v, h, on.kind != WAY_CONTINUE)};
 	own.state.staged = l->own;
-	return (struct way_out){on, way_out_of_fleet(&own, h).back};
+	return (struct way_out){on, find_way_from_staged(&own, h)};
 }

@@ -4,6 +4,8 @@
  *
  * dht prints two commands: one continues the release, and the other goes back to the former
  * release. So if either release works, one of the commands leads to a working fleet (promise 19).
+ * No command leads back to a release that has worked on no follower (plan_can_revert()).
+ *
  * --continue and --abort act only on the release that they name, and do nothing if it has been
  * replaced, so they are safe to run late. --rollback has no such protection.
  */
@@ -18,7 +20,7 @@ enum way_kind {
 	WAY_FINISH_ROLLBACK, /* --continue N, for a rollback or a revert */
 	WAY_FINISH_ABORT,    /* --abort N once more */
 	WAY_ABORT,           /* --abort N */
-	WAY_UNDO,            /* --rollback --to N, to undo a finished release */
+	WAY_UNDO,            /* --rollback --to N, to the release before the last finished one */
 	WAY_CANCEL,          /* --rollback --to N, to undo a rollback or a revert */
 	WAY_CORRECT,         /* no command: the user has to publish other files */
 };

@@ -247,7 +247,7 @@ class Clashes(LinksTest):
         self.follow()
         self.publish(self.CLASHING, status=7)
         said = self.publish(self.files(2, bad=b""), "--batch", 1, status=7)
-        self.assertRegex(said, "(?s)has failed in its turn.*no release to go back to, because .*"
+        self.assertRegex(said, "(?s)has failed in its turn.*It is not reverted, because .*"
                                f"1 machine has release 2: {self.node.ip}.*corrected files")
         self.assertNotRegex(said + self.progress(form="plain").stderr, "--abort|rolled back")
         for words in (("--abort", 2), ("--rollback",)):

@@ -234,7 +234,7 @@ class LastScreen(BatchTest):
         runner.switch_off()
         self.row(self.follow(node), state="fetching")
         screen = self.shows(self.publish({"bad": b""}, "--batch", 1, *self.WAIT),
-                            "has failed in its turn", "no release to go back to", "corrected files")
+                            "has failed in its turn", "It is not reverted", "--rollback --to 1")
         self.assertNotIn("--abort", screen)
         self.assertEqual(self.history()[0], (3, "trial"))
 

@@ -291,7 +291,7 @@ class Fleet(BatchTest):
         publisher.stdout.readline()
         for node in nodes:
             node.follower.send_signal(signal.SIGCONT)
-        self.assertIn("no release to go back to", self.ends(publisher, 7))
+        self.assertIn("It is not reverted", self.ends(publisher, 7))
         self.assertEqual(self.history()[0], (3, "trial"))
         lab.wait_for(lambda: self.events(1)[1:], "the canary runs release 1")
         self.have(nodes, self.first)

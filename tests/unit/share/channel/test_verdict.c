@@ -189,37 +189,101 @@ static void the_command_of_an_older_follower_is_inferred_and_remembered(void **s
 	assert_int_equal(command_after(&m, s), COMMAND_NONE);
 }
 
-static bool has_never_worked(struct follower_status s)
+/* What a machine says about release 5, `goal`. */
+static struct verdict_machine witness(char letter)
 {
-	struct verdict_machine m = heard(true, &s);
+	struct follower_status s = {4, 5, {'e'}, .command = COMMAND_SUCCEEDED};
 
-	return verdict_has_never_worked(
-		&(struct fleet_view){.question = usual, .machines = &m, .count = 1}, &goal);
+	if (strchr("cfgt", letter))
+		s.current = 5;
+	if (strchr("eE", letter))
+		s.current = 0;
+	s.sequence += letter == 'E';
+	s.sequence -= letter == 'o';
+	s.worked = letter == 'w' ? 5 : 0;
+	s.refuses_record = letter == 'r';
+	s.has_failed_turn = strchr("tT", letter);
+	s.is_gone = strchr("gs", letter);
+	if (strchr("fF", letter))
+		s.command = COMMAND_FAILED;
+	struct verdict_machine m = heard(letter != '-', letter == 'd' ? &done : &s);
+	if (strchr("-S", letter))
+		m = heard(letter == 'S', NULL);
+	if (strchr("u0h", letter))
+		m = (struct verdict_machine){.at.port = letter == '0' ? 0 : 8480,
+			.is_follower = letter != 'h',
+			.is_silent = letter != '0'};
+	if (strchr("i2", letter))
+		m = (struct verdict_machine){.at.port = letter == 'i' ? 8480 : 0,
+			.is_ignored = true,
+			.is_follower = true};
+	return m;
 }
 
-static void a_release_is_passed_over_only_on_evidence(void **state)
+/*
+ * It has worked:     w by the field, d the follower is done
+ * It runs there:     c its command is running, f has failed, t after a failed turn, g stopped
+ * It does not:       b behind, r refused, F another one fails, T or has failed in its turn,
+ *                    e no release, E none, and heading for a later one
+ * Nothing is known:  u unreachable, i ignored, s stopped, o has not heard of the release,
+ *                    0 without a dht share, S a dht share without a follower at its address
+ * No follower:       - by its answer, h a silent holder, 2 a second name
+ */
+static bool has_never_worked(const char *letters, bool is_staged, struct verdict_question q)
 {
-	(void)state;
-	assert_false(has_never_worked(done));
-	assert_false(has_never_worked((struct follower_status){.current = 5, .worked = 5}));
-	assert_true(has_never_worked((struct follower_status){.current = 5, .is_gone = true}));
-	assert_true(has_never_worked((struct follower_status){.current = 4}));
-	assert_false(has_never_worked((struct follower_status){.current = 4, .is_gone = true}));
-	assert_false(has_never_worked((struct follower_status){0}));
+	struct verdict_machine machines[8];
+	struct fleet_view v = {
+		{goal, .staged.sequence = is_staged ? 6 : 0}, q, .machines = machines};
+
+	for (; letters[v.count]; v.count++)
+		machines[v.count] = witness(letters[v.count]);
+	return verdict_has_never_worked(&v, &goal);
 }
 
-static void a_release_is_passed_over_only_if_all_followers_have_answered(void **state)
+static void assert_never_worked(
+	const char *fleets, bool is_staged, struct verdict_question q, bool expected)
 {
-	const struct follower_status behind = {.current = 4};
-	struct verdict_machine all[] = {heard(true, &behind), heard(true, &behind)};
-	struct fleet_view v = {.question = usual, .machines = all, .count = 2};
+	char letters[8];
+
+	for (int len; sscanf(fleets, "%7s%n", letters, &len) == 1; fleets += len)
+		if (has_never_worked(letters, is_staged, q) != expected)
+			fail_msg("the fleet %s", letters);
+}
+
+static void a_release_has_never_worked_only_on_evidence(void **state)
+{
+	(void)state;
+	for (int is_staged = 0; is_staged < 2; is_staged++) {
+		assert_never_worked("c f t g b r E be b- bh b2", is_staged, usual, true);
+		assert_never_worked("w d rw fd e s u -", is_staged, usual, false);
+		assert_never_worked(
+			"r f b", is_staged, (struct verdict_question){.goal = &goal}, false);
+	}
+}
+
+static void beside_silence_half_must_answer_and_one_must_have_rejected_it(void **state)
+{
+	struct verdict_question ignoring = usual;
 
 	(void)state;
-	assert_true(verdict_has_never_worked(&v, &goal));
-	all[1].is_silent = true;
-	assert_false(verdict_has_never_worked(&v, &goal));
-	all[1].is_silent = v.question.has_lookup = false;
-	assert_false(verdict_has_never_worked(&v, &goal));
+	ignoring.ignores_unreachable = true;
+	for (int is_staged = 0; is_staged < 2; is_staged++) {
+		assert_never_worked("ru fu tu rbuu reuu", is_staged, usual, true);
+		assert_never_worked("bu cu Fu Tu bbbu fuu rsi rii", is_staged, usual, false);
+		assert_never_worked("fuu", is_staged, ignoring, false);
+	}
+}
+
+static void a_follower_that_is_left_out_may_have_the_release_for_a_revert(void **state)
+{
+	struct verdict_question ignoring = usual;
+
+	(void)state;
+	ignoring.ignores_unreachable = true;
+	assert_never_worked("bu bi bs bo b0", true, ignoring, false);
+	assert_never_worked("bu bi bs o b0", false, ignoring, true);
+	assert_never_worked("bS", true, usual, false);
+	assert_never_worked("bS", true, ignoring, true);
 }
 
 /* ---- A fleet, second by second ---- */
@@ -412,56 +476,6 @@ static void a_refusal_decides_when_all_others_are_known_and_have_the_files(void 
 	assert_int_equal(verdict_beside(&q, refusing, done), VERDICT_OPEN);
 }
 
-/* Release 5 is staged, after the releases 2 and 4. The first machine has had no release. */
-static bool is_unused_beside(struct verdict_machine other, struct verdict_question q)
-{
-	struct verdict_machine machines[] = {
-		heard(true, &(struct follower_status){0, 5, .list = {'e'}}), other};
-
-	return verdict_is_record_unused(&(struct fleet_view){
-		{{.sequence = 4}, {.sequence = 2}, goal}, q, machines, .count = 2});
-}
-
-static void a_release_is_unused_only_if_each_follower_shows_that(void **state)
-{
-	struct follower_status s = {.sequence = 5, .list = {'e'}};
-
-	(void)state;
-	for (s.current = 0; s.current <= 5; s.current++)
-		assert_int_equal(
-			is_unused_beside(heard(true, &s), usual), s.current <= 2 || s.current == 5);
-	s.current = 5;
-	assert_false(is_unused_beside(heard(true, &s), (struct verdict_question){.goal = &goal}));
-	assert_true(is_unused_beside(heard(false, NULL), usual));
-	assert_false(is_unused_beside(heard(true, NULL), usual));
-	s.is_gone = true;
-	assert_false(is_unused_beside(heard(true, &s), usual));
-	s.is_gone = false, s.worked = 4;
-	assert_false(is_unused_beside(heard(true, &s), usual));
-	assert_false(verdict_is_record_unused(&(struct fleet_view){.question = usual}));
-}
-
-static void a_follower_that_is_left_out_may_run_the_release(void **state)
-{
-	struct verdict_machine unheard = {.at.port = 1, .is_follower = true, .is_silent = true};
-	struct verdict_question ignoring = usual;
-
-	(void)state;
-	ignoring.ignores_unreachable = true;
-	assert_false(is_unused_beside(unheard, ignoring));
-	unheard.is_leaving = true;
-	assert_false(is_unused_beside(unheard, usual));
-	unheard.is_leaving = unheard.is_silent = false;
-	unheard.is_ignored = true;
-	assert_false(is_unused_beside(unheard, usual));
-	assert_true(is_unused_beside(heard(true, NULL), ignoring)); /* it has been replaced */
-	unheard.is_follower = false;
-	assert_true(is_unused_beside(unheard, usual));
-	unheard.is_follower = true,
-	unheard.at.port = 0; /* it has no dht share that could offer files */
-	assert_true(is_unused_beside(unheard, usual));
-}
-
 static void ignoring_the_unreachable_covers_an_address_that_has_shown_no_follower(void **state)
 {
 	struct verdict_question q = usual;
@@ -490,15 +504,14 @@ UNIT_MAIN()
 		cmocka_unit_test(a_success_needs_all_at_once_and_a_directory_that_remembers),
 		cmocka_unit_test(a_machine_is_asked_unless_it_is_a_mere_holder_that_was_silent),
 		cmocka_unit_test(the_command_of_an_older_follower_is_inferred_and_remembered),
-		cmocka_unit_test(a_release_is_passed_over_only_on_evidence),
-		cmocka_unit_test(a_release_is_passed_over_only_if_all_followers_have_answered),
+		cmocka_unit_test(a_release_has_never_worked_only_on_evidence),
+		cmocka_unit_test(beside_silence_half_must_answer_and_one_must_have_rejected_it),
+		cmocka_unit_test(a_follower_that_is_left_out_may_have_the_release_for_a_revert),
 		cmocka_unit_test(a_thousand_followers_never_give_a_false_success),
 		cmocka_unit_test(a_follower_cannot_run_if_it_has_ended_and_says_why),
 		cmocka_unit_test(a_follower_fails_by_its_download_or_its_command),
 		cmocka_unit_test(a_machine_shares_its_address_only_with_an_earlier_dht_share),
 		cmocka_unit_test(a_refusal_decides_when_all_others_are_known_and_have_the_files),
-		cmocka_unit_test(a_release_is_unused_only_if_each_follower_shows_that),
-		cmocka_unit_test(a_follower_that_is_left_out_may_run_the_release),
 		cmocka_unit_test(
 			ignoring_the_unreachable_covers_an_address_that_has_shown_no_follower),
 	};

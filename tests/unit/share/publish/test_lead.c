@@ -430,6 +430,16 @@ static void many_requests_make_the_pause_longer(void **state)
 	assert_int_equal(pause_after("tlllllllll"), 2 * 10 * LEAD_REQUEST_MS);
 }
 
+static void a_promoted_release_is_not_reverted_to_one_that_had_never_worked(void **state)
+{
+	(void)state;
+	begin(1);
+	bed.has_never_worked[0] = bed.has_never_worked[1] = true;
+	assert_int_equal(outcome("cD"), LEAD_PROMOTE);
+	bed.has_never_worked[0] = false;
+	assert_int_equal(ending("cO"), LEAD_NO_FORMER);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -467,6 +477,7 @@ UNIT_MAIN()
 		cmocka_unit_test(many_requests_make_the_pause_longer),
 		cmocka_unit_test(
 			an_ignored_machine_that_has_never_answered_is_asked_every_ten_seconds),
+		cmocka_unit_test(a_promoted_release_is_not_reverted_to_one_that_had_never_worked),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -248,6 +248,42 @@ static void a_release_that_has_never_worked_is_no_way_back(void **state)
 	assert_int_equal(plan_rollback_list(&bed.view, &(struct history){0})[0], 'a');
 }
 
+static void a_rollback_skips_a_release_that_fails_everywhere_but_promotes_none(void **state)
+{
+	struct record own = staged(5, 'b', 'a');
+
+	(void)state;
+	own.machine.ip = plan_make_id(7);
+	begin_with(own);
+	bed.has_never_worked[0] = true;
+	hear("b");
+	assert_int_equal(plan_rollback_list(&bed.view, NULL)[0], 'z');
+	bed.view.state.staged.list[0] = 'z';
+	assert_int_equal(plan_rollback_list(&bed.view, NULL)[0], 0);
+	bed.view.state.record.previous[0] = 'a';
+	assert_int_equal(plan_rollback_list(&bed.view, NULL)[0], 0);
+}
+
+static void if_all_machines_have_had_a_turn_only_the_history_has_the_id(void **state)
+{
+	struct record own = staged(5, 'z', 'a'), turn = own;
+
+	(void)state;
+	own.machine.ip = plan_make_id(7);
+	turn.machine.port = 8480;
+	begin_with(turn);
+	hear("c");
+	bed.machines[0].record = turn;
+	history = (struct history){{own}, 1};
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'a');
+	history.records[0] = turn;
+	assert_null(plan_rollback_list(&bed.view, &history));
+	bed.machines[0].record = staged(5, 'z', 'a'); /* of dht 0.7.0 */
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'z');
+	bed_spread(own);
+	assert_int_equal(plan_rollback_list(&bed.view, &history)[0], 'a');
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -270,6 +306,9 @@ UNIT_MAIN()
 			the_previous_files_are_no_rollback_if_this_version_has_staged_them),
 		cmocka_unit_test(a_rollback_that_was_turned_around_is_not_guessed_at),
 		cmocka_unit_test(a_release_that_has_never_worked_is_no_way_back),
+		cmocka_unit_test(
+			a_rollback_skips_a_release_that_fails_everywhere_but_promotes_none),
+		cmocka_unit_test(if_all_machines_have_had_a_turn_only_the_history_has_the_id),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -174,6 +174,24 @@ static void a_release_is_not_aborted_to_one_that_has_never_worked(void **state)
 	assert_int_equal(aborting(5), PLAN_NO_FORMER);
 }
 
+static void it_is_if_a_follower_runs_that_release(void **state)
+{
+	(void)state;
+	begin();
+	bed.has_never_worked[0] = true;
+	for (bed.current = 3; bed.current <= 5; bed.current++) {
+		hear("b");
+		assert_false(plan_can_revert(&bed.view, (uint8_t[32]){'a'}));
+		assert_int_equal(aborting(5), bed.current == 4 ? PLAN_ALLOWED : PLAN_NO_FORMER);
+	}
+	/* It runs release 3, which had failed too, and was passed over. */
+	bed.view.state.before.sequence = 2;
+	bed.machines[0].status.current = 3;
+	assert_int_equal(aborting(5), PLAN_ALLOWED);
+	bed.machines[0].status.refuses_record = true;
+	assert_int_equal(aborting(5), PLAN_NO_FORMER);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -187,6 +205,7 @@ UNIT_MAIN()
 		cmocka_unit_test(
 			a_reverted_commit_takes_back_only_as_many_machines_as_a_hold_switches),
 		cmocka_unit_test(a_release_is_not_aborted_to_one_that_has_never_worked),
+		cmocka_unit_test(it_is_if_a_follower_runs_that_release),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

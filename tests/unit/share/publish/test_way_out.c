@@ -53,9 +53,12 @@ static void an_unfinished_release_is_continued_and_aborted_or_corrected(void **s
 	bed.current = 0;
 	bed.has_never_worked[0] = true;
 	hear("r");
-	lead_prints(WAY_CONTINUE, 5, WAY_CORRECT, 0);
+	lead_prints(WAY_CONTINUE, 5, WAY_UNDO, 3);
+	fleet_prints(WAY_CONTINUE, 5, WAY_UNDO, 3);
 	lead.plan.request.keeps_hold = true;
-	lead.plan.release.before = (struct record){0};
+	lead.plan.release.before = bed.view.state.before = (struct record){0};
+	lead_prints(WAY_CONTINUE, 5, WAY_UNDO, 0);
+	bed.view.state.record.previous[0] = 0;
 	lead_prints(WAY_CONTINUE, 5, WAY_CORRECT, 0);
 }
 
@@ -146,6 +149,34 @@ static void a_finished_rollback_is_cancelled_only_if_it_fails(void **state)
 	lead_prints(WAY_CONTINUE, 6, WAY_UNDO, 0);
 }
 
+static void no_rollback_is_cancelled_by_a_release_that_has_never_worked(void **state)
+{
+	(void)state;
+	for (int in_batches = 0; in_batches < 2; in_batches++) {
+		begin_fleet();
+		add(staged(5, 'b', 'a'));
+		bed.has_never_worked[0] = true;
+		hear("b");
+		run((struct plan_request){{'z'}, true, .in_batches = in_batches});
+		hear("x");
+		lead_prints(WAY_FINISH_ROLLBACK, 6, WAY_CORRECT, 0);
+	}
+}
+
+static void a_finished_revert_is_cancelled_by_the_release_that_was_promoted(void **state)
+{
+	(void)state;
+	begin_fleet();
+	run((struct plan_request){{'b'}, .in_batches = true});
+	add(ordinary(5, 'b', 'a'));
+	add(lead.own = ordinary(6, 'a', 'z'));
+	lead.has_promoted = true;
+	hear("x");
+	lead_prints(WAY_FINISH_ROLLBACK, 6, WAY_CANCEL, 5);
+	history.count = 0;
+	lead_prints(WAY_FINISH_ROLLBACK, 6, WAY_CANCEL, 0);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -156,6 +187,8 @@ UNIT_MAIN()
 		cmocka_unit_test(the_revert_of_a_promoted_release_is_continued),
 		cmocka_unit_test(a_finished_release_is_undone_only_if_a_machine_is_not_done),
 		cmocka_unit_test(a_finished_rollback_is_cancelled_only_if_it_fails),
+		cmocka_unit_test(no_rollback_is_cancelled_by_a_release_that_has_never_worked),
+		cmocka_unit_test(a_finished_revert_is_cancelled_by_the_release_that_was_promoted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

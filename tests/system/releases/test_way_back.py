@@ -1,0 +1,163 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""dht goes back only to a release that has worked on a follower (promise 19).
+
+DHT_RELEASED: a folder with the programs of an earlier version, for its followers."""
+import json
+
+import lab
+from batches import BatchTest
+from channels import Node
+
+NOT_REVERTED = "It is not reverted, because the former release has worked on no follower"
+BATCH = ("--batch", 1, *BatchTest.WAIT)
+
+
+class WayBack(BatchTest):
+    def hold_earlier_files(self, nodes):
+        """Release 3 has the files of release 1, and is held on all machines. Its publisher is then
+        gone, like a CI runner."""
+        self.origin.publish(*self.WAIT, files=self.second)
+        self.origin.publish(*BATCH, "--stop-after", len(nodes), files=self.first)
+        self.origin.service.terminate()
+        self.ends(self.origin.service)
+        self.origin = Node(self)
+
+    def refusing(self, count, program=None):
+        """Returns followers that run release 1, and have refused release 2."""
+        (self.folder / "env").write_text("secret")
+        nodes = self.begin([
+            self.follow(Node(self, program=program), "--link", f".env={self.folder}/env")
+            for _ in range(count)])
+        self.first = {**self.first, ".env": f"{self.folder}/env"}
+        self.origin.publish(*self.WAIT, files={".env": b"development"}, status=7)
+        return nodes
+
+
+class EarlierFiles(WayBack):
+    def test_they_are_aborted_also_after_a_restart_of_the_follower(self):
+        node, = nodes = self.fleet(1)
+        self.hold_earlier_files(nodes)
+        self.stop(node)
+        self.row(self.follow(node), state="complete", sequence=3)
+        self.origin.publish("--abort", 3, *BATCH)
+        self.have(nodes, self.second)
+
+    def test_a_rollback_does_not_promote_them(self):
+        nodes = self.fleet(2)
+        self.hold_earlier_files(nodes)
+        self.origin.publish("--rollback", *BATCH)
+        self.have(nodes, self.second)
+
+    def test_a_rollback_undoes_them_after_they_were_continued(self):
+        nodes = self.fleet(1)
+        self.hold_earlier_files(nodes)
+        self.origin.publish("--continue", 3, *BATCH)
+        self.origin.publish("--rollback", *self.WAIT)
+        self.have(nodes, self.second)
+
+    def test_a_rollback_does_not_promote_them_after_a_release_that_has_failed(self):
+        node, = self.fleet(1)
+        self.origin.publish(files={"bad": b""})
+        self.row(node, state="failed", sequence=2)
+        self.stop_after(1, self.first)
+        error = self.origin.publish("--rollback", *BATCH, status=5)["error"]
+        self.assertIn("release 3 has the files of the one before", error["message"])
+        self.assertEqual(self.history()[0], (3, "trial"))
+
+
+class NeverWorked(WayBack):
+    def test_a_failure_after_a_refused_release_prints_the_way_to_the_one_before(self):
+        nodes = self.refusing(2)
+        said = self.ends(self.stage({"bad-2": b""}), 7)
+        self.assertIn(NOT_REVERTED, said)
+        self.assertNotIn("--abort", said)
+        self.assertIn("--rollback --to 1 ", self.progress(form="plain").stderr)
+        self.obey(said, "to roll back", self.origin)
+        self.have(nodes, self.first)
+
+    def test_a_dead_follower_does_not_let_an_abort_install_a_refused_release(self):
+        nodes = self.refusing(2)
+        self.stop_after(1, self.second)
+        canary, other = self.in_order(nodes)
+        other.switch_off()
+        error = self.origin.publish("--abort", 3, *BATCH, status=5)["error"]
+        self.assertIn("--rollback --to 1 ", error["hint"])
+        self.origin.publish("--rollback", *self.WAIT, "--ignore", other.ip)
+        self.have([canary], self.first)
+
+    def failed_hotfix(self):
+        nodes = self.fleet(2)
+        self.origin.publish(files={"bad": b"2"})
+        for node in nodes:
+            self.row(node, state="failed", sequence=2)
+        said = self.ends(self.stage({"bad": b"3"}), 7)
+        self.assertIn(NOT_REVERTED, said)
+        return nodes, said
+
+    def test_a_failed_hotfix_is_not_reverted_to_the_failing_release(self):
+        nodes, said = self.failed_hotfix()
+        self.obey(said, "to roll back", self.origin)
+        self.have(nodes, self.first)
+
+    def test_an_abort_still_goes_back_to_the_failing_release_that_followers_run(self):
+        nodes, _ = self.failed_hotfix()
+        self.origin.publish("--abort", 3, "--wait", "1ms", status=7)
+        self.assertEqual(self.history()[0][0], 4)
+        lab.wait_for(lambda: [node.sequence() in (2, 4) for node in nodes] == [True] * 2, "back")
+        self.have(nodes, {"bad": b"2"})
+
+
+class LastRelease(WayBack):
+    """Followers of 1.1.0 and 1.2.0 neither save the ordinary release, nor tell of its refusal."""
+
+    def setUp(self):
+        self.old = lab.released((1, 2)) / "dht"
+        super().setUp()
+
+    def test_its_followers_are_not_reverted_to_a_refused_release_while_all_answer(self):
+        nodes = self.refusing(2, self.old)
+        said = self.ends(self.stage({"bad-2": b""}), 7)
+        self.assertIn(NOT_REVERTED, said)
+        self.obey(said, "to roll back", self.origin)
+        self.have(nodes, self.first)
+
+    def test_its_followers_are_reverted_from_earlier_files_if_one_has_not_switched(self):
+        nodes = self.begin([self.follow(Node(self, program=self.old)) for _ in range(2)])
+        self.hold_earlier_files(nodes[:1])
+        self.origin.publish("--abort", 3, *BATCH)
+        self.have(nodes, self.second)
+
+    def test_its_followers_get_no_promotion_from_a_rollback(self):
+        nodes = self.begin([self.follow(Node(self, program=self.old))])
+        self.hold_earlier_files(nodes)
+        self.origin.sign("--rollback", *BATCH).communicate()
+        self.assertNotEqual(self.history()[0], (3, "current"))
+        self.origin.publish("--rollback", "--to", 2, *BATCH)
+        self.have(nodes, self.second)
+
+    def test_its_publisher_aborts_earlier_files_on_followers_of_this_version(self):
+        nodes = self.fleet(1)
+        self.hold_earlier_files(nodes)
+        Node(self, program=self.old).publish("--abort", 3, *BATCH)
+        self.have(nodes, self.second)
+
+    def test_a_folder_is_taken_over_in_both_directions(self):
+        node, = nodes = self.fleet(1)
+        self.hold_earlier_files(nodes)
+        state = node.folder / "releases/.channel"
+        self.assertNotEqual(json.loads(state.read_text())["workedOrdinary"], 0)
+        for program, files in ((self.old, {"a": b"4"}), (lab.DHT, {"a": b"5"})):
+            sequence, runs = node.sequence(), self.runs(node)
+            self.stop(node)
+            node.program = program
+            self.row(self.follow(node), state="complete", sequence=sequence)
+            self.assertEqual(self.runs(node), runs)
+            self.origin.publish(*BATCH, "--stop-after", 1, files=files)
+            self.origin.publish("--continue", sequence + 1, *BATCH)
+            self.have(nodes, files)
+        self.stop_after(1, {"a": b"4"})
+        self.origin.publish("--abort", 6, *BATCH)
+        self.have(nodes, {"a": b"5"})
+
+
+lab.main()
