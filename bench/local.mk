@@ -112,10 +112,21 @@ bench-wire: dhtd dht dht-share
 .PHONY: bench-fleet
 EXTRA_PROGRAMS += bench/fleet
 CLEANFILES += bench/fleet
-bench_fleet_SOURCES = bench/fleet.c tests/unit/share/line/fleet.c tests/unit/share/line/fleet.h
+fleet_model = tests/unit/share/line/fleet.c tests/unit/share/line/fleet_links.c \
+	tests/unit/share/line/fleet_trace.c tests/unit/share/line/fleet.h
+bench_fleet_SOURCES = bench/fleet.c $(fleet_model)
 bench_fleet_LDADD = $(share_ldadd)
 bench-fleet: bench/fleet
 	$(record) bench/fleet
+
+# A slow and a dead machine at each place of a small simulated fleet: about a minute.
+.PHONY: bench-places
+EXTRA_PROGRAMS += bench/places
+CLEANFILES += bench/places
+bench_places_SOURCES = bench/places.c $(fleet_model) tests/unit/share/line/fleet_places.c
+bench_places_LDADD = $(share_ldadd)
+bench-places: bench/places
+	$(record) bench/places
 
 # How long other clients wait beside BitTorrent clients.
 bench-tracker: bench/pace bench/tracker dhtd

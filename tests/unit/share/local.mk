@@ -30,6 +30,8 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/peers/test_origin_url.c \
 	tests/unit/share/serve/test_upload.c \
 	tests/unit/share/line/fleet.c tests/unit/share/line/fleet.h \
+	tests/unit/share/line/fleet_links.c tests/unit/share/line/fleet_places.c \
+	tests/unit/share/line/fleet_trace.c \
 	tests/unit/share/line/test_roster.c \
 	tests/unit/share/line/test_bulk.c \
 	tests/unit/share/progress/test_report.c \

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "fleet.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "share/coding/format.h"
 
-#define NEVER       UINT64_MAX
-#define NOBODY      (-1)
-#define SILENT_MS   1500      /* a join at a machine that does not answer takes so long */
-#define SLOW_MS     5000      /* and a request to a provider */
-#define PART        100000000 /* so many bytes shrink alike */
-#define OPENING_USE 75        /* percent of a link that short requests use */
-#define DECODE_RATE 1000000   /* bytes per ms */
+#define NEVER          UINT64_MAX
+#define NOBODY         FLEET_NOBODY
+#define SILENT_MS      1500      /* a join at a machine that does not answer takes so long */
+#define SLOW_MS        5000      /* and a request to a provider */
+#define PART           100000000 /* so many bytes shrink alike */
+#define OPENING_USE    75        /* percent of a link that short requests use */
+#define DECODE_RATE    1000000   /* bytes per ms */
+#define SHORT_QUEUE_MS 40
 
 static struct addr address_of(int i)
 {
@@ -43,7 +43,7 @@ struct fleet *fleet_new(const struct fleet_conf *conf, int askers, int heads, ui
 {
 	struct fleet *f = calloc(1, sizeof(*f) + (size_t)(FLEET_HEADS + askers) * sizeof(f->m[0]));
 
-	if (!f)
+	if (!f || (conf->has_queues && FLEET_HEADS + askers > FLEET_SMALL))
 		abort();
 	f->conf = *conf;
 	uint64_t wire_size = conf->is_coded ? coded_size(conf->total) : conf->total;
@@ -168,7 +168,7 @@ static bool is_beaten(const struct fleet *f, int source, const struct line_place
 {
 	for (int r = f->m[source].first_reader; r != NOBODY; r = f->m[r].next_reader)
 		if (f->m[r].source == source && f->now >= f->m[r].opened_ms &&
-			line_beats(&f->m[r].status.place, asker))
+			f->m[r].drained_ms == 0 && line_beats(&f->m[r].status.place, asker))
 			return true;
 	return line_turn_beats(&f->m[source].served, asker, false, f->now);
 }
@@ -192,6 +192,17 @@ static uint32_t delay_ms(const struct fleet *f, const struct machine *m)
 	return (is_choked(f, m) && m->sent > 0) || is_full ? 200 : 5;
 }
 
+static uint32_t trip_ms(struct fleet *f, const struct machine *a, const struct machine *b)
+{
+	return f->conf.has_queues ? fleet_trip_ms(f, a, b) : delay_ms(f, a) + delay_ms(f, b);
+}
+
+static void begin_line(struct line_roster *r)
+{
+	r->line += FLEET_HEADS;
+	r->front = r->count = r->last = r->closed = 0;
+}
+
 /* ---- A machine's download ---- */
 
 static bool is_coded(const struct fleet *f, const struct machine *m, const struct machine *source)
@@ -210,12 +221,21 @@ static void cut_readers(struct fleet *f, int source)
 		f->m[r].was_cut = f->m[r].source == source;
 }
 
+/* As peers/distance.h has it. */
+static uint32_t distance_ms(const struct fleet *f, const struct machine *m, const struct addr *to)
+{
+	return f->conf.has_queues && to->port != 0 && m->trips[to->port - 1] > 1
+	               ? m->trips[to->port - 1]
+	               : 0;
+}
+
 static void report(struct fleet *f, int i)
 {
 	struct machine *m = &f->m[i];
 	const struct member_progress progress = {.size = m->size,
 		.transferred = m->transferred,
 		.is_preparing = f->now < m->scanned_ms,
+		.trip_ms = distance_ms(f, m, &m->status.source),
 		.is_service_away = has_fault(f, i, FLEET_RESTART)};
 
 	member_progressed(m->member, &progress, f->now);
@@ -259,7 +279,14 @@ static void join(struct fleet *f, int i, const struct member_action *action)
 		member_joined(m->member, 0, NULL, f->now);
 		return;
 	}
+	/* Only these fleets have no late machines, which would ask another holder. */
+	if (f->conf.has_queues && f->now >= f->used_ms[head] + LINE_QUIET_MS)
+		begin_line(&f->rosters[head]);
+	f->used_ms[head] = f->now;
+	m->trips[head] = 1; /* the first join comes before the queues */
 	line_enrol(&f->rosters[head], &action->join, f->conf.total, &ticket);
+	if (f->conf.trace)
+		fleet_trace_join(f, i, action->join.reason, head);
 	if (m->is_old)
 		ticket.place.group = ticket.place.seen = 0;
 	member_joined(m->member, 200, &ticket, f->now);
@@ -272,22 +299,38 @@ static void poll_status(struct fleet *f, int i)
 
 	if (m->polled == NOBODY && member_poll(m->member, f->now, &to)) {
 		m->polled = to.port - 1;
-		m->polled_ms = f->now + delay_ms(f, m) + delay_ms(f, &f->m[m->polled]);
+		m->polled_ms = f->now + trip_ms(f, m, &f->m[m->polled]);
 	}
 	if (m->polled == NOBODY || f->now < m->polled_ms)
 		return;
 	const struct machine *other = &f->m[m->polled];
 	struct line_status status = other->status;
 	status.silent_ms = other->done_ms ? 0 : (uint32_t)(f->now - other->told_ms);
+	if (f->conf.has_queues && other->done_ms)
+		status = (struct line_status){
+			LINE_WHOLE, .size = other->size, .total = other->size};
 	if (m->is_plain || other->is_plain)
 		status.transferred = 0;
 	if (!other->is_old)
 		snprintf(status.zone, sizeof(status.zone), "%u", other->rack);
 	if (answers(f, i, m->polled))
 		member_polled(m->member, &status, f->now);
+	if (m->polled < FLEET_HEADS)
+		f->used_ms[m->polled] = f->now;
 	if (m->polled < FLEET_HEADS && m->size > f->rosters[m->polled].front)
 		f->rosters[m->polled].front = m->size;
 	m->polled = NOBODY;
+}
+
+/* The first bytes come a round trip after the request. The kernel's least round trip shows only a
+ * long queue. */
+static void connect_to(struct fleet *f, struct machine *m, int source)
+{
+	uint32_t ms = fleet_trip_ms(f, m, &f->m[source]);
+
+	ms = ms < SHORT_QUEUE_MS ? 1 : ms;
+	m->trips[source] = (uint32_t)line_lower_limit(m->trips[source], ms);
+	m->pause_ms = f->now + ms;
 }
 
 /* Sends a request for bytes. Returns how it has failed at once, if it has. */
@@ -309,6 +352,8 @@ static struct peer_error ask(struct fleet *f, int i, int source)
 	if (answer != LINE_SERVE)
 		return (struct peer_error){at, PEER_ERR_STATUS, statuses[answer]};
 	f->m[i].source = source;
+	if (f->conf.has_queues)
+		connect_to(f, &f->m[i], source);
 	f->m[i].opened_ms = f->now + f->conf.opening_ms;
 	line_turn_take(&f->m[source].served, place, f->now);
 	begin_window(f, &f->m[i], &f->m[source]);
@@ -330,6 +375,7 @@ static void hang_up(struct fleet *f, struct machine *m, const struct peer_error 
 	m->provider = NULL;
 	m->source = NOBODY;
 	m->was_cut = false;
+	m->drained_ms = 0;
 }
 
 /* Machine 0 is the only provider. A download that gives up tries again, as with --wait. */
@@ -363,8 +409,12 @@ static void load(struct fleet *f, int i)
 static bool act_once(struct fleet *f, int i)
 {
 	struct machine *m = &f->m[i];
+	const struct line_judgement *judgement = member_judgement(m->member);
+	unsigned judged = judgement->number;
 	const struct member_action action = member_next(m->member, f->now);
 
+	if (f->conf.trace && judgement->number != judged)
+		fleet_trace_judgement(f, i, judgement);
 	if (m->turn != member_turn(m->member)) {
 		if (m->source != NOBODY)
 			hang_up(f, m, NULL);
@@ -426,8 +476,14 @@ static void list_readers(struct fleet *f)
 		struct machine *source = &f->m[m->source];
 		m->was_cut = m->was_cut || has_fault(f, m->source, FLEET_RESTART) ||
 		             admit(source, m->status.place, false) != LINE_SERVE;
+		if (f->conf.has_queues && m->was_cut && m->drained_ms == 0)
+			m->drained_ms = f->now + fleet_drain_ms(f, m, source);
+		if (m->drained_ms != 0)
+			m->was_cut = f->now >= m->drained_ms;
 		if (m->was_cut || !is_loading(f, i) || is_silent(f, i, m->source))
 			continue;
+		if (m->source < FLEET_HEADS)
+			f->used_ms[m->source] = f->now;
 		m->next_reader = source->first_reader;
 		source->first_reader = i;
 		source->readers++;
@@ -446,7 +502,9 @@ static void cut_overtaken(struct fleet *f)
 
 static int source_of(const struct fleet *f, int i)
 {
-	return f->m[i].was_cut || !is_loading(f, i) ? NOBODY : f->m[i].source;
+	bool is_cut = f->m[i].was_cut || f->m[i].drained_ms != 0;
+
+	return is_cut || !is_loading(f, i) ? NOBODY : f->m[i].source;
 }
 
 static void count_cycles(struct fleet *f)
@@ -466,6 +524,8 @@ static void count_cycles(struct fleet *f)
 static uint64_t link_share(
 	const struct fleet *f, const struct machine *m, const struct machine *source)
 {
+	if (f->conf.has_queues)
+		return m->share;
 	uint64_t bytes = least(
 		is_choked(f, m) ? least(m->up, m->down) : m->down, source->up / source->readers);
 
@@ -489,9 +549,13 @@ static void receive(struct fleet *f, struct machine *m, struct machine *source)
 	bytes = least(bytes, link_share(f, m, source) * used / percent);
 	if (bytes == window_rest)
 		begin_window(f, m, source);
-	if (m->rack != source->rack)
+	if (m->rack != source->rack) {
 		f->racks[m->rack].got += bytes;
+		f->racks[m->rack].got_now += bytes;
+	}
 	m->size += bytes;
+	m->in = bytes;
+	source->out += bytes;
 	m->transferred += bytes * percent / 100;
 	m->byte_ms = f->now;
 	member_served(m->member);
@@ -502,6 +566,8 @@ static void receive(struct fleet *f, struct machine *m, struct machine *source)
 
 static void move_bytes(struct fleet *f)
 {
+	if (f->conf.has_queues)
+		fleet_share_links(f);
 	if (is_loading(f, 1) && !has_fault(f, 1, FLEET_HANG))
 		f->m[1].size = f->m[1].transferred = least(
 			f->conf.total, f->m[1].size + f->conf.speed);
@@ -527,11 +593,8 @@ static void move_bytes(struct fleet *f)
 static void restart_heads(struct fleet *f)
 {
 	for (int i = 0; i < FLEET_HEADS; i++)
-		if (has_fault(f, i, FLEET_RESTART) && f->rosters[i].count > 0) {
-			struct line_roster *r = &f->rosters[i];
-			r->line += FLEET_HEADS;
-			r->front = r->count = r->last = r->closed = 0;
-		}
+		if (has_fault(f, i, FLEET_RESTART) && f->rosters[i].count > 0)
+			begin_line(&f->rosters[i]);
 }
 
 bool fleet_run(struct fleet *f, uint64_t limits, bool only_healthy)
@@ -543,10 +606,14 @@ bool fleet_run(struct fleet *f, uint64_t limits, bool only_healthy)
 		left = 0;
 		restart_heads(f);
 		for (int i = 1; i < f->count; i++) {
-			const struct machine *m = &f->m[i];
+			struct machine *m = &f->m[i];
 			bool counts = only_healthy ? fleet_is_healthy(f, m)
 			                           : is_alive(f, i) && !m->stalls;
 			left += i >= FLEET_HEADS && counts && !m->done_ms;
+			if (m->change.ms != 0 && f->now >= m->change.ms) {
+				m->up = m->change.up;
+				m->down = m->change.down;
+			}
 			if (is_loading(f, i))
 				act(f, i);
 		}

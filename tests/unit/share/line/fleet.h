@@ -5,6 +5,7 @@
  *
  * A machine's uplink, and each rack's link in each direction, is shared equally among the transfers
  * that use it. Each machine delays the bytes by one tick. Every tick is searched for a cycle.
+ * With `has_queues`, the links of a small fleet behave more like real ones (fleet_links.c).
  *
  * In a coded transfer, each 100 MB of the file shrink to between 1 and 48 %, and a machine decodes
  * at most 1 GB/s.
@@ -12,12 +13,16 @@
 #ifndef DHT_TESTS_FLEET_H
 #define DHT_TESTS_FLEET_H
 
+#include <stdio.h>
+
 #include "base/rng.h"
 #include "share/line/member.h"
 
 #define FLEET_BEGIN_MS 1000
 #define FLEET_HEADS    2 /* machine 0 has the file, and machine 1 loads it from a URL */
 #define FLEET_RACKS    25
+#define FLEET_SMALL    32 /* the most machines with has_queues, heads included */
+#define FLEET_NOBODY   (-1)
 
 struct fleet_conf {
 	uint64_t tick_ms, total;
@@ -29,6 +34,8 @@ struct fleet_conf {
 	uint64_t scan_ms; /* a machine's pause before each coded window, to scan its old file */
 	/* For so long a transfer has only short requests, which its source does not see running. */
 	uint64_t opening_ms;
+	bool has_queues; /* the links have queues, socket buffers and noise */
+	FILE *trace;     /* gets the joins and the verdicts; may be NULL */
 };
 
 enum fleet_fault {
@@ -47,7 +54,10 @@ struct machine {
 	/* A test may change these before the run. */
 	uint64_t starts_ms, dies_ms;
 	struct fleet_span faults[FLEET_FAULTS];
-	uint64_t up, down;     /* bytes in a tick */
+	uint64_t up, down; /* bytes in a tick */
+	struct {
+		uint64_t ms, up, down;
+	} change;              /* its speeds from that time on; 0 ms: they stay */
 	uint64_t upload_limit; /* bytes per second that its dht share says it keeps to */
 	unsigned rack;
 	bool is_leaf;
@@ -77,6 +87,15 @@ struct machine {
 	int first_reader, next_reader; /* lists by source, made in each tick */
 	unsigned readers;
 	uint64_t seen; /* by the search for cycles */
+
+	/* Only with has_queues. */
+	uint64_t share;              /* the bytes that the links carry for it in this tick */
+	uint64_t in, out;            /* the bytes that it has received and sent in this tick */
+	uint64_t noise_ms;           /* until then, the next two stay as they are */
+	uint64_t weight;             /* of its transfer in a rack's link */
+	uint64_t choked_percent;     /* of its downlink that it can use while its uplink is full */
+	uint64_t drained_ms;         /* its source has cut it off; the socket is empty by then */
+	uint32_t trips[FLEET_SMALL]; /* the least round trip of a new connection, in ms */
 };
 
 struct fleet {
@@ -87,10 +106,11 @@ struct fleet {
 	uint64_t now, walks;
 	unsigned cycles;
 	struct rack {
-		unsigned in, out; /* transfers */
-		uint64_t got;
+		unsigned in, out;      /* transfers */
+		uint64_t got, got_now; /* bytes: in all, and in this tick */
 	} racks[FLEET_RACKS];
 	struct line_roster rosters[FLEET_HEADS];
+	uint64_t used_ms[FLEET_HEADS]; /* when a member has last talked to each head */
 	struct machine m[];
 };
 
@@ -121,5 +141,63 @@ uint64_t fleet_slowest(const struct fleet *f);
 
 /* The most that one rack has received from others, in percent of the file. */
 uint64_t fleet_crossed(const struct fleet *f);
+
+/* ---- fleet_links.c: the links with has_queues, for fleet.c ---- */
+
+/* Sets each machine's share for this tick, from the lists of readers. */
+void fleet_share_links(struct fleet *f);
+
+/* Draws a round trip between two machines, through the queues of the last tick. */
+uint32_t fleet_trip_ms(struct fleet *f, const struct machine *a, const struct machine *b);
+
+/* Draws how long m goes on receiving after its source has cut it off. */
+uint64_t fleet_drain_ms(struct fleet *f, const struct machine *m, const struct machine *source);
+
+/* ---- fleet_trace.c: a line of conf.trace about machine i, for fleet.c ---- */
+
+void fleet_trace_join(const struct fleet *f, int i, enum line_reason reason, int head);
+void fleet_trace_judgement(const struct fleet *f, int i, const struct line_judgement *j);
+
+/* ---- fleet_places.c: a slow and a dead machine at each place of a small fleet ---- */
+
+enum fleet_layout {
+	FLEET_FLAT,       /* one switch */
+	FLEET_IN_RACKS,   /* four racks, whose links have the speed of a machine's */
+	FLEET_WIDE_RACKS, /* the same with four times that speed */
+	FLEET_SITES,      /* two sites, with half of that speed between them */
+	FLEET_LAYOUTS,
+};
+
+enum fleet_slowness {
+	FLEET_UP = 0,   /* the slow machine sends slowly */
+	FLEET_DOWN = 1, /* it receives slowly, and its own time does not count */
+	FLEET_LATE = 2, /* added to either: it becomes slow during the rollout */
+};
+
+#define FLEET_PLACES 15 /* machines, beside the head */
+
+struct fleet_case {
+	enum fleet_layout layout;
+	unsigned megabytes; /* at 12 Mbit/s */
+	unsigned slowness;  /* of enum fleet_slowness */
+	/* Machines, from 1 in the order of their starts; 0: none. The slow one has an eighth. */
+	int slow, dead;
+	unsigned slows_at, dies_at; /* in percent of one download */
+	uint64_t seed;
+};
+
+struct fleet_result {
+	/* From the first start to the last end, in percent of size / the narrowest link between
+	 * healthy machines. UINT64_MAX: a cycle has formed, or the rollout has not ended. */
+	uint64_t time;
+	uint64_t copies, crossed; /* in percent: from the head; as by fleet_crossed() */
+};
+
+/* Fills in the places, the moments of the faults and the seed. The first FLEET_PLACES squared
+ * numbers give each pair of a slow machine with another, dead one or with none. Later numbers
+ * repeat these pairs, with other moments and other noise. */
+struct fleet_case fleet_case_at(struct fleet_case kind, unsigned number);
+
+struct fleet_result fleet_play(const struct fleet_case *c, FILE *trace);
 
 #endif

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* Prints the joins and the verdicts of a simulated fleet. */
+#include <inttypes.h>
+
+#include "fleet.h"
+
+/* A machine's name is its rack's letter and its number. */
+static void trace_name(const struct fleet *f, int i)
+{
+	fprintf(f->conf.trace, " %c%d", 'a' + f->m[i].rack, i > 0 ? i - 1 : 0);
+}
+
+static void trace_begin(const struct fleet *f, int i)
+{
+	fprintf(f->conf.trace, "%6" PRIu64 " ms,", f->now - FLEET_BEGIN_MS);
+	trace_name(f, i);
+	fprintf(f->conf.trace, " with %" PRIu64 " kB", f->m[i].size / 1000);
+}
+
+void fleet_trace_join(const struct fleet *f, int i, enum line_reason reason, int head)
+{
+	static const char *const reasons[LINE_REASONS] = {"new", "overtaken", "slow", "far"};
+
+	trace_begin(f, i);
+	fprintf(f->conf.trace, " joins as %s:", reasons[reason]);
+	for (size_t k = 0; k < f->rosters[head].count; k++)
+		trace_name(f, f->rosters[head].members[k].at.port - 1);
+	fputc('\n', f->conf.trace);
+}
+
+void fleet_trace_judgement(const struct fleet *f, int i, const struct line_judgement *j)
+{
+	trace_begin(f, i);
+	fputs(j->verdict == LINE_STAY ? " stays behind" : " leaves", f->conf.trace);
+	trace_name(f, j->source.port - 1);
+	fprintf(f->conf.trace,
+		": %s (%" PRIu64 " of %" PRIu64 " kB/s, %" PRIu64
+		" kB behind; %u and %u ms, the source %u)\n",
+		j->why, j->rate / 1000, j->source_rate / 1000, j->lag / 1000, j->rtt_ms[1],
+		j->rtt_ms[0], j->source_rtt_ms);
+}
