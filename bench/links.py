@@ -8,6 +8,7 @@ import functools
 import hashlib
 import os
 import pathlib
+import random
 import subprocess
 import sys
 import tempfile
@@ -192,6 +193,13 @@ class Bench(testbed.Bed):  # type: ignore[misc]
         if slow is not None:
             added[slow].set_speed(self.mbit / 10)
         return added
+
+    def draw_places(self, count: int) -> tuple[int, int]:
+        """Two different indexes below count, for a slow and a dead machine. The run's number is
+        the seed. In `count` runs the first index takes each value once."""
+        order = random.Random(self.run_number // count).sample(range(count), count)
+        first = order.pop(self.run_number % count)
+        return first, random.Random(self.run_number).choice(order or [first])
 
     def limit(self, size: int) -> float:
         """The seconds that so many bytes need on the narrowest link."""

@@ -27,8 +27,8 @@ import rollout_damage
 import rollout_edge
 import rollout_racks
 from links import RSYNC, Bench, Host
-from rollout_case import (CASES, LEGEND, Job, case, fetching, has, has_folder, indexed, measure,
-                          release, running, sharing, time_of)
+from rollout_case import (CASES, LEGEND, LONG, Job, case, fetching, has, has_folder, indexed,
+                          measure, release, running, sharing, time_of)
 
 HERE = pathlib.Path(__file__).resolve().parent
 TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dht:32 "
@@ -38,12 +38,11 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
          "model_folder model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8 "
          "channel:16 batches:16 medium_files:16 small_change:16 small_list:16").split()
 TABLE += rollout_damage.TABLE + rollout_racks.TABLE + rollout_edge.TABLE + ["channel_idle:2"]
-FAULTY = ("cut_off slow_uplink slow_anywhere slow_downlink url_dies slow_provider slow_and_shards "
-          "damaged_link damaged_forwarder sites_slow racks_faults").split()
+FAULTY = ("cut_off slow_uplink slow_downlink url_dies slow_provider slow_and_shards damaged_link "
+          "damaged_forwarder sites_slow racks_faults wide_racks_faults").split()
 RUNS = 9  # of each of those
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 IDLE_S = 180
-LONG = 8  # times the size
 FAULT_AT = 0.4  # of the file
 SOURCE = "files/next"  # the folder that a channel publishes
 SLOWER = 8  # for small releases, the links are so much slower, or the CPUs would be the limit
@@ -150,30 +149,21 @@ def holders(bed: Bench, count: int) -> None:
 def cut_off(bed: Bench, count: int) -> None:
     origin, rest, name = sharing(bed, count)
     measure("dht fetch, one is cut off at 40 %", origin, rest, fetching(name), has(name),
-            fault=lambda: unplugging(rest, name, "number", count // 3 + 1))
+            fault=lambda: unplugging(rest, name, "number", bed.draw_places(count)[0] + 1))
 
 
 @case
 def slow_uplink(bed: Bench, count: int) -> None:
-    """The starts are a little apart, so that the slow one is not the last by chance."""
-    origin, rest, name = sharing(bed, count, slow=count // 3 + 1)
+    """The starts are a little apart, so that the slow one gets the place that was drawn."""
+    origin, rest, name = sharing(bed, count, slow=bed.draw_places(count)[0] + 1)
     measure("dht fetch, one uplink has a tenth", origin, rest, fetching(name), has(name), gap=0.01)
-
-
-@case
-def slow_anywhere(bed: Bench, count: int) -> None:
-    """The slow machine has another position in each run."""
-    origin, rest, name = sharing(bed, count)
-    rest[bed.run_number % count].set_speed(bed.mbit / 8)
-    measure("dht fetch, any one uplink has an eighth", origin, rest, fetching(name), has(name),
-            gap=0.01)
 
 
 @case
 def slow_downlink(bed: Bench, count: int) -> None:
     """The slow one needs ten times as long, and is left out of the figures."""
     origin, rest, name = sharing(bed, count)
-    slow = rest[count // 3]
+    slow = rest[bed.draw_places(count)[0]]
     slow.set_speed(bed.mbit / 10, is_down=True)
 
     def leave_out() -> Host:
@@ -369,7 +359,7 @@ def slow_and_shards(bed: Bench, count: int) -> None:
     origin, *rest = bed.machines(count + 1)
     fetch = indexed(origin, {f"shard-{i:02}": bed.size // 16 for i in range(16)})
     bed.share([origin, *rest])
-    slow = rest[count // 3]
+    slow = rest[bed.draw_places(count)[0]]
     slow.set_speed(bed.mbit / 8)
     measure("16 shards, the others beside a slow uplink", origin, rest, fetch, has_folder,
             gap=0.01, fault=lambda: slow)

@@ -17,7 +17,8 @@ from links import Bench, Host
 
 LEGEND = """\
 A row with a dead or slow machine, or with damage, is the run with the median TIME of nine, and
-  WORST is the highest TIME of those. Each other row is one run.
+  WORST is the highest TIME of those. Each run draws the places of the dead and the slow machine
+  from its own seed, unless the row names the place. Each other row is one run.
 TIME: the wait of the slowest machine, as a multiple of size / speed of the narrowest link. The
   packets' headers alone make 1.05. With racks it runs from the first start to the last end.
   A row that says "in seconds" is not bound by the link, so its TIME and MEDIAN are seconds.
@@ -27,6 +28,7 @@ COPIES: what has left the origin. CROSS: the most that has entered a rack withou
 a slow origin: it limits each connection to a sixth of the link's speed.
 key: the machines have a share key, so all that they send each other is TLS.
 BUSY: CPU time. Near 100 % the processors may have been the limit, and not the links."""
+LONG = 8  # times the size, for a download of more than a minute
 
 Case = Callable[[Bench, int], None]
 SomeCase = TypeVar("SomeCase", bound=Case)
