@@ -20,7 +20,8 @@
 	"and two sites have half of it between them. One machine's uplink or downlink has an\n"    \
 	"eighth, from the start or from a *later* moment, and another machine dies. The\n"         \
 	"moments are drawn, and each row tries all %d pairs of places equally often. A\n"          \
-	"machine with a slow downlink is left out of the figures.\n\n"                             \
+	"machine with a slow downlink is left out of the figures. One that *starts late* is\n"     \
+	"not slow, and needs 1.15 to 1.75 for itself.\n\n"                                         \
 	"The times run from the first start to the last end, as a multiple of size / speed of\n"   \
 	"the narrowest link. On average *cross* copies entered the rack that got the most.\n"      \
 	"`bench/places ROW NUMBER` prints the trace of one run, such as the worst.\n"
@@ -29,6 +30,7 @@ static const char *const layouts[FLEET_LAYOUTS] = {
 	"one switch", "racks", "wide racks", "two sites"};
 static const char *const faults[] = {[FLEET_UP] = "uplink",
 	[FLEET_DOWN] = "downlink",
+	[FLEET_LATE] = "starts late",
 	[FLEET_UP | FLEET_LATE] = "uplink, later",
 	[FLEET_DOWN | FLEET_LATE] = "downlink, later"};
 
@@ -58,6 +60,8 @@ static const struct row {
 	{FLEET_SITES, 90, FLEET_DOWN | FLEET_LATE, 1},
 	{FLEET_SITES, 12, 0, 0},
 	{FLEET_SITES, 90, 0, 0},
+	{FLEET_IN_RACKS, 90, FLEET_LATE, 1},
+	{FLEET_WIDE_RACKS, 90, FLEET_LATE, 1},
 };
 
 #define ROWS (sizeof(rows) / sizeof(rows[0]))

@@ -168,10 +168,12 @@ enum fleet_layout {
 	FLEET_LAYOUTS,
 };
 
+/* What is wrong with the slow machine. */
 enum fleet_slowness {
-	FLEET_UP = 0,   /* the slow machine sends slowly */
-	FLEET_DOWN = 1, /* it receives slowly, and its own time does not count */
-	FLEET_LATE = 2, /* added to either: it becomes slow during the rollout */
+	FLEET_UP = 1,   /* it sends at an eighth */
+	FLEET_DOWN = 2, /* it receives at an eighth, and its own time does not count */
+	/* With one of those, it becomes slow during the rollout. Alone, it only starts late. */
+	FLEET_LATE = 4,
 };
 
 #define FLEET_PLACES 15 /* machines, beside the head */
@@ -180,7 +182,7 @@ struct fleet_case {
 	enum fleet_layout layout;
 	unsigned megabytes; /* at 12 Mbit/s */
 	unsigned slowness;  /* of enum fleet_slowness */
-	/* Machines, from 1 in the order of their starts; 0: none. The slow one has an eighth. */
+	/* Machines, from 1 in the order of their starts; 0: none. */
 	int slow, dead;
 	unsigned slows_at, dies_at; /* in percent of one download */
 	uint64_t seed;

@@ -61,10 +61,12 @@ static struct fleet *lay_out(const struct fleet_case *c, uint64_t limit_ms, FILE
 		m->rack = layout->racks[i];
 		m->starts_ms += (uint64_t)i * GAP_MS + rng_below(&f->rng, JITTER_MS);
 	}
-	if (c->slow) {
+	if (c->slow && c->slowness == FLEET_LATE) {
+		machine_at(f, c->slow)->starts_ms += limit_ms * c->slows_at / 100;
+	} else if (c->slow) {
 		struct machine *m = machine_at(f, c->slow);
 		m->change.ms = FLEET_BEGIN_MS + limit_ms * c->slows_at / 100;
-		m->change.up = c->slowness & FLEET_DOWN ? SPEED : SPEED / SLOWER;
+		m->change.up = c->slowness & FLEET_UP ? SPEED / SLOWER : SPEED;
 		m->change.down = c->slowness & FLEET_DOWN ? SPEED / SLOWER : SPEED;
 		m->queues = true;
 	}
