@@ -349,8 +349,8 @@ do_compare() (
 do_fleet() {
 	say 'machines that come and go, and an upgrade of the packages, in booted systems'
 	install boot && packages || return
-	old_packages 0.3.0 0.4.0 0.5.0
-	boot_tests test_fleet test_share_key test_upgrade
+	old_packages 0.3.0 0.4.0 0.5.0 1.1.0 "$last_release"
+	boot_tests test_fleet test_share_key test_upgrade test_dpkg
 }
 
 do_channels() {

@@ -35,6 +35,7 @@ EXTRA_DIST += \
 	tests/boot/test_day_losses.py \
 	tests/boot/test_day_reboots.py \
 	tests/boot/test_docker.py \
+	tests/boot/test_dpkg.py \
 	tests/boot/test_fleet.py \
 	tests/boot/test_follower_unit.py \
 	tests/boot/test_follower_upgrade.py \
