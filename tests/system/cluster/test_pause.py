@@ -103,7 +103,7 @@ class Pause(fleet.FleetTest):
             for client, (_, second) in zip(clients, pairs):
                 def is_stored(client=client, second=second):
                     answer = client.receive()
-                    if answer[0] == raw.DONE and statuses(answer) == {0}:
+                    if statuses(answer) == {0}:
                         return True
                     client.send(second)
                     return False

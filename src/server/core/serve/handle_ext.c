@@ -45,8 +45,8 @@ static enum stats_id change_everywhere(
 	change_stamp(rq, c);
 	/* A change that cannot be put in order counts as too late, and its client sends it again.
 	 * Base PUTs and the tracker's announces keep the guess, because nobody would retry them. */
-	if (rq->lane->arrival.is_vague)
-		c->record.expiry_ms = rq->now_ms;
+	if (rq->lane->arrival.is_vague || (v && change_is_over(rq, c)))
+		return done_all(rq, c->ttl_s, c->hashes.count, STATUS_NOT_IN_TIME, outcome);
 	if (!v)
 		return change_all(rq, c, fingerprint, outcome);
 	if (coordinator_write(rq, v, c, fingerprint, NULL))

@@ -52,6 +52,29 @@ static void a_late_one_passes_what_was_before_it(void **state)
 	assert_int_equal(owners_with_it(net), 3);
 }
 
+/* ERROR 6 would make the client blame a rate limit. */
+static void one_that_is_vague_or_over_is_not_in_time(void **state)
+{
+	struct net *net = *state;
+	const uint64_t now_ms = net_now(net, 0).wall_ms;
+	const struct arrival arrivals[] = {
+		{.wall_us = (now_ms - 8000) * 1000, .waited_us = 8000000, .is_vague = true},
+		{.wall_us = (now_ms - 61000) * 1000, .waited_us = 61000000},
+	};
+
+	for (size_t i = 0; i < sizeof(arrivals) / sizeof(arrivals[0]); i++) {
+		lane_set_arrival(net->nodes[0].lane, arrivals[i]);
+		net_send(net, 0, NET_CLIENT, ANNOUNCE);
+		lane_set_arrival(net->nodes[0].lane, (struct arrival){0});
+		net_run(net, 100);
+		net_expect(net, DONE("04"));
+		assert_int_equal(owners_with_it(net), 0);
+	}
+	net_send(net, 0, NET_CLIENT, ANNOUNCE);
+	net_run(net, 100);
+	net_expect(net, DONE("00"));
+}
+
 static void a_late_one_loses_against_what_came_since(void **state)
 {
 	struct net *net = *state;
@@ -243,6 +266,7 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_late_one_passes_what_was_before_it),
+		TEST(one_that_is_vague_or_over_is_not_in_time),
 		TEST(a_late_one_loses_against_what_came_since),
 		TEST(a_late_one_is_dated_by_the_slowest_clock),
 		TEST(a_late_one_wins_when_its_client_repeats_it),
