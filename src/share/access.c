@@ -12,10 +12,10 @@
 #include "base/exitcode.h"
 #include "folder/fs_thread.h"
 #include "share/unit.h"
+#include "sys/group.h"
 #include "sys/local_user.h"
 
 #define STAT_MS      5000
-#define GROUPS_MAX   256
 #define HINT_SERVICE "see THE SERVICE in dht-share(1)"
 
 static void stat_path(struct fs_thread *t)
@@ -58,7 +58,7 @@ const char *access_fault_of(const char *path)
 static bool become(const char *user, char *more_groups)
 {
 	const struct passwd *p = getpwnam(user);
-	gid_t groups[GROUPS_MAX];
+	static gid_t groups[GROUPS_MAX];
 	int count = GROUPS_MAX;
 	char *rest = NULL;
 

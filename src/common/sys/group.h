@@ -12,6 +12,11 @@
 
 #define GROUP_NONE  ((gid_t)-1)
 #define OVERFLOW_ID 65534 /* the uid and gid of all unmapped users */
+#define GROUPS_MAX  65536 /* the most groups of one process in Linux */
+
+/* The first and the largest size of the buffer for an entry of the user database. */
+#define NSS_ROOM_MIN ((size_t)16 << 10)
+#define NSS_ROOM_MAX ((size_t)256 << 20)
 
 /* Returns the gid. Returns GROUP_NONE if there is no such group, if the text is empty or NULL, and
  * for OVERFLOW_ID. */

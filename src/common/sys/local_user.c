@@ -4,6 +4,7 @@
 #include "sys/local_user.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <grp.h>
 #include <netinet/in.h>
 #include <pwd.h>
@@ -21,8 +22,6 @@
 #include "sys/group.h"
 
 #define INITIAL_NAMESPACE 0xEFFFFFFDU /* the inode of the first user namespace */
-#define ENTRY_MAX         4096
-#define GROUPS_MAX        1024
 
 /* Writes one end of a connection as sock_diag(7) wants it, and returns its address family. */
 static uint8_t put_end(const struct sockaddr_storage *end, uint32_t ip[static 4], uint16_t *port)
@@ -96,16 +95,34 @@ uid_t local_user_of(int fd)
 	return peer.uid != OVERFLOW_ID || is_overflow_real() ? peer.uid : LOCAL_USER_NONE;
 }
 
+struct passwd *local_user_entry(const char *name, uid_t uid)
+{
+	struct passwd *entry, *found = NULL;
+	int error = ERANGE;
+
+	for (size_t size = NSS_ROOM_MIN; error == ERANGE && size <= NSS_ROOM_MAX; size *= 4) {
+		if (!(entry = malloc(sizeof(*entry) + size)))
+			return NULL;
+		error = name ? getpwnam_r(name, entry, (char *)(entry + 1), size, &found)
+		             : getpwuid_r(uid, entry, (char *)(entry + 1), size, &found);
+		if (found)
+			return entry;
+		free(entry);
+	}
+	return NULL;
+}
+
 uid_t local_user_find(const char *name)
 {
-	struct passwd entry, *found = NULL;
-	char room[ENTRY_MAX], *end;
+	char *end;
 	unsigned long long uid = strtoull(name, &end, 10);
 
 	if (isdigit((unsigned char)*name) && !*end)
 		return uid < LOCAL_USER_NONE ? (uid_t)uid : LOCAL_USER_NONE;
-	(void)getpwnam_r(name, &entry, room, sizeof(room), &found);
-	return found ? found->pw_uid : LOCAL_USER_NONE;
+	struct passwd *user = local_user_entry(name, 0);
+	uid = user ? user->pw_uid : LOCAL_USER_NONE;
+	free(user);
+	return (uid_t)uid;
 }
 
 bool local_user_is_own(uid_t uid)
@@ -126,16 +143,15 @@ bool local_user_is_service(uid_t uid)
 
 bool local_user_is_in(uid_t uid, gid_t group)
 {
-	struct passwd entry, *found = NULL;
-	gid_t groups[GROUPS_MAX];
+	struct passwd *user = local_user_entry(NULL, uid);
+	gid_t *groups = malloc(GROUPS_MAX * sizeof(*groups));
 	int count = GROUPS_MAX;
-	char room[ENTRY_MAX];
+	bool is_in = false;
 
-	if (getpwuid_r(uid, &entry, room, sizeof(room), &found) != 0 || !found)
-		return false;
-	(void)getgrouplist(found->pw_name, found->pw_gid, groups, &count);
-	for (int i = 0; i < count && i < GROUPS_MAX; i++)
-		if (groups[i] == group)
-			return true;
-	return false;
+	if (user && groups && getgrouplist(user->pw_name, user->pw_gid, groups, &count) >= 0)
+		for (int i = 0; i < count; i++)
+			is_in |= groups[i] == group;
+	free(groups);
+	free(user);
+	return is_in;
 }

@@ -20,6 +20,9 @@
  * nor for a TCP socket that is closed already, or in another network namespace. */
 uid_t local_user_of(int fd);
 
+/* Looks up the user of this name, or of this uid if name is NULL. The caller frees the result. */
+struct passwd *local_user_entry(const char *name, uid_t uid);
+
 /* Resolves a name or a number. */
 uid_t local_user_find(const char *name);
 

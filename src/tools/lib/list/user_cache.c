@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "client/profile.h"
+#include "sys/local_user.h"
 
 #define TICK_MAX_MS  50  /* a timestamp further ahead comes from another clock */
 #define QUIET_S      60  /* a write through a mapping has set a timestamp by then */
@@ -76,15 +77,15 @@ struct stamp user_cache_seal(int fd, struct stat *st)
 /* Timers and cloud-init set no HOME. */
 static bool find_by_user(char out[static PATH_MAX])
 {
-	struct passwd entry, *user = NULL;
-	char buffer[4 * PATH_MAX];
+	struct passwd *user = local_user_entry(NULL, geteuid());
+	size_t home_len = user && user->pw_dir[0] == '/' ? strlen(user->pw_dir) : 0;
+	bool fits = home_len > 0 &&
+	            snprintf(out, PATH_MAX, "%s/.cache/dht/hashes", user->pw_dir) < PATH_MAX;
 
-	if (getpwuid_r(geteuid(), &entry, buffer, sizeof(buffer), &user) != 0 || !user ||
-		user->pw_dir[0] != '/' ||
-		snprintf(out, PATH_MAX, "%s/.cache/dht/hashes", user->pw_dir) >= PATH_MAX)
+	free(user);
+	if (!fits)
 		return false;
-	for (char *slash = out + strlen(user->pw_dir); (slash = strchr(slash + 1, '/'));
-		*slash = '/') {
+	for (char *slash = out + home_len; (slash = strchr(slash + 1, '/')); *slash = '/') {
 		*slash = '\0';
 		(void)mkdir(out, 0700);
 	}
