@@ -21,6 +21,8 @@
 #define FOLDER_MAX   (PATH_MAX - 15) /* leaves room for "/dht/client.ini" */
 #define SECTION_MAX  49              /* inih cuts a longer name */
 #define SERVER_MAX   256
+#define LINE_SIZE    (4096 + 2) /* with the newline and the NUL */
+#define BLANKS       " \t\r\n\v\f"
 #define SECTION_HINT "[default] or [profile NAME]"
 #define SERVER_HINT  "HOST, HOST:PORT or [IPV6]:PORT, with commas between several"
 #define SYNTAX_HINT  SECTION_HINT ", and NAME = VALUE below it"
@@ -44,6 +46,7 @@ struct parse {
 	FILE *file;
 	const char *path;
 	int line;
+	char text[LINE_SIZE]; /* all of that line */
 	struct profile *profile;
 	const char *name;      /* the wanted profile, or NULL */
 	struct settings *into; /* the settings of this section; NULL before the first section */
@@ -125,13 +128,15 @@ static void section_enter(struct parse *p, const char *line)
 	}
 }
 
-/* inih calls this in place of fgets(). */
-static char *read_line(char *out, int size, void *stream)
+/* inih calls this in place of fgets(). Its buffer is short, so it gets only the start of a long
+ * line, and take_value() reads the value from p->text. */
+static char *read_line(char *start, int size, void *stream)
 {
 	struct parse *p = stream;
+	char *out = p->text;
 	size_t n, blank;
 
-	if (p->fault->error != 0 || !fgets(out, size, p->file))
+	if (p->fault->error != 0 || !fgets(out, LINE_SIZE, p->file))
 		return NULL;
 	p->line++;
 	n = strlen(out);
@@ -141,7 +146,8 @@ static char *read_line(char *out, int size, void *stream)
 	}
 	if ((n == 0 || out[n - 1] != '\n') && !feof(p->file)) {
 		fail(p->fault, NULL, "%s:%d: this line is too long", p->path, p->line);
-		snprintf(p->fault->hint, sizeof(p->fault->hint), "at most %d characters", size - 2);
+		snprintf(p->fault->hint, sizeof(p->fault->hint), "at most %d characters",
+			LINE_SIZE - 2);
 		return NULL;
 	}
 	/* Text from web pages has no-break spaces, which count as blanks here. */
@@ -153,7 +159,9 @@ static char *read_line(char *out, int size, void *stream)
 	memmove(out, out + blank, strlen(out + blank) + 1);
 	if (out[0] == '[')
 		section_enter(p, out);
-	return p->fault->error != 0 ? NULL : out;
+	out[strcspn(out, "\r\n")] = '\0';
+	snprintf(start, (size_t)size, "%.*s", size - 2, out);
+	return p->fault->error != 0 ? NULL : start;
 }
 
 /* ---- Servers ---- */
@@ -336,33 +344,59 @@ static bool is_fit(struct parse *p, enum row row, const char *value)
 	return false;
 }
 
-/* Removes what people write around a value: quotes, and a comment behind it. Returns a copy of the
- * rest; NULL when out of memory. */
-static char *bare(const char *value)
+/* Appends a value, or one server of a list, to out, without its quotes. Returns the text behind it.
+ * A comment can begin only after a blank, and not before `comments`. */
+static const char *append_item(char *out, const char *item, bool is_list, const char *comments)
 {
-	bool quoted = *value == '"' || *value == '\'';
-	const char *end = quoted ? strchr(value + 1, *value) : NULL;
+	const char *end = *item == '"' || *item == '\'' ? strchr(item + 1, *item) : NULL;
 
-	if (end)
-		return strndup(value + 1, (size_t)(end - value - 1));
-	for (end = value; *end; end++)
-		if ((*end == '#' || *end == ';') && end > value &&
-			(end[-1] == ' ' || end[-1] == '\t'))
+	if (end) {
+		strncat(out, item + 1, (size_t)(end - item - 1));
+		return end + 1 + strspn(end + 1, BLANKS);
+	}
+	for (end = item; *end && !(is_list && *end == ','); end++)
+		if (strchr("#;", *end) && end >= comments && strchr(BLANKS, end[-1]))
 			break;
-	while (end > value && (end[-1] == ' ' || end[-1] == '\t'))
-		end--;
-	return strndup(value, (size_t)(end - value));
+	size_t len = (size_t)(end - item);
+	while (len > 0 && strchr(BLANKS, item[len - 1]))
+		len--;
+	strncat(out, item, len);
+	return end;
 }
 
-static void take_value(struct parse *p, enum row row, const char *written)
+/* Removes what people write around a value: quotes, and a comment behind it. Returns the text that
+ * is left over. After a quoted first server, anything that is no server is left over. */
+static const char *bare(char out[static LINE_SIZE], const char *value, bool is_list)
 {
-	char *value = bare(written);
+	const char *rest = append_item(out, value, is_list, value + 1), *bad;
+	bool is_quoted = *value == '"' || *value == '\'';
 
-	if (!value)
-		fail_memory(p->fault);
-	else if (is_fit(p, row, value))
+	while (is_list && *rest == ',') {
+		size_t before = strlen(out), gap = 1 + strspn(rest + 1, " \t"), len;
+		const char *next = append_item(strncat(out, rest, gap), rest + gap, true, rest);
+
+		if (is_quoted && (find_bad_server(out, &bad, &len) || strpbrk(out, "\"'"))) {
+			out[before] = '\0';
+			break;
+		}
+		rest = next;
+	}
+	return rest;
+}
+
+/* is_empty: inih has found nothing but a comment. */
+static void take_value(struct parse *p, enum row row, bool is_empty)
+{
+	const char *written = is_empty ? "" : p->text + strcspn(p->text, "=:") + 1;
+	char value[LINE_SIZE] = "", *warning = p->profile->warning;
+	const char *rest = bare(value, written + strspn(written, BLANKS), row == ROW_SERVER);
+
+	if (*rest && !strchr("#;", *rest) && !warning[0])
+		snprintf(warning, sizeof(p->profile->warning),
+			"%.400s:%d: '%.100s' after the closing quote is ignored", p->path, p->line,
+			rest);
+	if (is_fit(p, row, value))
 		assign(p, row, value);
-	free(value);
 }
 
 /* Called by inih for each setting; returns 1 to go on. */
@@ -386,7 +420,7 @@ static int take_setting(void *user, const char *section, const char *name, const
 		if (near)
 			snprintf(p->fault->hint, sizeof(p->fault->hint), "did you mean %s?", near);
 	} else {
-		take_value(p, row, value);
+		take_value(p, row, !*value);
 	}
 	return p->fault->error == 0;
 }

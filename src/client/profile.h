@@ -18,8 +18,8 @@
  * line. The sources of settings, from weak to strong: [default], DHT_SERVER, the named profile, the
  * command line.
  *
- * inih parses the files. It would silently cut lines that are too long for it; here such a line is
- * an error. A line that starts with a space is a line of its own, and never continues the last one.
+ * inih parses the files. A line has up to 4096 characters; a longer one is an error. A line that
+ * starts with a space is a line of its own, and never continues the last one.
  *
  * libdht does not export these functions: the tools link their own copy.
  */
@@ -82,6 +82,7 @@ struct profile {
 	/* After profile_discover(): the setting `server`, and what has taken its place. */
 	const char *configured;
 	char *discovered;
+	char warning[600]; /* about the first text that was ignored, or ""; not escaped */
 };
 
 /* Writes the path of the user's own client.ini, below $XDG_CONFIG_HOME or $HOME/.config. Writes

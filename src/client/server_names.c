@@ -66,7 +66,7 @@ static bool read_line(FILE *file, char *line, int size)
 
 bool server_names_read(struct server_names *l, const char *path, const char *setting)
 {
-	char line[2 * SERVER_NAMES_ONE_MAX];
+	char line[SERVER_NAMES_TEXT_MAX];
 	FILE *file = fopen(path, "re");
 	struct addr a, b;
 

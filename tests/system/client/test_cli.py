@@ -621,6 +621,15 @@ class Cli(lab.FolderTest):
         path.write_text(f"[default]\nserver = {self.server.address}\n")
         self.assertEqual(lab.dht("ping", env={"HOME": str(self.folder)}).returncode, 0)
 
+    def test_a_long_list_of_quoted_servers_fails_over(self):
+        down = "".join(f'"{self.server.address}:{port}", ' for port in range(9001, 9013))
+        path = self.write_profile(f'[default]\nserver = {down}"{self.server.address}" the last\n'
+                                  "tries = 100\n")
+        run = self.with_profile("ping")
+        self.assertEqual(run.returncode, 0, run.stderr)
+        self.assertIn(f"warning: {path}:2: 'the last' after the closing quote is ignored",
+                      run.stderr)
+
     def test_bad_profiles(self):
         for text, line in (("[default]\nservr = x\n", 2), ("[default]\ntimeout = soon\n", 2),
                            ("[nonsense]\nserver = x\n", 1), ("server = x\n", 1),

@@ -244,29 +244,78 @@ static void the_first_fault_is_told(void **state)
 		"dht-client.ini(5) lists the settings");
 }
 
-/* Makes "[default]\nserver = 000…\n", where the last line has `length` characters. */
+/* Makes "[default]\nkey = /000…\n", where the last line has `length` characters. */
 static void fill(char *out, size_t size, size_t length)
 {
-	int rest = (int)(length - strlen("server = "));
+	int rest = (int)(length - strlen("key = /"));
 
-	snprintf(out, size, "[default]\nserver = %0*d\n", rest, 0);
+	snprintf(out, size, "[default]\nkey = /%0*d\n", rest, 0);
 }
 
 static void a_long_line_is_not_cut(void **state)
 {
+	static const size_t lengths[] = {197, 198, 199, 200, 201, 800, 4096};
 	struct profile p;
 	struct profile_error f;
-	char text[1024];
+	char text[8192];
 
 	(void)state;
-	fill(text, sizeof(text), 198);
-	assert_int_equal(load(text, NULL, NULL, &p, &f), 0);
-	assert_int_equal(strlen(p.defaults.server), 198 - strlen("server = "));
+	for (size_t i = 0; i < sizeof(lengths) / sizeof(lengths[0]); i++) {
+		fill(text, sizeof(text), lengths[i]);
+		strcat(text, "tries = 3\n");
+		assert_int_equal(load(text, NULL, NULL, &p, &f), 0);
+		assert_int_equal(strlen(p.defaults.key_file), lengths[i] - strlen("key = "));
+		assert_int_equal(p.defaults.tries, 3);
+		profile_free(&p);
+	}
+	fill(text, sizeof(text), 4097);
+	assert_bad(text, 2, "this line is too long", "at most 4096 characters");
+	snprintf(text, sizeof(text), "# %0500d\n[default]\nserver = a, %0190d, b c\n", 0, 0);
+	assert_bad(text, 3, "'b c' is not a server",
+		"HOST, HOST:PORT or [IPV6]:PORT, with commas between several");
+}
+
+static void servers_may_each_have_quotes(void **state)
+{
+	static const struct {
+		const char *written, *read, *ignored;
+	} cases[] = {
+		{"\"a\", \"b\"", "a, b", NULL},
+		{"'a','[::1]:7' , \"c\"", "a,[::1]:7, c", NULL},
+		{"\"a\", b", "a, b", NULL},
+		{"a, \"b\" # c", "a, b", NULL},
+		{"\"a, b\", \"c, d\"\r", "a, b, c, d", NULL},
+		{"\"a\"# \"b\"", "a", NULL},
+		{"\"a\", \"b\"; , \"c\"", "a, b", NULL},
+		{"\"a\", b ; c", "a, b", NULL},
+		{"\"a\" \"b\"", "a", "\"b\""},
+		{"\"a\", \"b\" or c", "a, b", "or c"},
+		{"\"a\",", "a", ","},
+		{"\"a\", #b", "a", ", #b"},
+		{"\"a\", \"b", "a", ", \"b"},
+		{"\"a\", \"b\", the old one", "a, b", ", the old one"},
+	};
+	struct profile p;
+	struct profile_error f;
+	char text[PATH_MAX + 100];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		snprintf(text, sizeof(text), "[default]\nserver = %s\n", cases[i].written);
+		assert_int_equal(load(text, NULL, NULL, &p, &f), 0);
+		assert_string_equal(p.defaults.server, cases[i].read);
+		text[0] = '\0';
+		if (cases[i].ignored)
+			snprintf(text, sizeof(text),
+				"%s:2: '%s' after the closing quote is ignored",
+				scratch_path("etc.ini"), cases[i].ignored);
+		assert_string_equal(p.warning, text);
+		profile_free(&p);
+	}
+	assert_int_equal(load("[default]\nkey = \"/a,b\", \"/c\"\n", NULL, NULL, &p, &f), 0);
+	assert_string_equal(p.defaults.key_file, "/a,b");
+	assert_non_null(strstr(p.warning, "', \"/c\"' after"));
 	profile_free(&p);
-	fill(text, sizeof(text), 199);
-	assert_bad(text, 2, "this line is too long", "at most 198 characters");
-	fill(text, sizeof(text), 800);
-	assert_bad(text, 2, "this line is too long", "at most 198 characters");
 }
 
 static void a_long_section_is_not_cut(void **state)
@@ -414,6 +463,7 @@ UNIT_MAIN()
 		cmocka_unit_test(what_is_set_twice_is_told),
 		cmocka_unit_test(the_first_fault_is_told),
 		cmocka_unit_test(a_long_line_is_not_cut),
+		cmocka_unit_test(servers_may_each_have_quotes),
 		cmocka_unit_test(a_long_section_is_not_cut),
 		cmocka_unit_test(a_file_that_cannot_be_read_is_a_fault),
 		cmocka_unit_test(a_named_pipe_is_empty),

@@ -53,6 +53,17 @@ static void what_was_found_comes_before_the_setting(void **state)
 		"192.0.2.2, 192.0.2.3:9000, 192.0.2.1");
 }
 
+static void a_long_setting_finds_its_list(void **state)
+{
+	char setting[1024], file[1100], all[1100];
+
+	(void)state;
+	snprintf(setting, sizeof(setting), "a%0200d, b%0200d, c%0200d", 0, 0, 0);
+	snprintf(file, sizeof(file), "for %s\n192.0.2.3\n", setting);
+	snprintf(all, sizeof(all), "192.0.2.3, %s", setting);
+	assert_discovers(setting, "", file, all);
+}
+
 static void the_own_server_stays_first(void **state)
 {
 	(void)state;
@@ -77,6 +88,7 @@ UNIT_MAIN()
 		cmocka_unit_test(one_server_has_one_name),
 		cmocka_unit_test(a_full_list_keeps_its_first_servers),
 		cmocka_unit_test(what_was_found_comes_before_the_setting),
+		cmocka_unit_test(a_long_setting_finds_its_list),
 		cmocka_unit_test(the_own_server_stays_first),
 		cmocka_unit_test(the_list_of_another_setting_is_ignored),
 	};

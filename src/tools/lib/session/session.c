@@ -49,6 +49,8 @@ int session_prepare(struct session *s)
 	if (s->settings.output == OUTPUT_AUTO)
 		s->settings.output = isatty(STDOUT_FILENO) ? OUTPUT_TABLE : OUTPUT_PLAIN;
 	s->console.output = (enum output)s->settings.output;
+	if (s->profile.warning[0])
+		console_warn(&s->console, "warning: %s", s->profile.warning);
 	return 0;
 }
 
