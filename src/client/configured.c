@@ -37,11 +37,14 @@ static const char *read_key(int fd, struct named_key *key)
 	return wrong || key->name_len > 0 ? wrong : "there is no key on its first line";
 }
 
+/* Leaves the key empty, without an error, if this process may not open the file. */
 static int load_key(const char *path, struct named_key *key, struct profile_error *e)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
-	const char *wrong = fd < 0 ? strerror(errno) : read_key(fd, key);
 
+	if (fd < 0 && errno == EACCES)
+		return 0;
+	const char *wrong = fd < 0 ? strerror(errno) : read_key(fd, key);
 	if (fd >= 0)
 		close(fd);
 	if (wrong)
@@ -60,9 +63,9 @@ static int open_with(
 	o.timeout_ms = o.timeout_ms ? o.timeout_ms : s->timeout_ms;
 	o.tries = o.tries ? o.tries : s->tries;
 	bool wants_key = s->key_file && !o.key && !o.key_name;
-	bool lacks_key = wants_key && eaccess(s->key_file, R_OK) != 0 && errno == EACCES;
-	if (wants_key && !lacks_key) {
+	if (wants_key)
 		err = load_key(s->key_file, &key, e);
+	if (key.name_len > 0) {
 		o.key_name = key.name;
 		o.key = key.key;
 	}
@@ -70,7 +73,7 @@ static int open_with(
 		err = dht_open(out, &o);
 	if (err == 0) {
 		dht_set_learning(*out, learns);
-		(*out)->lacks_key = lacks_key;
+		(*out)->lacks_key = wants_key && key.name_len == 0;
 	}
 	if (o.servers && (err == DHT_ERR_RESOLVE || err == DHT_ERR_ARGUMENT))
 		snprintf(e->message, sizeof(e->message), "%s (servers: %s)", dht_strerror(err),

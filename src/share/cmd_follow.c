@@ -18,6 +18,7 @@
 #include "share/link_targets.h"
 #include "share/channel/presence.h"
 #include "share/peer_settings.h"
+#include "sys/readable.h"
 #include "sys/replace.h"
 #include "cli/own_path.h"
 #include "cli/service_log.h"
@@ -274,7 +275,7 @@ static int remove_follower(
 	struct presence_withdrawal withdrawal = {0};
 	struct known known;
 
-	if (key_file && access(key_file, R_OK) != 0)
+	if (key_file && readable_try(key_file) != 0)
 		key_file = NULL; /* it is only needed to ask a former address */
 	if (peer_settings_apply(key_file, c) != 0)
 		return c->fault.status;

@@ -4,6 +4,7 @@
 #include "sys/readable.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <limits.h>
 #include <pwd.h>
@@ -99,6 +100,13 @@ static bool is_for_service(const char *file)
 
 	return g && stat(file, &st) == 0 && st.st_gid == g->gr_gid && st.st_mode & S_IRGRP &&
 	       g->gr_gid != getegid();
+}
+
+int readable_try(const char *file)
+{
+	int fd = open(file, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+
+	return fd < 0 ? errno : close(fd);
 }
 
 void readable_error(char text[static READABLE_TEXT_MAX], const char *file, int error)

@@ -9,6 +9,10 @@
 
 #define READABLE_TEXT_MAX 400
 
+/* Tries to open a file or folder, and returns 0 or the errno. access() would ignore capabilities,
+ * and so would faccessat() before glibc 2.33. */
+int readable_try(const char *file);
+
 /* Writes strerror(error) for a file or folder that could not be opened. For EACCES it adds the user
  * that this process runs as, and the chown and chmod that grant access. Those commands make root
  * the owner, and let the server's group read. */

@@ -79,6 +79,19 @@ class ClosedKey(lab.FolderTest):
         run = self.run_as_user(sys.executable, "-B", "-c", SCRIPT)
         self.assertEqual(run.stdout.split(), ["refused"] * 3 + ["1"], run.stderr)
 
+    def test_a_capability_opens_the_key(self):
+        """The key is malformed, so only a program that has read it can complain."""
+        if os.geteuid() != 0:
+            self.skipTest("only root can hand a capability on")
+        self.key.write_text("fleet 00\n")
+        self.folder.chmod(0o755)
+        agent = ("--reuid=4711", "--regid=4711", "--clear-groups", "--inh-caps=+dac_read_search",
+                 "--ambient-caps=+dac_read_search")
+        for command in [lab.DHT, "get", HASH], [sys.executable, "-B", "-c", SCRIPT]:
+            run = lab.dht(*agent, *command, program="setpriv",
+                          env={"XDG_CONFIG_HOME": str(self.folder)})
+            self.assertRegex(run.stderr, f"{self.key}.*hexadecimal")
+
 
 if __name__ == "__main__":
     lab.main()

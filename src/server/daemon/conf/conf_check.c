@@ -4,7 +4,6 @@
 #include "daemon/conf/conf_check.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <grp.h>
 #include <inttypes.h>
 #include <pwd.h>
@@ -22,7 +21,6 @@
 #include "daemon/conf/client_keys.h"
 #include "daemon/conf/key_file.h"
 #include "daemon/conf/policy.h"
-#include "sys/fd.h"
 #include "sys/group.h"
 #include "sys/readable.h"
 
@@ -417,16 +415,13 @@ int conf_check_groups(const struct conf *conf, struct faults *f)
 	return faults_count(f) == before ? 0 : DHT_EINVAL;
 }
 
-/* Opens the file, because faccessat() ignores AT_EACCESS before glibc 2.33. */
 static void check_file(const char *file, struct faults *f)
 {
 	char why[READABLE_TEXT_MAX];
-	int fd = open(file, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 
-	fd_close(fd);
-	if (fd >= 0 || errno != EACCES)
+	if (readable_try(file) != EACCES)
 		return;
-	readable_error(why, file, errno);
+	readable_error(why, file, EACCES);
 	faults_add(f, (struct place){.file = file}, NULL, "cannot open: %s", why);
 }
 

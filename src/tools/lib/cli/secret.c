@@ -158,8 +158,8 @@ static int file_secret(
 	int status;
 
 	if (fd < 0)
-		return fault_set(f, EXIT_FAILED, "system", NULL, "%s cannot be read: %s", path,
-			strerror(errno));
+		return fault_set(fault_because(f, errno), EXIT_FAILED, "system", NULL,
+			"%s cannot be read: %s", path, strerror(errno));
 	status = file_read(fd, path, form, out, size, f);
 	close(fd);
 	return status;

@@ -195,14 +195,20 @@ int connect_silence(struct session *s, uint32_t wait_ms)
 
 /* ---- Opening ---- */
 
+/* A command that only looks up does without a key of client.ini that it may not read. */
 static int key_load(struct session *s, struct named_key *key)
 {
 	const char *path = s->settings.key_file;
 	char line[KEY_LINE_MAX];
+	struct fault f = {0};
 	const char *wrong;
 
-	if (secret_file(path, LOCAL_USER_SHARE, line, sizeof(line), &s->console.fault) != 0)
-		return s->console.fault.status = EXIT_BAD_CONFIG;
+	if (secret_file(path, LOCAL_USER_SHARE, line, sizeof(line), &f) != 0) {
+		s->lacks_key = f.cause == EACCES && s->only_looks_up && !s->flags.settings.key_file;
+		return s->lacks_key ? 0
+		                    : fault_set(&s->console.fault, EXIT_BAD_CONFIG, f.code, f.hint,
+					      "%s", f.message);
+	}
 	wrong = secretfile_key(line, key);
 	explicit_bzero(line, sizeof(line));
 	if (!wrong && key->name_len > 0)
@@ -221,14 +227,12 @@ int connect_options(struct session *s, struct named_key *key, struct dht_options
 		.tries = s->settings.tries,
 		.base_only = s->flags.base,
 	};
-	const char *file = s->settings.key_file;
-	bool may_skip_key = s->only_looks_up && !s->flags.settings.key_file;
-	if (!file || (may_skip_key && eaccess(file, R_OK) != 0 && errno == EACCES))
-		return 0;
-	if (key_load(s, key) != 0)
+	if (s->settings.key_file && key_load(s, key) != 0)
 		return s->console.fault.status;
-	out->key_name = key->name;
-	out->key = key->key;
+	if (key->name_len > 0) {
+		out->key_name = key->name;
+		out->key = key->key;
+	}
 	return 0;
 }
 

@@ -37,6 +37,7 @@ struct session {
 	struct dht *dht;        /* NULL until connect_open() */
 	bool first_only;        /* of several servers, ask only the first */
 	bool only_looks_up;     /* the command needs no announcement, so it can do without a key */
+	bool lacks_key;         /* it does so, because it may not read the key */
 	bool checked_joined;    /* connect_tell_unjoined() has run */
 	/* The libdht error if the last batch was large and got no reply, otherwise 0. silence_ms is
 	 * the time at which connect_heard() recorded it. */
