@@ -79,6 +79,7 @@ struct fetch {
 	struct stamp stamp;
 	struct user_cache cache;
 	struct exposure exposure;
+	bool told_unannounced;
 	int unanswered; /* the enum dht_error of a failed lookup, or 0 */
 };
 

@@ -115,9 +115,13 @@ static int put_self(const struct election *e, const char *kind, bool withdraw, b
 	return lookup_put_one(e->lookup, withdraw, &key, &self, waits);
 }
 
-static bool announce(const struct election *e, const char *kind)
+static bool announce(struct election *e, const char *kind)
 {
-	return put_self(e, kind, false, true) == 0;
+	int error = put_self(e, kind, false, true);
+
+	if (error)
+		e->error = error;
+	return error == 0;
 }
 
 /* ---- The election ---- */

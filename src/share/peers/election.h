@@ -41,6 +41,7 @@ struct election {
 	struct addr shunned[ELECTION_SHUNNED]; /* a ring of the machines to ignore */
 	size_t shunned_count;
 	uint64_t renew_ms;
+	int error; /* the enum dht_error of the last announcement that has failed, or 0 */
 };
 
 /* Returns true if this machine has won: it then calls election_proclaim() when it is ready to serve

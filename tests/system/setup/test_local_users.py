@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """A machine with a share key works in the clear only if it is told to, and its other users get only
 what they should. The machines are those of joining.py."""
+import functools
+import hashlib
+import http.server
 import json
 import re
+import threading
 
 import lab
 import own_machine
@@ -257,6 +261,67 @@ class OtherUsers(Fleet):
         self.assertEqual(reporters(), {"root", "ann", "bob"})
         self.configure(own, 'users = ( "eve" );')
         self.assertEqual(reporters(), {"root", "eve"})
+
+
+class UserDatabase(Fleet):
+    def admitted(self):
+        url = f"http://127.0.0.1:8480/sha256/{self.near}"
+        return {user for user in USERS if self.curl(user, url) == 200}
+
+    def test_an_unknown_entry_admits_nobody_until_it_is_known(self):
+        self.configure(self.pair(), 'users = ( "@late", "nobody-yet" );')
+        self.assertEqual(self.admitted(), set())
+        own_machine.run("groupadd", "--users", "ann", "late")
+        self.assertEqual(self.admitted(), {"ann"})
+
+    def test_long_entries_and_many_groups(self):
+        own = self.pair()
+        passwd = own.path("/etc/passwd")
+        passwd.write_text(f"long:x:61100:61100:{'x' * 50000}:/:/bin/false\n" + passwd.read_text())
+        members = ",".join(f"student{n}" for n in range(5000))
+        with open(own.path("/etc/group"), "a") as file:
+            file.writelines(f"course{n}:x:{70000 + n}:ann\n" for n in range(2000))
+            file.write(f"students:x:61200:{members},ann\n")
+        self.configure(own, 'users = ( "@students", "bob" );')
+        self.assertEqual(self.admitted(), {"ann", "bob"})
+
+
+class Origin(Fleet):
+    """dht fetch --from, while the servers demand a key that only dht share may read."""
+
+    def test_a_fetch_that_cannot_announce_warns_and_downloads(self):
+        key = f"fleet {64 * '5'}\n"
+        (self.folder / "keys").touch(0o600)
+        (self.folder / "keys").write_text(key)
+        self.cluster(1, clients={"require_auth": True, "keys_file": str(self.folder / "keys")})
+        self.own = own = self.machine(22)
+        own.put("client.key", key).chmod(0o600)
+        own.put("client.ini", "[default]\nserver = 192.0.2.1\nkey = client.key\n")
+        own.type("install", "-d", "-m", "777", "/srv/files")
+        self.by_hand()
+        (self.folder / "model").write_bytes(lab.rng().randbytes(4 << 20))
+        origin = http.server.ThreadingHTTPServer(("192.0.2.2", 0), functools.partial(
+            http.server.SimpleHTTPRequestHandler, directory=self.folder))
+        threading.Thread(target=origin.serve_forever, daemon=True).start()
+        self.addCleanup(origin.server_close)
+        self.addCleanup(origin.shutdown)
+
+        def fetch(user, *options):
+            data = (self.folder / "model").read_bytes()[1:]  # a file that nobody has yet
+            (self.folder / "model").write_bytes(data)
+            said = own.type(*as_user(user), "dht", *options, "fetch",
+                            hashlib.sha256(data).hexdigest(), "-o", f"/srv/files/{len(data)}",
+                            "--from", f"http://192.0.2.2:{origin.server_port}/model").stderr
+            self.assertTrue(own.path(f"/srv/files/{len(data)}").read_bytes() == data)
+            return re.findall("cannot announce this download, .* too: (.*)", said)
+
+        self.assertEqual(fetch("root"), [])
+        for options in (), ("-o", "json"):
+            self.assertEqual(fetch("eve", *options),
+                             [f"this user may not read the key {own.etc}/client.key"])
+        own.put("client.ini", "[default]\nserver = 192.0.2.1\n")
+        reason, = fetch("root")
+        self.assertIn("key", reason)
 
 
 if __name__ == "__main__":
