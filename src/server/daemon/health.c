@@ -117,6 +117,7 @@ void daemon_check_health(struct daemon *d)
 		.now_us = clock_now().mono_us,
 		.refused = d->counted[STATS_RECORDS_REFUSED],
 		.lacks_memory = server_lacks_memory(d->server),
+		.is_too_large = d->stored.is_too_large,
 		.overflows = d->counted[STATS_RECEIVE_OVERFLOWS],
 		/* Count only the cluster thread's send errors. A worker's usually mean a bad client
 	         * address. */

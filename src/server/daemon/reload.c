@@ -22,6 +22,7 @@
 #include "daemon/health.h"
 #include "daemon/load.h"
 #include "daemon/log/log.h"
+#include "daemon/persistence.h"
 #include "daemon/sockets.h"
 #include "daemon/store/now.h"
 #include "sys/notify.h"
@@ -110,6 +111,7 @@ static const char *outcome_of(const struct conf_diff *diff, const struct faults 
 /* The result of reading the files. */
 struct reading {
 	bool dry_run;
+	bool was_too_large; /* before the reload, the stored records did not fit in memory */
 	struct conf_diff diff;
 	struct faults faults;
 	json_t *warnings; /* NULL: none, or out of memory */
@@ -180,11 +182,17 @@ static void warn_of_keys(struct daemon *d, const struct seal_keys *keys, struct 
 
 static void warn_of_memory(const struct daemon *d, const struct conf *conf, struct reading *r)
 {
-	if (!d->storage || !conf_is_written(conf, "records.max_memory"))
-		return;
 	struct policy next = policy_of(conf);
 	uint64_t max = server_restored_max(&next);
-	if (max && table_usage(server_table(d->server)).memory > max)
+
+	if (!d->storage || next.max_restored || !max)
+		return;
+	if (r->was_too_large)
+		warn(r, "records.max_memory",
+			"the server now loads its stored records, and drops those that do not fit "
+			"into this limit plus one eighth. It then keeps the old file under another "
+			"name; dht-storage(7) shows how to get them back");
+	else if (table_usage(server_table(d->server)).memory > max)
 		warn(r, "records.max_memory",
 			"the current records exceed this limit: the next start loads only as many "
 			"as fit into the new limit plus one eighth. " KEEP);
@@ -342,7 +350,8 @@ struct control_answer daemon_reload(void *daemon, const struct control_call *cal
 {
 	struct daemon *d = daemon;
 	bool dry_run = json_is_true(json_object_get(call->parameters, "dryRun"));
-	struct reading r = {.dry_run = dry_run};
+	struct reading r = {
+		.dry_run = dry_run, .was_too_large = daemon_storage_state(d).is_too_large};
 	struct conf next;
 
 	if (!dry_run) {

@@ -35,13 +35,13 @@ class MemoryMax(troubles.Trouble):
         self.kept.server.stop()
         self.before = troubles.digest(self.kept.path / "state")
         server = self.start_limited(scale * LIMIT)
-        self.kept.wait_fault("records.max_memory and restart, which drops those that do not fit")
+        self.kept.wait_fault("records.max_memory to a size, which drops the rest; then reload")
         return server
 
     def test_the_file_stays(self):
         server = self.start_with_too_many()
         status = self.kept.status()
-        self.assertIn("add memory (MemoryMax=)", status["storage"]["fault"])
+        self.assertIn("add memory (MemoryMax=", status["storage"]["fault"])
         self.assertEqual(status["health"], "degraded")
         self.assertIn(status["records"], range(1, RECORDS))
         self.assertEqual(lab.dhtctl("-s", server.folder / "control", "export",
@@ -51,6 +51,12 @@ class MemoryMax(troubles.Trouble):
         self.kept.start()
         status = self.kept.status()
         self.assertEqual((status["records"], status["health"]), (RECORDS, "healthy"))
+
+    def test_a_refusal_does_not_advise_what_would_drop_records(self):
+        self.start_with_too_many()
+        self.assertNotEqual(self.change("put", range(RECORDS, RECORDS + 1000)), 0)
+        refused, = (reason for reason in self.kept.status()["reasons"] if "refused" in reason)
+        self.assertIn("(the stored records fill the memory: add memory, and reload)", refused)
 
     def test_more_memory_keeps_the_changes_of_meanwhile(self):
         server = self.start_with_too_many()
@@ -69,14 +75,16 @@ class MemoryMax(troubles.Trouble):
         self.assertEqual((status["records"], status["health"]),
                          (RECORDS - len(withdrawn), "healthy"))
 
-    def test_a_reload_with_a_written_limit_warns_of_the_next_start(self):
+    def test_a_reload_with_a_written_limit_warns_that_it_drops_records(self):
         """The value is that of the default, so no setting changes. The table is larger, because
         a start allows 2 MiB beyond the limit."""
         server = self.start_with_too_many(scale=2)
         server.conf.write_text(lab.config_text(
             lab.merged(server.settings, {"records": {"max_memory": "50%"}})))
-        run = lab.dhtctl("-s", server.folder / "control", "reload")
-        self.assertIn("the next start loads only as many", run.stdout + run.stderr)
+        for options in ["--dry-run"], []:
+            run = lab.dhtctl("-s", server.folder / "control", "reload", *options)
+            self.assertIn("now loads its stored records, and drops", run.stdout + run.stderr)
+            self.assertNotIn("the next start", run.stdout + run.stderr)
         self.kept.wait_mended()
         lab.wait_for(lambda: self.kept.status()["storage"]["setAside"], "the file is set aside")
         self.assertEqual(troubles.digest(self.kept.path / "state.aside-1"), self.before)

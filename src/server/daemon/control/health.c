@@ -96,6 +96,7 @@ void health_observe(struct health *h, const struct health_facts *facts)
 	h->now_us = facts->now_us;
 	h->starting = facts->starting;
 	h->lacks_memory = facts->lacks_memory;
+	h->is_too_large = facts->is_too_large;
 	observe(h, HEALTH_REFUSED, facts->refused, facts->now_us);
 	observe(h, HEALTH_OVERFLOWS, facts->overflows, facts->now_us);
 	/* While our address is missing, every send fails. Do not report that as a second reason. */
@@ -127,6 +128,8 @@ static const char *cause_of(const struct health *h, enum health_trouble which)
 	if (which == HEALTH_REFUSED && h->lacks_memory)
 		return "out of memory: raise the process's limit (LimitDATA=, LimitAS=), or add "
 		       "memory";
+	if (which == HEALTH_REFUSED && h->is_too_large)
+		return "the stored records fill the memory: add memory, and reload";
 	return sentences[which].why;
 }
 

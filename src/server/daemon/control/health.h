@@ -66,6 +66,7 @@ struct health_facts {
 	uint64_t overflows;
 	uint64_t unsent;
 	bool lacks_memory; /* the latest record was refused for a lack of memory */
+	bool is_too_large; /* the stored records do not fit in memory */
 	bool starting;     /* the server is still looking for the other members (member.h) */
 	uint64_t changes;  /* grows when a member restarts, or the cluster view changes */
 	uint64_t round_us; /* cluster.repair_interval; 0: this server owns all partitions */
@@ -84,7 +85,7 @@ struct health {
 	uint64_t since_us[HEALTH_TROUBLES];           /* when each current problem began */
 	uint64_t now_us;                              /* time of the last health_observe() */
 	bool starting;
-	bool lacks_memory;
+	bool lacks_memory, is_too_large;
 	uint64_t changes; /* the last value of health_facts' changes */
 	/* Since when partitions have been continuously out of sync; 0 if they are in sync. */
 	uint64_t backlog_us;

@@ -62,6 +62,7 @@ struct storage_state {
 	/* The folder may have records of this server that are not loaded. False for a file that was
 	 * set aside, because no retry loads that. */
 	bool is_unloaded;
+	bool is_too_large;  /* they are unloaded because they exceed policy.max_restored */
 	bool has_set_aside; /* this process has set a state file aside, or is about to */
 };
 

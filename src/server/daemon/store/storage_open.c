@@ -17,8 +17,8 @@
 #define EARLY_US (UINT64_C(120) * 1000000)
 
 #define TOO_LARGE                                                                                  \
-	"its records do not fit in memory: add memory (MemoryMax=) and reload, or set "            \
-	"records.max_memory and restart, which drops those that do not fit"
+	"its records do not fit in memory: add memory (MemoryMax=, MemoryHigh=), or set "          \
+	"records.max_memory to a size, which drops the rest; then reload"
 
 struct checkpoint_moment storage_moment(const struct storage *st)
 {
@@ -128,7 +128,7 @@ static void end_loading(struct storage *st, bool sets_aside)
 {
 	pthread_mutex_lock(&st->lock);
 	st->state.has_set_aside |= sets_aside;
-	st->state.is_unloaded = false;
+	st->state.is_unloaded = st->state.is_too_large = false;
 	pthread_mutex_unlock(&st->lock);
 }
 
@@ -161,6 +161,9 @@ bool storage_open_file(struct storage *st, struct statefile_found *found)
 	found->out_of_memory = err == DHT_ENOMEM;
 	found->is_too_large = err == DHT_ESPACE;
 	if (found->out_of_memory || found->is_too_large || early) {
+		pthread_mutex_lock(&st->lock);
+		st->state.is_too_large = found->is_too_large;
+		pthread_mutex_unlock(&st->lock);
 		if (!early)
 			why = found->is_too_large ? TOO_LARGE : statefile_error(ENOMEM);
 		snprintf(found->fault, sizeof(found->fault), "%.80s: %s", st->folder, why);
