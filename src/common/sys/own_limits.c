@@ -13,7 +13,10 @@
 
 #define LEAST (UINT64_C(1) << 20)
 
-enum resource { MEMORY, CPUS };
+enum resource { MEMORY, MEMORY_HIGH, CPUS };
+
+static const char *const files[] = {
+	[MEMORY] = "memory.max", [MEMORY_HIGH] = "memory.high", [CPUS] = "cpu.max"};
 
 /* Lowers *limit to the number in the file, or to the quotient if it has two numbers, as cpu.max
  * does. A missing file, or "max", means no limit. */
@@ -62,7 +65,7 @@ static void heed_line(const char *root, char *line, enum resource what, uint64_t
 	*group++ = '\0';
 	if (strcmp(line, "0:") == 0) {
 		snprintf(mount, sizeof(mount), "%s/sys/fs/cgroup", root);
-		heed_groups(mount, group, what == MEMORY ? "memory.max" : "cpu.max", limit);
+		heed_groups(mount, group, files[what], limit);
 	} else if (what == MEMORY && strstr(line, "memory")) {
 		snprintf(mount, sizeof(mount), "%s/sys/fs/cgroup/memory", root);
 		heed_groups(mount, group, "memory.limit_in_bytes", limit);
@@ -95,7 +98,7 @@ unsigned own_cpus_in(const char *root, unsigned machine)
 
 uint64_t own_memory_in(const char *root, uint64_t machine)
 {
-	return find_limit(root, MEMORY, machine);
+	return find_limit(root, MEMORY_HIGH, find_limit(root, MEMORY, machine));
 }
 
 uint64_t own_memory(void)
@@ -103,6 +106,11 @@ uint64_t own_memory(void)
 	long pages = sysconf(_SC_PHYS_PAGES), page = sysconf(_SC_PAGESIZE);
 
 	return own_memory_in("", pages > 0 && page > 0 ? (uint64_t)pages * (uint64_t)page : LEAST);
+}
+
+bool own_memory_is_high(void)
+{
+	return find_limit("", MEMORY_HIGH, UINT64_MAX) == own_memory();
 }
 
 uint64_t own_memory_share(uint64_t size, uint64_t memory)

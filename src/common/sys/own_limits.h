@@ -4,15 +4,20 @@
  *
  * That is what the machine has, or less if the process is in a cgroup with a limit, as in a
  * container or a unit with MemoryMax=. Limits of ancestors apply too, so the smallest one counts:
- * memory.max in version 2, memory.limit_in_bytes in version 1 (cgroups(7)). A process in a
+ * memory.max in version 2, memory.limit_in_bytes in version 1 (cgroups(7)). So does memory.high
+ * (MemoryHigh=), because without swap a process above it nearly stands still. A process in a
  * container cannot see the cgroups above the container's own.
  */
 #ifndef DHT_SYS_OWN_LIMITS_H
 #define DHT_SYS_OWN_LIMITS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 uint64_t own_memory(void);
+
+/* Whether own_memory() is the limit memory.high. */
+bool own_memory_is_high(void);
 
 /* Like own_memory(), for tests: machine is the physical memory in bytes, and root is put in front
  * of each path that is read. */

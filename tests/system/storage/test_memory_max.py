@@ -13,6 +13,7 @@ RECORDS = 200000
 LIMIT = 12000000  # too little for so many records
 MOUNT = """mount -t tmpfs tmpfs /sys/fs/cgroup; cd /sys/fs/cgroup; mkdir memory
 echo "$0" | tee memory.max >memory/memory.limit_in_bytes; exec "$@" """
+MOUNT_HIGH = 'mount -t tmpfs tmpfs /sys/fs/cgroup; echo "$0" >/sys/fs/cgroup/memory.high; exec "$@"'
 
 
 class MemoryMax(troubles.Trouble):
@@ -100,6 +101,21 @@ class MemoryMax(troubles.Trouble):
         self.kept.server.stop()
         self.start_limited()
         self.assertIsNone(self.kept.status()["storage"]["setAside"])
+
+    def test_memory_high_drops_records_only_for_a_size(self):
+        if "0::" not in pathlib.Path("/proc/self/cgroup").read_text():
+            self.skipTest("there is no cgroup of version 2")
+        self.start_with_too_many().stop()
+        starter = ["unshare", "-m", "sh", "-ec", MOUNT_HIGH, str(LIMIT)]
+        for records in {}, {"max_memory": "50%"}:
+            self.kept.settings = lab.merged(self.kept.settings, {"records": records})
+            self.kept.start(starter=starter)
+            self.kept.wait_fault("its records do not fit in memory")
+            self.kept.server.stop()
+            self.assertEqual(troubles.digest(self.kept.path / "state"), self.before)
+        self.kept.settings = lab.merged(self.kept.settings, {"records": {"max_memory": "6M"}})
+        self.kept.start(starter=starter)
+        lab.wait_for(lambda: self.kept.status()["storage"]["setAside"], "the file is set aside")
 
     def test_a_server_that_was_full_goes_on_storing(self):
         """Its journal also has many records that have come and gone."""

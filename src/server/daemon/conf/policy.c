@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "daemon/conf/policy.h"
 
+#include <sys/param.h>
+
+#include "base/units.h"
+#include "core/serve/server.h"
 #include "sys/own_limits.h"
 
 /* Converts milliseconds to seconds, rounding up, because TTLs on the wire are whole seconds. */
@@ -63,6 +67,10 @@ struct policy policy_of(const struct conf *conf)
 		/* With the default records.max_memory, loading from disk may use 3/4 of RAM. */
 		.max_restored = conf_is_written(conf, "records.max_memory") ? 0 : memory / 4 * 3,
 	};
+	/* The stored records may be from a version that ignored MemoryHigh=. If a percentage has
+	 * shrunk for that reason, nobody has chosen to drop them. */
+	if (!p.max_restored && size_percent(c->records.max_memory) && own_memory_is_high())
+		p.max_restored = MAX(server_restored_max(&p), memory / 4 * 3);
 	set_tracker(&p, c);
 	return p;
 }

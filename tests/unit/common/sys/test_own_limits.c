@@ -56,6 +56,22 @@ static void a_machine_without_groups(void **state)
 	assert_int_equal(found("nothing of the kind\n::\n:\n\n", NULL, 0), MACHINE);
 }
 
+static void memory_high_counts_like_memory_max(void **state)
+{
+	struct limit limits[] = {
+		{"sys/fs/cgroup/a.slice/b.service/memory.high", "314572800\n"},
+		{"sys/fs/cgroup/a.slice/memory.high", "419430400\n"},
+		{"sys/fs/cgroup/a.slice/b.service/memory.max", "524288000\n"},
+	};
+
+	(void)state;
+	assert_int_equal(found("0::/a.slice/b.service\n", limits, 3), 300 * MB);
+	limits[0].text = "max\n";
+	assert_int_equal(found("0::/a.slice/b.service\n", limits, 3), 400 * MB);
+	limits[2].text = "104857600\n";
+	assert_int_equal(found("0::/a.slice/b.service\n", limits, 3), 100 * MB);
+}
+
 /* A process is in a group and in all groups above it. The lowest limit counts. */
 static void version_2(void **state)
 {
@@ -145,6 +161,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_machine_without_groups),
 		cmocka_unit_test(version_2),
+		cmocka_unit_test(memory_high_counts_like_memory_max),
 		cmocka_unit_test(a_container),
 		cmocka_unit_test(version_1),
 		cmocka_unit_test(whole_cpus_of_the_lowest_quota),
