@@ -341,14 +341,14 @@ static int read_prefix(const struct reading *r)
 
 static int read_server(const struct reading *r)
 {
-
 	switch (server_name_parse(r->text, r->field)) {
 	case 0: return 0;
 	case DHT_EINVAL: return fault(r, "\"%s\" is not the address of one host", r->text);
 	default:
-		return fault(r,
-			"\"%s\" is not a server: \"HOST\", \"HOST:PORT\" or \"[IPV6]:PORT\"",
-			r->text);
+		return fault(r, "\"%s\" is not a server: %s", r->text,
+			strchr(r->text, '_')
+				? "a host name must not have an underscore: write its address"
+				: "\"HOST\", \"HOST:PORT\" or \"[IPV6]:PORT\"");
 	}
 }
 

@@ -276,6 +276,9 @@ static void bad_places_of_servers(void **state)
 		{"cluster.seeds", "( \"a.example:0\" )",
 			"\"a.example:0\" is not a server: \"HOST\", \"HOST:PORT\" or "
 			"\"[IPV6]:PORT\""},
+		{"cluster.seeds", "( \"dht_1.example\" )",
+			"\"dht_1.example\" is not a server: a host name must not have an "
+			"underscore: write its address"},
 		{"cluster.seeds", "( \"0.0.0.0\" )", "\"0.0.0.0\" is not the address of one host"},
 		{"cluster.seeds", "\"a.example\"",
 			"must be a list of hosts, such as ( \"a.example.org\", \"192.0.2.7\" ), "
