@@ -46,15 +46,32 @@ static bool is_network(const char *text, struct prefix *out)
 	return strchr(text, '/') && prefix_parse(text, out) == 0;
 }
 
+#define DIGITS  "0123456789"
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
+/* Whether the name is that of a VLAN, such as eth0.100 or eth0.100.7. No host name ends in a
+ * number, and a name with three dots is a mistyped IPv4 address. */
+static bool is_vlan(const char *text)
+{
+	const char *last = strrchr(text, '.');
+	size_t dots = 0;
+
+	for (const char *c = text; *c; c++)
+		dots += *c == '.';
+	return dots < 3 && last[1] && !last[1 + strspn(last + 1, DIGITS)];
+}
+
 static bool is_interface(const char *text)
 {
-	static const char digits[] = "0123456789";
-
 	if (text[0] == '\0' || strlen(text) >= IF_NAMESIZE || strpbrk(text, "/: \t\""))
 		return false;
 	if (if_nametoindex(text) != 0)
 		return true;
-	return strpbrk(text, digits) && !strchr(text, '.') && !strchr(digits, text[0]);
+	if (!strchr(text, '.') && strpbrk(text, DIGITS) && !strchr(DIGITS, text[0]))
+		return true;
+	if (!strpbrk(text, LETTERS) || text[strspn(text, LETTERS DIGITS "-_.")])
+		return false;
+	return strchr(text, '.') ? is_vlan(text) : strpbrk(text, "-_") != NULL;
 }
 
 /* Whether an interface's address matches. A link-local address matches only a network, never an

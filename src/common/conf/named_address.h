@@ -29,8 +29,8 @@ struct named_address {
 };
 
 /* Parses an interface's name or a network, and looks up its address. An interface that does not
- * exist yet is accepted only if its name has a digit, as in eth0; anything else is probably a typo.
- * Returns 0 or DHT_EMALFORMED. */
+ * exist yet is accepted if it is named like eth0, br-lan, wg_office or lan.100; anything else is
+ * probably a host name or a typo. Returns 0 or DHT_EMALFORMED. */
 int named_address_read(const char *text, struct named_address *out);
 
 /* Returns the current address of an interface or network name, or ip_dummy() if there is none. */

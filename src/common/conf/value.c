@@ -238,6 +238,8 @@ static int read_user(const struct reading *r)
 	return 0;
 }
 
+#define HINT_LATE "; for an interface that may come late, name its network, as \"192.0.2.0/24\""
+
 static int read_host(const struct reading *r)
 {
 	struct addr addr;
@@ -249,8 +251,9 @@ static int read_host(const struct reading *r)
 		return fault(
 			r, "\"%s\" is not an IP address: the port is listen.ports.client", r->text);
 	if (ip_parse(r->text, &ip) != 0)
-		return fault(
-			r, "\"%s\" is not an IP address%s", r->text, value_hint_address(r->text));
+		return fault(r, "\"%s\" is not an IP address%s%s", r->text,
+			value_hint_address(r->text),
+			r->text[0] && !strpbrk(r->text, ".:/") ? HINT_LATE : "");
 	if (ip_is_unspecified(&ip))
 		return fault(r,
 			"\"%s\" is not the address of one host: it belongs in "

@@ -184,9 +184,6 @@ static void bad_values_leave_what_was_there(void **state)
 {
 	static const struct bad_value cases[] = {
 		{"listen.address", "\"\"", "\"\" is not an IP address"},
-		{"listen.address", "\"localhost\"",
-			"\"localhost\" is not an IP address: names are not looked up here: write "
-			"the address"},
 		{"listen.address", "\"127.0.0.1:8470\"",
 			"\"127.0.0.1:8470\" is not an IP address: the port is listen.ports.client"},
 		{"listen.address", "\"::\"",
@@ -254,6 +251,10 @@ static void bad_values_leave_what_was_there(void **state)
 static void bad_places_of_servers(void **state)
 {
 	static const struct bad_value cases[] = {
+		{"listen.address", "\"localhost\"",
+			"\"localhost\" is not an IP address: names are not looked up here: write "
+			"the address; for an interface that may come late, name its network, as "
+			"\"192.0.2.0/24\""},
 		{"listen.announce", "\"0.0.0.0\"",
 			"\"0.0.0.0\" is not the address of one host: \"192.0.2.7\" or "
 			"\"192.0.2.7:8471\""},
