@@ -387,6 +387,13 @@ class Life(Control):
         listener.bind(str(path))
         listener.listen()
 
+    def test_a_call_that_is_too_large_is_logged(self):
+        server = self.other_server()
+        with contextlib.suppress(OSError):
+            self.connect(server).send(OURS + "Lookup", {"hash": "a" * 70000})
+        server.wait_line(rf"control: disconnected .* \(process {os.getpid()}\), whose call is "
+                         "larger than 65536 bytes")
+
     def test_its_mode(self):
         private = self.other_server({"control": {"admin_group": ""}})
         self.assertEqual(stat.S_IMODE(self.path(private).stat().st_mode), 0o600)

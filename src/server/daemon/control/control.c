@@ -33,7 +33,7 @@ struct control {
 	const struct control_socket *socket;
 	struct control_service service;
 	struct control_counts counts;
-	struct log_gate accept_gate;
+	struct log_gate accept_gate, size_gate;
 
 	sd_event_source *listen;
 	sd_event_source *sweep;
@@ -59,6 +59,14 @@ static void disconnect(struct connection *n)
 
 static void cut_off(struct connection *n)
 {
+	char who[CONTROL_PEER_TEXT];
+	uint32_t held;
+
+	control_peer_format(&n->client.peer, who);
+	if (n->client.in_seen - n->client.in_at >= CONTROL_MESSAGE_MAX &&
+		log_gate_pass(&n->control->size_gate, clock_ms(), &held))
+		log_warning("control: disconnected %s, whose call is larger than %d bytes", who,
+			CONTROL_MESSAGE_MAX);
 	n->control->counts.cut_off++;
 	disconnect(n);
 }
