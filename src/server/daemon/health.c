@@ -171,12 +171,17 @@ static void write_status(struct daemon *d)
 	size_t troubles = health_lasting(&d->health, reasons);
 	bool waits = json_array_size(d->restart_needed) > 0;
 	unsigned members = d->census.status.members;
+	char withdrawn[40] = "";
 
+	/* usage.hashes also counts the hashes that have only withdrawn records. */
+	if (usage.tombstones > 0)
+		snprintf(withdrawn, sizeof(withdrawn), " and %" PRIu64 " withdrawn",
+			usage.tombstones);
 	snprintf(d->status, sizeof(d->status),
-		"%u member%s, %" PRIu64 " record%s of %" PRIu64 " hash%s, %" PRIu64
+		"%u member%s, %" PRIu64 " record%s%s of %" PRIu64 " hash%s, %" PRIu64
 		" requests/s%s%s%s",
 		members, members == 1 ? "" : "s", usage.records, usage.records == 1 ? "" : "s",
-		usage.hashes, usage.hashes == 1 ? "" : "es", d->rate,
+		withdrawn, usage.hashes, usage.hashes == 1 ? "" : "es", d->rate,
 		waits && !troubles ? "; settings wait for a restart (dhtctl status)" : "",
 		troubles ? "; degraded: " : "", troubles ? reasons[0] : "");
 }

@@ -406,6 +406,17 @@ class Life(Control):
             self.assertEqual(sorted(one.name for one in server.folder.iterdir()),
                          ["dht.conf", "state"])
 
+    def test_the_status_line_counts_withdrawn_records(self):
+        with standin.Systemd() as systemd:
+            server = systemd.start({})
+            self.addCleanup(server.end)
+            for words in ("put", "0a", "0b", "0c"), ("drop", "0b", "0c"):
+                self.assertEqual(lab.dht("-S", server.address, "--tries", "30", *words, "--ip",
+                                         "192.0.2.7").returncode, 0)
+            self.connect(server).call(OURS + "Reload")
+            lab.wait_for(lambda: any("1 record and 2 withdrawn of 3 hashes" in line
+                                     for line in list(systemd.said)), "the status line")
+
     def test_a_folder_that_others_can_write(self):
         server = self.other_server()
         folder = server.folder / "open"
