@@ -3,6 +3,7 @@
 
 #include "sys/interface.h"
 
+#include <errno.h>
 #include <linux/ethtool.h>
 #include <linux/sockios.h>
 #include <net/if.h>
@@ -11,6 +12,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "base/hex.h"
 #include "sys/fd.h"
@@ -225,4 +227,27 @@ bool interface_has_udp_socket(const struct addr *at)
 	if (sockets)
 		fclose(sockets);
 	return found;
+}
+
+/* Tests the address by binding a socket to it, because the systemd unit forbids netlink. With
+ * net.ipv4.ip_nonlocal_bind, bind() accepts any address; but connect() then fails if this machine
+ * lacks it. */
+bool interface_has_address(const struct ip *ip)
+{
+	struct addr at = {.ip = *ip};
+	struct sockaddr_storage ss;
+	bool v4 = ip_is_v4(ip);
+	int fd = socket(v4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return true;
+	socklen_t len = addr_to_sockaddr(&at, v4, &ss);
+	int err = bind(fd, (const struct sockaddr *)&ss, len) == 0 ? 0 : errno;
+	at.port = 9; /* any port */
+	len = addr_to_sockaddr(&at, v4, &ss);
+	/* connect() on a UDP socket sends nothing. */
+	if (err == 0 && v4 && connect(fd, (const struct sockaddr *)&ss, len) != 0)
+		err = errno == EINVAL ? EADDRNOTAVAIL : 0;
+	close(fd);
+	return err != EADDRNOTAVAIL;
 }

@@ -11,6 +11,10 @@
 
 #include "base/addr.h"
 
+/* Whether datagrams to this address reach this machine. True for wildcards, and when the system
+ * cannot say. */
+bool interface_has_address(const struct ip *ip);
+
 bool interface_is_down(const char *name);
 bool interface_is_bridge(const char *name);
 

@@ -8,6 +8,7 @@
 #include "base/hex.h"
 #include "daemon/control/own_address.h"
 #include "daemon/web/self_lookup.h"
+#include "sys/interface.h"
 #include "sys/clock.h"
 #include "sys/number_json.h"
 
@@ -171,7 +172,7 @@ static const char *ask(struct daemon *d, struct http_request *r, const struct co
 	}
 	q->explain = explain.stream;
 	const struct addr *own = &d->listeners.addrs[0];
-	if (!own_address_is_here(&own->ip) ||
+	if (!interface_has_address(&own->ip) ||
 		self_lookup_start(&q->lookup, own, hash, cursor, now_ms) != 0) {
 		q->explain.done(q->explain.state);
 		return "This server cannot send a lookup to itself. Check that listen.address is "

@@ -3,34 +3,10 @@
 
 #include "daemon/control/own_address.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
-/* Tests the address by binding a socket to it, because the systemd unit forbids netlink. With
- * net.ipv4.ip_nonlocal_bind, bind() accepts any address; but connect() then fails if this machine
- * lacks it. */
-bool own_address_is_here(const struct ip *ip)
-{
-	struct addr at = {.ip = *ip};
-	struct sockaddr_storage ss;
-	bool v4 = ip_is_v4(ip);
-	int fd = socket(v4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-
-	if (fd < 0)
-		return true;
-	socklen_t len = addr_to_sockaddr(&at, v4, &ss);
-	int err = bind(fd, (const struct sockaddr *)&ss, len) == 0 ? 0 : errno;
-	at.port = 9; /* any port */
-	len = addr_to_sockaddr(&at, v4, &ss);
-	/* connect() on a UDP socket sends nothing. */
-	if (err == 0 && v4 && connect(fd, (const struct sockaddr *)&ss, len) != 0)
-		err = errno == EINVAL ? EADDRNOTAVAIL : 0;
-	close(fd);
-	return err != EADDRNOTAVAIL;
-}
+#include "sys/interface.h"
 
 static const char advice[] =
 	": this machine has no such address yet; it is served as soon as it is there "
@@ -51,7 +27,7 @@ static void note_if_missing(struct missing *m, const struct named_address *a, co
 {
 	char one[NAMED_ADDRESS_MAX + 40], text[NAMED_ADDRESS_MAX];
 
-	if (own_address_is_here(&a->ip))
+	if (interface_has_address(&a->ip))
 		return;
 	named_address_format(a, text);
 	int len = snprintf(one, sizeof(one), "%s%s%s%s", m->len ? ", " : "",
@@ -111,17 +87,17 @@ void own_address_trouble(const struct conf *conf, char told[static HEALTH_FAULT_
 
 bool own_address_has_moved(const struct named_address *a)
 {
-	if (!a->name[0] || own_address_is_here(&a->ip))
+	if (!a->name[0] || interface_has_address(&a->ip))
 		return false;
 	struct ip now = named_address_find(a->name);
-	return own_address_is_here(&now);
+	return interface_has_address(&now);
 }
 
 /* The first test is the cheap one. The second is needed because of ip_nonlocal_bind in IPv6, and
  * because all of 127.0.0.0/8 is here. */
 static bool is_on_interface(const struct ip *ip)
 {
-	if (!own_address_is_here(ip))
+	if (!interface_has_address(ip))
 		return false;
 	struct ip found = named_address_in(&(struct prefix){*ip, 8 * sizeof(ip->b)}, 0);
 	return ip_equal(&found, ip);

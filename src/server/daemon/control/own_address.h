@@ -17,10 +17,6 @@
 
 #define OWN_ADDRESS_SEED_MAX 210
 
-/* Whether datagrams to this address reach this machine. True for wildcards, and when the system
- * cannot say. */
-bool own_address_is_here(const struct ip *ip);
-
 /* Writes a message that names the addresses of listen.address, listen.client_addresses and
  * metrics.listen that this machine lacks (as many as fit), and says what to do. If none is missing,
  * but listen.address is loopback and so cannot reach the seeds, the message says that. Writes "" if

@@ -2,6 +2,7 @@
 #include "config.h"
 
 #include "daemon/control/own_address.h"
+#include "sys/interface.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -33,7 +34,7 @@ static void what_is_here_is_told(void **state)
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct ip ip = ip_of(cases[i].text);
-		assert_int_equal(own_address_is_here(&ip), cases[i].here);
+		assert_int_equal(interface_has_address(&ip), cases[i].here);
 	}
 }
 
