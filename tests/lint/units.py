@@ -14,7 +14,8 @@ UNITS = ["dht.service", "dht-wait-online.service", "dht@one.service", "dht-follo
 EXPOSURE = {"dht.service": 1.2, "dht@one.service": 1.2, "dht-follow@one.service": 3}
 PROGRAMS = [("sbin", "dhtd"), ("bin", "dhtctl"), ("bin", "dht-share")]
 # Targets that every system has. The units refer to them, and to nothing else that is missing.
-TARGETS = ["sysinit", "basic", "shutdown", "multi-user", "network-online", "nss-lookup"]
+TARGETS = ["sysinit", "basic", "shutdown", "multi-user", "network-online", "nss-lookup",
+           "nss-user-lookup"]
 
 
 def run(*command):

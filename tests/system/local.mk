@@ -143,6 +143,7 @@ scenario_tests = \
 	tests/system/files/test_origin.py \
 	tests/system/updates/test_reuse.py \
 	tests/system/server/test_hints.py \
+	tests/system/server/test_late.py \
 	tests/system/cluster/test_translated.py \
 	tests/system/server/test_own_address.py \
 	tests/system/server/test_virtual_ip.py \

@@ -14,6 +14,7 @@
 #include "daemon/cluster/member_names.h"
 #include "daemon/cluster/members.h"
 #include "daemon/control/own_address.h"
+#include "daemon/groups.h"
 #include "daemon/load.h"
 #include "daemon/log/log.h"
 #include "daemon/persistence.h"
@@ -103,6 +104,21 @@ static void check_seeds(struct daemon *d, char alone[static HEALTH_FAULT_MAX])
 	}
 }
 
+static void check_settings(struct daemon *d, struct health_facts *facts)
+{
+	/* An unknown group makes a reload fail, but not the next start. */
+	if (d->names_unknown_group) {
+		strcpy(facts->told[HEALTH_CONTROL], d->rejected[0] ? d->rejected : d->faulty);
+	} else {
+		memcpy(facts->told[HEALTH_CONFIG], d->rejected, sizeof(d->rejected));
+		memcpy(facts->told[HEALTH_EDITED], d->faulty, sizeof(d->faulty));
+	}
+	if (d->no_socket[0])
+		snprintf(facts->told[HEALTH_CONTROL], HEALTH_FAULT_MAX,
+			"dhtctl cannot be used yet: %.220s", d->no_socket);
+	daemon_admit_groups(d, facts->told[HEALTH_CONTROL]);
+}
+
 /* Problems that a change of this server's settings can cure. */
 static const enum health_trouble by_settings[] = {HEALTH_ADDRESS, HEALTH_STORAGE, HEALTH_WEB,
 	HEALTH_NAME, HEALTH_ALONE, HEALTH_WRONG_KEY, HEALTH_REPLICAS};
@@ -144,8 +160,7 @@ void daemon_check_health(struct daemon *d)
 	if (d->census.status.repair.owned < TABLE_PARTITIONS)
 		facts.round_us = d->conf.c.cluster.repair_interval_ms * 1000;
 	daemon_check_files(d);
-	memcpy(facts.told[HEALTH_CONFIG], d->rejected, sizeof(d->rejected));
-	memcpy(facts.told[HEALTH_EDITED], d->faulty, sizeof(d->faulty));
+	check_settings(d, &facts);
 	memcpy(facts.told[HEALTH_UNREAD], d->unread, sizeof(d->unread));
 	daemon_restart_trouble(d, facts.told[HEALTH_RESTART]);
 	for (size_t i = 0; i < sizeof(by_settings) / sizeof(by_settings[0]); i++) {

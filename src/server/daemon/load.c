@@ -52,13 +52,23 @@ void daemon_say_notes(const struct faults *f)
 		log_warning("%s", f->notes[i]);
 }
 
+static bool has_other_groups(const struct config *a, const struct config *b)
+{
+	return strcmp(a->control.admin_group, b->control.admin_group) != 0 ||
+	       strcmp(a->control.read_group, b->control.read_group) != 0;
+}
+
 int daemon_load_again(struct daemon *d, struct conf *next, struct faults *f)
 {
 	const char *file = d->cmdline->file ? d->conf.src.main_file : NULL;
 	int err = daemon_load(d->cmdline, file, next, f);
 
 	conf_take_names(&d->conf, next);
-	return err || !d->control_socket.path ? err : conf_check_groups(next, f);
+	/* A group that the running server still waits for must not prevent a reload. */
+	d->names_unknown_group = err == 0 && d->control_socket.path &&
+	                         has_other_groups(&d->conf.c, &next->c) &&
+	                         conf_check_groups(next, f) != 0;
+	return d->names_unknown_group ? DHT_EINVAL : err;
 }
 
 void daemon_first_error(char to[static HEALTH_FAULT_MAX], const struct faults *f)

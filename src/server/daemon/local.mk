@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libdaemon.a
 libdaemon_a_SOURCES = \
 	src/server/daemon/daemon.c src/server/daemon/daemon.h \
+	src/server/daemon/groups.c src/server/daemon/groups.h \
 	src/server/daemon/health.c src/server/daemon/health.h \
 	src/server/daemon/load.c src/server/daemon/load.h \
 	src/server/daemon/persistence.c src/server/daemon/persistence.h \

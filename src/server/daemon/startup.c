@@ -22,6 +22,7 @@
 #include "daemon/cluster/statistics.h"
 #include "daemon/cluster/virtual_ip.h"
 #include "daemon/conf/policy.h"
+#include "daemon/groups.h"
 #include "daemon/health.h"
 #include "daemon/log/log.h"
 #include "daemon/persistence.h"
@@ -73,10 +74,11 @@ static void reload(void *owner)
 }
 
 /* Failing to create the control socket is fatal only if the configuration explicitly asks for one.
- * Otherwise this is probably a dhtd that was started by hand, or a second instance. */
+ * Otherwise this is probably a dhtd that was started by hand, or a second instance. A folder that
+ * the files name may be mounted later, so retry_control() waits for it. */
 static int start_control_socket(struct daemon *d)
 {
-	const char *path = d->conf.c.control.socket, *group = d->conf.c.control.admin_group;
+	const char *path = d->conf.c.control.socket;
 	bool asked = conf_is_written(&d->conf, "control.socket") || d->cmdline->control;
 	bool group_asked = conf_is_written(&d->conf, "control.admin_group");
 	bool readers_asked = conf_is_written(&d->conf, "control.read_group");
@@ -86,17 +88,17 @@ static int start_control_socket(struct daemon *d)
 	if (fd < 0)
 		fd = inherited_take_stream(&d->inherited, "varlink");
 	if (fd >= 0) {
-		control_socket_adopt(&d->control_socket, fd, group);
-		return EXIT_DONE;
+		control_socket_adopt(&d->control_socket, fd);
+		return daemon_start_groups(d);
 	}
 	if (path[0] == '\0')
 		return EXIT_DONE;
-	int err = control_socket_open(&d->control_socket, path, group, group_asked, !asked, reason);
-	if (err == 0)
-		err = control_socket_let_read(
-			&d->control_socket, d->conf.c.control.read_group, readers_asked, reason);
-	if (err == 0)
+	if (control_socket_open(&d->control_socket, path, !asked, reason) == 0)
+		return daemon_start_groups(d);
+	if (asked && !d->cmdline->control && control_socket_lacks_folder(path)) {
+		strcpy(d->no_socket, reason);
 		return EXIT_DONE;
+	}
 	if (asked || group_asked || readers_asked) {
 		log_error("control.socket: %s", reason);
 		return EXIT_BAD_CONFIG;
@@ -151,23 +153,6 @@ static void stop_server(struct daemon *d)
 	 * when the call returns. */
 	if (!d->disk_hangs)
 		free(d->policy);
-}
-
-static int start_loop(struct daemon *d)
-{
-	struct loop_calls calls = {
-		.show_stats = show_stats_asked, .reload = reload, .tick = daemon_tick, .owner = d};
-
-	d->exit_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	if (d->exit_fd >= 0)
-		d->loop = loop_new(&calls, d->exit_fd);
-	return d->loop ? EXIT_DONE : failed("cannot create the event loop", errno);
-}
-
-static void stop_loop(struct daemon *d)
-{
-	loop_free(d->loop);
-	fd_close(d->exit_fd);
 }
 
 static int start_exit_auth(struct daemon *d)
@@ -275,7 +260,8 @@ static int start_control(struct daemon *d)
 {
 	int err = 0;
 
-	d->restart_needed = json_array();
+	if (!d->restart_needed)
+		d->restart_needed = json_array();
 	if (d->control_socket.fd < 0)
 		return EXIT_DONE;
 	d->log_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
@@ -290,6 +276,17 @@ static int start_control(struct daemon *d)
 	return EXIT_DONE;
 }
 
+/* Opens the control socket if its folder was missing at the start. */
+static void retry_control(struct daemon *d)
+{
+	const char *path = d->conf.c.control.socket;
+
+	if (!d->no_socket[0] || control_socket_open(&d->control_socket, path, false, d->no_socket))
+		return;
+	(void)daemon_start_groups(d);
+	(void)start_control(d);
+}
+
 static void stop_control(struct daemon *d)
 {
 	log_set_wake(-1);
@@ -301,6 +298,29 @@ static void stop_control(struct daemon *d)
 	d->control = NULL;
 	fd_close(d->log_fd);
 	json_decref(d->restart_needed);
+}
+
+static const char *tick(void *owner)
+{
+	retry_control(owner);
+	return daemon_tick(owner);
+}
+
+static int start_loop(struct daemon *d)
+{
+	struct loop_calls calls = {
+		.show_stats = show_stats_asked, .reload = reload, .tick = tick, .owner = d};
+
+	d->exit_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (d->exit_fd >= 0)
+		d->loop = loop_new(&calls, d->exit_fd);
+	return d->loop ? EXIT_DONE : failed("cannot create the event loop", errno);
+}
+
+static void stop_loop(struct daemon *d)
+{
+	loop_free(d->loop);
+	fd_close(d->exit_fd);
 }
 
 static void feed(void *owner)

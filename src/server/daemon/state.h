@@ -45,6 +45,7 @@ struct daemon {
 	struct inherited inherited;
 	struct listeners listeners;
 	struct control_socket control_socket;
+	char no_socket[CONTROL_SOCKET_REASON]; /* why it still waits for its folder, or "" */
 	struct server *server;
 	struct census census;           /* the member list, from the last daemon_census() */
 	struct other_servers published; /* those that local clients were last told of */
@@ -104,6 +105,7 @@ struct daemon {
 	uint64_t import_said_us;         /* no import is logged before this time */
 	char rejected[HEALTH_FAULT_MAX]; /* first error of the last reload; "" if it succeeded */
 	bool reload_failed;              /* the last reload was rejected */
+	bool names_unknown_group;        /* that is the only error in the files on disk */
 	json_t *restart_needed;          /* paths of the settings that wait for a restart */
 	struct edited edited;
 	char unread[HEALTH_FAULT_MAX]; /* message on settings edited but not reloaded */

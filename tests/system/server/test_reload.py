@@ -300,8 +300,7 @@ class Reload(lab.LabTest):
                 self.assertEqual(named, [f"storage.path: {old}/state"] * there)
 
     def test_a_group_that_is_not_there(self):
-        """The next start would fail because of it, and so a reload, its dry run and --check report
-        it."""
+        """A reload, its dry run and --check report it. The next start would wait for it."""
         server = self.other_server()
         self.write(server, control={"read_group": "no such group"})
         for arguments in (("--dry-run",), ()):
@@ -315,6 +314,7 @@ class Reload(lab.LabTest):
         self.assertIn("control.read_group: there is no group no such group", run.stderr)
         done = lab.dhtctl("-s", server.folder / "control", "status")
         self.assertIn("there is no group no such group", done.stdout)
+        self.assertNotIn("would fail", done.stdout)
 
     def test_a_level_that_was_asked_for_stays_until_the_files_change_theirs(self):
         server = self.other_server()

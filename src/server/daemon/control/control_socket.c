@@ -102,6 +102,11 @@ static int prepare_folder(const char *path, bool make_folder, char *reason)
 	return err ? err : check_folder(folder, !make_folder, reason);
 }
 
+bool control_socket_lacks_folder(const char *path)
+{
+	return eaccess(dirname(strdupa(path)), W_OK) != 0;
+}
+
 /* ---- The lock ---- */
 
 static void lock_path(const char *path, char out[static PATH_MAX])
@@ -247,31 +252,24 @@ static bool has_group(const struct control_socket *s)
 	return lstat(s->path, &st) == 0 && st.st_gid == s->admin_gid;
 }
 
-static int give_to_group(const struct control_socket *s, const char *group, char *reason)
+int control_socket_let_change(struct control_socket *s, gid_t group)
 {
-	if (s->admin_gid == GROUP_NONE)
-		return refuse(reason,
-			"there is no group %s: create it, or change control.admin_group", group);
+	s->admin_gid = group;
+	if (!s->path)
+		return 0;
 	/* A process cannot chown a file to a group that it is not in, but it can grant that group
 	 * access through an ACL. */
-	bool owns = has_group(s) || lchown(s->path, (uid_t)-1, s->admin_gid) == 0;
-	if ((owns ? chmod(s->path, 0660) : control_socket_set_acl(s->path, &s->admin_gid, 1)) != 0)
-		return refuse(reason,
-			"cannot make %s accessible to the group %s: %s: change control.admin_group",
-			s->path, group, strerror(errno));
-	return 0;
+	bool owns = has_group(s) || lchown(s->path, (uid_t)-1, group) == 0;
+	return owns ? chmod(s->path, 0660) : control_socket_set_acl(s->path, &group, 1);
 }
 
-static int open_for_group(
-	const struct control_socket *s, const char *group, bool needed, char *reason)
+int control_socket_let_read(struct control_socket *s, gid_t group)
 {
-	int err = group && *group ? give_to_group(s, group, reason) : 0;
+	const gid_t both[] = {group, s->admin_gid};
 
-	if (err == 0 || needed)
-		return err;
-	log_info("only this user and root can use the control socket: %s", reason);
-	reason[0] = '\0';
-	return 0;
+	if (!s->path)
+		return 0;
+	return control_socket_set_acl(s->path, both, s->admin_gid == GROUP_NONE ? 1 : 2);
 }
 
 static int listen_there(const struct control_socket *s, char *reason)
@@ -281,15 +279,14 @@ static int listen_there(const struct control_socket *s, char *reason)
 	return refuse(reason, "cannot listen on %s: %s", s->path, strerror(errno));
 }
 
-int control_socket_open(struct control_socket *s, const char *path, const char *group,
-	bool group_needed, bool make_folder, char reason[static CONTROL_SOCKET_REASON])
+int control_socket_open(struct control_socket *s, const char *path, bool make_folder,
+	char reason[static CONTROL_SOCKET_REASON])
 {
 	struct sockaddr_un at = {.sun_family = AF_UNIX};
 	size_t len = strlen(path);
 
 	set_none(s);
 	reason[0] = '\0';
-	s->admin_gid = group_find(group);
 	if (len == 0 || len >= sizeof(at.sun_path))
 		return refuse(reason,
 			"the path of the control socket has %zu bytes, but must have 1 to %zu: "
@@ -309,40 +306,15 @@ int control_socket_open(struct control_socket *s, const char *path, const char *
 	if (err == 0)
 		err = bind_closed(s, &at, reason);
 	if (err == 0)
-		err = open_for_group(s, group, group_needed, reason);
-	if (err == 0)
 		err = listen_there(s, reason);
 	if (err)
 		control_socket_close(s);
 	return err;
 }
 
-int control_socket_let_read(struct control_socket *s, const char *group, bool needed,
-	char reason[static CONTROL_SOCKET_REASON])
-{
-	gid_t gid = group_find(group), both[] = {gid, s->admin_gid};
-
-	reason[0] = '\0';
-	if (!s->path || !*group || (gid == GROUP_NONE && !needed))
-		return 0;
-	if (gid == GROUP_NONE)
-		return refuse(reason,
-			"there is no group %s: create it, or change control.read_group", group);
-	if (control_socket_set_acl(s->path, both, s->admin_gid == GROUP_NONE ? 1 : 2) == 0)
-		return 0;
-	int err = refuse(reason,
-		"cannot make %s accessible to the group %s: %s: change control.read_group", s->path,
-		group, strerror(errno));
-	if (needed)
-		return err;
-	log_info("the group %s gets no read access to the control socket: %s", group, reason);
-	return 0;
-}
-
-void control_socket_adopt(struct control_socket *s, int fd, const char *group)
+void control_socket_adopt(struct control_socket *s, int fd)
 {
 	set_none(s);
-	s->admin_gid = group_find(group);
 	s->fd = fd;
 	fcntl(fd, F_SETFD, FD_CLOEXEC);
 	fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK);

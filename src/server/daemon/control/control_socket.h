@@ -15,7 +15,7 @@
  *   only a warning, because a container's volume there is world-writable. A missing default folder
  *   is created (0755); under systemd it exists.
  *
- * The umask belongs to the whole process, so create the socket before starting other threads.
+ * The umask belongs to the whole process, so other threads must create only files of mode 0600.
  */
 #ifndef DHT_DAEMON_CONTROL_CONTROL_SOCKET_H
 #define DHT_DAEMON_CONTROL_CONTROL_SOCKET_H
@@ -36,20 +36,23 @@ struct control_socket {
 	gid_t admin_gid; /* this group may change the server, like root; (gid_t)-1: none */
 };
 
-/* Creates the socket. Members of `group` (a name or a number) may connect (mode 0660). If the group
- * does not exist or cannot be given access, the call fails if group_needed is true; otherwise only
- * the owner may connect (0600). Set make_folder for the default path, whose folder is created if it
- * is missing. Returns 0, or DHT_ESYSTEM with a one-line message in `reason`. */
-int control_socket_open(struct control_socket *s, const char *path, const char *group,
-	bool group_needed, bool make_folder, char reason[static CONTROL_SOCKET_REASON]);
-
-/* Gives the members of a second group read-only access; "" means no group. `needed` is like
- * group_needed above. Returns 0, or DHT_ESYSTEM with a one-line message in reason. */
-int control_socket_let_read(struct control_socket *s, const char *group, bool needed,
+/* Creates the socket, to which only the owner may connect (mode 0600). Set make_folder for the
+ * default path, whose folder is created if it is missing. Returns 0, or DHT_ESYSTEM with a one-line
+ * message in `reason`. */
+int control_socket_open(struct control_socket *s, const char *path, bool make_folder,
 	char reason[static CONTROL_SOCKET_REASON]);
 
+/* Whether the socket's folder is missing or not writable, as a mount point is before its mount. */
+bool control_socket_lacks_folder(const char *path);
+
+/* The first lets the members of a group connect and change the server. The second gives another
+ * group read-only access, and must be called again after the first. Neither changes the permissions
+ * of a socket that systemd has made. They return 0, or -1 with errno. */
+int control_socket_let_change(struct control_socket *s, gid_t group);
+int control_socket_let_read(struct control_socket *s, gid_t group);
+
 /* Takes ownership of a listening socket that systemd has made. */
-void control_socket_adopt(struct control_socket *s, int fd, const char *group);
+void control_socket_adopt(struct control_socket *s, int fd);
 
 /* Closes the socket, and removes the files that control_socket_open() created, if they still
  * exist. */

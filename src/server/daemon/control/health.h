@@ -37,6 +37,7 @@ enum health_trouble {
 	HEALTH_ADDRESS,                 /* an address to listen on is not this machine's */
 	HEALTH_STORAGE,                 /* records cannot be stored as they should */
 	HEALTH_WEB,                     /* metrics.listen cannot be used */
+	HEALTH_CONTROL,                 /* the control socket lacks its folder, or a group */
 	HEALTH_NAME,                    /* a member has another cluster.name */
 	HEALTH_KEYS,                    /* the next start would load different cluster keys */
 	HEALTH_EDITED,                  /* the configuration files were edited, and have errors */

@@ -116,9 +116,8 @@ static int start(void **state)
 	for (int i = 0; i < MANY; i++)
 		clients[i] = -1;
 	assert_true(sd_event_new(&event) >= 0);
-	assert_int_equal(control_socket_open(&listener, folder_path(&folder, "control"), NULL,
-				 false, false, reason),
-		0);
+	assert_int_equal(
+		control_socket_open(&listener, folder_path(&folder, "control"), false, reason), 0);
 	control = control_new(event, &listener, &interface, &owner);
 	return control ? 0 : -1;
 }

@@ -27,17 +27,9 @@ static void skip_as_nobody(void)
 		SKIP("dhtd takes no commands from the user nobody or its group");
 }
 
-static const char *own_group(void)
-{
-	static char text[24];
-
-	snprintf(text, sizeof(text), "%u", (unsigned)getegid());
-	return text;
-}
-
 static int open_at(struct control_socket *s, const char *path)
 {
-	return control_socket_open(s, path, NULL, false, false, reason);
+	return control_socket_open(s, path, false, reason);
 }
 
 static void expect_refused(const char *path, const char *why)
@@ -123,7 +115,8 @@ static void a_group_gets_it(void **state)
 
 	(void)state;
 	skip_as_nobody();
-	assert_int_equal(control_socket_open(&s, path, own_group(), true, false, reason), 0);
+	assert_int_equal(open_at(&s, path), 0);
+	assert_int_equal(control_socket_let_change(&s, getegid()), 0);
 	assert_int_equal(mode_of(path), 0660);
 	assert_int_equal(stat(path, &st), 0);
 	assert_int_equal(st.st_gid, getegid());
@@ -131,31 +124,14 @@ static void a_group_gets_it(void **state)
 	control_socket_close(&s);
 }
 
-static void check_bad_group(const char *group)
-{
-	const char *path = folder_path(&folder, "control");
-	struct control_socket s;
-
-	assert_int_equal(control_socket_open(&s, path, group, true, false, reason), DHT_ESYSTEM);
-	assert_non_null(strstr(reason, "control.admin_group"));
-	assert_false(exists(path));
-	assert_int_equal(control_socket_open(&s, path, group, false, false, reason), 0);
-	assert_string_equal(reason, "");
-	assert_int_equal(mode_of(path), 0600);
-	assert_true(s.admin_gid == GROUP_NONE);
-	control_socket_close(&s);
-}
-
 static void a_group_that_cannot_be_is_nobody(void **state)
 {
+	static const char *const names[] = {"no-such-group-here", "65534", "4294967295",
+		"4294967296", "99999999999999999999", "-1", "1x", ""};
+
 	(void)state;
-	check_bad_group("no-such-group-here");
-	check_bad_group("65534");
-	check_bad_group("4294967295");
-	check_bad_group("4294967296");
-	check_bad_group("99999999999999999999");
-	check_bad_group("-1");
-	check_bad_group("1x");
+	for (size_t i = 0; i < COUNT(names); i++)
+		assert_true(group_find(names[i]) == GROUP_NONE);
 }
 
 static void no_group_is_no_fault(void **state)
@@ -163,9 +139,7 @@ static void no_group_is_no_fault(void **state)
 	struct control_socket s;
 
 	(void)state;
-	assert_int_equal(
-		control_socket_open(&s, folder_path(&folder, "control"), "", true, false, reason),
-		0);
+	assert_int_equal(open_at(&s, folder_path(&folder, "control")), 0);
 	assert_true(s.admin_gid == GROUP_NONE);
 	control_socket_close(&s);
 }
@@ -200,7 +174,7 @@ static void a_folder_that_others_can_write_is_refused(void **state)
 	control_socket_close(&s);
 	/* With the default path such a folder is accepted. */
 	assert_int_equal(chmod(inner, 0777), 0);
-	assert_int_equal(control_socket_open(&s, path, NULL, false, true, reason), 0);
+	assert_int_equal(control_socket_open(&s, path, true, reason), 0);
 	control_socket_close(&s);
 	if (geteuid() == 0) {
 		assert_int_equal(chmod(inner, 0755), 0);
@@ -217,13 +191,12 @@ static void a_missing_folder_is_made_when_asked_for(void **state)
 	(void)state;
 	expect_refused(path, "No such file");
 	mode_t before = umask(0077);
-	assert_int_equal(control_socket_open(&s, path, NULL, false, true, reason), 0);
+	assert_int_equal(control_socket_open(&s, path, true, reason), 0);
 	assert_int_equal(umask(before), 0077);
 	assert_int_equal(mode_of(folder_path(&folder, "new")), 0755);
 	control_socket_close(&s);
 	/* It only makes one level of folders. */
-	assert_int_equal(control_socket_open(&s, folder_path(&folder, "a/b/control"), NULL, false,
-				 true, reason),
+	assert_int_equal(control_socket_open(&s, folder_path(&folder, "a/b/control"), true, reason),
 		DHT_ESYSTEM);
 }
 
@@ -352,7 +325,8 @@ static void a_given_one_is_not_removed(void **state)
 	skip_as_nobody();
 	int fd = bind_to(path, SOCK_STREAM);
 	assert_int_equal(listen(fd, 1), 0);
-	control_socket_adopt(&s, fd, own_group());
+	control_socket_adopt(&s, fd);
+	assert_int_equal(control_socket_let_change(&s, getegid()), 0);
 	assert_int_equal(s.fd, fd);
 	assert_true(s.admin_gid == getegid());
 	assert_true(fcntl(fd, F_GETFL) & O_NONBLOCK);
@@ -429,7 +403,8 @@ static void only_root_and_the_group_may_besides(void **state)
 	if (geteuid() != 0)
 		SKIP("it needs root");
 	assert_int_equal(chmod(folder.path, 0711), 0);
-	assert_int_equal(control_socket_open(&s, path, "4242", true, false, reason), 0);
+	assert_int_equal(open_at(&s, path), 0);
+	assert_int_equal(control_socket_let_change(&s, 4242), 0);
 	assert_int_equal(chmod(path, 0666), 0);
 	check_peer(&s, 0, 7, 0, 0, true);
 	check_peer(&s, 12345, 7, 0, 0, false);
@@ -466,9 +441,10 @@ static void readers_come_in_and_change_nothing(void **state)
 	if (geteuid() != 0)
 		SKIP("it needs root");
 	assert_int_equal(chmod(folder.path, 0711), 0);
-	assert_int_equal(control_socket_open(&s, path, "4242", true, false, reason), 0);
+	assert_int_equal(open_at(&s, path), 0);
+	assert_int_equal(control_socket_let_change(&s, 4242), 0);
 	expect_access(path, 12345, 4343, false);
-	assert_int_equal(control_socket_let_read(&s, "4343", true, reason), 0);
+	assert_int_equal(control_socket_let_read(&s, 4343), 0);
 	expect_access(path, 12345, 4242, true);
 	assert_true(accept_peer(&s).may_change);
 	expect_access(path, 12345, 4343, true);
@@ -476,22 +452,6 @@ static void readers_come_in_and_change_nothing(void **state)
 	assert_false(reader.may_change);
 	assert_false(reader.is_owner);
 	expect_access(path, 12345, 4344, false);
-	control_socket_close(&s);
-}
-
-static void readers_that_are_unknown(void **state)
-{
-	const char *path = folder_path(&folder, "control");
-	struct control_socket s;
-
-	(void)state;
-	assert_int_equal(open_at(&s, path), 0);
-	assert_int_equal(control_socket_let_read(&s, "no such group", false, reason), 0);
-	assert_int_equal(control_socket_let_read(&s, "", true, reason), 0);
-	assert_int_equal(mode_of(path), 0600);
-	assert_int_equal(control_socket_let_read(&s, "no such group", true, reason), DHT_ESYSTEM);
-	assert_string_equal(
-		reason, "there is no group no such group: create it, or change control.read_group");
 	control_socket_close(&s);
 }
 
@@ -573,7 +533,6 @@ UNIT_MAIN()
 		TEST(ourselves_may_change_things),
 		TEST(only_root_and_the_group_may_besides),
 		TEST(readers_come_in_and_change_nothing),
-		TEST(readers_that_are_unknown),
 		TEST(nobody_is_never_taken_for_somebody),
 		TEST(a_daemon_that_is_nobody_trusts_no_nobody),
 		TEST(who_is_no_socket_has_no_peer),
