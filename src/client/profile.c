@@ -650,8 +650,7 @@ static const char *environment(const char *name)
 	return value && *value ? value : NULL;
 }
 
-/* Returns the address that the local dhtd has published, or NULL if there is none. */
-static const char *find_local_server(char text[static ADDR_TEXT_MAX])
+const char *profile_local_server(char text[static ADDR_TEXT_MAX])
 {
 	FILE *file = fopen(PROFILE_ADDRESS_FILE, "re");
 	struct addr at;
@@ -678,7 +677,7 @@ int profile_find(struct profile *p, const char *name, struct settings *out, stru
 	settings_merge(out, &from_environment);
 	settings_merge(out, &p->named);
 	if (!out->server)
-		out->server = find_local_server(p->local_server);
+		out->server = profile_local_server(p->local_server);
 	profile_discover(p, out);
 	return 0;
 }

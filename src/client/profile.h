@@ -105,6 +105,9 @@ int profile_load(struct profile *p, const char *const *paths, size_t path_count,
 int profile_find(
 	struct profile *p, const char *name, struct settings *out, struct profile_error *f);
 
+/* Returns the address that the local dhtd has published, or NULL if there is none. */
+const char *profile_local_server(char text[static ADDR_TEXT_MAX]);
+
 /* With "discover = yes", adds the servers that this machine's services have found to s->server,
  * which then borrows from p. profile_find() does this itself. */
 void profile_discover(struct profile *p, struct settings *s);

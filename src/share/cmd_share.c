@@ -290,6 +290,7 @@ static int start_service(struct sharing *sh)
 	char reason[HTTP_REASON], cache[PATH_MAX];
 
 	conf.cache_file = share_config_cache_file(cache) ? cache : NULL;
+	conf.may_come_later = config->from_file;
 	int err = service_start(&sh->service, &conf, reason);
 
 	if (err)
@@ -313,52 +314,6 @@ static int start_service(struct sharing *sh)
 	console_note(c, LOCAL " is in use: if that is dht-share.service, this machine's programs "
 			      "go on using that service");
 	return 0;
-}
-
-/* Warns if the allowed networks can reach none of the listening addresses, so nothing is
- * announced. */
-static void tell_unannounced(const struct sharing *sh)
-{
-	const struct share_config *config = sh->offer;
-
-	if (config->conf.to.count > 0 && config->listen_count > 0 && config->place_count == 0)
-		console_note(&sh->session->console,
-			"the files are not announced: the allowed networks cannot reach any "
-			"address that dht share listens at: choose one with %s",
-			config->from_file ? "share.listen" : "--listen ADDRESS:PORT");
-}
-
-/* Prints which machines can get the files, and at which addresses. */
-static void tell_places(const struct sharing *sh)
-{
-	const struct console *c = &sh->session->console;
-	bool is_service = sh->offer->from_file;
-	const struct encryption_status encryption = service_encryption(sh->service);
-	char text[ADDR_TEXT_MAX], keys[STATUS_KEYS_MAX];
-
-	status_format_keys(&encryption, keys);
-	if (*keys)
-		console_note(c, "%s", keys);
-	for (size_t i = 0; i < sh->offer->listen_count; i++) {
-		addr_format(&sh->offer->listen[i], text);
-		console_note(c, "serving at %s://%s",
-			encryption_sends(&sh->offer->encryption) ? "https" : "http", text);
-	}
-	for (size_t i = 0; i < sh->offer->conf.to.count; i++) {
-		char network[PREFIX_TEXT_MAX];
-		prefix_format(&sh->offer->conf.to.v[i], network);
-		if (share_config_is_away(sh->offer, i))
-			console_note(c,
-				"this machine has no address in %s now: dht share will listen "
-				"there as soon as it has one",
-				network);
-	}
-	tell_unannounced(sh);
-	if (sh->offer->folder_count == 0)
-		console_note(c, "no folder is shared: add one to share.folders");
-	else if (sh->offer->conf.to.count == 0)
-		console_note(c, "only this machine can get the files: allow others with %s",
-			is_service ? "share.to = ( \"192.0.2.0/24\" )" : "--to 192.0.2.0/24");
 }
 
 static enum uptake uptake_of(int error)
@@ -465,7 +420,7 @@ static int apply(struct sharing *sh, struct share_config *next)
 	folders_set_paths(sh->folders, next->folders, next->folder_count);
 	move_announcements(sh, next);
 	share_config_replace(sh->offer, next, &s->console);
-	tell_places(sh);
+	status_places(&sh->status, sh->offer, service_encryption(sh->service));
 	return 0;
 }
 
@@ -516,6 +471,7 @@ static bool serve(struct sharing *sh)
 		service_beat(sh->service);
 		audit_look(sh->audit, clock_ms());
 		status_containerd(&sh->status, sh->audit);
+		status_awaited(&sh->status, sh->offer);
 		folders_status(sh->folders, &now);
 		sh->status.encryption = service_encryption(sh->service);
 		int wait = sooner(folders_timeout_ms(sh->folders), status_show(&sh->status, &now));
@@ -532,7 +488,7 @@ static bool serve(struct sharing *sh)
 		if (clock_left_ms(look_ms) != 0)
 			continue;
 		discovery_tell(sh->discovery, sh->session->dht, sh->lookup);
-		if (share_config_has_moved(sh->offer))
+		if (connect_finds_address(sh->session) || share_config_has_moved(sh->offer))
 			return true;
 		look_ms = clock_ms() + ADDRESSES_MS;
 	}
@@ -591,10 +547,12 @@ static int share_once(const struct sharing *first, bool *moved)
 	if (status == 0)
 		status = discovery_start(&sh.discovery, s, config->from_file);
 	if (status == 0) {
-		tell_places(&sh);
+		status_places(&sh.status, config, service_encryption(sh.service));
 		notify_state("READY=1");
 		*moved = serve(&sh);
 	}
+	if (status != 0)
+		notify_passing("STATUS=%s", s->console.fault.message);
 	if (!*moved)
 		notify_state("STOPPING=1");
 	stop(&sh, !*moved);

@@ -24,6 +24,7 @@
 #define SHARE_FOLDERS_MAX 256
 #define SHARE_LISTEN_MAX  HTTP_LISTEN_MAX
 #define SHARE_SERVERS_MAX 8
+#define SHARE_AWAITED_MAX 160
 
 /* The options of `dht share`. */
 struct share_args {
@@ -89,6 +90,10 @@ bool share_config_is_away(const struct share_config *config, size_t network);
  * virtual IP, or would now choose another config->name. Sharing must then restart, beginning with
  * share_config_locate(). */
 bool share_config_has_moved(const struct share_config *config);
+
+/* Lists the configured addresses, users and groups that this machine lacks, as "; waiting for A,
+ * B", or writes "". It may block on the user database. */
+void share_config_awaited(const struct share_config *config, char out[static SHARE_AWAITED_MAX]);
 
 /* Adds networks to the default neighbours (peers/neighbours.h): those in `to`, which is the setting
  * share.to, and those that dht join has saved from its token. */

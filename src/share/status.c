@@ -13,6 +13,7 @@
 #include "cli/text.h"
 
 #define EVERY_MS     200
+#define AWAITED_MS   1000
 #define TROUBLES_MAX 20
 #define TROUBLES_MS  60000
 
@@ -201,6 +202,7 @@ int status_show(struct status *s, const struct folders_status *f)
 	s->next_ms = now + EVERY_MS;
 	status_format(f, text);
 	add_problems(s, text);
+	strncat(text, s->awaited, sizeof(text) - strlen(text) - 1);
 	tell_systemd(s, text);
 	if (s->terminal && f->complete && f->hashed == s->files && !strchr(text, ';'))
 		status_wipe(s);
@@ -228,4 +230,60 @@ void status_trouble(struct status *s, const struct folders_event *e, uint64_t no
 	if (++budget->used == TROUBLES_MAX)
 		console_warn(
 			s->console, "further warnings of this kind are suppressed for a minute");
+}
+
+/* Warns if the allowed networks can reach none of the listening addresses, so nothing is
+ * announced. */
+static void tell_unannounced(const struct console *c, const struct share_config *config)
+{
+	if (config->conf.to.count > 0 && config->listen_count > 0 && config->place_count == 0)
+		console_note(c,
+			"the files are not announced: the allowed networks cannot reach any "
+			"address that dht share listens at: choose one with %s",
+			config->from_file ? "share.listen" : "--listen ADDRESS:PORT");
+}
+
+void status_places(
+	struct status *s, const struct share_config *config, struct encryption_status encryption)
+{
+	const struct console *c = s->console;
+	bool is_service = config->from_file;
+	char text[ADDR_TEXT_MAX], keys[STATUS_KEYS_MAX];
+
+	s->awaited_ms = 0; /* the settings are new */
+	status_format_keys(&encryption, keys);
+	if (*keys)
+		console_note(c, "%s", keys);
+	for (size_t i = 0; i < config->listen_count; i++) {
+		addr_format(&config->listen[i], text);
+		console_note(c, "serving at %s://%s",
+			encryption_sends(&config->encryption) ? "https" : "http", text);
+	}
+	for (size_t i = 0; i < config->conf.to.count; i++) {
+		char network[PREFIX_TEXT_MAX];
+		prefix_format(&config->conf.to.v[i], network);
+		if (share_config_is_away(config, i))
+			console_note(c,
+				"this machine has no address in %s now: dht share will listen "
+				"there as soon as it has one",
+				network);
+	}
+	tell_unannounced(c, config);
+	if (config->folder_count == 0)
+		console_note(c, "no folder is shared: add one to share.folders");
+	else if (config->conf.to.count == 0)
+		console_note(c, "only this machine can get the files: allow others with %s",
+			is_service ? "share.to = ( \"192.0.2.0/24\" )" : "--to 192.0.2.0/24");
+}
+
+/* A lookup in the user database may block, so this takes at most a tenth of the time. */
+void status_awaited(struct status *s, const struct share_config *config)
+{
+	uint64_t start_ms = clock_ms();
+
+	if (start_ms < s->awaited_ms)
+		return;
+	share_config_awaited(config, s->awaited);
+	s->awaited_ms = s->awaited[0] ? start_ms + AWAITED_MS + 10 * (clock_ms() - start_ms)
+	                              : UINT64_MAX;
 }

@@ -16,6 +16,7 @@
 #define DHT_SHARE_STATUS_H
 
 #include "folder/folders.h"
+#include "share/config.h"
 #include "share/containerd/audit.h"
 #include "share/tls/encryption.h"
 #include "cli/console.h"
@@ -26,6 +27,8 @@
 struct status {
 	struct console *console;
 	struct encryption_status encryption; /* the caller keeps it current */
+	char awaited[SHARE_AWAITED_MAX];     /* the end of the status line */
+	uint64_t awaited_ms;                 /* when to renew it */
 	bool terminal;   /* standard error is a terminal, so the line is redrawn */
 	bool told;       /* "sharing N files" has been printed */
 	bool is_partial; /* a mount hung when it was printed, so it will be printed again */
@@ -53,6 +56,14 @@ void status_trouble(struct status *s, const struct folders_event *e, uint64_t no
 
 /* Logs each problem of containerd when it begins and ends. The status line names it meanwhile. */
 void status_containerd(struct status *s, const struct audit *audit);
+
+/* Prints which machines can get the files, and at which addresses: at the start, and after a
+ * reload. The next status_awaited() looks anew. */
+void status_places(
+	struct status *s, const struct share_config *config, struct encryption_status encryption);
+
+/* Keeps the status line current on the addresses, users and groups that are still missing. */
+void status_awaited(struct status *s, const struct share_config *config);
 
 /* Clears the status line. Call it before printing anything else. */
 void status_wipe(struct status *s);

@@ -43,6 +43,7 @@ EXTRA_DIST += \
 	tests/boot/test_image.py \
 	tests/boot/test_installed.py \
 	tests/boot/test_last_release.py \
+	tests/boot/test_late.py \
 	tests/boot/test_load_balancer.py \
 	tests/boot/test_local_clients.py \
 	tests/boot/test_manual.py \

@@ -176,6 +176,7 @@ static int start_servers(struct front *f, const struct service_conf *conf, char 
 	struct http_conf http = {
 		.listen = conf->metrics,
 		.listen_count = conf->metrics_count,
+		.may_come_later = conf->may_come_later,
 		.replaces = s->front ? s->front->servers : NULL,
 		.replaces_count = s->front ? SERVERS : 0,
 	};

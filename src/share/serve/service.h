@@ -39,6 +39,7 @@ struct service_conf {
 	const struct addr *local;   /* replaces 127.0.0.1:8480 in tests; otherwise NULL */
 	const struct addr *metrics; /* addresses that serve the metrics, to any client */
 	size_t metrics_count;
+	bool may_come_later; /* the machine need not have these addresses yet */
 	/* The lists are copied. The folders and routes.lookup are borrowed until service_stop().
 	 * The only other fields of `routes` that are used are `to`, announcers, names and zone. */
 	struct routes routes;

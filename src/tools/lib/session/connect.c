@@ -89,6 +89,17 @@ static bool lacks_address(const struct session *s)
 	return addr_parse(first, DHT_PORT, &a) == 0 && ip_is_dummy(&a.ip);
 }
 
+bool connect_finds_address(struct session *s)
+{
+	char now[ADDR_TEXT_MAX];
+
+	if (s->settings.server != s->profile.local_server || !lacks_address(s) ||
+		!profile_local_server(now))
+		return false;
+	strcpy(s->profile.local_server, now);
+	return !lacks_address(s);
+}
+
 void connect_waiting(const struct session *s)
 {
 	waiting_start(
