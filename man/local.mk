@@ -148,7 +148,13 @@ $(man_process_links): man/dht_process.3
 $(man_put_links): man/dht_put.3
 	$(man_link)
 
-EXTRA_DIST += man/from-guide man/update.py
+# The manual as a web site, in html/. DHT_SOURCE_URL may name the source on a forge.
+html-local:
+	$(AM_V_GEN)LOWDOWN='$(LOWDOWN)' python3 -B $(top_srcdir)/man/make_site.py html $(VERSION)
+clean-local:
+	rm -rf html
+
+EXTRA_DIST += man/from-guide man/make_site.py man/site.css man/update.py
 
 if WHOLE
 # Writes the files in etc, and the lists of settings in the manual, from the tables of settings.

@@ -38,6 +38,7 @@ ELSEWHERE = {
     "./bootstrap": "each stage of ./check that builds",
     "../configure": "the same",
     "make install": "./check dist and parts",
+    "make html": "./check package; tests/lint/html_site.py checks the site",
     "make uninstall": "the same",
     "systemd-sysusers": "nothing: the packages' scripts take these steps",
 }

@@ -8,6 +8,7 @@ lint_tests += \
 	tests/lint/format.py \
 	tests/lint/functions.py \
 	tests/lint/guides.py \
+	tests/lint/html_site.py \
 	tests/lint/layers.py \
 	tests/lint/manual.py \
 	tests/lint/mirror.py \

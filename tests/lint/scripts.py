@@ -5,11 +5,13 @@ import subprocess
 
 import tree
 
-TOP = ["bootstrap", "check", "demo", "package", ".ci/run", ".ci/setup", "completions/dht"]
+TOP = ["bootstrap", "check", "demo", "package", ".ci/run", ".ci/setup",
+       "completions/dht"]
 FOLDERS = ["src", "tests", "bench", "debian", "container", "examples", "man", "python",
            "archive", "systemd"]
 TYPED = ["python/dht", "examples/keep.py", "bench/client.py", "bench/failover.py",
-         "bench/rollout.py", "bench/links.py", "bench/torrent_peer.py", "bench/wear.py"]
+         "bench/rollout.py", "bench/links.py", "bench/torrent_peer.py", "bench/wear.py",
+         "man/make_site.py"]
 
 
 def shell_scripts():

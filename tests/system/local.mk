@@ -160,6 +160,7 @@ EXTRA_DIST += tests/system/releases/test_batches_mixed.py tests/system/cluster/t
 # What these find depends on programs of other people: ./check browser, ./check others.
 browser_tests = \
 	tests/system/server/test_page.py \
+	tests/system/server/test_site.py \
 	tests/system/files/test_share_browser.py
 others_tests = \
 	tests/system/releases/test_ci_job.py \

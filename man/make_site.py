@@ -1,0 +1,208 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Makes the manual a web site, with mandoc and lowdown. `make html` runs it.
+
+    make_site.py FOLDER VERSION
+
+FOLDER is replaced. Each page has the place of its source in the tree, and a README.md becomes the
+index.html of its folder. The pages need no script and no server.
+
+DHT_SOURCE_URL is the address of the tree on a forge, to which a file's path can be appended. Links
+into the source lead there. Without it they are plain text.
+"""
+import collections
+import html
+import os
+import pathlib
+import posixpath
+import re
+import shutil
+import subprocess
+import sys
+import urllib.parse
+
+TOP = pathlib.Path(__file__).resolve().parents[1]
+FOLDERS = ("archive", "bench", "container", "doc", "examples", "src", "tests")  # with Markdown
+TEXTS = ("NEWS", "COPYING", "debian/dht.README.Debian")  # shown as they are
+PICTURES = ("doc/*.png", "doc/*.svg")
+REFERENCE = "man/index.html"
+MENU = {"Guides": "doc/index.html", "Reference": REFERENCE, "Install": "doc/install.html",
+        "News": "NEWS.html"}
+SECTIONS = {"1": "Commands", "8": "The server and its administration", "5": "Configuration files",
+            "7": "Guides and interfaces", "3": "The library for C"}
+CONTENTS_FROM = 5  # headings: a guide with fewer needs no table of contents
+LOWDOWN = (os.environ.get("LOWDOWN") or "lowdown", "-Thtml", "--html-no-skiphtml",
+           "--html-no-escapehtml", "--html-no-owasp", "--html-no-head-ids", "--out-no-smarty",
+           "--parse-no-autolink", "--parse-no-metadata", "--parse-no-super")
+PAGE = """<!DOCTYPE html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>{title}</title>
+<link rel="icon" href="data:,">
+<link rel="stylesheet" href="{style}">
+</head>
+<body>
+<nav class="menu">{menu}</nav>
+<main>
+{body}</main>
+</body>
+</html>
+"""
+
+
+def convert(*command: str) -> str:
+    return subprocess.check_output(command, cwd=TOP, encoding="utf-8")
+
+
+def found(*patterns: str) -> list[str]:
+    """The paths of the tree that fit these patterns, relative to its top."""
+    return sorted(str(path.relative_to(TOP)) for one in patterns for path in TOP.glob(one))
+
+
+def plain(markup: str) -> str:
+    return html.unescape(re.sub(r"<[^>]*>", "", markup))
+
+
+def href(page: str, goal: str) -> str:
+    """The address of one file of the site, as seen from another."""
+    return urllib.parse.quote(posixpath.relpath(goal, posixpath.dirname(page) or "."))
+
+
+def with_anchors(body: str) -> str:
+    """Gives each heading the id that it has on a forge, because the guides' links use those."""
+    seen: collections.Counter[str] = collections.Counter()
+
+    def heading(match: re.Match[str]) -> str:
+        name = re.sub(r"[^\w -]", "", plain(match[2]).lower()).replace(" ", "-")
+        seen[name] += 1
+        name += f"-{seen[name] - 1}" if seen[name] > 1 else ""
+        return f'<{match[1]} id="{name}">{match[2]}</{match[1]}>'
+    return re.sub(r"<(h[1-6])>(.*?)</\1>", heading, body)
+
+
+def with_contents(body: str) -> str:
+    """Puts a table of contents before the first section."""
+    headings = re.findall(r'<h2 id="([^"]*)">(.*?)</h2>', body)
+    if len(headings) < CONTENTS_FROM:
+        return body
+    items = "".join(f'<li><a href="#{name}">{html.escape(plain(text))}</a></li>\n'
+                    for name, text in headings)
+    return body.replace("<h2 ", f'<nav class="contents"><ul>\n{items}</ul></nav>\n<h2 ', 1)
+
+
+class Site:
+    def __init__(self, folder: pathlib.Path, version: str, source_url: str) -> None:
+        self.folder, self.version, self.source_url = folder, version, source_url.rstrip("/")
+        self.guides = found("*.md", *(f"{name}/**/*.md" for name in FOLDERS))
+        self.manuals = found("man/*.[1-9]")
+        self.places = {"man": REFERENCE}  # a path of the tree → its file in the site
+        self.places.update((path, f"{path}.html") for path in (*self.manuals, *TEXTS))
+        for path in self.guides:
+            self.places[path] = re.sub(r"(^|/)README\.html$", r"\1index.html", f"{path[:-2]}html")
+            if posixpath.basename(path) == "README.md":
+                self.places[posixpath.dirname(path)] = self.places[path]
+        self.names: dict[str, tuple[str, str]] = {}  # "dht(1)" → its page, and what it is about
+        self.read_names()
+
+    def read_names(self) -> None:
+        for path in self.manuals:
+            head, about = re.findall(r"(?ms)^\.Sh NAME$(.*?)^\.Nd (.*?)$",
+                                     (TOP / path).read_text("utf-8"))[0]
+            for name in re.findall(r"(?m)^\.Nm (\S+)", head):
+                self.names[f"{name}({path[-1]})"] = self.places[path], about
+        rules = (TOP / "man/local.mk").read_text("utf-8")
+        for name, guide in re.findall(r"(?m)^\t(dht-[\w-]+)=([\w-]+)", rules):
+            title = (TOP / f"doc/{guide}.md").read_text("utf-8").partition("\n")[0]
+            self.names[f"{name}(7)"] = self.places[f"doc/{guide}.md"], title.removeprefix("# ")
+
+    def link_paths(self, source: str, body: str) -> str:
+        """Turns a guide's links to files of the tree into links of the site."""
+        def link(match: re.Match[str]) -> str:
+            name, mark, anchor = html.unescape(match[1]).partition("#")
+            if not name or "://" in name:
+                return match[0]
+            path = posixpath.normpath(posixpath.join(posixpath.dirname(source), name))
+            if path in self.places:
+                address = href(self.places[source], self.places[path])
+            elif self.source_url:
+                address = f"{self.source_url}/{urllib.parse.quote(path)}"
+            else:
+                return match[2]
+            return f'<a href="{html.escape(address + mark + anchor)}">{match[2]}</a>'
+        return re.sub(r'(?s)<a href="([^"]*)">(.*?)</a>', link, body)
+
+    def link_names(self, page: str, body: str) -> str:
+        """Links each name such as dht(1), except in examples, headings, tags and other links."""
+        def link(match: re.Match[str]) -> str:
+            goal, _ = self.names.get(match[0], (page, ""))
+            return match[0] if goal == page else f'<a href="{href(page, goal)}">{match[0]}</a>'
+        return re.sub(r"(?s)<(pre|a|h\d)\b.*?</\1>|<[^>]*>|\w[\w.-]*\(\d\)", link, body)
+
+    def write(self, page: str, title: str, body: str) -> None:
+        menu = "\n".join(f'<a href="{href(page, goal)}">{html.escape(text)}</a>' for text, goal
+                         in {f"dht {self.version}": "index.html", **MENU}.items())
+        path = self.folder / page
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(PAGE.format(title=html.escape(title), style=href(page, "site.css"),
+                                    menu=menu, body=self.link_names(page, body)), "utf-8")
+
+    def write_guide(self, source: str) -> None:
+        body = self.link_paths(source, with_anchors(convert(*LOWDOWN, source)))
+        title = re.search(r"<h1.*?</h1>", body)
+        self.write(self.places[source], plain(title[0]) if title else source, with_contents(body))
+
+    def write_manual(self, source: str) -> None:
+        body = convert("mandoc", "-Thtml", "-Ofragment", source)
+        # mandoc makes a reference a link without an address, and a section a first-level heading.
+        body = re.sub(r'(?s)<a class="(?:Xr|In)">(.*?)</a>', r"\1", body)
+        body = re.sub(r"<(/?)h([12])\b", lambda match: f"<{match[1]}h{int(match[2]) + 1}", body)
+        body = re.sub(r'(?s)<h2 class="Sh" (id="[^"]*")><a [^>]*>(.*?)</a></h2>',
+                      lambda match: f"<h2 {match[1]}>{' '.join(match[2].split())}</h2>", body)
+        body = re.sub(r'(?s)<table class="head">.*?</table>', "", body)
+        name = f"{posixpath.basename(source)[:-2]}({source[-1]})"
+        self.write(self.places[source], name, f"<h1>{name}</h1>{with_contents(body)}")
+
+    def write_reference(self) -> None:
+        body = "<h1>The manual pages</h1>\n"
+        for number, title in SECTIONS.items():
+            rows = "".join(f"<dt>{name}</dt><dd>{html.escape(about)}</dd>\n"
+                           for name, (_, about) in sorted(self.names.items()) if name[-2] == number)
+            body += f"<h2>{title}</h2>\n<dl>\n{rows}</dl>\n"
+        self.write(REFERENCE, "dht's manual pages", body)
+
+    def write_all(self) -> None:
+        self.folder.mkdir(parents=True)
+        # The style comes first, because main() recognizes the folder of an earlier run by it.
+        shutil.copyfile(TOP / "man/site.css", self.folder / "site.css")
+        for source in self.guides:
+            self.write_guide(source)
+        for source in self.manuals:
+            self.write_manual(source)
+        for source in TEXTS:
+            name, text = posixpath.basename(source), (TOP / source).read_text("utf-8")
+            self.write(self.places[source], name,
+                       f'<h1>{name}</h1>\n<pre class="text">{html.escape(text)}</pre>\n')
+        self.write_reference()
+        for source in found(*PICTURES):
+            shutil.copyfile(TOP / source, self.folder / source)
+
+
+def main() -> None:
+    if len(sys.argv) != 3:
+        sys.exit("usage: make_site.py FOLDER VERSION")
+    folder, source_url = pathlib.Path(sys.argv[1]), os.environ.get("DHT_SOURCE_URL", "")
+    for program in ("mandoc", LOWDOWN[0]):
+        if not shutil.which(program):
+            sys.exit(f"make_site.py: the web site needs {program}, which is not installed")
+    if source_url and not re.match(r"https?://[^/]", source_url):
+        sys.exit("make_site.py: DHT_SOURCE_URL must begin with https:// or http://")
+    if folder.exists():
+        if any(folder.iterdir()) and not (folder / "site.css").exists():
+            sys.exit(f"make_site.py: {folder} has other files, and would be replaced")
+        shutil.rmtree(folder)
+    Site(folder, sys.argv[2], source_url).write_all()
+
+
+if __name__ == "__main__":
+    main()

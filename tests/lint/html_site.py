@@ -1,0 +1,102 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The web site of `make html` is whole, with and without a forge: each link leads to a file and an
+anchor that exist, each page can be reached from the first, and none has lost a word."""
+import html.parser
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import urllib.parse
+
+import tree
+
+FORGE = "https://forge.example/dht/blob/v1/"
+
+
+class Page(html.parser.HTMLParser):
+    def __init__(self, path):
+        super().__init__()
+        self.links, self.anchors, self.text = [], [], ""
+        self.feed(path.read_text())
+
+    def handle_starttag(self, tag, attributes):
+        values = dict(attributes)
+        self.links += [values[name] for name in ("href", "src", "srcset") if name in values]
+        self.anchors += [values["id"]] if "id" in values else []
+        if tag == "a" and "href" not in values:
+            self.links.append("a link without an address")
+
+    def handle_data(self, data):
+        self.text += data
+
+
+def make_site(folder, forge):
+    subprocess.run([sys.executable, "-B", tree.SRC / "man/make_site.py", folder, "1"], check=True,
+                   env={**os.environ, "DHT_SOURCE_URL": forge})
+    return {path: Page(path) for path in folder.rglob("*.html")}
+
+
+def goal_of(path, link):
+    """The file and the anchor to which a link within the site leads."""
+    name, _, anchor = map(urllib.parse.unquote, link.partition("#"))
+    return (path.parent / name).resolve() if name else path, anchor
+
+
+def link_error(pages, path, link):
+    if link.startswith(FORGE):
+        return not goal_of(tree.SRC / "file", link.removeprefix(FORGE))[0].exists()
+    if re.match("https://|data:", link):
+        return False
+    goal, anchor = goal_of(path, link)
+    return not goal.is_file() or bool(anchor and anchor not in pages[goal].anchors)
+
+
+def check_links(folder, pages, found):
+    for path, page in pages.items():
+        for link in page.links:
+            if link_error(pages, path, link):
+                found.add(path.relative_to(folder), 1, f"a dead link: {link}")
+    reached, new = set(), {folder / "index.html"}
+    while new:
+        reached |= new
+        new = {goal_of(path, link)[0] for path in new for link in pages[path].links}
+        new = new.intersection(pages) - reached
+    for path in sorted(set(pages) - reached):
+        found.add(path.relative_to(folder), 1, "no link leads to this page")
+
+
+def check_manual(folder, pages, found):
+    """The index has each page of the manual, and the site has each word of it."""
+    index = folder / "man/index.html"
+    listed = {goal_of(index, link)[0] for link in pages[index].links}
+    for source in tree.manual_pages().values():
+        path = folder / f"{str(source.relative_to(tree.SRC)).removesuffix('.md')}.html"
+        if path not in listed:
+            found.add(source, 1, "the site's index lacks it")
+            continue
+        text = re.sub(r"\]\([^()]*\)|```\w+", "", source.read_text()) if source.suffix == ".md" \
+            else "\n".join(tree.rendered(source).splitlines()[1:])
+        for word in set(re.findall(r"[A-Za-z]{4,}", text)):
+            if word not in pages[path].text:
+                found.add(source, 1, f"its page in the site lacks the word {word}")
+
+
+def main():
+    found = tree.Findings()
+    for program in ("mandoc", "lowdown"):
+        tree.need(program)
+    with tempfile.TemporaryDirectory() as work:
+        folder = pathlib.Path(work).resolve() / "html"
+        for forge in ("", FORGE):
+            pages = make_site(folder, forge)
+            check_links(folder, pages, found)
+            links = {link for page in pages.values() for link in page.links}
+            if (f"{FORGE}src/server/core/reply/reply.c" in links) != bool(forge):
+                found.add("man/make_site.py", 1, "links into the source must go to the forge")
+        check_manual(folder, pages, found)
+    found.end(f"{len(pages)} pages")
+
+
+main()
