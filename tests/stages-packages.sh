@@ -34,6 +34,9 @@ same_packages() {
 	for file in "$out"/deb/*.deb; do
 		cmp "$file" "$out/again/build-package/${file##*/}" || return
 	done
+	mkdir "$out/indexed" && cp "$out"/deb/*.deb "$out/indexed" &&
+		archive/repository "$out/indexed" &&
+		cmp "$out/indexed/Packages" "$out/again/build-package/Packages"
 }
 
 # Unpacks the tarball, builds it elsewhere, installs, uninstalls, cleans. The tests ran already:
@@ -73,6 +76,13 @@ do_package() {
 	fi
 	step 'boot/test_package' env DHT_DEBS="$out/package" DHT_SYSROOT="$sysroot" \
 		python3 -B tests/boot/test_package.py
+}
+
+# From a tag to a machine: the workflow's script, and apt with the repository that it makes.
+do_repository() {
+	say "the release's script and the apt repository"
+	install boot archive && packages && old_packages "$last_release" || return
+	boot_tests test_release_script test_repository
 }
 
 do_changeover() {

@@ -62,10 +62,10 @@ def archive(folder=DEBS):
     return path
 
 
-def here(*command, **more):
+def here(*command, seconds=lab.BOOT, **more):
     """Runs a command on this machine, and returns all that it prints."""
     run = subprocess.run(list(map(str, command)), text=True, stdout=subprocess.PIPE,
-                         stderr=subprocess.STDOUT, timeout=lab.BOOT, **more)
+                         stderr=subprocess.STDOUT, timeout=seconds, **more)
     assert run.returncode == 0, f"{command} ended with {run.returncode}:\n{run.stdout}"
     return run.stdout
 

@@ -22,6 +22,7 @@ EXTRA_DIST += \
 	tests/boot/origins.py \
 	tests/boot/packages.py \
 	tests/boot/releases.py \
+	tests/boot/repository.py \
 	tests/boot/screens.py \
 	tests/boot/swarm.py \
 	tests/boot/terminal.py \
@@ -53,6 +54,8 @@ EXTRA_DIST += \
 	tests/boot/test_podman.py \
 	tests/boot/test_readme.py \
 	tests/boot/test_recipes.py \
+	tests/boot/test_release_script.py \
+	tests/boot/test_repository.py \
 	tests/boot/test_restart.py \
 	tests/boot/test_server_tutorial.py \
 	tests/boot/test_setup.py \

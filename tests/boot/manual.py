@@ -19,12 +19,14 @@ FIRST_STEPS = ("README.md", "doc/install.md", "doc/building.md")
 GUIDES = tuple(f"doc/{name}.md" for name in (
     "cluster", "containers", "kubernetes", "security", "channels", "applications", "recipes",
     "rollouts", "troubleshooting", "server-tutorial", "tutorial"))
+READMES = ("container/README.md",)
 PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 
 # test_readme.py and test_manual.py type the commands of all sections but these: (document, section)
 # → the test that types them, and fails if one is left over.
 OTHER_TESTS = {
     ("README.md", "Container images"): "tests/kubernetes/test_cluster.py",
+    ("doc/install.md", "An apt repository"): "tests/boot/test_repository.py",
     ("doc/cluster.md", "Setting up by hand"): "tests/boot/test_setup.py",
     ("container/README.md", "Examples"): "tests/boot/test_podman.py",
     **{("doc/containers.md", section): "tests/boot/test_docker.py"
@@ -139,7 +141,7 @@ def _page(path):
 
 def blocks(document=None):
     """The blocks of all documents, or those of one."""
-    found = [block for name in (*FIRST_STEPS, *GUIDES, "container/README.md", "PROTOCOL.md")
+    found = [block for name in (*FIRST_STEPS, *GUIDES, *READMES, "PROTOCOL.md")
              for block in _markdown(name)]
     for path in sorted(SOURCE.glob(PAGES)):
         found += _page(path)

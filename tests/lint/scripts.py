@@ -5,7 +5,7 @@ import subprocess
 
 import tree
 
-TOP = ["bootstrap", "check", "demo", "package", ".ci/run", ".ci/setup",
+TOP = ["bootstrap", "check", "demo", "package", ".ci/release", ".ci/run", ".ci/setup",
        "completions/dht"]
 FOLDERS = ["src", "tests", "bench", "debian", "container", "examples", "man", "python",
            "archive", "systemd"]

@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: BSD-2-Clause
+# Publishes a tag. "Making a release" in doc/hacking/how-to.md says what to set up for it.
+# No job has both the OpenPGP key and the permission to write, and the tests have neither.
+name: Release
+on:
+  push:
+    tags: ['v*']
+permissions:
+  contents: read
+concurrency: release
+jobs:
+  check:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    container: # ci.yml explains this container.
+      image: buildpack-deps:bookworm-scm
+      options: --privileged --init
+      volumes: [/var/tmp, /tmp]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: .ci/release check "$GITHUB_REF_NAME"
+      - run: ./check
+
+  # It takes no file from the tests. The packages are reproducible, so it builds the same ones.
+  package:
+    needs: check
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    environment: release
+    container: buildpack-deps:bookworm-scm
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: .ci/release package "$GITHUB_REF_NAME" build-release
+        env:
+          DHT_APT_SECRET: ${{ secrets.DHT_APT_SECRET }}
+          DHT_SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: |
+            build-release/files
+            build-release/notes.md
+          if-no-files-found: error
+      - uses: actions/upload-pages-artifact@v4
+        with:
+          path: build-release/site
+
+  publish:
+    needs: package
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    environment: github-pages
+    permissions:
+      contents: write
+      pages: write
+      id-token: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v5
+        with:
+          name: release
+          path: build-release
+      - run: .ci/release attach "$GITHUB_REF_NAME" build-release
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+      - uses: actions/deploy-pages@v4
