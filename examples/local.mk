@@ -6,3 +6,4 @@ dist_examples_DATA += \
 	examples/client.rs \
 	examples/client.sh \
 	examples/keep.py
+EXTRA_DIST += examples/ansible

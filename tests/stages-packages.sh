@@ -85,6 +85,13 @@ do_repository() {
 	boot_tests test_release_script test_repository
 }
 
+do_ansible() {
+	say 'the playbook of examples/ansible, on four booted machines'
+	install boot archive ansible && packages && old_packages "$last_release" || return
+	step 'ansible: the system to be booted' python3 -B tests/boot/debian.py bookworm:managed &&
+		DHT_TEST_LIMIT=${DHT_TEST_LIMIT:-1800} boot_tests test_ansible
+}
+
 do_changeover() {
 	say 'the .deb files, the archive and the rpm in each order, in booted systems'
 	install boot archive && packages || return

@@ -19,7 +19,7 @@ stages_of() {
 			browser demo
 		;;
 	system) echo boot installed days fleet stress ;;
-	packages) echo deb dist package repository changeover ubuntu debian11 debian13 ;;
+	packages) echo deb dist package repository ansible changeover ubuntu debian11 debian13 ;;
 	builds) echo tidy compilers new_gcc arm64 parts ;;
 	containers) echo image kubernetes pulls helm pod_releases pod_upgrades ;;
 	*) echo "$1" ;;

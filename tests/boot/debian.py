@@ -16,6 +16,7 @@ mmdebstrap makes a root from the mirror that this machine's own apt uses. Each i
 - "podman" has what runs containers.
 - "web" is "boot" with nginx, haproxy and Python's virtual environments.
 - "wiki" is "boot" with nginx, php-fpm and DokuWiki.
+- "managed" is "boot" with what Ansible needs on a machine that it manages.
 - "torrents" has BitTorrent clients, and the libraries of dht's packages.
 
 They are in DHT_BOOT_CACHE (/var/cache/dht-boot), one folder for each recipe. A changed recipe makes
@@ -42,7 +43,7 @@ SUITE = os.environ.get("DHT_BOOT_SUITE") or "bookworm"  # unless a test asks for
 CACHE = pathlib.Path(os.environ.get("DHT_BOOT_CACHE") or "/var/cache/dht-boot")
 FOREIGN = "arm64"  # the architecture of "cross"
 PURPOSES = ("boot", "bare", "firewalls", "rpm", "recipes", "web", "build", "cross", "podman",
-            "torrents", "wiki")
+            "torrents", "wiki", "managed")
 KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg"
 BUILD_ROOT = 1800  # seconds for making a root
 
@@ -183,6 +184,8 @@ def _packages(suite, purpose):
         return _packages(suite, "boot") + ("haproxy", "nginx-light", "python3-venv")
     if purpose == "wiki":
         return _packages(suite, "boot") + ("dokuwiki", "nginx-light", "php-fpm")
+    if purpose == "managed":
+        return _packages(suite, "boot") + ("openssh-server", "python3-apt", "sudo")
     if purpose == "torrents":
         return SYSTEM + LIBRARIES[suite] + TORRENTS
     if purpose == "podman":

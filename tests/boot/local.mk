@@ -26,6 +26,7 @@ EXTRA_DIST += \
 	tests/boot/screens.py \
 	tests/boot/swarm.py \
 	tests/boot/terminal.py \
+	tests/boot/test_ansible.py \
 	tests/boot/test_application.py \
 	tests/boot/test_batches.py \
 	tests/boot/test_boot.py \

@@ -19,7 +19,7 @@ FIRST_STEPS = ("README.md", "doc/install.md", "doc/building.md")
 GUIDES = tuple(f"doc/{name}.md" for name in (
     "cluster", "containers", "kubernetes", "security", "channels", "applications", "recipes",
     "rollouts", "troubleshooting", "server-tutorial", "tutorial"))
-READMES = ("container/README.md",)
+READMES = ("container/README.md", "examples/ansible/README.md")
 PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 
 # test_readme.py and test_manual.py type the commands of all sections but these: (document, section)
@@ -27,6 +27,8 @@ PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 OTHER_TESTS = {
     ("README.md", "Container images"): "tests/kubernetes/test_cluster.py",
     ("doc/install.md", "An apt repository"): "tests/boot/test_repository.py",
+    **{("examples/ansible/README.md", section): "tests/boot/test_ansible.py"
+       for section in ("Setting up", "Changes")},
     ("doc/cluster.md", "Setting up by hand"): "tests/boot/test_setup.py",
     ("container/README.md", "Examples"): "tests/boot/test_podman.py",
     **{("doc/containers.md", section): "tests/boot/test_docker.py"

@@ -14,7 +14,8 @@ WORDS = {"README.md": 1499, "HACKING.md": 900, "NEWS": 2500}
 
 def documents():
     return [*tree.SRC.glob("*.md"),
-            *tree.files(["archive", "bench", "container", "doc", "src", "tests"], [".md"])]
+            *tree.files(["archive", "bench", "container", "doc", "examples", "src", "tests"],
+                        [".md"])]
 
 
 def prose(path):

@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: BSD-2-Clause
+# Names the servers to the machine's clients, and sets up its followers.
+#
+# The note /etc/dht/ansible.yml has the servers with which the services were started, and the
+# followers that this playbook manages. Followers that were set up by hand are left alone.
+
+- name: Apply what differs from the note
+  vars:
+    noted: "{{ dht_note_file.content | default('') | b64decode | from_yaml or {} }}"
+    # Five are enough, because clients discover the others. IPv6 addresses need brackets.
+    servers: >-
+      {{ groups.dht_servers[:5] | map('extract', hostvars, 'dht_address')
+         | map('regex_replace', '^(.*:.*)$', '[\1]') | product([dht_port]) | map('join', ':')
+         | join(', ') }}
+    channels: "{{ dht_followers | map(attribute='channel') | list }}"
+  block:
+    - name: Make the folder for the client's settings
+      ansible.builtin.file:
+        path: /etc/dht/client.ini.d
+        state: directory
+        mode: "0755"
+
+    - name: Name the servers
+      ansible.builtin.copy:
+        content: |
+          [default]
+          server = {{ servers }}
+          discover = yes
+        dest: /etc/dht/client.ini.d/20-cluster.ini
+        mode: "0644"
+      register: dht_named
+
+    - name: Remove the followers that are no longer wanted
+      ansible.builtin.command:
+        argv: [dht, follow, "{{ item }}", --remove]
+      loop: "{{ noted.followers | default([]) | map(attribute='channel') | difference(channels) }}"
+      changed_when: true
+
+    - name: Restart the services that use the servers
+      ansible.builtin.command: systemctl try-restart dht-share dht-follow@*
+      when: dht_named is changed or noted.servers | default('') != servers
+      changed_when: true
+
+    - name: Write the note
+      ansible.builtin.copy:
+        content: "{{ {'servers': servers, 'followers': dht_followers} | to_nice_yaml }}"
+        dest: /etc/dht/ansible.yml
+        mode: "0644"
+
+    # This task only reports, because the next one has no check mode.
+    - name: Find the followers that have to be started
+      ansible.builtin.systemd:
+        name: dht-follow@{{ item.split('@')[0] }}
+        state: started
+        enabled: true
+      loop: "{{ channels }}"
+      check_mode: true
+
+    # The module command would expand the variables in --run. Before 1.3.0 there is no "changed".
+    - name: Set up the followers
+      ansible.builtin.shell:
+        cmd: >-
+          dht -o json follow {{ item.channel | quote }} {{ item.folder | quote }} --service
+          {{ item.options | default([]) | map('quote') | join(' ') }}
+      loop: "{{ dht_followers }}"
+      loop_control:
+        label: "{{ item.channel }}"
+      register: dht_follow
+      changed_when: dht_follow.rc == 0 and (dht_follow.stdout | from_json).changed | default(false)

@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: BSD-2-Clause
+# Installs dht_version from the repository. That restarts the services which run.
+
+- name: Trust the repository's key
+  ansible.builtin.copy:
+    src: dht.asc
+    dest: /etc/apt/keyrings/dht.asc
+    mode: "0644"
+
+- name: Add the repository
+  ansible.builtin.copy:
+    content: |
+      deb [signed-by=/etc/apt/keyrings/dht.asc] {{ dht_repository }} ./
+    dest: /etc/apt/sources.list.d/dht.list
+    mode: "0644"
+
+- name: Bring the packages to the wanted version
+  vars:
+    names: "{{ ['libdht0', 'dht-client', 'dht-share'] + ['dht'] * ('dht_servers' in group_names) }}"
+    versions: >-
+      {{ names | select('in', ansible_facts.packages) | map('extract', ansible_facts.packages)
+         | map('first') | map(attribute='version') | list }}
+  when: versions != [dht_version] * names | length
+  block:
+    - name: Wait until this server may go down for its upgrade
+      ansible.builtin.command: dhtctl wait --healthy --timeout {{ dht_wait }}
+      when: "'dht_running' in group_names"
+      changed_when: false
+      tags: wait
+
+    # apt does not know the new version before it has updated its lists.
+    - name: Report the packages, in check mode
+      ansible.builtin.debug:
+        msg: "would install {{ names | join(', ') }} in version {{ dht_version }}"
+      when: ansible_check_mode
+      changed_when: true
+
+    - name: Install the packages
+      ansible.builtin.apt:
+        name: "{{ names | product([dht_version]) | map('join', '=') | list }}"
+        update_cache: true
+        allow_downgrade: true
+        fail_on_autoremove: true
+      when: not ansible_check_mode
+      register: dht_installed
+
+    - name: Leave out the tasks that need the packages, in check mode
+      ansible.builtin.meta: end_host
+      when: ansible_check_mode and versions | length < names | length
