@@ -92,7 +92,8 @@ static void end_job(struct world *w, struct machine *m)
 static void take_command_result(struct world *w, struct machine *m)
 {
 	handle(w, m,
-		(struct steps_event){STEPS_COMMAND_ENDED, .has_failed = m->command_has_failed});
+		(struct steps_event){STEPS_COMMAND_ENDED, .has_failed = m->command_has_failed,
+			.has_changed_files = m->command_has_failed && m->changes_files});
 }
 
 void follower_start(struct world *w, struct machine *m)

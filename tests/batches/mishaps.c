@@ -110,6 +110,14 @@ static void draw_earlier_files(struct world *w)
 	w->job_count = 3;
 }
 
+static void draw_given_up(struct world *w)
+{
+	w->batch = 0;
+	w->broken = list_bit(RELEASE);
+	for (struct machine *m = w->machines; m < w->machines + w->count; m++)
+		m->changes_files = m == w->machines || one_in(w, 2);
+}
+
 static void draw_bad_past(struct world *w)
 {
 	if (w->batch != 0 && one_in(w, 2)) {
@@ -144,6 +152,7 @@ struct world *world_of_mishaps(uint64_t seed)
 	case CANNOT_GET: draw_cannot_get(w); break;
 	case NEVER_WORKED: draw_never_worked(w); break;
 	case EARLIER_FILES: draw_earlier_files(w); return w;
+	case GIVEN_UP: draw_given_up(w); break;
 	case PAST_IS_BAD: draw_bad_past(w); break;
 	default: draw_gone_follower(w);
 	}

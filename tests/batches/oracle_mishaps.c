@@ -22,8 +22,9 @@ static bool has_waited_out(const struct world *w, const struct job *j)
 static void judge_refusal(struct world *w, const struct job *j)
 {
 	const struct machine *first = w->machines;
+	bool refuses = first->refused & list_bit(j->list) && !first->hides_refusal;
 
-	if (!(first->refused & list_bit(j->list)) || first->hides_refusal)
+	if (!refuses && !first->changes_files)
 		return;
 	oracle_expect(w, !has_waited_out(w, j), "a publisher waits out a refusal");
 	oracle_expect(w, j->lead.cause == BATCH_REFUSED, "a refusal is taken for another failure");

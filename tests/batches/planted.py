@@ -185,6 +185,8 @@ FAULTS = [Fault(*row) for row in (
     ("waits for a refusal in batches", BATCH, "b->failure = BATCH_REFUSED;", ";", WAITS_OUT, 1),
     ("waits for a refusal in the verdict", LEAD, "verdict == VERDICT_REFUSED", "false", WAITS_OUT,
      1),
+    ("waits for a follower that has given up", VERDICT, "follower_rejects(&m->status, q->goal)",
+     "m->status.refuses", WAITS_OUT, 1),
     ("ends the batches at the first refusal", BATCH, "&& t->loading + open == 0", "",
      "others download", 1),
     ("ends the verdict at the first refusal", VERDICT, "refusing++;", "return VERDICT_REFUSED;",

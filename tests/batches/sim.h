@@ -52,6 +52,7 @@ enum mishap {
 	CANNOT_GET,    /* RELEASE is lost, or followers refuse it */
 	NEVER_WORKED,  /* so is FORMER, or it fails everywhere; and RELEASE fails */
 	EARLIER_FILES, /* the new release has the files of OLDEST, as after git revert */
+	GIVEN_UP,      /* the command changes a file of RELEASE, which goes out without batches */
 	PAST_IS_BAD,   /* a rollback or an abort leads to files that no longer work, or are lost */
 	FOLLOWER_GONE, /* its machine is dead, or another one has its address */
 };
@@ -70,6 +71,7 @@ struct machine {
 	enum version version;
 	bool has_command, has_slow_disk, has_full_disk;
 	bool fails_former, fails_always;
+	bool changes_files;      /* whenever its command fails */
 	bool crashes_going_back; /* once, in its command */
 	bool is_flaky;           /* its next command fails */
 	uint64_t set_up_ms;      /* its command fails until then */

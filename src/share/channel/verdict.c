@@ -127,7 +127,7 @@ enum verdict verdict_judge(
 		if (state == VERDICT_COMPLETE) {
 			complete++;
 			unconfirmed += m->is_follower && !m->is_fresh;
-		} else if (state == VERDICT_AT_WORK && m->status.refuses) {
+		} else if (state == VERDICT_AT_WORK && follower_rejects(&m->status, q->goal)) {
 			refusing++;
 		} else if (state == VERDICT_AT_WORK && has_failed_with(m, q->goal)) {
 			failing++;

@@ -88,6 +88,13 @@ static inline bool follower_is_failing(const struct follower_status *f)
 	return f->is_failing || f->report.state == REPORT_FAILED || f->command == COMMAND_FAILED;
 }
 
+/* Whether it is useless to wait for the follower, which is heading for this release: it refuses the
+ * release, or has switched to it, and does not try its failed command again. */
+static inline bool follower_rejects(const struct follower_status *f, const struct record *r)
+{
+	return f->refuses || (f->has_given_up && f->current == r->sequence);
+}
+
 /* Whether the follower has ended with an error, which its report has. */
 static inline bool follower_cannot_run(const struct follower_status *f)
 {
@@ -218,8 +225,8 @@ enum verdict {
 	VERDICT_UNCONFIRMED,
 	VERDICT_IN_DOUBT, /* all that count are complete, but the directory is not trusted */
 	VERDICT_TOO_FEW,
-	/* A follower refuses the release. Every other follower is complete, refuses too, or has a
-	 * failing command. */
+	/* A follower rejects the release (follower_rejects()). Every other follower is complete,
+	 * rejects it too, or has a failing command. */
 	VERDICT_REFUSED,
 	VERDICT_OPEN,
 };

@@ -237,15 +237,18 @@ static void tell_standing(const struct publication *p, const struct console *c)
 /* Scripts may compare these texts. */
 static json_t *reason_json(const struct publication *p)
 {
+	const struct verdict_machine *machines = p->fleet.view.machines;
+	size_t culprit = p->lead.culprit;
+
 	switch (p->lead.cause) {
 	case BATCH_TURN_FAILED:
-		return json_sprintf("%s has failed in its turn",
-			machine_name(&p->fleet.view.machines[p->lead.culprit].at).text);
+		return json_sprintf(
+			"%s has failed in its turn", machine_name(&machines[culprit].at).text);
 	case BATCH_MANY_DIED:
 		return json_string("more than a batch of machines have gone silent with it");
 	case BATCH_REFUSED:
-		return json_sprintf("%s refuses the release",
-			machine_name(&p->fleet.view.machines[p->lead.culprit].at).text);
+		return json_sprintf("%s %s", machine_name(&machines[culprit].at).text,
+			rejection_words(&machines[culprit]));
 	case BATCH_LAST_FAILED: return json_string("a follower has failed");
 	default: return json_string("the time is over");
 	}

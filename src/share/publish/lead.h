@@ -20,8 +20,8 @@
  * interrupted publisher. With --stop-after or --continue, a time-out reverts the release only if
  * this publisher has given a turn, or if some turn has not succeeded yet.
  *
- * If a follower refuses the release, the publisher acts as after a time-out. It does so as soon as
- * no other machine is still working on the release.
+ * If a follower refuses the release, or has given up on it, the publisher acts as after a time-out.
+ * It does so as soon as no other machine is still working on the release.
  *
  * Once a release has succeeded on all machines it stands, which means that later failures do not
  * revert it. A publisher stops as soon as it hears of a newer publisher's record. The timeout of

@@ -40,7 +40,7 @@ static struct obstacle of_machine(const struct fleet_view *v, const struct verdi
 static struct obstacle of_refusal(const struct fleet_view *v, const struct verdict_machine *m)
 {
 	return of_machine(
-		v, m, "refuses the release", "change the release or that follower's options");
+		v, m, rejection_words(m), "change the release or that follower's options");
 }
 
 struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct verdict_machine *m)

@@ -107,6 +107,18 @@ class NeverWorked(WayBack):
         self.have(nodes, {"bad": b"2"})
 
 
+class Mishaps(WayBack):
+    def test_a_follower_that_has_given_up_is_not_waited_for(self):
+        good = self.follow(Node(self))
+        bad = Node(self).follow("--run", "grep -q 1 $DHT_RELEASE/a || echo >>$DHT_RELEASE/a")
+        self.begin([good, bad])
+        # The harness would give up on a publisher that waits for so long.
+        result = self.origin.publish("--wait", "1h", files=self.second, status=7)
+        self.assertEqual((result["outcome"], result["reason"]),
+                         ("incomplete", f"{bad.ip} has given up"))
+        self.have([good], self.second)
+
+
 class LastRelease(WayBack):
     """Followers of 1.1.0 and 1.2.0 neither save the ordinary release, nor tell of its refusal."""
 

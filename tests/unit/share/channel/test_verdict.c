@@ -493,6 +493,17 @@ static void ignoring_the_unreachable_covers_an_address_that_has_shown_no_followe
 	assert_int_equal(verdict_state(&q, &m), VERDICT_STOPPED);
 }
 
+static void a_follower_that_has_given_up_rejects_only_the_release_that_it_runs(void **state)
+{
+	struct follower_status s = {5, 5, {'e'}, .has_given_up = true};
+	struct verdict_machine m = heard(true, &s);
+
+	(void)state;
+	assert_int_equal(verdict_judge(&usual, &m, 1), VERDICT_REFUSED);
+	m.status.current = 4;
+	assert_int_equal(verdict_judge(&usual, &m, 1), VERDICT_OPEN);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -514,6 +525,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_refusal_decides_when_all_others_are_known_and_have_the_files),
 		cmocka_unit_test(
 			ignoring_the_unreachable_covers_an_address_that_has_shown_no_follower),
+		cmocka_unit_test(
+			a_follower_that_has_given_up_rejects_only_the_release_that_it_runs),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -440,6 +440,16 @@ static void a_promoted_release_is_not_reverted_to_one_that_had_never_worked(void
 	assert_int_equal(ending("cO"), LEAD_NO_FORMER);
 }
 
+static void a_follower_that_has_given_up_ends_the_wait_once_the_others_have_the_files(void **state)
+{
+	(void)state;
+	begin(0);
+	poll_for("lXx", 3000);
+	assert_int_equal(next("cXx"), LEAD_END);
+	assert_true(lead.end == LEAD_NOT_DONE && lead.cause == BATCH_REFUSED);
+	assert_int_equal(lead.culprit, 1);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -478,6 +488,8 @@ UNIT_MAIN()
 		cmocka_unit_test(
 			an_ignored_machine_that_has_never_answered_is_asked_every_ten_seconds),
 		cmocka_unit_test(a_promoted_release_is_not_reverted_to_one_that_had_never_worked),
+		cmocka_unit_test(
+			a_follower_that_has_given_up_ends_the_wait_once_the_others_have_the_files),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
