@@ -137,6 +137,17 @@ static void draw_bad_past(struct world *w)
 		m->kept = list_bit(FORMER);
 }
 
+static void draw_late_follower(struct world *w)
+{
+	struct machine *m = world_add_follower(w);
+
+	m->cut_ms = START_MS + world_between(w, 1000, w->batch != 0 ? 40000 : 12000);
+	m->is_excused = true;
+	w->disturbed++;
+	w->ignores_unreachable = true;
+	w->jobs[0].stops = w->batch != 0 && one_in(w, 2);
+}
+
 struct world *world_of_mishaps(uint64_t seed)
 {
 	struct world *w = world_new(seed ^ SEED_MASK);
@@ -153,6 +164,7 @@ struct world *world_of_mishaps(uint64_t seed)
 	case NEVER_WORKED: draw_never_worked(w); break;
 	case EARLIER_FILES: draw_earlier_files(w); return w;
 	case GIVEN_UP: draw_given_up(w); break;
+	case COMES_BACK: draw_late_follower(w); break;
 	case PAST_IS_BAD: draw_bad_past(w); break;
 	default: draw_gone_follower(w);
 	}

@@ -49,6 +49,19 @@ static void judge_gone_follower(struct world *w, const struct job *j)
 		"a dead follower is waited for again");
 }
 
+/* No command fails in such a world. */
+static void judge_late_follower(struct world *w, const struct job *j)
+{
+	const struct machine *m = &w->machines[w->count - 1];
+	bool has_switched = letter_of(m->current) == j->list && !m->owes_command;
+
+	oracle_expect(w, j->lead.end == (j->stops ? LEAD_HELD : LEAD_DONE),
+		"a follower that comes back fails the release");
+	if (m->cut_ms <= j->round_ms)
+		oracle_expect(w, j->stops ? m->kept & list_bit(j->list) : has_switched,
+			"status 0 hides a follower that is back");
+}
+
 /* ---- The printed commands ---- */
 
 /* Returns the list to which the command leads, or 0 if it is none. */
@@ -120,6 +133,8 @@ void oracle_mishap_job_ends(struct world *w, struct job *j)
 			"a publisher waits although there is no way back");
 	else if (w->mishap == FOLLOWER_GONE)
 		judge_gone_follower(w, j);
+	else if (w->mishap == COMES_BACK)
+		judge_late_follower(w, j);
 	else
 		judge_refusal(w, j);
 	if (j[1].is_printed && !is_settled)

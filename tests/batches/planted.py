@@ -222,6 +222,10 @@ FAULTS = [Fault(*row) for row in (
      1),
     ("asks a dead follower in each round", LEAD, "? is_presumed_dead(at->view, m)", "? false",
      "waited for again", 1),
+    ("makes no last call in the verdict", LEAD, "succeed(at, LEAD_DONE)", "end(l, LEAD_DONE)",
+     "hides a follower", 1),
+    ("nor before a hold", LEAD, "succeed(at, LEAD_HELD)", "end(l, LEAD_HELD)", "hides a follower",
+     1),
     ("asks it with the first record", LEAD, "&& is_presumed_dead(v, m)", "&& false",
      "waited for again", 1),
 )]

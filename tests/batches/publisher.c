@@ -4,6 +4,7 @@
 #include "sim.h"
 
 #define LOOKUP_FAILS_MS 3000
+#define LAST_CALL_MS    200 /* as in fleet.h */
 
 static bool is_cut(const struct world *w, const struct job *j)
 {
@@ -68,6 +69,15 @@ static struct request draw_request(struct world *w, size_t index, uint64_t start
 	return r;
 }
 
+static void cut_short(struct request *r, uint64_t ends_ms)
+{
+	r->ends_ms = ends_ms;
+	if (r->arrives_ms > ends_ms) {
+		r->arrives_ms = NEVER;
+		r->is_answered = false;
+	}
+}
+
 static void begin_round(struct world *w, struct job *j)
 {
 	uint64_t start_ms = w->now_ms + look_up(w, j);
@@ -83,6 +93,8 @@ static void begin_round(struct world *w, struct job *j)
 			continue;
 		struct request *r = &j->requests[j->request_count];
 		*r = draw_request(w, i, start_ms + j->request_count++ / FANOUT_WIDTH * TICK_MS);
+		if (j->view.is_last_call && m->is_silent)
+			cut_short(r, start_ms + LAST_CALL_MS);
 		r->has_turn = j->state == JOB_LEADS && lead_gives_turn(&j->lead, m);
 		m->asked_ms = start_ms;
 	}
@@ -136,7 +148,7 @@ static bool advance_round(struct world *w, struct job *j)
 		j->machines[r->index].is_silent = !r->is_answered;
 		has_waited = has_waited || !r->is_answered;
 	}
-	j->silent_rounds += has_waited;
+	j->silent_rounds += has_waited && !j->view.is_last_call;
 	j->view.question.goal = channel_state_goal(&j->view.state);
 	j->is_in_round = false;
 	return true;

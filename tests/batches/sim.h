@@ -54,6 +54,7 @@ enum mishap {
 	EARLIER_FILES, /* the new release has the files of OLDEST, as after git revert */
 	GIVEN_UP,      /* the command changes a file of RELEASE, which goes out without batches */
 	PAST_IS_BAD,   /* a rollback or an abort leads to files that no longer work, or are lost */
+	COMES_BACK,    /* a follower is unreachable when the publisher begins, which ignores it */
 	FOLLOWER_GONE, /* its machine is dead, or another one has its address */
 };
 

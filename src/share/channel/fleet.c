@@ -232,20 +232,27 @@ static void update_age(struct fleet *f)
 	                                         : 0;
 }
 
-/* Whether the round waits only for unheard holders that have had FLEET_HOLDER_MS. A follower must
- * have answered, because a held release is not announced, so only a follower can report it. */
-static bool awaits_only_holders(const struct round *r)
+/* Whether the round may end without this machine's answer. */
+static bool has_had_time(const struct fleet *f, size_t index)
+{
+	const struct verdict_machine *m = &f->view.machines[index];
+
+	/* If this machine is far from the fleet, its lookups are slow too. */
+	if (f->view.is_last_call && m->is_silent)
+		return clock_ms() - m->asked_ms >= FLEET_HOLDER_MS + 2 * f->lookup_ms;
+	return is_unheard_holder(m) && clock_ms() - f->notes[index].first_ms >= FLEET_HOLDER_MS;
+}
+
+/* Whether the round waits only for machines that have had their time. A follower must have
+ * answered, because a held release is not announced, so only a follower can report it. */
+static bool has_waited_enough(const struct round *r)
 {
 	const struct fleet *f = r->fleet;
 	bool has_follower = false;
 
-	for (size_t i = 0; i < r->count; i++) {
-		size_t index = r->indexes[i];
-		bool has_had_time = clock_ms() - f->notes[index].first_ms >= FLEET_HOLDER_MS;
-		if (!r->targets[i].has_answered &&
-			!(is_unheard_holder(&f->view.machines[index]) && has_had_time))
+	for (size_t i = 0; i < r->count; i++)
+		if (!r->targets[i].has_answered && !has_had_time(f, r->indexes[i]))
 			return false;
-	}
 	for (const struct verdict_machine *m = f->view.machines;
 		m < f->view.machines + f->view.count; m++)
 		has_follower = has_follower || (m->is_follower && m->has_status && !m->is_silent);
@@ -260,7 +267,7 @@ static bool has_heard_enough(void *arg)
 	struct fleet *f = r->fleet;
 	uint32_t sequence = f->view.state.record.sequence;
 
-	if (r->awaits_all || sequence == 0 || !awaits_only_holders(r))
+	if (r->awaits_all || sequence == 0 || !has_waited_enough(r))
 		return false;
 	if (r->kind == FLEET_PUSH && !channel_state_is_staged(&f->view.state))
 		sequence--;
@@ -306,9 +313,11 @@ static int ask_due(struct fleet *f, struct round *r, const char *body)
 				     .has_enough = f->is_in_hurry ? has_heard_enough : NULL},
 		r->targets, r->count);
 	for (size_t i = 0; i < r->count; i++) {
-		f->view.machines[r->indexes[i]].is_silent = r->targets[i].why_not[0] != '\0';
-		strcpy(f->notes[r->indexes[i]].silence, r->targets[i].why_not);
 		free((void *)r->targets[i].body);
+		if (!r->targets[i].why_not[0]) /* it has answered, or the round has ended early */
+			continue;
+		f->view.machines[r->indexes[i]].is_silent = true;
+		strcpy(f->notes[r->indexes[i]].silence, r->targets[i].why_not);
 	}
 	return err;
 }

@@ -8,7 +8,8 @@
  * long after it has gone. So with is_in_hurry, a round waits only FLEET_HOLDER_MS for the first
  * answer of a holder that is not a follower. This applies only if all followers have answered, and
  * the directory shows that the holder has no release that matters. Such a holder counts neither as
- * having answered nor as silent.
+ * having answered nor as silent. In a last call (publish/lead.h), a silent machine gets as little
+ * time, and stays silent if that is not enough.
  */
 #ifndef DHT_SHARE_CHANNEL_FLEET_H
 #define DHT_SHARE_CHANNEL_FLEET_H

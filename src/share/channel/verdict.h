@@ -180,7 +180,8 @@ struct fleet_view {
 	struct verdict_question question;
 	struct verdict_machine *machines; /* in the order in which they were found */
 	size_t count;
-	bool has_tie; /* a machine of dht 0.5.0 has another list under the newest number */
+	bool has_tie;      /* a machine of dht 0.5.0 has another list under the newest number */
+	bool is_last_call; /* the next round waits only briefly for silent machines (fleet.h) */
 };
 
 /* Appends a machine. v->machines must have room for it. */

@@ -70,6 +70,26 @@ static void tell_warnings(const struct teller *t)
 			t->publication->advice.name, count);
 }
 
+/* Names the followers that --ignore unreachable has left out of a success. */
+static void tell_ignored(const struct teller *t)
+{
+	const struct fleet_view *v = &t->publication->fleet.view;
+	json_t *rows = json_array();
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		if (verdict_state(&v->question, m) == batch_state(&v->question, m))
+			continue;
+		const struct machine_name name = machine_name(&m->at);
+		console_note(t->console, "%s is ignored, because %s", name.text,
+			m->is_silent ? "it is unreachable" : "it has no follower any more");
+		json_array_append_new(
+			rows, json_pack("{s:s, s:i}", "ip", name.text, "port", m->at.port));
+	}
+	if (json_array_size(rows) > 0)
+		json_object_set(t->document, "ignored", rows);
+	json_decref(rows);
+}
+
 /* A server that is full keeps what it has, so only a new record shows it. */
 static bool are_servers_full(const struct publication *p)
 {
@@ -488,6 +508,8 @@ int teller_conclude(struct teller *t)
 	if (!t->document)
 		tell_verdict(t, is_done);
 	tell_warnings(t);
+	if (is_done)
+		tell_ignored(t);
 	if (!is_done)
 		tell_failure(t);
 	else if (p->lead.end == LEAD_HELD)

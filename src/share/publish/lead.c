@@ -56,7 +56,8 @@ static bool may_skip(const struct moment *at, const struct verdict_machine *m, b
 	                                            : m->is_passed_over;
 
 	if (m->is_silent)
-		return is_left_out && at->now_ms - m->asked_ms < BATCH_SILENT_MS;
+		return is_left_out && !at->view->is_last_call &&
+		       at->now_ms - m->asked_ms < BATCH_SILENT_MS;
 	if (verdict_state(&at->view->question, m) == VERDICT_COMPLETE)
 		return !asks_all || !m->is_follower;
 	return !asks_all && is_in_batches(l) && is_idle(m);
@@ -111,6 +112,17 @@ static enum lead_step end(struct lead *l, enum lead_end how)
 {
 	l->end = how;
 	return LEAD_END;
+}
+
+/* A silent follower that the last round has skipped may be back, and failing. */
+static enum lead_step succeed(const struct moment *at, enum lead_end how)
+{
+	struct fleet_view *v = at->view;
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (m->is_silent && m->is_skipped && m->is_follower)
+			v->is_last_call = true;
+	return v->is_last_call ? poll_now(at, true) : end(at->lead, how);
 }
 
 static bool is_late(const struct moment *at)
@@ -225,7 +237,7 @@ static enum lead_step lead_batches(const struct moment *at)
 		return stop_batches(at);
 	enum batch_step step = batch_next(b, at->view, at->now_ms);
 	if (step == BATCH_STOP)
-		return end(l, LEAD_HELD);
+		return succeed(at, LEAD_HELD);
 	if (step == BATCH_FINISH)
 		return l->phase == LEAD_REVERTING ? revert(at) : promote(at);
 	bool is_last_check = step == BATCH_CHECK && b->is_through;
@@ -292,7 +304,7 @@ static enum lead_step await_verdict(const struct moment *at)
 	enum verdict verdict = verdict_judge(&v->question, v->machines, v->count);
 
 	if (verdict == VERDICT_DONE && (is_late(at) || !has_just_fallen_silent(at)))
-		return end(l, LEAD_DONE);
+		return succeed(at, LEAD_DONE);
 	const struct verdict_machine *failed = find_last_failure(at);
 	if (failed) {
 		l->culprit = (size_t)(failed - v->machines);
@@ -410,6 +422,7 @@ enum lead_step lead_next(struct lead *l, struct fleet_view *v, uint64_t now_ms, 
 {
 	const struct moment at = {l, v, now_ms, now_s};
 
+	v->is_last_call = false;
 	if (l->end_ms == 0)
 		l->end_ms = now_ms + l->wait_ms;
 	if (lead_is_overtaken(l, &v->state))

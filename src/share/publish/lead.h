@@ -30,6 +30,9 @@
  * A publisher that seems cut off from the servers or the fleet does not revert, because another one
  * may be finishing the rollout.
  *
+ * Before a success, the followers that --ignore unreachable has left out are asked once more. That
+ * round is the last call.
+ *
  * On average, it sends at most one request every LEAD_REQUEST_MS.
  */
 #ifndef DHT_SHARE_PUBLISH_LEAD_H

@@ -60,6 +60,7 @@ class WhoCounts(ChannelsTest):
         ignoring = ("--ignore", "unreachable")
         result = self.origin.publish(*self.WAIT, *ignoring, files=self.release(2))
         self.assertNotIn(dead.ip, [row["ip"] for row in result["machines"]])
+        self.assertEqual([row["ip"] for row in result["ignored"]], [dead.ip])
         self.origin.publish(self.origin.source, "--wait", "1ms", status=7)
         stopped.switch_off()
         self.row(stopped.serve(), state="interrupted")

@@ -5,8 +5,9 @@ DHT_RELEASED: a folder with the programs of an earlier version, for its follower
 import json
 
 import lab
+import testbed
 from batches import BatchTest
-from channels import Node
+from channels import Node, write
 
 NOT_REVERTED = "It is not reverted, because the former release has worked on no follower"
 BATCH = ("--batch", 1, *BatchTest.WAIT)
@@ -117,6 +118,35 @@ class Mishaps(WayBack):
         self.assertEqual((result["outcome"], result["reason"]),
                          ("incomplete", f"{bad.ip} has given up"))
         self.have([good], self.second)
+
+    def ignoring(self, *options, **more):
+        write(self.origin.source, self.second)
+        return self.origin.sign(self.origin.source, "--ignore", "unreachable", *options, **more)
+
+    def test_a_follower_that_is_back_is_not_hidden(self):
+        stays, late = self.fleet(2)
+        late.switch_off()
+        self.hold(2).touch()
+        publisher = self.ignoring(*self.WAIT)
+        self.row(stays, "command is running")
+        self.row(late.serve(), state="interrupted")
+        self.hold(2).unlink()
+        # The last call is short, so a busy machine may miss it. It must then be named.
+        said = next(line for line in publisher.stderr
+                    if f"{late.ip}: interrupted" in line or f"{late.ip} is ignored" in line)
+        lab.timed("a machine that is back stays ignored", "is ignored" in said, 0)
+        self.follow(late)
+        self.ends(publisher)
+
+    def test_a_follower_that_is_ignored_is_named(self):
+        _, dead = self.fleet(2)
+        dead.switch_off()
+        publisher = self.ignoring(*self.WAIT)
+        self.assertIn(f"{dead.ip} is ignored, because it is unreachable", self.ends(publisher))
+        result = self.origin.publish(self.origin.source, *self.WAIT, "--ignore", "unreachable")
+        self.assertEqual(result["ignored"], [{"ip": dead.ip, "port": testbed.PORT}])
+        result = self.origin.publish(self.origin.source, *self.WAIT, "--ignore", dead.ip)
+        self.assertNotIn("ignored", result)
 
 
 class LastRelease(WayBack):

@@ -450,6 +450,50 @@ static void a_follower_that_has_given_up_ends_the_wait_once_the_others_have_the_
 	assert_int_equal(lead.culprit, 1);
 }
 
+/* Machine 1 has not answered before the command began, and is ignored. */
+static void begin_beside_dead(uint32_t size)
+{
+	bed_init();
+	bed.view.question.ignores_unreachable = true;
+	hear("cu");
+	publish('b', size);
+}
+
+static void an_ignored_follower_is_asked_once_more_before_a_success(void **state)
+{
+	(void)state;
+	begin_beside_dead(0);
+	assert_string_equal(asked("tu"), "x-");
+	assert_false(bed.view.is_last_call);
+	assert_string_equal(asked("cu"), "xx");
+	assert_true(bed.view.is_last_call);
+	assert_int_equal(next("cu"), LEAD_END);
+	assert_int_equal(lead.end, LEAD_DONE);
+
+	begin_beside_dead(0);
+	assert_string_equal(asked("cx"), "xx");
+	assert_int_equal(ending("cx"), LEAD_NOT_DONE);
+}
+
+static void and_before_a_hold(void **state)
+{
+	(void)state;
+	begin_beside_dead(1);
+	lead.batch.stops = true;
+	while (!bed.view.is_last_call)
+		assert_int_equal(next("ru"), LEAD_POLL);
+	poll_for("rl", 3000);
+	assert_int_equal(ending("rr"), LEAD_HELD);
+}
+
+static void a_silent_machine_that_is_no_follower_gets_no_last_call(void **state)
+{
+	(void)state;
+	begin_beside_dead(0);
+	bed.machines[1].is_follower = false;
+	assert_int_equal(next("c"), LEAD_END);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -490,6 +534,9 @@ UNIT_MAIN()
 		cmocka_unit_test(a_promoted_release_is_not_reverted_to_one_that_had_never_worked),
 		cmocka_unit_test(
 			a_follower_that_has_given_up_ends_the_wait_once_the_others_have_the_files),
+		cmocka_unit_test(an_ignored_follower_is_asked_once_more_before_a_success),
+		cmocka_unit_test(and_before_a_hold),
+		cmocka_unit_test(a_silent_machine_that_is_no_follower_gets_no_last_call),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
