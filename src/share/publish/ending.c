@@ -276,8 +276,11 @@ static json_t *reason_json(const struct publication *p)
 
 void teller_abort(struct teller *t)
 {
-	if (!t->document)
-		tell_verdict(t, false);
+	if (t->document)
+		return;
+	tell_verdict(t, false);
+	advice_tell_way(t->console, &t->publication->advice, ways_of(t->publication).on,
+		"the revert begins: if this command is killed");
 }
 
 void teller_revert(struct teller *t)

@@ -148,6 +148,18 @@ class Mishaps(WayBack):
         result = self.origin.publish(self.origin.source, *self.WAIT, "--ignore", dead.ip)
         self.assertNotIn("ignored", result)
 
+    def test_a_killed_revert_has_printed_a_command_that_finishes_it(self):
+        nodes = self.fleet(3)
+        self.hold(3).touch()
+        publisher = self.stage({"bad-3": b""})
+        lab.wait_for(lambda: self.started(3), "a machine goes back")
+        publisher.kill()
+        said = publisher.stderr.read()
+        self.assertRegex(said, "if this command is killed, run: .* --abort 2 ")
+        self.hold(3).unlink()
+        self.obey(said, "if this command is killed", self.origin)
+        self.have(nodes, self.first)
+
 
 class LastRelease(WayBack):
     """Followers of 1.1.0 and 1.2.0 neither save the ordinary release, nor tell of its refusal."""
