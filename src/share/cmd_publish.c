@@ -372,6 +372,7 @@ static int publish_run(const struct invocation *v)
 		connect_tell_unjoined(s);
 		status = publish_and_tell(&p);
 		fleet_fini(&p.fleet);
+		sums_free(&p.sums);
 	}
 	sodium_memzero(&p.key, sizeof(p.key));
 	return status;

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Makes the list of a release, and checks that the followers can get it. */
+#include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/exitcode.h"
+#include "folder/hasher.h"
 #include "share/fetch/list_file.h"
 #include "share/publish/publication.h"
 #include "session/connect.h"
@@ -73,14 +76,40 @@ int publication_index(struct publication *p)
 	given.arg = p;
 	/* dht share has to read the list, which is as private as its files in any case. */
 	umask(0022);
+	p->indexed_s = time(NULL);
 	/* The second check is for a list that dht share cannot offer. */
 	if (index_write(&p->session->console, &given, p->folder, &r) == 0 &&
 		check_contents(p, &r) == 0)
 		tell_private(p, &r.sums);
 	p->list = r.hash;
 	strcpy(p->made_list, r.made);
-	sums_free(&r.sums);
+	p->sums = r.sums;
 	return p->fault->status;
+}
+
+/* It reads only a file that has been touched since that time. */
+static bool has_file(
+	const char *folder, const char *name, const uint8_t sha256[static 32], time_t since_s)
+{
+	char path[2 * PATH_MAX];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "%s/%s", folder, name);
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	bool is_same = fstat(fd, &st) == 0 &&
+	               (st.st_ctime < since_s || hasher_confirms(fd, st.st_size, sha256));
+	close(fd);
+	return is_same;
+}
+
+bool publication_is_overwritten(const struct publication *p)
+{
+	for (const struct sums_entry *e = p->sums.entries; e < p->sums.entries + p->sums.count; e++)
+		if (sums_is_file(e) && !has_file(p->folder, e->name, e->sha256, p->indexed_s))
+			return true;
+	return !p->given->index.to && !has_file(p->folder, SUMS_PUBLISHED, p->list.bytes, 0);
 }
 
 /* Gets the list, to refuse a file that is none. */

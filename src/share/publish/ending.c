@@ -134,11 +134,19 @@ static bool has_reached_nobody(const struct publication *p)
 
 /* The followers have the record, because the publisher connects to them. For the files they connect
  * to its dht share. */
-static void tell_firewall(const struct teller *t)
+static void tell_why_no_files(const struct teller *t)
 {
 	const struct publication *p = t->publication;
 
-	if (p->folder && p->service.port != 0 && has_reached_nobody(p))
+	if (!p->folder || p->service.port == 0 || !has_reached_nobody(p))
+		return;
+	if (publication_is_overwritten(p))
+		console_warn(t->console,
+			"%s has changed before a follower had the files: publish it again, and "
+		        "give "
+			"each job its own folder",
+			p->folder);
+	else
 		console_warn(t->console,
 			"no follower has got the files from this machine: if they cannot reach %s, "
 			"open TCP port %u in its firewall",
@@ -164,7 +172,7 @@ static void tell_verdict(struct teller *t, bool is_done)
 	if (!is_table || t->told.count > SHORT_TABLE)
 		tell_not_done(t, is_table ? NAMED_MAX : SIZE_MAX);
 	tell_servers(t);
-	tell_firewall(t);
+	tell_why_no_files(t);
 }
 
 /* ---- A release that stands ---- */

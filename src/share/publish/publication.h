@@ -61,6 +61,8 @@ struct publication {
 	uint32_t to;                    /* the release that --to names; 0: not known yet */
 	/* A new list file, to be deleted if nothing is published; or "". */
 	char made_list[PATH_MAX];
+	struct sums sums; /* of `folder`, as it was at indexed_s */
+	time_t indexed_s;
 };
 
 /* Whether the command works on a release that has been published before. */
@@ -87,6 +89,9 @@ struct teller {
 /* Makes the list of the folder, and sets p->list to its hash. It calls publication_learn_newest()
  * before it writes the list. */
 int publication_index(struct publication *p);
+
+/* Whether the folder has lost the list or a file of the release since then. */
+bool publication_is_overwritten(const struct publication *p);
 
 /* Checks that some machine has the list. */
 int publication_check_list(struct publication *p);

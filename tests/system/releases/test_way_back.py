@@ -2,7 +2,9 @@
 """dht goes back only to a release that has worked on a follower (promise 19).
 
 DHT_RELEASED: a folder with the programs of an earlier version, for its followers."""
+import fcntl
 import json
+import os
 
 import lab
 import testbed
@@ -160,9 +162,39 @@ class Mishaps(WayBack):
         self.obey(said, "if this command is killed", self.origin)
         self.have(nodes, self.first)
 
+    def publish_and_then(self, label, action):
+        """Returns the messages of a publisher whose wait begins only after the action, because it
+        has to print the channel's name into a full pipe first."""
+        ours, theirs = os.pipe()
+        os.write(theirs, bytes(fcntl.fcntl(theirs, fcntl.F_GETPIPE_SZ)))
+        publisher = self.origin.sign(self.origin.source, "--label", label, "--wait", "1ms",
+                                     stdout=theirs)
+        os.close(theirs)
+        lab.wait_for(lambda: self.releases()[0].get("label") == label, "it has read the folder")
+        action()
+        with open(ours, "rb") as output:
+            output.read()
+        return self.ends(publisher, 7)
+
+    def test_a_folder_that_is_overwritten_is_no_fault_of_the_firewall(self):
+        node, source = Node(self), self.origin.source
+        # This follower takes files from no other address.
+        testbed.Machine.start(node, "follow", self.channel, node.folder, "--neighbours", node.ip)
+        self.row(node)
+        actions = {"touched": (source / "a").touch, "deleted": (source / "a").unlink,
+                   "changed": lambda: (source / "a").write_text("CHANGED"),
+                   "unlisted": (source / ".dht-published").unlink}
+        for name, action in actions.items():
+            with self.subTest(name):
+                self.origin.publish(files={"a": name.encode()})
+                lab.wait_for(lambda: "has not begun" not in str(self.row(node)), "it has begun")
+                said = self.publish_and_then(name, action)
+                self.assertEqual(("firewall" in said, f"{source} has changed before" in said),
+                                 (name == "touched", name != "touched"), said)
+
 
 class LastRelease(WayBack):
-    """Followers of 1.1.0 and 1.2.0 neither save the ordinary release, nor tell of its refusal."""
+    """Followers of 1.2.0 neither save the ordinary release, nor tell of its refusal."""
 
     def setUp(self):
         self.old = lab.released((1, 2)) / "dht"
