@@ -143,7 +143,7 @@ static void tell_why_no_files(const struct teller *t)
 	if (publication_is_overwritten(p))
 		console_warn(t->console,
 			"%s has changed before a follower had the files: publish it again, and "
-		        "give "
+			"give "
 			"each job its own folder",
 			p->folder);
 	else
@@ -486,16 +486,6 @@ static void tell_failure(const struct teller *t)
 	}
 }
 
-static json_t *failing_json(const struct fleet_view *v)
-{
-	json_int_t count = 0;
-
-	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
-		if (m->has_status && !m->is_silent && verdict_state(&v->question, m) != VERDICT_OUT)
-			count += follower_is_failing(&m->status);
-	return json_integer(count);
-}
-
 /* The publisher does not know what the newer one will make of the fleet. */
 void publication_tell_overtaken(const struct publication *p)
 {
@@ -534,7 +524,8 @@ int teller_conclude(struct teller *t)
 		json_object_set_new(t->document, "reason", reason_json(p));
 	json_object_set_new(t->document, "outcome",
 		json_string(outcome_names[lead_outcome(&p->lead, &p->fleet.view)]));
-	json_object_set_new(t->document, "failing", failing_json(&p->fleet.view));
+	json_object_set_new(t->document, "failing",
+		json_integer((json_int_t)lead_count_failing(&p->lead, &p->fleet.view)));
 	if (console_json(t->console) && p->fault->status == 0)
 		progress_table_show(&t->table, json_incref(t->document), &t->told, false);
 	return is_done ? EXIT_DONE : EXIT_PARTIAL;

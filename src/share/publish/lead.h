@@ -131,7 +131,9 @@ bool lead_is_returning(
 bool lead_awaits_recovery(
 	const struct lead *l, const struct fleet_view *v, const struct verdict_machine *m);
 
-/* Call it after LEAD_END. */
+/* Call these after LEAD_END. The second counts the machines whose last download or command has
+ * failed. */
 enum lead_outcome lead_outcome(const struct lead *l, const struct fleet_view *v);
+size_t lead_count_failing(const struct lead *l, const struct fleet_view *v);
 
 #endif

@@ -65,3 +65,18 @@ enum lead_outcome lead_outcome(const struct lead *l, const struct fleet_view *v)
 			return OUTCOME_SPLIT;
 	return OUTCOME_REVERTED;
 }
+
+/* A follower that is ready for a held release may still fail to get an earlier one, which the held
+ * one is to replace. But if its command fails, the machine is out of service. */
+size_t lead_count_failing(const struct lead *l, const struct fleet_view *v)
+{
+	size_t count = 0;
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		if (m->is_silent || verdict_state(&v->question, m) == VERDICT_OUT)
+			continue;
+		bool waits = l->end == LEAD_HELD && m->status.is_ready;
+		count += waits ? m->command == COMMAND_FAILED : follower_is_failing(&m->status);
+	}
+	return count;
+}

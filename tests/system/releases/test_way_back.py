@@ -80,7 +80,7 @@ class NeverWorked(WayBack):
 
     def test_a_dead_follower_does_not_let_an_abort_install_a_refused_release(self):
         nodes = self.refusing(2)
-        self.stop_after(1, self.second)
+        self.assertEqual(self.stop_after(1, self.second)["failing"], 0)
         canary, other = self.in_order(nodes)
         other.switch_off()
         error = self.origin.publish("--abort", 3, *BATCH, status=5)["error"]

@@ -194,6 +194,19 @@ static void a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine(void
 	assert_string_equal(bed_marks(is_awaited), "--");
 }
 
+static void a_failed_download_of_an_earlier_release_is_no_failure_of_a_hold(void **state)
+{
+	(void)state;
+	begin_hold(0);
+	hear("rrbdxx");
+	bed.machines[1].status.is_failing = true;
+	bed.machines[4].is_silent = bed.machines[5].is_ignored = true;
+	lead.end = LEAD_HELD;
+	assert_int_equal(lead_count_failing(&lead, &bed.view), 2);
+	lead.end = LEAD_NOT_HELD;
+	assert_int_equal(lead_count_failing(&lead, &bed.view), 3);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -210,6 +223,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_revert_does_not_wait_for_a_follower_that_refuses_it),
 		cmocka_unit_test(
 			there_is_no_revert_to_a_release_that_has_never_worked_and_runs_nowhere),
+		cmocka_unit_test(a_failed_download_of_an_earlier_release_is_no_failure_of_a_hold),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
