@@ -23,7 +23,7 @@
  *     a machine that is gone        is awaited        is passed over      is awaited in its turn
  *     a failed command's next try   is not awaited    is, if it is fit    is awaited
  *     a failed download             holds all turns   holds no other      holds no other
- *     a follower that refuses       is a time-out     is passed over      is passed over
+ *     a follower that refuses       is a failure      is passed over      is passed over
  *     a machine without a release   needs a turn      needs none          needs none
  *     machines that are not fit     go in any order   go last             go in any order
  *     trouble after the last turn   is left alone     delays the end      is left alone
@@ -54,14 +54,15 @@
 
 enum batch_kind { BATCH_ROLLOUT, BATCH_REVERT, BATCH_ROLLBACK };
 
-/* The table above, in the order of its lines. `download_holds` covers two lines: a failed download,
- * and a follower that refuses. */
+/* The table above, in the order of its lines. Each field is read only for its own line. Code that
+ * depends on the kind of batches in another way asks for batch.kind. */
 struct batch_rules {
 	bool has_canary;
 	enum { EXPECTS_ALL, EXPECTS_NONE, EXPECTS_MOST } expects;
 	enum { AWAITS_ALL, AWAITS_NONE, AWAITS_IN_TURN } awaits_gone;
 	enum { RETRIES_NONE, RETRIES_FIT, RETRIES_ALL } retries;
-	bool download_holds, empty_needs_turn, unfit_go_last, trouble_delays_end, is_reverted;
+	bool download_holds, refusal_holds, empty_needs_turn, unfit_go_last, trouble_delays_end,
+		is_reverted;
 };
 
 extern const struct batch_rules batch_rules[]; /* by enum batch_kind */

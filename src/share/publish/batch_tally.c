@@ -5,7 +5,8 @@
 /* clang-format off */
 const struct batch_rules batch_rules[] = {
 	[BATCH_ROLLOUT]  = {.has_canary = true,  EXPECTS_ALL,  AWAITS_ALL,     RETRIES_NONE,
-	                    .download_holds = true, .empty_needs_turn = true, .is_reverted = true},
+	                    .download_holds = true, .refusal_holds = true,
+	                    .empty_needs_turn = true, .is_reverted = true},
 	[BATCH_REVERT]   = {.has_canary = false, EXPECTS_NONE, AWAITS_NONE,    RETRIES_FIT,
 	                    .unfit_go_last = true, .trouble_delays_end = true},
 	[BATCH_ROLLBACK] = {.has_canary = true,  EXPECTS_MOST, AWAITS_IN_TURN, RETRIES_ALL},
@@ -153,7 +154,7 @@ static void follow_machine(struct observer *o, struct verdict_machine *m)
 		m->past.is_early = true;
 	if (m->command == COMMAND_SUCCEEDED && m->status.current != 0)
 		m->past.has_served = true;
-	if (m->status.is_ready && !o->rules->unfit_go_last)
+	if (m->status.is_ready && o->batch->kind != BATCH_REVERT)
 		m->past.failed_before = m->command == COMMAND_FAILED;
 	if (!has_succeeded || m->turn == TURN_UNSEEN)
 		return;
@@ -173,9 +174,9 @@ static bool has_come_late(const struct observer *o, const struct verdict_machine
 {
 	const struct channel_state *s = &o->view->state;
 
-	if (!o->rules->empty_needs_turn && channel_state_leaves_record(s) && runs_goal(o, m))
+	if (o->batch->kind != BATCH_ROLLOUT && channel_state_leaves_record(s) && runs_goal(o, m))
 		return !turn_is_given(m->turn);
-	if (!o->rules->has_canary || m->past.has_switched)
+	if (o->batch->kind == BATCH_REVERT || m->past.has_switched)
 		return false;
 	return m->past.is_early ? o->has_fit_passed : o->has_passed;
 }
@@ -238,7 +239,7 @@ static bool is_dispensable(const struct observer *o, const struct verdict_machin
 static bool is_passed_over(const struct observer *o, const struct verdict_machine *m)
 {
 	if (m->trouble == TROUBLE_REFUSES)
-		return !o->rules->download_holds;
+		return !o->rules->refusal_holds;
 	if (!is_dispensable(o, m))
 		return o->view->question.ignores_unreachable && is_unreachable(m) &&
 		       has_lasted(o, m, BATCH_SILENT_MS);
@@ -267,7 +268,7 @@ static void note_failure(const struct observer *o, const struct verdict_machine 
 	if ((!has_died && !batch_has_failed(m, goal)) || tolerates_failure(o, m))
 		return;
 	o->batch->failed = (size_t)(m - o->view->machines);
-	if (o->rules->unfit_go_last && m->status.current == goal->sequence)
+	if (o->batch->kind == BATCH_REVERT && m->status.current == goal->sequence)
 		o->batch->tally.back_failing++;
 	else
 		o->batch->failure = BATCH_TURN_FAILED;
