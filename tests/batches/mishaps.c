@@ -80,7 +80,7 @@ static void draw_former_failing(struct world *w)
 	}
 }
 
-/* One more follower may be gone, if the others can say that they have rejected FORMER. */
+/* One more follower may be gone, if the others can say that FORMER is bad. */
 static void draw_never_worked(struct world *w)
 {
 	if (one_in(w, 3))

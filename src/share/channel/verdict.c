@@ -151,11 +151,11 @@ enum verdict verdict_judge(
 
 /* What a machine shows about an ordinary release. */
 enum evidence {
-	EVIDENCE_NONE,     /* it is no follower */
-	EVIDENCE_UNKNOWN,  /* it has not said, and may be rebooting with the only copy */
-	EVIDENCE_EMPTY,    /* it has no release, and is still getting this one */
-	EVIDENCE_NOT_YET,  /* it runs another release, or heads for a later one */
-	EVIDENCE_REJECTED, /* it has refused the release, or has failed with it */
+	EVIDENCE_NONE,    /* it is no follower */
+	EVIDENCE_UNKNOWN, /* it has not said, and may be rebooting with the only copy */
+	EVIDENCE_EMPTY,   /* it has no release, and is still getting this one */
+	EVIDENCE_NOT_YET, /* it runs another release, or heads for a later one */
+	EVIDENCE_BAD,     /* it has refused the release, or has failed with it */
 	EVIDENCE_WORKED,
 	EVIDENCE_KINDS,
 };
@@ -176,7 +176,7 @@ static enum evidence find_evidence(
 	}
 	/* A canary that has gone back by itself runs the command again. */
 	if (s->refuses_record || has_failed_with(m, r) || (runs_it && s->has_failed_turn))
-		return EVIDENCE_REJECTED;
+		return EVIDENCE_BAD;
 	return s->current != 0 || s->sequence > r->sequence ? EVIDENCE_NOT_YET : EVIDENCE_EMPTY;
 }
 
@@ -188,10 +188,10 @@ bool verdict_has_never_worked(const struct fleet_view *v, const struct record *r
 		count[find_evidence(v, m, r)]++;
 		silent += verdict_state(&v->question, m) == VERDICT_SILENT;
 	}
-	size_t heard = count[EVIDENCE_EMPTY] + count[EVIDENCE_NOT_YET] + count[EVIDENCE_REJECTED];
+	size_t heard = count[EVIDENCE_EMPTY] + count[EVIDENCE_NOT_YET] + count[EVIDENCE_BAD];
 	if (count[EVIDENCE_WORKED] > 0 || heard < count[EVIDENCE_UNKNOWN] ||
 		!verdict_trusts_directory(&v->question))
 		return false;
 	size_t missing = channel_state_is_staged(&v->state) ? count[EVIDENCE_UNKNOWN] : silent;
-	return count[EVIDENCE_REJECTED] > 0 || (count[EVIDENCE_NOT_YET] > 0 && missing == 0);
+	return count[EVIDENCE_BAD] > 0 || (count[EVIDENCE_NOT_YET] > 0 && missing == 0);
 }

@@ -143,8 +143,7 @@ static void tell_why_no_files(const struct teller *t)
 	if (publication_is_overwritten(p))
 		console_warn(t->console,
 			"%s has changed before a follower had the files: publish it again, and "
-			"give "
-			"each job its own folder",
+			"give each job its own folder",
 			p->folder);
 	else
 		console_warn(t->console,
@@ -276,7 +275,7 @@ static json_t *reason_json(const struct publication *p)
 		return json_string("more than a batch of machines have gone silent with it");
 	case BATCH_REFUSED:
 		return json_sprintf("%s %s", machine_name(&machines[culprit].at).text,
-			rejection_words(&machines[culprit]));
+			obstacle_rejection(&machines[culprit]));
 	case BATCH_LAST_FAILED: return json_string("a follower has failed");
 	default: return json_string("the time is over");
 	}

@@ -37,10 +37,15 @@ static struct obstacle of_machine(const struct fleet_view *v, const struct verdi
 	return o;
 }
 
+const char *obstacle_rejection(const struct verdict_machine *m)
+{
+	return m->status.refuses ? "refuses the release" : "has given up";
+}
+
 static struct obstacle of_refusal(const struct fleet_view *v, const struct verdict_machine *m)
 {
 	return of_machine(
-		v, m, rejection_words(m), "change the release or that follower's options");
+		v, m, obstacle_rejection(m), "change the release or that follower's options");
 }
 
 struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct verdict_machine *m)

@@ -22,11 +22,8 @@ static inline struct machine_name machine_name(const struct addr *at)
 	return name;
 }
 
-/* For a follower that rejects the release. Scripts may compare these texts. */
-static inline const char *rejection_words(const struct verdict_machine *m)
-{
-	return m->status.refuses ? "refuses the release" : "has given up";
-}
+/* Says how a follower rejects the release. Scripts may compare these texts. */
+const char *obstacle_rejection(const struct verdict_machine *m);
 
 /* Describes the problem of a machine whose `trouble` is not TROUBLE_NONE. */
 struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct verdict_machine *m);

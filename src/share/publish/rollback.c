@@ -109,8 +109,7 @@ static int choose_previous(struct publication *p, const struct history_fetch *fe
 		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
 			"use --continue, or choose a release from dht releases with --to",
 			"nothing is changed, because release %u has never worked, and the "
-			"unfinished "
-			"release %u has the files of the one before",
+			"unfinished release %u has the files of the one before",
 			s->record.sequence, s->staged.sequence);
 	bool is_unknown = channel_state_goal(s)->sequence == 0;
 	return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",

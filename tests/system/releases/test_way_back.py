@@ -5,6 +5,7 @@ DHT_RELEASED: a folder with the programs of an earlier version, for its follower
 import fcntl
 import json
 import os
+import signal
 
 import lab
 import testbed
@@ -142,9 +143,10 @@ class Mishaps(WayBack):
 
     def test_a_follower_that_is_ignored_is_named(self):
         _, dead = self.fleet(2)
-        dead.switch_off()
-        publisher = self.ignoring(*self.WAIT)
-        self.assertIn(f"{dead.ip} is ignored, because it is unreachable", self.ends(publisher))
+        dead.service.send_signal(signal.SIGSTOP)  # so requests time out, and are not refused
+        with lab.within("one timeout of 2.5 s, and the last call", 4):
+            said = self.ends(self.ignoring(*self.WAIT))
+        self.assertIn(f"{dead.ip} is ignored, because it is unreachable", said)
         result = self.origin.publish(self.origin.source, *self.WAIT, "--ignore", "unreachable")
         self.assertEqual(result["ignored"], [{"ip": dead.ip, "port": testbed.PORT}])
         result = self.origin.publish(self.origin.source, *self.WAIT, "--ignore", dead.ip)

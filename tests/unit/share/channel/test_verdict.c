@@ -261,7 +261,7 @@ static void a_release_has_never_worked_only_on_evidence(void **state)
 	}
 }
 
-static void beside_silence_half_must_answer_and_one_must_have_rejected_it(void **state)
+static void beside_silence_half_must_answer_and_one_must_have_found_it_bad(void **state)
 {
 	struct verdict_question ignoring = usual;
 
@@ -516,7 +516,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_machine_is_asked_unless_it_is_a_mere_holder_that_was_silent),
 		cmocka_unit_test(the_command_of_an_older_follower_is_inferred_and_remembered),
 		cmocka_unit_test(a_release_has_never_worked_only_on_evidence),
-		cmocka_unit_test(beside_silence_half_must_answer_and_one_must_have_rejected_it),
+		cmocka_unit_test(beside_silence_half_must_answer_and_one_must_have_found_it_bad),
 		cmocka_unit_test(a_follower_that_is_left_out_may_have_the_release_for_a_revert),
 		cmocka_unit_test(a_thousand_followers_never_give_a_false_success),
 		cmocka_unit_test(a_follower_cannot_run_if_it_has_ended_and_says_why),
