@@ -31,10 +31,12 @@ static struct control_group {
 static void *await_group(void *arg)
 {
 	struct control_group *g = arg;
+	gid_t gid;
 
 	thread_name("group");
-	while ((g->gid = group_find(g->name)) == GROUP_NONE)
+	while ((gid = group_find(g->name)) == GROUP_NONE)
 		sleep(LOOK_S);
+	g->gid = gid;
 	return NULL;
 }
 
