@@ -486,12 +486,14 @@ static void and_before_a_hold(void **state)
 	assert_int_equal(ending("rr"), LEAD_HELD);
 }
 
-static void a_silent_machine_that_is_no_follower_gets_no_last_call(void **state)
+static void only_a_silent_follower_gets_a_last_call(void **state)
 {
 	(void)state;
 	begin_beside_dead(0);
 	bed.machines[1].is_follower = false;
-	assert_int_equal(next("c"), LEAD_END);
+	hear("c");
+	bed.machines[0].is_skipped = true;
+	assert_int_equal(lead_next(&lead, &bed.view, bed.now_ms, BED_NOW_S), LEAD_END);
 }
 
 UNIT_MAIN()
@@ -536,7 +538,7 @@ UNIT_MAIN()
 			a_follower_that_has_given_up_ends_the_wait_once_the_others_have_the_files),
 		cmocka_unit_test(an_ignored_follower_is_asked_once_more_before_a_success),
 		cmocka_unit_test(and_before_a_hold),
-		cmocka_unit_test(a_silent_machine_that_is_no_follower_gets_no_last_call),
+		cmocka_unit_test(only_a_silent_follower_gets_a_last_call),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
