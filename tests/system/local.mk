@@ -96,6 +96,7 @@ scenario_tests = \
 	tests/system/setup/test_join.py \
 	tests/system/cluster/test_forget.py \
 	tests/system/cluster/test_health.py \
+	tests/system/updates/test_exclude.py \
 	tests/system/updates/test_updates.py \
 	tests/system/updates/test_update_safety.py \
 	tests/system/updates/test_user_files.py \

@@ -18,6 +18,7 @@
 #include "session/input.h"
 #include "session/session.h"
 #include "session/sharer.h"
+#include "list/pattern.h"
 #include "list/sums_readers.h"
 #include "list/user_cache.h"
 
@@ -103,25 +104,6 @@ static enum sums_access access_of(mode_t mode)
 	return mode & others ? SUMS_PUBLIC : mode & others << 3 ? SUMS_GROUP : SUMS_OWNER;
 }
 
-/* A pattern with a slash is for the whole name, and one without for its last component. A slash at
- * the end restricts it to folders. */
-static bool matches(const char *glob, const FTSENT *e, const char *name, bool is_folder)
-{
-	char pattern[PATH_MAX];
-	size_t len = strlen(glob);
-	bool needs_folder = len > 0 && glob[len - 1] == '/';
-
-	snprintf(pattern, sizeof(pattern), "%.*s", (int)len - needs_folder, glob);
-	if (needs_folder && !is_folder)
-		return false;
-	if (!strchr(pattern, '/'))
-		return fnmatch(pattern, e->fts_name, 0) == 0;
-	const char *start = pattern + (pattern[0] == '/' ? 1 : strncmp(pattern, "./", 2) ? 0 : 2);
-	if (strncmp(start, "**/", 3) == 0 && fnmatch(start + 3, name, FNM_PATHNAME) == 0)
-		return true;
-	return fnmatch(start, name, strstr(start, "**") ? 0 : FNM_PATHNAME) == 0;
-}
-
 /* Whether dht may replace this file by a list: it is missing, or dht has written it. */
 static bool is_own_list(const char *path)
 {
@@ -176,7 +158,7 @@ static bool is_skipped(struct index *x, const FTSENT *e, const char *name)
 	bool is_excluded = false;
 
 	for (size_t i = 0; i < x->given->excludes.count; i++)
-		if (matches(x->given->excludes.items[i], e, name, is_folder))
+		if (pattern_matches(x->given->excludes.items[i], name, is_folder))
 			is_excluded = x->has_matched[i] = true;
 	if (!is_excluded && x->given->is_release && is_stale_bytecode(e)) {
 		x->bytecode++;
