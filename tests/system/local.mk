@@ -84,6 +84,7 @@ scenario_tests = \
 	tests/system/releases/test_follower_mounts.py \
 	tests/system/releases/test_follower_names.py \
 	tests/system/releases/test_follower_space.py \
+	tests/system/releases/test_follower_stop.py \
 	tests/system/setup/test_follow_setup.py \
 	tests/system/setup/test_key_changes.py \
 	tests/system/transfers/test_line_faults.py \

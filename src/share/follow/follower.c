@@ -11,8 +11,10 @@
 #include "cli/text.h"
 #include "session/connect.h"
 
-#define POLL_MS  1000 /* between two checks of the folder and the clock */
-#define GUARD_MS 100  /* the same while a download may use up --min-free */
+#define POLL_MS  1000  /* between two checks of the folder and the clock */
+#define GUARD_MS 100   /* the same while a download may use up --min-free */
+#define EXIT_MS  2000  /* at a stop, for the command to exit by itself */
+#define CHECK_MS 60000 /* then for the check of its release; within the unit's TimeoutStopSec= */
 
 static uint64_t sooner(uint64_t a, uint64_t b)
 {
@@ -42,11 +44,26 @@ static int open_store(struct follower *follower)
 	return 0;
 }
 
+/* The command may be what stops the follower, as by a reboot. If its success were lost, it would do
+ * that again after each start. A failure is dropped, because the stop may have caused it. */
+static void take_last_success(struct follower *follower)
+{
+	const struct job *job = &follower->command_job;
+
+	if (job->pid == 0 || store_has_moved(&follower->store))
+		return;
+	(void)job_await(job, EXIT_MS);
+	if (job->result->has_exited_0 && job_await(job, CHECK_MS))
+		follower_handle(follower, follower_end_command(follower));
+}
+
+/* The stop is noted first, so that a SIGKILL during the waits does not count as a crash. */
 static void close_store(struct follower *follower)
 {
 	if (follower->is_open)
 		follower_handle(follower, (struct steps_event){.kind = STEPS_STOP});
 	follower_stop_step(follower);
+	take_last_success(follower);
 	job_stop(&follower->command_job, GRACE_MS);
 	job_stop(&follower->history_job, 0);
 	store_close(&follower->store);

@@ -17,7 +17,8 @@ static void run_command(const void *arg, struct job_result *r)
 	struct fault f = {0};
 
 	assemble_snapshot_init(&before, &follower->store, &follower->folder, &r->modes);
-	if (command_run(follower->conf->command, &follower->store, &f) != 0)
+	r->has_exited_0 = command_run(follower->conf->command, &follower->store, &f) == 0;
+	if (!r->has_exited_0)
 		job_outlast_shutdown();
 	follower_narrow_umask(follower);
 	const char *changed = assemble_find_change(&before);

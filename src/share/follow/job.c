@@ -134,6 +134,11 @@ int job_start(struct job *j, job_work *work, const void *arg, struct fault *f)
 	return 0;
 }
 
+bool job_await(const struct job *j, int wait_ms)
+{
+	return poll(&(struct pollfd){.fd = j->fd, .events = POLLIN}, 1, wait_ms) == 1;
+}
+
 /* The child is a copy of this process, so the pointer in its struct fault is valid here. */
 uint64_t job_finish(struct job *j, struct fault *f)
 {
@@ -161,7 +166,7 @@ void job_stop(struct job *j, int grace_ms)
 	j->result->is_stopping = true;
 	if (grace_ms > 0 && getsid(j->pid) == j->pid) {
 		signal_session(j->pid, SIGTERM);
-		poll(&(struct pollfd){.fd = j->fd, .events = POLLIN}, 1, grace_ms);
+		(void)job_await(j, grace_ms);
 	}
 	kill(j->pid, SIGKILL); /* it may not have its session yet */
 	signal_session(j->pid, SIGKILL);

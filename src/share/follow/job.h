@@ -32,13 +32,14 @@ struct job_result {
 	uint64_t bytes;       /* of the files that it has downloaded */
 	uint64_t transferred; /* bytes on the network, for those and their list */
 	struct no_delta no_delta;
-	bool has_private;          /* that release has private files */
-	bool is_refusal;           /* the release's list causes the error, so a retry cannot help */
-	bool has_changed_files;    /* the command has changed its release */
-	_Atomic(bool) is_loading;  /* it has made room, and is now writing the release's files */
-	_Atomic(bool) is_stalled;  /* its download gets no bytes (progress/reporter.h) */
-	_Atomic(bool) is_stopping; /* job_stop() sets it */
-	struct history history;    /* the channel's history, as other machines have sent it */
+	bool has_private;       /* that release has private files */
+	bool is_refusal;        /* the release's list causes the error, so a retry cannot help */
+	bool has_changed_files; /* the command has changed its release */
+	_Atomic(bool) has_exited_0; /* the command has; the job may still be checking its release */
+	_Atomic(bool) is_loading;   /* it has made room, and is now writing the release's files */
+	_Atomic(bool) is_stalled;   /* its download gets no bytes (progress/reporter.h) */
+	_Atomic(bool) is_stopping;  /* job_stop() sets it */
+	struct history history;     /* the channel's history, as other machines have sent it */
 
 	/* From the command, a check or a repair. */
 	struct job_mode_watch modes;
@@ -57,6 +58,9 @@ typedef void job_work(const void *arg, struct job_result *r);
 
 /* Returns 0, or the exit status of the error in f. */
 int job_start(struct job *j, job_work *work, const void *arg, struct fault *f);
+
+/* Waits up to wait_ms for the end of a running job, and returns whether it has ended. */
+bool job_await(const struct job *j, int wait_ms);
 
 /* Waits for the job's end, and stores its error, if any, in *f. Returns its fingerprint. */
 uint64_t job_finish(struct job *j, struct fault *f);
