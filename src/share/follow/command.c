@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <pwd.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
@@ -13,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "folder/beneath.h"
 #include "share/follow/job.h"
 #include "cli/child.h"
 #include "cli/service_log.h"
@@ -22,6 +24,8 @@
 #define TAIL_MAX   300
 #define TAIL_LINES 5
 #define READS_MAX  16 /* at a time, as a process in the background may print without an end */
+
+#define COMMAND_ID_LEN 64
 
 enum { CHANNEL, SEQUENCE, LIST, RELEASE, VARIABLES };
 
@@ -168,4 +172,45 @@ int command_run(const char *text, const struct store *s, struct fault *f)
 	format_tail(&c, lines);
 	return fault_set(f, EXIT_FAILED, "command", NULL, "its command exited with status %d%s",
 		status, lines);
+}
+
+/* ---- A command that is not run again ---- */
+
+/* The text of a command may hold a token, so only its hash is stored. */
+static void identify_command(const char *command, char out[static COMMAND_ID_LEN + 1])
+{
+	uint8_t hash[crypto_hash_sha256_BYTES];
+
+	crypto_hash_sha256(hash, (const uint8_t *)command, strlen(command));
+	sodium_bin2hex(out, COMMAND_ID_LEN + 1, hash, sizeof(hash));
+}
+
+/* The note is "SHA-256 REASON". It is private, because the reason may have the command's output. */
+void command_bar(const struct store *s, const char *command, const char *reason)
+{
+	char id[COMMAND_ID_LEN + 1];
+	int fd = openat(s->releases, STORE_DUE, O_WRONLY | O_TRUNC | O_NOFOLLOW | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	identify_command(command, id);
+	if (fchmod(fd, 0600) == 0 && dprintf(fd, "%s %s", id, reason) > 0)
+		(void)fsync(fd);
+	close(fd);
+}
+
+bool command_is_barred(const struct store *s, const char *command, struct fault *f)
+{
+	char id[COMMAND_ID_LEN + 1], note[sizeof(id) + sizeof(f->message)] = "";
+	int fd = beneath_open_file(s->releases, STORE_DUE, &(struct stat){0});
+
+	if (fd < 0)
+		return false;
+	identify_command(command, id);
+	bool is_barred = read(fd, note, sizeof(note) - 1) > 0 &&
+	                 memcmp(note, id, COMMAND_ID_LEN) == 0;
+	close(fd);
+	if (is_barred)
+		fault_set(f, EXIT_FAILED, "command", NULL, "%s", note + COMMAND_ID_LEN + 1);
+	return is_barred;
 }

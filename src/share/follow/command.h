@@ -19,4 +19,11 @@
  * in f. In the error's message, everything after the first colon is output of the command. */
 int command_run(const char *text, const struct store *s, struct fault *f);
 
+/* Notes that this command is not to be run again before the next switch, and why. An error is
+ * ignored: a restart of the follower then costs one more try. */
+void command_bar(const struct store *s, const char *command, const char *reason);
+
+/* Whether there is such a note for this very command. If so, sets f to its reason. */
+bool command_is_barred(const struct store *s, const char *command, struct fault *f);
+
 #endif

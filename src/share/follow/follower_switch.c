@@ -49,7 +49,7 @@ static struct steps_event command_result(struct follower *follower, bool has_cha
 			follower->view.course.current.sequence, (int)strcspn(reason, ":"), reason,
 			text);
 	if (has_changed_files)
-		store_bar_command(&follower->store, text, reason);
+		command_bar(&follower->store, text, reason);
 	return (struct steps_event){
 		STEPS_COMMAND_ENDED, .has_failed = true, .has_changed_files = has_changed_files};
 }
@@ -219,8 +219,7 @@ struct steps_event follower_resume(struct follower *follower)
 	const char *command = follower->conf->command;
 
 	follower->command_failure = follower->turn_failure = (struct fault){0};
-	bool is_barred = command &&
-	                 store_is_command_barred(store, command, &follower->command_failure);
+	bool is_barred = command && command_is_barred(store, command, &follower->command_failure);
 	fault_set(&follower->turn_failure, EXIT_FAILED, "command", NULL, "%s",
 		store->probation.phase == PROBATION_RUNNING
 			? "the machine or its follower has crashed while the command was running"

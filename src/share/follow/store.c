@@ -23,11 +23,8 @@
 #define CURRENT     "current"
 #define NEW_CURRENT ".current"
 #define STATE       ".channel"
-#define DUE         ".command-due"
 #define REMOVED     ".removed"
 #define LOCK        ".dht-lock"
-
-#define COMMAND_ID_LEN 64
 
 static const char *const marks[] = {
 	[STORE_WHOLE] = "list", [STORE_ARRIVING] = "next", [STORE_LEAVING] = "old"};
@@ -322,8 +319,8 @@ int store_switch(struct store *s, const struct store_name *name, const struct st
 	unlinkat(s->releases, NEW_CURRENT, 0);
 	if (symlinkat(target, s->releases, NEW_CURRENT) != 0)
 		return write_fault(s->path, errno, f);
-	int due = openat(
-		s->releases, DUE, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
+	int due = openat(s->releases, STORE_DUE,
+		O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0666);
 	if (due < 0)
 		return write_fault(s->path, errno, f);
 	(void)fsync(due);
@@ -337,46 +334,7 @@ int store_switch(struct store *s, const struct store_name *name, const struct st
 
 bool store_is_command_due(const struct store *s)
 {
-	return !s->leaves_command && faccessat(s->releases, DUE, F_OK, 0) == 0;
-}
-
-/* The text of a command may hold a token, so only its hash is stored. */
-static void identify_command(const char *command, char out[static COMMAND_ID_LEN + 1])
-{
-	uint8_t hash[crypto_hash_sha256_BYTES];
-
-	crypto_hash_sha256(hash, (const uint8_t *)command, strlen(command));
-	sodium_bin2hex(out, COMMAND_ID_LEN + 1, hash, sizeof(hash));
-}
-
-/* The note is "SHA-256 REASON". It is private, because the reason may have the command's output. */
-void store_bar_command(const struct store *s, const char *command, const char *reason)
-{
-	char id[COMMAND_ID_LEN + 1];
-	int fd = openat(s->releases, DUE, O_WRONLY | O_TRUNC | O_NOFOLLOW | O_CLOEXEC);
-
-	if (fd < 0)
-		return;
-	identify_command(command, id);
-	if (fchmod(fd, 0600) == 0 && dprintf(fd, "%s %s", id, reason) > 0)
-		(void)fsync(fd);
-	close(fd);
-}
-
-bool store_is_command_barred(const struct store *s, const char *command, struct fault *f)
-{
-	char id[COMMAND_ID_LEN + 1], note[sizeof(id) + sizeof(f->message)] = "";
-	int fd = beneath_open_file(s->releases, DUE, &(struct stat){0});
-
-	if (fd < 0)
-		return false;
-	identify_command(command, id);
-	bool is_barred = read(fd, note, sizeof(note) - 1) > 0 &&
-	                 memcmp(note, id, COMMAND_ID_LEN) == 0;
-	close(fd);
-	if (is_barred)
-		fault_set(f, EXIT_FAILED, "command", NULL, "%s", note + COMMAND_ID_LEN + 1);
-	return is_barred;
+	return !s->leaves_command && faccessat(s->releases, STORE_DUE, F_OK, 0) == 0;
 }
 
 void store_command_done(struct store *s)
@@ -386,7 +344,7 @@ void store_command_done(struct store *s)
 	keep_note_ordinary(&s->worked, keep_list_id(s->saved.record.list));
 	keep_note_success(&s->worked, store_current(s, &(struct store_name){0}).list);
 	(void)write_state(s, &s->saved);
-	unlinkat(s->releases, DUE, 0);
+	unlinkat(s->releases, STORE_DUE, 0);
 }
 
 /* ---- Opening ---- */

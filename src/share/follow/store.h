@@ -37,6 +37,7 @@
 #include "share/steps/course.h"
 
 #define STORE_RELEASES "releases"
+#define STORE_DUE      ".command-due"
 
 enum store_state {
 	STORE_WHOLE,
@@ -151,13 +152,6 @@ struct addr store_noted_name(const char *path);
 void store_save_name(const struct store *s);
 
 bool store_is_command_due(const struct store *s);
-
-/* Notes that this command is not to be run again before the next switch, and why. An error is
- * ignored: a restart of the follower then costs one more try. */
-void store_bar_command(const struct store *s, const char *command, const char *reason);
-
-/* Whether there is such a note for this very command. If so, sets f to its reason. */
-bool store_is_command_barred(const struct store *s, const char *command, struct fault *f);
 
 /* Notes that the current release has worked. */
 void store_command_done(struct store *s);
