@@ -81,6 +81,7 @@ scenario_tests = \
 	tests/system/releases/test_follower_delete.py \
 	tests/system/releases/test_follower_deletion.py \
 	tests/system/releases/test_follower_links.py \
+	tests/system/releases/test_follower_marks.py \
 	tests/system/releases/test_follower_mounts.py \
 	tests/system/releases/test_follower_names.py \
 	tests/system/releases/test_follower_space.py \

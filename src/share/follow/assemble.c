@@ -226,8 +226,30 @@ static int fill_folder(struct assembly *a)
 
 /* ---- Whole folders ---- */
 
-void assemble_repair(
-	const struct assemble_conf *conf, const struct store_name *folder, struct job_result *r)
+/* The list gets the mtime 0, because no file is known to be right (assemble_check.c). */
+static int restore_list(const struct assembly *of, const struct record *r)
+{
+	struct assembly a = {of->conf, of->result, of->fault, .name = of->name};
+	const struct store *s = a.conf->store;
+	const struct store_name mark = store_mark(&a.name, STORE_WHOLE);
+
+	if (!r)
+		return fault_set(a.fault, EXIT_FAILED, "file", "publish a release",
+			"release %u has lost its list, and no known record names that",
+			a.name.sequence);
+	part_name_format(a.list, sizeof(a.list), "", PART_LIST, r->list, 0);
+	(void)take_marked_list(&a, r);
+	if (!assemble_has_hash(NULL, s->releases, a.list, r->list) && download_list(&a, r) != 0)
+		fault_hint(a.fault, "that is the list of release %u", a.name.sequence);
+	else if (utimensat(s->releases, a.list, (struct timespec[2]){0}, 0) != 0 ||
+		 renameat(s->releases, a.list, s->releases, mark.text) != 0)
+		file_fault(&a, errno);
+	sums_free(&a.sums);
+	return a.fault->status;
+}
+
+void assemble_repair(const struct assemble_conf *conf, const struct store_name *folder,
+	const struct record *record, struct job_result *r)
 {
 	struct assembly a = {conf, r, &r->fault, .name = *folder};
 	const struct timespec began = assemble_now();
@@ -236,7 +258,8 @@ void assemble_repair(
 	read_kept(conf->store, &conf->current, &a.current);
 	if (fchdir(conf->store->releases) != 0) {
 		file_fault(&a, errno);
-	} else if (assemble_read_list(conf->store, a.list, &a.sums, a.fault) == 0 &&
+	} else if ((store_has_list(conf->store, folder) || restore_list(&a, record) == 0) &&
+		   assemble_read_list(conf->store, a.list, &a.sums, a.fault) == 0 &&
 		   assemble_find_mounts(&a) == 0 && assemble_fetch_files(&a, false) == 0) {
 		(void)assemble_prune(
 			conf->store, folder, &(struct pruner){PRUNE_TRACES, .sums = &a.sums});
@@ -246,7 +269,8 @@ void assemble_repair(
 }
 
 /* Returns false if no whole folder has the release's list. One whose list is damaged is given up.
- */
+ * But a folder of the release's own name that is not arriving may have been current, and have
+ * uploads. So it is repaired, whatever has become of its list. */
 static bool take_kept(struct assembly *a, const struct record *record, uint64_t known)
 {
 	const struct store *s = a->conf->store;
@@ -257,13 +281,16 @@ static bool take_kept(struct assembly *a, const struct record *record, uint64_t 
 			NULL, s->releases, store_mark(&kept, STORE_WHOLE).text, record->list))
 		if (unlinkat(s->releases, store_mark(&kept, STORE_WHOLE).text, 0) != 0)
 			return file_fault(a, errno) != 0;
+	if (assemble_has_folder(s, &a->name) &&
+		faccessat(s->releases, store_mark(&a->name, STORE_ARRIVING).text, F_OK, 0) != 0)
+		kept = a->name;
 	if (kept.sequence == 0)
 		return false;
 	assemble_drop_arrivals(s, NULL);
 	assemble_check(a->conf, &kept, known, a->result);
 	if (a->fault->status != 0) {
 		*a->fault = (struct fault){0};
-		assemble_repair(a->conf, &kept, a->result);
+		assemble_repair(a->conf, &kept, record, a->result);
 	}
 	return true;
 }

@@ -60,16 +60,17 @@ struct assemble_conf {
 void assemble_release(const struct assemble_conf *conf, const struct record *record, uint64_t known,
 	struct job_result *r);
 
-/* Checks a complete release against its list, and restores wrong modes. Fails if a listed entry is
- * missing, or has other contents. If `known` is 0, it reads the files that have changed since the
- * last check. */
+/* Checks a complete release against its list, and restores wrong modes. Fails if the list or a
+ * listed entry is missing, or has other contents. If `known` is 0, it reads the files that have
+ * changed since the last check. */
 void assemble_check(const struct assemble_conf *conf, const struct store_name *folder,
 	uint64_t known, struct job_result *r);
 
-/* Restores the listed entries that are missing or changed. Files that other programs have added are
- * left alone. */
-void assemble_repair(
-	const struct assemble_conf *conf, const struct store_name *folder, struct job_result *r);
+/* Restores the list and the listed entries, if they are missing or changed. Files that other
+ * programs have added are left alone. record: one that has the folder's list; NULL: none is known.
+ */
+void assemble_repair(const struct assemble_conf *conf, const struct store_name *folder,
+	const struct record *record, struct job_result *r);
 
 /* Creates each link of --link that is missing in a complete release, unless it clashes with the
  * release's list. It can be called outside a job. If it creates a link, it writes the link's name

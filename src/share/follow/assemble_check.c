@@ -280,8 +280,12 @@ void assemble_check(const struct assemble_conf *conf, const struct store_name *f
 	struct stat list;
 
 	strcpy(a.list, store_mark(folder, STORE_WHOLE).text);
-	if (fchdir(conf->store->releases) == 0 && stat(a.list, &list) == 0 &&
-		assemble_read_list(conf->store, a.list, &a.sums, &(struct fault){0}) == 0)
+	if (!store_has_list(conf->store, folder))
+		fault_set(a.fault, EXIT_FAILED, "changed", "restoring it",
+			"%s/" STORE_RELEASES "/%s was deleted or changed", conf->store->path,
+			a.list);
+	else if (fchdir(conf->store->releases) == 0 && stat(a.list, &list) == 0 &&
+		 assemble_read_list(conf->store, a.list, &a.sums, &(struct fault){0}) == 0)
 		check_folder(&a, &list, known);
 	sums_free(&a.mounts);
 	sums_free(&a.sums);

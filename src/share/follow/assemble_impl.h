@@ -129,6 +129,8 @@ void assemble_drop_copies(const struct store *s);
 
 /* ---- assemble_space.c ---- */
 
+bool assemble_has_folder(const struct store *s, const struct store_name *name);
+
 /* Whether the files that are not linked fit, so that assemble_make_room() has nothing to do. */
 bool assemble_has_room(const struct assembly *a, const bool *is_linked);
 

@@ -216,7 +216,7 @@ static int delete_release(const struct store *s, const struct store_name *name,
 	return error;
 }
 
-static bool has_folder(const struct store *s, const struct store_name *name)
+bool assemble_has_folder(const struct store *s, const struct store_name *name)
 {
 	struct stat st;
 
@@ -224,20 +224,18 @@ static bool has_folder(const struct store *s, const struct store_name *name)
 	       S_ISDIR(st.st_mode);
 }
 
-/* The current release looks left over too, if somebody has deleted its list. Returns whether a
- * folder has gone. */
+/* Returns whether a folder has gone. */
 static bool delete_left_over(const struct store *s, const _Atomic(bool) *stops, struct fault *f)
 {
-	struct store_name *names, current;
+	struct store_name *names;
 	bool has_deleted = false;
 
-	(void)store_current(s, &current);
 	for (size_t i = store_list(s, STORE_LEFT_OVER, &names); i-- > 0;) {
-		if (strcmp(names[i].text, current.text) == 0 || !has_folder(s, &names[i]))
+		if (!assemble_has_folder(s, &names[i]))
 			continue;
 		if (delete_release(s, &names[i], stops, f) == ECANCELED)
 			break;
-		has_deleted = has_deleted || !has_folder(s, &names[i]);
+		has_deleted = has_deleted || !assemble_has_folder(s, &names[i]);
 	}
 	free(names);
 	return has_deleted;

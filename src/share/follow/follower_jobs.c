@@ -100,6 +100,28 @@ static void assemble_target(
 		r->is_refusal = linked_knows_enough(&follower->view.course, &r->history, target);
 }
 
+static void repair_current(
+	const struct follower *follower, const struct assemble_conf *conf, struct job_result *r)
+{
+	const struct history *h = &follower->steps.overtaken.history;
+	const struct record *record = NULL;
+
+	for (size_t i = 0; i < h->count; i++)
+		if (keep_list_id(h->records[i].list) == follower->folder.list)
+			record = &h->records[i];
+	assemble_repair(conf, &follower->folder, record, r);
+}
+
+/* Without its list, the current release would give no links, and no way back after a failure. */
+static void try_to_restore_list(const struct follower *follower, struct assemble_conf conf)
+{
+	bool is_unchecked = conf.current.sequence != 0 && follower->steps.current.fingerprint == 0;
+
+	conf.fetch.wait_ms = 0;
+	if (is_unchecked && !store_has_list(conf.store, &conf.current))
+		repair_current(follower, &conf, &(struct job_result){0});
+}
+
 static void fetch_target(
 	const struct follower *follower, struct assemble_conf conf, struct job_result *r)
 {
@@ -107,6 +129,7 @@ static void fetch_target(
 	uint64_t list = keep_list_id(s->target.list);
 	bool spares_previous = steps_awaits_command(s, &follower->view);
 
+	try_to_restore_list(follower, conf);
 	/* A follower that is always behind never gets to STEP_CLEAN. */
 	if (s->overtaken.has_abandoned && !channel_state_is_staged(&follower->own.state))
 		assemble_mark_surplus(&conf, list, spares_previous);
@@ -131,11 +154,12 @@ static void work_at_step(const void *arg, struct job_result *r)
 	const struct channel_state *state = &follower->own.state;
 	const struct assemble_conf conf = enter_job(follower, r);
 
+	store_settle_marks(conf.store);
 	switch (s->step) {
 	case STEP_FETCH: fetch_target(follower, conf, r); return;
 	case STEP_DELETE: assemble_delete_marked(conf.store, &r->is_stopping, &r->fault); return;
 	case STEP_CHECK: assemble_check(&conf, &follower->folder, s->current.fingerprint, r); break;
-	case STEP_REPAIR: assemble_repair(&conf, &follower->folder, r); break;
+	case STEP_REPAIR: repair_current(follower, &conf, r); break;
 	default: assemble_clean(&conf, &r->fault);
 	}
 	if (fault_is_full(&r->fault)) /* make room for the next try */

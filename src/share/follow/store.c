@@ -106,9 +106,23 @@ static bool has_entry(int folder, const char *name)
 	return fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) == 0 || errno != ENOENT;
 }
 
-static bool has_any_mark(const struct store *s, const struct store_name *name)
+static bool is_alias(const struct store *s, const struct store_name *name)
 {
-	for (enum store_state state = STORE_WHOLE; state <= STORE_LEAVING; state++)
+	return read_link(s->releases, name->text, "").sequence != 0;
+}
+
+static bool is_current(const struct store *s, const struct store_name *folder)
+{
+	struct store_name current;
+
+	(void)store_current(s, &current);
+	return strcmp(folder->text, current.text) == 0;
+}
+
+static bool has_mark_before(
+	const struct store *s, const struct store_name *name, enum store_state end)
+{
+	for (enum store_state state = STORE_WHOLE; state < end; state++)
 		if (has_entry(s->releases, store_mark(name, state).text))
 			return true;
 	return false;
@@ -118,12 +132,13 @@ static bool has_any_mark(const struct store *s, const struct store_name *name)
 static bool shows_state(const struct store *s, const char *entry, const struct store_name *name,
 	enum store_state state)
 {
-	if (state <= STORE_LEAVING)
+	if (state < STORE_ALIAS)
 		return strcmp(entry, store_mark(name, state).text) == 0;
 	if (strcmp(entry, name->text) != 0)
 		return false;
-	bool is_alias = read_link(s->releases, entry, "").sequence != 0;
-	return state == STORE_ALIAS ? is_alias : !is_alias && !has_any_mark(s, name);
+	if (state == STORE_ALIAS)
+		return is_alias(s, name);
+	return !is_alias(s, name) && !has_mark_before(s, name, STORE_ALIAS) && !is_current(s, name);
 }
 
 static int by_falling_number(const void *a, const void *b)
@@ -201,7 +216,32 @@ void store_hash_list(const struct store *s, const struct store_name *folder,
 	close(fd);
 }
 
+bool store_has_list(const struct store *s, const struct store_name *folder)
+{
+	char hash[2 * DHT_HASH_MAX + 1];
+
+	store_hash_list(s, folder, hash);
+	hash[KEEP_ID_DIGITS] = '\0';
+	return *hash && strtoull(hash, NULL, 16) == folder->list;
+}
+
 /* ---- Changes ---- */
+
+void store_settle_marks(const struct store *s)
+{
+	for (enum store_state state = STORE_WHOLE; state < STORE_ALIAS; state++) {
+		struct store_name *names;
+		for (size_t i = store_list(s, state, &names); i-- > 0;) {
+			const struct store_name mark = store_mark(&names[i], state);
+			if (is_alias(s, &names[i]) || has_mark_before(s, &names[i], state))
+				unlinkat(s->releases, mark.text, 0);
+			else if (state != STORE_WHOLE && is_current(s, &names[i]))
+				(void)renameat(s->releases, mark.text, s->releases,
+					store_mark(&names[i], STORE_WHOLE).text);
+		}
+		free(names);
+	}
+}
 
 static int write_fault(const char *path, int error, struct fault *f)
 {
@@ -518,6 +558,7 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
 	if (linked_check_start(start, s->path, f) != 0)
 		return f->status;
 	note_use(s, use);
+	store_settle_marks(s);
 	if (use.is_once) {
 		s->leaves_command = s->has_command && !use.has_command;
 		return 0;

@@ -19,11 +19,11 @@
  *     releases/.removed                       after --remove: another channel may take the folder
  *
  * The files that end in .list, .next and .old are called marks. dht deletes only a folder that has
- * a mark, unless --delete is given. `current` changes by one rename, to a whole release, and only
- * after its record is on the disk. A rollback allocates no new disk block, and renames no folder.
- * It creates an alias, which is a symbolic link to the old folder, so that the target of `current`
- * still shows the new release number. An alias is deleted together with its folder. Programs may
- * have resolved `current` to an alias, so the last 100 aliases stay.
+ * a mark, unless --delete is given, and never the current one. `current` changes by one rename, to
+ * a whole release, and only after its record is on the disk. A rollback allocates no new disk
+ * block, and renames no folder. It creates an alias, which is a symbolic link to the old folder, so
+ * that the target of `current` still shows the new release number. An alias is deleted together
+ * with its folder. Programs may have resolved `current` to an alias, so the last 100 aliases stay.
  *
  * All work is below the descriptor of `releases`. Only the follower's user can write there, even if
  * another owns the folder above.
@@ -39,13 +39,14 @@
 #define STORE_RELEASES "releases"
 #define STORE_DUE      ".command-due"
 
+/* The first three have marks, of which each lets dht delete more than the one before. */
 enum store_state {
 	STORE_WHOLE,
-	STORE_ARRIVING,
 	STORE_LEAVING,
+	STORE_ARRIVING,
 	STORE_ALIAS,
-	/* A folder without a mark. It remains of a deleted release, and holds only files that other
-	 * programs have written. */
+	/* A folder without a mark, other than the current one. It remains of a deleted release, and
+	 * holds only files that other programs have written. */
 	STORE_LEFT_OVER,
 };
 
@@ -136,6 +137,13 @@ struct store_name store_current(const struct store *s, struct store_name *folder
 /* Writes the hash of a whole release's list as dht prints it; or "" if that cannot be read. */
 void store_hash_list(const struct store *s, const struct store_name *folder,
 	char out[static 2 * DHT_HASH_MAX + 1]);
+
+/* Whether the folder has a list, with the hash that its name says. */
+bool store_has_list(const struct store *s, const struct store_name *folder);
+
+/* A copy or a restore of the store can leave several marks for a folder. This keeps the one that
+ * deletes least, and makes any mark of the current release its list. An alias keeps no mark. */
+void store_settle_marks(const struct store *s);
 
 /* These return 0, or the exit status of the error in f. folder: from store_find(). */
 int store_save(struct store *s, const struct channel_state *n, struct fault *f);
