@@ -126,9 +126,10 @@ void dest_leave(struct dest *dest);
  * functions return 0 or an errno, unless they say otherwise. ELOOP: the path has a link. */
 struct dest_folder {
 	const char *path;
-	int top;     /* -1: the folder does not exist */
-	bool is_new; /* dest_folder_open() has made it */
-	int lock;    /* the locked file, or -1 */
+	int top;            /* -1: the folder does not exist */
+	bool is_new;        /* dest_folder_open() has made it */
+	int lock;           /* the locked file, or -1 */
+	bool avoids_mounts; /* it is only read, and not at or below a mount point in it */
 	/* Cached descriptors: of the last ordinary subfolder that was used, and of the last staging
 	 * folder (folder/hidden.h). */
 	struct dest_inner {

@@ -248,7 +248,8 @@ int dest_folder_parent(struct dest_folder *d, const char *path, bool creates, co
 	if (in->fd < 0 || strncmp(in->name, path, len) != 0 || in->name[len]) {
 		fd_close(in->fd);
 		snprintf(in->name, sizeof(in->name), "%.*s", (int)len, path);
-		in->fd = open_below(d->top, in->name, creates);
+		in->fd = d->avoids_mounts ? beneath_open_folder_in_mount(d->top, in->name)
+		                          : open_below(d->top, in->name, creates);
 	}
 	return in->fd;
 }

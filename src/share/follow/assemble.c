@@ -131,7 +131,7 @@ static void link_kept(struct assembly *a, int folder, bool *is_linked)
 	memset(is_linked, 0, a->sums.count * sizeof(*is_linked));
 	for (size_t i = 0, count = store_list(s, STORE_WHOLE, &kept); i < count; i++) {
 		struct sums old = {0};
-		int fd = beneath_open_folder(s->releases, kept[i].text);
+		int fd = beneath_open_folder_in_mount(s->releases, kept[i].text);
 		bool is_current = strcmp(kept[i].text, a->conf->current.text) == 0;
 		if (fd < 0)
 			continue;
@@ -144,7 +144,7 @@ static void link_kept(struct assembly *a, int folder, bool *is_linked)
 		sums_free(&old);
 		close(fd);
 	}
-	int marked = beneath_open_folder(s->releases, a->marked.text);
+	int marked = beneath_open_folder_in_mount(s->releases, a->marked.text);
 	if (marked >= 0)
 		links_make(&links, (struct links_folder){marked, .sums = &a->sums}, to, is_linked);
 	fd_close(marked);

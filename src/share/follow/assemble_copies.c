@@ -76,7 +76,8 @@ static int open_copies(int releases, const struct modes *m)
 int assemble_make_copies(const struct assembly *a, struct modes m)
 {
 	int releases = a->conf->store->releases, copies = -1;
-	int release = beneath_open_folder(releases, a->name.text), error = release < 0 ? errno : 0;
+	int release = beneath_open_folder_in_mount(releases, a->name.text);
+	int error = release < 0 && errno != EXDEV ? errno : 0;
 
 	m.is_arriving = false; /* other releases may have made these copies */
 	for (size_t i = 0; i < a->sums.count && m.reader != 0 && error == 0; i++) {

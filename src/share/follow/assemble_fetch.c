@@ -90,7 +90,9 @@ static void update_folder(const struct assembly *a, struct fetcher *f, const str
 		.base = {&current, &a->sums}, .spared = a->mounts, .verified = a->verified};
 
 	if (conf->current.sequence != 0)
-		current_folder.top = beneath_open_folder(conf->store->releases, conf->current.text);
+		current_folder.top = beneath_open_folder_in_mount(
+			conf->store->releases, conf->current.text);
+	current_folder.avoids_mounts = true;
 	u.skips_survey = a->is_new;
 	update_init(&u);
 	reporter_begin(f->fetch.reporter, REPORTER_LIST, sha256, a->list);

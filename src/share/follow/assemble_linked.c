@@ -33,7 +33,8 @@ static void link_fault(const struct linked_item *item, int error, struct fault *
 		fault_set(f, EXIT_FAILED, "file", "move it away",
 			"cannot link %.200s: a program has put a file or folder there", item->name);
 	else if (error == EXDEV)
-		fault_set(f, EXIT_FAILED, "file", "make the link in that volume yourself",
+		fault_set(f, EXIT_FAILED, "file",
+			"make the link in that volume yourself, and drop this --link",
 			"cannot link %.200s: its folder is in a mounted volume", item->name);
 	else
 		fault_set(fault_because(f, error), fault_file_status(error), "file", NULL,
@@ -68,7 +69,8 @@ static void link_item(struct maker *k, const struct linked_item *item, struct fa
 
 	snprintf(path, sizeof(path), "%s%s%s", k->folder->text, item->parent[0] ? "/" : "",
 		item->parent);
-	int parent = beneath_open_folder(k->store->releases, path), error = parent < 0 ? errno : 0;
+	int parent = beneath_open_folder_in_mount(k->store->releases, path);
+	int error = parent < 0 ? errno : 0;
 	bool is_there = parent >= 0 && dest_is_link_to(parent, name, item->target);
 	if (!is_there && fits_list(k, item, f)) {
 		if (error == 0 && walk_is_other_mount(k->store->releases, parent))

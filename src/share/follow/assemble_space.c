@@ -12,6 +12,7 @@
 #include "share/follow/assemble_impl.h"
 #include "share/update/space.h"
 #include "sys/clock.h"
+#include "sys/fd.h"
 #include "cli/text.h"
 
 #define FREEING_MS  3000
@@ -218,10 +219,11 @@ static int delete_release(const struct store *s, const struct store_name *name,
 
 bool assemble_has_folder(const struct store *s, const struct store_name *name)
 {
-	struct stat st;
+	int fd = beneath_open_folder_in_mount(s->releases, name->text);
+	bool has = fd >= 0 || errno == EXDEV || errno == EACCES;
 
-	return fstatat(s->releases, name->text, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-	       S_ISDIR(st.st_mode);
+	fd_close(fd);
+	return has;
 }
 
 /* Returns whether a folder has gone. */

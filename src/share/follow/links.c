@@ -229,6 +229,7 @@ void links_make(struct links *l, struct links_folder from, struct links_folder t
 
 	umask(mask);
 	k.from.top = from.fd;
+	k.from.avoids_mounts = true;
 	k.to.top = to.fd;
 	for (size_t i = 0; i < to.sums->count; i++) {
 		const struct sums_entry *e = &to.sums->entries[i];

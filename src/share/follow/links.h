@@ -39,7 +39,8 @@ struct links_folder {
  * and mode, whatever its name. It never links one file under two names in `to`, and never links a
  * file that another user could change. If somebody has added an execute bit to a file, the file is
  * linked only from the current release, because a later list may have changed that bit. has[i] says
- * that entry i needs no download, and is updated. A link that cannot be made is skipped. */
+ * that entry i needs no download, and is updated. A link that cannot be made is skipped, and so
+ * is a file below a mount point. */
 void links_make(struct links *l, struct links_folder from, struct links_folder to, bool *has);
 
 /* Removes the file or symbolic link `name`, whose stat is *st, from the open folder. Returns 0 or

@@ -99,11 +99,10 @@ static struct store_name read_current(int top)
 
 /* ---- What is there ---- */
 
+/* Unlike stat(), this does not ask the server of a volume that is mounted there. */
 static bool has_entry(int folder, const char *name)
 {
-	struct stat st;
-
-	return fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) == 0 || errno != ENOENT;
+	return readlinkat(folder, name, &(char){0}, 1) >= 0 || errno != ENOENT;
 }
 
 static bool is_alias(const struct store *s, const struct store_name *name)

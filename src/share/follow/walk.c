@@ -10,6 +10,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "folder/beneath.h"
 #include "sys/fd.h"
 
 struct walker {
@@ -18,6 +19,7 @@ struct walker {
 	char path[PATH_MAX]; /* it also limits the depth */
 	int error;
 	bool may_miss_mounts; /* it stays set for the rest of the walk */
+	bool is_local;        /* the top folder's file system, so no cached attribute is stale */
 };
 
 static void note_error(struct walker *w, int error)
@@ -62,6 +64,8 @@ static void visit_contents(struct walker *w, const struct walk_entry *e)
 		fd_close(fd);
 		return;
 	}
+	if (len == 0)
+		w->is_local = beneath_kind(fd) != BENEATH_REMOTE;
 	/* Somebody may have mounted a volume since the folder was examined. */
 	bool is_late_mount = len > 0 && is_mount_point_at(fd, "");
 	if (is_late_mount)
@@ -84,14 +88,25 @@ static struct timespec time_of(struct statx_timestamp t)
 	return (struct timespec){t.tv_sec, t.tv_nsec};
 }
 
-/* As fstatat(), but one call also says whether this is a mount point. Only Linux 5.8 and later say
+/* A mount point gets only its cached attributes, because its server may never answer. */
+static int get_attributes(const struct walker *w, const struct walk_entry *e, struct statx *x)
+{
+	const int flags = AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT;
+
+	if (statx(e->folder, e->name, flags | AT_STATX_DONT_SYNC, STATX_BASIC_STATS, x) != 0)
+		return -1;
+	if (w->is_local || (x->stx_attributes & MOUNT_ATTRIBUTES))
+		return 0;
+	return statx(e->folder, e->name, flags, STATX_BASIC_STATS, x);
+}
+
+/* As fstatat(), but it also says whether this is a mount point. Only Linux 5.8 and later say
  * that, and a seccomp filter may refuse statx(). */
 static int examine(const struct walker *w, struct walk_entry *e, bool *is_mount_point)
 {
 	struct statx x;
 
-	if (statx(e->folder, e->name, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT, STATX_BASIC_STATS,
-		    &x)) {
+	if (get_attributes(w, e, &x) != 0) {
 		*is_mount_point = is_mount_point_at(e->folder, e->name);
 		return *is_mount_point ? 0
 		                       : fstatat(e->folder, e->name, &e->st, AT_SYMLINK_NOFOLLOW);

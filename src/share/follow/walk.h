@@ -27,8 +27,8 @@ struct walk {
 	/* Whether a regular file needs no visit, which saves its stat(). May be NULL. */
 	bool (*skips)(void *arg, const char *path);
 	const _Atomic(bool) *stops; /* once it is set, the walk ends with ECANCELED; or NULL */
-	/* Called in place of visit() for a mount point, which can be a file too. If its server has
-	 * gone, the entry's stat is zeros. May be NULL. */
+	/* Called in place of visit() for a mount point, which can be a file too. Its server is not
+	 * asked, so the entry's stat may be stale, or zeros. May be NULL. */
 	void (*meets_mount)(void *arg, const struct walk_entry *e);
 	bool enters_mounted_top; /* the folder where the walk begins does not count as a mount */
 };

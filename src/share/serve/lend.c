@@ -55,7 +55,7 @@ static bool may_read(uid_t uid, int file)
 bool lend_answer(int connection, struct folders *folders, const uint8_t sha256[static 32])
 {
 	uid_t uid = local_user_of(connection);
-	int file = folders_open(folders, sha256, NULL);
+	int file = folders_open_promptly(folders, sha256);
 	bool is_sent = lend_send(connection, file >= 0 && may_read(uid, file) ? file : -1);
 	fd_close(file);
 	return is_sent;
@@ -67,7 +67,7 @@ bool lend_answer_many(int connection, struct folders *folders, const uint8_t *ha
 	uint8_t has[LEND_MANY];
 
 	for (size_t i = 0; i < LEND_MANY; i++) {
-		int file = folders_open(folders, hashes + i * LEND_QUESTION_LEN, NULL);
+		int file = folders_open_promptly(folders, hashes + i * LEND_QUESTION_LEN);
 		has[i] = file >= 0 && may_read(uid, file);
 		fd_close(file);
 	}

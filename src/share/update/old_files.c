@@ -185,9 +185,13 @@ static int open_old(void *arg, const void *item)
 	struct old_files *o = arg;
 	const struct item *it = item;
 	const struct sums_entry *e = has_old_name(o, it) ? it->entry : guess_old(o, it);
+	const struct dest_folder *old = o->base.former->folder;
 	struct stat st;
-	int fd = e ? beneath_open_file(o->base.former->folder->top, e->name, &st) : -1;
 
+	if (!e)
+		return -1;
+	int fd = old->avoids_mounts ? beneath_open_file_in_mount(old->top, e->name, &st)
+	                            : beneath_open_file(old->top, e->name, &st);
 	if (fd >= 0 && !may_use(o, it, e->name, fd, &st))
 		fd_clear(&fd);
 	return fd;

@@ -159,4 +159,52 @@ class Mounts(ChannelsTest):
         lab.wait_for(lambda: os.listdir(second) == ["conf"], "all else is deleted")
 
 
+class Silent(ChannelsTest):
+    """The volume's server never answers, as with a hard NFS mount: nobody reads its /dev/fuse."""
+
+    def setUp(self):
+        super().setUp()
+        mounts.need_mount_roots()
+        mounts.own_mounts()
+        if not os.access("/dev/fuse", os.W_OK):
+            self.skipTest("there is no /dev/fuse")
+        self.node = Node(self)
+
+    def publish(self, **more):
+        """The files in the volume's folder are wanted as a link, and as the base of a delta."""
+        files = {"conf/sub/same": b"same", "conf/large": self.data + seeded.data(9),
+                 "version": seeded.data(9), **more}
+        self.origin.publish(*self.WAIT, files=files)
+        return files
+
+    def mount(self, name):
+        place = self.node.current.resolve() / name
+        fuse = os.open("/dev/fuse", os.O_RDWR)
+        mounts.mount("none", place, "fuse",
+                     options=f"fd={fuse},rootmode=40000,user_id=0,group_id=0")
+        self.addCleanup(mounts.unmount, place)
+        self.addCleanup(os.close, fuse)
+
+    def test_checks_releases_rollbacks_and_deletions_go_on(self):
+        self.row(self.node.follow("--delete", "--run", "true", "--link", f"conf/own={self.folder}"))
+        files = self.publish()
+        self.mount("conf")
+        version = self.node.current / "version"
+        version.write_text("damaged")
+        lab.wait_for(lambda: version.read_bytes() == files["version"], "the release is repaired")
+        self.publish()
+        self.origin.publish("--rollback", *self.WAIT)
+        self.assertEqual(version.read_bytes(), files["version"])
+        self.publish()
+        self.have([self.node], {**self.publish(), "conf/own": str(self.folder)})
+        self.row(self.node, "it is a mount point")
+
+    def test_on_the_release_itself(self):
+        self.row(self.node.follow("--delete", "--keep", 1))
+        self.publish()
+        self.mount("")
+        self.have([self.node], self.publish())
+        self.row(self.node, "it is a mount point")
+
+
 lab.main()

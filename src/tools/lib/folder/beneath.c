@@ -101,11 +101,16 @@ int beneath_open_folder(int folder, const char *path)
 	return open_without_links(folder, path, O_RDONLY | O_DIRECTORY, RESOLVE_BENEATH);
 }
 
-int beneath_open_file(int folder, const char *path, struct stat *st)
+int beneath_open_folder_in_mount(int folder, const char *path)
+{
+	return open_without_links(
+		folder, path, O_RDONLY | O_DIRECTORY, RESOLVE_BENEATH | RESOLVE_NO_XDEV);
+}
+
+static int open_file(int folder, const char *path, struct stat *st, uint64_t resolve)
 {
 	/* Without O_NONBLOCK, opening a FIFO would wait for a writer. */
-	int fd = open_without_links(
-		folder, path, O_RDONLY | O_NONBLOCK | O_NOCTTY, RESOLVE_BENEATH);
+	int fd = open_without_links(folder, path, O_RDONLY | O_NONBLOCK | O_NOCTTY, resolve);
 
 	if (fd < 0)
 		return -1;
@@ -114,6 +119,16 @@ int beneath_open_file(int folder, const char *path, struct stat *st)
 	close(fd);
 	errno = ENOENT;
 	return -1;
+}
+
+int beneath_open_file(int folder, const char *path, struct stat *st)
+{
+	return open_file(folder, path, st, RESOLVE_BENEATH);
+}
+
+int beneath_open_file_in_mount(int folder, const char *path, struct stat *st)
+{
+	return open_file(folder, path, st, RESOLVE_BENEATH | RESOLVE_NO_XDEV);
 }
 
 static bool is_on(int fd, const unsigned long *types, size_t count)

@@ -86,6 +86,11 @@ int beneath_open_folder(int folder, const char *path);
  * descriptor, or -1 with errno. Any other kind of file fails with ENOENT and never blocks. */
 int beneath_open_file(int folder, const char *path, struct stat *st);
 
+/* As the last two, but these fail with EXDEV at a mount point, whose server may never answer.
+ * Without openat2 they enter the mount. */
+int beneath_open_folder_in_mount(int folder, const char *path);
+int beneath_open_file_in_mount(int folder, const char *path, struct stat *st);
+
 /* Whether somebody has the file open for writing. This cannot be known when the file belongs to
  * another user, or is on another machine (NFS, SMB). */
 enum beneath_writers { BENEATH_COMPLETE, BENEATH_WRITTEN, BENEATH_UNKNOWN };

@@ -401,10 +401,11 @@ void folders_status(struct folders *f, struct folders_status *out)
 	pthread_mutex_unlock(&f->lock);
 }
 
-/* Fills in job and stamp for the i-th file with this hash, not counting files on hung mounts.
- * Returns false if there are fewer files. */
+/* Fills in the last three for the i-th file with this hash, not counting files on hung mounts.
+ * Another disk is a local file system that is mounted inside the shared folder. Returns false if
+ * there are fewer files. */
 static bool find(struct folders *f, const uint8_t *sha256, size_t i, struct hash_job *job,
-	struct stamp *stamp)
+	struct stamp *stamp, bool *is_on_other_disk)
 {
 	const struct entry *e;
 
@@ -417,6 +418,9 @@ static bool find(struct folders *f, const uint8_t *sha256, size_t i, struct hash
 		job->place = beneath_place_of(e->parent->place, e->name);
 		(void)tree_path(e, job->path);
 		*stamp = e->stamp;
+		*is_on_other_disk = e->parent->kind != BENEATH_REMOTE &&
+		                    memcmp(e->parent->volume.id, tree_root(e)->volume.id,
+					    sizeof(e->parent->volume.id)) != 0;
 	}
 	pthread_mutex_unlock(&f->lock);
 	return e;
@@ -424,7 +428,7 @@ static bool find(struct folders *f, const uint8_t *sha256, size_t i, struct hash
 
 bool folders_has(struct folders *f, const uint8_t sha256[static 32])
 {
-	return find(f, sha256, 0, &(struct hash_job){0}, &(struct stamp){0});
+	return find(f, sha256, 0, &(struct hash_job){0}, &(struct stamp){0}, &(bool){0});
 }
 
 static void doubt(struct folders *f)
@@ -433,15 +437,20 @@ static void doubt(struct folders *f)
 	hash_wake(f);
 }
 
-int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size)
+static int open_by_hash(struct folders *f, const uint8_t *sha256, uint64_t *size, bool may_wait)
 {
 	struct hash_job job;
 	struct stamp known;
 	struct stat st;
+	bool is_on_other_disk;
 	int fd = -1;
 
-	for (size_t i = 0; fd < 0 && find(f, sha256, i, &job, &known); i++) {
-		fd = beneath_open_file(job.folder, job.path, &st);
+	for (size_t i = 0; fd < 0 && find(f, sha256, i, &job, &known, &is_on_other_disk); i++) {
+		fd = may_wait || is_on_other_disk
+		             ? beneath_open_file(job.folder, job.path, &st)
+		             : beneath_open_file_in_mount(job.folder, job.path, &st);
+		if (fd < 0 && errno == EXDEV)
+			continue;
 		if (fd < 0) {
 			doubt(f);
 			continue;
@@ -463,4 +472,14 @@ int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *s
 	else if (size)
 		*size = (uint64_t)st.st_size;
 	return fd;
+}
+
+int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size)
+{
+	return open_by_hash(f, sha256, size, true);
+}
+
+int folders_open_promptly(struct folders *f, const uint8_t sha256[static 32])
+{
+	return open_by_hash(f, sha256, NULL, false);
 }
