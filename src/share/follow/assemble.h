@@ -19,7 +19,7 @@
  * new folder takes over its files.
  *
  * dht does not touch a file system that is mounted inside a release. The entries of the list that
- * such a mount hides are neither checked nor repaired.
+ * such a mount hides are neither checked nor repaired, and the follower warns of them.
  *
  * A release's fingerprint is a hash of its files' inode numbers, sizes and mtimes. While that stays
  * the same, a check reads no file.
@@ -101,8 +101,9 @@ void assemble_snapshot_fini(struct assemble_snapshot *shot);
 
 /* Returns a listed name that has been deleted or has got wrong contents since the snapshot, or
  * NULL. It reads only the files whose inode, size or mtime has changed. If a mode has become wrong,
- * it records the entry's name in shot->watch. It calls chdir(). Call it once. */
-const char *assemble_find_change(struct assemble_snapshot *shot);
+ * it records the entry's name in shot->watch. `hidden` is as in struct job_result. It calls
+ * chdir(). Call it once. */
+const char *assemble_find_change(struct assemble_snapshot *shot, char hidden[static JOB_NAME_MAX]);
 
 /* Deletes unfinished downloads, restores the modes of private files, and marks the releases beyond
  * --keep for deletion. It deletes the marked releases at once only if the free space is below

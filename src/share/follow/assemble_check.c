@@ -190,6 +190,18 @@ static void inspect_mount(void *arg, const struct walk_entry *e)
 	assemble_note_mount(&a->mounts, e, a->fault);
 }
 
+/* Other machines make an empty file themselves. */
+static void find_hidden(
+	const struct sums *sums, const struct sums *mounts, char out[static JOB_NAME_MAX])
+{
+	*out = '\0';
+	for (size_t i = 0; i < sums->count && mounts->count > 0 && !*out; i++) {
+		const struct sums_entry *e = &sums->entries[i];
+		if (sums_is_file(e) && e->size != 0 && sums_covers(mounts, e->name))
+			snprintf(out, JOB_NAME_MAX, "%.*s", JOB_NAME_MAX - 1, e->name);
+	}
+}
+
 static int inspect(struct inspection *x)
 {
 	const struct walk walk = {inspect_entry, is_listed, .arg = x, .meets_mount = inspect_mount};
@@ -209,6 +221,7 @@ static int inspect(struct inspection *x)
 			note_damage(a, a->sums.entries[i].name);
 	free(x->is_found);
 	links_fini(&x->links);
+	find_hidden(&a->sums, &a->mounts, a->result->hidden);
 	a->result->fingerprint = x->fingerprint;
 	a->result->has_private = x->modes.has_private;
 	return a->fault->status;
@@ -398,7 +411,7 @@ void assemble_snapshot_fini(struct assemble_snapshot *shot)
 }
 
 /* A name in a folder that cannot be read is not known to be missing. */
-const char *assemble_find_change(struct assemble_snapshot *shot)
+const char *assemble_find_change(struct assemble_snapshot *shot, char hidden[static JOB_NAME_MAX])
 {
 	const struct walk walk = {
 		compare_stamp, is_in_snapshot, .arg = shot, .meets_mount = note_command_mount};
@@ -408,6 +421,7 @@ const char *assemble_find_change(struct assemble_snapshot *shot)
 	shot->modes = modes_for(&shot->sums, store_mark(&shot->folder, STORE_WHOLE).text);
 	if (walk_folder(&walk, shot->store->releases, shot->folder.text) != 0)
 		return shot->changed;
+	find_hidden(&shot->sums, &shot->mounts, hidden);
 	for (size_t i = 0; i < shot->sums.count && !shot->changed; i++)
 		if (shot->stamps[i] != 0 && !sums_covers(&shot->mounts, shot->sums.entries[i].name))
 			shot->changed = shot->sums.entries[i].name;

@@ -42,7 +42,8 @@ struct follower {
 	struct traffic traffic;
 	bool has_checked_users; /* it has checked whether dht share serves all local users */
 	bool has_told_none;     /* it has logged that nobody has a release */
-	char undo_warning[REPORT_REASON_MAX],
+	char hidden_in_target[JOB_NAME_MAX]; /* job_result.hidden of the last fetch */
+	char undo_warning[REPORT_REASON_MAX], mount_warning[REPORT_REASON_MAX],
 		link_warning[REPORT_REASON_MAX]; /* about the current release; or "" */
 	char left_over[REPORT_REASON_MAX];       /* a warning about files left in old releases */
 	char undeleted[REPORT_REASON_MAX];       /* why the last deletion has failed; or "" */
@@ -83,8 +84,9 @@ struct steps_event follower_resume(struct follower *follower);
 /* Gives the current release the links of --link, as after a change of the options. */
 void follower_link_current(struct follower *follower);
 
-/* Takes the result of assemble_link() for this release, which is the current one. */
-void follower_note_links(struct follower *follower, uint32_t sequence, const struct fault *f);
+/* Takes what a job has found out about the links of --link and the mounts in the current release.
+ */
+void follower_note_findings(struct follower *follower, const struct job_result *r);
 
 struct steps_event follower_switch(struct follower *follower);
 struct steps_event follower_go_back(struct follower *follower);

@@ -294,15 +294,15 @@ void follower_stop_step(struct follower *follower)
 struct steps_event follower_end_step(struct follower *follower)
 {
 	struct job *job = &follower->step_job;
-	const struct fault unlinked = job->result->unlinked;
-	bool has_linked = job->result->has_linked, is_refusal = job->result->is_refusal;
+	bool is_refusal = job->result->is_refusal;
 
 	if (job->result->has_private)
 		warn_of_exposure(follower);
 	count_traffic(follower, job->result);
+	follower_note_findings(follower, job->result);
+	if (follower->steps.step == STEP_FETCH)
+		strcpy(follower->hidden_in_target, job->result->hidden);
 	uint64_t fingerprint = job_finish(job, &follower->step_failure);
-	if (has_linked)
-		follower_note_links(follower, follower->view.course.current.sequence, &unlinked);
 	if (is_refusal &&
 		record_is_release(&follower->steps.target, course_goal(&follower->view.course)))
 		follower->refusal = follower->step_failure;

@@ -66,7 +66,7 @@ static void describe_lookup_error(
 
 static bool has_warning(const struct follower *follower)
 {
-	return follower->link_warning[0] || follower->undo_warning[0];
+	return follower->link_warning[0] || follower->undo_warning[0] || follower->mount_warning[0];
 }
 
 /* What there is to say of a follower that is done. */
@@ -74,7 +74,8 @@ static void describe_remarks(const struct follower *follower, const char *lookup
 	char out[static REPORT_REASON_MAX])
 {
 	const char *remarks[] = {follower->link_warning, follower->undo_warning,
-		follower->undeleted, *lookup_error ? lookup_error : follower->left_over};
+		follower->mount_warning, follower->undeleted,
+		*lookup_error ? lookup_error : follower->left_over};
 
 	for (size_t i = 0; i < sizeof(remarks) / sizeof(remarks[0]); i++)
 		if (remarks[i][0])

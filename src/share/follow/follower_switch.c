@@ -21,7 +21,7 @@ static void run_command(const void *arg, struct job_result *r)
 	if (!r->has_exited_0)
 		job_outlast_shutdown();
 	follower_narrow_umask(follower);
-	const char *changed = assemble_find_change(&before);
+	const char *changed = assemble_find_change(&before, r->hidden);
 	r->has_changed_files = changed != NULL;
 	if (changed)
 		fault_set(&r->fault, EXIT_FAILED, "command", NULL,
@@ -86,8 +86,7 @@ struct steps_event follower_end_command(struct follower *follower)
 	warn_of_undoing(follower,
 		"a link of --link that its command has changed, so leave that link alone",
 		r->relinked);
-	if (r->has_linked)
-		follower_note_links(follower, follower->view.course.current.sequence, &r->unlinked);
+	follower_note_findings(follower, r);
 	job_finish(&follower->command_job, &follower->command_failure);
 	struct steps_event event = command_result(follower, has_changed_files);
 	event.has_changed_modes = has_changed_modes;
@@ -96,16 +95,45 @@ struct steps_event follower_end_command(struct follower *follower)
 
 /* ---- The switch ---- */
 
-void follower_note_links(struct follower *follower, uint32_t sequence, const struct fault *f)
+/* Sets one of the follower's warnings about this release, and logs it if it is new. */
+static void set_warning(
+	struct follower *follower, uint32_t sequence, char *warning, const char *text)
+{
+	if (*text && strcmp(text, warning) != 0)
+		console_warn(&follower->session->console, "release %u: %s", sequence, text);
+	strcpy(warning, text);
+}
+
+/* The file's name follows the colon, because it may be private. */
+static void note_hidden(struct follower *follower, uint32_t sequence, const char *name)
+{
+	char text[REPORT_REASON_MAX] = "";
+
+	if (*name)
+		snprintf(text, sizeof(text),
+			"this machine cannot pass on a file that a mount hides, so publish with "
+			"--exclude for it: %.*s",
+			JOB_NAME_MAX - 1, name);
+	set_warning(follower, sequence, follower->mount_warning, text);
+}
+
+/* f: the result of assemble_link(). */
+static void note_links(struct follower *follower, uint32_t sequence, const struct fault *f)
 {
 	char text[REPORT_REASON_MAX] = "";
 
 	if (f->status != 0)
 		snprintf(text, sizeof(text), "%.350s%s%.140s", f->message, f->hint[0] ? ": " : "",
 			f->hint);
-	if (*text && strcmp(text, follower->link_warning) != 0)
-		console_warn(&follower->session->console, "release %u: %s", sequence, text);
-	strcpy(follower->link_warning, text);
+	set_warning(follower, sequence, follower->link_warning, text);
+}
+
+void follower_note_findings(struct follower *follower, const struct job_result *r)
+{
+	if (!r->has_linked)
+		return;
+	note_links(follower, follower->view.course.current.sequence, &r->unlinked);
+	note_hidden(follower, follower->view.course.current.sequence, r->hidden);
 }
 
 void follower_link_current(struct follower *follower)
@@ -119,7 +147,7 @@ void follower_link_current(struct follower *follower)
 	if (*made)
 		console_note(&follower->session->console,
 			"the current release has a new link %s, so reload its program", made);
-	follower_note_links(follower, follower->view.course.current.sequence, &f);
+	note_links(follower, follower->view.course.current.sequence, &f);
 }
 
 static struct traffic take_traffic(struct follower *follower, uint64_t list)
@@ -168,8 +196,8 @@ static int switch_current(struct follower *follower, const struct store_name *na
 	assemble_link(&follower->store, folder, &follower->conf->linked, NULL, &unlinked);
 	if (store_switch(&follower->store, name, folder, f) != 0)
 		return f->status;
-	follower->undo_warning[0] = follower->link_warning[0] = '\0';
-	follower_note_links(follower, name->sequence, &unlinked);
+	follower->undo_warning[0] = follower->link_warning[0] = follower->mount_warning[0] = '\0';
+	note_links(follower, name->sequence, &unlinked);
 	return 0;
 }
 
@@ -189,6 +217,8 @@ struct steps_event follower_switch(struct follower *follower)
 		 store_note(store, course_before_switch(&follower->view.course, target), f) == 0 &&
 		 switch_current(follower, &name, &folder, f) == 0)
 		tell_switch(follower, &name, &folder);
+	if (f->status == 0)
+		note_hidden(follower, name.sequence, follower->hidden_in_target);
 	return (struct steps_event){STEPS_STEP_ENDED, .has_failed = f->status != 0};
 }
 

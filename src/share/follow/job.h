@@ -46,6 +46,8 @@ struct job_result {
 	bool has_linked; /* it has checked the links of --link; the next two are the result */
 	char relinked[JOB_NAME_MAX]; /* a link that it has restored; or "" */
 	struct fault unlinked;       /* why a link is missing */
+	char hidden[JOB_NAME_MAX];   /* a listed file that a mount hides; or "". A fetch sets it too
+	                              */
 };
 
 struct job {

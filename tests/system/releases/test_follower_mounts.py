@@ -99,10 +99,34 @@ class Mounts(ChannelsTest):
         if not shutil.which("mount"):
             self.skipTest("there is no mount(8)")
         self.row(self.node.follow("--run", f"mount --bind {self.volume} $DHT_RELEASE/conf"))
-        files = self.publish()
+        files = {"conf/site.ini": b"sample", "version": b"1"}
+        write(self.origin.source, files)
+        said = self.ends(self.origin.sign(self.origin.source, *self.WAIT))
         self.addCleanup(mounts.unmount, self.node.current.resolve() / "conf")
-        self.assertNotIn("reason", self.row(self.node, state="complete"))
+        self.assertRegex(said, f"warning: {self.node.ip}: .* --exclude .*: conf/site.ini\n")
         self.repairs(files)
+
+    def test_a_hidden_file_has_a_warning_until_it_is_unmounted(self):
+        self.row(self.node.follow())
+        files = self.publish(**{"cache/.keep": b""})
+        self.mount("cache")
+        self.mount("uploads")
+        self.repairs(files)
+        self.assertNotIn("reason", self.row(self.node))
+        place = self.node.current.resolve() / "env"
+        mounts.mount(str(self.volume / "site.ini"), place, "none", mounts.BIND)
+        self.row(self.node, "--exclude for it: env", state="complete")
+        mounts.unmount(place)
+        lab.wait_for(lambda: "reason" not in self.row(self.node), "the warning has gone")
+
+    def test_the_warning_belongs_to_its_release_and_refuses_no_rollback(self):
+        self.row(self.node.follow())
+        self.publish()
+        self.mount("conf")
+        self.row(self.node, "a mount hides")
+        self.publish()
+        self.assertNotIn("reason", self.row(self.node, state="complete"))
+        self.assertIn("for it: conf/more", self.ends(self.origin.sign("--rollback", *self.WAIT)))
 
     def test_no_link_is_made_in_a_volume(self):
         self.row(self.node.follow())
