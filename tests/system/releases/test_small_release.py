@@ -35,10 +35,10 @@ class UnchangedFiles(ChannelsTest):
         return collections.Counter("stat" if re.fullmatch(r"\w*stat(at|x)?(64)?", name) else name
                                    for name in found)
 
-    def test_the_publisher_opens_it_only_to_test_for_a_writer(self):
+    def test_the_publisher_never_opens_it(self):
         self.origin.publish(self.origin.source, **self.traced)
         calls = self.calls(r"module-500\b")
-        self.assertEqual(calls, {"stat": 1, "openat": 1, "fcntl": 3, "close": 1})
+        self.assertEqual(calls, {"stat": 1})
         self.assertLess(self.calls("/hashes>")["pread64"], FILES // 2)
 
     def test_the_follower_links_it_and_never_opens_it(self):

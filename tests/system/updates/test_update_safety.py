@@ -452,8 +452,10 @@ class Unattended(SafetyTest):
         self.assertEqual(self.target.read_bytes(), one.data)
 
     def test_an_index_warns_of_a_file_that_is_open_for_writing(self):
+        """A small file is opened only if it has changed since the last index."""
         fill(self.source, {"small": b"1", "large": seeded.data(MB), "read": b"2"})
         self.index()
+        fill(self.source, {"small": b"changed"})
         with (open(self.source / "small", "ab"), open(self.source / "large", "r+b"),
               open(self.source / "read", "rb")):
             said = lab.dht("index", self.source).stderr

@@ -198,8 +198,8 @@ static struct disk find_disk(const FTSENT *e)
 	return disk;
 }
 
-/* The fast path: completes the entry of a local file that the cache knows. The file is opened only
- * to test for a writer. All other files are left to hash_all(), which also warns of writers. */
+/* The fast path: completes the entry of a small local file that the cache knows, without opening
+ * it. All other files are left to hash_all(), which also warns of writers. */
 static void take_cached(struct index *x, const FTSENT *e, struct sums_entry *entry)
 {
 	const struct stat *st = e->fts_statp;
@@ -207,12 +207,9 @@ static void take_cached(struct index *x, const FTSENT *e, struct sums_entry *ent
 	if (st->st_dev != x->disk.device)
 		x->disk = find_disk(e);
 	const struct user_cache_key key = user_cache_quick_key(st, x->disk.volume);
-	if (!x->disk.is_local || !user_cache_find(&x->cache, &key, entry->sha256))
-		return;
-	int fd = open(e->fts_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	if (fd >= 0 && beneath_writers(fd) != BENEATH_WRITTEN)
+	if (x->disk.is_local && st->st_size < USER_CACHE_MIN &&
+		user_cache_find(&x->cache, &key, entry->sha256))
 		entry->size = (uint64_t)st->st_size;
-	fd_close(fd);
 }
 
 /* Adds one entry to the list. name is relative to the indexed folder. A folder is listed only if it
