@@ -209,7 +209,8 @@ static int fill_folder(struct assembly *a)
 	a->result->is_loading = false;
 	if (a->fault->status != 0)
 		return a->fault->status;
-	int error = assemble_prune(s, &a->name, &(struct pruner){PRUNE_FINISH, .sums = &a->sums});
+	int error = assemble_prune(
+		s, &a->name, &(struct pruner){PRUNE_FINISH, &a->sums, .is_shallow = a->is_new});
 	/* Before the files are closed, so that dht share can go on offering them. After an error,
 	 * assemble_seal() tries again, and warns. */
 	if (error == 0)

@@ -84,8 +84,9 @@ struct pruner {
 	 * removed, so that the next machine of the line can still get it. */
 	const char *list;
 	const _Atomic(bool) *stops; /* once it is set, the walk ends with ECANCELED; or NULL */
-	bool takes_all; /* remove everything else too, if the walk can detect mount points */
-	uint64_t bytes; /* set if is_linked is: the disk space of what stays and is not linked */
+	bool takes_all;  /* remove everything else too, if the walk can detect mount points */
+	bool is_shallow; /* enter no listed folder, because this job has just made them all */
+	uint64_t bytes;  /* set if is_linked is: the disk space of what stays and is not linked */
 	struct links links;
 	int error;
 	char obstacle[JOB_NAME_MAX]; /* the name that has caused the error; or "" */

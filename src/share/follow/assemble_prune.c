@@ -228,7 +228,7 @@ static bool open_up(void *arg, const struct walk_entry *e)
 
 	if (p->takes_all && e->knows_mounts && (e->st.st_mode & S_IRWXU) != S_IRWXU)
 		beneath_chmod_folder(e->folder, e->name, (e->st.st_mode & ALLPERMS) | S_IRWXU);
-	return true;
+	return !p->is_shallow || !*e->path || !sums_has_below(p->sums, e->path);
 }
 
 int assemble_prune(const struct store *s, const struct store_name *name, struct pruner *p)

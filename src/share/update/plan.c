@@ -304,11 +304,6 @@ static enum item_change compare(struct update *u, struct item *it, int *blocked)
 	const char *name;
 	struct stat st;
 
-	if (u->verified && sums_is_file(e) && stamp_is_set(&u->verified[it - u->items])) {
-		it->seen = u->verified[it - u->items];
-		it->was_read = it->is_vouched = true;
-		return ITEM_SAME;
-	}
 	int folder = dest_folder_parent(u->target, e->name, false, &name);
 	if (folder < 0 || fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
 		return ITEM_NEW;
@@ -391,22 +386,36 @@ static void plan_item(struct update *u, struct item *it, const struct way *w)
 		u->is_staging = true;
 }
 
+/* A file that the caller has verified needs no stage, and so no look at its folder. */
+static bool take_vouched(struct update *u, struct item *it)
+{
+	if (!u->verified || !sums_is_file(it->entry) || !stamp_is_set(&u->verified[it - u->items]))
+		return false;
+	it->seen = u->verified[it - u->items];
+	it->change = ITEM_SAME;
+	it->state = ITEM_PLACED;
+	it->disk = UPDATE_DISKS;
+	it->was_read = it->is_vouched = true;
+	return true;
+}
+
 /* Returns false after an error, or if it has stopped at the first difference. */
 static bool plan_items(struct update *u, bool stops_early)
 {
 	char staged[DEST_PATH_MAX];
 	struct trail trail = {0};
-	struct way way;
+	struct way way = {.folder = "/"}; /* no name begins with a slash */
 
 	if (find_opened(u) != 0 || make_items(u) != 0)
 		return false;
 	u->is_staging = u->former->sums.count > 0;
 	for (struct item *it = u->items; it < u->items + u->count; it++) {
 		assert(it->entry);
+		if (take_vouched(u, it))
+			continue;
 		const char *name = it->entry->name;
 		size_t len = (size_t)(dest_last_name(name) - name);
-		bool is_new = it == u->items || strncmp(way.folder, name, len) != 0 ||
-		              way.folder[len];
+		bool is_new = strncmp(way.folder, name, len) != 0 || way.folder[len];
 		if (is_new)
 			find_way(u, &way, name, len);
 		if (is_new && u->target->top >= 0)
@@ -414,7 +423,7 @@ static bool plan_items(struct update *u, bool stops_early)
 		plan_item(u, it, &way);
 		if (stops_early && it->change != ITEM_SAME)
 			return false;
-		if (is_new || it->hidden != it[-1].hidden) {
+		if (is_new || it[-1].is_vouched || it->hidden != it[-1].hidden) {
 			item_staged_path(it, staged);
 			update_note_stage(u, staged);
 		}

@@ -53,7 +53,7 @@ class UnchangedFiles(ChannelsTest):
         self.trace.write_text(re.findall(rf"^{job} .*^{job} [^\n]*", trace, re.M | re.S)[0])
         self.assertEqual(self.calls(r"module-500\b"), {"stat": 3, "linkat": 1})
         passes = re.findall(r"getdents64\(\d+<[^>]*/sub>.* = 0$", self.trace.read_text(), re.M)
-        self.assertEqual(len(passes), 2)
+        self.assertEqual(len(passes), 1)
         for name in ("fstatfs", "geteuid"):
             self.assertLess(self.calls("")[name], FILES // 10, name)
 
