@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/publish/lead.h"
 
-#define PAUSE_MIN_MS 25  /* at first, and after a turn was given */
+#define PAUSE_MIN_MS 8   /* at first, and after a turn was given */
 #define PAUSE_MS     200 /* the longest between two rounds */
 #define SWEEP_MS     2000
 

@@ -411,14 +411,15 @@ static uint64_t pause_after(const char *letters)
 
 static void the_pause_doubles_after_a_turn_and_grows_slowly_without_batches(void **state)
 {
-	static const uint64_t pauses_ms[] = {0, 0, 25, 50, 100, 200, 200};
+	/* The first pause is 8 ms, but the two rounds before it are not paid for yet. */
+	static const uint64_t pauses_ms[] = {0, 0, 2 * LEAD_REQUEST_MS, 16, 32, 64, 128, 200, 200};
 
 	(void)state;
 	begin(1);
 	for (size_t i = 0; i < COUNT(pauses_ms); i++)
 		assert_int_equal(pause_after("r"), pauses_ms[i]);
 	begin(0);
-	for (uint64_t pause_ms = 25; pause_ms < 300; pause_ms += pause_ms / 8)
+	for (uint64_t pause_ms = 8; pause_ms < 300; pause_ms += pause_ms / 8)
 		assert_int_equal(pause_after("l"), pause_ms < 200 ? pause_ms : 200);
 }
 
