@@ -193,6 +193,19 @@ static bool has_command(const json_t *old, const char *command)
 	return false;
 }
 
+/* The service does not inherit the variables that have chosen this command's servers. */
+static void warn_of_variables(const struct session *s)
+{
+	const char *server = getenv("DHT_SERVER"), *profile = getenv("DHT_PROFILE");
+
+	if (server && *server && !s->flags.settings.server && !s->profile.named.server)
+		console_warn(&s->console, "the service does not inherit DHT_SERVER: to give it "
+					  "those servers, repeat this command with --server");
+	if (profile && *profile && !s->flags.profile)
+		console_warn(&s->console, "the service does not inherit DHT_PROFILE: to give it "
+					  "that profile, repeat this command with --profile");
+}
+
 static int add_service(
 	struct session *s, const struct follower_conf *conf, const struct follow_args *given)
 {
@@ -216,6 +229,7 @@ static int add_service(
 		free(w.items[--w.count]);
 	if (status != 0)
 		return status;
+	warn_of_variables(s);
 	bool has_release = false;
 	if (store_is_followed(conf->folder, conf->channel.text, &has_release) && !has_release)
 		tell_if_unpublished(s, &conf->channel);

@@ -62,6 +62,21 @@ class Followers(joining.Fleet):
             own.type(*undoing)
             self.assertEqual(changes(), [True, False], undoing)
 
+    def test_a_variable_that_the_service_would_not_get_has_a_warning(self):
+        own = self.machine(22)
+        own.path("/run/systemd/system").rmdir()
+        own.put("/run/config/dht/client.ini", "[profile lab]\nserver = 127.0.0.3\n")
+        follow = ("dht", "follow", Signer().channel, FOLDER, "--service")
+        for variable, options, warns in (("DHT_SERVER=127.0.0.2", (), True),
+                                         ("DHT_SERVER=127.0.0.2", ("--server=127.0.0.2",), False),
+                                         ("DHT_SERVER=127.0.0.2", ("--profile=lab",), False),
+                                         ("DHT_SERVER=", (), False),
+                                         ("DHT_PROFILE=lab", (), True),
+                                         ("DHT_PROFILE=lab", ("--profile=lab",), False)):
+            said = own.type("env", "XDG_CONFIG_HOME=/run/config", variable, *follow,
+                            *options).stderr
+            self.assertEqual(variable.partition("=")[0] in said, warns, (variable, options, said))
+
     def test_the_folder_of_a_service(self):
         own = self.pair()
         follow = ("dht", "follow", self.publish("1")["channel"], "--service")
