@@ -13,6 +13,7 @@ dist_examples_DATA = etc/client.ini
 systemdsystemunit_DATA =
 followunitdir = $(systemdsystemunitdir)/dht-follow@.service.d
 followunit_DATA =
+needrestartdir = $(sysconfdir)/needrestart/conf.d
 sharedatadir = $(datadir)/dht-share
 dist_sysusers_DATA =
 if SERVER
@@ -27,6 +28,7 @@ if SHARE
 systemdsystemunit_DATA += systemd/dht-share.service systemd/dht-follow@.service
 followunit_DATA += systemd/00-sandbox.conf
 dist_sharedata_SCRIPTS = systemd/defer-follower systemd/upgrade-followers
+dist_needrestart_DATA = systemd/needrestart/dht-share.conf
 dist_sysusers_DATA += systemd/sysusers.d/dht-share.conf
 endif
 CLEANFILES += $(systemdsystemunit_DATA) $(followunit_DATA)
