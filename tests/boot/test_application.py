@@ -20,6 +20,7 @@ PUBLISH, KEEP, PAUSE = "--batch 1 --wait 30m", 3, 0.05
 SITE = """server {
     listen 80;
     root %s/current;
+    index front.php;
     location ~ \\.php$ {
         include fastcgi_params;
         fastcgi_param SCRIPT_FILENAME $%s$fastcgi_script_name;
@@ -35,6 +36,11 @@ MIGRATION = """<?php
 $version = trim(file_get_contents('version'));
 file_put_contents('data/migrations', "$version\\n", FILE_APPEND) or exit(1);
 exit($version == 'bad' ? 1 : 0);
+"""
+# Like a framework that compiles its templates, it cannot answer without its cache in the release.
+FRONT = """<?php
+file_put_contents(__DIR__ . '/cache/front', 'compiled') or throw new Exception('no cache');
+readfile(__DIR__ . '/cache/front');
 """
 UPLOAD = b"%PDF-1.4\n" + lab.random_bytes(50000)
 
@@ -101,6 +107,7 @@ class Application(channel_site.Site):
         for host in self.servers:
             self.assertIn(f"version {version}.", self.page(host))
             self.assertTrue(self.upload(host) == UPLOAD)
+            self.assertEqual(self.request(host, "/"), b"compiled")
 
     def kept(self, host):
         """Waits until only as many folders remain as --keep says, and returns their versions."""
@@ -133,6 +140,7 @@ class Application(channel_site.Site):
         self.first.type("sh", "-ec", CHECKOUT)
         self.first.system.put(MIGRATION, f"{SOURCE}/bin/migrate.php")
         self.first.system.put("<?php readfile(__DIR__ . '/version');\n", f"{SOURCE}/version.php")
+        self.first.system.put(FRONT, f"{SOURCE}/front.php")
         self.write(0)
         self.variables["channel"] = re.search(r"wiki@\w{64}", self.type(self.first, "/data"))[0]
         days.at_once(self.set_up_server, self.servers)
@@ -171,7 +179,13 @@ class Application(channel_site.Site):
             self.assertEqual(self.migrations(host)[-2:], ["11", "11"])
             self.assertEqual(self.kept(host), [9, 11, 11])
 
-    def test_5_the_health_check_notices_that_php_serves_the_old_release(self):
+    def test_5_the_health_check_notices_a_cache_that_cannot_be_written(self):
+        self.first.system.put(FRONT.replace("/cache/", "/inc/"), f"{SOURCE}/front.php")
+        self.assertIn("500", self.type(self.first, PUBLISH, status=7))
+        self.serves(11)
+        self.first.system.put(FRONT, f"{SOURCE}/front.php")
+
+    def test_6_the_health_check_notices_that_php_serves_the_old_release(self):
         for host in self.servers:
             self.set_up_nginx(host, "document_root")
             host.type("sed", "-i", "/systemctl/d", SCRIPT)
