@@ -374,7 +374,7 @@ do_followers() {
 	say "an upgrade of earlier releases' followers, in booted systems"
 	install boot archive && packages || return
 	old_packages 0.5.0 0.6.0 "$last_release" &&
-		boot_tests test_follower_upgrade test_own_packages
+		boot_tests test_follower_upgrade test_own_packages test_commands
 }
 
 do_nfs() {

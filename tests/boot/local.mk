@@ -32,6 +32,7 @@ EXTRA_DIST += \
 	tests/boot/test_boot.py \
 	tests/boot/test_changeover.py \
 	tests/boot/test_channels.py \
+	tests/boot/test_commands.py \
 	tests/boot/test_containerd.py \
 	tests/boot/test_day_changes.py \
 	tests/boot/test_day_losses.py \
