@@ -134,6 +134,26 @@ class Followers(NfsTest):
         self.takes(2)
 
 
+class Volumes(ChannelsTest):
+    SIZE = 1200 << 10
+
+    def test_a_silent_volume_in_a_release_holds_up_nothing(self):
+        node = Node(self)
+        self.row(node.follow())
+        self.origin.publish(*self.WAIT, files=self.release(1))
+        mount(self, node.current.resolve() / "sub")
+        self.row(node, "a mount hides")
+        mounts.run("rpc.nfsd", "0")
+        self.addCleanup(mounts.run, "rpc.nfsd", "--no-nfs-version", "3", "--grace-time", "10",
+                        "--host", "127.0.0.1")
+        node.logs("the mount does not answer")
+        files = self.release(2)
+        self.origin.publish(*self.WAIT, files=files)
+        self.have([node], files)
+        self.origin.publish("--rollback", *self.WAIT)
+        self.assertEqual((node.current / "version").read_text(), "1")
+
+
 class Lists(NfsTest):
     def test_a_first_fetch_and_an_update_under_a_running_program(self):
         self.node.serve()
