@@ -130,6 +130,7 @@ void assemble_drop_copies(const struct store *s);
 
 /* ---- assemble_space.c ---- */
 
+/* Whether the release has a folder, which may be a mount point. An alias is none. */
 bool assemble_has_folder(const struct store *s, const struct store_name *name);
 
 /* Whether the files that are not linked fit, so that assemble_make_room() has nothing to do. */
