@@ -347,6 +347,23 @@ static void prepare_advice(struct publication *p, const char *name)
 		advice_add_option(a, "--ignore", given->ignored.items[i]);
 }
 
+static int connect_and_publish(struct publication *p, const char *name)
+{
+	struct session *s = p->session;
+
+	if (peer_settings_apply(p->given->key_file, &s->console) != 0 || connect_open(s) != 0)
+		return p->fault->status;
+	prepare_advice(p, name);
+	neighbours_default(&p->near);
+	p->fleet.dht = s->dht;
+	connect_learn(s);
+	connect_tell_unjoined(s);
+	int status = publish_and_tell(p);
+	fleet_fini(&p->fleet);
+	sums_free(&p->sums);
+	return status;
+}
+
 static int publish_run(const struct invocation *v)
 {
 	struct session *s = v->context;
@@ -357,23 +374,12 @@ static int publish_run(const struct invocation *v)
 		.view.question.expected = p.given->expected};
 	p.lead.wait_ms = p.given->wait_ms;
 	if (session_no_base(s, "dht publish") != 0 || check_args(&p, v) != 0 ||
-		find_channel(&p, v->argv[0]) != 0) {
+		find_channel(&p, v->argv[0]) != 0)
 		status = p.fault->status;
-	} else if (p.given->prints_channel) {
+	else if (p.given->prints_channel)
 		status = print_channel(&p, v->argv[0]);
-	} else if (peer_settings_apply(p.given->key_file, &s->console) != 0 ||
-		   connect_open(s) != 0) {
-		status = p.fault->status;
-	} else {
-		prepare_advice(&p, v->argv[0]);
-		neighbours_default(&p.near);
-		p.fleet.dht = s->dht;
-		connect_learn(s);
-		connect_tell_unjoined(s);
-		status = publish_and_tell(&p);
-		fleet_fini(&p.fleet);
-		sums_free(&p.sums);
-	}
+	else
+		status = connect_and_publish(&p, v->argv[0]);
 	sodium_memzero(&p.key, sizeof(p.key));
 	return status;
 }
