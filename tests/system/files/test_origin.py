@@ -4,6 +4,7 @@ import base64
 import email.utils
 import hashlib
 import pathlib
+import re
 import signal
 import socket
 import time
@@ -309,9 +310,12 @@ class NoServer(OriginTest):
     def test_any_failure_of_the_directory_leads_to_the_url(self):
         web = self.web(lambda r: r.file(self.data))
         # A label of this length is not valid, so no name server is asked.
-        for server in (lab.address(), "x" * 70 + ".invalid"):
+        for server, reason in ((lab.address(), "no server can be reached"),
+                               ("x" * 70 + ".invalid", "no server name could be resolved")):
             for more in ((), ("--wait", "1h")):
-                self.run_fetch(web.url, *more, server=server)
+                said = self.run_fetch(web.url, *more, server=server)
+                self.assertEqual(re.findall("cannot announce this download, .* too: (.*)", said),
+                                 [reason])
 
     def test_wait_outlasts_a_server_that_starts_later(self):
         address = lab.address()

@@ -317,8 +317,10 @@ class Origin(Fleet):
 
         self.assertEqual(fetch("root"), [])
         for options in (), ("-o", "json"):
-            self.assertEqual(fetch("eve", *options),
-                             [f"this user may not read the key {own.etc}/client.key"])
+            reason, = fetch("eve", *options)
+            self.assertRegex(reason, f"key.*; this user may not read the key {own.etc}/client.key$")
+        reason, = fetch("eve", "-S", "192.0.2.3", "--tries", "1")
+        self.assertRegex(reason, f"; this user may not read the key {own.etc}/client.key$")
         own.put("client.ini", "[default]\nserver = 192.0.2.1\n")
         reason, = fetch("root")
         self.assertIn("key", reason)
