@@ -174,6 +174,15 @@ static void end_former_names(struct follower *follower)
 		store_save_name(&follower->store);
 }
 
+/* At a boot, this machine's dhtd may get its address after the follower has started. */
+static void find_late_server(struct follower *follower)
+{
+	struct session *s = follower->session;
+
+	if (connect_finds_address(s) && dht_add_servers(s->dht, s->settings.server) == 0)
+		finder_look_again(&follower->finder);
+}
+
 static int follow(struct follower *follower)
 {
 	leave_former_channel(follower);
@@ -182,6 +191,7 @@ static int follow(struct follower *follower)
 	presence_step(&follower->presence, &follower->own);
 	notify_state("READY=1");
 	for (;;) {
+		find_late_server(follower);
 		uint64_t due_ms = sooner(finder_step(&follower->finder), clock_ms() + POLL_MS);
 		if (store_has_moved(&follower->store)) {
 			close_store(follower);

@@ -247,6 +247,37 @@ class Followers(joining.Fleet):
         self.assertEqual(self.giver.path("/srv/copy/current/version").read_text(), "3")
 
 
+class LateAddress(joining.Machines):
+    """The follower starts while this machine's dhtd still waits for its interface."""
+
+    def follows(self, client_ini):
+        own = self.machine(22)
+        own.put("client.ini", client_ini)
+        own.put("dht.conf", 'listen: { workers = 1; address = "lan.100"; };\n'
+                            'cluster: { insecure = true; };\n')
+        own.put("share.conf", 'share: { folders = ( "/srv/files" ); to = ( "10.9.0.0/24" ); };\n')
+        own.put("/srv/files/model/weights", "1")
+        own.type("systemctl", "restart", "dht")
+        publish = ("dht", "publish", "model", "--signing-key", "/run/signing.key")
+        channel = own.type(*publish, "--print-channel").stdout.strip()
+        follower = self.start(own, "dht", "follow", channel, "/srv/copy")
+        self.assertTrue(any("cannot look for new releases" in line for line in follower.stderr))
+
+        own.type("sh", "-ec", "ip link add lan.100 type veth peer name other; ip link set other up;"
+                              "ip address add 10.9.0.1/24 dev lan.100; ip link set lan.100 up")
+        lab.wait_for(lambda: "ready on 10.9.0.1" in own.path("/run/dht.log").read_text(),
+                     "dhtd has its address")
+        own.type("systemctl", "restart", "dht-share")
+        own.type(*publish, "/srv/files/model")
+        lab.wait_for(own.path("/srv/copy/current/weights").exists, "the release has come")
+
+    def test_it_finds_the_server(self):
+        self.follows("")
+
+    def test_it_finds_the_server_with_discovery(self):
+        self.follows("[default]\ndiscover = yes\n")
+
+
 if __name__ == "__main__":
     own_machine.enter()
     lab.main()

@@ -79,9 +79,8 @@ static const char *servers_of(const struct session *s)
 }
 
 /* Whether the first server is this machine's, and has published a placeholder for its address. */
-static bool lacks_address(const struct session *s)
+static bool lacks_address(const char *servers)
 {
-	const char *servers = servers_of(s);
 	char first[ADDR_TEXT_MAX];
 	struct addr a;
 
@@ -91,19 +90,19 @@ static bool lacks_address(const struct session *s)
 
 bool connect_finds_address(struct session *s)
 {
-	char now[ADDR_TEXT_MAX];
+	char now[ADDR_TEXT_MAX], *local = s->profile.local_server;
 
-	if (s->settings.server != s->profile.local_server || !lacks_address(s) ||
-		!profile_local_server(now))
+	if (s->flags.settings.server || !lacks_address(local) || !profile_local_server(now) ||
+		lacks_address(now))
 		return false;
-	strcpy(s->profile.local_server, now);
-	return !lacks_address(s);
+	s->settings.server = strcpy(local, now);
+	return true;
 }
 
 void connect_waiting(const struct session *s)
 {
-	waiting_start(
-		"for an answer from %s", lacks_address(s) ? "dhtd " IP_DUMMY_TEXT : servers_of(s));
+	waiting_start("for an answer from %s",
+		lacks_address(servers_of(s)) ? "dhtd " IP_DUMMY_TEXT : servers_of(s));
 }
 
 void connect_server(const struct session *s, char out[static CONNECT_SERVER_TEXT])
@@ -162,7 +161,7 @@ static int describe(const struct session *s, int error, struct fault *f)
 	if (!m)
 		return fault_set(f, EXIT_FAILED, "failed", NULL, "%s",
 			error == DHT_ERR_SYSTEM ? strerror(errno) : dht_strerror(error));
-	if (m->none && lacks_address(s))
+	if (m->none && lacks_address(servers_of(s)))
 		return fault_set(f, m->status, m->code, FAULT_NO_ADDRESS_HINT, FAULT_NO_ADDRESS);
 	if (m->none && several(s, server))
 		return fault_set(f, m->status, m->code, m->hint, "none of %s %s", server, m->none);
@@ -195,7 +194,7 @@ int connect_silence(struct session *s, uint32_t wait_ms)
 
 	if (!all)
 		connect_server(s, server);
-	if (lacks_address(s))
+	if (lacks_address(servers_of(s)))
 		return status;
 	text_micros((uint64_t)wait_ms * 1000, span);
 	snprintf(s->console.fault.message, sizeof(s->console.fault.message),

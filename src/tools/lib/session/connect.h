@@ -33,8 +33,8 @@ bool connect_is_unjoined(const struct session *s);
 /* Prints the note CONNECT_UNJOINED if connect_is_unjoined() is true, at most once in a session. */
 void connect_tell_unjoined(struct session *s);
 
-/* Whether the server is this machine's dhtd, which had no address so far, and has one now. Handles
- * must then be opened anew. */
+/* Whether the server is this machine's dhtd, which had no address so far, and has one now. That is
+ * then s->settings.server, which open handles do not know yet. */
 bool connect_finds_address(struct session *s);
 
 /* Shows that the command is waiting for the servers, if that takes long (waiting.h). */
