@@ -17,6 +17,7 @@
 #include "base/hex.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
+#include "sys/readable.h"
 
 #define WAIT_MS     100
 #define POLL_MS     25 /* without inotify */
@@ -52,7 +53,7 @@ bool ingest_lacks_store(const struct ingest_stores *stores)
 
 	for (size_t n = 0; n < stores->count; n++) {
 		snprintf(path, sizeof(path), "%s/blobs", stores->paths[n]);
-		if (access(path, R_OK) == 0)
+		if (readable_try(path) == 0)
 			return false;
 	}
 	return stores->count > 0;
@@ -149,7 +150,7 @@ static bool is_stored(const struct ingest *i)
 	for (size_t n = 0; n < i->stores->count; n++) {
 		snprintf(path, sizeof(path), "%s/blobs/sha256/%s", i->stores->paths[n],
 			strchr(i->digest, ':') + 1);
-		if (access(path, F_OK) == 0)
+		if (stat(path, &(struct stat){0}) == 0)
 			return true;
 	}
 	return false;

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "share/containerd/ingest.h"
 #include "unit/unit.h"
 
 static char top[32];
@@ -171,6 +172,24 @@ static void a_layer_goes_before_it_is_hashed(void **state)
 	assert_true(audit_has(audit, AUDIT_DISCARDS));
 }
 
+/* access() goes by the real user, and ignores capabilities. */
+static void a_store_that_only_a_capability_opens(void **state)
+{
+	static struct ingest_stores stores = {.count = 1};
+
+	(void)state;
+	if (geteuid() != 0 || setresuid(4711, 0, 0) != 0)
+		skip();
+	strcpy(stores.paths[0], top);
+	bool is_lacking = ingest_lacks_store(&stores);
+	image_arrives(1);
+	unlink(blob(3));
+	pass(AUDIT_GONE_MS);
+	assert_int_equal(setresuid(0, 0, 0), 0);
+	assert_false(is_lacking);
+	assert_true(audit_has(audit, AUDIT_DISCARDS));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -184,6 +203,7 @@ UNIT_MAIN()
 		cmocka_unit_test_setup_teardown(
 			layers_are_discarded_until_one_is_kept, start, stop),
 		cmocka_unit_test_setup_teardown(a_layer_goes_before_it_is_hashed, start, stop),
+		cmocka_unit_test_setup_teardown(a_store_that_only_a_capability_opens, start, stop),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
