@@ -210,6 +210,7 @@ libshare_a_SOURCES = \
 	src/share/serve/silence.c src/share/serve/silence.h \
 	src/share/serve/throttle.c src/share/serve/throttle.h \
 	src/share/serve/upload.c src/share/serve/upload.h \
+	src/share/serve/upload_impl.h src/share/serve/upload_join.c \
 	src/share/settings.c src/share/settings.h \
 	src/share/status.c src/share/status.h \
 	src/share/tls/encryption.c src/share/tls/encryption.h \

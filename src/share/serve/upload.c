@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/serve/upload.h"
-
+/* The files that are being passed on, and the streams to the downstream machines. */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
-#include <pthread.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <sys/random.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/link.h"
 #include "folder/folders.h"
 #include "share/serve/arrivals.h"
+#include "share/serve/upload_impl.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
 #include "sys/thread.h"
@@ -24,43 +19,6 @@
 /* The line of a release is quiet while its first member syncs a file. */
 #define RELEASE_QUIET_MS 5000
 #define RENAMED_MS       2000 /* for the shared folders to find a release's renamed files */
-
-struct uploads {
-	struct folders *folders;
-	uploads_warn *warn;
-	void *arg;
-	_Atomic(uint64_t) quiet_ms; /* no warning is logged before this time */
-	pthread_mutex_t lock;       /* guards everything; never held while a file is read */
-	pthread_cond_t changed;     /* any status */
-	struct link files;
-	size_t count;
-};
-
-/* The state of one file: its download, its readers, and the line that this machine heads for
- * it. A release is such a file too, whose readers take their bytes from other files. */
-struct upload {
-	struct link link;
-	struct uploads *uploads;
-	uint8_t sha256[32];
-	pthread_cond_t changed;
-	struct link readers;
-	unsigned users;             /* waiting threads that hold a pointer to this */
-	uint64_t used_ms;           /* time of the last request or read */
-	struct line_roster *roster; /* the line's members; NULL: this machine is not its head */
-	bool is_small;              /* that line is for a single small file */
-
-	int fd;       /* the file being downloaded; -1: there is none */
-	bool is_open; /* a download is writing it */
-	bool is_trusted;
-	uint64_t closed_ms;
-	unsigned round; /* incremented to disconnect the current readers */
-	struct line_status status;
-	uint64_t told_ms;          /* when the download last reported */
-	struct arrivals *arrivals; /* of a release: its latest files; or NULL */
-	bool is_release;
-	struct line_turn turn;
-	struct stat complete; /* the file's stat when the role became LINE_WHOLE */
-};
 
 struct reader {
 	struct link link;
@@ -97,7 +55,7 @@ static void free_file(struct upload *u)
 	free(u);
 }
 
-static uint64_t quiet_ms(const struct upload *u)
+uint64_t upload_quiet_ms(const struct upload *u)
 {
 	return u->is_release ? RELEASE_QUIET_MS : LINE_QUIET_MS;
 }
@@ -117,7 +75,8 @@ static void tidy(struct uploads *all, uint64_t now)
 		uint64_t since = u->used_ms > u->closed_ms ? u->used_ms : u->closed_ms;
 		bool is_settling = u->is_release && now < u->closed_ms + RENAMED_MS;
 		struct stat st; /* a deleted file goes at once, so that its space comes free */
-		bool is_over = now >= since + (u->fd >= 0 ? UPLOAD_LINGER_MS : quiet_ms(u)) ||
+		bool is_over = now >= since + (u->fd >= 0 ? UPLOAD_LINGER_MS
+							  : upload_quiet_ms(u)) ||
 		               (!is_settling && fstat(u->fd, &st) == 0 && st.st_nlink == 0 &&
 				       !is_list_just_deleted(u, now));
 		next = l->next;
@@ -126,7 +85,7 @@ static void tidy(struct uploads *all, uint64_t now)
 	}
 }
 
-static struct upload *find_file(const struct uploads *all, const uint8_t sha256[static 32])
+struct upload *upload_find(const struct uploads *all, const uint8_t sha256[static 32])
 {
 	for (struct link *l = all->files.next; l != &all->files; l = l->next) {
 		struct upload *u = container_of(l, struct upload, link);
@@ -150,10 +109,9 @@ static void evict(struct uploads *all)
 	}
 }
 
-/* Returns NULL if UPLOAD_FILES is reached, or if out of memory. */
-static struct upload *find_or_add(struct uploads *all, const uint8_t sha256[static 32])
+struct upload *upload_find_or_add(struct uploads *all, const uint8_t sha256[static 32])
 {
-	struct upload *u = find_file(all, sha256);
+	struct upload *u = upload_find(all, sha256);
 
 	if (!u && all->count == UPLOAD_FILES)
 		evict(all);
@@ -184,7 +142,7 @@ static bool await(struct upload *u, pthread_cond_t *cond, uint64_t end_ms)
 	return error == 0;
 }
 
-static bool await_change(struct upload *u, uint64_t end_ms)
+bool upload_await_change(struct upload *u, uint64_t end_ms)
 {
 	return await(u, &u->changed, end_ms);
 }
@@ -234,7 +192,7 @@ void uploads_tidy(struct uploads *all)
 struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32], int fd)
 {
 	pthread_mutex_lock(&all->lock);
-	struct upload *u = find_or_add(all, sha256);
+	struct upload *u = upload_find_or_add(all, sha256);
 	if (u && !u->is_open) {
 		drop_part(u);
 		u->fd = fd;
@@ -296,8 +254,7 @@ void upload_close(struct upload *u)
 
 /* ---- Which downstream machine may read ---- */
 
-/* Records when the readers that the kernel serves have last taken bytes. */
-static void note_progress(struct upload *u, uint64_t now)
+void upload_note_progress(struct upload *u, uint64_t now)
 {
 	for (struct link *l = u->readers.next; l != &u->readers; l = l->next) {
 		struct reader *r = container_of(l, struct reader, link);
@@ -331,9 +288,7 @@ static bool is_beaten(const struct upload *u, const struct line_place *asker, ui
 	return line_turn_beats(&u->turn, asker, u->is_release, now);
 }
 
-/* Whether the file is being sent to a machine outside the line with the id `line`. If line is 0,
- * any machine counts. A member also counts between two of its requests. */
-static bool is_busy(const struct upload *u, uint64_t line, uint64_t now)
+bool upload_is_busy(const struct upload *u, uint64_t line, uint64_t now)
 {
 	if (line_turn_is_elsewhere(&u->turn, line, now))
 		return true;
@@ -382,7 +337,7 @@ static ssize_t await_bytes(struct reader *r, uint64_t at, size_t max)
 		uint64_t size = r->is_checked ? (uint64_t)r->opened.st_size : u->status.size;
 		if (size > at)
 			return (ssize_t)(size - at < max ? size - at : max);
-	} while (await_change(u, end_ms));
+	} while (upload_await_change(u, end_ms));
 	return 0;
 }
 
@@ -451,7 +406,7 @@ static void reader_close(void *arg)
 	if (r->file) {
 		struct uploads *all = r->file->uploads;
 		pthread_mutex_lock(&all->lock);
-		note_progress(r->line, clock_ms());
+		upload_note_progress(r->line, clock_ms());
 		if (line_is_same_place(&r->line->turn.place, &r->place))
 			r->line->turn.ms = r->read_ms;
 		r->file->users--;
@@ -487,10 +442,10 @@ static unsigned seat(struct reader *r, bool if_idle, uint64_t *total)
 	uint64_t end_ms = clock_ms() + r->hold_ms;
 	enum line_answer answer;
 
-	note_progress(u, clock_ms());
-	if (if_idle && is_busy(u, r->place.line, clock_ms()))
+	upload_note_progress(u, clock_ms());
+	if (if_idle && upload_is_busy(u, r->place.line, clock_ms()))
 		return LINE_HTTP_PASSED;
-	while ((answer = admit_new(r)) == LINE_LATER && await_change(u, end_ms))
+	while ((answer = admit_new(r)) == LINE_LATER && upload_await_change(u, end_ms))
 		;
 	if (answer != LINE_SERVE)
 		return codes[answer];
@@ -529,7 +484,7 @@ static unsigned find_in_release(struct reader *r, const uint8_t sha256[static 32
 
 	do {
 		enum line_answer answer = admit_new(r);
-		struct upload *part = find_file(u->uploads, sha256);
+		struct upload *part = upload_find(u->uploads, sha256);
 		if (answer == LINE_GONE || answer == LINE_PASSED)
 			return codes[answer];
 		cut_overtaken(u, r->read_ms);
@@ -548,8 +503,7 @@ static unsigned find_in_release(struct reader *r, const uint8_t sha256[static 32
 	return LINE_HTTP_LATER;
 }
 
-/* Whether u is a release, or a file, as a request says. The first request decides that. */
-static bool is_kind(struct upload *u, bool is_release)
+bool upload_is_kind(struct upload *u, bool is_release)
 {
 	if (u->fd < 0 && !u->roster && link_alone(&u->readers))
 		u->is_release = is_release;
@@ -562,11 +516,11 @@ static unsigned find_and_seat(struct uploads *all, struct reader *r,
 	const uint8_t *key = claim->in_release ? claim->release : sha256;
 	unsigned status = 200;
 
-	r->file = r->line = r->is_checked ? find_or_add(all, key) : find_file(all, key);
+	r->file = r->line = r->is_checked ? upload_find_or_add(all, key) : upload_find(all, key);
 	if (!r->line)
 		return r->is_checked ? 0 : LINE_HTTP_GONE;
 	/* Only its first status shows that a part is a release, and a request may overtake that. */
-	if (!is_kind(r->line, claim->in_release))
+	if (!upload_is_kind(r->line, claim->in_release))
 		return r->line->is_open && r->line->status.role == LINE_JOINING ? LINE_HTTP_LATER
 		                                                                : LINE_HTTP_GONE;
 	if (claim->in_release && !r->is_checked)
@@ -604,95 +558,5 @@ unsigned upload_read(struct uploads *all, const struct upload_request *request,
 	if (r->fd != request->fd)
 		close(r->fd);
 	free(r);
-	return status;
-}
-
-/* ---- Status and joins ---- */
-
-unsigned upload_status(struct uploads *all, const struct upload_request *r,
-	const struct line_claim *claim, struct line_status *out)
-{
-	*out = (struct line_status){.role = LINE_WHOLE, .size = r->size, .total = r->size};
-	pthread_mutex_lock(&all->lock);
-	struct upload *u = find_file(all, r->sha256);
-	bool is_member = u && u->roster && claim && claim->place.line == u->roster->line;
-	if (is_member) {
-		u->used_ms = clock_ms();
-		u->roster->front = claim->size > u->roster->front ? claim->size : u->roster->front;
-	}
-	bool is_part = r->fd < 0 && u && u->fd >= 0;
-	if (is_part) {
-		*out = u->status;
-		out->silent_ms = out->role == LINE_WHOLE ? 0 : (uint32_t)(clock_ms() - u->told_ms);
-	}
-	bool is_here = r->fd >= 0 || is_part || (is_member && u->is_release);
-	pthread_mutex_unlock(&all->lock);
-	return is_here ? 200 : LINE_HTTP_GONE;
-}
-
-unsigned upload_members(struct uploads *all, const uint8_t sha256[static 32], char **out)
-{
-	pthread_mutex_lock(&all->lock);
-	const struct upload *u = find_file(all, sha256);
-	bool is_head = u && u->roster;
-	*out = is_head ? line_write_members(u->roster) : NULL;
-	pthread_mutex_unlock(&all->lock);
-	return is_head ? 200 : LINE_HTTP_GONE;
-}
-
-static bool begin_line(struct upload *u)
-{
-	uint64_t random;
-
-	free(u->roster);
-	u->roster = getrandom(&random, sizeof(random), 0) == sizeof(random)
-	                    ? calloc(1, sizeof(*u->roster))
-	                    : NULL;
-	/* The line's id stays within 53 bits, so it is exact as a number in JavaScript. */
-	if (u->roster)
-		u->roster->line = (random >> 12) + 1;
-	return u->roster != NULL;
-}
-
-static unsigned enrol(struct upload *u, const struct upload_request *r, const char *zone,
-	const struct line_join *join, struct line_ticket *out)
-{
-	uint64_t end_ms = clock_ms() + UPLOAD_HOLD_MS;
-
-	while (r->fd < 0 && u->fd >= 0 && u->status.role == LINE_JOINING)
-		if (!await_change(u, end_ms))
-			return LINE_HTTP_LATER;
-	if (r->fd < 0 &&
-		(u->fd < 0 || (u->status.role != LINE_HEAD && u->status.role != LINE_WHOLE)))
-		return LINE_HTTP_GONE;
-	uint64_t now = clock_ms();
-	/* A member of a release may have some of its files, and is no head for it. */
-	if (!is_kind(u, join->is_release) ||
-		(u->is_release && u->is_open && u->status.role != LINE_WHOLE))
-		return LINE_HTTP_GONE;
-	note_progress(u, now);
-	if ((!u->roster || u->roster->line == join->spoiled || now >= u->used_ms + quiet_ms(u)) &&
-		!begin_line(u))
-		return LINE_HTTP_GONE;
-	if (join->if_idle && (is_busy(u, u->roster->line, now) || u->roster->count >= LINE_LONG))
-		return LINE_HTTP_PASSED;
-	u->used_ms = now;
-	u->is_small = !join->is_release && r->fd >= 0 && r->size < LINE_FILE_MIN;
-	snprintf(u->roster->zone, sizeof(u->roster->zone), "%s", zone);
-	line_enrol(u->roster, join,
-		join->is_release ? join->total
-		: r->fd >= 0     ? r->size
-				 : u->status.total,
-		out);
-	return 200;
-}
-
-unsigned upload_join(struct uploads *all, const struct upload_request *r, const char *zone,
-	const struct line_join *join, struct line_ticket *out)
-{
-	pthread_mutex_lock(&all->lock);
-	struct upload *u = r->fd >= 0 ? find_or_add(all, r->sha256) : find_file(all, r->sha256);
-	unsigned status = u ? enrol(u, r, zone, join, out) : LINE_HTTP_GONE;
-	pthread_mutex_unlock(&all->lock);
 	return status;
 }
