@@ -54,7 +54,7 @@
 /* The upstream machine counts as dead after this time without a byte or a status. */
 #define LINE_DEAD_MS  1500
 #define LINE_TURN_MS  2000 /* a client that is idle for this long no longer blocks others */
-#define LINE_QUIET_MS 1000 /* a head that gets no request for this long starts a new line */
+#define LINE_QUIET_MS 1000 /* after this time without a request, a newcomer starts a new line */
 
 /* A position in a line. Positions are ordered by group, and then by number. dht 0.3.0 sends neither
  * `group` nor `seen`. A `group` of 0 means that the member is alone in its group, and a `seen` of 0

@@ -55,9 +55,19 @@ static void free_file(struct upload *u)
 	free(u);
 }
 
-uint64_t upload_quiet_ms(const struct upload *u)
+static uint64_t quiet_ms(const struct upload *u)
 {
 	return u->is_release ? RELEASE_QUIET_MS : LINE_QUIET_MS;
+}
+
+bool upload_is_quiet(const struct upload *u, uint64_t now)
+{
+	return now >= u->used_ms + quiet_ms(u);
+}
+
+static bool is_in_use(const struct upload *u)
+{
+	return u->is_open || u->users > 0 || !link_alone(&u->readers);
 }
 
 /* A small release may be whole, and its list deleted, before the next machine has read the list. */
@@ -68,6 +78,8 @@ static bool is_list_just_deleted(const struct upload *u, uint64_t now)
 	return u->status.role == LINE_WHOLE && is_recent && arrivals_is_deleted_list(u->fd);
 }
 
+/* A roster stays, because only the first member talks to the head. Machines behind a narrow link
+ * may go on for long after that member is done, and need their line when they join again. */
 static void tidy(struct uploads *all, uint64_t now)
 {
 	for (struct link *l = all->files.next, *next; l != &all->files; l = next) {
@@ -75,13 +87,16 @@ static void tidy(struct uploads *all, uint64_t now)
 		uint64_t since = u->used_ms > u->closed_ms ? u->used_ms : u->closed_ms;
 		bool is_settling = u->is_release && now < u->closed_ms + RENAMED_MS;
 		struct stat st; /* a deleted file goes at once, so that its space comes free */
-		bool is_over = now >= since + (u->fd >= 0 ? UPLOAD_LINGER_MS
-							  : upload_quiet_ms(u)) ||
+		bool is_over = now >= since + (u->fd >= 0 ? UPLOAD_LINGER_MS : quiet_ms(u)) ||
 		               (!is_settling && fstat(u->fd, &st) == 0 && st.st_nlink == 0 &&
 				       !is_list_just_deleted(u, now));
 		next = l->next;
-		if (!u->is_open && u->users == 0 && link_alone(&u->readers) && is_over)
+		if (is_in_use(u) || !is_over)
+			continue;
+		if (!u->roster || u->is_small)
 			free_file(u);
+		else if (u->fd >= 0)
+			drop_part(u);
 	}
 }
 
@@ -95,14 +110,16 @@ struct upload *upload_find(const struct uploads *all, const uint8_t sha256[stati
 	return NULL;
 }
 
-/* Makes room for the next of many files: frees the oldest download that only lingers, or the line
- * of a small file that nobody reads. One fetch can begin hundreds of those in a second. */
+/* Makes room for the next of many files: frees the oldest of the downloads that only linger, the
+ * quiet lines, and the lines of small files that nobody reads. One fetch can begin hundreds of the
+ * latter in a second. */
 static void evict(struct uploads *all)
 {
 	for (struct link *l = all->files.next; l != &all->files; l = l->next) {
 		struct upload *u = container_of(l, struct upload, link);
-		bool may_go = u->roster ? u->is_small : u->fd >= 0;
-		if (may_go && !u->is_open && u->users == 0 && link_alone(&u->readers)) {
+		bool may_go = u->roster ? u->is_small || upload_is_quiet(u, clock_ms())
+		                        : u->fd >= 0;
+		if (may_go && !is_in_use(u)) {
 			free_file(u);
 			return;
 		}
@@ -166,7 +183,10 @@ void uploads_free(struct uploads *all)
 {
 	if (!all)
 		return;
-	tidy(all, CLOCK_NEVER);
+	for (struct link *l = all->files.next, *next; l != &all->files; l = next) {
+		next = l->next;
+		free_file(container_of(l, struct upload, link));
+	}
 	pthread_cond_destroy(&all->changed);
 	pthread_mutex_destroy(&all->lock);
 	free(all);
@@ -505,8 +525,14 @@ static unsigned find_in_release(struct reader *r, const uint8_t sha256[static 32
 
 bool upload_is_kind(struct upload *u, bool is_release)
 {
-	if (u->fd < 0 && !u->roster && link_alone(&u->readers))
+	bool is_free = u->fd < 0 && link_alone(&u->readers) &&
+	               (!u->roster || upload_is_quiet(u, clock_ms()));
+
+	if (is_free && u->is_release != is_release) {
+		free(u->roster);
+		u->roster = NULL;
 		u->is_release = is_release;
+	}
 	return u->is_release == is_release;
 }
 

@@ -18,8 +18,9 @@
  * A release has one line for all its files. The fetch registers an empty part under the release's
  * key. The status of that part decides which machines may read each file of the release.
  *
- * It tracks up to UPLOAD_FILES files. For further files it assigns no positions and
- * accepts no part; complete files are still sent. All functions are thread-safe.
+ * It tracks up to UPLOAD_FILES files. A head keeps the roster of a quiet line until it needs that
+ * room, or a newcomer begins a new line. If all files are in use, it assigns no positions for
+ * further ones, and accepts no part; complete files are still sent. All functions are thread-safe.
  */
 #ifndef DHT_SHARE_SERVE_UPLOAD_H
 #define DHT_SHARE_SERVE_UPLOAD_H

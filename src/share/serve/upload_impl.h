@@ -56,8 +56,9 @@ struct upload *upload_find_or_add(struct uploads *all, const uint8_t sha256[stat
 /* Waits for a change of the file's status. Returns false on a timeout at end_ms. */
 bool upload_await_change(struct upload *u, uint64_t end_ms);
 
-/* After this time without a request, the file's line counts as quiet. */
-uint64_t upload_quiet_ms(const struct upload *u);
+/* Whether the file has had no request for a while. Its line may have ended, or may go on further
+ * downstream. */
+bool upload_is_quiet(const struct upload *u, uint64_t now);
 
 /* Records when the readers that the kernel serves have last taken bytes. */
 void upload_note_progress(struct upload *u, uint64_t now);
@@ -66,7 +67,8 @@ void upload_note_progress(struct upload *u, uint64_t now);
  * any machine counts. A member also counts between two of its requests. */
 bool upload_is_busy(const struct upload *u, uint64_t line, uint64_t now);
 
-/* Whether u is a release, or a file, as a request says. The first request decides that. */
+/* Whether u is a release, or a file, as a request says. The first request decides that, and the
+ * first after its line has become quiet. */
 bool upload_is_kind(struct upload *u, bool is_release);
 
 #endif

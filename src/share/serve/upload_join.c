@@ -69,9 +69,9 @@ static unsigned enrol(struct upload *u, const struct upload_request *r, const ch
 		(u->is_release && u->is_open && u->status.role != LINE_WHOLE))
 		return LINE_HTTP_GONE;
 	upload_note_progress(u, now);
-	if ((!u->roster || u->roster->line == join->spoiled ||
-		    now >= u->used_ms + upload_quiet_ms(u)) &&
-		!begin_line(u))
+	/* A newcomer must not queue behind a line that may have ended. */
+	bool is_over = join->reason == LINE_NEW && upload_is_quiet(u, now);
+	if ((!u->roster || u->roster->line == join->spoiled || is_over) && !begin_line(u))
 		return LINE_HTTP_GONE;
 	if (join->if_idle &&
 		(upload_is_busy(u, u->roster->line, now) || u->roster->count >= LINE_LONG))

@@ -279,8 +279,9 @@ static void join(struct fleet *f, int i, const struct member_action *action)
 		member_joined(m->member, 0, NULL, f->now);
 		return;
 	}
-	/* Only these fleets have no late machines, which would ask another holder. */
-	if (f->conf.has_queues && f->now >= f->used_ms[head] + LINE_QUIET_MS)
+	/* Without queues there are very late machines, and no second holder for them. */
+	bool is_quiet = f->conf.has_queues && f->now >= f->used_ms[head] + LINE_QUIET_MS;
+	if (is_quiet && action->join.reason == LINE_NEW)
 		begin_line(&f->rosters[head]);
 	f->used_ms[head] = f->now;
 	m->trips[head] = 1; /* the first join comes before the queues */

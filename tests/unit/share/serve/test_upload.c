@@ -240,7 +240,7 @@ static void whole_parts_make_room_for_further_ones(void **state)
 	}
 }
 
-static void only_lines_of_small_files_make_room(void **state)
+static void of_busy_lines_only_those_of_small_files_make_room(void **state)
 {
 	int fd = ten_bytes();
 	struct line_ticket t;
@@ -254,6 +254,91 @@ static void only_lines_of_small_files_make_room(void **state)
 			i < 2 * UPLOAD_FILES ? 200 : LINE_HTTP_GONE);
 	}
 	close(fd);
+}
+
+#define AN_HOUR_US UINT64_C(3600000000)
+
+/* Returns the line that the machine with this port gets. */
+static uint64_t line_for(const struct upload_request *file, uint16_t port, enum line_reason reason)
+{
+	const struct line_join j = {.member.port = port, .knows_zones = true, .reason = reason};
+	struct line_ticket t;
+
+	assert_int_equal(upload_join(uploads, file, "a", &j, &t), 200);
+	return t.place.line;
+}
+
+static void wait_an_hour(void)
+{
+	test_clock_advance(AN_HOUR_US);
+	uploads_tidy(uploads);
+}
+
+static void a_member_gets_its_quiet_line_back_and_a_newcomer_a_new_one(void **state)
+{
+	const struct upload_request file = {hash, ten_bytes(), .size = LINE_FILE_MIN};
+	uint64_t line = line_for(&file, 1, LINE_NEW);
+
+	(void)state;
+	for (enum line_reason reason = LINE_OVERTAKEN; reason < LINE_REASONS; reason++) {
+		wait_an_hour();
+		assert_int_equal(line_for(&file, 1, reason), line);
+	}
+	wait_an_hour();
+	assert_int_not_equal(line_for(&file, 2, LINE_NEW), line);
+	close(file.fd);
+}
+
+static void the_roster_outlasts_the_download_of_its_head(void **state)
+{
+	const struct upload_request file = {hash, ten_bytes(), .size = LINE_FILE_MIN};
+	struct upload *p = member(LINE_HEAD, 4);
+	uint64_t line = line_for(&arriving, 1, LINE_NEW);
+	struct line_status status = {.role = LINE_WHOLE, .size = 10, .total = 10};
+
+	(void)state;
+	upload_update(p, &status);
+	upload_close(p);
+	wait_an_hour();
+	assert_int_equal(upload_status(uploads, &arriving, NULL, &status), LINE_HTTP_GONE);
+	assert_int_equal(line_for(&file, 1, LINE_FAR), line);
+	close(file.fd);
+}
+
+static void the_oldest_quiet_line_makes_room(void **state)
+{
+	uint8_t name[32] = {0};
+	const struct upload_request file = {name, ten_bytes(), .size = LINE_FILE_MIN};
+	uint64_t lines[UPLOAD_FILES + 1];
+
+	(void)state;
+	for (unsigned i = 0; i <= UPLOAD_FILES; i++) {
+		memcpy(name, &i, sizeof(i));
+		lines[i] = line_for(&file, 1, LINE_NEW);
+		wait_an_hour();
+	}
+	for (unsigned i = UPLOAD_FILES + 1; i-- > 0;) {
+		memcpy(name, &i, sizeof(i));
+		assert_int_equal(line_for(&file, 1, LINE_FAR) == lines[i], i > 0);
+		wait_an_hour();
+	}
+	close(file.fd);
+}
+
+static void a_quiet_line_of_the_wrong_kind_blocks_no_file(void **state)
+{
+	const struct upload_request file = {hash, ten_bytes(), .size = LINE_FILE_MIN};
+	const struct line_join wrong = {.member.port = 1, .is_release = true};
+	struct line_ticket t;
+
+	(void)state;
+	assert_int_equal(upload_join(uploads, &file, "a", &wrong, &t), 200);
+	uint64_t line = t.place.line;
+	assert_int_equal(
+		upload_join(uploads, &file, "a", &(struct line_join){0}, &t), LINE_HTTP_GONE);
+	wait_an_hour();
+	assert_int_not_equal(line_for(&file, 2, LINE_FAR), line);
+	close(file.fd);
 }
 
 static int set_up(void **state)
@@ -287,7 +372,11 @@ UNIT_MAIN()
 		CASE(a_whole_release_outlasts_its_deleted_part_briefly),
 		CASE(of_deleted_parts_only_a_whole_list_lingers_briefly),
 		CASE(whole_parts_make_room_for_further_ones),
-		CASE(only_lines_of_small_files_make_room),
+		CASE(of_busy_lines_only_those_of_small_files_make_room),
+		CASE(a_member_gets_its_quiet_line_back_and_a_newcomer_a_new_one),
+		CASE(the_roster_outlasts_the_download_of_its_head),
+		CASE(the_oldest_quiet_line_makes_room),
+		CASE(a_quiet_line_of_the_wrong_kind_blocks_no_file),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
