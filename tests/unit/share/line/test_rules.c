@@ -14,23 +14,6 @@ static void a_source_is_left_only_for_its_own_fault(void **state)
 	assert_int_equal(leaves_after(5000000, -1, 0), 0);
 }
 
-/* The head gets 5 MB/s in the first `busy_s` of each four seconds, and sends 500 kB/s. */
-static uint64_t leaves_head_after(uint64_t busy_s)
-{
-	struct line_status head = {.role = LINE_HEAD, .total = ticket.total};
-	struct line_watch w = {0};
-
-	line_follow(&w, &ticket, 0, 1000);
-	for (uint64_t ms = 0; ms < 60000; ms += 100) {
-		if (ms % LINE_CHECK_MS == 0)
-			line_heard(&w, &head, 1, 1000 + ms);
-		if (line_step(&w, 500 * ms, 1000 + ms) != LINE_STAY)
-			return ms;
-		head.size += ms / 1000 % 4 < busy_s ? 500000 : 0;
-	}
-	return 0;
-}
-
 static void a_head_is_not_left_for_a_burst(void **state)
 {
 	(void)state;
@@ -73,45 +56,11 @@ static void an_own_pause_is_not_held_against_the_source(void **state)
 	assert_null(line_source(&w));
 }
 
-static uint16_t moves_up_to(const struct line_place *place_of_source)
-{
-	const struct line_status source = {
-		.role = LINE_MEMBER, .place = *place_of_source, .source.port = 3};
-	struct line_watch w = {0};
-
-	line_follow(
-		&w, &(struct line_ticket){ticket.place, 100, 2, {{.port = 1}, {.port = 2}}}, 0, 1);
-	line_heard(&w, &source, 1, 1);
-	line_move_up(&w, 1);
-	return line_source(&w)->port;
-}
-
 static void the_source_knows_better_than_an_old_ticket(void **state)
 {
 	(void)state;
 	assert_int_equal(moves_up_to(PLACE(.number = 4)), 3);
 	assert_int_equal(moves_up_to(PLACE(.number = 6)), 2);
-}
-
-/* Lags behind a machine of another zone, whose first status takes first_ms, and all others 300 ms.
- * Returns its first verdict. */
-static enum line_verdict lag_far_behind(uint32_t first_ms)
-{
-	enum line_verdict verdict = LINE_STAY;
-	struct line_watch w = {.zone = "a"};
-
-	line_follow(&w, &ticket, 0, 1000);
-	for (uint64_t ms = 0; verdict == LINE_STAY; ms += LINE_CHECK_MS) {
-		const struct line_status source = {.role = LINE_MEMBER,
-			.size = 5000 * ms,
-			.total = ticket.total,
-			.rtt_ms = 5,
-			.zone = "b"};
-		line_heard(&w, &source, ms == 0 ? first_ms : 300, 1000 + ms);
-		verdict = line_step(&w, 500 * ms, 1000 + ms);
-	}
-	assert_true(verdict == LINE_TO_END ? w.reason == LINE_FAR : w.ticket.place.is_probe);
-	return verdict;
 }
 
 static void a_queue_needs_no_probe_but_a_distance_does(void **state)
@@ -122,25 +71,6 @@ static void a_queue_needs_no_probe_but_a_distance_does(void **state)
 }
 
 /* ---- Tickets ---- */
-
-/* A watch in zone "a" behind the machines with the ports 1 to count. The head has port 99. */
-static struct line_watch behind(size_t count)
-{
-	struct line_watch w = {.zone = "a", .head.port = 99};
-	struct line_ticket t = {ticket.place, ticket.total, .count = count};
-
-	for (size_t i = 0; i < count; i++)
-		t.before[i].port = (uint16_t)(i + 1);
-	line_follow(&w, &t, 0, 1000);
-	return w;
-}
-
-static void pass_dead_source(struct line_watch *w)
-{
-	while (line_step(w, 0, w->step_ms + 100) == LINE_STAY)
-		assert_true(w->step_ms < 100000);
-	line_move_up(w, w->step_ms);
-}
 
 static void an_overtaken_machine_is_skipped_until_the_position_changes(void **state)
 {
@@ -177,12 +107,6 @@ static void only_a_probe_comes_back_from_the_head(void **state)
 	assert_null(line_source(&w));
 }
 
-static bool is_passed_at(struct line_watch w, const struct line_place *place)
-{
-	line_follow(&w, &(struct line_ticket){.place = *place}, 0, 1000);
-	return w.was_passed;
-}
-
 static void a_member_remembers_that_it_was_overtaken(void **state)
 {
 	struct line_watch slow = behind(1);
@@ -195,16 +119,6 @@ static void a_member_remembers_that_it_was_overtaken(void **state)
 	assert_false(is_passed_at(slow, PLACE(.number = 6)));
 	slow.was_passed = true;
 	assert_true(is_passed_at(slow, PLACE(.number = 6)));
-}
-
-/* Whether the ticket grows when the source says that it downloads from this port. */
-static bool learns(struct line_watch w, enum line_role role, uint64_t line, uint16_t port)
-{
-	const struct line_status source = {role, {line, .number = 4}, .source.port = port};
-	size_t before = w.ticket.count;
-
-	line_heard(&w, &source, 1, w.step_ms);
-	return w.ticket.count > before;
 }
 
 static void a_ticket_takes_only_new_members_of_its_line(void **state)
@@ -228,14 +142,6 @@ static void a_ticket_takes_only_new_members_of_its_line(void **state)
 }
 
 /* ---- The own status ---- */
-
-#define STATUS(...) ((struct line_status){.role = __VA_ARGS__})
-
-static struct line_status describe(struct line_watch *w, struct line_status own, uint64_t now_ms)
-{
-	line_describe(w, &own, now_ms);
-	return own;
-}
 
 static void the_status_builds_on_that_of_the_source(void **state)
 {
@@ -266,14 +172,6 @@ static void the_rate_is_measured_over_half_a_second(void **state)
 	const struct line_status later = describe(&w, STATUS(LINE_MEMBER, .size = 8100), 2000);
 	assert_true(later.rate == 200 && later.top_rate == 2000);
 	assert_true(later.transferred == 300 && later.wire_rate == 0 && later.top_wire_rate == 600);
-}
-
-static bool is_narrow(struct line_status source, uint64_t rate)
-{
-	struct line_watch w = {
-		.zone = "a", .narrow_rate = 1000, .wire_rate = rate, .source = source};
-
-	return describe(&w, STATUS(LINE_MEMBER), 1000).is_narrow;
 }
 
 static void a_narrow_link_is_slow_and_leads_to_another_zone(void **state)
@@ -585,15 +483,6 @@ static void the_bytes_that_it_keeps_back_count_for_its_speed(void **state)
 	EXPECT(STAYS, KEEPS_BACK(0), .total = 10 * MB, .w.trip_ms = 3);
 }
 
-/* Probes the head behind a first member, and then gets so many bytes a second from it. */
-static struct scene probe_head(struct scene first, uint64_t rate, enum outcome expected)
-{
-	assert_int_equal(play(&first), PROBES);
-	struct scene s = {rate, WHOLE, .w = first.w, .place = first.w.ticket.place};
-	assert_int_equal(play(&s), expected);
-	return s;
-}
-
 static void a_probe_has_to_beat_its_best_speed_or_the_member_returns(void **state)
 {
 	const struct scene near = {KEEPS_BACK(2), .w.trip_ms = 3};
@@ -608,23 +497,6 @@ static void a_probe_has_to_beat_its_best_speed_or_the_member_returns(void **stat
 	assert_int_equal(probe_head(far, 14 * MB / 10, YIELDS).w.narrow_rate, MB + 1);
 	probe_head(far, 16 * MB / 10, KEEPS_PROBED);
 	probe_head((struct scene){LAGGING, FAR, .w.is_near_probe = true}, MB, YIELDS);
-}
-
-/* The source has had ten times the speed in the first measurement. Returns when it is probed. */
-static uint64_t probes_after(enum line_role role)
-{
-	struct line_status source = {role, .total = 60 * MB, .wire_rate = 10 * MB};
-	struct line_watch w = {.trip_ms = 3};
-	uint64_t ms = 0;
-
-	line_follow(&w, &(struct line_ticket){ticket.place, source.total, .count = 1}, 0, 1000);
-	for (; !w.ticket.place.is_probe && ms < 50000; ms += 500) {
-		w.transferred = source.size = source.transferred = 1000 * ms + 1;
-		source.wire_rate = ms > 1000 ? MB : source.wire_rate;
-		line_heard(&w, &source, 1, 1000 + ms);
-		line_step(&w, source.size, 1000 + ms);
-	}
-	return ms;
 }
 
 static void a_former_speed_does_not_count_for_long(void **state)
