@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* A member's states, and how it deals with the upstream machine. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "share/line/member_impl.h"
 
@@ -238,7 +239,8 @@ void member_progressed(struct member *m, const struct member_progress *now_has, 
 	m->progress_ms = now_ms;
 	m->watch.transferred = now_has->transferred;
 	m->watch.slack = now_has->slack;
-	m->watch.trip_ms = now_has->trip_ms;
+	m->watch.head_trip_ms = now_has->head_trip_ms;
+	m->watch.trip_ms = MAX(now_has->head_trip_ms, now_has->source_trip_ms);
 }
 
 void member_busy(struct member *m)

@@ -111,9 +111,8 @@ struct member_progress {
 	uint64_t transferred; /* bytes on the network so far; only its growth means something */
 	/* It prepares a delta request: it scans the old file, or sends the hashes of its chunks. */
 	bool is_preparing;
-	/* The shortest round-trip time to the head of the line, or to the source if that is
-	 * longer. */
-	uint32_t trip_ms;
+	/* The shortest round-trip times to the head of the line, and to the source. */
+	uint32_t head_trip_ms, source_trip_ms;
 };
 
 void member_progressed(struct member *m, const struct member_progress *now_has, uint64_t now_ms);

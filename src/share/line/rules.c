@@ -289,7 +289,7 @@ static uint64_t seconds_left_at(const struct line_watch *w, uint64_t file_rate)
 {
 	uint64_t percent = 100 * beyond(w->size, w->begun.own) /
 	                   (beyond(w->transferred, w->begun.own_wire) + 1);
-	uint64_t far_rate = w->trip_ms >= CHOICE_FAR_MS ? w->source_peak * percent / 100 : 0;
+	uint64_t far_rate = w->head_trip_ms >= CHOICE_FAR_MS ? w->source_peak * percent / 100 : 0;
 
 	return beyond(w->ticket.total, w->size) / (MAX(file_rate, far_rate) + 1);
 }
@@ -427,9 +427,10 @@ static enum line_verdict yield(struct line_watch *w, uint64_t narrow_rate, const
 	return line_decide(w, LINE_TO_END, why);
 }
 
+/* The round trip to the source does not count: the queue of a slow one would pass for distance. */
 static unsigned warm_measurements(const struct line_watch *w)
 {
-	return WARM_TRIPS * w->trip_ms / 1000;
+	return WARM_TRIPS * w->head_trip_ms / 1000;
 }
 
 static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
@@ -460,7 +461,7 @@ static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 static enum line_verdict test_front(struct line_watch *w, uint64_t rate)
 {
 	w->has_tried = true;
-	if (!is_far(w) && w->trip_ms < CHOICE_FAR_MS)
+	if (!is_far(w) && w->head_trip_ms < CHOICE_FAR_MS)
 		return overtake(w, "it tests the front of the line");
 	enum line_verdict verdict = begin_probe(w, is_far(w) ? rate : MAX(rate, w->source_peak));
 	w->is_near_probe = !is_far(w);

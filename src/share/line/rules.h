@@ -226,7 +226,8 @@ struct line_watch {
 	bool is_sender_limited; /* this machine has a limit for sending */
 	uint64_t transferred;   /* this machine's bytes on the wire so far */
 	uint64_t prepared_ms;   /* the time that it has spent on preparing requests so far */
-	uint32_t trip_ms; /* the least round trip to the head, or to the source if it is longer */
+	uint32_t head_trip_ms;  /* the least round trip to the head */
+	uint32_t trip_ms;       /* the same, or that to the source if it is longer */
 
 	struct line_ticket ticket;
 	size_t at;          /* the source's index in the ticket */

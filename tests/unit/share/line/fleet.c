@@ -235,7 +235,7 @@ static void report(struct fleet *f, int i)
 	const struct member_progress progress = {.size = m->size,
 		.transferred = m->transferred,
 		.is_preparing = f->now < m->scanned_ms,
-		.trip_ms = distance_ms(f, m, &m->status.source),
+		.source_trip_ms = distance_ms(f, m, &m->status.source),
 		.is_service_away = has_fault(f, i, FLEET_RESTART)};
 
 	member_progressed(m->member, &progress, f->now);

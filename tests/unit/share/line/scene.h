@@ -103,6 +103,7 @@ static inline bool stays_behind(struct line_status source, uint64_t rate)
 #define FAR                  .source.zone = "b", .w.least_rtt_ms = 1
 #define QUEUED               .rtt_ms = {300, 300}, .source.rtt_ms = 5
 #define WHOLE                .source.role = LINE_WHOLE, .source.size = 100 * MB
+#define HEAD_AT(ms)          .w.head_trip_ms = (ms), .w.trip_ms = (ms)
 #define FIRST                .source.role = LINE_FIRST
 #define AT_LIMIT             .source.rate = MB, .source.own_limit = MB
 
@@ -222,7 +223,7 @@ static inline struct scene probe_head(struct scene first, uint64_t rate, enum ou
 static inline uint64_t probes_after(enum line_role role)
 {
 	struct line_status source = {role, .total = 60 * MB, .wire_rate = 10 * MB};
-	struct line_watch w = {.trip_ms = 3};
+	struct line_watch w = {.head_trip_ms = 3, .trip_ms = 3};
 	uint64_t ms = 0;
 
 	line_follow(&w, &(struct line_ticket){ticket.place, source.total, .count = 1}, 0, 1000);

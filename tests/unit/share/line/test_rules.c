@@ -466,8 +466,8 @@ static void a_burst_from_far_away_is_no_lag(void **state)
 static void the_first_member_is_tested_once_it_has_had_time_to_gain_speed(void **state)
 {
 	(void)state;
-	EXPECT(STAYS, IN_STEP, FIRST, .w.trip_ms = 80);
-	EXPECT(PROBES, IN_STEP, FIRST, .w.trip_ms = 80, .for_ms = 4000);
+	EXPECT(STAYS, IN_STEP, FIRST, HEAD_AT(80));
+	EXPECT(PROBES, IN_STEP, FIRST, HEAD_AT(80), .for_ms = 4000);
 }
 
 #define KEEPS_BACK(factor)                                                                         \
@@ -477,15 +477,15 @@ static void the_bytes_that_it_keeps_back_count_for_its_speed(void **state)
 {
 	(void)state;
 	EXPECT(OVERTAKES, KEEPS_BACK(4), .total = 40 * MB);
-	EXPECT(STAYS, KEEPS_BACK(4), .total = 40 * MB, .w.trip_ms = 3);
-	EXPECT(PROBES, KEEPS_BACK(2), .total = 40 * MB, .w.trip_ms = 3);
-	EXPECT(STAYS, KEEPS_BACK(2), .own_wire = MB / 2, .total = 40 * MB, .w.trip_ms = 3);
-	EXPECT(STAYS, KEEPS_BACK(0), .total = 10 * MB, .w.trip_ms = 3);
+	EXPECT(STAYS, KEEPS_BACK(4), .total = 40 * MB, HEAD_AT(3));
+	EXPECT(PROBES, KEEPS_BACK(2), .total = 40 * MB, HEAD_AT(3));
+	EXPECT(STAYS, KEEPS_BACK(2), .own_wire = MB / 2, .total = 40 * MB, HEAD_AT(3));
+	EXPECT(STAYS, KEEPS_BACK(0), .total = 10 * MB, HEAD_AT(3));
 }
 
 static void a_probe_has_to_beat_its_best_speed_or_the_member_returns(void **state)
 {
-	const struct scene near = {KEEPS_BACK(2), .w.trip_ms = 3};
+	const struct scene near = {KEEPS_BACK(2), HEAD_AT(3)};
 	const struct scene far = {KEEPS_BACK(2), FAR, .w.is_near_probe = true};
 
 	(void)state;
@@ -506,8 +506,7 @@ static void a_former_speed_does_not_count_for_long(void **state)
 	assert_in_range(probes_after(LINE_WHOLE), 2000, 3000);
 }
 
-#define PROBING(rate, trip)                                                                        \
-	IN_STEP, .place.is_probe = true, .w.probe_rate = (rate), .w.trip_ms = (trip)
+#define PROBING(rate, trip) IN_STEP, .place.is_probe = true, .w.probe_rate = (rate), HEAD_AT(trip)
 
 static void only_a_probe_of_a_near_front_gets_time_to_gain_speed(void **state)
 {
@@ -516,6 +515,13 @@ static void only_a_probe_of_a_near_front_gets_time_to_gain_speed(void **state)
 	EXPECT(RETURNS, PROBING(MB, 80), .w.is_near_probe = true);
 	EXPECT(KEEPS_PROBED, PROBING(MB / 2, 80), .w.is_near_probe = true, .for_ms = 1000);
 	EXPECT(YIELDS, PROBING(MB, 574), .for_ms = 1000); /* the queue of a slow downlink */
+}
+
+static void the_queue_of_a_slow_first_member_is_no_distance(void **state)
+{
+	(void)state;
+	EXPECT(OVERTAKES, IN_STEP, FIRST, .w.trip_ms = 500, .for_ms = 2000);
+	EXPECT(OVERTAKES, KEEPS_BACK(4), .total = 40 * MB, .w.trip_ms = 500);
 }
 
 UNIT_MAIN()
@@ -566,6 +572,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_probe_has_to_beat_its_best_speed_or_the_member_returns),
 		cmocka_unit_test(a_former_speed_does_not_count_for_long),
 		cmocka_unit_test(only_a_probe_of_a_near_front_gets_time_to_gain_speed),
+		cmocka_unit_test(the_queue_of_a_slow_first_member_is_no_distance),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
