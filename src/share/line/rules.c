@@ -25,7 +25,7 @@
 #define FUTILE_MAX 2
 #define SLOW_MS    20000 /* how long a machine remembers that its own link seemed slow */
 #define PROBE_S    10    /* with more download time left, overtaking as a test is worth its cost */
-#define PEAK_DECAY 8     /* a source's best speed loses one part in so many with each measurement */
+#define PEAK_DECAY 8     /* a recent best speed loses 1/PEAK_DECAY with each measurement */
 #define LEAF_S     3
 /* Round trips: until a new connection has its first response, until the first member has its first
  * bytes, and until its speed means something. */
@@ -52,7 +52,7 @@ static void begin_watch(struct line_watch *w, uint64_t now_ms)
 	w->step_ms = w->heard_ms = w->byte_ms = now_ms;
 	w->source_ms = w->window.ms = 0;
 	w->doubts = w->lags = 0;
-	w->source_peak = 0;
+	w->own_peak = w->source_peak = 0;
 	w->source = (struct line_status){0};
 	w->begun = w->grown = sample_at(w, now_ms);
 }
@@ -109,8 +109,15 @@ static void return_from_probe(struct line_watch *w)
 
 void line_move_up(struct line_watch *w, uint64_t now_ms)
 {
-	if (w->at++ == w->ticket.count && w->ticket.place.is_probe)
+	/* A machine that served a probe is lost if the probe has slowed its reader, and that reader
+	 * has overtaken it. Following that reader would slow it down again. */
+	bool was_served = w->at > w->probe_from && w->size > w->begun.own && !w->source.is_slow;
+	bool is_last = w->at++ == w->ticket.count;
+
+	if (w->ticket.place.is_probe && (is_last || was_served))
 		return_from_probe(w);
+	while (w->at < w->ticket.count && was_skipped(w, &w->ticket.before[w->at]))
+		w->at++;
 	begin_watch(w, now_ms);
 }
 
@@ -139,7 +146,8 @@ static void learn_next(struct line_watch *w, const struct addr *next)
 {
 	struct line_ticket *t = &w->ticket;
 
-	if (addrs_contain(t->before, t->count, next))
+	/* The source names the head only while it probes it, or the ticket lists the head. */
+	if (addrs_contain(t->before, t->count, next) || addr_equal(next, &w->head))
 		return;
 	if (w->at >= t->count || t->count > LINE_BEFORE || t->place.is_probe ||
 		was_skipped(w, next))
@@ -275,12 +283,13 @@ static bool has_proved_slow(struct line_watch *w, uint64_t rate, uint64_t now_ms
 	return w->futile >= FUTILE_MAX;
 }
 
-/* What a machine with the whole file once got says nothing about what it can send. */
-static void note_peak(struct line_watch *w)
+static void note_peaks(struct line_watch *w, uint64_t rate)
 {
 	uint64_t peak = MAX(w->source.wire_rate, w->source_peak - w->source_peak / PEAK_DECAY);
 
+	/* What a machine with the whole file once got says nothing about what it can send. */
 	w->source_peak = w->source.role == LINE_WHOLE ? 0 : peak;
+	w->own_peak = MAX(rate, w->own_peak - w->own_peak / PEAK_DECAY);
 }
 
 /* From a far head the source gets several windows at once, and can pass on only the first. So its
@@ -442,18 +451,17 @@ static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 	 * distance, and the zone behind this machine waits meanwhile. */
 	if (!is_faster && w->is_near_probe && w->doubts++ < warm_measurements(w))
 		return line_decide(w, LINE_STAY, "the probe may still gain speed");
-	if (!is_faster) {
-		const char *why = "the probed machine was no faster";
-		enum line_verdict verdict = w->is_near_probe ? line_decide(w, LINE_AGAIN, why)
-		                                             : yield(w, w->probe_rate, why);
-		return_from_probe(w);
-		begin_watch(w, w->step_ms);
-		return verdict;
-	}
-	w->ticket.place.is_probe = false;
-	for (size_t i = w->probe_from; i < w->at; i++)
+	const char *why = is_faster ? "the probed machine is faster"
+	                            : "the probed machine was no faster";
+	enum line_verdict verdict = is_faster || w->is_near_probe ? line_decide(w, LINE_AGAIN, why)
+	                                                          : yield(w, w->probe_rate, why);
+	for (size_t i = w->probe_from; is_faster && i < w->at; i++)
 		skip(w, i);
-	return line_decide(w, LINE_AGAIN, "the probed machine is faster");
+	if (!is_faster)
+		return_from_probe(w);
+	w->ticket.place.is_probe = false;
+	begin_watch(w, w->step_ms);
+	return verdict;
 }
 
 /* A first member with a near head loses nothing if it is overtaken, and a probe would get only half
@@ -474,7 +482,7 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 {
 	uint64_t file_rate = per_second(w->window.own, now->own, receiving_ms(w, now));
 	uint64_t rate = per_second(w->window.own_wire, now->own_wire, receiving_ms(w, now));
-	note_peak(w);
+	note_peaks(w, rate);
 	uint64_t seconds_left = seconds_left_at(w, file_rate);
 	bool lags = is_lagging(w, now, file_rate, rate);
 
@@ -510,10 +518,11 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	/* No other source would be faster through the same queue. */
 	if (lags && w->narrow_rate == 0 && has_own_queue(w))
 		return yield(w, rate + 1, "it lags, and the link into its zone is full");
-	/* A probe is compared with a whole measurement in which there was something to send. */
+	/* A probe is compared with a whole measurement in which there was something to send. It has
+	 * to beat the best recent speed, or noise alone could make it win. */
 	if (lags && needs_probe(w))
 		return beyond(w->window.theirs, w->window.own) > LAG
-		               ? begin_probe(w, rate)
+		               ? begin_probe(w, w->own_peak)
 		               : line_decide(w, LINE_STAY, "its lag is new");
 	if (lags || w->source.is_slow) {
 		w->left_rate = rate + 1;

@@ -249,8 +249,8 @@ struct line_watch {
 	struct addr skipped[LINE_BEFORE];
 	size_t skipped_count;
 	uint64_t rate, top_rate, wire_rate, top_wire_rate;
-	uint64_t source_peak; /* the source's best speed on the wire, lately */
-	uint64_t judged_rate; /* on the wire, in the last comparison */
+	uint64_t own_peak, source_peak; /* both machines' best speeds on the wire, lately */
+	uint64_t judged_rate;           /* on the wire, in the last comparison */
 
 	uint64_t size; /* this machine's bytes at the last line_step() */
 	uint64_t step_ms, heard_ms, byte_ms;

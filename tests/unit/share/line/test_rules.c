@@ -524,6 +524,78 @@ static void the_queue_of_a_slow_first_member_is_no_distance(void **state)
 	EXPECT(OVERTAKES, KEEPS_BACK(4), .total = 40 * MB, .w.trip_ms = 500);
 }
 
+/* ---- A probe moves no healthy machine ---- */
+
+static void the_head_that_a_source_probes_is_not_learnt(void **state)
+{
+	(void)state;
+	assert_false(learns(behind(2), LINE_MEMBER, 7, 99));
+}
+
+/* A probe loses the second of three machines, after it has got these bytes from it. Returns the
+ * machine that it turns to. */
+static uint16_t probes_next(uint64_t bytes, bool is_slow)
+{
+	struct line_watch w = behind(3);
+
+	w.ticket.place.is_probe = true;
+	w.size = MB;
+	line_move_up(&w, 1000);
+	w.size += bytes;
+	w.source.is_slow = is_slow;
+	line_move_up(&w, 1000);
+	assert_true(w.ticket.place.is_probe == (w.at > 0));
+	return line_source(&w)->port;
+}
+
+static void a_probe_does_not_follow_the_reader_that_it_has_slowed(void **state)
+{
+	(void)state;
+	assert_int_equal(probes_next(1, false), 1);
+	assert_int_equal(probes_next(1, true), 3);
+	assert_int_equal(probes_next(0, false), 3);
+}
+
+static void a_later_probe_does_not_wait_for_the_same_dead_machine(void **state)
+{
+	struct line_watch w = behind(3);
+
+	(void)state;
+	w.skipped[w.skipped_count++].port = 2;
+	line_move_up(&w, 1000);
+	assert_int_equal(line_source(&w)->port, 3);
+	w.ticket.before[3].port = 2;
+	line_move_up(&w, 1000);
+	assert_int_equal(w.at, 3);
+}
+
+static void a_probe_has_to_beat_the_best_recent_speed(void **state)
+{
+	struct line_watch w = {.zone = "a"};
+	uint64_t size = 0;
+
+	(void)state;
+	line_follow(&w, &ticket, 0, 1000);
+	for (uint64_t ms = 0; !w.ticket.place.is_probe; ms += 500) {
+		line_heard(&w,
+			&STATUS(LINE_MEMBER, .size = 4000 * ms, .total = ticket.total, .zone = "b"),
+			1, 1000 + ms);
+		w.transferred = size;
+		line_step(&w, size, 1000 + ms);
+		size += ms < 1000 ? 8 * MB / 10 : MB / 10;
+	}
+	assert_true(w.judged_rate == MB / 5 && w.probe_rate > MB);
+}
+
+static void a_probe_that_has_won_begins_a_new_measurement(void **state)
+{
+	struct scene s = {LAGGING, .place.is_probe = true, .w.probe_rate = MB / 2};
+
+	(void)state;
+	assert_int_equal(play(&s), KEEPS_PROBED);
+	assert_int_equal(s.w.window.ms, 0);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -573,6 +645,11 @@ UNIT_MAIN()
 		cmocka_unit_test(a_former_speed_does_not_count_for_long),
 		cmocka_unit_test(only_a_probe_of_a_near_front_gets_time_to_gain_speed),
 		cmocka_unit_test(the_queue_of_a_slow_first_member_is_no_distance),
+		cmocka_unit_test(the_head_that_a_source_probes_is_not_learnt),
+		cmocka_unit_test(a_probe_does_not_follow_the_reader_that_it_has_slowed),
+		cmocka_unit_test(a_later_probe_does_not_wait_for_the_same_dead_machine),
+		cmocka_unit_test(a_probe_has_to_beat_the_best_recent_speed),
+		cmocka_unit_test(a_probe_that_has_won_begins_a_new_measurement),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
