@@ -18,15 +18,18 @@
 /* a longer gap between steps means that this machine stalled */
 #define PAUSE_MS 500
 /* A machine is not keeping up if it is LAG bytes behind its source, and one in LAG_SHARE of all. */
-#define LAG_SHARE  250
-#define LAG        ((uint64_t)512 << 10)
-#define HEAD_LAGS  3  /* measurements in a row, if the source is a head */
-#define QUEUE_MS   50 /* extra round-trip time that jitter does not explain */
-#define FUTILE_MAX 2
-#define SLOW_MS    20000 /* how long a machine remembers that its own link seemed slow */
-#define PROBE_S    10    /* with more download time left, overtaking as a test is worth its cost */
-#define PEAK_DECAY 8     /* a recent best speed loses 1/PEAK_DECAY with each measurement */
-#define LEAF_S     3
+#define LAG_SHARE    250
+#define LAG          ((uint64_t)512 << 10)
+#define HEAD_LAGS    3  /* measurements in a row, if the source is a head */
+#define QUEUE_MS     50 /* extra round-trip time that jitter does not explain */
+#define QUEUE_FACTOR 4  /* two polls through the same queue may differ by this much */
+#define PASSES_MAX   3  /* a machine that was overtaken this often is probably at fault itself */
+#define PROBE_S      10 /* with more download time left, overtaking as a test is worth its cost */
+#define PEAK_DECAY   8  /* a recent best speed loses 1/PEAK_DECAY with each measurement */
+/* The first and the longest pause after a probe that has failed. */
+#define REPROBE_MS     4000
+#define REPROBE_MAX_MS 64000
+#define LEAF_S         3
 /* Round trips: until a new connection has its first response, until the first member has its first
  * bytes, and until its speed means something. */
 #define ANSWER_TRIPS 3
@@ -72,9 +75,8 @@ void line_follow(struct line_watch *w, const struct line_ticket *t, uint64_t siz
 {
 	if (!line_is_same_place(&w->ticket.place, &t->place)) {
 		/* The first member may have been overtaken only as a test. */
-		w->was_passed = w->was_passed ||
-		                (w->reason == LINE_OVERTAKEN && w->at < w->ticket.count &&
-					w->ticket.place.line == t->place.line);
+		w->passes += w->reason == LINE_OVERTAKEN && w->at < w->ticket.count &&
+		             w->ticket.place.line == t->place.line;
 		w->has_tried = false;
 		w->skipped_count = 0;
 		w->left_rate = 0;
@@ -98,6 +100,12 @@ const struct addr *line_source(const struct line_watch *w)
 	return w->ticket.place.is_probe ? &w->head : NULL;
 }
 
+/* Whether the last probe that has failed says anything about the present source. */
+static bool was_probed(const struct line_watch *w)
+{
+	return w->is_slow || addr_equal(line_source(w), &w->probed);
+}
+
 /* Ends a probe that has found no faster source. */
 static void return_from_probe(struct line_watch *w)
 {
@@ -105,6 +113,9 @@ static void return_from_probe(struct line_watch *w)
 	w->at = w->probe_from;
 	if (!w->is_near_probe)
 		w->narrow_rate = w->probe_rate;
+	w->pause_ms = was_probed(w) ? MIN(2 * w->pause_ms, REPROBE_MAX_MS) : REPROBE_MS;
+	w->probed = *line_source(w);
+	w->probed_ms = w->step_ms;
 }
 
 void line_move_up(struct line_watch *w, uint64_t now_ms)
@@ -215,10 +226,10 @@ void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_m
 	out->top_wire_rate = w->top_wire_rate;
 	out->rate_limit = line_lower_limit(w->limit, w->source.rate_limit);
 	out->own_limit = w->limit;
-	out->was_passed = w->was_passed;
+	out->was_passed = w->passes > 0;
 	out->is_narrow = is_far(w) && w->wire_rate < 2 * w->narrow_rate;
 	out->depth = out->role == LINE_FIRST ? 1 : w->depth;
-	out->is_slow = now_ms < w->slow_until_ms;
+	out->is_slow = w->is_slow && w->wire_rate < 2 * w->narrow_rate;
 	out->has_tried = w->has_tried;
 	if (out->role != LINE_HEAD && out->role != LINE_FIRST)
 		out->is_waiting = out->role == LINE_MEMBER && w->source.is_waiting;
@@ -256,31 +267,16 @@ static bool is_stalled(struct line_watch *w, uint64_t now_ms)
 	return now_ms - w->grown.ms >= patience_ms || now_ms - w->byte_ms >= NO_BYTE_MS;
 }
 
-/* Whether this machine's own link is congested. A saturated link usually has a long queue, which
- * delays our status polls. A slow uplink delays our TCP acknowledgements in the same way, and so
- * our download. If the upstream machine's polls are fast while ours are slow, the queue is at our
- * end. */
-static bool has_own_queue(const struct line_watch *w)
+/* How many of the last two polls show that this machine's own link is congested. A saturated link
+ * usually has a long queue, which delays our status polls. A slow uplink delays our TCP
+ * acknowledgements in the same way, and so our download. If the upstream machine's polls are fast
+ * while ours are slow, the queue is at our end. */
+static int queued_polls(const struct line_watch *w)
 {
 	uint64_t distance_ms = is_far(w) ? w->least_rtt_ms : 0;
-	uint64_t most_ms = distance_ms + 2 * (uint64_t)w->source.rtt_ms + QUEUE_MS;
+	uint64_t most_ms = distance_ms + QUEUE_FACTOR * (uint64_t)w->source.rtt_ms + QUEUE_MS;
 
-	return w->source.rtt_ms > 0 && w->rtt_ms[0] > most_ms && w->rtt_ms[1] > most_ms;
-}
-
-/* Whether this machine is the slow one. Without queueing delay, a slow sender and a slow receiver
- * look the same. But if FUTILE_MAX consecutive other sources were not much faster, the receiver is
- * slow. */
-static bool has_proved_slow(struct line_watch *w, uint64_t rate, uint64_t now_ms)
-{
-	if (now_ms > w->futile_ms + SLOW_MS)
-		w->futile = 0;
-	if (w->left_rate == 0)
-		return false;
-	w->futile_ms = now_ms;
-	w->futile = 2 * rate < 3 * w->left_rate ? w->futile + 1 : 0;
-	w->left_rate = 0;
-	return w->futile >= FUTILE_MAX;
+	return w->source.rtt_ms > 0 ? (w->rtt_ms[0] > most_ms) + (w->rtt_ms[1] > most_ms) : 0;
 }
 
 static void note_peaks(struct line_watch *w, uint64_t rate)
@@ -341,13 +337,13 @@ static bool is_lagging(const struct line_watch *w, const struct line_sample *now
 	bool has_bursts = theirs / 2 > their_wire || is_far_burst;
 	if (has_bursts && now->own >= w->window.theirs)
 		return false;
-	/* A machine that was overtaken may be waiting for its new source, so it is measured by what
-	 * it could have sent. */
-	if (w->source.was_passed && w->source.top_rate > theirs) {
+	/* A machine that gets much less than it did may be waiting for a new source, or its full
+	 * uplink delays its acknowledgements. So it is measured by what it could have sent. */
+	if (w->source.top_rate / 2 > theirs) {
 		theirs = stock < w->source.top_rate ? stock : w->source.top_rate;
 		their_wire = w->source.top_wire_rate;
 	}
-	uint64_t factor = is_far(w) && !has_own_queue(w) ? FAR_FACTOR : 2;
+	uint64_t factor = is_far(w) && queued_polls(w) < 2 ? FAR_FACTOR : 2;
 	bool is_slower = theirs > factor * file_rate && their_wire > factor * wire_rate;
 	return is_slower && lag > LAG + w->slack && lag > w->ticket.total / LAG_SHARE;
 }
@@ -382,58 +378,27 @@ static enum line_verdict overtake(struct line_watch *w, const char *why)
 	return line_decide(w, LINE_MOVE_UP, why);
 }
 
-static enum line_verdict call_self_slow(struct line_watch *w, uint64_t now_ms, const char *why)
+/* Gives up the position: with LINE_FAR to the next machine of its zone, which then tries the link
+ * that seems narrow, and with LINE_SLOW to all others. */
+static enum line_verdict step_back(struct line_watch *w, enum line_reason reason, const char *why)
 {
-	w->futile = 0;
-	w->slow_until_ms = now_ms + SLOW_MS;
-	w->reason = LINE_SLOW;
+	w->narrow_rate = w->judged_rate + 1;
+	w->reason = reason;
+	w->is_slow = reason == LINE_SLOW;
+	w->probed_ms = w->step_ms;
+	w->pause_ms = REPROBE_MS;
 	return line_decide(w, LINE_TO_END, why);
-}
-
-/* A transfer begins with short requests (coding/choice.h), between which the queue drains. So a
- * saturated link may delay only some polls, and by little. That alone proves nothing, but it is
- * enough after a move that has brought no speedup. */
-static bool has_brief_queue(const struct line_watch *w)
-{
-	uint64_t most_ms = (uint64_t)w->source.rtt_ms + QUEUE_MS / 2;
-
-	return w->source.rtt_ms > 0 && MAX(w->rtt_ms[0], w->rtt_ms[1]) > most_ms;
-}
-
-/* For a lag behind a machine of its own zone. If it was no faster behind a link that seemed narrow,
- * that link is its own. */
-static bool is_own_fault(const struct line_watch *w, uint64_t rate)
-{
-	if (w->futile > 0 && has_brief_queue(w))
-		return true;
-	return has_own_queue(w) || (w->narrow_rate > 0 && FAR_FACTOR * rate >= w->narrow_rate);
-}
-
-/* Whether the fault may well be a narrow link, or this machine's own. */
-static bool needs_probe(const struct line_watch *w)
-{
-	if (w->source.is_slow)
-		return false;
-	return w->narrow_rate > 0 || w->slow_until_ms > 0 || (is_far(w) && !w->source.was_passed);
 }
 
 static enum line_verdict begin_probe(struct line_watch *w, uint64_t rate)
 {
-	if (w->narrow_rate > 0 && FAR_FACTOR * rate >= w->narrow_rate)
+	if (was_probed(w) && w->step_ms < w->probed_ms + w->pause_ms)
 		return line_decide(w, LINE_STAY, "a probe has found nothing faster");
 	w->ticket.place.is_probe = true;
-	w->is_near_probe = false;
+	w->is_near_probe = !is_far(w);
 	w->probe_from = w->at;
 	w->probe_rate = rate + 1;
 	return line_decide(w, LINE_MOVE_UP, "it probes whether the next machine is faster");
-}
-
-/* Lets the next machine of its zone try the link that seems narrow. */
-static enum line_verdict yield(struct line_watch *w, uint64_t narrow_rate, const char *why)
-{
-	w->narrow_rate = narrow_rate;
-	w->reason = LINE_FAR;
-	return line_decide(w, LINE_TO_END, why);
 }
 
 /* The round trip to the source does not count: the queue of a slow one would pass for distance. */
@@ -453,8 +418,9 @@ static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 		return line_decide(w, LINE_STAY, "the probe may still gain speed");
 	const char *why = is_faster ? "the probed machine is faster"
 	                            : "the probed machine was no faster";
-	enum line_verdict verdict = is_faster || w->is_near_probe ? line_decide(w, LINE_AGAIN, why)
-	                                                          : yield(w, w->probe_rate, why);
+	enum line_verdict verdict = is_faster || w->is_near_probe || w->narrow_rate > 0
+	                                    ? line_decide(w, LINE_AGAIN, why)
+	                                    : step_back(w, LINE_FAR, why);
 	for (size_t i = w->probe_from; is_faster && i < w->at; i++)
 		skip(w, i);
 	if (!is_faster)
@@ -471,9 +437,35 @@ static enum line_verdict test_front(struct line_watch *w, uint64_t rate)
 	w->has_tried = true;
 	if (!is_far(w) && w->head_trip_ms < CHOICE_FAR_MS)
 		return overtake(w, "it tests the front of the line");
-	enum line_verdict verdict = begin_probe(w, is_far(w) ? rate : MAX(rate, w->source_peak));
-	w->is_near_probe = !is_far(w);
-	return verdict;
+	return begin_probe(w, is_far(w) ? rate : MAX(rate, w->source_peak));
+}
+
+/* Without queueing delay, a slow sender and a slow receiver look the same. But it is the receiver
+ * if it was as slow with the source that it has overtaken, or behind a link that seemed narrow. */
+static bool is_own_fault(const struct line_watch *w, uint64_t rate)
+{
+	return queued_polls(w) == 2 || w->left_rate > 0 ||
+	       (w->narrow_rate > 0 && FAR_FACTOR * rate >= w->narrow_rate);
+}
+
+static enum line_verdict judge_lag(struct line_watch *w, uint64_t rate)
+{
+	if (!is_far(w) && !w->is_slow && is_own_fault(w, rate))
+		return step_back(w, LINE_SLOW, "it lags, and its own link seems slow");
+	/* No other source would be faster through the same queue. */
+	if (is_far(w) && w->narrow_rate == 0 && queued_polls(w) > 0)
+		return step_back(w, LINE_FAR, "it lags, and the link into its zone is full");
+	/* A probe is compared with a whole measurement in which there was something to send. It has
+	 * to beat the best recent speed, or noise alone could make it win. */
+	if (w->narrow_rate > 0 || (is_far(w) && !w->source.was_passed))
+		return beyond(w->window.theirs, w->window.own) > LAG
+		               ? begin_probe(w, w->own_peak)
+		               : line_decide(w, LINE_STAY, "its lag is new");
+	/* A slow machine must not overtake its way to the front, where no lag shows. */
+	if (queued_polls(w) > 0 && w->lags == 1 && !w->source.was_passed)
+		return line_decide(w, LINE_STAY, "a queue may be building up");
+	w->left_rate = rate + 1;
+	return overtake(w, "the source passes the file on too slowly");
 }
 
 /* Compares the progress of the upstream machine with ours since the measurement began, and decides
@@ -503,31 +495,19 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	 * than we have. */
 	if (w->source.total == 0 || (now->theirs < w->window.own && !w->source.is_slow))
 		return line_decide(w, LINE_STAY, "the source has nothing to send yet");
-	if (now->ms < w->slow_until_ms)
-		return line_decide(w, LINE_STAY, "its own link or rate limit is too low");
 	if (w->limit > 0 && 2 * rate > w->limit)
-		return lags ? call_self_slow(w, now->ms, "its own rate limit makes it lag")
-		            : line_decide(w, LINE_STAY, "it keeps to its own rate limit");
+		return lags && !w->is_slow
+		               ? step_back(w, LINE_SLOW, "its own rate limit makes it lag")
+		               : line_decide(w, LINE_STAY, "it keeps to its own rate limit");
 	/* If both may send only so fast, nobody gains when they change places. */
 	if (w->is_sender_limited && w->source.rate_limit > 0 && 2 * rate > w->source.rate_limit)
 		return line_decide(w, LINE_STAY, "both machines have a limit for sending");
-	if (has_proved_slow(w, rate, now->ms))
-		return call_self_slow(w, now->ms, "other sources were no faster");
-	if (lags && !is_far(w) && is_own_fault(w, rate))
-		return call_self_slow(w, now->ms, "it lags, and its own link is full");
-	/* No other source would be faster through the same queue. */
-	if (lags && w->narrow_rate == 0 && has_own_queue(w))
-		return yield(w, rate + 1, "it lags, and the link into its zone is full");
-	/* A probe is compared with a whole measurement in which there was something to send. It has
-	 * to beat the best recent speed, or noise alone could make it win. */
-	if (lags && needs_probe(w))
-		return beyond(w->window.theirs, w->window.own) > LAG
-		               ? begin_probe(w, w->own_peak)
-		               : line_decide(w, LINE_STAY, "its lag is new");
-	if (lags || w->source.is_slow) {
-		w->left_rate = rate + 1;
-		return overtake(w, "the source passes the file on too slowly");
-	}
+	if (2 * rate >= 3 * w->left_rate)
+		w->left_rate = 0;
+	if (w->source.is_slow)
+		return begin_probe(w, rate);
+	if (lags)
+		return judge_lag(w, rate);
 	/* Only its own group has to share a narrow link with it, which shows after catching up. */
 	if (w->source.is_narrow && w->source.place.group != w->ticket.place.group)
 		return rate <= 2 * w->source.wire_rate
@@ -556,6 +536,15 @@ static bool is_dead(const struct line_watch *w, uint64_t now_ms)
 	       (w->source.silent_ms >= silent_ms && now_ms - w->byte_ms >= dead_ms);
 }
 
+/* Whether to pass a machine that calls itself slow, without measuring it. Faulty machines only
+ * probe, or they would overtake each other until they may join no more. */
+static bool may_pass(const struct line_watch *w)
+{
+	bool is_sound = !w->is_slow && w->passes < PASSES_MAX;
+
+	return w->ticket.place.is_probe || (is_sound && !w->ticket.place.is_leaf);
+}
+
 enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms)
 {
 	uint64_t window_ms = line_check_ms(w) * 9 / 5; /* two polls, less their jitter */
@@ -569,6 +558,12 @@ enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms
 	w->step_ms = now_ms;
 	if (is_dead(w, now_ms))
 		return overtake(w, "the source is silent");
+	/* Its 404 would come only after all that a slow source has in its socket's buffer. */
+	if (w->source.place.line == w->ticket.place.line &&
+		line_is_behind(&w->source.place, &w->ticket.place))
+		return line_decide(w, LINE_MOVE_UP, "the source has stepped back");
+	if (w->source.is_slow && may_pass(w))
+		return line_decide(w, LINE_MOVE_UP, "the source is slow");
 	if (is_stalled(w, now_ms))
 		return overtake(w, "the source has stalled");
 	const struct line_sample now = sample_at(w, w->source_ms);

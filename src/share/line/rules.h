@@ -23,6 +23,9 @@
  *   that. So before a member overtakes a machine of another zone, it probes: it measures the next
  *   one upstream, without displacing anybody. If that is no faster, or queueing delay shows that
  *   the link is saturated, the member lets the next machine of its zone take its position.
+ * - No judgement holds for ever, because a member may be wrong about who is slow. On a guess it
+ *   steps back at most once within its zone, and once to the end of the line. After that it probes,
+ *   at doubling pauses, for as long as it is slower than it could be.
  *
  * Sizes are in bytes of the file. A coded transfer needs fewer bytes on the wire, and how many
  * differs between machines and between parts of a file. So links and limits are judged by wire
@@ -83,7 +86,7 @@ struct line_status {
 	struct line_place place;
 	uint64_t size;   /* bytes that it has so far */
 	uint64_t total;  /* the file's size; 0: not known yet */
-	bool is_slow;    /* it was slow with any source, so its own link is slow */
+	bool is_slow;    /* it blames its own link, and has not become faster since */
 	bool has_tried;  /* it has already overtaken a machine, to test for more speed */
 	bool is_narrow;  /* it is behind a narrow link, which may be its own */
 	bool was_passed; /* it has lost a position, as another machine found it slow or dead */
@@ -234,17 +237,17 @@ struct line_watch {
 	bool has_tried;     /* since it last joined, it has overtaken a machine as a test */
 	unsigned doubts;    /* consecutive measurements that suggest overtaking as a test */
 	unsigned lags;      /* consecutive measurements in which it has not kept up */
-	unsigned futile;    /* consecutive changes of source that have brought no speedup */
-	uint64_t futile_ms; /* when the last of them was judged */
-	uint64_t left_rate; /* wire bytes per second from the previous, slow source; 0: none */
-	uint64_t slow_until_ms;
+	uint64_t left_rate; /* wire bytes per second from an overtaken source, until it is faster */
+	bool is_slow;       /* it has stepped back to the end of the line */
 	enum line_reason reason; /* for the next join */
-	bool was_passed;
+	unsigned passes;         /* how often it was overtaken */
 	uint32_t depth;
 	size_t probe_from;    /* during a probe: the index of the source to return to */
 	uint64_t probe_rate;  /* the speed from that source */
 	bool is_near_probe;   /* that source is in this zone, so no link between zones is tested */
-	uint64_t narrow_rate; /* the speed that a probe could not improve on; 0: none */
+	uint64_t narrow_rate; /* the speed that it blames on its own link or its zone's; 0: none */
+	struct addr probed;   /* the source that the last probe could not improve on */
+	uint64_t probed_ms, pause_ms; /* when that was, and the time until the next probe */
 	/* the machines that it has overtaken, and skips in further tickets for this position */
 	struct addr skipped[LINE_BEFORE];
 	size_t skipped_count;

@@ -104,6 +104,8 @@ static inline bool stays_behind(struct line_status source, uint64_t rate)
 #define QUEUED               .rtt_ms = {300, 300}, .source.rtt_ms = 5
 #define WHOLE                .source.role = LINE_WHOLE, .source.size = 100 * MB
 #define HEAD_AT(ms)          .w.head_trip_ms = (ms), .w.trip_ms = (ms)
+#define STEPPED_BACK         .w.is_slow = true, .w.narrow_rate = MB
+#define ONE_QUEUED           .rtt_ms = {300, 5}, .source.rtt_ms = 5
 #define FIRST                .source.role = LINE_FIRST
 #define AT_LIMIT             .source.rate = MB, .source.own_limit = MB
 
@@ -182,7 +184,7 @@ static inline void pass_dead_source(struct line_watch *w)
 static inline bool is_passed_at(struct line_watch w, const struct line_place *place)
 {
 	line_follow(&w, &(struct line_ticket){.place = *place}, 0, 1000);
-	return w.was_passed;
+	return w.passes > 0;
 }
 
 /* Whether the ticket grows when the source says that it downloads from this port. */

@@ -117,7 +117,7 @@ static void a_member_remembers_that_it_was_overtaken(void **state)
 	assert_false(is_passed_at(behind(1), &(struct line_place){.line = 8, .number = 6}));
 	slow.reason = LINE_SLOW;
 	assert_false(is_passed_at(slow, PLACE(.number = 6)));
-	slow.was_passed = true;
+	slow.passes = 1;
 	assert_true(is_passed_at(slow, PLACE(.number = 6)));
 }
 
@@ -214,14 +214,13 @@ static void a_small_lag_is_tolerated(void **state)
 	EXPECT(YIELDS, .own = 2 * MB, .theirs = 5 * MB, FAR, QUEUED);
 }
 
-static void an_overtaken_source_is_measured_by_what_it_could_send(void **state)
+static void a_source_that_has_slowed_is_measured_by_what_it_could_send(void **state)
 {
 	(void)state;
-	EXPECT(STAYS, IN_STEP, .source = {.size = 50 * MB, .top_rate = 9 * MB});
-	EXPECT(OVERTAKES, IN_STEP,
-		.source = {.size = 50 * MB, .top_rate = 9 * MB, .was_passed = true});
-	EXPECT(STAYS, IN_STEP, .source = {.size = MB, .top_rate = 9 * MB, .was_passed = true});
-	EXPECT(OVERTAKES, LAGGING, .source = {.top_rate = MB, .was_passed = true});
+	EXPECT(STAYS, IN_STEP, .source = {.size = 50 * MB, .top_rate = 2 * MB});
+	EXPECT(OVERTAKES, IN_STEP, .source = {.size = 50 * MB, .top_rate = 9 * MB});
+	EXPECT(STAYS, IN_STEP, .source = {.size = MB, .top_rate = 9 * MB});
+	EXPECT(OVERTAKES, LAGGING, .source.top_rate = MB);
 }
 
 static void a_lasting_queue_shows_that_the_own_link_is_slow(void **state)
@@ -230,60 +229,8 @@ static void a_lasting_queue_shows_that_the_own_link_is_slow(void **state)
 	EXPECT(IS_SLOW, LAGGING, QUEUED);
 	EXPECT(STAYS, IN_STEP, QUEUED);
 	EXPECT(OVERTAKES, LAGGING, .rtt_ms = {300, 300});
-	EXPECT(OVERTAKES, LAGGING, .rtt_ms = {300, 5}, .source.rtt_ms = 5);
-	EXPECT(OVERTAKES, LAGGING, .rtt_ms = {5, 300}, .source.rtt_ms = 5);
-}
-
-static void after_a_futile_move_a_brief_queue_is_enough(void **state)
-{
-	(void)state;
-	EXPECT(IS_SLOW, LAGGING, .w.futile = 1, .rtt_ms = {45, 5}, .source.rtt_ms = 15);
-	EXPECT(IS_SLOW, LAGGING, .w.futile = 1, .rtt_ms = {5, 45}, .source.rtt_ms = 15);
-	EXPECT(OVERTAKES, LAGGING, .w.futile = 1, .rtt_ms = {45, 45}, .source.rtt_ms = 30);
-	EXPECT(OVERTAKES, LAGGING, .w.futile = 1, .rtt_ms = {45, 45});
-	EXPECT(STAYS, IN_STEP, .w.futile = 1, .rtt_ms = {45, 45}, .source.rtt_ms = 15);
-}
-
-static void two_futile_moves_show_that_the_own_link_is_slow(void **state)
-{
-	struct scene s = {IN_STEP, .w.left_rate = MB};
-
-	(void)state;
-	assert_int_equal(play(&s), STAYS);
-	EXPECT(IS_SLOW, IN_STEP, .w = {.futile = s.w.futile, .left_rate = MB});
-	EXPECT(STAYS, IN_STEP, .w = {.futile = s.w.futile, .left_rate = MB / 2});
-}
-
-static unsigned futile_after(uint64_t for_ms)
-{
-	struct scene s = {IN_STEP, .w.left_rate = MB, .for_ms = for_ms};
-
-	assert_int_equal(play(&s), STAYS);
-	return s.w.futile;
-}
-
-static void a_futile_move_is_forgotten(void **state)
-{
-	(void)state;
-	assert_int_equal(futile_after(21000), 1);
-	assert_int_equal(futile_after(22000), 0);
-}
-
-static void a_slow_machine_stays_for_a_while_and_then_probes(void **state)
-{
-	(void)state;
-	EXPECT(STAYS, LAGGING, .w.slow_until_ms = 9000);
-	EXPECT(PROBES, LAGGING, .w.slow_until_ms = 900);
-}
-
-static void a_known_narrow_link_is_probed_only_if_it_gets_much_slower(void **state)
-{
-	(void)state;
-	EXPECT(STAYS, LAGGING, FAR, .w.narrow_rate = 3 * MB);
-	EXPECT(STAYS, LAGGING, FAR, QUEUED, .w.narrow_rate = 3 * MB);
-	EXPECT(PROBES, LAGGING, FAR, .w.narrow_rate = 4 * MB);
-	EXPECT(IS_SLOW, LAGGING, .w.narrow_rate = 3 * MB);
-	EXPECT(PROBES, LAGGING, .w.narrow_rate = 4 * MB);
+	EXPECT(OVERTAKES, LAGGING, .rtt_ms = {450, 450}, .source.rtt_ms = 100);
+	EXPECT(IS_SLOW, LAGGING, .rtt_ms = {451, 451}, .source.rtt_ms = 100);
 }
 
 static void a_source_that_is_known_to_be_slow_needs_no_probe(void **state)
@@ -315,6 +262,7 @@ static void a_source_with_fewer_bytes_may_catch_up_unless_it_is_slow(void **stat
 	(void)state;
 	EXPECT(STAYS, .had = 50 * MB, .theirs = MB, FIRST, .for_ms = 20000);
 	EXPECT(OVERTAKES, .had = 50 * MB, .theirs = MB, .source.is_slow = true);
+	EXPECT(PROBES, .had = 50 * MB, .theirs = MB, .source.is_slow = true, STEPPED_BACK);
 	EXPECT(STAYS, .had = 90 * MB, .theirs = 20000, .for_ms = 1799000);
 	EXPECT(OVERTAKES, .had = 90 * MB, .theirs = 20000, .for_ms = 1800000);
 	EXPECT(OVERTAKES, .had = 50 * MB, .source.size = MB, .for_ms = 6000);
@@ -324,6 +272,7 @@ static void a_limit_explains_a_speed_that_is_near_it(void **state)
 {
 	(void)state;
 	EXPECT(IS_SLOW, LAGGING, .w.limit = MB);
+	EXPECT(STAYS, LAGGING, .w.limit = MB, STEPPED_BACK);
 	EXPECT(OVERTAKES, LAGGING, .w.limit = 2 * MB);
 	EXPECT(STAYS, LAGGING, .w.is_sender_limited = true, .source.rate_limit = MB);
 	EXPECT(OVERTAKES, LAGGING, .w.is_sender_limited = true, .source.rate_limit = 2 * MB);
@@ -430,7 +379,7 @@ static void bytes_that_shrink_make_no_link_faster(void **state)
 {
 	(void)state;
 	EXPECT(YIELDS, SHRUNK, .place.is_probe = true, .w.probe_rate = MB / 10);
-	EXPECT(IS_SLOW, SHRUNK, .w = {.futile = 1, .left_rate = MB / 10});
+	EXPECT(IS_SLOW, LAGGING, .own_wire = MB / 10, .w.left_rate = MB / 10);
 }
 
 static void limits_are_about_wire_bytes(void **state)
@@ -596,6 +545,93 @@ static void a_probe_that_has_won_begins_a_new_measurement(void **state)
 	assert_int_equal(s.w.window.ms, 0);
 }
 
+/* ---- No judgement holds for ever ---- */
+
+static void one_slow_poll_delays_the_overtaking(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, LAGGING, ONE_QUEUED, .for_ms = 1000);
+	EXPECT(OVERTAKES, LAGGING, ONE_QUEUED, .for_ms = 2000);
+	EXPECT(OVERTAKES, LAGGING, ONE_QUEUED, .for_ms = 1000, .source.was_passed = true);
+	EXPECT(YIELDS, LAGGING, ONE_QUEUED, FAR);
+}
+
+static void a_futile_move_shows_that_the_own_link_is_slow(void **state)
+{
+	struct scene s = {IN_STEP, .w.left_rate = MB};
+
+	(void)state;
+	assert_int_equal(play(&s), STAYS);
+	EXPECT(IS_SLOW, LAGGING, .w.left_rate = s.w.left_rate);
+	EXPECT(OVERTAKES, LAGGING, .w.left_rate = MB / 2);
+	EXPECT(IS_SLOW, LAGGING, .w.narrow_rate = 3 * MB);
+	EXPECT(PROBES, LAGGING, .w.narrow_rate = 4 * MB);
+}
+
+static void a_member_steps_back_once_and_then_probes(void **state)
+{
+	(void)state;
+	EXPECT(PROBES, LAGGING, QUEUED, STEPPED_BACK);
+	EXPECT(PROBES, LAGGING, QUEUED, FAR, .w.narrow_rate = MB);
+	EXPECT(RETURNS, IN_STEP, .place.is_probe = true, .w.probe_rate = MB, .w.narrow_rate = MB);
+}
+
+static void only_a_faulty_machine_probes_before_it_passes_a_slow_one(void **state)
+{
+	(void)state;
+	EXPECT(OVERTAKES, IN_STEP, .source.is_slow = true, .w.passes = 2, .for_ms = 1);
+	EXPECT(PROBES, IN_STEP, .source.is_slow = true, .w.passes = 3);
+	EXPECT(PROBES, IN_STEP, .source.is_slow = true, STEPPED_BACK);
+	EXPECT(PROBES, IN_STEP, .source.is_slow = true, STEPPED_BACK, .place.is_probe = true,
+		.for_ms = 1);
+	EXPECT(STAYS, IN_STEP, .source.is_slow = true, .place.is_leaf = true);
+}
+
+static void a_source_that_has_stepped_back_is_left_at_once(void **state)
+{
+	(void)state;
+	EXPECT(OVERTAKES, IN_STEP, .place = ticket.place, .source.place = {7, 6}, .for_ms = 1);
+	EXPECT(STAYS, IN_STEP, .place = ticket.place, .source.place = {7, 4});
+	EXPECT(STAYS, IN_STEP, .place = ticket.place, .source.place = {8, 6});
+}
+
+static void a_slow_machine_says_so_until_it_is_faster(void **state)
+{
+	struct line_watch w = {.narrow_rate = 1000, .wire_rate = 1999};
+
+	(void)state;
+	assert_false(describe(&w, STATUS(LINE_MEMBER), 1000).is_slow);
+	w.is_slow = true;
+	assert_true(describe(&w, STATUS(LINE_MEMBER), 1000).is_slow);
+	w.wire_rate++;
+	assert_false(describe(&w, STATUS(LINE_MEMBER), 1000).is_slow);
+}
+
+static void failed_probes_are_repeated_at_doubling_pauses(void **state)
+{
+	static const uint64_t pauses_s[] = {4, 8, 16, 32, 64, 64};
+	struct line_watch w = behind(1);
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(pauses_s) / sizeof(pauses_s[0]); i++) {
+		w.ticket.place.is_probe = true;
+		line_move_up(&w, 1000);
+		line_move_up(&w, 1000);
+		assert_int_equal(w.pause_ms, 1000 * pauses_s[i]);
+	}
+}
+
+#define PROBED(port_) LAGGING, FAR, .w.probed.port = (port_), .w.pause_ms = 8000
+
+static void a_failed_probe_holds_for_one_source_and_for_a_time(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, PROBED(1));
+	EXPECT(PROBES, PROBED(1), .for_ms = 8000);
+	EXPECT(PROBES, PROBED(2));
+	EXPECT(STAYS, PROBED(2), STEPPED_BACK); /* its own link is the same for all sources */
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -615,13 +651,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_narrow_link_is_slow_and_leads_to_another_zone),
 		cmocka_unit_test(a_verdict_comes_with_its_reason_and_its_inputs),
 		cmocka_unit_test(a_small_lag_is_tolerated),
-		cmocka_unit_test(an_overtaken_source_is_measured_by_what_it_could_send),
+		cmocka_unit_test(a_source_that_has_slowed_is_measured_by_what_it_could_send),
 		cmocka_unit_test(a_lasting_queue_shows_that_the_own_link_is_slow),
-		cmocka_unit_test(after_a_futile_move_a_brief_queue_is_enough),
-		cmocka_unit_test(two_futile_moves_show_that_the_own_link_is_slow),
-		cmocka_unit_test(a_futile_move_is_forgotten),
-		cmocka_unit_test(a_slow_machine_stays_for_a_while_and_then_probes),
-		cmocka_unit_test(a_known_narrow_link_is_probed_only_if_it_gets_much_slower),
 		cmocka_unit_test(a_source_that_is_known_to_be_slow_needs_no_probe),
 		cmocka_unit_test(a_probe_has_to_be_clearly_faster),
 		cmocka_unit_test(a_leaf_leaves_only_a_whole_source_with_much_to_go),
@@ -650,6 +681,14 @@ UNIT_MAIN()
 		cmocka_unit_test(a_later_probe_does_not_wait_for_the_same_dead_machine),
 		cmocka_unit_test(a_probe_has_to_beat_the_best_recent_speed),
 		cmocka_unit_test(a_probe_that_has_won_begins_a_new_measurement),
+		cmocka_unit_test(one_slow_poll_delays_the_overtaking),
+		cmocka_unit_test(a_futile_move_shows_that_the_own_link_is_slow),
+		cmocka_unit_test(a_member_steps_back_once_and_then_probes),
+		cmocka_unit_test(only_a_faulty_machine_probes_before_it_passes_a_slow_one),
+		cmocka_unit_test(a_source_that_has_stepped_back_is_left_at_once),
+		cmocka_unit_test(a_slow_machine_says_so_until_it_is_faster),
+		cmocka_unit_test(failed_probes_are_repeated_at_doubling_pauses),
+		cmocka_unit_test(a_failed_probe_holds_for_one_source_and_for_a_time),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
