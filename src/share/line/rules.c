@@ -215,6 +215,9 @@ void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_m
 		w->wire_rate = per_second(w->metered.own_wire, w->transferred, ms);
 		w->top_rate = MAX(w->top_rate, w->rate);
 		w->top_wire_rate = MAX(w->top_wire_rate, w->wire_rate);
+		bool is_whole = out->role == LINE_FIRST || w->source.role == LINE_WHOLE;
+		w->top_pace = MAX(w->top_pace,
+			is_whole ? w->wire_rate : MIN(w->wire_rate, w->source.wire_rate));
 		w->metered.ms = 0;
 	}
 	if (w->metered.ms == 0)
@@ -299,19 +302,32 @@ static uint64_t seconds_left_at(const struct line_watch *w, uint64_t file_rate)
 	return beyond(w->ticket.total, w->size) / (MAX(file_rate, far_rate) + 1);
 }
 
-/* Whether to overtake the upstream machine as a test. If it has the whole file, or downloads from a
- * machine that has, our lag behind it does not show how fast it could send. Only a test shows
- * whether it is the bottleneck. One test at the front of the line is enough. */
-static bool is_worth_a_probe(const struct line_watch *w, uint64_t seconds_left)
+/* Whether a test of the upstream machine is worth its cost. */
+static bool may_test(const struct line_watch *w, uint64_t seconds_left)
 {
 	/* The head's limit would hold for this machine too. is_held_back() covers a member's own.
 	 */
 	bool is_paced = w->source.role == LINE_FIRST && w->source.rate_limit > 0 &&
 	                2 * w->source.wire_rate > w->source.rate_limit;
 
-	return !w->has_tried && !is_paced && !w->source.is_waiting && seconds_left > PROBE_S &&
-	       (w->source.role == LINE_WHOLE ||
-		       (w->source.role == LINE_FIRST && !w->source.has_tried));
+	return !is_paced && !w->source.is_waiting && seconds_left > PROBE_S;
+}
+
+/* If the upstream machine has the whole file, or downloads from a machine that has, no lag shows
+ * how fast it could be. So it is tested once, and again whenever the line has_slowed(). */
+static bool is_untested(const struct line_watch *w)
+{
+	return !w->has_tried && (w->source.role == LINE_WHOLE ||
+					(w->source.role == LINE_FIRST && !w->source.has_tried));
+}
+
+/* A machine behind a narrow link cannot tell either whether it is the bottleneck itself. */
+static bool has_slowed(const struct line_watch *w)
+{
+	bool is_front = w->source.role == LINE_FIRST || w->source.role == LINE_WHOLE;
+
+	return (is_front || w->source.is_narrow) &&
+	       FAR_FACTOR * MAX(w->own_peak, w->source_peak) < w->top_pace;
 }
 
 /* The part of the measurement in which this machine was ready to receive. */
@@ -491,6 +507,8 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 		return end_probe(w, rate);
 	if (is_held_back(w, now, rate))
 		return overtake(w, "the source keeps to its own rate limit");
+	if (!lags && has_slowed(w) && may_test(w, seconds_left))
+		return begin_probe(w, MAX(w->own_peak, w->source_peak));
 	/* The upstream machine is not at fault if it does not know the size yet, or has fewer bytes
 	 * than we have. */
 	if (w->source.total == 0 || (now->theirs < w->window.own && !w->source.is_slow))
@@ -515,7 +533,7 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 		               : line_decide(w, LINE_STAY, "it is catching up");
 	/* Wait for a second such measurement: during the first, the upstream machine may have fixed
 	 * the bottleneck itself. */
-	w->doubts = is_worth_a_probe(w, seconds_left) ? w->doubts + 1 : 0;
+	w->doubts = is_untested(w) && may_test(w, seconds_left) ? w->doubts + 1 : 0;
 	if (w->doubts < 2 + warm_measurements(w))
 		return line_decide(w, LINE_STAY, "it keeps up");
 	return test_front(w, rate);

@@ -253,6 +253,7 @@ struct line_watch {
 	size_t skipped_count;
 	uint64_t rate, top_rate, wire_rate, top_wire_rate;
 	uint64_t own_peak, source_peak; /* both machines' best speeds on the wire, lately */
+	uint64_t top_pace;              /* its best speed on the wire, other than by catching up */
 	uint64_t judged_rate;           /* on the wire, in the last comparison */
 
 	uint64_t size; /* this machine's bytes at the last line_step() */

@@ -632,6 +632,41 @@ static void a_failed_probe_holds_for_one_source_and_for_a_time(void **state)
 	EXPECT(STAYS, PROBED(2), STEPPED_BACK); /* its own link is the same for all sources */
 }
 
+#define SLOWED .w.top_pace = 4 * MB, .w.has_tried = true
+
+static void the_front_is_tested_again_when_the_line_has_slowed(void **state)
+{
+	(void)state;
+	EXPECT(PROBES, IN_STEP, FIRST, SLOWED);
+	EXPECT(PROBES, .had = 50 * MB, .theirs = MB, FIRST, SLOWED);
+	EXPECT(PROBES, .own = MB, WHOLE, SLOWED);
+	EXPECT(PROBES, IN_STEP, .source.is_narrow = true, SLOWED);
+	EXPECT(STAYS, IN_STEP, SLOWED);
+	EXPECT(STAYS, IN_STEP, FIRST, SLOWED, .source.rate = 2 * MB);
+	EXPECT(STAYS, IN_STEP, FIRST, SLOWED, .total = 10 * MB);
+	EXPECT(OVERTAKES, LAGGING, FIRST, SLOWED);
+}
+
+/* It gets 4,000 bytes a second, and its source 1,000. */
+static uint64_t top_pace_as(enum line_role own, enum line_role source)
+{
+	struct line_watch w = {.source = {source, .wire_rate = 1000}};
+
+	describe(&w, STATUS(own), 1000);
+	w.transferred = 4000;
+	describe(&w, STATUS(own), 2000);
+	describe(&w, STATUS(own), 3000);
+	return w.top_pace;
+}
+
+static void catching_up_does_not_show_how_fast_the_line_can_be(void **state)
+{
+	(void)state;
+	assert_int_equal(top_pace_as(LINE_MEMBER, LINE_FIRST), 1000);
+	assert_int_equal(top_pace_as(LINE_MEMBER, LINE_WHOLE), 4000);
+	assert_int_equal(top_pace_as(LINE_FIRST, LINE_JOINING), 4000);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -689,6 +724,8 @@ UNIT_MAIN()
 		cmocka_unit_test(a_slow_machine_says_so_until_it_is_faster),
 		cmocka_unit_test(failed_probes_are_repeated_at_doubling_pauses),
 		cmocka_unit_test(a_failed_probe_holds_for_one_source_and_for_a_time),
+		cmocka_unit_test(the_front_is_tested_again_when_the_line_has_slowed),
+		cmocka_unit_test(catching_up_does_not_show_how_fast_the_line_can_be),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
