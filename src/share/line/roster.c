@@ -23,14 +23,16 @@ static bool in_one_group(const struct line_roster *r, size_t i, size_t k)
 }
 
 /* Whether a member that has joined again stays where it is. */
-static bool keeps_position(const struct line_roster *r, size_t at, enum line_reason reason)
+static bool keeps_position(
+	const struct line_roster *r, size_t at, enum line_reason reason, uint64_t size)
 {
 	for (size_t i = 0; i < at && reason == LINE_OVERTAKEN; i++)
 		if (r->members[i].place.number > r->members[at].place.seen)
 			return true;
-	/* If the first of a group has yielded and the next is no faster, the link is narrow. */
+	/* If the first of a group has yielded and the next is no faster, the link is narrow.
+	 * But if the next has not even caught up with that one, it is slow itself. */
 	for (size_t i = at; reason == LINE_FAR && in_one_group(r, at, i); i++)
-		if (r->members[i].has_yielded)
+		if (r->members[i].has_yielded && size >= r->members[i].size)
 			return true;
 	return reason == LINE_FAR && at + 1 == r->count;
 }
@@ -81,6 +83,7 @@ static size_t insert(
 	}
 	size_t at = r->count;
 	m->at = j->member;
+	m->size = j->size;
 	zone_name(j->label, &j->member.ip, m->zone);
 	/* One that yields is not late: those behind it have waited for it anyway. */
 	if (!m->has_yielded || j->reason != LINE_FAR)
@@ -122,7 +125,7 @@ void line_enrol(
 		out->place = (struct line_place){
 			.line = r->line, .number = r->last + 1, .is_leaf = true};
 	} else {
-		if (at == r->count || !keeps_position(r, at, reason)) {
+		if (at == r->count || !keeps_position(r, at, reason, j->size)) {
 			struct line_member m = at < r->count ? take_out(r, at, reason)
 			                                     : (struct line_member){0};
 			at = insert(r, &m, j, total);

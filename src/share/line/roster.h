@@ -32,8 +32,8 @@ struct line_member {
 	struct addr at;
 	char zone[ZONE_MAX];
 	struct line_place place;
-	uint64_t lag;    /* its lag in bytes behind the first member, when it joined */
-	unsigned passes; /* how often it was overtaken; finding itself slow counts twice */
+	uint64_t size, lag; /* its bytes when it joined, and how many more the first member had */
+	unsigned passes;    /* how often it was overtaken; finding itself slow counts twice */
 	/* It was moved to the end of the line. Newcomers of its zone are not put behind it. */
 	bool is_exiled;
 	/* It has moved back, so that another member can try the slow link into its zone

@@ -270,6 +270,22 @@ static void a_slot_beyond_the_end_is_no_member(void **state)
 	assert_order("21");
 }
 
+static void a_slow_receiver_does_not_stay_at_the_entrance_of_its_zone(void **state)
+{
+	struct line_join j = {.knows_zones = true, .label = "b", .reason = LINE_FAR};
+	static const uint64_t sizes[] = {300, 299, 300};
+	struct line_ticket t;
+
+	(void)state;
+	arrive("bbbb");
+	for (uint16_t i = 0; i < 3; i++) {
+		j.member.port = i + 1;
+		j.size = sizes[i];
+		line_enrol(&roster, &j, TOTAL, &t);
+	}
+	assert_order("3412");
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -298,6 +314,8 @@ UNIT_MAIN()
 		cmocka_unit_test_setup(a_long_ticket_has_growing_gaps, begin),
 		cmocka_unit_test_setup(a_group_is_closed_when_its_last_member_is_forgotten, begin),
 		cmocka_unit_test_setup(a_slot_beyond_the_end_is_no_member, begin),
+		cmocka_unit_test_setup(
+			a_slow_receiver_does_not_stay_at_the_entrance_of_its_zone, begin),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
