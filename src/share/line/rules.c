@@ -234,8 +234,11 @@ void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_m
 	out->depth = out->role == LINE_FIRST ? 1 : w->depth;
 	out->is_slow = w->is_slow && w->wire_rate < 2 * w->narrow_rate;
 	out->has_tried = w->has_tried;
+	bool awaits_source = w->wire_rate == 0 && w->source.wire_rate > 0 &&
+	                     w->source.size < w->size;
 	if (out->role != LINE_HEAD && out->role != LINE_FIRST)
-		out->is_waiting = out->role == LINE_MEMBER && w->source.is_waiting;
+		out->is_waiting = out->role == LINE_MEMBER &&
+		                  (w->source.is_waiting || awaits_source);
 	out->rtt_ms = w->rtt_ms[0] > w->rtt_ms[1] ? w->rtt_ms[0] : w->rtt_ms[1];
 }
 

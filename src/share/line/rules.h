@@ -91,8 +91,8 @@ struct line_status {
 	bool is_narrow;  /* it is behind a narrow link, which may be its own */
 	bool was_passed; /* it has lost a position, as another machine found it slow or dead */
 	uint32_t rtt_ms; /* round-trip time of its latest status polls; 0: none yet */
-	/* It or an upstream machine waits for a web server, the head, a disk, or the scan of an old
-	 * file. */
+	/* It or an upstream machine waits for a web server, the head, a disk, the scan of an old
+	 * file, or a source that has yet to catch up. */
 	bool is_waiting;
 	uint32_t depth;          /* 1 for the first member, 2 for the one behind it; 0: not known */
 	uint64_t rate, top_rate; /* bytes per second that it receives: now, and at best */

@@ -667,6 +667,24 @@ static void catching_up_does_not_show_how_fast_the_line_can_be(void **state)
 	assert_int_equal(top_pace_as(LINE_FIRST, LINE_JOINING), 4000);
 }
 
+static bool is_waiting(uint64_t rate, uint64_t source_rate, uint64_t source_size)
+{
+	struct line_watch w = {.size = MB,
+		.wire_rate = rate,
+		.source = {.size = source_size, .wire_rate = source_rate}};
+
+	return describe(&w, STATUS(LINE_MEMBER), 1000).is_waiting;
+}
+
+static void a_member_waits_for_a_source_that_is_catching_up(void **state)
+{
+	(void)state;
+	assert_true(is_waiting(0, 1, MB - 1));
+	assert_false(is_waiting(1, 1, MB - 1));
+	assert_false(is_waiting(0, 0, MB - 1));
+	assert_false(is_waiting(0, 1, MB));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -726,6 +744,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_failed_probe_holds_for_one_source_and_for_a_time),
 		cmocka_unit_test(the_front_is_tested_again_when_the_line_has_slowed),
 		cmocka_unit_test(catching_up_does_not_show_how_fast_the_line_can_be),
+		cmocka_unit_test(a_member_waits_for_a_source_that_is_catching_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
