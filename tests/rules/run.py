@@ -41,16 +41,23 @@ def output_of(*command, env=None):
     return done.stdout
 
 
+def is_test_of(header, test):
+    """test_NAME_PART.c may belong to a module NAME_PART.h. Simulated fleets take too long here."""
+    name = test.stem.removeprefix("test_")
+    is_part = name.startswith(f"{header.stem}_") and not header.with_stem(name).exists()
+    return name == header.stem or (is_part and not name.endswith("_fleet"))
+
+
 class Module:
     """NAME.h, NAME.c and those NAME_*.c that have no header. Its tests are the files in tests/unit
-    that mirror these, such as test_NAME.c. Its conditions have the numbers from `first` on."""
+    that have the same names, such as test_NAME.c. Its conditions have the numbers from `first` on.
+    """
 
     def __init__(self, header, first):
         self.name = f"{header.parent.name}/{header.stem}"
         self.first = first
         self.rules = []  # the file and the condition for each number
         self.rewritten = {}
-        self.tests = []
         parts = [path for path in sorted(header.parent.glob(f"{header.stem}_*.c"))
                  if not path.with_suffix(".h").exists()]
         headers = "".join(path.read_text() for path in header.parent.glob("*.h"))
@@ -59,7 +66,8 @@ class Module:
             text, found = conditions.rewrite(path.read_text(), first + len(self.rules), headers)
             self.rules += [(path.relative_to(TOP), one) for one in found]
             self.rewritten[path] = f'#include "{HERE}/rule.h"\n#line 1 "{path}"\n{text}'
-            self.tests += mirror.glob(f"test_{path.name}")
+        self.tests = [path for path in sorted(mirror.glob(f"test_{header.stem}*.c"))
+                      if is_test_of(header, path)]
 
 
 def pure_modules():
