@@ -342,6 +342,74 @@ static void plain_machines_do_not_keep_a_coded_line_moving(void **state)
 	assert_in_range(positions_after(f), 8, 16);
 }
 
+/* ---- Links with queues, socket buffers and noise ---- */
+
+/* Plays a sample of the places of a slow and a dead machine; bench/places.c plays all. The limits
+ * are in percent of one download. */
+static void places_finish_within(
+	struct fleet_case kind, unsigned count, uint64_t mean, uint64_t worst)
+{
+	const unsigned pairs = FLEET_PLACES * FLEET_PLACES, stride = 38; /* no common divisor */
+	uint64_t sum = 0;
+
+	for (unsigned i = 0; i < count; i++) {
+		const struct fleet_case c = fleet_case_at(
+			kind, i * stride % pairs + i / pairs * pairs);
+		uint64_t time = fleet_play(&c, NULL).time;
+		assert_in_range(time, 100, worst);
+		sum += time;
+	}
+	assert_in_range(sum / count, 100, mean);
+}
+
+#define KIND(layout_, megabytes_, slowness_)                                                       \
+	((struct fleet_case){                                                                      \
+		.layout = (layout_), .megabytes = (megabytes_), .slowness = (slowness_)})
+
+static void no_place_of_a_fault_costs_three_downloads(void **state)
+{
+	(void)state;
+	places_finish_within(KIND(FLEET_IN_RACKS, 12, FLEET_UP), 225, 200, 300);
+	places_finish_within(KIND(FLEET_IN_RACKS, 12, FLEET_DOWN), 225, 160, 250);
+	places_finish_within(KIND(FLEET_WIDE_RACKS, 12, FLEET_UP), 60, 165, 250);
+	places_finish_within(KIND(FLEET_FLAT, 12, FLEET_UP), 60, 150, 220);
+	places_finish_within(KIND(FLEET_SITES, 12, FLEET_DOWN), 120, 125, 170);
+}
+
+static void a_fault_weighs_less_in_a_long_rollout(void **state)
+{
+	(void)state;
+	places_finish_within(KIND(FLEET_IN_RACKS, 90, FLEET_UP), 15, 200, 250);
+	places_finish_within(KIND(FLEET_IN_RACKS, 90, FLEET_DOWN | FLEET_LATE), 15, 120, 140);
+	places_finish_within(KIND(FLEET_FLAT, 90, FLEET_DOWN | FLEET_LATE), 15, 115, 135);
+	places_finish_within(KIND(FLEET_SITES, 90, FLEET_UP | FLEET_LATE), 15, 110, 130);
+	places_finish_within(KIND(FLEET_SITES, 90, FLEET_DOWN | FLEET_LATE), 15, 110, 135);
+}
+
+static void one_copy_enters_a_site_however_long_it_takes(void **state)
+{
+	(void)state;
+	for (unsigned megabytes = 12; megabytes <= 1200; megabytes *= 10) {
+		const struct fleet_result result = fleet_play(
+			&KIND(FLEET_SITES, megabytes, 0), NULL);
+		assert_in_range(result.time, 100, megabytes == 12 ? 112 : 107);
+		assert_in_range(result.crossed, 100, 102);
+	}
+}
+
+/* The latecomer is put ahead of three racks, which wait for 15 seconds until it has caught up. */
+static void a_line_stays_whole_while_a_latecomer_catches_up(void **state)
+{
+	struct fleet_case c = KIND(FLEET_IN_RACKS, 90, FLEET_LATE);
+
+	(void)state;
+	c.slow = FLEET_PLACES;
+	c.slows_at = 25;
+	const struct fleet_result result = fleet_play(&c, NULL);
+	assert_in_range(result.time, 125, 135);
+	assert_int_equal(result.crossed, 100);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -363,6 +431,10 @@ UNIT_MAIN()
 		cmocka_unit_test(machines_with_one_limit_stay_in_their_order),
 		cmocka_unit_test(a_data_centre_with_faulty_machines),
 		cmocka_unit_test(plain_machines_do_not_keep_a_coded_line_moving),
+		cmocka_unit_test(no_place_of_a_fault_costs_three_downloads),
+		cmocka_unit_test(a_fault_weighs_less_in_a_long_rollout),
+		cmocka_unit_test(one_copy_enters_a_site_however_long_it_takes),
+		cmocka_unit_test(a_line_stays_whole_while_a_latecomer_catches_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
