@@ -403,7 +403,7 @@ void reporter_step(struct reporter *r, const struct snapshot *now, const char *w
 		snprintf(r->waits, sizeof(r->waits), "%s",
 			now->line->status.role == LINE_HEAD
 				? now->failure
-				: "for the head of its line, or its web server");
+				: "for a machine ahead in its line, or a web server");
 	if (*why)
 		snprintf(r->why, sizeof(r->why), "passes nothing on: %s", why);
 	else if (*why_skipped(&now->line->status))
