@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peers/sources.h"
 
+#include <sys/param.h>
+
 #define PROGRESS_MIN  4096 /* fewer bytes in a round are no progress */
 #define IDLE_MS       5000 /* one round without progress that took so long is the last */
 #define IDLE_PAUSE_MS 500  /* after the first such round; later pauses are longer */
@@ -183,6 +185,19 @@ static bool may_replace(const struct provider *other, const struct provider *cur
 	return other != current && is_available && has_same_file && is_as_near;
 }
 
+/* A round lasts as long as one provider delivers, however slowly. */
+static void forget_busy(struct sources *s, uint64_t now_ms)
+{
+	if (now_ms < MAX(s->round.begun_ms, s->round.forgotten_ms) + PACE_MEMORY_MS)
+		return;
+	s->round.forgotten_ms = now_ms;
+	for (struct provider *one = s->all; one < s->all + s->round.count; one++)
+		if (one->state == SOURCE_BUSY) {
+			one->state = SOURCE_NEW;
+			s->round.asked--;
+		}
+}
+
 bool sources_prefer_other(
 	struct sources *s, const struct provider *current, uint64_t left, uint64_t now_ms)
 {
@@ -190,6 +205,7 @@ bool sources_prefer_other(
 	struct pace paces[SOURCES_MAX];
 	size_t count = 0;
 
+	forget_busy(s, now_ms);
 	for (struct provider *one = s->all; one < s->all + s->round.count; one++)
 		if (may_replace(one, current)) {
 			others[count] = one;

@@ -52,7 +52,7 @@ extern const struct sources_limits sources_patient, sources_hurried;
 enum source_state {
 	SOURCE_NEW,
 	SOURCE_ASKED,
-	SOURCE_BUSY,   /* it has refused a speed test: it is sending to another machine */
+	SOURCE_BUSY,   /* it has lately refused a speed test, as it sends to another machine */
 	SOURCE_CUT,    /* it has closed the connection once; its next response says why */
 	SOURCE_FAILED, /* it is not asked again in this round */
 };
@@ -73,6 +73,7 @@ struct provider {
 /* One pass over the providers. */
 struct sources_round {
 	uint64_t begun_ms, size; /* the time and the download's size at its start */
+	uint64_t forgotten_ms;   /* when the busy providers last got another chance */
 	size_t count;            /* providers in `all` */
 	size_t asked;            /* how many of them were asked; distrusted ones are not */
 	size_t too_large;        /* how many reported a size that the disk cannot hold */

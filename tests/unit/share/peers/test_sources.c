@@ -169,6 +169,15 @@ static void a_slow_download_tries_an_idle_provider(void **state)
 	assert_true(expect(SOURCES_ASK).is_probe);
 	sources_end(&s, ask(2), ASKED_BUSY, NULL);
 	assert_false(sources_prefer_other(&s, ask(1), SIZE, now));
+	/* The busy one is tested again once a minute. */
+	for (int minute = 0; minute < 2; minute++) {
+		now += PACE_MEMORY_MS;
+		assert_false(sources_prefer_other(&s, first, SIZE, now - 1));
+		assert_true(sources_prefer_other(&s, first, SIZE, now));
+		assert_true(expect(SOURCES_ASK).is_probe);
+		sources_end(&s, ask(2), ASKED_BUSY, NULL);
+	}
+	assert_true(s.round.asked == 2 && first->state == SOURCE_ASKED);
 }
 
 static void without_a_trusted_provider_it_steps_back(void **state)
