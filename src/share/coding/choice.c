@@ -108,7 +108,7 @@ static enum choice_reason why_no_names(
 {
 	if (!f->has_old)
 		return CHOICE_NO_OLD;
-	if (c->shuns_names)
+	if (c->names_loss_us > 0)
 		return CHOICE_SLOW_UPLINK;
 	return at < f->naming.until ? f->miss : CHOICE_NO_REASON;
 }
@@ -117,7 +117,7 @@ static struct choice_plan plan_rest(
 	const struct choice *c, const struct choice_file *f, uint64_t bytes)
 {
 	bool is_wide = is_far(c, f) && bytes > CHOICE_PEEK;
-	enum choice_reason setback = c->shuns_names ? CHOICE_SLOW_UPLINK : c->setback;
+	enum choice_reason setback = c->names_loss_us > 0 ? CHOICE_SLOW_UPLINK : c->setback;
 
 	return (struct choice_plan){is_wide ? CHOICE_RANGES : CHOICE_PLAIN, MAX(bytes, BAR_MIN),
 		f->has_old ? setback : CHOICE_NO_OLD};
@@ -246,7 +246,10 @@ bool choice_ends_window(const struct choice *c, const struct choice_window *w)
 /* A gain makes up for later losses, but only for a second of them. */
 static void add_loss(struct choice *c, int64_t loss_us, uint64_t bytes)
 {
-	c->loss_us += loss_us - (int64_t)(link_us(c, bytes) / LOSS_SHARE);
+	uint64_t budget_us = link_us(c, bytes) / LOSS_SHARE;
+
+	c->names_loss_us -= MIN(c->names_loss_us, budget_us);
+	c->loss_us += loss_us - (int64_t)budget_us;
 	c->loss_us = MAX(c->loss_us, -SECOND_US);
 }
 
@@ -389,7 +392,7 @@ void choice_failed(struct choice *c, const struct choice_window *w)
 
 	/* Compression needs no uplink, so it goes on. */
 	if (c->has_timed_out && w->is_sending_names)
-		c->shuns_names = true;
+		c->names_loss_us = UINT64_C(2000) * UPLOAD_MAX_MS; /* two timeouts, at worst */
 	else if (c->has_timed_out)
 		coded_us += own_us(w, w->futile_us);
 	c->has_timed_out = c->has_timed_out || w->futile_us > 0;

@@ -83,8 +83,9 @@ struct choice {
 	/* Whether the last window with names has matched enough old chunks. */
 	bool has_found;
 	bool has_timed_out; /* a window has timed out, and no window has succeeded since */
-	/* Send no more names: after a timeout, another request has failed while uploading them. */
-	bool shuns_names;
+	/* After a timeout, another request has failed while uploading names. No names are sent
+	 * until the budget for losses has made up for this time. */
+	uint64_t names_loss_us;
 	/* The sender has refused a window since the last one that paid. */
 	bool was_refused;
 	enum choice_reason setback; /* why the last rest has begun */

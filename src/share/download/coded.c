@@ -353,7 +353,7 @@ bool coded_is_refused(const struct coded *c)
 
 enum choice_reason coded_miss(const struct coded *c)
 {
-	if (c->conf.choice->shuns_names)
+	if (c->conf.choice->names_loss_us > 0)
 		return CHOICE_SLOW_UPLINK;
 	return !is_range(c) && c->old.count == 0 ? CHOICE_NO_OLD : choice_miss(&c->window);
 }

@@ -49,7 +49,8 @@ bool small_start_coded(struct small_slot *s, const struct peer_ask *plain)
 		const struct small_file *job = w->job;
 		/* The provider can have any named chunk copied into any file of the request, which
 		 * is passed on before it is verified. */
-		bool may_name = job->old.open && job->privacy == least && !s->choice->shuns_names;
+		bool may_name = job->old.open && job->privacy == least &&
+		                s->choice->names_loss_us == 0;
 		coded_add(s->coded, planned_size(job), job->privacy > 0,
 			may_name ? &job->old : NULL,
 			(struct choice_range){0, OLD_FACTOR * planned_size(job)});

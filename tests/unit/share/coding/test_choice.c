@@ -173,7 +173,7 @@ static void names_get_time_for_a_slow_uplink_and_compression_outlives_them(void 
 	assert_in_range(choice_upload_ms(&b.choice, 4000), 16000, 30000);
 	b = sampled_bed_of(LINK, true);
 	assert_in_range(choice_upload_ms(&b.choice, CODING_NAMES_MAX), 1, 5000);
-	b.choice.shuns_names = true;
+	b.choice.names_loss_us = UINT64_MAX;
 	assert_int_equal(plan_of(&b).kind, CHOICE_COMPRESS);
 }
 
@@ -193,6 +193,8 @@ static void only_the_second_timeout_in_a_row_counts(void **state)
 	choice_failed(&b.choice, &(struct choice_window){0});
 	assert_in_range(times_out(&b, true), 1, 5 * MB);
 	assert_int_equal(plan_of(&b).reason, CHOICE_SLOW_UPLINK);
+	choice_plain(&b.choice, UINT64_C(1800) * LINK, 0, UINT64_C(1800) * SECOND_US);
+	assert_int_equal(plan_of(&b).kind, CHOICE_DELTA); /* another chance after half an hour */
 	times_out(&busy, false);
 	assert_in_range(times_out(&busy, false), 100 * LINK, 200 * LINK);
 	assert_int_equal(plan_of(&busy).kind, CHOICE_DELTA);
@@ -486,13 +488,13 @@ static void each_plan_says_why_it_is_no_delta(void **state)
 	bytes_before(&b, CHOICE_COMPRESS);
 	assert_int_equal(request(&b).reason, CHOICE_NO_REASON);
 	assert_int_equal(plan_of(&b).reason, CHOICE_DIFFERENT);
-	b.choice.shuns_names = true;
+	b.choice.names_loss_us = UINT64_MAX;
 	assert_int_equal(plan_of(&b).reason, CHOICE_SLOW_UPLINK);
 	b.sent = 100;
 	while (plan_of(&b).kind != CHOICE_PLAIN)
 		request(&b);
 	assert_int_equal(plan_of(&b).reason, CHOICE_SLOW_UPLINK);
-	b.choice.shuns_names = false;
+	b.choice.names_loss_us = 0;
 	assert_int_equal(plan_of(&b).reason, CHOICE_DIFFERENT);
 	choice_failed(&b.choice, &(struct choice_window){0});
 	assert_int_equal(plan_of(&b).reason, CHOICE_FAILED);
