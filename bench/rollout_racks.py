@@ -15,8 +15,8 @@ WIDE_RACK = 4
 LEGEND = f"""\
 Racks, zones, sites: size and speeds are {SCALE} of the above. Machines are dealt out at random,
   and start {GAP * 1000:g} ms apart. A rack's link has the speed of a machine's, a wide rack's
-  {WIDE_RACK} times that, and a zone's {WIDE} times. The link between the sites has half of a machine's
-  speed, and a round trip of 30 ms."""
+  {WIDE_RACK} times that, and a zone's {WIDE} times. The link between the sites has
+  half of a machine's speed, and a round trip of 30 ms."""
 
 
 def lay_out(bed: Bench, count: int, links: list[tuple[float, float]],
