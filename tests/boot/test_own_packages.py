@@ -94,6 +94,7 @@ class OwnPackages(unittest.TestCase):
             self.has_settled(host)
             self.runs_installed_program(host)
             self.runs_installed_program(host, "dht-follow@other")
+            host.type("grep", "dht-follow", "/etc/needrestart/conf.d/dht-share.conf")
         self.publish(INSTALL, "--expect", "3", "--wait", "4m")
         for host in self.followers:
             self.assertEqual(self.ran(host), ["began 2", "ended 2"], host.address)
