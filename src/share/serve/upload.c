@@ -93,6 +93,7 @@ static void tidy(struct uploads *all, uint64_t now)
 		next = l->next;
 		if (is_in_use(u) || !is_over)
 			continue;
+		u->has_lapsed = true;
 		if (!u->roster || u->is_small)
 			free_file(u);
 		else if (u->fd >= 0)

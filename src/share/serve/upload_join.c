@@ -16,6 +16,7 @@ unsigned upload_status(struct uploads *all, const struct upload_request *r,
 	bool is_member = u && u->roster && claim && claim->place.line == u->roster->line;
 	if (is_member) {
 		u->used_ms = clock_ms();
+		u->has_lapsed = false;
 		u->roster->front = claim->size > u->roster->front ? claim->size : u->roster->front;
 	}
 	bool is_part = r->fd < 0 && u && u->fd >= 0;
@@ -69,8 +70,10 @@ static unsigned enrol(struct upload *u, const struct upload_request *r, const ch
 		(u->is_release && u->is_open && u->status.role != LINE_WHOLE))
 		return LINE_HTTP_GONE;
 	upload_note_progress(u, now);
-	/* A newcomer must not queue behind a line that may have ended. */
-	bool is_over = join->reason == LINE_NEW && upload_is_quiet(u, now);
+	/* A newcomer must not queue behind a line that may have ended, whoever else reads the file.
+	 */
+	bool is_over = join->reason == LINE_NEW && (u->has_lapsed || upload_is_quiet(u, now));
+	u->has_lapsed = false;
 	if ((!u->roster || u->roster->line == join->spoiled || is_over) && !begin_line(u))
 		return LINE_HTTP_GONE;
 	if (join->if_idle &&

@@ -289,6 +289,30 @@ static void a_member_gets_its_quiet_line_back_and_a_newcomer_a_new_one(void **st
 	close(file.fd);
 }
 
+static void only_its_members_keep_a_quiet_line_open_for_newcomers(void **state)
+{
+	const struct upload_request file = {hash, ten_bytes(), .size = LINE_FILE_MIN};
+	const struct line_claim outsider = {0},
+				first = {.place.line = line_for(&file, 1, LINE_NEW)};
+	struct line_status status;
+	struct http_stream s;
+	uint64_t total;
+
+	(void)state;
+	wait_an_hour();
+	assert_int_equal(line_for(&file, 1, LINE_FAR), first.place.line);
+	assert_int_equal(line_for(&file, 2, LINE_NEW), first.place.line);
+	wait_an_hour();
+	assert_int_equal(upload_status(uploads, &file, &first, &status), 200);
+	assert_int_equal(line_for(&file, 3, LINE_NEW), first.place.line);
+	wait_an_hour();
+	assert_int_equal(upload_read(uploads, &file, &outsider, &s, &total), 200);
+	uint64_t next = line_for(&file, 4, LINE_NEW);
+	assert_int_not_equal(next, first.place.line);
+	assert_int_equal(line_for(&file, 5, LINE_NEW), next);
+	s.close(s.arg);
+}
+
 static void the_roster_outlasts_the_download_of_its_head(void **state)
 {
 	const struct upload_request file = {hash, ten_bytes(), .size = LINE_FILE_MIN};
@@ -374,6 +398,7 @@ UNIT_MAIN()
 		CASE(whole_parts_make_room_for_further_ones),
 		CASE(of_busy_lines_only_those_of_small_files_make_room),
 		CASE(a_member_gets_its_quiet_line_back_and_a_newcomer_a_new_one),
+		CASE(only_its_members_keep_a_quiet_line_open_for_newcomers),
 		CASE(the_roster_outlasts_the_download_of_its_head),
 		CASE(the_oldest_quiet_line_makes_room),
 		CASE(a_quiet_line_of_the_wrong_kind_blocks_no_file),
