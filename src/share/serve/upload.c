@@ -50,9 +50,16 @@ static void free_file(struct upload *u)
 	link_remove(&u->link);
 	u->uploads->count--;
 	pthread_cond_destroy(&u->changed);
-	free(u->roster);
+	upload_end_line(u);
 	arrivals_free(u->arrivals);
 	free(u);
+}
+
+static void keep_only_roster(struct upload *u)
+{
+	drop_part(u);
+	arrivals_free(u->arrivals);
+	u->arrivals = NULL;
 }
 
 static uint64_t quiet_ms(const struct upload *u)
@@ -97,7 +104,7 @@ static void tidy(struct uploads *all, uint64_t now)
 		if (!u->roster || u->is_small)
 			free_file(u);
 		else if (u->fd >= 0)
-			drop_part(u);
+			keep_only_roster(u);
 	}
 }
 
@@ -530,8 +537,7 @@ bool upload_is_kind(struct upload *u, bool is_release)
 	               (!u->roster || upload_is_quiet(u, clock_ms()));
 
 	if (is_free && u->is_release != is_release) {
-		free(u->roster);
-		u->roster = NULL;
+		upload_end_line(u);
 		u->is_release = is_release;
 	}
 	return u->is_release == is_release;

@@ -54,6 +54,9 @@ struct upload *upload_find(const struct uploads *all, const uint8_t sha256[stati
 /* Returns NULL if UPLOAD_FILES is reached, or if out of memory. */
 struct upload *upload_find_or_add(struct uploads *all, const uint8_t sha256[static 32]);
 
+/* Frees the roster, if there is one. */
+void upload_end_line(struct upload *u);
+
 /* Waits for a change of the file's status. Returns false on a timeout at end_ms. */
 bool upload_await_change(struct upload *u, uint64_t end_ms);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* A file's status, and the joins of the line that this machine heads for it. */
 #include <stdio.h>
-#include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/random.h>
 
 #include "share/serve/upload_impl.h"
@@ -39,18 +39,32 @@ unsigned upload_members(struct uploads *all, const uint8_t sha256[static 32], ch
 	return is_head ? 200 : LINE_HTTP_GONE;
 }
 
+void upload_end_line(struct upload *u)
+{
+	if (u->roster)
+		munmap(u->roster, sizeof(*u->roster));
+	u->roster = NULL;
+}
+
+/* A roster is large, mostly empty, and kept for long. In a mapping of its own, only the pages with
+ * members take memory. */
 static bool begin_line(struct upload *u)
 {
 	uint64_t random;
 
-	free(u->roster);
-	u->roster = getrandom(&random, sizeof(random), 0) == sizeof(random)
-	                    ? calloc(1, sizeof(*u->roster))
-	                    : NULL;
+	upload_end_line(u);
+	if (getrandom(&random, sizeof(random), 0) != sizeof(random))
+		return false;
+	void *map = mmap(NULL, sizeof(*u->roster), PROT_READ | PROT_WRITE,
+		MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	if (map == MAP_FAILED)
+		return false;
+	/* Neighbouring mappings merge, and a huge page would fill several of them. */
+	(void)madvise(map, sizeof(*u->roster), MADV_NOHUGEPAGE);
+	u->roster = map;
 	/* The line's id stays within 53 bits, so it is exact as a number in JavaScript. */
-	if (u->roster)
-		u->roster->line = (random >> 12) + 1;
-	return u->roster != NULL;
+	u->roster->line = (random >> 12) + 1;
+	return true;
 }
 
 static unsigned enrol(struct upload *u, const struct upload_request *r, const char *zone,

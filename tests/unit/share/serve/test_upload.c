@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include <fcntl.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include "share/serve/upload.h"
 #include "folder/part_name.h"
+#include "share/line/roster.h"
 #include "unit/unit.h"
 
 static const uint8_t hash[32] = {1};
@@ -349,6 +351,35 @@ static void the_oldest_quiet_line_makes_room(void **state)
 	close(file.fd);
 }
 
+/* Counts the pages that the process has in memory. */
+static long resident_pages(void)
+{
+	char text[100] = "", *end;
+	int fd = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+
+	assert_true(read(fd, text, sizeof(text) - 1) > 0);
+	close(fd);
+	(void)strtol(text, &end, 10);
+	return strtol(end, NULL, 10);
+}
+
+static void short_lines_take_little_memory(void **state)
+{
+	uint8_t name[32] = {0};
+	const struct upload_request file = {name, ten_bytes(), .size = LINE_FILE_MIN};
+
+	(void)state;
+	long before = resident_pages();
+	for (unsigned i = 0; i < 4 * UPLOAD_FILES; i++) {
+		memcpy(name, &i, sizeof(i));
+		line_for(&file, 1, LINE_NEW);
+		wait_an_hour();
+	}
+	long bytes = (resident_pages() - before) * sysconf(_SC_PAGESIZE);
+	assert_true(bytes < (long)(UPLOAD_FILES * sizeof(struct line_roster) / 4));
+	close(file.fd);
+}
+
 static void a_quiet_line_of_the_wrong_kind_blocks_no_file(void **state)
 {
 	const struct upload_request file = {hash, ten_bytes(), .size = LINE_FILE_MIN};
@@ -401,6 +432,7 @@ UNIT_MAIN()
 		CASE(only_its_members_keep_a_quiet_line_open_for_newcomers),
 		CASE(the_roster_outlasts_the_download_of_its_head),
 		CASE(the_oldest_quiet_line_makes_room),
+		CASE(short_lines_take_little_memory),
 		CASE(a_quiet_line_of_the_wrong_kind_blocks_no_file),
 	};
 
