@@ -91,7 +91,7 @@ EXTRA_DIST += bench/rollout.py bench/rollout_case.py bench/rollout_damage.py \
 	bench/rollout_edge.py bench/rollout_racks.py bench/links.py \
 	bench/torrent_peer.py
 bench-rollout: dhtd dht dht-share
-	$(record) python3 -B $(top_srcdir)/bench/rollout.py --build $(abs_top_builddir)
+	$(record) python3 -B $(top_srcdir)/bench/rollout.py --build $(abs_top_builddir) $(BENCH)
 
 # Lookups while one of three servers is unplugged, and what hedging costs: as root, two minutes.
 .PHONY: bench-failover

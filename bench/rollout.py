@@ -2,12 +2,14 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Many machines want one release at once: dht beside curl, libtorrent and rsync, on slow links.
 
-    bench/rollout.py [--megabytes N] [--mbit N] [--against BUILD] [--runs N] [CASE[:MACHINES] ...]
+    bench/rollout.py [--megabytes N] [--mbit N] [--against BUILD] [--runs N] [--jobs N]
+                     [CASE[:MACHINES] ...]
 
 It needs root, and Debian's iproute2, nftables, curl, nginx-light, rsync, python3-libtorrent,
 aria2, containerd and docker-registry. --help names the cases; some are in the other rollout_*.py.
 """
 import argparse
+import concurrent.futures
 import gzip
 import hashlib
 import io
@@ -41,6 +43,9 @@ TABLE += rollout_damage.TABLE + rollout_racks.TABLE + rollout_edge.TABLE + ["cha
 FAULTY = ("cut_off slow_uplink slow_downlink url_dies slow_provider slow_and_shards damaged_link "
           "damaged_forwarder sites_slow racks_faults wide_racks_faults").split()
 RUNS = 9  # of each of those
+# These need less than a fifth of two CPUs, so several of their runs may share a machine.
+LIGHT = ("slow_provider damaged_link damaged_forwarder sites_slow racks_faults wide_racks_faults "
+         "racks_faults_last").split()
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 IDLE_S = 180
 FAULT_AT = 0.4  # of the file
@@ -538,17 +543,25 @@ def run_case(args: argparse.Namespace, name: str, build: pathlib.Path,
             text=True)
 
 
+def run_all(args: argparse.Namespace, name: str,
+            runs: Sequence[tuple[pathlib.Path, int]]) -> "list[subprocess.CompletedProcess[str]]":
+    """runs: the build and the number of each."""
+    jobs = args.jobs if name.partition(":")[0] in LIGHT else 1
+    with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+        return list(pool.map(lambda run: run_case(args, name, *run), runs))
+
+
 def compare(args: argparse.Namespace, name: str) -> bool:
     """Runs a case with both builds in turns. Returns whether all runs have worked."""
     builds = {"this": args.build, "other": args.against}
-    turns = [[run_case(args, name, build, number) for build in builds.values()]
-             for number in range(args.runs)]
-    for which, runs in zip(builds, zip(*turns)):
+    turns = run_all(args, name, [(build, number) for number in range(args.runs)
+                                 for build in builds.values()])
+    for which, runs in zip(builds, (turns[::2], turns[1::2])):
         for rows in zip(*(run.stdout.splitlines() for run in runs if run.returncode == 0)):
             times = [time_of(row) for row in rows]
             print(f"{rows[0][:55]} {which:>6} {statistics.median(times):6.2f} {max(times):6.2f} ",
                   *(f"{one:.2f}" for one in times), flush=True)
-    return all(run.returncode == 0 for turn in turns for run in turn)
+    return all(run.returncode == 0 for run in turns)
 
 
 def median_and_worst(rows: Sequence[str]) -> str:
@@ -565,6 +578,8 @@ def main() -> None:
     parser.add_argument("--against", type=pathlib.Path, metavar="BUILD",
                         help="run this build too, in turns, and print the TIME of each run")
     parser.add_argument("--runs", type=int, default=RUNS, help="of each build, with --against")
+    parser.add_argument("--jobs", type=int, default=1,
+                        help="how many runs at a time, of a row that needs little CPU time")
     parser.add_argument("--inside", type=int, help=argparse.SUPPRESS)
     parser.add_argument("cases", nargs="*", default=TABLE, metavar="CASE[:MACHINES]")
     args = parser.parse_args()
@@ -574,6 +589,8 @@ def main() -> None:
            for name, count in wanted):
         parser.error(f"the cases are {', '.join(CASES)}, with up to {links.MACHINES_MAX - 4} "
                      "machines")
+    if min(args.jobs, args.runs) < 1:
+        parser.error("--jobs and --runs must be at least 1")
     if args.inside is not None:
         (name, count), = wanted
         bed = Bench(args.build, int(args.megabytes * 1e6), args.mbit, name not in ON_DISK)
@@ -587,12 +604,15 @@ def main() -> None:
           "CROSS  BUSY  WORST", flush=True)
     failed = False
     for name, count in wanted:
-        runs = [run_case(args, f"{name}:{count}", args.build, number)
-                for number in range(RUNS if name in FAULTY else 1)]
+        numbers = range(RUNS if name in FAULTY else 1)
+        runs = run_all(args, f"{name}:{count}", [(args.build, number) for number in numbers])
         failed |= any(run.returncode != 0 for run in runs)
         for rows in zip(*(run.stdout.splitlines() for run in runs)):
             print(median_and_worst(rows) if name in FAULTY else rows[0], flush=True)
     print(f"\n{LEGEND}\n{rollout_racks.LEGEND}")
+    if args.jobs > 1:
+        print(f"--jobs {args.jobs}: of the rows with faults in racks or sites, with damage, or "
+              "with a slow provider,\n  that many runs were made at a time. BUSY counts them all.")
     sys.exit(failed)
 
 
