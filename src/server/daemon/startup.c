@@ -96,6 +96,7 @@ static int start_control_socket(struct daemon *d)
 	if (control_socket_open(&d->control_socket, path, !asked, reason) == 0)
 		return daemon_start_groups(d);
 	if (asked && !d->cmdline->control && control_socket_lacks_folder(path)) {
+		log_info("dhtctl cannot be used yet: %s", reason);
 		strcpy(d->no_socket, reason);
 		return EXIT_DONE;
 	}

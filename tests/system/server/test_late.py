@@ -88,6 +88,13 @@ class Late(own_machine.OwnEtc):
         self.assertEqual(lab.dhtctl("-s", path, "status").returncode, 0)
         self.assertEqual(path.stat().st_gid, ADMINS)
 
+    def test_the_log_names_the_folder_beside_another_reason(self):
+        """The status line has only the first reason, and dhtctl cannot show the others."""
+        server = self.other_server({"control": {"socket": str(self.folder / "late/control")},
+                                    "listen": {"address": "lan.100"}}, wait=False)
+        server.wait_line("ready on")
+        self.assertRegex(server.log(), "dhtctl cannot be used yet: .*late")
+
     def test_a_folder_on_the_command_line_must_exist(self):
         server = self.other_server(arguments=["--control", self.folder / "late/control"],
                                    wait=False)
