@@ -97,6 +97,8 @@ void health_observe(struct health *h, const struct health_facts *facts)
 	h->starting = facts->starting;
 	h->lacks_memory = facts->lacks_memory;
 	h->is_too_large = facts->is_too_large;
+	if (facts->refused > h->grows[HEALTH_REFUSED].count)
+		h->was_too_large = facts->is_too_large;
 	observe(h, HEALTH_REFUSED, facts->refused, facts->now_us);
 	observe(h, HEALTH_OVERFLOWS, facts->overflows, facts->now_us);
 	/* While our address is missing, every send fails. Do not report that as a second reason. */
@@ -130,6 +132,8 @@ static const char *cause_of(const struct health *h, enum health_trouble which)
 		       "memory";
 	if (which == HEALTH_REFUSED && h->is_too_large)
 		return "the stored records fill the memory: add memory, and reload";
+	if (which == HEALTH_REFUSED && h->was_too_large)
+		return "the stored records did not fit in memory then; this ends by itself";
 	return sentences[which].why;
 }
 

@@ -87,7 +87,8 @@ struct health {
 	uint64_t now_us;                              /* time of the last health_observe() */
 	bool starting;
 	bool lacks_memory, is_too_large;
-	uint64_t changes; /* the last value of health_facts' changes */
+	bool was_too_large; /* is_too_large at the latest refusal */
+	uint64_t changes;   /* the last value of health_facts' changes */
 	/* Since when partitions have been continuously out of sync; 0 if they are in sync. */
 	uint64_t backlog_us;
 	uint64_t stuck_us; /* when they were last out of sync for long; 0: not recently */

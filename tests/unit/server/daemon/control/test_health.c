@@ -45,6 +45,24 @@ static void what_grew_within_the_window_is_told(void **state)
 	assert_non_null(strstr(out[0], "refused recently: 1 "));
 }
 
+/* The refusals are still reported after more memory has ended them. No limit was their cause. */
+static void a_refusal_keeps_its_cause(void **state)
+{
+	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
+	struct health h = {0};
+
+	(void)state;
+	health_observe(
+		&h, &(struct health_facts){.now_us = SECOND, .refused = 1, .is_too_large = true});
+	health_observe(&h, &(struct health_facts){.now_us = 2 * SECOND, .refused = 1});
+	assert_int_equal(reasons_of(&h, out), 1);
+	assert_non_null(strstr(out[0], "(the stored records did not fit in memory then;"));
+
+	health_observe(&h, &(struct health_facts){.now_us = 3 * SECOND, .refused = 2});
+	assert_int_equal(reasons_of(&h, out), 1);
+	assert_non_null(strstr(out[0], "(a limit is reached:"));
+}
+
 static void troubles_are_told_side_by_side(void **state)
 {
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
@@ -250,6 +268,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(nothing_wrong_is_healthy),
 		cmocka_unit_test(what_grew_within_the_window_is_told),
+		cmocka_unit_test(a_refusal_keeps_its_cause),
 		cmocka_unit_test(troubles_are_told_side_by_side),
 		cmocka_unit_test(a_missing_address_is_told_alone),
 		cmocka_unit_test(a_moment_is_no_trouble),
