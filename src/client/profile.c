@@ -391,6 +391,10 @@ static void take_value(struct parse *p, enum row row, bool is_empty)
 	char value[LINE_SIZE] = "", *warning = p->profile->warning;
 	const char *rest = bare(value, written + strspn(written, BLANKS), row == ROW_SERVER);
 
+	if (row == ROW_SERVER && strpbrk(value, "\"'") && !warning[0])
+		snprintf(warning, sizeof(p->profile->warning),
+			"%.400s:%d: a server has a stray quote, and cannot be used: %.100s",
+			p->path, p->line, value);
 	if (*rest && !strchr("#;", *rest) && !warning[0])
 		snprintf(warning, sizeof(p->profile->warning),
 			"%.400s:%d: '%.100s' after the closing quote is ignored", p->path, p->line,

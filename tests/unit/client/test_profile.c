@@ -318,6 +318,27 @@ static void servers_may_each_have_quotes(void **state)
 	profile_free(&p);
 }
 
+/* Such a server never resolves, so the client would do without it in silence. */
+static void a_stray_quote_in_a_server_gets_a_warning(void **state)
+{
+	static const char *const written[] = {
+		"a\", \"b\"", "(\"a\", \"b\");", "a, \"b", "a, b'", "\"a"};
+	struct profile p;
+	struct profile_error f;
+	char text[100];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(written) / sizeof(written[0]); i++) {
+		snprintf(text, sizeof(text), "[default]\nserver = %s\n", written[i]);
+		assert_int_equal(load(text, NULL, NULL, &p, &f), 0);
+		assert_non_null(strstr(p.warning, "etc.ini:2: a server has a stray quote"));
+		profile_free(&p);
+	}
+	assert_int_equal(load("[default]\nkey = /bob's\n", NULL, NULL, &p, &f), 0);
+	assert_string_equal(p.warning, "");
+	profile_free(&p);
+}
+
 static void a_long_section_is_not_cut(void **state)
 {
 	struct profile p;
@@ -464,6 +485,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_first_fault_is_told),
 		cmocka_unit_test(a_long_line_is_not_cut),
 		cmocka_unit_test(servers_may_each_have_quotes),
+		cmocka_unit_test(a_stray_quote_in_a_server_gets_a_warning),
 		cmocka_unit_test(a_long_section_is_not_cut),
 		cmocka_unit_test(a_file_that_cannot_be_read_is_a_fault),
 		cmocka_unit_test(a_named_pipe_is_empty),
