@@ -85,7 +85,7 @@ void trace_judgement(const struct line_judgement *j)
 {
 	static const char *const verdicts[] = {[LINE_STAY] = "stays",
 		[LINE_MOVE_UP] = "moves up",
-		[LINE_AGAIN] = "takes this source",
+		[LINE_AGAIN] = "ends the probe",
 		[LINE_TO_END] = "joins again",
 		[LINE_LEAVE] = "leaves the line"};
 
