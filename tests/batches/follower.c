@@ -98,9 +98,13 @@ static void take_command_result(struct world *w, struct machine *m)
 
 void follower_start(struct world *w, struct machine *m)
 {
+	const struct refusals saved = m->steps.refusals;
+
 	m->steps = (struct steps){0};
 	m->has_started = true;
-	handle(w, m, (struct steps_event){STEPS_START, .saved = m->state.record.sequence});
+	handle(w, m,
+		(struct steps_event){
+			STEPS_START, .saved = m->state.record.sequence, .refusals = saved});
 	if (m->command_has_failed) /* it was broken before the world began */
 		take_command_result(w, m);
 }
@@ -132,5 +136,5 @@ void follower_tick(struct world *w, struct machine *m)
 	m->status = (struct follower_status){.takes_turns = true};
 	steps_describe(&m->steps, &v, &m->status);
 	if (m->is_forgetful)
-		m->status.refuses_record = false;
+		m->status.refused = (struct refusals){0};
 }

@@ -21,21 +21,27 @@ static json_t *flag_json(bool is_set)
 	return is_set ? json_true() : NULL;
 }
 
+static json_t *number_json(uint64_t number)
+{
+	return number ? json_integer((json_int_t)number) : NULL;
+}
+
 static json_t *follower_json(const struct follower_status *f)
 {
 	char list[65];
 
 	hex_encode(f->list, sizeof(f->list), list);
 	return json_pack("{s:i, s:i, s:s, s:b, s:b, s:o, s:o*, s:o*, s:o*, s:o*, s:i, s:s*, s:o*, "
-			 "s:o*, s:o*, s:o*, s:o*, s:o*}",
+			 "s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
 		"current", (int)f->current, "sequence", (int)f->sequence, "list", list, "once",
 		f->is_once, "gone", f->is_gone, "progress", report_json(&f->report), "turns",
 		flag_json(f->takes_turns), "ready", flag_json(f->is_ready), "failing",
 		flag_json(f->is_failing), "stale", flag_json(f->is_stale), "worked", (int)f->worked,
 		"command", command_names[f->command], "failedTurn", flag_json(f->has_failed_turn),
 		"noRetry", flag_json(f->has_given_up), "warning", flag_json(f->has_warning),
-		"refuses", flag_json(f->refuses), "refusesRecord", flag_json(f->refuses_record),
-		"recordUnixSeconds", f->record_s ? json_integer((json_int_t)f->record_s) : NULL);
+		"refuses", flag_json(f->refuses), "refusedRecord", number_json(f->refused.record),
+		"refusedTrial", number_json(f->refused.staged), "recordUnixSeconds",
+		number_json(f->record_s));
 }
 
 static json_t *record_json(const struct record *r)
@@ -105,6 +111,13 @@ static enum command_state read_command(const char *name)
 	return COMMAND_UNKNOWN;
 }
 
+struct refusals message_read_refusals(const json_t *object)
+{
+	return (struct refusals){
+		(uint32_t)json_integer_value(json_object_get(object, "refusedRecord")),
+		(uint32_t)json_integer_value(json_object_get(object, "refusedTrial"))};
+}
+
 static bool read_follower(struct follower_status *f, json_t *value)
 {
 	json_int_t current, sequence, worked = 0;
@@ -130,7 +143,7 @@ static bool read_follower(struct follower_status *f, json_t *value)
 		.has_given_up = json_is_true(json_object_get(value, "noRetry")),
 		.has_warning = json_is_true(json_object_get(value, "warning")),
 		.refuses = json_is_true(json_object_get(value, "refuses")),
-		.refuses_record = json_is_true(json_object_get(value, "refusesRecord")),
+		.refused = message_read_refusals(value),
 		.record_s = record_s > 0 ? (uint64_t)record_s : 0};
 	return hex_decode(list, strlen(list), f->list, sizeof(f->list)) == (int)sizeof(f->list) &&
 	       report_unpack(progress, &f->report);

@@ -49,4 +49,7 @@ int message_load(struct message *m, json_t **all, int folder, const char *name);
  * an errno. */
 int message_save(const struct message *m, json_t *more, int folder, const char *name, bool syncs);
 
+/* Reads the fields that a follower's status and its saved state have in common. */
+struct refusals message_read_refusals(const json_t *object);
+
 #endif

@@ -175,7 +175,8 @@ static enum evidence find_evidence(
 		return may_follow ? EVIDENCE_UNKNOWN : EVIDENCE_NONE;
 	}
 	/* A canary that has gone back by itself runs the command again. */
-	if (s->refuses_record || has_failed_with(m, r) || (runs_it && s->has_failed_turn))
+	if (s->refused.record == r->sequence || has_failed_with(m, r) ||
+		(runs_it && s->has_failed_turn))
 		return EVIDENCE_BAD;
 	return s->current != 0 || s->sequence > r->sequence ? EVIDENCE_NOT_YET : EVIDENCE_EMPTY;
 }

@@ -37,6 +37,12 @@ enum command_state {
 	COMMAND_STATES,
 };
 
+/* The numbers of the newest ordinary and the newest staged release that a follower has refused, and
+ * has not fetched since; or 0. They outlast its restarts, and later goals. */
+struct refusals {
+	uint32_t record, staged;
+};
+
 /* What a follower reports about itself. It is shown to people and used for verdicts, but never
  * decides which release a machine runs. */
 struct follower_status {
@@ -74,7 +80,7 @@ struct follower_status {
 	bool refuses; /* it is failing, and only another list or other options would fix that */
 
 	/* dht 1.2.0 does not send this field. */
-	bool refuses_record; /* it has refused the newest ordinary release, whatever its goal is */
+	struct refusals refused;
 };
 
 bool follower_heads_for(const struct follower_status *f, const struct record *r);

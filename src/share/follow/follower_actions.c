@@ -100,6 +100,7 @@ void follower_handle(struct follower *follower, struct steps_event event)
 		if (follower->steps.has_note)
 			(void)store_note(&follower->store, follower->view.course.probation,
 				&(struct fault){0});
+		store_note_refusals(&follower->store, follower->steps.refusals);
 		event = carry_out(follower, action);
 	} while (action != STEPS_WAIT);
 }

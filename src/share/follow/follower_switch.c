@@ -254,6 +254,6 @@ struct steps_event follower_resume(struct follower *follower)
 		store->probation.phase == PROBATION_RUNNING
 			? "the machine or its follower has crashed while the command was running"
 			: "the release has failed here before the follower restarted: see its log");
-	return (struct steps_event){
-		STEPS_START, .has_changed_files = is_barred, .saved = store->saved.record.sequence};
+	return (struct steps_event){STEPS_START, .has_changed_files = is_barred,
+		.saved = store->saved.record.sequence, .refusals = store->refusals};
 }

@@ -297,10 +297,11 @@ static int write_state(const struct store *s, const struct channel_state *n)
 	for (size_t i = 0; i < s->worked.count; i++)
 		json_array_append_new(worked, json_integer((json_int_t)s->worked.lists[i]));
 	int error = message_save(&(struct message){s->channel, .state = *n},
-		json_pack("{s:o, s:o*, s:I, s:b, s:b, s:o*}", "worked", worked, "left", left,
-			"workedOrdinary", (json_int_t)s->worked.ordinary, "hasCommand",
-			s->has_command, "hasLinks", s->has_links, "probation",
-			probation_json(&s->probation)),
+		json_pack("{s:o, s:o*, s:I, s:I, s:I, s:b, s:b, s:o*}", "worked", worked, "left",
+			left, "workedOrdinary", (json_int_t)s->worked.ordinary, "refusedRecord",
+			(json_int_t)s->refusals.record, "refusedTrial",
+			(json_int_t)s->refusals.staged, "hasCommand", s->has_command, "hasLinks",
+			s->has_links, "probation", probation_json(&s->probation)),
 		s->releases, STATE, true);
 	if (error == 0)
 		unlinkat(s->releases, REMOVED, 0);
@@ -330,6 +331,14 @@ int store_note(struct store *s, struct probation p, struct fault *f)
 	int error = s->is_unsaved ? write_state(s, &s->saved) : 0;
 	s->is_unsaved = error != 0;
 	return error != 0 ? write_fault(s->path, error, f) : 0;
+}
+
+void store_note_refusals(struct store *s, struct refusals r)
+{
+	if (r.record == s->refusals.record && r.staged == s->refusals.staged)
+		return;
+	s->refusals = r;
+	(void)write_state(s, &s->saved);
 }
 
 void store_save_name(const struct store *s)
@@ -478,12 +487,14 @@ static int read_state(struct store *s, struct fault *f)
 	s->has_command = json_is_true(json_object_get(all, "hasCommand"));
 	s->has_links = json_is_true(json_object_get(all, "hasLinks"));
 	const struct probation probation = read_probation(json_object_get(all, "probation"));
+	const struct refusals refusals = message_read_refusals(all);
 	json_decref(all);
 	if (error == ENOENT)
 		return 0;
 	if (error == 0 && strcmp(m.channel.text, s->channel.text) == 0) {
 		s->saved = m.state;
 		s->probation = probation;
+		s->refusals = refusals;
 		return 0;
 	}
 	if (error == 0 && s->takes_over) {

@@ -9,8 +9,8 @@
  *     releases/.5-2c26b46b68ff.old            this one is marked for deletion, and is not offered
  *     releases/9-9f86d081884c -> 7-9f86d0…    an alias: release 9 has the list of a kept folder
  *     releases/.channel                       its records (message.h), what has worked, what
- *                                             is on probation, and whether there are a command
- *                                             and links of --link
+ *                                             was refused, what is on probation, and whether there
+ *                                             are a command and links of --link
  *     releases/.dht-lock                      the lock, with the follower's name (presence.h)
  *     releases/.dht-trash/                    on NFS: removed folders with open files (trash.h)
  *     releases/.private/HASH                  a copy of a small private file, for dht share
@@ -65,6 +65,7 @@ struct store {
 	struct channel_state saved;
 	struct keep_worked worked;
 	struct probation probation;
+	struct refusals refusals;
 	struct addr name;   /* the address that the follower last announced; or zeros */
 	bool is_new;        /* store_open() has made `releases` */
 	bool is_unsaved;    /* `probation` could not be written to the disk */
@@ -150,6 +151,9 @@ int store_save(struct store *s, const struct channel_state *n, struct fault *f);
 int store_note(struct store *s, struct probation p, struct fault *f);
 int store_switch(struct store *s, const struct store_name *name, const struct store_name *folder,
 	struct fault *f);
+
+/* If they cannot be written now, they are with the next change of the state. */
+void store_note_refusals(struct store *s, struct refusals r);
 
 /* Reads the follower's saved name (store.name) from a folder, without opening the store. Returns
  * zeros if it cannot be read. */

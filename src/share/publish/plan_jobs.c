@@ -34,7 +34,7 @@ static bool is_reverted_by_newest(const struct history *h, const struct record *
 static bool may_run_record(const struct channel_state *s, const struct follower_status *f)
 {
 	return f->current > s->before.sequence && f->current <= s->record.sequence &&
-	       !f->refuses_record;
+	       f->refused.record != s->record.sequence;
 }
 
 /* Scripts rely on --abort to return to the release that followers run, even if it fails there. */

@@ -255,6 +255,7 @@ static enum steps_action start(const struct steps_call *at)
 	s->ready = (struct steps_ready){0};
 	s->current.fingerprint = 0;
 	s->history_known = at->event->saved;
+	s->refusals = at->event->refusals;
 	s->command.awaits_lookup = true;
 	s->command.has_changed_files = s->command.attempt.has_failed = is_barred;
 	steps_note(at, COURSE_NEW_RECORDS);

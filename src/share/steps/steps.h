@@ -88,6 +88,7 @@ struct steps_event {
 	uint32_t saved;         /* at the start: the number of the record on the disk */
 	const struct history *history; /* what other machines have sent, or NULL */
 	bool is_refusal; /* a fetch has failed, and would do so at each try with this list */
+	struct refusals refusals; /* at the start: those on the disk */
 };
 
 /* If an action's comment names an event, the caller passes that event to steps_next() when the
@@ -179,9 +180,7 @@ struct steps {
 	uint64_t wait_ms, begin_ms; /* how long the next fetch waits, and when the last one began */
 	struct steps_ready ready;
 	struct course_release refused; /* a release whose last fetch ended with is_refusal */
-	/* An ordinary release that it has refused, even if that was not its goal, and has not
-	 * fetched since. */
-	struct course_release refused_record;
+	struct refusals refusals;      /* the caller saves them when they change */
 
 	struct steps_current current;
 	struct steps_command command;

@@ -97,9 +97,7 @@ enum steps_activity steps_describe(
 	out->is_failing = activity == ACTIVITY_FAILING;
 	out->refuses = out->is_failing && s->refused.sequence != 0 &&
 	               course_is_same(s->refused, course_release_of(course_goal(&v->course)));
-	out->refuses_record = s->refused_record.sequence != 0 &&
-	                      course_is_same(s->refused_record,
-				      course_release_of(&v->course.state->record));
+	out->refused = s->refusals;
 	out->is_stale = v->is_withheld;
 	return activity;
 }

@@ -157,11 +157,13 @@ static enum steps_action take_failure(const struct steps_call *at)
 enum steps_action steps_end_fetch(const struct steps_call *at)
 {
 	struct steps *s = at->steps;
+	uint32_t *newest = s->target.is_staged ? &s->refusals.staged : &s->refusals.record;
 
-	if (!s->target.is_staged && at->event->is_refusal)
-		s->refused_record = course_release_of(&s->target);
-	else if (!s->target.is_staged && !at->event->has_failed)
-		s->refused_record = (struct course_release){0};
+	/* A machine without a release also fetches the one before the newest. */
+	if (at->event->is_refusal && s->target.sequence > *newest)
+		*newest = s->target.sequence;
+	else if (!at->event->has_failed && s->target.sequence == *newest)
+		*newest = 0;
 	if (at->event->is_refusal && targets_goal(s, at->view))
 		s->refused = course_release_of(&s->target);
 	else if (course_is_same(s->refused, course_release_of(&s->target)))

@@ -89,6 +89,16 @@ class NeverWorked(WayBack):
         self.origin.publish("--rollback", *self.WAIT, "--ignore", other.ip)
         self.have([canary], self.first)
 
+    def test_a_restarted_canary_still_says_that_it_has_refused_the_release(self):
+        nodes = self.refusing(2)
+        self.stop_after(1, self.second)
+        canary, other = self.in_order(nodes)
+        other.switch_off()
+        self.stop(canary)
+        self.row(self.follow(canary, "--link", f".env={self.folder}/env"), state="complete")
+        error = self.origin.publish("--abort", 3, *BATCH, status=5)["error"]
+        self.assertIn("--rollback --to 1 ", error["hint"])
+
     def failed_hotfix(self):
         nodes = self.fleet(2)
         self.origin.publish(files={"bad": b"2"})

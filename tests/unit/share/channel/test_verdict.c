@@ -201,7 +201,7 @@ static struct verdict_machine witness(char letter)
 	s.sequence += letter == 'E';
 	s.sequence -= letter == 'o';
 	s.worked = letter == 'w' ? 5 : 0;
-	s.refuses_record = letter == 'r';
+	s.refused.record = letter == 'r' ? 5 : 1;
 	s.has_failed_turn = strchr("tT", letter);
 	s.is_gone = strchr("gs", letter);
 	if (strchr("fF", letter))

@@ -188,7 +188,7 @@ static void it_is_if_a_follower_runs_that_release(void **state)
 	bed.view.state.before.sequence = 2;
 	bed.machines[0].status.current = 3;
 	assert_int_equal(aborting(5), PLAN_ALLOWED);
-	bed.machines[0].status.refuses_record = true;
+	bed.machines[0].status.refused.record = bed.view.state.record.sequence;
 	assert_int_equal(aborting(5), PLAN_NO_FORMER);
 }
 

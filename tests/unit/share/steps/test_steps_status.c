@@ -200,13 +200,13 @@ static void a_follower_without_a_goal_refuses_nothing(void **state)
 	begin_empty();
 	steps.attempt.has_failed = true;
 	steps_describe(&steps, &view, &status);
-	assert_false(status.refuses || status.refuses_record);
+	assert_false(status.refuses);
 }
 
 static bool refuses_record_after(uint32_t target, bool is_refusal)
 {
 	refuses_after(target, is_refusal);
-	return status.refuses_record;
+	return status.refused.record == 5;
 }
 
 static void a_refusal_of_the_ordinary_release_lasts_until_that_is_fetched(void **state)
@@ -225,17 +225,32 @@ static void a_refusal_of_the_ordinary_release_lasts_until_that_is_fetched(void *
 	step_succeeds();
 	assert_true(steps_is_behind(&steps, &view));
 	steps_describe(&steps, &view, &status);
-	assert_true(status.is_ready && status.refuses_record);
+	assert_true(status.is_ready && status.refused.record == 5);
 	after(3600000);
 	step_succeeds();
 	steps_describe(&steps, &view, &status);
-	assert_false(status.refuses_record);
+	assert_int_equal(status.refused.record, 0);
+}
 
+static void refusals_outlast_a_restart_and_the_fetches_of_other_releases(void **state)
+{
+	(void)state;
+	for (int is_refusal = 0; is_refusal < 2; is_refusal++) {
+		begin();
+		handle((struct steps_event){STEPS_START, .refusals = {7, 3}});
+		publish(5, 'b');
+		refuses_after(5, is_refusal);
+		after(3600000);
+		step_succeeds();
+		steps_describe(&steps, &view, &status);
+		assert_true(status.refused.record == 7 && status.refused.staged == 3);
+	}
 	begin();
-	publish(5, 'b');
-	assert_true(refuses_record_after(5, true));
+	stage(5, 'b');
+	refuses_after(5, true);
 	publish(6, 'c');
-	assert_false(refuses_record_after(6, false));
+	refuses_after(6, false);
+	assert_true(status.refused.record == 0 && status.refused.staged == 5);
 }
 
 UNIT_MAIN()
@@ -256,6 +271,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_refusal_of_the_goal_lasts_until_its_fetch_ends_otherwise),
 		cmocka_unit_test(a_follower_without_a_goal_refuses_nothing),
 		cmocka_unit_test(a_refusal_of_the_ordinary_release_lasts_until_that_is_fetched),
+		cmocka_unit_test(refusals_outlast_a_restart_and_the_fetches_of_other_releases),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
