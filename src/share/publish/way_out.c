@@ -24,6 +24,16 @@ static bool is_list(const uint8_t list[static 32])
 	return memcmp(list, (uint8_t[32]){0}, 32) != 0;
 }
 
+/* Cancels the revert of the unfinished release with this number, which may be 0. A follower takes
+ * any rollback, even to files that it has refused. */
+static struct way cancel_revert(const struct fleet_view *v, uint32_t number)
+{
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (number != 0 && m->status.refused.staged == number)
+			return (struct way){WAY_CORRECT, number};
+	return (struct way){WAY_CANCEL, number};
+}
+
 static struct way find_way_from_staged(const struct fleet_view *v, const struct history *h)
 {
 	const struct channel_state *s = &v->state;
@@ -35,7 +45,7 @@ static struct way find_way_from_staged(const struct fleet_view *v, const struct 
 			is_list(plan_fallback(s)) ? WAY_UNDO : WAY_CORRECT, s->before.sequence};
 	}
 	if (!channel_state_leaves_record(s))
-		return (struct way){WAY_CANCEL, find_left(h, &s->staged)};
+		return cancel_revert(v, find_left(h, &s->staged));
 	return (struct way){
 		plan_can_revert(v, s->record.list) ? WAY_CANCEL : WAY_CORRECT, s->record.sequence};
 }
@@ -85,14 +95,16 @@ static struct way find_way_on(const struct lead *l, const struct fleet_view *v)
 }
 
 /* The record of a rollback does not name the release that it leaves if that has never worked. */
-static struct way find_cancellation(const struct lead *l, const struct history *h)
+static struct way find_cancellation(
+	const struct lead *l, const struct fleet_view *v, const struct history *h)
 {
 	uint32_t number = find_left(h, &l->own);
 	const struct record *left = history_find(h, number);
-	bool is_passed_over = left && !left->is_staged && !record_has_list(left, l->own.previous);
 
-	return (struct way){
-		is_passed_over && !lead_is_reverting(l) ? WAY_CORRECT : WAY_CANCEL, number};
+	if (!left || left->is_staged)
+		return cancel_revert(v, number);
+	bool is_passed_over = !record_has_list(left, l->own.previous) && !lead_is_reverting(l);
+	return (struct way){is_passed_over ? WAY_CORRECT : WAY_CANCEL, number};
 }
 
 /* For a publisher whose last record is an ordinary one. A rollback can be cancelled if a follower
@@ -110,7 +122,7 @@ static struct way find_way_back(
 			has_failure = true;
 	}
 	if (is_rollback)
-		return has_failure ? find_cancellation(l, h) : (struct way){0};
+		return has_failure ? find_cancellation(l, v, h) : (struct way){0};
 	if (is_complete)
 		return (struct way){0};
 	return (struct way){has_previous(&l->own) ? WAY_UNDO : WAY_CORRECT, way_out_previous(l, v)};

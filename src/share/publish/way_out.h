@@ -4,7 +4,8 @@
  *
  * dht prints two commands: one continues the release, and the other goes back to the former
  * release. So if either release works, one of the commands leads to a working fleet (promise 19).
- * No command leads back to a release that has worked on no follower (plan_can_revert()).
+ * No command leads back to a release that has worked on no follower (plan_can_revert()), or to an
+ * unfinished one that a follower has refused.
  *
  * --continue and --abort act only on the release that they name, and do nothing if it has been
  * replaced, so they are safe to run late. --rollback has no such protection.

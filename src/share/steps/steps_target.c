@@ -159,8 +159,10 @@ enum steps_action steps_end_fetch(const struct steps_call *at)
 	struct steps *s = at->steps;
 	uint32_t *newest = s->target.is_staged ? &s->refusals.staged : &s->refusals.record;
 
-	/* A machine without a release also fetches the one before the newest. */
-	if (at->event->is_refusal && s->target.sequence > *newest)
+	/* A machine without a release also fetches the one before the newest. A revert must not
+	 * hide the refusal of the release that it leaves. */
+	if (at->event->is_refusal && s->target.sequence > *newest &&
+		!record_is_rollback(&s->target))
 		*newest = s->target.sequence;
 	else if (!at->event->has_failed && s->target.sequence == *newest)
 		*newest = 0;

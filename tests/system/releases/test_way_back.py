@@ -99,6 +99,21 @@ class NeverWorked(WayBack):
         error = self.origin.publish("--abort", 3, *BATCH, status=5)["error"]
         self.assertIn("--rollback --to 1 ", error["hint"])
 
+    def test_an_unfinished_abort_prints_no_command_that_installs_the_refused_release(self):
+        (self.folder / "env").write_text("secret")
+        link = ("--link", f".env={self.folder}/env")
+        nodes = self.begin([self.follow(Node(self), *link) for _ in range(2)])
+        self.stop_after(1, self.second)
+        self.stop_after(1, {".env": b"development"}, status=7)
+        self.fails(4).touch()
+        said = self.ends(self.origin.sign("--abort", 3, "--batch", 1, "--wait", "1ms"), 7)
+        for node in nodes:
+            self.stop(node)
+            self.row(self.follow(node, *link))
+        for text in (said, self.progress(form="plain").stderr):
+            self.assertIn("to finish the rollback", text)
+            self.assertNotIn("--to 3", text)
+
     def failed_hotfix(self):
         nodes = self.fleet(2)
         self.origin.publish(files={"bad": b"2"})

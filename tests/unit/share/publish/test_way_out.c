@@ -177,6 +177,26 @@ static void a_finished_revert_is_cancelled_by_the_release_that_was_promoted(void
 	lead_prints(WAY_FINISH_ROLLBACK, 6, WAY_CANCEL, 0);
 }
 
+static void no_abort_is_cancelled_by_a_release_that_a_follower_has_refused(void **state)
+{
+	(void)state;
+	for (int in_batches = 0; in_batches < 2; in_batches++) {
+		begin_fleet();
+		add(staged(5, 'b', 'a'));
+		add(staged(6, 'c', 'a'));
+		run((struct plan_request){{'a'}, true, in_batches, .aborted = 6});
+		hear("cx");
+		bed.machines[1].status.refused.staged = 5;
+		lead_prints(WAY_FINISH_ABORT, 6, WAY_CANCEL, 6);
+		bed.machines[1].status.refused.staged = 6;
+		lead_prints(WAY_FINISH_ABORT, 6, WAY_CORRECT, 0);
+		if (in_batches)
+			fleet_prints(WAY_FINISH_ROLLBACK, 7, WAY_CORRECT, 0);
+		history.count = 0;
+		lead_prints(WAY_FINISH_ABORT, 6, WAY_CANCEL, 0);
+	}
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -189,6 +209,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_finished_rollback_is_cancelled_only_if_it_fails),
 		cmocka_unit_test(no_rollback_is_cancelled_by_a_release_that_has_never_worked),
 		cmocka_unit_test(a_finished_revert_is_cancelled_by_the_release_that_was_promoted),
+		cmocka_unit_test(no_abort_is_cancelled_by_a_release_that_a_follower_has_refused),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -248,8 +248,11 @@ static void refusals_outlast_a_restart_and_the_fetches_of_other_releases(void **
 	begin();
 	stage(5, 'b');
 	refuses_after(5, true);
-	publish(6, 'c');
-	refuses_after(6, false);
+	stage(6, 'c');
+	records.staged.previous[0] = 'c';
+	assert_true(refuses_after(6, true));
+	publish(7, 'c');
+	refuses_after(7, false);
 	assert_true(status.refused.record == 0 && status.refused.staged == 5);
 }
 
