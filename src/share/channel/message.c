@@ -32,7 +32,7 @@ static json_t *follower_json(const struct follower_status *f)
 
 	hex_encode(f->list, sizeof(f->list), list);
 	return json_pack("{s:i, s:i, s:s, s:b, s:b, s:o, s:o*, s:o*, s:o*, s:o*, s:i, s:s*, s:o*, "
-			 "s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
+			 "s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
 		"current", (int)f->current, "sequence", (int)f->sequence, "list", list, "once",
 		f->is_once, "gone", f->is_gone, "progress", report_json(&f->report), "turns",
 		flag_json(f->takes_turns), "ready", flag_json(f->is_ready), "failing",
@@ -40,8 +40,8 @@ static json_t *follower_json(const struct follower_status *f)
 		"command", command_names[f->command], "failedTurn", flag_json(f->has_failed_turn),
 		"noRetry", flag_json(f->has_given_up), "warning", flag_json(f->has_warning),
 		"refuses", flag_json(f->refuses), "refusedRecord", number_json(f->refused.record),
-		"refusedTrial", number_json(f->refused.staged), "recordUnixSeconds",
-		number_json(f->record_s));
+		"refusedTrial", number_json(f->refused.staged), "leftAlone",
+		flag_json(f->is_left_alone), "recordUnixSeconds", number_json(f->record_s));
 }
 
 static json_t *record_json(const struct record *r)
@@ -144,6 +144,7 @@ static bool read_follower(struct follower_status *f, json_t *value)
 		.has_warning = json_is_true(json_object_get(value, "warning")),
 		.refuses = json_is_true(json_object_get(value, "refuses")),
 		.refused = message_read_refusals(value),
+		.is_left_alone = json_is_true(json_object_get(value, "leftAlone")),
 		.record_s = record_s > 0 ? (uint64_t)record_s : 0};
 	return hex_decode(list, strlen(list), f->list, sizeof(f->list)) == (int)sizeof(f->list) &&
 	       report_unpack(progress, &f->report);

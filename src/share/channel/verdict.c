@@ -114,7 +114,7 @@ bool verdict_trusts_directory(const struct verdict_question *q)
 /* Whether the machine has the files, and its command has failed with them. */
 static bool has_failed_with(const struct verdict_machine *m, const struct record *goal)
 {
-	return m->status.current == goal->sequence && m->command == COMMAND_FAILED;
+	return follower_runs(&m->status, goal) && m->command == COMMAND_FAILED;
 }
 
 enum verdict verdict_judge(

@@ -79,8 +79,9 @@ struct follower_status {
 	/* dht 1.1.0 does not send this field. */
 	bool refuses; /* it is failing, and only another list or other options would fix that */
 
-	/* dht 1.2.0 does not send this field. */
+	/* dht 1.2.0 does not send the fields from here on. */
 	struct refusals refused;
+	bool is_left_alone; /* `current` has the list of its goal, a revert, and keeps its number */
 };
 
 bool follower_heads_for(const struct follower_status *f, const struct record *r);
@@ -94,11 +95,17 @@ static inline bool follower_is_failing(const struct follower_status *f)
 	return f->is_failing || f->report.state == REPORT_FAILED || f->command == COMMAND_FAILED;
 }
 
+/* Whether the follower has switched to this release, or need not. */
+static inline bool follower_runs(const struct follower_status *f, const struct record *r)
+{
+	return f->current == r->sequence || (f->is_left_alone && follower_heads_for(f, r));
+}
+
 /* Whether it is useless to wait for the follower, which is heading for this release: it refuses the
- * release, or has switched to it, and does not try its failed command again. */
+ * release, or runs it, and does not try its failed command again. */
 static inline bool follower_rejects(const struct follower_status *f, const struct record *r)
 {
-	return f->refuses || (f->has_given_up && f->current == r->sequence);
+	return f->refuses || (f->has_given_up && follower_runs(f, r));
 }
 
 /* Whether the follower has ended with an error, which its report has. */

@@ -82,6 +82,8 @@ void course_describe(const struct course *c, struct follower_status *s)
 	memcpy(s->list, goal->list, sizeof(s->list));
 	s->record_s = goal->time_s;
 	s->has_failed_turn = course_has_failed_turn(c);
+	s->is_left_alone = s->current != s->sequence &&
+	                   c->current.list == keep_list_id(goal->list) && !course_is_behind(c);
 }
 
 /* ---- The note ---- */

@@ -147,6 +147,16 @@ class Mishaps(WayBack):
                          ("incomplete", f"{bad.ip} has given up"))
         self.have([good], self.second)
 
+    def test_nor_is_one_that_a_revert_has_left_under_its_old_number(self):
+        good = self.follow(Node(self))
+        bad = Node(self).follow("--run", "grep -q 1 $DHT_RELEASE/a || echo >>$DHT_RELEASE/a")
+        self.begin([good, bad])
+        self.origin.publish(*self.WAIT, files=self.second, status=7)
+        self.origin.publish(*BATCH, "--stop-after", 0, files={"a": b"3"})
+        result = self.origin.publish("--abort", 3, "--wait", "1h", status=7)
+        self.assertEqual(result["reason"], f"{bad.ip} has given up")
+        self.assertEqual(bad.sequence(), 2)
+
     def ignoring(self, *options, **more):
         write(self.origin.source, self.second)
         return self.origin.sign(self.origin.source, "--ignore", "unreachable", *options, **more)

@@ -502,6 +502,14 @@ static void a_follower_that_has_given_up_rejects_only_the_release_that_it_runs(v
 	assert_int_equal(verdict_judge(&usual, &m, 1), VERDICT_REFUSED);
 	m.status.current = 4;
 	assert_int_equal(verdict_judge(&usual, &m, 1), VERDICT_OPEN);
+	m.status.is_left_alone = true;
+	assert_int_equal(verdict_judge(&usual, &m, 1), VERDICT_REFUSED);
+	assert_false(follower_runs(&m.status, &(struct record){6, .list = {'e'}}));
+
+	struct verdict_machine both[] = {m, m};
+	both[1].status.has_given_up = false;
+	both[1].command = COMMAND_FAILED;
+	assert_int_equal(verdict_judge(&usual, both, 2), VERDICT_REFUSED);
 }
 
 UNIT_MAIN()

@@ -301,6 +301,31 @@ static void without_any_release_it_needs_no_turn_unless_it_takes_none(void **sta
 	assert_int_equal(number(course_to_run(&course)), 4);
 }
 
+static bool is_left_alone(void)
+{
+	struct follower_status s = {0};
+
+	course_describe(&course, &s);
+	return s.is_left_alone;
+}
+
+static void only_a_revert_to_its_own_list_leaves_a_follower_alone(void **state)
+{
+	(void)state;
+	begin();
+	assert_false(is_left_alone());
+	hear_ordinary(6, 'a');
+	assert_true(course_is_behind(&course));
+	assert_false(is_left_alone());
+	hear_staged(5, 'b');
+	assert_true(is_left_alone());
+	course.current = release(7, 'c');
+	hear_staged(7, 'c');
+	course.self.port = 0;
+	assert_false(course_is_behind(&course));
+	assert_false(is_left_alone());
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -323,6 +348,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_staged_release_without_a_note_goes_back_to_the_ordinary_one),
 		cmocka_unit_test(it_does_not_install_the_release_that_is_being_left),
 		cmocka_unit_test(without_any_release_it_needs_no_turn_unless_it_takes_none),
+		cmocka_unit_test(only_a_revert_to_its_own_list_leaves_a_follower_alone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
