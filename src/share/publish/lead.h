@@ -98,8 +98,8 @@ struct lead {
 	size_t culprit; /* the index of a machine */
 	enum lead_end end;
 	bool stands, has_promoted;
-	bool could_revert; /* at the promotion; later answers are no longer about the former release
-	                    */
+	/* At the promotion. Later answers are no longer about the former release. */
+	bool could_revert;
 	bool has_predecessor; /* another publisher may have given turns that it has not seen */
 
 	uint64_t end_ms, pause_ms;

@@ -75,8 +75,12 @@ static int refuse_rollback(struct publication *p, const struct history *h)
 		"nothing is changed, because --rollback is ambiguous: the unfinished release %u "
 		"has earlier files, and may be a rollback itself",
 		s->staged.sequence);
-	fault_hint(p->fault, "add --to %u to undo that release, or use --continue %u to finish it",
-		rollback ? rollback->sequence : s->record.sequence, s->staged.sequence);
+	if (!rollback && !plan_can_revert(&p->fleet.view, s->record.list))
+		fault_hint(p->fault, "use --continue %u to finish it", s->staged.sequence);
+	else
+		fault_hint(p->fault,
+			"add --to %u to undo that release, or use --continue %u to finish it",
+			rollback ? rollback->sequence : s->record.sequence, s->staged.sequence);
 	return p->fault->status;
 }
 

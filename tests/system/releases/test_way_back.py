@@ -258,6 +258,13 @@ class LastRelease(WayBack):
         self.origin.publish("--rollback", "--to", 2, *BATCH)
         self.have(nodes, self.second)
 
+    def test_an_ambiguous_rollback_does_not_advise_a_release_that_they_have_refused(self):
+        nodes = self.refusing(1, self.old)
+        self.origin.publish(*BATCH, "--stop-after", len(nodes), files={"a": b"1"})
+        self.origin.switch_off()
+        error = Node(self).publish("--rollback", *BATCH, status=2)["error"]
+        self.assertEqual(error["hint"], "use --continue 3 to finish it")
+
     def test_its_publisher_aborts_earlier_files_on_followers_of_this_version(self):
         nodes = self.fleet(1)
         self.hold_earlier_files(nodes)
