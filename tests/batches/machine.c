@@ -147,6 +147,8 @@ void machine_halt(struct world *w, struct machine *m, enum power how, uint64_t l
 
 static void boot(struct world *w, struct machine *m)
 {
+	if (m->power == SHUT_DOWN)
+		m->back_ms = w->now_ms;
 	m->power = UP;
 	m->renews_ms = m->wake_ms = w->now_ms;
 }

@@ -400,7 +400,8 @@ static void judge_reverted(struct world *w, const struct job *j)
 {
 	for (size_t i = 0; i < j->view.count; i++) {
 		const struct machine *m = j->real[i];
-		if (takes_turns(m) && m->power != SHUT_DOWN)
+		bool had_left = m->power == SHUT_DOWN || m->back_ms > j->round_ms;
+		if (takes_turns(m) && !had_left)
 			oracle_expect(w, letter_of(m->current) != j->list,
 				"the outcome 'reverted' hides a machine with the release");
 	}
@@ -484,6 +485,16 @@ static uint8_t expected_list(const struct world *w)
 	return last == RELEASE && w->outcome != SUCCEEDS ? FORMER : last;
 }
 
+/* A job that reaches no machine with the staged release takes its number too. Its --rollback then
+ * undoes the earlier rollback, and a rollback has no probation. */
+static bool has_blindly_rolled_back(const struct world *w)
+{
+	const struct plan *first = &w->jobs[0].lead.plan, *second = &w->jobs[1].lead.plan;
+
+	return w->story == RELEASE_AGAIN && second->is_new && record_is_rollback(&second->record) &&
+	       record_is_release(&second->record, &first->record);
+}
+
 void oracle_world_ends(struct world *w)
 {
 	bool has_success = false;
@@ -499,7 +510,7 @@ void oracle_world_ends(struct world *w)
 	for (const struct machine *m = w->machines; m < w->machines + w->count; m++) {
 		bool is_promoted = m->state.record.list[0] == letter_of(m->current);
 		if (m->version == THIS_VERSION && is_healthy(m) && m->outcome != HANGS &&
-			m->outcome != KILLS && !is_promoted)
+			m->outcome != KILLS && !is_promoted && !has_blindly_rolled_back(w))
 			oracle_expect(
 				w, !m->is_out || m->power != UP, "a machine stays out of service");
 		if (m->power == UP && !m->has_full_disk && record_is_rollback(&m->state.staged))

@@ -83,6 +83,7 @@ struct machine {
 
 	enum power power;
 	uint64_t down_ms; /* when it has last halted, or a download has failed */
+	uint64_t back_ms; /* when it has last booted after a shutdown */
 	uint64_t dies_ms;
 	uint64_t cut_ms;              /* until when nobody reaches it */
 	uint64_t named_ms, renews_ms; /* its announcement */
