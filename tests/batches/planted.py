@@ -143,8 +143,8 @@ FAULTS = [Fault(*row) for row in (
      "return false;", NOT_CURED, 222),
     ("vouches for a canary that it has not heard", OUTCOME, "l->has_predecessor &&", "false &&",
      "'reverted' hides", 129),
-    ("vouches for a stopped follower", OUTCOME, "|| state == VERDICT_STOPPED; return is_away",
-     "; return is_away", "'reverted' hides", 4439),
+    ("vouches for a stopped follower", OUTCOME, "|| state == VERDICT_STOPPED; bool is_away_",
+     "; bool is_away_", "'reverted' hides", 4439),
     # Holds.
     ("does not count the turns of a hold", BATCH, "p.left--;", "", "than --stop-after", 175),
     ("switches more machines when a hold is repeated", TALLY, "m->turn >= TURN_INHERITED;",

@@ -408,10 +408,15 @@ static void observe(const struct moment *at)
 	if (l->phase == LEAD_VERDICT || l->phase == LEAD_RETURNING)
 		return;
 	if (l->own.is_staged && !channel_state_is_staged(&at->view->state)) {
+		l->has_successor = true;
 		leave_batches(at);
 		return;
 	}
 	batch_observe(&l->batch, at->view, at->now_ms);
+	/* The machines that knew of that publisher may all have been silent at first. */
+	const size_t *by_turn = l->batch.tally.by_turn;
+	if (l->phase == LEAD_FORWARD && by_turn[TURN_INHERITED] + by_turn[TURN_UNSEEN] > 0)
+		l->has_predecessor = true;
 	if (l->phase != LEAD_REVERTING && !l->has_promoted && l->batch.is_through) {
 		l->stands = true;
 		l->phase = LEAD_FORWARD;

@@ -101,6 +101,7 @@ struct lead {
 	/* At the promotion. Later answers are no longer about the former release. */
 	bool could_revert;
 	bool has_predecessor; /* another publisher may have given turns that it has not seen */
+	bool has_successor;   /* another one has ended its batches, and may have done so too */
 
 	uint64_t end_ms, pause_ms;
 	uint64_t sweep_ms; /* when all machines are asked again */

@@ -3,14 +3,15 @@
  */
 #include "share/publish/lead.h"
 
-/* Whether the follower has been away since before this publisher took over. Its last number does
- * not help, because that may be of a release that an earlier job has aborted. */
+/* Whether the follower is away, and may have had a turn from another publisher. Its last number
+ * does not help, because that may be of a release that an earlier job has aborted. */
 static bool is_unaccounted(
 	const struct lead *l, enum verdict_state state, const struct verdict_machine *m)
 {
 	bool is_away = state == VERDICT_SILENT || state == VERDICT_STOPPED;
+	bool is_away_since_start = m->status.record_s < l->plan.record.time_s;
 
-	return is_away && m->status.record_s < l->plan.record.time_s;
+	return is_away && (l->has_successor || (l->has_predecessor && is_away_since_start));
 }
 
 /* The release may have killed a silent machine, so --ignore unreachable does not excuse it. */
@@ -21,7 +22,7 @@ bool lead_is_returning(
 
 	if (state == VERDICT_COMPLETE || state == VERDICT_OUT)
 		return false;
-	if (l->has_predecessor && is_unaccounted(l, state, m))
+	if (is_unaccounted(l, state, m))
 		return true;
 	return m->past.has_switched || batch_is_down(&v->state, m);
 }

@@ -56,6 +56,40 @@ static void there_is_no_revert_to_a_release_that_has_never_worked_and_runs_nowhe
 	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
 }
 
+static bool is_last_returning(void)
+{
+	return lead_is_returning(&lead, &bed.view, &bed.machines[bed.view.count - 1]);
+}
+
+static void a_turn_of_another_publisher_puts_a_machine_that_never_answered_in_doubt(void **state)
+{
+	static const char *const rounds[] = {"ru", "cu", "tu"};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(rounds); i++) {
+		begin(1);
+		next(rounds[i]);
+		assert_int_equal(is_last_returning(), i > 0);
+	}
+	begin(1);
+	next("rr");
+	lead.phase = LEAD_REVERTING;
+	next("cru");
+	assert_false(is_last_returning());
+}
+
+static void so_is_any_silent_machine_if_another_publisher_has_ended_the_revert(void **state)
+{
+	(void)state;
+	begin_revert();
+	next("rrkk");
+	next("rrku");
+	assert_false(is_last_returning());
+	bed_spread(ordinary(7, 'a', 'z'));
+	next("cccu");
+	assert_true(is_last_returning());
+}
+
 /* ---- A follower that refuses ---- */
 
 static void a_refusal_ends_the_verdict_when_no_other_machine_is_at_work(void **state)
@@ -224,6 +258,10 @@ UNIT_MAIN()
 		cmocka_unit_test(
 			there_is_no_revert_to_a_release_that_has_never_worked_and_runs_nowhere),
 		cmocka_unit_test(a_failed_download_of_an_earlier_release_is_no_failure_of_a_hold),
+		cmocka_unit_test(
+			a_turn_of_another_publisher_puts_a_machine_that_never_answered_in_doubt),
+		cmocka_unit_test(
+			so_is_any_silent_machine_if_another_publisher_has_ended_the_revert),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
