@@ -375,7 +375,7 @@ static const char *bare(char out[static LINE_SIZE], const char *value, bool is_l
 		size_t before = strlen(out), gap = 1 + strspn(rest + 1, " \t"), len;
 		const char *next = append_item(strncat(out, rest, gap), rest + gap, true, rest);
 
-		if (is_quoted && (find_bad_server(out, &bad, &len) || strpbrk(out, "\"'"))) {
+		if (is_quoted && (find_bad_server(out, &bad, &len) || strpbrk(out, "\"'#;"))) {
 			out[before] = '\0';
 			break;
 		}

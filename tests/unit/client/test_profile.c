@@ -292,6 +292,8 @@ static void servers_may_each_have_quotes(void **state)
 		{"\"a\", \"b\" or c", "a, b", "or c"},
 		{"\"a\",", "a", ","},
 		{"\"a\", #b", "a", ", #b"},
+		{"\"a\",#b", "a", ",#b"},
+		{"\"a\",;b", "a", ",;b"},
 		{"\"a\", \"b", "a", ", \"b"},
 		{"\"a\", \"b\", the old one", "a, b", ", the old one"},
 	};
