@@ -92,6 +92,15 @@ int daemon_start_groups(struct daemon *d)
 	return admins != EXIT_DONE ? admins : readers;
 }
 
+void daemon_readmit_groups(struct daemon *d)
+{
+	char why[HEALTH_FAULT_MAX];
+
+	for (struct control_group *g = groups; g < groups + GROUPS; g++)
+		if (g->name[0] && !admit(&d->control_socket, g, why))
+			g->is_waiting = conf_is_written(&d->conf, g->setting);
+}
+
 void daemon_admit_groups(struct daemon *d, char told[static HEALTH_FAULT_MAX])
 {
 	for (struct control_group *g = groups; g < groups + GROUPS; g++) {

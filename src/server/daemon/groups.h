@@ -11,8 +11,11 @@
 
 #include "daemon/state.h"
 
-/* Call this once, when the socket is open. Returns an enum exit_code. */
+/* Call this once, before the watchdog runs. Returns an enum exit_code. */
 int daemon_start_groups(struct daemon *d);
+
+/* Admits the known groups to a socket that was opened after the start. It looks nothing up. */
+void daemon_readmit_groups(struct daemon *d);
 
 /* Admits the groups that have appeared, and describes in `told` one that still has no access. */
 void daemon_admit_groups(struct daemon *d, char told[static HEALTH_FAULT_MAX]);

@@ -98,7 +98,7 @@ static int start_control_socket(struct daemon *d)
 	if (asked && !d->cmdline->control && control_socket_lacks_folder(path)) {
 		log_info("dhtctl cannot be used yet: %s", reason);
 		strcpy(d->no_socket, reason);
-		return EXIT_DONE;
+		return daemon_start_groups(d);
 	}
 	if (asked || group_asked || readers_asked) {
 		log_error("control.socket: %s", reason);
@@ -284,7 +284,7 @@ static void retry_control(struct daemon *d)
 
 	if (!d->no_socket[0] || control_socket_open(&d->control_socket, path, false, d->no_socket))
 		return;
-	(void)daemon_start_groups(d);
+	daemon_readmit_groups(d);
 	(void)start_control(d);
 }
 

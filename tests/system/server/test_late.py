@@ -95,6 +95,20 @@ class Late(own_machine.OwnEtc):
         server.wait_line("ready on")
         self.assertRegex(server.log(), "dhtctl cannot be used yet: .*late")
 
+    def test_no_group_is_looked_up_when_the_folder_comes(self):
+        add_group("readers", READERS)
+        add_group("admins", ADMINS)
+        path = self.folder / "late/control"
+        server = self.start(socket=str(path), admin_group="admins", read_group="readers")
+        server.wait_line("degraded: dhtctl cannot be used yet: .*late")
+        os.mkfifo("/etc/group.pipe")
+        os.rename("/etc/group.pipe", "/etc/group")
+        self.addCleanup(os.unlink, "/etc/group")
+        path.parent.mkdir(0o755)
+        server.wait_line("healthy again")
+        self.assertEqual(path.stat().st_gid, ADMINS)
+        self.assertIn(READERS.to_bytes(4, "little"), os.getxattr(path, "system.posix_acl_access"))
+
     def test_a_folder_on_the_command_line_must_exist(self):
         server = self.other_server(arguments=["--control", self.folder / "late/control"],
                                    wait=False)
