@@ -115,12 +115,19 @@ static int put_self(const struct election *e, const char *kind, bool withdraw, b
 	return lookup_put_one(e->lookup, withdraw, &key, &self, waits);
 }
 
-static bool announce(struct election *e, const char *kind)
+static void on_announced(void *arg, int error, const uint8_t *statuses, size_t count)
+{
+	(void)statuses;
+	(void)count;
+	if (arg && error)
+		*(_Atomic int *)arg = error;
+}
+
+static bool announce(const struct election *e, const char *kind)
 {
 	int error = put_self(e, kind, false, true);
 
-	if (error)
-		e->error = error;
+	on_announced((void *)e->error, error, NULL, 0);
 	return error == 0;
 }
 
@@ -209,7 +216,9 @@ void election_renew(struct election *e)
 	if (e->self.port == 0 || clock_ms() < e->renew_ms)
 		return;
 	e->renew_ms = clock_ms() + RENEW_MS;
-	put_self(e, winners, false, false);
+	const struct dht_hash key = key_of(e, winners);
+	const struct dht_put_options self = {e->self.ip.b, e->self.port, ELECTION_TTL_S};
+	lookup_put(e->lookup, false, &key, 1, &self, on_announced, (void *)e->error);
 }
 
 void election_resign(struct election *e)

@@ -37,11 +37,13 @@ struct election {
 	 * on. */
 	bool (*accept)(void *arg, const struct addr *winner);
 	void *arg;
+	/* Gets the enum dht_error of each announcement that fails; may be NULL. The lookup thread
+	 * writes that of a renewal, so it must outlive `lookup`. */
+	_Atomic int *error;
 
 	struct addr shunned[ELECTION_SHUNNED]; /* a ring of the machines to ignore */
 	size_t shunned_count;
 	uint64_t renew_ms;
-	int error; /* the enum dht_error of the last announcement that has failed, or 0 */
 };
 
 /* Returns true if this machine has won: it then calls election_proclaim() when it is ready to serve

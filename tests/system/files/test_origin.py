@@ -317,6 +317,16 @@ class NoServer(OriginTest):
                 self.assertEqual(re.findall("cannot announce this download, .* too: (.*)", said),
                                  [reason])
 
+    def test_a_server_that_stops_during_the_download_causes_a_warning(self):
+        server, rest = self.own_server(), self.event()
+        one = Peer(self)
+        one.fetch("--from", self.web(lambda r: r.file(self.data, HALF, hold=rest)).url)
+        one.has(HALF)
+        server.stop()
+        self.assertIn("cannot announce this download", one.process.stderr.readline())
+        rest.set()
+        self.assertNotIn("cannot announce", self.ends(one.process))
+
     def test_wait_outlasts_a_server_that_starts_later(self):
         address = lab.address()
         process = self.fetch("-S", address, self.hash, "-o", self.got, "--wait", "1h")
