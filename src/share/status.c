@@ -276,14 +276,10 @@ void status_places(
 			is_service ? "share.to = ( \"192.0.2.0/24\" )" : "--to 192.0.2.0/24");
 }
 
-/* A lookup in the user database may block, so this takes at most a tenth of the time. */
-void status_awaited(struct status *s, const struct share_config *config)
+void status_awaited(struct status *s, struct share_config *config)
 {
-	uint64_t start_ms = clock_ms();
-
-	if (start_ms < s->awaited_ms)
+	if (clock_ms() < s->awaited_ms)
 		return;
 	share_config_awaited(config, s->awaited);
-	s->awaited_ms = s->awaited[0] ? start_ms + AWAITED_MS + 10 * (clock_ms() - start_ms)
-	                              : UINT64_MAX;
+	s->awaited_ms = s->awaited[0] ? clock_ms() + AWAITED_MS : UINT64_MAX;
 }

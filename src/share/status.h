@@ -63,7 +63,7 @@ void status_places(
 	struct status *s, const struct share_config *config, struct encryption_status encryption);
 
 /* Keeps the status line current on the addresses, users and groups that are still missing. */
-void status_awaited(struct status *s, const struct share_config *config);
+void status_awaited(struct status *s, struct share_config *config);
 
 /* Clears the status line. Call it before printing anything else. */
 void status_wipe(struct status *s);

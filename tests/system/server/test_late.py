@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A group or a folder that dht.conf names appears only after the server's start."""
+"""A group or a folder that dht.conf or share.conf names appears only after the start."""
+import contextlib
 import os
+import pathlib
+import re
+import socket
 import stat
 import subprocess
 
@@ -64,20 +68,50 @@ class Late(own_machine.OwnEtc):
         self.assertEqual(fleet.call(server, "Reload")["outcome"], "applied")
         self.assertIn("there is no group readers", self.reasons(server))
 
-    def test_a_lookup_that_hangs_does_not_stop_the_server(self):
+    def hang_lookup(self, pid):
         """Opening a named pipe blocks, like a lookup at an LDAP server that does not answer."""
-        server = self.start(read_group="readers")
         os.mkfifo("/etc/group.pipe")
         os.rename("/etc/group.pipe", "/etc/group")
+        self.addCleanup(os.unlink, "/etc/group")
 
-        def writer():
-            try:
-                return os.open("/etc/group", os.O_WRONLY | os.O_NONBLOCK)
-            except OSError:
-                return None
-        self.addCleanup(os.close, lab.wait_for(writer, "the server looks the group up"))
+        def hangs():
+            with contextlib.suppress(OSError):  # a thread may end meanwhile
+                return any(path.read_text() in ("wait_for_partner", "fifo_open")
+                           for path in pathlib.Path(f"/proc/{pid}/task").glob("*/wchan"))
+        lab.wait_for(hangs, "the group is looked up")
+
+    def test_a_lookup_that_hangs_does_not_stop_the_server(self):
+        server = self.start(read_group="readers")
+        self.hang_lookup(server.process.pid)
         self.assertIn("there is no group readers", self.reasons(server))
         self.assertEqual(server.stop()[0], 0)
+
+    def share(self, users):
+        """Starts dht share, and returns it with a function that waits for a status line."""
+        conf, path = self.folder / "share.conf", self.folder / "notify"
+        conf.write_text(lab.config_text({"share": {"users": users}}))
+        notify = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        self.addCleanup(notify.close)
+        notify.bind(str(path))
+        notify.settimeout(lab.PATIENCE)
+        process = lab.start_dht(f"NOTIFY_SOCKET={path}", lab.DHT, "-S", lab.address(), "share",
+                                "--config", conf, program="env")
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+
+        def wait_status(pattern):
+            while not re.search(f"^STATUS=.*{pattern}", notify.recv(4096).decode(), re.M):
+                pass
+        return process, wait_status
+
+    def test_dht_share_finds_a_group_and_goes_on_while_a_lookup_hangs(self):
+        process, wait_status = self.share(["root", "@admins", "@readers"])
+        wait_status("; waiting for @admins, @readers$")
+        add_group("admins", ADMINS)
+        wait_status("; waiting for @readers$")
+        self.hang_lookup(process.pid)
+        process.terminate()
+        self.assertEqual(process.wait(lab.PATIENCE), 0)
 
     def test_the_folder_of_the_socket(self):
         path = self.folder / "late/control"
