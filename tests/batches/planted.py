@@ -144,7 +144,7 @@ FAULTS = [Fault(*row) for row in (
     ("vouches for a canary that it has not heard", OUTCOME, "l->has_predecessor &&", "false &&",
      "'reverted' hides", 129),
     ("vouches for a stopped follower", OUTCOME, "|| state == VERDICT_STOPPED; bool is_away_",
-     "; bool is_away_", "'reverted' hides", 4439),
+     "; bool is_away_", "'reverted' hides", 18137),
     # Holds.
     ("does not count the turns of a hold", BATCH, "p.left--;", "", "than --stop-after", 175),
     ("switches more machines when a hold is repeated", TALLY, "m->turn >= TURN_INHERITED;",
@@ -180,7 +180,7 @@ FAULTS = [Fault(*row) for row in (
     ("holds the revert of a reverted commit", TALLY, "b->stops && !is_revert", "b->stops",
      "a rollback does not end", 13),
     ("forgets a success when it takes over", TALLY, "follower_has(&m->status, staged)",
-     "false", "succeeded everywhere", 934),
+     "false", "succeeded everywhere", 71363),
     # Mishaps.
     ("waits for a refusal in batches", BATCH, "b->failure = BATCH_REFUSED;", ";", WAITS_OUT, 1),
     ("waits for a refusal in the verdict", LEAD, "verdict == VERDICT_REFUSED", "false", WAITS_OUT,
