@@ -187,7 +187,7 @@ libshare_a_SOURCES = \
 	src/share/publish/way_out.c src/share/publish/way_out.h \
 	src/share/reload_signal.c src/share/reload_signal.h \
 	src/share/serve/agent.c src/share/serve/agent.h \
-	src/share/serve/arrivals.c src/share/serve/arrivals.h \
+	src/share/upload/arrivals.c src/share/upload/arrivals.h \
 	src/share/serve/channels.c src/share/serve/channels.h \
 	src/share/serve/checkup.c src/share/serve/checkup.h \
 	src/share/serve/coder.c src/share/serve/coder.h \
@@ -209,8 +209,8 @@ libshare_a_SOURCES = \
 	src/share/serve/service.c src/share/serve/service.h \
 	src/share/serve/silence.c src/share/serve/silence.h \
 	src/share/serve/throttle.c src/share/serve/throttle.h \
-	src/share/serve/upload.c src/share/serve/upload.h \
-	src/share/serve/upload_impl.h src/share/serve/upload_join.c \
+	src/share/upload/upload.c src/share/upload/upload.h \
+	src/share/upload/upload_impl.h src/share/upload/upload_join.c \
 	src/share/settings.c src/share/settings.h \
 	src/share/status.c src/share/status.h \
 	src/share/tls/encryption.c src/share/tls/encryption.h \

@@ -44,13 +44,15 @@ ORDER = {
                "daemon",
                "main"),
     "share": ("tls", "coding", "peers", "line", "progress", "download", "fetch", "update",
-              "channel", "steps", "follow", "containerd", "serve", "commands", "settings", "config",
-              "peer_settings", "status", "unit", "access", "reload_signal", "progress_table",
-              "known", "link_targets", "publish", "fetch_list", "cmd_fetch", "cmd_progress",
-              "cmd_publish", "cmd_releases", "cmd_follow", "cmd_mirror", "cmd_share", "main"),
+              "channel", "steps", "follow", "containerd", "upload", "serve", "commands", "settings",
+              "config", "peer_settings", "status", "unit", "access", "reload_signal",
+              "progress_table", "known", "link_targets", "publish", "fetch_list", "cmd_fetch",
+              "cmd_progress", "cmd_publish", "cmd_releases", "cmd_follow", "cmd_mirror",
+              "cmd_share", "main"),
 }
 # Folders that a folder must not include, whatever their order.
-APART = {"share/serve": ("share/fetch/", "share/update/"), "share/publish": "share/update/"}
+APART = {"share/serve": ("share/fetch/", "share/update/"),
+         "share/upload": ("share/fetch/", "share/update/"), "share/publish": "share/update/"}
 # A main.c starts its program. It may include only its own layer and the library's header.
 MAY_MAIN = {
     "daemon": ("daemon/",),

@@ -15,7 +15,7 @@
 
 #include "share/containerd/ingest.h"
 #include "share/peers/election.h"
-#include "share/serve/upload.h"
+#include "share/upload/upload.h"
 
 struct elected {
 	/* The caller sets these, and zeros the rest. */

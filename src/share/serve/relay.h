@@ -53,7 +53,7 @@
 #include "http/http.h"
 #include "share/containerd/ingest.h"
 #include "share/line/agent_protocol.h"
-#include "share/serve/upload.h"
+#include "share/upload/upload.h"
 
 #define RELAY_AT_ONCE    32
 #define RELAY_FIRSTS     256

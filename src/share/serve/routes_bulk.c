@@ -18,7 +18,7 @@
 #include "share/serve/metrics.h"
 #include "share/serve/routes_impl.h"
 #include "share/serve/throttle.h"
-#include "share/serve/upload.h"
+#include "share/upload/upload.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
 

@@ -17,7 +17,7 @@
 #include "share/peers/head.h"
 #include "share/serve/checkup.h"
 #include "share/serve/kept_files.h"
-#include "share/serve/upload.h"
+#include "share/upload/upload.h"
 #include "share/containerd/manifest.h"
 #include "share/serve/metrics.h"
 #include "share/serve/proxy.h"

@@ -4,7 +4,7 @@
 
 #include "folder/folders.h"
 #include "share/serve/relay.h"
-#include "share/serve/upload.h"
+#include "share/upload/upload.h"
 #include "share/serve/routes_impl.h"
 #include "share/serve/throttle.h"
 #include "sys/fd.h"

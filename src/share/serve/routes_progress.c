@@ -8,7 +8,7 @@
 #include "share/serve/channels.h"
 #include "share/progress/reports.h"
 #include "share/serve/routes_impl.h"
-#include "share/serve/upload.h"
+#include "share/upload/upload.h"
 #include "share/tls/encryption.h"
 #include "sys/clock.h"
 #include "sys/fd.h"

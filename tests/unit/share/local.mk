@@ -28,7 +28,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/tls/test_encryption.c \
 	tests/unit/share/peers/test_zone.c \
 	tests/unit/share/peers/test_origin_url.c \
-	tests/unit/share/serve/test_upload.c \
+	tests/unit/share/upload/test_upload.c \
 	tests/unit/share/line/fleet.c tests/unit/share/line/fleet.h \
 	tests/unit/share/line/fleet_links.c tests/unit/share/line/fleet_places.c \
 	tests/unit/share/line/fleet_trace.c \

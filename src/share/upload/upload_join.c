@@ -4,7 +4,7 @@
 #include <sys/mman.h>
 #include <sys/random.h>
 
-#include "share/serve/upload_impl.h"
+#include "share/upload/upload_impl.h"
 #include "sys/clock.h"
 
 unsigned upload_status(struct uploads *all, const struct upload_request *r,
@@ -84,8 +84,8 @@ static unsigned enrol(struct upload *u, const struct upload_request *r, const ch
 		(u->is_release && u->is_open && u->status.role != LINE_WHOLE))
 		return LINE_HTTP_GONE;
 	upload_note_progress(u, now);
-	/* A newcomer must not queue behind a line that may have ended, whoever else reads the file.
-	 */
+	/* A newcomer must not queue behind a line that may have ended, even if a machine outside
+	 * that line has just read the file. */
 	bool is_over = join->reason == LINE_NEW && (u->has_lapsed || upload_is_quiet(u, now));
 	u->has_lapsed = false;
 	if ((!u->roster || u->roster->line == join->spoiled || is_over) && !begin_line(u))

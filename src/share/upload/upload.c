@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "folder/folders.h"
-#include "share/serve/arrivals.h"
-#include "share/serve/upload_impl.h"
+#include "share/upload/arrivals.h"
+#include "share/upload/upload_impl.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
 #include "sys/thread.h"

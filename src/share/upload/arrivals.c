@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/serve/arrivals.h"
+#include "share/upload/arrivals.h"
 
 #include <stdio.h>
 #include <stdlib.h>

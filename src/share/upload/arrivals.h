@@ -7,8 +7,8 @@
  * Any local program may name a path. So a file is opened only if it has the hash that was asked
  * for, or the stamp that a fetch has vouched for. The caller does the locking.
  */
-#ifndef DHT_SHARE_SERVE_ARRIVALS_H
-#define DHT_SHARE_SERVE_ARRIVALS_H
+#ifndef DHT_SHARE_UPLOAD_ARRIVALS_H
+#define DHT_SHARE_UPLOAD_ARRIVALS_H
 
 #include <sys/stat.h>
 

@@ -4,7 +4,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "share/serve/upload.h"
+#include "share/upload/upload.h"
 #include "folder/part_name.h"
 #include "share/line/roster.h"
 #include "unit/unit.h"

@@ -22,8 +22,8 @@
  * room, or a newcomer begins a new line. If all files are in use, it assigns no positions for
  * further ones, and accepts no part; complete files are still sent. All functions are thread-safe.
  */
-#ifndef DHT_SHARE_SERVE_UPLOAD_H
-#define DHT_SHARE_SERVE_UPLOAD_H
+#ifndef DHT_SHARE_UPLOAD_UPLOAD_H
+#define DHT_SHARE_UPLOAD_UPLOAD_H
 
 #include "http/http.h"
 #include "share/line/protocol.h"

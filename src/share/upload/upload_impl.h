@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* upload_impl: what upload.c and upload_join.c share. The caller of each function holds the lock.
  */
-#ifndef DHT_SHARE_SERVE_UPLOAD_IMPL_H
-#define DHT_SHARE_SERVE_UPLOAD_IMPL_H
+#ifndef DHT_SHARE_UPLOAD_UPLOAD_IMPL_H
+#define DHT_SHARE_UPLOAD_UPLOAD_IMPL_H
 
 #include <pthread.h>
 #include <sys/stat.h>
 
 #include "base/link.h"
-#include "share/serve/upload.h"
+#include "share/upload/upload.h"
 
 struct uploads {
 	struct folders *folders;
