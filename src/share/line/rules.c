@@ -232,7 +232,8 @@ void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_m
 	out->was_passed = w->passes > 0;
 	out->is_narrow = is_far(w) && w->wire_rate < 2 * w->narrow_rate;
 	out->depth = out->role == LINE_FIRST ? 1 : w->depth;
-	out->is_slow = w->is_slow && w->wire_rate < 2 * w->narrow_rate;
+	out->is_slow = w->is_slow && out->role != LINE_HEAD &&
+	               MAX(w->wire_rate, w->own_peak) < 2 * w->narrow_rate;
 	out->has_tried = w->has_tried;
 	bool awaits_source = w->wire_rate == 0 && w->source.wire_rate > 0 &&
 	                     w->source.size < w->size;

@@ -86,7 +86,7 @@ struct line_status {
 	struct line_place place;
 	uint64_t size;   /* bytes that it has so far */
 	uint64_t total;  /* the file's size; 0: not known yet */
-	bool is_slow;    /* it blames its own link, and has not become faster since */
+	bool is_slow;    /* it blames its own link, and has not been faster lately */
 	bool has_tried;  /* it has already overtaken a machine, to test for more speed */
 	bool is_narrow;  /* it is behind a narrow link, which may be its own */
 	bool was_passed; /* it has lost a position, as another machine found it slow or dead */

@@ -214,7 +214,11 @@ static void a_slow_machine_says_so_until_it_is_faster(void **state)
 	assert_false(describe(&w, STATUS(LINE_MEMBER), 1000).is_slow);
 	w.is_slow = true;
 	assert_true(describe(&w, STATUS(LINE_MEMBER), 1000).is_slow);
+	assert_false(describe(&w, STATUS(LINE_HEAD), 1000).is_slow);
 	w.wire_rate++;
+	assert_false(describe(&w, STATUS(LINE_MEMBER), 1000).is_slow);
+	w.own_peak = w.wire_rate;
+	w.wire_rate = 0; /* a pause, as between two files */
 	assert_false(describe(&w, STATUS(LINE_MEMBER), 1000).is_slow);
 }
 
