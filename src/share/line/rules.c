@@ -100,10 +100,10 @@ const struct addr *line_source(const struct line_watch *w)
 	return w->ticket.place.is_probe ? &w->head : NULL;
 }
 
-/* Whether the last probe that has failed says anything about the present source. */
+/* A probe that has failed says nothing about another source. */
 static bool was_probed(const struct line_watch *w)
 {
-	return w->is_slow || addr_equal(line_source(w), &w->probed);
+	return addr_equal(line_source(w), &w->probed);
 }
 
 /* Ends a probe that has found no faster source. */
@@ -405,8 +405,6 @@ static enum line_verdict step_back(struct line_watch *w, enum line_reason reason
 	w->narrow_rate = w->judged_rate + 1;
 	w->reason = reason;
 	w->is_slow = reason == LINE_SLOW;
-	w->probed_ms = w->step_ms;
-	w->pause_ms = REPROBE_MS;
 	return line_decide(w, LINE_TO_END, why);
 }
 

@@ -244,7 +244,7 @@ static void a_failed_probe_holds_for_one_source_and_for_a_time(void **state)
 	EXPECT(STAYS, PROBED(1));
 	EXPECT(PROBES, PROBED(1), .for_ms = 8000);
 	EXPECT(PROBES, PROBED(2));
-	EXPECT(STAYS, PROBED(2), STEPPED_BACK); /* its own link is the same for all sources */
+	EXPECT(PROBES, PROBED(2), STEPPED_BACK);
 }
 
 #define SLOWED .w.top_pace = 4 * MB, .w.has_tried = true
