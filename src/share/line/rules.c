@@ -79,7 +79,6 @@ void line_follow(struct line_watch *w, const struct line_ticket *t, uint64_t siz
 		             w->ticket.place.line == t->place.line;
 		w->has_tried = false;
 		w->skipped_count = 0;
-		w->left_rate = 0;
 	}
 	w->ticket = *t;
 	w->ticket.count = 0;

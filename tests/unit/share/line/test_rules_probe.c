@@ -173,6 +173,8 @@ static void a_futile_move_shows_that_the_own_link_is_slow(void **state)
 
 	(void)state;
 	assert_int_equal(play(&s), STAYS);
+	/* That holds at its next position too. */
+	line_follow(&s.w, &ticket, 0, 1000);
 	EXPECT(IS_SLOW, LAGGING, .w.left_rate = s.w.left_rate);
 	EXPECT(OVERTAKES, LAGGING, .w.left_rate = MB / 2);
 	EXPECT(IS_SLOW, LAGGING, .w.narrow_rate = 3 * MB);
