@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Draws a small fleet with one mishap. The last job is a command that the one before has printed,
- * and runs only if that has left the release unfinished. */
+ * and runs only if that has left the release unfinished. Two more worlds aim at moments that are
+ * too rare in the others. */
 #include "sim.h"
 
 #define SEED_MASK UINT64_C(0x5555555555555555) /* for other random numbers than the seed's own */
@@ -170,5 +171,48 @@ struct world *world_of_mishaps(uint64_t seed)
 	}
 	w->jobs[w->job_count].start_ms = NEVER;
 	w->jobs[w->job_count++].is_printed = true;
+	return w;
+}
+
+/* FORMER has worked on all machines but the first. A release is held, and the --rollback that
+ * follows reaches only that machine at first. */
+struct world *world_of_one_witness(uint64_t seed)
+{
+	struct world *w = world_new(seed);
+	struct machine *m = world_add_follower(w);
+	struct job *rollback = &w->jobs[1];
+
+	for (size_t count = world_between(w, 3, 5); w->honest < count;)
+		world_add_follower(w);
+	m->fails_former = m->was_broken = m->owes_command = m->command_has_failed = true;
+	m->worked = (struct keep_worked){{list_id(OLDEST)}, .count = 1};
+	w->has_troubled_machine = true;
+	w->is_calm = false;
+	w->batch = 1;
+	w->wait_ms = 120000;
+	hold_and_then(w, PUBLISHES);
+	rollback->list = 0;
+	rollback->cut = CUT_FROM_MOST;
+	rollback->cut_from_ms = START_MS;
+	rollback->cut_until_ms = START_MS + world_between(w, 20000, 90000);
+	return w;
+}
+
+/* The command hangs on one machine. Another job replaces the release at about the time when the
+ * other machines have had their turns. */
+struct world *world_of_hanging_command(uint64_t seed)
+{
+	struct world *w = world_new(seed);
+
+	for (size_t count = world_between(w, 5, 7); w->honest < count;)
+		world_add_follower(w)->has_slow_disk = true;
+	w->outcome = w->machines[0].outcome = HANGS;
+	w->is_calm = false;
+	w->batch = 3;
+	w->wait_ms = 120000;
+	w->job_count = 2;
+	w->jobs[1].list = one_in(w, 2) ? FORMER : HOTFIX;
+	w->jobs[1].start_ms = START_MS + world_between(w, 6000, 16000);
+	w->jobs[0].kill_ms = w->jobs[1].start_ms + world_between(w, 0, 1000);
 	return w;
 }

@@ -31,7 +31,7 @@ FAULTS = [Fault(*row) for row in (
     ("never stops a command that hangs", "steps/steps.c", "&& at->now_ms < command->stop_ms", "",
      NOT_THERE, 49),
     ("is complete before its command has ended", "steps/steps_status.c", "|| v->owes_command)",
-     ")", TOO_MANY, 9691),
+     ")", TOO_MANY, 1),
     # The check.
     ("goes on beside a machine in trouble", TALLY, "note_hold(o, m);", "", CANNOT_FINISH, 30),
     ("does not ask again before a batch", LEAD,
@@ -201,7 +201,7 @@ FAULTS = [Fault(*row) for row in (
     ("does not say that it has refused it", "steps/steps_target.c",
      "*newest = s->target.sequence;", ";", NEVER_WORKED, 1),
     ("believes one follower of many", VERDICT, "|| heard < count[EVIDENCE_UNKNOWN]", "",
-     "heads for the bad release", 1764),
+     "heads for the bad release", 1),
     ("forgets that the ordinary release has worked", "steps/keep.c", "list == w->ordinary ||", "",
      "refused without need", 8),
     ("advises to abort to such a release", WAY_OUT, "if (plan_can_revert(v, s->staged.previous))",

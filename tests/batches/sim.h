@@ -289,8 +289,10 @@ void world_sign(struct record *r);
 
 /* ---- mishaps.c ---- */
 
-/* Returns a world for free(). */
+/* These return a world for free(). */
 struct world *world_of_mishaps(uint64_t seed);
+struct world *world_of_one_witness(uint64_t seed);
+struct world *world_of_hanging_command(uint64_t seed);
 
 /* ---- machine.c ---- */
 
