@@ -136,6 +136,16 @@ class Mounts(ChannelsTest):
         self.node.follow("--link", f"conf/alias={self.folder}")
         self.row(self.node, "cannot link conf/alias: its folder is in a mounted volume")
 
+    def test_a_link_that_the_user_has_made_in_a_local_volume_is_accepted(self):
+        self.row(self.node.follow())
+        self.publish()
+        self.node.follower.end()
+        (self.folder / "other").mkdir()
+        (self.folder / "other/own").symlink_to(self.folder)
+        self.mount("uploads", self.folder / "other")
+        self.node.follow("--once", "--link", f"uploads/own={self.folder}")
+        self.assertNotIn("cannot link", self.ends(self.node.follower))
+
     def test_no_release_arrives_in_a_folder_that_has_a_mount(self):
         self.row(self.node.follow())
         self.publish()
@@ -201,11 +211,11 @@ class Silent(ChannelsTest):
         self.origin.publish(*self.WAIT, files=files)
         return files
 
-    def mount(self, name):
-        place = self.node.current.resolve() / name
+    def mount(self, name, release=None):
+        place = (release or self.node.current.resolve()) / name
         fuse = os.open("/dev/fuse", os.O_RDWR)
         mounts.mount("none", place, "fuse",
-                     options=f"fd={fuse},rootmode=40000,user_id=0,group_id=0")
+                     options=f"fd={fuse},rootmode={place.stat().st_mode:o},user_id=0,group_id=0")
         self.addCleanup(mounts.unmount, place)
         self.addCleanup(os.close, fuse)
 

@@ -209,6 +209,17 @@ class Machine(sharing.ShareTest):
         self.assertEqual(json.loads(run.stdout)["results"][0]["providers"], [])
         self.assertEqual((self.home / "copy").read_bytes(), b"one")
 
+    def test_from_bind_mounts_as_in_a_container(self):
+        fill(self.home / "host", {"folder/file": b"in a folder", "file": b"alone"})
+        fill(self.folder, {"volume/hidden": b"", "single": b""})
+        mounts.own_mounts()
+        for what, name in ("folder", "volume"), ("file", "single"):
+            mounts.mount(str(self.home / "host" / what), self.folder / name, "none", mounts.BIND)
+            self.addCleanup(mounts.unmount, self.folder / name)
+        self.begin()
+        for data in b"in a folder", b"alone":
+            self.assertEqual(self.borrow(data, 0), data)
+
     def test_a_user_gets_only_what_he_can_read(self):
         names = ("open", "own", "secret", "closed/file", "denied")
         fill(self.folder, {name: name.encode() for name in names})

@@ -72,6 +72,27 @@ static int walk(int folder, const char *path, int flags, bool beneath)
 	return at;
 }
 
+/* Whether each name of the path is on the folder's own file system, or on a block device. This asks
+ * no server, and stops at the first name that may have one. */
+static bool stays_on_disks(int folder, const char *path)
+{
+	const int flags = AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT |
+	                  AT_STATX_DONT_SYNC;
+	char start[PATH_MAX];
+	struct statx top, x;
+	bool stays = statx(folder, "", flags, 0, &top) == 0;
+
+	for (size_t len = 0; stays && path[len];) {
+		len += 1 + strcspn(path + len + 1, "/");
+		snprintf(start, sizeof(start), "%.*s", (int)len, path);
+		stays = statx(folder, start, flags, STATX_TYPE, &x) == 0 && !S_ISLNK(x.stx_mode) &&
+		        (x.stx_dev_major != 0 ||
+				(top.stx_dev_major == 0 && x.stx_dev_minor == top.stx_dev_minor));
+	}
+	errno = EXDEV;
+	return stays;
+}
+
 static int open_without_links(int folder, const char *path, uint64_t flags, uint64_t resolve)
 {
 	struct open_how how = {
@@ -85,6 +106,9 @@ static int open_without_links(int folder, const char *path, uint64_t flags, uint
 		if (fd >= 0 || (errno != EAGAIN && errno != EINTR))
 			break;
 	}
+	if (fd < 0 && errno == EXDEV && (resolve & RESOLVE_NO_XDEV) && stays_on_disks(folder, path))
+		return open_without_links(
+			folder, path, flags, resolve & ~(uint64_t)RESOLVE_NO_XDEV);
 	/* openat2 is missing, or seccomp blocks it: filters return ENOSYS or EPERM. */
 	if (fd < 0 && (errno == ENOSYS || errno == EPERM))
 		return walk(folder, path, (int)flags, resolve & RESOLVE_BENEATH);

@@ -86,8 +86,9 @@ int beneath_open_folder(int folder, const char *path);
  * descriptor, or -1 with errno. Any other kind of file fails with ENOENT and never blocks. */
 int beneath_open_file(int folder, const char *path, struct stat *st);
 
-/* As the last two, but these fail with EXDEV at a mount point, whose server may never answer.
- * Without openat2 they enter the mount. */
+/* As the last two, but these fail with EXDEV at a mount that may have a server, which may never
+ * answer. They enter a bind mount of the same file system, and a block device. Without openat2 they
+ * enter any mount. */
 int beneath_open_folder_in_mount(int folder, const char *path);
 int beneath_open_file_in_mount(int folder, const char *path, struct stat *st);
 

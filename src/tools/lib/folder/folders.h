@@ -166,7 +166,7 @@ int folders_list(struct folders *f,
  * call this. */
 int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size);
 
-/* The same, but it enters a mount inside a shared folder only if that is known to be another local
+/* The same, but it enters a mount inside a shared folder only if that is known to be a local
  * disk. A volume's server may have fallen silent since the last scan. */
 int folders_open_promptly(struct folders *f, const uint8_t sha256[static 32]);
 
