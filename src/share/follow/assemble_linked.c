@@ -13,14 +13,10 @@
 /* Only a symbolic link is replaced, and in one step. Returns 0 or an errno. */
 static int put_link(int parent, const char *name, const char *target)
 {
-	struct stat st;
-
 	if (symlinkat(target, parent, name) == 0)
 		return 0;
-	if (errno != EEXIST || fstatat(parent, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
-		return errno;
-	if (!S_ISLNK(st.st_mode))
-		return EEXIST;
+	if (errno != EEXIST || readlinkat(parent, name, &(char){0}, 1) < 0)
+		return errno == EINVAL ? EEXIST : errno;
 	unlinkat(parent, HIDDEN_TEMP, 0);
 	if (symlinkat(target, parent, HIDDEN_TEMP) != 0)
 		return errno;

@@ -142,6 +142,18 @@ static void note_verified(const struct linking *k, const struct sums_entry *e,
 		k->target.verified[e - k->target.sums->entries] = now;
 }
 
+/* The file may be a mount point, whose server may never answer; linkat() then refuses it. On a
+ * local disk, the cached attributes of all other files are right. Some sandboxes refuse the flag.
+ */
+static int stat_source(const struct linking *k, int folder, const char *name, struct stat *st)
+{
+	int flags = AT_SYMLINK_NOFOLLOW | (k->target.verified ? AT_STATX_DONT_SYNC : 0);
+
+	if (fstatat(folder, name, st, flags) == 0)
+		return 0;
+	return errno == EINVAL ? fstatat(folder, name, st, AT_SYMLINK_NOFOLLOW) : -1;
+}
+
 /* Returns whether the file needs no download. On a full disk that is so even without the link, as
  * the caller tries again when it has made room. */
 static bool link_file(struct linking *k, const char *old_path, const struct sums_entry *e)
@@ -150,7 +162,7 @@ static bool link_file(struct linking *k, const char *old_path, const struct sums
 	struct stat st, there;
 	int source = dest_folder_parent(&k->from, old_path, false, &old_name);
 
-	if (source < 0 || fstatat(source, old_name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+	if (source < 0 || stat_source(k, source, old_name, &st) != 0)
 		return false;
 	bool is_ours = st.st_uid == k->user && !(st.st_mode & k->others_writing);
 	bool has_added_bit = e->kind == SUMS_FILE && (st.st_mode & MODES_EXECUTE);

@@ -233,6 +233,12 @@ class Silent(ChannelsTest):
         self.have([self.node], {**self.publish(), "conf/own": str(self.folder)})
         self.row(self.node, "it is a mount point")
 
+    def test_on_a_single_file(self):
+        self.row(self.node.follow())
+        self.publish()
+        self.mount("conf/sub/same")
+        self.have([self.node], self.publish())
+
     def test_on_the_release_itself(self):
         self.row(self.node.follow("--delete", "--keep", 1))
         self.publish()
