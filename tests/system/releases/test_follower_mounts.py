@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """A follower changes nothing at or below a mount point in a release (promise 13)."""
+import hashlib
 import os
 import shutil
 
@@ -238,6 +239,19 @@ class Silent(ChannelsTest):
         self.publish()
         self.mount("conf/sub/same")
         self.have([self.node], self.publish())
+
+    def test_another_copy_of_a_file_is_passed_on(self):
+        """dht share may have seen either copy first, so each release has a silent folder."""
+        self.row(self.node.follow())
+        files, releases = {"a/file": self.data, "b/file": seeded.data(self.SIZE)}, []
+        for _ in range(2):
+            self.publish(**files)
+            releases.append(self.node.current.resolve())
+        self.mount("a", releases[0])
+        self.mount("b", releases[1])
+        for data in files.values():
+            with self.node.request(f"/sha256/{hashlib.sha256(data).hexdigest()}") as answer:
+                self.assertTrue(answer.read() == data)
 
     def test_on_the_release_itself(self):
         self.row(self.node.follow("--delete", "--keep", 1))

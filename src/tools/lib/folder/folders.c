@@ -474,9 +474,12 @@ static int open_by_hash(struct folders *f, const uint8_t *sha256, uint64_t *size
 	return fd;
 }
 
+/* A copy on a local disk comes first, so that a silent volume holds up only its own files. */
 int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size)
 {
-	return open_by_hash(f, sha256, size, true);
+	int fd = open_by_hash(f, sha256, size, false);
+
+	return fd >= 0 ? fd : open_by_hash(f, sha256, size, true);
 }
 
 int folders_open_promptly(struct folders *f, const uint8_t sha256[static 32])
