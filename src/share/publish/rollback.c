@@ -111,15 +111,15 @@ static int choose_previous(struct publication *p, const struct history_fetch *fe
 	bool would_promote = s->before.sequence != 0 && record_has_list(&s->staged, s->before.list);
 	if (would_promote)
 		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
-			"use --continue, or choose a release from dht releases with --to",
+			"use --continue, or --rollback --to N, with N from dht releases",
 			"nothing is changed, because release %u has never worked, and the "
 			"unfinished release %u has the files of the one before",
 			s->record.sequence, s->staged.sequence);
 	bool is_unknown = channel_state_goal(s)->sequence == 0;
 	return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
-		is_unknown
-			? "no machine knows this channel, so check its name"
-			: "publish a corrected release, or choose one from dht releases with --to",
+		is_unknown ? "no machine knows this channel, so check its name"
+			   : "publish a corrected release, or use --rollback --to N, with N from "
+			     "dht releases",
 		"%s has no earlier release that has worked", p->channel.text);
 }
 

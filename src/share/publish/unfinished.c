@@ -56,7 +56,7 @@ static int refuse_without_former(struct publication *p)
 	const struct way back = way_out_of_fleet(&p->fleet.view, &p->history).back;
 
 	fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
-		"publish a corrected release, or choose one from dht releases with --rollback --to",
+		"publish a corrected release, or use --rollback --to N, with N from dht releases",
 		"nothing is changed, because the release before %s has never worked, or there is "
 		"none",
 		p->named);

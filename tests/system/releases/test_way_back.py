@@ -13,6 +13,7 @@ from batches import BatchTest
 from channels import Node, write
 
 NOT_REVERTED = "It is not reverted, because the former release has worked on no follower"
+CHOOSE = "--rollback --to N, with N from dht releases"
 BATCH = ("--batch", 1, *BatchTest.WAIT)
 
 
@@ -66,6 +67,7 @@ class EarlierFiles(WayBack):
         self.stop_after(1, self.first)
         error = self.origin.publish("--rollback", *BATCH, status=5)["error"]
         self.assertIn("release 3 has the files of the one before", error["message"])
+        self.assertIn(CHOOSE, error["hint"])
         self.assertEqual(self.history()[0], (3, "trial"))
 
 
@@ -127,6 +129,12 @@ class NeverWorked(WayBack):
         nodes, said = self.failed_hotfix()
         self.obey(said, "to roll back", self.origin)
         self.have(nodes, self.first)
+
+    def test_the_hint_without_an_earlier_release_names_the_whole_option(self):
+        self.row(self.follow(Node(self)))
+        self.ends(self.stage({"bad": b""}), 7)
+        for options in (("--rollback",), ("--abort", 1)):
+            self.assertIn(CHOOSE, self.origin.publish(*options, status=5)["error"]["hint"])
 
     def test_an_abort_still_goes_back_to_the_failing_release_that_followers_run(self):
         nodes, _ = self.failed_hotfix()
