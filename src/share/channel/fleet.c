@@ -411,6 +411,7 @@ static int sum_up(struct fleet *f)
 		struct rollout_machine *row = &found->machines[found->count++];
 		*row = (struct rollout_machine){.at = m->at,
 			.release = m->status.current,
+			.has_failed = m->command == COMMAND_FAILED,
 			.report = report_of(f, i, state)};
 		row->percent = report_percent(&row->report);
 	}

@@ -16,6 +16,7 @@ struct rollout_machine {
 	int percent;      /* -1: not known */
 	struct report report;
 	uint32_t release; /* for a channel: the release that it has switched to; 0: none */
+	bool has_failed;  /* its command has, for that release; the report may be about the next */
 };
 
 /* Initialize it with zeros. */

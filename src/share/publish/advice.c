@@ -34,6 +34,8 @@ static void tell_holders(const struct console *c, const struct rollout *found, u
 		if (m->report.state <= REPORT_UNREACHABLE)
 			len += (size_t)sprintf(
 				names + len, " (%s)", report_state_name(m->report.state));
+		else if (m->has_failed)
+			len += (size_t)sprintf(names + len, " (failed)");
 	}
 	if (count > NAMED_MAX)
 		sprintf(names + len, ", and %zu more", count - NAMED_MAX);

@@ -130,6 +130,11 @@ class NeverWorked(WayBack):
         self.obey(said, "to roll back", self.origin)
         self.have(nodes, self.first)
 
+    def test_a_machine_that_fails_before_its_turn_is_shown_as_failed(self):
+        nodes, said = self.failed_hotfix()
+        for node in nodes:
+            self.assertIn(f"{node.ip} (failed)", said)
+
     def test_the_hint_without_an_earlier_release_names_the_whole_option(self):
         self.row(self.follow(Node(self)))
         self.ends(self.stage({"bad": b""}), 7)
