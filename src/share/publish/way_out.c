@@ -24,10 +24,31 @@ static bool is_list(const uint8_t list[static 32])
 	return memcmp(list, (uint8_t[32]){0}, 32) != 0;
 }
 
-/* Cancels the revert of the unfinished release with this number, which may be 0. A follower takes
- * any rollback, even to files that it has refused. */
-static struct way cancel_revert(const struct fleet_view *v, uint32_t number)
+static bool has_previous(const struct record *r)
 {
+	return !record_has_list(r, r->previous) && is_list(r->previous);
+}
+
+/* Goes on from a revert to the release before. One that has the aborted files is no way out. */
+static struct way go_further_back(
+	const struct record *back, const struct record *aborted, const struct history *h)
+{
+	if (!has_previous(back) || record_has_list(aborted, back->previous))
+		return (struct way){WAY_CORRECT, 0};
+	for (const struct record *r = h->records; r < h->records + h->count; r++)
+		if (!r->is_staged && record_has_list(r, back->previous))
+			return (struct way){WAY_UNDO, r->sequence};
+	return (struct way){WAY_CANCEL, 0}; /* it asks the caller for the history */
+}
+
+/* Cancels the revert of the unfinished release with this number, which may be 0. A follower takes
+ * any rollback, even to files that it has refused. After an --abort to a release that has never
+ * worked, only the one before is known to be good. */
+static struct way cancel_revert(
+	const struct fleet_view *v, const struct history *h, uint32_t number)
+{
+	if (number != 0 && verdict_has_never_worked(v, &v->state.record))
+		return go_further_back(&v->state.record, history_find(h, number), h);
 	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
 		if (number != 0 && m->status.refused.staged == number)
 			return (struct way){WAY_CORRECT, number};
@@ -45,7 +66,7 @@ static struct way find_way_from_staged(const struct fleet_view *v, const struct 
 			is_list(plan_fallback(s)) ? WAY_UNDO : WAY_CORRECT, s->before.sequence};
 	}
 	if (!channel_state_leaves_record(s))
-		return cancel_revert(v, find_left(h, &s->staged));
+		return cancel_revert(v, h, find_left(h, &s->staged));
 	return (struct way){
 		plan_can_revert(v, s->record.list) ? WAY_CANCEL : WAY_CORRECT, s->record.sequence};
 }
@@ -61,11 +82,6 @@ struct way_out way_out_of_fleet(const struct fleet_view *v, const struct history
 uint32_t way_out_previous(const struct lead *l, const struct fleet_view *v)
 {
 	return (l->plan.step == PLAN_NOTHING ? &v->state : &l->plan.release)->before.sequence;
-}
-
-static bool has_previous(const struct record *r)
-{
-	return !record_has_list(r, r->previous) && is_list(r->previous);
 }
 
 /* An ordinary record does not say that it is a rollback, but it then has no release before. */
@@ -102,7 +118,7 @@ static struct way find_cancellation(
 	const struct record *left = history_find(h, number);
 
 	if (!left || left->is_staged)
-		return cancel_revert(v, number);
+		return cancel_revert(v, h, number);
 	bool is_passed_over = !record_has_list(left, l->own.previous) && !lead_is_reverting(l);
 	return (struct way){is_passed_over ? WAY_CORRECT : WAY_CANCEL, number};
 }

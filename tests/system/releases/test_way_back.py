@@ -135,6 +135,15 @@ class NeverWorked(WayBack):
         for node in nodes:
             self.assertIn(f"{node.ip} (failed)", said)
 
+    def test_an_abort_to_the_failing_release_prints_the_way_to_the_one_before(self):
+        nodes, _ = self.failed_hotfix()
+        for wait in ("1ms", "2s"):
+            said = self.ends(self.origin.sign("--abort", 3, "--batch", 1, "--wait", wait), 7)
+            self.assertIn("--rollback --to 1 ", said)
+            self.assertNotIn("--to 3", said)
+        self.origin.publish("--rollback", "--to", 1, *BATCH)
+        self.have(nodes, self.first)
+
     def test_the_hint_without_an_earlier_release_names_the_whole_option(self):
         self.row(self.follow(Node(self)))
         self.ends(self.stage({"bad": b""}), 7)

@@ -197,6 +197,28 @@ static void no_abort_is_cancelled_by_a_release_that_a_follower_has_refused(void 
 	}
 }
 
+static void an_abort_to_a_release_that_has_never_worked_leads_further_back(void **state)
+{
+	(void)state;
+	for (int in_batches = 0; in_batches < 2; in_batches++) {
+		begin_fleet();
+		add(staged(5, 'b', 'a'));
+		run((struct plan_request){{'a'}, true, in_batches, .aborted = 5});
+		bed.has_never_worked[0] = true;
+		hear("x");
+		bed.machines[0].status.refused.record = bed.view.state.record.sequence;
+		lead_prints(WAY_FINISH_ABORT, 5, WAY_UNDO, 3);
+		history.records[history.count - 1].is_staged = true;
+		lead_prints(WAY_FINISH_ABORT, 5, WAY_CANCEL, 0);
+		history.count--;
+		lead_prints(WAY_FINISH_ABORT, 5, WAY_CANCEL, 0);
+		bed.view.state.record.previous[0] = 'b';
+		lead_prints(WAY_FINISH_ABORT, 5, WAY_CORRECT, 0);
+		bed.view.state.record.previous[0] = 0;
+		lead_prints(WAY_FINISH_ABORT, 5, WAY_CORRECT, 0);
+	}
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -210,6 +232,7 @@ UNIT_MAIN()
 		cmocka_unit_test(no_rollback_is_cancelled_by_a_release_that_has_never_worked),
 		cmocka_unit_test(a_finished_revert_is_cancelled_by_the_release_that_was_promoted),
 		cmocka_unit_test(no_abort_is_cancelled_by_a_release_that_a_follower_has_refused),
+		cmocka_unit_test(an_abort_to_a_release_that_has_never_worked_leads_further_back),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
