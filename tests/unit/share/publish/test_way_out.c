@@ -216,6 +216,8 @@ static void an_abort_to_a_release_that_has_never_worked_leads_further_back(void 
 		lead_prints(WAY_FINISH_ABORT, 5, WAY_CORRECT, 0);
 		bed.view.state.record.previous[0] = 0;
 		lead_prints(WAY_FINISH_ABORT, 5, WAY_CORRECT, 0);
+		history.count = 0;
+		lead_prints(WAY_FINISH_ABORT, 5, WAY_CANCEL, 0);
 	}
 }
 
