@@ -404,12 +404,16 @@ static enum line_verdict step_back(struct line_watch *w, enum line_reason reason
 	w->narrow_rate = w->judged_rate + 1;
 	w->reason = reason;
 	w->is_slow = reason == LINE_SLOW;
+	w->probed_ms = w->step_ms;
 	return line_decide(w, LINE_TO_END, why);
 }
 
 static enum line_verdict begin_probe(struct line_watch *w, uint64_t rate)
 {
-	if (was_probed(w) && w->step_ms < w->probed_ms + w->pause_ms)
+	/* Slow machines change places often, and their probes together would disturb the others. */
+	uint64_t pause_ms = was_probed(w) ? w->pause_ms : w->is_slow ? REPROBE_MS : 0;
+
+	if (w->step_ms < w->probed_ms + pause_ms)
 		return line_decide(w, LINE_STAY, "a probe has found nothing faster");
 	w->ticket.place.is_probe = true;
 	w->is_near_probe = !is_far(w);

@@ -246,6 +246,7 @@ static void a_failed_probe_holds_for_one_source_and_for_a_time(void **state)
 	EXPECT(STAYS, PROBED(1));
 	EXPECT(PROBES, PROBED(1), .for_ms = 8000);
 	EXPECT(PROBES, PROBED(2));
+	EXPECT(STAYS, PROBED(2), STEPPED_BACK, .for_ms = 2000);
 	EXPECT(PROBES, PROBED(2), STEPPED_BACK);
 }
 
