@@ -363,7 +363,9 @@ static bool is_lagging(const struct line_watch *w, const struct line_sample *now
 		their_wire = w->source.top_wire_rate;
 	}
 	uint64_t factor = is_far(w) && queued_polls(w) < 2 ? FAR_FACTOR : 2;
-	bool is_slower = theirs > factor * file_rate && their_wire > factor * wire_rate;
+	/* Another machine's probe leaves this one half of its speed, which must not be enough. */
+	bool is_slower = theirs - theirs / 8 > factor * file_rate &&
+	                 their_wire > factor * wire_rate;
 	return is_slower && lag > LAG + w->slack && lag > w->ticket.total / LAG_SHARE;
 }
 

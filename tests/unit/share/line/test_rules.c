@@ -210,6 +210,7 @@ static void a_small_lag_is_tolerated(void **state)
 	EXPECT(STAYS, LAGGING, .w.slack = 50 * MB);
 	EXPECT(STAYS, LAGGING, .total = 100000 * MB);
 	EXPECT(OVERTAKES, .own = 2 * MB, .theirs = 5 * MB);
+	EXPECT(STAYS, .own = 24 * MB / 10, .theirs = 5 * MB); /* as beside a probe */
 	EXPECT(STAYS, .own = 2 * MB, .theirs = 5 * MB, FAR);
 	EXPECT(YIELDS, .own = 2 * MB, .theirs = 5 * MB, FAR, QUEUED);
 }
