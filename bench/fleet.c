@@ -7,8 +7,8 @@
 
 #include "../tests/unit/share/line/fleet.h"
 
-#define SEEDS       20
-#define CODED_SEEDS 5 /* these runs take longer */
+#define SEEDS     60
+#define FEW_SEEDS 5 /* coded runs take longer, and those without a fault hardly differ */
 #define METHOD                                                                                     \
 	"\nThis is a model, which runs the real code of the line in virtual time. 1,000\n"         \
 	"machines in 25 racks fetch 10 GB at 10 Gbit/s. A hop takes 2 ms, a rack's link has\n"     \
@@ -17,7 +17,8 @@
 	"In the rows *compressed* and *delta* all links have a tenth of that speed. Each\n"        \
 	"100 MB shrink to between 1 and 48 %%, a machine decodes at most 1 GB/s, and the size\n"   \
 	"below is the coded one. With *delta*, a machine also scans its old file for 35 ms\n"      \
-	"before each 32 MiB, so even one machine needs 1.53. These rows have %d seeds.\n\n"        \
+	"before each 32 MiB, so even one machine needs 1.53. These rows, and those\n"              \
+	"without faulty machines, have %d seeds.\n\n"                                              \
 	"*Best*, *median* and *worst* are of %d seeds: the time of the slowest healthy\n"          \
 	"machine, as a multiple of size / link speed. On average *copies* left the origin, and\n"  \
 	"*cross* entered each other rack. *Cycles* counts how often machines read from each\n"     \
@@ -33,7 +34,7 @@ static int by_value(const void *a, const void *b)
 static bool print_row(const char *title, struct fleet_conf conf, int faulty)
 {
 	uint64_t times[SEEDS], crossed = 0, sent = 0;
-	unsigned cycles = 0, seeds = conf.is_coded ? CODED_SEEDS : SEEDS;
+	unsigned cycles = 0, seeds = conf.is_coded || faulty == 0 ? FEW_SEEDS : SEEDS;
 	bool finished = true;
 
 	for (uint64_t seed = 1; seed <= seeds; seed++) {
@@ -69,6 +70,6 @@ int main(void)
 	                print_rows("30 shards", fleet_plain(30)) &&
 	                print_rows("compressed", fleet_coded(0)) &&
 	                print_rows("delta", fleet_coded(35));
-	printf(METHOD, CODED_SEEDS, SEEDS);
+	printf(METHOD, FEW_SEEDS, SEEDS);
 	return finished ? EXIT_SUCCESS : EXIT_FAILURE;
 }
