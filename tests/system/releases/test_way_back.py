@@ -284,8 +284,13 @@ class LastRelease(WayBack):
         nodes = self.refusing(1, self.old)
         self.origin.publish(*BATCH, "--stop-after", len(nodes), files={"a": b"1"})
         self.origin.switch_off()
-        error = Node(self).publish("--rollback", *BATCH, status=2)["error"]
-        self.assertEqual(error["hint"], "use --continue 3 to finish it")
+        publisher = Node(self).sign("--rollback", *BATCH, form="json")
+        hint = json.loads(publisher.communicate()[0])["error"]["hint"]
+        # The follower keeps the copy of the staged record that it hears first. Only if that is its
+        # turn, which lacks the publisher's id, may release 3 be a rollback.
+        self.assertIn((publisher.returncode, hint), [
+            (2, "use --continue 3 to finish it"),
+            (5, "use --continue, or --rollback --to N, with N from dht releases")])
 
     def test_its_publisher_aborts_earlier_files_on_followers_of_this_version(self):
         nodes = self.fleet(1)
