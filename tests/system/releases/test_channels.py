@@ -164,7 +164,8 @@ class Releases(ChannelsTest):
 
     def test_a_folder_that_is_being_written_is_not_published(self):
         write(self.origin.source, {"a": b"a"})
-        with (self.origin.source / "a").open("ab"):
+        with (self.origin.source / "a").open("ab", buffering=0) as file:
+            file.write(b"b")  # dht share may have cached the hash of the first version
             result = self.origin.publish(self.origin.source, status=1)
         self.assertEqual(result["error"]["code"], "withheld")
         self.assertEqual(self.origin.publish(self.origin.source)["sequence"], 1)
