@@ -60,6 +60,7 @@ static void a_chunk_fits_into_the_buffer(void **state)
 {
 	(void)state;
 	assert_int_equal(ratelimit_chunk(&(struct ratelimit){.rate = 1000000}, 100), 100);
+	assert_int_equal(ratelimit_chunk(&(struct ratelimit){.rate = 40000000}, 1 << 19), 200000);
 }
 
 static void bytes_from_before_a_limit_cost_nothing(void **state)
