@@ -154,9 +154,11 @@ class Scripts(unittest.TestCase):
         script, env = manual.SOURCE / "package", {**self.keyring.env, "DHT_DEBS": "/nonexistent"}
         with self.assertRaisesRegex(AssertionError, "package: gpg has no secret key"):
             here(script, self.folder, env={**env, "DHT_APT_KEY": "nobody"})
-        (self.folder / "Packages").write_text("Package: other\n")
-        with self.assertRaisesRegex(AssertionError, "another apt repository"):
-            here(script, self.folder, env=env)
+        for name in ("Packages", "Packages.gz", "Packages.xz"):
+            (self.folder / name).write_text("Package: other\n")
+            with self.assertRaisesRegex(AssertionError, "another apt repository"):
+                here(script, self.folder, env={**env, "DHT_APT_KEY": "nobody"})
+            (self.folder / name).unlink()
 
 
 if __name__ == "__main__":
