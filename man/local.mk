@@ -151,8 +151,9 @@ $(man_put_links): man/dht_put.3
 # The manual as a web site, in html/. DHT_SOURCE_URL may name the source on a forge.
 html-local:
 	$(AM_V_GEN)LOWDOWN='$(LOWDOWN)' python3 -B $(top_srcdir)/man/make_site.py html $(VERSION)
+# Another tool may have made a folder of that name.
 clean-local:
-	rm -rf html
+	test ! -e html/site.css || rm -rf html
 
 EXTRA_DIST += man/from-guide man/make_site.py man/site.css man/update.py
 

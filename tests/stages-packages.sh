@@ -46,7 +46,14 @@ do_dist() {
 	step 'configure' configure dist || return
 	step 'make distcheck' make -s -C "$out/dist" -j "$jobs" distcheck TESTS= check_PROGRAMS= \
 		check_LTLIBRARIES= check_DATA= || return
+	step 'make clean deletes only its own html' clean_spares_other_html || return
 	step 'the tarball has every file' tarball_is_whole
+}
+
+clean_spares_other_html() {
+	mkdir -p "$out/dist/html" && touch "$out/dist/html/own" &&
+		make -s -C "$out/dist" clean && [ -e "$out/dist/html/own" ] || return
+	touch "$out/dist/html/site.css" && make -s -C "$out/dist" clean && [ ! -e "$out/dist/html" ]
 }
 
 # Prints the files of the tree that are not in the tarball; there are none.
