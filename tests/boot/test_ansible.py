@@ -9,6 +9,7 @@ import contextlib
 import hashlib
 import json
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -152,6 +153,11 @@ class Fleet(unittest.TestCase):
         self.keyring.index(self.web.folder)
         old = re.search("dht_version: .*", (self.controller.folder / "inventory.yml").read_text())
         self.controller.edit(old[0], f"dht_version: {version}")
+
+    def play_on_member(self, followers, status=0):
+        """Runs the playbook for the member alone, with another value for dht_followers."""
+        values = shlex.quote(json.dumps({"dht_followers": followers}))
+        return self.play(f"{PLAY} --limit member1 -e {values}", status)
 
     def set_keys(self, cluster, share):
         self.secrets.update(cluster + share)
@@ -312,6 +318,13 @@ class Fleet(unittest.TestCase):
         self.controller.type(f"dht -S {self.first.address} fetch {digest} -o ~/got --wait 2m "
                              f"--key-file ~/share.key --neighbours {days.NETWORK}")
         self.changes_nothing()
+
+    def test_11_a_follower_that_was_refused_does_not_block_later_runs(self):
+        wanted = {"channel": self.values["channel"], "folder": APP}
+        mistyped = {"channel": f"other@{'0' * 64}", "folder": "/srv/models/other"}
+        self.assertIn("is mistyped", self.play_on_member([wanted, mistyped], status=2))
+        self.play_on_member([wanted])
+        self.assertIsNotNone(self.member.system.pid_of(FOLLOWER))
 
 
 if __name__ == "__main__":

@@ -30,11 +30,17 @@
         mode: "0644"
       register: dht_named
 
+    # The note also has followers whose setup has failed, because the channel was mistyped or
+    # another channel has its name. dht refuses to remove those, and there is nothing to remove.
     - name: Remove the followers that are no longer wanted
       ansible.builtin.command:
-        argv: [dht, follow, "{{ item }}", --remove]
+        argv: [dht, -o, json, follow, "{{ item }}", --remove]
       loop: "{{ noted.followers | default([]) | map(attribute='channel') | difference(channels) }}"
-      changed_when: true
+      register: dht_removed
+      changed_when: dht_removed.rc == 0
+      failed_when:
+        - dht_removed.rc != 0
+        - (dht_removed.stdout | from_json).error.code not in ['badChannel', 'conflict']
 
     - name: Restart the services that use the servers
       ansible.builtin.command: systemctl try-restart dht-share dht-follow@*
