@@ -326,6 +326,10 @@ class Fleet(unittest.TestCase):
         self.play_on_member([wanted])
         self.assertIsNotNone(self.member.system.pid_of(FOLLOWER))
 
+    def test_12_the_last_follower_is_deleted_from_the_list(self):
+        self.play_on_member(None)
+        self.assertIsNone(self.member.system.pid_of(FOLLOWER))
+
 
 if __name__ == "__main__":
     days.main("managed")

@@ -12,7 +12,9 @@
       {{ groups.dht_servers[:5] | map('extract', hostvars, 'dht_address')
          | map('regex_replace', '^(.*:.*)$', '[\1]') | product([dht_port]) | map('join', ':')
          | join(', ') }}
-    channels: "{{ dht_followers | map(attribute='channel') | list }}"
+    # Without its last entry, a list in YAML is null.
+    followers: "{{ dht_followers | default([], true) }}"
+    channels: "{{ followers | map(attribute='channel') | list }}"
   block:
     - name: Make the folder for the client's settings
       ansible.builtin.file:
@@ -49,7 +51,7 @@
 
     - name: Write the note
       ansible.builtin.copy:
-        content: "{{ {'servers': servers, 'followers': dht_followers} | to_nice_yaml }}"
+        content: "{{ {'servers': servers, 'followers': followers} | to_nice_yaml }}"
         dest: /etc/dht/ansible.yml
         mode: "0644"
 
@@ -68,7 +70,7 @@
         cmd: >-
           dht -o json follow {{ item.channel | quote }} {{ item.folder | quote }} --service
           {{ item.options | default([]) | map('quote') | join(' ') }}
-      loop: "{{ dht_followers }}"
+      loop: "{{ followers }}"
       loop_control:
         label: "{{ item.channel }}"
       register: dht_follow
