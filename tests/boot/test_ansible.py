@@ -330,6 +330,20 @@ class Fleet(unittest.TestCase):
         self.play_on_member(None)
         self.assertIsNone(self.member.system.pid_of(FOLLOWER))
 
+    def test_13_errors_in_the_inventory_are_found_before_any_change(self):
+        path = self.controller.folder / "inventory.yml"
+        good = path.read_text()
+        for old, new, reason in (
+                (self.values["channel"], "app@KEY", "a follower needs"),
+                (f"folder: {APP}", "folder: app", "a follower needs"),
+                ("options: [", "options: --keep 3  # [", "a follower needs"),
+                (f", dht_address: {ADDRESSES['server3']}", "", "no dht_address for server3")):
+            self.controller.edit(old, new)
+            said = self.play(status=2)
+            path.write_text(good)
+            self.assertIn(reason, said)
+            self.assertNotIn("TASK [Trust", said)
+
 
 if __name__ == "__main__":
     days.main("managed")

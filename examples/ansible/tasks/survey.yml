@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-# Finds out what a machine has, and refuses keys that would cut it off. It changes nothing.
+# Finds out what a machine has, and refuses wrong settings and keys. It changes nothing.
 
 - name: Check the keys of the vault
   ansible.builtin.assert:
@@ -11,6 +11,30 @@
   vars:
     wanted: "{{ lookup('ansible.builtin.vars', item, default=[]) }}"
   loop: [dht_cluster_keys, dht_share_keys]
+  any_errors_fatal: true
+
+- name: Check that each server has an address
+  ansible.builtin.assert:
+    quiet: true
+    that: missing == []
+    fail_msg: "the inventory has no dht_address for {{ missing | join(', ') }}"
+  vars:
+    missing: >-
+      {{ groups.dht_servers | map('extract', hostvars) | rejectattr('dht_address', 'defined')
+         | map(attribute='inventory_hostname') | list }}
+  any_errors_fatal: true
+
+- name: Check the followers of the inventory
+  ansible.builtin.assert:
+    quiet: true
+    that:
+      - item.channel | default('') is match('[^@]+@[0-9a-fA-F]{64}$')
+      - item.folder | default('') is match('/')
+      - item.options | default([]) is not string
+    fail_msg: >-
+      a follower needs the channel's whole name from 'dht publish NAME --print-channel',
+      a folder that begins with /, and its options as a list
+  loop: "{{ dht_followers | default([], true) }}"
   any_errors_fatal: true
 
 - name: List the installed packages
