@@ -62,7 +62,7 @@ class Workflow(unittest.TestCase):
     def test_2_the_tag_must_be_the_version(self):
         for job in JOBS:
             for tag in (VERSION, f"{TAG}.1", "v0.1.0", ""):
-                with self.assertRaisesRegex(AssertionError, "but configure.ac has the version"):
+                with self.assertRaisesRegex(AssertionError, f"configure.ac .* tag is {TAG}"):
                     self.step(job, GITHUB_REF_NAME=tag)
         tree = self.work / "tree"
         for name in (".ci/release", "configure.ac", "debian/changelog", "NEWS"):
