@@ -19,9 +19,10 @@
     - name: Set up the machine
       ansible.builtin.import_tasks: tasks/machine.yml
 
-# All records stay available while only one server is down.
+# All records stay available while only one server is down. They go in the order of the inventory,
+# because dht_running lists them in the order in which they have answered.
 - name: Change the running servers one at a time
-  hosts: "{{ groups.dht_running | default([]) }}"
+  hosts: "{{ groups.dht_servers | select('in', groups.dht_running | default([])) | list }}"
   serial: 1
   become: true
   gather_facts: false
