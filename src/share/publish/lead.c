@@ -87,9 +87,10 @@ static enum lead_step poll_now(const struct moment *at, bool asks_all)
 
 /* Without batches the pause is about an eighth of the time so far. The verdict is late by half a
  * pause on average, but the polls share the publisher's link with the release. */
-static uint64_t next_pause_ms(const struct lead *l)
+static uint64_t next_pause_ms(const struct lead *l, uint64_t poll_ms)
 {
-	uint64_t pause_ms = l->plan.record.is_staged ? 2 * l->pause_ms : l->pause_ms * 9 / 8;
+	uint64_t pause_ms = l->plan.record.is_staged ? 2 * l->pause_ms
+	                                             : PAUSE_MIN_MS + (poll_ms - l->began_ms) / 8;
 
 	return pause_ms < PAUSE_MS ? pause_ms : PAUSE_MS;
 }
@@ -101,7 +102,7 @@ static enum lead_step poll_later(const struct moment *at, bool asks_all)
 
 	if (poll_ms > l->end_ms)
 		poll_ms = l->end_ms;
-	l->pause_ms = next_pause_ms(l);
+	l->pause_ms = next_pause_ms(l, poll_ms);
 	plan_round(at, poll_ms, asks_all || poll_ms >= l->sweep_ms);
 	return LEAD_POLL;
 }
@@ -428,8 +429,10 @@ enum lead_step lead_next(struct lead *l, struct fleet_view *v, uint64_t now_ms, 
 	const struct moment at = {l, v, now_ms, now_s};
 
 	v->is_last_call = false;
-	if (l->end_ms == 0)
+	if (l->end_ms == 0) {
+		l->began_ms = now_ms;
 		l->end_ms = now_ms + l->wait_ms;
+	}
 	if (lead_is_overtaken(l, &v->state))
 		return end(l, LEAD_OVERTAKEN);
 	observe(&at);

@@ -103,7 +103,7 @@ struct lead {
 	bool has_predecessor; /* another publisher may have given turns that it has not seen */
 	bool has_successor;   /* another one has ended its batches, and may have done so too */
 
-	uint64_t end_ms, pause_ms;
+	uint64_t began_ms, end_ms, pause_ms;
 	uint64_t sweep_ms; /* when all machines are asked again */
 	uint64_t paid_ms;  /* the earliest next round that LEAD_REQUEST_MS allows */
 };

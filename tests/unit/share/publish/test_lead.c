@@ -419,8 +419,21 @@ static void the_pause_doubles_after_a_turn_and_grows_slowly_without_batches(void
 	for (size_t i = 0; i < COUNT(pauses_ms); i++)
 		assert_int_equal(pause_after("r"), pauses_ms[i]);
 	begin(0);
-	for (uint64_t pause_ms = 8; pause_ms < 300; pause_ms += pause_ms / 8)
-		assert_int_equal(pause_after("l"), pause_ms < 200 ? pause_ms : 200);
+	for (uint64_t passed_ms = 0; passed_ms < 2400;) {
+		uint64_t pause_ms = passed_ms < 1536 ? 8 + passed_ms / 8 : 200;
+		assert_int_equal(pause_after("l"), pause_ms);
+		passed_ms += pause_ms;
+	}
+}
+
+static void the_pause_also_grows_while_the_requests_set_the_pace(void **state)
+{
+	(void)state;
+	begin(0);
+	uint64_t began_ms = bed.now_ms;
+	while (bed.now_ms - began_ms < 800)
+		pause_after("llllllllll");
+	assert_true(pause_after("llllllllll") >= 800 / 8);
 }
 
 static void many_requests_make_the_pause_longer(void **state)
@@ -531,6 +544,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_verdict_is_confirmed_by_all_machines_at_once),
 		cmocka_unit_test(all_machines_are_asked_while_the_verdict_is_in_doubt),
 		cmocka_unit_test(the_pause_doubles_after_a_turn_and_grows_slowly_without_batches),
+		cmocka_unit_test(the_pause_also_grows_while_the_requests_set_the_pace),
 		cmocka_unit_test(many_requests_make_the_pause_longer),
 		cmocka_unit_test(
 			an_ignored_machine_that_has_never_answered_is_asked_every_ten_seconds),
