@@ -5,13 +5,14 @@
 #include <string.h>
 
 #include "folder/beneath.h"
+#include "folder/privacy.h"
 #include "sys/fd.h"
 
 enum sums_access exposure_of_mode(mode_t mode)
 {
-	mode_t right = S_ISDIR(mode) ? S_IXOTH : S_IROTH;
-
-	return mode & right ? SUMS_PUBLIC : mode & right << 3 ? SUMS_GROUP : SUMS_OWNER;
+	if (privacy_is_open(mode))
+		return SUMS_PUBLIC;
+	return mode & (S_ISDIR(mode) ? S_IXGRP : S_IRGRP) ? SUMS_GROUP : SUMS_OWNER;
 }
 
 /* Whether x->folder is below x->top, and x->user may read each folder on the way. */
