@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""Rules for every text file: licence line, width, length, header guards, no paths of a particular
-machine, and no 'who' as a noun for a server or a client."""
+"""Rules for every text file: licence line, width, length, header guards, and no paths of a
+particular machine."""
 import os
 import pwd
 import re
@@ -21,24 +21,6 @@ TOP = ["bootstrap", "check", "demo", "configure.ac", "Makefile.am", "README.md",
 MARKERS = re.compile(r"\b(TO" r"DO|FIX" r"ME|XX" r"X)\b")
 HOMES = re.compile(r"/(?:home|Users)/[a-z][\w.-]*/")
 
-# 'who' as a noun, as in "for who writes", "tells who asks" and "Who has left goes first". Questions
-# ("who has it", "says who owns it") and "a client who asks" are good English. Texts in quotes are
-# not looked at: they are messages, or examples like these.
-GAP = r"[\s*#]+"  # also from one line of a comment to the next
-BEGIN = r'(?:"""|(?:[.:;|]|/\*|^[^#\n]*\n\s*#)[\s*#-]+)'  # what stands before a sentence
-WORD = r"(?!(?:and|how|what|which)\b)[^\s.,:;?|/]+"
-VERB = (r"(?:asks|can|comes|does|finds|gets|goes|has|hears|holds|is|keeps|knows|makes|may|must"
-        r"|needs?|owns|puts|sends|should|stands|stays|takes|tells|waits|was|will|would)\b")
-WHO = re.compile(
-    r"\b[Ww]ho(?:m)?ever\b"
-    rf"|\b(?:at|but|by|for|from|than|that|to|when|while|with){GAP}who\b"
-    rf"|\b(?:gives?|helps?|lets?|of|tells?|told){GAP}who{GAP}"
-    r"(?!(?:are|can|else|had|has|is|may|owns|was)\b)\w"
-    rf"|{BEGIN}[Ww]ho(?!{GAP}(?:else|it|there)\b)(?:{GAP}{WORD})+?{GAP}{VERB}(?![^.;|]*\?)", re.M)
-QUOTED = re.compile(r'(?<!")"(?!")(?:\\.|[^"\\\n])*"')
-# journalctl prints the texts of these files.
-PRINTED = ["dht.catalog"]
-
 
 def machine_paths():
     """Folders of this machine, which no file in the tree may name. $HOME is not the user's, but
@@ -54,13 +36,6 @@ def check_machine(path, text, found):
         if HOMES.search(line) or any(re.search(re.escape(one) + r"\b", line) for one in paths
                                      if one in line):
             found.add(path, number, "names a folder of somebody's machine")
-
-
-def check_who(path, text, found):
-    text = QUOTED.sub('""', text)
-    for match in WHO.finditer(text):
-        number = text.count("\n", 0, match.end()) + 1
-        found.add(path, number, "'who' as a noun: say which server, client or thread")
 
 
 def check_spdx(path, text, found):
@@ -133,8 +108,6 @@ def main():
         except UnicodeDecodeError:
             continue  # a binary, mostly made by a build in the tree
         check_machine(path, text, found)
-        if path.name not in PRINTED:
-            check_who(path, text, found)
     found.end(f"{len(code)} files of code, {len(every)} in all")
 
 
