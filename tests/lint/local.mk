@@ -11,12 +11,12 @@ lint_tests += \
 	tests/lint/html_site.py \
 	tests/lint/layers.py \
 	tests/lint/manual.py \
-	tests/lint/mirror.py \
 	tests/lint/mutants.py \
 	tests/lint/negative.py \
 	tests/lint/purity.py \
 	tests/lint/scripts.py \
 	tests/lint/settings.py \
+	tests/lint/staged.py \
 	tests/lint/text.py \
 	tests/lint/units.py
 
@@ -30,5 +30,4 @@ EXTRA_DIST += $(lint_tests) \
 	tests/lint/sample.py \
 	tests/lint/symbols.py \
 	tests/lint/tidy-known \
-	tests/lint/tree.py \
-	tests/lint/untested
+	tests/lint/tree.py
