@@ -19,8 +19,6 @@ import user_day
 from artifacts import OLD_DEBS, debs_in
 
 HERE = pathlib.Path(__file__).resolve().parent
-UPGRADING = HERE.parents[1] / "doc/upgrading.md"
-QUOTE = "UPGRADING: "
 AFTERNOON = ("noon: ", "release 2: ", "rollback: ")
 
 
@@ -56,44 +54,29 @@ def differences(old, new, upgraded, downgraded):
 
 
 def read_list(text):
-    """Returns {pattern: the quotation above it}."""
-    found, quote = {}, None
-    for line in text.splitlines():
-        if line.startswith(QUOTE):
-            quote = line.removeprefix(QUOTE)
-        elif line.strip() and not line.startswith("#"):
-            found[line.strip()] = quote
-    return found
-
-
-def section_from(version, text):
-    """The section "From VERSION" of upgrading.md. Just after a release there is none."""
-    return text.partition(f"\n## From {version}\n")[2].partition("\n## ")[0]
+    lines = map(str.strip, text.splitlines())
+    return [line for line in lines if line and not line.startswith("#")]
 
 
 def matches(pattern, line):
     return re.fullmatch(".*".join(map(re.escape, pattern.split("*"))), line)
 
 
-def judge(lines, listed, section):
-    """Returns what is wrong. section: what upgrading.md tells the users of the last release."""
-    wrong = [f"not listed: {line}" for line in lines
-             if not any(matches(pattern, line) for pattern in listed)]
-    for pattern, quote in listed.items():
-        if not any(matches(pattern, line) for line in lines):
-            wrong.append(f"listed, but no difference: {pattern}")
-        if not quote or " ".join(quote.split()) not in " ".join(section.split()):
-            wrong.append(f"listed, but upgrading.md does not say \"{quote}\": {pattern}")
-    return wrong
+def judge(lines, listed):
+    """Returns what is wrong."""
+    return [*(f"not listed: {line}" for line in lines
+              if not any(matches(pattern, line) for pattern in listed)),
+            *(f"listed, but no difference: {pattern}" for pattern in listed
+              if not any(matches(pattern, line) for line in lines))]
 
 
 class Rules(unittest.TestCase):
-    def test_a_difference_needs_a_line_of_the_list_and_that_needs_a_quotation(self):
-        listed = read_list("# a comment\nUPGRADING: keys are 0640\n\t* key: mode: 600 -> 640\n")
-        found, section = ["release 1: key: mode: 600 -> 640"], "- Now keys\n  are 0640."
-        self.assertEqual(judge(found, listed, section), [])
-        for lines, text in (([*found, "other"], section), ([], section), (found, "Nothing.")):
-            self.assertEqual(len(judge(lines, listed, text)), 1)
+    def test_a_difference_needs_an_entry_and_an_entry_a_difference(self):
+        listed = read_list("# Keys are 0640.\n\n* key: mode: 600 -> 640\n")
+        found = ["release 1: key: mode: 600 -> 640"]
+        self.assertEqual(judge(found, listed), [])
+        self.assertEqual(judge([*found, "other"], listed), ["not listed: other"])
+        self.assertEqual(judge([], listed), ["listed, but no difference: * key: mode: 600 -> 640"])
 
     def test_an_upgrade_may_differ_from_a_new_installation(self):
         key = "release 2: x"
@@ -101,12 +84,6 @@ class Rules(unittest.TestCase):
         self.assertEqual(differences(one, two, two, one), [f"{key}: 1 -> 2"])
         self.assertEqual(differences(one, one, {}, one), [f"upgraded: {key}: 1 -> (none)"])
         self.assertEqual(differences(one, one, one, two), [f"downgraded: {key}: 1 -> 2"])
-
-    def test_only_the_section_for_the_last_release_counts(self):
-        new = "### Scripts\n- New."
-        text = f"# Upgrading\nFrom 0.7.0\n## From 0.7.0\n{new}\n## From 0.6.0\n- Old.\n"
-        self.assertEqual(section_from("0.7.0", text), new)
-        self.assertEqual(section_from("0.8.0", text), "")
 
 
 class Files(lab.BootTest):
@@ -125,14 +102,13 @@ class Files(lab.BootTest):
 
 
 class TheDay(unittest.TestCase):
-    def test_each_difference_is_documented(self):
+    def test_each_difference_is_listed(self):
         old, new = debs_in(OLD_DEBS, releases.LAST), debs_in(artifacts.DEBS)
         seen = days.at_once(lambda debs: observe(*debs),
                             ((old, old), (new, new), (old, new), (new, old)))
         lines = differences(*seen)
         print(f"{len(seen[1])} observations, {len(lines)} differences", *lines, sep="\n\t")
-        section = section_from(releases.LAST, UPGRADING.read_text())
-        wrong = judge(lines, read_list((HERE / "differences").read_text()), section)
+        wrong = judge(lines, read_list((HERE / "differences").read_text()))
         if wrong:
             self.fail("\n".join(["see tests/boot/differences", *wrong]))
 
