@@ -8,7 +8,7 @@ import shutil
 import tree
 
 LINK = re.compile(r"\[([^][]+)\]\(([^()]+)\)")
-MANUAL_WORDS = 52000
+MANUAL_WORDS = 53700
 WORDS = {"README.md": 1499, "HACKING.md": 900, "NEWS": 2500}
 
 
