@@ -9,7 +9,7 @@ import tree
 
 LINK = re.compile(r"\[([^][]+)\]\(([^()]+)\)")
 MANUAL_WORDS = 53700
-WORDS = {"README.md": 1499, "HACKING.md": 900, "NEWS": 2500}
+WORDS = {"README.md": 1499, "HACKING.md": 900}
 
 
 def documents():

@@ -24,7 +24,7 @@ import tree
 
 HEADER = "src/client/dht.h"
 PAGE = "doc/stability.md"
-UPGRADING = "doc/upgrading.md"
+NEWS = "NEWS"
 
 
 # ---- The lines of one build ----
@@ -193,26 +193,32 @@ def lines_of(source, build):
                                        env=variables).splitlines())
 
 
+def news():
+    """The sections of NEWS above that of the last release."""
+    release = (tree.SRC / "tests/releases").read_text().split()[-2]
+    text = (tree.SRC / NEWS).read_text()
+    return text[:text.index(f"\ndht {release}\n")]
+
+
 def check_lines(old, new, found):
     for line in sorted(old - new):
         found.add(PAGE, 1, f"gone since the last release: {line}")
     # If a code is renamed in only one of its places, nothing is gone, but there is a new code.
-    notes = (tree.SRC / UPGRADING).read_text()
     for kind, _, code in (line.partition(": ") for line in sorted(new - old)):
-        if kind == CODE and f"`{code}`" not in notes:
-            found.add(UPGRADING, 1, f"does not name the new error code `{code}`")
+        if kind == CODE and f"'{code}'" not in news():
+            found.add(NEWS, 1, f"does not name the new error code '{code}'")
 
 
 def check_conffiles(old_source, found):
     """If a file of etc changes, even in a comment, dpkg asks each user who has edited it."""
-    release = (tree.SRC / "tests/releases").read_text().split()[-2]
-    notes = (tree.SRC / UPGRADING).read_text().partition(f"\n## From {release}\n")[2]
-    items = [" ".join(item.split()) for item in notes.partition("\n## ")[0].split("\n- ")]
+    steps = "".join(re.findall(r"(?ms)^  Upgrade steps\n(.*?)(?=^(?:  )?\w|\Z)", news()))
+    named = [word.rstrip(".,") for step in steps.split("\n  * ") if "dpkg" in step
+             for word in step.split()]
     for old in sorted((old_source / "etc").iterdir()):
         changed = old.read_bytes() != (tree.SRC / "etc" / old.name).read_bytes()
-        if changed and not any(f"`{old.name}`" in item and "step 2" in item for item in items):
-            found.add(UPGRADING, 1, f"does not say that `{old.name}` has changed since {release}, "
-                                    "so that step 2 applies")
+        if changed and old.name not in named:
+            found.add(NEWS, 1, f"no upgrade step says that {old.name} has changed, and that dpkg "
+                               "asks about it")
 
 
 def write_abi(source, build, folder):
