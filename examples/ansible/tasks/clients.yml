@@ -64,7 +64,7 @@
       loop: "{{ channels }}"
       check_mode: true
 
-    # The module command would expand the variables in --run. Before 1.3.0 there is no "changed".
+    # The module command would expand the variables in --run.
     - name: Set up the followers
       ansible.builtin.shell:
         cmd: >-
@@ -74,4 +74,4 @@
       loop_control:
         label: "{{ item.channel }}"
       register: dht_follow
-      changed_when: dht_follow.rc == 0 and (dht_follow.stdout | from_json).changed | default(false)
+      changed_when: dht_follow.rc == 0 and (dht_follow.stdout | from_json).changed
