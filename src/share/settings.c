@@ -71,7 +71,7 @@ static const struct setting settings[] = {
 		.help = "How long containerd waits for another machine that is already pulling the "
 			"same layer, before it pulls from the registry itself."},
 	{"share.spool", SETTING_SIZE, 0, UINT64_C(1) << 50, AT(spool), .live = true,
-		.initial = "\"8G\"",
+		.initial = "\"8G\"", .obsolete = true,
 		.help = "Has no effect: layers are passed on from containerd's own files."},
 	{"share.ttl", SETTING_DURATION, 1000, 365 * SETTING_DAY_MS, AT(ttl_ms), .live = true,
 		.initial = "\"" SHARE_DEFAULT_TTL "\"",

@@ -69,7 +69,7 @@ class Member(testbed.Machine):
         if counts:
             self.settings.update(metrics=[f"{self.ip}:{METRICS}"])
         if "--wait-for-first" in options:
-            self.settings.update(patience="1m", spool="8G")
+            self.settings.update(patience="1m")
         if holds:
             self.settings.update(upload_rate=str(CRAWL))
         self.configure()
