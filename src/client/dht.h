@@ -260,8 +260,7 @@ int dht_drop(struct dht *d, const struct dht_hash *hashes, size_t n,
 
 /* Stores this machine's address as the server saw it in the last put or drop that named no ip, even
  * if the server refused that request. With base_only it is the address that this machine sent.
- * Returns false if there was no such put or drop, or if the server did not report the address;
- * older servers do not. */
+ * Returns false if there was no such put or drop, or if the server did not report the address. */
 bool dht_own_ip(const struct dht *d, uint8_t ip[16]);
 
 enum dht_refusal {

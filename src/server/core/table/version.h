@@ -28,8 +28,7 @@
  * compared without it, by version_order().
  *
  * P ('partial' in PROTOCOL.md) marks a leecher: a provider that is still downloading the content.
- * It is a part of the version. Before version 0.2 of dht this bit belonged to the count, so
- * in a record of such a server it means nothing.
+ * It is a part of the version.
  *
  * One clock serves all workers of a server (an atomic, touched once for each change).
  */
