@@ -2,6 +2,7 @@
 """When systemd (which this test plays) restarts a server, no datagram is lost, and the other
 servers of the cluster do not suspect it for its short absence."""
 import os
+import pathlib
 import socket
 import time
 
@@ -228,6 +229,36 @@ class Restart(lab.LabTest):
         self.addCleanup(server.end)
         self.assertEqual(server.wait_end(), 78)
         self.assertIn("Address already in use", server.log())
+
+
+class HungSystemd(lab.LabTest):
+    """sd_notify() blocks while systemd's queue is full."""
+
+    @classmethod
+    def setUpClass(cls):
+        pass
+
+    def test_it_delays_no_lookup(self):
+        """systemd hangs at the first socket for its store. Before that, the server may ask for
+        more time, if its disk is slow."""
+        workers, name = 16, f"dht-hung-{os.getpid()}"
+        if int(pathlib.Path("/proc/sys/net/unix/max_dgram_qlen").read_text()) >= 2 * workers:
+            self.skipTest("net.unix.max_dgram_qlen is so high that the queue would not fill")
+        systemd = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        systemd.bind(f"\0{name}")
+        systemd.settimeout(lab.PATIENCE)
+        server = lab.Server({"listen": {"workers": workers}}, wait=False,
+                            env={"NOTIFY_SOCKET": f"@{name}"})
+        self.addCleanup(server.end)
+        with systemd:
+            while not systemd.recv(4096).startswith(b"FDSTORE=1"):
+                pass
+            key = lab.fresh_hash()
+            with lab.Client(server.address) as client:
+                self.assertEqual(kept.store(client, [key]), 0)
+                self.assertEqual(kept.found_of(client, [key]), {key})
+            self.assertNotIn("ready on", server.log())
+        server.wait_line("ready on")
 
 
 if __name__ == "__main__":
