@@ -11,8 +11,7 @@
  * apart. But a disk may get another device number at a reboot. So a file of 1 MiB or more, on a
  * disk with a UUID, gets a second record without the device number. Smaller files get none: two of
  * them are easily written within one tick of the clock, and so could be confused, and they are
- * cheap to read again. The first record has precedence. dht 0.7.0 uses only the first record, and
- * preserves the second.
+ * cheap to read again. The first record has precedence.
  *
  * When the device number changes, all files on Btrfs, ZFS and FUSE keep their hashes. So do the
  * files with a second record on ext4, and on XFS since Linux 6.9. All other files are read again,
