@@ -41,7 +41,7 @@ static bool wins(const struct record *staged, const struct record *own, const st
 }
 
 /* The record that promotes a rollback has the staged record's own number. So has a revert, if two
- * publishers have chosen that number at once, or if one of dht 0.6.0 has closed it. */
+ * publishers have chosen that number at once. */
 static bool has_just_ended(const struct channel_state *s)
 {
 	if (s->record.sequence == s->staged.sequence)
@@ -49,8 +49,8 @@ static bool has_just_ended(const struct channel_state *s)
 	return s->record.sequence == s->staged.sequence + 1;
 }
 
-/* A label outlasts the record on which it came: an earlier version may pass a record on without it,
- * or promote a staged release. */
+/* A label outlasts the record on which it came: a newer record of the same release, such as the one
+ * that promotes a staged release, may arrive without it. */
 static void take_labels(struct channel_state *own, const struct channel_state *other)
 {
 	struct record *const records[] = {&own->record, &own->before, &own->staged};

@@ -7,8 +7,7 @@
  * for the receiver to keep. The response has the next HISTORY_PAGE records below that number, the
  * highest first.
  *
- * Labels are lines too. They follow all records, because dht 0.8.0 reads only the start of a file.
- * It also drops a response of over 4,096 bytes, so a response has labels only if HISTORY_LABELS
+ * Labels are lines too, which follow all records. A response has them only if HISTORY_LABELS
  * follows the request's number.
  */
 #ifndef DHT_SHARE_CHANNEL_HISTORY_H

@@ -4,7 +4,7 @@
  *
  * As text it is SIGNATURE 64, SEQUENCE u32 and TIME u64 in hexadecimal digits, a space, and TEXT.
  * The signature is over "dht label 1", the channel's id, SEQUENCE, TIME, the release's list, and
- * TEXT. It is not a part of the record's bytes, because earlier versions must still read those.
+ * TEXT. It is not a part of the record's bytes, because their format is fixed.
  *
  * In memory, a label is stored in a struct record. It applies to every record with the same number
  * and list. A release keeps its first label: of two labels, the one with the earlier time wins, and
