@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The earlier releases, from the table tests/releases."""
+"""The previous release, from tests/releases."""
 import pathlib
 
 _ROWS = (pathlib.Path(__file__).resolve().parents[1] / "releases").read_text().splitlines()

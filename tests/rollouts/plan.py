@@ -90,7 +90,7 @@ def draw_settings(rng, plan):
     settings = {"zone": rng.choice("abc")} if plan.zones == "labels" else {}
     if rng.random() < plan.capped:
         settings["upload_rate"] = "1M"
-    if rng.random() < plan.plain and not plan.older:  # an earlier version lacks the setting
+    if rng.random() < plan.plain:
         settings["compress"] = False
     return settings
 

@@ -4,7 +4,7 @@
 
 A seed decides the fleet, the options, the releases and the faults. Each seed has namespaces of its
 own, with no route out. The logs of one that fails are kept: begin with the file `events`. BUILDDIR
-names the build, and DHT_RELEASED the bin folder of an earlier version that reads /etc/dht, for some
+names the build, and DHT_RELEASED the bin folder of the last release, for some
 of the machines. The exit status is 0 if no seed has a finding."""
 import argparse
 import concurrent.futures
