@@ -273,7 +273,7 @@ static int start_service(struct setup *s)
 		setup_warn(s,
 			"systemd is not running, so dht-share was not started: until it is, "
 			"nothing is shared%s",
-			setup_encrypts(s) ? ", and dht fetch needs --key-file" : "");
+			s->encrypts ? ", and dht fetch needs --key-file" : "");
 		return 0;
 	}
 	/* Early in a boot, a start would wait for the network, and that for this command. */

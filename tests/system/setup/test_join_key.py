@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""dhtctl init --encrypt, and how the share key gets to other machines with the tokens. The machines
-are those of joining.py."""
+"""When dhtctl init makes a share key, and how it gets to other machines with the tokens. The
+machines are those of joining.py."""
 import grp
 import json
 
@@ -19,7 +19,7 @@ def keys(machine):
 class JoinKey(joining.Machines):
     def test_both_tokens_carry_the_key(self):
         first, second, member = map(self.machine, (11, 12, 21))
-        init = ("dhtctl", "init", NETWORK, *WAIT, "--encrypt", "--share", "/srv/files")
+        init = ("dhtctl", "init", NETWORK, *WAIT, "--share", "/srv/files")
         said = first.type(*init).stdout
         self.assertIn("Both tokens hold the share key", said)
         self.assertNotIn(keys(first)[0], first.path("cluster.key").read_text())
@@ -37,16 +37,49 @@ class JoinKey(joining.Machines):
             self.assertEqual(machine.fetch(digest), "one")
         self.assertEqual(self.plain_status(first, digest), 426)
 
-        for machine, words, token in ((first, init, ""), (first, init[:-3], ""),
+        for machine, words, token in ((first, init, ""), (first, init[:-2], ""),
+                                      (first, (*init, "--encrypt"), ""),
                                       (member, ("dht", "join", *WAIT), made.stdout)):
             before = machine.files()
             self.assertIn("set up already", machine.type(*words, stdin=token).stdout)
             self.assertEqual(machine.files(), before)
 
+    def test_an_init_that_was_killed_after_any_file_still_ends_with_its_key(self):
+        init = ("dhtctl", "-o", "json", "init", NETWORK, *WAIT)
+        whole = self.machine(11)
+        written = [path for path in json.loads(whole.type(*init).stdout)["written"]
+                   if whole.path(path).is_file()]
+        texts = [whole.path(path).read_text() for path in written]
+        whole.end()
+        self.assertIn(str(whole.etc / "cluster.key"), written)
+        for count in range(1, len(written) + 1):
+            machine = self.machine(11)
+            for path, text in zip(written[:count], texts):
+                machine.put(path, text).chmod(0o600 if path.endswith(".key") else 0o644)
+            machine.type(*init)
+            self.assertEqual(machine.path(KEY).read_text(), texts[0])
+            self.assertEqual(machine.path(KEY).stat().st_mode & 0o777, 0o640)
+            self.assertTrue(machine.path(DROP_IN).exists())
+            machine.type("systemctl", "is-active", "dht-share")
+            machine.end()
+
+    def test_a_restored_cluster_key_brings_no_share_key(self):
+        machine = self.machine(11)
+        machine.put("cluster.key", 64 * "1" + "\n").chmod(0o600)
+        self.assertIn("--encrypt adds one", machine.type("dhtctl", "init", NETWORK, *WAIT).stdout)
+        self.assertFalse(machine.path(KEY).exists())
+
+    def test_no_encrypt_takes_no_key_away(self):
+        machine, init = self.machine(11), ("dhtctl", "init", NETWORK, *WAIT)
+        machine.type(*init)
+        self.refuses(machine, 0, "keeps its share key", *init, "--no-encrypt")
+
     def test_a_fleet_gets_the_key_later(self):
         first, member = self.machine(11), self.machine(21)
         init = ("dhtctl", "init", NETWORK, *WAIT, "--share", "/srv/files")
-        first.type(*init)
+        self.refuses(first, 2, "cannot be combined", *init, "--encrypt", "--no-encrypt")
+        self.assertNotIn("share key", first.type(*init, "--no-encrypt").stdout)
+        self.assertIn("--encrypt adds one", first.type(*init).stdout)
         old = first.type("dhtctl", "token", "--client")
         self.assertNotIn("secret", old.stderr)
         member.join(old.stdout)
@@ -77,7 +110,7 @@ class JoinKey(joining.Machines):
 
     def test_one_server_with_an_old_key_is_no_hindrance(self):
         first, second, member = map(self.machine, (11, 12, 21))
-        first.type("dhtctl", "init", NETWORK, *WAIT, "--encrypt", "--share", "/srv/files")
+        first.type("dhtctl", "init", NETWORK, *WAIT, "--share", "/srv/files")
         second.type("dhtctl", "join", *WAIT, "--share", "/srv/files",
                     stdin=first.type("dhtctl", "token").stdout)
         first.path(KEY).write_text(first.type("dhtctl", "keygen").stdout)
@@ -106,7 +139,7 @@ class JoinKey(joining.Machines):
         cluster, machine = self.cluster(1), self.machine(21)
         machine.put("/run/dht-share.broken", "")
         self.refuses(machine, 1, "rolled back", "dht", "join", stdin=self.keyed_token(cluster))
-        self.refuses(machine, 1, "rolled back", "dhtctl", "init", NETWORK, *WAIT, "--encrypt")
+        self.refuses(machine, 1, "rolled back", "dhtctl", "init", NETWORK, *WAIT)
 
     def test_what_was_set_by_hand_is_respected(self):
         cluster, machine = self.cluster(1), self.machine(21)
@@ -124,7 +157,7 @@ class JoinKey(joining.Machines):
         machine = self.machine(11)
         machine.put(KEY, 64 * "1" + "\n").chmod(0o600)
         self.assertIn("share.key: the service's user _dht-share may not read it",
-                      machine.type("dhtctl", "init", NETWORK, *WAIT).stderr)
+                      machine.type("dhtctl", "init", NETWORK, *WAIT, "--no-encrypt").stderr)
         machine.type("dhtctl", "init", NETWORK, *WAIT, "--encrypt")
         self.assertEqual(keys(machine), [64 * "1"])
         self.assertEqual(machine.path(KEY).stat().st_mode & 0o777, 0o640)

@@ -93,7 +93,7 @@ static void roll_back(struct setup *s)
 /* With a share key, dht fetch needs the service even if nothing is shared. */
 static bool wants_share(const struct setup *s)
 {
-	return s->args->share.count > 0 || (setup_encrypts(s) && s->share);
+	return s->args->share.count > 0 || (s->encrypts && s->share);
 }
 
 int apply_all(struct setup *s)

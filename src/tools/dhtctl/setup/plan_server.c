@@ -65,7 +65,8 @@ static int plan_key(struct setup *s, bool *in_use)
 	/* Assume that the stored records belong to that other key's cluster. The server may have
 	 * used the key as a systemd credential, or through settings since removed. */
 	s->dhtd->leaves |= keys == KEYS_OTHER && s->joins;
-	if (!s->joins)
+	s->makes_cluster = !s->joins;
+	if (s->makes_cluster)
 		randombytes_buf(s->token.key, sizeof(s->token.key));
 	keytext_format(s->token.key, "cluster", text);
 	plan_file(s, SETUP_KEY, strdup(text), false);

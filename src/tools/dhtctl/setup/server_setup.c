@@ -27,6 +27,9 @@ static void print_join_command(const struct setup *s, const char *token)
 	console_line(c, "'dht join', and the token that 'dhtctl token --client' prints.");
 	if (has_share_key)
 		console_line(c, "Both tokens hold the share key, so that one is a secret too.");
+	else if (!s->args->no_encrypt)
+		console_line(c, "Without a share key, the whole network can read shared files: "
+				"--encrypt adds one.");
 	console_line(c, "Run this on each other server. The token holds the key: keep it secret.");
 	fprintf(c->out, "echo %s | %sdhtctl join", token, getenv("SUDO_USER") ? "sudo " : "");
 	for (size_t i = 0; i < json_array_size(s->folders); i++) {

@@ -201,7 +201,7 @@ int changes_start_share(struct setup *s, bool is_wanted, bool has_new_server)
 	if (u->was_active)
 		restarts = has_new_server || s->resumes || s->files[SETUP_CLIENT].text;
 	/* Even if nothing was written, as its files may have been edited since its start. */
-	if (!restarts && (s->args->share.count > 0 || (is_wanted && setup_encrypts(s)))) {
+	if (!restarts && (s->args->share.count > 0 || (is_wanted && s->encrypts))) {
 		u->restarted = true; /* for a rollback */
 		restarts = !changes_systemctl("reload", u->name, NULL);
 	}

@@ -4,6 +4,7 @@
 #include "setup/setup.h"
 
 #include <sodium.h>
+#include <unistd.h>
 
 #include "base/exitcode.h"
 #include "setup/keytext.h"
@@ -141,9 +142,27 @@ static int plan_drop_in(struct setup *s)
 	return s->fault->status;
 }
 
-bool setup_encrypts(const struct setup *s)
+/* Whether the settings name the share key that an earlier setup has written. */
+static bool was_set_up_with_key(const struct setup *s)
 {
-	return s->joins ? s->token.share_key_count > 0 : s->args->encrypt;
+	struct fault ignored = {0};
+
+	if (access(SETUP_SHARE_KEY_FILE, F_OK) != 0)
+		return false;
+	json_t *share = plan_read_settings(SETUP_SHARE, s->interrupt_fd, &ignored);
+	bool is_named = effective_config_has(share, KEY_FILE, SETUP_SHARE_KEY_FILE);
+	json_decref(share);
+	return is_named;
+}
+
+/* A new key would cut off the machines of an existing cluster, so that takes --encrypt. A repeated
+ * init still completes the setup of a key that is there. */
+static bool wants_key(const struct setup *s)
+{
+	if (s->joins)
+		return s->token.share_key_count > 0;
+	return s->args->encrypt || (s->makes_cluster && !s->args->no_encrypt) ||
+	       was_set_up_with_key(s);
 }
 
 int plan_share_key(struct setup *s)
@@ -151,7 +170,8 @@ int plan_share_key(struct setup *s)
 	char named[PATH_MAX];
 	bool has_other = false;
 
-	if (!setup_encrypts(s))
+	s->encrypts = wants_key(s);
+	if (!s->encrypts)
 		return 0;
 	if (!s->share && machine_has_program("dht-share") &&
 		!(s->share = plan_read_settings(SETUP_SHARE, s->interrupt_fd, s->fault)))

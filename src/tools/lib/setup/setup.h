@@ -44,22 +44,22 @@ struct setup_args {
 	const char *command; /* --run: the command for the channels of --follow; or NULL */
 	uint32_t timeout_ms;
 	bool force;
-	bool offline; /* only dht join has this option */
-	bool encrypt; /* only dhtctl init has this one */
+	bool offline;             /* only dht join has this option */
+	bool encrypt, no_encrypt; /* only dhtctl init has these */
 };
 
 extern const struct opt setup_options[]; /* those that all three commands have */
 extern const struct setup_args setup_defaults;
 
 /* The files that the setup writes, in that order. The server's configuration is last, because once
- * it exists the machine counts as a member of the cluster. The share key is written before the list
- * of shared folders, so that a run that is killed in between shares nothing unencrypted. */
+ * it exists the machine counts as a member of the cluster. The share key is first, so that a killed
+ * run shares nothing unencrypted. Also, once the cluster key exists, init adds no share key. */
 enum setup_file {
+	SETUP_SHARE_KEY,
+	SETUP_SHARE_TLS, /* the setting that names the share key */
 	SETUP_KEY,
 	SETUP_CLIENT,
 	SETUP_NETWORK,
-	SETUP_SHARE_KEY,
-	SETUP_SHARE_TLS, /* the setting that names the share key */
 	SETUP_SHARE,
 	SETUP_SERVER,
 	SETUP_FILES,
@@ -91,6 +91,8 @@ struct setup {
 	int interrupt_fd, lock;
 
 	/* The plan. */
+	bool makes_cluster;     /* this is an init that generates the cluster key */
+	bool encrypts;          /* the plan has a share key, new or not */
 	struct ip own;          /* this machine's address in the network */
 	json_t *server, *share; /* the settings on the disk (effective_config.h); NULL: not read */
 	struct profile client;  /* the settings in /etc/dht/client.ini */
@@ -210,10 +212,7 @@ int changes_follow(struct setup *s);
 
 /* ---- plan_share_key.c ---- */
 
-/* Whether the token or --encrypt asks for a share key. */
-bool setup_encrypts(const struct setup *s);
-
-/* Call it after plan_share(). */
+/* Sets s->encrypts. Call it after plan_share(). */
 int plan_share_key(struct setup *s);
 
 /* Puts the keys of share.key_file into a token; without that setting, those of

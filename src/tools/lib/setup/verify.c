@@ -109,9 +109,12 @@ static void verify_share_key(struct setup *s)
 		setup_warn(s,
 			"%s: with this share.encryption, machines without the key still get files",
 			effective_config_origin(now, "share.encryption"));
-	else if (s->joins && !setup_encrypts(s))
+	else if (s->joins && !s->encrypts)
 		setup_warn(s, "the token has no share key, and this machine keeps its own: see "
 			      "dht-security(7) if the cluster's machines share in the clear");
+	else if (s->args->no_encrypt)
+		setup_warn(s, "this machine keeps its share key in spite of --no-encrypt: to go "
+			      "back, see SWITCHING TO A SHARE KEY in dht-security(7)");
 	json_decref(now);
 }
 
@@ -233,7 +236,7 @@ static size_t probe_all(const struct setup *s, const struct server_names *machin
 int verify_token(struct setup *s, const struct server_names *machines)
 {
 	enum probe found[TOKEN_SERVERS_MAX];
-	bool matters = setup_encrypts(s) || machine_has_program("dht-share");
+	bool matters = s->encrypts || machine_has_program("dht-share");
 	size_t count = s->joins && matters ? probe_all(s, machines, found) : 0, refuser = count;
 
 	for (size_t i = 0; i < count; i++) {
