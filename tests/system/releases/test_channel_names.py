@@ -207,9 +207,10 @@ class NothingIsLeft(NamesTest):
 
     def held_publisher(self, name, *options):
         """It stops in the middle of the folder until somebody reads its many warnings."""
-        write(self.origin.source, {**self.files, **{f"{n:0200}/.git": None for n in range(400)}})
+        noisy = {f"{n:0200}/.huggingface": None for n in range(400)}
+        write(self.origin.source, {**self.files, **noisy})
         process = self.origin.start("publish", name, self.origin.source, *options)
-        self.reads(process, ".git")
+        self.reads(process, ".huggingface")
         return process
 
     def test_a_first_publisher_takes_the_key_that_a_faster_one_has_made(self):

@@ -59,6 +59,7 @@ struct index {
 	struct sums_readers readers;
 	size_t files, left_out, written; /* written: files that are open for writing */
 	size_t bytecode;                 /* files of Python that are left out of a release */
+	bool has_git;                    /* a .git is left out of a release */
 	uint64_t bytes;
 	bool is_closed; /* dht share shares the folder, and may not read all of it */
 };
@@ -160,11 +161,21 @@ static bool is_skipped(struct index *x, const FTSENT *e, const char *name)
 	for (size_t i = 0; i < x->given->excludes.count; i++)
 		if (pattern_matches(x->given->excludes.items[i], name, is_folder))
 			is_excluded = x->has_matched[i] = true;
-	if (!is_excluded && x->given->is_release && is_stale_bytecode(e)) {
+	if (is_excluded)
+		return true;
+	if (x->given->is_release && strcmp(e->fts_name, ".git") == 0) {
+		if (!x->has_git)
+			console_warn(x->console,
+				"%s is left out, like every .git, because it may hold passwords",
+				e->fts_path);
+		x->has_git = true;
+		return true;
+	}
+	if (x->given->is_release && is_stale_bytecode(e)) {
 		x->bytecode++;
 		return true;
 	}
-	return is_excluded || is_bookkeeping(x, e, name, is_folder);
+	return is_bookkeeping(x, e, name, is_folder);
 }
 
 /* Warns of a folder in which another program keeps its own state. */
@@ -172,12 +183,7 @@ static void warn_of_state(const struct index *x, const FTSENT *e, const char *na
 {
 	bool is_in_cache = strcmp(e->fts_parent->fts_name, ".cache") == 0;
 
-	if (strcmp(e->fts_name, ".git") == 0)
-		console_warn(x->console,
-			"%s is published too, with its history and any password in it: to leave it "
-			"out, use --exclude .git",
-			e->fts_path);
-	else if (strcmp(e->fts_name, is_in_cache ? "huggingface" : ".huggingface") == 0)
+	if (strcmp(e->fts_name, is_in_cache ? "huggingface" : ".huggingface") == 0)
 		console_warn(x->console,
 			"%s is published too, and 'hf download' notes its times there, so each "
 			"download makes a new release: to leave it out, use --exclude %s",

@@ -17,7 +17,7 @@ struct index_args {
 	struct opt_texts excludes;
 	const char *to;
 	bool follows, verifies;
-	bool is_release; /* set by dht publish: leave out .pyc files that Python would rewrite */
+	bool is_release; /* set by dht publish: leave out .git, and bytecode that goes stale */
 
 	/* If set, this is called before the list is written, so the result has no hash yet. It
 	 * returns 0, or an exit status, and then nothing is written. */
