@@ -8,11 +8,55 @@
 #include "folder/hasher.h"
 #include "share/fetch/list_file.h"
 #include "share/publish/publication.h"
+#include "share/peers/peer_error.h"
+#include "share/tls/peer_tls.h"
 #include "session/connect.h"
 #include "session/sharer.h"
 
-#define LIST_MS      5000 /* for a list that has just been written to be announced */
-#define PRIVATE_TOLD 10
+#define LIST_MS           5000 /* for a list that has just been written to be announced */
+#define PRIVATE_TOLD      10
+#define MAKES_ALL_PRIVATE "and so is all in it, as after mktemp -d or with a umask of 027"
+
+/* Prints the first private files and folders of a list, and returns how many it has. */
+static size_t name_private(const struct publication *p, const struct sums *sums)
+{
+	const struct console *c = &p->session->console;
+	size_t count = sums->top != SUMS_PUBLIC;
+
+	if (count > 0)
+		console_warn(c, "%s itself is private, " MAKES_ALL_PRIVATE,
+			p->folder ? p->folder : "the list's folder");
+	for (const struct sums_entry *e = sums->entries; e < sums->entries + sums->count; e++)
+		if (e->access != SUMS_PUBLIC && count++ < PRIVATE_TOLD)
+			console_warn(c, "%s/%s is private", p->folder ? p->folder : ".", e->name);
+	if (count > PRIVATE_TOLD)
+		console_warn(c, "%zu more names are private", count - PRIVATE_TOLD);
+	return count;
+}
+
+/* A channel's name is no secret, and leads to all hashes. So only a share key keeps a file private.
+ * private_folder: as in struct index_result. */
+static int check_privacy(struct publication *p, const struct sums *sums, const char *private_folder)
+{
+	enum pass_state pass = peer_tls_state();
+
+	if (pass == PASS_READY || (name_private(p, sums) == 0 && !*private_folder))
+		return 0;
+	if (*private_folder && sums->top == SUMS_PUBLIC)
+		console_warn(
+			&p->session->console, "%s is private, " MAKES_ALL_PRIVATE, private_folder);
+	if (pass != PASS_PLAIN)
+		return fault_set(p->fault, EXIT_FAILED, "secret",
+			peer_error_hint(
+				&(struct peer_error){.kind = PEER_ERR_NO_PASS, .code = (int)pass}),
+			"nothing is published, because private files need a share key, and this "
+			"command cannot use one");
+	return fault_set(p->fault, EXIT_FAILED, "secret",
+		"add a key (see SWITCHING TO A SHARE KEY in dht-security(7)), leave the files out "
+		"with --exclude, or, if they are no secret, make them readable with chmod a+rX",
+		"nothing is published, because the fleet uses no share key, so the whole network "
+		"could read the private files");
+}
 
 /* A release that lacks files by accident would reach every machine, so that is an error here. */
 static int check_contents(struct publication *p, const struct index_result *r)
@@ -37,22 +81,22 @@ static int check_contents(struct publication *p, const struct index_result *r)
 	return 0;
 }
 
-/* The copies belong to the follower's user, so a program of another user cannot read these. */
-static void tell_private(const struct publication *p, const struct sums *sums)
+/* The copies belong to the follower's user, so a program of another user cannot open these. */
+static void tell_private(const struct publication *p, const struct index_result *r)
 {
 	const struct console *c = &p->session->console;
-	size_t count = sums->top != SUMS_PUBLIC;
+	size_t count = name_private(p, &r->sums);
 
 	if (count > 0)
-		console_warn(c, "%s itself is private", p->folder);
-	for (const struct sums_entry *e = sums->entries; e < sums->entries + sums->count; e++)
-		if (e->access != SUMS_PUBLIC && count++ < PRIVATE_TOLD)
-			console_warn(c, "%s/%s is private", p->folder, e->name);
-	if (count > 0)
 		console_warn(c,
-			"other users cannot read %zu name%s of this release on the followers: if "
-			"they should, use chmod -R a+rX, and publish again",
+			"programs of other users cannot open %zu name%s of this release on the "
+			"followers: see PRIVATE FILES in dht-share-channels(7)",
 			count, count > 1 ? "s" : "");
+	if (r->private_folder[0] && r->sums.top == SUMS_PUBLIC)
+		console_warn(c,
+			"%s is private here, but that makes no file private on the followers: for "
+			"that, use chmod o= %s",
+			r->private_folder, p->folder);
 }
 
 /* A command that fails must not replace the last release's list, which followers may still need. */
@@ -60,7 +104,9 @@ static int approve_list(void *publication, const struct index_result *r)
 {
 	struct publication *p = publication;
 
-	return check_contents(p, r) != 0 ? p->fault->status : publication_learn_newest(p);
+	if (check_privacy(p, &r->sums, r->private_folder) != 0 || check_contents(p, r) != 0)
+		return p->fault->status;
+	return publication_learn_newest(p);
 }
 
 int publication_index(struct publication *p)
@@ -80,7 +126,7 @@ int publication_index(struct publication *p)
 	/* The second check is for a list that dht share cannot offer. */
 	if (index_write(&p->session->console, &given, p->folder, &r) == 0 &&
 		check_contents(p, &r) == 0)
-		tell_private(p, &r.sums);
+		tell_private(p, &r);
 	p->list = r.hash;
 	strcpy(p->made_list, r.made);
 	p->sums = r.sums;
@@ -112,7 +158,7 @@ bool publication_is_overwritten(const struct publication *p)
 	return !p->given->index.to && !has_file(p->folder, SUMS_PUBLISHED, p->list.bytes, 0);
 }
 
-/* Gets the list, to refuse a file that is none. */
+/* Gets the list, to refuse a file that is none, and a list that would give private files away. */
 static int read_list(struct publication *p)
 {
 	const struct fetcher_conf conf = {.near = &p->near};
@@ -122,10 +168,12 @@ static int read_list(struct publication *p)
 	list_file_init(&list, p->list.bytes);
 	if (fetcher_init(&f, p->session, &conf, list.sha256) == 0)
 		list_file_get(&list, &f, NULL, NULL);
-	fetcher_fini(&f);
-	list_file_fini(&list);
 	if (p->fault->status != 0)
 		fault_hint(p->fault, "nothing is published");
+	else
+		check_privacy(p, &list.sums, "");
+	fetcher_fini(&f);
+	list_file_fini(&list);
 	return p->fault->status;
 }
 

@@ -115,7 +115,8 @@ class Node(testbed.Machine):
 
     def start(self, *arguments, **more):
         near = ("--neighbours", NEAR) if arguments[0] != "share" and not self.space else ()
-        return super().start(*arguments, *near, **{"cwd": self.shared, **more})
+        key = getattr(self.test, "key_options", ())
+        return super().start(*arguments, *near, *key, **{"cwd": self.shared, **more})
 
     def serve(self):
         return super().serve(*self.options)
@@ -169,11 +170,22 @@ class Node(testbed.Machine):
 class ChannelsTest(MachinesTest):
     """Each case has a channel of its own, and a machine that can publish it."""
     WAIT = ("--wait", f"{lab.PATIENCE}s")
+    key_options = ()
 
     def setUp(self):
         super().setUp()
         self.signer = Signer()
         self.channel, self.key = self.signer.channel, self.signer.save(self.folder / "key")
+        self.origin = Node(self)
+
+    def use_share_key(self):
+        """Replaces the origin. It and all later machines have a share key, as private files
+        need."""
+        self.origin.switch_off()
+        key = self.folder / "share.key"
+        key.touch(0o600)
+        key.write_text(f"{seeded.data(32).hex()}\n")
+        self.key_options = ("--key-file", key)
         self.origin = Node(self)
 
     def release(self, version, **more):
@@ -196,7 +208,7 @@ class ChannelsTest(MachinesTest):
 
     def progress(self, *more, form="json", name=None):
         return lab.dht("-S", self.server.address, "-o", form, "progress", "--neighbours", NEAR,
-                       name or self.channel, *more)
+                       name or self.channel, *self.key_options, *more)
 
     def row(self, node, why="", name=None, **wanted):
         """Waits until a machine's row has these values, and `why` in its reason."""

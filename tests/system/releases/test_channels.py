@@ -84,6 +84,7 @@ class Releases(ChannelsTest):
         self.assertTrue(contents(first) in (files, {**files, "twin": b"x"}))
 
     def test_what_is_private_stays_so_and_no_longer(self):
+        self.use_share_key()
         (node,), files = self.followers(1), {"keys/same": self.data, "keys/new": b"1"}
         self.origin.publish(*self.WAIT, files=files)
         for mode in (0o700, 0o755):

@@ -1,13 +1,89 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dht publish does not give secrets away."""
 import lab
-from channels import ChannelsTest, contents, write
+from channels import ChannelsTest, Node, contents, write
 
 
 class SecretsTest(ChannelsTest):
     def index(self):
         """Returns the hash of the list that dht index makes of the origin's folder."""
         return lab.dht("index", self.origin.source).stdout.split()[0]
+
+
+class PrivateFiles(SecretsTest):
+    FILES = {"page": b"1", "sub/env": b"password"}
+
+    def refused(self, *arguments):
+        notes = self.ends(self.origin.sign(*arguments), 1)
+        self.assertRegex(notes, "(?s)uses no share key.*add a key.*--exclude.*no secret.*chmod")
+        return notes
+
+    def test_without_a_key_they_are_refused_and_named(self):
+        source = self.origin.source
+        self.origin.publish(files={"page": b"0"})
+        write(source, self.FILES)
+        for path, mode in ((source / "sub/env", 0o600), (source / "sub/env", 0o640),
+                           (source / "sub", 0o750), (source / "sub", 0o744), (source, 0o700),
+                           (self.origin.shared, 0o750)):
+            with self.subTest(path=path, mode=oct(mode)):
+                before = path.stat().st_mode
+                path.chmod(mode)
+                notes = self.refused(source)
+                path.chmod(before)
+                self.assertRegex(notes, f"{path} (itself )?is private")
+                self.assertEqual("mktemp -d" in notes, source.is_relative_to(path))
+                self.assertFalse((source / ".dht-published").exists())
+        (source / "sub").chmod(0o711)
+        self.origin.home.chmod(0o700)  # it is above the shared folder
+        self.assertEqual(self.origin.publish(source)["sequence"], 2)
+
+    def test_what_is_excluded_does_not_count(self):
+        nodes = self.followers(1)
+        write(self.origin.source, self.FILES)
+        (self.origin.source / "sub/env").chmod(0o600)
+        self.assertEqual(self.origin.publish(self.origin.source, status=1)["error"]["code"],
+                         "secret")
+        self.origin.publish(self.origin.source, "--exclude", "env", *self.WAIT)
+        self.have(nodes, {"page": b"1", "sub": None})
+
+    def test_a_list_is_refused_too(self):
+        write(self.origin.source, self.FILES)
+        (self.origin.source / "sub/env").chmod(0o600)
+        self.assertIn("sub/env is private", self.refused("--list", self.index()))
+
+    def test_so_is_a_link_into_a_private_folder(self):
+        closed = self.origin.shared / "closed"
+        write(closed, self.FILES)
+        closed.chmod(0o700)
+        write(self.origin.source, {"link": str(closed / "sub/env")})
+        self.assertIn(f"{closed} is private", self.refused(self.origin.source, "--follow"))
+
+    def test_with_a_key_they_are_published_and_named(self):
+        self.use_share_key()
+        nodes, source = self.followers(1), self.origin.source
+        write(source, self.FILES)
+        (source / "sub/env").chmod(0o600)
+        self.origin.shared.chmod(0o750)
+        notes = self.ends(self.origin.sign(source, *self.WAIT))
+        self.assertRegex(notes, "(?s)sub/env is private.*cannot open 1 name.*"
+                                "files is private here, but that makes no file private")
+        self.have(nodes, self.FILES)
+        self.assertEqual([(nodes[0].current / name).stat().st_mode & 0o777 for name in self.FILES],
+                         [0o644, 0o600])
+
+    def test_an_earlier_release_still_reaches_new_machines_and_rollbacks(self):
+        write(self.origin.source, self.FILES)
+        (self.origin.source / "sub/env").chmod(0o600)
+        listed = self.index()
+        record = self.signer.message(self.signer.record(1, listed))
+        (node,) = self.followers(1)
+        self.assertEqual(node.ask(f"/v1/channel/{self.signer.id.hex()}", record)[0], 200)
+        node.reaches(1)
+        self.origin.publish(*self.WAIT, files={"page": b"2"})
+        self.assertEqual(self.origin.publish("--rollback", *self.WAIT)["list"], listed)
+        late = Node(self).follow()
+        late.reaches(3)
+        self.have([node, late], self.FILES)
 
 
 class Git(SecretsTest):

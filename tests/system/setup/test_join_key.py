@@ -69,6 +69,20 @@ class JoinKey(joining.Machines):
         self.assertIn("--encrypt adds one", machine.type("dhtctl", "init", NETWORK, *WAIT).stdout)
         self.assertFalse(machine.path(KEY).exists())
 
+    def test_private_files_are_published_only_while_the_key_is_in_use(self):
+        machine = self.machine(11)
+        machine.type("dhtctl", "init", NETWORK, *WAIT, "--share", "/srv/files")
+        machine.put("/srv/files/next/env", "password").chmod(0o600)
+        publish = ("dht", "publish", "app", "/srv/files/next", "--signing-key", "/run/signing.key")
+        machine.type("systemctl", "stop", "dht-share")
+        self.refuses(machine, 1, "cannot use one: start or reload dht-share", *publish)
+        machine.put(joining.MINE, 'share: { encryption = "accept"; };\n')
+        machine.type("systemctl", "restart", "dht-share")
+        self.refuses(machine, 1, "uses no share key", *publish)
+        machine.put(joining.MINE, 'share: { encryption = "use"; };\n')
+        machine.type("systemctl", "reload", "dht-share")
+        self.assertIn("published release 1", machine.type(*publish).stderr)
+
     def test_no_encrypt_takes_no_key_away(self):
         machine, init = self.machine(11), ("dhtctl", "init", NETWORK, *WAIT)
         machine.type(*init)

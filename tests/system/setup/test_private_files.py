@@ -31,8 +31,9 @@ def mode_of(path):
 class PrivateFiles(joining.Fleet):
     def setUp(self):
         super().setUp()
-        own = self.pair(has_key=False)
+        own = self.pair()
         own.type("install", "-d", "-o", "ann", "/var/lib/dht-share")
+        own.type("chown", "ann", own.etc / joining.KEY)
         self.by_hand(user="ann")
         self.current, self.releases = own.path(f"{FOLDER}/current"), own.path(f"{FOLDER}/releases")
 
@@ -80,7 +81,8 @@ class PrivateFiles(joining.Fleet):
         copy = hashlib.sha256(b"keys/own").hexdigest()
         self.assertEqual(self.readers(f"releases/.private/{copy}"), {"ann"})
         self.giver.type("systemctl", "stop", "dht-share")
-        self.giver.type("dht", "follow", self.channel, "/srv/copy", "--once")
+        self.giver.type("dht", "follow", self.channel, "/srv/copy", "--once", "--key-file",
+                        self.giver.etc / joining.KEY)
         self.assertEqual(self.giver.path("/srv/copy/current/keys/own").stat().st_mode, 0o100600)
 
     def test_a_copy_goes_with_its_last_release_and_a_damaged_one_is_made_anew(self):
@@ -147,18 +149,20 @@ class PrivateFiles(joining.Fleet):
     def test_the_dht_share_of_the_folders_owner_gets_nothing(self):
         self.own.type("install", "-d", "-o", "eve", FOLDER)
         own_share = self.start(self.own, *as_user("eve"), "dht", "share", "--to", joining.NETWORK,
-                               "--listen", f"{self.own.address}:9000", FOLDER)
+                               "--listen", f"{self.own.address}:9000", "--encryption", "accept",
+                               FOLDER)
         self.assertIn("sharing", own_share.stdout.readline())
         self.publish(key="1", large=LARGE)
         self.assertNotIn("not passed on", self.follow())
         self.assertEqual(self.readers("current/large"), {"ann"})
         self.own.type("chown", "root", "/var/lib/dht-share")
+        key = ("--key-file", self.own.etc / joining.KEY)  # ann's passes are not trusted any more
         self.as_in_0_6("eve")
-        self.assertIn("not passed on", self.follow())
+        self.assertIn("not passed on", self.follow(*key))
         self.assertEqual((self.readers("current/key"), self.readers("current/large")),
                          (set(), set()))
         self.publish(key="2")
-        self.assertIn("not passed on", self.follow())
+        self.assertIn("not passed on", self.follow(*key))
 
 
 if __name__ == "__main__":

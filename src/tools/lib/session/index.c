@@ -13,6 +13,7 @@
 
 #include "base/exitcode.h"
 #include "base/sha256.h"
+#include "folder/privacy.h"
 #include "sys/fd.h"
 #include "sys/replace.h"
 #include "session/input.h"
@@ -61,7 +62,8 @@ struct index {
 	size_t bytecode;                 /* files of Python that are left out of a release */
 	bool has_git;                    /* a .git is left out of a release */
 	uint64_t bytes;
-	bool is_closed; /* dht share shares the folder, and may not read all of it */
+	bool is_closed;                /* dht share shares the folder, and may not read all of it */
+	char private_folder[PATH_MAX]; /* for the result */
 };
 
 static int unreadable(const struct index *x, const char *path, int error)
@@ -100,9 +102,9 @@ static int take_link(struct index *x, const FTSENT *e, struct sums_entry *entry)
 
 static enum sums_access access_of(mode_t mode)
 {
-	mode_t others = S_ISDIR(mode) ? S_IROTH | S_IXOTH : S_IROTH;
-
-	return mode & others ? SUMS_PUBLIC : mode & others << 3 ? SUMS_GROUP : SUMS_OWNER;
+	if (privacy_is_open(mode))
+		return SUMS_PUBLIC;
+	return mode & (S_ISDIR(mode) ? S_IXGRP : S_IRGRP) ? SUMS_GROUP : SUMS_OWNER;
 }
 
 /* Whether dht may replace this file by a list: it is missing, or dht has written it. */
@@ -555,8 +557,9 @@ static void warn_closed(struct index *x, const char *path, size_t count)
 	if (count > 1)
 		snprintf(more, sizeof(more), " and %zu more", count - 1);
 	console_warn(x->console,
-		"dht share may not read %s%s, so other machines cannot fetch all files: use chmod "
-		"a+rX or --exclude, and %s again",
+		"dht share may not read %s%s, so other machines cannot fetch all files: leave it "
+		"out with --exclude, let the group _dht-share read it, or, if it is no secret, use "
+		"chmod a+rX; then %s again",
 		path, more, command_of(x));
 }
 
@@ -576,6 +579,7 @@ static bool check_shared(struct index *x, const char *path, struct sharer_user *
 	}
 	*user = sharer_user_of(fd);
 	close(fd);
+	sharer_find_private(&top, path, x->private_folder);
 	if (sharer_find_closed(user, &top, path, closed) == 0)
 		return true;
 	warn_closed(x, closed, 1);
@@ -629,6 +633,7 @@ static int check_and_save(struct index *x, struct index_result *r)
 	                  check_targets(x);
 
 	r->is_withheld = x->is_closed || x->written > 0;
+	strcpy(r->private_folder, x->private_folder);
 	if (x->given->approve && x->given->approve(x->given->arg, r) != 0)
 		return x->console->fault.status;
 	if (access(x->list, F_OK) != 0) /* another command may have written it during the hashing */

@@ -32,7 +32,10 @@ struct index_result {
 	struct sums sums;
 	size_t files, left_out;
 	uint64_t bytes;
-	bool is_withheld;    /* dht share cannot serve all files; a warning has said why */
+	bool is_withheld; /* dht share cannot serve all files; a warning has said why */
+	/* A folder that makes the files' copies private, although the list may not say so; or "".
+	 */
+	char private_folder[PATH_MAX];
 	char made[PATH_MAX]; /* the list's path if this call has created the file; otherwise "" */
 };
 

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "folder/privacy.h"
 #include "sys/file_acl.h"
 #include "sys/local_user.h"
 
@@ -157,4 +158,17 @@ mode_t sharer_find_closed(const struct sharer_user *u, const struct folders_top 
 			return st.st_mode;
 	}
 	return 0;
+}
+
+void sharer_find_private(const struct folders_top *top, const char *path, char out[static PATH_MAX])
+{
+	char real[PATH_MAX];
+	struct stat st;
+
+	for (char *at = realpath(path, real); at && stat(at, &st) == 0; at = dirname(at)) {
+		if (S_ISDIR(st.st_mode) && !privacy_is_open(st.st_mode))
+			strcpy(out, at);
+		if ((st.st_dev == top->device && st.st_ino == top->inode) || strcmp(at, "/") == 0)
+			return;
+	}
 }

@@ -65,4 +65,9 @@ bool sharer_is_shut_out(const struct sharer_user *u, const char *path);
 mode_t sharer_find_closed(const struct sharer_user *u, const struct folders_top *top,
 	const char *path, char out[static PATH_MAX]);
 
+/* Looks for a folder that other users may not enter (folder/privacy.h), from the path up to and
+ * including the shared folder `top`. If there is one, writes its path to `out`. */
+void sharer_find_private(
+	const struct folders_top *top, const char *path, char out[static PATH_MAX]);
+
 #endif
