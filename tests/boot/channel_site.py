@@ -42,7 +42,7 @@ class Site(unittest.TestCase):
             host.system.install(*(artifacts.debs("dht-share") if host is cls.first
                                    else cls.member_debs()))
         days.at_once(prepare, hosts)
-        cls.first.type("dhtctl", "init", "192.0.2.0/24", "--encrypt", "--share", "/srv/models",
+        cls.first.type("dhtctl", "init", "192.0.2.0/24", "--share", "/srv/models",
                        seconds=lab.PATIENCE)
         cls.variables = {"token": cls.first.type("dhtctl", "token", "--client").stdout.strip()}
         cls.commands = [command for guide in ("doc/applications.md", "doc/channels.md")

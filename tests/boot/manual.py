@@ -39,7 +39,7 @@ OTHER_TESTS = {
        for section in ("Installing", "Does it work?", "Upgrading and removing")},
     ("dht-share.1", "DESCRIPTION"): "tests/boot/test_share.py",
     **{("doc/recipes.md", section): "tests/boot/test_recipes.py"
-       for section in ("", "containerd", "Nix", "aria2", "curl and wget", "nginx")},
+       for section in ("containerd", "Nix", "aria2", "curl and wget", "nginx")},
     **{("doc/rollouts.md", section): "tests/system/files/test_rollout_recipes.py"
        for section in ("A model folder", "One download from S3 or a web server", "apt",
                        "Hugging Face", "ollama")},

@@ -76,7 +76,7 @@ class Docker(unittest.TestCase):
             host.type("sh", "-ec", PREPARE, seconds=lab.PATIENCE)
         days.at_once(prepare, cls.hosts)
         print(cls.first.type("dockerd", "--version").stdout, end="")
-        cls.first.type("dhtctl", "init", days.NETWORK, "--encrypt", "--share", "/srv/models",
+        cls.first.type("dhtctl", "init", days.NETWORK, "--share", "/srv/models",
                        seconds=lab.PATIENCE)
         token = cls.first.type("dhtctl", "token", "--client").stdout
         cls.second.type("dht", "join", "--share", "/srv/models", stdin=token, seconds=lab.PATIENCE)

@@ -23,7 +23,7 @@ class Unit(unittest.TestCase):
         cls.host = host = days.Host(days.new_bed(cls.addClassCleanup), "192.0.2.11")
         host.boot()
         host.system.install(*artifacts.debs("dht-share"))
-        host.type("dhtctl", "init", days.NETWORK, "--encrypt", "--share", "/srv/models",
+        host.type("dhtctl", "init", days.NETWORK, "--share", "/srv/models",
                   seconds=lab.PATIENCE)
         host.system.put("1", f"{SOURCE}/version")
         cls.channel = host.type("dht", "publish", "app", SOURCE).stdout.strip()

@@ -72,7 +72,7 @@ class LocalClients(unittest.TestCase):
     def test_2_restricted_clients(self):
         """After init and join the clients ask 127.0.0.1, and dht share names another address."""
         share = ("--share", "/srv/models")
-        self.first.type("dhtctl", "init", days.NETWORK, *share, seconds=lab.PATIENCE)
+        self.first.type("dhtctl", "init", days.NETWORK, "--encrypt", *share, seconds=lab.PATIENCE)
         token = self.first.type("dhtctl", "token").stdout
         line = f"fleet {lab.random_bytes(32).hex()}\n"
         for host in self.hosts:

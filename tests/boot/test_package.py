@@ -378,7 +378,8 @@ class Firewalls(unittest.TestCase):
             host.enter(INSTALL)
         server.enter("systemctl stop firewalld")
         server.system.put("shared", "/srv/models/file")
-        server.enter("dhtctl init 192.0.2.0/24 --share /srv/models")
+        # The other machine fetches before it has joined.
+        server.enter("dhtctl init 192.0.2.0/24 --no-encrypt --share /srv/models")
         wanted = hashlib.sha256(b"shared").hexdigest()
         fetch = f"rm -f got && dht -S {server.address} fetch {wanted} -o got"
         other.enter(f"{fetch} --wait 2m")

@@ -79,11 +79,9 @@ class Recipes(unittest.TestCase):
     # ---- The story ----
 
     def test_01_the_directory(self):
-        self.first.system.put(f'listen: {{ address = "{FIRST}"; }};\n',
-                               "/etc/dht/dht.conf.d/10-network.conf")
-        self.first.type("systemctl", "restart", "dht")
-        self.follow("client.ini", *self.hosts)
-        self.follow("systemctl restart dht-share", *self.hosts)
+        self.first.type("dhtctl", "init", days.NETWORK, seconds=lab.PATIENCE)
+        self.second.type("dhtctl", "join", stdin=self.first.type("dhtctl", "token").stdout,
+                         seconds=lab.PATIENCE)
 
     def test_02_containerd(self):
         """The second machine gets the image though the registry has stopped."""
@@ -149,7 +147,12 @@ class Recipes(unittest.TestCase):
             self.is_model(COPY)
 
     def test_07_nginx(self):
-        """aria2 gets parts of the model from nginx and dht share."""
+        """aria2 gets parts of the model from nginx and dht share. The machines first lose the
+        files that dhtctl init --no-encrypt would not have written."""
+        for host in self.hosts:
+            host.type("rm", "/etc/dht/share.key", "/etc/dht/share.conf.d/20-key.conf")
+            host.type("systemctl", "restart", "dht-share")
+        lab.wait_for(lambda: self.providers(SUM) == [f"{FIRST}:8480"], "the model")
         self.first.system.put(MODEL, f"/srv/mirror/{SUM}")
         self.assertEqual(self.follow("awk", self.first), "")
         self.follow("by-hash.conf", self.first)

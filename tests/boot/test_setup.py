@@ -12,9 +12,9 @@ import days
 import lab
 import manual
 import terminal
-from new_machines import CLIENT, KEY, MODEL, NETWORK, UNITS, Machines
+from new_machines import CLIENT, KEY, MODEL, NETWORK, SUM, UNITS, Machines
 
-CLIENT_INI = "/etc/dht/client.ini"
+CLIENT_INI, SHARE_KEY = "/etc/dht/client.ini", "/etc/dht/share.key"
 SERVER, SHARE = (f"/etc/dht/{name}.conf.d/20-cluster.conf" for name in ("dht", "share"))
 FIREWALL = """add table inet closed
 add chain inet closed input {{ type filter hook input priority 0; }}
@@ -47,8 +47,8 @@ def untouched(host):
 
 class ByTheFile(Machines):
     def test_manual(self):
-        conf, script, wait, others = (block for block in manual.blocks("doc/cluster.md")
-                                      if block.section == "Setting up by hand")
+        conf, script, wait, client, share = (block for block in manual.blocks("doc/cluster.md")
+                                             if block.section == "Setting up by hand")
         once, *each = script.commands()
         self.first.type("sh", "-c", once.text)
         key = self.first.type("cat", KEY).stdout
@@ -60,9 +60,17 @@ class ByTheFile(Machines):
         self.third.type("sh", "-c", wait.text[2:], seconds=lab.PATIENCE)
         self.is_cluster(*self.hosts)
         self.second.system.put(MODEL, "/srv/models/model.bin")
-        for command in others.commands():
-            self.second.type("sh", "-c", command.text)
+        self.second.type("sh", "-c", client.text[2:])
+        once, *each = share.commands()
+        self.second.type("sh", "-c", once.text)
+        self.first.system.put(self.second.type("cat", SHARE_KEY).stdout, SHARE_KEY)
+        self.first.type("mkdir", "/srv/models")
+        for host in (self.first, self.second):
+            for command in each:
+                host.type("sh", "-c", command.text)
         self.fetches(self.first)
+        self.assertIn("requires a share key", self.third.type(
+            "dht", "fetch", SUM, "-o", "/var/tmp/got", check=False).stderr)
         self.first.type("dht", "put", "0a", "--port", "80", user="user")
         self.assertIn("192.0.2.11:80", self.third.type("dht", "get", "0a", user="user").stdout)
         self.third.system.put("a secret\n", "/root/password", mode=0o600)
@@ -173,9 +181,9 @@ class Setup(Machines):
         Setup.token = self.join.split()[1]
         self.assertNotIn("/etc/", self.first.type("dpkg", "--verify", "dht", "dht-client",
                                                   "dht-share", check=False).stdout)
-        self.assertEqual(self.first.type("stat", "-c", "%U:%G %a", KEY, SERVER, SHARE,
+        self.assertEqual(self.first.type("stat", "-c", "%U:%G %a", KEY, SHARE_KEY, SERVER, SHARE,
                                          CLIENT).stdout.splitlines(),
-                         ["root:_dht 640"] + 3 * ["root:root 644"])
+                         ["root:_dht 640", "root:_dht-share 640"] + 3 * ["root:root 644"])
         run = self.first.type("dhtctl", "token")
         self.assertEqual(run.stdout, self.token + "\n")
         self.assertIn("holds the cluster's key", run.stderr)

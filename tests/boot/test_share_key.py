@@ -54,7 +54,7 @@ class ShareKey(unittest.TestCase):
 
     def test_1_a_server_without_dht_share_hands_the_key_on(self):
         self.first.system.put(MODEL, "/srv/models/model.bin")
-        self.first.type("dhtctl", "init", "192.0.2.0/24", "--encrypt", "--share", "/srv/models",
+        self.first.type("dhtctl", "init", "192.0.2.0/24", "--share", "/srv/models",
                         seconds=lab.PATIENCE)
         said = self.join(self.bare, "dhtctl", self.first.type("dhtctl", "token").stdout).stderr
         self.assertIn("stored for root alone", said)

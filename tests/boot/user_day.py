@@ -261,7 +261,7 @@ class Day:
         self.install(debs)
         for path, text in user_http.SETTINGS.items():
             self.system.put(text, path)
-        self.type(f"dhtctl init {days.NETWORK} --share {SHARED}")
+        self.type(f"dhtctl init {days.NETWORK} --encrypt --share {SHARED}")
         self.add_large_file()
         self.system.put(f"dht-signing-key-1 {'17' * 32}\n", KEY, 0o600)
         self.system.put(COMMAND, "/usr/local/bin/reload", 0o755)

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Types the commands of dht-share-rollouts(7), with the real apt, hf and ollama.
 
-Two machines share one network namespace without a way out. The mirror, the hub and the registry
-are a web server in there. Debian has neither hf nor ollama: their cases are skipped unless they are
+Two machines have a share key, and one network namespace without a way out. The mirror, the hub and
+the registry are a web server in there.
+
+Debian has neither hf nor ollama: their cases are skipped unless they are
 in PATH, as from conda-forge's packages huggingface_hub and ollama.
 """
 import hashlib
@@ -55,7 +57,7 @@ class Shell:
             (self.root / name).mkdir(parents=True)
         self.variables = {"HOME": str(self.root), "DHT_SERVER": sharing.ADDRESS}
         self.sharer = test.share("--to", sharing.NETWORK, "--listen", f"{address}:8480",
-                                 self.root / "srv", self.root / "var")
+                                 "--key-file", test.key, self.root / "srv", self.root / "var")
         self.sharer.says("sharing ")
 
     def environment(self):
@@ -82,6 +84,9 @@ class Recipes(sharing.ShareTest):
             self.skipTest(f"{program} is not in PATH")
         self.serve()
         self.space.add("192.0.2.8/24", "lo")
+        self.key = self.home / "share.key"
+        self.key.touch(0o600)
+        self.key.write_text(f"{seeded.data(32).hex()}\n")
         self.first, self.other = Shell(self, sharing.ADDRESS), Shell(self, "192.0.2.8")
         self.origin = webserver.Server(("127.0.0.1", 8000), Origin, self.space.socket()).start(self)
         self.origin.files, self.origin.asked = {}, []

@@ -112,11 +112,13 @@ class Job(ChannelsTest):
 
 class Recipes(ChannelsTest):
     def test_a_runner_starts_its_own_dht_share(self):
+        self.use_share_key()
         node, = self.followers(1)
         self.origin.publish(*self.WAIT, files=self.release(1))
         self.origin.switch_off()
         runner, files = Node(self, serves=False), self.release(2)
         write(runner.home / "build/site", files)
+        shutil.copy(self.key_options[1], runner.home / "share.key")
         script = "\n".join(command.text for command in manual.commands(
             "doc/applications.md", "A CI runner without root"))
         script = script.replace("192.0.2.0/24", f"{NEAR} --listen {runner.at}")
