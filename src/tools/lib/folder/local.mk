@@ -15,7 +15,6 @@ libfolder_a_SOURCES = \
 	src/tools/lib/folder/hasher.c src/tools/lib/folder/hasher.h \
 	src/tools/lib/folder/folders_hang.c \
 	src/tools/lib/folder/folders_hash.c \
-	src/tools/lib/folder/folders_list.c \
 	src/tools/lib/folder/folders_names.c \
 	src/tools/lib/folder/folders_roots.c \
 	src/tools/lib/folder/folders_watch.c \
