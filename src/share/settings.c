@@ -44,9 +44,9 @@ static const struct setting settings[] = {
 			"\"auto\" is \"require\" if there is a key."},
 	{"share.users", SETTING_USERS, 0, ENCRYPTION_USERS_MAX, AT(users), .live = true,
 		.initial = "()",
-		.help = "The local users that get passes, and files at 127.0.0.1, besides root and "
-			"the service's own: \"alice\", or \"@staff\" for a group. If the list is "
-			"empty, all do."},
+		.help = "The local users that get all files, besides root and the group "
+			"_dht-share: \"alice\", or \"@staff\" for a group. If the list is set, "
+			"other users get none."},
 	{"share.listen", SETTING_ENDPOINTS, 0, 16, AT(listen), .live = true, .initial = "()",
 		.help = "The addresses and ports to listen on, such as \"192.0.2.7:8480\". If the "
 			"list is empty, port 8480 of this machine's addresses in the networks of "

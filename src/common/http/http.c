@@ -19,6 +19,7 @@
 #include "http/http_impl.h"
 #include "http/range.h"
 #include "http/response.h"
+#include "sys/local_user.h"
 
 #define DRAIN_MAX (1 << 20) /* most bytes of an oversized body to read before refusing it */
 #define TOO_LONG  "The request is too long.\n"
@@ -598,6 +599,16 @@ struct addr http_client(const struct http_request *r)
 struct addr http_local(const struct http_request *r)
 {
 	return r->listener->addr;
+}
+
+uid_t http_user(const struct http_request *r)
+{
+	struct connection *c = http_connection_of(r->connection);
+
+	if (!c->knows_user)
+		c->user = local_user_of(r->conn->fd);
+	c->knows_user = true;
+	return c->user;
 }
 
 const char *http_identity(const struct http_request *r)

@@ -151,6 +151,9 @@ struct addr http_local(const struct http_request *r); /* the address in conf.lis
 /* The identity whose secret the client has proved; NULL if the connection is plain. */
 const char *http_identity(const struct http_request *r);
 
+/* The client's user, as local_user_of() tells it. Only handle() may call this. */
+uid_t http_user(const struct http_request *r);
+
 /* Returns a duplicate of the connection's socket, which the caller closes; or -1. It is for
  * TCP_INFO and shutdown() while the response is sent. Only handle() may call this. */
 int http_socket(const struct http_request *r);

@@ -36,6 +36,8 @@ struct connection {
 	char identity[HTTP_IDENTITY_MAX]; /* the one that has a secret, or "" */
 	bool is_refused;                  /* its ClientHello was not accepted */
 	enum http_refusal failure;        /* the reason for that */
+	bool knows_user;
+	uid_t user;
 };
 
 struct http_server {

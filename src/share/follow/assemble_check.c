@@ -223,7 +223,6 @@ static int inspect(struct inspection *x)
 	links_fini(&x->links);
 	find_hidden(&a->sums, &a->mounts, a->result->hidden);
 	a->result->fingerprint = x->fingerprint;
-	a->result->has_private = x->modes.has_private;
 	return a->fault->status;
 }
 

@@ -40,8 +40,7 @@ struct follower {
 
 	/* For the log and the status. */
 	struct traffic traffic;
-	bool has_checked_users; /* it has checked whether dht share serves all local users */
-	bool has_told_none;     /* it has logged that nobody has a release */
+	bool has_told_none;                  /* it has logged that nobody has a release */
 	char hidden_in_target[JOB_NAME_MAX]; /* job_result.hidden of the last fetch */
 	char undo_warning[REPORT_REASON_MAX], mount_warning[REPORT_REASON_MAX],
 		link_warning[REPORT_REASON_MAX]; /* about the current release; or "" */

@@ -5,7 +5,6 @@
 
 #include "share/channel/history_fetch.h"
 #include "share/follow/follower_impl.h"
-#include "share/line/local_service.h"
 #include "session/connect.h"
 
 #define WAIT_ONCE_MS 30000
@@ -202,22 +201,6 @@ struct steps_event follower_end_history(struct follower *follower, struct histor
 
 /* ---- The steps ---- */
 
-/* --once may run every minute, so it warns only of a release that it has just fetched. */
-static void warn_of_exposure(struct follower *follower)
-{
-	if (follower->has_checked_users ||
-		(follower->conf->is_once && follower->steps.step != STEP_FETCH))
-		return;
-	const struct local_service service = local_service_find(follower->store.path);
-	follower->has_checked_users = service.at.port != 0;
-	if (service.serves_all_users)
-		console_warn(&follower->session->console,
-			"%s has private files, but any local user can fetch them from dht share: "
-			"use a share key, and set share.users on every machine; see "
-			"dht-security(7)",
-			follower->store.path);
-}
-
 /* A release may take several jobs: after a failure, or if it is fetched before its turn. */
 static void count_traffic(struct follower *follower, const struct job_result *r)
 {
@@ -296,8 +279,6 @@ struct steps_event follower_end_step(struct follower *follower)
 	struct job *job = &follower->step_job;
 	bool is_refusal = job->result->is_refusal;
 
-	if (job->result->has_private)
-		warn_of_exposure(follower);
 	count_traffic(follower, job->result);
 	follower_note_findings(follower, job->result);
 	if (follower->steps.step == STEP_FETCH)

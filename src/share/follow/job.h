@@ -32,7 +32,6 @@ struct job_result {
 	uint64_t bytes;       /* of the files that it has downloaded */
 	uint64_t transferred; /* bytes on the network, for those and their list */
 	struct no_delta no_delta;
-	bool has_private;       /* that release has private files */
 	bool is_refusal;        /* the release's list causes the error, so a retry cannot help */
 	bool has_changed_files; /* the command has changed its release */
 	_Atomic(bool) has_exited_0; /* the command has; the job may still be checking its release */

@@ -26,7 +26,6 @@ struct local_service local_service_find(const char *path)
 		fd_is_ready(fd, POLLIN, ANSWER_MS) &&
 		recv(fd, &addresses, sizeof(addresses), 0) > 0 && addresses.count > 0)
 		s.at = addresses.name.port != 0 ? addresses.name : addresses.at[0];
-	s.serves_all_users = addresses.serves_all_users;
 	close(fd);
 	return s;
 }

@@ -10,7 +10,6 @@
 struct local_service {
 	struct folders_top top; /* the shared folder that has the path; zeros: there is none */
 	struct addr at;         /* where other machines reach it; port 0: not known */
-	bool serves_all_users;  /* it has said that share.users is not set */
 };
 
 /* path: a file or folder, which need not exist yet. May block for a second. */

@@ -21,8 +21,9 @@
 #define LINE_HEADER_MAX (sizeof(LINE_HEADER ": ") + LINE_CLAIM_MAX)
 #define LINE_TEXT_MAX   4096
 
-#define LINE_HTTP_GONE   404
-#define LINE_HTTP_PASSED 409 /* also sent by a busy machine to a request with if_idle */
+#define LINE_HTTP_PRIVATE 403 /* the client is a guest */
+#define LINE_HTTP_GONE    404
+#define LINE_HTTP_PASSED  409 /* also sent by a busy machine to a request with if_idle */
 /* The upstream machine lacks this file of the release. Get it from a provider, and stay in the
  * line. */
 #define LINE_HTTP_LACKS 410

@@ -115,6 +115,8 @@ void head_add(struct head *h, const uint8_t sha256[static 32], const char *line,
 		h->has_table = true;
 	else if (skip_word(&t, HEAD_FILES ":"))
 		h->has_files = true;
+	else if (skip_word(&t, HEAD_PRIVATE ":"))
+		h->is_private = true;
 	else if (skip_word(&t, HEAD_LIMIT ":"))
 		h->is_limited = true;
 	else if (skip_word(&t, HEAD_CODING ":"))

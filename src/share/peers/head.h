@@ -33,6 +33,10 @@
 #define HEAD_CODED "Dht-Coded"
 /* A request with this header is for the next part of a file, and does not count in the metrics. */
 #define HEAD_CONTINUES "Dht-Continues"
+/* With this header a request asks only for a public copy, as a dht share does for a guest. */
+#define HEAD_GUEST "Dht-Guest"
+/* With this header a provider says that its copy is private: in a 403, and in reply to HEAD. */
+#define HEAD_PRIVATE "Dht-Private"
 
 #define HEAD_VALIDATOR_MAX 128
 
@@ -46,6 +50,7 @@ struct head {
 	bool has_files;      /* it has a HEAD_FILES */
 	bool is_limited;     /* it has a HEAD_LIMIT */
 	bool has_coding;     /* it has a HEAD_CODING */
+	bool is_private;     /* it has a HEAD_PRIVATE */
 	bool is_coded;       /* it has a HEAD_CODED */
 	uint64_t waited_us;  /* the value of that header */
 	bool has_range;      /* it has a Content-Range with bytes */

@@ -50,11 +50,12 @@ static bool recall(struct lookup *l, const struct question *q)
 	uint64_t now = clock_ms();
 
 	pthread_mutex_lock(&l->lock);
-	bool known = !q->wish && peer_table_find(&l->known, q->sha256, now, &answer);
+	bool known = !q->wish && peer_table_find(&l->known, q->sha256, now, &answer) &&
+	             answer.is_for_guest == q->is_for_guest;
 	int error = !known && now < l->silent_until_ms ? l->silence : 0;
 	pthread_mutex_unlock(&l->lock);
 	if (known || error != 0)
-		q->done(q->arg, error, &answer);
+		q->done(q->arg, error, known ? &answer : &(struct lookup_answer){0});
 	return known || error != 0;
 }
 
@@ -71,9 +72,13 @@ static void start_question(struct lookup *l, struct call *c)
 }
 
 static void ask(struct lookup *l, const uint8_t sha256[static 32], const struct lookup_wish *wish,
-	lookup_done *done, void *arg)
+	bool is_for_guest, lookup_done *done, void *arg)
 {
-	struct question q = {.call.start = start_question, .wish = wish, .done = done, .arg = arg};
+	struct question q = {.call.start = start_question,
+		.wish = wish,
+		.is_for_guest = is_for_guest,
+		.done = done,
+		.arg = arg};
 
 	memcpy(q.sha256, sha256, sizeof(q.sha256));
 	if (recall(l, &q))
@@ -87,9 +92,10 @@ static void ask(struct lookup *l, const uint8_t sha256[static 32], const struct 
 	lookup_hand_over(l, &kept->call);
 }
 
-void lookup_ask(struct lookup *l, const uint8_t sha256[static 32], lookup_done *done, void *arg)
+void lookup_ask(struct lookup *l, const uint8_t sha256[static 32], bool is_for_guest,
+	lookup_done *done, void *arg)
 {
-	ask(l, sha256, NULL, done, arg);
+	ask(l, sha256, NULL, is_for_guest, done, arg);
 }
 
 struct waiter {
@@ -112,7 +118,7 @@ int lookup_wait(struct lookup *l, const struct lookup_wish *wish, struct lookup_
 	struct waiter w = {.answer = out};
 
 	sem_init(&w.told, 0, 0);
-	ask(l, wish->sha256, wish, wake_waiter, &w);
+	ask(l, wish->sha256, wish, wish->is_for_guest, wake_waiter, &w);
 	while (sem_wait(&w.told) != 0)
 		;
 	sem_destroy(&w.told);

@@ -74,6 +74,8 @@ struct lookup_answer {
 	uint32_t outside;                  /* how many of those are outside `neighbours` */
 	uint32_t unheard;          /* how many more may have the file, but have not responded yet */
 	bool has_late;             /* a provider has not responded within the usual timeout */
+	bool is_private;           /* each of the providers says that its copy is */
+	bool is_for_guest;         /* only public copies were asked for */
 	struct peer_error failure; /* the most informative failure of a provider */
 };
 
@@ -81,12 +83,14 @@ struct lookup_answer {
  * and otherwise by the lookup thread. It must not block. error: 0, or the enum dht_error of the
  * failed lookup; the answer is empty then. */
 typedef void lookup_done(void *arg, int error, const struct lookup_answer *answer);
-void lookup_ask(struct lookup *l, const uint8_t sha256[static 32], lookup_done *done, void *arg);
+void lookup_ask(struct lookup *l, const uint8_t sha256[static 32], bool is_for_guest,
+	lookup_done *done, void *arg);
 
 /* A query that bypasses the cache: its answer is neither read from there nor stored. */
 struct lookup_wish {
 	const uint8_t *sha256;
-	bool patient; /* wait up to the full timeout for a provider that has the file */
+	bool is_for_guest; /* ask only for public copies */
+	bool patient;      /* wait up to the full timeout for a provider that has the file */
 	const struct addr *except; /* providers to skip */
 	size_t except_count;
 	uint32_t proof_ms; /* replaces LOOKUP_PROOF_MS, if it is longer */

@@ -46,6 +46,7 @@ struct question {
 	struct call call;
 	uint8_t sha256[32];
 	const struct lookup_wish *wish; /* NULL: from lookup_ask() */
+	bool is_for_guest;
 	lookup_done *done;
 	void *arg;
 };

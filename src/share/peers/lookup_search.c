@@ -110,6 +110,7 @@ static bool start_check(struct search *s, const struct addr *provider, bool is_n
 	peer_request_start(&c->request, &lookup->pool,
 		&(struct peer_ask){.to = *provider,
 			.sha256 = s->sha256,
+			.header = s->answer.is_for_guest ? HEAD_GUEST ": yes" : NULL,
 			.is_head = true,
 			.closes = count_checks(lookup, provider) >= KEPT,
 			.timeout_ms = s->proof_ms});
@@ -156,6 +157,7 @@ static void note_proof(const struct check *c)
 	bool is_near = strcmp(c->request.head.zone, s->zone) == 0 && (s->zone[0] || c->is_near);
 	size_t at = a->count;
 
+	a->is_private = c->request.head.is_private && (a->count == 0 || a->is_private);
 	if (a->count == 0)
 		s->due_ms = clock_ms() + s->lookup->patience_ms / GRACE;
 	if (a->count < LOOKUP_PROVIDERS) {
@@ -189,7 +191,8 @@ static void note_failure(const struct check *c, struct peer_error why)
 	if (why.kind == PEER_ERR_SILENT && s->proof_ms > LOOKUP_PROOF_MS)
 		why.code = PEER_SILENT_AGAIN;
 	note_trouble(s, &why);
-	if (why.kind != PEER_ERR_FULL)
+	/* The next query may be for a user who gets private files. */
+	if (why.kind != PEER_ERR_FULL && why.kind != PEER_ERR_PRIVATE)
 		lookup_bar(s->lookup, &why, is_there ? s->sha256 : NULL, 0);
 }
 
@@ -335,13 +338,14 @@ static void on_named(void *arg, const struct dht_hash *hash, int error, uint8_t 
 		s->due_ms = CLOCK_NEVER;
 }
 
-static struct search *find_search(const struct lookup *lookup, const uint8_t sha256[static 32])
+static struct search *find_search(const struct lookup *lookup, const struct question *q)
 {
 	for (struct link *l = lookup->searches.next; l != &lookup->searches; l = l->next) {
 		struct search *s = container_of(l, struct search, link);
 		/* A search that has already answered its queries is stale, and is not joined. */
 		if (s->shared && !link_alone(&s->questions) &&
-			memcmp(s->sha256, sha256, sizeof(s->sha256)) == 0)
+			s->answer.is_for_guest == q->is_for_guest &&
+			memcmp(s->sha256, q->sha256, sizeof(s->sha256)) == 0)
 			return s;
 	}
 	return NULL;
@@ -364,6 +368,7 @@ static struct search *new_search(struct lookup *lookup, const struct question *q
 		return NULL;
 	s->lookup = lookup;
 	s->shared = !q->wish;
+	s->answer.is_for_guest = q->is_for_guest;
 	s->patient = q->wish && q->wish->patient;
 	s->proof_ms = (uint32_t)later(
 		later(LOOKUP_PROOF_MS, lookup->patience_ms), q->wish ? q->wish->proof_ms : 0);
@@ -386,7 +391,7 @@ static struct search *new_search(struct lookup *lookup, const struct question *q
 
 bool searches_add(struct lookup *lookup, struct question *q)
 {
-	struct search *s = q->wish ? NULL : find_search(lookup, q->sha256);
+	struct search *s = q->wish ? NULL : find_search(lookup, q);
 
 	if (!s)
 		s = new_search(lookup, q);

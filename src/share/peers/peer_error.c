@@ -14,6 +14,7 @@ static const char *const words[] = {
 	[PEER_ERR_GARBLED] = "answered something that is not HTTP",
 	[PEER_ERR_STATUS] = "answered",
 	[PEER_ERR_UNPROVED] = "answered without an ETag with the file's hash",
+	[PEER_ERR_PRIVATE] = "answered 403: the file is private",
 	[PEER_ERR_STOPPED] = "stopped in the middle of the file",
 	[PEER_ERR_LIED] = "sent wrong bytes",
 	[PEER_ERR_NO_PASS] = "was not asked, for lack of a pass",
@@ -44,7 +45,7 @@ const char *peer_error_format(const struct peer_error *e, char out[static PEER_E
 	char at[ADDR_TEXT_MAX], error[80];
 
 	addr_format(&e->provider, at);
-	if (e->code == 0 || e->kind == PEER_ERR_SILENT)
+	if (e->code == 0 || e->kind == PEER_ERR_SILENT || e->kind == PEER_ERR_PRIVATE)
 		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s", at, words[e->kind]);
 	else if (e->kind == PEER_ERR_NO_PASS)
 		snprintf(out, PEER_ERROR_TEXT_MAX, "%s %s", at, lacks[e->code].words);
@@ -76,6 +77,10 @@ const char *peer_error_hint(const struct peer_error *e)
 		               ? "set share.key_file for this machine's dht "
 		                 "share, or give the key with --key-file"
 		               : NULL;
+	case PEER_ERR_PRIVATE:
+		return e->code == PASS_PLAIN ? "this machine does not use the share key yet: give "
+		                               "it the key, and set share.encryption to \"use\""
+		                             : PEER_PRIVATE_CURE;
 	case PEER_ERR_NO_PASS: return lacks[e->code].hint;
 	case PEER_ERR_REFUSED:
 		if (e->code == PEER_NO_HANDSHAKE)

@@ -10,6 +10,9 @@
 #define PEER_SILENT_AGAIN     (-2)
 #define PEER_TOO_SLOW         (-3)
 #define PEER_UPGRADE_REQUIRED 426 /* the HTTP status for a plain request where TLS is required */
+#define PEER_PRIVATE_CURE                                                                          \
+	"ask as root, or have this user added to the group _dht-share, which can also read the "   \
+	"share key"
 
 /* Ordered from least to most informative: if several providers fail, the highest kind is
  * reported. */
@@ -21,6 +24,7 @@ enum peer_error_kind {
 	PEER_ERR_GARBLED,     /* its response is not HTTP */
 	PEER_ERR_STATUS,      /* code: the unexpected HTTP status */
 	PEER_ERR_UNPROVED,    /* 200, without the right ETag */
+	PEER_ERR_PRIVATE,     /* 403 to a guest; code: the enum pass_state */
 	PEER_ERR_STOPPED,     /* it stopped in the middle of the file; code: 0, or PEER_TOO_SLOW */
 	PEER_ERR_LIED,
 	PEER_ERR_NO_PASS, /* it was not asked; code: the enum pass_state */

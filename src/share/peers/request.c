@@ -236,6 +236,8 @@ struct peer_error peer_request_error(const struct peer_request *r)
 		return (struct peer_error){*to, PEER_ERR_STOPPED, 0};
 	if (r->pass > PASS_READY && status == 0)
 		return (struct peer_error){*to, PEER_ERR_NO_PASS, (int)r->pass};
+	if (status == 403 && r->head.is_private)
+		return (struct peer_error){*to, PEER_ERR_PRIVATE, (int)r->pass};
 	if ((status == 429 || status == 503) && r->head.retry_after)
 		return (struct peer_error){*to, PEER_ERR_FULL, 0};
 	if (status == 429 || status == 503)
@@ -347,6 +349,8 @@ static bool prepare(
 		(!add_header(r, "Expect:") || !SET(r, CURLOPT_POSTFIELDSIZE, (long)ask->post_len)))
 		return false;
 	if (ask->continues && !add_header(r, HEAD_CONTINUES ": yes"))
+		return false;
+	if (pool->is_for_guest && !ask->hop && !add_header(r, HEAD_GUEST ": yes"))
 		return false;
 	if (!set_headers(r, ask) || (is_ranged(ask) && !set_range(r)))
 		return false;

@@ -40,7 +40,7 @@
 #define PEER_SLOW_MS   5000
 #define PEER_BUFFER    ((size_t)512 << 10) /* most bytes that are received at once */
 
-/* The caller sets the first six, and zeros the rest. It must not move once it is used. */
+/* The caller sets the first seven, and zeros the rest. It must not move once it is used. */
 struct peer_pool {
 	long connections;        /* how many to keep open; 0: libcurl decides */
 	struct ratelimit *limit; /* for all that its requests receive; NULL: none */
@@ -52,6 +52,7 @@ struct peer_pool {
 	 * thread that have this flag. They are closed only when the process ends, so this is for
 	 * short-lived commands. */
 	bool shares_connections;
+	bool is_for_guest; /* its requests to machines ask only for public copies */
 
 	CURLM *multi;
 	struct link running; /* the oldest first */

@@ -61,7 +61,7 @@ bool elected_step(struct elected *e)
 	offer(e);
 	if (i->state == INGEST_RUNNING || i->state == INGEST_STOPPED)
 		return i->state == INGEST_RUNNING;
-	int fd = folders_open(e->folders, e->sha256, NULL);
+	int fd = folders_open(e->folders, e->sha256, NULL, FOLDERS_ANY);
 	fd_close(fd);
 	return fd < 0 && clock_ms() - i->grown_ms < e->first_ms;
 }

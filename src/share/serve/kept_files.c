@@ -17,6 +17,7 @@
 struct kept_file {
 	uint8_t sha256[32];
 	struct ip client;
+	bool is_guest;
 	int fd; /* -1: the entry is free */
 	struct stat opened;
 	bool is_remote;
@@ -93,6 +94,7 @@ static struct kept_file *find_file(struct kept_files *all, const struct kept_key
 {
 	for (struct kept_file *f = all->files; f < all->files + KEPT_FILES; f++)
 		if (f->fd >= 0 && ip_equal(&f->client, &key->client) &&
+			f->is_guest == key->is_guest &&
 			memcmp(f->sha256, key->sha256, sizeof(f->sha256)) == 0)
 			return f;
 	return NULL;
@@ -134,7 +136,8 @@ int kept_files_open(struct kept_files *all, const struct kept_key *key, uint64_t
 	fd_close(parked);
 	bool is_readable = fd >= 0 && !(fcntl(fd, F_GETFL) & O_PATH);
 	if (!is_readable || !is_as_it_was(fd, &opened) || is_in_the_way(fd) ||
-		!(is_deleted(fd) || folders_hold(all->folders, fd)))
+		!(is_deleted(fd) || folders_hold(all->folders, fd,
+					    key->is_guest ? FOLDERS_PUBLIC : FOLDERS_ANY)))
 		fd_clear(&fd);
 	*size = (uint64_t)opened.st_size;
 	return fd;
@@ -155,7 +158,9 @@ static struct kept_file *make_room(struct kept_files *all)
 struct kept_use kept_begin(
 	struct kept_files *all, const struct kept_key *key, int fd, bool has_more)
 {
-	struct kept_file fresh = {.client = key->client, .fd = fcntl(fd, F_DUPFD_CLOEXEC, 0)};
+	struct kept_file fresh = {.client = key->client,
+		.is_guest = key->is_guest,
+		.fd = fcntl(fd, F_DUPFD_CLOEXEC, 0)};
 
 	if (fstat(fresh.fd, &fresh.opened) != 0) {
 		fd_close(fresh.fd);

@@ -37,6 +37,7 @@ void kept_files_tidy(struct kept_files *all);
 struct kept_key {
 	const uint8_t *sha256;
 	struct ip client;
+	bool is_guest; /* a guest gets no file that was kept for another user of that machine */
 };
 
 /* Opens the file that is kept for this client, as folders_open() would. Call it when the file is no

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "folder/beneath.h"
+#include "folder/privacy.h"
 #include "share/line/lend_protocol.h"
 #include "sys/fd.h"
 #include "sys/file_acl.h"
@@ -42,7 +43,8 @@ static bool may_read(uid_t uid, int file)
 
 	if (local_user_is_own(uid))
 		return true;
-	if (!beneath_path_of(file, target))
+	/* A mount may hide the closed folder above a content store. */
+	if (!beneath_path_of(file, target) || privacy_is_layer(file))
 		return false;
 	bool may = allows(target, uid, S_IROTH);
 	for (char *at = target; may && strcmp(at, "/") != 0;) {
@@ -55,7 +57,7 @@ static bool may_read(uid_t uid, int file)
 bool lend_answer(int connection, struct folders *folders, const uint8_t sha256[static 32])
 {
 	uid_t uid = local_user_of(connection);
-	int file = folders_open_promptly(folders, sha256);
+	int file = folders_open(folders, sha256, NULL, FOLDERS_PROMPTLY);
 	bool is_sent = lend_send(connection, file >= 0 && may_read(uid, file) ? file : -1);
 	fd_close(file);
 	return is_sent;
@@ -67,7 +69,8 @@ bool lend_answer_many(int connection, struct folders *folders, const uint8_t *ha
 	uint8_t has[LEND_MANY];
 
 	for (size_t i = 0; i < LEND_MANY; i++) {
-		int file = folders_open_promptly(folders, hashes + i * LEND_QUESTION_LEN);
+		int file = folders_open(
+			folders, hashes + i * LEND_QUESTION_LEN, NULL, FOLDERS_PROMPTLY);
 		has[i] = file >= 0 && may_read(uid, file);
 		fd_close(file);
 	}

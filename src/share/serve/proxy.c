@@ -446,6 +446,7 @@ const char *proxy_open(const struct proxy_job *job, struct http_stream *stream, 
 		return "Out of memory.\n";
 	p->lookup = job->lookup;
 	p->loaded = job->loaded;
+	p->pool.is_for_guest = job->is_for_guest;
 	memcpy(p->sha256, job->sha256, sizeof(p->sha256));
 	take_providers(p, job->found);
 	struct range part = http_part(job->request, job->etag, p->size);

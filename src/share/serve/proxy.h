@@ -39,6 +39,7 @@ struct proxy_job {
 	/* These two are borrowed for as long as the stream is read. */
 	struct lookup *lookup;
 	_Atomic(uint64_t) *loaded; /* counter of downloaded bytes */
+	bool is_for_guest;
 };
 
 /* Makes the stream for the response, and sets the file's size. It does not block. Returns NULL, or

@@ -114,7 +114,8 @@ struct relay_job {
 	const char *etag;       /* the response's ETag; borrowed until answer() is called */
 	uint64_t first;         /* the first byte that the client asks for */
 	bool is_manifest;
-	bool is_patient; /* the client has no time limit for the response to begin */
+	bool is_for_guest; /* it gets only public files, and takes no part in lines or elections */
+	bool is_patient;   /* the client has no time limit for the response to begin */
 	/* the client is another machine: use only providers that allow its address */
 	bool is_for_another;
 	struct ip client;

@@ -14,8 +14,6 @@
 #include "share/coding/format.h"
 #include "share/serve/checkup.h"
 #include "share/serve/routes_impl.h"
-#include "sys/fd.h"
-#include "sys/local_user.h"
 
 #define BY_HASH "sha256/"
 #define CODED   "/v1/coded"
@@ -92,15 +90,6 @@ static bool has_method(const char *list, const char *method)
 bool routes_is_own(const struct addr *client, const struct addr *local)
 {
 	return ip_is_loopback(&client->ip) || ip_equal(&client->ip, &local->ip);
-}
-
-uid_t routes_user(const struct http_request *r)
-{
-	int fd = http_socket(r);
-	uid_t uid = local_user_of(fd);
-
-	fd_close(fd);
-	return uid;
 }
 
 bool routes_admit(const struct routes *routes, const struct addr *client, const struct addr *local)

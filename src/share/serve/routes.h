@@ -22,6 +22,9 @@
  * A request's path is only matched against these, and parsed for a hash. It is never used as a file
  * name, and never echoed in a response.
  *
+ * A guest (tls/encryption.h) gets only public files. Every route that sends a file, or something
+ * that is computed from its contents, gets the file from routes_access.c, which has that rule.
+ *
  * Requests that a web page of another site may have made are refused (http_is_foreign()). Only this
  * machine and those in `announcers` may announce and withdraw, each for its own address.
  */
@@ -62,7 +65,8 @@ struct routes {
 	struct coders *coders;     /* NULL: nothing is coded */
 	struct kept_files *kept;
 	const char *zone;              /* the label of share.zone; NULL or "": none */
-	struct encryption *encryption; /* for share.users; needed with `reports` */
+	struct encryption *encryption; /* for the users; needed with `reports` or `has_key` */
+	bool has_key;                  /* a share key, without which nobody is a guest */
 	/* Requests to other machines use TLS. A client could not follow a redirect to them, so dht
 	 * share downloads the file for a local client (proxy.h). */
 	bool must_relay;
@@ -71,9 +75,6 @@ struct routes {
 /* Whether the client is this machine itself: it has the address that it connects to, or a loopback
  * one. */
 bool routes_is_own(const struct addr *client, const struct addr *local);
-
-/* The user of this machine who has sent the request, as local_user_of() tells it. */
-uid_t routes_user(const struct http_request *r);
 
 /* Whether this user may send progress reports and follower statuses. Other machines take those as
  * the state of the whole machine. So the user must be trusted, or own a shared folder, or be in a

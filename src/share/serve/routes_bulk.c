@@ -10,7 +10,6 @@
 
 #include "base/bytes.h"
 #include "folder/beneath.h"
-#include "folder/folders.h"
 #include "share/line/bulk.h"
 #include "share/peers/head.h"
 #include "share/serve/coder.h"
@@ -18,13 +17,12 @@
 #include "share/serve/metrics.h"
 #include "share/serve/routes_impl.h"
 #include "share/serve/throttle.h"
-#include "share/upload/upload.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
 
 struct bulk {
-	struct folders *folders;
-	struct uploads *uploads; /* NULL: the request has no claim */
+	struct asker asker;
+	bool has_claim;
 	struct metrics_counts *counts;
 	struct line_claim claim;
 	struct bulk_file files[BULK_FILES_MAX];
@@ -40,36 +38,33 @@ struct bulk {
 	uint64_t size, sent; /* `sent` includes the bytes that tell the size */
 };
 
-/* Begins the next file, for which b->fd and b->size are set. Returns the HTTP status. */
-static unsigned begin_file(struct bulk *b, bool may_wait)
+/* Opens the next file, with these flags for routes_open(). Returns the HTTP status. */
+static unsigned open_next(struct bulk *b, bool may_wait, unsigned flags)
 {
 	const struct bulk_file *file = &b->files[b->done];
+	const struct opened found = routes_open(&b->asker, file->sha256, flags);
 	unsigned status = 0;
 
+	b->fd = found.fd;
+	b->size = found.size;
 	if (b->fd >= 0 && fstat(b->fd, &b->opened) != 0)
 		fd_clear(&b->fd);
 	b->stream = (struct http_stream){0};
 	b->sent = 0;
 	b->claim.step = file->step;
-	if (b->uploads)
-		status = upload_read(b->uploads,
-			&(struct upload_request){
-				file->sha256, .fd = b->fd, .is_hurried = !may_wait},
+	if (b->has_claim)
+		status = routes_read_line(&b->asker,
+			(struct upload_request){file->sha256, .fd = b->fd, .is_hurried = !may_wait,
+				.is_private = found.is_private},
 			&b->claim, &b->stream, &b->size);
 	if (status == 0)
-		status = b->fd >= 0 ? 200 : 404;
+		status = b->fd >= 0 ? 200 : found.is_private ? LINE_HTTP_PRIVATE : 404;
 	b->is_open = status == 200;
 	if (!b->is_open && b->fd >= 0)
 		close(b->fd);
 	if (b->is_open && b->done > 0) /* the first file counts when the response begins */
 		b->counts->requests[METRICS_HERE]++;
 	return status;
-}
-
-static unsigned open_next(struct bulk *b, bool may_wait)
-{
-	b->fd = folders_open(b->folders, b->files[b->done].sha256, &b->size);
-	return begin_file(b, may_wait);
 }
 
 static void close_file(struct bulk *b)
@@ -109,7 +104,7 @@ static ssize_t read_part(
 
 	if (b->room == 0)
 		return HTTP_STREAM_END;
-	if (!b->is_open && (b->done == b->count || open_next(b, may_wait) != 200))
+	if (!b->is_open && (b->done == b->count || open_next(b, may_wait, 0) != 200))
 		return may_wait ? HTTP_STREAM_END : 0;
 	ssize_t n = read_file(b, buffer, (size_t)MIN(max, b->room));
 	if (n <= 0)
@@ -170,14 +165,14 @@ static struct bulk *open_files(const struct routes *routes, struct http_request 
 	}
 	b->count++;
 	b->room = UINT64_MAX;
-	b->folders = routes->folders;
+	b->asker = routes_asker(routes, r);
 	b->counts = routes->counts;
-	b->uploads = header && line_read_claim(header, &b->claim) ? routes->uploads : NULL;
+	b->has_claim = header && line_read_claim(header, &b->claim);
 	b->files[0].step = b->claim.step;
-	b->fd = routes_open(routes, r, b->files[0].sha256, &b->size);
-	if ((status = begin_file(b, true)) == 200)
+	status = open_next(b, true, http_header(r, HEAD_CONTINUES) ? ROUTES_CONTINUES : 0);
+	if (status == 200)
 		return b;
-	if (!b->uploads)
+	if (!b->has_claim)
 		b->counts->requests[METRICS_MISSED]++;
 	routes_line_refuse(r, status);
 	free(b);
@@ -267,8 +262,9 @@ static void answer_coded(
 	snprintf(waited_us, sizeof(waited_us), "%" PRIu64, clock_monotonic_us() - begun_us);
 	b->room = CODING_WINDOW + BULK_FILES_MAX * BULK_SIZE_LEN;
 	if (is_range && b->fd >= 0)
-		b->kept = kept_begin(routes->kept, &(struct kept_key){b->files[0].sha256, client},
-			b->fd, request.end < b->size);
+		b->kept = kept_begin(routes->kept,
+			&(struct kept_key){b->files[0].sha256, client, b->asker.is_guest}, b->fd,
+			request.end < b->size);
 	if (is_range && rate == 0)
 		watch_socket(b, r);
 	if (is_range && !keep_to_range(b, request.first, request.end)) {

@@ -17,7 +17,6 @@
 #include "share/peers/head.h"
 #include "share/serve/checkup.h"
 #include "share/serve/kept_files.h"
-#include "share/upload/upload.h"
 #include "share/containerd/manifest.h"
 #include "share/serve/metrics.h"
 #include "share/serve/proxy.h"
@@ -37,6 +36,7 @@
 /* What a request asks for. */
 struct wanted {
 	struct http_request *request;
+	struct asker asker;
 	uint8_t hash[32];
 	char etag[ETAG_SIZE];
 	/* selects the format of a 404; a manifest also gets its type */
@@ -48,6 +48,7 @@ struct wanted {
 	/* the machine named in the query parameter "for" may read the file */
 	bool is_admitted;
 	struct throttle *throttle; /* NULL: the response has no rate limit */
+	bool is_private;           /* the response says so */
 	bool has_table;            /* the response says that /v1/pieces/ has the file's table */
 	bool offers_bulk;          /* the response says that /v1/files/ may be asked */
 	bool offers_coding;        /* likewise for /v1/coded/ */
@@ -94,7 +95,9 @@ static void answer_nobody(const struct wanted *w, unsigned status, const char *l
 	const char *json = w->form == BLOB ? blob : manifest;
 
 	count_result(w, METRICS_MISSED);
-	if (w->form == PLAIN)
+	if (w->form == PLAIN && w->is_private && w->asker.is_guest)
+		routes_refuse_private(w->request);
+	else if (w->form == PLAIN)
 		routes_text(w->request, status, line);
 	else
 		routes_answer(w->request, 404, "application/json", json);
@@ -115,7 +118,7 @@ static void answer_file(const struct wanted *w, int fd, uint64_t size, const cha
 	char sum[SUM_SIZE], digest[ETAG_SIZE], rate[24];
 	struct http_file file = {fd, size, w->etag};
 	struct http_stream paced, kept;
-	struct http_header headers[8] = {{"Digest", sum}, {"Cache-Control", "no-transform"}};
+	struct http_header headers[10] = {{"Digest", sum}, {"Cache-Control", "no-transform"}};
 	size_t count = 2;
 
 	if (w->is_container)
@@ -128,6 +131,8 @@ static void answer_file(const struct wanted *w, int fd, uint64_t size, const cha
 		headers[count++] = (struct http_header){HEAD_CODING, "1"};
 	if (w->has_table)
 		headers[count++] = (struct http_header){HEAD_PIECES, "yes"};
+	if (w->is_private)
+		headers[count++] = (struct http_header){HEAD_PRIVATE, "yes"};
 	if (w->zone && *w->zone)
 		headers[count++] = (struct http_header){ZONE_HEADER, w->zone};
 	count_result(
@@ -198,8 +203,8 @@ static void redirect(const struct wanted *w, const struct lookup_answer *found)
 
 static void answer_by_proxy(const struct wanted *w, const struct lookup_answer *found)
 {
-	const struct proxy_job job = {
-		w->request, w->hash, w->etag, found, w->proxy_lookup, w->proxy_bytes};
+	const struct proxy_job job = {w->request, w->hash, w->etag, found, w->proxy_lookup,
+		w->proxy_bytes, w->asker.is_guest};
 	struct http_stream stream;
 	uint64_t size;
 	const char *why_not = proxy_open(&job, &stream, &size);
@@ -218,6 +223,8 @@ static void answer_found(void *arg, int error, const struct lookup_answer *found
 	char line[160 + PEER_ERROR_TEXT_MAX] = "Nobody has announced this file.\n";
 	char failure[PEER_ERROR_TEXT_MAX] = "";
 
+	w->is_private = found->count > 0 ? found->is_private
+	                                 : w->is_private || found->failure.kind == PEER_ERR_PRIVATE;
 	if (found->count > 0 && w->proxy_lookup) {
 		answer_by_proxy(w, found);
 	} else if (found->count > 0) {
@@ -274,6 +281,7 @@ static void ask_others(const struct routes *routes, struct wanted *w)
 	struct relay_job job = {.request = w->request,
 		.etag = w->etag,
 		.is_manifest = w->form == MANIFEST,
+		.is_for_guest = w->asker.is_guest,
 		.answer = answer_relayed,
 		.arg = w};
 
@@ -305,12 +313,12 @@ static void ask_others(const struct routes *routes, struct wanted *w)
 	if (w->is_container)
 		relay_start(routes->relays, &job);
 	else
-		lookup_ask(routes->lookup, job.sha256, answer_found, w);
+		lookup_ask(routes->lookup, job.sha256, w->asker.is_guest, answer_found, w);
 }
 
 /* Serves a request with a Dht-Line header, from the next machine of a line, and takes ownership of
  * fd. Returns false, and leaves fd open, if it is to be handled as an ordinary request. */
-static bool answer_member(const struct routes *routes, const struct wanted *w, int fd)
+static bool answer_member(const struct wanted *w, int fd)
 {
 	const char *header = http_header(w->request, LINE_HEADER);
 	struct http_stream stream;
@@ -319,8 +327,9 @@ static bool answer_member(const struct routes *routes, const struct wanted *w, i
 
 	if (w->form != PLAIN || !header || !line_read_claim(header, &claim))
 		return false;
-	unsigned status = upload_read(routes->uploads, &(struct upload_request){w->hash, .fd = fd},
-		&claim, &stream, &total);
+	unsigned status = routes_read_line(&w->asker,
+		(struct upload_request){w->hash, .fd = fd, .is_private = w->is_private}, &claim,
+		&stream, &total);
 	if (status == 200) {
 		answer_file(w,
 			fd < 0 || w->throttle
@@ -345,16 +354,6 @@ struct throttle *routes_throttle(const struct routes *routes, const struct http_
 	return routes->throttle;
 }
 
-int routes_open(const struct routes *routes, const struct http_request *r,
-	const uint8_t sha256[static 32], uint64_t *size)
-{
-	int fd = folders_open(routes->folders, sha256, size);
-
-	if (fd >= 0 || !http_header(r, HEAD_CONTINUES))
-		return fd;
-	return kept_files_open(routes->kept, &(struct kept_key){sha256, http_client(r).ip}, size);
-}
-
 /* Only a fetch asks with hop=1 for one part after the other. */
 static void keep_file(const struct routes *routes, struct wanted *w, int fd, uint64_t size)
 {
@@ -363,7 +362,7 @@ static void keep_file(const struct routes *routes, struct wanted *w, int fd, uin
 
 	if (has_more || http_header(w->request, HEAD_CONTINUES))
 		w->kept = kept_begin(routes->kept,
-			&(struct kept_key){w->hash, http_client(w->request).ip}, fd, has_more);
+			&(struct kept_key){w->hash, w->asker.ip, w->asker.is_guest}, fd, has_more);
 }
 
 static void answer_wanted(const struct routes *routes, struct wanted *w)
@@ -371,23 +370,28 @@ static void answer_wanted(const struct routes *routes, struct wanted *w)
 	const char *hop = http_query(w->request, "hop");
 	char hex[HEX_LEN + 1];
 	struct wanted *kept;
-	uint64_t size;
-	int fd = routes_open(routes, w->request, w->hash, &size);
+	bool is_head = strcmp(http_method(w->request), "HEAD") == 0;
+	bool continues = http_header(w->request, HEAD_CONTINUES);
 
+	w->asker = routes_asker(routes, w->request);
+	const struct opened file = routes_open(&w->asker, w->hash,
+		(is_head ? ROUTES_JUDGE : 0) | (continues ? ROUTES_CONTINUES : 0));
+	const int fd = file.fd;
+	const uint64_t size = file.size;
+	w->is_private = file.is_private;
 	hex_encode(w->hash, 32, hex);
 	snprintf(w->etag, sizeof(w->etag), "\"sha256:%s\"", hex);
-	if (strcmp(http_method(w->request), "GET") == 0 && !http_header(w->request, HEAD_CONTINUES))
+	if (!is_head && !continues)
 		w->counts = routes->counts;
 	w->throttle = routes_throttle(routes, w->request);
-	w->has_table = fd >= 0 && size >= PIECES_FILE_MIN && !w->is_container &&
-	               strcmp(http_method(w->request), "HEAD") == 0 &&
+	w->has_table = fd >= 0 && size >= PIECES_FILE_MIN && !w->is_container && is_head &&
 	               folders_has_table(routes->folders, w->hash);
 	w->offers_bulk = !w->is_container && hop;
 	w->offers_coding = w->offers_bulk && routes->coders;
-	w->zone = strcmp(http_method(w->request), "HEAD") == 0 ? routes->zone : NULL;
+	w->zone = is_head ? routes->zone : NULL;
 	if (fd >= 0 && w->offers_bulk)
 		keep_file(routes, w, fd, size);
-	if (answer_member(routes, w, fd))
+	if (answer_member(w, fd))
 		return;
 	if (fd >= 0) {
 		answer_file(w, fd, size,
@@ -478,17 +482,21 @@ void routes_pieces(const struct routes *routes, struct http_request *r, const ch
 {
 	uint8_t sha256[32];
 	size_t len = 0;
+	const struct asker asker = routes_asker(routes, r);
 	/* A table outlives its file, but only a machine with the file may speak for it. */
-	int fd = routes_read_hash(rest, sha256) ? folders_open(routes->folders, sha256, NULL) : -1;
-	uint8_t *table = fd >= 0 ? folders_table(routes->folders, sha256, &len) : NULL;
+	const struct opened file = routes_read_hash(rest, sha256) ? routes_open(&asker, sha256, 0)
+	                                                          : (struct opened){.fd = -1};
+	uint8_t *table = file.fd >= 0 ? folders_table(routes->folders, sha256, &len) : NULL;
 
 	if (table)
 		http_answer(r, &(struct http_answer){.status = 200,
 				       .type = "application/octet-stream",
 				       .body = table,
 				       .length = len});
+	else if (file.is_private)
+		routes_refuse_private(r);
 	else
 		routes_text(r, 404, "This machine has no table of pieces for this file.\n");
 	free(table);
-	fd_close(fd);
+	fd_close(file.fd);
 }

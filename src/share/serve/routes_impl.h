@@ -4,6 +4,7 @@
 #define DHT_SHARE_SERVE_ROUTES_IMPL_H
 
 #include "share/serve/routes.h"
+#include "share/upload/upload.h"
 
 #define ROUTES_NOTHING "Not found. Files are at /sha256/HASH.\n"
 
@@ -50,9 +51,36 @@ void routes_answer_json(struct http_request *r, char *text);
 /* Answers with one line of text. */
 void routes_text(struct http_request *r, unsigned status, const char *line);
 
-/* Like folders_open(). If the file has been replaced or deleted during this client's download, it
- * opens the file that was kept for the client (kept_files.h). */
-int routes_open(const struct routes *routes, const struct http_request *r,
-	const uint8_t sha256[static 32], uint64_t *size);
+/* ---- routes_access.c ---- */
+
+/* Whether the client has proved that it may read private files. */
+bool routes_trusts(const struct routes *routes, const struct http_request *r);
+
+/* The client of a request. It stays valid after the request is answered. */
+struct asker {
+	const struct routes *routes;
+	struct ip ip;
+	bool is_guest;
+};
+struct asker routes_asker(const struct routes *routes, const struct http_request *r);
+
+enum {
+	ROUTES_JUDGE = 1,     /* set is_private even if the client is no guest */
+	ROUTES_CONTINUES = 2, /* a file that was kept for this client will do (kept_files.h) */
+};
+
+struct opened {
+	int fd; /* -1: there is no copy that the client may get */
+	uint64_t size;
+	bool is_private; /* all copies in the shared folders are */
+};
+
+/* Like folders_open() and upload_read(), but only for what this client may get. */
+struct opened routes_open(const struct asker *a, const uint8_t sha256[static 32], unsigned flags);
+unsigned routes_read_line(const struct asker *a, struct upload_request request,
+	const struct line_claim *claim, struct http_stream *stream, uint64_t *total);
+
+/* Answers 403, and says how to get access. */
+void routes_refuse_private(struct http_request *r);
 
 #endif

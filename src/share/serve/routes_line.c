@@ -11,6 +11,10 @@
 
 void routes_line_refuse(struct http_request *r, unsigned status)
 {
+	if (status == LINE_HTTP_PRIVATE) {
+		routes_refuse_private(r);
+		return;
+	}
 	routes_text(r, status,
 		status == LINE_HTTP_LATER
 			? "This machine is not ready to send the file yet. Try again.\n"
@@ -41,8 +45,8 @@ static void answer_join(
 		return;
 	}
 	own_zone(routes, r, zone);
-	file->fd = folders_open(
-		routes->folders, join.is_release ? join.anchor : file->sha256, &file->size);
+	file->fd = folders_open(routes->folders, join.is_release ? join.anchor : file->sha256,
+		&file->size, FOLDERS_ANY);
 	unsigned status = upload_join(routes->uploads, file, zone, &join, &ticket);
 	if (status == 200)
 		routes_answer_json(r, line_write_ticket(&ticket));
@@ -64,7 +68,7 @@ static void answer_status(
 	struct line_status status;
 	struct line_claim claim;
 
-	file->fd = folders_open(routes->folders, file->sha256, &file->size);
+	file->fd = folders_open(routes->folders, file->sha256, &file->size, FOLDERS_ANY);
 	if (upload_status(routes->uploads, file,
 		    header && line_read_claim(header, &claim) ? &claim : NULL, &status) != 200) {
 		routes_line_refuse(r, !header && is_queued(routes, file->sha256) ? LINE_HTTP_LATER

@@ -54,7 +54,7 @@ static struct report look_at_file(
 	struct report found = {.state = REPORT_NONE};
 	struct line_status status;
 
-	file.fd = folders_open(routes->folders, sha256, &file.size);
+	file.fd = folders_open(routes->folders, sha256, &file.size, FOLDERS_ANY);
 	if (upload_status(routes->uploads, &file, NULL, &status) == 200)
 		found = (struct report){
 			status.role == LINE_WHOLE ? REPORT_COMPLETE : REPORT_FETCHING,
@@ -117,7 +117,7 @@ static void take_report(const struct routes *routes, struct http_request *r, con
 	size_t length;
 	const char *body = http_body(r, &length);
 
-	if (!routes_may_report(routes, routes_user(r))) {
+	if (!routes_may_report(routes, http_user(r))) {
 		routes_text(r, 403,
 			"Only the users in charge of this machine may report its progress.\n");
 	} else if (!body || !report_read(body, length, &report)) {

@@ -111,7 +111,7 @@ static bool is_other_user(struct encryption *e, const struct http_request *r)
 
 	if (http_identity(r) || !encryption_limits_users(e))
 		return false;
-	uid_t uid = routes_user(r);
+	uid_t uid = http_user(r);
 	return uid == LOCAL_USER_NONE ? routes_is_own(&client, &local) : !encryption_trusts(e, uid);
 }
 
@@ -239,6 +239,7 @@ static struct front *front_new(struct service *s, const struct service_conf *con
 		return NULL;
 	f->service = s;
 	f->routes = s->routes;
+	f->routes.has_key = conf->encryption->keys.count > 0;
 	f->routes.must_relay = encryption_sends(conf->encryption) != NULL;
 	snprintf(f->zone, sizeof(f->zone), "%s", conf->routes.zone ? conf->routes.zone : "");
 	f->routes.zone = f->zone;
@@ -339,7 +340,6 @@ static struct line_addresses addresses_of(const struct service_conf *conf)
 
 	addresses.knows_zones = true;
 	addresses.is_limited = conf->upload_rate != 0;
-	addresses.serves_all_users = conf->encryption->users[0].name[0] == '\0';
 	snprintf(addresses.zone, sizeof(addresses.zone), "%s", zone ? zone : "");
 	return addresses;
 }

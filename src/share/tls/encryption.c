@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "share/tls/share_keys.h"
-#include "sys/group.h"
+#include "share/tls/trusted_users.h"
 #include "sys/local_user.h"
 
 _Static_assert(PASS_SECRET_LEN == HTTP_SECRET_LEN && PASS_NAME_LEN < HTTP_IDENTITY_MAX,
@@ -47,6 +47,7 @@ void encryption_init(struct encryption *e, const struct encryption_conf *conf)
 {
 	*e = (struct encryption){.conf = *conf};
 	pthread_mutex_init(&e->lock, NULL);
+	trusted_users_forget();
 }
 
 void encryption_update(struct encryption *e, const struct encryption_conf *conf)
@@ -54,6 +55,7 @@ void encryption_update(struct encryption *e, const struct encryption_conf *conf)
 	pthread_mutex_lock(&e->lock);
 	e->conf = *conf;
 	pthread_mutex_unlock(&e->lock);
+	trusted_users_forget();
 }
 
 void encryption_fini(struct encryption *e)
@@ -97,12 +99,12 @@ bool encryption_admit(struct encryption *e, const struct ip *client, const char 
 	return admits;
 }
 
-bool encryption_issue(struct encryption *e, struct pass *out)
+bool encryption_issue(struct encryption *e, bool is_for_guest, struct pass *out)
 {
 	pthread_mutex_lock(&e->lock);
 	const struct share_keys *keys = encryption_sends(&e->conf);
 	if (keys)
-		share_keys_issue(keys, out);
+		share_keys_issue(keys, is_for_guest, out);
 	pthread_mutex_unlock(&e->lock);
 	return keys != NULL;
 }
@@ -119,18 +121,12 @@ bool encryption_trusts(struct encryption *e, uid_t uid)
 {
 	struct user_name users[ENCRYPTION_USERS_MAX];
 
-	if (uid == LOCAL_USER_NONE)
-		return false;
+	if (uid == LOCAL_USER_NONE || local_user_is_own(uid))
+		return uid != LOCAL_USER_NONE;
 	pthread_mutex_lock(&e->lock);
 	memcpy(users, e->conf.users, sizeof(users));
 	pthread_mutex_unlock(&e->lock);
-	bool trusts = local_user_is_own(uid);
-	for (size_t i = 0; !trusts && i < ENCRYPTION_USERS_MAX && users[i].name[0]; i++) {
-		const char *name = users[i].name;
-		trusts = name[0] == '@' ? local_user_is_in(uid, group_find(name + 1))
-		                        : uid == local_user_find(name);
-	}
-	return trusts;
+	return trusted_users_have(users, uid);
 }
 
 struct encryption_status encryption_status(struct encryption *e)

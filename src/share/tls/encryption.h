@@ -3,6 +3,9 @@
  * encryption: the current share keys, encryption mode and trusted local users of `dht share`. It
  * decides from them which requests are served.
  *
+ * With a key, a local user who is not trusted is a *guest*, and gets only public files
+ * (folder/privacy.h). The user's own machine decides that, and marks the user's pass.
+ *
  * The check is repeated for each request, not only at the TLS handshake. So a removed key, an
  * expired pass and the mode "require" also affect connections that were opened earlier. A response
  * that has already begun is completed. All functions are thread-safe.
@@ -75,13 +78,13 @@ bool encryption_find_secret(struct encryption *e, const char *identity,
 bool encryption_admit(struct encryption *e, const struct ip *client, const char *identity);
 
 /* Makes a pass for a local program. Returns false if other machines are asked in plain HTTP. */
-bool encryption_issue(struct encryption *e, struct pass *out);
+bool encryption_issue(struct encryption *e, bool is_for_guest, struct pass *out);
 
 /* Whether share.users is set, so that only trusted users get passes and files. */
 bool encryption_limits_users(struct encryption *e);
 
-/* Whether this is root, the service's own user, or one whom share.users names. Names are resolved
- * at each call, which may block. */
+/* Whether this is root, the service's own user, or one of trusted_users.h. It may block as that
+ * does. */
 bool encryption_trusts(struct encryption *e, uid_t uid);
 
 struct encryption_status encryption_status(struct encryption *e);

@@ -45,6 +45,11 @@ void pass_make(struct pass *out, const struct share_key *key, uint64_t now_s,
 	pass_secret(out->secret, key, out->name);
 }
 
+bool pass_is_for_guest(const char *name)
+{
+	return strspn(name + PASS_NAME_LEN - 2 * PASS_NONCE_LEN, "0") >= 2 * PASS_GUEST_ZEROS;
+}
+
 static bool has_form(const char *name)
 {
 	for (size_t i = 0; i < sizeof(FORM); i++)

@@ -8,20 +8,25 @@
  * UNTIL is the expiry time, in Unix seconds. The name crosses the network unencrypted. A provider
  * computes the secret from the name, and so keeps no state. A pass reveals neither the share key
  * nor any other pass.
+ *
+ * The NONCE of a guest's pass (encryption.h) begins with PASS_GUEST_ZEROS bytes of zeros. The guest
+ * cannot change them, because the secret covers the name.
  */
 #ifndef DHT_SHARE_TLS_PASS_H
 #define DHT_SHARE_TLS_PASS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define SHARE_KEY_LEN   32
-#define SHARE_KEY_ID    8 /* digits */
-#define SHARE_KEYS_MAX  8
-#define PASS_NAME_LEN   60
-#define PASS_SECRET_LEN 32
-#define PASS_NONCE_LEN  16
-#define PASS_LIFETIME_S 900
+#define SHARE_KEY_LEN    32
+#define SHARE_KEY_ID     8 /* digits */
+#define SHARE_KEYS_MAX   8
+#define PASS_NAME_LEN    60
+#define PASS_SECRET_LEN  32
+#define PASS_NONCE_LEN   16
+#define PASS_LIFETIME_S  900
+#define PASS_GUEST_ZEROS 6
 
 /* New passes are made with the first key. A pass from any of the keys is accepted. */
 struct share_keys {
@@ -56,6 +61,9 @@ void pass_make(struct pass *out, const struct share_key *key, uint64_t now_s,
  * checks that. */
 enum pass_verdict pass_check(const struct share_keys *keys, const char *name, uint64_t now_s,
 	const struct share_key **key);
+
+/* Whether a name of PASS_NAME_LEN characters is that of a guest's pass. */
+bool pass_is_for_guest(const char *name);
 
 /* Computes the secret for a name of PASS_NAME_LEN characters. */
 void pass_secret(

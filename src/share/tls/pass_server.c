@@ -58,12 +58,12 @@ static void grant_one(struct pass_server *p)
 	 * reset. */
 	shutdown(fd, SHUT_RD);
 	pthread_mutex_lock(&p->lock);
-	if (encryption_limits_users(p->encryption) &&
-		!encryption_trusts(p->encryption, local_user_of(fd))) {
+	bool is_guest = !encryption_trusts(p->encryption, local_user_of(fd));
+	if (is_guest && encryption_limits_users(p->encryption)) {
 		(void)send(fd, &grant, PASS_REFUSAL_LEN, MSG_NOSIGNAL);
 		close(fd);
 	} else {
-		if (encryption_issue(p->encryption, &grant.pass))
+		if (encryption_issue(p->encryption, is_guest, &grant.pass))
 			grant.lifetime_s = PASS_LIFETIME_S;
 		(void)send(fd, &grant, sizeof(grant), MSG_NOSIGNAL);
 		set_client(&p->clients[p->next++ % PASS_SERVER_CLIENTS], fd);

@@ -3,7 +3,7 @@
  * pass_server: the server for tls/pass_client.h, inside `dht share`. It gives a pass to each
  * program that connects, unless share.users is set and does not include the program's user. It
  * reads nothing from its clients. This is safe, because only programs in this network namespace can
- * connect, and they can get every file from 127.0.0.1 anyway.
+ * connect, and they can get the same files from 127.0.0.1 anyway.
  *
  * It keeps the latest PASS_SERVER_CLIENTS connections. A fetch whose connection is closed asks
  * again.

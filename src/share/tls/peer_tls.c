@@ -113,7 +113,7 @@ static bool attach_pass(SSL_CTX *ctx)
 		return false;
 	pthread_mutex_lock(&own.lock);
 	if (own.keys.count > 0)
-		share_keys_issue(&own.keys, pass);
+		share_keys_issue(&own.keys, false, pass);
 	else
 		*pass = own.service.grant.pass;
 	pthread_mutex_unlock(&own.lock);
@@ -166,6 +166,14 @@ enum pass_state peer_tls_state(void)
 	                                           : PASS_PLAIN;
 	pthread_mutex_unlock(&own.lock);
 	return state == PASS_READY && !is_usable() ? PASS_NO_TLS : state;
+}
+
+bool peer_tls_is_guest(void)
+{
+	pthread_mutex_lock(&own.lock);
+	bool is_guest = pass_is_for_guest(own.service.grant.pass.name);
+	pthread_mutex_unlock(&own.lock);
+	return is_guest;
 }
 
 bool peer_tls_prepare(CURL *curl)

@@ -32,6 +32,9 @@ void peer_tls_use_service(bool expects_service);
 /* How the next request is to be made. It may block, as pass_client_renew() does. */
 enum pass_state peer_tls_state(void);
 
+/* Whether the latest pass from this machine's dht share is a guest's. */
+bool peer_tls_is_guest(void);
+
 /* Sets a handle up for https:// URLs of other machines. Returns false if that is not possible. */
 bool peer_tls_prepare(CURL *curl);
 

@@ -53,10 +53,12 @@ int share_keys_read(const char *file, struct place at, const char *setting, stru
 	return err;
 }
 
-void share_keys_issue(const struct share_keys *keys, struct pass *out)
+void share_keys_issue(const struct share_keys *keys, bool is_for_guest, struct pass *out)
 {
 	uint8_t nonce[PASS_NONCE_LEN];
 
 	randombytes_buf(nonce, sizeof(nonce));
+	if (is_for_guest)
+		sodium_memzero(nonce, PASS_GUEST_ZEROS);
 	pass_make(out, &keys->key[0], (uint64_t)time(NULL), nonce);
 }

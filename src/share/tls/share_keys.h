@@ -14,6 +14,6 @@ int share_keys_read(const char *file, struct place at, const char *setting, stru
 	struct faults *f);
 
 /* Makes a new pass with the first key. */
-void share_keys_issue(const struct share_keys *keys, struct pass *out);
+void share_keys_issue(const struct share_keys *keys, bool is_for_guest, struct pass *out);
 
 #endif

@@ -335,7 +335,7 @@ static void fetch_rest(struct loader *l, enum small_files_result which)
 static bool find_provider(struct update *u, struct item *first, const struct addr *own)
 {
 	struct fetch *fetch = &u->fetcher->fetch;
-	const struct lookup_wish wish = {first->entry->sha256, true, own,
+	const struct lookup_wish wish = {first->entry->sha256, .patient = true, .except = own,
 		.except_count = own->port != 0, .proof_ms = sources_patient.late_ms};
 	struct lookup_answer answer = {0};
 	struct fault f = {0};

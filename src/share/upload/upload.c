@@ -11,6 +11,7 @@
 #include "share/upload/upload_impl.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
+#include "sys/local_user.h"
 #include "sys/thread.h"
 
 #define WAIT_MS 100 /* how often a waiting stream checks that its client is still there */
@@ -147,6 +148,7 @@ struct upload *upload_find_or_add(struct uploads *all, const uint8_t sha256[stat
 		return u;
 	u->uploads = all;
 	u->fd = -1;
+	u->guest = LOCAL_USER_NONE;
 	memcpy(u->sha256, sha256, sizeof(u->sha256));
 	thread_cond_init(&u->changed);
 	link_init(&u->readers);
@@ -226,6 +228,7 @@ struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32],
 		u->fd = fd;
 		u->is_open = true;
 		u->is_trusted = false;
+		u->guest = LOCAL_USER_NONE;
 		u->status = (struct line_status){.role = LINE_JOINING};
 		u->told_ms = clock_ms();
 	} else {
@@ -240,6 +243,13 @@ void upload_trust(struct upload *u)
 {
 	pthread_mutex_lock(&u->uploads->lock);
 	u->is_trusted = true;
+	pthread_mutex_unlock(&u->uploads->lock);
+}
+
+void upload_from_guest(struct upload *u, uid_t guest)
+{
+	pthread_mutex_lock(&u->uploads->lock);
+	u->guest = guest;
 	pthread_mutex_unlock(&u->uploads->lock);
 }
 
@@ -383,7 +393,7 @@ static bool is_still_shared(const struct reader *r)
 	struct stat complete = u->complete;
 	pthread_mutex_unlock(&all->lock);
 	bool is_unchanged = !is_whole || beneath_is_unchanged(r->fd, &complete);
-	if (is_unchanged && (is_own || folders_hold(all->folders, r->fd)))
+	if (is_unchanged && (is_own || folders_hold(all->folders, r->fd, FOLDERS_ANY)))
 		return true;
 	pthread_mutex_lock(&all->lock);
 	bool is_same_part = r->round == u->round;
@@ -565,6 +575,22 @@ static unsigned find_and_seat(struct uploads *all, struct reader *r,
 	return status;
 }
 
+/* Whether a guest may get the part, or the small file that has just arrived. A guest's fetch can
+ * name any file as an arrival, so its word counts only for that guest's own files. */
+static bool is_public(const struct reader *r)
+{
+	struct uploads *all = r->file->uploads;
+	struct stat st;
+
+	pthread_mutex_lock(&all->lock);
+	bool is_layer = !r->is_checked && r->file->is_trusted;
+	uid_t guest = r->is_checked || r->round == r->file->round ? r->file->guest
+	                                                          : LOCAL_USER_NONE;
+	pthread_mutex_unlock(&all->lock);
+	return !is_layer && ((fstat(r->fd, &st) == 0 && st.st_uid == guest) ||
+				    folders_hold(all->folders, r->fd, FOLDERS_PUBLIC));
+}
+
 unsigned upload_read(struct uploads *all, const struct upload_request *request,
 	const struct line_claim *claim, struct http_stream *stream, uint64_t *total)
 {
@@ -584,6 +610,12 @@ unsigned upload_read(struct uploads *all, const struct upload_request *request,
 		status = find_and_seat(all, r, request->sha256, claim, total);
 		pthread_mutex_unlock(&all->lock);
 	}
+	/* In a release, the guest stays in the line for the other files. */
+	unsigned refusal = claim->in_release ? LINE_HTTP_LACKS : LINE_HTTP_PRIVATE;
+	if (status == 200 && request->is_for_guest && request->fd < 0 && !is_public(r)) {
+		reader_close(r);
+		return refusal;
+	}
 	if (status == 200) {
 		*stream = (struct http_stream){reader_read, reader_close, r};
 		return status;
@@ -591,5 +623,6 @@ unsigned upload_read(struct uploads *all, const struct upload_request *request,
 	if (r->fd != request->fd)
 		close(r->fd);
 	free(r);
-	return status;
+	return request->is_private && request->fd < 0 && status != LINE_HTTP_LATER ? refusal
+	                                                                           : status;
 }

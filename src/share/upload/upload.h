@@ -64,6 +64,10 @@ struct upload *upload_open(struct uploads *all, const uint8_t sha256[static 32],
  * then wait. */
 void upload_trust(struct upload *u);
 
+/* Records that this user downloads the part with a guest's pass. Other machines send a guest only
+ * public files, so the part and its arrivals are public, whatever their modes. */
+void upload_from_guest(struct upload *u, uid_t guest);
+
 /* Records the path of a small file that has just arrived. u: the part of its release. */
 void upload_arrived(struct upload *u, const struct arrival *one);
 void upload_update(struct upload *u, const struct line_status *status);
@@ -81,7 +85,9 @@ struct upload_request {
 	const uint8_t *sha256;
 	int fd; /* the verified file in a shared folder; -1: there is none */
 	uint64_t size;
-	bool is_hurried; /* upload_read() does not wait */
+	bool is_hurried;   /* upload_read() does not wait */
+	bool is_for_guest; /* upload_read() sends only a public part */
+	bool is_private;   /* the shared folders have the file, but all copies are private */
 };
 
 /* Returns this machine's status for the file. claim: the requester's, or NULL. From the claim, a

@@ -37,6 +37,7 @@ struct upload {
 
 	int fd;       /* the file being downloaded; -1: there is none */
 	bool is_open; /* a download is writing it */
+	uid_t guest;  /* see upload_from_guest(); or LOCAL_USER_NONE */
 	bool is_trusted;
 	uint64_t closed_ms;
 	unsigned round; /* incremented to disconnect the current readers */

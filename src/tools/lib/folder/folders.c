@@ -12,6 +12,7 @@
 
 #include "sys/clock.h"
 #include "folder/folders_impl.h"
+#include "folder/privacy.h"
 #include "sys/fd.h"
 
 #define SLEEP_MS 60000 /* the longest timeout: poll() does not count time in suspend */
@@ -467,11 +468,17 @@ void folders_status(struct folders *f, struct folders_status *out)
 	pthread_mutex_unlock(&f->lock);
 }
 
-/* Fills in the last three for the i-th file with this hash, not counting files on hung mounts.
- * Another disk is a local file system that is mounted inside the shared folder. Returns false if
- * there are fewer files. */
-static bool find(struct folders *f, const uint8_t *sha256, size_t i, struct hash_job *job,
-	struct stamp *stamp, bool *is_on_other_disk)
+/* One of the files that have a hash. */
+struct copy {
+	struct hash_job job;
+	struct stamp stamp;
+	bool is_on_other_disk; /* on a local file system that is mounted inside the shared folder */
+	bool is_single;        /* it is shared without its folder */
+};
+
+/* Finds the i-th file with this hash, not counting files on hung mounts. Returns false if there are
+ * fewer files. */
+static bool find(struct folders *f, const uint8_t *sha256, size_t i, struct copy *c)
 {
 	const struct entry *e;
 
@@ -480,13 +487,17 @@ static bool find(struct folders *f, const uint8_t *sha256, size_t i, struct hash
 	while (e && (e->hung || i-- > 0))
 		e = e->next;
 	if (e) {
-		job->folder = tree_root(e)->fd;
-		job->place = beneath_place_of(e->parent->place, e->name);
-		(void)tree_path(e, job->path);
-		*stamp = e->stamp;
-		*is_on_other_disk = e->parent->kind != BENEATH_REMOTE &&
-		                    memcmp(e->parent->volume.id, tree_root(e)->volume.id,
-					    sizeof(e->parent->volume.id)) != 0;
+		c->job.folder = tree_root(e)->fd;
+		c->job.place = beneath_place_of(e->parent->place, e->name);
+		(void)tree_path(e, c->job.path);
+		c->stamp = e->stamp;
+		c->is_on_other_disk = e->parent->kind != BENEATH_REMOTE &&
+		                      memcmp(e->parent->volume.id, tree_root(e)->volume.id,
+					      sizeof(e->parent->volume.id)) != 0;
+		c->is_single = false;
+		for (size_t r = 0; !e->parent->parent && r < f->root_count; r++)
+			c->is_single |= f->roots[r].fd == c->job.folder &&
+			                f->roots[r].shared.inode == 0;
 	}
 	pthread_mutex_unlock(&f->lock);
 	return e;
@@ -494,7 +505,7 @@ static bool find(struct folders *f, const uint8_t *sha256, size_t i, struct hash
 
 bool folders_has(struct folders *f, const uint8_t sha256[static 32])
 {
-	return find(f, sha256, 0, &(struct hash_job){0}, &(struct stamp){0}, &(bool){0});
+	return find(f, sha256, 0, &(struct copy){0});
 }
 
 static void doubt(struct folders *f)
@@ -503,30 +514,34 @@ static void doubt(struct folders *f)
 	hash_wake(f);
 }
 
-static int open_by_hash(struct folders *f, const uint8_t *sha256, uint64_t *size, bool may_wait)
+static int open_by_hash(struct folders *f, const uint8_t *sha256, uint64_t *size, unsigned how)
 {
-	struct hash_job job;
-	struct stamp known;
+	struct copy c;
 	struct stat st;
-	bool is_on_other_disk;
-	int fd = -1;
+	int fd = -1, error = ENOENT;
 
-	for (size_t i = 0; fd < 0 && find(f, sha256, i, &job, &known, &is_on_other_disk); i++) {
-		fd = may_wait || is_on_other_disk
-		             ? beneath_open_file(job.folder, job.path, &st)
-		             : beneath_open_file_in_mount(job.folder, job.path, &st);
+	for (size_t i = 0; fd < 0 && find(f, sha256, i, &c); i++) {
+		fd = !(how & FOLDERS_PROMPTLY) || c.is_on_other_disk
+		             ? beneath_open_file(c.job.folder, c.job.path, &st)
+		             : beneath_open_file_in_mount(c.job.folder, c.job.path, &st);
 		if (fd < 0 && errno == EXDEV)
 			continue;
 		if (fd < 0) {
 			doubt(f);
 			continue;
 		}
-		struct stamp now = stamp_of(&st, job.place);
-		if (stamp_equal(&known, &now))
+		if (how & FOLDERS_PUBLIC &&
+			!privacy_is_public(c.is_single ? -1 : c.job.folder, c.job.path, fd, &st)) {
+			fd_clear(&fd);
+			error = EACCES;
+			continue;
+		}
+		struct stamp now = stamp_of(&st, c.job.place);
+		if (stamp_equal(&c.stamp, &now))
 			break;
 		/* If only the ctime differs, the file has usually just gained or lost a hard link,
 		 * which inotify does not report. Hash it again to be sure. */
-		if (!stamp_same_contents(&known, &now) || st.st_size > CONFIRM_MAX ||
+		if (!stamp_same_contents(&c.stamp, &now) || st.st_size > CONFIRM_MAX ||
 			!hasher_confirms(fd, st.st_size, sha256)) {
 			close(fd);
 			fd = -1;
@@ -534,21 +549,16 @@ static int open_by_hash(struct folders *f, const uint8_t *sha256, uint64_t *size
 		doubt(f);
 	}
 	if (fd < 0)
-		errno = ENOENT;
+		errno = error;
 	else if (size)
 		*size = (uint64_t)st.st_size;
 	return fd;
 }
 
 /* A copy on a local disk comes first, so that a silent volume holds up only its own files. */
-int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size)
+int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size, unsigned how)
 {
-	int fd = open_by_hash(f, sha256, size, false);
+	int fd = open_by_hash(f, sha256, size, how | FOLDERS_PROMPTLY);
 
-	return fd >= 0 ? fd : open_by_hash(f, sha256, size, true);
-}
-
-int folders_open_promptly(struct folders *f, const uint8_t sha256[static 32])
-{
-	return open_by_hash(f, sha256, NULL, false);
+	return fd >= 0 || how & FOLDERS_PROMPTLY ? fd : open_by_hash(f, sha256, size, how);
 }

@@ -161,14 +161,19 @@ int folders_list(struct folders *f,
 	void (*each)(void *arg, const char *path, const uint8_t sha256[32], uint8_t status),
 	void *arg);
 
-/* Opens a shared file with this hash for reading. Only files that were hashed here and have not
- * changed since qualify. Returns a descriptor, or -1 with ENOENT. size may be NULL. Any thread may
- * call this. */
-int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size);
+/* Which copies of a file qualify. */
+enum {
+	FOLDERS_ANY = 0,
+	FOLDERS_PUBLIC = 1, /* only the public ones (privacy.h) */
+	/* None on a mount inside a shared folder, unless that is known to be a local disk. A
+	 * volume's server may have fallen silent since the last scan. */
+	FOLDERS_PROMPTLY = 2,
+};
 
-/* The same, but it enters a mount inside a shared folder only if that is known to be a local
- * disk. A volume's server may have fallen silent since the last scan. */
-int folders_open_promptly(struct folders *f, const uint8_t sha256[static 32]);
+/* Opens a shared file with this hash for reading. Only files that were hashed here and have not
+ * changed since qualify. Returns a descriptor, or -1 with ENOENT, or with EACCES if it has passed
+ * over a private copy. size may be NULL. Any thread may call this. */
+int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size, unsigned how);
 
 /* Whether a file with this hash is shared. It does no disk I/O. Any thread may call this. */
 bool folders_has(struct folders *f, const uint8_t sha256[static 32]);
@@ -192,8 +197,8 @@ bool folders_stat_top(struct folders *f, size_t top, struct stat *st);
 int folders_open_below(struct folders *f, size_t top, const char *path);
 
 /* Whether the open file is now below a shared folder, under any name, and could be opened there.
- * Any thread may call this. */
-bool folders_hold(struct folders *f, int fd);
+ * `how` is FOLDERS_ANY or FOLDERS_PUBLIC. Any thread may call this. */
+bool folders_hold(struct folders *f, int fd, unsigned how);
 
 /* Records that a download has verified the file with this stamp: it has this hash and this table of
  * pieces. table may be NULL. When the file appears under its final name, it is announced without

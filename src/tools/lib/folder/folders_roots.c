@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "folder/folders_impl.h"
+#include "folder/privacy.h"
 
 #define RENAMES_MAX 3 /* how often a file may be renamed during one check */
 
@@ -245,7 +246,7 @@ int folders_open_below(struct folders *f, size_t top, const char *path)
 }
 
 /* Whether `path` is below the open folder, can be opened, and is the file `own`. */
-static bool leads_to(int folder, const char *path, const struct stat *own)
+static bool leads_to(int folder, const char *path, const struct stat *own, unsigned how)
 {
 	char top[PATH_MAX];
 	struct stat st;
@@ -258,11 +259,12 @@ static bool leads_to(int folder, const char *path, const struct stat *own)
 	int fd = beneath_open_file(folder, path + len + 1, &st);
 	if (fd < 0)
 		return false;
+	bool qualifies = how == FOLDERS_ANY || privacy_is_public(folder, path + len + 1, fd, &st);
 	close(fd);
-	return st.st_dev == own->st_dev && st.st_ino == own->st_ino;
+	return qualifies && st.st_dev == own->st_dev && st.st_ino == own->st_ino;
 }
 
-bool folders_hold(struct folders *f, int fd)
+bool folders_hold(struct folders *f, int fd, unsigned how)
 {
 	char path[PATH_MAX], before[PATH_MAX] = "";
 	struct stat own;
@@ -271,7 +273,7 @@ bool folders_hold(struct folders *f, int fd)
 	for (int n = 0; n < RENAMES_MAX && beneath_path_of(fd, path) && strcmp(path, before) != 0;
 		n++) {
 		for (size_t i = 0; top_of(f, i, &top); i++)
-			if (top >= 0 && fstat(fd, &own) == 0 && leads_to(top, path, &own))
+			if (top >= 0 && fstat(fd, &own) == 0 && leads_to(top, path, &own, how))
 				return true;
 		strcpy(before, path);
 	}

@@ -23,7 +23,7 @@ libfolder_a_SOURCES = \
 	src/tools/lib/folder/part_name.c src/tools/lib/folder/part_name.h \
 	src/tools/lib/folder/piece_store.c src/tools/lib/folder/piece_store.h \
 	src/tools/lib/folder/piece_table.c src/tools/lib/folder/piece_table.h \
-	src/tools/lib/folder/privacy.h \
+	src/tools/lib/folder/privacy.c src/tools/lib/folder/privacy.h \
 	src/tools/lib/folder/root_path.c src/tools/lib/folder/root_path.h \
 	src/tools/lib/folder/sha256_lanes.c src/tools/lib/folder/sha256_lanes.h \
 	src/tools/lib/folder/tree.c src/tools/lib/folder/tree.h

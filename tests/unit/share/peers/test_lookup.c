@@ -169,7 +169,7 @@ static void ask(struct scene *s, uint8_t first)
 {
 	const uint8_t sha256[32] = {first, 7};
 
-	lookup_ask(s->lookup, sha256, on_answer, s);
+	lookup_ask(s->lookup, sha256, false, on_answer, s);
 	wait_told(s);
 }
 
@@ -281,7 +281,7 @@ static void open_questions_are_cancelled(void **state)
 
 	(void)state;
 	start(&s, answers, 1, "127.8.1.0/24", SLOW_MS);
-	lookup_ask(s.lookup, sha256, on_answer, &s);
+	lookup_ask(s.lookup, sha256, false, on_answer, &s);
 	WAIT_UNTIL(s.places[0].asked > 0);
 	lookup_free(s.lookup);
 	s.lookup = NULL;
@@ -316,7 +316,7 @@ static void nobody_waits_for_a_silent_directory(void **state)
 	for (uint8_t i = 0; i < 2 * LOOKUP_SEARCHES; i++) {
 		sha256[1] = i;
 		usleep(i == 1 ? 100000 : 0); /* the others have waited less than the first */
-		lookup_ask(s.lookup, sha256, on_answer, &s);
+		lookup_ask(s.lookup, sha256, false, on_answer, &s);
 	}
 	for (int i = 0; i < 2 * LOOKUP_SEARCHES; i++) {
 		wait_told(&s);

@@ -57,9 +57,9 @@ bool folders_stat_top(struct folders *f, size_t top, struct stat *st)
 	return false;
 }
 
-bool folders_hold(struct folders *f, int fd)
+bool folders_hold(struct folders *f, int fd, unsigned how)
 {
-	(void)f, (void)fd;
+	(void)f, (void)fd, (void)how;
 	return false;
 }
 
@@ -82,13 +82,13 @@ bool folders_has(struct folders *f, const uint8_t sha256[static 32])
 	return is(sha256, HERE) || is(sha256, MANIFEST);
 }
 
-int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size)
+int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size, unsigned how)
 {
 	const char *text = is(sha256, HERE)       ? "here\n"
 	                   : is(sha256, MANIFEST) ? "{\"manifests\": []}"
 	                                          : NULL;
 
-	(void)f;
+	(void)f, (void)how;
 	errno = ENOENT;
 	if (!text)
 		return -1;
@@ -108,9 +108,10 @@ static struct {
 	void *arg;
 } held;
 
-void lookup_ask(struct lookup *l, const uint8_t sha256[static 32], lookup_done *done, void *arg)
+void lookup_ask(struct lookup *l, const uint8_t sha256[static 32], bool is_for_guest,
+	lookup_done *done, void *arg)
 {
-	struct lookup_answer found = {.count = 0};
+	struct lookup_answer found = {.is_for_guest = is_for_guest};
 
 	(void)l;
 	asked++;

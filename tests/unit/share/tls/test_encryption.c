@@ -55,7 +55,7 @@ static void a_rotation_counts_the_old_key_and_then_refuses_it(void **state)
 	struct pass p;
 
 	(void)state;
-	share_keys_issue(&old.keys, &p);
+	share_keys_issue(&old.keys, false, &p);
 	encryption_init(&e, &old);
 	assert_true(admits(&e, "192.0.2.7", p.name));
 	encryption_update(&e, &both);

@@ -133,7 +133,7 @@ static inline int rig_open(struct rig *r, const char *text)
 	int fd;
 
 	sha256_of(text, sha256);
-	while ((fd = folders_open(r->folders, sha256, NULL)) < 0 && rig_within(limit))
+	while ((fd = folders_open(r->folders, sha256, NULL, FOLDERS_ANY)) < 0 && rig_within(limit))
 		rig_process(r);
 	assert_true(fd >= 0);
 	return fd;

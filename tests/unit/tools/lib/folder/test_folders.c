@@ -33,7 +33,7 @@ static int open_text(struct rig *r, const char *text)
 	int fd;
 
 	sha256_of(text, sha256);
-	fd = folders_open(r->folders, sha256, &size);
+	fd = folders_open(r->folders, sha256, &size, FOLDERS_ANY);
 	if (fd >= 0)
 		assert_int_equal(size, strlen(text));
 	return fd;

@@ -159,7 +159,7 @@ static void the_rest_goes_on_while_a_mount_hangs(void **state)
 	rig_wait(&r, "there", false);
 	assert_non_null(strstr(r.note, "/d/nas: the mount does not answer"));
 	sha256_of("there", sha256);
-	assert_int_equal(folders_open(r.folders, sha256, NULL), -1);
+	assert_int_equal(folders_open(r.folders, sha256, NULL, FOLDERS_ANY), -1);
 	close(rig_open(&r, "here"));
 	scratch_write("d/new", "new", 0600);
 	rig_wait(&r, "new", true);
