@@ -16,6 +16,7 @@
 #include "base/exitcode.h"
 #include "folder/beneath.h"
 #include "share/follow/job.h"
+#include "share/progress/report.h"
 #include "cli/child.h"
 #include "cli/service_log.h"
 #include "sys/fd.h"
@@ -170,8 +171,7 @@ int command_run(const char *text, const struct store *s, struct fault *f)
 	if (status == 0)
 		return 0;
 	format_tail(&c, lines);
-	return fault_set(f, EXIT_FAILED, "command", NULL, "its command exited with status %d%s",
-		status, lines);
+	return fault_set(f, EXIT_FAILED, "command", NULL, REPORT_EXITED "%d%s", status, lines);
 }
 
 /* ---- A command that is not run again ---- */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* The endpoints that let an operator see a rollout: this machine's progress (progress/report.h),
  * its channels, and a test of whether a member of a line can be reached. */
+#include <stdio.h>
 #include <unistd.h>
 
 #include "folder/folders.h"
@@ -153,6 +154,18 @@ static void add_fetch(const struct routes *routes, struct follower_status *f)
 	f->report = fetch;
 }
 
+/* Cuts the output of a failed command off its reason (follow/command.c), because it may be secret.
+ */
+static void hide_output(const struct routes *routes, const struct http_request *r, char *reason)
+{
+	char *status = strstr(reason, REPORT_EXITED), *output = status ? strchr(status, ':') : NULL;
+
+	if (output && !routes_trusts(routes, r))
+		snprintf(output, REPORT_REASON_MAX - (size_t)(output - reason),
+			"; its output is in the follower's log (journalctl -u dht-follow@NAME "
+			"there)");
+}
+
 void routes_channel(const struct routes *routes, struct http_request *r, const char *rest)
 {
 	char text[MESSAGE_MAX];
@@ -172,6 +185,7 @@ void routes_channel(const struct routes *routes, struct http_request *r, const c
 		return;
 	}
 	add_fetch(routes, &answer.follower);
+	hide_output(routes, r, answer.follower.report.reason);
 	name_zone(routes, r, &answer.follower.report);
 	http_answer(r, &(struct http_answer){.status = 200,
 			       .type = "application/json",
