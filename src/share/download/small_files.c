@@ -357,6 +357,7 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 		.connections = 4L * SMALL_SLOTS, .limit = &d->limit, .link = &d->link};
 	b->pool.transferred = &d->transferred;
 	b->pool.shares_connections = d->pool.shares_connections;
+	b->pool.is_for_guest = conf->only_public;
 	b->pool.run_bytes = INBOX_FULL - PEER_BUFFER; /* to have many files to hash at once */
 	b->had = d->release ? d->release->had : 0;
 	b->jobs = jobs;

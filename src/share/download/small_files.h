@@ -64,6 +64,7 @@ struct small_files_conf {
 	 * ended. */
 	void (*end_growth)(void *arg);
 	void *arg;
+	bool only_public; /* private files are left to the caller */
 };
 
 /* Returns 0, the enum dht_error of a failed lookup, or DHT_ERR_MEMORY. */

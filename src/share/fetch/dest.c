@@ -15,6 +15,8 @@
 #include "base/hex.h"
 #include "folder/beneath.h"
 #include "folder/part_name.h"
+#include "folder/privacy.h"
+#include "session/sharer.h"
 #include "sys/fd.h"
 
 #define NAMES    100 /* most names to try for the partial file */
@@ -66,6 +68,31 @@ mode_t dest_access_mode(const struct dest_access *a, mode_t own)
 	if (a->kind == DEST_PLAIN && (mode & S_IXUSR))
 		mode &= 0666;
 	return mode & ~a->denied;
+}
+
+void dest_access_close(struct dest_access *a, const char *path, mode_t own)
+{
+	const mode_t mode = dest_access_mode(a, own), owner = mode & S_IRWXU;
+	size_t count = 0;
+
+	if (!privacy_is_open(mode))
+		return;
+	int service = sharer_find(path, &(struct folders_top){0});
+	const uid_t reader = service >= 0 ? sharer_user_of(service).uid : 0;
+	fd_close(service);
+	*a = (struct dest_access){.is_like = true,
+		.mode = owner,
+		.uid = a->is_like ? a->uid : geteuid(),
+		.gid = a->is_like ? a->gid : getegid()};
+	if (reader == 0 || reader == a->uid)
+		return;
+	file_acl_add(&a->acl, &count, ACL_USER_OBJ, owner >> 6, FILE_ACL_NO_ID);
+	file_acl_add(&a->acl, &count, ACL_USER, ACL_READ, reader);
+	file_acl_add(&a->acl, &count, ACL_GROUP_OBJ, 0, FILE_ACL_NO_ID);
+	file_acl_add(&a->acl, &count, ACL_MASK, ACL_READ, FILE_ACL_NO_ID);
+	file_acl_add(&a->acl, &count, ACL_OTHER, 0, FILE_ACL_NO_ID);
+	a->acl_len = (ssize_t)file_acl_len(count);
+	a->mode |= S_IRGRP;
 }
 
 void dest_access_apply(const struct dest_access *a, int fd)
@@ -125,8 +152,11 @@ static struct dest_access access_of(const struct dest *dest)
 	struct dest_access a = {0};
 
 	if (dest->access)
-		return *dest->access;
-	(void)dest_access_like(&a, dest->folder, dest_last_name(dest->path));
+		a = *dest->access;
+	else
+		(void)dest_access_like(&a, dest->folder, dest_last_name(dest->path));
+	if (dest->is_private)
+		dest_access_close(&a, dest->path, 0666);
 	return a;
 }
 
@@ -360,6 +390,10 @@ static int overwrite(const struct dest *dest)
 {
 	int fd = openat(dest->folder, dest_last_name(dest->path),
 		O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	const struct dest_access wanted = access_of(dest);
+
+	if (dest->is_private)
+		dest_access_apply(&wanted, fd);
 	int error = fd < 0 || copy_part(dest, fd) != 0 ? errno : 0;
 
 	fd_close(fd);
@@ -422,6 +456,14 @@ int dest_finish(struct dest *dest, struct fault *f)
 	if (error == 0 && has_other_owner)
 		remove_other_parts(dest, own.st_uid);
 	return error ? write_fault(dest, error, f) : 0;
+}
+
+bool dest_is_open(const struct dest *dest)
+{
+	const struct dest_access a = access_of(dest);
+	struct stat st;
+
+	return fstat(dest->fd, &st) != 0 || privacy_is_open(dest_access_mode(&a, st.st_mode));
 }
 
 void dest_leave(struct dest *dest)

@@ -46,6 +46,10 @@ struct dest_access {
  * symbolic link. */
 bool dest_access_like(struct dest_access *a, int folder, const char *name);
 
+/* Makes *a private, unless it is so already, for a file at `path` whose mode would be `own`. Only
+ * the owner may read the file then, and through an ACL the dht share that shares it. */
+void dest_access_close(struct dest_access *a, const char *path, mode_t own);
+
 /* Returns the mode that *a prescribes for a file whose current mode is `own`. If the file is to
  * become executable, every user that may read it gets permission to execute it. */
 mode_t dest_access_mode(const struct dest_access *a, mode_t own);
@@ -73,6 +77,7 @@ struct dest {
 	/* The caller may set this. NULL: copy owner, mode and ACL from the file that is
 	 * replaced. */
 	const struct dest_access *access;
+	bool is_private; /* and this: the access is then closed, as by dest_access_close() */
 
 	uint8_t sha256[32];
 	char name[PATH_MAX]; /* the destination as the user gave it */
@@ -116,6 +121,9 @@ void dest_wait(struct dest *dest);
 /* Syncs the partial file, renames it to the destination, and closes it. Returns 0, or the exit
  * status of the error in *f; the partial file then remains. */
 int dest_finish(struct dest *dest, struct fault *f);
+
+/* Whether others may read the file once it is complete. The partial file must be open. */
+bool dest_is_open(const struct dest *dest);
 
 /* Closes the partial file, and removes it if it is empty. */
 void dest_leave(struct dest *dest);

@@ -44,6 +44,8 @@ struct fetch_order {
 	/* The owner and mode that the file is to get. NULL: copy owner, mode and ACL from the file
 	 * that is replaced. */
 	const struct dest_access *access;
+	/* A list has said whether the file is private. Otherwise it is as private as its source. */
+	bool has_mode;
 	/* The size that a list gives for the file; 0: not known. A provider that reports another
 	 * size is refused. */
 	uint64_t listed_size;
@@ -71,9 +73,10 @@ struct fetch {
 	const struct neighbours *near;
 	struct reporter *reporter;
 	struct passing passing;
-	struct dest dest; /* the paths of the last file */
-	int watcher;      /* inotify, to see other processes write to the partial file; or -1 */
-	bool is_reused;   /* the last file was copied from this machine (reuse.h) */
+	struct dest dest;            /* the paths of the last file */
+	bool is_judged, begins_anew; /* see must_close() */
+	int watcher;    /* inotify, to see other processes write to the partial file; or -1 */
+	bool is_reused; /* the last file was copied from this machine (reuse.h) */
 	/* The last file's stamp at the time it was verified. Zeros if another process may have
 	 * written to the file. */
 	struct stamp stamp;

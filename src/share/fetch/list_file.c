@@ -194,7 +194,7 @@ static int try_download(struct request *r)
 		return fetcher_folder_fault(r->fetcher, r->list->folder, error);
 	return wait_fetch(&r->fetcher->await,
 		&(struct fetch_order){&r->hash, r->fetcher->fetch.dest.name, r->url, &access,
-			.old = r->list->old, .wants_list = wants_list, .arg = r});
+			.has_mode = true, .old = r->list->old, .wants_list = wants_list, .arg = r});
 }
 
 /* The first bytes are not verified, so one provider's word is not enough to refuse the list. */
@@ -231,6 +231,7 @@ static int get_into(struct request *r, struct dest_folder *folder, const char *s
 	part_name_format(l->path, sizeof(l->path), stage, PART_LIST, l->sha256, 0);
 	if (download_list(r) != 0)
 		return r->fetcher->fault->status;
+	l->is_private = r->fetcher->fetch.download.answer.is_private;
 	(void)open_if_right(l, r->fetcher, folder->top, l->path);
 	return read_opened(l, r->fetcher->console);
 }

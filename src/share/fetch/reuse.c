@@ -54,10 +54,10 @@ void reuse_fini(struct reuse *r)
 
 /* ---- From dht share ---- */
 
-static bool ask(const struct reuse *r, const uint8_t *sha256, int *file)
+static bool ask(struct reuse *r, const uint8_t *sha256, int *file)
 {
 	return send(r->share, sha256, LEND_QUESTION_LEN, MSG_NOSIGNAL) == LEND_QUESTION_LEN &&
-	       lend_receive(r->share, ANSWER_MS, file);
+	       lend_receive(r->share, ANSWER_MS, file, &r->is_private);
 }
 
 /* dht share closes a connection that is idle. */
@@ -130,12 +130,12 @@ static bool is_stopped(pid_t pid)
 }
 
 /* Waits until the other fetch answers or ends. Returns false if it is stopped, as by Ctrl-Z. */
-static bool await_other(int fd, int *file)
+static bool await_other(struct reuse *r, int fd, int *file)
 {
 	while (!fd_is_ready(fd, POLLIN, LOOK_MS))
 		if (is_stopped(pid_of(fd)))
 			return false;
-	(void)lend_receive(fd, 0, file);
+	(void)lend_receive(fd, 0, file, &r->is_private);
 	return true;
 }
 
@@ -164,7 +164,7 @@ int reuse_claim(struct reuse *r, const uint8_t sha256[static 32], const char *no
 				console_note(&r->session->console, "%s", note);
 			was_told = true;
 			reporter_wait(r->reporter, "another dht fetch there is loading the same");
-			tries = await_other(fd, &file) ? tries : TRIES;
+			tries = await_other(r, fd, &file) ? tries : TRIES;
 			reporter_wait(r->reporter, "");
 		}
 		close(fd);
@@ -180,7 +180,7 @@ void reuse_release(struct reuse *r, int folder, const char *name)
 		if (file < 0)
 			file = openat(folder, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 		if (local_user_of(fd) == geteuid())
-			(void)lend_send(fd, file);
+			(void)lend_send(fd, file, r->is_private);
 		close(fd);
 	}
 	fd_clear(&file);

@@ -23,11 +23,12 @@ static void answer_init(struct answer *a, bool has_file)
 	a->message.msg_controllen = has_file ? CMSG_LEN(sizeof(int)) : 0;
 }
 
-bool lend_send(int connection, int file)
+bool lend_send(int connection, int file, bool is_private)
 {
 	struct answer a;
 
 	answer_init(&a, file >= 0);
+	a.byte = (char)is_private;
 	struct cmsghdr *c = CMSG_FIRSTHDR(&a.message);
 	if (c) {
 		c->cmsg_level = SOL_SOCKET;
@@ -38,7 +39,7 @@ bool lend_send(int connection, int file)
 	return sendmsg(connection, &a.message, MSG_NOSIGNAL | MSG_DONTWAIT) == 1;
 }
 
-bool lend_receive(int connection, int wait_ms, int *file)
+bool lend_receive(int connection, int wait_ms, int *file, bool *is_private)
 {
 	struct answer a;
 
@@ -49,6 +50,7 @@ bool lend_receive(int connection, int wait_ms, int *file)
 	answer_init(&a, true);
 	if (recvmsg(connection, &a.message, MSG_CMSG_CLOEXEC | MSG_DONTWAIT) != 1)
 		return false;
+	*is_private = a.byte;
 	const struct cmsghdr *c = CMSG_FIRSTHDR(&a.message);
 	if (c && c->cmsg_level == SOL_SOCKET && c->cmsg_type == SCM_RIGHTS &&
 		c->cmsg_len == CMSG_LEN(sizeof(*file)))

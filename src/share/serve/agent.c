@@ -165,8 +165,10 @@ static bool take_hello(struct agent *a, struct client *c)
 		c->came_ms = clock_ms();
 		if (is_shut_out(a, c))
 			return false;
-		return (len == LEND_QUESTION_LEN ? lend_answer : lend_answer_many)(
-			c->fd, a->routes->folders, (const uint8_t *)&h);
+		if (len != LEND_QUESTION_LEN)
+			return lend_answer_many(c->fd, a->routes->folders, (const uint8_t *)&h);
+		return lend_answer(c->fd, a->routes->folders, h.sha256,
+			encryption_status(a->routes->encryption).key_count > 0);
 	}
 	if (len == sizeof(struct agent_mode))
 		return take_mode(a, c, &h);

@@ -54,11 +54,18 @@ static bool may_read(uid_t uid, int file)
 	return may;
 }
 
-bool lend_answer(int connection, struct folders *folders, const uint8_t sha256[static 32])
+bool lend_answer(
+	int connection, struct folders *folders, const uint8_t sha256[static 32], bool has_key)
 {
 	uid_t uid = local_user_of(connection);
-	int file = folders_open(folders, sha256, NULL, FOLDERS_PROMPTLY);
-	bool is_sent = lend_send(connection, file >= 0 && may_read(uid, file) ? file : -1);
+	int file = folders_open(
+		folders, sha256, NULL, FOLDERS_PROMPTLY | (has_key ? FOLDERS_PUBLIC : 0));
+	bool is_private = file < 0 && errno == EACCES;
+
+	if (is_private)
+		file = folders_open(folders, sha256, NULL, FOLDERS_PROMPTLY);
+	bool is_sent = lend_send(
+		connection, file >= 0 && may_read(uid, file) ? file : -1, is_private);
 	fd_close(file);
 	return is_sent;
 }

@@ -42,6 +42,7 @@ struct item {
 	uint8_t disk;            /* the index of its file system in `disks` */
 	enum sums_access hidden; /* who may look into its stage */
 	bool is_in_private;      /* the list has it in a private folder */
+	bool has_private_source; /* with update.lacks_modes, in the first item with this hash */
 	bool is_world_readable;  /* the file at its path was world-readable at the last check */
 	mode_t old_mode;         /* of the existing file or folder at its path; 0: there is none */
 	uint64_t old_size;       /* the disk space of that existing file */

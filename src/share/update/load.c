@@ -240,8 +240,8 @@ static void fetch_small(struct loader *l)
 {
 	struct update *u = l->update;
 	struct fetch *fetch = &u->fetcher->fetch;
-	struct small_files_conf conf = {
-		NULL, &fetch->download, on_small, on_progress, on_note, on_grow, on_growth_end, l};
+	struct small_files_conf conf = {NULL, &fetch->download, on_small, on_progress, on_note,
+		on_grow, on_growth_end, l, .only_public = u->lacks_modes};
 	struct small_file *jobs = calloc(u->count + 1, sizeof(*jobs));
 	size_t start = (size_t)(clock_ms() * 2654435761U + (uint64_t)getpid() * 40503U), count = 0;
 	int err = jobs ? 0 : DHT_ERR_MEMORY;
@@ -287,6 +287,7 @@ static void fetch_one(struct loader *l, struct item *first, struct fault *f)
 		}
 		u->fetcher->loading = it->entry->name;
 		const struct fetch_order order = {&hash, path, .access = &access,
+			.has_mode = !u->lacks_modes,
 			.listed_size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size,
 			.old = old_files_find(&l->old, it)};
 		reporter_begin(fetch->reporter, REPORTER_FILE, hash.bytes, path);
@@ -301,6 +302,7 @@ static void fetch_one(struct loader *l, struct item *first, struct fault *f)
 			}
 			return;
 		}
+		first->has_private_source |= fetch->dest.is_private;
 		uint64_t size = update_arrived(u, it, fetch->stamp);
 		*(fetch->is_reused ? &u->reused : &u->fetcher->bytes) += size;
 		l->line.had += size;

@@ -42,6 +42,9 @@ struct dest_access update_access(struct update *u, const struct item *it)
 		(void)dest_access_like(&a, folder, name);
 	}
 	add_listed(u, it, &a);
+	if (u->lacks_modes && sums_is_file(it->entry) &&
+		update_find_hash(u, it->entry->sha256)->has_private_source)
+		dest_access_close(&a, u->target->path, 0666);
 	return a;
 }
 

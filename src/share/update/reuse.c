@@ -8,6 +8,8 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "folder/privacy.h"
+#include "share/tls/peer_tls.h"
 #include "share/update/update_impl.h"
 #include "sys/fd.h"
 
@@ -242,6 +244,9 @@ static void copy_to_group(struct update *u, struct item *first, int fd)
 	if (fd < 0)
 		return;
 	uint64_t size = fstat(fd, &st) == 0 ? (uint64_t)st.st_size : 0;
+	if (u->lacks_modes && size > 0 && !privacy_is_open(st.st_mode) &&
+		peer_tls_state() != PASS_PLAIN)
+		first->has_private_source = true;
 	for (struct item *it = first; it && u->fault->status == 0; it = it->twin) {
 		if (!item_is_wanted(it) ||
 			(it->entry->size != size && it->entry->size != SUMS_NO_SIZE))
@@ -258,8 +263,12 @@ static void copy_to_group(struct update *u, struct item *first, int fd)
 /* Tries the sources before `end`. */
 static void copy_from(struct update *u, struct item *first, enum source end)
 {
-	for (enum source which = 0; which < end && item_first_wanted(first); which++)
-		copy_to_group(u, first, open_source(u, first, which));
+	for (enum source which = 0; which < end && item_first_wanted(first); which++) {
+		int fd = open_source(u, first, which);
+		first->has_private_source |= which == SOURCE_SHARE && fd >= 0 &&
+		                             u->reuse.is_private;
+		copy_to_group(u, first, fd);
+	}
 }
 
 void update_reuse_one(struct update *u, struct item *first)
