@@ -1,0 +1,509 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""With a share key, a guest gets no private file by any route, and every public one. The machines
+are those of joining.py. Of their users, ann is in the group _dht-share, and eve is a guest.
+
+DHT_RELEASED: a folder with the programs of an earlier version, for a fleet with both."""
+import hashlib
+import json
+import os
+import re
+import socket
+import stat
+import struct
+import subprocess
+
+import lab
+import own_machine
+import seeded
+from joining import KEY, MINE, USERS, Fleet, as_user
+from share_keys import PASS_SOCKET, read_all
+from testbed import PORT
+
+TOP, LOCAL, LARGE = "/srv/files", "127.0.0.1", 2_200_000
+WAIT = ("--wait", f"{lab.PATIENCE}s")
+UIDS = {"root": 0, **USERS}
+SERVE = lab.TOP / "src/share/serve"
+CLAIM = "Dht-Line: 7 99 probe group=0 seen=0 bytes=0"
+CURE = "ask as root, or have this user added to the group _dht-share"
+# The routes that send nothing of a file's contents.
+WITHOUT_CONTENTS = {"/v1/providers/", "/v1/line/", "/v1/progress/", "/v1/channel/", "/v1/releases/",
+                    "/v1/reach/", "/v1/announce", "/v1/withdraw"}
+# Announces a release as dht fetch does, claims a guest's pass, and names a file as its arrival.
+FALSE_ARRIVAL = """
+import os, socket, sys
+key, digest, path, status = sys.argv[1:5]
+top, name = os.stat("/srv/files"), f"open/{key}.part"
+os.seteuid(int(sys.argv[5]))
+open(f"/srv/files/{name}", "w").close()
+with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as one:
+    one.connect(f"\\0dht-share/1/{top.st_dev:x}/{top.st_ino:x}")
+    one.send(bytes.fromhex(key) + name.encode().ljust(4096, b"\\0"))
+    assert one.recv(8192)
+    for message in b"P", b"A" + bytes.fromhex(digest) + path.encode() + b"\\0", status.encode():
+        one.send(message)
+    one.recv(1)
+"""
+
+
+def coded(end, lines=""):
+    return struct.pack(">QQQI", 0, end, 1, 0) + bytes(64) + lines.encode()
+
+
+def requests(digest, public):
+    """{name: (route, rest of the path, headers, body)}, for each way to ask for a file."""
+    line = f"{digest} 0\n"
+    return {
+        "whole": ("/sha256/", digest, [], None),
+        "nix": ("/", f"/sha256:{digest}", [], None),
+        "range": ("/sha256/", digest, ["Range: bytes=50-199"], None),
+        "hop": ("/sha256/", f"{digest}?hop=1", [], None),
+        "next part": ("/sha256/", f"{digest}?hop=1", ["Dht-Continues: yes", "Range: bytes=50-199"],
+                      None),
+        "line": ("/sha256/", f"{digest}?hop=1", [CLAIM], None),
+        "blob": ("/v2/", f"a/blobs/sha256:{digest}?ns=a.example", [], None),
+        "manifest": ("/v2/", f"a/manifests/sha256:{digest}?ns=a.example", [], None),
+        "bulk": ("/v1/files/", digest, [], b""),
+        "bulk, second": ("/v1/files/", public, [], line.encode()),
+        "coded range": ("/v1/coded/", digest, [], coded(200)),
+        "coded files": ("/v1/coded-files/", digest, [], coded(0)),
+        "coded files, second": ("/v1/coded-files/", public, [], coded(0, line)),
+        "table": ("/v1/pieces/", digest, [], None)}
+
+
+class File:
+    """A new file with random bytes, which no coding changes."""
+
+    def __init__(self, machine, name, mode=0o644, size=900):
+        self.name, self.data = name, seeded.data(size)
+        self.hash = hashlib.sha256(self.data).hexdigest()
+        self.path = machine.path(os.path.join(TOP, name))
+        self.path.parent.mkdir(parents=True, exist_ok=True)
+        self.path.touch(mode)
+        self.path.chmod(mode)
+        self.path.write_bytes(self.data)
+
+    def is_in(self, response):
+        return self.data[60:120] in response or b"\r\n\r\ndhtpcs1" in response
+
+
+class PrivateTest(Fleet):
+    def setUp(self):
+        super().setUp()
+        own_machine.run("usermod", "--append", "--groups", "_dht-share", "ann")
+
+    def machines(self, count, has_key=True, settings=""):
+        cluster = self.cluster(1)
+        token = self.keyed_token(cluster) if has_key else self.token(cluster, "--client")
+        made = [self.machine(21 + n) for n in range(count)]
+        for machine in made:
+            machine.put(MINE, f'share: {{ patience = "1m"; {settings} }};\n')
+            machine.join(token, "--share", TOP)
+            machine.type("install", "-d", "-m", "777", "/run/out")
+        self.own = made[-1]
+        return made
+
+    def pass_of(self, machine, user):
+        with machine.space.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as one:
+            os.seteuid(UIDS[user])
+            try:
+                one.connect(PASS_SOCKET)
+            finally:
+                os.seteuid(0)
+            _, name, secret = struct.unpack("=I61s32s3x", one.recv(200))
+        return name[:-1].decode(), secret.hex()
+
+    def ask(self, machine, user, ip, path, headers=(), body=None, method="GET", is_plain=False):
+        """Returns the whole response. Another machine is asked with the user's pass."""
+        if body is not None:
+            method, headers = "POST", [*headers, f"Content-Length: {len(body)}"]
+        request = "\r\n".join([f"{method} {path} HTTP/1.0", *headers, "", ""]).encode()
+        request += body or b""
+        if ip != LOCAL and not is_plain:
+            name, secret = self.pass_of(machine, user)
+            return subprocess.run(
+                [*machine.space.starter, "openssl", "s_client", "-quiet", "-connect",
+                 f"{ip}:{PORT}", "-psk_identity", name, "-psk", secret],
+                input=request, capture_output=True, timeout=lab.PATIENCE, check=False).stdout
+        with machine.space.socket() as one:
+            os.fchown(one.fileno(), UIDS[user], -1)
+            one.settimeout(lab.PATIENCE)
+            one.connect((ip, PORT))
+            one.sendall(request)
+            return read_all(one)
+
+    def status(self, machine, user, ip, file, query="", **more):
+        return int(self.ask(machine, user, ip, f"/sha256/{file.hash}{query}", **more)[9:12])
+
+    def offered(self, machine, *files):
+        """Waits until the machine sends these files to root, and has announced them."""
+        for file in files:
+            lab.wait_for(lambda: self.status(machine, "root", LOCAL, file, "?hop=1",
+                                             method="HEAD") == 200, f"{file.name} is offered")
+        machine.type("dht", "want", *(file.hash for file in files), *WAIT)
+
+    def serve_as(self, machine, user):
+        self.own = machine
+        self.by_hand(user=user)
+
+    def assert_closed(self, machine, name):
+        self.assertEqual(machine.path(name).stat().st_mode & stat.S_IRWXO, 0, name)
+        machine.type(*as_user("eve"), "cat", name, status=1)
+
+
+class Routes(PrivateTest):
+    def test_each_route_is_asked_here(self):
+        table = re.search(r"table\[\] = \{(.*?)\n\};", (SERVE / "routes.c").read_text(), re.S)[1]
+        routes = set(re.findall(r'\{"(.*?)", "', table.replace('CODED "', '"/v1/coded')))
+        self.assertEqual(len(routes), table.count("routes_"))
+        asked = {route for route, *_ in requests("", "").values()}
+        self.assertEqual(routes | {"/", "/sha256/"}, asked | WITHOUT_CONTENTS)
+
+    def test_only_the_rule_opens_files_for_a_response(self):
+        calls = {source.name: count for source in SERVE.glob("*.c") if (count := len(re.findall(
+            r"(?<!^int )\b(?:folders_open\w*|kept_files_open|upload_read)\([^)]",
+            source.read_text(), re.M)))}
+        del calls["routes_access.c"]
+        # These learn only a file's size or state, or apply the stricter rule of lend.h.
+        self.assertEqual(calls, {"agent.c": 1, "elected.c": 1, "lend.c": 3, "routes_line.c": 2,
+                                 "routes_progress.c": 1})
+
+    def private_files(self, giver):
+        """One of each kind."""
+        files = [File(giver, "owner", 0o600), File(giver, "group", 0o640),
+                 File(giver, "large", 0o600, LARGE), File(giver, "closed/open/file"),
+                 File(giver, "listable/file"), File(giver, "linked/file"),
+                 File(giver, "late/file"), File(giver, "chmod"),
+                 File(giver, f"store/blobs/sha256/{64 * 'a'}", 0o444),
+                 File(giver, "store/ingest/1/data"),
+                 File(giver, f"io.containerd.content.v1.content/blobs/sha256/{64 * 'b'}", 0o444)]
+        giver.type("sh", "-ec", f"cd {TOP}; chmod 750 closed; chmod 744 listable; chmod 700 linked;"
+                   "ln -s linked/file link; ln -s closed/open open; ln owner hard")
+        self.offered(giver, *files)
+        for file in files[6:8]:
+            self.assertEqual(self.status(giver, "eve", LOCAL, file), 200)
+        giver.type("sh", "-ec", f"cd {TOP}; chmod 700 late; chmod 600 chmod")
+        self.offered(giver, files[7])
+        return files
+
+    def public_files(self, giver):
+        files = [File(giver, "public"), File(giver, "public-large", size=LARGE),
+                 File(giver, "twice", 0o600), File(giver, "hidden/linked"),
+                 File(giver, "passage/file", 0o604), File(giver, f"oci/blobs/sha256/{64 * 'c'}")]
+        giver.type("sh", "-ec", f"cd {TOP}; install -m 644 twice again; chmod 700 hidden;"
+                   "ln hidden/linked linked-out; chmod 711 passage")
+        self.offered(giver, *files)
+        for file in files:
+            lab.wait_for(lambda: self.status(giver, "eve", LOCAL, file, "?hop=1") == 200, file.name)
+        return files
+
+    def check(self, machine, ip, files, public, only=None):
+        for file in files:
+            is_large = len(file.data) == LARGE
+            for name, (route, rest, headers, body) in requests(file.hash, public[0].hash).items():
+                if name == ("manifest" if is_large else "table") or name not in (only or [name]):
+                    continue
+                with self.subTest(ip=ip, file=file.name, request=name):
+                    guest, root = (self.ask(machine, user, ip, route + rest, headers, body)
+                                   for user in ("eve", "root"))
+                    self.assertTrue(file.is_in(root), root[:200])
+                    self.assertEqual(file.is_in(guest), file in public, guest[:200])
+                    if file in public or "second" in name:
+                        continue
+                    # containerd turns to the registry after a 404.
+                    self.assertEqual(int(guest[9:12]), 404 if route == "/v2/" else 403)
+                    self.assertEqual(CURE.encode() in guest, route != "/v2/")
+
+    def test_each_kind_of_file_over_each_route(self):
+        giver, other = self.machines(2)
+        private, public = self.private_files(giver), self.public_files(giver)
+        self.check(giver, LOCAL, private + public, public)
+        self.check(other, giver.address, private[2:4] + public[:2], public)
+        passed_on = ("whole", "nix", "range", "blob", "manifest")
+        self.check(other, LOCAL, private + public, public, passed_on)
+        self.check(giver, other.address, private[:1] + public[:1], public, ["blob"])
+        for file in private:
+            for machine in giver, other:
+                self.assertEqual(self.status(machine, "eve", LOCAL, file, method="HEAD"), 403)
+                self.assertEqual(self.status(machine, "ann", LOCAL, file), 200)
+                said = machine.type(*as_user("eve"), "dht", "fetch", file.hash, "-o",
+                                    "/run/out/got", status=6).stderr
+                self.assertRegex(said, f"(?s)403: the file is private.*{CURE}")
+            for route in WITHOUT_CONTENTS:
+                for body in None, b"{}":
+                    self.assertFalse(file.is_in(
+                        self.ask(giver, "eve", LOCAL, route + file.hash, body=body)))
+
+    def test_the_shared_folder_counts_but_no_folder_above_it(self):
+        giver, = self.machines(1)
+        files = [File(giver, name) for name in ("a", "inner/b", "/srv/closed/single")]
+        self.configure(giver, f'folders = ( "{TOP}", "{TOP}/inner", "/srv/closed/single" );')
+        giver.type("chmod", "750", "/srv", TOP, "/srv/closed")
+        self.offered(giver, *files)
+        self.assertEqual([self.status(giver, "eve", LOCAL, file) for file in files],
+                         [403, 200, 200])
+
+    def test_a_kept_file_is_judged_like_any_other(self):
+        giver, = self.machines(1)
+        secret, closing = File(giver, "secret", 0o600), File(giver, "closing/file")
+        self.offered(giver, secret, closing)
+        part = {"query": "?hop=1", "headers": ["Dht-Continues: yes", "Range: bytes=50-199"]}
+        self.assertEqual(self.status(giver, "root", LOCAL, secret, **part), 206)
+        self.assertEqual(self.status(giver, "eve", LOCAL, closing, **part), 206)
+        secret.path.unlink()
+        closing.path.parent.chmod(0o700)
+        self.assertEqual(self.status(giver, "eve", LOCAL, secret, **part), 404)
+        self.assertEqual(self.status(giver, "root", LOCAL, secret, **part), 206)
+        self.assertEqual(self.status(giver, "eve", LOCAL, closing, **part), 403)
+
+    def test_without_a_key_everybody_gets_everything(self):
+        giver, other = self.machines(2, has_key=False)
+        file = File(giver, "secret", 0o600)
+        self.offered(giver, file)
+        self.assertEqual(self.status(giver, "eve", LOCAL, file), 200)
+        other.type(*as_user("eve"), "dht", "fetch", file.hash, "-o", "/run/out/got")
+        self.assertEqual(stat.S_IMODE(other.path("/run/out/got").stat().st_mode), 0o644)
+
+
+class Users(PrivateTest):
+    def test_the_group_and_share_users_are_no_guests(self):
+        giver, own = self.machines(2)
+        secret, public = File(giver, "secret", 0o600), File(giver, "public")
+        self.offered(giver, secret, public)
+
+        def served(file):
+            return {user for user in UIDS if self.status(own, user, LOCAL, file) == 200}
+
+        self.assertEqual(served(secret), {"root", "ann"})
+        self.fetch("ann", secret.hash)
+        own_machine.run("usermod", "--append", "--groups", "_dht-share", "bob")
+        self.assertEqual(served(secret), {"root", "ann", "bob"})
+        own_machine.run("gpasswd", "--delete", "bob", "_dht-share")
+        self.configure(own, 'users = ( "eve" );')
+        for file in secret, public:
+            self.assertEqual(served(file), {"root", "ann", "eve"})
+        self.fetch("eve", secret.hash)
+
+    def test_a_user_database_that_hangs_holds_nobody_up(self):
+        giver, own = self.machines(2)
+        secret, public = File(giver, "secret", 0o600), File(giver, "public")
+        self.offered(giver, secret, public)
+        self.assertEqual(self.status(own, "ann", LOCAL, secret), 200)
+        own.type("sh", "-ec", "mkfifo /run/silent; mount --bind /run/silent /etc/group")
+        for _ in range(3):
+            self.assertEqual([self.status(own, user, ip, file) for ip in (LOCAL, giver.address)
+                              for user, file in (("eve", public), ("eve", secret), ("ann", secret),
+                                                 ("root", secret))], 2 * [200, 403, 200, 200])
+
+
+class Copies(PrivateTest):
+    def test_a_copy_by_hash_stays_private_and_is_passed_on(self):
+        giver, last, middle = self.machines(3)
+        self.serve_as(middle, "_dht-share")
+        files = [File(giver, "small", 0o600), File(giver, "closed/large", size=LARGE),
+                 File(giver, "replacing", 0o640)]
+        public = File(giver, "public")
+        giver.type("chmod", "700", f"{TOP}/closed")
+        self.offered(giver, *files, public)
+        middle.put(f"{TOP}/2", "old").chmod(0o755)
+        for n, file in enumerate([*files, public]):
+            middle.type("dht", "fetch", file.hash, "-o", f"{TOP}/{n}")
+        self.assertEqual(stat.S_IMODE(middle.path(f"{TOP}/3").stat().st_mode), 0o644)
+        giver.type("systemctl", "stop", "dht-share")
+        self.offered(middle, *files)
+        for n, file in enumerate(files):
+            middle.type("dht", "fetch", file.hash, "-o", f"{TOP}/lent{n}")
+            last.type("dht", "fetch", file.hash, "-o", f"{TOP}/{n}", *WAIT)
+            for machine, name in (middle, n), (middle, f"lent{n}"), (last, n):
+                self.assert_closed(machine, f"{TOP}/{name}")
+            self.assertEqual(self.status(last, "eve", middle.address, file), 403)
+        self.assertTrue(middle.path(f"{TOP}/2").stat().st_mode & stat.S_IXUSR)
+
+    def test_a_list_that_does_not_know_the_modes(self):
+        giver, own = self.machines(2)
+        private = [File(giver, "a/small", 0o600), File(giver, "a/large", 0o600, LARGE)]
+        public, inner = File(giver, "a/public"), File(giver, "closed/b/inner")
+        giver.type("sh", "-ec", f"cd {TOP}; cp -p a/small a/twin; chmod 700 closed")
+        self.offered(giver, *private, public, inner)
+        own.put("/run/sums", giver.type("sh", "-ec", f"cd {TOP}/a; sha256sum *").stdout)
+        listed = giver.type("dht", "index", f"{TOP}/closed/b").stdout.strip()[-64:]
+        for n in range(2):  # the second time, dht share lends the files
+            own.type("dht", "fetch", "--list", "/run/sums", "-o", f"{TOP}/a{n}")
+            for name in "small", "large", "twin":
+                self.assert_closed(own, f"{TOP}/a{n}/{name}")
+            own.type(*as_user("eve"), "cmp", f"{TOP}/a{n}/public", f"{TOP}/a0/public")
+            self.offered(own, *private)
+        own.type("dht", "fetch", "--list", listed, "-o", f"{TOP}/b", *WAIT)
+        self.assert_closed(own, f"{TOP}/b/inner")
+
+
+class Lines(PrivateTest):
+    def begin(self, machine, user, *words):
+        """Starts a slow fetch with the umask 027, and waits for its first bytes."""
+        machine.type("install", "-d", "-o", user, f"{TOP}/{user}")
+        self.start(machine, *as_user(user), "sh", "-c", 'umask 027; exec "$@"', "-", "dht", "fetch",
+                   *words, "-o", f"{TOP}/{user}/got", "--limit-rate", "50K", *WAIT)
+        lab.wait_for(lambda: max(machine.sizes(f"{TOP}/{user}"), default=0) > 20_000, "bytes")
+
+    def in_line(self, machine, user, file, key=None):
+        """What the next machine of the line is answered, if it asks for this user."""
+        line = json.loads(self.ask(machine, "root", LOCAL, f"/v1/line/{key or file.hash}")
+                          .partition(b"\r\n\r\n")[2]).get("line", 7)
+        claim = CLAIM.replace(" 7 ", f" {line} ") + (f" release={key} step=1" if key else "")
+        return self.status(machine, user, LOCAL, file, "?hop=1",
+                           headers=[claim, "Range: bytes=0-199"])
+
+    def test_what_a_guest_receives_is_public(self):
+        giver, own = self.machines(2)
+        large = File(giver, "large", size=LARGE)
+        listed = [File(giver, "model/large", size=LARGE), File(giver, "model/small")]
+        digest = giver.type("dht", "index", f"{TOP}/model").stdout.strip()[-64:]
+        self.offered(giver, large, *listed)
+        self.begin(own, "eve", large.hash)
+        self.assertEqual(self.in_line(own, "bob", large), 206)
+        self.begin(own, "bob", "--list", digest)
+        key = hashlib.sha256(b"dht release " + bytes.fromhex(digest)).hexdigest()
+        self.assertEqual([self.in_line(own, "eve", file, key) for file in listed], [206, 206])
+
+    def test_the_partial_file_of_a_private_one_is_closed(self):
+        giver, own = self.machines(2)
+        file = File(giver, "large", 0o600, LARGE)
+        self.offered(giver, file)
+        self.start(own, "dht", "fetch", file.hash, "-o", f"{TOP}/got", "--limit-rate", "20K")
+        lab.wait_for(lambda: sum(own.sizes(TOP)) > 200, "the download begins")
+        self.assert_closed(own, f"{TOP}/{file.hash}.part")
+        for route, rest, headers, body in requests(file.hash, file.hash).values():
+            self.assertFalse(file.is_in(self.ask(own, "eve", LOCAL, route + rest, headers, body)))
+        self.assertEqual([self.in_line(own, user, file) for user in ("eve", "root")], [403, 206])
+
+    def test_a_user_with_a_key_of_their_own_is_judged_by_modes(self):
+        giver, own = self.machines(2)
+        file = File(giver, "large", 0o600, LARGE)
+        self.offered(giver, file)
+        own.type("install", "-o", "bob", "-m", "600", own.etc / KEY, "/run/key")
+        self.begin(own, "bob", file.hash, "--key-file", "/run/key")
+        self.assertEqual([self.in_line(own, user, file) for user in ("eve", "root")], [403, 206])
+
+    def test_a_guest_cannot_name_the_file_of_another_as_an_arrival(self):
+        own, = self.machines(1)
+        file, key = File(own, ".dht-stage/secret", 0o600), 64 * "5"
+        own.type("install", "-d", "-m", "777", f"{TOP}/open")
+        status = json.dumps({"role": "whole", "bytes": 1, "totalBytes": 1, "step": 1})
+        self.start(own, "python3", "-c", FALSE_ARRIVAL, key, file.hash, file.name, status,
+                   USERS["eve"])
+        lab.wait_for(lambda: b'"whole"' in self.ask(own, "root", LOCAL, f"/v1/line/{key}"), "it")
+        self.assertEqual([self.in_line(own, user, file, key) for user in ("eve", "root")],
+                         [410, 206])
+
+
+class Channels(PrivateTest):
+    def publish(self, giver, *more, status=0):
+        return giver.type("dht", "publish", "app", f"{TOP}/app", "--signing-key",
+                          "/run/out/signing.key", *more, status=status)
+
+    def follow(self, machine, channel, *more, user="root"):
+        machine.type("install", "-d", "-o", user, f"{TOP}/copy")
+        return self.start(machine, *as_user(user), "dht", "follow", channel, f"{TOP}/copy", *more)
+
+    def shown(self, machine, user, channel, words):
+        """What dht progress shows, once it has these words."""
+        def look():
+            text = machine.type(*as_user(user), "dht", "-o", "json", "progress", channel, "--once",
+                                status=None).stdout
+            return words in text and text
+        return lab.wait_for(look, f"dht progress shows {words}")
+
+    def assert_verdict(self, giver, channel, words):
+        self.shown(giver, "root", channel, words)
+        done = self.publish(giver, "--wait", "3s", status=None)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn(words, " ".join((done.stdout + done.stderr).split()))
+
+    def test_the_verdict_says_how_a_guests_follower_gets_access(self):
+        giver, own = self.machines(2)
+        File(giver, "app/.env", 0o600)
+        channel = self.publish(giver).stdout.strip()
+        own.type("chown", "eve", TOP)
+        self.follow(own, channel, user="eve")
+        self.assert_verdict(giver, channel, CURE)
+        said = own.type(*as_user("bob"), "dht", "follow", channel, "/run/out/copy", "--once",
+                        status=None).stderr
+        self.assertIn(CURE, said)
+
+    def test_a_fleet_that_switches_to_a_key(self):
+        giver, own = self.machines(2, settings='encryption = "accept";')
+        secret, public = File(giver, "app/.env", 0o600), File(giver, "app/public")
+        self.offered(giver, secret, public)
+
+        def plain():
+            return [self.status(own, "root", giver.address, file, is_plain=True)
+                    for file in (secret, public)]
+
+        self.assertEqual(plain(), [200, 200])
+        self.configure(giver, 'encryption = "use";')
+        self.assertEqual(plain(), [403, 200])
+        channel = self.publish(giver).stdout.strip()
+        self.follow(own, channel)
+        self.assert_verdict(giver, channel, "does not use the share key yet")
+        self.configure(own, 'encryption = "use";')
+        relayed = f"/v2/a/blobs/sha256:{secret.hash}?ns=a.example"
+        self.assertFalse(secret.is_in(self.ask(giver, "root", own.address, relayed, is_plain=True)))
+        self.publish(giver, *WAIT)
+
+    def readers_of_output(self, has_key):
+        giver, own = self.machines(2, has_key)
+        File(giver, "app/public")
+        channel = self.publish(giver).stdout.strip()
+        self.follow(own, channel, "--run", "echo pass: HUSH; exit 3")
+        readers = set()
+        for place, machine in ("far", giver), ("near", own):
+            for user in "root", "ann", "eve":
+                text = self.shown(machine, user, channel, "exited with status 3")
+                self.assertNotEqual("HUSH" in text, "output is in the follower's log" in text)
+                readers |= {f"{place} {user}"} if "HUSH" in text else set()
+        return readers
+
+    def test_a_commands_output_is_private(self):
+        self.assertEqual(self.readers_of_output(True),
+                         {"far root", "far ann", "near root", "near ann"})
+
+    def test_without_a_key_a_commands_output_stays_on_its_machine(self):
+        self.assertEqual(self.readers_of_output(False), {"near root", "near ann"})
+
+    def upgrade(self, has_key):
+        """Each of the two ends is once the first to be upgraded."""
+        released = lab.released()
+        giver, own = self.machines(2, has_key)
+        paths = {machine: machine.variables["PATH"] for machine in (giver, own)}
+        for machine in paths:  # where the packages have their settings
+            machine.type("sh", "-ec", 'mkdir -p /etc/dht; mount --bind "$ETC" /etc/dht')
+        follower = None
+        for old in {giver, own}, {giver}, {own}, set():
+            if follower:
+                own.type("sh", "-c", 'kill "$(cat /run/follower.pid)"')
+                follower.wait(lab.PATIENCE)
+            for machine, path in paths.items():
+                machine.variables["PATH"] = f"{released}:{path}" if machine in old else path
+                machine.type("systemctl", "restart", "dht-share")
+            files = [File(giver, "app/large", size=LARGE),
+                     File(giver, "app/.env", 0o600 if has_key or giver in old else 0o644)]
+            channel = self.publish(giver).stdout.strip()
+            follower = self.start(own, "sh", "-c", 'echo $$ >/run/follower.pid; exec "$@"', "-",
+                                  "dht", "follow", channel, f"{TOP}/copy")
+            self.publish(giver, *WAIT)
+            for file in files:
+                name = file.name.replace("app", f"{TOP}/copy/current")
+                self.assertEqual(own.type("sha256sum", name).stdout[:64], file.hash)
+            public = File(giver, "public", size=LARGE)
+            own.type(*as_user("eve"), "dht", "fetch", public.hash, "-o", "/run/out/got", *WAIT)
+        return files[1]
+
+    def test_an_upgrade_with_a_key(self):
+        self.fetch("eve", self.upgrade(has_key=True).hash, status=6)
+
+    def test_an_upgrade_without_a_key(self):
+        self.upgrade(has_key=False)
+
+
+if __name__ == "__main__":
+    own_machine.enter()
+    lab.main()
