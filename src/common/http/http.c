@@ -267,6 +267,8 @@ static struct connection *connection_new(struct listener *l, struct MHD_Connecti
 	            l->tls_daemon;
 	c->conns = c->is_tls ? &l->unproved : &l->conns;
 	c->failure = HTTP_NO_IDENTITY;
+	if (ip_is_loopback(&client.ip))
+		c->find_certificate = l->server->conf.tls.find_certificate;
 	if (c->is_tls)
 		http_tls_watch(connection, c);
 	(void)is_taken(l, &client, conns_add(c->conns, &c->conn, fd, &client.ip, conns_now_ms()));
@@ -286,6 +288,7 @@ static void on_connection(void *arg, struct MHD_Connection *connection, void **c
 		if (c->is_refused)
 			turn_away(l, &client, c->failure);
 		conns_remove(c->conns, &c->conn);
+		http_tls_forget(c);
 		free(c);
 	}
 	count_connection(l->server, what == MHD_CONNECTION_NOTIFY_STARTED);
@@ -546,6 +549,7 @@ int http_listener_start(struct listener *l)
 {
 	const struct http_conf *conf = &l->server->conf;
 	uint64_t idle_ms = conf->idle_s * UINT64_C(1000);
+	bool has_tls = conf->tls.find_secret || conf->tls.find_certificate;
 
 	conns_init(&l->conns, conf->connections, idle_ms, HTTP_SLOWEST);
 	l->conns.each = ip_is_loopback(&l->addr.ip) ? 0 : conf->connections_each;
@@ -555,11 +559,10 @@ int http_listener_start(struct listener *l)
 	l->unproved.evicted = on_evicted;
 	l->unproved.arg = l;
 	l->is_started = true;
-	if (conf->tls.find_secret ? start_tls(l) : start_plain(l, true))
+	if (has_tls ? start_tls(l) : start_plain(l, true))
 		return 0;
 	/* Otherwise it is out of threads or memory. */
-	errno = conf->tls.find_secret && !MHD_is_feature_supported(MHD_FEATURE_TLS) ? ENOTSUP
-	                                                                            : EAGAIN;
+	errno = has_tls && !MHD_is_feature_supported(MHD_FEATURE_TLS) ? ENOTSUP : EAGAIN;
 	return -1;
 }
 
@@ -613,7 +616,9 @@ uid_t http_user(const struct http_request *r)
 
 const char *http_identity(const struct http_request *r)
 {
-	return r->is_tls ? http_connection_of(r->connection)->identity : NULL;
+	const char *identity = r->is_tls ? http_connection_of(r->connection)->identity : "";
+
+	return *identity ? identity : NULL;
 }
 
 bool http_client_has_left(struct http_request *r)

@@ -29,7 +29,8 @@
  * With `tls`, each port also serves TLS 1.3 with a pre-shared key, and no certificate. A connection
  * counts against the limits above only from its first request on. Until then it waits with others
  * that have proved nothing, where newer ones evict the oldest. So those who lack a key cannot use
- * up the limits, even from the address of one who has it.
+ * up the limits, even from the address of one who has it. A client at a loopback address that
+ * offers no key can be shown a certificate instead, and then counts as a plain client.
  */
 #ifndef DHT_HTTP_HTTP_H
 #define DHT_HTTP_HTTP_H
@@ -52,6 +53,7 @@
 #define HTTP_REASON           200
 #define HTTP_SECRET_LEN       32
 #define HTTP_IDENTITY_MAX     64 /* with the NUL */
+#define HTTP_PEM_MAX          4096
 
 struct http_server;
 struct http_request;
@@ -72,12 +74,15 @@ enum http_refusal {
 
 struct http_tls {
 	/* Finds the pre-shared key for an identity, which may be any text. If there is none, it
-	 * sets *why and returns false. Several threads call it. NULL: there is no TLS. */
+	 * sets *why and returns false. Several threads call it. NULL: there are no keys. */
 	bool (*find_secret)(void *arg, const char *identity, uint8_t secret[static HTTP_SECRET_LEN],
 		enum http_refusal *why);
 	/* The whole response to a plain connection that is not from a loopback address; borrowed.
 	 * NULL: such connections are served. */
 	const char *plain_refusal;
+	/* Writes a private key and its certificate, for a client at a loopback address. Several
+	 * threads call it. NULL, or a result of false: there is none. */
+	bool (*find_certificate)(char pem[static HTTP_PEM_MAX]);
 };
 
 struct http_conf {
@@ -148,7 +153,7 @@ const char *http_body(const struct http_request *r, size_t *length);
 struct addr http_client(const struct http_request *r);
 struct addr http_local(const struct http_request *r); /* the address in conf.listen */
 
-/* The identity whose secret the client has proved; NULL if the connection is plain. */
+/* The identity whose secret the client has proved; NULL if it has proved none. */
 const char *http_identity(const struct http_request *r);
 
 /* The client's user, as local_user_of() tells it. Only handle() may call this. */

@@ -38,6 +38,8 @@ struct connection {
 	enum http_refusal failure;        /* the reason for that */
 	bool knows_user;
 	uid_t user;
+	bool (*find_certificate)(char pem[static HTTP_PEM_MAX]); /* NULL: it is shown none */
+	struct gnutls_certificate_credentials_st *certificate;   /* NULL: none was found */
 };
 
 struct http_server {
@@ -66,7 +68,11 @@ void http_tls_options(struct listener *l, struct MHD_OptionItem out[static HTTP_
 /* Keeps c->is_refused current. Call it before the handshake. */
 void http_tls_watch(struct MHD_Connection *connection, struct connection *c);
 
-/* Whether the finished handshake was made with the secret of c->identity. */
+/* Frees what the handshake has left in c. */
+void http_tls_forget(struct connection *c);
+
+/* Whether the finished handshake was made with the secret of c->identity, or with c->certificate.
+ */
 bool http_tls_is_proved(struct MHD_Connection *connection, const struct connection *c);
 
 /* The take() callback for struct demux_conf. */

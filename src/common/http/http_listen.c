@@ -262,7 +262,7 @@ static void listener_stop(struct listener *l)
 		conns_fini(&l->conns);
 		conns_fini(&l->unproved);
 	}
-	if (l->fd >= 0 && (!l->daemon || s->retired || s->conf.tls.find_secret))
+	if (l->fd >= 0 && (!l->daemon || s->retired || l->tls_daemon))
 		close(l->fd);
 }
 

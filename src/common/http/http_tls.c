@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-/* The server's side of TLS 1.3 with a pre-shared key (RFC 8446, 2.2 and 4.2.11), by GnuTLS. */
+/* The server's side of TLS 1.3 with a pre-shared key (RFC 8446, 2.2 and 4.2.11), or with a
+ * certificate, by GnuTLS. */
 #include <gnutls/gnutls.h>
 #include <sodium.h>
 #include <stdlib.h>
@@ -25,7 +26,7 @@ static int on_identity(void *arg, const struct MHD_Connection *connection, const
 	uint8_t found[HTTP_SECRET_LEN];
 
 	/* After a HelloRetryRequest the identity has to stay the same. */
-	if (!c || strlen(identity) >= sizeof(c->identity) ||
+	if (!c || !conf->tls.find_secret || strlen(identity) >= sizeof(c->identity) ||
 		(c->identity[0] && strcmp(c->identity, identity) != 0) ||
 		!conf->tls.find_secret(conf->arg, identity, found, &c->failure))
 		return -1;
@@ -51,6 +52,31 @@ void http_tls_options(struct listener *l, struct MHD_OptionItem out[static HTTP_
 	memcpy(out, options, sizeof(options));
 }
 
+static void offer_certificate(gnutls_session_t session, struct connection *c)
+{
+	char pem[HTTP_PEM_MAX];
+
+	if (c->find_certificate && !c->certificate && c->find_certificate(pem) &&
+		gnutls_certificate_allocate_credentials(&c->certificate) == 0) {
+		const gnutls_datum_t both = {(unsigned char *)pem, (unsigned)strlen(pem)};
+		gnutls_certificate_set_x509_key_mem(
+			c->certificate, &both, &both, GNUTLS_X509_FMT_PEM);
+		gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, c->certificate);
+	}
+	sodium_memzero(pem, sizeof(pem));
+}
+
+void http_tls_forget(struct connection *c)
+{
+	if (c->certificate)
+		gnutls_certificate_free_credentials(c->certificate);
+}
+
+static bool uses_certificate(const struct connection *c)
+{
+	return c->certificate && c->failure == HTTP_NO_IDENTITY;
+}
+
 /* If an identity has a secret, GnuTLS answers only a ClientHello with the right binder. Otherwise
  * it may send a ServerHello, and then fails for lack of a certificate. */
 static int on_message(gnutls_session_t session, unsigned type, unsigned when, unsigned incoming,
@@ -59,10 +85,12 @@ static int on_message(gnutls_session_t session, unsigned type, unsigned when, un
 	struct connection *c = gnutls_db_get_ptr(session);
 
 	(void)when, (void)message;
-	if (incoming && type == GNUTLS_HANDSHAKE_CLIENT_HELLO)
+	if (incoming && type == GNUTLS_HANDSHAKE_CLIENT_HELLO) {
 		c->is_refused = true;
-	else if (!incoming && c->identity[0])
+		offer_certificate(session, c);
+	} else if (!incoming && (c->identity[0] || uses_certificate(c))) {
 		c->is_refused = false;
+	}
 	return 0;
 }
 
@@ -85,7 +113,8 @@ bool http_tls_is_proved(struct MHD_Connection *connection, const struct connecti
 {
 	const char *identity = gnutls_psk_server_get_username(session_of(connection));
 
-	return identity && c->identity[0] && strcmp(identity, c->identity) == 0;
+	return c->identity[0] ? identity && strcmp(identity, c->identity) == 0
+	                      : uses_certificate(c);
 }
 
 /* Closing a socket with unread data resets the connection, and the client might lose the text. */
@@ -105,6 +134,8 @@ void http_tls_take(void *listener, int fd, const struct addr *client, bool is_tl
 	struct sockaddr_storage from;
 	socklen_t len = addr_to_sockaddr(client, ip_is_v4(&client->ip), &from);
 
+	/* Without keys, other machines see a server that has no TLS. */
+	is_tls &= conf->tls.find_secret || ip_is_loopback(&client->ip);
 	if (is_tls || !conf->tls.plain_refusal || ip_is_loopback(&client->ip)) {
 		/* It closes the socket if it fails. */
 		MHD_add_connection(

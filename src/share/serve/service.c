@@ -157,6 +157,15 @@ static bool has_local(const struct service_conf *conf, const struct addr *local)
 	return false;
 }
 
+/* Whether a server at this address may be the one that containerd's hosts.toml names. */
+static bool may_be_mirror(const struct ip *ip)
+{
+	const struct addr local = default_local();
+
+	return ip_is_unspecified(ip) ||
+	       (ip_is_v4(ip) ? ip_equal(ip, &local.ip) : ip_is_loopback(ip));
+}
+
 static int no_memory(char reason[HTTP_REASON])
 {
 	snprintf(reason, HTTP_REASON, "%s", err_text(DHT_ENOMEM));
@@ -195,8 +204,11 @@ static int start_servers(struct front *f, const struct service_conf *conf, char 
 	http.connections_each = conf->connections_each;
 	http.idle_s = conf->idle_s;
 	if (conf->encryption->keys.count > 0)
-		http.tls = (struct http_tls){
-			find_secret, encryption_refusal(conf->encryption, f->refusal)};
+		http.tls = (struct http_tls){.find_secret = find_secret,
+			.plain_refusal = encryption_refusal(conf->encryption, f->refusal)};
+	for (size_t i = 0; i < conf->listen_count; i++)
+		if (may_be_mirror(&conf->listen[i].ip))
+			http.tls.find_certificate = conf->find_certificate;
 	if (err == 0 && conf->listen_count > 0)
 		err = http_start(&f->servers[OTHERS], &http, reason);
 	f->is_local = has_local(conf, &local);
@@ -204,7 +216,7 @@ static int start_servers(struct front *f, const struct service_conf *conf, char 
 		return err;
 	http.listen = &local;
 	http.listen_count = 1;
-	http.tls = (struct http_tls){0};
+	http.tls = (struct http_tls){.find_certificate = conf->find_certificate};
 	err = http_start(&f->servers[LOCAL], &http, reason);
 	f->is_local = err == 0;
 	return err == DHT_EBUSY && (!s->front || conf->listen_count > 0) ? 0 : err;

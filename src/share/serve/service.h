@@ -7,7 +7,7 @@
  * threads: the caller only starts, updates and stops it.
  *
  * With a share key, the addresses in `listen` serve TLS too (encryption.h), and this machine's
- * fetches get passes (pass_server.h).
+ * fetches get passes (pass_server.h). containerd uses TLS with or without a share key.
  *
  * An update starts new HTTP servers on the same sockets. The old ones accept nothing more, and
  * finish their responses under the old settings.
@@ -54,7 +54,8 @@ struct service_conf {
 	const char *cache_file;
 	uint64_t upload_rate; /* bytes per second; 0: no limit */
 	bool compresses;
-	const struct encryption_conf *encryption; /* copied */
+	const struct encryption_conf *encryption;                /* copied */
+	bool (*find_certificate)(char pem[static HTTP_PEM_MAX]); /* as in struct http_tls */
 	/* Reports a refused client, from any thread. Rate-limited: each client and reason at most
 	 * once a minute, and up to SERVICE_TOLD in a minute. May be NULL. */
 	void (*turned_away)(void *arg, const struct ip *client, enum http_refusal why);
