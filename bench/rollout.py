@@ -266,13 +266,14 @@ def push_image(registry: Host, size: int) -> str:
 
 def pulling(bed: Bench, count: int, title: str, *options: str) -> None:
     registry, *rest = bed.machines(count + 1)
-    blobs, hosts = "root/io.containerd.content.v1.content/blobs", pathlib.Path("hosts").resolve()
+    blobs = "root/io.containerd.content.v1.content/blobs"
     (registry.home / "registry.json").write_text(json.dumps({
         "version": "0.1", "http": {"addr": ":5000"},
         "storage": {"filesystem": {"rootdirectory": "files"}}}))
     registry.spawn("docker-registry", "serve", "registry.json")
-    assert running("dht", "mirror", "add", "--dir", str(hosts))(registry)
     for machine in rest:
+        machine.variables = {**machine.variables, "STATE_DIRECTORY": str(machine.home)}
+        assert running("dht", "mirror", "add", "--dir", "hosts")(machine)
         (machine.home / blobs).mkdir(parents=True)
         (machine.home / "containerd.toml").write_text(
             'version = 2\ndisabled_plugins = ["io.containerd.grpc.v1.cri", '
@@ -286,7 +287,7 @@ def pulling(bed: Bench, count: int, title: str, *options: str) -> None:
     bed.share(rest, *options, folders=[blobs])
     measure(title, registry, rest,
             running("sh", "-c", f"ctr -a $PWD/socket images pull --plain-http --snapshotter native "
-                                f"--hosts-dir {hosts} {registry.ip}:5000/release:1 >/dev/null"),
+                                f"--hosts-dir $PWD/hosts {registry.ip}:5000/release:1 >/dev/null"),
             lambda machine: links.hash_of(machine.home / blobs / "sha256" / layer) == layer)
 
 

@@ -73,7 +73,9 @@ share:
 # The second container of that pod writes containerd's hosts.toml files, and restores them when the
 # pod ends.
 mirror:
-  enabled: true # false: you name http://127.0.0.1:8480 in those files yourself
+  # If false, name http://127.0.0.1:8480 in those files yourself, but only for registries without a
+  # password: containerd would give it to any program at that port.
+  enabled: true
   resources:
     requests: { cpu: 1m, memory: 8Mi }
     limits: { memory: 64Mi }

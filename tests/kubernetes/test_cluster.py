@@ -4,6 +4,7 @@
     test_cluster.py [-k PATTERN]        bed.py says how to keep the cluster between runs
 """
 import base64
+import json
 import os
 import re
 import shutil
@@ -96,6 +97,29 @@ class KubernetesTest(cluster.ClusterTest):
                           "the refusal of a pod without the secret")
         self.assertRegex(errors[0], "authoriz|credentials")
         self.assertFalse(self.has("node3", image))
+
+    def test_04_containerd_talks_only_to_the_mirror_whose_certificate_it_has(self):
+        def requests():
+            return json.loads(self.execute(self.share_pod("node4"), "dht", "-o", "json", "mirror",
+                                           "status", check=False).stdout)["requests"]
+
+        def is_asked():
+            before = requests()
+            pod, = self.run_on(self.registry.new_image(MB).name, ["node4"])
+            self.assertEqual(self.pull_errors(pod), [])
+            return requests() > before
+
+        node = self.bed.folder / "node4"
+        hosts = node / "etc/containerd/certs.d/_default/hosts.toml"
+        pinned = hosts.read_text()
+        keeper = self.bed.run("node4", "pgrep", "-f", "mirror add --keep").stdout.strip()
+        self.bed.run("node4", "kill", "-STOP", keeper)
+        self.addCleanup(self.bed.run, "node4", "kill", "-CONT", keeper)
+        self.bed.run("node4", "rm", "/var/lib/dht-node/state/mirror.key")
+        self.assertFalse(is_asked())
+        self.doCleanups()
+        wait_for(lambda: hosts.read_text() != pinned, "the new certificate")
+        self.assertTrue(is_asked())
 
     def test_05_an_ordinary_pod_can_neither_read_nor_announce(self):
         image = self.registry.new_image(MB)

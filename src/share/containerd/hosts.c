@@ -27,6 +27,7 @@
 #define DIR_MAX    (PATH_MAX - 2 * NAME_MAX) /* leaves room for a folder and a file in it */
 #define LOCK_MS    10000
 #define RETRY_MS   20
+#define UNPIN_MS   1000
 
 /* One registry's hosts.toml. */
 struct hosts_file {
@@ -199,6 +200,23 @@ static void store(struct hosts_file *h, const char *text)
 		outfile_drop(&o);
 }
 
+/* A pull reads hosts.toml, and then reads it again as the mirror's "ca". It fails if the
+ * certificate has gone meanwhile. So that key has to go UNPIN_MS earlier. Returns whether it went.
+ */
+static bool unpin(struct hosts_file *h)
+{
+	char *key = h->plain && !strstr(h->plain, HOSTS_TEXT_PIN) ? strstr(h->text, HOSTS_TEXT_PIN)
+	                                                          : NULL;
+
+	if (!key)
+		return false;
+	const char *next = key + strlen(HOSTS_TEXT_PIN);
+	next += strspn(next, "\r\n");
+	memmove(key, next, strlen(next) + 1);
+	store(h, h->text);
+	return h->fault.status == 0;
+}
+
 static void finish(const struct hosts_job *job, struct hosts_file *h, enum hosts_change change,
 	const char *remark)
 {
@@ -233,6 +251,8 @@ static enum hosts_change add_text(struct hosts_file *h, const struct hosts_wish 
 	case HOSTS_NO_MEMORY: refuse(h, "out of memory"); return HOSTS_FILE_FAILED;
 	}
 	bool is_same = strcmp(text, h->text) == 0;
+	if (!wish->certificate && unpin(h))
+		poll(NULL, 0, UNPIN_MS);
 	if (!is_same)
 		store(h, text);
 	free(text);
@@ -240,21 +260,25 @@ static enum hosts_change add_text(struct hosts_file *h, const struct hosts_wish 
 }
 
 /* The folders that share a file by links may each have other certificates. */
-static enum hosts_change add_with_certificates(struct hosts_file *h, const char *url)
+static enum hosts_change add_with_certificates(struct hosts_file *h, const struct hosts_job *job)
 {
 	enum hosts_change change = HOSTS_FILE_FAILED;
 	char *ca = NULL, *client = NULL;
 	bool is_shared = is_link(h->path) && !hosts_text_has_hosts(h->plain);
+	bool is_current = hosts_text_has_ours(h->text, job->url) &&
+	                  (!job->certificate || (strstr(h->text, job->certificate) &&
+							strstr(h->text, HOSTS_TEXT_PIN)));
 
 	if (!list_certificates(h->folder, "*.crt", &ca) ||
 		!list_certificates(h->folder, "*.cert", &client))
 		cannot(&h->fault, "read", h->folder);
-	else if (is_shared && strcmp(h->text, h->plain) != 0 && strstr(h->text, url))
+	else if (is_shared && is_current)
 		change = HOSTS_FILE_UNCHANGED;
 	else if (is_shared && (ca || client))
 		refuse(h, "it is a link, and would have to name this folder's certificates");
 	else
-		change = add_text(h, &(struct hosts_wish){url, ca, client, h->past});
+		change = add_text(
+			h, &(struct hosts_wish){job->url, ca, client, h->past, job->certificate});
 	free(ca);
 	free(client);
 	return change;
@@ -271,6 +295,8 @@ static unsigned remove_from(const struct hosts_job *job, const char *name)
 		free(h.plain);
 		return 0;
 	}
+	if (unpin(&h))
+		poll(NULL, 0, UNPIN_MS);
 	if (h.plain && (!h.past.no_file || *h.plain))
 		store(&h, h.plain);
 	else if (h.plain && (!realpath(h.path, real) || unlink(real) != 0))
@@ -293,7 +319,7 @@ static enum hosts_change add_in_folder(
 	}
 	if (is_new)
 		h->past.no_folders = made + 1;
-	enum hosts_change change = add_with_certificates(h, job->url);
+	enum hosts_change change = add_with_certificates(h, job);
 	/* An empty folder would hide _default. */
 	if (is_new && h->fault.status != 0)
 		rmdir(h->folder);
@@ -431,6 +457,23 @@ int hosts_add(const struct hosts_job *job, struct fault *f)
 	return f->status;
 }
 
+/* Unpins all files at once, so that there is one pause, and not one for each file. */
+static void unpin_all(const char *dir, struct dirent **names, int count)
+{
+	bool has_unpinned = false;
+
+	for (int i = 0; i < count; i++) {
+		struct hosts_file h = {0};
+		if (is_registry_folder(dir, names[i]->d_name) &&
+			load(&h, dir, names[i]->d_name, true))
+			has_unpinned |= unpin(&h);
+		free(h.text);
+		free(h.plain);
+	}
+	if (has_unpinned)
+		poll(NULL, 0, UNPIN_MS);
+}
+
 int hosts_remove(const struct hosts_job *job, struct fault *f)
 {
 	struct dirent **names = NULL;
@@ -441,6 +484,7 @@ int hosts_remove(const struct hosts_job *job, struct fault *f)
 
 	if (count < 0 && errno != ENOENT)
 		cannot(f, "use", job->dir);
+	unpin_all(job->dir, names, count);
 	for (int i = 0; i < count; i++) {
 		const char *name = names[i]->d_name;
 		unsigned folders = is_registry_folder(job->dir, name) ? remove_from(job, name) : 0;
@@ -454,7 +498,7 @@ int hosts_remove(const struct hosts_job *job, struct fault *f)
 	return f->status;
 }
 
-static bool is_this_machine(const char *host)
+bool hosts_is_this_machine(const char *host)
 {
 	struct resolved found[8];
 	int count = resolve_servers(host, found, sizeof(found) / sizeof(found[0]));
@@ -468,21 +512,24 @@ static bool is_this_machine(const char *host)
 	return is_own;
 }
 
-bool hosts_lack_mirror(const char *dir, const char *url)
+bool hosts_visit(
+	const char *dir, void (*visit)(void *arg, const char *path, const char *text), void *arg)
 {
 	struct dirent **names = NULL;
 	char path[PATH_MAX];
 	int count = scandir(dir, &names, NULL, alphasort);
-	bool lacks = count >= 0 || errno != EACCES;
+	bool may_read = count >= 0 || errno != EACCES;
 
-	for (int i = 0; lacks && i < count; i++) {
+	for (int i = 0; i < count; i++) {
 		if (!is_registry_folder(dir, names[i]->d_name))
 			continue;
 		snprintf(path, sizeof(path), "%s/%s/" FILE_NAME, dir, names[i]->d_name);
 		char *text = toml_read(path);
-		lacks = text ? !hosts_text_has_mirror(text, url, is_this_machine) : errno != EACCES;
+		may_read &= text || errno != EACCES;
+		if (text)
+			visit(arg, path, text);
 		free(text);
 	}
 	free_names(names, count);
-	return lacks;
+	return may_read;
 }

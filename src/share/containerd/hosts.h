@@ -36,6 +36,7 @@ enum hosts_change {
 struct hosts_job {
 	const char *dir;
 	const char *url;
+	const char *certificate;           /* as in struct hosts_wish */
 	const struct config_check *config; /* for adding */
 	char *const *registries;           /* none: all */
 	size_t count;
@@ -51,8 +52,11 @@ bool hosts_is_registry(const char *text);
 int hosts_add(const struct hosts_job *job, struct fault *f);
 int hosts_remove(const struct hosts_job *job, struct fault *f);
 
-/* Whether the mirror is missing from every hosts.toml in the folder. Returns false if this user may
- * not read one of them, because that file may have the mirror. */
-bool hosts_lack_mirror(const char *dir, const char *url);
+/* Calls visit() for each hosts.toml in the folder. Returns false if this user may not read all. */
+bool hosts_visit(
+	const char *dir, void (*visit)(void *arg, const char *path, const char *text), void *arg);
+
+/* Whether "HOST:PORT" is on this machine, for hosts_text_has_mirror(). */
+bool hosts_is_this_machine(const char *host);
 
 #endif

@@ -16,8 +16,7 @@
 #define NO_HOSTS    "; first host"
 #define NEW_LINE    "; new line break"
 
-#define SCHEME  "http://" /* containerd takes a URL without one for https */
-#define URL_MAX 300       /* enough for the scheme, a host name and a port */
+#define URL_MAX 300 /* enough for the scheme, a host name and a port */
 
 /* What a text has. */
 struct survey {
@@ -25,11 +24,17 @@ struct survey {
 	bool has_hosts, has_url, has_ca, has_client, is_inline;
 };
 
+/* The scheme does not count. */
 static bool is_url(struct toml_span key, const char *url)
 {
-	while (key.len > 0 && key.at[key.len - 1] == '/')
+	const char *colon = memchr(key.at, ':', key.len);
+
+	if (!colon)
+		return false;
+	key = (struct toml_span){colon, key.len - (size_t)(colon - key.at)};
+	while (key.at[key.len - 1] == '/')
 		key.len--;
-	return toml_is(key, url);
+	return toml_is(key, url + strcspn(url, ":"));
 }
 
 static struct survey survey(struct toml *t, const char *url)
@@ -58,11 +63,12 @@ bool hosts_text_has_hosts(const char *text)
 static bool is_mirror(struct toml_span named, const char *url, hosts_is_here *is_here)
 {
 	char text[URL_MAX] = "";
+	size_t scheme = strcspn(url, ":") + strlen("://");
 
 	snprintf(text, sizeof(text), "%.*s", (int)named.len, named.at);
-	if (strncmp(text, SCHEME, strlen(SCHEME)) != 0)
+	if (strncmp(text, url, scheme) != 0)
 		return false;
-	char *host = text + strlen(SCHEME);
+	char *host = text + scheme;
 	host[strcspn(host, "/")] = '\0';
 	if (strcmp(text, url) == 0)
 		return true;
@@ -83,6 +89,14 @@ bool hosts_text_has_mirror(const char *text, const char *url, hosts_is_here *is_
 	return has && !t.is_broken;
 }
 
+bool hosts_text_has_ours(const char *text, const char *url)
+{
+	char line[URL_MAX + sizeof("[host.\"\"]" MARK)];
+
+	snprintf(line, sizeof(line), "[host.\"%s\"]" MARK, url);
+	return strstr(text, line);
+}
+
 /* Steps back over the comments right above a line, because they belong to it. */
 static const char *above_comments(const char *text, const char *line)
 {
@@ -100,6 +114,16 @@ static const char *above_comments(const char *text, const char *line)
 	return line;
 }
 
+/* skip_verify overrides ctr's option of that name, which is meant for the registry. */
+static void write_pin(FILE *f, const char *pem, const char *eol)
+{
+	fprintf(f, HOSTS_TEXT_PIN "%s  skip_verify = false%s  dht_certificate = '''%s", eol, eol,
+		eol);
+	for (; *pem; pem++)
+		fputs(*pem == '\n' ? eol : (char[]){*pem, '\0'}, f);
+	fprintf(f, "'''%s", eol);
+}
+
 static void write_lines(FILE *f, const struct survey *s, const struct hosts_wish *wish,
 	bool needs_break, const char *eol)
 {
@@ -114,6 +138,8 @@ static void write_lines(FILE *f, const struct survey *s, const struct hosts_wish
 	if (wish->client && !s->has_hosts && !s->has_client)
 		fprintf(f, "client = %s" MARK "%s", wish->client, eol);
 	fprintf(f, "[host.\"%s\"]" MARK "%s", wish->url, eol);
+	if (wish->certificate)
+		write_pin(f, wish->certificate, eol);
 	fprintf(f, "  capabilities = [\"pull\"]" MARK "%s" END "%s", eol, eol);
 }
 

@@ -5,7 +5,13 @@
  *     server = "https://registry.example"
  *     # dht mirror: begin; 'dht mirror remove' takes these lines away
  *     ca = ["ca.crt"] # dht mirror
- *     [host."http://127.0.0.1:8480"] # dht mirror
+ *     [host."https://127.0.0.1:8480"] # dht mirror
+ *       ca = "hosts.toml"
+ *       skip_verify = false
+ *       dht_certificate = '''
+ *     -----BEGIN CERTIFICATE-----
+ *     ...
+ *     '''
  *       capabilities = ["pull"] # dht mirror
  *     # dht mirror: end
  *     [host."https://cache.example"]
@@ -18,11 +24,16 @@
  * containerd finds the certificate files in a folder automatically only if hosts.toml has no hosts.
  * So if the mirror is the first host, the keys "ca" and "client" are added too, to name those
  * files.
+ *
+ * containerd fails every pull if the file that a host's "ca" names is missing. So the mirror's
+ * certificate is in hosts.toml itself, under a key that containerd ignores.
  */
 #ifndef DHT_SHARE_CONTAINERD_HOSTS_TEXT_H
 #define DHT_SHARE_CONTAINERD_HOSTS_TEXT_H
 
 #include <stdbool.h>
+
+#define HOSTS_TEXT_PIN "  ca = \"hosts.toml\""
 
 /* What was there before the mirror. */
 struct hosts_past {
@@ -34,11 +45,12 @@ struct hosts_wish {
 	const char *url;         /* needs no escapes in TOML */
 	const char *ca, *client; /* TOML values for the folder's certificates; NULL: it has none */
 	struct hosts_past past;
+	const char *certificate; /* the mirror's, as PEM; NULL: the URL is plain HTTP */
 };
 
 enum hosts_result {
 	HOSTS_ADDED,
-	HOSTS_PRESENT, /* the text names this host already */
+	HOSTS_PRESENT, /* the text names this host already, with http or https */
 	HOSTS_BROKEN,  /* it is no TOML */
 	HOSTS_INLINE,  /* its hosts are an inline table, which cannot be extended */
 	HOSTS_NO_MEMORY,
@@ -55,9 +67,12 @@ bool hosts_text_has_hosts(const char *text);
 /* Whether "HOST:PORT" is on this machine. */
 typedef bool hosts_is_here(const char *host);
 
-/* Whether the text is valid, and names the mirror: by `url`, or by that URL's port and another name
- * of this machine, such as localhost. */
+/* Whether the text is valid, and names the mirror: by `url`, or by that URL's scheme and port and
+ * another name of this machine, such as localhost. */
 bool hosts_text_has_mirror(const char *text, const char *url, hosts_is_here *is_here);
+
+/* Whether our lines in the text name the mirror by this URL. */
+bool hosts_text_has_ours(const char *text, const char *url);
 
 /* Returns the text without our lines, for the caller to free; NULL if out of memory. The text need
  * not be valid TOML. Keys that others have added to the mirror's table are removed too. *past gets

@@ -40,10 +40,10 @@ class Log:
 
 
 class Unread(ChannelsTest):
-    def start(self, node, log, *arguments):
+    def start(self, node, log, *arguments, **env):
         process = subprocess.Popen([lab.DHT, "-S", self.server.address, *map(str, arguments)],
                                    stdin=subprocess.DEVNULL, stdout=log.writer, stderr=log.writer,
-                                   env=lab.clean_environment(HOME=str(node.shared.parent)),
+                                   env=lab.clean_environment(HOME=str(node.shared.parent), **env),
                                    cwd=node.shared, preexec_fn=lab.die_with_parent)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
@@ -100,7 +100,8 @@ class Unread(ChannelsTest):
     def test_the_mirror_is_added_and_removed(self):
         folder = self.folder / "certs.d"
         keeper = self.start(self.origin, Log(self), "mirror", "add", "--keep", "--dir", folder,
-                            "--containerd-config", self.folder / "missing")
+                            "--containerd-config", self.folder / "missing",
+                            STATE_DIRECTORY=str(self.folder))
         lab.wait_for((folder / "_default/hosts.toml").exists, "the mirror")
         keeper.send_signal(signal.SIGTERM)
         self.assertEqual(keeper.wait(lab.PATIENCE), 0)

@@ -9,6 +9,7 @@ import pathlib
 import shutil
 import tempfile
 import unittest
+import unittest.mock
 
 import lab
 import sharing
@@ -18,8 +19,9 @@ try:
 except ImportError:
     tomllib = None
 
-URL = "http://127.0.0.1:8480"
-OURS = {"capabilities": ["pull"]}
+PLAIN, URL = "http://127.0.0.1:8480", "https://127.0.0.1:8480"
+OURS = {"capabilities": ["pull"], "ca": "hosts.toml", "skip_verify": False,
+        "dht_certificate": unittest.mock.ANY}
 OTHER = '[host."https://cache.example"]\n  capabilities = ["pull", "resolve"]\n'
 SERVER = 'server = "https://registry.example"\n'
 TEXTS = {
@@ -46,6 +48,9 @@ class Mirror(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.top = pathlib.Path(folder.name)
         self.dir = self.top / "containerd/certs.d"
+        state = tempfile.TemporaryDirectory(prefix="dht-lab-")
+        self.addCleanup(state.cleanup)
+        self.env = {"STATE_DIRECTORY": state.name}
 
     def put(self, name, text=""):
         path = self.dir / name
@@ -54,7 +59,7 @@ class Mirror(unittest.TestCase):
         return path
 
     def mirror(self, *arguments, status=0):
-        done = lab.dht("mirror", "--dir", self.dir, *arguments)
+        done = lab.dht("mirror", "--dir", self.dir, *arguments, env=self.env)
         self.assertEqual(done.returncode, status, done.stderr)
         return done
 
@@ -274,7 +279,8 @@ class Mirror(unittest.TestCase):
 
     def test_keep_with_a_shorter_list(self):
         self.mirror("add", "a.example", "b.example")
-        keeper = lab.start_dht("mirror", "add", "--keep", "--dir", self.dir, "b.example")
+        keeper = lab.start_dht("mirror", "add", "--keep", "--dir", self.dir, "b.example",
+                               env=self.env)
         self.addCleanup(keeper.communicate)
         self.addCleanup(keeper.kill)
         self.assertEqual([keeper.stdout.readline().split()[0] for _ in range(3)],
@@ -286,7 +292,7 @@ class Mirror(unittest.TestCase):
         before = self.snapshot()
         self.mirror("add")  # as if an earlier one had been killed
         shutil.rmtree(self.dir / "_default")
-        keeper = lab.start_dht("mirror", "add", "--keep", "--dir", self.dir)
+        keeper = lab.start_dht("mirror", "add", "--keep", "--dir", self.dir, env=self.env)
         self.addCleanup(keeper.communicate)
         self.addCleanup(keeper.kill)
         for _ in range(lab.size(1, 2)):
@@ -305,7 +311,8 @@ class Status(sharing.ShareTest):
     def setUp(self):
         super().setUp()
         self.serve()
-        self.share("--to", sharing.NETWORK, self.folder).says("sharing")
+        self.env = {"STATE_DIRECTORY": str(self.home)}
+        self.share("--to", sharing.NETWORK, self.folder, **self.env).says("sharing")
         self.dir = self.home / "containerd/certs.d"
         self.dir.mkdir(parents=True)
         self.path = f'config_path = "{self.dir}"\n'
@@ -323,7 +330,7 @@ class Status(sharing.ShareTest):
                  f"User-Agent: containerd/{version}\r\nX-End:")
 
     def test_the_sections_of_containerd_2_in_a_file_of_version_2(self):
-        lab.dht("mirror", "add", "--dir", self.dir)
+        lab.dht("mirror", "add", "--dir", self.dir, env=self.env)
         aks = f"{self.NEW}.registry]\n{self.path}"
         problems, warnings = self.status(aks)
         self.assertEqual(problems, "")
@@ -353,10 +360,10 @@ class Status(sharing.ShareTest):
         self.space.add("192.0.2.8/24", "lo")  # a second address of this machine
         for text, names in ((f'# [host."{URL}"]\n{OTHER}', False), (f'[host."{URL}0"]', False),
                             (f'[host."{URL}"]\nca = "', False), (f'server = "{URL}"', True),
-                            (f'[host."{URL}/v2"]', True),
+                            (f'[host."{URL}/v2"]', True), (f'[host."{PLAIN}"]', True),
                             ("[host.'http://192.0.2.8:8480']", True),
                             ("[host.'http://198.51.100.8:8480']", False),
-                            ("[host.'https://localhost:8480']", False),
+                            ("[host.'https://localhost:8480']", True),
                             ("[host.'http://localhost:8480']", True)):
             hosts.write_text(text)
             self.assertEqual(self.status(config)[0] == "", names, text)

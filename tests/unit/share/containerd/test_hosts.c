@@ -21,7 +21,7 @@ static enum hosts_change add(const char *dir, const char *url)
 	enum hosts_change change = HOSTS_FILE_FAILED;
 	char registry[] = "r";
 	const struct hosts_job job = {
-		dir, url, &config, (char *[]){registry}, 1, note_change, &change};
+		dir, url, NULL, &config, (char *[]){registry}, 1, note_change, &change};
 
 	assert_int_equal(hosts_add(&job, &(struct fault){0}), 0);
 	return change;

@@ -84,10 +84,33 @@ static void the_first_host_names_the_certificates(void **state)
 
 static void the_first_line_says_what_was_made(void **state)
 {
-	const struct hosts_wish wish = {URL, "'a'", NULL, {.no_file = true, .no_folders = 2}};
+	const struct hosts_wish wish = {
+		.url = URL, .ca = "'a'", .past = {.no_file = true, .no_folders = 2}};
 
 	(void)state;
 	assert_addition("", &wish, BEGIN "; new folders: 2; new file; first host\n" CA);
+}
+
+static void the_mirror_has_its_certificate_in_the_text(void **state)
+{
+	const struct hosts_wish wish = {.url = "https://a:1", .certificate = "A\nB\n"};
+
+	(void)state;
+	assert_addition("", &wish,
+		FIRST "[host.\"https://a:1\"] # dht mirror\n  ca = \"hosts.toml\"\n"
+		      "  skip_verify = false\n  dht_certificate = '''\nA\nB\n'''\n  capabilities");
+	assert_addition("\r\n", &wish,
+		"\r\n" BEGIN "; first host\r\n[host.\"https://a:1\"] # dht mirror\r\n"
+		"  ca = \"hosts.toml\"\r\n  skip_verify = false\r\n"
+		"  dht_certificate = '''\r\nA\r\nB\r\n'''\r\n");
+}
+
+static void our_entry_is_known_by_its_mark(void **state)
+{
+	(void)state;
+	assert_true(hosts_text_has_ours(OURS, URL));
+	assert_false(hosts_text_has_ours(OURS, "https://127.0.0.1:8480"));
+	assert_false(hosts_text_has_ours("[host.\"" URL "\"]\n", URL));
 }
 
 static void some_texts_are_left_alone(void **state)
@@ -96,6 +119,7 @@ static void some_texts_are_left_alone(void **state)
 	assert_int_equal(result_of("[host"), HOSTS_BROKEN);
 	assert_int_equal(result_of("host = {}"), HOSTS_INLINE);
 	assert_int_equal(result_of("[host.'" URL "//']"), HOSTS_PRESENT);
+	assert_int_equal(result_of("[host.'https://127.0.0.1:8480']"), HOSTS_PRESENT);
 	assert_int_equal(result_of("[other.'" URL "']\n[host]"), HOSTS_ADDED);
 	assert_int_equal(result_of("[host.'/']\nca = 'c'"), HOSTS_ADDED);
 }
@@ -163,6 +187,8 @@ UNIT_MAIN()
 		cmocka_unit_test(line_breaks_stay_as_they_are),
 		cmocka_unit_test(the_first_host_names_the_certificates),
 		cmocka_unit_test(the_first_line_says_what_was_made),
+		cmocka_unit_test(the_mirror_has_its_certificate_in_the_text),
+		cmocka_unit_test(our_entry_is_known_by_its_mark),
 		cmocka_unit_test(some_texts_are_left_alone),
 		cmocka_unit_test(only_keys_of_the_mirror_go_with_it),
 		cmocka_unit_test(the_certificates_stay_if_the_text_now_needs_them),
