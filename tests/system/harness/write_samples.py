@@ -7,6 +7,7 @@ their release (tests/system/stored/README.md). It needs root.
 COMMIT is the commit or tag from which the programs were built."""
 import contextlib
 import ctypes
+import itertools
 import json
 import os
 import re
@@ -60,6 +61,7 @@ def find_release():
 isolation.enter()
 COMMIT, RELEASE = find_release()
 VERSION = samples.version_of(RELEASE)
+saves_lists = unittest.skipUnless(VERSION == (0, 5, 0), "its follower saves no list in a release")
 
 
 def since(*version):
@@ -308,24 +310,36 @@ class Channels(BatchTest):
         wait_still(self.node.folder, samples.release(2)["sub/own"])
         self.save(follower_waiting=self.node)
 
-    @unittest.skipUnless(VERSION == (0, 5, 0), "later followers save no list in a release")
-    def test_a_follower_that_crashes_before_it_removes_the_list(self):
-        self.publish(1)
-        self.stop(self.node)
-        self.origin.publish(files=samples.release(2))
+    def crash_with_list(self):
+        """Starts the follower, and crashes it before it removes the list that its fetch saves."""
         before = samples.pack(self.node.folder)
-        for number in range(1, 100):
+        for number in itertools.count(1):
             with renames.hitting(self.node.folder, number, kind=faulty.UNLINK) as (env, rule):
                 follower = self.follow(self.node, env=env).follower
                 lab.wait_for(lambda: rule.hits, f"unlink {number}")
                 renames.crash(follower)
                 follower.wait()
-            if list(self.node.folder.glob("releases/2-*/SHA256SUMS")):
-                break
+            if list(self.node.folder.glob("releases/*/SHA256SUMS")):
+                return
             shutil.rmtree(self.node.folder)
             self.node.folder.mkdir()
             samples.unpack(before, self.node.folder)
+
+    @saves_lists
+    def test_a_follower_that_crashes_in_a_download(self):
+        self.publish(1)
+        self.stop(self.node)
+        self.origin.publish(files=samples.release(2))
+        self.crash_with_list()
         self.save(follower_crashed=self.node)
+
+    @saves_lists
+    def test_a_follower_that_crashes_in_a_repair(self):
+        self.publish(1)
+        self.stop(self.node)
+        (self.node.current / "sub/own").unlink()
+        self.crash_with_list()
+        self.save(follower_repaired=self.node)
 
     def stop_in_turn(self, sequence):
         """Stops the follower while its command runs for this release."""

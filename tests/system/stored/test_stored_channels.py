@@ -91,6 +91,16 @@ class Channels(BatchTest):
         lab.wait_for(lambda: not list(node.folder.glob("releases/.2-*")), "release 2 is deleted")
         self.assertEqual(node.releases(), [1, 3])
 
+    @samples.each("follower-repaired")
+    def test_a_release_that_was_repaired_is_deleted_whole(self, sample):
+        node = self.follow(self.machine(sample))
+        self.row(node, state="complete", sequence=1)
+        for number in 2, 3:
+            self.origin.publish(*self.WAIT, files=release(number))
+        self.is_at(node, 3, release(3))
+        lab.wait_for(lambda: not list(node.folder.glob("releases/.1-*")), "release 1 is deleted")
+        self.assertEqual(node.releases(), [2, 3])
+
     @samples.each("follower-turn")
     def test_a_follower_goes_back_if_its_turn_fails(self, sample):
         self.fails(2).touch()
