@@ -22,7 +22,7 @@ static void describe(struct machine *m)
 {
 	const struct record *goal = channel_state_goal(&m->state);
 	struct follower_status s = {m->current.sequence, goal->sequence, {goal->list[0]},
-		.report.state = REPORT_COMPLETE};
+		.report.state = REPORT_COMPLETE, .record_s = goal->time_s};
 	bool is_failing = to_run(m) ? m->fetch_has_failed : m->command_has_failed;
 
 	if (to_run(m) || m->owes_command || goal->sequence == 0)
