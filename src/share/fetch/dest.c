@@ -314,13 +314,14 @@ static int open_apart(struct dest *dest)
 
 /* Lets those read the partial file who may read the complete one, and no others. Otherwise dht
  * share could pass on a file that it may not read. */
-static void hide(const struct dest *dest)
+static void hide(struct dest *dest)
 {
-	struct dest_access access = access_of(dest);
 	struct stat st;
 
 	if (dest->is_apart || fstat(dest->fd, &st) != 0)
 		return;
+	dest->is_private |= dest->may_be_private && st.st_size > 0 && !privacy_is_open(st.st_mode);
+	struct dest_access access = access_of(dest);
 	access.uid = st.st_uid;
 	access.mode = (access.mode & 0644) | 0600;
 	access.kind = DEST_ANY;

@@ -77,7 +77,8 @@ struct dest {
 	/* The caller may set this. NULL: copy owner, mode and ACL from the file that is
 	 * replaced. */
 	const struct dest_access *access;
-	bool is_private; /* and this: the access is then closed, as by dest_access_close() */
+	bool is_private;     /* and this: the access is then closed, as by dest_access_close() */
+	bool may_be_private; /* and this: a closed partial file that is resumed sets is_private */
 
 	uint8_t sha256[32];
 	char name[PATH_MAX]; /* the destination as the user gave it */

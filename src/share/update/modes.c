@@ -4,6 +4,8 @@
 #include <unistd.h>
 
 #include "cli/console.h"
+#include "folder/privacy.h"
+#include "share/tls/peer_tls.h"
 #include "share/update/update_impl.h"
 
 const mode_t update_denied_by[] = {[SUMS_GROUP] = S_IRWXO, [SUMS_OWNER] = S_IRWXG | S_IRWXO};
@@ -30,6 +32,12 @@ mode_t update_mode(const struct update *u, const struct item *it, mode_t old)
 
 	add_listed(u, it, &a);
 	return dest_access_mode(&a, old);
+}
+
+void update_note_source(struct update *u, const struct item *it, mode_t mode)
+{
+	if (u->lacks_modes && !privacy_is_open(mode) && peer_tls_state() != PASS_PLAIN)
+		update_find_hash(u, it->entry->sha256)->has_private_source = true;
 }
 
 struct dest_access update_access(struct update *u, const struct item *it)

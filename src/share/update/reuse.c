@@ -8,8 +8,6 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "folder/privacy.h"
-#include "share/tls/peer_tls.h"
 #include "share/update/update_impl.h"
 #include "sys/fd.h"
 
@@ -244,9 +242,8 @@ static void copy_to_group(struct update *u, struct item *first, int fd)
 	if (fd < 0)
 		return;
 	uint64_t size = fstat(fd, &st) == 0 ? (uint64_t)st.st_size : 0;
-	if (u->lacks_modes && size > 0 && !privacy_is_open(st.st_mode) &&
-		peer_tls_state() != PASS_PLAIN)
-		first->has_private_source = true;
+	if (size > 0)
+		update_note_source(u, first, st.st_mode);
 	for (struct item *it = first; it && u->fault->status == 0; it = it->twin) {
 		if (!item_is_wanted(it) ||
 			(it->entry->size != size && it->entry->size != SUMS_NO_SIZE))

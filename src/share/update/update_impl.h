@@ -50,6 +50,9 @@ mode_t update_mode(const struct update *u, const struct item *it, mode_t old);
 /* Returns the owner and mode for the item's new file. */
 struct dest_access update_access(struct update *u, const struct item *it);
 
+/* Records the mode of a local file from which the item is made; see update.lacks_modes. */
+void update_note_source(struct update *u, const struct item *it, mode_t mode);
+
 /* Whether the item's file or folder has the right mode, as far as its file system keeps modes. */
 bool update_has_mode(struct update *u, const struct item *it, const struct stat *st);
 

@@ -318,6 +318,20 @@ class Copies(PrivateTest):
             self.assertEqual(self.status(last, "eve", middle.address, file), 403)
         self.assertTrue(middle.path(f"{TOP}/2").stat().st_mode & stat.S_IXUSR)
 
+    def test_a_resumed_download_does_not_take_the_mode_of_the_old_file(self):
+        giver, own = self.machines(2)
+        file = File(giver, "large", 0o600, LARGE)
+        self.offered(giver, file)
+        own.put("/run/out/got", "old").chmod(0o644)
+        fetch = ("dht", "fetch", file.hash, "-o", "/run/out/got")
+        slow = self.start(own, "sh", "-c", 'echo $$; exec "$@"', "-", *fetch, "--limit-rate", "20K")
+        lab.wait_for(lambda: sum(own.sizes("/run/out")) > 200, "the download begins")
+        own.type("sh", "-c", f"kill {slow.stdout.readline()}")
+        slow.wait(lab.PATIENCE)
+        giver.type("systemctl", "stop", "dht-share")
+        self.assertNotEqual(own.type(*fetch, status=None).returncode, 0)
+        self.assert_closed(own, f"/run/out/{file.hash}.part")
+
     def test_a_list_that_does_not_know_the_modes(self):
         giver, own = self.machines(2)
         private = [File(giver, "a/small", 0o600), File(giver, "a/large", 0o600, LARGE)]
@@ -375,6 +389,26 @@ class Lines(PrivateTest):
             self.assertFalse(file.is_in(self.ask(own, "eve", LOCAL, route + rest, headers, body)))
         self.assertEqual([self.in_line(own, user, file) for user in ("eve", "root")], [403, 206])
 
+    def test_a_layer_that_containerd_is_pulling(self):
+        store = "/srv/io.containerd.content.v1.content"
+        own, other = self.machines(2)
+        own.type("mkdir", "-p", f"{store}/blobs/sha256")
+        self.configure(own, f'folders = ( "{store}" ); wait_for_first = "1h";')
+        self.configure(other, 'wait_for_first = "1h";')
+        layer = File(own, f"{store}/ingest/1/data", size=LARGE)
+        os.truncate(layer.path, LARGE // 2)
+        own.put(f"{store}/ingest/1/ref", f"default/1/layer-sha256:{layer.hash}")
+        own.put(f"{store}/ingest/1/total", str(LARGE))
+        blob = f"/v2/a/blobs/sha256:{layer.hash}?ns=a.example"
+        self.assertEqual(self.ask(own, "root", LOCAL, blob)[9:12], b"404")
+        lab.wait_for(lambda: b'"head"' in self.ask(own, "root", LOCAL, f"/v1/line/{layer.hash}"),
+                     "the elected machine offers the download")
+        self.assertEqual([self.in_line(own, user, layer) for user in ("eve", "root")], [403, 206])
+        # A rootless containerd does not wait for the elected machine, nor does it join its line.
+        self.assertEqual(self.ask(other, "eve", LOCAL, blob)[9:12], b"404")
+        members = self.ask(own, "root", LOCAL, f"/v1/line/{layer.hash}?members=1")
+        self.assertEqual(members[9:12], b"404")
+
     def test_a_user_with_a_key_of_their_own_is_judged_by_modes(self):
         giver, own = self.machines(2)
         file = File(giver, "large", 0o600, LARGE)
@@ -428,6 +462,16 @@ class Channels(PrivateTest):
         said = own.type(*as_user("bob"), "dht", "follow", channel, "/run/out/copy", "--once",
                         status=None).stderr
         self.assertIn(CURE, said)
+
+    def test_a_guest_publishes_what_only_it_may_read(self):
+        giver, own = self.machines(2)
+        file = File(giver, "app/.env", 0o600)
+        giver.type("chown", "-R", "eve", TOP)
+        publish = (*as_user("eve"), "sh", "-c", 'umask 027; exec "$@"', "-", "dht", "publish",
+                   "app", f"{TOP}/app", "--signing-key", "/run/out/signing.key")
+        self.follow(own, giver.type(*publish).stdout.strip())
+        giver.type(*publish, *WAIT)
+        self.assertEqual(own.type("sha256sum", f"{TOP}/copy/current/.env").stdout[:64], file.hash)
 
     def test_a_fleet_that_switches_to_a_key(self):
         giver, own = self.machines(2, settings='encryption = "accept";')
