@@ -32,10 +32,11 @@ struct opened routes_open(const struct asker *a, const uint8_t sha256[static 32]
 {
 	struct folders *folders = a->routes->folders;
 	bool is_judged = a->is_guest || (a->routes->has_key && flags & ROUTES_JUDGE);
+	unsigned how = is_judged ? FOLDERS_PUBLIC : FOLDERS_ANY;
 	struct opened file = {0};
 
-	file.fd = folders_open(
-		folders, sha256, &file.size, is_judged ? FOLDERS_PUBLIC : FOLDERS_ANY);
+	file.fd = a->memo ? folders_open_next(folders, sha256, &file.size, how, a->memo)
+	                  : folders_open(folders, sha256, &file.size, how);
 	file.is_private = file.fd < 0 && errno == EACCES;
 	if (file.is_private && !a->is_guest)
 		file.fd = folders_open(folders, sha256, &file.size, FOLDERS_ANY);

@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "folder/beneath.h"
+#include "folder/privacy.h"
 #include "share/line/bulk.h"
 #include "share/peers/head.h"
 #include "share/serve/coder.h"
@@ -22,6 +23,7 @@
 
 struct bulk {
 	struct asker asker;
+	struct privacy_memo memo;
 	bool has_claim;
 	struct metrics_counts *counts;
 	struct line_claim claim;
@@ -142,6 +144,7 @@ static void close_files(void *arg)
 	if (b->is_open)
 		close_file(b);
 	kept_end(b->kept);
+	privacy_memo_fini(&b->memo);
 	free(b);
 }
 
@@ -166,6 +169,7 @@ static struct bulk *open_files(const struct routes *routes, struct http_request 
 	b->count++;
 	b->room = UINT64_MAX;
 	b->asker = routes_asker(routes, r);
+	b->asker.memo = &b->memo;
 	b->counts = routes->counts;
 	b->has_claim = header && line_read_claim(header, &b->claim);
 	b->files[0].step = b->claim.step;
@@ -175,7 +179,7 @@ static struct bulk *open_files(const struct routes *routes, struct http_request 
 	if (!b->has_claim)
 		b->counts->requests[METRICS_MISSED]++;
 	routes_line_refuse(r, status);
-	free(b);
+	close_files(b);
 	return NULL;
 }
 

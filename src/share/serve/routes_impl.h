@@ -61,6 +61,7 @@ struct asker {
 	const struct routes *routes;
 	struct ip ip;
 	bool is_guest;
+	struct privacy_memo *memo; /* the caller may set this, if it opens many files */
 };
 struct asker routes_asker(const struct routes *routes, const struct http_request *r);
 

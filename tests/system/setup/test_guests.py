@@ -242,6 +242,17 @@ class Routes(PrivateTest):
         self.assertEqual([self.status(giver, "eve", LOCAL, file) for file in files],
                          [403, 200, 200])
 
+    def test_a_response_with_many_files_judges_each(self):
+        giver, = self.machines(1)
+        files = [File(giver, name) for name in ("a/1", "a/2", "a/b/1", "1", "a/3")]
+        private = [File(giver, "a/secret", 0o600), File(giver, "a/c/1"), File(giver, "ab/1")]
+        giver.type("chmod", "700", f"{TOP}/a/c", f"{TOP}/ab")
+        self.offered(giver, *files, *private)
+        for last in private:
+            body = "".join(f"{file.hash} 0\n" for file in [*files[1:], last]).encode()
+            got = self.ask(giver, "eve", LOCAL, f"/v1/files/{files[0].hash}", body=body)
+            self.assertEqual([file for file in files + private if file.is_in(got)], files)
+
     def test_a_kept_file_is_judged_like_any_other(self):
         giver, = self.machines(1)
         secret, closing = File(giver, "secret", 0o600), File(giver, "closing/file")

@@ -514,7 +514,8 @@ static void doubt(struct folders *f)
 	hash_wake(f);
 }
 
-static int open_by_hash(struct folders *f, const uint8_t *sha256, uint64_t *size, unsigned how)
+static int open_by_hash(struct folders *f, const uint8_t *sha256, uint64_t *size, unsigned how,
+	struct privacy_memo *m)
 {
 	struct copy c;
 	struct stat st;
@@ -530,8 +531,8 @@ static int open_by_hash(struct folders *f, const uint8_t *sha256, uint64_t *size
 			doubt(f);
 			continue;
 		}
-		if (how & FOLDERS_PUBLIC &&
-			!privacy_is_public(c.is_single ? -1 : c.job.folder, c.job.path, fd, &st)) {
+		if (how & FOLDERS_PUBLIC && !privacy_is_public(m, c.is_single ? -1 : c.job.folder,
+						    c.job.path, fd, &st)) {
 			fd_clear(&fd);
 			error = EACCES;
 			continue;
@@ -556,9 +557,20 @@ static int open_by_hash(struct folders *f, const uint8_t *sha256, uint64_t *size
 }
 
 /* A copy on a local disk comes first, so that a silent volume holds up only its own files. */
+int folders_open_next(struct folders *f, const uint8_t sha256[static 32], uint64_t *size,
+	unsigned how, struct privacy_memo *m)
+{
+	int fd = open_by_hash(f, sha256, size, how | FOLDERS_PROMPTLY, m);
+
+	return fd >= 0 || how & FOLDERS_PROMPTLY ? fd : open_by_hash(f, sha256, size, how, m);
+}
+
 int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size, unsigned how)
 {
-	int fd = open_by_hash(f, sha256, size, how | FOLDERS_PROMPTLY);
+	struct privacy_memo memo = {0};
+	int fd = folders_open_next(f, sha256, size, how, &memo), error = errno;
 
-	return fd >= 0 || how & FOLDERS_PROMPTLY ? fd : open_by_hash(f, sha256, size, how);
+	privacy_memo_fini(&memo);
+	errno = error;
+	return fd;
 }

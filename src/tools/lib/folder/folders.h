@@ -53,6 +53,7 @@
 
 struct folders;
 struct piece_table;
+struct privacy_memo;
 struct stamp;
 
 enum folders_event_kind {
@@ -174,6 +175,10 @@ enum {
  * changed since qualify. Returns a descriptor, or -1 with ENOENT, or with EACCES if it has passed
  * over a private copy. size may be NULL. Any thread may call this. */
 int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size, unsigned how);
+
+/* The same, for one of the many files of a request. */
+int folders_open_next(struct folders *f, const uint8_t sha256[static 32], uint64_t *size,
+	unsigned how, struct privacy_memo *m);
 
 /* Whether a file with this hash is shared. It does no disk I/O. Any thread may call this. */
 bool folders_has(struct folders *f, const uint8_t sha256[static 32]);

@@ -259,7 +259,10 @@ static bool leads_to(int folder, const char *path, const struct stat *own, unsig
 	int fd = beneath_open_file(folder, path + len + 1, &st);
 	if (fd < 0)
 		return false;
-	bool qualifies = how == FOLDERS_ANY || privacy_is_public(folder, path + len + 1, fd, &st);
+	struct privacy_memo memo = {0};
+	bool qualifies = how == FOLDERS_ANY ||
+	                 privacy_is_public(&memo, folder, path + len + 1, fd, &st);
+	privacy_memo_fini(&memo);
 	close(fd);
 	return qualifies && st.st_dev == own->st_dev && st.st_ino == own->st_ino;
 }

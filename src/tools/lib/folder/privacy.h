@@ -12,8 +12,12 @@
 #ifndef DHT_FOLDER_PRIVACY_H
 #define DHT_FOLDER_PRIVACY_H
 
+#include <limits.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/stat.h>
+
+#define PRIVACY_MEMO_MS 100
 
 /* Whether others may read the file, or enter the folder, that has this st_mode. */
 static inline bool privacy_is_open(mode_t mode)
@@ -24,8 +28,18 @@ static inline bool privacy_is_open(mode_t mode)
 /* Whether the open file is in a content store of containerd. Without /proc, any file may be. */
 bool privacy_is_layer(int fd);
 
+/* The folder that was checked last. For PRIVACY_MEMO_MS, a further file in it costs one system
+ * call. Initialize it with zeros, and use it for one request only. */
+struct privacy_memo {
+	int top, folder; /* -1: it is closed to others */
+	char path[PATH_MAX];
+	uint64_t until_ms;
+};
+void privacy_memo_fini(struct privacy_memo *m);
+
 /* Whether the open file with the status *st is public. It was opened at `path` below the shared
  * folder `top`, which is -1 if the file is shared by itself. */
-bool privacy_is_public(int top, const char *path, int fd, const struct stat *st);
+bool privacy_is_public(
+	struct privacy_memo *m, int top, const char *path, int fd, const struct stat *st);
 
 #endif

@@ -99,6 +99,13 @@ int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *s
 	return fd;
 }
 
+int folders_open_next(struct folders *f, const uint8_t sha256[static 32], uint64_t *size,
+	unsigned how, struct privacy_memo *m)
+{
+	(void)m;
+	return folders_open(f, sha256, size, how);
+}
+
 static int asked;
 
 /* A question for LATE, which the test answers itself. */
