@@ -2,8 +2,10 @@
 #include "share/fetch/wait.h"
 
 #include <poll.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "share/progress/report.h"
 #include "sys/clock.h"
 #include "cli/text.h"
 #include "cli/waiting.h"
@@ -84,6 +86,26 @@ static uint64_t next_pause_ms(uint64_t last_ms, size_t count)
 	return last_ms == 0 ? WAIT_PAUSE_MS : less(last_ms + last_ms / 8, most_ms);
 }
 
+static void tell_reason(struct fetch_wait *w, bool are_many)
+{
+	struct peer_error *refusal = &w->fetch->download.refusal;
+	char text[PEER_ERROR_TEXT_MAX], reason[REPORT_REASON_MAX];
+
+	if (refusal->kind == PEER_ERR_NONE) {
+		reporter_wait(
+			w->fetch->reporter, are_many ? "nobody has the files yet, or delivers them"
+						     : "nobody has the file yet, or delivers it");
+		return;
+	}
+	snprintf(reason, sizeof(reason), "%s: %s", peer_error_format(refusal, text),
+		peer_error_hint(refusal));
+	reporter_wait(w->fetch->reporter, reason);
+	if (!w->has_told_refusal)
+		console_note(&w->fetch->session->console, "waiting, because %s", reason);
+	w->has_told_refusal = true;
+	refusal->kind = PEER_ERR_NONE;
+}
+
 bool wait_more(struct fetch_wait *w, const struct wait_files *missing, uint64_t idle_ms)
 {
 	struct session *s = w->fetch->session;
@@ -95,8 +117,7 @@ bool wait_more(struct fetch_wait *w, const struct wait_files *missing, uint64_t 
 	if (!s->dht && connect_open(s) != 0)
 		return false;
 	uint64_t end_ms = clock_ms() + w->left_ms, pause_ms = idle_ms > 0 ? w->pause_ms : 0;
-	reporter_wait(w->fetch->reporter, are_many ? "nobody has the files yet, or delivers them"
-						   : "nobody has the file yet, or delivers it");
+	tell_reason(w, are_many);
 	connect_tell_unjoined(s);
 	waiting_start("until somebody has %s", are_many ? "the files" : "the file");
 	poll(NULL, 0, (int)less(w->left_ms, pause_ms));

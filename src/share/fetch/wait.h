@@ -28,6 +28,7 @@ struct fetch_wait {
 	struct fetch *fetch;
 	uint64_t left_ms;
 	uint64_t pause_ms;           /* the pause after the next attempt, if that gets no file */
+	bool has_told_refusal;       /* that a file is private */
 	bool has_given_up;           /* waiting for the dht servers has timed out */
 	uint64_t outage_ms, back_ms; /* when their last outage began, and when it ended */
 };

@@ -457,22 +457,25 @@ class Channels(PrivateTest):
             return words in text and text
         return lab.wait_for(look, f"dht progress shows {words}")
 
-    def assert_verdict(self, giver, channel, words):
-        self.shown(giver, "root", channel, words)
-        done = self.publish(giver, "--wait", "3s", status=None)
-        self.assertNotEqual(done.returncode, 0)
-        self.assertIn(words, " ".join((done.stdout + done.stderr).split()))
+    def assert_verdict(self, giver, words):
+        """A follower gives no reason in the moment in which it tries again."""
+        def verdict():
+            done = self.publish(giver, "--wait", "2s", status=None)
+            self.assertNotEqual(done.returncode, 0)
+            said = " ".join(done.stderr.split())
+            return words in said and said
+        self.assertNotIn("firewall", lab.wait_for(verdict, f"the verdict says {words}"))
 
     def test_the_verdict_says_how_a_guests_follower_gets_access(self):
         giver, own = self.machines(2)
-        File(giver, "app/.env", 0o600)
+        file = File(giver, "app/.env", 0o600)
         channel = self.publish(giver).stdout.strip()
         own.type("chown", "eve", TOP)
         self.follow(own, channel, user="eve")
-        self.assert_verdict(giver, channel, CURE)
-        said = own.type(*as_user("bob"), "dht", "follow", channel, "/run/out/copy", "--once",
-                        status=None).stderr
-        self.assertIn(CURE, said)
+        self.assert_verdict(giver, CURE)
+        fetch = self.start(own, *as_user("bob"), "dht", "fetch", file.hash, "-o", "/run/out", *WAIT)
+        self.assertRegex(next(line for line in fetch.stderr if "private" in line),
+                         f"waiting, because .* 403: the file is private: {CURE}")
 
     def test_a_guest_publishes_what_only_it_may_read(self):
         giver, own = self.machines(2)
@@ -498,7 +501,7 @@ class Channels(PrivateTest):
         self.assertEqual(plain(), [403, 200])
         channel = self.publish(giver).stdout.strip()
         self.follow(own, channel)
-        self.assert_verdict(giver, channel, "does not use the share key yet")
+        self.assert_verdict(giver, "does not use the share key yet")
         self.configure(own, 'encryption = "use";')
         relayed = f"/v2/a/blobs/sha256:{secret.hash}?ns=a.example"
         self.assertFalse(secret.is_in(self.ask(giver, "root", own.address, relayed, is_plain=True)))
