@@ -99,7 +99,7 @@ static void as_provider(void *arg, struct http_request *r)
 
 static void as_front(void *arg, struct http_request *r)
 {
-	const struct proxy_job job = {r, hash, etag, &found, NULL, &loaded};
+	const struct proxy_job job = {r, hash, etag, &found, .loaded = &loaded};
 	struct http_stream stream;
 	uint64_t total;
 
