@@ -133,6 +133,8 @@ class KubernetesTest(cluster.ClusterTest):
         curl = ["curl", "-sk", "-m", "20", "-o", "/dev/null", "-w", "%{http_code}\n"]
         self.assertEqual(self.bed.run("node1", *curl, f"http://127.0.0.1:8480{paths}").stdout,
                          "200\n200\n")
+        self.assertEqual(self.bed.run("node1", "setpriv", "--reuid=65534", *curl,
+                                      f"http://127.0.0.1:8480{paths}").stdout, "404\n403\n")
         nodes = ",".join(map(bed.address, NODES))
         for url, status in ((f"http://{{{nodes}}}:8480{paths}", "426"),
                             (f"https://{{{nodes}}}:8480{paths}", "000"),
