@@ -207,7 +207,7 @@ def check_messages_quoted(found):
     """Checks that each message that these documents explain exists in the source. In the guide it
     begins an item, a row or a heading. '...' and the name of a setting stand for text that is
     filled in at run time."""
-    source = "".join(path.read_text() for path in tree.files(["src"], [".c"]))
+    source = "".join(path.read_text() for path in tree.files(["src"], [".c", ".h"]))
     source = re.sub(r'"\s+"', "", source)
     for name, pattern in (("doc/troubleshooting.md", r'^(?:-|\||#+) "((?:[^"\n]|", ")*)"'),
                           ("man/dht-storage.7", r"^\.It Do (.*) Dc$")):
