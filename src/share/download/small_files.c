@@ -47,6 +47,7 @@ static bool may_have_others(const struct wish *w, const struct addr *provider)
  * `most` bytes. Returns their number, and writes the request's body. */
 static size_t gather(struct small_batch *b, struct small_slot *s, struct wish *w, uint64_t most)
 {
+	const bool only_public = w->job->only_public;
 	size_t count = 0, len = 0;
 	uint64_t bytes = 0;
 
@@ -56,6 +57,8 @@ static size_t gather(struct small_batch *b, struct small_slot *s, struct wish *w
 		if (follows_line(b, w) != s->follows ||
 			(!s->follows && !is_candidate(b, w, &s->source->at)))
 			continue;
+		if (w->job->only_public != only_public)
+			break;
 		bytes += w->job->size != UINT64_MAX ? w->job->size : b->largest;
 		if (count > 0 && (bytes > most || w->start || wish_first(&s->wishes)->start))
 			break;
@@ -105,6 +108,7 @@ static void start_request(
 		.route = is_bulk ? "files" : NULL,
 		.post = is_bulk ? b->body : NULL,
 		.header = s->has_claim ? header : NULL,
+		.is_for_guest = w->job->only_public,
 		.least_rate = s->follows ? 0 : least_rate,
 		.is_bulky = is_bulk};
 	small_prepare(s, &ask);
@@ -357,7 +361,6 @@ int small_files_fetch(const struct small_files_conf *conf, struct small_file *jo
 		.connections = 4L * SMALL_SLOTS, .limit = &d->limit, .link = &d->link};
 	b->pool.transferred = &d->transferred;
 	b->pool.shares_connections = d->pool.shares_connections;
-	b->pool.is_for_guest = conf->only_public;
 	b->pool.run_bytes = INBOX_FULL - PEER_BUFFER; /* to have many files to hash at once */
 	b->had = d->release ? d->release->had : 0;
 	b->jobs = jobs;

@@ -231,7 +231,8 @@ static int get_into(struct request *r, struct dest_folder *folder, const char *s
 	part_name_format(l->path, sizeof(l->path), stage, PART_LIST, l->sha256, 0);
 	if (download_list(r) != 0)
 		return r->fetcher->fault->status;
-	l->is_private = r->fetcher->fetch.download.answer.is_private;
+	const struct lookup_answer *found = &r->fetcher->fetch.download.answer;
+	l->is_public = found->count > 0 && !found->is_private;
 	(void)open_if_right(l, r->fetcher, folder->top, l->path);
 	return read_opened(l, r->fetcher->console);
 }

@@ -15,7 +15,7 @@
 struct list_file {
 	struct sums sums;
 	uint8_t sha256[32];
-	bool is_private; /* on the machines from which it was downloaded */
+	bool is_public; /* it was downloaded from a machine that has a public copy */
 	int fd; /* the file with that hash; -1: there is none, or the list was given by its path */
 	/* The folder that holds the downloaded list, or NULL. */
 	struct dest_folder *folder;

@@ -133,19 +133,10 @@ static int run_dry(struct command *c)
 	return summary_of_dry_run(&c->update, &c->leftovers, &c->saved);
 }
 
-/* A list that is private, but has nothing private, is that of a folder inside a closed one. */
-static bool lacks_modes(const struct list_file *l)
-{
-	bool is_open = l->is_private && l->sums.top == SUMS_PUBLIC;
-
-	for (size_t i = 0; is_open && i < l->sums.count; i++)
-		is_open = l->sums.entries[i].access == SUMS_PUBLIC;
-	return is_open || !l->sums.is_index;
-}
-
 static int run_locked(struct command *c)
 {
-	c->update.lacks_modes = lacks_modes(&c->list);
+	/* No list says that its folder is inside a closed one, but then it is private itself. */
+	c->update.lacks_modes = !c->list.sums.is_index || !c->list.is_public;
 	saved_lists_read(&c->saved);
 	saved_lists_accept(&c->saved);
 	if (!update_plan(&c->update))

@@ -43,6 +43,7 @@ struct item {
 	enum sums_access hidden; /* who may look into its stage */
 	bool is_in_private;      /* the list has it in a private folder */
 	bool has_private_source; /* with update.lacks_modes, in the first item with this hash */
+	bool was_fetched;        /* likewise: fetch_file() has told whether its source is private */
 	bool is_world_readable;  /* the file at its path was world-readable at the last check */
 	mode_t old_mode;         /* of the existing file or folder at its path; 0: there is none */
 	uint64_t old_size;       /* the disk space of that existing file */

@@ -224,6 +224,13 @@ static void note_batched(struct item *first, enum small_files_result result)
 	give_up_all(first, &f);
 }
 
+static bool any_follows_source(const struct update *u, const struct item *first)
+{
+	while (first && !update_follows_source(u, first))
+		first = first->twin;
+	return first;
+}
+
 static struct small_file job_for(struct loader *l, struct item *first)
 {
 	const struct item *it = item_first_wanted(first);
@@ -233,15 +240,16 @@ static struct small_file job_for(struct loader *l, struct item *first)
 		.size = first->entry->size,
 		.step = step_of(l->update, first, 0),
 		.old = old_files_find(&l->old, it),
-		.privacy = old_files_privacy(&l->old, it)};
+		.privacy = old_files_privacy(&l->old, it),
+		.only_public = any_follows_source(l->update, first)};
 }
 
 static void fetch_small(struct loader *l)
 {
 	struct update *u = l->update;
 	struct fetch *fetch = &u->fetcher->fetch;
-	struct small_files_conf conf = {NULL, &fetch->download, on_small, on_progress, on_note,
-		on_grow, on_growth_end, l, .only_public = u->lacks_modes};
+	struct small_files_conf conf = {
+		NULL, &fetch->download, on_small, on_progress, on_note, on_grow, on_growth_end, l};
 	struct small_file *jobs = calloc(u->count + 1, sizeof(*jobs));
 	size_t start = (size_t)(clock_ms() * 2654435761U + (uint64_t)getpid() * 40503U), count = 0;
 	int err = jobs ? 0 : DHT_ERR_MEMORY;
@@ -287,7 +295,7 @@ static void fetch_one(struct loader *l, struct item *first, struct fault *f)
 		}
 		u->fetcher->loading = it->entry->name;
 		const struct fetch_order order = {&hash, path, .access = &access,
-			.has_mode = !u->lacks_modes,
+			.has_mode = !update_follows_source(u, it),
 			.listed_size = it->entry->size == SUMS_NO_SIZE ? 0 : it->entry->size,
 			.old = old_files_find(&l->old, it)};
 		reporter_begin(fetch->reporter, REPORTER_FILE, hash.bytes, path);
@@ -302,7 +310,9 @@ static void fetch_one(struct loader *l, struct item *first, struct fault *f)
 			}
 			return;
 		}
-		first->has_private_source |= fetch->dest.is_private;
+		first->has_private_source |= fetch->dest.is_private ||
+		                             fetch->download.answer.is_private;
+		first->was_fetched = !fetch->is_reused;
 		uint64_t size = update_arrived(u, it, fetch->stamp);
 		*(fetch->is_reused ? &u->reused : &u->fetcher->bytes) += size;
 		l->line.had += size;

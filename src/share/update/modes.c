@@ -34,10 +34,18 @@ mode_t update_mode(const struct update *u, const struct item *it, mode_t old)
 	return dest_access_mode(&a, old);
 }
 
+bool update_follows_source(const struct update *u, const struct item *it)
+{
+	return u->lacks_modes && sums_is_file(it->entry) && it->entry->access == SUMS_PUBLIC &&
+	       !it->is_in_private;
+}
+
 void update_note_source(struct update *u, const struct item *it, mode_t mode)
 {
-	if (u->lacks_modes && !privacy_is_open(mode) && peer_tls_state() != PASS_PLAIN)
-		update_find_hash(u, it->entry->sha256)->has_private_source = true;
+	if (!u->lacks_modes || privacy_is_open(mode) || peer_tls_state() == PASS_PLAIN)
+		return;
+	struct item *first = update_find_hash(u, it->entry->sha256);
+	first->has_private_source |= !first->was_fetched;
 }
 
 struct dest_access update_access(struct update *u, const struct item *it)
@@ -50,7 +58,7 @@ struct dest_access update_access(struct update *u, const struct item *it)
 		(void)dest_access_like(&a, folder, name);
 	}
 	add_listed(u, it, &a);
-	if (u->lacks_modes && sums_is_file(it->entry) &&
+	if (update_follows_source(u, it) &&
 		update_find_hash(u, it->entry->sha256)->has_private_source)
 		dest_access_close(&a, u->target->path, 0666);
 	return a;

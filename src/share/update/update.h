@@ -79,7 +79,8 @@ struct update {
 	bool fixes_modes;  /* correct the modes of existing files and folders */
 	bool skips_survey; /* the folder has no partial or unlisted file that could be of use */
 	bool is_dry;       /* only plan, and write nothing */
-	/* The list does not say which files are private, so each is as private as its source. */
+	/* The list may not mark all private files, so the others are as private as their sources.
+	 */
 	bool lacks_modes;
 	struct update_base base; /* zeros: `former` and `sums` */
 	struct sums spared;      /* files and folders that are not searched; it is only borrowed */

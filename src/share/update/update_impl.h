@@ -50,6 +50,9 @@ mode_t update_mode(const struct update *u, const struct item *it, mode_t old);
 /* Returns the owner and mode for the item's new file. */
 struct dest_access update_access(struct update *u, const struct item *it);
 
+/* Whether the item's file is only as public as its source; see update.lacks_modes. */
+bool update_follows_source(const struct update *u, const struct item *it);
+
 /* Records the mode of a local file from which the item is made; see update.lacks_modes. */
 void update_note_source(struct update *u, const struct item *it, mode_t mode);
 

@@ -360,6 +360,38 @@ class Copies(PrivateTest):
         own.type("dht", "fetch", "--list", listed, "-o", f"{TOP}/b", *WAIT)
         self.assert_closed(own, f"{TOP}/b/inner")
 
+    def test_a_list_from_inside_a_closed_folder(self):
+        giver, own = self.machines(2)
+        ways = "hash", "path", "beside"
+        marked = [File(giver, f"closed/{name}/b", 0o600) for name in ways]
+        unmarked = [File(giver, f"closed/{name}/{file}", size=size) for name in ways
+                    for file, size in (("a", 900), ("c", 900), ("large", LARGE))]
+        giver.type("chmod", "700", f"{TOP}/closed")
+        self.offered(giver, *marked, *unmarked)
+        for name in ways:
+            listed = giver.type("dht", "index", f"{TOP}/closed/{name}").stdout.strip()[-64:]
+            text = giver.type("cat", f"{TOP}/closed/{name}/SHA256SUMS").stdout
+            own.put(f"{TOP}/beside/SHA256SUMS" if name == "beside" else "/run/sums", text)
+            own.type("dht", "fetch", "--list", "/run/sums" if name == "path" else listed, "-o",
+                     f"{TOP}/{name}", *WAIT)
+        for file in marked + unmarked:
+            with self.subTest(file.name):
+                self.assert_closed(own, file.name.replace("closed", TOP))
+
+    def test_the_public_files_of_a_private_list_stay_public(self):
+        giver, own = self.machines(2)
+        files = [File(giver, "m/a", 0o600), File(giver, "m/b"), File(giver, "m/c/d"),
+                 File(giver, "m/large", 0o600, LARGE)]
+        giver.type("sh", "-ec", f"cd {TOP}/m; chmod 700 c; install -m 644 a a2;"
+                   "install -m 644 large large2")
+        self.offered(giver, *files)
+        for file in files[0], files[3]:
+            lab.wait_for(lambda: self.status(giver, "eve", LOCAL, file) == 200, "the public twin")
+        listed = giver.type("dht", "index", f"{TOP}/m").stdout.strip()[-64:]
+        own.type("dht", "fetch", "--list", listed, "-o", f"{TOP}/m", *WAIT)
+        modes = ("sh", "-ec", f"cd {TOP}/m; stat -c '%n %a' a a2 b c c/d large large2")
+        self.assertEqual(own.type(*modes).stdout, giver.type(*modes).stdout)
+
 
 class Lines(PrivateTest):
     def begin(self, machine, user, *words):
