@@ -168,10 +168,17 @@ static int read_list(struct publication *p)
 	list_file_init(&list, p->list.bytes);
 	if (fetcher_init(&f, p->session, &conf, list.sha256) == 0)
 		list_file_get(&list, &f, NULL, NULL);
-	if (p->fault->status != 0)
+	/* The followers can read it, and the publisher signs only its hash. */
+	if (p->fault->status != 0 && f.fetch.download.refusal.kind == PEER_ERR_PRIVATE &&
+		peer_tls_is_guest()) {
+		*p->fault = (struct fault){0};
+		console_warn(&p->session->console,
+			"the file list is private, so this user cannot check that it is one");
+	} else if (p->fault->status != 0) {
 		fault_hint(p->fault, "nothing is published");
-	else
+	} else {
 		check_privacy(p, &list.sums, "");
+	}
 	fetcher_fini(&f);
 	list_file_fini(&list);
 	return p->fault->status;

@@ -519,6 +519,19 @@ class Channels(PrivateTest):
         giver.type(*publish, *WAIT)
         self.assertEqual(own.type("sha256sum", f"{TOP}/copy/current/.env").stdout[:64], file.hash)
 
+    def test_a_guest_publishes_a_private_list(self):
+        giver, own = self.machines(2)
+        file = File(giver, "app/.env", 0o600)
+        listed = giver.type("dht", "index", f"{TOP}/app").stdout.strip()[-64:]
+        publish = (*as_user("eve"), "dht", "publish", "app", "--list", listed, "--signing-key",
+                   "/run/out/signing.key")
+        self.offered(giver, file)
+        done = giver.type(*publish)
+        self.assertIn("the file list is private", done.stderr)
+        self.follow(own, done.stdout.strip())
+        giver.type(*publish, *WAIT)
+        self.assertEqual(own.type("sha256sum", f"{TOP}/copy/current/.env").stdout[:64], file.hash)
+
     def test_a_fleet_that_switches_to_a_key(self):
         giver, own = self.machines(2, settings='encryption = "accept";')
         secret, public = File(giver, "app/.env", 0o600), File(giver, "app/public")
