@@ -100,10 +100,11 @@ bench-failover: dhtd dht dhtctl libdht.la
 	other='$(AGAINST)'; $(record) python3 -B $(top_srcdir)/bench/failover.py \
 		--build $(abs_top_builddir) $${other:+--against "$$other"}
 
-# dht fetch without a limit of the network, beside curl: as root, twenty minutes, 25 GB of disk.
+# dht fetch without a limit of the network, beside curl, and what a share key costs: as root,
+# twenty minutes, 25 GB of disk.
 # AGAINST is another build's folder, BENCH has options of wire.py.
 .PHONY: bench-wire
-EXTRA_DIST += bench/wire.py
+EXTRA_DIST += bench/wire.py bench/keyed.py
 bench-wire: dhtd dht dht-share
 	other='$(AGAINST)'; $(record) python3 -B $(top_srcdir)/bench/wire.py \
 		--build $(abs_top_builddir) $${other:+--against "$$other"} $(BENCH)

@@ -5,7 +5,8 @@
     bench/wire.py [--gigabytes N] [--rounds N] [--against BUILD] [CASE ...]
 
 It needs root, and Debian's iproute2, curl, nginx-light, openssl and time. The machines are those of
-links.py without their rate limits. The legend below the table has the method.
+links.py without their rate limits. The cases update, tree, guest and release are in keyed.py, and
+compare dht with a share key and without. The legend below each table has its method.
 """
 import argparse
 import dataclasses
@@ -19,6 +20,7 @@ import tempfile
 import time
 from collections.abc import Callable, Sequence
 
+import keyed
 import links
 from links import Bench, Host
 
@@ -227,28 +229,11 @@ def notes_of(folder: pathlib.Path, build: pathlib.Path) -> pathlib.Path:
     return folder / str(build.resolve()).replace("/", "-")
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n", maxsplit=1)[0])
-    parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(CASES))
-    parser.add_argument("--gigabytes", type=float, default=1)
-    parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
-    parser.add_argument("--against", type=pathlib.Path, help="another build, to take turns with")
-    parser.add_argument("--notes", type=pathlib.Path, help=argparse.SUPPRESS)
-    args = parser.parse_args()
-    if set(args.cases) - set(CASES) or os.geteuid() != 0:
-        parser.error(f"it needs root, and the cases are: {', '.join(CASES)}")
-    if args.notes:  # in the namespaces of one case
-        in_memory = not args.cases[0].startswith("disk")
-        run = Run(Bench(args.build, int(args.gigabytes * 1e9), 0, in_memory), args.rounds)
-        CASES[args.cases[0]](run)
-        with open(notes_of(args.notes, args.build), "a", encoding="utf-8") as file:
-            file.writelines(f"{note}\n" for note in run.notes)
-        return
+def show(cases: Sequence[str], args: argparse.Namespace) -> None:
     print("| | GB/s | CPU s/GB | beside | GB/s | CPU s/GB | ratio of speed | ratio of CPU |\n"
           "| --- | --- | --- | --- | --- | --- | --- | --- |", flush=True)
     with tempfile.TemporaryDirectory() as notes:
-        for name in args.cases or CASES:
+        for name in cases:
             links.run_case([sys.executable, "-B", str(HERE / "wire.py"), name, f"--notes={notes}",
                             f"--gigabytes={args.gigabytes}", f"--rounds={args.rounds}"],
                            args.build, args.against)
@@ -257,6 +242,32 @@ def main() -> None:
         if args.against:
             for line in notes_of(pathlib.Path(notes), args.against).read_text().splitlines():
                 print("the other build:", line, file=sys.stderr)
+
+
+def main() -> None:
+    known = [*CASES, *keyed.CASES]
+    parser = argparse.ArgumentParser(description=(__doc__ or "").split("\n", maxsplit=1)[0])
+    parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(known))
+    parser.add_argument("--gigabytes", type=float, default=1)
+    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--build", type=pathlib.Path, default=HERE.parent / "build")
+    parser.add_argument("--against", type=pathlib.Path, help="another build, to take turns with")
+    parser.add_argument("--notes", type=pathlib.Path, help=argparse.SUPPRESS)
+    args = parser.parse_args()
+    if set(args.cases) - set(known) or os.geteuid() != 0:
+        parser.error(f"it needs root, and the cases are: {', '.join(known)}")
+    if args.notes:  # in the namespaces of one case
+        in_memory = not args.cases[0].startswith("disk")
+        run = Run(Bench(args.build, int(args.gigabytes * 1e9), 0, in_memory), args.rounds)
+        CASES[args.cases[0]](run)
+        with open(notes_of(args.notes, args.build), "a", encoding="utf-8") as file:
+            file.writelines(f"{note}\n" for note in run.notes)
+        return
+    if cases := [name for name in args.cases or CASES if name in CASES]:
+        show(cases, args)
+        print()
+    if cases := [name for name in args.cases or keyed.CASES if name in keyed.CASES]:
+        keyed.show(cases, [args.build, *filter(None, [args.against])], args.gigabytes, args.rounds)
 
 
 main()
