@@ -344,9 +344,12 @@ void reporter_end(
 		add_target(&report, r->sent[topic].path);
 	/* Even a quick success replaces the service's report of an earlier failure. */
 	bool is_news = r->sent[topic].is_any || (is_asked_for && f->status != 0);
+	/* A follower's job fetches a list and then its files: one TLS handshake serves both. */
+	r->call.pool.shares_connections = !r->sent[topic].is_any;
 	if (is_news || is_asked_for)
 		send_report(r, &r->sent[topic], r->topics[topic].sha256, &report,
 			is_news && may_announce);
+	r->call.pool.shares_connections = false;
 	pthread_mutex_unlock(&r->sending);
 }
 
