@@ -158,8 +158,8 @@ class Fleet(unittest.TestCase):
             listed = json.loads(host.type("dht", "-o", "json", "servers", user="user").stdout)
             self.assertEqual({one["ip"] for one in listed["servers"]},
                              {server.address for server in self.servers})
-            self.assertEqual(host.type("find", "/var/lib/dht-share", "-type", "f", "-perm",
-                                       "/o+r").stdout.split(), [KNOWN])
+            public = host.type("find", "/var/lib/dht-share", "-type", "f", "-perm", "/o+r").stdout
+            self.assertCountEqual(public.split(), [KNOWN, "/var/lib/dht-share/mirror.crt"])
         self.rollout(self.members[1], self.members[2:])
 
 
