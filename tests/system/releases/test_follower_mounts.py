@@ -2,11 +2,13 @@
 """A follower changes nothing at or below a mount point in a release (promise 13)."""
 import hashlib
 import os
+import pathlib
 import shutil
 
 import lab
 import mounts
 import seeded
+import unit_filter
 from channels import ChannelsTest, Node, contents, write
 
 PARTIAL = "0" * 64 + ".new.part"  # a fetch deletes such a file wherever it finds one
@@ -203,7 +205,10 @@ class Silent(ChannelsTest):
         mounts.own_mounts()
         if not os.access("/dev/fuse", os.W_OK):
             self.skipTest("there is no /dev/fuse")
-        self.node = Node(self)
+        self.node = self.new_node()
+
+    def new_node(self):
+        return Node(self)
 
     def publish(self, **more):
         """The files in the volume's folder are wanted as a link, and as the base of a delta."""
@@ -259,6 +264,24 @@ class Silent(ChannelsTest):
         self.mount("")
         self.have([self.node], self.publish())
         self.row(self.node, "it is a mount point")
+
+
+class SilentInUnits(Silent):
+    """The units of dht share and of a follower block openat2()."""
+
+    def new_node(self):
+        node = Node(self, serves=False)
+        node.variables.update(unit_filter.added_to(lab.clean_environment(), lab.BUILD),
+                              **node.variables)
+        return node.serve()
+
+    def test_on_a_folder(self):
+        self.row(self.node.follow())
+        for process in self.node.service, self.node.follower:
+            self.assertIn("NoNewPrivs:\t1", pathlib.Path(f"/proc/{process.pid}/status").read_text())
+        self.publish()
+        self.mount("conf")
+        self.have([self.node], self.publish())
 
 
 lab.main()

@@ -40,14 +40,24 @@ struct fs_uuid {
  * results are saved in the hash cache. */
 static const uint8_t key[KEYED_KEY_LEN];
 
-/* The fallback for openat2: opens the path one name at a time, and follows no link. If beneath is
- * set, an absolute path is refused. */
-static int walk(int folder, const char *path, int flags, bool beneath)
+#define ASK_NO_SERVER (AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT | AT_STATX_DONT_SYNC)
+
+static bool is_mount_point(int folder, const char *name)
+{
+	struct statx x;
+
+	return strcmp(name, ".") != 0 && statx(folder, name, ASK_NO_SERVER, 0, &x) == 0 &&
+	       x.stx_attributes & STATX_ATTR_MOUNT_ROOT;
+}
+
+/* The fallback for openat2, which RestrictSUIDSGID= blocks in dht's own units: opens the path one
+ * name at a time, and follows no link. */
+static int walk(int folder, const char *path, int flags, uint64_t resolve)
 {
 	char name[NAME_MAX + 1];
 	int at = folder;
 
-	if (*path == '\0' || (*path == '/' && beneath)) {
+	if (*path == '\0' || (*path == '/' && resolve & RESOLVE_BENEATH)) {
 		errno = *path ? EXDEV : ENOENT;
 		return -1;
 	}
@@ -61,8 +71,10 @@ static int walk(int folder, const char *path, int flags, bool beneath)
 		snprintf(name, sizeof(name), "%.*s", len ? (int)len : 1, len ? path : ".");
 		path += len;
 		last = *path == '\0';
+		bool leaves = strcmp(name, "..") == 0 ||
+		              (resolve & RESOLVE_NO_XDEV && is_mount_point(at, name));
 		errno = len > NAME_MAX ? ENAMETOOLONG : EXDEV;
-		if (len <= NAME_MAX && strcmp(name, "..") != 0)
+		if (len <= NAME_MAX && !leaves)
 			next = openat(at, name,
 				(last ? flags : O_PATH | O_DIRECTORY) | O_NOFOLLOW | O_CLOEXEC);
 		if (at != folder)
@@ -76,8 +88,7 @@ static int walk(int folder, const char *path, int flags, bool beneath)
  * no server, and stops at the first name that may have one. */
 static bool stays_on_disks(int folder, const char *path)
 {
-	const int flags = AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT |
-	                  AT_STATX_DONT_SYNC;
+	const int flags = AT_EMPTY_PATH | ASK_NO_SERVER;
 	char start[PATH_MAX];
 	struct statx top, x;
 	bool stays = statx(folder, "", flags, 0, &top) == 0;
@@ -106,12 +117,12 @@ static int open_without_links(int folder, const char *path, uint64_t flags, uint
 		if (fd >= 0 || (errno != EAGAIN && errno != EINTR))
 			break;
 	}
+	/* openat2 is missing, or seccomp blocks it: filters return ENOSYS or EPERM. */
+	if (fd < 0 && (errno == ENOSYS || errno == EPERM))
+		fd = walk(folder, path, (int)flags, resolve);
 	if (fd < 0 && errno == EXDEV && (resolve & RESOLVE_NO_XDEV) && stays_on_disks(folder, path))
 		return open_without_links(
 			folder, path, flags, resolve & ~(uint64_t)RESOLVE_NO_XDEV);
-	/* openat2 is missing, or seccomp blocks it: filters return ENOSYS or EPERM. */
-	if (fd < 0 && (errno == ENOSYS || errno == EPERM))
-		return walk(folder, path, (int)flags, resolve & RESOLVE_BENEATH);
 	return (int)fd;
 }
 

@@ -88,7 +88,7 @@ int beneath_open_file(int folder, const char *path, struct stat *st);
 
 /* As the last two, but these fail with EXDEV at a mount that may have a server, which may never
  * answer. They enter a bind mount of the same file system, and a block device. Without openat2 they
- * enter any mount. */
+ * cost a statx() for each name, and need Linux 5.8 to see a mount. */
 int beneath_open_folder_in_mount(int folder, const char *path);
 int beneath_open_file_in_mount(int folder, const char *path, struct stat *st);
 
