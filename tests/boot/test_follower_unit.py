@@ -12,6 +12,7 @@ import lab
 
 SOURCE, FOLDER, UNIT = "/srv/models/next", "/srv/models/app", "dht-follow@app"
 DROP_INS = f"/etc/systemd/system/{UNIT}.service.d"
+LOOPBACK_CONF = "/etc/dht/dht.conf.d/99-loopback.conf"
 # What a command can tell of its surroundings.
 LOOK = "pwd; umask; ulimit -c; ulimit -Hc; id; grep -E '^(Sig[BI]|Cap|NoNew|Secc)' " \
        "/proc/self/status; readlink /proc/self/ns/mnt; env | sort"
@@ -182,6 +183,14 @@ class Unit(unittest.TestCase):
         self.assertTrue(self.works_inside("grep -q 127.0.0.53 /etc/resolv.conf"))
         hidden = self.host.system.show(UNIT, "InaccessiblePaths")["InaccessiblePaths"]
         self.assertEqual(hidden, "-/etc/dht/cluster.key")
+
+    def test_the_sandbox_shows_the_address_of_a_restarted_server(self):
+        self.follow()
+        self.says()
+        self.host.system.put('listen: { client_addresses = ( "127.0.0.7" ); };', LOOPBACK_CONF)
+        self.addCleanup(self.host.type, "sh", "-ec", f"rm {LOOPBACK_CONF}; systemctl restart dht")
+        self.host.type("systemctl", "restart", "dht")
+        self.assertTrue(self.works_inside("grep -qx 127.0.0.7:8470 /run/dht/address"))
 
     def test_a_folder_and_a_key_in_run(self):
         self.host.type("install", "-D", "-m600", "/etc/dht/share.key", "/run/secrets/key")

@@ -7,8 +7,10 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 
+#include "sys/fd.h"
 #include "sys/replace.h"
 
 static struct ip nearest_address(const struct config *c)
@@ -47,9 +49,21 @@ static int write_file(const char *folder, const char *name, const char *before,
 	return errno == 0 ? 0 : -1;
 }
 
+/* A follower's sandbox has bound the file itself, and would never see one that replaces it. Readers
+ * take only the first line, which one write() changes. */
 int address_file_write(const char *folder, const struct config *c)
 {
-	return write_file(folder, "address", "", c, &(struct other_servers){0});
+	char path[PATH_MAX], text[ADDR_TEXT_MAX + 1];
+
+	addr_format(&(struct addr){nearest_address(c), (uint16_t)c->listen.client_port}, text);
+	size_t len = strlen(strcat(text, "\n"));
+	snprintf(path, sizeof(path), "%s/address", folder);
+	int fd = open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	bool is_overwritten = fd >= 0 && write(fd, text, len) == (ssize_t)len &&
+	                      ftruncate(fd, (off_t)len) == 0;
+	fd_close(fd);
+	return is_overwritten ? 0
+	                      : write_file(folder, "address", "", c, &(struct other_servers){0});
 }
 
 int address_file_write_servers(

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "../folder.h"
 
+#include <fcntl.h>
+
 #include "daemon/net/address_file.h"
 
 /* more: the only one of listen.client_addresses, or NULL. */
@@ -42,10 +44,35 @@ static void loopback_comes_first(void **state)
 	assert_tells("127.0.0.3", "::", "127.0.0.3:9000\n");
 }
 
+/* A follower's sandbox holds the file as a descriptor does. */
+static void the_file_stays_the_same_one(void **state)
+{
+	static const char *const addresses[][2] = {{"192.0.0.8", "192.0.0.8:9000\n"},
+		{"198.51.100.200", "198.51.100.200:9000\n"}, {"10.0.0.1", "10.0.0.1:9000\n"}};
+	struct config c = {.listen.client_port = 9000};
+	struct folder folder;
+
+	(void)state;
+	folder_make(&folder);
+	assert_int_equal(address_file_write(folder.path, &c), 0);
+	int fd = open(folder_path(&folder, "address"), O_RDONLY | O_CLOEXEC);
+	for (size_t i = 0; i < sizeof(addresses) / sizeof(addresses[0]); i++) {
+		char text[2 * ADDR_TEXT_MAX] = "";
+		assert_int_equal(ip_parse(addresses[i][0], &c.listen.address.ip), 0);
+		assert_int_equal(address_file_write(folder.path, &c), 0);
+		assert_true(pread(fd, text, sizeof(text) - 1, 0) > 0);
+		assert_string_equal(text, addresses[i][1]);
+	}
+	close(fd);
+	assert_int_equal(unlink(folder_path(&folder, "address")), 0);
+	assert_int_equal(rmdir(folder.path), 0);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(loopback_comes_first),
+		cmocka_unit_test(the_file_stays_the_same_one),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
