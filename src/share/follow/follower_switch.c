@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Switches a follower's link, forward or back, and runs the command there. */
 #include <errno.h>
+#include <poll.h>
 
 #include "base/exitcode.h"
 #include "cli/text.h"
 #include "share/follow/command.h"
 #include "share/follow/follower_impl.h"
+#include "sys/fd.h"
 
 /* ---- The command ---- */
 
@@ -17,9 +19,10 @@ static void run_command(const void *arg, struct job_result *r)
 	struct fault f = {0};
 
 	assemble_snapshot_init(&before, &follower->store, &follower->folder, &r->modes);
-	r->has_exited_0 = command_run(follower->conf->command, &follower->store, &f) == 0;
-	if (!r->has_exited_0)
+	if (command_run(follower->conf->command, &follower->store, &f) != 0)
 		job_outlast_shutdown();
+	else /* If a signal has reached this job, a trap may have ended the command with 0. */
+		r->has_succeeded = !fd_is_ready(follower->signals, POLLIN, 0);
 	follower_narrow_umask(follower);
 	const char *changed = assemble_find_change(&before, r->hidden);
 	r->has_changed_files = changed != NULL;

@@ -34,11 +34,12 @@ struct job_result {
 	struct no_delta no_delta;
 	bool is_refusal;        /* the release's list causes the error, so a retry cannot help */
 	bool has_changed_files; /* the command has changed its release */
-	_Atomic(bool) has_exited_0; /* the command has; the job may still be checking its release */
-	_Atomic(bool) is_loading;   /* it has made room, and is now writing the release's files */
-	_Atomic(bool) is_stalled;   /* its download gets no bytes (progress/reporter.h) */
-	_Atomic(bool) is_stopping;  /* job_stop() sets it */
-	struct history history;     /* the channel's history, as other machines have sent it */
+	_Atomic(bool)
+		has_succeeded;     /* the command has; the job may still be checking its release */
+	_Atomic(bool) is_loading;  /* it has made room, and is now writing the release's files */
+	_Atomic(bool) is_stalled;  /* its download gets no bytes (progress/reporter.h) */
+	_Atomic(bool) is_stopping; /* job_stop() sets it */
+	struct history history;    /* the channel's history, as other machines have sent it */
 
 	/* From the command, a check or a repair. */
 	struct job_mode_watch modes;

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """A command that has succeeded does not run again because its follower was stopped, as by the
 command's own 'systemctl reboot'."""
+import os
+import signal
+
 import faulty
 import lab
 import renames
@@ -73,6 +76,22 @@ class Stop(ChannelsTest):
             with self.subTest(ending):
                 self.publish(f"test ! -e ran || exit 0; touch ran; {self.stops}; {ending}")
                 self.ends(self.follow())
+                self.ends(self.follow("--once"))
+                self.assertEqual(self.runs().count(str(number)), 2)
+
+    def test_a_command_that_a_supervisor_stops_runs_again_whatever_its_status(self):
+        """The supervisor signals all processes, as systemd does with its default KillMode=."""
+        pids = self.folder / "pids"
+        for number, sig in enumerate((signal.SIGTERM, signal.SIGINT, signal.SIGHUP), 1):
+            with self.subTest(sig.name):
+                self.publish(f"test ! -e ran || exit 0; touch ran; trap 'exit 0' TERM INT HUP; "
+                             f"echo $PPID $$ >{pids}; {self.waits} # {sig.name}")
+                self.hold.unlink(missing_ok=True)
+                follower = self.follow()
+                lab.wait_for(self.hold.exists, "the command waits")
+                for pid in follower.pid, *map(int, pids.read_text().split()):
+                    os.kill(pid, sig)
+                self.ends(follower)
                 self.ends(self.follow("--once"))
                 self.assertEqual(self.runs().count(str(number)), 2)
 
