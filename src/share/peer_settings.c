@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "share/config.h"
+#include "share/peers/neighbours.h"
 #include "share/tls/peer_tls.h"
 #include "sys/path.h"
 #include "session/sharer.h"
@@ -24,11 +25,23 @@ static bool take_machine_settings(void)
 	return encrypts;
 }
 
+/* Settings that are broken, as in the middle of an edit, take no network away. */
+static void renew_networks(void)
+{
+	struct share_values values = {0};
+	struct conf_sources sources;
+
+	if (share_settings_load_machine(&sources, &values))
+		share_config_use_networks(&values.to);
+	reader_fini(&sources, &values);
+}
+
 int peer_settings_apply(const char *key_file, struct console *c)
 {
 	bool encrypts = take_machine_settings();
 	struct share_keys keys;
 
+	neighbours_renew_by(renew_networks);
 	if (!key_file) {
 		peer_tls_use_service(encrypts);
 		return 0;

@@ -5,17 +5,21 @@
 #include <net/if.h>
 #include <netinet/in.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <string.h>
 
 #include "base/err.h"
 #include "base/exitcode.h"
 #include "conf/named_address.h"
+#include "sys/clock.h"
 
 static const char *const private_ranges[] = {
 	"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"};
 
 static pthread_mutex_t cluster_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct neighbours cluster;
+static void (*renew_cluster)(void);
+static _Atomic uint64_t renewed_s;
 
 static void add(struct neighbours *n, const struct prefix *p)
 {
@@ -61,6 +65,11 @@ void neighbours_set_cluster(const struct neighbours *networks)
 	pthread_mutex_unlock(&cluster_lock);
 }
 
+void neighbours_renew_by(void (*renew)(void))
+{
+	renew_cluster = renew;
+}
+
 void neighbours_default(struct neighbours *n)
 {
 	struct ifaddrs *all = NULL;
@@ -68,6 +77,9 @@ void neighbours_default(struct neighbours *n)
 
 	if (n->count > 0)
 		return;
+	uint64_t now_s = clock_ms() / 1000;
+	if (renew_cluster && atomic_exchange(&renewed_s, now_s) != now_s)
+		renew_cluster();
 	for (size_t i = 0; i < sizeof(private_ranges) / sizeof(private_ranges[0]); i++)
 		if (prefix_parse(private_ranges[i], &p) == 0)
 			add(n, &p);

@@ -35,6 +35,10 @@ struct neighbours {
  * to a local service. Thread-safe. */
 void neighbours_set_cluster(const struct neighbours *networks);
 
+/* Sets a function that may renew the cluster's networks. neighbours_default() calls it, at most
+ * once a second. Call this before any thread starts. */
+void neighbours_renew_by(void (*renew)(void));
+
 /* Fills in the default networks if n has none. Empty n and call it again from time to time, as the
  * machine's addresses may change. */
 void neighbours_default(struct neighbours *n);

@@ -1,7 +1,10 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Each follower counts for a verdict, once, and under an address that the publisher can reach."""
+import hashlib
 import json
 import shutil
+import signal
+import subprocess
 
 import lab
 import own_machine
@@ -277,6 +280,18 @@ class Tailnet(Names, NetworkTest):
         return ("unshare", "--mount", "sh", "-ec",
                 'mount -t overlay -o "lowerdir=$0:$1" none "$1"; shift; exec "$@"',
                 self.folder / "layer", above)
+
+    def test_a_running_follower_uses_a_network_that_is_added(self):
+        node, own = Node(self, prefix=32), self.folder / "own.conf"
+        own.write_text(f'share: {{ to = ( "{node.ip}/32" ); }};')
+        node.follow(before=self.with_settings(own))
+        self.is_named(node.ip)
+        self.origin.publish(files={"a": b"1"})
+        self.reads(node.follower, "outside the allowed networks")
+        etc = own_machine.settings_folder()
+        subprocess.run(["nsenter", "-m", "-t", str(node.follower.pid), "mount", "--bind", node.conf,
+                        etc / "share.conf"], check=True)
+        node.reaches(1)
 
     def test_remove_ends_the_old_address(self):
         old, new = Node(self, prefix=32).follow(), Node(self, prefix=32)
