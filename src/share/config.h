@@ -77,6 +77,10 @@ int share_config_read_keys(const char *file, struct place at, const char *settin
  * network of --to. */
 int share_config_locate(struct share_config *config, struct fault *f);
 
+/* Whether share.listen has this address, but this machine does not. It may then be another
+ * machine's, so nothing is announced or withdrawn for it. */
+bool share_config_lacks(const struct share_config *config, const struct ip *ip);
+
 /* Chooses config->name; call it after share_config_locate(). If share.listen gives the first
  * announced address explicitly, that is the name. Otherwise it is the address from which this
  * machine reaches the dht servers. servers: as in client.ini, or NULL. It may block to resolve
@@ -88,8 +92,8 @@ void share_config_choose_name(struct share_config *config, const char *servers);
 bool share_config_is_away(const struct share_config *config, size_t network);
 
 /* Whether this machine has a new address to announce, as after a new DHCP lease, or has lost a
- * virtual IP, or would now choose another config->name. Sharing must then restart, beginning with
- * share_config_locate(). */
+ * virtual IP or an address of share.listen, or would now choose another config->name. Sharing must
+ * then restart, beginning with share_config_locate(). */
 bool share_config_has_moved(const struct share_config *config);
 
 /* Lists the configured addresses, users and groups that this machine lacks, as "; waiting for A,

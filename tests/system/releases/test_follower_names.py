@@ -262,6 +262,45 @@ class TwoNetworks(Names, NetworkTest):
         self.ends(waiting)
 
 
+class ForeignAddress(Names, NetworkTest):
+    """share.listen has an address that belongs to another machine."""
+    VIRTUAL = "10.47.0.100"
+
+    def node(self):
+        node = Node(self, serves=False)
+        (node.shared / "file").write_bytes(self.data)
+        return node
+
+    def providers(self):
+        asking = self.origin.spawn(lab.DHT, "get", hashlib.sha256(self.data).hexdigest())
+        return asking.communicate(timeout=lab.PATIENCE)[0].split()
+
+    def test_a_clone_counts_under_its_own_address_and_withdraws_nothing(self):
+        original, clone = self.node().serve().follow(), self.node()
+        clone.settings["listen"] = [original.at]
+        clone.serve().follow()
+        lab.wait_for(lambda: {ip for ip, _ in self.names(UNSERVED)} == {clone.ip}, "it counts")
+        clone.service.end()
+        self.assertEqual(self.providers(), [original.at])
+        self.is_named(original.ip)
+
+    def test_a_virtual_address_is_announced_when_it_comes_and_left_to_its_next_holder(self):
+        first, second, at = self.node(), self.node(), f"{self.VIRTUAL}:8480"
+        for node in first, second:
+            node.settings["listen"] = [at, node.at]
+            node.serve()
+        self.assertCountEqual(self.providers(), [first.at, second.at])
+        first.space.add(f"{self.VIRTUAL}/32")
+        lab.wait_for(lambda: at in self.providers(), "the first holder announces it")
+        first.service.send_signal(signal.SIGSTOP)
+        first.space.remove(f"{self.VIRTUAL}/32")
+        second.service.end()
+        second.space.add(f"{self.VIRTUAL}/32")
+        second.serve()
+        first.service.end()
+        self.assertCountEqual(self.providers(), [at, second.at])
+
+
 class Tailnet(Names, NetworkTest):
     NETWORK, SERVER = "100.64.0.0/10", "100.64.0.1"
 

@@ -108,7 +108,8 @@ tests_unit_share_download_test_transfer_LDFLAGS = $(AM_LDFLAGS) -no-install \
 check_PROGRAMS += tests/unit/share/test_config
 tests_unit_share_test_config_SOURCES = $(unit_main) tests/unit/share/test_config.c
 tests_unit_share_test_config_LDADD = $(share_test_ldadd)
-tests_unit_share_test_config_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=named_address_in
+tests_unit_share_test_config_LDFLAGS = $(AM_LDFLAGS) -no-install -Wl,--wrap=named_address_in \
+	-Wl,--wrap=interface_has_address
 
 check_PROGRAMS += tests/unit/share/fetch/test_dest
 tests_unit_share_fetch_test_dest_SOURCES = $(unit_main) tests/unit/share/fetch/test_dest.c

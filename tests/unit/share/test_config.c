@@ -29,6 +29,15 @@ struct ip __wrap_named_address_in(const struct prefix *network, size_t index)
 	return own;
 }
 
+static uint8_t lacked; /* the last byte of the addresses that this machine lacks; 0: none */
+
+bool __wrap_interface_has_address(const struct ip *ip);
+
+bool __wrap_interface_has_address(const struct ip *ip)
+{
+	return lacked == 0 || ip->b[sizeof(ip->b) - 1] != lacked;
+}
+
 /* Reads these options and folders. Notes end up in `notes`, and the fault in the console. */
 static int read_offer(struct share_config *o, const struct share_args *args, const char *name)
 {
@@ -201,6 +210,29 @@ static void a_move_changes_what_is_announced(void **state)
 	assert_false(moves(&(struct share_args){0}));
 }
 
+static void a_lacking_address_is_neither_announced_nor_withdrawn(void **state)
+{
+	const struct share_args args = {
+		.to = {{"192.0.2.0/24"}, 1}, .listen = {{"192.0.2.3:81", "192.0.2.4:81"}, 2}};
+	struct dht_put_options gone[SHARE_LISTEN_MAX];
+	struct share_config o;
+
+	(void)state;
+	lacked = 3;
+	expect(&args, "192.0.2.3:81 192.0.2.4:81 ", "192.0.2.4:81 ");
+	lacked = 0;
+	assert_int_equal(read_offer(&o, &args, "a"), 0);
+	assert_int_equal(share_config_locate(&o, &console.fault), 0);
+	share_config_choose_name(&o, NULL);
+	assert_false(share_config_has_moved(&o));
+	lacked = 4;
+	assert_true(share_config_has_moved(&o));
+	assert_int_equal(share_config_gone(&o, &(struct share_config){0}, gone), 1);
+	assert_int_equal(gone[0].ip[15], 3);
+	lacked = 0;
+	share_config_fini(&o);
+}
+
 static void a_network_without_an_address_is_a_fault(void **state)
 {
 	const struct share_args args = {.to = {{"198.51.100.0/24"}, 1}};
@@ -225,6 +257,7 @@ UNIT_MAIN()
 		TEST(only_what_others_reach_is_announced),
 		TEST(a_wildcard_stands_for_its_own_family),
 		TEST(a_move_changes_what_is_announced),
+		TEST(a_lacking_address_is_neither_announced_nor_withdrawn),
 		TEST(a_network_without_an_address_is_a_fault),
 	};
 
