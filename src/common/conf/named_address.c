@@ -238,6 +238,11 @@ int named_address_read(const char *text, struct named_address *out)
 	return 0;
 }
 
+bool named_address_may_be_host(const struct named_address *a)
+{
+	return a->name[0] && !strpbrk(a->name, "/._") && if_nametoindex(a->name) == 0;
+}
+
 void named_address_format(const struct named_address *a, char text[static NAMED_ADDRESS_MAX])
 {
 	if (a->name[0])

@@ -33,6 +33,9 @@ struct named_address {
  * probably a host name or a typo. Returns 0 or DHT_EMALFORMED. */
 int named_address_read(const char *text, struct named_address *out);
 
+/* Whether the name is of no interface here, and could be a host name, such as dht-a or node1. */
+bool named_address_may_be_host(const struct named_address *a);
+
 /* Returns the current address of an interface or network name, or ip_dummy() if there is none. */
 struct ip named_address_find(const char *name);
 

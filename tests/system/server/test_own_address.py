@@ -100,6 +100,19 @@ class OwnAddress(NetworkTest):
                     self.assertIn("not changed", run.stdout + run.stderr + server.log())
                     own.remove(address + "/24")
 
+    def test_a_host_name_is_not_resolved(self):
+        own, said = self.wire.place(HERE + "/24"), "host names are not resolved here"
+        for name, is_like_host in (("dht-a", True), ("node1", True), ("lan.100", False),
+                                   ("eth0", False), ("198.51.100.0/24", False)):
+            with self.subTest(name):
+                server = self.other_server({"listen": {"address": name}}, starter=own.starter)
+                check = subprocess.run([*own.starter, lab.DHTD, "--check", "-c", server.conf],
+                                       capture_output=True, text=True, timeout=lab.PATIENCE,
+                                       check=True)
+                for text in check.stderr, str(self.status(server)["reasons"]):
+                    self.assertEqual(said in text, is_like_host, text)
+                server.stop()
+
     def test_one_of_several_ipv6_addresses(self):
         """The lowest one counts, as the kernel lists them in an order that changes with each
         boot."""

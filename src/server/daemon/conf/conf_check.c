@@ -384,6 +384,11 @@ void conf_check(struct conf *conf, const char *credentials, struct faults *f)
 			check_port(conf, ports[j], ports[i], f);
 	for (size_t i = 0; i < sizeof(orders) / sizeof(orders[0]); i++)
 		check_order(conf, &orders[i], f);
+	if (named_address_may_be_host(&conf->c.listen.address))
+		faults_note(f,
+			"listen.address: there is no interface %s, and host names are not resolved "
+			"here: unless it comes later, write an address or a network",
+			conf->c.listen.address.name);
 	check_socket(conf, f);
 	find_cluster_keys(conf, credentials, f);
 	check_clear(conf, f);

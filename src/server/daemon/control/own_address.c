@@ -25,13 +25,15 @@ struct missing {
 
 static void note_if_missing(struct missing *m, const struct named_address *a, const char *setting)
 {
-	char one[NAMED_ADDRESS_MAX + 40], text[NAMED_ADDRESS_MAX];
+	char one[NAMED_ADDRESS_MAX + 90], text[NAMED_ADDRESS_MAX];
 
 	if (interface_has_address(&a->ip))
 		return;
 	named_address_format(a, text);
-	int len = snprintf(one, sizeof(one), "%s%s%s%s", m->len ? ", " : "",
-		setting == m->setting ? "" : setting, setting == m->setting ? "" : " ", text);
+	int len = snprintf(one, sizeof(one), "%s%s%s%s%s", m->len ? ", " : "",
+		setting == m->setting ? "" : setting, setting == m->setting ? "" : " ", text,
+		named_address_may_be_host(a) ? " (an interface; host names are not resolved here)"
+					     : "");
 	if (m->untold || m->len + (size_t)len > ADDRESSES_MAX) {
 		m->untold++;
 		return;
