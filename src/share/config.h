@@ -57,7 +57,6 @@ struct share_config {
 	bool has_given_name;
 	struct resolved servers[SHARE_SERVERS_MAX];
 	size_t server_count;
-	struct user_name unknown[ENCRYPTION_USERS_MAX]; /* share.users, with "" for known names */
 };
 
 /* Reads the configuration file and the options. folders: the `count` operands. Returns 0, or the
@@ -98,7 +97,7 @@ bool share_config_has_moved(const struct share_config *config);
 
 /* Lists the configured addresses, users and groups that this machine lacks, as "; waiting for A,
  * B", or writes "". A name that has become known is gone from a later call. */
-void share_config_awaited(struct share_config *config, char out[static SHARE_AWAITED_MAX]);
+void share_config_awaited(const struct share_config *config, char out[static SHARE_AWAITED_MAX]);
 
 /* Adds networks to the default neighbours (peers/neighbours.h): those in `to`, which is the setting
  * share.to, and those that dht join has saved from its token. */

@@ -5,45 +5,32 @@
 
 #include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/exitcode.h"
 #include "daemon/log/log.h"
-#include "sys/group.h"
-#include "sys/thread.h"
-
-#define LOOK_S 2
+#include "sys/accounts.h"
 
 enum { ADMINS, READERS, GROUPS };
 
-/* This is static, because a thread may never end. */
 static struct control_group {
 	const char *setting;
 	int (*admit)(struct control_socket *s, gid_t group);
 	char name[64];
-	_Atomic(gid_t) gid;
-	bool is_waiting; /* it is configured, and has no access yet */
+	gid_t gid;       /* or ACCOUNTS_NONE or ACCOUNTS_SILENT */
+	bool is_waiting; /* it has no access yet, and is looked up again */
 } groups[GROUPS] = {
 	[ADMINS] = {.setting = "control.admin_group", .admit = control_socket_let_change},
 	[READERS] = {.setting = "control.read_group", .admit = control_socket_let_read},
 };
 
-static void *await_group(void *arg)
-{
-	struct control_group *g = arg;
-	gid_t gid;
-
-	thread_name("group");
-	while ((gid = group_find(g->name)) == GROUP_NONE)
-		sleep(LOOK_S);
-	g->gid = gid;
-	return NULL;
-}
-
 /* Returns whether the group has access now. If not, it writes why. */
 static bool admit(struct control_socket *s, struct control_group *g, char why[HEALTH_FAULT_MAX])
 {
-	if (g->gid == GROUP_NONE)
+	if (g->gid == ACCOUNTS_SILENT)
+		snprintf(why, HEALTH_FAULT_MAX,
+			"%s: the user database does not answer, so the group %s has no access yet",
+			g->setting, g->name);
+	else if (g->gid == ACCOUNTS_NONE)
 		snprintf(why, HEALTH_FAULT_MAX, "there is no group %s: create it, or change %s%s",
 			g->name, g->setting,
 			g->is_waiting ? "; it gets access as soon as it is there" : "");
@@ -56,32 +43,33 @@ static bool admit(struct control_socket *s, struct control_group *g, char why[HE
 	return false;
 }
 
+/* A default group need not exist. */
+static bool is_awaited(const struct daemon *d, const struct control_group *g)
+{
+	return g->gid == ACCOUNTS_SILENT || conf_is_written(&d->conf, g->setting);
+}
+
 static int start_group(struct daemon *d, struct control_group *g, const char *name)
 {
 	char why[HEALTH_FAULT_MAX];
-	pthread_t thread;
 
 	snprintf(g->name, sizeof(g->name), "%s", name);
-	g->gid = group_find(name);
+	g->gid = name[0] ? accounts_group(name, ACCOUNTS_WAIT) : ACCOUNTS_NONE;
 	if (!name[0] || admit(&d->control_socket, g, why))
 		return EXIT_DONE;
-	g->is_waiting = conf_is_written(&d->conf, g->setting);
+	g->is_waiting = is_awaited(d, g);
 	if (!g->is_waiting) {
 		if (g == &groups[ADMINS] && d->control_socket.path)
 			log_info("only this user and root can use the control socket: %s", why);
-		else if (g->gid != GROUP_NONE)
+		else if (g->gid != ACCOUNTS_NONE)
 			log_info("the group %s gets no read access to the control socket: %s", name,
 				why);
 		return EXIT_DONE;
 	}
-	if (g->gid != GROUP_NONE) {
-		log_error("control.socket: %s", why);
-		return EXIT_BAD_CONFIG;
-	}
-	if (thread_start(&thread, await_group, g) == 0 && pthread_detach(thread) == 0)
+	if (!accounts_is_id(g->gid))
 		return EXIT_DONE;
-	log_error("cannot start the thread that waits for the group %s: %s", name, strerror(errno));
-	return EXIT_FAILED;
+	log_error("control.socket: %s", why);
+	return EXIT_BAD_CONFIG;
 }
 
 int daemon_start_groups(struct daemon *d)
@@ -98,17 +86,25 @@ void daemon_readmit_groups(struct daemon *d)
 
 	for (struct control_group *g = groups; g < groups + GROUPS; g++)
 		if (g->name[0] && !admit(&d->control_socket, g, why))
-			g->is_waiting = conf_is_written(&d->conf, g->setting);
+			g->is_waiting = is_awaited(d, g);
 }
 
 void daemon_admit_groups(struct daemon *d, char told[static HEALTH_FAULT_MAX])
 {
 	for (struct control_group *g = groups; g < groups + GROUPS; g++) {
-		if (!g->is_waiting || !admit(&d->control_socket, g, told))
+		char why[HEALTH_FAULT_MAX];
+		if (!g->is_waiting)
 			continue;
+		if (!accounts_is_id(g->gid))
+			g->gid = accounts_group(g->name, ACCOUNTS_POLL);
+		if (!admit(&d->control_socket, g, why)) {
+			if (is_awaited(d, g))
+				strcpy(told, why);
+			continue;
+		}
 		g->is_waiting = false;
 		log_info("%s: the group %s has access now", g->setting, g->name);
-		if (g == &groups[ADMINS] && groups[READERS].gid != GROUP_NONE)
+		if (g == &groups[ADMINS] && accounts_is_id(groups[READERS].gid))
 			(void)control_socket_let_read(&d->control_socket, groups[READERS].gid);
 	}
 }

@@ -3,8 +3,7 @@
  * groups: gives control.admin_group and control.read_group access to the control socket.
  *
  * A configured group may be unknown at the start, because it comes from LDAP. The server then runs
- * without it. A thread waits for the group, because a lookup may block for longer than the watchdog
- * allows.
+ * without it, and looks again. The same holds for any group while the user database is silent.
  */
 #ifndef DHT_DAEMON_GROUPS_H
 #define DHT_DAEMON_GROUPS_H

@@ -62,12 +62,14 @@ int daemon_load_again(struct daemon *d, struct conf *next, struct faults *f)
 {
 	const char *file = d->cmdline->file ? d->conf.src.main_file : NULL;
 	int err = daemon_load(d->cmdline, file, next, f);
+	size_t notes = f->note_count;
 
 	conf_take_names(&d->conf, next);
 	/* A group that the running server still waits for must not prevent a reload. */
 	d->names_unknown_group = err == 0 && d->control_socket.path &&
 	                         has_other_groups(&d->conf.c, &next->c) &&
 	                         conf_check_groups(next, f) != 0;
+	log_text_copy(d->unchecked, HEALTH_FAULT_MAX, f->note_count > notes ? f->notes[notes] : "");
 	return d->names_unknown_group ? DHT_EINVAL : err;
 }
 
@@ -187,6 +189,6 @@ static void read_files(struct daemon *d)
 void daemon_check_files(struct daemon *d)
 {
 	/* The error may be about a file that edited_look() does not watch, such as the key file. */
-	if (edited_look(&d->edited, &d->conf, time(NULL)) || d->faulty[0])
+	if (edited_look(&d->edited, &d->conf, time(NULL)) || d->faulty[0] || d->unchecked[0])
 		read_files(d);
 }

@@ -11,9 +11,9 @@
 #include "share/serve/routes_impl.h"
 #include "share/upload/upload.h"
 #include "share/tls/encryption.h"
+#include "sys/accounts.h"
 #include "sys/clock.h"
 #include "sys/fd.h"
-#include "sys/local_user.h"
 #include "list/sums.h"
 
 #define HASHING_MS 60000      /* a file that was fetched is shared within this time, or is gone */
@@ -108,7 +108,7 @@ bool routes_may_report(const struct routes *routes, uid_t uid)
 
 	for (size_t i = 0; !may && folders_stat_top(routes->folders, i, &st); i++)
 		may = st.st_uid == uid ||
-		      (st.st_mode & S_IWGRP && local_user_is_in(uid, st.st_gid));
+		      (st.st_mode & S_IWGRP && accounts_is_member(uid, st.st_gid));
 	return may;
 }
 

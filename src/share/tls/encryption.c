@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "share/tls/share_keys.h"
-#include "share/tls/trusted_users.h"
+#include "sys/accounts.h"
 #include "sys/local_user.h"
 
 _Static_assert(PASS_SECRET_LEN == HTTP_SECRET_LEN && PASS_NAME_LEN < HTTP_IDENTITY_MAX,
@@ -47,7 +47,6 @@ void encryption_init(struct encryption *e, const struct encryption_conf *conf)
 {
 	*e = (struct encryption){.conf = *conf};
 	pthread_mutex_init(&e->lock, NULL);
-	trusted_users_forget();
 }
 
 void encryption_update(struct encryption *e, const struct encryption_conf *conf)
@@ -55,7 +54,6 @@ void encryption_update(struct encryption *e, const struct encryption_conf *conf)
 	pthread_mutex_lock(&e->lock);
 	e->conf = *conf;
 	pthread_mutex_unlock(&e->lock);
-	trusted_users_forget();
 }
 
 void encryption_fini(struct encryption *e)
@@ -117,6 +115,11 @@ bool encryption_limits_users(struct encryption *e)
 	return limits;
 }
 
+static bool is_member(uid_t uid, const char *group)
+{
+	return accounts_is_member(uid, accounts_group(group, ACCOUNTS_WAIT));
+}
+
 bool encryption_trusts(struct encryption *e, uid_t uid)
 {
 	struct user_name users[ENCRYPTION_USERS_MAX];
@@ -126,7 +129,14 @@ bool encryption_trusts(struct encryption *e, uid_t uid)
 	pthread_mutex_lock(&e->lock);
 	memcpy(users, e->conf.users, sizeof(users));
 	pthread_mutex_unlock(&e->lock);
-	return trusted_users_have(users, uid);
+	for (size_t i = 0; i < ENCRYPTION_USERS_MAX && users[i].name[0]; i++) {
+		const char *name = users[i].name;
+		if (name[0] == '@'
+				? is_member(uid, name + 1)
+				: accounts_is_id(uid) && uid == accounts_user(name, ACCOUNTS_WAIT))
+			return true;
+	}
+	return is_member(uid, LOCAL_USER_SHARE);
 }
 
 struct encryption_status encryption_status(struct encryption *e)

@@ -83,8 +83,8 @@ bool encryption_issue(struct encryption *e, bool is_for_guest, struct pass *out)
 /* Whether share.users is set, so that only trusted users get passes and files. */
 bool encryption_limits_users(struct encryption *e);
 
-/* Whether this is root, the service's own user, or one of trusted_users.h. It may block as that
- * does. */
+/* Whether this is root, the service's own user, a member of the group _dht-share, or in
+ * share.users. It may wait briefly for the user database (sys/accounts.h). */
 bool encryption_trusts(struct encryption *e, uid_t uid);
 
 struct encryption_status encryption_status(struct encryption *e);

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """A group or a folder that dht.conf or share.conf names appears only after the start."""
 import contextlib
+import grp
+import http.client
 import os
 import pathlib
 import re
@@ -68,11 +70,25 @@ class Late(own_machine.OwnEtc):
         self.assertEqual(fleet.call(server, "Reload")["outcome"], "applied")
         self.assertIn("there is no group readers", self.reasons(server))
 
+    def silence(self, file="/etc/group"):
+        """Opening a named pipe blocks, like a lookup at an LDAP server that does not answer.
+        Returns a function that ends the outage."""
+        pipe, saved = f"{file}.pipe", f"{file}.saved"
+        os.mkfifo(pipe)
+        os.link(file, saved)
+        os.link(pipe, f"{file}.new")
+        os.rename(f"{file}.new", file)
+
+        def end():
+            if os.path.exists(saved):
+                os.rename(saved, file)
+            with contextlib.suppress(OSError):  # nobody may be waiting
+                os.close(os.open(pipe, os.O_WRONLY | os.O_NONBLOCK))
+        self.addCleanup(end)
+        return end
+
     def hang_lookup(self, pid):
-        """Opening a named pipe blocks, like a lookup at an LDAP server that does not answer."""
-        os.mkfifo("/etc/group.pipe")
-        os.rename("/etc/group.pipe", "/etc/group")
-        self.addCleanup(os.unlink, "/etc/group")
+        self.silence()
 
         def hangs():
             with contextlib.suppress(OSError):  # a thread may end meanwhile
@@ -85,6 +101,50 @@ class Late(own_machine.OwnEtc):
         self.hang_lookup(server.process.pid)
         self.assertIn("there is no group readers", self.reasons(server))
         self.assertEqual(server.stop()[0], 0)
+
+    def test_the_server_starts_while_lookups_hang(self):
+        add_group("readers", READERS)
+        end_outage = self.silence()
+        server = self.start(read_group="readers")
+        self.assertIn("does not answer, so the group readers has no access", self.reasons(server))
+        lab.wait_for(lambda: end_outage() or not self.reasons(server), "the groups are found")
+        self.assertEqual(self.rights(server, READERS), [True, False])
+        admins = grp.getgrnam("_dht").gr_gid
+        lab.wait_for(lambda: self.rights(server, admins) == [True, True], "the default group")
+
+    def test_a_reload_goes_on_while_lookups_hang_and_a_mistyped_group_is_named_later(self):
+        server = self.start()
+        end_outage = self.silence()
+        server.conf.write_text(lab.config_text(lab.merged(
+            server.settings, {"control": {"read_group": "raeders"}, "records": {"ttl": "5m"}})))
+        self.assertNotEqual(fleet.call(server, "Reload")["outcome"], "rejected")
+        self.assertIn("the group raeders is unchecked", self.reasons(server))
+        lab.wait_for(lambda: end_outage() or "there is no group raeders" in self.reasons(server),
+                     "the status names the group")
+
+    def test_dht_share_starts_reloads_and_answers_while_lookups_hang(self):
+        def status_for(uid):
+            client = http.client.HTTPConnection("127.0.0.1", 8480)
+            os.seteuid(uid)
+            try:
+                client.sock = socket.socket()
+            finally:
+                os.seteuid(0)
+            with contextlib.closing(client):
+                client.sock.settimeout(lab.PATIENCE)
+                client.sock.connect((client.host, client.port))
+                client.request("GET", "/sha256/" + "0" * 64)
+                return client.getresponse().status
+        add_group("readers", READERS)
+        own_machine.run("useradd", "--no-log-init", "--uid", OTHERS, "--groups", "readers", "ann")
+        outages = [self.silence(), self.silence("/etc/passwd")]
+        process, wait_status = self.share(["bob", "@readers"])
+        wait_status("; waiting for bob, @readers$")
+        self.assertEqual(lab.dht("share", "--reload", process.pid).returncode, 0)
+        self.assertEqual(status_for(OTHERS), 403)
+        self.assertNotEqual(status_for(0), 403)
+        lab.wait_for(lambda: not any([end() for end in outages]) and
+                     status_for(OTHERS) != 403, "the member is admitted")
 
     def share(self, users):
         """Starts dht share, and returns it with a function that waits for a status line."""
@@ -135,9 +195,7 @@ class Late(own_machine.OwnEtc):
         path = self.folder / "late/control"
         server = self.start(socket=str(path), admin_group="admins", read_group="readers")
         server.wait_line("degraded: dhtctl cannot be used yet: .*late")
-        os.mkfifo("/etc/group.pipe")
-        os.rename("/etc/group.pipe", "/etc/group")
-        self.addCleanup(os.unlink, "/etc/group")
+        self.silence()
         path.parent.mkdir(0o755)
         server.wait_line("healthy again")
         self.assertEqual(path.stat().st_gid, ADMINS)

@@ -21,7 +21,7 @@
 #include "daemon/conf/client_keys.h"
 #include "daemon/conf/key_file.h"
 #include "daemon/conf/policy.h"
-#include "sys/group.h"
+#include "sys/accounts.h"
 #include "sys/readable.h"
 
 /* The highest Argon2 cost that is accepted for a password hash: KiB of memory times passes.
@@ -412,11 +412,19 @@ int conf_check_groups(const struct conf *conf, struct faults *f)
 	};
 	size_t before = faults_count(f);
 
-	for (size_t i = 0; conf->c.control.socket[0] && i < sizeof(named) / sizeof(named[0]); i++)
-		if (conf_is_written(conf, named[i].setting) && named[i].group[0] &&
-			group_find(named[i].group) == GROUP_NONE)
+	for (size_t i = 0; conf->c.control.socket[0] && i < sizeof(named) / sizeof(named[0]); i++) {
+		if (!conf_is_written(conf, named[i].setting) || !named[i].group[0])
+			continue;
+		gid_t gid = accounts_group(named[i].group, ACCOUNTS_WAIT);
+		if (gid == ACCOUNTS_NONE)
 			faults_add(f, conf_place(conf, named[i].setting), named[i].setting,
 				"there is no group %s", named[i].group);
+		else if (gid == ACCOUNTS_SILENT)
+			faults_note(f,
+				"%s: the user database does not answer, so the group %s is "
+				"unchecked",
+				named[i].setting, named[i].group);
+	}
 	return faults_count(f) == before ? 0 : DHT_EINVAL;
 }
 

@@ -16,7 +16,7 @@
 void conf_check(struct conf *conf, const char *credentials, struct faults *f);
 
 /* Checks that the groups named in conf exist, as a start would fail without them. Returns 0, or
- * DHT_EINVAL with errors added to f. */
+ * DHT_EINVAL with errors added to f. If the user database does not answer, f gets a note. */
 int conf_check_groups(const struct conf *conf, struct faults *f);
 
 /* The user that the service runs as. */
