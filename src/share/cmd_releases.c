@@ -65,7 +65,7 @@ static json_t *releases_json(const struct history *h)
 	for (const struct record *r = h->records; r < h->records + h->count; r++) {
 		json_t *row = progress_table_channel(NULL, r);
 		const char *state = r->is_staged ? "trial" : "current";
-		if (history_is_given_up(h, r))
+		if (history_classify(h, r).is_given_up)
 			state = "given-up";
 		else if (has_current)
 			state = "earlier";

@@ -30,38 +30,15 @@ uint32_t history_find_gap(const struct history *h)
 	return 0;
 }
 
-bool history_has_rolled_back(
-	const struct history *h, const struct record *newest, const uint8_t list[static 32])
-{
-	bool has_had_list = false;
-
-	if (record_has_list(newest, list))
-		return false;
-	for (size_t at = first_below(h, newest->sequence); at < h->count; at++) {
-		has_had_list = has_had_list || record_has_list(&h->records[at], list);
-		if (has_had_list && record_has_list(newest, h->records[at].previous))
-			return true;
-	}
-	return false;
-}
-
-const struct record *history_find_rollback(const struct history *h, const struct record *newest)
-{
-	const struct record *end = h->records + first_below(h, newest->sequence);
-
-	for (const struct record *r = h->records; r < end; r++)
-		if (record_is_rollback(r) && !record_has_list(newest, r->list))
-			return r;
-	return NULL;
-}
-
 /* A staged release is given up by any later record, unless that finishes it as a rollback. Another
  * release is given up if the next ordinary one passes over it, because it had failed. */
-bool history_is_given_up(const struct history *h, const struct record *r)
+static bool is_given_up(const struct history *h, const struct record *r)
 {
-	if (r == h->records)
+	size_t later = first_below(h, r->sequence + 1);
+
+	if (later == 0)
 		return false;
-	const struct record *next = r - 1;
+	const struct record *next = &h->records[later - 1];
 	if (r->is_staged)
 		return !record_is_rollback(r) || !record_has_list(r, next->list);
 	if (next->sequence != r->sequence + 1)
@@ -70,6 +47,39 @@ bool history_is_given_up(const struct history *h, const struct record *r)
 		next--;
 	return !next->is_staged && !record_has_list(r, next->previous) &&
 	       !record_has_list(r, next->list);
+}
+
+/* Whether r has files that a finished release has had before. A staged record says so itself. */
+static bool goes_back(const struct history *h, const struct record *r)
+{
+	bool knows_earlier = false;
+
+	if (r->is_staged || record_has_list(r, r->previous))
+		return record_has_list(r, r->previous);
+	for (size_t at = first_below(h, r->sequence); at < h->count; at++) {
+		const struct record *old = &h->records[at];
+		if (record_has_list(r, old->previous) ||
+			(!old->is_staged && record_has_list(r, old->list)))
+			return true;
+		knows_earlier = knows_earlier || !old->is_staged;
+	}
+	return !knows_earlier && record_has_previous(r);
+}
+
+struct change history_classify(const struct history *h, const struct record *r)
+{
+	struct change c = {.is_given_up = is_given_up(h, r)};
+	const struct record *old;
+
+	for (uint32_t number = r->sequence - 1; (old = history_find(h, number)) && old->is_staged;
+		number--)
+		if (c.replaces == 0 && !record_has_list(old, r->list))
+			c.replaces = number;
+	bool leaves_finished = old && !record_has_list(old, r->list);
+	c.undoes = leaves_finished ? old->sequence : c.replaces;
+	if (goes_back(h, r))
+		c.kind = leaves_finished || c.replaces == 0 ? CHANGE_ROLLBACK : CHANGE_REVERT;
+	return c;
 }
 
 static bool is_turn_of(const struct record *turn, const struct record *r)

@@ -46,17 +46,24 @@ uint32_t history_find_gap(const struct history *h);
 
 const struct record *history_find(const struct history *h, uint32_t sequence);
 
-/* Whether `newest` is a rollback from `list`: the history shows that the fleet had the list of
- * `newest` before, and then had `list`. newest: an ordinary record. */
-bool history_has_rolled_back(
-	const struct history *h, const struct record *newest, const uint8_t list[static 32]);
+enum change_kind {
+	CHANGE_RELEASE,
+	/* It leaves a finished release for earlier files. An ordinary record does not say whether
+	 * those came from --rollback, or from a job that has published them again. */
+	CHANGE_ROLLBACK,
+	CHANGE_REVERT, /* it ends an unfinished release, and keeps the files of the finished one */
+};
 
-/* Whether this record of the history was aborted, replaced before it was finished, or has failed.
- */
-bool history_is_given_up(const struct history *h, const struct record *r);
+/* What a record has done to the channel. A number is 0 if the history does not show it. */
+struct change {
+	enum change_kind kind;
+	uint32_t replaces; /* the newest unfinished release with other files that it has ended */
+	uint32_t undoes;   /* for a revert, that release; otherwise the last finished one */
+	bool is_given_up;  /* it was aborted, was replaced before it was finished, or has failed */
+};
 
-/* Returns the latest staged record that is a rollback from the ordinary record `newest`, or
- * NULL. */
-const struct record *history_find_rollback(const struct history *h, const struct record *newest);
+/* r need not be in the history. An ordinary record counts as a rollback if the history has no
+ * earlier release that could show otherwise. */
+struct change history_classify(const struct history *h, const struct record *r);
 
 #endif

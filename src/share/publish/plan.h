@@ -63,6 +63,9 @@ bool plan_can_revert(const struct fleet_view *v, const uint8_t former[static 32]
  * one. Returns zeros if there is none, or if going there would promote the staged release. */
 const uint8_t *plan_fallback(const struct channel_state *s);
 
+/* Returns the number of the latest unfinished rollback from the newest ordinary release, or 0. */
+uint32_t plan_find_rollback(const struct channel_state *s, const struct history *h);
+
 /* Returns the list to which --rollback leads without --to; zeros if there is none. It skips a
  * release that has never worked. Returns NULL if it cannot tell whether the staged release is a
  * rollback, or is the bad release published again. h is NULL if the history could not be read. */

@@ -5,29 +5,13 @@
 
 /* ---- --continue and --abort ---- */
 
-/* Returns the next record of the history if it has the next number and this list, or NULL. */
-static const struct record *successor(
-	const struct history *h, const struct record *r, const uint8_t list[static 32])
-{
-	const struct record *next = history_find(h, r->sequence + 1);
-
-	return next && record_has_list(next, list) ? next : NULL;
-}
-
 /* A release may go on under a new number. Returns its last record. */
 static const struct record *last_of(const struct history *h, const struct record *r)
 {
-	for (const struct record *next; (next = successor(h, r, r->list));)
+	for (const struct record *next;
+		(next = history_find(h, r->sequence + 1)) && record_has_list(next, r->list);)
 		r = next;
 	return r;
-}
-
-/* last: the last record of a release. */
-static bool is_reverted_by_newest(const struct history *h, const struct record *last)
-{
-	const struct record *revert = successor(h, last, last->previous);
-
-	return last->is_staged && revert && last_of(h, revert) == h->records;
 }
 
 /* A machine that a revert has left alone keeps an earlier number for the same list. */
@@ -61,7 +45,9 @@ static enum plan_refusal take_named(const struct fleet_view *v, const struct his
 	out->keeps_hold = !out->is_rollback;
 	if (last == h->records)
 		return aborts ? check_abort(v, last) : PLAN_ALLOWED;
-	return aborts && is_reverted_by_newest(h, last) ? PLAN_ALLOWED : PLAN_REPLACED;
+	bool is_reverted = history_classify(h, h->records).replaces == last->sequence &&
+	                   record_has_list(h->records, last->previous);
+	return aborts && is_reverted ? PLAN_ALLOWED : PLAN_REPLACED;
 }
 
 static bool has_name(const struct record *r, const struct plan_name *name)

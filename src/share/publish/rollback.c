@@ -14,7 +14,7 @@ static void use_list(struct publication *p, const uint8_t list[static 32])
 
 static bool is_finished(const struct history *h, const struct record *r)
 {
-	return !r->is_staged && !history_is_given_up(h, r);
+	return !r->is_staged && !history_classify(h, r).is_given_up;
 }
 
 /* Rollbacks repeat a label, so this takes the first release that has it. */
@@ -43,7 +43,7 @@ static void warn_if_given_up(struct publication *p, const struct history *h, con
 	for (const struct record *same = h->records; same < h->records + h->count; same++)
 		if (record_has_list(same, r->list) && is_finished(h, same))
 			return;
-	if (history_is_given_up(h, r))
+	if (history_classify(h, r).is_given_up)
 		snprintf(p->warning, sizeof(p->warning),
 			"release %u was given up, so its files may be bad: dht releases lists the "
 			"others",
@@ -69,18 +69,18 @@ static int choose_named(struct publication *p, const struct history *h)
 static int refuse_rollback(struct publication *p, const struct history *h)
 {
 	const struct channel_state *s = &p->fleet.view.state;
-	const struct record *rollback = history_find_rollback(h, &s->record);
+	uint32_t rollback = plan_find_rollback(s, h);
 
 	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
 		"nothing is changed, because --rollback is ambiguous: the unfinished release %u "
 		"has earlier files, and may be a rollback itself",
 		s->staged.sequence);
-	if (!rollback && !plan_can_revert(&p->fleet.view, s->record.list))
+	if (rollback == 0 && !plan_can_revert(&p->fleet.view, s->record.list))
 		fault_hint(p->fault, "use --continue %u to finish it", s->staged.sequence);
 	else
 		fault_hint(p->fault,
 			"add --to %u to undo that release, or use --continue %u to finish it",
-			rollback ? rollback->sequence : s->record.sequence, s->staged.sequence);
+			rollback ? rollback : s->record.sequence, s->staged.sequence);
 	return p->fault->status;
 }
 
@@ -100,9 +100,8 @@ static int choose_previous(struct publication *p, const struct history_fetch *fe
 	if (memcmp(p->list.bytes, no_list, sizeof(no_list)) != 0)
 		return 0;
 	const struct channel_state *s = &p->fleet.view.state;
-	bool is_reverted = s->staged.sequence != 0 && !channel_state_is_staged(s) &&
-	                   record_has_list(&s->record, s->staged.previous);
-	if (is_reverted)
+	if (!channel_state_is_staged(s) &&
+		history_classify(&fetch->history, &s->record).kind == CHANGE_REVERT)
 		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
 			"see dht releases, and publish a corrected release",
 			"nothing is changed, because the fleet is back already: release %u of %s "
@@ -146,7 +145,8 @@ int publication_choose_rollback(struct publication *p)
 	console_note(&p->session->console, "rolling back to the files of release %u%s%s", number,
 		p->label[0] ? ", " : "", p->label);
 	if (!p->given->to && !channel_state_is_staged(n) &&
-		history_has_rolled_back(&fetch.history, &n->record, p->list.bytes))
+		history_classify(&fetch.history, &n->record).kind == CHANGE_ROLLBACK &&
+		record_has_previous(&n->record))
 		snprintf(p->warning, sizeof(p->warning),
 			"release %u was a rollback itself, so this one brings release %u back: to "
 			"go further back, use --rollback --to N, with N from 'dht releases'",

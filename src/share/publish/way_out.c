@@ -1,39 +1,16 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/publish/way_out.h"
 
-/* Returns the number of the release that the record `back` leaves; or 0. For a rollback that is the
- * last ordinary release. A revert has the files of that release, and leaves the newest unfinished
- * release that has other files. */
-static uint32_t find_left(const struct history *h, const struct record *back)
-{
-	const struct record *r;
-	uint32_t unfinished = 0;
-
-	for (uint32_t number = back->sequence - 1; (r = history_find(h, number)); number--) {
-		bool has_other_files = !record_has_list(r, back->list);
-		if (!r->is_staged)
-			return has_other_files ? number : unfinished;
-		if (has_other_files && unfinished == 0)
-			unfinished = number;
-	}
-	return unfinished;
-}
-
 static bool is_list(const uint8_t list[static 32])
 {
 	return memcmp(list, (uint8_t[32]){0}, 32) != 0;
-}
-
-static bool has_previous(const struct record *r)
-{
-	return !record_has_list(r, r->previous) && is_list(r->previous);
 }
 
 /* Goes on from a revert to the release before. One that has the aborted files is no way out. */
 static struct way go_further_back(
 	const struct record *back, const struct record *aborted, const struct history *h)
 {
-	if (!has_previous(back) || record_has_list(aborted, back->previous))
+	if (!record_has_previous(back) || record_has_list(aborted, back->previous))
 		return (struct way){WAY_CORRECT, 0};
 	for (const struct record *r = h->records; r < h->records + h->count; r++)
 		if (!r->is_staged && record_has_list(r, back->previous))
@@ -66,7 +43,7 @@ static struct way find_way_from_staged(const struct fleet_view *v, const struct 
 			is_list(plan_fallback(s)) ? WAY_UNDO : WAY_CORRECT, s->before.sequence};
 	}
 	if (!channel_state_leaves_record(s))
-		return cancel_revert(v, h, find_left(h, &s->staged));
+		return cancel_revert(v, h, history_classify(h, &s->staged).undoes);
 	return (struct way){
 		plan_can_revert(v, s->record.list) ? WAY_CANCEL : WAY_CORRECT, s->record.sequence};
 }
@@ -84,25 +61,23 @@ uint32_t way_out_previous(const struct lead *l, const struct fleet_view *v)
 	return (l->plan.step == PLAN_NOTHING ? &v->state : &l->plan.release)->before.sequence;
 }
 
-/* An ordinary record does not say that it is a rollback, but it then has no release before. */
-static bool leads_back(const struct lead *l, const struct fleet_view *v)
+/* The command line says what a job means by its files, unless it continues another job. */
+static bool leads_back(const struct lead *l, const struct history *h)
 {
-	if (l->own.is_staged)
-		return record_is_rollback(&l->own);
-	if (l->plan.request.is_rollback)
-		return true;
-	return l->plan.request.keeps_hold && has_previous(&l->own) && way_out_previous(l, v) == 0;
+	if (l->own.is_staged || l->plan.request.keeps_hold)
+		return history_classify(h, &l->own).kind != CHANGE_RELEASE;
+	return l->plan.request.is_rollback;
 }
 
 /* A revert goes on with --abort. If a machine is not back, --continue would report the outcome
  * "incomplete" instead of "split". And the revert's number may not be signed yet, so another
  * release could take it. */
-static struct way find_way_on(const struct lead *l, const struct fleet_view *v)
+static struct way find_way_on(const struct lead *l, const struct history *h)
 {
 	if (l->plan.request.aborted != 0)
 		return (struct way){WAY_FINISH_ABORT, l->plan.request.aborted};
 	if (!lead_is_reverting(l))
-		return (struct way){leads_back(l, v) ? WAY_FINISH_ROLLBACK : WAY_CONTINUE,
+		return (struct way){leads_back(l, h) ? WAY_FINISH_ROLLBACK : WAY_CONTINUE,
 			l->plan.record.sequence};
 	/* A release that was promoted cannot be aborted. */
 	if (l->has_promoted)
@@ -114,7 +89,7 @@ static struct way find_way_on(const struct lead *l, const struct fleet_view *v)
 static struct way find_cancellation(
 	const struct lead *l, const struct fleet_view *v, const struct history *h)
 {
-	uint32_t number = find_left(h, &l->own);
+	uint32_t number = history_classify(h, &l->own).undoes;
 	const struct record *left = history_find(h, number);
 
 	if (!left || left->is_staged)
@@ -141,13 +116,14 @@ static struct way find_way_back(
 		return has_failure ? find_cancellation(l, v, h) : (struct way){0};
 	if (is_complete)
 		return (struct way){0};
-	return (struct way){has_previous(&l->own) ? WAY_UNDO : WAY_CORRECT, way_out_previous(l, v)};
+	return (struct way){
+		record_has_previous(&l->own) ? WAY_UNDO : WAY_CORRECT, way_out_previous(l, v)};
 }
 
 struct way_out way_out_of_lead(
 	const struct lead *l, const struct fleet_view *v, const struct history *h)
 {
-	const struct way on = find_way_on(l, v);
+	const struct way on = find_way_on(l, h);
 	struct fleet_view own = *v;
 
 	if (!l->own.is_staged)

@@ -6,21 +6,13 @@ bool overtaken_needs_history(const struct overtaken *o)
 	return history_find_gap(&o->history) != 0;
 }
 
-static bool returns_to_earlier_list(const struct history *h, const struct record *r)
-{
-	for (const struct record *old = r + 1; old < h->records + h->count; old++)
-		if (record_has_list(r, old->list) || record_has_list(r, old->previous))
-			return true;
-	return false;
-}
-
 static bool only_new_releases_follow(const struct history *h, const struct record *release)
 {
 	for (const struct record *r = h->records; r < h->records + h->count; r++) {
 		/* Another publisher may have won the release's own number. */
 		if (r->sequence <= release->sequence)
 			return r != h->records && record_is_release(r, release);
-		if (r->is_staged || returns_to_earlier_list(h, r))
+		if (r->is_staged || history_classify(h, r).kind != CHANGE_RELEASE)
 			return false;
 	}
 	return true;

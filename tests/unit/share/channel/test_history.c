@@ -65,42 +65,6 @@ static void pages_carry_only_what_is_signed(void **state)
 }
 
 /* lists: a letter for each release, from the first. */
-static bool has_rolled_back(const char *lists, uint8_t from)
-{
-	static struct history h;
-	struct record r = {0};
-
-	h.count = 0;
-	for (; *lists; lists++) {
-		r = (struct record){
-			r.sequence + 1, .list = {(uint8_t)*lists}, .previous = {r.list[0]}};
-		history_add(&h, &r);
-	}
-	return history_has_rolled_back(&h, &r, (uint8_t[32]){from});
-}
-
-static void a_rollback_returns_to_files_that_came_before_those_that_it_leaves(void **state)
-{
-	(void)state;
-	assert_true(has_rolled_back("aba", 'b'));
-	assert_true(has_rolled_back("abca", 'c'));
-	assert_false(has_rolled_back("abc", 'b'));
-	assert_false(has_rolled_back("baca", 'b'));
-	assert_false(has_rolled_back("aaa", 'a'));
-}
-
-static void only_a_later_rollback_to_other_files_leaves_a_release(void **state)
-{
-	(void)state;
-	static struct history h = {
-		{{5, 0, {'b'}, {'b'}, .is_staged = true}, {4, 0, {'c'}, {'a'}, .is_staged = true},
-			{3, 0, {'a'}, {'a'}, .is_staged = true}},
-		3};
-	assert_int_equal(
-		history_find_rollback(&h, &(struct record){2, .list = {'b'}})->sequence, 3);
-	assert_null(history_find_rollback(&h, &(struct record){4, .list = {'b'}}));
-}
-
 static void labels_follow_all_records_and_outlast_a_promotion(void **state)
 {
 	static struct history h, copy;
@@ -136,19 +100,38 @@ static void a_gap_is_a_missing_number_for_which_there_is_room(void **state)
 	assert_int_equal(history_find_gap(&h), 1);
 }
 
-/* Each release is three letters: o or s for ordinary or staged, its list, and the previous one.
- * Three dashes leave a number out. Returns whether the first release was given up. */
-static bool first_is_given_up(const char *releases)
+/* Each release is three letters: o or s for ordinary or staged, its list, and the previous one,
+ * which is a dot if there is none. Three dashes leave a number out. */
+static const struct history *history_of(const char *releases)
 {
 	static struct history h;
 
 	h.count = 0;
 	for (uint32_t number = 1; *releases; number++, releases += releases[3] ? 4 : 3)
 		if (*releases != '-')
-			history_add(
-				&h, &(struct record){number, .list = {(uint8_t)releases[1]},
-					    {(uint8_t)releases[2]}, .is_staged = *releases == 's'});
-	return history_is_given_up(&h, &h.records[h.count - 1]);
+			history_add(&h, &(struct record){number, .list = {(uint8_t)releases[1]},
+						{releases[2] == '.' ? 0 : (uint8_t)releases[2]},
+						.is_staged = *releases == 's'});
+	return &h;
+}
+
+static bool first_is_given_up(const char *releases)
+{
+	const struct history *h = history_of(releases);
+
+	return history_classify(h, &h->records[h->count - 1]).is_given_up;
+}
+
+/* Returns the last record's kind, what it undoes, and what it replaces. */
+static const char *last_is(const char *releases)
+{
+	static const char *const kinds[] = {"release", "rollback", "revert"};
+	static char text[40];
+	const struct history *h = history_of(releases);
+	const struct change c = history_classify(h, h->records);
+
+	snprintf(text, sizeof(text), "%s %u %u", kinds[c.kind], c.undoes, c.replaces);
+	return text;
 }
 
 static void a_release_is_given_up_if_a_later_one_passes_over_it(void **state)
@@ -196,17 +179,55 @@ static void a_turn_is_kept_only_for_want_of_the_staged_record_itself(void **stat
 	}
 }
 
+static void a_release_has_files_that_no_finished_one_has_had(void **state)
+{
+	(void)state;
+	assert_string_equal(last_is("oa."), "release 0 0");
+	assert_string_equal(last_is("oa. oba"), "release 1 0");
+	assert_string_equal(last_is("oa. sba oca"), "release 1 2");
+	assert_string_equal(last_is("oa. sba oba"), "release 1 0");
+	assert_string_equal(last_is("ocb sba oac"), "rollback 1 2");
+	assert_string_equal(last_is("sba oca odc"), "release 2 0");
+	assert_string_equal(last_is("oa. --- ocb"), "release 0 0");
+	/* A staged record says itself that it is no rollback. */
+	assert_string_equal(last_is("oa. oba sab"), "release 2 0");
+}
+
+static void a_rollback_leaves_a_finished_release_for_earlier_files(void **state)
+{
+	(void)state;
+	assert_string_equal(last_is("oa. oba oab"), "rollback 2 0");
+	assert_string_equal(last_is("oa. --- ocb oac"), "rollback 3 0");
+	assert_string_equal(last_is("oba oab"), "rollback 1 0");
+	assert_string_equal(last_is("ocb oaa"), "rollback 1 0");
+	assert_string_equal(last_is("oba scb saa"), "rollback 1 2");
+	assert_string_equal(last_is("oba --- saa"), "rollback 0 0");
+	assert_string_equal(last_is("--- --- oab"), "rollback 0 0");
+	assert_string_equal(last_is("sac oab"), "rollback 0 0");
+}
+
+static void a_revert_ends_an_unfinished_release(void **state)
+{
+	(void)state;
+	assert_string_equal(last_is("oaz sba oaz"), "revert 2 2");
+	assert_string_equal(last_is("oaz sba sca saa"), "revert 3 3");
+	assert_string_equal(last_is("oaz sba saa oaz"), "revert 2 2");
+	assert_string_equal(last_is("--- sba saa"), "revert 2 2");
+	assert_string_equal(last_is("oa. sba oa."), "revert 2 2");
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_has_one_record_for_each_of_the_last_numbers),
 		cmocka_unit_test(pages_carry_only_what_is_signed),
-		cmocka_unit_test(a_rollback_returns_to_files_that_came_before_those_that_it_leaves),
-		cmocka_unit_test(only_a_later_rollback_to_other_files_leaves_a_release),
 		cmocka_unit_test(labels_follow_all_records_and_outlast_a_promotion),
 		cmocka_unit_test(a_gap_is_a_missing_number_for_which_there_is_room),
 		cmocka_unit_test(a_release_is_given_up_if_a_later_one_passes_over_it),
 		cmocka_unit_test(a_turn_is_kept_only_for_want_of_the_staged_record_itself),
+		cmocka_unit_test(a_release_has_files_that_no_finished_one_has_had),
+		cmocka_unit_test(a_rollback_leaves_a_finished_release_for_earlier_files),
+		cmocka_unit_test(a_revert_ends_an_unfinished_release),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

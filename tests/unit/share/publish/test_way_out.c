@@ -124,12 +124,12 @@ static void a_finished_release_is_undone_only_if_a_machine_is_not_done(void **st
 	lead_prints(WAY_CONTINUE, 5, WAY_UNDO, 4);
 	run((struct plan_request){{'b'}, .keeps_hold = true});
 	lead_prints(WAY_CONTINUE, 5, WAY_UNDO, 3);
-	for (int is_first = 0; is_first < 2; is_first++) {
-		uint8_t previous = is_first ? 0 : 'b';
-		bed.view.state = (struct channel_state){.record = ordinary(5, 'b', previous)};
-		run((struct plan_request){{'b'}, .keeps_hold = true});
-		lead_prints(WAY_CONTINUE, 5, WAY_CORRECT, 0);
-	}
+	bed.view.state = (struct channel_state){.record = ordinary(5, 'b', 0)};
+	run((struct plan_request){{'b'}, .keeps_hold = true});
+	lead_prints(WAY_CONTINUE, 5, WAY_CORRECT, 0);
+	bed.view.state.record.previous[0] = 'b';
+	run((struct plan_request){.list = {'b'}});
+	lead_prints(WAY_CONTINUE, 5, WAY_CORRECT, 0);
 }
 
 static void a_finished_rollback_is_cancelled_only_if_it_fails(void **state)
