@@ -122,6 +122,8 @@ FAULTS = [Fault(*row) for row in (
      ": s->record", "brings the bad release back", 16),
     ("gives a newcomer a turn", TALLY, "if (is_newcomer(o, m))", "if (false)", "being set up",
      15100),
+    ("repeats a finished rollback", PLAN, "may_have_gone_back(s, h) ? NULL :", "",
+     "a second --rollback", 1),
     # A rollback on a bad day.
     ("lets a dead machine block a rollback", TALLY, "EXPECTS_MOST, AWAITS_IN_TURN",
      "EXPECTS_MOST, AWAITS_ALL", NOT_CURED, 222),

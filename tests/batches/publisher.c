@@ -195,10 +195,10 @@ static bool choose_list(struct world *w, struct job *j, struct plan_request *req
 		return false;
 	}
 	const uint8_t *list = j->list ? &j->list : plan_rollback_list(&j->view, &w->history);
-	if (!list || list[0] == 0) {
-		oracle_job_refuses(w);
+	if (j->list == 0)
+		oracle_job_rolls_back(w, j, list);
+	if (!list || list[0] == 0)
 		return false;
-	}
 	request->is_rollback = j->list == 0 || j->number != 0;
 	request->list[0] = list[0];
 	return true;

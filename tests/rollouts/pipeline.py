@@ -165,7 +165,7 @@ class Pipeline(roles.ChannelPublisher):
     # ---- One release ----
 
     def lead_back(self, machine):
-        """A second --rollback could undo the first, so the former folder resumes the revert."""
+        """A second --rollback may be refused, so the former folder resumes the revert."""
         words = ["--batch", self.step.batch, "--wait", f"{REPEAT_SECONDS}s"]
         if self.run(machine, None, ["--rollback", *words])[0] != 0:
             self.repeat(lambda: self.has_brought(self.good, words))

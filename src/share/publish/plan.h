@@ -67,7 +67,8 @@ const uint8_t *plan_fallback(const struct channel_state *s);
 uint32_t plan_find_rollback(const struct channel_state *s, const struct history *h);
 
 /* Returns the list to which --rollback leads without --to; zeros if there is none. It skips a
- * release that has never worked. Returns NULL if it cannot tell whether the staged release is a
+ * release that has never worked. Returns NULL if the fleet may have gone back already, so that a
+ * repeated job would undo its own work; or if it cannot tell whether the staged release is a
  * rollback, or is the bad release published again. h is NULL if the history could not be read. */
 const uint8_t *plan_rollback_list(const struct fleet_view *v, const struct history *h);
 

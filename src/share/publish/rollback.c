@@ -66,6 +66,40 @@ static int choose_named(struct publication *p, const struct history *h)
 	return 0;
 }
 
+/* Returns the number of the newest finished release with this list, or 0. */
+static uint32_t find_number(const struct history *h, const uint8_t list[static 32])
+{
+	for (const struct record *r = h->records; r < h->records + h->count; r++)
+		if (!r->is_staged && record_has_list(r, list))
+			return r->sequence;
+	return 0;
+}
+
+/* The earlier files may also have come from a reverted commit, or from a failure in batches. */
+static int refuse_second(struct publication *p, const struct history *h)
+{
+	const struct console *c = &p->session->console;
+	const struct record *newest = &p->fleet.view.state.record;
+	bool is_revert = history_classify(h, newest).kind == CHANGE_REVERT;
+	uint32_t previous = find_number(h, newest->previous);
+	char other[12] = "N";
+
+	advice_tell(c, &p->advice, "to keep the newest release", "--continue", newest->sequence);
+	if (previous != 0) {
+		sprintf(other, "%u", previous);
+		advice_tell(c, &p->advice,
+			is_revert ? "to go one release further back" : "to undo the newest release",
+			"--rollback --to", previous);
+	}
+	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
+		"nothing is changed, because release %u has already gone back to earlier files",
+		newest->sequence);
+	fault_hint(p->fault,
+		"use --continue %u to keep it, or --rollback --to %s; see dht releases",
+		newest->sequence, other);
+	return p->fault->status;
+}
+
 static int refuse_rollback(struct publication *p, const struct history *h)
 {
 	const struct channel_state *s = &p->fleet.view.state;
@@ -86,6 +120,7 @@ static int refuse_rollback(struct publication *p, const struct history *h)
 
 static int choose_previous(struct publication *p, const struct history_fetch *fetch)
 {
+	const struct channel_state *s = &p->fleet.view.state;
 	const struct history *h = fetch->was_answered ? &fetch->history : NULL;
 	const uint8_t *list = plan_rollback_list(&p->fleet.view, h);
 
@@ -95,11 +130,10 @@ static int choose_previous(struct publication *p, const struct history_fetch *fe
 			"nothing is changed, because this rollback needs the channel's history, "
 			"and no machine has sent it");
 	if (!list)
-		return refuse_rollback(p, h);
+		return channel_state_is_staged(s) ? refuse_rollback(p, h) : refuse_second(p, h);
 	use_list(p, list);
 	if (memcmp(p->list.bytes, no_list, sizeof(no_list)) != 0)
 		return 0;
-	const struct channel_state *s = &p->fleet.view.state;
 	if (!channel_state_is_staged(s) &&
 		history_classify(&fetch->history, &s->record).kind == CHANGE_REVERT)
 		return fault_set(p->fault, EXIT_NOT_FOUND, "noRelease",
@@ -129,27 +163,15 @@ int publication_choose_rollback(struct publication *p)
 
 	p->warning[0] = p->label[0] = '\0'; /* it may be called again, for newer records */
 	history_add_state(&fetch.history, n);
-	if (p->given->to || !record_has_list(&n->before, n->record.previous) ||
-		channel_state_is_staged(n))
+	if (p->given->to || n->before.sequence == 0 || n->staged.sequence != 0)
 		(void)history_fetch_from(&fetch, p->session->dht, &p->fleet.view);
 	if ((p->given->to ? choose_named(p, &fetch.history) : choose_previous(p, &fetch)) != 0)
 		return p->fault->status;
-	uint32_t number = p->to;
-	for (size_t i = 0; i < fetch.history.count && number == 0; i++)
-		if (record_has_list(&fetch.history.records[i], p->list.bytes) &&
-			!fetch.history.records[i].is_staged)
-			number = fetch.history.records[i].sequence;
+	uint32_t number = p->to ? p->to : find_number(&fetch.history, p->list.bytes);
 	if (number == 0)
 		return 0;
 	strcpy(p->label, history_find(&fetch.history, number)->label.text);
 	console_note(&p->session->console, "rolling back to the files of release %u%s%s", number,
 		p->label[0] ? ", " : "", p->label);
-	if (!p->given->to && !channel_state_is_staged(n) &&
-		history_classify(&fetch.history, &n->record).kind == CHANGE_ROLLBACK &&
-		record_has_previous(&n->record))
-		snprintf(p->warning, sizeof(p->warning),
-			"release %u was a rollback itself, so this one brings release %u back: to "
-			"go further back, use --rollback --to N, with N from 'dht releases'",
-			n->record.sequence, number);
 	return 0;
 }

@@ -244,11 +244,12 @@ class LastScreen(BatchTest):
         self.row(node, state="failed")
         self.shows(Terminal(self, self.origin.source, *SHORT), "not tried again: change --run")
 
-    def test_the_warning_of_a_second_rollback_stays_on_the_screen(self):
+    def test_a_second_rollback_leaves_its_commands_on_the_screen(self):
         self.fleet(1)
         self.origin.publish(*self.WAIT, files=self.second)
         self.origin.publish("--rollback", *self.WAIT)
-        self.shows(Terminal(self, "--rollback", *self.WAIT), "brings release 2 back", status=0)
+        self.shows(Terminal(self, "--rollback", *self.WAIT), "--continue 3", "--rollback --to 2",
+                   status=2)
 
     def test_the_reason_for_waiting_stays_on_the_screen(self):
         self.begin(self.followers(1))

@@ -32,7 +32,9 @@ class Releases(ChannelsTest):
         result = self.origin.publish("--rollback", *self.WAIT, *ignored)
         self.assertEqual((result["sequence"], result["list"]), (4, lists[1]))
         self.have(nodes[:1], releases[1])
-        self.assertEqual(self.origin.publish("--rollback", *self.WAIT, *ignored)["list"], lists[2])
+        self.origin.publish("--rollback", *self.WAIT, *ignored, status=2)
+        result = self.origin.publish("--rollback", "--to", 3, *self.WAIT, *ignored)
+        self.assertEqual(result["list"], lists[2])
 
 
 class Batches(BatchTest):

@@ -53,6 +53,38 @@ class Rollback(BatchTest):
         self.assertEqual([self.runs(node) for node in self.nodes], [["3 start", "3 end"]] * 3)
         self.assertEqual(self.history(), [(3, "current"), (2, "earlier"), (1, "earlier")])
 
+    def refuses_again(self, node, previous):
+        """Returns the messages of a repeated job, which must have changed nothing."""
+        history = self.history()
+        said = self.ends(node.sign("--rollback", *self.WAIT), 2)
+        self.assertIn(f"--rollback --to {previous} ", said)
+        self.assertIn(f"--continue {history[0][0]} ", said)
+        self.assertEqual(self.history(), history)
+        return said
+
+    def test_a_second_one_changes_nothing_and_prints_both_commands(self):
+        self.roll_back()
+        said = self.refuses_again(self.origin, 2)
+        hint = Node(self).publish("--rollback", status=2)["error"]["hint"]
+        self.assertRegex(hint, "--continue 3 .*--rollback --to 2;")
+        self.obey(said, "to keep", self.origin)
+        self.has_left_for_good()
+        self.obey(said, "to undo", self.origin)
+        self.have(self.nodes, self.second)
+
+    def test_nor_does_one_after_batches(self):
+        self.roll_back("--batch", 2)
+        self.refuses_again(self.origin, 2)
+
+    def test_nor_does_one_after_the_revert_of_a_held_release(self):
+        for options in ((), ("--batch", 1)):
+            self.stop_after(2, {"a": b"3"})
+            self.roll_back(*options)
+            said = self.refuses_again(self.origin, 1)
+            self.have(self.nodes, self.second)
+        self.obey(said, "further back", self.origin)
+        self.have(self.nodes, self.first)
+
     def test_it_waits_for_the_next_try_of_a_failed_command(self):
         canary = self.fail_canary()
         publisher = self.origin.sign("--rollback", "--batch", 1, *self.WAIT)

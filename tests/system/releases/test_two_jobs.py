@@ -108,7 +108,7 @@ class Named(JobsTest):
         self.hold(3).touch()
         said = self.ends(self.origin.sign("--rollback", "--wait", "1s"), 7)
         said = self.obey(said, "to wait again", self.origin, status=7)
-        self.assertIn("do not run --rollback", said)
+        self.assertIn("to wait again for this rollback", said)
         self.assertNotIn("to roll back", said)
 
     def test_a_missed_night_leaves_the_hold_and_its_canary(self):
