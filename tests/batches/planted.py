@@ -230,4 +230,17 @@ FAULTS = [Fault(*row) for row in (
      222),
     ("asks it with the first record", LEAD, "&& is_presumed_dead(v, m)", "&& false",
      "waited for again", 483),
+    # Shutdowns in a turn.
+    ("forgets a machine that has shut down in its turn", VERDICT, "&& !m->past.owes_turn", "",
+     "while a machine is down", 1),
+    ("calls the fleet reverted without it", OUTCOME, "|| state == VERDICT_OUT) return false;",
+     "|| state == VERDICT_OUT || m->is_leaving) return false;", "hides a machine that is down", 1),
+    ("does not learn of it when it takes over", TALLY, "recall_open_turn(&o, m);", "",
+     "while a machine is down", 1),
+    ("does not announce such a shutdown", VERDICT, "bool is_rollout = !record_is_rollback(",
+     "bool is_rollout = false && !record_is_rollback(", "while a machine is down", 5),
+    ("nor one after the revert has begun", VERDICT, "runs_unfinished && f->command",
+     "false && f->command", "while a machine is down", 1360),
+    ("waits for it in spite of --ignore unreachable", TALLY, "|| stays_away(m);", ";", NOT_THERE,
+     1),
 )]

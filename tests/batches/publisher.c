@@ -26,6 +26,13 @@ static bool is_named(const struct world *w, const struct machine *m)
 	return m->named_ms > w->now_ms && (!w->hides_honest || is_liar(m));
 }
 
+static bool is_named_in_turn(const struct world *w, const struct job *j, const struct machine *m)
+{
+	return channel_state_is_staged(&j->view.state) &&
+	       m->left_list == j->view.state.record.list[0] && !w->hides_honest &&
+	       m->down_ms > w->server_ms && w->now_ms < m->down_ms + RECORD_TTL_S * UINT64_C(1000);
+}
+
 /* Returns the time that it takes. */
 static uint64_t look_up(struct world *w, struct job *j)
 {
@@ -35,7 +42,8 @@ static uint64_t look_up(struct world *w, struct job *j)
 
 	for (size_t n = 0; answers && n < w->count; n++) {
 		size_t i = (first + n) % w->count;
-		if (j->is_known[i] || !is_named(w, &w->machines[i]))
+		if (j->is_known[i] ||
+			(!is_named(w, &w->machines[i]) && !is_named_in_turn(w, j, &w->machines[i])))
 			continue;
 		j->is_known[i] = true;
 		j->real[v->count] = &w->machines[i];
@@ -43,6 +51,7 @@ static uint64_t look_up(struct world *w, struct job *j)
 	}
 	for (size_t i = 0; i < v->count; i++) {
 		struct verdict_machine *m = &v->machines[i];
+		m->is_named_in_turn = answers && is_named_in_turn(w, j, j->real[i]);
 		if (answers)
 			verdict_note_lookup(m, is_named(w, j->real[i]),
 				(uint32_t)((j->real[i]->named_ms - w->now_ms) / 1000));
@@ -252,6 +261,15 @@ static size_t count_turns(const struct job *j)
 	return count;
 }
 
+/* A rollout cannot finish without a machine that has happened to shut down in its turn. */
+static void note_long_shutdowns(struct world *w, const struct job *j)
+{
+	for (size_t i = 0; w->fault_count > 0 && !w->ignores_unreachable && i < j->view.count; i++)
+		if (j->machines[i].past.owes_turn && j->real[i]->power == SHUT_DOWN &&
+			j->real[i]->wake_ms > j->real[i]->down_ms + w->wait_ms / 2)
+			w->is_calm = false;
+}
+
 static void decide(struct world *w, struct job *j)
 {
 	size_t turns = count_turns(j);
@@ -264,6 +282,7 @@ static void decide(struct world *w, struct job *j)
 		oracle_notes_refusal(w, j);
 	if (step == LEAD_POLL && count_turns(j) > turns)
 		oracle_gives_turns(w, j);
+	note_long_shutdowns(w, j);
 	if (step == LEAD_END) {
 		world_trace(w, "publisher %zu ends (%d, cause %d, hold %d)", (size_t)(j - w->jobs),
 			j->lead.end, j->lead.cause, j->lead.batch.hold);

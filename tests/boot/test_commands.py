@@ -14,7 +14,7 @@ import days
 import lab
 
 SOURCE, FOLDER, UNIT = channel_site.SOURCE, "/srv/models/system", "dht-follow@system"
-SCRIPT, PUBLISH = "/usr/local/sbin/switch-system", "--expect 3 --wait 1h"
+SCRIPT, PUBLISH = "/usr/local/sbin/switch-system", "--batch 1 --wait 1h"
 REBOOT_STATUS = 133  # of systemd-nspawn, which leaves the next boot to its caller
 APT = "apt-get -qy install --reinstall $DHT_RELEASE/dht-share_*.deb"
 
@@ -101,6 +101,22 @@ class Commands(channel_site.Site):
         self.publish_in_batches(while_down)
         self.assertEqual([self.installed(host) for host in self.followers], [["1", "2"]] * 3)
         self.assertEqual(self.typed, {command.text for command in self.commands})
+
+    def test_2_then_a_release_that_keeps_its_machine_down_stops_at_the_first(self):
+        """The time runs out long after the directory has forgotten that machine."""
+        self.write("bad")
+        run = self.first.type("dht", "-o", "json", "publish", self.variables["channel"], SOURCE,
+                              "--batch", "1", "--wait", "60s", seconds=lab.BOOT, check=False)
+        canary, = self.down()
+        self.assertEqual((run.returncode, json.loads(run.stdout)["outcome"]), (7, "split"))
+        self.assertIn(f"{canary.address} is not back from a shutdown in its turn", run.stderr)
+        for other in set(self.followers) - {canary}:
+            self.assertEqual(self.installed(other), ["1", "2"])
+        # The repair: the machine then goes back without another reboot.
+        canary.system.put("#!/bin/sh\n", SCRIPT, mode=0o755)
+        canary.system.put("1\n2\n", "/root/installed")
+        self.boot(canary)
+        lab.wait_for(lambda: self.rows().get(canary.address) == "complete", self.rows)
 
     def test_3_a_command_that_ends_with_the_reboot(self):
         for host in self.followers:

@@ -8,7 +8,8 @@
  * Only a machine that has all files gets a turn, so a slow download does not delay the other
  * machines. The exception is a machine whose command is already failing: it goes first, and the
  * others wait for it. A machine that is down, or whose command still runs for another release,
- * takes up a place in the batch.
+ * takes up a place in the batch. A machine that shuts down in its turn of a rollout holds up all
+ * turns until it is back.
  *
  * Before it gives out turns, the publisher asks all machines again. No machine gets a turn while
  * something would keep the rollout from finishing, or while this publisher may be cut off from the

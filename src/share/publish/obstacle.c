@@ -53,6 +53,9 @@ struct obstacle obstacle_of_trouble(const struct fleet_view *v, const struct ver
 	switch (m->trouble) {
 	case TROUBLE_SILENT:
 	case TROUBLE_LEAVING:
+		if (m->is_leaving && m->past.owes_turn)
+			return of_machine(v, m, "is not back from a shutdown in its turn",
+				"wait for it, or find out what keeps it down");
 		return of_machine(v, m, "is unreachable", "check the machine and its dht share");
 	case TROUBLE_STOPPED:
 	case TROUBLE_REPLACED:

@@ -521,11 +521,32 @@ void channels_announce(
 	pthread_mutex_unlock(&all->lock);
 }
 
+/* An earlier shutdown may have left the announcement, so it is withdrawn otherwise. */
+static void announce_turn(struct channels *all, const struct held *h, struct lookup *lookup)
+{
+	const struct channel_state *s = &h->own.state;
+	const struct dht_hash key = record_key(
+		&h->own.channel, RECORD_IN_TURN, record_files_tag(&s->record));
+	const struct follower_status *status = slowest(all, h);
+	bool is_in_turn = h->follows &&
+	                  follower_is_in_turn(status ? status : &h->own.follower, s, &all->self);
+
+	if (all->self.port == 0)
+		return;
+	all->leaving++;
+	lookup_put(lookup, !is_in_turn, &key, 1,
+		&(struct dht_put_options){
+			all->self.ip.b, all->self.port, is_in_turn ? RECORD_TTL_S : 0},
+		on_put, all);
+}
+
 void channels_leave(struct channels *all, struct lookup *lookup)
 {
 	pthread_mutex_lock(&all->lock);
-	for (const struct held *h = all->held; h < all->held + all->count; h++)
+	for (const struct held *h = all->held; h < all->held + all->count; h++) {
+		announce_turn(all, h, lookup);
 		announce_follower(all, h, lookup, true);
+	}
 	pthread_mutex_unlock(&all->lock);
 	for (uint64_t end_ms = clock_ms() + LEAVE_MS; all->leaving > 0 && clock_ms() < end_ms;)
 		poll(NULL, 0, 1);

@@ -241,6 +241,20 @@ static void a_failed_download_of_an_earlier_release_is_no_failure_of_a_hold(void
 	assert_int_equal(lead_count_failing(&lead, &bed.view), 3);
 }
 
+static void a_machine_that_stays_down_after_its_turn_is_not_back(void **state)
+{
+	(void)state;
+	for (int is_late = 0; is_late < 2; is_late++) {
+		begin(1);
+		assert_string_equal(turns("rr"), "x-");
+		next(is_late ? "tr" : "Ur");
+		assert_int_equal(outcome(is_late ? "tr" : "Vr"), LEAD_REVERT);
+		hear("Uc");
+		assert_int_equal(ending("Vc"), LEAD_REVERTED);
+		assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
+	}
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -262,6 +276,7 @@ UNIT_MAIN()
 			a_turn_of_another_publisher_puts_a_machine_that_never_answered_in_doubt),
 		cmocka_unit_test(
 			so_is_any_silent_machine_if_another_publisher_has_ended_the_revert),
+		cmocka_unit_test(a_machine_that_stays_down_after_its_turn_is_not_back),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""Machines that come and go, or lose the servers, get a true verdict without --expect."""
+import lab
+from batches import BatchTest
+from channels import FOLLOWER, Node
+
+AWAY = "is not back from a shutdown in its turn"
+
+
+class Comings(BatchTest):
+    def announce(self, verb, node, role, *more):
+        lab.dht("-S", self.server.address, verb, self.signer.key(0, role), "--ip", node.ip,
+                "--port", 8480, *more)
+
+    def shut_down(self, node):
+        self.stop(node)
+        node.service.terminate()
+        self.ends(node.service)
+
+    def expire(self, node):
+        """Saves the wait for the end of the short announcement."""
+        self.announce("drop", node, FOLLOWER)
+
+
+class Shutdowns(Comings):
+    def canary_leaves(self, *options, **place):
+        """Returns the publisher, the canary that has shut down, and the other machines."""
+        nodes = self.begin([self.follow(Node(self, **place)) for _ in range(3)])
+        self.hold(2).touch()
+        publisher = self.stage(self.second, *options)
+        canary = self.in_turn(nodes, 2)
+        self.shut_down(canary)
+        self.hold(2).unlink()
+        self.reads(publisher, f"{canary.ip}: unreachable")
+        return publisher, canary, [node for node in nodes if node is not canary]
+
+    def waits_for_canary(self, **place):
+        publisher, canary, others = self.canary_leaves(**place)
+        self.reads(publisher, AWAY)
+        self.assertEqual(self.started(2), {canary.ip})
+        self.follow(canary.serve())
+        self.ends(publisher)
+        self.have([canary, *others], self.second)
+        self.assertEqual(self.most_down(), 1)
+
+    def test_the_batches_wait_for_a_machine_that_reboots_in_its_turn(self):
+        self.waits_for_canary()
+
+    def test_also_if_it_has_the_last_release(self):
+        self.waits_for_canary(program=lab.released() / "dht")
+
+    def test_later_jobs_wait_for_it_too_unless_they_ignore_it(self):
+        publisher, canary, others = self.canary_leaves()
+        publisher.kill()
+        self.expire(canary)
+        for _ in range(2):
+            job = Node(self).publish("--batch", 1, "--wait", "1s", files=self.second, status=7)
+            self.assertEqual((job["outcome"], self.rows()), ("split", [[canary.ip, "2", "start"]]))
+        result = self.origin.publish("--batch", 1, *self.WAIT, "--ignore", "unreachable",
+                                     files=self.second)
+        self.assertEqual([row["ip"] for row in result["ignored"]], [canary.ip])
+        self.have(others, self.second)
+        self.origin.publish("--batch", 1, *self.WAIT, files={"a": b"3"})
+
+    def test_a_machine_that_shuts_down_after_its_success_holds_nothing_up(self):
+        nodes = self.fleet(2)
+        self.stop_after(1, self.second)
+        canary, other = self.in_order(nodes)
+        self.shut_down(canary)
+        self.expire(canary)
+        self.origin.publish("--continue", 2, "--batch", 1, *self.WAIT)
+        self.have([other], self.second)
+
+
+lab.main()
