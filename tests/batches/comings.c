@@ -63,8 +63,85 @@ static void judge_reboots(struct world *w, const struct job *j)
 			"the outcome hides a machine that is down in its turn");
 }
 
+/* ---- New machines ---- */
+
+#define NOTICE_MS 3000 /* by then a publisher has seen that a download has ended */
+
+/* The directory has just restarted, and first knows only the one machine that is not slow. */
+static void draw_slow_founders(struct world *w)
+{
+	w->spares_release = false;
+	for (size_t i = 1; i < w->count; i++)
+		w->machines[i].load_ms = FOR_GOOD_MS;
+	if (one_in(w, 2))
+		return;
+	w->server_ms = START_MS - 1000;
+	for (size_t i = 1; i < w->count; i++)
+		w->machines[i].named_ms = 0;
+	w->wait_ms += VERDICT_DOUBT_S * 1000;
+}
+
+/* Machines join faster than they download, so that one of them is always not done. */
+struct world *world_of_autoscaler(uint64_t seed)
+{
+	struct world *w = world_new(~seed);
+
+	for (size_t count = world_between(w, 2, 4); w->honest < count;)
+		world_add_follower(w);
+	w->is_calm = false;
+	w->spares_release = true;
+	w->batch = (uint32_t)world_between(w, 1, 2);
+	w->wait_ms = (uint32_t)world_between(w, 50000, 70000);
+	w->join_pause_ms = world_between(w, 7000, 12000);
+	w->join_ms = START_MS + world_between(w, 1000, 5000);
+	w->stop_after = rng_below(&w->rng, 3);
+	w->jobs[0].stops = one_in(w, 4);
+	if (one_in(w, 5))
+		draw_slow_founders(w);
+	return w;
+}
+
+void comings_tick(struct world *w)
+{
+	if (w->join_ms == 0 || w->now_ms < w->join_ms || w->jobs[0].state == JOB_ENDED)
+		return;
+	struct machine *m = world_add_new_machine(w);
+	w->join_ms += one_in(w, 2) ? 0 : w->join_pause_ms;
+	m->load_ms = w->join_pause_ms + world_between(w, 0, 10000);
+	if (!one_in(w, 40))
+		return;
+	m->outcome = one_in(w, 2) ? FAILS : HANGS;
+	w->spares_release = false;
+}
+
+void comings_judge_promotion(struct world *w, const struct job *j)
+{
+	for (const struct machine *m = w->machines; w->join_ms != 0 && m < w->machines + w->count;
+		m++) {
+		bool is_due = m->loaded_ms != 0 &&
+		              m->loaded_ms + NOTICE_MS < j->start_ms + w->wait_ms;
+		oracle_expect(w, !is_due || (letter_of(m->current) == RELEASE && !m->is_out),
+			"a new machine has had the files, but has not succeeded");
+	}
+}
+
+static void judge_new_machines(struct world *w, const struct job *j)
+{
+	oracle_expect(w,
+		!w->spares_release ||
+			(j->stops ? !lead_is_reverting(&j->lead) : j->lead.has_promoted),
+		"new machines keep a good release from the fleet");
+	for (const struct machine *m = w->machines; m < w->machines + w->count; m++)
+		if (j->lead.end == LEAD_DONE && m->renews_ms != 0 &&
+			m->renews_ms < j->round_ms + RECORD_RENEW_MS)
+			oracle_expect(w, letter_of(m->current) == RELEASE,
+				"status 0 hides a new machine");
+}
+
 void comings_judge_end(struct world *w, const struct job *j)
 {
 	if (w->has_reboots)
 		judge_reboots(w, j);
+	if (w->join_ms != 0)
+		judge_new_machines(w, j);
 }

@@ -5,14 +5,15 @@
 
 #include "sim.h"
 
-#define WORLDS         6
+#define WORLDS         7
 #define LOSS_PERMILLE  10
 #define LOSS_RATIO_MAX 1.3
 #define LOSS_RUNS      5
 
 /* Each seed has one world of each kind. */
 static struct world *(*const draws[WORLDS])(uint64_t) = {world_draw, world_of_jobs,
-	world_of_mishaps, world_of_one_witness, world_of_hanging_command, world_of_reboots};
+	world_of_mishaps, world_of_one_witness, world_of_hanging_command, world_of_reboots,
+	world_of_autoscaler};
 
 static int run_seeds(uint64_t first, uint64_t last, const char *wanted)
 {

@@ -17,6 +17,7 @@ OUTCOME, WAY_OUT, VERDICT = "publish/lead_outcome.c", "publish/way_out.c", "chan
 WAITS_OUT, NO_WAY = "waits out a refusal", "no printed command"
 NEVER_WORKED = "a revert leads to a release that has never worked"
 LEAVING, NOT_CURED = "that the fleet is leaving", "does not cure"
+KEPT_FROM = "new machines keep a good release"
 
 FAULTS = [Fault(*row) for row in (
     # The follower protects itself.
@@ -156,7 +157,7 @@ FAULTS = [Fault(*row) for row in (
     ("holds before the downloads are done", BATCH, "t->open_turns + t->loading", "t->open_turns",
      "lacks the files", 27),
     ("holds in a turn", BATCH, "t->open_turns + t->loading", "t->loading", "turn is not over", 201),
-    ("reverts a hold that has only downloaded", LEAD, "return end(l, LEAD_NOT_HELD);", ";",
+    ("reverts a hold that has only downloaded", LEAD, "&& has_only_waited)", "&& false)",
      "only downloaded", 1),
     # Other jobs.
     ("continues a release that has been replaced", JOBS, "if (last == h->records) return aborts",
@@ -243,4 +244,17 @@ FAULTS = [Fault(*row) for row in (
      "false && f->command", "while a machine is down", 1360),
     ("waits for it in spite of --ignore unreachable", TALLY, "|| stays_away(m);", ";", NOT_THERE,
      1),
+    # New machines.
+    ("reverts a release for new machines", LEAD, "|| !batch_awaits_only_joiners(&l->batch)",
+     "|| !l->batch.stops || !batch_awaits_only_joiners(&l->batch)", KEPT_FROM, 1),
+    ("reverts a hold for them", LEAD, "if (l->batch.stops) {",
+     "if (l->batch.stops) { return stop_batches(at);", KEPT_FROM, 1),
+    ("takes a slow founder for a new machine", TALLY, "m->past.is_founder = true;", ";",
+     "gets no turn", 1),
+    ("takes forgotten followers for new machines", TALLY, "(!o->batch->knows_fleet ||",
+     "(o->batch->size == 0 ||", "gets no turn", 1),
+    ("gives new machines no turns in overtime", TALLY, "&& !m->past.was_ready", "",
+     "has not succeeded", 1),
+    ("leaves no time for those turns", LEAD, "l->batch.is_overtime = true; renew_time(at);",
+     "l->batch.is_overtime = true;", KEPT_FROM, 1),
 )]

@@ -100,6 +100,16 @@ void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms)
 	b->hold = find_hold(b, v);
 }
 
+bool batch_awaits_only_joiners(const struct batch *b)
+{
+	const struct batch_tally *t = &b->tally;
+	bool has_worked = t->by_turn[TURN_SUCCEEDED] + t->by_turn[TURN_CONFIRMED] > 0;
+
+	if (b->kind != BATCH_ROLLOUT || b->failure != BATCH_NO_FAILURE || b->hold > BATCH_UNSURE)
+		return false;
+	return t->open_founders == 0 && t->open > 0 && (b->stops ? t->open_turns == 0 : has_worked);
+}
+
 /* ---- Turns ---- */
 
 struct places {

@@ -34,6 +34,10 @@
  * after the canary, and its command has not succeeded yet. Its installation may not be finished, so
  * it gets no turn, and the others do not wait for its command.
  *
+ * An autoscaler may add machines faster than they download, so that a rollout would never end. If
+ * only such machines are left when --wait ends, the batches go into overtime: those that have the
+ * files still get their turns, and the others become newcomers.
+ *
  * With --stop-after N, only N machines get a turn, including those that earlier publishers gave
  * one. The release then stays staged, and is called held. The N turns go first to machines that
  * still run an earlier held release. So several held releases in a row do not move more and more
@@ -104,6 +108,8 @@ struct batch_tally {
 	/* Of the machines that still need a turn: those that lack files, those that run an earlier
 	 * staged release, and those that are fit. */
 	size_t loading, ahead, fit;
+	/* The machines that keep the batches from their end, and the founders among them. */
+	size_t open, open_founders;
 	/* The machines that a revert without batches would restart, and those that are running a
 	 * command or are down. */
 	size_t restarting;
@@ -119,6 +125,7 @@ struct batch {
 	uint32_t stop_after;
 	uint32_t former;      /* the former release's number; a machine above it has switched */
 	enum batch_kind kind; /* of the staged record; batch_begin() sets it */
+	bool is_overtime;     /* lead.h sets it */
 
 	/* batch_observe() sets these. */
 	struct batch_tally tally;
@@ -176,6 +183,9 @@ void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms);
 
 enum batch_step batch_next(struct batch *b, struct fleet_view *v, uint64_t now_ms);
 void batch_give_turns(struct batch *b, struct fleet_view *v);
+
+/* Whether a rollout waits only for machines that have joined since it began. */
+bool batch_awaits_only_joiners(const struct batch *b);
 
 /* Returns how many machines count towards --expect. */
 size_t batch_count_followers(const struct batch *b);

@@ -168,7 +168,7 @@ static void leave_batches(const struct moment *at)
 		return;
 	}
 	l->phase = LEAD_VERDICT;
-	l->end_ms = later(l->end_ms, at->now_ms + LEAD_LAST_MS);
+	l->end_ms = later(l->batch.is_overtime ? 0 : l->end_ms, at->now_ms + LEAD_LAST_MS);
 }
 
 static enum lead_step promote(const struct moment *at)
@@ -229,6 +229,22 @@ static enum lead_step stop_batches(const struct moment *at)
 	return l->stands ? end(l, LEAD_NOT_PROMOTED) : abort_release(at);
 }
 
+/* Machines that have joined meanwhile say nothing against a release by being slow. */
+static enum lead_step time_out(const struct moment *at)
+{
+	struct lead *l = at->lead;
+
+	if (l->batch.is_overtime || !batch_awaits_only_joiners(&l->batch))
+		return stop_batches(at);
+	if (l->batch.stops) {
+		l->cause = BATCH_TIMED_OUT;
+		return end(l, LEAD_NOT_HELD);
+	}
+	l->batch.is_overtime = true;
+	renew_time(at);
+	return poll_now(at, true);
+}
+
 static enum lead_step lead_batches(const struct moment *at)
 {
 	struct lead *l = at->lead;
@@ -243,14 +259,14 @@ static enum lead_step lead_batches(const struct moment *at)
 		return l->phase == LEAD_REVERTING ? revert(at) : promote(at);
 	bool is_last_check = step == BATCH_CHECK && b->is_through;
 	if (is_late(at) && !is_last_check)
-		return stop_batches(at);
+		return time_out(at);
 	if (step == BATCH_WAIT)
 		return poll_later(at, false);
 	if (step == BATCH_CHECK)
 		return poll_now(at, true);
 	batch_give_turns(b, at->view);
 	l->pause_ms = PAUSE_MIN_MS;
-	if (l->phase == LEAD_REVERTING)
+	if (l->phase == LEAD_REVERTING || b->is_overtime)
 		renew_time(at);
 	return poll_now(at, false);
 }

@@ -25,7 +25,7 @@
  *
  * Once a release has succeeded on all machines it stands, which means that later failures do not
  * revert it. A publisher stops as soon as it hears of a newer publisher's record. The timeout of
- * --wait starts again for each step of a revert.
+ * --wait starts again for each step of a revert, and for each turn in overtime (batch.h).
  *
  * A publisher that seems cut off from the servers or the fleet does not revert, because another one
  * may be finishing the rollout.
@@ -64,7 +64,7 @@ enum lead_end {
 	LEAD_REVERTED,
 	/* After these, a release is still staged, or has failed after its promotion. */
 	LEAD_HELD,
-	LEAD_NOT_HELD, /* --stop-after or --continue has timed out before any turn */
+	LEAD_NOT_HELD, /* --stop-after or --continue has timed out, but no turn has gone wrong */
 	/* The release has succeeded on all machines, but is not promoted: the publisher may be cut
 	 * off, or a new machine has failed. */
 	LEAD_NOT_PROMOTED,

@@ -72,4 +72,29 @@ class Shutdowns(Comings):
         self.have([other], self.second)
 
 
+class NewMachines(Comings):
+    def with_new_machine(self, *options):
+        """Returns the publisher, the fleet, and a machine that has joined and downloads slowly."""
+        nodes = self.fleet(2)
+        self.hold(2).touch()
+        self.second["large"] = self.data
+        publisher = self.stage(self.second, "--wait", "15s", *options)
+        self.in_turn(nodes, 2)
+        new = self.follow(Node(self), "--limit-rate", "1K")
+        self.reads(publisher, f"{new.ip}: ")
+        self.hold(2).unlink()
+        return publisher, nodes, new
+
+    def test_a_release_is_finished_while_one_still_downloads(self):
+        publisher, nodes, new = self.with_new_machine()
+        self.assertIn(f"{new.ip} is not done: fetching", self.ends(publisher, 7))
+        self.assertEqual(self.history()[0], (2, "current"))
+        self.have(nodes, self.second)
+
+    def test_a_hold_is_not_reverted(self):
+        publisher, _, new = self.with_new_machine("--stop-after", 1)
+        self.assertIn(f"{new.ip} did not have all files yet", self.ends(publisher, 7))
+        self.assertEqual(self.history()[0], (2, "trial"))
+
+
 lab.main()

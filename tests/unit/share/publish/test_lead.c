@@ -510,6 +510,61 @@ static void only_a_silent_follower_gets_a_last_call(void **state)
 	assert_int_equal(lead_next(&lead, &bed.view, bed.now_ms, BED_NOW_S), LEAD_END);
 }
 
+/* Two machines have had their turns, and a third has joined, which answers with this letter. */
+static void begin_with_joiner(const char *letters)
+{
+	begin(1);
+	assert_string_equal(turns("rr"), "x-");
+	assert_string_equal(turns("crl"), "-x-");
+	poll_for(letters, lead.end_ms - bed.now_ms);
+}
+
+static void a_release_is_finished_without_a_joiner_that_still_downloads(void **state)
+{
+	(void)state;
+	begin_with_joiner("ccl");
+	next("ccl");
+	assert_int_equal(outcome("ccrl"), LEAD_PROMOTE);
+	uint64_t promoted_ms = bed.now_ms;
+	assert_int_equal(ending("cccl"), LEAD_NOT_DONE);
+	assert_int_equal(bed.now_ms - promoted_ms, LEAD_LAST_MS);
+	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_INCOMPLETE);
+}
+
+static void a_joiner_that_has_the_files_in_time_still_gets_its_turn(void **state)
+{
+	(void)state;
+	begin_with_joiner("ccll");
+	assert_string_equal(turns("ccrr"), "--x-");
+	poll_for("cctr", LEAD_STEP_MS / 2);
+	assert_string_equal(turns("cccr"), "---x");
+	poll_for("ccct", LEAD_STEP_MS / 2);
+	assert_int_equal(outcome("cccc"), LEAD_PROMOTE);
+}
+
+static void a_joiner_that_fails_or_hangs_has_the_release_reverted(void **state)
+{
+	static const char *const answers[] = {"ccfl", "cctl", "ccdl"};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(answers) / sizeof(answers[0]); i++) {
+		begin_with_joiner("ccl");
+		if (answers[i][2] != 'd')
+			assert_string_equal(turns("ccrl"), "--x-");
+		assert_int_equal(outcome(answers[i]), LEAD_STAGE);
+		assert_true(lead_is_reverting(&lead) && !lead.batch.is_overtime);
+	}
+}
+
+static void a_hold_is_not_reverted_for_a_joiner(void **state)
+{
+	(void)state;
+	begin_hold(1);
+	assert_string_equal(turns("rr"), "x-");
+	assert_int_equal(ending("crl"), LEAD_NOT_HELD);
+	assert_int_equal(lead.cause, BATCH_TIMED_OUT);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -554,6 +609,10 @@ UNIT_MAIN()
 		cmocka_unit_test(an_ignored_follower_is_asked_once_more_before_a_success),
 		cmocka_unit_test(and_before_a_hold),
 		cmocka_unit_test(only_a_silent_follower_gets_a_last_call),
+		cmocka_unit_test(a_release_is_finished_without_a_joiner_that_still_downloads),
+		cmocka_unit_test(a_joiner_that_has_the_files_in_time_still_gets_its_turn),
+		cmocka_unit_test(a_joiner_that_fails_or_hangs_has_the_release_reverted),
+		cmocka_unit_test(a_hold_is_not_reverted_for_a_joiner),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
