@@ -4,6 +4,11 @@
  * that has a record of the channel, and a follower is one that runs dht follow. verdict.h draws the
  * conclusions from the answers. The calling thread blocks.
  *
+ * The directory forgets a follower that is up but cannot reach the servers. So a publisher leaves
+ * the addresses of a few followers, the peers, with each machine, including its own. A later round
+ * also asks the peers that the answers name, and their peers. A peer counts only if it answers that
+ * it follows, and one that is silent is not passed on again.
+ *
  * A round lasts as long as its slowest request, and a CI runner stays announced as a holder for
  * long after it has gone. So with is_in_hurry, a round waits only FLEET_HOLDER_MS for the first
  * answer of a holder that is not a follower. This applies only if all followers have answered, and
@@ -29,9 +34,9 @@ struct fleet {
 	const struct channel *channel;
 	const struct neighbours *near;
 	const struct neighbours *ignored; /* machines in these networks do not count; may be NULL */
-	/* Returns a message to send to the machine m instead of the usual one, or NULL for the
-	 * usual one. This module frees it. The function pointer may be NULL. */
-	char *(*message_for)(void *arg, const struct verdict_machine *m);
+	/* Puts the machine's turn into the records that it is to be sent, if it has one, and
+	 * returns whether it has. May be NULL. */
+	bool (*add_turn)(void *arg, const struct verdict_machine *m, struct channel_state *s);
 	void *arg;
 	bool is_in_hurry; /* wait only FLEET_HOLDER_MS for holders that do not matter (see above) */
 
@@ -57,7 +62,7 @@ enum fleet_round {
 /* Makes a round. Returns 0, or an enum dht_error. */
 int fleet_poll(struct fleet *f, enum fleet_round round);
 
-/* Takes the records, and the channel's age, from an answer of this machine's dht share. */
+/* Takes the records, the channel's age and the peers from an answer of this machine's dht share. */
 void fleet_receive(struct fleet *f, const struct message *answer);
 
 /* Whether a machine that could not be asked may have a newer release: the directory lists it under

@@ -68,25 +68,41 @@ static json_t *labels_json(const struct channel_state *s)
 	return labels;
 }
 
+/* Returns NULL if there are none. */
+static json_t *peers_json(const struct message_peers *peers)
+{
+	json_t *list = peers->count > 0 ? json_array() : NULL;
+	char at[ADDR_TEXT_MAX];
+
+	for (size_t i = 0; i < peers->count; i++) {
+		addr_format(&peers->at[i], at);
+		json_array_append_new(list, json_string(at));
+	}
+	return list;
+}
+
 static json_t *message_json(const struct message *m)
 {
 	char at[ADDR_TEXT_MAX];
 
 	addr_format(&m->at, at);
-	return json_pack("{s:s, s:o*, s:o*, s:o*, s:s*, s:o*, s:o*, s:s*, s:o*}", "channel",
+	return json_pack("{s:s, s:o*, s:o*, s:o*, s:s*, s:o*, s:o*, s:s*, s:o*, s:o*}", "channel",
 		m->channel.text, "record", record_json(&m->state.record), "before",
 		record_json(&m->state.before), "trial", record_json(&m->state.staged), "address",
 		m->at.port ? at : NULL, "follower",
 		m->has_follower ? follower_json(&m->follower) : NULL, "knownSeconds",
 		m->known_s ? json_integer((json_int_t)m->known_s - 1) : NULL, "namesake",
-		m->namesake[0] ? m->namesake : NULL, "labels", labels_json(&m->state));
+		m->namesake[0] ? m->namesake : NULL, "labels", labels_json(&m->state), "peers",
+		peers_json(&m->peers));
 }
 
-/* Releases the value. */
+/* Releases the value. Beside a very long reason, there may be no room for the peers. */
 static size_t write_value(json_t *all, char out[static MESSAGE_MAX])
 {
 	size_t len = all ? json_dumpb(all, out, MESSAGE_MAX - 1, JSON_COMPACT) : 0;
 
+	if (len >= MESSAGE_MAX && json_object_del(all, "peers") == 0)
+		len = json_dumpb(all, out, MESSAGE_MAX - 1, JSON_COMPACT);
 	json_decref(all);
 	len = len < MESSAGE_MAX ? len : 0;
 	out[len] = '\0';
@@ -169,6 +185,16 @@ static void read_labels(struct channel_state *s, const struct channel *c, const 
 	}
 }
 
+/* A bad address is dropped, like a bad label. */
+static void read_peers(struct message_peers *peers, const json_t *list)
+{
+	for (size_t i = 0; i < json_array_size(list) && peers->count < MESSAGE_PEERS; i++) {
+		const char *text = json_string_value(json_array_get(list, i));
+		struct addr *at = &peers->at[peers->count];
+		peers->count += text && addr_parse(text, 0, at) == 0 && at->port != 0;
+	}
+}
+
 static bool read_fields(struct message *m, json_t *all, const struct channel *expected)
 {
 	const char *channel, *record = NULL, *before = NULL, *staged = NULL, *at = NULL,
@@ -191,6 +217,7 @@ static bool read_fields(struct message *m, json_t *all, const struct channel *ex
 		!read_record(&state.staged, &m->channel, staged, true))
 		return false;
 	read_labels(&state, &m->channel, json_object_get(all, "labels"));
+	read_peers(&m->peers, json_object_get(all, "peers"));
 	channel_state_merge(&m->state, &state, NULL);
 	m->known_s = known_s >= 0 && known_s < INT32_MAX ? (uint64_t)known_s + 1 : 0;
 	snprintf(m->namesake, sizeof(m->namesake), "%s", namesake);

@@ -17,12 +17,29 @@
 
 #define MESSAGE_ROUTE "channel"
 #define MESSAGE_MAX   4096
+#define MESSAGE_PEERS 12
+
+/* Some followers of the channel, which a publisher has asked a dht share to remember (fleet.h). */
+struct message_peers {
+	size_t count;
+	struct addr at[MESSAGE_PEERS];
+};
+
+static inline bool message_peers_equal(const struct message_peers *a, const struct message_peers *b)
+{
+	size_t same = 0;
+
+	while (same < a->count && addr_equal(&a->at[same], &b->at[same]))
+		same++;
+	return same == a->count && same == b->count;
+}
 
 struct message {
 	struct channel channel;
 	struct channel_state state;
 	bool has_follower;
 	struct follower_status follower;
+	struct message_peers peers;
 
 	/* From dht share. */
 	struct addr at;   /* the address that identifies its machine in verdicts; or port 0 */

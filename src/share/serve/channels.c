@@ -88,7 +88,8 @@ static void save_held(const struct channels *all, const struct held *h, bool syn
 	if (folder < 0)
 		return;
 	if (h->history.count > 0 || h->follows)
-		(void)message_save(&(struct message){h->own.channel, .state = h->own.state},
+		(void)message_save(
+			&(struct message){h->own.channel, h->own.state, .peers = h->own.peers},
 			json_pack("{s:I, s:I, s:o*}", "since", (json_int_t)h->since_s, "usedBy",
 				(json_int_t)h->used_by, "followerUser",
 				h->follows ? json_integer(h->user) : NULL),
@@ -191,12 +192,13 @@ static void tell_client(int fd, const struct message *m)
 	(void)send(fd, text, message_write(m, text), MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
-static void take_state(struct channels *all, struct held *h, const struct channel_state *n)
+/* Returns whether there were newer records, which it has saved. */
+static bool take_state(struct channels *all, struct held *h, const struct channel_state *n)
 {
 	const struct record old = *channel_state_goal(&h->own.state);
 
 	if (!channel_state_merge(&h->own.state, n, &all->self))
-		return;
+		return false;
 	if (channel_state_goal(&h->own.state)->sequence != old.sequence ||
 		old.is_staged != channel_state_is_staged(&h->own.state))
 		h->announce_ms = clock_ms() + FIRST_ANNOUNCE_MS;
@@ -206,6 +208,7 @@ static void take_state(struct channels *all, struct held *h, const struct channe
 				c->fd, &(struct message){h->own.channel, .state = h->own.state});
 	history_add_state(&h->history, &h->own.state);
 	save_held(all, h, false);
+	return true;
 }
 
 struct channels *channels_new(const char *cache_file)
@@ -334,6 +337,7 @@ bool channels_receive(struct channels *all, int fd, const char *text, size_t len
 		if ((is_trusted || h->follows) && !leaves_companion)
 			take_status(all, h, c, &m, uid);
 		answer.state = h->own.state;
+		answer.peers = h->own.peers;
 		answer.known_s = known_s_of(h);
 		answer.has_follower = m.follower.is_gone && h->follows; /* it may not remove that */
 	}
@@ -418,8 +422,15 @@ unsigned channels_exchange(struct channels *all, const uint8_t id[static 32], co
 	pthread_mutex_lock(&all->lock);
 	struct held *h = find_held(all, id);
 	if (h) {
-		take_state(all, h, &m.state);
+		bool has_new_peers = m.peers.count > 0 &&
+		                     !message_peers_equal(&m.peers, &h->own.peers);
+		if (has_new_peers)
+			h->own.peers = m.peers;
+		if (!take_state(all, h, &m.state) && has_new_peers)
+			save_held(all, h, false);
 		*out = describe(all, h);
+		if (text) /* only the first round of a publisher needs them */
+			out->peers.count = 0;
 	}
 	pthread_mutex_unlock(&all->lock);
 	return h ? 200 : 404;

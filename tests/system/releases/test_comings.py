@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Machines that come and go, or lose the servers, get a true verdict without --expect."""
+import contextlib
+import json
+import socket
+
 import lab
 from batches import BatchTest
-from channels import FOLLOWER, Node
+from channels import FOLLOWER, HOLDER, Node
 
 AWAY = "is not back from a shutdown in its turn"
 
@@ -80,7 +84,7 @@ class NewMachines(Comings):
         self.second["large"] = self.data
         publisher = self.stage(self.second, "--wait", "15s", *options)
         self.in_turn(nodes, 2)
-        new = self.follow(Node(self), "--limit-rate", "1K")
+        new = self.follow(Node(self), "--limit-rate", "10K")
         self.reads(publisher, f"{new.ip}: ")
         self.hold(2).unlink()
         return publisher, nodes, new
@@ -95,6 +99,69 @@ class NewMachines(Comings):
         publisher, _, new = self.with_new_machine("--stop-after", 1)
         self.assertIn(f"{new.ip} did not have all files yet", self.ends(publisher, 7))
         self.assertEqual(self.history()[0], (2, "trial"))
+
+
+class CutOff(Comings):
+    def cut_off(self, node):
+        """It restarts, and its requests go to an address where no server answers."""
+        node.switch_off()
+        for role in (FOLLOWER, HOLDER):
+            self.announce("drop", node, role)
+        deaf = socket.socket(type=socket.SOCK_DGRAM)
+        self.addCleanup(deaf.close)
+        deaf.bind((lab.address(), 0))
+        node.variables["DHT_SERVER"] = "{}:{}".format(*deaf.getsockname())
+        node.start_service()
+        lab.wait_for(lambda: self.is_up(node), "its dht share answers")
+        return self.follow(node)
+
+    def is_up(self, node):
+        with contextlib.suppress(ConnectionError):
+            return node.ask("/")
+
+    def verdict(self, publisher, *options, status=7):
+        result = publisher.publish("--wait", "1s", *options, files=self.second, status=status)
+        return {row["ip"] for row in result["machines"] if row["state"] != "complete"}
+
+    def test_a_job_without_a_cache_hears_of_it_from_the_other_followers(self):
+        lost, other = self.fleet(2)
+        self.origin.switch_off()
+        self.reboot(other)
+        self.cut_off(lost)
+        self.assertIn(lost.ip, self.verdict(Node(self)))
+        self.assertIn(lost.ip, self.verdict(Node(self)))
+
+    def test_the_publisher_remembers_it_also_while_it_is_ignored(self):
+        lost, = self.fleet(1)
+        self.cut_off(lost)
+        self.assertEqual(self.verdict(self.origin, "--ignore", lost.ip), set())
+        self.assertEqual(self.verdict(self.origin), {lost.ip})
+
+    def test_also_if_the_followers_have_the_last_release(self):
+        old = lab.released() / "dht"
+        lost, _ = self.begin([self.follow(Node(self, program=old)) for _ in range(2)])
+        self.assertIn(self.cut_off(lost).ip, self.verdict(self.origin))
+        self.assertNotIn(lost.ip, self.verdict(Node(self, program=old), "--expect", 2))
+
+    def test_a_machine_that_is_gone_fails_no_verdict_and_is_forgotten(self):
+        gone, other = self.fleet(2)
+        self.assertEqual(self.peers(other), {gone.ip, other.ip})
+        self.shut_down(gone)
+        self.expire(gone)
+        self.origin.publish(*self.WAIT, files=self.second)
+        self.assertEqual([self.peers(node) for node in (other, self.origin)], [{other.ip}] * 2)
+
+    def peers(self, node):
+        _, text = node.ask(f"/v1/channel/{self.signer.id.hex()}")
+        return {peer.rpartition(":")[0] for peer in json.loads(text)["peers"]}
+
+    def test_bad_and_surplus_addresses_are_dropped(self):
+        node, = self.fleet(1)
+        good = [f"{node.ip}:{port}" for port in range(1, 100)]
+        node.ask(f"/v1/channel/{self.signer.id.hex()}", json.dumps(
+            {"channel": self.channel, "peers": [7, "name:1", node.ip, *good]}).encode())
+        _, text = node.ask(f"/v1/channel/{self.signer.id.hex()}")
+        self.assertEqual(json.loads(text)["peers"], good[:12])
 
 
 lab.main()

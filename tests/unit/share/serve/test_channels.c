@@ -115,12 +115,33 @@ static void the_tables_have_limits(void **state)
 	channels_free(all);
 }
 
+static void peers_are_kept_until_others_come_and_are_named_only_to_a_listener(void **state)
+{
+	struct channels *all = channels_new(NULL);
+	struct message m = message_of(0, REPORT_NONE), answer;
+	char text[MESSAGE_MAX];
+
+	(void)state;
+	assert_true(say(all, 1, 0, REPORT_COMPLETE));
+	for (m.peers.count = MESSAGE_PEERS; m.peers.count > 0; m.peers.count--) {
+		for (size_t i = 0; i < m.peers.count; i++)
+			assert_int_equal(
+				addr_parse("[2001:db8::1]", (uint16_t)(1 + i), &m.peers.at[i]), 0);
+		channels_exchange(all, m.channel.id, text, message_write(&m, text), &answer);
+		assert_true(ask(all, 0, &answer) == 200 && answer.peers.count == 0);
+		channels_exchange(all, m.channel.id, NULL, 0, &answer);
+		assert_true(message_peers_equal(&answer.peers, &m.peers));
+	}
+	channels_free(all);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_machine_is_as_far_as_its_slowest_follower),
 		cmocka_unit_test(only_root_and_its_user_take_a_follower_out),
 		cmocka_unit_test(the_tables_have_limits),
+		cmocka_unit_test(peers_are_kept_until_others_come_and_are_named_only_to_a_listener),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
