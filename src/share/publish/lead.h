@@ -132,9 +132,24 @@ bool lead_is_returning(
 bool lead_awaits_recovery(
 	const struct lead *l, const struct fleet_view *v, const struct verdict_machine *m);
 
+/* After LEAD_END: whether the exit status is 0. */
+static inline bool lead_has_succeeded(const struct lead *l)
+{
+	return l->end == LEAD_DONE || l->end == LEAD_HELD;
+}
+
 /* Call these after LEAD_END. The second counts the machines whose last download or command has
  * failed. */
 enum lead_outcome lead_outcome(const struct lead *l, const struct fleet_view *v);
 size_t lead_count_failing(const struct lead *l, const struct fleet_view *v);
+
+/* Whether followers are up, and none of them has the release's files. own: this machine, which does
+ * not count. */
+bool lead_has_reached_nobody(
+	const struct lead *l, const struct fleet_view *v, const struct addr *own);
+
+/* A hold switches only some machines. Returns whether one that runs this release stays on a release
+ * that the held one has replaced. */
+bool lead_leaves_behind(const struct lead *l, const struct channel_state *s, uint32_t release);
 
 #endif

@@ -3,6 +3,8 @@
  */
 #include "share/publish/lead.h"
 
+#include "share/peers/peer_error.h"
+
 /* Whether the follower is away, and may have had a turn from another publisher. Its last number
  * does not help, because that may be of a release that an earlier job has aborted. */
 static bool is_unaccounted(
@@ -80,4 +82,32 @@ size_t lead_count_failing(const struct lead *l, const struct fleet_view *v)
 		count += waits ? m->command == COMMAND_FAILED : follower_is_failing(&m->status);
 	}
 	return count;
+}
+
+/* A follower that refuses the release has got its list. */
+bool lead_has_reached_nobody(
+	const struct lead *l, const struct fleet_view *v, const struct addr *own)
+{
+	bool is_awaited = false;
+
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++) {
+		enum verdict_state state = verdict_state(&v->question, m);
+		if (addr_equal(&m->at, own))
+			continue;
+		if (m->past.has_switched || m->status.is_ready || m->status.has_failed_turn ||
+			m->status.refuses || m->status.current == l->plan.record.sequence ||
+			strstr(m->status.report.reason, PEER_PRIVATE_WORDS))
+			return false;
+		is_awaited = is_awaited || state == VERDICT_AT_WORK || state == VERDICT_UNSERVED;
+	}
+	return is_awaited;
+}
+
+/* If the replaced release had replaced a rollback, machines may also stay on the release that the
+ * fleet was leaving. */
+bool lead_leaves_behind(const struct lead *l, const struct channel_state *s, uint32_t release)
+{
+	uint32_t last_good = channel_state_leaves_record(s) ? 0 : s->record.sequence;
+
+	return release > last_good && release < l->own.sequence;
 }

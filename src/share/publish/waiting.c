@@ -2,12 +2,14 @@
 /* dht publish --wait: asks the followers again and again, and does what lead.h says. */
 #include <poll.h>
 #include <signal.h>
+#include <sodium.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "share/channel/history_fetch.h"
 #include "share/publish/publication.h"
 #include "sys/clock.h"
 
@@ -42,12 +44,49 @@ static void set_farewell(char *text)
 	free(atomic_exchange(&farewell, text));
 }
 
+/* Call it before a failure is told. A server that is full keeps what it has, so only a new record
+ * shows it. */
+static void probe_servers(struct teller *t)
+{
+	const struct publication *p = t->publication;
+	const struct dht_hash key = record_key(
+		&p->channel, RECORD_UNSERVED_DONE, randombytes_random());
+
+	if (!t->document && t->error == 0)
+		t->are_servers_full = dht_put(p->session->dht, &key, 1,
+					      &(struct dht_put_options){.ttl_s = 1}, NULL,
+					      NULL) == DHT_ERR_FULL;
+}
+
+/* A command that has taken over a rollback has not seen which release that leaves. */
+static void learn_left_release(struct publication *p)
+{
+	const struct way back = way_out_of_lead(&p->lead, &p->fleet.view, &p->history).back;
+	struct history_fetch fetch = {&p->channel, .near = &p->near};
+
+	if (back.kind != WAY_CANCEL || back.sequence != 0 || p->lead.end == LEAD_REVERTED)
+		return;
+	if (history_fetch_from(&fetch, p->session->dht, &p->fleet.view) == 0)
+		p->history = fetch.history;
+}
+
+static int conclude(struct teller *t)
+{
+	if (!lead_has_succeeded(&t->publication->lead)) {
+		probe_servers(t);
+		learn_left_release(t->publication);
+	}
+	return teller_conclude(t);
+}
+
 static bool sign_next(struct teller *t)
 {
 	bool is_reverting = lead_is_reverting(&t->publication->lead);
 
-	if (is_reverting)
+	if (is_reverting) {
+		probe_servers(t);
 		teller_abort(t);
+	}
 	if (publication_sign_next(t->publication) != 0)
 		return false;
 	if (is_reverting)
@@ -93,7 +132,7 @@ int publication_await(struct publication *p)
 	set_farewell(NULL);
 	int status = publication_check_not_overtaken(p);
 	if (p->fault->status == 0)
-		status = teller_conclude(&t);
+		status = conclude(&t);
 	json_decref(t.document);
 	free(t.notes);
 	rollout_fini(&t.told);

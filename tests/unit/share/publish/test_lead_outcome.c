@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* How a publisher ends. bed.h says what the letters mean. */
+#include "share/peers/peer_error.h"
 #include "leading.h"
 
 /* ---- After a revert ---- */
@@ -255,6 +256,48 @@ static void a_machine_that_stays_down_after_its_turn_is_not_back(void **state)
 	}
 }
 
+static bool has_reached_nobody(const char *letters)
+{
+	begin(1);
+	hear(letters);
+	return lead_has_reached_nobody(&lead, &bed.view, &bed.machines[0].at);
+}
+
+static void a_release_has_reached_nobody_if_other_machines_only_try_to_get_it(void **state)
+{
+	(void)state;
+	assert_true(has_reached_nobody("rlu") && has_reached_nobody("r0"));
+	assert_false(has_reached_nobody("lu"));
+	for (const char *has = "rfRt"; *has; has++)
+		assert_false(has_reached_nobody((char[]){'l', 'l', *has, '\0'}));
+	assert_true(has_reached_nobody("ll"));
+	bed.machines[1].past.has_switched = true;
+	assert_false(lead_has_reached_nobody(&lead, &bed.view, &bed.machines[0].at));
+	assert_true(has_reached_nobody("ll"));
+	strcpy(bed.machines[1].status.report.reason, PEER_PRIVATE_WORDS);
+	assert_false(lead_has_reached_nobody(&lead, &bed.view, &bed.machines[0].at));
+}
+
+static void a_hold_leaves_machines_on_the_releases_that_it_has_replaced(void **state)
+{
+	struct channel_state s = {ordinary(4, 'a', 'z'), .staged = staged(6, 'c', 'a')};
+
+	(void)state;
+	lead.own = s.staged;
+	for (uint32_t release = 4; release <= 6; release++)
+		assert_int_equal(lead_leaves_behind(&lead, &s, release), release == 5);
+	s.staged.previous[0] = 'z';
+	assert_true(lead_leaves_behind(&lead, &s, 4));
+}
+
+static void only_a_finished_or_held_release_is_a_success(void **state)
+{
+	(void)state;
+	for (lead.end = LEAD_DONE; lead.end <= LEAD_ROLLBACK_STOPPED; lead.end++)
+		assert_int_equal(
+			lead_has_succeeded(&lead), lead.end == LEAD_DONE || lead.end == LEAD_HELD);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -277,6 +320,9 @@ UNIT_MAIN()
 		cmocka_unit_test(
 			so_is_any_silent_machine_if_another_publisher_has_ended_the_revert),
 		cmocka_unit_test(a_machine_that_stays_down_after_its_turn_is_not_back),
+		cmocka_unit_test(a_release_has_reached_nobody_if_other_machines_only_try_to_get_it),
+		cmocka_unit_test(a_hold_leaves_machines_on_the_releases_that_it_has_replaced),
+		cmocka_unit_test(only_a_finished_or_held_release_is_a_success),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
