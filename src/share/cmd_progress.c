@@ -113,6 +113,7 @@ static int show_rounds(struct session *s, const struct progress_args *given, str
 	struct console *c = &s->console;
 	const struct rollout *found = &what->fleet.followers;
 	struct progress_table table = {c, what->is_channel ? &what->fleet.view.state : NULL,
+		.has_names = what->is_channel,
 		.is_live = progress_table_is_used(c) && isatty(STDOUT_FILENO) && !given->once,
 		.is_stream = given->watch};
 

@@ -12,7 +12,7 @@
 #include "cli/text.h"
 
 #define CLEAR       "\033[H\033[J"
-#define SPARE_LINES 6 /* of the terminal: the header, the summary, the releases and the cursor */
+#define SPARE_LINES 7 /* of the terminal: the header, the lines below the table, and the cursor */
 
 static json_t *cell_machine(const json_t *row, const char *key)
 {
@@ -44,16 +44,23 @@ static enum tone tone_of_state(const char *text)
 static const struct column columns[] = {
 	{.key = "ip", .title = "MACHINE", .value = cell_machine},
 	{.key = "zone", .title = "ZONE"},
+	{.key = "host", .title = "HOST", .only = OUTPUT_TABLE, .cut = CUT_END},
 	{.key = "sequence", .title = "RELEASE", .right = true},
+	{.key = "label", .title = "LABEL", .only = OUTPUT_TABLE, .cut = CUT_END},
 	{.key = "state", .title = "STATE", .tone = tone_of_state},
-	{.key = "percent", .title = "DONE", .right = true, .value = cell_percent},
+	{.key = "percent",
+		.title = "DONE",
+		.right = true,
+		.cut = CUT_COLUMN,
+		.value = cell_percent},
 	{.key = "bytesPerSecond",
 		.title = "SPEED",
 		.right = true,
+		.cut = CUT_COLUMN,
 		.only = OUTPUT_TABLE,
 		.value = cell_speed},
 	{.key = "bytesPerSecond", .only = OUTPUT_PLAIN},
-	{.key = "source", .title = "FROM"},
+	{.key = "source", .title = "FROM", .cut = CUT_COLUMN},
 	{.key = "reason", .title = "WHY"},
 	{0},
 };
@@ -71,6 +78,10 @@ json_t *progress_table_machine(const struct rollout_machine *m)
 	json_object_del(row, "list");
 	if (m->release != 0)
 		json_object_set_new(row, "sequence", json_integer(m->release));
+	if (m->names.host[0])
+		json_object_set_new(row, "host", json_string(m->names.host));
+	if (m->names.label[0])
+		json_object_set_new(row, "label", json_string(m->names.label));
 	if (m->percent >= 0)
 		json_object_set_new(row, "percent", json_integer(m->percent));
 	if (m->at.port == 0)
@@ -149,6 +160,33 @@ static void print_release(const struct console *c, const struct channel_state *n
 	}
 }
 
+/* A machine that already has the files of a revert keeps its number. */
+static void print_left_alone(
+	const struct console *c, const struct rollout *found, const struct record *goal)
+{
+	size_t count = 0;
+
+	for (const struct rollout_machine *m = found->machines; m < found->machines + found->count;
+		m++)
+		count += m->report.state == REPORT_COMPLETE && m->release != goal->sequence;
+	if (count > 0)
+		fprintf(c->out, "%zu %s an earlier number, but %s the newest release's files\n",
+			count, count == 1 ? "machine shows" : "machines show",
+			count == 1 ? "has" : "have");
+}
+
+static bool is_shown(const struct progress_table *t, const struct rollout *found, const char *key)
+{
+	bool has_label = false;
+
+	for (size_t i = 0; i < found->count; i++)
+		has_label = has_label || found->machines[i].names.label[0];
+	if (strcmp(key, "host") == 0 || strcmp(key, "label") == 0)
+		return t->has_names && (has_label || strcmp(key, "host") == 0);
+	/* With both of these, a row would not fit in 80 columns. */
+	return strcmp(key, t->release ? "zone" : "sequence") != 0;
+}
+
 json_t *progress_table_channel(const struct channel *channel, const struct record *r)
 {
 	char list[65];
@@ -173,9 +211,8 @@ int progress_table_show(
 	struct column shown[sizeof(columns) / sizeof(columns[0])] = {{0}};
 	json_t *list = json_array();
 
-	/* With both of these, a row would not fit in 80 columns. */
 	for (size_t i = 0, count = 0; columns[i].key; i++)
-		if (strcmp(columns[i].key, t->release ? "zone" : "sequence") != 0)
+		if (is_shown(t, found, columns[i].key))
 			shown[count++] = columns[i];
 	for (size_t i = 0; i < most; i++)
 		json_array_append_new(list, progress_table_machine(&found->machines[i]));
@@ -192,5 +229,7 @@ int progress_table_show(
 		print_summary(c, found);
 	if (progress_table_is_used(c) && t->release)
 		print_release(c, t->release);
+	if (progress_table_is_used(c) && t->has_names)
+		print_left_alone(c, found, channel_state_goal(t->release));
 	return console_written(c, status);
 }

@@ -12,6 +12,7 @@ struct progress_table {
 	/* The channel whose release is shown. NULL: the table is about a file or a list that was
 	 * given by its hash. */
 	const struct channel_state *release;
+	bool has_names; /* it shows host names and labels; only for a channel */
 	bool is_live;   /* each table replaces the last one on the terminal */
 	bool is_stream; /* each JSON document is printed on one line */
 	bool was_shown;

@@ -165,6 +165,8 @@ class Readme(unittest.TestCase):
             printed = self.type(self.first, command.text)
             self.values[placeholder], = set(re.findall(pattern, printed))
             self.check_output(command, printed)
+        for host, name in zip(self.followers, ("gpu1", "gpu2")):
+            host.type("hostname", name)
         self.type_and_compare(self.take("dhtctl join"), *self.followers)
         self.wait_for_followers()
         self.type_and_compare(self.take("dht progress"), self.followers[-1])

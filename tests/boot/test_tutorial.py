@@ -21,6 +21,8 @@ class Tutorial(unittest.TestCase):
         cls.bed = days.new_bed(cls.addClassCleanup)
         cls.hosts = hosts = [days.Host(cls.bed, f"192.0.2.{number}") for number in (11, 20, 21, 22)]
         days.at_once(days.Host.boot, hosts)
+        for host, name in zip(hosts[2:], ("web1", "web2")):
+            host.type("hostname", name)
         for host in hosts:
             for path in artifacts.debs("dht-share"):
                 host.system.put(path, f"/tmp/{path.name}")

@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/channel/message.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <unistd.h>
 
 #include "base/hex.h"
+#include "cli/cells.h"
 #include "folder/beneath.h"
 #include "sys/fd.h"
 #include "sys/replace.h"
+#include "sys/text_json.h"
 
 static const char *const command_names[COMMAND_STATES] = {[COMMAND_NONE] = "none",
 	[COMMAND_SUCCEEDED] = "succeeded",
@@ -86,14 +89,15 @@ static json_t *message_json(const struct message *m)
 	char at[ADDR_TEXT_MAX];
 
 	addr_format(&m->at, at);
-	return json_pack("{s:s, s:o*, s:o*, s:o*, s:s*, s:o*, s:o*, s:s*, s:o*, s:o*}", "channel",
-		m->channel.text, "record", record_json(&m->state.record), "before",
+	return json_pack("{s:s, s:o*, s:o*, s:o*, s:s*, s:o*, s:o*, s:s*, s:o*, s:o*, s:s*, s:o*}",
+		"channel", m->channel.text, "record", record_json(&m->state.record), "before",
 		record_json(&m->state.before), "trial", record_json(&m->state.staged), "address",
 		m->at.port ? at : NULL, "follower",
 		m->has_follower ? follower_json(&m->follower) : NULL, "knownSeconds",
 		m->known_s ? json_integer((json_int_t)m->known_s - 1) : NULL, "namesake",
-		m->namesake[0] ? m->namesake : NULL, "labels", labels_json(&m->state), "peers",
-		peers_json(&m->peers));
+		m->namesake[0] ? m->namesake : NULL, "labels", labels_json(&m->state), "host",
+		m->names.host[0] ? text_json(m->names.host) : NULL, "currentLabel",
+		m->names.label[0] ? m->names.label : NULL, "peers", peers_json(&m->peers));
 }
 
 /* Releases the value. Beside a very long reason, there may be no room for the peers. */
@@ -195,6 +199,18 @@ static void read_peers(struct message_peers *peers, const json_t *list)
 	}
 }
 
+/* A host name with a space or an invisible character could pose as other columns of a table. */
+static void read_names(struct rollout_names *names, const json_t *all)
+{
+	const char *label = reply_text(all, "currentLabel");
+
+	snprintf(names->label, sizeof(names->label), "%s", label_is_text(label) ? label : "");
+	snprintf(names->host, sizeof(names->host), "%s", reply_text(all, "host"));
+	for (char *c = names->host; *c; c++)
+		if (!isascii(*c) || !isgraph(*c))
+			*c = '?';
+}
+
 static bool read_fields(struct message *m, json_t *all, const struct channel *expected)
 {
 	const char *channel, *record = NULL, *before = NULL, *staged = NULL, *at = NULL,
@@ -221,6 +237,7 @@ static bool read_fields(struct message *m, json_t *all, const struct channel *ex
 	channel_state_merge(&m->state, &state, NULL);
 	m->known_s = known_s >= 0 && known_s < INT32_MAX ? (uint64_t)known_s + 1 : 0;
 	snprintf(m->namesake, sizeof(m->namesake), "%s", namesake);
+	read_names(&m->names, all);
 	m->has_follower = follower != NULL;
 	return (!at || addr_parse(at, 0, &m->at) == 0) &&
 	       (!follower || read_follower(&m->follower, follower));

@@ -10,6 +10,12 @@
 #include "share/progress/report.h"
 #include "share/peers/neighbours.h"
 
+/* What a machine says about itself, for people. "": it has not said. */
+struct rollout_names {
+	char host[64 + 1];  /* its host name, with '?' for all but visible ASCII characters */
+	char label[64 + 1]; /* the label of the release that it has switched to */
+};
+
 struct rollout_machine {
 	struct addr at;   /* its dht share; port 0: it has none, and only `percent` is known */
 	bool is_provider; /* it has announced the hash itself */
@@ -17,6 +23,7 @@ struct rollout_machine {
 	struct report report;
 	uint32_t release; /* for a channel: the release that it has switched to; 0: none */
 	bool has_failed;  /* its command has, for that release; the report may be about the next */
+	struct rollout_names names; /* for a channel */
 };
 
 /* Initialize it with zeros. */

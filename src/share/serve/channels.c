@@ -409,6 +409,9 @@ static struct message describe(const struct channels *all, const struct held *h)
 		m.follower = *status;
 		m.follower.is_once = !has_lasting_client(all, h);
 	}
+	const struct record *current = history_find(&h->history, m.follower.current);
+	if (m.has_follower && current)
+		strcpy(m.names.label, current->label.text);
 	return m;
 }
 

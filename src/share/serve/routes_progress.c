@@ -187,6 +187,7 @@ void routes_channel(const struct routes *routes, struct http_request *r, const c
 	add_fetch(routes, &answer.follower);
 	hide_output(routes, r, answer.follower.report.reason);
 	name_zone(routes, r, &answer.follower.report);
+	(void)gethostname(answer.names.host, sizeof(answer.names.host));
 	http_answer(r, &(struct http_answer){.status = 200,
 			       .type = "application/json",
 			       .body = text,

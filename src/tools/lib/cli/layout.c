@@ -15,16 +15,17 @@
 /* The column widths and the gap that one call of layout_print() uses. */
 struct fit {
 	size_t widths[LAYOUT_COLUMNS_MAX];
+	bool is_left_out[LAYOUT_COLUMNS_MAX];
 	size_t gap;
 };
 
 static size_t total_width(const struct layout *t, const struct fit *fit)
 {
-	size_t total = fit->gap * (t->count - 1);
+	size_t total = 0;
 
 	for (size_t i = 0; i < t->count; i++)
-		total += fit->widths[i];
-	return total;
+		total += fit->is_left_out[i] ? 0 : fit->widths[i] + fit->gap;
+	return total - fit->gap;
 }
 
 static bool fits(const struct layout *t, const struct fit *fit)
@@ -55,6 +56,9 @@ static bool find_fit(const struct layout *t, bool single, struct fit *fit)
 	if (single && titled)
 		return false;
 	fit->gap = GAP;
+	size_t last = fit->widths[t->count - 1], folded = last > FOLD_LEAST ? last - FOLD_LEAST : 0;
+	for (size_t i = t->count; i-- > 0 && total_width(t, fit) - folded > t->limit;)
+		fit->is_left_out[i] = t->columns[i].cut == CUT_COLUMN;
 	for (enum cut cut = CUT_END; cut <= CUT_START; cut++)
 		for (size_t i = 0; i < t->count; i++)
 			if (t->columns[i].cut == cut)
@@ -97,7 +101,9 @@ static void print_row(
 {
 	size_t indent = 0;
 
-	for (size_t i = 0; i < t->count; indent += fit->widths[i++] + fit->gap) {
+	for (size_t i = 0; i < t->count; i++) {
+		if (fit->is_left_out[i])
+			continue;
 		const struct layout_column *c = &t->columns[i];
 		const char *text = texts ? texts[i] : c->title;
 		size_t width = text_width(text);
@@ -119,6 +125,7 @@ static void print_row(
 			text_fold(text, indent, t->limit, out);
 		if (i + 1 < t->count)
 			fprintf(out, "%*s", (int)fit->gap + (c->right ? 0 : padding), "");
+		indent += fit->widths[i] + fit->gap;
 	}
 	fputc('\n', out);
 }

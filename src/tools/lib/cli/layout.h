@@ -6,9 +6,10 @@
  *
  *  1. one blank between the columns instead of two
  *  2. if it has a single row: a line for each column, so that nothing is lost
- *  3. columns that allow it are cut, with "..."
- *  4. the last column is folded between its words, or goes on a line of its own
- *  5. a line for each column, and an empty line between the rows
+ *  3. columns that allow it are left out, from the right, unless step 5 would be enough
+ *  4. columns that allow it are cut, with "..."
+ *  5. the last column is folded between its words, or goes on a line of its own
+ *  6. a line for each column, and an empty line between the rows
  *
  * A word is never broken, as people copy hashes and paths.
  */
@@ -24,8 +25,9 @@
 /* Which end of a cell may be truncated. CUT_END columns are truncated first. */
 enum cut {
 	CUT_NOTHING,
-	CUT_END,   /* cut off the end, as for a hash */
-	CUT_START, /* cut off the start, as for a path */
+	CUT_END,    /* cut off the end, as for a hash */
+	CUT_START,  /* cut off the start, as for a path */
+	CUT_COLUMN, /* leave the whole column out; not for the first or the last one */
 };
 
 struct layout_column {

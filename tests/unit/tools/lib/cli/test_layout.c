@@ -64,6 +64,33 @@ static void sentences_are_folded_between_words(void **state)
 		"note  one server of three is\n      dead:\n      " HASH "\n");
 }
 
+static void assert_machines(size_t limit, const char *expected)
+{
+	struct layout t = {.columns = {{.title = "HOST"}, {"DONE", .cut = CUT_COLUMN},
+				   {"FROM", .cut = CUT_COLUMN}, {.title = "WHY"}},
+		.count = 4,
+		.limit = limit};
+
+	assert_printed(&t,
+		json_pack("[ssss ssss]", "web1", "1%", "web2", "its disk is very slow", "web2",
+			"2%", "web3", "-"),
+		true, expected);
+}
+
+static void a_column_is_left_out_only_if_folding_is_not_enough(void **state)
+{
+	(void)state;
+	assert_machines(30, "HOST  DONE  FROM  WHY\n"
+			    "web1  1%    web2  its disk is\n"
+			    "                  very slow\n"
+			    "web2  2%    web3  -\n");
+	assert_machines(29, "HOST  DONE  WHY\n"
+			    "web1  1%    its disk is very\n"
+			    "            slow\n"
+			    "web2  2%    -\n");
+	assert_machines(18, "HOST  WHY\nweb1  its disk is\n      very slow\nweb2  -\n");
+}
+
 static void a_stream_has_one_head(void **state)
 {
 	struct layout t = {.columns = {{.title = "A"}, {.title = "B"}}, .count = 2};
@@ -78,6 +105,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_table_gives_up_as_little_as_it_can),
 		cmocka_unit_test(sentences_are_folded_between_words),
+		cmocka_unit_test(a_column_is_left_out_only_if_folding_is_not_enough),
 		cmocka_unit_test(a_stream_has_one_head),
 	};
 
