@@ -31,7 +31,7 @@ PATHS = """
 /v1/announce /v1/withdraw /v1/health /v1/mirror /v1/coded/$same /v1/coded-files/$same
 """.split()
 FORMATS = {"Prometheus": "text/plain", "OpenMetrics": "application/openmetrics-text"}
-VARYING_LABELS = ("version", "id", "channel")  # only whether a metric has them
+VARYING_LABELS = ("version", "id", "channel", "label")  # only whether a metric has them
 
 
 def request(system, server, method, path, **headers):

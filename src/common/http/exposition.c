@@ -104,16 +104,27 @@ void exposition_family(
 		write_unit(e);
 }
 
-/* Writes a sample's name and label, up to its value. */
-static void write_name(struct exposition *e, const char *label, const char *value)
+/* Writes a sample's name and labels, up to its value. */
+static void write_labelled(struct exposition *e, const char *const labels[][2], size_t count)
 {
 	fprintf(e->out, "%s%s", e->name, kinds[e->kind].suffix);
-	if (label) {
-		fprintf(e->out, "{%s=\"", label);
-		write_escaped(e, value, true);
-		fputs("\"}", e->out);
+	for (size_t i = 0; i < count; i++) {
+		fprintf(e->out, "%c%s=\"", i == 0 ? '{' : ',', labels[i][0]);
+		write_escaped(e, labels[i][1], true);
+		fputs(i + 1 < count ? "\"" : "\"}", e->out);
 	}
 	fputc(' ', e->out);
+}
+
+static void write_name(struct exposition *e, const char *label, const char *value)
+{
+	write_labelled(e, (const char *const[][2]){{label, value}}, label ? 1 : 0);
+}
+
+void exposition_info(struct exposition *e, const char *const labels[][2], size_t count)
+{
+	write_labelled(e, labels, count);
+	fputs("1\n", e->out);
 }
 
 void exposition_number(struct exposition *e, const char *label, const char *value, uint64_t n)

@@ -62,6 +62,8 @@ void exposition_family(
 
 /* Writes one sample of the current family. label is NULL for a sample without a label. */
 void exposition_number(struct exposition *e, const char *label, const char *value, uint64_t n);
+/* Writes one sample of an EXPOSITION_INFO family, with `count` pairs of a label and its value. */
+void exposition_info(struct exposition *e, const char *const labels[][2], size_t count);
 /* Like exposition_number(), for a time in microseconds, which is written in seconds. */
 void exposition_time(struct exposition *e, const char *label, const char *value, uint64_t us);
 /* Writes a limit as a sample without a label. 0 means no limit, and is written as +Inf. */

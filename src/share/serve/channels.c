@@ -566,6 +566,19 @@ void channels_leave(struct channels *all, struct lookup *lookup)
 		poll(NULL, 0, 1);
 }
 
+static void write_labels(const struct channels *all, struct exposition *e)
+{
+	exposition_family(e, EXPOSITION_INFO, "dht_share_follower_release",
+		"The label of the release that the link leads to.");
+	for (const struct held *h = all->held; h < all->held + all->count; h++) {
+		const struct message m = describe(all, h);
+		const char *const labels[][2] = {
+			{"channel", m.channel.text}, {"label", m.names.label}};
+		if (m.names.label[0])
+			exposition_info(e, labels, sizeof(labels) / sizeof(labels[0]));
+	}
+}
+
 void channels_write_metrics(struct channels *all, struct exposition *e)
 {
 	static const char *const families[][2] = {
@@ -599,5 +612,7 @@ void channels_write_metrics(struct channels *all, struct exposition *e)
 				exposition_number(e, "channel", m.channel.text, values[i]);
 		}
 	}
+	if (all->count > 0)
+		write_labels(all, e);
 	pthread_mutex_unlock(&all->lock);
 }

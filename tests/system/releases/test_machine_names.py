@@ -35,6 +35,10 @@ class Names(NamesTest):
         self.assertEqual(self.names(), {behind.ip: (host, "v2"), ahead.ip: (host, "v5")})
         self.assertRegex(self.table(), rf"{behind.at} +{re.escape(host)} +2 +v2 +interrupted")
         self.assertNotRegex(self.table(), SAME_FILES)
+        for node, label in ((behind, "v2"), (ahead, "v5")):
+            self.assertEqual(
+                {name: value for name, value in node.metrics().items() if "release_info" in name},
+                {f'dht_share_follower_release_info{{channel="{self.channel}",label="{label}"}}': 1})
         self.assertIn(f"{ahead.at} 5 complete 100% - - -\n", self.progress(form="plain").stdout)
 
     def test_after_a_revert_it_says_who_has_the_same_files(self):

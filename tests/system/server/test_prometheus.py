@@ -408,6 +408,22 @@ class Followers(channels.ChannelsTest):
         hung.follower.send_signal(signal.SIGCONT)
         self.wait_alerts(AllDone=[])
 
+    def test_who_runs_what(self):
+        hung = self.nodes[0]
+        hung.follower.send_signal(signal.SIGSTOP)
+        self.origin.publish("--label", "v2", files={"a": b"2"})
+        panel, = (one for one in json.loads(DASHBOARD.read_text())["panels"]
+                  if one["title"] == "Who runs what")
+
+        def rows():
+            found = self.prometheus.query(panel["targets"][0]["expr"])
+            return sorted((row["instance"].partition(":")[0], row["name"], number, row.get("label"))
+                          for row, number in zip(map(dict, found), found.values()))
+
+        wanted = sorted((node.ip, "model", *((1, None) if node is hung else (2, "v2")))
+                        for node in self.nodes)
+        lab.wait_for(lambda: rows() == wanted, f"{wanted}")
+
     def test_a_command_that_fails(self):
         self.origin.publish(files={"bad": b""})
         self.wait_alerts(DhtFollowerFailing=self.nodes, DhtFollowerBehind=self.nodes)
