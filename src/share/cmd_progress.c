@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dht progress: shows each machine that has a file or a list, fetches it, or follows a
- * channel. */
+ * channel. Without an argument, it lists the channels. */
 #include <poll.h>
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "share/channel_table.h"
 #include "share/commands.h"
 #include "share/known.h"
 #include "share/channel/fleet.h"
@@ -181,20 +182,23 @@ static int progress_run(const struct invocation *v)
 	struct subject what = {0};
 
 	s->only_looks_up = true;
-	if (v->argc == 0 || !*v->argv[0])
+	/* An empty variable must not turn a script's check into a list, which succeeds. */
+	if (v->argc == 0 ? given->expected || given->watch : !*v->argv[0])
 		return fault_set(f, EXIT_USAGE, v->argc == 0 ? "usage" : "notAHash",
 			CHANNEL_EMPTY_HINT, "no channel and no hash is given");
 	if (given->watch && (given->once || given->expected))
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "%s cannot be combined with --watch",
 			given->once ? "--once" : "--expect");
 	if (session_no_base(s, "dht progress") != 0 ||
-		parse_subject(v->argv[0], &what, &s->console) != 0 ||
+		(v->argc > 0 && parse_subject(v->argv[0], &what, &s->console) != 0) ||
 		neighbours_parse(&what.near, &given->neighbours, f) != 0 ||
 		peer_settings_apply(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;
 	neighbours_default(&what.near);
 	what.fleet = (struct fleet){s->dht, &what.channel, .near = &what.near};
 	connect_learn(s);
+	if (v->argc == 0)
+		return channel_table_show(s, &what.near);
 	if (what.is_short_list && known_find_list(s, &what.near, NULL, v->argv[0], &what.hash) != 0)
 		return f->status;
 	int status = show_rounds(s, given, &what);
@@ -204,10 +208,11 @@ static int progress_run(const struct invocation *v)
 
 const struct subcommand cmd_progress = {
 	.name = "progress",
-	.operands = "HASH|CHANNEL",
+	.operands = "[HASH|CHANNEL]",
 	.operands_max = 1,
 	.summary = "show how far each machine is with a file, a list or a channel",
-	.notes = "On a terminal the table is live, until no machine is fetching any more.\n"
+	.notes = "Without an argument, it lists the fleet's channels.\n"
+		 "On a terminal the table is live, until no machine is fetching any more.\n"
 		 "For a list, HASH is the one that 'dht index' printed.\n"
 		 "Exit status: 0 shown, 5 nobody has it or is fetching it, 7 fewer than expected.",
 	.options = {options},

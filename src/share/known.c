@@ -9,6 +9,7 @@
 #include "base/hex.h"
 #include "share/channel/history_fetch.h"
 #include "share/config.h"
+#include "share/tls/peer_tls.h"
 #include "session/connect.h"
 #include "session/sharer.h"
 
@@ -48,6 +49,48 @@ void known_load(struct known *k, const char *folder)
 	for (char *line; k->count < CHANNELS_MAX && (line = strsep(&rest, "\n")) && *line;)
 		if (channel_parse(&k->items[k->count].channel, line + 1, &(struct fault){0}) == 0)
 			k->items[k->count++].use = (unsigned)(*line - '0');
+	k->local_count = k->count;
+	k->is_full = false;
+}
+
+static void add_named(void *arg, const struct channel *c)
+{
+	struct known *k = arg;
+
+	if (known_count(k, c->text, 0, &(struct channel){0}) > 0)
+		return;
+	k->is_full = k->count == CHANNELS_MAX;
+	if (!k->is_full)
+		k->items[k->count++] = (struct known_channel){.channel = *c};
+}
+
+int known_add_fleet(
+	struct known *k, struct session *s, const struct neighbours *near, bool *is_whole)
+{
+	const struct console *c = &s->console;
+	struct catalog_query query = {near, add_named, .arg = k};
+	enum pass_state pass = peer_tls_state();
+	int err = pass == PASS_READY ? catalog_ask(&query, s->dht) : 0;
+
+	if (err != 0)
+		return connect_fault(s, err);
+	if (pass != PASS_READY)
+		console_warn(c,
+			"only this machine's channels are known: other machines name theirs only "
+			"over TLS, %s",
+			pass == PASS_PLAIN
+				? "because without a share key a name is enough to read a release"
+				: "and dht share gives no pass here; give the key with --key-file");
+	if (query.silent > 0)
+		console_warn(c,
+			"channels may be missing, because %zu of the machines that name "
+			"them did not answer",
+			query.silent);
+	if (k->is_full)
+		console_warn(c, "channels are missing, because dht takes only %d", CHANNELS_MAX);
+	if (is_whole)
+		*is_whole = pass == PASS_READY && query.silent == 0 && !k->is_full;
+	return 0;
 }
 
 size_t known_count(const struct known *k, const char *name, unsigned use, struct channel *last)

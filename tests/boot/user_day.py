@@ -67,6 +67,8 @@ dht fetch {NOBODYS} -o /root/none --from $small
 dht fetch --list /root/list -o /root/folder --dry-run
 dht fetch --list /root/list -o /root/folder
 dht fetch --list /missing -o /root/folder
+dht progress
+dht progress --expect 1
 dht progress $app
 dht progress {NOBODYS}
 dht releases $app

@@ -28,7 +28,7 @@
 
 struct fleet_note;
 
-/* The caller sets the fields up to is_in_hurry, and zeros the rest. It must not move. */
+/* The caller sets the fields up to ask_max, and zeros the rest. It must not move. */
 struct fleet {
 	struct dht *dht;
 	const struct channel *channel;
@@ -39,6 +39,7 @@ struct fleet {
 	bool (*add_turn)(void *arg, const struct verdict_machine *m, struct channel_state *s);
 	void *arg;
 	bool is_in_hurry; /* wait only FLEET_HOLDER_MS for holders that do not matter (see above) */
+	size_t ask_max;   /* ask only so many machines in all, which gives no verdict; 0: all */
 
 	/* The caller may merge records into view.state, and sets `expected` and
 	 * `ignores_unreachable` in view.question. */
@@ -52,6 +53,7 @@ struct fleet {
 	/* By this machine's clock: when the channel began, and when this round began. */
 	time_t since_s, began_s;
 	struct fleet_note *notes;
+	size_t asked; /* counts towards ask_max */
 };
 
 enum fleet_round {

@@ -35,7 +35,7 @@ struct fanout_target {
 };
 
 struct fanout_request {
-	const char *route; /* the path is /v1/ROUTE/KEY */
+	const char *route; /* the path is /v1/ROUTE/KEY, or /v1/ROUTE if key is NULL */
 	const uint8_t *key;
 	const char *body; /* for a POST; NULL: a GET */
 	const struct neighbours *near;

@@ -288,7 +288,9 @@ static bool aim_at_machine(struct peer_request *r, const struct peer_ask *ask)
 	if (ask->client)
 		ip_format(ask->client, client);
 	int len = snprintf(url, sizeof(url), "%s://%s", is_tls ? "https" : "http", at);
-	if (ask->route)
+	if (!ask->sha256)
+		snprintf(url + len, sizeof(url) - (size_t)len, "/v1/%s", ask->route);
+	else if (ask->route)
 		snprintf(url + len, sizeof(url) - (size_t)len, "/v1/%s/%s", ask->route, hash);
 	else
 		snprintf(url + len, sizeof(url) - (size_t)len, "/sha256/%s?hop=1%s%s", hash,
@@ -377,7 +379,8 @@ void peer_request_start(struct peer_request *r, struct peer_pool *pool, const st
 		.begun_ms = clock_ms(),
 		.patience = pool->link && pace_is_known(pool->link, clock_ms()) ? SLOW_PATIENCE
 	                                                                        : 1};
-	memcpy(r->sha256, ask->sha256, sizeof(r->sha256));
+	if (ask->sha256)
+		memcpy(r->sha256, ask->sha256, sizeof(r->sha256));
 	if (!r->curl || !peer_pool_open(pool) || !prepare(r, pool, ask) ||
 		curl_multi_add_handle(pool->multi, r->curl) != CURLM_OK)
 		return;

@@ -76,13 +76,13 @@ struct peer_ask {
 	const struct origin_hop *hop;
 	char *web_error; /* with hop: CURL_ERROR_SIZE bytes for libcurl's message */
 
-	const uint8_t *sha256;
-	const char *route;  /* ask for /v1/ROUTE/HASH; NULL: for the file */
-	const char *post;   /* the body of a POST, or NULL */
-	size_t post_len;    /* 0: it is a string */
-	const char *header; /* a further header line, or NULL */
-	bool is_head;       /* send HEAD */
-	bool closes;        /* do not keep the connection */
+	const uint8_t *sha256; /* may be NULL for a route without a hash */
+	const char *route;     /* ask for /v1/ROUTE/HASH; NULL: for the file */
+	const char *post;      /* the body of a POST, or NULL */
+	size_t post_len;       /* 0: it is a string */
+	const char *header;    /* a further header line, or NULL */
+	bool is_head;          /* send HEAD */
+	bool closes;           /* do not keep the connection */
 	/* It continues an earlier request, so the provider does not count it in its metrics. */
 	bool continues;
 	bool is_for_guest; /* ask only for public copies, as the pool may for all its requests */

@@ -32,7 +32,9 @@ struct held {
 	uid_t user;     /* by this user */
 	/* The first user to publish it or follow it with --once, or root; or LOCAL_USER_NONE. */
 	uid_t used_by;
-	uint64_t used_ms, announce_ms;
+	uint64_t used_ms, announce_ms, standing_ms;
+	_Atomic(uint64_t) offer_ms; /* for catalog_offer() */
+	struct dht_hash standing;   /* what was last announced for its follower; or the length 0 */
 };
 
 struct client {
@@ -283,7 +285,7 @@ static void take_status(
 	} else {
 		return;
 	}
-	h->announce_ms = 0;
+	h->announce_ms = h->offer_ms = 0;
 	save_held(all, h, true);
 }
 
@@ -387,6 +389,25 @@ size_t channels_list(struct channels *all, uid_t uid, char out[static CHANNELS_L
 	}
 	pthread_mutex_unlock(&all->lock);
 	return len;
+}
+
+/* After dht follow --remove, the machine keeps the records, but no longer speaks for the channel.
+ */
+static bool is_in_use(const struct held *h)
+{
+	return h->follows || h->used_by != LOCAL_USER_NONE;
+}
+
+void channels_name(struct channels *all, size_t page, char out[static CHANNELS_PAGE_MAX])
+{
+	size_t count = 0;
+
+	*out = '\0';
+	pthread_mutex_lock(&all->lock);
+	for (const struct held *h = all->held; h < all->held + all->count; h++)
+		if (is_in_use(h) && count++ / CATALOG_PAGE == page)
+			out += sprintf(out, "%s\n", h->own.channel.text);
+	pthread_mutex_unlock(&all->lock);
 }
 
 /* A follower that has stopped vouches for nothing, as its folder may have gone since. */
@@ -512,17 +533,45 @@ static void withdraw_alias(const struct channels *all, const struct held *h, str
 		&(struct dht_put_options){at->ip.b, at->port, 0}, on_put, NULL);
 }
 
-void channels_announce(
-	struct channels *all, struct lookup *lookup, const struct line_addresses *addresses)
+/* Announces a change at once, and withdraws what no longer holds. */
+static void announce_standing(
+	const struct channels *all, struct held *h, struct lookup *lookup, bool is_due)
+{
+	const struct dht_put_options options = {all->self.ip.b, all->self.port, CATALOG_TTL_S};
+	const struct record *goal = channel_state_goal(&h->own.state);
+	struct dht_hash key = {0};
+
+	if (h->follows && all->self.port != 0) {
+		const struct message m = describe(all, h);
+		key = record_key(&m.channel, catalog_standing(&m.follower, goal), goal->sequence);
+	}
+	bool has_changed = memcmp(key.bytes, h->standing.bytes, sizeof(key.bytes)) != 0;
+	if (has_changed && h->standing.len != 0)
+		(void)lookup_put_one(lookup, true, &h->standing, &options, false);
+	if (key.len != 0 && (has_changed || (is_due && clock_ms() >= h->standing_ms))) {
+		(void)lookup_put_one(lookup, false, &key, &options, false);
+		h->standing_ms = clock_ms() + CATALOG_RENEW_MS;
+	}
+	h->standing = key;
+}
+
+void channels_announce(struct channels *all, struct lookup *lookup,
+	const struct line_addresses *addresses, bool serves_tls)
 {
 	pthread_mutex_lock(&all->lock);
 	if (all->named_ms == 0 || !addr_equal(&all->self, &addresses->name))
 		all->named_ms = clock_ms();
 	all->self = addresses->name;
 	for (struct held *h = all->held; h < all->held + all->count; h++) {
-		if (clock_ms() < h->announce_ms)
+		bool is_due = clock_ms() >= h->announce_ms;
+		announce_standing(all, h, lookup, is_due);
+		if (!is_due)
 			continue;
 		h->announce_ms = clock_ms() + RECORD_RENEW_MS;
+		bool may_speak = serves_tls && all->self.port != 0 && is_in_use(h);
+		if (may_speak && clock_ms() >= h->offer_ms)
+			catalog_offer(
+				lookup, &h->own.channel, &all->self, h->follows, &h->offer_ms);
 		announce_follower(all, h, lookup, false);
 		for (const struct addr *at = addresses->at; at < addresses->at + addresses->count;
 			at++) {

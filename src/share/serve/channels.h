@@ -16,6 +16,7 @@
 #ifndef DHT_SHARE_SERVE_CHANNELS_H
 #define DHT_SHARE_SERVE_CHANNELS_H
 
+#include "share/channel/catalog.h"
 #include "share/channel/history.h"
 #include "share/channel/message.h"
 #include "share/line/agent_protocol.h"
@@ -24,6 +25,7 @@
 #define CHANNELS_FOLLOWERS 64         /* further followers act as if no dht share were running */
 #define CHANNELS_REQUEST   "channels" /* at the Unix socket; channels_list() has the response */
 #define CHANNELS_LIST_MAX  (CHANNELS_MAX * (CHANNEL_TEXT_MAX + 2) + 1)
+#define CHANNELS_PAGE_MAX  (CATALOG_PAGE * CHANNEL_TEXT_MAX + 1)
 
 /* Flags. */
 enum channel_use {
@@ -54,6 +56,9 @@ void channels_disconnect(struct channels *all, int fd);
  * NAME@KEY. Returns the length. */
 size_t channels_list(struct channels *all, uid_t uid, char out[static CHANNELS_LIST_MAX]);
 
+/* Writes a page of the channels that are followed or published here, each as a line NAME@KEY. */
+void channels_name(struct channels *all, size_t page, char out[static CHANNELS_PAGE_MAX]);
+
 /* Takes the message of an HTTP client, unless text is NULL, and fills in the answer. If several
  * followers are connected, the answer has the status of one that lacks the release, if any does:
  * the one with the worst state (the lowest enum report_state). Returns the HTTP status. */
@@ -65,9 +70,9 @@ unsigned channels_exchange(struct channels *all, const uint8_t id[static 32], co
 unsigned channels_history(struct channels *all, const uint8_t id[static 32], const char *text,
 	size_t len, char out[static HISTORY_PAGE * HISTORY_ENTRY + 1]);
 
-/* Announces what is due. Call it every few seconds. */
-void channels_announce(
-	struct channels *all, struct lookup *lookup, const struct line_addresses *addresses);
+/* Announces what is due. Call it every few seconds. serves_tls: it can be a speaker (catalog.h). */
+void channels_announce(struct channels *all, struct lookup *lookup,
+	const struct line_addresses *addresses, bool serves_tls);
 
 /* Announces this machine as a follower once more, with the short TTL RECORD_LEAVING_S. So it stops
  * counting in verdicts unless it comes back soon, or is in its turn of a rollout, which it

@@ -35,6 +35,7 @@ static const struct route {
 	{"/v1/pieces/", "GET, HEAD", routes_pieces},
 	{"/v1/progress/", "GET, HEAD, POST", routes_progress},
 	{"/v1/channel/", "GET, HEAD, POST", routes_channel},
+	{"/v1/channels/", "GET, HEAD", routes_channels},
 	{"/v1/releases/", "GET, HEAD, POST", routes_releases},
 	{"/v1/reach/", "POST", routes_reach},
 	{"/v1/announce", "POST", routes_announce},

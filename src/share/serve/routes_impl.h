@@ -34,6 +34,7 @@ void routes_line_refuse(struct http_request *r, unsigned status);
 /* routes_progress.c */
 routes_run routes_progress;
 routes_run routes_channel;
+routes_run routes_channels;
 routes_run routes_releases;
 routes_run routes_reach;
 

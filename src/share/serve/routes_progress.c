@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "cli/text.h"
 #include "folder/folders.h"
 #include "share/line/client.h"
 #include "share/serve/channels.h"
@@ -192,6 +193,21 @@ void routes_channel(const struct routes *routes, struct http_request *r, const c
 			       .type = "application/json",
 			       .body = text,
 			       .length = message_write(&answer, text)});
+}
+
+void routes_channels(const struct routes *routes, struct http_request *r, const char *rest)
+{
+	char text[CHANNELS_PAGE_MAX];
+	uint64_t page;
+
+	if (!text_parse_number(rest, CATALOG_PAGES - 1, &page)) {
+		routes_text(r, 404, ROUTES_NOTHING);
+	} else if (!http_identity(r)) {
+		routes_text(r, 403, "A machine names its channels only over TLS.\n");
+	} else {
+		channels_name(routes->channels, (size_t)page, text);
+		routes_text(r, 200, text);
+	}
 }
 
 void routes_releases(const struct routes *routes, struct http_request *r, const char *rest)

@@ -510,7 +510,8 @@ int service_update(
 void service_beat(struct service *s)
 {
 	s->checkup.beat_ms = clock_ms();
-	channels_announce(s->routes.channels, s->routes.lookup, &s->addresses);
+	channels_announce(s->routes.channels, s->routes.lookup, &s->addresses,
+		encryption_status(&s->encryption).key_count > 0);
 }
 
 void service_leave(struct service *s)

@@ -90,9 +90,10 @@ class ShortNames(NamesTest):
         self.assertIn("several", self.ends(self.origin.sign("--list", digits), 2))
 
     def test_an_empty_variable(self):
-        for command, *rest in (("progress",), ("releases",), ("publish", "./a"), ("publish", "a"),
-                               ("publish", "--rollback"), ("follow", "./a"), ("follow", "a"),
-                               ("follow", "--remove"), ("follow", "./a", "--remove")):
+        for command, *rest in (("progress", "--expect", 1), ("releases",), ("publish", "./a"),
+                               ("publish", "a"), ("publish", "--rollback"), ("follow", "./a"),
+                               ("follow", "a"), ("follow", "--remove"),
+                               ("follow", "./a", "--remove")):
             for empty in ((), ("",)):
                 self.assertIn("$channel", self.says(self.origin, command, *empty, *rest, status=2))
 

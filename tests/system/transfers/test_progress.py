@@ -265,7 +265,7 @@ class Progress(ProgressTest):
         self.assertEqual(machine.ask(f"/v1/reach/{self.hash}", "POST", "{}")[0], 400)
         status, _ = machine.ask(f"/v1/reach/{self.hash}", "POST", json.dumps({"member": other.at}))
         self.assertEqual((status, other.requests), (403, []))
-        for arguments in ((), ("abcd",), (self.hash, "--once", "--watch")):
+        for arguments in (("",), ("abcd",), (self.hash, "--once", "--watch")):
             self.ends(self.start("progress", *arguments), 2)
 
 

@@ -135,6 +135,33 @@ static void peers_are_kept_until_others_come_and_are_named_only_to_a_listener(vo
 	channels_free(all);
 }
 
+static size_t count_named(struct channels *all)
+{
+	char text[CHANNELS_PAGE_MAX];
+	size_t count = 0;
+
+	for (size_t page = 0; page < CATALOG_PAGES; page++) {
+		channels_name(all, page, text);
+		for (const char *end = text; (end = strchr(end, '\n')); end++)
+			count++;
+	}
+	return count;
+}
+
+static void the_pages_name_each_channel_that_is_in_use(void **state)
+{
+	struct channels *all = channels_new(NULL);
+
+	(void)state;
+	say(all, 7, 0, REPORT_COMPLETE);
+	for (unsigned number = 1; number < CHANNELS_MAX; number++)
+		say(all, 1000, number, REPORT_NONE);
+	assert_int_equal(count_named(all), CHANNELS_MAX);
+	remove_as(all, 7);
+	assert_int_equal(count_named(all), CHANNELS_MAX - 1);
+	channels_free(all);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -142,6 +169,7 @@ UNIT_MAIN()
 		cmocka_unit_test(only_root_and_its_user_take_a_follower_out),
 		cmocka_unit_test(the_tables_have_limits),
 		cmocka_unit_test(peers_are_kept_until_others_come_and_are_named_only_to_a_listener),
+		cmocka_unit_test(the_pages_name_each_channel_that_is_in_use),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
