@@ -448,10 +448,13 @@ static int follow_named(const struct invocation *v, struct follower_conf *conf)
 
 	if (conf->is_once && channel_is_name(name))
 		return await_by_name(&s->console, folder, name);
-	if (!given->removes || !channel_is_name(name))
+	if (!given->removes || !channel_is_name(name)) {
 		status = channel_parse(&conf->channel, name, &s->console.fault);
-	else if (!follow_unit_find(name, &conf->channel))
-		status = known_parse(&conf->channel, name, folder, CHANNEL_FOLLOWED, &s->console);
+	} else if (!follow_unit_find(name, &conf->channel)) {
+		struct known known;
+		known_load(&known, folder);
+		status = known_parse(&conf->channel, name, &known, CHANNEL_FOLLOWED, &s->console);
+	}
 	if (status == 0)
 		status = follow(s, conf, given);
 	if (status != 0)

@@ -140,8 +140,9 @@ static int show_rounds(struct session *s, const struct progress_args *given, str
 }
 
 /* A name is too short to be a SHA-256 in hexadecimal, but it may be one in another notation. */
-static int parse_name(const char *text, struct subject *what, struct console *c)
+static int parse_name(const char *text, struct subject *what, struct session *s)
 {
+	struct console *c = &s->console;
 	struct known known;
 
 	if (fetch_parse_hash(text, &what->hash, &(struct fault){0}) == 0)
@@ -153,9 +154,11 @@ static int parse_name(const char *text, struct subject *what, struct console *c)
 	                      known_count(&known, text, CHANNEL_OWN, &what->channel) == 0;
 	if (what->is_short_list)
 		return 0;
+	if (known_widen(&known, text, s, &what->near) != 0)
+		return c->fault.status;
 	what->is_channel = known_count(&known, text, 0, &what->channel) > 0;
 	if (what->is_channel)
-		return known_parse(&what->channel, text, ".", CHANNEL_OWN, c);
+		return known_parse(&what->channel, text, &known, CHANNEL_OWN, c);
 	known_tell(&known, c);
 	fetch_parse_hash(text, &what->hash, &c->fault);
 	fault_hint(&c->fault,
@@ -164,14 +167,14 @@ static int parse_name(const char *text, struct subject *what, struct console *c)
 	return c->fault.status;
 }
 
-static int parse_subject(const char *text, struct subject *what, struct console *c)
+static int parse_subject(const char *text, struct subject *what, struct session *s)
 {
 	if (channel_is_name(text))
-		return parse_name(text, what, c);
+		return parse_name(text, what, s);
 	what->is_channel = channel_is_meant(text) && dht_hash_parse(text, &what->hash) != 0;
 	if (what->is_channel)
-		return channel_parse(&what->channel, text, &c->fault);
-	return fetch_parse_hash(text, &what->hash, &c->fault);
+		return channel_parse(&what->channel, text, &s->console.fault);
+	return fetch_parse_hash(text, &what->hash, &s->console.fault);
 }
 
 static int progress_run(const struct invocation *v)
@@ -190,7 +193,6 @@ static int progress_run(const struct invocation *v)
 		return fault_set(f, EXIT_USAGE, "usage", NULL, "%s cannot be combined with --watch",
 			given->once ? "--once" : "--expect");
 	if (session_no_base(s, "dht progress") != 0 ||
-		(v->argc > 0 && parse_subject(v->argv[0], &what, &s->console) != 0) ||
 		neighbours_parse(&what.near, &given->neighbours, f) != 0 ||
 		peer_settings_apply(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;
@@ -199,6 +201,8 @@ static int progress_run(const struct invocation *v)
 	connect_learn(s);
 	if (v->argc == 0)
 		return channel_table_show(s, &what.near);
+	if (parse_subject(v->argv[0], &what, s) != 0)
+		return f->status;
 	if (what.is_short_list && known_find_list(s, &what.near, NULL, v->argv[0], &what.hash) != 0)
 		return f->status;
 	int status = show_rounds(s, given, &what);

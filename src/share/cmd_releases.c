@@ -106,18 +106,23 @@ static int releases_run(const struct invocation *v)
 	struct session *s = v->context;
 	struct fault *f = &s->console.fault;
 	struct channel channel;
+	struct known known = {0};
 	struct neighbours near = {0};
 
 	s->only_looks_up = true;
 	if (v->argc == 0)
 		return channel_missing("usage", f);
 	if (session_no_base(s, "dht releases") != 0 ||
-		known_parse(&channel, v->argv[0], ".", CHANNEL_OWN, &s->console) != 0 ||
 		neighbours_parse(&near, &given->neighbours, f) != 0 ||
 		peer_settings_apply(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;
 	neighbours_default(&near);
 	connect_learn(s);
+	if (channel_is_name(v->argv[0]))
+		known_load(&known, ".");
+	if (known_widen(&known, v->argv[0], s, &near) != 0 ||
+		known_parse(&channel, v->argv[0], &known, CHANNEL_OWN, &s->console) != 0)
+		return f->status;
 	return show_releases(s, &(struct history_fetch){&channel, .near = &near});
 }
 

@@ -108,21 +108,26 @@ size_t known_count(const struct known *k, const char *name, unsigned use, struct
 void known_tell(const struct known *k, const struct console *c)
 {
 	for (const struct known_channel *one = k->items; one < k->items + k->count; one++)
-		console_warn(c, "this machine %s %s",
+		console_warn(c, "%s machine %s %s",
+			one < k->items + k->local_count ? "this" : "another",
 			one->use & CHANNEL_FOLLOWED ? "follows" : "knows", one->channel.text);
 }
 
-int known_parse(struct channel *out, const char *name, const char *folder,
+int known_widen(struct known *k, const char *name, struct session *s, const struct neighbours *near)
+{
+	bool is_own = known_count(k, name, CHANNEL_OWN, &(struct channel){0}) > 0;
+
+	return channel_is_name(name) && !is_own ? known_add_fleet(k, s, near, NULL) : 0;
+}
+
+int known_parse(struct channel *out, const char *name, const struct known *k,
 	enum channel_use preferred, struct console *c)
 {
-	struct known k;
-
 	if (!channel_is_name(name))
 		return channel_parse(out, name, &c->fault);
-	known_load(&k, folder);
-	size_t count = known_count(&k, name, 0, out);
-	if (count == 1 || known_count(&k, name, preferred, out) == 1) {
-		if (known_count(&k, out->text, CHANNEL_OWN, &(struct channel){0}) == 0)
+	size_t count = known_count(k, name, 0, out);
+	if (count == 1 || known_count(k, name, preferred, out) == 1) {
+		if (known_count(k, out->text, CHANNEL_OWN, &(struct channel){0}) == 0)
 			console_warn(c,
 				"%s stands for %s, which may be another user's: check the key",
 				name, out->text);
@@ -130,12 +135,12 @@ int known_parse(struct channel *out, const char *name, const char *folder,
 			console_note(c, "%s stands for %s, which is in use here", name, out->text);
 		return 0;
 	}
-	known_tell(&k, c);
+	known_tell(k, c);
 	if (count > 1)
 		return fault_set(&c->fault, EXIT_USAGE, "badChannel", CHANNEL_HINT,
-			"this machine knows %zu channels with the name %s", count, name);
+			"there are %zu channels with the name %s", count, name);
 	return fault_set(&c->fault, EXIT_USAGE, "badChannel",
-		k.is_answered ? CHANNEL_HINT : NO_SERVICE CHANNEL_HINT,
+		k->is_answered ? CHANNEL_HINT : NO_SERVICE CHANNEL_HINT,
 		"'%s' is no channel that this machine knows", name);
 }
 

@@ -47,6 +47,7 @@ OTHER_TESTS = {
        for section in ("Setting up", "Publishing a release", "The verdict", "Going back")},
     **{("doc/channels.md", section): "tests/boot/test_batches.py"
        for section in ("Batches", "The follower")},
+    ("doc/channels.md", "Who runs what"): "tests/boot/test_who_runs_what.py",
     ("doc/channels.md", "Holding a release"): "tests/boot/test_hold.py",
     **{("doc/applications.md", section): "tests/system/releases/test_ci_job.py"
        for section in ("A CI job that does not wait for the fleet", "A CI runner without root")},

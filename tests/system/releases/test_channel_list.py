@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""dht progress without an argument lists the fleet's channels, on any machine."""
+"""dht progress without an argument lists the fleet's channels on any machine, and their short
+names work there."""
 import hashlib
 import ipaddress
 import json
@@ -166,6 +167,41 @@ class List(ListTest):
             self.assertIn("$channel", self.says("progress", *words, status=2)[1])
 
 
+class ShortNames(ListTest):
+    def setUp(self):
+        super().setUp()
+        self.release = self.origin.publish(files={"a": b"1"})
+        self.shows({self.channel: (0, 0, 0, 0)})
+
+    def test_a_name_works_everywhere_until_it_has_two_keys(self):
+        for command in ("progress", "releases"):
+            output, notes = self.says("-o", "json", command, "model")
+            self.assertEqual(json.loads(output)["channel"], self.channel)
+            self.assertIn(f"model stands for {self.channel}", notes)
+            self.assertIn(f"another machine knows {self.channel}",
+                          self.says(command, "modle", status=2)[1])
+        both = (self.channel, self.namesake())
+        self.shows(dict.fromkeys(both, (0, 0, 0, 0)))
+        for command in ("progress", "releases"):
+            notes = self.says(command, "model", status=2)[1]
+            self.assertEqual([channel in notes for channel in both], [True, True])
+            output, _ = self.says("-o", "json", command, "model", node=self.origin)
+            self.assertEqual(json.loads(output)["channel"], self.channel)
+
+    def test_it_decides_nothing_that_is_installed_or_signed(self):
+        node, digits = KeyedNode(self), self.release["list"][:12]
+        for command in ("progress", "releases"):
+            self.says(command, "model", node=node)
+        for words in (("follow", "model", node.folder), ("follow", "model", node.folder, "--once"),
+                      ("follow", "model", "--remove"), ("fetch", "--list", digits, "-o", "got")):
+            self.says(*words, status=2, node=node)
+        self.assertEqual(list(node.shared.iterdir()), [])
+        self.assertEqual(node.ask(f"/v1/channel/{self.signer.id.hex()}")[0], 404)
+        own = Signer()
+        self.key = own.save(self.folder / "own-key")
+        self.assertEqual(node.publish("--first", files={"a": b"2"})["channel"], own.channel)
+
+
 class NoKey(ListTest):
     NODE = Node
 
@@ -175,6 +211,9 @@ class NoKey(ListTest):
         self.origin.publish(self.origin.source, name="tools")
         self.assertTrue(self.shows({self.channel: (1, 0, 0, 0)}, node)["partial"])
         self.assertIn("without a share key", self.says("progress", node=node)[1])
+        for command in ("progress", "releases"):
+            notes = self.says(command, "tools", status=2, node=node)[1]
+            self.assertIn("without a share key", notes)
         lab.wait_for(lambda: self.announced(self.signer.key(1, COMPLETE)), "it has announced")
         self.assertEqual(self.announced(COMMON_KEY), set())
 
