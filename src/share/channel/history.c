@@ -63,7 +63,8 @@ static bool goes_back(const struct history *h, const struct record *r)
 			return true;
 		knows_earlier = knows_earlier || !old->is_staged;
 	}
-	return !knows_earlier && record_has_previous(r);
+	/* Release 2 can follow only one other, and names its files as the previous ones. */
+	return !knows_earlier && record_has_previous(r) && r->sequence > 2;
 }
 
 struct change history_classify(const struct history *h, const struct record *r)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dht publish --rollback: chooses the release to which the fleet goes back. */
 #include "base/exitcode.h"
+#include "base/hex.h"
 #include "share/channel/history_fetch.h"
 #include "share/publish/publication.h"
 
@@ -82,20 +83,22 @@ static int refuse_second(struct publication *p, const struct history *h)
 	const struct record *newest = &p->fleet.view.state.record;
 	bool is_revert = history_classify(h, newest).kind == CHANGE_REVERT;
 	uint32_t previous = find_number(h, newest->previous);
-	char other[12] = "N";
+	char other[sizeof("--list ") + 2 * sizeof(newest->previous)] = "--list ";
 
 	advice_tell(c, &p->advice, "to keep the newest release", "--continue", newest->sequence);
-	if (previous != 0) {
-		sprintf(other, "%u", previous);
+	if (previous == 0) {
+		/* The history has been lost, but the record names those files. */
+		hex_encode(newest->previous, sizeof(newest->previous), other + strlen(other));
+	} else {
+		sprintf(other, "--rollback --to %u", previous);
 		advice_tell(c, &p->advice,
 			is_revert ? "to go one release further back" : "to undo the newest release",
 			"--rollback --to", previous);
 	}
 	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
-		"nothing is changed, because release %u has already gone back to earlier files",
-		newest->sequence);
-	fault_hint(p->fault,
-		"use --continue %u to keep it, or --rollback --to %s; see dht releases",
+		"nothing is changed, because release %u %s gone back to earlier files",
+		newest->sequence, previous == 0 ? "may already have" : "has already");
+	fault_hint(p->fault, "use --continue %u to keep it, or %s; see dht releases",
 		newest->sequence, other);
 	return p->fault->status;
 }

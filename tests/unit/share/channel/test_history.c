@@ -189,6 +189,8 @@ static void a_release_has_files_that_no_finished_one_has_had(void **state)
 	assert_string_equal(last_is("ocb sba oac"), "rollback 1 2");
 	assert_string_equal(last_is("sba oca odc"), "release 2 0");
 	assert_string_equal(last_is("oa. --- ocb"), "release 0 0");
+	assert_string_equal(last_is("--- oba"), "release 0 0");
+	assert_string_equal(last_is("--- --- oa."), "release 0 0");
 	/* A staged record says itself that it is no rollback. */
 	assert_string_equal(last_is("oa. oba sab"), "release 2 0");
 }
@@ -203,7 +205,7 @@ static void a_rollback_leaves_a_finished_release_for_earlier_files(void **state)
 	assert_string_equal(last_is("oba scb saa"), "rollback 1 2");
 	assert_string_equal(last_is("oba --- saa"), "rollback 0 0");
 	assert_string_equal(last_is("--- --- oab"), "rollback 0 0");
-	assert_string_equal(last_is("sac oab"), "rollback 0 0");
+	assert_string_equal(last_is("--- sac oab"), "rollback 0 0");
 }
 
 static void a_revert_ends_an_unfinished_release(void **state)
