@@ -130,8 +130,8 @@ class Channels(BatchTest):
         key.write_text(samples.SHARE_KEY.hex())
         self.origin.switch_off()
         node = self.machine(sample, key_file=str(key)).follow("--key-file", key)
-        newcomer = Node(self, serves=False)
-        self.ends(newcomer.follow("--once", "--key-file", key).follower)
+        newcomer = Node(self, serves=False).follow("--key-file", key)
+        lab.wait_for(newcomer.current.exists, "the newcomer has the release")
         for one in node, newcomer:
             self.assertEqual(contents(one.current), samples.PRIVATE)
             for name in samples.PRIVATE_MODES:
