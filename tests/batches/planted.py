@@ -236,7 +236,7 @@ FAULTS = [Fault(*row) for row in (
      "while a machine is down", 1),
     ("calls the fleet reverted without it", OUTCOME, "|| state == VERDICT_OUT) return false;",
      "|| state == VERDICT_OUT || m->is_leaving) return false;", "hides a machine that is down", 1),
-    ("does not learn of it when it takes over", TALLY, "recall_open_turn(&o, m);", "",
+    ("does not learn of it when it takes over", TALLY, "batch_recall_turn(m);", ";",
      "while a machine is down", 1),
     ("does not announce such a shutdown", VERDICT, "bool is_rollout = !record_is_rollback(",
      "bool is_rollout = false && !record_is_rollback(", "while a machine is down", 5),

@@ -28,9 +28,9 @@ static bool is_named(const struct world *w, const struct machine *m)
 
 static bool is_named_in_turn(const struct world *w, const struct job *j, const struct machine *m)
 {
-	return channel_state_is_staged(&j->view.state) &&
-	       m->left_list == j->view.state.record.list[0] && !w->hides_honest &&
-	       m->down_ms > w->server_ms && w->now_ms < m->down_ms + RECORD_TTL_S * UINT64_C(1000);
+	return j->view.state.staged.sequence != 0 && m->left_list == j->view.state.record.list[0] &&
+	       !w->hides_honest && m->down_ms > w->server_ms &&
+	       w->now_ms < m->down_ms + RECORD_TTL_S * UINT64_C(1000);
 }
 
 /* Returns the time that it takes. */

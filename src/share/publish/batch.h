@@ -184,6 +184,10 @@ void batch_observe(struct batch *b, struct fleet_view *v, uint64_t now_ms);
 enum batch_step batch_next(struct batch *b, struct fleet_view *v, uint64_t now_ms);
 void batch_give_turns(struct batch *b, struct fleet_view *v);
 
+/* Lets a machine count if the directory says that it has shut down in its turn. It may have had
+ * that turn from another publisher, before this one began. */
+void batch_recall_turn(struct verdict_machine *m);
+
 /* Whether a rollout waits only for machines that have joined since it began. */
 bool batch_awaits_only_joiners(const struct batch *b);
 

@@ -422,6 +422,8 @@ static void observe(const struct moment *at)
 {
 	struct lead *l = at->lead;
 
+	for (size_t i = 0; l->plan.request.aborted != 0 && i < at->view->count; i++)
+		batch_recall_turn(&at->view->machines[i]);
 	if (l->phase == LEAD_VERDICT || l->phase == LEAD_RETURNING)
 		return;
 	if (l->own.is_staged && !channel_state_is_staged(&at->view->state)) {

@@ -66,6 +66,18 @@ class Shutdowns(Comings):
         self.have(others, self.second)
         self.origin.publish("--batch", 1, *self.WAIT, files={"a": b"3"})
 
+    def test_an_abort_does_not_vouch_for_it(self):
+        publisher, canary, _ = self.canary_leaves()
+        publisher.kill()
+        self.expire(canary)
+        for _ in range(2):
+            job = Node(self).publish("--abort", 2, "--wait", "1s", status=7)
+            self.assertEqual(job["outcome"], "split")
+        self.origin.publish("--abort", 2, *self.WAIT, "--ignore", "unreachable")
+        self.follow(canary.serve())
+        self.origin.publish("--abort", 2, *self.WAIT)
+        self.have([canary], self.first)
+
     def test_a_machine_that_shuts_down_after_its_success_holds_nothing_up(self):
         nodes = self.fleet(2)
         self.stop_after(1, self.second)
