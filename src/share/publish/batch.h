@@ -126,6 +126,7 @@ struct batch {
 	uint32_t former;      /* the former release's number; a machine above it has switched */
 	enum batch_kind kind; /* of the staged record; batch_begin() sets it */
 	bool is_overtime;     /* lead.h sets it */
+	uint64_t inherited_s; /* lead.h: when an earlier publisher staged the same files; or 0 */
 
 	/* batch_observe() sets these. */
 	struct batch_tally tally;

@@ -411,6 +411,8 @@ void lead_begin(struct lead *l, struct fleet_view *v, const struct plan *plan)
 		return;
 	l->pause_ms = PAUSE_MS;
 	l->has_predecessor = v->state.staged.sequence != 0;
+	if (channel_state_is_staged(&v->state) && !plan->is_new)
+		l->batch.inherited_s = v->state.staged.time_s;
 	l->phase = plan->step == PLAN_STAGE_REVERT ? LEAD_REVERTING : LEAD_FORWARD;
 	l->batch.former = record_is_rollback(&plan->record) ? v->state.record.sequence
 	                                                    : plan->former.sequence;

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import socket
+import time
 
 import lab
 from batches import BatchTest
@@ -111,6 +112,19 @@ class NewMachines(Comings):
         publisher, _, new = self.with_new_machine("--stop-after", 1)
         self.assertIn(f"{new.ip} did not have all files yet", self.ends(publisher, 7))
         self.assertEqual(self.history()[0], (2, "trial"))
+
+    def test_nor_is_a_release_that_a_later_job_continues(self):
+        nodes = self.fleet(2)
+        self.second["large"] = self.data
+        self.stop_after(1, self.second)
+        held = time.time()
+        lab.wait_for(lambda: time.time() > held + 3, "the hold is clearly older")
+        new = self.follow(Node(self), "--limit-rate", "10K")
+        new.reaches(1)
+        said = self.ends(Node(self).sign("--continue", 2, "--batch", 1, "--wait", "15s"), 7)
+        self.assertEqual(self.history()[0], (2, "current"))
+        self.assertIn(f"{new.ip} is not done: fetching", said)
+        self.have(nodes, self.second)
 
 
 class CutOff(Comings):
