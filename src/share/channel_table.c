@@ -37,7 +37,16 @@ static enum standing find_announced(const struct dht_answer *announced, const st
 	return UNKNOWN;
 }
 
-/* Adds the followers that do not answer to `silent`, so that only one channel waits for each. */
+/* A former follower may have moved to another port. */
+static bool is_address_silent(const struct fleet_view *v, const struct ip *ip)
+{
+	for (const struct verdict_machine *m = v->machines; m < v->machines + v->count; m++)
+		if (ip_equal(&m->at.ip, ip) && !m->is_silent)
+			return false;
+	return true;
+}
+
+/* Adds the machines that do not answer to `silent`, so that only one channel waits for each. */
 static int count_followers(const struct fleet *f, struct neighbours *silent, json_int_t *counts)
 {
 	const struct record *goal = f->view.question.goal;
@@ -51,7 +60,8 @@ static int count_followers(const struct fleet *f, struct neighbours *silent, jso
 		const struct verdict_machine *m = &f->view.machines[i];
 		enum verdict_state state = verdict_state(&f->view.question, m);
 		bool was_silent = m->is_ignored && m->is_follower && m->at.port != 0;
-		if (state == VERDICT_SILENT && silent->count < NEIGHBOURS_MAX)
+		if (m->is_silent && silent->count < NEIGHBOURS_MAX &&
+			is_address_silent(&f->view, &m->at.ip))
 			silent->networks[silent->count++] = (struct prefix){m->at.ip, 128};
 		if (state == VERDICT_SILENT || was_silent)
 			counts[UNKNOWN]++;

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dht progress without an argument lists the fleet's channels on any machine, and their short
 names work there."""
+import contextlib
 import hashlib
 import ipaddress
 import json
+import socket
 import struct
 
 import lab
@@ -16,7 +18,7 @@ from testbed import PORT
 
 SPEAKER, COMPLETE, BEHIND, FAILING = range(16, 20)
 COMMON_KEY = hashlib.sha256(bytes(32) + struct.pack(">BI", SPEAKER, 0)).hexdigest()[:48]
-SPEAKERS, ASKED = 4, 32
+SPEAKERS, ASKED, TRIES = 4, 32, 3
 
 
 def counts(row):
@@ -99,6 +101,25 @@ class List(ListTest):
         self.assertEqual(self.says("-o", "table", "progress")[0].split(),
                          "CHANNEL RELEASE LABEL COMPLETE BEHIND FAILING UNKNOWN "
                          "model 1 v1 1 1 1 0 tools 1 - 0 0 0 0".split())
+
+    def test_only_one_channel_waits_for_a_former_follower_that_is_gone(self):
+        gone = self.enterContext(socket.create_server((lab.address(), PORT)))
+        names = [f"model{n}" for n in range(TRIES + 1)]
+        for name in names:
+            signer = Signer(name, self.signer.seed)
+            self.origin.publish(files={"a": b"1"}, name=name)
+            self.origin.ask(f"/v1/channel/{signer.id.hex()}", json.dumps(
+                {"channel": signer.channel, "peers": [f"{gone.getsockname()[0]}:{PORT}"]}).encode())
+        lab.wait_for(lambda: self.announced(COMMON_KEY), "a machine names the channels")
+        self.assertEqual([counts(row) for row in self.listed()["channels"]],
+                         [(0, 0, 0, 0)] * len(names))
+        gone.setblocking(False)
+        asked = 0
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                gone.accept()[0].close()
+                asked += 1
+        self.assertIn(asked, range(1, TRIES + 1))
 
     def test_a_held_release_is_the_newest(self):
         for _ in range(2):
