@@ -76,6 +76,8 @@ struct change history_classify(const struct history *h, const struct record *r)
 		number--)
 		if (c.replaces == 0 && !record_has_list(old, r->list))
 			c.replaces = number;
+	for (size_t at = first_below(h, r->sequence); at < h->count; at++)
+		c.repeats_files = c.repeats_files || record_has_list(r, h->records[at].list);
 	bool leaves_finished = old && !record_has_list(old, r->list);
 	c.undoes = leaves_finished ? old->sequence : c.replaces;
 	if (goes_back(h, r))

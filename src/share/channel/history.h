@@ -60,6 +60,9 @@ struct change {
 	uint32_t replaces; /* the newest unfinished release with other files that it has ended */
 	uint32_t undoes;   /* for a revert, that release; otherwise the last finished one */
 	bool is_given_up;  /* it was aborted, was replaced before it was finished, or has failed */
+	/* An earlier record has its files. If that was never finished, `kind` cannot tell a second
+	 * try from a rollback with --to. */
+	bool repeats_files;
 };
 
 /* r need not be in the history. An ordinary record counts as a rollback if the history has no

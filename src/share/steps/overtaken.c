@@ -12,7 +12,8 @@ static bool only_new_releases_follow(const struct history *h, const struct recor
 		/* Another publisher may have won the release's own number. */
 		if (r->sequence <= release->sequence)
 			return r != h->records && record_is_release(r, release);
-		if (r->is_staged || history_classify(h, r).kind != CHANGE_RELEASE)
+		const struct change c = history_classify(h, r);
+		if (r->is_staged || c.kind != CHANGE_RELEASE || c.repeats_files)
 			return false;
 	}
 	return true;

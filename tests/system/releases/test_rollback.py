@@ -4,7 +4,7 @@
 Release 1 is good. Release 2 has passed its checks, and is harmful."""
 import lab
 from batches import BatchTest
-from channels import Node
+from channels import Node, write
 
 
 class Rollback(BatchTest):
@@ -75,6 +75,13 @@ class Rollback(BatchTest):
     def test_nor_does_one_after_batches(self):
         self.roll_back("--batch", 2)
         self.refuses_again(self.origin, 2)
+
+    def test_nor_does_one_after_a_rollback_to_a_release_that_was_only_held(self):
+        self.stop_after(1, {"a": b"3"})
+        write(self.origin.shared / "fourth", {"a": b"4"})
+        self.origin.publish(self.origin.shared / "fourth", *self.WAIT)
+        self.roll_back("--to", 3)
+        self.refuses_again(self.origin, 4)
 
     def test_nor_does_one_after_the_revert_of_a_held_release(self):
         for options in ((), ("--batch", 1)):

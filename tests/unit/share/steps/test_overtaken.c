@@ -29,7 +29,7 @@ static void only_new_ordinary_releases_may_follow(void **state)
 {
 	static const char *const good[] = {"abcd", "abcdef", "aBcd", "cbcd"};
 	static const char *const bad[] = {"abc", "abcb", "abca", "abcbe", "abcded", "abcdc", "abcD",
-		"abcDe", "abc.e", "abxd"};
+		"abcDe", "abc.e", "abxd", "aBcb"};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(good); i++) {
