@@ -293,13 +293,12 @@ class Warnings(NamesTest):
             (self.origin.source / name / "time").write_text("2")
             self.assertFalse(self.origin.publish(self.origin.source, "--exclude", name)["changed"])
 
-    def test_only_a_rollback_that_undoes_another_warns(self):
+    def test_a_rollback_that_would_undo_another_needs_a_number(self):
         self.followers(1, "--keep", 3)
         for version in (b"1", b"2", b"3"):
             self.origin.publish(*self.WAIT, files={"a": version})
-        for more, warns in (((), False), ((), True), (("--to", 1), False), ((), True)):
-            said = self.ends(self.origin.sign("--rollback", *more, *self.WAIT, form="json"))
-            self.assertEqual("--to N" in said, warns, said)
+        for more, status in (((), 0), ((), 2), (("--to", 1), 0), ((), 2)):
+            self.origin.publish("--rollback", *more, *self.WAIT, status=status)
 
 
 if __name__ == "__main__":
