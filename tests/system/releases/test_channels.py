@@ -526,7 +526,7 @@ class Showing(ChannelsTest):
         self.row(node, "no release", state="waiting")
         result = self.origin.publish(*self.WAIT, files=self.release(1))
         table = self.progress(form="table").stdout
-        self.assertRegex(table, rf"RELEASE +STATE.*\n{node.ip}:8480 +1 +complete")
+        self.assertRegex(table, rf"RELEASE +STATE.*\n{node.ip}:8480 +\S+ +1 +complete")
         self.assertRegex(table, rf"release: 1, list {result['list'][:12]}, published .* ago\n")
         self.assertEqual([self.progress("--expect", n).returncode for n in (1, 2)], [0, 7])
         self.row(node, name=result["list"], state="complete")
