@@ -20,11 +20,13 @@ def edited(data):
 
 
 class DeltaTest(ChannelsTest):
-    SIZE = SMALL
+    SIZE, HAS_KEY = SMALL, False
 
     def setUp(self):
         self.addCleanup(os.umask, os.umask(0o022))
         super().setUp()
+        if self.HAS_KEY:
+            self.use_share_key()
         self.node = Node(self)
         self.target, self.unshared = self.node.shared / "app", self.node.home / "app"
         self.files = self.list = None
@@ -141,6 +143,7 @@ class OneFile(DeltaTest):
 
 class Folders:
     """The cases that run for both dht fetch --list and dht follow."""
+    HAS_KEY = True  # without a share key, dht publish refuses private files
 
     def update(self, files, modes=None, options=(), **more):
         self.publish(files, modes)
@@ -210,7 +213,9 @@ class Folders:
 
         for modes in {"e": 0o600}, {"e": 0o600, ".": 0o700}:
             self.update(release(), modes)
-            self.is_delta(self.update(release(), modes), False)
+            # dht fetch --list asks for the public files of a private list in separate requests.
+            is_alone = isinstance(self, FetchList) and "." not in modes
+            self.is_delta(self.update(release(), modes), is_alone)
 
     def test_unshared_it_must_be_public_and_as_the_list_has_brought_it(self):
         self.target = self.unshared
