@@ -21,9 +21,9 @@
 #include "share/peers/neighbours.h"
 
 #define CATALOG_SPEAKERS 4
-#define CATALOG_TTL_S    180   /* of a standing */
-#define CATALOG_RENEW_MS 90000 /* a standing is renewed with every second RECORD_RENEW_MS */
-#define CATALOG_PAGE     60    /* channels in one response */
+#define CATALOG_TTL_S    360    /* of a standing */
+#define CATALOG_RENEW_MS 270000 /* a standing is renewed with every fifth RECORD_RENEW_MS */
+#define CATALOG_PAGE     60     /* channels in one response */
 #define CATALOG_PAGES    5
 #define CATALOG_MACHINES 256 /* the most speakers to ask */
 
