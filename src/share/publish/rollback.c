@@ -76,28 +76,40 @@ static uint32_t find_number(const struct history *h, const uint8_t list[static 3
 	return 0;
 }
 
+/* Returns the files that the fleet had before it first got those of r; zeros if there are none. The
+ * previous files of r itself may be those that a rollback has left. */
+static const uint8_t *find_further_back(const struct history *h, const struct record *r)
+{
+	for (const struct record *old = h->records; old < h->records + h->count; old++)
+		if (!old->is_staged && record_has_list(old, r->list))
+			r = old;
+	return record_has_previous(r) ? r->previous : no_list;
+}
+
 /* The earlier files may also have come from a reverted commit, or from a failure in batches. */
 static int refuse_second(struct publication *p, const struct history *h)
 {
 	const struct console *c = &p->session->console;
 	const struct record *newest = &p->fleet.view.state.record;
-	bool is_revert = history_classify(h, newest).kind == CHANGE_REVERT;
-	uint32_t previous = find_number(h, newest->previous);
-	char other[sizeof("--list ") + 2 * sizeof(newest->previous)] = "--list ";
+	bool can_undo = history_classify(h, newest).kind != CHANGE_REVERT &&
+	                record_has_previous(newest);
+	const uint8_t *list = can_undo ? newest->previous : find_further_back(h, newest);
+	uint32_t number = find_number(h, list);
+	char other[sizeof("--list ") + 2 * sizeof(no_list)] = "--rollback --to N";
 
 	advice_tell(c, &p->advice, "to keep the newest release", "--continue", newest->sequence);
-	if (previous == 0) {
-		/* The history has been lost, but the record names those files. */
-		hex_encode(newest->previous, sizeof(newest->previous), other + strlen(other));
-	} else {
-		sprintf(other, "--rollback --to %u", previous);
+	if (number != 0) {
+		sprintf(other, "--rollback --to %u", number);
 		advice_tell(c, &p->advice,
-			is_revert ? "to go one release further back" : "to undo the newest release",
-			"--rollback --to", previous);
+			can_undo ? "to undo the newest release" : "to go one release further back",
+			"--rollback --to", number);
+	} else if (memcmp(list, no_list, sizeof(no_list)) != 0) {
+		/* The history has been lost, but the record names those files. */
+		hex_encode(list, sizeof(no_list), stpcpy(other, "--list "));
 	}
 	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
 		"nothing is changed, because release %u %s gone back to earlier files",
-		newest->sequence, previous == 0 ? "may already have" : "has already");
+		newest->sequence, can_undo && number == 0 ? "may already have" : "has already");
 	fault_hint(p->fault, "use --continue %u to keep it, or %s; see dht releases",
 		newest->sequence, other);
 	return p->fault->status;

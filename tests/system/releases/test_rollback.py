@@ -92,6 +92,14 @@ class Rollback(BatchTest):
         self.obey(said, "further back", self.origin)
         self.have(self.nodes, self.first)
 
+    def test_further_back_is_not_the_release_that_a_rollback_has_left(self):
+        write(self.origin.shared / "third", {"a": b"3"})
+        self.origin.publish(self.origin.shared / "third", *self.WAIT)
+        self.roll_back()
+        self.stop_after(1, {"a": b"5"})
+        self.roll_back()
+        self.refuses_again(self.origin, 1)
+
     def test_it_waits_for_the_next_try_of_a_failed_command(self):
         canary = self.fail_canary()
         publisher = self.origin.sign("--rollback", "--batch", 1, *self.WAIT)
