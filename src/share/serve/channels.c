@@ -285,7 +285,8 @@ static void take_status(
 	} else {
 		return;
 	}
-	h->announce_ms = h->offer_ms = 0;
+	h->announce_ms = 0;
+	h->offer_ms = 0;
 	save_held(all, h, true);
 }
 
