@@ -164,7 +164,8 @@ static void hide_output(const struct routes *routes, const struct http_request *
 	if (output && !routes_trusts(routes, r))
 		snprintf(output, REPORT_REASON_MAX - (size_t)(output - reason),
 			"; its output is in the follower's log (journalctl -u dht-follow@NAME "
-			"there)");
+			"there)%s",
+			routes->has_key ? ", or ask as a member of the group _dht-share" : "");
 }
 
 void routes_channel(const struct routes *routes, struct http_request *r, const char *rest)
