@@ -218,10 +218,20 @@ static void a_revert_ends_an_unfinished_release(void **state)
 	assert_string_equal(last_is("oa. sba oa."), "revert 2 2");
 }
 
+static void the_files_of_any_earlier_record_count_as_repeated(void **state)
+{
+	const struct history *h = history_of("oa. sba oca obc");
+
+	(void)state;
+	assert_true(history_classify(h, h->records).repeats_files);
+	assert_false(history_classify(h, h->records + 1).repeats_files);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(it_has_one_record_for_each_of_the_last_numbers),
+		cmocka_unit_test(the_files_of_any_earlier_record_count_as_repeated),
 		cmocka_unit_test(pages_carry_only_what_is_signed),
 		cmocka_unit_test(labels_follow_all_records_and_outlast_a_promotion),
 		cmocka_unit_test(a_gap_is_a_missing_number_for_which_there_is_room),
