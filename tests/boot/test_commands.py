@@ -113,8 +113,8 @@ class Commands(channel_site.Site):
         for other in set(self.followers) - {canary}:
             self.assertEqual(self.installed(other), ["1", "2"])
         # The repair: the machine then goes back without another reboot.
-        canary.system.put("#!/bin/sh\n", SCRIPT, mode=0o755)
-        canary.system.put("1\n2\n", "/root/installed")
+        canary.system.path_beside(SCRIPT).write_text("#!/bin/sh\n")
+        canary.system.path_beside("/root/installed").write_text("1\n2\n")
         self.boot(canary)
         lab.wait_for(lambda: self.rows().get(canary.address) == "complete", self.rows)
 
