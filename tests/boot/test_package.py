@@ -211,7 +211,9 @@ class Fleet(unittest.TestCase):
             for text in (INSTALL, "/opt/dht/install"):
                 self.quietly(host, text)
             self.assertEqual(host.main_pids(), before[0])
-            self.assertEqual({line.split()[0] for line in host.files("%i") ^ before[1]},
+            changed = {line.split()[0] for line in host.files("%i") ^ before[1]}
+            # The running dht share saves its cache when it likes.
+            self.assertEqual({path for path in changed if "/var/lib/dht-share/" not in path},
                              {"/var/lib/dht-install/files"})
         self.first.enter("rm /opt/dht/lib/libdht.so.0 /usr/bin/dhtctl")
         self.quietly(self.first, INSTALL)
