@@ -198,6 +198,14 @@ static void a_revert_is_staged_and_leads_to_the_previous_list(void **state)
 	assert_false(record_is_rollback(&r));
 }
 
+static void previous_files_are_neither_zeros_nor_the_own(void **state)
+{
+	(void)state;
+	assert_true(record_has_previous(&(struct record){.list = {1}, .previous = {2}}));
+	assert_false(record_has_previous(&(struct record){.list = {1}, .previous = {1}}));
+	assert_false(record_has_previous(&(struct record){.list = {1}}));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -211,6 +219,7 @@ UNIT_MAIN()
 		cmocka_unit_test(only_newer_holders_are_found_and_all_of_them),
 		cmocka_unit_test(a_release_is_its_number_and_its_list),
 		cmocka_unit_test(a_revert_is_staged_and_leads_to_the_previous_list),
+		cmocka_unit_test(previous_files_are_neither_zeros_nor_the_own),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

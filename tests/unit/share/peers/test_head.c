@@ -66,6 +66,7 @@ static void other_headers_are_noted(void **state)
 	assert_true(read_lines("dht-admits: yes\r\n").admits);
 	assert_true(read_lines("Dht-Pieces: 1").has_table);
 	assert_true(read_lines("Dht-Files: 1").has_files);
+	assert_true(read_lines("Dht-Private: yes").is_private);
 	assert_true(read_lines("Dht-Rate-Limit: 1").is_limited);
 	h = read_lines(ZONE_HEADER ": rack-1");
 	assert_string_equal(h.zone, "rack-1");

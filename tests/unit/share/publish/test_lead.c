@@ -565,6 +565,40 @@ static void a_hold_is_not_reverted_for_a_joiner(void **state)
 	assert_int_equal(lead.cause, BATCH_TIMED_OUT);
 }
 
+static uint64_t inherited_s(uint32_t staged_sequence, bool is_new)
+{
+	const struct plan plan = {.record = staged(9, 'b', 'a'), .is_new = is_new};
+
+	bed_init();
+	bed.view.state.staged = staged(staged_sequence, 'b', 'a');
+	bed.view.state.staged.time_s = 77;
+	lead = (struct lead){.batch.number = 1};
+	lead_begin(&lead, &bed.view, &plan);
+	return lead.batch.inherited_s;
+}
+
+static void only_a_job_that_goes_on_with_a_staged_release_inherits_its_time(void **state)
+{
+	(void)state;
+	assert_int_equal(inherited_s(9, false), 77);
+	assert_int_equal(inherited_s(9, true), 0);
+	assert_int_equal(inherited_s(1, false), 0);
+}
+
+static void only_an_abort_without_batches_recalls_a_machine_that_left_in_its_turn(void **state)
+{
+	(void)state;
+	for (uint32_t aborted = 0; aborted < 2; aborted++) {
+		begin(0);
+		lead.plan.request.aborted = aborted;
+		hear("cU");
+		bed.machines[1].is_named_in_turn = bed.machines[1].is_silent = true;
+		bed.machines[1].is_named = false;
+		(void)lead_next(&lead, &bed.view, bed.now_ms, BED_NOW_S);
+		assert_int_equal(bed.machines[1].past.owes_turn, aborted);
+	}
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -613,6 +647,9 @@ UNIT_MAIN()
 		cmocka_unit_test(a_joiner_that_has_the_files_in_time_still_gets_its_turn),
 		cmocka_unit_test(a_joiner_that_fails_or_hangs_has_the_release_reverted),
 		cmocka_unit_test(a_hold_is_not_reverted_for_a_joiner),
+		cmocka_unit_test(only_a_job_that_goes_on_with_a_staged_release_inherits_its_time),
+		cmocka_unit_test(
+			only_an_abort_without_batches_recalls_a_machine_that_left_in_its_turn),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
