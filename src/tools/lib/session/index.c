@@ -558,9 +558,8 @@ static void warn_closed(struct index *x, const char *path, size_t count)
 		snprintf(more, sizeof(more), " and %zu more", count - 1);
 	console_warn(x->console,
 		"dht share may not read %s%s, so other machines cannot fetch all files: leave it "
-		"out with --exclude, let the group _dht-share read it (chgrp, chmod g+rX), or, if "
-	        "it "
-		"is no secret, use chmod a+rX; then %s again",
+		"out with --exclude, let the group _dht-share read it (chgrp, chmod g+rX), or, "
+		"if it is no secret, use chmod a+rX; then %s again",
 		path, more, command_of(x));
 }
 
