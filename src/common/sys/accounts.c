@@ -60,19 +60,19 @@ static void *look_up(void *arg)
 }
 
 /* Returns the question's entry, for which the oldest idle one may make room; or NULL. */
-static struct question *entry_of(const struct question *new)
+static struct question *entry_of(const struct question *asked)
 {
 	struct question *oldest = NULL;
 
 	for (struct question *q = questions; q < questions + QUESTIONS; q++) {
-		if (q->kind == new->kind && q->uid == new->uid &&
-			q->gid == new->gid &&strcmp(q->name, new->name) == 0)
+		if (q->kind == asked->kind && q->uid == asked->uid && q->gid == asked->gid &&
+			strcmp(q->name, asked->name) == 0)
 			return q;
 		if (!q->is_busy && q->callers == 0 && (!oldest || q->began_ms < oldest->began_ms))
 			oldest = q;
 	}
 	if (oldest)
-		*oldest = *new;
+		*oldest = *asked;
 	return oldest;
 }
 
@@ -106,15 +106,15 @@ static id_t answer_of(struct question *q, enum accounts_wait wait)
 	return q->answer;
 }
 
-static id_t ask(struct question new, const char *name, enum accounts_wait wait)
+static id_t ask(struct question asked, const char *name, enum accounts_wait wait)
 {
-	snprintf(new.name, sizeof(new.name), "%s", name);
-	new.answer = ACCOUNTS_SILENT;
+	snprintf(asked.name, sizeof(asked.name), "%s", name);
+	asked.answer = ACCOUNTS_SILENT;
 	pthread_mutex_lock(&lock);
 	if (!has_cond)
 		thread_cond_init(&answered);
 	has_cond = true;
-	struct question *q = entry_of(&new);
+	struct question *q = entry_of(&asked);
 	id_t answer = q ? answer_of(q, wait) : ACCOUNTS_SILENT;
 	pthread_mutex_unlock(&lock);
 	return answer;
