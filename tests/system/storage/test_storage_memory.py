@@ -33,10 +33,11 @@ class Memory(troubles.Trouble):
         self.kept = self.place("batch", listen={"workers": 1})
         if self.kept.start().instrumented():
             self.skipTest("a sanitizer needs more memory than any limit allows")
-        self.empty_bytes = data_bytes(self.kept.server)
+        empty_bytes = data_bytes(self.kept.server)
         self.change("put", range(RECORDS))
         self.kept.server.stop()
         self.full_bytes = data_bytes(self.kept.start())
+        self.record_bytes = self.full_bytes - empty_bytes
         self.kept.server.stop()
 
     def change(self, command, numbers, statuses=(0,)):
@@ -86,7 +87,7 @@ class Memory(troubles.Trouble):
         away = self.kept.path.rename(self.kept.path.with_name("away"))
         server = self.kept.start()
         usual = resource.getrlimit(resource.RLIMIT_DATA)
-        lowered = data_bytes(server) + (self.full_bytes - self.empty_bytes) // 2
+        lowered = data_bytes(server) + self.record_bytes // 2
         resource.prlimit(server.process.pid, resource.RLIMIT_DATA, (lowered, usual[1]))
         away.rename(self.kept.path)
         self.kept.wait_fault(f"Cannot allocate memory: {ADVICE}")
@@ -122,10 +123,14 @@ class Memory(troubles.Trouble):
         """A server runs without a default folder that it cannot use, but this trouble may pass."""
         if os.geteuid() != 0:
             self.skipTest("only root can mount the folder")
+        # With small stacks, it does not matter whether a thread can reuse that of an ended one.
+        limited = ["prlimit", f"--stack={512 << 10}"]
+        limit = data_bytes(self.kept.start(starter=limited)) - self.record_bytes // 2
+        self.kept.server.stop()
         mounts = 'mount -t tmpfs tmpfs /var/lib; mkdir /var/lib/dht; mount --bind "$0" /var/lib/dht'
         server = self.kept.start(
             starter=["unshare", "-m", "sh", "-ec", f'{mounts}; exec "$@"', self.kept.path,
-                     "prlimit", f"--data={self.empty_bytes * 4 // 5}"],
+                     *limited, f"--data={limit}"],
             text=lab.config_text({"listen": self.kept.settings["listen"],
                                   "control": {"socket": str(self.kept.home / "control")}}),
             wait=False)
