@@ -38,19 +38,19 @@ static const char *const in_place_words[] = {
 static const struct opt options[] = {
 	{"save", 'o', OPT_TEXT, "FILE", "the file or folder to save to (./HASH)",
 		offsetof(struct fetch_args, to), 0, 0, NULL},
-	{"from", 0, OPT_TEXT, "URL", "the source if no machine has it; or @FILE",
+	{"from", 0, OPT_TEXT, "URL", "fall back to this URL, or the one in @FILE",
 		offsetof(struct fetch_args, from), 0, 0, NULL},
 	{"header", 0, OPT_TEXTS, "@FILE", "send the headers in FILE to the host of URL",
 		offsetof(struct fetch_args, headers), 0, 0, NULL},
 	{"list", 0, OPT_TEXT, "LIST", "fetch all files of LIST: a path, -, or a hash",
 		offsetof(struct fetch_args, list), 0, 0, NULL},
-	{"delete", 0, OPT_FLAG, NULL, "remove what only the folder's former list names",
+	{"delete", 0, OPT_FLAG, NULL, "delete files left over from earlier lists",
 		offsetof(struct fetch_args, deletes), 0, 0, NULL},
 	{"in-place", 0, OPT_CHOICE, "WHEN", "update file by file: never, auto or always",
 		offsetof(struct fetch_args, in_place), 0, 0, in_place_words},
 	{"dry-run", 0, OPT_FLAG, NULL, "only print how the folder differs from LIST",
 		offsetof(struct fetch_args, is_dry), 0, 0, NULL},
-	{"verify", 0, OPT_FLAG, NULL, "read every byte, whatever the hash cache says",
+	{"verify", 0, OPT_FLAG, NULL, "read every file, ignoring the hash cache",
 		offsetof(struct fetch_args, verifies), 0, 0, NULL},
 	{"wait", 0, OPT_MS, "T", "wait up to T for a machine to have the file",
 		offsetof(struct fetch_args, wait_ms), 0, WAIT_MAX_MS, NULL},
@@ -60,7 +60,7 @@ static const struct opt options[] = {
 		"use up to N connections for a file" OPT_DEFAULT(WIDTH_USUAL, ""),
 		offsetof(struct fetch_args, connections), 1, WIDTH_MAX, NULL},
 	NEIGHBOURS_OPTION(struct fetch_args),
-	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
+	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share is not running",
 		offsetof(struct fetch_args, key_file), 0, 0, NULL},
 	{0},
 };
@@ -369,9 +369,9 @@ const struct subcommand cmd_fetch = {
 	.name = "fetch",
 	.operands = "HASH...",
 	.operands_max = SUBCOMMAND_OPERANDS,
-	.summary = "get a file or a folder by its hash",
-	.notes = "An existing FILE is replaced, as by cp, once the new one is whole and checked.\n"
-		 "With --list, HASH is one that 'dht index' printed, and -o names a folder.\n"
+	.summary = "download a file or a folder by its hash",
+	.notes = "An existing FILE is replaced only after the download is verified.\n"
+		 "With --list, pass the hash that 'dht index' printed, and a folder for -o.\n"
 		 "For this command -o means --save. To get JSON, use --output json.\n"
 		 "Exit status: 0 all files fetched, 7 only some, 5 nobody has it, 1 no valid copy.",
 	.options = {options},

@@ -24,14 +24,14 @@ struct progress_args {
 };
 
 static const struct opt options[] = {
-	{"once", 0, OPT_FLAG, NULL, "print one table, also on a terminal",
+	{"once", 0, OPT_FLAG, NULL, "print the table once, even on a terminal",
 		offsetof(struct progress_args, once), 0, 0, NULL},
-	{"watch", 0, OPT_FLAG, NULL, "print it each second, until interrupted",
+	{"watch", 0, OPT_FLAG, NULL, "print the table every second until interrupted",
 		offsetof(struct progress_args, watch), 0, 0, NULL},
 	{"expect", 0, OPT_NUMBER, "N", "fail unless N machines are complete",
 		offsetof(struct progress_args, expected), 1, INT32_MAX, NULL},
 	NEIGHBOURS_OPTION(struct progress_args),
-	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
+	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share is not running",
 		offsetof(struct progress_args, key_file), 0, 0, NULL},
 	{0},
 };
@@ -214,10 +214,10 @@ const struct subcommand cmd_progress = {
 	.name = "progress",
 	.operands = "[HASH|CHANNEL]",
 	.operands_max = 1,
-	.summary = "show how far each machine is with a file, a list or a channel",
+	.summary = "show each machine's progress with a file, list or channel",
 	.notes = "Without an argument, it lists the fleet's channels.\n"
-		 "On a terminal the table is live, until no machine is fetching any more.\n"
-		 "For a list, HASH is the one that 'dht index' printed.\n"
+		 "On a terminal, the table is redrawn until no machine is fetching.\n"
+		 "For a list, pass the hash that 'dht index' printed.\n"
 		 "Exit status: 0 shown, 5 nobody has it or is fetching it, 7 fewer than expected.",
 	.options = {options},
 	.args_size = sizeof(struct progress_args),

@@ -18,19 +18,19 @@
 static const char *const ignore_choices[] = {"unreachable", NULL};
 
 static const struct opt options[] = {
-	{"list", 0, OPT_TEXT, "HASH", "publish this list, in place of a folder",
+	{"list", 0, OPT_TEXT, "HASH", "publish this list instead of a folder",
 		offsetof(struct publish_args, list), 0, 0, NULL},
-	{"rollback", 0, OPT_FLAG, NULL, "go back to the previous release",
+	{"rollback", 0, OPT_FLAG, NULL, "roll back to the previous release",
 		offsetof(struct publish_args, rolls_back), 0, 0, NULL},
-	{"to", 0, OPT_TEXT, "N", "with --rollback: go to this number or label",
+	{"to", 0, OPT_TEXT, "N", "with --rollback: restore this number or label",
 		offsetof(struct publish_args, to), 0, 0, NULL},
-	{"continue", 0, OPT_TEXT, "N", "go on with the unfinished release N, or a label",
+	{"continue", 0, OPT_TEXT, "N", "continue the release with this number or label",
 		offsetof(struct publish_args, continued), 0, 0, NULL},
-	{"abort", 0, OPT_TEXT, "N", "revert the unfinished release N, or a label",
+	{"abort", 0, OPT_TEXT, "N", "abort the release with this number or label",
 		offsetof(struct publish_args, aborted), 0, 0, NULL},
 	{"label", 0, OPT_TEXT, "TEXT", "name the release by its version or commit",
 		offsetof(struct publish_args, label), 0, 0, NULL},
-	{"first", 0, OPT_FLAG, NULL, "the channel may be new: begin at release 1",
+	{"first", 0, OPT_FLAG, NULL, "start at release 1 if the channel is new",
 		offsetof(struct publish_args, is_first), 0, 0, NULL},
 	{"wait", 0, OPT_MS, "T", "wait up to T until all followers have switched",
 		offsetof(struct publish_args, wait_ms), 1, WAIT_MAX_MS, NULL},
@@ -39,17 +39,17 @@ static const struct opt options[] = {
 	{"stop-after", 0, OPT_TEXT, "N", "with --batch: all download, but only N switch",
 		offsetof(struct publish_args, stop_after), 0, 0, NULL},
 	{"expect", 0, OPT_NUMBER, "N",
-		"with --wait: demand N followers at least" OPT_DEFAULT(VERDICT_EXPECTED, ""),
+		"with --wait: require at least N followers" OPT_DEFAULT(VERDICT_EXPECTED, ""),
 		offsetof(struct publish_args, expected), 1, INT32_MAX, NULL},
-	{"ignore", 0, OPT_TEXTS, "NETWORK", "do not wait for these; or 'unreachable'",
+	{"ignore", 0, OPT_TEXTS, "NETWORK", "do not wait for this network, or 'unreachable'",
 		offsetof(struct publish_args, ignored), 0, 0, ignore_choices},
 	{"signing-key", 0, OPT_TEXT, "FILE",
-		"sign with it (~/" PROFILE_USER_FOLDER "/dht/" SIGNING_KEY_NAME ")",
+		"the key (~/" PROFILE_USER_FOLDER "/dht/" SIGNING_KEY_NAME ")",
 		offsetof(struct publish_args, signing_key), 0, 0, NULL},
 	{"print-channel", 0, OPT_FLAG, NULL, "only print NAME@KEY; this needs no server",
 		offsetof(struct publish_args, prints_channel), 0, 0, NULL},
 	NEIGHBOURS_OPTION(struct publish_args),
-	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
+	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share is not running",
 		offsetof(struct publish_args, key_file), 0, 0, NULL},
 	{0},
 };
@@ -389,11 +389,11 @@ const struct subcommand cmd_publish = {
 	.operands = "NAME [FOLDER]",
 	.operands_max = 2,
 	.summary = "make a folder the next release of a channel",
-	.notes = "It prints the channel, NAME@KEY, which 'dht follow' takes. That is no secret.\n"
-		 "Exit status with --wait: 0 all followers have switched, 7 not all in time.\n"
-		 "With --batch, the first failure aborts the release, and rolls it back.\n"
+	.notes = "Prints the channel's full name, NAME@KEY, for 'dht follow'. It is not a secret.\n"
+		 "Exit status with --wait: 0 all followers switched, 7 some did not in time.\n"
+		 "With --batch, the first failure aborts and reverts the release.\n"
 		 "With --stop-after, the status is 0 when the release is held.\n"
-		 "--continue and --abort exit with 5 if another release has replaced theirs.",
+		 "--continue and --abort exit with 5 if a later release replaced the named one.",
 	.options = {options, index_options},
 	.args_size = sizeof(struct publish_args),
 	.example = "dht publish llama /srv/models/next --wait 10m",

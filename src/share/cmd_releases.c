@@ -18,7 +18,7 @@ struct releases_args {
 
 static const struct opt options[] = {
 	NEIGHBOURS_OPTION(struct releases_args),
-	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share does not run here",
+	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share is not running",
 		offsetof(struct releases_args, key_file), 0, 0, NULL},
 	{0},
 };
@@ -130,9 +130,9 @@ const struct subcommand cmd_releases = {
 	.name = "releases",
 	.operands = "CHANNEL",
 	.operands_max = 1,
-	.summary = "list the last releases of a channel",
+	.summary = "list a channel's recent releases",
 	.notes = "STATE is current, earlier, trial (an unfinished release) or given-up.\n"
-		 "'dht publish NAME --rollback --to N' rolls back to one, by its number or label.",
+		 "To restore a release by number or label: 'dht publish NAME --rollback --to N'.",
 	.options = {options},
 	.args_size = sizeof(struct releases_args),
 	.example = "dht releases llama",

@@ -13,7 +13,7 @@ static const struct subcommand *const commands[] = {&cmd_share, &cmd_fetch, &cmd
 
 static const struct program program = {
 	.name = "dht",
-	.summary = "Offers files to other machines by their hashes, and gets them from there.",
+	.summary = "Shares files between machines, and rolls out releases.",
 	.options = session_options,
 	.commands = commands,
 	.example = "dht share /srv/models --to 192.0.2.0/24",

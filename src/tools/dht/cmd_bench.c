@@ -38,7 +38,7 @@ static const struct opt options[] = {
 	{"hashes", 0, OPT_NUMBER, "N", "number of distinct hashes" OPT_DEFAULT(DEFAULT_HASHES, ""),
 		offsetof(struct bench_args, hashes), 1, 10000000, NULL},
 	{"get-share", 0, OPT_NUMBER, "P",
-		"per cent of requests that are gets" OPT_DEFAULT(DEFAULT_GET_SHARE, ""),
+		"percentage of lookups" OPT_DEFAULT(DEFAULT_GET_SHARE, ""),
 		offsetof(struct bench_args, get_share), 0, 100, NULL},
 	{"connections", 0, OPT_NUMBER, "N",
 		"sockets, each with a thread" OPT_DEFAULT(DEFAULT_CONNECTIONS, ""),
@@ -291,7 +291,7 @@ const struct subcommand cmd_bench = {
 	.name = "bench",
 	.summary = "measure a server's request rate and latency",
 	.brief = "measure a server",
-	.notes = "Announces random hashes of this machine first, and withdraws them in the end.\n"
+	.notes = "First announces random hashes for this machine, and withdraws them at the end.\n"
 		 "A request is one hash; the library may put several in a datagram.\n"
 		 "Plain output: operation, requests, per second, and p50 p90 p99 p99.9 max in\n"
 		 "microseconds. Exit status: 0 done, 7 some requests failed.",

@@ -47,8 +47,8 @@ const struct subcommand cmd_drop = {
 	.operands_max = SUBCOMMAND_OPERANDS,
 	.summary = "withdraw an announced hash",
 	.brief = "withdraw a hash",
-	.notes = "Address and port must be those that the hash was announced with.\n"
-		 "Exit status: 0 all done, 4 refused, 6 no answer or too few servers, 7 in part.",
+	.notes = "The address and port must match the announcement.\n"
+		 "Exit status: 0 all done, 4 refused, 6 no answer or too few servers, 7 partial.",
 	.options = {input_options, announce_options},
 	.args_size = sizeof(struct announce_args),
 	.example = "dht drop --file debian.iso --port 8000",

@@ -14,7 +14,7 @@ struct get_args {
 };
 
 static const struct opt options[] = {
-	{"one-line", 0, OPT_FLAG, NULL, "print one line for each hash, also for a miss",
+	{"one-line", 0, OPT_FLAG, NULL, "print one line per hash, even for a miss",
 		offsetof(struct get_args, one_line), 0, 0, NULL},
 	{0},
 };
@@ -197,7 +197,7 @@ const struct subcommand cmd_get = {
 	.summary = "print who has a hash",
 	.brief = "print who has a hash",
 	.notes = "Prints ADDRESS[:PORT] of each provider, after its HASH when there are several.\n"
-		 "Exit status: 0 all found, 5 none, 7 in part, 3 unreachable, 6 no answer.",
+		 "Exit status: 0 all found, 5 none, 7 partial, 3 unreachable, 6 no answer.",
 	.options = {input_options, options},
 	.args_size = sizeof(struct get_args),
 	.example = "dht get --file debian.iso",

@@ -32,9 +32,8 @@ const struct subcommand cmd_index = {
 	.operands_max = 1,
 	.summary = "write a folder's checksum list, print its hash",
 	.brief = "write a folder's list",
-	.notes = "It writes FOLDER/" SUMS_NAME
-		 ", and prints the hash that dht fetch --list takes.\n"
-		 "Exit status: 7 if a link to the outside or a special file is left out.",
+	.notes = "Writes FOLDER/" SUMS_NAME ", and prints its hash for dht fetch --list.\n"
+		 "Exit status: 7 if a special file or a link out of the folder was skipped.",
 	.options = {index_options},
 	.args_size = sizeof(struct index_args),
 	.example = "dht index /srv/models/llama",

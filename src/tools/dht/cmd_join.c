@@ -34,7 +34,7 @@ static const struct opt options[] = {
 	{"wait", 't', OPT_MS, "T",
 		"how long to wait for the cluster" OPT_DEFAULT(SETUP_TIMEOUT_S, "s"),
 		offsetof(struct setup_args, timeout_ms), 1, SETUP_TIMEOUT_MAX_MS, NULL},
-	{"offline", 0, OPT_FLAG, NULL, "do not look for the cluster: for building an image",
+	{"offline", 0, OPT_FLAG, NULL, "do not contact the cluster, for image builds",
 		offsetof(struct setup_args, offline), 0, 0, NULL},
 	{0},
 };
@@ -362,13 +362,12 @@ const struct subcommand cmd_join_client = {
 	.name = "join",
 	.operands = "[TOKEN]",
 	.operands_max = 1,
-	.summary = "set this machine up to use a cluster",
-	.brief = "set this machine up",
+	.summary = "configure this machine to use a cluster",
+	.brief = "set up this machine",
 	.notes = "TOKEN is from 'dhtctl token --client' on a server. Without it, or with -, it is\n"
-		 "read from standard input. The machine runs no server, and may vanish at any "
-		 "time.\n"
-		 "If it holds a share key, that is stored, and files travel only encrypted.\n"
-		 "-S adds servers to those of the token, such as a DNS name that stays.\n"
+		 "read from standard input. The machine runs no server, and can leave any time.\n"
+		 "If the token has a share key, it is stored and all transfers are encrypted.\n"
+		 "-S adds servers to those of the token, for example a stable DNS name.\n"
 		 "A second run changes nothing, and a failure leaves the machine as it was.",
 	.example = "ssh root@192.0.2.11 dhtctl token --client | dht join --share /srv/models",
 	.options = {setup_options, options},

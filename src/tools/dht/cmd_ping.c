@@ -58,7 +58,7 @@ const struct subcommand cmd_ping = {
 	.name = "ping",
 	.summary = "check that a server answers",
 	.brief = "check a server",
-	.notes = "Exit status: 0 it answers, 3 nobody listens there, 6 no answer in time.",
+	.notes = "Exit status: 0 it answers, 3 nothing is listening, 6 no answer in time.",
 	.example = "dht -S 192.0.2.11 ping",
 	.run = ping_run,
 };

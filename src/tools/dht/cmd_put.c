@@ -204,7 +204,7 @@ const struct subcommand cmd_put = {
 	.summary = "announce that this machine (or --ip) has a hash",
 	.brief = "announce a hash",
 	.notes = "With --stdin --keep, a line -HASH withdraws that hash.\n"
-		 "Exit status: 0 all stored, 4 refused, 6 no answer or too few servers, 7 part.",
+		 "Exit status: 0 stored, 4 refused, 6 no answer or too few servers, 7 partial.",
 	.options = {input_options, announce_options, options},
 	.args_size = sizeof(struct announce_args),
 	.example = "dht put --dir /srv/mirror --port 8000 --keep",

@@ -244,10 +244,10 @@ const struct subcommand cmd_want = {
 	.name = "want",
 	.operands = "HASH...",
 	.operands_max = SUBCOMMAND_OPERANDS,
-	.summary = "wait until somebody has a hash, and print who",
+	.summary = "wait for a provider of a hash, and print it",
 	.brief = "wait for a provider",
-	.notes = "--follow prints appeared, withdrawn or expired, HASH and provider, a line each.\n"
-		 "Exit status: 0 somebody has it, 6 nobody within --wait.",
+	.notes = "--follow prints each change: appeared, withdrawn or expired, HASH and provider.\n"
+		 "Exit status: 0 found, 6 no provider within --wait.",
 	.options = {input_options, options},
 	.args_size = sizeof(struct want_args),
 	.example = "dht want --wait 10m da39a3ee5e6b4b0d3255bfef95601890afd80709",

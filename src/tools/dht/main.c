@@ -8,9 +8,9 @@
 #define SHARE_PROGRAM "dht-share"
 
 static const struct subcommand share = {
-	.name = "share", .summary = "offer files to others", .program = SHARE_PROGRAM};
+	.name = "share", .summary = "serve files to others", .program = SHARE_PROGRAM};
 static const struct subcommand fetch = {
-	.name = "fetch", .summary = "get files by their hash", .program = SHARE_PROGRAM};
+	.name = "fetch", .summary = "download files by hash", .program = SHARE_PROGRAM};
 static const struct subcommand publish = {
 	.name = "publish", .summary = "sign the next release", .program = SHARE_PROGRAM};
 static const struct subcommand follow = {

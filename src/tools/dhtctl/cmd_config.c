@@ -151,8 +151,8 @@ const struct subcommand cmd_config = {
 	.summary = "show the settings in use, and the file that sets each",
 	.brief = "the settings in use",
 	.notes = "SETTING is one setting, such as records.ttl, or a group, such as records.\n"
-		 "CHANGES BY says whether a change takes a reload or a restart. 'not used' means\n"
-		 "that this version checks the setting, but does nothing with it.",
+		 "CHANGES BY shows whether a change needs a reload or a restart. 'not used' means\n"
+		 "that this version validates the setting but ignores it.",
 	.options = {options},
 	.args_size = sizeof(struct config_args),
 	.example = "dhtctl config --changed",

@@ -92,9 +92,9 @@ const struct subcommand cmd_drop_peer = {
 	.operands_max = SUBCOMMAND_OPERANDS,
 	.summary = "remove a dead server from the cluster",
 	.brief = "remove a dead server",
-	.notes = "ADDRESS is as dhtctl peers shows it. A server that still answers stays a\n"
-		 "member: stop it first. --dead takes the place of ADDRESS. A removed server\n"
-		 "may rejoin at any time, with its records.\n"
+	.notes = "Pass an ADDRESS from dhtctl peers, or --dead. A server that still responds\n"
+		 "stays a member, so stop it first. A removed server can rejoin with its\n"
+		 "records at any time.\n"
 		 "Exit status: 0 done, 5 ADDRESS is not a member.",
 	.options = {options},
 	.args_size = sizeof(struct drop_args),

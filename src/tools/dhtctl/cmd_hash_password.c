@@ -85,7 +85,7 @@ const struct subcommand cmd_hash_password = {
 	.operands_max = SUBCOMMAND_OPERANDS,
 	.summary = "hash a password for use in dht.conf",
 	.brief = "hash a password",
-	.notes = "Asks twice on a terminal, else reads the first line of standard input. Prints\n"
+	.notes = "Prompts twice on a terminal, or reads the first line of standard input. Prints\n"
 		 "the password's Argon2id hash, for `password` in dht.conf. Needs no server.",
 	.options = {options},
 	.args_size = sizeof(struct hash_args),

@@ -7,7 +7,7 @@
 static const struct opt options[] = {
 	{"encrypt", 0, OPT_FLAG, NULL, "add a share key to a cluster that has none",
 		offsetof(struct setup_args, encrypt), 0, 0, NULL},
-	{"no-encrypt", 0, OPT_FLAG, NULL, "make no share key: all of NETWORK gets files",
+	{"no-encrypt", 0, OPT_FLAG, NULL, "no share key: all of NETWORK can read files",
 		offsetof(struct setup_args, no_encrypt), 0, 0, NULL},
 	{0},
 };

@@ -48,8 +48,8 @@ const struct subcommand cmd_keygen = {
 	.summary = "generate a key for a cluster",
 	.brief = "generate a cluster key",
 	.notes = "Prints the content for cluster.key_file: a comment with the key's id, and the\n"
-		 "key. Give all servers of a cluster the same key. Other users must not be able\n"
-		 "to read the file. Needs no server. For share.key_file, generate another one.",
+		 "key. Use the same key on all servers. Other users must not be able\n"
+		 "to read the file. Needs no server. For share.key_file, generate another key.",
 	.example = "(umask 077; dhtctl keygen > cluster.key)",
 	.run = keygen_run,
 };

@@ -219,7 +219,7 @@ const struct subcommand cmd_keys = {
 	.notes = "Each change affects this server only. To replace a key, add the new one on all\n"
 		 "servers, then use it on all, then remove the old one on all. A step that comes\n"
 		 "too early is refused.\n"
-		 "Changes are also written to the file of cluster.key_file. If dhtd may not write\n"
+		 "Changes are also written to cluster.key_file. If dhtd cannot write to\n"
 		 "that file, dhtctl writes it when run as root. 'save' only writes the file.\n"
 		 "A key cannot be an argument, because other users could see it.",
 	.options = {options},

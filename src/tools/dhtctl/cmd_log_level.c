@@ -41,7 +41,7 @@ const struct subcommand cmd_log_level = {
 	.choices = admin_levels,
 	.summary = "show or change the server's log level",
 	.brief = "the log level",
-	.notes = "LEVEL is error, warning, notice, info or debug. It holds until the next start,\n"
+	.notes = "LEVEL is error, warning, notice, info or debug. It lasts until the next start,\n"
 		 "or a reload that changes log.level.",
 	.example = "dhtctl log-level debug",
 	.run = log_level_run,

@@ -23,8 +23,8 @@ const struct subcommand cmd_metrics = {
 	.name = "metrics",
 	.summary = "print the metrics in Prometheus's text format",
 	.brief = "Prometheus metrics",
-	.notes = "The text is that of http://ADDRESS/metrics, where ADDRESS is metrics.listen in\n"
-		 "dht.conf. The server need not listen there for this command.",
+	.notes = "The output is the same as /metrics at the metrics.listen address in dht.conf,\n"
+		 "but the command works without that setting.",
 	.example = "dhtctl metrics | grep records",
 	.run = metrics_run,
 };

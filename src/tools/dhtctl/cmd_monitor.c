@@ -79,8 +79,8 @@ static int monitor_run(const struct invocation *v)
 const struct subcommand cmd_monitor = {
 	.name = "monitor",
 	.summary = "follow the log",
-	.notes = "Shows lines of --level and above, also those that the server's own level\n"
-		 "leaves out of the journal. It ends with status 0 when interrupted.",
+	.notes = "Shows lines of --level and above, including those that the server's level\n"
+		 "keeps out of the journal. Exits with status 0 when interrupted.",
 	.options = {options},
 	.args_size = sizeof(struct monitor_args),
 	.example = "dhtctl monitor --level debug",

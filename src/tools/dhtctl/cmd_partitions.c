@@ -111,9 +111,8 @@ const struct subcommand cmd_partitions = {
 	.name = "partitions",
 	.summary = "show how many of the cluster's partitions each server owns",
 	.brief = "which server owns what",
-	.notes = "HAS counts the partitions of the server that you ask: complete ones, partial\n"
-		 "ones that it is still copying from others, and ones that it does not own but\n"
-		 "keeps until their owners have them.",
+	.notes = "HAS counts this server's partitions by state: complete, partial (still being\n"
+		 "copied from other servers), or kept (held only until their owners have them).",
 	.options = {options},
 	.args_size = sizeof(struct partitions_args),
 	.example = "dhtctl partitions --list | less",

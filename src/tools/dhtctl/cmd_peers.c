@@ -157,9 +157,9 @@ const struct subcommand cmd_peers = {
 	.name = "peers",
 	.summary = "list the other servers of the cluster",
 	.brief = "the other servers",
-	.notes = "The list leaves out the server that you ask. CLOCK says how far another's clock\n"
-		 "is ahead (+) or behind (-). Notes below the list name links on which a firewall\n"
-		 "seems to close a port, servers with another key, and seeds that have not\n"
+	.notes = "The list omits the server that you ask. CLOCK shows how far a peer's clock is\n"
+		 "ahead (+) or behind (-). Notes below the list report links on which a firewall\n"
+		 "seems to block a port, servers with another key, and seeds that have not\n"
 		 "answered for five minutes.",
 	.example = "dhtctl peers -o json",
 	.run = peers_run,

@@ -228,8 +228,8 @@ const struct subcommand cmd_report = {
 	.name = "report",
 	.summary = "create an archive for a bug report, without secrets",
 	.brief = "data for a bug report",
-	.notes = "Holds the status, counters, peers, settings and newest log lines, versions, and\n"
-		 "what systemctl says. Nothing is overwritten; FILE - is standard output.\n"
+	.notes = "Contains the status, counters, peers, settings, recent log lines, versions and\n"
+		 "systemctl output. Nothing is overwritten; FILE - is standard output.\n"
 		 "Exit status: 0, or 7 if parts are missing because the server did not answer.",
 	.options = {options},
 	.args_size = sizeof(struct report_args),

@@ -146,7 +146,7 @@ const struct subcommand cmd_stats = {
 	.name = "stats",
 	.summary = "show the counters since the server's start, or rates with --watch",
 	.brief = "counters, or rates",
-	.notes = "Counters are never reset. -o json shows those that are 0 too; with --watch it\n"
+	.notes = "Counters are never reset. -o json includes those that are 0; with --watch it\n"
 		 "prints one JSON object per interval. An interrupt ends --watch with status 0.",
 	.options = {options},
 	.args_size = sizeof(struct stats_args),

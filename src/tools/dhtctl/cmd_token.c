@@ -63,7 +63,7 @@ const struct subcommand cmd_token = {
 	.name = "token",
 	.operands = "[NETWORK]",
 	.operands_max = 1,
-	.summary = "print the token with which other machines join",
+	.summary = "print the token that other machines need to join",
 	.brief = "the token for join",
 	.notes =
 		"The token for 'dhtctl join' holds the cluster's key: keep it secret. NETWORK\n"

@@ -53,7 +53,7 @@ static const struct program program = {
 	.groups = groups,
 	.slips = slips,
 	.example = "dhtctl status",
-	.footer = "dhtctl help COMMAND says more. See dhtctl(8).",
+	.footer = "dhtctl help COMMAND shows the details. See dhtctl(8).",
 };
 
 /* The operands whose candidates the daemon knows. They are a field of each row of a reply. */

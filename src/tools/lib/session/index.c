@@ -28,13 +28,13 @@
 #define ROUNDS       3 /* how often a file is read if it changes meanwhile */
 
 const struct opt index_options[] = {
-	{"exclude", 0, OPT_TEXTS, "GLOB", "leave out the names that match; repeatable",
+	{"exclude", 0, OPT_TEXTS, "GLOB", "exclude matching names; repeatable",
 		offsetof(struct index_args, excludes), 0, 0, NULL},
-	{"follow", 0, OPT_FLAG, NULL, "list what symbolic links lead to, not the links",
+	{"follow", 0, OPT_FLAG, NULL, "list the targets of symbolic links instead",
 		offsetof(struct index_args, follows), 0, 0, NULL},
-	{"save", 0, OPT_TEXT, "FILE", "write the list there, and not into FOLDER",
+	{"save", 0, OPT_TEXT, "FILE", "write the list here instead of into FOLDER",
 		offsetof(struct index_args, to), 0, 0, NULL},
-	{"verify", 0, OPT_FLAG, NULL, "read every byte, whatever the hash cache says",
+	{"verify", 0, OPT_FLAG, NULL, "read every file, ignoring the hash cache",
 		offsetof(struct index_args, verifies), 0, 0, NULL},
 	{0},
 };

@@ -32,7 +32,7 @@ const struct opt setup_options[] = {
 		offsetof(struct setup_args, share), 0, 0, NULL},
 	{"follow", 0, OPT_TEXTS, "CHANNEL", "keep its newest release in the shared folder",
 		offsetof(struct setup_args, follow), 0, 0, NULL},
-	{"run", 0, OPT_TEXT, "COMMAND", "with --follow: run it after each switch",
+	{"run", 0, OPT_TEXT, "COMMAND", "with --follow: run this hook after each switch",
 		offsetof(struct setup_args, command), 0, 0, NULL},
 	{"force", 0, OPT_FLAG, NULL, "replace conflicting settings",
 		offsetof(struct setup_args, force), 0, 0, NULL},
