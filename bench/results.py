@@ -56,7 +56,6 @@ HEADLINES: list[tuple[str, str, list[str], str | Callable[..., str]]] = [
      "{0[0]} times as long as one download (the median of nine rollouts; the worst: {0[5]})"),
     ("an update of Node.js to 4 machines, at 40 Mbit/s", "bench-updates", [r"node \|"],
      "{0[4]} s; rsync -z needs {0[1]} s for one"),
-    ("1 GB over an unlimited link", "bench-wire", [r"one file \|"], "{0[4]} of curl's speed"),
 ]
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The clients on a server's own machine: during restarts of README's cluster, under the settings
-that doc/security.md advises, and after the server has gone for good.
+"""The clients on a server's own machine: during restarts of a hand-made cluster, under the
+settings that doc/security.md advises, and after the server has gone for good.
 
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
 """
@@ -13,7 +13,10 @@ import lab
 import manual
 import terminal
 
-CONF, = (block.text for block in manual.blocks("README.md") if not block.commands())
+LISTEN, = (block.text for block in manual.blocks("README.md") if not block.commands())
+CONF = LISTEN + f"""cluster: {{ seeds = ( {json.dumps(days.ADDRESSES)[1:-1]} );
+           key_file = "/etc/dht/cluster.key"; }};
+"""
 RESTRICTED, = (block.text for block in manual.blocks("doc/security.md")
                if block.text.startswith("clients: {"))
 ADDRESS_FILE, KEY = "/run/dht/address", "/etc/dht/client.key"
@@ -55,13 +58,12 @@ class LocalClients(unittest.TestCase):
             host.type("dhtctl", "wait", "--healthy", "--members", "3", seconds=lab.PATIENCE)
 
     def test_1_puts_through_restarts(self):
-        keygen, *steps = (command.text for command in manual.commands("README.md", "A cluster"))
-        self.first.type("sh", "-c", f"cd; {keygen}")
-        key = self.first.type("cat", "/root/cluster.key").stdout
+        key = self.first.type("dhtctl", "keygen").stdout
         for host in self.hosts:
             host.system.put(key, "/root/cluster.key", mode=0o600)
             host.system.put(CONF, "/root/dht.conf")
-            host.type("sh", "-ec", "\n".join(["cd", *steps[:3]]))
+            host.type("sh", "-ec", "cd; install -m 640 -g _dht dht.conf cluster.key /etc/dht; "
+                      "systemctl restart dht; systemctl try-restart dht-share")
         self.wait_for_cluster()
         self.first.system.put(HOLD, "/etc/systemd/system/dht.service.d/hold.conf")
         self.first.type("systemctl", "daemon-reload")

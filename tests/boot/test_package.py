@@ -152,7 +152,8 @@ class Fleet(unittest.TestCase):
         self.assertIn("Read-only", self.sealed.enter("touch /usr/local/bin/new", status=1))
 
     def test_2_readme_has_a_first_release(self):
-        init, publish, join, progress = commands("README.md", "A first release")[:4]
+        init, = commands("README.md", "A cluster")
+        publish, join, progress = commands("README.md", "A first release")[:3]
         weights = lab.random_bytes(3 << 20)
         self.first.system.put(weights, f"{FOLDER}/weights")
         self.first.system.put("first", f"{FOLDER}/config.json")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""A new user follows README.md on three fresh Debians: one server, a cluster from its dht.conf,
-and then releases on the same machines. A fourth machine, which is no server, gets dht as
+"""A new user follows README.md on three fresh Debians: one server, its dht.conf, a cluster, and
+then releases on the same machines. A fourth machine, which is no server, gets dht as
 doc/install.md says. The commands are typed as they stand there, and in that order.
 They must print what is shown, and no warning.
 
@@ -21,8 +21,6 @@ FOLDER, CURRENT = "/srv/models/next", "/srv/models/llama/current"
 FILES = {"weights": bytes(range(256)) * 20000, "config.json": b"{}\n", "tokens/words": b"a b c\n"}
 SUM = hashlib.sha256(FILES["weights"]).hexdigest()
 CONF, = (block.text for block in manual.blocks("README.md") if not block.commands())
-# These machines are a cluster already when they get a share key. Fresh ones get no such warning.
-KEY_WARNING = "warning: machines that joined earlier"
 
 # The start of commands that are not typed here → what runs them instead.
 ELSEWHERE = {
@@ -77,8 +75,7 @@ class Readme(unittest.TestCase):
         with terminal.Terminal(host.system, root) as shell:
             got, printed = shell.type(self.filled_in(text), seconds=4 * lab.PATIENCE)
         self.assertEqual(got, status, f"{host.address}: {text}\n{printed}")
-        self.assertNotRegex(printed.replace(KEY_WARNING, ""), "(?i)warning|passes nothing on",
-                            text)
+        self.assertNotRegex(printed, "(?i)warning|passes nothing on", text)
         return printed
 
     def check_output(self, command, printed):
@@ -88,6 +85,12 @@ class Readme(unittest.TestCase):
     def type_and_compare(self, command, *hosts):
         for host in hosts:
             self.check_output(command, self.type(host, command.text, command.root))
+
+    def type_and_remember(self, command, placeholder, pattern):
+        """Types a command that prints what a placeholder stands for, on the first machine."""
+        printed = self.type(self.first, command.text)
+        self.values[placeholder], = set(re.findall(pattern, printed))
+        self.check_output(command, printed)
 
     def wait_for_cluster(self):
         for host in self.servers:
@@ -126,32 +129,21 @@ class Readme(unittest.TestCase):
         self.type(self.first, self.take("dhtctl shutdown").text)
         self.wait_until_stopped(self.first)
 
-    def test_03_a_cluster(self):
-        self.type_and_compare(self.take("keygen"), self.first)
-        key = self.first.type("cat", "/root/cluster.key").stdout
-        for host in self.followers:
-            host.system.put(key, "/root/cluster.key", mode=0o600)
-        for host in self.servers:
-            host.system.put(CONF, "/root/dht.conf")
-        self.type_and_compare(self.take("install -m"), *self.servers)
-        self.type_and_compare(self.take("systemctl restart"), *self.servers)
-        self.type_and_compare(self.take("try-restart dht-share"), *self.servers)
+    def test_03_the_configuration_file(self):
+        """The server takes the file's address and password."""
+        self.first.system.put(CONF, "/root/dht.conf")
+        self.type_and_compare(self.take("install -m"), self.first)
+        self.type_and_compare(self.take("systemctl restart"), self.first)
         self.assertEqual(self.first.system.show("dht", "Type", "WatchdogUSec"),
                          {"Type": "notify", "WatchdogUSec": "10s"})
-        self.wait_for_cluster()
-        self.assertIn("healthy", self.type(self.first, self.take("dhtctl status").text))
-        peers = self.type(self.first, "dhtctl peers")
-        for host in self.followers:
-            self.assertIn(host.address, peers)
-        self.assertIn("192.0.2.7:8000",
-                      self.type(self.followers[0], "dht get --file /etc/os-release", root=False))
-
-    def test_04_exit_with_the_password_of_the_file(self):
+        self.type(self.followers[0], f"dht -S {self.first.address} ping", root=False)
         self.first.system.put(re.search(r'password = "(.*?)"', CONF)[1], "/root/word", mode=0o600)
         self.type(self.first, "dht exit --password-file word")
         self.wait_until_stopped(self.first)
         self.type(self.first, "systemctl start dht")
-        self.wait_for_cluster()
+
+    def test_04_a_cluster(self):
+        self.type_and_remember(self.take("dhtctl init"), "TOKEN", r"echo (\S+)")
 
     def test_05_a_first_release(self):
         # The bad release removes this file, so the reader has to be asked for it.
@@ -159,18 +151,20 @@ class Readme(unittest.TestCase):
                          rf"your files and a config\.json into\s{FOLDER}")
         for name, data in FILES.items():
             self.first.system.put(data, f"{FOLDER}/{name}")
-        for part, placeholder, pattern in (("dhtctl init", "TOKEN", r"echo (\S+)"),
-                                           ("dht publish", "llama@KEY", r"llama@\w+")):
-            command = self.take(part)
-            printed = self.type(self.first, command.text)
-            self.values[placeholder], = set(re.findall(pattern, printed))
-            self.check_output(command, printed)
+        self.type_and_remember(self.take("dht publish"), "llama@KEY", r"llama@\w+")
         for host, name in zip(self.followers, ("gpu1", "gpu2")):
             host.type("hostname", name)
         self.type_and_compare(self.take("dhtctl join"), *self.followers)
         self.wait_for_followers()
         self.type_and_compare(self.take("dht progress"), self.followers[-1])
         self.check_release(self.followers, FILES)
+        self.wait_for_cluster()
+        self.assertIn("healthy", self.type(self.first, self.take("dhtctl status").text))
+        peers = self.type(self.first, "dhtctl peers")
+        for host in self.followers:
+            self.assertIn(host.address, peers)
+        self.assertIn("192.0.2.7:8000",
+                      self.type(self.followers[0], "dht get --file /etc/os-release", root=False))
 
     def test_06_a_change_and_its_rollback(self):
         self.type_and_compare(self.take("echo "), self.first)
