@@ -52,10 +52,10 @@ OTHER_TESTS = {
     **{("doc/applications.md", section): "tests/system/releases/test_ci_job.py"
        for section in ("A CI job that does not wait for the fleet", "A CI runner without root")},
     **{("doc/channels.md", section): "tests/system/releases/test_ci_job.py"
-       for section in ("From CI", "A time limit for the command")},
+       for section in ("From CI", "A time limit for the hook")},
     ("doc/applications.md", "Deploying an application"): "tests/boot/test_application.py",
     ("doc/channels.md", "Moving to another key"): "tests/boot/test_new_key.py",
-    ("doc/applications.md", "A command that reboots"): "tests/boot/test_commands.py",
+    ("doc/applications.md", "A hook that reboots"): "tests/boot/test_commands.py",
     ("doc/applications.md", "Behind a load balancer"): "tests/boot/test_load_balancer.py",
     **{("doc/server-tutorial.md", section): "tests/boot/test_server_tutorial.py"
        for section in ("Install", "Change a setting", "Announce and look up", "Three servers",

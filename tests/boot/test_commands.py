@@ -20,7 +20,7 @@ APT = "apt-get -qy install --reinstall $DHT_RELEASE/dht-share_*.deb"
 
 
 class Commands(channel_site.Site):
-    sections = ("A command that reboots",)
+    sections = ("A hook that reboots",)
 
     @property
     def followers(self):

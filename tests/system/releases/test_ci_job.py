@@ -139,7 +139,7 @@ class Recipes(ChannelsTest):
         self.assertEqual(job.communicate(timeout=lab.PATIENCE)[0], "2\n")
 
     def test_a_command_that_hangs_fails_and_its_machine_goes_back(self):
-        command, = manual.commands("doc/channels.md", "A time limit for the command")
+        command, = manual.commands("doc/channels.md", "A time limit for the hook")
         limit = shlex.split(command.text)[-1].rpartition(" ")[0].replace("5m", "1s")
         node, = self.followers(1, "--run", f"test ! -e $DHT_RELEASE/hangs || {limit} sleep 9999")
         self.origin.publish(*self.WAIT, files={"a": b"1"})

@@ -39,7 +39,7 @@ class Site(unittest.TestCase):
         self.browser.open((self.folder / "index.html").as_uri())
         for goal, title in (("man/index.html", "dht's manual pages"),
                             ("dht-share.1.html", "dht-share(1)"),
-                            ("../doc/channels.html", "Keep a folder of many machines")):
+                            ("../doc/channels.html", "Keep a folder at the same release")):
             self.browser.click(f'a[href="{goal}"]')
             lab.wait_for(lambda title=title: title in self.browser.run("return document.title"),
                          title)
