@@ -8,7 +8,7 @@ import shutil
 import tree
 
 LINK = re.compile(r"\[([^][]+)\]\(([^()]+)\)")
-MANUAL_WORDS = 53700
+MANUAL_WORDS = 50000
 WORDS = {"README.md": 1499, "HACKING.md": 900}
 
 
