@@ -46,13 +46,13 @@ static void print_type(const struct setting *s)
 
 static void print_row(const struct setting *s)
 {
-	printf(".It Ic %s\n%s\nIt is ", s->path, s->help);
+	printf(".It Ic %s\n%s\nType: ", s->path, s->help);
 	print_type(s);
 	/* The default is on a line of text, because mdoc removes the quotes from a macro's
 	 * arguments. */
 	printf(".\nDefault: %s.\n", s->initial);
 	if (!s->live)
-		puts("A change takes a restart.");
+		puts("Requires a restart.");
 }
 
 static void print_manual(const struct setting_table *t)

@@ -30,15 +30,14 @@ static const struct setting settings[] = {
 		.help = "The networks that may download the shared files, such as "
 			"\"192.0.2.0/24\". If the list is empty, only this machine may."},
 	{"share.key_file", SETTING_PATH, AT(key_file), .live = true, .initial = "\"\"",
-		.help = "The file with the share keys, one a line, as dhtctl keygen prints them. "
-			"With it, machines talk by TLS, and only those with a key get the files. "
-			"The first key is used, and all are accepted. If this is not set, the "
-			"systemd credential dht.share_key is used, or else /etc/dht/share.key, if "
-			"either exists."},
+		.help = "The file with the share keys from dhtctl keygen, one per line. With a "
+			"key, machines use TLS and serve only machines that have a key. The first "
+			"key is used, and all are accepted. The default is the systemd credential "
+			"dht.share_key, or else /etc/dht/share.key, if either exists."},
 	{"share.encryption", SETTING_CHOICE, AT(encryption), .words = modes, .live = true,
 		.initial = "\"auto\"",
-		.help = "The steps by which a running fleet switches over to a share key. "
-			"\"accept\" serves both plain HTTP and TLS, \"use\" also asks others by "
+		.help = "The steps for migrating a running fleet to a share key. "
+			"\"accept\" serves both plain HTTP and TLS, \"use\" also connects with "
 			"TLS, and \"require\" serves plain HTTP only to loopback addresses. "
 			"With the last two, a missing key is an error. "
 			"\"auto\" is \"require\" if there is a key."},
@@ -53,19 +52,18 @@ static const struct setting settings[] = {
 			"share.to."},
 	{"share.neighbours", SETTING_PREFIXES, 0, 256, AT(neighbours), .live = true,
 		.initial = "()",
-		.help = "The networks to download files from. If the list is empty, these are all "
-			"private networks, this machine's own, those of share.to, and the network "
-			"of the token with which this machine has joined."},
+		.help = "The networks to download files from. An empty list means all private "
+			"networks, this machine's networks, share.to, and the network in the token "
+			"that this machine joined with."},
 	{"share.zone", SETTING_STRING, 0, 63, AT(zone), .live = true, .initial = "\"\"",
 		.is_label = true,
 		.help = "This machine's rack, site or availability zone. A rollout sends one copy "
-			"into each zone, and downloads prefer the own one. If it is empty, the "
-			"zone "
-			"is the machine's /24 or /64."},
+			"into each zone, and downloads prefer their own zone. The default is the "
+			"machine's /24 or /64."},
 	{"share.patience", SETTING_DURATION, 10, SETTING_MINUTE_MS, AT(patience_ms), .live = true,
 		.initial = "\"100ms\"",
-		.help = "How long a request for a file that is not here waits for another machine "
-			"to prove that it has the file."},
+		.help = "How long a request for a missing file waits for another machine to "
+			"confirm that it has the file."},
 	{"share.wait_for_first", SETTING_DURATION, 0, SETTING_DAY_MS, AT(wait_for_first_ms),
 		.live = true, .initial = "\"0s\"",
 		.help = "How long containerd waits for another machine that is already pulling the "
@@ -92,8 +90,8 @@ static const struct setting settings[] = {
 		.help = "The maximum number of bytes per second that this machine sends to all "
 			"others together, such as \"50M\". 0 means no limit."},
 	{"share.compress", SETTING_BOOL, AT(compress), .live = true, .initial = "true",
-		.help = "Whether this machine compresses what it sends, and leaves out what the "
-			"receiver has, if the link is slow enough for that to save time."},
+		.help = "Whether this machine sends compressed data and deltas when the link is "
+			"slow enough for that to save time."},
 	{"share.connections", SETTING_INT, 4, 16384, AT(connections), .live = true,
 		.initial = "512",
 		.help = "The maximum number of connections on each listening address. If most are "
