@@ -91,7 +91,7 @@ class Workflow(unittest.TestCase):
         said = self.step("package", DHT_APT_SECRET=secret, DHT_SOURCE_URL=FORGE)
         self.assertNotIn(secret.splitlines()[2], said)
         files, apt = files_of(self.made / "files"), files_of(self.made / "site/apt")
-        listed = re.findall(r"(?m)^Filename: \./(.*)", apt["Packages"].decode())
+        listed = re.findall(r"(?m)^Filename: (.*)", apt["Packages"].decode())
         self.assertEqual(apt, {name: files[name] for name
                                in (*listed, "Packages", "Release", "InRelease", "dht.asc")})
         self.assertNotIn(b"PRIVATE", apt["dht.asc"])
