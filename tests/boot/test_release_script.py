@@ -3,6 +3,7 @@
 
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
 """
+import hashlib
 import os
 import re
 import shutil
@@ -36,10 +37,10 @@ class Workflow(unittest.TestCase):
         (cls.work / "gh").write_text(GH)
         (cls.work / "gh").chmod(0o755)
 
-    def step(self, job, tree=manual.SOURCE, **variables):
+    def step(self, job, tree=manual.SOURCE, made=None, **variables):
         """Runs the job's call of .ci/release."""
         text, = re.findall(r"run: (\.ci/release .*)", JOBS[job])
-        return here("sh", "-c", text.replace("build-release", str(self.made)), cwd=tree,
+        return here("sh", "-c", text.replace("build-release", str(made or self.made)), cwd=tree,
                     seconds=3 * lab.BOOT,
                     env={**os.environ, "PATH": f"{self.work}:{os.environ['PATH']}",
                          "GITHUB_REF_NAME": TAG, **variables})
@@ -92,8 +93,15 @@ class Workflow(unittest.TestCase):
         self.assertNotIn(secret.splitlines()[2], said)
         files, apt = files_of(self.made / "files"), files_of(self.made / "site/apt")
         listed = re.findall(r"(?m)^Filename: (.*)", apt["Packages"].decode())
-        self.assertEqual(apt, {name: files[name] for name
-                               in (*listed, "Packages", "Release", "InRelease", "dht.asc")})
+        dsc, = (name for name in files if name.endswith(".dsc"))
+        source = re.findall(r"(?m)^ ([0-9a-f]{64}) \d+ (libconfig_.*)", files[dsc].decode())
+        self.assertEqual(apt, {name: files[name] for name in (
+            *listed, dsc, *dict(source).values(), "Packages", "Release", "InRelease", "dht.asc")})
+        for checksum, name in source:
+            self.assertEqual(hashlib.sha256(apt[name]).hexdigest(), checksum)
+        library, = (self.made / "site/apt").glob("libconfig9_*.deb")
+        self.assertEqual(dsc, here("dpkg-deb", "-W", "--showformat",
+                                   "${source:Package}_${source:Version}.dsc", library))
         self.assertNotIn(b"PRIVATE", apt["dht.asc"])
         self.assertIn(self.keyring.key, here("gpg", "--verify", self.made / "site/apt/InRelease",
                                              env=self.keyring.env))
@@ -102,6 +110,16 @@ class Workflow(unittest.TestCase):
         news = re.split(r"(?m)^dht \d.*", (manual.SOURCE / "NEWS").read_text())[1]
         self.assertEqual((self.made / "notes.md").read_text().replace("### ", "").split(),
                          news.split())
+
+    def test_4_without_a_mirror_there_are_packages_but_no_release(self):
+        made, apt, empty = self.work / "offline", self.work / "apt.conf", scratch(self.addCleanup)
+        apt.write_text('Dir::Etc { SourceList "/dev/null"; SourceParts "-"; };\n'
+                       f'Dir::State::Lists "{empty}"; Dir::Cache "{empty}";\n')
+        with self.assertRaisesRegex(AssertionError, "(?s)warning: cannot download libconfig9.*"
+                                    "release: the repository lacks libconfig9"):
+            self.step("package", made=made, APT_CONFIG=str(apt),
+                      DHT_APT_SECRET=self.keyring.type("--export-secret-keys"))
+        self.assertIn("Package: dht\n", (made / "files/Packages").read_text())
 
     def test_5_the_release_gets_all_files_also_in_a_repeated_job(self):
         for _ in range(2):
