@@ -39,6 +39,9 @@ class Keyring:
 
 class _Files(http.server.SimpleHTTPRequestHandler):
     def send_head(self):
+        is_key = "/./" not in self.path and "//" not in self.path
+        if self.server.bucket and not (is_key and os.path.isfile(self.translate_path(self.path))):
+            return self.send_error(403)  # as S3 does for a client that may not list the keys
         del self.headers["If-Modified-Since"]  # a test changes a file twice within a second
         return super().send_head()
 
@@ -47,14 +50,15 @@ class _Files(http.server.SimpleHTTPRequestHandler):
 
 
 class WebServer:
-    """Serves `folder` at `url`, in a network namespace on the bed's switch."""
+    """Serves `folder` at `url`, in a network namespace on the bed's switch.
+    bucket: a path is a key, as in an object store, so that "./" and "//" are not removed."""
 
-    def __init__(self, bed, address):
+    def __init__(self, bed, address, bucket=False):
         self.space, self.url = bed.plug(address), f"http://{address}/dht"
         self.folder = scratch(bed.defer) / "dht"
         server = self.space.call(socketserver.ThreadingTCPServer, (address, 80),
                                  functools.partial(_Files, directory=self.folder.parent))
-        server.daemon_threads = True
+        server.daemon_threads, server.bucket = True, bucket
         threading.Thread(target=server.serve_forever, daemon=True).start()
         bed.defer(server.server_close)
         bed.defer(server.shutdown)

@@ -12,6 +12,7 @@ import unittest
 
 import artifacts
 import days
+import debian
 import lab
 import manual
 import screens
@@ -48,10 +49,12 @@ def commands_of(document):
 
 
 class Readme(unittest.TestCase):
+    suite = debian.SUITE
+
     @classmethod
     def setUpClass(cls):
         cls.bed = days.new_bed(cls.addClassCleanup)
-        cls.hosts = [days.Host(cls.bed, address)
+        cls.hosts = [days.Host(cls.bed, address, suite=cls.suite)
                      for address in (*days.ADDRESSES, "192.0.2.21")]
         days.at_once(days.Host.boot, cls.hosts)
         *cls.servers, cls.member = cls.hosts

@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The apt repository, by the commands of doc/install.md on a booted machine: the last release from
-a local folder, and then this build from a web server. apt refuses what was altered there.
+a local folder, and then this build from an object store. apt refuses what was altered there.
+Machines with Debian 13 install from the same repository, and follow README.md.
 
 DHT_DEBS is the folder of this build's .deb files, and DHT_OLD_DEBS that of the last release's. The
-tests of Machine tell one story, in the order of their names.
+tests of Machine tell one story, in the order of their names, and so do those of Debian13.
 """
+import functools
 import hashlib
+import re
 import shutil
 import unittest
 
@@ -16,10 +19,11 @@ import manual
 import releases
 import repository
 import terminal
+import test_readme
 from artifacts import here, scratch
 from repository import VERSION, files_of
 
-LOCAL, SIGN, TRUST, WEB, UPDATE, INSTALL, UPGRADE = (
+LOCAL, SIGN, MAKE_KEY, TRUST, WEB, UPDATE, INSTALL, UPGRADE = (
     command.text for command in manual.commands("doc/install.md", "An apt repository"))
 SIGNED = {"InRelease", "dht.asc"}
 
@@ -35,36 +39,52 @@ def old_folder(add_cleanup):
     return folder
 
 
+def package(text, folder, keyring):
+    """Types a command that runs ./package. Returns the folder's files."""
+    here("sh", "-c", f"{text} {folder}", cwd=manual.SOURCE, seconds=3 * lab.BOOT,
+         env={**keyring.env, "key": keyring.key})
+    here("sha256sum", "--check", "SHA256SUMS", cwd=folder)
+    files = files_of(folder)
+    assert set(files["SHA256SUMS"].decode().split()[1::2]) == set(files) - {"SHA256SUMS"}
+    return files
+
+
+@functools.cache
+def signed():
+    """(a keyring, the folder that ./package has signed with it), made once for all tests."""
+    defer = unittest.addModuleCleanup
+    keyring, folder = repository.Keyring(defer), scratch(defer)
+    package(SIGN, folder, keyring)
+    return keyring, folder
+
+
+def type_for_apt(host, web, text, status=0):
+    """Types a command of "An apt repository". If it succeeds, apt must have no complaint."""
+    with terminal.Terminal(host.system, url=web.url) as shell:
+        got, printed = shell.type(text, seconds=2 * lab.PATIENCE)
+    assert got == status, f"{text} ended with {got}:\n{printed}"
+    assert status or not re.search(r"\b([EWN]|Error|Warning|Notice): ", printed), printed
+    return printed
+
+
 class Machine(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         bed = days.new_bed(cls.addClassCleanup)
-        cls.keyring, cls.web = repository.Keyring(bed.defer), repository.WebServer(bed, "192.0.2.2")
-        cls.old, cls.new = old_folder(bed.defer), scratch(bed.defer)
+        cls.web = repository.WebServer(bed, "192.0.2.2", bucket=True)
+        cls.plain_web = repository.WebServer(bed, "192.0.2.3")
+        (cls.keyring, cls.new), cls.old = signed(), old_folder(bed.defer)
         cls.host = days.Host(bed, "192.0.2.11")
         cls.host.boot()
         repository.forget_debian(cls.host)
 
     def type(self, text, status=0):
-        with terminal.Terminal(self.host.system, url=self.web.url) as shell:
-            got, printed = shell.type(text, seconds=2 * lab.PATIENCE)
-        self.assertEqual(got, status, f"{text}\n{printed}")
-        if status == 0:
-            self.assertNotRegex(printed, r"\b[EWN]: ")
-        return printed
+        return type_for_apt(self.host, self.web, text, status)
 
     def has(self, version):
         self.assertEqual(repository.versions(self.host),
                          dict.fromkeys(artifacts.RUNTIME_PACKAGES, version))
         self.assertEqual(self.host.status()[1]["version"], version)
-
-    def package(self, text):
-        here("sh", "-c", f"{text} {self.new}", cwd=manual.SOURCE, seconds=3 * lab.BOOT,
-             env={**self.keyring.env, "key": self.keyring.key})
-        here("sha256sum", "--check", "SHA256SUMS", cwd=self.new)
-        self.assertEqual(set((self.new / "SHA256SUMS").read_text().split()[1::2]),
-                         set(files_of(self.new)) - {"SHA256SUMS"})
-        return files_of(self.new)
 
     def test_1_the_last_release_from_a_local_folder(self):
         self.keyring.index(self.old, key="")
@@ -75,7 +95,7 @@ class Machine(unittest.TestCase):
         self.has(releases.LAST)
 
     def test_2_a_signed_repository(self):
-        self.assertLessEqual(SIGNED, set(self.package(SIGN)))
+        self.assertLessEqual(SIGNED, set(files_of(self.new)))
         self.host.system.put(self.new / "dht.asc", "/root/dht.asc")
         for text in (TRUST, WEB):
             self.type(text)
@@ -119,11 +139,42 @@ class Machine(unittest.TestCase):
         self.type(UPDATE)
         self.assertIn(f"{releases.LAST} | {self.web.url}", self.type("apt-cache madison dht"))
 
-    def test_6_another_run_gives_the_same_files_and_leaves_no_old_signature(self):
-        before, after = files_of(self.new), self.package("./package")
+    def test_6_the_line_that_1_3_0_documented(self):
+        self.plain_web.offer(self.new.iterdir())
+        for text in ('echo "deb [signed-by=/etc/apt/keyrings/dht.asc] $url ./" '
+                     "> /etc/apt/sources.list.d/dht.list", UPDATE, "apt-get clean"):
+            type_for_apt(self.host, self.plain_web, text)
+        self.assertRegex(self.type(f"{INSTALL} --reinstall"), f"Get:\\d+ {self.plain_web.url} ")
+        self.has(VERSION)
+
+    def test_7_another_run_gives_the_same_files_and_leaves_no_old_signature(self):
+        folder = shutil.copytree(self.new, scratch(self.addCleanup) / "again")
+        before, after = files_of(folder), package("./package", folder, self.keyring)
         self.assertEqual(set(after), set(before) - SIGNED)
         self.assertEqual([name for name in sorted(after) if before[name] != after[name]],
                          ["Release", "SHA256SUMS"])
+
+
+class Debian13(test_readme.Readme):
+    """README's steps, with the packages that were built on Debian 12."""
+    suite = "trixie"
+
+    def test_01_install(self):
+        self.take("build-package")
+        self.assertIn(MAKE_KEY.removeprefix("gpg"), repository.HOW_TO)  # Keyring types that one
+        _, folder = signed()
+        web = repository.WebServer(self.bed, "192.0.2.2", bucket=True)
+        web.offer(folder.iterdir())
+        for host in self.hosts:
+            repository.forget_debian(host)
+            host.system.put(folder / "dht.asc", "/root/dht.asc")
+            for text in (TRUST, WEB, UPDATE):
+                type_for_apt(host, web, text)
+        for host in self.servers:
+            terminal.make_user(host.system)
+            self.assertRegex(type_for_apt(host, web, INSTALL), f"{web.url} +libconfig9 ")
+            self.assertEqual(repository.versions(host),
+                             dict.fromkeys(artifacts.RUNTIME_PACKAGES, VERSION))
 
 
 class Scripts(unittest.TestCase):
