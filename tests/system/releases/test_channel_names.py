@@ -112,6 +112,8 @@ class PrintChannel(NamesTest):
             self.assertEqual(self.printed(name, self.key), f"{self.channel}\n")
             self.assertEqual(self.printed(name, "-", stdin=self.key.read_text()),
                              f"{self.channel}\n")
+        masked = self.key.read_text().replace(" ", "")  # GitLab masks no secret with a space
+        self.assertEqual(self.printed("model", "-", stdin=masked), f"{self.channel}\n")
         self.assertEqual(json.loads(self.printed("model", self.key, "-o", "json")),
                          {"channel": self.channel})
         self.assertEqual(self.printed(Signer().channel, self.key, status=4), "")
