@@ -17,7 +17,7 @@ jobs:
       options: --privileged --init
       volumes: [/var/cache/dht-boot, /var/tmp, /tmp]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # the last release is built from the history
           persist-credentials: false

@@ -17,7 +17,7 @@ jobs:
       options: --privileged --init
       volumes: [/var/tmp, /tmp]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: .ci/release check "$GITHUB_REF_NAME"
@@ -31,21 +31,21 @@ jobs:
     environment: release
     container: buildpack-deps:bookworm-scm
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: .ci/release package "$GITHUB_REF_NAME" build-release
         env:
           DHT_APT_SECRET: ${{ secrets.DHT_APT_SECRET }}
           DHT_SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: |
             build-release/files
             build-release/notes.md
           if-no-files-found: error
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: build-release/site
 
@@ -59,10 +59,10 @@ jobs:
       pages: write
       id-token: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           name: release
           path: build-release
@@ -70,4 +70,4 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
-      - uses: actions/deploy-pages@v4
+      - uses: actions/deploy-pages@v5
