@@ -21,6 +21,7 @@ jobs:
         with:
           persist-credentials: false
       - run: .ci/release check "$GITHUB_REF_NAME"
+      - run: apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq dist-upgrade
       - run: ./check
 
   # It takes no file from the tests. The packages are reproducible, so it builds the same ones.
@@ -34,6 +35,8 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      # The archive and the rpm carry this container's libraries, and the image may be weeks old.
+      - run: apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq dist-upgrade
       - run: .ci/release package "$GITHUB_REF_NAME" build-release
         env:
           DHT_APT_SECRET: ${{ secrets.DHT_APT_SECRET }}
