@@ -31,6 +31,8 @@ jobs:
     timeout-minutes: 60
     environment: release
     container: buildpack-deps:bookworm-scm
+    outputs:
+      site: site-${{ github.run_attempt }}
     steps:
       - uses: actions/checkout@v7
         with:
@@ -48,9 +50,13 @@ jobs:
             build-release/files
             build-release/notes.md
           if-no-files-found: error
+          overwrite: true # if this job is repeated
+          retention-days: 30 # as long as GitHub lets a job be repeated
       - uses: actions/upload-pages-artifact@v5
         with:
+          name: site-${{ github.run_attempt }} # deploy-pages refuses two artifacts of one name
           path: build-release/site
+          retention-days: 30
 
   publish:
     needs: package
@@ -74,3 +80,5 @@ jobs:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
       - uses: actions/deploy-pages@v5
+        with:
+          artifact_name: ${{ needs.package.outputs.site }}

@@ -4,6 +4,7 @@
 DHT_DEBS is the folder of the .deb files. The tests tell one story, in the order of their names.
 """
 import hashlib
+import json
 import os
 import re
 import shutil
@@ -20,10 +21,10 @@ WORKFLOW = (manual.SOURCE / ".github/workflows/release.yml").read_text()
 HEAD, *_JOBS = re.split(r"(?m)^  (\w+):\n(?=    (?:needs|runs-on):)", WORKFLOW)
 JOBS = dict(zip(_JOBS[::2], _JOBS[1::2]))
 TAG, FORGE = f"v{VERSION}", "https://forge.example/dht/blob/tag"
-# It writes each call as a line, and knows the release once that has been made.
+# `view` shows the release in gh.json, if there is one. Each other call is written as a line.
 GH = """#!/bin/sh
 case $2 in
-view) test -s "$0.calls" ;;
+view) jq "{$5}" "$0.json" >"$0.fields" && jq -r "$7" "$0.fields" ;;
 *) echo "$*" >>"$0.calls" ;;
 esac
 """
@@ -45,8 +46,24 @@ class Workflow(unittest.TestCase):
                     env={**os.environ, "PATH": f"{self.work}:{os.environ['PATH']}",
                          "GITHUB_REF_NAME": TAG, **variables})
 
-    def calls(self):
+    def publish(self, **release):
+        """Runs that job while the forge has this release, or none. Returns its changing calls."""
+        (self.work / "gh.calls").write_text("")
+        (self.work / "gh.json").unlink(missing_ok=True)
+        if release:
+            (self.work / "gh.json").write_text(json.dumps(release))
+        self.step("publish")
         return [line.split() for line in (self.work / "gh.calls").read_text().splitlines()]
+
+    def test_1_the_container_is_upgraded_before_its_libraries_are_used(self):
+        for job, use in (("check", "./check"), ("package", ".ci/release package")):
+            self.assertRegex(JOBS[job], rf"apt-get .*dist-upgrade\n +- run: {use}")
+
+    def test_1_a_repeated_job_finds_the_artifacts_of_the_last_build(self):
+        self.assertEqual(re.findall(r"retention-days: (\d+)", JOBS["package"]), ["30", "30"])
+        name = re.search(r"site: (.*run_attempt }})", JOBS["package"])[1]
+        self.assertIn(f"name: {name}", JOBS["package"])
+        self.assertIn("artifact_name: ${{ needs.package.outputs.site }}", JOBS["publish"])
 
     def test_1_only_one_job_has_the_key_and_only_another_may_write(self):
         def having(pattern):
@@ -122,20 +139,28 @@ class Workflow(unittest.TestCase):
         self.assertIn("Package: dht\n", (made / "files/Packages").read_text())
 
     def test_5_the_release_gets_all_files_also_in_a_repeated_job(self):
-        for _ in range(2):
-            self.step("publish")
-        create, upload, edit = self.calls()
+        create, = self.publish()
+        upload, edit = self.publish(isDraft=True, isImmutable=False)
+        self.assertIn("--draft=false", edit)
+        self.assertEqual(self.publish(isDraft=False, isImmutable=False), [upload, edit])
         for call, verb in ((create, "create"), (upload, "upload")):
             self.assertEqual(call[:3], ["release", verb, TAG])
             self.assertLessEqual(set(map(str, (self.made / "files").iterdir())), set(call))
         for call in (create, edit):
             self.assertEqual(call[call.index("--notes-file") + 1], str(self.made / "notes.md"))
 
+    def test_5_an_immutable_release_is_left_alone_if_it_is_complete(self):
+        assets = [{"name": name} for name in files_of(self.made / "files")]
+        self.assertEqual(self.publish(isDraft=False, isImmutable=True, assets=assets), [])
+        assets.remove({"name": "Release"})
+        with self.assertRaisesRegex(AssertionError, "immutable, and lacks Release"):
+            self.publish(isDraft=False, isImmutable=True, assets=assets)
+
     def test_6_a_damaged_file_is_not_attached(self):
         (self.made / "files/Packages").write_text("cut")
         with self.assertRaisesRegex(AssertionError, "Packages: FAILED"):
-            self.step("publish")
-        self.assertEqual(len(self.calls()), 3)
+            self.publish()
+        self.assertEqual((self.work / "gh.calls").read_text(), "")
 
 
 if __name__ == "__main__":
