@@ -40,8 +40,9 @@ class KeyChanges(joining.Machines):
             origin.path(RELEASE).mkdir(exist_ok=True)
             origin.path(f"{RELEASE}/shard-{number}").write_bytes(data)
         self.shards, self.list = shards, origin.type("dht", "index", RELEASE).stdout.strip()
-        self.fetches = {one: self.start(one, "dht", "fetch", "--list", self.list, "-o", RELEASE,
-                                        "--wait", f"{lab.PATIENCE}s") for one in takers}
+        # A line that breaks up on a busy host divides RATE, so a machine may wait for minutes.
+        self.fetches = {one: self.start(one, lab.patient(), "fetch", "--list", self.list, "-o",
+                                        RELEASE, "--wait", f"{lab.PATIENCE}s") for one in takers}
 
     def end_rollout(self):
         for machine, fetch in self.fetches.items():
