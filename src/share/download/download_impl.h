@@ -57,6 +57,11 @@ void from_line_join_holder(struct download *d, const uint8_t sha256[static 32]);
 /* Asks heads for a position, as long as the member says so. Returns whether it has one. */
 bool from_line_join(struct download *d);
 
+/* Like download_follow(), for a file of at least least_size bytes. With 0, the head need not know
+ * the size yet. */
+enum download_follow from_line_follow(
+	struct download *d, const struct addr *head, uint64_t least_size);
+
 /* Whether to try again later, as the dht share of the line's head may be restarting. */
 bool from_line_awaits_head(struct download *d);
 
@@ -76,8 +81,8 @@ verify_repair repair_piece;
 /* ---- from_url.c ---- */
 
 /* Downloads the file from the order's URL. Returns DOWNLOAD_GOES_ON if another machine was elected
- * to do that, and this one has joined its line. alone: the directory is unreachable, so skip the
- * election. */
+ * to do that, and this one has joined its line or waits for it. alone: the directory is
+ * unreachable, so skip the election. */
 enum download_end from_url(struct download *d, bool alone);
 
 #endif

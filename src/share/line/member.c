@@ -239,6 +239,7 @@ void member_progressed(struct member *m, const struct member_progress *now_has, 
 	m->progress_ms = now_ms;
 	m->watch.transferred = now_has->transferred;
 	m->watch.slack = now_has->slack;
+	m->watch.needs_head = now_has->needs_head;
 	m->watch.head_trip_ms = now_has->head_trip_ms;
 	m->watch.trip_ms = MAX(now_has->head_trip_ms, now_has->source_trip_ms);
 }
@@ -267,6 +268,7 @@ void member_quit(struct member *m)
 void member_elected(struct member *m, uint64_t now_ms)
 {
 	m->grown_ms = now_ms;
+	m->watch.skipped_count = 0; /* if the URL fails, it returns to the head that it has left */
 	member_enter(m, MEMBER_HEAD);
 }
 

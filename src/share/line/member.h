@@ -107,6 +107,7 @@ struct member_progress {
 	/* How many bytes a machine may have received without being able to pass them on yet. That
 	 * much lag is normal. */
 	uint64_t slack;
+	bool needs_head;      /* its URL has failed, so it gains nothing by leaving a slow head */
 	bool is_service_away; /* its dht share has gone, and is not back yet */
 	uint64_t transferred; /* bytes on the network so far; only its growth means something */
 	/* It prepares a delta request: it scans the old file, or sends the hashes of its chunks. */

@@ -506,7 +506,7 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	 * leave it costs a second download. */
 	w->lags = lags ? w->lags + 1 : 0;
 	bool is_head = w->source.role == LINE_HEAD || addr_equal(line_source(w), &w->head);
-	if (is_head && w->lags < HEAD_LAGS)
+	if (is_head && (w->lags < HEAD_LAGS || w->needs_head))
 		lags = false;
 	if (w->ticket.place.is_leaf)
 		return judge_as_leaf(w, is_held_back(w, now, rate), seconds_left);

@@ -55,6 +55,11 @@ void election_shun(struct election *e, const struct addr *machine)
 		e->shunned[e->shunned_count++ % ELECTION_SHUNNED] = *machine;
 }
 
+void election_pardon_all(struct election *e)
+{
+	memset(e->shunned, 0, sizeof(e->shunned));
+}
+
 /* ---- The directory ---- */
 
 static void keep_if_low(struct tally *t, const struct addr *one)

@@ -81,4 +81,7 @@ size_t election_witnesses(struct election *e, const char *origin, uint64_t since
 /* Ignores this machine as a winner or a candidate from now on. */
 void election_shun(struct election *e, const struct addr *machine);
 
+/* Forgets which machines are to be ignored. */
+void election_pardon_all(struct election *e);
+
 #endif

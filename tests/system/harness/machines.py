@@ -18,7 +18,7 @@ from testbed import LOOPBACK as NEAR
 
 class Request(webserver.Handler):
     def do_GET(self):
-        self.start = int(self.headers.get("Range", "bytes=0-")[6:-1])
+        self.start = int(self.headers.get("Range", "bytes=0-")[6:].partition("-")[0])
         self.number = len(self.server.requests)
         self.time = time.monotonic()
         self.server.requests.append(copy.copy(self))  # it handles the connection's next one too

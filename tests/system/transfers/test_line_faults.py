@@ -157,5 +157,101 @@ class Head(machines.MachinesTest):
         self.finish(web, line)
 
 
+class ExpiredUrl(machines.MachinesTest):
+    """The web server holds its first request at half of the file, and refuses all later ones."""
+    SIZE = SIZE
+
+    def line_up(self, refusal=403, count=3):
+        def answer(r):
+            if r.number > 0:
+                r.reply(refusal, b"<p>This link has expired.")
+                return
+            r.file(self.data, HALF)
+            sent = HALF
+            while not free.wait(2):  # the head would give up on a silent server
+                sent += r.wfile.write(self.data[sent:sent + 100])
+            r.wfile.write(self.data[sent:])
+
+        free = self.free = self.event()
+        self.origin, line = self.web(answer), [machines.Peer(self) for _ in range(count)]
+        for one in line:
+            one.fetch("--from", self.origin.url)
+            lab.wait_for(lambda one=one: one.status().get("bytes", 0) >= HALF, "it has half")
+        return line
+
+    def waits(self, one):
+        for note in one.process.stderr:
+            if "waiting for the machine that was downloading the file" in note:
+                return
+        self.fail(f"{one.ip} has given up")
+
+    def stop_service(self, one):
+        one.service.terminate()
+        one.service.wait(lab.PATIENCE)
+
+    def one_is_refused(self):
+        lab.wait_for(lambda: len(self.origin.requests) > 1, "the URL refuses another machine")
+
+    def all_return(self, line):
+        """They must be back in the head's line before the head finishes."""
+        lab.wait_for(lambda: all(one.status().get("role") == "member" for one in line[1:]),
+                     "all follow the head again")
+        self.free.set()
+        for one in line:
+            one.finish()
+
+    def test_the_others_return_to_a_head_whose_service_restarts(self):
+        for refusal in 403, 400, 200:
+            with self.subTest(refusal=refusal):
+                self.setUp()
+                line = self.line_up(refusal)
+                self.stop_service(line[0])
+                self.one_is_refused()
+                line[0].serve()
+                self.all_return(line)
+
+    def test_they_return_to_a_head_that_was_stopped(self):
+        line = self.line_up()
+        line[0].process.send_signal(signal.SIGSTOP)
+        self.one_is_refused()
+        line[0].process.send_signal(signal.SIGCONT)
+        self.all_return(line)
+
+    def test_they_return_without_a_dht_server(self):
+        self.use_server()
+        line = self.line_up(count=2)
+        self.server.kill()
+        self.stop_service(line[0])
+        self.one_is_refused()
+        line[0].start_service()
+        self.all_return(line)
+
+    def test_they_get_the_file_from_a_head_that_finishes_meanwhile(self):
+        head, other = self.line_up(count=2)
+        self.stop_service(head)
+        self.waits(other)
+        self.free.set()
+        head.finish()
+        head.serve()
+        other.finish()
+
+    def test_a_machine_that_starts_during_the_restart_waits_too(self):
+        (head,), late = self.line_up(count=1), machines.Peer(self)
+        self.stop_service(head)
+        late.fetch("--from", self.origin.url)
+        self.waits(late)
+        head.serve()
+        self.all_return([head, late])
+
+    def test_a_machine_that_is_refused_is_no_longer_listed_as_elected(self):
+        """The next one would wait for it."""
+        web, one = self.web(lambda r: r.reply(403)), machines.Peer(self)
+        one.fetch("--from", web.url)
+        self.assertNotIn("waiting", self.ends(one.process, 1))
+        next_one = machines.Peer(self)
+        next_one.fetch("--from", web.url)
+        self.assertNotIn("waiting", self.ends(next_one.process, 1))
+
+
 if __name__ == "__main__":
     lab.main()

@@ -112,10 +112,10 @@ static inline bool stays_behind(struct line_status source, uint64_t rate)
 #define STATUS(...) ((struct line_status){.role = __VA_ARGS__})
 
 /* The head gets 5 MB/s in the first `busy_s` of each four seconds, and sends 500 kB/s. */
-static inline uint64_t leaves_head_after(uint64_t busy_s)
+static inline uint64_t leaves_head_after(uint64_t busy_s, bool needs_head)
 {
 	struct line_status head = {.role = LINE_HEAD, .total = ticket.total};
-	struct line_watch w = {0};
+	struct line_watch w = {.needs_head = needs_head};
 
 	line_follow(&w, &ticket, 0, 1000);
 	for (uint64_t ms = 0; ms < 60000; ms += 100) {

@@ -138,6 +138,20 @@ static void a_relay_blames_a_winner_that_has_gone_silent(void **state)
 	expect(MEMBER_LOAD, HEAD);
 }
 
+static void it_can_return_to_a_winner_that_it_has_overtaken(void **state)
+{
+	const struct addr head = at(HEAD);
+
+	(void)state;
+	follow_winner((struct member_conf){0}, 0);
+	pass(LINE_DEAD_MS + 100);
+	expect(MEMBER_LOAD, HEAD);
+	member_elected(m, now);
+	member_found_winner(m, &head, now);
+	give_ticket(3, 0);
+	expect(MEMBER_FOLLOW, HEAD);
+}
+
 static void a_winner_is_not_blamed_for_a_machine_behind_it(void **state)
 {
 	(void)state;
@@ -404,6 +418,7 @@ UNIT_MAIN()
 		cmocka_unit_test(it_tries_one_new_line_after_wrong_bytes),
 		cmocka_unit_test(the_first_member_waits_for_a_head_that_restarts),
 		cmocka_unit_test(a_relay_blames_a_winner_that_has_gone_silent),
+		cmocka_unit_test(it_can_return_to_a_winner_that_it_has_overtaken),
 		cmocka_unit_test(a_winner_is_not_blamed_for_a_machine_behind_it),
 		cmocka_unit_test(a_winner_is_not_blamed_after_a_probe),
 		cmocka_unit_test(only_a_restart_on_both_sides_at_one_time_is_awaited),

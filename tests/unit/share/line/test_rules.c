@@ -17,8 +17,14 @@ static void a_source_is_left_only_for_its_own_fault(void **state)
 static void a_head_is_not_left_for_a_burst(void **state)
 {
 	(void)state;
-	assert_int_equal(leaves_head_after(2), 0);
-	assert_int_equal(leaves_head_after(4), 3000);
+	assert_int_equal(leaves_head_after(2, false), 0);
+	assert_int_equal(leaves_head_after(4, false), 3000);
+}
+
+static void a_slow_head_is_not_left_if_the_url_has_failed(void **state)
+{
+	(void)state;
+	assert_int_equal(leaves_head_after(4, true), 0);
 }
 
 static void a_source_without_a_size_is_waited_for_only_if_nobody_knows_it(void **state)
@@ -399,6 +405,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_source_is_left_only_for_its_own_fault),
 		cmocka_unit_test(a_head_is_not_left_for_a_burst),
+		cmocka_unit_test(a_slow_head_is_not_left_if_the_url_has_failed),
 		cmocka_unit_test(a_source_without_a_size_is_waited_for_only_if_nobody_knows_it),
 		cmocka_unit_test(a_wait_or_a_limit_is_no_stall_and_is_handed_down),
 		cmocka_unit_test(an_own_pause_is_not_held_against_the_source),
