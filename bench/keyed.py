@@ -143,7 +143,7 @@ def serve_rounds(pipe: int, case: str, build: str, size: int, has_key: bool) -> 
 
 def ratios(these: Sequence[Sequence[float]], those: Sequence[Sequence[float]]) -> list[str]:
     """Of the time and of the CPU time: the median of the rounds' ratios."""
-    return [f"{statistics.median(this[i] / that[i] for this, that in zip(these, those)):.2f}"
+    return [results.ratio([this[i] for this in these], [that[i] for that in those])
             for i in (0, 1)]
 
 

@@ -25,6 +25,7 @@ import subprocess
 import sys
 import sysconfig
 import time
+from collections.abc import Sequence
 
 import links
 import results
@@ -289,7 +290,8 @@ def allow_inodes(files: int) -> None:
     subprocess.run(["mount", "-o", f"remount,nr_inodes={files * 10 + 1000}", "."], check=True)
 
 
-def small_release(bed: Bench, contents: int | pathlib.Path) -> tuple[int, float, float]:
+def small_release(bed: Bench,
+                  contents: int | pathlib.Path) -> tuple[int, Sequence[float], Sequence[float]]:
     """contents: a number of small files, or a tree. Returns the number of files, and the seconds
     for one changed file by hand and with dht."""
     origin, other = machines = bed.machines(2)
@@ -317,7 +319,7 @@ def small_release(bed: Bench, contents: int | pathlib.Path) -> tuple[int, float,
     run(other, "diff", "-rq", "--no-dereference", "-x", ".dht-*", "now/", "files/app/current/")
     for machine in machines:
         machine.switch_off()
-    peer, own = map(statistics.median, zip(*rounds[1:]))  # the first round deletes nothing
+    peer, own = zip(*rounds[1:])  # the first round deletes nothing
     return count, peer, own
 
 
@@ -328,7 +330,8 @@ def small(bed: Bench, args: argparse.Namespace) -> None:
     for title, contents in (("{:,} small files", most // 10), ("{:,} small files", most),
                             ("an installed tree of {:,} files", args.tree)):
         count, peer, own = small_release(bed, contents)
-        rows.append((title.format(count), f"{peer:.2f}", f"{own:.2f}", f"{own / peer:.2f}"))
+        rows.append((title.format(count), f"{statistics.median(peer):.2f}",
+                     f"{statistics.median(own):.2f}", results.ratio(own, peer)))
     results.show(["one changed file of", "`cp -al` and rsync, s", "dht, to the verdict, s",
                   "ratio"], rows, SMALL.format(rounds=SMALL_ROUNDS))
 

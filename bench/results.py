@@ -16,6 +16,7 @@ import os
 import pathlib
 import platform
 import re
+import statistics
 import subprocess
 import sys
 import textwrap
@@ -28,8 +29,18 @@ INTRODUCTION = """Each section is written by the command in its heading, which i
 folder. Only ratios carry over to another machine. Below each table are its legend and method."""
 # The server first, then files. A section that is not named here comes last.
 ORDER = ["bench", "bench-restart", "bench-failover", "bench-storage", "bench-wear", "bench-tracker",
-         "bench-table", "bench-cluster", "bench-rollout", "bench-updates", "bench-wire",
-         "bench-releases", "bench-fleet", "bench-places", "bench-http", "bench-folder"]
+         "bench-table", "bench-cluster", "bench-rollout", "bench-faults", "bench-updates",
+         "bench-wire", "bench-releases", "bench-fleet", "bench-places", "bench-http",
+         "bench-folder"]
+UNCLEAR = "unclear"  # in place of a ratio
+
+
+def ratio(these: Sequence[float], those: Sequence[float], digits: int = 2) -> str:
+    """The median of the rounds' ratios. If the ratio of the medians lies on the other side of 1,
+    the rounds do not show which is larger, and there is no ratio."""
+    of_rounds = statistics.median(this / that for this, that in zip(these, those, strict=True))
+    of_medians = statistics.median(these) / statistics.median(those)
+    return UNCLEAR if (of_rounds - 1) * (of_medians - 1) < 0 else f"{of_rounds:.{digits}f}"
 
 
 def rate_beside_echo(row: Sequence[str]) -> str:
@@ -96,11 +107,12 @@ def machine() -> str:
 
 
 def headlines(sections: dict[str, str]) -> Iterator[Sequence[str]]:
-    """The rows of the table at the top. A case that was not measured is left out."""
+    """The rows of the table at the top. A case that was not measured, or lacks a ratio, is left
+    out."""
     for case, target, starts, result in HEADLINES:
         rows = [re.findall(rf"^(?:\| )?{start}(.*)", sections.get(target, ""), re.M)
                 for start in starts]
-        if all(rows):
+        if all(found and UNCLEAR not in found[0] for found in rows):
             numbers = [re.findall(r"\d[\d,.]*", found[0]) for found in rows]
             write = result.format if isinstance(result, str) else result
             yield case, write(*numbers), f"`make {target}`"

@@ -180,10 +180,9 @@ def median_range(values: Sequence[float]) -> tuple[float, float]:
 
 def beside(own: Sequence[float], theirs: Sequence[float]) -> list[str]:
     """Three cells: the other's cost, the ratio with its range, and what that says of ours."""
-    ratios = [their / our for their, our in zip(theirs, own)]
-    low, high = median_range(ratios)
+    low, high = median_range([their / our for their, our in zip(theirs, own)])
     return [f"{statistics.median(theirs):.3f}",
-            f"**{statistics.median(ratios):.2f}** ({low:.2f} to {high:.2f})",
+            f"**{results.ratio(theirs, own)}** ({low:.2f} to {high:.2f})",
             "worse" if high < 1 else "better" if low > 1 else "the same"]
 
 

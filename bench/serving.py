@@ -89,7 +89,7 @@ def row(name, unit, load, servers, args):
     ratios = [theirs / ours for theirs, ours in pairs]
     theirs, ours = (statistics.median(column) * unit for column in zip(*pairs))
     return [name, f"{ours:.2f}", f"{theirs:.2f}",
-            f"**{statistics.median(ratios):.2f}** ({min(ratios):.2f} to {max(ratios):.2f})"]
+            f"**{results.ratio(*zip(*pairs))}** ({min(ratios):.2f} to {max(ratios):.2f})"]
 
 
 def make_file(folder, megabytes):

@@ -172,7 +172,7 @@ def forget_files():
 
 
 def start_both(dhtd, redis, cold):
-    """Seconds until dhtd has its records, until it is ready, and until Redis has; their ratio."""
+    """Seconds until dhtd has its records, until it is ready, and until Redis has."""
     if cold:
         forget_files()
     own, ready = dhtd.start()
@@ -184,7 +184,7 @@ def start_both(dhtd, redis, cold):
         forget_files()
     other = redis.start()
     redis.stop()
-    return own, ready, other, other / own
+    return own, ready, other
 
 
 def reload(args, folder):
@@ -202,8 +202,9 @@ def reload(args, folder):
     for kind, rounds in (("warm", args.rounds), ("cold", int(os.geteuid() == 0))):
         runs = [start_both(dhtd, redis, kind == "cold") for _ in range(rounds)]
         if runs:
-            own, ready, other, ratio = map(statistics.median, zip(*runs))
-            rows.append([kind, f"{own:.2f}", f"{ready:.2f}", f"{other:.2f}", f"**{ratio:.1f}**"])
+            own, ready, other = zip(*runs)
+            rows.append([kind, *(f"{statistics.median(one):.2f}" for one in (own, ready, other)),
+                         f"**{results.ratio(other, own, digits=1)}**"])
     results.show(["a start", "dhtd has its records, s", "dhtd is ready, s", "Redis, s", "ratio"],
                  rows, RELOAD.format(**vars(args)))
 

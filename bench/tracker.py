@@ -107,10 +107,9 @@ class Bench:
 
 def rows_of(pairs):
     for name in ("p50", "p99"):
-        alone, beside = (statistics.median(column) for column in zip(*(
-            [run[name] for run in pair] for pair in pairs)))
-        ratio = statistics.median(busy[name] / quiet[name] for quiet, busy in pairs)
-        yield name, f"{alone:.0f}", f"{beside:.0f}", f"{ratio:.2f}"
+        alone, beside = zip(*([run[name] for run in pair] for pair in pairs))
+        yield (name, f"{statistics.median(alone):.0f}", f"{statistics.median(beside):.0f}",
+               results.ratio(beside, alone))
 
 
 def measure(bench, args):

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: BSD-2-Clause
+"""The benchmarks publish no ratio that their own figures contradict."""
+import pathlib
+import sys
+import unittest
+
+import lab
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "bench"))
+import results  # noqa: E402
+
+
+class Ratios(unittest.TestCase):
+    def test_a_ratio_is_the_median_of_the_rounds(self):
+        self.assertEqual(results.ratio([2, 9, 20], [1, 3, 2]), "3.00")
+        self.assertEqual(results.ratio([1, 3, 2], [2, 9, 20]), "0.33")
+
+    def test_there_is_none_if_the_medians_say_the_opposite(self):
+        """The first side wins two rounds of three, but has the lower median."""
+        these, those = [2, 3, 9], [1, 8, 7]
+        self.assertEqual(results.ratio(these, those), "unclear")
+        self.assertEqual(results.ratio(those, these), "unclear")
+
+    def test_a_row_without_a_ratio_is_no_headline(self):
+        def headlines(ratio):
+            row = f"| LOOKUP of 30, all found | 0.5 | Redis | 2.5 | **{ratio}** (0.84 to 5.55) |"
+            return [result for _, result, _ in results.headlines({"bench": row})]
+
+        self.assertIn("5.11", headlines("5.11")[0])
+        self.assertEqual(headlines("unclear"), [])
+
+
+if __name__ == "__main__":
+    lab.main()
