@@ -235,12 +235,12 @@ static int add_service(
 		tell_if_unpublished(s, &conf->channel);
 	follow_unit_exists(&conf->channel, folder);
 	if (had_command && !conf->command)
-		console_warn(c, "the service no longer runs a command: to keep it, repeat --run");
+		console_warn(c, "the service no longer runs a hook: to keep it, repeat --run");
 	if (*former && strcmp(former, folder) != 0)
 		console_warn(c, "the service has moved: %s/current is no longer updated", former);
 	else if (*former && is_command_new && has_release)
-		console_note(c, "the new command first runs with the next release%s",
-			had_command ? ", or now if the former command has failed" : "");
+		console_note(c, "the new hook first runs with the next release%s",
+			had_command ? ", or now if the previous hook failed" : "");
 	if (!console_json(c))
 		console_line(c, "dht-follow@%s.service keeps %s/current at the newest release.",
 			conf->channel.name, folder);

@@ -69,7 +69,7 @@ class Unit(unittest.TestCase):
     def test_a_second_set_up_warns_of_a_lost_command_and_of_a_folder_that_is_left(self):
         self.assertNotIn("no longer", self.follow("--run", "true"))
         self.assertNotIn("no longer", self.follow("--run", "exit 0", folder=f"{FOLDER}/"))
-        self.assertIn("no longer runs a command", self.follow())
+        self.assertIn("no longer runs a hook", self.follow())
         self.assertNotIn("no longer", self.follow())
         self.assertIn(f"{FOLDER}/current is no longer updated", self.follow(folder=f"{FOLDER}/b"))
 

@@ -74,7 +74,7 @@ class Hold(balanced.Balanced):
             host.system.path(OUTAGE).touch()
         with self.no_request_fails("a rollback on a bad day"):
             job = self.start(ROLLBACK)
-            lab.wait_for(lambda: "whose command fails" in job.printed(), job.printed)
+            lab.wait_for(lambda: "whose hook fails" in job.printed(), job.printed)
             for host in live:
                 host.system.path(OUTAGE).unlink()
             for host in live:

@@ -163,7 +163,7 @@ int reuse_claim(struct reuse *r, const uint8_t sha256[static 32], const char *no
 			if (!was_told)
 				console_note(&r->session->console, "%s", note);
 			was_told = true;
-			reporter_wait(r->reporter, "another dht fetch there is loading the same");
+			reporter_wait(r->reporter, "another dht fetch there is downloading it");
 			tries = await_other(r, fd, &file) ? tries : TRIES;
 			reporter_wait(r->reporter, "");
 		}

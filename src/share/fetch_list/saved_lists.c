@@ -118,7 +118,7 @@ void saved_lists_accept(const struct saved_lists *s)
 	for (size_t i = 0; i < SAVED_LISTS; i++) {
 		const struct saved_list *found = &s->found[i];
 		if (found->error.status != 0)
-			fetcher_note(u->fetcher, "the folder's former list is ignored: %s",
+			fetcher_note(u->fetcher, "the folder's previous list is ignored: %s",
 				found->error.message);
 		int fd = found->was_indexed && !u->is_dry ? open_own(u, names_of_lists[i]) : -1;
 		if (fd >= 0)
@@ -127,7 +127,7 @@ void saved_lists_accept(const struct saved_lists *s)
 	}
 	if (deletes_without_list(s))
 		fetcher_note(u->fetcher,
-			"%s has no former list, so --delete removes only partial files this time",
+			"%s has no previous list, so --delete removes only partial files this time",
 			u->target->path);
 }
 

@@ -64,7 +64,7 @@ static void visit(void *arg, const struct walk_entry *e)
 	snprintf(path, sizeof(path), "%s/" STORE_RELEASES "/%s", c->store->path, e->path);
 	if (e->st.st_uid != geteuid())
 		fault_set(c->fault, EXIT_BAD_CONFIG, "unsafePath", "remove it, or leave out --run",
-			"another user can change %.400s, and so could choose what the command runs",
+			"another user can change %.400s, and so could choose what the hook runs",
 			path);
 	else if (is_open && (errno = close_to_others(e)) != 0)
 		fault_file(c->fault, errno, "change the ACL of", path);

@@ -157,9 +157,9 @@ static struct obstacle of_delay(const struct lead *l, const struct fleet_view *v
 	case DELAY_DOWN: return of_down(v, worst);
 	case DELAY_TROUBLE: return obstacle_of_trouble(v, worst);
 	case DELAY_COMMAND:
-		return obstacle("see there with journalctl -u dht-follow@NAME whether the command "
+		return obstacle("see there with journalctl -u dht-follow@NAME whether the hook "
 				"hangs, and if not, give a longer --wait",
-			"the command was still running on %s", machine_name(&worst->at).text);
+			"the hook was still running on %s", machine_name(&worst->at).text);
 	case DELAY_DOWNLOAD:
 		return obstacle(record_is_rollback(&l->own) ? LOST_FILES_CURE "give a longer --wait"
 							    : "give a longer --wait",
@@ -204,7 +204,7 @@ static struct obstacle of_failed_turn(const struct lead *l, const struct fleet_v
 			machine_name(&m->at).text);
 	if (m->past.failed_before && has_any_release_worked(v))
 		return of_machine(v, m, "has failed in its turn",
-			"repair the machine, whose command was failing before this release too");
+			"repair the machine, whose hook was failing before this release too");
 	struct obstacle o = of_machine(
 		v, m, "has failed in its turn", "fix the cause of that error");
 	if (!record_is_rollback(&l->own))

@@ -305,7 +305,7 @@ void update_reuse_all(struct update *u)
 void update_claim(struct update *u)
 {
 	static const char note[] =
-		"another dht fetch on this machine is loading the same list: waiting";
+		"another dht fetch on this machine is downloading the same list: waiting";
 	uint8_t key[32];
 	struct stat st;
 

@@ -150,7 +150,7 @@ class Order(BatchTest):
         self.settled(healthy, {broken.ip: b""})
         self.row(broken, state="failed", sequence=2)
         notes = self.ends(self.stage({"a": b"3"}))
-        self.assertIn(f"the command of {broken.ip} is failing already", notes)
+        self.assertIn(f"the hook of {broken.ip} is failing already", notes)
         self.assertEqual(self.events(3)[:2], [(broken.ip, "start"), (broken.ip, "end")])
 
     def test_a_machine_that_is_being_set_up_does_not_undo_the_release(self):

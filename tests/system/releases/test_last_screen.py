@@ -118,7 +118,7 @@ class LastScreen(BatchTest):
         terminal = Terminal(self, self.origin.source, "--batch", 1, *SHORT)
         terminal.read_until(lambda text: "Rolling back" in text)
         self.hold(2).unlink()
-        self.shows(terminal, f"the command was still running on {canary.ip}", "longer --wait")
+        self.shows(terminal, f"the hook was still running on {canary.ip}", "longer --wait")
 
     def in_a_turn(self, nodes):
         self.hold(2).touch()
@@ -152,7 +152,7 @@ class LastScreen(BatchTest):
         self.origin.publish(*self.WAIT, files=self.second)
         self.fails(3).touch()
         for _ in range(2):  # the first repeat takes a new number, and the next one does not
-            self.reads(self.origin.sign("--rollback", "--batch", 1, *self.WAIT), "command fails")
+            self.reads(self.origin.sign("--rollback", "--batch", 1, *self.WAIT), "hook fails")
         screen = self.shows(Terminal(self, "--rollback", "--batch", 1, *SHORT),
                             "rollback .* has stopped: timed out .* keeps failing",
                             "1 machine has release 3", "2 machines have release 2",
@@ -255,9 +255,9 @@ class LastScreen(BatchTest):
         self.begin(self.followers(1))
         terminal = self.publish(self.second, "--batch", 1, "--expect", 2, *self.WAIT)
         terminal.read_until(lambda text: text.count(CLEAR) > 3)
-        self.assertRegex(terminal.text.split(CLEAR)[3], "(?s)has a command.*1 of 2 expected")
+        self.assertRegex(terminal.text.split(CLEAR)[3], "(?s)has a hook.*1 of 2 expected")
         Node(self).follow()
-        self.shows(terminal, "no follower has a command", status=0)
+        self.shows(terminal, "no follower has a hook", status=0)
 
 
 lab.main()

@@ -44,7 +44,7 @@ class Batches(BatchTest):
         canary, *others = self.in_order(nodes)
         self.assertRegex(notes, rf"{canary.ip} is not done: failed: .*status 1: /.*/bad\n")
         self.assertRegex(notes, f"{canary.ip} has failed in its turn: .* release 3 leads back to")
-        self.assertNotIn("no follower has a command", notes)
+        self.assertNotIn("no follower has a hook", notes)
         self.assertEqual(self.runs(canary), ["2 start", "1 start", "1 end"])
         self.settled(nodes, self.first)
         self.assertEqual([node.sequence() for node in nodes], [1] * 4)

@@ -197,7 +197,7 @@ class Fleet(BatchTest):
         self.came_back(nodes, 3)
 
     def waits_for(self, publisher, node):
-        self.reads(publisher, f"the rollback waits for {node.ip}, whose command fails")
+        self.reads(publisher, f"the rollback waits for {node.ip}, whose hook fails")
         tries = len(self.runs(node))
         lab.wait_for(lambda: len(self.runs(node)) > tries, "another try")
 

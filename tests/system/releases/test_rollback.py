@@ -30,7 +30,7 @@ class Rollback(BatchTest):
         """The time runs out for a second publisher, when the canary is failing already."""
         self.fails(3).touch()
         first = self.origin.sign("--rollback", "--batch", 2, *self.WAIT)
-        self.reads(first, "whose command fails")
+        self.reads(first, "whose hook fails")
         canary, *others = self.in_order(self.nodes)
         lab.wait_for(lambda: len(self.runs(canary)) > 1, "a second try")
         result = self.origin.publish("--rollback", "--batch", 2, "--wait", "1s", status=7)

@@ -104,7 +104,7 @@ static int check_folder(const struct way *w, bool is_last)
 		return 0;
 	return fault_set(w->fault, EXIT_BAD_CONFIG, "unsafePath",
 		"choose a folder that only you and root can change, or leave out --run",
-		"another user can change %s, and so could choose what the command runs",
+		"another user can change %s, and so could choose what the hook runs",
 		*w->real ? w->real : "/");
 }
 

@@ -125,9 +125,8 @@ static void warn_of_ignored_options(struct setup *s, const struct follow_unit *w
 
 	if (given && (!old || strcmp(old, given) != 0))
 		warn_with_cure(s, &wanted->channel,
-			old ? "--run is ignored, and the follower keeps its old command. To "
-			      "replace it"
-			    : "--run is ignored, and the follower has no command. To set it",
+			old ? "--run is ignored, and the follower keeps its old hook. To replace it"
+			    : "--run is ignored, and the follower has no hook. To set it",
 			folder ? folder : wanted->folder, words);
 	if (folder && is_outside_given_folders(s, folder))
 		warn_with_cure(s, &wanted->channel,
