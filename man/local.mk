@@ -155,7 +155,10 @@ html-local:
 clean-local:
 	test ! -e html/site.css || rm -rf html
 
-EXTRA_DIST += man/from-guide man/make_site.py man/site.css man/update.py
+EXTRA_DIST += man/from-guide man/make_site.py man/site.css man/update.py \
+	man/website/__init__.py \
+	man/website/blocks.py \
+	man/website/markup.py
 
 if WHOLE
 # Writes the files in etc, and the lists of settings in the manual, from the tables of settings.

@@ -20,6 +20,9 @@ import subprocess
 import sys
 import urllib.parse
 
+from website import blocks
+from website.markup import href, one_line, plain
+
 TOP = pathlib.Path(__file__).resolve().parents[1]
 FOLDERS = ("archive", "bench", "container", "doc", "examples", "src", "tests")  # with Markdown
 TEXTS = ("NEWS", "COPYING", "debian/dht.README.Debian")  # shown as they are
@@ -60,13 +63,24 @@ def found(*patterns: str) -> list[str]:
     return sorted(str(path.relative_to(TOP)) for one in patterns for path in TOP.glob(one))
 
 
-def plain(markup: str) -> str:
-    return html.unescape(re.sub(r"<[^>]*>", "", markup))
+def manual_as_html(source: str) -> str:
+    body = convert("mandoc", "-Thtml", "-Ofragment", source)
+    # mandoc makes a reference a link without an address, and a section a first-level heading.
+    body = re.sub(r'(?s)<a class="(?:Xr|In)">(.*?)</a>', r"\1", body)
+    body = re.sub(r"<(/?)h([12])\b", lambda match: f"<{match[1]}h{int(match[2]) + 1}", body)
+    body = re.sub(r'(?s)<h2 class="Sh" (id="[^"]*")><a [^>]*>(.*?)</a></h2>',
+                  lambda match: f"<h2 {match[1]}>{one_line(match[2])}</h2>", body)
+    # An example of one line, .Dl, becomes a block like the longer ones.
+    body = re.sub(r'(?s)(<div class="Bd Bd-indent">)<code class="Li">(.*?)</code>(?=</div>)',
+                  lambda match: f"{match[1]}<pre>{one_line(match[2])}</pre>", body)
+    return re.sub(r'(?s)<table class="head">.*?</table>', "", body)
 
 
-def href(page: str, goal: str) -> str:
-    """The address of one file of the site, as seen from another."""
-    return urllib.parse.quote(posixpath.relpath(goal, posixpath.dirname(page) or "."))
+def with_sessions(source: str, body: str) -> str:
+    try:
+        return blocks.with_sessions(body)
+    except blocks.UnfinishedCommand as line:
+        sys.exit(f"make_site.py: {source}: a block ends within this command: {line}")
 
 
 def with_anchors(body: str) -> str:
@@ -94,7 +108,8 @@ def with_contents(body: str) -> str:
 class Site:
     def __init__(self, folder: pathlib.Path, version: str, source_url: str) -> None:
         self.folder, self.version, self.source_url = folder, version, source_url.rstrip("/")
-        self.guides = found("*.md", *(f"{name}/**/*.md" for name in FOLDERS))
+        self.guides = {path: with_sessions(path, convert(*LOWDOWN, path))
+                       for path in found("*.md", *(f"{name}/**/*.md" for name in FOLDERS))}
         self.manuals = found("man/*.[1-9]")
         self.places = {"man": REFERENCE}  # a path of the tree → its file in the site
         self.places.update((path, f"{path}.html") for path in (*self.manuals, *TEXTS))
@@ -147,19 +162,14 @@ class Site:
         path.write_text(PAGE.format(title=html.escape(title), style=href(page, "site.css"),
                                     menu=menu, body=self.link_names(page, body)), "utf-8")
 
-    def write_guide(self, source: str) -> None:
-        body = self.link_paths(source, with_anchors(convert(*LOWDOWN, source)))
+    def write_guide(self, source: str, body: str) -> None:
+        page = self.places[source]
+        body = self.link_paths(source, with_anchors(body))
         title = re.search(r"<h1.*?</h1>", body)
-        self.write(self.places[source], plain(title[0]) if title else source, with_contents(body))
+        self.write(page, plain(title[0]) if title else source, with_contents(body))
 
     def write_manual(self, source: str) -> None:
-        body = convert("mandoc", "-Thtml", "-Ofragment", source)
-        # mandoc makes a reference a link without an address, and a section a first-level heading.
-        body = re.sub(r'(?s)<a class="(?:Xr|In)">(.*?)</a>', r"\1", body)
-        body = re.sub(r"<(/?)h([12])\b", lambda match: f"<{match[1]}h{int(match[2]) + 1}", body)
-        body = re.sub(r'(?s)<h2 class="Sh" (id="[^"]*")><a [^>]*>(.*?)</a></h2>',
-                      lambda match: f"<h2 {match[1]}>{' '.join(match[2].split())}</h2>", body)
-        body = re.sub(r'(?s)<table class="head">.*?</table>', "", body)
+        body = with_sessions(source, manual_as_html(source))
         name = f"{posixpath.basename(source)[:-2]}({source[-1]})"
         self.write(self.places[source], name, f"<h1>{name}</h1>{with_contents(body)}")
 
@@ -175,10 +185,10 @@ class Site:
         self.folder.mkdir(parents=True)
         # The style comes first, because main() recognizes the folder of an earlier run by it.
         shutil.copyfile(TOP / "man/site.css", self.folder / "site.css")
-        for source in self.guides:
-            self.write_guide(source)
-        for source in self.manuals:
-            self.write_manual(source)
+        for source, body in self.guides.items():
+            self.write_guide(source, body)
+        for manual in self.manuals:
+            self.write_manual(manual)
         for source in TEXTS:
             name, text = posixpath.basename(source), (TOP / source).read_text("utf-8")
             self.write(self.places[source], name,
@@ -192,7 +202,7 @@ def main() -> None:
     if len(sys.argv) != 3:
         sys.exit("usage: make_site.py FOLDER VERSION")
     folder, source_url = pathlib.Path(sys.argv[1]), os.environ.get("DHT_SOURCE_URL", "")
-    for program in ("mandoc", LOWDOWN[0]):
+    for program in ("mandoc", LOWDOWN[0], "bash"):
         if not shutil.which(program):
             sys.exit(f"make_site.py: the web site needs {program}, which is not installed")
     if source_url and not re.match(r"https?://[^/]", source_url):

@@ -16,6 +16,7 @@ lint_tests += \
 	tests/lint/purity.py \
 	tests/lint/scripts.py \
 	tests/lint/settings.py \
+	tests/lint/site_markup.py \
 	tests/lint/staged.py \
 	tests/lint/text.py \
 	tests/lint/units.py

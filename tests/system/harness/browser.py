@@ -23,7 +23,7 @@ ARGUMENTS = ["--headless=new", "--disable-gpu", "--disable-quic", "--no-first-ru
              "--disable-dev-shm-usage", "--hide-scrollbars",
              "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*"]
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the key of an element's id in replies
-TAB, ENTER = "\ue004", "\ue007"
+TAB, ENTER, CONTROL = "\ue004", "\ue007", "\ue009"
 
 
 class Browser:
@@ -90,6 +90,21 @@ class Browser:
         """Presses and releases one key after the other, for the element that has the focus."""
         actions = [{"type": kind, "value": key} for key in keys for kind in ("keyDown", "keyUp")]
         self.call("POST", "/actions", {"actions": [{"type": "key", "id": "keyboard",
+                                                    "actions": actions}]})
+
+    def press_with_control(self, key: str) -> None:
+        actions = [{"type": kind, "value": value} for kind, value in (
+            ("keyDown", CONTROL), ("keyDown", key), ("keyUp", key), ("keyUp", CONTROL))]
+        self.call("POST", "/actions", {"actions": [{"type": "key", "id": "keyboard",
+                                                    "actions": actions}]})
+
+    def drag(self, start: list[int], end: list[int]) -> None:
+        """Moves the mouse from one point of the window to another, with its button pressed."""
+        first, last = ({"type": "pointerMove", "x": x, "y": y, "duration": 0}
+                       for x, y in (start, end))
+        actions = [first, {"type": "pointerDown", "button": 0},
+                   last, {"type": "pointerUp", "button": 0}]
+        self.call("POST", "/actions", {"actions": [{"type": "pointer", "id": "mouse",
                                                     "actions": actions}]})
 
     def complaints(self):
