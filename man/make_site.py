@@ -20,7 +20,7 @@ import subprocess
 import sys
 import urllib.parse
 
-from website import blocks
+from website import blocks, entries
 from website.markup import href, one_line, plain
 
 TOP = pathlib.Path(__file__).resolve().parents[1]
@@ -28,8 +28,8 @@ FOLDERS = ("archive", "bench", "container", "doc", "examples", "src", "tests")  
 TEXTS = ("NEWS", "COPYING", "debian/dht.README.Debian")  # shown as they are
 PICTURES = ("doc/*.png", "doc/*.svg")
 REFERENCE = "man/index.html"
-MENU = {"Guides": "doc/index.html", "Reference": REFERENCE, "Install": "doc/install.html",
-        "News": "NEWS.html"}
+MENU = {"Guides": "doc/index.html", "Reference": REFERENCE, "Index": entries.INDEX,
+        "Install": "doc/install.html", "News": "NEWS.html"}
 SECTIONS = {"1": "Commands", "8": "The server and its administration", "5": "Configuration files",
             "7": "Guides and interfaces", "3": "The library for C"}
 CONTENTS_FROM = 5  # headings: a guide with fewer needs no table of contents
@@ -95,14 +95,18 @@ def with_anchors(body: str) -> str:
     return re.sub(r"<(h[1-6])>(.*?)</\1>", heading, body)
 
 
-def with_contents(body: str) -> str:
-    """Puts a table of contents before the first section."""
-    headings = re.findall(r'<h2 id="([^"]*)">(.*?)</h2>', body)
-    if len(headings) < CONTENTS_FROM:
+def with_contents(body: str, commands: dict[str, str] | None = None) -> str:
+    """Puts a table of contents before the first section. commands: the id of each → its name."""
+    def listed(links: dict[str, str], kind: str) -> str:
+        items = "".join(f'<li><a href="#{name}">{html.escape(plain(text))}</a></li>\n'
+                        for name, text in links.items())
+        return f'<ul class="{kind}">\n{items}</ul>'
+
+    headings = dict(re.findall(r'<h2 id="([^"]*)">(.*?)</h2>', body))
+    if len(headings) < CONTENTS_FROM and not commands:
         return body
-    items = "".join(f'<li><a href="#{name}">{html.escape(plain(text))}</a></li>\n'
-                    for name, text in headings)
-    return body.replace("<h2 ", f'<nav class="contents"><ul>\n{items}</ul></nav>\n<h2 ', 1)
+    lists = listed(headings, "sections") + (listed(commands, "commands") if commands else "")
+    return body.replace("<h2 ", f'<nav class="contents">{lists}</nav>\n<h2 ', 1)
 
 
 class Site:
@@ -110,7 +114,10 @@ class Site:
         self.folder, self.version, self.source_url = folder, version, source_url.rstrip("/")
         self.guides = {path: with_sessions(path, convert(*LOWDOWN, path))
                        for path in found("*.md", *(f"{name}/**/*.md" for name in FOLDERS))}
-        self.manuals = found("man/*.[1-9]")
+        self.manuals = {
+            path: entries.Manual(f"{path}.html", with_sessions(path, manual_as_html(path)))
+            for path in found("man/*.[1-9]")}
+        self.entries = entries.merged(list(self.manuals.values()))
         self.places = {"man": REFERENCE}  # a path of the tree → its file in the site
         self.places.update((path, f"{path}.html") for path in (*self.manuals, *TEXTS))
         for path in self.guides:
@@ -168,10 +175,10 @@ class Site:
         title = re.search(r"<h1.*?</h1>", body)
         self.write(page, plain(title[0]) if title else source, with_contents(body))
 
-    def write_manual(self, source: str) -> None:
-        body = with_sessions(source, manual_as_html(source))
-        name = f"{posixpath.basename(source)[:-2]}({source[-1]})"
-        self.write(self.places[source], name, f"<h1>{name}</h1>{with_contents(body)}")
+    def write_manual(self, manual: entries.Manual) -> None:
+        name = f"{manual.title}({manual.section})"
+        self.write(manual.page, name, f"<h1>{name}</h1>"
+                   + with_contents(manual.body, manual.contents()))
 
     def write_reference(self) -> None:
         body = "<h1>The manual pages</h1>\n"
@@ -181,19 +188,26 @@ class Site:
             body += f"<h2>{title}</h2>\n<dl>\n{rows}</dl>\n"
         self.write(REFERENCE, "dht's manual pages", body)
 
+    def write_index(self) -> None:
+        programs = sorted(f"{one.title}({one.section})" for one in self.manuals.values()
+                          if one.section in "18")
+        self.write(entries.INDEX, "Index of commands, options and settings",
+                   with_contents(with_anchors(entries.index(self.entries, programs))))
+
     def write_all(self) -> None:
         self.folder.mkdir(parents=True)
         # The style comes first, because main() recognizes the folder of an earlier run by it.
         shutil.copyfile(TOP / "man/site.css", self.folder / "site.css")
         for source, body in self.guides.items():
             self.write_guide(source, body)
-        for manual in self.manuals:
+        for manual in self.manuals.values():
             self.write_manual(manual)
         for source in TEXTS:
             name, text = posixpath.basename(source), (TOP / source).read_text("utf-8")
             self.write(self.places[source], name,
                        f'<h1>{name}</h1>\n<pre class="text">{html.escape(text)}</pre>\n')
         self.write_reference()
+        self.write_index()
         for source in found(*PICTURES):
             shutil.copyfile(TOP / source, self.folder / source)
 

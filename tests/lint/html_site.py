@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The web site of `make html` is whole, with and without a forge: each link leads to a file and an
-anchor that exist, each page can be reached from the first, and none has lost a word."""
+anchor that exist, each page can be reached from the first, and none has lost a word. Its index
+has each command, option and setting."""
 import html.parser
 import os
 import pathlib
@@ -55,6 +56,8 @@ def link_error(pages, path, link):
 
 def check_links(folder, pages, found):
     for path, page in pages.items():
+        for anchor in {one for one in page.anchors if page.anchors.count(one) > 1}:
+            found.add(path.relative_to(folder), 1, f"two elements have the id {anchor}")
         for link in page.links:
             if link_error(pages, path, link):
                 found.add(path.relative_to(folder), 1, f"a dead link: {link}")
@@ -83,6 +86,31 @@ def check_manual(folder, pages, found):
                 found.add(source, 1, f"its page in the site lacks the word {word}")
 
 
+def check_entries(folder, pages, found):
+    """The index has each item that the roff shows, and a page's contents have its commands."""
+    index = folder / "man/entries.html"
+    words, goals = pages[index].text, {goal_of(index, link) for link in pages[index].links}
+    for source in sorted(tree.SRC.glob("man/*.[158]")):
+        roff, path = source.read_text().replace("\\-", "-"), folder / f"man/{source.name}.html"
+        program = re.match(r"[a-z]+", source.name)[0]
+        terms = " ".join(re.findall(r"(?m)^\.It (Fl .*)", roff))
+        for option in re.findall(r"Fl (\S+)", terms):
+            if f"option-{option}" not in pages[index].anchors:
+                found.add(source, 1, f"the site's index lacks -{option}")
+        for setting in re.findall(r"(?m)^\.It Ic (\S+)", roff):
+            if (path, setting) not in goals:
+                found.add(source, 1, f"the site's index lacks {setting}")
+        section = "".join(re.findall(r"(?ms)^\.Sh COMMANDS$(.*?)^\.Sh", roff))
+        outermost = re.sub(r"(?ms)(?<=.{2})^\.Bl.*?^\.El", "", section)
+        contents = "".join(re.findall(r'(?s)<nav class="contents">.*?</nav>', path.read_text()))
+        for command in re.findall(r"(?m)^\.It Cm (\S+)", outermost):
+            if not all(f"{program} {command}" in text for text in (words, contents)):
+                found.add(source, 1, f"the site's index or the page's contents lack {command}")
+    for path, page in pages.items():
+        if index not in (goal_of(path, link)[0] for link in page.links):
+            found.add(path.relative_to(folder), 1, "its menu lacks the index")
+
+
 def main():
     found = tree.Findings()
     for program in ("mandoc", "lowdown"):
@@ -96,6 +124,7 @@ def main():
             if (f"{FORGE}src/server/core/reply/reply.c" in links) != bool(forge):
                 found.add("man/make_site.py", 1, "links into the source must go to the forge")
         check_manual(folder, pages, found)
+        check_entries(folder, pages, found)
     found.end(f"{len(pages)} pages")
 
 

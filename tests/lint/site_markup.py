@@ -1,13 +1,54 @@
 # SPDX-License-Identifier: BSD-2-Clause
-"""The rules by which man/website marks sessions, on samples."""
+"""The rules by which man/website marks sessions, finds entries and links options, on samples."""
 import html
 import pathlib
 import re
+import shutil
 import sys
+import tempfile
 import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "man"))
-from website import blocks, markup
+import make_site
+from website import blocks, entries, markup
+
+PAGES = {"dht.1": r""".Sh DESCRIPTION
+.Bl -tag -width Ds
+.It Fl o , Fl \-output Ar format
+.El
+.Sh COMMANDS
+.Bl -tag -width Ds
+.It Cm fetch Ar HASH
+.It Cm keys Op Cm list | add
+.Bl -tag -width Ds
+.It Cm add
+.El
+.El
+""", "dht-share.1": r""".Sh COMMANDS
+.Bl -tag -width Ds
+.It Cm fetch Oo Fl \-wait Ar T Oc Op Fl \-only-here
+Download a file.
+Then end.
+.Bl -tag -width Ds
+.It Fl o Ar FILE
+.It Fl \-wait Ar T
+.El
+.It Cm publish
+.Bl -tag -width Ds
+.It Fl \-wait Ar T
+.It Fl \-batch Ar N
+.El
+.El
+""", "dht.conf.5": """.Sh SETTINGS
+.Bl -tag -width Ds
+.It Ic records.max_ttl
+.It Ic tracker.port
+.El
+""", "dht-client.ini.5": """.Sh SETTINGS
+.Bl -tag -width Ds
+.It Ic server No = Ar HOST
+.El
+"""}
 
 
 def copied(text: str, language: str = "console") -> str:
@@ -44,4 +85,29 @@ class Sessions(unittest.TestCase):
             copied("$ echo 'a\noutput\n")
 
 
+class Entries(unittest.TestCase):
+    all: list[entries.Entry]
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        manuals = []
+        with tempfile.NamedTemporaryFile("w") as file:
+            for name, text in PAGES.items():
+                pathlib.Path(file.name).write_text(f".Dd\n.Dt X 1\n.Os\n{text}")
+                manuals.append(entries.Manual(f"man/{name}.html",
+                                              make_site.manual_as_html(file.name)))
+        cls.all = entries.merged(manuals)
+
+    def test_each_command_is_found_once(self) -> None:
+        self.assertEqual([(one.name, one.place, one.about) for one in self.all
+                          if one.kind == "command"],
+                         [*((f"dht keys{word}", "man/dht.1.html#dht-keys", "")
+                            for word in ("", " list", " add")),
+                          ("dht fetch", "man/dht-share.1.html#dht-fetch", "Download a file."),
+                          ("dht publish", "man/dht-share.1.html#dht-publish", "")])
+
+
+if not shutil.which("mandoc"):
+    print("SKIP: mandoc is not installed")
+    sys.exit(77)
 unittest.main()

@@ -98,6 +98,19 @@ class Site(unittest.TestCase):
                 kind => getComputedStyle(document.querySelector(kind)).color)""")
             self.assertEqual(len(set(colours)), 3, colours)
 
+    def test_a_reader_finds_one_commands_option_through_the_index(self) -> None:
+        self.browser.look(1200, 800)
+        self.browser.open((self.folder / "index.html").as_uri())
+        self.browser.click('.menu a[href="man/entries.html"]')
+        lab.wait_for(lambda: "Index" in self.browser.run("return document.title"), "the index")
+        self.browser.click('#option--wait + dd a[href$="publish--wait"]')
+        lab.wait_for(lambda: self.browser.run("return !!document.querySelector(':target')"),
+                     "the entry")
+        self.assertEqual(self.browser.run("""
+            const option = document.querySelector(":target");
+            return [option.closest("dd").previousElementSibling, option].map(
+                term => term.querySelector("code").textContent)"""), ["publish", "--wait"])
+
     def test_each_page_fits_a_phone_and_has_its_pictures(self):
         self.browser.look(PHONE, 700)
         for path in sorted(self.folder.rglob("*.html")):
