@@ -20,7 +20,7 @@ import subprocess
 import sys
 import urllib.parse
 
-from website import blocks, entries
+from website import blocks, entries, mentions
 from website.markup import href, one_line, plain
 
 TOP = pathlib.Path(__file__).resolve().parents[1]
@@ -118,6 +118,7 @@ class Site:
             path: entries.Manual(f"{path}.html", with_sessions(path, manual_as_html(path)))
             for path in found("man/*.[1-9]")}
         self.entries = entries.merged(list(self.manuals.values()))
+        self.mentions = mentions.Mentions(self.entries, self.guides.values())
         self.places = {"man": REFERENCE}  # a path of the tree → its file in the site
         self.places.update((path, f"{path}.html") for path in (*self.manuals, *TEXTS))
         for path in self.guides:
@@ -172,13 +173,14 @@ class Site:
     def write_guide(self, source: str, body: str) -> None:
         page = self.places[source]
         body = self.link_paths(source, with_anchors(body))
+        body = self.mentions.linked(page, body, with_options=True)
         title = re.search(r"<h1.*?</h1>", body)
         self.write(page, plain(title[0]) if title else source, with_contents(body))
 
     def write_manual(self, manual: entries.Manual) -> None:
         name = f"{manual.title}({manual.section})"
-        self.write(manual.page, name, f"<h1>{name}</h1>"
-                   + with_contents(manual.body, manual.contents()))
+        body = self.mentions.linked(manual.page, manual.body, with_options=manual.section == "7")
+        self.write(manual.page, name, f"<h1>{name}</h1>{with_contents(body, manual.contents())}")
 
     def write_reference(self) -> None:
         body = "<h1>The manual pages</h1>\n"

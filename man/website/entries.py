@@ -111,6 +111,11 @@ def merged(manuals: list[Manual]) -> list[Entry]:
                  or " ".join(one.name.split()[:2]) not in moved}.values())
 
 
+def option_place(name: str) -> str:
+    """The index's row for an option, which names all commands that have it."""
+    return f"{INDEX}#option{name}"
+
+
 def described(entries: list[Entry]) -> str:
     rows = "".join(f"<dt>{link_to(href(INDEX, one.place), f'<code>{one.name}</code>')}</dt>"
                    f"<dd>{html.escape(one.about)}</dd>\n"

@@ -10,7 +10,7 @@ import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "man"))
 import make_site
-from website import blocks, entries, markup
+from website import blocks, entries, markup, mentions
 
 PAGES = {"dht.1": r""".Sh DESCRIPTION
 .Bl -tag -width Ds
@@ -98,6 +98,14 @@ class Entries(unittest.TestCase):
                                               make_site.manual_as_html(file.name)))
         cls.all = entries.merged(manuals)
 
+    def goals(self, text: str) -> list[str]:
+        """The anchors to which a guide's code spans lead. Three backquotes enclose a block."""
+        body = re.sub(r"```(.*?)```", r"</p>\n<pre>\1</pre>\n<p>", f"<p>{text}</p>")
+        body = re.sub(r"`(.*?)`", r"<code>\1</code>", body)
+        linked = mentions.Mentions(self.all, [body]).linked("doc/a.html", body, with_options=True)
+        self.assertEqual(markup.plain(linked), markup.plain(body))
+        return re.findall(r'href="\.\./man/[^"]*#([^"]*)"', linked)
+
     def test_each_command_is_found_once(self) -> None:
         self.assertEqual([(one.name, one.place, one.about) for one in self.all
                           if one.kind == "command"],
@@ -105,6 +113,39 @@ class Entries(unittest.TestCase):
                             for word in ("", " list", " add")),
                           ("dht fetch", "man/dht-share.1.html#dht-fetch", "Download a file."),
                           ("dht publish", "man/dht-share.1.html#dht-publish", "")])
+
+    def test_an_option_leads_to_the_entry_of_its_command(self) -> None:
+        fetch, publish = "dht-fetch--wait", "dht-publish--wait"
+        both = "```dht fetch --wait 1m``````dht publish --wait 1m```<h2></h2>"
+        for text, goals in (
+                ("`dht fetch --wait 1m -o a --only-here`", [fetch, "dht-fetch-o", "dht-fetch"]),
+                ("`sudo dht -o json publish --wait=1m`", ["dht--output", publish]),
+                ("`kubectl exec -o a -- dht fetch --wait 1m`", [fetch]),
+                ("```dht publish --wait 1m```Give `dht fetch` the option `--wait`.", [fetch]),
+                (f"{both}Use `--wait` with --batch.", [publish]),
+                (f"{both}Pass `--batch 1`.", ["dht-publish--batch"]),
+                ("```dht fetch --wait 1m```Far away. `--wait`:```dht publish --wait 1m```",
+                 [publish]),
+                (f"{both}The publisher honours `--wait`.", [publish]),
+                (f"{both}Run `dht fetch`. It honours `--wait`.", [fetch]),
+                (f"{both}Pass `--wait`.", ["option--wait"])):
+            with self.subTest(text):
+                self.assertEqual(self.goals(text), goals)
+
+    def test_another_programs_option_has_no_link(self) -> None:
+        for text in ("`helm upgrade dht --wait`", "`gpg --batch`", "`--unknown`", "`--batch`",
+                     "Install dht. Give apt `-o A=b`.", "`dht fetch`: `--wait --unknown`",
+                     "```helm install --wait```After `dht fetch`. Helm's `--wait` waits."):
+            with self.subTest(text):
+                self.assertEqual(self.goals(text), [])
+
+    def test_a_setting_leads_to_its_entry(self) -> None:
+        for text, goals in (("`records.max_ttl`, `max_ttl = 1`", ["records.max_ttl"] * 2),
+                            ("`port` in JSON, the `server`, `tracker.other`", []),
+                            ("```tracker: { port = 1; };```Set `port`.", ["tracker.port"]),
+                            ("Set `server` in client.ini.", ["server"])):
+            with self.subTest(text):
+                self.assertEqual(self.goals(text), goals)
 
 
 if not shutil.which("mandoc"):
