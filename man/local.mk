@@ -160,7 +160,8 @@ EXTRA_DIST += man/from-guide man/make_site.py man/site.css man/update.py \
 	man/website/blocks.py \
 	man/website/entries.py \
 	man/website/markup.py \
-	man/website/mentions.py
+	man/website/mentions.py \
+	man/website/news.py
 
 if WHOLE
 # Writes the files in etc, and the lists of settings in the manual, from the tables of settings.

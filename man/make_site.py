@@ -20,12 +20,12 @@ import subprocess
 import sys
 import urllib.parse
 
-from website import blocks, entries, mentions
+from website import blocks, entries, mentions, news
 from website.markup import href, one_line, plain
 
 TOP = pathlib.Path(__file__).resolve().parents[1]
 FOLDERS = ("archive", "bench", "container", "doc", "examples", "src", "tests")  # with Markdown
-TEXTS = ("NEWS", "COPYING", "debian/dht.README.Debian")  # shown as they are
+TEXTS = ("COPYING", "debian/dht.README.Debian")  # shown as they are
 PICTURES = ("doc/*.png", "doc/*.svg")
 REFERENCE = "man/index.html"
 MENU = {"Guides": "doc/index.html", "Reference": REFERENCE, "Index": entries.INDEX,
@@ -120,7 +120,7 @@ class Site:
         self.entries = entries.merged(list(self.manuals.values()))
         self.mentions = mentions.Mentions(self.entries, self.guides.values())
         self.places = {"man": REFERENCE}  # a path of the tree → its file in the site
-        self.places.update((path, f"{path}.html") for path in (*self.manuals, *TEXTS))
+        self.places.update((path, f"{path}.html") for path in (*self.manuals, "NEWS", *TEXTS))
         for path in self.guides:
             self.places[path] = re.sub(r"(^|/)README\.html$", r"\1index.html", f"{path[:-2]}html")
             if posixpath.basename(path) == "README.md":
@@ -173,7 +173,8 @@ class Site:
     def write_guide(self, source: str, body: str) -> None:
         page = self.places[source]
         body = self.link_paths(source, with_anchors(body))
-        body = self.mentions.linked(page, body, with_options=True)
+        # NEWS names old options, and has no markup for the commands to which they belong.
+        body = self.mentions.linked(page, body, with_options=source != "NEWS")
         title = re.search(r"<h1.*?</h1>", body)
         self.write(page, plain(title[0]) if title else source, with_contents(body))
 
@@ -202,6 +203,7 @@ class Site:
         shutil.copyfile(TOP / "man/site.css", self.folder / "site.css")
         for source, body in self.guides.items():
             self.write_guide(source, body)
+        self.write_guide("NEWS", news.as_html((TOP / "NEWS").read_text("utf-8"), self.guides))
         for manual in self.manuals.values():
             self.write_manual(manual)
         for source in TEXTS:

@@ -111,6 +111,17 @@ def check_entries(folder, pages, found):
             found.add(path.relative_to(folder), 1, "its menu lacks the index")
 
 
+def check_news(folder, found):
+    news, page = (tree.SRC / "NEWS").read_text(), (folder / "NEWS.html").read_text()
+    body = re.sub(r"(?s).*?</h1>|<nav.*?</nav>|</main>.*", "", page)
+    for tag, pattern in (("h2", r"dht \d\S*$"), ("h3", r"  [A-Z][a-z ]*$"), ("li", r"  \* ")):
+        if body.count(f"<{tag}") < len(re.findall(f"(?m)^{pattern}", news)):
+            found.add("NEWS", 1, f"its page lacks a <{tag}> for a line that begins with {pattern}")
+    words = html.unescape(re.sub("<[^>]*>", "", body)).split()
+    if words != re.sub(r"(?m)^ *\* ", "", news).split():
+        found.add("NEWS", 1, "its page has other words")
+
+
 def main():
     found = tree.Findings()
     for program in ("mandoc", "lowdown"):
@@ -125,6 +136,7 @@ def main():
                 found.add("man/make_site.py", 1, "links into the source must go to the forge")
         check_manual(folder, pages, found)
         check_entries(folder, pages, found)
+        check_news(folder, found)
     found.end(f"{len(pages)} pages")
 
 

@@ -10,7 +10,7 @@ import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "man"))
 import make_site
-from website import blocks, entries, markup, mentions
+from website import blocks, entries, markup, mentions, news
 
 PAGES = {"dht.1": r""".Sh DESCRIPTION
 .Bl -tag -width Ds
@@ -146,6 +146,15 @@ class Entries(unittest.TestCase):
                             ("Set `server` in client.ini.", ["server"])):
             with self.subTest(text):
                 self.assertEqual(self.goals(text), goals)
+
+
+class Pages(unittest.TestCase):
+    def test_news(self) -> None:
+        text = "dht 2.0\n\n  Fixed\n\n  * A <b> and\n    * --c.\n  * d.md\n\n  * gone.md\n"
+        self.assertEqual(
+            news.as_html(text, ["d.md"]).replace("\n", ""),
+            "<h1>News</h1><h2>dht 2.0</h2><h3>Fixed</h3><ul><li>A &lt;b&gt; and * <code>--c</code>."
+            '</li><li><a href="d.md">d.md</a></li><li>gone.md</li></ul>')
 
 
 if not shutil.which("mandoc"):
