@@ -158,6 +158,7 @@ clean-local:
 EXTRA_DIST += man/from-guide man/make_site.py man/site.css man/update.py \
 	man/website/__init__.py \
 	man/website/blocks.py \
+	man/website/download.py \
 	man/website/entries.py \
 	man/website/markup.py \
 	man/website/mentions.py \

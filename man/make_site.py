@@ -7,9 +7,11 @@ FOLDER is replaced. Each page has the place of its source in the tree, and a REA
 index.html of its folder. The pages need no script and no server.
 
 DHT_SOURCE_URL is the address of the tree on a forge, to which a file's path can be appended. Links
-into the source lead there. Without it they are plain text.
+into the source lead there. Without it they are plain text. The page of downloads also shows
+DHT_GIT_URL, DHT_RELEASE_URL and DHT_APT_URL, if they are set.
 """
 import collections
+import dataclasses
 import html
 import os
 import pathlib
@@ -20,7 +22,7 @@ import subprocess
 import sys
 import urllib.parse
 
-from website import blocks, entries, mentions, news
+from website import blocks, download, entries, mentions, news
 from website.markup import href, one_line, plain
 
 TOP = pathlib.Path(__file__).resolve().parents[1]
@@ -29,7 +31,7 @@ TEXTS = ("COPYING", "debian/dht.README.Debian")  # shown as they are
 PICTURES = ("doc/*.png", "doc/*.svg")
 REFERENCE = "man/index.html"
 MENU = {"Guides": "doc/index.html", "Reference": REFERENCE, "Index": entries.INDEX,
-        "Install": "doc/install.html", "News": "NEWS.html"}
+        "Download": download.DOWNLOAD, "Install": "doc/install.html", "News": "NEWS.html"}
 SECTIONS = {"1": "Commands", "8": "The server and its administration", "5": "Configuration files",
             "7": "Guides and interfaces", "3": "The library for C"}
 CONTENTS_FROM = 5  # headings: a guide with fewer needs no table of contents
@@ -49,6 +51,7 @@ PAGE = """<!DOCTYPE html>
 <nav class="menu">{menu}</nav>
 <main>
 {body}</main>
+<footer>{footer}</footer>
 </body>
 </html>
 """
@@ -110,8 +113,8 @@ def with_contents(body: str, commands: dict[str, str] | None = None) -> str:
 
 
 class Site:
-    def __init__(self, folder: pathlib.Path, version: str, source_url: str) -> None:
-        self.folder, self.version, self.source_url = folder, version, source_url.rstrip("/")
+    def __init__(self, folder: pathlib.Path, version: str, addresses: download.Addresses) -> None:
+        self.folder, self.version, self.addresses = folder, version, addresses
         self.guides = {path: with_sessions(path, convert(*LOWDOWN, path))
                        for path in found("*.md", *(f"{name}/**/*.md" for name in FOLDERS))}
         self.manuals = {
@@ -148,8 +151,8 @@ class Site:
             path = posixpath.normpath(posixpath.join(posixpath.dirname(source), name))
             if path in self.places:
                 address = href(self.places[source], self.places[path])
-            elif self.source_url:
-                address = f"{self.source_url}/{urllib.parse.quote(path)}"
+            elif self.addresses.source:
+                address = f"{self.addresses.source}/{urllib.parse.quote(path)}"
             else:
                 return match[2]
             return f'<a href="{html.escape(address + mark + anchor)}">{match[2]}</a>'
@@ -165,10 +168,13 @@ class Site:
     def write(self, page: str, title: str, body: str) -> None:
         menu = "\n".join(f'<a href="{href(page, goal)}">{html.escape(text)}</a>' for text, goal
                          in {f"dht {self.version}": "index.html", **MENU}.items())
+        footer = (f'The manual of dht {html.escape(self.version)}. '
+                  f'<a href="{href(page, download.DOWNLOAD)}">Source and packages</a>')
         path = self.folder / page
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(PAGE.format(title=html.escape(title), style=href(page, "site.css"),
-                                    menu=menu, body=self.link_names(page, body)), "utf-8")
+                                    menu=menu, body=self.link_names(page, body), footer=footer),
+                        "utf-8")
 
     def write_guide(self, source: str, body: str) -> None:
         page = self.places[source]
@@ -212,24 +218,40 @@ class Site:
                        f'<h1>{name}</h1>\n<pre class="text">{html.escape(text)}</pre>\n')
         self.write_reference()
         self.write_index()
+        self.write(download.DOWNLOAD, "Source and packages",
+                   blocks.with_sessions(download.as_html(self.version, self.addresses)))
         for source in found(*PICTURES):
             shutil.copyfile(TOP / source, self.folder / source)
+
+
+def address(field: str) -> str:
+    variable = f"DHT_{field.upper()}_URL"
+    value = os.environ.get(variable, "")
+    if value and not re.fullmatch(r"https?://[^/\s]\S*", value):
+        sys.exit(f"make_site.py: {variable} must begin with https:// or http://, and have no space")
+    if "@" in "".join(value.split("/")[2:3]):
+        sys.exit(f"make_site.py: {variable} has a user or a password, which the site would show")
+    return value.rstrip("/")
 
 
 def main() -> None:
     if len(sys.argv) != 3:
         sys.exit("usage: make_site.py FOLDER VERSION")
-    folder, source_url = pathlib.Path(sys.argv[1]), os.environ.get("DHT_SOURCE_URL", "")
+    folder = pathlib.Path(sys.argv[1])
     for program in ("mandoc", LOWDOWN[0], "bash"):
         if not shutil.which(program):
             sys.exit(f"make_site.py: the web site needs {program}, which is not installed")
-    if source_url and not re.match(r"https?://[^/]", source_url):
-        sys.exit("make_site.py: DHT_SOURCE_URL must begin with https:// or http://")
-    if folder.exists():
-        if any(folder.iterdir()) and not (folder / "site.css").exists():
+    addresses = download.Addresses(*(address(field.name)
+                                     for field in dataclasses.fields(download.Addresses)))
+    try:
+        if folder.exists() and any(folder.iterdir()) and not (folder / "site.css").exists():
             sys.exit(f"make_site.py: {folder} has other files, and would be replaced")
-        shutil.rmtree(folder)
-    Site(folder, sys.argv[2], source_url).write_all()
+        site = Site(folder, sys.argv[2], addresses)
+        if folder.exists():
+            shutil.rmtree(folder)
+        site.write_all()
+    except OSError as error:
+        sys.exit(f"make_site.py: {error.filename or folder}: {error.strerror or error}")
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """The web site of `make html` is whole, with and without a forge: each link leads to a file and an
 anchor that exist, each page can be reached from the first, and none has lost a word. Its index
-has each command, option and setting."""
+has each command, option and setting, and it shows no address of its own but those of the build."""
 import html.parser
 import os
 import pathlib
@@ -14,6 +14,9 @@ import urllib.parse
 import tree
 
 FORGE = "https://forge.example/dht/blob/v1/"
+ADDRESSES = {"DHT_SOURCE_URL": FORGE, "DHT_GIT_URL": "https://forge.example/dht.git",
+             "DHT_RELEASE_URL": "https://forge.example/releases?a=1&b=2",
+             "DHT_APT_URL": "https://pages.example/dht/apt"}
 
 
 class Page(html.parser.HTMLParser):
@@ -33,9 +36,14 @@ class Page(html.parser.HTMLParser):
         self.text += data
 
 
-def make_site(folder, forge):
-    subprocess.run([sys.executable, "-B", tree.SRC / "man/make_site.py", folder, "1"], check=True,
-                   env={**os.environ, "DHT_SOURCE_URL": forge})
+def run_script(folder, addresses, **options):
+    return subprocess.run([sys.executable, "-B", tree.SRC / "man/make_site.py", folder, "1"],
+                          env={**os.environ, **dict.fromkeys(ADDRESSES, ""), **addresses},
+                          text=True, **options)
+
+
+def make_site(folder, addresses):
+    run_script(folder, addresses, check=True)
     return {path: Page(path) for path in folder.rglob("*.html")}
 
 
@@ -122,21 +130,43 @@ def check_news(folder, found):
         found.add("NEWS", 1, "its page has other words")
 
 
+def check_addresses(page, addresses, found):
+    shown = {link.removesuffix("/dht.asc") for link in page.links if "://" in link}
+    if shown != {address.rstrip("/") for address in addresses.values()}:
+        found.add("man/website/download.py", 1, f"the build has other addresses than {shown}")
+
+
+def check_mistakes(work, found):
+    """A mistake gets a message of one line, and nothing is deleted."""
+    own = work / "own"
+    own.write_text("kept")
+    for folder, addresses, message in (
+            (own, {}, "Not a directory"), (work, {}, "has other files"),
+            (work / "new", {"DHT_APT_URL": "javascript:1"}, "DHT_APT_URL must begin with"),
+            (work / "new", {"DHT_GIT_URL": "https://ci:token@forge.example/"}, "a password")):
+        run = run_script(folder, addresses, capture_output=True)
+        if run.returncode != 1 or not re.fullmatch(f"make_site.py: .*{message}.*\n", run.stderr) \
+                or not own.is_file():
+            found.add("man/make_site.py", 1, f"expected '{message}', but got: {run.stderr}")
+
+
 def main():
     found = tree.Findings()
     for program in ("mandoc", "lowdown"):
         tree.need(program)
     with tempfile.TemporaryDirectory() as work:
         folder = pathlib.Path(work).resolve() / "html"
-        for forge in ("", FORGE):
-            pages = make_site(folder, forge)
+        for addresses in ({}, ADDRESSES):
+            pages = make_site(folder, addresses)
+            check_addresses(pages[folder / "download.html"], addresses, found)
             check_links(folder, pages, found)
             links = {link for page in pages.values() for link in page.links}
-            if (f"{FORGE}src/server/core/reply/reply.c" in links) != bool(forge):
+            if (f"{FORGE}src/server/core/reply/reply.c" in links) != bool(addresses):
                 found.add("man/make_site.py", 1, "links into the source must go to the forge")
         check_manual(folder, pages, found)
         check_entries(folder, pages, found)
         check_news(folder, found)
+        check_mistakes(folder.parent, found)
     found.end(f"{len(pages)} pages")
 
 

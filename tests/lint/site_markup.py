@@ -10,7 +10,7 @@ import unittest
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "man"))
 import make_site
-from website import blocks, entries, markup, mentions, news
+from website import blocks, download, entries, markup, mentions, news
 
 PAGES = {"dht.1": r""".Sh DESCRIPTION
 .Bl -tag -width Ds
@@ -155,6 +155,12 @@ class Pages(unittest.TestCase):
             news.as_html(text, ["d.md"]).replace("\n", ""),
             "<h1>News</h1><h2>dht 2.0</h2><h3>Fixed</h3><ul><li>A &lt;b&gt; and * <code>--c</code>."
             '</li><li><a href="d.md">d.md</a></li><li>gone.md</li></ul>')
+
+    def test_an_address_stays_one_word_in_a_command(self) -> None:
+        page = download.as_html("2.0", download.Addresses(
+            source="", git="https://a.example/b;c", release="", apt="https://a.example/<b>"))
+        self.assertIn("git clone --branch v2.0 'https://a.example/b;c' dht", markup.plain(page))
+        self.assertIn("url='https://a.example/<b>'", markup.plain(page))
 
 
 if not shutil.which("mandoc"):
