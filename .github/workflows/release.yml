@@ -30,10 +30,15 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     environment: release
+    permissions:
+      contents: read
+      pages: read
     container: buildpack-deps:bookworm-scm
     outputs:
       site: site-${{ github.run_attempt }}
     steps:
+      - uses: actions/configure-pages@v6 # finds the address of the site
+        id: pages
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
@@ -43,6 +48,9 @@ jobs:
         env:
           DHT_APT_SECRET: ${{ secrets.DHT_APT_SECRET }}
           DHT_SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}
+          DHT_GIT_URL: ${{ github.server_url }}/${{ github.repository }}.git
+          DHT_RELEASE_URL: ${{ github.server_url }}/${{ github.repository }}/releases/tag/${{ github.ref_name }}
+          DHT_APT_URL: ${{ steps.pages.outputs.base_url }}/apt
       - uses: actions/upload-artifact@v7
         with:
           name: release
