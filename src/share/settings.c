@@ -32,8 +32,8 @@ static const struct setting settings[] = {
 	{"share.key_file", SETTING_PATH, AT(key_file), .live = true, .initial = "\"\"",
 		.help = "The file with the share keys from dhtctl keygen, one per line. With a "
 			"key, machines use TLS and serve only machines that have a key. The first "
-			"key is used, and all are accepted. The default is the systemd credential "
-			"dht.share_key, or else /etc/dht/share.key, if either exists."},
+			"key is used, and all are accepted. An empty path means the systemd "
+			"credential dht.share_key, or else /etc/dht/share.key, if either exists."},
 	{"share.encryption", SETTING_CHOICE, AT(encryption), .words = modes, .live = true,
 		.initial = "\"auto\"",
 		.help = "The steps for migrating a running fleet to a share key. "
@@ -58,8 +58,8 @@ static const struct setting settings[] = {
 	{"share.zone", SETTING_STRING, 0, 63, AT(zone), .live = true, .initial = "\"\"",
 		.is_label = true,
 		.help = "This machine's rack, site or availability zone. A rollout sends one copy "
-			"into each zone, and downloads prefer their own zone. The default is the "
-			"machine's /24 or /64."},
+			"into each zone, and downloads prefer their own zone. An empty name means "
+			"the machine's /24 or /64."},
 	{"share.patience", SETTING_DURATION, 10, SETTING_MINUTE_MS, AT(patience_ms), .live = true,
 		.initial = "\"100ms\"",
 		.help = "How long a request for a missing file waits for another machine to "
