@@ -182,7 +182,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} does not have the newest release of its channel.'
           description: >-
-            'dht progress {{ $labels.channel }}' says why. If a download and its command normally
+            'dht progress {{ $labels.channel }}' says why. If a download and its hook normally
             take more than 30 minutes, raise the time in this rule.
 
       - alert: DhtFollowerFailing
@@ -191,7 +191,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The download or the command of a release fails on {{ $labels.instance }}.'
+          summary: 'The download or the hook of a release fails on {{ $labels.instance }}.'
           description: >-
             'dht progress {{ $labels.channel }}' shows the error. The follower tries again by
             itself, unless the release has failed in its turn. If the release is bad,

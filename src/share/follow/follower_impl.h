@@ -97,7 +97,7 @@ struct steps_event follower_end_command(struct follower *follower);
 /* ---- follower_status.c ---- */
 
 #define FOLLOWER_STATE_MAX 48
-#define CURE_CHANGED_FILES "change --run or the release, so that the command only adds files"
+#define CURE_CHANGED_FILES "change --run or the release, so that the hook only adds files"
 
 /* Writes "this machine is at release 7", or that it has none. */
 void follower_describe_current(

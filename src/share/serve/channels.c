@@ -639,9 +639,8 @@ void channels_write_metrics(struct channels *all, struct exposition *e)
 			"Number of the release that is rolled out in batches, or 0."},
 		{"dht_share_follower_current", "Number of the release that the link leads to."},
 		{"dht_share_follower_complete",
-			"1 if the follower has the newest release, and its command has succeeded."},
-		{"dht_share_follower_failing",
-			"1 if the follower's last download or command has failed."},
+			"1 if the follower has the newest release and its hook succeeded."},
+		{"dht_share_follower_failing", "1 if the follower's last download or hook failed."},
 		{"dht_share_follower_running", "1 while dht follow runs for the channel."},
 		{"dht_share_follower_expected", "1 if the machine is set to follow the channel."},
 	};
