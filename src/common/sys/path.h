@@ -3,6 +3,7 @@
 #ifndef DHT_SYS_PATH_H
 #define DHT_SYS_PATH_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <string.h>
 
@@ -29,6 +30,28 @@ static inline bool path_is_within(const char *path, const char *top)
 		top += len;
 	}
 	return true;
+}
+
+/* Returns how many folders a symbolic link with this target climbs before it descends. Returns
+ * UINT_MAX if the target may be anywhere: it is absolute, or has ".." after a name, which may
+ * itself be a link. */
+static inline unsigned path_climb(const char *target)
+{
+	unsigned climb = 0;
+	bool has_descended = false;
+
+	if (*target == '/' || *target == '\0')
+		return UINT_MAX;
+	for (size_t len; *(target = path_next_name(target)); target += len) {
+		len = strcspn(target, "/");
+		if (len != 2 || strncmp(target, "..", 2) != 0)
+			has_descended = true;
+		else if (has_descended)
+			return UINT_MAX;
+		else
+			climb++;
+	}
+	return climb;
 }
 
 #endif

@@ -42,7 +42,8 @@ static void write_files(struct exposition *e, const struct folders_status *s)
 	exposition_family(e, EXPOSITION_GAUGE, "dht_share_left_out_files",
 		"Files that are not shared, by reason.");
 	for (int i = FOLDERS_UNREADABLE; i < FOLDERS_REASONS; i++)
-		exposition_number(e, "reason", reasons[i], s->left_out[i]);
+		if (reasons[i])
+			exposition_number(e, "reason", reasons[i], s->left_out[i]);
 	write_gauge(e, "dht_share_hung_mounts",
 		"Mounted file systems in the shared folders that do not respond.", s->hung_mounts);
 }

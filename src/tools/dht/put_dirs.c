@@ -51,8 +51,9 @@ static void complain(struct put_dirs *d, const char *path, const char *why, bool
 static void note(struct put_dirs *d, const struct folders_event *e)
 {
 	struct console *c = &d->session->console;
+	bool is_link = e->reason == FOLDERS_LINK || e->reason == FOLDERS_INNER_LINK;
 
-	if (e->reason == FOLDERS_LINK && d->links++ >= LINKS_MAX) {
+	if (is_link && d->links++ >= LINKS_MAX) {
 		if (d->links == LINKS_MAX + 1)
 			console_warn(
 				c, "more symbolic links are left out, without a warning for each");

@@ -131,11 +131,35 @@ class Mounts(sharing.ShareTest):
                 return lines[-1]
         return status
 
+    def test_only_links_that_may_lead_outside_are_reported(self):
+        """A release has the other links, and their targets are shared. Those that are there at the
+        start, and those that come later, are found in different ways."""
+        def add_links(folder):
+            (folder / "sub").mkdir(exist_ok=True)
+            for name, target in (("near", "one"), ("sub/up", "../one"), ("sub/folder", ".."),
+                                 ("dangling", "./nothing"), ("sub/out", "../../../../one")):
+                (folder / f"{name}-{len(outward)}").symlink_to(target)
+            outward.append(f"sub/out-{len(outward)}: left out")
+
+        far, _ = self.mount_network_folder()
+        self.serve()
+        status, outward = self.status_socket(), []
+        for folder in self.folder, far:
+            add_links(folder)
+        sharer = self.share("--to", NETWORK, self.folder, NOTIFY_SOCKET=str(self.home / "notify"))
+        sharer.says("sharing ")
+        for folder in self.folder, self.folder / "nas":
+            add_links(folder)
+        lab.wait_for(lambda: status().endswith("; left out: 4 symbolic links"), "the status")
+        for line in outward:
+            lab.wait_for(lambda line=line: status() and line in sharer.says(""), line)
+        self.assertEqual(sharer.stop()[2].count("left out"), len(outward))
+
     def test_a_network_folder_changes_and_hangs(self):
         far, server = self.mount_network_folder()
         self.serve()
         status = self.status_socket()
-        (self.folder / "link").symlink_to("one")
+        (self.folder / "link").symlink_to("../one")
         sharer = self.share("--to", NETWORK, self.folder, NOTIFY_SOCKET=str(self.home / "notify"))
         sharer.says("link: left out: symbolic links are not followed")
         lab.wait_for(lambda: status().endswith("; left out: 1 symbolic link"), "the status")

@@ -401,6 +401,7 @@ class Metrics(ReleaseTest):
         data = seeded.data(50000)
         fill(self.source, {"a": data, "b": data})
         (self.source / "link").symlink_to("a")
+        (self.source / "outward").symlink_to("../a")
         self.share()
         self.assertEqual([self.metric(name) for name in (
             "files", "files_bytes", "announced_hashes", 'left_out_files{reason="symbolic_link"}',

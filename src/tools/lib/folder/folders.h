@@ -67,9 +67,10 @@ enum folders_reason {
 	FOLDERS_NO_REASON,
 	FOLDERS_UNREADABLE, /* a file that cannot be read, or such a folder with all in it */
 	FOLDERS_WRITTEN,    /* somebody has it open for writing */
-	FOLDERS_LINK,       /* a symbolic link */
+	FOLDERS_LINK,       /* a symbolic link that may lead out of the shared folder */
 	FOLDERS_SPECIAL,    /* a device, a socket or a FIFO */
 	FOLDERS_HUNG,       /* its mount does not respond */
+	FOLDERS_INNER_LINK, /* a link within the shared folder: its target is shared anyway */
 	FOLDERS_REASONS,
 };
 

@@ -12,6 +12,8 @@
 
 #define TELL_MS 3000 /* an entry is reported at the second tick of this timer */
 
+#define NOT_FOLLOWED "left out: symbolic links are not followed"
+
 /* A tick visits all entries, so the timer gets slower by a millisecond for so many of them. */
 #define ENTRIES_PER_MS 100
 
@@ -48,7 +50,8 @@ static void tell_reason(struct folders *f, struct entry *e)
 {
 	static const char *const texts[FOLDERS_REASONS] = {
 		[FOLDERS_WRITTEN] = "left out while it is being written",
-		[FOLDERS_LINK] = "left out: symbolic links are not followed",
+		[FOLDERS_LINK] = NOT_FOLLOWED,
+		[FOLDERS_INNER_LINK] = NOT_FOLLOWED,
 		[FOLDERS_SPECIAL] = "left out: it is not a regular file",
 	};
 

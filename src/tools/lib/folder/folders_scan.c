@@ -118,10 +118,18 @@ static bool means_gone(int error)
 	return error == ENOENT || error == ENOTDIR || error == ELOOP;
 }
 
-/* Handles one name in a folder. st is valid only if error is 0. A path that the user has also named
- * directly is skipped here, so that it counts only once. */
+/* Tells the links that stay within the shared folder from those that may lead out of it. */
+static enum folders_reason reason_of_link(const struct entry *folder, unsigned climb)
+{
+	for (; climb > 0 && folder->parent; climb--)
+		folder = folder->parent;
+	return climb == 0 ? FOLDERS_INNER_LINK : FOLDERS_LINK;
+}
+
+/* Handles one name in a folder. st and climb are valid only if error is 0. A path that the user has
+ * also named directly is skipped here, so that it counts only once. */
 static void found(struct folders *f, struct entry *folder, const char *name, const struct stat *st,
-	int error, bool complete)
+	unsigned climb, int error, bool complete)
 {
 	struct entry *e;
 
@@ -136,7 +144,8 @@ static void found(struct folders *f, struct entry *folder, const char *name, con
 	} else if (S_ISREG(st->st_mode)) {
 		files_found(f, folder, name, st, complete);
 	} else if ((e = files_entry(f, folder, name, ENTRY_OTHER))) {
-		events_left_out(f, e, S_ISLNK(st->st_mode) ? FOLDERS_LINK : FOLDERS_SPECIAL, 0);
+		events_left_out(f, e,
+			S_ISLNK(st->st_mode) ? reason_of_link(folder, climb) : FOLDERS_SPECIAL, 0);
 	}
 }
 
@@ -155,9 +164,10 @@ void scan_leave(struct folders *f)
 }
 
 /* fstatat() with a whole path would follow symbolic links. So the folder is opened, and stays open,
- * because the next event is mostly about the same folder. Returns 0 or an errno. */
+ * because the next event is mostly about the same folder. Sets t->st and t->climb, and
+ * returns 0 or an errno. */
 static int stat_local(
-	struct folders *f, const struct entry *folder, const char *name, struct stat *st)
+	struct folders *f, const struct entry *folder, const char *name, struct fs_thread *t)
 {
 	char path[PATH_MAX];
 
@@ -169,7 +179,10 @@ static int stat_local(
 			return errno;
 		f->visited = folder;
 	}
-	return fstatat(f->visited_fd, name, st, AT_SYMLINK_NOFOLLOW) == 0 ? 0 : errno;
+	if (fstatat(f->visited_fd, name, &t->st, AT_SYMLINK_NOFOLLOW) != 0)
+		return errno;
+	t->climb = fs_thread_link_climb(f->visited_fd, name, &t->st);
+	return 0;
 }
 
 void scan_name(struct folders *f, struct entry *folder, const char *name, bool complete)
@@ -183,12 +196,12 @@ void scan_name(struct folders *f, struct entry *folder, const char *name, bool c
 		t->error = ENAMETOOLONG;
 	/* a local inode that was just used is cached, and cannot block */
 	else if (!is_remote(folder))
-		t->error = stat_local(f, folder, name, &t->st);
+		t->error = stat_local(f, folder, name, t);
 	else if (!fs_thread_set_base(t, tree_root(folder)->fd))
 		t->error = errno;
 	else if (!hang_call(f, fs_thread_stat, folder, NULL))
 		return;
-	found(f, folder, name, &t->st, t->error, complete);
+	found(f, folder, name, &t->st, t->climb, t->error, complete);
 }
 
 static void cannot_read(struct folders *f, struct entry *e, int err)
@@ -223,8 +236,8 @@ static void take_names(struct folders *f)
 	const struct fs_thread *t = f->fs;
 	struct entry *folder = f->reading;
 
-	for (size_t i = 0; i < t->count; i++)
-		found(f, folder, t->names[i].name, &t->names[i].st, t->names[i].error, true);
+	for (const struct fs_thread_name *n = t->names; n < t->names + t->count; n++)
+		found(f, folder, n->name, &n->st, n->climb, n->error, true);
 	if (t->error)
 		cannot_read(f, folder, t->error);
 	else if (!t->dir)

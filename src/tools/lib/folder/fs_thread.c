@@ -10,6 +10,7 @@
 
 #include "sys/clock.h"
 #include "sys/fd.h"
+#include "sys/path.h"
 #include "sys/thread.h"
 
 /* ---- The thread ---- */
@@ -138,9 +139,22 @@ void fs_thread_check_root(struct fs_thread *t)
 	fd_clear(&t->base);
 }
 
+unsigned fs_thread_link_climb(int folder, const char *path, const struct stat *st)
+{
+	char target[PATH_MAX];
+	ssize_t len = S_ISLNK(st->st_mode) ? readlinkat(folder, path, target, PATH_MAX - 1) : -1;
+
+	if (len < 0)
+		return UINT_MAX;
+	target[len] = '\0';
+	return path_climb(target);
+}
+
 void fs_thread_stat(struct fs_thread *t)
 {
 	t->error = beneath_stat(t->base, t->path, &t->st) == 0 ? 0 : errno;
+	if (t->error == 0)
+		t->climb = fs_thread_link_climb(t->base, t->path, &t->st);
 	fd_clear(&t->base);
 }
 
@@ -189,6 +203,8 @@ static void add_name(struct fs_thread *t, const struct dirent *d)
 	n->error = 0;
 	if (d->d_type != DT_DIR && fstatat(dirfd(t->dir), n->name, &n->st, AT_SYMLINK_NOFOLLOW))
 		n->error = errno;
+	else
+		n->climb = fs_thread_link_climb(dirfd(t->dir), n->name, &n->st);
 }
 
 void fs_thread_read_folder(struct fs_thread *t)

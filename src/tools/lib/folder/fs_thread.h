@@ -26,6 +26,7 @@ struct fs_thread_name {
 	char name[NAME_MAX + 1];
 	struct stat st; /* for a folder only st_mode is set: stat() could hang on a mount point */
 	int error;      /* why st is not known, or 0 */
+	unsigned climb; /* from fs_thread_link_climb() */
 };
 
 struct fs_thread {
@@ -41,6 +42,7 @@ struct fs_thread {
 	bool is_new; /* `where` now leads to a different folder than before */
 	int fd;      /* that new folder, or -1; the caller takes it and sets -1 */
 	struct stat st;
+	unsigned climb; /* from fs_thread_link_climb() */
 	enum beneath_kind kind;
 	dev_t device; /* only for BENEATH_REMOTE; otherwise 0 */
 	/* A hash of the folder's path if the file system has no stable inode numbers, or 0. */
@@ -77,13 +79,17 @@ void fs_thread_start(struct fs_thread *t, fs_thread_call *call);
 /* Waits up to wait_ms for the call, and returns whether it has finished. */
 bool fs_thread_wait(struct fs_thread *t, unsigned wait_ms);
 
+/* If st is that of a symbolic link at this path, returns path_climb() of its target. Otherwise, and
+ * after an error, returns UINT_MAX. It runs in the caller's thread. */
+unsigned fs_thread_link_climb(int folder, const char *path, const struct stat *st);
+
 /* ---- The calls, each with its arguments ─▶ results ---- */
 
 fs_thread_call fs_thread_open_root; /* where ─▶ is_new, where, fd, error */
 /* Calls fs_thread_open_root() if `where` no longer leads to base, or base is stale. Otherwise it
  * clears is_new. It closes base in both cases. */
 fs_thread_call fs_thread_check_root;
-fs_thread_call fs_thread_stat; /* base, path ─▶ st, error */
+fs_thread_call fs_thread_stat; /* base, path ─▶ st, climb, error */
 /* base, path, events ─▶ kind, device, place, watch, and the results of fs_thread_read_folder() */
 fs_thread_call fs_thread_open_folder;
 fs_thread_call fs_thread_read_folder; /* t->only ─▶ names, count, dir, error */

@@ -152,18 +152,7 @@ bool sums_stays_inside(const char *name, const char *target)
 
 	for (const char *at = name; (at = strchr(at, '/')); at++)
 		depth++;
-	if (*target == '/' || *target == '\0')
-		return false;
-	for (size_t len; *target; target += len + strspn(target + len, "/")) {
-		len = strcspn(target, "/");
-		if (len == 2 && strncmp(target, "..", 2) == 0) {
-			if (depth-- == 0)
-				return false;
-		} else if (len != 1 || *target != '.') {
-			depth = 0;
-		}
-	}
-	return true;
+	return path_climb(target) <= depth;
 }
 
 /* Removes "." and doubled slashes. Returns what is wrong with the name, or NULL. */
