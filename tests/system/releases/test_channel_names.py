@@ -295,6 +295,32 @@ class Warnings(NamesTest):
             (self.origin.source / name / "time").write_text("2")
             self.assertFalse(self.origin.publish(self.origin.source, "--exclude", name)["changed"])
 
+    def test_git_lfs_pointers_are_named(self):
+        """Also when the hash cache knows them, and when --follow leads to them."""
+        def pointer(size):
+            return (f"version https://git-lfs.github.com/spec/v1\noid sha256:{'1f' * 32}\n"
+                    f"size {size}\n").encode()
+
+        def warnings(*options):
+            said = self.ends(self.origin.sign(self.origin.source, *options))
+            return [line for line in said.splitlines() if "LFS" in line]
+
+        harmless = {"text": b"x" * len(pointer(1)), "quote": pointer(1) + b"is a pointer. " * 99}
+        write(self.origin.source, harmless)
+        self.assertEqual(warnings(), [])
+        write(self.origin.source, {
+            **harmless, "a/small": pointer(1).strip(), "b": pointer(5 << 30), "link": "b",
+            "windows": pointer(10**12).replace(b"\n", b"\r\n")})
+        for options, names in (((), ("a/small", "b", "windows")),
+                               (("--follow",), ("a/small", "b", "link", "windows"))):
+            *named, summary = warnings(*options)
+            self.assertEqual(named, [f"dht: {self.origin.source}/{name} is a Git LFS pointer"
+                                     for name in names])
+            self.assertRegex(summary, f"has {len(names)} Git LFS pointers .* 'git lfs pull'")
+        write(self.origin.source, {f"shard-{n}": pointer(n) for n in range(30)})
+        *named, summary = warnings()
+        self.assertEqual((len(named), "has 30 Git LFS pointers" in summary), (10, True))
+
     def test_a_rollback_that_would_undo_another_needs_a_number(self):
         self.followers(1, "--keep", 3)
         for version in (b"1", b"2", b"3"):
