@@ -95,6 +95,10 @@ bool share_config_is_away(const struct share_config *config, size_t network);
  * then restart, beginning with share_config_locate(). */
 bool share_config_has_moved(const struct share_config *config);
 
+/* Whether share.to names networks, but this machine now has no address to announce to them. That
+ * includes an address that has gone since share_config_locate(). */
+bool share_config_needs_address(const struct share_config *config);
+
 /* Lists the configured addresses, users and groups that this machine lacks, as "; waiting for A,
  * B", or writes "". A name that has become known is gone from a later call. */
 void share_config_awaited(const struct share_config *config, char out[static SHARE_AWAITED_MAX]);

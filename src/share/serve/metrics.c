@@ -128,6 +128,10 @@ static void answer_metrics(struct metrics *m, struct http_request *r)
 	if (exposition_open(&e, form) == 0) {
 		exposition_family(&e, EXPOSITION_INFO, "dht_share_build", "Version of dht share.");
 		exposition_number(&e, "version", PACKAGE_VERSION, 1);
+		write_gauge(&e, "dht_share_waiting_for_address",
+			"1 while this machine has no address at which the networks of share.to "
+			"can reach it.",
+			m->needs_address);
 		write_files(&e, &status);
 		write_traffic(&e, m);
 		write_containerd(&e, m->checkup->audit);

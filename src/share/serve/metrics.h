@@ -38,6 +38,7 @@ struct metrics_counts {
 
 struct metrics {
 	struct metrics_counts counts;
+	_Atomic(bool) needs_address;
 	struct channels *channels;
 	struct checkup *checkup;
 	struct folders *folders;

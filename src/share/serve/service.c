@@ -507,6 +507,11 @@ int service_update(
 	return 0;
 }
 
+void service_set_needs_address(struct service *s, bool needs_address)
+{
+	s->metrics.needs_address = needs_address;
+}
+
 void service_beat(struct service *s)
 {
 	s->checkup.beat_ms = clock_ms();

@@ -80,6 +80,9 @@ int service_start(
 int service_update(
 	struct service *s, const struct service_conf *conf, char reason[static HTTP_REASON]);
 
+/* Sets the metric that says whether this machine lacks an address for the other machines. */
+void service_set_needs_address(struct service *s, bool needs_address);
+
 /* Records for the health check that the main thread is alive, and renews the announcements of
  * channels that are due. Call it every few seconds. */
 void service_beat(struct service *s);

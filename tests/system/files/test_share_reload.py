@@ -160,6 +160,30 @@ class Reload(sharing.ShareTest):
             return int(re.search(r"^dht_share_sent_bytes_total (\d+)", text, re.M)[1])
         lab.wait_for(lambda: sent() > LARGE, "all bytes are counted")
 
+    def test_a_metric_shows_the_wait_for_an_address(self):
+        def waits():
+            with contextlib.suppress(ConnectionError):  # it restarts for a new address
+                text = self.request("/metrics", "127.0.0.1", "127.0.0.1", 8481).read().decode()
+                return int(re.search(r"^dht_share_waiting_for_address (\d+)", text, re.M)[1])
+            return None
+
+        late, network = "203.0.113.7", "203.0.113.0/24"
+        common = {"folders": [self.folder], "metrics": ["127.0.0.1:8481"]}
+        for settings, wanted in (({}, 0), ({"to": [NETWORK, network]}, 0),
+                                 ({"to": [network], "listen": ["0.0.0.0:8480"]}, 1),
+                                 ({"to": [NETWORK], "listen": [f"{late}:8480"]}, 1)):
+            self.start(**common, **settings)
+            self.assertEqual(waits(), wanted, settings)
+            self.sharer.stop()
+        self.start(to=[network], **common)
+        self.assertEqual(waits(), 1)
+        self.space.add(f"{late}/24", "lo")
+        lab.wait_for(lambda: waits() == 0, "it has the address")
+        self.space.remove(f"{late}/24", "lo")
+        lab.wait_for(lambda: waits() == 1, "it has lost the address")
+        self.reload(to=[NETWORK], **common)
+        lab.wait_for(lambda: waits() == 0, "the setting is corrected")
+
     def test_no_client_is_refused_meanwhile(self):
         self.start(folders=[self.folder], to=[NETWORK])
         statuses, done = [], threading.Event()
