@@ -21,20 +21,21 @@ groups:
             exited. If it is running, check metrics.listen and the firewall. If you have removed the
             server for good, remove it from prometheus.yml, too.
 
-      # A target counts as a dht server if other targets of its job export dhtd's metrics.
+      # A target counts as a dht server if other targets of its job export dhtd's metrics, and
+      # DhtShareUnreachable does not cover it.
       - alert: DhtServerNeverScraped
         expr: >-
           up == 0 and on (job) last_over_time(dhtd_build_info[1d])
           unless on (job, instance) (last_over_time(dhtd_build_info[1d])
-          or last_over_time(ALERTS{alertname="DhtServerUnreachable"}[1d]))
+          or last_over_time(ALERTS{alertname=~"Dht(Server|Share)Unreachable"}[1d]))
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: 'Prometheus has never scraped the dht server {{ $labels.instance }}.'
+          summary: 'Prometheus has never scraped {{ $labels.instance }}, probably a dht server.'
           description: >-
-            No other alert covers this server. Prometheus shows the error under Status, Targets.
-            Check metrics.listen on the server, and the firewall.
+            No other alert covers this target. Prometheus shows the error under Status, Targets.
+            Check the firewall, and metrics.listen there, or share.metrics if it is a dht share.
 
       # A crash loop: systemd restarts dhtd so quickly that the other alerts never fire.
       - alert: DhtRestarting
@@ -139,7 +140,39 @@ groups:
             Other servers or the disk are slow. Check the round-trip times in 'dhtctl peers', and
             the load of the machines. With storage.mode "sync" each change waits for the disk.
 
-      # The rest need share.metrics. A switch-over to a key sets this one off if it stalls.
+      # The rest need share.metrics. A target counts as a dht share if it has exported those metrics
+      # within the last day, or if it has their usual port and is in a job of dht. The ALERTS term
+      # keeps the alert firing for a machine that is down for longer.
+      - alert: DhtShareUnreachable
+        expr: >-
+          up == 0 and on (job, instance) (last_over_time(dht_share_files[1d])
+          or last_over_time(ALERTS{alertname="DhtShareUnreachable"}[1d])
+          or up{instance=~".+:8481"} and on (job)
+          (last_over_time(dht_share_files[1d]) or last_over_time(dhtd_build_info[1d])))
+          unless on (job, instance) last_over_time(dhtd_build_info[1d])
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'dht share on {{ $labels.instance }} does not answer Prometheus.'
+          description: >-
+            The machine may miss releases. Check that it is up, and run 'systemctl status dht-share'
+            there. If that is running, check share.metrics and the firewall. If the machine is gone
+            for good, as after scaling in, remove it from the targets of Prometheus.
+
+      - alert: DhtShareWaitingForAddress
+        expr: dht_share_waiting_for_address == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'dht share on {{ $labels.instance }} has no address for the other machines.'
+          description: >-
+            The machine shares no files, and may get no releases. Compare 'ip address' there with
+            share.to and share.listen. Then start the missing network, or correct the setting and
+            reload dht-share.
+
+      # A switch-over to a key sets this one off if it stalls.
       - alert: DhtShareUnencrypted
         expr: >-
           (dht_share_encryption{mode="off"} == 1
@@ -156,15 +189,17 @@ groups:
             again with a new token. Otherwise remove share.encryption there, and reload dht-share.
 
       - alert: DhtShareNotAnnounced
-        expr: dht_share_hashes - dht_share_announced_hashes > 0
+        expr: >-
+          dht_share_hashes - dht_share_announced_hashes > 0
+          unless on (job, instance) dht_share_waiting_for_address == 1
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: '{{ $value }} files of {{ $labels.instance }} are not announced.'
           description: >-
-            Other machines cannot find them. 'journalctl -u dht-share' there says why: the servers
-            do not answer or refuse them, or the machine has no address in share.to.
+            Other machines cannot find them. 'journalctl -u dht-share' there says why, for example
+            that the servers do not answer, or refuse them.
 
       # The second term finds a follower that has not even heard of the newest release. While a
       # release goes out in batches, followers are meant to wait. Those with --once are left out.

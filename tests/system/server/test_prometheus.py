@@ -82,6 +82,16 @@ CASES = {
         15, 18,
         {'dhtd_request_duration_seconds_bucket{job="dht", instance="a", le="0.262144"}': "0+99x60",
          'dhtd_request_duration_seconds_bucket{job="dht", instance="a", le="+Inf"}': "0+99x60"}),
+    "DhtShareUnreachable": (
+        {f"up{LABELS}": f"1 1 0{HOUR}", f"dht_share_files{LABELS}": "1 1 stale"}, 16, 18,
+        {f"up{LABELS}": "1x29 0x10 1", f"dht_share_files{LABELS}": "1x29 stale _x10 1",
+         'up{job="dht", instance="server:8481"}': f"1 1 0{HOUR}",
+         'dhtd_build_info{job="dht", instance="server:8481"}': "1 1 stale",
+         'up{job="dht", instance="b:9470"}': "0" + HOUR,
+         'up{job="other", instance="b:8481"}': "0" + HOUR}),
+    "DhtShareWaitingForAddress": (
+        {f"dht_share_waiting_for_address{LABELS}": "1" + HOUR}, 9, 11,
+        {f"dht_share_waiting_for_address{LABELS}": "0x32 1x8 0"}),
     "DhtShareUnencrypted": (modes(a1="off", a2="require", a3="require"), 14, 16,
                             modes(a1="off", a2="off", b1="require", c1="accept", c2="use")),
     "DhtShareNotAnnounced": (
@@ -231,13 +241,44 @@ class Shipped(unittest.TestCase):
         # Three days minute by minute would keep promtool busy for long.
         self.check([self.case("DhtServerUnreachable", series, {**firing, days + 30: 0})], "15m")
 
+    def test_a_member_that_stays_away_is_no_server(self):
+        """One was scraped before, and one never. Only their own alert fires, until they are back.
+        A step is an hour here, because promtool is slow."""
+        series = {f"up{LABELS}": "1x60", f"dhtd_build_info{LABELS}": "1x60",
+                  'up{job="dht", instance="b"}': "1 1 0x50 1x7",
+                  'dht_share_files{job="dht", instance="b"}': "1 1",
+                  'up{job="dht", instance="c:8481"}': "0x52 1x7"}
+        firing = {**{60 * hour: 2 for hour in range(3, 53)}, 60 * 54: 0}
+        self.check([{**self.case("DhtShareUnreachable", series, firing), "interval": "1h"},
+                    {**self.case("DhtServer.*", series, dict.fromkeys(firing, 0)),
+                     "interval": "1h"}], "1h")
+
+    def test_a_member_that_was_never_scraped_in_a_job_without_servers(self):
+        series = {f"dht_share_files{LABELS}": "1" + HOUR,
+                  'up{job="dht", instance="b:8481"}': "0" + HOUR}
+        self.check([self.case("DhtShareUnreachable", series, {14: 0, 16: 1})])
+
+    def test_a_member_that_leaves_the_targets(self):
+        series = {f"up{LABELS}": "1x9 0x5 stale", f"dht_share_files{LABELS}": "1x9 stale"}
+        self.check([self.case("DhtShareUnreachable", series, dict.fromkeys(range(60), 0))])
+
+    def test_a_missing_address_is_not_reported_twice(self):
+        self.check([self.case("DhtShareNotAnnounced", {
+            **CASES["DhtShareNotAnnounced"][0],
+            f"dht_share_waiting_for_address{LABELS}": f"{waits}{HOUR}"}, {16: 1 - waits})
+            for waits in (0, 1)])
+
     def test_a_tile_is_red_when_all_servers_are_down(self):
         tile, = (one for one in json.loads(DASHBOARD.read_text())["panels"]
                  if one["title"] == "Servers down")
         self.assertIn({"color": "red", "value": 1},
                       tile["fieldConfig"]["defaults"]["thresholds"]["steps"])
         query = tile["targets"][0]["expr"].replace("$job", "dht")
-        series = {f"up{LABELS}": "1x9 0x9", f"dhtd_healthy{LABELS}": "1x9 stale"}
+        series = {f"up{LABELS}": "1x9 0x9", f"dhtd_healthy{LABELS}": "1x9 stale",
+                  # Members do not count.
+                  'up{job="dht", instance="b"}': "1 0x60",
+                  'up{job="dht", instance="c:8481"}': "0x60",
+                  'dht_share_files{job="dht", instance="b"}': "1 stale"}
         self.check([{"interval": "1m",
                      "input_series": [{"series": k, "values": v} for k, v in series.items()],
                      "promql_expr_test": [
@@ -257,7 +298,7 @@ class Shipped(unittest.TestCase):
     def case(name, series, firing):
         """A test for promtool. firing: {minute: how many of these alerts fire then}. It counts
         them, as their texts are no matter here."""
-        query = f'count(ALERTS{{alertname="{name}", alertstate="firing"}})'
+        query = f'count(ALERTS{{alertname=~"{name}", alertstate="firing"}})'
         return {"interval": "1m",
                 "input_series": [{"series": k, "values": v} for k, v in series.items()],
                 "promql_expr_test": [
