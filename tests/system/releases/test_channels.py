@@ -484,6 +484,9 @@ class ComingAndGoing(ChannelsTest):
             one.follower.kill()
         verdict = self.origin.publish("--wait", "1ms", files=self.release(2), status=7)
         self.assertEqual(len(verdict["machines"]), 2)
+        # From here, a dht share that waits for an address looks the same as none.
+        self.assertIn("check that dht share runs there, and has an address in share.to",
+                      self.progress().stdout)
         self.ends(served.follow("--remove").follower)
         self.ends(node.follow("--remove").follower)
         self.assertEqual(json.loads(self.progress().stdout)["machines"], [])
