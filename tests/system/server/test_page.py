@@ -223,6 +223,22 @@ class Cluster(PageTest):
         self.assertEqual(self.text("#found"), "")
         self.assertEqual(self.browser.run("return location.href"), url)
 
+    def test_a_mistyped_hash_gets_the_advice_of_dht_get(self):
+        self.visit(url_of(self.server))
+        digits = lab.fresh_hash(32).hex()
+        for text, advice in ((digits[1:], "it has 63 digits, and a SHA-256 has 64"),
+                             (f"sha256:{digits[2:]}", "it has 62 digits"),
+                             (f"sha1:O{digits[:39]}", "character 6, 'O', is not"),
+                             (f"{digits[1:]}<", "character 64, '<', is not"),
+                             (f"{digits[1:]}é", "character 64 is not"),
+                             (f"{digits[:12]}…", "it is cut short after 12 digits")):
+            run = lab.dht("-S", self.server.address, "-o", "json", "get", text)
+            hint = json.loads(run.stdout)["error"]["hint"]
+            self.assertIn(advice, hint)
+            self.browser.run("$('hash').value = arguments[0]", text)
+            self.browser.click("#find button")
+            self.wait_text("#found-says", f"This is not a hash: {hint}.")
+
     def test_markup_stays_text(self):
         conf = self.server.conf
         before = conf.read_text()

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/exitcode.h"
+#include "base/suggest.h"
 #include "client/dht.h"
 #include "daemon/cluster/statistics.h"
 #include "daemon/log/log.h"
@@ -64,12 +65,14 @@ static void answer_overview(void *owner, struct http_request *r, const char *res
 }
 
 /* Parses what the user typed into the status page's search field. Replies with the hashes in it; a
- * magnet link may have several. */
+ * magnet link may have several. For a mistyped hash, "hint" says what is wrong. */
 static void answer_parse(void *owner, struct http_request *r, const char *rest)
 {
 	struct dht_hash hashes[PARSED_MAX];
-	int count = dht_hash_parse_all(http_query(r, "text"), hashes, PARSED_MAX), err = 0;
-	char hex[2 * DHT_HASH_MAX + 1];
+	const char *text = http_query(r, "text");
+	int count = dht_hash_parse_all(text, hashes, PARSED_MAX), err = 0;
+	char hex[2 * DHT_HASH_MAX + 1], flaw[SUGGEST_FLAW_MAX];
+	bool has_flaw = count < 1 && text && suggest_hash_flaw(text, flaw);
 	json_t *list = json_array();
 
 	(void)owner;
@@ -78,7 +81,8 @@ static void answer_parse(void *owner, struct http_request *r, const char *rest)
 		dht_hash_format(&hashes[i], hex);
 		err |= json_array_append_new(list, json_string(hex));
 	}
-	web_json(r, json_pack("{s:o}", "hashes", control_whole(list, err)));
+	web_json(r, json_pack("{s:o, s:s*}", "hashes", control_whole(list, err), "hint",
+			    has_flaw ? flaw : NULL));
 }
 
 /* Serves the status page. It is static: its script fetches the data from /v1/overview. */

@@ -3,7 +3,6 @@ check_PROGRAMS += tests/unit/tools/lib/cli/all
 tests_unit_tools_lib_cli_all_LDADD = $(tools_test_ldadd)
 tests_unit_tools_lib_cli_all_SOURCES = $(unit_main) \
 	tests/unit/tools/lib/cli/test_backlog.c \
-	tests/unit/tools/lib/cli/test_bad_hash.c \
 	tests/unit/tools/lib/cli/test_cells.c \
 	tests/unit/tools/lib/cli/test_child.c \
 	tests/unit/tools/lib/cli/test_completion.c \
