@@ -16,7 +16,8 @@ class Seen(fleet.FleetTest):
     def wait_reason(self, server, text):
         """Waits until a server is degraded for this reason alone, with HH:MM for a time of day."""
         def reasons():
-            return [re.sub(r"\d\d:\d\d:", "HH:MM:", one) for one in fleet.status(server)["reasons"]]
+            return [re.sub(r"\d\d:\d\d UTC", "HH:MM", one)
+                    for one in fleet.status(server)["reasons"]]
         try:
             lab.wait_for(lambda: reasons() == [text], text)
         except AssertionError as error:

@@ -17,7 +17,7 @@
 
 #define RECENT_MS (HEALTH_WINDOW_S * UINT64_C(1000))
 #define DAY_MS    (UINT64_C(24) * 3600 * 1000)
-#define TIME_MAX  20
+#define TIME_MAX  24
 
 int census_init(struct census *c)
 {
@@ -184,8 +184,9 @@ struct census_muster census_muster(const struct census *c)
 	return all;
 }
 
-/* Formats when the member was last heard: "14:02", with the date if that is a day or more ago.
- * Writes "" if it has not been heard since this server started. */
+/* Formats when the member was last heard: "14:02 UTC", with the date if that is a day or more ago.
+ * The text may be read in another time zone, as on the status page. Writes "" if it has not been
+ * heard since this server started. */
 static void format_heard(
 	const struct census *c, const struct member_info *m, char text[static TIME_MAX])
 {
@@ -195,11 +196,12 @@ static void format_heard(
 	struct tm day;
 
 	text[0] = '\0';
-	if (heard && localtime_r(&then, &day))
-		strftime(text, TIME_MAX, m->heard_ms < DAY_MS ? "%H:%M" : "%Y-%m-%d %H:%M", &day);
+	if (heard && gmtime_r(&then, &day))
+		strftime(text, TIME_MAX, m->heard_ms < DAY_MS ? "%H:%M UTC" : "%Y-%m-%d %H:%M UTC",
+			&day);
 }
 
-/* Writes a text such as "192.0.2.12:8471 has been dead since 14:02 (and 1 more)". */
+/* Writes a text such as "192.0.2.12:8471 has been dead since 14:02 UTC (and 1 more)". */
 static void tell_missing(const struct census *c, const struct census_muster *all, char *told)
 {
 	const struct member_info *m = all->missing;

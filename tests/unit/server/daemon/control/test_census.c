@@ -141,11 +141,11 @@ static void a_missing_copy_has_a_name(void **state)
 	(void)state;
 	expect(HEALTH_COPIES, NULL);
 	kill_member(c, 60000);
-	expect(HEALTH_COPIES,
-		"192.0.2.3:8471 has been dead since 14:02: each record has 2 of 3 copies. Start "
-		"it, or, if it never comes back: dhtctl drop-peer 192.0.2.3");
+	expect(HEALTH_COPIES, "192.0.2.3:8471 has been dead since 14:02 UTC: each record has 2 of "
+			      "3 copies. Start "
+			      "it, or, if it never comes back: dhtctl drop-peer 192.0.2.3");
 	c->heard_ms = UINT64_C(24) * 3600 * 1000;
-	expect(HEALTH_COPIES, "dead since 2023-11-13 14:03: each");
+	expect(HEALTH_COPIES, "dead since 2023-11-13 14:03 UTC: each");
 	/* It died before this server was started, so the time is unknown. */
 	c->heard_ms = UINT64_MAX;
 	expect(HEALTH_COPIES, "192.0.2.3:8471 is dead: each");
@@ -154,20 +154,21 @@ static void a_missing_copy_has_a_name(void **state)
 	census.write_quorum = 1;
 	c->stopped = true;
 	c->heard_ms = 60000;
-	expect(HEALTH_COPIES,
-		"192.0.2.3:9000 was stopped at 14:02: each record has 2 of 3 copies until it is "
-		"back. If it never comes back: dhtctl drop-peer 192.0.2.3:9000");
+	expect(HEALTH_COPIES, "192.0.2.3:9000 was stopped at 14:02 UTC: each record has 2 of 3 "
+			      "copies until it is "
+			      "back. If it never comes back: dhtctl drop-peer 192.0.2.3:9000");
 	kill_member(b, 60000);
-	expect(HEALTH_COPIES, "192.0.2.2:8471 has been dead since 14:02 (and 1 more)");
+	expect(HEALTH_COPIES, "192.0.2.2:8471 has been dead since 14:02 UTC (and 1 more)");
 	/* Perhaps it is this server that is cut off. Nobody must drop the others then. */
 	assert_null(strstr(told[HEALTH_COPIES], "drop-peer"));
 	add_member(4);
-	expect(HEALTH_COPIES,
-		"192.0.2.2:8471 has been dead since 14:02 (and 1 more): each record has 2 of 3");
+	expect(HEALTH_COPIES, "192.0.2.2:8471 has been dead since 14:02 UTC (and 1 more): each "
+			      "record has 2 of 3");
 	/* There are enough copies now, but the dead server may have records that no other has. */
 	census.replicas = 1;
 	expect(HEALTH_COPIES,
-		"192.0.2.2:8471 has been dead since 14:02 (and 1 more): records that only the dead "
+		"192.0.2.2:8471 has been dead since 14:02 UTC (and 1 more): records that only the "
+		"dead "
 		"servers have are unavailable. If it never comes back: dhtctl drop-peer "
 		"192.0.2.2");
 	census_note(&census, note);
@@ -212,11 +213,12 @@ static void a_dead_one_that_nobody_misses_is_a_note(void **state)
 	kill_member(&census.all[2], 60000);
 	expect(HEALTH_COPIES, NULL);
 	census_note(&census, note);
-	assert_string_equal(note, "192.0.2.4:8471 has been dead since 14:02: the other servers "
+	assert_string_equal(note, "192.0.2.4:8471 has been dead since 14:02 UTC: the other servers "
 				  "have taken over its partitions. If "
 				  "it never comes back: dhtctl drop-peer 192.0.2.4");
 	kill_member(&census.all[1], 60000);
-	expect(HEALTH_COPIES, "192.0.2.3:8471 has been dead since 14:02 (and 1 more): each record");
+	expect(HEALTH_COPIES,
+		"192.0.2.3:8471 has been dead since 14:02 UTC (and 1 more): each record");
 	census_note(&census, note);
 	assert_string_equal(note, "");
 }
@@ -514,7 +516,7 @@ static void who_is_alone_owns_all(void **state)
 
 UNIT_MAIN()
 {
-	setenv("TZ", "UTC", 1);
+	setenv("TZ", "JST-9", 1); /* the messages must not use it */
 	const struct CMUnitTest tests[] = {
 		TEST(alone_is_a_trouble_where_others_are_expected),
 		TEST(too_few_are_a_trouble),
