@@ -39,6 +39,12 @@ return [...document.querySelectorAll("body *")].filter((node) => node.offsetPare
     .filter(([contrast]) => contrast < 4.5);
 """
 
+# Whether the middle of the element is in the window, and nothing covers it.
+IS_SEEN = """
+const node = document.querySelector(arguments[0]), box = node.getBoundingClientRect();
+return document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2) === node;
+"""
+
 
 def url_of(server):
     return f"http://{server.address}:{PORT}/"
@@ -336,11 +342,20 @@ class Cluster(PageTest):
 
 
 class Alone(PageTest):
+    def tearDown(self):
+        """Closes the page, whose failed requests would count against the next test."""
+        self.browser.open("about:blank")
+        self.browser.complaints()
+
+    def start(self, settings):
+        server = lab.Server(settings)
+        self.addCleanup(server.end)
+        return server
+
     def test_server_is_away(self):
         """The page says since when, and goes on by itself when the server is back."""
         at = settings_at(lab.address())
-        server = lab.Server(at)
-        self.addCleanup(server.end)
+        server = self.start(at)
         self.visit(url_of(server))
         self.wait_text("#verdict", "Healthy")
         self.assertEqual(self.text("#name"), "dht")
@@ -353,14 +368,62 @@ class Alone(PageTest):
         for _ in range(2):
             complaints += lab.wait_for(self.browser.complaints, "the page tries again")
         self.assertEqual(self.text("#lost"), said)
-        again = lab.Server(at)
-        self.addCleanup(again.end)
+        self.start(at)
         self.wait_text("#verdict", "Healthy")
         self.assertEqual(self.text("#lost"), "")
         self.assertTrue(self.browser.run("return window.kept"))
         others = [one for one in complaints + self.browser.complaints()
                   if "ERR_CONNECTION" not in one]
         self.assertEqual(others, [])
+
+    def test_a_failed_lookup_is_repeated(self):
+        """The page stays where the reader has scrolled it."""
+        at = settings_at(lab.address())
+        server = self.start(at)
+        self.visit(url_of(server), 360)
+        server.stop()
+        self.browser.run("location.hash = arguments[0]", lab.fresh_hash().hex())
+        self.wait_text("#found-says", "The server does not answer. Retrying.")
+        self.browser.run("$('storage').scrollIntoView()")
+        self.start(at)
+        self.wait_text("#found-says", "Nobody has it")
+        self.assertLess(self.browser.run("return $('found').getBoundingClientRect().bottom"), 0)
+
+    def test_the_banner_stays_in_view(self):
+        server = self.start(settings_at(lab.address()))
+        self.visit(url_of(server), 360)
+        self.browser.run("$('storage').scrollIntoView()")
+        server.stop()
+        self.wait_text("#lost", "The server does not answer")
+        for width in 360, 1280:
+            self.browser.look(width, 400)
+            self.browser.run("$('storage').scrollIntoView()")
+            self.assertTrue(self.browser.run("return scrollY > 200"))
+            self.assertTrue(self.browser.run(IS_SEEN, "#lost"))
+        self.browser.run("location.hash = arguments[0]", lab.fresh_hash().hex())
+        self.wait_text("#found-says", "The server does not answer")
+        self.assertTrue(self.browser.run(IS_SEEN, "#found-title"))
+
+    def test_all_times_are_in_one_zone(self):
+        """The browser is in another zone than the servers. test_census.c varies the server's."""
+        whole = fleet.Fleet(1)
+        self.addCleanup(whole.end)
+        whole.add(settings_at(lab.address()))
+        whole.wait_members(2)
+        other, server = whole.servers
+        self.browser.develop("Emulation.setTimezoneOverride", timezoneId="Asia/Kathmandu")
+        self.addCleanup(self.browser.develop, "Emulation.setTimezoneOverride", timezoneId="")
+        began = int(time.time()) - 60  # a server was last heard before it stopped
+        self.visit(f"{url_of(server)}#{lab.fresh_hash().hex()}")
+        self.wait_text("#found-says", "as of")
+        other.stop()
+        self.wait_text("#health", "was stopped at")
+        server.stop()
+        self.wait_text("#lost", "No update since")
+        minutes = {time.strftime("%H:%M", time.gmtime(second))
+                   for second in range(began, int(time.time()) + 1)}
+        for part in "#found-says", "#health", "#lost":
+            self.assertIn(re.search(r"(\d\d:\d\d)(:\d\d)? UTC", self.text(part))[1], minutes)
 
 
 class Crowd(webserver.Handler):
