@@ -22,7 +22,7 @@ GUIDES = tuple(f"doc/{name}.md" for name in (
 READMES = ("container/README.md", "examples/ansible/README.md")
 PAGES = "man/*.[1578]"  # tests/lint/manual.py compiles what section 3 shows
 
-# test_readme.py and test_manual.py type the commands of all sections but these: (document, section)
+# readme.py and test_manual.py type the commands of all sections but these: (document, section)
 # → the test that types them, and fails if one is left over.
 OTHER_TESTS = {
     ("README.md", "Container images"): "tests/kubernetes/test_cluster.py",

@@ -16,10 +16,10 @@ import artifacts
 import days
 import lab
 import manual
+import readme
 import releases
 import repository
 import terminal
-import test_readme
 from artifacts import here, scratch
 from repository import VERSION, files_of
 
@@ -155,7 +155,7 @@ class Machine(unittest.TestCase):
                          ["Release", "SHA256SUMS"])
 
 
-class Debian13(test_readme.Readme):
+class Debian13(readme.Steps):
     """README's steps, with the packages that were built on Debian 12."""
     suite = "trixie"
 
