@@ -12,6 +12,7 @@ import random
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Sequence
 from typing import Any
 
@@ -91,7 +92,7 @@ class Rack:
 
     def __init__(self, bed: "Bench", number: int, mbit: float, rtt_ms: float = 0) -> None:
         self.hub, self.number, self.name, self.mbit = bed.wire.hub, number, f"rack{number}", mbit
-        core = f"far{number}" if rtt_ms else network.HUB
+        core = self.core = f"far{number}" if rtt_ms else network.HUB
         if rtt_ms:
             far_bridge(self.hub, core, rtt_ms / 2000)
         self.hub.batch([
@@ -100,6 +101,12 @@ class Rack:
             f"link set down{number} up master {core}"])
         for end in ("up", "down"):
             self.hub.set_speed(f"{end}{number}", mbit)
+
+    def cut_off(self, seconds: float) -> None:
+        """Its link loses all packets for so long. No machine sees a change of its own link."""
+        self.hub.batch([f"link set down{self.number} nomaster"])
+        time.sleep(seconds)
+        self.hub.batch([f"link set down{self.number} master {self.core}"])
 
     def bytes_received(self) -> int:
         return int(self.hub.traffic(f"up{self.number}")[0])
@@ -121,6 +128,10 @@ class Host(testbed.Machine):  # type: ignore[misc]
 
     def configure(self, **more: object) -> None:
         super().configure(**more, **{"key_file": str(self.bed.key)} if self.bed.key else {})
+
+    def ask(self, path: str, method: str = "GET") -> Any:
+        """A request to its dht share. With a share key, only loopback may use plain HTTP."""
+        return self.request(path, method, client="127.0.0.1")
 
     def answers(self, port: int) -> None:
         def is_open() -> bool:

@@ -88,10 +88,16 @@ bench-updates: dhtd dht dht-share
 # One file to many machines at once, beside curl and libtorrent: as root, about an hour.
 .PHONY: bench-rollout
 EXTRA_DIST += bench/rollout.py bench/rollout_case.py bench/rollout_damage.py \
-	bench/rollout_edge.py bench/rollout_racks.py bench/links.py \
+	bench/rollout_edge.py bench/rollout_faults.py bench/rollout_racks.py bench/links.py \
 	bench/torrent_peer.py
 bench-rollout: dhtd dht dht-share
 	$(record) python3 -B $(top_srcdir)/bench/rollout.py --build $(abs_top_builddir) $(BENCH)
+
+# Rollouts of a minute with the faults of real fleets, nine runs at a time: as root, seven minutes.
+.PHONY: bench-faults
+bench-faults: dhtd dht dht-share
+	$(record) python3 -B $(top_srcdir)/bench/rollout.py --build $(abs_top_builddir) --jobs 9 \
+		$(BENCH) faults
 
 # Lookups while one of three servers is unplugged, and what hedging costs: as root, two minutes.
 .PHONY: bench-failover

@@ -3,7 +3,7 @@
 """Many machines want one release at once: dht beside curl, libtorrent and rsync, on slow links.
 
     bench/rollout.py [--megabytes N] [--mbit N] [--against BUILD] [--runs N] [--jobs N]
-                     [CASE[:MACHINES] ...]
+                     [faults | CASE[:MACHINES] ...]
 
 It needs root, and Debian's iproute2, nftables, curl, nginx-light, rsync, python3-libtorrent,
 aria2, containerd and docker-registry. --help names the cases; some are in the other rollout_*.py.
@@ -27,14 +27,15 @@ from collections.abc import Sequence
 import links
 import rollout_damage
 import rollout_edge
+import rollout_faults
 import rollout_racks
 from links import RSYNC, Bench, Host
-from rollout_case import (CASES, LEGEND, LONG, Job, case, fetching, has, has_folder, indexed,
-                          measure, release, running, sharing, time_of)
+from rollout_case import (CASES, LEGEND, LONG, TITLE_WIDTH, Job, case, crossings_of, fetching, has,
+                          has_folder, indexed, measure, release, running, sharing, time_of)
 
 HERE = pathlib.Path(__file__).resolve().parent
 TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dht:32 "
-         "dht_key:32 torrent_long:16 dht_long:16 url:16 bucket:4 "
+         "dht_plain:32 torrent_long:16 dht_long:16 url:16 bucket:4 "
          "staggered:8 holders:16 cut_off:16 slow_uplink:16 slow_downlink:16 url_dies:16 "
          "slow_provider:8 containerd_plain:8 containerd:8 small_files small_files_key "
          "model_folder model_to_many:16 small_to_many:8 slow_and_shards:8 limited:8 "
@@ -42,10 +43,15 @@ TABLE = ("curl:4 torrent:4 dht:4 curl:16 torrent:16 dht:16 curl:32 torrent:32 dh
 TABLE += rollout_damage.TABLE + rollout_racks.TABLE + rollout_edge.TABLE + ["channel_idle:2"]
 FAULTY = ("cut_off slow_uplink slow_downlink url_dies slow_provider slow_and_shards damaged_link "
           "damaged_forwarder sites_slow racks_faults wide_racks_faults").split()
+FAULTY += rollout_faults.NAMES
 RUNS = 9  # of each of those
 # These need less than a fifth of two CPUs, so several of their runs may share a machine.
 LIGHT = ("slow_provider damaged_link damaged_forwarder sites_slow racks_faults wide_racks_faults "
-         "racks_faults_last").split()
+         "racks_faults_last").split() + rollout_faults.NAMES
+# These run without a share key. TLS would notice the damage on a link before dht's hashes do.
+PLAIN = ("curl torrent torrent_long dht_plain racks_plain containerd_plain small_files "
+         "model_folder slow_provider damaged_link slow_file slow_tree far_holders "
+         "lost_release").split()
 SYSTEM_PYTHON = "/usr/bin/python3"  # Debian's libtorrent is for that one
 IDLE_S = 180
 LONG_IDLE_S = 900  # the longest interval of a machine's announcements
@@ -62,7 +68,7 @@ ON_DISK = {"small_files", "small_files_key", "model_folder"}  # their machines h
 def unplugging(machines: Sequence[Host], name: str, key: str, value: object) -> Host:
     """Waits until FAULT_AT of the file has come to the machine with this status, and unplugs it."""
     def is_it(machine: Host) -> bool:
-        with machine.request(f"/v1/line/{name}") as answer:
+        with machine.ask(f"/v1/line/{name}") as answer:
             return bool(answer.status == 200 and json.load(answer)[key] == value)
 
     def has_enough(machine: Host) -> bool:
@@ -134,8 +140,7 @@ def dht_long(bed: Bench, count: int) -> None:
 
 
 @case
-def dht_key(bed: Bench, count: int) -> None:
-    bed.make_key()
+def dht_plain(bed: Bench, count: int) -> None:
     dht(bed, count)
 
 
@@ -226,9 +231,11 @@ def bucket(bed: Bench, count: int) -> None:
     name, link = release([origin]), f"http://{origin.ip}/release"
     origin.start_nginx(f"limit_rate {int(bed.mbit * 1e6 / 8 / 6)};")
     bed.share(rest)
+    key, bed.key = bed.key, None  # for the row's title
     measure("a slow origin: aria2 -x8", origin, [alone],
             running("aria2c", "-q", "--no-conf", "-x8", "-s8", "-k1M", "-d", "files", link),
             has(name))
+    bed.key = key
     measure("a slow origin: dht fetch --from", origin, rest,
             fetching(name, "--from", link), has(name))
 
@@ -335,7 +342,6 @@ def small_files(bed: Bench, _: int) -> None:
 
 @case
 def small_files_key(bed: Bench, count: int) -> None:
-    bed.make_key()
     small_files(bed, count)
 
 
@@ -441,7 +447,6 @@ def batches(bed: Bench, count: int) -> None:
 def channel_idle(bed: Bench, count: int) -> None:
     """Prints the traffic of a follower that has the newest release, beyond that of a machine that
     only shares the same files."""
-    bed.make_key()
     origin, other, *rest = bed.machines(count + 2)
     release([origin, other], 1000)
     bed.share([origin, other, *rest])
@@ -461,7 +466,6 @@ def channel_idle(bed: Bench, count: int) -> None:
 def idle_old(bed: Bench, _: int) -> None:
     """Compares idle machines with those of DHT_RELEASED beside them, and fails if one has over
     IDLE_GROWTH more traffic. Each is a speaker of all its channels, which costs the most."""
-    bed.make_key()
     roles = ("publishes 10 channels", "follows 10 channels", "follows 1 channel", "only shares")
     old, new = fleets = bed.machines(len(roles)), bed.machines(len(roles))
     for machine in old:
@@ -502,7 +506,7 @@ def publish_more(title: str, origin: Host, followers: Sequence[Host], files: dic
     for name, data in files.items():
         (origin.home / SOURCE / name).write_bytes(data)
     for name in {hashlib.sha256(data).hexdigest() for data in files.values()}:
-        links.wait_for(lambda: origin.request(f"/sha256/{name}?hop=1", "HEAD").status == 200,
+        links.wait_for(lambda: origin.ask(f"/sha256/{name}?hop=1", "HEAD").status == 200,
                        "the origin has hashed the file")
     measure(f"{title}, {origin.bed.mbit:g} Mbit/s", origin, [origin],
             publishing(len(followers), SOURCE),
@@ -593,14 +597,17 @@ def compare(args: argparse.Namespace, name: str) -> bool:
     for which, runs in zip(builds, (turns[::2], turns[1::2])):
         for rows in zip(*(run.stdout.splitlines() for run in runs if run.returncode == 0)):
             times = [time_of(row) for row in rows]
-            print(f"{rows[0][:55]} {which:>6} {statistics.median(times):6.2f} {max(times):6.2f} ",
-                  *(f"{one:.2f}" for one in times), flush=True)
+            crossed = [f"{one:.2f}" for one in crossings_of(rows)]
+            print(f"{rows[0][:TITLE_WIDTH + 9]} {which:>6} {statistics.median(times):6.2f} "
+                  f"{max(times):6.2f} ", *(f"{one:.2f}" for one in times),
+                  *[" CROSS"] * bool(crossed), *crossed, flush=True)
     return all(run.returncode == 0 for run in turns)
 
 
 def median_and_worst(rows: Sequence[str]) -> str:
-    ordered = sorted(rows, key=time_of)
-    return f"{ordered[len(rows) // 2]} {time_of(ordered[-1]):6.2f}"
+    ordered, crossed = sorted(rows, key=time_of), crossings_of(rows)
+    worst = [time_of(ordered[-1]), *sorted(crossed)[-1:]]
+    return ordered[len(rows) // 2] + "".join(f" {figure:6.2f}" for figure in worst)
 
 
 def main() -> None:
@@ -615,10 +622,12 @@ def main() -> None:
     parser.add_argument("--jobs", type=int, default=1,
                         help="how many runs at a time, of a row that needs little CPU time")
     parser.add_argument("--inside", type=int, help=argparse.SUPPRESS)
-    parser.add_argument("cases", nargs="*", default=TABLE, metavar="CASE[:MACHINES]")
+    parser.add_argument("cases", nargs="*", default=TABLE, metavar="CASE[:MACHINES]",
+                        help="or `faults`, for the cases of make bench-faults")
     args = parser.parse_args()
+    is_faults = args.cases == ["faults"]
     wanted = [(name, int(count or 4)) for name, _, count in
-              (one.partition(":") for one in args.cases)]
+              (one.partition(":") for one in (rollout_faults.TABLE if is_faults else args.cases))]
     if any(name not in CASES or not 0 < count <= links.MACHINES_MAX - 4
            for name, count in wanted):
         parser.error(f"the cases are {', '.join(CASES)}, with up to {links.MACHINES_MAX - 4} "
@@ -629,13 +638,16 @@ def main() -> None:
         (name, count), = wanted
         bed = Bench(args.build, int(args.megabytes * 1e6), args.mbit, name not in ON_DISK)
         bed.run_number = args.inside
+        if name not in PLAIN:
+            bed.make_key()
         CASES[name](bed, count)
         return
     if args.against:
-        print(f"{'TIME':46} MACHINES  BUILD MEDIAN  WORST  EACH RUN", flush=True)
+        print(f"{'TIME':{TITLE_WIDTH}} MACHINES  BUILD MEDIAN  WORST  EACH RUN", flush=True)
         sys.exit(not all([compare(args, f"{name}:{count}") for name, count in wanted]))
-    print(f"{f'{args.megabytes:g} MB over {args.mbit:g} Mbit/s':46} MACHINES   TIME MEDIAN COPIES  "
-          "CROSS  BUSY  WORST", flush=True)
+    heading = (f"links of {args.mbit * rollout_faults.SCALE:g} Mbit/s" if is_faults
+               else f"{args.megabytes:g} MB over {args.mbit:g} Mbit/s")
+    print(f"{heading:{TITLE_WIDTH}} MACHINES   TIME MEDIAN COPIES  CROSS  BUSY  WORST", flush=True)
     failed = False
     for name, count in wanted:
         numbers = range(RUNS if name in FAULTY else 1)
@@ -643,10 +655,10 @@ def main() -> None:
         failed |= any(run.returncode != 0 for run in runs)
         for rows in zip(*(run.stdout.splitlines() for run in runs)):
             print(median_and_worst(rows) if name in FAULTY else rows[0], flush=True)
-    print(f"\n{LEGEND}\n{rollout_racks.LEGEND}")
+    print(f"\n{LEGEND}\n{(rollout_faults if is_faults else rollout_racks).LEGEND}")
     if args.jobs > 1:
-        print(f"--jobs {args.jobs}: of the rows with faults in racks or sites, with damage, or "
-              "with a slow provider,\n  that many runs were made at a time. BUSY counts them all.")
+        print(f"--jobs {args.jobs}: of the rows with faults that need little CPU time, that many "
+              "runs were made at a time.\n  BUSY counts them all.")
     sys.exit(failed)
 
 

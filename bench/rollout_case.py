@@ -9,16 +9,16 @@ import statistics
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import TypeVar
 
 import links
 from links import Bench, Host
 
 LEGEND = """\
-A row with a dead or slow machine, or with damage, is the run with the median TIME of nine, and
-  WORST is the highest TIME of those. Each run draws the places of the dead and the slow machine
-  from its own seed, unless the row names the place. Each other row is one run.
+A row with a fault is the run with the median TIME of nine. WORST is the highest TIME of those,
+  followed by the highest CROSS. Each run chooses the dead and the slow machine at random from its
+  own seed, unless the row names the place. Each other row is one run.
 TIME: the wait of the slowest machine, as a multiple of size / speed of the narrowest link. The
   packets' headers alone make 1.05. With racks it runs from the first start to the last end.
   A row that says "in seconds" is not bound by the link, so its TIME and MEDIAN are seconds.
@@ -26,8 +26,10 @@ MEDIAN: the wait of the middle machine.
 COPIES: what has left the origin. CROSS: the most that has entered a rack without the origin.
   For a change of 9 bytes, COPIES is in units of 200 kB.
 a slow origin: it limits each connection to a sixth of the link's speed.
-key: the machines have a share key, so all that they send each other is TLS.
+key: the machines have a share key, as they have by default, so all that they send each other is
+  TLS. The other programs do not encrypt.
 BUSY: CPU time. Near 100 % the processors may have been the limit, and not the links."""
+TITLE_WIDTH = 52
 LONG = 8  # times the size, for a download of more than a minute
 
 Case = Callable[[Bench, int], None]
@@ -49,18 +51,23 @@ def processor_ticks() -> tuple[int, int]:
 
 def measure(title: str, origin: Host, machines: Sequence[Host], job: Job, is_right: Job, *,
             size: int = 0, gap: float = 0, at_once: bool = True, count: int = 0,
-            fault: Callable[[], Host] | None = None, in_seconds: bool = False) -> None:
-    """Prints a row. gap: seconds between the starts. fault: returns a machine that does not count.
-    count: the machines that the job is about, if it runs on fewer. in_seconds: the link does not
-    decide the time."""
-    size = size or origin.bed.size
+            fault: Callable[[], Host | None] | None = None, in_seconds: bool = False,
+            late: Mapping[Host, float] | None = None, excused_s: float = 0) -> None:
+    """Prints a row. gap: seconds between the starts. fault: may return a machine that does not
+    count. count: the machines that the job is about, if it runs on fewer. in_seconds: the link does
+    not decide the time. late: the seconds after which these machines start; they are timed from
+    then. excused_s: is subtracted from the times of the others."""
+    size, delays = size or origin.bed.size, late or {}
     title += ", key" * bool(origin.bed.key) + ", in seconds" * in_seconds
 
     def timed(index: int) -> tuple[float, bool]:
-        time.sleep(index * gap)
+        machine = machines[index]
+        time.sleep(delays.get(machine, index * gap))
         start = time.monotonic()
-        worked = job(machines[index])
-        return time.monotonic() - (begun if racks else start), worked
+        worked = job(machine)
+        if machine not in delays:
+            start = (begun if origin.bed.racks else start) + excused_s
+        return time.monotonic() - start, worked
 
     racks = origin.bed.racks[1:]
     entered = [rack.bytes_received() for rack in racks]
@@ -81,7 +88,7 @@ def measure(title: str, origin: Host, machines: Sequence[Host], job: Job, is_rig
     unit = 1 if in_seconds else origin.bed.limit(size)
     times = [seconds / unit for seconds, _ in results.values()]
     crossed = [(rack.bytes_received() - before) / size for rack, before in zip(racks, entered)]
-    print(f"{title:46} {count or len(machines):8} {max(times):6.2f} "
+    print(f"{title:{TITLE_WIDTH}} {count or len(machines):8} {max(times):6.2f} "
           f"{statistics.median(times):6.2f} {sent / size:6.2f} "
           f"{f'{max(crossed):.2f}' if racks else '':>6} {1 - idle / every:5.0%}", flush=True)
 
@@ -89,6 +96,11 @@ def measure(title: str, origin: Host, machines: Sequence[Host], job: Job, is_rig
 def time_of(row: str) -> float:
     """The column TIME of what measure() has printed."""
     return float(re.findall(r"\d+\.\d\d", row)[0])
+
+
+def crossings_of(rows: Sequence[str]) -> list[float]:
+    """The column CROSS of these rows, if they have one."""
+    return [float(cell) for row in rows for cell in re.findall(r"\d+\.\d\d", row)[3:]]
 
 
 def running(*command: object) -> Job:

@@ -88,7 +88,6 @@ def published(origin: Host, sizes: list[int]) -> str:
 
 @case
 def far_key(bed: Bench, _: int) -> None:
-    bed.make_key()
     origin, machine = bed.machines(1)[0], edge_machine(bed, FAR_RTT_MS)
     bed.share([origin, machine])
     channel, begun = published(origin, [1_500_000] * 2 + [2000] * 100), time.monotonic()

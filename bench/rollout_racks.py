@@ -6,7 +6,7 @@ import time
 from links import Bench, Host, Rack, wait_for
 from rollout_case import LONG, case, fetching, has, measure, release
 
-TABLE = ("racks:15 racks_long:15 racks_key:15 labels:15 wide_racks:15 zones:14 zones_long:14 "
+TABLE = ("racks:15 racks_long:15 racks_plain:15 labels:15 wide_racks:15 zones:14 zones_long:14 "
          "sites:11 sites_long:11 sites_slow:11 racks_faults:15 wide_racks_faults:15").split()
 SCALE = 0.3  # of the size and the speeds, so that the sites' delay keeps up with the packets
 GAP = 0.05   # seconds between the starts
@@ -20,10 +20,10 @@ Racks, zones, sites: size and speeds are {SCALE} of the above. Machines are deal
 
 
 def lay_out(bed: Bench, count: int, links: list[tuple[float, float]],
-            has_labels: bool = False) -> list[Host]:
+            has_labels: bool = False, scale: float = SCALE) -> list[Host]:
     """Returns the origin and the others. links: each rack's speed, in machines' links, and its
     round trip in ms. With labels the addresses do not tell the rack."""
-    bed.size, bed.mbit = int(bed.size * SCALE), bed.mbit * SCALE
+    bed.size, bed.mbit = int(bed.size * scale), bed.mbit * scale
     bed.racks = [Rack(bed, i, speed * bed.mbit, ms) for i, (speed, ms) in enumerate(links)]
     dealt = [i * len(links) // (count + 1) for i in range(1, count + 1)]
     random.Random(1).shuffle(dealt)
@@ -62,8 +62,7 @@ def wide_racks(bed: Bench, count: int) -> None:
 
 
 @case
-def racks_key(bed: Bench, count: int) -> None:
-    bed.make_key()
+def racks_plain(bed: Bench, count: int) -> None:
     racks(bed, count)
 
 
@@ -111,12 +110,13 @@ def sites_slow(bed: Bench, count: int) -> None:
             gap=GAP, fault=leave_out)
 
 
-def with_faults(title: str, origin: Host, rest: list[Host], slow: Host, dead: Host) -> None:
-    """One machine sends at an eighth, and another is cut off at 40 % of the limit. The slow one
-    counts."""
+def with_faults(title: str, origin: Host, rest: list[Host], slow: Host, dead: Host,
+                slower: int = 8) -> None:
+    """One machine sends so many times slower, and another is cut off at 40 % of the limit. The
+    slow one counts."""
     bed, name = origin.bed, release([origin])
     bed.share([origin, *rest])
-    slow.set_speed(bed.mbit / 8)
+    slow.set_speed(bed.mbit / slower)
 
     def cut_off() -> Host:
         time.sleep(0.4 * bed.limit(bed.size))

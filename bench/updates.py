@@ -223,9 +223,7 @@ class Transfer:
         """Waits until the receiver shares the old file, whose hash is `name`, and has that hash in
         its cache. dht share saves the cache only later, so a fetch would read the file again."""
         def is_shared() -> bool:
-            # With a share key, only a loopback address may use plain HTTP.
-            with self.receiver.request(f"/sha256/{name}?hop=1", "HEAD",
-                                       client="127.0.0.1") as response:
+            with self.receiver.ask(f"/sha256/{name}?hop=1", "HEAD") as response:
                 return bool(response.status == 200)
 
         self.target.unlink(missing_ok=True)
