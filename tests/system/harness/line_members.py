@@ -72,6 +72,7 @@ class Member(testbed.Machine):
             self.settings.update(patience="1m")
         if holds:
             self.settings.update(upload_rate=str(CRAWL))
+            self.variables["PATIENT_KEEPS_LINE"] = "yes"
         self.configure()
         self.start_service(*options)
 

@@ -9,6 +9,8 @@
  *
  * A head forgets its line after a quiet second, which a slow machine needs to start a fetch. So a
  * test can name an address in PATIENT_FIRST_MEMBER, which is then the first member of each line.
+ * With PATIENT_KEEPS_LINE, a head never takes its line for ended: a busy host can keep a head
+ * that sends at a crawl from running for that second.
  *
  * A server that lacks CPU time makes a probe with more connections fail, and the next one comes a
  * minute later. With PATIENT_PROBES, no probe fails for being slow.
@@ -20,6 +22,7 @@
 #include "share/line/member_impl.h"
 #include "share/line/roster.h"
 #include "share/peers/width.h"
+#include "share/upload/upload_impl.h"
 
 enum line_verdict __real_line_step(struct line_watch *w, uint64_t size, uint64_t now_ms);
 enum line_verdict __wrap_line_step(struct line_watch *w, uint64_t size, uint64_t now_ms);
@@ -30,6 +33,8 @@ void __real_line_enrol(
 	struct line_roster *r, const struct line_join *j, uint64_t total, struct line_ticket *out);
 void __wrap_line_enrol(
 	struct line_roster *r, const struct line_join *j, uint64_t total, struct line_ticket *out);
+void __real_upload_note_progress(struct upload *u, uint64_t now);
+void __wrap_upload_note_progress(struct upload *u, uint64_t now);
 void __real_width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms);
 void __wrap_width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms);
 
@@ -66,6 +71,16 @@ void __wrap_line_enrol(
 	if (address && r->count == 0 && addr_parse(address, 0, &first.member) == 0)
 		__real_line_enrol(r, &first, total, out);
 	__real_line_enrol(r, j, total, out);
+}
+
+/* A head calls this before it decides whether a newcomer begins a new line. */
+void __wrap_upload_note_progress(struct upload *u, uint64_t now)
+{
+	__real_upload_note_progress(u, now);
+	if (!getenv("PATIENT_KEEPS_LINE"))
+		return;
+	u->used_ms = now;
+	u->has_lapsed = false;
 }
 
 void __wrap_width_judge(struct width *w, const struct width_sample *s, uint64_t now_ms)
