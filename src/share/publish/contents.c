@@ -18,12 +18,6 @@
 #define NAMES_TOLD        10
 #define MAKES_ALL_PRIVATE "and so is all in it, as after mktemp -d or with a umask of 027"
 
-/* A pointer of Git LFS has this line, one with a SHA-256, and one with a size. These are its sizes
- * without the last line end, and with CRLF and a size in terabytes. */
-#define LFS_FIRST_LINE "version https://git-lfs.github.com/spec/v1"
-#define LFS_SIZE_MIN   125
-#define LFS_SIZE_MAX   141
-
 /* Prints the first private files and folders of a list, and returns how many it has. */
 static size_t name_private(const struct publication *p, const struct sums *sums)
 {
@@ -106,39 +100,6 @@ static void tell_private(const struct publication *p, const struct index_result 
 			r->private_folder, p->folder);
 }
 
-/* It opens only the files of a pointer's size, so that a large tree is not read again. */
-static bool is_lfs_pointer(const char *folder, const struct sums_entry *e)
-{
-	char path[2 * PATH_MAX], start[sizeof(LFS_FIRST_LINE) - 1];
-
-	if (!sums_is_file(e) || e->size < LFS_SIZE_MIN || e->size > LFS_SIZE_MAX)
-		return false;
-	snprintf(path, sizeof(path), "%s/%s", folder, e->name);
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	bool is_pointer = read(fd, start, sizeof(start)) == sizeof(start) &&
-	                  memcmp(start, LFS_FIRST_LINE, sizeof(start)) == 0;
-	close(fd);
-	return is_pointer;
-}
-
-/* A checkout without git-lfs has a small text in place of each large file. */
-static void tell_lfs_pointers(const struct publication *p, const struct sums *sums)
-{
-	const struct console *c = &p->session->console;
-	size_t count = 0;
-
-	for (const struct sums_entry *e = sums->entries; e < sums->entries + sums->count; e++)
-		if (is_lfs_pointer(p->folder, e) && count++ < NAMES_TOLD)
-			console_warn(c, "%s/%s is a Git LFS pointer", p->folder, e->name);
-	if (count > 0)
-		console_warn(c,
-			"this release has %zu Git LFS pointer%s in place of the real file%s: run "
-			"'git lfs pull' in the checkout, and publish again",
-			count, count > 1 ? "s" : "", count > 1 ? "s" : "");
-}
-
 /* A command that fails must not replace the last release's list, which followers may still need. */
 static int approve_list(void *publication, const struct index_result *r)
 {
@@ -165,10 +126,8 @@ int publication_index(struct publication *p)
 	p->indexed_s = time(NULL);
 	/* The second check is for a list that dht share cannot offer. */
 	if (index_write(&p->session->console, &given, p->folder, &r) == 0 &&
-		check_contents(p, &r) == 0) {
+		check_contents(p, &r) == 0)
 		tell_private(p, &r);
-		tell_lfs_pointers(p, &r.sums);
-	}
 	p->list = r.hash;
 	strcpy(p->made_list, r.made);
 	p->sums = r.sums;

@@ -296,7 +296,8 @@ class Warnings(NamesTest):
             self.assertFalse(self.origin.publish(self.origin.source, "--exclude", name)["changed"])
 
     def test_git_lfs_pointers_are_named(self):
-        """Also when the hash cache knows them, and when --follow leads to them."""
+        """Also when the hash cache knows them, when --follow leads to them, and by dht index, whose
+        list can be published too."""
         def pointer(size):
             return (f"version https://git-lfs.github.com/spec/v1\noid sha256:{'1f' * 32}\n"
                     f"size {size}\n").encode()
@@ -320,6 +321,7 @@ class Warnings(NamesTest):
         write(self.origin.source, {f"shard-{n}": pointer(n) for n in range(30)})
         *named, summary = warnings()
         self.assertEqual((len(named), "has 30 Git LFS pointers" in summary), (10, True))
+        self.assertIn("has 30 Git LFS pointers", lab.dht("index", self.origin.source).stderr)
 
     def test_a_rollback_that_would_undo_another_needs_a_number(self):
         self.followers(1, "--keep", 3)

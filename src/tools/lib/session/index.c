@@ -17,6 +17,7 @@
 #include "sys/fd.h"
 #include "sys/replace.h"
 #include "session/input.h"
+#include "session/lfs.h"
 #include "session/session.h"
 #include "session/sharer.h"
 #include "list/pattern.h"
@@ -668,6 +669,8 @@ int index_write(struct console *c, const struct index_args *given, const char *f
 	*out = (struct index_result){{.len = 32}, x.sums, x.files, x.left_out, .bytes = x.bytes};
 	if (status == 0)
 		status = check_and_save(&x, out);
+	if (status == 0)
+		lfs_warn_of_pointers(c, x.folder, &out->sums);
 	free(x.was_cached);
 	user_cache_fini(&x.cache);
 	return status;
