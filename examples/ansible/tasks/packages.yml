@@ -10,7 +10,7 @@
 - name: Add the repository
   ansible.builtin.copy:
     content: |
-      deb [signed-by=/etc/apt/keyrings/dht.asc] {{ dht_repository }} ./
+      deb [signed-by=/etc/apt/keyrings/dht.asc] {{ dht_repository }} /
     dest: /etc/apt/sources.list.d/dht.list
     mode: "0644"
 
