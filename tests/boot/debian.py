@@ -16,7 +16,7 @@ mmdebstrap makes a root from the mirror that this machine's own apt uses. Each i
 - "podman" has what runs containers.
 - "web" is "boot" with nginx, haproxy and Python's virtual environments.
 - "wiki" is "boot" with nginx, php-fpm and DokuWiki.
-- "managed" is "boot" with what Ansible needs on a machine that it manages.
+- "managed" is "boot" with ssh and sudo, which Ansible needs on a machine that it manages.
 - "torrents" has BitTorrent clients, and the libraries of dht's packages.
 
 They are in DHT_BOOT_CACHE (/var/cache/dht-boot), one folder for each recipe. A changed recipe makes
@@ -185,7 +185,7 @@ def _packages(suite, purpose):
     if purpose == "wiki":
         return _packages(suite, "boot") + ("dokuwiki", "nginx-light", "php-fpm")
     if purpose == "managed":
-        return _packages(suite, "boot") + ("openssh-server", "python3-apt", "sudo")
+        return _packages(suite, "boot") + ("openssh-server", "sudo")
     if purpose == "torrents":
         return SYSTEM + LIBRARIES[suite] + TORRENTS
     if purpose == "podman":

@@ -1,20 +1,20 @@
 # SPDX-License-Identifier: BSD-2-Clause
-# Names the servers to the machine's clients, and sets up its followers.
+# Names the servers to the machine's clients, and sets up its followers and users.
 #
 # The note /etc/dht/ansible.yml has the servers with which the services were started, and the
-# followers that this playbook manages. Followers that were set up by hand are left alone.
+# followers and users that this playbook manages. Those that were set up by hand are left alone.
 
 - name: Apply what differs from the note
   vars:
-    noted: "{{ dht_note_file.content | default('') | b64decode | from_yaml or {} }}"
-    # Five are enough, because clients discover the others. IPv6 addresses need brackets.
+    noted: "{{ dht_found | dht_noted }}"
+    # Five are enough, because clients discover the others.
     servers: >-
       {{ groups.dht_servers[:5] | map('extract', hostvars, 'dht_address')
-         | map('regex_replace', '^(.*:.*)$', '[\1]') | product([dht_port]) | map('join', ':')
-         | join(', ') }}
+         | map('dht_with_port', dht_port) | join(', ') }}
     # Without its last entry, a list in YAML is null.
     followers: "{{ dht_followers | default([], true) }}"
     channels: "{{ followers | map(attribute='channel') | list }}"
+    users: "{{ dht_users | default([], true) }}"
   block:
     - name: Make the folder for the client's settings
       ansible.builtin.file:
@@ -25,6 +25,7 @@
     - name: Name the servers
       ansible.builtin.copy:
         content: |
+          # Ansible wrote this file. Put your own settings into another one.
           [default]
           server = {{ servers }}
           discover = yes
@@ -44,6 +45,13 @@
         - dht_removed.rc != 0
         - (dht_removed.stdout | from_json).error.code not in ['badChannel', 'conflict']
 
+    - name: Take private files away from the users that are no longer listed
+      ansible.builtin.command:
+        argv: [gpasswd, --delete, "{{ item }}", _dht-share]
+        removes: /
+      loop: "{{ noted.users | default([]) | difference(users) }}"
+      when: item in dht_found.group_members
+
     - name: Restart the services that use the servers
       ansible.builtin.command: systemctl try-restart dht-share dht-follow@*
       when: dht_named is changed or noted.servers | default('') != servers
@@ -51,9 +59,15 @@
 
     - name: Write the note
       ansible.builtin.copy:
-        content: "{{ {'servers': servers, 'followers': followers} | to_nice_yaml }}"
+        content: "{{ {'servers': servers, 'followers': followers, 'users': users} | to_nice_yaml }}"
         dest: /etc/dht/ansible.yml
         mode: "0644"
+
+    - name: Give the users access to private files
+      ansible.builtin.command:
+        argv: [gpasswd, --add, "{{ item }}", _dht-share]
+        removes: /
+      loop: "{{ users | difference(dht_found.group_members) }}"
 
     # This task only reports, because the next one has no check mode.
     - name: Find the followers that have to be started

@@ -18,8 +18,8 @@
   vars:
     names: "{{ ['libdht0', 'dht-client', 'dht-share'] + ['dht'] * ('dht_servers' in group_names) }}"
     versions: >-
-      {{ names | select('in', ansible_facts.packages) | map('extract', ansible_facts.packages)
-         | map('first') | map(attribute='version') | list }}
+      {{ names | select('in', dht_found.packages) | map('extract', dht_found.packages)
+         | selectattr('state', '==', 'installed') | map(attribute='version') | list }}
   when: versions != [dht_version] * names | length
   block:
     - name: Wait until this server may go down for its upgrade
@@ -35,14 +35,23 @@
       when: ansible_check_mode
       changed_when: true
 
-    - name: Install the packages
-      ansible.builtin.apt:
-        name: "{{ names | product([dht_version]) | map('join', '=') | list }}"
-        update_cache: true
-        allow_downgrade: true
-        fail_on_autoremove: true
+    # The module apt would need python3-apt. Another apt may hold the lock on the lists.
+    - name: Update apt's lists
+      ansible.builtin.command: apt-get -q update
       when: not ansible_check_mode
+      register: dht_updated
+      until: "'Could not get lock' not in dht_updated.stderr"
+      retries: 12
+      changed_when: false
+
+    - name: Install the packages
+      ansible.builtin.command: >-
+        apt-get -qy --allow-downgrades --no-remove -o DPkg::Lock::Timeout=60
+        -o DPkg::Options::=--force-confdef -o DPkg::Options::=--force-confold
+        install {{ names | product([dht_version]) | map('join', '=') | join(' ') }}
+      environment: {DEBIAN_FRONTEND: noninteractive}
       register: dht_installed
+      changed_when: true
 
     - name: Leave out the tasks that need the packages, in check mode
       ansible.builtin.meta: end_host

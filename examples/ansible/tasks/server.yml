@@ -16,7 +16,11 @@
 - name: Write the server's settings
   ansible.builtin.copy:
     content: |
+      # Ansible wrote this file. Put your own settings into another one.
       listen: { address = "{{ dht_address }}"; ports: { client = {{ dht_port }}; }; };
+      {% if dht_metrics_port is defined %}
+      metrics: { listen = "{{ dht_address | dht_with_port(dht_metrics_port) }}"; };
+      {% endif %}
       cluster: {
         seeds = {{ groups.dht_servers | map('extract', hostvars, 'dht_address') | list | to_json }};
         key_file = "/etc/dht/cluster.key";
