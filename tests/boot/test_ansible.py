@@ -382,6 +382,8 @@ class Fleet(Site):
         self.hosts["server3"].system.end()
         self.hosts["server3"] = days.Host(self.bed, ADDRESSES["server3"], "managed")
         self.prepare(self.hosts["server3"])
+        lab.wait_for(lambda: "wait for a restart" in str(self.first.status()[1]["reasons"]),
+                     "the first server's restart to be overdue")
         self.play()
         self.is_healthy()
         self.assertIn("192.0.2.7", self.hosts["server3"].type("dhtctl", "lookup", RECORD).stdout)

@@ -22,11 +22,8 @@
          | selectattr('state', '==', 'installed') | map(attribute='version') | list }}
   when: versions != [dht_version] * names | length
   block:
-    - name: Wait until this server may go down for its upgrade
-      ansible.builtin.command: dhtctl wait --healthy --timeout {{ dht_wait }}
-      when: "'dht_running' in group_names"
-      changed_when: false
-      tags: wait
+    - name: Prepare for the upgrade
+      ansible.builtin.import_tasks: may_go_down.yml
 
     # apt does not know the new version before it has updated its lists.
     - name: Report the packages, in check mode

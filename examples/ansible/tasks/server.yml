@@ -46,11 +46,8 @@
 - name: Restart the server if a setting needs that
   when: dht_reload is not skipped and (dht_reload.stdout | from_json).needsRestart != []
   block:
-    - name: Wait until this server may go down for its restart
-      ansible.builtin.command: dhtctl wait --healthy --timeout {{ dht_wait }}
-      when: "'dht_running' in group_names"
-      changed_when: false
-      tags: wait
+    - name: Prepare for the restart
+      ansible.builtin.import_tasks: may_go_down.yml
 
     - name: Restart the server
       ansible.builtin.systemd:
