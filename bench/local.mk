@@ -93,7 +93,7 @@ EXTRA_DIST += bench/rollout.py bench/rollout_case.py bench/rollout_damage.py \
 bench-rollout: dhtd dht dht-share
 	$(record) python3 -B $(top_srcdir)/bench/rollout.py --build $(abs_top_builddir) $(BENCH)
 
-# Rollouts of a minute with the faults of real fleets, nine runs at a time: as root, seven minutes.
+# Rollouts of a minute with the faults of real fleets: as root, ten minutes.
 .PHONY: bench-faults
 bench-faults: dhtd dht dht-share
 	$(record) python3 -B $(top_srcdir)/bench/rollout.py --build $(abs_top_builddir) --jobs 9 \

@@ -48,6 +48,7 @@ RUNS = 9  # of each of those
 # These need less than a fifth of two CPUs, so several of their runs may share a machine.
 LIGHT = ("slow_provider damaged_link damaged_forwarder sites_slow racks_faults wide_racks_faults "
          "racks_faults_last").split() + rollout_faults.NAMES
+MACHINES_AT_ONCE = 75  # in all such runs together
 # These run without a share key. TLS would notice the damage on a link before dht's hashes do.
 PLAIN = ("curl torrent torrent_long dht_plain racks_plain containerd_plain small_files "
          "model_folder slow_provider damaged_link slow_file slow_tree far_holders "
@@ -584,7 +585,8 @@ def run_case(args: argparse.Namespace, name: str, build: pathlib.Path,
 def run_all(args: argparse.Namespace, name: str,
             runs: Sequence[tuple[pathlib.Path, int]]) -> "list[subprocess.CompletedProcess[str]]":
     """runs: the build and the number of each."""
-    jobs = args.jobs if name.partition(":")[0] in LIGHT else 1
+    kind, _, count = name.partition(":")
+    jobs = min(args.jobs, MACHINES_AT_ONCE // int(count)) if kind in LIGHT else 1
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         return list(pool.map(lambda run: run_case(args, name, *run), runs))
 
@@ -625,9 +627,9 @@ def main() -> None:
     parser.add_argument("cases", nargs="*", default=TABLE, metavar="CASE[:MACHINES]",
                         help="or `faults`, for the cases of make bench-faults")
     args = parser.parse_args()
-    is_faults = args.cases == ["faults"]
-    wanted = [(name, int(count or 4)) for name, _, count in
-              (one.partition(":") for one in (rollout_faults.TABLE if is_faults else args.cases))]
+    words = rollout_faults.TABLE if args.cases == ["faults"] else args.cases
+    wanted = [(name, int(count or 4)) for name, _, count in (one.partition(":") for one in words)]
+    is_faults = all(name in rollout_faults.NAMES for name, _ in wanted)
     if any(name not in CASES or not 0 < count <= links.MACHINES_MAX - 4
            for name, count in wanted):
         parser.error(f"the cases are {', '.join(CASES)}, with up to {links.MACHINES_MAX - 4} "
@@ -657,8 +659,9 @@ def main() -> None:
             print(median_and_worst(rows) if name in FAULTY else rows[0], flush=True)
     print(f"\n{LEGEND}\n{(rollout_faults if is_faults else rollout_racks).LEGEND}")
     if args.jobs > 1:
-        print(f"--jobs {args.jobs}: of the rows with faults that need little CPU time, that many "
-              "runs were made at a time.\n  BUSY counts them all.")
+        print(f"--jobs {args.jobs}: of the rows with faults that need little CPU time, up to "
+              f"that many runs were made at a\n  time, with at most {MACHINES_AT_ONCE} machines. "
+              "BUSY counts them all.")
     sys.exit(failed)
 
 

@@ -27,7 +27,7 @@ COPIES: what has left the origin. CROSS: the most that has entered a rack withou
   For a change of 9 bytes, COPIES is in units of 200 kB.
 a slow origin: it limits each connection to a sixth of the link's speed.
 key: the machines have a share key, as they have by default, so all that they send each other is
-  TLS. The other programs do not encrypt.
+  TLS. The other programs do not use TLS.
 BUSY: CPU time. Near 100 % the processors may have been the limit, and not the links."""
 TITLE_WIDTH = 52
 LONG = 8  # times the size, for a download of more than a minute

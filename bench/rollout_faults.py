@@ -9,7 +9,7 @@ from rollout_racks import GAP, WIDE, WIDE_RACK, lay_out, with_faults
 
 TABLE = "real_faults:15 half_uplink:7 outage:7 latecomers:5 burst:5".split()
 NAMES = [row.partition(":")[0] for row in TABLE]
-SCALE = 0.15  # of the speeds, so that two CPUs are enough for nine runs at a time
+SCALE = 0.15  # of the speeds, so that two CPUs are enough for several runs at a time
 LONGER = 7.5  # times the usual download of 8 s
 NARROW = 0.25  # the link between the sites, in machines' links
 SITES = [(WIDE, 0.0), (NARROW, 30.0)]
