@@ -270,6 +270,7 @@ void upload_update(struct upload *u, const struct line_status *status)
 		(void)fstat(u->fd, &u->complete);
 	u->round += status->role == LINE_JOINING || status->size < u->status.size;
 	u->status = *status;
+	u->had_other_line = u->had_other_line || status->place.line != 0;
 	u->is_release = status->step > 0;
 	u->told_ms = clock_ms();
 	cut_overtaken(u, u->told_ms);
@@ -316,8 +317,18 @@ static bool is_active(const struct reader *r, uint64_t now)
 	return now < r->read_ms + LINE_TURN_MS;
 }
 
+/* Whether an elected head has lost the asker's line in a restart, and has begun a new one. The
+ * asker has to join that, or both lines would share the head's link to the end. */
+static bool is_forgotten(const struct upload *u, const struct line_place *asker)
+{
+	return u->status.role == LINE_HEAD && u->roster && !u->had_other_line && asker->line != 0 &&
+	       asker->line != u->roster->line;
+}
+
 static bool is_beaten(const struct upload *u, const struct line_place *asker, uint64_t now)
 {
+	if (is_forgotten(u, asker))
+		return true;
 	for (struct link *l = u->readers.next; l != &u->readers; l = l->next) {
 		const struct reader *r = container_of(l, struct reader, link);
 		if (is_active(r, now) && line_beats(&r->place, asker))

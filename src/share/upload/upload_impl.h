@@ -33,6 +33,7 @@ struct upload {
 	uint64_t used_ms;           /* time of the last request or read */
 	struct line_roster *roster; /* the line's members; NULL: this machine is not its head */
 	bool is_small;              /* that line is for a single small file */
+	bool had_other_line;        /* it was the head or a member of an earlier line */
 	bool has_lapsed;            /* it has become quiet, and no member has been heard since */
 
 	int fd;       /* the file being downloaded; -1: there is none */

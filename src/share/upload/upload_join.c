@@ -52,6 +52,7 @@ static bool begin_line(struct upload *u)
 {
 	uint64_t random;
 
+	u->had_other_line = u->had_other_line || u->roster;
 	upload_end_line(u);
 	if (getrandom(&random, sizeof(random), 0) != sizeof(random))
 		return false;
