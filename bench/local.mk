@@ -120,7 +120,8 @@ bench-wire: dhtd dht dht-share
 EXTRA_PROGRAMS += bench/fleet
 CLEANFILES += bench/fleet
 fleet_model = tests/unit/share/line/fleet.c tests/unit/share/line/fleet_links.c \
-	tests/unit/share/line/fleet_trace.c tests/unit/share/line/fleet.h
+	tests/unit/share/line/fleet_head.c tests/unit/share/line/fleet_trace.c \
+	tests/unit/share/line/fleet.h
 bench_fleet_SOURCES = bench/fleet.c $(fleet_model)
 bench_fleet_LDADD = $(share_ldadd)
 bench-fleet: bench/fleet
@@ -134,6 +135,16 @@ bench_places_SOURCES = bench/places.c $(fleet_model) tests/unit/share/line/fleet
 bench_places_LDADD = $(share_ldadd)
 bench-places: bench/places
 	$(record) bench/places
+
+# Downloads of a minute in that fleet, with one fault and with two: about three minutes.
+.PHONY: bench-troubles
+EXTRA_PROGRAMS += bench/troubles
+CLEANFILES += bench/troubles
+bench_troubles_SOURCES = bench/troubles.c $(fleet_model) tests/unit/share/line/fleet_places.c \
+	tests/unit/share/line/fleet_trouble.c
+bench_troubles_LDADD = $(share_ldadd)
+bench-troubles: bench/troubles
+	$(record) bench/troubles
 
 # How long other clients wait beside BitTorrent clients.
 bench-tracker: bench/pace bench/tracker dhtd

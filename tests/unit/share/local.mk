@@ -31,7 +31,8 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/upload/test_upload.c \
 	tests/unit/share/line/fleet.c tests/unit/share/line/fleet.h \
 	tests/unit/share/line/fleet_links.c tests/unit/share/line/fleet_places.c \
-	tests/unit/share/line/fleet_trace.c \
+	tests/unit/share/line/fleet_head.c tests/unit/share/line/fleet_trace.c \
+	tests/unit/share/line/fleet_trouble.c \
 	tests/unit/share/line/test_roster.c \
 	tests/unit/share/line/test_rules_probe.c \
 	tests/unit/share/line/test_bulk.c \

@@ -8,27 +8,62 @@
  * - A full link has a queue, whose length varies. It delays status polls and new connections.
  * - A slow uplink that is full also delays the machine's acknowledgements, and so its download.
  * - A slow source has much in its socket buffer, which it still sends after it has cut a reader
- * off.
+ *   off.
+ * - After an outage, a connection resumes only when TCP next tries to.
  */
 #include <sys/param.h>
 
 #include "fleet.h"
 
-#define QUEUE_BYTES  140000
-#define FULL_PERCENT 95
-#define SOCKET_MIN   100000 /* bytes in the send buffer of a slow source */
-#define SOCKET_MAX   300000
-#define UNSENT_MIN   60000 /* a reader that lags less has left nothing in that buffer */
-#define NOISE_MIN_MS 300
-#define NOISE_MAX_MS 1200
-#define WEIGHT_MAX   9
-#define CHOKED_MIN   3 /* percent of the downlink */
-#define CHOKED_MAX   55
-#define ROUNDS       3 /* of handing out what is left of the links */
+#define QUEUE_BYTES   140000
+#define FULL_PERCENT  95
+#define SOCKET_MIN    100000 /* bytes in the send buffer of a slow source */
+#define SOCKET_MAX    300000
+#define UNSENT_MIN    60000 /* a reader that lags less has left nothing in that buffer */
+#define NOISE_MIN_MS  300
+#define NOISE_MAX_MS  1200
+#define WEIGHT_MAX    9
+#define CHOKED_MIN    3 /* percent of the downlink */
+#define CHOKED_MAX    55
+#define ROUNDS        3   /* of handing out what is left of the links */
+#define RESEND_MS     200 /* TCP's first pause after a lost segment */
+#define RESEND_SYN_MS 1000
 
 static uint32_t between(struct fleet *f, uint32_t low, uint32_t high)
 {
 	return low + rng_below(&f->rng, high - low + 1);
+}
+
+static bool is_down(const struct fleet *f, const struct machine *m)
+{
+	const struct fleet_span *outage = &f->racks[m->rack].outage;
+
+	return f->now >= outage->from_ms && f->now < outage->to_ms;
+}
+
+bool fleet_is_parted(const struct fleet *f, const struct machine *from, const struct machine *to)
+{
+	return from->rack != to->rack &&
+	       (is_down(f, from) || is_down(f, to) || f->now < from->retry_ms);
+}
+
+void fleet_back_off(const struct fleet *f, struct machine *m)
+{
+	if (!f->conf.has_queues || m->status.source.port == 0 || f->now < m->retry_ms)
+		return;
+	if (!fleet_is_parted(f, m, &f->m[m->status.source.port - 1]))
+		m->backoff_ms = 0;
+	else if (m->backoff_ms == 0)
+		m->backoff_ms = m->source != FLEET_NOBODY ? RESEND_MS : RESEND_SYN_MS;
+	else
+		m->backoff_ms *= 2;
+	m->retry_ms = f->now + m->backoff_ms;
+}
+
+/* What a link of this speed carries in this tick. */
+static uint64_t speed_now(const struct fleet *f, uint64_t speed)
+{
+	return f->now < f->conf.burst_ms ? FLEET_BURST * speed : speed;
 }
 
 static bool is_full(uint64_t load, uint64_t speed)
@@ -40,7 +75,7 @@ static uint32_t queue_ms(struct fleet *f, uint64_t load, uint64_t speed)
 {
 	uint32_t most_ms = (uint32_t)(QUEUE_BYTES * f->conf.tick_ms / speed);
 
-	return is_full(load, speed) ? between(f, most_ms / 25, most_ms * 21 / 25) : 0;
+	return is_full(load, speed_now(f, speed)) ? between(f, most_ms / 25, most_ms * 21 / 25) : 0;
 }
 
 static uint32_t one_way_ms(struct fleet *f, const struct machine *from, const struct machine *to)
@@ -62,7 +97,7 @@ uint32_t fleet_trip_ms(struct fleet *f, const struct machine *a, const struct ma
 {
 	uint32_t there_ms = one_way_ms(f, a, b);
 
-	return 1 + there_ms + one_way_ms(f, b, a);
+	return 1 + (a->rack != b->rack ? f->conf.far_ms : 0) + there_ms + one_way_ms(f, b, a);
 }
 
 uint64_t fleet_drain_ms(struct fleet *f, const struct machine *m, const struct machine *source)
@@ -78,6 +113,7 @@ static void draw_noise(struct fleet *f, struct machine *m)
 	m->noise_ms = f->now + between(f, NOISE_MIN_MS, NOISE_MAX_MS);
 	m->weight = between(f, 1, WEIGHT_MAX);
 	m->choked_percent = rng_below(&f->rng, 4) == 0 ? 100 : between(f, CHOKED_MIN, CHOKED_MAX);
+	m->jitter_percent = f->conf.jitter ? between(f, 0, f->conf.jitter) : 0;
 }
 
 /* The bytes that a reader could take in this tick. */
@@ -87,8 +123,8 @@ static uint64_t demand(const struct fleet *f, const struct machine *m, const str
 
 	if (m->was_cut || source->status.size <= m->size)
 		return 0;
-	return MIN(source->status.size - m->size,
-		is_choked ? m->down * m->choked_percent / 100 : m->down);
+	uint64_t percent = is_choked ? m->choked_percent : 100 - m->jitter_percent;
+	return MIN(source->status.size - m->size, speed_now(f, m->down) * percent / 100);
 }
 
 /* What is left to hand out in this tick. */
@@ -141,11 +177,11 @@ void fleet_share_links(struct fleet *f)
 		for (int r = f->m[i].first_reader; r != FLEET_NOBODY; r = f->m[r].next_reader)
 			left.wanted[r] = demand(f, &f->m[r], &f->m[i]);
 	for (int i = 0; i < f->count; i++) {
-		left.up[i] = f->m[i].up;
+		left.up[i] = speed_now(f, f->m[i].up);
 		f->m[i].share = f->m[i].in = f->m[i].out = 0;
 	}
 	for (int i = 0; i < FLEET_RACKS; i++) {
-		left.in[i] = left.out[i] = f->conf.rack_speed;
+		left.in[i] = left.out[i] = speed_now(f, f->conf.rack_speed);
 		f->racks[i].got_now = 0;
 	}
 	for (int round = 0; round < ROUNDS; round++)

@@ -42,25 +42,31 @@ static struct machine *machine_at(struct fleet *f, int place)
 	return &f->m[FLEET_HEADS + place - 1];
 }
 
-static struct fleet *lay_out(const struct fleet_case *c, uint64_t limit_ms, FILE *trace)
+struct fleet *fleet_lay_out(struct fleet_conf conf, enum fleet_layout layout, uint64_t seed)
 {
-	const struct layout *layout = &layouts[c->layout];
-	const struct fleet_conf conf = {.tick_ms = TICK_MS,
-		.total = c->megabytes * UINT64_C(1000000),
-		.speed = SPEED,
-		.rack_speed = SPEED * layout->rack_percent / 100,
-		.shards = 1,
-		.opening_ms = c->seed % 2 ? OPENING_MS : 0,
-		.has_queues = true,
-		.trace = trace};
-	struct fleet *f = fleet_new(&conf, FLEET_PLACES, 1, c->seed);
+	conf.rack_speed = conf.speed * layouts[layout].rack_percent / 100;
+	conf.shards = 1;
+	conf.opening_ms = seed % 2 ? OPENING_MS : 0;
+	conf.has_queues = true;
+	struct fleet *f = fleet_new(&conf, FLEET_PLACES, 1, seed);
 
 	f->m[1].dies_ms = 0; /* no machine downloads from a URL */
 	for (int i = 0; i < FLEET_PLACES; i++) {
 		struct machine *m = machine_at(f, i + 1);
-		m->rack = layout->racks[i];
+		m->rack = layouts[layout].racks[i];
 		m->starts_ms += (uint64_t)i * GAP_MS + rng_below(&f->rng, JITTER_MS);
 	}
+	return f;
+}
+
+static struct fleet *lay_out(const struct fleet_case *c, uint64_t limit_ms, FILE *trace)
+{
+	const struct fleet_conf conf = {.tick_ms = TICK_MS,
+		.total = c->megabytes * UINT64_C(1000000),
+		.speed = SPEED,
+		.trace = trace};
+	struct fleet *f = fleet_lay_out(conf, c->layout, c->seed);
+
 	if (c->slow && c->slowness == FLEET_LATE) {
 		machine_at(f, c->slow)->starts_ms += limit_ms * c->slows_at / 100;
 	} else if (c->slow) {

@@ -23,8 +23,8 @@ void fleet_trace_join(const struct fleet *f, int i, enum line_reason reason, int
 
 	trace_begin(f, i);
 	fprintf(f->conf.trace, " joins as %s:", reasons[reason]);
-	for (size_t k = 0; k < f->rosters[head].count; k++)
-		trace_name(f, f->rosters[head].members[k].at.port - 1);
+	for (size_t k = 0; k < f->m[head].roster->count; k++)
+		trace_name(f, f->m[head].roster->members[k].at.port - 1);
 	fputc('\n', f->conf.trace);
 }
 
@@ -38,4 +38,27 @@ void fleet_trace_judgement(const struct fleet *f, int i, const struct line_judge
 		" kB behind; %u and %u ms, the source %u)\n",
 		j->why, j->rate / 1000, j->source_rate / 1000, j->lag / 1000, j->rtt_ms[1],
 		j->rtt_ms[0], j->source_rtt_ms);
+}
+
+void fleet_trace_machine(const struct fleet *f, int i)
+{
+	const struct machine *m = &f->m[i];
+	const struct fleet_span *cut = m->faults[FLEET_CUT].to_ms ? &m->faults[FLEET_CUT]
+	                                                          : &f->racks[m->rack].outage;
+
+	trace_name(f, i);
+	fprintf(f->conf.trace, " starts at %" PRIu64 " ms", m->starts_ms - FLEET_BEGIN_MS);
+	if (m->change.ms != 0)
+		fprintf(f->conf.trace,
+			", sends at %" PRIu64 " %% and receives at %" PRIu64 " %% from %" PRIu64,
+			m->change.up * 100 / f->conf.speed, m->change.down * 100 / f->conf.speed,
+			m->change.ms - FLEET_BEGIN_MS);
+	if (cut->to_ms != 0)
+		fprintf(f->conf.trace, ", is cut off from %" PRIu64 " to %" PRIu64,
+			cut->from_ms - FLEET_BEGIN_MS, cut->to_ms - FLEET_BEGIN_MS);
+	if (m->dies_ms != UINT64_MAX)
+		fprintf(f->conf.trace, ", dies at %" PRIu64, m->dies_ms - FLEET_BEGIN_MS);
+	if (m->done_ms != 0)
+		fprintf(f->conf.trace, ", is done at %" PRIu64, m->done_ms - FLEET_BEGIN_MS);
+	fputc('\n', f->conf.trace);
 }
