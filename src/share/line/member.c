@@ -96,7 +96,7 @@ static void judge(struct member *m, uint64_t now_ms)
 {
 	m->judged_ms = now_ms + JUDGE_MS;
 	if (is_restarting(m, now_ms))
-		line_excuse(&m->watch, now_ms);
+		line_begin_watch(&m->watch, now_ms);
 	if (is_far_ahead(m))
 		obey(m, line_decide(&m->watch, LINE_LEAVE, "the source needs much more"), now_ms);
 	else

@@ -49,8 +49,7 @@ static struct line_sample sample_at(const struct line_watch *w, uint64_t ms)
 		ms, w->size, w->source.size, w->transferred, w->source.transferred, w->prepared_ms};
 }
 
-/* Restarts all timeouts and measurements for the upstream machine. */
-static void begin_watch(struct line_watch *w, uint64_t now_ms)
+void line_begin_watch(struct line_watch *w, uint64_t now_ms)
 {
 	w->step_ms = w->heard_ms = w->byte_ms = now_ms;
 	w->source_ms = w->window.ms = 0;
@@ -89,7 +88,7 @@ void line_follow(struct line_watch *w, const struct line_ticket *t, uint64_t siz
 	w->size = size;
 	w->reason = LINE_OVERTAKEN;
 	w->depth = t->place.number;
-	begin_watch(w, now_ms);
+	line_begin_watch(w, now_ms);
 }
 
 const struct addr *line_source(const struct line_watch *w)
@@ -128,7 +127,7 @@ void line_move_up(struct line_watch *w, uint64_t now_ms)
 		return_from_probe(w);
 	while (w->at < w->ticket.count && was_skipped(w, &w->ticket.before[w->at]))
 		w->at++;
-	begin_watch(w, now_ms);
+	line_begin_watch(w, now_ms);
 }
 
 static bool is_quick(const struct line_watch *w)
@@ -140,11 +139,6 @@ static bool is_quick(const struct line_watch *w)
 uint32_t line_check_ms(const struct line_watch *w)
 {
 	return is_quick(w) ? QUICK_CHECK_MS : LINE_CHECK_MS;
-}
-
-void line_excuse(struct line_watch *w, uint64_t now_ms)
-{
-	begin_watch(w, now_ms);
 }
 
 static bool is_far(const struct line_watch *w)
@@ -339,6 +333,11 @@ static uint64_t receiving_ms(const struct line_watch *w, const struct line_sampl
 	return beyond(now->ms - w->window.ms, now->prepared_ms - w->window.prepared_ms);
 }
 
+static bool is_behind_head(const struct line_watch *w)
+{
+	return w->source.role == LINE_HEAD || addr_equal(line_source(w), &w->head);
+}
+
 /* Whether the upstream machine gets bytes much faster than it passes them on, both in the file and
  * on the wire. Either alone may only mean that the bytes shrink more for one of the two machines.
  */
@@ -449,7 +448,7 @@ static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 	if (!is_faster)
 		return_from_probe(w);
 	w->ticket.place.is_probe = false;
-	begin_watch(w, w->step_ms);
+	line_begin_watch(w, w->step_ms);
 	return verdict;
 }
 
@@ -457,6 +456,9 @@ static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
  * of the head's link. */
 static enum line_verdict test_front(struct line_watch *w, uint64_t rate)
 {
+	/* During the first measurement, the upstream machine may have fixed the bottleneck. */
+	if (++w->doubts < 2 + warm_measurements(w))
+		return line_decide(w, LINE_STAY, "it keeps up");
 	w->has_tried = true;
 	if (!is_far(w) && w->head_trip_ms < CHOICE_FAR_MS)
 		return overtake(w, "it tests the front of the line");
@@ -491,59 +493,60 @@ static enum line_verdict judge_lag(struct line_watch *w, uint64_t rate)
 	return overtake(w, "the source passes the file on too slowly");
 }
 
-/* Compares the progress of the upstream machine with ours since the measurement began, and decides
- * whether to stay. */
+/* Compares the progress of the upstream machine with ours since the measurement began, and takes
+ * the first exit of the table in rules.h that applies. */
 static enum line_verdict judge_speed(struct line_watch *w, const struct line_sample *now)
 {
+	const struct line_status *source = &w->source;
 	uint64_t file_rate = per_second(w->window.own, now->own, receiving_ms(w, now));
 	uint64_t rate = per_second(w->window.own_wire, now->own_wire, receiving_ms(w, now));
-	note_peaks(w, rate);
-	uint64_t seconds_left = seconds_left_at(w, file_rate);
-	bool lags = is_lagging(w, now, file_rate, rate);
 
+	note_peaks(w, rate);
 	w->judged_rate = rate;
+	w->lags = is_lagging(w, now, file_rate, rate) ? w->lags + 1 : 0;
+	if (2 * rate >= 3 * w->left_rate && !w->ticket.place.is_probe)
+		w->left_rate = 0;
+	uint64_t seconds_left = seconds_left_at(w, file_rate);
 	/* A head's file grows in bursts if it loads ranges, and the last burst makes it whole. To
 	 * leave it costs a second download. */
-	w->lags = lags ? w->lags + 1 : 0;
-	bool is_head = w->source.role == LINE_HEAD || addr_equal(line_source(w), &w->head);
-	if (is_head && (w->lags < HEAD_LAGS || w->needs_head))
-		lags = false;
+	bool lags = is_behind_head(w) ? w->lags >= HEAD_LAGS && !w->needs_head : w->lags > 0;
+	bool is_held = is_held_back(w, now, rate);
+	bool is_slowed = !lags && has_slowed(w) && may_test(w, seconds_left);
+	bool is_ahead = source->total == 0 || (now->theirs < w->window.own && !source->is_slow);
+	bool is_limited = w->limit > 0 && 2 * rate > w->limit;
+	bool are_limited = w->is_sender_limited && source->rate_limit > 0 &&
+	                   2 * rate > source->rate_limit;
+	bool is_narrowed = source->is_narrow && source->place.group != w->ticket.place.group;
+	bool is_due = is_untested(w) && may_test(w, seconds_left);
+
 	if (w->ticket.place.is_leaf)
-		return judge_as_leaf(w, is_held_back(w, now, rate), seconds_left);
+		return judge_as_leaf(w, is_held, seconds_left);
 	if (w->ticket.place.is_probe)
 		return end_probe(w, rate);
-	if (is_held_back(w, now, rate))
+	if (is_held)
 		return overtake(w, "the source keeps to its own rate limit");
-	if (!lags && has_slowed(w) && may_test(w, seconds_left))
+	if (is_slowed)
 		return begin_probe(w, MAX(w->own_peak, w->source_peak));
-	/* The upstream machine is not at fault if it does not know the size yet, or has fewer bytes
-	 * than we have. */
-	if (w->source.total == 0 || (now->theirs < w->window.own && !w->source.is_slow))
+	if (is_ahead)
 		return line_decide(w, LINE_STAY, "the source has nothing to send yet");
-	if (w->limit > 0 && 2 * rate > w->limit)
+	if (is_limited)
 		return lags && !w->is_slow
 		               ? step_back(w, LINE_SLOW, "its own rate limit makes it lag")
 		               : line_decide(w, LINE_STAY, "it keeps to its own rate limit");
-	/* If both may send only so fast, nobody gains when they change places. */
-	if (w->is_sender_limited && w->source.rate_limit > 0 && 2 * rate > w->source.rate_limit)
+	if (are_limited)
 		return line_decide(w, LINE_STAY, "both machines have a limit for sending");
-	if (2 * rate >= 3 * w->left_rate)
-		w->left_rate = 0;
-	if (w->source.is_slow)
+	if (source->is_slow)
 		return begin_probe(w, rate);
 	if (lags)
 		return judge_lag(w, rate);
-	/* Only its own group has to share a narrow link with it, which shows after catching up. */
-	if (w->source.is_narrow && w->source.place.group != w->ticket.place.group)
-		return rate <= 2 * w->source.wire_rate
+	if (is_narrowed)
+		return rate <= 2 * source->wire_rate
 		               ? begin_probe(w, rate)
 		               : line_decide(w, LINE_STAY, "it is catching up");
-	/* Wait for a second such measurement: during the first, the upstream machine may have fixed
-	 * the bottleneck itself. */
-	w->doubts = is_untested(w) && may_test(w, seconds_left) ? w->doubts + 1 : 0;
-	if (w->doubts < 2 + warm_measurements(w))
-		return line_decide(w, LINE_STAY, "it keeps up");
-	return test_front(w, rate);
+	if (is_due)
+		return test_front(w, rate);
+	w->doubts = 0;
+	return line_decide(w, LINE_STAY, "it keeps up");
 }
 
 /* Whether the upstream machine does not answer, or its dht share answers for a download that has
@@ -579,7 +582,7 @@ enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms
 		w->heard_ms = w->byte_ms = now_ms;
 	w->size = size;
 	if (now_ms - w->step_ms > PAUSE_MS)
-		begin_watch(w, now_ms);
+		line_begin_watch(w, now_ms);
 	w->step_ms = now_ms;
 	if (is_dead(w, now_ms))
 		return overtake(w, "the source is silent");
