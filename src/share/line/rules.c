@@ -20,12 +20,15 @@
 /* A machine is not keeping up if it is LAG bytes behind its source, and one in LAG_SHARE of all. */
 #define LAG_SHARE    250
 #define LAG          ((uint64_t)512 << 10)
-#define HEAD_LAGS    3  /* measurements in a row, if the source is a head */
-#define QUEUE_MS     50 /* extra round-trip time that jitter does not explain */
-#define QUEUE_FACTOR 4  /* two polls through the same queue may differ by this much */
-#define PASSES_MAX   3  /* a machine that was overtaken this often is probably at fault itself */
-#define PROBE_S      10 /* with more download time left, overtaking as a test is worth its cost */
-#define PEAK_DECAY   8  /* a recent best speed loses 1/PEAK_DECAY with each measurement */
+#define PACE_PERCENT 80   /* of the source's speed; with less, a machine loses time */
+#define FAR_PERCENT  60   /* the same for a distant link, which is often a bit narrow */
+#define LOST_MS      1000 /* a machine lags if it has lost more */
+#define HEAD_LAGS    3    /* measurements in a row, if the source is a head */
+#define QUEUE_MS     50   /* extra round-trip time that jitter does not explain */
+#define QUEUE_FACTOR 4    /* two polls through the same queue may differ by this much */
+#define PASSES_MAX   3    /* a machine that was overtaken this often is probably at fault itself */
+#define PROBE_S      10   /* with more download time left, overtaking as a test is worth its cost */
+#define PEAK_DECAY   8    /* a recent best speed loses 1/PEAK_DECAY with each measurement */
 /* The first and the longest pause after a probe that has failed. */
 #define REPROBE_MS     4000
 #define REPROBE_MAX_MS 64000
@@ -53,7 +56,7 @@ void line_begin_watch(struct line_watch *w, uint64_t now_ms)
 {
 	w->step_ms = w->heard_ms = w->byte_ms = now_ms;
 	w->source_ms = w->window.ms = 0;
-	w->doubts = w->lags = 0;
+	w->lost_ms = w->doubts = w->lags = 0;
 	w->own_peak = w->source_peak = 0;
 	w->source = (struct line_status){0};
 	w->begun = w->grown = sample_at(w, now_ms);
@@ -338,11 +341,22 @@ static bool is_behind_head(const struct line_watch *w)
 	return w->source.role == LINE_HEAD || addr_equal(line_source(w), &w->head);
 }
 
-/* Whether the upstream machine gets bytes much faster than it passes them on, both in the file and
- * on the wire. Either alone may only mean that the bytes shrink more for one of the two machines.
- */
-static bool is_lagging(const struct line_watch *w, const struct line_sample *now,
-	uint64_t file_rate, uint64_t wire_rate)
+/* This machine has had `percent` of its source's speed. A head may well download faster than it
+ * sends. A distant link is probed only once for that, because a new connection starts slowly. */
+static void add_lost_time(struct line_watch *w, uint64_t ms, uint64_t percent)
+{
+	bool is_distant = is_far(w) && w->trip_ms >= CHOICE_FAR_MS;
+	uint64_t due_ms = ms * (is_distant ? FAR_PERCENT : PACE_PERCENT) / 100;
+
+	if (!is_behind_head(w) && (!is_distant || w->narrow_rate == 0))
+		w->lost_ms = MIN(beyond(w->lost_ms + due_ms, ms * percent / 100), 2 * LOST_MS);
+}
+
+/* Whether the upstream machine gets bytes faster than it passes them on: much faster, or for long.
+ * That must hold in the file and on the wire. Either alone may only mean that the bytes shrink more
+ * for one of the two machines. */
+static bool is_lagging(
+	struct line_watch *w, const struct line_sample *now, uint64_t file_rate, uint64_t wire_rate)
 {
 	uint64_t ms = now->ms - w->window.ms, lag = beyond(now->theirs, now->own);
 	uint64_t theirs = per_second(w->window.theirs, now->theirs, ms);
@@ -352,20 +366,23 @@ static bool is_lagging(const struct line_watch *w, const struct line_sample *now
 	/* A coded file grows in bursts, and so does a far one when the bytes that were kept back
 	 * come free. Then only a lag of a whole measurement counts. */
 	bool is_far_burst = w->trip_ms >= CHOICE_FAR_MS && theirs / 5 > their_wire / 4;
-	bool has_bursts = theirs / 2 > their_wire || is_far_burst;
-	if (has_bursts && now->own >= w->window.theirs)
-		return false;
+	bool is_burst = (theirs / 2 > their_wire || is_far_burst) && now->own >= w->window.theirs;
+	bool is_behind = !is_burst && lag > LAG + w->slack;
+	uint64_t percent = MAX(
+		100 * (file_rate + 1) / (theirs + 1), 100 * (wire_rate + 1) / (their_wire + 1));
+	add_lost_time(w, ms, is_behind ? percent : 100);
+	uint64_t factor = is_far(w) && queued_polls(w) < 2 ? FAR_FACTOR : 2;
 	/* A machine that gets much less than it did may be waiting for a new source, or its full
 	 * uplink delays its acknowledgements. So it is measured by what it could have sent. */
 	if (w->source.top_rate / 2 > theirs) {
 		theirs = stock < w->source.top_rate ? stock : w->source.top_rate;
 		their_wire = w->source.top_wire_rate;
 	}
-	uint64_t factor = is_far(w) && queued_polls(w) < 2 ? FAR_FACTOR : 2;
 	/* Another machine's probe leaves this one half of its speed, which must not be enough. */
 	bool is_slower = theirs - theirs / 8 > factor * file_rate &&
 	                 their_wire > factor * wire_rate;
-	return is_slower && lag > LAG + w->slack && lag > w->ticket.total / LAG_SHARE;
+	return (is_slower || w->lost_ms > LOST_MS) && is_behind &&
+	       lag > w->ticket.total / LAG_SHARE;
 }
 
 /* Whether the upstream member's own rate limit is what slows this machine down. No lag shows that,
@@ -469,7 +486,7 @@ static enum line_verdict test_front(struct line_watch *w, uint64_t rate)
  * if it was as slow with the source that it has overtaken, or behind a link that seemed narrow. */
 static bool is_own_fault(const struct line_watch *w, uint64_t rate)
 {
-	return queued_polls(w) == 2 || w->left_rate > 0 ||
+	return queued_polls(w) == 2 || w->left_lags > 0 ||
 	       (w->narrow_rate > 0 && FAR_FACTOR * rate >= w->narrow_rate);
 }
 
@@ -489,7 +506,7 @@ static enum line_verdict judge_lag(struct line_watch *w, uint64_t rate)
 	/* A slow machine must not overtake its way to the front, where no lag shows. */
 	if (queued_polls(w) > 0 && w->lags == 1 && !w->source.was_passed)
 		return line_decide(w, LINE_STAY, "a queue may be building up");
-	w->left_rate = rate + 1;
+	w->left_lags = w->lost_ms > LOST_MS ? 2 : 1;
 	return overtake(w, "the source passes the file on too slowly");
 }
 
@@ -504,12 +521,13 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	note_peaks(w, rate);
 	w->judged_rate = rate;
 	w->lags = is_lagging(w, now, file_rate, rate) ? w->lags + 1 : 0;
-	if (2 * rate >= 3 * w->left_rate && !w->ticket.place.is_probe)
-		w->left_rate = 0;
+	if (w->lags == 0 && w->lost_ms == 0)
+		w->left_lags = 0;
 	uint64_t seconds_left = seconds_left_at(w, file_rate);
 	/* A head's file grows in bursts if it loads ranges, and the last burst makes it whole. To
 	 * leave it costs a second download. */
-	bool lags = is_behind_head(w) ? w->lags >= HEAD_LAGS && !w->needs_head : w->lags > 0;
+	bool lags = is_behind_head(w) ? w->lags >= HEAD_LAGS && !w->needs_head
+	                              : w->lags >= MAX(w->left_lags, 1);
 	bool is_held = is_held_back(w, now, rate);
 	bool is_slowed = !lags && has_slowed(w) && may_test(w, seconds_left);
 	bool is_ahead = source->total == 0 || (now->theirs < w->window.own && !source->is_slow);
@@ -517,7 +535,7 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	bool are_limited = w->is_sender_limited && source->rate_limit > 0 &&
 	                   2 * rate > source->rate_limit;
 	bool is_narrowed = source->is_narrow && source->place.group != w->ticket.place.group;
-	bool is_due = is_untested(w) && may_test(w, seconds_left);
+	bool is_due = w->lost_ms == 0 && is_untested(w) && may_test(w, seconds_left);
 
 	if (w->ticket.place.is_leaf)
 		return judge_as_leaf(w, is_held, seconds_left);

@@ -10,7 +10,7 @@ static void a_source_is_left_only_for_its_own_fault(void **state)
 	assert_in_range(leaves_after(100, 100, 0), 5000, 6000);
 	assert_int_equal(leaves_after(20000, 20000, 0), 0); /* it waits for a slow origin */
 	assert_int_equal(leaves_after(5000000, 5000000, 90000000), 0);
-	assert_int_equal(leaves_after(3000000, 5000000, 0), 0);
+	assert_int_equal(leaves_after(4000000, 5000000, 0), 0);
 	assert_int_equal(leaves_after(5000000, -1, 0), 0);
 }
 
@@ -215,10 +215,63 @@ static void a_small_lag_is_tolerated(void **state)
 		.for_ms = 1000);
 	EXPECT(STAYS, LAGGING, .w.slack = 50 * MB);
 	EXPECT(STAYS, LAGGING, .total = 100000 * MB);
-	EXPECT(OVERTAKES, .own = 2 * MB, .theirs = 5 * MB);
-	EXPECT(STAYS, .own = 24 * MB / 10, .theirs = 5 * MB); /* as beside a probe */
-	EXPECT(STAYS, .own = 2 * MB, .theirs = 5 * MB, FAR);
-	EXPECT(YIELDS, .own = 2 * MB, .theirs = 5 * MB, FAR, QUEUED);
+	EXPECT(OVERTAKES, .own = 2 * MB, .theirs = 5 * MB, .for_ms = 1000);
+	EXPECT(STAYS, .own = 24 * MB / 10, .theirs = 5 * MB,
+		.for_ms = 2000); /* as beside a probe */
+	EXPECT(STAYS, .own = 2 * MB, .theirs = 5 * MB, FAR, .for_ms = 2000);
+	EXPECT(YIELDS, .own = 2 * MB, .theirs = 5 * MB, FAR, QUEUED, .for_ms = 2000);
+}
+
+#define AT(percent) .own = (percent)*MB / 10, .theirs = 10 * MB, .total = 2000 * MB
+
+static void small_losses_add_up(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, AT(50), .for_ms = 3000);
+	EXPECT(OVERTAKES, AT(50), .for_ms = 4000);
+	EXPECT(OVERTAKES, AT(70), .for_ms = 11000);
+	EXPECT(STAYS, AT(82), .for_ms = 60000);
+	EXPECT(STAYS, AT(50), .their_wire = 5 * MB, .for_ms = 20000);
+	EXPECT(STAYS, AT(50), .source.role = LINE_HEAD, .for_ms = 20000);
+	EXPECT(OVERTAKES, AT(50), HEAD_AT(30), .for_ms = 4000);
+	/* To test the front would hide which of the two is slow. */
+	EXPECT(STAYS, AT(70), FIRST, .for_ms = 9000);
+}
+
+static void a_wait_for_a_source_with_fewer_bytes_is_no_loss(void **state)
+{
+	struct scene s = {.had = 50 * MB, .theirs = MB, .for_ms = 9000};
+
+	(void)state;
+	assert_int_equal(play(&s), STAYS);
+	assert_int_equal(s.w.lost_ms, 0);
+	EXPECT(STAYS, .source = {.size = 50 * MB, .is_waiting = true}, .for_ms = 9000);
+}
+
+static void a_distant_link_may_lose_more_and_is_probed_once_for_that(void **state)
+{
+	(void)state;
+	EXPECT(PROBES, AT(70), FAR, .for_ms = 11000);
+	EXPECT(PROBES, AT(70), FAR, .w.narrow_rate = MB, .for_ms = 11000);
+	EXPECT(STAYS, AT(70), FAR, HEAD_AT(3), .for_ms = 60000);
+	EXPECT(PROBES, AT(50), FAR, HEAD_AT(3), .for_ms = 11000);
+	EXPECT(STAYS, AT(50), FAR, HEAD_AT(3), .w.narrow_rate = MB, .for_ms = 60000);
+}
+
+static void after_a_small_loss_one_bad_second_is_no_proof_of_an_own_fault(void **state)
+{
+	struct scene s = {AT(50), .for_ms = 4000};
+
+	(void)state;
+	assert_int_equal(play(&s), OVERTAKES);
+	EXPECT(STAYS, LAGGING, .w.left_lags = s.w.left_lags, .for_ms = 1000);
+	EXPECT(IS_SLOW, LAGGING, .w.left_lags = s.w.left_lags, .for_ms = 2000);
+	EXPECT(IS_SLOW, AT(50), .w.left_lags = s.w.left_lags, .for_ms = 5000);
+	/* A source that has slowed is measured by its stock, and no time is lost to it. */
+	EXPECT(IS_SLOW, IN_STEP, .source = {.size = 50 * MB, .top_rate = 9 * MB}, .w.left_lags = 1);
+	s = (struct scene){IN_STEP, .w.left_lags = 2};
+	assert_int_equal(play(&s), STAYS);
+	assert_int_equal(s.w.left_lags, 0);
 }
 
 static void a_source_that_has_slowed_is_measured_by_what_it_could_send(void **state)
@@ -374,7 +427,7 @@ static void a_lag_has_to_show_in_the_file_and_on_the_wire(void **state)
 static void the_time_for_preparing_is_not_measured(void **state)
 {
 	(void)state;
-	EXPECT(STAYS, LAGGING, .preparing_ms = 850, .for_ms = 9000);
+	EXPECT(STAYS, LAGGING, .preparing_ms = 900, .for_ms = 9000);
 	EXPECT(STAYS, .theirs = MB, .preparing_ms = 1000);
 	EXPECT(STAYS, .preparing_ms = 1000, .for_ms = 9000);
 	EXPECT(OVERTAKES, LAGGING, .preparing_ms = 500);
@@ -387,7 +440,7 @@ static void bytes_that_shrink_make_no_link_faster(void **state)
 {
 	(void)state;
 	EXPECT(YIELDS, SHRUNK, .place.is_probe = true, .w.probe_rate = MB / 10);
-	EXPECT(IS_SLOW, LAGGING, .own_wire = MB / 10, .w.left_rate = MB / 10);
+	EXPECT(IS_SLOW, LAGGING, .own_wire = MB / 10, .w.left_lags = 1);
 }
 
 static void limits_are_about_wire_bytes(void **state)
@@ -420,6 +473,10 @@ UNIT_MAIN()
 		cmocka_unit_test(a_narrow_link_is_slow_and_leads_to_another_zone),
 		cmocka_unit_test(a_verdict_comes_with_its_reason_and_its_inputs),
 		cmocka_unit_test(a_small_lag_is_tolerated),
+		cmocka_unit_test(small_losses_add_up),
+		cmocka_unit_test(a_wait_for_a_source_with_fewer_bytes_is_no_loss),
+		cmocka_unit_test(a_distant_link_may_lose_more_and_is_probed_once_for_that),
+		cmocka_unit_test(after_a_small_loss_one_bad_second_is_no_proof_of_an_own_fault),
 		cmocka_unit_test(a_source_that_has_slowed_is_measured_by_what_it_could_send),
 		cmocka_unit_test(a_lasting_queue_shows_that_the_own_link_is_slow),
 		cmocka_unit_test(a_source_that_is_known_to_be_slow_needs_no_probe),

@@ -169,14 +169,13 @@ static void one_slow_poll_delays_the_overtaking(void **state)
 
 static void a_futile_move_shows_that_the_own_link_is_slow(void **state)
 {
-	struct scene s = {IN_STEP, .w.left_rate = MB};
+	struct scene s = {LAGGING};
 
 	(void)state;
-	assert_int_equal(play(&s), STAYS);
+	assert_int_equal(play(&s), OVERTAKES);
 	/* That holds at its next position too. */
 	line_follow(&s.w, &ticket, 0, 1000);
-	EXPECT(IS_SLOW, LAGGING, .w.left_rate = s.w.left_rate);
-	EXPECT(OVERTAKES, LAGGING, .w.left_rate = MB / 2);
+	EXPECT(IS_SLOW, LAGGING, .w.left_lags = s.w.left_lags, .for_ms = 1000);
 	EXPECT(IS_SLOW, LAGGING, .w.narrow_rate = 3 * MB);
 	EXPECT(PROBES, LAGGING, .w.narrow_rate = 4 * MB);
 }
