@@ -12,8 +12,10 @@
 #define QUICK_RATE     25000000
 #define QUICK_CHECK_MS 125
 #define METER_MS       500
+#define TOP_PERCENT    97    /* of a best speed is left after that time, as links may slow down */
 #define SILENT_MS      3000  /* a download that has not reported for so long is stopped */
 #define BUSY_MS        30000 /* the same, if it has said that it may be busy */
+#define GUESS_FACTOR   4     /* against a former speed, because all links may have become slower */
 #define FAR_FACTOR     3     /* a probe gets half a link, and has to be 1.5 times as fast */
 /* a longer gap between steps means that this machine stalled */
 #define PAUSE_MS 500
@@ -117,6 +119,7 @@ static void return_from_probe(struct line_watch *w)
 	w->pause_ms = was_probed(w) ? MIN(2 * w->pause_ms, REPROBE_MAX_MS) : REPROBE_MS;
 	w->probed = *line_source(w);
 	w->probed_ms = w->step_ms;
+	w->top_pace -= w->top_pace / 4; /* all links may have become slower */
 }
 
 void line_move_up(struct line_watch *w, uint64_t now_ms)
@@ -209,8 +212,8 @@ void line_describe(struct line_watch *w, struct line_status *out, uint64_t now_m
 		uint64_t ms = now_ms - w->metered.ms;
 		w->rate = per_second(w->metered.own, out->size, ms);
 		w->wire_rate = per_second(w->metered.own_wire, w->transferred, ms);
-		w->top_rate = MAX(w->top_rate, w->rate);
-		w->top_wire_rate = MAX(w->top_wire_rate, w->wire_rate);
+		w->top_rate = MAX(w->top_rate * TOP_PERCENT / 100, w->rate);
+		w->top_wire_rate = MAX(w->top_wire_rate * TOP_PERCENT / 100, w->wire_rate);
 		bool is_whole = out->role == LINE_FIRST || w->source.role == LINE_WHOLE;
 		w->top_pace = MAX(w->top_pace,
 			is_whole ? w->wire_rate : MIN(w->wire_rate, w->source.wire_rate));
@@ -375,6 +378,7 @@ static bool is_lagging(
 	/* A machine that gets much less than it did may be waiting for a new source, or its full
 	 * uplink delays its acknowledgements. So it is measured by what it could have sent. */
 	if (w->source.top_rate / 2 > theirs) {
+		factor = GUESS_FACTOR;
 		theirs = stock < w->source.top_rate ? stock : w->source.top_rate;
 		their_wire = w->source.top_wire_rate;
 	}

@@ -176,8 +176,8 @@ static void the_rate_is_measured_over_half_a_second(void **state)
 	w.transferred = 300;
 	assert_int_equal(describe(&w, STATUS(LINE_MEMBER, .size = 8000), 1500).rate, 2000);
 	const struct line_status later = describe(&w, STATUS(LINE_MEMBER, .size = 8100), 2000);
-	assert_true(later.rate == 200 && later.top_rate == 2000);
-	assert_true(later.transferred == 300 && later.wire_rate == 0 && later.top_wire_rate == 600);
+	assert_true(later.rate == 200 && later.top_rate == 1940);
+	assert_true(later.transferred == 300 && later.wire_rate == 0 && later.top_wire_rate == 582);
 }
 
 static void a_narrow_link_is_slow_and_leads_to_another_zone(void **state)
@@ -278,6 +278,7 @@ static void a_source_that_has_slowed_is_measured_by_what_it_could_send(void **st
 {
 	(void)state;
 	EXPECT(STAYS, IN_STEP, .source = {.size = 50 * MB, .top_rate = 2 * MB});
+	EXPECT(STAYS, IN_STEP, .source = {.size = 50 * MB, .top_rate = 4 * MB}); /* burst credits */
 	EXPECT(OVERTAKES, IN_STEP, .source = {.size = 50 * MB, .top_rate = 9 * MB});
 	EXPECT(STAYS, IN_STEP, .source = {.size = MB, .top_rate = 9 * MB});
 	EXPECT(OVERTAKES, LAGGING, .source.top_rate = MB);

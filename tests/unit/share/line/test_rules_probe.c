@@ -264,6 +264,14 @@ static void the_front_is_tested_again_when_the_line_has_slowed(void **state)
 	EXPECT(OVERTAKES, LAGGING, FIRST, SLOWED);
 }
 
+static void a_failed_probe_lowers_the_speed_that_a_member_expects(void **state)
+{
+	const struct scene slowed = {IN_STEP, FIRST, SLOWED, HEAD_AT(3)};
+
+	(void)state;
+	assert_int_equal(probe_head(slowed, MB, RETURNS).w.top_pace, 3 * MB);
+}
+
 /* It gets 4,000 bytes a second, and its source 1,000. */
 static uint64_t top_pace_as(enum line_role own, enum line_role source)
 {
@@ -327,6 +335,7 @@ UNIT_MAIN()
 		cmocka_unit_test(failed_probes_are_repeated_at_doubling_pauses),
 		cmocka_unit_test(a_failed_probe_holds_for_one_source_and_for_a_time),
 		cmocka_unit_test(the_front_is_tested_again_when_the_line_has_slowed),
+		cmocka_unit_test(a_failed_probe_lowers_the_speed_that_a_member_expects),
 		cmocka_unit_test(catching_up_does_not_show_how_fast_the_line_can_be),
 		cmocka_unit_test(a_member_waits_for_a_source_that_is_catching_up),
 	};
