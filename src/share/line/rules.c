@@ -20,17 +20,18 @@
 /* a longer gap between steps means that this machine stalled */
 #define PAUSE_MS 500
 /* A machine is not keeping up if it is LAG bytes behind its source, and one in LAG_SHARE of all. */
-#define LAG_SHARE    250
-#define LAG          ((uint64_t)512 << 10)
-#define PACE_PERCENT 80   /* of the source's speed; with less, a machine loses time */
-#define FAR_PERCENT  60   /* the same for a distant link, which is often a bit narrow */
-#define LOST_MS      1000 /* a machine lags if it has lost more */
-#define HEAD_LAGS    3    /* measurements in a row, if the source is a head */
-#define QUEUE_MS     50   /* extra round-trip time that jitter does not explain */
-#define QUEUE_FACTOR 4    /* two polls through the same queue may differ by this much */
-#define PASSES_MAX   3    /* a machine that was overtaken this often is probably at fault itself */
-#define PROBE_S      10   /* with more download time left, overtaking as a test is worth its cost */
-#define PEAK_DECAY   8    /* a recent best speed loses 1/PEAK_DECAY with each measurement */
+#define LAG_SHARE      250
+#define LAG            ((uint64_t)512 << 10)
+#define PACE_PERCENT   80   /* of the source's speed; with less, a machine loses time */
+#define FAR_PERCENT    60   /* the same for a distant link, which is often a bit narrow */
+#define SLOWED_PERCENT 60   /* of its former speed; with less, a near front is tested again */
+#define LOST_MS        1000 /* a machine lags if it has lost more */
+#define HEAD_LAGS      3    /* measurements in a row, if the source is a head */
+#define QUEUE_MS       50   /* extra round-trip time that jitter does not explain */
+#define QUEUE_FACTOR   4    /* two polls through the same queue may differ by this much */
+#define PASSES_MAX     3  /* a machine that was overtaken this often is probably at fault itself */
+#define PROBE_S        10 /* with more download time left, overtaking as a test is worth its cost */
+#define PEAK_DECAY     8  /* a recent best speed loses 1/PEAK_DECAY with each measurement */
 /* The first and the longest pause after a probe that has failed. */
 #define REPROBE_MS     4000
 #define REPROBE_MAX_MS 64000
@@ -172,6 +173,9 @@ void line_heard(
 {
 	w->rtt_ms[1] = w->rtt_ms[0];
 	w->rtt_ms[0] = rtt_ms > 0 ? rtt_ms : 1;
+	/* The source has just tested the front, so the line's former speed is out of reach. */
+	if (w->source.role == LINE_MEMBER && source->role == LINE_FIRST && source->has_tried)
+		w->top_pace = 0;
 	w->source = *source;
 	if (source->transferred == 0) {
 		w->source.transferred = source->size;
@@ -324,13 +328,21 @@ static bool is_untested(const struct line_watch *w)
 					(w->source.role == LINE_FIRST && !w->source.has_tried));
 }
 
+/* A first member with a near head loses nothing if it is overtaken, and a probe would get only half
+ * of the head's link. */
+static bool is_cheap_to_test(const struct line_watch *w)
+{
+	return !is_far(w) && w->head_trip_ms < CHOICE_FAR_MS && !w->source.is_narrow;
+}
+
 /* A machine behind a narrow link cannot tell either whether it is the bottleneck itself. */
 static bool has_slowed(const struct line_watch *w)
 {
 	bool is_front = w->source.role == LINE_FIRST || w->source.role == LINE_WHOLE;
+	uint64_t least = is_cheap_to_test(w) ? w->top_pace * SLOWED_PERCENT / 100
+	                                     : w->top_pace / FAR_FACTOR;
 
-	return (is_front || w->source.is_narrow) &&
-	       FAR_FACTOR * MAX(w->own_peak, w->source_peak) < w->top_pace;
+	return (is_front || w->source.is_narrow) && MAX(w->own_peak, w->source_peak) < least;
 }
 
 /* The part of the measurement in which this machine was ready to receive. */
@@ -473,16 +485,16 @@ static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 	return verdict;
 }
 
-/* A first member with a near head loses nothing if it is overtaken, and a probe would get only half
- * of the head's link. */
 static enum line_verdict test_front(struct line_watch *w, uint64_t rate)
 {
 	/* During the first measurement, the upstream machine may have fixed the bottleneck. */
 	if (++w->doubts < 2 + warm_measurements(w))
 		return line_decide(w, LINE_STAY, "it keeps up");
 	w->has_tried = true;
-	if (!is_far(w) && w->head_trip_ms < CHOICE_FAR_MS)
+	if (is_cheap_to_test(w)) {
+		w->top_pace = 0;
 		return overtake(w, "it tests the front of the line");
+	}
 	return begin_probe(w, is_far(w) ? rate : MAX(rate, w->source_peak));
 }
 
@@ -548,7 +560,8 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 	if (is_held)
 		return overtake(w, "the source keeps to its own rate limit");
 	if (is_slowed)
-		return begin_probe(w, MAX(w->own_peak, w->source_peak));
+		return is_cheap_to_test(w) ? test_front(w, rate)
+		                           : begin_probe(w, MAX(w->own_peak, w->source_peak));
 	if (is_ahead)
 		return line_decide(w, LINE_STAY, "the source has nothing to send yet");
 	if (is_limited)

@@ -254,14 +254,45 @@ static void a_failed_probe_holds_for_one_source_and_for_a_time(void **state)
 static void the_front_is_tested_again_when_the_line_has_slowed(void **state)
 {
 	(void)state;
-	EXPECT(PROBES, IN_STEP, FIRST, SLOWED);
-	EXPECT(PROBES, .had = 50 * MB, .theirs = MB, FIRST, SLOWED);
-	EXPECT(PROBES, .own = MB, WHOLE, SLOWED);
+	EXPECT(PROBES, IN_STEP, FIRST, SLOWED, HEAD_AT(3));
+	EXPECT(PROBES, IN_STEP, FIRST, SLOWED, FAR);
+	EXPECT(OVERTAKES, .had = 50 * MB, .theirs = MB, FIRST, SLOWED);
+	EXPECT(OVERTAKES, .own = MB, WHOLE, SLOWED);
 	EXPECT(PROBES, IN_STEP, .source.is_narrow = true, SLOWED);
 	EXPECT(STAYS, IN_STEP, SLOWED);
-	EXPECT(STAYS, IN_STEP, FIRST, SLOWED, .source.rate = 2 * MB);
+	EXPECT(STAYS, IN_STEP, FIRST, SLOWED, .source.rate = 2 * MB, HEAD_AT(3));
 	EXPECT(STAYS, IN_STEP, FIRST, SLOWED, .total = 10 * MB);
-	EXPECT(OVERTAKES, LAGGING, FIRST, SLOWED);
+	EXPECT(OVERTAKES, LAGGING, FIRST, SLOWED, HEAD_AT(3));
+}
+
+static void a_near_front_is_tested_at_half_its_speed_and_once(void **state)
+{
+	struct scene s = {IN_STEP, FIRST, SLOWED, .source.rate = 2 * MB};
+
+	(void)state;
+	assert_int_equal(play(&s), OVERTAKES);
+	assert_int_equal(s.w.top_pace, 0);
+	EXPECT(STAYS, IN_STEP, FIRST, SLOWED, .source.rate = 5 * MB / 2);
+}
+
+/* Whether a member still expects its former speed after it has heard these two of its source. */
+static bool remembers_pace(enum line_role before, struct line_status then)
+{
+	struct line_watch w = behind(1);
+
+	w.top_pace = MB;
+	line_heard(&w, &STATUS(before), 1, 1000);
+	line_heard(&w, &then, 1, 1500);
+	return w.top_pace == MB;
+}
+
+static void the_next_member_does_not_repeat_that_test(void **state)
+{
+	(void)state;
+	assert_false(remembers_pace(LINE_MEMBER, STATUS(LINE_FIRST, .has_tried = true)));
+	assert_true(remembers_pace(LINE_MEMBER, STATUS(LINE_FIRST)));
+	assert_true(remembers_pace(LINE_MEMBER, STATUS(LINE_MEMBER, .has_tried = true)));
+	assert_true(remembers_pace(LINE_FIRST, STATUS(LINE_FIRST, .has_tried = true)));
 }
 
 static void a_failed_probe_lowers_the_speed_that_a_member_expects(void **state)
@@ -335,6 +366,8 @@ UNIT_MAIN()
 		cmocka_unit_test(failed_probes_are_repeated_at_doubling_pauses),
 		cmocka_unit_test(a_failed_probe_holds_for_one_source_and_for_a_time),
 		cmocka_unit_test(the_front_is_tested_again_when_the_line_has_slowed),
+		cmocka_unit_test(a_near_front_is_tested_at_half_its_speed_and_once),
+		cmocka_unit_test(the_next_member_does_not_repeat_that_test),
 		cmocka_unit_test(a_failed_probe_lowers_the_speed_that_a_member_expects),
 		cmocka_unit_test(catching_up_does_not_show_how_fast_the_line_can_be),
 		cmocka_unit_test(a_member_waits_for_a_source_that_is_catching_up),
