@@ -117,6 +117,8 @@ static void return_from_probe(struct line_watch *w)
 	w->at = w->probe_from;
 	if (!w->is_near_probe)
 		w->narrow_rate = w->probe_rate;
+	if (!w->is_slow) /* this machine may have become slow meanwhile */
+		w->narrow_rate = MIN(w->narrow_rate, 2 * w->judged_rate + 1);
 	w->pause_ms = was_probed(w) ? MIN(2 * w->pause_ms, REPROBE_MAX_MS) : REPROBE_MS;
 	w->probed = *line_source(w);
 	w->probed_ms = w->step_ms;
@@ -473,7 +475,7 @@ static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 		return line_decide(w, LINE_STAY, "the probe may still gain speed");
 	const char *why = is_faster ? "the probed machine is faster"
 	                            : "the probed machine was no faster";
-	enum line_verdict verdict = is_faster || w->is_near_probe || w->narrow_rate > 0
+	enum line_verdict verdict = is_faster || w->is_near_probe || w->is_slow
 	                                    ? line_decide(w, LINE_AGAIN, why)
 	                                    : step_back(w, LINE_FAR, why);
 	for (size_t i = w->probe_from; is_faster && i < w->at; i++)
@@ -495,6 +497,7 @@ static enum line_verdict test_front(struct line_watch *w, uint64_t rate)
 		w->top_pace = 0;
 		return overtake(w, "it tests the front of the line");
 	}
+	w->probed.port = 0; /* there is only this one test, so it does not wait for a pause */
 	return begin_probe(w, is_far(w) ? rate : MAX(rate, w->source_peak));
 }
 

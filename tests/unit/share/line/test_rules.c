@@ -101,7 +101,7 @@ static void only_a_probe_comes_back_from_the_head(void **state)
 
 	(void)state;
 	w.ticket.place.is_probe = true;
-	w.probe_rate = MB;
+	w.probe_rate = w.judged_rate = MB;
 	line_move_up(&w, 1000);
 	assert_int_equal(line_source(&w)->port, 99);
 	pass_dead_source(&w);

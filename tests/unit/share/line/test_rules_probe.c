@@ -185,7 +185,29 @@ static void a_member_steps_back_once_and_then_probes(void **state)
 	(void)state;
 	EXPECT(PROBES, LAGGING, QUEUED, STEPPED_BACK);
 	EXPECT(PROBES, LAGGING, QUEUED, FAR, .w.narrow_rate = MB);
-	EXPECT(RETURNS, IN_STEP, .place.is_probe = true, .w.probe_rate = MB, .w.narrow_rate = MB);
+	EXPECT(RETURNS, IN_STEP, .place.is_probe = true, .w.probe_rate = MB, STEPPED_BACK);
+}
+
+/* The head has left it in place, as it was alone in its zone. Others may have come since. */
+static void an_entrance_offers_its_position_after_each_failed_probe(void **state)
+{
+	(void)state;
+	EXPECT(YIELDS, IN_STEP, .place.is_probe = true, .w.probe_rate = MB, .w.narrow_rate = MB);
+	EXPECT(PROBES, IN_STEP, FIRST, FAR, .w.probed.port = 1, .w.pause_ms = 8000);
+}
+
+static void an_entrance_that_has_become_slow_blames_itself_within_its_zone(void **state)
+{
+	struct scene s = {LAGGING, .place.is_probe = true, .w.probe_rate = 9 * MB};
+
+	(void)state;
+	assert_int_equal(play(&s), YIELDS);
+	EXPECT(IS_SLOW, LAGGING, .w.narrow_rate = s.w.narrow_rate);
+	/* So does one that has yielded earlier. */
+	s = (struct scene){LAGGING, .w.narrow_rate = 9 * MB};
+	EXPECT(IS_SLOW, LAGGING, .w.narrow_rate = probe_head(s, MB, RETURNS).w.narrow_rate);
+	s = (struct scene){LAGGING, STEPPED_BACK};
+	assert_int_equal(probe_head(s, 0, RETURNS).w.narrow_rate, MB);
 }
 
 static void only_a_faulty_machine_probes_before_it_passes_a_slow_one(void **state)
@@ -360,6 +382,8 @@ UNIT_MAIN()
 		cmocka_unit_test(one_slow_poll_delays_the_overtaking),
 		cmocka_unit_test(a_futile_move_shows_that_the_own_link_is_slow),
 		cmocka_unit_test(a_member_steps_back_once_and_then_probes),
+		cmocka_unit_test(an_entrance_offers_its_position_after_each_failed_probe),
+		cmocka_unit_test(an_entrance_that_has_become_slow_blames_itself_within_its_zone),
 		cmocka_unit_test(only_a_faulty_machine_probes_before_it_passes_a_slow_one),
 		cmocka_unit_test(a_source_that_has_stepped_back_is_left_at_once),
 		cmocka_unit_test(a_slow_machine_says_so_until_it_is_faster),
