@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* A member's states, and how it deals with the upstream machine. */
+#include <errno.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -193,9 +194,14 @@ void member_refused(struct member *m, const struct peer_error *why, uint64_t now
 		return;
 	/* Until line_step() calls it dead, the machine may come back. Its new dht share knows the
 	 * file only when the fetch there has found it. */
-	if (is_closed && m->upstream == UPSTREAM_ANSWERS)
+	bool may_be_back = is_closed && m->upstream == UPSTREAM_ANSWERS;
+	/* A router may report an outage at once. Any other refusal shows that the link works. */
+	bool is_cut_off = why->kind <= PEER_ERR_UNREACHABLE && why->code != ECONNREFUSED;
+	if (may_be_back || (is_cut_off && m->watch.is_entrance))
 		m->upstream = UPSTREAM_DOWN;
-	if (status == LINE_HTTP_LATER || m->upstream == UPSTREAM_DOWN)
+	if (m->watch.link == LINK_ASKED && !is_cut_off)
+		obey(m, line_return(&m->watch, true, now_ms), now_ms);
+	else if (status == LINE_HTTP_LATER || m->upstream == UPSTREAM_DOWN)
 		m->resume_ms = now_ms + LATER_MS;
 	/* After a disconnect it asks again: the next response gives the reason. */
 	else if (why->kind != PEER_ERR_STOPPED || ++m->cuts == CUTS_MAX)

@@ -5,8 +5,8 @@
 #define TELL_BYTES 32768
 #define TELL_MOST  ((uint64_t)1 << 20) /* the largest step of progress, on a fast link */
 #define TELL_MS    10
-/* After so long without a byte a head tells its line to wait: only it judges the web server.
- * So does a member that prepares a request. */
+/* After so long without a byte a head tells its line to wait: only it judges the web server. So do
+ * an entrance, which alone judges the link into its zone, and a member that prepares a request. */
 #define WAITING_MS 500
 
 /* The position to report while in no line. Only machines at higher positions are served, so this
@@ -63,7 +63,9 @@ bool member_report(struct member *m, uint64_t now_ms, struct line_status *out)
 		.step = m->has.step,
 		.source = upstream ? *upstream : m->source};
 	line_describe(&m->watch, out, now_ms);
-	bool awaits_origin = m->state == MEMBER_HEAD && now_ms >= m->grown_ms + WAITING_MS;
+	bool is_cut_off = member_is_placed(m) && m->watch.is_entrance && out->wire_rate == 0;
+	bool awaits_origin = (m->state == MEMBER_HEAD || is_cut_off) &&
+	                     now_ms >= m->grown_ms + WAITING_MS;
 	bool prepares_long = member_is_excused(m) && m->preparing_ms >= WAITING_MS;
 	if (m->is_waiting || awaits_origin || prepares_long)
 		out->is_waiting = true;

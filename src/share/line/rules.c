@@ -35,6 +35,8 @@
 /* The first and the longest pause after a probe that has failed. */
 #define REPROBE_MS     4000
 #define REPROBE_MAX_MS 64000
+#define SILENCES_MAX   40  /* an entrance waits for its link for about two minutes */
+#define RETRY_MS       300 /* for a new connection to the source, if the head answers at once */
 #define LEAF_S         3
 /* Round trips: until a new connection has its first response, until the first member has its first
  * bytes, and until its speed means something. */
@@ -91,6 +93,7 @@ void line_follow(struct line_watch *w, const struct line_ticket *t, uint64_t siz
 		if (!was_skipped(w, &t->before[i]))
 			w->ticket.before[w->ticket.count++] = t->before[i];
 	w->at = 0;
+	w->link = w->silences = LINK_UNKNOWN;
 	w->size = size;
 	w->reason = LINE_OVERTAKEN;
 	w->depth = t->place.number;
@@ -132,6 +135,8 @@ void line_move_up(struct line_watch *w, uint64_t now_ms)
 	bool was_served = w->at > w->probe_from && w->size > w->begun.own && !w->source.is_slow;
 	bool is_last = w->at++ == w->ticket.count;
 
+	/* If it leaves a live machine, it may take over as the entrance. The next status tells. */
+	w->is_entrance |= w->source_ms != 0 && now_ms < w->heard_ms + LINE_DEAD_MS / 2;
 	if (w->ticket.place.is_probe && (is_last || was_served))
 		return_from_probe(w);
 	while (w->at < w->ticket.count && was_skipped(w, &w->ticket.before[w->at]))
@@ -184,6 +189,7 @@ void line_heard(
 		w->source.wire_rate = source->rate;
 		w->source.top_wire_rate = source->top_rate;
 	}
+	w->is_entrance = w->link == LINK_ASKED || is_far(w);
 	if (is_far(w))
 		w->least_rtt_ms = (uint32_t)line_lower_limit(w->least_rtt_ms, w->rtt_ms[0]);
 	bool is_ahead = source->place.line == w->ticket.place.line &&
@@ -293,11 +299,12 @@ static int queued_polls(const struct line_watch *w)
 
 static void note_peaks(struct line_watch *w, uint64_t rate)
 {
-	uint64_t peak = MAX(w->source.wire_rate, w->source_peak - w->source_peak / PEAK_DECAY);
+	uint64_t kept = PEAK_DECAY - !w->source.is_waiting; /* a wait says nothing about a speed */
+	uint64_t peak = MAX(w->source.wire_rate, w->source_peak * kept / PEAK_DECAY);
 
 	/* What a machine with the whole file once got says nothing about what it can send. */
 	w->source_peak = w->source.role == LINE_WHOLE ? 0 : peak;
-	w->own_peak = MAX(rate, w->own_peak - w->own_peak / PEAK_DECAY);
+	w->own_peak = MAX(rate, w->own_peak * kept / PEAK_DECAY);
 }
 
 /* From a far head the source gets several windows at once, and can pass on only the first. So its
@@ -598,6 +605,8 @@ static bool is_dead(const struct line_watch *w, uint64_t now_ms)
 	/* A head goes on reporting while it waits for its web server. */
 	if (w->source.role == LINE_HEAD)
 		silent_ms = STALL_MS;
+	if (w->link == LINK_WORKS && w->silences == 1 && w->source_ms == 0)
+		dead_ms = RETRY_MS / haste + ANSWER_TRIPS * w->head_trip_ms;
 	return now_ms - w->heard_ms >= dead_ms ||
 	       (w->source.silent_ms >= silent_ms && now_ms - w->byte_ms >= dead_ms);
 }
@@ -611,6 +620,33 @@ static bool may_pass(const struct line_watch *w)
 	return w->ticket.place.is_probe || (is_sound && !w->ticket.place.is_leaf);
 }
 
+/* A source in another zone may be silent because the link into this zone is down. So an entrance
+ * first asks the head, and next time the machine before its source, in case the head is dead. */
+static enum line_verdict judge_silence(struct line_watch *w)
+{
+	bool may_ask = w->is_entrance && !w->ticket.place.is_probe && !is_behind_head(w);
+
+	w->silences += may_ask;
+	if (!may_ask || w->link == LINK_WORKS || w->silences > SILENCES_MAX)
+		return overtake(w, "the source is silent");
+	w->link = LINK_ASKED;
+	w->ticket.place.is_probe = true;
+	w->probe_from = w->at;
+	w->at = w->silences % 2 ? w->ticket.count : w->at + 1;
+	line_begin_watch(w, w->step_ms);
+	return line_decide(w, LINE_AGAIN, "the source is silent, or the link into this zone");
+}
+
+enum line_verdict line_return(struct line_watch *w, bool has_answer, uint64_t now_ms)
+{
+	w->link = has_answer ? LINK_WORKS : LINK_UNKNOWN;
+	w->ticket.place.is_probe = false;
+	w->at = w->probe_from;
+	line_begin_watch(w, now_ms);
+	w->own_peak = w->judged_rate; /* or TCP's slow start would make a probe look fast */
+	return line_decide(w, LINE_AGAIN, has_answer ? "the link works" : "the link is down");
+}
+
 enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms)
 {
 	uint64_t window_ms = line_check_ms(w) * 9 / 5; /* two polls, less their jitter */
@@ -622,8 +658,14 @@ enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms
 	if (now_ms - w->step_ms > PAUSE_MS)
 		line_begin_watch(w, now_ms);
 	w->step_ms = now_ms;
+	bool has_bytes = w->byte_ms > w->begun.ms, has_answer = has_bytes || w->source_ms != 0;
+	if (w->link == LINK_ASKED)
+		return has_answer || is_dead(w, now_ms) ? line_return(w, has_answer, now_ms)
+		                                        : LINE_STAY;
+	if (has_bytes)
+		w->link = w->silences = LINK_UNKNOWN;
 	if (is_dead(w, now_ms))
-		return overtake(w, "the source is silent");
+		return judge_silence(w);
 	/* Its 404 would come only after all that a slow source has in its socket's buffer. */
 	if (w->source.place.line == w->ticket.place.line &&
 		line_is_behind(&w->source.place, &w->ticket.place))

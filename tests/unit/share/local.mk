@@ -35,6 +35,7 @@ tests_unit_share_all_SOURCES = $(unit_main) \
 	tests/unit/share/line/fleet_trouble.c \
 	tests/unit/share/line/test_roster.c \
 	tests/unit/share/line/test_rules_probe.c \
+	tests/unit/share/line/test_rules_link.c \
 	tests/unit/share/line/test_bulk.c \
 	tests/unit/share/progress/test_report.c \
 	tests/unit/share/progress/test_reports.c \

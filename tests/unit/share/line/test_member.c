@@ -406,6 +406,49 @@ static void preparing_excuses_a_stall_for_a_while(void **state)
 	assert_in_range(patience_ms(true), 25000, 26000);
 }
 
+/* ---- The entrance of a zone ---- */
+
+static void enter_zone(void)
+{
+	follow((struct member_conf){0});
+	member_polled(m, &(struct line_status){LINE_MEMBER, .total = TOTAL, .zone = "far"}, now);
+}
+
+/* Lets the time pass until the member turns to this machine. Returns how long that takes. */
+static uint64_t turns_to(const char *ip, bool is_probe)
+{
+	const uint64_t begun = now;
+
+	for (unsigned turn = member_turn(m); member_next(m, now), turn == member_turn(m); now += 50)
+		assert_true(now < begun + 60000);
+	expect(MEMBER_FOLLOW, ip);
+	assert_int_equal(member_claim(m).place.is_probe, is_probe);
+	return now - begun;
+}
+
+static void a_refusal_is_an_answer_unless_it_comes_from_a_router(void **state)
+{
+	(void)state;
+	for (int is_http = 0; is_http < 2; is_http++) {
+		enter_zone();
+		turns_to(HEAD, true);
+		refuse(PEER_ERR_UNREACHABLE, EHOSTUNREACH);
+		assert_int_equal(turns_to(BEFORE, false), LINE_DEAD_MS);
+		refuse(PEER_ERR_UNREACHABLE, ENETUNREACH);
+		assert_int_equal(turns_to(EARLIER, true), LINE_DEAD_MS);
+		refuse(is_http ? PEER_ERR_STATUS : PEER_ERR_UNREACHABLE,
+			is_http ? LINE_HTTP_GONE : ECONNREFUSED);
+		expect(MEMBER_FOLLOW, BEFORE);
+		turns_to(EARLIER, false);
+	}
+	enter_zone();
+	refuse(PEER_ERR_STATUS, LINE_HTTP_GONE);
+	expect(MEMBER_FOLLOW, EARLIER);
+	follow((struct member_conf){0});
+	refuse(PEER_ERR_UNREACHABLE, EHOSTUNREACH);
+	expect(MEMBER_FOLLOW, EARLIER);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -434,6 +477,7 @@ UNIT_MAIN()
 		cmocka_unit_test(only_a_slow_first_member_polls_less_often),
 		cmocka_unit_test(no_winner_is_awaited_and_a_relay_awaits_nobody),
 		cmocka_unit_test(preparing_excuses_a_stall_for_a_while),
+		cmocka_unit_test(a_refusal_is_an_answer_unless_it_comes_from_a_router),
 	};
 
 	return cmocka_run_group_tests(tests, start, stop);

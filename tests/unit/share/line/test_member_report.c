@@ -111,6 +111,27 @@ static void only_a_head_without_new_bytes_waits_for_its_web_server(void **state)
 	assert_false(report().is_waiting);
 }
 
+static bool waits_behind(struct line_status source, bool quits, uint64_t transferred)
+{
+	follow((struct member_conf){0});
+	member_polled(m, &source, now);
+	assert_false(report().is_waiting);
+	if (quits)
+		member_quit(m);
+	now += 500;
+	progress((struct member_progress){.transferred = transferred});
+	return report().is_waiting;
+}
+
+static void an_entrance_without_new_bytes_makes_its_zone_wait(void **state)
+{
+	(void)state;
+	assert_true(waits_behind((struct line_status){.zone = "far"}, false, 0));
+	assert_false(waits_behind((struct line_status){.zone = "far"}, false, 9000));
+	assert_false(waits_behind((struct line_status){.zone = "far"}, true, 0));
+	assert_false(waits_behind((struct line_status){0}, false, 0));
+}
+
 static void a_follower_waits_for_its_disk_until_its_next_request(void **state)
 {
 	(void)state;
@@ -162,6 +183,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_release_is_longer_than_what_has_come_until_it_is_whole),
 		cmocka_unit_test(the_more_has_changed_the_sooner_it_is_reported),
 		cmocka_unit_test(only_a_head_without_new_bytes_waits_for_its_web_server),
+		cmocka_unit_test(an_entrance_without_new_bytes_makes_its_zone_wait),
 		cmocka_unit_test(a_follower_waits_for_its_disk_until_its_next_request),
 		cmocka_unit_test(only_the_first_member_says_that_it_waits_for_the_head),
 		cmocka_unit_test(a_long_preparation_makes_the_line_wait_for_a_while),

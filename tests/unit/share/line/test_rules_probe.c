@@ -325,6 +325,19 @@ static void a_failed_probe_lowers_the_speed_that_a_member_expects(void **state)
 	assert_int_equal(probe_head(slowed, MB, RETURNS).w.top_pace, 3 * MB);
 }
 
+static void a_wait_does_not_fade_the_best_speeds(void **state)
+{
+	struct line_watch w = behind(1);
+
+	(void)state;
+	w.own_peak = w.source_peak = MB;
+	for (uint64_t ms = 1000; ms < 9000; ms += 500) {
+		line_heard(&w, &STATUS(LINE_MEMBER, .is_waiting = true), 1, ms);
+		line_step(&w, 0, ms);
+	}
+	assert_true(w.own_peak == MB && w.source_peak == MB);
+}
+
 /* It gets 4,000 bytes a second, and its source 1,000. */
 static uint64_t top_pace_as(enum line_role own, enum line_role source)
 {
@@ -393,6 +406,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_near_front_is_tested_at_half_its_speed_and_once),
 		cmocka_unit_test(the_next_member_does_not_repeat_that_test),
 		cmocka_unit_test(a_failed_probe_lowers_the_speed_that_a_member_expects),
+		cmocka_unit_test(a_wait_does_not_fade_the_best_speeds),
 		cmocka_unit_test(catching_up_does_not_show_how_fast_the_line_can_be),
 		cmocka_unit_test(a_member_waits_for_a_source_that_is_catching_up),
 	};

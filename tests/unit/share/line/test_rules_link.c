@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: BSD-2-Clause */
+/* How the entrance of a zone tells a dead source from a dead link. */
+#include "scene.h"
+
+#define HEAD_PORT 99
+
+static void hear_zone(struct line_watch *w, char zone)
+{
+	line_heard(w, &STATUS(LINE_MEMBER, .total = ticket.total, .zone = {zone}), 1, w->step_ms);
+}
+
+/* Behind three machines of another zone. */
+static struct line_watch entrance(void)
+{
+	struct line_watch w = behind(3);
+
+	hear_zone(&w, 'b');
+	return w;
+}
+
+/* Lets the time pass until the member turns to this port. Returns how long that takes. */
+static uint64_t turns_to(struct line_watch *w, uint16_t port, bool is_probe)
+{
+	const uint64_t begun_ms = w->step_ms;
+	enum line_verdict verdict;
+
+	while ((verdict = line_step(w, w->size, w->step_ms + 100)) == LINE_STAY)
+		assert_true(w->step_ms < begun_ms + 60000);
+	if (verdict == LINE_MOVE_UP)
+		line_move_up(w, w->step_ms);
+	assert_int_equal(line_source(w)->port, port);
+	assert_int_equal(w->ticket.place.is_probe, is_probe);
+	return w->step_ms - begun_ms;
+}
+
+static void an_entrance_displaces_nobody_while_its_link_is_down(void **state)
+{
+	struct line_watch w = entrance();
+
+	(void)state;
+	for (int i = 0; i < 40; i++) {
+		assert_int_equal(turns_to(&w, i % 2 ? 2 : HEAD_PORT, true), LINE_DEAD_MS);
+		assert_int_equal(turns_to(&w, 1, false), LINE_DEAD_MS);
+		assert_string_equal(w.judgement.why, "the link is down");
+	}
+	turns_to(&w, 2, false); /* two minutes are over */
+}
+
+static void it_overtakes_a_silent_source_if_the_head_answers(void **state)
+{
+	struct line_watch w = entrance();
+
+	(void)state;
+	turns_to(&w, HEAD_PORT, true);
+	hear_zone(&w, 'b');
+	assert_int_equal(turns_to(&w, 1, false), 100);
+	assert_string_equal(w.judgement.why, "the link works");
+	assert_int_equal(turns_to(&w, 2, false), 300);
+	assert_int_equal(turns_to(&w, 3, false), LINE_DEAD_MS);
+}
+
+static void after_an_outage_the_source_has_the_usual_time_to_answer(void **state)
+{
+	struct line_watch w = entrance();
+
+	(void)state;
+	w.judged_rate = MB;
+	turns_to(&w, HEAD_PORT, true);
+	turns_to(&w, 1, false);
+	turns_to(&w, 2, true);
+	assert_int_equal(line_step(&w, 1, w.step_ms + 100), LINE_AGAIN);
+	assert_int_equal(w.own_peak, MB);
+	assert_int_equal(turns_to(&w, 2, false), LINE_DEAD_MS);
+}
+
+/* A suspended download's dht share still answers, and must not be tried for ever. */
+static void only_bytes_end_an_outage(void **state)
+{
+	(void)state;
+	for (uint64_t size = 0; size < 2; size++) {
+		struct line_watch w = entrance();
+		turns_to(&w, HEAD_PORT, true);
+		hear_zone(&w, 'a');
+		assert_true(w.is_entrance);
+		turns_to(&w, 1, false);
+		assert_int_equal(line_step(&w, size, w.step_ms + 100), LINE_STAY);
+		hear_zone(&w, 'b');
+		assert_int_equal(turns_to(&w, size ? HEAD_PORT : 2, size), LINE_DEAD_MS);
+	}
+}
+
+static void its_successor_needs_no_status_to_doubt_the_link(void **state)
+{
+	struct line_watch w = behind(3);
+
+	(void)state;
+	hear_zone(&w, 'a');
+	line_move_up(&w, w.step_ms);
+	turns_to(&w, HEAD_PORT, true);
+	w = behind(3);
+	line_move_up(&w, w.step_ms);
+	turns_to(&w, 3, false);
+	w = behind(3);
+	hear_zone(&w, 'a');
+	turns_to(&w, 2, false);
+	turns_to(&w, 3, false);
+}
+
+static void nobody_is_asked_about_the_head_or_a_probed_machine(void **state)
+{
+	struct line_watch w = entrance();
+
+	(void)state;
+	w.head.port = 1;
+	turns_to(&w, 2, false);
+	w = entrance();
+	w.ticket.place.is_probe = true;
+	turns_to(&w, 2, true);
+}
+
+UNIT_MAIN()
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_entrance_displaces_nobody_while_its_link_is_down),
+		cmocka_unit_test(it_overtakes_a_silent_source_if_the_head_answers),
+		cmocka_unit_test(after_an_outage_the_source_has_the_usual_time_to_answer),
+		cmocka_unit_test(only_bytes_end_an_outage),
+		cmocka_unit_test(its_successor_needs_no_status_to_doubt_the_link),
+		cmocka_unit_test(nobody_is_asked_about_the_head_or_a_probed_machine),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
