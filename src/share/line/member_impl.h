@@ -19,6 +19,7 @@ struct member_attempt {
 	unsigned busy;     /* how many have said that they are busy */
 	size_t first_busy; /* the index of the first of them */
 	bool insists;      /* ask heads[first_busy] again, and do not accept "busy" */
+	unsigned silences; /* how often its own head has not answered */
 };
 
 /* What the upstream machine has shown so far. */

@@ -186,6 +186,19 @@ static void the_only_holder_may_not_say_that_it_is_busy(void **state)
 	expect(MEMBER_LOAD, NULL);
 }
 
+static void a_displaced_member_asks_a_silent_head_three_times(void **state)
+{
+	(void)state;
+	follow((struct member_conf){0});
+	refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
+	for (int i = 0; i < 3; i++) {
+		expect(MEMBER_JOIN, HEAD);
+		assert_true(member_view(m).is_placed);
+		member_joined(m, 0, NULL, now);
+	}
+	expect(MEMBER_LOAD, NULL);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -200,6 +213,7 @@ UNIT_MAIN()
 		cmocka_unit_test(only_so_many_holders_are_asked),
 		cmocka_unit_test(joins_without_progress_slow_down_and_end),
 		cmocka_unit_test(after_three_busy_holders_it_insists_on_the_first),
+		cmocka_unit_test(a_displaced_member_asks_a_silent_head_three_times),
 		cmocka_unit_test(a_busy_far_holder_will_do_too),
 		cmocka_unit_test(the_only_holder_may_not_say_that_it_is_busy),
 	};
