@@ -146,6 +146,9 @@ bool member_found_holders(struct member *m, const struct sources *holders, uint6
  * then joins that machine's line. */
 void member_found_winner(struct member *m, const struct addr *winner, uint64_t now_ms);
 
+/* Call it when the line of this head enters this machine's zone. The member then joins it. */
+void member_found_line(struct member *m, const struct addr *head, uint64_t now_ms);
+
 /* The response to MEMBER_JOIN. http_status: 0 if there was none. ticket: NULL unless it is valid. A
  * head could name any address, so the caller has removed those that may not be asked. */
 void member_joined(

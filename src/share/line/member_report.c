@@ -61,7 +61,8 @@ bool member_report(struct member *m, uint64_t now_ms, struct line_status *out)
 		.size = m->has.size,
 		.total = total_of(m),
 		.step = m->has.step,
-		.source = upstream ? *upstream : m->source};
+		.source = upstream ? *upstream : m->source,
+		.head = m->head};
 	line_describe(&m->watch, out, now_ms);
 	bool is_cut_off = member_is_placed(m) && m->watch.is_entrance && out->wire_rate == 0;
 	bool awaits_origin = (m->state == MEMBER_HEAD || is_cut_off) &&

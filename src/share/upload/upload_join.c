@@ -68,6 +68,14 @@ static bool begin_line(struct upload *u)
 	return true;
 }
 
+static bool has_narrow_link(const struct line_roster *r)
+{
+	for (size_t i = 0; i < r->count; i++)
+		if (r->members[i].has_yielded || r->members[i].was_kept)
+			return true;
+	return false;
+}
+
 static unsigned enrol(struct upload *u, const struct upload_request *r, const char *zone,
 	const struct line_join *join, struct line_ticket *out)
 {
@@ -88,6 +96,10 @@ static unsigned enrol(struct upload *u, const struct upload_request *r, const ch
 	/* A newcomer must not queue behind a line that may have ended, even if a machine outside
 	 * that line has just read the file. */
 	bool is_over = join->reason == LINE_NEW && (u->has_lapsed || upload_is_quiet(u, now));
+	/* Behind a narrow link it may well go on, and its members and latecomers need the roster.
+	 */
+	if (is_over && join->if_idle && u->roster && has_narrow_link(u->roster))
+		return LINE_HTTP_PASSED;
 	u->has_lapsed = false;
 	if ((!u->roster || u->roster->line == join->spoiled || is_over) && !begin_line(u))
 		return LINE_HTTP_GONE;

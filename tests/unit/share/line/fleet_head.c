@@ -27,6 +27,19 @@ void fleet_find_holders(const struct fleet *f, int i, struct lookup_answer *out)
 		}
 }
 
+const struct addr *fleet_find_line(const struct fleet *f, int i, const struct lookup_answer *found)
+{
+	if (found->count < 2 || found->is_near[0])
+		return NULL;
+	for (int k = FLEET_HEADS; k < f->count; k++) {
+		const struct machine *m = &f->m[k];
+		if (k != i && m->rack == f->m[i].rack && f->now < m->announced_ms && !m->done_ms &&
+			fleet_answers(f, i, k))
+			return &m->status.head;
+	}
+	return NULL;
+}
+
 void fleet_end_line(struct machine *head)
 {
 	free(head->roster);
@@ -42,6 +55,14 @@ static void begin_line(struct fleet *f, struct machine *head)
 	snprintf(head->roster->zone, sizeof(head->roster->zone), "%u", head->rack);
 }
 
+static bool has_narrow_link(const struct line_roster *r)
+{
+	for (size_t i = 0; i < r->count; i++)
+		if (r->members[i].has_yielded || r->members[i].was_kept)
+			return true;
+	return false;
+}
+
 long fleet_enrol(struct fleet *f, int head, const struct line_join *join, struct line_ticket *out)
 {
 	struct machine *h = &f->m[head];
@@ -49,6 +70,8 @@ long fleet_enrol(struct fleet *f, int head, const struct line_join *join, struct
 	bool is_quiet = f->conf.has_queues && f->now >= h->used_ms + LINE_QUIET_MS;
 	bool is_over = is_quiet && join->reason == LINE_NEW;
 
+	if (is_over && join->if_idle && h->roster && has_narrow_link(h->roster))
+		return LINE_HTTP_PASSED;
 	if (!h->roster || is_over)
 		begin_line(f, h);
 	if (join->if_idle && line_turn_is_elsewhere(&h->served, h->roster->line, h->served.ms) &&

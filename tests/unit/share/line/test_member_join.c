@@ -199,6 +199,19 @@ static void a_displaced_member_asks_a_silent_head_three_times(void **state)
 	expect(MEMBER_LOAD, NULL);
 }
 
+static void a_latecomer_keeps_the_head_from_beginning_a_new_line(void **state)
+{
+	const struct addr head = at(HEAD);
+
+	(void)state;
+	begin((struct member_conf){0});
+	member_found_line(m, &head, now);
+	const struct line_join join = expect(MEMBER_JOIN, HEAD).join;
+	assert_true(join.reason == LINE_OVERTAKEN && !join.if_idle);
+	give_ticket(3, 2);
+	expect(MEMBER_FOLLOW, BEFORE);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -214,6 +227,7 @@ UNIT_MAIN()
 		cmocka_unit_test(joins_without_progress_slow_down_and_end),
 		cmocka_unit_test(after_three_busy_holders_it_insists_on_the_first),
 		cmocka_unit_test(a_displaced_member_asks_a_silent_head_three_times),
+		cmocka_unit_test(a_latecomer_keeps_the_head_from_beginning_a_new_line),
 		cmocka_unit_test(a_busy_far_holder_will_do_too),
 		cmocka_unit_test(the_only_holder_may_not_say_that_it_is_busy),
 	};

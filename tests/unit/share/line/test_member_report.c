@@ -47,12 +47,13 @@ static void a_new_source_or_size_is_reported_at_once(void **state)
 
 static void a_follower_reports_and_claims_its_position(void **state)
 {
-	const struct addr before = at(BEFORE);
+	const struct addr before = at(BEFORE), head = at(HEAD);
 
 	(void)state;
 	follow((struct member_conf){.is_release = true, .key = {7}});
 	const struct line_status status = report();
 	assert_true(status.place.number == 3 && addr_equal(&status.source, &before));
+	assert_true(addr_equal(&status.head, &head));
 	assert_true(member_claim(m).place.number == 3 && member_claim(m).release[0] == 7);
 	member_quit(m);
 	assert_int_equal(member_claim(m).place.line, 0);
