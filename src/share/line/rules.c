@@ -190,6 +190,7 @@ void line_heard(
 		w->source.top_wire_rate = source->top_rate;
 	}
 	w->is_entrance = w->link == LINK_ASKED || is_far(w);
+	w->is_heir |= is_far(w) && w->least_rtt_ms == 0 && w->top_pace > 0;
 	if (is_far(w))
 		w->least_rtt_ms = (uint32_t)line_lower_limit(w->least_rtt_ms, w->rtt_ms[0]);
 	bool is_ahead = source->place.line == w->ticket.place.line &&
@@ -525,8 +526,9 @@ static enum line_verdict judge_lag(struct line_watch *w, uint64_t rate)
 		return step_back(w, LINE_FAR, "it lags, and the link into its zone is full");
 	/* A probe is compared with a whole measurement in which there was something to send. It has
 	 * to beat the best recent speed, or noise alone could make it win. */
-	if (w->narrow_rate > 0 || (is_far(w) && !w->source.was_passed))
-		return beyond(w->window.theirs, w->window.own) > LAG
+	if (w->narrow_rate > 0 || (is_far(w) && (!w->source.was_passed || w->is_heir)))
+		return beyond(w->window.theirs, w->window.own) > LAG &&
+		                       w->source.size > w->window.theirs
 		               ? begin_probe(w, w->own_peak)
 		               : line_decide(w, LINE_STAY, "its lag is new");
 	/* A slow machine must not overtake its way to the front, where no lag shows. */

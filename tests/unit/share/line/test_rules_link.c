@@ -118,6 +118,35 @@ static void nobody_is_asked_about_the_head_or_a_probed_machine(void **state)
 	turns_to(&w, 2, true);
 }
 
+/* Whether a member that has had this speed is an heir, after two statuses from these zones. */
+static bool inherits(uint64_t pace, char first, char second)
+{
+	struct line_watch w = behind(1);
+
+	hear_zone(&w, first);
+	w.top_pace = pace;
+	hear_zone(&w, second);
+	return w.is_heir;
+}
+
+/* To overtake would put a healthy machine behind the narrow link. */
+static void a_successor_probes_even_a_source_that_was_overtaken_before(void **state)
+{
+	(void)state;
+	assert_true(inherits(MB, 'a', 'b'));
+	assert_false(inherits(0, 'a', 'b'));
+	assert_false(inherits(MB, 'a', 'a'));
+	assert_false(inherits(MB, 'b', 'b'));
+	EXPECT(PROBES, LAGGING, FAR, .source.was_passed = true, .w.is_heir = true);
+}
+
+static void a_source_that_is_moving_itself_is_not_probed(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, .own = MB, FAR, .source.size = 50 * MB, .source.top_rate = 9 * MB);
+	EXPECT(STAYS, LAGGING, FAR, .for_ms = 1000); /* nor one that had nothing to send at first */
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -127,6 +156,8 @@ UNIT_MAIN()
 		cmocka_unit_test(only_bytes_end_an_outage),
 		cmocka_unit_test(its_successor_needs_no_status_to_doubt_the_link),
 		cmocka_unit_test(nobody_is_asked_about_the_head_or_a_probed_machine),
+		cmocka_unit_test(a_successor_probes_even_a_source_that_was_overtaken_before),
+		cmocka_unit_test(a_source_that_is_moving_itself_is_not_probed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
