@@ -641,6 +641,10 @@ static enum line_verdict judge_silence(struct line_watch *w)
 
 enum line_verdict line_return(struct line_watch *w, bool has_answer, uint64_t now_ms)
 {
+	/* An old ticket may list a machine of this zone, whose answer proves nothing. */
+	bool is_outside = w->at == w->ticket.count || is_far(w) || w->byte_ms > w->begun.ms;
+
+	has_answer = has_answer && is_outside;
 	w->link = has_answer ? LINK_WORKS : LINK_UNKNOWN;
 	w->ticket.place.is_probe = false;
 	w->at = w->probe_from;

@@ -436,6 +436,8 @@ static void a_refusal_is_an_answer_unless_it_comes_from_a_router(void **state)
 		assert_int_equal(turns_to(BEFORE, false), LINE_DEAD_MS);
 		refuse(PEER_ERR_UNREACHABLE, ENETUNREACH);
 		assert_int_equal(turns_to(EARLIER, true), LINE_DEAD_MS);
+		turns_to(BEFORE, false);
+		turns_to(HEAD, true);
 		refuse(is_http ? PEER_ERR_STATUS : PEER_ERR_UNREACHABLE,
 			is_http ? LINE_HTTP_GONE : ECONNREFUSED);
 		expect(MEMBER_FOLLOW, BEFORE);

@@ -73,6 +73,20 @@ static void after_an_outage_the_source_has_the_usual_time_to_answer(void **state
 	assert_int_equal(turns_to(&w, 2, false), LINE_DEAD_MS);
 }
 
+static void an_answer_from_its_own_zone_does_not_count(void **state)
+{
+	(void)state;
+	for (const char *zone = "ab"; *zone; zone++) {
+		struct line_watch w = entrance();
+		turns_to(&w, HEAD_PORT, true);
+		turns_to(&w, 1, false);
+		turns_to(&w, 2, true);
+		hear_zone(&w, *zone);
+		turns_to(&w, 1, false);
+		turns_to(&w, *zone == 'a' ? HEAD_PORT : 2, *zone == 'a');
+	}
+}
+
 /* A suspended download's dht share still answers, and must not be tried for ever. */
 static void only_bytes_end_an_outage(void **state)
 {
@@ -153,6 +167,7 @@ UNIT_MAIN()
 		cmocka_unit_test(an_entrance_displaces_nobody_while_its_link_is_down),
 		cmocka_unit_test(it_overtakes_a_silent_source_if_the_head_answers),
 		cmocka_unit_test(after_an_outage_the_source_has_the_usual_time_to_answer),
+		cmocka_unit_test(an_answer_from_its_own_zone_does_not_count),
 		cmocka_unit_test(only_bytes_end_an_outage),
 		cmocka_unit_test(its_successor_needs_no_status_to_doubt_the_link),
 		cmocka_unit_test(nobody_is_asked_about_the_head_or_a_probed_machine),
