@@ -60,12 +60,14 @@ HEADLINES: list[tuple[str, str, list[str], str | Callable[..., str]]] = [
      "opentracker needs {0[2]} times dhtd's CPU time"),
     ("restarts under load", "bench-restart", [r"(?=\d)"], "{0[1]} of {0[0]} requests are lost"),
     ("40 MB to 32 machines, at 40 Mbit/s", "bench-rollout",
-     ["dht fetch +32", "libtorrent, with dhtd as its tracker +32"],
+     ["dht fetch, key +32", "libtorrent, with dhtd as its tracker +32"],
      "{0[0]} times as long as one download (libtorrent: {1[0]})"),
-    ("15 machines in racks at 12 Mbit/s; one dies and one is slow, at drawn places",
-     "bench-rollout", ["4 racks, one machine dies and one is slow +15"],
+    ("45 MB to 15 machines in 4 racks, at 6 Mbit/s, with one dead machine and one with half the "
+     "uplink, chosen at random", "bench-faults",
+     ["60 s: 4 wide racks, one dead, one half uplink, key +15"],
      "{0[0]} times as long as one download (the median of nine rollouts; the worst: {0[5]})"),
-    ("an update of Node.js to 4 machines, at 40 Mbit/s", "bench-updates", [r"node \|"],
+    ("an update of Node.js to 4 machines, at 40 Mbit/s", "bench-updates",
+     [r"node, with a share key \|"],
      "{0[4]} s; rsync -z needs {0[1]} s for one"),
 ]
 
