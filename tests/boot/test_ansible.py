@@ -10,12 +10,14 @@ import contextlib
 import hashlib
 import json
 import re
+import runpy
 import shlex
 import shutil
 import subprocess
 import sys
 import threading
 import unittest
+from unittest import mock
 
 import artifacts
 import days
@@ -261,6 +263,31 @@ class Alone(Site):
             self.refuses("in neither dht_servers nor dht_members", "take it out of dht_servers",
                          "dht_address of server1 must be an IP address", "cannot reach server2",
                          "no dht_address for server3", "'lan.example.org'", "198.51.100.7/24")
+
+    def test_a_removed_machine_with_the_address_of_another(self):
+        with self.controller.edited(
+                ("  vars:\n", "        old: {ansible_host: 192.0.2.13}\n  vars:\n")):
+            self.refuses("removing old would purge server3")
+
+    def test_a_removal_that_would_lose_records_or_hit_another_fleet(self):
+        # Only Ansible's own Python is sure to have yaml, which this check does not use.
+        with mock.patch.dict(sys.modules, yaml=mock.Mock()):
+            filters = runpy.run_path(self.controller.folder / "filter_plugins/dht_machine.py")
+        check, key = filters["mistakes"], "a" * 64
+
+        def mistakes(peers, records=1, own_key=key):
+            found = {"packages": {"dht": {"state": "installed"}}, "status": {"records": records},
+                     "peers": [{"address": one, "state": state} for one, state in peers.items()],
+                     "key_digests": {"share": [hashlib.sha256(own_key.encode()).hexdigest()]}}
+            old = {"group_names": ["dht_removed"], "groups": {"dht_servers": ["new"]},
+                   "dht_share_keys": [key], "dht_found": found}
+            return "".join(check("old", {"old": old, "new": {"dht_address": "192.0.2.11"}},
+                                 ["old", "new"]))
+        joined = {"192.0.2.11": "alive"}
+        self.assertEqual((mistakes(joined), mistakes({}, records=0)), ("", ""))
+        for peers in ({}, {"192.0.2.11": "dead"}, {"192.0.2.12": "alive"}):
+            self.assertIn("its records would be lost", mistakes(peers))
+        self.assertIn("another fleet", mistakes(joined, own_key="b" * 64))
 
     def test_other_variables(self):
         with self.controller.edited(

@@ -63,6 +63,18 @@ def check_addresses(name, hostvars):
             yield f"the inventory has no dht_address for {other}"
 
 
+def check_twins(name, hostvars):
+    """A new machine may have been given the address of one that is still in dht_removed."""
+    def target(one):
+        return hostvars[one].get("ansible_host", one), hostvars[one].get("ansible_port")
+
+    groups = hostvars[name]["groups"]
+    if name in groups.get("dht_removed", []):
+        for other in groups.get("dht_servers", []) + groups.get("dht_members", []):
+            if other != name and target(other) == target(name):
+                yield f"removing {name} would purge {other}, which has the same ansible_host"
+
+
 def check_networks(host):
     if not networks(host):
         yield "dht_network is empty"
@@ -150,7 +162,8 @@ def mistakes(name, hostvars):
         return [f"the inventory has no {', '.join(missing)} for {name}"]
     checks = (check_groups, check_networks, check_ports, check_keys, check_folders,
               check_followers, check_vault)
-    return [*check_addresses(name, hostvars), *(text for check in checks for text in check(host))]
+    return [*check_addresses(name, hostvars), *check_twins(name, hostvars),
+            *(text for check in checks for text in check(host))]
 
 
 class FilterModule:

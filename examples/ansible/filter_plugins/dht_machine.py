@@ -82,11 +82,15 @@ def check_overrides(host, found):
             yield f"{path} sets {name}, which would override {variable}: delete that setting"
 
 
+def digests(keys):
+    return [hashlib.sha256(str(key).encode()).hexdigest() for key in keys]
+
+
 def check_keys(host, found):
     """Each machine sends with the first of its keys, and accepts any of them."""
     for kind in ("cluster", "share") if is_server(host) else ("share",):
         present = found["key_digests"][kind]
-        wanted = [hashlib.sha256(str(key).encode()).hexdigest() for key in host[f"dht_{kind}_keys"]]
+        wanted = digests(host[f"dht_{kind}_keys"])
         if present and not wanted:
             yield "the machine has a share key, but dht_share_keys is empty: put the key there"
         elif present and not set(present) & set(wanted) and not found["note"]:
@@ -191,14 +195,29 @@ def lost_peers(name, hostvars):
             for peer in peers if peer["state"] not in RUNNING]
 
 
+def check_removal(name, hostvars, in_run):
+    """A purge cannot be undone."""
+    host = hostvars[name]
+    found = host["dht_found"]
+    if has_server(found) and not set(host["groups"]["dht_servers"]) <= set(in_run):
+        yield "removing a server changes the other servers: include them in --limit"
+    others = other_peers(name, hostvars, ["dht_servers"])
+    if found["status"].get("records") and not any(
+            peer["state"] == "alive" and peer not in others for peer in found["peers"]):
+        yield ("this server sees none of dht_servers, so its records would be lost: keep it in "
+               "dht_servers until they have joined it. To discard the records, stop it first")
+    present = found["key_digests"]["share"]
+    if present and not set(present) & set(digests(host["dht_share_keys"])):
+        yield ("this machine's share key is not in dht_share_keys, so it may belong to another "
+               "fleet. To remove it anyway, delete its /etc/dht/share.key")
+
+
 def mistakes(name, hostvars, in_run):
     """in_run: the names of the machines that --limit has left."""
     host = hostvars[name]
     found = host["dht_found"]
     if "dht_removed" in host["group_names"]:
-        if has_server(found) and not set(host["groups"]["dht_servers"]) <= set(in_run):
-            return ["removing a server changes the other servers: include them in --limit"]
-        return []
+        return list(check_removal(name, hostvars, in_run))
     strangers = [f"the server {peer['address']} runs, but is not in the inventory: add it to "
                  "dht_servers or dht_removed"
                  for peer in other_peers(name, hostvars, ["dht_servers", "dht_removed"])
