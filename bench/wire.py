@@ -22,6 +22,7 @@ from collections.abc import Callable, Sequence
 
 import keyed
 import links
+import results
 from links import Bench, Host
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -85,16 +86,18 @@ class Run:
             other: tuple[str, str], before: str = ":") -> float:
         """other: the name and the line of the command to compare with. Returns the lowest ratio of
         speed."""
-        results = []
+        rounds = []
         for _ in range(self.rounds):
             theirs, own = self.once(machines, other[1], before), self.once(machines, ours, before)
-            results.append((*own, *theirs, own[0] / theirs[0], own[1] / theirs[1]))
+            rounds.append((*own, *theirs))
         for one in machines:
             if [links.hash_of(one.shared / f"f{i}") for i in range(len(names))] != list(names):
                 raise SystemExit(f"{title}: {one.name} has wrong contents")
-        cells = [f"{statistics.median(column):.2f}" for column in zip(*results)]
+        columns = speeds, cpus, other_speeds, other_cpus = list(zip(*rounds))
+        cells = [*(f"{statistics.median(column):.2f}" for column in columns),
+                 results.ratio(speeds, other_speeds), results.ratio(cpus, other_cpus)]
         print("| " + " | ".join([title, *cells[:2], other[0], *cells[2:]]) + " |", flush=True)
-        return min(result[4] for result in results)
+        return min(this / that for this, that in zip(speeds, other_speeds))
 
 
 def busy_seconds() -> float:
