@@ -35,8 +35,8 @@
 /* The first and the longest pause after a probe that has failed. */
 #define REPROBE_MS     4000
 #define REPROBE_MAX_MS 64000
-#define SILENCES_MAX   40  /* an entrance waits for its link for about two minutes */
-#define RETRY_MS       300 /* for a new connection to the source, if the head answers at once */
+#define OUTAGE_MS      120000 /* an entrance waits so long for its link */
+#define RETRY_MS       300    /* for a new connection to the source, if the head answers at once */
 #define LEAF_S         3
 /* Round trips: until a new connection has its first response, until the first member has its first
  * bytes, and until its speed means something. */
@@ -95,6 +95,7 @@ void line_follow(struct line_watch *w, const struct line_ticket *t, uint64_t siz
 	w->at = 0;
 	w->link = w->silences = LINK_UNKNOWN;
 	w->size = size;
+	w->fed_ms = now_ms;
 	w->reason = LINE_OVERTAKEN;
 	w->depth = t->place.number;
 	line_begin_watch(w, now_ms);
@@ -629,7 +630,7 @@ static enum line_verdict judge_silence(struct line_watch *w)
 	bool may_ask = w->is_entrance && !w->ticket.place.is_probe && !is_behind_head(w);
 
 	w->silences += may_ask;
-	if (!may_ask || w->link == LINK_WORKS || w->silences > SILENCES_MAX)
+	if (!may_ask || w->link == LINK_WORKS || w->step_ms > w->fed_ms + OUTAGE_MS)
 		return overtake(w, "the source is silent");
 	w->link = LINK_ASKED;
 	w->ticket.place.is_probe = true;
@@ -659,7 +660,7 @@ enum line_verdict line_step(struct line_watch *w, uint64_t size, uint64_t now_ms
 	enum line_verdict verdict = LINE_STAY;
 
 	if (size != w->size)
-		w->heard_ms = w->byte_ms = now_ms;
+		w->heard_ms = w->byte_ms = w->fed_ms = now_ms;
 	w->size = size;
 	if (now_ms - w->step_ms > PAUSE_MS)
 		line_begin_watch(w, now_ms);

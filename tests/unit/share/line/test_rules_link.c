@@ -46,6 +46,23 @@ static void an_entrance_displaces_nobody_while_its_link_is_down(void **state)
 	turns_to(&w, 2, false); /* two minutes are over */
 }
 
+/* Its source waits for three minutes, and then gives up. */
+static void the_time_behind_an_entrance_counts_as_part_of_the_outage(void **state)
+{
+	(void)state;
+	for (uint64_t size = 0; size < 2; size++) {
+		struct line_watch w = behind(3);
+		const struct line_status waits = {LINE_MEMBER, .zone = "a", .is_waiting = true};
+		for (int i = 0; i < 1800; i++) {
+			line_heard(&w, &waits, 1, w.step_ms);
+			assert_int_equal(line_step(&w, 0, w.step_ms + 100), LINE_STAY);
+		}
+		assert_int_equal(line_step(&w, size, w.step_ms + 100), LINE_STAY);
+		line_move_up(&w, w.step_ms);
+		turns_to(&w, size ? HEAD_PORT : 3, size);
+	}
+}
+
 static void it_overtakes_a_silent_source_if_the_head_answers(void **state)
 {
 	struct line_watch w = entrance();
@@ -165,6 +182,7 @@ UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_entrance_displaces_nobody_while_its_link_is_down),
+		cmocka_unit_test(the_time_behind_an_entrance_counts_as_part_of_the_outage),
 		cmocka_unit_test(it_overtakes_a_silent_source_if_the_head_answers),
 		cmocka_unit_test(after_an_outage_the_source_has_the_usual_time_to_answer),
 		cmocka_unit_test(an_answer_from_its_own_zone_does_not_count),
