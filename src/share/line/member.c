@@ -196,7 +196,8 @@ void member_refused(struct member *m, const struct peer_error *why, uint64_t now
 	 * file only when the fetch there has found it. */
 	bool may_be_back = is_closed && m->upstream == UPSTREAM_ANSWERS;
 	/* A router may report an outage at once. Any other refusal shows that the link works. */
-	bool is_cut_off = why->kind <= PEER_ERR_UNREACHABLE && why->code != ECONNREFUSED;
+	bool is_cut_off = why->kind == PEER_ERR_SILENT ||
+	                  (why->kind == PEER_ERR_UNREACHABLE && why->code != ECONNREFUSED);
 	if (may_be_back || (is_cut_off && m->watch.is_entrance))
 		m->upstream = UPSTREAM_DOWN;
 	if (m->watch.link == LINK_ASKED && !is_cut_off)

@@ -446,6 +446,13 @@ static void a_refusal_is_an_answer_unless_it_comes_from_a_router(void **state)
 	enter_zone();
 	refuse(PEER_ERR_STATUS, LINE_HTTP_GONE);
 	expect(MEMBER_FOLLOW, EARLIER);
+	enter_zone();
+	refuse(PEER_ERR_NONE, 0); /* as for a wrong size, or a file that does not fit on the disk */
+	expect(MEMBER_FOLLOW, EARLIER);
+	enter_zone();
+	refuse(PEER_ERR_SILENT, 0);
+	turns_to(HEAD, true);
+	turns_to(BEFORE, false);
 	follow((struct member_conf){0});
 	refuse(PEER_ERR_UNREACHABLE, EHOSTUNREACH);
 	expect(MEMBER_FOLLOW, EARLIER);
