@@ -630,7 +630,10 @@ static enum line_verdict judge_silence(struct line_watch *w)
 	bool may_ask = w->is_entrance && !w->ticket.place.is_probe && !is_behind_head(w);
 
 	w->silences += may_ask;
-	if (!may_ask || w->link == LINK_WORKS || w->step_ms > w->fed_ms + OUTAGE_MS)
+	/* The head's zone has no such link, so a member there asks only once. */
+	bool has_waited = w->step_ms > w->fed_ms + OUTAGE_MS ||
+	                  (w->ticket.place.group == LINE_HEADS_GROUP && w->silences > 1);
+	if (!may_ask || w->link == LINK_WORKS || has_waited)
 		return overtake(w, "the source is silent");
 	w->link = LINK_ASKED;
 	w->ticket.place.is_probe = true;

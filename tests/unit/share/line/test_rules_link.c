@@ -120,6 +120,19 @@ static void only_bytes_end_an_outage(void **state)
 	}
 }
 
+static void the_zone_of_the_head_waits_for_no_link(void **state)
+{
+	struct line_watch w = behind(3);
+
+	(void)state;
+	w.ticket.place.group = LINE_HEADS_GROUP;
+	hear_zone(&w, 'a');
+	line_move_up(&w, w.step_ms);
+	turns_to(&w, HEAD_PORT, true);
+	turns_to(&w, 2, false);
+	turns_to(&w, 3, false);
+}
+
 static void its_successor_needs_no_status_to_doubt_the_link(void **state)
 {
 	struct line_watch w = behind(3);
@@ -187,6 +200,7 @@ UNIT_MAIN()
 		cmocka_unit_test(after_an_outage_the_source_has_the_usual_time_to_answer),
 		cmocka_unit_test(an_answer_from_its_own_zone_does_not_count),
 		cmocka_unit_test(only_bytes_end_an_outage),
+		cmocka_unit_test(the_zone_of_the_head_waits_for_no_link),
 		cmocka_unit_test(its_successor_needs_no_status_to_doubt_the_link),
 		cmocka_unit_test(nobody_is_asked_about_the_head_or_a_probed_machine),
 		cmocka_unit_test(a_successor_probes_even_a_source_that_was_overtaken_before),
