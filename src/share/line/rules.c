@@ -87,6 +87,8 @@ void line_follow(struct line_watch *w, const struct line_ticket *t, uint64_t siz
 		w->has_tried = false;
 		w->skipped_count = 0;
 	}
+	if (w->lost_ms > 0)
+		w->lagged = *line_source(w);
 	w->ticket = *t;
 	w->ticket.count = 0;
 	for (size_t i = 0; i < t->count; i++)
@@ -525,9 +527,11 @@ static enum line_verdict judge_lag(struct line_watch *w, uint64_t rate)
 	/* No other source would be faster through the same queue. */
 	if (is_far(w) && w->narrow_rate == 0 && queued_polls(w) > 0)
 		return step_back(w, LINE_FAR, "it lags, and the link into its zone is full");
+	bool suspects_link = w->is_heir ||
+	                     (w->lagged.port != 0 && !addr_equal(line_source(w), &w->lagged));
 	/* A probe is compared with a whole measurement in which there was something to send. It has
 	 * to beat the best recent speed, or noise alone could make it win. */
-	if (w->narrow_rate > 0 || (is_far(w) && (!w->source.was_passed || w->is_heir)))
+	if (w->narrow_rate > 0 || (is_far(w) && (!w->source.was_passed || suspects_link)))
 		return beyond(w->window.theirs, w->window.own) > LAG &&
 		                       w->source.size > w->window.theirs
 		               ? begin_probe(w, w->own_peak)

@@ -184,6 +184,23 @@ static void a_successor_probes_even_a_source_that_was_overtaken_before(void **st
 	EXPECT(PROBES, LAGGING, FAR, .source.was_passed = true, .w.is_heir = true);
 }
 
+/* The entrance is displaced from behind this port, and then lags behind port 1. */
+static void expect_after_displacement(enum outcome outcome, uint16_t port, uint64_t lost_ms)
+{
+	const struct line_ticket before = {.count = 1, .before = {{.port = port}}};
+
+	EXPECT(outcome, LAGGING, FAR, .source.was_passed = true, .w.ticket = before,
+		.w.lost_ms = lost_ms);
+}
+
+static void an_entrance_that_lags_behind_a_second_source_probes_it(void **state)
+{
+	(void)state;
+	expect_after_displacement(PROBES, 2, 100);
+	expect_after_displacement(OVERTAKES, 2, 0);
+	expect_after_displacement(OVERTAKES, 1, 100);
+}
+
 static void a_source_that_is_moving_itself_is_not_probed(void **state)
 {
 	(void)state;
@@ -204,6 +221,7 @@ UNIT_MAIN()
 		cmocka_unit_test(its_successor_needs_no_status_to_doubt_the_link),
 		cmocka_unit_test(nobody_is_asked_about_the_head_or_a_probed_machine),
 		cmocka_unit_test(a_successor_probes_even_a_source_that_was_overtaken_before),
+		cmocka_unit_test(an_entrance_that_lags_behind_a_second_source_probes_it),
 		cmocka_unit_test(a_source_that_is_moving_itself_is_not_probed),
 	};
 
