@@ -224,9 +224,10 @@ static void only_a_faulty_machine_probes_before_it_passes_a_slow_one(void **stat
 static void a_source_that_has_stepped_back_is_left_at_once(void **state)
 {
 	(void)state;
-	EXPECT(OVERTAKES, IN_STEP, .place = ticket.place, .source.place = {7, 6}, .for_ms = 1);
-	EXPECT(STAYS, IN_STEP, .place = ticket.place, .source.place = {7, 4});
-	EXPECT(STAYS, IN_STEP, .place = ticket.place, .source.place = {8, 6});
+	EXPECT(OVERTAKES, IN_STEP, .place = ticket.place, .source.place = {7, .number = 6},
+		.for_ms = 1);
+	EXPECT(STAYS, IN_STEP, .place = ticket.place, .source.place = {7, .number = 4});
+	EXPECT(STAYS, IN_STEP, .place = ticket.place, .source.place = {8, .number = 6});
 }
 
 static void a_slow_machine_says_so_until_it_is_faster(void **state)
