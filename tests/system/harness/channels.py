@@ -14,6 +14,7 @@ import struct
 
 import lab
 import mounts
+import raw
 import seeded
 import testbed
 from machines import NEAR, MachinesTest
@@ -205,6 +206,11 @@ class ChannelsTest(MachinesTest):
         mounts.mount("none", node.folder, "tmpfs", options=f"size={size},mode=755")
         self.addCleanup(mounts.unmount, node.folder)
         return node
+
+    def announced(self, key):
+        """The addresses that the server lists under a key."""
+        answer = self.client().ask(raw.lookup(txid := raw.txid(), [bytes.fromhex(key)]))
+        return {provider.ip for provider in raw.sections_of(answer, txid)[0].providers}
 
     def progress(self, *more, form="json", name=None):
         return lab.dht("-S", self.server.address, "-o", form, "progress", "--neighbours", NEAR,

@@ -74,10 +74,6 @@ class ListTest(ChannelsTest):
         lab.wait_for(is_shown, f"{wanted}")
         return seen
 
-    def announced(self, key):
-        answer = self.client().ask(raw.lookup(txid := raw.txid(), [bytes.fromhex(key)]))
-        return {provider.ip for provider in raw.sections_of(answer, txid)[0].providers}
-
     def namesake(self):
         """Another machine publishes a channel with the same name. Returns that channel."""
         signer = Signer()

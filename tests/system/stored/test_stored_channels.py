@@ -86,7 +86,9 @@ class Channels(BatchTest):
     @samples.each("follower-crashed")
     def test_a_release_that_was_overtaken_leaves_nothing(self, sample):
         node = self.machine(sample)
-        self.origin.publish(files=release(3))
+        # dht share may announce its channels after its files.
+        lab.wait_for(lambda: self.announced(self.signer.key(0)), "the channel is announced")
+        self.assertEqual(self.origin.publish(files=release(3))["sequence"], 3)
         self.is_at(self.follow(node), 3, release(3))
         lab.wait_for(lambda: not list(node.folder.glob("releases/.2-*")), "release 2 is deleted")
         self.assertEqual(node.releases(), [1, 3])
