@@ -265,6 +265,17 @@ static bool is_own_fault(const struct line_watch *w, uint64_t rate)
 	       (w->narrow_rate > 0 && FAR_FACTOR * rate >= w->narrow_rate);
 }
 
+/* Whether a probe may be compared with the last measurement: the source had something to send all
+ * the time. A new connection through a full link often loses its first packets, so any probe would
+ * beat its first measurement. */
+static bool is_fair_measurement(const struct line_watch *w)
+{
+	bool is_first = w->window.ms < w->begun.ms + line_check_ms(w);
+
+	return beyond(w->window.theirs, w->window.own) > LAG && w->source.size > w->window.theirs &&
+	       !(is_first && line_is_far(w));
+}
+
 static enum line_verdict judge_lag(struct line_watch *w, uint64_t rate)
 {
 	if (!line_is_far(w) && !w->is_slow && is_own_fault(w, rate))
@@ -274,13 +285,10 @@ static enum line_verdict judge_lag(struct line_watch *w, uint64_t rate)
 		return step_back(w, LINE_FAR, "it lags, and the link into its zone is full");
 	bool suspects_link = w->is_heir ||
 	                     (w->lagged.port != 0 && !addr_equal(line_source(w), &w->lagged));
-	/* A probe is compared with a whole measurement in which there was something to send. It has
-	 * to beat the best recent speed, or noise alone could make it win. */
+	/* A probe has to beat the best recent speed, or noise alone could make it win. */
 	if (w->narrow_rate > 0 || (line_is_far(w) && (!w->source.was_passed || suspects_link)))
-		return beyond(w->window.theirs, w->window.own) > LAG &&
-		                       w->source.size > w->window.theirs
-		               ? begin_probe(w, w->own_peak)
-		               : line_decide(w, LINE_STAY, "its lag is new");
+		return is_fair_measurement(w) ? begin_probe(w, w->own_peak)
+		                              : line_decide(w, LINE_STAY, "its lag is new");
 	/* A slow machine must not overtake its way to the front, where no lag shows. */
 	if (queued_polls(w) > 0 && w->lags == 1 && !w->source.was_passed)
 		return line_decide(w, LINE_STAY, "a queue may be building up");

@@ -184,6 +184,15 @@ static void a_successor_probes_even_a_source_that_was_overtaken_before(void **st
 	EXPECT(PROBES, LAGGING, FAR, .source.was_passed = true, .w.is_heir = true);
 }
 
+static void a_probe_into_a_zone_is_not_compared_with_the_first_measurement(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, LAGGING, FAR, .source.size = 9 * MB, .for_ms = 1000);
+	EXPECT(PROBES, LAGGING, FAR, .source.size = 9 * MB, .for_ms = 2000);
+	EXPECT(PROBES, LAGGING, .w.narrow_rate = 9 * MB, .source.size = 9 * MB, .for_ms = 1000);
+	EXPECT(STAYS, LAGGING, .w.narrow_rate = 9 * MB, .for_ms = 1000);
+}
+
 /* The entrance is displaced from behind this port, and then lags behind port 1. */
 static void expect_after_displacement(enum outcome outcome, uint16_t port, uint64_t lost_ms)
 {
@@ -221,6 +230,7 @@ UNIT_MAIN()
 		cmocka_unit_test(its_successor_needs_no_status_to_doubt_the_link),
 		cmocka_unit_test(nobody_is_asked_about_the_head_or_a_probed_machine),
 		cmocka_unit_test(a_successor_probes_even_a_source_that_was_overtaken_before),
+		cmocka_unit_test(a_probe_into_a_zone_is_not_compared_with_the_first_measurement),
 		cmocka_unit_test(an_entrance_that_lags_behind_a_second_source_probes_it),
 		cmocka_unit_test(a_source_that_is_moving_itself_is_not_probed),
 	};
