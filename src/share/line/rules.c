@@ -60,6 +60,8 @@ void line_follow(struct line_watch *w, const struct line_ticket *t, uint64_t siz
 		w->has_tried = false;
 		w->skipped_count = 0;
 	}
+	w->is_in_heads_zone = t->place.group == LINE_HEADS_GROUP ||
+	                      (w->is_in_heads_zone && w->ticket.place.line == t->place.line);
 	if (w->lost_ms > 0)
 		w->lagged = *line_source(w);
 	w->ticket = *t;

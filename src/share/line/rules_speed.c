@@ -158,12 +158,25 @@ static bool is_held_back(const struct line_watch *w, const struct line_sample *n
 	return is_member && is_at_limit && may_be_faster && keeps_up;
 }
 
-/* A leaf cannot overtake, but it can turn to a machine with the whole file. There is none while the
- * head loads from a URL, and then the ticket lists the head. */
+/* While the head loads from a URL, the ticket lists it. */
+static bool head_has_all(const struct line_watch *w)
+{
+	return !addrs_contain(w->ticket.before, w->ticket.count, &w->head);
+}
+
+/* A machine of the head's zone that was moved behind a narrow link waits until the zone there has
+ * caught up with it. But once it has waited as long as the rest would have taken, its neighbours
+ * have the file and are idle. */
+static bool has_waited_out(const struct line_watch *w)
+{
+	return w->is_in_heads_zone && line_is_far(w) && head_has_all(w) &&
+	       (w->step_ms - w->fed_ms) * w->top_pace / 1000 > beyond(w->ticket.total, w->size);
+}
+
+/* A leaf cannot overtake, but it can turn to a machine with the whole file. */
 static enum line_verdict judge_as_leaf(struct line_watch *w, bool is_held, uint64_t seconds_left)
 {
-	bool head_has_all = !addrs_contain(w->ticket.before, w->ticket.count, &w->head);
-	bool may_gain = w->source.role == LINE_WHOLE || (is_held && head_has_all);
+	bool may_gain = w->source.role == LINE_WHOLE || (is_held && head_has_all(w));
 
 	return line_decide(w, may_gain && seconds_left > LEAF_S ? LINE_LEAVE : LINE_STAY,
 		"this machine passes nothing on, and cannot overtake");
@@ -333,7 +346,9 @@ static enum line_verdict judge_speed(struct line_watch *w, const struct line_sam
 		return is_cheap_to_test(w) ? test_front(w, rate)
 		                           : begin_probe(w, MAX(w->own_peak, w->source_peak));
 	if (is_ahead)
-		return line_decide(w, LINE_STAY, "the source has nothing to send yet");
+		return has_waited_out(w)
+		               ? line_decide(w, LINE_LEAVE, "the source is far behind")
+		               : line_decide(w, LINE_STAY, "the source has nothing to send yet");
 	if (is_limited)
 		return lags && !w->is_slow
 		               ? step_back(w, LINE_SLOW, "its own rate limit makes it lag")

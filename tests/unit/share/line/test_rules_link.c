@@ -210,6 +210,33 @@ static void an_entrance_that_lags_behind_a_second_source_probes_it(void **state)
 	expect_after_displacement(OVERTAKES, 1, 100);
 }
 
+/* It lacks 10 MB, has had 2 MB/s, and is far ahead of its source. */
+#define EXILED .theirs = MB / 4, .had = 90 * MB, .w.top_pace = 2 * MB
+
+static void a_machine_behind_a_narrow_link_waits_only_as_long_as_the_rest_takes(void **state)
+{
+	(void)state;
+	EXPECT(STAYS, EXILED, FAR, .w.is_in_heads_zone = true, .for_ms = 5000);
+	EXPECT(LEAVES, EXILED, FAR, .w.is_in_heads_zone = true, .for_ms = 6000);
+	EXPECT(STAYS, EXILED, .w.is_in_heads_zone = true, .for_ms = 6000);
+	/* The head loads from a URL, so there may be no provider. */
+	EXPECT(STAYS, EXILED, FAR, .w.is_in_heads_zone = true, .w.head.port = 1, .for_ms = 6000);
+}
+
+/* The machines of another zone would each bring a copy across. */
+static void only_a_machine_of_the_heads_zone_does_so(void **state)
+{
+	struct line_watch w = {0};
+
+	(void)state;
+	EXPECT(STAYS, EXILED, FAR, .for_ms = 6000);
+	line_follow(&w, &(struct line_ticket){.place = *PLACE(.group = LINE_HEADS_GROUP)}, 0, 1);
+	line_follow(&w, &(struct line_ticket){.place = *PLACE(.group = 9)}, 0, 1);
+	assert_true(w.is_in_heads_zone);
+	line_follow(&w, &(struct line_ticket){.place = {.line = 8, .group = 9}}, 0, 1);
+	assert_false(w.is_in_heads_zone);
+}
+
 static void a_source_that_is_moving_itself_is_not_probed(void **state)
 {
 	(void)state;
@@ -231,6 +258,9 @@ UNIT_MAIN()
 		cmocka_unit_test(nobody_is_asked_about_the_head_or_a_probed_machine),
 		cmocka_unit_test(a_successor_probes_even_a_source_that_was_overtaken_before),
 		cmocka_unit_test(a_probe_into_a_zone_is_not_compared_with_the_first_measurement),
+		cmocka_unit_test(
+			a_machine_behind_a_narrow_link_waits_only_as_long_as_the_rest_takes),
+		cmocka_unit_test(only_a_machine_of_the_heads_zone_does_so),
 		cmocka_unit_test(an_entrance_that_lags_behind_a_second_source_probes_it),
 		cmocka_unit_test(a_source_that_is_moving_itself_is_not_probed),
 	};
