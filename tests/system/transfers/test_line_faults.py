@@ -90,6 +90,18 @@ class NoServer(LineFaultTest):
         self.goes_on(is_release=True, victim=0)
 
 
+class NobodyLeft(machines.MachinesTest):
+    def test_a_member_that_has_asked_no_provider_still_gives_a_reason(self):
+        holder = machines.Peer(self, settings={"upload_rate": "16K"}, files={"file": self.data})
+        first, second = machines.Peer(self), machines.Peer(self)
+        for one in first, second:
+            one.fetch()
+            lab.wait_for(lambda one=one: one.status().get("bytes"), "it is in the line")
+        holder.switch_off()
+        first.switch_off()
+        self.assertRegex(self.ends(second.process, 1), r"could deliver the file: \S")
+
+
 class Head(machines.MachinesTest):
     SIZE = SIZE
 
