@@ -279,13 +279,14 @@ static bool is_own_fault(const struct line_watch *w, uint64_t rate)
 }
 
 /* Whether a probe may be compared with the last measurement: the source had something to send all
- * the time. A new connection through a full link often loses its first packets, so any probe would
- * beat its first measurement. */
+ * the time, and was not changing its own source. A new connection through a full link often loses
+ * its first packets, so any probe would beat its first measurement. */
 static bool is_fair_measurement(const struct line_watch *w)
 {
 	bool is_first = w->window.ms < w->begun.ms + line_check_ms(w);
+	bool is_moving = w->source.size <= w->window.theirs && w->source.size < w->source.total;
 
-	return beyond(w->window.theirs, w->window.own) > LAG && w->source.size > w->window.theirs &&
+	return beyond(w->window.theirs, w->window.own) > LAG && !is_moving &&
 	       !(is_first && line_is_far(w));
 }
 

@@ -244,6 +244,12 @@ static void a_source_that_is_moving_itself_is_not_probed(void **state)
 	EXPECT(STAYS, LAGGING, FAR, .for_ms = 1000); /* nor one that had nothing to send at first */
 }
 
+static void a_slow_source_that_has_finished_is_probed(void **state)
+{
+	(void)state;
+	EXPECT(PROBES, .own = MB, FAR, .source.size = 100 * MB, .source.top_rate = 9 * MB);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -263,6 +269,7 @@ UNIT_MAIN()
 		cmocka_unit_test(only_a_machine_of_the_heads_zone_does_so),
 		cmocka_unit_test(an_entrance_that_lags_behind_a_second_source_probes_it),
 		cmocka_unit_test(a_source_that_is_moving_itself_is_not_probed),
+		cmocka_unit_test(a_slow_source_that_has_finished_is_probed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
