@@ -306,7 +306,8 @@ static enum line_verdict judge_lag(struct line_watch *w, uint64_t rate)
 	/* A slow machine must not overtake its way to the front, where no lag shows. */
 	if (queued_polls(w) > 0 && w->lags == 1 && !w->source.was_passed)
 		return line_decide(w, LINE_STAY, "a queue may be building up");
-	w->left_lags = w->lost_ms > LOST_MS ? 2 : 1;
+	bool is_mild = w->lost_ms > LOST_MS && GUESS_FACTOR * rate > w->source_peak;
+	w->left_lags = is_mild ? 2 : 1;
 	return line_overtake(w, "the source passes the file on too slowly");
 }
 

@@ -454,6 +454,16 @@ static void limits_are_about_wire_bytes(void **state)
 	EXPECT(OVERTAKES, LAGGING, .own_wire = MB / 10, .w.limit = MB);
 }
 
+static void after_a_large_loss_one_bad_second_shows_an_own_fault(void **state)
+{
+	struct scene s = {LAGGING, .source.rate = 10 * MB, ONE_QUEUED};
+
+	(void)state;
+	assert_int_equal(play(&s), OVERTAKES);
+	assert_true(s.w.lost_ms > 1000);
+	EXPECT(IS_SLOW, LAGGING, .w.left_lags = s.w.left_lags, .for_ms = 1000);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -495,6 +505,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_time_for_preparing_is_not_measured),
 		cmocka_unit_test(bytes_that_shrink_make_no_link_faster),
 		cmocka_unit_test(limits_are_about_wire_bytes),
+		cmocka_unit_test(after_a_large_loss_one_bad_second_shows_an_own_fault),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
