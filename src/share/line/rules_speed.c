@@ -77,21 +77,28 @@ static bool is_untested(const struct line_watch *w)
 					(w->source.role == LINE_FIRST && !w->source.has_tried));
 }
 
+static bool follows_front(const struct line_watch *w)
+{
+	return w->source.role == LINE_FIRST || w->source.role == LINE_WHOLE;
+}
+
 /* A first member with a near head loses nothing if it is overtaken, and a probe would get only half
  * of the head's link. */
 static bool is_cheap_to_test(const struct line_watch *w)
 {
-	return !line_is_far(w) && w->head_trip_ms < CHOICE_FAR_MS && !w->source.is_narrow;
+	return follows_front(w) && !line_is_far(w) && w->head_trip_ms < CHOICE_FAR_MS &&
+	       !w->source.is_narrow;
 }
 
-/* A machine behind a narrow link cannot tell either whether it is the bottleneck itself. */
+/* Like the front, a machine behind a narrow link cannot tell whether it is the bottleneck itself.
+ * Nor can one at the end of the line, once all before it have finished. */
 static bool has_slowed(const struct line_watch *w)
 {
-	bool is_front = w->source.role == LINE_FIRST || w->source.role == LINE_WHOLE;
+	bool is_suspect = follows_front(w) || w->source.is_narrow || w->source.was_passed;
 	uint64_t least = is_cheap_to_test(w) ? w->top_pace * SLOWED_PERCENT / 100
 	                                     : w->top_pace / FAR_FACTOR;
 
-	return (is_front || w->source.is_narrow) && MAX(w->own_peak, w->source_peak) < least;
+	return is_suspect && MAX(w->own_peak, w->source_peak) < least;
 }
 
 /* The part of the measurement in which this machine was ready to receive. */

@@ -282,6 +282,7 @@ static void the_front_is_tested_again_when_the_line_has_slowed(void **state)
 	EXPECT(OVERTAKES, .had = 50 * MB, .theirs = MB, FIRST, SLOWED);
 	EXPECT(OVERTAKES, .own = MB, WHOLE, SLOWED);
 	EXPECT(PROBES, IN_STEP, .source.is_narrow = true, SLOWED);
+	EXPECT(PROBES, IN_STEP, FIRST, .source.is_narrow = true, SLOWED);
 	EXPECT(STAYS, IN_STEP, SLOWED);
 	EXPECT(STAYS, IN_STEP, FIRST, SLOWED, .source.rate = 2 * MB, HEAD_AT(3));
 	EXPECT(STAYS, IN_STEP, FIRST, SLOWED, .total = 10 * MB);
@@ -377,6 +378,14 @@ static void a_member_waits_for_a_source_that_is_catching_up(void **state)
 	assert_false(is_waiting(0, 1, MB));
 }
 
+static void a_source_that_was_overtaken_is_probed_when_the_line_has_slowed(void **state)
+{
+	(void)state;
+	EXPECT(PROBES, IN_STEP, SLOWED, .source.was_passed = true);
+	EXPECT(STAYS, IN_STEP, SLOWED);
+	EXPECT(STAYS, IN_STEP, .w.top_pace = 2 * MB, .source.was_passed = true);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -410,6 +419,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_wait_does_not_fade_the_best_speeds),
 		cmocka_unit_test(catching_up_does_not_show_how_fast_the_line_can_be),
 		cmocka_unit_test(a_member_waits_for_a_source_that_is_catching_up),
+		cmocka_unit_test(a_source_that_was_overtaken_is_probed_when_the_line_has_slowed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
