@@ -249,6 +249,14 @@ static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 	 * distance, and the zone behind this machine waits meanwhile. */
 	if (!is_faster && w->is_near_probe && w->doubts++ < warm_measurements(w))
 		return line_decide(w, LINE_STAY, "the probe may still gain speed");
+	/* At the end of a line, one probe after the other might stop at the same slow machine. */
+	bool may_go_on = w->pause_ms > 0 && !w->is_slow && w->at < w->ticket.count;
+	if (!is_faster && w->source.was_passed && may_go_on) {
+		line_decide(w, LINE_AGAIN, "the probed machine may be slow itself");
+		w->at++;
+		line_begin_watch(w, w->step_ms);
+		return LINE_AGAIN;
+	}
 	const char *why = is_faster ? "the probed machine is faster"
 	                            : "the probed machine was no faster";
 	enum line_verdict verdict = is_faster || w->is_near_probe || w->is_slow

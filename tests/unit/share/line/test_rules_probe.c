@@ -386,6 +386,39 @@ static void a_source_that_was_overtaken_is_probed_when_the_line_has_slowed(void 
 	EXPECT(STAYS, IN_STEP, .w.top_pace = 2 * MB, .source.was_passed = true);
 }
 
+/* Probes machine `at` of a ticket with two, or the head, and has to beat 1 MB/s. Returns whether
+ * the probe goes on. */
+static bool goes_on(uint64_t pause_ms, bool was_passed, bool is_slow, uint64_t rate, size_t at)
+{
+	const struct line_status source = {
+		LINE_MEMBER, .total = ticket.total, .was_passed = was_passed};
+	struct line_watch w = behind(2);
+	enum line_verdict verdict = LINE_STAY;
+
+	w.ticket.place.is_probe = true;
+	w.at = at;
+	w.probe_rate = MB;
+	w.pause_ms = pause_ms;
+	w.is_slow = is_slow;
+	for (uint64_t ms = 0; verdict == LINE_STAY; ms += 500) {
+		w.transferred = rate * ms / 1000;
+		line_heard(&w, &source, 1, 1000 + ms);
+		verdict = line_step(&w, w.transferred, 1000 + ms);
+	}
+	return verdict == LINE_AGAIN && w.ticket.place.is_probe && w.at == at + 1;
+}
+
+static void a_second_probe_goes_past_a_machine_that_was_overtaken(void **state)
+{
+	(void)state;
+	assert_true(goes_on(4000, true, false, MB, 1));
+	assert_false(goes_on(0, true, false, MB, 1));
+	assert_false(goes_on(4000, false, false, MB, 1));
+	assert_false(goes_on(4000, true, true, MB, 1));
+	assert_false(goes_on(4000, true, false, 2 * MB, 1));
+	assert_false(goes_on(4000, true, false, MB, 2));
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -420,6 +453,7 @@ UNIT_MAIN()
 		cmocka_unit_test(catching_up_does_not_show_how_fast_the_line_can_be),
 		cmocka_unit_test(a_member_waits_for_a_source_that_is_catching_up),
 		cmocka_unit_test(a_source_that_was_overtaken_is_probed_when_the_line_has_slowed),
+		cmocka_unit_test(a_second_probe_goes_past_a_machine_that_was_overtaken),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
