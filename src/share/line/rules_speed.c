@@ -173,11 +173,12 @@ static bool head_has_all(const struct line_watch *w)
 
 /* A machine of the head's zone that was moved behind a narrow link waits until the zone there has
  * caught up with it. But once it has waited as long as the rest would have taken, its neighbours
- * have the file and are idle. */
+ * have the file and are idle. The wait starts anew with each source, so that several such machines
+ * leave one after the other. */
 static bool has_waited_out(const struct line_watch *w)
 {
 	return w->is_in_heads_zone && line_is_far(w) && head_has_all(w) &&
-	       (w->step_ms - w->fed_ms) * w->top_pace / 1000 > beyond(w->ticket.total, w->size);
+	       (w->step_ms - w->byte_ms) * w->top_pace / 1000 > beyond(w->ticket.total, w->size);
 }
 
 /* A leaf cannot overtake, but it can turn to a machine with the whole file. */

@@ -250,6 +250,19 @@ static void a_slow_source_that_has_finished_is_probed(void **state)
 	EXPECT(PROBES, .own = MB, FAR, .source.size = 100 * MB, .source.top_rate = 9 * MB);
 }
 
+static void the_next_such_machine_waits_again(void **state)
+{
+	struct scene s = {EXILED, FAR, .w.is_in_heads_zone = true, .for_ms = 5000};
+
+	(void)state;
+	assert_int_equal(play(&s), STAYS);
+	line_begin_watch(&s.w, s.w.step_ms);
+	for (int i = 0; i < 8; i++) {
+		line_heard(&s.w, &s.source, 1, s.w.step_ms + 500);
+		assert_int_equal(line_step(&s.w, s.had, s.w.step_ms + 500), LINE_STAY);
+	}
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -270,6 +283,7 @@ UNIT_MAIN()
 		cmocka_unit_test(an_entrance_that_lags_behind_a_second_source_probes_it),
 		cmocka_unit_test(a_source_that_is_moving_itself_is_not_probed),
 		cmocka_unit_test(a_slow_source_that_has_finished_is_probed),
+		cmocka_unit_test(the_next_such_machine_waits_again),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
