@@ -31,7 +31,8 @@ void member_begin(struct member *m, const struct member_conf *conf, uint64_t now
 		.has.size = conf->size,
 		.grown_ms = now_ms,
 		.joins.size = conf->size,
-		.watch.limit = conf->limit};
+		.watch.limit = conf->limit,
+		.watch.lacks_total = conf->is_release && conf->total == 0};
 	member_enter(m, conf->joins_lines ? MEMBER_NEW : MEMBER_ALONE);
 }
 

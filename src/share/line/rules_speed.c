@@ -177,7 +177,7 @@ static bool head_has_all(const struct line_watch *w)
  * leave one after the other. */
 static bool has_waited_out(const struct line_watch *w)
 {
-	return w->is_in_heads_zone && line_is_far(w) && head_has_all(w) &&
+	return w->is_in_heads_zone && line_is_far(w) && head_has_all(w) && !w->lacks_total &&
 	       (w->step_ms - w->byte_ms) * w->top_pace / 1000 > beyond(w->ticket.total, w->size);
 }
 

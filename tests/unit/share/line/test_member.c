@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
+#include "share/line/member_impl.h"
+
 #include "one_member.h"
 
 static void after_a_cut_it_asks_again_but_not_for_ever(void **state)
@@ -458,6 +460,19 @@ static void a_refusal_is_an_answer_unless_it_comes_from_a_router(void **state)
 	expect(MEMBER_FOLLOW, EARLIER);
 }
 
+static void only_a_list_without_sizes_lacks_a_total(void **state)
+{
+	static struct member one;
+
+	(void)state;
+	member_begin(&one, &(struct member_conf){.is_release = true}, 1);
+	assert_true(one.watch.lacks_total);
+	member_begin(&one, &(struct member_conf){.is_release = true, .total = 1}, 1);
+	assert_false(one.watch.lacks_total);
+	member_begin(&one, &(struct member_conf){0}, 1);
+	assert_false(one.watch.lacks_total);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -487,6 +502,7 @@ UNIT_MAIN()
 		cmocka_unit_test(no_winner_is_awaited_and_a_relay_awaits_nobody),
 		cmocka_unit_test(preparing_excuses_a_stall_for_a_while),
 		cmocka_unit_test(a_refusal_is_an_answer_unless_it_comes_from_a_router),
+		cmocka_unit_test(only_a_list_without_sizes_lacks_a_total),
 	};
 
 	return cmocka_run_group_tests(tests, start, stop);

@@ -219,6 +219,8 @@ static void a_machine_behind_a_narrow_link_waits_only_as_long_as_the_rest_takes(
 	EXPECT(STAYS, EXILED, FAR, .w.is_in_heads_zone = true, .for_ms = 5000);
 	EXPECT(LEAVES, EXILED, FAR, .w.is_in_heads_zone = true, .for_ms = 6000);
 	EXPECT(STAYS, EXILED, .w.is_in_heads_zone = true, .for_ms = 6000);
+	EXPECT(STAYS, EXILED, FAR, .w.is_in_heads_zone = true, .w.lacks_total = true,
+		.for_ms = 6000);
 	/* The head loads from a URL, so there may be no provider. */
 	EXPECT(STAYS, EXILED, FAR, .w.is_in_heads_zone = true, .w.head.port = 1, .for_ms = 6000);
 }
