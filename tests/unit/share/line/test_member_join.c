@@ -199,6 +199,40 @@ static void a_displaced_member_asks_a_silent_head_three_times(void **state)
 	expect(MEMBER_LOAD, NULL);
 }
 
+/* Lags behind another zone, through a full link. */
+static void offer_position(void)
+{
+	struct line_status far = {LINE_MEMBER, .total = TOTAL, .rtt_ms = 1, .zone = "far"};
+	struct addr to;
+
+	follow((struct member_conf){0});
+	for (uint64_t i = 0; member_next(m, now).verb == MEMBER_FOLLOW; i++) {
+		assert_true(i < 100);
+		far.size = i * 1000000;
+		progress((struct member_progress){.size = i * 1000, .transferred = i * 1000});
+		bool polls = member_poll(m, now, &to);
+		now += i == 0 ? 1 : 300;
+		if (polls)
+			member_polled(m, &far, now);
+	}
+	assert_int_equal(expect(MEMBER_JOIN, HEAD).join.reason, LINE_FAR);
+}
+
+static void an_entrance_keeps_the_position_that_a_silent_head_does_not_take(void **state)
+{
+	(void)state;
+	offer_position();
+	for (int i = 0; i < 3; i++)
+		member_joined(m, 0, NULL, now += 100);
+	expect(MEMBER_FOLLOW, BEFORE);
+	refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
+	now += 1000;
+	assert_int_equal(expect(MEMBER_JOIN, HEAD).join.reason, LINE_OVERTAKEN);
+	offer_position();
+	member_joined(m, 404, NULL, now);
+	expect(MEMBER_LOAD, NULL);
+}
+
 static void a_latecomer_keeps_the_head_from_beginning_a_new_line(void **state)
 {
 	const struct addr head = at(HEAD);
@@ -227,6 +261,7 @@ UNIT_MAIN()
 		cmocka_unit_test(joins_without_progress_slow_down_and_end),
 		cmocka_unit_test(after_three_busy_holders_it_insists_on_the_first),
 		cmocka_unit_test(a_displaced_member_asks_a_silent_head_three_times),
+		cmocka_unit_test(an_entrance_keeps_the_position_that_a_silent_head_does_not_take),
 		cmocka_unit_test(a_latecomer_keeps_the_head_from_beginning_a_new_line),
 		cmocka_unit_test(a_busy_far_holder_will_do_too),
 		cmocka_unit_test(the_only_holder_may_not_say_that_it_is_busy),
