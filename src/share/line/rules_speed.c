@@ -391,7 +391,10 @@ enum line_verdict line_compare_speeds(struct line_watch *w)
 {
 	uint64_t window_ms = line_check_ms(w) * 9 / 5; /* two polls, less their jitter */
 	enum line_verdict verdict = LINE_STAY;
-	const struct line_sample now = sample_at(w, w->source_ms);
+	/* A machine that has finished a release sends its files, but no status. */
+	bool is_mute = w->ticket.place.is_probe && w->source_ms == 0 &&
+	               w->step_ms > w->begun.ms + LINE_DEAD_MS;
+	const struct line_sample now = sample_at(w, is_mute ? w->step_ms : w->source_ms);
 	bool is_short = now.ms < w->window.ms + window_ms || receiving_ms(w, &now) < window_ms / 2;
 
 	if (w->window.ms != 0 && is_short)

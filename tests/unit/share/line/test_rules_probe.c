@@ -419,6 +419,31 @@ static void a_second_probe_goes_past_a_machine_that_was_overtaken(void **state)
 	assert_false(goes_on(4000, true, false, MB, 2));
 }
 
+/* Gets 1 MB/s, and a status only at this time, if any. Returns when it first judges the speed. */
+static uint64_t judges_after(bool is_probe, uint64_t status_ms)
+{
+	struct line_watch w = behind(2);
+
+	w.ticket.place.is_probe = is_probe;
+	for (uint64_t ms = 100; ms < 9000; ms += 100) {
+		if (ms == status_ms)
+			line_heard(&w, &STATUS(LINE_MEMBER, .total = ticket.total), 1, 1000 + ms);
+		w.transferred = 1000 * ms;
+		line_step(&w, w.transferred, 1000 + ms);
+		if (w.judgement.number > 0)
+			return ms;
+	}
+	return 0;
+}
+
+static void a_probe_ends_although_the_probed_machine_sends_no_status(void **state)
+{
+	(void)state;
+	assert_int_equal(judges_after(true, 0), 2500);
+	assert_int_equal(judges_after(false, 0), 0);
+	assert_int_equal(judges_after(true, 1000), 0); /* the next status ends it */
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -454,6 +479,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_member_waits_for_a_source_that_is_catching_up),
 		cmocka_unit_test(a_source_that_was_overtaken_is_probed_when_the_line_has_slowed),
 		cmocka_unit_test(a_second_probe_goes_past_a_machine_that_was_overtaken),
+		cmocka_unit_test(a_probe_ends_although_the_probed_machine_sends_no_status),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
