@@ -181,12 +181,13 @@ struct member_view {
 	enum member_state state;
 	struct line_status status; /* as last reported */
 	bool is_placed;
-	bool passes_on;   /* its dht share has agreed to pass the file on */
-	struct addr head; /* the head that last gave it a position; port 0: none */
-	bool head_loads;  /* that head was elected, and downloads the file itself */
-	bool misses_head; /* member_awaits_head() has been called since the last progress */
-	unsigned spoiled; /* number of lines that have sent wrong bytes */
-	struct addr self; /* its address nearest to the head; port 0: it passes nothing on */
+	bool enters_narrow_link; /* it is an entrance, and has once found its zone's link narrow */
+	bool passes_on;          /* its dht share has agreed to pass the file on */
+	struct addr head;        /* the head that last gave it a position; port 0: none */
+	bool head_loads;         /* that head was elected, and downloads the file itself */
+	bool misses_head;        /* member_awaits_head() has been called since the last progress */
+	unsigned spoiled;        /* number of lines that have sent wrong bytes */
+	struct addr self;        /* its address nearest to the head; port 0: it passes nothing on */
 };
 
 struct member_view member_view(const struct member *m);

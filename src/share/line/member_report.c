@@ -95,6 +95,8 @@ struct member_view member_view(const struct member *m)
 	return (struct member_view){.state = m->state,
 		.status = m->told,
 		.is_placed = member_is_placed(m),
+		.enters_narrow_link = member_is_placed(m) && m->watch.is_entrance &&
+	                              m->watch.narrow_rate > 0,
 		.passes_on = m->addresses.count > 0,
 		.head = m->head,
 		.head_loads = m->head_loads,

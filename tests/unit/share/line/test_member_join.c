@@ -233,6 +233,23 @@ static void an_entrance_keeps_the_position_that_a_silent_head_does_not_take(void
 	expect(MEMBER_LOAD, NULL);
 }
 
+/* Its speed may have been measured far too low, so it does not have to report `narrow`. */
+static void an_entrance_announces_itself_once_it_has_found_the_link_narrow(void **state)
+{
+	(void)state;
+	follow((struct member_conf){0});
+	member_polled(m, &(struct line_status){LINE_MEMBER, .zone = "far"}, now);
+	assert_false(member_view(m).enters_narrow_link);
+	offer_position();
+	give_ticket(3, 2);
+	assert_true(member_view(m).enters_narrow_link);
+	hear(0);
+	assert_false(member_view(m).enters_narrow_link);
+	offer_position();
+	member_quit(m);
+	assert_false(member_view(m).enters_narrow_link);
+}
+
 static void a_latecomer_keeps_the_head_from_beginning_a_new_line(void **state)
 {
 	const struct addr head = at(HEAD);
@@ -262,6 +279,7 @@ UNIT_MAIN()
 		cmocka_unit_test(after_three_busy_holders_it_insists_on_the_first),
 		cmocka_unit_test(a_displaced_member_asks_a_silent_head_three_times),
 		cmocka_unit_test(an_entrance_keeps_the_position_that_a_silent_head_does_not_take),
+		cmocka_unit_test(an_entrance_announces_itself_once_it_has_found_the_link_narrow),
 		cmocka_unit_test(a_latecomer_keeps_the_head_from_beginning_a_new_line),
 		cmocka_unit_test(a_busy_far_holder_will_do_too),
 		cmocka_unit_test(the_only_holder_may_not_say_that_it_is_busy),
