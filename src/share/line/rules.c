@@ -86,6 +86,14 @@ const struct addr *line_source(const struct line_watch *w)
 	return w->ticket.place.is_probe ? &w->head : NULL;
 }
 
+void line_turn_to(struct line_watch *w, size_t at, uint64_t now_ms)
+{
+	w->at = at;
+	while (w->at < w->ticket.count && was_skipped(w, &w->ticket.before[w->at]))
+		w->at++;
+	line_begin_watch(w, now_ms);
+}
+
 void line_move_up(struct line_watch *w, uint64_t now_ms)
 {
 	/* A machine that served a probe is lost if the probe has slowed its reader, and that reader
@@ -97,9 +105,7 @@ void line_move_up(struct line_watch *w, uint64_t now_ms)
 	w->is_entrance |= w->source_ms != 0 && now_ms < w->heard_ms + LINE_DEAD_MS / 2;
 	if (w->ticket.place.is_probe && (is_last || was_served))
 		line_return_from_probe(w);
-	while (w->at < w->ticket.count && was_skipped(w, &w->ticket.before[w->at]))
-		w->at++;
-	line_begin_watch(w, now_ms);
+	line_turn_to(w, w->at, now_ms);
 }
 
 static bool is_quick(const struct line_watch *w)

@@ -27,6 +27,9 @@ bool line_follows_head(const struct line_watch *w);
 /* Leaves the ticket's machine `at` out of later tickets for this position. */
 void line_skip(struct line_watch *w, size_t at);
 
+/* Begins to watch the ticket's machine `at`, or the next one that this machine has not skipped. */
+void line_turn_to(struct line_watch *w, size_t at, uint64_t now_ms);
+
 enum line_verdict line_overtake(struct line_watch *w, const char *why);
 
 /* Ends a probe that has found no faster source. */

@@ -254,8 +254,7 @@ static enum line_verdict end_probe(struct line_watch *w, uint64_t rate)
 	bool may_go_on = w->pause_ms > 0 && !w->is_slow && w->at < w->ticket.count;
 	if (!is_faster && w->source.was_passed && may_go_on) {
 		line_decide(w, LINE_AGAIN, "the probed machine may be slow itself");
-		w->at++;
-		line_begin_watch(w, w->step_ms);
+		line_turn_to(w, w->at + 1, w->step_ms);
 		return LINE_AGAIN;
 	}
 	const char *why = is_faster ? "the probed machine is faster"

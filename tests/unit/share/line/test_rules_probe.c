@@ -386,26 +386,32 @@ static void a_source_that_was_overtaken_is_probed_when_the_line_has_slowed(void 
 	EXPECT(STAYS, IN_STEP, .w.top_pace = 2 * MB, .source.was_passed = true);
 }
 
-/* Probes machine `at` of a ticket with two, or the head, and has to beat 1 MB/s. Returns whether
- * the probe goes on. */
-static bool goes_on(uint64_t pause_ms, bool was_passed, bool is_slow, uint64_t rate, size_t at)
+/* Measures a probe that has to beat 1 MB/s. Returns whether it goes on with another machine. */
+static bool probes_on(struct line_watch *w, bool was_passed, uint64_t rate)
 {
 	const struct line_status source = {
 		LINE_MEMBER, .total = ticket.total, .was_passed = was_passed};
-	struct line_watch w = behind(2);
 	enum line_verdict verdict = LINE_STAY;
 
-	w.ticket.place.is_probe = true;
+	w->ticket.place.is_probe = true;
+	w->probe_rate = MB;
+	for (uint64_t ms = 0; verdict == LINE_STAY; ms += 500) {
+		w->transferred = rate * ms / 1000;
+		line_heard(w, &source, 1, 1000 + ms);
+		verdict = line_step(w, w->transferred, 1000 + ms);
+	}
+	return verdict == LINE_AGAIN && w->ticket.place.is_probe;
+}
+
+/* Probes machine `at` of a ticket with two, or the head. */
+static bool goes_on(uint64_t pause_ms, bool was_passed, bool is_slow, uint64_t rate, size_t at)
+{
+	struct line_watch w = behind(2);
+
 	w.at = at;
-	w.probe_rate = MB;
 	w.pause_ms = pause_ms;
 	w.is_slow = is_slow;
-	for (uint64_t ms = 0; verdict == LINE_STAY; ms += 500) {
-		w.transferred = rate * ms / 1000;
-		line_heard(&w, &source, 1, 1000 + ms);
-		verdict = line_step(&w, w.transferred, 1000 + ms);
-	}
-	return verdict == LINE_AGAIN && w.ticket.place.is_probe && w.at == at + 1;
+	return probes_on(&w, was_passed, rate) && w.at == at + 1;
 }
 
 static void a_second_probe_goes_past_a_machine_that_was_overtaken(void **state)
@@ -444,6 +450,18 @@ static void a_probe_ends_although_the_probed_machine_sends_no_status(void **stat
 	assert_int_equal(judges_after(true, 1000), 0); /* the next status ends it */
 }
 
+static void it_leaves_out_a_machine_that_it_has_skipped(void **state)
+{
+	struct line_watch w = behind(4);
+
+	(void)state;
+	w.at = 1;
+	w.pause_ms = 4000;
+	w.skipped[w.skipped_count++] = w.ticket.before[2];
+	assert_true(probes_on(&w, true, MB));
+	assert_int_equal(line_source(&w)->port, 4);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -479,6 +497,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_member_waits_for_a_source_that_is_catching_up),
 		cmocka_unit_test(a_source_that_was_overtaken_is_probed_when_the_line_has_slowed),
 		cmocka_unit_test(a_second_probe_goes_past_a_machine_that_was_overtaken),
+		cmocka_unit_test(it_leaves_out_a_machine_that_it_has_skipped),
 		cmocka_unit_test(a_probe_ends_although_the_probed_machine_sends_no_status),
 	};
 
