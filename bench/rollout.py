@@ -48,7 +48,7 @@ RUNS = 9  # of each of those
 # These need less than a fifth of two CPUs, so several of their runs may share a machine.
 LIGHT = ("slow_provider damaged_link damaged_forwarder sites_slow racks_faults wide_racks_faults "
          "racks_faults_last").split() + rollout_faults.NAMES
-MACHINES_AT_ONCE = 75  # in all such runs together
+MACHINES_AT_ONCE = 75  # in all such runs together; one in a burst counts as several
 # These run without a share key. TLS would notice the damage on a link before dht's hashes do.
 PLAIN = ("curl torrent torrent_long dht_plain racks_plain containerd_plain small_files "
          "model_folder slow_provider damaged_link slow_file slow_tree far_holders "
@@ -586,7 +586,8 @@ def run_all(args: argparse.Namespace, name: str,
             runs: Sequence[tuple[pathlib.Path, int]]) -> "list[subprocess.CompletedProcess[str]]":
     """runs: the build and the number of each."""
     kind, _, count = name.partition(":")
-    jobs = min(args.jobs, MACHINES_AT_ONCE // int(count)) if kind in LIGHT else 1
+    load = int(count) * (rollout_faults.BURST_FACTOR if kind == "burst" else 1)
+    jobs = max(1, min(args.jobs, MACHINES_AT_ONCE // load)) if kind in LIGHT else 1
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         return list(pool.map(lambda run: run_case(args, name, *run), runs))
 

@@ -23,7 +23,9 @@ Each row begins with the time of one download. The machines start {GAP * 1000:g}
   A slow machine counts. A machine dies after 40 % of the download. An outage takes a sixth of the
   download, begins at a random moment, and does not count in TIME. Latecomers start after 30, 60
   and 90 % of the download, and their TIME runs from their own start. In a burst, all links have
-  {BURST_FACTOR} times their speed for the first tenth; TIME includes what this saves."""
+  {BURST_FACTOR} times their speed for the first tenth; TIME includes what this saves.
+  The line then tests its first machine again. If that machine lands behind the latecomer, it has
+  to wait for it."""
 
 
 def fleet(bed: Bench, count: int, links: list[tuple[float, float]]) -> list[Host]:
