@@ -58,7 +58,7 @@ static size_t auth_len(const struct requester *r)
 {
 	if (r->key_name_len == 0)
 		return 0;
-	return OPTION_HEAD_LEN + 1 + r->key_name_len + 8 + OPTION_MAC_LEN;
+	return OPTION_HEAD_LEN + 1 + (size_t)r->key_name_len + 8 + OPTION_MAC_LEN;
 }
 
 /* Whether a put or drop names no address. The server then uses the source address, and we ask it to

@@ -363,12 +363,14 @@ static void run_due(struct fuzz *f)
 
 	while (lane_deadline(f->lane) <= f->now.mono_us) {
 		lane_tick(f->lane, &f->now, &f->out);
-		assert(f->out.count <= LANE_OUT_MAX && ticks++ < TICKS_MAX);
+		ticks++;
+		assert(f->out.count <= LANE_OUT_MAX && ticks <= TICKS_MAX);
 		check_out(f);
 	}
 	while (cluster_deadline(f->cluster) <= f->now.mono_us) {
 		cluster_tick(f->cluster, &f->now, &f->out);
-		assert(ticks++ < TICKS_MAX);
+		ticks++;
+		assert(ticks <= TICKS_MAX);
 		check_out(f);
 		lane_tick(f->lane, &f->now, &f->out);
 		check_out(f);

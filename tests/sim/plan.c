@@ -270,7 +270,7 @@ static void reconcile(struct plan *p)
  * it. */
 static uint32_t any_admin(const struct plan *p)
 {
-	struct rng rng = group_rng(p, GROUP_FAULT + FAULT_ADMIN);
+	struct rng rng = group_rng(p, GROUP_FAULT + (unsigned)FAULT_ADMIN);
 
 	return one_in(&rng, 2) ? 1u << FAULT_ADMIN : 0;
 }

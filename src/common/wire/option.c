@@ -3,9 +3,9 @@
 
 #include "base/err.h"
 
-bool options_ok(struct span options)
+bool options_ok(struct span raw)
 {
-	struct reader r = reader_of(options.p, options.len);
+	struct reader r = reader_of(raw.p, raw.len);
 
 	while (reader_left(&r) != 0) {
 		read_u8(&r);

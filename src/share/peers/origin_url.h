@@ -64,7 +64,7 @@ struct origin_hop {
 const char *origin_hop_url(const struct origin_hop *h);
 
 /* Moves on to an absolute URL. Returns false if that is not an HTTP(S) URL. */
-bool origin_hop_follow(struct origin_hop *h, const char *location);
+bool origin_hop_follow(struct origin_hop *h, const char *given);
 
 /* Goes back to the origin, and frees what the hop holds. */
 void origin_hop_reset(struct origin_hop *h);

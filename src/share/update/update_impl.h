@@ -92,8 +92,8 @@ void update_offer(struct update *u, const char *path, const uint8_t sha256[stati
  * has a file with that hash which an update in place will not replace. */
 bool update_is_at_hand(struct update *u, const struct item *first);
 
-/* Whether the group's file is on this machine, and a reflink of it would need no space. */
-bool update_can_reflink(struct update *u, struct item *first);
+/* Whether the item's file is on this machine, and a reflink of it would need no space. */
+bool update_can_reflink(struct update *u, struct item *it);
 
 /* Copies the missing files of one group, or of all, from where this machine has them. */
 void update_reuse_one(struct update *u, struct item *first);

@@ -42,8 +42,8 @@ bool lane_hurries(const struct lane *l)
 /* Changes 'stored' to a failure in the statuses of changes that could not be saved. */
 static void refuse(struct lane *l, enum pending_ack_kind kind, uint8_t *statuses, size_t n)
 {
-	uint8_t last_done = kind == PENDING_DONE ? STATUS_BELOW_QUORUM : PEER_STORE_NEWER;
-	uint8_t undone = kind == PENDING_DONE ? STATUS_NOT_IN_TIME : PEER_STORE_REFUSED;
+	uint8_t last_done = kind == PENDING_DONE ? (uint8_t)STATUS_BELOW_QUORUM : PEER_STORE_NEWER;
+	uint8_t undone = kind == PENDING_DONE ? (uint8_t)STATUS_NOT_IN_TIME : PEER_STORE_REFUSED;
 
 	for (size_t i = 0; i < n; i++) {
 		if (statuses[i] > last_done)

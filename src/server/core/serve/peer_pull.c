@@ -104,7 +104,7 @@ static void send_pages(const struct pull_reply *a, uint64_t digest)
 			.digest = digest},
 	};
 
-	for (uint8_t i = 0; i < a->pages; i++) {
+	for (uint8_t i = 0; i < m.pulled.of; i++) {
 		m.pulled.index = i;
 		m.pulled.cursor = a->page[i].cursor;
 		m.pulled.items = (struct span){a->page[i].bytes, a->page[i].len};

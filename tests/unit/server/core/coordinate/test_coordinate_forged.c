@@ -130,7 +130,7 @@ static void a_newer_version_that_cannot_be(void **state)
 {
 	static const uint64_t newer[] = {UINT64_MAX, UINT64_MAX - 3, UINT64_C(1) << 63};
 	struct net *net = *state;
-	uint64_t soon = version_at((uint64_t)net_now(net, ASKED).wall_ms + DAY_MS);
+	uint64_t soon = version_at(net_now(net, ASKED).wall_ms + DAY_MS);
 
 	net_send(net, ASKED, NET_CLIENT, ANNOUNCE);
 	for (unsigned node = 0; node < 3; node++) {
@@ -192,7 +192,7 @@ static void what_is_no_host_is_not_told(void **state)
 static void records_that_nobody_may_have_are_not_told(void **state)
 {
 	struct net *net = *state;
-	uint64_t now = version_at((uint64_t)net_now(net, ASKED).wall_ms);
+	uint64_t now = version_at(net_now(net, ASKED).wall_ms);
 	const struct peer_record records[] = {
 		{.ip = rig_flow("192.0.2.5:1").remote.ip, .version = UINT64_MAX},
 		{.ip = rig_flow("192.0.2.6:1").remote.ip, .version = version_withdrawal(now)},
