@@ -171,7 +171,7 @@ static uint32_t look(struct bench *b, uint16_t *slots, double after_s)
 			continue;
 		slots[i] = RING_NONE;
 		b->detected_s[b->detected++] = after_s;
-		new ++;
+		new++;
 	}
 	return new;
 }

@@ -28,8 +28,9 @@ MODULES = ("share/publish/batch share/publish/batch_tally share/publish/lead sha
            "share/channel/verdict share/channel/channel_state "
            "share/channel/history share/channel/label share/channel/record "
            "common/base/addr common/base/hex common/base/rng").split()
-CC = ["gcc", "-std=gnu17", "-D_GNU_SOURCE", f"-I{SRC}", f"-I{SRC}/common", f"-I{SRC}/tools/lib",
-      "-O1", "-fsanitize=undefined", "-fno-sanitize-recover=all"]
+COMPILER = subprocess.check_output([SRC.parent / ".ci/compiler"], text=True).split()
+CC = [*COMPILER, "-std=gnu23", "-D_GNU_SOURCE", f"-I{SRC}", f"-I{SRC}/common",
+      f"-I{SRC}/tools/lib", "-O1", "-fsanitize=undefined", "-fno-sanitize-recover=all"]
 SEARCH = 10000  # seeds in which a planted fault must show
 CORES = len(os.sched_getaffinity(0))
 

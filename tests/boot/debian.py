@@ -64,6 +64,7 @@ BUILD = ("build-essential", "debhelper", "dh-python", "dpkg-dev", "lowdown", "pk
          "xz-utils")
 # The package that knows the units' folder.
 UNIT_FOLDER = {"bullseye": "systemd", "bookworm": "systemd", "trixie": "systemd-dev"}
+COMPILER = {"trixie": ("clang-22",)}  # a build for an older suite brings its own
 PODMAN = ("podman", "podman-compose", "podman-docker", "crun", "catatonit", "netavark",
           "aardvark-dns", "nftables", "iproute2")
 BUILD_LIBRARIES = ("libcmocka-dev", "libconfig-dev", "libinih-dev", "libjansson-dev",
@@ -190,7 +191,7 @@ def _packages(suite, purpose):
         return SYSTEM + LIBRARIES[suite] + TORRENTS
     if purpose == "podman":
         return PODMAN
-    build = (*BUILD, UNIT_FOLDER[suite])
+    build = (*BUILD, UNIT_FOLDER[suite], *COMPILER.get(suite, ()))
     if purpose == "build":
         return build + BUILD_LIBRARIES
     foreign = tuple(f"{name}:{FOREIGN}" for name in BUILD_LIBRARIES)

@@ -4,6 +4,11 @@
 # ./demo and ./check read this in the top folder, before they install or build anything. It sets the
 # environment of their builds, and refuses a tree that cannot be built. A proxy stays, for apt.
 
+# Choose the compiler first, because the next step may put Debian's older gcc before the user's.
+if [ -z "${CC:-}" ] && compiler=$(./.ci/compiler 2>/dev/null); then
+	CC=$(command -v "$compiler")
+	export CC
+fi
 # Debian's tools come first, because those are the ones that .ci/setup installs.
 export PATH="/usr/sbin:/usr/bin:/sbin:/bin:$PATH" LC_ALL=C.UTF-8
 export CONFIG_SHELL=/bin/sh # for make's commands and libtool: dash starts sooner than bash

@@ -7,10 +7,10 @@ import tree
 
 
 def main():
-    tree.need_linter("clang-format")
+    tree.need_linter("clang-format-22")
     found = tree.Findings()
     paths = tree.files(["src", "tests", "bench"], [".c", ".h"])
-    run = subprocess.run(["clang-format", "--dry-run", "-Werror", "--ferror-limit=3",
+    run = subprocess.run(["clang-format-22", "--dry-run", "-Werror", "--ferror-limit=3",
                           f"--style=file:{tree.SRC}/.clang-format"] + [str(p) for p in paths],
                          text=True, stderr=subprocess.PIPE)
     rows = re.findall(r"^(.+?):(\d+):\d+: (?:error|warning): (.*)", run.stderr, re.M)

@@ -78,7 +78,7 @@ def check_plain_build(found):
     readme = (tree.SRC / "README.md").read_text()
     shown = re.search(r"apt-get install -y (gcc(?:.*\\\n)*.*)", readme)
     needed = re.search(r"^build='(.*?)'", (tree.SRC / ".ci/setup").read_text(), re.M | re.S)
-    for name in sorted(set(shown[1].replace("\\", "").split()) ^ set(needed[1].split())):
+    for name in sorted(set(shown[1].replace("\\", "").split()) ^ {*needed[1].split(), "clang-22"}):
         found.add("README.md", 1, f"the plain build and .ci/setup disagree about {name}")
 
 

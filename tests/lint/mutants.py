@@ -19,11 +19,12 @@ import plant
 def compiler_errors(planted):
     """Compiles the changed files in a copy of the sources. Returns the errors, each as (file,
     message)."""
+    compiler = subprocess.check_output([tree.SRC / ".ci/compiler"], text=True).split()
     with tempfile.TemporaryDirectory() as folder:
         plant.write_copy(pathlib.Path(folder), planted)
         includes = [f"-I{path.relative_to(tree.SRC)}" for path in tree.include_path()]
         run = subprocess.run(
-            [tree.need("cc"), "-fsyntax-only", "-std=gnu17", "-D_GNU_SOURCE", *includes,
+            [*compiler, "-fsyntax-only", "-std=gnu23", "-D_GNU_SOURCE", *includes,
              "-Werror=implicit-function-declaration", "-include", plant.HEADER, *planted],
             cwd=folder, text=True, stderr=subprocess.PIPE, check=False)
     errors = set(re.findall(r"^(\S+?):\d+:\d+: .*?error: (.*)", run.stderr, re.M))

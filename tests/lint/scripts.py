@@ -6,7 +6,7 @@ import subprocess
 import tree
 
 TOP = ["bootstrap", "check", "demo", "package", ".ci/release", ".ci/run", ".ci/setup",
-       "completions/dht"]
+       ".ci/compiler", "completions/dht"]
 FOLDERS = ["src", "tests", "bench", "debian", "container", "examples", "man", "python",
            "archive", "systemd"]
 TYPED = ["python/dht", "examples/keep.py", "bench/client.py", "bench/failover.py",

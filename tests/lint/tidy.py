@@ -12,7 +12,8 @@ import tree
 
 QUICK = os.environ.get("DHT_TIDY") == "quick"
 # Checks to skip in tests, whose deliberate oddities cause false positives.
-NOT_FOR_TESTS = "-clang-analyzer-*,-bugprone-suspicious-missing-comma"
+NOT_FOR_TESTS = ("-clang-analyzer-*,-bugprone-suspicious-missing-comma,-misc-use-internal-linkage,"
+                 "-bugprone-suspicious-realloc-usage,-bugprone-switch-missing-default-case")
 NOT_QUICK = "-clang-analyzer-*"
 LIBRARIES = ["libsodium", "nettle", "libconfig", "inih", "libsystemd", "jansson", "cmocka"]
 
@@ -21,7 +22,7 @@ def flags():
     """The flags that the build compiles with, as far as an analyser needs them."""
     run = subprocess.run(["pkg-config", "--cflags", *LIBRARIES], text=True, stdout=subprocess.PIPE,
                          stderr=subprocess.DEVNULL)
-    return ["-std=gnu17", "-D_GNU_SOURCE", *(f"-I{top}" for top in tree.include_path()),
+    return ["-std=gnu23", "-D_GNU_SOURCE", *(f"-I{top}" for top in tree.include_path()),
             f"-I{tree.SRC}/tests", f"-I{tree.BUILD}", '-DDHT_SYSCONFDIR="/etc"',
             *run.stdout.split()]
 
@@ -29,7 +30,7 @@ def flags():
 def tidy(paths, compile_flags):
     """Returns the findings in some files, and the output when clang-tidy itself failed."""
     of_tests = paths[0].relative_to(tree.SRC).parts[0] == "tests"
-    run = subprocess.run(["clang-tidy", "--quiet", f"--config-file={tree.SRC}/.clang-tidy",
+    run = subprocess.run(["clang-tidy-22", "--quiet", f"--config-file={tree.SRC}/.clang-tidy",
                           f"--checks={NOT_FOR_TESTS if of_tests else NOT_QUICK if QUICK else ''}",
                           *map(str, paths), "--", *compile_flags],
                          text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
@@ -60,7 +61,7 @@ def tell(rows, found):
 
 
 def main():
-    tree.need_linter("clang-tidy")
+    tree.need_linter("clang-tidy-22")
     if not (tree.BUILD / "config.h").exists():
         tree.skip(f"no config.h in {tree.BUILD}: configure first")
     found = tree.Findings()

@@ -16,7 +16,7 @@ SRC = pathlib.Path(os.environ.get("SRCDIR") or HERE.parents[1]).resolve()
 BUILD = pathlib.Path(os.environ.get("BUILDDIR") or SRC / "build").resolve()
 
 # The linters' versions in Debian 12.
-VERSIONS = {"clang-format": "14", "clang-tidy": "14", "mypy": "1.0", "pyflakes3": "2.5",
+VERSIONS = {"clang-format-22": "22", "clang-tidy-22": "22", "mypy": "1.0", "pyflakes3": "2.5",
             "shellcheck": "0.9"}
 
 

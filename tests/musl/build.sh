@@ -5,21 +5,24 @@
 set -eu
 
 top=$(cd "$(dirname "$0")/../.." && pwd)
-arch=$(gcc -print-multiarch)
+arch=$(dpkg-architecture -q DEB_HOST_MULTIARCH)
 mkdir -p "$1/include" "$1/lib"
 cd "$1"
 for header in linux asm-generic "$arch/asm" sodium sodium.h nettle ini.h jansson.h \
 	jansson_config.h; do
 	ln -sf "/usr/include/$header" include/
 done
-musl-gcc -D_GNU_SOURCE -fPIC -c -o lib/glibc.o "$top/tests/musl/glibc.c"
+# Debian's musl-gcc calls a gcc that is too old.
+musl=$(uname -m)-linux-musl
+cc="clang-22 --target=$musl -nostdlibinc -isystem /usr/include/$musl -B/usr/lib/$musl"
+$cc -D_GNU_SOURCE -fPIC -c -o lib/glibc.o "$top/tests/musl/glibc.c"
 for name in sodium nettle inih jansson; do
 	cp "/usr/lib/$arch/lib$name.a" lib/
 	ar r "lib/lib$name.a" lib/glibc.o
 done
 # Those libraries are not made to be part of a shared one. The warnings are about musl's macros.
 "$top/configure" --disable-server --disable-share --disable-shared --enable-static \
-	--enable-werror CC=musl-gcc CFLAGS='-O1 -Wno-sign-conversion -Wno-sign-compare' \
-	CPPFLAGS="-idirafter $PWD/include" LDFLAGS="-L$PWD/lib"
+	--enable-werror CC="$cc" CFLAGS='-O1 -Wno-sign-conversion -Wno-sign-compare' \
+	CPPFLAGS="-idirafter $PWD/include" LDFLAGS="-L$PWD/lib -L/usr/lib/$musl"
 make -s -j "$(nproc)"
 grep -q ld-musl dht

@@ -25,7 +25,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parents[1]
 SRC = TOP / "src"
 LIB = SRC / "tools/lib"
-CC = ["gcc", "-std=gnu17", "-D_GNU_SOURCE", f"-I{SRC}", f"-I{SRC}/common", f"-I{LIB}",
+COMPILER = subprocess.check_output([TOP / ".ci/compiler"], text=True).split()
+CC = [*COMPILER, "-std=gnu23", "-D_GNU_SOURCE", f"-I{SRC}", f"-I{SRC}/common", f"-I{LIB}",
       f"-I{TOP}/tests", "-fsanitize=address,undefined", "-fno-sanitize-recover=all"]
 LIBRARIES = ["-lcmocka", "-lsodium", "-ljansson", "-lnettle", "-lzstd", "-lxxhash"]
 ENVIRONMENT = {"ASAN_OPTIONS": "detect_leaks=0:symbolize=0", "CMOCKA_TEST_ABORT": "1"}

@@ -18,7 +18,7 @@ struct link {
 };
 
 /* The struct whose member p points to. */
-#define container_of(p, type, member) ((type *)(void *)((char *)(p)-offsetof(type, member)))
+#define container_of(p, type, member) ((type *)(void *)((char *)(p) - offsetof(type, member)))
 
 static inline void link_init(struct link *l)
 {

@@ -38,7 +38,7 @@ void value_hint_prefix(const char *text, char hint[static VALUE_HINT_MAX])
 		return;
 	p.len = (uint8_t)(len + (strchr(host, ':') ? 0 : 96));
 	for (size_t bit = p.len; bit < 128; bit++)
-		p.ip.b[bit / 8] &= (uint8_t) ~(0x80u >> bit % 8);
+		p.ip.b[bit / 8] &= (uint8_t)~(0x80u >> bit % 8);
 	prefix_format(&p, right);
 	snprintf(hint, VALUE_HINT_MAX, ": %s, or %s alone?", right, host);
 }

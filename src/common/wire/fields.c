@@ -156,7 +156,7 @@ void fields_write(struct writer *w, const struct field *f, const void *from)
 		case FIELD_U32: write_u32(w, *(const uint32_t *)at); break;
 		case FIELD_U64: write_u64(w, *(const uint64_t *)at); break;
 		case FIELD_BYTES: write_copy(w, at, f->size); break;
-		case FIELD_TEXT: write_copy(w, at, 1 + (size_t) * (const uint8_t *)at); break;
+		case FIELD_TEXT: write_copy(w, at, 1 + (size_t)*(const uint8_t *)at); break;
 		case FIELD_SHORT:
 			write_u8(w, (uint8_t)span->len);
 			write_span(w, *span);

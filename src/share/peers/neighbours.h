@@ -25,10 +25,8 @@ struct neighbours {
 
 /* The row of --neighbours in a command's table of options. */
 #define NEIGHBOURS_OPTION(args)                                                                    \
-	{                                                                                          \
-		"neighbours", 0, OPT_TEXTS, "NETWORK", "use only machines in these networks",      \
-			offsetof(args, neighbours), 0, 0, NULL                                     \
-	}
+	{"neighbours", 0, OPT_TEXTS, "NETWORK", "use only machines in these networks",             \
+		offsetof(args, neighbours), 0, 0, NULL}
 
 /* Replaces the cluster's networks, for the whole process. It leaves out /0, loopback and link-local
  * networks. With those, anybody who announces an address could make a fetch connect to any host, or

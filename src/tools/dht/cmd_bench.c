@@ -179,10 +179,7 @@ static const struct load *sum(const struct bench *b)
 /* Each percentile has two columns: this one with a unit for tables, and a bare number for plain
  * output. */
 #define PERCENTILE(key_, title_)                                                                   \
-	{                                                                                          \
-		.key = key_, .title = title_, .right = true, .only = OUTPUT_TABLE,                 \
-		.value = cell_micros                                                               \
-	}
+	{.key = key_, .title = title_, .right = true, .only = OUTPUT_TABLE, .value = cell_micros}
 
 static const struct column columns[] = {
 	{.key = "operation", .title = "OPERATION"},

@@ -7,7 +7,7 @@
 
 #include "rig.h"
 
-static const uint8_t key[REQUESTER_KEY_LEN] = "thirty-two bytes of a client's k";
+[[gnu::nonstring]] static const uint8_t key[REQUESTER_KEY_LEN] = "thirty-two bytes of a client's k";
 
 static struct options options_of(struct span raw)
 {

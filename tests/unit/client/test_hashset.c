@@ -8,7 +8,7 @@
 
 #define MANY 3000
 
-static const uint8_t key[KEYED_KEY_LEN] = "any sixteen byte";
+[[gnu::nonstring]] static const uint8_t key[KEYED_KEY_LEN] = "any sixteen byte";
 
 /* Later ones are longer, so the entries are widened again and again. */
 static struct dht_hash hash_for(uint32_t i)

@@ -28,10 +28,7 @@ struct step {
 	bool leaves; /* it stops listening as well */
 };
 
-#define SAYS(text)                                                                                 \
-	{                                                                                          \
-		.says = (text), .len = sizeof(text)                                                \
-	}
+#define SAYS(text) {.says = (text), .len = sizeof(text)}
 
 struct service {
 	const struct step *steps;

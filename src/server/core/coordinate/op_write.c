@@ -426,7 +426,7 @@ static void follow_owners(struct coordinator *c, const struct view *v, struct le
 		if (!leg->of[i])
 			continue;
 		if (!there || !view_owns(v, leg->op->hashes[i].partition, leg->slot)) {
-			leg->of[i] &= (uint8_t) ~(LEG_WAITS | LEG_KEPT);
+			leg->of[i] &= (uint8_t)~(LEG_WAITS | LEG_KEPT);
 		} else if (leg->of[i] == LEG_ASKS) {
 			leg->of[i] |= LEG_WAITS;
 			again = true;

@@ -185,7 +185,7 @@ static bool take_fetched(struct subscriptions *i, const struct packet *pkt,
 		return true;
 	uint64_t now_ms = now_mono_ms(now), soon_ms = now_ms + SUBSCRIPTION_DOUBT_MS;
 	size_t count = read_records(i, pkt, m->records, now);
-	e->to_look &= (uint16_t) ~(1u << place);
+	e->to_look &= (uint16_t)~(1u << place);
 	if (!entry_compare(i, e, e->row[place], count, m->next, m->flags & PEER_FETCHED_COMPLETE,
 		    now_ms) &&
 		!e->doubt) {

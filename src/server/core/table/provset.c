@@ -17,7 +17,7 @@
 
 /* A full bucket is rebalanced with a neighbour that has at most this many providers. So adding
  * providers in the order of their hashes leaves buckets three quarters full, not half full. */
-#define SHARE_MAX(room) ((room)*9 / 16)
+#define SHARE_MAX(room) ((room) * 9 / 16)
 
 /*
  * A cached count of the providers that have expired, but are neither withdrawn nor removed yet. It

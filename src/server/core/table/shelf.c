@@ -13,10 +13,8 @@
 #define TAG_DELETED 1 /* free, but probing continues past it */
 
 #define TYPE(key, per)                                                                             \
-	{                                                                                          \
-		key, sizeof(struct entry) + (key), per,                                            \
-			(uint32_t)(((UINT64_C(1) << INVERSE_BITS) + (per)-1) / (per))              \
-	}
+	{key, sizeof(struct entry) + (key), per,                                                   \
+		(uint32_t)(((UINT64_C(1) << INVERSE_BITS) + (per) - 1) / (per))}
 
 const struct shelf_type shelf_types[SHELF_TYPES] = {TYPE(20, 13), TYPE(32, 10), TYPE(64, 6)};
 

@@ -279,7 +279,7 @@ static bool end_one(struct watch *w, struct watch_due *out)
 /* Finds one datagram to send. The queues are served round-robin, so that none starves. */
 static bool poll_one(struct watch *w, struct round *r)
 {
-	static bool (*const takers[])(struct watch * w, struct round * r) = {
+	static bool (*const takers[])(struct watch *w, struct round *r) = {
 		take_fired, take_again, take_posted, take_broken};
 	const unsigned kinds = sizeof(takers) / sizeof(takers[0]);
 

@@ -61,7 +61,7 @@ struct policy policy_of(const struct conf *conf)
 				.max_records = c->records.max_records,
 				.max_memory = own_memory_share(c->records.max_memory, memory),
 				.max_providers_per_hash = (uint32_t)
-	                                                          c->records.max_providers_per_hash,
+	                                c->records.max_providers_per_hash,
 				.grave_ms = c->records.max_ttl_ms,
 			},
 		/* With the default records.max_memory, loading from disk may use 3/4 of RAM. */

@@ -15,8 +15,7 @@
 #define ITEMS  256
 #define BASE64 sodium_base64_VARIANT_ORIGINAL
 
-struct export
-{
+struct export {
 	struct table *table;
 	uint64_t wall_ms, mono_ms; /* the start of the export, by both clocks */
 	json_t *origin;            /* identifies this server in the first reply; NULL after that */

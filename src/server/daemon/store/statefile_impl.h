@@ -20,10 +20,7 @@
  * transaction number (u64). Each transaction writes its own number there. If the meta page in use
  * has another number, LMDB is not seeing the newest transaction. */
 static const char head_key[] = "f";
-#define HEAD                                                                                       \
-	{                                                                                          \
-		sizeof(head_key) - 1, (void *)(uintptr_t)head_key                                  \
-	}
+#define HEAD {sizeof(head_key) - 1, (void *)(uintptr_t)head_key}
 
 struct statefile {
 	char *cluster, *name, *self; /* `name` is the folder's path */

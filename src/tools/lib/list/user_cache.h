@@ -26,7 +26,7 @@ struct user_cache {
 	struct user_cache_note {
 		struct stamp stamp;
 		uint8_t sha256[32];
-	} * notes;
+	} *notes;
 	size_t count, capacity;
 };
 

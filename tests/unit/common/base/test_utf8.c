@@ -78,7 +78,9 @@ static void text_of_several_characters(void **state)
 		const char *text;
 		bool valid;
 	} cases[] = {
-		{"", true}, {"plain", true}, {"na\xc3\xafve \xe2\x82\xac \xf0\x9f\x8c\x8d", true},
+		{"", true},
+		{"plain", true},
+		{"na\xc3\xafve \xe2\x82\xac \xf0\x9f\x8c\x8d", true},
 		{"\xf4\x8f\xbf\xbf", true},  /* U+10FFFF */
 		{"\xf4\x90\x80\x80", false}, /* U+110000 */
 		{"\xed\x9f\xbf", true},      /* U+D7FF */
@@ -88,8 +90,11 @@ static void text_of_several_characters(void **state)
 		{"\xc1\xbf", false},         /* U+7F, overlong */
 		{"\xe0\x9f\xbf", false},     /* U+7FF, overlong */
 		{"\xf0\x8f\xbf\xbf", false}, /* U+FFFF, overlong */
-		{"ok then \x80", false}, {"cut \xe2\x82", false}, {"cut \xe2\x82 off", false},
-		{"\xff\xfe", false}, {"\xf8\x88\x80\x80\x80", false}, /* five bytes */
+		{"ok then \x80", false},
+		{"cut \xe2\x82", false},
+		{"cut \xe2\x82 off", false},
+		{"\xff\xfe", false},
+		{"\xf8\x88\x80\x80\x80", false}, /* five bytes */
 	};
 
 	(void)state;

@@ -9,7 +9,7 @@
 #define NAMES 10
 
 /* The parts of a zstd frame (RFC 8878, 3.1.1). */
-#define FRAME(window_log) 0x28, 0xb5, 0x2f, 0xfd, 0, ((window_log)-10) << 3
+#define FRAME(window_log) 0x28, 0xb5, 0x2f, 0xfd, 0, ((window_log) - 10) << 3
 #define RAW(len)          (len) << 3, 0, 0
 #define REPEAT(len, byte) ((len) << 3 & 0xff) | 2, (len) >> 5 & 0xff, (len) >> 13, byte
 #define END               1, 0, 0

@@ -222,7 +222,7 @@ static void a_small_lag_is_tolerated(void **state)
 	EXPECT(YIELDS, .own = 2 * MB, .theirs = 5 * MB, FAR, QUEUED, .for_ms = 2000);
 }
 
-#define AT(percent) .own = (percent)*MB / 10, .theirs = 10 * MB, .total = 2000 * MB
+#define AT(percent) .own = (percent) * MB / 10, .theirs = 10 * MB, .total = 2000 * MB
 
 static void small_losses_add_up(void **state)
 {

@@ -30,7 +30,7 @@ static void the_first_member_is_tested_once_it_has_had_time_to_gain_speed(void *
 }
 
 #define KEEPS_BACK(factor)                                                                         \
-	IN_STEP, FIRST, .their_wire = MB, .source.wire_rate = (factor)*MB, .for_ms = 2000
+	IN_STEP, FIRST, .their_wire = MB, .source.wire_rate = (factor) * MB, .for_ms = 2000
 
 static void the_bytes_that_it_keeps_back_count_for_its_speed(void **state)
 {

@@ -10,11 +10,8 @@
 #define CROWD 1000
 
 /* An old file. A private one may not be picked, and one with a hash stays. */
-#define OLD(path, bytes, ...)                                                                      \
-	{                                                                                          \
-		(char *)(path), .size = (bytes), __VA_ARGS__                                       \
-	}
-#define KEPT .sha256 = {1}
+#define OLD(path, bytes, ...) {(char *)(path), .size = (bytes), __VA_ARGS__}
+#define KEPT                  .sha256 = {1}
 #define PICK(path, bytes, ...)                                                                     \
 	pick(path, bytes, (struct sums_entry[]){__VA_ARGS__},                                      \
 		sizeof((struct sums_entry[]){__VA_ARGS__}) / sizeof(struct sums_entry))

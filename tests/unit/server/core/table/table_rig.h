@@ -73,7 +73,7 @@ static inline struct record rig_record(uint32_t i, bool v6, uint64_t version, ui
 static inline struct table *rig_table(
 	uint64_t max_records, uint64_t max_memory, uint32_t max_providers)
 {
-	static const uint8_t secret[16] = "a secret of ours";
+	[[gnu::nonstring]] static const uint8_t secret[16] = "a secret of ours";
 	struct table_limits limits = {.max_records = max_records,
 		.max_memory = max_memory,
 		.max_providers_per_hash = max_providers};

@@ -330,7 +330,7 @@ static void who_stays_is_seen_once_whoever_comes_and_goes(void **state)
 /* Two servers got the same providers in a different order. Their pages must be the same. */
 static void pages_are_alike_on_every_server(void **state)
 {
-	static const uint8_t another_secret[16] = "another server's";
+	[[gnu::nonstring]] static const uint8_t another_secret[16] = "another server's";
 	struct table_limits limits = {0};
 	struct crowd *c = *state, other = *c;
 	struct record a[60], b[60];
