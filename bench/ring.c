@@ -7,7 +7,6 @@
  * It prints a row for each number of servers, which LEGEND explains.
  */
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -11,7 +11,6 @@
 #define DHT_BENCH_SWARMS_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -66,7 +66,7 @@ static bool grow(struct hashset *s, size_t stride)
 /* Makes the entries wide enough for a hash of len bytes. */
 static bool widen(struct hashset *s, size_t len)
 {
-	size_t align = _Alignof(struct hashset_entry);
+	size_t align = alignof(struct hashset_entry);
 	size_t stride = (offsetof(struct hashset_entry, bytes) + len + align - 1) / align * align;
 
 	if (stride <= s->stride)

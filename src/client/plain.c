@@ -34,7 +34,7 @@
 #define WANT_CHECK_TURN_S 10 /* used if there are other servers to fail over to */
 #define WANT_SHORT_TURN_S 2
 
-_Static_assert(GETS_MAX + BURSTS_MAX + WANTS_MAX < REQUESTER_SLOTS,
+static_assert(GETS_MAX + BURSTS_MAX + WANTS_MAX < REQUESTER_SLOTS,
 	"each request needs a slot, and slot 0 is reserved");
 
 static uint32_t gets_max(const struct requester *r)

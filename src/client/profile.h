@@ -27,7 +27,6 @@
 #define DHT_CLIENT_PROFILE_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -39,7 +39,6 @@
 #ifndef DHT_CLIENT_REQUESTER_H
 #define DHT_CLIENT_REQUESTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

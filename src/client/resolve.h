@@ -3,7 +3,6 @@
 #ifndef DHT_CLIENT_RESOLVE_H
 #define DHT_CLIENT_RESOLVE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/socket.h>
 

@@ -14,7 +14,6 @@
 #ifndef DHT_CLIENT_SERVER_NAMES_H
 #define DHT_CLIENT_SERVER_NAMES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define SERVER_NAMES_DHTD_FILE    "/run/dht/servers"

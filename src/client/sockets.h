@@ -17,7 +17,6 @@
 #ifndef DHT_CLIENT_SOCKETS_H
 #define DHT_CLIENT_SOCKETS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

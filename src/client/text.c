@@ -6,7 +6,7 @@
 #include "client/dht.h"
 #include "config.h"
 
-_Static_assert(
+static_assert(
 	DHT_ADDRESS_TEXT == ADDR_TEXT_MAX, "the public and the internal buffer size must be equal");
 
 const char *dht_strerror(int error)

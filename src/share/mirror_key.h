@@ -15,8 +15,6 @@
 #ifndef DHT_SHARE_MIRROR_KEY_H
 #define DHT_SHARE_MIRROR_KEY_H
 
-#include <stdbool.h>
-
 #include "http/http.h"
 #include "cli/fault.h"
 

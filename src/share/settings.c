@@ -106,7 +106,7 @@ static const struct setting settings[] = {
 };
 
 #define COUNT (sizeof(settings) / sizeof(settings[0]))
-_Static_assert(COUNT <= SETTINGS_MAX, "SETTINGS_MAX is too small");
+static_assert(COUNT <= SETTINGS_MAX, "SETTINGS_MAX is too small");
 
 static const char head[] =
 	"# share.conf: what dht-share.service shares. Every setting is commented out and\n"

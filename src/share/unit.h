@@ -5,7 +5,6 @@
 #define DHT_SHARE_UNIT_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #define UNIT_BINDS 256

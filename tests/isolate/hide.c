@@ -16,7 +16,7 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdbool.h>
+#include <stdbool.h> /* any cc compiles this file, also one that is older than C23 */
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -130,7 +130,7 @@ class Source:
                     start, end = self.tokens[first].start(), self.tokens[last].end()
                     found.add(Condition(start, end, neutral, self.text.count("\n", 0, start) + 1,
                                         function, " ".join(self.text[start:end].split())))
-                is_assertion = self.words[i] in ("assert", "static_assert", "_Static_assert")
+                is_assertion = self.words[i] in ("assert", "static_assert")
                 i = self.partner[i + 1] if is_assertion else i + 1
         return sorted(found, key=lambda one: (one.start, -one.end))
 

@@ -3,8 +3,6 @@
 #ifndef DHT_TESTS_RULE_H
 #define DHT_TESTS_RULE_H
 
-#include <stdbool.h>
-
 #define RULE(number, neutral, ...) (rule_off == (number) ? (neutral) : (bool)(__VA_ARGS__))
 
 extern long rule_off;

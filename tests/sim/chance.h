@@ -4,7 +4,6 @@
 #ifndef DHT_TESTS_SIM_CHANCE_H
 #define DHT_TESTS_SIM_CHANCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/rng.h"

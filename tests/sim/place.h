@@ -11,7 +11,6 @@
 #ifndef DHT_TESTS_SIM_PLACE_H
 #define DHT_TESTS_SIM_PLACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/addr.h"

@@ -11,7 +11,6 @@
 #ifndef DHT_TESTS_SIM_PLAN_H
 #define DHT_TESTS_SIM_PLAN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

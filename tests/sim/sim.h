@@ -94,7 +94,6 @@
 #ifndef DHT_TESTS_SIM_SIM_H
 #define DHT_TESTS_SIM_SIM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

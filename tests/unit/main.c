@@ -4,7 +4,6 @@
  * process of its own: `all` runs every file, `all test_shelf` only that one.
  */
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>

@@ -4,7 +4,6 @@
 #ifndef DHT_BASE_BOM_H
 #define DHT_BASE_BOM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define BOM_UTF16 "it is UTF-16 text: save it as UTF-8"

@@ -8,7 +8,6 @@
 #ifndef DHT_BASE_CLUSTERKEY_H
 #define DHT_BASE_CLUSTERKEY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define CLUSTERKEY_LEN 32

@@ -14,8 +14,6 @@
 #ifndef DHT_BASE_CURSOR_H
 #define DHT_BASE_CURSOR_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "base/err.h"
 

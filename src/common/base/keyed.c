@@ -5,8 +5,8 @@
 
 #include "base/bytes.h"
 
-_Static_assert(KEYED_KEY_LEN == crypto_shorthash_KEYBYTES, "must be the length of SipHash's key");
-_Static_assert(crypto_shorthash_siphashx24_BYTES == 16, "SipHash-128's tag must have this length");
+static_assert(KEYED_KEY_LEN == crypto_shorthash_KEYBYTES, "must be the length of SipHash's key");
+static_assert(crypto_shorthash_siphashx24_BYTES == 16, "SipHash-128's tag must have this length");
 
 uint64_t keyed_hash64(const uint8_t key[static KEYED_KEY_LEN], const void *data, size_t len)
 {

@@ -10,7 +10,6 @@
 #ifndef DHT_BASE_LINK_H
 #define DHT_BASE_LINK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct link {

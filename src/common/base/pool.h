@@ -44,13 +44,13 @@ struct pool_region {
 
 struct pool {
 	/* These change whenever a block is taken or freed. */
-	_Alignas(64) struct spin lock;
+	alignas(64) struct spin lock;
 	uint32_t spare;                  /* the one empty region that is kept, or UINT32_MAX */
 	uint32_t absent;                 /* all regions below this index are allocated */
 	uint32_t end;                    /* no region from this index on was ever allocated */
 	_Atomic(uint32_t) used, regions; /* written with the lock, read without */
 	/* All threads read these to reach a block, so they are in cache lines of their own. */
-	_Alignas(64) uint32_t block_size;
+	alignas(64) uint32_t block_size;
 	uint16_t blocks;    /* blocks per region */
 	uint8_t block_bits; /* bits of a ref that number the block */
 	uint32_t limit;     /* maximum number of regions */

@@ -8,7 +8,6 @@
 #ifndef DHT_BASE_SECRETFILE_H
 #define DHT_BASE_SECRETFILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

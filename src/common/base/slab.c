@@ -20,7 +20,7 @@ struct slab {
 	bool thinned;   /* a region was given back */
 };
 
-_Static_assert(
+static_assert(
 	sizeof(struct slab) <= STRIDE - SLAB_REGION, "struct slab must fit behind the last region");
 
 static uint8_t *start_of(const struct slab *slab)

@@ -9,7 +9,6 @@
 #define DHT_BASE_SPIN_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 
 struct spin {
 	_Atomic(bool) held;

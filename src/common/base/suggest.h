@@ -3,7 +3,6 @@
 #ifndef DHT_BASE_SUGGEST_H
 #define DHT_BASE_SUGGEST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define SUGGEST_WORD_MAX 64

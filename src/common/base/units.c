@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,7 +48,7 @@ static int scaled_parse(const char *text, const struct unit *units, size_t n, ui
 	for (size_t i = 0; i < n; i++) {
 		if (strcmp(rest, units[i].name) != 0)
 			continue;
-		if (__builtin_mul_overflow(v, units[i].factor, &v))
+		if (ckd_mul(&v, v, units[i].factor))
 			return DHT_ERANGE;
 		*out = v;
 		return 0;

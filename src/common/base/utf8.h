@@ -9,7 +9,6 @@
 #ifndef DHT_BASE_UTF8_H
 #define DHT_BASE_UTF8_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

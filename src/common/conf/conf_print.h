@@ -3,7 +3,6 @@
 #ifndef DHT_CONF_CONF_PRINT_H
 #define DHT_CONF_CONF_PRINT_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "conf/reader.h"

@@ -5,7 +5,6 @@
 
 #include <ctype.h>
 #include <sodium.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -21,7 +21,6 @@
 #ifndef DHT_CONF_CONF_TEXT_H
 #define DHT_CONF_CONF_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -3,7 +3,6 @@
 
 #include "conf/conf_word.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

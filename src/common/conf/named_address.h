@@ -16,7 +16,6 @@
 #ifndef DHT_CONF_NAMED_ADDRESS_H
 #define DHT_CONF_NAMED_ADDRESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/addr.h"

@@ -16,7 +16,6 @@
 #ifndef DHT_CONF_READER_H
 #define DHT_CONF_READER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "conf/faults.h"

@@ -6,7 +6,6 @@
 #ifndef DHT_CONF_SECRET_H
 #define DHT_CONF_SECRET_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "conf/faults.h"

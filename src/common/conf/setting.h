@@ -13,7 +13,6 @@
 #define DHT_CONF_SETTING_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

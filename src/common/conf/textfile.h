@@ -7,7 +7,6 @@
 #ifndef DHT_CONF_TEXTFILE_H
 #define DHT_CONF_TEXTFILE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "sys/readable.h"

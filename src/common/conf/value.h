@@ -10,7 +10,6 @@
 #define DHT_CONF_VALUE_H
 
 #include <libconfig.h>
-#include <stdbool.h>
 
 #include "conf/conf_text.h"
 #include "conf/faults.h"

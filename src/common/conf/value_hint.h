@@ -8,8 +8,6 @@
 #ifndef DHT_CONF_VALUE_HINT_H
 #define DHT_CONF_VALUE_HINT_H
 
-#include <stdbool.h>
-
 #define VALUE_HINT_MAX 240
 
 /* Returns a hint for text that is not a valid address or prefix. */

@@ -11,7 +11,6 @@
 #define DHT_HTTP_CONNS_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <time.h>

@@ -13,8 +13,6 @@
 #ifndef DHT_HTTP_CSRF_H
 #define DHT_HTTP_CSRF_H
 
-#include <stdbool.h>
-
 #include "base/addr.h"
 
 /* Whether the Host header is a host name, which could be another site's: neither an IP address nor

@@ -9,7 +9,6 @@
 #ifndef DHT_HTTP_DEMUX_H
 #define DHT_HTTP_DEMUX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/addr.h"

@@ -16,7 +16,6 @@
 #ifndef DHT_HTTP_EXPOSITION_H
 #define DHT_HTTP_EXPOSITION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -35,7 +35,6 @@
 #ifndef DHT_HTTP_HTTP_H
 #define DHT_HTTP_HTTP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -11,7 +11,6 @@
 #ifndef DHT_SYS_ACCOUNTS_H
 #define DHT_SYS_ACCOUNTS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* An answer is one of these, or an ID. */

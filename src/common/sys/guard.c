@@ -7,7 +7,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
-static _Thread_local sigjmp_buf *volatile way_out;
+static thread_local sigjmp_buf *volatile way_out;
 
 static void leave(int signal_number)
 {
@@ -51,7 +51,7 @@ void guard_resume(struct guard_pause p)
 	way_out = p.out;
 }
 
-_Noreturn void guard_leave(void)
+[[noreturn]] void guard_leave(void)
 {
 	sigjmp_buf *out = way_out;
 

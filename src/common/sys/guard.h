@@ -15,8 +15,6 @@
 #ifndef DHT_SYS_GUARD_H
 #define DHT_SYS_GUARD_H
 
-#include <stdbool.h>
-
 /* Call it once, before any other thread is started. */
 void guard_init(void);
 
@@ -34,6 +32,6 @@ void guard_resume(struct guard_pause p);
 
 /* A replacement for abort(): makes this thread's guard_run() return false, or aborts if the thread
  * is not inside one. */
-_Noreturn void guard_leave(void);
+[[noreturn]] void guard_leave(void);
 
 #endif

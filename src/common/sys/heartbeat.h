@@ -17,7 +17,7 @@
 
 /* Zero-initialise it. Only its thread writes it; any thread may read it. */
 struct heartbeat {
-	_Alignas(64) _Atomic(uint64_t) count;
+	alignas(64) _Atomic(uint64_t) count;
 	_Atomic(uint64_t) excused_until_us; /* deadline, CLOCK_MONOTONIC; 0: none */
 };
 

@@ -7,8 +7,6 @@
 #ifndef DHT_SYS_INTERFACE_H
 #define DHT_SYS_INTERFACE_H
 
-#include <stdbool.h>
-
 #include "base/addr.h"
 
 /* Whether datagrams to this address reach this machine. True for wildcards, and when the system

@@ -9,7 +9,6 @@
 #ifndef DHT_SYS_LOCAL_USER_H
 #define DHT_SYS_LOCAL_USER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define LOCAL_USER_NONE  ((uid_t)-1)

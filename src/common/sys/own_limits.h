@@ -11,7 +11,6 @@
 #ifndef DHT_SYS_OWN_LIMITS_H
 #define DHT_SYS_OWN_LIMITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 uint64_t own_memory(void);

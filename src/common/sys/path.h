@@ -4,7 +4,6 @@
 #define DHT_SYS_PATH_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <string.h>
 
 /* Skips slashes, and names that are only a dot. */

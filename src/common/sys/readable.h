@@ -4,7 +4,6 @@
 #ifndef DHT_SYS_READABLE_H
 #define DHT_SYS_READABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define READABLE_TEXT_MAX 400

@@ -12,7 +12,6 @@
 #ifndef DHT_SYS_REPLACE_H
 #define DHT_SYS_REPLACE_H
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/stat.h>
 

@@ -6,7 +6,7 @@
 
 #define ITEM_MAX 256 /* no item of a list has a larger struct */
 
-_Static_assert(sizeof(struct peer_entry) <= ITEM_MAX, "ITEM_MAX must hold the largest list item");
+static_assert(sizeof(struct peer_entry) <= ITEM_MAX, "ITEM_MAX must hold the largest list item");
 
 bool is_hash(struct span s)
 {

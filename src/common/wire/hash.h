@@ -4,7 +4,6 @@
 #ifndef DHT_WIRE_HASH_H
 #define DHT_WIRE_HASH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

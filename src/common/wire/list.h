@@ -9,7 +9,6 @@
 #ifndef DHT_WIRE_LIST_H
 #define DHT_WIRE_LIST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/addr.h"

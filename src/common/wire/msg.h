@@ -16,7 +16,6 @@
 #ifndef DHT_WIRE_MSG_H
 #define DHT_WIRE_MSG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/addr.h"

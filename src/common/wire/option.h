@@ -9,7 +9,6 @@
 #ifndef DHT_WIRE_OPTION_H
 #define DHT_WIRE_OPTION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

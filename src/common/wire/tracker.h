@@ -16,7 +16,6 @@
 #ifndef DHT_WIRE_TRACKER_H
 #define DHT_WIRE_TRACKER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,7 @@
 /* An offer takes a lookup and two announcements, which is much for an idle machine. */
 #define OFFER_MS (RECORD_TTL_S * 1000 / 2)
 
-_Static_assert(CATALOG_PAGE *CHANNEL_TEXT_MAX < FANOUT_TEXT_MAX, "a page has to fit a response");
+static_assert(CATALOG_PAGE * CHANNEL_TEXT_MAX < FANOUT_TEXT_MAX, "a page has to fit a response");
 
 static struct dht_hash common_key(void)
 {

@@ -11,7 +11,6 @@
 #ifndef DHT_SHARE_CODING_CHUNK_H
 #define DHT_SHARE_CODING_CHUNK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

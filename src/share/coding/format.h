@@ -12,7 +12,6 @@
 #ifndef DHT_SHARE_CODING_FORMAT_H
 #define DHT_SHARE_CODING_FORMAT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

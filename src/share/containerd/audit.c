@@ -152,7 +152,7 @@ void audit_arrived(struct audit *a, const char *path, uint64_t now_ms)
 
 static void read_events(struct audit *a, uint64_t now_ms)
 {
-	_Alignas(struct inotify_event) char events[4096];
+	alignas(struct inotify_event) char events[4096];
 	char path[PATH_MAX];
 	ssize_t n;
 

@@ -15,7 +15,6 @@
 #ifndef DHT_SHARE_CONTAINERD_AUDIT_H
 #define DHT_SHARE_CONTAINERD_AUDIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define AUDIT_BLOBS   128

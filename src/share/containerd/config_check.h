@@ -13,7 +13,6 @@
 #define DHT_SHARE_CONTAINERD_CONFIG_CHECK_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 struct config_check {
 	/* The caller sets these, and zeros the rest. */

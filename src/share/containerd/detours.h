@@ -25,7 +25,6 @@
 #define DHT_SHARE_CONTAINERD_DETOURS_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "share/containerd/ingest.h"

@@ -17,7 +17,6 @@
 #ifndef DHT_SHARE_CONTAINERD_HOSTS_H
 #define DHT_SHARE_CONTAINERD_HOSTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "share/containerd/config_check.h"

@@ -31,8 +31,6 @@
 #ifndef DHT_SHARE_CONTAINERD_HOSTS_TEXT_H
 #define DHT_SHARE_CONTAINERD_HOSTS_TEXT_H
 
-#include <stdbool.h>
-
 #define HOSTS_TEXT_PIN "  ca = \"hosts.toml\""
 
 /* What was there before the mirror. */

@@ -18,7 +18,6 @@
 #ifndef DHT_SHARE_CONTAINERD_INGEST_H
 #define DHT_SHARE_CONTAINERD_INGEST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #include "share/containerd/manifest.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -8,7 +8,6 @@
 #ifndef DHT_SHARE_CONTAINERD_TOML_H
 #define DHT_SHARE_CONTAINERD_TOML_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define TOML_DEPTH 16

@@ -21,7 +21,6 @@
 #define DHT_SHARE_DOWNLOAD_PARTIAL_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

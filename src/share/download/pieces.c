@@ -165,7 +165,7 @@ static void recruit(struct pieces *p)
 /* Does the next job. Returns false if there is none. */
 static bool work(struct pieces *p)
 {
-	_Alignas(64) uint8_t buffer[CHUNK];
+	alignas(64) uint8_t buffer[CHUNK];
 	struct job job;
 
 	if (!find_job(p, &job))

@@ -19,7 +19,6 @@
 #define DHT_SHARE_FETCH_DEST_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -46,7 +46,7 @@ typedef void process_visit(int proc, const char *name, pid_t job, int number);
 
 static void visit_processes(process_visit *visit, pid_t job, int number)
 {
-	_Alignas(struct dirent64) char entries[4096];
+	alignas(struct dirent64) char entries[4096];
 	int proc = open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	const struct dirent64 *e;
 

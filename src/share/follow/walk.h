@@ -5,7 +5,6 @@
 #ifndef DHT_SHARE_FOLLOW_WALK_H
 #define DHT_SHARE_FOLLOW_WALK_H
 
-#include <stdbool.h>
 #include <sys/stat.h>
 
 struct walk_entry {

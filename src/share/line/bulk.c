@@ -2,7 +2,6 @@
 #include "share/line/bulk.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -10,7 +10,7 @@ struct answer {
 	char byte;
 	struct iovec data;
 	struct msghdr message;
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
 };
 
 static void answer_init(struct answer *a, bool has_file)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/peers/head.h"
 
+#include <stdckdint.h>
 #include <string.h>
 #include <strings.h>
 
@@ -49,8 +50,7 @@ static bool read_number(struct text *t, uint64_t *out)
 	const char *digits = t->at;
 
 	for (*out = 0; t->at < t->end && *t->at >= '0' && *t->at <= '9'; t->at++)
-		if (__builtin_mul_overflow(*out, 10, out) ||
-			__builtin_add_overflow(*out, (uint64_t)(*t->at - '0'), out))
+		if (ckd_mul(out, *out, 10) || ckd_add(out, *out, *t->at - '0'))
 			return false;
 	return t->at > digits;
 }

@@ -9,7 +9,6 @@
 #ifndef DHT_SHARE_PEERS_HEAD_H
 #define DHT_SHARE_PEERS_HEAD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -19,7 +19,6 @@
 #define DHT_SHARE_PEERS_ORIGIN_URL_H
 
 #include <curl/curl.h>
-#include <stdbool.h>
 
 #include "cli/opts.h"
 

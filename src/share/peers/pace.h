@@ -17,7 +17,6 @@
 #ifndef DHT_SHARE_PEERS_PACE_H
 #define DHT_SHARE_PEERS_PACE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

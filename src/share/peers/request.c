@@ -267,8 +267,8 @@ static curl_socket_t open_no_socket(void *arg, curlsocktype purpose, struct curl
 /* libcurl cannot share connections among threads, and a child must not use its parent's. */
 static CURLSH *shared_connections(void)
 {
-	static _Thread_local CURLSH *share;
-	static _Thread_local pid_t owner;
+	static thread_local CURLSH *share;
+	static thread_local pid_t owner;
 
 	if (owner != getpid() && (share = curl_share_init()))
 		curl_share_setopt(share, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT);

@@ -21,7 +21,6 @@
 #ifndef DHT_SHARE_PEERS_WIDTH_H
 #define DHT_SHARE_PEERS_WIDTH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define WIDTH_USUAL  8

@@ -15,7 +15,6 @@
 #ifndef DHT_SHARE_SERVE_SERVICE_H
 #define DHT_SHARE_SERVE_SERVICE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -25,7 +25,6 @@
 #ifndef DHT_SHARE_STEPS_KEEP_H
 #define DHT_SHARE_STEPS_KEEP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/bytes.h"

@@ -10,7 +10,7 @@
 #include "sys/accounts.h"
 #include "sys/local_user.h"
 
-_Static_assert(PASS_SECRET_LEN == HTTP_SECRET_LEN && PASS_NAME_LEN < HTTP_IDENTITY_MAX,
+static_assert(PASS_SECRET_LEN == HTTP_SECRET_LEN && PASS_NAME_LEN < HTTP_IDENTITY_MAX,
 	"a pass is the pre-shared key");
 
 const char *const encryption_mode_names[ENCRYPTION_MODES + 1] = {"accept", "use", "require", NULL};

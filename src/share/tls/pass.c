@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 #include <sodium.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +14,7 @@
 #define ID_AT    2
 #define UNTIL_AT (ID_AT + SHARE_KEY_ID + 1)
 
-_Static_assert(sizeof(FORM) == PASS_NAME_LEN + 1, "a name has a fixed length");
+static_assert(sizeof(FORM) == PASS_NAME_LEN + 1, "a name has a fixed length");
 
 void pass_name_key(struct share_key *key)
 {

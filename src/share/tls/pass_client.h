@@ -18,7 +18,6 @@
 #ifndef DHT_SHARE_TLS_PASS_CLIENT_H
 #define DHT_SHARE_TLS_PASS_CLIENT_H
 
-#include <stdbool.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 

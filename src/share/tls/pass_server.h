@@ -11,8 +11,6 @@
 #ifndef DHT_SHARE_TLS_PASS_SERVER_H
 #define DHT_SHARE_TLS_PASS_SERVER_H
 
-#include <stdbool.h>
-
 #include "share/tls/encryption.h"
 
 #define PASS_SERVER_CLIENTS 128

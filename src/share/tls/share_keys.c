@@ -9,7 +9,7 @@
 #include "base/err.h"
 #include "conf/secret.h"
 
-_Static_assert(SHARE_KEY_LEN == CLUSTERKEY_LEN, "dhtctl keygen makes both kinds of key");
+static_assert(SHARE_KEY_LEN == CLUSTERKEY_LEN, "dhtctl keygen makes both kinds of key");
 
 static bool has_id(const struct share_keys *keys, const char *id)
 {

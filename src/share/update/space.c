@@ -43,7 +43,7 @@ static uint64_t extent_bytes(int fd, uint32_t flags)
 	union {
 		struct fiemap map;
 		char room[sizeof(struct fiemap) + EXTENTS * sizeof(struct fiemap_extent)];
-	} u = {0};
+	} u = {};
 	uint64_t bytes = 0;
 
 	do {

@@ -212,7 +212,7 @@ void update_leave(struct update *u)
 }
 
 /* The child shares the folder's lock, and learns of the fetch's death by the end of the pipe. */
-static _Noreturn void stand_by(
+[[noreturn]] static void stand_by(
 	struct update *u, const int ends[static 2], void (*finish)(void *arg), void *arg)
 {
 	char byte;

@@ -46,7 +46,7 @@ static const struct outcome blocked = {
 
 #define OUTCOMES (sizeof(outcomes) / sizeof(outcomes[0]))
 
-_Static_assert(OUTCOMES == ANNOUNCE_OUTCOMES, "a tally needs a count for each outcome");
+static_assert(OUTCOMES == ANNOUNCE_OUTCOMES, "a tally needs a count for each outcome");
 
 static const struct outcome *outcome(uint8_t status)
 {
@@ -188,7 +188,7 @@ void announce_send(struct announce *a, struct session *s, bool withdraws)
 
 	if (a->input.count == 0)
 		return;
-	_Static_assert(DHT_STORED == 0 && DHT_NO_ANSWER == UINT8_MAX,
+	static_assert(DHT_STORED == 0 && DHT_NO_ANSWER == UINT8_MAX,
 		"a worse status must have a higher value");
 	memset(a->statuses, DHT_STORED, a->input.count);
 	a->error = 0;

@@ -27,7 +27,7 @@ int put_keep_start(
 	struct dht_put_options places[OPTS_TEXTS_MAX];
 	size_t count = announce_places(a, places);
 
-	_Static_assert(OPTS_TEXTS_MAX <= DHT_KEEP_PLACES_MAX,
+	static_assert(OPTS_TEXTS_MAX <= DHT_KEEP_PLACES_MAX,
 		"libdht must accept as many addresses as --ip does");
 	*k = (struct put_keep){.session = s, .dirs = d, .signals = -1};
 	connect_learn(s);

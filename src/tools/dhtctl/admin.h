@@ -12,7 +12,6 @@
 #define DHT_TOOLS_DHTCTL_ADMIN_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "client/dht.h"

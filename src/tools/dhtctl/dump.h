@@ -27,7 +27,6 @@
 #ifndef DHT_TOOLS_DHTCTL_DUMP_H
 #define DHT_TOOLS_DHTCTL_DUMP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -11,7 +11,7 @@
 #define HEAD_MAX  (MAGIC_LEN + 8 + 2 * DUMP_TEXT_MAX)
 #define PLACE_MAX 600
 
-_Static_assert(DUMP_LINE_MAX >= SAVED_PAGE_MAX, "a page must fit the buffer for a line");
+static_assert(DUMP_LINE_MAX >= SAVED_PAGE_MAX, "a page must fit the buffer for a line");
 
 static const uint8_t head_key[KEYED_KEY_LEN + 1] = "dht: dump's head";
 

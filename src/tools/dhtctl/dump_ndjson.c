@@ -183,7 +183,7 @@ static int read_mark(struct dump_reader *r, struct fault *f)
 /* Reads a line into r->text. Returns 1, 0 at the end of the file, or -1 with f set. */
 static int read_line(struct dump_reader *r, struct fault *f)
 {
-	_Static_assert(DUMP_LINE_MAX == 65536, "the message below says so");
+	static_assert(DUMP_LINE_MAX == 65536, "the message below says so");
 	int c = EOF;
 
 	r->line++;

@@ -11,7 +11,6 @@
 
 #include <jansson.h>
 #include <limits.h>
-#include <stdbool.h>
 
 #include "cli/fault.h"
 

@@ -20,7 +20,6 @@
 #define DHT_TOOLS_DHTCTL_VARLINK_CALL_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

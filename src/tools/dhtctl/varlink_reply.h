@@ -4,7 +4,6 @@
 #define DHT_TOOLS_DHTCTL_VARLINK_REPLY_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "cli/fault.h"

@@ -188,7 +188,7 @@ static void a_datagram_is_filled_and_never_too_long(void **state)
 	struct rig rig;
 
 	(void)state;
-	_Static_assert(sizeof(name) == REQUESTER_KEY_NAME_MAX + 1, "the longest name");
+	static_assert(sizeof(name) == REQUESTER_KEY_NAME_MAX + 1, "the longest name");
 	for (size_t i = 0; i < COUNT(kinds) * 2; i++) {
 		bool longest = i >= COUNT(kinds);
 		rig_init(&rig, 1);

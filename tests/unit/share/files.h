@@ -4,7 +4,6 @@
 #define DHT_TESTS_SHARE_FILES_H
 
 #include <fcntl.h>
-#include <stdbool.h>
 
 #include "unit/unit.h"
 

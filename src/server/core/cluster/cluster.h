@@ -19,8 +19,6 @@
 #ifndef DHT_CORE_CLUSTER_CLUSTER_H
 #define DHT_CORE_CLUSTER_CLUSTER_H
 
-#include <stdbool.h>
-
 #include "core/cluster/explain.h"
 #include "core/cluster/survey.h"
 #include "core/member/member.h"

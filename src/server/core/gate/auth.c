@@ -8,11 +8,10 @@
 
 #include "base/err.h"
 
-_Static_assert(AUTH_KEY_LEN >= crypto_generichash_KEYBYTES_MIN &&
-		       AUTH_KEY_LEN <= crypto_generichash_KEYBYTES_MAX,
+static_assert(AUTH_KEY_LEN >= crypto_generichash_KEYBYTES_MIN &&
+		      AUTH_KEY_LEN <= crypto_generichash_KEYBYTES_MAX,
 	"BLAKE2b's key");
-_Static_assert(
-	OPTION_MAC_LEN == crypto_generichash_BYTES_MIN, "the MAC must be a BLAKE2b-128 hash");
+static_assert(OPTION_MAC_LEN == crypto_generichash_BYTES_MIN, "the MAC must be a BLAKE2b-128 hash");
 
 void auth_mac(const uint8_t key[static AUTH_KEY_LEN], struct span datagram, const uint8_t *mac,
 	uint8_t out[static OPTION_MAC_LEN])

@@ -15,7 +15,6 @@
 #ifndef DHT_CORE_GATE_LIMIT_H
 #define DHT_CORE_GATE_LIMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/addr.h"

@@ -20,7 +20,6 @@
 #define DHT_CORE_GATE_PROOF_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/addr.h"

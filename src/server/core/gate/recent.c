@@ -29,7 +29,7 @@ struct recent {
 	_Atomic(uint64_t) (*rows)[ROW]; /* sets of slots, a cache line each; points into `memory` */
 };
 
-_Static_assert(ROW * sizeof(uint64_t) == 64, "a row must fill one cache line");
+static_assert(ROW * sizeof(uint64_t) == 64, "a row must fill one cache line");
 
 struct recent *recent_new(const uint8_t secret[static 16], uint32_t window_ms)
 {

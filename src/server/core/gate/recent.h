@@ -12,7 +12,6 @@
 #ifndef DHT_CORE_GATE_RECENT_H
 #define DHT_CORE_GATE_RECENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef DHT_CORE_IO_FLOW_H
 #define DHT_CORE_IO_FLOW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/addr.h"

@@ -235,7 +235,7 @@ struct stats_info {
 
 /* One worker's counters. */
 struct stats {
-	_Alignas(64) _Atomic(uint64_t) n[STATS_COUNT];
+	alignas(64) _Atomic(uint64_t) n[STATS_COUNT];
 };
 
 /* id: 0 to STATS_COUNT - 1. */

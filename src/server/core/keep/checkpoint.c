@@ -21,7 +21,7 @@
 #define REST_MIN_MS   10 /* shortest pause between batches, and window for the change rate */
 #define OPS_SPARE     4
 
-_Static_assert(SCAN >= TABLE_SCAN_MIN, "table_scan() needs at least this much space");
+static_assert(SCAN >= TABLE_SCAN_MIN, "table_scan() needs at least this much space");
 
 struct checkpoint *checkpoint_new(struct server *s, bool first)
 {

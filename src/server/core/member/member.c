@@ -9,9 +9,9 @@
 #include "base/keyed.h"
 #include "core/member/member_impl.h"
 
-_Static_assert(SEAL_KEYS_MAX == PEER_KEYS_MAX, "a profile must hold the ids of all keys");
-_Static_assert(RING_REPLICAS == PEER_REPLICAS_MAX, "a profile must allow the ring's replica count");
-_Static_assert(sizeof(struct peer_profile) <= PEER_ENTRY_MAX - PEER_ENTRY_MIN + 1,
+static_assert(SEAL_KEYS_MAX == PEER_KEYS_MAX, "a profile must hold the ids of all keys");
+static_assert(RING_REPLICAS == PEER_REPLICAS_MAX, "a profile must allow the ring's replica count");
+static_assert(sizeof(struct peer_profile) <= PEER_ENTRY_MAX - PEER_ENTRY_MIN + 1,
 	"a profile has no gaps between its members");
 
 #define WEIGHT_MAX      100

@@ -34,13 +34,12 @@
 #define DHT_CORE_MEMBER_PARTITION_STATE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/table/table.h"
 #include "wire/peer.h"
 
-_Static_assert(TABLE_PARTITIONS == PEER_PARTITIONS, "table and protocol must agree on partitions");
+static_assert(TABLE_PARTITIONS == PEER_PARTITIONS, "table and protocol must agree on partitions");
 
 enum partition_state {
 	PARTITION_NONE,     /* this server claims to have no records of the partition */

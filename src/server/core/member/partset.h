@@ -3,7 +3,6 @@
 #ifndef DHT_CORE_MEMBER_PARTSET_H
 #define DHT_CORE_MEMBER_PARTSET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/table/table.h"

@@ -40,7 +40,7 @@
 
 /* Higher than any cost, and small enough that its product with any weight fits 64 bits. */
 #define NO_LIMIT (UINT64_MAX / UINT8_MAX)
-_Static_assert(NO_LIMIT > RING_COST_MAX, "NO_LIMIT must be above every cost");
+static_assert(NO_LIMIT > RING_COST_MAX, "NO_LIMIT must be above every cost");
 
 static const uint8_t zone_key[KEYED_KEY_LEN] = "dht ring, zone";
 

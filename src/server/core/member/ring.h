@@ -32,7 +32,6 @@
 #ifndef DHT_CORE_MEMBER_RING_H
 #define DHT_CORE_MEMBER_RING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/addr.h"

@@ -36,7 +36,7 @@
 #define RING_COST_BITS  48                               /* fractional bits of a fixed-point cost */
 #define RING_COST_MAX   (UINT64_C(64) << RING_COST_BITS) /* for h = 0 and weight 1 */
 
-_Static_assert(TABLE_PARTITIONS == 1 << 14, "a partition number must have 14 bits");
+static_assert(TABLE_PARTITIONS == 1 << 14, "a partition number must have 14 bits");
 
 /* log2(1 + i/256) in units of 2^-31, rounded to the nearest. */
 extern const uint32_t ring_log2[RING_LOG2_STEPS + 1];

@@ -55,7 +55,6 @@
 #ifndef DHT_CORE_REPAIR_REPAIR_H
 #define DHT_CORE_REPAIR_REPAIR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/seal/mail.h"

@@ -9,7 +9,7 @@
 #define MANY_LEAST 16
 #define MANY_SHARE 64
 
-_Static_assert(RING_ROW_MAX <= 32, "a mask needs a bit for each server of a row");
+static_assert(RING_ROW_MAX <= 32, "a mask needs a bit for each server of a row");
 
 uint32_t repair_bit(const struct repair *r, uint32_t p, uint16_t slot)
 {

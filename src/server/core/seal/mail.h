@@ -19,8 +19,6 @@
 #ifndef DHT_CORE_SEAL_MAIL_H
 #define DHT_CORE_SEAL_MAIL_H
 
-#include <stdbool.h>
-
 #include "core/io/flow.h"
 #include "core/io/outbox.h"
 #include "core/seal/seal.h"

@@ -19,7 +19,6 @@
 #ifndef DHT_CORE_SEAL_REJECTED_H
 #define DHT_CORE_SEAL_REJECTED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -19,14 +19,14 @@
 #define PLAIN_INSIDE  (MSG_HEADER_LEN + SEAL_NONCE_LEN) /* offset of an envelope's TIME field */
 #define SEALED_INSIDE (PLAIN_INSIDE + 1)
 
-_Static_assert(SEAL_KEY_LEN == crypto_aead_xchacha20poly1305_ietf_KEYBYTES,
+static_assert(SEAL_KEY_LEN == crypto_aead_xchacha20poly1305_ietf_KEYBYTES,
 	"must be the length of the cipher's key");
-_Static_assert(SEAL_KEY_LEN == CLUSTERKEY_LEN, "must be the length of a key in the key file");
-_Static_assert(SEAL_NONCE_LEN == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES,
+static_assert(SEAL_KEY_LEN == CLUSTERKEY_LEN, "must be the length of a key in the key file");
+static_assert(SEAL_NONCE_LEN == crypto_aead_xchacha20poly1305_ietf_NPUBBYTES,
 	"must be the length of the cipher's nonce");
-_Static_assert(SEAL_TAG_LEN == crypto_aead_xchacha20poly1305_ietf_ABYTES,
+static_assert(SEAL_TAG_LEN == crypto_aead_xchacha20poly1305_ietf_ABYTES,
 	"must be the length of the cipher's tag");
-_Static_assert(PEER_COOKIE_LEN == TIME_LEN + COOKIE_TAG, "a cookie must hold a time and a tag");
+static_assert(PEER_COOKIE_LEN == TIME_LEN + COOKIE_TAG, "a cookie must hold a time and a tag");
 
 struct seal {
 	struct addr self;

@@ -52,7 +52,6 @@
 #ifndef DHT_CORE_SEAL_SEAL_H
 #define DHT_CORE_SEAL_SEAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -19,7 +19,6 @@
 #ifndef DHT_CORE_SEAL_SEAL_SESSION_H
 #define DHT_CORE_SEAL_SEAL_SESSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/seal/seal.h"

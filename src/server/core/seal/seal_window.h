@@ -12,14 +12,13 @@
 #ifndef DHT_CORE_SEAL_SEAL_WINDOW_H
 #define DHT_CORE_SEAL_SEAL_WINDOW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/seal/seal.h"
 
 #define WINDOW_WORDS (SEAL_WINDOW / 64 + 1)
 
-_Static_assert(SEAL_WINDOW % 64 == 0, "the window must be a whole number of words");
+static_assert(SEAL_WINDOW % 64 == 0, "the window must be a whole number of words");
 
 /* A window that is all zero is empty. */
 struct window {

@@ -42,7 +42,7 @@ static void assert_policy(const struct policy *p)
 static struct lane *lane_new(
 	struct server *s, const struct server_seed *seed, uint32_t index, uint32_t lanes)
 {
-	size_t align = _Alignof(struct lane);
+	size_t align = alignof(struct lane);
 	struct lane *l = aligned_alloc(align, (sizeof(*l) + align - 1) / align * align);
 
 	if (!l)

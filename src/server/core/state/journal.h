@@ -19,7 +19,6 @@
 #define DHT_CORE_STATE_JOURNAL_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 
 #include "core/table/table.h"
 

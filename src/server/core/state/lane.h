@@ -49,7 +49,7 @@ struct arrival {
 #define LANE_DISTINCT 8192 /* a power of two, at least twice HAVE_FIT_MAX */
 #define LANE_EXPIRED  128
 
-_Static_assert(LANE_DISTINCT >= 2 * HAVE_FIT_MAX, "the hash set must stay at most half full");
+static_assert(LANE_DISTINCT >= 2 * HAVE_FIT_MAX, "the hash set must stay at most half full");
 
 struct server {
 	_Atomic(const struct policy *) policy;

@@ -22,7 +22,6 @@
 #define DHT_CORE_STATE_PENDING_ACKS_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/heap.h"

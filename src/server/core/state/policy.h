@@ -6,7 +6,6 @@
 #ifndef DHT_CORE_STATE_POLICY_H
 #define DHT_CORE_STATE_POLICY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

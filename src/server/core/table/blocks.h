@@ -9,7 +9,6 @@
 #ifndef DHT_CORE_TABLE_BLOCKS_H
 #define DHT_CORE_TABLE_BLOCKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef DHT_CORE_TABLE_BUCKET_H
 #define DHT_CORE_TABLE_BUCKET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

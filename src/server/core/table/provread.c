@@ -105,7 +105,7 @@ static bool drawn_add(struct drawn *d, uint32_t id)
 {
 	uint32_t i = id * UINT32_C(0x9e3779b1) >> 24;
 
-	_Static_assert(
+	static_assert(
 		2 * DRAW_MAX == 1 << (32 - 24), "the shift must yield an index below 2 * DRAW_MAX");
 	for (; d->ids[i]; i = (i + 1) % (2 * DRAW_MAX))
 		if (d->ids[i] == id)

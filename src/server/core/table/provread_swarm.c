@@ -18,7 +18,7 @@
 #define SPREAD_LOOK  4096
 #define SPREAD_SLOTS 512
 
-_Static_assert(SPREAD_SLOTS >= 2 * TABLE_SWARM_MAX, "the set of sources must never be full");
+static_assert(SPREAD_SLOTS >= 2 * TABLE_SWARM_MAX, "the set of sources must never be full");
 
 /* The count of one source's peers stops after CROWD_LOOK × max providers of other sources, where
  * max is the limit per source. */

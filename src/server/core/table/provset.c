@@ -38,7 +38,7 @@ struct head {
 	uint32_t dead_from, dead_until;
 };
 
-_Static_assert(sizeof(struct head) <= BLOCK_MIN, "the header must fit the smallest block");
+static_assert(sizeof(struct head) <= BLOCK_MIN, "the header must fit the smallest block");
 
 /* The key is public and the same on all servers, because a paging cursor must be valid on each of
  * them. */

@@ -30,7 +30,6 @@
 #ifndef DHT_CORE_TABLE_PROVSET_H
 #define DHT_CORE_TABLE_PROVSET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/table/blocks.h"

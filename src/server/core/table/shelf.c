@@ -18,10 +18,10 @@
 
 const struct shelf_type shelf_types[SHELF_TYPES] = {TYPE(20, 13), TYPE(32, 10), TYPE(64, 6)};
 
-_Static_assert(sizeof(struct entry) == 19 && 13 * (19 + 20) <= BLOCK_MAX &&
-		       10 * (19 + 32) <= BLOCK_MAX && 6 * (19 + 64) <= BLOCK_MAX,
+static_assert(sizeof(struct entry) == 19 && 13 * (19 + 20) <= BLOCK_MAX &&
+		      10 * (19 + 32) <= BLOCK_MAX && 6 * (19 + 64) <= BLOCK_MAX,
 	"chunks are blocks");
-_Static_assert(SHELF_BITS + 4 < INVERSE_BITS, "too few bits for an exact inverse of 13");
+static_assert(SHELF_BITS + 4 < INVERSE_BITS, "too few bits for an exact inverse of 13");
 
 /* A slot of a large index: the position of its entry, and the upper 32 bits of that entry's
  * hash. */
@@ -29,7 +29,7 @@ struct wide {
 	uint32_t pos, high;
 };
 
-_Static_assert(sizeof(struct wide) == 1 << 3 && sizeof(uint16_t) == 1 << 1,
+static_assert(sizeof(struct wide) == 1 << 3 && sizeof(uint16_t) == 1 << 1,
 	"tags_offset() shifts by these sizes");
 
 /* Where the parts of a shelf's memory are. */

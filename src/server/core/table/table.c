@@ -17,7 +17,7 @@
 #define TOMBSTONES_MIN  (UINT64_C(1) << 20)
 #define TOMBSTONE_SHARE 512
 
-_Static_assert(TABLE_PARTITIONS == 1 << PARTITION_BITS, "a partition must be the top bits of h");
+static_assert(TABLE_PARTITIONS == 1 << PARTITION_BITS, "a partition must be the top bits of h");
 
 /* Public and the same everywhere: servers must agree on what partition a hash is in. */
 static const uint8_t partition_key[KEYED_KEY_LEN] = "dht partition 1";
@@ -31,7 +31,7 @@ static void init_secret(struct stock *st, const uint8_t secret[static 16])
 struct table *table_new(
 	const struct table_limits *limits, const uint8_t secret[static 16], uint64_t now_ms)
 {
-	struct table *t = aligned_alloc(_Alignof(struct table), sizeof(*t));
+	struct table *t = aligned_alloc(alignof(struct table), sizeof(*t));
 
 	if (!t)
 		return NULL;

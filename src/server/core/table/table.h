@@ -59,7 +59,6 @@
 #ifndef DHT_CORE_TABLE_TABLE_H
 #define DHT_CORE_TABLE_TABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -33,7 +33,7 @@
 #include "core/table/shelf.h"
 #include "core/table/table.h"
 
-_Static_assert(TICK_MS == TABLE_TICK_MS, "the internal tick must be that of table.h");
+static_assert(TICK_MS == TABLE_TICK_MS, "the internal tick must be that of table.h");
 
 struct partition {
 	struct spin lock;
@@ -56,9 +56,9 @@ struct table {
 	struct stock stock;
 	/* These counters change with each new record, so they get a cache line apart from the
 	 * read-only fields. */
-	_Alignas(64) struct budget records; /* stored records, including expired ones */
+	alignas(64) struct budget records; /* stored records, including expired ones */
 	_Atomic(uint64_t) tombstones, hashes;
-	_Alignas(64) uint64_t epoch_ms;   /* the time of tick 0 */
+	alignas(64) uint64_t epoch_ms;    /* the time of tick 0 */
 	_Atomic(uint64_t) max_tombstones; /* does not limit TABLE_COPY; 0: no limit */
 	_Atomic(uint32_t) max_providers, max_peers;
 	_Atomic(uint32_t) grave; /* table_limits.grave_ms, in ticks */

@@ -16,11 +16,11 @@
 #define CURSOR_SET   (UINT64_C(1) << 63)
 #define CURSOR_AMONG (UINT64_C(1) << 62)
 
-_Static_assert(1 + 1 + 2 + SHELF_BITS + 1 + PROVIDER_HASH_BITS == 64,
+static_assert(1 + 1 + 2 + SHELF_BITS + 1 + PROVIDER_HASH_BITS == 64,
 	"the cursor's fields must add up to 64 bits");
-_Static_assert(SHELF_TYPES < 4 && SHELF_MAX < WALK_ALL && FAMILIES == 2,
+static_assert(SHELF_TYPES < 4 && SHELF_MAX < WALK_ALL && FAMILIES == 2,
 	"a value does not fit its field of the cursor");
-_Static_assert(PROVSET_BUCKETS_MAX <= (UINT32_C(1) << PROVIDER_HASH_BITS) / BUCKET_MAX,
+static_assert(PROVSET_BUCKETS_MAX <= (UINT32_C(1) << PROVIDER_HASH_BITS) / BUCKET_MAX,
 	"the cursor's field for providers is too small");
 
 static uint32_t bits(uint64_t value, uint32_t from, uint32_t count)

@@ -36,7 +36,6 @@
 #define DHT_CORE_TABLE_VERSION_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define VERSION_WALL_SHIFT 20

@@ -47,7 +47,6 @@
 #ifndef DHT_CORE_WATCH_WATCH_H
 #define DHT_CORE_WATCH_WATCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

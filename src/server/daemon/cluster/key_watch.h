@@ -8,8 +8,6 @@
 #ifndef DHT_DAEMON_CLUSTER_KEY_WATCH_H
 #define DHT_DAEMON_CLUSTER_KEY_WATCH_H
 
-#include <stdbool.h>
-
 #include "core/seal/seal.h"
 #include "daemon/control/health.h"
 

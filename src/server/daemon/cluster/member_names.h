@@ -13,7 +13,6 @@
 #ifndef DHT_DAEMON_CLUSTER_MEMBER_NAMES_H
 #define DHT_DAEMON_CLUSTER_MEMBER_NAMES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "core/member/member.h"

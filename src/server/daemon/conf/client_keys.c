@@ -32,9 +32,9 @@ static const char *take_key(const char *line, void *list)
 	struct named_key key;
 	const char *wrong = secretfile_key(line, &key);
 
-	_Static_assert(AUTH_KEY_LEN == NAMED_KEY_LEN && AUTH_NAME_MAX == NAMED_KEY_NAME_MAX,
+	static_assert(AUTH_KEY_LEN == NAMED_KEY_LEN && AUTH_NAME_MAX == NAMED_KEY_NAME_MAX,
 		"a file's keys are those that requests are signed with");
-	_Static_assert(CLIENT_KEYS_MAX == 4096, "the message below says so");
+	static_assert(CLIENT_KEYS_MAX == 4096, "the message below says so");
 	if (!wrong && key.name_len == 0)
 		return NULL;
 	if (!wrong && l->count == CLIENT_KEYS_MAX)

@@ -10,7 +10,6 @@
 #ifndef DHT_DAEMON_CONF_CONF_H
 #define DHT_DAEMON_CONF_CONF_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

@@ -9,7 +9,6 @@
 #ifndef DHT_DAEMON_CONF_EDITED_H
 #define DHT_DAEMON_CONF_EDITED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/conf/conf.h"

@@ -9,7 +9,6 @@
 #define DHT_DAEMON_CONTROL_CENSUS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

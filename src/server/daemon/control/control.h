@@ -29,7 +29,6 @@
 #define DHT_DAEMON_CONTROL_CONTROL_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <systemd/sd-event.h>
 

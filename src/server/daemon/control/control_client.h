@@ -15,7 +15,6 @@
 #ifndef DHT_DAEMON_CONTROL_CONTROL_CLIENT_H
 #define DHT_DAEMON_CONTROL_CONTROL_CLIENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

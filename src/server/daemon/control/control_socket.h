@@ -20,7 +20,6 @@
 #ifndef DHT_DAEMON_CONTROL_CONTROL_SOCKET_H
 #define DHT_DAEMON_CONTROL_CONTROL_SOCKET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -14,7 +14,6 @@
 #ifndef DHT_DAEMON_CONTROL_HEALTH_H
 #define DHT_DAEMON_CONTROL_HEALTH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

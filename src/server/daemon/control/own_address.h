@@ -9,8 +9,6 @@
 #ifndef DHT_DAEMON_CONTROL_OWN_ADDRESS_H
 #define DHT_DAEMON_CONTROL_OWN_ADDRESS_H
 
-#include <stdbool.h>
-
 #include "base/addr.h"
 #include "daemon/conf/conf.h"
 #include "daemon/control/health.h"

@@ -11,7 +11,6 @@
 #define DHT_DAEMON_CONTROL_VARLINK_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #define VARLINK_NAME_MAX 256 /* bytes of "interface.Method", with the NUL */

@@ -21,7 +21,6 @@
 #define DHT_DAEMON_LOG_LOG_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/log/log_events.h"

@@ -4,7 +4,6 @@
 #include "daemon/log/log_form.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

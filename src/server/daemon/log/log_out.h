@@ -9,7 +9,6 @@
 #ifndef DHT_DAEMON_LOG_LOG_OUT_H
 #define DHT_DAEMON_LOG_LOG_OUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/uio.h>
 

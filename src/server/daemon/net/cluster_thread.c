@@ -28,8 +28,7 @@
 #define TICKS_MAX       16
 
 #define TIMEOUT_MAX_MS 100
-_Static_assert(
-	TIMEOUT_MAX_MS <= HEARTBEAT_IDLE_MAX_MS, "so long a wait would trigger the watchdog");
+static_assert(TIMEOUT_MAX_MS <= HEARTBEAT_IDLE_MAX_MS, "so long a wait would trigger the watchdog");
 
 /* The source of an epoll event. */
 enum source {
@@ -288,7 +287,7 @@ static int open_events(struct cluster_thread *t)
 
 struct cluster_thread *cluster_thread_new(const struct cluster_parts *parts)
 {
-	struct cluster_thread *t = aligned_alloc(_Alignof(struct cluster_thread), sizeof(*t));
+	struct cluster_thread *t = aligned_alloc(alignof(struct cluster_thread), sizeof(*t));
 	struct now now = clock_now();
 
 	if (!t)

@@ -15,8 +15,6 @@
 #ifndef DHT_DAEMON_NET_CLUSTER_THREAD_H
 #define DHT_DAEMON_NET_CLUSTER_THREAD_H
 
-#include <stdbool.h>
-
 #include "core/cluster/cluster.h"
 #include "daemon/net/packet_queue.h"
 #include "daemon/net/peer_sockets.h"

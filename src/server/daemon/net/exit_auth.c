@@ -195,7 +195,7 @@ static void release(struct exit_auth *w)
 
 struct exit_auth *exit_auth_start(const char *password, int right)
 {
-	struct exit_auth *w = aligned_alloc(_Alignof(struct exit_auth), sizeof(*w));
+	struct exit_auth *w = aligned_alloc(alignof(struct exit_auth), sizeof(*w));
 
 	if (!w)
 		return NULL;

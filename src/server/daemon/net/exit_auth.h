@@ -16,7 +16,6 @@
 #ifndef DHT_DAEMON_NET_EXIT_AUTH_H
 #define DHT_DAEMON_NET_EXIT_AUTH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/addr.h"

@@ -23,7 +23,7 @@
 #define LATENCY_BUCKETS 21
 
 struct latency {
-	_Alignas(64) _Atomic(uint64_t) buckets[LATENCY_BUCKETS];
+	alignas(64) _Atomic(uint64_t) buckets[LATENCY_BUCKETS];
 	_Atomic(uint64_t) sum_us;
 };
 

@@ -9,9 +9,9 @@
 #include <sys/eventfd.h>
 
 struct ring {
-	_Alignas(64) _Atomic(uint32_t) head; /* written by the worker */
-	_Alignas(64) _Atomic(uint32_t) tail; /* written by the reader */
-	struct queued_packet *slots;         /* PACKET_QUEUE_RING of them */
+	alignas(64) _Atomic(uint32_t) head; /* written by the worker */
+	alignas(64) _Atomic(uint32_t) tail; /* written by the reader */
+	struct queued_packet *slots;        /* PACKET_QUEUE_RING of them */
 };
 
 struct packet_queue {

@@ -16,7 +16,6 @@
 #define DHT_DAEMON_NET_PAUSE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/serve/server.h"

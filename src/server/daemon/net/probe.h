@@ -24,7 +24,6 @@
 #define DHT_DAEMON_NET_PROBE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

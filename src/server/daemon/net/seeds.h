@@ -16,7 +16,6 @@
 #ifndef DHT_DAEMON_NET_SEEDS_H
 #define DHT_DAEMON_NET_SEEDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/addr.h"

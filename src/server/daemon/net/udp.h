@@ -33,7 +33,6 @@
 #define DHT_DAEMON_NET_UDP_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>

@@ -45,9 +45,8 @@
 /* The longest sleep. Another worker can move this one's deadline earlier, by storing a record that
  * this one has to expire. Polling for that is cheaper than waking each other. */
 #define TIMEOUT_MAX_MS 200
-_Static_assert(
-	TIMEOUT_MAX_MS <= HEARTBEAT_IDLE_MAX_MS, "so long a wait would trigger the watchdog");
-_Static_assert(
+static_assert(TIMEOUT_MAX_MS <= HEARTBEAT_IDLE_MAX_MS, "so long a wait would trigger the watchdog");
+static_assert(
 	2 * TIMEOUT_MAX_MS * 1000 <= PAUSE_MIN_US, "so long a wait would be mistaken for a pause");
 
 #define OVERFLOWS_EVERY_US 500000
@@ -465,7 +464,7 @@ static void release(struct worker *w)
 
 struct worker *worker_start(const struct worker_parts *parts)
 {
-	struct worker *w = aligned_alloc(_Alignof(struct worker), sizeof(*w));
+	struct worker *w = aligned_alloc(alignof(struct worker), sizeof(*w));
 
 	if (!w)
 		return NULL;

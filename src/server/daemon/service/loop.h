@@ -10,7 +10,6 @@
 #ifndef DHT_DAEMON_SERVICE_LOOP_H
 #define DHT_DAEMON_SERVICE_LOOP_H
 
-#include <stdbool.h>
 #include <systemd/sd-event.h>
 
 #define LOOP_TICK_S   5

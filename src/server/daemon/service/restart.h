@@ -15,8 +15,6 @@
 #ifndef DHT_DAEMON_SERVICE_RESTART_H
 #define DHT_DAEMON_SERVICE_RESTART_H
 
-#include <stdbool.h>
-
 /* The timeout for connecting to the bus, and for each of the three calls. */
 #define RESTART_ASK_MS 100
 

@@ -3,8 +3,6 @@
 #ifndef DHT_DAEMON_SERVICE_SANDBOX_H
 #define DHT_DAEMON_SERVICE_SANDBOX_H
 
-#include <stdbool.h>
-
 /* Whether the unit, with its drop-ins, keeps the server from writing to this folder. False if that
  * is not known, as without systemd or D-Bus. */
 bool sandbox_forbids_writing(const char *folder);

@@ -12,7 +12,6 @@
 #ifndef DHT_DAEMON_STORE_ERROR_LOG_H
 #define DHT_DAEMON_STORE_ERROR_LOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ERROR_LOG_US     UINT64_C(60000000)

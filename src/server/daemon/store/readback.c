@@ -52,7 +52,7 @@ static int read_early(struct checkpoint_early *e, struct checkpoint_load *l, uin
 
 struct reader_thread {
 	/* Aligned to a cache line, because each thread keeps writing its counters. */
-	_Alignas(64) const struct readback_job *job;
+	alignas(64) const struct readback_job *job;
 	struct checkpoint_load load;
 	struct now now;
 	uint32_t index, count;

@@ -28,8 +28,6 @@
 #ifndef DHT_DAEMON_STORE_STATEFILE_H
 #define DHT_DAEMON_STORE_STATEFILE_H
 
-#include <stdbool.h>
-
 #include "core/keep/checkpoint.h"
 
 #define STATEFILE_WHY_MAX   320

@@ -25,7 +25,6 @@
 #ifndef DHT_DAEMON_STORE_STATEPAGES_H
 #define DHT_DAEMON_STORE_STATEPAGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -22,7 +22,6 @@
 #ifndef DHT_DAEMON_STORE_STORAGE_H
 #define DHT_DAEMON_STORE_STORAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/serve/server.h"

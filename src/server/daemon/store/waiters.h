@@ -8,7 +8,6 @@
 #ifndef DHT_DAEMON_STORE_WAITERS_H
 #define DHT_DAEMON_STORE_WAITERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct waiter;

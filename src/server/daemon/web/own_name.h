@@ -10,8 +10,6 @@
 #ifndef DHT_DAEMON_WEB_OWN_NAME_H
 #define DHT_DAEMON_WEB_OWN_NAME_H
 
-#include <stdbool.h>
-
 #define OWN_NAME_HOSTS "/etc/hosts"
 
 /* Whether `host` (a Host header, with or without a port; may be NULL) is the machine's host name,

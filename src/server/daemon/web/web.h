@@ -16,7 +16,6 @@
 #define DHT_DAEMON_WEB_WEB_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <systemd/sd-event.h>
 

@@ -8,7 +8,6 @@
 #define DHT_CLI_CELLS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Returns a string field, borrowed; "" if the field is not a string. */

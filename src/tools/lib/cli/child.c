@@ -13,7 +13,7 @@
 
 #define LOOK_MS 10
 
-_Noreturn void child_execute(const char *const *argv)
+[[noreturn]] void child_execute(const char *const *argv)
 {
 	sigset_t none;
 

@@ -33,6 +33,6 @@ pid_t child_start(const char *const *argv, int out_fd, int err_fd);
 
 /* Call this in a child process after fork(). Unblocks all signals, and executes the program. Exits
  * with CHILD_MISSING if that fails. */
-_Noreturn void child_execute(const char *const *argv);
+[[noreturn]] void child_execute(const char *const *argv);
 
 #endif

@@ -16,7 +16,6 @@
 #ifndef DHT_CLI_COMPLETION_H
 #define DHT_CLI_COMPLETION_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "cli/subcommand.h"

@@ -12,7 +12,6 @@
 #ifndef DHT_CLI_CONSOLE_H
 #define DHT_CLI_CONSOLE_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "cli/fault.h"

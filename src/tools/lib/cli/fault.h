@@ -15,7 +15,6 @@
 #define DHT_CLI_FAULT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 /* For a dhtd whose listen.address is an interface or a network without an address. */

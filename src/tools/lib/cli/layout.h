@@ -17,7 +17,6 @@
 #define DHT_CLI_LAYOUT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #define LAYOUT_COLUMNS_MAX 24

@@ -9,7 +9,6 @@
 #ifndef DHT_CLI_OPTS_H
 #define DHT_CLI_OPTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

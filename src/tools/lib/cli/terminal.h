@@ -8,7 +8,6 @@
 #ifndef DHT_CLI_TERMINAL_H
 #define DHT_CLI_TERMINAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

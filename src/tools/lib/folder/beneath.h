@@ -10,7 +10,6 @@
 #define DHT_FOLDER_BENEATH_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 

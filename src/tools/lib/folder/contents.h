@@ -9,7 +9,6 @@
 #ifndef DHT_FOLDER_CONTENTS_H
 #define DHT_FOLDER_CONTENTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/keyed.h"

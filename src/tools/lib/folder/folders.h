@@ -42,7 +42,6 @@
 #ifndef DHT_FOLDER_FOLDERS_H
 #define DHT_FOLDER_FOLDERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>

@@ -313,7 +313,7 @@ enum age {
 	AGE_DAY,
 	AGE_OLD,
 };
-_Static_assert(AGE_OLD + 1 == HASHER_AGES, "the hasher has a list for each age");
+static_assert(AGE_OLD + 1 == HASHER_AGES, "the hasher has a list for each age");
 
 void hash_init(struct folders *f);
 void hash_fini(struct folders *f);

@@ -238,7 +238,7 @@ static void mute(struct folders *f, uint64_t until_ms)
 
 void watch_run(struct folders *f)
 {
-	_Alignas(struct inotify_event) char bytes[16384];
+	alignas(struct inotify_event) char bytes[16384];
 	struct pollfd fd = {.fd = f->inotify_fd, .events = POLLIN};
 	uint64_t end_ms = clock_boot_ms() + SLICE_MS;
 	bool downloads = fetched_expects_more(f), is_drained = false;

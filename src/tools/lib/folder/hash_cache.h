@@ -23,7 +23,6 @@
 #ifndef DHT_FOLDER_HASH_CACHE_H
 #define DHT_FOLDER_HASH_CACHE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -36,7 +36,7 @@
 #define ROUND_TURNS 8   /* the last turn of each round is for older files */
 #define SIZE_RATIO  16  /* a file does not join the lanes beside a file 1/16 of its size */
 
-_Static_assert(PIECE_MIN % READ_LEN == 0, "no block reaches beyond the end of a piece");
+static_assert(PIECE_MIN % READ_LEN == 0, "no block reaches beyond the end of a piece");
 
 /* A file that is being hashed. */
 struct reading {
@@ -477,7 +477,7 @@ static size_t usable_lanes(const struct hasher *h)
  * hashing goes on when the heap is full. */
 static void hash_all(struct hasher *h, unsigned number)
 {
-	_Alignas(CACHE_LINE) uint8_t first[READ_LEN];
+	alignas(CACHE_LINE) uint8_t first[READ_LEN];
 	uint8_t *others = aligned_alloc(CACHE_LINE, (SHA256_LANES_MAX - 1) * sizeof(first));
 	struct worker w = {.spare = {first}, .number = number};
 	struct reading *r = NULL;

@@ -19,7 +19,6 @@
 #define DHT_FOLDER_HASHER_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "folder/beneath.h"

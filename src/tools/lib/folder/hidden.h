@@ -5,8 +5,6 @@
 #ifndef DHT_FOLDER_HIDDEN_H
 #define DHT_FOLDER_HIDDEN_H
 
-#include <stdbool.h>
-
 /* Staging folders, or "stages": files wait here until they get their final names. In the last two,
  * access is limited to the group or to the owner. They are for private files, and for the files of
  * a private folder that does not exist yet. */

@@ -4,7 +4,6 @@
 #ifndef DHT_FOLDER_PART_NAME_H
 #define DHT_FOLDER_PART_NAME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -15,7 +15,6 @@
 #ifndef DHT_FOLDER_PIECE_TABLE_H
 #define DHT_FOLDER_PIECE_TABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,7 +13,6 @@
 #define DHT_FOLDER_PRIVACY_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 

@@ -11,7 +11,6 @@
 #define DHT_FOLDER_ROOT_PATH_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

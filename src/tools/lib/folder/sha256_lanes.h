@@ -14,8 +14,6 @@
 #ifndef DHT_FOLDER_SHA256_LANES_H
 #define DHT_FOLDER_SHA256_LANES_H
 
-#include <stdbool.h>
-
 #include "base/sha256.h"
 
 #define SHA256_LANES_MAX 8

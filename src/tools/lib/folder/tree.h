@@ -7,7 +7,6 @@
 #ifndef DHT_FOLDER_TREE_H
 #define DHT_FOLDER_TREE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,8 +13,6 @@
 #ifndef DHT_LIST_COLUMNS_H
 #define DHT_LIST_COLUMNS_H
 
-#include <stdbool.h>
-
 enum columns_form {
 	COLUMNS_NONE,
 	COLUMNS_PADDED,

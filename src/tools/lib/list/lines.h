@@ -9,7 +9,6 @@
 #ifndef DHT_LIST_LINES_H
 #define DHT_LIST_LINES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define LINES_LEN_MAX 16384 /* enough for a hash and a fully escaped path */

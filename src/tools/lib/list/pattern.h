@@ -3,8 +3,6 @@
 #ifndef DHT_LIST_PATTERN_H
 #define DHT_LIST_PATTERN_H
 
-#include <stdbool.h>
-
 /* Whether the pattern names this relative path. A pattern with a slash is for the whole path, and
  * one without for its last component. A slash at the end restricts it to folders. The syntax is
  * that of fnmatch(3), and only two or more stars in a row match a slash. */

@@ -12,7 +12,6 @@
 #define DHT_SESSION_FILES_H
 
 #include <fts.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef DHT_SESSION_SESSION_H
 #define DHT_SESSION_SESSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "client/dht.h"

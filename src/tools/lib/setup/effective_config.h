@@ -14,7 +14,6 @@
 #define DHT_SETUP_EFFECTIVE_CONFIG_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Parses the output of --print-config. Returns a new object, or NULL when out of memory. */
 json_t *effective_config_parse(const char *text);

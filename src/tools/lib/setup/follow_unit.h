@@ -5,8 +5,6 @@
 #ifndef DHT_SETUP_FOLLOW_UNIT_H
 #define DHT_SETUP_FOLLOW_UNIT_H
 
-#include <stdbool.h>
-
 #include "cli/channel.h"
 
 /* The common prefix of the paths of the drop-in folders. */

@@ -11,7 +11,6 @@
 #define DHT_SETUP_UNDO_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "cli/fault.h"
 

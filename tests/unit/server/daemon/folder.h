@@ -6,7 +6,6 @@
 #define DHT_TESTS_DAEMON_FOLDER_H
 
 #include <ftw.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

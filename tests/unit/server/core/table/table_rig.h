@@ -5,7 +5,6 @@
 
 #include "unit/unit.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "core/table/table.h"

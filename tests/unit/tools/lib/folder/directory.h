@@ -6,7 +6,6 @@
 #ifndef DHT_TESTS_UNIT_FOLDER_DIRECTORY_H
 #define DHT_TESTS_UNIT_FOLDER_DIRECTORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

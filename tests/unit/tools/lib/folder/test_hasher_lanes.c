@@ -151,7 +151,7 @@ int __wrap_fstatfs(int fd, struct statfs *fs)
 
 void *__wrap_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state)
 {
-	static _Thread_local size_t number; /* of this thread, from 1 on */
+	static thread_local size_t number; /* of this thread, from 1 on */
 
 	bed.switches += atomic_exchange(&bed.last_owner, l->owners[0]) != l->owners[0];
 	if (bed.threads == 0) {
