@@ -128,7 +128,7 @@ static void fill_swarm(struct crowd *c)
 /* Provider 1 asks. In so many samples, each of the others comes as often as chance allows. */
 static void assert_fair_swarm(struct crowd *c, bool leechers_only, size_t max)
 {
-	enum { SAMPLES = 20000 };
+	constexpr int SAMPLES = 20000;
 	struct record asker = rig_record(1, false, 0, 0);
 	uint8_t peers[300 * PEER];
 	uint32_t hits[301] = {0}, usable = leechers_only ? 150 : 299;
@@ -238,7 +238,7 @@ static void leechers_are_found_among_seeders(void **state)
 /* Each of the 30 ordered pairs of 6 providers must come equally often. */
 static void every_pair_in_every_order_comes_alike_often(void **state)
 {
-	enum { ROUNDS = 60000 };
+	constexpr int ROUNDS = 60000;
 	struct crowd *c = *state;
 	int seen[6][6] = {0};
 	uint32_t total;

@@ -120,7 +120,7 @@ static void it_grows_and_shrinks_through_all_forms(void **state)
 static void many_cost_little(void **state)
 {
 	struct rig *r = *state;
-	enum { N = 50000 };
+	constexpr int N = 50000;
 
 	for (uint32_t i = 0; i < N; i++)
 		assert_int_equal(add(r, i, false, 1 + i), 0);
@@ -216,7 +216,7 @@ static struct hashed *in_order(uint32_t n, bool v6, bool down, uint32_t page)
 
 static void fill_in_order(struct rig *r, bool v6, bool down, uint32_t page)
 {
-	enum { N = 50000 };
+	constexpr int N = 50000;
 	struct hashed *all = in_order(N, v6, down, page);
 	uint32_t refused = 0;
 

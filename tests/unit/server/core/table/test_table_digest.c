@@ -201,7 +201,7 @@ static double seconds(void)
  * takes hundreds of times as long. */
 static void it_is_not_made_anew_each_time(void **state)
 {
-	enum { ROUNDS = 20 };
+	constexpr int ROUNDS = 20;
 	struct table *t = table_with_graves();
 	struct table_digest want, got = {0};
 

@@ -240,8 +240,8 @@ static void copies_have_a_higher_limit(void **state)
 	(void)state;
 	for (uint32_t i = 0; i < 2001; i++) {
 		struct record r = rig_record(i, i & 1, 40, SOON);
-		assert_int_equal(
-			table_merge(t, &key, &r, true, NOW), i < 2000 ? TABLE_APPEARED : DHT_EFULL);
+		assert_int_equal(table_merge(t, &key, &r, true, NOW),
+			i < 2000 ? (int)TABLE_APPEARED : DHT_EFULL);
 	}
 	assert_int_equal(put(t, 1, 2001, 40, SOON), DHT_EFULL);
 	assert_int_equal(put(t, 1, 8, 80, SOON), TABLE_REFRESHED);

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "folder/beneath.h"
 #include "folder/io/disks.h"
