@@ -84,7 +84,7 @@ class Changed(fleet.FleetTest):
         a, b = f.servers
         run = fleet.dht(b, "put", "--ip", "192.0.2.7", "00")
         self.assertEqual(run.returncode, 0, run.stderr)
-        a.process.send_signal(signal.SIGSTOP)
+        lab.suspend(a.process)
         try:
             self.fails(6, b, "drain", "--timeout", "700ms",
                        say=("after 700ms, other servers still lack ", " partitions", "undrain"))

@@ -130,7 +130,7 @@ class Frozen(unittest.TestCase):
         rng = lab.rng()
         for _ in range(STOPS):
             server = rng.choice(self.fleet.servers)
-            server.process.send_signal(signal.SIGSTOP)
+            lab.suspend(server.process)
             time.sleep(SHORT)
             server.process.send_signal(signal.SIGCONT)
             time.sleep(rng.uniform(0, SHORT))
@@ -216,7 +216,7 @@ class Frozen(unittest.TestCase):
     def freeze(self):
         """Stops the victim until it is dead for all others. Returns what was announced
         meanwhile."""
-        self.victim.process.send_signal(signal.SIGSTOP)
+        lab.suspend(self.victim.process)
         start = time.monotonic()
         try:
             if not STRICT:

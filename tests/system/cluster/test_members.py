@@ -277,7 +277,7 @@ class Seen(fleet.FleetTest):
                      "all answer in time that they have nothing")
         victim = next(s for s in f.servers if s is not a and s.address in
                       {r["address"] for r in answers[0]["replicas"] if r["owner"]})
-        victim.process.send_signal(signal.SIGSTOP)
+        lab.suspend(victim.process)
         self.addCleanup(victim.process.send_signal, signal.SIGCONT)
         with lab.within("explain with a silent owner", 10):
             run = self.ctl(a, "explain", one)
@@ -288,14 +288,14 @@ class Seen(fleet.FleetTest):
         """The server answers some, and tells the others to try again. None waits for long."""
         f = self.fleet(2)
         a, b = f.servers
-        b.process.send_signal(signal.SIGSTOP)
+        lab.suspend(b.process)
         answered, refused = 0, []
         with contextlib.ExitStack() as stack:
             stack.callback(b.process.send_signal, signal.SIGCONT)
             asking = [stack.enter_context(varlink.Connection(a.folder / "control"))
                       for _ in range(20)]
             stack.callback(a.process.send_signal, signal.SIGCONT)
-            a.process.send_signal(signal.SIGSTOP)  # so that it finds all questions at once
+            lab.suspend(a.process)  # so that it finds all questions at once
             for index, connection in enumerate(asking):
                 connection.send("org.dht.Control.Explain", {"hash": f"{index:02x}"})
             a.process.send_signal(signal.SIGCONT)

@@ -9,7 +9,6 @@ import os
 import pathlib
 import pwd
 import select
-import signal
 import ssl
 import subprocess
 import tempfile
@@ -263,7 +262,7 @@ class Encrypt(machines.NetworkTest):
     @lab.stress
     def test_service_that_hangs(self):
         provider = self.provider(self.key, encryption="use")
-        self.client.share(self.key).service.send_signal(signal.SIGSTOP)
+        lab.suspend(self.client.share(self.key).service)
         self.assertIn("gives no pass", self.client.fetch(status=6))
         self.assertEqual(provider.requests("plain"), 0)
 

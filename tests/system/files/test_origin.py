@@ -360,7 +360,7 @@ class NoServer(OriginTest):
             server.stop()
             rest.set()
             self.assertIn("waiting for up to 30s", process.stderr.readline())
-            process.send_signal(signal.SIGSTOP)
+            lab.suspend(process)
             self.own_server(server.address)
             lab.dht(*put)
             process.send_signal(signal.SIGCONT)

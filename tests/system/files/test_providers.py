@@ -139,7 +139,7 @@ class Providers(Machines):
         other = self.add_file(1000)[1]
         sharer = self.provide()
         self.share(self.here, "empty", patience="10ms")
-        sharer.process.send_signal(signal.SIGSTOP)
+        lab.suspend(sharer.process)
         status, text = self.get(f"/sha256/{self.hash}")
         sharer.process.send_signal(signal.SIGCONT)
         self.assertEqual(status, 404)
@@ -170,7 +170,7 @@ class Providers(Machines):
             return len(self.here.run("ss", "-Htn", "state", "established", "dst",
                                      f"{THERE}:{PORT}").splitlines())
 
-        sharer.process.send_signal(signal.SIGSTOP)
+        lab.suspend(sharer.process)
         with concurrent.futures.ThreadPoolExecutor(len(names)) as clients:
             answers = clients.map(self.get, (f"/sha256/{name}" for name in names))
             lab.wait_for(lambda: connections() == len(names), "all proofs are under way")

@@ -83,7 +83,7 @@ class Share(ShareTest):
         self.share(self.folder).says("only this machine can get the files")
         paths = [path % hashlib.sha256(b"nowhere").hexdigest()
                  for path in ("/v2/image/blobs/sha256:%s?ns=registry", "/sha256/%s")]
-        server.process.send_signal(signal.SIGSTOP)
+        lab.suspend(server.process)
         self.addCleanup(server.process.send_signal, signal.SIGCONT)
         # One request would take 10 s without a limit.
         with lab.within("ten requests while the directory is silent", 8):

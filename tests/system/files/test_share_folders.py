@@ -101,8 +101,7 @@ class Mounts(sharing.ShareTest):
         """Stops the mount's server between two requests, while the reader has no file open there.
         Linux would otherwise keep even a killed reader waiting."""
         def stop(process):
-            process.send_signal(signal.SIGSTOP)
-            lab.wait_for(lambda: lab.is_stopped(process.pid), "it stands still")
+            lab.suspend(process)
 
         def stop_if_unused():
             stop(reader)

@@ -87,7 +87,7 @@ class Together:
 
     def _answer_all(self):
         client = lab.wait_for(lambda: self.client, "the client is known")
-        client.send_signal(signal.SIGSTOP)
+        lab.suspend(client)
         try:
             while self.handlers:
                 self.handlers.pop().prove()

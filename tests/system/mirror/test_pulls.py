@@ -12,7 +12,6 @@ import json
 import os
 import re
 import shutil
-import signal
 import time
 import unittest
 
@@ -78,7 +77,7 @@ class Together(PullTest):
         self.take_over(lambda first: setattr(first, "fate", "stalled"), 12)
 
     def test_the_elected_service_is_frozen(self):
-        self.take_over(lambda first: first.node.service.send_signal(signal.SIGSTOP), 12)
+        self.take_over(lambda first: lab.suspend(first.node.service), 12)
 
     def test_a_manifest_leaves_the_registry_once(self):
         first, second = Node(self), Node(self)

@@ -135,7 +135,7 @@ class Order(BatchTest):
         plain = self.followers(3)
         *_, checked = self.begin([*plain, self.follow(Node(self))])
         self.hold(2).touch()
-        checked.follower.send_signal(signal.SIGSTOP)
+        lab.suspend(checked.follower)
         publisher = self.stage(self.second, batch=2)
         for node in plain:
             self.row(node, "waits for its turn")
@@ -207,7 +207,7 @@ class Check(BatchTest):
         self.stop(node)
         self.row(self.follow(node, "--min-free", "100%"), state="complete")
         # A machine that is still fetching holds nobody up, so the other one must not be faster.
-        ready.follower.send_signal(signal.SIGSTOP)
+        lab.suspend(ready.follower)
         publisher = self.stage(self.second)
         self.row(node, "--min-free")
         ready.follower.send_signal(signal.SIGCONT)
@@ -278,7 +278,7 @@ class Publishers(BatchTest):
             self.reboot(node)
             publisher = Node(self, serves=False).sign("--list", listed, "--batch", 1, *self.WAIT)
             self.reads(publisher, f"{other.ip}: unreachable")
-            publisher.send_signal(signal.SIGSTOP)
+            lab.suspend(publisher)
             publishers.append(publisher)
             self.assertEqual(self.staged_at(node), NOW + 1)
         self.reboot(nodes[0])

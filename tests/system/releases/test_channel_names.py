@@ -252,7 +252,7 @@ class NothingIsLeft(NamesTest):
         lab.wait_for(lambda: lock.exists() and lock.read_text(), "the first has the lock")
         second = self.origin.start("fetch", "--list", listed, "-o", target, *self.WAIT)
         self.reads(second, "in use")
-        second.send_signal(signal.SIGSTOP)
+        lab.suspend(second)
         first.kill()
         first.wait()
         write(target, {})

@@ -203,7 +203,7 @@ class Releases(ChannelsTest):
     def test_a_rollback_passes_over_a_release_that_never_arrived(self):
         (node,), first = self.followers(1), self.release(1)
         self.origin.publish(*self.WAIT, files=first)
-        node.follower.send_signal(signal.SIGSTOP)
+        lab.suspend(node.follower)
         self.origin.publish(files=self.release(2))
         self.origin.publish(files=self.release(3))
         node.follower.send_signal(signal.SIGCONT)
@@ -340,7 +340,7 @@ class ComingAndGoing(ChannelsTest):
         self.origin.publish(files=first)
         node = Node(self).follow()
         node.reaches(1)
-        node.follower.send_signal(signal.SIGSTOP)
+        lab.suspend(node.follower)
         second = self.release(2, new=seeded.data(self.SIZE))
         self.origin.publish(files=second)
         (self.origin.source / "sub/own").unlink()
@@ -349,7 +349,7 @@ class ComingAndGoing(ChannelsTest):
         self.have([node], first)
         # Only the overtaken release has this file now.
         third = {"new": second["new"], "other": b"3"}
-        node.follower.send_signal(signal.SIGSTOP)
+        lab.suspend(node.follower)
         self.origin.publish(files=third)
         (self.origin.source / "new").unlink()
         node.follower.send_signal(signal.SIGCONT)
@@ -415,7 +415,7 @@ class ComingAndGoing(ChannelsTest):
         self.origin.publish(*self.WAIT, files=second)
         self.have([node], second)
         self.assertTrue(contents(moved / "current") == first)
-        node.follower.send_signal(signal.SIGSTOP)
+        lab.suspend(node.follower)
         shutil.rmtree(node.folder)
         node.follower.send_signal(signal.SIGCONT)
         node.reaches(2)
@@ -495,7 +495,7 @@ class ComingAndGoing(ChannelsTest):
     def test_no_number_is_guessed_for_followers_without_dht_share(self):
         node = Node(self, serves=False).follow()
         self.origin.publish(*self.WAIT, files=self.release(1))
-        node.follower.send_signal(signal.SIGSTOP)
+        lab.suspend(node.follower)
         self.origin.switch_off()
         other, gone = Node(self), ("--ignore", self.origin.ip)
         other.publish(*gone, files=self.release(2), status=6)

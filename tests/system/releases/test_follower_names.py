@@ -3,7 +3,6 @@
 import hashlib
 import json
 import shutil
-import signal
 import subprocess
 
 import lab
@@ -292,7 +291,7 @@ class ForeignAddress(Names, NetworkTest):
         self.assertCountEqual(self.providers(), [first.at, second.at])
         first.space.add(f"{self.VIRTUAL}/32")
         lab.wait_for(lambda: at in self.providers(), "the first holder announces it")
-        first.service.send_signal(signal.SIGSTOP)
+        lab.suspend(first.service)
         first.space.remove(f"{self.VIRTUAL}/32")
         second.service.end()
         second.space.add(f"{self.VIRTUAL}/32")

@@ -65,7 +65,7 @@ class Hold(BatchTest):
 
     def test_a_time_out_before_any_turn_reverts_nothing(self):
         node, _ = self.fleet(2)
-        node.follower.send_signal(signal.SIGSTOP)
+        lab.suspend(node.follower)
         result = self.stop_after(0, self.second, "--wait", "1s", status=7)
         self.assertEqual((result["outcome"], self.history()[0]), ("incomplete", (2, "trial")))
         node.follower.send_signal(signal.SIGCONT)

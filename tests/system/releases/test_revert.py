@@ -270,7 +270,7 @@ class Fleet(BatchTest):
     def test_the_revert_leads_to_the_last_ordinary_release_even_before_it_has_arrived(self):
         nodes = self.fleet(2)
         for node in nodes:
-            node.follower.send_signal(signal.SIGSTOP)
+            lab.suspend(node.follower)
         write(self.origin.shared / "second", self.second)
         self.origin.publish(self.origin.shared / "second")
         publisher = self.stage({"bad": b""})
@@ -283,7 +283,7 @@ class Fleet(BatchTest):
     def test_the_fleet_keeps_what_it_has_if_that_release_never_arrives(self):
         nodes = self.fleet(2)
         for node in nodes:
-            node.follower.send_signal(signal.SIGSTOP)
+            lab.suspend(node.follower)
         write(self.origin.shared / "second", self.second)
         self.origin.publish(self.origin.shared / "second")
         shutil.rmtree(self.origin.shared / "second")

@@ -208,7 +208,7 @@ class BesideADeadFollower(JobsTest):
         job = self.origin.sign(*words, "--ignore", "unreachable", form="json")
         for _ in range(TRIES - 1):
             self.addCleanup(self.hole.accept()[0].close)
-        job.send_signal(signal.SIGSTOP)
+        lab.suspend(job)
         self.other.publish(*self.spares, *self.WAIT, files=FIX)
         self.hole.close()
         job.send_signal(signal.SIGCONT)
@@ -249,7 +249,7 @@ class BesideAFormerRunner(JobsTest):
 
     def beside_slow_runner(self, *words):
         """Starts a job, to which the runner answers late. Returns the job."""
-        self.runner.service.send_signal(signal.SIGSTOP)
+        lab.suspend(self.runner.service)
         job = self.origin.sign(*words, form="json")
         ss = [*self.runner.starter, "ss", "-Hltn", "src", f"{self.runner.ip}:{PORT}"]
         lab.wait_for(lambda: int(subprocess.check_output(ss).split()[1]) > 0,

@@ -677,7 +677,7 @@ class Changed(Ctl):
     def test_a_server_that_is_stuck(self):
         """All commands run at once, as each gives up only after ten seconds."""
         where = ("-s", self.server.folder / "control")
-        self.server.process.send_signal(signal.SIGSTOP)
+        lab.suspend(self.server.process)
         self.addCleanup(self.server.process.send_signal, signal.SIGCONT)
         start = time.monotonic()
         running = [lab.start_dhtctl(*where, *call) for call in CALLS]

@@ -51,7 +51,7 @@ class Losses(lab.CtlTest):
     def test_a_full_buffer(self):
         self.server = self.other_server()
         client, before = self.client(), self.overflows()
-        self.server.process.send_signal(signal.SIGSTOP)
+        lab.suspend(self.server.process)
         for _ in range(40000):
             client.send(raw.get(b"\1" * 64))
         self.server.process.send_signal(signal.SIGCONT)

@@ -438,7 +438,7 @@ class Followers(channels.ChannelsTest):
 
     def test_a_follower_that_hangs(self):
         hung = self.nodes[0]
-        hung.follower.send_signal(signal.SIGSTOP)
+        lab.suspend(hung.follower)
         self.origin.publish(files={"a": b"2"})
         self.wait_alerts(DhtFollowerBehind=[hung])
         for node in self.nodes[1:]:
@@ -451,7 +451,7 @@ class Followers(channels.ChannelsTest):
 
     def test_who_runs_what(self):
         hung = self.nodes[0]
-        hung.follower.send_signal(signal.SIGSTOP)
+        lab.suspend(hung.follower)
         self.origin.publish("--label", "v2", files={"a": b"2"})
         panel, = (one for one in json.loads(DASHBOARD.read_text())["panels"]
                   if one["title"] == "Who runs what")

@@ -324,7 +324,7 @@ class Cluster(fleet.FleetTest):
     def waits(self, servers):
         """With a server that does not answer, a question takes a second. Of many at a time most are
         refused, and there is room for an administrator's."""
-        servers[3].process.send_signal(signal.SIGSTOP)
+        lab.suspend(servers[3].process)
         self.addCleanup(servers[3].process.send_signal, signal.SIGCONT)
         with concurrent.futures.ThreadPoolExecutor(16) as pool:
             many = [pool.submit(ask, servers[0], f"/v1/hashes/{HASH.hex()}") for _ in range(16)]

@@ -123,8 +123,7 @@ class OneFile(DeltaTest):
             return list(self.node.shared.glob("*.part"))
 
         def stop_in_transfer(process):
-            process.send_signal(signal.SIGSTOP)
-            os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+            lab.suspend(process)
             if any(part.stat().st_size for part in parts()) or self.target.stat().st_size > SMALL:
                 return True
             process.send_signal(signal.SIGCONT)

@@ -135,7 +135,7 @@ class Head(machines.MachinesTest):
 
     def is_skipped(self, sent):
         web, (head, *others) = self.line_behind_a_busy_server(sent)
-        head.process.send_signal(signal.SIGSTOP)
+        lab.suspend(head.process)
         self.finish(web, others)
         head.process.send_signal(signal.SIGCONT)
         head.finish()
@@ -224,7 +224,7 @@ class ExpiredUrl(machines.MachinesTest):
 
     def test_they_return_to_a_head_that_was_stopped(self):
         line = self.line_up()
-        line[0].process.send_signal(signal.SIGSTOP)
+        lab.suspend(line[0].process)
         self.one_is_refused()
         line[0].process.send_signal(signal.SIGCONT)
         self.all_return(line)

@@ -112,7 +112,7 @@ class Replaced(CodingTest):
             lab.wait_for(lambda: f"{exported}/file" not in open_files(server),
                          "the response has closed the file")
             file.unlink()
-            server.send_signal(signal.SIGSTOP)
+            lab.suspend(server)
             lab.wait_for(lambda: f"{file} (deleted)" not in open_files(self.holder.service),
                          "it is no longer kept")
         finally:
@@ -150,7 +150,7 @@ class Replaced(CodingTest):
         holder, one = self.pair(seeded.data(4 * MIB), upload_rate=SLOW)
         one.fetch(form="plain")
         lab.wait_for(lambda: one.part.exists() and one.part.stat().st_size > 10**5, "it has begun")
-        one.process.send_signal(signal.SIGSTOP)
+        lab.suspend(one.process)
         self.replace(holder.file)
         one.process.send_signal(signal.SIGCONT)
         holder.reload()

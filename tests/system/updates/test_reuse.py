@@ -4,7 +4,6 @@ import json
 import mmap
 import os
 import shutil
-import signal
 import socket
 import struct
 import subprocess
@@ -170,7 +169,7 @@ class Reuse(UpdateTest):
     def test_the_others_go_on_when_the_first_job_is_stopped(self):
         steady = self.offer(provider.Steady, seeded.data(LARGE))
         first, *others = self.jobs(steady, steady.hash)
-        first.send_signal(signal.SIGSTOP)
+        lab.suspend(first)
         steady.hurry.set()
         self.assertEqual([job.wait(lab.PATIENCE) for job in others], [0] * 3)
 
