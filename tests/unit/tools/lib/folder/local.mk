@@ -37,7 +37,7 @@ tests_unit_tools_lib_folder_io_test_disks_SOURCES = $(unit_main) \
 	$(folder_test_sources)
 tests_unit_tools_lib_folder_io_test_disks_LDADD = $(folder_test_ldadd)
 tests_unit_tools_lib_folder_io_test_disks_LDFLAGS = $(folder_test_ldflags) \
-	-Wl,--wrap=posix_fadvise,--wrap=pread,--wrap=beneath_is_cached
+	-Wl,--wrap=posix_fadvise,--wrap=pread,--wrap=__pread_chk,--wrap=beneath_is_cached
 
 check_PROGRAMS += tests/unit/tools/lib/folder/test_folders
 tests_unit_tools_lib_folder_test_folders_SOURCES = $(unit_main) tests/unit/tools/lib/folder/test_folders.c \

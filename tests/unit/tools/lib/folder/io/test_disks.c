@@ -29,6 +29,7 @@ static unsigned waits;
 
 int __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice);
 ssize_t __wrap_pread(int fd, void *buffer, size_t len, off_t at);
+ssize_t __wrap___pread_chk(int fd, void *buffer, size_t len, off_t at, size_t room);
 bool __wrap_beneath_is_cached(int fd, uint64_t offset);
 
 int __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice)
@@ -57,6 +58,13 @@ ssize_t __wrap_pread(int fd, void *buffer, size_t len, off_t at)
 	}
 	f->cached = MAX(f->cached, (uint64_t)at + len);
 	return (ssize_t)len;
+}
+
+/* With clang and _FORTIFY_SOURCE, a recent glibc turns pread() into this. */
+ssize_t __wrap___pread_chk(int fd, void *buffer, size_t len, off_t at, size_t room)
+{
+	assert_true(len <= room);
+	return __wrap_pread(fd, buffer, len, at);
 }
 
 bool __wrap_beneath_is_cached(int fd, uint64_t offset)
