@@ -12,9 +12,13 @@ for header in linux asm-generic "$arch/asm" sodium sodium.h nettle ini.h jansson
 	jansson_config.h; do
 	ln -sf "/usr/include/$header" include/
 done
-# Debian's musl-gcc calls a gcc that is too old.
+# Debian 12's musl lacks statx(), and its headers are not valid C23.
+PYTHONPATH=$top/tests/boot python3 -B -c \
+	'import debian, sys; debian.unpack_unstable(*sys.argv[1:])' "$PWD" musl musl-dev
 musl=$(uname -m)-linux-musl
-cc="clang-22 --target=$musl -nostdlibinc -isystem /usr/include/$musl -B/usr/lib/$musl"
+libc=$PWD/usr/lib/$musl
+ln -sf "$libc/libc.so" lib/ld-musl
+cc="clang-22 --target=$musl -nostdlibinc -isystem $PWD/usr/include/$musl -B$libc"
 $cc -D_GNU_SOURCE -fPIC -c -o lib/glibc.o "$top/tests/musl/glibc.c"
 for name in sodium nettle inih jansson; do
 	cp "/usr/lib/$arch/lib$name.a" lib/
@@ -23,6 +27,7 @@ done
 # Those libraries are not made to be part of a shared one. The warnings are about musl's macros.
 "$top/configure" --disable-server --disable-share --disable-shared --enable-static \
 	--enable-werror CC="$cc" CFLAGS='-O1 -Wno-sign-conversion -Wno-sign-compare' \
-	CPPFLAGS="-idirafter $PWD/include" LDFLAGS="-L$PWD/lib -L/usr/lib/$musl"
+	CPPFLAGS="-idirafter $PWD/include" \
+	LDFLAGS="-L$PWD/lib -L$libc -Wl,--dynamic-linker=$PWD/lib/ld-musl"
 make -s -j "$(nproc)"
 grep -q ld-musl dht

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Debian has our libraries only for glibc. Their static forms link with musl too, given these few
- * functions of _FORTIFY_SOURCE. */
+ * functions of _FORTIFY_SOURCE and of large files. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -45,4 +45,9 @@ int __fprintf_chk(FILE *to, int flag, const char *format, ...)
 	int n = vfprintf(to, format, args);
 	va_end(args);
 	return n;
+}
+
+FILE *fopen64(const char *path, const char *mode)
+{
+	return fopen(path, mode);
 }
