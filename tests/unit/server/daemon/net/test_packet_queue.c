@@ -121,7 +121,7 @@ static void rings_take_turns(void **state)
 {
 	struct packet_queue *p = make();
 	uint32_t of[WORKERS] = {0}, number;
-	size_t worker;
+	size_t worker = 0;
 
 	(void)state;
 	for (uint32_t i = 0; i < 100; i++)
