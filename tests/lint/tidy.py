@@ -15,6 +15,8 @@ QUICK = os.environ.get("DHT_TIDY") == "quick"
 NOT_FOR_TESTS = ("-clang-analyzer-*,-bugprone-suspicious-missing-comma,-misc-use-internal-linkage,"
                  "-bugprone-suspicious-realloc-usage,-bugprone-switch-missing-default-case")
 NOT_QUICK = "-clang-analyzer-*"
+# The analyser's steps for each function. With its default, the stage takes more than 15 minutes.
+DEPTH = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=50000"]
 LIBRARIES = ["libsodium", "nettle", "libconfig", "inih", "libsystemd", "jansson", "cmocka"]
 
 
@@ -32,7 +34,7 @@ def tidy(paths, compile_flags):
     of_tests = paths[0].relative_to(tree.SRC).parts[0] == "tests"
     run = subprocess.run(["clang-tidy-22", "--quiet", f"--config-file={tree.SRC}/.clang-tidy",
                           f"--checks={NOT_FOR_TESTS if of_tests else NOT_QUICK if QUICK else ''}",
-                          *map(str, paths), "--", *compile_flags],
+                          *map(str, paths), "--", *compile_flags, *DEPTH],
                          text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     rows = set(re.findall(r"^(/.+?):(\d+):\d+: (?:error|warning): (.*)$", run.stdout, re.M))
     return rows, run.returncode and not rows and (run.stdout + run.stderr)

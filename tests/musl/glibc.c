@@ -47,7 +47,7 @@ int __fprintf_chk(FILE *to, int flag, const char *format, ...)
 	return n;
 }
 
-FILE *fopen64(const char *path, const char *mode)
+FILE *fopen64(const char *filename, const char *mode)
 {
-	return fopen(path, mode);
+	return fopen(filename, mode);
 }
