@@ -47,7 +47,7 @@ int __fprintf_chk(FILE *to, int flag, const char *format, ...)
 	return n;
 }
 
-FILE *fopen64(const char *filename, const char *mode)
+FILE *fopen64(const char *filename, const char *modes)
 {
-	return fopen(filename, mode);
+	return fopen(filename, modes);
 }
