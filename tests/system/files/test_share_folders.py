@@ -102,6 +102,7 @@ class Mounts(sharing.ShareTest):
         Linux would otherwise keep even a killed reader waiting."""
         def stop(process):
             lab.suspend(process)
+            self.assertIsNone(process.poll())
 
         def stop_if_unused():
             stop(reader)
