@@ -1,6 +1,6 @@
 # The values of dht's chart, with their defaults. Only the image is required. See README.md.
 
-# The image that the Containerfile builds. One name works too: image: registry.example/dht:1.4.0
+# The image that the Containerfile builds. One name works too: image: registry.example/dht:1.5.0
 image:
   repository: ""
   tag: "" # or a digest; if empty, the chart's appVersion

@@ -31,7 +31,7 @@ spec:
       # Sends one copy of the files, and ends with the Job.
       - name: share
         restartPolicy: Always
-        image: &dht registry.example/dht:1.4.0
+        image: &dht registry.example/dht:1.5.0
         command: [/usr/bin/dht, share, /models/release, --wait-for-servers]
         args: ["--listen=[$(POD_IP)]:8480", --to=0.0.0.0/0, "--to=::/0", --key-file=/run/secrets/dht/share.key]
         env:

@@ -80,7 +80,7 @@ enum dht_error {
 /* The error as a short lower-case text without a full stop. Never NULL. */
 const char *dht_strerror(int error);
 
-/* The library's version, "1.4.0". */
+/* The library's version, "1.5.0". */
 const char *dht_version(void);
 
 /* A handle. One thread may use it at a time. After fork(2) only one of the two processes may use

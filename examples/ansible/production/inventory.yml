@@ -17,7 +17,7 @@ dht:
   vars:
     ansible_pipelining: true
     dht_repository: https://apt.example.org/dht
-    dht_version: 1.4.0
+    dht_version: 1.5.0
     dht_network: 192.0.2.0/24  # or a list; these machines may download the shared files
     dht_port: 8470  # of the servers, for clients
     dht_wait: 10m  # for a server to be healthy
