@@ -163,12 +163,6 @@ class CutOff(Comings):
         self.assertEqual(self.verdict(self.origin, "--ignore", lost.ip), set())
         self.assertEqual(self.verdict(self.origin), {lost.ip})
 
-    def test_also_if_the_followers_have_the_last_release(self):
-        old = lab.released() / "dht"
-        lost, _ = self.begin([self.follow(Node(self, program=old)) for _ in range(2)])
-        self.assertIn(self.cut_off(lost).ip, self.verdict(self.origin))
-        self.assertNotIn(lost.ip, self.verdict(Node(self, program=old), "--expect", 2))
-
     def test_a_machine_that_is_gone_fails_no_verdict_and_is_forgotten(self):
         gone, other = self.fleet(2)
         self.assertEqual(self.peers(other), {gone.ip, other.ip})

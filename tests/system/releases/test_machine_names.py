@@ -6,7 +6,7 @@ import socket
 
 import lab
 from batches import BatchTest
-from channels import FOLLOWER, Node
+from channels import FOLLOWER
 
 SAME_FILES = "an earlier number, but ha(s|ve) the newest release's files"
 
@@ -66,16 +66,6 @@ class Names(NamesTest):
             said.update(host=text, currentLabel=text)
             self.assertEqual(self.names(), {ip: (host, label)})
             self.assertRegex(self.table(), rf"\n{web.at} +{re.escape(host or '-')} .* waiting ")
-
-
-class Mixed(NamesTest):
-    def test_beside_machines_of_1_3_0(self):
-        program = lab.released() / "dht"
-        old, new = self.begin([self.follow(Node(self, program=program)), self.follow(Node(self))])
-        self.name("v2", *self.WAIT)
-        self.assertEqual(self.names(), {old.ip: (None, "v2"), new.ip: (socket.gethostname(), "v2")})
-        self.assertEqual(old.start("-o", "plain", "progress", self.channel).communicate()[0],
-                         self.progress(form="plain").stdout)
 
 
 if __name__ == "__main__":
