@@ -45,7 +45,7 @@ struct message {
 	/* From dht share. */
 	struct addr at;   /* the address that identifies its machine in verdicts; or port 0 */
 	uint64_t known_s; /* seconds since it first heard of the channel, plus 1; 0: not sent */
-	struct rollout_names names; /* not signed, and not sent by dht 1.3.0 */
+	struct rollout_names names; /* not signed */
 	/* Sent only to local programs: another known channel with the same name and a different
 	 * key; or "". */
 	char namesake[CHANNEL_TEXT_MAX];

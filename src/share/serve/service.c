@@ -350,7 +350,6 @@ static struct line_addresses addresses_of(const struct service_conf *conf)
 	struct line_addresses addresses = conf->addresses;
 	const char *zone = conf->routes.zone;
 
-	addresses.knows_zones = true;
 	addresses.is_limited = conf->upload_rate != 0;
 	snprintf(addresses.zone, sizeof(addresses.zone), "%s", zone ? zone : "");
 	return addresses;

@@ -34,7 +34,7 @@ static struct peer_profile own_profile(const struct members *m)
 	bool held = m->now.mono_us < m->held_until_us;
 	struct peer_profile p = {
 		.weight = held ? 0 : m->conf.weight,
-		.flags = (uint8_t)(PEER_MEMBER_SWARMS | (m->settled ? PEER_MEMBER_SETTLED : 0) |
+		.flags = (uint8_t)((m->settled ? PEER_MEMBER_SETTLED : 0) |
 				   (m->leaving ? PEER_MEMBER_LEAVING : 0) |
 				   (m->for_good ? PEER_MEMBER_DRAINED : 0)),
 		.replicas = m->conf.replicas,

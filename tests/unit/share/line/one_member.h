@@ -32,7 +32,7 @@ static inline void begin(struct member_conf conf)
 	conf.restart_ms = RESTART_MS;
 	now = 1000;
 	member_begin(m, &conf, now);
-	member_opened(m, &(struct line_addresses){{at(SELF)}, 1, .knows_zones = true});
+	member_opened(m, &(struct line_addresses){{at(SELF)}, .count = 1});
 }
 
 static inline struct member_action expect(enum member_verb verb, const char *to)
