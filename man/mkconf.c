@@ -59,7 +59,7 @@ static void print_manual(const struct setting_table *t)
 {
 	puts(".Bl -tag -width indent");
 	for (size_t i = 0; i < t->count; i++)
-		if (t->rows[i].type != SETTING_GROUP && !t->rows[i].obsolete)
+		if (t->rows[i].type != SETTING_GROUP)
 			print_row(&t->rows[i]);
 	puts(".El");
 }

@@ -68,9 +68,6 @@ static const struct setting settings[] = {
 		.live = true, .initial = "\"0s\"",
 		.help = "How long containerd waits for another machine that is already pulling the "
 			"same layer, before it pulls from the registry itself."},
-	{"share.spool", SETTING_SIZE, 0, UINT64_C(1) << 50, AT(spool), .live = true,
-		.initial = "\"8G\"", .obsolete = true,
-		.help = "Has no effect: layers are passed on from containerd's own files."},
 	{"share.ttl", SETTING_DURATION, 1000, 365 * SETTING_DAY_MS, AT(ttl_ms), .live = true,
 		.initial = "\"" SHARE_DEFAULT_TTL "\"",
 		.help = "The lifetime (TTL) of the announcements. If this machine goes down, they "

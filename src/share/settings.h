@@ -19,7 +19,7 @@ struct share_values {
 	struct prefix_list neighbours;
 	char *zone;
 	uint64_t patience_ms;
-	uint64_t wait_for_first_ms, spool;
+	uint64_t wait_for_first_ms;
 	uint64_t ttl_ms;
 	struct prefix_list announcers;
 	struct server_list names;

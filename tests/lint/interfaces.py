@@ -25,8 +25,6 @@ import tree
 HEADER = "src/client/dht.h"
 PAGE = "doc/stability.md"
 NEWS = "NEWS"
-# The manual no longer lists these settings. test_share_reload.py checks that they are accepted.
-OBSOLETE = ("share.spool",)
 
 
 # ---- The lines of one build ----
@@ -105,8 +103,6 @@ def settings():
     """From the manual, whose lists manual.py compares with the programs' tables."""
     for page in ("dht.conf.5", "dht-share.conf.5", "dht-client.ini.5"):
         for item in (tree.SRC / "man" / page).read_text().split("\n.It Ic ")[1:]:
-            if item.split()[0] in OBSOLETE:
-                continue
             name = f"{item.split()[0]} in {page}"
             yield name
             yield from (f"{name}: {line}" for line in re.findall(r"^Default: .*", item, re.M))

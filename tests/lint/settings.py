@@ -26,7 +26,7 @@ def unquoted(text):
 
 
 def table_rows(table):
-    """path → (type, default as text) of each row of the table that is not obsolete."""
+    """path → (type, default as text) of each row of the table."""
     text = (tree.SRC / table).read_text()
     text = text[text.index("settings[] = {"):]
     text = text[:text.index("\n};")]
@@ -35,8 +35,6 @@ def table_rows(table):
         text = re.sub(rf"\b{name}\b", lambda _, value=value: value, text)
     rows = {}
     for row in re.findall(r'^\t\{("[a-z_.]+", SETTING_.*?)\},$', text, re.M | re.S):
-        if ".obsolete = true" in row:
-            continue
         path, kind = re.match(r'"([a-z_.]+)", SETTING_(\w+)', row).groups()
         initial = re.search(rf"\.initial\s*=\s*((?:{STRING}\s*)+)", row)
         rows[path] = (kind, unquoted(initial.group(1)) if initial else None)

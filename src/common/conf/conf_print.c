@@ -150,12 +150,6 @@ static int print_row(const struct printing *p, const struct setting *s, FILE *ou
 	return 0;
 }
 
-/* Whether the row is an obsolete setting that no file sets. */
-static bool is_hidden(const struct setting_table *t, const struct printing *p, size_t row)
-{
-	return t->rows[row].obsolete && !(p && p->sources->from[row].file);
-}
-
 /* If p is NULL, each setting is commented out and shows its default. */
 static int print_file(const struct setting_table *t, const struct printing *p, FILE *out)
 {
@@ -165,10 +159,6 @@ static int print_file(const struct setting_table *t, const struct printing *p, F
 		const struct setting *s = &t->rows[i];
 		bool is_first = i == 0 || s[-1].type == SETTING_GROUP;
 		const struct setting *next = i + 1 < t->count ? s + 1 : NULL;
-		if (is_hidden(t, p, i)) {
-			close_groups(s, next, out);
-			continue;
-		}
 		if (!is_first && (!p || s->type == SETTING_GROUP || setting_depth(s) == 0))
 			putc('\n', out);
 		if (s->type == SETTING_GROUP)

@@ -100,7 +100,6 @@ struct setting {
 	bool is_label;            /* a string of only letters, digits and ".-_:/" */
 	bool live;                /* can change without a restart */
 	bool secret;              /* never printed */
-	bool obsolete;            /* has no effect: accepted, but printed only if a file sets it */
 	size_t offset;            /* of its field in the program's struct of values */
 	const char *help;
 };

@@ -330,15 +330,6 @@ class Check(sharing.ShareTest):
             self.assertEqual((run.returncode, bool(run.stderr)), (status, bool(status)))
         self.assertIn(f"dht: {missing}: No such file or directory\ndht: 1 of 2 folders", run.stderr)
 
-    def test_an_obsolete_setting_is_accepted_and_printed_only_if_it_is_set(self):
-        file = self.home / "share.conf"
-        for settings in ({"spool": "1G"}, {}):
-            file.write_text(lab.config_text({"share": {"folders": [str(self.folder)], **settings}}))
-            run = lab.dht("share", "--check", "--config", file)
-            self.assertEqual((run.returncode, run.stderr), (0, ""))
-            printed = lab.dht("share", "--print-config", "--config", file).stdout
-            self.assertEqual(re.findall(r'spool = "(\w+)"', printed), list(settings.values()))
-
     def mount(self, kind, options, folder):
         subprocess.run(["mount", "-t", kind, "-o", options, kind, folder], check=True)
         self.addCleanup(subprocess.run, ["umount", "-l", folder], check=True)

@@ -121,8 +121,7 @@ static char *read_values(const struct setting_table *t, const char *text, bool s
 	memset(&values, 0, sizeof(values));
 	assert_int_equal(reader_load(&src, &values, t, file, NULL, &f), 0);
 	for (size_t i = 0; i < t->count; i++)
-		assert_int_equal(!src.from[i].file,
-			t->rows[i].type == SETTING_GROUP || t->rows[i].obsolete || !sets_all);
+		assert_int_equal(!src.from[i].file, t->rows[i].type == SETTING_GROUP || !sets_all);
 	assert_int_equal(conf_print_values(&src, &values, NULL, out), 0);
 	assert_int_equal(fclose(out), 0);
 	reader_fini(&src, &values);
