@@ -19,9 +19,6 @@
 /* The table of the control socket's methods (the Varlink interface org.dht.Control). */
 extern const struct control_interface daemon_interface;
 
-/* org.dht.Control.varlink as a string. The build makes control_idl.c from that file. */
-extern const char control_idl[];
-
 /* The handlers of the control socket's methods (org.dht.Control.varlink). Their argument `owner` is
  * the struct daemon. */
 control_run daemon_status, daemon_stats, daemon_list_peers, daemon_list_partitions, daemon_lookup,

@@ -173,9 +173,13 @@ static const struct control_method methods[] = {
 			{"force", CONTROL_FLAG, .optional = true}}},
 };
 
+static const unsigned char description[] = {
+#embed "org.dht.Control.varlink" suffix(, 0)
+};
+
 const struct control_interface daemon_interface = {
 	.name = "org.dht.Control",
-	.description = control_idl,
+	.description = (const char *)description,
 	.methods = methods,
 	.method_count = sizeof(methods) / sizeof(methods[0]),
 };

@@ -88,14 +88,16 @@ static void answer_parse(void *owner, struct http_request *r, const char *rest)
 /* Serves the status page. It is static: its script fetches the data from /v1/overview. */
 static void answer_page(void *owner, struct http_request *r, const char *rest)
 {
+	char policy[WEB_PAGE_POLICY_MAX];
 	const struct http_header headers[] = {
-		{"Content-Security-Policy", web_page_policy},
+		{"Content-Security-Policy", policy},
 		{"Referrer-Policy", "no-referrer"},
 		{"Cache-Control", "no-store"},
 	};
 
 	(void)owner;
 	(void)rest;
+	web_page_policy(policy);
 	http_answer(r, &(struct http_answer){.status = 200,
 			       .type = "text/html; charset=utf-8",
 			       .headers = headers,

@@ -9,6 +9,8 @@
 
 #include "unit/unit.h"
 
+static char policy[WEB_PAGE_POLICY_MAX];
+
 /* The policy has to name the hash of what stands between the element's tags, as a browser takes it.
  */
 static void is_allowed(const char *element)
@@ -30,41 +32,22 @@ static void is_allowed(const char *element)
 	sodium_bin2base64(
 		base64, sizeof(base64), hash, sizeof(hash), sodium_base64_VARIANT_ORIGINAL);
 	snprintf(wanted, sizeof(wanted), "; %s-src 'sha256-%s'; ", element, base64);
-	assert_non_null(strstr(web_page_policy, wanted));
+	assert_non_null(strstr(policy, wanted));
 }
 
 static void test_policy_allows_the_page(void **state)
 {
 	(void)state;
+	web_page_policy(policy);
 	is_allowed("style");
 	is_allowed("script");
-	assert_int_equal(strncmp(web_page_policy, "default-src 'none'; ", 20), 0);
-}
-
-/* The string is the file, whatever characters that has. */
-static void test_page_is_whole(void **state)
-{
-	const char *source = getenv("SRCDIR");
-	static char text[1 << 20];
-	char path[4096];
-	FILE *file;
-
-	(void)state;
-	if (!source)
-		SKIP("SRCDIR does not name the source tree");
-	snprintf(path, sizeof(path), "%s/src/server/daemon/web/page.html", source);
-	file = fopen(path, "r");
-	assert_non_null(file);
-	assert_int_equal(fread(text, 1, sizeof(text), file), web_page_length);
-	fclose(file);
-	assert_memory_equal(text, web_page, web_page_length);
+	assert_int_equal(strncmp(policy, "default-src 'none'; ", 20), 0);
 }
 
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_policy_allows_the_page),
-		cmocka_unit_test(test_page_is_whole),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
