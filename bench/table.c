@@ -162,11 +162,10 @@ static uint64_t pass_sample_batched(struct bench *b, uint64_t offset)
 }
 
 /* What a server does to compare all its partitions with another one. */
-static uint64_t pass_digest(struct bench *b, uint64_t unused)
+static uint64_t pass_digest(struct bench *b, uint64_t)
 {
 	uint64_t n = 0;
 
-	(void)unused;
 	for (uint32_t i = 0; i < TABLE_PARTITIONS; i++)
 		n += table_digest(b->table, i, b->now_ms).count;
 	return n;
@@ -187,12 +186,11 @@ static uint64_t pass_scan(struct bench *b, uint64_t max)
 }
 
 /* Lets time pass in steps of 100 ms until the table has reported all records as expired. */
-static uint64_t pass_sweep(struct bench *b, uint64_t unused)
+static uint64_t pass_sweep(struct bench *b, uint64_t)
 {
 	static struct table_expired out[256];
 	uint64_t gone = 0;
 
-	(void)unused;
 	while (table_usage(b->table).records > 0) {
 		b->now_ms += 100;
 		while (table_deadline(b->table, 0, 1) <= b->now_ms)

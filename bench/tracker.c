@@ -88,9 +88,8 @@ static size_t write_started(uint32_t number, uint8_t to[static SWARMS_ANNOUNCE],
 	return SWARMS_ANNOUNCE;
 }
 
-static const char *read_started(uint32_t number, const uint8_t *answer, size_t len)
+static const char *read_started(uint32_t, const uint8_t *answer, size_t len)
 {
-	(void)number;
 	return len >= 20 && answer[3] == 1 ? NULL : "no answer to an announce";
 }
 

@@ -178,12 +178,11 @@ static void on_event(struct requester *r, struct batch *b, uint32_t server, cons
 
 /* ---- PING, SERVERS ---- */
 
-static void on_pong(struct requester *r, struct batch *b, uint32_t server, const struct msg *m)
+static void on_pong(struct requester *r, struct batch *b, uint32_t, const struct msg *m)
 {
 	struct request *q = batch_remove(b, 0);
 	size_t len = m->pong.name.len;
 
-	(void)server;
 	q->info = calloc(1, sizeof(*q->info));
 	if (q->info) {
 		q->info->protocol_version = m->pong.version;
@@ -214,15 +213,13 @@ static void sort_servers(struct providers *p)
 	p->count = kept;
 }
 
-static void on_server_list(
-	struct requester *r, struct batch *b, uint32_t server, const struct msg *m)
+static void on_server_list(struct requester *r, struct batch *b, uint32_t, const struct msg *m)
 {
 	struct request *q = batch_remove(b, 0);
 	struct span rest = m->server_list.servers;
 	struct addr one;
 	int err = 0;
 
-	(void)server;
 	while (err == 0 && server_next(&rest, &one)) {
 		struct dht_provider p = provider_of(&one.ip, one.port, 0);
 		err = providers_add(&q->found, &p);

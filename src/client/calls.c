@@ -299,9 +299,8 @@ int dht_want(struct dht *d, const struct dht_hash *hashes, size_t n, uint32_t wa
 
 /* ---- Servers ---- */
 
-static void take_end(struct call *c, size_t i, const struct outcome *o)
+static void take_end(struct call *c, size_t, const struct outcome *o)
 {
-	(void)i;
 	if (c->info && o->info)
 		*c->info = *o->info;
 	count_outcome(c, o->error, true);

@@ -404,12 +404,11 @@ static void take_value(struct parse *p, enum row row, bool is_empty)
 }
 
 /* Called by inih for each setting; returns 1 to go on. */
-static int take_setting(void *user, const char *section, const char *name, const char *value)
+static int take_setting(void *user, const char *, const char *name, const char *value)
 {
 	struct parse *p = user;
 	enum row row = 0;
 
-	(void)section;
 	while (row < ROWS && strcmp(name, row_names[row]) != 0)
 		row++;
 	if (p->fault->error != 0)

@@ -15,11 +15,10 @@
 static struct control_method methods[64];
 
 /* Takes the place of methods that need a daemon, and gets only what the service has checked. */
-static struct control_answer answer(void *owner, const struct control_call *call)
+static struct control_answer answer(void *, const struct control_call *call)
 {
 	uint8_t bytes[64];
 
-	(void)owner;
 	if (json_object_get(call->parameters, "hash"))
 		assert(control_bytes(call, "hash", bytes, sizeof(bytes)) > 0);
 	assert(json_integer_value(json_object_get(call->parameters, "first")) < 16384);
@@ -27,10 +26,8 @@ static struct control_answer answer(void *owner, const struct control_call *call
 }
 
 /* A caller who may only read must not get here. */
-static struct control_answer change(void *owner, const struct control_call *call)
+static struct control_answer change(void *, const struct control_call *)
 {
-	(void)owner;
-	(void)call;
 	abort();
 }
 

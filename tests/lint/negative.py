@@ -4,7 +4,7 @@ import re
 
 import tree
 
-FORMS = {"unit": ("tests/unit/{}.c", "static void {}(void **state)"),
+FORMS = {"unit": ("tests/unit/{}.c", "static void {}(void **"),
          "system": ("tests/system/{}.py", "def {}(self"),
          "boot": ("tests/boot/{}.py", "def {}(self"),
          "sim": ("tests/sim/sim.h", " *     {} ")}

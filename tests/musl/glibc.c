@@ -5,42 +5,35 @@
 #include <stdio.h>
 #include <string.h>
 
-void __explicit_bzero_chk(void *to, size_t len, size_t room)
+void __explicit_bzero_chk(void *to, size_t len, size_t)
 {
-	(void)room;
 	explicit_bzero(to, len);
 }
 
-char *__strncpy_chk(char *to, const char *from, size_t len, size_t room)
+char *__strncpy_chk(char *to, const char *from, size_t len, size_t)
 {
-	(void)room;
 	return strncpy(to, from, len);
 }
 
-int __vsnprintf_chk(char *to, size_t len, int flag, size_t room, const char *format, va_list args)
+int __vsnprintf_chk(char *to, size_t len, int, size_t, const char *format, va_list args)
 {
-	(void)flag;
-	(void)room;
 	return vsnprintf(to, len, format, args);
 }
 
-int __snprintf_chk(char *to, size_t len, int flag, size_t room, const char *format, ...)
+int __snprintf_chk(char *to, size_t len, int, size_t, const char *format, ...)
 {
 	va_list args;
 
-	(void)flag;
-	(void)room;
 	va_start(args, format);
 	int n = vsnprintf(to, len, format, args);
 	va_end(args);
 	return n;
 }
 
-int __fprintf_chk(FILE *to, int flag, const char *format, ...)
+int __fprintf_chk(FILE *to, int, const char *format, ...)
 {
 	va_list args;
 
-	(void)flag;
 	va_start(args, format);
 	int n = vfprintf(to, format, args);
 	va_end(args);

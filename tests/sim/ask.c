@@ -199,9 +199,8 @@ static void take_event(const struct sim *s, struct ask *r, const struct msg *m)
 		provider_put_in(r->found[1], provider);
 }
 
-void ask_heard(struct sim *s, struct ask *r, const struct addr *from, const struct msg *m)
+void ask_heard(struct sim *s, struct ask *r, const struct addr *, const struct msg *m)
 {
-	(void)from;
 	switch (m->type) {
 	case MSG_HAVE: take_have(s, r, m); break;
 	case MSG_PROVIDERS: take_providers(s, r, m); break;

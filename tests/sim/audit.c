@@ -47,9 +47,8 @@ static void agree(struct sim *s, struct event *e);
 static void ask_all(struct sim *s, struct event *e);
 static void ask_more(struct sim *s);
 
-struct audit *audit_new(struct sim *s)
+struct audit *audit_new(struct sim *)
 {
-	(void)s;
 	return calloc(1, sizeof(struct audit));
 }
 
@@ -217,12 +216,11 @@ static bool disagree(const struct sim *s, uint32_t *one, uint32_t *other)
 
 /* All servers' digests of the members must be equal. Gossip may still be under way, so the check is
  * retried until agree_by_us. */
-static void agree_in_all(struct sim *s, struct event *e)
+static void agree_in_all(struct sim *s, struct event *)
 {
 	uint32_t one, other;
 	bool differ = disagree(s, &one, &other);
 
-	(void)e;
 	if (differ && s->now_us < s->audit->agree_by_us) {
 		later(s, agree_in_all, SIM_SECOND);
 		return;
@@ -323,11 +321,10 @@ static void ask_more(struct sim *s)
 		probe(s);
 }
 
-static void ask_all(struct sim *s, struct event *e)
+static void ask_all(struct sim *s, struct event *)
 {
 	struct audit *a = s->audit;
 
-	(void)e;
 	/* When a server that was held down becomes an owner again, repair needs more time. */
 	uint64_t repaired_us = a->held_us + repair_time_us(s);
 	if (s->now_us < repaired_us && s->now_us - s->heal_us < AUDIT_HELD_US) {
@@ -354,11 +351,10 @@ static void ask_all(struct sim *s, struct event *e)
 
 /* ---- Do WANT and WATCH report changes? ---- */
 
-static void probe_withdrawn(struct sim *s, struct event *e)
+static void probe_withdrawn(struct sim *s, struct event *)
 {
 	struct audit *a = s->audit;
 
-	(void)e;
 	for (uint32_t i = 0; i < s->fleet->count; i++) {
 		struct ask *watch = a->watches[i];
 		if (!watch || s->fleet->nodes[i].state != SERVER_UP)
@@ -389,11 +385,10 @@ static void change(struct sim *s, enum ask_kind kind)
 
 /* A WANT gets more time than a WATCH: its server may not have heard yet of a change at another
  * owner. */
-static void probe_wanted(struct sim *s, struct event *e)
+static void probe_wanted(struct sim *s, struct event *)
 {
 	struct audit *a = s->audit;
 
-	(void)e;
 	for (uint32_t i = 0; i < s->fleet->count; i++) {
 		const struct ask *want = a->wants[i];
 		if (want && s->fleet->nodes[i].state == SERVER_UP && want->haves != 1)
@@ -403,11 +398,10 @@ static void probe_wanted(struct sim *s, struct event *e)
 	later(s, probe_withdrawn, PROBE_US);
 }
 
-static void probe_announced(struct sim *s, struct event *e)
+static void probe_announced(struct sim *s, struct event *)
 {
 	struct audit *a = s->audit;
 
-	(void)e;
 	for (uint32_t i = 0; i < s->fleet->count; i++) {
 		const struct ask *watch = a->watches[i];
 		if (!watch || s->fleet->nodes[i].state != SERVER_UP)
@@ -419,9 +413,8 @@ static void probe_announced(struct sim *s, struct event *e)
 	later(s, probe_wanted, WANT_US);
 }
 
-static void probe_subscribed(struct sim *s, struct event *e)
+static void probe_subscribed(struct sim *s, struct event *)
 {
-	(void)e;
 	change(s, ASK_ANNOUNCE);
 	later(s, probe_announced, PROBE_US);
 }

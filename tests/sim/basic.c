@@ -16,9 +16,8 @@ struct basic {
 	bool told[PLAN_SERVERS_MAX];  /* servers that NEW_SERV has named */
 };
 
-struct basic *basic_new(struct sim *s)
+struct basic *basic_new(struct sim *)
 {
-	(void)s;
 	return calloc(1, sizeof(struct basic));
 }
 

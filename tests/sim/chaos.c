@@ -380,12 +380,11 @@ static void garble(struct sim *s, struct habit *h)
 
 /* Advances the key rotation: one server that is not stalled gets the current step's keys. When all
  * have them, the next step begins. */
-static void rotate(struct sim *s, struct habit *h)
+static void rotate(struct sim *s, struct habit *)
 {
 	struct fleet *f = s->fleet;
 	bool all = true;
 
-	(void)h;
 	for (uint32_t i = 0; i < f->count; i++) {
 		struct node *n = &f->nodes[i];
 		if (!node_is_up(n) || n->key_step == f->key_step)
@@ -473,11 +472,10 @@ static void decide(struct sim *s, struct node *n)
 	fleet_start_at(s, n, s->now_us + rng_below(&s->chaos->rng, BACK_US));
 }
 
-static void end_round(struct sim *s, struct event *e)
+static void end_round(struct sim *s, struct event *)
 {
 	struct chaos *c = s->chaos;
 
-	(void)e;
 	sim_say(s, "all is healed");
 	for (uint32_t f = 0; f < FAULT_COUNT; f++)
 		sim_cancel(s, &c->habits[f].event);
@@ -505,9 +503,8 @@ void chaos_round_over(struct sim *s)
 	end_round(s, &s->chaos->phase);
 }
 
-static void clients_begin(struct sim *s, struct event *e)
+static void clients_begin(struct sim *s, struct event *)
 {
-	(void)e;
 	crowd_start(s);
 	begin_round(s);
 }
@@ -528,9 +525,8 @@ void chaos_start(struct sim *s)
 	sim_at(s, &c->phase, s->plan.calm && !promises_hold(s) ? CALM_US : CROWD_US);
 }
 
-static void clients_have_gone(struct sim *s, struct event *e)
+static void clients_have_gone(struct sim *s, struct event *)
 {
-	(void)e;
 	audit_quiet(s);
 }
 

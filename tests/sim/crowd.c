@@ -80,11 +80,10 @@ struct ask *crowd_find(const struct sim *s, uint32_t number)
 	return &s->crowd->clients[client].chunks[at / CHUNK][at % CHUNK];
 }
 
-uint32_t crowd_number(const struct sim *s, const struct addr *to)
+uint32_t crowd_number(const struct sim *, const struct addr *to)
 {
 	struct place p = place_of(&to->ip);
 
-	(void)s;
 	return p.kind == PLACE_CLIENT && p.index < CROWD_COUNT ? number_of(p.index, to->port) : 0;
 }
 

@@ -56,11 +56,10 @@ struct demand {
 	provider_set unsent[ASK_HASHES];
 };
 
-struct promises *promises_new(struct sim *s)
+struct promises *promises_new(struct sim *)
 {
 	struct promises *p = calloc(1, sizeof(*p));
 
-	(void)s;
 	for (uint32_t i = 0; p && i < PROMISES_SERVERS; i++) {
 		p->clusters[i] = UINT64_C(1) << i;
 		for (uint32_t j = 0; j < PROMISES_SERVERS; j++)

@@ -66,11 +66,10 @@ static enum oracle_say say(struct sim *s, bool repaired)
 	return oracle_say(s, HASH, PROVIDER, s->now_us, s->now_us, repaired);
 }
 
-static void what_nobody_put_must_not_be(void **state)
+static void what_nobody_put_must_not_be(void **)
 {
 	struct sim *s = setup();
 
-	(void)state;
 	assert_int_equal(say(s, false), ORACLE_MUST_NOT);
 	oracle_told(s, &s->fleet->nodes[0], HASH, PROVIDER, SIM_NEVER);
 	assert_true(s->failure.failed);
@@ -78,12 +77,11 @@ static void what_nobody_put_must_not_be(void **state)
 	sim_free(s);
 }
 
-static void an_announcement(void **state)
+static void an_announcement(void **)
 {
 	struct sim *s = setup();
 	struct ask *r = ask(s, ASK_ANNOUNCE, TTL_S);
 
-	(void)state;
 	comes(s, r, 0);
 	assert_int_equal(say(s, true), ORACLE_MAY);
 	acked(s, r, 0);
@@ -98,12 +96,11 @@ static void an_announcement(void **state)
 	sim_free(s);
 }
 
-static void not_acknowledged(void **state)
+static void not_acknowledged(void **)
 {
 	struct sim *s = setup();
 	struct ask *r = ask(s, ASK_ANNOUNCE, TTL_S);
 
-	(void)state;
 	comes(s, r, 0);
 	oracle_acked(s, &s->fleet->nodes[0], r, 0, STATUS_BELOW_QUORUM);
 	pass(s, 10);
@@ -111,12 +108,11 @@ static void not_acknowledged(void **state)
 	sim_free(s);
 }
 
-static void a_life_too_long(void **state)
+static void a_life_too_long(void **)
 {
 	struct sim *s = setup();
 	struct ask *r = ask(s, ASK_ANNOUNCE, TTL_S);
 
-	(void)state;
 	comes(s, r, 0);
 	oracle_told(s, &s->fleet->nodes[0], HASH, PROVIDER, TTL_S * SIM_SECOND);
 	assert_false(s->failure.failed);
@@ -127,12 +123,11 @@ static void a_life_too_long(void **state)
 	sim_free(s);
 }
 
-static void withdrawn(void **state)
+static void withdrawn(void **)
 {
 	struct sim *s = setup();
 	struct ask *put = ask(s, ASK_ANNOUNCE, TTL_S), *drop = ask(s, ASK_WITHDRAW, 0);
 
-	(void)state;
 	comes(s, put, 0);
 	acked(s, put, 0);
 	pass(s, 5);
@@ -151,12 +146,11 @@ static void withdrawn(void **state)
 }
 
 /* A copy of the announcement that comes after the withdrawal may win. */
-static void a_late_copy(void **state)
+static void a_late_copy(void **)
 {
 	struct sim *s = setup();
 	struct ask *put = ask(s, ASK_ANNOUNCE, TTL_S), *drop = ask(s, ASK_WITHDRAW, 0);
 
-	(void)state;
 	comes(s, put, 0);
 	pass(s, 5);
 	comes(s, drop, 1);
@@ -170,12 +164,11 @@ static void a_late_copy(void **state)
 
 /* A duplicate of a superseded request may be answered like the first copy and change nothing, or
  * may take effect again. */
-static void a_copy_of_what_is_forgotten(void **state)
+static void a_copy_of_what_is_forgotten(void **)
 {
 	struct sim *s = setup();
 	struct ask *first = ask(s, ASK_ANNOUNCE, TTL_S), *then = ask(s, ASK_ANNOUNCE, 4 * TTL_S);
 
-	(void)state;
 	comes(s, first, 0);
 	acked(s, first, 0);
 	pass(s, 5);
@@ -192,12 +185,11 @@ static void a_copy_of_what_is_forgotten(void **state)
 }
 
 /* Servers that are cut off from each other have quorums of their own. Then clocks decide. */
-static void other_owners(void **state)
+static void other_owners(void **)
 {
 	struct sim *s = setup();
 	struct ask *drop = ask(s, ASK_WITHDRAW, 0), *put = ask(s, ASK_ANNOUNCE, TTL_S);
 
-	(void)state;
 	s->plan.replicas = s->plan.quorum = 1;
 	s->fleet->nodes[0].clock.offset_ms = 60000;
 	comes(s, drop, 0);
@@ -213,12 +205,11 @@ static void other_owners(void **state)
 
 /* A second copy of the announcement reached a server whose clock is ahead, and which has not
  * replied. That copy may win. */
-static void a_copy_that_is_not_acknowledged(void **state)
+static void a_copy_that_is_not_acknowledged(void **)
 {
 	struct sim *s = setup();
 	struct ask *put = ask(s, ASK_ANNOUNCE, TTL_S), *drop = ask(s, ASK_WITHDRAW, 0);
 
-	(void)state;
 	s->plan.replicas = s->plan.quorum = 1;
 	s->fleet->nodes[0].clock.offset_ms = 60000;
 	comes(s, put, 1);
@@ -234,12 +225,11 @@ static void a_copy_that_is_not_acknowledged(void **state)
 
 /* An unacknowledged announcement at a server whose clock is ahead may win over a later
  * withdrawal. */
-static void a_clock_ahead(void **state)
+static void a_clock_ahead(void **)
 {
 	struct sim *s = setup();
 	struct ask *put = ask(s, ASK_ANNOUNCE, TTL_S), *drop = ask(s, ASK_WITHDRAW, 0);
 
-	(void)state;
 	s->fleet->nodes[0].clock.offset_ms = 60000;
 	comes(s, put, 0);
 	pass(s, 10);
@@ -250,12 +240,11 @@ static void a_clock_ahead(void **state)
 	sim_free(s);
 }
 
-static void lost_disks(void **state)
+static void lost_disks(void **)
 {
 	struct sim *s = setup();
 	struct ask *r = ask(s, ASK_ANNOUNCE, TTL_S);
 
-	(void)state;
 	oracle_disk_lost(s, 2, 0, false);
 	pass(s, 1);
 	comes(s, r, 0);

@@ -56,12 +56,11 @@ static void run_queue(struct sim *s)
 	}
 }
 
-static void events_come_in_order(void **state)
+static void events_come_in_order(void **)
 {
 	struct sim *s = quiet();
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (uint32_t i = 0; i < EVENTS; i++) {
 		notes[i] = (struct note){
@@ -74,11 +73,10 @@ static void events_come_in_order(void **state)
 	sim_free(s);
 }
 
-static void what_is_cancelled_does_not_come(void **state)
+static void what_is_cancelled_does_not_come(void **)
 {
 	struct sim *s = quiet();
 
-	(void)state;
 	memset(notes, 0, sizeof(notes));
 	for (uint32_t i = 0; i < 10; i++) {
 		notes[i].event.fire = fire;
@@ -93,11 +91,10 @@ static void what_is_cancelled_does_not_come(void **state)
 	sim_free(s);
 }
 
-static void clocks_and_back(void **state)
+static void clocks_and_back(void **)
 {
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (int i = 0; i < 10000; i++) {
 		struct clock c = {
@@ -112,11 +109,10 @@ static void clocks_and_back(void **state)
 	}
 }
 
-static void a_clock_that_steps(void **state)
+static void a_clock_that_steps(void **)
 {
 	struct clock c = {.offset_ms = -5000, .step_ms = 60000, .step_at_us = 1000000};
 
-	(void)state;
 	assert_int_equal(clock_now(&c, 999999).wall_ms, CLOCK_WALL_MS - 5000 + 999);
 	assert_int_equal(clock_now(&c, 1000000).wall_ms, CLOCK_WALL_MS - 5000 + 61000);
 	assert_int_equal(clock_now(&c, 1000000).mono_us, 1000000);
@@ -125,12 +121,11 @@ static void a_clock_that_steps(void **state)
 	assert_int_equal(clock_sim_us(&c, 400), 0);
 }
 
-static void waits_have_their_mean(void **state)
+static void waits_have_their_mean(void **)
 {
 	uint64_t sum = 0, longer = 0;
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, 7);
 	for (int i = 0; i < 100000; i++) {
 		uint64_t wait = chance_wait(&rng, 1000000);
@@ -142,9 +137,8 @@ static void waits_have_their_mean(void **state)
 	assert_in_range(longer, 4700, 5300);
 }
 
-static void who_has_which_address(void **state)
+static void who_has_which_address(void **)
 {
-	(void)state;
 	for (int kind = PLACE_SERVER; kind <= PLACE_STRANGER; kind++) {
 		for (uint32_t i = 0; i < 256; i++) {
 			struct ip ip = place_ip((enum place_kind)kind, i, i % 2);
@@ -166,21 +160,18 @@ static void who_has_which_address(void **state)
 	assert_int_equal(place_of(&other).kind, PLACE_NOWHERE);
 }
 
-static void fire_once(struct sim *s, struct event *e)
+static void fire_once(struct sim *, struct event *)
 {
-	(void)s;
-	(void)e;
 	fired++;
 }
 
 /* Drives a simulation from outside, with more servers than a seeded run allows. */
-static void until_a_time(void **state)
+static void until_a_time(void **)
 {
 	struct plan plan = {.seed = 1, .most = PLAN_FLEET_MAX, .clients = 1, .hashes = 1};
 	struct event before = {.fire = fire_once}, behind = {.fire = fire_once};
 	struct sim *s = sim_with(&plan);
 
-	(void)state;
 	assert_non_null(s);
 	fired = 0;
 	sim_at(s, &before, SIM_SECOND);
@@ -194,9 +185,8 @@ static void until_a_time(void **state)
 }
 
 /* Leaving out a class of faults, or servers, changes nothing else. 'admin' and 'forget' do. */
-static void plans_are_alike(void **state)
+static void plans_are_alike(void **)
 {
-	(void)state;
 	for (uint64_t seed = 1; seed < 500; seed++) {
 		struct plan_options options = {
 			.seed = seed, .without = 1u << FAULT_ADMIN | 1u << FAULT_FORGET};
@@ -214,11 +204,10 @@ static void plans_are_alike(void **state)
 	}
 }
 
-static void plans_are_possible(void **state)
+static void plans_are_possible(void **)
 {
 	uint32_t seen = 0, calm = 0, large = 0;
 
-	(void)state;
 	for (uint64_t seed = 1; seed < 2000; seed++) {
 		struct plan_options options = {.seed = seed};
 		struct plan p;
@@ -238,11 +227,10 @@ static void plans_are_possible(void **state)
 	assert_in_range(large, 10, 80);
 }
 
-static void names_of_faults(void **state)
+static void names_of_faults(void **)
 {
 	uint32_t faults;
 
-	(void)state;
 	assert_true(plan_faults_parse("loss", &faults));
 	assert_int_equal(faults, 1u << FAULT_LOSS);
 	assert_true(plan_faults_parse("cut,loss,step", &faults));
@@ -280,13 +268,12 @@ static void look_at_disk(const struct disk *d, const uint8_t value[256])
 }
 
 /* A copy of a disk is not affected by later changes or damage to the original. */
-static void disks_and_old_ones(void **state)
+static void disks_and_old_ones(void **)
 {
 	uint8_t value[256] = {0}, old[256] = {0};
 	struct disk d = {0}, copy = {0};
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (int i = 0; i < 5000; i++) {
 		uint8_t key = (uint8_t)rng_below(&rng, 256), v = (uint8_t)rng_below(&rng, 256);
@@ -321,12 +308,11 @@ static uint8_t found_members(const struct node *n)
 
 /* The member list is restored like the rest of the disk: the last one written, an old one, or
  * none. */
-static void members_on_a_disk(void **state)
+static void members_on_a_disk(void **)
 {
 	struct plan_options options = {.seed = 1, .without = ~(1u << FAULT_DISK)};
 	struct sim *s = sim_new(&options);
 
-	(void)state;
 	assert_non_null(s);
 	s->plan.disks = DISKS_BATCH;
 	struct node *n = fleet_add(s);

@@ -15,9 +15,8 @@ static struct outcome run(uint64_t seed, bool spies)
 	return out;
 }
 
-static void twice_the_same(void **state)
+static void twice_the_same(void **)
 {
-	(void)state;
 	for (uint64_t seed = 1; seed <= (uint64_t)test_size(1, 3); seed++) {
 		struct outcome one = run(seed, false), two = run(seed, true), other;
 		assert_int_equal(one.trace, two.trace);
@@ -28,13 +27,12 @@ static void twice_the_same(void **state)
 	}
 }
 
-static void apart_as_here(void **state)
+static void apart_as_here(void **)
 {
 	const uint64_t seed = (uint64_t)test_size(1, 3);
 	struct plan_options options = {.seed = seed, .until_us = UNTIL};
 	struct outcome here = run(seed, false), apart;
 
-	(void)state;
 	run_apart(&options, &apart);
 	assert_int_equal(here.trace, apart.trace);
 	assert_int_equal(here.failure.failed, apart.failure.failed);
@@ -48,12 +46,11 @@ static bool remember(void *to, const struct outcome *out)
 	return true;
 }
 
-static void many(void **state)
+static void many(void **)
 {
 	struct plan_options options = {.until_us = UNTIL};
 	uint64_t traces[3] = {0}, seeds = (uint64_t)test_size(2, 3);
 
-	(void)state;
 	run_many(&options, 1, seeds, 2, remember, traces);
 	for (uint64_t seed = 1; seed <= seeds; seed++)
 		assert_int_equal(traces[seed - 1], run(seed, false).trace);

@@ -16,9 +16,8 @@ struct visitor {
 	uint32_t hash; /* the next one to look up */
 };
 
-struct visitor *visitor_new(struct sim *s)
+struct visitor *visitor_new(struct sim *)
 {
-	(void)s;
 	return calloc(1, sizeof(struct visitor));
 }
 

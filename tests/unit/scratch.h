@@ -13,23 +13,18 @@
 
 static char scratch[] = "/tmp/dht-test-XXXXXX";
 
-static inline int scratch_make(void **state)
+static inline int scratch_make(void **)
 {
-	(void)state;
 	return mkdtemp(scratch) ? 0 : -1;
 }
 
-static inline int scratch_unlink(const char *path, const struct stat *st, int type, struct FTW *ftw)
+static inline int scratch_unlink(const char *path, const struct stat *, int, struct FTW *)
 {
-	(void)st;
-	(void)type;
-	(void)ftw;
 	return remove(path);
 }
 
-static inline int scratch_remove(void **state)
+static inline int scratch_remove(void **)
 {
-	(void)state;
 	return nftw(scratch, scratch_unlink, 16, FTW_DEPTH | FTW_PHYS);
 }
 

@@ -225,11 +225,10 @@ static bool is_allowed(void *arg, const struct addr *client)
 	return false;
 }
 
-static enum MHD_Result on_accept(void *arg, const struct sockaddr *sa, socklen_t len)
+static enum MHD_Result on_accept(void *arg, const struct sockaddr *sa, socklen_t)
 {
 	struct addr client = {0};
 
-	(void)len;
 	addr_from_sockaddr(sa, &client);
 	return is_allowed(arg, &client) ? MHD_YES : MHD_NO;
 }
@@ -378,10 +377,8 @@ static enum MHD_Result refuse_for_now(struct MHD_Connection *connection)
 }
 
 /* Decodes %XX. A text with %00 is left encoded, because the NUL would truncate it. */
-static size_t unescape(void *arg, struct MHD_Connection *connection, char *text)
+static size_t unescape(void *, struct MHD_Connection *, char *text)
 {
-	(void)arg;
-	(void)connection;
 	return strstr(text, "%00") ? strlen(text) : MHD_http_unescape(text);
 }
 
@@ -400,11 +397,8 @@ static bool split_target(struct http_request *r)
 	return r->authority;
 }
 
-static enum MHD_Result count_host(
-	void *count, enum MHD_ValueKind kind, const char *name, const char *value)
+static enum MHD_Result count_host(void *count, enum MHD_ValueKind, const char *name, const char *)
 {
-	(void)kind;
-	(void)value;
 	*(unsigned *)count += strcasecmp(name, "Host") == 0;
 	return MHD_YES;
 }
@@ -435,14 +429,13 @@ static enum MHD_Result check_head(struct MHD_Connection *connection, size_t body
 /* libmicrohttpd calls this with a request's headers, then with each chunk of its body, and once
  * more at its end. */
 static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, const char *path,
-	const char *method, const char *version, const char *data, size_t *size, void **state)
+	const char *method, const char *, const char *data, size_t *size, void **state)
 {
 	struct listener *l = arg;
 	const struct http_conf *conf = &l->server->conf;
 	struct connection *c = http_connection_of(connection);
 	struct http_request *r = *state;
 
-	(void)version;
 	if (!c || (c->conns == &l->unproved && !http_tls_is_proved(connection, c)))
 		return MHD_NO;
 	if (c->conns == &l->unproved && !promote(l, connection))
@@ -469,13 +462,12 @@ static enum MHD_Result on_request(void *arg, struct MHD_Connection *connection, 
 	return send_response(r);
 }
 
-static void on_completed(void *arg, struct MHD_Connection *connection, void **state,
-	enum MHD_RequestTerminationCode why)
+static void on_completed(
+	void *arg, struct MHD_Connection *connection, void **state, enum MHD_RequestTerminationCode)
 {
 	struct listener *l = arg;
 	struct http_request *r = *state;
 
-	(void)why;
 	if (!r)
 		return;
 	conns_set_idle(&l->conns, &http_connection_of(connection)->conn, conns_now_ms());

@@ -79,12 +79,11 @@ static bool uses_certificate(const struct connection *c)
 
 /* If an identity has a secret, GnuTLS answers only a ClientHello with the right binder. Otherwise
  * it may send a ServerHello, and then fails for lack of a certificate. */
-static int on_message(gnutls_session_t session, unsigned type, unsigned when, unsigned incoming,
-	const gnutls_datum_t *message)
+static int on_message(gnutls_session_t session, unsigned type, unsigned, unsigned incoming,
+	const gnutls_datum_t *)
 {
 	struct connection *c = gnutls_db_get_ptr(session);
 
-	(void)when, (void)message;
 	if (incoming && type == GNUTLS_HANDSHAKE_CLIENT_HELLO) {
 		c->is_refused = true;
 		offer_certificate(session, c);

@@ -48,12 +48,11 @@ static void add_named(struct finder *f, const struct dht_provider *p, bool is_ne
 	f->named[f->count++] = at;
 }
 
-static void on_event(void *arg, const struct dht_hash *hash, enum dht_event_kind kind, int error,
+static void on_event(void *arg, const struct dht_hash *, enum dht_event_kind kind, int,
 	const struct dht_provider *provider)
 {
 	struct finder *f = arg;
 
-	(void)hash, (void)error;
 	if (kind == DHT_APPEARED)
 		add_named(f, provider, true);
 	if (kind == DHT_WATCH_ENDED) {
@@ -76,17 +75,15 @@ static void take_holders(struct finder *f, int error, const struct dht_answer *a
 	}
 }
 
-static void on_newer(void *arg, const struct dht_hash *hash, int error, uint8_t status,
-	const struct dht_answer *a)
+static void on_newer(
+	void *arg, const struct dht_hash *, int error, uint8_t, const struct dht_answer *a)
 {
-	(void)hash, (void)status;
 	take_holders(arg, error, a, SIZE_MAX);
 }
 
-static void on_same(void *arg, const struct dht_hash *hash, int error, uint8_t status,
-	const struct dht_answer *a)
+static void on_same(
+	void *arg, const struct dht_hash *, int error, uint8_t, const struct dht_answer *a)
 {
-	(void)hash, (void)status;
 	take_holders(arg, error, a, FEW);
 }
 
@@ -120,12 +117,11 @@ static void look(struct finder *f, uint64_t now)
 
 /* ---- The machines ---- */
 
-static bool take_answer(void *arg, size_t index, const char *text, size_t len)
+static bool take_answer(void *arg, size_t, const char *text, size_t len)
 {
 	struct finder *f = arg;
 	struct message answer;
 
-	(void)index;
 	if (!text || !message_read(&answer, text, len, f->channel))
 		return false;
 	channel_state_merge(f->state, &answer.state, NULL);

@@ -70,9 +70,8 @@ void windows_ask_ahead(struct windows *w, struct peer_ask rest)
 	(void)windows_add(w, &plan, &rest);
 }
 
-static enum peer_take drop_bytes(void *arg, const void *data, size_t len)
+static enum peer_take drop_bytes(void *, const void *, size_t)
 {
-	(void)arg, (void)data, (void)len;
 	return PEER_TAKEN;
 }
 

@@ -9,9 +9,8 @@
 
 #define NAMES_TOLD 10 /* most leftovers that the note names */
 
-static bool count_entry(void *count, const char *path, unsigned char type)
+static bool count_entry(void *count, const char *, unsigned char)
 {
-	(void)path, (void)type;
 	++*(size_t *)count;
 	return false;
 }

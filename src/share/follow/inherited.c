@@ -24,9 +24,8 @@ static bool hands_down_writing(int folder, const char *name)
 	return own_path_hands_down_writing(path);
 }
 
-static bool enters(void *arg, const struct walk_entry *e)
+static bool enters(void *, const struct walk_entry *e)
 {
-	(void)arg;
 	return !*e->path || hands_down_writing(e->folder, e->name);
 }
 

@@ -73,12 +73,11 @@ static void signal_inner_session(int proc, const char *name, pid_t job, int numb
 }
 
 /* A program may have a process group of its own, as under timeout(1). */
-static void signal_other_group(int proc, const char *name, pid_t job, int number)
+static void signal_other_group(int, const char *name, pid_t job, int number)
 {
 	pid_t pid = (pid_t)strtol(name, NULL, 10);
 	pid_t group = getsid(pid) == job ? getpgid(pid) : job;
 
-	(void)proc;
 	if (group > 1 && group != job)
 		kill(number == SIGKILL ? -group : pid, number);
 }
@@ -92,9 +91,8 @@ static void signal_session(pid_t job, int number)
 	kill(-job, number);
 }
 
-static void kill_session(int number)
+static void kill_session(int)
 {
-	(void)number;
 	signal_session(getpid(), SIGKILL);
 }
 

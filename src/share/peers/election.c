@@ -120,10 +120,8 @@ static int put_self(const struct election *e, const char *kind, bool withdraw, b
 	return lookup_put_one(e->lookup, withdraw, &key, &self, waits);
 }
 
-static void on_announced(void *arg, int error, const uint8_t *statuses, size_t count)
+static void on_announced(void *arg, int error, const uint8_t *, size_t)
 {
-	(void)statuses;
-	(void)count;
 	if (arg && error)
 		*(_Atomic int *)arg = error;
 }
@@ -248,11 +246,10 @@ void election_testify(struct election *e, const char *origin)
 		(void)announce(e, origin);
 }
 
-static void on_witnesses(void *arg, int error, const struct dht_answer *answer)
+static void on_witnesses(void *arg, int, const struct dht_answer *answer)
 {
 	struct tally *t = arg;
 
-	(void)error;
 	for (size_t i = 0; answer && i < answer->provider_count; i++) {
 		const struct addr one = lookup_address(&answer->providers[i]);
 		t->count += answer->providers[i].ttl_s + t->age_s >= ELECTION_WRONG_S &&

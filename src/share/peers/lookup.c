@@ -267,14 +267,11 @@ static void look_up_again(struct lookup *l)
 	l->unanswered = 0;
 }
 
-static void on_learned(void *arg, const struct dht_hash *hash, int error, uint8_t status,
-	const struct dht_answer *answer)
+static void on_learned(
+	void *arg, const struct dht_hash *, int error, uint8_t, const struct dht_answer *)
 {
 	struct lookup *l = arg;
 
-	(void)hash;
-	(void)status;
-	(void)answer;
 	l->learn_ms = clock_ms() + (error ? LEARN_AGAIN_MS : LEARN_MS);
 }
 

@@ -47,13 +47,11 @@ struct listing {
 	void *arg;
 };
 
-static void on_listed(void *arg, const struct dht_hash *hash, int error, uint8_t status,
-	const struct dht_answer *answer)
+static void on_listed(
+	void *arg, const struct dht_hash *, int error, uint8_t, const struct dht_answer *answer)
 {
 	struct listing *l = arg;
 
-	(void)hash;
-	(void)status;
 	l->done(l->arg, error, answer);
 	free(l);
 }
@@ -97,14 +95,12 @@ struct put {
 	struct put_item items[];
 };
 
-static void on_put(void *arg, const struct dht_hash *hash, int error, uint8_t status,
-	const struct dht_answer *answer)
+static void on_put(
+	void *arg, const struct dht_hash *, int error, uint8_t status, const struct dht_answer *)
 {
 	struct put_item *item = arg;
 	struct put *p = item->put;
 
-	(void)hash;
-	(void)answer;
 	p->statuses[item - p->items] = status;
 	if (p->error == 0)
 		p->error = error;
@@ -155,12 +151,10 @@ struct put_waiter {
 	int error;
 };
 
-static void wake_put_waiter(void *arg, int error, const uint8_t *statuses, size_t count)
+static void wake_put_waiter(void *arg, int error, const uint8_t *, size_t)
 {
 	struct put_waiter *w = arg;
 
-	(void)statuses;
-	(void)count;
 	if (!w)
 		return;
 	w->error = error;

@@ -324,13 +324,11 @@ static int choose(struct search *s, const struct dht_answer *a)
 	return 0;
 }
 
-static void on_named(void *arg, const struct dht_hash *hash, int error, uint8_t status,
-	const struct dht_answer *answer)
+static void on_named(
+	void *arg, const struct dht_hash *, int error, uint8_t, const struct dht_answer *answer)
 {
 	struct search *s = arg;
 
-	(void)hash;
-	(void)status;
 	s->request = NULL;
 	note_directory(s, error);
 	s->error = error ? error : choose(s, answer);

@@ -32,11 +32,10 @@ const char peer_request_too_large[] = "reports a larger file size than the list 
 
 /* ---- The distance ---- */
 
-static int on_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
+static int on_socket(void *arg, curl_socket_t fd, curlsocktype)
 {
 	struct peer_request *r = arg;
 
-	(void)purpose;
 	r->new_fd = fd + 1;
 	return CURL_SOCKOPT_OK;
 }
@@ -169,12 +168,11 @@ static int limit_left_ms(const struct peer_pool *pool)
 	return pool->limit && pool->limit->rate ? clock_left_ms(ratelimit_due_ms(pool->limit)) : 0;
 }
 
-static size_t on_body(char *data, size_t one, size_t len, void *arg)
+static size_t on_body(char *data, size_t, size_t len, void *arg)
 {
 	struct peer_request *r = arg;
 	enum peer_take took = PEER_NO_ROOM;
 
-	(void)one;
 	if (wants_file(r) && !r->is_accepted && !accept_file(r))
 		return 0;
 	if (!r->is_resting && limit_left_ms(r->pool) == 0)
@@ -191,11 +189,10 @@ static size_t on_body(char *data, size_t one, size_t len, void *arg)
 	return took == PEER_TAKEN ? len : 0;
 }
 
-static size_t on_header(char *line, size_t one, size_t len, void *arg)
+static size_t on_header(char *line, size_t, size_t len, void *arg)
 {
 	struct peer_request *r = arg;
 
-	(void)one;
 	measure_distance(r);
 	if (r->is_uploading)
 		r->waited_ms = 0;
@@ -258,9 +255,8 @@ static bool allow_only(struct peer_request *r, bool is_tls)
 #endif
 }
 
-static curl_socket_t open_no_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *to)
+static curl_socket_t open_no_socket(void *, curlsocktype, struct curl_sockaddr *)
 {
-	(void)arg, (void)purpose, (void)to;
 	return CURL_SOCKET_BAD;
 }
 

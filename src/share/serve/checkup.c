@@ -44,9 +44,8 @@ static void answer_health(struct checkup *c, struct http_request *r)
 		routes_answer(r, 200, "text/plain", "ok\n");
 }
 
-static enum peer_take take_one(void *has_come, const void *data, size_t len)
+static enum peer_take take_one(void *has_come, const void *, size_t len)
 {
-	(void)data;
 	*(bool *)has_come = len > 0;
 	return PEER_STOP;
 }

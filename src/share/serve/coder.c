@@ -126,11 +126,10 @@ static void *code_response(void *arg)
 	return NULL;
 }
 
-static ssize_t read_coded(void *arg, uint64_t at, void *buffer, size_t max)
+static ssize_t read_coded(void *arg, uint64_t, void *buffer, size_t max)
 {
 	struct coder *c = arg;
 
-	(void)at;
 	if (poll(&(struct pollfd){c->sockets[OUTPUT], POLLIN, 0}, 1, WAIT_MS) != 1)
 		return 0;
 	ssize_t n = read(c->sockets[OUTPUT], buffer, max);

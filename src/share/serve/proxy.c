@@ -371,11 +371,11 @@ static void load_block(struct proxy *p)
 
 /* ---- The client's side ---- */
 
-static ssize_t stream_read(void *arg, uint64_t at, void *buffer, size_t max)
+/* The calls are sequential, so it needs no offset. */
+static ssize_t stream_read(void *arg, uint64_t, void *buffer, size_t max)
 {
 	struct proxy *p = arg;
 
-	(void)at; /* calls are sequential */
 	if (p->phase == PHASE_FAILED || p->wanted == p->end)
 		return -1;
 	if (p->phase == PHASE_TABLE)

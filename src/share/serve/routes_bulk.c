@@ -122,12 +122,11 @@ static ssize_t read_part(
 
 /* It waits for a file, or for more of a file that is still arriving, only when it has nothing to
  * send. */
-static ssize_t read_files(void *arg, uint64_t at, void *buffer, size_t max)
+static ssize_t read_files(void *arg, uint64_t, void *buffer, size_t max)
 {
 	struct coder_part part = {.is_last = true};
 	size_t len = 0;
 
-	(void)at;
 	while (len < max && part.is_last) {
 		ssize_t n = read_part(arg, (uint8_t *)buffer + len, max - len, len == 0, &part);
 		if (n <= 0)

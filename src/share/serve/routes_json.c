@@ -120,15 +120,13 @@ static void answer_put(struct http_request *r, const char *done, const uint8_t *
 }
 
 /* The two callbacks of lookup_put(). */
-static void answer_announced(void *arg, int error, const uint8_t *statuses, size_t count)
+static void answer_announced(void *arg, int, const uint8_t *statuses, size_t count)
 {
-	(void)error;
 	answer_put(arg, "stored", statuses, count);
 }
 
-static void answer_withdrawn(void *arg, int error, const uint8_t *statuses, size_t count)
+static void answer_withdrawn(void *arg, int, const uint8_t *statuses, size_t count)
 {
-	(void)error;
 	answer_put(arg, "withdrawn", statuses, count);
 }
 
@@ -273,14 +271,12 @@ static void put(const struct routes *routes, struct http_request *r, bool withdr
 	free(p);
 }
 
-void routes_announce(const struct routes *routes, struct http_request *r, const char *rest)
+void routes_announce(const struct routes *routes, struct http_request *r, const char *)
 {
-	(void)rest;
 	put(routes, r, false);
 }
 
-void routes_withdraw(const struct routes *routes, struct http_request *r, const char *rest)
+void routes_withdraw(const struct routes *routes, struct http_request *r, const char *)
 {
-	(void)rest;
 	put(routes, r, true);
 }

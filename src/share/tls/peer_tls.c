@@ -69,9 +69,8 @@ static void follow_file(void)
 static int pass_index;
 static bool is_supported;
 
-static void free_pass(void *ctx, void *pass, CRYPTO_EX_DATA *data, int index, long n, void *arg)
+static void free_pass(void *, void *pass, CRYPTO_EX_DATA *, int, long, void *)
 {
-	(void)ctx, (void)data, (void)index, (void)n, (void)arg;
 	OPENSSL_clear_free(pass, sizeof(struct pass));
 }
 
@@ -84,12 +83,11 @@ static void set_up(void)
 }
 
 /* With this callback TLS 1.3 ties the key to SHA-256: see SSL_CTX_set_psk_client_callback(3). */
-static unsigned give_pass(SSL *ssl, const char *hint, char *identity, unsigned identity_max,
+static unsigned give_pass(SSL *ssl, const char *, char *identity, unsigned identity_max,
 	unsigned char *secret, unsigned secret_max)
 {
 	const struct pass *pass = SSL_CTX_get_ex_data(SSL_get_SSL_CTX(ssl), pass_index);
 
-	(void)hint;
 	if (!pass || identity_max < sizeof(pass->name) || secret_max < sizeof(pass->secret))
 		return 0;
 	memcpy(identity, pass->name, sizeof(pass->name));
@@ -98,9 +96,8 @@ static unsigned give_pass(SSL *ssl, const char *hint, char *identity, unsigned i
 }
 
 /* A server may ignore the pre-shared key, and send a certificate instead. */
-static int refuse_certificate(X509_STORE_CTX *store, void *arg)
+static int refuse_certificate(X509_STORE_CTX *store, void *)
 {
-	(void)arg;
 	X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED);
 	return 0;
 }
@@ -125,9 +122,8 @@ static bool attach_pass(SSL_CTX *ctx)
 }
 
 /* libcurl calls this for each connection, after it has applied its own options. */
-static CURLcode on_context(CURL *curl, void *ctx, void *arg)
+static CURLcode on_context(CURL *, void *ctx, void *)
 {
-	(void)curl, (void)arg;
 	SSL_CTX_set_psk_client_callback(ctx, give_pass);
 	SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
 	SSL_CTX_set_cert_verify_callback(ctx, refuse_certificate, NULL);

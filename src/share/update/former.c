@@ -141,12 +141,11 @@ static bool clear_one(void *arg, const char *path, unsigned char type)
 	return true;
 }
 
-static bool clear_folder(void *arg, const char *path, unsigned char type)
+static bool clear_folder(void *arg, const char *path, unsigned char)
 {
 	struct clearing *c = arg;
 	struct former *f = c->former;
 
-	(void)type;
 	if (c->removes && c->error == 0)
 		c->error = dest_folder_remove(f->folder, path);
 	return true;

@@ -49,9 +49,8 @@ void update_resume(struct update *u, struct item *it)
 	close(fd);
 }
 
-static bool note_staged(void *found, const char *path, unsigned char type)
+static bool note_staged(void *found, const char *path, unsigned char)
 {
-	(void)type;
 	*(bool *)found |= part_name_parse(path, NULL) == PART_STAGED;
 	return false;
 }

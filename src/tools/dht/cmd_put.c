@@ -24,9 +24,8 @@ static const struct opt options[] = {
 	{0},
 };
 
-static void leave(int number)
+static void leave(int)
 {
-	(void)number;
 	_exit(EXIT_DONE);
 }
 

@@ -26,15 +26,13 @@ static void note_error(struct load *load, int error)
 
 static void start_operation(struct slot *slot);
 
-static void on_done(void *arg, const struct dht_hash *hash, int error, uint8_t status,
-	const struct dht_answer *answer)
+static void on_done(
+	void *arg, const struct dht_hash *, int error, uint8_t status, const struct dht_answer *)
 {
 	struct slot *slot = arg;
 	struct load *load = slot->load;
 	uint64_t now = clock_ns();
 
-	(void)hash;
-	(void)answer;
 	load->in_flight--;
 	if (error == 0 && slot->operation == LOAD_PUT && status > DHT_BELOW_QUORUM)
 		error = status == DHT_REFUSED ? DHT_ERR_REFUSED : DHT_ERR_PARTIAL;

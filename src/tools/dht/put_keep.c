@@ -9,13 +9,10 @@
 #define SILENT_MS  2000 /* while renewals fail, resolve the servers' names this often */
 #define STALLED_MS 2000
 
-static void on_result(
-	void *keep, const struct dht_hash *hash, enum dht_keep_event event, uint8_t status)
+static void on_result(void *keep, const struct dht_hash *, enum dht_keep_event event, uint8_t)
 {
 	const struct put_keep *k = keep;
 
-	(void)hash;
-	(void)status;
 	if (event == DHT_KEEP_LOST)
 		console_note(&k->session->console,
 			"the servers have lost announcements: announcing all hashes again");

@@ -103,12 +103,11 @@ static json_t *changes_by(const json_t *setting, const char *key)
 	return json_string(reply_flag(setting, key) ? "reload" : "restart");
 }
 
-static json_t *place_of(const json_t *setting, const char *key)
+static json_t *place_of(const json_t *setting, const char *)
 {
 	const char *file = reply_text(setting, "file");
 	uint64_t line = reply_number(setting, "line");
 
-	(void)key;
 	if (*file && line)
 		return json_sprintf("%s:%lu", file, (unsigned long)line);
 	return json_string(*file ? file : "default");

@@ -41,13 +41,12 @@ static const char *filter_for(char **argv)
 }
 
 /* glibc passes the program's arguments to constructors. */
-__attribute__((constructor)) static void enter_filter(int argc, char **argv)
+__attribute__((constructor)) static void enter_filter(int, char **argv)
 {
 	static struct sock_filter code[BPF_MAXINSNS];
 	const char *hex = filter_for(argv);
 	size_t len = 0;
 
-	(void)argc;
 	if (!hex || !is_dht_share())
 		return;
 	for (; len < sizeof(code) && hex[0] && hex[1]; hex += BYTE_DIGITS)

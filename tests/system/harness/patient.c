@@ -47,10 +47,8 @@ enum line_verdict __wrap_line_step(struct line_watch *w, uint64_t size, uint64_t
 	return __real_line_step(w, size, now_ms);
 }
 
-bool __wrap_choice_ends_window(const struct choice *c, const struct choice_window *w)
+bool __wrap_choice_ends_window(const struct choice *, const struct choice_window *)
 {
-	(void)c;
-	(void)w;
 	return false;
 }
 

@@ -16,12 +16,11 @@ static void one_request(struct rig *rig, enum request_kind kind)
 	assert_int_equal(rig_send(rig), 1);
 }
 
-static void providers_answer_a_lookup(void **state)
+static void providers_answer_a_lookup(void **)
 {
 	struct rig rig;
 	struct outcome o;
 
-	(void)state;
 	one_request(&rig, REQUEST_GET);
 	rig_providers(&rig, &rig.sent[0], 8000, 0);
 	assert_true(requester_take(rig.r, &o));
@@ -40,7 +39,7 @@ static void providers_answer_a_lookup(void **state)
 	rig_stop(&rig);
 }
 
-static void who_may_answer(void **state)
+static void who_may_answer(void **)
 {
 	struct provider p = {.port = 1};
 	uint8_t bytes[64];
@@ -48,7 +47,6 @@ static void who_may_answer(void **state)
 	struct msg m = {.type = MSG_PROVIDERS};
 	struct rig rig;
 
-	(void)state;
 	one_request(&rig, REQUEST_GET);
 	write_u8(&w, 0);
 	write_u32(&w, 1);
@@ -74,14 +72,13 @@ static void who_may_answer(void **state)
 	rig_stop(&rig);
 }
 
-static void what_is_no_answer_to_it(void **state)
+static void what_is_no_answer_to_it(void **)
 {
 	struct rig rig;
 	struct msg m = {.type = MSG_PONG};
 	uint8_t bytes[32] = {MSG_PROVIDERS, 0, 9};
 	struct addr from;
 
-	(void)state;
 	one_request(&rig, REQUEST_GET);
 	from = rig.servers[0].addr;
 	rig_answer(&rig, &rig.sent[0], &m);
@@ -102,12 +99,11 @@ static void what_is_no_answer_to_it(void **state)
 	rig_stop(&rig);
 }
 
-static void an_answer_that_comes_late_still_counts(void **state)
+static void an_answer_that_comes_late_still_counts(void **)
 {
 	struct rig rig;
 	struct rig_sent first;
 
-	(void)state;
 	one_request(&rig, REQUEST_PUT);
 	rig_keep(&rig, 0, &first);
 	for (int i = 0; i < 2; i++)
@@ -120,13 +116,12 @@ static void an_answer_that_comes_late_still_counts(void **state)
 	rig_stop(&rig);
 }
 
-static void the_address_that_the_server_sees(void **state)
+static void the_address_that_the_server_sees(void **)
 {
 	static const uint8_t statuses[1] = {DHT_REFUSED};
 	struct msg m = {.type = MSG_DONE, .done = {.ttl_s = 60, .statuses = {statuses, 1}}};
 	struct rig rig;
 
-	(void)state;
 	one_request(&rig, REQUEST_PUT);
 	/* An older server does not tell the client's address. */
 	rig_done(&rig, &rig.sent[0], 0);
@@ -152,13 +147,12 @@ static void the_address_that_the_server_sees(void **state)
 	rig_stop(&rig);
 }
 
-static void a_lookup_in_several_datagrams(void **state)
+static void a_lookup_in_several_datagrams(void **)
 {
 	struct rig rig;
 	struct msg m = {.type = MSG_PROVIDERS};
 	uint8_t bytes[64] = {0};
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	for (int i = 0; i < 3; i++)
@@ -187,12 +181,11 @@ static void a_lookup_in_several_datagrams(void **state)
 	rig_stop(&rig);
 }
 
-static void pages_are_followed_to_the_last(void **state)
+static void pages_are_followed_to_the_last(void **)
 {
 	struct rig rig;
 	struct outcome o;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	rig_request(&rig, REQUEST_GET, "x");
@@ -226,11 +219,10 @@ static void pages_are_followed_to_the_last(void **state)
 	rig_stop(&rig);
 }
 
-static void another_server_starts_from_the_first_page(void **state)
+static void another_server_starts_from_the_first_page(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	one_request(&rig, REQUEST_GET);
 	rig_providers(&rig, &rig.sent[0], 1, 77);
 	assert_int_equal(rig_send(&rig), 1);
@@ -247,12 +239,11 @@ static void another_server_starts_from_the_first_page(void **state)
 	rig_stop(&rig);
 }
 
-static void servers_that_never_get_to_the_second_page_are_an_error(void **state)
+static void servers_that_never_get_to_the_second_page_are_an_error(void **)
 {
 	struct rig rig;
 	size_t first_pages = 0;
 
-	(void)state;
 	one_request(&rig, REQUEST_GET);
 	while (rig.count == 1 && first_pages < 1000) {
 		/* Only first pages are answered. The requester asks for the second page until it is
@@ -270,12 +261,11 @@ static void servers_that_never_get_to_the_second_page_are_an_error(void **state)
 	rig_stop(&rig);
 }
 
-static void pages_without_end_are_an_error(void **state)
+static void pages_without_end_are_an_error(void **)
 {
 	struct rig rig;
 	size_t pages = 0;
 
-	(void)state;
 	one_request(&rig, REQUEST_GET);
 	while (rig.count == 1) {
 		pages++;
@@ -287,7 +277,7 @@ static void pages_without_end_are_an_error(void **state)
 	rig_stop(&rig);
 }
 
-static void what_each_status_means(void **state)
+static void what_each_status_means(void **)
 {
 	static const struct {
 		uint8_t status;
@@ -303,7 +293,6 @@ static void what_each_status_means(void **state)
 	struct rig rig;
 	struct outcome o;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(table); i++) {
 		one_request(&rig, i % 2 ? REQUEST_DROP : REQUEST_PUT);
 		rig_done(&rig, &rig.sent[0], table[i].status);
@@ -349,12 +338,11 @@ static void ended(struct rig *rig, const char *text, uint8_t status, int error, 
 	assert_int_equal(o.ttl_s, ttl_s);
 }
 
-static void what_was_not_stored_in_time_is_tried_again(void **state)
+static void what_was_not_stored_in_time_is_tried_again(void **)
 {
 	struct rig rig;
 	struct rig_sent first;
 
-	(void)state;
 	put_three(&rig, 1, &first);
 	done_of_three(&rig, &first, 0, 4, 2, 50);
 	/* The same answer again does not count as another one. */
@@ -376,12 +364,11 @@ static void what_was_not_stored_in_time_is_tried_again(void **state)
 	rig_stop(&rig);
 }
 
-static void what_is_never_in_time_ends(void **state)
+static void what_is_never_in_time_ends(void **)
 {
 	struct rig rig;
 	struct rig_sent first;
 
-	(void)state;
 	put_three(&rig, 1, &first);
 	for (int i = 0; i < 3; i++) {
 		assert_int_equal(rig.count, 1);
@@ -396,12 +383,11 @@ static void what_is_never_in_time_ends(void **state)
 	rig_stop(&rig);
 }
 
-static void what_a_server_said_outlives_it(void **state)
+static void what_a_server_said_outlives_it(void **)
 {
 	struct rig rig;
 	struct rig_sent first;
 
-	(void)state;
 	put_three(&rig, 1, &first);
 	done_of_three(&rig, &first, 0, 4, 3, 50);
 	rig_wait(&rig, 60000);
@@ -413,12 +399,11 @@ static void what_a_server_said_outlives_it(void **state)
 
 /* The server did answer, so other requests still go to it. Only this transaction moves to another
  * server. */
-static void a_server_that_is_never_in_time_is_left(void **state)
+static void a_server_that_is_never_in_time_is_left(void **)
 {
 	struct rig rig;
 	struct rig_sent first;
 
-	(void)state;
 	put_three(&rig, 2, &first);
 	for (int i = 0; i < 2; i++) {
 		assert_int_equal(rig.sent[0].out.server, 0);
@@ -440,13 +425,12 @@ static void a_server_that_is_never_in_time_is_left(void **state)
 	rig_stop(&rig);
 }
 
-static void a_done_of_another_size_is_no_answer(void **state)
+static void a_done_of_another_size_is_no_answer(void **)
 {
 	const uint8_t statuses[2] = {0};
 	struct msg m = {.type = MSG_DONE, .done.statuses = {.p = statuses, .len = 2}};
 	struct rig rig;
 
-	(void)state;
 	one_request(&rig, REQUEST_PUT);
 	rig_answer(&rig, &rig.sent[0], &m);
 	rig_quiet(&rig);
@@ -455,7 +439,7 @@ static void a_done_of_another_size_is_no_answer(void **state)
 	rig_stop(&rig);
 }
 
-static void errors_have_their_names(void **state)
+static void errors_have_their_names(void **)
 {
 	static const struct {
 		uint16_t code;
@@ -472,7 +456,6 @@ static void errors_have_their_names(void **state)
 	struct rig rig;
 	struct outcome o;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(table); i++) {
 		one_request(&rig, REQUEST_PUT);
 		rig_error(&rig, &rig.sent[0], table[i].code);
@@ -484,11 +467,10 @@ static void errors_have_their_names(void **state)
 	}
 }
 
-static void challenges_are_answered_at_once_but_not_for_ever(void **state)
+static void challenges_are_answered_at_once_but_not_for_ever(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	one_request(&rig, REQUEST_GET);
 	for (uint8_t i = 0; i < 4; i++) {
 		rig_challenge(&rig, &rig.sent[0], i);
@@ -517,12 +499,11 @@ static void answer_first(struct rig *rig, const struct rig_sent *to)
 }
 
 /* The request was sent twice: the server answers one copy, and asks for a cookie for the other. */
-static void what_comes_before_it_is_sent_again_is_not_asked_for(void **state)
+static void what_comes_before_it_is_sent_again_is_not_asked_for(void **)
 {
 	struct rig rig;
 	struct rig_sent first;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	rig_requests(&rig, REQUEST_GET, 2);
@@ -538,14 +519,13 @@ static void what_comes_before_it_is_sent_again_is_not_asked_for(void **state)
 	rig_stop(&rig);
 }
 
-static void pong(void **state)
+static void pong(void **)
 {
 	static const uint8_t name[] = "a name";
 	struct msg m = {.type = MSG_PONG, .pong = {2, 3, 4, {.p = name, .len = 6}}};
 	struct rig rig;
 	struct outcome o;
 
-	(void)state;
 	one_request(&rig, REQUEST_PING);
 	rig_answer(&rig, &rig.sent[0], &m);
 	assert_true(requester_take(rig.r, &o));
@@ -579,9 +559,8 @@ static void server_list(const char *ports, const char *want)
 	rig_stop(&rig);
 }
 
-static void the_asked_server_is_listed_first(void **state)
+static void the_asked_server_is_listed_first(void **)
 {
-	(void)state;
 	server_list("", "");
 	server_list("a", "a");
 	server_list("cba", "cab");
@@ -589,14 +568,13 @@ static void the_asked_server_is_listed_first(void **state)
 	server_list("aaa", "a");
 }
 
-static void a_name_that_is_too_long_is_cut(void **state)
+static void a_name_that_is_too_long_is_cut(void **)
 {
 	uint8_t name[600];
 	struct msg m = {.type = MSG_PONG, .pong.name = {.p = name, .len = sizeof(name)}};
 	struct rig rig;
 	struct outcome o;
 
-	(void)state;
 	memset(name, 'n', sizeof(name));
 	one_request(&rig, REQUEST_PING);
 	rig_answer(&rig, &rig.sent[0], &m);

@@ -4,12 +4,11 @@
 
 #include "rig.h"
 
-static void many_hashes_go_in_few_datagrams(void **state)
+static void many_hashes_go_in_few_datagrams(void **)
 {
 	struct rig rig;
 	size_t hashes = 0;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	rig_requests(&rig, REQUEST_PUT, 100);
@@ -24,7 +23,7 @@ static void many_hashes_go_in_few_datagrams(void **state)
 	rig_stop(&rig);
 }
 
-static void what_differs_goes_apart(void **state)
+static void what_differs_goes_apart(void **)
 {
 	const struct dht_hash h = rig_hash("x");
 	const uint8_t ip[16] = {[15] = 1};
@@ -32,7 +31,6 @@ static void what_differs_goes_apart(void **state)
 		{.ip = ip, .port = 2, .ttl_s = 5}};
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 2);
 	rig_start(&rig);
 	for (size_t i = 0; i < 2 * COUNT(puts); i++) {
@@ -51,12 +49,11 @@ static void what_differs_goes_apart(void **state)
 	rig_stop(&rig);
 }
 
-static void kinds_take_turns(void **state)
+static void kinds_take_turns(void **)
 {
 	struct rig rig;
 	size_t gets = 0;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig.config.window = 8;
 	rig_start(&rig);
@@ -69,11 +66,10 @@ static void kinds_take_turns(void **state)
 	rig_stop(&rig);
 }
 
-static void the_window_is_kept(void **state)
+static void the_window_is_kept(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig.config.window = 2;
 	rig_start(&rig);
@@ -90,13 +86,12 @@ static void the_window_is_kept(void **state)
 	rig_stop(&rig);
 }
 
-static void the_same_is_sent_again_with_growing_pauses(void **state)
+static void the_same_is_sent_again_with_growing_pauses(void **)
 {
 	struct rig rig;
 	struct rig_sent first;
 	uint64_t least = RIG_TIMEOUT_MS * 1000, last;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	rig_request(&rig, REQUEST_GET, "x");
@@ -137,9 +132,8 @@ static void route(size_t servers, uint32_t tries, const char *want)
 	rig_stop(&rig);
 }
 
-static void a_silent_server_is_left(void **state)
+static void a_silent_server_is_left(void **)
 {
-	(void)state;
 	route(1, 6, "aaaaaa");
 	route(2, 6, "aabbaa");
 	route(3, 6, "aabbcc");
@@ -148,11 +142,10 @@ static void a_silent_server_is_left(void **state)
 	route(3, 2, "ab");
 }
 
-static void who_answered_last_is_asked_first(void **state)
+static void who_answered_last_is_asked_first(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 3);
 	rig_start(&rig);
 	rig_request(&rig, REQUEST_GET, "x");
@@ -172,11 +165,10 @@ static void who_answered_last_is_asked_first(void **state)
 	rig_stop(&rig);
 }
 
-static void where_nobody_listens_the_next_is_asked_at_once(void **state)
+static void where_nobody_listens_the_next_is_asked_at_once(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 3);
 	rig_start(&rig);
 	rig_requests(&rig, REQUEST_GET, 2000);
@@ -202,11 +194,10 @@ static void where_nobody_listens_the_next_is_asked_at_once(void **state)
 	rig_stop(&rig);
 }
 
-static void silence_ends_what_waits_behind_it_too(void **state)
+static void silence_ends_what_waits_behind_it_too(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig.config.window = 4;
 	rig_start(&rig);
@@ -216,12 +207,11 @@ static void silence_ends_what_waits_behind_it_too(void **state)
 	rig_stop(&rig);
 }
 
-static void a_loss_does_not(void **state)
+static void a_loss_does_not(void **)
 {
 	struct rig rig;
 	struct rig_sent second;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig.config.window = 2;
 	rig.config.tries = 1;
@@ -259,11 +249,10 @@ static size_t answer_all(struct rig *rig)
 	return rig_send(rig);
 }
 
-static void losses_shrink_the_window_and_answers_grow_it(void **state)
+static void losses_shrink_the_window_and_answers_grow_it(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	rig_requests(&rig, REQUEST_SERVERS, 5000);
@@ -277,12 +266,11 @@ static void losses_shrink_the_window_and_answers_grow_it(void **state)
 	rig_stop(&rig);
 }
 
-static void a_rate_limit_stops_what_is_new_for_a_while(void **state)
+static void a_rate_limit_stops_what_is_new_for_a_while(void **)
 {
 	const struct msg m = {.type = MSG_SERVER_LIST};
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	rig_requests(&rig, REQUEST_SERVERS, 2000);
@@ -297,12 +285,11 @@ static void a_rate_limit_stops_what_is_new_for_a_while(void **state)
 	rig_stop(&rig);
 }
 
-static void a_rate_limit_is_waited_out_and_reported_in_the_end(void **state)
+static void a_rate_limit_is_waited_out_and_reported_in_the_end(void **)
 {
 	struct rig rig;
 	size_t sent = 0;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	rig_request(&rig, REQUEST_GET, "x");
@@ -317,11 +304,10 @@ static void a_rate_limit_is_waited_out_and_reported_in_the_end(void **state)
 	rig_stop(&rig);
 }
 
-static void who_shuts_down_is_left(void **state)
+static void who_shuts_down_is_left(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 2);
 	rig_start(&rig);
 	rig_request(&rig, REQUEST_PUT, "x");
@@ -339,12 +325,11 @@ static void who_shuts_down_is_left(void **state)
 	rig_stop(&rig);
 }
 
-static void a_request_for_one_server_asks_no_other(void **state)
+static void a_request_for_one_server_asks_no_other(void **)
 {
 	struct request_spec spec = {.kind = REQUEST_PING, .server = 1, .tries = 3};
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 3);
 	rig_start(&rig);
 	assert_non_null(requester_start(rig.r, &spec));

@@ -58,9 +58,8 @@ static struct dht *connect_past(struct responder *silent, const char *servers, b
 	return open_with(servers, base_only, 50, 6);
 }
 
-static int resume_clock(void **state)
+static int resume_clock(void **)
 {
-	(void)state;
 	test_clock_resume();
 	return 0;
 }
@@ -87,14 +86,13 @@ static void on_progress(void *arg, size_t done, size_t total)
 	steps->calls++;
 }
 
-static void get_many(void **state)
+static void get_many(void **)
 {
 	struct dht_hash *hashes = calloc(MANY, sizeof(*hashes));
 	struct responder responder;
 	struct dht_answer *answers;
 	struct steps steps = {0};
 
-	(void)state;
 	responder_start(&responder, 0);
 	for (uint32_t i = 0; i < MANY; i++)
 		hashes[i] = hash((uint8_t)(i % 251), 0, i);
@@ -123,7 +121,7 @@ static void get_many(void **state)
 	free(hashes);
 }
 
-static void statuses_and_what_a_put_returns(void **state)
+static void statuses_and_what_a_put_returns(void **)
 {
 	static const struct {
 		uint8_t statuses[3];
@@ -144,7 +142,6 @@ static void statuses_and_what_a_put_returns(void **state)
 	uint8_t statuses[3];
 	uint32_t ttl_s;
 
-	(void)state;
 	responder_start(&responder, 0);
 	struct dht *d = connect_to(responder.address, false);
 	for (size_t i = 0; i < COUNT(table); i++) {
@@ -162,14 +159,13 @@ static void statuses_and_what_a_put_returns(void **state)
 	responder_stop(&responder);
 }
 
-static void put_many_by_base_messages(void **state)
+static void put_many_by_base_messages(void **)
 {
 	struct dht_hash *hashes = calloc(MANY, sizeof(*hashes));
 	uint8_t *statuses = malloc(MANY);
 	struct responder responder;
 	uint32_t ttl_s = 5;
 
-	(void)state;
 	responder_start(&responder, 0);
 	for (uint32_t i = 0; i < MANY; i++)
 		hashes[i] = hash(2, 2, i);
@@ -186,12 +182,11 @@ static void put_many_by_base_messages(void **state)
 	free(statuses);
 }
 
-static void nothing_is_done_at_once(void **state)
+static void nothing_is_done_at_once(void **)
 {
 	struct dht_answer *answers = (struct dht_answer *)&answers;
 	uint32_t ttl_s = 5;
 
-	(void)state;
 	struct dht *d = connect_to("127.8.0.9", false);
 	assert_int_equal(dht_get(d, NULL, 0, &answers), 0);
 	assert_null(answers);
@@ -202,13 +197,12 @@ static void nothing_is_done_at_once(void **state)
 	dht_close(d);
 }
 
-static void wrong_arguments(void **state)
+static void wrong_arguments(void **)
 {
 	struct dht_hash hashes[2] = {{.len = 1}, {.len = 0}};
 	struct dht_answer *answers;
 	size_t n;
 
-	(void)state;
 	struct dht *d = connect_to("127.8.0.9", false);
 	assert_int_equal(dht_get(d, hashes, 2, &answers), DHT_ERR_ARGUMENT);
 	assert_null(answers);
@@ -228,14 +222,13 @@ static void wrong_arguments(void **state)
 	dht_close(d);
 }
 
-static void silence_ends_every_call(void **state)
+static void silence_ends_every_call(void **)
 {
 	struct dht_hash hashes[2] = {hash(2, 0, 0), hash(2, 0, 1)};
 	struct responder responder;
 	struct dht_answer *answers;
 	uint8_t statuses[2];
 
-	(void)state;
 	responder_start(&responder, 0);
 	responder.silent = true;
 	for (int base = 0; base < 2; base++) {
@@ -254,7 +247,7 @@ static void silence_ends_every_call(void **state)
 	responder_stop(&responder);
 }
 
-static void nobody_there_is_known_soon(void **state)
+static void nobody_there_is_known_soon(void **)
 {
 	struct dht_hash h = hash(2, 0, 0);
 	struct dht_options options = {.timeout_ms = 500};
@@ -262,7 +255,6 @@ static void nobody_there_is_known_soon(void **state)
 	char nobody[32];
 	struct dht *d;
 
-	(void)state;
 	responder_nobody(nobody, 0);
 	options.servers = nobody;
 	assert_int_equal(dht_open(&d, &options), 0);
@@ -274,7 +266,7 @@ static void nobody_there_is_known_soon(void **state)
 	dht_close(d);
 }
 
-static void the_next_server_takes_over(void **state)
+static void the_next_server_takes_over(void **)
 {
 	struct dht_hash h = hash(2, 0, 0);
 	struct responder silent, good;
@@ -282,7 +274,6 @@ static void the_next_server_takes_over(void **state)
 	struct dht_trip trip;
 	char list[80];
 
-	(void)state;
 	responder_start(&silent, 0);
 	responder_start(&good, 1);
 	snprintf(list, sizeof(list), "%s,%s", silent.address, good.address);
@@ -299,14 +290,13 @@ static void the_next_server_takes_over(void **state)
 }
 
 /* A LOOKUP would find nobody: that is what dht_want() tries when the notice is late. */
-static void want_one_of_several(void **state)
+static void want_one_of_several(void **)
 {
 	struct dht_hash hashes[3] = {hash(1, 0, 0), hash(3, 0, 0), hash(1, 0, 1)};
 	struct responder responder;
 	struct dht_provider provider;
 	size_t which;
 
-	(void)state;
 	responder_start(&responder, 0);
 	struct dht *d = connect_to(responder.address, false);
 	/* The server says that a provider of the watch's first hash has appeared. */
@@ -324,12 +314,11 @@ static void want_one_of_several(void **state)
 	responder_stop(&responder);
 }
 
-static void a_want_that_nobody_fulfils(void **state)
+static void a_want_that_nobody_fulfils(void **)
 {
 	struct dht_hash h = hash(1, 9, 0);
 	struct responder responder;
 
-	(void)state;
 	responder_start(&responder, 0);
 	test_clock_stop();
 	responder.lag_ms = 250;
@@ -350,14 +339,13 @@ static void a_want_that_nobody_fulfils(void **state)
 }
 
 /* The server watches the first hash only. The call does not go on waiting for that one alone. */
-static void a_want_for_more_than_is_watched(void **state)
+static void a_want_for_more_than_is_watched(void **)
 {
 	struct dht_hash hashes[3] = {hash(1, 9, 0), hash(1, 3, 0), hash(1, 3, 1)};
 	struct responder responder;
 	struct dht_provider provider;
 	size_t which;
 
-	(void)state;
 	responder_start(&responder, 0);
 	struct dht *d = connect_to(responder.address, false);
 	assert_int_equal(dht_want(d, hashes, 3, UINT32_MAX, NULL, NULL), DHT_ERR_FULL);
@@ -369,7 +357,7 @@ static void a_want_for_more_than_is_watched(void **state)
 	responder_stop(&responder);
 }
 
-static void ping_and_servers(void **state)
+static void ping_and_servers(void **)
 {
 	struct responder responder;
 	struct dht_server_info info;
@@ -377,7 +365,6 @@ static void ping_and_servers(void **state)
 	struct steps steps = {0};
 	size_t n;
 
-	(void)state;
 	responder_start(&responder, 0);
 	struct dht *d = connect_to(responder.address, false);
 	dht_set_progress(d, on_progress, &steps);
@@ -414,14 +401,13 @@ static void let_it_finish(struct dht *d)
 	}
 }
 
-static void a_learned_server_takes_over(void **state)
+static void a_learned_server_takes_over(void **)
 {
 	struct dht_hash h = hash(2, 0, 0);
 	struct responder given, other;
 	struct dht_answer *answers;
 	struct dht_trip trip;
 
-	(void)state;
 	responder_start(&other, 1);
 	for (int learning = 0; learning < 2; learning++) {
 		responder_start(&given, 0);
@@ -446,13 +432,12 @@ static void a_learned_server_takes_over(void **state)
 
 /* Later requests do not even wait for the first time-out, although no error says that the server is
  * gone. */
-static void a_silent_server_is_not_waited_for_again(void **state)
+static void a_silent_server_is_not_waited_for_again(void **)
 {
 	struct dht_hash h = hash(2, 0, 0);
 	struct responder silent, good;
 	char list[80];
 
-	(void)state;
 	responder_start(&silent, 0);
 	responder_start(&good, 1);
 	snprintf(list, sizeof(list), "%s,%s", silent.address, good.address);
@@ -465,11 +450,10 @@ static void a_silent_server_is_not_waited_for_again(void **state)
 	responder_stop(&good);
 }
 
-static void exit_waits_for_the_end(void **state)
+static void exit_waits_for_the_end(void **)
 {
 	struct responder responder;
 
-	(void)state;
 	for (int base = 0; base < 2; base++) {
 		responder_start(&responder, 0);
 		struct dht *d = connect_to(responder.address, base);
@@ -486,11 +470,10 @@ static void exit_waits_for_the_end(void **state)
 	}
 }
 
-static void an_exit_that_was_lost_is_sent_again(void **state)
+static void an_exit_that_was_lost_is_sent_again(void **)
 {
 	struct responder responder;
 
-	(void)state;
 	responder_start(&responder, 0);
 	responder.deaf = true;
 	struct dht *d = connect_in_haste(responder.address, false);
@@ -500,14 +483,13 @@ static void an_exit_that_was_lost_is_sent_again(void **state)
 	responder_stop(&responder);
 }
 
-static void a_call_that_the_system_fails(void **state)
+static void a_call_that_the_system_fails(void **)
 {
 	struct dht_hash h = hash(2, 0, 0);
 	struct responder responder;
 	struct dht_answer *answers;
 	struct rlimit limit, none;
 
-	(void)state;
 	responder_start(&responder, 0);
 	struct dht *d = connect_to(responder.address, false);
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);

@@ -17,12 +17,11 @@ static struct options options_of(struct span raw)
 	return o;
 }
 
-static void a_lookup(void **state)
+static void a_lookup(void **)
 {
 	struct rig rig;
 	struct span hash, rest;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	rig_request(&rig, REQUEST_GET, "one");
@@ -44,7 +43,7 @@ static void a_lookup(void **state)
 	rig_stop(&rig);
 }
 
-static void an_announce_and_a_withdraw(void **state)
+static void an_announce_and_a_withdraw(void **)
 {
 	const struct dht_hash h = rig_hash("x");
 	const uint8_t ip[16] = {[10] = 0xff, [11] = 0xff, [12] = 10, [15] = 9};
@@ -52,7 +51,6 @@ static void an_announce_and_a_withdraw(void **state)
 	struct request_spec spec = {.kind = REQUEST_PUT, .hash = &h, .put = &put, .server = -1};
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	requester_start(rig.r, &spec);
@@ -74,13 +72,12 @@ static void an_announce_and_a_withdraw(void **state)
 	rig_stop(&rig);
 }
 
-static void short_requests_are_padded_and_strangers_more(void **state)
+static void short_requests_are_padded_and_strangers_more(void **)
 {
 	static const enum request_kind kinds[] = {REQUEST_GET, REQUEST_PUT, REQUEST_DROP,
 		REQUEST_PING, REQUEST_SERVERS, REQUEST_WATCH};
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	for (size_t i = 0; i < COUNT(kinds); i++) {
@@ -101,11 +98,10 @@ static void short_requests_are_padded_and_strangers_more(void **state)
 	rig_stop(&rig);
 }
 
-static void a_cookie_goes_to_its_server_only(void **state)
+static void a_cookie_goes_to_its_server_only(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 2);
 	rig_start(&rig);
 	rig_request(&rig, REQUEST_GET, "x");
@@ -151,12 +147,11 @@ static void request_signed(struct rig *rig, enum request_kind kind)
 	rig_request(rig, kind, "x");
 }
 
-static void each_try_is_signed_anew(void **state)
+static void each_try_is_signed_anew(void **)
 {
 	uint8_t macs[6][OPTION_MAC_LEN];
 	struct rig rig;
 
-	(void)state;
 	request_signed(&rig, REQUEST_PUT);
 	assert_int_equal(rig_send(&rig), 1);
 	for (size_t i = 0; i < 6; i++) {
@@ -179,7 +174,7 @@ static void each_try_is_signed_anew(void **state)
 	rig_stop(&rig);
 }
 
-static void a_datagram_is_filled_and_never_too_long(void **state)
+static void a_datagram_is_filled_and_never_too_long(void **)
 {
 	static const enum request_kind kinds[] = {
 		REQUEST_GET, REQUEST_PUT, REQUEST_DROP, REQUEST_WATCH};
@@ -187,7 +182,6 @@ static void a_datagram_is_filled_and_never_too_long(void **state)
 		"a name of sixty-four bytes, which is the longest one that it may";
 	struct rig rig;
 
-	(void)state;
 	static_assert(sizeof(name) == REQUESTER_KEY_NAME_MAX + 1, "the longest name");
 	for (size_t i = 0; i < COUNT(kinds) * 2; i++) {
 		bool longest = i >= COUNT(kinds);
@@ -223,13 +217,12 @@ static void send_watch(struct rig *rig, struct rig_sent *watch)
 /* Each time that another watch of its hash ends, a watch is sent again. dht_want() in short pieces
  * does that several times a second. The network may also double a datagram now and then, and the
  * server then takes it for a replay. */
-static void a_watch_is_signed_anew_each_time(void **state)
+static void a_watch_is_signed_anew_each_time(void **)
 {
 	uint8_t macs[8][OPTION_MAC_LEN];
 	struct rig_sent watch, other;
 	struct rig rig;
 
-	(void)state;
 	request_signed(&rig, REQUEST_WATCH);
 	send_watch(&rig, &watch);
 	rig_done(&rig, &watch, 0);

@@ -32,9 +32,8 @@ static int set_up(void **state)
 	return setenv("XDG_CONFIG_HOME", scratch, 1);
 }
 
-static void stronger_sources_win(void **state)
+static void stronger_sources_win(void **)
 {
-	(void)state;
 	assert_int_equal(server_with(NULL, NULL), 1);
 	setenv("DHT_SERVER", "192.0.2.2", 1);
 	assert_int_equal(server_with(NULL, NULL), 2);
@@ -46,9 +45,8 @@ static void stronger_sources_win(void **state)
 	unsetenv("DHT_PROFILE");
 }
 
-static void what_is_wrong_is_named(void **state)
+static void what_is_wrong_is_named(void **)
 {
-	(void)state;
 	assert_int_equal(server_with(NULL, "none"), DHT_ERR_CONFIG);
 	assert_non_null(strstr(why, "there is no profile 'none'"));
 	assert_int_equal(server_with(NULL, "signed"), DHT_ERR_CONFIG);

@@ -109,7 +109,7 @@ static struct dht *connect_to(const struct responder *r)
 	return d;
 }
 
-static void options_out_of_their_range(void **state)
+static void options_out_of_their_range(void **)
 {
 	static const uint8_t key[32];
 	static const char long_name[] =
@@ -136,7 +136,6 @@ static void options_out_of_their_range(void **state)
 		.key_name = long_name + 1};
 	struct dht *d;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++) {
 		d = (struct dht *)&d;
 		assert_int_equal(dht_open(&d, &bad[i]), DHT_ERR_ARGUMENT);
@@ -150,12 +149,11 @@ static void options_out_of_their_range(void **state)
 	assert_int_equal(dht_open(NULL, NULL), DHT_ERR_ARGUMENT);
 }
 
-static void opening_sends_nothing_and_waits_for_nothing(void **state)
+static void opening_sends_nothing_and_waits_for_nothing(void **)
 {
 	struct dht *d;
 	struct dht_trip trip;
 
-	(void)state;
 	assert_int_equal(dht_open(&d, NULL), 0);
 	assert_true(dht_fd(d) >= 0);
 	assert_int_equal(dht_timeout_ms(d), -1);
@@ -165,14 +163,13 @@ static void opening_sends_nothing_and_waits_for_nothing(void **state)
 	dht_close(d);
 }
 
-static void a_get_a_put_and_a_drop(void **state)
+static void a_get_a_put_and_a_drop(void **)
 {
 	struct responder responder;
 	struct log get = {0}, put = {0}, drop = {0}, stored = {0};
 	const struct dht_put_options options = {.port = 5};
 	struct dht_trip trip;
 
-	(void)state;
 	responder_start(&responder, 0);
 	struct dht *d = connect_to(&responder);
 	struct dht_hash there = hash(2, 0), refused = hash(3, 2);
@@ -204,12 +201,11 @@ static void a_get_a_put_and_a_drop(void **state)
 	responder_stop(&responder);
 }
 
-static void callbacks_may_start_and_cancel(void **state)
+static void callbacks_may_start_and_cancel(void **)
 {
 	struct responder responder;
 	struct log log = {.start_more = 50}, other = {0};
 
-	(void)state;
 	responder_start(&responder, 0);
 	struct dht *d = log.d = connect_to(&responder);
 	struct dht_hash h = hash(2, 0);
@@ -229,12 +225,11 @@ static void callbacks_may_start_and_cancel(void **state)
 	responder_stop(&responder);
 }
 
-static void a_watch_tells_what_is_there_and_what_comes(void **state)
+static void a_watch_tells_what_is_there_and_what_comes(void **)
 {
 	struct responder responder;
 	struct log log = {0};
 
-	(void)state;
 	responder_start(&responder, 0);
 	struct dht *d = log.d = connect_to(&responder);
 	struct dht_hash h = hash(2, 0);
@@ -257,12 +252,11 @@ static void a_watch_tells_what_is_there_and_what_comes(void **state)
 	responder_stop(&responder);
 }
 
-static void closing_ends_what_is_under_way(void **state)
+static void closing_ends_what_is_under_way(void **)
 {
 	struct responder responder;
 	struct log done = {.start_more = 100}, watch = {0};
 
-	(void)state;
 	responder_start(&responder, 0);
 	responder.silent = true;
 	struct dht *d = done.d = connect_to(&responder);
@@ -281,13 +275,12 @@ static void closing_ends_what_is_under_way(void **state)
 	responder_stop(&responder);
 }
 
-static void time_outs_come_by_themselves(void **state)
+static void time_outs_come_by_themselves(void **)
 {
 	struct responder responder;
 	struct log log = {0};
 	struct dht *d;
 
-	(void)state;
 	responder_start(&responder, 0);
 	responder.silent = true;
 	struct dht_options options = {.servers = responder.address, .timeout_ms = 20, .tries = 3};
@@ -314,13 +307,12 @@ static void time_outs_come_by_themselves(void **state)
 	responder_stop(&responder);
 }
 
-static void what_cannot_be_started(void **state)
+static void what_cannot_be_started(void **)
 {
 	struct dht_hash good = hash(1, 1), none = {0}, too_long = {.len = 65};
 	struct dht_options options = {.base_only = true};
 	struct dht *d;
 
-	(void)state;
 	assert_int_equal(dht_open(&d, NULL), 0);
 	errno = 0;
 	assert_null(dht_start_get(d, &none, on_done, NULL));
@@ -342,13 +334,12 @@ static void what_cannot_be_started(void **state)
 }
 
 /* As a server's worker does with a handle that it got from its parent. */
-static void a_child_closes_the_handle(void **state)
+static void a_child_closes_the_handle(void **)
 {
 	struct responder responder;
 	struct log log = {0};
 	int status;
 
-	(void)state;
 	responder_start(&responder, 0);
 	struct dht *d = connect_to(&responder);
 	struct dht_hash h = hash(2, 0);
@@ -386,7 +377,7 @@ static void move_to(const char *address)
 }
 
 /* In a network of its own. This test must be the last one. */
-static void a_base_put_names_the_present_address(void **state)
+static void a_base_put_names_the_present_address(void **)
 {
 	struct dht_options options = {.base_only = true, .timeout_ms = 60000};
 	struct dht_hash h = hash(2, 0);
@@ -395,7 +386,6 @@ static void a_base_put_names_the_present_address(void **state)
 	uint8_t ip[16];
 	struct dht *d;
 
-	(void)state;
 	if (unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0)
 		SKIP("no user namespace can be made here");
 	move_to("127.0.0.1");

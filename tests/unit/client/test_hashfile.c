@@ -27,11 +27,10 @@ static FILE *file(void)
 }
 
 /* The test vectors of FIPS 180-2, appendix B. */
-static void nothing_abc_and_a_million(void **state)
+static void nothing_abc_and_a_million(void **)
 {
 	FILE *f = file();
 
-	(void)state;
 	hash_of(f, "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
 	assert_int_equal(write(fileno(f), "abc", 3), 3);
 	assert_int_equal(lseek(fileno(f), 0, SEEK_SET), 0);
@@ -45,23 +44,21 @@ static void nothing_abc_and_a_million(void **state)
 	fclose(f);
 }
 
-static void what_was_read_before_does_not_count(void **state)
+static void what_was_read_before_does_not_count(void **)
 {
 	FILE *f = file();
 
-	(void)state;
 	assert_int_equal(write(fileno(f), "xyzabc", 6), 6);
 	assert_int_equal(lseek(fileno(f), 3, SEEK_SET), 3);
 	hash_of(f, "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
 	fclose(f);
 }
 
-static void a_pipe_in_pieces(void **state)
+static void a_pipe_in_pieces(void **)
 {
 	struct dht_hash h;
 	int fds[2];
 
-	(void)state;
 	assert_int_equal(pipe(fds), 0);
 	assert_int_equal(write(fds[1], "a", 1), 1);
 	assert_int_equal(write(fds[1], "bc", 2), 2);
@@ -73,11 +70,10 @@ static void a_pipe_in_pieces(void **state)
 	close(fds[0]);
 }
 
-static void what_cannot_be_read(void **state)
+static void what_cannot_be_read(void **)
 {
 	struct dht_hash h = {.len = 77};
 
-	(void)state;
 	assert_int_equal(dht_hash_fd(-1, &h), DHT_ERR_SYSTEM);
 	assert_int_equal(errno, EBADF);
 	assert_int_equal(h.len, 77);

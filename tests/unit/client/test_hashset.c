@@ -20,12 +20,11 @@ static struct dht_hash hash_for(uint32_t i)
 	return h;
 }
 
-static void slots_stay_while_the_set_grows(void **state)
+static void slots_stay_while_the_set_grows(void **)
 {
 	struct dht_hash h = hash_for(0);
 	struct hashset s;
 
-	(void)state;
 	hashset_init(&s, key);
 	assert_int_equal(hashset_find(&s, &h), 0);
 	for (uint32_t i = 0; i < MANY; i++) {
@@ -45,12 +44,11 @@ static void slots_stay_while_the_set_grows(void **state)
 	hashset_fini(&s);
 }
 
-static void free_slots_are_used_again(void **state)
+static void free_slots_are_used_again(void **)
 {
 	struct dht_hash h;
 	struct hashset s;
 
-	(void)state;
 	hashset_init(&s, key);
 	for (uint32_t i = 0; i < MANY; i++) {
 		h = hash_for(i);

@@ -37,11 +37,10 @@ static void refused(const char *text)
 	assert_int_equal(h.len, 77);
 }
 
-static void hexadecimal_of_any_length(void **state)
+static void hexadecimal_of_any_length(void **)
 {
 	char longest[2 * DHT_HASH_MAX + 3];
 
-	(void)state;
 	same("00", "00");
 	same("DeadBeef", "deadbeef");
 	memset(longest, 'a', sizeof(longest));
@@ -58,9 +57,8 @@ static void hexadecimal_of_any_length(void **state)
 	refused("hello");
 }
 
-static void a_named_hash_has_its_length(void **state)
+static void a_named_hash_has_its_length(void **)
 {
-	(void)state;
 	same("sha256:" SHA256, SHA256);
 	same("SHA256:" SHA256, SHA256);
 	same("sha1:" SHA1, SHA1);
@@ -74,9 +72,8 @@ static void a_named_hash_has_its_length(void **state)
 	refused("sha3:" SHA256);
 }
 
-static void as_other_tools_write_it(void **state)
+static void as_other_tools_write_it(void **)
 {
-	(void)state;
 	/* Subresource integrity, also with options; Nix; HTTP's Digest. */
 	same("sha256-" SHA256_64, SHA256);
 	same("sha256-" SHA256_64 "?foo", SHA256);
@@ -109,14 +106,13 @@ static void as_other_tools_write_it(void **state)
 	refused("zzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzz"); /* 260 bits */
 }
 
-static void a_link_may_have_several(void **state)
+static void a_link_may_have_several(void **)
 {
 	static const char hybrid[] = "magnet:?xt=urn:btih:" SHA1 "&xt=urn:btmh:1220" SHA256
 				     "&xt=urn:btih:" SHA1_B;
 	struct dht_hash h[3] = {{0}};
 	char text[2 * DHT_HASH_MAX + 1];
 
-	(void)state;
 	assert_int_equal(dht_hash_parse_all(hybrid, h, 3), 2);
 	dht_hash_format(&h[0], text);
 	assert_string_equal(text, SHA1);
@@ -134,9 +130,8 @@ static void a_link_may_have_several(void **state)
 	same("magnet:?xt=urn:sha1:" SHA1_B, SHA1);
 }
 
-static void magnet_links(void **state)
+static void magnet_links(void **)
 {
-	(void)state;
 	same("magnet:?xt=urn:btih:" SHA1, SHA1);
 	same("magnet:?xt=urn:btih:" SHA1 "&dn=a%20name&tr=udp%3A%2F%2Fx", SHA1);
 	same("magnet:?dn=x&xt=urn:btih:" SHA1_B, SHA1);
@@ -150,9 +145,8 @@ static void magnet_links(void **state)
 	same("urn:btmh:1220" SHA256, SHA256);
 }
 
-static void base32_in_either_case(void **state)
+static void base32_in_either_case(void **)
 {
-	(void)state;
 	same("urn:btih:3i42h3s6nnfq2msvx7xzkyayscx5qbyj", SHA1);
 	same("urn:btih:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA",
 		"0000000000000000000000000000000000000000");
@@ -163,9 +157,8 @@ static void base32_in_either_case(void **state)
 	refused("urn:btih:3I42H3S6NNFQ2MSVX7XZKYAYSCX5QBYJJ");
 }
 
-static void what_is_no_magnet_link_of_ours(void **state)
+static void what_is_no_magnet_link_of_ours(void **)
 {
-	(void)state;
 	refused("magnet:");
 	refused("magnet:?");
 	refused("magnet:?xt");

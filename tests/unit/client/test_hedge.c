@@ -19,12 +19,11 @@ static void ask(struct rig *rig, enum request_kind kind, struct rig_sent *sent)
 	rig_keep(rig, 0, sent);
 }
 
-static void a_late_lookup_goes_to_two_more_servers(void **state)
+static void a_late_lookup_goes_to_two_more_servers(void **)
 {
 	struct rig_sent first, second;
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 5);
 	ask(&rig, REQUEST_GET, &first);
 	assert_int_equal(rig_wait(&rig, HEDGE_MS - 1), 0);
@@ -58,12 +57,11 @@ static void goes_to(struct rig *rig, char alive, const char *want)
 	assert_string_equal(got, want);
 }
 
-static void a_hedge_does_not_move_writes(void **state)
+static void a_hedge_does_not_move_writes(void **)
 {
 	struct rig_sent sent;
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 2);
 	requester_set_learning(rig.r, true);
 	goes_to(&rig, 'b', "ab");
@@ -83,11 +81,10 @@ static void a_hedge_does_not_move_writes(void **state)
 	rig_stop(&rig);
 }
 
-static void lookups_return_to_the_first_server(void **state)
+static void lookups_return_to_the_first_server(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 2);
 	for (int round = 0; round < 2; round++) {
 		for (uint32_t ms = RIG_TIMEOUT_MS; ms < 50000; ms *= 2) {
@@ -109,11 +106,10 @@ static void add_server(struct rig *rig, uint16_t port)
 	requester_add_servers(rig->r, &one, 1);
 }
 
-static void hedges_avoid_servers_that_were_replaced(void **state)
+static void hedges_avoid_servers_that_were_replaced(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 3);
 	for (uint16_t port = 1; port <= 3; port++)
 		add_server(&rig, port);
@@ -124,11 +120,10 @@ static void hedges_avoid_servers_that_were_replaced(void **state)
 	rig_stop(&rig);
 }
 
-static void hedges_go_to_current_servers(void **state)
+static void hedges_go_to_current_servers(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 3);
 	for (uint16_t port = 1; port <= 3; port++)
 		add_server(&rig, port);
@@ -137,13 +132,12 @@ static void hedges_go_to_current_servers(void **state)
 	rig_stop(&rig);
 }
 
-static void writes_and_later_pages_are_not_hedged(void **state)
+static void writes_and_later_pages_are_not_hedged(void **)
 {
 	static const enum request_kind kinds[] = {REQUEST_PUT, REQUEST_DROP, REQUEST_WATCH};
 	struct rig_sent sent;
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 3);
 	ask(&rig, REQUEST_GET, &sent);
 	rig_providers(&rig, &sent, 1, 7);
@@ -154,12 +148,11 @@ static void writes_and_later_pages_are_not_hedged(void **state)
 	rig_stop(&rig);
 }
 
-static void a_hedge_gets_its_cookie_and_its_errors_do_not_count(void **state)
+static void a_hedge_gets_its_cookie_and_its_errors_do_not_count(void **)
 {
 	struct rig_sent first, second;
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 2);
 	ask(&rig, REQUEST_GET, &first);
 	assert_int_equal(rig_wait(&rig, HEDGE_MS), 1);
@@ -193,22 +186,20 @@ static size_t hedges_of(struct rig *rig, size_t n, uint32_t ms, bool hedge_wins)
 	return hedges;
 }
 
-static void a_distant_server_is_not_late(void **state)
+static void a_distant_server_is_not_late(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 2);
 	assert_int_equal(hedges_of(&rig, 1000, 3 * HEDGE_MS, false), 1);
 	rig_stop(&rig);
 }
 
-static void useless_hedges_are_limited_and_useful_ones_are_not(void **state)
+static void useless_hedges_are_limited_and_useful_ones_are_not(void **)
 {
 	size_t useless = 0;
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 2);
 	assert_int_equal(hedges_of(&rig, 1000, HEDGE_MS, true), 1000);
 	for (int i = 0; i < 5000; i++)
@@ -217,11 +208,10 @@ static void useless_hedges_are_limited_and_useful_ones_are_not(void **state)
 	rig_stop(&rig);
 }
 
-static void a_full_window_leaves_a_dead_server(void **state)
+static void a_full_window_leaves_a_dead_server(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 2);
 	rig_requests(&rig, REQUEST_GET, 10000);
 	assert_int_equal(rig_send(&rig), 64);
@@ -235,11 +225,10 @@ static void a_full_window_leaves_a_dead_server(void **state)
 	rig_stop(&rig);
 }
 
-static void a_silent_server_makes_room(void **state)
+static void a_silent_server_makes_room(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 1);
 	for (uint16_t port = 1; port < REQUESTER_SERVERS_MAX; port++)
 		add_server(&rig, port);

@@ -30,9 +30,8 @@ struct bench {
 };
 
 static void count_event(
-	void *bench, const struct dht_hash *hash, enum dht_keep_event event, uint8_t status)
+	void *bench, const struct dht_hash *hash, enum dht_keep_event event, uint8_t)
 {
-	(void)status;
 	assert_int_equal(!hash, event == DHT_KEEP_LOST);
 	((struct bench *)bench)->events[event]++;
 }
@@ -162,11 +161,10 @@ static void assert_status(const struct bench *b, const char *text, bool has, uin
 	assert_int_equal(status, expected);
 }
 
-static void all_are_renewed_after_half_a_lifetime(void **state)
+static void all_are_renewed_after_half_a_lifetime(void **)
 {
 	struct bench b;
 
-	(void)state;
 	bench_start(&b, 2);
 	add_many(&b, 10000);
 	pass(&b, 29000, DHT_STORED);
@@ -185,12 +183,11 @@ static void all_are_renewed_after_half_a_lifetime(void **state)
 	bench_stop(&b);
 }
 
-static void a_withdrawal_waits_for_the_announcement(void **state)
+static void a_withdrawal_waits_for_the_announcement(void **)
 {
 	struct dht_hash h = rig_hash("a");
 	struct bench b;
 
-	(void)state;
 	bench_start(&b, 1);
 	dht_keep_add(b.set, &h, 1);
 	pass(&b, 10, SILENT);
@@ -210,12 +207,11 @@ static void a_withdrawal_waits_for_the_announcement(void **state)
 	bench_stop(&b);
 }
 
-static void an_outage_fails_all_at_once_and_heals(void **state)
+static void an_outage_fails_all_at_once_and_heals(void **)
 {
 	struct dht_hash h = rig_hash("a");
 	struct bench b;
 
-	(void)state;
 	bench_start(&b, 1);
 	add_many(&b, 4 * KEEP_REQUESTS);
 	dht_keep_remove(b.set, &h, 1);
@@ -230,12 +226,11 @@ static void an_outage_fails_all_at_once_and_heals(void **state)
 	bench_stop(&b);
 }
 
-static void only_what_has_failed_is_tried_again(void **state)
+static void only_what_has_failed_is_tried_again(void **)
 {
 	struct dht_hash h = rig_hash("a");
 	struct bench b;
 
-	(void)state;
 	bench_start(&b, 1);
 	add_many(&b, 100);
 	pass(&b, 100, DHT_STORED);
@@ -254,12 +249,11 @@ static void only_what_has_failed_is_tried_again(void **state)
 	bench_stop(&b);
 }
 
-static void a_set_may_be_closed_while_it_works(void **state)
+static void a_set_may_be_closed_while_it_works(void **)
 {
 	struct dht_hash none = {0};
 	struct bench b;
 
-	(void)state;
 	bench_start(&b, 2);
 	assert_int_equal(dht_keep_add(b.set, &none, 1), DHT_ERR_ARGUMENT);
 	add_many(&b, 5000);
@@ -269,12 +263,11 @@ static void a_set_may_be_closed_while_it_works(void **state)
 
 /* No record may expire, and the least that this needs is a full datagram for each 36 hashes, once a
  * lifetime. */
-static void spread_renewals_are_few_even_and_in_time(void **state)
+static void spread_renewals_are_few_even_and_in_time(void **)
 {
 	const size_t lifetimes = 5, least = lifetimes * ((MANY + 35) / 36);
 	struct bench b;
 
-	(void)state;
 	bench_start(&b, 1);
 	b.ttl_s = 200;
 	dht_keep_spread(b.set);
@@ -298,11 +291,10 @@ static void start_many(struct bench *b, uint32_t count)
 	pass(b, 1000, DHT_STORED);
 }
 
-static void a_loss_is_found_and_made_good_at_a_pace(void **state)
+static void a_loss_is_found_and_made_good_at_a_pace(void **)
 {
 	struct bench b;
 
-	(void)state;
 	start_many(&b, MANY);
 	pass(&b, 100000, DHT_STORED);
 	assert_in_range(b.looked_up, 5 * KEEP_SAMPLE, 10 * KEEP_SAMPLE);
@@ -319,11 +311,10 @@ static void a_loss_is_found_and_made_good_at_a_pace(void **state)
 	bench_stop(&b);
 }
 
-static void each_hash_has_its_turn(void **state)
+static void each_hash_has_its_turn(void **)
 {
 	struct bench b;
 
-	(void)state;
 	start_many(&b, 4 * KEEP_SAMPLE);
 	b.end_us[4 * KEEP_SAMPLE - 1] = 0;
 	pass(&b, 81000, DHT_STORED);
@@ -332,11 +323,10 @@ static void each_hash_has_its_turn(void **state)
 }
 
 /* Another machine has the same hashes, on many pages, and we never show up among them. */
-static void renewals_that_do_not_help_get_rare(void **state)
+static void renewals_that_do_not_help_get_rare(void **)
 {
 	struct bench b;
 
-	(void)state;
 	start_many(&b, KEEP_SAMPLE);
 	b.port = 99;
 	b.next = 1;
@@ -366,18 +356,16 @@ static size_t whole_lookups_among(uint32_t providers)
 	return b.unlimited / 2; /* each has two pages */
 }
 
-static void the_more_providers_the_rarer_all_are_fetched(void **state)
+static void the_more_providers_the_rarer_all_are_fetched(void **)
 {
-	(void)state;
 	assert_in_range(whole_lookups_among(30), 90, 110);
 	assert_in_range(whole_lookups_among(320), 2, 25);
 }
 
-static void silence_is_no_loss(void **state)
+static void silence_is_no_loss(void **)
 {
 	struct bench b;
 
-	(void)state;
 	start_many(&b, 10);
 	pass(&b, 60000, SILENT);
 	assert_int_equal(b.announced, 0);

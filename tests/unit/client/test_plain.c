@@ -11,11 +11,10 @@ static void start(struct rig *rig, size_t servers)
 	rig_start(rig);
 }
 
-static void one_slot_for_each_hash(void **state)
+static void one_slot_for_each_hash(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 1);
 	rig_requests(&rig, REQUEST_GET, 100);
 	assert_int_equal(rig_send(&rig), 32);
@@ -29,12 +28,11 @@ static void one_slot_for_each_hash(void **state)
 	rig_stop(&rig);
 }
 
-static void a_have_answers_the_hash_of_its_slot(void **state)
+static void a_have_answers_the_hash_of_its_slot(void **)
 {
 	struct rig rig;
 	struct outcome o;
 
-	(void)state;
 	start(&rig, 1);
 	for (int i = 0; i < 3; i++)
 		rig_request(&rig, REQUEST_GET, i == 0 ? "a" : i == 1 ? "b" : "c");
@@ -55,13 +53,12 @@ static void a_have_answers_the_hash_of_its_slot(void **state)
 	rig_stop(&rig);
 }
 
-static void an_answer_cannot_be_mistaken(void **state)
+static void an_answer_cannot_be_mistaken(void **)
 {
 	struct msg m = {.type = MSG_HAVE};
 	struct rig rig;
 	struct rig_sent a, again;
 
-	(void)state;
 	start(&rig, 2);
 	rig_request(&rig, REQUEST_GET, "a");
 	rig_send(&rig);
@@ -88,13 +85,12 @@ static void an_answer_cannot_be_mistaken(void **state)
 	rig_stop(&rig);
 }
 
-static void slots_that_there_are_not(void **state)
+static void slots_that_there_are_not(void **)
 {
 	struct msg m = {.type = MSG_HAVE};
 	struct requester_path path = {.slot = REQUESTER_SLOTS};
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 1);
 	struct addr from = rig.servers[0].addr;
 	rig_input(&rig, path, &from, &m);
@@ -108,12 +104,11 @@ static void slots_that_there_are_not(void **state)
 	rig_stop(&rig);
 }
 
-static void what_the_last_server_says_still_counts(void **state)
+static void what_the_last_server_says_still_counts(void **)
 {
 	struct rig rig;
 	struct rig_sent a;
 
-	(void)state;
 	start(&rig, 3);
 	rig_request(&rig, REQUEST_GET, "a");
 	rig_send(&rig);
@@ -133,12 +128,11 @@ static void what_the_last_server_says_still_counts(void **state)
 	rig_stop(&rig);
 }
 
-static void a_server_of_the_other_family_has_a_socket_of_its_own(void **state)
+static void a_server_of_the_other_family_has_a_socket_of_its_own(void **)
 {
 	struct rig rig;
 	struct rig_sent a;
 
-	(void)state;
 	rig_init(&rig, 2);
 	rig.config.base_only = true;
 	rig.servers[1].addr.ip = (struct ip){.b = {0x20, 1, 0xd, 0xb8}};
@@ -158,12 +152,11 @@ static void a_server_of_the_other_family_has_a_socket_of_its_own(void **state)
 	rig_stop(&rig);
 }
 
-static void puts_go_in_bursts_behind_which_a_get_asks(void **state)
+static void puts_go_in_bursts_behind_which_a_get_asks(void **)
 {
 	struct rig rig;
 	struct rig_sent get;
 
-	(void)state;
 	start(&rig, 1);
 	rig_requests(&rig, REQUEST_PUT, 100);
 	assert_int_equal(rig_send(&rig), 66);
@@ -197,7 +190,7 @@ static void puts_go_in_bursts_behind_which_a_get_asks(void **state)
 	rig_stop(&rig);
 }
 
-static void an_address_that_is_given_is_put(void **state)
+static void an_address_that_is_given_is_put(void **)
 {
 	const struct dht_hash h = rig_hash("x");
 	const uint8_t ip[16] = {0x20, 0x01, 0x0d, 0xb8, [15] = 9};
@@ -205,7 +198,6 @@ static void an_address_that_is_given_is_put(void **state)
 	struct request_spec spec = {.kind = REQUEST_PUT, .hash = &h, .put = &put, .server = -1};
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 1);
 	requester_start(rig.r, &spec);
 	assert_int_equal(rig_send(&rig), 2);
@@ -213,11 +205,10 @@ static void an_address_that_is_given_is_put(void **state)
 	rig_stop(&rig);
 }
 
-static void without_a_way_there_is_no_address_to_put(void **state)
+static void without_a_way_there_is_no_address_to_put(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 2);
 	rig.config.base_only = true;
 	rig.servers[0].local = (struct ip){0};
@@ -238,13 +229,12 @@ static void without_a_way_there_is_no_address_to_put(void **state)
 	rig_stop(&rig);
 }
 
-static void a_ping_is_a_get_for_what_nobody_has(void **state)
+static void a_ping_is_a_get_for_what_nobody_has(void **)
 {
 	struct request_spec spec = {.kind = REQUEST_PING, .server = -1};
 	struct rig rig;
 	struct outcome o;
 
-	(void)state;
 	start(&rig, 1);
 	requester_start(rig.r, &spec);
 	requester_start(rig.r, &spec);
@@ -272,12 +262,11 @@ static void start_want(struct rig *rig, size_t servers)
 	assert_int_equal(rig->sent[0].m.type, MSG_WANT);
 }
 
-static void a_want_is_answered_at_once_or_later(void **state)
+static void a_want_is_answered_at_once_or_later(void **)
 {
 	struct rig rig;
 	struct rig_sent want;
 
-	(void)state;
 	start(&rig, 1);
 	rig_request(&rig, REQUEST_WANT, "x");
 	rig_send(&rig);
@@ -301,11 +290,10 @@ static void a_want_is_answered_at_once_or_later(void **state)
 	rig_stop(&rig);
 }
 
-static void a_lost_have_is_found_by_looking_again(void **state)
+static void a_lost_have_is_found_by_looking_again(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start_want(&rig, 1);
 	rig_wait(&rig, 29000);
 	assert_int_equal(rig_wait_sent(&rig), 1);
@@ -316,12 +304,11 @@ static void a_lost_have_is_found_by_looking_again(void **state)
 	rig_stop(&rig);
 }
 
-static void a_want_follows_the_servers(void **state)
+static void a_want_follows_the_servers(void **)
 {
 	struct rig rig;
 	size_t gets = 0;
 
-	(void)state;
 	start_want(&rig, 2);
 	assert_int_equal(rig.sent[0].out.server, 0);
 	rig_unreachable(&rig, &rig.sent[0]);
@@ -342,11 +329,10 @@ static void a_want_follows_the_servers(void **state)
 	rig_stop(&rig);
 }
 
-static void a_want_that_cannot_begin_ends(void **state)
+static void a_want_that_cannot_begin_ends(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 1);
 	rig_request(&rig, REQUEST_WANT, "x");
 	rig_wait(&rig, 60000);
@@ -354,13 +340,12 @@ static void a_want_that_cannot_begin_ends(void **state)
 	rig_stop(&rig);
 }
 
-static void more_wants_than_slots_take_turns(void **state)
+static void more_wants_than_slots_take_turns(void **)
 {
 	struct rig rig;
 	bool wanted[100] = {0};
 	size_t count = 0;
 
-	(void)state;
 	start(&rig, 1);
 	rig_requests(&rig, REQUEST_WANT, 100);
 	rig_send(&rig);
@@ -381,11 +366,10 @@ static void more_wants_than_slots_take_turns(void **state)
 	rig_stop(&rig);
 }
 
-static void a_want_can_be_cancelled_anywhere(void **state)
+static void a_want_can_be_cancelled_anywhere(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	for (int stage = 0; stage < 4; stage++) {
 		start(&rig, 1);
 		struct request *q = rig_request(&rig, REQUEST_WANT, "x");

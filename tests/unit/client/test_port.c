@@ -41,11 +41,10 @@ static bool changes_within(struct rig *rig, int seconds, int server)
 	return false;
 }
 
-static void after_a_silence_and_then_once_a_minute(void **state)
+static void after_a_silence_and_then_once_a_minute(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 2);
 	assert_true(changes_within(&rig, 10, -1));
 	assert_in_range(elapsed_ms(&rig), SILENCE_MS, SILENCE_MS + 1000);
@@ -56,11 +55,10 @@ static void after_a_silence_and_then_once_a_minute(void **state)
 	rig_stop(&rig);
 }
 
-static void a_closed_port_is_silence_too(void **state)
+static void a_closed_port_is_silence_too(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 1);
 	for (int i = 0; i <= SILENCE_MS / 1000; i++) {
 		assert_int_equal(ping(&rig, -1), 0);
@@ -72,11 +70,10 @@ static void a_closed_port_is_silence_too(void **state)
 	rig_stop(&rig);
 }
 
-static void any_answer_ends_the_silence(void **state)
+static void any_answer_ends_the_silence(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 1);
 	for (int i = 0; i < 5; i++) {
 		assert_false(changes_within(&rig, 4, -1));
@@ -86,11 +83,10 @@ static void any_answer_ends_the_silence(void **state)
 	rig_stop(&rig);
 }
 
-static void one_silent_server_says_nothing_of_the_others(void **state)
+static void one_silent_server_says_nothing_of_the_others(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	for (size_t servers = 1; servers <= 2; servers++) {
 		start(&rig, servers);
 		assert_int_equal(changes_within(&rig, 10, 0), servers == 1);
@@ -98,11 +94,10 @@ static void one_silent_server_says_nothing_of_the_others(void **state)
 	}
 }
 
-static void a_write_keeps_its_port_for_a_minute(void **state)
+static void a_write_keeps_its_port_for_a_minute(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 1);
 	rig_request(&rig, REQUEST_PUT, "x");
 	while (elapsed_ms(&rig) < MINUTE_MS) {
@@ -140,11 +135,10 @@ static void wait_for_new_port(struct rig *rig, uint32_t former)
 	while (rig->sent[rig->count - 1].out.path.generation == former);
 }
 
-static void a_write_on_the_former_port_leaves_the_window(void **state)
+static void a_write_on_the_former_port_leaves_the_window(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start_writes(&rig, 1000);
 	wait_for_new_port(&rig, 0);
 	assert_in_range(elapsed_ms(&rig), SILENCE_MS, 2 * SILENCE_MS);
@@ -172,11 +166,10 @@ static size_t look_up_many(struct rig *rig)
 	return first;
 }
 
-static void a_write_on_the_former_port_does_not_shrink_the_window(void **state)
+static void a_write_on_the_former_port_does_not_shrink_the_window(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig.config.tries = 1000;
 	rig.config.window = 4;
@@ -204,21 +197,19 @@ static void only_the_write_fails(struct rig *rig, uint32_t former)
 	rig_quiet(rig);
 }
 
-static void a_write_on_the_former_port_does_not_fail_the_queue(void **state)
+static void a_write_on_the_former_port_does_not_fail_the_queue(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start_writes(&rig, 1000);
 	only_the_write_fails(&rig, 0);
 	rig_stop(&rig);
 }
 
-static void nor_does_it_in_the_next_outage(void **state)
+static void nor_does_it_in_the_next_outage(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start_writes(&rig, 1000);
 	only_the_write_fails(&rig, 0);
 	rig_wait_sent(&rig);
@@ -233,12 +224,11 @@ static void nor_does_it_in_the_next_outage(void **state)
 	rig_stop(&rig);
 }
 
-static void a_write_on_the_former_port_blames_no_server(void **state)
+static void a_write_on_the_former_port_blames_no_server(void **)
 {
 	struct rig rig;
 	size_t server = 0;
 
-	(void)state;
 	start(&rig, 2);
 	rig_request(&rig, REQUEST_PUT, "x");
 	rig_wait(&rig, 2 * SILENCE_MS);
@@ -255,11 +245,10 @@ static void a_write_on_the_former_port_blames_no_server(void **state)
 }
 
 /* Each write lasts longer than a minute here, so each ends on a former port. */
-static void the_queue_still_fails_in_a_long_outage(void **state)
+static void the_queue_still_fails_in_a_long_outage(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start_writes(&rig, 15);
 	rig_requests(&rig, REQUEST_PUT, 1000);
 	rig_wait(&rig, 4 * MINUTE_MS);
@@ -268,12 +257,11 @@ static void the_queue_still_fails_in_a_long_outage(void **state)
 }
 
 /* A paused server answers late, to the former port. */
-static void the_former_port_still_gets_answers(void **state)
+static void the_former_port_still_gets_answers(void **)
 {
 	struct rig rig;
 	struct rig_sent drop;
 
-	(void)state;
 	start(&rig, 1);
 	rig_request(&rig, REQUEST_DROP, "x");
 	rig_send(&rig);
@@ -291,11 +279,10 @@ static void the_former_port_still_gets_answers(void **state)
 	rig_stop(&rig);
 }
 
-static void a_hedge_leaves_from_the_new_port(void **state)
+static void a_hedge_leaves_from_the_new_port(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 2);
 	rig.config.hedge_ms = 10;
 	rig_start(&rig);
@@ -339,12 +326,11 @@ static void answer_renewal(struct rig *rig, const struct rig_sent *renewal, uint
 	rig_quiet(rig);
 }
 
-static void a_watch_starts_anew_at_the_new_port(void **state)
+static void a_watch_starts_anew_at_the_new_port(void **)
 {
 	struct rig rig;
 	struct rig_sent old, renewal;
 
-	(void)state;
 	watch_and_change(&rig, &old, &renewal);
 	rig_done(&rig, &old, DHT_STORED);
 	rig_event(&rig, &old, 8, EVENT_APPEARED, 2);
@@ -358,12 +344,11 @@ static void a_watch_starts_anew_at_the_new_port(void **state)
 	rig_stop(&rig);
 }
 
-static void a_watch_waits_until_its_old_subscription_is_gone(void **state)
+static void a_watch_waits_until_its_old_subscription_is_gone(void **)
 {
 	struct rig rig;
 	struct rig_sent old, renewal;
 
-	(void)state;
 	watch_and_change(&rig, &old, &renewal);
 	answer_renewal(&rig, &renewal, DHT_FULL);
 	for (int ms = 0; ms < MINUTE_MS; ms += 5000) {
@@ -378,11 +363,10 @@ static void a_watch_waits_until_its_old_subscription_is_gone(void **state)
 	rig_stop(&rig);
 }
 
-static void without_old_subscriptions_full_is_full(void **state)
+static void without_old_subscriptions_full_is_full(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 1);
 	assert_true(changes_within(&rig, 10, -1));
 	rig_wait(&rig, 1000);

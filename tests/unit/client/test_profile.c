@@ -24,12 +24,11 @@ static int load(const char *system, const char *user, const char *name, struct p
 	return profile_load(p, paths, 2, name, f);
 }
 
-static void no_file_is_no_setting(void **state)
+static void no_file_is_no_setting(void **)
 {
 	struct profile p;
 	struct profile_error f;
 
-	(void)state;
 	assert_int_equal(load(NULL, NULL, NULL, &p, &f), 0);
 	assert_null(p.defaults.server);
 	assert_int_equal(p.defaults.output, OUTPUT_AUTO);
@@ -38,12 +37,11 @@ static void no_file_is_no_setting(void **state)
 	profile_free(&p);
 }
 
-static void every_setting_is_read(void **state)
+static void every_setting_is_read(void **)
 {
 	struct profile p;
 	struct profile_error f;
 
-	(void)state;
 	assert_int_equal(load("\xef\xbb\xbf[default]\nserver = 192.0.2.1,[2001:db8::7]:8470 ; two\n"
 			      "timeout=2s\n\ttries: 4\n  output = json\nkey = /k\n",
 				 NULL, NULL, &p, &f),
@@ -56,12 +54,11 @@ static void every_setting_is_read(void **state)
 	profile_free(&p);
 }
 
-static void values_may_be_dressed_up(void **state)
+static void values_may_be_dressed_up(void **)
 {
 	struct profile p;
 	struct profile_error f;
 
-	(void)state;
 	assert_int_equal(load("[default]\r\nserver = \"192.0.2.1, dht#2\" # the first\r\n"
 			      "key = '/a #key'\r\ntimeout = 2s\t# long\r\noutput = json ; all\r\n",
 				 NULL, NULL, &p, &f),
@@ -73,7 +70,7 @@ static void values_may_be_dressed_up(void **state)
 	profile_free(&p);
 }
 
-static void utf16_is_named(void **state)
+static void utf16_is_named(void **)
 {
 	static const char text[] = "[\0d\0e\0f\0a\0u\0l\0t\0]\0\n";
 	const char *path = scratch_path("utf16.ini");
@@ -81,7 +78,6 @@ static void utf16_is_named(void **state)
 	struct profile p;
 	struct profile_error f = {0};
 
-	(void)state;
 	fwrite(text, 1, sizeof(text), file);
 	fclose(file);
 	assert_int_equal(profile_load(&p, &path, 1, NULL, &f), DHT_ERR_CONFIG);
@@ -89,12 +85,11 @@ static void utf16_is_named(void **state)
 	profile_free(&p);
 }
 
-static void retries_are_one_less_than_tries(void **state)
+static void retries_are_one_less_than_tries(void **)
 {
 	struct profile p;
 	struct profile_error f;
 
-	(void)state;
 	assert_int_equal(load("[default]\nretries = 0\n", NULL, NULL, &p, &f), 0);
 	assert_int_equal(p.defaults.tries, 1);
 	assert_int_equal(load("[default]\nretries = 99\n", NULL, NULL, &p, &f), 0);
@@ -102,12 +97,11 @@ static void retries_are_one_less_than_tries(void **state)
 	profile_free(&p);
 }
 
-static void the_users_file_wins(void **state)
+static void the_users_file_wins(void **)
 {
 	struct profile p;
 	struct profile_error f;
 
-	(void)state;
 	assert_int_equal(
 		load("[profile lab]\nserver = a\ntries = 2\n[default]\nserver = b\n",
 			"[profile other]\nserver = x\n[profile  lab]\nserver = c\n", "lab", &p, &f),
@@ -118,22 +112,20 @@ static void the_users_file_wins(void **state)
 	profile_free(&p);
 }
 
-static void an_empty_profile_is_one(void **state)
+static void an_empty_profile_is_one(void **)
 {
 	struct profile p;
 	struct profile_error f;
 
-	(void)state;
 	assert_int_equal(load(NULL, "[profile lab]\n", "lab", &p, &f), 0);
 	profile_free(&p);
 }
 
-static void a_missing_profile_names_the_files(void **state)
+static void a_missing_profile_names_the_files(void **)
 {
 	struct profile p;
 	struct profile_error f;
 
-	(void)state;
 	assert_int_equal(load(NULL, "[profile lab]\n", "la", &p, &f), DHT_ERR_CONFIG);
 	assert_non_null(strstr(f.message, "'la'"));
 	assert_non_null(strstr(f.message, scratch_path("etc.ini")));
@@ -142,12 +134,11 @@ static void a_missing_profile_names_the_files(void **state)
 	profile_free(&p);
 }
 
-static void keys_are_beside_the_file(void **state)
+static void keys_are_beside_the_file(void **)
 {
 	struct profile p;
 	struct profile_error f;
 
-	(void)state;
 	setenv("HOME", "/somewhere", 1);
 	assert_int_equal(
 		load("[default]\nkey = k/lab.key\n[profile a]\nkey = ~/a.key\n", NULL, "a", &p, &f),
@@ -171,9 +162,8 @@ static void assert_bad(const char *content, int line, const char *message, const
 	profile_free(&p);
 }
 
-static void what_is_wrong_is_named(void **state)
+static void what_is_wrong_is_named(void **)
 {
-	(void)state;
 	assert_bad(
 		"[default]\n\nservr = a\n", 3, "'servr' is not a setting", "did you mean server?");
 	assert_bad("[default]\nbogus = a\n", 2, "'bogus' is not a setting",
@@ -200,12 +190,11 @@ static void what_is_wrong_is_named(void **state)
 
 #define SERVERS "HOST, HOST:PORT or [IPV6]:PORT, with commas between several"
 
-static void servers_are_looked_at(void **state)
+static void servers_are_looked_at(void **)
 {
 	struct profile p;
 	struct profile_error f;
 
-	(void)state;
 	assert_bad("[default]\nserver = 1.2.3.4:99999\n", 2, "'1.2.3.4:99999' is not a server",
 		SERVERS);
 	assert_bad("[default]\nserver = a, b:0\n", 2, "'b:0' is not a server", SERVERS);
@@ -221,12 +210,11 @@ static void servers_are_looked_at(void **state)
 	profile_free(&p);
 }
 
-static void what_is_set_twice_is_told(void **state)
+static void what_is_set_twice_is_told(void **)
 {
 	struct profile p;
 	struct profile_error f;
 
-	(void)state;
 	assert_bad("[default]\nserver = a\nserver = b\n", 3, "'server' is set twice (line 2)",
 		"put both on one line, with a comma");
 	assert_bad("[profile x]\ntries = 1\n\ntries = 2\n", 4, "'tries' is set twice (line 2)",
@@ -237,9 +225,8 @@ static void what_is_set_twice_is_told(void **state)
 	profile_free(&p);
 }
 
-static void the_first_fault_is_told(void **state)
+static void the_first_fault_is_told(void **)
 {
-	(void)state;
 	assert_bad("[default]\nbogus = a\nnothing\n[x]\n", 2, "'bogus' is not a setting",
 		"dht-client.ini(5) lists the settings");
 }
@@ -252,14 +239,13 @@ static void fill(char *out, size_t size, size_t length)
 	snprintf(out, size, "[default]\nkey = /%0*d\n", rest, 0);
 }
 
-static void a_long_line_is_not_cut(void **state)
+static void a_long_line_is_not_cut(void **)
 {
 	static const size_t lengths[] = {197, 198, 199, 200, 201, 800, 4096};
 	struct profile p;
 	struct profile_error f;
 	char text[8192];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(lengths) / sizeof(lengths[0]); i++) {
 		fill(text, sizeof(text), lengths[i]);
 		strcat(text, "tries = 3\n");
@@ -275,7 +261,7 @@ static void a_long_line_is_not_cut(void **state)
 		"HOST, HOST:PORT or [IPV6]:PORT, with commas between several");
 }
 
-static void servers_may_each_have_quotes(void **state)
+static void servers_may_each_have_quotes(void **)
 {
 	static const struct {
 		const char *written, *read, *ignored;
@@ -301,7 +287,6 @@ static void servers_may_each_have_quotes(void **state)
 	struct profile_error f;
 	char text[PATH_MAX + 100];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		snprintf(text, sizeof(text), "[default]\nserver = %s\n", cases[i].written);
 		assert_int_equal(load(text, NULL, NULL, &p, &f), 0);
@@ -321,7 +306,7 @@ static void servers_may_each_have_quotes(void **state)
 }
 
 /* Such a server never resolves, so the client would do without it in silence. */
-static void a_stray_quote_in_a_server_gets_a_warning(void **state)
+static void a_stray_quote_in_a_server_gets_a_warning(void **)
 {
 	static const char *const written[] = {
 		"a\", \"b\"", "(\"a\", \"b\");", "a, \"b", "a, b'", "\"a"};
@@ -329,7 +314,6 @@ static void a_stray_quote_in_a_server_gets_a_warning(void **state)
 	struct profile_error f;
 	char text[100];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(written) / sizeof(written[0]); i++) {
 		snprintf(text, sizeof(text), "[default]\nserver = %s\n", written[i]);
 		assert_int_equal(load(text, NULL, NULL, &p, &f), 0);
@@ -341,12 +325,11 @@ static void a_stray_quote_in_a_server_gets_a_warning(void **state)
 	profile_free(&p);
 }
 
-static void a_long_section_is_not_cut(void **state)
+static void a_long_section_is_not_cut(void **)
 {
 	struct profile p;
 	struct profile_error f;
 
-	(void)state;
 	assert_int_equal(load("[profile 1234567890123456789012345678901234567890x]\n", NULL,
 				 "1234567890123456789012345678901234567890x", &p, &f),
 		0);
@@ -357,13 +340,12 @@ static void a_long_section_is_not_cut(void **state)
 	profile_free(&p);
 }
 
-static void a_file_that_cannot_be_read_is_a_fault(void **state)
+static void a_file_that_cannot_be_read_is_a_fault(void **)
 {
 	const char *paths[] = {scratch_path("folder")};
 	struct profile_error f = {0};
 	struct profile p;
 
-	(void)state;
 	assert_int_equal(mkdir(paths[0], 0700), 0);
 	assert_int_equal(profile_load(&p, paths, 1, NULL, &f), DHT_ERR_CONFIG);
 	assert_non_null(strstr(f.message, "cannot be read"));
@@ -371,24 +353,22 @@ static void a_file_that_cannot_be_read_is_a_fault(void **state)
 }
 
 /* Nobody writes into it, and nobody waits for that. */
-static void a_named_pipe_is_empty(void **state)
+static void a_named_pipe_is_empty(void **)
 {
 	const char *paths[] = {scratch_path("pipe")};
 	struct profile_error f = {0};
 	struct profile p;
 
-	(void)state;
 	assert_int_equal(mkfifo(paths[0], 0600), 0);
 	assert_int_equal(profile_load(&p, paths, 1, NULL, &f), 0);
 	assert_null(p.defaults.server);
 	profile_free(&p);
 }
 
-static void the_users_file_follows_xdg(void **state)
+static void the_users_file_follows_xdg(void **)
 {
 	char path[PATH_MAX];
 
-	(void)state;
 	setenv("HOME", "/base", 1);
 	setenv("XDG_CONFIG_HOME", "/xdg", 1);
 	profile_user_file(path);
@@ -405,12 +385,11 @@ static void the_users_file_follows_xdg(void **state)
 	assert_string_equal(path, "");
 }
 
-static void layers_are_merged(void **state)
+static void layers_are_merged(void **)
 {
 	struct settings base = {.server = "a", .tries = 1, .output = OUTPUT_JSON};
 	const struct settings over = {.server = "b", .timeout_ms = 7, .key_file = "k"};
 
-	(void)state;
 	settings_merge(&base, &over);
 	assert_string_equal(base.server, "b");
 	assert_string_equal(base.key_file, "k");
@@ -419,14 +398,13 @@ static void layers_are_merged(void **state)
 	assert_int_equal(base.output, OUTPUT_JSON);
 }
 
-static void drop_ins_override_their_file_in_order(void **state)
+static void drop_ins_override_their_file_in_order(void **)
 {
 	static const char *const names[] = {
 		"etc.ini.d/20-b.ini", "etc.ini.d/10-a.ini", "etc.ini.d/30-c.ini.old"};
 	struct profile p;
 	struct profile_error f;
 
-	(void)state;
 	assert_int_equal(mkdir(scratch_path("etc.ini.d"), 0755), 0);
 	scratch_write(names[0], "[default]\ndiscover = yes\nserver = b\n", 0644);
 	scratch_write(names[1], "[default]\nserver = a\ntries = 3\n", 0644);
@@ -453,11 +431,10 @@ static void drop_ins_override_their_file_in_order(void **state)
 	rmdir(scratch_path("etc.ini.d"));
 }
 
-static void discovery_belongs_to_its_servers(void **state)
+static void discovery_belongs_to_its_servers(void **)
 {
 	struct settings s = {.server = "a, b", .discover = DISCOVER_YES};
 
-	(void)state;
 	assert_true(settings_learn(&s));
 	settings_merge(&s, &(struct settings){.tries = 2});
 	assert_true(settings_learn(&s));

@@ -17,11 +17,10 @@ static void add(struct providers *p, uint8_t ip, uint16_t port, uint32_t ttl_s)
 	assert_int_equal(providers_add(p, &one), 0);
 }
 
-static void the_order_is_address_then_port(void **state)
+static void the_order_is_address_then_port(void **)
 {
 	struct dht_provider a = provider(1, 9, 0), b = provider(2, 1, 0), c = provider(2, 2, 9);
 
-	(void)state;
 	assert_true(provider_compare(&a, &b) < 0);
 	assert_true(provider_compare(&b, &a) > 0);
 	assert_true(provider_compare(&b, &c) < 0);
@@ -30,11 +29,10 @@ static void the_order_is_address_then_port(void **state)
 	assert_int_equal(provider_compare(&b, &c), 0);
 }
 
-static void sorting_leaves_each_once_with_its_longest_life(void **state)
+static void sorting_leaves_each_once_with_its_longest_life(void **)
 {
 	struct providers p = {0};
 
-	(void)state;
 	providers_sort(&p);
 	assert_int_equal(p.count, 0);
 	add(&p, 3, 1, 10);
@@ -54,13 +52,12 @@ static void sorting_leaves_each_once_with_its_longest_life(void **state)
 	assert_null(p.items);
 }
 
-static void anybody_may_be_the_first(void **state)
+static void anybody_may_be_the_first(void **)
 {
 	struct providers p = {0};
 	struct rng rng;
 	size_t first[4] = {0};
 
-	(void)state;
 	rng_init(&rng, 7);
 	providers_mix(&p, &rng);
 	for (uint8_t i = 0; i < 4; i++)
@@ -76,12 +73,11 @@ static void anybody_may_be_the_first(void **state)
 	providers_fini(&p);
 }
 
-static void there_is_a_limit(void **state)
+static void there_is_a_limit(void **)
 {
 	struct providers p = {0};
 	struct dht_provider one = provider(1, 1, 1);
 
-	(void)state;
 	for (size_t i = 0; i < PROVIDERS_MAX; i++)
 		assert_int_equal(providers_add(&p, &one), 0);
 	assert_int_equal(providers_add(&p, &one), DHT_ERR_PROTOCOL);

@@ -5,14 +5,13 @@
 
 #include "rig.h"
 
-static void what_base_messages_cannot_say(void **state)
+static void what_base_messages_cannot_say(void **)
 {
 	static const enum request_kind kinds[] = {
 		REQUEST_DROP, REQUEST_SERVERS, REQUEST_WATCH, REQUEST_UNWATCH};
 	const struct dht_hash h = rig_hash("x");
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig.config.base_only = true;
 	rig_start(&rig);
@@ -24,11 +23,10 @@ static void what_base_messages_cannot_say(void **state)
 	rig_stop(&rig);
 }
 
-static void nothing_comes_of_what_was_cancelled_while_it_waited(void **state)
+static void nothing_comes_of_what_was_cancelled_while_it_waited(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	rig_request(&rig, REQUEST_GET, "a");
@@ -43,14 +41,13 @@ static void nothing_comes_of_what_was_cancelled_while_it_waited(void **state)
 	rig_stop(&rig);
 }
 
-static void the_others_of_a_cancelled_ones_datagram_go_on(void **state)
+static void the_others_of_a_cancelled_ones_datagram_go_on(void **)
 {
 	struct rig rig;
 	struct request *q[3];
 	const char *names[] = {"a", "b", "c"};
 	struct rig_sent first;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	for (int i = 0; i < 3; i++)
@@ -69,13 +66,12 @@ static void the_others_of_a_cancelled_ones_datagram_go_on(void **state)
 	rig_stop(&rig);
 }
 
-static void the_last_one_takes_its_datagram_with_it(void **state)
+static void the_last_one_takes_its_datagram_with_it(void **)
 {
 	struct rig rig;
 	struct request *q[40];
 	char names[40][3];
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	for (int i = 0; i < 40; i++) {
@@ -94,11 +90,10 @@ static void the_last_one_takes_its_datagram_with_it(void **state)
 	rig_stop(&rig);
 }
 
-static void an_end_that_was_not_taken_can_be_cancelled(void **state)
+static void an_end_that_was_not_taken_can_be_cancelled(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	struct request *a = rig_request(&rig, REQUEST_GET, "a");
@@ -111,11 +106,10 @@ static void an_end_that_was_not_taken_can_be_cancelled(void **state)
 	rig_stop(&rig);
 }
 
-static void a_lookup_between_two_pages_can_be_cancelled(void **state)
+static void a_lookup_between_two_pages_can_be_cancelled(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	struct request *a = rig_request(&rig, REQUEST_GET, "a");
@@ -127,11 +121,10 @@ static void a_lookup_between_two_pages_can_be_cancelled(void **state)
 	rig_stop(&rig);
 }
 
-static void a_requester_can_be_freed_at_any_time(void **state)
+static void a_requester_can_be_freed_at_any_time(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	for (int base = 0; base < 2; base++) {
 		rig_init(&rig, 2);
 		rig.config.base_only = base;
@@ -152,13 +145,12 @@ static void a_requester_can_be_freed_at_any_time(void **state)
 	}
 }
 
-static void exit_is_sent_once_and_not_awaited(void **state)
+static void exit_is_sent_once_and_not_awaited(void **)
 {
 	struct request_spec spec = {
 		.kind = REQUEST_EXIT, .server = 1, .password = {(const uint8_t *)"sesame", 6}};
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 2);
 	rig_start(&rig);
 	assert_non_null(requester_start(rig.r, &spec));
@@ -175,12 +167,11 @@ static void exit_is_sent_once_and_not_awaited(void **state)
 	rig_stop(&rig);
 }
 
-static void transactions_cannot_be_guessed_from_each_other(void **state)
+static void transactions_cannot_be_guessed_from_each_other(void **)
 {
 	struct rig rig;
 	unsigned bits[64] = {0};
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig.config.window = 256;
 	rig_start(&rig);

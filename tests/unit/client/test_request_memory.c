@@ -97,11 +97,10 @@ static size_t live(struct rig *rig)
 	return REQUEST_KINDS - 3 - good;
 }
 
-static void every_allocation_may_fail(void **state)
+static void every_allocation_may_fail(void **)
 {
 	size_t n = 0, bad = 0, runs_with_bad = 0;
 
-	(void)state;
 	do {
 		struct rig rig;
 		rig_init(&rig, 1);
@@ -119,12 +118,11 @@ static void every_allocation_may_fail(void **state)
 	assert_true(n > 20 && runs_with_bad > 10);
 }
 
-static void a_requester_needs_memory(void **state)
+static void a_requester_needs_memory(void **)
 {
 	struct rig rig;
 	const uint8_t secret[REQUESTER_SECRET_LEN] = {0};
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig.config.servers = rig.servers;
 	allocations = failing = 0;

@@ -158,9 +158,8 @@ static struct run *new_run(uint64_t seed)
 	return run;
 }
 
-static void without_faults_everything_works_at_the_first_try(void **state)
+static void without_faults_everything_works_at_the_first_try(void **)
 {
-	(void)state;
 	for (int base = 0; base < 2; base++) {
 		struct run *run = new_run(test_seed());
 		model_connect(&run->model, base);
@@ -209,20 +208,18 @@ static uint64_t bad_run(uint64_t seed, bool base)
 	return transcript;
 }
 
-static void a_bad_network_makes_it_slower_but_not_wrong(void **state)
+static void a_bad_network_makes_it_slower_but_not_wrong(void **)
 {
 	uint64_t seed = test_seed();
 
-	(void)state;
 	for (uint64_t i = 0; i < RUNS; i++)
 		bad_run(seed + i, i % 4 == 3);
 }
 
-static void the_same_seed_gives_the_same_bytes(void **state)
+static void the_same_seed_gives_the_same_bytes(void **)
 {
 	uint64_t seed = test_seed();
 
-	(void)state;
 	for (int base = 0; base < 2; base++)
 		assert_true(bad_run(seed, base) == bad_run(seed, base));
 	assert_true(bad_run(seed, false) != bad_run(seed + 1, false));
@@ -231,11 +228,10 @@ static void the_same_seed_gives_the_same_bytes(void **state)
 /* One server dies, then it comes back and another one dies, and so on. No request may fail, and a
  * round may only take as long as the tries of one request, not of all. In some runs the requester
  * is given the first server only. */
-static void dead_servers_cost_a_time_out(void **state)
+static void dead_servers_cost_a_time_out(void **)
 {
 	uint64_t seed = test_seed();
 
-	(void)state;
 	for (uint64_t i = 0; i < RUNS; i++) {
 		struct run *run = new_run(seed + i);
 		struct model *m = &run->model;
@@ -257,11 +253,10 @@ static void dead_servers_cost_a_time_out(void **state)
 }
 
 /* A garbled datagram can say anything, so the test only checks that all requests end. */
-static void garbled_datagrams_do_no_harm(void **state)
+static void garbled_datagrams_do_no_harm(void **)
 {
 	uint64_t seed = test_seed();
 
-	(void)state;
 	for (uint64_t i = 0; i < RUNS; i++) {
 		struct run *run = new_run(seed + i);
 		set_faults(&run->model);
@@ -273,9 +268,8 @@ static void garbled_datagrams_do_no_harm(void **state)
 	}
 }
 
-static void where_there_is_no_server_everything_ends_soon(void **state)
+static void where_there_is_no_server_everything_ends_soon(void **)
 {
-	(void)state;
 	for (int base = 0; base < 2; base++) {
 		struct run *run = new_run(test_seed());
 		run->model.lose = 1000;

@@ -28,9 +28,8 @@ static void gives(const char *list, const char *const *want, int n)
 	gives(list, (const char *const[]){__VA_ARGS__},                                            \
 		sizeof((const char *const[]){__VA_ARGS__}) / sizeof(char *))
 
-static void addresses(void **state)
+static void addresses(void **)
 {
-	(void)state;
 	GIVES("192.0.2.7", "192.0.2.7:8470");
 	GIVES("192.0.2.7:99", "192.0.2.7:99");
 	GIVES("2001:db8::7", "[2001:db8::7]:8470");
@@ -39,9 +38,8 @@ static void addresses(void **state)
 	GIVES("::ffff:192.0.2.7", "192.0.2.7:8470");
 }
 
-static void lists_keep_their_order_and_nothing_twice(void **state)
+static void lists_keep_their_order_and_nothing_twice(void **)
 {
-	(void)state;
 	GIVES("192.0.2.2,192.0.2.1:5,[::1]:5", "192.0.2.2:8470", "192.0.2.1:5", "[::1]:5");
 	GIVES(" 192.0.2.2 ,\t192.0.2.1", "192.0.2.2:8470", "192.0.2.1:8470");
 	GIVES("192.0.2.2,192.0.2.2:8470,192.0.2.2:1", "192.0.2.2:8470", "192.0.2.2:1");
@@ -51,7 +49,7 @@ static void lists_keep_their_order_and_nothing_twice(void **state)
 		"192.0.2.5:8470", "192.0.2.6:8470", "192.0.2.7:8470", "192.0.2.8:8470");
 }
 
-static void what_is_no_list(void **state)
+static void what_is_no_list(void **)
 {
 	static const char *const bad[] = {"", ",", "192.0.2.7,", ",192.0.2.7", "192.0.2.7,,::1",
 		"192.0.2.7:", "192.0.2.7:0", "192.0.2.7:65536", "192.0.2.7:x", "192.0.2.7:+5",
@@ -59,16 +57,14 @@ static void what_is_no_list(void **state)
 		"192.0.2", "0x7f.1", "2130706433", "192.0.2.7.8:5"};
 	struct resolved all[MAX];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++)
 		assert_int_equal(resolve_servers(bad[i], all, MAX), DHT_ERR_ARGUMENT);
 }
 
-static void names(void **state)
+static void names(void **)
 {
 	struct resolved all[MAX];
 
-	(void)state;
 	/* RFC 6761: no name in .invalid exists. */
 	assert_int_equal(resolve_servers("nobody.invalid", all, MAX), DHT_ERR_RESOLVE);
 	GIVES("nobody.invalid,192.0.2.7", "192.0.2.7:8470");
@@ -85,11 +81,10 @@ static void names(void **state)
 	}
 }
 
-static void an_address_that_is_known(void **state)
+static void an_address_that_is_known(void **)
 {
 	static const char *const texts[] = {"192.0.2.7:80", "[2001:db8::7]:8470"};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(texts); i++) {
 		struct resolved by_text;
 		assert_int_equal(resolve_servers(texts[i], &by_text, 1), 1);
@@ -100,12 +95,11 @@ static void an_address_that_is_known(void **state)
 	}
 }
 
-static void the_address_of_ours_on_the_way(void **state)
+static void the_address_of_ours_on_the_way(void **)
 {
 	struct resolved server;
 	char text[IP_TEXT_MAX];
 
-	(void)state;
 	assert_int_equal(resolve_servers("127.8.0.1", &server, 1), 1);
 	struct ip ip = resolve_local(&server);
 	ip_format(&ip, text);

@@ -17,12 +17,11 @@ static void assert_discovers(
 	assert_string_equal(text, expected);
 }
 
-static void one_server_has_one_name(void **state)
+static void one_server_has_one_name(void **)
 {
 	struct server_names l = {0};
 	char text[64];
 
-	(void)state;
 	server_names_add(&l, "192.0.2.1:8470,192.0.2.1 , [2001:db8::7],2001:db8:0::7, a:9,a:9");
 	server_names_add(&l, NULL);
 	server_names_format(&l, text, sizeof(text));
@@ -31,12 +30,11 @@ static void one_server_has_one_name(void **state)
 	assert_string_equal(text, "192.0.2.1, a:9");
 }
 
-static void a_full_list_keeps_its_first_servers(void **state)
+static void a_full_list_keeps_its_first_servers(void **)
 {
 	struct server_names l = {0};
 	char name[32];
 
-	(void)state;
 	for (int i = 1; i < 2 * SERVER_NAMES_MAX; i++) {
 		snprintf(name, sizeof(name), "192.0.2.%d", i);
 		server_names_add(&l, name);
@@ -45,28 +43,25 @@ static void a_full_list_keeps_its_first_servers(void **state)
 	assert_string_equal(l.names[0], "192.0.2.1");
 }
 
-static void what_was_found_comes_before_the_setting(void **state)
+static void what_was_found_comes_before_the_setting(void **)
 {
-	(void)state;
 	assert_discovers("192.0.2.1, 192.0.2.2", "for 127.0.0.1:8470\n198.51.100.1:8470\n",
 		"for 192.0.2.1, 192.0.2.2\n192.0.2.2:8470\nno.address\n192.0.2.3:9000\n",
 		"192.0.2.2, 192.0.2.3:9000, 192.0.2.1");
 }
 
-static void a_long_setting_finds_its_list(void **state)
+static void a_long_setting_finds_its_list(void **)
 {
 	char setting[1024], file[1100], all[1100];
 
-	(void)state;
 	snprintf(setting, sizeof(setting), "a%0200d, b%0200d, c%0200d", 0, 0, 0);
 	snprintf(file, sizeof(file), "for %s\n192.0.2.3\n", setting);
 	snprintf(all, sizeof(all), "192.0.2.3, %s", setting);
 	assert_discovers(setting, "", file, all);
 }
 
-static void the_own_server_stays_first(void **state)
+static void the_own_server_stays_first(void **)
 {
-	(void)state;
 	assert_discovers("127.0.0.1, 192.0.2.1", "for 127.0.0.1:8470\n192.0.2.4:8470\n",
 		"for 127.0.0.1, 192.0.2.1\n192.0.2.3\n",
 		"127.0.0.1, 192.0.2.4, 192.0.2.3, 192.0.2.1");
@@ -75,9 +70,8 @@ static void the_own_server_stays_first(void **state)
 		"192.0.2.9", "for 192.0.2.9:8470\n192.0.2.4:8470\n", "", "192.0.2.9, 192.0.2.4");
 }
 
-static void the_list_of_another_setting_is_ignored(void **state)
+static void the_list_of_another_setting_is_ignored(void **)
 {
-	(void)state;
 	assert_discovers(
 		"192.0.2.1", "192.0.2.4\n", "for 192.0.2.1, 192.0.2.2\n192.0.2.3\n", "192.0.2.1");
 }

@@ -45,11 +45,10 @@ static void asks(struct rig *rig, char answers, const char *want)
 	rig_end(rig, "x", answers == '-' ? DHT_ERR_TIMEOUT : 0);
 }
 
-static void a_silent_server_is_waited_for_once(void **state)
+static void a_silent_server_is_waited_for_once(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 3, false);
 	asks(&rig, 'b', "aab");
 	asks(&rig, 'b', "b");
@@ -60,12 +59,11 @@ static void a_silent_server_is_waited_for_once(void **state)
 	rig_stop(&rig);
 }
 
-static void a_server_that_has_moved(void **state)
+static void a_server_that_has_moved(void **)
 {
 	struct requester_server moved = {.addr = {.port = 8470}};
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 1, false);
 	asks(&rig, '-', "aaaaaa");
 	requester_add_servers(rig.r, &rig.servers[0], 1);
@@ -80,12 +78,11 @@ static void a_server_that_has_moved(void **state)
 }
 
 /* Each upgrade of servers in Kubernetes leaves three dead addresses behind. */
-static void current_servers_come_before_replaced_ones(void **state)
+static void current_servers_come_before_replaced_ones(void **)
 {
 	struct requester_server three[3];
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 3, false);
 	for (uint16_t upgrade = 0; upgrade < 30; upgrade++) {
 		for (uint16_t i = 0; i < 3; i++) {
@@ -104,11 +101,10 @@ static void current_servers_come_before_replaced_ones(void **state)
 	rig_stop(&rig);
 }
 
-static void what_is_under_way_leaves_it_too(void **state)
+static void what_is_under_way_leaves_it_too(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 2, false);
 	rig_request(&rig, REQUEST_GET, "x");
 	rig_send(&rig);
@@ -131,12 +127,11 @@ static bool is_left_out(struct rig *rig)
 	return servers_avoided(r, 0);
 }
 
-static void longer_each_time_and_at_most_two_minutes(void **state)
+static void longer_each_time_and_at_most_two_minutes(void **)
 {
 	static const unsigned seconds[] = {10, 20, 40, 80, 120, 120};
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 2, false);
 	rig_wait(&rig, 0);
 	for (size_t i = 0; i < COUNT(seconds); i++) {
@@ -157,11 +152,10 @@ static void longer_each_time_and_at_most_two_minutes(void **state)
 	rig_stop(&rig);
 }
 
-static void when_all_fail_all_are_tried(void **state)
+static void when_all_fail_all_are_tried(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 2, false);
 	asks(&rig, '-', "aabbaa");
 	/* The next request starts at the other server. So one try at each finds any server that is
@@ -180,11 +174,10 @@ static void when_all_fail_all_are_tried(void **state)
 	rig_stop(&rig);
 }
 
-static void who_will_not_is_left_out_too(void **state)
+static void who_will_not_is_left_out_too(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 3, false);
 	rig_request(&rig, REQUEST_PUT, "x");
 	rig_send(&rig);
@@ -201,12 +194,11 @@ static void who_will_not_is_left_out_too(void **state)
 	rig_stop(&rig);
 }
 
-static void a_late_answer_counts_and_brings_it_back(void **state)
+static void a_late_answer_counts_and_brings_it_back(void **)
 {
 	struct rig rig;
 	struct rig_sent first;
 
-	(void)state;
 	start(&rig, 2, false);
 	rig_request(&rig, REQUEST_PUT, "x");
 	rig_send(&rig);
@@ -226,12 +218,11 @@ static void a_late_answer_counts_and_brings_it_back(void **state)
 	rig_stop(&rig);
 }
 
-static void the_next_page_is_asked_where_the_first_was(void **state)
+static void the_next_page_is_asked_where_the_first_was(void **)
 {
 	struct rig rig;
 	struct rig_sent first;
 
-	(void)state;
 	start(&rig, 2, false);
 	rig.r->window_now = WINDOW_UNIT;
 	rig_request(&rig, REQUEST_GET, "x");
@@ -279,12 +270,11 @@ static void learn(struct rig *rig, const struct addr *servers, size_t n)
 	rig_quiet(rig);
 }
 
-static void others_are_learned(void **state)
+static void others_are_learned(void **)
 {
 	const struct addr servers[] = {server(1), server(2), server(1)};
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 1, true);
 	assert_int_equal(requester_changes(rig.r), 0);
 	learn(&rig, servers, 3);
@@ -299,11 +289,10 @@ static void others_are_learned(void **state)
 	rig_stop(&rig);
 }
 
-static void not_unless_it_is_wanted(void **state)
+static void not_unless_it_is_wanted(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	start(&rig, 1, false);
 	ask(&rig);
 	assert_int_equal(rig_send(&rig), 0);
@@ -319,12 +308,11 @@ static void not_unless_it_is_wanted(void **state)
 	rig_stop(&rig);
 }
 
-static void it_asks_now_and_then(void **state)
+static void it_asks_now_and_then(void **)
 {
 	struct rig rig;
 	struct rig_sent asked;
 
-	(void)state;
 	start(&rig, 2, true);
 	learn(&rig, NULL, 0);
 	rig_wait(&rig, 299 * S_MS);
@@ -351,14 +339,13 @@ static void it_asks_now_and_then(void **state)
 	rig_stop(&rig);
 }
 
-static void one_that_only_the_teller_can_mean_is_not_learned(void **state)
+static void one_that_only_the_teller_can_mean_is_not_learned(void **)
 {
 	static const char *const texts[] = {"127.0.0.2", "[::1]:8470", "0.0.0.0", "224.0.0.1",
 		"255.255.255.255", "[ff02::1]:1", "[fe80::1]:8470", "[::]:8470", "192.0.2.1:8470"};
 	struct addr servers[COUNT(texts) + 1] = {[COUNT(texts)] = {.ip = server(1).ip}};
 	struct rig rig;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(texts); i++)
 		assert_int_equal(addr_parse(texts[i], DHT_PORT, &servers[i]), 0);
 	start(&rig, 1, true);
@@ -376,12 +363,11 @@ static void one_that_only_the_teller_can_mean_is_not_learned(void **state)
 	rig_stop(&rig);
 }
 
-static void a_newcomer_takes_the_place_of_one_that_failed(void **state)
+static void a_newcomer_takes_the_place_of_one_that_failed(void **)
 {
 	struct addr servers[70];
 	struct rig rig;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(servers); i++)
 		servers[i] = server((uint8_t)(i + 1));
 	start(&rig, 1, true);
@@ -404,13 +390,12 @@ static void a_newcomer_takes_the_place_of_one_that_failed(void **state)
 	rig_stop(&rig);
 }
 
-static void not_of_one_that_is_asked_something(void **state)
+static void not_of_one_that_is_asked_something(void **)
 {
 	struct addr servers[64];
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(servers); i++)
 		servers[i] = server((uint8_t)(i + 1));
 	start(&rig, 1, true);

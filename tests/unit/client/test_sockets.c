@@ -102,12 +102,11 @@ static size_t run(struct rig *rig, size_t n)
 	return good;
 }
 
-static void there_and_back(void **state)
+static void there_and_back(void **)
 {
 	struct responder responder;
 	struct rig rig;
 
-	(void)state;
 	responder_start(&responder, 0);
 	start(&rig, responder.address, false);
 	for (uint32_t i = 0; i < 5000; i++)
@@ -118,12 +117,11 @@ static void there_and_back(void **state)
 	responder_stop(&responder);
 }
 
-static void answers_from_another_port(void **state)
+static void answers_from_another_port(void **)
 {
 	struct responder responder;
 	struct rig rig;
 
-	(void)state;
 	responder_start(&responder, 0);
 	responder.reply_apart = true;
 	for (int base = 0; base < 2; base++) {
@@ -135,12 +133,11 @@ static void answers_from_another_port(void **state)
 	responder_stop(&responder);
 }
 
-static void each_hash_has_a_port_of_its_own(void **state)
+static void each_hash_has_a_port_of_its_own(void **)
 {
 	struct responder responder;
 	struct rig rig;
 
-	(void)state;
 	responder_start(&responder, 0);
 	start(&rig, responder.address, true);
 	for (uint32_t i = 0; i < 1000; i++)
@@ -155,7 +152,7 @@ static void each_hash_has_a_port_of_its_own(void **state)
 
 /* After a fork the other process still has a socket that this one has closed. What comes in there
  * must not wake this one for ever. */
-static void a_closed_socket_that_another_process_has(void **state)
+static void a_closed_socket_that_another_process_has(void **)
 {
 	struct responder responder;
 	struct sockaddr_in at;
@@ -163,7 +160,6 @@ static void a_closed_socket_that_another_process_has(void **state)
 	struct rig rig;
 	int copy = -1;
 
-	(void)state;
 	responder_start(&responder, 0);
 	start(&rig, responder.address, true);
 	get(&rig, 2);
@@ -186,13 +182,12 @@ static void a_closed_socket_that_another_process_has(void **state)
 	responder_stop(&responder);
 }
 
-static void nobody_listens_here_but_there(void **state)
+static void nobody_listens_here_but_there(void **)
 {
 	struct responder responder;
 	struct rig rig;
 	char nobody[32], list[80];
 
-	(void)state;
 	responder_start(&responder, 0);
 	responder_nobody(nobody, 1);
 	snprintf(list, sizeof(list), "%s,%s", nobody, responder.address);
@@ -206,14 +201,13 @@ static void nobody_listens_here_but_there(void **state)
 	responder_stop(&responder);
 }
 
-static void nobody_listens_anywhere(void **state)
+static void nobody_listens_anywhere(void **)
 {
 	struct rig rig;
 	char one[32], other[32], list[80];
 	struct outcome o;
 	size_t ended = 0;
 
-	(void)state;
 	responder_nobody(one, 0);
 	responder_nobody(other, 1);
 	snprintf(list, sizeof(list), "%s,%s", one, other);
@@ -241,13 +235,12 @@ static void nobody_listens_anywhere(void **state)
 	stop(&rig);
 }
 
-static void no_way_is_as_good_as_nobody(void **state)
+static void no_way_is_as_good_as_nobody(void **)
 {
 	struct responder responder;
 	struct rig rig;
 	char list[80];
 
-	(void)state;
 	responder_start(&responder, 0);
 	/* The kernel refuses to send a datagram to port 0. */
 	snprintf(list, sizeof(list), "127.8.0.2:1,%s", responder.address);
@@ -263,13 +256,12 @@ static void no_way_is_as_good_as_nobody(void **state)
 	responder_stop(&responder);
 }
 
-static void without_descriptors_nothing_is_lost(void **state)
+static void without_descriptors_nothing_is_lost(void **)
 {
 	struct responder responder;
 	struct rlimit limit, none;
 	struct rig rig;
 
-	(void)state;
 	responder_start(&responder, 0);
 	start(&rig, responder.address, false);
 	get(&rig, 2);
@@ -310,13 +302,12 @@ static size_t sockets_after_silence(struct rig *rig, struct responder *responder
 	return open;
 }
 
-static void without_a_new_socket_the_old_one_stays(void **state)
+static void without_a_new_socket_the_old_one_stays(void **)
 {
 	struct responder responder;
 	struct rlimit limit;
 	struct rig rig;
 
-	(void)state;
 	responder_start(&responder, 0);
 	start(&rig, responder.address, false);
 	get(&rig, 2);
@@ -333,12 +324,11 @@ static void without_a_new_socket_the_old_one_stays(void **state)
 	responder_stop(&responder);
 }
 
-static void a_full_buffer_is_waited_for(void **state)
+static void a_full_buffer_is_waited_for(void **)
 {
 	struct responder responder;
 	struct rig rig;
 
-	(void)state;
 	responder_start(&responder, 0);
 	start(&rig, responder.address, false);
 	for (uint32_t i = 0; i < 2000; i++)
@@ -359,13 +349,12 @@ static void a_full_buffer_is_waited_for(void **state)
 	responder_stop(&responder);
 }
 
-static void what_sending_may_say(void **state)
+static void what_sending_may_say(void **)
 {
 	struct responder responders[2];
 	struct rig rig;
 	char list[80];
 
-	(void)state;
 	responder_start(&responders[0], 0);
 	responder_start(&responders[1], 1);
 	snprintf(list, sizeof(list), "%s,%s", responders[0].address, responders[1].address);
@@ -402,7 +391,7 @@ static void what_sending_may_say(void **state)
 	responder_stop(&responders[1]);
 }
 
-static void over_ipv6(void **state)
+static void over_ipv6(void **)
 {
 	struct rig rig;
 	char list[40];
@@ -411,7 +400,6 @@ static void over_ipv6(void **state)
 	int fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	uint8_t bytes[2048], answer[] = {3, 0, 0};
 
-	(void)state;
 	if (fd < 0 || bind(fd, (struct sockaddr *)&at, sizeof(at)) != 0) {
 		if (fd >= 0)
 			close(fd);

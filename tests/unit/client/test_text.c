@@ -7,12 +7,11 @@
 
 #include "unit/unit.h"
 
-static void every_error_has_words_of_its_own(void **state)
+static void every_error_has_words_of_its_own(void **)
 {
 	const char *seen[32];
 	size_t count = 0;
 
-	(void)state;
 	for (int error = 0; error >= DHT_ERR_CONFIG; error--) {
 		const char *text = dht_strerror(error);
 		assert_true(strlen(text) > 4);
@@ -27,20 +26,18 @@ static void every_error_has_words_of_its_own(void **state)
 	assert_string_equal(dht_strerror(3), "no error");
 }
 
-static void the_version_is_numbers(void **state)
+static void the_version_is_numbers(void **)
 {
 	unsigned major, minor;
 
-	(void)state;
 	assert_int_equal(sscanf(dht_version(), "%u.%u.", &major, &minor), 2);
 }
 
-static void addresses_there_and_back(void **state)
+static void addresses_there_and_back(void **)
 {
 	struct dht_provider p = {.port = 8000};
 	char text[DHT_ADDRESS_TEXT];
 
-	(void)state;
 	assert_int_equal(dht_ip_parse("192.0.2.7", p.ip), 0);
 	assert_int_equal(p.ip[10], 0xff);
 	dht_provider_format(&p, text);
@@ -59,11 +56,10 @@ static void addresses_there_and_back(void **state)
 	assert_string_equal(text, "[ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff]:65535");
 }
 
-static void what_is_no_address(void **state)
+static void what_is_no_address(void **)
 {
 	uint8_t ip[16];
 
-	(void)state;
 	assert_int_equal(dht_ip_parse("", ip), DHT_ERR_ARGUMENT);
 	assert_int_equal(dht_ip_parse("192.0.2.7:80", ip), DHT_ERR_ARGUMENT);
 	assert_int_equal(dht_ip_parse("192.0.2", ip), DHT_ERR_ARGUMENT);

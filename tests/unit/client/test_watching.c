@@ -61,12 +61,11 @@ static void seen(struct rig *rig, const struct rig_sent *watch, uint32_t seq)
 	assert_int_equal(rig->sent[0].out.server, watch->out.server);
 }
 
-static void who_is_there_appears_first(void **state)
+static void who_is_there_appears_first(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	start(&rig, &watch, 1);
 	rig_quiet(&rig);
 	LOOK(&rig, &rig.sent[0], 2, 1);
@@ -76,12 +75,11 @@ static void who_is_there_appears_first(void **state)
 	rig_stop(&rig);
 }
 
-static void each_event_is_acknowledged_and_told_once(void **state)
+static void each_event_is_acknowledged_and_told_once(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	start(&rig, &watch, 1);
 	LOOK(&rig, &rig.sent[0], );
 	rig_quiet(&rig);
@@ -103,12 +101,11 @@ static void each_event_is_acknowledged_and_told_once(void **state)
 	rig_stop(&rig);
 }
 
-static void events_that_overtake_each_other(void **state)
+static void events_that_overtake_each_other(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	start(&rig, &watch, 1);
 	LOOK(&rig, &rig.sent[0], );
 	/* A provider appeared and went, but the second event arrives first. */
@@ -121,12 +118,11 @@ static void events_that_overtake_each_other(void **state)
 	rig_stop(&rig);
 }
 
-static void a_lookup_does_not_undo_an_event_since_it_was_asked(void **state)
+static void a_lookup_does_not_undo_an_event_since_it_was_asked(void **)
 {
 	struct rig rig;
 	struct rig_sent watch, lookup;
 
-	(void)state;
 	start(&rig, &watch, 1);
 	rig_keep(&rig, 0, &lookup);
 	rig_event(&rig, &watch, 1, EVENT_WITHDRAWN, 5);
@@ -138,12 +134,11 @@ static void a_lookup_does_not_undo_an_event_since_it_was_asked(void **state)
 	rig_stop(&rig);
 }
 
-static void it_renews_itself_and_makes_up_for_what_was_missed(void **state)
+static void it_renews_itself_and_makes_up_for_what_was_missed(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	start(&rig, &watch, 1);
 	LOOK(&rig, &rig.sent[0], 1, 2, 3);
 	for (uint16_t port = 1; port <= 3; port++)
@@ -172,12 +167,11 @@ static void it_renews_itself_and_makes_up_for_what_was_missed(void **state)
 }
 
 /* A cookie is good for some minutes, but a watch may last for months. */
-static void it_outlives_its_cookies(void **state)
+static void it_outlives_its_cookies(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	start(&rig, &watch, 1);
 	LOOK(&rig, &rig.sent[0], );
 	for (uint8_t i = 0; i < 20; i++) {
@@ -208,12 +202,11 @@ static void move(struct rig *rig, struct rig_sent *watch)
 	assert_int_not_equal(watch->out.server, server);
 }
 
-static void it_goes_on_at_the_next_server(void **state)
+static void it_goes_on_at_the_next_server(void **)
 {
 	struct rig rig;
 	struct rig_sent old, watch;
 
-	(void)state;
 	start(&rig, &watch, 2);
 	old = watch;
 	LOOK(&rig, &rig.sent[0], 1);
@@ -236,12 +229,11 @@ static void it_goes_on_at_the_next_server(void **state)
 
 /* Each server numbers its events from 1. So a low number from the new server does not mean an old
  * event. */
-static void the_next_server_counts_for_itself(void **state)
+static void the_next_server_counts_for_itself(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	start(&rig, &watch, 2);
 	LOOK(&rig, &rig.sent[0]);
 	rig_wait(&rig, 9000);
@@ -262,12 +254,11 @@ static void the_next_server_counts_for_itself(void **state)
 	rig_stop(&rig);
 }
 
-static void until_the_next_server_has_it_the_last_one_counts(void **state)
+static void until_the_next_server_has_it_the_last_one_counts(void **)
 {
 	struct rig rig;
 	struct rig_sent old, watch;
 
-	(void)state;
 	start(&rig, &watch, 2);
 	old = watch;
 	LOOK(&rig, &rig.sent[0]);
@@ -289,12 +280,11 @@ static void until_the_next_server_has_it_the_last_one_counts(void **state)
 
 /* When there are other servers, the requester asks the watch's server more often whether it is
  * alive. It looks up the providers no more often than before. */
-static void its_server_is_checked_where_there_are_others(void **state)
+static void its_server_is_checked_where_there_are_others(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	start(&rig, &watch, 2);
 	LOOK(&rig, &rig.sent[0]);
 	for (int i = 1; i <= 6; i++) {
@@ -310,12 +300,11 @@ static void its_server_is_checked_where_there_are_others(void **state)
 	rig_stop(&rig);
 }
 
-static void it_leaves_a_server_that_others_found_silent(void **state)
+static void it_leaves_a_server_that_others_found_silent(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	start(&rig, &watch, 2);
 	LOOK(&rig, &rig.sent[0]);
 	rig_request(&rig, REQUEST_PUT, "y");
@@ -327,13 +316,12 @@ static void it_leaves_a_server_that_others_found_silent(void **state)
 	rig_stop(&rig);
 }
 
-static void it_waits_for_servers_that_went_away(void **state)
+static void it_waits_for_servers_that_went_away(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 	size_t sent;
 
-	(void)state;
 	start(&rig, &watch, 1);
 	LOOK(&rig, &rig.sent[0], 1);
 	rig_told(&rig, DHT_APPEARED, 1);
@@ -349,11 +337,10 @@ static void it_waits_for_servers_that_went_away(void **state)
 	rig_stop(&rig);
 }
 
-static void waiting_for_servers_keeps_nobody_else_out(void **state)
+static void waiting_for_servers_keeps_nobody_else_out(void **)
 {
 	struct rig rig;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig.config.window = 1;
 	rig_start(&rig);
@@ -375,12 +362,11 @@ static void waiting_for_servers_keeps_nobody_else_out(void **state)
 	rig_stop(&rig);
 }
 
-static void a_server_that_starts_anew_counts_anew(void **state)
+static void a_server_that_starts_anew_counts_anew(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	start(&rig, &watch, 1);
 	LOOK(&rig, &rig.sent[0], );
 	rig_event(&rig, &watch, 900, EVENT_APPEARED, 1);
@@ -392,12 +378,11 @@ static void a_server_that_starts_anew_counts_anew(void **state)
 }
 
 /* A server that stops tells its watchers, so that they miss nothing. */
-static void its_server_ends_it(void **state)
+static void its_server_ends_it(void **)
 {
 	struct rig rig;
 	struct rig_sent old, watch;
 
-	(void)state;
 	start(&rig, &watch, 2);
 	old = watch;
 	LOOK(&rig, &rig.sent[0], 1);
@@ -420,12 +405,11 @@ static void its_server_ends_it(void **state)
 
 /* The only server has restarted. It has forgotten the watch, and numbers its events from 1
  * again. */
-static void its_only_server_starts_anew(void **state)
+static void its_only_server_starts_anew(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	start(&rig, &watch, 1);
 	LOOK(&rig, &rig.sent[0]);
 	rig_event(&rig, &watch, 9, EVENT_APPEARED, 1);
@@ -446,7 +430,7 @@ static void its_only_server_starts_anew(void **state)
 	rig_stop(&rig);
 }
 
-static void it_ends_when_it_cannot_begin(void **state)
+static void it_ends_when_it_cannot_begin(void **)
 {
 	static const struct {
 		uint8_t status;
@@ -454,7 +438,6 @@ static void it_ends_when_it_cannot_begin(void **state)
 	} table[] = {{2, DHT_ERR_REFUSED}, {3, DHT_ERR_FULL}};
 	struct rig rig;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(table); i++) {
 		rig_init(&rig, 1);
 		rig_start(&rig);
@@ -473,12 +456,11 @@ static void it_ends_when_it_cannot_begin(void **state)
 	rig_stop(&rig);
 }
 
-static void a_refusal_ends_it_later_too(void **state)
+static void a_refusal_ends_it_later_too(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	start(&rig, &watch, 1);
 	LOOK(&rig, &rig.sent[0], 1);
 	rig_wait(&rig, HALF_MINUTE_MS + 1);
@@ -490,12 +472,11 @@ static void a_refusal_ends_it_later_too(void **state)
 }
 
 /* The sanitizer looks for leaks. */
-static void it_can_be_freed_at_any_time(void **state)
+static void it_can_be_freed_at_any_time(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	/* The watch's lookup is under way, or waits in a queue. */
 	start(&rig, &watch, 1);
 	rig_stop(&rig);
@@ -506,12 +487,11 @@ static void it_can_be_freed_at_any_time(void **state)
 	rig_stop(&rig);
 }
 
-static void farewell(void **state)
+static void farewell(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	struct request *q = start(&rig, &watch, 2);
 	/* The lookup is under way, and an event waits for the user. */
 	rig_event(&rig, &watch, 1, EVENT_APPEARED, 1);
@@ -545,12 +525,11 @@ static void unwatch_and_watch(struct rig *rig, struct rig_sent *watch)
 	assert_int_equal(rig->sent[0].m.type, MSG_LOOKUP);
 }
 
-static void several_hashes_share_a_watch(void **state)
+static void several_hashes_share_a_watch(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	rig_init(&rig, 1);
 	rig_start(&rig);
 	struct request *a = rig_request(&rig, REQUEST_WATCH, "a");
@@ -581,12 +560,11 @@ static void several_hashes_share_a_watch(void **state)
 }
 
 /* The server must get the new watch after the UNWATCH. A watch of another hash goes on as it is. */
-static void a_watch_after_one_that_was_cancelled(void **state)
+static void a_watch_after_one_that_was_cancelled(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	struct request *old = start(&rig, &watch, 1);
 	LOOK(&rig, &rig.sent[0], );
 	rig_request(&rig, REQUEST_WATCH, "y");
@@ -606,12 +584,11 @@ static void a_watch_after_one_that_was_cancelled(void **state)
 	rig_stop(&rig);
 }
 
-static void more_events_than_can_be_acknowledged(void **state)
+static void more_events_than_can_be_acknowledged(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 
-	(void)state;
 	start(&rig, &watch, 1);
 	LOOK(&rig, &rig.sent[0], );
 	for (uint16_t i = 1; i <= 1000; i++)
@@ -639,14 +616,13 @@ static void event_of(struct rig *rig, const struct rig_sent *watch, uint32_t i)
 
 /* A watch keeps PROVIDERS_MAX providers, and here it meets two more. It must not go on without an
  * end. */
-static void more_providers_than_are_kept(void **state)
+static void more_providers_than_are_kept(void **)
 {
 	struct rig rig;
 	struct rig_sent watch;
 	struct outcome o;
 	uint32_t told = 0;
 
-	(void)state;
 	start(&rig, &watch, 1);
 	LOOK(&rig, &rig.sent[0]);
 	for (uint32_t i = 1; i <= PROVIDERS_MAX; i++)

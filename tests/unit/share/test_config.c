@@ -52,7 +52,7 @@ static int read_offer(struct share_config *o, const struct share_args *args, con
 	return status;
 }
 
-static void options_are_over_the_file(void **state)
+static void options_are_over_the_file(void **)
 {
 	const char *file = folder_write(&folder, "share.conf",
 		"share: {\n folders = ( \"a\" );\n to = ( \"127.1.0.0/16\" );\n"
@@ -61,7 +61,6 @@ static void options_are_over_the_file(void **state)
 	struct share_args args = {.config = file, .to = {{"127.3.0.0/16", "::1"}, 2}, .ttl_s = 7};
 	struct share_config o;
 
-	(void)state;
 	assert_int_equal(read_offer(&o, &args, NULL), 0);
 	assert_int_equal(o.folder_count, 1);
 	assert_string_equal(o.folders[0], folder_path(&folder, "a"));
@@ -75,12 +74,11 @@ static void options_are_over_the_file(void **state)
 	share_config_fini(&o);
 }
 
-static void each_mistake_is_told(void **state)
+static void each_mistake_is_told(void **)
 {
 	struct share_args args = {.to = {{"x", "10.0.0.1/8"}, 2}, .listen = {{"127.0.0.1"}, 1}};
 	struct share_config o;
 
-	(void)state;
 	assert_int_equal(read_offer(&o, &args, "a"), EXIT_USAGE);
 	assert_string_equal(notes,
 		"dht: --to: \"x\" is not an IP address or prefix: names are not looked up here: "
@@ -123,11 +121,10 @@ static void expect(const struct share_args *args, const char *listens, const cha
 }
 
 /* 127.0.0.1 is the only address that each machine has. */
-static void addresses_are_found(void **state)
+static void addresses_are_found(void **)
 {
 	const struct opt_texts to = {{"127.0.0.0/8"}, 1};
 
-	(void)state;
 	expect(&(struct share_args){0}, "", "");
 	expect(&(struct share_args){.to = to}, "127.0.0.1:8480 ", "127.0.0.1:8480 ");
 	expect(&(struct share_args){.to = {{"127.0.0.0/8", "127.0.0.0/9"}, 2}}, "127.0.0.1:8480 ",
@@ -142,12 +139,11 @@ static void addresses_are_found(void **state)
 		"127.0.0.9:80 [::]:81 ", "127.0.0.9:80 ");
 }
 
-static void only_what_others_reach_is_announced(void **state)
+static void only_what_others_reach_is_announced(void **)
 {
 	const struct opt_texts listen = {{"127.0.0.1:80", "169.254.0.7:81", "192.0.2.7:82"}, 3};
 	const char *const all = "127.0.0.1:80 169.254.0.7:81 192.0.2.7:82 ";
 
-	(void)state;
 	expect(&(struct share_args){.to = {{"192.0.2.0/24"}, 1}, .listen = listen}, all,
 		"192.0.2.7:82 ");
 	expect(&(struct share_args){.to = {{"0.0.0.0/0"}, 1}, .listen = listen}, all,
@@ -158,11 +154,10 @@ static void only_what_others_reach_is_announced(void **state)
 		all);
 }
 
-static void a_wildcard_stands_for_its_own_family(void **state)
+static void a_wildcard_stands_for_its_own_family(void **)
 {
 	const struct opt_texts to = {{"192.0.2.0/24", "2001:db8::/64"}, 2};
 
-	(void)state;
 	host = 7;
 	expect(&(struct share_args){.to = to, .listen = {{"[::]:81"}, 1}}, "[::]:81 ",
 		"[2001:db8::7]:81 ");
@@ -191,13 +186,12 @@ static bool moves(const struct share_args *args)
 	return moved;
 }
 
-static void a_move_changes_what_is_announced(void **state)
+static void a_move_changes_what_is_announced(void **)
 {
 	const struct opt_texts v4 = {{"192.0.2.0/24"}, 1};
 	char networks[SHARE_LISTEN_MAX + 1][PREFIX_TEXT_MAX];
 	struct share_args many = {.to.count = SHARE_LISTEN_MAX + 1};
 
-	(void)state;
 	for (size_t i = 0; i < many.to.count; i++) {
 		snprintf(networks[i], sizeof(networks[i]), "10.%zu.0.0/16", i);
 		many.to.items[i] = networks[i];
@@ -210,14 +204,13 @@ static void a_move_changes_what_is_announced(void **state)
 	assert_false(moves(&(struct share_args){0}));
 }
 
-static void a_lacking_address_is_neither_announced_nor_withdrawn(void **state)
+static void a_lacking_address_is_neither_announced_nor_withdrawn(void **)
 {
 	const struct share_args args = {
 		.to = {{"192.0.2.0/24"}, 1}, .listen = {{"192.0.2.3:81", "192.0.2.4:81"}, 2}};
 	struct dht_put_options gone[SHARE_LISTEN_MAX];
 	struct share_config o;
 
-	(void)state;
 	lacked = 3;
 	expect(&args, "192.0.2.3:81 192.0.2.4:81 ", "192.0.2.4:81 ");
 	lacked = 0;
@@ -233,12 +226,11 @@ static void a_lacking_address_is_neither_announced_nor_withdrawn(void **state)
 	share_config_fini(&o);
 }
 
-static void a_network_without_an_address_is_a_fault(void **state)
+static void a_network_without_an_address_is_a_fault(void **)
 {
 	const struct share_args args = {.to = {{"198.51.100.0/24"}, 1}};
 	struct share_config o;
 
-	(void)state;
 	assert_int_equal(read_offer(&o, &args, "a"), 0);
 	assert_int_equal(share_config_locate(&o, &console.fault), EXIT_FAILED);
 	assert_string_equal(

@@ -24,13 +24,12 @@ static const struct folders_status complete = {.files = 3,
 	.announced = 2,
 	.complete = true};
 
-static void a_line_for_each_state(void **state)
+static void a_line_for_each_state(void **)
 {
 	const struct folders_status one = {
 		.files = 1, .hashed = 1, .bytes = 5, .hashed_bytes = 5, .complete = true};
 	char text[STATUS_TEXT_MAX];
 
-	(void)state;
 	status_format(&(struct folders_status){0}, text);
 	assert_string_equal(text, "looking for files");
 	status_format(&hashing, text);
@@ -43,12 +42,11 @@ static void a_line_for_each_state(void **state)
 	assert_string_equal(text, "sharing 1 file, 5 B");
 }
 
-static void the_line_says_what_is_left_out(void **state)
+static void the_line_says_what_is_left_out(void **)
 {
 	struct folders_status f = complete;
 	char text[STATUS_TEXT_MAX];
 
-	(void)state;
 	f.left_out[FOLDERS_LINK] = 1;
 	status_format(&f, text);
 	assert_string_equal(text, "sharing 2 files, 2.0 MiB; left out: 1 symbolic link");
@@ -82,7 +80,7 @@ static void expect(enum output output, const char *expected)
 	free(text);
 }
 
-static void a_mount_that_answers_late_is_counted(void **state)
+static void a_mount_that_answers_late_is_counted(void **)
 {
 	struct console c = {.program = "dht", .err = stderr, .output = OUTPUT_PLAIN};
 	struct folders_status hung = {.complete = true, .hung_mounts = 1};
@@ -90,7 +88,6 @@ static void a_mount_that_answers_late_is_counted(void **state)
 	struct status s;
 	size_t size;
 
-	(void)state;
 	c.out = open_memstream(&text, &size);
 	status_init(&s, &c);
 	status_show(&s, &hung);
@@ -106,15 +103,14 @@ static void a_mount_that_answers_late_is_counted(void **state)
 	free(text);
 }
 
-static void it_tells_once_that_all_is_shared(void **state)
+static void it_tells_once_that_all_is_shared(void **)
 {
-	(void)state;
 	expect(OUTPUT_PLAIN, "sharing 2 files\n");
 	expect(OUTPUT_JSON, "{\"files\":2,\"bytes\":2097152}\n");
 }
 
 /* Programs that read JSON get them too, as no result names these files. */
-static void only_the_first_troubles_are_printed(void **state)
+static void only_the_first_troubles_are_printed(void **)
 {
 	const struct folders_event e = {
 		.kind = FOLDERS_TROUBLE, .path = "a/b", .text = "Permission denied"};
@@ -125,7 +121,6 @@ static void only_the_first_troubles_are_printed(void **state)
 	struct status s;
 	size_t size, lines = 0;
 
-	(void)state;
 	c.err = open_memstream(&text, &size);
 	assert_non_null(c.err);
 	status_init(&s, &c);
@@ -143,13 +138,12 @@ static void only_the_first_troubles_are_printed(void **state)
 	free(text);
 }
 
-static void the_keys_and_the_mode_are_shown(void **state)
+static void the_keys_and_the_mode_are_shown(void **)
 {
 	struct encryption_status e = {0, {"aa", "bb", "cc"}, ENCRYPTION_USE,
 		{[ENCRYPTION_PLAIN] = 3, [ENCRYPTION_OTHER_KEY] = 2}};
 	char text[STATUS_KEYS_MAX];
 
-	(void)state;
 	status_format_keys(&e, text);
 	assert_string_equal(text, "");
 	e.key_count = 1;

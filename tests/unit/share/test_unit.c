@@ -5,7 +5,7 @@
 #include "unit/unit.h"
 #include "share/unit.h"
 
-static void the_sandbox_hides_and_shows(void **state)
+static void the_sandbox_hides_and_shows(void **)
 {
 	char text[] = "User=someone\nProtectHome=yes\nPrivateTmp=yes\nBindPaths=\n"
 		      "BindReadOnlyPaths=/dev:/run/models:rbind -/no/such:/run/models/gone:rbind "
@@ -15,7 +15,6 @@ static void the_sandbox_hides_and_shows(void **state)
 	char path[PATH_MAX];
 	struct unit u = {0};
 
-	(void)state;
 	assert_null(unit_locate(&u, "/home/me", path));
 	unit_read(&u, shown);
 	fclose(shown);

@@ -9,11 +9,10 @@
 #include "sys/clock.h"
 #include "tools/dhtctl/admin.h"
 
-static void options_are_settled(void **state)
+static void options_are_settled(void **)
 {
 	struct admin a = {0};
 
-	(void)state;
 	admin_init(&a);
 	assert_string_equal(a.varlink.path, "/run/dht/control");
 	assert_int_equal(a.console.output, OUTPUT_TABLE);
@@ -26,7 +25,7 @@ static void options_are_settled(void **state)
 	}
 }
 
-static void answers_come_over_one_connection(void **state)
+static void answers_come_over_one_connection(void **)
 {
 	static const struct step steps[] = {SAYS("{\"parameters\":{\"a\":1}}"),
 		SAYS("{\"error\":\"org.varlink.service.InvalidParameter\"}")};
@@ -34,7 +33,6 @@ static void answers_come_over_one_connection(void **state)
 	struct service service;
 	json_t *reply;
 
-	(void)state;
 	service_start(&service, steps, COUNT(steps));
 	console_init(&a.console, "dhtctl");
 	admin_init(&a);
@@ -51,11 +49,10 @@ static void answers_come_over_one_connection(void **state)
 	assert_string_equal(service.calls[0], "{\"method\":\"org.dht.Control.GetStatus\"}");
 }
 
-static void only_an_interrupt_is_forgotten(void **state)
+static void only_an_interrupt_is_forgotten(void **)
 {
 	struct admin a = {0};
 
-	(void)state;
 	assert_false(admin_interrupted(&a));
 	fault_set(&a.console.fault, EXIT_FAILED, "closed", NULL, "x");
 	assert_false(admin_interrupted(&a));
@@ -66,12 +63,11 @@ static void only_an_interrupt_is_forgotten(void **state)
 	assert_int_equal(a.console.fault.status, 0);
 }
 
-static void pauses_end(void **state)
+static void pauses_end(void **)
 {
 	struct admin a = {.varlink = {.interrupt_fd = -1, .output_fd = -1}};
 	uint64_t start = clock_ms();
 
-	(void)state;
 	assert_false(admin_pause(&a, start + 20));
 	assert_true(clock_ms() >= start + 20);
 	assert_false(admin_pause(&a, start));

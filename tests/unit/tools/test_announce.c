@@ -4,7 +4,7 @@
 #include "base/exitcode.h"
 #include "tools/dht/announce.h"
 
-static void statuses_become_an_exit_status(void **state)
+static void statuses_become_an_exit_status(void **)
 {
 	static const struct {
 		uint8_t statuses[3];
@@ -23,7 +23,6 @@ static void statuses_become_an_exit_status(void **state)
 		{{99, 99, 99}, EXIT_NO_ANSWER},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct announce_tally tally = {0};
 
@@ -34,14 +33,13 @@ static void statuses_become_an_exit_status(void **state)
 	assert_int_equal(announce_status(&(struct announce_tally){0}), EXIT_DONE);
 }
 
-static void a_wrong_address_is_named(void **state)
+static void a_wrong_address_is_named(void **)
 {
 	struct announce_args args = {.ips = {{"192.0.2"}, 1}};
 	struct session s = {0};
 	const struct invocation v = {.context = &s, .args = &args};
 	struct announce a;
 
-	(void)state;
 	assert_int_equal(announce_init(&a, &v, "stored"), EXIT_USAGE);
 	assert_string_equal(s.console.fault.message, "'192.0.2' is not an IP address");
 	announce_fini(&a);

@@ -8,12 +8,11 @@
 	",\"memoryBytes\":1536,\"uptimeSeconds\":61,\"logLevel\":\"info\",\"configFile\":null,"    \
 	"\"processId\":0,\"restartNeeded\":[]}}"
 
-static void status_is_a_sheet(void **state)
+static void status_is_a_sheet(void **)
 {
 	static const struct step good = SAYS(STATUS("healthy", "", "1"));
 	static const struct step bad = SAYS(STATUS("degraded", "\"full\",\"lost\"", "1"));
 
-	(void)state;
 	assert_table("status", &good, EXIT_DONE,
 		"health     healthy\n"
 		"address    127.0.0.1:8470\n"
@@ -46,11 +45,10 @@ static void status_is_a_sheet(void **state)
 	"{\"parameters\":{\"requests\":{\"get\":12,\"put\":0},\"drops\":{\"short\":3},"            \
 	"\"records\":5,\"memoryBytes\":2048}}"
 
-static void counters_are_grouped(void **state)
+static void counters_are_grouped(void **)
 {
 	static const struct step step = SAYS(STATS);
 
-	(void)state;
 	assert_table("stats", &step, EXIT_DONE,
 		"requests  get               12\n"
 		"drops     short              3\n"
@@ -70,24 +68,22 @@ static void counters_are_grouped(void **state)
 		"  \"memoryBytes\": 2048\n}\n");
 }
 
-static void metrics_are_printed_as_they_are(void **state)
+static void metrics_are_printed_as_they_are(void **)
 {
 	static const struct step step = SAYS(
 		"{\"parameters\":{\"text\":\"# HELP a A.\\na 1\\n\"}}");
 
-	(void)state;
 	assert_table("metrics", &step, EXIT_DONE, "# HELP a A.\na 1\n", "");
 	assert_json("metrics", &step, EXIT_DONE, "{\n  \"text\": \"# HELP a A.\\na 1\\n\"\n}\n");
 }
 
-static void counters_are_watched(void **state)
+static void counters_are_watched(void **)
 {
 	static const struct step steps[] = {SAYS(STATS), SAYS(STATS), SAYS(STATS)};
 	static const char json[] = "{\"requests\":{\"get\":12,\"put\":0},\"drops\":{\"short\":3},"
 				   "\"records\":5,\"memoryBytes\":2048}\n";
 	char twice[2 * sizeof(json)];
 
-	(void)state;
 	assert_run("stats --watch --interval 10ms --count 2", false, steps, 3, EXIT_DONE,
 		"requests/s  answers/s    drops/s     hits/s   misses/s    records     memory\n"
 		"         0          0          0          0          0          5    2.0 KiB\n"
@@ -99,7 +95,7 @@ static void counters_are_watched(void **state)
 		"dhtctl: --interval and --count are for --watch: add --watch\n");
 }
 
-static void all_pages_are_fetched(void **state)
+static void all_pages_are_fetched(void **)
 {
 	static const struct step pages[] = {
 		SAYS("{\"parameters\":{\"hash\":\"abcd\",\"total\":2,\"next\":7,\"providers\":["
@@ -110,7 +106,6 @@ static void all_pages_are_fetched(void **state)
 	static const struct step none = SAYS(
 		"{\"parameters\":{\"hash\":\"abcd\",\"total\":0,\"next\":0,\"providers\":[]}}");
 
-	(void)state;
 	assert_run("lookup ABCD", false, pages, 2, EXIT_DONE,
 		"PROVIDER      TIME LEFT  VERSION\n"
 		"192.0.2.7:80      1m 1s  9\n"
@@ -138,7 +133,7 @@ static void all_pages_are_fetched(void **state)
 	"{\"path\":\"records.ttl\",\"value\":\"\\\"1h\\\"\",\"default\":\"\\\"30m\\\"\","          \
 	"\"file\":\"/etc/dht/dht.conf\",\"line\":3,\"live\":true}]}}"
 
-static void settings_have_a_place(void **state)
+static void settings_have_a_place(void **)
 {
 	static const struct step step = SAYS(CONFIG);
 	static const char head[] = "SETTING      CHANGES BY  FROM                 VALUE\n",
@@ -149,7 +144,6 @@ static void settings_have_a_place(void **state)
 		"{\"path\":\"b\",\"value\":\"2\",\"live\":true,\"used\":false}]}}");
 	char table[256];
 
-	(void)state;
 	assert_table("config", &uses, EXIT_DONE,
 		"SETTING  CHANGES BY  FROM     VALUE\n"
 		"a        reload      default  1\n"
@@ -186,7 +180,7 @@ static void settings_have_a_place(void **state)
 	"],\"needsRestart\":[" restart "],\"rejected\":[" rejected "]}}"
 #define TTL "{\"path\":\"records.ttl\",\"from\":\"\\\"30m\\\"\",\"to\":\"\\\"1h\\\"\"}"
 
-static void reloads_tell_what_came_of_them(void **state)
+static void reloads_tell_what_came_of_them(void **)
 {
 	static const struct step applied = SAYS(RELOAD("applied", TTL, "", ""));
 	static const struct step restart = SAYS(RELOAD("needsRestart", TTL,
@@ -202,7 +196,6 @@ static void reloads_tell_what_came_of_them(void **state)
 	static const struct step denied = SAYS(
 		"{\"error\":\"org.varlink.service.PermissionDenied\"}");
 
-	(void)state;
 	assert_table(
 		"reload", &applied, EXIT_DONE, "applied: records.ttl: \"30m\" -> \"1h\"\n", "");
 	assert_table("reload", &restart, EXIT_DONE,
@@ -240,16 +233,15 @@ static void reloads_tell_what_came_of_them(void **state)
 		"      \"message\": \"worst\"\n    }\n  ]\n}\n");
 }
 
-static void the_end_is_seen(void **state)
+static void the_end_is_seen(void **)
 {
 	static const struct step steps[] = {SAYS(STATUS("healthy", "", "1")),
 		{.says = "{}", .len = 3, .closes = true, .leaves = true}};
-	(void)state;
 	assert_run("shutdown", false, steps, 2, EXIT_DONE, "stopped  yes\n", "");
 	assert_run("shutdown", true, steps, 2, EXIT_DONE, "{\n  \"stopped\": true\n}\n", "");
 }
 
-static void waiting_ends(void **state)
+static void waiting_ends(void **)
 {
 	static const struct step steps[] = {SAYS(STATUS("healthy", "", "1")),
 		SAYS(STATUS("healthy", "", "2")), SAYS(STATUS("healthy", "", "3"))};
@@ -265,7 +257,6 @@ static void waiting_ends(void **state)
 		"{\"error\":\"org.varlink.service.PermissionDenied\"}");
 	struct run r = {0};
 
-	(void)state;
 	assert_table("wait", &denied, EXIT_NOT_PERMITTED, "",
 		"dhtctl: dhtd does not let you do this (GetStatus): use sudo, or join the group of "
 		"control.admin_group with 'usermod -aG _dht YOU' and log in again\n");
@@ -287,21 +278,20 @@ static void waiting_ends(void **state)
 	free(r.err);
 }
 
-static void waiting_for_health_names_the_reason(void **state)
+static void waiting_for_health_names_the_reason(void **)
 {
 	static const struct step heals[] = {SAYS(STATUS("degraded", "\"no copies\"", "3")),
 		SAYS(STATUS("healthy", "", "2")), SAYS(STATUS("healthy", "", "3"))};
 	static const struct step stays[] = {SAYS(STATUS("degraded", "\"no copies\"", "3")),
 		SAYS(STATUS("degraded", "\"no copies\"", "3"))};
 
-	(void)state;
 	assert_run(
 		"wait --healthy -m 3", false, heals, COUNT(heals), EXIT_DONE, "members  3\n", "");
 	assert_run("wait --healthy --timeout 1ms", false, stays, COUNT(stays), EXIT_NO_ANSWER, "",
 		"dhtctl: after 1ms: degraded: no copies\n");
 }
 
-static void levels_are_shown_and_set(void **state)
+static void levels_are_shown_and_set(void **)
 {
 	static const struct step shown = SAYS(STATUS("healthy", "", "1"));
 	static const struct step set = SAYS(
@@ -310,7 +300,6 @@ static void levels_are_shown_and_set(void **state)
 		"{\"error\":\"org.varlink.service.InvalidParameter\",\"parameters\":{"
 		"\"parameter\":\"level\"}}");
 
-	(void)state;
 	assert_table("log-level", &shown, EXIT_DONE, "level  info\n", "");
 	assert_json("log-level", &shown, EXIT_DONE, "{\n  \"level\": \"info\"\n}\n");
 	assert_table("log-level debug", &set, EXIT_DONE, "level   debug\nbefore  info\n", "");
@@ -324,13 +313,12 @@ static void levels_are_shown_and_set(void **state)
 	"\"level\":\"info\",\"message\":\"a\\nb\"" more "},\"lost\":" number                       \
 	"},\"continues\":true}"
 
-static void lines_are_followed(void **state)
+static void lines_are_followed(void **)
 {
 	static const struct step steps[] = {SAYS(STATUS("healthy", "", "1")),
 		SAYS(ENTRY("0", ",\"event\":\"ready\",\"fields\":{\"DHT_A\":\"1\"}") "\0" ENTRY(
 			"2", ",\"fields\":{}"))};
 
-	(void)state;
 	assert_run("monitor --count 2", false, steps, 2, EXIT_DONE,
 		"2026-01-31T00:00:00Z info a?b\n2026-01-31T00:00:00Z info a?b\n",
 		"dhtctl: 2 log lines were dropped here\n");
@@ -344,7 +332,7 @@ static void lines_are_followed(void **state)
 }
 
 /* An answer of an unexpected shape may give a wrong table, but no other harm. */
-static void other_shapes_do_no_harm(void **state)
+static void other_shapes_do_no_harm(void **)
 {
 	static const struct step odd[] = {SAYS("{}"),
 		SAYS("{\"parameters\":{\"peers\":7,\"keys\":7,\"replicas\":-1,\"servers\":{},"
@@ -361,7 +349,6 @@ static void other_shapes_do_no_harm(void **state)
 		"keys", "keys use 3f", "undrain", "add-peer x", "drop-peer x",
 		"drain --timeout 1ms"};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(lines) * COUNT(odd) * 2; i++) {
 		/* Some commands ask a second question. */
 		const struct step steps[] = {odd[i / 2 % COUNT(odd)], SAYS("{}")};

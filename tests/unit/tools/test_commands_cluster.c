@@ -6,7 +6,7 @@
 	"{\"address\":\"" address "\",\"port\":" port ",\"clientPort\":8470,\"state\":\"" state    \
 	"\",\"link\":\"" link "\"," more ",\"keyIds\":[\"3f\"]}"
 
-static void peers_are_rows(void **state)
+static void peers_are_rows(void **)
 {
 	static const struct step none = SAYS("{\"parameters\":{\"peers\":[],\"wrongKeys\":[]}}");
 	static const struct step two = SAYS("{\"parameters\":{\"peers\":[" PEER("192.0.2.7", "8471",
@@ -25,7 +25,6 @@ static void peers_are_rows(void **state)
 										    "\"wrongKeys\":"
 										    "[]}}");
 
-	(void)state;
 	assert_table("peers", &none, EXIT_DONE, "", "dhtctl: no other servers\n");
 	assert_table("peers", &two, EXIT_DONE,
 		"ADDRESS             STATE    LINK       ROUND TRIP     LOSS  LAST HEARD   CLOCK  "
@@ -40,13 +39,12 @@ static void peers_are_rows(void **state)
 	assert_json("peers", &none, EXIT_DONE, "{\n  \"peers\": [],\n  \"wrongKeys\": []\n}\n");
 }
 
-static void closed_ports_are_named(void **state)
+static void closed_ports_are_named(void **)
 {
 	static const struct step step = SAYS("{\"parameters\":{\"peers\":[" PEER("192.0.2.7",
 		"8471", "alive", "good",
 		"\"lossPermille\":0,\"linkFault\":\"closed port: 8471\"") "],\"wrongKeys\":[]}}");
 
-	(void)state;
 	assert_table("peers", &step, EXIT_DONE,
 		"ADDRESS         STATE  LINK        ROUND TRIP   LOSS  LAST HEARD  CLOCK  ZONE  "
 		"VERSION\n"
@@ -55,7 +53,7 @@ static void closed_ports_are_named(void **state)
 		"dhtctl: closed port: 8471\n");
 }
 
-static void wrong_keys_are_named(void **state)
+static void wrong_keys_are_named(void **)
 {
 	static const struct step step = SAYS(
 		"{\"parameters\":{\"peers\":[],\"wrongKeys\":["
@@ -68,7 +66,6 @@ static void wrong_keys_are_named(void **state)
 		"{\"address\":\"192.0.2.4\",\"fault\":\"sealed\",\"keyId\":\"a1\","
 		"\"lastMilliseconds\":90000,\"count\":1}]}}");
 
-	(void)state;
 	assert_table("peers", &step, EXIT_DONE, "",
 		"dhtctl: no other servers\n"
 		"dhtctl: wrong key: 192.0.2.1 encrypts with key 3f, which this server does not "
@@ -82,7 +79,7 @@ static void wrong_keys_are_named(void **state)
 		"datagram, the last 1m 30s ago)\n");
 }
 
-static void silent_seeds_are_named(void **state)
+static void silent_seeds_are_named(void **)
 {
 	static const struct step step = SAYS(
 		"{\"parameters\":{\"peers\":[],\"silentSeeds\":["
@@ -90,7 +87,6 @@ static void silent_seeds_are_named(void **state)
 		"{\"address\":\"2001:db8::1\",\"port\":7,\"silentSeconds\":7260}],"
 		"\"seedFault\":\"cluster.seeds: dth1: Name or service not known\"}}");
 
-	(void)state;
 	assert_table("peers", &step, EXIT_DONE, "",
 		"dhtctl: no other servers\n"
 		"dhtctl: seed 192.0.2.1:8471 has not answered for 5m (is it running, with the same "
@@ -102,7 +98,7 @@ static void silent_seeds_are_named(void **state)
 
 #define STATUS(more) "{\"parameters\":{\"health\":\"healthy\",\"members\":3,\"known\":4" more "}}"
 
-static void a_place_in_the_cluster_is_two_lines(void **state)
+static void a_place_in_the_cluster_is_two_lines(void **)
 {
 	static const struct step plain = SAYS(
 		STATUS(",\"settled\":true,\"leaving\":false,\"drained\":false,"
@@ -114,7 +110,6 @@ static void a_place_in_the_cluster_is_two_lines(void **state)
 		STATUS(",\"settled\":true,\"leaving\":true,\"drained\":true,"
 		       "\"partitions\":{\"owned\":0,\"partial\":0,\"kept\":40}"));
 
-	(void)state;
 	assert_table("status", &plain, EXIT_DONE,
 		"health      healthy\nmembers     3 of 4 alive\npartitions  8000 owned\n", "");
 	assert_table("status", &moving, EXIT_DONE,
@@ -137,12 +132,11 @@ static void a_place_in_the_cluster_is_two_lines(void **state)
 #define ROW(n, state, owners)                                                                      \
 	"{\"partition\":" n ",\"state\":\"" state "\",\"owners\":[" owners "]}"
 
-static void shares_are_rows(void **state)
+static void shares_are_rows(void **)
 {
 	static const struct step step = SAYS(
 		"{\"parameters\":{" COUNTS SERVERS ",\"partitions\":[],\"next\":0}}");
 
-	(void)state;
 	assert_table("partitions", &step, EXIT_DONE,
 		"SERVER          OWNS   SHARE  HAS\n"
 		"192.0.2.1:8471  8192  50.0 %  9 complete, 2 partial, 3 kept for others\n"
@@ -150,18 +144,17 @@ static void shares_are_rows(void **state)
 		"");
 }
 
-static void no_total_has_no_shares(void **state)
+static void no_total_has_no_shares(void **)
 {
 	static const struct step step = SAYS(
 		"{\"parameters\":{\"servers\":[{\"address\":\"192.0.2.1\",\"port\":8471,"
 		"\"partitions\":5,\"total\":0}],\"partitions\":[],\"next\":0}}");
 
-	(void)state;
 	assert_table("partitions", &step, EXIT_DONE,
 		"SERVER          OWNS  SHARE  HAS\n192.0.2.1:8471     5  0.0 %  -\n", "");
 }
 
-static void all_partitions_are_fetched(void **state)
+static void all_partitions_are_fetched(void **)
 {
 	static const struct step pages[] = {
 		SAYS("{\"parameters\":{" COUNTS ",\"servers\":[],\"partitions\":[" ROW(
@@ -170,7 +163,6 @@ static void all_partitions_are_fetched(void **state)
 		     ",\"servers\":[],\"partitions\":[" ROW("1", "partial", "") "],\"next\":0}}"),
 	};
 
-	(void)state;
 	assert_run("partitions --list", false, pages, 2, EXIT_DONE,
 		"PARTITION  HERE      OWNERS\n"
 		"        0  complete  192.0.2.1:8471 192.0.2.2:8471\n"
@@ -205,7 +197,7 @@ static void all_partitions_are_fetched(void **state)
 		"\"self\":false,\"owner\":false,\"answered\":true,\"complete\":false,"             \
 		"\"providers\":0,\"version\":null,\"ttlSeconds\":0")
 
-static void a_hash_is_explained(void **state)
+static void a_hash_is_explained(void **)
 {
 	static const struct step all = SAYS(EXPLAINED(HAS "," NEXT));
 	static const struct step some = SAYS(EXPLAINED(HAS "," SILENT));
@@ -216,7 +208,6 @@ static void a_hash_is_explained(void **state)
 		"again\"}}");
 	static const char note[] = "dhtctl: abcd is in partition 5\n";
 
-	(void)state;
 	assert_table("explain ABCD", &all, EXIT_DONE,
 		"SERVER          ROLE   STATE  HAS      PROVIDERS  VERSION  TIME LEFT\n"
 		"192.0.2.1:8471  owner  alive  all              2  018f         1m 1s\n"
@@ -252,12 +243,11 @@ static void a_hash_is_explained(void **state)
 	"b2   not here      1 of 3   0 of 3\n"
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
 
-static void keys_are_rows(void **state)
+static void keys_are_rows(void **)
 {
 	static const struct step some = SAYS("{\"parameters\":{" KEYS "}}");
 	static const struct step none = SAYS("{\"parameters\":{\"keys\":[]}}");
 
-	(void)state;
 	assert_table("keys", &some, EXIT_DONE, TABLE, "");
 	assert_table("keys list", &some, EXIT_DONE, TABLE, "");
 	assert_table(
@@ -265,7 +255,7 @@ static void keys_are_rows(void **state)
 	assert_json("keys", &none, EXIT_DONE, "{\n  \"keys\": []\n}\n");
 }
 
-static void keys_are_changed(void **state)
+static void keys_are_changed(void **)
 {
 	static const struct step kept = SAYS(
 		"{\"parameters\":{" KEYS ",\"id\":\"a1\",\"persistent\":true,\"problem\":null}}");
@@ -276,7 +266,6 @@ static void keys_are_changed(void **state)
 		"{\"error\":\"org.dht.Control.NotFound\",\"parameters\":{"
 		"\"reason\":\"no key b2\",\"hint\":null}}");
 
-	(void)state;
 	assert_table("keys use a1", &kept, EXIT_DONE, TABLE, "");
 	assert_table("keys use a1", &early, EXIT_FAILED, "",
 		"dhtctl: x does not have it: add it there\n");
@@ -314,9 +303,8 @@ static void assert_lost(const char *line, const char *says)
 	assert_run(line, false, steps, 2, EXIT_DONE, TABLE, want);
 }
 
-static void what_is_not_saved_is_said(void **state)
+static void what_is_not_saved_is_said(void **)
 {
-	(void)state;
 	assert_lost("keys use a1",
 		"Make the new key the first line of the key file before the next "
 		"restart, or this server is cut off");
@@ -340,11 +328,10 @@ static const char *add_key(struct run *r, const char *content)
 	return r->service.calls[0];
 }
 
-static void a_key_comes_from_a_file(void **state)
+static void a_key_comes_from_a_file(void **)
 {
 	struct run r;
 
-	(void)state;
 	assert_string_equal(add_key(&r, "# dht cluster key a1\n" KEY "\n"),
 		"{\"method\":\"org.dht.Control.AddKey\",\"parameters\":{\"key\":\"" KEY "\"}}");
 	assert_int_equal(r.status, EXIT_DONE);
@@ -367,7 +354,7 @@ static void a_key_comes_from_a_file(void **state)
 	"{\"parameters\":{\"drained\":" drained ",\"partitions\":{\"owned\":" owned                \
 	",\"partial\":0,\"kept\":" kept "}}}"
 
-static void draining_is_waited_for(void **state)
+static void draining_is_waited_for(void **)
 {
 	static const struct step steps[] = {SAYS(DRAINED("false", "9", "0")),
 		SAYS(DRAINED("false", "0", "9")), SAYS(DRAINED("true", "0", "0"))};
@@ -380,7 +367,6 @@ static void draining_is_waited_for(void **state)
 		"{\"error\":\"org.dht.Control.Refused\",\"parameters\":{"
 		"\"reason\":\"there is nobody\"}}");
 
-	(void)state;
 	assert_run("drain", false, steps, 3, EXIT_DONE, "drained  yes\n", "");
 	assert_json("drain", &at_once, EXIT_DONE,
 		"{\n  \"drained\": true,\n  \"partitions\": {\n    \"owned\": 0,\n"
@@ -399,7 +385,7 @@ static void draining_is_waited_for(void **state)
 		"    \"partial\": 0,\n    \"kept\": 0\n  }\n}\n");
 }
 
-static void peers_are_added_and_dropped(void **state)
+static void peers_are_added_and_dropped(void **)
 {
 	static const struct step added = SAYS("{\"parameters\":{\"address\":\"a:1\"}}");
 	static const struct step alive = SAYS(
@@ -414,7 +400,6 @@ static void peers_are_added_and_dropped(void **state)
 	static const struct step wrong = SAYS("{\"error\":\"org.varlink.service.InvalidParameter\","
 					      "\"parameters\":{\"parameter\":\"address\"}}");
 
-	(void)state;
 	assert_table("add-peer a", &added, EXIT_DONE, "",
 		"dhtctl: dhtd asks that server to join: dhtctl peers lists it once it has "
 		"joined\n");

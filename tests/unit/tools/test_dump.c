@@ -120,9 +120,8 @@ static void what_was_written_is_read(enum dump_format format, size_t count)
 	free(b.p);
 }
 
-static void both_are_read_as_they_were_written(void **state)
+static void both_are_read_as_they_were_written(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < 50; i++) {
 		what_was_written_is_read(DUMP_NDJSON, i);
 		what_was_written_is_read(DUMP_COMPACT, i);
@@ -131,24 +130,22 @@ static void both_are_read_as_they_were_written(void **state)
 	what_was_written_is_read(DUMP_COMPACT, ITEMS);
 }
 
-static void both_have_the_same_digest(void **state)
+static void both_have_the_same_digest(void **)
 {
 	static struct record_item items[100];
 	struct bytes a = write_random(DUMP_NDJSON, items, 100);
 	uint64_t digest = writer.sum.digest;
 	struct bytes b = write_items(DUMP_COMPACT, items, 100);
 
-	(void)state;
 	assert_true(writer.sum.digest == digest);
 	free(a.p);
 	free(b.p);
 }
 
-static void cut_short_is_noticed_at_every_byte(void **state)
+static void cut_short_is_noticed_at_every_byte(void **)
 {
 	struct record_item items[5];
 
-	(void)state;
 	for (enum dump_format format = DUMP_NDJSON; format <= DUMP_COMPACT; format++) {
 		struct bytes b = write_random(format, items, COUNT(items));
 		/* The line end of the last line may be missing. */
@@ -162,11 +159,10 @@ static void cut_short_is_noticed_at_every_byte(void **state)
 
 /* Reading a changed file never gives other records than the original ones, except that a name in
  * its head may differ. */
-static void changes_are_noticed(void **state)
+static void changes_are_noticed(void **)
 {
 	struct record_item items[5], again[64];
 
-	(void)state;
 	for (enum dump_format format = DUMP_NDJSON; format <= DUMP_COMPACT; format++) {
 		struct bytes b = write_random(format, items, COUNT(items));
 		for (int i = test_size(4000, 20000); i > 0; i--) {
@@ -182,11 +178,10 @@ static void changes_are_noticed(void **state)
 	}
 }
 
-static void more_behind_its_end_is_noticed(void **state)
+static void more_behind_its_end_is_noticed(void **)
 {
 	struct record_item items[5];
 
-	(void)state;
 	for (enum dump_format format = DUMP_NDJSON; format <= DUMP_COMPACT; format++) {
 		struct bytes b = write_random(format, items, COUNT(items));
 		char *twice = malloc(2 * b.len);
@@ -200,13 +195,12 @@ static void more_behind_its_end_is_noticed(void **state)
 	}
 }
 
-static void a_part_may_be_taken_for_what_it_is(void **state)
+static void a_part_may_be_taken_for_what_it_is(void **)
 {
 	static struct record_item items[ITEMS];
 	struct bytes b = write_random(DUMP_COMPACT, items, ITEMS);
 	long found = read_bytes(b.p, b.len - 30, true, NULL);
 
-	(void)state;
 	assert_true(found > 0 && found < ITEMS);
 	assert_int_equal(read_bytes(b.p, b.len - 8, true, NULL), ITEMS);
 	assert_int_equal(read_bytes(b.p, b.len - 8, false, NULL), -1);
@@ -224,12 +218,11 @@ static long lines_of(const char *p, size_t len)
 }
 
 /* Reads a part of a file, which may end anywhere. */
-static void a_part_of_lines_may_end_anywhere(void **state)
+static void a_part_of_lines_may_end_anywhere(void **)
 {
 	struct record_item items[5];
 	struct bytes b = write_random(DUMP_NDJSON, items, COUNT(items));
 
-	(void)state;
 	for (size_t len = 0; len <= b.len; len++) {
 		/* A line that only lacks its line end is complete. */
 		long lines = lines_of(b.p, len + (len < b.len && b.p[len] == '\n'));
@@ -246,14 +239,13 @@ static void a_part_of_lines_may_end_anywhere(void **state)
 	"\"2025-11-24T16:00:00.123Z\",\"server\":\"s\"}\n"
 #define RECORD "{\"hash\":\"aa\",\"ip\":\"192.0.2.7\",\"port\":80,\"ttl\":9.5}\n"
 
-static void the_lines_are_these(void **state)
+static void the_lines_are_these(void **)
 {
 	struct record_item items[2] = {
 		{.hash_len = 2, .hash = {0xab, 0xcd}, .record = {.port = 80, .version = 0x10}},
 		{.hash_len = 1, .hash = {0xef}, .record = {.port = 0, .version = 0x11}},
 	};
 
-	(void)state;
 	items[0].record.ip = ip_from_v4((const uint8_t[]){192, 0, 2, 7});
 	items[0].record.expiry_ms = TIME_MS + 1800050;
 	items[1].record.ip = (struct ip){{0x20, 1, 0xd, 0xb8, [15] = 7}};
@@ -270,13 +262,12 @@ static void the_lines_are_these(void **state)
 	free(b.p);
 }
 
-static void a_person_may_write_it(void **state)
+static void a_person_may_write_it(void **)
 {
 	struct record_item item;
 	const char line[] = " {\"ttl\": 60, \"note\": [1], \"port\": 80, \"ip\": \"192.0.2.7\", "
 			    "\"hash\": \"AABB\"}\r\n\n  \n";
 
-	(void)state;
 	assert_int_equal(read_bytes(line, sizeof(line) - 1, true, &item), 1);
 	assert_true(item.record.version == 0);
 	assert_true(item.record.expiry_ms == NOW_MS + 60000);
@@ -297,9 +288,8 @@ static void expect_fault(const char *text, bool partial, const char *message)
 	assert_int_equal(fault.status, EXIT_FAILED);
 }
 
-static void faults_name_their_place(void **state)
+static void faults_name_their_place(void **)
 {
-	(void)state;
 	expect_fault("", false,
 		"FILE:1:1: the first line is not the header {\"format\": \"dht\", \"version\": 1, "
 		"…}");
@@ -338,14 +328,13 @@ static void faults_name_their_place(void **state)
 	expect_fault("DHTDUMP1", false, "FILE: offset 8: the export is cut short here");
 }
 
-static void the_other_format_is_named(void **state)
+static void the_other_format_is_named(void **)
 {
 	char text[] = "DHTDUMP1";
 	FILE *file = fmemopen(text, sizeof(text), "r");
 	struct dump_reader *r = malloc(sizeof(*r));
 	struct fault f = {0};
 
-	(void)state;
 	assert_non_null(r);
 	assert_int_equal(dump_open(r, file, "FILE", DUMP_NDJSON, false, 0, &f), EXIT_FAILED);
 	assert_string_equal(f.message, "FILE: this is a compact export");
@@ -354,14 +343,13 @@ static void the_other_format_is_named(void **state)
 }
 
 /* A byte order mark at the start, CRLF, and blank lines at the end. */
-static void as_editors_and_windows_save_it(void **state)
+static void as_editors_and_windows_save_it(void **)
 {
 	struct record_item items[3], again[3];
 	struct bytes b = write_random(DUMP_NDJSON, items, 3);
 	char *text = calloc(2, b.len + 16);
 	size_t len = 3;
 
-	(void)state;
 	assert_non_null(text);
 	memcpy(text, "\xef\xbb\xbf", 3);
 	for (size_t i = 0; i < b.len; i++) {
@@ -389,11 +377,10 @@ static void as_editors_and_windows_save_it(void **state)
 		"FILE:1: the line is in quotes, as a spreadsheet writes it");
 }
 
-static void a_line_has_a_limit(void **state)
+static void a_line_has_a_limit(void **)
 {
 	char *line = malloc(DUMP_LINE_MAX + 2);
 
-	(void)state;
 	assert_non_null(line);
 	memset(line, ' ', DUMP_LINE_MAX + 1);
 	memcpy(line, RECORD, sizeof(RECORD) - 2);
@@ -406,7 +393,7 @@ static void a_line_has_a_limit(void **state)
 
 /* ---- Times ---- */
 
-static void times_are_of_rfc_3339(void **state)
+static void times_are_of_rfc_3339(void **)
 {
 	static const struct {
 		const char *text;
@@ -426,7 +413,6 @@ static void times_are_of_rfc_3339(void **state)
 	char text[DUMP_TIME_TEXT];
 	uint64_t ms;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(good); i++) {
 		assert_int_equal(dump_time_parse(good[i].text, &ms), 0);
 		assert_true(ms == good[i].ms);

@@ -7,16 +7,14 @@
 
 static struct histogram a, b;
 
-static void an_empty_one_is_zero(void **state)
+static void an_empty_one_is_zero(void **)
 {
-	(void)state;
 	memset(&a, 0, sizeof(a));
 	assert_int_equal(histogram_percentile(&a, 5000), 0);
 }
 
-static void small_values_are_exact(void **state)
+static void small_values_are_exact(void **)
 {
-	(void)state;
 	memset(&a, 0, sizeof(a));
 	for (uint64_t v = 1; v <= 100; v++)
 		histogram_add(&a, v);
@@ -30,9 +28,8 @@ static void small_values_are_exact(void **state)
 }
 
 /* The percentile is never below the value, and less than 1/64 above it. */
-static void large_values_are_near(void **state)
+static void large_values_are_near(void **)
 {
-	(void)state;
 	for (uint64_t v = 1; v < UINT64_C(1) << HISTOGRAM_MAX_BITS; v += v / 7 + 1) {
 		uint64_t p;
 
@@ -45,9 +42,8 @@ static void large_values_are_near(void **state)
 	}
 }
 
-static void two_are_merged(void **state)
+static void two_are_merged(void **)
 {
-	(void)state;
 	memset(&a, 0, sizeof(a));
 	memset(&b, 0, sizeof(b));
 	for (uint64_t v = 1; v <= 50; v++) {

@@ -18,12 +18,11 @@ static void save_to(const char *path, const char *id, int status, const char *ou
 	assert_table("keys save", &step, status, out, err);
 }
 
-static void the_keys_in_use_are_saved(void **state)
+static void the_keys_in_use_are_saved(void **)
 {
 	char path[300], id[64], says[600], got[10] = "";
 	struct stat st;
 
-	(void)state;
 	snprintf(path, sizeof(path), "%s", scratch_write("cluster.key", "old", 0640));
 	assert_int_equal(stat(path, &st), 0);
 	snprintf(says, sizeof(says),
@@ -43,36 +42,33 @@ static void the_keys_in_use_are_saved(void **state)
 	assert_int_equal(st.st_mode & 0777, 0640);
 }
 
-static void programs_get_the_file(void **state)
+static void programs_get_the_file(void **)
 {
 	static const struct step some = SAYS(
 		"{\"parameters\":{\"file\":null,\"fileId\":null,\"text\":\"new\"}}");
 	char line[300], says[700];
 
-	(void)state;
 	snprintf(line, sizeof(line), "keys save %s", scratch_write("json.key", "# old\n", 0600));
 	snprintf(says, sizeof(says), "{\n  \"file\": \"%s\"\n}\n", line + strlen("keys save "));
 	assert_json(line, &some, EXIT_DONE, says);
 }
 
-static void a_credential_has_no_file(void **state)
+static void a_credential_has_no_file(void **)
 {
 	static const struct step none = SAYS(
 		"{\"parameters\":{\"file\":null,\"fileId\":null,\"text\":\"new\"}}");
 
-	(void)state;
 	assert_table("keys save", &none, EXIT_FAILED, "",
 		"dhtctl: the keys came from systemd's credential dht.cluster_key: name the file "
 		"that LoadCredential= reads: dhtctl keys save FILE\n");
 }
 
-static void a_file_for_all_to_read_is_refused(void **state)
+static void a_file_for_all_to_read_is_refused(void **)
 {
 	static const struct step some = SAYS(
 		"{\"parameters\":{\"file\":null,\"fileId\":null,\"text\":\"new\"}}");
 	char line[300], says[700];
 
-	(void)state;
 	snprintf(line, sizeof(line), "keys save %s", scratch_write("open.key", "old", 0644));
 	const struct group *service = geteuid() == 0 ? getgrnam("_dht") : NULL;
 	if (service)
@@ -82,13 +78,12 @@ static void a_file_for_all_to_read_is_refused(void **state)
 	assert_table(line, &some, EXIT_NOT_PERMITTED, "", says);
 }
 
-static void a_file_with_other_text_is_kept(void **state)
+static void a_file_with_other_text_is_kept(void **)
 {
 	static const struct step some = SAYS(
 		"{\"parameters\":{\"file\":null,\"fileId\":null,\"text\":\"new\"}}");
 	char line[300], says[700], got[10] = "";
 
-	(void)state;
 	snprintf(line, sizeof(line), "keys save %s", scratch_write("dht.conf", "a = 1;", 0600));
 	snprintf(says, sizeof(says),
 		"dhtctl: %s contains something other than keys: name another file, or remove it\n",

@@ -88,12 +88,11 @@ static struct load *load_against(struct server s, bool base_only, unsigned timeo
 }
 
 /* The server never answers. Each request counts as an error, and the run still ends. */
-static void silence_is_an_error(void **state)
+static void silence_is_an_error(void **)
 {
 	const struct server silent = {.is_silent = true, .lag_us = 150000};
 	struct load *load = load_against(silent, false, 50);
 
-	(void)state;
 	assert_int_equal(load->latency_ns[LOAD_GET].total, 0);
 	assert_true(load->errors >= plan.depth);
 	assert_int_equal(load->first_error, DHT_ERR_TIMEOUT);
@@ -102,11 +101,10 @@ static void silence_is_an_error(void **state)
 	free(load);
 }
 
-static void answers_are_counted(void **state)
+static void answers_are_counted(void **)
 {
 	struct load *load = load_against((struct server){.lag_us = 1000}, true, 60000);
 
-	(void)state;
 	assert_true(load->latency_ns[LOAD_GET].total > 0);
 	assert_int_equal(load->latency_ns[LOAD_PUT].total, 0);
 	assert_true(histogram_percentile(&load->latency_ns[LOAD_GET], 5000) > 0);

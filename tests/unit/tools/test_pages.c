@@ -22,7 +22,7 @@ static int next_of(size_t len, uint64_t *offset)
 	return said;
 }
 
-static void records_come_out_as_they_went_in(void **state)
+static void records_come_out_as_they_went_in(void **)
 {
 	FILE *file = fmemopen(bytes, sizeof(bytes), "w+");
 	struct record r = {.port = 80}, got;
@@ -31,7 +31,6 @@ static void records_come_out_as_they_went_in(void **state)
 	uint64_t offset = 0, count = 0;
 	int len;
 
-	(void)state;
 	assert_non_null(file);
 	pages_begin(&pages, file);
 	for (r.version = 0; r.version < MANY; r.version++)
@@ -50,11 +49,10 @@ static void records_come_out_as_they_went_in(void **state)
 	fclose(file);
 }
 
-static void other_bytes_are_no_page(void **state)
+static void other_bytes_are_no_page(void **)
 {
 	uint64_t offset = 100;
 
-	(void)state;
 	memcpy(bytes, "\0\0\0\003abc", 7);
 	assert_int_equal(next_of(7, &offset), 3);
 	assert_int_equal(offset, 107);

@@ -6,7 +6,7 @@
 #include "session/connect.h"
 #include "tools/dht/put_keep.h"
 
-static void without_a_server_nothing_is_stored_or_withdrawn(void **state)
+static void without_a_server_nothing_is_stored_or_withdrawn(void **)
 {
 	struct session s = {
 		.settings = {.server = "127.8.9.1:9", .timeout_ms = 10, .tries = 1},
@@ -17,7 +17,6 @@ static void without_a_server_nothing_is_stored_or_withdrawn(void **state)
 	struct announce a = {0};
 	struct put_keep k;
 
-	(void)state;
 	assert_int_equal(connect_open(&s), 0);
 	assert_int_equal(put_keep_start(&k, &a, &d, &s), 0);
 	assert_int_equal(announce_add(&a, &hash, NULL, DHT_STORED, &s.console.fault), 0);

@@ -23,9 +23,8 @@ static void assert_line(json_t *before, json_t *after, uint64_t ms, const char *
 	json_decref(after);
 }
 
-static void rates_are_per_second(void **state)
+static void rates_are_per_second(void **)
 {
-	(void)state;
 	assert_line(stats(100, 7, 0, 1), stats(350, 9, 1, 12), 1000,
 		"       250        500          2          1          0         12    3.0 MiB");
 	assert_line(stats(0, 0, 0, 0), stats(10, 0, 0, 0), 500,
@@ -35,9 +34,8 @@ static void rates_are_per_second(void **state)
 }
 
 /* The daemon has restarted, so its counters began anew. */
-static void what_went_back_is_no_rate(void **state)
+static void what_went_back_is_no_rate(void **)
 {
-	(void)state;
 	assert_line(stats(100, 7, 4, 1), stats(3, 0, 0, 0), 1000,
 		"         0          0          0          0          0          0    3.0 MiB");
 	assert_line(json_object(), json_object(), 0,

@@ -42,7 +42,7 @@ static size_t count_files(const char *archive)
 	return n;
 }
 
-static void files_are_packed(void **state)
+static void files_are_packed(void **)
 {
 	const char *path = scratch_path("report.tar.gz");
 	json_t *value = json_pack("{s:i}", "a", 1);
@@ -51,7 +51,6 @@ static void files_are_packed(void **state)
 	struct stat st;
 	bool added;
 
-	(void)state;
 	SKIP_IF_EMULATED("posix_spawn() does not say that a program is missing");
 	assert_int_equal(report_open(&r, path, -1, &f), 0);
 	assert_int_equal(stat(r.folder, &st), 0);
@@ -71,14 +70,13 @@ static void files_are_packed(void **state)
 	json_decref(value);
 }
 
-static void nothing_is_overwritten(void **state)
+static void nothing_is_overwritten(void **)
 {
 	const char *path = scratch_write("there", "content", 0600);
 	struct report r;
 	struct fault f = {0};
 	struct stat st;
 
-	(void)state;
 	assert_int_equal(report_open(&r, path, -1, &f), EXIT_FAILED);
 	assert_string_equal(f.code, "exists");
 	report_close(&r, false);
@@ -87,14 +85,13 @@ static void nothing_is_overwritten(void **state)
 	assert_int_equal(left_behind(), 0);
 }
 
-static void what_is_not_whole_is_removed(void **state)
+static void what_is_not_whole_is_removed(void **)
 {
 	const char *path = scratch_path("half.tar.gz");
 	struct report r;
 	struct fault f = {0};
 	bool added;
 
-	(void)state;
 	assert_int_equal(report_open(&r, path, eventfd(1, 0), &f), 0);
 	assert_int_equal(report_add_output(&r, "a.txt", sleeps, &added, &f), EXIT_FAILED);
 	assert_string_equal(f.code, "interrupted");
@@ -104,13 +101,12 @@ static void what_is_not_whole_is_removed(void **state)
 	assert_int_equal(left_behind(), 0);
 }
 
-static void no_folder_is_a_fault(void **state)
+static void no_folder_is_a_fault(void **)
 {
 	struct report r;
 	struct fault f = {0};
 	char path[PATH_MAX + 2];
 
-	(void)state;
 	assert_int_equal(report_open(&r, scratch_path("no/such/folder"), -1, &f), EXIT_FAILED);
 	report_close(&r, false);
 	memset(path, 'x', sizeof(path));

@@ -13,7 +13,7 @@
 
 static struct spool spool;
 
-static void what_is_put_in_comes_out(void **state)
+static void what_is_put_in_comes_out(void **)
 {
 	struct fault f = {0};
 	struct record r = {.port = 80}, got;
@@ -23,7 +23,6 @@ static void what_is_put_in_comes_out(void **state)
 	size_t pages = 0;
 	int len;
 
-	(void)state;
 	assert_int_equal(spool_open(&spool, &f), 0);
 	for (uint32_t i = 0; i < MANY; i++) {
 		uint8_t bytes[20] = {0};
@@ -46,13 +45,12 @@ static void what_is_put_in_comes_out(void **state)
 }
 
 /* The error must come at once, because the input may have no end. */
-static void it_says_when_there_is_no_room_any_more(void **state)
+static void it_says_when_there_is_no_room_any_more(void **)
 {
 	struct rlimit was, limit;
 	struct fault f = {0};
 	struct record r = {.port = 80};
 
-	(void)state;
 	signal(SIGXFSZ, SIG_IGN);
 	assert_int_equal(getrlimit(RLIMIT_FSIZE, &was), 0);
 	limit = (struct rlimit){.rlim_cur = 100000, .rlim_max = was.rlim_max};
@@ -68,22 +66,20 @@ static void it_says_when_there_is_no_room_any_more(void **state)
 	spool_close(&spool);
 }
 
-static void of_nothing_there_is_no_page(void **state)
+static void of_nothing_there_is_no_page(void **)
 {
 	struct fault f = {0};
 
-	(void)state;
 	assert_int_equal(spool_open(&spool, &f), 0);
 	assert_int_equal(spool_rewind(&spool, &f), 0);
 	assert_int_equal(spool_next(&spool, &f), 0);
 	spool_close(&spool);
 }
 
-static void it_says_where_there_is_no_room(void **state)
+static void it_says_where_there_is_no_room(void **)
 {
 	struct fault f = {0};
 
-	(void)state;
 	setenv("TMPDIR", "/nowhere", 1);
 	assert_int_equal(spool_open(&spool, &f), EXIT_FAILED);
 	assert_string_equal(

@@ -39,7 +39,7 @@ static void assert_fails(const struct step *step, int status, const char *code)
 	service_end(&service);
 }
 
-static void calls_are_answered(void **state)
+static void calls_are_answered(void **)
 {
 	static const struct step steps[] = {SAYS("{\"parameters\":{\"a\":1}}"), SAYS("{}"),
 		{.says = "{\"parameters\":{\"b\":2}}", .len = 23, .piecemeal = true}};
@@ -48,7 +48,6 @@ static void calls_are_answered(void **state)
 	struct fault f = {0};
 	json_t *reply;
 
-	(void)state;
 	service_start(&service, steps, COUNT(steps));
 	varlink_init(&v, service_path());
 	v.wait_ms = HANG_MS;
@@ -70,7 +69,7 @@ static void calls_are_answered(void **state)
 }
 
 /* An error is a complete answer, so the connection can still be used. */
-static void an_error_is_a_fault(void **state)
+static void an_error_is_a_fault(void **)
 {
 	static const struct step steps[] = {
 		SAYS("{\"error\":\"org.varlink.service.PermissionDenied\"}"), SAYS("{}")};
@@ -79,7 +78,6 @@ static void an_error_is_a_fault(void **state)
 	struct fault f = {0};
 	json_t *reply;
 
-	(void)state;
 	service_start(&service, steps, COUNT(steps));
 	varlink_init(&v, service_path());
 	v.wait_ms = HANG_MS;
@@ -94,33 +92,30 @@ static void an_error_is_a_fault(void **state)
 	service_end(&service);
 }
 
-static void rubbish_is_told(void **state)
+static void rubbish_is_told(void **)
 {
 	static const struct step steps[] = {SAYS("HTTP/1.1 400 Bad Request\r\n\r\n"), SAYS(""),
 		SAYS("{\"parameters\":{},\"continues\":true}"), SAYS("{\"x\":1}"), SAYS("[\"a\"]")};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(steps); i++)
 		assert_fails(&steps[i], EXIT_FAILED, "protocol");
 }
 
-static void closing_early_is_told(void **state)
+static void closing_early_is_told(void **)
 {
 	static const struct step silent = {.closes = true};
 	static const struct step half = {.says = "{\"param", .len = 7, .closes = true};
 
-	(void)state;
 	assert_fails(&silent, EXIT_UNREACHABLE, "closed");
 	assert_fails(&half, EXIT_UNREACHABLE, "closed");
 }
 
 /* A reply may have 16 MiB at most. */
-static void a_huge_reply_is_cut_off(void **state)
+static void a_huge_reply_is_cut_off(void **)
 {
 	struct step step = {.len = TOO_BIG, .closes = true};
 	char *huge = malloc(TOO_BIG);
 
-	(void)state;
 	assert_non_null(huge);
 	memset(huge, ' ', TOO_BIG);
 	step.says = huge;
@@ -128,7 +123,7 @@ static void a_huge_reply_is_cut_off(void **state)
 	free(huge);
 }
 
-static void a_large_reply_is_read(void **state)
+static void a_large_reply_is_read(void **)
 {
 	static const char text[] = "{\"parameters\":{\"a\":123}}";
 	const size_t len = 3u << 20;
@@ -139,7 +134,6 @@ static void a_large_reply_is_read(void **state)
 	struct fault f = {0};
 	json_t *reply;
 
-	(void)state;
 	assert_non_null(large);
 	memset(large, ' ', len);
 	memcpy(large + len - sizeof(text), text, sizeof(text));
@@ -154,12 +148,11 @@ static void a_large_reply_is_read(void **state)
 	free(large);
 }
 
-static void silence_has_an_end(void **state)
+static void silence_has_an_end(void **)
 {
 	static const struct step half = {.says = "{\"parameters\"", .len = 13};
 	const struct step *steps[] = {NULL, &half};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(steps); i++) {
 		struct service service;
 		struct varlink v;
@@ -193,12 +186,11 @@ static void assert_cannot_open(const char *path, int status, const char *code)
 	varlink_close(&v);
 }
 
-static void absence_has_three_faces(void **state)
+static void absence_has_three_faces(void **)
 {
 	struct service service;
 	char path[300];
 
-	(void)state;
 	assert_cannot_open(scratch_path("missing"), EXIT_UNREACHABLE, "noSocket");
 	assert_cannot_open(scratch_write("file", "", 0600), EXIT_UNREACHABLE, "notASocket");
 	assert_cannot_open(scratch_path("file/below"), EXIT_UNREACHABLE, "noSocket");
@@ -219,20 +211,18 @@ static void assert_absent(const char *path, const char *hint)
 	assert_string_equal(f.hint, hint);
 }
 
-static void the_cure_fits_the_socket(void **state)
+static void the_cure_fits_the_socket(void **)
 {
-	(void)state;
 	assert_absent(scratch_path("missing"), "is the path right, and is dhtd running?");
 	if (access(ADMIN_SOCKET, F_OK) != 0 && errno == ENOENT)
 		assert_absent(ADMIN_SOCKET, "is it running? See systemctl status dht");
 }
 
-static void a_datagram_socket_is_no_service(void **state)
+static void a_datagram_socket_is_no_service(void **)
 {
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	int fd = socket(AF_UNIX, SOCK_DGRAM, 0);
 
-	(void)state;
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s", scratch_path("datagrams"));
 	assert_int_equal(bind(fd, (struct sockaddr *)&address, sizeof(address)), 0);
 	assert_cannot_open(scratch_path("datagrams"), EXIT_UNREACHABLE, "notASocket");
@@ -240,14 +230,13 @@ static void a_datagram_socket_is_no_service(void **state)
 }
 
 /* The service does not accept any more connections. */
-static void a_full_backlog_has_an_end(void **state)
+static void a_full_backlog_has_an_end(void **)
 {
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	int listener = socket(AF_UNIX, SOCK_STREAM, 0);
 	struct varlink waiting[3];
 	struct fault f = {0};
 
-	(void)state;
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s", scratch_path("full"));
 	assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
 	assert_int_equal(listen(listener, 0), 0);
@@ -264,7 +253,7 @@ static void a_full_backlog_has_an_end(void **state)
 
 /* ---- Streams ---- */
 
-static void streams_end(void **state)
+static void streams_end(void **)
 {
 	static const struct step step = SAYS("{\"parameters\":{\"n\":1},\"continues\":true}\0"
 					     "{\"parameters\":{\"n\":2},\"continues\":true}\0"
@@ -273,7 +262,6 @@ static void streams_end(void **state)
 	struct varlink v;
 	struct fault f = {0};
 
-	(void)state;
 	service_start(&service, &step, 1);
 	varlink_init(&v, service_path());
 	v.wait_ms = HANG_MS;
@@ -291,14 +279,13 @@ static void streams_end(void **state)
 	assert_string_equal(service.calls[0], "{\"method\":\"" METHOD "\",\"more\":true}");
 }
 
-static void a_stream_is_interrupted(void **state)
+static void a_stream_is_interrupted(void **)
 {
 	static const struct step step = SAYS("{\"parameters\":{\"n\":1},\"continues\":true}");
 	struct service service;
 	struct varlink v;
 	struct fault f = {0};
 
-	(void)state;
 	service_start(&service, &step, 1);
 	varlink_init(&v, service_path());
 	v.wait_ms = HANG_MS;
@@ -315,7 +302,7 @@ static void a_stream_is_interrupted(void **state)
 	service_end(&service);
 }
 
-static void a_stream_that_breaks_is_a_fault(void **state)
+static void a_stream_that_breaks_is_a_fault(void **)
 {
 	static const char item[] = "{\"parameters\":{\"n\":1},\"continues\":true}";
 	static const struct step step = {.says = item, .len = sizeof(item), .closes = true};
@@ -323,7 +310,6 @@ static void a_stream_that_breaks_is_a_fault(void **state)
 	struct varlink v;
 	struct fault f = {0};
 
-	(void)state;
 	service_start(&service, &step, 1);
 	varlink_init(&v, service_path());
 	v.wait_ms = HANG_MS;
@@ -335,14 +321,13 @@ static void a_stream_that_breaks_is_a_fault(void **state)
 	service_end(&service);
 }
 
-static void the_end_is_waited_for(void **state)
+static void the_end_is_waited_for(void **)
 {
 	static const struct step steps[] = {SAYS("{}"), {.says = "{}", .len = 3, .closes = true}};
 	struct service service;
 	struct varlink v;
 	struct fault f = {0};
 
-	(void)state;
 	service_start(&service, steps, COUNT(steps));
 	varlink_init(&v, service_path());
 	v.wait_ms = HANG_MS;

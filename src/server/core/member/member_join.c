@@ -482,12 +482,11 @@ static struct contact *contact_of(struct members *m, const struct source *from)
 	return near;
 }
 
-void member_take_yes(struct members *m, const struct source *from, const struct msg *msg)
+void member_take_yes(struct members *m, const struct source *from, const struct msg *)
 {
 	struct contact *c = contact_of(m, from);
 	struct addr id;
 
-	(void)msg;
 	if (!c) {
 		stats_inc(m->stats, STATS_YES_UNEXPECTED);
 		return;
@@ -519,11 +518,10 @@ void member_take_new_serv(struct members *m, const struct source *from, const st
 		members_hint(m, &id, teller);
 }
 
-void member_take_deco(struct members *m, const struct source *from, const struct msg *msg)
+void member_take_deco(struct members *m, const struct source *from, const struct msg *)
 {
 	struct member *x = from->packet ? from->member : member_find(m, &from->flow->remote);
 
-	(void)msg;
 	if (!x || x->slot == 0 || x->state == PEER_LEFT || x->stopped) {
 		stats_inc(m->stats, STATS_DECO_REFUSED);
 		return;

@@ -115,13 +115,12 @@ static void look(struct hash_question *q, uint64_t now_ms)
 	end_question(q);
 }
 
-static int on_look(sd_event_source *s, uint64_t usec, void *owner)
+static int on_look(sd_event_source *s, uint64_t, void *owner)
 {
 	struct hash_questions *all = owner;
 	uint64_t now_ms = clock_now_us() / 1000;
 	bool more = false;
 
-	(void)usec;
 	for (size_t i = 0; i < QUESTIONS; i++) {
 		if (all->all[i].request)
 			look(&all->all[i], now_ms);

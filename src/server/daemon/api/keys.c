@@ -18,11 +18,10 @@
 #include "daemon/log/log.h"
 #include "sys/text_json.h"
 
-struct control_answer daemon_list_keys(void *daemon, const struct control_call *call)
+struct control_answer daemon_list_keys(void *daemon, const struct control_call *)
 {
 	struct daemon *d = daemon;
 
-	(void)call;
 	return control_reply(
 		json_pack("{s:o}", "keys", keyring_json(&d->conf.cluster_keys, daemon_census(d))));
 }
@@ -38,7 +37,7 @@ static json_t *id_of(const char *file)
 	return json_sprintf("%jx:%jx", (uintmax_t)st.st_dev, (uintmax_t)st.st_ino);
 }
 
-struct control_answer daemon_get_key_file(void *daemon, const struct control_call *call)
+struct control_answer daemon_get_key_file(void *daemon, const struct control_call *)
 {
 	const struct daemon *d = daemon;
 	char path[PATH_MAX];
@@ -48,7 +47,6 @@ struct control_answer daemon_get_key_file(void *daemon, const struct control_cal
 	json_t *answer = json_pack("{s:o, s:o, s:s}", "file", text_json(named ? source : NULL),
 		"fileId", named ? id_of(source) : json_null(), "text", text ? text : "");
 
-	(void)call;
 	secret_free(text);
 	return control_reply(answer);
 }

@@ -40,12 +40,11 @@ static void say_level(enum log_level level, enum log_level before, const struct 
 		log_level_names[before], call->asked_by);
 }
 
-static struct control_answer set_log_level(void *owner, const struct control_call *call)
+static struct control_answer set_log_level(void *, const struct control_call *call)
 {
 	enum log_level before = log_get_level();
 	int level = level_of(call, before);
 
-	(void)owner;
 	if (level < 0)
 		return control_invalid("level");
 	/* Log the change while the more verbose of the old and new levels is in effect. */
@@ -82,13 +81,11 @@ static int collect_log(json_t *list)
 	return 0;
 }
 
-static struct control_answer get_log(void *owner, const struct control_call *call)
+static struct control_answer get_log(void *, const struct control_call *)
 {
 	json_t *list = json_array();
 	int err = collect_log(list);
 
-	(void)owner;
-	(void)call;
 	return control_reply(json_pack("{s:o}", "entries", control_whole(list, err)));
 }
 
@@ -115,11 +112,10 @@ static json_t *next_entry(void *state, bool *last)
 	return item;
 }
 
-static struct control_answer monitor(void *owner, const struct control_call *call)
+static struct control_answer monitor(void *, const struct control_call *call)
 {
 	int level = level_of(call, LOG_LEVEL_INFO);
 
-	(void)owner;
 	if (level < 0)
 		return control_invalid("level");
 	struct monitor *m = malloc(sizeof(*m));

@@ -44,12 +44,11 @@ char *daemon_metrics(struct daemon *d, enum exposition_form form, size_t *length
 	return metrics_text(&m, form, length);
 }
 
-struct control_answer daemon_get_metrics(void *daemon, const struct control_call *call)
+struct control_answer daemon_get_metrics(void *daemon, const struct control_call *)
 {
 	size_t length;
 	char *text = daemon_metrics(daemon, EXPOSITION_PROMETHEUS, &length);
 
-	(void)call;
 	if (!text)
 		return control_reply(NULL);
 	json_t *reply = json_pack("{s:s%}", "text", text, length);

@@ -99,13 +99,12 @@ static enum export_load load_of(void *daemon)
 	return state.has_set_aside ? EXPORT_SET_ASIDE : EXPORT_LOADED;
 }
 
-struct control_answer daemon_export(void *daemon, const struct control_call *call)
+struct control_answer daemon_export(void *daemon, const struct control_call *)
 {
 	struct daemon *d = daemon;
 	char server[ADDR_TEXT_MAX];
 	struct now now = clock_now();
 
-	(void)call;
 	addr_format(&d->listeners.addrs[0], server);
 	struct export *e = export_new(d->server, d->conf.c.cluster.name, server, &now);
 	if (!e)

@@ -21,13 +21,12 @@
 
 /* ---- Metrics and the overview ---- */
 
-static void answer_metrics(void *owner, struct http_request *r, const char *rest)
+static void answer_metrics(void *owner, struct http_request *r, const char *)
 {
 	enum exposition_form form = exposition_form_of(http_header(r, "Accept"));
 	size_t length = 0;
 	char *text = daemon_metrics(owner, form, &length);
 
-	(void)rest;
 	if (text)
 		web_body(r, exposition_types[form], text, length);
 	else
@@ -54,19 +53,18 @@ static json_t *latency_json(const struct daemon *d)
 		(double)sum.sum_us / 1e6, "buckets", control_whole(buckets, err));
 }
 
-static void answer_overview(void *owner, struct http_request *r, const char *rest)
+static void answer_overview(void *owner, struct http_request *r, const char *)
 {
 	json_t *overview = daemon_overview(owner, latency_json(owner));
 	const struct figures *f = daemon_figures(owner);
 	int err = json_object_set_new(overview, "cluster", figures_cluster_json(f, clock_now_us()));
 
-	(void)rest;
 	web_json(r, control_whole(overview, err));
 }
 
 /* Parses what the user typed into the status page's search field. Replies with the hashes in it; a
  * magnet link may have several. For a mistyped hash, "hint" says what is wrong. */
-static void answer_parse(void *owner, struct http_request *r, const char *rest)
+static void answer_parse(void *, struct http_request *r, const char *)
 {
 	struct dht_hash hashes[PARSED_MAX];
 	const char *text = http_query(r, "text");
@@ -75,8 +73,6 @@ static void answer_parse(void *owner, struct http_request *r, const char *rest)
 	bool has_flaw = count < 1 && text && suggest_hash_flaw(text, flaw);
 	json_t *list = json_array();
 
-	(void)owner;
-	(void)rest;
 	for (int i = 0; i < count && i < PARSED_MAX; i++) {
 		dht_hash_format(&hashes[i], hex);
 		err |= json_array_append_new(list, json_string(hex));
@@ -86,7 +82,7 @@ static void answer_parse(void *owner, struct http_request *r, const char *rest)
 }
 
 /* Serves the status page. It is static: its script fetches the data from /v1/overview. */
-static void answer_page(void *owner, struct http_request *r, const char *rest)
+static void answer_page(void *, struct http_request *r, const char *)
 {
 	char policy[WEB_PAGE_POLICY_MAX];
 	const struct http_header headers[] = {
@@ -95,8 +91,6 @@ static void answer_page(void *owner, struct http_request *r, const char *rest)
 		{"Cache-Control", "no-store"},
 	};
 
-	(void)owner;
-	(void)rest;
 	web_page_policy(policy);
 	http_answer(r, &(struct http_answer){.status = 200,
 			       .type = "text/html; charset=utf-8",

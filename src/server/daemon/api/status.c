@@ -117,13 +117,12 @@ static json_t *urls_json(const struct daemon *d)
 		url_json("http", &page, "/"));
 }
 
-struct control_answer daemon_status(void *daemon, const struct control_call *call)
+struct control_answer daemon_status(void *daemon, const struct control_call *)
 {
 	struct daemon *d = daemon;
 	uint64_t now_us = clock_now().mono_us;
 	char address[IP_TEXT_MAX];
 
-	(void)call;
 	/* Check again, so that the reply includes what has happened since the last tick. */
 	daemon_check_health(d);
 	ip_format(&d->listeners.addrs[0].ip, address);
@@ -152,11 +151,10 @@ static json_t *stats_json(const struct daemon *d, const uint64_t n[static STATS_
 	return statsjson_new(n, &table, &watch, &control);
 }
 
-struct control_answer daemon_stats(void *daemon, const struct control_call *call)
+struct control_answer daemon_stats(void *daemon, const struct control_call *)
 {
 	uint64_t n[STATS_COUNT];
 
-	(void)call;
 	daemon_read_counters(daemon, n);
 	return control_reply(stats_json(daemon, n));
 }
@@ -173,9 +171,8 @@ static json_t *peers_json(const struct daemon *d)
 	return reply;
 }
 
-struct control_answer daemon_list_peers(void *daemon, const struct control_call *call)
+struct control_answer daemon_list_peers(void *daemon, const struct control_call *)
 {
-	(void)call;
 	daemon_census(daemon);
 	return control_reply(peers_json(daemon));
 }
@@ -189,11 +186,10 @@ json_t *daemon_overview(struct daemon *d, json_t *latency)
 		stats_json(d, d->counted), "latency", latency);
 }
 
-struct control_answer daemon_get_config(void *daemon, const struct control_call *call)
+struct control_answer daemon_get_config(void *daemon, const struct control_call *)
 {
 	const struct daemon *d = daemon;
 
-	(void)call;
 	return control_reply(conf_json(&d->conf));
 }
 

@@ -86,13 +86,12 @@ static void tell_cluster(struct daemon *d)
 	cluster_thread_unlock(d->cluster);
 }
 
-static int on_step(sd_event_source *s, uint64_t usec, void *daemon)
+static int on_step(sd_event_source *s, uint64_t, void *daemon)
 {
 	struct daemon *d = daemon;
 	struct latency_sum latency = daemon_latency(d);
 	uint64_t counters[STATS_COUNT];
 
-	(void)usec;
 	server_stats(d->server, counters);
 	figures_sample(&d->figures->figures, counters, &latency, clock_now_us());
 	(void)daemon_figures(d);

@@ -323,11 +323,10 @@ static void tell_backlog(const struct census *c, char *told)
 		c->backlog, at);
 }
 
-static void tell_catching_up(const struct census *c, const struct member_info *m, char *told)
+static void tell_catching_up(const struct census *, const struct member_info *m, char *told)
 {
 	char at[ADDR_TEXT_MAX];
 
-	(void)c;
 	addr_format(&m->id, at);
 	if (m->state == PEER_SUSPECT && census_keeps_records(m))
 		snprintf(told, HEALTH_FAULT_MAX,
@@ -480,12 +479,11 @@ struct census_clocks census_clocks(const struct census *c)
 	return all;
 }
 
-static void tell_clock(const struct census *c, const struct member_info *m, char *told)
+static void tell_clock(const struct census *, const struct member_info *m, char *told)
 {
 	uint64_t off_ms = size_of(m->clock_offset_ms);
 	char at[ADDR_TEXT_MAX];
 
-	(void)c;
 	if (!is_up(m) || !m->rtt_us || off_ms <= CENSUS_CLOCK_MS)
 		return;
 	addr_format(&m->id, at);

@@ -89,22 +89,18 @@ static void step(struct connection *n)
 		cut_off(n);
 }
 
-static int on_io(sd_event_source *s, int fd, uint32_t events, void *arg)
+static int on_io(sd_event_source *, int, uint32_t events, void *arg)
 {
 	struct connection *n = arg;
 
-	(void)s;
-	(void)fd;
 	if (events & (EPOLLHUP | EPOLLERR))
 		n->client.hung_up = true;
 	step(n);
 	return 0;
 }
 
-static int on_turn(sd_event_source *s, uint64_t usec, void *arg)
+static int on_turn(sd_event_source *, uint64_t, void *arg)
 {
-	(void)s;
-	(void)usec;
 	step(arg);
 	return 0;
 }
@@ -182,13 +178,11 @@ static void rest(struct control *c, int why)
 			strerror(why));
 }
 
-static int on_listen(sd_event_source *s, int fd, uint32_t events, void *arg)
+static int on_listen(sd_event_source *, int fd, uint32_t, void *arg)
 {
 	struct control *c = arg;
 	int client = accept4(fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
-	(void)s;
-	(void)events;
 	if (client < 0 && errno != EAGAIN)
 		rest(c, errno);
 	else if (client >= 0 && admit(c, client))
@@ -200,11 +194,10 @@ static int on_listen(sd_event_source *s, int fd, uint32_t events, void *arg)
 
 /* ---- Timeouts ---- */
 
-static int on_sweep(sd_event_source *s, uint64_t usec, void *arg)
+static int on_sweep(sd_event_source *s, uint64_t, void *arg)
 {
 	struct control *c = arg;
 
-	(void)usec;
 	for (size_t i = 0; i < CONTROL_CLIENTS_MAX; i++) {
 		struct connection *n = &c->places[i];
 		if (is_taken(n) && control_client_deadline_ms(&n->client) <= clock_ms())

@@ -152,11 +152,10 @@ size_t control_bytes(const struct control_call *call, const char *name, uint8_t 
 
 /* ---- org.varlink.service ---- */
 
-static struct control_answer get_info(void *owner, const struct control_call *call)
+static struct control_answer get_info(void *owner, const struct control_call *)
 {
 	const struct control_service *s = owner;
 
-	(void)call;
 	return control_reply(json_pack("{s:s, s:s, s:s, s:s, s:[s, s]}", "vendor", PACKAGE_NAME,
 		"product", "dhtd", "version", PACKAGE_VERSION, "url", PACKAGE_URL, "interfaces",
 		SERVICE, s->interface->name));

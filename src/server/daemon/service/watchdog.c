@@ -103,12 +103,11 @@ static uint64_t again_us(const struct watchdog *w)
 	return us < AGAIN_MAX_US ? us : AGAIN_MAX_US;
 }
 
-static int check(sd_event_source *timer, uint64_t due_us, void *owner)
+static int check(sd_event_source *timer, uint64_t, void *owner)
 {
 	uint64_t now_us = clock_monotonic_us(), next_us;
 	struct watchdog *w = owner;
 
-	(void)due_us;
 	if (look_at_all(w, now_us)) {
 		w->feed(w->owner);
 		w->fed_us = now_us;

@@ -163,11 +163,10 @@ static void run_readers(struct reader_thread *r, void (*read)(struct reader_thre
 	}
 }
 
-static void keep_value(void *arg, struct span key, struct span value)
+static void keep_value(void *arg, struct span, struct span value)
 {
 	struct span *out = arg;
 
-	(void)key;
 	out->len = value.len;
 	memcpy((uint8_t *)(uintptr_t)out->p, value.p, value.len);
 }

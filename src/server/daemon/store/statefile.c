@@ -87,10 +87,8 @@ void statefile_close_env(struct statefile *f)
 	f->env = NULL;
 }
 
-static void on_assert(MDB_env *env, const char *text)
+static void on_assert(MDB_env *, const char *)
 {
-	(void)env;
-	(void)text;
 	guard_leave();
 }
 

@@ -174,14 +174,12 @@ static bool take(struct web *w, struct waiting *out)
 
 /* Answers one request. If more are queued, the event loop calls this again after all work of higher
  * priority. */
-static int on_wake(sd_event_source *s, int fd, uint32_t events, void *arg)
+static int on_wake(sd_event_source *, int fd, uint32_t, void *arg)
 {
 	struct web *w = arg;
 	struct waiting next;
 	eventfd_t one;
 
-	(void)s;
-	(void)events;
 	if (eventfd_read(fd, &one) == 0 && take(w, &next))
 		next.route->answer(
 			w->owner, next.request, rest_of(next.route, http_path(next.request)));
@@ -200,11 +198,8 @@ static void drop_all(struct web *w)
 
 /* ---- The listening address ---- */
 
-static bool nobody(void *arg, const struct addr *client, const struct addr *local)
+static bool nobody(void *, const struct addr *, const struct addr *)
 {
-	(void)arg;
-	(void)client;
-	(void)local;
 	return false;
 }
 

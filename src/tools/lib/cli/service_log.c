@@ -86,9 +86,8 @@ static void put_text(const char *bytes, size_t len, uint64_t patience_ms)
 	out.losses->lines += lines;
 }
 
-static ssize_t put_own(void *unused, const char *bytes, size_t len)
+static ssize_t put_own(void *, const char *bytes, size_t len)
 {
-	(void)unused;
 	put_text(bytes, len, OWN_PATIENCE_MS);
 	return (ssize_t)len;
 }

@@ -18,11 +18,10 @@ static char line[WHAT_MAX + 64];
 static volatile sig_atomic_t told;
 static unsigned depth;
 
-static void tell_line(int number)
+static void tell_line(int)
 {
 	int saved = errno;
 
-	(void)number;
 	told = write(STDERR_FILENO, line, strlen(line)) > 0;
 	errno = saved;
 }

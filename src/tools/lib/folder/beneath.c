@@ -205,12 +205,12 @@ enum beneath_writers beneath_writers(int fd)
 	return BENEATH_COMPLETE;
 }
 
-bool beneath_is_cached(int fd, uint64_t offset)
+bool beneath_is_cached([[maybe_unused]] int fd, [[maybe_unused]] uint64_t offset)
 {
 #ifdef RWF_NOWAIT /* musl has it since 1.2.5 */
 	return preadv2(fd, &(struct iovec){&(uint8_t){0}, 1}, 1, (off_t)offset, RWF_NOWAIT) == 1;
 #else
-	return (void)fd, (void)offset, false;
+	return false;
 #endif
 }
 

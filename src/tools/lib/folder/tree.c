@@ -27,9 +27,8 @@ bool tree_init(struct tree *t)
 	return t->chains;
 }
 
-static void free_entry(void *tree, struct entry *e)
+static void free_entry(void *, struct entry *e)
 {
-	(void)tree;
 	free(e);
 }
 

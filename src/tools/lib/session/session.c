@@ -120,10 +120,8 @@ static int session_end(struct session *s, int status)
 	return status;
 }
 
-static void print_profiles(const char *name, int argc, char **argv, FILE *out)
+static void print_profiles(const char *name, int, char **, FILE *out)
 {
-	(void)argc;
-	(void)argv;
 	if (strcmp(name, "PROFILE") == 0)
 		profile_print_names(out);
 }

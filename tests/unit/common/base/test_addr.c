@@ -16,7 +16,7 @@ static struct ip ip_of(const char *text)
 	return ip;
 }
 
-static void ip_reads_and_writes(void **state)
+static void ip_reads_and_writes(void **)
 {
 	static const struct {
 		const char *in, *out;
@@ -35,7 +35,6 @@ static void ip_reads_and_writes(void **state)
 				0xff, 0xff, 0xff, 0xff}},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		char text[IP_TEXT_MAX];
 		struct ip ip = ip_of(cases[i].in);
@@ -45,19 +44,18 @@ static void ip_reads_and_writes(void **state)
 	}
 }
 
-static void ip_refuses_other_text(void **state)
+static void ip_refuses_other_text(void **)
 {
 	static const char *const bad[] = {"", " ", "192.0.2", "192.0.2.256", "192.0.2.7 ",
 		" 192.0.2.7", "192.0.2.7:80", "[::1]", ":::", "1::2::3", "2001:db8::g",
 		"fe80::1%eth0", "localhost", "10.0.0.0/8"};
 	struct ip ip;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++)
 		assert_int_equal(ip_parse(bad[i], &ip), DHT_EMALFORMED);
 }
 
-static void ip_kinds(void **state)
+static void ip_kinds(void **)
 {
 	enum { V4 = 1, UNSPECIFIED = 2, LOOPBACK = 4, UNICAST = 8 };
 	static const struct {
@@ -87,7 +85,6 @@ static void ip_kinds(void **state)
 		{"::127.0.0.1", UNICAST},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct ip ip = ip_of(cases[i].text);
 		int kinds = (ip_is_v4(&ip) ? V4 : 0) | (ip_is_unspecified(&ip) ? UNSPECIFIED : 0) |
@@ -97,7 +94,7 @@ static void ip_kinds(void **state)
 	}
 }
 
-static void from_where_an_address_leads_to_its_host(void **state)
+static void from_where_an_address_leads_to_its_host(void **)
 {
 	enum { NOBODY = 9 };
 	static const struct {
@@ -126,7 +123,6 @@ static void from_where_an_address_leads_to_its_host(void **state)
 		{"192.0.0.9", IP_REACH_WIDE},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct ip ip = ip_of(cases[i].text);
 		assert_int_equal(ip_is_reserved(&ip) ? NOBODY : (int)ip_reach(&ip), cases[i].reach);
@@ -134,11 +130,10 @@ static void from_where_an_address_leads_to_its_host(void **state)
 	}
 }
 
-static void ip_and_addr_compare_every_byte(void **state)
+static void ip_and_addr_compare_every_byte(void **)
 {
 	struct addr a = {ip_of("2001:db8::7"), 8470}, b = a;
 
-	(void)state;
 	assert_true(addr_equal(&a, &b));
 	for (size_t i = 0; i < sizeof(b.ip.b); i++) {
 		b = a;
@@ -155,23 +150,21 @@ static void ip_and_addr_compare_every_byte(void **state)
 	assert_true(ip_equal(&made, &read));
 }
 
-static void a_list_contains_only_its_addresses(void **state)
+static void a_list_contains_only_its_addresses(void **)
 {
 	const struct addr all[] = {{.port = 1}, {.port = 2}, {.port = 3}};
 
-	(void)state;
 	assert_true(addrs_contain(all, 2, &all[0]) && addrs_contain(all, 2, &all[1]));
 	assert_false(addrs_contain(all, 2, &all[2]));
 	assert_false(addrs_contain(NULL, 0, &all[0]));
 }
 
-static void addr_order_is_that_of_the_bytes(void **state)
+static void addr_order_is_that_of_the_bytes(void **)
 {
 	static const char *const rising[] = {"10.0.0.9:8471", "10.0.0.10:80", "10.0.0.10:8471",
 		"192.0.2.1:1", "[2001:db8::1]:1"};
 	struct addr a, b;
 
-	(void)state;
 	for (size_t i = 0; i + 1 < sizeof(rising) / sizeof(rising[0]); i++) {
 		assert_int_equal(addr_parse(rising[i], 0, &a), 0);
 		assert_int_equal(addr_parse(rising[i + 1], 0, &b), 0);
@@ -181,7 +174,7 @@ static void addr_order_is_that_of_the_bytes(void **state)
 	}
 }
 
-static void addr_reads_and_writes(void **state)
+static void addr_reads_and_writes(void **)
 {
 	static const struct {
 		const char *in;
@@ -202,7 +195,6 @@ static void addr_reads_and_writes(void **state)
 			"[ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff]:65535"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		char text[ADDR_TEXT_MAX];
 		struct addr a;
@@ -212,7 +204,7 @@ static void addr_reads_and_writes(void **state)
 	}
 }
 
-static void addr_refuses_other_text(void **state)
+static void addr_refuses_other_text(void **)
 {
 	static const struct {
 		const char *text;
@@ -239,13 +231,12 @@ static void addr_refuses_other_text(void **state)
 	};
 	struct addr a = {.port = 4711};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_int_equal(addr_parse(cases[i].text, 8470, &a), cases[i].err);
 	assert_int_equal(a.port, 4711);
 }
 
-static void prefix_reads_and_writes(void **state)
+static void prefix_reads_and_writes(void **)
 {
 	static const struct {
 		const char *in;
@@ -266,7 +257,6 @@ static void prefix_reads_and_writes(void **state)
 			"ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff/128"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		char text[PREFIX_TEXT_MAX];
 		struct prefix p;
@@ -277,7 +267,7 @@ static void prefix_reads_and_writes(void **state)
 	}
 }
 
-static void prefix_refuses_other_text(void **state)
+static void prefix_refuses_other_text(void **)
 {
 	static const struct {
 		const char *text;
@@ -298,12 +288,11 @@ static void prefix_refuses_other_text(void **state)
 	};
 	struct prefix p;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_int_equal(prefix_parse(cases[i].text, &p), cases[i].err);
 }
 
-static void prefix_contains_what_its_bits_say(void **state)
+static void prefix_contains_what_its_bits_say(void **)
 {
 	static const struct {
 		const char *prefix, *ip;
@@ -328,7 +317,6 @@ static void prefix_contains_what_its_bits_say(void **state)
 		{"::1/128", "::", false},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct ip ip = ip_of(cases[i].ip);
 		struct prefix p;
@@ -337,7 +325,7 @@ static void prefix_contains_what_its_bits_say(void **state)
 	}
 }
 
-static void sockaddr_there_and_back(void **state)
+static void sockaddr_there_and_back(void **)
 {
 	static const struct {
 		const char *text;
@@ -351,7 +339,6 @@ static void sockaddr_there_and_back(void **state)
 		{"[2001:db8::7]:8470", true, AF_INET6, sizeof(struct sockaddr_in6)},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct sockaddr_storage ss;
 		struct addr a, b;
@@ -366,12 +353,11 @@ static void sockaddr_there_and_back(void **state)
 	assert_int_equal(addr_from_sockaddr(&local, &a), DHT_EINVAL);
 }
 
-static void any_of_several_prefixes_counts(void **state)
+static void any_of_several_prefixes_counts(void **)
 {
 	struct prefix two[2];
 	struct ip ip;
 
-	(void)state;
 	assert_int_equal(prefix_parse("10.0.0.0/8", &two[0]), 0);
 	assert_int_equal(prefix_parse("192.0.2.0/24", &two[1]), 0);
 	assert_int_equal(ip_parse("192.0.2.7", &ip), 0);

@@ -5,9 +5,8 @@
 
 #include "base/err.h"
 
-static void marks_are_known(void **state)
+static void marks_are_known(void **)
 {
-	(void)state;
 	assert_int_equal(bom_len("\xef\xbb\xbfx", 4), 3);
 	assert_int_equal(bom_len("\xef\xbb\xbf", 3), 3);
 	assert_int_equal(bom_len("\xef\xbb", 2), 0);
@@ -16,9 +15,8 @@ static void marks_are_known(void **state)
 	assert_int_equal(bom_len("a", 1), 0);
 }
 
-static void utf16_is_told(void **state)
+static void utf16_is_told(void **)
 {
-	(void)state;
 	assert_int_equal(bom_len("\xff\xfe", 2), DHT_EMALFORMED);
 	assert_int_equal(bom_len("\xfe\xff\0a", 4), DHT_EMALFORMED);
 	assert_int_equal(bom_len("a\0b\0", 4), DHT_EMALFORMED);
@@ -27,9 +25,8 @@ static void utf16_is_told(void **state)
 	assert_int_equal(bom_len("\0\0\0\0", 4), 0);
 }
 
-static void lines_that_end_in_cr_alone(void **state)
+static void lines_that_end_in_cr_alone(void **)
 {
-	(void)state;
 	assert_true(bom_has_cr("# a\rb = 1\r", 10));
 	assert_true(bom_has_cr("\rb", 2));
 	assert_false(bom_has_cr("a = 1\r\n", 7));

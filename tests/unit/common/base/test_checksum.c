@@ -11,19 +11,17 @@
 #define MAX 2000
 
 /* The sums are stored on disks, so they must never change. */
-static void the_same_everywhere(void **state)
+static void the_same_everywhere(void **)
 {
-	(void)state;
 	assert_int_equal(checksum64("", 0), UINT64_C(0x0fa2bef415fa0ff5));
 	assert_int_equal(checksum64("who has this hash?", 18), UINT64_C(0xd0fc0a087d097e5a));
 }
 
-static void whatever_changes_is_seen(void **state)
+static void whatever_changes_is_seen(void **)
 {
 	uint8_t data[MAX + 1], other[MAX + 1];
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (int round = 0; round < 20000; round++) {
 		size_t len = 1 + rng_below(&rng, MAX);
@@ -43,11 +41,10 @@ static void whatever_changes_is_seen(void **state)
 }
 
 /* One more byte changes the sum, whatever its value: the length cannot make up for it. */
-static void one_byte_more_is_seen(void **state)
+static void one_byte_more_is_seen(void **)
 {
 	uint8_t data[100] = {0};
 
-	(void)state;
 	for (size_t len = 0; len < sizeof(data); len++) {
 		uint64_t sum = checksum64(data, len);
 		for (int byte = 0; byte < 256; byte++) {

@@ -7,14 +7,13 @@
 
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1F"
 
-static void a_key_is_read(void **state)
+static void a_key_is_read(void **)
 {
 	static const char *const lines[] = {
 		KEY, " \t" KEY " \r", KEY "\r\n", KEY "# of May", KEY " # of May"};
 	uint8_t key[CLUSTERKEY_LEN];
 	bool found;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(lines); i++) {
 		memset(key, 0xff, sizeof(key));
 		assert_null(clusterkey_line(lines[i], key, &found));
@@ -24,13 +23,12 @@ static void a_key_is_read(void **state)
 	}
 }
 
-static void a_line_can_have_none(void **state)
+static void a_line_can_have_none(void **)
 {
 	static const char *const lines[] = {"", " \t\r\n", "# " KEY, "  #", "#" KEY};
 	uint8_t key[CLUSTERKEY_LEN];
 	bool found;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(lines); i++) {
 		found = true;
 		assert_null(clusterkey_line(lines[i], key, &found));
@@ -38,14 +36,13 @@ static void a_line_can_have_none(void **state)
 	}
 }
 
-static void what_is_no_key_is_told(void **state)
+static void what_is_no_key_is_told(void **)
 {
 	static const char *const lines[] = {
 		"x", "00", KEY "0", KEY "00", KEY " " KEY, KEY " x # y", ("g" KEY)};
 	uint8_t key[CLUSTERKEY_LEN];
 	bool found;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(lines); i++) {
 		assert_non_null(clusterkey_line(lines[i], key, &found));
 		assert_false(found);
@@ -53,11 +50,10 @@ static void what_is_no_key_is_told(void **state)
 }
 
 /* printf '…' | xxd -r -p | b2sum -l 256 */
-static void an_id_is_the_first_byte_of_its_hash(void **state)
+static void an_id_is_the_first_byte_of_its_hash(void **)
 {
 	uint8_t key[CLUSTERKEY_LEN] = {0};
 
-	(void)state;
 	assert_int_equal(clusterkey_id(key), 0x89);
 	for (uint8_t j = 0; j < CLUSTERKEY_LEN; j++)
 		key[j] = j;

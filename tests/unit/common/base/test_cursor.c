@@ -8,12 +8,11 @@
 
 static const uint8_t bytes[] = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18};
 
-static void fields_are_read_in_order(void **state)
+static void fields_are_read_in_order(void **)
 {
 	struct reader r = reader_of(bytes, sizeof(bytes));
 	uint8_t two[2];
 
-	(void)state;
 	assert_int_equal(read_u8(&r), 0x01);
 	assert_int_equal(read_u16(&r), 0x0203);
 	assert_int_equal(read_u32(&r), 0x04050607);
@@ -29,11 +28,10 @@ static void fields_are_read_in_order(void **state)
 	assert_int_equal(reader_done(&r), 0);
 }
 
-static void the_end_is_not_an_error(void **state)
+static void the_end_is_not_an_error(void **)
 {
 	struct reader r = reader_of(bytes, 0);
 
-	(void)state;
 	assert_int_equal(reader_done(&r), 0);
 	assert_int_equal(read_rest(&r).len, 0);
 	assert_non_null(read_view(&r, 0));
@@ -41,9 +39,8 @@ static void the_end_is_not_an_error(void **state)
 }
 
 /* Each kind of read, with one byte too few for its field. */
-static void a_field_cut_short_reads_as_zeros(void **state)
+static void a_field_cut_short_reads_as_zeros(void **)
 {
-	(void)state;
 	struct reader r = reader_of(bytes, 0);
 	assert_int_equal(read_u8(&r), 0);
 	assert_true(r.failed);
@@ -68,11 +65,10 @@ static void a_field_cut_short_reads_as_zeros(void **state)
 	assert_true(r.failed);
 }
 
-static void a_failed_reader_stays_failed(void **state)
+static void a_failed_reader_stays_failed(void **)
 {
 	struct reader r = reader_of(bytes, 3);
 
-	(void)state;
 	read_u32(&r);
 	assert_int_equal(reader_left(&r), 0);
 	assert_int_equal(read_u8(&r), 0);
@@ -82,25 +78,23 @@ static void a_failed_reader_stays_failed(void **state)
 	assert_int_equal(reader_done(&r), DHT_EMALFORMED);
 }
 
-static void a_huge_length_does_not_wrap(void **state)
+static void a_huge_length_does_not_wrap(void **)
 {
 	struct reader r = reader_of(bytes, sizeof(bytes));
 	uint8_t room[4];
 	struct writer w = writer_of(room, sizeof(room));
 
-	(void)state;
 	assert_null(read_view(&r, SIZE_MAX));
 	assert_true(r.failed);
 	assert_null(write_room(&w, SIZE_MAX));
 	assert_true(w.failed);
 }
 
-static void fields_are_written_in_order(void **state)
+static void fields_are_written_in_order(void **)
 {
 	uint8_t to[sizeof(bytes)];
 	struct writer w = writer_of(to, sizeof(to));
 
-	(void)state;
 	write_u8(&w, 0x01);
 	write_u16(&w, 0x0203);
 	write_u32(&w, 0x04050607);
@@ -117,12 +111,11 @@ static void fields_are_written_in_order(void **state)
 }
 
 /* The writer writes no part of what does not fit, and nothing after it. */
-static void a_failed_writer_writes_no_more(void **state)
+static void a_failed_writer_writes_no_more(void **)
 {
 	uint8_t to[5] = {9, 9, 9, 9, 9};
 	static const uint8_t want[5] = {1, 9, 9, 9, 9};
 
-	(void)state;
 	struct writer w = writer_of(to, 4);
 	write_u8(&w, 1);
 	write_u32(&w, 0);
@@ -136,11 +129,10 @@ static void a_failed_writer_writes_no_more(void **state)
 	assert_memory_equal(to, want, sizeof(want));
 }
 
-static void every_number_needs_all_its_room(void **state)
+static void every_number_needs_all_its_room(void **)
 {
 	uint8_t to[8];
 
-	(void)state;
 	struct writer w = writer_of(to, 0);
 	write_u8(&w, 1);
 	assert_int_equal(writer_done(&w), DHT_ESPACE);

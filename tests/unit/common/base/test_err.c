@@ -6,12 +6,11 @@
 
 #include "unit/unit.h"
 
-static void every_error_has_words_of_its_own(void **state)
+static void every_error_has_words_of_its_own(void **)
 {
 	const char *texts[256];
 	size_t n = 0;
 
-	(void)state;
 	for (int err = DHT_EINVAL; n < COUNT(texts); err++) {
 		const char *text = err_text(err);
 		if (strcmp(text, "unknown error") == 0)
@@ -27,9 +26,8 @@ static void every_error_has_words_of_its_own(void **state)
 	assert_true(n < COUNT(texts));
 }
 
-static void other_numbers_have_words_too(void **state)
+static void other_numbers_have_words_too(void **)
 {
-	(void)state;
 	assert_string_equal(err_text(DHT_OK), "no error");
 	assert_string_equal(err_text(1), "unknown error");
 	assert_string_equal(err_text(-1), "unknown error");

@@ -9,14 +9,13 @@
 
 #define NODES 200
 
-static void one_after_another(void **state)
+static void one_after_another(void **)
 {
 	static const uint64_t keys[] = {5, 3, 9, 3, 1, 7};
 	struct heap_node nodes[COUNT(keys)] = {0}, *slots[COUNT(keys)];
 	struct heap h;
 	uint64_t last = 0;
 
-	(void)state;
 	heap_init(&h, slots, COUNT(keys));
 	assert_null(heap_first(&h));
 	for (size_t i = 0; i < COUNT(keys); i++)
@@ -42,13 +41,12 @@ static uint64_t smallest(const struct heap_node *nodes)
 	return least;
 }
 
-static void at_random(void **state)
+static void at_random(void **)
 {
 	struct heap_node nodes[NODES] = {0}, *slots[NODES];
 	struct heap h;
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	heap_init(&h, slots, NODES);
 	for (int i = 0; i < 20000; i++) {

@@ -6,12 +6,11 @@
 
 #include "unit/unit.h"
 
-static void every_byte_there_and_back(void **state)
+static void every_byte_there_and_back(void **)
 {
 	uint8_t bytes[256], back[256];
 	char text[2 * sizeof(bytes) + 1];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(bytes); i++)
 		bytes[i] = (uint8_t)i;
 	hex_encode(bytes, sizeof(bytes), text);
@@ -22,43 +21,39 @@ static void every_byte_there_and_back(void **state)
 	assert_memory_equal(back, bytes, sizeof(bytes));
 }
 
-static void both_cases_are_read(void **state)
+static void both_cases_are_read(void **)
 {
 	static const uint8_t want[] = {0xde, 0xad, 0xbe, 0xef};
 	uint8_t got[4];
 
-	(void)state;
 	assert_int_equal(hex_decode("DeAdbEEf", 8, got, sizeof(got)), 4);
 	assert_memory_equal(got, want, sizeof(want));
 }
 
-static void nothing_is_written_as_nothing(void **state)
+static void nothing_is_written_as_nothing(void **)
 {
 	char text[2] = "x";
 	uint8_t byte = 7;
 
-	(void)state;
 	hex_encode(&byte, 0, text);
 	assert_string_equal(text, "");
 	assert_int_equal(hex_decode("", 0, &byte, 0), 0);
 	assert_int_equal(byte, 7);
 }
 
-static void only_text_len_counts(void **state)
+static void only_text_len_counts(void **)
 {
 	uint8_t got[2] = {0, 7};
 
-	(void)state;
 	assert_int_equal(hex_decode("abzz", 2, got, sizeof(got)), 1);
 	assert_int_equal(got[0], 0xab);
 	assert_int_equal(got[1], 7);
 }
 
-static void each_place_of_a_word_is_checked(void **state)
+static void each_place_of_a_word_is_checked(void **)
 {
 	uint8_t got[5];
 
-	(void)state;
 	for (size_t place = 0; place < 10; place++)
 		for (int c = 0; c < 256; c++) {
 			char text[] = "9fA09fF0a9";
@@ -68,11 +63,10 @@ static void each_place_of_a_word_is_checked(void **state)
 		}
 }
 
-static void what_is_refused(void **state)
+static void what_is_refused(void **)
 {
 	uint8_t got[4];
 
-	(void)state;
 	assert_int_equal(hex_decode("abc", 3, got, sizeof(got)), DHT_EMALFORMED);
 	assert_int_equal(hex_decode("0x", 2, got, sizeof(got)), DHT_EMALFORMED);
 	assert_int_equal(hex_decode("0011223344", 10, got, sizeof(got)), DHT_ESPACE);

@@ -19,16 +19,15 @@ static const uint8_t *counting(size_t len)
 }
 
 /* Appendix A of the paper has a129ca6149be45e5, its bytes read as a little-endian number. */
-static void hash64_is_siphash_2_4(void **state)
+static void hash64_is_siphash_2_4(void **)
 {
-	(void)state;
 	assert_int_equal(keyed_hash64(key, counting(15), 15), UINT64_C(0xe545be4961ca29a1));
 	assert_int_equal(keyed_hash64(key, "", 0), UINT64_C(0x310e0edd47db6f72));
 	assert_int_equal(keyed_hash64(key, counting(63), 63), UINT64_C(0x724506eb4c328a95));
 }
 
 /* vectors.h of the reference implementation (github.com/veorq/SipHash), vectors_sip128. */
-static void tag_is_siphash_128(void **state)
+static void tag_is_siphash_128(void **)
 {
 	static const struct {
 		size_t len;
@@ -39,7 +38,6 @@ static void tag_is_siphash_128(void **state)
 		{63, "5150d1772f50834a503e069a973fbd7c"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		uint8_t tag[16];
 		char text[33];
@@ -49,11 +47,10 @@ static void tag_is_siphash_128(void **state)
 	}
 }
 
-static void the_key_matters(void **state)
+static void the_key_matters(void **)
 {
 	uint8_t other[KEYED_KEY_LEN];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(other); i++) {
 		memcpy(other, key, sizeof(other));
 		other[i] ^= 0x80;

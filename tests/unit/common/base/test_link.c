@@ -21,12 +21,11 @@ static void assert_ring(const struct link *ring, const int *numbers, size_t coun
 	assert_ptr_equal(l, ring);
 }
 
-static void rings(void **state)
+static void rings(void **)
 {
 	struct thing t[4];
 	struct link ring, other;
 
-	(void)state;
 	link_init(&ring);
 	link_init(&other);
 	assert_true(link_alone(&ring));
@@ -51,13 +50,12 @@ static void rings(void **state)
 	assert_true(link_alone(&ring));
 }
 
-static void chains(void **state)
+static void chains(void **)
 {
 	struct hmap_node *memory[4] = {0};
 	struct thing t[40];
 	struct hmap m;
 
-	(void)state;
 	hmap_init(&m, memory, COUNT(memory));
 	for (uint64_t i = 0; i < COUNT(t); i++)
 		hmap_add(&m, &t[i].node, i / 2); /* two of each */

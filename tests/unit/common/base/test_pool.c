@@ -207,14 +207,13 @@ static void the_array_has_small_pages(void **state)
 	assert_true(small);
 }
 
-static void a_pool_of_half_a_gigabyte(void **state)
+static void a_pool_of_half_a_gigabyte(void **)
 {
 	struct budget budget = {0};
 	struct slabs slabs = {0};
 	struct pool *p = malloc(sizeof(*p));
 	uint32_t n = 1027 * (POOL_REGION / 4096), ref = 0, first = UINT32_MAX;
 
-	(void)state;
 	assert_non_null(p);
 	pool_init(p, 4096, &budget, &slabs);
 	for (uint32_t i = 0; i < n; i++) {

@@ -5,24 +5,22 @@
 
 /* The numbers are those of the reference implementation (prng.di.unimi.it/xoshiro256starstar.c)
  * with the state 1, 2, 3, 4. */
-static void the_generator_is_xoshiro256starstar(void **state)
+static void the_generator_is_xoshiro256starstar(void **)
 {
 	static const uint64_t want[] = {UINT64_C(11520), UINT64_C(0), UINT64_C(1509978240),
 		UINT64_C(1215971899390074240), UINT64_C(1216172134540287360),
 		UINT64_C(607988272756665600)};
 	struct rng r = {{1, 2, 3, 4}};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(want); i++)
 		assert_int_equal(rng_u64(&r), want[i]);
 }
 
 /* The first four outputs of splitmix64 (prng.di.unimi.it/splitmix64.c) are the state. */
-static void the_seed_goes_through_splitmix64(void **state)
+static void the_seed_goes_through_splitmix64(void **)
 {
 	struct rng r;
 
-	(void)state;
 	rng_init(&r, 1234567);
 	assert_int_equal(r.s[0], UINT64_C(6457827717110365317));
 	assert_int_equal(r.s[1], UINT64_C(3203168211198807973));
@@ -30,7 +28,7 @@ static void the_seed_goes_through_splitmix64(void **state)
 }
 
 /* Computed by an independent implementation in another language. */
-static void known_numbers(void **state)
+static void known_numbers(void **)
 {
 	static const struct {
 		uint64_t seed, want[4];
@@ -43,7 +41,6 @@ static void known_numbers(void **state)
 					     0x7c327ca32346a238}},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct rng r;
 		rng_init(&r, cases[i].seed);
@@ -52,7 +49,7 @@ static void known_numbers(void **state)
 	}
 }
 
-static void known_numbers_below_a_bound(void **state)
+static void known_numbers_below_a_bound(void **)
 {
 	static const struct {
 		uint32_t bound, want;
@@ -72,7 +69,6 @@ static void known_numbers_below_a_bound(void **state)
 	};
 	struct rng r;
 
-	(void)state;
 	rng_init(&r, 42);
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_int_equal(rng_below(&r, cases[i].bound), cases[i].want);
@@ -80,13 +76,12 @@ static void known_numbers_below_a_bound(void **state)
 
 /* With 3/4 of 2^32 as the bound, a plain remainder would make one third of the results twice as
  * likely as the others. */
-static void a_large_bound_is_fair(void **state)
+static void a_large_bound_is_fair(void **)
 {
 	enum { DRAWS = 30000 };
 	int thirds[3] = {0};
 	struct rng r;
 
-	(void)state;
 	rng_init(&r, 7);
 	for (int i = 0; i < DRAWS; i++) {
 		uint32_t v = rng_below(&r, 0xc0000000);
@@ -97,12 +92,11 @@ static void a_large_bound_is_fair(void **state)
 		assert_in_range(thirds[i], DRAWS / 3 - 500, DRAWS / 3 + 500);
 }
 
-static void every_small_result_comes(void **state)
+static void every_small_result_comes(void **)
 {
 	int seen[7] = {0};
 	struct rng r;
 
-	(void)state;
 	rng_init(&r, 3);
 	for (int i = 0; i < 7000; i++)
 		seen[rng_below(&r, COUNT(seen))]++;

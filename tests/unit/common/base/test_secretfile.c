@@ -8,21 +8,19 @@
 
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1F"
 
-static void modes(void **state)
+static void modes(void **)
 {
 	static const mode_t good[] = {0400, 0600, 0440, 0640, 0700, 0750, 0601};
 	static const mode_t bad[] = {0644, 0604, 0602, 0620, 0660, 0666, 0777};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(good); i++)
 		assert_true(secretfile_mode_ok(S_IFREG | good[i]));
 	for (size_t i = 0; i < COUNT(bad); i++)
 		assert_false(secretfile_mode_ok(S_IFREG | bad[i]));
 }
 
-static void a_mount_may_show_it(void **state)
+static void a_mount_may_show_it(void **)
 {
-	(void)state;
 	assert_int_equal(secretfile_care(S_IFREG | 0400, true), SECRETFILE_KEPT);
 	assert_int_equal(secretfile_care(S_IFREG | 0640, false), SECRETFILE_KEPT);
 	assert_int_equal(secretfile_care(S_IFREG | 0444, true), SECRETFILE_SHOWN);
@@ -32,13 +30,12 @@ static void a_mount_may_show_it(void **state)
 	assert_int_equal(secretfile_care(S_IFREG | 0664, true), SECRETFILE_OPEN);
 }
 
-static void a_key_is_read(void **state)
+static void a_key_is_read(void **)
 {
 	static const char *const lines[] = {
 		"lab " KEY, " lab\t " KEY " \r\n", "lab " KEY "# since May", "lab " KEY " # 7"};
 	struct named_key k;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(lines); i++) {
 		assert_null(secretfile_key(lines[i], &k));
 		assert_int_equal(k.name_len, 3);
@@ -48,19 +45,18 @@ static void a_key_is_read(void **state)
 	}
 }
 
-static void a_line_can_have_none(void **state)
+static void a_line_can_have_none(void **)
 {
 	static const char *const lines[] = {"", " \t\r\n", ("# lab " KEY)};
 	struct named_key k;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(lines); i++) {
 		assert_null(secretfile_key(lines[i], &k));
 		assert_int_equal(k.name_len, 0);
 	}
 }
 
-static void what_is_wrong_is_said(void **state)
+static void what_is_wrong_is_said(void **)
 {
 	static const struct {
 		const char *line, *wrong;
@@ -77,7 +73,6 @@ static void what_is_wrong_is_said(void **state)
 	};
 	struct named_key k;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_string_equal(secretfile_key(cases[i].line, &k), cases[i].wrong);
 		assert_int_equal(k.name_len, 0);
@@ -86,7 +81,7 @@ static void what_is_wrong_is_said(void **state)
 	assert_int_equal(k.name_len, NAMED_KEY_NAME_MAX);
 }
 
-static void names_are_quoted_when_they_need_it(void **state)
+static void names_are_quoted_when_they_need_it(void **)
 {
 	static const char *const cases[][2] = {
 		{"/etc/dht/cluster.key", "/etc/dht/cluster.key"},
@@ -99,27 +94,24 @@ static void names_are_quoted_when_they_need_it(void **state)
 	};
 	char word[40];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_true(secretfile_shell_word(word, sizeof(word), cases[i][0]));
 		assert_string_equal(word, cases[i][1]);
 	}
 }
 
-static void a_word_is_never_cut(void **state)
+static void a_word_is_never_cut(void **)
 {
 	char word[6];
 
-	(void)state;
 	assert_true(secretfile_shell_word(word, sizeof(word), "a b"));
 	assert_false(secretfile_shell_word(word, sizeof(word), "a bc"));
 }
 
-static void a_command_is_whole(void **state)
+static void a_command_is_whole(void **)
 {
 	char text[48];
 
-	(void)state;
 	secretfile_fix(text, sizeof(text), "a b", NULL);
 	assert_string_equal(text, "chmod o-rw,g-w 'a b'");
 	secretfile_fix(text, sizeof(text), "/k", "_dht");

@@ -31,12 +31,11 @@ static void fill(struct slabs *s, uint8_t *regions[], int from, int to)
 	}
 }
 
-static void regions_do_not_overlap(void **state)
+static void regions_do_not_overlap(void **)
 {
 	struct slabs s = {0};
 	uint8_t *regions[MANY];
 
-	(void)state;
 	fill(&s, regions, 0, MANY);
 	for (int i = 0; i < MANY; i++) {
 		assert_int_equal(regions[i][0], i + 1);
@@ -49,12 +48,11 @@ static void regions_do_not_overlap(void **state)
 }
 
 /* Freed regions take no memory, although others of the same slab stay in use. */
-static void what_is_given_back_takes_no_memory(void **state)
+static void what_is_given_back_takes_no_memory(void **)
 {
 	struct slabs s = {0};
 	uint8_t *regions[MANY];
 
-	(void)state;
 	fill(&s, regions, 0, MANY);
 	uint64_t before = resident_bytes();
 	for (int i = 0; i < MANY; i++)

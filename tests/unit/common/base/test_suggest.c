@@ -13,7 +13,7 @@ static const char *nearest(const char *word)
 	return suggest_nearest(word, names, COUNT(names));
 }
 
-static void distances_are_right(void **state)
+static void distances_are_right(void **)
 {
 	static const struct {
 		const char *a, *b;
@@ -22,16 +22,14 @@ static void distances_are_right(void **state)
 		{"abc", "acb", 1}, {"abc", "abcd", 1}, {"abc", "bc", 1}, {"abc", "axc", 1},
 		{"kitten", "sitting", 3}, {"ca", "abc", 3}, {"timeuot", "timeout", 1}};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_int_equal(suggest_distance(cases[i].a, cases[i].b), cases[i].distance);
 		assert_int_equal(suggest_distance(cases[i].b, cases[i].a), cases[i].distance);
 	}
 }
 
-static void slips_are_understood(void **state)
+static void slips_are_understood(void **)
 {
-	(void)state;
 	assert_string_equal(nearest("gett"), "get");
 	assert_string_equal(nearest("dorp"), "drop");
 	assert_string_equal(nearest("pign"), "ping");
@@ -40,11 +38,10 @@ static void slips_are_understood(void **state)
 	assert_string_equal(nearest("b"), "bench");
 }
 
-static void far_words_suggest_nothing(void **state)
+static void far_words_suggest_nothing(void **)
 {
 	char longest[200];
 
-	(void)state;
 	memset(longest, 'a', sizeof(longest) - 1);
 	longest[sizeof(longest) - 1] = '\0';
 	assert_null(nearest("announce"));
@@ -57,7 +54,7 @@ static void far_words_suggest_nothing(void **state)
 #define DIGITS_32 "0123456789abcdef0123456789ABCDEF"
 #define DIGITS_63 DIGITS_32 "0123456789abcdef0123456789abcde"
 
-static void the_flaw_of_a_hash_is_named(void **state)
+static void the_flaw_of_a_hash_is_named(void **)
 {
 	static const char *const cases[][2] = {
 		{DIGITS_63, "it has 63 digits, and a SHA-256 has 64"},
@@ -73,7 +70,6 @@ static void the_flaw_of_a_hash_is_named(void **state)
 		{"sha256:0123...", "it is cut short after 4 digits"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		char flaw[SUGGEST_FLAW_MAX];
 		assert_true(suggest_hash_flaw(cases[i][0], flaw));
@@ -82,12 +78,11 @@ static void the_flaw_of_a_hash_is_named(void **state)
 	}
 }
 
-static void other_texts_are_no_flawed_hashes(void **state)
+static void other_texts_are_no_flawed_hashes(void **)
 {
 	static const char *const texts[] = {"", "...", "abc", "SHA256SUMS", "sha256-sums",
 		"models/SHA256SUMS.release", (DIGITS_32 ".db"), ("./" DIGITS_32)};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(texts); i++) {
 		char flaw[SUGGEST_FLAW_MAX];
 		assert_false(suggest_hash_flaw(texts[i], flaw));

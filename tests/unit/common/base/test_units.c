@@ -6,7 +6,7 @@
 #include "unit/test_seed.h"
 #include "unit/unit.h"
 
-static void durations_are_read(void **state)
+static void durations_are_read(void **)
 {
 	static const struct {
 		const char *text;
@@ -26,7 +26,6 @@ static void durations_are_read(void **state)
 		{"213503982334d", UINT64_C(213503982334) * 86400000},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		uint64_t ms = 4711;
 		assert_int_equal(duration_parse(cases[i].text, &ms), 0);
@@ -34,7 +33,7 @@ static void durations_are_read(void **state)
 	}
 }
 
-static void durations_are_refused(void **state)
+static void durations_are_refused(void **)
 {
 	static const struct {
 		const char *text;
@@ -60,13 +59,12 @@ static void durations_are_refused(void **state)
 	};
 	uint64_t ms = 4711;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_int_equal(duration_parse(cases[i].text, &ms), cases[i].err);
 	assert_int_equal(ms, 4711);
 }
 
-static void durations_are_written_short(void **state)
+static void durations_are_written_short(void **)
 {
 	static const struct {
 		uint64_t ms;
@@ -84,7 +82,6 @@ static void durations_are_written_short(void **state)
 		{UINT64_MAX, "18446744073709551615ms"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		char text[UNITS_TEXT_MAX];
 		duration_format(cases[i].ms, text);
@@ -92,7 +89,7 @@ static void durations_are_written_short(void **state)
 	}
 }
 
-static void sizes_are_read_and_written(void **state)
+static void sizes_are_read_and_written(void **)
 {
 	static const struct {
 		const char *in;
@@ -114,7 +111,6 @@ static void sizes_are_read_and_written(void **state)
 		{"100%", SIZE_SHARE | 100, "100%"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		char text[UNITS_TEXT_MAX];
 		uint64_t bytes = 4711;
@@ -125,7 +121,7 @@ static void sizes_are_read_and_written(void **state)
 	}
 }
 
-static void sizes_are_refused(void **state)
+static void sizes_are_refused(void **)
 {
 	static const struct {
 		const char *text;
@@ -147,16 +143,14 @@ static void sizes_are_refused(void **state)
 	};
 	uint64_t bytes;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_int_equal(size_parse(cases[i].text, &bytes), cases[i].err);
 }
 
-static void what_is_written_reads_the_same(void **state)
+static void what_is_written_reads_the_same(void **)
 {
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (int i = 0; i < 20000; i++) {
 		char text[UNITS_TEXT_MAX];

@@ -26,18 +26,16 @@ static bool one_character(const uint8_t *b, size_t len)
 	return v >= smallest[len] && v <= 0x10ffff && !(v >= 0xd800 && v <= 0xdfff);
 }
 
-static void all_single_bytes(void **state)
+static void all_single_bytes(void **)
 {
-	(void)state;
 	for (unsigned v = 0; v < 256; v++) {
 		uint8_t b[1] = {(uint8_t)v};
 		assert_int_equal(utf8_valid(b, 1), v < 0x80);
 	}
 }
 
-static void all_pairs(void **state)
+static void all_pairs(void **)
 {
-	(void)state;
 	for (unsigned v = 0; v < 0x10000; v++) {
 		uint8_t b[2] = {(uint8_t)(v >> 8), (uint8_t)v};
 		bool both_ascii = b[0] < 0x80 && b[1] < 0x80;
@@ -46,9 +44,8 @@ static void all_pairs(void **state)
 	}
 }
 
-static void all_triples_with_a_high_lead(void **state)
+static void all_triples_with_a_high_lead(void **)
 {
-	(void)state;
 	for (unsigned v = 0xe00000; v < 0x1000000; v++) {
 		uint8_t b[3] = {(uint8_t)(v >> 16), (uint8_t)(v >> 8), (uint8_t)v};
 		if (utf8_valid(b, 3) != one_character(b, 3))
@@ -57,11 +54,10 @@ static void all_triples_with_a_high_lead(void **state)
 }
 
 /* Every first and second byte, combined with edge values for the other two. */
-static void quadruples(void **state)
+static void quadruples(void **)
 {
 	static const uint8_t edges[] = {0x00, 0x7f, 0x80, 0xbf, 0xc0, 0xff};
 
-	(void)state;
 	for (unsigned v = 0xf000; v < 0x10000; v++) {
 		for (size_t i = 0; i < COUNT(edges) * COUNT(edges); i++) {
 			uint8_t b[4] = {(uint8_t)(v >> 8), (uint8_t)v, edges[i / COUNT(edges)],
@@ -72,7 +68,7 @@ static void quadruples(void **state)
 	}
 }
 
-static void text_of_several_characters(void **state)
+static void text_of_several_characters(void **)
 {
 	static const struct {
 		const char *text;
@@ -97,7 +93,6 @@ static void text_of_several_characters(void **state)
 		{"\xf8\x88\x80\x80\x80", false}, /* five bytes */
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const uint8_t *bytes = (const uint8_t *)cases[i].text;
 		assert_int_equal(utf8_valid(bytes, strlen(cases[i].text)), cases[i].valid);

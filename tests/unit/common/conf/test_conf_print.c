@@ -75,11 +75,10 @@ static void read_installed(const struct setting_table *t, char *to, size_t size)
 
 /* If this fails, `mkconf file > etc/dht.conf` writes the file anew, and `mkconf file share >
  * etc/share.conf` the other one. */
-static void the_installed_files_are_this_table(void **state)
+static void the_installed_files_are_this_table(void **)
 {
 	char installed[16384];
 
-	(void)state;
 	for (int share = 0; share <= 1; share++) {
 		const struct setting_table *t = share ? &share_settings : &dhtd_settings;
 		read_installed(t, installed, sizeof(installed));
@@ -91,12 +90,11 @@ static void the_installed_files_are_this_table(void **state)
 	}
 }
 
-static void nothing_is_set_in_it(void **state)
+static void nothing_is_set_in_it(void **)
 {
 	char *text = initial_text(&dhtd_settings);
 	struct conf conf;
 
-	(void)state;
 	load(&conf, text);
 	for (size_t i = 0; i < SETTINGS_MAX; i++)
 		assert_null(conf.src.from[i].file);
@@ -151,19 +149,17 @@ static void assert_shows_defaults(const struct setting_table *t)
 	free(text);
 }
 
-static void it_shows_the_defaults(void **state)
+static void it_shows_the_defaults(void **)
 {
-	(void)state;
 	assert_shows_defaults(&dhtd_settings);
 	assert_shows_defaults(&share_settings);
 }
 
-static void its_lines_are_short(void **state)
+static void its_lines_are_short(void **)
 {
 	char *dht = initial_text(&dhtd_settings), *share = initial_text(&share_settings);
 	char *text;
 
-	(void)state;
 	assert_true(asprintf(&text, "%s%s", dht, share) > 0);
 	free(dht);
 	free(share);
@@ -177,11 +173,10 @@ static void its_lines_are_short(void **state)
 	free(text);
 }
 
-static void what_is_printed_can_be_read_again(void **state)
+static void what_is_printed_can_be_read_again(void **)
 {
 	struct conf first, second;
 
-	(void)state;
 	load(&first, "listen: { address = \"::1\"; workers = 3; client_addresses = ( \"::\", "
 		     "\"0.0.0.0\" ); "
 		     "};\n"
@@ -205,7 +200,7 @@ static void what_is_printed_can_be_read_again(void **state)
 }
 
 /* A default port that another setting has is not written out: it would be a conflict. */
-static void a_port_that_is_taken_is_a_comment(void **state)
+static void a_port_that_is_taken_is_a_comment(void **)
 {
 	static const struct {
 		const char *text, *line;
@@ -217,7 +212,6 @@ static void a_port_that_is_taken_is_a_comment(void **state)
 	};
 	struct conf first, second;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		load(&first, rows[i].text);
 		char *print = printed(&first);
@@ -231,12 +225,11 @@ static void a_port_that_is_taken_is_a_comment(void **state)
 }
 
 /* The line breaks before a long value, but never within it. */
-static void a_long_value_has_a_line_of_its_own(void **state)
+static void a_long_value_has_a_line_of_its_own(void **)
 {
 	char file[201], want[300];
 	struct conf conf;
 
-	(void)state;
 	memset(file, 'x', sizeof(file) - 1);
 	file[sizeof(file) - 1] = '\0';
 	load(&conf, "");
@@ -249,12 +242,11 @@ static void a_long_value_has_a_line_of_its_own(void **state)
 	conf_fini(&conf);
 }
 
-static void places_are_shown_and_secrets_are_not(void **state)
+static void places_are_shown_and_secrets_are_not(void **)
 {
 	struct conf conf;
 	char want[600];
 
-	(void)state;
 	load(&conf, "password = \"sesame\";\n\nlog: { level = \"debug\"; };\n");
 	char *text = printed(&conf);
 	assert_null(strstr(text, "sesame"));

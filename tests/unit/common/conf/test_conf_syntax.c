@@ -26,9 +26,8 @@ static void expect(const char *text, const char *want, unsigned end)
 	faults_fini(&f);
 }
 
-static void names_that_are_there_twice(void **state)
+static void names_that_are_there_twice(void **)
 {
-	(void)state;
 	expect("records: {\n ttl = \"1m\";\n ttl = \"2m\"; };",
 		"@/main.conf:3: records.ttl: is set twice in this file (first on line 2)\n", 3);
 	expect("a = 1; b = 2; a = 3; c = 1;",
@@ -49,9 +48,8 @@ static void names_that_are_there_twice(void **state)
 #define SETTING "a setting is written NAME = VALUE; and a list ( VALUE, VALUE )\n"
 #define ASCII   "only ASCII is allowed outside strings and comments; a quote is \"\n"
 
-static void what_other_programs_files_look_like(void **state)
+static void what_other_programs_files_look_like(void **)
 {
-	(void)state;
 	expect("[records]\nttl = 1;",
 		"@/main.conf:1: syntax error near '[': a group is written records: { … };\n", 1);
 	expect("[ \"x\" ]",
@@ -84,9 +82,8 @@ static void what_other_programs_files_look_like(void **state)
 	"each address, name or path in a list needs \"double quotes\", as in ( \"192.0.2.7\", "    \
 	"\"host.example\" )\n"
 
-static void list_items_without_quotes(void **state)
+static void list_items_without_quotes(void **)
 {
-	(void)state;
 	expect("a = (10.0.0.1, 10.0.0.2);", "@/main.conf:1: syntax error near '10.0.0.1': " ITEM,
 		1);
 	expect("a = [ one.example ];", "@/main.conf:1: syntax error near 'one.example': " ITEM, 1);
@@ -95,9 +92,8 @@ static void list_items_without_quotes(void **state)
 	expect("a = ('x');", "@/main.conf:1: syntax error near ''x'': " ITEM, 1);
 }
 
-static void marks_that_are_missing_or_too_many(void **state)
+static void marks_that_are_missing_or_too_many(void **)
 {
-	(void)state;
 	expect("a = ;", "@/main.conf:1: syntax error near ';': the value is missing\n", 1);
 	expect("a = 1;;", "@/main.conf:1: syntax error near ';': it is repeated: remove one\n", 1);
 	expect("a: { b = 1; };\n}; c = 1;",
@@ -116,15 +112,13 @@ static void marks_that_are_missing_or_too_many(void **state)
 	expect("a = ( 1", "@/main.conf:1: syntax error at the end of the file\n", 1);
 }
 
-static void libconfigs_other_words_are_told(void **state)
+static void libconfigs_other_words_are_told(void **)
 {
-	(void)state;
 	expect("a = [ 1,\n \"x\" ];", "@/main.conf:2: mismatched element type in array\n", 2);
 }
 
-static void secrets_are_not_repeated(void **state)
+static void secrets_are_not_repeated(void **)
 {
-	(void)state;
 	expect("password = sesame;", "@/main.conf:1: syntax error: " VALUE, 1);
 	expect("password sesame;", "@/main.conf:1: syntax error: " SETTING, 1);
 	expect("cluster: { }; password sesame;", "@/main.conf:1: syntax error: " SETTING, 1);

@@ -22,7 +22,7 @@ static void expect(const char *text, const char *faults)
 	faults_fini(&f);
 }
 
-static void big_numbers_are_marked(void **state)
+static void big_numbers_are_marked(void **)
 {
 	static const struct {
 		const char *in, *out;
@@ -54,7 +54,6 @@ static void big_numbers_are_marked(void **state)
 		{"\n\n", "\n\n"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		folder_write(&folder, "main.conf", cases[i].in, 0600);
 		expect(cases[i].out, "");
@@ -62,7 +61,7 @@ static void big_numbers_are_marked(void **state)
 }
 
 /* One missing quote must not swap what is inside and outside of quotes in the rest of the file. */
-static void what_is_not_closed_is_told(void **state)
+static void what_is_not_closed_is_told(void **)
 {
 	static const struct {
 		const char *in, *out, *faults;
@@ -80,31 +79,28 @@ static void what_is_not_closed_is_told(void **state)
 			"@/main.conf:2: the comment that begins here is never closed\n"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		folder_write(&folder, "main.conf", cases[i].in, 0600);
 		expect(cases[i].out, cases[i].faults);
 	}
 }
 
-static void a_comma_that_libconfig_does_not_miss(void **state)
+static void a_comma_that_libconfig_does_not_miss(void **)
 {
 	static const char good[] =
 		"a = ( \"dht1\", \"dht2\" ); b = [ \"x\" ]; c = \"long \" \"text\";\n";
 	static const char bad[] = "g: { a = ( \"dht1\"\n\"dht2\" ); };\n";
 
-	(void)state;
 	folder_write(&folder, "main.conf", good, 0600);
 	expect(good, "");
 	folder_write(&folder, "main.conf", bad, 0600);
 	expect(bad, "@/main.conf:2: a comma is missing before this text\n");
 }
 
-static void includes_are_put_in_place(void **state)
+static void includes_are_put_in_place(void **)
 {
 	char text[600];
 
-	(void)state;
 	assert_int_equal(mkdir(folder_path(&folder, "sub"), 0700), 0);
 	folder_write(&folder, "sub/one.conf", "one = 1;\n  @include\t\"two.conf\"  # yes\n", 0600);
 	folder_write(&folder, "sub/two.conf", "two = 2;", 0600);
@@ -117,7 +113,7 @@ static void includes_are_put_in_place(void **state)
 	expect("/*\n@include \"none\"\n*/\n", "");
 }
 
-static void bad_includes_are_left_out(void **state)
+static void bad_includes_are_left_out(void **)
 {
 	static const struct {
 		const char *in, *out, *faults;
@@ -135,19 +131,17 @@ static void bad_includes_are_left_out(void **state)
 			"deep\n"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		folder_write(&folder, "main.conf", cases[i].in, 0600);
 		expect(cases[i].out, cases[i].faults);
 	}
 }
 
-static void lines_know_their_files(void **state)
+static void lines_know_their_files(void **)
 {
 	struct conf_text t = {0};
 	struct faults f = {0};
 
-	(void)state;
 	folder_write(&folder, "one.conf", "\none = 1;\n", 0640);
 	folder_write(&folder, "main.conf", "a = 1;\n@include \"one.conf\"\nb = 2;\n", 0604);
 	const char *file = folder_path(&folder, "main.conf");
@@ -168,13 +162,12 @@ static void lines_know_their_files(void **state)
 	conf_text_fini(&t);
 }
 
-static void what_is_no_text_is_refused(void **state)
+static void what_is_no_text_is_refused(void **)
 {
 	struct conf_text t = {0};
 	struct faults f = {0};
 	char *big = malloc(CONF_TEXT_MAX);
 
-	(void)state;
 	folder_write_bytes(&folder, "main.conf", "a\0=\0001\0;\0\n\0", 10, 0600);
 	expect("", "@/main.conf: cannot open: it is UTF-16 text: save it as UTF-8\n");
 	assert_non_null(big);
@@ -190,12 +183,11 @@ static void what_is_no_text_is_refused(void **state)
 
 /* Each file includes two others, which include two more, and so on. Reading must stop at a
  * limit. */
-static void includes_without_end_are_cut_off(void **state)
+static void includes_without_end_are_cut_off(void **)
 {
 	struct conf_text t = {0};
 	struct faults f = {0};
 
-	(void)state;
 	folder_write(
 		&folder, "main.conf", "@include \"main.conf\"\n@include \"main.conf\"\n", 0600);
 	assert_int_not_equal(conf_text_read(&t, folder_path(&folder, "main.conf"), &f), 0);

@@ -29,7 +29,7 @@ static void read_as(const char *path, const char *word, const char *want)
 	config_destroy(&c);
 }
 
-static void words_are_what_they_look_like(void **state)
+static void words_are_what_they_look_like(void **)
 {
 	static const struct {
 		const char *path, *word, *want;
@@ -51,7 +51,6 @@ static void words_are_what_they_look_like(void **state)
 		{"clients.allow", "::1,", "( \"::1\", \"\" )"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		read_as(cases[i].path, cases[i].word, cases[i].want);
 }

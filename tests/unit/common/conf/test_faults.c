@@ -15,11 +15,10 @@ static void show(const char *line)
 	snprintf(shown[shown_count++], sizeof(shown[0]), "%.60s", line);
 }
 
-static void lines_say_what_is_known(void **state)
+static void lines_say_what_is_known(void **)
 {
 	struct faults f = {0};
 
-	(void)state;
 	faults_add(&f, (struct place){"a.conf", 3}, "log.level", "is %s", "wrong");
 	faults_add(&f, (struct place){"a.conf", 3}, NULL, "syntax");
 	faults_add(&f, (struct place){"a.conf", 0}, "log.level", "is wrong");
@@ -35,11 +34,10 @@ static void lines_say_what_is_known(void **state)
 	assert_int_equal(faults_count(&f), 0);
 }
 
-static void parts_can_be_had(void **state)
+static void parts_can_be_had(void **)
 {
 	struct faults f = {0};
 
-	(void)state;
 	faults_add(&f, (struct place){"a.conf", 3}, "log.level", "is %s", "wrong");
 	faults_add(&f, (struct place){0}, NULL, "all");
 	const struct one_fault *one = faults_at(&f, 0);
@@ -64,7 +62,7 @@ static unsigned first_letter(const char *file, const void *user)
 	return file ? (unsigned char)file[0] : 999;
 }
 
-static void they_are_put_in_order(void **state)
+static void they_are_put_in_order(void **)
 {
 	static const struct place at[] = {
 		{"z", 1}, {"c", 1}, {"c", 9}, {0}, {"a", 7}, {"c", 1}, {"a", 0}, {"c", 10}};
@@ -72,7 +70,6 @@ static void they_are_put_in_order(void **state)
 		"z:1: 0", "a: 6", "a:7: 4", "c:1: 1", "c:1: 5", "c:9: 2", "c:10: 7", "dhtd: 3"};
 	struct faults f = {0};
 
-	(void)state;
 	faults_sort(&f, 0, first_letter, "user");
 	for (int i = 0; i < 8; i++)
 		faults_add(&f, at[i], NULL, "%d", i);
@@ -83,11 +80,10 @@ static void they_are_put_in_order(void **state)
 	faults_fini(&f);
 }
 
-static void each_is_one_line(void **state)
+static void each_is_one_line(void **)
 {
 	struct faults f = {0};
 
-	(void)state;
 	faults_add(&f, (struct place){"a\nb", 3}, "x", "\"1m\n\tx\177\" is wrong");
 	assert_string_equal(f.v[0].text, "a b:3: x: \"1m  x \" is wrong");
 	assert_string_equal(f.v[0].message, "\"1m  x \" is wrong");
@@ -95,11 +91,10 @@ static void each_is_one_line(void **state)
 	faults_fini(&f);
 }
 
-static void the_list_has_an_end(void **state)
+static void the_list_has_an_end(void **)
 {
 	struct faults f = {0};
 
-	(void)state;
 	for (int i = 0; i < FAULTS_MAX + 3; i++)
 		faults_add(&f, (struct place){"a.conf", 1}, "x", "%d", i);
 	assert_int_equal(faults_count(&f), FAULTS_MAX + 3);
@@ -110,12 +105,11 @@ static void the_list_has_an_end(void **state)
 	faults_fini(&f);
 }
 
-static void long_lines_are_cut(void **state)
+static void long_lines_are_cut(void **)
 {
 	struct faults f = {0};
 	char name[2 * FAULT_TEXT_MAX];
 
-	(void)state;
 	memset(name, 'x', sizeof(name) - 1);
 	name[sizeof(name) - 1] = '\0';
 	faults_add(&f, (struct place){name, 1}, name, "%s", name);

@@ -5,7 +5,7 @@
 
 #include "unit/unit.h"
 
-static void names_are_read(void **state)
+static void names_are_read(void **)
 {
 	static const struct {
 		const char *text, *ip; /* NULL: it is not a name */
@@ -39,7 +39,6 @@ static void names_are_read(void **state)
 	char text[NAMED_ADDRESS_MAX], ip[IP_TEXT_MAX];
 	struct named_address a;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		int err = named_address_read(cases[i].text, &a);
 		assert_int_equal(err, cases[i].ip ? 0 : DHT_EMALFORMED);
@@ -53,12 +52,11 @@ static void names_are_read(void **state)
 }
 
 /* Loopback is in 0.0.0.0/0, and no other machine can reach it. */
-static void others_are_told_no_loopback_address(void **state)
+static void others_are_told_no_loopback_address(void **)
 {
 	struct prefix all, loopback;
 	struct ip found;
 
-	(void)state;
 	assert_int_equal(prefix_parse("0.0.0.0/0", &all), 0);
 	assert_int_equal(prefix_parse("127.0.0.0/8", &loopback), 0);
 	found = named_address_in(&all, 0);
@@ -68,11 +66,10 @@ static void others_are_told_no_loopback_address(void **state)
 }
 
 /* Two addresses are equal if they were written alike, whatever they mean at the moment. */
-static void equal_is_what_reads_alike(void **state)
+static void equal_is_what_reads_alike(void **)
 {
 	struct named_address a, b;
 
-	(void)state;
 	assert_int_equal(named_address_read("lo", &a), 0);
 	b = a;
 	b.ip = ip_dummy();

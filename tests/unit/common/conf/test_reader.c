@@ -24,7 +24,7 @@ static void expect_faults(const char *want)
 	faults_fini(&f);
 }
 
-static void the_command_line_is_over_the_files(void **state)
+static void the_command_line_is_over_the_files(void **)
 {
 	static const char *const good[] = {
 		"records.ttl=7m", "cluster.seeds=dht1,dht2:99", "records.ttl=8m", NULL};
@@ -34,7 +34,6 @@ static void the_command_line_is_over_the_files(void **state)
 	struct conf conf;
 	char got[1024];
 
-	(void)state;
 	const char *file = folder_write(
 		&folder, "dht.conf", "records: { ttl = \"1m\"; max_ttl = \"9m\"; };\n", 0600);
 	assert_int_equal(conf_load(&conf, file, good, NULL, &f), 0);
@@ -61,7 +60,7 @@ static void the_command_line_is_over_the_files(void **state)
 }
 
 /* Each program refuses the settings of the other, and names their file. */
-static void each_file_has_its_own_settings(void **state)
+static void each_file_has_its_own_settings(void **)
 {
 	static const char text[] = "share: {\n folders = ( \"models\", \"/srv\" );\n"
 				   " listen = ( \"192.0.2.7:8480\" );\n};\nlog: { };\n";
@@ -72,7 +71,6 @@ static void each_file_has_its_own_settings(void **state)
 	struct share_values c = {0};
 	char got[1024];
 
-	(void)state;
 	assert_int_equal(reader_load(&src, &c, &share_settings, file, NULL, &f), DHT_EINVAL);
 	folder_faults(&folder, &f, got, sizeof(got));
 	assert_string_equal(got, "@/dht.conf:5: log: belongs in dht.conf, which dhtd reads\n");
@@ -91,7 +89,7 @@ static void each_file_has_its_own_settings(void **state)
 	"AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 
 /* As in a file, quotes around a value do not belong to it. */
-static void a_password_on_the_command_line(void **state)
+static void a_password_on_the_command_line(void **)
 {
 	static const struct {
 		const char *word;
@@ -105,7 +103,6 @@ static void a_password_on_the_command_line(void **state)
 		{"password=\"sesame\"", false},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const char *const words[] = {cases[i].word, NULL};
 		struct faults f = {0};
@@ -117,7 +114,7 @@ static void a_password_on_the_command_line(void **state)
 	}
 }
 
-static void others_know_it_by_what_it_announces(void **state)
+static void others_know_it_by_what_it_announces(void **)
 {
 	static const struct {
 		const char *word, *client, *peer, *keepalive;
@@ -129,7 +126,6 @@ static void others_know_it_by_what_it_announces(void **state)
 	struct faults f = {0};
 	struct conf conf;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const char *const words[] = {cases[i].word, NULL};
 		char client[ADDR_TEXT_MAX], peer[ADDR_TEXT_MAX], keepalive[ADDR_TEXT_MAX];
@@ -145,7 +141,7 @@ static void others_know_it_by_what_it_announces(void **state)
 	}
 }
 
-static void each_fault_has_its_line(void **state)
+static void each_fault_has_its_line(void **)
 {
 	static const struct {
 		const char *text, *faults;
@@ -196,14 +192,13 @@ static void each_fault_has_its_line(void **state)
 			"@/dht.conf:2: clients.rate: must be a whole number, not true or false\n"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		folder_write(&folder, "dht.conf", cases[i].text, 0600);
 		expect_faults(cases[i].faults);
 	}
 }
 
-static void a_syntax_error_hides_what_it_causes(void **state)
+static void a_syntax_error_hides_what_it_causes(void **)
 {
 	static const struct {
 		const char *text, *faults;
@@ -234,7 +229,6 @@ static void a_syntax_error_hides_what_it_causes(void **state)
 			"@/dht.conf:2: syntax error near ';': the value is missing\n"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		folder_write(&folder, "dht.conf", cases[i].text, 0600);
 		expect_faults(cases[i].faults);
@@ -242,9 +236,8 @@ static void a_syntax_error_hides_what_it_causes(void **state)
 }
 
 /* Faults are sorted by where they are, not by the check that found them. */
-static void faults_are_in_order(void **state)
+static void faults_are_in_order(void **)
 {
-	(void)state;
 	assert_int_equal(mkdir(folder_path(&folder, "dht.conf.d"), 0700), 0);
 	folder_write(&folder, "dht.conf.d/20-b.conf", "b = 1;\nc = ;", 0600);
 	folder_write(&folder, "dht.conf.d/10-c.conf", "c = 1;", 0600);
@@ -266,12 +259,11 @@ static void faults_are_in_order(void **state)
 		"@/dht.conf:3: listen.ports.peer: 5 is already used by listen.ports.client\n");
 }
 
-static void a_file_that_is_not_there(void **state)
+static void a_file_that_is_not_there(void **)
 {
 	struct faults f = {0};
 	struct conf conf;
 
-	(void)state;
 	assert_int_equal(conf_load(&conf, "/nowhere/x.conf", NULL, NULL, &f), DHT_EINVAL);
 	assert_int_equal(f.count, 1);
 	assert_string_equal(f.v[0].text, "/nowhere/x.conf: cannot open: No such file or directory");
@@ -283,12 +275,11 @@ static void a_file_that_is_not_there(void **state)
 	conf_fini(&conf);
 }
 
-static void values_and_their_places(void **state)
+static void values_and_their_places(void **)
 {
 	struct faults f = {0};
 	struct conf conf;
 
-	(void)state;
 	folder_write(&folder, "dht.conf",
 		"listen: { workers = 0x10; client_addresses = [ \"::\", \"0.0.0.0\" ]; };\n"
 		"@include \"more.conf\"\n"
@@ -318,12 +309,11 @@ static void values_and_their_places(void **state)
 	conf_fini(&conf);
 }
 
-static void fragments_are_read_in_order(void **state)
+static void fragments_are_read_in_order(void **)
 {
 	struct faults f = {0};
 	struct conf conf;
 
-	(void)state;
 	folder_write(&folder, "dht.conf", "records: { ttl = \"1m\"; want_ttl = \"9m\"; };", 0644);
 	assert_int_equal(mkdir(folder_path(&folder, "dht.conf.d"), 0755), 0);
 	folder_write(&folder, "dht.conf.d/20-c.conf", "records: { ttl = \"3m\"; };", 0644);
@@ -346,13 +336,12 @@ static void fragments_are_read_in_order(void **state)
 }
 
 /* The daemon may change its folder after the start, so a relative name is made absolute. */
-static void a_relative_name_is_made_absolute(void **state)
+static void a_relative_name_is_made_absolute(void **)
 {
 	struct faults f = {0};
 	struct conf conf;
 	char cwd[4096];
 
-	(void)state;
 	assert_non_null(getcwd(cwd, sizeof(cwd)));
 	folder_write(&folder, "dht.conf", "clients: { keys_file = \"keys\"; };", 0600);
 	folder_write(&folder, "keys", "", 0600);
@@ -370,11 +359,10 @@ static void a_relative_name_is_made_absolute(void **state)
 }
 
 /* Root can read everything, so a test that runs as root takes another user. */
-static void a_folder_that_cannot_be_read(void **state)
+static void a_folder_that_cannot_be_read(void **)
 {
 	bool is_root = geteuid() == 0;
 
-	(void)state;
 	folder_write(&folder, "dht.conf", "", 0644);
 	folder_write(&folder, "dht.conf.d", "", 0644);
 	expect_faults("@/dht.conf.d: cannot read: Not a directory\n");
@@ -398,11 +386,10 @@ static void a_folder_that_cannot_be_read(void **state)
 	conf_fini(&conf);
 }
 
-static void a_plain_password_must_not_be_read_by_others(void **state)
+static void a_plain_password_must_not_be_read_by_others(void **)
 {
 	static const char text[] = "password = \"sesame\";\n";
 
-	(void)state;
 	folder_write(&folder, "dht.conf", text, 0600);
 	expect_faults("");
 	folder_write(&folder, "dht.conf", text, 0640);

@@ -10,12 +10,11 @@
 
 static const struct place here = {"dht.conf", 7};
 
-static void contents_are_read(void **state)
+static void contents_are_read(void **)
 {
 	struct faults f = {0};
 	char *text;
 
-	(void)state;
 	assert_int_equal(
 		secret_read(folder_write(&folder, "s", "a\nb", 0600), here, "x", &text, &f), 0);
 	assert_string_equal(text, "a\nb");
@@ -38,12 +37,11 @@ static void expect_fault(struct faults *f, const char *want)
 	faults_fini(f);
 }
 
-static void what_is_no_secret_is_refused(void **state)
+static void what_is_no_secret_is_refused(void **)
 {
 	struct faults f = {0};
 	char *text;
 
-	(void)state;
 	assert_true(secret_read(folder_write(&folder, "s", "a", 0644), here, "x", &text, &f) < 0);
 	assert_null(text);
 	expect_fault(&f, "dht.conf:7: x: @/s has mode 0644: others must not be able to read or "

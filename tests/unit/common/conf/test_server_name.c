@@ -7,7 +7,7 @@
 
 #include "unit/unit.h"
 
-static void good_ones_are_taken(void **state)
+static void good_ones_are_taken(void **)
 {
 	static const struct {
 		const char *text, *host;
@@ -29,7 +29,6 @@ static void good_ones_are_taken(void **state)
 	};
 	char text[SERVER_NAME_MAX];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct server_name s;
 		assert_int_equal(server_name_parse(cases[i].text, &s), 0);
@@ -42,7 +41,7 @@ static void good_ones_are_taken(void **state)
 	}
 }
 
-static void bad_ones_are_refused(void **state)
+static void bad_ones_are_refused(void **)
 {
 	static const struct {
 		const char *text;
@@ -88,7 +87,6 @@ static void bad_ones_are_refused(void **state)
 		{"ff02::1", DHT_EINVAL},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct server_name s = {.port = 7};
 		assert_int_equal(server_name_parse(cases[i].text, &s), cases[i].err);
@@ -107,12 +105,11 @@ static void make_name(char *to, size_t labels, size_t letters)
 	*to = '\0';
 }
 
-static void names_have_a_length(void **state)
+static void names_have_a_length(void **)
 {
 	char text[600], printed[SERVER_NAME_MAX];
 	struct server_name s;
 
-	(void)state;
 	make_name(text, 1, 63);
 	assert_int_equal(server_name_parse(text, &s), 0);
 	make_name(text, 1, 64);

@@ -61,19 +61,17 @@ static void check_table(const struct setting_table *t, size_t size)
 	groups_come_before_their_members(t);
 }
 
-static void both_tables_are_well_formed(void **state)
+static void both_tables_are_well_formed(void **)
 {
-	(void)state;
 	check_table(&dhtd_settings, sizeof(struct config));
 	check_table(&share_settings, sizeof(struct share_values));
 }
 
 /* Each table lists the other's top-level names by hand, because no program links both. */
-static void names_of_the_other_file(void **state)
+static void names_of_the_other_file(void **)
 {
 	const struct setting_table *tables[] = {&dhtd_settings, &share_settings};
 
-	(void)state;
 	for (size_t k = 0; k < 2; k++) {
 		const struct setting_table *t = tables[k], *other = tables[1 - k];
 		for (size_t i = 0; i < t->count; i++) {
@@ -86,7 +84,7 @@ static void names_of_the_other_file(void **state)
 	assert_false(setting_table_is_other(&dhtd_settings, "shar"));
 }
 
-static void the_nearest_name_is_found(void **state)
+static void the_nearest_name_is_found(void **)
 {
 	static const struct {
 		const char *path, *nearest;
@@ -110,7 +108,6 @@ static void the_nearest_name_is_found(void **state)
 	};
 	char word[1000];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const char *nearest = setting_table_nearest(&dhtd_settings, cases[i].path);
 		if (cases[i].nearest) {
@@ -128,9 +125,8 @@ static void the_nearest_name_is_found(void **state)
 		setting_table_nearest(&share_settings, "share.folder"), "share.folders");
 }
 
-static void names_and_depths(void **state)
+static void names_and_depths(void **)
 {
-	(void)state;
 	assert_string_equal(setting_name(setting_find("listen.ports.client")), "client");
 	assert_string_equal(setting_name(setting_find("password")), "password");
 	assert_int_equal(setting_depth(setting_find("listen.ports.client")), 2);

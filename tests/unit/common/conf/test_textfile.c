@@ -18,9 +18,8 @@ static void expect(const char *bytes, size_t len, const char *want)
 	free(t.text);
 }
 
-static void each_way_to_save_a_text(void **state)
+static void each_way_to_save_a_text(void **)
 {
-	(void)state;
 	expect("", 0, "");
 	expect("a\nb", 3, "a\nb");
 	expect("\xef\xbb\xbf"
@@ -39,9 +38,8 @@ static void refuse(const char *file, const char *want)
 	assert_string_equal(why, want);
 }
 
-static void what_is_no_text_is_refused(void **state)
+static void what_is_no_text_is_refused(void **)
 {
-	(void)state;
 	refuse(folder_path(&folder, "none"), "No such file or directory");
 	refuse(folder.path, "it is a folder");
 	refuse("/dev/zero", "it is not a regular file");

@@ -95,7 +95,7 @@ static void expect(const struct values *c, const char *path, const char *want)
 	free(text);
 }
 
-static void good_values_are_stored(void **state)
+static void good_values_are_stored(void **)
 {
 	static const struct {
 		const char *path, *text, *printed;
@@ -145,7 +145,6 @@ static void good_values_are_stored(void **state)
 	struct values c;
 	struct faults f = {0};
 
-	(void)state;
 	set_defaults(&c);
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		if (store(&c, cases[i].path, cases[i].text, &f) != 0)
@@ -180,7 +179,7 @@ static void expect_faults(const struct bad_value *cases, size_t count)
 	fini(&c);
 }
 
-static void bad_values_leave_what_was_there(void **state)
+static void bad_values_leave_what_was_there(void **)
 {
 	static const struct bad_value cases[] = {
 		{"listen.address", "\"\"", "\"\" is not an IP address"},
@@ -244,11 +243,10 @@ static void bad_values_leave_what_was_there(void **state)
 			"\"\" is not an address with a port, such as \"127.0.0.1:9470\""},
 	};
 
-	(void)state;
 	expect_faults(cases, COUNT(cases));
 }
 
-static void bad_places_of_servers(void **state)
+static void bad_places_of_servers(void **)
 {
 	static const struct bad_value cases[] = {
 		{"listen.address", "\"localhost\"",
@@ -286,17 +284,15 @@ static void bad_places_of_servers(void **state)
 			"not a string"},
 	};
 
-	(void)state;
 	expect_faults(cases, COUNT(cases));
 }
 
-static void a_list_has_a_limit(void **state)
+static void a_list_has_a_limit(void **)
 {
 	char text[2000] = "( \"::1\"";
 	struct faults f = {0};
 	struct values c;
 
-	(void)state;
 	set_defaults(&c);
 	for (int i = 0; i < 63; i++)
 		strcat(text, ", \"::1\"");
@@ -308,7 +304,7 @@ static void a_list_has_a_limit(void **state)
 	fini(&c);
 }
 
-static void two_values_are_compared_and_exchanged(void **state)
+static void two_values_are_compared_and_exchanged(void **)
 {
 	static const struct {
 		const char *path, *text;
@@ -330,7 +326,6 @@ static void two_values_are_compared_and_exchanged(void **state)
 	struct values a, b;
 	struct faults f = {0};
 
-	(void)state;
 	set_defaults(&a);
 	set_defaults(&b);
 	for (size_t i = 0; i < COUNT(cases); i++) {
@@ -350,13 +345,12 @@ static void two_values_are_compared_and_exchanged(void **state)
 	fini(&b);
 }
 
-static void secrets_are_no_text(void **state)
+static void secrets_are_no_text(void **)
 {
 	const struct setting *s = row_of("password");
 	struct faults f = {0};
 	struct values c;
 
-	(void)state;
 	set_defaults(&c);
 	char *text = value_text(s, &c);
 	assert_string_equal(text, "\"\"");

@@ -7,11 +7,10 @@
 
 #include "unit/unit.h"
 
-static void addresses(void **state)
+static void addresses(void **)
 {
 	static const char names[] = ": names are not looked up here: write the address";
 
-	(void)state;
 	assert_string_equal(value_hint_address("localhost"), names);
 	assert_string_equal(value_hint_address("a-1.example"), names);
 	assert_string_equal(value_hint_address("127.0.0.300"), "");
@@ -19,7 +18,7 @@ static void addresses(void **state)
 	assert_string_equal(value_hint_address(""), "");
 }
 
-static void prefixes(void **state)
+static void prefixes(void **)
 {
 	static const struct {
 		const char *text, *hint;
@@ -33,14 +32,13 @@ static void prefixes(void **state)
 	};
 	char hint[VALUE_HINT_MAX];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		value_hint_prefix(cases[i].text, hint);
 		assert_string_equal(hint, cases[i].hint);
 	}
 }
 
-static void durations_and_sizes(void **state)
+static void durations_and_sizes(void **)
 {
 	static const struct {
 		const char *text;
@@ -65,7 +63,6 @@ static void durations_and_sizes(void **state)
 	};
 	char hint[VALUE_HINT_MAX];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		value_hint_scaled(cases[i].text, cases[i].is_time, hint);
 		assert_string_equal(hint, cases[i].hint);

@@ -40,9 +40,8 @@ static void connect_pair(struct end *e)
 	close(listening);
 }
 
-static int start(void **state)
+static int start(void **)
 {
-	(void)state;
 	conns_init(&conns, LIMIT, IDLE_MS, SLOWEST);
 	memset(conns.key, 1, sizeof(conns.key)); /* the same hashes each time */
 	for (size_t i = 0; i < COUNT(ends); i++)
@@ -50,9 +49,8 @@ static int start(void **state)
 	return 0;
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < COUNT(ends); i++) {
 		close(ends[i].server);
 		close(ends[i].client);
@@ -82,9 +80,8 @@ static void add(struct end *e, uint64_t now)
 	add_from(e, "127.88.1.1", now);
 }
 
-static void idle_ones_end(void **state)
+static void idle_ones_end(void **)
 {
-	(void)state;
 	add(&ends[0], 0);
 	add(&ends[1], 500);
 	conns_check(&conns, 999);
@@ -108,9 +105,8 @@ static void idle_ones_end(void **state)
 }
 
 /* With three of four places taken, the next one ends what has been idle longest. */
-static void a_new_one_takes_an_idle_ones_place(void **state)
+static void a_new_one_takes_an_idle_ones_place(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < 3; i++)
 		add(&ends[i], i);
 	conns_set_busy(&conns, &ends[0].conn);
@@ -137,9 +133,8 @@ static void take_all(void)
 	}
 }
 
-static void another_network_gets_a_place(void **state)
+static void another_network_gets_a_place(void **)
 {
-	(void)state;
 	take_all();
 	add_from(&ends[4], "2001:db8:0:1::1", 0);
 	assert_false(ended(&ends[0]));
@@ -147,9 +142,8 @@ static void another_network_gets_a_place(void **state)
 	assert_false(ended(&ends[4]));
 }
 
-static void the_same_network_gets_none(void **state)
+static void the_same_network_gets_none(void **)
 {
-	(void)state;
 	take_all();
 	add_from(&ends[4], "2001:db8::4", 0);
 	for (size_t i = 0; i < LIMIT; i++)
@@ -158,11 +152,10 @@ static void the_same_network_gets_none(void **state)
 }
 
 /* Several clients may share a hash. */
-static void two_are_not_many(void **state)
+static void two_are_not_many(void **)
 {
 	char client[INET_ADDRSTRLEN];
 
-	(void)state;
 	conns.limit = MANY;
 	for (size_t i = 0; i <= MANY; i++) {
 		snprintf(client, sizeof(client), "192.0.2.%zu", i == 1 ? 0 : i);
@@ -182,9 +175,8 @@ static void send_to(struct end *e, size_t bytes)
 	assert_int_equal(recv(e->client, data, bytes, MSG_WAITALL), bytes);
 }
 
-static void slow_readers_end(void **state)
+static void slow_readers_end(void **)
 {
-	(void)state;
 	SKIP_IF_EMULATED("TCP_INFO does not say how much was sent");
 	for (size_t i = 0; i < 2; i++) {
 		add(&ends[i], 0);
@@ -217,9 +209,8 @@ static uint64_t fill(struct end *e)
 	return written;
 }
 
-static void what_a_closed_socket_sends_counts(void **state)
+static void what_a_closed_socket_sends_counts(void **)
 {
-	(void)state;
 	SKIP_IF_EMULATED("TCP_INFO does not say how much was sent");
 	uint64_t written = fill(&ends[0]);
 	conns_remove(&conns, &ends[0].conn);
@@ -234,11 +225,10 @@ static void what_a_closed_socket_sends_counts(void **state)
 	assert_true(conns_sent(&conns) - sent < written);
 }
 
-static void a_file_that_changes_ends_it(void **state)
+static void a_file_that_changes_ends_it(void **)
 {
 	int file = memfd_create("file", 0);
 
-	(void)state;
 	assert_int_equal(ftruncate(file, 100), 0);
 	add(&ends[0], 0);
 	conns_set_sending(&conns, &ends[0].conn, file, 0);
@@ -250,11 +240,10 @@ static void a_file_that_changes_ends_it(void **state)
 	close(file);
 }
 
-static void a_client_at_its_limit_is_told(void **state)
+static void a_client_at_its_limit_is_told(void **)
 {
 	char text[8] = "";
 
-	(void)state;
 	conns.limit = MANY;
 	conns.each = 2;
 	conns.refusal = "full";

@@ -3,7 +3,7 @@
 
 #include "unit/unit.h"
 
-static void hosts(void **state)
+static void hosts(void **)
 {
 	static const char *const own[] = {"127.0.0.1", "127.0.0.1:8480", "192.0.2.7:80", "[::1]",
 		"[2001:db8::7]:8480", "localhost", "LocalHost:8480"};
@@ -12,7 +12,6 @@ static void hosts(void **state)
 		"0x7f000001", "2130706433", "127.1", "", ":8480", "[::1", "localhost,example.org",
 		"a-name-that-is-longer-than-any-address-could-be.example.org"};
 
-	(void)state;
 	assert_false(csrf_foreign_host(NULL));
 	for (size_t i = 0; i < COUNT(own); i++)
 		assert_false(csrf_foreign_host(own[i]));
@@ -20,7 +19,7 @@ static void hosts(void **state)
 		assert_true(csrf_foreign_host(names[i]));
 }
 
-static void public_names(void **state)
+static void public_names(void **)
 {
 	static const char *const others[] = {NULL, "192.0.2.7:80", "[::1]", "localhost", "one:8480",
 		"one.LAN", "one.rack.internal.:8480", "dht.default.svc.cluster.local"};
@@ -28,7 +27,6 @@ static void public_names(void **state)
 		"one.lan.example.org", "example.milan", "127.0.0.1.example.org", "[::1"};
 	char name[CSRF_NAME_MAX];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(others); i++)
 		assert_false(csrf_public_name(others[i], name));
 	for (size_t i = 0; i < COUNT(public); i++)
@@ -37,9 +35,8 @@ static void public_names(void **state)
 	assert_string_equal(name, "example.org");
 }
 
-static void origins(void **state)
+static void origins(void **)
 {
-	(void)state;
 	assert_false(csrf_foreign_origin(NULL, "127.0.0.1:8480"));
 	assert_false(csrf_foreign_origin("http://127.0.0.1:8480", "127.0.0.1:8480"));
 	assert_false(csrf_foreign_origin("http://LOCALHOST:8480", "localhost:8480"));

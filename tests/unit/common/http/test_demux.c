@@ -12,18 +12,16 @@ static struct sockaddr_in at;
 static int listener;
 static struct demux *demux;
 
-static bool allow_all(void *arg, const struct addr *client)
+static bool allow_all(void *, const struct addr *client)
 {
-	(void)arg;
 	return ip_is_loopback(&client->ip);
 }
 
 /* Replies with the verdict and the first byte. */
-static void echo(void *arg, int fd, const struct addr *client, bool is_tls)
+static void echo(void *, int fd, const struct addr *, bool is_tls)
 {
 	char reply[2] = {is_tls ? 'T' : 'P'};
 
-	(void)arg, (void)client;
 	(void)recv(fd, reply + 1, 1, 0);
 	(void)send(fd, reply, sizeof(reply), MSG_NOSIGNAL);
 	close(fd);
@@ -40,9 +38,8 @@ static void start(uint64_t idle_ms)
 	assert_non_null(demux);
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	demux_stop(demux);
 	return close(listener);
 }
@@ -66,9 +63,8 @@ static void assert_reply(int fd, const char *first, const char *expected)
 	close(fd);
 }
 
-static void a_silent_connection_delays_no_other_and_outlives_the_retirement(void **state)
+static void a_silent_connection_delays_no_other_and_outlives_the_retirement(void **)
 {
-	(void)state;
 	start(HOUR_MS);
 	int silent = call();
 	assert_reply(call(), "G", "PG");
@@ -77,11 +73,10 @@ static void a_silent_connection_delays_no_other_and_outlives_the_retirement(void
 	assert_reply(silent, "\x16", "T\x16");
 }
 
-static void the_oldest_silent_connection_makes_room(void **state)
+static void the_oldest_silent_connection_makes_room(void **)
 {
 	int fds[DEMUX_WAITING + 1];
 
-	(void)state;
 	start(HOUR_MS);
 	for (size_t i = 0; i <= DEMUX_WAITING; i++)
 		fds[i] = call();
@@ -90,9 +85,8 @@ static void the_oldest_silent_connection_makes_room(void **state)
 		assert_reply(fds[i], "G", "PG");
 }
 
-static void a_silent_connection_times_out(void **state)
+static void a_silent_connection_times_out(void **)
 {
-	(void)state;
 	start(1);
 	assert_reply(call(), "", "");
 }

@@ -39,9 +39,8 @@ static void assert_text(enum exposition_form form, const char *expected)
 	free(text);
 }
 
-static void as_prometheus_reads_it(void **state)
+static void as_prometheus_reads_it(void **)
 {
-	(void)state;
 	assert_text(EXPOSITION_PROMETHEUS,
 		"# HELP a_build_info A \"version\" \\\\ and a line\\nmore.\n"
 		"# TYPE a_build_info gauge\n"
@@ -68,9 +67,8 @@ static void as_prometheus_reads_it(void **state)
 		"a_wait_seconds_count 3\n");
 }
 
-static void as_openmetrics_has_it(void **state)
+static void as_openmetrics_has_it(void **)
 {
-	(void)state;
 	assert_text(EXPOSITION_OPENMETRICS,
 		"# HELP a_build A \\\"version\\\" \\\\ and a line\\nmore.\n"
 		"# TYPE a_build info\n"
@@ -101,9 +99,8 @@ static void as_openmetrics_has_it(void **state)
 		"# EOF\n");
 }
 
-static void the_client_chooses(void **state)
+static void the_client_chooses(void **)
 {
-	(void)state;
 	assert_int_equal(exposition_form_of(NULL), EXPOSITION_PROMETHEUS);
 	assert_int_equal(exposition_form_of("*/*"), EXPOSITION_PROMETHEUS);
 	assert_int_equal(exposition_form_of("text/plain;version=0.0.4"), EXPOSITION_PROMETHEUS);
@@ -113,7 +110,7 @@ static void the_client_chooses(void **state)
 }
 
 /* It refuses a type by the weight 0. */
-static void the_client_refuses(void **state)
+static void the_client_refuses(void **)
 {
 #define OPEN "application/openmetrics-text"
 	static const char *const refusing[] = {OPEN ";q=0",
@@ -121,7 +118,6 @@ static void the_client_refuses(void **state)
 	static const char *const taking[] = {
 		OPEN ";q=0.001", OPEN " ; q=1", OPEN ",text/plain;q=0", ("text/plain;q=0, " OPEN)};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(refusing); i++)
 		assert_int_equal(exposition_form_of(refusing[i]), EXPOSITION_PROMETHEUS);
 	for (size_t i = 0; i < COUNT(taking); i++)

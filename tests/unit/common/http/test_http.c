@@ -124,14 +124,12 @@ static void handle(void *arg, struct http_request *r)
 	}
 }
 
-static bool allow(void *arg, const struct addr *client, const struct addr *local)
+static bool allow(void *, const struct addr *client, const struct addr *)
 {
-	(void)arg;
-	(void)local;
 	return client->ip.b[15] != 9;
 }
 
-static int start(void **state)
+static int start(void **)
 {
 	struct addr at[2];
 	struct http_conf conf = {
@@ -144,7 +142,6 @@ static int start(void **state)
 	};
 	char reason[HTTP_REASON];
 
-	(void)state;
 	assert_int_equal(addr_parse("127.88.2.1:0", 0, &at[0]), 0);
 	assert_int_equal(addr_parse(test_has_ipv6() ? "[::1]:0" : "127.88.2.2:0", 0, &at[1]), 0);
 	sem_init(&holding, 0, 0);
@@ -152,9 +149,8 @@ static int start(void **state)
 	return 0;
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	http_stop(server);
 	sem_destroy(&holding);
 	return 0;
@@ -176,9 +172,8 @@ static const char *ask(const char *lines)
 
 /* ---- Requests and answers ---- */
 
-static void what_comes_in(void **state)
+static void what_comes_in(void **)
 {
-	(void)state;
 	assert_string_equal(ask("GET /a%20b/../c?x=1&ns=d%2Fe HTTP/1.1\r\nX-Test: \xc3\xa4\r\n"),
 		"GET /a b/../c d/e \xc3\xa4  0 127.0.0.");
 	has("HTTP/1.1 200 OK\r\n");
@@ -197,11 +192,10 @@ static void what_comes_in(void **state)
 	has("HTTP/1.1 400 ");
 }
 
-static void bodies(void **state)
+static void bodies(void **)
 {
 	static char long_one[HTTP_BODY_MAX + 200];
 
-	(void)state;
 	int fd = connect_to(0);
 	dprintf(fd,
 		"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\nConnection: close\r\n\r\nab");
@@ -234,16 +228,15 @@ static size_t body_max(const char *path)
 	return strcmp(path, "/roomy") == 0 ? ROOMY : 3;
 }
 
-static void echo_body(void *arg, struct http_request *r)
+static void echo_body(void *, struct http_request *r)
 {
 	struct http_answer a = {.status = 200};
 
-	(void)arg;
 	a.body = http_body(r, &a.length);
 	http_answer(r, &a);
 }
 
-static void each_path_may_have_its_own_limit_for_bodies(void **state)
+static void each_path_may_have_its_own_limit_for_bodies(void **)
 {
 	static char too_long[ROOMY + 2];
 	const char *longest = too_long + 1;
@@ -253,7 +246,6 @@ static void each_path_may_have_its_own_limit_for_bodies(void **state)
 	struct http_server *limited;
 	char reason[HTTP_REASON];
 
-	(void)state;
 	assert_int_equal(addr_parse("127.88.2.1:0", 0, &at), 0);
 	assert_int_equal(http_start(&limited, &conf, reason), 0);
 	at = http_address(limited, 0);
@@ -276,9 +268,8 @@ static void has_length_of_304(const char *line)
 		has(line);
 }
 
-static void files(void **state)
+static void files(void **)
 {
-	(void)state;
 	const char *body = ask("GET /file HTTP/1.1\r\n");
 	has("HTTP/1.1 200 OK\r\n");
 	has("Content-Length: 300000\r\n");
@@ -308,12 +299,11 @@ static void files(void **state)
 }
 
 /* One connection for several requests that come at once, and one for a client of 1996. */
-static void many_on_one_connection(void **state)
+static void many_on_one_connection(void **)
 {
 	SKIP_WITHOUT_IPV6();
 	int fd = connect_to(1);
 
-	(void)state;
 	dprintf(fd, "GET /1 HTTP/1.1\r\nHost: a\r\n\r\nGET /file HTTP/1.1\r\nHost: a\r\n\r\n"
 		    "HEAD /2 HTTP/1.1\r\nHost: a\r\n\r\n"
 		    "GET /3 HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
@@ -330,11 +320,10 @@ static void many_on_one_connection(void **state)
 
 /* ---- Answers that come later ---- */
 
-static void later(void **state)
+static void later(void **)
 {
 	int fd = connect_to(0);
 
-	(void)state;
 	dprintf(fd, "GET /later HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
 	sem_wait(&holding);
 	ask("GET /now HTTP/1.1\r\n");
@@ -347,11 +336,10 @@ static void later(void **state)
 }
 
 /* The client has gone, or the server has stopped, before there is an answer. */
-static void too_late(void **state)
+static void too_late(void **)
 {
 	int fd = connect_to(0);
 
-	(void)state;
 	dprintf(fd, "GET /later HTTP/1.1\r\nHost: a\r\n\r\n");
 	sem_wait(&holding);
 	close(fd);
@@ -368,18 +356,17 @@ static void too_late(void **state)
 
 /* ---- Limits ---- */
 
-static void not_allowed(void **state)
+static void not_allowed(void **)
 {
 	struct addr at = http_address(server, 0);
 	int fd = ask_connect(&at, "127.88.2.9");
 
-	(void)state;
 	send(fd, "GET / HTTP/1.1\r\n\r\n", 18, MSG_NOSIGNAL);
 	assert_int_equal(ask_read(fd), 0);
 }
 
 /* One client has all connections, and does not read. Another one gets an answer. */
-static void a_greedy_client(void **state)
+static void a_greedy_client(void **)
 {
 	struct addr at = http_address(server, 0);
 	struct http_conf conf = {.listen = &at,
@@ -391,7 +378,6 @@ static void a_greedy_client(void **state)
 	char reason[HTTP_REASON];
 	int fds[4];
 
-	(void)state;
 	at.port = 0;
 	assert_int_equal(http_start(&small, &conf, reason), 0);
 	at = http_address(small, 0);
@@ -407,11 +393,10 @@ static void a_greedy_client(void **state)
 	http_stop(small);
 }
 
-static void long_heads(void **state)
+static void long_heads(void **)
 {
 	static char head[1 << 20];
 
-	(void)state;
 	memset(head, 'x', sizeof(head));
 	memcpy(head, "GET / HTTP/1.1\r\nX-Test: ", 24);
 	int fd = connect_to(0);
@@ -428,14 +413,13 @@ static void long_heads(void **state)
 	}
 }
 
-static void reasons(void **state)
+static void reasons(void **)
 {
 	struct http_server *other = NULL;
 	struct addr at = http_address(server, 0);
 	struct http_conf conf = {.listen = &at, .listen_count = 1, .handle = handle};
 	char reason[HTTP_REASON], text[ADDR_TEXT_MAX];
 
-	(void)state;
 	addr_format(&at, text);
 	assert_int_equal(http_start(&other, &conf, reason), DHT_EBUSY);
 	assert_null(other);
@@ -445,9 +429,8 @@ static void reasons(void **state)
 	assert_string_equal(reason, "192.0.2.7:0: Cannot assign requested address");
 }
 
-static void streams(void **state)
+static void streams(void **)
 {
-	(void)state;
 	letters = (struct letters){.end = 8, .at_end = -1};
 	sem_init(&letters.closed, 0, 0);
 	assert_string_equal(ask("GET /stream HTTP/1.1\r\n"), "abcdefgh");
@@ -479,12 +462,11 @@ static void streams(void **state)
 	sem_wait(&letters.closed);
 }
 
-static void connections_inherit_nodelay(void **state)
+static void connections_inherit_nodelay(void **)
 {
 	const struct addr at = http_address(server, 0);
 	int is_on = 0;
 
-	(void)state;
 	for (int fd = 3; fd < FD_SETSIZE && !is_on; fd++) {
 		struct sockaddr_storage name;
 		struct addr own;

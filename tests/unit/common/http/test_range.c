@@ -15,7 +15,7 @@ static void is(const struct range_asked *asked, uint64_t size, unsigned status, 
 	assert_int_equal(part.length, length);
 }
 
-static void ranges(void **state)
+static void ranges(void **)
 {
 	static const struct {
 		const char *range;
@@ -55,7 +55,6 @@ static void ranges(void **state)
 		{"", 200, 0, 100},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		struct range_asked asked = {.range = rows[i].range};
 		print_message("%s\n", rows[i].range);
@@ -63,9 +62,8 @@ static void ranges(void **state)
 	}
 }
 
-static void sizes_at_the_ends(void **state)
+static void sizes_at_the_ends(void **)
 {
-	(void)state;
 	is(&(struct range_asked){0}, 0, 200, 0, 0);
 	is(&(struct range_asked){.range = "bytes=0-"}, 0, 416, 0, 0);
 	is(&(struct range_asked){.range = "bytes=-5"}, 0, 416, 0, 0);
@@ -75,9 +73,8 @@ static void sizes_at_the_ends(void **state)
 }
 
 /* A range counts only for the file that the client has begun to load. */
-static void if_range(void **state)
+static void if_range(void **)
 {
-	(void)state;
 	is(&(struct range_asked){.range = "bytes=1-2", .if_range = TAG}, 9, 206, 1, 2);
 	is(&(struct range_asked){.range = "bytes=1-2", .if_range = "W/" TAG}, 9, 200, 0, 9);
 	is(&(struct range_asked){.range = "bytes=1-2", .if_range = "\"x\""}, 9, 200, 0, 9);
@@ -86,9 +83,8 @@ static void if_range(void **state)
 	is(&(struct range_asked){.range = "bytes=99-", .if_range = "\"x\""}, 9, 200, 0, 9);
 }
 
-static void conditions(void **state)
+static void conditions(void **)
 {
-	(void)state;
 	is(&(struct range_asked){.if_none_match = TAG}, 9, 304, 0, 0);
 	is(&(struct range_asked){.if_none_match = "\"x\", W/" TAG}, 9, 304, 0, 0);
 	is(&(struct range_asked){.if_none_match = "*"}, 9, 304, 0, 0);

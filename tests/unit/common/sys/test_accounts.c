@@ -40,17 +40,15 @@ gid_t __wrap_group_find(const char *name)
 	return name[0] == 'g' ? any_gid : (gid_t)-1;
 }
 
-bool __wrap_local_user_is_in(uid_t uid, gid_t group)
+bool __wrap_local_user_is_in(uid_t uid, gid_t)
 {
-	(void)group;
 	ask_database();
 	return uid == 1000;
 }
 
 /* Time passes only when the test says so, or while somebody waits for a silent database. */
-int __wrap_clock_gettime(clockid_t clock, struct timespec *t)
+int __wrap_clock_gettime(clockid_t, struct timespec *t)
 {
-	(void)clock;
 	*t = (struct timespec){.tv_sec = 1000 + skipped_s};
 	return 0;
 }
@@ -63,9 +61,8 @@ int __wrap_pthread_cond_timedwait(pthread_cond_t *c, pthread_mutex_t *m, const s
 	return ETIMEDOUT;
 }
 
-static int begin(void **state)
+static int begin(void **)
 {
-	(void)state;
 	alarm(HANG_S);
 	is_silent = false;
 	any_gid = 7;
@@ -80,9 +77,8 @@ static void await_lookups(unsigned count)
 		poll(NULL, 0, 1);
 }
 
-static void an_answer_is_reused_for_some_seconds(void **state)
+static void an_answer_is_reused_for_some_seconds(void **)
 {
-	(void)state;
 	assert_int_equal(accounts_group("g1", ACCOUNTS_WAIT), 7);
 	any_gid = 8;
 	assert_int_equal(accounts_group("g1", ACCOUNTS_WAIT), 7);
@@ -95,9 +91,8 @@ static void an_answer_is_reused_for_some_seconds(void **state)
 	assert_false(accounts_is_member(1000, ACCOUNTS_SILENT));
 }
 
-static void an_outage_costs_one_wait_and_the_last_answers_hold(void **state)
+static void an_outage_costs_one_wait_and_the_last_answers_hold(void **)
 {
-	(void)state;
 	assert_true(accounts_is_member(1000, 2));
 	skipped_s += STALE_S;
 	time_t began_s = skipped_s;
@@ -117,11 +112,10 @@ static void an_outage_costs_one_wait_and_the_last_answers_hold(void **state)
 	assert_true(accounts_is_member(1000, 3));
 }
 
-static void hanging_threads_are_limited(void **state)
+static void hanging_threads_are_limited(void **)
 {
 	char name[16];
 
-	(void)state;
 	is_silent = true;
 	for (int i = 0; i < 2 * QUESTIONS; i++) {
 		snprintf(name, sizeof(name), "g-%d", i / 2 * 2);

@@ -3,20 +3,18 @@
 
 #include "unit/unit.h"
 
-static void a_text_is_cut_to_fit(void **state)
+static void a_text_is_cut_to_fit(void **)
 {
 	char text[] = "12345";
 
-	(void)state;
 	assert_true(fd_read_text(AT_FDCWD, "/proc/self/status", text, sizeof(text)));
 	assert_string_equal(text, "Name:");
 }
 
-static void a_link_gives_no_text(void **state)
+static void a_link_gives_no_text(void **)
 {
 	char text[] = "12345";
 
-	(void)state;
 	assert_false(fd_read_text(AT_FDCWD, "/proc/mounts", text, sizeof(text)));
 	assert_string_equal(text, "");
 }

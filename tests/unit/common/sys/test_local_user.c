@@ -60,23 +60,20 @@ static void check_tcp(const char *ip)
 	close(p.server);
 }
 
-static void a_tcp_peer_has_a_user_until_it_closes(void **state)
+static void a_tcp_peer_has_a_user_until_it_closes(void **)
 {
-	(void)state;
 	check_tcp("127.0.0.1");
 }
 
-static void the_same_over_ipv6(void **state)
+static void the_same_over_ipv6(void **)
 {
-	(void)state;
 	check_tcp("::1");
 }
 
-static void a_unix_peer_has_a_user(void **state)
+static void a_unix_peer_has_a_user(void **)
 {
 	int ends[2];
 
-	(void)state;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends), 0);
 	assert_int_equal(local_user_of(ends[0]), geteuid());
 	close(ends[0]);
@@ -84,9 +81,8 @@ static void a_unix_peer_has_a_user(void **state)
 	assert_int_equal(local_user_of(-1), LOCAL_USER_NONE);
 }
 
-static void names_are_resolved(void **state)
+static void names_are_resolved(void **)
 {
-	(void)state;
 	assert_int_equal(local_user_find("root"), 0);
 	assert_int_equal(local_user_find("1500"), 1500);
 	assert_int_equal(local_user_find("4294967296"), LOCAL_USER_NONE);

@@ -25,12 +25,11 @@ static size_t fill(int fd)
 	return total;
 }
 
-static void a_full_pipe_is_not_waited_for(void **state)
+static void a_full_pipe_is_not_waited_for(void **)
 {
 	static char got[1 << 20], line[3 * PIPE_BUF];
 	int fds[2];
 
-	(void)state;
 	assert_int_equal(pipe(fds), 0);
 	size_t filled = fill(fds[1]);
 	assert_true(filled > 0);
@@ -45,11 +44,10 @@ static void a_full_pipe_is_not_waited_for(void **state)
 	close(fds[1]);
 }
 
-static void a_full_socket_is_not_waited_for(void **state)
+static void a_full_socket_is_not_waited_for(void **)
 {
 	int fds[2];
 
-	(void)state;
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
 	assert_true(fill(fds[1]) > 0);
 	close(fds[0]);
@@ -58,11 +56,10 @@ static void a_full_socket_is_not_waited_for(void **state)
 }
 
 /* Part of a line has gone to the terminal, and the rest does not fit. The log must not wait. */
-static void a_terminal_that_nobody_reads_is_not_waited_for(void **state)
+static void a_terminal_that_nobody_reads_is_not_waited_for(void **)
 {
 	int master = posix_openpt(O_RDWR | O_NOCTTY);
 
-	(void)state;
 	assert_int_equal(unlockpt(master), 0);
 	int terminal = open(ptsname(master), O_RDWR | O_NOCTTY);
 	assert_true(terminal >= 0);
@@ -77,11 +74,10 @@ static void a_terminal_that_nobody_reads_is_not_waited_for(void **state)
 	close(master);
 }
 
-static void a_shared_pipe_is_not_waited_for(void **state)
+static void a_shared_pipe_is_not_waited_for(void **)
 {
 	int fds[2];
 
-	(void)state;
 	assert_int_equal(pipe(fds), 0);
 	int own = nowait_open(fds[1]);
 	assert_int_not_equal(own, fds[1]);
@@ -92,11 +88,10 @@ static void a_shared_pipe_is_not_waited_for(void **state)
 	close(fds[0]);
 }
 
-static void what_never_waits_is_used_as_it_is(void **state)
+static void what_never_waits_is_used_as_it_is(void **)
 {
 	int fd = open("/dev/null", O_WRONLY | O_CLOEXEC), fds[2];
 
-	(void)state;
 	assert_int_equal(nowait_open(fd), fd);
 	assert_int_equal(nowait_open(-1), -1);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
@@ -106,12 +101,11 @@ static void what_never_waits_is_used_as_it_is(void **state)
 	close(fd);
 }
 
-static void files_take_all(void **state)
+static void files_take_all(void **)
 {
 	static char line[3 * PIPE_BUF];
 	int fd = memfd_create("file", MFD_CLOEXEC);
 
-	(void)state;
 	assert_int_equal(nowait_write(fd, line, sizeof(line)), sizeof(line));
 	assert_int_equal(lseek(fd, 0, SEEK_END), sizeof(line));
 	close(fd);

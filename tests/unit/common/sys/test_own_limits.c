@@ -48,15 +48,14 @@ static uint64_t found(const char *groups, const struct limit *limits, size_t cou
 	return bytes;
 }
 
-static void a_machine_without_groups(void **state)
+static void a_machine_without_groups(void **)
 {
-	(void)state;
 	assert_int_equal(found(NULL, NULL, 0), MACHINE);
 	assert_int_equal(found("0::/a.slice\n", NULL, 0), MACHINE);
 	assert_int_equal(found("nothing of the kind\n::\n:\n\n", NULL, 0), MACHINE);
 }
 
-static void memory_high_counts_like_memory_max(void **state)
+static void memory_high_counts_like_memory_max(void **)
 {
 	struct limit limits[] = {
 		{"sys/fs/cgroup/a.slice/b.service/memory.high", "314572800\n"},
@@ -64,7 +63,6 @@ static void memory_high_counts_like_memory_max(void **state)
 		{"sys/fs/cgroup/a.slice/b.service/memory.max", "524288000\n"},
 	};
 
-	(void)state;
 	assert_int_equal(found("0::/a.slice/b.service\n", limits, 3), 300 * MB);
 	limits[0].text = "max\n";
 	assert_int_equal(found("0::/a.slice/b.service\n", limits, 3), 400 * MB);
@@ -73,7 +71,7 @@ static void memory_high_counts_like_memory_max(void **state)
 }
 
 /* A process is in a group and in all groups above it. The lowest limit counts. */
-static void version_2(void **state)
+static void version_2(void **)
 {
 	struct limit limits[] = {
 		{"sys/fs/cgroup/a.slice/b.service/memory.max", "max\n"},
@@ -81,7 +79,6 @@ static void version_2(void **state)
 		{"sys/fs/cgroup/b.service/memory.max", "1048576\n"},
 	};
 
-	(void)state;
 	assert_int_equal(found("0::/a.slice/b.service\n", limits, 3), 500 * MB);
 	limits[0].text = "314572800\n";
 	assert_int_equal(found("0::/a.slice/b.service\n", limits, 3), 300 * MB);
@@ -91,19 +88,18 @@ static void version_2(void **state)
 }
 
 /* A container sees its own group as the root, whatever the group's name is outside. */
-static void a_container(void **state)
+static void a_container(void **)
 {
 	static const struct limit limits[] = {{"sys/fs/cgroup/memory.max", "314572800\n"}};
 	static const struct limit old[] = {
 		{"sys/fs/cgroup/memory/memory.limit_in_bytes", "209715200\n"}};
 
-	(void)state;
 	assert_int_equal(found("0::/\n", limits, 1), 300 * MB);
 	assert_int_equal(found("0::/../../elsewhere\n", limits, 1), 300 * MB);
 	assert_int_equal(found("9:memory:/docker/0123\n0::/\n", old, 1), 200 * MB);
 }
 
-static void version_1(void **state)
+static void version_1(void **)
 {
 	static const struct limit limits[] = {
 		{"sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n"},
@@ -111,12 +107,11 @@ static void version_1(void **state)
 		{"sys/fs/cgroup/memory/a/b/memory.limit_in_bytes", "9223372036854771712\n"},
 	};
 
-	(void)state;
 	assert_int_equal(found("3:cpu,cpuacct:/\n2:hugetlb,memory:/a/b\n", limits, 3), 100 * MB);
 	assert_int_equal(found("3:cpu,cpuacct:/a/b\n2:memory:/\n", limits, 3), MACHINE);
 }
 
-static void whole_cpus_of_the_lowest_quota(void **state)
+static void whole_cpus_of_the_lowest_quota(void **)
 {
 	static const struct {
 		const char *service, *slice;
@@ -131,7 +126,6 @@ static void whole_cpus_of_the_lowest_quota(void **state)
 	};
 	struct folder f;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const struct limit limits[] = {
 			{"sys/fs/cgroup/a.slice/b.service/cpu.max", cases[i].service},
@@ -144,11 +138,10 @@ static void whole_cpus_of_the_lowest_quota(void **state)
 	}
 }
 
-static void a_share_of_it(void **state)
+static void a_share_of_it(void **)
 {
 	uint64_t own = own_memory();
 
-	(void)state;
 	assert_true(own >= 64 * MB);
 	assert_int_equal(own_memory_share(0, own), 0);
 	assert_int_equal(own_memory_share(4711, own), 4711);

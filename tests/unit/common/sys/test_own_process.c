@@ -9,13 +9,12 @@
 
 #define MORE (UINT64_C(16) << 20)
 
-static void what_it_takes_is_seen(void **state)
+static void what_it_takes_is_seen(void **)
 {
 	struct own_process before = own_process();
 	int fd = open("/dev/null", O_RDONLY);
 	char *memory = malloc(MORE);
 
-	(void)state;
 	assert_non_null(memory);
 	memset(memory, 1, MORE);
 	struct own_process after = own_process();

@@ -3,7 +3,7 @@
 
 #include "unit/unit.h"
 
-static void a_folder_has_itself_and_what_is_below(void **state)
+static void a_folder_has_itself_and_what_is_below(void **)
 {
 	static const struct {
 		const char *path, *folder;
@@ -32,7 +32,6 @@ static void a_folder_has_itself_and_what_is_below(void **state)
 		{"a/b", "a", true},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		if (path_is_within(cases[i].path, cases[i].folder) != cases[i].is_within)
 			fail_msg("'%s' in '%s'", cases[i].path, cases[i].folder);

@@ -9,23 +9,21 @@
 
 #include "../../server/daemon/own_folder.h"
 
-static void the_systems_words_are_told(void **state)
+static void the_systems_words_are_told(void **)
 {
 	char text[READABLE_TEXT_MAX];
 
-	(void)state;
 	readable_error(text, "/none", ENOENT);
 	assert_string_equal(text, "No such file or directory");
 }
 
-static void who_may_not_open_is_told_how(void **state)
+static void who_may_not_open_is_told_how(void **)
 {
 	char text[READABLE_TEXT_MAX], want[4 * READABLE_TEXT_MAX];
 	const struct passwd *p = getpwuid(geteuid());
 	const struct group *g = getgrgid(getegid());
 	const char *file = folder_write(&folder, "a.conf", "", 0600);
 
-	(void)state;
 	if (!p || !g)
 		SKIP("this user or its group has no name");
 	readable_error(text, file, EACCES);
@@ -41,13 +39,12 @@ static void who_may_not_open_is_told_how(void **state)
 }
 
 /* Root may enter every folder, so a test that runs as root takes another user. */
-static void a_closed_folder_on_the_way(void **state)
+static void a_closed_folder_on_the_way(void **)
 {
 	char text[READABLE_TEXT_MAX], want[2 * FOLDER_PATH_MAX + 32];
 	const char *file = folder_write(&folder, "a.conf", "", 0644);
 	bool is_root = geteuid() == 0;
 
-	(void)state;
 	assert_int_equal(chmod(folder.path, 0), 0);
 	if (is_root)
 		assert_int_equal(seteuid(65534), 0);
@@ -60,11 +57,10 @@ static void a_closed_folder_on_the_way(void **state)
 }
 
 /* A command with a shortened name would change something else, so none is shown. */
-static void a_long_name_gets_no_command(void **state)
+static void a_long_name_gets_no_command(void **)
 {
 	char text[READABLE_TEXT_MAX], name[300];
 
-	(void)state;
 	memset(name, 'x', sizeof(name));
 	name[sizeof(name) - 1] = '\0';
 	readable_error(text, name, EACCES);

@@ -52,11 +52,10 @@ static mode_t mode_of(const char *name)
 	return fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) == 0 ? st.st_mode & 07777 : 0;
 }
 
-static void the_old_file_stays_until_the_end(void **state)
+static void the_old_file_stays_until_the_end(void **)
 {
 	struct replace r = begin();
 
-	(void)state;
 	replace_write(&r, "ne", 2);
 	replace_write(&r, "w", 1);
 	assert_text("file", "old");
@@ -66,9 +65,8 @@ static void the_old_file_stays_until_the_end(void **state)
 	assert_int_equal(mode_of("file.new"), 0);
 }
 
-static void a_link_that_was_left_behind_is_not_followed(void **state)
+static void a_link_that_was_left_behind_is_not_followed(void **)
 {
-	(void)state;
 	scratch_write("other", "other", 0600);
 	assert_int_equal(symlinkat("other", folder, "file.new"), 0);
 	struct replace r = begin();
@@ -78,9 +76,8 @@ static void a_link_that_was_left_behind_is_not_followed(void **state)
 	assert_text("other", "other");
 }
 
-static void the_first_error_is_returned(void **state)
+static void the_first_error_is_returned(void **)
 {
-	(void)state;
 	assert_int_equal(mkdirat(folder, "file.new", 0700), 0);
 	struct replace r = begin();
 	replace_write(&r, "new", 3);
@@ -111,19 +108,17 @@ static int write_too_much(bool with_stream)
 	return error;
 }
 
-static void a_partial_file_is_removed(void **state)
+static void a_partial_file_is_removed(void **)
 {
-	(void)state;
 	assert_int_equal(write_too_much(false), ENOSPC);
 	assert_int_equal(write_too_much(true), EFBIG);
 }
 
-static void the_mode_can_be_kept(void **state)
+static void the_mode_can_be_kept(void **)
 {
 	struct replace r = begin();
 	struct stat old;
 
-	(void)state;
 	assert_int_equal(fchmodat(folder, "file", 0640, 0), 0);
 	assert_int_equal(fstatat(folder, "file", &old, 0), 0);
 	assert_int_equal(replace_copy_access(r.fd, scratch_path("file"), &old), 0);

@@ -14,11 +14,10 @@ static void becomes(const char *text, const char *want)
 	json_decref(json);
 }
 
-static void each_text_has_its_json(void **state)
+static void each_text_has_its_json(void **)
 {
 	json_t *none = text_json(NULL);
 
-	(void)state;
 	assert_true(json_is_null(none));
 	json_decref(none);
 	becomes("", "");

@@ -23,7 +23,7 @@ static void *look(void *arg)
 	return NULL;
 }
 
-static void faults_are_taken_and_nothing_else(void **state)
+static void faults_are_taken_and_nothing_else(void **)
 {
 	static const int faults[] = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGSYS};
 	static const int others[] = {SIGTERM, SIGINT, SIGHUP, SIGUSR1, SIGPIPE, SIGALRM};
@@ -31,7 +31,6 @@ static void faults_are_taken_and_nothing_else(void **state)
 	struct seen seen;
 	pthread_t thread;
 
-	(void)state;
 	pthread_sigmask(SIG_SETMASK, NULL, &before);
 	assert_int_equal(thread_start(&thread, look, &seen), 0);
 	pthread_sigmask(SIG_SETMASK, NULL, &after);

@@ -26,12 +26,11 @@ static struct reader reading(const char *hex)
 	return reader_of(raw, from_hex(hex, raw, sizeof(raw)));
 }
 
-static void hashes_are_read(void **state)
+static void hashes_are_read(void **)
 {
 	struct reader r = reading("02 04 deadbeef 01 ff 4711");
 	struct thing thing;
 
-	(void)state;
 	fields_read(&r, hashes, &thing);
 	assert_int_equal(thing.hashes.count, 2);
 	assert_ptr_equal(thing.hashes.items.p, raw + 1);
@@ -39,13 +38,12 @@ static void hashes_are_read(void **state)
 	assert_int_equal(reader_left(&r), 2);
 }
 
-static void broken_hashes_are_not_read(void **state)
+static void broken_hashes_are_not_read(void **)
 {
 	static const char *const bad[] = {"", "00", "00 01 ff", "01", "01 00", "01 02 ff",
 		"02 01 ff", "02 01 ff 00", "01 ff", "ff"};
 	struct thing thing;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++) {
 		struct reader r = reading(bad[i]);
 		fields_read(&r, hashes, &thing);
@@ -53,11 +51,10 @@ static void broken_hashes_are_not_read(void **state)
 	}
 }
 
-static void a_hash_has_64_bytes_at_most(void **state)
+static void a_hash_has_64_bytes_at_most(void **)
 {
 	struct thing thing;
 
-	(void)state;
 	for (size_t len = 0; len < 256; len++) {
 		memset(raw, 0xaa, sizeof(raw));
 		raw[0] = 1;
@@ -85,13 +82,12 @@ static int there_and_back(const struct field *fields, const char *hex, struct th
 	return 0;
 }
 
-static void numbers_have_limits(void **state)
+static void numbers_have_limits(void **)
 {
 	static const struct field fields[] = {
 		IN_RANGE(number, 2, 0x100), IN_RANGE(large, 1, 0), {0}};
 	struct thing thing;
 
-	(void)state;
 	assert_int_equal(there_and_back(fields, "0002 0000000000000001", &thing), 0);
 	assert_int_equal(there_and_back(fields, "0100 ffffffffffffffff", &thing), 0);
 	assert_int_equal(thing.number, 256);
@@ -101,12 +97,11 @@ static void numbers_have_limits(void **state)
 	assert_int_not_equal(there_and_back(fields, "0002 0000000000000000", &thing), 0);
 }
 
-static void a_text_has_room(void **state)
+static void a_text_has_room(void **)
 {
 	static const struct field fields[] = {TEXT(length, text), {0}};
 	struct thing thing = {.number = 7};
 
-	(void)state;
 	assert_int_equal(there_and_back(fields, "00", &thing), 0);
 	assert_int_equal(there_and_back(fields, "03 616263", &thing), 0);
 	assert_int_equal(thing.length, 3);
@@ -116,13 +111,12 @@ static void a_text_has_room(void **state)
 	assert_int_equal(thing.number, 7);
 }
 
-static void fields_that_may_be_missing(void **state)
+static void fields_that_may_be_missing(void **)
 {
 	static const struct field flag[] = {FLAG(has_more), NUMBER(number), {0}};
 	static const struct field more[] = {MORE(has_more), NUMBER(number), {0}};
 	struct thing thing;
 
-	(void)state;
 	assert_int_equal(there_and_back(flag, "00", &thing), 0);
 	assert_false(thing.has_more);
 	assert_int_equal(there_and_back(flag, "01 0203", &thing), 0);

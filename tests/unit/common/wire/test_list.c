@@ -12,13 +12,12 @@ static struct span view(const char *hex)
 	return (struct span){raw, from_hex(hex, raw, sizeof(raw))};
 }
 
-static void hashes_are_walked(void **state)
+static void hashes_are_walked(void **)
 {
 	struct span rest = view("04 deadbeef 01 ff 02 0102"), hash;
 	static const size_t lens[] = {4, 1, 2};
 	static const size_t at[] = {1, 6, 8};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(lens); i++) {
 		assert_true(hash_list_next(&rest, &hash));
 		assert_ptr_equal(hash.p, raw + at[i]);
@@ -28,7 +27,7 @@ static void hashes_are_walked(void **state)
 	assert_false(hash_list_next(&rest, &hash));
 }
 
-static void nothing_is_walked_in_no_time(void **state)
+static void nothing_is_walked_in_no_time(void **)
 {
 	struct span rest = {0}, hash;
 	struct section section;
@@ -36,7 +35,6 @@ static void nothing_is_walked_in_no_time(void **state)
 	struct addr server;
 	struct ip ip;
 
-	(void)state;
 	assert_false(hash_list_next(&rest, &hash));
 	assert_false(section_next(&rest, &section));
 	assert_false(provider_next(&rest, &provider));
@@ -46,7 +44,7 @@ static void nothing_is_walked_in_no_time(void **state)
 
 /* A decoded message never has such a view. The walkers must still stop, and not read beyond its
  * end. */
-static void walkers_stop_in_broken_views(void **state)
+static void walkers_stop_in_broken_views(void **)
 {
 	struct section section;
 	struct provider provider;
@@ -54,7 +52,6 @@ static void walkers_stop_in_broken_views(void **state)
 	struct addr server;
 	struct ip ip;
 
-	(void)state;
 	rest = view("05 deadbeef");
 	assert_false(hash_list_next(&rest, &hash));
 	rest = view("00");
@@ -69,13 +66,12 @@ static void walkers_stop_in_broken_views(void **state)
 	assert_false(server_next(&rest, &server));
 }
 
-static void hashes_are_written(void **state)
+static void hashes_are_written(void **)
 {
 	static const uint8_t want[] = {2, 4, 0xde, 0xad, 0xbe, 0xef, 1, 0xff};
 	uint8_t to[sizeof(want)];
 	struct writer w = writer_of(to, sizeof(to));
 
-	(void)state;
 	write_u8(&w, 2);
 	write_hash_item(&w, (struct span){want + 2, 4});
 	write_hash_item(&w, (struct span){want + 7, 1});
@@ -87,14 +83,13 @@ static void hashes_are_written(void **state)
 	assert_int_equal(writer_done(&w), DHT_ESPACE);
 }
 
-static void a_provider_there_and_back(void **state)
+static void a_provider_there_and_back(void **)
 {
 	struct span rest = view(IP4 "1ae1 00000708");
 	struct provider p;
 	uint8_t to[MSG_PROVIDER_LEN];
 	struct writer w = writer_of(to, sizeof(to));
 
-	(void)state;
 	assert_true(provider_next(&rest, &p));
 	assert_int_equal(rest.len, 0);
 	assert_true(ip_is_v4(&p.ip));
@@ -106,14 +101,13 @@ static void a_provider_there_and_back(void **state)
 	assert_memory_equal(to, raw, sizeof(to));
 }
 
-static void sections_and_their_providers_are_walked(void **state)
+static void sections_and_their_providers_are_walked(void **)
 {
 	struct span rest = view("03 00000009 00000005 0002 " IP4 "1ae1 00000708 " IP6
 				"0000 00015180 04 00000000 00000000 0000");
 	struct section section;
 	struct provider p;
 
-	(void)state;
 	assert_true(section_next(&rest, &section));
 	assert_int_equal(section.index, 3);
 	assert_int_equal(section.total, 9);
@@ -132,13 +126,12 @@ static void sections_and_their_providers_are_walked(void **state)
 	assert_false(section_next(&rest, &section));
 }
 
-static void addresses_are_walked(void **state)
+static void addresses_are_walked(void **)
 {
 	struct span rest = view(IP4 IP6);
 	struct addr server;
 	struct ip ip;
 
-	(void)state;
 	assert_true(ip_next(&rest, &ip));
 	assert_int_equal(ip.b[15], 7);
 	assert_true(ip_next(&rest, &ip));

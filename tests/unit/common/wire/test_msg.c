@@ -45,7 +45,7 @@ static enum msg_reason decode_hex(const char *hex, enum msg_plane plane)
 	return decode_copy(bytes, from_hex(hex, bytes, sizeof(bytes)), plane);
 }
 
-static void the_header_is_checked_first(void **state)
+static void the_header_is_checked_first(void **)
 {
 	static const struct {
 		const char *hex;
@@ -69,16 +69,14 @@ static void the_header_is_checked_first(void **state)
 		{"00 0004 deadbeef", MSG_GOOD},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_int_equal(decode_hex(cases[i].hex, PLANE_CLIENT), cases[i].reason);
 }
 
-static void every_example_belongs_to_one_plane(void **state)
+static void every_example_belongs_to_one_plane(void **)
 {
 	bool seen[256] = {false};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(examples); i++) {
 		seen[examples[i].type] = true;
 		for (size_t k = 0; k < COUNT(planes); k++) {
@@ -91,7 +89,7 @@ static void every_example_belongs_to_one_plane(void **state)
 		assert_int_equal(seen[type], msg_type_of((uint8_t)type) != NULL);
 }
 
-static void the_table_says_what_the_protocol_says(void **state)
+static void the_table_says_what_the_protocol_says(void **)
 {
 	static const struct {
 		int type;
@@ -125,7 +123,6 @@ static void the_table_says_what_the_protocol_says(void **state)
 		{29, PLANE_CLIENT, "SERVER_LIST", false},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		const struct msg_type_info *info = msg_type_of((uint8_t)rows[i].type);
 		assert_non_null(info);
@@ -193,9 +190,8 @@ static bool is_whole(const struct cut *cut, size_t len)
 	return false;
 }
 
-static void every_length_of_every_body(void **state)
+static void every_length_of_every_body(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < COUNT(cuts); i++) {
 		uint8_t bytes[256] = {cuts[i].type};
 		size_t len = from_hex(cuts[i].data, bytes + 3, sizeof(bytes) - 3);
@@ -208,7 +204,7 @@ static void every_length_of_every_body(void **state)
 	}
 }
 
-static void fields_out_of_their_range(void **state)
+static void fields_out_of_their_range(void **)
 {
 	static const struct {
 		enum msg_plane plane;
@@ -258,17 +254,15 @@ static void fields_out_of_their_range(void **state)
 		{PLANE_CLIENT, "1b 0011 " TXID "02 0001 00000000 c0af"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		if (decode_hex(cases[i].hex, cases[i].plane) != MSG_MALFORMED)
 			fail_msg("%s", cases[i].hex);
 }
 
-static void fields_at_their_largest(void **state)
+static void fields_at_their_largest(void **)
 {
 	static uint8_t bytes[MSG_HEADER_LEN + UINT16_MAX] = {MSG_EXIT, 0xff, 0xff};
 
-	(void)state;
 	assert_int_equal(decode_copy(bytes, sizeof(bytes), PLANE_CLIENT), MSG_GOOD);
 	bytes[0] = MSG_HAVE;
 	assert_int_equal(decode_copy(bytes, sizeof(bytes), PLANE_CLIENT), MSG_MALFORMED);
@@ -294,11 +288,10 @@ static void fields_at_their_largest(void **state)
 }
 
 /* Fields of one, two and four bytes at any offset, with the values at both ends of their range. */
-static void every_field_at_both_ends(void **state)
+static void every_field_at_both_ends(void **)
 {
 	static const size_t widths[] = {1, 2, 4};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(examples); i++) {
 		uint8_t good[256], bad[256];
 		size_t len = from_hex(examples[i].hex, good, sizeof(good));
@@ -313,12 +306,11 @@ static void every_field_at_both_ends(void **state)
 	}
 }
 
-static void length_has_16_bits(void **state)
+static void length_has_16_bits(void **)
 {
 	static uint8_t zeros[3889 * 18], to[sizeof(zeros) + 16];
 	struct msg m = {.type = MSG_EXIT, .exit.password = {zeros, 65535}};
 
-	(void)state;
 	assert_int_equal(msg_encode(&m, to, sizeof(to)), 65538);
 	assert_int_equal(load_be16(to + 1), 0xffff);
 	m.exit.password.len = 65536;
@@ -328,11 +320,10 @@ static void length_has_16_bits(void **state)
 	assert_int_equal(msg_encode(&m, to, sizeof(to)), DHT_ESPACE);
 }
 
-static void types_that_no_message_has(void **state)
+static void types_that_no_message_has(void **)
 {
 	uint8_t to[16];
 
-	(void)state;
 	for (int type = 0; type < 256; type++) {
 		if (msg_type_of((uint8_t)type))
 			continue;
@@ -387,14 +378,13 @@ static size_t random_bytes(struct rng *rng, uint8_t *bytes)
 	return len;
 }
 
-static void random_datagrams(void **state)
+static void random_datagrams(void **)
 {
 	enum { DATAGRAMS = 300000 };
 	uint8_t bytes[RANDOM_MAX + 1];
 	unsigned reasons[MSG_MALFORMED + 1] = {0};
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (int i = 0; i < DATAGRAMS; i++) {
 		size_t len = rng_below(&rng, 3) ? mutated_example(&rng, bytes)

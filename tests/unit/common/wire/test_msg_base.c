@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "bodies.h"
 
-static void get_and_want(void **state)
+static void get_and_want(void **)
 {
 	static const char *const hex[] = {"00 0004 deadbeef", "02 0004 deadbeef"};
 	static const uint8_t types[] = {MSG_GET, MSG_WANT};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(types); i++) {
 		struct msg m = decode(hex[i], PLANE_CLIENT);
 		assert_int_equal(m.type, types[i]);
@@ -18,12 +17,11 @@ static void get_and_want(void **state)
 	}
 }
 
-static void put(void **state)
+static void put(void **)
 {
 	static const char hex[] = "01 0014 00000000000000000000ffffc0000207 deadbeef";
 	struct msg m = decode(hex, PLANE_CLIENT);
 
-	(void)state;
 	assert_ip(&m.put.ip, &ip4);
 	assert_span(m.put.hash, deadbeef, sizeof(deadbeef));
 	assert_encodes((struct msg){.type = MSG_PUT, .put = {ip4, HASH}}, hex);
@@ -31,12 +29,11 @@ static void put(void **state)
 	assert_refused((struct msg){.type = MSG_PUT, .put = {ip4, {.p = raw, .len = 65}}});
 }
 
-static void have(void **state)
+static void have(void **)
 {
 	static const char one[] = "03 0010 00000000000000000000ffffc0000207";
 	struct msg m = decode(one, PLANE_CLIENT);
 
-	(void)state;
 	assert_span(m.have.ips, &ip4, 16);
 	assert_encodes((struct msg){.type = MSG_HAVE, .have.ips = {ip4.b, 16}}, one);
 	m = decode("03 0000", PLANE_CLIENT);
@@ -45,11 +42,10 @@ static void have(void **state)
 	assert_refused((struct msg){.type = MSG_HAVE, .have.ips = {ip4.b, 15}});
 }
 
-static void exit_with_and_without_password(void **state)
+static void exit_with_and_without_password(void **)
 {
 	struct msg m = decode("04 0006 736563726574", PLANE_CLIENT);
 
-	(void)state;
 	assert_span(m.exit.password, "secret", 6);
 	m = decode("04 0000", PLANE_CLIENT);
 	assert_int_equal(m.exit.password.len, 0);
@@ -59,7 +55,7 @@ static void exit_with_and_without_password(void **state)
 	assert_encodes((struct msg){.type = MSG_EXIT}, "04 0000");
 }
 
-static void new_and_new_serv(void **state)
+static void new_and_new_serv(void **)
 {
 	static const struct {
 		uint8_t type;
@@ -71,7 +67,6 @@ static void new_and_new_serv(void **state)
 			"09 0012 20010db8000000000000000000000009 2117"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct msg m = decode(cases[i].plain, PLANE_PEER);
 		assert_ip(&m.new_server.ip, &ip6);
@@ -87,18 +82,16 @@ static void new_and_new_serv(void **state)
 	}
 }
 
-static void deco_and_yes(void **state)
+static void deco_and_yes(void **)
 {
-	(void)state;
 	assert_int_equal(decode("06 0000", PLANE_PEER).type, MSG_DECO);
 	assert_int_equal(decode("08 0000", PLANE_PEER).type, MSG_YES);
 	assert_encodes((struct msg){.type = MSG_DECO}, "06 0000");
 	assert_encodes((struct msg){.type = MSG_YES}, "08 0000");
 }
 
-static void keep_alive(void **state)
+static void keep_alive(void **)
 {
-	(void)state;
 	assert_int_equal(decode("07 0001 00", PLANE_KEEP_ALIVE).keep_alive.answer, 0);
 	assert_int_equal(decode("07 0001 01", PLANE_KEEP_ALIVE).keep_alive.answer, 1);
 	assert_encodes((struct msg){.type = MSG_KEEP_ALIVE}, "07 0001 00");

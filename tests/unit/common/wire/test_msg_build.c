@@ -13,43 +13,39 @@ static void assert_bytes(const uint8_t *got, int len, const char *hex)
 	assert_memory_equal(got, want, (size_t)len);
 }
 
-static void a_base_message(void **state)
+static void a_base_message(void **)
 {
 	uint8_t to[64];
 	struct writer w = build_start(to, sizeof(to), MSG_HAVE, NULL);
 
-	(void)state;
 	assert_bytes(to, build_finish(&w), "03 0000");
 }
 
-static void an_extended_message_in_pieces(void **state)
+static void an_extended_message_in_pieces(void **)
 {
 	uint8_t to[64];
 	struct writer w = build_start(to, sizeof(to), MSG_DONE, txid);
 
-	(void)state;
 	write_u32(&w, 1800);
 	write_u8(&w, 1);
 	write_u8(&w, STATUS_STORED);
 	assert_bytes(to, build_finish(&w), "14 000e " TXID "00000708 01 00");
 }
 
-static void finishing_again_counts_again(void **state)
+static void finishing_again_counts_again(void **)
 {
 	uint8_t to[64];
 	struct writer w = build_start(to, sizeof(to), MSG_PING, txid);
 
-	(void)state;
 	assert_bytes(to, build_finish(&w), "1a 0008 " TXID);
 	write_u16(&w, 0x0200);
 	assert_bytes(to, build_finish(&w), "1a 000a " TXID "02 00");
 }
 
-static void no_room(void **state)
+static void no_room(void **)
 {
 	uint8_t to[64];
 
-	(void)state;
 	for (size_t size = 0; size < MSG_HEADER_LEN + MSG_TXID_LEN; size++) {
 		struct writer w = build_start(to, size, MSG_PING, txid);
 		assert_int_equal(build_finish(&w), DHT_ESPACE);
@@ -61,12 +57,11 @@ static void no_room(void **state)
 	assert_int_equal(build_finish(&w), DHT_ESPACE);
 }
 
-static void more_than_length_can_say(void **state)
+static void more_than_length_can_say(void **)
 {
 	static uint8_t to[MSG_HEADER_LEN + UINT16_MAX + 1];
 	struct writer w = build_start(to, sizeof(to), MSG_EXIT, NULL);
 
-	(void)state;
 	write_room(&w, UINT16_MAX);
 	assert_int_equal(build_finish(&w), MSG_HEADER_LEN + UINT16_MAX);
 	assert_int_equal(load_be16(to + 1), UINT16_MAX);

@@ -37,14 +37,13 @@ static void assert_lists_checked(struct msg *m, struct hash_list *hashes, struct
 	assert_refused(*m);
 }
 
-static void lookup(void **state)
+static void lookup(void **)
 {
 	static const char two[] = "10 0016 0102030405060708 0032 00000000 02 04 deadbeef 01 ff",
 			  next[] = "10 0026 0102030405060708 0000 11223344 01 04 deadbeef "
 				   "01 10 c0c1c2c3c4c5c6c7c8c9cacbcccdcecf";
 	struct msg m = decode(two, PLANE_CLIENT);
 
-	(void)state;
 	assert_int_equal(m.lookup.max, 50);
 	assert_int_equal(m.lookup.cursor, 0);
 	assert_int_equal(m.lookup.hashes.count, 2);
@@ -65,14 +64,13 @@ static void lookup(void **state)
 	assert_lists_checked(&m, &m.lookup.hashes, &m.lookup.options);
 }
 
-static void providers(void **state)
+static void providers(void **)
 {
 	static const char hex[] = "11 0029 0102030405060708 07 00000009 00000005 0001 "
 				  "00000000000000000000ffffc0000207 1ae1 00000708";
 	struct msg m = decode(hex, PLANE_CLIENT);
 	uint8_t section[33];
 
-	(void)state;
 	memcpy(section, raw + 11, sizeof(section));
 	assert_span(m.providers.sections, section, sizeof(section));
 	m = (struct msg){.type = MSG_PROVIDERS};
@@ -87,14 +85,13 @@ static void providers(void **state)
 	assert_encodes(m, "11 0013 0102030405060708 07 00000009 00000005 0000");
 }
 
-static void announce(void **state)
+static void announce(void **)
 {
 	static const char hex[] = "12 0036 0102030405060708 00000708 1ae1 "
 				  "00000000000000000000ffffc0000207 01 04 deadbeef "
 				  "01 10 c0c1c2c3c4c5c6c7c8c9cacbcccdcecf";
 	struct msg m = decode(hex, PLANE_CLIENT);
 
-	(void)state;
 	assert_int_equal(m.announce.ttl_s, 1800);
 	assert_int_equal(m.announce.port, 6881);
 	assert_ip(&m.announce.ip, &ip4);
@@ -107,14 +104,13 @@ static void announce(void **state)
 	assert_lists_checked(&m, &m.announce.hashes, &m.announce.options);
 }
 
-static void withdraw(void **state)
+static void withdraw(void **)
 {
 	static const char hex[] = "13 0032 0102030405060708 1ae1 "
 				  "00000000000000000000ffffc0000207 01 04 deadbeef "
 				  "01 10 c0c1c2c3c4c5c6c7c8c9cacbcccdcecf";
 	struct msg m = decode(hex, PLANE_CLIENT);
 
-	(void)state;
 	assert_int_equal(m.withdraw.port, 6881);
 	assert_ip(&m.withdraw.ip, &ip4);
 	assert_int_equal(m.withdraw.hashes.count, 1);
@@ -125,13 +121,12 @@ static void withdraw(void **state)
 	assert_lists_checked(&m, &m.withdraw.hashes, &m.withdraw.options);
 }
 
-static void done(void **state)
+static void done(void **)
 {
 	static const char hex[] = "14 0010 0102030405060708 00000708 03 00 02 ff";
 	static const uint8_t statuses[256] = {STATUS_STORED, STATUS_REFUSED, 0xff};
 	struct msg m = decode(hex, PLANE_CLIENT);
 
-	(void)state;
 	assert_int_equal(m.done.ttl_s, 1800);
 	assert_span(m.done.statuses, statuses, 3);
 	assert_false(m.done.has_ip);
@@ -150,12 +145,11 @@ static void done(void **state)
 	assert_refused(m);
 }
 
-static void error(void **state)
+static void error(void **)
 {
 	static const char hex[] = "15 000f 0102030405060708 0004 63 6c c3a9 3f";
 	struct msg m = decode(hex, PLANE_CLIENT);
 
-	(void)state;
 	assert_int_equal(m.error.code, ERROR_AUTH_NEEDED);
 	assert_span(m.error.text, "cl\xc3\xa9?", 5);
 	m = (struct msg){.type = MSG_ERROR, .error = {4, {(const uint8_t *)"cl\xc3\xa9?", 5}}};
@@ -166,13 +160,12 @@ static void error(void **state)
 	assert_encodes(m, "15 000a 0102030405060708 ffff");
 }
 
-static void watch(void **state)
+static void watch(void **)
 {
 	static const char hex[] = "16 0024 0102030405060708 00000e10 01 04 deadbeef "
 				  "01 10 c0c1c2c3c4c5c6c7c8c9cacbcccdcecf";
 	struct msg m = decode(hex, PLANE_CLIENT);
 
-	(void)state;
 	assert_int_equal(m.watch.duration_s, 3600);
 	assert_int_equal(m.watch.hashes.count, 1);
 	assert_span(m.watch.hashes.items, items, 5);
@@ -182,13 +175,12 @@ static void watch(void **state)
 	assert_lists_checked(&m, &m.watch.hashes, &m.watch.options);
 }
 
-static void event(void **state)
+static void event(void **)
 {
 	static const char hex[] = "17 0028 0102030405060708 0000002a 03 04 deadbeef "
 				  "00000000000000000000ffffc0000207 1ae1 00000708";
 	struct msg m = decode(hex, PLANE_CLIENT);
 
-	(void)state;
 	assert_int_equal(m.event.seq, 42);
 	assert_int_equal(m.event.kind, EVENT_EXPIRED);
 	assert_span(m.event.hash, deadbeef, sizeof(deadbeef));
@@ -208,29 +200,27 @@ static void event(void **state)
 	assert_refused(m);
 }
 
-static void seen(void **state)
+static void seen(void **)
 {
 	struct msg m = decode("18 000c 0102030405060708 fedcba98", PLANE_CLIENT);
 
-	(void)state;
 	assert_int_equal(m.seen.seq, 0xfedcba98);
 	assert_encodes((struct msg){.type = MSG_SEEN, .seen.seq = 0xfedcba98},
 		"18 000c 0102030405060708 fedcba98");
 }
 
-static void challenge(void **state)
+static void challenge(void **)
 {
 	static const char hex[] = "19 0018 0102030405060708 c0c1c2c3c4c5c6c7c8c9cacbcccdcecf";
 	struct msg m = decode(hex, PLANE_CLIENT);
 
-	(void)state;
 	assert_memory_equal(m.challenge.cookie, cookie_option + 2, MSG_COOKIE_LEN);
 	m = (struct msg){.type = MSG_CHALLENGE};
 	memcpy(m.challenge.cookie, cookie_option + 2, MSG_COOKIE_LEN);
 	assert_encodes(m, hex);
 }
 
-static void ping_and_servers(void **state)
+static void ping_and_servers(void **)
 {
 	static const struct {
 		uint8_t type;
@@ -242,7 +232,6 @@ static void ping_and_servers(void **state)
 			"1c 001a 0102030405060708 01 10 c0c1c2c3c4c5c6c7c8c9cacbcccdcecf"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_int_equal(decode(cases[i].plain, PLANE_CLIENT).ping.options.len, 0);
 		struct msg m = decode(cases[i].with_cookie, PLANE_CLIENT);
@@ -256,12 +245,11 @@ static void ping_and_servers(void **state)
 	}
 }
 
-static void pong(void **state)
+static void pong(void **)
 {
 	static const char hex[] = "1b 0012 0102030405060708 02 0003 00000e10 703161";
 	struct msg m = decode(hex, PLANE_CLIENT);
 
-	(void)state;
 	assert_int_equal(m.pong.version, MSG_PROTOCOL_VERSION);
 	assert_int_equal(m.pong.members, 3);
 	assert_int_equal(m.pong.uptime_s, 3600);
@@ -274,7 +262,7 @@ static void pong(void **state)
 	assert_encodes(m, "1b 000f 0102030405060708 02 0003 00000e10");
 }
 
-static void server_list(void **state)
+static void server_list(void **)
 {
 	static const char hex[] = "1d 001c 0102030405060708 0001 "
 				  "20010db8000000000000000000000009 2116",
@@ -282,7 +270,6 @@ static void server_list(void **state)
 	struct msg m = decode(hex, PLANE_CLIENT);
 	uint8_t server[18];
 
-	(void)state;
 	memcpy(server, ip6.b, sizeof(ip6.b));
 	server[16] = 0x21, server[17] = 0x16;
 	assert_span(m.server_list.servers, server, sizeof(server));

@@ -12,23 +12,21 @@ static int parse(const char *hex, struct options *out)
 	return options_parse((struct span){raw, from_hex(hex, raw, sizeof(raw))}, out);
 }
 
-static void no_options(void **state)
+static void no_options(void **)
 {
 	struct options o = {.has_auth = true};
 
-	(void)state;
 	assert_int_equal(options_parse((struct span){0}, &o), 0);
 	assert_null(o.cookie);
 	assert_false(o.has_auth);
 	assert_null(o.mac);
 }
 
-static void known_options_in_any_order(void **state)
+static void known_options_in_any_order(void **)
 {
 	static const char *const hex[] = {"01 10 " COOKIE AUTH, AUTH "01 10 " COOKIE,
 		"02 00 01 10 " COOKIE "02 02 0000 " AUTH "02 00"};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(hex); i++) {
 		struct options o;
 		assert_int_equal(parse(hex[i], &o), 0);
@@ -44,11 +42,10 @@ static void known_options_in_any_order(void **state)
 }
 
 /* The content of this option is ignored, because later versions may define one. */
-static void an_address_is_asked_for(void **state)
+static void an_address_is_asked_for(void **)
 {
 	struct options o;
 
-	(void)state;
 	assert_int_equal(parse("02 00", &o), 0);
 	assert_false(o.address);
 	assert_int_equal(parse("02 00 03 00", &o), 0);
@@ -57,11 +54,10 @@ static void an_address_is_asked_for(void **state)
 	assert_true(o.address);
 }
 
-static void a_key_name_of_any_length(void **state)
+static void a_key_name_of_any_length(void **)
 {
 	struct options o;
 
-	(void)state;
 	assert_int_equal(parse("82 19 00 0000000000000001 " MAC, &o), 0);
 	assert_true(o.has_auth);
 	assert_int_equal(o.auth_key_name.len, 0);
@@ -76,11 +72,10 @@ static void a_key_name_of_any_length(void **state)
 	assert_int_equal(options_parse((struct span){raw, 257}, &o), DHT_EMALFORMED);
 }
 
-static void unknown_codes(void **state)
+static void unknown_codes(void **)
 {
 	struct options o;
 
-	(void)state;
 	for (int code = 0; code < 256; code++) {
 		if (code == OPTION_COOKIE || code == OPTION_PADDING || code == OPTION_AUTH)
 			continue;
@@ -92,7 +87,7 @@ static void unknown_codes(void **state)
 	assert_int_equal(parse("02 00 03 00 03 00 80 00", &o), DHT_EINVAL);
 }
 
-static void broken_options(void **state)
+static void broken_options(void **)
 {
 	static const char *const bad[] = {
 		"02",
@@ -110,14 +105,13 @@ static void broken_options(void **state)
 		"82 1c ff 6f7073 000000006553f100 " MAC,
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++) {
 		struct options o;
 		assert_int_equal(parse(bad[i], &o), DHT_EMALFORMED);
 	}
 }
 
-static void reading_checks_the_shape_only(void **state)
+static void reading_checks_the_shape_only(void **)
 {
 	static const struct {
 		const char *hex;
@@ -132,20 +126,18 @@ static void reading_checks_the_shape_only(void **state)
 		{"ff 04 000000", false},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct span options = {raw, from_hex(cases[i].hex, raw, sizeof(raw))};
 		assert_int_equal(options_ok(options), cases[i].ok);
 	}
 }
 
-static void a_cookie_is_written(void **state)
+static void a_cookie_is_written(void **)
 {
 	uint8_t want[32], to[32];
 	size_t len = from_hex("01 10 " COOKIE, want, sizeof(want));
 	struct writer w = writer_of(to, len);
 
-	(void)state;
 	write_option(&w, OPTION_COOKIE, (struct span){want + 2, MSG_COOKIE_LEN});
 	assert_int_equal(writer_done(&w), len);
 	assert_memory_equal(to, want, len);
@@ -154,13 +146,12 @@ static void a_cookie_is_written(void **state)
 	assert_int_equal(writer_done(&w), DHT_ESPACE);
 }
 
-static void auth_is_written_with_an_empty_mac(void **state)
+static void auth_is_written_with_an_empty_mac(void **)
 {
 	uint8_t want[64], to[64];
 	size_t len = from_hex(AUTH, want, sizeof(want));
 	struct span name = {(const uint8_t *)"ops", 3};
 
-	(void)state;
 	memset(to, 0xee, sizeof(to));
 	struct writer w = writer_of(to, len);
 	assert_ptr_equal(write_auth_option(&w, name, 0x6553f100), to + len - OPTION_MAC_LEN);
@@ -171,13 +162,12 @@ static void auth_is_written_with_an_empty_mac(void **state)
 	assert_int_equal(writer_done(&w), DHT_ESPACE);
 }
 
-static void auth_has_room_for_230_bytes_of_name(void **state)
+static void auth_has_room_for_230_bytes_of_name(void **)
 {
 	static const uint8_t name[OPTION_KEY_NAME_MAX + 1] = {'n'};
 	uint8_t to[300];
 	struct options o;
 
-	(void)state;
 	struct writer w = writer_of(to, sizeof(to));
 	assert_non_null(write_auth_option(&w, (struct span){name, OPTION_KEY_NAME_MAX}, 1));
 	assert_int_equal(writer_done(&w), 257);
@@ -191,13 +181,12 @@ static void auth_has_room_for_230_bytes_of_name(void **state)
 
 /* From every size to every size. The only exception is one more byte, because an option has at
  * least two. */
-static void padding_fills_up_to_a_size(void **state)
+static void padding_fills_up_to_a_size(void **)
 {
 	enum { MAX = 800 };
 	static uint8_t to[MAX + 1];
 	struct options o;
 
-	(void)state;
 	for (size_t used = 0; used <= 20; used++) {
 		for (size_t size = 0; size <= MAX; size++) {
 			memset(to, 0xee, sizeof(to));
@@ -214,11 +203,10 @@ static void padding_fills_up_to_a_size(void **state)
 	}
 }
 
-static void padding_without_room_fails(void **state)
+static void padding_without_room_fails(void **)
 {
 	static uint8_t to[512];
 
-	(void)state;
 	for (size_t room = 0; room < sizeof(to); room++) {
 		struct writer w = writer_of(to, room);
 		write_padding_to(&w, room + 1);

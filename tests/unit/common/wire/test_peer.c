@@ -57,7 +57,7 @@ static enum msg_reason decode_hex(const char *hex)
 	return decode_copy(bytes, from_hex(hex, bytes, sizeof(bytes)));
 }
 
-static void the_header_is_checked_first(void **state)
+static void the_header_is_checked_first(void **)
 {
 	static const struct {
 		const char *hex;
@@ -81,16 +81,14 @@ static void the_header_is_checked_first(void **state)
 		{"47 0004 0000002a", MSG_GOOD},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_int_equal(decode_hex(cases[i].hex), cases[i].reason);
 }
 
-static void every_example_is_good(void **state)
+static void every_example_is_good(void **)
 {
 	bool seen[256] = {false};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(peer_examples); i++) {
 		seen[peer_examples[i].type] = true;
 		if (decode_hex(peer_examples[i].hex) != MSG_GOOD)
@@ -100,7 +98,7 @@ static void every_example_is_good(void **state)
 		assert_int_equal(seen[type], peer_type_name((uint8_t)type) != NULL);
 }
 
-static void names_of_types(void **state)
+static void names_of_types(void **)
 {
 	static const struct {
 		uint8_t type;
@@ -135,7 +133,6 @@ static void names_of_types(void **state)
 	};
 	size_t named = 0;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++)
 		assert_string_equal(peer_type_name(rows[i].type), rows[i].name);
 	for (int type = 0; type < 256; type++)
@@ -202,11 +199,10 @@ static bool is_whole(const struct cut *cut, size_t len)
 	return false;
 }
 
-static void every_length_of_every_body(void **state)
+static void every_length_of_every_body(void **)
 {
 	bool seen[PEER_TYPE_END] = {false};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cuts); i++) {
 		uint8_t bytes[256] = {(uint8_t)cuts[i].type};
 		size_t len = from_hex(cuts[i].data, bytes + 3, sizeof(bytes) - 3);
@@ -264,9 +260,8 @@ static const struct range ranges[] = {
 	{"54 000a 00ff " DIGEST, 3, 0, 0x3f},
 };
 
-static void numbers_with_a_rule(void **state)
+static void numbers_with_a_rule(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < COUNT(ranges); i++) {
 		uint8_t bytes[256];
 		size_t len = from_hex(ranges[i].hex, bytes, sizeof(bytes));
@@ -279,7 +274,7 @@ static void numbers_with_a_rule(void **state)
 	}
 }
 
-static void forms_that_no_message_has(void **state)
+static void forms_that_no_message_has(void **)
 {
 	static const char *const cases[] = {
 		/* An IPv4 address in the 16 bytes of an IPv6 one, in a whole record and alone. */
@@ -312,7 +307,6 @@ static void forms_that_no_message_has(void **state)
 		"53 002d 00000000 0000 00 00 01 " DIGEST DIGEST "00 " RECORD4,
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		if (decode_hex(cases[i]) != MSG_MALFORMED)
 			fail_msg("%s", cases[i]);
@@ -325,7 +319,7 @@ struct text {
 	size_t from, to;
 };
 
-static void every_length_of_every_text(void **state)
+static void every_length_of_every_text(void **)
 {
 	static const struct text texts[] = {
 		{PEER_GOSSIP, SHORT ID4 "01 00000000 0000000000000000 01 00 00 01 01 0000 0000",
@@ -344,7 +338,6 @@ static void every_length_of_every_text(void **state)
 			64},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(texts); i++) {
 		for (size_t n = 0; n < 256; n++) {
 			uint8_t bytes[512] = {texts[i].type};
@@ -361,12 +354,11 @@ static void every_length_of_every_text(void **state)
 	}
 }
 
-static void as_many_statuses_as_hashes(void **state)
+static void as_many_statuses_as_hashes(void **)
 {
 	uint8_t bytes[512] = {0};
 	size_t len = from_hex("41 010f " REQUEST DIGEST, bytes, sizeof(bytes));
 
-	(void)state;
 	assert_int_equal(decode_copy(bytes, len + 255), MSG_GOOD);
 	store_be16(bytes + 1, 0x0110);
 	assert_int_equal(decode_copy(bytes, len + 256), MSG_MALFORMED);
@@ -375,14 +367,13 @@ static void as_many_statuses_as_hashes(void **state)
 	assert_int_equal(decode_copy(bytes, len + 256), MSG_MALFORMED);
 }
 
-static void length_has_16_bits(void **state)
+static void length_has_16_bits(void **)
 {
 	static uint8_t bytes[MESSAGE_MAX], to[MESSAGE_MAX + 1];
 	struct peer_msg m = {.type = PEER_FETCHED, .fetched.id = 1};
 	size_t len = from_hex("43 0000 " REQUEST "00 00 00000000 00000000", bytes, sizeof(bytes));
 
 	/* Fill with addresses of 5 bytes, until 2 bytes are left. */
-	(void)state;
 	while (len + 5 <= sizeof(bytes))
 		len += from_hex(ONLY4, bytes + len, 5);
 	store_be16(bytes + 1, (uint16_t)(len - 3));
@@ -402,13 +393,12 @@ static void length_has_16_bits(void **state)
 	assert_true(w.failed);
 }
 
-static void messages_of_an_envelope(void **state)
+static void messages_of_an_envelope(void **)
 {
 	static const uint8_t types[] = {7, 52, 53, 6, 200, 9};
 	uint8_t bytes[512];
 	struct span message, rest = {bytes, 0};
 
-	(void)state;
 	rest.len = from_hex("07 0001 00 34 0001 00 35 0000 06 0000 c8 0002 0000 09 0012 " ID6,
 		bytes, sizeof(bytes));
 	const uint8_t *p = bytes, *end = bytes + rest.len;
@@ -427,12 +417,11 @@ static void messages_of_an_envelope(void **state)
 	assert_false(peer_next(&rest, &message));
 }
 
-static void an_envelope_that_is_cut(void **state)
+static void an_envelope_that_is_cut(void **)
 {
 	uint8_t good[64];
 	size_t len = from_hex("06 0000 47 0004 0000002a 08 0000", good, sizeof(good));
 
-	(void)state;
 	for (size_t n = 0; n <= len; n++) {
 		uint8_t *bytes = malloc(n ? n : 1);
 		struct span rest = {bytes, n}, message;
@@ -449,7 +438,7 @@ static void an_envelope_that_is_cut(void **state)
 }
 
 /* The base messages that servers send each other, inside an envelope. */
-static void base_messages_of_an_envelope(void **state)
+static void base_messages_of_an_envelope(void **)
 {
 	static const struct {
 		const char *hex;
@@ -467,7 +456,6 @@ static void base_messages_of_an_envelope(void **state)
 	struct msg m;
 	bool has_txid;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		size_t len = from_hex(cases[i].hex, bytes, sizeof(bytes));
 		rest = (struct span){bytes,
@@ -528,14 +516,13 @@ static size_t random_bytes(struct rng *rng, uint8_t *bytes)
 	return len;
 }
 
-static void random_messages(void **state)
+static void random_messages(void **)
 {
 	enum { MESSAGES = 300000 };
 	uint8_t bytes[RANDOM_MAX + 1];
 	unsigned reasons[MSG_MALFORMED + 1] = {0};
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (int i = 0; i < MESSAGES; i++) {
 		size_t len = rng_below(&rng, 3) ? mutated_example(&rng, bytes)

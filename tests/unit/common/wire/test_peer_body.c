@@ -79,11 +79,10 @@ static void assert_span(struct span got, struct span want)
 	assert_memory_equal(got.p, want.p, want.len);
 }
 
-static void prove_and_proof(void **state)
+static void prove_and_proof(void **)
 {
 	struct peer_msg m = decode("prove"), built = {0};
 
-	(void)state;
 	for (uint8_t i = 0; i < PEER_COOKIE_LEN; i++) {
 		assert_int_equal(m.prove.cookie[i], 0xc0 + i);
 		built.prove.cookie[i] = (uint8_t)(0xc0 + i);
@@ -97,11 +96,10 @@ static void prove_and_proof(void **state)
 	assert_encodes(built, "proof");
 }
 
-static void beat(void **state)
+static void beat(void **)
 {
 	struct peer_msg m = decode("beat-asks");
 
-	(void)state;
 	assert_int_equal(m.beat.seq, 42);
 	assert_int_equal(m.beat.echo_us, 0);
 	assert_int_equal(m.beat.wall_ms, 0x018f1a2b3c4d);
@@ -169,7 +167,7 @@ static void assert_entry(const struct peer_entry *got, const struct peer_entry *
 	assert_memory_equal(got->profile.version, want->profile.version, PEER_VERSION_MAX);
 }
 
-static void gossip_and_roster(void **state)
+static void gossip_and_roster(void **)
 {
 	struct peer_msg m = decode("gossip");
 	struct span rest = m.gossip.entries;
@@ -177,7 +175,6 @@ static void gossip_and_roster(void **state)
 	uint8_t room[128];
 	struct writer w = writer_of(room, sizeof(room));
 
-	(void)state;
 	assert_ptr_equal(rest.p, raw + 3);
 	memset(&e, 0xee, sizeof(e));
 	assert_true(peer_entry_next(&rest, &e));
@@ -206,13 +203,12 @@ static void gossip_and_roster(void **state)
 	assert_encodes((struct peer_msg){.roster.last = 1}, "roster-end");
 }
 
-static void the_longest_entry(void **state)
+static void the_longest_entry(void **)
 {
 	uint8_t room[PEER_ENTRY_MAX];
 	struct peer_entry e = profiled, again;
 	struct writer w = writer_of(room, sizeof(room));
 
-	(void)state;
 	e.profile.zone_len = PEER_ZONE_MAX;
 	e.profile.version_len = PEER_VERSION_MAX;
 	memset(e.profile.zone, 'z', PEER_ZONE_MAX);
@@ -226,11 +222,10 @@ static void the_longest_entry(void **state)
 	assert_entry(&again, &e);
 }
 
-static void asking_through_others(void **state)
+static void asking_through_others(void **)
 {
 	struct peer_msg m = decode("ask-for");
 
-	(void)state;
 	assert_int_equal(m.ask_for.seq, 42);
 	assert_addr(m.ask_for.id, id4);
 	assert_encodes((struct peer_msg){.ask_for = {42, id4}}, "ask-for");
@@ -267,12 +262,11 @@ static struct hash_list hashes(uint8_t count)
 	return (struct hash_list){count, {items, count == 2 ? 7 : 5}};
 }
 
-static void store_and_stored(void **state)
+static void store_and_stored(void **)
 {
 	struct peer_msg m = decode("store");
 	static const uint8_t statuses[] = {PEER_STORE_KEPT, PEER_STORE_NEWER};
 
-	(void)state;
 	assert_int_equal(m.store.id, request);
 	assert_int_equal(m.store.version, version);
 	assert_int_equal(m.store.life_ms, 1800000);
@@ -299,11 +293,10 @@ static void store_and_stored(void **state)
 		"stored");
 }
 
-static void fetch(void **state)
+static void fetch(void **)
 {
 	struct peer_msg m = decode("fetch");
 
-	(void)state;
 	assert_int_equal(m.fetch.id, request);
 	assert_int_equal(m.fetch.mode, PEER_FETCH_PAGE);
 	assert_int_equal(m.fetch.max, 50);
@@ -338,7 +331,7 @@ static struct peer_record record_of(const struct addr *a, uint64_t of_version, u
 	return (struct peer_record){a->ip, a->port, of_version, life};
 }
 
-static void fetched(void **state)
+static void fetched(void **)
 {
 	struct peer_msg m = decode("fetched");
 	struct span rest = m.fetched.records;
@@ -347,7 +340,6 @@ static void fetched(void **state)
 	uint8_t room[2 * PEER_RECORD_MAX];
 	struct writer w = writer_of(room, sizeof(room));
 
-	(void)state;
 	assert_int_equal(m.fetched.id, request);
 	assert_int_equal(m.fetched.index, 0);
 	assert_int_equal(m.fetched.flags, PEER_FETCHED_COMPLETE);
@@ -370,7 +362,7 @@ static void fetched(void **state)
 	assert_int_equal(decode("fetched-nobody").fetched.records.len, 0);
 }
 
-static void a_sample(void **state)
+static void a_sample(void **)
 {
 	struct peer_msg m = decode("fetched-sample");
 	struct span rest = m.fetched.records;
@@ -378,7 +370,6 @@ static void a_sample(void **state)
 	uint8_t room[2 * PEER_RECORD_MAX];
 	struct writer w = writer_of(room, sizeof(room));
 
-	(void)state;
 	memset(&got, 0xee, sizeof(got));
 	assert_true(peer_record_next(&rest, &got));
 	assert_record(&got, &only4, 0, 0);
@@ -393,12 +384,11 @@ static void a_sample(void **state)
 		(struct peer_msg){.fetched = {request, 1, 0, 2, 0, written(&w)}}, "fetched-sample");
 }
 
-static void subscribe_and_notify(void **state)
+static void subscribe_and_notify(void **)
 {
 	static const uint8_t statuses[] = {PEER_SUBSCRIBED_HAS, PEER_SUBSCRIBED_FULL};
 	struct peer_msg m = decode("subscribe");
 
-	(void)state;
 	assert_int_equal(m.subscribe.id, request);
 	assert_int_equal(m.subscribe.seconds, 3600);
 	assert_hashes(m.subscribe.hashes, 2);
@@ -420,7 +410,7 @@ static void subscribe_and_notify(void **state)
 	assert_encodes((struct peer_msg){.noted.seq = 42}, "noted");
 }
 
-static void compare_and_compared(void **state)
+static void compare_and_compared(void **)
 {
 	static const struct peer_part asked[] = {
 		{0, PEER_PART_COMPLETE | PEER_PART_OWNER, 0xd1d2d3d4d5d6d7d8}, {16383, 0, 0}};
@@ -433,7 +423,6 @@ static void compare_and_compared(void **state)
 	struct peer_msg m = decode("compare");
 	struct span rest = m.compare.items;
 
-	(void)state;
 	assert_int_equal(m.compare.round, 7);
 	for (size_t i = 0; i < COUNT(asked); i++) {
 		assert_true(peer_part_next(PEER_COMPARE, &rest, &item));
@@ -461,12 +450,11 @@ static void compare_and_compared(void **state)
 	assert_encodes((struct peer_msg){.compared = {7, written(&w)}}, "compared");
 }
 
-static void pull(void **state)
+static void pull(void **)
 {
 	uint8_t fingerprints[16];
 	struct peer_msg m = decode("pull");
 
-	(void)state;
 	memset(fingerprints, 0x11, 8);
 	memset(fingerprints + 8, 0x22, 8);
 	assert_int_equal(m.pull.id, 42);
@@ -485,7 +473,7 @@ static void pull(void **state)
 		"pull-further");
 }
 
-static void pulled(void **state)
+static void pulled(void **)
 {
 	struct peer_item got, four = {DEADBEEF, record_of(&provider4, version, 18000)},
 			      six = {FF, record_of(&only6, version, UINT32_MAX)};
@@ -494,7 +482,6 @@ static void pulled(void **state)
 	struct peer_msg m = decode("pulled");
 	struct span rest = m.pulled.items;
 
-	(void)state;
 	assert_int_equal(m.pulled.id, 42);
 	assert_int_equal(m.pulled.partition, 16383);
 	assert_int_equal(m.pulled.flags, PEER_PULLED_COMPLETE);
@@ -523,7 +510,7 @@ static void pulled(void **state)
 		"pulled-nothing");
 }
 
-static void confirm(void **state)
+static void confirm(void **)
 {
 	static const struct peer_part items[] = {
 		{.digest = 0xd1d2d3d4d5d6d7d8}, {.partition = 16383}};
@@ -532,7 +519,6 @@ static void confirm(void **state)
 	uint8_t room[32];
 	struct writer w = writer_of(room, sizeof(room));
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(items); i++) {
 		assert_true(peer_part_next(PEER_CONFIRM, &rest, &got));
 		assert_int_equal(got.partition, items[i].partition);
@@ -546,14 +532,13 @@ static void confirm(void **state)
 
 /* A decoded message never has such a view. The walkers must still stop, and not read beyond its
  * end. */
-static void walkers_stop_in_broken_views(void **state)
+static void walkers_stop_in_broken_views(void **)
 {
 	struct peer_part part;
 	struct peer_record record;
 	struct peer_entry entry;
 	struct peer_item item;
 
-	(void)state;
 	for (size_t len = 0; len < 3; len++) {
 		uint8_t *bytes = calloc(1, len ? len : 1);
 		const struct span view = {len ? bytes : NULL, len};

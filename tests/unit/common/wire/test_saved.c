@@ -56,13 +56,12 @@ static size_t fill(
 	return n;
 }
 
-static void what_was_written_is_read(void **state)
+static void what_was_written_is_read(void **)
 {
 	struct rng rng;
 	struct record_item items[ITEMS];
 	uint8_t page[PAGE];
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (int round = 0; round < 500; round++) {
 		size_t room = SAVED_HEAD_LEN + SAVED_ENTRY_MAX, len;
@@ -88,17 +87,16 @@ static void what_was_written_is_read(void **state)
 	}
 }
 
-static void nothing_makes_no_page(void **state)
+static void nothing_makes_no_page(void **)
 {
 	struct saved_writer w;
 	uint8_t page[PAGE];
 
-	(void)state;
 	saved_begin(&w, SAVED_JOURNAL, page, sizeof(page));
 	assert_int_equal(saved_end(&w), 0);
 }
 
-static void a_changed_page_is_none(void **state)
+static void a_changed_page_is_none(void **)
 {
 	struct rng rng;
 	struct record_item items[ITEMS];
@@ -106,7 +104,6 @@ static void a_changed_page_is_none(void **state)
 	uint8_t page[PAGE];
 	size_t len;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	fill(&rng, items, page, sizeof(page), &len);
 	for (size_t bit = 0; bit < 8 * len; bit++) {
@@ -120,7 +117,7 @@ static void a_changed_page_is_none(void **state)
 }
 
 /* An end that is too far away for the file becomes the last one that it can express. */
-static void an_end_far_away(void **state)
+static void an_end_far_away(void **)
 {
 	struct record_item item = {.hash_len = 1};
 	struct saved_writer w;
@@ -129,7 +126,6 @@ static void an_end_far_away(void **state)
 	struct span hash;
 	uint8_t page[PAGE];
 
-	(void)state;
 	item.record.expiry_ms = UINT64_MAX;
 	saved_begin(&w, SAVED_JOURNAL, page, sizeof(page));
 	assert_true(saved_add(&w, hash_in(&item), &item.record));

@@ -18,11 +18,10 @@ static enum tracker_fault decode(const char *hex, struct tracker_request *out)
 	return tracker_decode((struct span){raw, from_hex(hex, raw, sizeof(raw))}, out);
 }
 
-static void a_connect(void **state)
+static void a_connect(void **)
 {
 	struct tracker_request m;
 
-	(void)state;
 	assert_int_equal(decode("00000417 27101980 00000000 11223344", &m), TRACKER_GOOD);
 	assert_int_equal(m.action, TRACKER_CONNECT);
 	assert_int_equal(m.transaction, 0x11223344);
@@ -31,7 +30,7 @@ static void a_connect(void **state)
 	assert_int_equal(decode("00000417 27101980 00000000 112233", &m), TRACKER_FOREIGN);
 }
 
-static void an_announce(void **state)
+static void an_announce(void **)
 {
 	static const char *const options[] = {
 		"", "02 09 2f616e6e6f756e6365", "01 01 00 ffff", "02 00 ee 02 0102"};
@@ -39,7 +38,6 @@ static void an_announce(void **state)
 	struct tracker_request m;
 	char text[1024];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(options); i++) {
 		snprintf(text, sizeof(text),
 			ANNOUNCE "0000000000000001 fffffffffffffffe 0000000000000003"
@@ -68,14 +66,13 @@ static void an_announce(void **state)
 	assert_int_equal(decode(ANNOUNCE "00", &m), TRACKER_BAD);
 }
 
-static void what_has_moved(void **state)
+static void what_has_moved(void **)
 {
 	static const char *const bytes[][2] = {
 		{ZERO, ZERO}, {"0100000000000000", ZERO}, {ZERO, "0000000000000001"}};
 	struct tracker_request m;
 	char text[1024];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bytes); i++) {
 		snprintf(text, sizeof(text),
 			ANNOUNCE "%s 0000000000000005 %s 00000000 00000000 cafef00d ffffffff 1ae1",
@@ -86,11 +83,10 @@ static void what_has_moved(void **state)
 	}
 }
 
-static void a_scrape(void **state)
+static void a_scrape(void **)
 {
 	struct tracker_request m;
 
-	(void)state;
 	assert_int_equal(decode(ID "00000002 11223344" HASH HASH, &m), TRACKER_GOOD);
 	assert_int_equal(m.hashes.len, 40);
 	assert_ptr_equal(m.hashes.p, raw + 16);
@@ -101,7 +97,7 @@ static void a_scrape(void **state)
 	assert_int_equal(decode("", &m), TRACKER_FOREIGN);
 }
 
-static void answers_are_written(void **state)
+static void answers_are_written(void **)
 {
 	static const char expected[] = "00000001 11223344 c0000207 1ae1"
 				       "20010db8000000000000000000000009 0050";
@@ -109,7 +105,6 @@ static void answers_are_written(void **state)
 	struct writer w = writer_of(raw, sizeof(raw));
 	uint8_t bytes[64];
 
-	(void)state;
 	assert_int_equal(ip_parse("2001:db8::9", &v6), 0);
 	tracker_write_head(&w, TRACKER_ANNOUNCE, 0x11223344);
 	tracker_write_peer(&w, true, &v4, 6881);

@@ -30,11 +30,8 @@ static inline void folder_make(struct folder *f)
 	assert_non_null(mkdtemp(f->path));
 }
 
-static inline int folder_unlink(const char *path, const struct stat *st, int type, struct FTW *ftw)
+static inline int folder_unlink(const char *path, const struct stat *, int, struct FTW *)
 {
-	(void)st;
-	(void)type;
-	(void)ftw;
 	return remove(path);
 }
 

@@ -7,16 +7,14 @@
 
 static struct folder folder;
 
-static inline int make_folder(void **state)
+static inline int make_folder(void **)
 {
-	(void)state;
 	folder_make(&folder);
 	return 0;
 }
 
-static inline int remove_folder(void **state)
+static inline int remove_folder(void **)
 {
-	(void)state;
 	folder_remove(&folder);
 	return 0;
 }

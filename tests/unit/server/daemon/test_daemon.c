@@ -75,7 +75,7 @@ static void wait_for(const char *text)
 	fail_msg("no \"%s\" in: %s", text, output);
 }
 
-static void exit_statuses(void **state)
+static void exit_statuses(void **)
 {
 	static const struct {
 		const char *words[3];
@@ -94,7 +94,6 @@ static void exit_statuses(void **state)
 			"/nowhere/x: cannot open: No such file or directory\n"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		char output[16384];
 		const char *const *w = cases[i].words;
@@ -106,11 +105,10 @@ static void exit_statuses(void **state)
 	}
 }
 
-static void it_runs_until_it_is_stopped(void **state)
+static void it_runs_until_it_is_stopped(void **)
 {
 	char conf[600];
 
-	(void)state;
 	snprintf(conf, sizeof(conf), "%s",
 		folder_write(&folder, "dht.conf",
 			"listen: { address = \"127.0.0.33\"; workers = 2; ports: { client = 18478; "
@@ -125,11 +123,10 @@ static void it_runs_until_it_is_stopped(void **state)
 	wait_for("dhtd: stopping for SIGTERM\n");
 }
 
-static void an_address_that_is_not_here_may_come(void **state)
+static void an_address_that_is_not_here_may_come(void **)
 {
 	char conf[600];
 
-	(void)state;
 	snprintf(conf, sizeof(conf), "%s",
 		folder_write(&folder, "dht.conf",
 			"listen: { address = \"192.0.2.1\"; workers = 1; ports: { client = 18479; "
@@ -142,11 +139,10 @@ static void an_address_that_is_not_here_may_come(void **state)
 	assert_int_equal(end_of(pid), EXIT_DONE);
 }
 
-static void too_few_files_are_no_fault_of_the_configuration(void **state)
+static void too_few_files_are_no_fault_of_the_configuration(void **)
 {
 	char conf[600], output[1000];
 
-	(void)state;
 	snprintf(conf, sizeof(conf), "%s",
 		folder_write(&folder, "dht.conf",
 			"listen: { address = \"127.0.0.33\"; workers = 200; ports: { client = "

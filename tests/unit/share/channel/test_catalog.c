@@ -44,11 +44,10 @@ static size_t make_round(struct election *e, bool at_once)
 	return look_up(e);
 }
 
-static void few_of_a_thousand_machines_speak_and_are_replaced(void **state)
+static void few_of_a_thousand_machines_speak_and_are_replaced(void **)
 {
 	struct election e = {0};
 
-	(void)state;
 	for (size_t first = 0; first < MACHINES; first += CATALOG_SPEAKERS) {
 		for (int round = 0; round < 2; round++) {
 			assert_int_equal(make_round(&e, false), CATALOG_SPEAKERS);
@@ -60,17 +59,16 @@ static void few_of_a_thousand_machines_speak_and_are_replaced(void **state)
 	}
 }
 
-static void machines_that_begin_at_once_agree_in_the_next_round(void **state)
+static void machines_that_begin_at_once_agree_in_the_next_round(void **)
 {
 	struct election e = {0};
 
-	(void)state;
 	assert_int_equal(make_round(&e, true), MACHINES);
 	for (int round = 0; round < 2; round++)
 		assert_int_equal(make_round(&e, true), CATALOG_SPEAKERS);
 }
 
-static void a_follower_is_complete_behind_or_failing(void **state)
+static void a_follower_is_complete_behind_or_failing(void **)
 {
 	const struct record goal = {.sequence = 2};
 	static const struct {
@@ -86,7 +84,6 @@ static void a_follower_is_complete_behind_or_failing(void **state)
 		{{.sequence = 2, .report.state = REPORT_INTERRUPTED}, RECORD_FAILING},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		assert_int_equal(catalog_standing(&cases[i].status, &goal), cases[i].standing);
 }

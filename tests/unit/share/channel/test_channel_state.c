@@ -27,11 +27,10 @@ static uint32_t stand_in(struct record r, struct record before)
 	return n.before.sequence;
 }
 
-static void only_the_previous_release_stands_in_and_not_after_a_rollback(void **state)
+static void only_the_previous_release_stands_in_and_not_after_a_rollback(void **)
 {
 	struct channel_state n = {.record = release(3, 'c', 'b')};
 
-	(void)state;
 	assert_int_equal(stand_in(release(3, 'c', 'b'), release(2, 'b', 'a')), 2);
 	assert_int_equal(stand_in(release(3, 'c', 'b'), release(1, 'a', 0)), 0);
 	assert_int_equal(stand_in(release(3, 'c', 'b'), release(4, 'b', 'a')), 0);
@@ -54,11 +53,10 @@ static bool replaces(struct record own, struct record other, const struct addr *
 	return channel_state_merge(&n, &(struct channel_state){.staged = other}, self);
 }
 
-static void the_newest_staged_record_wins_and_a_machine_keeps_its_turn(void **state)
+static void the_newest_staged_record_wins_and_a_machine_keeps_its_turn(void **)
 {
 	const struct record open = staged(3, 'c', 5, NULL), mine = staged(3, 'c', 5, &here);
 
-	(void)state;
 	assert_true(replaces(open, mine, &here));
 	assert_false(replaces(open, mine, NULL) || replaces(open, mine, &there));
 	assert_false(
@@ -81,12 +79,11 @@ static struct channel_state after(struct record r)
 	return n;
 }
 
-static void a_staged_record_is_kept_while_it_is_open_or_just_aborted(void **state)
+static void a_staged_record_is_kept_while_it_is_open_or_just_aborted(void **)
 {
 	const struct channel_state open = after((struct record){0}),
 				   aborted = after(release(3, 'a', 0));
 
-	(void)state;
 	assert_true(channel_state_has_turn(&open, &here) && aborted.staged.sequence == 2);
 	assert_false(
 		channel_state_has_turn(&open, &there) || channel_state_has_turn(&aborted, &here));
@@ -109,11 +106,10 @@ static uint32_t to_run(
 	return r ? r->sequence : 0;
 }
 
-static void nobody_switches_to_a_staged_record_before_its_turn_or_back_after_it(void **state)
+static void nobody_switches_to_a_staged_record_before_its_turn_or_back_after_it(void **)
 {
 	const struct channel_state open = {release(2, 'a', 0), .staged = staged(4, 'b', 5, &here)};
 
-	(void)state;
 	assert_int_equal(to_run(open, &here, 2, true), 4);
 	assert_int_equal(to_run(open, &there, 2, true), 0);
 	assert_int_equal(to_run(open, &there, 0, false), 2);
@@ -125,20 +121,18 @@ static void nobody_switches_to_a_staged_record_before_its_turn_or_back_after_it(
 		to_run((struct channel_state){.staged = open.staged}, &there, 0, false), 0);
 }
 
-static void after_a_revert_only_those_switch_that_had_switched(void **state)
+static void after_a_revert_only_those_switch_that_had_switched(void **)
 {
-	(void)state;
 	assert_int_equal(to_run(after(release(3, 'a', 0)), &here, 2, false), 3);
 	assert_int_equal(to_run(after(release(3, 'a', 0)), &there, 1, true), 0);
 	assert_int_equal(to_run(after(release(4, 'a', 'c')), &there, 1, true), 4);
 }
 
-static void the_goal_is_the_staged_release_until_that_is_aborted(void **state)
+static void the_goal_is_the_staged_release_until_that_is_aborted(void **)
 {
 	const struct channel_state open = after(release(1, 'a', 0));
 	const struct channel_state aborted = after(release(3, 'a', 0));
 
-	(void)state;
 	assert_int_equal(channel_state_goal(&open)->sequence, 2);
 	assert_int_equal(channel_state_goal(&aborted)->sequence, 3);
 }
@@ -149,12 +143,11 @@ static struct record named(struct record r)
 	return r;
 }
 
-static void a_label_is_a_change_and_outlasts_its_record(void **state)
+static void a_label_is_a_change_and_outlasts_its_record(void **)
 {
 	const struct record promoted = release(2, 'b', 'a');
 	struct channel_state n = {release(1, 'a', 0), .staged = staged(2, 'b', 5, NULL)};
 
-	(void)state;
 	assert_true(
 		channel_state_merge(&n, &(struct channel_state){.staged = named(n.staged)}, NULL));
 	channel_state_merge(&n, &(struct channel_state){.record = promoted}, NULL);
@@ -165,11 +158,10 @@ static void a_label_is_a_change_and_outlasts_its_record(void **state)
 	assert_string_equal(n.record.label.text, "");
 }
 
-static void a_rollback_and_what_replaces_it_leave_the_ordinary_release(void **state)
+static void a_rollback_and_what_replaces_it_leave_the_ordinary_release(void **)
 {
 	struct channel_state n = {release(2, 'b', 'a'), .staged = staged(3, 'c', 5, NULL)};
 
-	(void)state;
 	assert_true(channel_state_leaves_record(&n));
 	n.record = release(4, 'd', 'b');
 	assert_false(channel_state_leaves_record(&n));

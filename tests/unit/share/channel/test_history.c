@@ -26,11 +26,10 @@ static bool add(struct history *h, uint32_t sequence, bool is_staged)
 	return history_add(h, &r);
 }
 
-static void it_has_one_record_for_each_of_the_last_numbers(void **state)
+static void it_has_one_record_for_each_of_the_last_numbers(void **)
 {
 	static struct history h;
 
-	(void)state;
 	assert_false(add(&h, 0, false) || history_find(&h, 0));
 	assert_true(add(&h, 500, true) && add(&h, 500, false));
 	assert_false(add(&h, 500, true) || add(&h, 500, false) || history_find(&h, 499));
@@ -44,14 +43,13 @@ static void it_has_one_record_for_each_of_the_last_numbers(void **state)
 	assert_int_equal(history_find(&h, 13)->sequence, 13);
 }
 
-static void pages_carry_only_what_is_signed(void **state)
+static void pages_carry_only_what_is_signed(void **)
 {
 	static struct history h, copy;
 	const struct channel_state n = {
 		signed_record(4, false), signed_record(2, false), signed_record(5, true)};
 	char text[3 * HISTORY_LINE + 1];
 
-	(void)state;
 	assert_true(history_add_state(&h, &n) && h.count == 3);
 	assert_false(history_add_state(&h, &n));
 	assert_true(history_read(&copy, &channel, text, history_write(&h, 5, 1, text)));
@@ -65,13 +63,12 @@ static void pages_carry_only_what_is_signed(void **state)
 }
 
 /* lists: a letter for each release, from the first. */
-static void labels_follow_all_records_and_outlast_a_promotion(void **state)
+static void labels_follow_all_records_and_outlast_a_promotion(void **)
 {
 	static struct history h, copy;
 	struct record r = signed_record(5, true);
 	char text[3 * HISTORY_ENTRY + 1];
 
-	(void)state;
 	assert_true(add(&h, 5, true) && add(&h, 4, false) && add(&h, 6, false));
 	label_sign(&r, "v5", 1, &channel, secret);
 	assert_true(history_add(&h, &r) && add(&h, 5, false));
@@ -86,11 +83,10 @@ static void labels_follow_all_records_and_outlast_a_promotion(void **state)
 	assert_int_equal(history_write_labelled(&h, 9, 9, text), 2 * RECORD_LEN + 1);
 }
 
-static void a_gap_is_a_missing_number_for_which_there_is_room(void **state)
+static void a_gap_is_a_missing_number_for_which_there_is_room(void **)
 {
 	static struct history h;
 
-	(void)state;
 	add(&h, 3, false);
 	add(&h, 1, false);
 	assert_int_equal(history_find_gap(&h), 2);
@@ -134,9 +130,8 @@ static const char *last_is(const char *releases)
 	return text;
 }
 
-static void a_release_is_given_up_if_a_later_one_passes_over_it(void **state)
+static void a_release_is_given_up_if_a_later_one_passes_over_it(void **)
 {
-	(void)state;
 	assert_false(first_is_given_up("sba"));
 	assert_true(first_is_given_up("sba sba"));
 	assert_true(first_is_given_up("saa oca"));
@@ -159,12 +154,11 @@ static struct record turn_of(struct record r, uint16_t port, uint64_t time_s)
 	return r;
 }
 
-static void a_turn_is_kept_only_for_want_of_the_staged_record_itself(void **state)
+static void a_turn_is_kept_only_for_want_of_the_staged_record_itself(void **)
 {
 	static struct history h;
 	const struct record staged = signed_record(5, true), ordinary = signed_record(5, false);
 
-	(void)state;
 	for (uint16_t port = 1; port < 20; port++) {
 		const struct record turn = turn_of(staged, port, 0),
 				    later = turn_of(staged, port, 1);
@@ -179,9 +173,8 @@ static void a_turn_is_kept_only_for_want_of_the_staged_record_itself(void **stat
 	}
 }
 
-static void a_release_has_files_that_no_finished_one_has_had(void **state)
+static void a_release_has_files_that_no_finished_one_has_had(void **)
 {
-	(void)state;
 	assert_string_equal(last_is("oa."), "release 0 0");
 	assert_string_equal(last_is("oa. oba"), "release 1 0");
 	assert_string_equal(last_is("oa. sba oca"), "release 1 2");
@@ -195,9 +188,8 @@ static void a_release_has_files_that_no_finished_one_has_had(void **state)
 	assert_string_equal(last_is("oa. oba sab"), "release 2 0");
 }
 
-static void a_rollback_leaves_a_finished_release_for_earlier_files(void **state)
+static void a_rollback_leaves_a_finished_release_for_earlier_files(void **)
 {
-	(void)state;
 	assert_string_equal(last_is("oa. oba oab"), "rollback 2 0");
 	assert_string_equal(last_is("oa. --- ocb oac"), "rollback 3 0");
 	assert_string_equal(last_is("oba oab"), "rollback 1 0");
@@ -208,9 +200,8 @@ static void a_rollback_leaves_a_finished_release_for_earlier_files(void **state)
 	assert_string_equal(last_is("--- sac oab"), "rollback 0 0");
 }
 
-static void a_revert_ends_an_unfinished_release(void **state)
+static void a_revert_ends_an_unfinished_release(void **)
 {
-	(void)state;
 	assert_string_equal(last_is("oaz sba oaz"), "revert 2 2");
 	assert_string_equal(last_is("oaz sba sca saa"), "revert 3 3");
 	assert_string_equal(last_is("oaz sba saa oaz"), "revert 2 2");
@@ -218,11 +209,10 @@ static void a_revert_ends_an_unfinished_release(void **state)
 	assert_string_equal(last_is("oa. sba oa."), "revert 2 2");
 }
 
-static void the_files_of_any_earlier_record_count_as_repeated(void **state)
+static void the_files_of_any_earlier_record_count_as_repeated(void **)
 {
 	const struct history *h = history_of("oa. sba oca obc");
 
-	(void)state;
 	assert_true(history_classify(h, h->records).repeats_files);
 	assert_false(history_classify(h, h->records + 1).repeats_files);
 }

@@ -22,14 +22,13 @@ static struct record labelled(uint32_t sequence, uint8_t list, const char *text,
 	return r;
 }
 
-static void a_label_is_a_plain_word_and_no_release_number(void **state)
+static void a_label_is_a_plain_word_and_no_release_number(void **)
 {
 	static const char *const good[] = {"v1.4.0-rc_1+b", "16777216", "1.4", "7f", "+3"};
 	static const char *const bad[] = {
 		"", "0", "007", "16777215", "-x", "a b", "a\n", "\xc3\xa9"};
 	char longest[LABEL_TEXT_LEN + 2] = "";
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(good); i++)
 		assert_true(label_is_text(good[i]));
 	for (size_t i = 0; i < COUNT(bad); i++)
@@ -43,13 +42,12 @@ static bool is_read_for(struct record r, const char *line, size_t len)
 	return label_read(&r, &channel, line, len);
 }
 
-static void each_byte_is_signed_and_for_one_release(void **state)
+static void each_byte_is_signed_and_for_one_release(void **)
 {
 	const struct record r = labelled(5, 'a', "v1", 9), bare = labelled(5, 'a', NULL, 0);
 	char line[2 * LABEL_LINE] = "";
 	size_t len = label_write(&r, line);
 
-	(void)state;
 	assert_true(is_read_for(bare, line, len));
 	for (size_t i = 0; i < len; i++) {
 		line[i] ^= 1;
@@ -66,12 +64,11 @@ static void each_byte_is_signed_and_for_one_release(void **state)
 	assert_int_equal(label_write(&bare, line), 0);
 }
 
-static void not_even_the_key_can_sign_other_text(void **state)
+static void not_even_the_key_can_sign_other_text(void **)
 {
 	const struct record r = labelled(5, 'a', "\033[H", 9);
 	char line[LABEL_LINE];
 
-	(void)state;
 	assert_false(is_read_for(labelled(5, 'a', NULL, 0), line, label_write(&r, line)));
 }
 
@@ -83,11 +80,10 @@ static bool replaces(struct record own, struct record other)
 	return has;
 }
 
-static void a_release_keeps_its_first_label(void **state)
+static void a_release_keeps_its_first_label(void **)
 {
 	const struct record own = labelled(5, 'a', "m", 9);
 
-	(void)state;
 	assert_true(replaces(own, labelled(5, 'a', "z", 8)));
 	assert_true(replaces(own, labelled(5, 'a', "b", 9)));
 	assert_false(replaces(own, labelled(5, 'a', "b", 10)) || replaces(own, own));

@@ -29,14 +29,13 @@ static struct record signed_by(const struct signer *s, uint32_t sequence, uint8_
 	return r;
 }
 
-static void each_byte_is_signed(void **state)
+static void each_byte_is_signed(void **)
 {
 	const struct signer s = signer_of("model", 1);
 	const struct record r = signed_by(&s, 5, 3);
 	uint8_t bytes[RECORD_LEN + 1] = {0};
 	struct record read = {0};
 
-	(void)state;
 	memcpy(bytes, r.bytes, RECORD_LEN);
 	for (size_t i = 0; i < RECORD_LEN; i++) {
 		bytes[i] ^= 1;
@@ -51,13 +50,12 @@ static void each_byte_is_signed(void **state)
 		    read.previous[0] == 9);
 }
 
-static void a_record_is_for_one_name_and_one_key(void **state)
+static void a_record_is_for_one_name_and_one_key(void **)
 {
 	const struct signer s = signer_of("model", 1), canary = signer_of("canary", 1);
 	struct signer thief = signer_of("model", 2);
 	struct record read;
 
-	(void)state;
 	thief.channel = s.channel;
 	const struct record wrong[] = {signed_by(&canary, 1, 1), signed_by(&thief, 1, 1),
 		signed_by(&s, 0, 1), signed_by(&s, RECORD_SEQUENCE_MAX + 1, 1)};
@@ -65,24 +63,22 @@ static void a_record_is_for_one_name_and_one_key(void **state)
 		assert_false(record_read(&read, &s.channel, wrong[i].bytes, RECORD_LEN));
 }
 
-static void a_time_has_to_fit_a_time_t(void **state)
+static void a_time_has_to_fit_a_time_t(void **)
 {
 	const struct signer s = signer_of("model", 1);
 	struct record r = {1, .time_s = (uint64_t)INT64_MAX + 1}, read;
 
-	(void)state;
 	record_sign(&r, &s.channel, s.secret);
 	assert_false(record_read(&read, &s.channel, r.bytes, RECORD_LEN));
 }
 
-static void all_orders_end_at_the_same_record(void **state)
+static void all_orders_end_at_the_same_record(void **)
 {
 	const struct signer s = signer_of("model", 1);
 	const struct record old = signed_by(&s, 1, 1), a = signed_by(&s, 2, 1),
 			    b = signed_by(&s, 2, 2);
 	struct record x = {0}, y = {0};
 
-	(void)state;
 	assert_true(record_take(&x, &old) && record_take(&x, &a) && record_take(&y, &b));
 	assert_false(record_take(&x, &a) || record_take(&x, &old) ||
 		     record_take(&x, &(struct record){0}));
@@ -90,11 +86,10 @@ static void all_orders_end_at_the_same_record(void **state)
 	assert_memory_equal(x.bytes, y.bytes, RECORD_LEN);
 }
 
-static void the_later_wins_and_an_ordinary_record_over_a_staged_record(void **state)
+static void the_later_wins_and_an_ordinary_record_over_a_staged_record(void **)
 {
 	const struct signer s = signer_of("model", 1);
 
-	(void)state;
 	for (uint8_t list = 0; list < 16; list++) {
 		struct record early = signed_by(&s, 2, list), late = early, staged = early;
 		late.time_s++;
@@ -107,13 +102,12 @@ static void the_later_wins_and_an_ordinary_record_over_a_staged_record(void **st
 	}
 }
 
-static void a_staged_record_is_no_release_and_signs_its_machine(void **state)
+static void a_staged_record_is_no_release_and_signs_its_machine(void **)
 {
 	const struct signer s = signer_of("model", 1);
 	struct record staged = {5, .is_staged = true, .machine = {{{1, 2}}, 8480}}, read;
 	const struct record ordinary = signed_by(&s, 5, 0);
 
-	(void)state;
 	record_sign(&staged, &s.channel, s.secret);
 	assert_true(record_read(&read, &s.channel, staged.bytes, RECORD_STAGED_LEN));
 	assert_true(read.is_staged && addr_equal(&read.machine, &staged.machine));
@@ -138,13 +132,12 @@ static bool is_signed_as(const struct record *r, const struct channel *c, const 
 	return crypto_sign_verify_detached(r->bytes, text, len + fields, c->key) == 0;
 }
 
-static void each_kind_is_signed_for_its_own_purpose(void **state)
+static void each_kind_is_signed_for_its_own_purpose(void **)
 {
 	const struct signer s = signer_of("model", 1);
 	const struct record ordinary = signed_by(&s, 5, 0);
 	struct record staged = {5, .is_staged = true};
 
-	(void)state;
 	record_sign(&staged, &s.channel, s.secret);
 	assert_true(is_signed_as(&ordinary, &s.channel, "dht release 1"));
 	assert_true(is_signed_as(&staged, &s.channel, "dht trial 1"));
@@ -161,14 +154,13 @@ static size_t keys_in_common(const struct channel *c, uint32_t held, uint32_t ow
 	return common;
 }
 
-static void only_newer_holders_are_found_and_all_of_them(void **state)
+static void only_newer_holders_are_found_and_all_of_them(void **)
 {
 	static const uint32_t numbers[] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 12, 13, 255, 256, 257, 70000,
 		RECORD_SEQUENCE_MAX - 1, RECORD_SEQUENCE_MAX};
 	const size_t count = sizeof(numbers) / sizeof(numbers[0]);
 	const struct signer s = signer_of("model", 1);
 
-	(void)state;
 	for (size_t held = 0; held < count; held++)
 		for (size_t own = 0; own < count; own++)
 			assert_int_equal(keys_in_common(&s.channel, numbers[held], numbers[own]),
@@ -176,21 +168,19 @@ static void only_newer_holders_are_found_and_all_of_them(void **state)
 	assert_int_not_equal(record_key(&s.channel, RECORD_HOLDER, 0).len, 32);
 }
 
-static void a_release_is_its_number_and_its_list(void **state)
+static void a_release_is_its_number_and_its_list(void **)
 {
 	const struct record r = {.sequence = 2, .list = {'a'}, .is_staged = true};
 
-	(void)state;
 	assert_true(record_is_release(&r, &(struct record){.sequence = 2, .list = {'a'}}));
 	assert_false(record_is_release(&r, &(struct record){.sequence = 3, .list = {'a'}}));
 	assert_false(record_is_release(&r, &(struct record){.sequence = 2, .list = {'b'}}));
 }
 
-static void a_revert_is_staged_and_leads_to_the_previous_list(void **state)
+static void a_revert_is_staged_and_leads_to_the_previous_list(void **)
 {
 	struct record r = {.list = {'a'}, .previous = {'a'}};
 
-	(void)state;
 	assert_false(record_is_rollback(&r));
 	r.is_staged = true;
 	assert_true(record_is_rollback(&r));
@@ -198,9 +188,8 @@ static void a_revert_is_staged_and_leads_to_the_previous_list(void **state)
 	assert_false(record_is_rollback(&r));
 }
 
-static void previous_files_are_neither_zeros_nor_the_own(void **state)
+static void previous_files_are_neither_zeros_nor_the_own(void **)
 {
-	(void)state;
 	assert_true(record_has_previous(&(struct record){.list = {1}, .previous = {2}}));
 	assert_false(record_has_previous(&(struct record){.list = {1}, .previous = {1}}));
 	assert_false(record_has_previous(&(struct record){.list = {1}}));

@@ -6,29 +6,26 @@
 
 /* ---- The sample ---- */
 
-static void without_an_offer_all_is_plain(void **state)
+static void without_an_offer_all_is_plain(void **)
 {
 	struct bed b = bed_of(LINK);
 
-	(void)state;
 	b.choice.is_offered = false;
 	assert_true(stays_plain(&b));
 }
 
-static void a_few_bytes_are_plain(void **state)
+static void a_few_bytes_are_plain(void **)
 {
 	struct bed b = sampled_bed_of(LINK, true);
 
-	(void)state;
 	b.at = b.file.size - CHOICE_FILE_MIN;
 	assert_int_equal(plan_of(&b).kind, CHOICE_DELTA);
 	b.at++;
 	assert_true(stays_plain(&b));
 }
 
-static void a_slow_link_is_coded_after_a_short_sample(void **state)
+static void a_slow_link_is_coded_after_a_short_sample(void **)
 {
-	(void)state;
 	for (uint64_t link = MB; link < CHOICE_FAST; link *= 2) {
 		struct bed b = sampled_bed_of(link, false);
 		assert_in_range(b.now_us, 50000, 100000);
@@ -36,30 +33,27 @@ static void a_slow_link_is_coded_after_a_short_sample(void **state)
 	}
 }
 
-static void a_fast_link_stays_plain_after_a_shorter_sample(void **state)
+static void a_fast_link_stays_plain_after_a_shorter_sample(void **)
 {
 	struct bed b = sampled_bed_of(CHOICE_FAST, true);
 
-	(void)state;
 	assert_true(stays_plain(&b));
 	b = sampled_bed_of(5000 * MB, true);
 	assert_true(stays_plain(&b) && b.now_us < 25000);
 }
 
-static void a_burst_does_not_make_the_next_sample_long(void **state)
+static void a_burst_does_not_make_the_next_sample_long(void **)
 {
 	struct bed b = bed_of(100000 * MB);
 
-	(void)state;
 	request(&b);
 	assert_true(plan_of(&b).bytes < MB);
 }
 
-static void only_the_first_wait_is_no_part_of_a_sample(void **state)
+static void only_the_first_wait_is_no_part_of_a_sample(void **)
 {
 	struct bed b = bed_of(LINK);
 
-	(void)state;
 	choice_plain(&b.choice, 64 * KIB, SECOND_US, 100);
 	assert_int_equal(plan_of(&b).kind, CHOICE_SAMPLE);
 	choice_plain(&b.choice, 64 * KIB, SECOND_US, 100);
@@ -68,41 +62,37 @@ static void only_the_first_wait_is_no_part_of_a_sample(void **state)
 	assert_int_equal(plan_of(&b).kind, CHOICE_COMPRESS);
 }
 
-static void a_few_late_bytes_are_no_sample(void **state)
+static void a_few_late_bytes_are_no_sample(void **)
 {
 	struct bed b = bed_of(LINK);
 
-	(void)state;
 	choice_plain(&b.choice, 300, 0, SECOND_US);
 	assert_int_equal(plan_of(&b).kind, CHOICE_SAMPLE);
 	assert_int_equal(plan_of(&b).bytes, 64 * KIB);
 }
 
-static void a_file_of_unknown_size_begins_with_a_sample(void **state)
+static void a_file_of_unknown_size_begins_with_a_sample(void **)
 {
 	struct bed b = sampled_bed_of(LINK, false);
 
-	(void)state;
 	begin_file(&b, 0, true);
 	assert_int_equal(plan_of(&b).kind, CHOICE_SAMPLE);
 }
 
-static void a_list_needs_no_sample(void **state)
+static void a_list_needs_no_sample(void **)
 {
 	struct bed b = bed_of(LINK);
 
-	(void)state;
 	b.file.is_list = true;
 	b.sender = 20;
 	for (int i = 0; i < 4; i++)
 		assert_int_equal(request(&b).kind, CHOICE_COMPRESS);
 }
 
-static void only_a_small_update_needs_no_sample(void **state)
+static void only_a_small_update_needs_no_sample(void **)
 {
 	struct bed b = bed_of(LINK);
 
-	(void)state;
 	begin_file(&b, CHOICE_TRIAL / 2, false);
 	assert_int_equal(plan_of(&b).kind, CHOICE_SAMPLE);
 	begin_file(&b, CHOICE_TRIAL + 1, true);
@@ -113,11 +103,10 @@ static void only_a_small_update_needs_no_sample(void **state)
 	}
 }
 
-static void while_work_sets_the_pace_it_samples_ever_more_rarely(void **state)
+static void while_work_sets_the_pace_it_samples_ever_more_rarely(void **)
 {
 	struct bed b = sampled_bed_of(100 * MB, false);
 
-	(void)state;
 	b.sender = 10;
 	assert_int_equal(samples_among(&b, 100), 0);
 	b.sender = 50;
@@ -125,11 +114,10 @@ static void while_work_sets_the_pace_it_samples_ever_more_rarely(void **state)
 	assert_int_equal(samples_among(&b, 100), 1);
 }
 
-static void a_window_can_show_that_the_link_is_fast(void **state)
+static void a_window_can_show_that_the_link_is_fast(void **)
 {
 	struct bed b = sampled_bed_of(LINK, true);
 
-	(void)state;
 	b.link = 300 * MB;
 	b.sent = 80;
 	request(&b);
@@ -138,38 +126,34 @@ static void a_window_can_show_that_the_link_is_fast(void **state)
 
 /* ---- Windows ---- */
 
-static void a_trial_that_pays_is_followed_by_aligned_windows(void **state)
+static void a_trial_that_pays_is_followed_by_aligned_windows(void **)
 {
 	struct bed b = sampled_bed_of(LINK, false);
 
-	(void)state;
 	assert_int_equal(request(&b).bytes, CHOICE_PEEK);
 	assert_int_equal(request(&b).bytes, CODING_WINDOW - CHOICE_PEEK);
 	assert_int_equal(request(&b).bytes, CODING_WINDOW);
 }
 
-static void no_window_is_made_short_to_align_it(void **state)
+static void no_window_is_made_short_to_align_it(void **)
 {
 	struct bed b = sampled_bed_of(LINK, true);
 
-	(void)state;
 	b.at = CODING_WINDOW - 1;
 	assert_in_range(plan_of(&b).bytes, CODING_WINDOW / 2, CODING_WINDOW);
 }
 
-static void a_very_slow_link_gets_fewer_names_at_a_time(void **state)
+static void a_very_slow_link_gets_fewer_names_at_a_time(void **)
 {
 	const struct bed b = sampled_bed_of(10000, true);
 
-	(void)state;
 	assert_in_range(plan_of(&b).bytes, 64 * KIB, 2 * MB);
 }
 
-static void names_get_time_for_a_slow_uplink_and_compression_outlives_them(void **state)
+static void names_get_time_for_a_slow_uplink_and_compression_outlives_them(void **)
 {
 	struct bed b = sampled_bed_of(32000, true);
 
-	(void)state;
 	assert_in_range(choice_upload_ms(&b.choice, 4000), 16000, 30000);
 	b = sampled_bed_of(LINK, true);
 	assert_in_range(choice_upload_ms(&b.choice, CODING_NAMES_MAX), 1, 5000);
@@ -177,9 +161,8 @@ static void names_get_time_for_a_slow_uplink_and_compression_outlives_them(void 
 	assert_int_equal(plan_of(&b).kind, CHOICE_COMPRESS);
 }
 
-static void only_the_second_timeout_in_a_row_counts(void **state)
+static void only_the_second_timeout_in_a_row_counts(void **)
 {
-	(void)state;
 	for (int is_sending_names = 0; is_sending_names < 2; is_sending_names++) {
 		struct bed b = sampled_bed_of(LINK, true);
 		choice_failed(&b.choice, &(struct choice_window){0});
@@ -200,30 +183,27 @@ static void only_the_second_timeout_in_a_row_counts(void **state)
 	assert_int_equal(plan_of(&busy).kind, CHOICE_DELTA);
 }
 
-static void wire_bytes_stand_for_as_many_as_in_the_last_window(void **state)
+static void wire_bytes_stand_for_as_many_as_in_the_last_window(void **)
 {
-	(void)state;
 	assert_int_equal(file_bytes_after(50), 2000);
 	assert_int_equal(file_bytes_after(0), 8000);
 	assert_int_equal(file_bytes_after(95), 1000);
 }
 
-static void a_window_must_save_a_tenth(void **state)
+static void a_window_must_save_a_tenth(void **)
 {
 	struct bed b = sampled_bed_of(LINK, false);
 
-	(void)state;
 	b.sent = 90;
 	assert_true(trial_pays(b));
 	b.sent = 91;
 	assert_false(trial_pays(b));
 }
 
-static void its_work_must_take_less_than_the_plain_bytes(void **state)
+static void its_work_must_take_less_than_the_plain_bytes(void **)
 {
 	struct bed b = sampled_bed_of(LINK, false);
 
-	(void)state;
 	b.sent = 60;
 	b.sender = 95;
 	assert_true(trial_pays(b));
@@ -235,11 +215,10 @@ static void its_work_must_take_less_than_the_plain_bytes(void **state)
 	assert_false(trial_pays(b));
 }
 
-static void waiting_and_storing_are_no_work(void **state)
+static void waiting_and_storing_are_no_work(void **)
 {
 	struct bed b = sampled_bed_of(LINK, false);
 
-	(void)state;
 	b.sent = 60;
 	b.waiting = b.receiver = b.storing = 500;
 	assert_true(trial_pays(b));
@@ -247,13 +226,12 @@ static void waiting_and_storing_are_no_work(void **state)
 	assert_false(trial_pays(b));
 }
 
-static void work_is_ended_when_the_plain_bytes_would_have_come(void **state)
+static void work_is_ended_when_the_plain_bytes_would_have_come(void **)
 {
 	const struct bed b = sampled_bed_of(LINK, true);
 	struct choice_window w = {
 		.bytes = LINK, .sender_us = 2 * SECOND_US, .all_us = 2 * SECOND_US};
 
-	(void)state;
 	assert_false(choice_ends_scan(&b.choice, LINK, CHOICE_LOSS_US));
 	assert_true(choice_ends_scan(&b.choice, LINK, 2 * SECOND_US));
 	assert_true(choice_ends_window(&b.choice, &w));
@@ -261,21 +239,19 @@ static void work_is_ended_when_the_plain_bytes_would_have_come(void **state)
 	assert_false(choice_ends_window(&b.choice, &w));
 }
 
-static void a_scan_is_short_until_one_has_been_of_use(void **state)
+static void a_scan_is_short_until_one_has_been_of_use(void **)
 {
 	struct bed b = sampled_bed_of(LINK, true);
 
-	(void)state;
 	assert_true(choice_ends_scan(&b.choice, LINK, SECOND_US));
 	request(&b);
 	assert_false(choice_ends_scan(&b.choice, LINK, SECOND_US));
 }
 
-static void work_is_not_ended_before_the_link_is_measured(void **state)
+static void work_is_not_ended_before_the_link_is_measured(void **)
 {
 	struct bed b = bed_of(LINK);
 
-	(void)state;
 	begin_file(&b, MB, true);
 	request(&b);
 	assert_false(choice_ends_scan(&b.choice, MB, 100 * SECOND_US));
@@ -285,12 +261,11 @@ static void work_is_not_ended_before_the_link_is_measured(void **state)
 
 /* ---- Rests ---- */
 
-static void rests_double_until_a_window_pays(void **state)
+static void rests_double_until_a_window_pays(void **)
 {
 	static const uint64_t trials[] = {0, 0, 1, 3, 7};
 	struct bed b = sampled_bed_of(LINK, false);
 
-	(void)state;
 	b.sent = 100;
 	for (size_t i = 0; i < COUNT(trials); i++)
 		assert_int_equal(bytes_before(&b, CHOICE_COMPRESS), trials[i] * CHOICE_TRIAL);
@@ -301,11 +276,10 @@ static void rests_double_until_a_window_pays(void **state)
 	assert_int_equal(request(&b).kind, CHOICE_COMPRESS);
 }
 
-static void a_rest_ends_with_its_file(void **state)
+static void a_rest_ends_with_its_file(void **)
 {
 	struct bed b = sampled_bed_of(LINK, false);
 
-	(void)state;
 	b.sent = 100;
 	while (plan_of(&b).kind != CHOICE_PLAIN)
 		request(&b);
@@ -313,12 +287,11 @@ static void a_rest_ends_with_its_file(void **state)
 	assert_int_equal(plan_of(&b).kind, CHOICE_COMPRESS);
 }
 
-static void naming_rests_if_it_finds_little(void **state)
+static void naming_rests_if_it_finds_little(void **)
 {
 	static const uint64_t windows[] = {0, 0, 1, 3, 7};
 	struct bed b = sampled_bed_of(LINK, true);
 
-	(void)state;
 	b.copied = 3;
 	for (int i = 0; i < 5; i++)
 		assert_int_equal(request(&b).kind, CHOICE_DELTA);
@@ -327,11 +300,10 @@ static void naming_rests_if_it_finds_little(void **state)
 		assert_int_equal(bytes_before(&b, CHOICE_DELTA), windows[i] * CODING_WINDOW);
 }
 
-static void failures_in_a_row_are_followed_by_ever_more_plain_bytes(void **state)
+static void failures_in_a_row_are_followed_by_ever_more_plain_bytes(void **)
 {
 	struct bed b = sampled_bed_of(LINK, false);
 
-	(void)state;
 	b.refuses = true;
 	request(&b);
 	uint64_t first = bytes_before(&b, CHOICE_COMPRESS);
@@ -345,11 +317,10 @@ static void failures_in_a_row_are_followed_by_ever_more_plain_bytes(void **state
 	assert_int_equal(bytes_before(&b, CHOICE_COMPRESS), first);
 }
 
-static void work_that_saves_nothing_is_a_loss_even_if_it_delays_nothing(void **state)
+static void work_that_saves_nothing_is_a_loss_even_if_it_delays_nothing(void **)
 {
 	struct bed b = sampled_bed_of(LINK, true);
 
-	(void)state;
 	b.sent = 100;
 	b.sender = 40;
 	request(&b);
@@ -357,11 +328,10 @@ static void work_that_saves_nothing_is_a_loss_even_if_it_delays_nothing(void **s
 	assert_int_equal(plan_of(&b).kind, CHOICE_PLAIN);
 }
 
-static void the_round_trips_of_futile_trials_are_a_loss(void **state)
+static void the_round_trips_of_futile_trials_are_a_loss(void **)
 {
 	struct bed b = sampled_bed_of(LINK, false);
 
-	(void)state;
 	b.sent = 100;
 	begin_file(&b, MB, false);
 	assert_int_equal(plan_of(&b).bytes, CHOICE_TRIAL);
@@ -372,9 +342,8 @@ static void the_round_trips_of_futile_trials_are_a_loss(void **state)
 	assert_int_equal(plan_of(&b).kind, CHOICE_PLAIN);
 }
 
-static void futile_coding_costs_at_most_a_twentieth_and_a_second(void **state)
+static void futile_coding_costs_at_most_a_twentieth_and_a_second(void **)
 {
-	(void)state;
 	for (uint64_t link = 180 * MB; link > MB; link /= 3) {
 		for (uint64_t size = MB / 10; size <= 1000 * MB; size *= 10) {
 			check_futile_release(link, size, false);
@@ -395,23 +364,21 @@ static void assert_old_range(
 	assert_int_equal(got.end, end * MIB);
 }
 
-static void the_old_range_has_margins_within_the_old_file(void **state)
+static void the_old_range_has_margins_within_the_old_file(void **)
 {
 	const struct bed b = bed_of(LINK);
 
-	(void)state;
 	assert_old_range(&b, (struct choice_range){0, 32}, 0, 40);
 	assert_old_range(&b, (struct choice_range){100, 101}, 99, 102);
 	assert_old_range(&b, (struct choice_range){990, 1022}, 982, 1000);
 	assert_old_range(&b, (struct choice_range){2000, 2032}, 1000, 1000);
 }
 
-static void it_follows_the_last_match_and_after_misses_the_ends_in_turn(void **state)
+static void it_follows_the_last_match_and_after_misses_the_ends_in_turn(void **)
 {
 	const struct choice_range window = {508, 532};
 	struct bed b = sampled_bed_of(LINK, true);
 
-	(void)state;
 	b.file.size = 1100 * MIB;
 	b.shift = -5 * (int64_t)MIB;
 	request(&b);
@@ -426,11 +393,10 @@ static void it_follows_the_last_match_and_after_misses_the_ends_in_turn(void **s
 
 /* ---- Hiccups and refusals ---- */
 
-static void a_slow_window_that_has_halved_the_bytes_may_be_a_hiccup(void **state)
+static void a_slow_window_that_has_halved_the_bytes_may_be_a_hiccup(void **)
 {
 	struct bed b = sampled_bed_of(LINK, true);
 
-	(void)state;
 	b.sent = 50;
 	b.scan = 200;
 	request(&b);
@@ -444,11 +410,10 @@ static void a_slow_window_that_has_halved_the_bytes_may_be_a_hiccup(void **state
 		assert_int_equal(request(&b).kind, CHOICE_DELTA);
 }
 
-static void after_refusals_it_asks_again_soon_with_a_short_scan(void **state)
+static void after_refusals_it_asks_again_soon_with_a_short_scan(void **)
 {
 	struct bed b = sampled_bed_of(LINK, true);
 
-	(void)state;
 	for (unsigned i = 0; i < 4; i++) {
 		choice_refused(&b.choice);
 		assert_int_equal(plan_of(&b).reason, CHOICE_REFUSED);
@@ -459,11 +424,10 @@ static void after_refusals_it_asks_again_soon_with_a_short_scan(void **state)
 	assert_true(plan_of(&b).bytes > CHOICE_TRIAL);
 }
 
-static void it_waits_for_a_coder_as_for_a_scan_but_not_twice_in_vain(void **state)
+static void it_waits_for_a_coder_as_for_a_scan_but_not_twice_in_vain(void **)
 {
 	struct bed b = sampled_bed_of(LINK, true);
 
-	(void)state;
 	assert_false(choice_ends_wait(&b.choice, LINK, CHOICE_LOSS_US));
 	assert_true(choice_ends_wait(&b.choice, LINK, SECOND_US));
 	choice_refused(&b.choice);
@@ -474,11 +438,10 @@ static void it_waits_for_a_coder_as_for_a_scan_but_not_twice_in_vain(void **stat
 
 /* ---- Reasons ---- */
 
-static void each_plan_says_why_it_is_no_delta(void **state)
+static void each_plan_says_why_it_is_no_delta(void **)
 {
 	struct bed b = sampled_bed_of(CHOICE_FAST, true);
 
-	(void)state;
 	assert_int_equal(plan_of(&b).reason, CHOICE_FAST_LINK);
 	b.choice.is_offered = false;
 	assert_int_equal(plan_of(&b).reason, CHOICE_NOT_OFFERED);
@@ -502,7 +465,7 @@ static void each_plan_says_why_it_is_no_delta(void **state)
 	assert_int_equal(plan_of(&b).reason, CHOICE_NO_OLD);
 }
 
-static void a_scan_that_was_cut_says_nothing_of_the_old_file(void **state)
+static void a_scan_that_was_cut_says_nothing_of_the_old_file(void **)
 {
 	struct bed b = sampled_bed_of(LINK, true);
 	const struct choice_window w = {.bytes = MB,
@@ -511,7 +474,6 @@ static void a_scan_that_was_cut_says_nothing_of_the_old_file(void **state)
 		.is_scan_cut = true,
 		.prepare_us = SECOND_US};
 
-	(void)state;
 	assert_int_equal(choice_miss(&w), CHOICE_SLOW_WORK);
 	choice_coded(&b.choice, &b.file, &w);
 	assert_int_equal(plan_of(&b).reason, CHOICE_SLOW_WORK);
@@ -519,11 +481,10 @@ static void a_scan_that_was_cut_says_nothing_of_the_old_file(void **state)
 
 /* ---- From far away ---- */
 
-static void only_round_trips_call_for_several_windows(void **state)
+static void only_round_trips_call_for_several_windows(void **)
 {
 	struct bed b = far_bed();
 
-	(void)state;
 	assert_int_equal(lanes_of(b, 8, CHOICE_FAR_MS), CHOICE_LANES);
 	assert_int_equal(lanes_of(b, 2, CHOICE_FAR_MS), 2);
 	assert_int_equal(lanes_of(b, 8, CHOICE_FAR_MS - 1), 1);
@@ -539,11 +500,10 @@ static void only_round_trips_call_for_several_windows(void **state)
 	assert_int_equal(lanes_of(b, 8, FAR_MS), 1);
 }
 
-static void far_windows_share_a_trial_and_then_a_whole_window(void **state)
+static void far_windows_share_a_trial_and_then_a_whole_window(void **)
 {
 	struct bed b = far_bed();
 
-	(void)state;
 	assert_int_equal(plan_of(&b).bytes, CHOICE_TRIAL);
 	assert_old_range(&b, (struct choice_range){100, 102}, 93, 109);
 	b.file.has_old = false;
@@ -557,11 +517,10 @@ static void far_windows_share_a_trial_and_then_a_whole_window(void **state)
 	assert_int_equal(lanes_of(b, 8, FAR_MS), CHOICE_LANES);
 }
 
-static void windows_that_miss_together_are_one_trial_and_ranges_follow(void **state)
+static void windows_that_miss_together_are_one_trial_and_ranges_follow(void **)
 {
 	struct bed b = far_bed();
 
-	(void)state;
 	b.sent = 100;
 	b.copied = 0;
 	end_lanes(&b, CHOICE_TRIAL / CHOICE_LANES, 2);
@@ -572,11 +531,10 @@ static void windows_that_miss_together_are_one_trial_and_ranges_follow(void **st
 	assert_int_equal(plan_of(&b).kind, CHOICE_DELTA);
 }
 
-static void naming_rests_from_the_end_of_the_windows_that_were_under_way(void **state)
+static void naming_rests_from_the_end_of_the_windows_that_were_under_way(void **)
 {
 	struct bed b = far_bed();
 
-	(void)state;
 	b.copied = 0;
 	end_lanes(&b, 8 * MIB, 0);
 	assert_int_equal(plan_of(&b).kind, CHOICE_DELTA);
@@ -584,12 +542,11 @@ static void naming_rests_from_the_end_of_the_windows_that_were_under_way(void **
 	assert_int_equal(bytes_before(&b, CHOICE_DELTA), 8 * MIB);
 }
 
-static void the_work_of_far_windows_overlaps(void **state)
+static void the_work_of_far_windows_overlaps(void **)
 {
 	struct bed b = far_bed();
 	struct choice_window w = lane_of(LINK, 2 * SECOND_US);
 
-	(void)state;
 	assert_false(choice_ends_window(&b.choice, &w));
 	b.sent = 60;
 	end_lanes(&b, 2 * MB, 3);
@@ -599,12 +556,11 @@ static void the_work_of_far_windows_overlaps(void **state)
 	assert_false(b.choice.has_paid);
 }
 
-static void a_starved_sender_gets_the_link_measured_at_once_and_only_once(void **state)
+static void a_starved_sender_gets_the_link_measured_at_once_and_only_once(void **)
 {
 	struct bed b = far_bed();
 	struct choice_window w = lane_of(3 * MB, 1200000);
 
-	(void)state;
 	assert_true(choice_ends_window(&b.choice, &w));
 	choice_coded(&b.choice, &b.file, &w);
 	assert_int_equal(request(&b).kind, CHOICE_RANGES);
@@ -614,11 +570,10 @@ static void a_starved_sender_gets_the_link_measured_at_once_and_only_once(void *
 	assert_false(choice_ends_window(&b.choice, &w));
 }
 
-static void a_scout_has_only_to_save_and_ending_the_ranges_is_a_loss(void **state)
+static void a_scout_has_only_to_save_and_ending_the_ranges_is_a_loss(void **)
 {
 	struct bed b = far_bed();
 
-	(void)state;
 	b.scan = 1000;
 	assert_false(scout_pays(&b, 95));
 	assert_int_equal(request(&b).bytes, CHOICE_TRIAL + CHOICE_SCOUT);
@@ -628,12 +583,11 @@ static void a_scout_has_only_to_save_and_ending_the_ranges_is_a_loss(void **stat
 	assert_true(plan_of(&b).bytes > 10 * LINK);
 }
 
-static void a_later_sample_from_far_away_is_rare_and_goes_to_ranges(void **state)
+static void a_later_sample_from_far_away_is_rare_and_goes_to_ranges(void **)
 {
 	struct bed b = far_bed();
 	unsigned rounds = 0;
 
-	(void)state;
 	b.sent = 1;
 	for (; plan_of(&b).kind == CHOICE_DELTA; rounds++)
 		end_lanes(&b, 8 * MB, 4);

@@ -5,7 +5,7 @@
 #include "bytes.h"
 
 /* All versions must agree. The values come from a Python program that follows PROTOCOL.md. */
-static void cuts_and_names_never_change(void **state)
+static void cuts_and_names_never_change(void **)
 {
 	static const struct {
 		size_t len;
@@ -15,7 +15,6 @@ static void cuts_and_names_never_change(void **state)
 	static uint8_t data[4 * MIB];
 	uint64_t count = 0, sum = 0;
 
-	(void)state;
 	fill_noise(data, sizeof(data), 1);
 	for (size_t at = 0, n; (n = chunk_cut(data + at, sizeof(data) - at, true)) > 0; at += n) {
 		uint64_t name = chunk_name(data + at, n, 0x0123456789abcdef);
@@ -30,11 +29,10 @@ static void cuts_and_names_never_change(void **state)
 	assert_int_equal(sum, 0xd6218d2657d4accd);
 }
 
-static void a_cut_stays_with_its_bytes_unless_the_chunk_is_too_short(void **state)
+static void a_cut_stays_with_its_bytes_unless_the_chunk_is_too_short(void **)
 {
 	uint8_t data[2 * CHUNK_MAX];
 
-	(void)state;
 	fill_noise(data, sizeof(data), 1);
 	size_t cut = chunk_cut(data, CHUNK_MAX, false);
 	for (size_t len = cut; len >= CHUNK_MIN; len--)
@@ -42,12 +40,11 @@ static void a_cut_stays_with_its_bytes_unless_the_chunk_is_too_short(void **stat
 	assert_true(chunk_cut(data + cut - (CHUNK_MIN - 1), CHUNK_MAX, false) >= CHUNK_MIN);
 }
 
-static void without_a_cut_a_chunk_ends_at_its_limit_or_with_the_file(void **state)
+static void without_a_cut_a_chunk_ends_at_its_limit_or_with_the_file(void **)
 {
 	static const uint8_t zeros[CHUNK_MAX + 1];
 	static const size_t lengths[] = {0, 1, CHUNK_MIN - 2, CHUNK_MIN, CHUNK_MAX - 1};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(lengths); i++) {
 		const uint8_t *tail = zeros + sizeof(zeros) - lengths[i];
 		assert_int_equal(chunk_cut(tail, lengths[i], false), 0);

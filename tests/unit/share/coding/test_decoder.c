@@ -69,59 +69,51 @@ static void expect_steps(const char *steps, const uint8_t *bytes, size_t len)
 	}
 }
 
-static void instructions_become_steps(void **state)
+static void instructions_become_steps(void **)
 {
-	(void)state;
 	EXPECT("ab<copy 3+2><work 4000000000>c", FRAME(10), DATA(2), RAW(2), 'a', 'b', COPY(3, 2),
 		WORK(4000000000), DATA(1), RAW(1), 'c', END);
 	decoder_free(NULL);
 }
 
-static void a_response_may_have_several_frames(void **state)
+static void a_response_may_have_several_frames(void **)
 {
-	(void)state;
 	EXPECT("ab", FRAME(10), DATA(2), RAW(1), 'a', END, FRAME(10), END, FRAME(10), RAW(1), 'b');
 }
 
-static void only_named_chunks_are_copied(void **state)
+static void only_named_chunks_are_copied(void **)
 {
-	(void)state;
 	EXPECT("<copy 0+10>", FRAME(10), COPY(0, NAMES));
 	EXPECT("<bad>", FRAME(10), COPY(1, NAMES));
 	EXPECT("<bad>", FRAME(10), COPY(UINT32_MAX, 2));
 }
 
-static void instructions_that_bring_nothing_are_bad(void **state)
+static void instructions_that_bring_nothing_are_bad(void **)
 {
-	(void)state;
 	EXPECT("<bad>", FRAME(10), DATA(0));
 	EXPECT("<bad>", FRAME(10), COPY(0, 0));
 	EXPECT("<work 1><copy 0+1><work 2><bad>", FRAME(10), WORK(1), COPY(0, 1), WORK(2), WORK(3));
 }
 
-static void an_unknown_instruction_is_bad(void **state)
+static void an_unknown_instruction_is_bad(void **)
 {
-	(void)state;
 	EXPECT("<bad>", FRAME(10), INSTRUCTION(0, 1, 0));
 	EXPECT("<bad>", FRAME(10), INSTRUCTION(4, 1, 0));
 }
 
-static void other_bytes_than_zstd_are_bad(void **state)
+static void other_bytes_than_zstd_are_bad(void **)
 {
-	(void)state;
 	EXPECT("<bad>", '<', 'h', 't', 'm', 'l', '>');
 }
 
-static void the_window_is_limited(void **state)
+static void the_window_is_limited(void **)
 {
-	(void)state;
 	EXPECT("<work 1>", FRAME(CODING_ZSTD_LOG), WORK(1));
 	EXPECT("<bad>", FRAME(CODING_ZSTD_LOG + 1), WORK(1));
 }
 
-static void a_legacy_frame_is_bad_wherever_it_begins(void **state)
+static void a_legacy_frame_is_bad_wherever_it_begins(void **)
 {
-	(void)state;
 	EXPECT("<bad>", LEGACY_FRAME);
 	EXPECT("<work 1><bad>", FRAME(10), WORK(1), END, LEGACY_FRAME);
 	EXPECT("<bad>", 0x28, LEGACY_FRAME);
@@ -129,12 +121,11 @@ static void a_legacy_frame_is_bad_wherever_it_begins(void **state)
 	EXPECT("<bad>", 0x28, 0xb5, 0x2f, 0xfd, 0xcb, [17] = LEGACY_FRAME);
 }
 
-static void a_long_block_comes_out_without_further_input(void **state)
+static void a_long_block_comes_out_without_further_input(void **)
 {
 	static const uint8_t response[] = {FRAME(17), DATA(131072), REPEAT(131072, 'x')};
 	char *text = steps_of(response, sizeof(response), sizeof(response), 1);
 
-	(void)state;
 	assert_int_equal(strspn(text, "x"), 131072);
 	assert_int_equal(strlen(text), 131072);
 	free(text);

@@ -157,33 +157,30 @@ static struct decoded finish(struct bed *b)
 
 /* ---- Single rules ---- */
 
-static void an_unchanged_file_is_one_copy(void **state)
+static void an_unchanged_file_is_one_copy(void **)
 {
 	struct bed b = bed_with_noise(SIZE);
 
-	(void)state;
 	add_bytes(&b, SIZE, true);
 	const struct decoded got = finish(&b);
 	assert_true(got.copies == 1 && got.copied == SIZE);
 	encoder_free(NULL);
 }
 
-static void an_insertion_costs_only_the_chunks_around_it(void **state)
+static void an_insertion_costs_only_the_chunks_around_it(void **)
 {
 	struct bed b = bed_with_noise(SIZE);
 
-	(void)state;
 	memmove(fresh + SIZE / 2 + 1, fresh + SIZE / 2, SIZE / 2);
 	add_bytes(&b, SIZE + 1, true);
 	assert_int_equal(finish(&b).copies, 2);
 	assert_true(b.sent < CHUNK_MAX);
 }
 
-static void equal_chunks_are_copied_in_the_longest_runs(void **state)
+static void equal_chunks_are_copied_in_the_longest_runs(void **)
 {
 	struct bed b = bed_of(1);
 
-	(void)state;
 	memset(old, 0, SIZE);
 	memset(fresh, 0, 3 * SIZE);
 	name_file(&b, SIZE);
@@ -192,11 +189,10 @@ static void equal_chunks_are_copied_in_the_longest_runs(void **state)
 	assert_int_equal(finish(&b).copies, 3);
 }
 
-static void a_chunk_is_found_among_the_most_names(void **state)
+static void a_chunk_is_found_among_the_most_names(void **)
 {
 	struct bed b = bed_of(1);
 
-	(void)state;
 	fill_noise(old, (size_t)8 * CODING_NAMES_MAX, 1);
 	while (b.request.count < CODING_NAMES_MAX)
 		name_file(&b, 8);
@@ -208,9 +204,8 @@ static void a_chunk_is_found_among_the_most_names(void **state)
 	assert_int_equal(finish(&b).copied, b.added);
 }
 
-static void noise_hardly_grows(void **state)
+static void noise_hardly_grows(void **)
 {
-	(void)state;
 	for (size_t named = 0; named <= 1; named++) {
 		struct bed b = bed_with_noise(named);
 		fill_noise(fresh, 2 * ENCODER_ROOM, 2);
@@ -221,11 +216,10 @@ static void noise_hardly_grows(void **state)
 	}
 }
 
-static void little_is_held_back_without_a_flush(void **state)
+static void little_is_held_back_without_a_flush(void **)
 {
 	struct bed b = bed_with_noise(0);
 
-	(void)state;
 	while (b.added < SIZE) {
 		add_bytes(&b, 4 * KIB, false);
 		assert_true(b.added - decode(&b, b.sent).len < 16 * KIB);
@@ -233,11 +227,10 @@ static void little_is_held_back_without_a_flush(void **state)
 	finish(&b);
 }
 
-static void an_incomplete_chunk_waits_only_if_there_are_names(void **state)
+static void an_incomplete_chunk_waits_only_if_there_are_names(void **)
 {
 	struct bed b = bed_with_noise(SIZE);
 
-	(void)state;
 	add_bytes(&b, offsets[3] - 1, false);
 	assert_int_equal(flush_and_decode(&b, 0).len, offsets[2]);
 	add_bytes(&b, 0, true);
@@ -248,11 +241,10 @@ static void an_incomplete_chunk_waits_only_if_there_are_names(void **state)
 	finish(&b);
 }
 
-static void a_flush_reports_the_work_if_something_was_coded(void **state)
+static void a_flush_reports_the_work_if_something_was_coded(void **)
 {
 	struct bed b = bed_with_noise(0);
 
-	(void)state;
 	assert_int_equal(flush_and_decode(&b, 5).works, 0);
 	add_bytes(&b, 1, false);
 	assert_int_equal(flush_and_decode(&b, 6).work_us, 6);
@@ -277,9 +269,8 @@ static size_t cost_of_equal_files(bool are_private)
 	return b.sent;
 }
 
-static void files_are_compressed_together_only_within_a_frame(void **state)
+static void files_are_compressed_together_only_within_a_frame(void **)
 {
-	(void)state;
 	assert_true(cost_of_equal_files(false) < 200);
 	assert_true(cost_of_equal_files(true) > 5000);
 }
@@ -360,23 +351,21 @@ static size_t check_random_update(uint64_t seed)
 	return copied[0];
 }
 
-static void what_was_coded_is_decoded_however_it_is_cut(void **state)
+static void what_was_coded_is_decoded_however_it_is_cut(void **)
 {
 	uint64_t seed = rng_mix(test_seed());
 	size_t copied = 0;
 
-	(void)state;
 	for (int i = 0; i < test_size(100, 5000); i++)
 		copied += check_random_update(seed++);
 	assert_true(copied > 0);
 }
 
-static void a_response_that_ends_at_any_byte_gives_a_prefix(void **state)
+static void a_response_that_ends_at_any_byte_gives_a_prefix(void **)
 {
 	struct bed b = bed_with_noise(SIZE);
 	size_t len = 0;
 
-	(void)state;
 	memset(fresh + SIZE, 'x', SIZE);
 	add_bytes(&b, SIZE, true);
 	encoder_flush(b.encoder, 1);

@@ -25,7 +25,7 @@ static struct coding_request head_of(uint64_t first, uint64_t end, uint32_t coun
 	return (struct coding_request){first, end, .count = count};
 }
 
-static void the_bytes_of_a_head_never_change(void **state)
+static void the_bytes_of_a_head_never_change(void **)
 {
 	static const uint8_t body[92 + 2 * 8] = {0, 0, 0, 1, 0, 0, 0, 2, 0, 0, 0, 1, 0, 0, 0, 3, 1,
 		2, 3, 4, 5, 6, 7, 8, 0, 0, 0, 2, 0x01, 0x02, [91] = 0x80};
@@ -34,7 +34,6 @@ static void the_bytes_of_a_head_never_change(void **state)
 	struct coding_request got;
 	uint8_t head[CODING_HEAD_LEN];
 
-	(void)state;
 	memset(head, 0xff, sizeof(head));
 	coding_write_head(&r, head);
 	assert_memory_equal(head, body, sizeof(head));
@@ -45,12 +44,11 @@ static void the_bytes_of_a_head_never_change(void **state)
 	assert_ptr_equal(got.names, body + 92);
 }
 
-static void lines_follow_the_names_only_in_a_request_for_files(void **state)
+static void lines_follow_the_names_only_in_a_request_for_files(void **)
 {
 	uint8_t body[CODING_HEAD_LEN + CODING_NAME_LEN + 5] = {0};
 	struct coding_request r = head_of(0, 0, 1);
 
-	(void)state;
 	coding_write_head(&r, body);
 	assert_true(coding_read_request(body, sizeof(body), false, &r));
 	assert_ptr_equal(r.lines, body + sizeof(body) - 5);
@@ -58,24 +56,21 @@ static void lines_follow_the_names_only_in_a_request_for_files(void **state)
 	assert_false(is_accepted(head_of(0, 1, 1), sizeof(body), true));
 }
 
-static void a_truncated_body_is_refused(void **state)
+static void a_truncated_body_is_refused(void **)
 {
-	(void)state;
 	for (size_t len = 1; len < CODING_HEAD_LEN + 2 * CODING_NAME_LEN; len++)
 		assert_false(is_accepted(head_of(0, 0, 2), len, false));
 }
 
-static void too_many_names_are_refused(void **state)
+static void too_many_names_are_refused(void **)
 {
-	(void)state;
 	assert_true(is_accepted(head_of(0, 0, CODING_NAMES_MAX), CODING_BODY_MAX, false));
 	assert_false(is_accepted(head_of(0, 0, CODING_NAMES_MAX + 1), CODING_BODY_MAX, false));
 	assert_false(is_accepted(head_of(0, 0, UINT32_MAX), CODING_BODY_MAX, false));
 }
 
-static void a_range_has_from_one_byte_to_a_window(void **state)
+static void a_range_has_from_one_byte_to_a_window(void **)
 {
-	(void)state;
 	assert_true(is_accepted(head_of(5, 6, 0), CODING_HEAD_LEN, true));
 	assert_true(is_accepted(head_of(5, 5 + CODING_WINDOW, 0), CODING_HEAD_LEN, true));
 	assert_false(is_accepted(head_of(5, 6 + CODING_WINDOW, 0), CODING_HEAD_LEN, true));
@@ -83,9 +78,8 @@ static void a_range_has_from_one_byte_to_a_window(void **state)
 	assert_false(is_accepted(head_of(UINT64_MAX, 5, 0), CODING_HEAD_LEN, true));
 }
 
-static void a_request_for_files_has_no_range(void **state)
+static void a_request_for_files_has_no_range(void **)
 {
-	(void)state;
 	assert_false(is_accepted(head_of(0, 1, 0), CODING_HEAD_LEN, false));
 	assert_false(is_accepted(head_of(1, 0, 0), CODING_HEAD_LEN, false));
 }

@@ -6,23 +6,21 @@
 
 #define OF(...) no_delta_of((const uint64_t[CHOICE_REASONS]){__VA_ARGS__})
 
-static void it_speaks_if_most_of_many_bytes_were_no_delta(void **state)
+static void it_speaks_if_most_of_many_bytes_were_no_delta(void **)
 {
 	const struct no_delta none = OF(3 * M, [CHOICE_FAILED] = 3 * M);
 
-	(void)state;
 	assert_int_equal(none.bytes, 0);
 	assert_null(no_delta_text(&none));
 	assert_int_equal(OF([CHOICE_FAILED] = M - 1).bytes, 0);
 	assert_int_equal(OF(M - 1, [CHOICE_FAILED] = M).bytes, M);
 }
 
-static void the_reason_with_the_most_bytes_is_given(void **state)
+static void the_reason_with_the_most_bytes_is_given(void **)
 {
 	struct no_delta n = OF(
 		3 * M, [CHOICE_FAST_LINK] = M, [CHOICE_DIFFERENT] = 2 * M, [CHOICE_FAILED] = M);
 
-	(void)state;
 	assert_int_equal(n.reason, CHOICE_DIFFERENT);
 	no_delta_add(&n, OF([CHOICE_REFUSED] = M));
 	assert_int_equal(n.reason, CHOICE_DIFFERENT);
@@ -31,9 +29,8 @@ static void the_reason_with_the_most_bytes_is_given(void **state)
 	assert_int_equal(n.bytes, 11 * M);
 }
 
-static void each_reason_has_its_words(void **state)
+static void each_reason_has_its_words(void **)
 {
-	(void)state;
 	for (enum choice_reason reason = CHOICE_NO_REASON + 1; reason < CHOICE_REASONS; reason++)
 		assert_non_null(no_delta_text(&(struct no_delta){M, reason}));
 }

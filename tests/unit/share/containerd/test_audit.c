@@ -59,9 +59,8 @@ static void pass(uint64_t ms)
 	now_ms += 500;
 }
 
-static int start(void **state)
+static int start(void **)
 {
-	(void)state;
 	strcpy(top, "/tmp/dht-audit-XXXXXX");
 	assert_non_null(mkdtemp(top));
 	assert_int_equal(mkdir(in_store("ingest"), 0700), 0);
@@ -72,24 +71,19 @@ static int start(void **state)
 	return 0;
 }
 
-static int remove_one(const char *path, const struct stat *st, int kind, struct FTW *at)
+static int remove_one(const char *path, const struct stat *, int, struct FTW *)
 {
-	(void)st;
-	(void)kind;
-	(void)at;
 	return remove(path);
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	audit_free(audit);
 	return nftw(top, remove_one, 4, FTW_DEPTH | FTW_PHYS);
 }
 
-static void an_image_without_a_request(void **state)
+static void an_image_without_a_request(void **)
 {
-	(void)state;
 	assert_false(audit_has(audit, AUDIT_NOT_ASKED));
 	image_arrives(1);
 	assert_true(audit_has(audit, AUDIT_NOT_ASKED));
@@ -97,9 +91,8 @@ static void an_image_without_a_request(void **state)
 	assert_false(audit_has(audit, AUDIT_NOT_ASKED));
 }
 
-static void the_rest_of_an_earlier_pull_does_not_count(void **state)
+static void the_rest_of_an_earlier_pull_does_not_count(void **)
 {
-	(void)state;
 	image_arrives(1);
 	poll(NULL, 0, 30); /* for the next tick of the file system's clock */
 	audit_free(audit);
@@ -111,9 +104,8 @@ static void the_rest_of_an_earlier_pull_does_not_count(void **state)
 	assert_false(audit_has(audit, AUDIT_NOT_ASKED));
 }
 
-static void images_from_before_the_start_do_not_count(void **state)
+static void images_from_before_the_start_do_not_count(void **)
 {
-	(void)state;
 	image_arrives(1);
 	audit_free(audit);
 	poll(NULL, 0, 30); /* for the next tick of the file system's clock */
@@ -123,17 +115,15 @@ static void images_from_before_the_start_do_not_count(void **state)
 	assert_false(audit_has(audit, AUDIT_NOT_ASKED));
 }
 
-static void an_oci_folder_is_no_content_store(void **state)
+static void an_oci_folder_is_no_content_store(void **)
 {
-	(void)state;
 	assert_int_equal(rmdir(in_store("ingest")), 0);
 	image_arrives(1);
 	assert_false(audit_has(audit, AUDIT_NOT_ASKED));
 }
 
-static void a_deleted_image_is_not_discarded(void **state)
+static void a_deleted_image_is_not_discarded(void **)
 {
-	(void)state;
 	image_arrives(1);
 	unlink(blob(3));
 	pass(AUDIT_GONE_MS / 4);
@@ -143,9 +133,8 @@ static void a_deleted_image_is_not_discarded(void **state)
 	assert_false(audit_has(audit, AUDIT_DISCARDS));
 }
 
-static void layers_are_discarded_until_one_is_kept(void **state)
+static void layers_are_discarded_until_one_is_kept(void **)
 {
-	(void)state;
 	image_arrives(1);
 	unlink(blob(3));
 	pass(AUDIT_GONE_MS);
@@ -158,11 +147,10 @@ static void layers_are_discarded_until_one_is_kept(void **state)
 	assert_false(audit_has(audit, AUDIT_DISCARDS));
 }
 
-static void a_layer_goes_before_it_is_hashed(void **state)
+static void a_layer_goes_before_it_is_hashed(void **)
 {
 	char data[PATH_MAX];
 
-	(void)state;
 	snprintf(data, sizeof(data), "%s", in_store("ingest/data"));
 	blobs_arrive(1, 2);
 	assert_int_equal(mknod(data, S_IFREG | 0600, 0), 0);
@@ -173,11 +161,10 @@ static void a_layer_goes_before_it_is_hashed(void **state)
 }
 
 /* access() goes by the real user, and ignores capabilities. */
-static void a_store_that_only_a_capability_opens(void **state)
+static void a_store_that_only_a_capability_opens(void **)
 {
 	static struct ingest_stores stores = {.count = 1};
 
-	(void)state;
 	if (geteuid() != 0 || setresuid(4711, 0, 0) != 0)
 		skip();
 	strcpy(stores.paths[0], top);

@@ -27,22 +27,20 @@ static bool gives_up(struct detours *d, uint64_t ms, uint64_t own, uint64_t load
 	return is_slow;
 }
 
-static void a_relay_gives_up_if_all_are_slow_and_much_is_left(void **state)
+static void a_relay_gives_up_if_all_are_slow_and_much_is_left(void **)
 {
 	struct detours d = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-	(void)state;
 	assert_true(gives_up(&d, 5000, 2 * MB, 4 * MB, 2 * MB, 1));
 	assert_false(gives_up(&d, 4999, 2 * MB, 4 * MB, 2 * MB, 1));
 	assert_false(gives_up(&d, 5000, 2 * MB, 5 * MB, 2 * MB, 1));
 	assert_false(gives_up(&d, 5000, 2 * MB, 4 * MB, MB, 1));
 }
 
-static void a_client_that_the_registry_has_failed_gets_patience(void **state)
+static void a_client_that_the_registry_has_failed_gets_patience(void **)
 {
 	struct detours d = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-	(void)state;
 	detours_note(&d, &blob, DETOUR_CUT, 0);
 	assert_int_equal(ask(&d, other, 0, 1), DETOUR_NONE);
 	assert_int_equal(ask(&d, blob, 0, 1), DETOUR_SENT);
@@ -55,11 +53,10 @@ static void a_client_that_the_registry_has_failed_gets_patience(void **state)
 }
 
 /* containerd does not ask again for a layer that was cut, if another one has ended the pull. */
-static void a_new_pull_of_the_repository_is_a_retry_even_if_it_resumes(void **state)
+static void a_new_pull_of_the_repository_is_a_retry_even_if_it_resumes(void **)
 {
 	struct detours d = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-	(void)state;
 	detours_note(&d, &blob, DETOUR_CUT, 0);
 	detours_note(&d, &other, DETOUR_SENT, 0);
 	detours_begin_pull(&d, (const uint8_t[32]){5});
@@ -70,11 +67,10 @@ static void a_new_pull_of_the_repository_is_a_retry_even_if_it_resumes(void **st
 	assert_int_equal(ask(&d, other, 100, 1), DETOUR_RETRY);
 }
 
-static void another_pull_does_not_call_a_client_back_from_a_registry_that_works(void **state)
+static void another_pull_does_not_call_a_client_back_from_a_registry_that_works(void **)
 {
 	struct detours d = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-	(void)state;
 	detours_note(&d, &blob, DETOUR_CUT, 0);
 	assert_int_equal(ask(&d, blob, 100, 1), DETOUR_SENT);
 	detours_begin_pull(&d, app);
@@ -82,24 +78,22 @@ static void another_pull_does_not_call_a_client_back_from_a_registry_that_works(
 	assert_true(gives_up(&d, 5000, 0, 0, MB, 1));
 }
 
-static void another_repository_has_patience_only_for_a_time(void **state)
+static void another_repository_has_patience_only_for_a_time(void **)
 {
 	const struct detour_request far = {{2}, {5}, 0};
 	struct detours d = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-	(void)state;
 	detours_note(&d, &far, DETOUR_SENT, 0);
 	assert_int_equal(ask(&d, far, 0, 0), DETOUR_RETRY);
 	assert_false(gives_up(&d, 5000, 0, 0, MB, DETOUR_MEMORY_MS - 1));
 	assert_true(gives_up(&d, 5000, 0, 0, MB, DETOUR_MEMORY_MS));
 }
 
-static void patience_lasts_as_long_as_the_slow_pull(void **state)
+static void patience_lasts_as_long_as_the_slow_pull(void **)
 {
 	struct detours d = {.lock = PTHREAD_MUTEX_INITIALIZER};
 	uint64_t now_ms = 0;
 
-	(void)state;
 	detours_note(&d, &blob, DETOUR_SENT, 0);
 	assert_int_equal(ask(&d, blob, 0, 0), DETOUR_RETRY);
 	for (; now_ms < 3 * (uint64_t)DETOUR_MEMORY_MS; now_ms += DETOUR_GAP_MS - 1)
@@ -108,11 +102,10 @@ static void patience_lasts_as_long_as_the_slow_pull(void **state)
 	assert_true(gives_up(&d, 5000, 0, 0, MB, now_ms + 1));
 }
 
-static void the_latest_note_of_the_latest_blobs_counts(void **state)
+static void the_latest_note_of_the_latest_blobs_counts(void **)
 {
 	struct detours d = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-	(void)state;
 	detours_note(&d, &blob, DETOUR_CUT, 0);
 	detours_note(&d, &blob, DETOUR_NO_LINE, 0);
 	detours_begin_pull(&d, app);

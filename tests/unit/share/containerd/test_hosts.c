@@ -8,9 +8,8 @@
 
 #define URL "http://127.0.0.1:8480"
 
-static void note_change(void *last, const char *path, enum hosts_change change, const char *why)
+static void note_change(void *last, const char *, enum hosts_change change, const char *)
 {
-	(void)path, (void)why;
 	*(enum hosts_change *)last = change;
 }
 
@@ -36,9 +35,8 @@ static void take_out(const char *dir)
 	assert_int_equal(change, HOSTS_FILE_REMOVED);
 }
 
-static void only_folders_that_were_made_are_removed(void **state)
+static void only_folders_that_were_made_are_removed(void **)
 {
-	(void)state;
 	files_make("a/ a/r/ b/");
 	add("a", URL);
 	take_out("a");
@@ -48,9 +46,8 @@ static void only_folders_that_were_made_are_removed(void **state)
 	files_assert_there("a/r/hosts.toml b/new", false);
 }
 
-static void a_file_is_replaced_whole(void **state)
+static void a_file_is_replaced_whole(void **)
 {
-	(void)state;
 	files_make("r/");
 	ino_t before = files_stat(scratch_write("r/hosts.toml", "", 0640)).st_ino;
 	assert_int_equal(add(".", URL), HOSTS_FILE_ADDED);
@@ -58,9 +55,8 @@ static void a_file_is_replaced_whole(void **state)
 	assert_int_equal(files_mode("r/hosts.toml"), 0640);
 }
 
-static void a_file_that_the_user_has_broken_is_left_as_it_is(void **state)
+static void a_file_that_the_user_has_broken_is_left_as_it_is(void **)
 {
-	(void)state;
 	add(".", URL);
 	int fd = open("r/hosts.toml", O_WRONLY | O_APPEND);
 	assert_int_equal(write(fd, "[", 1), 1);
@@ -70,9 +66,8 @@ static void a_file_that_the_user_has_broken_is_left_as_it_is(void **state)
 	assert_int_equal(files_stat("r/hosts.toml").st_size, before);
 }
 
-static void a_shared_file_does_not_get_the_certificates_of_one_folder(void **state)
+static void a_shared_file_does_not_get_the_certificates_of_one_folder(void **)
 {
-	(void)state;
 	files_make("r/ r/hosts.toml>../shared r/a.crt");
 	scratch_write("shared", "# " URL "\n", 0644);
 	assert_int_equal(add(".", URL), HOSTS_FILE_FAILED);
@@ -87,11 +82,10 @@ static void a_shared_file_does_not_get_the_certificates_of_one_folder(void **sta
 	assert_int_equal(add(".", URL), HOSTS_FILE_ADDED);
 }
 
-static void a_failed_write_removes_only_a_new_folder(void **state)
+static void a_failed_write_removes_only_a_new_folder(void **)
 {
 	struct rlimit before;
 
-	(void)state;
 	files_make("a/ a/r/ b/");
 	signal(SIGXFSZ, SIG_IGN);
 	getrlimit(RLIMIT_FSIZE, &before);

@@ -55,9 +55,8 @@ static enum hosts_result result_of(const char *text)
 	return result;
 }
 
-static void the_mirror_goes_above_the_first_table_and_its_comments(void **state)
+static void the_mirror_goes_above_the_first_table_and_its_comments(void **)
 {
-	(void)state;
 	assert_addition("", &plain, FIRST TABLE END);
 	assert_addition("# a\n" OTHER "[b]\n", &plain, OURS "# a\n" OTHER);
 	assert_addition("a = 1\n\n # b\n" OTHER, &plain, "a = 1\n\n" OURS " # b\n");
@@ -65,37 +64,33 @@ static void the_mirror_goes_above_the_first_table_and_its_comments(void **state)
 	assert_addition("a = '''\n#'''\n" OTHER, &plain, "a = '''\n#'''\n" OURS);
 }
 
-static void line_breaks_stay_as_they_are(void **state)
+static void line_breaks_stay_as_they_are(void **)
 {
-	(void)state;
 	assert_addition("a = 1", &plain, "a = 1\n" BEGIN "; first host; new line break\n");
 	assert_addition("\r\na = 1", &plain, "\r\na = 1\r\n" BEGIN);
 	assert_removal("\n" BEGIN "; new line break\n" TABLE END, true, "");
 }
 
-static void the_first_host_names_the_certificates(void **state)
+static void the_first_host_names_the_certificates(void **)
 {
-	(void)state;
 	assert_addition("", &certified, FIRST CA CLIENT TABLE END);
 	assert_addition("ca = 'c'\n", &certified, "ca = 'c'\n" FIRST CLIENT TABLE);
 	assert_addition("client = 'c'\n", &certified, "client = 'c'\n" FIRST CA TABLE);
 	assert_addition(OTHER, &certified, OURS);
 }
 
-static void the_first_line_says_what_was_made(void **state)
+static void the_first_line_says_what_was_made(void **)
 {
 	const struct hosts_wish wish = {
 		.url = URL, .ca = "'a'", .past = {.no_file = true, .no_folders = 2}};
 
-	(void)state;
 	assert_addition("", &wish, BEGIN "; new folders: 2; new file; first host\n" CA);
 }
 
-static void the_mirror_has_its_certificate_in_the_text(void **state)
+static void the_mirror_has_its_certificate_in_the_text(void **)
 {
 	const struct hosts_wish wish = {.url = "https://a:1", .certificate = "A\nB\n"};
 
-	(void)state;
 	assert_addition("", &wish,
 		FIRST "[host.\"https://a:1\"] # dht mirror\n  ca = \"hosts.toml\"\n"
 		      "  skip_verify = false\n  dht_certificate = '''\nA\nB\n'''\n  capabilities");
@@ -105,17 +100,15 @@ static void the_mirror_has_its_certificate_in_the_text(void **state)
 		"  dht_certificate = '''\r\nA\r\nB\r\n'''\r\n");
 }
 
-static void our_entry_is_known_by_its_mark(void **state)
+static void our_entry_is_known_by_its_mark(void **)
 {
-	(void)state;
 	assert_true(hosts_text_has_ours(OURS, URL));
 	assert_false(hosts_text_has_ours(OURS, "https://127.0.0.1:8480"));
 	assert_false(hosts_text_has_ours("[host.\"" URL "\"]\n", URL));
 }
 
-static void some_texts_are_left_alone(void **state)
+static void some_texts_are_left_alone(void **)
 {
-	(void)state;
 	assert_int_equal(result_of("[host"), HOSTS_BROKEN);
 	assert_int_equal(result_of("host = {}"), HOSTS_INLINE);
 	assert_int_equal(result_of("[host.'" URL "//']"), HOSTS_PRESENT);
@@ -124,9 +117,8 @@ static void some_texts_are_left_alone(void **state)
 	assert_int_equal(result_of("[host.'/']\nca = 'c'"), HOSTS_ADDED);
 }
 
-static void only_keys_of_the_mirror_go_with_it(void **state)
+static void only_keys_of_the_mirror_go_with_it(void **)
 {
-	(void)state;
 	assert_removal(FIRST TABLE "a = 1\n\n# b\n[host.\"" URL "\".header]\nc = 1\n" END, true,
 		"\n# b\n");
 	assert_removal(FIRST TABLE OTHER "a = 1\n" END, true, OTHER "a = 1\n");
@@ -134,9 +126,8 @@ static void only_keys_of_the_mirror_go_with_it(void **state)
 	assert_removal(OURS "a = 1 # dht mirror\n", true, "a = 1 # dht mirror\n");
 }
 
-static void the_certificates_stay_if_the_text_now_needs_them(void **state)
+static void the_certificates_stay_if_the_text_now_needs_them(void **)
 {
-	(void)state;
 	assert_removal(FIRST CA CLIENT TABLE END OTHER, false, "ca = 'a'\nclient = 'b'\n" OTHER);
 	assert_removal("a = 1\n" NEW CA TABLE END, true, "a = 1\nca = 'a'\n");
 	assert_removal("a = 1\n" NEW CA TABLE END, false, "a = 1\n");
@@ -148,7 +139,7 @@ static bool is_here(const char *host)
 	return strncmp(host, "localhost:", 10) == 0;
 }
 
-static void the_mirror_is_known_by_its_machine_and_port(void **state)
+static void the_mirror_is_known_by_its_machine_and_port(void **)
 {
 	static const struct {
 		const char *text;
@@ -173,7 +164,6 @@ static void the_mirror_is_known_by_its_machine_and_port(void **state)
 		{"[host.'http://127.0.0.1:8480']\nca = '\n", false},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		if (hosts_text_has_mirror(cases[i].text, "http://127.0.0.1:8480", is_here) !=
 			cases[i].has)

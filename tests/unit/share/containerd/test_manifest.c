@@ -22,9 +22,8 @@ static const char *type_of(const char *text)
 	return type;
 }
 
-static void types(void **state)
+static void types(void **)
 {
-	(void)state;
 	assert_string_equal(type_of("{\"schemaVersion\": 2, \"mediaType\": "
 				    "\"application/vnd.docker.distribution.manifest.v2+json\", "
 				    "\"layers\": []}"),
@@ -38,9 +37,8 @@ static void types(void **state)
 }
 
 /* The type goes into a header, so it is never the file's own text. */
-static void no_types(void **state)
+static void no_types(void **)
 {
-	(void)state;
 	assert_string_equal(type_of("{\"mediaType\": \"text/html\", \"layers\": []}"), OTHER);
 	assert_string_equal(type_of("{\"mediaType\": 5}"), OTHER);
 	assert_string_equal(type_of("{}"), OTHER);
@@ -64,13 +62,12 @@ static long count_reads(void)
 	return at ? strtol(at + strlen("syscr:"), NULL, 10) : -1;
 }
 
-static void a_file_is_read_in_one_piece(void **state)
+static void a_file_is_read_in_one_piece(void **)
 {
 	int fd = memfd_create("manifest", 0);
 	int size = dprintf(fd, "{%100000s\"manifests\": []}", "");
 	long before = count_reads();
 
-	(void)state;
 	assert_string_equal(
 		manifest_type(fd, (uint64_t)size), "application/vnd.oci.image.index.v1+json");
 	close(fd);

@@ -175,9 +175,8 @@ uint64_t __wrap_peer_request_length(const struct peer_request *r)
 	return call_of(r)->end - r->ask.first;
 }
 
-uint64_t __wrap_peer_request_trip_ms(const struct peer_request *r)
+uint64_t __wrap_peer_request_trip_ms(const struct peer_request *)
 {
-	(void)r;
 	return server.trip_ms;
 }
 
@@ -192,15 +191,13 @@ void __wrap_peer_request_lock_buffer(struct peer_request *r, bool is_locked)
 		call_of(r)->is_locked = is_locked;
 }
 
-uint64_t __wrap_peer_pool_trip_ms(const struct peer_pool *pool)
+uint64_t __wrap_peer_pool_trip_ms(const struct peer_pool *)
 {
-	(void)pool;
 	return server.trip_ms;
 }
 
-uint32_t __wrap_distance_ms(const struct ip *machine)
+uint32_t __wrap_distance_ms(const struct ip *)
 {
-	(void)machine;
 	return server.requests > 0 ? (uint32_t)server.least_ms : 0;
 }
 

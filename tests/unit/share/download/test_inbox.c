@@ -39,17 +39,15 @@ static void compare_with_nettle(void)
 	}
 }
 
-static void each_file_gets_its_own_hash(void **state)
+static void each_file_gets_its_own_hash(void **)
 {
-	(void)state;
 	for (enum sha256_path path = SHA256_PATHS; path-- > 0;) /* the fastest stays in use */
 		if (sha256_use(path))
 			compare_with_nettle();
 }
 
-static void the_arriving_file_outlasts_the_whole_ones(void **state)
+static void the_arriving_file_outlasts_the_whole_ones(void **)
 {
-	(void)state;
 	add_file(2);
 	inbox_await(&inbox, 9);
 	memcpy(inbox.file.data, "start", inbox.file.len = 5);
@@ -61,9 +59,8 @@ static void the_arriving_file_outlasts_the_whole_ones(void **state)
 	inbox_clear(&inbox);
 }
 
-static void it_is_full_before_it_overflows(void **state)
+static void it_is_full_before_it_overflows(void **)
 {
-	(void)state;
 	while (!add_file(0))
 		assert_true(inbox.count < BULK_FILES_MAX);
 	inbox_clear(&inbox);

@@ -24,9 +24,8 @@ static void assert_closed(void)
 }
 
 /* Fails if two files would be open at once. */
-static int open_old(void *arg, const void *file)
+static int open_old(void *, const void *file)
 {
-	(void)arg;
 	assert_closed();
 	opened_fd = file ? dup(file_fd) : -1;
 	return opened_fd;
@@ -34,9 +33,8 @@ static int open_old(void *arg, const void *file)
 
 static const struct old_file present = {open_old, .file = ""}, missing = {open_old, .file = NULL};
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-	(void)state;
 	memset(&chunks, 0, sizeof(chunks));
 	chunks.seed = 7;
 	opened_fd = -1;
@@ -45,9 +43,8 @@ static int set_up(void **state)
 	return write(file_fd, content, SIZE) == SIZE ? 0 : -1;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	old_chunks_fini(&chunks);
 	assert_closed();
 	return close(file_fd);
@@ -76,11 +73,10 @@ static void assert_names(uint32_t first, size_t at, size_t end)
 	assert_int_equal(chunks.count, first);
 }
 
-static void a_range_is_cut_as_if_it_were_read_at_once(void **state)
+static void a_range_is_cut_as_if_it_were_read_at_once(void **)
 {
 	static const struct choice_range ranges[] = {{0, SIZE}, {5, 5}, {5, 6}, {5, 5 + SIZE / 2}};
 
-	(void)state;
 	scan_file(&present, ALL);
 	assert_names(0, 0, SIZE);
 	for (size_t i = 0; i < COUNT(ranges); i++) {
@@ -90,9 +86,8 @@ static void a_range_is_cut_as_if_it_were_read_at_once(void **state)
 	}
 }
 
-static void a_missing_file_is_like_an_empty_one(void **state)
+static void a_missing_file_is_like_an_empty_one(void **)
 {
-	(void)state;
 	assert_int_equal(old_file_size(&present), SIZE);
 	assert_int_equal(old_file_size(&missing), 0);
 	old_chunks_add(&chunks, &missing, ALL);
@@ -100,12 +95,11 @@ static void a_missing_file_is_like_an_empty_one(void **state)
 	assert_names(0, 0, SIZE);
 }
 
-static void a_run_is_read_across_buffers_and_files(void **state)
+static void a_run_is_read_across_buffers_and_files(void **)
 {
 	const uint8_t *data;
 	size_t at = SIZE - 100;
 
-	(void)state;
 	scan_file(&present, (struct choice_range){at, SIZE});
 	scan_file(&present, ALL);
 	for (uint32_t first = 0, count = chunks.count; count > 0;) {
@@ -117,26 +111,23 @@ static void a_run_is_read_across_buffers_and_files(void **state)
 	assert_int_equal(at, 2 * SIZE);
 }
 
-static void a_changed_chunk_is_not_read(void **state)
+static void a_changed_chunk_is_not_read(void **)
 {
-	(void)state;
 	scan_file(&present, ALL);
 	assert_int_equal(pwrite(file_fd, "new", 3, (off_t)chunks.chunks[2].at), 3);
 	assert_int_equal(read_chunks(0, 2), chunks.chunks[2].at);
 	assert_int_equal(read_chunks(0, 3), 0);
 }
 
-static void a_truncated_chunk_is_not_read(void **state)
+static void a_truncated_chunk_is_not_read(void **)
 {
-	(void)state;
 	scan_file(&present, (struct choice_range){0, 100});
 	assert_int_equal(ftruncate(file_fd, 99), 0);
 	assert_int_equal(read_chunks(0, 1), 0);
 }
 
-static void chunks_beyond_the_limit_are_left_out(void **state)
+static void chunks_beyond_the_limit_are_left_out(void **)
 {
-	(void)state;
 	chunks.count = CODING_NAMES_MAX - 3;
 	scan_file(&present, ALL);
 	assert_int_equal(chunks.count, CODING_NAMES_MAX);

@@ -43,11 +43,10 @@ static void take_all(void)
 				fail_msg("a wrong byte");
 }
 
-static void a_range_passes_and_its_end_waits(void **state)
+static void a_range_passes_and_its_end_waits(void **)
 {
 	const uint64_t first = 1000, end = 2 * PARTIAL_RING + 5000, total = end + PARTIAL_RING + 1;
 
-	(void)state;
 	assert_true(partial_want(&ring, first, end));
 	add_until(total);
 	assert_int_equal(ring.size, first + PARTIAL_RING);
@@ -62,9 +61,8 @@ static void a_range_passes_and_its_end_waits(void **state)
 	assert_int_equal(ring.taken, end);
 }
 
-static void a_small_file_waits_whole(void **state)
+static void a_small_file_waits_whole(void **)
 {
-	(void)state;
 	assert_true(partial_want(&ring, 0, PARTIAL_HELD));
 	add_until(PARTIAL_HELD);
 	assert_false(partial_is_ready(&ring));
@@ -72,9 +70,8 @@ static void a_small_file_waits_whole(void **state)
 	assert_int_equal(partial_take(&ring, 0, &(char){0}, 1, 0), -1);
 }
 
-static void with_a_table_only_checked_bytes_pass(void **state)
+static void with_a_table_only_checked_bytes_pass(void **)
 {
-	(void)state;
 	assert_false(partial_fit(&ring, PARTIAL_RING_MAX / 2));
 	assert_true(partial_fit(&ring, PARTIAL_RING / 2));
 	ring.has_table = true;
@@ -90,9 +87,8 @@ static void with_a_table_only_checked_bytes_pass(void **state)
 	assert_int_equal(ring.taken, 1000);
 }
 
-static void only_what_the_client_lacks_is_taken_back(void **state)
+static void only_what_the_client_lacks_is_taken_back(void **)
 {
-	(void)state;
 	assert_true(partial_want(&ring, 10, 10 * PARTIAL_HELD));
 	assert_int_equal(partial_append(&ring, "these bytes are wrong", 21), 21);
 	assert_int_equal(partial_cut(&ring, 0), 0);
@@ -102,9 +98,8 @@ static void only_what_the_client_lacks_is_taken_back(void **state)
 	assert_int_equal(partial_cut(&ring, ring.taken), 0);
 }
 
-static void another_range_needs_its_bytes(void **state)
+static void another_range_needs_its_bytes(void **)
 {
-	(void)state;
 	assert_true(partial_want(&ring, 100, 200));
 	add_until(PARTIAL_RING + 150);
 	assert_true(partial_want(&ring, 100, 200));
@@ -113,25 +108,22 @@ static void another_range_needs_its_bytes(void **state)
 	assert_true(partial_want(&ring, 150, 200));
 }
 
-static void a_ring_ends_with_its_client(void **state)
+static void a_ring_ends_with_its_client(void **)
 {
-	(void)state;
 	add_until(100);
 	ring.is_closed = true;
 	assert_int_equal(partial_append(&ring, "x", 1), -1);
 	assert_int_equal(errno, EPIPE);
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-	(void)state;
 	partial_init(&ring, -1, 0);
 	return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	partial_fini(&ring);
 	return 0;
 }

@@ -26,13 +26,12 @@ static void make_table(struct piece_table *t, const uint8_t *bytes)
 	piece_table_add(t, bytes, SIZE);
 }
 
-static int repair(void *arg, size_t piece, const struct addr *source, struct addr *by)
+static int repair(void *, size_t piece, const struct addr *source, struct addr *by)
 {
 	const struct piece_table *t = pieces_table(v.pieces);
 	size_t at = (size_t)(piece * t->piece), len = (size_t)piece_table_length(t, piece);
 	struct sha256_ctx state;
 
-	(void)arg;
 	assert_true(addr_equal(source, &first) || verify_is_nobody(source));
 	assert_int_equal(verify_rewrite(&v, at, repairs_from + at, len), 0);
 	piece_table_start(t, piece, &state);
@@ -41,9 +40,8 @@ static int repair(void *arg, size_t piece, const struct addr *source, struct add
 	return piece_table_fits(t, piece, &state, sha256);
 }
 
-static bool was_touched(void *arg)
+static bool was_touched(void *)
 {
-	(void)arg;
 	return touches > 0 && touches-- > 0;
 }
 
@@ -92,9 +90,8 @@ static void assert_right_and_stop(void)
 	partial_fini(&file);
 }
 
-static void a_table_is_made_on_the_way(void **state)
+static void a_table_is_made_on_the_way(void **)
 {
-	(void)state;
 	for (int is_ring = 0; is_ring < 2; is_ring++) {
 		start(is_ring, 0, NULL);
 		assert_int_equal(give(right), VERIFY_OK);
@@ -102,11 +99,10 @@ static void a_table_is_made_on_the_way(void **state)
 	}
 }
 
-static void only_bad_pieces_are_loaded_again(void **state)
+static void only_bad_pieces_are_loaded_again(void **)
 {
 	struct rng r;
 
-	(void)state;
 	rng_init(&r, test_seed());
 	for (int is_ring = 0; is_ring < 2; is_ring++) {
 		wrong[rng_below(&r, PIECE_MIN)] ^= 1;
@@ -119,9 +115,8 @@ static void only_bad_pieces_are_loaded_again(void **state)
 	}
 }
 
-static void a_source_of_many_bad_pieces_is_left(void **state)
+static void a_source_of_many_bad_pieces_is_left(void **)
 {
-	(void)state;
 	memset(wrong, 0, SIZE);
 	start(false, VERIFY_BAD * PIECE_MIN, &true_table);
 	assert_false(verify_is_right(&v));
@@ -142,9 +137,8 @@ static void a_source_of_many_bad_pieces_is_left(void **state)
 	assert_right_and_stop();
 }
 
-static void a_false_table_costs_no_right_byte(void **state)
+static void a_false_table_costs_no_right_byte(void **)
 {
-	(void)state;
 	for (int kind = 0; kind < 10; kind++) {
 		table = true_table;
 		switch (kind / 2) {
@@ -162,9 +156,8 @@ static void a_false_table_costs_no_right_byte(void **state)
 }
 
 /* The liar's pieces fit its table, up to the last one. */
-static void what_a_false_table_has_replaced_is_loaded_again(void **state)
+static void what_a_false_table_has_replaced_is_loaded_again(void **)
 {
-	(void)state;
 	wrong[5 * PIECE_MIN + 1] ^= 1;
 	make_table(&table, wrong);
 	start(false, 0, &table);
@@ -175,9 +168,8 @@ static void what_a_false_table_has_replaced_is_loaded_again(void **state)
 	assert_right_and_stop();
 }
 
-static void a_file_that_somebody_wrote_to_is_verified_again(void **state)
+static void a_file_that_somebody_wrote_to_is_verified_again(void **)
 {
-	(void)state;
 	for (int has_table = 0; has_table < 2; has_table++) {
 		start(false, 0, has_table ? &true_table : NULL);
 		assert_int_equal(give(right), VERIFY_OK);
@@ -189,9 +181,8 @@ static void a_file_that_somebody_wrote_to_is_verified_again(void **state)
 	}
 }
 
-static int make_file(void **state)
+static int make_file(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < SIZE; i++)
 		wrong[i] = right[i] = (uint8_t)(i % 251);
 	make_table(&true_table, right);

@@ -40,9 +40,8 @@ static struct bed {
 
 static uint8_t *noise, *content; /* LARGE bytes each */
 
-static int make_noise(void **state)
+static int make_noise(void **)
 {
-	(void)state;
 	noise = malloc(LARGE);
 	content = malloc(LARGE);
 	if (!noise || !content)
@@ -51,9 +50,8 @@ static int make_noise(void **state)
 	return 0;
 }
 
-static int free_noise(void **state)
+static int free_noise(void **)
 {
-	(void)state;
 	free(noise);
 	free(content);
 	return 0;
@@ -70,9 +68,8 @@ static uint64_t alone_ms(void)
 	return SIZE / (server.each * 7 / 8) * TRIP_MS;
 }
 
-static const char *has_room(void *arg, uint64_t total)
+static const char *has_room(void *, uint64_t)
 {
-	(void)arg, (void)total;
 	return NULL;
 }
 
@@ -90,9 +87,8 @@ static bool is_in_time(void *arg, const struct transfer *t)
 	return clock_ms() < bed.begun_ms + bed.most_ms;
 }
 
-static int open_old(void *arg, const void *file)
+static int open_old(void *, const void *)
 {
-	(void)arg, (void)file;
 	return dup(bed.old_fd);
 }
 
@@ -174,9 +170,8 @@ static bool load(enum source source)
 
 /* ---- Plain bytes ---- */
 
-static void a_range_stands_in_for_a_first_request_that_stalls(void **state)
+static void a_range_stands_in_for_a_first_request_that_stalls(void **)
 {
-	(void)state;
 	serve(16384);
 	server.stalls = true;
 	bed.most_ms = alone_ms() / 2;
@@ -185,9 +180,8 @@ static void a_range_stands_in_for_a_first_request_that_stalls(void **state)
 }
 
 /* As from far away: a new connection needs many round trips to get as fast as the first. */
-static void the_first_request_does_not_outrun_the_ranges(void **state)
+static void the_first_request_does_not_outrun_the_ranges(void **)
 {
-	(void)state;
 	for (enum source source = FROM_URL; source <= FROM_MEMBER; source++) {
 		serve(32768);
 		server.cold = server.each / 1024;
@@ -196,9 +190,8 @@ static void the_first_request_does_not_outrun_the_ranges(void **state)
 	}
 }
 
-static void the_first_request_goes_on_after_a_probe_that_fails(void **state)
+static void the_first_request_goes_on_after_a_probe_that_fails(void **)
 {
-	(void)state;
 	serve(32768);
 	server.link = server.each;
 	assert_true(load(FROM_URL));
@@ -207,9 +200,8 @@ static void the_first_request_goes_on_after_a_probe_that_fails(void **state)
 	assert_in_range(bed.took_ms, 0, alone_ms() * 115 / 100);
 }
 
-static void a_new_request_saves_the_first_from_catching_up(void **state)
+static void a_new_request_saves_the_first_from_catching_up(void **)
 {
-	(void)state;
 	serve(16384);
 	server.ranges_at = SIZE * 3 / 4;
 	assert_true(load(FROM_URL));
@@ -217,9 +209,8 @@ static void a_new_request_saves_the_first_from_catching_up(void **state)
 	assert_in_range(server.sent, SIZE, SIZE * 11 / 10);
 }
 
-static void the_fallback_outlasts_a_server_that_closes_idle_connections(void **state)
+static void the_fallback_outlasts_a_server_that_closes_idle_connections(void **)
 {
-	(void)state;
 	for (int delays = 0; delays <= 1; delays++) {
 		serve(512);
 		server.idle_ms = delays ? 20000 : 10000;
@@ -231,18 +222,16 @@ static void the_fallback_outlasts_a_server_that_closes_idle_connections(void **s
 	}
 }
 
-static void the_fallback_does_not_empty_large_buffers(void **state)
+static void the_fallback_does_not_empty_large_buffers(void **)
 {
-	(void)state;
 	serve(4096);
 	server.buffered = 512 << 10;
 	assert_true(load(FROM_URL));
 	assert_in_range(server.sent - SIZE, 1 << 20, 2 << 20);
 }
 
-static void only_a_share_with_the_whole_file_gets_all_connections_at_once(void **state)
+static void only_a_share_with_the_whole_file_gets_all_connections_at_once(void **)
 {
-	(void)state;
 	for (enum source source = FROM_URL; source <= FROM_MEMBER; source++) {
 		serve(16384);
 		server.size = (uint64_t)1 << 30;
@@ -302,9 +291,8 @@ static uint64_t traffic(void)
 	return server.sent + server.names;
 }
 
-static void a_near_machine_sends_a_delta_or_compresses_on_one_connection(void **state)
+static void a_near_machine_sends_a_delta_or_compresses_on_one_connection(void **)
 {
-	(void)state;
 	offer_update(NEAR);
 	assert_true(load(FROM_SHARE));
 	assert_in_range(traffic(), 0, 3 * MIB);
@@ -316,9 +304,8 @@ static void a_near_machine_sends_a_delta_or_compresses_on_one_connection(void **
 	assert_int_equal(server.peak, 1);
 }
 
-static void under_a_rate_limit_a_far_delta_has_one_connection(void **state)
+static void under_a_rate_limit_a_far_delta_has_one_connection(void **)
 {
-	(void)state;
 	for (int is_own = 0; is_own <= 1; is_own++) {
 		offer_update(FAR);
 		server.is_limited = !is_own;
@@ -329,9 +316,8 @@ static void under_a_rate_limit_a_far_delta_has_one_connection(void **state)
 	}
 }
 
-static void an_update_is_a_delta_from_far_away_and_through_a_queue(void **state)
+static void an_update_is_a_delta_from_far_away_and_through_a_queue(void **)
 {
-	(void)state;
 	for (enum place place = FAR; place <= QUEUED; place++) {
 		offer_update(place);
 		assert_true(load(FROM_SHARE));
@@ -346,9 +332,8 @@ static void an_update_is_a_delta_from_far_away_and_through_a_queue(void **state)
 	}
 }
 
-static void windows_that_may_finish_waste_nothing(void **state)
+static void windows_that_may_finish_waste_nothing(void **)
 {
-	(void)state;
 	offer(FAR);
 	make_text(0, LARGE);
 	server.link = server.each /= 10;
@@ -359,9 +344,8 @@ static void windows_that_may_finish_waste_nothing(void **state)
 	assert_in_range(server.sent, 0, bed.size * 55 / 100);
 }
 
-static void windows_and_scouts_keep_to_the_number_of_connections(void **state)
+static void windows_and_scouts_keep_to_the_number_of_connections(void **)
 {
-	(void)state;
 	for (unsigned most = 1; most <= 2; most++) {
 		offer_update(FAR);
 		fill_noise(content, LARGE / 2, 2);
@@ -375,9 +359,8 @@ static void windows_and_scouts_keep_to_the_number_of_connections(void **state)
 }
 
 /* Promise 21. */
-static void what_does_not_shrink_comes_as_fast_as_without_coding(void **state)
+static void what_does_not_shrink_comes_as_fast_as_without_coding(void **)
 {
-	(void)state;
 	for (uint64_t part = 1; part <= WIDTH_USUAL; part *= WIDTH_USUAL) {
 		uint64_t plain_ms = 0;
 		for (int is_coding = 0; is_coding <= 1; is_coding++) {
@@ -395,9 +378,8 @@ static void what_does_not_shrink_comes_as_fast_as_without_coding(void **state)
 	assert_int_equal(server.peak, WIDTH_USUAL);
 }
 
-static void from_far_away_a_shift_costs_only_the_new_bytes(void **state)
+static void from_far_away_a_shift_costs_only_the_new_bytes(void **)
 {
-	(void)state;
 	for (uint64_t shift = MIB; shift <= 5 * MIB; shift += 4 * MIB) {
 		offer_update(FAR);
 		memcpy(content + shift, noise, LARGE - shift);
@@ -411,18 +393,16 @@ static void from_far_away_a_shift_costs_only_the_new_bytes(void **state)
 	}
 }
 
-static void a_scout_finds_the_old_bytes_behind_a_new_start(void **state)
+static void a_scout_finds_the_old_bytes_behind_a_new_start(void **)
 {
-	(void)state;
 	offer_update(FAR);
 	fill_noise(content, 12 * MIB, 2);
 	assert_true(load(FROM_SHARE));
 	assert_in_range(traffic(), 12 * MIB, 28 * MIB);
 }
 
-static void few_coders_mean_fewer_windows_and_no_plain_bytes(void **state)
+static void few_coders_mean_fewer_windows_and_no_plain_bytes(void **)
 {
-	(void)state;
 	offer_update(FAR);
 	server.coders = 1;
 	assert_true(load(FROM_SHARE));
@@ -430,9 +410,8 @@ static void few_coders_mean_fewer_windows_and_no_plain_bytes(void **state)
 	assert_in_range(server.refusals, 1, 2 * CHOICE_LANES);
 }
 
-static void no_window_that_fails_ends_the_transfer(void **state)
+static void no_window_that_fails_ends_the_transfer(void **)
 {
-	(void)state;
 	for (unsigned number = 1; number <= 2 * CHOICE_LANES; number += 2) {
 		offer_update(FAR);
 		server.failing_window = number;
@@ -446,9 +425,8 @@ static void free_all_coders_after_a_while(void)
 	server.coders = clock_ms() >= bed.begun_ms + 800 ? CALLS : 1;
 }
 
-static void an_outage_does_not_end_the_deltas_but_a_slow_uplink_does(void **state)
+static void an_outage_does_not_end_the_deltas_but_a_slow_uplink_does(void **)
 {
-	(void)state;
 	for (unsigned number = 1; number <= 2; number++) {
 		offer_update(NEAR);
 		server.failing_window = number;
@@ -463,9 +441,8 @@ static void an_outage_does_not_end_the_deltas_but_a_slow_uplink_does(void **stat
 	assert_int_equal(bed.no_delta.reason, CHOICE_SLOW_UPLINK);
 }
 
-static void the_windows_come_back_when_coders_are_free_again(void **state)
+static void the_windows_come_back_when_coders_are_free_again(void **)
 {
-	(void)state;
 	offer_update(FAR);
 	server.each_trip = free_all_coders_after_a_while;
 	assert_true(load(FROM_SHARE));
@@ -477,9 +454,8 @@ static void free_a_coder_after_a_while(void)
 	server.coders = clock_ms() >= bed.begun_ms + 200;
 }
 
-static void a_delta_waits_a_while_for_a_coder(void **state)
+static void a_delta_waits_a_while_for_a_coder(void **)
 {
-	(void)state;
 	offer_update(NEAR);
 	server.each_trip = free_a_coder_after_a_while;
 	assert_true(load(FROM_SHARE));
@@ -492,9 +468,8 @@ static void a_delta_waits_a_while_for_a_coder(void **state)
 	assert_int_equal(bed.no_delta.reason, CHOICE_REFUSED);
 }
 
-static void one_slow_read_does_not_end_the_delta_but_a_slow_disk_does(void **state)
+static void one_slow_read_does_not_end_the_delta_but_a_slow_disk_does(void **)
 {
-	(void)state;
 	for (unsigned read = 1; read < 400; read *= 7) {
 		offer_update(NEAR);
 		server.each = server.link = 125000 * server.trip_ms;
@@ -510,9 +485,8 @@ static void one_slow_read_does_not_end_the_delta_but_a_slow_disk_does(void **sta
 	assert_int_equal(bed.no_delta.reason, CHOICE_SLOW_WORK);
 }
 
-static void a_member_that_is_overtaken_keeps_its_bytes_and_learns_why(void **state)
+static void a_member_that_is_overtaken_keeps_its_bytes_and_learns_why(void **)
 {
-	(void)state;
 	for (enum place place = NEAR; place <= FAR; place++) {
 		offer(place);
 		make_text(0, LARGE);

@@ -72,11 +72,10 @@ static void assert_file(struct verify *a)
 	assert_memory_equal(found, file, SIZE);
 }
 
-static void the_last_part_is_taken_back_first(void **state)
+static void the_last_part_is_taken_back_first(void **)
 {
 	struct verify a;
 
-	(void)state;
 	start(&a, file, 0);
 	give(&a, 0, 600, 0);
 	give(&a, 1, SIZE, 1);
@@ -89,11 +88,10 @@ static void the_last_part_is_taken_back_first(void **state)
 	stop(&a);
 }
 
-static void two_that_agree_are_right(void **state)
+static void two_that_agree_are_right(void **)
 {
 	struct verify a;
 
-	(void)state;
 	start(&a, file, 0);
 	give(&a, 0, 600, 1);
 	give(&a, 1, SIZE, 0);
@@ -107,12 +105,11 @@ static void two_that_agree_are_right(void **state)
 	stop(&a);
 }
 
-static void what_was_left_goes_when_nobody_else_is_there(void **state)
+static void what_was_left_goes_when_nobody_else_is_there(void **)
 {
 	const uint8_t left[300] = {0};
 	struct verify a;
 
-	(void)state;
 	start(&a, left, sizeof(left));
 	give(&a, 0, SIZE, 0);
 	assert_int_equal(verify_blame(&a), 0);
@@ -125,11 +122,10 @@ static void what_was_left_goes_when_nobody_else_is_there(void **state)
 	stop(&a);
 }
 
-static void a_liar_is_never_trusted_again(void **state)
+static void a_liar_is_never_trusted_again(void **)
 {
 	struct verify a;
 
-	(void)state;
 	start(&a, file, 0);
 	give(&a, 0, SIZE, 1);
 	assert_int_equal(verify_blame(&a), 0);
@@ -162,12 +158,11 @@ static bool ask_all(struct verify *a, struct rng *r, const uint8_t *wrong, size_
 }
 
 /* At least two of the providers are good, and the others have wrong bytes, each its own. */
-static void the_right_file_comes_in_the_end(void **state)
+static void the_right_file_comes_in_the_end(void **)
 {
 	struct rng r;
 	size_t failed = 0;
 
-	(void)state;
 	rng_init(&r, test_seed());
 	for (size_t run = 0; run < RUNS; run++) {
 		uint8_t wrong[PROVIDERS] = {0};
@@ -198,9 +193,8 @@ static void the_right_file_comes_in_the_end(void **state)
 	assert_true(failed * 100 <= RUNS);
 }
 
-static int make_file(void **state)
+static int make_file(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < SIZE; i++)
 		file[i] = (uint8_t)(i * 7 + i / 256);
 	crypto_hash_sha256(digest, file, SIZE);

@@ -51,13 +51,12 @@ static void assert_content(const char *path, const char *text)
 	assert_string_equal(found, text);
 }
 
-static void the_part_of_a_private_file_is_private(void **state)
+static void the_part_of_a_private_file_is_private(void **)
 {
 	mode_t before = umask(0);
 	struct dest p = {0};
 	struct stat st;
 
-	(void)state;
 	close(creat(scratch_path("old"), 0640));
 	find(&p, scratch_path("old"), scratch_path("old"), scratch_path(HASH ".part"));
 	open_and_write(&p, "");
@@ -67,11 +66,10 @@ static void the_part_of_a_private_file_is_private(void **state)
 	dest_leave(&p);
 }
 
-static void names(void **state)
+static void names(void **)
 {
 	struct dest p = {0};
 
-	(void)state;
 	find(&p, NULL, HASH, HASH ".part");
 	find(&p, "new", "new", HASH ".part");
 	find(&p, scratch, scratch_path(HASH), scratch_path(HASH ".part"));
@@ -79,14 +77,13 @@ static void names(void **state)
 	find(&p, scratch_path("new"), scratch_path("new"), scratch_path(HASH ".part"));
 }
 
-static void the_name_comes_last(void **state)
+static void the_name_comes_last(void **)
 {
 	const char *path = scratch_write("old", "old", 0640);
 	struct fault f = {0};
 	struct dest p = {0};
 	struct stat st;
 
-	(void)state;
 	find(&p, path, path, scratch_path(HASH ".part"));
 	open_and_write(&p, "new");
 	assert_content(path, "old");
@@ -97,14 +94,13 @@ static void the_name_comes_last(void **state)
 	assert_int_equal(access(p.part, F_OK), -1);
 }
 
-static void a_link_stays(void **state)
+static void a_link_stays(void **)
 {
 	const char *path = scratch_write("target", "old", 0600), *link = scratch_path("link");
 	struct fault f = {0};
 	struct dest p = {0};
 	struct stat st;
 
-	(void)state;
 	assert_int_equal(symlink("target", link), 0);
 	find(&p, link, path, scratch_path(HASH ".part"));
 	open_and_write(&p, "new");
@@ -113,12 +109,11 @@ static void a_link_stays(void **state)
 	assert_true(lstat(link, &st) == 0 && S_ISLNK(st.st_mode));
 }
 
-static void what_was_written_stays(void **state)
+static void what_was_written_stays(void **)
 {
 	struct fault f = {0};
 	struct dest p = {0}, other = {0};
 
-	(void)state;
 	find(&p, scratch, scratch_path(HASH), scratch_path(HASH ".part"));
 	open_and_write(&p, "half");
 	other = p;
@@ -134,13 +129,12 @@ static void what_was_written_stays(void **state)
 }
 
 /* Somebody else could change it later. */
-static void the_parts_of_others_are_not_used(void **state)
+static void the_parts_of_others_are_not_used(void **)
 {
 	struct fault f = {0};
 	struct dest p = {0};
 	char part[PATH_MAX];
 
-	(void)state;
 	strcpy(part, scratch_write(HASH ".part", "theirs", 0666));
 	if (getuid() != 0 || chown(part, 65534, 65534) != 0) {
 		assert_int_equal(remove(part), 0);
@@ -161,12 +155,11 @@ static void the_parts_of_others_are_not_used(void **state)
 }
 
 /* On some mounts, a new file belongs to somebody else at once. */
-static void the_mount_may_decide_who_owns_a_file(void **state)
+static void the_mount_may_decide_who_owns_a_file(void **)
 {
 	struct fault f = {0};
 	struct dest p = {0};
 
-	(void)state;
 	user = __real_geteuid() + 1;
 	find(&p, scratch, scratch_path(HASH), scratch_path(HASH ".part"));
 	open_and_write(&p, "half");
@@ -188,7 +181,7 @@ static void the_mount_may_decide_who_owns_a_file(void **state)
 	user = 0;
 }
 
-static void places_that_no_file_can_have(void **state)
+static void places_that_no_file_can_have(void **)
 {
 	char long_name[300] = "";
 	const char *const wrong[] = {
@@ -196,7 +189,6 @@ static void places_that_no_file_can_have(void **state)
 	struct fault f = {0};
 	struct dest p = {0};
 
-	(void)state;
 	memset(long_name, 'x', sizeof(long_name) - 1);
 	assert_int_equal(symlink("nowhere", wrong[2]), 0);
 	assert_int_equal(mkdir(wrong[1], 0700), 0);
@@ -210,13 +202,12 @@ static void places_that_no_file_can_have(void **state)
 }
 
 /* The folder's owner swaps names while a fetch waits. */
-static void a_later_link_is_not_followed(void **state)
+static void a_later_link_is_not_followed(void **)
 {
 	struct fault f = {0};
 	struct dest p = {0};
 	char outside[PATH_MAX];
 
-	(void)state;
 	strcpy(outside, scratch_write("outside", "precious", 0600));
 	assert_int_equal(mkdir(scratch_path("in"), 0700), 0);
 	assert_int_equal(dest_find(&p, scratch_path("in/outside"), sha256, &f), 0);
@@ -230,11 +221,10 @@ static void a_later_link_is_not_followed(void **state)
 	dest_close(&p);
 }
 
-static void the_executable_bit_follows_the_list_and_the_rest_stays(void **state)
+static void the_executable_bit_follows_the_list_and_the_rest_stays(void **)
 {
 	const struct dest_access program = {.kind = DEST_EXECUTABLE}, plain = {.kind = DEST_PLAIN};
 
-	(void)state;
 	assert_int_equal(dest_access_mode(&program, 0640), 0750);
 	assert_int_equal(dest_access_mode(&program, 0744), 0744);
 	assert_int_equal(dest_access_mode(&plain, 0750), 0640);
@@ -242,11 +232,10 @@ static void the_executable_bit_follows_the_list_and_the_rest_stays(void **state)
 	assert_int_equal(dest_access_mode(&(struct dest_access){.kind = DEST_ANY}, 0750), 0750);
 }
 
-static void a_link_has_a_target_and_no_mode_to_hand_on(void **state)
+static void a_link_has_a_target_and_no_mode_to_hand_on(void **)
 {
 	const char *path = scratch_path("pointer");
 
-	(void)state;
 	assert_int_equal(symlink("ab", path), 0);
 	assert_true(dest_is_link_to(AT_FDCWD, path, "ab"));
 	assert_false(dest_is_link_to(AT_FDCWD, path, "abc"));
@@ -275,12 +264,11 @@ static struct stat applied_by(uid_t actor, struct dest_access a)
 	return st;
 }
 
-static void rights_do_not_pass_to_another_owner_or_group(void **state)
+static void rights_do_not_pass_to_another_owner_or_group(void **)
 {
 	const struct dest_access of_other = {.mode = 04664, .uid = USER + 1};
 	const struct dest_access of_group = {.mode = 0664, .uid = USER, .gid = USER};
 
-	(void)state;
 	assert_int_equal(applied_by(0, of_other).st_mode, 04664);
 	assert_int_equal(applied_by(USER, of_other).st_mode, 0664);
 	assert_int_equal(applied_by(0, of_group).st_gid, USER);
@@ -290,11 +278,10 @@ static void rights_do_not_pass_to_another_owner_or_group(void **state)
 		applied_by(0, (struct dest_access){.mode = 0664, .acl_len = -1}).st_mode, 0600);
 }
 
-static void a_pipe_is_neither_replaced_nor_taken_for_a_part(void **state)
+static void a_pipe_is_neither_replaced_nor_taken_for_a_part(void **)
 {
 	struct dest p = {0};
 
-	(void)state;
 	assert_int_equal(mkdir(scratch_path("pipes"), 0700), 0);
 	assert_int_equal(dest_find(&p, scratch_path("pipes/file"), sha256, &(struct fault){0}), 0);
 	assert_int_equal(mkfifo(p.part, 0600), 0);
@@ -306,11 +293,10 @@ static void a_pipe_is_neither_replaced_nor_taken_for_a_part(void **state)
 	dest_close(&p);
 }
 
-static void the_empty_part_of_a_running_fetch_stays(void **state)
+static void the_empty_part_of_a_running_fetch_stays(void **)
 {
 	struct dest p = {0};
 
-	(void)state;
 	assert_int_equal(dest_find(&p, scratch, sha256, &(struct fault){0}), 0);
 	open_and_write(&p, "");
 	struct dest other = p;
@@ -321,11 +307,10 @@ static void the_empty_part_of_a_running_fetch_stays(void **state)
 	dest_close(&p);
 }
 
-static void only_a_replaced_file_loses_the_acl_of_its_folder(void **state)
+static void only_a_replaced_file_loses_the_acl_of_its_folder(void **)
 {
 	int fd = open(scratch_write("inherited", "", 0640), O_RDONLY);
 
-	(void)state;
 	files_grant(scratch_path("inherited"), FILE_ACL_ACCESS, 0640, USER);
 	dest_access_apply(&(struct dest_access){0}, fd);
 	assert_true(fgetxattr(fd, FILE_ACL_ACCESS, NULL, 0) > 0);
@@ -337,11 +322,10 @@ static void only_a_replaced_file_loses_the_acl_of_its_folder(void **state)
 	close(fd);
 }
 
-static void a_new_file_keeps_its_owner_and_a_member_may_give_it_his_group(void **state)
+static void a_new_file_keeps_its_owner_and_a_member_may_give_it_his_group(void **)
 {
 	const char *path = scratch_write("grouped", "", 0600);
 
-	(void)state;
 	if (chown(path, USER, USER) != 0)
 		SKIP("it needs root");
 	int fd = open(path, O_RDONLY);

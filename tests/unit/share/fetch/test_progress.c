@@ -11,11 +11,10 @@ static void shows(const struct fetch_progress *p, uint64_t rate, size_t width, c
 	assert_string_equal(text, line);
 }
 
-static void the_line(void **state)
+static void the_line(void **)
 {
 	struct fetch_progress p = {"models/llama/weights\033", 1024, 4096, "192.0.2.7:8480"};
 
-	(void)state;
 	shows(&p, 1000, 90,
 		"models/llama/weights?  1.0 KiB/4.0 KiB  1000 B/s  4s left  from 192.0.2.7:8480");
 	shows(&p, 1000, 72,
@@ -24,11 +23,10 @@ static void the_line(void **state)
 	shows(&(struct fetch_progress){"a", 5, 0, NULL}, 0, 80, "a  5 B  0 B/s");
 }
 
-static void only_a_clear_gain_is_shown(void **state)
+static void only_a_clear_gain_is_shown(void **)
 {
 	char text[PROGRESS_GAIN_MAX];
 
-	(void)state;
 	progress_format_gain(1000, 900, text);
 	assert_string_equal(text, ", 900 B transferred");
 	progress_format_gain(1000, 901, text);

@@ -9,9 +9,8 @@
 
 #define DELETED ".nfs00000000000a1b2c00000001"
 
-static void a_folder_of_deleted_files_goes(void **state)
+static void a_folder_of_deleted_files_goes(void **)
 {
-	(void)state;
 	files_make("a/ a/" DELETED);
 	assert_int_equal(trash_remove_folder(AT_FDCWD, AT_FDCWD, "a"), 0);
 	files_assert_there("a", false);
@@ -20,21 +19,19 @@ static void a_folder_of_deleted_files_goes(void **state)
 	files_assert_there(HIDDEN_TRASH, false);
 }
 
-static void other_files_stay(void **state)
+static void other_files_stay(void **)
 {
 	const char *names = "a/ a/" DELETED " a/own .dht-trash/ .dht-trash/1/ .dht-trash/1/own "
 			    ".dht-trash/2>../a";
 
-	(void)state;
 	files_make(names);
 	assert_int_equal(trash_remove_folder(AT_FDCWD, AT_FDCWD, "a"), ENOTEMPTY);
 	trash_empty(AT_FDCWD);
 	files_assert_there(names, true);
 }
 
-static void the_trash_of_a_third_user_is_not_used(void **state)
+static void the_trash_of_a_third_user_is_not_used(void **)
 {
-	(void)state;
 	files_make("a/ a/" DELETED " .dht-trash/");
 	if (chown(HIDDEN_TRASH, geteuid() + 1, (gid_t)-1) != 0)
 		SKIP("it needs root");
@@ -43,12 +40,11 @@ static void the_trash_of_a_third_user_is_not_used(void **state)
 	assert_int_equal(trash_remove_folder(AT_FDCWD, AT_FDCWD, "a"), 0);
 }
 
-static void a_fetch_uses_the_trash_except_for_its_stage(void **state)
+static void a_fetch_uses_the_trash_except_for_its_stage(void **)
 {
 	char holder[DEST_HOLDER_MAX];
 	struct dest_folder d;
 
-	(void)state;
 	files_make("a/ a/" DELETED " .dht-stage/ .dht-stage/" DELETED);
 	assert_int_equal(dest_folder_open(&d, ".", false), 0);
 	assert_int_equal(dest_folder_lock(&d, true, holder), 0);
@@ -58,9 +54,8 @@ static void a_fetch_uses_the_trash_except_for_its_stage(void **state)
 	files_assert_there("a " HIDDEN_TRASH, false);
 }
 
-static void only_the_exact_names_are_those_of_deleted_files(void **state)
+static void only_the_exact_names_are_those_of_deleted_files(void **)
 {
-	(void)state;
 	assert_true(hidden_is_own("in/" DELETED));
 	assert_true(hidden_is_own(".fuse_hidden0000001a00000001"));
 	assert_false(hidden_is_own(".nfs"));

@@ -36,30 +36,27 @@ static void assert_pruning(enum pruning what, const char *list, const char *stay
 	sums_free(&sums);
 }
 
-static void an_old_release_leaves_what_others_have_written(void **state)
+static void an_old_release_leaves_what_others_have_written(void **)
 {
-	(void)state;
 	assert_pruning(PRUNE_OWN, LIST, "r/ r/log r/data/ r/SHA256SUMS r/main.pyc",
 		LISTED " r/.dht-lock r/__pycache__/ r/__pycache__/a.pyc r/in/__pycache__/ "
 		       "r/in/__pycache__/a.pyc.7");
 }
 
-static void a_name_of_another_kind_is_not_the_listed_one(void **state)
+static void a_name_of_another_kind_is_not_the_listed_one(void **)
 {
-	(void)state;
 	assert_pruning(PRUNE_OWN, LIST, "r/ r/file/ r/link", "r/in/");
 }
 
-static void a_link_goes_with_its_folders_and_what_it_leads_to_stays(void **state)
+static void a_link_goes_with_its_folders_and_what_it_leads_to_stays(void **)
 {
-	(void)state;
 	assert_pruning(PRUNE_OWN, LIST, "out/ out/data r/ r/mixed/ r/mixed/log r/empty/",
 		"r/uploads>../out r/env>../out/data r/mixed/link>log r/a/ r/a/b/ "
 		"r/a/b/gone>nothing");
 }
 
 /* As in a container whose filter refuses the call. */
-static void without_statx_a_whole_deletion_takes_only_the_own_files(void **state)
+static void without_statx_a_whole_deletion_takes_only_the_own_files(void **)
 {
 	struct sock_filter code[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_statx, 0, 1),
@@ -69,7 +66,6 @@ static void without_statx_a_whole_deletion_takes_only_the_own_files(void **state
 	const struct store_name name = {.text = "r"};
 	int status;
 
-	(void)state;
 	files_make("r/ r/link>cache r/cache r/var/ r/var/log");
 	pid_t child = fork();
 	if (child == 0 && (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
@@ -86,14 +82,13 @@ static void without_statx_a_whole_deletion_takes_only_the_own_files(void **state
 	files_assert_there("r/link", false);
 }
 
-static void a_whole_deletion_takes_read_only_folders_without_being_root(void **state)
+static void a_whole_deletion_takes_read_only_folders_without_being_root(void **)
 {
 	struct pruner p = {PRUNE_NONE, &(struct sums){0}, .takes_all = true};
 	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
 	struct statx x;
 	int status;
 
-	(void)state;
 	if (statx(AT_FDCWD, ".", 0, 0, &x) != 0 || !(x.stx_attributes_mask & STATX_ATTR_MOUNT_ROOT))
 		SKIP("it needs Linux 5.8");
 	files_make("r/ r/go/ r/go/mod/ r/go/mod/file");
@@ -107,30 +102,26 @@ static void a_whole_deletion_takes_read_only_folders_without_being_root(void **s
 	files_assert_there("r", false);
 }
 
-static void a_pipe_is_not_a_listed_folder(void **state)
+static void a_pipe_is_not_a_listed_folder(void **)
 {
-	(void)state;
 	files_make("r/");
 	assert_int_equal(mkfifo("r/folder", 0600), 0);
 	assert_pruning(PRUNE_OWN, LIST, "r/SHA256SUMS/", "r/file");
 	files_assert_there("r/folder", true);
 }
 
-static void an_emptied_release_loses_its_folder(void **state)
+static void an_emptied_release_loses_its_folder(void **)
 {
-	(void)state;
 	assert_pruning(PRUNE_OWN, LIST, "other/", "r/ " LISTED);
 }
 
-static void a_file_that_nfs_has_kept_is_not_left_over(void **state)
+static void a_file_that_nfs_has_kept_is_not_left_over(void **)
 {
-	(void)state;
 	assert_pruning(PRUNE_OWN, LIST, "other/", "r/ r/.nfs00000000000a1b2c00000001 .dht-trash/");
 }
 
-static void a_repair_removes_only_the_traces_of_its_fetch(void **state)
+static void a_repair_removes_only_the_traces_of_its_fetch(void **)
 {
-	(void)state;
 	files_make("r/");
 	scratch_write("r/" SUMS_NAME, LIST, 0644);
 	scratch_write("r/" SUMS_OTHER_NAME, LIST, 0644);
@@ -138,9 +129,8 @@ static void a_repair_removes_only_the_traces_of_its_fetch(void **state)
 	files_assert_there("r/" SUMS_NAME " r/" SUMS_OTHER_NAME, false);
 }
 
-static void a_listed_list_is_no_trace(void **state)
+static void a_listed_list_is_no_trace(void **)
 {
-	(void)state;
 	files_make("r/");
 	scratch_write("r/" SUMS_NAME, LIST, 0644);
 	assert_pruning(PRUNE_TRACES, LIST FILE_NAMED(SUMS_NAME), LISTED, "r/.dht-lock");
@@ -149,19 +139,17 @@ static void a_listed_list_is_no_trace(void **state)
 
 #define HEX_END "00000000000000000000000000000000000000000000000000000000000000"
 
-static void a_download_goes_on_with_the_parts_that_its_list_has(void **state)
+static void a_download_goes_on_with_the_parts_that_its_list_has(void **)
 {
-	(void)state;
 	assert_pruning(PRUNE_BEGIN, LIST "# file 4\n01" HEX_END "  z\n",
 		"r/ r/" HEX ".part r/01" HEX_END ".part",
 		"r/02" HEX_END ".part r/03" HEX_END ".list.part");
 }
 
-static void the_kept_list_stays_and_does_not_count_as_arrived(void **state)
+static void the_kept_list_stays_and_does_not_count_as_arrived(void **)
 {
 	struct pruner p = {PRUNE_BEGIN, &(struct sums){0}, .list = HEX ".list.part"};
 
-	(void)state;
 	files_make("r/");
 	scratch_write("r/" HEX ".list.part", LIST, 0644);
 	assert_int_equal(assemble_prune(&store, &(struct store_name){.text = "r"}, &p), 0);
@@ -169,14 +157,13 @@ static void the_kept_list_stays_and_does_not_count_as_arrived(void **state)
 	assert_int_equal(p.bytes, files_stat("r").st_blocks * 512);
 }
 
-static void only_other_arrivals_are_dropped(void **state)
+static void only_other_arrivals_are_dropped(void **)
 {
 	const struct assembly heir = {.name = store_name_for(2, 0), .list = HEX ".list.part"};
 	const char *stay = "notes.part " HEX
 			   ".list.part .2-000000000000.next 2-000000000000/ 2-000000000000/a";
 	const char *go = HEX ".part .1-000000000000.next 1-000000000000/ 1-000000000000/a";
 
-	(void)state;
 	files_make(stay);
 	files_make(go);
 	assemble_drop_arrivals(&store, &heir);
@@ -186,14 +173,13 @@ static void only_other_arrivals_are_dropped(void **state)
 	files_assert_there("2-000000000000", false);
 }
 
-static void a_private_top_does_not_close_the_folders_in_it(void **state)
+static void a_private_top_does_not_close_the_folders_in_it(void **)
 {
 	char name[] = "in/file";
 	const struct sums sums = {&(struct sums_entry){.name = name}, 1, .top = SUMS_OWNER};
 	struct walk_entry folder = {.path = "", .st.st_mode = S_IFDIR};
 	struct sums_entry implied;
 
-	(void)state;
 	assert_int_equal(assemble_listed(&sums, &folder, &implied)->access, SUMS_OWNER);
 	folder.path = "in";
 	assert_int_equal(assemble_listed(&sums, &folder, &implied)->access, SUMS_PUBLIC);

@@ -2,14 +2,13 @@
 #include "share/follow/assemble_impl.h"
 #include "../files.h"
 
-static void an_alias_goes_with_its_folder_or_when_there_are_too_many(void **state)
+static void an_alias_goes_with_its_folder_or_when_there_are_too_many(void **)
 {
 	const struct store s = {.top = AT_FDCWD, .releases = open(".", O_RDONLY)};
 	const char *stay = "1-000000000000/ 2-000000000000>1-000000000000 "
 			   "current>releases/2-000000000000 201-000000000000>201-000000000000";
 	const char *go = "3-000000000000>1-000000000000 200-000000000000>199-000000000000";
 
-	(void)state;
 	files_make(stay);
 	files_make(go);
 	for (uint32_t sequence = 4; sequence < 102; sequence++)
@@ -21,12 +20,11 @@ static void an_alias_goes_with_its_folder_or_when_there_are_too_many(void **stat
 	files_assert_there(go, false);
 }
 
-static void a_release_whose_list_is_damaged_keeps_its_files(void **state)
+static void a_release_whose_list_is_damaged_keeps_its_files(void **)
 {
 	const struct store s = {.top = AT_FDCWD, .releases = open(".", O_RDONLY)};
 	const char *stay = "1-000000000000/ 1-000000000000/file 1-000000000000/__pycache__/";
 
-	(void)state;
 	files_make(stay);
 	files_make(".1-000000000000.old");
 	assemble_clean(&(struct assemble_conf){.store = &s}, &(struct fault){0});
@@ -34,11 +32,10 @@ static void a_release_whose_list_is_damaged_keeps_its_files(void **state)
 	files_assert_there(stay, true);
 }
 
-static void no_release_is_deleted_for_a_reserve_that_cannot_be_had(void **state)
+static void no_release_is_deleted_for_a_reserve_that_cannot_be_had(void **)
 {
 	const struct store s = {.top = AT_FDCWD, .releases = open(".", O_RDONLY)};
 
-	(void)state;
 	files_make("1-000000000001/ 1-000000000001/in/");
 	scratch_write(".1-000000000001.list", "# dht index 1\n# folder in\n", 0644);
 	assert_false(assemble_delete_one(

@@ -13,9 +13,8 @@ static int revoke_here(void)
 	return status;
 }
 
-static void only_inherited_writing_is_revoked(void **state)
+static void only_inherited_writing_is_revoked(void **)
 {
-	(void)state;
 	files_make("releases/ releases/a/ releases/a/link>file releases/a/logs/ releases/b/ "
 		   "releases/b/data/");
 	scratch_write("releases/a/file", "", 0664);
@@ -33,9 +32,8 @@ static void only_inherited_writing_is_revoked(void **state)
 	assert_int_equal(files_mode("releases/b/data/file"), 0666);
 }
 
-static void a_file_of_another_user_is_reported_and_not_changed(void **state)
+static void a_file_of_another_user_is_reported_and_not_changed(void **)
 {
-	(void)state;
 	files_make("releases/");
 	if (chown(scratch_write("releases/file", "", 0666), OTHER, OTHER) != 0)
 		SKIP("it needs root");

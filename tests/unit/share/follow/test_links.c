@@ -26,9 +26,8 @@ static nlink_t links_for(struct sums_entry *wanted, size_t count)
 }
 
 /* The mode of the new release would otherwise change that of the running one. */
-static void only_a_file_with_the_same_mode_is_linked_and_only_once(void **state)
+static void only_a_file_with_the_same_mode_is_linked_and_only_once(void **)
 {
-	(void)state;
 	files_make("old/ old/file");
 	assert_int_equal(links_for((struct sums_entry[]){plain, {.name = twin}}, 2), 1);
 	assert_int_equal(links_for(&(struct sums_entry){name, .kind = SUMS_EXECUTABLE}, 1), 0);
@@ -36,11 +35,10 @@ static void only_a_file_with_the_same_mode_is_linked_and_only_once(void **state)
 	assert_int_equal(links_for(&(struct sums_entry){name, .sha256 = {1}}, 1), 0);
 }
 
-static void what_others_can_change_is_not_linked(void **state)
+static void what_others_can_change_is_not_linked(void **)
 {
 	struct sums_entry wanted = plain;
 
-	(void)state;
 	files_make("old/");
 	assert_int_equal(mkfifo("old/file", 0644), 0);
 	assert_int_equal(links_for(&wanted, 1), 0);

@@ -54,7 +54,7 @@ static int entries_for(uid_t user)
 	return count;
 }
 
-static void right_modes_are_left_alone(void **state)
+static void right_modes_are_left_alone(void **)
 {
 	static const struct {
 		const struct sums_entry *entry;
@@ -72,14 +72,13 @@ static void right_modes_are_left_alone(void **state)
 		{&private_folder, 02750, READER},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		make(cases[i].entry, cases[i].mode, cases[i].user);
 		assert_true(is_right(&shared, cases[i].entry));
 	}
 }
 
-static void wrong_modes_are_corrected(void **state)
+static void wrong_modes_are_corrected(void **)
 {
 	static const struct {
 		const struct modes *modes;
@@ -114,7 +113,6 @@ static void wrong_modes_are_corrected(void **state)
 		{&shared, &private_folder, 02700, 0, 02750, 1, 0},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		make(cases[i].entry, cases[i].mode, cases[i].user);
 		assert_false(is_right(cases[i].modes, cases[i].entry));
@@ -126,31 +124,28 @@ static void wrong_modes_are_corrected(void **state)
 	}
 }
 
-static void a_file_of_an_earlier_release_keeps_its_acl(void **state)
+static void a_file_of_an_earlier_release_keeps_its_acl(void **)
 {
-	(void)state;
 	make(&key, 0640, PROGRAM);
 	assert_int_equal(link("it", "earlier"), 0);
 	assert_true(is_right(&arriving, &key));
 }
 
-static void a_folder_gets_back_the_entries_that_it_hands_down(void **state)
+static void a_folder_gets_back_the_entries_that_it_hands_down(void **)
 {
 	const struct sums_entry for_group = {.kind = SUMS_FOLDER, .access = SUMS_GROUP};
 
-	(void)state;
 	make(&for_group, 0750, 0);
 	files_grant("it", FILE_ACL_DEFAULT, 0750, PROGRAM);
 	correct(&shared, &for_group);
 	assert_int_equal(entries_for(PROGRAM), 1);
 }
 
-static void the_entry_of_a_group_stays(void **state)
+static void the_entry_of_a_group_stays(void **)
 {
 	struct file_acl acl = {0};
 	size_t count = 0;
 
-	(void)state;
 	make(&plain, 0600, PROGRAM);
 	file_acl_add(&acl, &count, ACL_USER_OBJ, 6, FILE_ACL_NO_ID);
 	file_acl_add(&acl, &count, ACL_GROUP_OBJ, 0, FILE_ACL_NO_ID);
@@ -162,9 +157,8 @@ static void the_entry_of_a_group_stays(void **state)
 	assert_int_equal(getxattr("it", FILE_ACL_ACCESS, NULL, 0), file_acl_len(count));
 }
 
-static void only_a_mode_that_an_acl_would_change_needs_a_copy(void **state)
+static void only_a_mode_that_an_acl_would_change_needs_a_copy(void **)
 {
-	(void)state;
 	assert_false(modes_is_exact(0077, &(struct sums_entry){.size = 1}));
 	assert_false(modes_is_exact(0027, &(struct sums_entry){.size = 1, .access = SUMS_GROUP}));
 	assert_true(modes_is_exact(0077, &(struct sums_entry){.size = 1, .access = SUMS_GROUP}));

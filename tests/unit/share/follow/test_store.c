@@ -15,13 +15,12 @@ static bool opens(const char *path, struct store_use use)
 	return status == 0;
 }
 
-static void a_current_of_the_user_is_not_replaced(void **state)
+static void a_current_of_the_user_is_not_replaced(void **)
 {
 	const struct store_use takes_over = {.takes_over = true};
 	const char *own = "a/ a/current b/ b/current>versions/" ONE " c/ c/current>releases/" ONE
 			  ".mine d/ d/current/ d/current/file e/ e/current/";
 
-	(void)state;
 	files_make(own);
 	assert_false(opens("a", takes_over));
 	assert_false(opens("b", takes_over));
@@ -31,34 +30,31 @@ static void a_current_of_the_user_is_not_replaced(void **state)
 	files_assert_there(own, true);
 }
 
-static void folders_without_files_give_way(void **state)
+static void folders_without_files_give_way(void **)
 {
-	(void)state;
 	files_make("a/ a/current/ b/ b/current/ b/current/in/");
 	assert_true(opens("a", (struct store_use){.takes_over = true}));
 	assert_true(opens("b", (struct store_use){.takes_over = true}));
 	files_assert_there("a/current b/current", false);
 }
 
-static void a_switch_spares_what_the_user_has_put_there_since(void **state)
+static void a_switch_spares_what_the_user_has_put_there_since(void **)
 {
 	const struct store_name name = store_name_for(1, 0);
 	struct store s = {.top = AT_FDCWD, .releases = AT_FDCWD};
 
-	(void)state;
 	files_make("current");
 	assert_int_equal(store_current(&s, &(struct store_name){0}).sequence, 0);
 	assert_int_not_equal(store_switch(&s, &name, &name, &(struct fault){0}), 0);
 	assert_true(S_ISREG(files_stat("current").st_mode));
 }
 
-static void a_switch_makes_an_alias_only_if_it_is_missing(void **state)
+static void a_switch_makes_an_alias_only_if_it_is_missing(void **)
 {
 	const struct store_name one = store_name_for(1, 0), two = store_name_for(2, 0);
 	struct store s = {.top = AT_FDCWD, .releases = AT_FDCWD};
 	struct store_name folder;
 
-	(void)state;
 	files_make(ONE "/");
 	assert_int_equal(store_switch(&s, &one, &one, &(struct fault){0}), 0);
 	assert_int_equal(store_switch(&s, &two, &one, &(struct fault){0}), 0);
@@ -69,14 +65,13 @@ static void a_switch_makes_an_alias_only_if_it_is_missing(void **state)
 	assert_string_equal(folder.text, ONE);
 }
 
-static void only_exact_names_are_releases(void **state)
+static void only_exact_names_are_releases(void **)
 {
 	static const uint32_t expected[] = {
 		[STORE_WHOLE] = 1, [STORE_ALIAS] = 2, [STORE_LEFT_OVER] = 3};
 	const struct store s = {.releases = AT_FDCWD};
 	struct store_name *names;
 
-	(void)state;
 	files_make(ONE "/ ." ONE ".list " TWO ">" ONE " 3-000000000000/");
 	files_make("..old ." ONE ".old.copy " TWO ".mine>" ONE);
 	for (enum store_state in = STORE_WHOLE; in <= STORE_LEFT_OVER; in++) {
@@ -86,9 +81,8 @@ static void only_exact_names_are_releases(void **state)
 	}
 }
 
-static void the_folder_of_the_releases_follows_the_umask(void **state)
+static void the_folder_of_the_releases_follows_the_umask(void **)
 {
-	(void)state;
 	files_make("releases/");
 	assert_int_equal(chmod("releases", 02700), 0);
 	assert_true(opens(".", (struct store_use){0}));

@@ -139,15 +139,13 @@ static inline const char *roles(void)
 	return text;
 }
 
-static inline int start(void **state)
+static inline int start(void **)
 {
-	(void)state;
 	return (m = member_new()) ? 0 : -1;
 }
 
-static inline int stop(void **state)
+static inline int stop(void **)
 {
-	(void)state;
 	member_free(m);
 	return 0;
 }

@@ -9,27 +9,25 @@
 
 static struct bulk_file files[BULK_FILES_MAX - 1];
 
-static void a_request_has_a_line_for_each_file(void **state)
+static void a_request_has_a_line_for_each_file(void **)
 {
 	static const char *const wrong[] = {
 		"\n", HEX, HEX " ", HEX "_1", HEX " -1", HEX " x", HEX " 18446744073709551616"};
 	const char *right = HEX " 7\n" HEX " 9999999999999999999";
 	size_t count;
 
-	(void)state;
 	assert_int_equal(bulk_read_request(right, strlen(right), files, &count), 200);
 	assert_true(count == 2 && files[0].step == 7 && files[1].sha256[0] == 0xab);
 	for (size_t i = 0; i < COUNT(wrong); i++)
 		assert_int_equal(bulk_read_request(wrong[i], strlen(wrong[i]), files, &count), 400);
 }
 
-static void too_many_files_are_refused(void **state)
+static void too_many_files_are_refused(void **)
 {
 	static char text[BULK_FILES_MAX * BULK_LINE_MAX];
 	const uint8_t sha256[32] = {1};
 	size_t len = 0, count;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(files); i++)
 		len += bulk_write_line(sha256, i, text + len);
 	assert_int_equal(bulk_read_request(text, len, files, &count), 200);
@@ -39,9 +37,8 @@ static void too_many_files_are_refused(void **state)
 
 static const uint8_t response[] = "\0\0\0\0\0\0\0\3onenext";
 
-static void a_file_may_be_cut_anywhere(void **state)
+static void a_file_may_be_cut_anywhere(void **)
 {
-	(void)state;
 	for (size_t cut = 0; cut < BULK_SIZE_LEN + 3; cut++) {
 		uint8_t data[3];
 		struct bulk_reader r = {.data = data, .size_max = sizeof(data)};
@@ -56,14 +53,13 @@ static void a_file_may_be_cut_anywhere(void **state)
 	}
 }
 
-static void a_file_must_fit(void **state)
+static void a_file_must_fit(void **)
 {
 	uint8_t data[2];
 	struct bulk_reader r = {.data = data, .size_max = sizeof(data)};
 	const uint8_t *at = response;
 	size_t len = sizeof(response);
 
-	(void)state;
 	assert_int_equal(bulk_read_file(&r, &at, &len), BULK_TOO_LARGE);
 }
 

@@ -3,9 +3,8 @@
 
 #include "one_member.h"
 
-static void after_a_cut_it_asks_again_but_not_for_ever(void **state)
+static void after_a_cut_it_asks_again_but_not_for_ever(void **)
 {
-	(void)state;
 	follow((struct member_conf){0});
 	for (int i = 0; i < 4; i++) {
 		if (i == 2)
@@ -17,9 +16,8 @@ static void after_a_cut_it_asks_again_but_not_for_ever(void **state)
 	expect(MEMBER_FOLLOW, EARLIER);
 }
 
-static void a_machine_that_has_answered_may_come_back(void **state)
+static void a_machine_that_has_answered_may_come_back(void **)
 {
-	(void)state;
 	follow((struct member_conf){0});
 	hear(0);
 	refuse(PEER_ERR_UNREACHABLE, ECONNREFUSED);
@@ -33,9 +31,8 @@ static void a_machine_that_has_answered_may_come_back(void **state)
 	expect(MEMBER_LOAD, NULL);
 }
 
-static void it_waits_longer_while_its_own_service_restarts_too(void **state)
+static void it_waits_longer_while_its_own_service_restarts_too(void **)
 {
-	(void)state;
 	follow((struct member_conf){0});
 	hear(0);
 	member_progressed(m, &(struct member_progress){.is_service_away = true}, now);
@@ -62,9 +59,8 @@ static uint16_t leave_winner(bool is_paced, uint64_t theirs)
 	return member_next(m, now).to.port;
 }
 
-static void a_relay_that_only_lags_blames_no_winner(void **state)
+static void a_relay_that_only_lags_blames_no_winner(void **)
 {
-	(void)state;
 	assert_int_equal(leave_winner(true, 5000000), 0);
 	assert_int_equal(leave_winner(true, 0), 8480);
 	assert_int_equal(leave_winner(false, 5000000), 8480);
@@ -75,9 +71,8 @@ static void poll_upstream(void)
 	assert_true(member_poll(m, now, &(struct addr){0}));
 }
 
-static void bytes_that_come_after_a_poll_are_no_lead(void **state)
+static void bytes_that_come_after_a_poll_are_no_lead(void **)
 {
-	(void)state;
 	follow((struct member_conf){.is_release = true, .total = TOTAL});
 	poll_upstream();
 	progress((struct member_progress){.size = TOTAL - 1});
@@ -88,9 +83,8 @@ static void bytes_that_come_after_a_poll_are_no_lead(void **state)
 	expect(MEMBER_FOLLOW, BEFORE);
 }
 
-static void who_needs_little_of_a_release_leaves_its_line(void **state)
+static void who_needs_little_of_a_release_leaves_its_line(void **)
 {
-	(void)state;
 	follow((struct member_conf){.is_release = true, .total = TOTAL, .size = TOTAL / 10 * 9});
 	poll_upstream();
 	hear(TOTAL / 2);
@@ -103,9 +97,8 @@ static void who_needs_little_of_a_release_leaves_its_line(void **state)
 	assert_false(offer((const char *[]){HEAD}, 1, 1));
 }
 
-static void it_tries_one_new_line_after_wrong_bytes(void **state)
+static void it_tries_one_new_line_after_wrong_bytes(void **)
 {
-	(void)state;
 	follow((struct member_conf){0});
 	member_spoiled(m, 0, now);
 	assert_int_equal(expect(MEMBER_JOIN, HEAD).join.spoiled, 5);
@@ -116,11 +109,10 @@ static void it_tries_one_new_line_after_wrong_bytes(void **state)
 	assert_false(offer((const char *[]){HEAD}, 1, 1));
 }
 
-static void the_first_member_waits_for_a_head_that_restarts(void **state)
+static void the_first_member_waits_for_a_head_that_restarts(void **)
 {
 	struct line_status status;
 
-	(void)state;
 	begin((struct member_conf){0});
 	assert_false(member_awaits_head(m, now));
 	assert_true(offer((const char *[]){HEAD}, 1, 1));
@@ -131,20 +123,18 @@ static void the_first_member_waits_for_a_head_that_restarts(void **state)
 	assert_false(member_awaits_head(m, now + RESTART_MS));
 }
 
-static void a_relay_blames_a_winner_that_has_gone_silent(void **state)
+static void a_relay_blames_a_winner_that_has_gone_silent(void **)
 {
-	(void)state;
 	follow_winner((struct member_conf){.is_paced = true}, 0);
 	hear(5000000);
 	pass(LINE_DEAD_MS + 100);
 	expect(MEMBER_LOAD, HEAD);
 }
 
-static void it_can_return_to_a_winner_that_it_has_overtaken(void **state)
+static void it_can_return_to_a_winner_that_it_has_overtaken(void **)
 {
 	const struct addr head = at(HEAD);
 
-	(void)state;
 	follow_winner((struct member_conf){0}, 0);
 	pass(LINE_DEAD_MS + 100);
 	expect(MEMBER_LOAD, HEAD);
@@ -154,9 +144,8 @@ static void it_can_return_to_a_winner_that_it_has_overtaken(void **state)
 	expect(MEMBER_FOLLOW, HEAD);
 }
 
-static void a_winner_is_not_blamed_for_a_machine_behind_it(void **state)
+static void a_winner_is_not_blamed_for_a_machine_behind_it(void **)
 {
-	(void)state;
 	follow_winner((struct member_conf){0}, 1);
 	refuse(PEER_ERR_STATUS, LINE_HTTP_GONE);
 	expect(MEMBER_FOLLOW, HEAD);
@@ -164,13 +153,12 @@ static void a_winner_is_not_blamed_for_a_machine_behind_it(void **state)
 	expect(MEMBER_LOAD, NULL);
 }
 
-static void a_winner_is_not_blamed_after_a_probe(void **state)
+static void a_winner_is_not_blamed_after_a_probe(void **)
 {
 	const struct line_status narrow = {
 		LINE_MEMBER, .place.group = 7, .total = TOTAL, .is_narrow = true};
 	uint64_t size = 0;
 
-	(void)state;
 	follow_winner((struct member_conf){0}, 0);
 	for (int i = 0; i < 100 && member_next(m, now).verb == MEMBER_FOLLOW; i++) {
 		now += 100;
@@ -197,11 +185,10 @@ static void expect_usual_patience(void)
 	expect(MEMBER_FOLLOW, EARLIER);
 }
 
-static void only_a_restart_on_both_sides_at_one_time_is_awaited(void **state)
+static void only_a_restart_on_both_sides_at_one_time_is_awaited(void **)
 {
 	const struct member_progress away = {.is_service_away = true};
 
-	(void)state;
 	/* Its own service is back before the other goes. */
 	follow((struct member_conf){0});
 	progress(away);
@@ -224,11 +211,10 @@ static void only_a_restart_on_both_sides_at_one_time_is_awaited(void **state)
 	expect_usual_patience();
 }
 
-static void only_a_release_in_progress_is_left_by_who_is_ahead(void **state)
+static void only_a_release_in_progress_is_left_by_who_is_ahead(void **)
 {
 	const struct member_conf ahead = {.is_release = true, .total = TOTAL, .size = TOTAL - 1};
 
-	(void)state;
 	follow((struct member_conf){.size = TOTAL / 10 * 9});
 	poll_upstream();
 	hear(0);
@@ -243,9 +229,8 @@ static void only_a_release_in_progress_is_left_by_who_is_ahead(void **state)
 	expect(MEMBER_FOLLOW, BEFORE);
 }
 
-static void the_upstream_machine_is_not_judged_for_each_chunk(void **state)
+static void the_upstream_machine_is_not_judged_for_each_chunk(void **)
 {
-	(void)state;
 	follow((struct member_conf){.is_release = true, .total = TOTAL, .size = TOTAL - 1});
 	poll_upstream();
 	hear(0);
@@ -255,27 +240,24 @@ static void the_upstream_machine_is_not_judged_for_each_chunk(void **state)
 	expect(MEMBER_LOAD, NULL);
 }
 
-static void the_first_member_judges_nobody(void **state)
+static void the_first_member_judges_nobody(void **)
 {
-	(void)state;
 	lead((struct member_conf){0});
 	const unsigned turn = member_turn(m);
 	pass(2 * LINE_DEAD_MS);
 	assert_int_equal(member_turn(m), turn);
 }
 
-static void a_machine_that_is_not_ready_is_asked_again_after_a_pause(void **state)
+static void a_machine_that_is_not_ready_is_asked_again_after_a_pause(void **)
 {
-	(void)state;
 	follow((struct member_conf){0});
 	refuse(PEER_ERR_STATUS, LINE_HTTP_LATER);
 	now = expect(MEMBER_PAUSE, NULL).until_ms;
 	expect(MEMBER_FOLLOW, BEFORE);
 }
 
-static void only_a_machine_with_a_position_can_be_overtaken(void **state)
+static void only_a_machine_with_a_position_can_be_overtaken(void **)
 {
-	(void)state;
 	lead((struct member_conf){0});
 	refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
 	expect(MEMBER_JOIN, HEAD);
@@ -284,9 +266,8 @@ static void only_a_machine_with_a_position_can_be_overtaken(void **state)
 	expect(MEMBER_LOAD, NULL);
 }
 
-static void a_file_has_one_size_and_a_release_has_many(void **state)
+static void a_file_has_one_size_and_a_release_has_many(void **)
 {
-	(void)state;
 	follow((struct member_conf){0});
 	assert_int_equal(expect(MEMBER_FOLLOW, BEFORE).total, TOTAL);
 	member_sized(m, TOTAL + 1);
@@ -299,9 +280,8 @@ static void a_file_has_one_size_and_a_release_has_many(void **state)
 }
 
 /* A leaf leaves a machine that has all, if much is left. The ticket says that much is. */
-static void the_rest_of_a_release_is_not_the_heads_to_say(void **state)
+static void the_rest_of_a_release_is_not_the_heads_to_say(void **)
 {
-	(void)state;
 	begin((struct member_conf){.is_release = true, .total = 1000, .size = 999});
 	member_opened(m, &(struct line_addresses){0});
 	assert_true(offer((const char *[]){HEAD}, 1, 1));
@@ -323,9 +303,8 @@ static void expect_poll(const char *ip)
 	}
 }
 
-static void a_follower_polls_at_intervals(void **state)
+static void a_follower_polls_at_intervals(void **)
 {
-	(void)state;
 	follow((struct member_conf){0});
 	expect_poll(BEFORE);
 	now += LINE_CHECK_MS - 1;
@@ -334,9 +313,8 @@ static void a_follower_polls_at_intervals(void **state)
 	expect_poll(BEFORE);
 }
 
-static void the_first_member_polls_for_the_machine_behind_it(void **state)
+static void the_first_member_polls_for_the_machine_behind_it(void **)
 {
-	(void)state;
 	lead((struct member_conf){0});
 	expect_poll(NULL);
 	ask(EARLIER);
@@ -365,11 +343,10 @@ static bool polls_as_usual(uint64_t rate)
 	return member_poll(m, now, &(struct addr){0});
 }
 
-static void only_a_slow_first_member_polls_less_often(void **state)
+static void only_a_slow_first_member_polls_less_often(void **)
 {
 	static const uint64_t rates[] = {0, 30000, 300000};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rates); i++) {
 		lead((struct member_conf){.is_release = true});
 		assert_int_equal(polls_as_usual(rates[i]), rates[i] != 30000);
@@ -378,9 +355,8 @@ static void only_a_slow_first_member_polls_less_often(void **state)
 	assert_true(polls_as_usual(30000));
 }
 
-static void no_winner_is_awaited_and_a_relay_awaits_nobody(void **state)
+static void no_winner_is_awaited_and_a_relay_awaits_nobody(void **)
 {
-	(void)state;
 	follow_winner((struct member_conf){0}, 0);
 	assert_false(member_awaits_head(m, now));
 	lead((struct member_conf){.is_paced = true});
@@ -401,9 +377,8 @@ static uint64_t patience_ms(bool is_preparing)
 	return ms;
 }
 
-static void preparing_excuses_a_stall_for_a_while(void **state)
+static void preparing_excuses_a_stall_for_a_while(void **)
 {
-	(void)state;
 	assert_in_range(patience_ms(false), 5000, 6000);
 	assert_in_range(patience_ms(true), 25000, 26000);
 }
@@ -428,9 +403,8 @@ static uint64_t turns_to(const char *ip, bool is_probe)
 	return now - begun;
 }
 
-static void a_refusal_is_an_answer_unless_it_comes_from_a_router(void **state)
+static void a_refusal_is_an_answer_unless_it_comes_from_a_router(void **)
 {
-	(void)state;
 	for (int is_http = 0; is_http < 2; is_http++) {
 		enter_zone();
 		turns_to(HEAD, true);
@@ -460,11 +434,10 @@ static void a_refusal_is_an_answer_unless_it_comes_from_a_router(void **state)
 	expect(MEMBER_FOLLOW, EARLIER);
 }
 
-static void only_a_list_without_sizes_lacks_a_total(void **state)
+static void only_a_list_without_sizes_lacks_a_total(void **)
 {
 	static struct member one;
 
-	(void)state;
 	member_begin(&one, &(struct member_conf){.is_release = true}, 1);
 	assert_true(one.watch.lacks_total);
 	member_begin(&one, &(struct member_conf){.is_release = true, .total = 1}, 1);

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "one_member.h"
 
-static void a_rack_asks_its_own_holder_first(void **state)
+static void a_rack_asks_its_own_holder_first(void **)
 {
-	(void)state;
 	begin((struct member_conf){0});
 	assert_true(offer((const char *[]){"10.0.0.1", "10.0.1.10", "10.0.1.2"}, 3, 3));
 	expect(MEMBER_JOIN, "10.0.1.2");
@@ -13,9 +12,8 @@ static void a_rack_asks_its_own_holder_first(void **state)
 	expect(MEMBER_JOIN, "10.0.0.1");
 }
 
-static void an_idle_holder_is_preferred_and_a_busy_one_will_do(void **state)
+static void an_idle_holder_is_preferred_and_a_busy_one_will_do(void **)
 {
-	(void)state;
 	begin((struct member_conf){0});
 	assert_true(offer((const char *[]){HEAD, "10.0.1.2", "10.9.0.1"}, 3, 2));
 	assert_true(expect(MEMBER_JOIN, HEAD).join.if_idle);
@@ -25,11 +23,10 @@ static void an_idle_holder_is_preferred_and_a_busy_one_will_do(void **state)
 	assert_false(expect(MEMBER_JOIN, HEAD).join.if_idle);
 }
 
-static void far_holders_are_asked_when_all_near_ones_refuse(void **state)
+static void far_holders_are_asked_when_all_near_ones_refuse(void **)
 {
 	const char *const holders[] = {HEAD, "10.9.0.1", "10.9.0.2"};
 
-	(void)state;
 	begin((struct member_conf){0});
 	assert_true(offer(holders, 2, 1));
 	assert_false(expect(MEMBER_JOIN, HEAD).join.if_idle);
@@ -42,9 +39,8 @@ static void far_holders_are_asked_when_all_near_ones_refuse(void **state)
 	expect(MEMBER_JOIN, "10.9.0.2");
 }
 
-static void the_rest_of_a_file_may_be_too_small_for_a_line(void **state)
+static void the_rest_of_a_file_may_be_too_small_for_a_line(void **)
 {
-	(void)state;
 	begin((struct member_conf){.size = TOTAL - LINE_BYTES_MIN});
 	assert_true(offer((const char *[]){HEAD}, 1, 1));
 	begin((struct member_conf){.size = TOTAL - LINE_BYTES_MIN + 1});
@@ -68,11 +64,10 @@ static struct sources *holders(size_t count)
 	return &s;
 }
 
-static void it_names_its_address_that_is_nearest_to_the_head(void **state)
+static void it_names_its_address_that_is_nearest_to_the_head(void **)
 {
 	const struct line_addresses own = {{at("10.7.0.1"), at(SELF), at("10.0.2.1")}, .count = 3};
 
-	(void)state;
 	begin((struct member_conf){0});
 	member_opened(m, &own);
 	struct addr self = member_view(m).self;
@@ -83,9 +78,8 @@ static void it_names_its_address_that_is_nearest_to_the_head(void **state)
 	assert_true(addr_equal(&self, &own.at[1]));
 }
 
-static void a_join_has_the_zone_and_what_a_release_lacks(void **state)
+static void a_join_has_the_zone_and_what_a_release_lacks(void **)
 {
-	(void)state;
 	begin((struct member_conf){.is_release = true, .anchor = {7}, .total = 30, .size = 10});
 	member_opened(m, &(struct line_addresses){{at(SELF)}, 1, .zone = "west"});
 	assert_true(offer((const char *[]){HEAD}, 1, 1));
@@ -95,11 +89,10 @@ static void a_join_has_the_zone_and_what_a_release_lacks(void **state)
 	assert_int_equal(join.total, 20);
 }
 
-static void a_line_is_wanted_once_and_for_a_known_size(void **state)
+static void a_line_is_wanted_once_and_for_a_known_size(void **)
 {
 	const struct addr head = at(HEAD);
 
-	(void)state;
 	begin((struct member_conf){.is_release = true});
 	assert_true(member_wants_line(m, 1));
 	assert_false(member_wants_line(m, UINT64_MAX));
@@ -110,22 +103,20 @@ static void a_line_is_wanted_once_and_for_a_known_size(void **state)
 	expect(MEMBER_LOAD, NULL);
 }
 
-static void a_liar_heads_no_line(void **state)
+static void a_liar_heads_no_line(void **)
 {
 	struct sources *s = holders(2);
 
-	(void)state;
 	begin((struct member_conf){0});
 	s->all[0].has_lied = true;
 	assert_true(member_found_holders(m, s, now));
 	expect(MEMBER_JOIN, "10.0.1.101");
 }
 
-static void only_so_many_holders_are_asked(void **state)
+static void only_so_many_holders_are_asked(void **)
 {
 	unsigned asked = 0;
 
-	(void)state;
 	begin((struct member_conf){0});
 	assert_true(member_found_holders(m, holders(100), now));
 	for (; member_next(m, now).verb == MEMBER_JOIN; asked++)
@@ -134,11 +125,10 @@ static void only_so_many_holders_are_asked(void **state)
 	assert_false(member_found_holders(m, holders(100), now));
 }
 
-static void joins_without_progress_slow_down_and_end(void **state)
+static void joins_without_progress_slow_down_and_end(void **)
 {
 	unsigned joins = 1;
 
-	(void)state;
 	follow((struct member_conf){0});
 	for (;; joins++) {
 		refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
@@ -153,9 +143,8 @@ static void joins_without_progress_slow_down_and_end(void **state)
 	expect(MEMBER_LOAD, NULL);
 }
 
-static void after_three_busy_holders_it_insists_on_the_first(void **state)
+static void after_three_busy_holders_it_insists_on_the_first(void **)
 {
-	(void)state;
 	begin((struct member_conf){0});
 	assert_true(member_found_holders(m, holders(6), now));
 	member_joined(m, 404, NULL, now);
@@ -167,9 +156,8 @@ static void after_three_busy_holders_it_insists_on_the_first(void **state)
 	assert_true(expect(MEMBER_JOIN, "10.0.1.104").join.if_idle);
 }
 
-static void a_busy_far_holder_will_do_too(void **state)
+static void a_busy_far_holder_will_do_too(void **)
 {
-	(void)state;
 	begin((struct member_conf){0});
 	assert_true(offer((const char *[]){"10.9.0.1", "10.9.0.2"}, 2, 0));
 	member_joined(m, LINE_HTTP_PASSED, NULL, now);
@@ -177,18 +165,16 @@ static void a_busy_far_holder_will_do_too(void **state)
 	assert_false(expect(MEMBER_JOIN, "10.9.0.1").join.if_idle);
 }
 
-static void the_only_holder_may_not_say_that_it_is_busy(void **state)
+static void the_only_holder_may_not_say_that_it_is_busy(void **)
 {
-	(void)state;
 	begin((struct member_conf){0});
 	assert_true(offer((const char *[]){HEAD}, 1, 1));
 	member_joined(m, LINE_HTTP_PASSED, NULL, now);
 	expect(MEMBER_LOAD, NULL);
 }
 
-static void a_displaced_member_asks_a_silent_head_three_times(void **state)
+static void a_displaced_member_asks_a_silent_head_three_times(void **)
 {
-	(void)state;
 	follow((struct member_conf){0});
 	refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
 	for (int i = 0; i < 3; i++) {
@@ -218,9 +204,8 @@ static void offer_position(void)
 	assert_int_equal(expect(MEMBER_JOIN, HEAD).join.reason, LINE_FAR);
 }
 
-static void an_entrance_keeps_the_position_that_a_silent_head_does_not_take(void **state)
+static void an_entrance_keeps_the_position_that_a_silent_head_does_not_take(void **)
 {
-	(void)state;
 	offer_position();
 	for (int i = 0; i < 3; i++)
 		member_joined(m, 0, NULL, now += 100);
@@ -234,9 +219,8 @@ static void an_entrance_keeps_the_position_that_a_silent_head_does_not_take(void
 }
 
 /* Its speed may have been measured far too low, so it does not have to report `narrow`. */
-static void an_entrance_announces_itself_once_it_has_found_the_link_narrow(void **state)
+static void an_entrance_announces_itself_once_it_has_found_the_link_narrow(void **)
 {
-	(void)state;
 	follow((struct member_conf){0});
 	member_polled(m, &(struct line_status){LINE_MEMBER, .zone = "far"}, now);
 	assert_false(member_view(m).enters_narrow_link);
@@ -250,11 +234,10 @@ static void an_entrance_announces_itself_once_it_has_found_the_link_narrow(void 
 	assert_false(member_view(m).enters_narrow_link);
 }
 
-static void a_latecomer_keeps_the_head_from_beginning_a_new_line(void **state)
+static void a_latecomer_keeps_the_head_from_beginning_a_new_line(void **)
 {
 	const struct addr head = at(HEAD);
 
-	(void)state;
 	begin((struct member_conf){0});
 	member_found_line(m, &head, now);
 	const struct line_join join = expect(MEMBER_JOIN, HEAD).join;

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "one_member.h"
 
-static void it_serves_nobody_between_two_positions(void **state)
+static void it_serves_nobody_between_two_positions(void **)
 {
-	(void)state;
 	follow((struct member_conf){0});
 	assert_string_equal(roles(), "1");
 	refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
@@ -24,11 +23,10 @@ static struct line_status report(void)
 	return status;
 }
 
-static void a_new_source_or_size_is_reported_at_once(void **state)
+static void a_new_source_or_size_is_reported_at_once(void **)
 {
 	const struct addr source = at(EARLIER);
 
-	(void)state;
 	begin((struct member_conf){0});
 	member_asks(m, &(struct addr){0});
 	assert_int_equal(report().role, LINE_MEMBER);
@@ -45,11 +43,10 @@ static void a_new_source_or_size_is_reported_at_once(void **state)
 	assert_string_equal(roles(), "");
 }
 
-static void a_follower_reports_and_claims_its_position(void **state)
+static void a_follower_reports_and_claims_its_position(void **)
 {
 	const struct addr before = at(BEFORE), head = at(HEAD);
 
-	(void)state;
 	follow((struct member_conf){.is_release = true, .key = {7}});
 	const struct line_status status = report();
 	assert_true(status.place.number == 3 && addr_equal(&status.source, &before));
@@ -59,9 +56,8 @@ static void a_follower_reports_and_claims_its_position(void **state)
 	assert_int_equal(member_claim(m).place.line, 0);
 }
 
-static void a_release_is_longer_than_what_has_come_until_it_is_whole(void **state)
+static void a_release_is_longer_than_what_has_come_until_it_is_whole(void **)
 {
-	(void)state;
 	begin((struct member_conf){.is_release = true, .total = 30, .size = 10});
 	assert_int_equal(report().total, 30);
 	progress((struct member_progress){.size = 40});
@@ -86,9 +82,8 @@ static uint64_t delay_of(struct member_progress has)
 	return ms;
 }
 
-static void the_more_has_changed_the_sooner_it_is_reported(void **state)
+static void the_more_has_changed_the_sooner_it_is_reported(void **)
 {
-	(void)state;
 	assert_int_equal(delay_of((struct member_progress){.size = 1000}), LINE_BEAT_MS);
 	assert_int_equal(delay_of((struct member_progress){.size = 1001}), 10);
 	assert_int_equal(delay_of((struct member_progress){.size = 100000}), 1);
@@ -97,9 +92,8 @@ static void the_more_has_changed_the_sooner_it_is_reported(void **state)
 	assert_int_equal(delay_of((struct member_progress){.size = 1000, .step = 1}), 0);
 }
 
-static void only_a_head_without_new_bytes_waits_for_its_web_server(void **state)
+static void only_a_head_without_new_bytes_waits_for_its_web_server(void **)
 {
-	(void)state;
 	begin((struct member_conf){0});
 	now += 500;
 	assert_false(report().is_waiting);
@@ -124,18 +118,16 @@ static bool waits_behind(struct line_status source, bool quits, uint64_t transfe
 	return report().is_waiting;
 }
 
-static void an_entrance_without_new_bytes_makes_its_zone_wait(void **state)
+static void an_entrance_without_new_bytes_makes_its_zone_wait(void **)
 {
-	(void)state;
 	assert_true(waits_behind((struct line_status){.zone = "far"}, false, 0));
 	assert_false(waits_behind((struct line_status){.zone = "far"}, false, 9000));
 	assert_false(waits_behind((struct line_status){.zone = "far"}, true, 0));
 	assert_false(waits_behind((struct line_status){0}, false, 0));
 }
 
-static void a_follower_waits_for_its_disk_until_its_next_request(void **state)
+static void a_follower_waits_for_its_disk_until_its_next_request(void **)
 {
-	(void)state;
 	follow((struct member_conf){0});
 	member_busy(m);
 	assert_true(report().is_waiting);
@@ -143,9 +135,8 @@ static void a_follower_waits_for_its_disk_until_its_next_request(void **state)
 	assert_false(report().is_waiting);
 }
 
-static void only_the_first_member_says_that_it_waits_for_the_head(void **state)
+static void only_the_first_member_says_that_it_waits_for_the_head(void **)
 {
-	(void)state;
 	follow((struct member_conf){0});
 	assert_true(member_awaits_head(m, now));
 	assert_false(report().is_waiting);
@@ -163,9 +154,8 @@ static bool waits_after_preparing(uint64_t ms, uint64_t size)
 	return report().is_waiting;
 }
 
-static void a_long_preparation_makes_the_line_wait_for_a_while(void **state)
+static void a_long_preparation_makes_the_line_wait_for_a_while(void **)
 {
-	(void)state;
 	lead((struct member_conf){0});
 	assert_false(waits_after_preparing(0, 0));
 	assert_false(waits_after_preparing(250, 0));

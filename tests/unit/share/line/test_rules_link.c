@@ -33,11 +33,10 @@ static uint64_t turns_to(struct line_watch *w, uint16_t port, bool is_probe)
 	return w->step_ms - begun_ms;
 }
 
-static void an_entrance_displaces_nobody_while_its_link_is_down(void **state)
+static void an_entrance_displaces_nobody_while_its_link_is_down(void **)
 {
 	struct line_watch w = entrance();
 
-	(void)state;
 	for (int i = 0; i < 40; i++) {
 		assert_int_equal(turns_to(&w, i % 2 ? 2 : HEAD_PORT, true), LINE_DEAD_MS);
 		assert_int_equal(turns_to(&w, 1, false), LINE_DEAD_MS);
@@ -47,9 +46,8 @@ static void an_entrance_displaces_nobody_while_its_link_is_down(void **state)
 }
 
 /* Its source waits for three minutes, and then gives up. */
-static void the_time_behind_an_entrance_counts_as_part_of_the_outage(void **state)
+static void the_time_behind_an_entrance_counts_as_part_of_the_outage(void **)
 {
-	(void)state;
 	for (uint64_t size = 0; size < 2; size++) {
 		struct line_watch w = behind(3);
 		const struct line_status waits = {LINE_MEMBER, .zone = "a", .is_waiting = true};
@@ -63,11 +61,10 @@ static void the_time_behind_an_entrance_counts_as_part_of_the_outage(void **stat
 	}
 }
 
-static void it_overtakes_a_silent_source_if_the_head_answers(void **state)
+static void it_overtakes_a_silent_source_if_the_head_answers(void **)
 {
 	struct line_watch w = entrance();
 
-	(void)state;
 	turns_to(&w, HEAD_PORT, true);
 	hear_zone(&w, 'b');
 	assert_int_equal(turns_to(&w, 1, false), 100);
@@ -76,11 +73,10 @@ static void it_overtakes_a_silent_source_if_the_head_answers(void **state)
 	assert_int_equal(turns_to(&w, 3, false), LINE_DEAD_MS);
 }
 
-static void after_an_outage_the_source_has_the_usual_time_to_answer(void **state)
+static void after_an_outage_the_source_has_the_usual_time_to_answer(void **)
 {
 	struct line_watch w = entrance();
 
-	(void)state;
 	w.judged_rate = MB;
 	turns_to(&w, HEAD_PORT, true);
 	turns_to(&w, 1, false);
@@ -90,9 +86,8 @@ static void after_an_outage_the_source_has_the_usual_time_to_answer(void **state
 	assert_int_equal(turns_to(&w, 2, false), LINE_DEAD_MS);
 }
 
-static void an_answer_from_its_own_zone_does_not_count(void **state)
+static void an_answer_from_its_own_zone_does_not_count(void **)
 {
-	(void)state;
 	for (const char *zone = "ab"; *zone; zone++) {
 		struct line_watch w = entrance();
 		turns_to(&w, HEAD_PORT, true);
@@ -105,9 +100,8 @@ static void an_answer_from_its_own_zone_does_not_count(void **state)
 }
 
 /* A suspended download's dht share still answers, and must not be tried for ever. */
-static void only_bytes_end_an_outage(void **state)
+static void only_bytes_end_an_outage(void **)
 {
-	(void)state;
 	for (uint64_t size = 0; size < 2; size++) {
 		struct line_watch w = entrance();
 		turns_to(&w, HEAD_PORT, true);
@@ -120,11 +114,10 @@ static void only_bytes_end_an_outage(void **state)
 	}
 }
 
-static void the_zone_of_the_head_waits_for_no_link(void **state)
+static void the_zone_of_the_head_waits_for_no_link(void **)
 {
 	struct line_watch w = behind(3);
 
-	(void)state;
 	w.ticket.place.group = LINE_HEADS_GROUP;
 	hear_zone(&w, 'a');
 	line_move_up(&w, w.step_ms);
@@ -133,11 +126,10 @@ static void the_zone_of_the_head_waits_for_no_link(void **state)
 	turns_to(&w, 3, false);
 }
 
-static void its_successor_needs_no_status_to_doubt_the_link(void **state)
+static void its_successor_needs_no_status_to_doubt_the_link(void **)
 {
 	struct line_watch w = behind(3);
 
-	(void)state;
 	hear_zone(&w, 'a');
 	line_move_up(&w, w.step_ms);
 	turns_to(&w, HEAD_PORT, true);
@@ -150,11 +142,10 @@ static void its_successor_needs_no_status_to_doubt_the_link(void **state)
 	turns_to(&w, 3, false);
 }
 
-static void nobody_is_asked_about_the_head_or_a_probed_machine(void **state)
+static void nobody_is_asked_about_the_head_or_a_probed_machine(void **)
 {
 	struct line_watch w = entrance();
 
-	(void)state;
 	w.head.port = 1;
 	turns_to(&w, 2, false);
 	w = entrance();
@@ -174,9 +165,8 @@ static bool inherits(uint64_t pace, char first, char second)
 }
 
 /* To overtake would put a healthy machine behind the narrow link. */
-static void a_successor_probes_even_a_source_that_was_overtaken_before(void **state)
+static void a_successor_probes_even_a_source_that_was_overtaken_before(void **)
 {
-	(void)state;
 	assert_true(inherits(MB, 'a', 'b'));
 	assert_false(inherits(0, 'a', 'b'));
 	assert_false(inherits(MB, 'a', 'a'));
@@ -184,9 +174,8 @@ static void a_successor_probes_even_a_source_that_was_overtaken_before(void **st
 	EXPECT(PROBES, LAGGING, FAR, .source.was_passed = true, .w.is_heir = true);
 }
 
-static void a_probe_into_a_zone_is_not_compared_with_the_first_measurement(void **state)
+static void a_probe_into_a_zone_is_not_compared_with_the_first_measurement(void **)
 {
-	(void)state;
 	EXPECT(STAYS, LAGGING, FAR, .source.size = 9 * MB, .for_ms = 1000);
 	EXPECT(PROBES, LAGGING, FAR, .source.size = 9 * MB, .for_ms = 2000);
 	EXPECT(PROBES, LAGGING, .w.narrow_rate = 9 * MB, .source.size = 9 * MB, .for_ms = 1000);
@@ -202,9 +191,8 @@ static void expect_after_displacement(enum outcome outcome, uint16_t port, uint6
 		.w.lost_ms = lost_ms);
 }
 
-static void an_entrance_that_lags_behind_a_second_source_probes_it(void **state)
+static void an_entrance_that_lags_behind_a_second_source_probes_it(void **)
 {
-	(void)state;
 	expect_after_displacement(PROBES, 2, 100);
 	expect_after_displacement(OVERTAKES, 2, 0);
 	expect_after_displacement(OVERTAKES, 1, 100);
@@ -213,9 +201,8 @@ static void an_entrance_that_lags_behind_a_second_source_probes_it(void **state)
 /* It lacks 10 MB, has had 2 MB/s, and is far ahead of its source. */
 #define EXILED .theirs = MB / 4, .had = 90 * MB, .w.top_pace = 2 * MB
 
-static void a_machine_behind_a_narrow_link_waits_only_as_long_as_the_rest_takes(void **state)
+static void a_machine_behind_a_narrow_link_waits_only_as_long_as_the_rest_takes(void **)
 {
-	(void)state;
 	EXPECT(STAYS, EXILED, FAR, .w.is_in_heads_zone = true, .for_ms = 5000);
 	EXPECT(LEAVES, EXILED, FAR, .w.is_in_heads_zone = true, .for_ms = 6000);
 	EXPECT(STAYS, EXILED, .w.is_in_heads_zone = true, .for_ms = 6000);
@@ -226,11 +213,10 @@ static void a_machine_behind_a_narrow_link_waits_only_as_long_as_the_rest_takes(
 }
 
 /* The machines of another zone would each bring a copy across. */
-static void only_a_machine_of_the_heads_zone_does_so(void **state)
+static void only_a_machine_of_the_heads_zone_does_so(void **)
 {
 	struct line_watch w = {0};
 
-	(void)state;
 	EXPECT(STAYS, EXILED, FAR, .for_ms = 6000);
 	line_follow(&w, &(struct line_ticket){.place = *PLACE(.group = LINE_HEADS_GROUP)}, 0, 1);
 	line_follow(&w, &(struct line_ticket){.place = *PLACE(.group = 9)}, 0, 1);
@@ -239,24 +225,21 @@ static void only_a_machine_of_the_heads_zone_does_so(void **state)
 	assert_false(w.is_in_heads_zone);
 }
 
-static void a_source_that_is_moving_itself_is_not_probed(void **state)
+static void a_source_that_is_moving_itself_is_not_probed(void **)
 {
-	(void)state;
 	EXPECT(STAYS, .own = MB, FAR, .source.size = 50 * MB, .source.top_rate = 9 * MB);
 	EXPECT(STAYS, LAGGING, FAR, .for_ms = 1000); /* nor one that had nothing to send at first */
 }
 
-static void a_slow_source_that_has_finished_is_probed(void **state)
+static void a_slow_source_that_has_finished_is_probed(void **)
 {
-	(void)state;
 	EXPECT(PROBES, .own = MB, FAR, .source.size = 100 * MB, .source.top_rate = 9 * MB);
 }
 
-static void the_next_such_machine_waits_again(void **state)
+static void the_next_such_machine_waits_again(void **)
 {
 	struct scene s = {EXILED, FAR, .w.is_in_heads_zone = true, .for_ms = 5000};
 
-	(void)state;
 	assert_int_equal(play(&s), STAYS);
 	line_begin_watch(&s.w, s.w.step_ms);
 	for (int i = 0; i < 8; i++) {

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "scene.h"
 
-static void only_those_behind_are_served(void **state)
+static void only_those_behind_are_served(void **)
 {
 	struct line_status self = {.role = LINE_MEMBER, .place = *PLACE(.number = 5), .total = 100};
 	const struct line_place other = {.line = 8, .number = 6};
 
-	(void)state;
 	assert_int_equal(line_admit(&self, PLACE(.number = 6), false), LINE_SERVE);
 	assert_int_equal(line_admit(&self, PLACE(.number = 5), false), LINE_GONE);
 	assert_int_equal(line_admit(&self, PLACE(.number = 6, .group = 2), false), LINE_GONE);
@@ -27,11 +26,10 @@ static void assert_wins(const struct line_place *winner, const struct line_place
 	assert_false(line_beats(loser, winner));
 }
 
-static void of_two_machines_one_is_served(void **state)
+static void of_two_machines_one_is_served(void **)
 {
 	const struct line_place *newcomer = PLACE(.number = 9, .group = 1, .seen = 9);
 
-	(void)state;
 	assert_wins(PLACE(.number = 7), PLACE(.number = 6));
 	assert_wins(PLACE(.number = 6), PLACE(.number = 9, .is_leaf = true));
 	assert_wins(newcomer, PLACE(.number = 2, .group = 3, .seen = 8));
@@ -42,11 +40,10 @@ static void of_two_machines_one_is_served(void **state)
 	assert_false(line_beats(&(struct line_place){.line = 8, .number = 10}, newcomer));
 }
 
-static void a_member_keeps_its_turn_between_its_requests(void **state)
+static void a_member_keeps_its_turn_between_its_requests(void **)
 {
 	struct line_turn t = {0};
 
-	(void)state;
 	line_turn_take(&t, PLACE(.number = 7), 1000);
 	line_turn_take(&t, PLACE(.number = 2, .is_probe = true), 1000);
 	line_turn_take(&t, PLACE(.number = 2, .is_leaf = true), 1000);
@@ -61,27 +58,24 @@ static void a_member_keeps_its_turn_between_its_requests(void **state)
 	assert_false(line_turn_is_elsewhere(&t, t.place.line, 1000));
 }
 
-static void the_first_member_is_a_member_and_an_empty_file_is_served(void **state)
+static void the_first_member_is_a_member_and_an_empty_file_is_served(void **)
 {
 	const struct line_status first = {LINE_FIRST, *PLACE(.number = 5), .total = 100};
 	const struct line_status whole = {.role = LINE_WHOLE};
 
-	(void)state;
 	assert_int_equal(line_admit(&first, PLACE(.number = 4), false), LINE_GONE);
 	assert_int_equal(line_admit(&whole, PLACE(.number = 4), false), LINE_SERVE);
 }
 
-static void machines_without_a_line_do_not_compete(void **state)
+static void machines_without_a_line_do_not_compete(void **)
 {
-	(void)state;
 	assert_false(line_beats(&(struct line_place){0}, &(struct line_place){.is_leaf = true}));
 }
 
-static void only_progress_allows_more_than_twelve_joins(void **state)
+static void only_progress_allows_more_than_twelve_joins(void **)
 {
 	struct line_joins j = {.size = 5};
 
-	(void)state;
 	for (int i = 0; i < 12; i++)
 		assert_true(line_may_join(&j, 5 + (uint64_t)i));
 	assert_false(line_may_join(&j, 4 + LINE_FILE_MIN));
@@ -97,9 +91,8 @@ static unsigned joins_after(unsigned count, const struct line_place *is)
 	return j.count;
 }
 
-static void only_a_displacement_does_not_count_as_a_join(void **state)
+static void only_a_displacement_does_not_count_as_a_join(void **)
 {
-	(void)state;
 	assert_int_equal(joins_after(3, PLACE(.number = 5, .seen = 6)), 2);
 	assert_int_equal(joins_after(0, PLACE(.number = 5, .seen = 6)), 0);
 	assert_int_equal(joins_after(3, PLACE(.number = 5, .seen = 5)), 3);

@@ -4,27 +4,24 @@
 
 /* ---- A far head ---- */
 
-static void a_source_has_three_round_trips_more_to_answer_and_ten_to_send(void **state)
+static void a_source_has_three_round_trips_more_to_answer_and_ten_to_send(void **)
 {
-	(void)state;
 	EXPECT(STAYS, .source.silent_ms = 3000, .w.trip_ms = 1000, .for_ms = 4000);
 	EXPECT(OVERTAKES, .source.silent_ms = 3000, .w.trip_ms = 1000, .for_ms = 4500);
 	EXPECT(STAYS, .w.trip_ms = 1000, .for_ms = 14500);
 	EXPECT(OVERTAKES, .w.trip_ms = 1000, .for_ms = 16000);
 }
 
-static void a_burst_from_far_away_is_no_lag(void **state)
+static void a_burst_from_far_away_is_no_lag(void **)
 {
-	(void)state;
 	EXPECT(OVERTAKES, LAGGING, .their_wire = 7 * MB, .for_ms = 1000, .w.trip_ms = 2);
 	EXPECT(STAYS, LAGGING, .their_wire = 7 * MB, .for_ms = 1000, .w.trip_ms = 3);
 	EXPECT(OVERTAKES, LAGGING, .their_wire = 7 * MB, .w.trip_ms = 3);
 	EXPECT(OVERTAKES, LAGGING, .for_ms = 1000, .w.trip_ms = 3);
 }
 
-static void the_first_member_is_tested_once_it_has_had_time_to_gain_speed(void **state)
+static void the_first_member_is_tested_once_it_has_had_time_to_gain_speed(void **)
 {
-	(void)state;
 	EXPECT(STAYS, IN_STEP, FIRST, HEAD_AT(80));
 	EXPECT(PROBES, IN_STEP, FIRST, HEAD_AT(80), .for_ms = 4000);
 }
@@ -32,9 +29,8 @@ static void the_first_member_is_tested_once_it_has_had_time_to_gain_speed(void *
 #define KEEPS_BACK(factor)                                                                         \
 	IN_STEP, FIRST, .their_wire = MB, .source.wire_rate = (factor) * MB, .for_ms = 2000
 
-static void the_bytes_that_it_keeps_back_count_for_its_speed(void **state)
+static void the_bytes_that_it_keeps_back_count_for_its_speed(void **)
 {
-	(void)state;
 	EXPECT(OVERTAKES, KEEPS_BACK(4), .total = 40 * MB);
 	EXPECT(STAYS, KEEPS_BACK(4), .total = 40 * MB, HEAD_AT(3));
 	EXPECT(PROBES, KEEPS_BACK(2), .total = 40 * MB, HEAD_AT(3));
@@ -42,12 +38,11 @@ static void the_bytes_that_it_keeps_back_count_for_its_speed(void **state)
 	EXPECT(STAYS, KEEPS_BACK(0), .total = 10 * MB, HEAD_AT(3));
 }
 
-static void a_probe_has_to_beat_its_best_speed_or_the_member_returns(void **state)
+static void a_probe_has_to_beat_its_best_speed_or_the_member_returns(void **)
 {
 	const struct scene near = {KEEPS_BACK(2), HEAD_AT(3)};
 	const struct scene far = {KEEPS_BACK(2), FAR, .w.is_near_probe = true};
 
-	(void)state;
 	const struct scene back = probe_head(near, 29 * MB / 10, RETURNS);
 	assert_int_equal(line_source(&back.w)->port, 1);
 	assert_int_equal(back.w.narrow_rate, 0);
@@ -58,36 +53,32 @@ static void a_probe_has_to_beat_its_best_speed_or_the_member_returns(void **stat
 	probe_head((struct scene){LAGGING, FAR, .w.is_near_probe = true}, MB, YIELDS);
 }
 
-static void a_former_speed_does_not_count_for_long(void **state)
+static void a_former_speed_does_not_count_for_long(void **)
 {
-	(void)state;
 	assert_in_range(probes_after(LINE_FIRST), 6000, 9000);
 	assert_in_range(probes_after(LINE_WHOLE), 2000, 3000);
 }
 
 #define PROBING(rate, trip) IN_STEP, .place.is_probe = true, .w.probe_rate = (rate), HEAD_AT(trip)
 
-static void only_a_probe_of_a_near_front_gets_time_to_gain_speed(void **state)
+static void only_a_probe_of_a_near_front_gets_time_to_gain_speed(void **)
 {
-	(void)state;
 	EXPECT(STAYS, PROBING(MB, 80), .w.is_near_probe = true, .for_ms = 2000);
 	EXPECT(RETURNS, PROBING(MB, 80), .w.is_near_probe = true);
 	EXPECT(KEEPS_PROBED, PROBING(MB / 2, 80), .w.is_near_probe = true, .for_ms = 1000);
 	EXPECT(YIELDS, PROBING(MB, 574), .for_ms = 1000); /* the queue of a slow downlink */
 }
 
-static void the_queue_of_a_slow_first_member_is_no_distance(void **state)
+static void the_queue_of_a_slow_first_member_is_no_distance(void **)
 {
-	(void)state;
 	EXPECT(OVERTAKES, IN_STEP, FIRST, .w.trip_ms = 500, .for_ms = 2000);
 	EXPECT(OVERTAKES, KEEPS_BACK(4), .total = 40 * MB, .w.trip_ms = 500);
 }
 
 /* ---- A probe moves no healthy machine ---- */
 
-static void the_head_that_a_source_probes_is_not_learnt(void **state)
+static void the_head_that_a_source_probes_is_not_learnt(void **)
 {
-	(void)state;
 	assert_false(learns(behind(2), LINE_MEMBER, 7, 99));
 }
 
@@ -107,19 +98,17 @@ static uint16_t probes_next(uint64_t bytes, bool is_slow)
 	return line_source(&w)->port;
 }
 
-static void a_probe_does_not_follow_the_reader_that_it_has_slowed(void **state)
+static void a_probe_does_not_follow_the_reader_that_it_has_slowed(void **)
 {
-	(void)state;
 	assert_int_equal(probes_next(1, false), 1);
 	assert_int_equal(probes_next(1, true), 3);
 	assert_int_equal(probes_next(0, false), 3);
 }
 
-static void a_later_probe_does_not_wait_for_the_same_dead_machine(void **state)
+static void a_later_probe_does_not_wait_for_the_same_dead_machine(void **)
 {
 	struct line_watch w = behind(3);
 
-	(void)state;
 	w.skipped[w.skipped_count++].port = 2;
 	line_move_up(&w, 1000);
 	assert_int_equal(line_source(&w)->port, 3);
@@ -128,12 +117,11 @@ static void a_later_probe_does_not_wait_for_the_same_dead_machine(void **state)
 	assert_int_equal(w.at, 3);
 }
 
-static void a_probe_has_to_beat_the_best_recent_speed(void **state)
+static void a_probe_has_to_beat_the_best_recent_speed(void **)
 {
 	struct line_watch w = {.zone = "a"};
 	uint64_t size = 0;
 
-	(void)state;
 	line_follow(&w, &ticket, 0, 1000);
 	for (uint64_t ms = 0; !w.ticket.place.is_probe; ms += 500) {
 		line_heard(&w,
@@ -146,11 +134,10 @@ static void a_probe_has_to_beat_the_best_recent_speed(void **state)
 	assert_true(w.judged_rate == MB / 5 && w.probe_rate > MB);
 }
 
-static void a_probe_that_has_won_begins_a_new_measurement(void **state)
+static void a_probe_that_has_won_begins_a_new_measurement(void **)
 {
 	struct scene s = {LAGGING, .place.is_probe = true, .w.probe_rate = MB / 2};
 
-	(void)state;
 	assert_int_equal(play(&s), KEEPS_PROBED);
 	assert_string_equal(s.w.judgement.why, "the probed machine is faster");
 	assert_int_equal(s.w.window.ms, 0);
@@ -158,20 +145,18 @@ static void a_probe_that_has_won_begins_a_new_measurement(void **state)
 
 /* ---- No judgement holds for ever ---- */
 
-static void one_slow_poll_delays_the_overtaking(void **state)
+static void one_slow_poll_delays_the_overtaking(void **)
 {
-	(void)state;
 	EXPECT(STAYS, LAGGING, ONE_QUEUED, .for_ms = 1000);
 	EXPECT(OVERTAKES, LAGGING, ONE_QUEUED, .for_ms = 2000);
 	EXPECT(OVERTAKES, LAGGING, ONE_QUEUED, .for_ms = 1000, .source.was_passed = true);
 	EXPECT(YIELDS, LAGGING, ONE_QUEUED, FAR);
 }
 
-static void a_futile_move_shows_that_the_own_link_is_slow(void **state)
+static void a_futile_move_shows_that_the_own_link_is_slow(void **)
 {
 	struct scene s = {LAGGING};
 
-	(void)state;
 	assert_int_equal(play(&s), OVERTAKES);
 	/* That holds at its next position too. */
 	line_follow(&s.w, &ticket, 0, 1000);
@@ -180,27 +165,24 @@ static void a_futile_move_shows_that_the_own_link_is_slow(void **state)
 	EXPECT(PROBES, LAGGING, .w.narrow_rate = 4 * MB);
 }
 
-static void a_member_steps_back_once_and_then_probes(void **state)
+static void a_member_steps_back_once_and_then_probes(void **)
 {
-	(void)state;
 	EXPECT(PROBES, LAGGING, QUEUED, STEPPED_BACK);
 	EXPECT(PROBES, LAGGING, QUEUED, FAR, .w.narrow_rate = MB);
 	EXPECT(RETURNS, IN_STEP, .place.is_probe = true, .w.probe_rate = MB, STEPPED_BACK);
 }
 
 /* The head has left it in place, as it was alone in its zone. Others may have come since. */
-static void an_entrance_offers_its_position_after_each_failed_probe(void **state)
+static void an_entrance_offers_its_position_after_each_failed_probe(void **)
 {
-	(void)state;
 	EXPECT(YIELDS, IN_STEP, .place.is_probe = true, .w.probe_rate = MB, .w.narrow_rate = MB);
 	EXPECT(PROBES, IN_STEP, FIRST, FAR, .w.probed.port = 1, .w.pause_ms = 8000);
 }
 
-static void an_entrance_that_has_become_slow_blames_itself_within_its_zone(void **state)
+static void an_entrance_that_has_become_slow_blames_itself_within_its_zone(void **)
 {
 	struct scene s = {LAGGING, .place.is_probe = true, .w.probe_rate = 9 * MB};
 
-	(void)state;
 	assert_int_equal(play(&s), YIELDS);
 	EXPECT(IS_SLOW, LAGGING, .w.narrow_rate = s.w.narrow_rate);
 	/* So does one that has yielded earlier. */
@@ -210,9 +192,8 @@ static void an_entrance_that_has_become_slow_blames_itself_within_its_zone(void 
 	assert_int_equal(probe_head(s, 0, RETURNS).w.narrow_rate, MB);
 }
 
-static void only_a_faulty_machine_probes_before_it_passes_a_slow_one(void **state)
+static void only_a_faulty_machine_probes_before_it_passes_a_slow_one(void **)
 {
-	(void)state;
 	EXPECT(OVERTAKES, IN_STEP, .source.is_slow = true, .w.passes = 2, .for_ms = 1);
 	EXPECT(PROBES, IN_STEP, .source.is_slow = true, .w.passes = 3);
 	EXPECT(PROBES, IN_STEP, .source.is_slow = true, STEPPED_BACK);
@@ -221,20 +202,18 @@ static void only_a_faulty_machine_probes_before_it_passes_a_slow_one(void **stat
 	EXPECT(STAYS, IN_STEP, .source.is_slow = true, .place.is_leaf = true);
 }
 
-static void a_source_that_has_stepped_back_is_left_at_once(void **state)
+static void a_source_that_has_stepped_back_is_left_at_once(void **)
 {
-	(void)state;
 	EXPECT(OVERTAKES, IN_STEP, .place = ticket.place, .source.place = {7, .number = 6},
 		.for_ms = 1);
 	EXPECT(STAYS, IN_STEP, .place = ticket.place, .source.place = {7, .number = 4});
 	EXPECT(STAYS, IN_STEP, .place = ticket.place, .source.place = {8, .number = 6});
 }
 
-static void a_slow_machine_says_so_until_it_is_faster(void **state)
+static void a_slow_machine_says_so_until_it_is_faster(void **)
 {
 	struct line_watch w = {.narrow_rate = 1000, .wire_rate = 1999};
 
-	(void)state;
 	assert_false(describe(&w, STATUS(LINE_MEMBER), 1000).is_slow);
 	w.is_slow = true;
 	assert_true(describe(&w, STATUS(LINE_MEMBER), 1000).is_slow);
@@ -246,12 +225,11 @@ static void a_slow_machine_says_so_until_it_is_faster(void **state)
 	assert_false(describe(&w, STATUS(LINE_MEMBER), 1000).is_slow);
 }
 
-static void failed_probes_are_repeated_at_doubling_pauses(void **state)
+static void failed_probes_are_repeated_at_doubling_pauses(void **)
 {
 	static const uint64_t pauses_s[] = {4, 8, 16, 32, 64, 64};
 	struct line_watch w = behind(1);
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(pauses_s) / sizeof(pauses_s[0]); i++) {
 		w.ticket.place.is_probe = true;
 		line_move_up(&w, 1000);
@@ -262,9 +240,8 @@ static void failed_probes_are_repeated_at_doubling_pauses(void **state)
 
 #define PROBED(port_) LAGGING, FAR, .w.probed.port = (port_), .w.pause_ms = 8000
 
-static void a_failed_probe_holds_for_one_source_and_for_a_time(void **state)
+static void a_failed_probe_holds_for_one_source_and_for_a_time(void **)
 {
-	(void)state;
 	EXPECT(STAYS, PROBED(1));
 	EXPECT(PROBES, PROBED(1), .for_ms = 8000);
 	EXPECT(PROBES, PROBED(2));
@@ -274,9 +251,8 @@ static void a_failed_probe_holds_for_one_source_and_for_a_time(void **state)
 
 #define SLOWED .w.top_pace = 4 * MB, .w.has_tried = true
 
-static void the_front_is_tested_again_when_the_line_has_slowed(void **state)
+static void the_front_is_tested_again_when_the_line_has_slowed(void **)
 {
-	(void)state;
 	EXPECT(PROBES, IN_STEP, FIRST, SLOWED, HEAD_AT(3));
 	EXPECT(PROBES, IN_STEP, FIRST, SLOWED, FAR);
 	EXPECT(OVERTAKES, .had = 50 * MB, .theirs = MB, FIRST, SLOWED);
@@ -289,11 +265,10 @@ static void the_front_is_tested_again_when_the_line_has_slowed(void **state)
 	EXPECT(OVERTAKES, LAGGING, FIRST, SLOWED, HEAD_AT(3));
 }
 
-static void a_near_front_is_tested_at_half_its_speed_and_once(void **state)
+static void a_near_front_is_tested_at_half_its_speed_and_once(void **)
 {
 	struct scene s = {IN_STEP, FIRST, SLOWED, .source.rate = 2 * MB};
 
-	(void)state;
 	assert_int_equal(play(&s), OVERTAKES);
 	assert_int_equal(s.w.top_pace, 0);
 	EXPECT(STAYS, IN_STEP, FIRST, SLOWED, .source.rate = 5 * MB / 2);
@@ -310,28 +285,25 @@ static bool remembers_pace(enum line_role before, struct line_status then)
 	return w.top_pace == MB;
 }
 
-static void the_next_member_does_not_repeat_that_test(void **state)
+static void the_next_member_does_not_repeat_that_test(void **)
 {
-	(void)state;
 	assert_false(remembers_pace(LINE_MEMBER, STATUS(LINE_FIRST, .has_tried = true)));
 	assert_true(remembers_pace(LINE_MEMBER, STATUS(LINE_FIRST)));
 	assert_true(remembers_pace(LINE_MEMBER, STATUS(LINE_MEMBER, .has_tried = true)));
 	assert_true(remembers_pace(LINE_FIRST, STATUS(LINE_FIRST, .has_tried = true)));
 }
 
-static void a_failed_probe_lowers_the_speed_that_a_member_expects(void **state)
+static void a_failed_probe_lowers_the_speed_that_a_member_expects(void **)
 {
 	const struct scene slowed = {IN_STEP, FIRST, SLOWED, HEAD_AT(3)};
 
-	(void)state;
 	assert_int_equal(probe_head(slowed, MB, RETURNS).w.top_pace, 3 * MB);
 }
 
-static void a_wait_does_not_fade_the_best_speeds(void **state)
+static void a_wait_does_not_fade_the_best_speeds(void **)
 {
 	struct line_watch w = behind(1);
 
-	(void)state;
 	w.own_peak = w.source_peak = MB;
 	for (uint64_t ms = 1000; ms < 9000; ms += 500) {
 		line_heard(&w, &STATUS(LINE_MEMBER, .is_waiting = true), 1, ms);
@@ -352,9 +324,8 @@ static uint64_t top_pace_as(enum line_role own, enum line_role source)
 	return w.top_pace;
 }
 
-static void catching_up_does_not_show_how_fast_the_line_can_be(void **state)
+static void catching_up_does_not_show_how_fast_the_line_can_be(void **)
 {
-	(void)state;
 	assert_int_equal(top_pace_as(LINE_MEMBER, LINE_FIRST), 1000);
 	assert_int_equal(top_pace_as(LINE_MEMBER, LINE_WHOLE), 4000);
 	assert_int_equal(top_pace_as(LINE_FIRST, LINE_JOINING), 4000);
@@ -369,18 +340,16 @@ static bool is_waiting(uint64_t rate, uint64_t source_rate, uint64_t source_size
 	return describe(&w, STATUS(LINE_MEMBER), 1000).is_waiting;
 }
 
-static void a_member_waits_for_a_source_that_is_catching_up(void **state)
+static void a_member_waits_for_a_source_that_is_catching_up(void **)
 {
-	(void)state;
 	assert_true(is_waiting(0, 1, MB - 1));
 	assert_false(is_waiting(1, 1, MB - 1));
 	assert_false(is_waiting(0, 0, MB - 1));
 	assert_false(is_waiting(0, 1, MB));
 }
 
-static void a_source_that_was_overtaken_is_probed_when_the_line_has_slowed(void **state)
+static void a_source_that_was_overtaken_is_probed_when_the_line_has_slowed(void **)
 {
-	(void)state;
 	EXPECT(PROBES, IN_STEP, SLOWED, .source.was_passed = true);
 	EXPECT(STAYS, IN_STEP, SLOWED);
 	EXPECT(STAYS, IN_STEP, .w.top_pace = 2 * MB, .source.was_passed = true);
@@ -414,9 +383,8 @@ static bool goes_on(uint64_t pause_ms, bool was_passed, bool is_slow, uint64_t r
 	return probes_on(&w, was_passed, rate) && w.at == at + 1;
 }
 
-static void a_second_probe_goes_past_a_machine_that_was_overtaken(void **state)
+static void a_second_probe_goes_past_a_machine_that_was_overtaken(void **)
 {
-	(void)state;
 	assert_true(goes_on(4000, true, false, MB, 1));
 	assert_false(goes_on(0, true, false, MB, 1));
 	assert_false(goes_on(4000, false, false, MB, 1));
@@ -442,19 +410,17 @@ static uint64_t judges_after(bool is_probe, uint64_t status_ms)
 	return 0;
 }
 
-static void a_probe_ends_although_the_probed_machine_sends_no_status(void **state)
+static void a_probe_ends_although_the_probed_machine_sends_no_status(void **)
 {
-	(void)state;
 	assert_int_equal(judges_after(true, 0), 2500);
 	assert_int_equal(judges_after(false, 0), 0);
 	assert_int_equal(judges_after(true, 1000), 0); /* the next status ends it */
 }
 
-static void it_leaves_out_a_machine_that_it_has_skipped(void **state)
+static void it_leaves_out_a_machine_that_it_has_skipped(void **)
 {
 	struct line_watch w = behind(4);
 
-	(void)state;
 	w.at = 1;
 	w.pause_ms = 4000;
 	w.skipped[w.skipped_count++] = w.ticket.before[2];

@@ -7,11 +7,10 @@ static struct ip machine(unsigned number)
 	return (struct ip){{0xfd, [14] = (uint8_t)(number >> 8), (uint8_t)number}};
 }
 
-static void the_least_round_trip_is_kept_for_a_while(void **state)
+static void the_least_round_trip_is_kept_for_a_while(void **)
 {
 	const struct ip one = machine(0);
 
-	(void)state;
 	test_clock_stop();
 	assert_int_equal(distance_ms(&one), 0);
 	distance_note(&one, 60000);
@@ -26,9 +25,8 @@ static void the_least_round_trip_is_kept_for_a_while(void **state)
 	test_clock_resume();
 }
 
-static void no_machine_gets_the_distance_of_another(void **state)
+static void no_machine_gets_the_distance_of_another(void **)
 {
-	(void)state;
 	for (unsigned i = 1; i < 5000; i++) {
 		const struct ip one = machine(i);
 		assert_int_equal(distance_ms(&one), 0);

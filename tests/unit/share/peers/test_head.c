@@ -24,20 +24,19 @@ static struct head read_lines(const char *text)
 	return h;
 }
 
-static void only_the_exact_tag_proves(void **state)
+static void only_the_exact_tag_proves(void **)
 {
 	static const char *const wrong[] = {"ETag: W/\"sha256:" HEX "\"", "ETag: sha256:" HEX,
 		"ETag: \"sha256:" HEX "0\"", "ETag: \"sha256:" HEX "\"x",
 		"X-ETag: \"sha256:" HEX "\"", " ETag: \"sha256:" HEX "\"", "ETag:", "ETa", "\r\n",
 		"ETag: \"sha512:" HEX "\"", "ETag: \"sha256:" HEX "\"\nHTTP/1.1 200 OK\n"};
 
-	(void)state;
 	assert_true(read_lines("etag:\t\"sha256:" HEX "\" \r\nETag: \"5f-1\"\r\n").proves);
 	for (size_t i = 0; i < COUNT(wrong); i++)
 		assert_false(read_lines(wrong[i]).proves);
 }
 
-static void ranges_are_read(void **state)
+static void ranges_are_read(void **)
 {
 	static const char *const wrong[] = {"Content-Range: bytes */10",
 		"Content-Range: bytes -5/10", "Content-Range: bytes 5",
@@ -45,7 +44,6 @@ static void ranges_are_read(void **state)
 		"Content-Range: bytes 18446744073709551616-1/2"};
 	struct head h = read_lines("content-range: bytes 5000000000-5000000001/*\r\n");
 
-	(void)state;
 	assert_true(h.has_range && h.first == 5000000000 && h.total == 0);
 	assert_int_equal(read_lines("Content-Range: bytes 5-6/5000000000\r\n").total, 5000000000);
 	assert_int_equal(read_lines("Content-Range: bytes */10").total, 10);
@@ -55,11 +53,10 @@ static void ranges_are_read(void **state)
 		assert_false(read_lines(wrong[i]).has_range);
 }
 
-static void other_headers_are_noted(void **state)
+static void other_headers_are_noted(void **)
 {
 	struct head h = read_lines("Content-Encoding: gzip\r\n");
 
-	(void)state;
 	assert_true(h.encoded && !h.retry_after);
 	h = read_lines("Retry-After: 1\r\n");
 	assert_true(!h.encoded && h.retry_after && !h.admits);
@@ -74,7 +71,7 @@ static void other_headers_are_noted(void **state)
 	assert_string_equal(h.zone, "");
 }
 
-static void the_validator_is_a_strong_tag_or_else_the_date(void **state)
+static void the_validator_is_a_strong_tag_or_else_the_date(void **)
 {
 	static const struct {
 		const char *lines, *validator;
@@ -87,32 +84,29 @@ static void the_validator_is_a_strong_tag_or_else_the_date(void **state)
 		{"Last-Modified: " HEX HEX, ""},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const struct head h = read_lines(cases[i].lines);
 		assert_string_equal(h.validator, cases[i].validator);
 	}
 }
 
-static void only_the_known_coding_is_an_offer(void **state)
+static void only_the_known_coding_is_an_offer(void **)
 {
 	static const char *const wrong[] = {"Dht-Coding:", "Dht-Coding: 2", "Dht-Coding: 12",
 		"Dht-Coded: 1", "Dht-Coding: 1\nHTTP/1.1 200 OK\n"};
 
-	(void)state;
 	assert_true(read_lines("dht-coding: 1\r\n").has_coding);
 	assert_true(read_lines("Dht-Coding: 1\r\nDht-Coding: 2\r\n").has_coding);
 	for (size_t i = 0; i < COUNT(wrong); i++)
 		assert_false(read_lines(wrong[i]).has_coding);
 }
 
-static void a_coded_response_says_how_long_it_has_waited(void **state)
+static void a_coded_response_says_how_long_it_has_waited(void **)
 {
 	static const char *const wrong[] = {
 		"Dht-Coded:", "Dht-Coded: -1", "Dht-Coded: 18446744073709551616", "Dht-Coding: 1"};
 	const struct head h = read_lines("Dht-Coded: 5000000000\r\n");
 
-	(void)state;
 	assert_true(h.is_coded && h.waited_us == 5000000000);
 	assert_true(read_lines("dht-coded: 0").is_coded);
 	for (size_t i = 0; i < COUNT(wrong); i++)

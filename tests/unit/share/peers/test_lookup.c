@@ -191,7 +191,7 @@ static int find(const struct scene *s, size_t place)
 
 /* ---- Tests ---- */
 
-static void only_providers_with_a_proof_are_named(void **state)
+static void only_providers_with_a_proof_are_named(void **)
 {
 	static const char *const answers[] = {
 		"HTTP/1.1 200 OK\r\nContent-Length: 5\r\n" ETAG_RIGHT "\r\n",
@@ -204,7 +204,6 @@ static void only_providers_with_a_proof_are_named(void **state)
 	};
 	struct scene s;
 
-	(void)state;
 	start(&s, answers, COUNT(answers), "127.8.1.0/24", SLOW_MS);
 	ask(&s, 1);
 	assert_int_equal(s.error, 0);
@@ -219,12 +218,11 @@ static void only_providers_with_a_proof_are_named(void **state)
 	stop(&s);
 }
 
-static void a_silent_provider_costs_little_and_only_once(void **state)
+static void a_silent_provider_costs_little_and_only_once(void **)
 {
 	static const char *const answers[] = {NULL};
 	struct scene s;
 
-	(void)state;
 	start(&s, answers, 1, "127.8.1.0/24", 1000);
 	ask(&s, 1);
 	assert_int_equal(s.error, 0);
@@ -236,12 +234,11 @@ static void a_silent_provider_costs_little_and_only_once(void **state)
 	stop(&s);
 }
 
-static void nobody_is_asked_outside_of_the_neighbours(void **state)
+static void nobody_is_asked_outside_of_the_neighbours(void **)
 {
 	static const char *const answers[] = {"HTTP/1.1 200 OK\r\n" ETAG_RIGHT "\r\n"};
 	static const char *const networks[] = {NULL, "0.0.0.0/0", "127.8.2.0/24"};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(networks); i++) {
 		struct scene s;
 		start(&s, answers, 1, networks[i], SLOW_MS);
@@ -253,12 +250,11 @@ static void nobody_is_asked_outside_of_the_neighbours(void **state)
 	}
 }
 
-static void answers_are_remembered_until_forgotten(void **state)
+static void answers_are_remembered_until_forgotten(void **)
 {
 	static const char *const answers[] = {"HTTP/1.1 200 OK\r\n" ETAG_RIGHT "\r\n"};
 	struct scene s;
 
-	(void)state;
 	start(&s, answers, 1, "127.8.1.0/24", SLOW_MS);
 	ask(&s, 1);
 	assert_false(pthread_equal(s.teller, pthread_self()));
@@ -273,13 +269,12 @@ static void answers_are_remembered_until_forgotten(void **state)
 	stop(&s);
 }
 
-static void open_questions_are_cancelled(void **state)
+static void open_questions_are_cancelled(void **)
 {
 	static const char *const answers[] = {NULL};
 	const uint8_t sha256[32] = {1};
 	struct scene s;
 
-	(void)state;
 	start(&s, answers, 1, "127.8.1.0/24", SLOW_MS);
 	lookup_ask(s.lookup, sha256, false, on_answer, &s);
 	WAIT_UNTIL(s.places[0].asked > 0);
@@ -303,13 +298,12 @@ int __wrap_dht_look_up_again(struct dht *d, uint32_t silent_ms)
 }
 
 /* There are more questions than the lookup thread looks for at a time. */
-static void nobody_waits_for_a_silent_directory(void **state)
+static void nobody_waits_for_a_silent_directory(void **)
 {
 	static const char *const answers[] = {"HTTP/1.1 200 OK\r\n" ETAG_RIGHT "\r\n"};
 	uint8_t sha256[32] = {1};
 	struct scene s;
 
-	(void)state;
 	start_with(&s, answers, 1, "127.8.1.0/24", SLOW_MS, 300, "");
 	s.directory.silent = true;
 	atomic_store(&names_are_slow, true);
@@ -333,13 +327,12 @@ static void nobody_waits_for_a_silent_directory(void **state)
 	stop(&s);
 }
 
-static void a_known_provider_does_not_hide_those_of_a_slow_directory(void **state)
+static void a_known_provider_does_not_hide_those_of_a_slow_directory(void **)
 {
 	static const char *const answers[] = {"HTTP/1.1 200 OK\r\n" ETAG_RIGHT "\r\n"};
 	struct lookup_wish wish = {.sha256 = (const uint8_t[32]){1}, .patient = true};
 	struct scene s;
 
-	(void)state;
 	start(&s, answers, 1, "127.8.1.0/24", 100);
 	s.directory.silent = true;
 	assert_int_equal(addr_parse("127.8.1.1", ntohs(s.at[0].sin_port), &wish.known), 0);
@@ -350,14 +343,13 @@ static void a_known_provider_does_not_hide_those_of_a_slow_directory(void **stat
 	stop(&s);
 }
 
-static void a_silent_server_is_left_for_the_next(void **state)
+static void a_silent_server_is_left_for_the_next(void **)
 {
 	static const char *const answers[] = {"HTTP/1.1 200 OK\r\n" ETAG_RIGHT "\r\n"};
 	struct responder silent;
 	char first[40];
 	struct scene s;
 
-	(void)state;
 	responder_start(&silent, 21);
 	silent.silent = true;
 	snprintf(first, sizeof(first), "%s,", silent.address);
@@ -391,7 +383,7 @@ static void on_statuses(void *arg, int error, const uint8_t *statuses, size_t co
 }
 
 /* The responder's status for a hash is its second byte. */
-static void the_directory_can_be_asked_and_told(void **state)
+static void the_directory_can_be_asked_and_told(void **)
 {
 	static const char *const answers[] = {NULL, NULL};
 	const struct dht_hash hashes[] = {{.len = 20, .bytes = {1, DHT_STORED}},
@@ -399,7 +391,6 @@ static void the_directory_can_be_asked_and_told(void **state)
 	const struct dht_put_options options = {.port = 80};
 	struct scene s;
 
-	(void)state;
 	start(&s, answers, 2, NULL, 0);
 	lookup_list(s.lookup, &hashes[0], on_list, &s);
 	wait_told(&s);

@@ -24,7 +24,7 @@ static struct neighbours named(const char *first, const char *second)
 	return n;
 }
 
-static void the_default_is_what_is_near(void **state)
+static void the_default_is_what_is_near(void **)
 {
 	static const char *const near[] = {
 		"10.1.2.3", "172.16.0.1", "172.31.255.254", "192.168.1.1", "fd00::7"};
@@ -33,7 +33,6 @@ static void the_default_is_what_is_near(void **state)
 		"::", "ff02::1", "2001:db8::7", "192.0.0.8"};
 	struct neighbours n = {0};
 
-	(void)state;
 	neighbours_default(&n);
 	for (size_t i = 0; i < COUNT(near); i++)
 		assert_true(allowed(&n, near[i]));
@@ -41,23 +40,21 @@ static void the_default_is_what_is_near(void **state)
 		assert_false(allowed(&n, far[i]));
 }
 
-static void only_what_is_named_counts(void **state)
+static void only_what_is_named_counts(void **)
 {
 	struct neighbours n = named("192.0.2.0/24", "2001:db8::/32");
 
-	(void)state;
 	assert_true(allowed(&n, "192.0.2.7"));
 	assert_true(allowed(&n, "2001:db8::7"));
 	assert_false(allowed(&n, "192.0.3.7"));
 	assert_false(allowed(&n, "10.1.2.3"));
 }
 
-static void the_clusters_networks_extend_only_the_default(void **state)
+static void the_clusters_networks_extend_only_the_default(void **)
 {
 	struct neighbours cluster = named("100.64.0.0/10", "2001:db8::/32");
 	struct neighbours given = named("192.0.2.0/24", "fd00::/8"), n = {0};
 
-	(void)state;
 	neighbours_set_cluster(&cluster);
 	neighbours_default(&n);
 	neighbours_default(&given);
@@ -68,13 +65,12 @@ static void the_clusters_networks_extend_only_the_default(void **state)
 	assert_false(allowed(&given, "100.100.1.1"));
 }
 
-static void a_cluster_does_not_open_all_addresses_or_this_machine(void **state)
+static void a_cluster_does_not_open_all_addresses_or_this_machine(void **)
 {
 	static const char *const cases[][2] = {{"0.0.0.0/0", "198.51.100.7"},
 		{"::/0", "2001:db8::7"}, {"127.0.0.0/8", "127.0.0.1"}, {"::1", "::1"},
 		{"169.254.0.0/16", "169.254.7.7"}};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct neighbours cluster = named(cases[i][0], cases[i][0]), n = {0};
 		neighbours_set_cluster(&cluster);
@@ -84,11 +80,10 @@ static void a_cluster_does_not_open_all_addresses_or_this_machine(void **state)
 }
 
 /* 'All addresses' does not mean this machine itself. */
-static void loopback_has_to_be_named(void **state)
+static void loopback_has_to_be_named(void **)
 {
 	struct neighbours all = named("0.0.0.0/0", "::/0"), own = named("127.1.0.0/16", "::1");
 
-	(void)state;
 	assert_true(allowed(&all, "198.51.100.7"));
 	assert_true(allowed(&all, "2001:db8::7"));
 	assert_false(allowed(&all, "127.0.0.1"));
@@ -100,12 +95,11 @@ static void loopback_has_to_be_named(void **state)
 	assert_false(allowed(&own, "127.2.2.3"));
 }
 
-static void what_is_no_network_is_refused(void **state)
+static void what_is_no_network_is_refused(void **)
 {
 	static const char *const wrong[] = {
 		"", "here", "192.0.2.7/24", "192.0.2.0/33", "10.0.0.0/"};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(wrong); i++) {
 		const struct opt_texts texts = {.items = {wrong[i]}, .count = 1};
 		struct neighbours n;

@@ -2,29 +2,27 @@
 #include "share/peers/origin_url.h"
 #include "unit/unit.h"
 
-static void a_name_has_no_secret(void **state)
+static void a_name_has_no_secret(void **)
 {
 	char name[ORIGIN_URL_NAME_MAX];
 
-	(void)state;
 	assert_true(origin_url_name("HTTPS://user:secret@example.org/secret?secret#secret", name));
 	assert_string_equal(name, "https://example.org");
 	assert_true(origin_url_name("http://[2001:db8::7]:8000/file", name));
 	assert_string_equal(name, "http://[2001:db8::7]:8000");
 }
 
-static void only_the_web_is_taken(void **state)
+static void only_the_web_is_taken(void **)
 {
 	static const char *const wrong[] = {"", "example.org/file", "file:///file",
 		"ftp://example.org/", "http://", "http://a:x/"};
 	char name[ORIGIN_URL_NAME_MAX];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(wrong); i++)
 		assert_false(origin_url_name(wrong[i], name));
 }
 
-static void secrets_stay_at_their_server(void **state)
+static void secrets_stay_at_their_server(void **)
 {
 	static struct {
 		char from[40];
@@ -39,7 +37,6 @@ static void secrets_stay_at_their_server(void **state)
 		{"http://u:p@a.example/", "http://a.example@b.example/x", NULL},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct origin_hop hop = {.origin = &(struct origin_url){.text = cases[i].from}};
 		assert_false(origin_hop_follow(&hop, "file:///x"));
@@ -52,7 +49,7 @@ static void secrets_stay_at_their_server(void **state)
 	}
 }
 
-static void a_query_or_a_password_may_expire(void **state)
+static void a_query_or_a_password_may_expire(void **)
 {
 	static const struct {
 		const char *url;
@@ -67,7 +64,6 @@ static void a_query_or_a_password_may_expire(void **state)
 		{"http:///user:token@a.example/f", true},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct origin_url o = {0};
 		assert_int_equal(origin_url_parse(&o, cases[i].url, &(struct opt_texts){0},

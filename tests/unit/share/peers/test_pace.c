@@ -4,11 +4,10 @@
 
 #define MB UINT64_C(1000000)
 
-static void others_are_tried_while_much_is_left(void **state)
+static void others_are_tried_while_much_is_left(void **)
 {
 	struct pace current = {0}, others[2] = {{0}};
 
-	(void)state;
 	pace_note(&current, MB, 1000, 5000);
 	assert_int_equal(pace_choose(&current, others, 2, MB, 2000, 5000), 2);
 	assert_int_equal(pace_choose(&current, others, 2, 3 * MB, 2000, 5000), 0);
@@ -17,11 +16,10 @@ static void others_are_tried_while_much_is_left(void **state)
 	assert_int_equal(pace_choose(&current, others, 2, 5 * MB, 2000, 5000), 1);
 }
 
-static void it_goes_back_only_to_a_clearly_quicker_one(void **state)
+static void it_goes_back_only_to_a_clearly_quicker_one(void **)
 {
 	struct pace current = {0}, other = {0};
 
-	(void)state;
 	pace_note(&current, MB, 1000, 5000);
 	pace_note(&other, 14 * MB / 10, 1000, 5000);
 	assert_int_equal(pace_choose(&current, &other, 1, 100 * MB, 2000, 5000), 1);
@@ -32,11 +30,10 @@ static void it_goes_back_only_to_a_clearly_quicker_one(void **state)
 	assert_int_equal(pace_choose(&current, &other, 1, 100 * MB, 2000, 5000), 0);
 }
 
-static void a_far_provider_has_to_be_worth_its_start(void **state)
+static void a_far_provider_has_to_be_worth_its_start(void **)
 {
 	struct pace current = {0}, others[2] = {{.trip_ms = 80}, {.trip_ms = 80}};
 
-	(void)state;
 	pace_note(&current, MB, 1000, 5000);
 	assert_int_equal(pace_choose(&current, others, 2, 17 * MB, 2000, 5000), 2);
 	assert_int_equal(pace_choose(&current, others, 2, 19 * MB, 2000, 5000), 0);
@@ -47,11 +44,10 @@ static void a_far_provider_has_to_be_worth_its_start(void **state)
 	assert_int_equal(pace_choose(&current, others, 1, 4 * MB, 2000, 5000), 0);
 }
 
-static void windows_may_finish_unless_they_come_sooner_from_elsewhere(void **state)
+static void windows_may_finish_unless_they_come_sooner_from_elsewhere(void **)
 {
 	struct pace current = {0}, next = {0};
 
-	(void)state;
 	pace_note(&current, MB, 1000, 5000);
 	assert_in_range(pace_drain_ms(&current, &next, 20 * MB, 9 * MB, 5000), 9990, 10000);
 	assert_int_equal(pace_drain_ms(&current, &next, 20 * MB, 11 * MB, 5000), 0);
@@ -62,11 +58,10 @@ static void windows_may_finish_unless_they_come_sooner_from_elsewhere(void **sta
 	assert_int_equal(pace_drain_ms(&current, &next, 20 * MB, 3 * MB, 5000), 0);
 }
 
-static void a_slow_link_costs_one_change_a_minute(void **state)
+static void a_slow_link_costs_one_change_a_minute(void **)
 {
 	struct pace link = {0};
 
-	(void)state;
 	assert_true(pace_gives_up(&link, 2000, 1000) && pace_gives_up(&link, 2000, 2000));
 	assert_true(pace_gives_up(&link, 30000, 3000));
 	assert_false(pace_gives_up(&link, 15000, 4000));

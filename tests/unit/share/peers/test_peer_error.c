@@ -6,12 +6,11 @@
 
 #include "unit/unit.h"
 
-static void the_address_and_what_happened(void **state)
+static void the_address_and_what_happened(void **)
 {
 	struct peer_error t = {.kind = PEER_ERR_UNREACHABLE, .code = ECONNREFUSED};
 	char text[PEER_ERROR_TEXT_MAX];
 
-	(void)state;
 	assert_int_equal(addr_parse("192.0.2.7:8480", 0, &t.provider), 0);
 	assert_string_equal(peer_error_format(&t, text),
 		"192.0.2.7:8480 cannot be reached (Connection refused)");

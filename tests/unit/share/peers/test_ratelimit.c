@@ -2,7 +2,7 @@
 #include "share/peers/ratelimit.h"
 #include "unit/unit.h"
 
-static void rates_are_read_as_by_curl(void **state)
+static void rates_are_read_as_by_curl(void **)
 {
 	static const struct {
 		const char *text;
@@ -13,7 +13,6 @@ static void rates_are_read_as_by_curl(void **state)
 		"1e9", "0x10000", "0.5", "99999999999999999999999999"};
 	uint64_t rate;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(right); i++) {
 		assert_true(ratelimit_parse(right[i].text, &rate));
 		assert_int_equal(rate, right[i].rate);
@@ -23,11 +22,10 @@ static void rates_are_read_as_by_curl(void **state)
 }
 
 /* Two transfers take turns for ten seconds, and each wakes up to 3 ms late. */
-static void transfers_share_the_rate(void **state)
+static void transfers_share_the_rate(void **)
 {
 	static const uint64_t rates[] = {16 << 10, 1000000, UINT64_C(10) << 30};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rates); i++) {
 		struct ratelimit limit = {.rate = rates[i]};
 		uint64_t due_ms[2] = {0}, moved[2] = {0};
@@ -45,29 +43,26 @@ static void transfers_share_the_rate(void **state)
 	}
 }
 
-static void an_idle_limit_saves_little(void **state)
+static void an_idle_limit_saves_little(void **)
 {
 	struct ratelimit limit = {.rate = 1000000}, none = {0};
 
-	(void)state;
 	assert_int_equal(ratelimit_pay(&limit, 1000000, 5000), 6000 - RATELIMIT_BURST_MS);
 	assert_int_equal(ratelimit_pay(&limit, 1000000, 900000), 901000 - RATELIMIT_BURST_MS);
 	assert_int_equal(ratelimit_pay(&none, 1000000, 5000), 0);
 	assert_int_equal(ratelimit_chunk(&none, 1 << 19), 1 << 19);
 }
 
-static void a_chunk_fits_into_the_buffer(void **state)
+static void a_chunk_fits_into_the_buffer(void **)
 {
-	(void)state;
 	assert_int_equal(ratelimit_chunk(&(struct ratelimit){.rate = 1000000}, 100), 100);
 	assert_int_equal(ratelimit_chunk(&(struct ratelimit){.rate = 40000000}, 1 << 19), 200000);
 }
 
-static void bytes_from_before_a_limit_cost_nothing(void **state)
+static void bytes_from_before_a_limit_cost_nothing(void **)
 {
 	struct ratelimit limit = {0};
 
-	(void)state;
 	ratelimit_pay(&limit, 1000000, 5000);
 	limit.rate = 1000000;
 	assert_int_equal(ratelimit_due_ms(&limit), 0);

@@ -9,14 +9,12 @@
 
 #define REQUESTS 3
 
-static int locks_of(int fd)
+static int locks_of([[maybe_unused]] int fd)
 {
 	int locks = -1;
 
 #ifdef SO_BUF_LOCK
 	(void)getsockopt(fd, SOL_SOCKET, SO_BUF_LOCK, &locks, &(socklen_t){sizeof(locks)});
-#else
-	(void)fd;
 #endif
 	return locks;
 }
@@ -52,7 +50,7 @@ static int await_request(struct peer_pool *pool, int listener, uint16_t *port)
 	return ready.fd;
 }
 
-static void only_the_buffer_of_the_named_request_is_locked(void **state)
+static void only_the_buffer_of_the_named_request_is_locked(void **)
 {
 	struct sockaddr_in at = {AF_INET, 0, {htonl(0x7f080201)}, {0}};
 	socklen_t len = sizeof(at);
@@ -62,7 +60,6 @@ static void only_the_buffer_of_the_named_request_is_locked(void **state)
 	uint16_t ports[REQUESTS];
 	int fds[REQUESTS], listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-	(void)state;
 	SKIP_IF_EMULATED("SO_BUF_LOCK cannot be set");
 	if (locks_of(listener) < 0)
 		SKIP("SO_BUF_LOCK needs Linux 5.15");

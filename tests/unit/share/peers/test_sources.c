@@ -51,9 +51,8 @@ static void fails(uint16_t port, enum peer_error_kind kind)
 	sources_end(&s, ask(port), ASKED_FAILED, &(struct peer_error){.kind = kind});
 }
 
-static void the_best_provider_is_asked_first(void **state)
+static void the_best_provider_is_asked_first(void **)
 {
-	(void)state;
 	begin(&sources_patient, 6);
 	s.all[0].has_lied = true;
 	s.all[0].size = 1;
@@ -66,9 +65,8 @@ static void the_best_provider_is_asked_first(void **state)
 		fails(port, PEER_ERR_STATUS);
 }
 
-static void a_known_provider_is_asked_again_while_the_directory_is_silent(void **state)
+static void a_known_provider_is_asked_again_while_the_directory_is_silent(void **)
 {
-	(void)state;
 	begin(&sources_patient, 0);
 	find(1, (struct lookup_answer){.unheard = 1});
 	fails(1, PEER_ERR_STOPPED);
@@ -77,9 +75,8 @@ static void a_known_provider_is_asked_again_while_the_directory_is_silent(void *
 	expect(SOURCES_WAIT);
 }
 
-static void rounds_go_on_while_they_make_progress(void **state)
+static void rounds_go_on_while_they_make_progress(void **)
 {
-	(void)state;
 	begin(&sources_patient, 1);
 	for (int i = 0; i < 10; i++) {
 		fails(1, PEER_ERR_STOPPED);
@@ -96,9 +93,8 @@ static void rounds_go_on_while_they_make_progress(void **state)
 	expect(SOURCES_UNDELIVERED);
 }
 
-static void more_providers_are_looked_up_before_a_round_ends(void **state)
+static void more_providers_are_looked_up_before_a_round_ends(void **)
 {
-	(void)state;
 	begin(&sources_hurried, 0);
 	find(1, (struct lookup_answer){.unheard = 1});
 	fails(1, PEER_ERR_STATUS);
@@ -122,9 +118,8 @@ static uint64_t time_waited(const struct sources_limits *limits, enum peer_error
 	return now / 1000 - 1;
 }
 
-static void a_full_provider_is_awaited_within_the_limits(void **state)
+static void a_full_provider_is_awaited_within_the_limits(void **)
 {
-	(void)state;
 	assert_int_equal(time_waited(&sources_patient, PEER_ERR_FULL), 600);
 	assert_int_equal(time_waited(&sources_patient, PEER_ERR_REFUSED), 5);
 	assert_int_equal(time_waited(&sources_patient, PEER_ERR_STATUS), 0);
@@ -132,11 +127,10 @@ static void a_full_provider_is_awaited_within_the_limits(void **state)
 	assert_int_equal(time_waited(&sources_hurried, PEER_ERR_REFUSED), 0);
 }
 
-static void a_late_proof_gets_one_more_try_with_more_time(void **state)
+static void a_late_proof_gets_one_more_try_with_more_time(void **)
 {
 	const struct lookup_answer late = {.has_late = true, .failure.kind = PEER_ERR_STATUS};
 
-	(void)state;
 	begin(&sources_patient, 0);
 	find(0, late);
 	assert_true(expect(SOURCES_LOOK_UP).proof_ms > LOOKUP_PROOF_MS);
@@ -144,9 +138,8 @@ static void a_late_proof_gets_one_more_try_with_more_time(void **state)
 	expect(SOURCES_NOBODY);
 }
 
-static void after_a_cut_in_a_line_the_same_provider_is_asked_once_more(void **state)
+static void after_a_cut_in_a_line_the_same_provider_is_asked_once_more(void **)
 {
-	(void)state;
 	begin(&sources_patient, 2);
 	struct provider *first = ask(1);
 	s.all[1].is_near = true;
@@ -157,9 +150,8 @@ static void after_a_cut_in_a_line_the_same_provider_is_asked_once_more(void **st
 	expect(SOURCES_WAIT);
 }
 
-static void a_slow_download_tries_an_idle_provider(void **state)
+static void a_slow_download_tries_an_idle_provider(void **)
 {
-	(void)state;
 	begin(&sources_patient, 2);
 	struct provider *first = ask(1);
 	pace_note(&first->pace, 1000000, 1000, now);
@@ -180,18 +172,16 @@ static void a_slow_download_tries_an_idle_provider(void **state)
 	assert_true(s.round.asked == 2 && first->state == SOURCE_ASKED);
 }
 
-static void without_a_trusted_provider_it_steps_back(void **state)
+static void without_a_trusted_provider_it_steps_back(void **)
 {
-	(void)state;
 	begin(&sources_hurried, 1);
 	sources_distrust(&s, expect(SOURCES_ASK).source);
 	expect(SOURCES_STEP_BACK);
 	expect(SOURCES_UNDELIVERED);
 }
 
-static void several_requests_go_to_a_provider_that_has_delivered(void **state)
+static void several_requests_go_to_a_provider_that_has_delivered(void **)
 {
-	(void)state;
 	begin(&sources_patient, 2);
 	s.width = 2;
 	struct provider *first = ask(1), *second = ask(2);
@@ -205,9 +195,8 @@ static void several_requests_go_to_a_provider_that_has_delivered(void **state)
 	expect(SOURCES_WAIT);
 }
 
-static void a_near_provider_is_worth_the_wait_and_a_slow_one_is_not(void **state)
+static void a_near_provider_is_worth_the_wait_and_a_slow_one_is_not(void **)
 {
-	(void)state;
 	begin(&sources_patient, 2);
 	s.all[1].is_near = true;
 	struct provider *near = ask(2);
@@ -216,9 +205,8 @@ static void a_near_provider_is_worth_the_wait_and_a_slow_one_is_not(void **state
 	assert_true(sources_is_better(&s, ask(1), near));
 }
 
-static void a_provider_of_many_files_at_once_gets_one_request(void **state)
+static void a_provider_of_many_files_at_once_gets_one_request(void **)
 {
-	(void)state;
 	begin(&sources_patient, 1);
 	s.width = 8;
 	s.all[0].has_delivered = true;
@@ -228,9 +216,8 @@ static void a_provider_of_many_files_at_once_gets_one_request(void **state)
 	assert_false(sources_has_room(&s, &s.all[0]));
 }
 
-static void a_full_table_replaces_only_idle_providers(void **state)
+static void a_full_table_replaces_only_idle_providers(void **)
 {
-	(void)state;
 	begin(&sources_patient, 1);
 	const struct provider *busy = ask(1);
 	for (uint16_t port = 2; port < 3 * SOURCES_MAX; port++)
@@ -238,12 +225,11 @@ static void a_full_table_replaces_only_idle_providers(void **state)
 	assert_int_equal(busy->at.port, 1);
 }
 
-static void a_round_takes_only_so_many_providers(void **state)
+static void a_round_takes_only_so_many_providers(void **)
 {
 	struct sources_limits few = sources_hurried;
 	struct lookup_answer found = {.count = LOOKUP_PROVIDERS};
 
-	(void)state;
 	few.providers = LOOKUP_PROVIDERS;
 	begin(&few, 0);
 	find(1, (struct lookup_answer){.unheard = 1});
@@ -256,9 +242,8 @@ static void a_round_takes_only_so_many_providers(void **state)
 	assert_int_equal(s.all[0].at.port, 1);
 }
 
-static void a_lookup_that_finds_nobody_is_the_last_of_its_round(void **state)
+static void a_lookup_that_finds_nobody_is_the_last_of_its_round(void **)
 {
-	(void)state;
 	begin(&sources_patient, 0);
 	find(0, (struct lookup_answer){.unheard = 1});
 	expect(SOURCES_NOBODY);
@@ -268,9 +253,8 @@ static void a_lookup_that_finds_nobody_is_the_last_of_its_round(void **state)
 	expect(SOURCES_NO_DIRECTORY);
 }
 
-static void a_late_proof_is_remembered_for_the_round(void **state)
+static void a_late_proof_is_remembered_for_the_round(void **)
 {
-	(void)state;
 	begin(&sources_patient, 0);
 	find(1, (struct lookup_answer){.has_late = true, .unheard = 1});
 	fails(1, PEER_ERR_STATUS);
@@ -281,9 +265,8 @@ static void a_late_proof_is_remembered_for_the_round(void **state)
 	expect(SOURCES_NOBODY);
 }
 
-static void only_an_honest_provider_of_the_smallest_size_is_credible(void **state)
+static void only_an_honest_provider_of_the_smallest_size_is_credible(void **)
 {
-	(void)state;
 	begin(&sources_patient, 3);
 	s.all[1].has_lied = true;
 	s.all[2].size = SIZE + 1;
@@ -295,9 +278,8 @@ static void only_an_honest_provider_of_the_smallest_size_is_credible(void **stat
 	assert_false(sources_is_credible(&s, &s.all[0]));
 }
 
-static void requests_are_spread_and_a_busy_provider_comes_last(void **state)
+static void requests_are_spread_and_a_busy_provider_comes_last(void **)
 {
-	(void)state;
 	begin(&sources_patient, 2);
 	s.width = 4;
 	s.all[0].has_delivered = s.all[1].has_delivered = true;
@@ -310,9 +292,8 @@ static void requests_are_spread_and_a_busy_provider_comes_last(void **state)
 	assert_true(sources_is_better(&s, first, second));
 }
 
-static void a_provider_stays_slow_until_it_delivers(void **state)
+static void a_provider_stays_slow_until_it_delivers(void **)
 {
-	(void)state;
 	begin(&sources_patient, 1);
 	struct provider *one = ask(1);
 	sources_begin(&s, one);
@@ -324,9 +305,8 @@ static void a_provider_stays_slow_until_it_delivers(void **state)
 	assert_false(one->was_slow);
 }
 
-static void only_a_full_provider_halves_the_width(void **state)
+static void only_a_full_provider_halves_the_width(void **)
 {
-	(void)state;
 	begin(&sources_patient, 3);
 	s.width = 2;
 	fails(1, PEER_ERR_STOPPED);
@@ -346,12 +326,11 @@ static bool would_try(struct provider other)
 	return sources_prefer_other(&s, current, SIZE, now);
 }
 
-static void only_an_equal_provider_is_tried(void **state)
+static void only_an_equal_provider_is_tried(void **)
 {
 	const struct provider equal = {.size = SIZE, .is_near = true};
 	struct provider worse[] = {equal, equal, equal, equal};
 
-	(void)state;
 	assert_true(would_try(equal));
 	worse[0].state = SOURCE_FAILED;
 	worse[1].has_lied = true;
@@ -361,9 +340,8 @@ static void only_an_equal_provider_is_tried(void **state)
 		assert_false(would_try(worse[i]));
 }
 
-static void a_relay_hurries_until_its_first_byte(void **state)
+static void a_relay_hurries_until_its_first_byte(void **)
 {
-	(void)state;
 	begin(&sources_hurried, 0);
 	assert_false(expect(SOURCES_LOOK_UP).is_patient);
 	sources_restart(&s);
@@ -371,11 +349,10 @@ static void a_relay_hurries_until_its_first_byte(void **state)
 	assert_true(expect(SOURCES_LOOK_UP).is_patient);
 }
 
-static void only_the_first_lookup_of_a_later_round_is_a_retry(void **state)
+static void only_the_first_lookup_of_a_later_round_is_a_retry(void **)
 {
 	const struct lookup_answer more = {.count = 1, .providers = {{.port = 1}}, .unheard = 1};
 
-	(void)state;
 	begin(&sources_patient, 0);
 	assert_false(expect(SOURCES_LOOK_UP).is_retry);
 	sources_found(&s, &more, 0);
@@ -385,11 +362,10 @@ static void only_the_first_lookup_of_a_later_round_is_a_retry(void **state)
 	assert_true(expect(SOURCES_LOOK_UP).is_retry);
 }
 
-static void the_pauses_for_an_absent_provider_grow_and_a_liar_is_not_awaited(void **state)
+static void the_pauses_for_an_absent_provider_grow_and_a_liar_is_not_awaited(void **)
 {
 	struct sources_limits waiting = sources_patient;
 
-	(void)state;
 	waiting.absent_ms = 30000;
 	assert_int_equal(time_waited(&waiting, PEER_ERR_NONE), 30);
 	assert_int_equal(time_waited(&waiting, PEER_ERR_LIED), 0);
@@ -400,9 +376,8 @@ static void the_pauses_for_an_absent_provider_grow_and_a_liar_is_not_awaited(voi
 	}
 }
 
-static void the_time_for_a_full_provider_begins_when_one_is_full(void **state)
+static void the_time_for_a_full_provider_begins_when_one_is_full(void **)
 {
-	(void)state;
 	begin(&sources_patient, 1);
 	fails(1, PEER_ERR_STOPPED);
 	expect(SOURCES_WAIT);
@@ -411,18 +386,16 @@ static void the_time_for_a_full_provider_begins_when_one_is_full(void **state)
 	assert_int_equal(expect(SOURCES_WAIT).pause_ms, 250);
 }
 
-static void discarding_wrong_bytes_is_progress(void **state)
+static void discarding_wrong_bytes_is_progress(void **)
 {
-	(void)state;
 	begin(&sources_hurried, 1);
 	fails(1, PEER_ERR_LIED);
 	sources_rewound(&s);
 	expect(SOURCES_LOOK_UP);
 }
 
-static void the_disk_is_too_small_only_if_all_providers_say_so(void **state)
+static void the_disk_is_too_small_only_if_all_providers_say_so(void **)
 {
-	(void)state;
 	begin(&sources_hurried, 1);
 	sources_end(&s, ask(1), ASKED_TOO_LARGE, NULL);
 	expect(SOURCES_NO_ROOM);
@@ -432,27 +405,24 @@ static void the_disk_is_too_small_only_if_all_providers_say_so(void **state)
 	expect(SOURCES_UNDELIVERED);
 }
 
-static void a_long_round_without_progress_is_the_last(void **state)
+static void a_long_round_without_progress_is_the_last(void **)
 {
-	(void)state;
 	begin(&sources_patient, 1);
 	now += 5000;
 	fails(1, PEER_ERR_SILENT);
 	expect(SOURCES_UNDELIVERED);
 }
 
-static void a_round_lasts_while_any_request_runs(void **state)
+static void a_round_lasts_while_any_request_runs(void **)
 {
-	(void)state;
 	begin(&sources_hurried, 2);
 	ask(1);
 	fails(2, PEER_ERR_STATUS);
 	assert_int_equal(expect(SOURCES_WAIT).pause_ms, 0);
 }
 
-static void a_provider_is_tried_only_once(void **state)
+static void a_provider_is_tried_only_once(void **)
 {
-	(void)state;
 	begin(&sources_patient, 2);
 	struct provider *first = ask(1);
 	assert_true(sources_prefer_other(&s, first, SIZE, now));
@@ -461,9 +431,8 @@ static void a_provider_is_tried_only_once(void **state)
 	assert_false(expect(SOURCES_ASK).is_probe);
 }
 
-static void a_size_that_contradicts_the_list_is_not_credible(void **state)
+static void a_size_that_contradicts_the_list_is_not_credible(void **)
 {
-	(void)state;
 	begin(&sources_patient, 2);
 	s.all[0].size = SIZE - 1;
 	assert_int_equal(sources_size(&s), SIZE - 1);
@@ -472,9 +441,8 @@ static void a_size_that_contradicts_the_list_is_not_credible(void **state)
 	assert_false(sources_is_credible(&s, &s.all[0]));
 }
 
-static void a_size_is_disputed_until_the_other_provider_fails(void **state)
+static void a_size_is_disputed_until_the_other_provider_fails(void **)
 {
-	(void)state;
 	begin(&sources_patient, 2);
 	assert_false(sources_is_disputed(&s, &s.all[1]));
 	s.all[0].size = SIZE - 1;

@@ -33,11 +33,10 @@ static unsigned count_after(struct bed *b, uint64_t ms)
 	return b->width.count;
 }
 
-static void it_finds_the_number_that_fills_the_link(void **state)
+static void it_finds_the_number_that_fills_the_link(void **)
 {
 	static const unsigned found[][2] = {{1, 1}, {2, 2}, {3, 4}, {4, 4}, {6, 8}, {100, 8}};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(found); i++) {
 		struct bed b = bed_of(found[i][0] * MB, MB);
 		assert_int_equal(count_after(&b, 1500), found[i][1]);
@@ -48,11 +47,10 @@ static void it_finds_the_number_that_fills_the_link(void **state)
 	assert_int_equal(b.peak, 3);
 }
 
-static void a_futile_probe_is_repeated_late_or_at_another_speed(void **state)
+static void a_futile_probe_is_repeated_late_or_at_another_speed(void **)
 {
 	struct bed b = bed_of(5 * MB, 5 * MB);
 
-	(void)state;
 	assert_int_equal(count_after(&b, 50000), 1);
 	assert_int_equal(b.probes, 1);
 	assert_int_equal(count_after(&b, 550000), 1);
@@ -61,12 +59,11 @@ static void a_futile_probe_is_repeated_late_or_at_another_speed(void **state)
 	assert_int_equal(count_after(&b, 5000), 8);
 }
 
-static void there_is_no_probe_that_could_not_help(void **state)
+static void there_is_no_probe_that_could_not_help(void **)
 {
 	struct bed beds[] = {
 		bed_of(8 * MB, MB), bed_of(8 * MB, MB), bed_of(800 * MB, 100 * MB), bed_of(0, 0)};
 
-	(void)state;
 	beds[0].is_busy = true;
 	beds[1].left = 3 * MB;
 	beds[2].left = 50 * MB;
@@ -76,11 +73,10 @@ static void there_is_no_probe_that_could_not_help(void **state)
 	}
 }
 
-static void there_is_no_probe_while_the_link_has_a_queue(void **state)
+static void there_is_no_probe_while_the_link_has_a_queue(void **)
 {
 	struct bed b = bed_of(8 * MB, MB);
 
-	(void)state;
 	b.width.trip_ms = 30;
 	b.trip_ms = 56;
 	(void)count_after(&b, 5000);
@@ -89,21 +85,19 @@ static void there_is_no_probe_while_the_link_has_a_queue(void **state)
 	assert_int_equal(count_after(&b, 2000), 8);
 }
 
-static void a_slow_start_is_not_taken_for_a_gain(void **state)
+static void a_slow_start_is_not_taken_for_a_gain(void **)
 {
 	struct bed b = bed_of(MB, 100 * MB);
 
-	(void)state;
 	for (; b.link < 64 * MB; b.link *= 2)
 		assert_int_equal(count_after(&b, 1), 1);
 	assert_int_equal(count_after(&b, 5000), 1);
 }
 
-static void each_refusal_takes_a_connection_for_long(void **state)
+static void each_refusal_takes_a_connection_for_long(void **)
 {
 	struct bed b = bed_of(100 * MB, MB);
 
-	(void)state;
 	assert_int_equal(count_after(&b, 2000), 8);
 	width_refused(&b.width, b.now_ms);
 	width_refused(&b.width, b.now_ms);
@@ -111,11 +105,10 @@ static void each_refusal_takes_a_connection_for_long(void **state)
 	assert_int_equal(count_after(&b, 20000), 8);
 }
 
-static void several_that_stay_slower_than_one_are_given_up(void **state)
+static void several_that_stay_slower_than_one_are_given_up(void **)
 {
 	struct bed b = bed_of(100 * MB, MB);
 
-	(void)state;
 	assert_int_equal(count_after(&b, 5000), 8);
 	b.link = MB;
 	assert_int_equal(count_after(&b, 10000), 8);
@@ -136,11 +129,10 @@ static void several_that_stay_slower_than_one_are_given_up(void **state)
 	assert_int_equal(count_after(&b, 10000), 8);
 }
 
-static void ranges_grow_with_the_round_trip_and_fit_the_window(void **state)
+static void ranges_grow_with_the_round_trip_and_fit_the_window(void **)
 {
 	struct width w = {.count = 4, .rate = 8 * MB};
 
-	(void)state;
 	assert_int_equal(width_range(&w), 300000);
 	w.trip_ms = 100;
 	assert_int_equal(width_range(&w), 1600000);
@@ -151,33 +143,30 @@ static void ranges_grow_with_the_round_trip_and_fit_the_window(void **state)
 	assert_int_equal(count_after(&b, 800), 4);
 }
 
-static void a_link_that_has_become_faster_gets_a_new_probe(void **state)
+static void a_link_that_has_become_faster_gets_a_new_probe(void **)
 {
 	struct bed b = bed_of(MB, 2 * MB);
 
-	(void)state;
 	assert_int_equal(count_after(&b, 5000), 1);
 	b.link = 16 * MB;
 	assert_int_equal(count_after(&b, 5000), 8);
 }
 
-static void the_pause_between_futile_probes_stops_growing(void **state)
+static void the_pause_between_futile_probes_stops_growing(void **)
 {
 	struct bed b = bed_of(5 * MB, 5 * MB);
 	const uint64_t longest_ms = 64 * 60000;
 
-	(void)state;
 	(void)count_after(&b, 2 * longest_ms);
 	b.probes = 0;
 	(void)count_after(&b, 3 * longest_ms);
 	assert_int_equal(b.probes, 3);
 }
 
-static void one_odd_measurement_moves_the_speed_only_a_little(void **state)
+static void one_odd_measurement_moves_the_speed_only_a_little(void **)
 {
 	struct bed b = bed_of(MB, 100 * MB);
 
-	(void)state;
 	b.width.most = 1;
 	(void)count_after(&b, 1);
 	b.link = 0;
@@ -188,11 +177,10 @@ static void one_odd_measurement_moves_the_speed_only_a_little(void **state)
 	assert_int_equal(b.width.rate, MB);
 }
 
-static void a_probe_that_gains_is_followed_by_the_next_at_once(void **state)
+static void a_probe_that_gains_is_followed_by_the_next_at_once(void **)
 {
 	struct bed b = bed_of(100 * MB, MB);
 
-	(void)state;
 	assert_int_equal(count_after(&b, 4 * width_period_ms(&b.width)), 8);
 }
 
@@ -205,30 +193,27 @@ static struct bed far_bed_of(uint64_t link, uint64_t each)
 	return b;
 }
 
-static void a_download_that_begins_wide_stays_so_on_a_fast_link(void **state)
+static void a_download_that_begins_wide_stays_so_on_a_fast_link(void **)
 {
 	struct bed b = far_bed_of(100 * MB, 100 * MB);
 
-	(void)state;
 	assert_int_equal(b.width.count, 8);
 	assert_int_equal(count_after(&b, 100000), 8);
 }
 
-static void on_a_narrow_link_it_begins_anew_without_a_pause(void **state)
+static void on_a_narrow_link_it_begins_anew_without_a_pause(void **)
 {
 	struct bed full = far_bed_of(5 * MB, 5 * MB), lossy = far_bed_of(4 * MB, MB);
 
-	(void)state;
 	assert_int_equal(count_after(&full, 600), 1);
 	assert_int_equal(count_after(&lossy, 600), 1);
 	assert_int_equal(count_after(&lossy, 1500), 4);
 }
 
-static void a_probe_does_not_fail_in_a_slow_start_or_on_a_busy_machine(void **state)
+static void a_probe_does_not_fail_in_a_slow_start_or_on_a_busy_machine(void **)
 {
 	struct bed b = far_bed_of(MB / 4, 100 * MB);
 
-	(void)state;
 	for (; b.link < 100 * MB; b.link *= 2)
 		assert_int_equal(count_after(&b, 1), 8);
 	b = far_bed_of(MB, MB);
@@ -236,11 +221,10 @@ static void a_probe_does_not_fail_in_a_slow_start_or_on_a_busy_machine(void **st
 	assert_int_equal(count_after(&b, 5000), 8);
 }
 
-static void it_does_not_begin_wide_for_little_or_against_a_measurement(void **state)
+static void it_does_not_begin_wide_for_little_or_against_a_measurement(void **)
 {
 	struct bed b = bed_of(MB, MB);
 
-	(void)state;
 	b.width.trip_ms = 30;
 	width_begin_wide(&b.width, 60 * MB);
 	assert_int_equal(b.width.count, 1);

@@ -13,19 +13,17 @@ static void assert_zone(const char *label, const char *address, const char *expe
 	assert_true(zone_is_label(zone, strlen(zone)));
 }
 
-static void a_label_comes_before_the_network(void **state)
+static void a_label_comes_before_the_network(void **)
 {
-	(void)state;
 	assert_zone(NULL, "192.0.2.7", "192.0.2.0/24");
 	assert_zone("", "2001:db8:1:2:3::7", "2001:db8:1:2::/64");
 	assert_zone("eu-west-1a", "192.0.2.7", "eu-west-1a");
 }
 
-static void a_label_is_safe_in_a_header(void **state)
+static void a_label_is_safe_in_a_header(void **)
 {
 	char longest[ZONE_MAX];
 
-	(void)state;
 	memset(longest, 'a', sizeof(longest));
 	assert_true(zone_is_label(longest, ZONE_MAX - 1));
 	assert_false(zone_is_label(longest, ZONE_MAX));

@@ -5,7 +5,7 @@
 
 #include "unit/unit.h"
 
-static void a_report_survives_json(void **state)
+static void a_report_survives_json(void **)
 {
 	const struct report sent = {REPORT_STUCK, true, 5000000000, 10000000000, 7, "rack-1",
 		"192.0.2.7:8480", .reason = "a \"name\" \xff"};
@@ -13,7 +13,6 @@ static void a_report_survives_json(void **state)
 	char *text = json_dumps(value, 0);
 	struct report got;
 
-	(void)state;
 	assert_int_equal(json_integer_value(json_object_get(value, "percent")), 50);
 	assert_true(report_read(text, strlen(text), &got));
 	assert_true(got.state == REPORT_STUCK && got.is_list && got.bytes == sent.bytes &&
@@ -25,7 +24,7 @@ static void a_report_survives_json(void **state)
 	json_decref(value);
 }
 
-static void other_texts_are_refused(void **state)
+static void other_texts_are_refused(void **)
 {
 	static const char *const wrong[] = {"", "[]", "{}", "{\"state\": \"\"}", "{\"state\": 1}",
 		"{\"state\": \"failed\", \"bytes\": -1}",
@@ -34,25 +33,22 @@ static void other_texts_are_refused(void **state)
 		"{\"state\": \"failed\", \"zone\": 1}"};
 	struct report got;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(wrong); i++)
 		assert_false(report_read(wrong[i], strlen(wrong[i]), &got));
 }
 
-static void only_a_complete_machine_has_100_percent(void **state)
+static void only_a_complete_machine_has_100_percent(void **)
 {
-	(void)state;
 	assert_int_equal(report_percent(&(struct report){REPORT_FETCHING, .bytes = 9}), -1);
 	assert_int_equal(
 		report_percent(&(struct report){REPORT_FAILED, .bytes = 9, .total = 9}), 99);
 	assert_int_equal(report_percent(&(struct report){.state = REPORT_COMPLETE}), 100);
 }
 
-static void a_port_holds_state_and_percentage(void **state)
+static void a_port_holds_state_and_percentage(void **)
 {
 	struct report got;
 
-	(void)state;
 	for (int s = 0; s < REPORT_NONE; s++)
 		for (uint64_t bytes = 0; bytes <= 101; bytes++) {
 			const struct report sent = {(enum report_state)s, .bytes = bytes,
@@ -76,9 +72,8 @@ static bool has_field(struct report r, const char *name)
 	return has;
 }
 
-static void only_what_is_known_is_written(void **state)
+static void only_what_is_known_is_written(void **)
 {
-	(void)state;
 	assert_false(has_field((struct report){0}, "bytes"));
 	assert_true(has_field((struct report){.bytes = 1}, "bytes"));
 	assert_true(has_field((struct report){.total = 1}, "bytes"));

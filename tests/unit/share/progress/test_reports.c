@@ -18,11 +18,10 @@ static void put_at(struct reports *all, unsigned number, enum report_state state
 	reports_put(all, sha256, &(struct report){.state = state}, now_ms);
 }
 
-static void reports_grow_old(void **state)
+static void reports_grow_old(void **)
 {
 	struct reports *all = reports_new();
 
-	(void)state;
 	put_at(all, 1, REPORT_FETCHING, 1000);
 	put_at(all, 2, REPORT_FAILED, 1000);
 	assert_int_equal(state_at(all, 3, 1000), REPORT_NONE);
@@ -35,11 +34,10 @@ static void reports_grow_old(void **state)
 	reports_free(all);
 }
 
-static void a_full_table_loses_the_oldest(void **state)
+static void a_full_table_loses_the_oldest(void **)
 {
 	struct reports *all = reports_new();
 
-	(void)state;
 	for (unsigned i = 0; i < REPORTS_MAX; i++)
 		put_at(all, i, REPORT_FAILED, i);
 	put_at(all, 0, REPORT_FAILED, 1000);

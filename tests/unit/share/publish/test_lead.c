@@ -4,9 +4,8 @@
 
 /* ---- Forward ---- */
 
-static void a_release_without_batches_only_waits_for_the_verdict(void **state)
+static void a_release_without_batches_only_waits_for_the_verdict(void **)
 {
-	(void)state;
 	begin(0);
 	assert_string_equal(turns("rl"), "--");
 	assert_int_equal(ending("cc"), LEAD_DONE);
@@ -30,9 +29,8 @@ static uint64_t time_to_pass_over(const char *before, const char *after, uint64_
 	return bed.now_ms - began_ms;
 }
 
-static void the_verdict_gives_a_machine_that_was_at_work_ten_seconds(void **state)
+static void the_verdict_gives_a_machine_that_was_at_work_ten_seconds(void **)
 {
-	(void)state;
 	assert_in_range(
 		time_to_pass_over("cx", "cu", WAIT_MS), BATCH_SILENT_MS, BATCH_SILENT_MS + 200);
 	assert_int_equal(time_to_pass_over("cx", "cu", 3000), 3000);
@@ -45,9 +43,8 @@ static void the_verdict_gives_a_machine_that_was_at_work_ten_seconds(void **stat
 	assert_int_equal(next("cx"), LEAD_END);
 }
 
-static void a_release_is_promoted_after_the_last_batch(void **state)
+static void a_release_is_promoted_after_the_last_batch(void **)
 {
-	(void)state;
 	begin(2);
 	assert_string_equal(turns("rrr"), "x--");
 	assert_string_equal(turns("crr"), "-xx");
@@ -58,9 +55,8 @@ static void a_release_is_promoted_after_the_last_batch(void **state)
 	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_RELEASED);
 }
 
-static void the_last_check_and_the_verdict_may_outlast_the_time(void **state)
+static void the_last_check_and_the_verdict_may_outlast_the_time(void **)
 {
-	(void)state;
 	begin(1);
 	poll_for("t", WAIT_MS);
 	assert_int_equal(outcome("c"), LEAD_PROMOTE);
@@ -68,9 +64,8 @@ static void the_last_check_and_the_verdict_may_outlast_the_time(void **state)
 	assert_int_equal(next("l"), LEAD_END);
 }
 
-static void a_release_that_has_succeeded_everywhere_stands(void **state)
+static void a_release_that_has_succeeded_everywhere_stands(void **)
 {
-	(void)state;
 	begin(1);
 	assert_int_equal(outcome("cco"), LEAD_PROMOTE);
 	assert_int_equal(ending("xuo"), LEAD_NOT_DONE);
@@ -83,9 +78,8 @@ static void a_release_that_has_succeeded_everywhere_stands(void **state)
 	assert_int_equal(ending("cc"), LEAD_NOT_PROMOTED);
 }
 
-static void a_release_stands_if_the_last_machine_succeeds_while_it_is_aborted(void **state)
+static void a_release_stands_if_the_last_machine_succeeds_while_it_is_aborted(void **)
 {
-	(void)state;
 	begin(1);
 	poll_for("ct", WAIT_MS);
 	assert_int_equal(next("ct"), LEAD_POLL);
@@ -95,9 +89,8 @@ static void a_release_stands_if_the_last_machine_succeeds_while_it_is_aborted(vo
 
 /* ---- Aborting ---- */
 
-static void one_ordinary_record_leads_back_if_no_more_than_a_batch_has_switched(void **state)
+static void one_ordinary_record_leads_back_if_no_more_than_a_batch_has_switched(void **)
 {
-	(void)state;
 	begin(1);
 	assert_string_equal(turns("lr"), "-x");
 	assert_false(lead_is_reverting(&lead));
@@ -113,9 +106,8 @@ static void one_ordinary_record_leads_back_if_no_more_than_a_batch_has_switched(
 	assert_int_equal(lead.end, LEAD_REVERTED);
 }
 
-static void no_turn_is_given_when_the_time_is_over(void **state)
+static void no_turn_is_given_when_the_time_is_over(void **)
 {
-	(void)state;
 	begin(1);
 	poll_for("l", WAIT_MS);
 	assert_int_equal(next("r"), LEAD_POLL);
@@ -124,9 +116,8 @@ static void no_turn_is_given_when_the_time_is_over(void **state)
 	assert_false(turn_is_given(bed.machines[0].turn));
 }
 
-static void a_failed_command_of_a_follower_without_turns_begins_the_revert(void **state)
+static void a_failed_command_of_a_follower_without_turns_begins_the_revert(void **)
 {
-	(void)state;
 	begin(1);
 	assert_int_equal(outcome("cco"), LEAD_PROMOTE);
 	assert_int_equal(next("ccO"), LEAD_POLL);
@@ -137,9 +128,8 @@ static void a_failed_command_of_a_follower_without_turns_begins_the_revert(void 
 	assert_string_equal(turns("rrO"), "x--");
 }
 
-static void a_release_is_aborted_if_many_machines_die_with_it(void **state)
+static void a_release_is_aborted_if_many_machines_die_with_it(void **)
 {
-	(void)state;
 	begin(1);
 	bed.view.question.ignores_unreachable = true;
 	poll_for("cclll", 1000);
@@ -150,18 +140,16 @@ static void a_release_is_aborted_if_many_machines_die_with_it(void **state)
 	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
 }
 
-static void the_first_release_has_no_revert(void **state)
+static void the_first_release_has_no_revert(void **)
 {
-	(void)state;
 	bed_init();
 	bed.view.state = (struct channel_state){0};
 	publish('b', 1);
 	assert_int_equal(ending("x"), LEAD_NO_FORMER);
 }
 
-static void a_publisher_that_may_be_cut_off_signs_nothing(void **state)
+static void a_publisher_that_may_be_cut_off_signs_nothing(void **)
 {
-	(void)state;
 	begin(1);
 	assert_int_equal(next("xrr"), LEAD_POLL);
 	poll_for("xuu", BATCH_SILENT_MS);
@@ -171,9 +159,8 @@ static void a_publisher_that_may_be_cut_off_signs_nothing(void **state)
 
 /* ---- The revert in batches ---- */
 
-static void the_revert_is_staged_and_then_closed_by_the_next_number(void **state)
+static void the_revert_is_staged_and_then_closed_by_the_next_number(void **)
 {
-	(void)state;
 	begin_revert();
 	assert_string_equal(turns("rrkk"), "x---");
 	assert_string_equal(turns("crkk"), "-x--");
@@ -182,9 +169,8 @@ static void the_revert_is_staged_and_then_closed_by_the_next_number(void **state
 	assert_int_equal(ending("cccc"), LEAD_REVERTED);
 }
 
-static void each_step_of_the_revert_gets_the_time_anew(void **state)
+static void each_step_of_the_revert_gets_the_time_anew(void **)
 {
-	(void)state;
 	begin_revert();
 	poll_for("llkk", LEAD_STEP_MS - 1000);
 	poll_for("rlkk", LEAD_STEP_MS);
@@ -192,9 +178,8 @@ static void each_step_of_the_revert_gets_the_time_anew(void **state)
 	assert_int_equal(lead.cause, BATCH_TIMED_OUT);
 }
 
-static void a_revert_waits_for_a_failing_command_until_its_step_times_out(void **state)
+static void a_revert_waits_for_a_failing_command_until_its_step_times_out(void **)
 {
-	(void)state;
 	begin_revert();
 	assert_string_equal(turns("rrkk"), "x---");
 	assert_string_equal(turns("xbky"), "x---");
@@ -206,9 +191,8 @@ static void a_revert_waits_for_a_failing_command_until_its_step_times_out(void *
 	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_SPLIT);
 }
 
-static void a_revert_that_the_user_has_asked_for_ends_with_a_verdict(void **state)
+static void a_revert_that_the_user_has_asked_for_ends_with_a_verdict(void **)
 {
-	(void)state;
 	begin(1);
 	publish('a', 1);
 	bed.current = 5;
@@ -220,9 +204,8 @@ static void a_revert_that_the_user_has_asked_for_ends_with_a_verdict(void **stat
 
 /* ---- Rollbacks ---- */
 
-static void a_rollback_has_a_canary_and_is_never_reverted(void **state)
+static void a_rollback_has_a_canary_and_is_never_reverted(void **)
 {
-	(void)state;
 	bed_init();
 	publish('z', 2);
 	assert_string_equal(turns("rrr"), "x--");
@@ -235,9 +218,8 @@ static void a_rollback_has_a_canary_and_is_never_reverted(void **state)
 	assert_int_equal(ending("ccO"), LEAD_NOT_DONE);
 }
 
-static void a_release_that_replaces_a_rollback_is_reverted_to_its_list_in_batches(void **state)
+static void a_release_that_replaces_a_rollback_is_reverted_to_its_list_in_batches(void **)
 {
-	(void)state;
 	bed_init();
 	publish('z', 1);
 	bed.view.state.before = (struct record){0};
@@ -257,11 +239,10 @@ static bool is_overtaken_by(struct record r)
 	return lead_is_overtaken(&lead, &s);
 }
 
-static void a_newer_publisher_takes_over(void **state)
+static void a_newer_publisher_takes_over(void **)
 {
 	struct record later = staged(5, 'b', 'a');
 
-	(void)state;
 	later.time_s++;
 	begin(1);
 	assert_true(is_overtaken_by(ordinary(6, 'a', 'z')));
@@ -271,9 +252,8 @@ static void a_newer_publisher_takes_over(void **state)
 	assert_int_equal(lead.end, LEAD_OVERTAKEN);
 }
 
-static void after_a_promotion_by_another_publisher_only_the_verdict_is_left(void **state)
+static void after_a_promotion_by_another_publisher_only_the_verdict_is_left(void **)
 {
-	(void)state;
 	begin(1);
 	assert_string_equal(turns("rr"), "x-");
 	bed_spread(ordinary(6, 'b', 'a'));
@@ -281,9 +261,8 @@ static void after_a_promotion_by_another_publisher_only_the_verdict_is_left(void
 	assert_int_equal(ending("cx"), LEAD_NOT_DONE);
 }
 
-static void the_revert_yields_to_a_release_that_another_publisher_has_finished(void **state)
+static void the_revert_yields_to_a_release_that_another_publisher_has_finished(void **)
 {
-	(void)state;
 	begin_revert();
 	assert_true(is_overtaken_by(ordinary(5, 'b', 'a')));
 	begin(1);
@@ -300,11 +279,10 @@ static uint64_t outranks_by(struct record shown, uint8_t id, uint16_t port)
 	return next("r") == LEAD_STAGE ? lead.own.time_s - BED_NOW_S : 0;
 }
 
-static void two_publishers_of_one_second_sign_again_with_different_times(void **state)
+static void two_publishers_of_one_second_sign_again_with_different_times(void **)
 {
 	const struct record twin = staged(5, 'b', 'a');
 
-	(void)state;
 	begin(1);
 	assert_int_equal(outranks_by(twin, 7, 0), 0);
 	assert_int_equal(outranks_by(twin, 8, 8480), 0);
@@ -319,11 +297,10 @@ static void two_publishers_of_one_second_sign_again_with_different_times(void **
 
 /* ---- Rounds ---- */
 
-static void machines_that_have_nothing_to_tell_are_asked_only_now_and_then(void **state)
+static void machines_that_have_nothing_to_tell_are_asked_only_now_and_then(void **)
 {
 	int sweeps = 0;
 
-	(void)state;
 	begin(1);
 	assert_string_equal(turns("rrlhc1"), "---x--");
 	assert_string_equal(asked("rrlrc1"), "--xx--");
@@ -332,9 +309,8 @@ static void machines_that_have_nothing_to_tell_are_asked_only_now_and_then(void 
 	assert_int_equal(sweeps, 1);
 }
 
-static void a_machine_that_holds_others_up_is_asked_in_each_round(void **state)
+static void a_machine_that_holds_others_up_is_asked_in_each_round(void **)
 {
-	(void)state;
 	begin(1);
 	assert_string_equal(asked("rahu"), "xxxx");
 	assert_string_equal(asked("rahu"), "-xxx");
@@ -343,9 +319,8 @@ static void a_machine_that_holds_others_up_is_asked_in_each_round(void **state)
 	assert_string_equal(asked("rc"), "x-");
 }
 
-static void a_machine_that_was_passed_over_is_seldom_asked_until_the_verdict(void **state)
+static void a_machine_that_was_passed_over_is_seldom_asked_until_the_verdict(void **)
 {
-	(void)state;
 	begin(1);
 	bed.view.question.ignores_unreachable = true;
 	hear("ll");
@@ -370,9 +345,8 @@ static const char *asked_at_first(bool ignores_unreachable, uint32_t size)
 	return bed_marks(verdict_is_to_be_asked);
 }
 
-static void an_ignored_machine_that_has_never_answered_is_asked_every_ten_seconds(void **state)
+static void an_ignored_machine_that_has_never_answered_is_asked_every_ten_seconds(void **)
 {
-	(void)state;
 	assert_string_equal(asked_at_first(false, 0), "xxxx");
 	assert_string_equal(asked_at_first(true, 1), "xxxx");
 	assert_string_equal(asked_at_first(true, 0), "-xxx");
@@ -382,9 +356,8 @@ static void an_ignored_machine_that_has_never_answered_is_asked_every_ten_second
 	assert_true(bed.machines[0].has_answered);
 }
 
-static void a_verdict_is_confirmed_by_all_machines_at_once(void **state)
+static void a_verdict_is_confirmed_by_all_machines_at_once(void **)
 {
-	(void)state;
 	begin(0);
 	poll_for("cl", 1000);
 	uint64_t began_ms = bed.now_ms;
@@ -392,9 +365,8 @@ static void a_verdict_is_confirmed_by_all_machines_at_once(void **state)
 	assert_int_equal(bed.now_ms, began_ms);
 }
 
-static void all_machines_are_asked_while_the_verdict_is_in_doubt(void **state)
+static void all_machines_are_asked_while_the_verdict_is_in_doubt(void **)
 {
-	(void)state;
 	begin(0);
 	bed_restart_directory();
 	assert_string_equal(asked("cc"), "xx");
@@ -409,12 +381,11 @@ static uint64_t pause_after(const char *letters)
 	return bed.now_ms - began_ms;
 }
 
-static void the_pause_doubles_after_a_turn_and_grows_slowly_without_batches(void **state)
+static void the_pause_doubles_after_a_turn_and_grows_slowly_without_batches(void **)
 {
 	/* The first pause is 8 ms, but the two rounds before it are not paid for yet. */
 	static const uint64_t pauses_ms[] = {0, 0, 2 * LEAD_REQUEST_MS, 16, 32, 64, 128, 200, 200};
 
-	(void)state;
 	begin(1);
 	for (size_t i = 0; i < COUNT(pauses_ms); i++)
 		assert_int_equal(pause_after("r"), pauses_ms[i]);
@@ -426,9 +397,8 @@ static void the_pause_doubles_after_a_turn_and_grows_slowly_without_batches(void
 	}
 }
 
-static void the_pause_also_grows_while_the_requests_set_the_pace(void **state)
+static void the_pause_also_grows_while_the_requests_set_the_pace(void **)
 {
-	(void)state;
 	begin(0);
 	uint64_t began_ms = bed.now_ms;
 	while (bed.now_ms - began_ms < 800)
@@ -436,17 +406,15 @@ static void the_pause_also_grows_while_the_requests_set_the_pace(void **state)
 	assert_true(pause_after("llllllllll") >= 800 / 8);
 }
 
-static void many_requests_make_the_pause_longer(void **state)
+static void many_requests_make_the_pause_longer(void **)
 {
-	(void)state;
 	begin(1);
 	assert_int_equal(pause_after("rlllllllll") + pause_after("rlllllllll"), 0);
 	assert_int_equal(pause_after("tlllllllll"), 2 * 10 * LEAD_REQUEST_MS);
 }
 
-static void a_promoted_release_is_not_reverted_to_one_that_had_never_worked(void **state)
+static void a_promoted_release_is_not_reverted_to_one_that_had_never_worked(void **)
 {
-	(void)state;
 	begin(1);
 	bed.has_never_worked[0] = bed.has_never_worked[1] = true;
 	assert_int_equal(outcome("cD"), LEAD_PROMOTE);
@@ -454,9 +422,8 @@ static void a_promoted_release_is_not_reverted_to_one_that_had_never_worked(void
 	assert_int_equal(ending("cO"), LEAD_NO_FORMER);
 }
 
-static void a_follower_that_has_given_up_ends_the_wait_once_the_others_have_the_files(void **state)
+static void a_follower_that_has_given_up_ends_the_wait_once_the_others_have_the_files(void **)
 {
-	(void)state;
 	begin(0);
 	poll_for("lXx", 3000);
 	assert_int_equal(next("cXx"), LEAD_END);
@@ -473,9 +440,8 @@ static void begin_beside_dead(uint32_t size)
 	publish('b', size);
 }
 
-static void an_ignored_follower_is_asked_once_more_before_a_success(void **state)
+static void an_ignored_follower_is_asked_once_more_before_a_success(void **)
 {
-	(void)state;
 	begin_beside_dead(0);
 	assert_string_equal(asked("tu"), "x-");
 	assert_false(bed.view.is_last_call);
@@ -489,9 +455,8 @@ static void an_ignored_follower_is_asked_once_more_before_a_success(void **state
 	assert_int_equal(ending("cx"), LEAD_NOT_DONE);
 }
 
-static void and_before_a_hold(void **state)
+static void and_before_a_hold(void **)
 {
-	(void)state;
 	begin_beside_dead(1);
 	lead.batch.stops = true;
 	while (!bed.view.is_last_call)
@@ -500,9 +465,8 @@ static void and_before_a_hold(void **state)
 	assert_int_equal(ending("rr"), LEAD_HELD);
 }
 
-static void only_a_silent_follower_gets_a_last_call(void **state)
+static void only_a_silent_follower_gets_a_last_call(void **)
 {
-	(void)state;
 	begin_beside_dead(0);
 	bed.machines[1].is_follower = false;
 	hear("c");
@@ -519,9 +483,8 @@ static void begin_with_joiner(const char *letters)
 	poll_for(letters, lead.end_ms - bed.now_ms);
 }
 
-static void a_release_is_finished_without_a_joiner_that_still_downloads(void **state)
+static void a_release_is_finished_without_a_joiner_that_still_downloads(void **)
 {
-	(void)state;
 	begin_with_joiner("ccl");
 	next("ccl");
 	assert_int_equal(outcome("ccrl"), LEAD_PROMOTE);
@@ -531,9 +494,8 @@ static void a_release_is_finished_without_a_joiner_that_still_downloads(void **s
 	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_INCOMPLETE);
 }
 
-static void a_joiner_that_has_the_files_in_time_still_gets_its_turn(void **state)
+static void a_joiner_that_has_the_files_in_time_still_gets_its_turn(void **)
 {
-	(void)state;
 	begin_with_joiner("ccll");
 	assert_string_equal(turns("ccrr"), "--x-");
 	poll_for("cctr", LEAD_STEP_MS / 2);
@@ -542,11 +504,10 @@ static void a_joiner_that_has_the_files_in_time_still_gets_its_turn(void **state
 	assert_int_equal(outcome("cccc"), LEAD_PROMOTE);
 }
 
-static void a_joiner_that_fails_or_hangs_has_the_release_reverted(void **state)
+static void a_joiner_that_fails_or_hangs_has_the_release_reverted(void **)
 {
 	static const char *const answers[] = {"ccfl", "cctl", "ccdl"};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(answers) / sizeof(answers[0]); i++) {
 		begin_with_joiner("ccl");
 		if (answers[i][2] != 'd')
@@ -556,9 +517,8 @@ static void a_joiner_that_fails_or_hangs_has_the_release_reverted(void **state)
 	}
 }
 
-static void a_hold_is_not_reverted_for_a_joiner(void **state)
+static void a_hold_is_not_reverted_for_a_joiner(void **)
 {
-	(void)state;
 	begin_hold(1);
 	assert_string_equal(turns("rr"), "x-");
 	assert_int_equal(ending("crl"), LEAD_NOT_HELD);
@@ -577,17 +537,15 @@ static uint64_t inherited_s(uint32_t staged_sequence, bool is_new)
 	return lead.batch.inherited_s;
 }
 
-static void only_a_job_that_goes_on_with_a_staged_release_inherits_its_time(void **state)
+static void only_a_job_that_goes_on_with_a_staged_release_inherits_its_time(void **)
 {
-	(void)state;
 	assert_int_equal(inherited_s(9, false), 77);
 	assert_int_equal(inherited_s(9, true), 0);
 	assert_int_equal(inherited_s(1, false), 0);
 }
 
-static void only_an_abort_without_batches_recalls_a_machine_that_left_in_its_turn(void **state)
+static void only_an_abort_without_batches_recalls_a_machine_that_left_in_its_turn(void **)
 {
-	(void)state;
 	for (uint32_t aborted = 0; aborted < 2; aborted++) {
 		begin(0);
 		lead.plan.request.aborted = aborted;

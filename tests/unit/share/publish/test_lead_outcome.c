@@ -17,9 +17,8 @@ static uint64_t time_to_return(const char *letters, enum lead_outcome expected)
 	return bed.now_ms - began_ms;
 }
 
-static void a_release_is_reverted_only_when_the_machines_work_again(void **state)
+static void a_release_is_reverted_only_when_the_machines_work_again(void **)
 {
-	(void)state;
 	assert_int_equal(time_to_return("cl", OUTCOME_REVERTED), 0);
 	assert_int_equal(time_to_return("-c", OUTCOME_REVERTED), 0);
 	assert_int_equal(time_to_return("tc", OUTCOME_SPLIT), LEAD_STEP_MS);
@@ -28,18 +27,16 @@ static void a_release_is_reverted_only_when_the_machines_work_again(void **state
 	assert_string_equal(bed_marks(is_awaited), "-x");
 }
 
-static void machines_that_cannot_return_by_themselves_are_not_awaited(void **state)
+static void machines_that_cannot_return_by_themselves_are_not_awaited(void **)
 {
-	(void)state;
 	assert_int_equal(time_to_return("sc", OUTCOME_SPLIT), 0);
 	assert_int_equal(time_to_return("dc", OUTCOME_SPLIT), 0);
 	assert_string_equal(bed_marks(is_awaited), "--");
 	assert_in_range(time_to_return("uc", OUTCOME_SPLIT), BATCH_SILENT_MS, LEAD_STEP_MS - 1);
 }
 
-static void no_command_is_awaited_before_the_revert_is_signed(void **state)
+static void no_command_is_awaited_before_the_revert_is_signed(void **)
 {
-	(void)state;
 	begin(1);
 	assert_int_equal(next("ccx"), LEAD_POLL);
 	assert_string_equal(bed_marks(is_awaited), "---");
@@ -47,9 +44,8 @@ static void no_command_is_awaited_before_the_revert_is_signed(void **state)
 	assert_string_equal(bed_marks(is_awaited), "---");
 }
 
-static void there_is_no_revert_to_a_release_that_has_never_worked_and_runs_nowhere(void **state)
+static void there_is_no_revert_to_a_release_that_has_never_worked_and_runs_nowhere(void **)
 {
-	(void)state;
 	begin(1);
 	bed.current = 3;
 	bed.has_never_worked[0] = bed.has_never_worked[1] = true;
@@ -62,11 +58,10 @@ static bool is_last_returning(void)
 	return lead_is_returning(&lead, &bed.view, &bed.machines[bed.view.count - 1]);
 }
 
-static void a_turn_of_another_publisher_puts_a_machine_that_never_answered_in_doubt(void **state)
+static void a_turn_of_another_publisher_puts_a_machine_that_never_answered_in_doubt(void **)
 {
 	static const char *const rounds[] = {"ru", "cu", "tu"};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rounds); i++) {
 		begin(1);
 		next(rounds[i]);
@@ -79,9 +74,8 @@ static void a_turn_of_another_publisher_puts_a_machine_that_never_answered_in_do
 	assert_false(is_last_returning());
 }
 
-static void so_is_any_silent_machine_if_another_publisher_has_ended_the_revert(void **state)
+static void so_is_any_silent_machine_if_another_publisher_has_ended_the_revert(void **)
 {
-	(void)state;
 	begin_revert();
 	next("rrkk");
 	next("rrku");
@@ -93,9 +87,8 @@ static void so_is_any_silent_machine_if_another_publisher_has_ended_the_revert(v
 
 /* ---- A follower that refuses ---- */
 
-static void a_refusal_ends_the_verdict_when_no_other_machine_is_at_work(void **state)
+static void a_refusal_ends_the_verdict_when_no_other_machine_is_at_work(void **)
 {
-	(void)state;
 	begin(0);
 	bed.view.question.ignores_unreachable = true;
 	hear("Rclt");
@@ -108,9 +101,8 @@ static void a_refusal_ends_the_verdict_when_no_other_machine_is_at_work(void **s
 	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_INCOMPLETE);
 }
 
-static void a_refusal_reverts_what_a_time_out_would(void **state)
+static void a_refusal_reverts_what_a_time_out_would(void **)
 {
-	(void)state;
 	begin(1);
 	uint64_t began_ms = bed.now_ms;
 	assert_int_equal(outcome("rR"), LEAD_REVERT);
@@ -122,9 +114,8 @@ static void a_refusal_reverts_what_a_time_out_would(void **state)
 	assert_int_equal(ending("crR"), LEAD_NOT_HELD);
 }
 
-static void a_revert_does_not_wait_for_a_follower_that_refuses_it(void **state)
+static void a_revert_does_not_wait_for_a_follower_that_refuses_it(void **)
 {
-	(void)state;
 	begin_revert();
 	assert_string_equal(turns("Rrkk"), "-x--");
 	assert_int_equal(outcome("Rckk"), LEAD_REVERT);
@@ -136,9 +127,8 @@ static void a_revert_does_not_wait_for_a_follower_that_refuses_it(void **state)
 
 /* ---- Holds, and outcomes ---- */
 
-static void a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out(void **state)
+static void a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out(void **)
 {
-	(void)state;
 	begin_hold(1);
 	assert_int_equal(ending("cr"), LEAD_HELD);
 	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_HELD);
@@ -156,9 +146,8 @@ static void a_hold_signs_nothing_more_unless_a_turn_fails_or_times_out(void **st
 	assert_int_equal(outcome("cck"), LEAD_REVERT);
 }
 
-static void a_continuation_that_has_only_waited_leaves_the_hold(void **state)
+static void a_continuation_that_has_only_waited_leaves_the_hold(void **)
 {
-	(void)state;
 	begin(1);
 	lead.plan.request.keeps_hold = true;
 	assert_int_equal(ending("cru"), LEAD_NOT_HELD);
@@ -172,11 +161,10 @@ static void a_continuation_that_has_only_waited_leaves_the_hold(void **state)
 	assert_int_equal(ending("llk"), LEAD_ROLLBACK_STOPPED);
 }
 
-static void a_hold_that_leads_back_does_not_stop(void **state)
+static void a_hold_that_leads_back_does_not_stop(void **)
 {
 	const struct plan_request request = {{'a'}, .in_batches = true};
 
-	(void)state;
 	begin(1);
 	const struct plan plan = plan_release(&bed.view, &request, BED_NOW_S);
 	lead = (struct lead){.wait_ms = WAIT_MS, .batch = {1, .stops = true}};
@@ -202,9 +190,8 @@ static enum lead_outcome outcome_of_repeat(int jobs, const char *staged, const c
 	return lead_outcome(&lead, &bed.view);
 }
 
-static void a_repeated_job_vouches_only_for_machines_that_it_has_heard(void **state)
+static void a_repeated_job_vouches_only_for_machines_that_it_has_heard(void **)
 {
-	(void)state;
 	assert_int_equal(outcome_of_repeat(1, "ru", "cu"), OUTCOME_REVERTED);
 	assert_int_equal(outcome_of_repeat(2, "ru", "cu"), OUTCOME_SPLIT);
 	assert_int_equal(outcome_of_repeat(2, "rs", "cs"), OUTCOME_SPLIT);
@@ -214,9 +201,8 @@ static void a_repeated_job_vouches_only_for_machines_that_it_has_heard(void **st
 	assert_int_equal(lead_outcome(&lead, &bed.view), OUTCOME_REVERTED);
 }
 
-static void a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine(void **state)
+static void a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine(void **)
 {
-	(void)state;
 	bed_init();
 	publish('z', 1);
 	bed.has_never_worked[1] = true;
@@ -229,9 +215,8 @@ static void a_rollback_waits_for_a_failing_command_but_not_of_a_new_machine(void
 	assert_string_equal(bed_marks(is_awaited), "--");
 }
 
-static void a_failed_download_of_an_earlier_release_is_no_failure_of_a_hold(void **state)
+static void a_failed_download_of_an_earlier_release_is_no_failure_of_a_hold(void **)
 {
-	(void)state;
 	begin_hold(0);
 	hear("rrbdxx");
 	bed.machines[1].status.is_failing = true;
@@ -242,9 +227,8 @@ static void a_failed_download_of_an_earlier_release_is_no_failure_of_a_hold(void
 	assert_int_equal(lead_count_failing(&lead, &bed.view), 3);
 }
 
-static void a_machine_that_stays_down_after_its_turn_is_not_back(void **state)
+static void a_machine_that_stays_down_after_its_turn_is_not_back(void **)
 {
-	(void)state;
 	for (int is_late = 0; is_late < 2; is_late++) {
 		begin(1);
 		assert_string_equal(turns("rr"), "x-");
@@ -263,9 +247,8 @@ static bool has_reached_nobody(const char *letters)
 	return lead_has_reached_nobody(&lead, &bed.view, &bed.machines[0].at);
 }
 
-static void a_release_has_reached_nobody_if_other_machines_only_try_to_get_it(void **state)
+static void a_release_has_reached_nobody_if_other_machines_only_try_to_get_it(void **)
 {
-	(void)state;
 	assert_true(has_reached_nobody("rlu") && has_reached_nobody("r0"));
 	assert_false(has_reached_nobody("lu"));
 	for (const char *has = "rfRt"; *has; has++)
@@ -278,11 +261,10 @@ static void a_release_has_reached_nobody_if_other_machines_only_try_to_get_it(vo
 	assert_false(lead_has_reached_nobody(&lead, &bed.view, &bed.machines[0].at));
 }
 
-static void a_hold_leaves_machines_on_the_releases_that_it_has_replaced(void **state)
+static void a_hold_leaves_machines_on_the_releases_that_it_has_replaced(void **)
 {
 	struct channel_state s = {ordinary(4, 'a', 'z'), .staged = staged(6, 'c', 'a')};
 
-	(void)state;
 	lead.own = s.staged;
 	for (uint32_t release = 4; release <= 6; release++)
 		assert_int_equal(lead_leaves_behind(&lead, &s, release), release == 5);
@@ -290,9 +272,8 @@ static void a_hold_leaves_machines_on_the_releases_that_it_has_replaced(void **s
 	assert_true(lead_leaves_behind(&lead, &s, 4));
 }
 
-static void only_a_finished_or_held_release_is_a_success(void **state)
+static void only_a_finished_or_held_release_is_a_success(void **)
 {
-	(void)state;
 	for (lead.end = LEAD_DONE; lead.end <= LEAD_ROLLBACK_STOPPED; lead.end++)
 		assert_int_equal(
 			lead_has_succeeded(&lead), lead.end == LEAD_DONE || lead.end == LEAD_HELD);

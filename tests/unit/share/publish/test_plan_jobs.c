@@ -39,9 +39,8 @@ static enum plan_refusal find(struct plan_name name)
 		assert_int_equal(request.keeps_hold, !(goes_back));                                \
 	} while (0)
 
-static void an_unfinished_release_is_continued_or_aborted(void **state)
+static void an_unfinished_release_is_continued_or_aborted(void **)
 {
-	(void)state;
 	begin();
 	leads_to(continuing(5), 'b', false);
 	assert_int_equal(request.aborted, 0);
@@ -54,9 +53,8 @@ static void an_unfinished_release_is_continued_or_aborted(void **state)
 	leads_to(aborting(5), 'a', true);
 }
 
-static void a_finished_release_gives_its_verdict_and_cannot_be_aborted(void **state)
+static void a_finished_release_gives_its_verdict_and_cannot_be_aborted(void **)
 {
-	(void)state;
 	begin();
 	add(ordinary(5, 'b', 'a'), "v5");
 	leads_to(continuing(5), 'b', false);
@@ -65,9 +63,8 @@ static void a_finished_release_gives_its_verdict_and_cannot_be_aborted(void **st
 	assert_int_equal(aborting(5), PLAN_REPLACED);
 }
 
-static void a_replaced_release_is_left_alone(void **state)
+static void a_replaced_release_is_left_alone(void **)
 {
-	(void)state;
 	begin();
 	add(staged(6, 'x', 'a'), "");
 	assert_int_equal(continuing(5), PLAN_REPLACED);
@@ -81,9 +78,8 @@ static void a_replaced_release_is_left_alone(void **state)
 	assert_int_equal(continuing(6), PLAN_REPLACED);
 }
 
-static void an_abort_continues_its_own_revert_and_nothing_later(void **state)
+static void an_abort_continues_its_own_revert_and_nothing_later(void **)
 {
-	(void)state;
 	begin();
 	add(staged(6, 'a', 'a'), "v4");
 	leads_to(aborting(5), 'a', true);
@@ -96,17 +92,15 @@ static void an_abort_continues_its_own_revert_and_nothing_later(void **state)
 	assert_int_equal(aborting(5), PLAN_REPLACED);
 }
 
-static void the_first_release_cannot_be_aborted(void **state)
+static void the_first_release_cannot_be_aborted(void **)
 {
-	(void)state;
 	begin();
 	add(staged(6, 'x', 0), "");
 	assert_int_equal(aborting(6), PLAN_NO_FORMER);
 }
 
-static void a_label_means_the_newest_release_that_the_command_can_act_on(void **state)
+static void a_label_means_the_newest_release_that_the_command_can_act_on(void **)
 {
-	(void)state;
 	begin();
 	leads_to(find((struct plan_name){.label = "v5"}), 'b', false);
 	add(ordinary(6, 'a', 'z'), "v5");
@@ -124,9 +118,8 @@ static enum plan_refusal holding(uint8_t list, uint32_t stop_after)
 	return plan_check_hold(&bed.view, &plan, stop_after);
 }
 
-static void a_hold_replaces_a_release_and_ends_no_rollback(void **state)
+static void a_hold_replaces_a_release_and_ends_no_rollback(void **)
 {
-	(void)state;
 	begin();
 	assert_int_equal(holding('x', 1), PLAN_ALLOWED);
 	add(staged(5, 'z', 'z'), "");
@@ -149,9 +142,8 @@ static enum plan_refusal reverting_the_commit(const char *letters, bool has_turn
 	return holding('a', 1);
 }
 
-static void a_reverted_commit_takes_back_only_as_many_machines_as_a_hold_switches(void **state)
+static void a_reverted_commit_takes_back_only_as_many_machines_as_a_hold_switches(void **)
 {
-	(void)state;
 	assert_int_equal(reverting_the_commit("crr", false), PLAN_ALLOWED);
 	assert_int_equal(reverting_the_commit("cfr", true), PLAN_ALLOWED);
 	assert_int_equal(reverting_the_commit("ctr", false), PLAN_HOLDS_REVERT);
@@ -164,9 +156,8 @@ static void a_reverted_commit_takes_back_only_as_many_machines_as_a_hold_switche
 	assert_int_equal(holding('a', 1), PLAN_ALLOWED);
 }
 
-static void a_release_is_not_aborted_to_one_that_has_never_worked(void **state)
+static void a_release_is_not_aborted_to_one_that_has_never_worked(void **)
 {
-	(void)state;
 	begin();
 	bed.current = 0;
 	bed.has_never_worked[0] = true;
@@ -174,9 +165,8 @@ static void a_release_is_not_aborted_to_one_that_has_never_worked(void **state)
 	assert_int_equal(aborting(5), PLAN_NO_FORMER);
 }
 
-static void it_is_if_a_follower_runs_that_release(void **state)
+static void it_is_if_a_follower_runs_that_release(void **)
 {
-	(void)state;
 	begin();
 	bed.has_never_worked[0] = true;
 	for (bed.current = 3; bed.current <= 5; bed.current++) {

@@ -43,9 +43,8 @@ static void run(struct plan_request request)
 	add(plan.record);
 }
 
-static void an_unfinished_release_is_continued_and_aborted_or_corrected(void **state)
+static void an_unfinished_release_is_continued_and_aborted_or_corrected(void **)
 {
-	(void)state;
 	begin_fleet();
 	run((struct plan_request){{'b'}, .in_batches = true});
 	fleet_prints(WAY_CONTINUE, 5, WAY_ABORT, 5);
@@ -62,9 +61,8 @@ static void an_unfinished_release_is_continued_and_aborted_or_corrected(void **s
 	lead_prints(WAY_CONTINUE, 5, WAY_CORRECT, 0);
 }
 
-static void a_rollback_is_cancelled_by_the_release_that_it_leaves(void **state)
+static void a_rollback_is_cancelled_by_the_release_that_it_leaves(void **)
 {
-	(void)state;
 	begin_fleet();
 	add(staged(5, 'b', 'a'));
 	run((struct plan_request){{'z'}, true, .in_batches = true});
@@ -72,9 +70,8 @@ static void a_rollback_is_cancelled_by_the_release_that_it_leaves(void **state)
 	lead_prints(WAY_FINISH_ROLLBACK, 6, WAY_CANCEL, 4);
 }
 
-static void a_revert_is_cancelled_by_the_last_release_with_other_files(void **state)
+static void a_revert_is_cancelled_by_the_last_release_with_other_files(void **)
 {
-	(void)state;
 	begin_fleet();
 	add(staged(5, 'b', 'a'));
 	add(staged(6, 'c', 'a'));
@@ -87,9 +84,8 @@ static void a_revert_is_cancelled_by_the_last_release_with_other_files(void **st
 	fleet_prints(WAY_FINISH_ROLLBACK, 8, WAY_CANCEL, 0);
 }
 
-static void an_abort_is_finished_by_an_abort(void **state)
+static void an_abort_is_finished_by_an_abort(void **)
 {
-	(void)state;
 	for (int in_batches = 0; in_batches < 2; in_batches++) {
 		begin_fleet();
 		add(staged(5, 'b', 'a'));
@@ -103,9 +99,8 @@ static void an_abort_is_finished_by_an_abort(void **state)
 	lead_prints(WAY_FINISH_ABORT, 5, WAY_CANCEL, 5);
 }
 
-static void the_revert_of_a_promoted_release_is_continued(void **state)
+static void the_revert_of_a_promoted_release_is_continued(void **)
 {
-	(void)state;
 	begin_fleet();
 	run((struct plan_request){{'b'}, .in_batches = true});
 	assert_int_equal(outcome("cco"), LEAD_PROMOTE);
@@ -113,9 +108,8 @@ static void the_revert_of_a_promoted_release_is_continued(void **state)
 	lead_prints(WAY_FINISH_ROLLBACK, 6, WAY_CANCEL, 5);
 }
 
-static void a_finished_release_is_undone_only_if_a_machine_is_not_done(void **state)
+static void a_finished_release_is_undone_only_if_a_machine_is_not_done(void **)
 {
-	(void)state;
 	begin_fleet();
 	run((struct plan_request){.list = {'b'}});
 	hear("c-");
@@ -132,9 +126,8 @@ static void a_finished_release_is_undone_only_if_a_machine_is_not_done(void **st
 	lead_prints(WAY_CONTINUE, 5, WAY_CORRECT, 0);
 }
 
-static void a_finished_rollback_is_cancelled_only_if_it_fails(void **state)
+static void a_finished_rollback_is_cancelled_only_if_it_fails(void **)
 {
-	(void)state;
 	begin_fleet();
 	add(staged(5, 'b', 'a'));
 	run((struct plan_request){{'z'}, .is_rollback = true});
@@ -149,9 +142,8 @@ static void a_finished_rollback_is_cancelled_only_if_it_fails(void **state)
 	lead_prints(WAY_CONTINUE, 6, WAY_UNDO, 0);
 }
 
-static void no_rollback_is_cancelled_by_a_release_that_has_never_worked(void **state)
+static void no_rollback_is_cancelled_by_a_release_that_has_never_worked(void **)
 {
-	(void)state;
 	for (int in_batches = 0; in_batches < 2; in_batches++) {
 		begin_fleet();
 		add(staged(5, 'b', 'a'));
@@ -163,9 +155,8 @@ static void no_rollback_is_cancelled_by_a_release_that_has_never_worked(void **s
 	}
 }
 
-static void a_finished_revert_is_cancelled_by_the_release_that_was_promoted(void **state)
+static void a_finished_revert_is_cancelled_by_the_release_that_was_promoted(void **)
 {
-	(void)state;
 	begin_fleet();
 	run((struct plan_request){{'b'}, .in_batches = true});
 	add(ordinary(5, 'b', 'a'));
@@ -177,9 +168,8 @@ static void a_finished_revert_is_cancelled_by_the_release_that_was_promoted(void
 	lead_prints(WAY_FINISH_ROLLBACK, 6, WAY_CANCEL, 0);
 }
 
-static void no_abort_is_cancelled_by_a_release_that_a_follower_has_refused(void **state)
+static void no_abort_is_cancelled_by_a_release_that_a_follower_has_refused(void **)
 {
-	(void)state;
 	for (int in_batches = 0; in_batches < 2; in_batches++) {
 		begin_fleet();
 		add(staged(5, 'b', 'a'));
@@ -197,9 +187,8 @@ static void no_abort_is_cancelled_by_a_release_that_a_follower_has_refused(void 
 	}
 }
 
-static void an_abort_to_a_release_that_has_never_worked_leads_further_back(void **state)
+static void an_abort_to_a_release_that_has_never_worked_leads_further_back(void **)
 {
-	(void)state;
 	for (int in_batches = 0; in_batches < 2; in_batches++) {
 		begin_fleet();
 		add(staged(5, 'b', 'a'));

@@ -28,26 +28,23 @@ static void assert_merges(size_t live, const char *expected)
 	survey.asked.count = 0;
 }
 
-static void the_dead_go_last_and_strangers_go(void **state)
+static void the_dead_go_last_and_strangers_go(void **)
 {
-	(void)state;
 	answers("10.0.0.1", NULL);
 	answers("10.0.0.2", "10.0.0.2");
 	answers("10.0.0.3", "10.0.0.3, 10.0.0.4");
 	assert_merges(2, "10.0.0.3, 10.0.0.4, 10.0.0.1");
 }
 
-static void a_member_out_of_reach_is_not_asked_first(void **state)
+static void a_member_out_of_reach_is_not_asked_first(void **)
 {
-	(void)state;
 	answers("10.0.0.1", NULL);
 	answers("10.0.0.2", "10.0.0.2, 10.0.0.1, fe80::1");
 	assert_merges(1, "10.0.0.2, 10.0.0.1");
 }
 
-static void only_live_servers_push_others_out(void **state)
+static void only_live_servers_push_others_out(void **)
 {
-	(void)state;
 	answers("10.0.0.1", NULL);
 	answers("10.0.0.2", NULL);
 	answers("dht.example.org", "::1, ::2, ::3, ::4, ::5, ::6, ::7");

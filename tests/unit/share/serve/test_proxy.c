@@ -28,20 +28,13 @@ static atomic_uint barred_port;
 static size_t forger_quits; /* behind that offset */
 static atomic_int busy_answers, open_streams;
 
-void lookup_bar(
-	struct lookup *l, const struct peer_error *e, const uint8_t *sha256, uint32_t span_ms)
+void lookup_bar(struct lookup *, const struct peer_error *e, const uint8_t *, uint32_t)
 {
-	(void)l;
-	(void)sha256;
-	(void)span_ms;
 	barred_port = e->provider.port;
 }
 
-bool lookup_is_barred(
-	struct lookup *l, const struct addr *provider, const uint8_t sha256[static 32])
+bool lookup_is_barred(struct lookup *, const struct addr *provider, const uint8_t[static 32])
 {
-	(void)l;
-	(void)sha256;
 	return provider->port == barred_port;
 }
 
@@ -58,9 +51,8 @@ static ssize_t provide(void *arg, uint64_t at, void *buffer, size_t max)
 	return (ssize_t)n;
 }
 
-static void close_stream(void *arg)
+static void close_stream(void *)
 {
-	(void)arg;
 	open_streams--;
 }
 
@@ -97,13 +89,12 @@ static void as_provider(void *arg, struct http_request *r)
 		send_file(r, arg);
 }
 
-static void as_front(void *arg, struct http_request *r)
+static void as_front(void *, struct http_request *r)
 {
 	const struct proxy_job job = {r, hash, etag, &found, .loaded = &loaded};
 	struct http_stream stream;
 	uint64_t total;
 
-	(void)arg;
 	if (!proxy_open(&job, &stream, &total))
 		answer_with(r, total, &stream);
 	else
@@ -122,11 +113,10 @@ static struct http_server *serve(void (*handle)(void *, struct http_request *), 
 	return server;
 }
 
-static int start(void **state)
+static int start(void **)
 {
 	static enum kind kinds[] = {GOOD, LIAR, QUITTER, REFUSER, BUSY, FORGER, SLANDERER};
 
-	(void)state;
 	curl_global_init(CURL_GLOBAL_DEFAULT);
 	for (size_t i = 0; i < KINDS; i++)
 		providers[i] = serve(as_provider, &kinds[i]);
@@ -134,9 +124,8 @@ static int start(void **state)
 	return 0;
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	http_stop(front);
 	for (size_t i = 0; i < KINDS; i++)
 		http_stop(providers[i]);
@@ -190,9 +179,8 @@ static const char *ask(const char *lines)
 
 #define GET "GET / HTTP/1.1\r\nAuthorization: secret\r\n"
 
-static void only_what_is_wanted_is_loaded(void **state)
+static void only_what_is_wanted_is_loaded(void **)
 {
-	(void)state;
 	make_file(SMALL);
 	offer(GOOD, GOOD);
 	assert_string_equal(ask("HEAD / HTTP/1.1\r\n"), "");
@@ -207,9 +195,8 @@ static void only_what_is_wanted_is_loaded(void **state)
 	assert_int_equal(loaded, 15 + size);
 }
 
-static void the_next_provider_resumes(void **state)
+static void the_next_provider_resumes(void **)
 {
-	(void)state;
 	make_file(SMALL);
 	offer(QUITTER, GOOD);
 	assert_string_equal(ask(GET), data);
@@ -220,18 +207,16 @@ static void the_next_provider_resumes(void **state)
 	assert_in_range(strlen(ask(GET)), 0, size - 1);
 }
 
-static void a_busy_provider_is_awaited(void **state)
+static void a_busy_provider_is_awaited(void **)
 {
-	(void)state;
 	make_file(SMALL);
 	offer(BUSY, REFUSER);
 	busy_answers = 3;
 	assert_string_equal(ask(GET), data);
 }
 
-static void wrong_bytes_never_make_a_whole_file(void **state)
+static void wrong_bytes_never_make_a_whole_file(void **)
 {
-	(void)state;
 	make_file(SMALL);
 	offer(LIAR, GOOD);
 	assert_string_equal(ask(GET "Range: bytes=0-\r\n"), data);
@@ -246,9 +231,8 @@ static void wrong_bytes_never_make_a_whole_file(void **state)
 }
 
 /* The file ends where a piece does. */
-static void no_wrong_piece_is_sent(void **state)
+static void no_wrong_piece_is_sent(void **)
 {
-	(void)state;
 	make_file(LARGE);
 	damaged = 3 * PIECE_MIN + 5;
 	offer(LIAR, REFUSER);
@@ -260,9 +244,8 @@ static void no_wrong_piece_is_sent(void **state)
 	assert_in_range(loaded, 3 * PIECE_MIN, 5 * PIECE_MIN);
 }
 
-static void without_a_table_nobody_resumes_behind_wrong_bytes(void **state)
+static void without_a_table_nobody_resumes_behind_wrong_bytes(void **)
 {
-	(void)state;
 	make_file(LARGE);
 	offer(LIAR, GOOD);
 	assert_in_range(strlen(ask(GET)), 1, LARGE - 1);
@@ -277,9 +260,8 @@ static void offer_tables(enum kind first, enum kind second)
 	found.has_table[0] = found.has_table[1] = true;
 }
 
-static void nobody_resumes_behind_pieces_of_a_false_table(void **state)
+static void nobody_resumes_behind_pieces_of_a_false_table(void **)
 {
-	(void)state;
 	for (int quits = 0; quits < 2; quits++) {
 		make_file(LARGE);
 		forger_quits = quits ? 3 * PIECE_MIN : size;
@@ -293,9 +275,8 @@ static void nobody_resumes_behind_pieces_of_a_false_table(void **state)
 	}
 }
 
-static void a_false_table_is_replaced_and_bars_only_its_author(void **state)
+static void a_false_table_is_replaced_and_bars_only_its_author(void **)
 {
-	(void)state;
 	make_file(LARGE);
 	offer_tables(SLANDERER, GOOD);
 	assert_string_equal(ask(GET), data);

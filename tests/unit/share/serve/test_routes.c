@@ -36,59 +36,49 @@ static bool is(const uint8_t hash[32], const char *hex)
 	return dht_hash_parse(hex, &h) == 0 && memcmp(h.bytes, hash, 32) == 0;
 }
 
-int folders_open_below(struct folders *f, size_t top, const char *path)
+int folders_open_below(struct folders *, size_t, const char *)
 {
-	(void)f;
-	(void)top;
-	(void)path;
 	errno = ENOENT;
 	return -1;
 }
 
-void folders_status(struct folders *f, struct folders_status *out)
+void folders_status(struct folders *, struct folders_status *out)
 {
-	(void)f;
 	*out = (struct folders_status){.settled = true};
 }
 
-bool folders_stat_top(struct folders *f, size_t top, struct stat *st)
+bool folders_stat_top(struct folders *, size_t, struct stat *)
 {
-	(void)f, (void)top, (void)st;
 	return false;
 }
 
-bool folders_hold(struct folders *f, int fd, unsigned how)
+bool folders_hold(struct folders *, int, unsigned)
 {
-	(void)f, (void)fd, (void)how;
 	return false;
 }
 
-bool folders_has_table(const struct folders *f, const uint8_t sha256[static 32])
+bool folders_has_table(const struct folders *, const uint8_t[static 32])
 {
-	(void)f, (void)sha256;
 	return false;
 }
 
-uint8_t *folders_table(const struct folders *f, const uint8_t sha256[static 32], size_t *len)
+uint8_t *folders_table(const struct folders *, const uint8_t[static 32], size_t *len)
 {
-	(void)f, (void)sha256;
 	*len = 0;
 	return NULL;
 }
 
-bool folders_has(struct folders *f, const uint8_t sha256[static 32])
+bool folders_has(struct folders *, const uint8_t sha256[static 32])
 {
-	(void)f;
 	return is(sha256, HERE) || is(sha256, MANIFEST);
 }
 
-int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size, unsigned how)
+int folders_open(struct folders *, const uint8_t sha256[static 32], uint64_t *size, unsigned)
 {
 	const char *text = is(sha256, HERE)       ? "here\n"
 	                   : is(sha256, MANIFEST) ? "{\"manifests\": []}"
 	                                          : NULL;
 
-	(void)f, (void)how;
 	errno = ENOENT;
 	if (!text)
 		return -1;
@@ -100,9 +90,8 @@ int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *s
 }
 
 int folders_open_next(struct folders *f, const uint8_t sha256[static 32], uint64_t *size,
-	unsigned how, struct privacy_memo *m)
+	unsigned how, struct privacy_memo *)
 {
-	(void)m;
 	return folders_open(f, sha256, size, how);
 }
 
@@ -115,12 +104,11 @@ static struct {
 	void *arg;
 } held;
 
-void lookup_ask(struct lookup *l, const uint8_t sha256[static 32], bool is_for_guest,
+void lookup_ask(struct lookup *, const uint8_t sha256[static 32], bool is_for_guest,
 	lookup_done *done, void *arg)
 {
 	struct lookup_answer found = {.is_for_guest = is_for_guest};
 
-	(void)l;
 	asked++;
 	if (is(sha256, LATE)) {
 		held.done = done;
@@ -142,35 +130,30 @@ void lookup_ask(struct lookup *l, const uint8_t sha256[static 32], bool is_for_g
 	done(arg, is(sha256, BROKEN) ? DHT_ERR_TIMEOUT : 0, &found);
 }
 
-static ssize_t read_away(void *arg, uint64_t at, void *buffer, size_t max)
+static ssize_t read_away(void *, uint64_t at, void *buffer, size_t max)
 {
-	(void)arg;
 	memcpy(buffer, &"away\n"[at], max);
 	return (ssize_t)max;
 }
 
-static void close_away(void *arg)
+static void close_away(void *)
 {
-	(void)arg;
 }
 
-void relays_begin_pull(struct relays *all, const uint8_t repository[static 32])
+void relays_begin_pull(struct relays *, const uint8_t[static 32])
 {
-	(void)all, (void)repository;
 }
 
-void relay_start(struct relays *all, const struct relay_job *job)
+void relay_start(struct relays *, const struct relay_job *job)
 {
 	const struct relay_file file = {
 		5, job->is_manifest ? "a/manifest" : "a/blob", {read_away, close_away, NULL}};
 
-	(void)all;
 	job->answer(job->arg, is(job->sha256, AWAY) ? &file : NULL);
 }
 
-const char *proxy_open(const struct proxy_job *job, struct http_stream *stream, uint64_t *size)
+const char *proxy_open(const struct proxy_job *, struct http_stream *stream, uint64_t *size)
 {
-	(void)job;
 	*stream = (struct http_stream){read_away, close_away, NULL};
 	*size = 5;
 	return NULL;
@@ -178,50 +161,43 @@ const char *proxy_open(const struct proxy_job *job, struct http_stream *stream, 
 
 static _Atomic(uint64_t) stuck_ms;
 
-uint64_t relays_stuck_ms(struct relays *all)
+uint64_t relays_stuck_ms(struct relays *)
 {
-	(void)all;
 	return stuck_ms;
 }
 
-struct relays_conf relays_conf(struct relays *all)
+struct relays_conf relays_conf(struct relays *)
 {
-	(void)all;
 	return (struct relays_conf){0};
 }
 
-struct silence *relays_silence(struct relays *all)
+struct silence *relays_silence(struct relays *)
 {
 	static struct silence silence = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-	(void)all;
 	return &silence;
 }
 
-int lookup_wait(struct lookup *l, const struct lookup_wish *wish, struct lookup_answer *out)
+int lookup_wait(struct lookup *, const struct lookup_wish *, struct lookup_answer *out)
 {
-	(void)l, (void)wish;
 	*out = (struct lookup_answer){0};
 	return 0;
 }
 
-void lookup_forget(struct lookup *l)
+void lookup_forget(struct lookup *)
 {
-	(void)l;
 }
 
-bool lookup_allows(struct lookup *l, const struct ip *ip)
+bool lookup_allows(struct lookup *, const struct ip *)
 {
-	(void)l, (void)ip;
 	return true;
 }
 
-void lookup_list(struct lookup *lookup, const struct dht_hash *hash, lookup_listed *done, void *arg)
+void lookup_list(struct lookup *, const struct dht_hash *hash, lookup_listed *done, void *arg)
 {
 	struct dht_provider providers[30] = {{.port = 8000, .ttl_s = 1790}};
 	struct dht_answer found = {.total = 30, .provider_count = 30, .providers = providers};
 
-	(void)lookup;
 	dht_ip_parse("192.0.2.7", providers[0].ip);
 	if (is(hash->bytes, BROKEN))
 		done(arg, DHT_ERR_TIMEOUT, NULL);
@@ -239,25 +215,18 @@ static struct put {
 	bool own; /* for the address that the directory sees */
 } last;
 
-void lookup_put(struct lookup *lookup, bool withdraw, const struct dht_hash *hashes, size_t count,
+void lookup_put(struct lookup *, bool withdraw, const struct dht_hash *, size_t count,
 	const struct dht_put_options *options, lookup_put_done *done, void *arg)
 {
 	const uint8_t statuses[] = {DHT_STORED, DHT_REFUSED, DHT_NO_ANSWER};
 
-	(void)lookup;
-	(void)hashes;
 	last = (struct put){withdraw, count, options->port, options->ttl_s, !options->ip};
 	done(arg, 0, statuses, count);
 }
 
-int lookup_put_one(struct lookup *lookup, bool withdraw, const struct dht_hash *hash,
-	const struct dht_put_options *options, bool waits)
+int lookup_put_one(
+	struct lookup *, bool, const struct dht_hash *, const struct dht_put_options *, bool)
 {
-	(void)lookup;
-	(void)withdraw;
-	(void)hash;
-	(void)options;
-	(void)waits;
 	fail_msg("no request of these tests makes dht share announce a hash of its own");
 	return 0;
 }
@@ -277,7 +246,7 @@ static struct addr at;
 static struct checkup checkup;
 static struct routes routes;
 
-static int start(void **state)
+static int start(void **)
 {
 	static int something;
 	static struct metrics_counts counts;
@@ -285,7 +254,6 @@ static int start(void **state)
 		.listen = &at, .listen_count = 1, .handle = routes_handle, .arg = &routes};
 	char reason[HTTP_REASON];
 
-	(void)state;
 	routes.counts = &counts;
 	routes.folders = (struct folders *)(void *)&something;
 	routes.lookup = (struct lookup *)(void *)&something;
@@ -298,9 +266,8 @@ static int start(void **state)
 	return 0;
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	http_stop(server);
 	return 0;
 }
@@ -315,9 +282,8 @@ static const char *get(const char *path)
 
 /* ---- /sha256/ ---- */
 
-static void a_file_from_here(void **state)
+static void a_file_from_here(void **)
 {
-	(void)state;
 	assert_string_equal(get("/sha256/" HERE), "here\n");
 	has("HTTP/1.1 200 OK\r\n");
 	has("ETag: \"sha256:" HERE "\"\r\n");
@@ -333,7 +299,7 @@ static void a_file_from_here(void **state)
 	assert_string_equal(get("//sha256-8qKvI6X5wfG+pbjwovTjtMS01KXm96i5wNHi86S1xtc="), "here\n");
 }
 
-static void the_spellings_of_nixpkgs(void **state)
+static void the_spellings_of_nixpkgs(void **)
 {
 #define BASE64 "8qKvI6X5wfG+pbjwovTjtMS01KXm96i5wNHi86S1xtc="
 	static const char *const paths[] = {"/sha256/sha256-" BASE64, "/sha256/" BASE64,
@@ -341,7 +307,6 @@ static void the_spellings_of_nixpkgs(void **state)
 		"//sha256/sha256-" BASE64,
 		"//sha256:1my6nnjg7qniq2wsixz6lpab9i5lwgsa5w5qlnzg3hgrllisz8pj"};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(paths); i++)
 		assert_string_equal(get(paths[i]), "here\n");
 	/* Base64 may begin with a slash. */
@@ -351,9 +316,8 @@ static void the_spellings_of_nixpkgs(void **state)
 	has("HTTP/1.1 405 ");
 }
 
-static void a_file_from_elsewhere(void **state)
+static void a_file_from_elsewhere(void **)
 {
-	(void)state;
 	assert_string_equal(get("/sha256/" AWAY), "");
 	has("HTTP/1.1 307 ");
 	has("Location: http://192.0.2.7:8480/sha256/" AWAY "?hop=1\r\n");
@@ -370,9 +334,8 @@ static void a_file_from_elsewhere(void **state)
 	assert_string_equal(get("/sha256/" HERE "?hop=1"), "here\n");
 }
 
-static void with_a_share_key_local_programs_are_not_redirected(void **state)
+static void with_a_share_key_local_programs_are_not_redirected(void **)
 {
-	(void)state;
 	routes.must_relay = true;
 	assert_string_equal(get("/sha256/" AWAY), "away\n");
 	has("Digest: SHA-256=u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7u7s=\r\n");
@@ -382,9 +345,8 @@ static void with_a_share_key_local_programs_are_not_redirected(void **state)
 	routes.must_relay = false;
 }
 
-static void a_file_from_nowhere(void **state)
+static void a_file_from_nowhere(void **)
 {
-	(void)state;
 	assert_non_null(strstr(get("/sha256/" NOWHERE), "announced this file: 2."));
 	has("192.0.2.7:8480 answered 403.\n");
 	has("HTTP/1.1 404 ");
@@ -393,7 +355,7 @@ static void a_file_from_nowhere(void **state)
 	has("HTTP/1.1 404 ");
 }
 
-static void odd_paths(void **state)
+static void odd_paths(void **)
 {
 	static const char *const none[] = {"/", "/sha256", "/sha1/" HERE, "/etc/passwd",
 		"//etc/passwd", "//sha256-", "//sha256-" HERE "0",
@@ -404,7 +366,6 @@ static void odd_paths(void **state)
 		"/sha256/" HERE "/../x", "/sha256/x@sha256:" HERE, "/sha256/%00" HERE,
 		"/sha256/./" HERE, "/sha256/zz" HERE, "/sha256/<script>alert(1)</script>"};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(none); i++) {
 		get(none[i]);
 		has("HTTP/1.1 404 ");
@@ -420,9 +381,8 @@ static void odd_paths(void **state)
 		"here\n");
 }
 
-static void methods(void **state)
+static void methods(void **)
 {
-	(void)state;
 	assert_string_equal(ask_from(&at, NULL, "HEAD /sha256/" HERE " HTTP/1.1\r\n", ""), "");
 	has("Content-Length: 5\r\n");
 	ask_from(&at, NULL, "POST /sha256/" HERE " HTTP/1.1\r\n", "x");
@@ -437,9 +397,8 @@ static void methods(void **state)
 
 /* ---- /v2/ ---- */
 
-static void containers(void **state)
+static void containers(void **)
 {
-	(void)state;
 	assert_string_equal(get("/v2/"), "{}");
 	has("HTTP/1.1 200 OK\r\n");
 	assert_string_equal(get("/v2/a/b/blobs/sha256:" HERE "?ns=docker.io"), "here\n");
@@ -450,9 +409,8 @@ static void containers(void **state)
 	has("Content-Type: application/vnd.oci.image.index.v1+json\r\n");
 }
 
-static void containers_are_never_redirected(void **state)
+static void containers_are_never_redirected(void **)
 {
-	(void)state;
 	assert_string_equal(get("/v2/a/blobs/sha256:" AWAY "?ns=docker.io"), "away\n");
 	has("HTTP/1.1 200 OK\r\n");
 	has("Content-Type: a/blob\r\n");
@@ -465,7 +423,7 @@ static void containers_are_never_redirected(void **state)
 }
 
 /* Clients go on to the registry after a 404, and some only after that. */
-static void containers_get_404(void **state)
+static void containers_get_404(void **)
 {
 	static const char *const none[] = {"/v2/a/manifests/latest?ns=docker.io",
 		"/v2/a/manifests/sha256:" HERE, "/v2/a/blobs/sha256:" HERE "?x=1",
@@ -473,7 +431,6 @@ static void containers_get_404(void **state)
 		"/v2/a/tags/list?ns=x", "/v2/_catalog", "/v2/a/manifests/sha256:" NOWHERE "?ns=x",
 		"/v2/a/manifests/sha256:" BROKEN "?ns=x"};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(none); i++) {
 		assert_string_equal(get(none[i]), "{\"errors\":[{\"code\":\"MANIFEST_UNKNOWN\","
 						  "\"message\":\"nobody has it\"}]}\n");
@@ -487,9 +444,8 @@ static void containers_get_404(void **state)
 
 /* ---- /v1/ ---- */
 
-static void providers(void **state)
+static void providers(void **)
 {
-	(void)state;
 	assert_string_equal(get("/v1/providers/" AWAY "?max=1"),
 		"{\"hash\":\"" AWAY "\",\"total\":30,\"providers\":"
 		"[{\"ip\":\"192.0.2.7\",\"address\":\"192.0.2.7\",\"port\":8000,\"ttlSeconds\":"
@@ -513,9 +469,8 @@ static void providers(void **state)
 #define JSON "Content-Type: application/json\r\n"
 #define PUT  "POST /v1/announce HTTP/1.1\r\n" JSON
 
-static void announce(void **state)
+static void announce(void **)
 {
-	(void)state;
 	assert_string_equal(ask_from(&at, NULL, PUT,
 				    "{\"hashes\":[\"" HERE "\",\"sha256:" AWAY
 				    "\",\"00\"],\"port\":80,\"ttlSeconds\":9}"),
@@ -531,7 +486,7 @@ static void announce(void **state)
 	assert_true(last.withdraw);
 }
 
-static void announce_nothing(void **state)
+static void announce_nothing(void **)
 {
 	static const char *const bad[] = {"", "x", "[]", "{}", "{\"hashes\":[],\"port\":80}",
 		"{\"hashes\":[\"" HERE "\"]}", "{\"hashes\":\"" HERE "\",\"port\":80}",
@@ -542,7 +497,6 @@ static void announce_nothing(void **state)
 		"{\"hashes\":[\"" HERE "\"],\"port\":80,\"ttlSeconds\":4294967296}",
 		"{\"hashes\":[\"" HERE "\"],\"port\":80}}"};
 
-	(void)state;
 	last.count = 0;
 	for (size_t i = 0; i < COUNT(bad); i++) {
 		ask_from(&at, NULL, PUT, bad[i]);
@@ -551,7 +505,7 @@ static void announce_nothing(void **state)
 	assert_int_equal(last.count, 0);
 }
 
-static void a_body_is_honoured_or_its_fault_is_named(void **state)
+static void a_body_is_honoured_or_its_fault_is_named(void **)
 {
 #define WITH(members) "{\"hashes\":[\"" HERE "\"],\"port\":80," members "}"
 	static const char *const cases[][3] = {
@@ -569,7 +523,6 @@ static void a_body_is_honoured_or_its_fault_is_named(void **state)
 		{WITH("\"ip\":\"127.0.0.1\""), " 200 ", "stored"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		ask_from(&at, NULL, PUT, cases[i][0]);
 		has(cases[i][1]);
@@ -579,11 +532,10 @@ static void a_body_is_honoured_or_its_fault_is_named(void **state)
 }
 
 /* The JSON library reads 2048 levels, all on the stack of the connection's thread. */
-static void deeply_nested(void **state)
+static void deeply_nested(void **)
 {
 	static char body[60001];
 
-	(void)state;
 	memset(body, '[', sizeof(body) - 1);
 	ask_from(&at, NULL, PUT, body);
 	has("HTTP/1.1 400 ");
@@ -594,12 +546,11 @@ static void deeply_nested(void **state)
 }
 
 /* What a web page of another site can make a browser send. */
-static void other_sites(void **state)
+static void other_sites(void **)
 {
 	static const char put[] = "{\"hashes\":[\"" HERE "\"],\"port\":80}";
 	struct addr port = at;
 
-	(void)state;
 	last.count = 0;
 	ask_from(&port, NULL, PUT "Origin: http://example.org\r\n", put);
 	has("HTTP/1.1 403 ");
@@ -624,11 +575,10 @@ static void other_sites(void **state)
 }
 
 /* A lookup ends when the server has stopped, and all of the request has gone. */
-static void an_answer_after_the_end(void **state)
+static void an_answer_after_the_end(void **)
 {
 	int fd = ask_connect(&at, NULL);
 
-	(void)state;
 	sem_init(&held.there, 0, 0);
 	dprintf(fd, "GET /sha256/" LATE " HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n");
 	sem_wait(&held.there);
@@ -639,9 +589,8 @@ static void an_answer_after_the_end(void **state)
 	sem_destroy(&held.there);
 }
 
-static void health(void **state)
+static void health(void **)
 {
-	(void)state;
 	checkup.beat_ms = clock_ms();
 	assert_string_equal(get("/v1/health"), "ok\n");
 	stuck_ms = CHECKUP_STUCK_MS;

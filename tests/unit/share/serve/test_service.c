@@ -23,7 +23,7 @@ static bool served(const struct addr *at, const char *source)
 
 /* 127/8 stands for all networks here, and each address in it for a machine, because the service
  * takes every loopback address for this machine. */
-static void starts_and_stops(void **state)
+static void starts_and_stops(void **)
 {
 	struct addr listen[] = {parsed("127.88.4.1:0"), parsed("127.88.4.2:0")};
 	struct addr local = parsed("127.88.4.3:0");
@@ -33,7 +33,6 @@ static void starts_and_stops(void **state)
 	struct service *s, *other;
 	char reason[HTTP_REASON];
 
-	(void)state;
 	assert_int_equal(service_start(&s, &conf, reason), 0);
 	assert_true(service_is_local(s));
 	struct addr first = service_address(s, 0), second = service_address(s, 1);

@@ -77,9 +77,8 @@ static void begin_gone_back(void)
 
 /* ---- Which release ---- */
 
-static void an_ordinary_release_is_run_at_once_and_without_probation(void **state)
+static void an_ordinary_release_is_run_at_once_and_without_probation(void **)
 {
-	(void)state;
 	begin();
 	assert_false(course_is_behind(&course));
 	hear_ordinary(4, 'b');
@@ -90,9 +89,8 @@ static void an_ordinary_release_is_run_at_once_and_without_probation(void **stat
 	assert_int_equal(after(COURSE_COMMAND_FAILED), PROBATION_NONE);
 }
 
-static void a_staged_release_is_prefetched_and_run_only_in_the_turn(void **state)
+static void a_staged_release_is_prefetched_and_run_only_in_the_turn(void **)
 {
-	(void)state;
 	begin();
 	hear_staged(5, 'b');
 	assert_true(course_is_behind(&course));
@@ -105,18 +103,16 @@ static void a_staged_release_is_prefetched_and_run_only_in_the_turn(void **state
 	assert_null(course_to_run(&course));
 }
 
-static void a_follower_that_takes_no_turns_heads_for_the_ordinary_record(void **state)
+static void a_follower_that_takes_no_turns_heads_for_the_ordinary_record(void **)
 {
-	(void)state;
 	begin();
 	hear_staged(5, 'b');
 	course.self.port = 0;
 	assert_int_equal(number(course_goal(&course)), 4);
 }
 
-static void a_new_machine_may_prefetch_the_release_before_the_newest(void **state)
+static void a_new_machine_may_prefetch_the_release_before_the_newest(void **)
 {
-	(void)state;
 	begin();
 	records.before.sequence = 3;
 	assert_null(course_to_prefetch(&course));
@@ -126,9 +122,8 @@ static void a_new_machine_may_prefetch_the_release_before_the_newest(void **stat
 	assert_null(course_to_prefetch(&course));
 }
 
-static void the_revert_touches_only_a_machine_with_another_list(void **state)
+static void the_revert_touches_only_a_machine_with_another_list(void **)
 {
-	(void)state;
 	begin();
 	get_turn(6, 'a');
 	assert_null(course_to_run(&course));
@@ -142,9 +137,8 @@ static void the_revert_touches_only_a_machine_with_another_list(void **state)
 	assert_false(course_is_behind(&course));
 }
 
-static void a_rollback_never_leads_to_the_release_that_it_leaves(void **state)
+static void a_rollback_never_leads_to_the_release_that_it_leaves(void **)
 {
-	(void)state;
 	begin();
 	course.current = release(5, 'b');
 	get_turn(6, 'a');
@@ -153,9 +147,8 @@ static void a_rollback_never_leads_to_the_release_that_it_leaves(void **state)
 	assert_int_equal(after(COURSE_COMMAND_FAILED), PROBATION_NONE);
 }
 
-static void a_revert_that_an_earlier_version_has_failed_is_tried_under_a_new_number(void **state)
+static void a_revert_that_an_earlier_version_has_failed_is_tried_under_a_new_number(void **)
 {
-	(void)state;
 	begin();
 	course.current = release(6, 'a');
 	course.probation = (struct probation){PROBATION_FAILED, .release = course.current};
@@ -165,27 +158,24 @@ static void a_revert_that_an_earlier_version_has_failed_is_tried_under_a_new_num
 
 /* ---- The note ---- */
 
-static void the_success_of_the_command_ends_the_probation(void **state)
+static void the_success_of_the_command_ends_the_probation(void **)
 {
-	(void)state;
 	begin_in_turn();
 	assert_false(course_must_go_back(&course));
 	assert_false(course_has_failed_turn(&course));
 	assert_int_equal(after(COURSE_COMMAND_SUCCEEDED), PROBATION_NONE);
 }
 
-static void without_a_command_there_is_no_probation(void **state)
+static void without_a_command_there_is_no_probation(void **)
 {
-	(void)state;
 	begin();
 	course.has_command = false;
 	get_turn(5, 'b');
 	assert_int_equal(switch_link(), PROBATION_NONE);
 }
 
-static void a_follower_goes_back_by_itself_if_the_command_fails(void **state)
+static void a_follower_goes_back_by_itself_if_the_command_fails(void **)
 {
-	(void)state;
 	begin_in_turn();
 	hear_staged(6, 'c');
 	assert_int_equal(after(COURSE_COMMAND_FAILED), PROBATION_FAILED);
@@ -195,11 +185,10 @@ static void a_follower_goes_back_by_itself_if_the_command_fails(void **state)
 	assert_false(course_must_go_back(&course));
 }
 
-static void a_failed_turn_is_reported_and_not_taken_again(void **state)
+static void a_failed_turn_is_reported_and_not_taken_again(void **)
 {
 	struct follower_status s = {0};
 
-	(void)state;
 	begin_gone_back();
 	assert_int_equal(after(COURSE_COMMAND_SUCCEEDED), PROBATION_FAILED);
 	assert_int_equal(after(COURSE_STOP), PROBATION_FAILED);
@@ -215,18 +204,16 @@ static void a_failed_turn_is_reported_and_not_taken_again(void **state)
 	assert_int_equal(number(course_to_run(&course)), 6);
 }
 
-static void only_an_ordinary_record_for_the_failed_list_clears_the_note(void **state)
+static void only_an_ordinary_record_for_the_failed_list_clears_the_note(void **)
 {
-	(void)state;
 	begin_gone_back();
 	assert_int_equal(hear_ordinary(4, 'b'), PROBATION_FAILED);
 	assert_int_equal(hear_ordinary(6, 'a'), PROBATION_FAILED);
 	assert_int_equal(hear_ordinary(7, 'b'), PROBATION_NONE);
 }
 
-static void a_crash_in_the_turn_is_a_failure_but_an_orderly_stop_is_not(void **state)
+static void a_crash_in_the_turn_is_a_failure_but_an_orderly_stop_is_not(void **)
 {
-	(void)state;
 	begin_in_turn();
 	assert_int_equal(after(COURSE_STOP), PROBATION_PAUSED);
 	assert_int_equal(after(COURSE_START), PROBATION_PAUSED);
@@ -235,9 +222,8 @@ static void a_crash_in_the_turn_is_a_failure_but_an_orderly_stop_is_not(void **s
 	assert_int_equal(after(COURSE_START), PROBATION_FAILED);
 }
 
-static void a_crash_before_the_switch_is_no_failure(void **state)
+static void a_crash_before_the_switch_is_no_failure(void **)
 {
-	(void)state;
 	begin_in_turn();
 	course.current = release(4, 'a');
 	assert_int_equal(after(COURSE_START), PROBATION_PAUSED);
@@ -245,9 +231,8 @@ static void a_crash_before_the_switch_is_no_failure(void **state)
 	assert_int_equal(number(course_to_run(&course)), 5);
 }
 
-static void a_hotfix_goes_back_to_the_last_release_that_has_succeeded(void **state)
+static void a_hotfix_goes_back_to_the_last_release_that_has_succeeded(void **)
 {
-	(void)state;
 	begin_in_turn();
 	get_turn(6, 'c');
 	switch_link();
@@ -258,9 +243,8 @@ static void a_hotfix_goes_back_to_the_last_release_that_has_succeeded(void **sta
 	assert_int_equal(course.probation.former.sequence, 6);
 }
 
-static void a_staged_release_without_a_note_goes_back_to_the_ordinary_one(void **state)
+static void a_staged_release_without_a_note_goes_back_to_the_ordinary_one(void **)
 {
-	(void)state;
 	begin();
 	hear_staged(5, 'b');
 	assert_int_equal(after(COURSE_COMMAND_FAILED), PROBATION_NONE);
@@ -281,9 +265,8 @@ static uint32_t late_machine_runs(struct course_release current, uint8_t staged_
 	return number(course_to_run(&course));
 }
 
-static void it_does_not_install_the_release_that_is_being_left(void **state)
+static void it_does_not_install_the_release_that_is_being_left(void **)
 {
-	(void)state;
 	assert_int_equal(late_machine_runs(release(2, 'y'), 'z'), 0);
 	assert_int_equal(number(course_to_prefetch(&course)), 5);
 	records.staged.machine = here;
@@ -293,9 +276,8 @@ static void it_does_not_install_the_release_that_is_being_left(void **state)
 	assert_int_equal(number(course_to_run(&course)), 4);
 }
 
-static void without_any_release_it_needs_no_turn_unless_it_takes_none(void **state)
+static void without_any_release_it_needs_no_turn_unless_it_takes_none(void **)
 {
-	(void)state;
 	assert_int_equal(late_machine_runs((struct course_release){0}, 'z'), 5);
 	course.self.port = 0;
 	assert_int_equal(number(course_to_run(&course)), 4);
@@ -309,9 +291,8 @@ static bool is_left_alone(void)
 	return s.is_left_alone;
 }
 
-static void only_a_revert_to_its_own_list_leaves_a_follower_alone(void **state)
+static void only_a_revert_to_its_own_list_leaves_a_follower_alone(void **)
 {
-	(void)state;
 	begin();
 	assert_false(is_left_alone());
 	hear_ordinary(6, 'a');

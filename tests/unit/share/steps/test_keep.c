@@ -40,9 +40,8 @@ static struct disk sorted(const char *lists, const char *successes, struct keep_
 	return d;
 }
 
-static void each_kind_of_release_is_spared(void **state)
+static void each_kind_of_release_is_spared(void **)
 {
-	(void)state;
 	assert_string_equal(sorted("abc", "", (struct keep_rules){0}).order, "abc");
 	assert_string_equal(sorted("abc", "", (struct keep_rules){.current = 'a'}).order, "bc");
 	assert_string_equal(sorted("abc", "", (struct keep_rules){.arriving = 'b'}).order, "ac");
@@ -50,11 +49,10 @@ static void each_kind_of_release_is_spared(void **state)
 	assert_string_equal(sorted("abc", "ab", (struct keep_rules){.current = 'c'}).order, "a");
 }
 
-static void what_has_failed_or_was_rolled_back_goes_first(void **state)
+static void what_has_failed_or_was_rolled_back_goes_first(void **)
 {
 	const struct keep_rules rules = {.current = 'e'};
 
-	(void)state;
 	assert_string_equal(sorted("abcde", "abcde", rules).order, "abcd");
 	assert_string_equal(sorted("abcde", "abde", rules).order, "cabd");
 	assert_string_equal(sorted("abcde", "abcdbe", rules).order, "cdab");
@@ -63,11 +61,10 @@ static void what_has_failed_or_was_rolled_back_goes_first(void **state)
 		sorted("abcde", "abcde", (struct keep_rules){.before = 'b'}).order, "acdb");
 }
 
-static void the_reserve_alone_spares_the_previous_release(void **state)
+static void the_reserve_alone_spares_the_previous_release(void **)
 {
 	struct keep_rules rules = {.current = 'd', .spares_previous = true};
 
-	(void)state;
 	assert_string_equal(sorted("abcd", "abcd", rules).order, "ab");
 	assert_string_equal(sorted("abcd", "abd", rules).order, "ca");
 	assert_string_equal(sorted("abcd", "abc", rules).order, "ab");
@@ -79,13 +76,12 @@ static void the_reserve_alone_spares_the_previous_release(void **state)
 	assert_string_equal(sorted("bcda", "abca", rules).order, "bd");
 }
 
-static void what_is_held_goes_last_and_what_is_spared_not_at_all(void **state)
+static void what_is_held_goes_last_and_what_is_spared_not_at_all(void **)
 {
 	const struct keep_worked w = {0};
 	struct keep_release r[] = {{'a', 1, .held = 1}, {'b', .sequence = 2},
 		{'c', 3, .bytes = 9, .held = 1}, {'d', .sequence = 4}, {'e', .sequence = 5}};
 
-	(void)state;
 	assert_int_equal(keep_sort(&(struct keep_rules){&w, .current = 'b'}, r, 5), 4);
 	for (size_t i = 0; i < 5; i++)
 		assert_int_equal(r[i].list, "decab"[i]);
@@ -93,11 +89,10 @@ static void what_is_held_goes_last_and_what_is_spared_not_at_all(void **state)
 	assert_false(keep_is_worth_deleting(&(struct keep_release){.bytes = 1, .held = 2}));
 }
 
-static void the_earliest_successes_are_forgotten(void **state)
+static void the_earliest_successes_are_forgotten(void **)
 {
 	struct keep_worked w = {0};
 
-	(void)state;
 	for (uint64_t list = 1; list <= KEEP_WORKED_MAX + 1; list++)
 		keep_note_success(&w, list);
 	assert_int_equal(w.count, KEEP_WORKED_MAX);
@@ -116,9 +111,8 @@ static size_t surplus(const char *lists, const char *successes, char current, si
 	return keep_surplus(d.releases, d.count, d.may_go, keep);
 }
 
-static void keep_counts_lists_and_not_folders(void **state)
+static void keep_counts_lists_and_not_folders(void **)
 {
-	(void)state;
 	assert_int_equal(surplus("abc", "abc", 'c', 3), 0);
 	assert_int_equal(surplus("abc", "abc", 'c', 2), 1);
 	assert_int_equal(surplus("abc", "abc", 'c', 1), 2);
@@ -140,9 +134,8 @@ static int to_delete(uint64_t free, uint64_t needed, uint64_t reserve)
 	return -1;
 }
 
-static void as_few_go_as_make_room_and_none_in_vain(void **state)
+static void as_few_go_as_make_room_and_none_in_vain(void **)
 {
-	(void)state;
 	assert_int_equal(to_delete(5, 5, 0), 0);
 	assert_int_equal(to_delete(5, 6, 0), 1);
 	assert_int_equal(to_delete(5, 25, 0), 2);
@@ -240,21 +233,19 @@ static void live(struct rng *rng)
 	}
 }
 
-static void releases_failures_and_rollbacks_on_any_disk(void **state)
+static void releases_failures_and_rollbacks_on_any_disk(void **)
 {
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (int i = 0; i < test_size(500, 50000); i++)
 		live(&rng);
 }
 
-static void the_ordinary_release_has_worked_until_another_one_is_published(void **state)
+static void the_ordinary_release_has_worked_until_another_one_is_published(void **)
 {
 	struct keep_worked w = {{2, 1}, .count = 2};
 
-	(void)state;
 	for (uint64_t staged = 1; staged < 2 * KEEP_WORKED_MAX; staged += 2) {
 		keep_note_ordinary(&w, 2);
 		keep_note_success(&w, staged);

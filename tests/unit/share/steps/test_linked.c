@@ -15,7 +15,7 @@ static const char *mistake(const char *first, const char *second)
 	return f.hint;
 }
 
-static void values_are_checked(void **state)
+static void values_are_checked(void **)
 {
 	static const char *const cases[][3] = {{"a", NULL, "give NAME=TARGET"},
 		{"=/t", NULL, "inside the release"}, {"/a=/t", NULL, "inside the release"},
@@ -27,16 +27,14 @@ static void values_are_checked(void **state)
 		{"a=", NULL, "absolute"}, {"a=t", NULL, "absolute"}, {"a=/t", "a=/u", "another"},
 		{"a=/t", "a/b=/u", "another"}, {"a/b=/t", "a=/u", "another"}};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		assert_non_null(strstr(mistake(cases[i][0], cases[i][1]), cases[i][2]));
 	assert_string_equal(mistake(".e=/t=u", ".../a b=/"), "");
 	assert_string_equal(mistake("a/b=/t", "a/bc=/t"), "");
 }
 
-static void only_once_without_links_is_refused_after_a_follower_with_links(void **state)
+static void only_once_without_links_is_refused_after_a_follower_with_links(void **)
 {
-	(void)state;
 	for (unsigned bits = 0; bits < 16; bits++) {
 		const struct linked_start start = {.is_once = bits & 1,
 			.had_links = bits & 2,
@@ -47,25 +45,23 @@ static void only_once_without_links_is_refused_after_a_follower_with_links(void 
 	}
 }
 
-static void current_is_found_in_a_target_that_stays_below_it(void **state)
+static void current_is_found_in_a_target_that_stays_below_it(void **)
 {
 	static const char *const cases[][2] = {{"/a/current", "/current"},
 		{"/a/current/b/current/", "/current/b/current/"}, {"/a/../b/current", "/current"},
 		{"/a/current/..b", "/current/..b"}, {"/a/currents", "none"}, {"/a/b", "none"},
 		{"/a/current/b/../../c", "none"}, {"/a/current/..", "none"}};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		const char *found = linked_find_current(cases[i][0]);
 		assert_string_equal(found ? found : "none", cases[i][1]);
 	}
 }
 
-static void lengths_have_limits(void **state)
+static void lengths_have_limits(void **)
 {
 	char text[PATH_MAX + 1] = "";
 
-	(void)state;
 	snprintf(text, sizeof(text), "%0*d=/t", NAME_MAX, 0);
 	assert_string_equal(mistake(text, NULL), "");
 	snprintf(text, sizeof(text), "%0*d=/t", NAME_MAX + 1, 0);
@@ -74,7 +70,7 @@ static void lengths_have_limits(void **state)
 	assert_string_equal(mistake(text, NULL), "it is too long");
 }
 
-static void a_list_may_have_the_name_or_lack_its_folder(void **state)
+static void a_list_may_have_the_name_or_lack_its_folder(void **)
 {
 	static const char *const cases[][2] = {{"new=/t", ""}, {"empty/new=/t", ""},
 		{"full/new=/t", ""}, {"file=/t", "that name itself"},
@@ -86,7 +82,6 @@ static void a_list_may_have_the_name_or_lack_its_folder(void **state)
 		{(char[]){"link"}, .kind = SUMS_LINK}};
 	struct linked_item item;
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct fault f = {0};
 		linked_get(&(struct linked){cases[i], 1}, 0, &item);
@@ -114,9 +109,8 @@ static bool is_way_back(uint8_t list, uint32_t arrived)
 		&(struct record){9, .list = {list}});
 }
 
-static void a_way_back_leads_to_older_files_or_to_some_that_have_worked(void **state)
+static void a_way_back_leads_to_older_files_or_to_some_that_have_worked(void **)
 {
-	(void)state;
 	history_add(&history, &(struct record){1, .list = {'a'}});
 	history_add(&history, &(struct record){2, .list = {'b'}, .is_staged = true});
 	history_add(&history, &(struct record){5, .list = {'e'}});
@@ -134,11 +128,10 @@ static void a_way_back_leads_to_older_files_or_to_some_that_have_worked(void **s
 	assert_true(is_way_back('d', 4) && is_way_back('f', 4) && is_way_back('g', 4));
 }
 
-static void a_revert_is_none_to_files_that_were_refused_and_a_rollback_in_batches_is(void **state)
+static void a_revert_is_none_to_files_that_were_refused_and_a_rollback_in_batches_is(void **)
 {
 	const struct linked_past past = {&worked, &history, 4};
 
-	(void)state;
 	history_add(&history, &(struct record){1, .list = {'a'}});
 	records = (struct channel_state){
 		{9, .list = {'a'}}, {.sequence = 7}, {8, .list = {'x'}, {'a'}, .is_staged = true}};
@@ -150,12 +143,11 @@ static void a_revert_is_none_to_files_that_were_refused_and_a_rollback_in_batche
 	assert_false(linked_is_way_back(&course, &past, &records.staged));
 }
 
-static void a_refusal_is_final_for_a_new_release_or_with_the_whole_history(void **state)
+static void a_refusal_is_final_for_a_new_release_or_with_the_whole_history(void **)
 {
 	const struct record second = {2, .list = {'b'}},
 			    staged = {3, .list = {'c'}, .is_staged = true};
 
-	(void)state;
 	records = (struct channel_state){.record = second};
 	history = (struct history){0};
 	assert_true(linked_knows_enough(&course, &history, &staged));

@@ -25,13 +25,12 @@ static bool goes_on(enum overtaken_phase phase)
 	return overtaken_goes_on(&known, &loading, phase, false);
 }
 
-static void only_new_ordinary_releases_may_follow(void **state)
+static void only_new_ordinary_releases_may_follow(void **)
 {
 	static const char *const good[] = {"abcd", "abcdef", "aBcd", "cbcd"};
 	static const char *const bad[] = {"abc", "abcb", "abca", "abcbe", "abcded", "abcdc", "abcD",
 		"abcDe", "abc.e", "abxd", "aBcb"};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(good); i++) {
 		hear(good[i]);
 		assert_true(goes_on(OVERTAKEN_ADVANCING) && goes_on(OVERTAKEN_WHOLE));
@@ -42,19 +41,17 @@ static void only_new_ordinary_releases_may_follow(void **state)
 	}
 }
 
-static void a_list_is_known_from_the_record_after_it(void **state)
+static void a_list_is_known_from_the_record_after_it(void **)
 {
-	(void)state;
 	hear("..cb");
 	known.history.records[1].previous[0] = 'b';
 	assert_false(goes_on(OVERTAKEN_ADVANCING));
 }
 
-static void a_first_a_staged_or_an_idle_download_ends(void **state)
+static void a_first_a_staged_or_an_idle_download_ends(void **)
 {
 	const struct record staged = {3, .list = {'c'}, .is_staged = true};
 
-	(void)state;
 	hear("abcd");
 	assert_false(goes_on(OVERTAKEN_IDLE));
 	assert_false(overtaken_goes_on(&known, &staged, OVERTAKEN_ADVANCING, false));
@@ -62,9 +59,8 @@ static void a_first_a_staged_or_an_idle_download_ends(void **state)
 	assert_false(goes_on(OVERTAKEN_ADVANCING));
 }
 
-static void a_switch_needs_all_records(void **state)
+static void a_switch_needs_all_records(void **)
 {
-	(void)state;
 	hear("abcd");
 	assert_true(overtaken_goes_on(&known, &loading, OVERTAKEN_ADVANCING, true));
 	assert_false(overtaken_goes_on(&known, &loading, OVERTAKEN_WHOLE, true));
@@ -73,9 +69,8 @@ static void a_switch_needs_all_records(void **state)
 	assert_false(goes_on(OVERTAKEN_WHOLE));
 }
 
-static void a_download_outlasts_the_history(void **state)
+static void a_download_outlasts_the_history(void **)
 {
-	(void)state;
 	hear("abc");
 	for (uint8_t number = 4; number < 2 * HISTORY_MAX; number++) {
 		history_add(&known.history, &(struct record){number, .list = {0, number}});

@@ -2,9 +2,8 @@
 /* The order of a follower's steps, their tries, and its switches. */
 #include "steps_bed.h"
 
-static void a_release_is_fetched_switched_to_and_cleaned_up(void **state)
+static void a_release_is_fetched_switched_to_and_cleaned_up(void **)
 {
-	(void)state;
 	begin_command();
 	assert_int_equal(steps.current.fingerprint, FINGERPRINT);
 	does(command_succeeds(), "success clean");
@@ -15,9 +14,8 @@ static void a_release_is_fetched_switched_to_and_cleaned_up(void **state)
 	does(after(STEPS_CHECK_MS), "");
 }
 
-static void without_a_release_there_is_no_step(void **state)
+static void without_a_release_there_is_no_step(void **)
 {
-	(void)state;
 	begin_empty();
 	does(wake(), "");
 	publish(1, 'a');
@@ -25,9 +23,8 @@ static void without_a_release_there_is_no_step(void **state)
 	does(step_succeeds(), "switch stop command");
 }
 
-static void a_large_release_is_checked_less_often(void **state)
+static void a_large_release_is_checked_less_often(void **)
 {
-	(void)state;
 	begin();
 	does(after(STEPS_CHECK_MS), "check");
 	does(ends((struct steps_event){STEPS_STEP_ENDED, .list_bytes = 500 * STEPS_CHECK_BYTES_MS}),
@@ -36,11 +33,10 @@ static void a_large_release_is_checked_less_often(void **state)
 	does(after(1), "check");
 }
 
-static void a_repair_is_tried_less_and_less_often(void **state)
+static void a_repair_is_tried_less_and_less_often(void **)
 {
 	static const uint64_t pauses_ms[] = {1000, 2000, 4000, 8000, 16000, 30000, 30000};
 
-	(void)state;
 	begin();
 	does(after(STEPS_CHECK_MS), "check");
 	does(step_fails(), "repair");
@@ -53,9 +49,8 @@ static void a_repair_is_tried_less_and_less_often(void **state)
 	assert_false(steps.current.is_damaged);
 }
 
-static void once_tries_nothing_again(void **state)
+static void once_tries_nothing_again(void **)
 {
-	(void)state;
 	begin();
 	view.is_once = true;
 	publish(5, 'b');
@@ -64,18 +59,16 @@ static void once_tries_nothing_again(void **state)
 	does(after(STEPS_WAIT_MAX_MS), "");
 }
 
-static void a_failed_cleaning_is_no_damage_and_is_not_repeated(void **state)
+static void a_failed_cleaning_is_no_damage_and_is_not_repeated(void **)
 {
-	(void)state;
 	begin_command();
 	does(command_succeeds(), "success clean");
 	does(step_fails(), "");
 	does(after(STEPS_CHECK_MS), "check");
 }
 
-static void nothing_is_cleaned_before_the_first_try_or_beside_batches(void **state)
+static void nothing_is_cleaned_before_the_first_try_or_beside_batches(void **)
 {
-	(void)state;
 	begin_command();
 	does(wake(), "");
 	does(command_fails(), "clean");
@@ -85,9 +78,8 @@ static void nothing_is_cleaned_before_the_first_try_or_beside_batches(void **sta
 	does(wake(), "save clean");
 }
 
-static void a_failed_deletion_is_no_damage_and_waits_for_the_next_change(void **state)
+static void a_failed_deletion_is_no_damage_and_waits_for_the_next_change(void **)
 {
-	(void)state;
 	begin_deletion();
 	does(wake(), "");
 	does(step_fails(), "");
@@ -99,9 +91,8 @@ static void a_failed_deletion_is_no_damage_and_waits_for_the_next_change(void **
 	does(step_succeeds(), "delete");
 }
 
-static void the_next_release_and_its_command_go_before_a_deletion(void **state)
+static void the_next_release_and_its_command_go_before_a_deletion(void **)
 {
-	(void)state;
 	begin_deletion();
 	publish(6, 'c');
 	does(wake(), "save stop fetch");
@@ -112,9 +103,8 @@ static void the_next_release_and_its_command_go_before_a_deletion(void **state)
 	does(step_succeeds(), "delete");
 }
 
-static void a_deletion_goes_on_beside_batches_and_gives_way_to_cleaning(void **state)
+static void a_deletion_goes_on_beside_batches_and_gives_way_to_cleaning(void **)
 {
-	(void)state;
 	begin_deletion();
 	stage(6, 'c');
 	does(wake(), "save stop fetch");
@@ -128,9 +118,8 @@ static void a_deletion_goes_on_beside_batches_and_gives_way_to_cleaning(void **s
 	does(step_succeeds(), "delete");
 }
 
-static void a_deletion_makes_room_for_a_switch_that_has_failed(void **state)
+static void a_deletion_makes_room_for_a_switch_that_has_failed(void **)
 {
-	(void)state;
 	begin_deletion();
 	publish(6, 'c');
 	wake();
@@ -140,9 +129,8 @@ static void a_deletion_makes_room_for_a_switch_that_has_failed(void **state)
 	does(after(STEPS_RETRY_MS), "switch");
 }
 
-static void a_switch_that_waits_for_the_command_starts_no_deletion(void **state)
+static void a_switch_that_waits_for_the_command_starts_no_deletion(void **)
 {
-	(void)state;
 	begin_command();
 	view.has_leaving = true;
 	publish(6, 'c');
@@ -151,9 +139,8 @@ static void a_switch_that_waits_for_the_command_starts_no_deletion(void **state)
 	does(command_succeeds(), "success switch stop command");
 }
 
-static void a_failed_switch_is_tried_again(void **state)
+static void a_failed_switch_is_tried_again(void **)
 {
-	(void)state;
 	begin();
 	publish(5, 'b');
 	wake();
@@ -164,9 +151,8 @@ static void a_failed_switch_is_tried_again(void **state)
 	does(after(1), "switch stop command");
 }
 
-static void a_folder_that_is_deleted_before_the_switch_is_fetched_again(void **state)
+static void a_folder_that_is_deleted_before_the_switch_is_fetched_again(void **)
 {
-	(void)state;
 	begin();
 	publish(5, 'b');
 	wake();
@@ -177,9 +163,8 @@ static void a_folder_that_is_deleted_before_the_switch_is_fetched_again(void **s
 	assert_false(steps.attempt.has_failed);
 }
 
-static void a_hanging_command_is_stopped_and_its_release_is_suspect(void **state)
+static void a_hanging_command_is_stopped_and_its_release_is_suspect(void **)
 {
-	(void)state;
 	begin_command();
 	publish(6, 'c');
 	does(wake(), "save stop fetch");
@@ -190,9 +175,8 @@ static void a_hanging_command_is_stopped_and_its_release_is_suspect(void **state
 	does(step_succeeds(), "command");
 }
 
-static void a_command_that_ends_holds_the_switch_no_longer(void **state)
+static void a_command_that_ends_holds_the_switch_no_longer(void **)
 {
-	(void)state;
 	begin_command();
 	publish(6, 'c');
 	wake();
@@ -200,9 +184,8 @@ static void a_command_that_ends_holds_the_switch_no_longer(void **state)
 	does(command_succeeds(), "success switch stop command");
 }
 
-static void the_release_after_a_damaged_one_is_checked_first(void **state)
+static void the_release_after_a_damaged_one_is_checked_first(void **)
 {
-	(void)state;
 	begin();
 	after(STEPS_CHECK_MS);
 	does(ends((struct steps_event){STEPS_STEP_ENDED, true, .fingerprint = 1}), "repair");
@@ -211,9 +194,8 @@ static void the_release_after_a_damaged_one_is_checked_first(void **state)
 	does(step_succeeds(), "switch stop check");
 }
 
-static void a_prefetched_release_is_verified_again_in_the_turn(void **state)
+static void a_prefetched_release_is_verified_again_in_the_turn(void **)
 {
-	(void)state;
 	begin();
 	stage(5, 'b');
 	does(wake(), "save stop fetch");
@@ -224,9 +206,8 @@ static void a_prefetched_release_is_verified_again_in_the_turn(void **state)
 	assert_int_equal(note.phase, PROBATION_RUNNING);
 }
 
-static void a_turn_that_is_taken_away_stops_the_switch(void **state)
+static void a_turn_that_is_taken_away_stops_the_switch(void **)
 {
-	(void)state;
 	begin_empty();
 	publish(4, 'a');
 	restart(false);
@@ -240,9 +221,8 @@ static void a_turn_that_is_taken_away_stops_the_switch(void **state)
 	does(after(STEPS_RETRY_MS), "stop fetch");
 }
 
-static void a_failed_turn_leads_back(void **state)
+static void a_failed_turn_leads_back(void **)
 {
-	(void)state;
 	begin_turn();
 	does(after(STEPS_CHECK_MS), "check");
 	does(command_fails(), "fail-turn back stop command");
@@ -251,9 +231,8 @@ static void a_failed_turn_leads_back(void **state)
 	assert_int_equal(note.phase, PROBATION_FAILED);
 }
 
-static void going_back_does_not_stop_a_download(void **state)
+static void going_back_does_not_stop_a_download(void **)
 {
-	(void)state;
 	begin_turn();
 	stage(6, 'c');
 	does(wake(), "save stop fetch");
@@ -261,9 +240,8 @@ static void going_back_does_not_stop_a_download(void **state)
 	assert_true(steps_is_fetching(&steps));
 }
 
-static void it_tries_to_go_back_once_at_each_wake(void **state)
+static void it_tries_to_go_back_once_at_each_wake(void **)
 {
-	(void)state;
 	begin_turn();
 	fails_switch = true;
 	does(command_fails(), "fail-turn back");
@@ -272,9 +250,8 @@ static void it_tries_to_go_back_once_at_each_wake(void **state)
 	does(wake(), "");
 }
 
-static void a_crash_in_the_turn_leads_back_at_the_start(void **state)
+static void a_crash_in_the_turn_leads_back_at_the_start(void **)
 {
-	(void)state;
 	begin_turn();
 	does(restart(false), "back stop");
 	begin_turn();
@@ -284,18 +261,16 @@ static void a_crash_in_the_turn_leads_back_at_the_start(void **state)
 	assert_int_equal(note.phase, PROBATION_PAUSED);
 }
 
-static void a_promotion_ends_the_probation(void **state)
+static void a_promotion_ends_the_probation(void **)
 {
-	(void)state;
 	begin_turn();
 	publish(5, 'b');
 	does(wake(), "save");
 	assert_int_equal(note.phase, PROBATION_NONE);
 }
 
-static void only_a_download_is_stopped_for_the_reserve(void **state)
+static void only_a_download_is_stopped_for_the_reserve(void **)
 {
-	(void)state;
 	begin();
 	view.lacks_reserve = true;
 	does(after(STEPS_CHECK_MS), "check");
@@ -307,9 +282,8 @@ static void only_a_download_is_stopped_for_the_reserve(void **state)
 	does(after(1), "fetch");
 }
 
-static void a_new_goal_ends_the_pause_and_a_label_does_not(void **state)
+static void a_new_goal_ends_the_pause_and_a_label_does_not(void **)
 {
-	(void)state;
 	begin();
 	stage(5, 'b');
 	wake();
@@ -320,11 +294,10 @@ static void a_new_goal_ends_the_pause_and_a_label_does_not(void **state)
 	does(wake(), "save fetch");
 }
 
-static void missed_records_are_fetched_as_history(void **state)
+static void missed_records_are_fetched_as_history(void **)
 {
 	const struct history got = {{{.sequence = 5}}, 1};
 
-	(void)state;
 	begin();
 	publish(6, 'c');
 	does(wake(), "save stop history fetch");
@@ -335,9 +308,8 @@ static void missed_records_are_fetched_as_history(void **state)
 	does(ends((struct steps_event){.kind = STEPS_HISTORY_ENDED}), "");
 }
 
-static void a_revert_misses_no_record_and_nor_does_a_machine_without_dht_share(void **state)
+static void a_revert_misses_no_record_and_nor_does_a_machine_without_dht_share(void **)
 {
-	(void)state;
 	begin();
 	publish(6, 'a');
 	stage(5, 'b');

@@ -2,9 +2,8 @@
 /* When a follower runs its command. */
 #include "steps_bed.h"
 
-static void it_is_tried_again_until_it_succeeds(void **state)
+static void it_is_tried_again_until_it_succeeds(void **)
 {
-	(void)state;
 	begin_command();
 	does(command_fails(), "clean");
 	does(after(STEPS_RETRY_MS - 1), "");
@@ -14,9 +13,8 @@ static void it_is_tried_again_until_it_succeeds(void **state)
 	does(after(STEPS_RETRY_MAX_MS), "");
 }
 
-static void without_a_command_a_switch_is_a_success(void **state)
+static void without_a_command_a_switch_is_a_success(void **)
 {
-	(void)state;
 	begin();
 	view.course.has_command = false;
 	publish(5, 'b');
@@ -26,9 +24,8 @@ static void without_a_command_a_switch_is_a_success(void **state)
 	does(wake(), "success");
 }
 
-static void one_that_has_changed_files_is_not_tried_again(void **state)
+static void one_that_has_changed_files_is_not_tried_again(void **)
 {
-	(void)state;
 	begin_command();
 	does(command_ends(true, true), "clean");
 	does(step_succeeds(), "check");
@@ -42,18 +39,16 @@ static void one_that_has_changed_files_is_not_tried_again(void **state)
 	does(step_succeeds(), "");
 }
 
-static void changed_modes_are_restored_at_once(void **state)
+static void changed_modes_are_restored_at_once(void **)
 {
-	(void)state;
 	begin_command();
 	does(ends((struct steps_event){STEPS_COMMAND_ENDED, .has_changed_modes = true}),
 		"success clean");
 	does(step_succeeds(), "check");
 }
 
-static void no_repair_runs_beside_it_and_it_runs_beside_none(void **state)
+static void no_repair_runs_beside_it_and_it_runs_beside_none(void **)
 {
-	(void)state;
 	begin_command();
 	does(after(STEPS_CHECK_MS), "check");
 	does(step_fails(), "");
@@ -72,9 +67,8 @@ static void begin_on_damage(void)
 	does(step_fails(), "command");
 }
 
-static void a_success_on_a_damaged_release_does_not_count(void **state)
+static void a_success_on_a_damaged_release_does_not_count(void **)
 {
-	(void)state;
 	begin_on_damage();
 	does(command_succeeds(), "");
 	does(after(STEPS_RETRY_MS), "repair");
@@ -84,18 +78,16 @@ static void a_success_on_a_damaged_release_does_not_count(void **state)
 	does(command_succeeds(), "success clean");
 }
 
-static void a_failure_on_a_damaged_release_is_tried_again(void **state)
+static void a_failure_on_a_damaged_release_is_tried_again(void **)
 {
-	(void)state;
 	begin_on_damage();
 	does(command_fails(), "");
 	does(after(STEPS_RETRY_MS), "repair");
 	does(step_fails(), "command");
 }
 
-static void after_a_restart_it_waits_for_one_lookup(void **state)
+static void after_a_restart_it_waits_for_one_lookup(void **)
 {
-	(void)state;
 	begin_command();
 	view.is_looking_up = true;
 	restart(false);
@@ -118,9 +110,8 @@ static void begin_leaving(uint8_t list, const char *expected)
 	does(wake(), expected);
 }
 
-static void it_does_not_run_for_a_release_that_is_about_to_be_left(void **state)
+static void it_does_not_run_for_a_release_that_is_about_to_be_left(void **)
 {
-	(void)state;
 	begin_leaving('c', "save stop fetch command");
 	begin_leaving('a', "save stop fetch");
 	does(step_fails(), "report command");

@@ -14,9 +14,8 @@ static struct follower_status status;
 		assert_int_equal(status.is_ready, (activity) == ACTIVITY_AWAITS_TURN);             \
 	} while (0)
 
-static void through_a_good_release(void **state)
+static void through_a_good_release(void **)
 {
-	(void)state;
 	begin();
 	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
 	publish(5, 'b');
@@ -37,9 +36,8 @@ static void through_a_good_release(void **state)
 	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
 }
 
-static void a_deletion_shows_only_if_a_switch_waits_for_it(void **state)
+static void a_deletion_shows_only_if_a_switch_waits_for_it(void **)
 {
-	(void)state;
 	begin_deletion();
 	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
 	publish(6, 'c');
@@ -49,17 +47,15 @@ static void a_deletion_shows_only_if_a_switch_waits_for_it(void **state)
 	is_at(ACTIVITY_CLEANING, REPORT_WAITING, COMMAND_SUCCEEDED, FAILURE_NONE);
 }
 
-static void without_a_release_or_a_command(void **state)
+static void without_a_release_or_a_command(void **)
 {
-	(void)state;
 	begin_empty();
 	view.course.has_command = false;
 	is_at(ACTIVITY_NO_RELEASE, REPORT_WAITING, COMMAND_NONE, FAILURE_NONE);
 }
 
-static void through_a_turn(void **state)
+static void through_a_turn(void **)
 {
-	(void)state;
 	begin();
 	stage(5, 'b');
 	wake();
@@ -76,9 +72,8 @@ static void through_a_turn(void **state)
 	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
 }
 
-static void a_machine_that_has_gone_back_by_itself_needs_nothing_of_a_rollback(void **state)
+static void a_machine_that_has_gone_back_by_itself_needs_nothing_of_a_rollback(void **)
 {
-	(void)state;
 	begin();
 	stage(5, 'z');
 	records.staged.previous[0] = 'z';
@@ -89,9 +84,8 @@ static void a_machine_that_has_gone_back_by_itself_needs_nothing_of_a_rollback(v
 	is_at(ACTIVITY_COMPLETE, REPORT_COMPLETE, COMMAND_SUCCEEDED, FAILURE_NONE);
 }
 
-static void a_hanging_command_holds_the_next_release_up(void **state)
+static void a_hanging_command_holds_the_next_release_up(void **)
 {
-	(void)state;
 	begin_command();
 	publish(6, 'c');
 	wake();
@@ -99,9 +93,8 @@ static void a_hanging_command_holds_the_next_release_up(void **state)
 	is_at(ACTIVITY_COMMAND, REPORT_WAITING, COMMAND_RUNNING, FAILURE_NONE);
 }
 
-static void a_failed_download_counts_during_its_next_try(void **state)
+static void a_failed_download_counts_during_its_next_try(void **)
 {
-	(void)state;
 	begin_command();
 	publish(6, 'c');
 	wake();
@@ -111,9 +104,8 @@ static void a_failed_download_counts_during_its_next_try(void **state)
 	is_at(ACTIVITY_FAILING, REPORT_FETCHING, COMMAND_RUNNING, FAILURE_STEP);
 }
 
-static void a_damaged_release_is_not_complete(void **state)
+static void a_damaged_release_is_not_complete(void **)
 {
-	(void)state;
 	begin();
 	after(STEPS_CHECK_MS);
 	does(step_fails(), "repair");
@@ -122,9 +114,8 @@ static void a_damaged_release_is_not_complete(void **state)
 	is_at(ACTIVITY_COMMAND, REPORT_WAITING, COMMAND_SUCCEEDED, FAILURE_NONE);
 }
 
-static void a_repair_hides_a_failed_command_unless_that_has_done_the_damage(void **state)
+static void a_repair_hides_a_failed_command_unless_that_has_done_the_damage(void **)
 {
-	(void)state;
 	begin_command();
 	after(STEPS_CHECK_MS);
 	step_fails();
@@ -138,9 +129,8 @@ static void a_repair_hides_a_failed_command_unless_that_has_done_the_damage(void
 	assert_true(status.has_given_up);
 }
 
-static void a_failed_turn_stays_in_the_status(void **state)
+static void a_failed_turn_stays_in_the_status(void **)
 {
-	(void)state;
 	begin_turn();
 	command_fails();
 	command_succeeds();
@@ -148,9 +138,8 @@ static void a_failed_turn_stays_in_the_status(void **state)
 	assert_true(status.has_failed_turn);
 }
 
-static void so_does_a_crash_that_it_cannot_go_back_from(void **state)
+static void so_does_a_crash_that_it_cannot_go_back_from(void **)
 {
-	(void)state;
 	begin_turn();
 	fails_switch = true;
 	view.course.self.port = 0;
@@ -171,9 +160,8 @@ static bool refuses_after(uint32_t target, bool is_refusal)
 	return status.refuses;
 }
 
-static void a_refusal_of_the_goal_lasts_until_its_fetch_ends_otherwise(void **state)
+static void a_refusal_of_the_goal_lasts_until_its_fetch_ends_otherwise(void **)
 {
-	(void)state;
 	begin();
 	publish(5, 'b');
 	assert_false(refuses_after(5, false));
@@ -194,9 +182,8 @@ static void a_refusal_of_the_goal_lasts_until_its_fetch_ends_otherwise(void **st
 	assert_false(refuses_after(5, false));
 }
 
-static void a_follower_without_a_goal_refuses_nothing(void **state)
+static void a_follower_without_a_goal_refuses_nothing(void **)
 {
-	(void)state;
 	begin_empty();
 	steps.attempt.has_failed = true;
 	steps_describe(&steps, &view, &status);
@@ -209,9 +196,8 @@ static bool refuses_record_after(uint32_t target, bool is_refusal)
 	return status.refused.record == 5;
 }
 
-static void a_refusal_of_the_ordinary_release_lasts_until_that_is_fetched(void **state)
+static void a_refusal_of_the_ordinary_release_lasts_until_that_is_fetched(void **)
 {
-	(void)state;
 	begin();
 	publish(5, 'b');
 	assert_false(refuses_record_after(5, false));
@@ -232,9 +218,8 @@ static void a_refusal_of_the_ordinary_release_lasts_until_that_is_fetched(void *
 	assert_int_equal(status.refused.record, 0);
 }
 
-static void refusals_outlast_a_restart_and_the_fetches_of_other_releases(void **state)
+static void refusals_outlast_a_restart_and_the_fetches_of_other_releases(void **)
 {
-	(void)state;
 	for (int is_refusal = 0; is_refusal < 2; is_refusal++) {
 		begin();
 		handle((struct steps_event){STEPS_START, .refusals = {7, 3}});

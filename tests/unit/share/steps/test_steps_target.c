@@ -32,17 +32,15 @@ static void begin_with_gap(void)
 	steps.overtaken.history.count--;
 }
 
-static void the_second_download_is_finished(void **state)
+static void the_second_download_is_finished(void **)
 {
-	(void)state;
 	begin_old_target();
 	does(step_succeeds(), "switch stop fetch command");
 	assert_int_equal(view.course.current.sequence, 6);
 }
 
-static void a_stalled_or_failed_download_is_not_finished(void **state)
+static void a_stalled_or_failed_download_is_not_finished(void **)
 {
-	(void)state;
 	begin_old_target();
 	view.is_stalled = true;
 	does(wake(), "abandon fetch");
@@ -52,9 +50,8 @@ static void a_stalled_or_failed_download_is_not_finished(void **state)
 	assert_int_equal(steps.target.sequence, 7);
 }
 
-static void an_old_release_is_not_switched_to_in_doubt(void **state)
+static void an_old_release_is_not_switched_to_in_doubt(void **)
 {
-	(void)state;
 	begin_old_target();
 	view.has_lookup_error = true;
 	does(step_succeeds(), "stop fetch");
@@ -67,11 +64,10 @@ static void an_old_release_is_not_switched_to_in_doubt(void **state)
 	does(after(STEPS_RETRY_MS), "stop fetch");
 }
 
-static void an_old_release_waits_for_the_history(void **state)
+static void an_old_release_waits_for_the_history(void **)
 {
 	const struct history got = {{{1, .list = {1}}}, 1};
 
-	(void)state;
 	begin_with_gap();
 	does(step_succeeds(), "history");
 	does(history_ends(&got), "switch stop fetch command");
@@ -80,9 +76,8 @@ static void an_old_release_waits_for_the_history(void **state)
 	does(history_ends(NULL), "stop fetch");
 }
 
-static void the_newest_release_does_not_wait_for_the_history(void **state)
+static void the_newest_release_does_not_wait_for_the_history(void **)
 {
-	(void)state;
 	begin();
 	steps.overtaken.history.count--;
 	publish(5, 'b');
@@ -92,9 +87,8 @@ static void the_newest_release_does_not_wait_for_the_history(void **state)
 	does(step_succeeds(), "switch stop command");
 }
 
-static void a_withheld_record_is_asked_for_once_more(void **state)
+static void a_withheld_record_is_asked_for_once_more(void **)
 {
-	(void)state;
 	begin();
 	publish(5, 'b');
 	wake();
@@ -104,9 +98,8 @@ static void a_withheld_record_is_asked_for_once_more(void **state)
 	does(wake(), "switch stop command");
 }
 
-static void a_newer_release_does_not_wait_for_the_lookup_of_an_older_one(void **state)
+static void a_newer_release_does_not_wait_for_the_lookup_of_an_older_one(void **)
 {
-	(void)state;
 	begin();
 	publish(5, 'b');
 	wake();
@@ -116,9 +109,8 @@ static void a_newer_release_does_not_wait_for_the_lookup_of_an_older_one(void **
 	does(wake(), "save stop fetch");
 }
 
-static void a_staged_download_ends_without_a_word(void **state)
+static void a_staged_download_ends_without_a_word(void **)
 {
-	(void)state;
 	begin();
 	stage(5, 'b');
 	wake();
@@ -127,9 +119,8 @@ static void a_staged_download_ends_without_a_word(void **state)
 	does(wake(), "save stop fetch");
 }
 
-static void a_download_goes_on_while_dht_share_restarts(void **state)
+static void a_download_goes_on_while_dht_share_restarts(void **)
 {
-	(void)state;
 	begin();
 	stage(5, 'b');
 	wake();
@@ -137,9 +128,8 @@ static void a_download_goes_on_while_dht_share_restarts(void **state)
 	does(wake(), "");
 }
 
-static void a_fetch_waits_longer_and_longer_for_the_goal(void **state)
+static void a_fetch_waits_longer_and_longer_for_the_goal(void **)
 {
-	(void)state;
 	begin();
 	assert_false(steps_has_old_target(&steps, &view));
 	publish(5, 'b');
@@ -166,9 +156,8 @@ static void begin_new_machine(void)
 	does(wake(), "save stop fetch");
 }
 
-static void a_new_machine_tries_two_releases_in_turns(void **state)
+static void a_new_machine_tries_two_releases_in_turns(void **)
 {
-	(void)state;
 	begin_new_machine();
 	for (uint64_t wait_ms = STEPS_WAIT_MS; wait_ms <= 2 * STEPS_WAIT_MS; wait_ms *= 2) {
 		assert_int_equal(steps.target.sequence, 4);
@@ -182,9 +171,8 @@ static void a_new_machine_tries_two_releases_in_turns(void **state)
 	}
 }
 
-static void once_tries_the_second_choice_at_once(void **state)
+static void once_tries_the_second_choice_at_once(void **)
 {
-	(void)state;
 	begin_new_machine();
 	view.is_once = true;
 	does(step_fails(), "report stop fetch");
@@ -192,9 +180,8 @@ static void once_tries_the_second_choice_at_once(void **state)
 	assert_int_equal(view.course.current.sequence, 3);
 }
 
-static void a_machine_that_is_behind_prefetches_while_it_cannot_catch_up(void **state)
+static void a_machine_that_is_behind_prefetches_while_it_cannot_catch_up(void **)
 {
-	(void)state;
 	begin();
 	publish(5, 'b');
 	stage(6, 'c');
@@ -207,9 +194,8 @@ static void a_machine_that_is_behind_prefetches_while_it_cannot_catch_up(void **
 	assert_int_equal(steps.target.sequence, 5);
 }
 
-static void a_stalled_download_gives_way_to_a_staged_release(void **state)
+static void a_stalled_download_gives_way_to_a_staged_release(void **)
 {
-	(void)state;
 	begin();
 	publish(5, 'b');
 	wake();
@@ -229,9 +215,8 @@ static void a_stalled_download_gives_way_to_a_staged_release(void **state)
 	assert_int_equal(steps.target.sequence, 6);
 }
 
-static void a_stalled_download_does_not_give_way_to_the_release_before(void **state)
+static void a_stalled_download_does_not_give_way_to_the_release_before(void **)
 {
-	(void)state;
 	begin_new_machine();
 	view.is_stalled = true;
 	does(wake(), "");

@@ -22,12 +22,11 @@ static bool admits(struct encryption *e, const char *address, const char *identi
 	return encryption_admit(e, &ip, identity);
 }
 
-static void each_mode_is_one_step(void **state)
+static void each_mode_is_one_step(void **)
 {
 	char refusal[ENCRYPTION_REFUSAL_MAX];
 	struct encryption e;
 
-	(void)state;
 	for (uint8_t key = 0; key <= 1; key++)
 		for (enum encryption_mode mode = 0; mode < ENCRYPTION_MODES; mode++) {
 			const struct encryption_conf conf = conf_of(mode, key, 0);
@@ -44,7 +43,7 @@ static void each_mode_is_one_step(void **state)
 		}
 }
 
-static void a_rotation_counts_the_old_key_and_then_refuses_it(void **state)
+static void a_rotation_counts_the_old_key_and_then_refuses_it(void **)
 {
 	const struct encryption_conf old = conf_of(ENCRYPTION_REQUIRE, 1, 2),
 				     both = conf_of(ENCRYPTION_REQUIRE, 2, 1),
@@ -54,7 +53,6 @@ static void a_rotation_counts_the_old_key_and_then_refuses_it(void **state)
 	struct encryption e;
 	struct pass p;
 
-	(void)state;
 	share_keys_issue(&old.keys, false, &p);
 	encryption_init(&e, &old);
 	assert_true(admits(&e, "192.0.2.7", p.name));

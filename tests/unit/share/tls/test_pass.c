@@ -27,35 +27,32 @@ static enum pass_verdict check(const char *name, uint64_t now_s)
 }
 
 /* The values are from Python's hashlib. Machines with different versions must agree on them. */
-static void a_pass_has_its_documented_bytes(void **state)
+static void a_pass_has_its_documented_bytes(void **)
 {
 	struct pass p = make();
 	char hex[2 * PASS_SECRET_LEN + 1];
 
-	(void)state;
 	hex_encode(p.secret, sizeof(p.secret), hex);
 	assert_string_equal(p.name, "1.bcff4f52.00000000000f45c4.01000000000000000000000000000000");
 	assert_string_equal(
 		hex, "87c8ecc60a311fff53a85b0643886e45766f934f42667fc2ed4b205bb61277cf");
 }
 
-static void a_pass_holds_for_its_lifetime_in_both_directions(void **state)
+static void a_pass_holds_for_its_lifetime_in_both_directions(void **)
 {
 	struct pass p = make();
 
-	(void)state;
 	assert_int_equal(check(p.name, NOW + PASS_LIFETIME_S), PASS_GOOD);
 	assert_int_equal(check(p.name, NOW + PASS_LIFETIME_S + 1), PASS_EXPIRED);
 	assert_int_equal(check(p.name, NOW - PASS_LIFETIME_S), PASS_GOOD);
 	assert_int_equal(check(p.name, NOW - PASS_LIFETIME_S - 1), PASS_EXPIRED);
 }
 
-static void each_character_of_the_name_counts(void **state)
+static void each_character_of_the_name_counts(void **)
 {
 	const struct pass p = make();
 	uint8_t secret[PASS_SECRET_LEN];
 
-	(void)state;
 	for (size_t i = 0; i < PASS_NAME_LEN; i++) {
 		struct pass edited = p;
 		edited.name[i] = p.name[i] == 'a' ? 'b' : 'a';

@@ -18,9 +18,8 @@
 
 static unsigned judged;
 
-static enum guess_fate judge(void *arg, const struct sums_entry *old)
+static enum guess_fate judge(void *, const struct sums_entry *old)
 {
-	(void)arg;
 	judged++;
 	return old->access != SUMS_PUBLIC ? GUESS_BARRED
 	       : old->sha256[0]           ? GUESS_STAYS
@@ -40,9 +39,8 @@ static long pick(const char *name, uint64_t size, struct sums_entry *old, size_t
 	return e ? e - old : -1;
 }
 
-static void common_words_decide_first(void **state)
+static void common_words_decide_first(void **)
 {
-	(void)state;
 	assert_int_equal(
 		PICK("data-02.db", 900, OLD("other.db", 900), OLD("data-01.db", 500, KEPT)), 1);
 	assert_int_equal(PICK("b.min.js", 900, OLD("c.js", 900), OLD("a.min.js", 500)), 1);
@@ -52,17 +50,15 @@ static void common_words_decide_first(void **state)
 	assert_int_equal(PICK("x", 900, OLD("a/y", 900), OLD("y", 500)), 1);
 }
 
-static void only_whole_words_at_an_end_count_and_each_once(void **state)
+static void only_whole_words_at_an_end_count_and_each_once(void **)
 {
-	(void)state;
 	assert_int_equal(PICK("abcd1", 900, OLD("abcd2", 500), OLD("x", 900)), 1);
 	assert_int_equal(PICK("a-m-b", 900, OLD("c-m-d", 500), OLD("x", 900)), 1);
 	assert_int_equal(PICK("a-a", 900, OLD("a-a-a", 500), OLD("a-x", 900)), 1);
 }
 
-static void a_version_does_not_count(void **state)
+static void a_version_does_not_count(void **)
 {
-	(void)state;
 	assert_int_equal(PICK("a-2.0-rc1", 900, OLD("b-3.0-rc1", 900), OLD("a-1.9", 500, KEPT)), 1);
 	assert_int_equal(
 		PICK("app-2.0.0.jar", 900, OLD("log-3.0.0.jar", 900), OLD("app-1.9.5.jar", 500)),
@@ -76,9 +72,8 @@ static void a_version_does_not_count(void **state)
 		PICK("a.so.1.2.3", 900, OLD("b.so.1.2.3", 900), OLD("a.so.1.2.2", 500)), 1);
 }
 
-static void another_number_or_a_hash_decides_only_among_equals(void **state)
+static void another_number_or_a_hash_decides_only_among_equals(void **)
 {
-	(void)state;
 	assert_int_equal(PICK("a-1.2.4", 900, OLD("a-3.0.0", 900), OLD("a-1.2.3", 500)), 1);
 	assert_int_equal(PICK("a-2.002", 900, OLD("a-1.001", 900), OLD("a-1.002", 500)), 1);
 	assert_int_equal(PICK("a-2.12", 900, OLD("a-1.12", 500), OLD("a-1.13", 900)), 1);
@@ -100,33 +95,29 @@ static void another_number_or_a_hash_decides_only_among_equals(void **state)
 	assert_int_equal(PICK("2-1x", 900, OLD("1-2x", 900), OLD("2-2x", 500)), 1);
 }
 
-static void other_words_with_digits_count(void **state)
+static void other_words_with_digits_count(void **)
 {
-	(void)state;
 	assert_int_equal(PICK("x264ab-2", 900, OLD("b", 900), OLD("x264ab-1", 500, KEPT)), 1);
 	assert_int_equal(PICK("ec2-2", 900, OLD("b", 900), OLD("ec2-1", 500, KEPT)), 1);
 	assert_int_equal(PICK("A1abcd-2", 900, OLD("b", 900), OLD("A1abcd-1", 500, KEPT)), 1);
 	assert_int_equal(PICK("#1abcd-2", 900, OLD("b", 900), OLD("#1abcd-1", 500, KEPT)), 1);
 }
 
-static void then_a_file_that_has_vanished_and_then_the_size(void **state)
+static void then_a_file_that_has_vanished_and_then_the_size(void **)
 {
-	(void)state;
 	assert_int_equal(PICK("a-3", 900, OLD("a-1", 900, KEPT), OLD("a-2", 500)), 1);
 	assert_int_equal(PICK("3", 900, OLD("1", 800), OLD("2", 950), OLD("4", 999)), 1);
 }
 
-static void a_much_smaller_file_comes_last(void **state)
+static void a_much_smaller_file_comes_last(void **)
 {
-	(void)state;
 	assert_int_equal(PICK("a-2", 800, OLD("a-1", 99), OLD("b", 500, KEPT)), 1);
 	assert_int_equal(PICK("a-2", 800, OLD("a-1", 100), OLD("b", 500)), 0);
 	assert_int_equal(PICK("a-2", SUMS_NO_SIZE, OLD("a-1", 1), OLD("b", 500)), 0);
 }
 
-static void only_a_file_that_is_allowed_is_picked(void **state)
+static void only_a_file_that_is_allowed_is_picked(void **)
 {
-	(void)state;
 	assert_int_equal(PICK("a-2", 9, OLD("a-1", 9, .access = SUMS_OWNER)), -1);
 	assert_int_equal(PICK("a-2", 9, OLD("a-1", 9, .kind = SUMS_LINK)), -1);
 }
@@ -154,9 +145,8 @@ static void assert_found_in_crowd(
 	assert_in_range(judged, 1, 2 * GUESS_NEAR * GUESS_ORDERS);
 }
 
-static void each_order_finds_what_the_others_miss(void **state)
+static void each_order_finds_what_the_others_miss(void **)
 {
-	(void)state;
 	assert_found_in_crowd("m/my-core-m", "t/my-core-t", 9000, NULL);
 	assert_found_in_crowd("m/m.m.j", "t/t.m.j", 9000, NULL);
 	assert_found_in_crowd("my/own/m", "my/own/t", 9000, NULL);

@@ -73,15 +73,13 @@ static int start_as(uint16_t self)
 	return 0;
 }
 
-static int start(void **state)
+static int start(void **)
 {
-	(void)state;
 	return start_as(0);
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	explain_free(lab.explain);
 	view_free(lab.view);
 	table_free(lab.table);
@@ -155,11 +153,10 @@ static const struct explain_replica *replica(uint8_t i)
 	return NULL;
 }
 
-static void all_of_the_row_are_asked(void **state)
+static void all_of_the_row_are_asked(void **)
 {
 	uint64_t question = ask();
 
-	(void)state;
 	assert_false(explain_look(lab.explain, question, &found));
 	assert_int_equal(found.partition, table_key_of(HASH).partition);
 	assert_int_equal(found.count, ROW);
@@ -173,13 +170,12 @@ static void all_of_the_row_are_asked(void **state)
 	assert_true(explain_deadline(lab.explain) == lab.side.now.mono_us + EXPLAIN_AGAIN_US);
 }
 
-static void what_they_say_is_kept(void **state)
+static void what_they_say_is_kept(void **)
 {
 	uint8_t records[64];
 	struct writer w = writer_of(records, sizeof(records));
 	uint64_t question = ask();
 
-	(void)state;
 	tick(0, EXPLAIN_OUT);
 	peer_write_record(
 		&w, &(struct peer_record){.ip = server(9).ip, .version = VERSION1, .life = 100});
@@ -213,11 +209,10 @@ static void what_they_say_is_kept(void **state)
 	assert_int_equal(found.count, 0);
 }
 
-static void only_they_who_are_silent_are_asked_again(void **state)
+static void only_they_who_are_silent_are_asked_again(void **)
 {
 	uint64_t question = ask();
 
-	(void)state;
 	assert_int_equal(tick(0, EXPLAIN_OUT), 3);
 	answer(2, question, (struct peer_fetched){.total = 0}, 0);
 	assert_int_equal(tick(199, EXPLAIN_OUT), 0);
@@ -237,11 +232,10 @@ static void only_they_who_are_silent_are_asked_again(void **state)
 	assert_false(replica(1)->answered);
 }
 
-static void little_room_is_shared(void **state)
+static void little_room_is_shared(void **)
 {
 	uint64_t question = ask();
 
-	(void)state;
 	assert_int_equal(tick(0, 2), 2);
 	assert_int_equal(asked(0, question), 1);
 	assert_int_equal(asked(1, question), 2);
@@ -251,11 +245,10 @@ static void little_room_is_shared(void **state)
 	assert_int_equal(tick(0, 2), 0);
 }
 
-static void questions_are_few(void **state)
+static void questions_are_few(void **)
 {
 	uint64_t questions[EXPLAIN_MAX], more;
 
-	(void)state;
 	for (size_t i = 0; i < EXPLAIN_MAX; i++)
 		questions[i] = ask();
 	assert_int_equal(
@@ -277,9 +270,8 @@ static void store_own(void)
 	assert_int_equal(table_merge(lab.table, &key, &r, false, now_ms), TABLE_APPEARED);
 }
 
-static void this_server_looks_into_its_own_table(void **state)
+static void this_server_looks_into_its_own_table(void **)
 {
-	(void)state;
 	store_own();
 	partition_state_set(&lab.parts, table_key_of(HASH).partition, PARTITION_COMPLETE);
 	uint64_t question = ask();
@@ -313,9 +305,8 @@ static void who_keeps_it_is_told_of(void **state)
 }
 
 /* There is no other server. */
-static void alone_it_is_answered_at_once(void **state)
+static void alone_it_is_answered_at_once(void **)
 {
-	(void)state;
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
 		for (uint16_t i = 1; i < ROW; i++)
 			lab.view->rows[p * ROW + i] = RING_NONE;
@@ -326,13 +317,12 @@ static void alone_it_is_answered_at_once(void **state)
 	assert_int_equal(tick(0, EXPLAIN_OUT), 0);
 }
 
-static void other_messages_are_not_taken(void **state)
+static void other_messages_are_not_taken(void **)
 {
 	static const uint8_t noted[] = {PEER_NOTED, 0, 4, 0, 0, 0, 1};
 	static const uint8_t broken[] = {PEER_FETCHED, 0, 1, 0};
 	struct packet pkt = {.known = true, .id = server(1)};
 
-	(void)state;
 	ask();
 	assert_false(explain_take(
 		lab.explain, &lab.side.now, &pkt, (struct span){noted, sizeof(noted)}));

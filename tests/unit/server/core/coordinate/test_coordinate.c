@@ -236,11 +236,10 @@ static void dead_owners_are_not_waited_for(void **state)
 	assert_int_equal(net_stat(net, ASKED, STATS_CLUSTER_STORES_SENT), 1);
 }
 
-static void a_cluster_smaller_than_the_quorum(void **state)
+static void a_cluster_smaller_than_the_quorum(void **)
 {
 	struct net *net = net_new(2, 2, 3);
 
-	(void)state;
 	net_ask(net, 0, ANNOUNCE, DONE("00"));
 	net_free(net);
 }

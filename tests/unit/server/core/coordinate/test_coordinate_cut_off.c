@@ -56,11 +56,10 @@ static void a_miss_waits_for_the_timeout(void **state)
 	}
 }
 
-static void only_if_another_server_is_expected(void **state)
+static void only_if_another_server_is_expected(void **)
 {
 	struct net *net = net_new(1, 1, 1);
 
-	(void)state;
 	net_send(net, ALONE, NET_CLIENT, GET);
 	net_expect(net, NOBODY);
 	net->nodes[ALONE].view->expected++; /* a seed that was never met */

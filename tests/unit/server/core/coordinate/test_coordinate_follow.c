@@ -78,11 +78,10 @@ struct meanwhile {
 };
 
 /* After the first look, the last record comes and the copy is complete. */
-static void complete_copy(struct table_source *source, uint32_t partition)
+static void complete_copy(struct table_source *source, uint32_t)
 {
 	struct meanwhile *m = container_of(source, struct meanwhile, source);
 
-	(void)partition;
 	if (m->complete) {
 		table_set_source(server_table(m->net->nodes[0].server), NULL);
 		net_put(m->net, 0, NET_HASH, 7, STORED_V, LIFE);
@@ -132,11 +131,10 @@ static void without_word_of_it_nobody_is_found(void **state)
 
 /* A read waits for a new owner, and loses its partition just before its time is over. It has to ask
  * anew, and two of the owners are silent. */
-static void a_read_that_begins_anew_has_time_to_ask(void **state)
+static void a_read_that_begins_anew_has_time_to_ask(void **)
 {
 	static const uint8_t owners[] = {4, 5, 3};
 
-	(void)state;
 	for (unsigned left_ms = 1; left_ms < 500; left_ms += 70) {
 		struct net *net = net_new(6, 3, 2);
 		hand_over(net);
@@ -228,11 +226,10 @@ static void what_lingers_does_not_count(void **state)
 }
 
 /* As in a new cluster: no owner is complete, and there is no other server to ask. */
-static void where_all_were_asked_nobody_waits(void **state)
+static void where_all_were_asked_nobody_waits(void **)
 {
 	struct net *net = net_new(3, 3, 2);
 
-	(void)state;
 	for (unsigned i = 0; i < 3; i++)
 		net_parts(net, i, PARTITION_PARTIAL);
 	for (unsigned i = 0; i < 3; i++) {
@@ -336,11 +333,10 @@ static void a_clock_ahead_brings_nothing_back(void **state)
 }
 
 /* The owners are not complete, and one of twenty servers outside the row has the record. */
-static void all_outsiders_are_asked_in_turn(void **state)
+static void all_outsiders_are_asked_in_turn(void **)
 {
 	struct net *net = net_new(24, 1, 1);
 
-	(void)state;
 	net_parts(net, 0, PARTITION_PARTIAL);
 	for (unsigned i = 4; i < 24; i++) {
 		char hash[9], get[32];
@@ -374,11 +370,10 @@ static void who_keeps_it_has_a_say(void **state)
 }
 
 /* A server whose weight is 0 stands in no row, however few servers there are. */
-static void an_outsider_of_a_small_cluster_is_asked(void **state)
+static void an_outsider_of_a_small_cluster_is_asked(void **)
 {
 	struct net *net = net_new(5, 3, 2);
 
-	(void)state;
 	net->row[4] = RING_NONE;
 	net_publish(net);
 	for (unsigned i = 0; i < 3; i++)

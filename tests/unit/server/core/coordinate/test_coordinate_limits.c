@@ -85,12 +85,11 @@ static void when_all_ops_are_taken(void **state)
 }
 
 /* A server that cannot ask any owner does not claim that the hash has no provider. */
-static void when_all_legs_are_taken(void **state)
+static void when_all_legs_are_taken(void **)
 {
 	struct net *net = net_new(6, 3, 2);
 	const unsigned asked = 5; /* not in the row, so it asks five others */
 
-	(void)state;
 	for (unsigned i = 0; i < 5; i++)
 		net->cut[asked][i] = true;
 	for (unsigned i = 0; i < LEGS_MAX / 5 + 1; i++)
@@ -111,13 +110,12 @@ static void when_all_legs_are_taken(void **state)
 
 /* One owner says that the hash has no provider, and no leg is left to ask another one. The server
  * must not pass that on, because the owner may have missed the write. */
-static void no_leg_is_left_to_confirm_with(void **state)
+static void no_leg_is_left_to_confirm_with(void **)
 {
 	struct net *net = net_new(6, 3, 2);
 	const unsigned asked = 5;
 	unsigned found = 0;
 
-	(void)state;
 	net->state[1] = net->state[2] = PEER_SUSPECT; /* node 0 is the first to be asked */
 	net_publish(net);
 	net_put(net, 1, NET_HASH, 7, (uint64_t)1 << 20, 60000);

@@ -5,11 +5,10 @@
 
 #include "unit/unit.h"
 
-static void the_last_one_counts(void **state)
+static void the_last_one_counts(void **)
 {
 	struct latest *l = latest_new();
 
-	(void)state;
 	assert_int_equal(latest_get(l, 7), 0);
 	latest_set(l, 7, 200);
 	latest_set(l, 7, 100);
@@ -18,12 +17,11 @@ static void the_last_one_counts(void **state)
 	latest_free(l);
 }
 
-static void the_oldest_are_evicted(void **state)
+static void the_oldest_are_evicted(void **)
 {
 	const uint64_t count = 8 * (uint64_t)LATEST_SLOTS;
 	struct latest *l = latest_new();
 
-	(void)state;
 	for (uint64_t i = 1; i <= count; i++)
 		latest_set(l, rng_mix(i), i);
 	for (uint64_t i = 1; i <= 1000; i++) {

@@ -8,9 +8,8 @@
 static struct rtt rtt;
 static struct view *view;
 
-static int setup(void **state)
+static int setup(void **)
 {
-	(void)state;
 	rtt = (struct rtt){0};
 	view = view_new(4, 5);
 	assert_non_null(view);
@@ -20,9 +19,8 @@ static int setup(void **state)
 	return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-	(void)state;
 	view_free(view);
 	return 0;
 }
@@ -37,9 +35,8 @@ static uint32_t rank(uint16_t slot, uint64_t now_us)
 	return rtt_rank(&rtt, view, slot, 0, now_us);
 }
 
-static void patience(void **state)
+static void patience(void **)
 {
-	(void)state;
 	assert_int_equal(rtt_timeout_us(&rtt, 0, id(0)), RTT_TIMEOUT_MAX_US);
 	rtt_answered(&rtt, 0, id(0), 100);
 	assert_int_equal(rtt_timeout_us(&rtt, 0, id(0)), RTT_TIMEOUT_MIN_US);
@@ -53,9 +50,8 @@ static void patience(void **state)
 	assert_int_equal(rtt_timeout_us(&rtt, 3, id(3)), RTT_TIMEOUT_MIN_US);
 }
 
-static void the_quicker_the_better(void **state)
+static void the_quicker_the_better(void **)
 {
-	(void)state;
 	rtt_answered(&rtt, 0, id(0), 4000);
 	rtt_answered(&rtt, 1, id(1), 1000);
 	assert_true(rank(1, 0) < rank(0, 0));
@@ -65,9 +61,8 @@ static void the_quicker_the_better(void **state)
 	assert_true(rank(2, 0) < rank(1, 0));
 }
 
-static void who_let_us_wait_is_slow_for_a_while(void **state)
+static void who_let_us_wait_is_slow_for_a_while(void **)
 {
-	(void)state;
 	rtt_answered(&rtt, 0, id(0), 1000);
 	rtt_answered(&rtt, 1, id(1), 100000);
 	rtt_missed(&rtt, 0, id(0), 5);
@@ -78,9 +73,8 @@ static void who_let_us_wait_is_slow_for_a_while(void **state)
 	assert_true(rank(0, 11) < rank(1, 11));
 }
 
-static void a_suspect_is_the_last(void **state)
+static void a_suspect_is_the_last(void **)
 {
-	(void)state;
 	rtt_answered(&rtt, 0, id(0), 100);
 	rtt_missed(&rtt, 1, id(1), 0);
 	view->members[0].state = PEER_SUSPECT;
@@ -88,11 +82,10 @@ static void a_suspect_is_the_last(void **state)
 }
 
 /* Servers of equal rank are ordered by salt, and each is the first equally often. */
-static void equals_share_the_load(void **state)
+static void equals_share_the_load(void **)
 {
 	unsigned first[4] = {0};
 
-	(void)state;
 	for (uint32_t salt = 0; salt < 4000; salt++) {
 		uint16_t best = 0;
 		for (uint16_t i = 1; i < 4; i++)
@@ -105,9 +98,8 @@ static void equals_share_the_load(void **state)
 		assert_in_range(first[i], 700, 1300);
 }
 
-static void a_slot_of_another_is_new(void **state)
+static void a_slot_of_another_is_new(void **)
 {
-	(void)state;
 	rtt_answered(&rtt, 0, id(0), 100);
 	rtt_missed(&rtt, 0, id(0), 0);
 	view->members[0].id.port = 99;

@@ -49,11 +49,10 @@ static void make(struct maker *m, const char *to)
 	connection_make(&m->tokens, &m->secrets, &ip, &m->now, m->id);
 }
 
-static void an_id_is_good_for_one_address(void **state)
+static void an_id_is_good_for_one_address(void **)
 {
 	struct maker m, same, other;
 
-	(void)state;
 	maker_init(&m, 1);
 	maker_init(&same, 1);
 	maker_init(&other, 2);
@@ -70,11 +69,10 @@ static void an_id_is_good_for_one_address(void **state)
 	}
 }
 
-static void its_age(void **state)
+static void its_age(void **)
 {
 	struct maker m;
 
-	(void)state;
 	maker_init(&m, 1);
 	make(&m, "2001:db8::1");
 	assert_true(accepts(&m, "2001:db8::1", m.id, LIFE_S));
@@ -86,12 +84,11 @@ static void its_age(void **state)
 	assert_false(accepts(&m, "2001:db8::1", m.id, 5 * 86400));
 }
 
-static void the_last_key_is_good_for_one_life(void **state)
+static void the_last_key_is_good_for_one_life(void **)
 {
 	static const uint8_t next[32] = {9};
 	struct maker m, thief, zeros;
 
-	(void)state;
 	maker_init(&m, 1);
 	maker_init(&thief, 1);
 	maker_init(&zeros, 0);

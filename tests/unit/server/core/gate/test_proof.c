@@ -46,12 +46,11 @@ static void change(struct lab *l, uint8_t master, uint64_t ms)
 	proof_change(&l->secrets, (uint8_t[TOKEN_KEY_LEN]){master}, ms);
 }
 
-static void a_cookie_outlives_a_change(void **state)
+static void a_cookie_outlives_a_change(void **)
 {
 	uint8_t old[MSG_COOKIE_LEN], fresh[MSG_COOKIE_LEN];
 	struct lab l, removed;
 
-	(void)state;
 	start(&l, 1);
 	make(&l, &l.one, 0, old);
 	change(&l, 2, MINUTE_MS);
@@ -69,12 +68,11 @@ static void a_cookie_outlives_a_change(void **state)
 	assert_false(is_good(&l, &l.two, 21 * MINUTE_MS, old));
 }
 
-static void the_same_again_is_no_change(void **state)
+static void the_same_again_is_no_change(void **)
 {
 	uint8_t old[MSG_COOKIE_LEN];
 	struct lab l;
 
-	(void)state;
 	start(&l, 1);
 	make(&l, &l.one, 0, old);
 	change(&l, 2, 0);
@@ -84,12 +82,11 @@ static void the_same_again_is_no_change(void **state)
 	assert_false(is_good(&l, &l.one, 0, old));
 }
 
-static void none_is_good_before_the_first_change(void **state)
+static void none_is_good_before_the_first_change(void **)
 {
 	uint8_t cookie[MSG_COOKIE_LEN];
 	struct lab l, zero;
 
-	(void)state;
 	start(&l, 1);
 	start(&zero, 0);
 	make(&zero, &zero.one, 0, cookie);

@@ -20,13 +20,12 @@ static struct ip ip_of(const char *text)
 	return ip;
 }
 
-static void a_cookie_is_good(void **state)
+static void a_cookie_is_good(void **)
 {
 	struct ip ip = ip_of("192.0.2.1");
 	uint8_t cookie[MSG_COOKIE_LEN];
 	struct token t;
 
-	(void)state;
 	token_init(&t, master);
 	token_make(&t, &ip, MID, cookie);
 	assert_int_equal(load_be32(cookie), MID);
@@ -34,13 +33,12 @@ static void a_cookie_is_good(void **state)
 	assert_true(token_check(&t, &ip, MID + 60, cookie));
 }
 
-static void its_age(void **state)
+static void its_age(void **)
 {
 	struct ip ip = ip_of("2001:db8::1");
 	uint8_t cookie[MSG_COOKIE_LEN];
 	struct token t;
 
-	(void)state;
 	token_init(&t, master);
 	token_make(&t, &ip, MID, cookie);
 	/* A cookie is good until the end of the next epoch. */
@@ -56,13 +54,12 @@ static void its_age(void **state)
 	assert_false(token_check(&t, &ip, MID * 4, cookie));
 }
 
-static void near_the_beginning_of_time(void **state)
+static void near_the_beginning_of_time(void **)
 {
 	struct ip ip = ip_of("192.0.2.1");
 	uint8_t cookie[MSG_COOKIE_LEN];
 	struct token t;
 
-	(void)state;
 	token_init(&t, master);
 	token_make(&t, &ip, 5, cookie);
 	assert_true(token_check(&t, &ip, 5, cookie));
@@ -75,13 +72,12 @@ static void near_the_beginning_of_time(void **state)
 	assert_true(token_check(&t, &ip, UINT64_C(0x100000002), cookie));
 }
 
-static void any_change_spoils_it(void **state)
+static void any_change_spoils_it(void **)
 {
 	struct ip ip = ip_of("192.0.2.1"), other = ip_of("192.0.2.2");
 	uint8_t cookie[MSG_COOKIE_LEN];
 	struct token t;
 
-	(void)state;
 	token_init(&t, master);
 	token_make(&t, &ip, MID, cookie);
 	assert_false(token_check(&t, &other, MID, cookie));
@@ -93,14 +89,13 @@ static void any_change_spoils_it(void **state)
 	assert_true(token_check(&t, &ip, MID, cookie));
 }
 
-static void servers_of_one_cluster(void **state)
+static void servers_of_one_cluster(void **)
 {
 	static const uint8_t other_master[TOKEN_KEY_LEN] = {1, 2, 4};
 	struct ip ip = ip_of("192.0.2.1");
 	uint8_t cookie[MSG_COOKIE_LEN];
 	struct token a, b, c;
 
-	(void)state;
 	token_init(&a, master);
 	token_init(&b, master);
 	token_init(&c, other_master);
@@ -111,13 +106,12 @@ static void servers_of_one_cluster(void **state)
 
 /* A token keeps what it computed for two epochs. One that has kept nothing must make the same
  * cookies. */
-static void through_many_epochs(void **state)
+static void through_many_epochs(void **)
 {
 	struct ip ip = ip_of("192.0.2.1");
 	uint8_t old[MSG_COOKIE_LEN], cookie[MSG_COOKIE_LEN], fresh[MSG_COOKIE_LEN];
 	struct token t, none;
 
-	(void)state;
 	token_init(&t, master);
 	token_make(&t, &ip, MID - TOKEN_EPOCH_S, old);
 	for (uint64_t now = MID; now < MID + 20 * TOKEN_EPOCH_S; now += TOKEN_EPOCH_S) {

@@ -6,9 +6,8 @@
 
 #include "unit/unit.h"
 
-static void every_counter_is_described(void **state)
+static void every_counter_is_described(void **)
 {
-	(void)state;
 	for (unsigned id = 0; id < STATS_COUNT; id++) {
 		const struct stats_info *info = stats_info((enum stats_id)id);
 		assert_non_null(info->name);
@@ -20,9 +19,8 @@ static void every_counter_is_described(void **state)
 }
 
 /* Each group becomes one JSON object, so its names must differ. */
-static void names_are_unique_in_their_group(void **state)
+static void names_are_unique_in_their_group(void **)
 {
-	(void)state;
 	for (unsigned a = 0; a < STATS_COUNT; a++) {
 		for (unsigned b = 0; b < a; b++) {
 			const struct stats_info *x = stats_info((enum stats_id)a);
@@ -32,9 +30,8 @@ static void names_are_unique_in_their_group(void **state)
 	}
 }
 
-static void groups_stand_together(void **state)
+static void groups_stand_together(void **)
 {
-	(void)state;
 	assert_int_equal(stats_info(STATS_REQUEST_GET)->group, STATS_GROUP_REQUESTS);
 	assert_int_equal(stats_info(STATS_ANSWER_HAVE)->group, STATS_GROUP_ANSWERS);
 	assert_int_equal(stats_info(STATS_DROP_SHORT)->group, STATS_GROUP_DROPS);
@@ -44,11 +41,10 @@ static void groups_stand_together(void **state)
 			    stats_info((enum stats_id)(id - 1))->group);
 }
 
-static void counting(void **state)
+static void counting(void **)
 {
 	static struct stats s;
 
-	(void)state;
 	stats_inc(&s, STATS_HITS);
 	stats_add(&s, STATS_HITS, 41);
 	assert_int_equal(stats_get(&s, STATS_HITS), 42);

@@ -8,11 +8,10 @@
 
 #include "checkpoint_rig.h"
 
-static void what_was_written_comes_back(void **state)
+static void what_was_written_comes_back(void **)
 {
 	static struct world w;
 
-	(void)state;
 	setup_world(&w, test_seed());
 	for (int step = 0; step < test_size(800, 4000); step++) {
 		for (uint32_t n = rng_below(&w.rng, 30); n; n--)
@@ -35,11 +34,10 @@ static void what_was_written_comes_back(void **state)
 }
 
 /* The journal on the disk stays bounded, and so do the snapshots. */
-static void the_disk_does_not_grow_for_ever(void **state)
+static void the_disk_does_not_grow_for_ever(void **)
 {
 	static struct world w;
 
-	(void)state;
 	setup_world(&w, test_seed());
 	for (int step = 0; step < test_size(6000, 20000); step++) {
 		change(&w);
@@ -54,11 +52,10 @@ static void the_disk_does_not_grow_for_ever(void **state)
 }
 
 /* The server started without its disk. What it reads back later must stay on the disk. */
-static void a_disk_that_comes_late(void **state)
+static void a_disk_that_comes_late(void **)
 {
 	static struct world w;
 
-	(void)state;
 	setup_world(&w, test_seed());
 	for (int n = 0; n < 200; n++) {
 		change(&w);
@@ -80,11 +77,10 @@ static void a_disk_that_comes_late(void **state)
 }
 
 /* More changes than the journals can hold, before anything was written. */
-static void too_much_at_once(void **state)
+static void too_much_at_once(void **)
 {
 	static struct world w;
 
-	(void)state;
 	setup_world(&w, test_seed());
 	for (int n = 0; n < 100000; n++)
 		change(&w);
@@ -98,14 +94,13 @@ static void too_much_at_once(void **state)
 
 /* The record has less than one tick of the table's clock left. It is dropped, because otherwise it
  * would live too long. */
-static void less_is_left_than_a_tick(void **state)
+static void less_is_left_than_a_tick(void **)
 {
 	static struct world w;
 	uint8_t bytes[20];
 	struct table_key key = key_of(0, bytes);
 	struct record r = {.ip = ip_of(0), .port = 7, .version = UINT64_C(4) << 20};
 
-	(void)state;
 	setup_world(&w, test_seed());
 	struct now now = now_of(&w);
 	r.expiry_ms = now_mono_ms(&now) + 5000;
@@ -135,13 +130,12 @@ static void announce(struct world *w, uint32_t h, struct record *r, uint64_t lif
 
 /* Records that other owners took over may be withdrawn there, so they must soon go from this disk
  * as well. */
-static void what_was_let_go_of_does_not_come_back(void **state)
+static void what_was_let_go_of_does_not_come_back(void **)
 {
 	static struct world w;
 	uint8_t bytes[20];
 	struct record r = {.ip = ip_of(0), .port = 7};
 
-	(void)state;
 	setup_world(&w, test_seed());
 	for (uint32_t h = 0; h < HASHES; h++)
 		announce(&w, h, &r, 3600000);
@@ -175,14 +169,13 @@ static void what_was_let_go_of_does_not_come_back(void **state)
 
 /* A record of 30 s took the place of one of a day, and the journal has both. The short one ended
  * longer ago than any record may live now. The long one must not come back even so. */
-static void lives_are_shorter_from_now_on(void **state)
+static void lives_are_shorter_from_now_on(void **)
 {
 	static struct world w;
 	uint8_t bytes[20];
 	struct table_key key = key_of(0, bytes);
 	struct record r = {.ip = ip_of(0), .port = 7};
 
-	(void)state;
 	setup_world(&w, test_seed());
 	for (uint64_t life_s = 86400; life_s; life_s = life_s > 30 ? 30 : 0) {
 		announce(&w, 0, &r, life_s * 1000);
@@ -204,14 +197,13 @@ static void lives_are_shorter_from_now_on(void **state)
 
 /* Each start rounds a record's end down. A withdrawal then ends at that earlier end, before the end
  * that the disk has for the record. */
-static void what_is_withdrawn_stays_so_to_its_last_moment(void **state)
+static void what_is_withdrawn_stays_so_to_its_last_moment(void **)
 {
 	static struct world w;
 	uint8_t bytes[20];
 	struct table_key key = key_of(0, bytes);
 	struct record r = {.ip = ip_of(0), .port = 7};
 
-	(void)state;
 	setup_world(&w, test_seed());
 	announce(&w, 0, &r, 30000);
 	uint64_t end = w.ms + 30000;
@@ -241,12 +233,11 @@ static void what_is_withdrawn_stays_so_to_its_last_moment(void **state)
 }
 
 /* Limits apply to new records. Records that were taken under higher limits stay. */
-static void a_lower_limit_takes_nothing_away(void **state)
+static void a_lower_limit_takes_nothing_away(void **)
 {
 	static struct world w;
 	struct record r = {.ip = ip_of(0), .port = 7};
 
-	(void)state;
 	setup_world(&w, test_seed());
 	for (uint32_t h = 0; h < 100; h++)
 		announce(&w, h, &r, 3600000);
@@ -283,12 +274,11 @@ static int restore(struct world *w, uint32_t h, uint64_t version)
 
 /* A withdrawal that finds no room is lost, and an older copy of its record, read later, would come
  * back. So once something did not fit, no new record is taken. */
-static void from_the_first_that_does_not_fit_nobody_new_comes(void **state)
+static void from_the_first_that_does_not_fit_nobody_new_comes(void **)
 {
 	static struct world w;
 	uint32_t fitted = 0;
 
-	(void)state;
 	setup_world(&w, test_seed());
 	w.policy.limits.max_memory = 1 << 20;
 	server_restoring(w.server, 1);
@@ -310,11 +300,10 @@ static void from_the_first_that_does_not_fit_nobody_new_comes(void **state)
 }
 
 /* Records that were stored before there was a limit all come back. After that the limit holds. */
-static void what_was_there_before_a_limit_comes_back(void **state)
+static void what_was_there_before_a_limit_comes_back(void **)
 {
 	static struct world w;
 
-	(void)state;
 	setup_world(&w, test_seed());
 	w.policy.limits.max_memory = 1 << 20;
 	w.policy.max_restored = 64 << 20;
@@ -348,13 +337,12 @@ static void restart_at(struct world *w, int64_t wall_off_ms)
 
 /* The wall clock was a month ahead when these records came, and was then set right. They stay, and
  * can still be refreshed and withdrawn. Other servers would believe this one's new versions. */
-static void a_clock_that_was_ahead_takes_nothing_away(void **state)
+static void a_clock_that_was_ahead_takes_nothing_away(void **)
 {
 	static struct world w;
 	struct record r = {.ip = ip_of(0), .port = 7};
 	uint8_t bytes[20];
 
-	(void)state;
 	setup_world(&w, test_seed());
 	w.wall_off_ms = INT64_C(30) * 86400 * 1000;
 	for (uint32_t h = 0; h < 100; h++)
@@ -426,23 +414,21 @@ static void check_newest(int64_t ahead_ms)
 	end_world(&w);
 }
 
-static void what_came_while_the_clock_was_ahead_is_the_newest(void **state)
+static void what_came_while_the_clock_was_ahead_is_the_newest(void **)
 {
 	static const int days[] = {2, 30, 15 * 365, 40 * 365, 80 * 365};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(days) / sizeof(days[0]); i++)
 		check_newest(INT64_C(86400) * 1000 * days[i]);
 }
 
 /* The wall clock is right again, but the versions are still ahead. So each follows the last one by
  * a small step. */
-static void the_last_of_changes_in_a_row_is_the_newest(void **state)
+static void the_last_of_changes_in_a_row_is_the_newest(void **)
 {
 	static struct world w;
 	struct record r = {.ip = ip_of(0)};
 
-	(void)state;
 	setup_world(&w, test_seed());
 	w.wall_off_ms = INT64_C(86400) * 1000 * 30;
 	for (r.port = 1; r.port <= 30; r.port++)
@@ -470,14 +456,13 @@ static void the_last_of_changes_in_a_row_is_the_newest(void **state)
 /* Another server took the withdrawal of a record, which this one refused while it had a version
  * from the future. After a start this server accepts it, even if the wall clock is ahead again
  * later. */
-static void what_was_withdrawn_elsewhere_does_not_come_back(void **state)
+static void what_was_withdrawn_elsewhere_does_not_come_back(void **)
 {
 	static struct world w;
 	struct record r = {.ip = ip_of(0), .port = 7};
 	uint8_t bytes[20];
 	struct table_key key = key_of(0, bytes);
 
-	(void)state;
 	setup_world(&w, test_seed());
 	w.wall_off_ms = INT64_C(30) * 86400 * 1000;
 	announce(&w, 0, &r, 7200000);
@@ -504,14 +489,13 @@ static void what_was_withdrawn_elsewhere_does_not_come_back(void **state)
 
 /* A dump has a record that was withdrawn while the clock was ahead. Importing it all the same does
  * not move this server's versions into the future. */
-static void an_import_leaves_the_versions_in_the_present(void **state)
+static void an_import_leaves_the_versions_in_the_present(void **)
 {
 	static struct world w;
 	struct record r = {.ip = ip_of(0), .port = 7};
 	uint8_t bytes[20];
 	struct table_key key = key_of(0, bytes);
 
-	(void)state;
 	setup_world(&w, test_seed());
 	w.wall_off_ms = INT64_C(30) * 86400 * 1000;
 	announce(&w, 0, &r, 3600000);
@@ -525,11 +509,10 @@ static void an_import_leaves_the_versions_in_the_present(void **state)
 	end_world(&w);
 }
 
-static void a_wall_clock_that_went_back(void **state)
+static void a_wall_clock_that_went_back(void **)
 {
 	static struct world w;
 
-	(void)state;
 	setup_world(&w, test_seed());
 	change(&w);
 	while (plan(&w, true))
@@ -548,12 +531,11 @@ static void a_wall_clock_that_went_back(void **state)
 /* A machine has booted without the time. What is changed before it has the time is newer than what
  * is on the disk. But other servers would not accept versions that are a day ahead of this clock.
  */
-static void versions_before_the_clock_is_right(void **state)
+static void versions_before_the_clock_is_right(void **)
 {
 	static const int64_t hour_ms = 3600 * 1000;
 	static struct world w;
 
-	(void)state;
 	for (int hours = 1; hours <= 100; hours += 99) {
 		setup_world(&w, test_seed());
 		change(&w);

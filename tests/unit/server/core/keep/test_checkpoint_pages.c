@@ -59,12 +59,11 @@ static uint32_t crowd_lacks(struct world *w, uint8_t crowd[CROWD_HASHES][20], ui
 }
 
 /* The old snapshot stays until the new one is complete, however many batches that takes. */
-static void a_crash_in_the_midst_of_a_snapshot(void **state)
+static void a_crash_in_the_midst_of_a_snapshot(void **)
 {
 	static uint8_t crowd[CROWD_HASHES][20];
 	static struct world w;
 
-	(void)state;
 	find_crowd(crowd);
 	setup_world(&w, test_seed());
 	crowd_comes(&w, crowd, 1);
@@ -89,13 +88,12 @@ static void a_crash_in_the_midst_of_a_snapshot(void **state)
 }
 
 /* A partition that is marked again and again does not keep the others waiting. */
-static void marked_ones_take_turns(void **state)
+static void marked_ones_take_turns(void **)
 {
 	static uint8_t crowd[CROWD_HASHES][20];
 	static struct world w;
 	uint32_t last = TABLE_PARTITIONS - 1;
 
-	(void)state;
 	find_crowd(crowd);
 	setup_world(&w, test_seed());
 	crowd_comes(&w, crowd, 1);
@@ -110,14 +108,13 @@ static void marked_ones_take_turns(void **state)
 
 /* The ends in a page count from a clock that the file also has. Without that clock all pages are
  * damaged. */
-static void pages_without_a_clock(void **state)
+static void pages_without_a_clock(void **)
 {
 	static const uint8_t c = 'c';
 	const struct checkpoint_op clock = {.key_len = 1, .key = {c}};
 	static struct checkpoint_load loads;
 	static struct world w;
 
-	(void)state;
 	setup_world(&w, test_seed());
 	change(&w);
 	while (plan(&w, true))
@@ -159,13 +156,12 @@ static struct checkpoint_load *read_again(struct world *w)
 }
 
 /* One page gets a number that is too high, so that the snapshot lacks the page that it was. */
-static void a_snapshot_that_lacks_a_page(void **state)
+static void a_snapshot_that_lacks_a_page(void **)
 {
 	static uint8_t crowd[CROWD_HASHES][20];
 	static struct world w;
 	size_t i = 0;
 
-	(void)state;
 	find_crowd(crowd);
 	setup_world(&w, test_seed());
 	crowd_comes(&w, crowd, 1);
@@ -186,11 +182,10 @@ static void a_snapshot_that_lacks_a_page(void **state)
 
 /* After a start the wall clock may be behind the last stamps, before those records have been
  * read. */
-static void stamps_after_a_start(void **state)
+static void stamps_after_a_start(void **)
 {
 	static struct world w;
 
-	(void)state;
 	setup_world(&w, test_seed());
 	for (int n = 0; n < 100; n++)
 		change(&w);
@@ -224,12 +219,11 @@ static bool write_batch(struct world *w)
 }
 
 /* The table may have got no memory, also in a load on demand, or a thread none to read pages. */
-static void a_lack_of_memory_is_no_fault_of_the_file(void **state)
+static void a_lack_of_memory_is_no_fault_of_the_file(void **)
 {
 	static struct world w;
 	static struct checkpoint_found found[2];
 
-	(void)state;
 	setup_world(&w, test_seed());
 	for (int in_table = 0; in_table < 2; in_table++) {
 		struct checkpoint_load loads[2] = {{.found = &found[0], .unread = 1},
@@ -264,11 +258,10 @@ static void rush(struct world *w)
 
 /* A new member gets many records in a short time. On a disk with little room, the journal must be
  * short again soon. */
-static void a_journal_after_a_rush(void **state)
+static void a_journal_after_a_rush(void **)
 {
 	static struct world w;
 
-	(void)state;
 	setup_world(&w, test_seed());
 	checkpoint_spare_room(w.checkpoint, true);
 	rush(&w);
@@ -336,12 +329,11 @@ static struct wear wear_of(uint32_t records, bool lacks_room)
 }
 
 /* A compaction writes all snapshots again, so it waits until each record has changed. */
-static void a_round_of_renewals_takes_one_compaction(void **state)
+static void a_round_of_renewals_takes_one_compaction(void **)
 {
 	const uint32_t records = 200000, changed = 2 * records / 36;
 	const struct wear usual = wear_of(records, false), sparing = wear_of(records, true);
 
-	(void)state;
 	assert_in_range(usual.longest, changed / 2, changed / 2 + usual.snapshots / 16);
 	assert_in_range(usual.written, changed, changed + 2 * usual.snapshots + 1000);
 	assert_in_range(sparing.longest, 1024, usual.snapshots / 7);
@@ -370,11 +362,10 @@ static uint64_t write_a_second(struct world *w)
 }
 
 /* The file has free pages for batches of the usual size, but could not grow for larger ones. */
-static void a_disk_that_fills_at_once_hurries_nothing(void **state)
+static void a_disk_that_fills_at_once_hurries_nothing(void **)
 {
 	static struct world w;
 
-	(void)state;
 	setup_world(&w, test_seed());
 	do
 		renew_all(&w, 150000, &(struct wear){0});
@@ -391,9 +382,8 @@ static void a_disk_that_fills_at_once_hurries_nothing(void **state)
 }
 
 /* A start reads the whole journal before the server answers. */
-static void the_journal_of_a_large_table_is_limited(void **state)
+static void the_journal_of_a_large_table_is_limited(void **)
 {
-	(void)state;
 	if (!test_size(0, 1))
 		SKIP("it runs in ./check stress");
 	const struct wear wear = wear_of(1600000, false);
@@ -403,11 +393,10 @@ static void the_journal_of_a_large_table_is_limited(void **state)
 
 /* The faster changes come, the sooner the next batch must be. Once a journal is full, a whole
  * partition has to be written. */
-static void a_rush_is_written_sooner(void **state)
+static void a_rush_is_written_sooner(void **)
 {
 	static struct world w;
 
-	(void)state;
 	setup_world(&w, test_seed());
 	write_batch(&w);
 	w.ms += 1000;

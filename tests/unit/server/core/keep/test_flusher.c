@@ -110,11 +110,10 @@ static enum saving_state state_of(const struct rig *r, uint64_t ticket)
 	return saving_state(&r->w.server->saving, ticket);
 }
 
-static void after_each_interval(void **state)
+static void after_each_interval(void **)
 {
 	struct rig *r = rig_new(false);
 
-	(void)state;
 	go(r, "open write tell well members rest rest");
 	assert_int_equal(flusher_until_us(&r->f), r->us + INTERVAL_US);
 	uint64_t ticket = store(r, 1);
@@ -133,11 +132,10 @@ static void after_each_interval(void **state)
 	rig_free(r);
 }
 
-static void at_once_for_who_waits(void **state)
+static void at_once_for_who_waits(void **)
 {
 	struct rig *r = rig_new(true);
 
-	(void)state;
 	go(r, "open write tell well members rest");
 	/* Some wait and cannot say so. */
 	assert_int_equal(flusher_until_us(&r->f), r->us + SECOND);
@@ -149,12 +147,11 @@ static void at_once_for_who_waits(void **state)
 }
 
 /* A failed write is tried again after FLUSHER_RETRY_MS, not earlier, even if an answer waits. */
-static void after_a_failure(void **state)
+static void after_a_failure(void **)
 {
 	struct rig *r = rig_new(false);
 	uint64_t ticket = store(r, 1);
 
-	(void)state;
 	go(r, "open write!");
 	assert_int_equal(state_of(r, ticket), NOT_SAVED);
 	go(r, "members rest");
@@ -174,12 +171,11 @@ static void after_a_failure(void **state)
 }
 
 /* Nobody is told that something is saved in a file that no start would find. */
-static void to_a_new_file(void **state)
+static void to_a_new_file(void **)
 {
 	struct rig *r = rig_new(false);
 	uint64_t ticket = store(r, 1);
 
-	(void)state;
 	go(r, "open write tell well members rest");
 	r->us += INTERVAL_US;
 	r->file = FLUSH_SPENT;
@@ -200,11 +196,10 @@ static void to_a_new_file(void **state)
 	rig_free(r);
 }
 
-static void without_a_file(void **state)
+static void without_a_file(void **)
 {
 	struct rig *r = rig_new(false);
 
-	(void)state;
 	go(r, "open! members rest");
 	r->us += 5 * SECOND;
 	go(r, "open write tell well members rest");
@@ -212,11 +207,10 @@ static void without_a_file(void **state)
 }
 
 /* They have a time of their own, and keep no record waiting. */
-static void members_fail_alone(void **state)
+static void members_fail_alone(void **)
 {
 	struct rig *r = rig_new(false);
 
-	(void)state;
 	go(r, "open write tell well members! rest");
 	assert_int_equal(flusher_until_us(&r->f), r->us + 5 * SECOND);
 	r->us += SECOND;
@@ -229,12 +223,11 @@ static void members_fail_alone(void **state)
 }
 
 /* A new list neither waits for the interval nor changes it. After a failure it waits like all. */
-static void new_members_go_alone(void **state)
+static void new_members_go_alone(void **)
 {
 	struct rig *r = rig_new(false);
 	uint64_t until_us = r->us + INTERVAL_US;
 
-	(void)state;
 	go(r, "open write tell well members rest");
 	store(r, 1);
 	r->us += SECOND;
@@ -248,11 +241,10 @@ static void new_members_go_alone(void **state)
 }
 
 /* A stop breaks off what is under way. What comes then is the last try, and has little time. */
-static void a_stop(void **state)
+static void a_stop(void **)
 {
 	struct rig *r = rig_new(false);
 
-	(void)state;
 	/* More than fits into two batches once all has to be written anew. */
 	store(r, 12000);
 	r->file = FLUSH_SPENT;
@@ -273,13 +265,12 @@ static void a_stop(void **state)
 }
 
 /* Another server waits to delete its copy, in a mode in which no answer waits. */
-static void soon_for_who_hands_over(void **state)
+static void soon_for_who_hands_over(void **)
 {
 	struct rig *r = rig_new(false);
 	struct server *s = r->w.server;
 	uint64_t ticket = 0;
 
-	(void)state;
 	go(r, "open write tell well members rest");
 	store(r, 1);
 	go(r, "rest");

@@ -59,11 +59,10 @@ static struct net *started(size_t n, bool keyed)
 	return net;
 }
 
-static void joining(void **state)
+static void joining(void **)
 {
 	static const size_t sizes[] = {2, 5, 20};
 
-	(void)state;
 	for (size_t i = 0; i < 2 * COUNT(sizes); i++) {
 		struct net *net = started(sizes[i / 2], i % 2);
 		net_run(net, MINUTE);
@@ -75,11 +74,10 @@ static void joining(void **state)
 }
 
 /* Servers start one after the other, and each knows only the one before. */
-static void joining_through_each_other(void **state)
+static void joining_through_each_other(void **)
 {
 	struct net *net = net_new(12, true, seed);
 
-	(void)state;
 	net_start(net, 0, 0);
 	assert_true(members_settled(net->nodes[0].m));
 	for (size_t i = 1; i < net->count; i++) {
@@ -93,11 +91,10 @@ static void joining_through_each_other(void **state)
 
 /* A server whose seed does not answer waits for a moment and then works on its own. But it knows
  * that there should be another server, and goes on asking its seed for ever. */
-static void alone_at_first(void **state)
+static void alone_at_first(void **)
 {
 	struct net *net = net_new(2, true, seed);
 
-	(void)state;
 	net_start(net, 1, 0);
 	net_run(net, MEMBER_FIND_MS * 1000 - SECOND / 10);
 	assert_false(net_bootstrapped(net, 1));
@@ -118,11 +115,10 @@ static void alone_at_first(void **state)
 }
 
 /* The machine was too busy, so the server has not looked for others yet. */
-static void a_slow_start(void **state)
+static void a_slow_start(void **)
 {
 	struct net *net = net_new(2, true, seed);
 
-	(void)state;
 	net_start(net, 1, 0);
 	net_pause(net, 1);
 	net_run(net, 3 * MEMBER_FIND_MS * 1000);
@@ -144,13 +140,12 @@ static void assert_expects(struct members *m, unsigned servers)
 
 /* The names of its seeds are still being looked up, so this server cannot assume that it is the
  * only one. */
-static void seeds_that_are_still_to_come(void **state)
+static void seeds_that_are_still_to_come(void **)
 {
 	struct net *net = net_new(2, true, seed);
 	struct node *n = &net->nodes[0];
 	struct now now = {.mono_us = net->now_us, .wall_ms = 1000000};
 
-	(void)state;
 	net_start(net, 0, 0);
 	struct members *m = members_new(&n->conf, n->seal, &n->stats, 1, true, &now);
 	struct view *v = members_view(m);
@@ -180,11 +175,10 @@ static void seeds_that_are_still_to_come(void **state)
 	net_free(net);
 }
 
-static void death(void **state)
+static void death(void **)
 {
 	static const size_t sizes[] = {2, 5, 20};
 
-	(void)state;
 	for (size_t i = 0; i < 2 * COUNT(sizes); i++) {
 		struct net *net = started(sizes[i / 2], i % 2);
 		net_kill(net, net->count - 1);
@@ -197,9 +191,8 @@ static void death(void **state)
 	}
 }
 
-static void a_restart(void **state)
+static void a_restart(void **)
 {
-	(void)state;
 	for (size_t keyed = 0; keyed < 2; keyed++) {
 		struct net *net = started(5, keyed);
 		uint64_t start = net_info(net, 0, 4).start;
@@ -223,11 +216,10 @@ static void a_restart(void **state)
 }
 
 /* A server comes back without seeds. The others find it, because they never stop trying. */
-static void back_without_seeds(void **state)
+static void back_without_seeds(void **)
 {
 	struct net *net = started(3, true);
 
-	(void)state;
 	net_kill(net, 2);
 	net_run(net, HOUR);
 	assert_true(last_is_dead(net));
@@ -237,7 +229,7 @@ static void back_without_seeds(void **state)
 	net_free(net);
 }
 
-static void an_announced_restart(void **state)
+static void an_announced_restart(void **)
 {
 	struct net *net = started(5, true);
 	struct outgoing items[MEMBER_OUT];
@@ -249,7 +241,6 @@ static void an_announced_restart(void **state)
 	struct node *node = &net->nodes[4];
 	struct now now = {.mono_us = net->now_us + node->mono_us};
 
-	(void)state;
 	struct mail mail = mail_begin(
 		node->seal, &node->stream, &node->stats, &now, &out, NET_DATAGRAM, MEMBER_OUT);
 	assert_false(members_announce_restart(node->m, &mail));
@@ -262,9 +253,8 @@ static void an_announced_restart(void **state)
 	net_free(net);
 }
 
-static void a_goodbye(void **state)
+static void a_goodbye(void **)
 {
-	(void)state;
 	for (size_t keyed = 0; keyed < 2; keyed++) {
 		struct net *net = started(5, keyed);
 		net_stop(net, 4);
@@ -290,9 +280,8 @@ static void a_goodbye(void **state)
 }
 
 /* A firewall wants answers to leave from a port of their own. The goodbye does so too. */
-static void a_goodbye_from_another_port(void **state)
+static void a_goodbye_from_another_port(void **)
 {
-	(void)state;
 	for (size_t keyed = 0; keyed < 2; keyed++) {
 		struct net *net = net_new(5, keyed, seed);
 		net->reply_port = 8499;
@@ -307,9 +296,8 @@ static void a_goodbye_from_another_port(void **state)
 }
 
 /* The server raises its incarnation just before it stops. Gossip of that comes after its DECO. */
-static void a_goodbye_just_after_news(void **state)
+static void a_goodbye_just_after_news(void **)
 {
-	(void)state;
 	for (size_t keyed = 0; keyed < 2; keyed++) {
 		struct net *net = started(5, keyed);
 		struct peer_entry news = update(&net->nodes[4].id, PEER_ALIVE,
@@ -325,11 +313,10 @@ static void a_goodbye_just_after_news(void **state)
 }
 
 /* All DECOs get lost, so the others must find it dead like any other server. */
-static void a_goodbye_that_is_lost(void **state)
+static void a_goodbye_that_is_lost(void **)
 {
 	struct net *net = started(5, true);
 
-	(void)state;
 	net->loss = 100;
 	net_stop(net, 4);
 	net->loss = 0;
@@ -346,14 +333,13 @@ static bool owns_any(struct view *v, uint16_t slot)
 	return false;
 }
 
-static void views(void **state)
+static void views(void **)
 {
 	struct net *net = started(5, true);
 	struct members *m = net->nodes[0].m;
 	uint64_t epoch = members_epoch(m);
 	struct view *v = members_view(m);
 
-	(void)state;
 	assert_int_equal(v->epoch, epoch);
 	assert_int_equal(v->alive, 5);
 	assert_int_equal(v->known, 5);
@@ -386,11 +372,10 @@ static void views(void **state)
 }
 
 /* All servers compute the same owners. */
-static void views_are_alike(void **state)
+static void views_are_alike(void **)
 {
 	struct net *net = started(7, true);
 
-	(void)state;
 	for (size_t i = 1; i < net->count; i++) {
 		struct view *a = members_view(net->nodes[0].m), *b = members_view(net->nodes[i].m);
 		for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
@@ -403,11 +388,10 @@ static void views_are_alike(void **state)
 	net_free(net);
 }
 
-static void one_alone(void **state)
+static void one_alone(void **)
 {
 	struct net *net = net_new(1, false, seed);
 
-	(void)state;
 	net_start(net, 0, 0);
 	net_run(net, MINUTE);
 	struct view *v = members_view(net->nodes[0].m);
@@ -420,12 +404,11 @@ static void one_alone(void **state)
 	net_free(net);
 }
 
-static void leaving(void **state)
+static void leaving(void **)
 {
 	struct net *net = started(5, true);
 	uint32_t before = net_info(net, 0, 4).incarnation;
 
-	(void)state;
 	members_set_leaving(net->nodes[4].m, true, true);
 	net_until(net, last_is_leaving, SECOND);
 	assert_true(net_info(net, 0, 4).incarnation > before);
@@ -441,12 +424,11 @@ static void leaving(void **state)
 	net_free(net);
 }
 
-static void a_reload(void **state)
+static void a_reload(void **)
 {
 	struct net *net = started(5, true);
 	struct member_conf conf = net->nodes[4].conf;
 
-	(void)state;
 	conf.weight = 77;
 	conf.zone = "west";
 	conf.replicas = 2;
@@ -462,11 +444,10 @@ static void a_reload(void **state)
 
 /* The servers get a lower number of replicas one after the other. Until the last one has it, all
  * use the larger number, and read as if the smaller quorum was enough. */
-static void a_rolling_change_of_replicas(void **state)
+static void a_rolling_change_of_replicas(void **)
 {
 	struct net *net = started(4, true);
 
-	(void)state;
 	for (size_t i = 0; i < net->count; i++) {
 		struct member_conf conf = net->nodes[i].conf;
 		conf.replicas = 2;
@@ -487,12 +468,11 @@ static void a_rolling_change_of_replicas(void **state)
 }
 
 /* Each member's profile tells the others the replicas and the quorum that it is configured with. */
-static void replicas_are_told(void **state)
+static void replicas_are_told(void **)
 {
 	struct net *net = started(3, true);
 	struct member_conf conf = net->nodes[2].conf;
 
-	(void)state;
 	assert_int_equal(net_info(net, 0, 2).profile.replicas, 3);
 	assert_int_equal(net_info(net, 0, 2).profile.quorum, 2);
 	conf.replicas = 2;
@@ -509,12 +489,11 @@ static void replicas_are_told(void **state)
 }
 
 /* A quorum above the replicas is impossible, so the server tells the others a lower one. */
-static void a_quorum_above_the_replicas(void **state)
+static void a_quorum_above_the_replicas(void **)
 {
 	struct net *net = started(2, true);
 	struct member_conf conf = net->nodes[1].conf;
 
-	(void)state;
 	conf.replicas = 2;
 	conf.write_quorum = 3;
 	members_configure(net->nodes[1].m, &conf);
@@ -523,12 +502,11 @@ static void a_quorum_above_the_replicas(void **state)
 	net_free(net);
 }
 
-static void adding_and_dropping(void **state)
+static void adding_and_dropping(void **)
 {
 	struct net *net = net_new(3, true, seed);
 	struct addr none = net_addr("10.0.9.9:8471"), bad = net_addr("224.0.0.1:8471");
 
-	(void)state;
 	for (size_t i = 0; i < 3; i++)
 		net_start(net, i, i);
 	net_run(net, MINUTE);
@@ -559,11 +537,10 @@ static void adding_and_dropping(void **state)
 	net_free(net);
 }
 
-static void too_many_to_add(void **state)
+static void too_many_to_add(void **)
 {
 	struct net *net = net_new(1, true, seed);
 
-	(void)state;
 	net_start(net, 0, 0);
 	for (unsigned i = 0; i <= MEMBER_HINTS; i++) {
 		struct addr a = net_addr("10.9.0.1:8471");
@@ -585,11 +562,10 @@ static void too_many_to_add(void **state)
 }
 
 /* What a server measures of its link to a member. */
-static void what_is_measured(void **state)
+static void what_is_measured(void **)
 {
 	struct net *net = net_new(2, true, seed);
 
-	(void)state;
 	net->nodes[1].wall_ms = 3600 * 1000;
 	net->delay_us = 40000;
 	net_start_all(net);
@@ -611,13 +587,12 @@ static void what_is_measured(void **state)
 	net_free(net);
 }
 
-static void the_list_is_sorted(void **state)
+static void the_list_is_sorted(void **)
 {
 	struct net *net = started(9, true);
 	struct member_info list[8];
 	struct now now = {.mono_us = net->now_us + net->nodes[8].mono_us};
 
-	(void)state;
 	assert_int_equal(members_list(net->nodes[8].m, &now, list, 3), 8);
 	assert_int_equal(members_list(net->nodes[8].m, &now, list, 8), 8);
 	for (size_t i = 0; i < 8; i++)

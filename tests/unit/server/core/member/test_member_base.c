@@ -76,11 +76,10 @@ static void answer_for(struct net *net, unsigned seconds)
 		answer_for_a_moment(net);
 }
 
-static void it_joins(void **state)
+static void it_joins(void **)
 {
 	struct net *net = with_old(1);
 
-	(void)state;
 	assert_string_equal(caught(net, OLD), YES);
 	assert_null(caught(net, OLD));
 	assert_string_equal(caught(net, OLD_ALIVE), QUESTION);
@@ -111,11 +110,10 @@ static uint16_t known(struct net *net, size_t i)
 
 /* Until it has left some envelopes unanswered, it might be a new server, which may own
  * something. */
-static void it_may_be_a_speaker(void **state)
+static void it_may_be_a_speaker(void **)
 {
 	struct net *net = with_old(1);
 
-	(void)state;
 	assert_int_equal(known(net, 0), 2);
 	answer_for(net, 1);
 	assert_int_equal(known(net, 0), 1);
@@ -124,11 +122,10 @@ static void it_may_be_a_speaker(void **state)
 
 /* Two new servers find out within a moment that both understand envelopes. If one stops before
  * that, the other still expects it back. */
-static void speakers_find_each_other(void **state)
+static void speakers_find_each_other(void **)
 {
 	struct net *net = net_new(2, false, seed);
 
-	(void)state;
 	net_start(net, 0, 0);
 	net_start(net, 1, 0);
 	net_run(net, SECOND / 4);
@@ -149,12 +146,11 @@ static void speakers_find_each_other(void **state)
 	net_free(net);
 }
 
-static void it_is_told_who_is_there(void **state)
+static void it_is_told_who_is_there(void **)
 {
 	struct net *net = with_old(3);
 	unsigned seen[2] = {0, 0};
 
-	(void)state;
 	assert_string_equal(caught(net, OLD), YES);
 	/* The other servers may have heard of it by now, and send NEW. */
 	for (const char *hex = caught(net, OLD); hex; hex = caught(net, OLD)) {
@@ -169,11 +165,10 @@ static void it_is_told_who_is_there(void **state)
 }
 
 /* The others hear of the old server by gossip. Each asks it before counting it as a member. */
-static void the_others_meet_it(void **state)
+static void the_others_meet_it(void **)
 {
 	struct net *net = with_old(3);
 
-	(void)state;
 	assert_int_equal(old_state(net, 1), 0);
 	net_forget_caught(net);
 	net_run(net, 3 * SECOND);
@@ -209,11 +204,10 @@ static void it_is_found(struct net *net, const char *new, const char *ask)
 }
 
 /* A server that was cut off when the old one joined hears of it later. */
-static void the_others_are_told_again(void **state)
+static void the_others_are_told_again(void **)
 {
 	struct net *net = net_new(3, false, seed);
 
-	(void)state;
 	net_start_all(net);
 	net_run(net, 10 * SECOND);
 	net->delay_us = 0;
@@ -228,11 +222,10 @@ static void the_others_are_told_again(void **state)
 }
 
 /* The old server says goodbye to all, then comes back and tells only one. */
-static void it_comes_back_to_one(void **state)
+static void it_comes_back_to_one(void **)
 {
 	struct net *net = with_old(2);
 
-	(void)state;
 	it_is_found(net, "050010" IP_2, "10.0.0.2:9000");
 	assert_int_equal(old_state(net, 1), PEER_ALIVE);
 	net_inject(net, OLD, PEER_1, DECO);
@@ -248,12 +241,11 @@ static void it_comes_back_to_one(void **state)
 }
 
 /* A server with a profile is replaced by an old one at the same address, which has none. */
-static void it_has_said_no_profile(void **state)
+static void it_has_said_no_profile(void **)
 {
 	struct net *net = net_new(2, false, seed);
 	struct member_info info;
 
-	(void)state;
 	net_start_all(net);
 	net_run(net, 10 * SECOND);
 	assert_int_equal(net_info(net, 0, 1).profile.replicas, 3);
@@ -269,11 +261,10 @@ static void it_has_said_no_profile(void **state)
 	net_free(net);
 }
 
-static void it_hears_of_newcomers(void **state)
+static void it_hears_of_newcomers(void **)
 {
 	struct net *net = net_new(2, false, seed);
 
-	(void)state;
 	net_start(net, 0, 0);
 	net_inject(net, OLD, PEER_1, NEW_OLD);
 	net_run(net, SECOND / 10);
@@ -288,12 +279,11 @@ static void it_hears_of_newcomers(void **state)
 }
 
 /* This time our server is the newcomer, and the old one its seed. */
-static void it_is_a_seed(void **state)
+static void it_is_a_seed(void **)
 {
 	struct net *net = net_new(1, false, seed);
 	struct node *node = &net->nodes[0];
 
-	(void)state;
 	net_start(net, 0, 0);
 	members_set_seeds(node->m, &old_id, 1);
 	net_run(net, SECOND / 10);
@@ -323,11 +313,10 @@ static void it_is_a_seed(void **state)
 	net_free(net);
 }
 
-static void anybody_may_ask(void **state)
+static void anybody_may_ask(void **)
 {
 	struct net *net = with_old(1);
 
-	(void)state;
 	net_forget_caught(net);
 	net_inject(net, "10.0.9.7:1234", ALIVE_1, QUESTION);
 	net_run(net, SECOND / 100);
@@ -342,11 +331,10 @@ static void anybody_may_ask(void **state)
 	net_free(net);
 }
 
-static void it_falls_silent(void **state)
+static void it_falls_silent(void **)
 {
 	struct net *net = with_old(1);
 
-	(void)state;
 	answer_for(net, 5);
 	net_run(net, 7 * SECOND);
 	assert_int_equal(old_state(net, 0), PEER_SUSPECT);
@@ -373,11 +361,10 @@ static void it_falls_silent(void **state)
 }
 
 /* Each question is worth one answer. */
-static void one_answer_counts_once(void **state)
+static void one_answer_counts_once(void **)
 {
 	struct net *net = with_old(1);
 
-	(void)state;
 	for (unsigned i = 0; i < 3; i++)
 		net_inject(net, OLD_ALIVE, ALIVE_1, ANSWER);
 	net_run(net, 1);
@@ -385,11 +372,10 @@ static void one_answer_counts_once(void **state)
 	net_free(net);
 }
 
-static void it_leaves(void **state)
+static void it_leaves(void **)
 {
 	struct net *net = with_old(1);
 
-	(void)state;
 	answer_for(net, 2);
 	net_inject(net, OLD_ALIVE, PEER_1, DECO); /* not from the port that it is known by */
 	net_inject(net, "10.0.9.2:8471", PEER_1, DECO);
@@ -411,7 +397,7 @@ static void it_leaves(void **state)
 }
 
 /* Refused: a NEW that names another server than its sender, or this server itself. */
-static void refused(void **state)
+static void refused(void **)
 {
 	static const char *const bad[] = {
 		"050010" IP_2,
@@ -422,7 +408,6 @@ static void refused(void **state)
 	};
 	struct net *net = net_new(1, false, seed);
 
-	(void)state;
 	net_start(net, 0, 0);
 	for (size_t i = 0; i < COUNT(bad); i++)
 		net_inject(net, OLD, PEER_1, bad[i]);
@@ -446,11 +431,10 @@ static void refused(void **state)
 }
 
 /* A server with another peer port names it in its NEW. */
-static void another_port(void **state)
+static void another_port(void **)
 {
 	struct net *net = net_new(1, false, seed);
 
-	(void)state;
 	net->delay_us = 0;
 	net_start(net, 0, 0);
 	net_inject(net, "10.0.9.1:9471", PEER_1, "050012" IP_OLD "24ff");
@@ -465,12 +449,11 @@ static void another_port(void **state)
 }
 
 /* The old server gets an envelope at first, and then now and then: it may have been upgraded. */
-static void openings(void **state)
+static void openings(void **)
 {
 	struct net *net = with_old(1);
 	unsigned envelopes = 0, questions = 0;
 
-	(void)state;
 	answer_for(net, 10);
 	for (unsigned i = 0; i < 1000; i++) {
 		const char *hex = net_caught(net, OLD_ALIVE);
@@ -487,7 +470,7 @@ static void openings(void **state)
 }
 
 /* A server with a key accepts none of these messages. */
-static void not_with_a_key(void **state)
+static void not_with_a_key(void **)
 {
 	struct net *net = net_new(1, true, seed);
 	struct node *node = &net->nodes[0];
@@ -501,7 +484,6 @@ static void not_with_a_key(void **state)
 		.datagram_max = NET_DATAGRAM};
 	struct now now = {.mono_us = net->now_us + node->mono_us};
 
-	(void)state;
 	net_start(net, 0, 0);
 	struct mail mail = mail_begin(
 		node->seal, &node->stream, &node->stats, &now, &out, NET_DATAGRAM, MEMBER_OUT);

@@ -22,11 +22,10 @@ static struct net *started(size_t n, bool keyed)
 	return net;
 }
 
-static void the_dead_and_the_stopped_are_forgotten(void **state)
+static void the_dead_and_the_stopped_are_forgotten(void **)
 {
 	struct net *net = started(8, true);
 
-	(void)state;
 	net_stop(net, 3);
 	for (size_t i = 4; i < 8; i++)
 		net_kill(net, i);
@@ -40,11 +39,10 @@ static void the_dead_and_the_stopped_are_forgotten(void **state)
 	net_free(net);
 }
 
-static void too_few_forget_nobody(void **state)
+static void too_few_forget_nobody(void **)
 {
 	struct net *net = started(5, true);
 
-	(void)state;
 	net_remember(net, 2);
 	for (size_t i = 2; i < 5; i++)
 		net_kill(net, i);
@@ -59,11 +57,10 @@ static void too_few_forget_nobody(void **state)
 	net_free(net);
 }
 
-static void a_server_that_owns_nothing_does_not_count(void **state)
+static void a_server_that_owns_nothing_does_not_count(void **)
 {
 	struct net *net = started(4, true);
 
-	(void)state;
 	members_set_leaving(net->nodes[2].m, true, true);
 	net_kill(net, 3);
 	net_run(net, 2 * FORGET);
@@ -71,9 +68,8 @@ static void a_server_that_owns_nothing_does_not_count(void **state)
 	net_free(net);
 }
 
-static void a_forgotten_server_returns(void **state)
+static void a_forgotten_server_returns(void **)
 {
-	(void)state;
 	for (size_t keyed = 0; keyed < 2; keyed++) {
 		struct net *net = started(4, keyed);
 		net_remember(net, 3);
@@ -88,11 +84,10 @@ static void a_forgotten_server_returns(void **state)
 
 /* The halves forget each other. In every other case all servers then restart. Nobody is declared
  * dead or forgotten when the halves meet, whatever their lists say. */
-static void a_long_split(void **state)
+static void a_long_split(void **)
 {
 	static const size_t sizes[] = {6, 20};
 
-	(void)state;
 	for (size_t k = 0; k < 8; k++) {
 		struct net *net = started(sizes[k / 4], k % 2);
 		size_t half = net->count / 2;
@@ -118,11 +113,10 @@ static void a_long_split(void **state)
 }
 
 /* It has the key, but an empty disk and no seeds. */
-static void a_new_server_at_a_forgotten_address_is_left_alone(void **state)
+static void a_new_server_at_a_forgotten_address_is_left_alone(void **)
 {
 	struct net *net = started(4, true);
 
-	(void)state;
 	net_kill(net, 3);
 	net_run(net, 2 * FORGET);
 	net_start(net, 3, 3);
@@ -132,12 +126,11 @@ static void a_new_server_at_a_forgotten_address_is_left_alone(void **state)
 	net_free(net);
 }
 
-static void a_new_server_does_not_wait_for_a_forgotten_seed(void **state)
+static void a_new_server_does_not_wait_for_a_forgotten_seed(void **)
 {
 	struct net *net = started(5, true);
 	struct addr unmet[MEMBER_HINTS];
 
-	(void)state;
 	net_kill(net, 3);
 	net_kill(net, 4);
 	net_run(net, 2 * FORGET);
@@ -149,12 +142,11 @@ static void a_new_server_does_not_wait_for_a_forgotten_seed(void **state)
 	net_free(net);
 }
 
-static void only_the_last_that_left_are_kept(void **state)
+static void only_the_last_that_left_are_kept(void **)
 {
 	struct scene s = scene_of(1, test_seed());
 	static uint8_t memory[MEMBER_MEMORY];
 
-	(void)state;
 	for (unsigned i = 1; i <= MEMBER_LEFT_MAX + 10; i++) {
 		struct addr id = net_addr("10.0.200.0:8471");
 		id.ip.b[15] = (uint8_t)i;

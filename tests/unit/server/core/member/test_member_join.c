@@ -8,13 +8,12 @@
 
 static uint64_t seed;
 
-static void goodbyes(void **state)
+static void goodbyes(void **)
 {
 	struct scene s = scene_of(2, seed);
 	struct msg deco = {.type = MSG_DECO};
 	struct addr z = net_addr("10.0.9.3:8471");
 
-	(void)state;
 	net_packet_base(s.net, 0, &z, 1, &deco); /* not a member */
 	assert_int_equal(net_total(s.net, STATS_DECO_REFUSED), 1);
 	net_packet_base(s.net, 0, &y_id, Y_START, &deco);
@@ -48,13 +47,12 @@ static void goodbyes(void **state)
 }
 
 /* A server that was drained is gone for good when it stops. */
-static void a_goodbye_for_good(void **state)
+static void a_goodbye_for_good(void **)
 {
 	struct scene s = scene_of(2, seed);
 	struct msg deco = {.type = MSG_DECO};
 	struct peer_entry e = update(&y_id, PEER_ALIVE, INC + 1, Y_START);
 
-	(void)state;
 	e.has_profile = true;
 	e.profile = (struct peer_profile){
 		.weight = 10, .replicas = 3, .quorum = 2, .client_port = 1, .keepalive_port = 2};
@@ -67,12 +65,11 @@ static void a_goodbye_for_good(void **state)
 }
 
 /* The last server of a cluster does not wait for dropped seeds, not even months later. */
-static void a_seed_that_has_left(void **state)
+static void a_seed_that_has_left(void **)
 {
 	struct scene s = scene_of(1, seed);
 	struct msg deco = {.type = MSG_DECO};
 
-	(void)state;
 	members_set_seeds(s.m, &x_id, 1);
 	net_packet_base(s.net, 0, &x_id, X_START, &deco);
 	assert_int_equal(net_drop(s.net, 0, &x_id), 0);
@@ -93,13 +90,12 @@ static struct msg new_msg(enum msg_type type, const struct addr *id)
 	return msg;
 }
 
-static void only_its_own_new(void **state)
+static void only_its_own_new(void **)
 {
 	struct scene s = scene_of(1, seed);
 	struct addr z = net_addr("10.0.9.3:8471");
 	struct msg msg = new_msg(MSG_NEW, &z), yes = {.type = MSG_YES};
 
-	(void)state;
 	net_packet_base(s.net, 0, &x_id, X_START, &msg);
 	msg = new_msg(MSG_NEW, &s.id);
 	net_packet_base(s.net, 0, &x_id, X_START, &msg);
@@ -110,12 +106,11 @@ static void only_its_own_new(void **state)
 	net_free(s.net);
 }
 
-static void yes_once(void **state)
+static void yes_once(void **)
 {
 	struct scene s = scene_of(0, seed);
 	struct msg yes = {.type = MSG_YES};
 
-	(void)state;
 	members_set_seeds(s.m, &y_id, 1);
 	net_run(s.net, SECOND / 10);
 	net_packet_base(s.net, 0, &y_id, Y_START, &yes);
@@ -130,12 +125,11 @@ static void yes_once(void **state)
 	net_free(s.net);
 }
 
-static void too_late_a_yes(void **state)
+static void too_late_a_yes(void **)
 {
 	struct scene s = scene_of(0, seed);
 	struct msg yes = {.type = MSG_YES};
 
-	(void)state;
 	assert_int_equal(members_add(s.m, &y_id), 0);
 	net_run(s.net, 10 * MINUTE);
 	net_packet_base(s.net, 0, &y_id, Y_START, &yes);
@@ -146,12 +140,11 @@ static void too_late_a_yes(void **state)
 
 /* A late YES does not count even from a seed. The server asks its seeds for ever, but not all the
  * time. */
-static void a_seed_that_is_late(void **state)
+static void a_seed_that_is_late(void **)
 {
 	struct scene s = scene_of(0, seed);
 	struct msg yes = {.type = MSG_YES};
 
-	(void)state;
 	members_set_seeds(s.m, &y_id, 1);
 	net_run(s.net, 10 * MINUTE);
 	net_forget_caught(s.net);
@@ -168,11 +161,10 @@ static void a_seed_that_is_late(void **state)
 }
 
 /* The seed may have been silent because it did not have the old key. */
-static void new_keys_are_tried_at_once(void **state)
+static void new_keys_are_tried_at_once(void **)
 {
 	struct scene s = scene_of(0, seed);
 
-	(void)state;
 	members_set_seeds(s.m, &y_id, 1);
 	net_run(s.net, 10 * MINUTE);
 	net_forget_caught(s.net);
@@ -196,14 +188,13 @@ static size_t silent_seeds(struct scene *s, struct member_seed out[static MEMBER
 
 /* A silent seed is reported even when others answer. After it was a member and was dropped, its
  * time starts anew. */
-static void a_seed_that_never_answers(void **state)
+static void a_seed_that_never_answers(void **)
 {
 	struct scene s = scene_of(1, seed);
 	struct member_seed silent[MEMBER_HINTS];
 	struct addr z = net_addr("10.0.9.3:8471"), both[] = {z, x_id}, unmet[MEMBER_HINTS];
 	struct msg deco = {.type = MSG_DECO};
 
-	(void)state;
 	members_set_seeds(s.m, both, 2);
 	net_run(s.net, 290 * SECOND);
 	assert_int_equal(silent_seeds(&s, silent), 0);
@@ -235,14 +226,13 @@ static void a_seed_that_never_answers(void **state)
 }
 
 /* A server that becomes a member before it has answered a NEW is sent no other. */
-static void a_hint_that_is_met(void **state)
+static void a_hint_that_is_met(void **)
 {
 	struct scene s = scene_of(1, seed);
 	struct msg msg = new_msg(MSG_NEW_SERV, &y_id);
 	struct peer_entry e = {.id = y_id, .state = PEER_ALIVE, .incarnation = 4, .start = 5};
 	const char *text;
 
-	(void)state;
 	net_packet_base(s.net, 0, &x_id, X_START, &msg);
 	net_run(s.net, SECOND / 100);
 	text = net_caught(s.net, Y_TEXT);
@@ -256,7 +246,7 @@ static void a_hint_that_is_met(void **state)
 	net_free(s.net);
 }
 
-static void hints_that_are_none(void **state)
+static void hints_that_are_none(void **)
 {
 	static const char *const bad[] = {"10.0.0.1:8471", X_TEXT, "0.0.0.0:8471", "224.0.0.1:8471",
 		"255.255.255.255:8471", "127.0.0.1:8471", "[::1]:8471", "[::]:8471",
@@ -264,7 +254,6 @@ static void hints_that_are_none(void **state)
 	struct scene s = scene_of(1, seed);
 	struct addr none = {.ip = net_addr("10.0.9.9:1").ip, .port = 0};
 
-	(void)state;
 	net_run(s.net, 2 * SECOND);
 	for (size_t i = 0; i <= COUNT(bad); i++) {
 		struct addr id = i < COUNT(bad) ? net_addr(bad[i]) : none;
@@ -293,12 +282,11 @@ static unsigned news_caught(struct net *net)
 }
 
 /* Hints at ten thousand servers that do not exist. */
-static void a_storm_of_hints(void **state)
+static void a_storm_of_hints(void **)
 {
 	struct scene s = scene_of(1, seed);
 	uint64_t epoch = members_epoch(s.m);
 
-	(void)state;
 	for (unsigned i = 0; i < 10000; i++) {
 		struct addr id = net_addr("10.7.0.0:8471");
 		id.ip.b[14] = (uint8_t)(i >> 8);
@@ -319,11 +307,10 @@ static void a_storm_of_hints(void **state)
 
 /* There are more members than places. Dead ones make room, live ones stay, and the rest is
  * refused. */
-static void all_places_taken(void **state)
+static void all_places_taken(void **)
 {
 	struct scene s = scene_of(1, seed);
 
-	(void)state;
 	for (unsigned i = 0; i < 3000; i++) {
 		struct addr id = net_addr("10.1.0.0:8471");
 		id.ip.b[14] = (uint8_t)(i >> 8);
@@ -439,13 +426,12 @@ static void any_base(struct net *net, struct rng *rng)
 
 /* Whatever others say, the server keeps its invariants, sends little, and does not forget
  * itself. */
-static void anything_said(void **state)
+static void anything_said(void **)
 {
 	struct scene s = scene_of(2, seed);
 	const uint64_t rounds = (uint64_t)test_size(6000, 30000);
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, seed);
 	for (uint64_t i = 0; i < rounds; i++) {
 		if (rng_below(&rng, 4) == 0)

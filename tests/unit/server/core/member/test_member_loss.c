@@ -21,9 +21,8 @@ static struct net *started(size_t n, bool keyed)
 }
 
 /* For up to an hour 30 % of all datagrams get lost, and no server is declared dead. */
-static void an_hour_of_loss(void **state)
+static void an_hour_of_loss(void **)
 {
-	(void)state;
 	for (size_t keyed = 0; keyed < 2; keyed++) {
 		struct net *net = started(5, keyed);
 		net->loss = 30;
@@ -38,9 +37,8 @@ static void an_hour_of_loss(void **state)
 	}
 }
 
-static void joining_through_loss(void **state)
+static void joining_through_loss(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < 10; i++) {
 		struct net *net = net_new(5, i % 2, seed + i);
 		net->loss = 30;
@@ -52,11 +50,10 @@ static void joining_through_loss(void **state)
 	}
 }
 
-static void death_through_loss(void **state)
+static void death_through_loss(void **)
 {
 	struct net *net = started(8, true);
 
-	(void)state;
 	net->loss = 30;
 	net_kill(net, 7);
 	net_run(net, 20 * SECOND);
@@ -77,12 +74,11 @@ static uint64_t epochs(struct net *net)
 }
 
 /* Datagrams from server 0 to server 1 are lost, the others arrive. */
-static void half_a_link(void **state)
+static void half_a_link(void **)
 {
 	struct net *net = started(5, true);
 	uint64_t before = epochs(net);
 
-	(void)state;
 	net->cut[0][1] = true;
 	net_run(net, 30 * SECOND);
 	assert_int_equal(net_info(net, 0, 1).link, MEMBER_LINK_HALF_IN);
@@ -100,11 +96,10 @@ static void half_a_link(void **state)
 
 /* A server that was away for long gets a good link as soon as it is back. The others must not
  * report a firewall. */
-static void back_with_a_good_link(void **state)
+static void back_with_a_good_link(void **)
 {
 	struct net *net = started(3, true);
 
-	(void)state;
 	for (size_t k = 0; k < 2; k++)
 		net->cut[k][2] = net->cut[2][k] = true;
 	net_run(net, MINUTE);
@@ -135,7 +130,7 @@ static void assert_closed(struct net *net, enum member_closed at_first, enum mem
 }
 
 /* A firewall at the last server closes one of its own ports, or one of the others', or both. */
-static void a_closed_port(void **state)
+static void a_closed_port(void **)
 {
 	static const struct {
 		uint16_t in, out;
@@ -150,7 +145,6 @@ static void a_closed_port(void **state)
 	};
 	static const size_t sizes[] = {2, 5, 9};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(sizes) * COUNT(cases); i++) {
 		struct net *net = started(sizes[i % COUNT(sizes)], true);
 		size_t last = net->count - 1, c = i / COUNT(sizes);
@@ -172,11 +166,10 @@ static void a_closed_port(void **state)
 }
 
 /* Only its own questions and their answers get through. */
-static void both_ports_closed(void **state)
+static void both_ports_closed(void **)
 {
 	static const size_t sizes[] = {2, 5, 9};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(sizes); i++) {
 		struct net *net = started(sizes[i], true);
 		size_t last = net->count - 1;
@@ -196,11 +189,10 @@ static void both_ports_closed(void **state)
 }
 
 /* Lost datagrams, and servers that come and go, do not look like a closed port. */
-static void no_closed_port(void **state)
+static void no_closed_port(void **)
 {
 	struct net *net = started(5, true);
 
-	(void)state;
 	for (unsigned s = 0, each = (unsigned)test_size(120, 600); s < 6 * each; s++) {
 		net->loss = s / each * 2;
 		if (s % 60 == 0)
@@ -217,11 +209,10 @@ static void no_closed_port(void **state)
 
 /* This server sends but receives nothing. The others declare it dead as soon as a silent one, and
  * know why. */
-static void deaf(void **state)
+static void deaf(void **)
 {
 	static const size_t sizes[] = {2, 3, 8};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(sizes); i++) {
 		struct net *net = started(sizes[i], true);
 		size_t last = net->count - 1;
@@ -243,12 +234,11 @@ static void deaf(void **state)
 	}
 }
 
-static void a_whole_link(void **state)
+static void a_whole_link(void **)
 {
 	struct net *net = started(5, true);
 	uint64_t before = epochs(net);
 
-	(void)state;
 	net_cut(net, 0, 1, true);
 	net_run(net, 10 * MINUTE);
 	assert_int_equal(net_info(net, 0, 1).link, MEMBER_LINK_THROUGH);
@@ -258,9 +248,8 @@ static void a_whole_link(void **state)
 }
 
 /* A server misses a question or two, and dies. Nobody blames a firewall. */
-static void slow_and_then_dead(void **state)
+static void slow_and_then_dead(void **)
 {
-	(void)state;
 	for (uint64_t i = 0; i < 20; i++) {
 		struct net *net = started(3, true);
 		net->cut[0][2] = true;
@@ -278,11 +267,10 @@ static void slow_and_then_dead(void **state)
 }
 
 /* All other links lose datagrams as well. */
-static void half_a_link_and_loss(void **state)
+static void half_a_link_and_loss(void **)
 {
 	struct net *net = started(5, true);
 
-	(void)state;
 	net->cut[0][1] = true;
 	net->loss = 20;
 	net_run(net, 10 * MINUTE);
@@ -290,11 +278,10 @@ static void half_a_link_and_loss(void **state)
 	net_free(net);
 }
 
-static void a_short_sleep(void **state)
+static void a_short_sleep(void **)
 {
 	struct net *net = started(5, true);
 
-	(void)state;
 	for (unsigned i = 0; i < 20; i++) {
 		net_pause(net, 2);
 		net_run(net, 3 * SECOND);
@@ -309,11 +296,10 @@ static void a_short_sleep(void **state)
 
 /* The others declare the sleeping server dead. When it wakes it accuses none of them, and is soon
  * back. */
-static void a_long_sleep(void **state)
+static void a_long_sleep(void **)
 {
 	static const size_t sizes[] = {2, 5, 20};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(sizes); i++) {
 		struct net *net = started(sizes[i], true);
 		struct node *node = &net->nodes[1];
@@ -332,9 +318,8 @@ static void a_long_sleep(void **state)
 
 /* Server 0 has a question open when server 1 goes. Much later that one is back with a new start.
  * Server 0 ran all the time, and must not think that it stood still. */
-static void an_old_question_is_no_sleep(void **state)
+static void an_old_question_is_no_sleep(void **)
 {
-	(void)state;
 	for (size_t keyed = 0; keyed < 2; keyed++) {
 		struct net *net = started(5, keyed);
 		for (unsigned i = 0; i < 3; i++) {
@@ -354,11 +339,10 @@ static void an_old_question_is_no_sleep(void **state)
 }
 
 /* The administrator's order comes between two ticks, at any distance from the last one. */
-static void dropping_a_peer_is_no_sleep(void **state)
+static void dropping_a_peer_is_no_sleep(void **)
 {
 	struct net *net = started(2, true);
 
-	(void)state;
 	for (unsigned i = 0; i < 50; i++) {
 		assert_int_equal(net_drop(net, 0, &net->nodes[1].id), 0);
 		net_run(net, 3 * SECOND + SECOND / 10);
@@ -369,11 +353,10 @@ static void dropping_a_peer_is_no_sleep(void **state)
 }
 
 /* All servers sleep, as when a host stops its virtual machines. None of them accuses another. */
-static void all_sleep(void **state)
+static void all_sleep(void **)
 {
 	struct net *net = started(5, true);
 
-	(void)state;
 	for (size_t i = 0; i < 5; i++)
 		net_pause(net, i);
 	net_run(net, HOUR);
@@ -385,11 +368,10 @@ static void all_sleep(void **state)
 	net_free(net);
 }
 
-static void a_split(void **state)
+static void a_split(void **)
 {
 	static const size_t sizes[] = {5, 20};
 
-	(void)state;
 	for (size_t i = 0; i < 2 * COUNT(sizes); i++) {
 		struct net *net = started(sizes[i / 2], i % 2);
 		size_t part = net->count / 2;
@@ -408,12 +390,11 @@ static void a_split(void **state)
 
 /* Being cut off once has no consequences. A server that is cut off again and again owns nothing for
  * a while. */
-static void flapping(void **state)
+static void flapping(void **)
 {
 	struct net *net = started(5, true);
 	unsigned held = 0;
 
-	(void)state;
 	for (unsigned flap = 0; flap < 6; flap++) {
 		for (size_t i = 0; i < 4; i++)
 			net_cut(net, i, 4, true);
@@ -434,11 +415,10 @@ static void flapping(void **state)
 
 /* All servers are cut off from each other again and again. Each time the links are back, enough of
  * them may own partitions. */
-static void somebody_owns(void **state)
+static void somebody_owns(void **)
 {
 	struct net *net = started(5, true);
 
-	(void)state;
 	for (unsigned flap = 0; flap < 6; flap++) {
 		unsigned own = 0;
 		for (size_t i = 0; i < 5; i++)
@@ -458,9 +438,8 @@ static void somebody_owns(void **state)
 }
 
 /* Random faults for some minutes, and then a minute without any. */
-static void anything(void **state)
+static void anything(void **)
 {
-	(void)state;
 	for (size_t round = 0; round < (size_t)test_size(3, 12); round++) {
 		struct net *net = net_new(2 + (size_t)(seed + round) % 9, round % 2, seed + round);
 		struct rng rng;
@@ -499,11 +478,10 @@ static void anything(void **state)
 }
 
 /* What a server sends by itself is bounded, however large the cluster is. */
-static void quiet_when_all_is_well(void **state)
+static void quiet_when_all_is_well(void **)
 {
 	static const size_t sizes[] = {5, 20};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(sizes); i++) {
 		struct net *net = started(sizes[i], true);
 		size_t asked = net->count <= 9 ? net->count - 1 : 4;

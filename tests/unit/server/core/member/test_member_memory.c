@@ -58,11 +58,10 @@ static bool all_bootstrapped(struct net *net)
 }
 
 /* A server that finds all of its seeds need not wait for others. */
-static void soon_bootstrapped(void **state)
+static void soon_bootstrapped(void **)
 {
 	struct net *net = started(3, true);
 
-	(void)state;
 	net_restart(net, 2);
 	assert_false(net_bootstrapped(net, 2));
 	assert_true(net_until(net, all_bootstrapped, SECOND) < SECOND / 2);
@@ -71,11 +70,10 @@ static void soon_bootstrapped(void **state)
 
 /* The others are so busy that each answer takes a while. Once one has answered, this server waits
  * for what they know. In some rounds each first answer takes too long, and it waits for nobody. */
-static void busy_others(void **state)
+static void busy_others(void **)
 {
 	int answered = 0;
 
-	(void)state;
 	for (int i = 0; i < 40; i++, seed++) {
 		struct net *net = started(3, true);
 		net->delay_us = SECOND * 3 / 10;
@@ -101,11 +99,10 @@ static struct view *view_of(struct net *net, size_t i)
 }
 
 /* All servers were off, and one is back. It knows that the others exist and are only away. */
-static void who_was_there_is_remembered(void **state)
+static void who_was_there_is_remembered(void **)
 {
 	struct net *net = started(4, true);
 
-	(void)state;
 	net_remember(net, 0);
 	for (size_t i = 0; i < 4; i++)
 		net_stop(net, i);
@@ -132,9 +129,8 @@ static void who_was_there_is_remembered(void **state)
 }
 
 /* All servers were stopped, server 0 last. Two are back, and server 1 has lost its disk. */
-static void who_was_stopped_is_told_at_once(void **state)
+static void who_was_stopped_is_told_at_once(void **)
 {
-	(void)state;
 	for (uint64_t pause = 0; pause <= 4 * SECOND; pause += 2 * SECOND) {
 		struct net *net = started(5, true);
 		for (size_t i = 1; i < 5; i++)
@@ -152,11 +148,10 @@ static void who_was_stopped_is_told_at_once(void **state)
 }
 
 /* All servers lose their power, and two come back. Then server 4 comes, which is new. */
-static void a_new_server_is_told_at_once(void **state)
+static void a_new_server_is_told_at_once(void **)
 {
 	struct net *net = net_new(5, true, seed);
 
-	(void)state;
 	for (size_t i = 0; i < 4; i++)
 		net_start(net, i, 0);
 	net_run(net, MINUTE);
@@ -175,13 +170,12 @@ static void a_new_server_is_told_at_once(void **state)
 }
 
 /* The disk can be read only after the server has run alone for a while. */
-static void what_comes_late_is_remembered_too(void **state)
+static void what_comes_late_is_remembered_too(void **)
 {
 	struct net *net = started(4, true);
 	struct node *first = &net->nodes[0];
 	uint8_t late[MEMBER_MEMORY];
 
-	(void)state;
 	net_remember(net, 0);
 	struct span memory = {late, first->memory_len};
 	memcpy(late, first->memory, first->memory_len);
@@ -214,11 +208,10 @@ static bool first_has_said_all(struct net *net)
 }
 
 /* Server 0 told its profile while the others were away. It tells them again when they are back. */
-static void who_comes_back_hears_of_whom_it_finds(void **state)
+static void who_comes_back_hears_of_whom_it_finds(void **)
 {
 	struct net *net = started(4, true);
 
-	(void)state;
 	for (size_t i = 0; i < 4; i++) {
 		net_remember(net, i);
 		net_stop(net, i);
@@ -238,9 +231,8 @@ static void who_comes_back_hears_of_whom_it_finds(void **state)
 
 /* Server 2 was stopped and server 3 killed when server 0 restarts, with and without a server that
  * tells it of them. */
-static void who_was_stopped_is_remembered(void **state)
+static void who_was_stopped_is_remembered(void **)
 {
-	(void)state;
 	for (int alone = 0; alone < 2; alone++) {
 		struct net *net = started(4, true);
 		net_kill(net, 3);
@@ -277,11 +269,10 @@ static void who_was_stopped_is_remembered(void **state)
 }
 
 /* What others know replaces what the server remembers, and the server accuses none of them. */
-static void what_is_remembered_is_no_accusation(void **state)
+static void what_is_remembered_is_no_accusation(void **)
 {
 	struct net *net = started(5, true);
 
-	(void)state;
 	net_remember(net, 4);
 	net_restart(net, 4);
 	net_until(net, all_settled, 4 * SECOND);
@@ -293,11 +284,10 @@ static void what_is_remembered_is_no_accusation(void **state)
 
 /* A server that was away when another was dropped hears of that, and does not bring the other
  * back. */
-static void gone_for_good_is_remembered(void **state)
+static void gone_for_good_is_remembered(void **)
 {
 	struct net *net = started(4, true);
 
-	(void)state;
 	net_remember(net, 0);
 	net_kill(net, 0);
 	net_kill(net, 3);
@@ -315,11 +305,10 @@ static void gone_for_good_is_remembered(void **state)
 }
 
 /* Without keys a server that meets another anew does not know at once when that one started. */
-static void stopped_again_at_once(void **state)
+static void stopped_again_at_once(void **)
 {
 	struct net *net = started(3, false);
 
-	(void)state;
 	for (uint64_t step = 0; step < 400; step++) {
 		net_remember(net, 1);
 		net_kill(net, 1);
@@ -332,11 +321,10 @@ static void stopped_again_at_once(void **state)
 }
 
 /* The administrator drops a server that has just lost its power, before the others have noticed. */
-static void dropped_before_it_is_dead(void **state)
+static void dropped_before_it_is_dead(void **)
 {
 	struct net *net = started(4, true);
 
-	(void)state;
 	net_kill(net, 3);
 	net_run(net, net->delay_us + 1); /* an answer that is on its way would count */
 	assert_int_equal(net_state(net, 1, 3), PEER_ALIVE);
@@ -356,11 +344,10 @@ static void dropped_before_it_is_dead(void **state)
 
 /* Server 0 remembers that server 3 was dropped, and missed that it came back. It must accept what
  * the others remember. */
-static void back_for_good_is_remembered(void **state)
+static void back_for_good_is_remembered(void **)
 {
 	struct net *net = started(4, true);
 
-	(void)state;
 	net_kill(net, 3);
 	net_until(net, last_is_dead, 13 * SECOND);
 	assert_int_equal(net_drop(net, 1, &net->nodes[3].id), 0);
@@ -382,12 +369,11 @@ static void back_for_good_is_remembered(void **state)
 }
 
 /* A server comes back with the same disk but another address. All forget the old address. */
-static void a_new_address(void **state)
+static void a_new_address(void **)
 {
 	struct net *net = started(4, true);
 	struct node *old = &net->nodes[2], *new = &net->nodes[3];
 
-	(void)state;
 	net_kill(net, 3);
 	net_until(net, last_is_dead, 13 * SECOND);
 	net_remember(net, 2);
@@ -405,9 +391,8 @@ static void a_new_address(void **state)
 
 /* Server 2 comes back as server 3, and its disk can be read only when the others have told it of
  * its old address. Unless another server runs there by now, all forget that address. */
-static void a_new_address_and_a_late_disk(void **state)
+static void a_new_address_and_a_late_disk(void **)
 {
-	(void)state;
 	for (int reused = 0; reused < 2; reused++) {
 		struct net *net = started(4, true);
 		struct node *old = &net->nodes[2], *new = &net->nodes[3];
@@ -434,12 +419,11 @@ static void a_new_address_and_a_late_disk(void **state)
 }
 
 /* A damaged memory changes nothing. */
-static void a_bad_memory(void **state)
+static void a_bad_memory(void **)
 {
 	struct net *net = started(3, true);
 	uint8_t good[MEMBER_MEMORY];
 
-	(void)state;
 	net_remember(net, 0);
 	size_t len = net->nodes[0].memory_len;
 	memcpy(good, net->nodes[0].memory, len);

@@ -8,12 +8,11 @@
 
 static uint64_t seed;
 
-static void an_update_makes_a_member(void **state)
+static void an_update_makes_a_member(void **)
 {
 	struct scene s = scene_of(1, seed);
 	struct addr z = net_addr("10.0.9.3:8471"), old = net_addr("10.0.9.4:8471");
 
-	(void)state;
 	tell(s.net, update(&z, PEER_ALIVE, 5, 6));
 	struct member_info info = net_info_of(s.net, 0, &z);
 	assert_int_equal(info.state, PEER_ALIVE);
@@ -28,12 +27,11 @@ static void an_update_makes_a_member(void **state)
 	net_free(s.net);
 }
 
-static void who_left_is_not_met(void **state)
+static void who_left_is_not_met(void **)
 {
 	struct scene s = scene_of(1, seed);
 	struct addr z = net_addr("10.0.9.3:8471");
 
-	(void)state;
 	tell(s.net, update(&z, PEER_LEFT, 5, 6));
 	assert_int_equal(net_known(s.net, 0), 1);
 	tell(s.net, update(&z, PEER_DEAD, 5, 6));
@@ -41,12 +39,11 @@ static void who_left_is_not_met(void **state)
 	net_free(s.net);
 }
 
-static void incarnations(void **state)
+static void incarnations(void **)
 {
 	struct scene s = scene_of(1, seed);
 	struct addr z = net_addr("10.0.9.3:8471");
 
-	(void)state;
 	tell(s.net, update(&z, PEER_ALIVE, 10, 6));
 	tell(s.net, update(&z, PEER_SUSPECT, 9, 6)); /* stale */
 	assert_int_equal(state_of(s.net, &z), PEER_ALIVE);
@@ -71,12 +68,11 @@ static void incarnations(void **state)
 	net_free(s.net);
 }
 
-static void leaps(void **state)
+static void leaps(void **)
 {
 	struct scene s = scene_of(1, seed);
 	struct addr z = net_addr("10.0.9.3:8471");
 
-	(void)state;
 	tell(s.net, update(&z, PEER_ALIVE, 10, 6));
 	tell(s.net, update(&z, PEER_SUSPECT, 10 + MEMBER_LEAP + 1, 6));
 	tell(s.net, update(&z, PEER_ALIVE, UINT32_MAX, 7));
@@ -95,12 +91,11 @@ static void leaps(void **state)
 }
 
 /* The result does not depend on the order in which entries arrive. */
-static void any_order(void **state)
+static void any_order(void **)
 {
 	static const enum peer_state states[] = {PEER_ALIVE, PEER_SUSPECT, PEER_DEAD, PEER_LEFT};
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, seed);
 	for (unsigned round = 0; round < 50; round++) {
 		struct peer_entry updates[60];
@@ -136,12 +131,11 @@ static void any_order(void **state)
 	}
 }
 
-static void a_wrong_update_about_us(void **state)
+static void a_wrong_update_about_us(void **)
 {
 	static const enum peer_state states[] = {PEER_SUSPECT, PEER_DEAD, PEER_LEFT};
 	struct scene s = scene_of(1, seed);
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(states); i++) {
 		struct peer_entry e;
 		net_forget_caught(s.net);
@@ -175,12 +169,11 @@ static void a_wrong_update_about_us(void **state)
 
 /* Made-up updates can raise the incarnation to the highest one that others believe. There it stays,
  * also when the server has something new to say. */
-static void the_highest_incarnation(void **state)
+static void the_highest_incarnation(void **)
 {
 	const uint32_t highest = UINT32_MAX - 1;
 	struct scene s = scene_of(1, seed);
 
-	(void)state;
 	for (uint32_t inc = s.incarnation; inc < highest;) {
 		inc = highest - inc > INT32_MAX ? inc + INT32_MAX : highest;
 		tell(s.net, update(&s.id, PEER_ALIVE, inc, s.start + 1));
@@ -197,13 +190,12 @@ static void the_highest_incarnation(void **state)
 
 /* The server has just heard Y, so it does not believe that Y is dead, and tells Y about the
  * error. */
-static void dead_and_heard(void **state)
+static void dead_and_heard(void **)
 {
 	struct scene s = scene_of(2, seed);
 	struct peer_entry e;
 	struct peer_msg msg;
 
-	(void)state;
 	tell(s.net, update(&y_id, PEER_DEAD, INC, Y_START));
 	assert_int_equal(state_of(s.net, &y_id), PEER_SUSPECT);
 	net_run(s.net, SECOND / 10);
@@ -222,12 +214,11 @@ static void dead_and_heard(void **state)
 
 /* What others say is not enough to declare a server dead. It must also leave this server's own
  * questions unanswered. */
-static void hearsay(void **state)
+static void hearsay(void **)
 {
 	struct scene s = scene_of(1, seed);
 	struct addr z = net_addr("10.0.9.3:8471");
 
-	(void)state;
 	net_run(s.net, SECOND / 2);
 	tell(s.net, update(&z, PEER_ALIVE, 3, 4));
 	tell(s.net, update(&z, PEER_SUSPECT, 3, 4));
@@ -239,12 +230,11 @@ static void hearsay(void **state)
 }
 
 /* X does not know what is said of it, so the answer to its question tells it. */
-static void behind(void **state)
+static void behind(void **)
 {
 	struct scene s = scene_of(1, seed);
 	struct peer_entry e;
 
-	(void)state;
 	tell(s.net, update(&x_id, PEER_ALIVE, INC + 5, X_START));
 	net_forget_caught(s.net);
 	own_incarnation(s.net); /* X asks with its old incarnation, INC */
@@ -253,12 +243,11 @@ static void behind(void **state)
 	net_free(s.net);
 }
 
-static void a_profile(void **state)
+static void a_profile(void **)
 {
 	struct scene s = scene_of(2, seed);
 	struct peer_entry e = update(&y_id, PEER_ALIVE, INC, Y_START);
 
-	(void)state;
 	assert_int_equal(net_info_of(s.net, 0, &y_id).profile.client_port, 0);
 	uint64_t digest = members_digest(s.m), epoch = members_epoch(s.m);
 	e.has_profile = true;
@@ -292,12 +281,11 @@ static void a_profile(void **state)
 
 /* The other server's digest never becomes the same. The server goes on asking for pages, but not
  * often. */
-static void a_digest_that_never_fits(void **state)
+static void a_digest_that_never_fits(void **)
 {
 	struct scene s = scene_of(1, seed);
 	unsigned syncs = 0;
 
-	(void)state;
 	net_run(s.net, 5 * SECOND);
 	for (unsigned i = 0; i < 600; i++) {
 		struct peer_msg msg = {.type = PEER_ROSTER, .roster = {.last = 1}};
@@ -313,12 +301,11 @@ static void a_digest_that_never_fits(void **state)
 }
 
 /* The server soon asks a member whose digest differs from all others. */
-static void one_that_differs(void **state)
+static void one_that_differs(void **)
 {
 	struct scene s = scene_of(2, seed);
 	struct peer_msg msg, page = {.type = PEER_ROSTER, .roster = {.last = 1}};
 
-	(void)state;
 	for (unsigned i = 0; i < 100; i++) {
 		msg = beat_msg(INC, 1);
 		msg.beat.view = members_digest(s.m);
@@ -337,7 +324,7 @@ static void one_that_differs(void **state)
 	net_free(s.net);
 }
 
-static void a_roster(void **state)
+static void a_roster(void **)
 {
 	struct scene s = scene_of(2, seed);
 	uint8_t bytes[256];
@@ -347,7 +334,6 @@ static void a_roster(void **state)
 			  dead = update(&y_id, PEER_DEAD, INC, Y_START);
 	struct peer_msg page = {.type = PEER_ROSTER}, msg;
 
-	(void)state;
 	peer_write_entry(&w, &dead);
 	peer_write_entry(&w, &e);
 	page.roster.entries = (struct span){bytes, writer_used(&w)};
@@ -387,12 +373,11 @@ static void a_roster(void **state)
 	net_free(s.net);
 }
 
-static void pages_are_limited(void **state)
+static void pages_are_limited(void **)
 {
 	struct scene s = scene_of(1, seed);
 	struct peer_msg msg = {.type = PEER_SYNC}, page;
 
-	(void)state;
 	for (unsigned i = 0; i < 3 * MEMBER_PAGES_S; i++)
 		net_packet(s.net, 0, &x_id, X_START, &msg, 1);
 	assert_int_equal(net_total(s.net, STATS_SYNCS_REFUSED), 2 * MEMBER_PAGES_S);
@@ -405,13 +390,12 @@ static void pages_are_limited(void **state)
 }
 
 /* The pages have all members, in the order of their ids. */
-static void pages(void **state)
+static void pages(void **)
 {
 	struct scene s = scene_of(1, seed);
 	struct peer_msg msg = {.type = PEER_SYNC}, page;
 	unsigned n = 0, asked = 0;
 
-	(void)state;
 	for (unsigned i = 0; i < 200; i++) {
 		struct addr id = net_addr("10.0.200.0:8471");
 		id.ip.b[15] = (uint8_t)i;
@@ -436,13 +420,12 @@ static void pages(void **state)
 	net_free(s.net);
 }
 
-static void asking_for_others(void **state)
+static void asking_for_others(void **)
 {
 	struct scene s = scene_of(2, seed);
 	struct peer_msg ask = {.type = PEER_ASK_FOR, .ask_for = {.seq = 42, .id = y_id}}, msg;
 	struct addr z = net_addr("10.0.9.3:8471");
 
-	(void)state;
 	net_packet(s.net, 0, &x_id, X_START, &ask, 1);
 	net_run(s.net, SECOND / 100);
 	assert_true(net_said(s.net, Y_ALIVE, PEER_BEAT, &msg));
@@ -476,13 +459,12 @@ static void asking_for_others(void **state)
 }
 
 /* The server asks at most once an interval. */
-static void asking_for_one_again_and_again(void **state)
+static void asking_for_one_again_and_again(void **)
 {
 	struct scene s = scene_of(2, seed);
 	struct peer_msg ask[20];
 	uint64_t before = net_total(s.net, STATS_KEEP_ALIVES_SENT);
 
-	(void)state;
 	for (unsigned i = 0; i < 20; i++)
 		ask[i] = (struct peer_msg){.type = PEER_ASK_FOR, .ask_for = {.seq = i, .id = y_id}};
 	for (unsigned i = 0; i < 10; i++) {
@@ -498,11 +480,10 @@ static void asking_for_one_again_and_again(void **state)
 	net_free(s.net);
 }
 
-static void too_many_to_ask_for(void **state)
+static void too_many_to_ask_for(void **)
 {
 	struct scene s = scene_of(1, seed);
 
-	(void)state;
 	for (unsigned i = 0; i < 100; i++) {
 		struct addr id = net_addr("10.0.200.0:8471");
 		struct peer_msg ask = {.type = PEER_ASK_FOR, .ask_for = {.seq = 42}};
@@ -516,11 +497,10 @@ static void too_many_to_ask_for(void **state)
 }
 
 /* Packets that were sent long ago do not show that their sender is alive. */
-static void old_packets(void **state)
+static void old_packets(void **)
 {
 	struct scene s = scene_of(2, seed);
 
-	(void)state;
 	s.net->packet_age_us = 20 * SECOND;
 	for (unsigned i = 0; i < 13; i++) {
 		gossip(s.net, &y_id, Y_START, NULL, 0);
@@ -530,11 +510,10 @@ static void old_packets(void **state)
 	net_free(s.net);
 }
 
-static void an_old_packet_of_a_stranger(void **state)
+static void an_old_packet_of_a_stranger(void **)
 {
 	struct scene s = scene_of(1, seed);
 
-	(void)state;
 	s.net->packet_age_us = 20 * SECOND;
 	beat(s.net, &y_id, Y_START, INC);
 	assert_int_equal(state_of(s.net, &y_id), PEER_ALIVE);
@@ -546,13 +525,12 @@ static void an_old_packet_of_a_stranger(void **state)
 }
 
 /* A server that wakes up says that it is alive before others tell it that it is dead. */
-static void waking(void **state)
+static void waking(void **)
 {
 	struct scene s = scene_of(1, seed);
 	struct peer_entry e;
 	struct peer_msg msg;
 
-	(void)state;
 	net_pause(s.net, 0);
 	net_run(s.net, 8 * SECOND);
 	net_forget_caught(s.net);
@@ -574,13 +552,12 @@ static void waking(void **state)
 }
 
 /* A HEARD does not count if the server did not ask for it, or asked long ago. */
-static void heard_unasked(void **state)
+static void heard_unasked(void **)
 {
 	struct scene s = scene_of(2, seed);
 	struct peer_msg heard = {
 		.type = PEER_HEARD, .heard = {.id = y_id, .start = Y_START, .incarnation = INC}};
 
-	(void)state;
 	for (unsigned i = 0; i < 130; i++) {
 		beat(s.net, &x_id, X_START, INC);
 		heard.heard.seq = 0x1000;
@@ -592,14 +569,13 @@ static void heard_unasked(void **state)
 }
 
 /* Helpers answer that they hear Y. So Y is not suspected, although it never answers this server. */
-static void heard_through_others(void **state)
+static void heard_through_others(void **)
 {
 	struct scene s = scene_of(2, seed);
 	struct peer_msg heard = {
 		.type = PEER_HEARD, .heard = {.id = y_id, .start = Y_START, .incarnation = INC}};
 	struct peer_msg msg;
 
-	(void)state;
 	for (unsigned i = 0; i < 300; i++) {
 		beat(s.net, &x_id, X_START, INC);
 		if (net_said(s.net, X_ALIVE, PEER_ASK_FOR, &msg)) {
@@ -617,7 +593,7 @@ static void heard_through_others(void **state)
 }
 
 /* Messages that cannot be decoded, and messages that other code handles. */
-static void what_is_taken(void **state)
+static void what_is_taken(void **)
 {
 	static const uint8_t bad[][8] = {{PEER_BEAT, 0, 1, 0}, {PEER_GOSSIP, 0, 1, 0},
 		{PEER_ROSTER, 0, 1, 2}, {MSG_NEW, 0, 1, 0}};
@@ -627,7 +603,6 @@ static void what_is_taken(void **state)
 	struct now now = {.mono_us = s.net->now_us + s.net->nodes[0].mono_us};
 	struct mail mail = {.now = &now};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++)
 		assert_true(members_take(s.m, &mail, &flow, &packet, (struct span){bad[i], 4}));
 	assert_int_equal(net_total(s.net, STATS_PEER_MALFORMED), COUNT(bad));

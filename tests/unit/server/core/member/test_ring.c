@@ -22,7 +22,7 @@ static struct addr id_of(const char *text)
 }
 
 /* Computed by another program, in another language. */
-static void golden_costs(void **state)
+static void golden_costs(void **)
 {
 	static const struct {
 		const char *id;
@@ -37,7 +37,6 @@ static void golden_costs(void **state)
 		{"[2001:db8::7]:8471", 1, 0, UINT64_C(640374636492362)},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		struct addr id = id_of(rows[i].id);
 		assert_int_equal(ring_cost(&id, rows[i].weight, rows[i].partition), rows[i].cost);
@@ -45,11 +44,10 @@ static void golden_costs(void **state)
 	}
 }
 
-static void logarithms(void **state)
+static void logarithms(void **)
 {
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (unsigned i = 0; i <= RING_LOG2_STEPS; i++)
 		assert_true(fabs(log2(1 + i / 256.0) * 0x1p31 - ring_log2[i]) <= 0.5001);
@@ -73,12 +71,11 @@ static void logarithms(void **state)
 }
 
 /* Over all partitions each candidate has each turn once, and each has its own order. */
-static void turns_are_permutations(void **state)
+static void turns_are_permutations(void **)
 {
 	static uint32_t last[TABLE_PARTITIONS];
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (uint32_t i = 0; i < 100; i++) {
 		bool had[TABLE_PARTITIONS] = {false};
@@ -124,7 +121,7 @@ static struct ring_member motley(uint32_t i, uint32_t zones)
 
 /* The rows must be the same with any compiler, optimisation and machine, or servers would disagree.
  * Computed from the definition by another program, in another language. */
-static void golden_rows(void **state)
+static void golden_rows(void **)
 {
 	static const struct {
 		uint8_t replicas;
@@ -140,7 +137,6 @@ static void golden_rows(void **state)
 		{1, 300, 30, UINT64_C(0x2a71a51169cab88a)},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++) {
 		struct ring *r = ring_rig_of(rows[i].replicas, rows[i].zones ? 0 : rows[i].servers);
 		for (uint16_t j = 0; rows[i].zones && j < rows[i].servers; j++) {
@@ -153,20 +149,18 @@ static void golden_rows(void **state)
 	}
 }
 
-static void zones_names(void **state)
+static void zones_names(void **)
 {
-	(void)state;
 	assert_int_equal(ring_zone("", 0), 0);
 	assert_int_equal(ring_zone("east", 4), UINT64_C(0xba58168879bbbaad));
 	assert_int_equal(ring_zone("eastern", 4), ring_zone("east", 4));
 	assert_true(ring_zone("east", 4) != ring_zone("west", 4));
 }
 
-static void nobody_at_all(void **state)
+static void nobody_at_all(void **)
 {
 	struct ring *r = ring_rig_of(3, 0);
 
-	(void)state;
 	assert_int_equal(ring_row_len(r), 3 + RING_NEXT);
 	assert_int_equal(ring_settle(r), 0);
 	for (size_t i = 0; i < ring_rig_size(r) / sizeof(uint16_t); i++)
@@ -177,12 +171,11 @@ static void nobody_at_all(void **state)
 
 /* Candidates come one after the other, more than the replicas need, and then go until none is
  * left. */
-static void fewer_than_replicas(void **state)
+static void fewer_than_replicas(void **)
 {
 	struct ring_member m[8] = {0};
 	struct ring *r = ring_rig_of(4, 0);
 
-	(void)state;
 	for (uint16_t step = 0; step < 16; step++) {
 		uint16_t slot = step % 8;
 		m[slot] = step < 8 ? ring_rig_member(slot) : nobody;
@@ -199,12 +192,11 @@ static void fewer_than_replicas(void **state)
 	ring_free(r);
 }
 
-static void what_changes_nothing(void **state)
+static void what_changes_nothing(void **)
 {
 	struct ring_member m = ring_rig_member(3), other = ring_rig_member(77);
 	struct ring *r = ring_rig_of(3, 10);
 
-	(void)state;
 	assert_false(ring_set(r, 3, &m));
 	assert_false(ring_set(r, 10, &nobody));
 	/* Without a weight it is no candidate, so its other fields do not matter. */
@@ -222,12 +214,11 @@ static void what_changes_nothing(void **state)
 }
 
 /* What the ring keeps for a zone is free again once the last candidate of that zone has gone. */
-static void ever_new_zones(void **state)
+static void ever_new_zones(void **)
 {
 	struct ring_member m[10];
 	struct ring *r = ring_rig_of(3, COUNT(m));
 
-	(void)state;
 	for (uint32_t i = 0; i < COUNT(m); i++)
 		m[i] = ring_rig_member(i);
 	for (uint32_t i = 0; i < 3 * RING_SLOTS; i++) {
@@ -241,12 +232,11 @@ static void ever_new_zones(void **state)
 	ring_free(r);
 }
 
-static void every_field_counts(void **state)
+static void every_field_counts(void **)
 {
 	struct ring_member m = ring_rig_member(3);
 	struct ring *r = ring_rig_of(3, 10);
 
-	(void)state;
 	m.weight = 2;
 	assert_true(ring_set(r, 3, &m));
 	assert_true(ring_settle(r) > 0);
@@ -264,13 +254,12 @@ static void every_field_counts(void **state)
 }
 
 /* Leaving members own nothing. They stand behind the owners, in the order of their cost. */
-static void those_who_leave(void **state)
+static void those_who_leave(void **)
 {
 	struct ring_member m[12];
 	struct ring *r = ring_rig_of(3, 12);
 	uint32_t in_front = 0;
 
-	(void)state;
 	for (uint32_t i = 0; i < COUNT(m); i++)
 		m[i] = ring_rig_member(i);
 	m[4].leaving = true;
@@ -296,7 +285,7 @@ static void those_who_leave(void **state)
 
 /* Two ids have the same cost for a partition. The one whose bytes come first wins, whatever their
  * slots are. */
-static void equal_costs(void **state)
+static void equal_costs(void **)
 {
 	static const struct {
 		const char *first, *second;
@@ -306,7 +295,6 @@ static void equal_costs(void **state)
 		{"10.0.0.1:51036", "10.0.0.1:62137", 2026},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(rows); i++)
 		for (uint16_t slot = 0; slot < 2; slot++) {
 			struct ring_member a = {.id = id_of(rows[i].first), .weight = 100};
@@ -324,7 +312,7 @@ static void equal_costs(void **state)
 }
 
 /* The newcomer takes the last place of a full row from a candidate of the same cost. */
-static void equal_costs_at_the_limit(void **state)
+static void equal_costs_at_the_limit(void **)
 {
 	struct ring_member a = {.id = id_of("10.5.21.57:8471"), .weight = 100};
 	struct ring_member b = {.id = id_of("10.5.133.122:8471"), .weight = 100};
@@ -332,7 +320,6 @@ static void equal_costs_at_the_limit(void **state)
 	struct ring *r = ring_rig_of(1, 0);
 	uint16_t slot = 2;
 
-	(void)state;
 	for (uint32_t i = 0; slot < 2 + RING_NEXT; i++) {
 		struct ring_member m = {.id = ring_rig_id(i), .weight = 100};
 		if (ring_cost(&m.id, 100, 1) < limit)

@@ -24,11 +24,10 @@ static void count_load(const struct ring *r, uint32_t replicas, uint32_t load[st
 }
 
 /* In many different clusters of 64 servers, the fullest server is never 10 % above the mean. */
-static void load_is_even(void **state)
+static void load_is_even(void **)
 {
 	double mean = TABLE_PARTITIONS * REPLICAS / 64.0, fullest = 0, emptiest = 0;
 
-	(void)state;
 	for (uint32_t cluster = 0; cluster < CLUSTERS; cluster++) {
 		struct ring *r = ring_new(REPLICAS);
 		uint32_t load[RING_SLOTS], max = 0, min = UINT32_MAX;
@@ -72,9 +71,8 @@ static double share_ratio(uint8_t replicas, uint8_t light, uint8_t heavy, uint32
 	return sums[1] / sums[0];
 }
 
-static void load_follows_weights(void **state)
+static void load_follows_weights(void **)
 {
-	(void)state;
 	assert_true(fabs(share_ratio(1, 1, 2, 8) / 2 - 1) < 0.03);
 	assert_true(fabs(share_ratio(1, 50, 100, 8) / 2 - 1) < 0.03);
 	assert_true(fabs(share_ratio(1, 1, 100, 32) / 100 - 1) < 0.06);
@@ -125,11 +123,10 @@ static uint32_t come_and_go(struct ring *r, uint16_t n, uint32_t number)
 	return owned;
 }
 
-static void little_moves(void **state)
+static void little_moves(void **)
 {
 	static const uint16_t sizes[] = {3, 5, 16, 64};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(sizes); i++) {
 		struct ring *r = ring_rig_of(REPLICAS, sizes[i]);
 		double ideal = (double)TABLE_PARTITIONS * REPLICAS / (sizes[i] + 1), moved = 0;
@@ -141,13 +138,12 @@ static void little_moves(void **state)
 }
 
 /* The same members in another order and in other slots, one at a time or all at once. */
-static void the_way_does_not_matter(void **state)
+static void the_way_does_not_matter(void **)
 {
 	struct ring *at_once = ring_new(REPLICAS), *stepwise = ring_new(REPLICAS);
 	uint16_t slots[SERVERS];
 	struct rng rng;
 
-	(void)state;
 	assert_non_null(at_once);
 	assert_non_null(stepwise);
 	rng_init(&rng, test_seed());
@@ -195,9 +191,8 @@ static uint32_t most_in_a_zone(uint8_t replicas, uint16_t servers, uint32_t zone
 	return most;
 }
 
-static void zones_are_apart(void **state)
+static void zones_are_apart(void **)
 {
-	(void)state;
 	assert_int_equal(most_in_a_zone(3, 20, 3), 1);
 	assert_int_equal(most_in_a_zone(3, 20, 9), 1);
 	assert_int_equal(most_in_a_zone(3, 20, 20), 1);
@@ -211,11 +206,10 @@ static void zones_are_apart(void **state)
 }
 
 /* Servers without a zone do not count as being in the same zone. */
-static void without_a_zone(void **state)
+static void without_a_zone(void **)
 {
 	struct ring *r = ring_rig_of(REPLICAS, 2), *plain = ring_rig_of(REPLICAS, 6);
 
-	(void)state;
 	for (uint16_t i = 2; i < 6; i++) {
 		struct ring_member m = ring_rig_member(i);
 		m.zone = 100 + i;

@@ -124,22 +124,20 @@ static void live(uint8_t replicas, uint16_t slots, uint32_t zones, uint64_t seed
 	ring_free(w.ring);
 }
 
-static void without_zones(void **state)
+static void without_zones(void **)
 {
 	uint64_t seed = test_seed();
 
-	(void)state;
 	live(1, 7, 0, seed);
 	live(3, 5, 0, seed);
 	live(3, 40, 0, seed);
 	live(16, 30, 0, seed);
 }
 
-static void with_few_zones(void **state)
+static void with_few_zones(void **)
 {
 	uint64_t seed = test_seed();
 
-	(void)state;
 	live(2, 8, 1, seed);
 	live(3, 9, 2, seed);
 	live(3, 40, 2, seed);
@@ -147,24 +145,22 @@ static void with_few_zones(void **state)
 	live(16, 40, 5, seed);
 }
 
-static void with_many_zones(void **state)
+static void with_many_zones(void **)
 {
 	uint64_t seed = test_seed();
 
-	(void)state;
 	live(2, 12, 6, seed);
 	live(3, 40, 8, seed);
 	live(5, 24, 12, seed);
 	live(8, 30, 10, seed);
 }
 
-static void nearly_full(void **state)
+static void nearly_full(void **)
 {
 	static struct ring_member m[RING_SLOTS];
 	struct ring *r = ring_new(3);
 	struct rng rng;
 
-	(void)state;
 	assert_non_null(r);
 	rng_init(&rng, test_seed());
 	for (uint16_t i = 0; i < RING_SLOTS; i++) {

@@ -99,12 +99,11 @@ static void finding_a_member(void **state)
 	assert_int_equal(view_find(v, &none), RING_NONE);
 }
 
-static void the_largest(void **state)
+static void the_largest(void **)
 {
 	struct view *v = view_new(RING_SLOTS, RING_ROW_MAX);
 	struct addr id = id_of("[2001:db8::1]:1");
 
-	(void)state;
 	assert_non_null(v);
 	v->replicas = RING_REPLICAS;
 	v->members[RING_SLOTS - 1].id = id;

@@ -29,11 +29,10 @@ static uint64_t mail_dropped(struct rig *r)
 	return sum;
 }
 
-static void a_cluster_forms(void **state)
+static void a_cluster_forms(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 5);
 	for (uint32_t i = 0; i < 5; i++) {
 		assert_true(repair_caught_up(r->node[i].repair));
@@ -43,11 +42,10 @@ static void a_cluster_forms(void **state)
 	rig_free(r);
 }
 
-static void alone(void **state)
+static void alone(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_found(r, 0);
 	assert_false(repair_caught_up(r->node[0].repair));
 	assert_int_equal(repair_deadline(r->node[0].repair), NEVER);
@@ -63,11 +61,10 @@ static void alone(void **state)
 
 /* The first server of a cluster is complete soon. A server whose others are down has to wait for an
  * interval, because they may have acknowledged records. */
-static void alone_and_new(void **state)
+static void alone_and_new(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_start(r, 0);
 	rig_tell(r, 0);
 	assert_int_equal(rig_progress(r, 0).partial, TABLE_PARTITIONS);
@@ -89,11 +86,10 @@ static void alone_and_new(void **state)
 
 /* A server that owns nothing may still have records that the owners lack. The owners wait for it to
  * say so. */
-static void offers_are_waited_for(void **state)
+static void offers_are_waited_for(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 3);
 	store_some(r, 0, 0, RECORDS);
 	r->node[0].light = true;
@@ -111,13 +107,12 @@ static void offers_are_waited_for(void **state)
 }
 
 /* A sixth server joins five that have records. Set DHT_REPAIR_RECORDS=100000 to measure it. */
-static void a_join_with_data(void **state)
+static void a_join_with_data(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 	const char *text = getenv("DHT_REPAIR_RECORDS");
 	uint32_t n = text ? (uint32_t)strtoul(text, NULL, 10) : RECORDS, moved = 0;
 
-	(void)state;
 	rig_cluster(r, 5);
 	store_some(r, 0, 0, n);
 	rig_run(r, 100);
@@ -143,11 +138,10 @@ static void a_join_with_data(void **state)
 	rig_free(r);
 }
 
-static void several_join_at_once(void **state)
+static void several_join_at_once(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 3);
 	store_some(r, 1, 0, RECORDS);
 	for (uint32_t i = 3; i < 8; i++)
@@ -163,10 +157,8 @@ static bool first_emptied(struct rig *r)
 	return repair_emptied(r->node[0].repair);
 }
 
-static void leave(struct rig *r, uint32_t replicas, uint32_t quorum)
+static void leave(struct rig *r, uint32_t, uint32_t)
 {
-	(void)replicas;
-	(void)quorum;
 	store_some(r, 2, 0, RECORDS);
 	assert_false(repair_emptied(r->node[0].repair));
 	r->node[0].leaving = true;
@@ -182,11 +174,10 @@ static void leave(struct rig *r, uint32_t replicas, uint32_t quorum)
 	assert_int_equal(rig_missing(r, 0, RECORDS), 0);
 }
 
-static void one_leaves(void **state)
+static void one_leaves(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 4);
 	leave(r, 3, 2);
 	rig_free(r);
@@ -194,21 +185,19 @@ static void one_leaves(void **state)
 
 /* There are fewer servers than replicas. The leaving one hands its records over to all that
  * stay. */
-static void one_of_two_leaves(void **state)
+static void one_of_two_leaves(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 3);
 	leave(r, 3, 2);
 	rig_free(r);
 }
 
-static void one_replica(void **state)
+static void one_replica(void **)
 {
 	struct rig *r = rig_new(1, 1, test_seed());
 
-	(void)state;
 	rig_cluster(r, 3);
 	store_some(r, 0, 0, RECORDS);
 	rig_start(r, 3);
@@ -226,11 +215,10 @@ static void one_replica(void **state)
 }
 
 /* The last server has no other to hand its records over to, so it keeps them for ever. */
-static void the_last_leaves(void **state)
+static void the_last_leaves(void **)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
 
-	(void)state;
 	rig_cluster(r, 1);
 	store_some(r, 0, 0, 100);
 	r->node[0].leaving = true;
@@ -246,11 +234,10 @@ static void the_last_leaves(void **state)
 	rig_free(r);
 }
 
-static void a_dead_one_is_made_up_for(void **state)
+static void a_dead_one_is_made_up_for(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 5);
 	store_some(r, 0, 0, RECORDS);
 	rig_stop(r, 3, false);
@@ -266,11 +253,10 @@ static void a_dead_one_is_made_up_for(void **state)
 }
 
 /* The regular comparison finds what owners lack. */
-static void the_steady_round(void **state)
+static void the_steady_round(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 3);
 	for (uint32_t k = 0; k < 300; k++)
 		assert_true(rig_put(r, k % 3, k, k, rig_version(r), HOUR_MS) >= 0);
@@ -287,12 +273,11 @@ static void the_steady_round(void **state)
 }
 
 /* A server has a record that it does not own. Repair brings it to its owners. */
-static void a_stray(void **state)
+static void a_stray(void **)
 {
 	struct rig *r = rig_new(2, 2, test_seed());
 	uint32_t k = 0;
 
-	(void)state;
 	rig_cluster(r, 4);
 	while (rig_owns(r, 0, k))
 		k++;
@@ -307,11 +292,10 @@ static void a_stray(void **state)
 
 /* All servers were restarted, so none of them is complete. What they have together must be enough,
  * at once. */
-static void nobody_is_complete(void **state)
+static void nobody_is_complete(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	for (uint32_t i = 0; i < 4; i++)
 		rig_start(r, i);
 	for (uint32_t k = 0; k < 300; k++)
@@ -325,11 +309,10 @@ static void nobody_is_complete(void **state)
 
 /* New owners need more than the one complete owner. The two that have just given the partition up
  * count as well. */
-static void who_gave_up_is_an_authority(void **state)
+static void who_gave_up_is_an_authority(void **)
 {
 	struct rig *r = rig_new(3, 3, test_seed());
 
-	(void)state;
 	rig_cluster(r, 3);
 	store_some(r, 0, 0, RECORDS);
 	for (uint32_t i = 3; i < 9; i++)
@@ -342,12 +325,11 @@ static void who_gave_up_is_an_authority(void **state)
 }
 
 /* A shorter interval takes effect at once, even when the next step of the old one is far away. */
-static void configure(void **state)
+static void configure(void **)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
 	struct repair_conf conf = {.interval_us = 100000};
 
-	(void)state;
 	r->conf.interval_us = 24 * HOUR_MS * 1000;
 	rig_cluster(r, 2);
 	rig_run(r, 1000);
@@ -363,11 +345,10 @@ static void configure(void **state)
 
 /* A server outside the row has so many records that it takes it some seconds to offer them all. The
  * owners wait for the last. */
-static void long_offers(void **state)
+static void long_offers(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	r->conf.interval_us = 20000000;
 	rig_cluster(r, 3);
 	r->node[0].light = true;
@@ -390,12 +371,11 @@ static void long_offers(void **state)
 }
 
 /* A server outside the row has something that a complete owner lacks. */
-static void an_offer_is_no_miss(void **state)
+static void an_offer_is_no_miss(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 	struct partition_states *parts;
 
-	(void)state;
 	rig_cluster(r, 3);
 	r->node[0].light = true;
 	rig_tell(r, 0);
@@ -410,11 +390,10 @@ static void an_offer_is_no_miss(void **state)
 	rig_free(r);
 }
 
-static void no_miss_waits_for_a_suspect(void **state)
+static void no_miss_waits_for_a_suspect(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 3);
 	r->node[2].paused_until_us = r->now.mono_us + HOUR_MS * 1000;
 	marks_set(&r->node[0].server->uneven, 7); /* it has missed a write */
@@ -434,9 +413,8 @@ static void no_miss_waits_for_a_suspect(void **state)
 }
 
 /* Behind a split, a dead and a forgotten server are a write quorum, whichever returns first. */
-static void a_forgotten_server_counts_when_a_split_ends(void **state)
+static void a_forgotten_server_counts_when_a_split_ends(void **)
 {
-	(void)state;
 	for (uint32_t first = 3; first <= 4; first++) {
 		struct rig *r = rig_new(3, 2, test_seed());
 		rig_cluster(r, 5);
@@ -479,12 +457,11 @@ static struct rig *pair_without_rounds(void)
 
 /* The second record comes at each step of the comparison that the first one has caused. Slow
  * datagrams make these steps longer than the pause between two passes. */
-static void an_import_during_a_comparison(void **state)
+static void an_import_during_a_comparison(void **)
 {
 	struct rig *r = pair_without_rounds();
 	uint32_t n = 0;
 
-	(void)state;
 	for (uint64_t travel_ms = 4; travel_ms <= 140; travel_ms += 136) {
 		r->travel_us = travel_ms * 1000;
 		for (uint64_t step = 0; step < 20; step++, n += 2) {
@@ -501,12 +478,11 @@ static void an_import_during_a_comparison(void **state)
 }
 
 /* The source tells of a change while its answer to a PULL is still under way. */
-static void an_import_during_a_pull(void **state)
+static void an_import_during_a_pull(void **)
 {
 	const uint8_t flags = PEER_PART_COMPLETE | PEER_PART_OWNER;
 	struct rig *r = pair_without_rounds();
 
-	(void)state;
 	r->travel_us = 50000;
 	rig_say(r, 1, 0, PEER_COMPARE, r->now.mono_us, put_one(r, 0), flags, 1);
 	rig_run(r, 75);
@@ -518,11 +494,10 @@ static void an_import_during_a_pull(void **state)
 }
 
 /* The other owner does not pull from a partial one. */
-static void an_import_into_a_partial_partition(void **state)
+static void an_import_into_a_partial_partition(void **)
 {
 	struct rig *r = pair_without_rounds();
 
-	(void)state;
 	r->travel_us = 20000;
 	for (uint32_t n = 0; n < 12; n++) {
 		rig_stop(r, 0, false);

@@ -18,11 +18,10 @@ static void store_some(struct rig *r, uint32_t by, uint32_t first, uint32_t n)
 }
 
 /* A third of all datagrams get lost, some arrive twice, and some much later. */
-static void a_bad_network(void **state)
+static void a_bad_network(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 4);
 	r->lost = 333;
 	r->repeated = 100;
@@ -63,19 +62,17 @@ static void split_and_heal(uint32_t n)
 	rig_free(r);
 }
 
-static void a_split_heals(void **state)
+static void a_split_heals(void **)
 {
-	(void)state;
 	split_and_heal(3);
 	split_and_heal(2);
 }
 
 /* A withdrawal reaches a server that was away and a new one, and replaces their copies. */
-static void tombstones_travel(void **state)
+static void tombstones_travel(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 4);
 	uint64_t old = rig_version(r);
 	for (uint32_t k = 0; k < RECORDS; k++)
@@ -105,12 +102,11 @@ static void tombstones_travel(void **state)
 }
 
 /* Coordinators with an old view go on writing to the server that hands its records over. */
-static void writes_while_it_is_handed_over(void **state)
+static void writes_while_it_is_handed_over(void **)
 {
 	struct rig *r = rig_new(1, 1, test_seed());
 	uint32_t n = 500;
 
-	(void)state;
 	rig_cluster(r, 2);
 	store_some(r, 0, 0, n);
 	rig_start(r, 2);
@@ -133,11 +129,10 @@ static void writes_while_it_is_handed_over(void **state)
 
 /* New owners pull from enough servers to overlap each write quorum, so they need no regular
  * comparison. */
-static void what_was_acknowledged(void **state)
+static void what_was_acknowledged(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	r->conf.interval_us = HOUR_MS * 1000;
 	r->unstored = 1000;
 	rig_found(r, 0);
@@ -155,11 +150,10 @@ static void what_was_acknowledged(void **state)
 
 /* The same when a server dies. The one that takes its place has owned none of these partitions
  * before. */
-static void what_was_acknowledged_and_one_dies(void **state)
+static void what_was_acknowledged_and_one_dies(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 6);
 	r->conf.interval_us = HOUR_MS * 1000;
 	for (uint32_t i = 0; i < 6; i++)
@@ -175,11 +169,10 @@ static void what_was_acknowledged_and_one_dies(void **state)
 }
 
 /* A server stood still and heard nothing. It compares its records again. */
-static void a_pause(void **state)
+static void a_pause(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	r->conf.interval_us = HOUR_MS * 1000;
 	rig_cluster(r, 3);
 	rig_run(r, 1000);
@@ -213,11 +206,10 @@ static void leave_and_return(struct rig *r, uint32_t i)
 }
 
 /* The others may have changed records without it, so none of its partitions counts as complete. */
-static void out_and_in_again(void **state)
+static void out_and_in_again(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 4);
 	store_some(r, 1, 0, RECORDS);
 	leave_and_return(r, 0);
@@ -239,11 +231,10 @@ static enum partition_state state_of(struct rig *r, uint32_t n, uint32_t p)
 }
 
 /* Late messages are about an earlier state, and must not count. */
-static void old_news(void **state)
+static void old_news(void **)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
 
-	(void)state;
 	rig_cluster(r, 2);
 	rig_run(r, 1000);
 	uint64_t before_us = r->now.mono_us - 1;
@@ -263,12 +254,11 @@ static void old_news(void **state)
 
 /* Node 0 has everything that node 1 had while that was not complete. Now node 1 is complete, and
  * may have more. */
-static void it_was_not_complete_then(void **state)
+static void it_was_not_complete_then(void **)
 {
 	struct rig *r = rig_new(2, 2, test_seed());
 	uint64_t now_us;
 
-	(void)state;
 	rig_cluster(r, 4);
 	rig_stop(r, 0, false);
 	rig_stop(r, 2, false);
@@ -314,12 +304,11 @@ static uint64_t keep_something(struct rig *r, uint32_t k, const struct table_key
 
 /* A confirmation must come from an owner, name the present digest, and be newer than the time since
  * when the partition is kept. */
-static void confirmations(void **state)
+static void confirmations(void **)
 {
 	struct rig *r = rig_new(1, 1, test_seed());
 	struct table_key key;
 
-	(void)state;
 	rig_cluster(r, 3);
 	uint64_t before_us = r->now.mono_us;
 	rig_run(r, 10);
@@ -351,12 +340,11 @@ static void confirmations(void **state)
 
 /* All owners have to confirm the same digest. Confirmations belong to servers, not to places in the
  * row. */
-static void several_confirm(void **state)
+static void several_confirm(void **)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
 	struct table_key key;
 
-	(void)state;
 	rig_cluster(r, 5);
 	uint32_t k = hash_of_others(r, &key), p = key.partition;
 	uint64_t digest = keep_something(r, k, &key);
@@ -381,12 +369,11 @@ static void several_confirm(void **state)
 }
 
 /* The first owner confirms and leaves. The second takes its place, but has not confirmed. */
-static void places_move(void **state)
+static void places_move(void **)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
 	struct table_key key;
 
-	(void)state;
 	rig_cluster(r, 8);
 	uint32_t k = hash_of_others(r, &key), p = key.partition;
 	uint64_t digest = keep_something(r, k, &key);
@@ -405,7 +392,7 @@ static void places_move(void **state)
 }
 
 /* Messages that make no sense change nothing. */
-static void nonsense(void **state)
+static void nonsense(void **)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
 	struct mail mail = {0};
@@ -414,7 +401,6 @@ static void nonsense(void **state)
 	static const uint8_t beat[] = {PEER_NOTED, 0, 4, 0, 0, 0, 0},
 			     half[] = {PEER_CONFIRM, 0, 1, 0};
 
-	(void)state;
 	rig_cluster(r, 2);
 	mail.now = &r->now;
 	assert_false(repair_take(r->node[0].repair, &mail, &flow, &pkt, (struct span){beat, 7}));
@@ -488,11 +474,10 @@ static void answer_pull_of(struct rig *r, uint8_t index, uint8_t of)
 }
 
 /* Only the first datagram of each answer arrives, and pulling makes no progress. */
-static void an_answer_without_an_end(void **state)
+static void an_answer_without_an_end(void **)
 {
 	struct rig *r = rig_with_liar(1);
 
-	(void)state;
 	for (uint32_t i = 0; i < 1000 && rig_progress(r, 0).given_up == 0; i++) {
 		answer_pull_of(r, 0, 2);
 		rig_run(r, 310);
@@ -503,11 +488,10 @@ static void an_answer_without_an_end(void **state)
 
 /* Repeated or unexpected datagrams do not count against the limit on bytes. Otherwise other servers
  * would have to wait. */
-static void more_than_was_asked_for(void **state)
+static void more_than_was_asked_for(void **)
 {
 	struct rig *r = rig_with_liar(4);
 
-	(void)state;
 	answer_pull_of(r, 0, PULL_DATAGRAMS / 4 + 1);
 	assert_int_equal(rig_progress(r, 0).pulled_bytes, 0);
 	answer_pull_of(r, 0, 2);
@@ -520,13 +504,12 @@ static void more_than_was_asked_for(void **state)
 }
 
 /* Answers from a server that was not asked, and to questions that were not asked. */
-static void answers_to_nothing(void **state)
+static void answers_to_nothing(void **)
 {
 	struct rig *r = rig_with_liar(1);
 	const struct repair_job *j = first_asked(r);
 	struct addr other = r->node[1].id;
 
-	(void)state;
 	assert_non_null(j);
 	struct peer_msg right = pulled_of(j, 0, 2), number = right, partition = right;
 	other.port++;
@@ -609,13 +592,12 @@ static void something_happens(struct chaos *c)
 
 /* Servers come and go, and hear of it late and in any order. There must always be a copy of each
  * record. */
-static void any_changes(void **state)
+static void any_changes(void **)
 {
 	uint64_t seed = test_seed();
 	const char *text = getenv("DHT_REPAIR_RUNS");
 	uint32_t runs = text ? (uint32_t)strtoul(text, NULL, 10) : (uint32_t)test_size(2, 6);
 
-	(void)state;
 	for (uint32_t run = 0; run < runs; run++) {
 		struct rng rng;
 		rng_init(&rng, seed + run);

@@ -19,11 +19,10 @@ static struct table_key key_of(uint32_t i, uint8_t hash[static 20])
 
 /* A hash with many providers moves completely, and each record once. The source sends them in its
  * own order. */
-static void a_large_partition(void **state)
+static void a_large_partition(void **)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
 
-	(void)state;
 	rig_cluster(r, 1);
 	for (uint32_t k = 0; k < HUGE; k++)
 		assert_true(rig_put(r, 0, 1, k, rig_version(r), HOUR_MS) >= 0);
@@ -39,11 +38,10 @@ static void a_large_partition(void **state)
 
 /* Both servers have thousands of the same records and a few different ones. Both send the
  * fingerprints of theirs, and few records are sent that the other has. */
-static void a_few_differ(void **state)
+static void a_few_differ(void **)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
 
-	(void)state;
 	rig_cluster(r, 2);
 	for (uint32_t k = 0; k < MANY; k++)
 		rig_store(r, 0, 1, k, rig_version(r), HOUR_MS);
@@ -61,12 +59,11 @@ static void a_few_differ(void **state)
 
 /* A server that has no room for all records is not complete, and never confirms what it lacks. It
  * gets the rest when it has room. */
-static void a_full_receiver(void **state)
+static void a_full_receiver(void **)
 {
 	struct rig *r = rig_new(1, 1, test_seed());
 	struct table_limits none = {0};
 
-	(void)state;
 	rig_cluster(r, 1);
 	for (uint32_t k = 0; k < 2000; k++)
 		rig_put(r, 0, k, k, rig_version(r), HOUR_MS);
@@ -102,12 +99,11 @@ static uint32_t unsure_of_hits(struct rig *r, unsigned node)
 
 /* An owner that has refused a record does not take its providers for all, for as long as it lacks
  * the record. */
-static void overflowed_until_there_is_room(void **state)
+static void overflowed_until_there_is_room(void **)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
 	struct table_limits limits = {.max_records = 1};
 
-	(void)state;
 	rig_cluster(r, 2);
 	table_set_limits(server_table(r->node[1].server), &limits);
 	rig_put(r, 0, 1, 1, rig_version(r), HOUR_MS);
@@ -128,11 +124,10 @@ static void overflowed_until_there_is_room(void **state)
 
 /* Two owners of a hash have reached its limit with different providers. Still all owners become
  * complete and equal, a new one too. */
-static void a_full_hash(void **state)
+static void a_full_hash(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	r->limits.max_providers_per_hash = 100;
 	rig_cluster(r, 2);
 	for (uint32_t k = 0; k < 110; k++)
@@ -154,11 +149,10 @@ static bool some_pulled(struct rig *r)
 }
 
 /* The source dies in the middle, but another server has all records too. */
-static void a_source_dies(void **state)
+static void a_source_dies(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 2);
 	for (uint32_t k = 0; k < MANY; k++) {
 		uint64_t version = rig_version(r);
@@ -178,11 +172,10 @@ static void a_source_dies(void **state)
 
 /* The source restarts in the middle. It still has everything, but the puller cannot know that, and
  * begins again. */
-static void a_source_restarts(void **state)
+static void a_source_restarts(void **)
 {
 	struct rig *r = rig_new(1, 1, test_seed());
 
-	(void)state;
 	rig_cluster(r, 1);
 	for (uint32_t k = 0; k < MANY; k++)
 		rig_put(r, 0, 1, k, rig_version(r), HOUR_MS);
@@ -208,12 +201,11 @@ static bool has_extra(struct rig *r)
 }
 
 /* No job gets through the whole partition. So each goes on where the last one gave up. */
-static void a_source_restarts_all_the_time(void **state)
+static void a_source_restarts_all_the_time(void **)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
 	int restarts = 0;
 
-	(void)state;
 	rig_cluster(r, 2);
 	for (uint32_t k = 0; k < MANY; k++)
 		rig_store(r, 0, 1, k, rig_version(r), HOUR_MS);
@@ -231,12 +223,11 @@ static void a_source_restarts_all_the_time(void **state)
 }
 
 /* There is more to pull than the pace allows at once. repair_rig.c checks the pace. */
-static void the_pace(void **state)
+static void the_pace(void **)
 {
 	struct rig *r = rig_new(1, 1, test_seed());
 	const uint32_t each = 4000, hashes = 20;
 
-	(void)state;
 	rig_cluster(r, 1);
 	for (uint32_t k = 0; k < hashes * each; k++)
 		rig_put(r, 0, k / each, k, rig_version(r), HOUR_MS);
@@ -253,11 +244,10 @@ static void the_pace(void **state)
 
 /* No server says that the source is dead, but it no longer answers. After some tries the puller
  * asks another one. */
-static void a_source_is_silent(void **state)
+static void a_source_is_silent(void **)
 {
 	struct rig *r = rig_new(3, 2, test_seed());
 
-	(void)state;
 	rig_cluster(r, 2);
 	for (uint32_t k = 0; k < MANY; k++) {
 		uint64_t version = rig_version(r);
@@ -278,13 +268,12 @@ static void a_source_is_silent(void **state)
 
 /* No server accepts a record that is stamped far in the future, so the one that has it does not
  * drop it. */
-static void from_the_future(void **state)
+static void from_the_future(void **)
 {
 	struct rig *r = rig_new(1, 1, test_seed());
 	uint8_t hash[20];
 	uint32_t k = 0;
 
-	(void)state;
 	rig_cluster(r, 2);
 	while (rig_owns(r, 0, k))
 		k++;
@@ -306,13 +295,12 @@ static void from_the_future(void **state)
 }
 
 /* After being copied ten times a record does not live longer, nor much shorter. */
-static void handing_on_keeps_lifetimes(void **state)
+static void handing_on_keeps_lifetimes(void **)
 {
 	struct rig *r = rig_new(1, 1, test_seed());
 	struct record found;
 	uint8_t hash[20];
 
-	(void)state;
 	rig_cluster(r, 1);
 	struct table_key key = key_of(1, hash);
 	uint64_t end_ms = now_mono_ms(&r->now) + HOUR_MS;
@@ -334,14 +322,13 @@ static void handing_on_keeps_lifetimes(void **state)
 
 /* A server comes back with a long-lived record. Its successor ends so soon that it is in no digest,
  * and is all that the partition has. */
-static void a_successor_that_ends_soon(void **state)
+static void a_successor_that_ends_soon(void **)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
 	struct record x = rig_record(1, 0, 0);
 	uint8_t hash[20];
 	struct table_key key = key_of(1, hash);
 
-	(void)state;
 	rig_cluster(r, 1);
 	uint64_t old = rig_version(r), newer = rig_version(r);
 	rig_put(r, 0, 1, 1, old, HOUR_MS);

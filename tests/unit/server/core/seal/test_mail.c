@@ -107,11 +107,10 @@ static void assert_counted(const struct post_office *o)
 	assert_int_equal(stats_get(&o->stats, STATS_CLUSTER_SENT_BYTES), bytes);
 }
 
-static void nothing_makes_nothing(void **state)
+static void nothing_makes_nothing(void **)
 {
 	static struct post_office o;
 
-	(void)state;
 	open_office(&o, "k", ROOM);
 	mail_flush(&o.mail);
 	assert_int_equal(o.out.count, 0);
@@ -119,12 +118,11 @@ static void nothing_makes_nothing(void **state)
 	close_office(&o);
 }
 
-static void messages_of_one_flow_go_together(void **state)
+static void messages_of_one_flow_go_together(void **)
 {
 	struct flow flow = flow_to(2, FLOW_PEER);
 	static struct post_office o;
 
-	(void)state;
 	for (int clear = 0; clear < 2; clear++) {
 		open_office(&o, clear ? "" : "k", ROOM);
 		flow.scope = 7;
@@ -145,13 +143,12 @@ static void messages_of_one_flow_go_together(void **state)
 	}
 }
 
-static void each_flow_has_its_own(void **state)
+static void each_flow_has_its_own(void **)
 {
 	struct flow flows[] = {flow_to(2, FLOW_PEER), flow_to(3, FLOW_PEER), flow_to(2, FLOW_PEER),
 		flow_to(2, FLOW_ASK), flow_to(2, FLOW_PEER)};
 	static struct post_office o;
 
-	(void)state;
 	flows[4].remote.port = 9471;
 	open_office(&o, "k", ROOM);
 	for (uint32_t i = 0; i < COUNT(flows); i++)
@@ -169,12 +166,11 @@ static void each_flow_has_its_own(void **state)
 	close_office(&o);
 }
 
-static void what_does_not_fit_goes_into_the_next(void **state)
+static void what_does_not_fit_goes_into_the_next(void **)
 {
 	struct flow flow = flow_to(2, FLOW_PEER);
 	static struct post_office o;
 
-	(void)state;
 	open_office(&o, "k", ROOM);
 	assert_int_equal(mail_fits(&o.mail, &flow), mail_inside(&o.mail));
 	assert_true(put(&o, &flow, noted(1)));
@@ -202,12 +198,11 @@ static void what_does_not_fit_goes_into_the_next(void **state)
 	close_office(&o);
 }
 
-static void what_fits_nowhere_is_dropped(void **state)
+static void what_fits_nowhere_is_dropped(void **)
 {
 	struct flow flow = flow_to(2, FLOW_PEER);
 	static struct post_office o;
 
-	(void)state;
 	open_office(&o, "k", ROOM);
 	assert_false(put(&o, &flow, of_size(mail_inside(&o.mail) + 1)));
 	assert_int_equal(dropped(&o), 1);
@@ -226,13 +221,12 @@ static void what_fits_nowhere_is_dropped(void **state)
 	close_office(&o);
 }
 
-static void no_more_than_it_was_told(void **state)
+static void no_more_than_it_was_told(void **)
 {
 	struct flow flow = flow_to(2, FLOW_PEER), other = flow_to(3, FLOW_PEER);
 	static struct post_office o;
 	struct msg alive = keep_alive();
 
-	(void)state;
 	for (size_t left = 0; left <= 2; left++) {
 		open_office(&o, "", left);
 		for (size_t i = 0; i < left; i++) {
@@ -264,12 +258,11 @@ static void no_more_than_it_was_told(void **state)
 }
 
 /* Other code puts datagrams into the outbox, between those of the mail. */
-static void others_push_too(void **state)
+static void others_push_too(void **)
 {
 	struct flow flow = flow_to(2, FLOW_PEER), client = flow_to(9, 0);
 	static struct post_office o;
 
-	(void)state;
 	open_office(&o, "k", 100);
 	assert_int_equal(mail_room(&o.mail), ROOM);
 	assert_true(put(&o, &flow, noted(1)));
@@ -297,13 +290,12 @@ static void others_push_too(void **state)
 
 static const uint8_t alive_bytes[] = {7, 0, 1, 1};
 
-static void base_messages_in_an_envelope(void **state)
+static void base_messages_in_an_envelope(void **)
 {
 	struct flow flow = flow_to(2, FLOW_KEEP_ALIVE);
 	static struct post_office o;
 	struct msg alive = keep_alive();
 
-	(void)state;
 	for (int clear = 0; clear < 2; clear++) {
 		open_office(&o, clear ? "" : "k", ROOM);
 		assert_true(mail_put_base(&o.mail, &flow, &alive, clear));
@@ -326,13 +318,12 @@ static void base_messages_in_an_envelope(void **state)
 	}
 }
 
-static void bare_base_messages(void **state)
+static void bare_base_messages(void **)
 {
 	struct flow flow = flow_to(2, FLOW_PEER);
 	static struct post_office o;
 	struct msg alive = keep_alive();
 
-	(void)state;
 	open_office(&o, "", ROOM);
 	assert_true(mail_put_base(&o.mail, &flow, &alive, false));
 	assert_true(put(&o, &flow, noted(1)));
@@ -357,13 +348,12 @@ static void bare_base_messages(void **state)
 }
 
 /* A message that cannot be encoded is dropped, wherever it would have gone. */
-static void base_messages_that_are_none(void **state)
+static void base_messages_that_are_none(void **)
 {
 	struct flow flow = flow_to(2, FLOW_PEER);
 	struct msg get = {.type = MSG_GET};
 	static struct post_office o;
 
-	(void)state;
 	open_office(&o, "", ROOM);
 	assert_false(mail_put_base(&o.mail, &flow, &get, false));
 	assert_false(mail_put_base(&o.mail, &flow, &get, true));

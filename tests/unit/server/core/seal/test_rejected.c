@@ -18,13 +18,12 @@ static void note(struct rejected *s, uint8_t number, uint16_t port, uint8_t key_
 		&(struct rejected_sender){.fault = REJECTED_UNKNOWN_KEY, .key_id = key_id}, now);
 }
 
-static void one_is_told_by_ip_key_and_fault(void **state)
+static void one_is_told_by_ip_key_and_fault(void **)
 {
 	struct rejected_sender list[REJECTED_MAX];
 	struct rejected s = {0};
 	struct addr a = from(1, 8471);
 
-	(void)state;
 	assert_int_equal(rejected_list(&s, list), 0);
 	note(&s, 1, 8471, 0x3f, 100);
 	note(&s, 1, 8472, 0x3f, 200);
@@ -43,12 +42,11 @@ static void one_is_told_by_ip_key_and_fault(void **state)
 	assert_int_equal(list[3].key_id, 0x3f);
 }
 
-static void the_quietest_makes_place(void **state)
+static void the_quietest_makes_place(void **)
 {
 	struct rejected_sender list[REJECTED_MAX];
 	struct rejected s = {0};
 
-	(void)state;
 	for (uint8_t i = 0; i < REJECTED_MAX; i++)
 		note(&s, i, 8471, 1, 100 + i);
 	note(&s, 0, 8471, 1, 200);
@@ -63,12 +61,11 @@ static void the_quietest_makes_place(void **state)
 }
 
 /* The first one may be noted at time 0, and still counts as an entry. */
-static void free_places_go_first(void **state)
+static void free_places_go_first(void **)
 {
 	struct rejected_sender list[REJECTED_MAX];
 	struct rejected s = {0};
 
-	(void)state;
 	for (uint8_t i = 0; i < REJECTED_MAX; i++)
 		note(&s, i, 8471, 1, 0);
 	assert_int_equal(rejected_list(&s, list), REJECTED_MAX);
@@ -81,12 +78,11 @@ static void expect_count(struct rejected *s, size_t want)
 	assert_int_equal(rejected_list(s, list), want);
 }
 
-static void what_was_put_right_is_forgotten(void **state)
+static void what_was_put_right_is_forgotten(void **)
 {
 	struct rejected s = {0};
 	struct addr same = from(1, 8472), other = from(1, 8471);
 
-	(void)state;
 	note(&s, 1, 8472, 0x3f, 100);
 	note(&s, 1, 8472, 0x40, 100);
 	note(&s, 2, 8472, 0x3f, 100);
@@ -117,12 +113,11 @@ static void expect_one(struct side *x, enum rejected_fault fault, uint8_t key_id
 	assert_int_equal(list[0].last_ms, now_mono_ms(&x->now));
 }
 
-static void what_a_seal_cannot_open_is_noted(void **state)
+static void what_a_seal_cannot_open_is_noted(void **)
 {
 	struct side ours, theirs, clear;
 	struct packet pkt;
 
-	(void)state;
 	side_init(&ours, 1, "k");
 	side_init(&theirs, 2, "l");
 	side_init(&clear, 3, "");
@@ -146,13 +141,12 @@ static void what_a_seal_cannot_open_is_noted(void **state)
 }
 
 /* The fault is put right by a new key here, by a new key at the other server, or by its restart. */
-static void a_seal_forgets_what_it_can_open(void **state)
+static void a_seal_forgets_what_it_can_open(void **)
 {
 	struct side ours, theirs;
 	struct seal_keys own;
 	struct packet pkt;
 
-	(void)state;
 	side_init(&ours, 1, "k");
 	side_init(&theirs, 2, "l");
 	struct rejected *noted = seal_rejected(ours.seal);
@@ -181,7 +175,7 @@ static void a_seal_forgets_what_it_can_open(void **state)
 	side_fini(&theirs);
 }
 
-static void bare_messages_are_noted_and_rubbish_is_not(void **state)
+static void bare_messages_are_noted_and_rubbish_is_not(void **)
 {
 	static const uint8_t bytes[] = {MSG_NEW, 0, 0};
 	struct posted p = {.len = sizeof(bytes)};
@@ -189,7 +183,6 @@ static void bare_messages_are_noted_and_rubbish_is_not(void **state)
 	struct side ours;
 	struct packet pkt;
 
-	(void)state;
 	side_init(&ours, 1, "k");
 	p.from = from(7, 8471);
 	p.bytes[0] = 200;
@@ -205,12 +198,11 @@ static void bare_messages_are_noted_and_rubbish_is_not(void **state)
 
 /* The server has the key, but its address is translated: it sends from another one than it
  * names. */
-static void who_is_translated_is_noted_until_it_is_right(void **state)
+static void who_is_translated_is_noted_until_it_is_right(void **)
 {
 	struct rejected_sender list[REJECTED_MAX];
 	struct side inner, ours;
 
-	(void)state;
 	side_init(&ours, 1, "k");
 	side_init(&inner, 2, "k");
 	struct ip says = inner.id.ip;

@@ -11,7 +11,7 @@
 #define NONCE_AT  4 /* in an encrypted envelope; one less in an unencrypted one */
 #define INSIDE_AT 28
 
-static void the_bytes_of_a_sealed_envelope(void **state)
+static void the_bytes_of_a_sealed_envelope(void **)
 {
 	static const uint8_t nonce[] = {
 		0xaa, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1, 0, 0, 0, 0, 0, 1};
@@ -19,7 +19,6 @@ static void the_bytes_of_a_sealed_envelope(void **state)
 	unsigned long long len;
 	struct side a;
 
-	(void)state;
 	side_init(&a, 1, "kl");
 	struct posted p = side_send_len(&a, 20);
 	assert_int_equal(p.len, SEAL_OVERHEAD + 20);
@@ -42,11 +41,10 @@ static void the_bytes_of_a_sealed_envelope(void **state)
 	side_fini(&a);
 }
 
-static void the_bytes_of_a_plain_envelope(void **state)
+static void the_bytes_of_a_plain_envelope(void **)
 {
 	struct side a;
 
-	(void)state;
 	side_init(&a, 1, "");
 	struct posted p = side_send_len(&a, 20);
 	assert_int_equal(p.len, 3 + 24 + 8 + 20);
@@ -59,11 +57,10 @@ static void the_bytes_of_a_plain_envelope(void **state)
 	side_fini(&a);
 }
 
-static void what_goes_in_comes_out(void **state)
+static void what_goes_in_comes_out(void **)
 {
 	struct side a, b;
 
-	(void)state;
 	for (int clear = 0; clear < 2; clear++) {
 		side_init(&a, 1, clear ? "" : "k");
 		side_init(&b, 2, clear ? "" : "k");
@@ -89,12 +86,11 @@ static void what_goes_in_comes_out(void **state)
 	}
 }
 
-static void an_envelope_ends_where_its_tag_must_go(void **state)
+static void an_envelope_ends_where_its_tag_must_go(void **)
 {
 	uint8_t bytes[200];
 	struct side a;
 
-	(void)state;
 	side_init(&a, 1, "k");
 	for (size_t size = 0; size < sizeof(bytes); size++) {
 		struct writer w = seal_begin(a.seal, bytes, size);
@@ -106,12 +102,11 @@ static void an_envelope_ends_where_its_tag_must_go(void **state)
 
 /* With any one bit changed, the receiver does not open the envelope. It accepts the unchanged one
  * once. */
-static void every_bit_counts(void **state)
+static void every_bit_counts(void **)
 {
 	struct side a, b;
 	struct packet pkt;
 
-	(void)state;
 	side_init(&a, 1, "k");
 	side_init(&b, 2, "k");
 	side_meet(&a, &b);
@@ -133,12 +128,11 @@ static void every_bit_counts(void **state)
 	side_fini(&b);
 }
 
-static void every_length(void **state)
+static void every_length(void **)
 {
 	struct side a, b;
 	struct packet pkt;
 
-	(void)state;
 	for (int clear = 0; clear < 2; clear++) {
 		side_init(&a, 1, clear ? "" : "k");
 		side_init(&b, 2, clear ? "" : "k");
@@ -164,13 +158,12 @@ static void every_length(void **state)
 	}
 }
 
-static void junk(void **state)
+static void junk(void **)
 {
 	struct side a, b;
 	struct packet pkt;
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	side_init(&a, 1, "k");
 	side_init(&b, 2, "k");
@@ -188,12 +181,11 @@ static void junk(void **state)
 	side_fini(&b);
 }
 
-static void keys_come_and_go(void **state)
+static void keys_come_and_go(void **)
 {
 	struct side a, b;
 	struct packet pkt;
 
-	(void)state;
 	side_init(&a, 1, "k");
 	side_init(&b, 2, "k");
 	side_meet(&a, &b);
@@ -230,13 +222,12 @@ static struct seal_keys twins(void)
 	return keys;
 }
 
-static void two_keys_of_one_id(void **state)
+static void two_keys_of_one_id(void **)
 {
 	struct seal_keys both = twins(), one = both, other = {.count = 1, .key = {both.key[1]}};
 	struct side a, b;
 	struct packet pkt;
 
-	(void)state;
 	one.count = 1;
 	side_init(&a, 1, "k");
 	side_init(&b, 2, "k");
@@ -255,12 +246,11 @@ static void two_keys_of_one_id(void **state)
 	side_fini(&b);
 }
 
-static void in_clear_or_not(void **state)
+static void in_clear_or_not(void **)
 {
 	struct side a, b;
 	struct packet pkt;
 
-	(void)state;
 	side_init(&a, 1, "k");
 	side_init(&b, 2, "");
 	struct posted sealed = side_send(&a), plain = side_send(&b);
@@ -270,13 +260,12 @@ static void in_clear_or_not(void **state)
 	side_fini(&b);
 }
 
-static void our_own_comes_back(void **state)
+static void our_own_comes_back(void **)
 {
 	struct side a;
 	struct packet pkt;
 	struct peer_prove prove;
 
-	(void)state;
 	for (int clear = 0; clear < 2; clear++) {
 		side_init(&a, 1, clear ? "" : "k");
 		struct posted p = side_send(&a);
@@ -294,12 +283,11 @@ static void our_own_comes_back(void **state)
 }
 
 /* Numbers that our code never writes. The test writes them into unencrypted envelopes. */
-static void streams_and_counts_out_of_range(void **state)
+static void streams_and_counts_out_of_range(void **)
 {
 	struct side a, b;
 	struct packet pkt;
 
-	(void)state;
 	side_init(&a, 1, "");
 	side_init(&b, 2, "");
 	for (int proven = 0; proven < 2; proven++) {
@@ -321,14 +309,13 @@ static void streams_and_counts_out_of_range(void **state)
 }
 
 /* The largest times that a datagram can carry. */
-static void absurd_times(void **state)
+static void absurd_times(void **)
 {
 	static const uint64_t times[] = {
 		0, 1, INT64_MAX, UINT64_C(1) << 63, UINT64_MAX - 1, UINT64_MAX};
 	struct side a, b;
 	struct packet pkt;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(times); i++) {
 		for (size_t j = 0; j < COUNT(times); j++) {
 			side_init(&a, 1, "");

@@ -190,12 +190,11 @@ static void streams_are_apart(void **state)
 	}
 }
 
-static void edges_of_the_window(void **state)
+static void edges_of_the_window(void **)
 {
 	static const uint64_t tops[] = {SEAL_WINDOW, SEAL_WINDOW + 1, 64 * WINDOW_WORDS - 1,
 		64 * WINDOW_WORDS, 64 * WINDOW_WORDS + 1, UINT64_C(0xffffffffffff)};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(tops); i++) {
 		uint64_t top = tops[i], least = top - SEAL_WINDOW + 1;
 		struct window w = {0};
@@ -220,7 +219,7 @@ static void edges_of_the_window(void **state)
 }
 
 /* Compares the window with one that remembers every number. */
-static void a_window_at_random(void **state)
+static void a_window_at_random(void **)
 {
 	enum { NUMBERS = 60000 };
 	static bool seen[NUMBERS];
@@ -228,7 +227,6 @@ static void a_window_at_random(void **state)
 	uint64_t top = 0;
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	memset(seen, 0, sizeof(seen));
 	while (top + 10000 < NUMBERS) {

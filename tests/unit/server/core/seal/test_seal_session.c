@@ -47,12 +47,11 @@ static bool proven_from(
 	return proven;
 }
 
-static void nobody_is_known_without_a_proof(void **state)
+static void nobody_is_known_without_a_proof(void **)
 {
 	struct pair p = pair_of("k");
 	struct packet pkt;
 
-	(void)state;
 	for (int i = 0; i < 3; i++) {
 		struct posted x = side_send(&p.a);
 		assert_int_equal(side_open(&p.b, &x, &pkt), SEAL_OPENED);
@@ -69,12 +68,11 @@ static void nobody_is_known_without_a_proof(void **state)
 	pair_end(&p);
 }
 
-static void a_proof_in_time(void **state)
+static void a_proof_in_time(void **)
 {
 	static const uint64_t limit = SEAL_PROOF_MS * UINT64_C(1000);
 	struct pair p = pair_of("k");
 
-	(void)state;
 	struct peer_proof proof = side_challenge(&p.b, &p.a);
 	sides_wait(&p.a, &p.b, limit + 1);
 	assert_false(proven_from(&p.b, &p.a, &p.a.id, &proof));
@@ -87,12 +85,11 @@ static void a_proof_in_time(void **state)
 	pair_end(&p);
 }
 
-static void a_proof_from_elsewhere(void **state)
+static void a_proof_from_elsewhere(void **)
 {
 	struct pair p = pair_of("k");
 	struct addr port = {p.a.id.ip, 9999}, ip = p.a.id;
 
-	(void)state;
 	ip.ip.b[15] = 77;
 	struct peer_proof proof = side_challenge(&p.b, &p.a), moved = proof;
 	assert_false(proven_from(&p.b, &p.a, &port, &proof));
@@ -107,14 +104,13 @@ static void a_proof_from_elsewhere(void **state)
 }
 
 /* The keep-alive socket sends from another port than the one in the server's id. */
-static void a_proof_of_another_port_than_its_socket(void **state)
+static void a_proof_of_another_port_than_its_socket(void **)
 {
 	struct pair p = pair_of("k");
 	struct posted x = side_send(&p.a);
 	struct peer_prove prove;
 	struct packet pkt;
 
-	(void)state;
 	x.from.port = 8472;
 	assert_int_equal(side_open(&p.b, &x, &pkt), SEAL_OPENED);
 	seal_prove(p.b.seal, &p.b.now, &pkt, &prove);
@@ -126,12 +122,11 @@ static void a_proof_of_another_port_than_its_socket(void **state)
 	pair_end(&p);
 }
 
-static void a_proof_of_another_start_or_server(void **state)
+static void a_proof_of_another_start_or_server(void **)
 {
 	struct pair p = pair_of("k");
 	struct side c;
 
-	(void)state;
 	side_init(&c, 3, "k");
 	struct peer_proof proof = side_challenge(&p.b, &p.a);
 	struct peer_proof others = side_challenge(&c, &p.a);
@@ -159,11 +154,10 @@ static void a_proof_of_another_start_or_server(void **state)
 }
 
 /* Of two servers on one machine, one claims to be the other. */
-static void servers_of_one_address(void **state)
+static void servers_of_one_address(void **)
 {
 	struct side a, b;
 
-	(void)state;
 	side_init(&a, 1, "k");
 	side_init(&b, 1, "k");
 	side_fini(&b);
@@ -181,12 +175,11 @@ static void servers_of_one_address(void **state)
 	side_fini(&b);
 }
 
-static void a_proof_twice(void **state)
+static void a_proof_twice(void **)
 {
 	struct pair p = pair_of("k");
 	struct packet first, again, copy;
 
-	(void)state;
 	struct peer_proof proof = side_challenge(&p.b, &p.a);
 	struct posted x = side_send(&p.a);
 	/* The receiver opened both before either of them proved anything. */
@@ -212,12 +205,11 @@ static void a_proof_twice(void **state)
 	pair_end(&p);
 }
 
-static void a_new_start_ends_the_old(void **state)
+static void a_new_start_ends_the_old(void **)
 {
 	struct pair p = pair_of("k");
 	struct packet pkt;
 
-	(void)state;
 	side_meet(&p.a, &p.b);
 	struct posted old = side_send(&p.a);
 	sides_wait(&p.a, &p.b, SECOND_US);
@@ -232,12 +224,11 @@ static void a_new_start_ends_the_old(void **state)
 }
 
 /* The proof of the older start was delayed. It must not replace the new start. */
-static void an_old_starts_proof_comes_late(void **state)
+static void an_old_starts_proof_comes_late(void **)
 {
 	struct pair p = pair_of("k");
 	struct packet pkt;
 
-	(void)state;
 	struct peer_proof proof = side_challenge(&p.b, &p.a);
 	struct posted late = side_send(&p.a);
 	sides_wait(&p.a, &p.b, SECOND_US);
@@ -249,12 +240,11 @@ static void an_old_starts_proof_comes_late(void **state)
 	pair_end(&p);
 }
 
-static void another_address_than_its_own(void **state)
+static void another_address_than_its_own(void **)
 {
 	struct pair p = pair_of("k");
 	struct packet pkt;
 
-	(void)state;
 	side_meet(&p.a, &p.b);
 	struct posted x = side_send(&p.a);
 	x.from.ip.b[15] = 77;
@@ -290,12 +280,11 @@ static bool crowd_prove(struct side *x, struct side *b, uint32_t server)
 	return seal_proven(b->seal, &b->now, &pkt, &proof);
 }
 
-static void more_servers_than_there_is_room_for(void **state)
+static void more_servers_than_there_is_room_for(void **)
 {
 	enum { ALL = SEAL_SESSIONS + 3 };
 	struct pair p = pair_of("");
 
-	(void)state;
 	for (uint32_t i = 0; i < ALL; i++) {
 		sides_wait(&p.a, &p.b, 1000);
 		assert_true(crowd_prove(&p.a, &p.b, i));
@@ -314,7 +303,7 @@ static void more_servers_than_there_is_room_for(void **state)
 	pair_end(&p);
 }
 
-static void more_windows_than_there_is_room_for(void **state)
+static void more_windows_than_there_is_room_for(void **)
 {
 	enum { FULL = SEAL_WINDOWS / SEAL_STREAMS };
 	struct pair p = pair_of("");
@@ -322,7 +311,6 @@ static void more_windows_than_there_is_room_for(void **state)
 	struct posted x;
 	struct packet pkt;
 
-	(void)state;
 	for (uint32_t i = 0; i <= FULL; i++) {
 		sides_wait(&p.a, &p.b, 1000);
 		assert_true(crowd_prove(&p.a, &p.b, i));
@@ -348,13 +336,12 @@ static void more_windows_than_there_is_room_for(void **state)
 
 /* Servers start, prove themselves and speak in random order. The test knows what the receiver must
  * accept. */
-static void at_random(void **state)
+static void at_random(void **)
 {
 	struct side all[12], b;
 	bool known[COUNT(all)] = {false};
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	side_init(&b, 200, "k");
 	for (size_t i = 0; i < COUNT(all); i++)

@@ -30,11 +30,10 @@ static struct wrong_clock any_clock(struct rng *rng, uint32_t ppm)
 	};
 }
 
-static void a_sample_and_its_like(void **state)
+static void a_sample_and_its_like(void **)
 {
 	struct skew k;
 
-	(void)state;
 	skew_init(&k, 1000000, &(struct skew_sample){900000, 50});
 	assert_int_equal(skew_ours(&k, 1000000, 50), 900000 - 2);
 	/* Away from the sample, the estimate gets less certain by one part in a thousand. */
@@ -45,11 +44,10 @@ static void a_sample_and_its_like(void **state)
 	assert_int_equal(skew_ours(&k, 1000000, 0), 0);
 }
 
-static void the_better_sample_holds(void **state)
+static void the_better_sample_holds(void **)
 {
 	struct skew k;
 
-	(void)state;
 	skew_init(&k, 10000, &(struct skew_sample){1000, 0});
 	skew_learn(&k, 20000, &(struct skew_sample){15000, 5000}); /* better by 9000 */
 	assert_int_equal(skew_ours(&k, 20000, 5000), 15000 - 2);
@@ -62,13 +60,12 @@ static void the_better_sample_holds(void **state)
 }
 
 /* A sample without delay counts until two periods have passed. The later samples are worse. */
-static void periods(void **state)
+static void periods(void **)
 {
 	uint64_t first = SECOND_US, late_us = 900000, period = SKEW_PERIOD_US, now = first;
 	uint64_t drift = period / 999;
 	struct skew k;
 
-	(void)state;
 	skew_init(&k, first, &(struct skew_sample){first, 0});
 	now += period;
 	assert_int_equal(skew_ours(&k, now, period), now - drift - 2);
@@ -85,12 +82,11 @@ static void periods(void **state)
 }
 
 /* Our machine stood still for an hour, so its clock is behind what the sample says. */
-static void a_clock_that_stood_still(void **state)
+static void a_clock_that_stood_still(void **)
 {
 	uint64_t hour = 3600 * SECOND_US, now = hour;
 	struct skew k;
 
-	(void)state;
 	skew_init(&k, now, &(struct skew_sample){now, 0});
 	assert_int_equal(skew_ours(&k, now + SECOND_US, hour + SECOND_US), now + SECOND_US);
 	/* A packet that was sent a second later must not count as later than that. */
@@ -195,12 +191,11 @@ static void burst(struct world *w, size_t n, uint64_t apart_ns)
 }
 
 /* Whatever the delays and the drift are, an estimated time is never later than the true one. */
-static void never_too_late(void **state)
+static void never_too_late(void **)
 {
 	unsigned packets = 0;
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (int world = 0; world < 300; world++) {
 		uint64_t delays[] = {0, 10000, MS_NS, 100 * MS_NS, 4 * S_NS, 30 * S_NS};
@@ -218,11 +213,10 @@ static void never_too_late(void **state)
 }
 
 /* With one exchange a second, the error stays below the round trip plus a second's drift. */
-static void and_near_it(void **state)
+static void and_near_it(void **)
 {
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (int world = 0; world < 100; world++) {
 		struct world w;

@@ -73,13 +73,12 @@ static struct table_key key_of(uint32_t i, uint8_t hash[static 20])
 	return table_key_of((struct span){hash, 20});
 }
 
-static void nothing(void **state)
+static void nothing(void **)
 {
 	struct rig *r = one_server();
 	struct peer_pull q = {.id = 7, .partition = 5, .window = 2};
 	struct answer a = ask(r, &q, DATAGRAM);
 
-	(void)state;
 	assert_int_equal(a.n, 1);
 	assert_int_equal(a.page[0].items.len, 0);
 	assert_int_equal(a.page[0].cursor, 0);
@@ -134,7 +133,7 @@ static struct rig *with_many(struct peer_pull *q, uint32_t n)
 	return r;
 }
 
-static void each_comes_once(void **state)
+static void each_comes_once(void **)
 {
 	static const uint8_t windows[] = {1, 2, 8};
 	static const size_t sizes[] = {548, DATAGRAM};
@@ -142,7 +141,6 @@ static void each_comes_once(void **state)
 	struct rig *r = with_many(&q, MANY);
 	uint8_t *seen = calloc(MANY, 1);
 
-	(void)state;
 	assert_non_null(seen);
 	for (size_t i = 0; i < COUNT(windows) * COUNT(sizes); i++) {
 		size_t size = sizes[i % COUNT(sizes)];
@@ -158,13 +156,12 @@ static void each_comes_once(void **state)
 	rig_free(r);
 }
 
-static void subs_part_them(void **state)
+static void subs_part_them(void **)
 {
 	struct peer_pull q;
 	struct rig *r = with_many(&q, HUGE);
 	uint8_t *seen = calloc(HUGE, 1);
 
-	(void)state;
 	assert_non_null(seen);
 	q.split = 5;
 	for (q.sub = 0; q.sub < 32; q.sub++)
@@ -180,14 +177,13 @@ static void subs_part_them(void **state)
 	rig_free(r);
 }
 
-static void what_is_listed_does_not_come(void **state)
+static void what_is_listed_does_not_come(void **)
 {
 	struct rig *r = one_server();
 	uint8_t hash[20], fingerprints[8 * 30], seen[60] = {0};
 	struct table_key key = key_of(1, hash);
 	struct peer_pull q = {.partition = (uint16_t)key.partition, .window = 1};
 
-	(void)state;
 	for (uint32_t k = 0; k < 60; k++) {
 		struct record x = rig_record(k, rig_version(r), 0);
 		rig_put(r, 0, 1, k, x.version, HOUR_MS);
@@ -203,7 +199,7 @@ static void what_is_listed_does_not_come(void **state)
 }
 
 /* Records of all sizes, so that some are larger than those before them. */
-static void all_sizes(void **state)
+static void all_sizes(void **)
 {
 	struct rig *r = one_server();
 	uint64_t seed = test_seed();
@@ -212,7 +208,6 @@ static void all_sizes(void **state)
 	uint32_t n = 0;
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, seed);
 	for (uint32_t tries = 0; n < 600; tries++) {
 		size_t len = 4 + rng_below(&rng, 61);
@@ -236,13 +231,12 @@ static void all_sizes(void **state)
 	rig_free(r);
 }
 
-static void lifetimes_are_rounded_down(void **state)
+static void lifetimes_are_rounded_down(void **)
 {
 	struct rig *r = one_server();
 	uint8_t hash[20];
 	struct peer_pull q = {.partition = (uint16_t)key_of(1, hash).partition, .window = 1};
 
-	(void)state;
 	for (uint32_t k = 0; k < 20; k++)
 		rig_put(r, 0, 1, k, rig_version(r), 1000 + k * 37);
 	rig_put(r, 0, 1, 20, rig_version(r), 90);
@@ -257,13 +251,12 @@ static void lifetimes_are_rounded_down(void **state)
 	rig_free(r);
 }
 
-static void any_cursor_is_harmless(void **state)
+static void any_cursor_is_harmless(void **)
 {
 	struct peer_pull q;
 	struct rig *r = with_many(&q, MANY);
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (uint32_t i = 0; i < 1000; i++) {
 		q.cursor = rng_u64(&rng);

@@ -272,11 +272,10 @@ static uint64_t run_hash(uint64_t seed)
 	return hash;
 }
 
-static void the_same_input_gives_the_same_output(void **state)
+static void the_same_input_gives_the_same_output(void **)
 {
 	uint64_t seed = test_seed();
 
-	(void)state;
 	assert_int_equal(run_hash(seed), run_hash(seed));
 }
 

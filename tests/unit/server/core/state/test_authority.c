@@ -11,9 +11,8 @@ static struct partition_states parts;
 static struct view *view;
 
 /* This server is one of three owners, with a complete copy; the write quorum is two. */
-static int setup(void **state)
+static int setup(void **)
 {
-	(void)state;
 	memset(&parts, 0, sizeof(parts));
 	partition_state_set(&parts, PART, PARTITION_COMPLETE);
 	view = view_new(4, 3);
@@ -27,9 +26,8 @@ static int setup(void **state)
 	return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-	(void)state;
 	view_free(view);
 	return 0;
 }
@@ -39,9 +37,8 @@ static enum sure sure(void)
 	return authority_sure(&parts, view, PART);
 }
 
-static void only_a_complete_owner_answers_alone(void **state)
+static void only_a_complete_owner_answers_alone(void **)
 {
-	(void)state;
 	assert_int_equal(sure(), SURE_OF_HITS);
 	view->self = 3;
 	assert_int_equal(sure(), SURE_OF_NOTHING);
@@ -51,9 +48,8 @@ static void only_a_complete_owner_answers_alone(void **state)
 	assert_int_equal(authority_sure(&parts, NULL, PART), SURE_OF_ALL);
 }
 
-static void a_miss_needs_an_owner_of_every_quorum(void **state)
+static void a_miss_needs_an_owner_of_every_quorum(void **)
 {
-	(void)state;
 	assert_int_equal(authority_misses_needed(view, PART), 2);
 	assert_false(authority_still_sure(&parts, view, PART, sure(), 0, 1));
 	view->least_quorum = 1;
@@ -65,18 +61,16 @@ static void a_miss_needs_an_owner_of_every_quorum(void **state)
 	assert_int_equal(sure(), SURE_OF_ALL);
 }
 
-static void a_miss_does_not_count_before_all_were_compared(void **state)
+static void a_miss_does_not_count_before_all_were_compared(void **)
 {
-	(void)state;
 	view->confirm_misses = false;
 	partition_state_set_unsynced(&parts, PART, true);
 	assert_int_equal(sure(), SURE_OF_HITS);
 	assert_false(authority_may_deny(&parts, view, PART));
 }
 
-static void a_full_table_answers_only_full_replies(void **state)
+static void a_full_table_answers_only_full_replies(void **)
 {
-	(void)state;
 	partition_state_set_overflowed(&parts, PART);
 	assert_true(authority_still_sure(&parts, view, PART, sure(), 5, 5));
 	assert_false(authority_still_sure(&parts, view, PART, sure(), 4, 5));
@@ -85,9 +79,8 @@ static void a_full_table_answers_only_full_replies(void **state)
 	assert_false(authority_may_deny(&parts, view, PART));
 }
 
-static void a_miss_is_checked_again_after_the_read(void **state)
+static void a_miss_is_checked_again_after_the_read(void **)
 {
-	(void)state;
 	view->confirm_misses = false;
 	enum sure before = sure();
 	assert_true(authority_still_sure(&parts, view, PART, before, 0, 1));

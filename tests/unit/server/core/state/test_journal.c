@@ -45,13 +45,12 @@ static void expect(const struct record_item *item, uint64_t n)
 	assert_int_equal(item->record.expiry_ms, r.expiry_ms);
 }
 
-static void first_in_first_out(void **state)
+static void first_in_first_out(void **)
 {
 	struct journal *j = journal_new();
 	struct record_item item;
 	uint64_t in = 0, out = 0;
 
-	(void)state;
 	assert_false(journal_take(j, &item));
 	for (unsigned round = 0; round < 20; round++) {
 		while (push(j, in))
@@ -80,13 +79,12 @@ static void *push_many(void *arg)
 	return NULL;
 }
 
-static void between_two_threads(void **state)
+static void between_two_threads(void **)
 {
 	struct journal *j = journal_new();
 	struct record_item item;
 	pthread_t thread;
 
-	(void)state;
 	assert_int_equal(pthread_create(&thread, NULL, push_many, j), 0);
 	for (uint64_t n = 0; n < MANY;)
 		if (journal_take(j, &item))
@@ -96,11 +94,10 @@ static void between_two_threads(void **state)
 	journal_free(j);
 }
 
-static void marks(void **state)
+static void marks(void **)
 {
 	static struct marks m;
 
-	(void)state;
 	assert_int_equal(marks_next(&m, 0), TABLE_PARTITIONS);
 	marks_set(&m, 0);
 	marks_set(&m, 63);

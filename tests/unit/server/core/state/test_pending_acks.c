@@ -3,11 +3,10 @@
 
 #include "unit/unit.h"
 
-static void the_next_batch_that_begins_has_it(void **state)
+static void the_next_batch_that_begins_has_it(void **)
 {
 	struct saving s;
 
-	(void)state;
 	saving_init(&s);
 	uint64_t early = saving_ticket(&s);
 	assert_int_equal(saving_state(&s, early), SAVING);
@@ -21,11 +20,10 @@ static void the_next_batch_that_begins_has_it(void **state)
 	assert_int_equal(saving_state(&s, late), SAVED);
 }
 
-static void a_batch_that_failed(void **state)
+static void a_batch_that_failed(void **)
 {
 	struct saving s;
 
-	(void)state;
 	saving_init(&s);
 	assert_false(saving_fails(&s));
 	uint64_t early = saving_ticket(&s);
@@ -47,11 +45,10 @@ static void a_batch_that_failed(void **state)
 }
 
 /* A change that has waited too long was in the slow batch, or comes into the next one. */
-static void a_batch_that_takes_too_long(void **state)
+static void a_batch_that_takes_too_long(void **)
 {
 	struct saving s;
 
-	(void)state;
 	saving_init(&s);
 	saving_done(&s, saving_begin(&s));
 	saving_is_late(&s);
@@ -74,13 +71,12 @@ static void a_batch_that_takes_too_long(void **state)
 	assert_false(saving_fails(&s));
 }
 
-static void answers_leave_in_the_order_of_their_changes(void **state)
+static void answers_leave_in_the_order_of_their_changes(void **)
 {
 	struct pending_acks *h = pending_acks_new();
 	struct save_point late, since;
 	struct saving s;
 
-	(void)state;
 	assert_non_null(h);
 	assert_null(pending_acks_first(h));
 	saving_init(&s);

@@ -21,13 +21,12 @@ static struct hashset *set_of(uint32_t from, uint32_t to)
 	return s;
 }
 
-static void blocked_goes_before_allowed(void **state)
+static void blocked_goes_before_allowed(void **)
 {
 	struct hashset *blocked = set_of(0, 2000), *allowed = set_of(1000, 3000);
 	struct hash_filter both = {blocked, allowed}, one = {.blocked = blocked};
 	uint8_t hash[64];
 
-	(void)state;
 	for (uint32_t i = 0; i < 4000; i++) {
 		rig_hash(i, 20, hash);
 		hash[20] = TRACKER_COMPLETED_TAG;
@@ -42,12 +41,11 @@ static void blocked_goes_before_allowed(void **state)
 	hashset_free(allowed);
 }
 
-static void sets_are_compared_by_their_hashes(void **state)
+static void sets_are_compared_by_their_hashes(void **)
 {
 	struct hashset *sets[] = {
 		set_of(0, 50), set_of(0, 50), set_of(1, 51), set_of(0, 49), set_of(0, 0), NULL};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(sets); i++)
 		for (size_t k = 0; k < COUNT(sets); k++)
 			assert_int_equal(hashset_equal(sets[i], sets[k]), i == k || i + k == 1);
@@ -56,7 +54,7 @@ static void sets_are_compared_by_their_hashes(void **state)
 }
 
 /* Otherwise servers with different lists would try to repair the partition for ever. */
-static void a_table_hides_records_but_keeps_its_digest(void **state)
+static void a_table_hides_records_but_keeps_its_digest(void **)
 {
 	struct table *t = rig_table(0, 0, 0);
 	struct hashset *blocked = set_of(0, 1);
@@ -64,7 +62,6 @@ static void a_table_hides_records_but_keeps_its_digest(void **state)
 	uint32_t next, total;
 	uint8_t hash[64];
 
-	(void)state;
 	rig_hash(0, 20, hash);
 	struct table_key key = rig_key(hash, 20);
 	assert_int_equal(table_merge(t, &key, &r, TABLE_CLIENT, EPOCH), TABLE_APPEARED);

@@ -29,35 +29,32 @@ static void check_order(const struct record *r, size_t n)
 		assert_true(cursor(&r[i - 1]) <= cursor(&r[i]));
 }
 
-static void the_newest_copy_is_left(void **state)
+static void the_newest_copy_is_left(void **)
 {
 	struct record r[] = {record(1, 20), record(2, 4), record(1, 40), record(1, 8)};
 	uint32_t next = 0;
 
-	(void)state;
 	assert_int_equal(page_unite(r, 4, 10, &next), 2);
 	assert_int_equal(next, 0);
 	for (unsigned i = 0; i < 2; i++)
 		assert_int_equal(r[i].version, r[i].ip.b[15] == 1 ? 40 : 4);
 }
 
-static void nothing_is_nothing(void **state)
+static void nothing_is_nothing(void **)
 {
 	struct record r[1];
 	uint32_t next = 0;
 
-	(void)state;
 	assert_int_equal(page_unite(r, 0, 1, &next), 0);
 	assert_int_equal(next, 0);
 	assert_int_equal(page_cut(r, 0, 0, &next), 0);
 }
 
-static void who_is_not_before_the_end_waits(void **state)
+static void who_is_not_before_the_end_waits(void **)
 {
 	struct record r[MANY], copy[MANY];
 	uint32_t next = 0;
 
-	(void)state;
 	for (unsigned i = 0; i < MANY; i++)
 		r[i] = record(i, 4);
 	assert_int_equal(page_unite(r, MANY, MANY, &next), MANY);
@@ -73,12 +70,11 @@ static void who_is_not_before_the_end_waits(void **state)
 
 /* One provider stands three times in a group that is longer than a page. The next page must begin
  * with a group, not within one. */
-static void a_group_larger_than_a_page(void **state)
+static void a_group_larger_than_a_page(void **)
 {
 	struct record r[4] = {record(1, 4), record(1, 4), record(1, 4), record(2, 4)};
 	uint32_t next = 0;
 
-	(void)state;
 	assert_int_equal(page_cut(r, 4, 2, &next), 2);
 	assert_int_equal(next, cursor(&r[3]));
 	next = 0;
@@ -91,12 +87,11 @@ static void a_group_larger_than_a_page(void **state)
 
 /* Several servers have parts of a set, and send pages of different lengths. Each provider must be
  * seen exactly once. */
-static void all_are_seen_once(void **state)
+static void all_are_seen_once(void **)
 {
 	struct record pool[MANY], r[3 * MANY];
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (unsigned round = 0; round < 50; round++) {
 		unsigned seen[MANY] = {0};

@@ -82,12 +82,11 @@ static bool reap(struct rig *r, uint32_t now)
 }
 
 /* Computed by an independent implementation in another language. */
-static void the_provider_hash_is_public(void **state)
+static void the_provider_hash_is_public(void **)
 {
 	struct ip v4 = {{[10] = 0xff, 0xff, 192, 0, 2, 7}};
 	struct ip v6 = {{0x20, 0x01, 0x0d, 0xb8, [15] = 7}};
 
-	(void)state;
 	assert_int_equal(provider_hash(&v4, 8470), 1777380492);
 	assert_int_equal(provider_hash(&v6, 8470), 734024610);
 }

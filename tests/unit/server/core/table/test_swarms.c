@@ -25,13 +25,12 @@ static struct swarms count_all(struct table *t, uint64_t now_ms)
 }
 
 /* Torrent i has i IPv4 seeders and one IPv6 leecher, besides peers that have gone. */
-static void only_live_peers_of_torrents_count(void **state)
+static void only_live_peers_of_torrents_count(void **)
 {
 	struct table *t = rig_table(0, 0, 0);
 	struct hashset *blocked = hashset_new();
 	uint8_t hash[64];
 
-	(void)state;
 	for (uint32_t i = 0; i < 42; i++) {
 		rig_hash(i, 20, hash);
 		for (uint32_t k = 0; i < 41 && k <= i; k++)
@@ -58,13 +57,12 @@ static void only_live_peers_of_torrents_count(void **state)
 	hashset_free(blocked);
 }
 
-static void a_large_partition_is_counted_in_pieces(void **state)
+static void a_large_partition_is_counted_in_pieces(void **)
 {
 	struct table *t = rig_table(0, 0, 0);
 	uint8_t hash[64];
 	uint64_t next = 0;
 
-	(void)state;
 	for (int i = 0; i < SWARMS_PIECE + 5; i++) {
 		rig_hash_in_0(&next, 20, hash);
 		add(t, hash, 20, rig_record(1, false, 16, LATE));
@@ -73,11 +71,10 @@ static void a_large_partition_is_counted_in_pieces(void **state)
 	table_free(t);
 }
 
-static void a_torrent_that_two_servers_count_is_listed_once(void **state)
+static void a_torrent_that_two_servers_count_is_listed_once(void **)
 {
 	struct swarms sum = {0}, one = {.largest_count = 2, .largest = {{{1}, 5, 5}, {{2}, 1, 0}}};
 
-	(void)state;
 	swarms_add(&sum, &one);
 	swarms_add(&sum, &one);
 	assert_int_equal(sum.largest_count, 2);

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 /* Computed by an independent implementation in another language. */
-static void a_partition_is_a_public_function_of_the_hash(void **state)
+static void a_partition_is_a_public_function_of_the_hash(void **)
 {
 	static const struct {
 		const char *hash;
@@ -14,7 +14,6 @@ static void a_partition_is_a_public_function_of_the_hash(void **state)
 	} cases[] = {{"a", 12756}, {"hash", 3196}, {"0123456789abcdefghij", 4538}};
 	uint32_t seen = 0;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const uint8_t *p = (const uint8_t *)cases[i].hash;
 		struct table_key key = rig_key(p, strlen(cases[i].hash));
@@ -111,14 +110,13 @@ static void one_ipv6_provider_and_hashes_of_every_length(void **state)
 }
 
 /* There is enough memory for the table itself, but not for all of its pools. */
-static void without_all_of_its_memory(void **state)
+static void without_all_of_its_memory(void **)
 {
 	const struct table_limits limits = {0};
 	static const uint8_t secret[16];
 	struct rlimit all, few;
 	unsigned long pages;
 
-	(void)state;
 	SKIP_IF_EMULATED("RLIMIT_AS limits nothing");
 	FILE *statm = fopen("/proc/self/statm", "re");
 	assert_non_null(statm);

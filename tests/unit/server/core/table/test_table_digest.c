@@ -12,7 +12,7 @@
 #define GRAVE 100000
 
 /* Computed by an independent implementation in another language. */
-static void fingerprints_are_public(void **state)
+static void fingerprints_are_public(void **)
 {
 	static const uint8_t hash[] = {0xde, 0xad, 0xbe, 0xef};
 	struct ip v4 = {{[10] = 0xff, 0xff, 192, 0, 2, 7}};
@@ -22,7 +22,6 @@ static void fingerprints_are_public(void **state)
 	uint64_t a = table_fingerprint(&key, &v4, 8470, version);
 	uint64_t b = table_fingerprint(&key, &v6, 1, version_withdrawal(version));
 
-	(void)state;
 	assert_true(a == UINT64_C(0x31cb8643f29a5b77));
 	assert_true(b == UINT64_C(0x9fff0e3252bf4373));
 	assert_true(table_fingerprint(&key, &v4, 8470, version_shortened(version)) == a);
@@ -33,13 +32,12 @@ static void fingerprints_are_public(void **state)
 
 /* The low bits of a fingerprint choose a part of the partition. They must be spread evenly even if
  * the records differ very little. */
-static void the_low_bits_of_fingerprints_are_even(void **state)
+static void the_low_bits_of_fingerprints_are_even(void **)
 {
 	enum { FINGERPRINTS = 65536, PARTS = 64 };
 	uint32_t by_hash[PARTS] = {0}, by_provider[PARTS] = {0}, by_version[PARTS] = {0};
 	uint8_t hash[64];
 
-	(void)state;
 	for (uint32_t i = 0; i < FINGERPRINTS; i++) {
 		struct ip one = rig_ip(1, false), other = rig_ip(i, false);
 		memset(hash, 0, sizeof(hash));
@@ -69,11 +67,10 @@ static struct table_key key_of(uint32_t i)
 	return rig_key(hash[i], lengths[i % COUNT(lengths)]);
 }
 
-static int make_hashes(void **state)
+static int make_hashes(void **)
 {
 	uint64_t next = 0;
 
-	(void)state;
 	for (uint32_t i = 0; i < HASHES; i++)
 		rig_hash_in_0(&next, lengths[i % COUNT(lengths)], hash[i]);
 	return 0;
@@ -143,12 +140,11 @@ static struct table_digest sum_of_scan(struct table *t, uint64_t now_ms)
 	return want;
 }
 
-static void it_is_the_sum_of_the_fingerprints(void **state)
+static void it_is_the_sum_of_the_fingerprints(void **)
 {
 	struct table *t = table_with_graves();
 	struct table_digest none = table_digest(t, 0, NOW);
 
-	(void)state;
 	assert_true(none.sum == 0 && none.count == 0);
 	fill(t, 2000);
 	struct table_digest want = sum_of_scan(t, NOW), got = table_digest(t, 0, NOW);
@@ -161,13 +157,12 @@ static void it_is_the_sum_of_the_fingerprints(void **state)
 
 /* The digest equals that sum at any time, with short and long lives, and whether or not ended
  * records were swept. */
-static void it_is_that_sum_at_any_time(void **state)
+static void it_is_that_sum_at_any_time(void **)
 {
 	struct table *t = table_with_graves();
 	struct table_expired out[7];
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (uint32_t i = 0, n = (uint32_t)test_size(25000, 60000); i < n; i++) {
 		uint64_t now_ms = NOW + 2 * i, life = rng_below(&rng, i % 3 ? 9000 : 40000);
@@ -199,13 +194,12 @@ static double seconds(void)
 
 /* The cost depends on how many records end soon, not on how many there are. Reading all records
  * takes hundreds of times as long. */
-static void it_is_not_made_anew_each_time(void **state)
+static void it_is_not_made_anew_each_time(void **)
 {
 	constexpr int ROUNDS = 20;
 	struct table *t = table_with_graves();
 	struct table_digest want, got = {0};
 
-	(void)state;
 	fill(t, 20000);
 	put(t, 1, 500, 40, SOON);
 	double start = seconds();
@@ -223,12 +217,11 @@ static void it_is_not_made_anew_each_time(void **state)
 	done(t);
 }
 
-static void what_ends_in_a_moment_is_left_out(void **state)
+static void what_ends_in_a_moment_is_left_out(void **)
 {
 	struct table *t = table_with_graves();
 	uint64_t before = SOON - TABLE_DIGEST_MARGIN_MS - 100, after = before + 200;
 
-	(void)state;
 	put(t, 0, 1, 40, LATE);
 	uint64_t one = digest_at(t, NOW);
 	put(t, 1, 2, 40, SOON);
@@ -243,11 +236,10 @@ static void what_ends_in_a_moment_is_left_out(void **state)
 }
 
 /* The tombstone of a shortened record counts from its first moment, swept or not. */
-static void a_grave_is_in_it_with_and_without_a_sweep(void **state)
+static void a_grave_is_in_it_with_and_without_a_sweep(void **)
 {
 	struct table *t = table_with_graves(), *plain = table_with_graves();
 
-	(void)state;
 	put(t, 0, 1, 42, SOON);
 	put(plain, 0, 1, 40, SOON);
 	assert_true(digest_at(t, NOW) == digest_at(plain, NOW));
@@ -261,11 +253,10 @@ static void a_grave_is_in_it_with_and_without_a_sweep(void **state)
 	done(plain);
 }
 
-static void emptiness_costs_no_lock(void **state)
+static void emptiness_costs_no_lock(void **)
 {
 	struct table *t = table_with_graves();
 
-	(void)state;
 	for (uint32_t i = 0; i < TABLE_PARTITIONS; i++)
 		assert_true(table_is_empty(t, i));
 	put(t, 0, 1, 40, SOON);
@@ -297,14 +288,13 @@ static void shuffle(struct rng *rng, struct change *c, uint32_t n)
 
 /* The digest does not depend on the order of changes, on repetitions, or on the table's own
  * secret. */
-static void the_same_changes_give_the_same_digest(void **state)
+static void the_same_changes_give_the_same_digest(void **)
 {
 	struct change changes[CHANGES];
 	struct table *a = table_with_graves();
 	uint64_t digest = 0;
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (uint32_t i = 0; i < CHANGES; i++) {
 		uint64_t version = 4 * (1 + rng_below(&rng, 20)) + rng_below(&rng, 4);
@@ -341,14 +331,13 @@ static void the_same_changes_give_the_same_digest(void **state)
 	done(a);
 }
 
-static void only_what_is_known_is_dropped(void **state)
+static void only_what_is_known_is_dropped(void **)
 {
 	struct table *t = table_with_graves();
 	uint8_t elsewhere[64] = {7};
 	struct table_key key = rig_key(elsewhere, 20);
 	struct record other = rig_record(5, false, 40, LATE);
 
-	(void)state;
 	assert_int_not_equal(key.partition, 0);
 	table_merge(t, &key, &other, false, NOW);
 	for (int round = 0; round < 3; round++) {
@@ -382,11 +371,10 @@ static void only_what_is_known_is_dropped(void **state)
 
 /* A drop also takes records that end in a moment. Once time has taken some out of the digest, the
  * old digest no longer fits. */
-static void time_passes_for_a_drop_too(void **state)
+static void time_passes_for_a_drop_too(void **)
 {
 	struct table *t = table_with_graves();
 
-	(void)state;
 	put(t, 0, 1, 40, LATE);
 	put(t, 0, 2, 40, SOON);
 	uint64_t digest = digest_at(t, NOW);

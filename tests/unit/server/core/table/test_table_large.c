@@ -51,14 +51,13 @@ static struct table *filled(void)
 	return t;
 }
 
-static void all_are_found_and_scanned_once(void **state)
+static void all_are_found_and_scanned_once(void **)
 {
 	struct table *t = filled();
 	uint8_t *seen = calloc(N, 1);
 	struct record_item out[64];
 	uint64_t cursor = 0;
 
-	(void)state;
 	assert_non_null(seen);
 	for (uint32_t i = 0; i < N + 1000; i++)
 		assert_int_equal(has(t, i), i < N);
@@ -74,11 +73,10 @@ static void all_are_found_and_scanned_once(void **state)
 }
 
 /* The sum is the same if the records come in another order, or if it is computed only now. */
-static void digests_are_of_all(void **state)
+static void digests_are_of_all(void **)
 {
 	struct table *t = filled(), *other = rig_table(0, 0, 0);
 
-	(void)state;
 	assert_int_equal(table_digest(other, 0, NOW).count, 0);
 	for (uint32_t i = N; i-- > 0;)
 		put(other, i, 40, i % 3 ? LATE : SOON);
@@ -94,12 +92,11 @@ static void digests_are_of_all(void **state)
 	table_free(other);
 }
 
-static void what_has_ended_gives_its_memory_back(void **state)
+static void what_has_ended_gives_its_memory_back(void **)
 {
 	struct table *t = filled();
 	uint64_t full = table_usage(t).memory;
 
-	(void)state;
 	assert_int_equal(rig_sweep(t, SOON + 1000), N / 3);
 	assert_int_equal(table_usage(t).records, N - N / 3);
 	for (uint32_t i = 0; i < N; i++)
@@ -118,12 +115,11 @@ static void what_has_ended_gives_its_memory_back(void **state)
 	table_free(t);
 }
 
-static void it_is_let_go_as_a_whole(void **state)
+static void it_is_let_go_as_a_whole(void **)
 {
 	struct table *t = filled();
 	uint64_t digest = table_digest_of(table_digest(t, 0, NOW));
 
-	(void)state;
 	assert_false(table_drop(t, 0, digest + 1, NOW));
 	assert_true(table_drop(t, 0, digest, NOW));
 	assert_int_equal(table_usage(t).records, 0);

@@ -56,12 +56,11 @@ static int restore(
 
 /* Several threads fill a table. No thread may reserve so much that another one cannot reach the
  * limit. */
-static void filling_reaches_its_limit(void **state)
+static void filling_reaches_its_limit(void **)
 {
 	struct table *t = rig_table(700, 0, 0);
 	struct table_filling f[2] = {0};
 
-	(void)state;
 	for (uint32_t i = 0; i < 700; i++)
 		assert_int_equal(restore(t, &f[i % 100 == 0], i / 3, i), TABLE_APPEARED);
 	assert_int_equal(restore(t, &f[0], 0, 1000), DHT_EFULL);
@@ -73,12 +72,11 @@ static void filling_reaches_its_limit(void **state)
 	done(t);
 }
 
-static void filling_counts_what_is_there(void **state)
+static void filling_counts_what_is_there(void **)
 {
 	struct table *t = rig_table(0, 0, 0);
 	struct table_filling f[2] = {{.expected = 5}};
 
-	(void)state;
 	for (uint32_t i = 0; i < 2000; i++)
 		assert_int_equal(restore(t, &f[i % 7 == 0], i / 3, i), TABLE_APPEARED);
 	assert_int_equal(restore(t, &f[0], 0, 0), TABLE_UNCHANGED);
@@ -91,11 +89,10 @@ static void filling_counts_what_is_there(void **state)
 	done(t);
 }
 
-static void new_records_stop_at_their_limit(void **state)
+static void new_records_stop_at_their_limit(void **)
 {
 	struct table *t = rig_table(100, 0, 0);
 
-	(void)state;
 	for (uint32_t i = 0; i < 100; i++)
 		assert_int_equal(put(t, i / 3, i, 40, SOON), TABLE_APPEARED);
 	assert_int_equal(put(t, 0, 200, 40, SOON), DHT_EFULL);
@@ -121,11 +118,10 @@ static void new_records_stop_at_their_limit(void **state)
 }
 
 /* For much longer than the limit, one provider goes and another one comes. */
-static void who_is_withdrawn_makes_room(void **state)
+static void who_is_withdrawn_makes_room(void **)
 {
 	struct table *t = rig_table(100, 0, 100);
 
-	(void)state;
 	for (uint32_t i = 0; i < 100; i++)
 		assert_int_equal(put(t, 1, i, 40, SOON), TABLE_APPEARED);
 	for (uint32_t i = 100; i < 20000; i++) {
@@ -143,7 +139,7 @@ static void who_is_withdrawn_makes_room(void **state)
 }
 
 /* When memory allows about 10,000 records, there is room for 8193 tombstones beside them. */
-static void tombstones_have_their_own_limit(void **state)
+static void tombstones_have_their_own_limit(void **)
 {
 	enum { OWN = (4 << 20) / 512 + 1, RECORDS = 50 };
 	struct table *t = rig_table(RECORDS, 4 << 20, 0);
@@ -151,7 +147,6 @@ static void tombstones_have_their_own_limit(void **state)
 	struct table_key key = key_of(OWN, hash);
 	struct record copy = rig_record(OWN, OWN & 1, 41, SOON);
 
-	(void)state;
 	for (uint32_t i = 0; i < OWN; i++)
 		assert_int_equal(put(t, i, i, 41, SOON), TABLE_BURIED);
 	/* A withdrawal of an unknown record is refused, unless another server has it. */
@@ -174,12 +169,11 @@ static void tombstones_have_their_own_limit(void **state)
 }
 
 /* The same within one hash. */
-static void tombstones_of_a_hash_have_their_own_limit(void **state)
+static void tombstones_of_a_hash_have_their_own_limit(void **)
 {
 	enum { OWN = 65535, PROVIDERS = 5 };
 	struct table *t = rig_table(0, 0, PROVIDERS);
 
-	(void)state;
 	for (uint32_t i = 0; i < OWN; i++)
 		assert_int_equal(put(t, 1, i, 41, SOON), TABLE_BURIED);
 	assert_int_equal(put(t, 1, OWN, 41, SOON), DHT_EFULL);
@@ -194,12 +188,11 @@ static void tombstones_of_a_hash_have_their_own_limit(void **state)
 	done(t);
 }
 
-static void limits_can_move(void **state)
+static void limits_can_move(void **)
 {
 	struct table_limits limits = {.max_records = 5};
 	struct table *t = rig_table(10, 0, 0);
 
-	(void)state;
 	for (uint32_t i = 0; i < 10; i++)
 		assert_int_equal(put(t, i, i, 40, SOON), TABLE_APPEARED);
 	table_set_limits(t, &limits);
@@ -213,11 +206,10 @@ static void limits_can_move(void **state)
 	done(t);
 }
 
-static void providers_of_a_hash_stop_at_their_limit(void **state)
+static void providers_of_a_hash_stop_at_their_limit(void **)
 {
 	struct table *t = rig_table(0, 0, 500);
 
-	(void)state;
 	for (uint32_t i = 0; i < 500; i++)
 		assert_int_equal(put(t, 1, i, 40, SOON), TABLE_APPEARED);
 	assert_int_equal(put(t, 1, 500, 40, SOON), DHT_EFULL);
@@ -231,13 +223,12 @@ static void providers_of_a_hash_stop_at_their_limit(void **state)
 }
 
 /* Copies from other servers still come, but not without end. */
-static void copies_have_a_higher_limit(void **state)
+static void copies_have_a_higher_limit(void **)
 {
 	struct table *t = rig_table(0, 0, 500);
 	uint8_t hash[64];
 	struct table_key key = key_of(1, hash);
 
-	(void)state;
 	for (uint32_t i = 0; i < 2001; i++) {
 		struct record r = rig_record(i, i & 1, 40, SOON);
 		assert_int_equal(table_merge(t, &key, &r, true, NOW),
@@ -263,13 +254,12 @@ static uint32_t fill(struct table *t, uint64_t max_memory)
 	return n;
 }
 
-static void memory_stops_at_its_limit_and_all_stays_changeable(void **state)
+static void memory_stops_at_its_limit_and_all_stays_changeable(void **)
 {
 	const uint32_t limit = (uint32_t)test_size(8, 16) << 20;
 	struct table *t = rig_table(0, limit, 0);
 	uint32_t n = fill(t, limit), changed = 0;
 
-	(void)state;
 	table_check(t);
 	assert_true(table_usage(t).memory > limit / 10 * 9);
 	assert_int_equal(table_usage(t).records, n);
@@ -294,11 +284,10 @@ static void memory_stops_at_its_limit_and_all_stays_changeable(void **state)
 	done(t);
 }
 
-static void memory_comes_back(void **state)
+static void memory_comes_back(void **)
 {
 	struct table *t = rig_table(0, 0, 0);
 
-	(void)state;
 	for (int round = 0; round < test_size(1, 3); round++) {
 		for (uint32_t i = 0; i < 300000; i++)
 			put(t, i % 3 ? i : i / 20000, i, 40, SOON + i / 300);
@@ -312,11 +301,10 @@ static void memory_comes_back(void **state)
 
 /* One record in ten stays, all over the memory. Within half a minute the table brings them
  * together. */
-static void memory_comes_back_around_those_who_stay(void **state)
+static void memory_comes_back_around_those_who_stay(void **)
 {
 	struct table *t = rig_table(0, 0, 0);
 
-	(void)state;
 	for (uint32_t i = 0; i < 400000; i++)
 		put(t, i % 3 ? i : i / 20000, i, 40, i % 10 ? SOON : LATE);
 	uint64_t full = table_usage(t).memory;
@@ -332,13 +320,12 @@ static void memory_comes_back_around_those_who_stay(void **state)
 	done(t);
 }
 
-static void a_sweep_does_a_bounded_amount_of_work(void **state)
+static void a_sweep_does_a_bounded_amount_of_work(void **)
 {
 	struct table *t = rig_table(0, 0, 0);
 	uint64_t before = 20000;
 	int calls = 0;
 
-	(void)state;
 	for (uint32_t i = 0; i < 20000; i++)
 		put(t, i < 10000 ? 1 : i, i, 40, SOON);
 	while (table_deadline(t, 0, 1) <= SOON + 1000) {
@@ -403,12 +390,11 @@ static void apply(struct table *t, const struct change *c)
 /* The table does not depend on the order of changes, or on repetitions. Two lifetimes of one
  * version count as the same when they differ by up to TABLE_LOST_MS, so here they differ by more.
  * The withdrawals last as long as any record could, like those that servers send each other. */
-static void the_same_changes_give_the_same_table(void **state)
+static void the_same_changes_give_the_same_table(void **)
 {
 	struct change changes[CHANGES];
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (uint32_t i = 0; i < CHANGES; i++) {
 		uint64_t version = 4 * (1 + rng_below(&rng, 20)) + rng_below(&rng, 2);

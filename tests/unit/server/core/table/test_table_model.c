@@ -321,12 +321,11 @@ static const struct {
 } operations[] = {{op_merge, 880}, {op_find, 50}, {op_sample, 25}, {op_page, 4}, {op_sweep, 10},
 	{op_time, 31}};
 
-static void the_table_does_what_the_model_does(void **state)
+static void the_table_does_what_the_model_does(void **)
 {
 	struct model *m = calloc(1, sizeof(*m));
 	struct table_limits limits = {.grave_ms = GRAVE_MS};
 
-	(void)state;
 	assert_non_null(m);
 	m->table = rig_table(0, 0, 0);
 	table_set_limits(m->table, &limits);

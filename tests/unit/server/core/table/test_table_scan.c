@@ -25,13 +25,12 @@ static struct table_key key_of(uint8_t (*hash)[64], uint32_t i)
 	return rig_key(hash[i], lengths[i % COUNT(lengths)]);
 }
 
-static void an_empty_partition_gives_nothing(void **state)
+static void an_empty_partition_gives_nothing(void **)
 {
 	struct table *t = rig_table(0, 0, 0);
 	struct record_item out[1];
 	uint64_t cursor = 0;
 
-	(void)state;
 	for (uint32_t i = 0; i < TABLE_PARTITIONS; i += TABLE_PARTITIONS - 1) {
 		assert_int_equal(table_scan(t, i, &cursor, out, 1, NOW), 0);
 		assert_int_equal(cursor, 0);
@@ -39,7 +38,7 @@ static void an_empty_partition_gives_nothing(void **state)
 	table_free(t);
 }
 
-static void items_are_what_was_put(void **state)
+static void items_are_what_was_put(void **)
 {
 	struct table *t = rig_table(0, 0, 0);
 	struct table_limits limits = {.grave_ms = 60000};
@@ -47,7 +46,6 @@ static void items_are_what_was_put(void **state)
 	uint8_t hash[4][64];
 	uint64_t cursor = 0;
 
-	(void)state;
 	table_set_limits(t, &limits);
 	make_hashes(hash, 4);
 	for (uint32_t i = 0; i < 4; i++) {
@@ -76,14 +74,13 @@ static void items_are_what_was_put(void **state)
 }
 
 /* As long as nothing changes, each record comes exactly once, whatever the size of the steps. */
-static void nobody_comes_twice_in_peace(void **state)
+static void nobody_comes_twice_in_peace(void **)
 {
 	enum { HASHES = 20, CROWD = 3000 };
 	struct table *t = rig_table(0, 0, 0);
 	static uint8_t hash[HASHES][64];
 	static bool seen[HASHES][CROWD];
 
-	(void)state;
 	make_hashes(hash, HASHES);
 	for (uint32_t i = 0; i < HASHES; i++) {
 		struct table_key key = key_of(hash, i);
@@ -113,13 +110,12 @@ static void nobody_comes_twice_in_peace(void **state)
 	table_free(t);
 }
 
-static void any_cursor_is_harmless(void **state)
+static void any_cursor_is_harmless(void **)
 {
 	struct table *t = rig_table(0, 0, 0);
 	static uint8_t hash[10][64];
 	struct rng rng;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	make_hashes(hash, COUNT(hash));
 	for (uint32_t i = 0; i < 1000; i++) {
@@ -141,14 +137,13 @@ static void any_cursor_is_harmless(void **state)
 
 /* Most providers were withdrawn and swept away, or have expired. A call may stop early, so that its
  * work is bounded. */
-static void a_call_looks_at_a_bounded_number_of_places(void **state)
+static void a_call_looks_at_a_bounded_number_of_places(void **)
 {
 	struct table *t = rig_table(0, 0, 0);
 	static struct record_item out[5000];
 	static uint8_t hash[1][64];
 	uint64_t cursor = 0, calls = 0;
 
-	(void)state;
 	make_hashes(hash, 1);
 	for (uint32_t i = 0; i < 5000; i++) {
 		struct table_key key = key_of(hash, 0);
@@ -170,14 +165,13 @@ static void a_call_looks_at_a_bounded_number_of_places(void **state)
 
 /* Some providers have hashes that begin with the same bits. All must come, even if the caller takes
  * one at a time. */
-static void the_like_all_come(void **state)
+static void the_like_all_come(void **)
 {
 	static const uint32_t alike[] = {2583499, 8179267, 1565673, 3187232};
 	struct table *t = rig_table(0, 0, 0);
 	static uint8_t hash[1][64];
 	struct record_item out[5];
 
-	(void)state;
 	make_hashes(hash, 1);
 	struct table_key key = key_of(hash, 0);
 	for (uint32_t i = 0; i < 4; i++) {
@@ -296,12 +290,11 @@ static void scan_in_the_storm(struct storm *s)
 			assert_true(s->seen[i][j] || !s->stays[i][j]);
 }
 
-static void who_stays_is_seen_whatever_else_happens(void **state)
+static void who_stays_is_seen_whatever_else_happens(void **)
 {
 	static struct storm s;
 	struct table_limits limits = {.grave_ms = 2000};
 
-	(void)state;
 	rng_init(&s.rng, test_seed());
 	s.table = rig_table(0, 0, 0);
 	table_set_limits(s.table, &limits);

@@ -117,7 +117,7 @@ static void *act(void *arg)
 	return NULL;
 }
 
-static void threads_share_the_table(void **state)
+static void threads_share_the_table(void **)
 {
 	static struct stage stage;
 	struct actor actors[THREADS];
@@ -125,7 +125,6 @@ static void threads_share_the_table(void **state)
 	struct table_limits limits = {.grave_ms = 1000};
 	uint64_t seed = test_seed();
 
-	(void)state;
 	stage.table = rig_table(0, 0, 0);
 	table_set_limits(stage.table, &limits);
 	stage.now_ms = EPOCH + 1000;
@@ -254,14 +253,13 @@ static void drop_all(struct drama *d)
 	} while (!last);
 }
 
-static void a_drop_takes_what_it_was_told_and_nothing_else(void **state)
+static void a_drop_takes_what_it_was_told_and_nothing_else(void **)
 {
 	static struct drama d;
 	struct putter putters[PUTTERS];
 	pthread_t threads[PUTTERS];
 	uint64_t next = 0, seed = test_seed();
 
-	(void)state;
 	d.table = rig_table(0, 0, 0);
 	d.putting = PUTTERS;
 	for (uint32_t i = 0; i < HASHES; i++)

@@ -9,12 +9,11 @@
 #define STEP_MAX 2048
 #define LEAP_MAX (8 << 13)
 
-static void a_stamp_has_the_wall_time(void **state)
+static void a_stamp_has_the_wall_time(void **)
 {
 	struct version_clock c = {0};
 	uint64_t v = version_next(&c, WALL);
 
-	(void)state;
 	assert_int_equal(version_wall_ms(v), WALL);
 	assert_false(version_is_withdrawal(v));
 	assert_true(version_is_withdrawal(version_withdrawal(v)));
@@ -22,12 +21,11 @@ static void a_stamp_has_the_wall_time(void **state)
 	assert_int_equal(version_wall_ms(version_withdrawal(v)), WALL);
 }
 
-static void shortened_takes_no_part_in_the_order(void **state)
+static void shortened_takes_no_part_in_the_order(void **)
 {
 	struct version_clock c = {0}, d = {0};
 	uint64_t v = version_next(&c, WALL), s = version_shortened(v);
 
-	(void)state;
 	assert_false(version_is_shortened(v));
 	assert_false(version_is_shortened(version_withdrawal(v)));
 	assert_true(version_is_shortened(s));
@@ -42,12 +40,11 @@ static void shortened_takes_no_part_in_the_order(void **state)
 }
 
 /* A leecher's record has another version than a seeder's, and later stamps pass both. */
-static void leecher_is_part_of_the_version(void **state)
+static void leecher_is_part_of_the_version(void **)
 {
 	struct version_clock c = {0};
 	uint64_t v = version_next(&c, WALL), p = version_leecher(v);
 
-	(void)state;
 	assert_false(version_is_leecher(v));
 	assert_true(version_is_leecher(p));
 	assert_true(version_order(p) > version_order(v));
@@ -58,13 +55,12 @@ static void leecher_is_part_of_the_version(void **state)
 	assert_false(version_is_leecher(version_next(&c, WALL)));
 }
 
-static void stamps_rise_whatever_the_wall_does(void **state)
+static void stamps_rise_whatever_the_wall_does(void **)
 {
 	static const uint64_t walls[] = {WALL, WALL, WALL + 1, WALL, WALL - 5000, 0, WALL + 2};
 	struct version_clock c = {0};
 	uint64_t last = 0;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(walls); i++) {
 		uint64_t v = version_next(&c, walls[i]);
 		assert_true(v > version_withdrawal(last));
@@ -75,12 +71,11 @@ static void stamps_rise_whatever_the_wall_does(void **state)
 	assert_int_equal(version_wall_ms(last), WALL + 2);
 }
 
-static void many_in_a_millisecond_borrow_the_next(void **state)
+static void many_in_a_millisecond_borrow_the_next(void **)
 {
 	struct version_clock c = {0};
 	uint64_t v = 0;
 
-	(void)state;
 	for (int i = 0; i < 700; i++)
 		v = version_next(&c, WALL);
 	assert_int_equal(version_wall_ms(v), WALL);
@@ -89,12 +84,11 @@ static void many_in_a_millisecond_borrow_the_next(void **state)
 	assert_int_equal(version_wall_ms(v), WALL + 1);
 }
 
-static void what_was_observed_is_passed(void **state)
+static void what_was_observed_is_passed(void **)
 {
 	struct version_clock c = {0};
 	uint64_t theirs = version_withdrawal(version_at(WALL + 5000));
 
-	(void)state;
 	version_observe(&c, theirs);
 	uint64_t v = version_next(&c, WALL);
 	assert_in_range(v, theirs + 3, theirs + LEAP_MAX + STEP_MAX);
@@ -104,12 +98,11 @@ static void what_was_observed_is_passed(void **state)
 
 /* Two servers seldom make the same stamp, neither in a new millisecond nor after the same stamp of
  * a third server. */
-static void two_servers_seldom_come_to_the_same(void **state)
+static void two_servers_seldom_come_to_the_same(void **)
 {
 	struct version_clock c, d;
 	uint32_t fresh = 0, after = 0;
 
-	(void)state;
 	version_clock_init(&c, 1);
 	version_clock_init(&d, 2);
 	for (uint64_t i = 0; i < 100000; i++) {
@@ -123,11 +116,10 @@ static void two_servers_seldom_come_to_the_same(void **state)
 	assert_in_range(after, 0, 40);
 }
 
-static void the_end_of_all_numbers_is_not_wrapped(void **state)
+static void the_end_of_all_numbers_is_not_wrapped(void **)
 {
 	struct version_clock c = {0};
 
-	(void)state;
 	version_observe(&c, UINT64_MAX - 15);
 	assert_int_equal(version_next(&c, WALL), UINT64_MAX - 7);
 	assert_int_equal(version_next(&c, WALL), UINT64_MAX - 7);
@@ -151,13 +143,12 @@ static void *take_stamps(void *arg)
 	return NULL;
 }
 
-static void no_two_threads_get_the_same(void **state)
+static void no_two_threads_get_the_same(void **)
 {
 	pthread_t threads[THREADS];
 	size_t at[THREADS] = {0};
 	uint64_t last = 0;
 
-	(void)state;
 	for (int i = 0; i < THREADS; i++)
 		assert_int_equal(pthread_create(&threads[i], NULL, take_stamps, stamps[i]), 0);
 	for (int i = 0; i < THREADS; i++)
@@ -173,13 +164,12 @@ static void no_two_threads_get_the_same(void **state)
 	}
 }
 
-static void past_stamps_keep_their_order(void **state)
+static void past_stamps_keep_their_order(void **)
 {
 	const uint64_t wall_us = UINT64_C(1700000000000000);
 	struct version_clock c;
 	uint64_t last = 0;
 
-	(void)state;
 	version_clock_init(&c, 1);
 	uint64_t present = version_next(&c, wall_us / 1000 + 10);
 	for (uint64_t us = wall_us; us < wall_us + 3000; us++) {

@@ -22,9 +22,8 @@ static struct control_interface interface;
 static int calls;
 
 /* Takes the place of the methods that need a daemon. */
-static struct control_answer note(void *owner, const struct control_call *call)
+static struct control_answer note(void *, const struct control_call *call)
 {
-	(void)owner;
 	assert_string_equal(call->asked_by, WHO);
 	calls++;
 	return control_reply(json_object());
@@ -35,9 +34,8 @@ static bool is_about_the_log(const char *name)
 	return strstr(name, "Log") || strcmp(name, "Monitor") == 0;
 }
 
-static int start(void **state)
+static int start(void **)
 {
-	(void)state;
 	calls = 0;
 	interface = daemon_interface;
 	interface.methods = methods;
@@ -102,18 +100,16 @@ static void expect_invalid(const char *name, const char *parameters, const char 
 
 /* ---- Parameters ---- */
 
-static void none_takes_what_it_does_not_know(void **state)
+static void none_takes_what_it_does_not_know(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < interface.method_count; i++)
 		expect_invalid(methods[i].name, "{\"surprise\":1}", "surprise");
 }
 
-static void a_hash_is_hexadecimal(void **state)
+static void a_hash_is_hexadecimal(void **)
 {
 	char longest[200], call[250];
 
-	(void)state;
 	expect_taken("Lookup", "{\"hash\":\"00fFaB\"}");
 	expect_taken("Explain", "{\"hash\":\"00fFaB\"}");
 	memset(longest, 'a', sizeof(longest));
@@ -131,9 +127,8 @@ static void a_hash_is_hexadecimal(void **state)
 	expect_invalid("Explain", "{}", "hash");
 }
 
-static void numbers_have_a_range(void **state)
+static void numbers_have_a_range(void **)
 {
-	(void)state;
 	expect_taken("Lookup", "{\"hash\":\"ab\",\"cursor\":4294967295}");
 	expect_taken("Lookup", "{\"hash\":\"ab\",\"cursor\":null}");
 	expect_invalid("Lookup", "{\"hash\":\"ab\",\"cursor\":4294967296}", "cursor");
@@ -146,9 +141,8 @@ static void numbers_have_a_range(void **state)
 	expect_invalid("ListPartitions", "{\"count\":-1}", "count");
 }
 
-static void keys_are_hexadecimal(void **state)
+static void keys_are_hexadecimal(void **)
 {
-	(void)state;
 	expect_taken("AddKey", "{\"key\":\"" KEY "\"}");
 	expect_invalid("AddKey", "{\"key\":\"" KEY "00\"}", "key");
 	expect_invalid("AddKey", "{\"key\":\"00\"}", "key");
@@ -162,9 +156,8 @@ static void keys_are_hexadecimal(void **state)
 	expect_invalid("RemoveKey", "{\"id\":3}", "id");
 }
 
-static void the_others_take_what_they_need(void **state)
+static void the_others_take_what_they_need(void **)
 {
-	(void)state;
 	expect_taken("Reload", "{\"dryRun\":true}");
 	expect_taken("Reload", "{\"dryRun\":null}");
 	expect_invalid("Reload", "{\"dryRun\":1}", "dryRun");
@@ -178,13 +171,12 @@ static void the_others_take_what_they_need(void **state)
 	expect_invalid("Export", "{\"page\":\"\"}", "page");
 }
 
-static void who_changes_is_a_question_of_permission(void **state)
+static void who_changes_is_a_question_of_permission(void **)
 {
 	static const char *const changing[] = {"Reload", "Shutdown", "SetLogLevel", "AddKey",
 		"UseKey", "RemoveKey", "Drain", "Undrain", "AddPeer", "DropPeer", "Import"};
 	size_t changes = 0;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(changing); i++)
 		assert_int_equal(method_of(changing[i])->access, CONTROL_CHANGE);
 	for (size_t i = 0; i < interface.method_count; i++)
@@ -197,12 +189,11 @@ static void who_changes_is_a_question_of_permission(void **state)
 
 /* ---- The log ---- */
 
-static void the_level_changes(void **state)
+static void the_level_changes(void **)
 {
 	uint64_t sequence = log_newest(), lost;
 	struct log_line line;
 
-	(void)state;
 	struct control_answer a = ask("SetLogLevel", "{\"level\":\"warning\"}");
 	assert_string_equal(json_string_value(json_object_get(a.parameters, "level")), "warning");
 	assert_string_equal(json_string_value(json_object_get(a.parameters, "before")), "error");
@@ -226,9 +217,8 @@ static const char *message_of(const json_t *entry)
 	return json_string_value(json_object_get(entry, "message"));
 }
 
-static void the_newest_lines_are_given(void **state)
+static void the_newest_lines_are_given(void **)
 {
-	(void)state;
 	log_debug("one");
 	log_debug("two");
 	struct control_answer a = ask("GetLog", "{}");
@@ -242,12 +232,11 @@ static void the_newest_lines_are_given(void **state)
 
 /* A control character takes six bytes in JSON, so a log full of them is larger than an answer may
  * be. */
-static void the_log_fits_into_an_answer(void **state)
+static void the_log_fits_into_an_answer(void **)
 {
 	char text[LOG_RING_LINE_MAX], field[LOG_RING_FIELD_MAX - 10];
 	struct log_field fields[] = {{"DHT_X", field}, {NULL, NULL}};
 
-	(void)state;
 	memset(text, '\x01', sizeof(text) - 1);
 	text[sizeof(text) - 1] = '\0';
 	memset(field, '\x01', sizeof(field) - 1);
@@ -283,9 +272,8 @@ static void expect_item(struct control_stream *s, const char *message, int lost)
 	json_decref(item);
 }
 
-static void a_monitor_shows_what_comes(void **state)
+static void a_monitor_shows_what_comes(void **)
 {
-	(void)state;
 	log_error("before");
 	struct control_answer a = ask("Monitor", "{}");
 	assert_non_null(a.stream.next);
@@ -299,11 +287,10 @@ static void a_monitor_shows_what_comes(void **state)
 	a.stream.done(a.stream.state);
 }
 
-static void a_monitor_has_a_level(void **state)
+static void a_monitor_has_a_level(void **)
 {
 	struct control_answer a = ask("Monitor", "{\"level\":\"warning\"}");
 
-	(void)state;
 	log_notice("too quiet");
 	log_warning("loud");
 	expect_item(&a.stream, "loud", 0);
@@ -316,11 +303,10 @@ static void a_monitor_has_a_level(void **state)
 	expect_invalid("Monitor", "{\"level\":4}", "level");
 }
 
-static void a_slow_monitor_is_told_what_it_lost(void **state)
+static void a_slow_monitor_is_told_what_it_lost(void **)
 {
 	struct control_answer a = ask("Monitor", "{}");
 
-	(void)state;
 	for (int i = 0; i < LOG_RING + 10; i++)
 		log_debug("too quiet");
 	assert_null(item_of(&a.stream));
@@ -355,40 +341,36 @@ static void each_line(void (*each)(const char *line, const char *before, void *a
 	}
 }
 
-static void check_method_line(const char *line, const char *before, void *arg)
+static void check_method_line(const char *line, const char *, void *arg)
 {
 	size_t *count = arg;
 	char name[64];
 
-	(void)before;
 	if (!method_in(line, name))
 		return;
 	assert_true(*count < daemon_interface.method_count);
 	assert_string_equal(daemon_interface.methods[(*count)++].name, name);
 }
 
-static void the_table_is_the_description(void **state)
+static void the_table_is_the_description(void **)
 {
 	size_t count = 0;
 
-	(void)state;
 	each_line(check_method_line, &count);
 	assert_int_equal(count, daemon_interface.method_count);
 }
 
-static void check_comment(const char *line, const char *before, void *arg)
+static void check_comment(const char *line, const char *before, void *)
 {
 	static const char *const words[] = {"method ", "type ", "error ", "interface "};
 
-	(void)arg;
 	for (size_t i = 0; i < COUNT(words); i++)
 		if (strncmp(line, words[i], strlen(words[i])) == 0 && before[0] != '#')
 			fail_msg("no comment above: %s", line);
 }
 
-static void everything_is_documented(void **state)
+static void everything_is_documented(void **)
 {
-	(void)state;
 	each_line(check_comment, NULL);
 }
 
@@ -482,9 +464,8 @@ static void parse_type(void)
 		need_name(TYPE_NAME);
 }
 
-static void the_description_follows_the_grammar(void **state)
+static void the_description_follows_the_grammar(void **)
 {
-	(void)state;
 	at = daemon_interface.description;
 	need("interface");
 	need_name(INTERFACE);

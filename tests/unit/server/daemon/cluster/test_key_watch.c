@@ -42,9 +42,8 @@ static void expect(const char *letters, const char *part)
 
 #define OTHER "the next restart would load different keys than those in use, from "
 
-static void an_edited_file_is_seen(void **state)
+static void an_edited_file_is_seen(void **)
 {
-	(void)state;
 	folder_write(&folder, "key", A B C, 0600);
 	expect("abc", "");
 	/* The order of the keys that only decrypt does not matter. */
@@ -60,9 +59,8 @@ static void an_edited_file_is_seen(void **state)
 	expect("abc", "");
 }
 
-static void a_file_that_would_fail_is_seen(void **state)
+static void a_file_that_would_fail_is_seen(void **)
 {
-	(void)state;
 	expect("a", "the next restart would fail: ");
 	folder_write(&folder, "key", A, 0644);
 	expect("a", "others must not be able to read");
@@ -72,13 +70,12 @@ static void a_file_that_would_fail_is_seen(void **state)
 	expect("a", "");
 }
 
-static void a_credential_has_its_own_cure(void **state)
+static void a_credential_has_its_own_cure(void **)
 {
 	char told[HEALTH_FAULT_MAX];
 	struct seal_keys keys = keys_of("b");
 	const char *path = folder_write(&folder, "key", A, 0600);
 
-	(void)state;
 	key_watch_look(path, &keys, true, told);
 	assert_non_null(strstr(told,
 		"systemd's credential dht.cluster_key has other keys than those in use: as root, "

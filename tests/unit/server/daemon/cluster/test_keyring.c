@@ -48,16 +48,14 @@ static struct member_info *add_member(const char *letters)
 	return m;
 }
 
-static int start(void **state)
+static int start(void **)
 {
-	(void)state;
 	hold("ab");
 	return census_init(&census);
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	census_fini(&census);
 	return 0;
 }
@@ -93,9 +91,8 @@ static struct control_answer add(char letter)
 	return keyring_add(&keys, key);
 }
 
-static void a_key_is_added_behind_the_others(void **state)
+static void a_key_is_added_behind_the_others(void **)
 {
-	(void)state;
 	assert_null(add('c').error);
 	expect_keys("abc");
 	expect_refusal(add('b'), CONTROL_REFUSED, "has the key");
@@ -107,11 +104,10 @@ static void a_key_is_added_behind_the_others(void **state)
 	expect_keys("");
 }
 
-static void two_keys_with_one_id_are_not_held(void **state)
+static void two_keys_with_one_id_are_not_held(void **)
 {
 	uint8_t key[SEAL_KEY_LEN] = {0};
 
-	(void)state;
 	while (seal_key_id(key) != keys.key[1].id)
 		for (size_t i = 0; i < sizeof(key) && ++key[i] == 0; i++)
 			;
@@ -119,11 +115,10 @@ static void two_keys_with_one_id_are_not_held(void **state)
 	expect_keys("ab");
 }
 
-static void a_key_seals_when_all_have_it(void **state)
+static void a_key_seals_when_all_have_it(void **)
 {
 	struct member_info *m = (add_member("ba"), add_member("a"));
 
-	(void)state;
 	expect_refusal(keyring_use(&keys, id_of('b'), &census), CONTROL_REFUSED,
 		"192.0.2.2:8471 does not have it");
 	expect_keys("ab");
@@ -144,11 +139,10 @@ static void a_key_seals_when_all_have_it(void **state)
 	expect_refusal(keyring_use(&keys, id_of('d'), &census), CONTROL_REFUSED, "192.0.2.2");
 }
 
-static void a_key_goes_when_nobody_seals_with_it(void **state)
+static void a_key_goes_when_nobody_seals_with_it(void **)
 {
 	struct member_info *m = (add_member("ba"), add_member("ab"));
 
-	(void)state;
 	hold("ba");
 	expect_refusal(keyring_remove(&keys, id_of('a'), &census), CONTROL_REFUSED,
 		"192.0.2.2:8471 encrypts with it");
@@ -162,9 +156,8 @@ static void a_key_goes_when_nobody_seals_with_it(void **state)
 }
 
 /* When the first key is removed, the server encrypts with the second. */
-static void the_one_that_would_seal_must_be_held_by_all(void **state)
+static void the_one_that_would_seal_must_be_held_by_all(void **)
 {
-	(void)state;
 	add_member("b");
 	add_member("cb");
 	hold("acb");
@@ -175,9 +168,8 @@ static void the_one_that_would_seal_must_be_held_by_all(void **state)
 	expect_keys("bc");
 }
 
-static void others_are_counted(void **state)
+static void others_are_counted(void **)
 {
-	(void)state;
 	add_member("a");
 	add_member("");
 	for (int i = 0; i < 3; i++)
@@ -199,11 +191,10 @@ static void expect_warnings(const char *first, const char *second)
 }
 
 /* The file may contain any set of keys. */
-static void keys_that_cut_off_are_warned_of(void **state)
+static void keys_that_cut_off_are_warned_of(void **)
 {
 	char want[200];
 
-	(void)state;
 	expect_warnings(NULL, NULL);
 	struct member_info *m = (add_member("ba"), add_member("a"));
 	expect_warnings(NULL, NULL);
@@ -227,9 +218,8 @@ static void keys_that_cut_off_are_warned_of(void **state)
 	expect_warnings(NULL, NULL);
 }
 
-static void only_some_are_named(void **state)
+static void only_some_are_named(void **)
 {
-	(void)state;
 	hold("x");
 	for (int i = 0; i < 3; i++)
 		add_member("a");
@@ -241,11 +231,10 @@ static void only_some_are_named(void **state)
 	expect_warnings("everywhere first", NULL);
 }
 
-static void all_keys_are_listed(void **state)
+static void all_keys_are_listed(void **)
 {
 	char want[512];
 
-	(void)state;
 	add_member("bac");
 	add_member("a");
 	add_member("x")->state = PEER_DEAD;

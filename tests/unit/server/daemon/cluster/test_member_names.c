@@ -87,13 +87,12 @@ static const char *others(struct member_names *n)
 	return text;
 }
 
-static void each_start_is_asked_once(void **state)
+static void each_start_is_asked_once(void **)
 {
 	struct ip self = loopback();
 	struct member_names *n = member_names_new(&self);
 	struct fake f;
 
-	(void)state;
 	fake_init(&f, 8471);
 	member_names_ask(n, &f.info, 1, false);
 	assert_true(is_asked(&f, HANG_MS));
@@ -113,13 +112,12 @@ static void each_start_is_asked_once(void **state)
 	member_names_free(n);
 }
 
-static void who_does_not_answer_is_left_alone(void **state)
+static void who_does_not_answer_is_left_alone(void **)
 {
 	struct ip self = loopback();
 	struct member_names *n = member_names_new(&self);
 	struct fake f;
 
-	(void)state;
 	fake_init(&f, 8471);
 	f.info.state = PEER_SUSPECT;
 	member_names_ask(n, &f.info, 1, true);
@@ -143,14 +141,13 @@ static void who_does_not_answer_is_left_alone(void **state)
 	member_names_free(n);
 }
 
-static void several_are_counted(void **state)
+static void several_are_counted(void **)
 {
 	struct ip self = loopback();
 	struct member_names *n = member_names_new(&self);
 	struct member_info all[3];
 	struct fake f[3];
 
-	(void)state;
 	for (uint16_t i = 0; i < 3; i++) {
 		fake_init(&f[i], (uint16_t)(1000 + i));
 		all[i] = f[i].info;

@@ -21,16 +21,14 @@ static void note(void *owner, enum member_event event, const struct addr *id)
 	snprintf(told + len, sizeof(told) - len, "%c%d ", letters[event], id->ip.b[15]);
 }
 
-static int start(void **state)
+static int start(void **)
 {
-	(void)state;
 	told[0] = '\0';
 	return member_news_init(&news, note, &news);
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	member_news_fini(&news);
 	return 0;
 }
@@ -58,9 +56,8 @@ static void look(const char *members, const char *want)
 	assert_string_equal(told, want);
 }
 
-static void members_come_and_go(void **state)
+static void members_come_and_go(void **)
 {
-	(void)state;
 	look("", "");
 	look("2A5A", "J2 J5 ");
 	look("2A5A", "");
@@ -69,9 +66,8 @@ static void members_come_and_go(void **state)
 	look("", "G2 G9 ");
 }
 
-static void members_change(void **state)
+static void members_change(void **)
 {
-	(void)state;
 	look("1A2A", "J1 J2 ");
 	look("1S2A", "S1 ");
 	look("1A2S", "R1 S2 ");
@@ -87,9 +83,8 @@ static void members_change(void **state)
 
 /* Another server mentions dead ones. They have not died just now, so that is no news. It is news
  * when they are forgotten. */
-static void the_dead_are_no_news(void **state)
+static void the_dead_are_no_news(void **)
 {
-	(void)state;
 	look("1D2S", "J2 ");
 	look("2S", "F1 ");
 	look("1D2S", "");
@@ -98,11 +93,10 @@ static void the_dead_are_no_news(void **state)
 
 /* Of several changes between two looks only the last is reported: a restart after a suspicion, and
  * a suspicion after a restart. */
-static void what_is_missed_is_left_out(void **state)
+static void what_is_missed_is_left_out(void **)
 {
 	struct member_info other = {.state = PEER_SUSPECT, .start = 9};
 
-	(void)state;
 	look("1A", "J1 ");
 	look("1B", "T1 ");
 	other.id = (struct addr){{{[15] = 1}}, 8471};
@@ -112,14 +106,13 @@ static void what_is_missed_is_left_out(void **state)
 }
 
 /* Two servers at the same address are different if their ports differ. */
-static void ports_count(void **state)
+static void ports_count(void **)
 {
 	struct member_info two[2] = {
 		{.id = {{{[15] = 1}}, 100}, .state = PEER_ALIVE},
 		{.id = {{{[15] = 1}}, 200}, .state = PEER_ALIVE},
 	};
 
-	(void)state;
 	member_news_look(&news, two, 2);
 	assert_string_equal(told, "J1 J1 ");
 	told[0] = '\0';

@@ -23,14 +23,13 @@ static void expect_fault(struct faults *f, const char *want)
 	faults_fini(f);
 }
 
-static void an_editors_mark_is_no_part_of_it(void **state)
+static void an_editors_mark_is_no_part_of_it(void **)
 {
 	struct faults f = {0};
 	struct auth_key *keys;
 	size_t count;
 	char *text;
 
-	(void)state;
 	const char *file = folder_write(&folder, "s",
 		"\xef\xbb\xbf"
 		"alice " HEX "\r\n",
@@ -46,13 +45,12 @@ static void an_editors_mark_is_no_part_of_it(void **state)
 	assert_int_equal(f.count, 0);
 }
 
-static void keys_are_read(void **state)
+static void keys_are_read(void **)
 {
 	struct faults f = {0};
 	struct auth_key *keys;
 	size_t count;
 
-	(void)state;
 	const char *file = folder_write(&folder, "keys",
 		"# keys\n\nalice " HEX "\n  bob\t\t" HEX "  # his\r\n\xc3\xa9 " HEX, 0640);
 	assert_int_equal(client_keys_read(file, here, "x", &keys, &count, &f), 0);
@@ -65,14 +63,13 @@ static void keys_are_read(void **state)
 	client_keys_free(keys, count);
 }
 
-static void each_bad_key_is_told(void **state)
+static void each_bad_key_is_told(void **)
 {
 	struct faults f = {0};
 	struct auth_key *keys;
 	size_t count;
 	char text[1024], long_name[AUTH_NAME_MAX + 2];
 
-	(void)state;
 	memset(long_name, 'x', sizeof(long_name) - 1);
 	long_name[sizeof(long_name) - 1] = '\0';
 	snprintf(text, sizeof(text),

@@ -34,7 +34,7 @@ static int parse(const char *const words[WORDS_MAX], struct cmdline *c, char *er
 	return err;
 }
 
-static void good_ones_are_taken(void **state)
+static void good_ones_are_taken(void **)
 {
 	static const struct {
 		const char *words[WORDS_MAX];
@@ -60,7 +60,6 @@ static void good_ones_are_taken(void **state)
 		{{"-h", "--nonsense"}, {CMDLINE_HELP, NULL, NULL, -1}},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		char error[CMDLINE_ERROR_MAX];
 		struct cmdline c;
@@ -75,14 +74,13 @@ static void good_ones_are_taken(void **state)
 	}
 }
 
-static void settings_are_kept_in_their_order(void **state)
+static void settings_are_kept_in_their_order(void **)
 {
 	static const char *const words[WORDS_MAX] = {"--set", "a=1", "--set=b=2", "--check"};
 	char error[CMDLINE_ERROR_MAX], one[] = "--set=a=1";
 	char *many[CMDLINE_SETS_MAX + 3] = {one};
 	struct cmdline c;
 
-	(void)state;
 	assert_int_equal(parse(words, &c, error), 0);
 	assert_int_equal(c.set_count, 2);
 	assert_null(c.sets[2]);
@@ -92,7 +90,7 @@ static void settings_are_kept_in_their_order(void **state)
 	assert_string_equal(error, "--set: given more than 128 times");
 }
 
-static void bad_ones_are_refused_in_one_line(void **state)
+static void bad_ones_are_refused_in_one_line(void **)
 {
 	static const struct {
 		const char *words[WORDS_MAX];
@@ -116,7 +114,6 @@ static void bad_ones_are_refused_in_one_line(void **state)
 			"--log-level:  is not one of error, warning, notice, info, debug"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		char error[CMDLINE_ERROR_MAX];
 		struct cmdline c;
@@ -125,24 +122,22 @@ static void bad_ones_are_refused_in_one_line(void **state)
 	}
 }
 
-static void long_words_are_cut(void **state)
+static void long_words_are_cut(void **)
 {
 	char word[1000] = "--";
 	char *argv[] = {word, word, NULL};
 	char error[CMDLINE_ERROR_MAX];
 	struct cmdline c;
 
-	(void)state;
 	memset(word + 2, 'x', sizeof(word) - 3);
 	assert_int_equal(cmdline_parse(&c, 2, argv, error), DHT_EINVAL);
 	assert_true(strlen(error) < CMDLINE_ERROR_MAX);
 }
 
-static void the_help_fits_a_screen(void **state)
+static void the_help_fits_a_screen(void **)
 {
 	size_t lines = 0, column = 0;
 
-	(void)state;
 	for (const char *p = cmdline_help; *p; p++) {
 		/* The path is as long as configure's --prefix makes it. Count that of the default.
 		 */

@@ -21,16 +21,14 @@
 
 static struct folder folder;
 
-static int make_folder(void **state)
+static int make_folder(void **)
 {
-	(void)state;
 	folder_make(&folder);
 	return sodium_init() < 0;
 }
 
-static int remove_folder(void **state)
+static int remove_folder(void **)
 {
-	(void)state;
 	folder_remove(&folder);
 	return 0;
 }
@@ -67,7 +65,7 @@ static void expect_all(const struct faulty *cases, size_t count)
 		expect(cases[i].text, cases[i].faults);
 }
 
-static void ports_that_are_alike(void **state)
+static void ports_that_are_alike(void **)
 {
 	static const struct faulty cases[] = {
 		/* The fault is reported at the later of the two settings. */
@@ -86,11 +84,10 @@ static void ports_that_are_alike(void **state)
 			"listen.ports.client\n"},
 	};
 
-	(void)state;
 	expect_all(cases, COUNT(cases));
 }
 
-static void settings_of_the_cluster(void **state)
+static void settings_of_the_cluster(void **)
 {
 	static const struct faulty cases[] = {
 		{"cluster: { replicas = 1; };",
@@ -113,11 +110,10 @@ static void settings_of_the_cluster(void **state)
 			"a key, the same for all servers)\n"},
 	};
 
-	(void)state;
 	expect_all(cases, COUNT(cases));
 }
 
-static void settings_that_do_not_go_together(void **state)
+static void settings_that_do_not_go_together(void **)
 {
 	static const struct faulty cases[] = {
 		{"records: { ttl = \"2h\"; max_ttl = \"1h\"; };",
@@ -182,16 +178,14 @@ static void settings_that_do_not_go_together(void **state)
 			"directory\n"},
 	};
 
-	(void)state;
 	expect_all(cases, COUNT(cases));
 }
 
-static void a_socket_that_is_too_long(void **state)
+static void a_socket_that_is_too_long(void **)
 {
 	char text[300], name[109] = "/";
 	struct conf conf;
 
-	(void)state;
 	memset(name + 1, 'x', 106);
 	snprintf(text, sizeof(text), "control: { socket = \"%s\"; };", name);
 	load(&conf, text, NULL, "");
@@ -208,11 +202,10 @@ static void a_socket_that_is_too_long(void **state)
 	conf_fini(&conf);
 }
 
-static void a_socket_where_something_else_is(void **state)
+static void a_socket_where_something_else_is(void **)
 {
 	char text[300];
 
-	(void)state;
 	folder_write(&folder, "no-socket", "x", 0600);
 	snprintf(text, sizeof(text), "control: { socket = \"%s\"; };",
 		folder_path(&folder, "no-socket"));
@@ -224,11 +217,10 @@ static void a_socket_where_something_else_is(void **state)
 	expect(text, "");
 }
 
-static void the_password_of_a_file(void **state)
+static void the_password_of_a_file(void **)
 {
 	struct conf conf;
 
-	(void)state;
 	folder_write(&folder, "pw", "sesame\n", 0640);
 	load(&conf, "password_file = \"pw\";", NULL, "");
 	assert_string_equal(conf.password, "sesame");
@@ -251,12 +243,11 @@ static void the_password_of_a_file(void **state)
 		"or change it: chmod o-rw,g-w @/pw\n");
 }
 
-static void a_password_that_is_too_long(void **state)
+static void a_password_that_is_too_long(void **)
 {
 	char text[SECRET_PASSWORD_MAX + 2];
 	struct conf conf;
 
-	(void)state;
 	memset(text, 'x', sizeof(text));
 	folder_write_bytes(&folder, "pw", text, SECRET_PASSWORD_MAX, 0600);
 	load(&conf, "password_file = \"pw\";", NULL, "");
@@ -267,12 +258,11 @@ static void a_password_that_is_too_long(void **state)
 		"@/dht.conf:1: password_file: the password is longer than 512 bytes\n");
 }
 
-static void a_hash_is_taken_as_one(void **state)
+static void a_hash_is_taken_as_one(void **)
 {
 	char hash[crypto_pwhash_STRBYTES], text[300];
 	struct conf conf;
 
-	(void)state;
 	assert_int_equal(crypto_pwhash_str(hash, "sesame", 6, crypto_pwhash_OPSLIMIT_MIN,
 				 crypto_pwhash_MEMLIMIT_MIN),
 		0);
@@ -282,11 +272,10 @@ static void a_hash_is_taken_as_one(void **state)
 	conf_fini(&conf);
 }
 
-static void the_credential_comes_last(void **state)
+static void the_credential_comes_last(void **)
 {
 	struct conf conf;
 
-	(void)state;
 	load(&conf, "", folder.path, "");
 	assert_null(conf.password);
 	conf_fini(&conf);
@@ -302,11 +291,10 @@ static void the_credential_comes_last(void **state)
 	conf_fini(&conf);
 }
 
-static void keys_are_read(void **state)
+static void keys_are_read(void **)
 {
 	struct conf conf;
 
-	(void)state;
 	folder_write(&folder, "keys",
 		"alice 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n", 0600);
 	load(&conf, "clients: { keys_file = \"keys\"; require_auth = true; };", NULL, "");
@@ -321,14 +309,13 @@ static void keys_are_read(void **state)
 }
 
 /* Root runs the check, but another user will have to read the files. */
-static void the_services_user_can_read(void **state)
+static void the_services_user_can_read(void **)
 {
 	const struct passwd *nobody = getpwnam("nobody");
 	struct faults f = {0};
 	struct conf conf;
 	char got[2048], want[1024];
 
-	(void)state;
 	if (!nobody || getuid() != 0)
 		SKIP("it needs root");
 	const struct group *g = getgrgid(nobody->pw_gid);
@@ -357,7 +344,7 @@ static void the_services_user_can_read(void **state)
 }
 
 /* Only groups that the configuration names have to exist. */
-static void groups_that_are_not_there(void **state)
+static void groups_that_are_not_there(void **)
 {
 	static const struct faulty cases[] = {
 		{"", ""},
@@ -368,7 +355,6 @@ static void groups_that_are_not_there(void **state)
 			"@/dht.conf:2: control.read_group: there is no group no such group\n"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct faults f = {0};
 		struct conf conf;

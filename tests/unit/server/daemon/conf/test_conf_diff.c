@@ -50,9 +50,8 @@ static void changes(const char *from, const char *to, const char *want)
 	conf_fini(&b);
 }
 
-static void values_are_compared(void **state)
+static void values_are_compared(void **)
 {
-	(void)state;
 	changes("", "", "");
 	changes("", "records: { ttl = \"1800s\"; };", "");
 	changes("clients: { allow = ( \"::1\" ); };", "clients: { allow = ( \"0::1/128\" ); };",
@@ -61,9 +60,8 @@ static void values_are_compared(void **state)
 		"x: listen.workers: 0 2\nx: records.ttl: \"30m\" \"5m\"\n");
 }
 
-static void secrets_are_not_shown(void **state)
+static void secrets_are_not_shown(void **)
 {
-	(void)state;
 	changes("", "password = \"one\";", "x: password: \"\" (secret)\n");
 	changes("password = \"one\";", "password = \"two\";", "x: password: (secret) (secret)\n");
 	changes("password = \"one\";", "password = \"one\";", "");
@@ -86,12 +84,11 @@ static void content_changes(
 	assert_int_equal(unlink(folder_path(&folder, file)), 0);
 }
 
-static void what_files_contain_counts(void **state)
+static void what_files_contain_counts(void **)
 {
 	static const char password[] = "password_file = \"pw\";";
 	static const char keys[] = "clients: { keys_file = \"keys\"; };";
 
-	(void)state;
 	content_changes(password, "pw", "one", "two", "x: password_file: (secret) (secret)\n");
 	content_changes(password, "pw", "one", "one\n", "");
 	content_changes(keys, "keys", KEY_A, KEY_B, "x: clients.keys_file: (secret) (secret)\n");
@@ -103,9 +100,8 @@ static void what_files_contain_counts(void **state)
 	content_changes("", "dht.password", "one", "two", "x: password: (secret) (secret)\n");
 }
 
-static void another_file_is_a_change_of_its_name(void **state)
+static void another_file_is_a_change_of_its_name(void **)
 {
-	(void)state;
 	folder_write(&folder, "pw", "one", 0600);
 	folder_write(&folder, "pw2", "two", 0600);
 	changes("password_file = \"pw\";", "password_file = \"pw2\";",
@@ -143,11 +139,10 @@ static void takes_restart(const char *from, const char *to, const char *path, bo
 }
 
 /* The keys' ids are not secret, and an administrator who changes keys wants to see them. */
-static void cluster_keys_are_told_by_their_ids(void **state)
+static void cluster_keys_are_told_by_their_ids(void **)
 {
 	struct conf one, both;
 
-	(void)state;
 	folder_write(&folder, "key", CLUSTER_A, 0600);
 	load(&one, WITH_KEY);
 	folder_write(&folder, "key", CLUSTER_B CLUSTER_A, 0600);
@@ -160,7 +155,7 @@ static void cluster_keys_are_told_by_their_ids(void **state)
 
 /* Keys may change while the server runs, but a server cannot begin or stop using keys. A server
  * without a cluster does not look for seeds. */
-static void some_live_values_take_a_restart(void **state)
+static void some_live_values_take_a_restart(void **)
 {
 	static const char alone[] = "listen: { address = \"192.0.2.1\"; };";
 	static const char seeks[] =
@@ -171,7 +166,6 @@ static void some_live_values_take_a_restart(void **state)
 	struct conf a, b;
 	struct conf_diff d;
 
-	(void)state;
 	folder_write(&folder, "key", CLUSTER_A, 0600);
 	folder_write(&folder, "key2", CLUSTER_B, 0600);
 	takes_restart("", WITH_KEY, "cluster.key_file", true);
@@ -202,12 +196,11 @@ static void some_live_values_take_a_restart(void **state)
 }
 
 /* More replicas take a restart. So does a quorum that is only possible with them. */
-static void a_quorum_waits_for_its_replicas(void **state)
+static void a_quorum_waits_for_its_replicas(void **)
 {
 	struct conf a, b;
 	struct conf_diff d;
 
-	(void)state;
 	takes_restart("", "cluster: { write_quorum = 3; };", "cluster.write_quorum", false);
 	takes_restart("", "cluster: { replicas = 5; };", "cluster.replicas", true);
 	load(&a, "");
@@ -223,11 +216,10 @@ static void a_quorum_waits_for_its_replicas(void **state)
 	conf_fini(&a);
 }
 
-static void live_values_change_sides(void **state)
+static void live_values_change_sides(void **)
 {
 	struct conf running, loaded;
 
-	(void)state;
 	folder_write(&folder, "keys", KEY_A KEY_B, 0600);
 	assert_int_equal(mkdir(folder_path(&folder, "dht.conf.d"), 0700), 0);
 	load(&running, "password = \"one\";\nlisten: { workers = 1; };\n"
@@ -258,12 +250,11 @@ static void live_values_change_sides(void **state)
 }
 
 /* After any number of reloads, all names and values must still be valid memory. */
-static void reloads_can_go_on(void **state)
+static void reloads_can_go_on(void **)
 {
 	struct conf running, loaded;
 	char text[200];
 
-	(void)state;
 	assert_int_equal(mkdir(folder_path(&folder, "dht.conf.d"), 0700), 0);
 	load(&running, "");
 	for (int i = 1; i < 20; i++) {

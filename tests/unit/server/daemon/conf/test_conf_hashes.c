@@ -28,7 +28,7 @@ static bool has(const struct hashset *set, const char *hex)
 	return hash_filter_blocks(&(struct hash_filter){.blocked = set}, &key);
 }
 
-static void each_way_to_write_a_line(void **state)
+static void each_way_to_write_a_line(void **)
 {
 	static const char *const hashes[] = {A, B, C, "cafe", D, D "000102030405060708090a0b"};
 	struct faults f = {0};
@@ -37,7 +37,6 @@ static void each_way_to_write_a_line(void **state)
 					"000102030405060708090a0b",
 		&f);
 
-	(void)state;
 	assert_int_equal(faults_count(&f) + f.note_count, 0);
 	assert_int_equal(hashset_count(set), COUNT(hashes));
 	for (size_t i = 0; i < COUNT(hashes); i++)
@@ -45,12 +44,11 @@ static void each_way_to_write_a_line(void **state)
 	hashset_free(set);
 }
 
-static void other_lines_are_skipped_with_a_note(void **state)
+static void other_lines_are_skipped_with_a_note(void **)
 {
 	struct faults f = {0};
 	struct hashset *set = read_text(A "\n\n" B "0\n2024-05-01\ndeadline\n" A B C D "\n", &f);
 
-	(void)state;
 	assert_int_equal(hashset_count(set), 1);
 	assert_int_equal(faults_count(&f), 0);
 	assert_int_equal(f.note_count, 1);
@@ -60,11 +58,10 @@ static void other_lines_are_skipped_with_a_note(void **state)
 	faults_fini(&f);
 }
 
-static void a_missing_file_is_a_fault(void **state)
+static void a_missing_file_is_a_fault(void **)
 {
 	struct faults f = {0};
 
-	(void)state;
 	assert_null(conf_read_hashes(folder_path(&folder, "none"), (struct place){0}, "x", &f));
 	assert_int_equal(faults_count(&f), 1);
 	faults_fini(&f);

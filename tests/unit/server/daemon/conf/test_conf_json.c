@@ -40,13 +40,12 @@ static json_t *with_path(json_t *array, const char *path)
 	return NULL;
 }
 
-static void each_setting_is_there(void **state)
+static void each_setting_is_there(void **)
 {
 	struct conf conf;
 	const struct setting *s;
 	size_t rows = 0;
 
-	(void)state;
 	load(&conf, "password = \"sesame\";\n\nrecords: { ttl = \"60s\"; };");
 	json_t *json = conf_json(&conf);
 	assert_non_null(json);
@@ -73,12 +72,11 @@ static void each_setting_is_there(void **state)
 	conf_fini(&conf);
 }
 
-static void a_credential_is_shown_as_one(void **state)
+static void a_credential_is_shown_as_one(void **)
 {
 	struct faults f = {0};
 	struct conf conf;
 
-	(void)state;
 	folder_write(&folder, "dht.password", "sesame\n", 0400);
 	assert_int_equal(conf_load(&conf, "/dev/null", NULL, folder.path, &f), 0);
 	json_t *json = conf_json(&conf);
@@ -90,12 +88,11 @@ static void a_credential_is_shown_as_one(void **state)
 	conf_fini(&conf);
 }
 
-static void a_default_has_no_place(void **state)
+static void a_default_has_no_place(void **)
 {
 	struct faults f = {0};
 	struct conf conf;
 
-	(void)state;
 	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);
 	conf.src.main_file = NULL;
 	json_t *json = conf_json(&conf);
@@ -113,14 +110,13 @@ static void a_default_has_no_place(void **state)
 	conf_fini(&conf);
 }
 
-static void every_type_has_a_word(void **state)
+static void every_type_has_a_word(void **)
 {
 	struct faults f = {0};
 	struct conf conf;
 	size_t i;
 	json_t *one;
 
-	(void)state;
 	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);
 	json_t *json = conf_json(&conf);
 	json_array_foreach(json_object_get(json, "settings"), i, one)
@@ -129,12 +125,11 @@ static void every_type_has_a_word(void **state)
 	conf_fini(&conf);
 }
 
-static void changes_are_parted(void **state)
+static void changes_are_parted(void **)
 {
 	struct conf a, b;
 	struct conf_diff d;
 
-	(void)state;
 	load(&a, "");
 	load(&b, "listen: { workers = 2; };\nrecords: { ttl = \"1m\"; };\npassword = \"x\";");
 	assert_int_equal(conf_diff(&a, &b, &d), 0);
@@ -149,11 +144,10 @@ static void changes_are_parted(void **state)
 	conf_fini(&b);
 }
 
-static void faults_have_parts(void **state)
+static void faults_have_parts(void **)
 {
 	struct faults f = {0};
 
-	(void)state;
 	expect(conf_json_faults(&f), "[]");
 	faults_add(&f, (struct place){"a.conf", 3}, "log.level", "\"\xff\" is wrong");
 	faults_add(&f, (struct place){"b\xff.conf", 0}, NULL, "is \xc3\xa9");

@@ -38,12 +38,11 @@ static void load(struct conf *conf)
 	faults_fini(&f);
 }
 
-static void each_file_counts(void **state)
+static void each_file_counts(void **)
 {
 	struct edited e = {0};
 	struct conf conf;
 
-	(void)state;
 	load(&conf);
 	assert_false(look(&e, &conf));
 	assert_false(look(&e, &conf));
@@ -71,13 +70,12 @@ static void each_file_counts(void **state)
 }
 
 /* A file that was not there at the start counts once it was read, even if nothing in it is used. */
-static void a_new_file_counts(void **state)
+static void a_new_file_counts(void **)
 {
 	struct edited e = {0};
 	struct conf conf, next;
 	struct faults f = {0};
 
-	(void)state;
 	load(&conf);
 	folder_write(&folder, "dht.conf.d/b.conf", "x = 1;", 0644);
 	assert_int_equal(conf_load(&next, conf.src.main_file, NULL, NULL, &f), DHT_EINVAL);
@@ -92,12 +90,11 @@ static void a_new_file_counts(void **state)
 }
 
 /* The clock of the files has ticks. A second change within the same tick looks like the first. */
-static void what_was_changed_just_now_may_change_again(void **state)
+static void what_was_changed_just_now_may_change_again(void **)
 {
 	struct edited e = {0};
 	struct conf conf;
 
-	(void)state;
 	time_t now_s = time(NULL);
 	load(&conf);
 	assert_true(edited_look(&e, &conf, now_s));

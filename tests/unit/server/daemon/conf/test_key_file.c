@@ -14,11 +14,8 @@
 #include "../own_folder.h"
 
 /* The service may not change any owner (SystemCallFilter=~@privileged in dht.service). */
-int fchown(int fd, uid_t owner, gid_t group)
+int fchown(int, uid_t, gid_t)
 {
-	(void)fd;
-	(void)owner;
-	(void)group;
 	errno = EPERM;
 	return -1;
 }
@@ -50,11 +47,10 @@ static void expect(const char *old, const char *letters, const char *want)
 	secret_free(text);
 }
 
-static void comments_go_with_their_keys(void **state)
+static void comments_go_with_their_keys(void **)
 {
 	static const char old[] = "# ours\n\n# of May\n" A " # here\n# of June\n" B "\n\n# the end";
 
-	(void)state;
 	expect(old, "ab", "# ours\n\n# of May\n" A " # here\n# of June\n" B "\n\n# the end\n");
 	expect(old, "ba", "# ours\n\n# of June\n" B "\n# of May\n" A " # here\n\n# the end\n");
 	expect(old, "b", "# ours\n\n# of June\n" B "\n\n# the end\n");
@@ -66,12 +62,11 @@ static void comments_go_with_their_keys(void **state)
 	expect("# x\nno key\n" A "\n0123\n# y\n", "a", "# x\n" A "\n# y\n");
 }
 
-static void new_keys_get_a_comment(void **state)
+static void new_keys_get_a_comment(void **)
 {
 	char want[300], comment[60];
 	struct seal_keys c = keys_of("c");
 
-	(void)state;
 	snprintf(comment, sizeof(comment), "# dht cluster key %02x, added 2026-11-22\n",
 		c.key[0].id);
 	snprintf(want, sizeof(want), A "\n%s" C "\n", comment);
@@ -98,13 +93,12 @@ static void expect_file(const char *path, const char *letters)
 	faults_fini(&f);
 }
 
-static void the_file_is_replaced(void **state)
+static void the_file_is_replaced(void **)
 {
 	char path[600], link[600], fresh[610], reason[KEY_FILE_REASON];
 	struct seal_keys keys = keys_of("ca");
 	struct stat before, after;
 
-	(void)state;
 	snprintf(path, sizeof(path), "%s",
 		folder_write(&folder, "key", "# x\n" A "\n" B "\n", 0640));
 	snprintf(link, sizeof(link), "%s", folder_path(&folder, "link"));
@@ -121,12 +115,11 @@ static void the_file_is_replaced(void **state)
 	assert_int_equal(access(fresh, F_OK), -1);
 }
 
-static void what_cannot_be_written_stays(void **state)
+static void what_cannot_be_written_stays(void **)
 {
 	char path[600], reason[KEY_FILE_REASON];
 	struct seal_keys keys = keys_of("ca");
 
-	(void)state;
 	assert_int_equal(key_file_write("/nowhere/key", &keys, reason), -1);
 	assert_string_equal(reason, "dhtd cannot find /nowhere/key: No such file or directory");
 	snprintf(path, sizeof(path), "%s", folder_write(&folder, "key", A "\n", 0644));

@@ -43,9 +43,8 @@ static void expect_fault(const char *content, mode_t mode, const char *text)
 	faults_fini(&f);
 }
 
-static void keys_stand_in_lines(void **state)
+static void keys_stand_in_lines(void **)
 {
-	(void)state;
 	expect_keys(KEY_OF("61"), 1);
 	assert_int_equal(keys.key[0].key[31], 0x61);
 	expect_keys("# the key of May\n" KEY_OF("61") "\r\n\n\t" KEY_OF("62") " # June\n", 2);
@@ -53,9 +52,8 @@ static void keys_stand_in_lines(void **state)
 	expect_keys(EIGHT, 8);
 }
 
-static void faults_name_the_line(void **state)
+static void faults_name_the_line(void **)
 {
-	(void)state;
 	expect_fault("", 0600, "the file has no key");
 	expect_fault("# nothing\n", 0600, "the file has no key");
 	expect_fault("\nsecret\n", 0600, "key:2: x: a key is 64 hexadecimal digits");
@@ -66,12 +64,11 @@ static void faults_name_the_line(void **state)
 	expect_fault(KEY_OF("61"), 0644, "others must not be able to read");
 }
 
-static void no_secret_is_in_a_fault(void **state)
+static void no_secret_is_in_a_fault(void **)
 {
 	const char *path = folder_write(&folder, "key", "geheim\n", 0600);
 	struct faults f = {0};
 
-	(void)state;
 	key_file_read(path, (struct place){.file = "dht.conf"}, "x", &keys, &f);
 	assert_null(strstr(faults_at(&f, 0)->text, "geheim"));
 	faults_fini(&f);

@@ -7,13 +7,12 @@
 
 #include "unit/unit.h"
 
-static void defaults_reach_the_core(void **state)
+static void defaults_reach_the_core(void **)
 {
 	struct faults f = {0};
 	struct conf conf;
 	char self[ADDR_TEXT_MAX];
 
-	(void)state;
 	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);
 	struct policy p = policy_of(&conf);
 	assert_int_equal(p.ttl_s, 1800);
@@ -37,12 +36,11 @@ static void defaults_reach_the_core(void **state)
 	conf_fini(&conf);
 }
 
-static void parts_of_a_second_count_as_one(void **state)
+static void parts_of_a_second_count_as_one(void **)
 {
 	struct faults f = {0};
 	struct conf conf;
 
-	(void)state;
 	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);
 	conf.c.records.ttl_ms = 1001;
 	conf.c.records.want_ttl_ms = 1999;
@@ -54,7 +52,7 @@ static void parts_of_a_second_count_as_one(void **state)
 	conf_fini(&conf);
 }
 
-static void peers_outlast_a_client_that_ignores_the_interval(void **state)
+static void peers_outlast_a_client_that_ignores_the_interval(void **)
 {
 	static const struct {
 		uint32_t set_s, max_ttl_s, interval_s, ttl_s;
@@ -63,7 +61,6 @@ static void peers_outlast_a_client_that_ignores_the_interval(void **state)
 	struct faults f = {0};
 	struct conf conf;
 
-	(void)state;
 	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		conf.c.tracker.interval_ms = UINT64_C(1000) * cases[i].set_s;

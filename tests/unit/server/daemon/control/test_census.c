@@ -18,9 +18,8 @@ static struct ip ip_of(uint8_t number)
 	return ip_from_v4((uint8_t[]){192, 0, 2, number});
 }
 
-static int start(void **state)
+static int start(void **)
 {
-	(void)state;
 	int err = census_init(&census);
 	census.now_ms = NOW_MS;
 	census.wall_ms = WALL_MS;
@@ -31,9 +30,8 @@ static int start(void **state)
 	return err;
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	census_fini(&census);
 	return 0;
 }
@@ -78,9 +76,8 @@ static void expect(enum health_trouble which, const char *text)
 	}
 }
 
-static void alone_is_a_trouble_where_others_are_expected(void **state)
+static void alone_is_a_trouble_where_others_are_expected(void **)
 {
-	(void)state;
 	expect(HEALTH_ALONE, NULL);
 	census.expected = 1;
 	expect(HEALTH_ALONE, NULL);
@@ -102,9 +99,8 @@ static void kill_member(struct member_info *m, uint64_t heard_ms)
 	census.storing--;
 }
 
-static void too_few_are_a_trouble(void **state)
+static void too_few_are_a_trouble(void **)
 {
-	(void)state;
 	/* A cluster may be smaller than its quorum. That alone is no trouble. */
 	expect(HEALTH_QUORUM, NULL);
 	struct member_info *m = add_member(2);
@@ -119,11 +115,10 @@ static void too_few_are_a_trouble(void **state)
 	assert_string_equal(told[HEALTH_QUORUM], "");
 }
 
-static void no_firewall_is_blamed_for_stops(void **state)
+static void no_firewall_is_blamed_for_stops(void **)
 {
 	struct member_info *b = add_member(2), *c = add_member(3);
 
-	(void)state;
 	kill_member(b, 1000);
 	kill_member(c, 1000);
 	census_troubles(&census, told);
@@ -133,12 +128,11 @@ static void no_firewall_is_blamed_for_stops(void **state)
 	assert_non_null(strstr(told[HEALTH_QUORUM], "stored on too few servers"));
 }
 
-static void a_missing_copy_has_a_name(void **state)
+static void a_missing_copy_has_a_name(void **)
 {
 	struct member_info *b = add_member(2), *c = add_member(3);
 	char note[HEALTH_FAULT_MAX];
 
-	(void)state;
 	expect(HEALTH_COPIES, NULL);
 	kill_member(c, 60000);
 	expect(HEALTH_COPIES, "192.0.2.3:8471 has been dead since 14:02 UTC: each record has 2 of "
@@ -177,11 +171,10 @@ static void a_missing_copy_has_a_name(void **state)
 
 /* A server that never had copies, or has handed them over for good, is not missed when it is
  * dead. */
-static void who_keeps_nothing_is_not_missed(void **state)
+static void who_keeps_nothing_is_not_missed(void **)
 {
 	struct member_info *m = (add_member(2), add_member(3));
 
-	(void)state;
 	kill_member(m, 1000);
 	m->speaks = false;
 	expect(HEALTH_COPIES, NULL);
@@ -201,11 +194,10 @@ static void who_keeps_nothing_is_not_missed(void **state)
 }
 
 /* With more servers than replicas the others have all copies. */
-static void a_dead_one_that_nobody_misses_is_a_note(void **state)
+static void a_dead_one_that_nobody_misses_is_a_note(void **)
 {
 	char note[HEALTH_FAULT_MAX];
 
-	(void)state;
 	for (uint8_t i = 2; i < 5; i++)
 		add_member(i);
 	census_note(&census, note);
@@ -223,18 +215,16 @@ static void a_dead_one_that_nobody_misses_is_a_note(void **state)
 	assert_string_equal(note, "");
 }
 
-static void what_is_not_here_yet_is_counted(void **state)
+static void what_is_not_here_yet_is_counted(void **)
 {
-	(void)state;
 	census.status.repair = (struct repair_progress){.owned = 8000, .partial = 12, .kept = 3};
 	expect(HEALTH_PARTIAL, NULL);
 	add_member(2);
 	expect(HEALTH_PARTIAL, "12 of the 8000 partitions that this server owns are not complete");
 }
 
-static void wrong_keys_have_a_name(void **state)
+static void wrong_keys_have_a_name(void **)
 {
-	(void)state;
 	add_member(2);
 	census.seeds[0] = (struct addr){ip_of(3), 8471};
 	census.seed_count = 1;
@@ -262,9 +252,8 @@ static void wrong_keys_have_a_name(void **state)
 
 /* The other server has our key, so it is reported even if it is not expected as a member. Without
  * keys anybody could claim this, so it is not reported. */
-static void who_is_translated_is_told_what_to_set(void **state)
+static void who_is_translated_is_told_what_to_set(void **)
 {
-	(void)state;
 	add_member(2);
 	add_stranger(9, REJECTED_ELSEWHERE, 0);
 	census.rejected[0].says = ip_of(77);
@@ -278,11 +267,10 @@ static void who_is_translated_is_told_what_to_set(void **state)
 	json_decref(object);
 }
 
-static void other_replicas_have_a_name(void **state)
+static void other_replicas_have_a_name(void **)
 {
 	struct member_info *m = (add_member(2), add_member(3));
 
-	(void)state;
 	m->profile = (struct peer_profile){.replicas = 3, .quorum = 2};
 	expect(HEALTH_REPLICAS, NULL);
 	m->profile = (struct peer_profile){.replicas = 2, .quorum = 1};
@@ -307,11 +295,10 @@ static void other_replicas_have_a_name(void **state)
 	expect(HEALTH_REPLICAS, "member 192.0.2.3:8471 has cluster.replicas 3, this server 2");
 }
 
-static void half_links_have_a_name(void **state)
+static void half_links_have_a_name(void **)
 {
 	struct member_info *m = (add_member(2), add_member(3));
 
-	(void)state;
 	m->link = MEMBER_LINK_HALF_IN;
 	expect(HEALTH_LINK, "192.0.2.3:8471 is heard, but does not hear this server");
 	census.all[0].link = MEMBER_LINK_THROUGH;
@@ -333,11 +320,10 @@ static void half_links_have_a_name(void **state)
 	assert_null(strstr(told[HEALTH_COPIES], "since"));
 }
 
-static void closed_ports_have_a_name(void **state)
+static void closed_ports_have_a_name(void **)
 {
 	struct member_info *m = (add_member(2), add_member(3));
 
-	(void)state;
 	m->profile = (struct peer_profile){.replicas = 3, .quorum = 2, .keepalive_port = 9472};
 	m->closed = MEMBER_CLOSED_PEER;
 	expect(HEALTH_LINK,
@@ -364,11 +350,10 @@ static void closed_ports_have_a_name(void **state)
 	json_decref(peers);
 }
 
-static void clocks_that_are_off_have_a_name(void **state)
+static void clocks_that_are_off_have_a_name(void **)
 {
 	struct member_info *m = add_member(2);
 
-	(void)state;
 	m->clock_offset_ms = 30000;
 	expect(HEALTH_CLOCK, NULL);
 	m->clock_offset_ms = 30001;
@@ -379,9 +364,8 @@ static void clocks_that_are_off_have_a_name(void **state)
 	expect(HEALTH_CLOCK, NULL);
 }
 
-static void the_longest_texts_fit(void **state)
+static void the_longest_texts_fit(void **)
 {
-	(void)state;
 	for (uint8_t i = 2; i < 20; i++) {
 		struct member_info *m = add_member(i);
 		memset(m->id.ip.b, 0xfe, sizeof(m->id.ip.b));
@@ -419,12 +403,11 @@ static void assert_json(const json_t *value, const char *want)
 	free(text);
 }
 
-static void peers_as_json(void **state)
+static void peers_as_json(void **)
 {
 	struct member_info *m = add_member(2);
 	json_t *object;
 
-	(void)state;
 	m->state = PEER_LEAVING;
 	m->heard_ms = 12;
 	m->clock_offset_ms = -34;
@@ -461,17 +444,15 @@ static void peers_as_json(void **state)
 	json_decref(object);
 }
 
-static void a_suspect_is_a_trouble(void **state)
+static void a_suspect_is_a_trouble(void **)
 {
-	(void)state;
 	add_member(2);
 	add_member(3)->state = PEER_SUSPECT;
 	expect(HEALTH_CATCHING_UP, "member 192.0.2.3:8471 does not answer");
 }
 
-static void wrong_keys_as_json(void **state)
+static void wrong_keys_as_json(void **)
 {
-	(void)state;
 	add_stranger(9, REJECTED_UNKNOWN_KEY, 400);
 	json_t *object = census_peers(&census);
 	assert_json(only(object, "wrongKeys"),
@@ -488,9 +469,8 @@ static void wrong_keys_as_json(void **state)
 	json_decref(object);
 }
 
-static void silent_seeds_as_json(void **state)
+static void silent_seeds_as_json(void **)
 {
-	(void)state;
 	json_t *object = census_peers(&census);
 	assert_json(object, "{\"peers\":[]}");
 	json_decref(object);
@@ -501,9 +481,8 @@ static void silent_seeds_as_json(void **state)
 	json_decref(object);
 }
 
-static void who_is_alone_owns_all(void **state)
+static void who_is_alone_owns_all(void **)
 {
-	(void)state;
 	assert_int_equal(census.status.members, 1);
 	assert_int_equal(census.status.known, 1);
 	assert_true(census.status.settled);

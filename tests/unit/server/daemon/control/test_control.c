@@ -46,11 +46,10 @@ static uint64_t cpu_ms(void)
 
 /* ---- Methods ---- */
 
-static struct control_answer echo(void *arg, const struct control_call *call)
+static struct control_answer echo(void *arg, const struct control_call *)
 {
 	struct owner *o = arg;
 
-	(void)call;
 	o->echoes++;
 	if (o->hang_up >= 0)
 		close(o->hang_up);
@@ -58,12 +57,10 @@ static struct control_answer echo(void *arg, const struct control_call *call)
 	return (struct control_answer){.parameters = NULL};
 }
 
-static struct control_answer big(void *arg, const struct control_call *call)
+static struct control_answer big(void *, const struct control_call *)
 {
 	static char text[500000];
 
-	(void)arg;
-	(void)call;
 	memset(text, 'x', sizeof(text));
 	return (struct control_answer){
 		.parameters = json_pack("{s:s#}", "text", text, (int)sizeof(text))};
@@ -84,11 +81,10 @@ static void end_stream(void *state)
 	o->streams--;
 }
 
-static struct control_answer stream(void *arg, const struct control_call *call)
+static struct control_answer stream(void *arg, const struct control_call *)
 {
 	struct owner *o = arg;
 
-	(void)call;
 	o->streams++;
 	return (struct control_answer){
 		.stream = {.next = next_item, .done = end_stream, .state = o}};
@@ -230,9 +226,8 @@ static void connect_some(int count)
 
 /* ---- Tests ---- */
 
-static void calls_are_answered(void **state)
+static void calls_are_answered(void **)
 {
-	(void)state;
 	connect_some(2);
 	PUT(clients[0], ECHO ECHO);
 	EXPECT(clients[0], EMPTY EMPTY);
@@ -244,12 +239,11 @@ static void calls_are_answered(void **state)
 	assert_int_equal(control_counts(control).cut_off, 0);
 }
 
-static void rubbish_closes_its_connection_only(void **state)
+static void rubbish_closes_its_connection_only(void **)
 {
 	static char rubbish[2 * CONTROL_MESSAGE_MAX];
 	char got[10];
 
-	(void)state;
 	connect_some(3);
 	memset(rubbish, 'x', sizeof(rubbish));
 	put_bytes(clients[0], rubbish, sizeof(rubbish));
@@ -261,11 +255,10 @@ static void rubbish_closes_its_connection_only(void **state)
 	EXPECT(clients[2], EMPTY);
 }
 
-static void the_idle_make_place(void **state)
+static void the_idle_make_place(void **)
 {
 	char got[10];
 
-	(void)state;
 	connect_some(CONTROL_CLIENTS_MAX);
 	int refused = connect_client();
 	assert_int_equal(get(refused, got, sizeof(got)), 0);
@@ -286,9 +279,8 @@ static void the_idle_make_place(void **state)
 	close(taken);
 }
 
-static void streams_are_woken(void **state)
+static void streams_are_woken(void **)
 {
-	(void)state;
 	connect_some(2);
 	PUT(clients[0], STREAM);
 	PUT(clients[1], STREAM);
@@ -314,9 +306,8 @@ static void streams_are_woken(void **state)
 
 #define LATER "{\"method\":\"t.t.Later\"}" NUL
 
-static void an_answer_may_come_later(void **state)
+static void an_answer_may_come_later(void **)
 {
-	(void)state;
 	connect_some(2);
 	PUT(clients[0], LATER ECHO);
 	PUT(clients[1], ECHO);
@@ -339,9 +330,8 @@ static void an_answer_may_come_later(void **state)
 	assert_int_equal(owner.streams, 0);
 }
 
-static void an_answer_that_never_comes_is_not_waited_for(void **state)
+static void an_answer_that_never_comes_is_not_waited_for(void **)
 {
-	(void)state;
 	connect_some(2);
 	PUT(clients[0], LATER);
 	PUT(clients[1], STREAM);
@@ -354,9 +344,8 @@ static void an_answer_that_never_comes_is_not_waited_for(void **state)
 	assert_false(is_closed(clients[1]));
 }
 
-static void streams_never_take_all_places(void **state)
+static void streams_never_take_all_places(void **)
 {
-	(void)state;
 	for (int i = 0; i < CONTROL_CLIENTS_MAX; i++) {
 		clients[i] = connect_client();
 		PUT(clients[i], STREAM);
@@ -373,11 +362,10 @@ static void streams_never_take_all_places(void **state)
 	close(newest);
 }
 
-static void who_makes_no_progress_is_cut_off(void **state)
+static void who_makes_no_progress_is_cut_off(void **)
 {
 	enum { SILENT, HALF, UNREAD, STREAMS };
 
-	(void)state;
 	connect_some(4);
 	PUT(clients[HALF], "{\"method\":");
 	for (int i = 0; i < 10; i++)
@@ -396,9 +384,8 @@ static void who_makes_no_progress_is_cut_off(void **state)
 }
 
 /* One client has sent many calls before the other asks once. */
-static void turns_are_fair(void **state)
+static void turns_are_fair(void **)
 {
-	(void)state;
 	connect_some(2);
 	for (int i = 0; i < 200; i++)
 		PUT(clients[0], ECHO);
@@ -421,9 +408,8 @@ static struct rlimit limit_files(int more)
 	return before;
 }
 
-static void without_files_it_rests(void **state)
+static void without_files_it_rests(void **)
 {
-	(void)state;
 	clients[0] = connect_client();
 	struct rlimit before = limit_files(0);
 	uint64_t since = cpu_ms();
@@ -441,9 +427,8 @@ static void without_files_it_rests(void **state)
 	EXPECT(clients[0], EMPTY);
 }
 
-static void who_goes_while_served_hurts_nobody(void **state)
+static void who_goes_while_served_hurts_nobody(void **)
 {
-	(void)state;
 	connect_some(2);
 	owner.hang_up = clients[0];
 	PUT(clients[0], ECHO ECHO ECHO);
@@ -455,9 +440,8 @@ static void who_goes_while_served_hurts_nobody(void **state)
 	assert_int_equal(owner.echoes, 2);
 }
 
-static void a_thousand_come_and_go(void **state)
+static void a_thousand_come_and_go(void **)
 {
-	(void)state;
 	connect_some(1);
 	for (int i = 0; i < 1000; i++) {
 		int fd = connect_client();
@@ -478,11 +462,10 @@ static void a_thousand_come_and_go(void **state)
 	assert_int_equal(n.accepted + n.refused, 1001);
 }
 
-static void the_last_answer_is_sent(void **state)
+static void the_last_answer_is_sent(void **)
 {
 	char got[1000];
 
-	(void)state;
 	connect_some(1);
 	PUT(clients[0], ECHO "{\"method\":\"t.t.Big\"}" NUL);
 	spin(50);

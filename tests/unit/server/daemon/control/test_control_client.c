@@ -32,12 +32,11 @@ static struct control_answer echo(void *arg, const struct control_call *call)
 	return (struct control_answer){.parameters = json_deep_copy(call->parameters)};
 }
 
-static struct control_answer big(void *arg, const struct control_call *call)
+static struct control_answer big(void *, const struct control_call *call)
 {
 	size_t size = (size_t)json_integer_value(json_object_get(call->parameters, "size"));
 	char *text = malloc(size);
 
-	(void)arg;
 	assert_non_null(text);
 	memset(text, 'x', size);
 	json_t *parameters = json_object();
@@ -61,18 +60,16 @@ static void free_stream(void *state)
 	o->freed++;
 }
 
-static struct control_answer stream(void *arg, const struct control_call *call)
+static struct control_answer stream(void *arg, const struct control_call *)
 {
-	(void)call;
 	return (struct control_answer){
 		.stream = {.next = next_item, .done = free_stream, .state = arg}};
 }
 
 static bool is_paused;
 
-static bool pauses(void *state)
+static bool pauses(void *)
 {
-	(void)state;
 	return is_paused;
 }
 
@@ -85,10 +82,8 @@ static struct control_answer flow(void *arg, const struct control_call *call)
 	return a;
 }
 
-static struct control_answer no_memory(void *arg, const struct control_call *call)
+static struct control_answer no_memory(void *, const struct control_call *)
 {
-	(void)arg;
-	(void)call;
 	return (struct control_answer){.no_memory = true};
 }
 
@@ -110,12 +105,11 @@ static struct control_service service;
 static struct control_client client;
 static int peer_fd;
 
-static int start(void **state)
+static int start(void **)
 {
 	struct control_peer peer = {.uid = 1};
 	int fds[2];
 
-	(void)state;
 	owner = (struct owner){0};
 	service = (struct control_service){.interface = &interface, .owner = &owner};
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, fds) != 0)
@@ -125,9 +119,8 @@ static int start(void **state)
 	return 0;
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	control_client_fini(&client);
 	if (peer_fd >= 0)
 		close(peer_fd);
@@ -165,9 +158,8 @@ static void expect_bytes(const char *want, size_t len)
 
 #define EXPECT(literal) expect_bytes(literal, sizeof(literal) - 1)
 
-static void a_call_is_answered(void **state)
+static void a_call_is_answered(void **)
 {
-	(void)state;
 	PUT("{\"method\":\"t.t.Echo\",\"parameters\":{\"x\":1}}" NUL);
 	assert_int_equal(run(1000), CLIENT_READS);
 	EXPECT("{\"parameters\":{\"x\":1}}" NUL);
@@ -175,9 +167,8 @@ static void a_call_is_answered(void **state)
 	assert_null(client.out);
 }
 
-static void calls_are_answered_in_their_order(void **state)
+static void calls_are_answered_in_their_order(void **)
 {
-	(void)state;
 	PUT("{\"method\":\"t.t.Echo\",\"parameters\":{\"x\":1}}" NUL "{\"method\":\"t.t.No\"}" NUL
 	    "{\"method\":\"t.t.Echo\"}" NUL "{\"method\":\"t.t.Echo\",\"par");
 	assert_int_equal(run(1000), CLIENT_READS);
@@ -188,9 +179,8 @@ static void calls_are_answered_in_their_order(void **state)
 	EXPECT("{\"parameters\":{\"x\":2}}" NUL);
 }
 
-static void oneway_gets_no_answer(void **state)
+static void oneway_gets_no_answer(void **)
 {
-	(void)state;
 	PUT("{\"method\":\"t.t.Echo\",\"oneway\":true}" NUL
 	    "{\"method\":\"t.t.Nothing\",\"oneway\":true}" NUL
 	    "{\"method\":\"t.t.Stream\",\"oneway\":true}" NUL);
@@ -200,24 +190,21 @@ static void oneway_gets_no_answer(void **state)
 	assert_int_equal(service.calls, 3);
 }
 
-static void what_is_no_call_ends_it(void **state)
+static void what_is_no_call_ends_it(void **)
 {
-	(void)state;
 	PUT("{\"method\":\"t.t.Echo\"}" NUL "hello" NUL);
 	assert_int_equal(run(1000), CLIENT_CUT);
 	EXPECT("{\"parameters\":{}}" NUL);
 }
 
-static void an_empty_message_ends_it(void **state)
+static void an_empty_message_ends_it(void **)
 {
-	(void)state;
 	PUT(NUL);
 	assert_int_equal(run(1000), CLIENT_CUT);
 }
 
-static void no_memory_ends_it(void **state)
+static void no_memory_ends_it(void **)
 {
-	(void)state;
 	PUT("{\"method\":\"t.t.Poor\"}" NUL);
 	assert_int_equal(run(1000), CLIENT_CUT);
 	EXPECT("");
@@ -246,9 +233,8 @@ static enum client_next send_long(size_t size)
 	return next;
 }
 
-static void a_message_has_a_limit(void **state)
+static void a_message_has_a_limit(void **)
 {
-	(void)state;
 	assert_int_equal(send_long(CONTROL_MESSAGE_MAX), CLIENT_READS);
 	assert_int_equal(owner.echoes, 1);
 	assert_int_equal(send_long(CONTROL_MESSAGE_MAX + 1), CLIENT_CUT);
@@ -268,9 +254,8 @@ static size_t read_all(void)
 	}
 }
 
-static void who_does_not_read_is_not_read_from(void **state)
+static void who_does_not_read_is_not_read_from(void **)
 {
-	(void)state;
 	PUT("{\"method\":\"t.t.Big\",\"parameters\":{\"size\":1000000}}" NUL);
 	assert_int_equal(run(2000), CLIENT_WRITES);
 	PUT("{\"method\":\"t.t.Echo\"}" NUL);
@@ -287,17 +272,15 @@ static void who_does_not_read_is_not_read_from(void **state)
 	assert_int_equal(owner.echoes, 1);
 }
 
-static void an_answer_has_a_limit(void **state)
+static void an_answer_has_a_limit(void **)
 {
-	(void)state;
 	PUT("{\"method\":\"t.t.Big\",\"parameters\":{\"size\":1048576}}" NUL);
 	assert_int_equal(run(1000), CLIENT_CUT);
 	EXPECT("");
 }
 
-static void a_stream_is_pulled_for_good(void **state)
+static void a_stream_is_pulled_for_good(void **)
 {
-	(void)state;
 	owner.items = 2;
 	PUT("{\"method\":\"t.t.Stream\",\"more\":true}" NUL "{\"method\":\"t.t.Echo\"}" NUL);
 	assert_int_equal(run(1000), CLIENT_WAKES);
@@ -311,9 +294,8 @@ static void a_stream_is_pulled_for_good(void **state)
 	assert_int_equal(run(3000), CLIENT_GONE);
 }
 
-static void a_stream_may_end(void **state)
+static void a_stream_may_end(void **)
 {
-	(void)state;
 	owner.items = 2;
 	owner.ends = true;
 	PUT("{\"method\":\"t.t.Stream\",\"more\":true}" NUL "{\"method\":\"t.t.Echo\"}" NUL);
@@ -325,9 +307,8 @@ static void a_stream_may_end(void **state)
 }
 
 /* The method answers once, even if it has more items. */
-static void an_answer_may_come_later(void **state)
+static void an_answer_may_come_later(void **)
 {
-	(void)state;
 	PUT("{\"method\":\"t.t.Later\"}" NUL "{\"method\":\"t.t.Echo\"}" NUL);
 	assert_int_equal(run(1000), CLIENT_WAKES);
 	EXPECT("");
@@ -346,9 +327,8 @@ static void an_answer_may_come_later(void **state)
 	assert_true(control_client_deadline_ms(&client) == UINT64_MAX);
 }
 
-static void a_stream_waits_for_its_reader(void **state)
+static void a_stream_waits_for_its_reader(void **)
 {
-	(void)state;
 	owner.items = 1000000;
 	PUT("{\"method\":\"t.t.Stream\",\"more\":true}" NUL);
 	assert_int_equal(run(1000), CLIENT_WRITES);
@@ -363,11 +343,10 @@ static void a_stream_waits_for_its_reader(void **state)
 
 /* The reader of a flow has more time, also for the last item. The call after that has the normal
  * time. */
-static void who_reads_a_flow_may_take_longer(void **state)
+static void who_reads_a_flow_may_take_longer(void **)
 {
 	int left = 0;
 
-	(void)state;
 	owner.items = 1000000;
 	owner.ends = true;
 	PUT("{\"method\":\"t.t.Flow\",\"more\":true}" NUL);
@@ -390,18 +369,16 @@ static void who_reads_a_flow_may_take_longer(void **state)
 	assert_int_equal(control_client_deadline_ms(&client), 4000 + CONTROL_STALL_MS);
 }
 
-static void a_flow_that_has_nothing_is_cut_off(void **state)
+static void a_flow_that_has_nothing_is_cut_off(void **)
 {
-	(void)state;
 	owner.items = 1;
 	PUT("{\"method\":\"t.t.Flow\",\"more\":true}" NUL);
 	assert_int_equal(run(1000), CLIENT_CUT);
 	EXPECT("{\"parameters\":{\"left\":0},\"continues\":true}" NUL);
 }
 
-static void a_flow_that_pauses_waits_for_a_wake(void **state)
+static void a_flow_that_pauses_waits_for_a_wake(void **)
 {
-	(void)state;
 	owner.items = 1;
 	owner.ends = true;
 	is_paused = true;
@@ -413,18 +390,16 @@ static void a_flow_that_pauses_waits_for_a_wake(void **state)
 	EXPECT("{\"parameters\":{\"left\":0}}" NUL);
 }
 
-static void who_only_stops_sending_is_answered(void **state)
+static void who_only_stops_sending_is_answered(void **)
 {
-	(void)state;
 	PUT("{\"method\":\"t.t.Echo\"}" NUL "{\"method\":\"t.t.Echo\"}" NUL "{\"meth");
 	assert_int_equal(shutdown(peer_fd, SHUT_WR), 0);
 	assert_int_equal(run(1000), CLIENT_GONE);
 	EXPECT("{\"parameters\":{}}" NUL "{\"parameters\":{}}" NUL);
 }
 
-static void who_closes_is_gone(void **state)
+static void who_closes_is_gone(void **)
 {
-	(void)state;
 	PUT("{\"method\":\"t.t.Echo\",\"oneway\":true}" NUL "{\"method\":\"t.t.Echo\"}" NUL);
 	close(peer_fd);
 	peer_fd = -1;
@@ -432,9 +407,8 @@ static void who_closes_is_gone(void **state)
 	assert_int_equal(owner.echoes, 2);
 }
 
-static void its_time_runs_out(void **state)
+static void its_time_runs_out(void **)
 {
-	(void)state;
 	assert_int_equal(control_client_deadline_ms(&client), 1000 + CONTROL_SILENCE_MS);
 	PUT("{");
 	assert_int_equal(run(7000), CLIENT_READS);
@@ -475,13 +449,12 @@ static void the_stream_is_freed_once(void **state)
 }
 
 /* Many calls in one text that is cut into pieces at random places. */
-static void pieces_of_any_size_are_put_together(void **state)
+static void pieces_of_any_size_are_put_together(void **)
 {
 	static char text[200 * 64];
 	struct rng r;
 	size_t len = 0, at = 0, answered = 0;
 
-	(void)state;
 	rng_init(&r, test_seed());
 	for (int i = 0; i < 200; i++)
 		len += 1 + (size_t)snprintf(text + len, sizeof(text) - len,

@@ -33,10 +33,8 @@ static struct control_answer change_it(void *arg, const struct control_call *cal
 	return (struct control_answer){.parameters = NULL};
 }
 
-static json_t *next(void *state, bool *last)
+static json_t *next(void *, bool *)
 {
-	(void)state;
-	(void)last;
 	return NULL;
 }
 
@@ -47,9 +45,8 @@ static void done(void *state)
 	o->freed++;
 }
 
-static struct control_answer stream_it(void *arg, const struct control_call *call)
+static struct control_answer stream_it(void *arg, const struct control_call *)
 {
-	(void)call;
 	return (struct control_answer){.stream = {.next = next, .done = done, .state = arg}};
 }
 
@@ -75,9 +72,8 @@ static struct control_service service;
 static const struct control_peer stranger = {.uid = 1, .gid = 2, .pid = 3};
 static const struct control_peer admin = {.may_change = true};
 
-static int start(void **state)
+static int start(void **)
 {
-	(void)state;
 	owner = (struct owner){0};
 	service = (struct control_service){.interface = &interface, .owner = &owner};
 	log_set_level(LOG_LEVEL_ERROR);
@@ -111,11 +107,10 @@ static void expect_error(const char *text, const char *error, const char *key, c
 	control_answer_release(&a);
 }
 
-static void a_method_gets_its_parameters(void **state)
+static void a_method_gets_its_parameters(void **)
 {
 	struct control_answer a;
 
-	(void)state;
 	a = ask("{\"method\":\"org.test.Read\",\"parameters\":{\"number\":7}}", &stranger);
 	assert_null(a.error);
 	assert_int_equal(json_integer_value(json_object_get(a.parameters, "answer")), 42);
@@ -141,9 +136,8 @@ static void check(const char *method, const char *parameters, const char *wrong)
 	control_answer_release(&a);
 }
 
-static void right_parameters_pass(void **state)
+static void right_parameters_pass(void **)
 {
-	(void)state;
 	check("Read", "{}", NULL);
 	check("Read", "{\"flag\":false,\"number\":9}", NULL);
 	check("Read", "{\"number\":null,\"flag\":null}", NULL);
@@ -152,9 +146,8 @@ static void right_parameters_pass(void **state)
 	assert_int_equal(owner.reads, 5);
 }
 
-static void wrong_parameters_are_named(void **state)
+static void wrong_parameters_are_named(void **)
 {
-	(void)state;
 	check("Tell", "{}", "text");
 	check("Tell", "{\"text\":null}", "text");
 	check("Tell", "{\"text\":1}", "text");
@@ -177,11 +170,10 @@ static void wrong_parameters_are_named(void **state)
 	assert_int_equal(owner.reads, 0);
 }
 
-static void a_refusal_says_why(void **state)
+static void a_refusal_says_why(void **)
 {
 	struct control_answer a = control_refuse(CONTROL_REFUSED, NULL, "no %s", "way");
 
-	(void)state;
 	char *text = json_dumps(a.parameters, JSON_COMPACT);
 	assert_string_equal(a.error, "org.dht.Control.Refused");
 	assert_string_equal(text, "{\"reason\":\"no way\",\"hint\":null}");
@@ -190,9 +182,8 @@ static void a_refusal_says_why(void **state)
 	assert_true(control_reply(NULL).no_memory);
 }
 
-static void what_is_not_there_is_named(void **state)
+static void what_is_not_there_is_named(void **)
 {
-	(void)state;
 	expect_error(
 		"{\"method\":\"org.other.Read\"}", "InterfaceNotFound", "interface", "org.other");
 	expect_error("{\"method\":\"org.tes.Read\"}", "InterfaceNotFound", "interface", "org.tes");
@@ -203,12 +194,11 @@ static void what_is_not_there_is_named(void **state)
 	assert_int_equal(service.calls, 4);
 }
 
-static void strangers_change_nothing(void **state)
+static void strangers_change_nothing(void **)
 {
 	uint64_t sequence = log_newest(), lost;
 	struct log_line line;
 
-	(void)state;
 	expect_error("{\"method\":\"org.test.Change\"}", "PermissionDenied", NULL, NULL);
 	expect_error("{\"method\":\"org.test.Change\"}", "PermissionDenied", NULL, NULL);
 	assert_int_equal(owner.changes, 0);
@@ -226,11 +216,10 @@ static void strangers_change_nothing(void **state)
 	assert_int_equal(owner.changes, 1);
 }
 
-static void a_stream_needs_more(void **state)
+static void a_stream_needs_more(void **)
 {
 	struct control_answer a;
 
-	(void)state;
 	expect_error("{\"method\":\"org.test.Stream\"}", "ExpectedMore", NULL, NULL);
 	a = ask("{\"method\":\"org.test.Stream\",\"more\":true}", &stranger);
 	assert_null(a.error);
@@ -243,13 +232,12 @@ static void a_stream_needs_more(void **state)
 	control_answer_release(&a);
 }
 
-static void the_service_says_who_it_is(void **state)
+static void the_service_says_who_it_is(void **)
 {
 	static const char *const strings[] = {"vendor", "product", "version", "url"};
 	struct control_answer a = ask("{\"method\":\"org.varlink.service.GetInfo\"}", &stranger);
 	const json_t *list = json_object_get(a.parameters, "interfaces");
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(strings); i++)
 		assert_true(json_is_string(json_object_get(a.parameters, strings[i])));
 	assert_int_equal(json_object_size(a.parameters), COUNT(strings) + 1);
@@ -273,9 +261,8 @@ static void expect_description(const char *text, const char *start_of)
 	control_answer_release(&a);
 }
 
-static void interfaces_are_described(void **state)
+static void interfaces_are_described(void **)
 {
-	(void)state;
 	expect_description(DESCRIBE "{\"interface\":\"org.test\"}}", "interface org.test\n");
 	expect_description(DESCRIBE "{\"interface\":\"org.varlink.service\"}}",
 		"\nmethod GetInterfaceDescription(");

@@ -85,12 +85,11 @@ static int bind_to(const char *path, int type)
 
 /* ---- Making it ---- */
 
-static void it_is_its_owners_only(void **state)
+static void it_is_its_owners_only(void **)
 {
 	const char *path = folder_path(&folder, "control");
 	struct control_socket s;
 
-	(void)state;
 	assert_int_equal(open_at(&s, path), 0);
 	assert_string_equal(reason, "");
 	assert_int_equal(mode_of(path), 0600);
@@ -107,13 +106,12 @@ static void it_is_its_owners_only(void **state)
 	control_socket_close(&s);
 }
 
-static void a_group_gets_it(void **state)
+static void a_group_gets_it(void **)
 {
 	const char *path = folder_path(&folder, "control");
 	struct control_socket s;
 	struct stat st;
 
-	(void)state;
 	skip_as_nobody();
 	assert_int_equal(open_at(&s, path), 0);
 	assert_int_equal(control_socket_let_change(&s, getegid()), 0);
@@ -124,31 +122,28 @@ static void a_group_gets_it(void **state)
 	control_socket_close(&s);
 }
 
-static void a_group_that_cannot_be_is_nobody(void **state)
+static void a_group_that_cannot_be_is_nobody(void **)
 {
 	static const char *const names[] = {"no-such-group-here", "65534", "4294967295",
 		"4294967296", "99999999999999999999", "-1", "1x", ""};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(names); i++)
 		assert_true(group_find(names[i]) == GROUP_NONE);
 }
 
-static void no_group_is_no_fault(void **state)
+static void no_group_is_no_fault(void **)
 {
 	struct control_socket s;
 
-	(void)state;
 	assert_int_equal(open_at(&s, folder_path(&folder, "control")), 0);
 	assert_true(s.admin_gid == GROUP_NONE);
 	control_socket_close(&s);
 }
 
-static void a_path_has_a_length(void **state)
+static void a_path_has_a_length(void **)
 {
 	char path[200];
 
-	(void)state;
 	memset(path, 'x', sizeof(path));
 	path[108] = '\0';
 	expect_refused(path, "108 bytes");
@@ -157,13 +152,12 @@ static void a_path_has_a_length(void **state)
 
 /* ---- The folder ---- */
 
-static void a_folder_that_others_can_write_is_refused(void **state)
+static void a_folder_that_others_can_write_is_refused(void **)
 {
 	const char *inner = folder_path(&folder, "inner");
 	const char *path = folder_path(&folder, "inner/control");
 	struct control_socket s;
 
-	(void)state;
 	assert_int_equal(mkdir(inner, 0700), 0);
 	assert_int_equal(chmod(inner, 0777), 0);
 	expect_refused(path, "chmod go-w");
@@ -183,12 +177,11 @@ static void a_folder_that_others_can_write_is_refused(void **state)
 	}
 }
 
-static void a_missing_folder_is_made_when_asked_for(void **state)
+static void a_missing_folder_is_made_when_asked_for(void **)
 {
 	const char *path = folder_path(&folder, "new/control");
 	struct control_socket s;
 
-	(void)state;
 	expect_refused(path, "No such file");
 	mode_t before = umask(0077);
 	assert_int_equal(control_socket_open(&s, path, true, reason), 0);
@@ -200,21 +193,19 @@ static void a_missing_folder_is_made_when_asked_for(void **state)
 		DHT_ESYSTEM);
 }
 
-static void a_folder_has_to_be_one(void **state)
+static void a_folder_has_to_be_one(void **)
 {
-	(void)state;
 	folder_write(&folder, "file", "", 0600);
 	expect_refused(folder_path(&folder, "file/control"), "is not a folder");
 }
 
 /* ---- A file at the socket's path ---- */
 
-static void a_second_one_is_refused(void **state)
+static void a_second_one_is_refused(void **)
 {
 	const char *path = folder_path(&folder, "control");
 	struct control_socket s;
 
-	(void)state;
 	assert_int_equal(open_at(&s, path), 0);
 	expect_refused(path, "another dhtd serves");
 	int fd = connect_to(path);
@@ -228,12 +219,11 @@ static void a_second_one_is_refused(void **state)
 	control_socket_close(&s);
 }
 
-static void a_dead_ones_leftovers_are_replaced(void **state)
+static void a_dead_ones_leftovers_are_replaced(void **)
 {
 	const char *path = folder_path(&folder, "control");
 	struct control_socket s;
 
-	(void)state;
 	close(bind_to(path, SOCK_STREAM));
 	folder_write(&folder, "control.lock", "", 0600);
 	assert_int_equal(open_at(&s, path), 0);
@@ -244,11 +234,10 @@ static void a_dead_ones_leftovers_are_replaced(void **state)
 	assert_false(exists(path));
 }
 
-static void a_living_socket_is_never_removed(void **state)
+static void a_living_socket_is_never_removed(void **)
 {
 	const char *path = folder_path(&folder, "control");
 
-	(void)state;
 	int fd = bind_to(path, SOCK_STREAM);
 	assert_int_equal(listen(fd, 0), 0);
 	expect_refused(path, "another process listens");
@@ -260,22 +249,20 @@ static void a_living_socket_is_never_removed(void **state)
 	close(fd);
 }
 
-static void another_kind_of_socket_stays(void **state)
+static void another_kind_of_socket_stays(void **)
 {
 	const char *path = folder_path(&folder, "control");
 
-	(void)state;
 	int fd = bind_to(path, SOCK_DGRAM);
 	expect_refused(path, "cannot tell");
 	assert_true(exists(path));
 	close(fd);
 }
 
-static void nothing_but_a_socket_is_removed(void **state)
+static void nothing_but_a_socket_is_removed(void **)
 {
 	const char *path = folder_path(&folder, "control");
 
-	(void)state;
 	folder_write(&folder, "control", "mine", 0600);
 	expect_refused(path, "is not a socket");
 	assert_true(exists(path));
@@ -288,12 +275,11 @@ static void nothing_but_a_socket_is_removed(void **state)
 	assert_true(exists(path));
 }
 
-static void the_lock_is_a_file_of_ours(void **state)
+static void the_lock_is_a_file_of_ours(void **)
 {
 	const char *path = folder_path(&folder, "control");
 	const char *lock = folder_path(&folder, "control.lock");
 
-	(void)state;
 	assert_int_equal(symlink("elsewhere", lock), 0);
 	expect_refused(path, "cannot open");
 	assert_false(exists(folder_path(&folder, "elsewhere")));
@@ -302,12 +288,11 @@ static void the_lock_is_a_file_of_ours(void **state)
 	expect_refused(path, "not our lock file");
 }
 
-static void what_replaced_it_stays(void **state)
+static void what_replaced_it_stays(void **)
 {
 	const char *path = folder_path(&folder, "control");
 	struct control_socket s;
 
-	(void)state;
 	assert_int_equal(open_at(&s, path), 0);
 	assert_int_equal(rename(path, folder_path(&folder, "away")), 0);
 	int other = bind_to(path, SOCK_STREAM);
@@ -316,12 +301,11 @@ static void what_replaced_it_stays(void **state)
 	close(other);
 }
 
-static void a_given_one_is_not_removed(void **state)
+static void a_given_one_is_not_removed(void **)
 {
 	const char *path = folder_path(&folder, "control");
 	struct control_socket s;
 
-	(void)state;
 	skip_as_nobody();
 	int fd = bind_to(path, SOCK_STREAM);
 	assert_int_equal(listen(fd, 1), 0);
@@ -348,12 +332,11 @@ static struct control_peer accept_peer(const struct control_socket *s)
 	return peer;
 }
 
-static void ourselves_may_change_things(void **state)
+static void ourselves_may_change_things(void **)
 {
 	const char *path = folder_path(&folder, "control");
 	struct control_socket s;
 
-	(void)state;
 	skip_as_nobody();
 	assert_int_equal(open_at(&s, path), 0);
 	int fd = connect_to(path);
@@ -394,12 +377,11 @@ static void check_peer(
 	assert_true(peer.may_change == may_change);
 }
 
-static void only_root_and_the_group_may_besides(void **state)
+static void only_root_and_the_group_may_besides(void **)
 {
 	const char *path = folder_path(&folder, "control");
 	struct control_socket s;
 
-	(void)state;
 	if (geteuid() != 0)
 		SKIP("it needs root");
 	assert_int_equal(chmod(folder.path, 0711), 0);
@@ -432,12 +414,11 @@ static void expect_access(const char *path, uid_t uid, gid_t gid, bool wanted)
 	assert_int_equal(status, wanted ? 0 : 1 << 8);
 }
 
-static void readers_come_in_and_change_nothing(void **state)
+static void readers_come_in_and_change_nothing(void **)
 {
 	const char *path = folder_path(&folder, "control");
 	struct control_socket s;
 
-	(void)state;
 	if (geteuid() != 0)
 		SKIP("it needs root");
 	assert_int_equal(chmod(folder.path, 0711), 0);
@@ -455,13 +436,12 @@ static void readers_come_in_and_change_nothing(void **state)
 	control_socket_close(&s);
 }
 
-static void nobody_is_never_taken_for_somebody(void **state)
+static void nobody_is_never_taken_for_somebody(void **)
 {
 	const char *path = folder_path(&folder, "control");
 	static const gid_t nobodys[] = {65534, GROUP_NONE};
 	struct control_socket s;
 
-	(void)state;
 	if (geteuid() != 0)
 		SKIP("it needs root");
 	assert_int_equal(chmod(folder.path, 0711), 0);
@@ -477,12 +457,11 @@ static void nobody_is_never_taken_for_somebody(void **state)
 
 /* In a user namespace all unmapped users look like the user nobody. So a daemon that runs as nobody
  * must not take such a client for its own user. */
-static void a_daemon_that_is_nobody_trusts_no_nobody(void **state)
+static void a_daemon_that_is_nobody_trusts_no_nobody(void **)
 {
 	const char *path = folder_path(&folder, "control");
 	struct control_socket s;
 
-	(void)state;
 	if (geteuid() != 0)
 		SKIP("it needs root");
 	assert_int_equal(chmod(folder.path, 0711), 0);
@@ -496,13 +475,12 @@ static void a_daemon_that_is_nobody_trusts_no_nobody(void **state)
 	control_socket_close(&s);
 }
 
-static void who_is_no_socket_has_no_peer(void **state)
+static void who_is_no_socket_has_no_peer(void **)
 {
 	struct control_socket s = {.fd = -1, .lock_fd = -1, .admin_gid = GROUP_NONE};
 	struct control_peer peer;
 	int fds[2];
 
-	(void)state;
 	assert_int_equal(pipe2(fds, O_CLOEXEC), 0);
 	assert_int_equal(control_peer_of(&s, fds[0], &peer), DHT_ESYSTEM);
 	close(fds[0]);

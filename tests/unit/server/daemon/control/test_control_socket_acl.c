@@ -21,7 +21,7 @@ static void expect_list(const char *path, const uint8_t *want, size_t len)
 #define ENTRY(tag, rights, ...) tag, 0, rights, 0, __VA_ARGS__
 #define NO_ID                   255, 255, 255, 255
 
-static void groups_are_let_in(void **state)
+static void groups_are_let_in(void **)
 {
 	static const uint8_t want[] = {2, 0, 0, 0, ENTRY(1, 6, NO_ID), ENTRY(4, 0, NO_ID),
 		ENTRY(8, 6, 0x92, 0x10, 0, 0), ENTRY(8, 6, 0xf7, 0x10, 0, 0), ENTRY(0x10, 6, NO_ID),
@@ -30,7 +30,6 @@ static void groups_are_let_in(void **state)
 	static const gid_t groups[] = {0x1092, 0x10f7};
 	struct stat st;
 
-	(void)state;
 	if (control_socket_set_acl(path, groups, 2) != 0 && errno == ENOTSUP)
 		SKIP("this file system has no ACLs");
 	expect_list(path, want, sizeof(want));
@@ -38,13 +37,12 @@ static void groups_are_let_in(void **state)
 	assert_int_equal(st.st_mode & 0777, 0660);
 }
 
-static void the_files_own_group_needs_no_entry(void **state)
+static void the_files_own_group_needs_no_entry(void **)
 {
 	const char *path = folder_write(&folder, "it", "", 0600);
 	gid_t own = getegid();
 	struct stat st;
 
-	(void)state;
 	if (control_socket_set_acl(path, &own, 1) != 0 && errno == ENOTSUP)
 		SKIP("this file system has no ACLs");
 	assert_int_equal(stat(path, &st), 0);

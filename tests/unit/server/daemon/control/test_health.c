@@ -12,24 +12,22 @@ static size_t reasons_of(const struct health *h, char out[HEALTH_TROUBLES][HEALT
 	return health_reasons(h, out);
 }
 
-static void nothing_wrong_is_healthy(void **state)
+static void nothing_wrong_is_healthy(void **)
 {
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
 	struct health h = {0};
 
-	(void)state;
 	assert_int_equal(reasons_of(&h, out), 0);
 	health_observe(&h, &(struct health_facts){.now_us = 5 * SECOND});
 	assert_int_equal(reasons_of(&h, out), 0);
 }
 
 /* The count starts before the trouble began, and ends a window after the trouble has ended. */
-static void what_grew_within_the_window_is_told(void **state)
+static void what_grew_within_the_window_is_told(void **)
 {
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
 	struct health h = {0};
 
-	(void)state;
 	health_observe(&h, &(struct health_facts){.now_us = 1 * SECOND, .refused = 7});
 	health_observe(&h, &(struct health_facts){.now_us = 2 * SECOND, .refused = 9});
 	assert_int_equal(reasons_of(&h, out), 1);
@@ -46,12 +44,11 @@ static void what_grew_within_the_window_is_told(void **state)
 }
 
 /* The refusals are still reported after more memory has ended them. No limit was their cause. */
-static void a_refusal_keeps_its_cause(void **state)
+static void a_refusal_keeps_its_cause(void **)
 {
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
 	struct health h = {0};
 
-	(void)state;
 	health_observe(
 		&h, &(struct health_facts){.now_us = SECOND, .refused = 1, .is_too_large = true});
 	health_observe(&h, &(struct health_facts){.now_us = 2 * SECOND, .refused = 1});
@@ -63,12 +60,11 @@ static void a_refusal_keeps_its_cause(void **state)
 	assert_non_null(strstr(out[0], "(a limit is reached:"));
 }
 
-static void troubles_are_told_side_by_side(void **state)
+static void troubles_are_told_side_by_side(void **)
 {
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
 	struct health h = {0};
 
-	(void)state;
 	health_observe(&h, &(struct health_facts){.now_us = SECOND,
 				   .refused = 1,
 				   .overflows = 12,
@@ -91,14 +87,13 @@ static void troubles_are_told_side_by_side(void **state)
 
 /* The system refuses datagrams from an address that this machine does not have. This explains
  * failed sends, also those just before the address came. */
-static void a_missing_address_is_told_alone(void **state)
+static void a_missing_address_is_told_alone(void **)
 {
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
 	struct health_facts facts = {
 		.now_us = SECOND, .unsent = 3, .told = {[HEALTH_ADDRESS] = "missing"}};
 	struct health h = {0};
 
-	(void)state;
 	health_observe(&h, &facts);
 	assert_int_equal(reasons_of(&h, out), 1);
 	assert_string_equal(out[0], "missing");
@@ -111,7 +106,7 @@ static void a_missing_address_is_told_alone(void **state)
 }
 
 /* Each start begins alone and without all copies. */
-static void a_moment_is_no_trouble(void **state)
+static void a_moment_is_no_trouble(void **)
 {
 	static const char told[HEALTH_TROUBLES][HEALTH_FAULT_MAX] = {
 		[HEALTH_ALONE] = "alone",
@@ -122,7 +117,6 @@ static void a_moment_is_no_trouble(void **state)
 	struct health_facts facts = {.now_us = 100 * SECOND, .starting = true};
 	struct health h = {0};
 
-	(void)state;
 	memcpy(facts.told, told, sizeof(told));
 	health_observe(&h, &facts);
 	assert_int_equal(health_lasting(&h, out), 0);
@@ -148,13 +142,12 @@ static void a_moment_is_no_trouble(void **state)
 	assert_string_equal(out[1], "dead");
 }
 
-static void a_fault_in_the_files_counts_at_once_and_is_logged_later(void **state)
+static void a_fault_in_the_files_counts_at_once_and_is_logged_later(void **)
 {
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
 	struct health_facts facts = {.now_us = 100 * SECOND, .told = {[HEALTH_EDITED] = "x"}};
 	struct health h = {0};
 
-	(void)state;
 	health_observe(&h, &facts);
 	assert_int_equal(reasons_of(&h, out), 1);
 	facts.now_us += HEALTH_EDITING_S * SECOND - 1;
@@ -168,12 +161,11 @@ static void a_fault_in_the_files_counts_at_once_and_is_logged_later(void **state
 
 /* Files that differ from the settings in use are a reason after a minute, for as long as they
  * differ. */
-static void changed_settings_have_a_minute(void **state)
+static void changed_settings_have_a_minute(void **)
 {
 	static const enum health_trouble both[] = {HEALTH_UNREAD, HEALTH_RESTART};
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
 
-	(void)state;
 	for (size_t i = 0; i < 2; i++) {
 		struct health_facts facts = {.now_us = 100 * SECOND};
 		struct health h = {0};
@@ -196,11 +188,10 @@ static void changed_settings_have_a_minute(void **state)
 	}
 }
 
-static void a_reload_in_vain_gives_no_second_minute(void **state)
+static void a_reload_in_vain_gives_no_second_minute(void **)
 {
 	static const uint64_t reload_after_s[] = {1, 59, 3600};
 
-	(void)state;
 	for (size_t i = 0; i < 3; i++) {
 		struct health_facts facts = {
 			.now_us = 100 * SECOND, .told = {[HEALTH_UNREAD] = "x"}};
@@ -226,12 +217,11 @@ static void go_on(struct health *h, struct health_facts *facts, unsigned seconds
 	}
 }
 
-static void a_lasting_backlog_is_followed_by_a_round(void **state)
+static void a_lasting_backlog_is_followed_by_a_round(void **)
 {
 	struct health_facts facts = {.round_us = 30 * SECOND};
 	struct health h = {0};
 
-	(void)state;
 	go_on(&h, &facts, HEALTH_MOMENT_S, true);
 	assert_true(health_wants_look(&h));
 	go_on(&h, &facts, 1, true);
@@ -244,11 +234,10 @@ static void a_lasting_backlog_is_followed_by_a_round(void **state)
 	assert_false(health_counts(&h, HEALTH_UNCOMPARED));
 }
 
-static void other_backlogs_are_not(void **state)
+static void other_backlogs_are_not(void **)
 {
 	enum { BRIEF, OWNS_ALL, RESTART, CATCHING_UP, KINDS };
 
-	(void)state;
 	for (int kind = 0; kind < KINDS; kind++) {
 		struct health_facts facts = {.round_us = kind == OWNS_ALL ? 0 : 30 * SECOND};
 		struct health h = {0};

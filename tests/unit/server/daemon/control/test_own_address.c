@@ -17,7 +17,7 @@ static struct ip ip_of(const char *text)
 	return ip;
 }
 
-static void what_is_here_is_told(void **state)
+static void what_is_here_is_told(void **)
 {
 	static const struct {
 		const char *text;
@@ -31,20 +31,18 @@ static void what_is_here_is_told(void **state)
 		{"2001:db8::1", false},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct ip ip = ip_of(cases[i].text);
 		assert_int_equal(interface_has_address(&ip), cases[i].here);
 	}
 }
 
-static void all_that_are_missing_are_told(void **state)
+static void all_that_are_missing_are_told(void **)
 {
 	char told[HEALTH_FAULT_MAX], text[IP_TEXT_MAX];
 	static struct conf conf;
 	struct ip more[63];
 
-	(void)state;
 	conf.c.listen.address.ip = ip_of("127.0.0.1");
 	own_address_trouble(&conf, told);
 	assert_string_equal(told, "");
@@ -72,12 +70,11 @@ static void all_that_are_missing_are_told(void **state)
 		"machine's)");
 }
 
-static void the_address_for_browsers_is_told(void **state)
+static void the_address_for_browsers_is_told(void **)
 {
 	static struct conf conf;
 	char told[HEALTH_FAULT_MAX];
 
-	(void)state;
 	conf.c.listen.address.ip = ip_of("127.0.0.1");
 	conf.c.metrics.listen = (struct addr){.ip = ip_of("192.0.2.1")};
 	own_address_trouble(&conf, told);
@@ -89,13 +86,12 @@ static void the_address_for_browsers_is_told(void **state)
 		"soon as it is there ('ip address' lists this machine's)");
 }
 
-static void a_loopback_address_reaches_no_seeds(void **state)
+static void a_loopback_address_reaches_no_seeds(void **)
 {
 	static struct server_name seeds[] = {{.host = "127.0.0.2"}, {.host = "dht1"}, {.host = ""}};
 	static struct conf conf = {.c.cluster.seeds = {seeds, COUNT(seeds)}};
 	char told[HEALTH_FAULT_MAX];
 
-	(void)state;
 	conf.c.listen.address.ip = ip_of("127.0.0.1");
 	own_address_trouble(&conf, told);
 	assert_string_equal(told, "");

@@ -18,9 +18,8 @@ static struct addr server(uint8_t i)
 
 /* Server 0 is this one, slot 3 is empty, and server 4 owns nothing. Even partitions belong to 0 and
  * 1, odd ones to 1 and 2, and the last one to 2 alone. */
-static int start(void **state)
+static int start(void **)
 {
-	(void)state;
 	memset(&parts, 0, sizeof(parts));
 	view = view_new(5, 4);
 	assert_non_null(view);
@@ -40,9 +39,8 @@ static int start(void **state)
 	return 0;
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	view_free(view);
 	return 0;
 }
@@ -65,9 +63,8 @@ static json_t *take(uint32_t first, uint32_t count)
 	return object;
 }
 
-static void all_are_counted(void **state)
+static void all_are_counted(void **)
 {
-	(void)state;
 	partition_state_set(&parts, 0, PARTITION_PARTIAL);
 	partition_state_set(&parts, 2, PARTITION_COMPLETE);
 	partition_state_set(&parts, 4, PARTITION_COMPLETE);
@@ -85,9 +82,8 @@ static void all_are_counted(void **state)
 	json_decref(object);
 }
 
-static void rows_come_in_pages(void **state)
+static void rows_come_in_pages(void **)
 {
-	(void)state;
 	partition_state_set(&parts, 7, PARTITION_PARTIAL);
 	json_t *object = take(6, 2);
 	assert_json(json_object_get(object, "partitions"),
@@ -107,11 +103,10 @@ static void rows_come_in_pages(void **state)
 	json_decref(object);
 }
 
-static void who_is_alone_owns_all(void **state)
+static void who_is_alone_owns_all(void **)
 {
 	struct addr self = server(7);
 
-	(void)state;
 	struct view *alone = placement_alone(&self);
 	json_t *object = placement_json(alone, NULL, 3, 1);
 	assert_json(object,
@@ -124,7 +119,7 @@ static void who_is_alone_owns_all(void **state)
 	view_free(alone);
 }
 
-static void what_was_said_becomes_json(void **state)
+static void what_was_said_becomes_json(void **)
 {
 	struct explanation x = {
 		.partition = 7548,
@@ -151,7 +146,6 @@ static void what_was_said_becomes_json(void **state)
 	json_t *object = placement_explained("abcd", &x);
 	char *text = json_dumps(object, JSON_COMPACT);
 
-	(void)state;
 	assert_string_equal(text,
 		"{\"hash\":\"abcd\",\"partition\":7548,\"replicas\":["
 		"{\"address\":\"192.0.2.1\",\"port\":8471,\"state\":\"alive\",\"self\":true,"

@@ -51,9 +51,8 @@ static uint8_t look(uint64_t seconds)
 }
 
 /* This server is number 1, beside 2 and 3. */
-static int start(void **state)
+static int start(void **)
 {
-	(void)state;
 	int err = census_init(&census);
 	replaced = (struct replaced){0};
 	census.now_ms = 1000000;
@@ -64,16 +63,14 @@ static int start(void **state)
 	return err;
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	census_fini(&census);
 	return 0;
 }
 
-static void the_one_before_is_dropped_when_the_next_stops(void **state)
+static void the_one_before_is_dropped_when_the_next_stops(void **)
 {
-	(void)state;
 	for (uint8_t old = 2; old < 9; old++) {
 		goes(old, true);
 		assert_int_equal(look(1), old == 2 ? 0 : old - 1);
@@ -82,9 +79,8 @@ static void the_one_before_is_dropped_when_the_next_stops(void **state)
 	}
 }
 
-static void nobody_is_replaced_while_copies_are_missing(void **state)
+static void nobody_is_replaced_while_copies_are_missing(void **)
 {
-	(void)state;
 	goes(2, true);
 	assert_int_equal(look(1), 0);
 	assert_false(replaced.waits);
@@ -102,9 +98,8 @@ static void nobody_is_replaced_while_copies_are_missing(void **state)
 	assert_int_equal(look(1), 0);
 }
 
-static void a_stopped_seed_is_kept_as_long_as_possible(void **state)
+static void a_stopped_seed_is_kept_as_long_as_possible(void **)
 {
-	(void)state;
 	census.seeds[census.seed_count++] = id_of(2);
 	census.seeds[census.seed_count++] = id_of(3);
 	goes(2, true);
@@ -118,9 +113,8 @@ static void a_stopped_seed_is_kept_as_long_as_possible(void **state)
 	assert_int_equal(look(0), 0);
 }
 
-static void machines_may_vanish_one_at_a_time(void **state)
+static void machines_may_vanish_one_at_a_time(void **)
 {
-	(void)state;
 	census.seeds[census.seed_count++] = id_of(2);
 	for (uint8_t old = 2; old < 22; old++) {
 		goes(old, false);
@@ -132,9 +126,8 @@ static void machines_may_vanish_one_at_a_time(void **state)
 }
 
 /* One server's copies were made anew, so the next one is not half of a silent quorum. */
-static void one_that_was_replaced_is_not_silent(void **state)
+static void one_that_was_replaced_is_not_silent(void **)
 {
-	(void)state;
 	goes(2, false);
 	comes(4);
 	assert_int_equal(look(1), 0);
@@ -145,9 +138,8 @@ static void one_that_was_replaced_is_not_silent(void **state)
 }
 
 /* A split takes two more servers at once. They may acknowledge changes, and stay members. */
-static void a_split_after_a_replacement(void **state)
+static void a_split_after_a_replacement(void **)
 {
-	(void)state;
 	goes(4, false);
 	assert_int_equal(look(1), 0);
 	goes(5, false);
@@ -158,9 +150,8 @@ static void a_split_after_a_replacement(void **state)
 	assert_int_equal(look(1000), 0);
 }
 
-static void those_that_may_have_the_only_copies_stay(void **state)
+static void those_that_may_have_the_only_copies_stay(void **)
 {
-	(void)state;
 	for (uint8_t i = 4; i <= 6; i++)
 		goes(i, true);
 	assert_int_equal(look(1), 0);
@@ -168,9 +159,8 @@ static void those_that_may_have_the_only_copies_stay(void **state)
 }
 
 /* They may acknowledge changes behind a broken link. */
-static void a_silent_quorum_stays(void **state)
+static void a_silent_quorum_stays(void **)
 {
-	(void)state;
 	goes(4, false);
 	goes(5, false);
 	assert_int_equal(look(1), 0);
@@ -178,9 +168,8 @@ static void a_silent_quorum_stays(void **state)
 	assert_int_equal(look(1000), 0);
 }
 
-static void one_that_was_back_has_to_be_replaced_again(void **state)
+static void one_that_was_back_has_to_be_replaced_again(void **)
 {
-	(void)state;
 	goes(4, true);
 	assert_int_equal(look(1), 0);
 	comes(4);
@@ -190,9 +179,8 @@ static void one_that_was_back_has_to_be_replaced_again(void **state)
 	assert_int_equal(look(1), 0);
 }
 
-static void others_get_time_for_their_shares(void **state)
+static void others_get_time_for_their_shares(void **)
 {
-	(void)state;
 	comes(4);
 	goes(5, true);
 	census.status.repair.partial = 1;

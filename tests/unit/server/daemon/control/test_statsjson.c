@@ -31,7 +31,7 @@ static json_int_t number(const json_t *object, const char *name)
 	return json_integer_value(n);
 }
 
-static void every_counter_is_there(void **state)
+static void every_counter_is_there(void **)
 {
 	uint64_t n[STATS_COUNT];
 	struct table_usage table = {
@@ -39,7 +39,6 @@ static void every_counter_is_there(void **state)
 	struct watch_usage watch = {.watchers = 4};
 	size_t members = 0;
 
-	(void)state;
 	for (size_t i = 0; i < STATS_COUNT; i++)
 		n[i] = 1000 + i;
 	json_t *object = statsjson_new(n, &table, &watch, &counts);
@@ -62,13 +61,12 @@ static void every_counter_is_there(void **state)
 	json_decref(object);
 }
 
-static void zeros_are_there_too_and_the_order_stands(void **state)
+static void zeros_are_there_too_and_the_order_stands(void **)
 {
 	uint64_t n[STATS_COUNT] = {0};
 	struct table_usage table = {0};
 	struct watch_usage watch = {0};
 
-	(void)state;
 	json_t *object = statsjson_new(n, &table, &watch, &counts);
 	char *text = json_dumps(object, JSON_COMPACT);
 	static const char head[] = "{\"requests\":{\"get\":0,\"put\":0,\"want\":0,\"exit\":0,";

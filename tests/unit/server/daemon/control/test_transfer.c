@@ -119,13 +119,12 @@ static uint64_t carry(struct server *from, const struct now *at, struct server *
 	return said;
 }
 
-static void all_comes_back(void **state)
+static void all_comes_back(void **)
 {
 	struct now at = now_at(5000, WALL_MS), then = now_at(777000, WALL_MS + 20000);
 	struct server *from = server_at(&at), *to = server_at(&then);
 	uint64_t n[4] = {0};
 
-	(void)state;
 	fill(from, MANY, &at);
 	assert_int_equal(carry(from, &at, to, &then, n), MANY);
 	assert_int_equal(n[0] + n[1], MANY);
@@ -143,13 +142,12 @@ static void all_comes_back(void **state)
 	server_free(to);
 }
 
-static void what_has_ended_meanwhile_stays_away(void **state)
+static void what_has_ended_meanwhile_stays_away(void **)
 {
 	struct now at = now_at(5000, WALL_MS), then = now_at(5000, WALL_MS + 161000);
 	struct server *from = server_at(&at), *to = server_at(&then);
 	uint64_t n[4] = {0};
 
-	(void)state;
 	fill(from, 100, &at);
 	carry(from, &at, to, &then, n);
 	assert_int_equal(n[3], 100);
@@ -158,14 +156,13 @@ static void what_has_ended_meanwhile_stays_away(void **state)
 	server_free(to);
 }
 
-static void of_an_empty_table_there_is_one_item(void **state)
+static void of_an_empty_table_there_is_one_item(void **)
 {
 	struct now at = now_at(5000, WALL_MS);
 	struct server *s = server_at(&at);
 	struct export *e = export_new(s, "lab", "192.0.2.1:8470", &at);
 	bool last = false;
 
-	(void)state;
 	json_t *item = export_next(e, &last, &at);
 	assert_true(last);
 	char *text = json_dumps(item, JSON_COMPACT);
@@ -182,12 +179,11 @@ static enum export_load load_of(void *load)
 	return *(enum export_load *)load;
 }
 
-static void the_records_wait_for_the_end_of_a_load(void **state)
+static void the_records_wait_for_the_end_of_a_load(void **)
 {
 	struct now at = now_at(5000, WALL_MS);
 	struct server *s = server_at(&at);
 
-	(void)state;
 	fill(s, 10, &at);
 	for (int fails = 0; fails < 2; fails++) {
 		struct export *e = export_new(s, "lab", "192.0.2.1:8470", &at);
@@ -218,7 +214,7 @@ static void the_records_wait_for_the_end_of_a_load(void **state)
 }
 
 /* Each item is a bounded amount of work, whatever the table looks like. */
-static void an_item_is_not_long(void **state)
+static void an_item_is_not_long(void **)
 {
 	struct now at = now_at(5000, WALL_MS), late = now_at(5000 + 200000, WALL_MS);
 	struct server *s = server_at(&at);
@@ -226,7 +222,6 @@ static void an_item_is_not_long(void **state)
 	size_t items = 0, pages = 0;
 	bool last = false;
 
-	(void)state;
 	fill(s, MANY, &at);
 	/* All records have ended, but were not swept. */
 	while (!last) {
@@ -265,7 +260,7 @@ static bool is_taken(struct server *s, const uint8_t *page, size_t len, const st
 	return !malformed;
 }
 
-static void what_is_no_page_changes_nothing(void **state)
+static void what_is_no_page_changes_nothing(void **)
 {
 	struct now at = now_at(5000, WALL_MS);
 	struct server *s = server_at(&at);
@@ -273,7 +268,6 @@ static void what_is_no_page_changes_nothing(void **state)
 	size_t len = make_page(page);
 	bool malformed;
 
-	(void)state;
 	for (size_t i = 0; i < len; i++) {
 		make_page(page);
 		page[i] ^= (uint8_t)(1u << rng_below(&rng, 8));

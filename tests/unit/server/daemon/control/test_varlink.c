@@ -22,11 +22,10 @@ static void expect_no_call(const char *text)
 		fail_msg("taken for a call: %s", text);
 }
 
-static void a_call_has_an_interface_and_a_method(void **state)
+static void a_call_has_an_interface_and_a_method(void **)
 {
 	struct varlink_call call;
 
-	(void)state;
 	assert_int_equal(parse(&call, "{\"method\":\"org.dht.Control.GetStatus\"}"), 0);
 	assert_string_equal(call.interface, "org.dht.Control");
 	assert_string_equal(call.method, "GetStatus");
@@ -37,7 +36,7 @@ static void a_call_has_an_interface_and_a_method(void **state)
 	varlink_call_fini(&call);
 }
 
-static void parameters_may_be_absent_null_or_empty(void **state)
+static void parameters_may_be_absent_null_or_empty(void **)
 {
 	static const char *const texts[] = {
 		"{\"method\":\"a.B\",\"parameters\":null}",
@@ -48,7 +47,6 @@ static void parameters_may_be_absent_null_or_empty(void **state)
 	};
 	struct varlink_call call;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(texts); i++) {
 		assert_int_equal(parse(&call, texts[i]), 0);
 		assert_int_equal(json_object_size(call.parameters), 0);
@@ -56,11 +54,10 @@ static void parameters_may_be_absent_null_or_empty(void **state)
 	}
 }
 
-static void parameters_and_flags_are_kept(void **state)
+static void parameters_and_flags_are_kept(void **)
 {
 	struct varlink_call call;
 
-	(void)state;
 	assert_int_equal(
 		parse(&call, "{\"method\":\"a.B\",\"more\":true,\"parameters\":{\"x\":1}}"), 0);
 	assert_true(call.more);
@@ -71,11 +68,10 @@ static void parameters_and_flags_are_kept(void **state)
 	varlink_call_fini(&call);
 }
 
-static void a_number_without_room_spoils_no_other(void **state)
+static void a_number_without_room_spoils_no_other(void **)
 {
 	struct varlink_call call;
 
-	(void)state;
 	assert_int_equal(parse(&call, "{\"method\":\"a.B\",\"upgrade\":true,\"parameters\":"
 				      "{\"x\":-7,\"y\":9223372036854775808,\"z\":1.5}}"),
 		0);
@@ -89,7 +85,7 @@ static void a_number_without_room_spoils_no_other(void **state)
 	expect_no_call("9223372036854775808");
 }
 
-static void what_is_no_call_is_refused(void **state)
+static void what_is_no_call_is_refused(void **)
 {
 	static const char *const texts[] = {
 		"",
@@ -128,7 +124,6 @@ static void what_is_no_call_is_refused(void **state)
 		"{\"parameters\":{}}",
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(texts); i++)
 		expect_no_call(texts[i]);
 }
@@ -142,12 +137,11 @@ static void long_name(char *text, size_t size, size_t len)
 	snprintf(text, size, "{\"method\":\"%s\"}", name);
 }
 
-static void a_name_has_a_limit(void **state)
+static void a_name_has_a_limit(void **)
 {
 	char text[3 * VARLINK_NAME_MAX];
 	struct varlink_call call;
 
-	(void)state;
 	long_name(text, sizeof(text), VARLINK_NAME_MAX - 1);
 	assert_int_equal(parse(&call, text), 0);
 	assert_int_equal(strlen(call.method), VARLINK_NAME_MAX - 3);
@@ -156,12 +150,11 @@ static void a_name_has_a_limit(void **state)
 	expect_no_call(text);
 }
 
-static void deep_nesting_ends_it_and_nothing_else(void **state)
+static void deep_nesting_ends_it_and_nothing_else(void **)
 {
 	static char text[60000];
 	int head;
 
-	(void)state;
 	head = snprintf(text, sizeof(text), "{\"method\":\"a.B\",\"parameters\":{\"x\":");
 	memset(text + head, '[', sizeof(text) - 1 - (size_t)head);
 	expect_no_call(text);
@@ -176,11 +169,10 @@ static void expect_message(char *message, const size_t *length, const char *want
 	free(message);
 }
 
-static void answers_have_their_keys_only(void **state)
+static void answers_have_their_keys_only(void **)
 {
 	size_t len = 0;
 
-	(void)state;
 	expect_message(varlink_reply(NULL, false, &len), &len, "{\"parameters\":{}}");
 	expect_message(varlink_reply(json_pack("{s:i}", "x", 1), true, &len), &len,
 		"{\"parameters\":{\"x\":1},\"continues\":true}");
@@ -191,12 +183,11 @@ static void answers_have_their_keys_only(void **state)
 }
 
 /* The text goes into the right member, even if others contain something similar. */
-static void a_long_text_is_put_in_its_place(void **state)
+static void a_long_text_is_put_in_its_place(void **)
 {
 	json_t *tricky = json_pack("{s:s, s:i}", "a", "\"page\":\"\"", "z", 1);
 	size_t len;
 
-	(void)state;
 	expect_message(varlink_reply_with(tricky, "page", "AAAA", true, &len), &len,
 		"{\"parameters\":{\"a\":\"\\\"page\\\":\\\"\\\"\",\"z\":1,\"page\":\"AAAA\"},"
 		"\"continues\":true}");
@@ -204,12 +195,11 @@ static void a_long_text_is_put_in_its_place(void **state)
 		"{\"parameters\":{\"page\":\"\"}}");
 }
 
-static void a_nul_in_a_text_is_not_the_messages(void **state)
+static void a_nul_in_a_text_is_not_the_messages(void **)
 {
 	json_t *parameters = json_object();
 	size_t len = 0;
 
-	(void)state;
 	json_object_set_new(parameters, "x", json_stringn("a\0b", 3));
 	expect_message(varlink_reply(parameters, false, &len), &len,
 		"{\"parameters\":{\"x\":\"a\\u0000b\"}}");
@@ -228,13 +218,12 @@ static void *allocate(size_t size)
 	return malloc(size);
 }
 
-static void without_memory_there_is_no_message(void **state)
+static void without_memory_there_is_no_message(void **)
 {
 	static const char want[] = "{\"parameters\":{\"health\":\"healthy, for a long time\","
 				   "\"reasons\":[],\"name\":\"default\",\"members\":1}}";
 	int told = 0;
 
-	(void)state;
 	json_set_alloc_funcs(allocate, free);
 	for (int k = 0; k < 60; k++) {
 		size_t len = 0;

@@ -16,9 +16,8 @@ static int pipe_fds[2];
 static int real_stderr;
 
 /* During a test standard error is a pipe. */
-static int catch_stderr(void **state)
+static int catch_stderr(void **)
 {
-	(void)state;
 	unsetenv("JOURNAL_STREAM");
 	log_set_level(LOG_LEVEL_INFO);
 	real_stderr = dup(STDERR_FILENO);
@@ -28,9 +27,8 @@ static int catch_stderr(void **state)
 	return 0;
 }
 
-static int release_stderr(void **state)
+static int release_stderr(void **)
 {
-	(void)state;
 	dup2(real_stderr, STDERR_FILENO);
 	close(real_stderr);
 	close(pipe_fds[0]);
@@ -48,9 +46,8 @@ static void expect(const char *want)
 	assert_string_equal(got, want);
 }
 
-static void lines_have_the_programs_name(void **state)
+static void lines_have_the_programs_name(void **)
 {
-	(void)state;
 	log_error("%s %d", "one", 1);
 	log_warning("two");
 	log_notice("three");
@@ -60,9 +57,8 @@ static void lines_have_the_programs_name(void **state)
 	expect("a.conf:1: x: wrong\n");
 }
 
-static void levels_are_kept(void **state)
+static void levels_are_kept(void **)
 {
-	(void)state;
 	log_debug("hidden");
 	expect("");
 	log_set_level(LOG_LEVEL_DEBUG);
@@ -75,11 +71,10 @@ static void levels_are_kept(void **state)
 	expect("dhtd: asked\ndhtd: shown\n");
 }
 
-static void a_long_line_is_cut_and_ends(void **state)
+static void a_long_line_is_cut_and_ends(void **)
 {
 	char message[2 * LOG_LINE_MAX], want[6 + LOG_LINE_MAX + 1];
 
-	(void)state;
 	memset(message, 'x', sizeof(message) - 1);
 	message[sizeof(message) - 1] = '\0';
 	log_error("%s", message);
@@ -91,9 +86,8 @@ static void a_long_line_is_cut_and_ends(void **state)
 	expect(want);
 }
 
-static void another_stream_is_not_the_journal(void **state)
+static void another_stream_is_not_the_journal(void **)
 {
-	(void)state;
 	setenv("JOURNAL_STREAM", "1:2", 1);
 	log_open();
 	log_error("one");
@@ -104,12 +98,11 @@ static void another_stream_is_not_the_journal(void **state)
 	unsetenv("JOURNAL_STREAM");
 }
 
-static void a_gate_opens_once_a_second(void **state)
+static void a_gate_opens_once_a_second(void **)
 {
 	struct log_gate g = {0};
 	uint32_t held = 99;
 
-	(void)state;
 	assert_true(log_gate_pass(&g, 5000, &held));
 	assert_int_equal(held, 0);
 	for (uint64_t ms = 5000; ms < 6000; ms += 100)
@@ -120,9 +113,8 @@ static void a_gate_opens_once_a_second(void **state)
 	assert_int_equal(held, 0);
 }
 
-static void every_level_has_a_name(void **state)
+static void every_level_has_a_name(void **)
 {
-	(void)state;
 	assert_string_equal(log_level_names[LOG_LEVEL_ERROR], "error");
 	assert_string_equal(log_level_names[LOG_LEVEL_WARNING], "warning");
 	assert_string_equal(log_level_names[LOG_LEVEL_NOTICE], "notice");
@@ -137,9 +129,8 @@ static void every_level_has_a_name(void **state)
 	assert_int_equal(log_get_level(), LOG_LEVEL_DEBUG);
 }
 
-static void a_message_is_one_line(void **state)
+static void a_message_is_one_line(void **)
 {
-	(void)state;
 	log_error("one\ntwo\x1b[2J");
 	expect("dhtd: one two [2J\n");
 }
@@ -157,12 +148,11 @@ static void expect_kept(
 	assert_string_equal(l.fields, fields);
 }
 
-static void all_lines_are_kept(void **state)
+static void all_lines_are_kept(void **)
 {
 	uint64_t at = log_newest(), lost;
 	struct log_line l;
 
-	(void)state;
 	log_debug("hidden");
 	log_asked("asked");
 	log_fault("a.conf:1: x: wrong");
@@ -173,13 +163,12 @@ static void all_lines_are_kept(void **state)
 	assert_false(log_read(&at, LOG_LEVEL_DEBUG, &l, &lost));
 }
 
-static void events_have_a_level_and_fields(void **state)
+static void events_have_a_level_and_fields(void **)
 {
 	const struct log_field fields[] = {
 		{"DHT_ADDRESS", "127.0.0.1:1"}, {"DHT_NONE", NULL}, {"DHT_B", "x\ny"}, {0}};
 	uint64_t at = log_newest();
 
-	(void)state;
 	log_set_level(LOG_LEVEL_NOTICE);
 	log_event(LOG_EVENT_EXIT_ASKED, fields, "EXIT from %d", 1);
 	log_event(LOG_EVENT_EXIT_UNSET, NULL, "hidden");
@@ -189,13 +178,12 @@ static void events_have_a_level_and_fields(void **state)
 	expect_kept(&at, LOG_LEVEL_INFO, LOG_EVENT_EXIT_UNSET, "hidden", "");
 }
 
-static void a_field_that_is_too_long_is_left_out(void **state)
+static void a_field_that_is_too_long_is_left_out(void **)
 {
 	char value[LOG_RING_FIELD_MAX];
 	const struct log_field fields[] = {{"DHT_A", value}, {"DHT_B", "2"}, {0}};
 	uint64_t at = log_newest();
 
-	(void)state;
 	memset(value, 'x', sizeof(value) - 1);
 	value[sizeof(value) - 1] = '\0';
 	log_event(LOG_EVENT_READY, fields, "ready");
@@ -203,13 +191,12 @@ static void a_field_that_is_too_long_is_left_out(void **state)
 	expect_kept(&at, LOG_LEVEL_NOTICE, LOG_EVENT_READY, "ready", "DHT_B=2\n");
 }
 
-static void what_is_kept_is_text(void **state)
+static void what_is_kept_is_text(void **)
 {
 	const struct log_field fields[] = {{"DHT_A", "caf\xc3\xa9"}, {"DHT_B", "\xff"}, {0}};
 	char longest[LOG_RING_LINE_MAX + 1], cut[LOG_RING_LINE_MAX - 1];
 	uint64_t at = log_newest();
 
-	(void)state;
 	log_event(LOG_EVENT_READY, fields, "bad \xff");
 	expect("dhtd: bad ?\n");
 	expect_kept(
@@ -224,7 +211,7 @@ static void what_is_kept_is_text(void **state)
 	expect_kept(&at, LOG_LEVEL_DEBUG, -1, cut, "");
 }
 
-static void every_event_has_a_name(void **state)
+static void every_event_has_a_name(void **)
 {
 	static const char *const ids[] = {
 #define X(id, name, message_id, level) message_id,
@@ -232,7 +219,6 @@ static void every_event_has_a_name(void **state)
 #undef X
 	};
 
-	(void)state;
 	assert_string_equal(log_event_name(LOG_EVENT_READY), "ready");
 	for (int i = 0; i < LOG_EVENT_COUNT; i++) {
 		assert_int_equal(strlen(ids[i]), 32);
@@ -256,12 +242,11 @@ static size_t drain(char *got, size_t size)
 
 /* When nobody reads the pipe, lines get lost but no thread waits. The next line says how many were
  * lost. */
-static void a_full_pipe_loses_lines_and_tells(void **state)
+static void a_full_pipe_loses_lines_and_tells(void **)
 {
 	static char got[1 << 21];
 	int told = 0, lost = 0, said = 0;
 
-	(void)state;
 	assert_int_equal(fcntl(pipe_fds[1], F_SETFL, 0), 0);
 	for (; said < 3000; said++)
 		log_error("%0200d", said);
@@ -282,12 +267,11 @@ static void a_full_pipe_loses_lines_and_tells(void **state)
 }
 
 /* JOURNAL_STREAM names standard error, but there may be no journal to send entries to. */
-static void without_a_journal_lines_go_to_its_stream(void **state)
+static void without_a_journal_lines_go_to_its_stream(void **)
 {
 	char text[64];
 	struct stat st;
 
-	(void)state;
 	if (access("/run/systemd/journal/socket", F_OK) == 0)
 		SKIP("this machine has a journal");
 	assert_int_equal(fstat(STDERR_FILENO, &st), 0);

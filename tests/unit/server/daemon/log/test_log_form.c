@@ -26,11 +26,10 @@ static void expect(size_t size, enum log_form form, const struct log_said *s, co
 	assert_string_equal(got, want);
 }
 
-static void each_form(void **state)
+static void each_form(void **)
 {
 	struct log_said plain = said;
 
-	(void)state;
 	expect(1000, LOG_FORM_PLAIN, &said, "dhtd: \"a\\b\" is ünused\n");
 	expect(1000, LOG_FORM_TEXT, &said,
 		"2026-12-23T08:26:33.123Z warning dhtd: \"a\\b\" is ünused\n");
@@ -50,9 +49,8 @@ static void each_form(void **state)
 		"\"SYSLOG_IDENTIFIER\":\"dhtd\",\"MESSAGE\":\"\\\"a\\\\b\\\" is ünused\"}\n");
 }
 
-static void without_room_it_ends_all_the_same(void **state)
+static void without_room_it_ends_all_the_same(void **)
 {
-	(void)state;
 	expect(16, LOG_FORM_PLAIN, &said, "dhtd: \"a\\b\" is \n");
 	expect(16, LOG_FORM_JSON, &said, "dhtd: \"a\\b\" is \n");
 }

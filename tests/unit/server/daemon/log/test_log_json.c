@@ -19,7 +19,7 @@ static void expect(const struct log_line *line, const char *want)
 	json_decref(entry);
 }
 
-static void an_entry_has_the_protocols_shape(void **state)
+static void an_entry_has_the_protocols_shape(void **)
 {
 	struct log_line line = {
 		.sequence = 7,
@@ -30,18 +30,16 @@ static void an_entry_has_the_protocols_shape(void **state)
 		.fields = "DHT_EVENT=ready\nDHT_ADDRESS=127.0.0.1:8470=x\n",
 	};
 
-	(void)state;
 	expect(&line,
 		"{\"sequence\":7,\"time\":\"2023-11-14T22:13:20.000042Z\",\"level\":\"notice\","
 		"\"message\":\"ready on \\\"x\\\"\",\"event\":\"ready\",\"fields\":"
 		"{\"DHT_EVENT\":\"ready\",\"DHT_ADDRESS\":\"127.0.0.1:8470=x\"}}");
 }
 
-static void a_line_without_event_has_none(void **state)
+static void a_line_without_event_has_none(void **)
 {
 	struct log_line line = {.level = LOG_LEVEL_DEBUG, .event = -1};
 
-	(void)state;
 	expect(&line,
 		"{\"sequence\":0,\"time\":\"1970-01-01T00:00:00.000000Z\",\"level\":\"debug\","
 		"\"message\":\"\",\"fields\":{}}");
@@ -59,19 +57,17 @@ static void check_fields(const char *fields, const char *want)
 	json_decref(entry);
 }
 
-static void fields_are_members(void **state)
+static void fields_are_members(void **)
 {
-	(void)state;
 	check_fields("DHT_A=1\nDHT_B=\n", "{\"DHT_A\":\"1\",\"DHT_B\":\"\"}");
 	check_fields("DHT_A=caf\xc3\xa9\n", "{\"DHT_A\":\"caf\xc3\xa9\"}");
 	check_fields("", "{}");
 }
 
-static void the_longest_lines_fit(void **state)
+static void the_longest_lines_fit(void **)
 {
 	struct log_line line = {.event = -1};
 
-	(void)state;
 	memset(line.message, 'm', sizeof(line.message) - 1);
 	memset(line.fields, 'x', sizeof(line.fields) - 1);
 	memcpy(line.fields, "DHT_X=", 6);

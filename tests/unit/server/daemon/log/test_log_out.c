@@ -31,13 +31,12 @@ static bool say(int fd, const char *path, const char *one, const char *two)
 	return log_out_journal(fd, path, pieces, 2);
 }
 
-static void an_entry_is_one_datagram(void **state)
+static void an_entry_is_one_datagram(void **)
 {
 	const char *path = folder_path(&folder, "journal");
 	int journal = journal_at(path), fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	char got[200];
 
-	(void)state;
 	assert_true(say(fd, path, "MESSAGE=one", "\nPRIORITY=5\n"));
 	ssize_t n = recv(journal, got, sizeof(got), 0);
 	assert_int_equal(n, strlen("MESSAGE=one\nPRIORITY=5\n"));
@@ -50,13 +49,12 @@ static void an_entry_is_one_datagram(void **state)
 	close(fd);
 }
 
-static void a_journal_that_reads_nothing_is_not_waited_for(void **state)
+static void a_journal_that_reads_nothing_is_not_waited_for(void **)
 {
 	const char *path = folder_path(&folder, "journal");
 	int journal = journal_at(path), fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0),
 	    taken = 0;
 
-	(void)state;
 	while (taken < 100000 && say(fd, path, "A=1", "\n"))
 		taken++;
 	assert_in_range(taken, 1, 99999);

@@ -28,13 +28,12 @@ static void expect(uint64_t *sequence, enum log_level level, const char *want)
 	assert_int_equal(l.sequence, *sequence);
 }
 
-static void lines_come_in_order(void **state)
+static void lines_come_in_order(void **)
 {
 	uint64_t at = log_newest(), all = at;
 	struct log_line l;
 	uint64_t lost;
 
-	(void)state;
 	expect(&at, LOG_LEVEL_DEBUG, NULL);
 	put[LOG_LEVEL_DEBUG]("one");
 	put[LOG_LEVEL_ERROR]("two");
@@ -55,13 +54,12 @@ static void lines_come_in_order(void **state)
 	assert_true(l.wall_us > 1600000000000000);
 }
 
-static void what_was_overwritten_is_counted(void **state)
+static void what_was_overwritten_is_counted(void **)
 {
 	uint64_t at = log_newest(), lost, beyond = at + 1000000;
 	struct log_line l;
 	char text[20];
 
-	(void)state;
 	for (int i = 0; i < LOG_RING + 10; i++) {
 		snprintf(text, sizeof(text), "%d", i);
 		put[LOG_LEVEL_INFO]("%s", text);
@@ -83,13 +81,12 @@ static void what_was_overwritten_is_counted(void **state)
 	assert_int_equal(lost, 0);
 }
 
-static void long_ones_are_cut(void **state)
+static void long_ones_are_cut(void **)
 {
 	char message[2 * LOG_RING_LINE_MAX];
 	uint64_t at = log_newest(), lost;
 	struct log_line l;
 
-	(void)state;
 	memset(message, 'x', sizeof(message));
 	message[sizeof(message) - 1] = '\0';
 	put[LOG_LEVEL_INFO]("%s", message);
@@ -97,12 +94,11 @@ static void long_ones_are_cut(void **state)
 	assert_int_equal(strlen(l.message), LOG_RING_LINE_MAX - 1);
 }
 
-static void readers_are_woken(void **state)
+static void readers_are_woken(void **)
 {
 	int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	eventfd_t n;
 
-	(void)state;
 	log_set_wake(fd);
 	put[LOG_LEVEL_DEBUG]("one");
 	put[LOG_LEVEL_DEBUG]("two");
@@ -114,22 +110,20 @@ static void readers_are_woken(void **state)
 	close(fd);
 }
 
-static void *put_many(void *arg)
+static void *put_many(void *)
 {
-	(void)arg;
 	for (int i = 0; i < 2000; i++)
 		put[LOG_LEVEL_DEBUG]("many");
 	return NULL;
 }
 
 /* The lines that were read and those that were lost are together all that were written. */
-static void threads_may_put(void **state)
+static void threads_may_put(void **)
 {
 	uint64_t at = log_newest(), seen = 0, lost = 0;
 	pthread_t threads[4];
 	struct log_line l;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(threads); i++)
 		assert_int_equal(pthread_create(&threads[i], NULL, put_many, NULL), 0);
 	for (size_t i = 0; i < COUNT(threads); i++) {

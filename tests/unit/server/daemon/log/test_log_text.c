@@ -15,9 +15,8 @@ static void expect_clean(const char *from, const char *want)
 	assert_string_equal(text, want);
 }
 
-static void a_line_is_text(void **state)
+static void a_line_is_text(void **)
 {
-	(void)state;
 	expect_clean("", "");
 	expect_clean("one two", "one two");
 	expect_clean("a\nb\tc\x1b[2Jd\x7f", "a b c [2Jd ");
@@ -25,7 +24,7 @@ static void a_line_is_text(void **state)
 	expect_clean("a\xff\xc3\xbc", "a???");
 }
 
-static void a_copy_has_whole_characters(void **state)
+static void a_copy_has_whole_characters(void **)
 {
 	static const struct {
 		size_t size;
@@ -33,18 +32,16 @@ static void a_copy_has_whole_characters(void **state)
 	} cases[] = {{1, ""}, {2, "a"}, {3, "a"}, {4, "aü"}, {5, "aüb"}, {6, "aüb"}};
 	char to[6];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		log_text_copy(to, cases[i].size, "aüb");
 		assert_string_equal(to, cases[i].want);
 	}
 }
 
-static void what_is_left_out_is_counted(void **state)
+static void what_is_left_out_is_counted(void **)
 {
 	char text[32] = "one";
 
-	(void)state;
 	log_text_more(text, sizeof(text), 0);
 	assert_string_equal(text, "one");
 	log_text_more(text, sizeof(text), 12);

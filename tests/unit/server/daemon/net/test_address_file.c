@@ -33,9 +33,8 @@ static void assert_tells(const char *address, const char *more, const char *expe
 	assert_int_equal(address_file_write(folder.path, &c), -1);
 }
 
-static void loopback_comes_first(void **state)
+static void loopback_comes_first(void **)
 {
-	(void)state;
 	assert_tells("192.0.2.11", NULL, "192.0.2.11:9000\n");
 	assert_tells("2001:db8::7", "198.51.100.1", "[2001:db8::7]:9000\n");
 	assert_tells("192.0.2.11", "127.0.0.2", "127.0.0.2:9000\n");
@@ -45,14 +44,13 @@ static void loopback_comes_first(void **state)
 }
 
 /* A follower's sandbox holds the file as a descriptor does. */
-static void the_file_stays_the_same_one(void **state)
+static void the_file_stays_the_same_one(void **)
 {
 	static const char *const addresses[][2] = {{"192.0.0.8", "192.0.0.8:9000\n"},
 		{"198.51.100.200", "198.51.100.200:9000\n"}, {"10.0.0.1", "10.0.0.1:9000\n"}};
 	struct config c = {.listen.client_port = 9000};
 	struct folder folder;
 
-	(void)state;
 	folder_make(&folder);
 	assert_int_equal(address_file_write(folder.path, &c), 0);
 	int fd = open(folder_path(&folder, "address"), O_RDONLY | O_CLOEXEC);

@@ -16,17 +16,15 @@
 
 static int right_fd;
 
-static int open_fd(void **state)
+static int open_fd(void **)
 {
-	(void)state;
 	right_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	log_set_level(LOG_LEVEL_ERROR);
 	return right_fd < 0 || sodium_init() < 0;
 }
 
-static int close_fd(void **state)
+static int close_fd(void **)
 {
-	(void)state;
 	return close(right_fd);
 }
 
@@ -76,11 +74,10 @@ static void try_wrong(struct exit_auth *w, const char *password)
 	WAIT_UNTIL(wrong_ones(w) != before);
 }
 
-static void without_a_password_all_are_refused(void **state)
+static void without_a_password_all_are_refused(void **)
 {
 	struct exit_auth *w = exit_auth_start(NULL, right_fd);
 
-	(void)state;
 	assert_non_null(w);
 	assert_false(try_at(w, "", 0));
 	assert_false(try_at(w, "sesame", 5000));
@@ -104,12 +101,11 @@ static void expect_told(uint64_t since, enum log_event event, const char *messag
 }
 
 /* Anybody can cause this line, so it is logged once a second at most. */
-static void that_none_is_set_is_told(void **state)
+static void that_none_is_set_is_told(void **)
 {
 	struct exit_auth *w = exit_auth_start(NULL, right_fd);
 	uint64_t since = log_newest();
 
-	(void)state;
 	WAIT_UNTIL(try_at(w, "sesame", 100000) || log_newest() != since);
 	for (uint64_t ms = 0; ms < EXIT_AUTH_INTERVAL_MS; ms += 10)
 		assert_false(try_at(w, "sesame", 100000 + ms));
@@ -118,12 +114,11 @@ static void that_none_is_set_is_told(void **state)
 	exit_auth_stop(w);
 }
 
-static void right_and_wrong_are_told(void **state)
+static void right_and_wrong_are_told(void **)
 {
 	struct exit_auth *w = exit_auth_start("sesame", right_fd);
 	uint64_t since = log_newest();
 
-	(void)state;
 	try(w, "wrong");
 	expect_told(since, LOG_EVENT_EXIT_WRONG, "EXIT with a wrong password from [::]:1");
 	since = log_newest();
@@ -132,12 +127,11 @@ static void right_and_wrong_are_told(void **state)
 	exit_auth_stop(w);
 }
 
-static void the_password_can_change(void **state)
+static void the_password_can_change(void **)
 {
 	struct exit_auth *w = exit_auth_start(NULL, right_fd);
 	char hash[crypto_pwhash_STRBYTES];
 
-	(void)state;
 	assert_int_equal(crypto_pwhash_str(hash, "third", 5, crypto_pwhash_OPSLIMIT_MIN,
 				 crypto_pwhash_MEMLIMIT_MIN),
 		0);
@@ -158,12 +152,11 @@ static void the_password_can_change(void **state)
 	exit_auth_stop(w);
 }
 
-static void a_look_ends_with_the_password_that_it_began_with(void **state)
+static void a_look_ends_with_the_password_that_it_began_with(void **)
 {
 	struct exit_auth *w = NULL;
 	char hash[crypto_pwhash_STRBYTES];
 
-	(void)state;
 	assert_int_equal(crypto_pwhash_str(hash, "sesame", 6, crypto_pwhash_OPSLIMIT_MODERATE,
 				 crypto_pwhash_MEMLIMIT_INTERACTIVE),
 		0);
@@ -177,24 +170,22 @@ static void a_look_ends_with_the_password_that_it_began_with(void **state)
 
 /* The password thread also ticks when it has nothing to do. It asks for more time only while it
  * checks a password. */
-static void it_gives_signs_of_life(void **state)
+static void it_gives_signs_of_life(void **)
 {
 	struct exit_auth *w = exit_auth_start(NULL, right_fd);
 	const struct heartbeat *heartbeat = exit_auth_heartbeat(w);
 	uint64_t before = heartbeat_count(heartbeat);
 
-	(void)state;
 	WAIT_UNTIL(heartbeat_count(heartbeat) >= before + 2);
 	assert_int_equal(heartbeat_excused_until(heartbeat), 0);
 	exit_auth_stop(w);
 }
 
-static void an_excuse_ends(void **state)
+static void an_excuse_ends(void **)
 {
 	struct exit_auth *w = exit_auth_start("sesame", right_fd);
 	const struct heartbeat *heartbeat = exit_auth_heartbeat(w);
 
-	(void)state;
 	try_wrong(w, "wrong");
 	uint64_t before = heartbeat_count(heartbeat);
 	WAIT_UNTIL(heartbeat_count(heartbeat) != before);
@@ -202,11 +193,10 @@ static void an_excuse_ends(void **state)
 	exit_auth_stop(w);
 }
 
-static void the_right_one_is_told(void **state)
+static void the_right_one_is_told(void **)
 {
 	struct exit_auth *w = exit_auth_start("sesame", right_fd);
 
-	(void)state;
 	try(w, "sesame");
 	assert_true(is_right(HANG_MS));
 	assert_int_equal(wrong_ones(w), 0);
@@ -214,14 +204,13 @@ static void the_right_one_is_told(void **state)
 	exit_auth_stop(w);
 }
 
-static void wrong_ones_are_counted(void **state)
+static void wrong_ones_are_counted(void **)
 {
 	static const char *const wrong[] = {
 		"", "s", "sesam", "Sesame", "sesame ", "sesame\n", "$argon2id$"};
 	static const uint8_t longest[SECRET_PASSWORD_MAX + 1] = "sesame";
 	struct exit_auth *w = exit_auth_start("sesame", right_fd);
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(wrong); i++)
 		try_wrong(w, wrong[i]);
 	for (size_t len = 0; len <= sizeof(longest); len++) {
@@ -237,11 +226,10 @@ static void wrong_ones_are_counted(void **state)
 	exit_auth_stop(w);
 }
 
-static void there_is_one_try_a_second(void **state)
+static void there_is_one_try_a_second(void **)
 {
 	struct exit_auth *w = exit_auth_start("sesame", right_fd);
 
-	(void)state;
 	for (int second = 0; second < 3; second++) {
 		try_wrong(w, "wrong");
 		for (uint64_t ms = 0; ms < EXIT_AUTH_INTERVAL_MS; ms += 10)
@@ -253,13 +241,12 @@ static void there_is_one_try_a_second(void **state)
 
 /* A client with a wrong password cannot lock out others, however many addresses of its own network
  * it uses. */
-static void one_that_is_wrong_keeps_nobody_out(void **state)
+static void one_that_is_wrong_keeps_nobody_out(void **)
 {
 	char hash[crypto_pwhash_STRBYTES];
 	struct addr flood = {.ip = {{0x20, 1, 0xd, 0xb8}}, .port = 1};
 	const struct addr other = {.ip = {{0x20, 1, 0xd, 0xb8, 1}}, .port = 1};
 
-	(void)state;
 	assert_int_equal(crypto_pwhash_str(hash, "sesame", 6, crypto_pwhash_OPSLIMIT_MODERATE,
 				 crypto_pwhash_MEMLIMIT_MIN),
 		0);
@@ -273,12 +260,11 @@ static void one_that_is_wrong_keeps_nobody_out(void **state)
 	exit_auth_stop(w);
 }
 
-static void many_have_some_tries_a_second(void **state)
+static void many_have_some_tries_a_second(void **)
 {
 	struct exit_auth *w = exit_auth_start("sesame", right_fd);
 	struct addr from = {.port = 1};
 
-	(void)state;
 	now_ms += EXIT_AUTH_INTERVAL_MS;
 	for (int i = 0; i < 200; i++) {
 		from.ip.b[0] = (uint8_t)(i + 1);
@@ -293,11 +279,10 @@ static void many_have_some_tries_a_second(void **state)
 	exit_auth_stop(w);
 }
 
-static void a_hash_is_checked(void **state)
+static void a_hash_is_checked(void **)
 {
 	char hash[crypto_pwhash_STRBYTES];
 
-	(void)state;
 	assert_int_equal(crypto_pwhash_str(hash, "sesame", 6, crypto_pwhash_OPSLIMIT_MIN,
 				 crypto_pwhash_MEMLIMIT_MIN),
 		0);
@@ -309,12 +294,11 @@ static void a_hash_is_checked(void **state)
 }
 
 /* While one password of a source is checked, one more may wait, but not a third. */
-static void a_source_has_one_place(void **state)
+static void a_source_has_one_place(void **)
 {
 	char hash[crypto_pwhash_STRBYTES];
 	int taken = 1;
 
-	(void)state;
 	assert_int_equal(crypto_pwhash_str(hash, "sesame", 6, crypto_pwhash_OPSLIMIT_MODERATE,
 				 crypto_pwhash_MEMLIMIT_MIN),
 		0);

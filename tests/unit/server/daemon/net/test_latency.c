@@ -27,9 +27,8 @@ static size_t bucket_for(uint32_t us)
 	return LATENCY_BUCKETS;
 }
 
-static void bounds_belong_to_their_buckets(void **state)
+static void bounds_belong_to_their_buckets(void **)
 {
-	(void)state;
 	assert_int_equal(latency_bound_us(0), 8);
 	assert_int_equal(bucket_for(0), 0);
 	for (size_t i = 0; i < LATENCY_BUCKETS - 1; i++) {
@@ -42,36 +41,33 @@ static void bounds_belong_to_their_buckets(void **state)
 	assert_int_equal(bucket_for(UINT32_MAX), LATENCY_BUCKETS - 1);
 }
 
-static void only_answers_count(void **state)
+static void only_answers_count(void **)
 {
 	struct latency l = {0};
 	struct outgoing sent[] = {
 		{.flow = {.came_us = 0}}, {.flow = {.came_us = 50}}, {.flow = {.came_us = 70}}};
 
-	(void)state;
 	latency_note(&l, sent, 3, 100);
 	assert_int_equal(sum_of(&l).count, 2);
 	assert_int_equal(sum_of(&l).sum_us, 80);
 }
 
 /* came_us has 32 bits, which are full after 71 minutes. */
-static void the_clock_may_wrap(void **state)
+static void the_clock_may_wrap(void **)
 {
 	struct latency l = {0};
 	struct outgoing one = {.flow = {.came_us = UINT32_MAX - 9}};
 
-	(void)state;
 	latency_note(&l, &one, 1, (UINT64_C(7) << 32) + 10);
 	assert_int_equal(sum_of(&l).sum_us, 20);
 }
 
-static void workers_are_added_up(void **state)
+static void workers_are_added_up(void **)
 {
 	struct latency a = {0}, b = {0};
 	struct outgoing one = {.flow = {.came_us = 10}};
 	struct latency_sum sum = {0};
 
-	(void)state;
 	latency_note(&a, &one, 1, 15);
 	latency_note(&b, &one, 1, 15);
 	latency_note(&b, &one, 1, 30);

@@ -32,12 +32,11 @@ static void open_good(struct listeners *l, const struct conf *conf, size_t worke
 		fail_msg("%s", f.v[0].text);
 }
 
-static void each_worker_has_each_address(void **state)
+static void each_worker_has_each_address(void **)
 {
 	struct listeners l;
 	struct conf conf;
 
-	(void)state;
 	load(&conf,
 		"listen: { address = \"127.0.0.31\"; client_addresses = ( \"127.0.0.32\", \"::1\" "
 		"); " HEAD " }; };");
@@ -54,12 +53,11 @@ static void each_worker_has_each_address(void **state)
 	conf_fini(&conf);
 }
 
-static void answers_have_sockets_of_their_own(void **state)
+static void answers_have_sockets_of_their_own(void **)
 {
 	struct listeners l;
 	struct conf conf;
 
-	(void)state;
 	load(&conf, "listen: { address = \"127.0.0.31\"; " HEAD " client_reply = 18471; }; };");
 	open_good(&l, &conf, 2);
 	assert_true(l.separate);
@@ -71,12 +69,11 @@ static void answers_have_sockets_of_their_own(void **state)
 	conf_fini(&conf);
 }
 
-static void addresses_may_lie_in_a_wildcard(void **state)
+static void addresses_may_lie_in_a_wildcard(void **)
 {
 	struct listeners l;
 	struct conf conf;
 
-	(void)state;
 	load(&conf, "listen: { address = \"127.0.0.31\"; client_addresses = ( \"127.0.0.32\", "
 		    "\"0.0.0.0\", \"::1\", \"::\" ); " HEAD " client_reply = 18471; }; };");
 	open_good(&l, &conf, 2);
@@ -87,14 +84,13 @@ static void addresses_may_lie_in_a_wildcard(void **state)
 	conf_fini(&conf);
 }
 
-static void each_address_that_is_taken_is_told(void **state)
+static void each_address_that_is_taken_is_told(void **)
 {
 	struct listeners first, second;
 	struct conf conf, other;
 	struct faults f = {0};
 	char got[1024];
 
-	(void)state;
 	load(&conf, "listen: { address = \"127.0.0.31\"; client_addresses = ( \"::1\" ); " HEAD
 		    " }; };");
 	open_good(&first, &conf, 2);
@@ -114,14 +110,13 @@ static void each_address_that_is_taken_is_told(void **state)
 	conf_fini(&conf);
 }
 
-static void a_reply_port_that_is_taken_is_told(void **state)
+static void a_reply_port_that_is_taken_is_told(void **)
 {
 	struct listeners first, second;
 	struct conf conf, other;
 	struct faults f = {0};
 	char got[1024];
 
-	(void)state;
 	load(&conf, "listen: { address = \"127.0.0.31\"; " HEAD " }; };");
 	open_good(&first, &conf, 1);
 	load(&other,
@@ -165,13 +160,12 @@ static void open_with(
 	assert_int_equal(listeners_open(l, conf, workers, inherited, &f), 0);
 }
 
-static void a_given_socket_is_taken_and_joined(void **state)
+static void a_given_socket_is_taken_and_joined(void **)
 {
 	static struct inherited inherited;
 	struct listeners l;
 	struct conf conf;
 
-	(void)state;
 	load(&conf,
 		"listen: { address = \"127.0.0.31\"; client_addresses = ( \"127.0.0.32\" ); " HEAD
 		" }; };");
@@ -188,14 +182,13 @@ static void a_given_socket_is_taken_and_joined(void **state)
 	conf_fini(&conf);
 }
 
-static void several_given_sockets_are_one_workers_each(void **state)
+static void several_given_sockets_are_one_workers_each(void **)
 {
 	static struct inherited inherited;
 	struct listeners l;
 	struct conf conf;
 	int fds[3];
 
-	(void)state;
 	load(&conf, "listen: { address = \"127.0.0.31\"; " HEAD " }; };");
 	for (size_t i = 0; i < 3; i++)
 		fds[i] = open_given(&inherited, "127.0.0.31:18470", true);
@@ -208,14 +201,13 @@ static void several_given_sockets_are_one_workers_each(void **state)
 	conf_fini(&conf);
 }
 
-static void what_the_workers_leave_in_the_store_is_surplus(void **state)
+static void what_the_workers_leave_in_the_store_is_surplus(void **)
 {
 	static struct inherited inherited;
 	struct listeners l;
 	struct conf conf;
 	int fds[4];
 
-	(void)state;
 	load(&conf,
 		"listen: { address = \"127.0.0.31\"; client_addresses = ( \"127.0.0.32\" ); " HEAD
 		" }; };");
@@ -238,7 +230,7 @@ static void what_the_workers_leave_in_the_store_is_surplus(void **state)
 
 /* A socket belongs to the user who opened it, here systemd's. Only root can test this with another
  * user. */
-static void a_given_socket_of_another_user_is_one_workers(void **state)
+static void a_given_socket_of_another_user_is_one_workers(void **)
 {
 	static struct inherited inherited;
 	uint64_t since = log_newest(), lost;
@@ -246,7 +238,6 @@ static void a_given_socket_of_another_user_is_one_workers(void **state)
 	struct log_line line;
 	struct conf conf;
 
-	(void)state;
 	if (geteuid() != 0)
 		SKIP("it needs root");
 	load(&conf, "listen: { address = \"127.0.0.31\"; " HEAD " }; };");

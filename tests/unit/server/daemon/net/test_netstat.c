@@ -8,7 +8,7 @@
 #define IP   "Ip: Forwarding InErrors\nIp: 1 64\n"
 #define LITE "UdpLite: InErrors MemErrors\nUdpLite: 9000 1000\n"
 
-static void each_kernel_has_other_columns(void **state)
+static void each_kernel_has_other_columns(void **)
 {
 	static const struct {
 		const char *snmp, *snmp6;
@@ -27,7 +27,6 @@ static void each_kernel_has_other_columns(void **state)
 		{"", "", 0},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		assert_int_equal(netstat_parse(cases[i].snmp, cases[i].snmp6), cases[i].others);
 }

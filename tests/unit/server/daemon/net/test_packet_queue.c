@@ -54,13 +54,12 @@ static struct packet_queue *make(void)
 	return p;
 }
 
-static void what_is_sent_comes_in_its_order(void **state)
+static void what_is_sent_comes_in_its_order(void **)
 {
 	struct packet_queue *p = make();
 	size_t worker;
 	uint32_t number;
 
-	(void)state;
 	assert_false(take_one(p, &worker, &number));
 	/* Enough packets to go around the ring more than once. */
 	for (uint32_t i = 0; i < 3 * PACKET_QUEUE_RING; i++) {
@@ -73,13 +72,12 @@ static void what_is_sent_comes_in_its_order(void **state)
 	packet_queue_free(p);
 }
 
-static void the_fd_says_that_there_is_something(void **state)
+static void the_fd_says_that_there_is_something(void **)
 {
 	struct packet_queue *p = make();
 	size_t worker;
 	uint32_t number;
 
-	(void)state;
 	assert_false(is_readable(p));
 	assert_true(send_one(p, 0, 1));
 	assert_true(is_readable(p));
@@ -95,13 +93,12 @@ static void the_fd_says_that_there_is_something(void **state)
 	packet_queue_free(p);
 }
 
-static void a_full_ring_takes_no_more(void **state)
+static void a_full_ring_takes_no_more(void **)
 {
 	struct packet_queue *p = make();
 	size_t worker;
 	uint32_t number;
 
-	(void)state;
 	for (uint32_t i = 0; i < PACKET_QUEUE_RING; i++)
 		assert_true(send_one(p, 0, i));
 	assert_false(send_one(p, 0, 0));
@@ -117,13 +114,12 @@ static void a_full_ring_takes_no_more(void **state)
 }
 
 /* However much one worker sends, the others get their turns. */
-static void rings_take_turns(void **state)
+static void rings_take_turns(void **)
 {
 	struct packet_queue *p = make();
 	uint32_t of[WORKERS] = {0}, number;
 	size_t worker = 0;
 
-	(void)state;
 	for (uint32_t i = 0; i < 100; i++)
 		assert_true(send_one(p, 0, i));
 	for (uint32_t i = 0; i < 5; i++)
@@ -158,14 +154,13 @@ static void *run(void *arg)
 	return NULL;
 }
 
-static void threads(void **state)
+static void threads(void **)
 {
 	struct worker workers[WORKERS];
 	uint32_t of[WORKERS] = {0}, number;
 	struct packet_queue *p = make();
 	size_t from;
 
-	(void)state;
 	for (size_t i = 0; i < WORKERS; i++) {
 		workers[i] = (struct worker){.packet_queue = p, .number = i};
 		assert_int_equal(pthread_create(&workers[i].thread, NULL, run, &workers[i]), 0);

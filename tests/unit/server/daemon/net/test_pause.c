@@ -17,9 +17,8 @@ static struct arrival arrival(uint64_t stamped, uint64_t read)
 		&watch, START + read * MS, WALL_US + stamped * MS, (read - stamped) * MS);
 }
 
-static void an_idle_worker_is_no_pause(void **state)
+static void an_idle_worker_is_no_pause(void **)
 {
-	(void)state;
 	pause_init(&watch, START);
 	for (uint64_t at = 200; at < 2000; at += 200) {
 		assert_int_equal(arrival(at - 50, at).wall_us, 0);
@@ -27,18 +26,16 @@ static void an_idle_worker_is_no_pause(void **state)
 	}
 }
 
-static void the_stamp_tells_how_long_it_waited(void **state)
+static void the_stamp_tells_how_long_it_waited(void **)
 {
-	(void)state;
 	pause_init(&watch, START);
 	struct arrival a = arrival(1000, 4000);
 	assert_int_equal(a.wall_us, WALL_US + 1000 * MS);
 	assert_int_equal(a.waited_us, 3000 * MS);
 }
 
-static void stamps_at_the_end_of_a_pause_are_not_believed(void **state)
+static void stamps_at_the_end_of_a_pause_are_not_believed(void **)
 {
-	(void)state;
 	pause_init(&watch, START);
 	struct arrival first = arrival(4000, 4000);
 	assert_int_equal(first.wall_us, WALL_US);
@@ -49,9 +46,8 @@ static void stamps_at_the_end_of_a_pause_are_not_believed(void **state)
 	assert_false(pause_is_recent(&watch, START + 4300 * MS));
 }
 
-static void only_a_guess_after_a_long_pause_is_vague(void **state)
+static void only_a_guess_after_a_long_pause_is_vague(void **)
 {
-	(void)state;
 	pause_init(&watch, START);
 	assert_false(arrival(4900, 4900).is_vague);
 	assert_true(arrival(9800, 9900).is_vague);

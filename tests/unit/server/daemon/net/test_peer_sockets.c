@@ -46,12 +46,11 @@ static uint16_t port_of(const struct udp_socket *s)
 	return a.port;
 }
 
-static void each_thread_has_its_own(void **state)
+static void each_thread_has_its_own(void **)
 {
 	struct peer_sockets s;
 	struct conf conf;
 
-	(void)state;
 	load(&conf, "listen: { address = \"127.0.0.41\"; ports: { " PORTS " }; };");
 	open_good(&s, &conf);
 	assert_int_equal(s.workers, WORKERS);
@@ -76,7 +75,7 @@ static void each_thread_has_its_own(void **state)
 }
 
 /* Datagrams that are sent to the port that answers come from are never read. */
-static void answers_may_have_a_port_of_their_own(void **state)
+static void answers_may_have_a_port_of_their_own(void **)
 {
 	struct sockaddr_storage to;
 	struct peer_sockets s;
@@ -84,7 +83,6 @@ static void answers_may_have_a_port_of_their_own(void **state)
 	struct conf conf;
 	char byte = 1;
 
-	(void)state;
 	load(&conf,
 		"listen: { address = \"127.0.0.41\"; ports: { " PORTS " peer_reply = 18483; }; };");
 	open_good(&s, &conf);
@@ -117,7 +115,7 @@ static void check_fault(const struct conf *conf, const char *want)
 
 /* Each of the ports is taken in turn. The first one that is taken is reported, and no socket stays
  * open. */
-static void what_is_taken_is_told(void **state)
+static void what_is_taken_is_told(void **)
 {
 	static const char other[] =
 		"listen: { address = \"127.0.0.41\"; ports: { client = 18480;\n peer = %u;\n "
@@ -126,7 +124,6 @@ static void what_is_taken_is_told(void **state)
 	struct conf conf, next;
 	char text[256];
 
-	(void)state;
 	load(&conf, "listen: { address = \"127.0.0.41\"; ports: { " PORTS " }; };");
 	open_good(&first, &conf);
 	snprintf(text, sizeof(text), other, 18481u, 18484u);

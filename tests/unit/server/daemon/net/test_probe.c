@@ -51,21 +51,18 @@ static void each_worker_answers(const char *address, size_t count)
 	lab_close(&lab);
 }
 
-static void one_worker_answers(void **state)
+static void one_worker_answers(void **)
 {
-	(void)state;
 	each_worker_answers("127.0.0.1", 1);
 }
 
-static void eight_workers_answer(void **state)
+static void eight_workers_answer(void **)
 {
-	(void)state;
 	each_worker_answers("127.0.0.1", 8);
 }
 
-static void workers_answer_by_ipv6(void **state)
+static void workers_answer_by_ipv6(void **)
 {
-	(void)state;
 	SKIP_WITHOUT_IPV6();
 	each_worker_answers("::1", 2);
 }
@@ -90,15 +87,13 @@ static void one_that_hangs_is_found(size_t count)
 	lab_close(&lab);
 }
 
-static void one_of_two_that_hangs_is_found(void **state)
+static void one_of_two_that_hangs_is_found(void **)
 {
-	(void)state;
 	one_that_hangs_is_found(2);
 }
 
-static void one_of_eight_that_hangs_is_found(void **state)
+static void one_of_eight_that_hangs_is_found(void **)
 {
-	(void)state;
 	one_that_hangs_is_found(8);
 }
 
@@ -117,9 +112,8 @@ static void ask_as_a_client(void)
 }
 
 /* A flood may leave no room for probes. */
-static void what_a_client_sent_must_not_be_ignored_either(void **state)
+static void what_a_client_sent_must_not_be_ignored_either(void **)
 {
-	(void)state;
 	open_with_probes("127.0.0.1", 1);
 	lab.probes->sockets[0] = lab.sockets[0].fd;
 	assert_false(probes_ignored(lab.probes, 0));
@@ -131,9 +125,8 @@ static void what_a_client_sent_must_not_be_ignored_either(void **state)
 }
 
 /* Neither clients.allow nor clients.rate can make a working daemon look dead. */
-static void no_policy_stops_them(void **state)
+static void no_policy_stops_them(void **)
 {
-	(void)state;
 	open_with_probes("127.0.0.1", 2);
 	lab.policy.allow_count = 0;
 	lab.policy.rate = 1;
@@ -151,11 +144,10 @@ static void no_policy_stops_them(void **state)
 }
 
 /* 192.0.2.1 (TEST-NET-1) is no address of ours: nothing can be sent from it. */
-static void what_cannot_be_sent_says_nothing(void **state)
+static void what_cannot_be_sent_says_nothing(void **)
 {
 	struct addr at;
 
-	(void)state;
 	open_with_probes("127.0.0.1", 1);
 	assert_int_equal(addr_parse("192.0.2.1:8470", 0, &at), 0);
 	lab.probes->to = at;
@@ -200,11 +192,10 @@ static void watch_dead_network(void)
 	_exit(ignored || answered);
 }
 
-static void what_is_not_carried_says_nothing(void **state)
+static void what_is_not_carried_says_nothing(void **)
 {
 	int status;
 
-	(void)state;
 	pid_t pid = fork();
 	if (pid == 0)
 		watch_dead_network();

@@ -118,12 +118,11 @@ static bool has(const struct finder *f, const char *text)
 	return false;
 }
 
-static void addresses_are_found_at_once(void **state)
+static void addresses_are_found_at_once(void **)
 {
 	static const char *const texts[] = {"192.0.2.1", "192.0.2.2:99", "[2001:db8::1]:7"};
 	struct finder f;
 
-	(void)state;
 	finder_init(&f);
 	struct seeds *s = seek(&f, texts, 3);
 	assert_int_equal(f.calls, 1);
@@ -135,11 +134,10 @@ static void addresses_are_found_at_once(void **state)
 	assert_int_equal(f.calls, 1);
 }
 
-static void none_is_said_too(void **state)
+static void none_is_said_too(void **)
 {
 	struct finder f;
 
-	(void)state;
 	finder_init(&f);
 	seeds_free(seek(&f, NULL, 0));
 	assert_int_equal(f.calls, 1);
@@ -148,12 +146,11 @@ static void none_is_said_too(void **state)
 }
 
 /* The addresses come first, without waiting for a name. The second call has everything. */
-static void names_are_looked_up_behind(void **state)
+static void names_are_looked_up_behind(void **)
 {
 	static const char *const texts[] = {"localhost:5", "192.0.2.1"};
 	struct finder f;
 
-	(void)state;
 	finder_init(&f);
 	struct seeds *s = seek(&f, texts, 2);
 	wait_for_calls(&f, 2);
@@ -167,12 +164,11 @@ static void names_are_looked_up_behind(void **state)
 }
 
 /* A server has one address, and can only send to addresses of the same family. */
-static void names_have_addresses_of_both_families(void **state)
+static void names_have_addresses_of_both_families(void **)
 {
 	static const char *const texts[] = {"localhost:5"};
 	struct finder f;
 
-	(void)state;
 	finder_init(&f);
 	struct seeds *s = seek(&f, texts, 1);
 	wait_for_calls(&f, 2);
@@ -187,12 +183,11 @@ static void names_have_addresses_of_both_families(void **state)
 
 /* A machine's own name may lead to a loopback address. Then it means this server, not one that is
  * missing. */
-static void ones_own_name_is_oneself(void **state)
+static void ones_own_name_is_oneself(void **)
 {
 	static const char *const texts[] = {"localhost"};
 	struct finder f;
 
-	(void)state;
 	finder_init(&f);
 	struct seeds *s = seek(&f, texts, 1);
 	wait_for_calls(&f, 2);
@@ -209,13 +204,12 @@ static void ones_own_name_is_oneself(void **state)
 }
 
 /* The seeds may be freed at any moment of a look-up. After that there must be no more calls. */
-static void nothing_comes_after_the_end(void **state)
+static void nothing_comes_after_the_end(void **)
 {
 	static const char *const texts[] = {"localhost"};
 	const struct timespec while_it_looks = {.tv_nsec = 200000}, after = {.tv_nsec = 300000000};
 	struct finder f;
 
-	(void)state;
 	finder_init(&f);
 	for (int i = 0; i < 100; i++) {
 		struct seeds *s = seek(&f, texts, 1);
@@ -240,12 +234,11 @@ static void look_again(struct seeds *s, struct finder *f)
 }
 
 /* The server of a name without an address may start later. When it stops, it is still a seed. */
-static void names_come_and_go(void **state)
+static void names_come_and_go(void **)
 {
 	static const char *const texts[] = {"192.0.2.1", "container.test"};
 	struct finder f;
 
-	(void)state;
 	finder_init(&f);
 	atomic_store(&container, NULL);
 	struct seeds *s = seek(&f, texts, 2);
@@ -263,13 +256,12 @@ static void names_come_and_go(void **state)
 	seeds_free(s);
 }
 
-static void a_reload_sees_other_names(void **state)
+static void a_reload_sees_other_names(void **)
 {
 	static const char *const texts[] = {"192.0.2.1", "container.test:9"};
 	struct server_name same[2], fewer[1], other[2], at_another_port[2];
 	struct finder f;
 
-	(void)state;
 	finder_init(&f);
 	struct seeds *s = seek(&f, texts, 2);
 	for (int i = 0; i < 2; i++)
@@ -286,14 +278,13 @@ static void a_reload_sees_other_names(void **state)
 }
 
 /* A label of 64 letters is too long for DNS, so the look-up fails without asking any server. */
-static void names_are_looked_up_again(void **state)
+static void names_are_looked_up_again(void **)
 {
 	struct server_name names[2] = {{.port = 1}, {.port = 2}};
 	struct addr self = {.port = PORT};
 	char fault[SEEDS_FAULT_MAX];
 	struct finder f;
 
-	(void)state;
 	memset(names[0].host, 'a', 64);
 	memset(names[1].host, 'b', 64);
 	seeds_hurry(NULL);
@@ -318,14 +309,13 @@ static void names_are_looked_up_again(void **state)
 }
 
 /* seeds_try() only checks the names. It writes no log, and reports no addresses. */
-static void names_are_tried_before_they_count(void **state)
+static void names_are_tried_before_they_count(void **)
 {
 	struct server_name names[2] = {{.port = 1}, {.host = "192.0.2.1"}}, many[SEEN_MAX + 1];
 	struct addr self = {.port = PORT};
 	char fault[SEEDS_FAULT_MAX];
 	uint64_t logged = log_newest();
 
-	(void)state;
 	memset(names[0].host, 'a', 64);
 	assert_int_equal(ip_parse("192.0.2.9", &self.ip), 0);
 	seeds_try(&(struct server_list){names, 2}, &self, HANG_S, fault);
@@ -341,12 +331,11 @@ static void names_are_tried_before_they_count(void **state)
 	assert_int_equal(log_newest(), logged);
 }
 
-static void there_is_a_limit(void **state)
+static void there_is_a_limit(void **)
 {
 	const char *texts[SEEN_MAX + 1];
 	struct finder f;
 
-	(void)state;
 	finder_init(&f);
 	for (size_t i = 0; i < COUNT(texts); i++)
 		texts[i] = "192.0.2.1";

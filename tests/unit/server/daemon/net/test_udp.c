@@ -35,18 +35,16 @@ static uint64_t send_by(const struct udp_socket *sockets)
 	return stats_get(&stats, STATS_SEND_ERRORS) - before;
 }
 
-static int make_buffers(void **state)
+static int make_buffers(void **)
 {
-	(void)state;
 	log_set_level(LOG_LEVEL_ERROR);
 	buffers = (struct udp_buffers){
 		.stats = &stats, .what = "datagrams", .gate = &gate, .socket_of = nth};
 	return udp_buffers_init(&buffers, MAX, 300, MAX);
 }
 
-static int free_buffers(void **state)
+static int free_buffers(void **)
 {
-	(void)state;
 	udp_buffers_fini(&buffers);
 	return 0;
 }
@@ -172,9 +170,8 @@ static struct udp_socket adopt_at(const char *text)
 	return s;
 }
 
-static void an_adopted_socket_is_as_good(void **state)
+static void an_adopted_socket_is_as_good(void **)
 {
-	(void)state;
 	check_socket(adopt_at("127.0.0.1:0"), "127.0.0.1:0", "127.0.0.1:0");
 	check_socket(adopt_at("0.0.0.0:0"), "127.0.0.77:0", "127.0.0.1:0");
 
@@ -195,9 +192,8 @@ static void an_adopted_socket_is_as_good(void **state)
 	check_socket(adopt_at("[::]:0"), "127.0.0.77:0", "127.0.0.1:0");
 }
 
-static void answers_leave_from_the_address_that_was_asked(void **state)
+static void answers_leave_from_the_address_that_was_asked(void **)
 {
-	(void)state;
 	check_address("127.0.0.1:0", "127.0.0.1:0", "127.0.0.1:0");
 	check_address("127.0.0.1:0", "127.0.0.1:0", "127.0.0.9:0");
 	check_address("0.0.0.0:0", "127.0.0.1:0", "127.0.0.1:0");
@@ -207,13 +203,12 @@ static void answers_leave_from_the_address_that_was_asked(void **state)
 	check_address("[::]:0", "[::1]:0", "[::1]:0");
 }
 
-static void answers_can_leave_from_another_port(void **state)
+static void answers_can_leave_from_another_port(void **)
 {
 	struct udp_socket s = open_at("0.0.0.0:0"), reply;
 	struct addr at = addr_of("127.0.0.5:0"), any = addr_of("0.0.0.0:0");
 	int fd = client_at("127.0.0.1:0");
 
-	(void)state;
 	assert_int_equal(udp_open_deaf(&reply, 1, 1, &any, UDP_FIRST), 0);
 	at.port = bound_to(s.fd).port;
 	send_to(fd, &at, "hello", 5);
@@ -230,13 +225,12 @@ static void answers_can_leave_from_another_port(void **state)
 	udp_close(&reply);
 }
 
-static void ipv6_sockets_leave_ipv4_alone(void **state)
+static void ipv6_sockets_leave_ipv4_alone(void **)
 {
 	SKIP_WITHOUT_IPV6();
 	struct udp_socket six = open_at("[::]:0"), four;
 	struct addr at = addr_of("0.0.0.0:0");
 
-	(void)state;
 	at.port = bound_to(six.fd).port;
 	assert_int_equal(udp_open(&four, &at, UDP_FIRST), 0);
 	udp_close(&four);
@@ -244,12 +238,11 @@ static void ipv6_sockets_leave_ipv4_alone(void **state)
 	assert_int_equal(six.fd, -1);
 }
 
-static void nobody_else_gets_the_port(void **state)
+static void nobody_else_gets_the_port(void **)
 {
 	struct udp_socket first = open_at("127.0.0.1:0"), second;
 	struct addr at = bound_to(first.fd), any = addr_of("0.0.0.0:0");
 
-	(void)state;
 	any.port = at.port;
 	assert_int_equal(udp_open(&second, &at, UDP_FIRST), DHT_ESYSTEM);
 	assert_int_equal(errno, EADDRINUSE);
@@ -264,11 +257,10 @@ static void nobody_else_gets_the_port(void **state)
 }
 
 /* 192.0.2.0/24 and 2001:db8::/32 are on no machine. */
-static void a_question_may_leave_from_an_address_that_comes_later(void **state)
+static void a_question_may_leave_from_an_address_that_comes_later(void **)
 {
 	static const char *const own[] = {"127.0.0.1", "192.0.2.77", "2001:db8::77"};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(own); i++) {
 		struct addr want, got;
 		struct sockaddr_storage ss;
@@ -284,13 +276,12 @@ static void a_question_may_leave_from_an_address_that_comes_later(void **state)
 }
 
 /* The kernel spreads clients over all sockets, including the first one. */
-static void joined_sockets_share_the_load(void **state)
+static void joined_sockets_share_the_load(void **)
 {
 	struct udp_socket sockets[3] = {open_at("127.0.0.1:0")};
 	struct addr at = bound_to(sockets[0].fd);
 	size_t total = 0;
 
-	(void)state;
 	for (size_t i = 1; i < COUNT(sockets); i++)
 		assert_int_equal(udp_open(&sockets[i], &at, UDP_JOIN), 0);
 	for (int i = 0; i < 64; i++) {
@@ -307,14 +298,13 @@ static void joined_sockets_share_the_load(void **state)
 	assert_int_equal(total, 64);
 }
 
-static void long_datagrams_are_left_out(void **state)
+static void long_datagrams_are_left_out(void **)
 {
 	struct udp_socket s = open_at("127.0.0.1:0");
 	struct addr at = bound_to(s.fd);
 	char bytes[MAX + 1] = {0};
 	int fd = client_at("127.0.0.1:0");
 
-	(void)state;
 	send_to(fd, &at, bytes, MAX + 1);
 	send_to(fd, &at, bytes, MAX);
 	send_to(fd, &at, bytes, 0);
@@ -331,7 +321,7 @@ static void long_datagrams_are_left_out(void **state)
 	udp_close(&s);
 }
 
-static void what_the_kernel_drops_is_counted(void **state)
+static void what_the_kernel_drops_is_counted(void **)
 {
 	struct udp_socket s = open_at("127.0.0.1:0");
 	struct addr at = bound_to(s.fd);
@@ -339,7 +329,6 @@ static void what_the_kernel_drops_is_counted(void **state)
 	uint64_t taken = 0;
 	size_t n;
 
-	(void)state;
 	SKIP_IF_EMULATED("SO_RXQ_OVFL is not told");
 	assert_int_equal(setsockopt(s.fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small)), 0);
 	for (int i = 0; i < 100; i++)
@@ -368,14 +357,13 @@ static void push(uint32_t socket, const char *to, uint16_t port)
 }
 
 /* A datagram that cannot be sent does not affect the ones around it. */
-static void a_refused_datagram_is_stepped_over(void **state)
+static void a_refused_datagram_is_stepped_over(void **)
 {
 	SKIP_WITHOUT_IPV6();
 	struct udp_socket s[2] = {open_at("127.0.0.1:0"), open_at("[::1]:0")};
 	int four = client_at("127.0.0.1:0"), six = client_at("[::1]:0");
 	uint16_t four_port = bound_to(four).port, six_port = bound_to(six).port;
 
-	(void)state;
 	push(0, "127.0.0.1", four_port);
 	push(0, "255.255.255.255", 1); /* no SO_BROADCAST: not permitted */
 	push(0, "127.0.0.1", four_port);
@@ -427,11 +415,10 @@ static void check_runs(const struct udp_socket *s, const char *client_address, c
 	}
 }
 
-static void runs_arrive_as_their_datagrams(void **state)
+static void runs_arrive_as_their_datagrams(void **)
 {
 	struct udp_socket four = open_at("0.0.0.0:0");
 
-	(void)state;
 	check_runs(&four, "127.0.0.1:0", "127.0.0.9");
 	udp_close(&four);
 
@@ -442,21 +429,19 @@ static void runs_arrive_as_their_datagrams(void **state)
 }
 
 /* The kernel takes no runs from a socket that sends no checksums. */
-static void a_refused_run_goes_one_by_one(void **state)
+static void a_refused_run_goes_one_by_one(void **)
 {
 	struct udp_socket s = open_at("0.0.0.0:0");
 
-	(void)state;
 	assert_int_equal(setsockopt(s.fd, SOL_SOCKET, SO_NO_CHECK, &(int){1}, sizeof(int)), 0);
 	check_runs(&s, "127.0.0.1:0", "127.0.0.9");
 	udp_close(&s);
 }
 
-static void each_datagram_of_a_lost_run_counts(void **state)
+static void each_datagram_of_a_lost_run_counts(void **)
 {
 	struct udp_socket s = open_at("127.0.0.1:0");
 
-	(void)state;
 	while (buffers.out.count < 20)
 		push(0, "127.0.0.1", 0);
 	assert_int_equal(send_by(&s), 20);

@@ -74,10 +74,8 @@ static void expect(const void *answer, size_t len)
 	assert_memory_equal(got, answer, len);
 }
 
-static void questions_are_answered(void **state)
+static void questions_are_answered(void **)
 {
-	(void)state;
-
 	tell(get, sizeof(get));
 	expect(nobody, sizeof(nobody));
 	tell(put, sizeof(put));
@@ -86,10 +84,8 @@ static void questions_are_answered(void **state)
 }
 
 /* The PUT may go to another worker than the WANT did. */
-static void a_want_is_answered_when_it_comes_true(void **state)
+static void a_want_is_answered_when_it_comes_true(void **)
 {
-	(void)state;
-
 	tell(want, sizeof(want));
 	assert_false(is_answered(100));
 	for (int i = 0; i < 20 && !is_answered(0); i++) {
@@ -235,9 +231,8 @@ static unsigned long long blocked_by(const char *name)
 
 /* SIGABRT from systemd needs a thread that accepts it. All other signals are for the main
  * thread. */
-static void it_leaves_signals_but_not_faults(void **state)
+static void it_leaves_signals_but_not_faults(void **)
 {
-	(void)state;
 	WAIT_UNTIL(blocked_by("worker-1") != 0);
 	unsigned long long mask = blocked_by("worker-1");
 	assert_true(mask >> (SIGTERM - 1) & 1);

@@ -103,9 +103,8 @@ static void each_hangup_is_a_reload(void **state)
 	assert_int_equal(o.reloads, 2);
 }
 
-static int stop_soon(sd_event_source *s, void *arg)
+static int stop_soon(sd_event_source *, void *arg)
 {
-	(void)s;
 	loop_stop(arg, "a test");
 	return 0;
 }

@@ -51,12 +51,11 @@ static int answer_get(sd_bus_message *m, const struct fake *f)
 	return sd_bus_reply_method_return(m, "v", "s", f->type);
 }
 
-static int on_message(sd_bus_message *m, void *owner, sd_bus_error *error)
+static int on_message(sd_bus_message *m, void *owner, sd_bus_error *)
 {
 	struct fake *f = owner;
 	uint32_t pid;
 
-	(void)error;
 	if (!sd_bus_message_is_method_call(m, NULL, NULL))
 		return 0; /* the bus sends this to itself when its client has gone */
 	if (sd_bus_message_is_method_call(m, "org.freedesktop.DBus", "Hello"))
@@ -150,39 +149,35 @@ static void expect(struct fake how, bool is, int asked)
 	assert_int_equal(f.asked, asked);
 }
 
-static void a_job_says_what_it_is(void **state)
+static void a_job_says_what_it_is(void **)
 {
 	static const char *const others[] = {"stop", "start", "try-restart", "", "restarts"};
 
-	(void)state;
 	expect((struct fake){.type = "restart"}, true, 3);
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
 		expect((struct fake){.type = others[i]}, false, 3);
 	expect((struct fake){.type = NULL}, false, 2);
 }
 
-static void errors_are_no_restart(void **state)
+static void errors_are_no_restart(void **)
 {
-	(void)state;
 	expect((struct fake){.type = "restart", .refuses = true}, false, 1);
 	expect((struct fake){.type = "restart", .is_odd = true}, false, 2);
 }
 
-static void a_bus_that_says_nothing_is_not_waited_for(void **state)
+static void a_bus_that_says_nothing_is_not_waited_for(void **)
 {
 	struct fake f = {.mute = true};
 	uint64_t start_ms = test_real_ms();
 
-	(void)state;
 	assert_false(ask(&f));
 	uint64_t took_ms = test_real_ms() - start_ms;
 	assert_true(took_ms >= RESTART_ASK_MS - 1);
 	TIMED("asking a silent bus", took_ms, 2000);
 }
 
-static void without_a_bus_or_systemd_it_is_none(void **state)
+static void without_a_bus_or_systemd_it_is_none(void **)
 {
-	(void)state;
 	setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path=/nonexistent/bus", 1);
 	setenv("NOTIFY_SOCKET", "/nonexistent", 1);
 	assert_false(restart_is_meant(false));

@@ -33,9 +33,8 @@ static void feed(void *owner)
 	must_settle = true;
 }
 
-static int open_event(void **state)
+static int open_event(void **)
 {
-	(void)state;
 	fed = 0;
 	memset(fakes, 0, sizeof(fakes));
 	memset(&lab, 0, sizeof(lab));
@@ -43,9 +42,8 @@ static int open_event(void **state)
 	return sd_event_new(&event) < 0 || sodium_init() < 0;
 }
 
-static int close_event(void **state)
+static int close_event(void **)
 {
-	(void)state;
 	event = sd_event_unref(event);
 	return 0;
 }
@@ -107,12 +105,11 @@ static int told(uint64_t since, enum log_event which, char fields[static LOG_RIN
 	return n;
 }
 
-static void threads_that_move_are_fed(void **state)
+static void threads_that_move_are_fed(void **)
 {
 	uint64_t since = log_newest();
 	char fields[LOG_RING_FIELD_MAX];
 
-	(void)state;
 	const struct watched watched[] = {
 		{"worker-0", &fakes[0].heartbeat, -1}, {"warden", &fakes[1].heartbeat, -1}};
 	struct watchdog *w = watchdog_new(event, PERIOD_US, watched, 2, NULL, feed, &fed);
@@ -127,12 +124,11 @@ static void threads_that_move_are_fed(void **state)
 	assert_int_equal(fed, 0);
 }
 
-static void one_that_hangs_is_told_and_not_fed(void **state)
+static void one_that_hangs_is_told_and_not_fed(void **)
 {
 	uint64_t since = log_newest();
 	char fields[LOG_RING_FIELD_MAX];
 
-	(void)state;
 	const struct watched watched[] = {
 		{"worker-0", &fakes[0].heartbeat, -1}, {"warden", &fakes[1].heartbeat, -1}};
 	struct watchdog *w = watchdog_new(event, PERIOD_US, watched, 2, NULL, feed, &fed);
@@ -156,9 +152,8 @@ static void one_that_hangs_is_told_and_not_fed(void **state)
 }
 
 /* The excuse ends at the time that the thread has named. */
-static void one_that_is_excused_is_fed(void **state)
+static void one_that_is_excused_is_fed(void **)
 {
-	(void)state;
 	const struct watched watched = {"warden", &fakes[0].heartbeat, -1};
 	struct watchdog *w = watchdog_new(event, PERIOD_US, &watched, 1, NULL, feed, &fed);
 	fakes[0].hangs = true;
@@ -174,13 +169,12 @@ static void one_that_is_excused_is_fed(void **state)
 	watchdog_free(w);
 }
 
-static void without_a_period_it_does_nothing(void **state)
+static void without_a_period_it_does_nothing(void **)
 {
 	struct heartbeat heartbeat = {0};
 	const struct watched watched = {"warden", &heartbeat, -1};
 	struct watchdog *w = watchdog_new(event, 0, &watched, 1, NULL, feed, &fed);
 
-	(void)state;
 	assert_non_null(w);
 	run_us(PERIOD_US / 2);
 	assert_int_equal(fed, 0);
@@ -188,11 +182,10 @@ static void without_a_period_it_does_nothing(void **state)
 	watchdog_free(NULL);
 }
 
-static void the_period_is_systemds(void **state)
+static void the_period_is_systemds(void **)
 {
 	char pid[24];
 
-	(void)state;
 	unsetenv("WATCHDOG_USEC");
 	assert_int_equal(watchdog_period_us(), 0);
 	setenv("WATCHDOG_USEC", "3000000", 1);
@@ -234,31 +227,27 @@ static void workers_that_answer_are_fed(size_t count, size_t allow_count)
 	lab_close(&lab);
 }
 
-static void two_workers_are_fed(void **state)
+static void two_workers_are_fed(void **)
 {
-	(void)state;
 	workers_that_answer_are_fed(2, 1);
 }
 
-static void eight_workers_are_fed(void **state)
+static void eight_workers_are_fed(void **)
 {
-	(void)state;
 	workers_that_answer_are_fed(8, 1);
 }
 
-static void a_policy_that_excludes_us_is_fed(void **state)
+static void a_policy_that_excludes_us_is_fed(void **)
 {
-	(void)state;
 	workers_that_answer_are_fed(2, 0);
 }
 
 /* The worker's thread still ticks, but does not read its socket. */
-static void a_worker_that_does_not_answer_is_not_fed(void **state)
+static void a_worker_that_does_not_answer_is_not_fed(void **)
 {
 	uint64_t since = log_newest();
 	char fields[LOG_RING_FIELD_MAX];
 
-	(void)state;
 	lab_open(&lab, "127.0.0.1", 2);
 	lab_add_probes(&lab);
 	lab.probes->sockets[0] = lab.sockets[0].fd;

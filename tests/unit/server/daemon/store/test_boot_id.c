@@ -8,13 +8,12 @@
 
 #include "unit/unit.h"
 
-static void systemd_is_asked_first(void **state)
+static void systemd_is_asked_first(void **)
 {
 	static const char *const same[] = {"00112233445566778899aabbccddeeff",
 		"00112233-4455-6677-8899-aabbccddeeff", "00112233445566778899AABBCCDDEEFF"};
 	uint8_t id[BOOT_ID_LEN];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(same); i++) {
 		memset(id, 0x5a, sizeof(id));
 		setenv("DHT_BOOT_ID", same[i], 1);
@@ -24,7 +23,7 @@ static void systemd_is_asked_first(void **state)
 	}
 }
 
-static void what_is_no_number_counts_for_nothing(void **state)
+static void what_is_no_number_counts_for_nothing(void **)
 {
 	static const char *const bad[] = {"", "-", "%b", "00112233445566778899aabbccddeef",
 		"00112233445566778899aabbccddeeff0", "00112233445566778899aabbccddeeff00",
@@ -32,7 +31,6 @@ static void what_is_no_number_counts_for_nothing(void **state)
 		" 00112233445566778899aabbccddeeff"};
 	uint8_t kernel[BOOT_ID_LEN], id[BOOT_ID_LEN];
 
-	(void)state;
 	unsetenv("DHT_BOOT_ID");
 	boot_id(kernel);
 	boot_id(id);

@@ -10,12 +10,11 @@
 #define SECOND UINT64_C(1000000)
 #define DAY    (86400 * SECOND)
 
-static void one_that_lasts(void **state)
+static void one_that_lasts(void **)
 {
 	struct error_log c = {0};
 	int lines = 0;
 
-	(void)state;
 	assert_false(error_log_is_over(&c));
 	assert_true(error_log_is_due(&c, "no room", DAY));
 	for (uint64_t s = 5; s < 600; s += 5)
@@ -27,12 +26,11 @@ static void one_that_lasts(void **state)
 }
 
 /* Two causes take turns, with good times in between. */
-static void one_that_comes_and_goes(void **state)
+static void one_that_comes_and_goes(void **)
 {
 	struct error_log c = {0};
 	int lines = 0, ends = 0;
 
-	(void)state;
 	for (uint64_t s = 0; s < 600; s += 5) {
 		lines += error_log_is_due(&c, s % 2 ? "no room" : "no disk", DAY + s * SECOND);
 		ends += error_log_is_over(&c);
@@ -43,12 +41,11 @@ static void one_that_comes_and_goes(void **state)
 }
 
 /* The oldest cause is forgotten. */
-static void more_than_are_remembered(void **state)
+static void more_than_are_remembered(void **)
 {
 	struct error_log c = {0};
 	char why[16];
 
-	(void)state;
 	for (uint64_t i = 0; i <= ERROR_LOG_CAUSES; i++) {
 		snprintf(why, sizeof(why), "cause %d", (int)i);
 		assert_true(error_log_is_due(&c, why, DAY + i));

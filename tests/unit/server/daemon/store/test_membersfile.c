@@ -64,11 +64,10 @@ static void goes_aside(const char *cluster, const char *why, const char *name)
 	has(0);
 }
 
-static void what_is_written_is_read(void **state)
+static void what_is_written_is_read(void **)
 {
 	static const size_t lens[] = {1, 100, MEMBERSFILE_MAX, 31, 0};
 
-	(void)state;
 	has(0);
 	for (size_t i = 0; i < COUNT(lens); i++) {
 		assert_int_equal(membersfile_write(folder.path, "blue", some, lens[i]), 0);
@@ -78,11 +77,10 @@ static void what_is_written_is_read(void **state)
 }
 
 /* The older file must stay complete. */
-static void a_full_disk(void **state)
+static void a_full_disk(void **)
 {
 	static const size_t rooms[] = {0, 10, 1000};
 
-	(void)state;
 	assert_int_equal(membersfile_write(folder.path, "blue", some, 100), 0);
 	for (size_t i = 0; i < COUNT(rooms); i++) {
 		room = rooms[i];
@@ -100,11 +98,10 @@ static void a_full_disk(void **state)
 }
 
 /* Of a file with 100 bytes: every shorter length, and a change of every byte. */
-static void a_torn_file(void **state)
+static void a_torn_file(void **)
 {
 	char whole[256], torn[256];
 
-	(void)state;
 	assert_int_equal(membersfile_write(folder.path, "blue", some, 100), 0);
 	int fd = open(folder_path(&folder, "members"), O_RDONLY);
 	ssize_t len = read(fd, whole, sizeof(whole));
@@ -124,11 +121,10 @@ static void a_torn_file(void **state)
 	has(100);
 }
 
-static void what_is_not_ours(void **state)
+static void what_is_not_ours(void **)
 {
 	static const char newer[] = "dht members 2 0123456789abcdef blue\n";
 
-	(void)state;
 	assert_int_equal(membersfile_write(folder.path, "blue", some, 100), 0);
 	goes_aside("blu", "it belongs to another cluster", "members.aside-1");
 	assert_int_equal(membersfile_write(folder.path, "blue", some, 100), 0);
@@ -149,12 +145,11 @@ static void what_is_not_ours(void **state)
 }
 
 /* A damaged file that cannot be moved aside is reported, and the next write replaces it. */
-static void no_place_aside(void **state)
+static void no_place_aside(void **)
 {
 	struct statefile_found found;
 	char name[32];
 
-	(void)state;
 	for (int i = 1; i <= 9; i++) {
 		snprintf(name, sizeof(name), "members.aside-%d", i);
 		folder_write(&folder, name, "", 0600);
@@ -168,11 +163,10 @@ static void no_place_aside(void **state)
 	has(100);
 }
 
-static void no_folder(void **state)
+static void no_folder(void **)
 {
 	struct statefile_found found;
 
-	(void)state;
 	assert_int_equal(membersfile_write("/nowhere/at/all", "blue", some, 100), ENOENT);
 	assert_int_equal(membersfile_read("/nowhere/at/all", "blue", got, &found), 0);
 	assert_false(found.aside);

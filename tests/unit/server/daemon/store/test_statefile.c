@@ -310,9 +310,8 @@ static void no_room_for_the_head(void **state)
 	statefile_close(f);
 }
 
-int fstatvfs(int fildes, struct statvfs *buf)
+int fstatvfs(int, struct statvfs *buf)
 {
-	(void)fildes;
 	*buf = (struct statvfs){.f_frsize = 4096, .f_bavail = is_full ? 0 : 1000};
 	return 0;
 }

@@ -19,11 +19,10 @@
 static char folder[64];
 static struct statefile *file;
 
-static int setup(void **state)
+static int setup(void **)
 {
 	struct statefile_found found;
 
-	(void)state;
 	snprintf(folder, sizeof(folder), "/tmp/dht-statefile-XXXXXX");
 	assert_non_null(mkdtemp(folder));
 	file = statefile_open(folder, "cluster", "", &found);
@@ -31,12 +30,11 @@ static int setup(void **state)
 	return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
 	static const char *const names[] = {"state", "lock"};
 	char path[80];
 
-	(void)state;
 	statefile_close(file);
 	for (size_t i = 0; i < COUNT(names); i++) {
 		snprintf(path, sizeof(path), "%s/%s", folder, names[i]);
@@ -65,13 +63,12 @@ static void note_length(void *arg, struct span key, struct span value)
 	*len = value.len;
 }
 
-static void a_value_that_is_too_long(void **state)
+static void a_value_that_is_too_long(void **)
 {
 	static const size_t lengths[] = {
 		1, CHECKPOINT_VALUE_MAX, STATEFILE_VALUE_MAX, STATEFILE_VALUE_MAX + 1, 9000};
 	size_t len;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(lengths); i++) {
 		write_one(lengths[i]);
 		assert_int_equal(
@@ -82,20 +79,16 @@ static void a_value_that_is_too_long(void **state)
 	}
 }
 
-static void fault(void *arg, struct span key, struct span value)
+static void fault(void *, struct span, struct span)
 {
-	(void)arg;
-	(void)key;
-	(void)value;
 	raise(SIGSEGV);
 }
 
 /* The fault is in the caller's function, not in the file, so the process must end. */
-static void a_fault_of_who_reads(void **state)
+static void a_fault_of_who_reads(void **)
 {
 	int status;
 
-	(void)state;
 	write_one(100);
 	pid_t pid = fork();
 	if (pid == 0) {
@@ -109,11 +102,10 @@ static void a_fault_of_who_reads(void **state)
 }
 
 /* Looking at a file takes no lock. The reader can ask whether a server has begun to write. */
-static void who_looks_is_in_nobodys_way(void **state)
+static void who_looks_is_in_nobodys_way(void **)
 {
 	struct statefile_found found;
 
-	(void)state;
 	assert_null(statefile_peek(folder, "cluster", &found));
 	assert_string_equal(found.why, "");
 	assert_string_equal(found.fault, "");
@@ -152,11 +144,10 @@ void __wrap_mdb_env_close(MDB_env *env)
 }
 
 /* LMDB is in the middle of opening the file, and cannot close it. */
-static void a_fault_while_it_is_opened(void **state)
+static void a_fault_while_it_is_opened(void **)
 {
 	struct statefile_found found;
 
-	(void)state;
 	statefile_close(file);
 	guard_init();
 	opens = 1;
@@ -177,14 +168,13 @@ int __wrap_mdb_cursor_open(MDB_txn *txn, MDB_dbi dbi, MDB_cursor **cursor)
 	return lacks_memory ? ENOMEM : __real_mdb_cursor_open(txn, dbi, cursor);
 }
 
-static void a_check_without_memory_does_not_blame_the_file(void **state)
+static void a_check_without_memory_does_not_blame_the_file(void **)
 {
 	struct statefile_found found;
 	char said[512] = "";
 	FILE *log = tmpfile();
 	int usual = dup(STDERR_FILENO);
 
-	(void)state;
 	assert_non_null(log);
 	statefile_close(file);
 	dup2(fileno(log), STDERR_FILENO);

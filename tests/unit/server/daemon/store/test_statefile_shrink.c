@@ -86,12 +86,11 @@ static void has_pairs(struct statefile *f, uint32_t count)
 	assert_true(statefile_is_whole(f));
 }
 
-static void most_of_it_is_free(void **state)
+static void most_of_it_is_free(void **)
 {
 	struct folder folder;
 	struct stat st;
 
-	(void)state;
 	folder_make(&folder);
 	make_file(&folder, 10);
 	struct statefile *f = open_in(&folder);
@@ -108,11 +107,10 @@ static void most_of_it_is_free(void **state)
 	folder_remove(&folder);
 }
 
-static void a_part_is_free(void **state)
+static void a_part_is_free(void **)
 {
 	struct folder folder;
 
-	(void)state;
 	folder_make(&folder);
 	uint64_t size = make_file(&folder, 2);
 	struct statefile *f = open_in(&folder);
@@ -124,11 +122,10 @@ static void a_part_is_free(void **state)
 
 /* A server that has to stop gives the copy up, so that neither the stop nor its last write waits
  * for it. */
-static void a_stop_meanwhile(void **state)
+static void a_stop_meanwhile(void **)
 {
 	struct folder folder;
 
-	(void)state;
 	folder_make(&folder);
 	uint64_t size = make_file(&folder, 10);
 	stop = true;
@@ -141,13 +138,12 @@ static void a_stop_meanwhile(void **state)
 	folder_remove(&folder);
 }
 
-static void no_room_for_both(void **state)
+static void no_room_for_both(void **)
 {
 	struct folder folder;
 	struct rlimit all, some;
 	void (*before)(int) = signal(SIGXFSZ, SIG_IGN);
 
-	(void)state;
 	folder_make(&folder);
 	uint64_t size = make_file(&folder, 10);
 	assert_int_equal(getrlimit(RLIMIT_FSIZE, &all), 0);

@@ -81,12 +81,11 @@ static bool file_has(const char *text)
 	       memcmp(got, text, strlen(text)) == 0;
 }
 
-static void a_stop_writes_them(void **state)
+static void a_stop_writes_them(void **)
 {
 	struct storage *st = start(false);
 	struct stat first, second;
 
-	(void)state;
 	has(st, "");
 	keep(st, "a and b");
 	keep(st, "a, b and c");
@@ -118,9 +117,8 @@ static void wait_until_file_has(const char *text)
 }
 
 /* The round after a start may write one list. After that no round is due for an hour. */
-static void they_do_not_wait_for_the_interval(void **state)
+static void they_do_not_wait_for_the_interval(void **)
 {
-	(void)state;
 	for (int is_sync = 0; is_sync < 2; is_sync++) {
 		struct storage *st = start(is_sync);
 		keep(st, "a");
@@ -132,13 +130,12 @@ static void they_do_not_wait_for_the_interval(void **state)
 }
 
 /* The status reports this like any other trouble, until it is mended. */
-static void a_folder_in_its_place(void **state)
+static void a_folder_in_its_place(void **)
 {
 	struct storage *st = start(true);
 	struct storage_state s;
 	uint64_t end_us = clock_monotonic_us() + WAIT_US;
 
-	(void)state;
 	assert_int_equal(mkdir(folder_path(&folder, "members"), 0700), 0);
 	keep(st, "a and b");
 	do {
@@ -156,9 +153,8 @@ static void a_folder_in_its_place(void **state)
 	stop(st);
 }
 
-static void what_cannot_be_used_hinders_no_start(void **state)
+static void what_cannot_be_used_hinders_no_start(void **)
 {
-	(void)state;
 	folder_write(&folder, "members", "something else", 0600);
 	struct storage *st = start(false);
 	struct storage_state s;
@@ -172,12 +168,11 @@ static void what_cannot_be_used_hinders_no_start(void **state)
 }
 
 /* The folder becomes usable only when the server runs already. */
-static void a_late_folder_has_its_list(void **state)
+static void a_late_folder_has_its_list(void **)
 {
 	struct statefile_found found;
 	uint64_t end_us = clock_monotonic_us() + WAIT_US;
 
-	(void)state;
 	assert_int_equal(membersfile_write(folder.path, "blue", (const uint8_t *)"a and b", 7), 0);
 	struct statefile *other = statefile_open(folder.path, "blue", "", &found);
 	assert_non_null(other);
@@ -193,12 +188,11 @@ static void a_late_folder_has_its_list(void **state)
 }
 
 /* Records are not stored, so those of an earlier start are set aside. */
-static void mode_off_has_them_too(void **state)
+static void mode_off_has_them_too(void **)
 {
 	struct storage_conf conf = {.folder = folder.path, .cluster = "blue", .off = true};
 	struct storage *st, *second;
 
-	(void)state;
 	folder_write(&folder, "state", "records", 0600);
 	assert_int_equal(storage_new(&st, NULL, &conf), 0);
 	assert_int_equal(access(folder_path(&folder, "state"), F_OK), -1);
@@ -221,9 +215,8 @@ static void mode_off_has_them_too(void **state)
 	assert_null(st);
 }
 
-static void without_a_disk(void **state)
+static void without_a_disk(void **)
 {
-	(void)state;
 	keep(NULL, "a and b");
 	has(NULL, "");
 	assert_true(storage_has_read_members(NULL));

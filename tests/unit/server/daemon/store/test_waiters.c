@@ -14,11 +14,10 @@ static bool is_woken(const struct waiters *w, uint32_t index)
 	return eventfd_read(waiters_fd(w, index), &n) == 0;
 }
 
-static void who_waits_is_woken_once(void **state)
+static void who_waits_is_woken_once(void **)
 {
 	struct waiters w;
 
-	(void)state;
 	assert_true(waiters_init(&w, 3));
 	waiters_add(&w, 1);
 	for (int times = 0; times < 2; times++) {

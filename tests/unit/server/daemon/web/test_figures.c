@@ -11,12 +11,11 @@
 
 static struct figures f;
 
-static void rates_and_latency_are_those_of_the_last_samples(void **state)
+static void rates_and_latency_are_those_of_the_last_samples(void **)
 {
 	uint64_t counters[STATS_COUNT] = {0};
 	struct latency_sum latency = {0};
 
-	(void)state;
 	memset(&f, 0, sizeof(f));
 	f.others.requests = 500;
 	for (uint64_t i = 0; i < FIGURES_POINTS + 20; i++) {
@@ -45,7 +44,7 @@ static void rates_and_latency_are_those_of_the_last_samples(void **state)
 }
 
 /* Nobody sees the numbers of half a table. */
-static void a_count_without_time_takes_many_calls(void **state)
+static void a_count_without_time_takes_many_calls(void **)
 {
 	struct table *t = table_new(&(struct table_limits){0}, (uint8_t[16]){1}, 0);
 	struct record r = {.ip = ip_from_v4((uint8_t[]){192, 0, 2, 1}),
@@ -53,7 +52,6 @@ static void a_count_without_time_takes_many_calls(void **state)
 		.expiry_ms = clock_now_us() / 1000 + 3600000};
 	int calls = 0;
 
-	(void)state;
 	memset(&f, 0, sizeof(f));
 	for (uint8_t i = 0; i < 200; i++) {
 		struct table_key key = table_key_of((struct span){(uint8_t[20]){i}, 20});

@@ -16,9 +16,8 @@ static struct census census = {
 static struct health health;
 static struct metrics m;
 
-static int setup(void **state)
+static int setup(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < COUNT(members); i++)
 		members[i] = (struct member_info){
 			.id = {.port = (uint16_t)(i + 1)}, .state = PEER_ALIVE, .rtt_us = 250};
@@ -53,11 +52,10 @@ static void has_line(const char *line)
 }
 
 /* Each counter has a sample of its own, whatever its family is called. */
-static void every_counter_is_there(void **state)
+static void every_counter_is_there(void **)
 {
 	char *text = text_of(EXPOSITION_PROMETHEUS);
 
-	(void)state;
 	for (unsigned i = 0; i < STATS_COUNT; i++) {
 		char value[20];
 		snprintf(value, sizeof(value), " %u\n", 1000 + i);
@@ -100,16 +98,14 @@ static void check_form(enum exposition_form form)
 	free(text);
 }
 
-static void families_are_in_order(void **state)
+static void families_are_in_order(void **)
 {
-	(void)state;
 	check_form(EXPOSITION_PROMETHEUS);
 	check_form(EXPOSITION_OPENMETRICS);
 }
 
-static void buckets_add_up(void **state)
+static void buckets_add_up(void **)
 {
-	(void)state;
 	m.latency = (struct latency_sum){.count = 10, .sum_us = 20000000};
 	m.latency.buckets[0] = 1;
 	m.latency.buckets[2] = 4;
@@ -123,9 +119,8 @@ static void buckets_add_up(void **state)
 	has_line("dhtd_request_duration_seconds_count 10");
 }
 
-static void members_are_counted_by_state(void **state)
+static void members_are_counted_by_state(void **)
 {
-	(void)state;
 	census.count = 6;
 	members[1].state = PEER_SUSPECT;
 	members[2].state = PEER_DEAD;
@@ -143,9 +138,8 @@ static void members_are_counted_by_state(void **state)
 }
 
 /* This server is a member, too. */
-static void large_clusters_have_no_series_for_each_member(void **state)
+static void large_clusters_have_no_series_for_each_member(void **)
 {
-	(void)state;
 	census.count = METRICS_MEMBERS - 1;
 	has_line("dhtd_member_round_trip_seconds{member=\"[::]:127\"} 0.000250");
 	census.count = METRICS_MEMBERS;
@@ -154,9 +148,8 @@ static void large_clusters_have_no_series_for_each_member(void **state)
 	free(text);
 }
 
-static void the_state_is_told(void **state)
+static void the_state_is_told(void **)
 {
-	(void)state;
 	has_line("dhtd_healthy 1");
 	has_line("dhtd_records_limit +Inf");
 	has_line("dhtd_config_last_reload_successful 1");

@@ -5,7 +5,7 @@
 
 #include "../own_folder.h"
 
-static void only_names_of_loopback_are_own(void **state)
+static void only_names_of_loopback_are_own(void **)
 {
 	static const char text[] = "127.0.1.1\tone.example.org one-alias # two.example.org\n"
 				   "192.0.2.7 three.example.org\n#127.0.0.1 four.example.org\n\n"
@@ -17,7 +17,6 @@ static void only_names_of_loopback_are_own(void **state)
 	const char *hosts = folder_write_bytes(&folder, "hosts", text, strlen(text), 0644);
 	char name[256] = "";
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(own); i++)
 		assert_true(own_name_is(own[i], hosts));
 	for (size_t i = 0; i < COUNT(others); i++)

@@ -35,9 +35,8 @@ static void is_allowed(const char *element)
 	assert_non_null(strstr(policy, wanted));
 }
 
-static void test_policy_allows_the_page(void **state)
+static void test_policy_allows_the_page(void **)
 {
-	(void)state;
 	web_page_policy(policy);
 	is_allowed("style");
 	is_allowed("script");

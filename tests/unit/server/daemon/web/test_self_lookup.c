@@ -84,25 +84,22 @@ static void all_pages_are_told(bool trusted)
 	test_clock_resume();
 }
 
-static void a_trusted_address(void **state)
+static void a_trusted_address(void **)
 {
-	(void)state;
 	all_pages_are_told(true);
 }
 
-static void an_address_that_needs_a_proof(void **state)
+static void an_address_that_needs_a_proof(void **)
 {
-	(void)state;
 	all_pages_are_told(false);
 }
 
 /* The first question comes before there is a worker. */
-static void it_asks_again(void **state)
+static void it_asks_again(void **)
 {
 	struct self_lookup q;
 	struct lab lab;
 
-	(void)state;
 	lab_open(&lab, "127.88.4.1", 1);
 	struct addr at = lab.at;
 	udp_close(&lab.sockets[0]);
@@ -119,11 +116,10 @@ static void it_asks_again(void **state)
 }
 
 /* As with listen.ports.client_reply. */
-static void answers_from_another_port(void **state)
+static void answers_from_another_port(void **)
 {
 	struct lab lab;
 
-	(void)state;
 	lab_open(&lab, "127.88.4.1", 1);
 	const struct addr any_port = {.ip = lab.at.ip};
 	assert_int_equal(udp_open(&lab.out[0], &any_port, UDP_FIRST), 0);
@@ -135,7 +131,7 @@ static void answers_from_another_port(void **state)
 	udp_close(&lab.out[0]);
 }
 
-static void answers_of_others_do_not_count(void **state)
+static void answers_of_others_do_not_count(void **)
 {
 	const struct addr places[] = {{.ip = ip_of("127.88.4.2")}, {.ip = ip_of("127.88.4.1")}};
 	struct msg m = {.type = MSG_CHALLENGE};
@@ -144,7 +140,6 @@ static void answers_of_others_do_not_count(void **state)
 	struct self_lookup q;
 	uint8_t bytes[64];
 
-	(void)state;
 	for (int i = 0; i < 2; i++)
 		assert_int_equal(udp_open(&from[i], &places[i], UDP_FIRST), 0);
 	const struct addr server = lab_bound_to(from[1].fd);

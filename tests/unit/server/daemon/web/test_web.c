@@ -26,9 +26,8 @@ static void answer_things(void *owner, struct http_request *r, const char *rest)
 	web_json(r, json_pack("{s:s}", "rest", rest));
 }
 
-static void answer_whole(void *owner, struct http_request *r, const char *rest)
+static void answer_whole(void *, struct http_request *r, const char *rest)
 {
-	(void)owner;
 	assert_string_equal(rest, "");
 	answered++;
 	web_text(r, 200, "whole\n");
@@ -48,11 +47,10 @@ static struct addr addr_of(const char *text)
 	return a;
 }
 
-static int start(void **state)
+static int start(void **)
 {
 	char reason[HTTP_REASON];
 
-	(void)state;
 	answered = 0;
 	at = addr_of(AT);
 	assert_true(sd_event_new(&event) >= 0);
@@ -62,9 +60,8 @@ static int start(void **state)
 	return 0;
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-	(void)state;
 	web_free(web);
 	sd_event_unref(event);
 	return 0;
@@ -89,9 +86,8 @@ static const char *ask(const char *lines)
 	return end ? end + 4 : "";
 }
 
-static void routes_are_found(void **state)
+static void routes_are_found(void **)
 {
-	(void)state;
 	assert_string_equal(ask("GET /things/a%20b?c=d HTTP/1.1\r\n"), "{\"rest\":\"a b\"}");
 	has("HTTP/1.1 200 ");
 	has("Content-Type: application/json\r\n");
@@ -105,7 +101,7 @@ static void routes_are_found(void **state)
 }
 
 /* These never reach the main thread. */
-static void others_are_refused(void **state)
+static void others_are_refused(void **)
 {
 	static const struct {
 		const char *lines, *status;
@@ -119,7 +115,6 @@ static void others_are_refused(void **state)
 		{"GET / HTTP/1.1\r\nOrigin: http://example.org\r\n", "403"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(odd); i++) {
 		char status[40];
 		ask_read(send_lines(odd[i].lines));
@@ -132,11 +127,10 @@ static void others_are_refused(void **state)
 
 /* The main thread does something else. So many requests wait, and the others are refused at once.
  */
-static void the_queue_is_bounded(void **state)
+static void the_queue_is_bounded(void **)
 {
 	int fds[WEB_QUEUE];
 
-	(void)state;
 	for (size_t i = 0; i < WEB_QUEUE; i++)
 		fds[i] = send_lines("GET / HTTP/1.1\r\n");
 	WAIT_UNTIL(web_counts(web).requests >= WEB_QUEUE);
@@ -158,7 +152,7 @@ static void the_queue_is_bounded(void **state)
 	}
 }
 
-static void who_waits_at_the_end_is_cut_off(void **state)
+static void who_waits_at_the_end_is_cut_off(void **)
 {
 	int fd = send_lines("GET / HTTP/1.1\r\n");
 
@@ -168,7 +162,6 @@ static void who_waits_at_the_end_is_cut_off(void **state)
 	web = NULL;
 	assert_int_equal(ask_read(fd), 0);
 	assert_int_equal(answered, 0);
-	(void)state;
 }
 
 static bool is_open(const char *address)
@@ -190,11 +183,10 @@ static int listen_at(const char *address, bool try, char reason[static HTTP_REAS
 	return web_listen(web, &a, try, reason);
 }
 
-static void it_moves(void **state)
+static void it_moves(void **)
 {
 	char reason[HTTP_REASON];
 
-	(void)state;
 	assert_int_equal(listen_at(OTHER, true, reason), 0);
 	assert_false(is_open(OTHER));
 	assert_int_equal(listen_at(OTHER, false, reason), 0);
@@ -224,12 +216,11 @@ static void *ask_all_the_time(void *arg)
 }
 
 /* The request would be gone before the main thread looks at it. */
-static void nobody_is_served_where_it_only_tries(void **state)
+static void nobody_is_served_where_it_only_tries(void **)
 {
 	char reason[HTTP_REASON];
 	pthread_t thread;
 
-	(void)state;
 	atomic_store(&asks, true);
 	assert_int_equal(pthread_create(&thread, NULL, ask_all_the_time, NULL), 0);
 	for (int i = 0; i < 300; i++)
@@ -239,7 +230,7 @@ static void nobody_is_served_where_it_only_tries(void **state)
 	assert_int_equal(web_counts(web).requests, 0);
 }
 
-static void it_stays_where_it_cannot_move(void **state)
+static void it_stays_where_it_cannot_move(void **)
 {
 	char reason[HTTP_REASON];
 	struct sockaddr_storage ss;
@@ -247,7 +238,6 @@ static void it_stays_where_it_cannot_move(void **state)
 	socklen_t len = addr_to_sockaddr(&taken, true, &ss);
 	int fd = socket(AF_INET, SOCK_STREAM, 0);
 
-	(void)state;
 	assert_int_equal(bind(fd, (struct sockaddr *)&ss, len), 0);
 	assert_int_equal(listen(fd, 1), 0);
 	for (int try = 1; try >= 0; try--) {

@@ -9,7 +9,7 @@
 #include "base/exitcode.h"
 #include "cli/backlog.h"
 
-static void messages_that_nobody_reads_are_limited_and_counted(void **state)
+static void messages_that_nobody_reads_are_limited_and_counted(void **)
 {
 	static char text[2 * BACKLOG_BYTES];
 	const size_t count = BACKLOG_BYTES / 8;
@@ -19,7 +19,6 @@ static void messages_that_nobody_reads_are_limited_and_counted(void **state)
 	int ends[2];
 	ssize_t n;
 
-	(void)state;
 	assert_int_equal(pipe(ends), 0);
 	assert_int_equal(fcntl(ends[0], F_SETFL, O_NONBLOCK), 0);
 	c.err = fdopen(ends[1], "w");
@@ -45,7 +44,7 @@ static void messages_that_nobody_reads_are_limited_and_counted(void **state)
 	close(ends[0]);
 }
 
-static void a_terminal_that_is_not_read_blocks_nothing(void **state)
+static void a_terminal_that_is_not_read_blocks_nothing(void **)
 {
 	static char text[BACKLOG_BYTES / 4];
 	int master = posix_openpt(O_RDWR | O_NOCTTY);
@@ -53,7 +52,6 @@ static void a_terminal_that_is_not_read_blocks_nothing(void **state)
 	struct backlog b = {0};
 	size_t len = 0;
 
-	(void)state;
 	assert_int_equal(unlockpt(master), 0);
 	c.out = fdopen(open(ptsname(master), O_WRONLY | O_NOCTTY), "w");
 	assert_int_equal(backlog_start(&b, &c), 0);

@@ -3,12 +3,11 @@
 
 #include "cli/cells.h"
 
-static void fields_of_another_type_are_empty(void **state)
+static void fields_of_another_type_are_empty(void **)
 {
 	json_t *o = json_pack("{s:s, s:i, s:i, s:f, s:n}", "text", "t", "number", 7, "negative", -7,
 		"real", 1.5, "null");
 
-	(void)state;
 	assert_string_equal(reply_text(o, "text"), "t");
 	assert_string_equal(reply_text(o, "number"), "");
 	assert_string_equal(reply_text(o, "missing"), "");
@@ -34,9 +33,8 @@ static void assert_cell(
 	json_decref(row);
 }
 
-static void places_are_written_with_their_port(void **state)
+static void places_are_written_with_their_port(void **)
 {
-	(void)state;
 	assert_cell(cell_place, "{\"x\":\"192.0.2.7\",\"port\":80}", "192.0.2.7:80");
 	assert_cell(cell_place, "{\"x\":\"2001:db8::7\",\"port\":80}", "[2001:db8::7]:80");
 	assert_cell(cell_place, "{\"x\":\"2001:db8::7\",\"port\":65536}", "2001:db8::7");
@@ -45,9 +43,8 @@ static void places_are_written_with_their_port(void **state)
 	assert_cell(cell_place, "{}", "");
 }
 
-static void numbers_have_units(void **state)
+static void numbers_have_units(void **)
 {
-	(void)state;
 	assert_cell(cell_duration, "{\"x\":61}", "1m 1s");
 	assert_cell(cell_duration, "{\"x\":0}", "0s");
 	assert_cell(cell_time_left, "{\"x\":61}", "1m 1s");

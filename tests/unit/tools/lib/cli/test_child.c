@@ -19,13 +19,12 @@ static int run_shell(const char *script, int out, int err)
 	return child_run(argv, out, err, -1, HANG_MS);
 }
 
-static void output_goes_to_files(void **state)
+static void output_goes_to_files(void **)
 {
 	int out = open(scratch_path("out"), O_RDWR | O_CREAT, 0600);
 	int err = open(scratch_path("err"), O_RDWR | O_CREAT, 0600);
 	char text[16] = "";
 
-	(void)state;
 	assert_int_equal(run_shell("cat; echo out; echo err >&2; exit 3", out, err), 3);
 	assert_int_equal(pread(out, text, sizeof(text), 0), 4);
 	assert_memory_equal(text, "out\n", 4);
@@ -35,23 +34,21 @@ static void output_goes_to_files(void **state)
 	close(err);
 }
 
-static void ends_are_told_apart(void **state)
+static void ends_are_told_apart(void **)
 {
 	int null = open("/dev/null", O_WRONLY);
 
-	(void)state;
 	assert_int_equal(child_run(nobody, null, null, -1, HANG_MS), CHILD_MISSING);
 	assert_int_equal(run_shell("kill -9 $$", null, null), CHILD_SIGNALLED + SIGKILL);
 	assert_int_equal(run_shell("exit 0", null, null), 0);
 	close(null);
 }
 
-static void nothing_takes_too_long(void **state)
+static void nothing_takes_too_long(void **)
 {
 	int null = open("/dev/null", O_WRONLY), interrupt = eventfd(1, 0);
 	uint64_t start = clock_ms();
 
-	(void)state;
 	assert_int_equal(child_run(sleeps, null, null, -1, 50), CHILD_TOO_SLOW);
 	assert_int_equal(child_run(sleeps, null, null, interrupt, HANG_MS), CHILD_INTERRUPTED);
 	TIMED("ending two children", clock_ms() - start, 10000);
@@ -60,12 +57,11 @@ static void nothing_takes_too_long(void **state)
 }
 
 /* Signals that this process blocks are not blocked in the child. */
-static void signals_are_as_usual(void **state)
+static void signals_are_as_usual(void **)
 {
 	int null = open("/dev/null", O_WRONLY);
 	sigset_t set;
 
-	(void)state;
 	sigemptyset(&set);
 	sigaddset(&set, SIGTERM);
 	sigprocmask(SIG_BLOCK, &set, NULL);

@@ -34,10 +34,8 @@ static const struct subcommand other = {
 static const struct subcommand *const commands[] = {&copy, &keys, &level, &other, NULL};
 static const struct program program = {.name = "prog", .options = globals, .commands = commands};
 
-static void print_profiles(const char *name, int argc, char **argv, FILE *out)
+static void print_profiles(const char *name, int, char **, FILE *out)
 {
-	(void)argc;
-	(void)argv;
 	if (strcmp(name, "PROFILE") == 0)
 		fputs("lab\n", out);
 }
@@ -60,19 +58,17 @@ static void check_answer(const char *expected, const char **words)
 #define ANSWER(expected, ...)                                                                      \
 	check_answer(expected, (const char *[]){"prog", "__complete", __VA_ARGS__, NULL})
 
-static void a_request_has_a_current_word(void **state)
+static void a_request_has_a_current_word(void **)
 {
 	const char *bare[] = {"prog", "__complete", NULL};
 	const char *operand[] = {"prog", "copy", "__complete", NULL};
 
-	(void)state;
 	assert_false(completion_is_requested(2, (char **)bare));
 	assert_false(completion_is_requested(3, (char **)operand));
 }
 
-static void commands_follow_global_options_and_help(void **state)
+static void commands_follow_global_options_and_help(void **)
 {
-	(void)state;
 	ANSWER(COMMANDS HELP, "");
 	ANSWER(COMMANDS HELP, "--profile", "copy", "-ojson", "--output=json", "--wrong", "-x", "c");
 	ANSWER(COMMANDS, "help", "");
@@ -82,9 +78,8 @@ static void commands_follow_global_options_and_help(void **state)
 	ANSWER(":files\n", "other", "-");
 }
 
-static void options_are_those_of_the_parser(void **state)
+static void options_are_those_of_the_parser(void **)
 {
-	(void)state;
 	ANSWER("--output\thow\n-o\thow\n--profile\twhich\n", "-");
 	ANSWER("--output\thow\n--profile\twhich\n"
 	       "--save-all\tall\n-a\tall\n--save\twhere\n-o\twhere\n",
@@ -93,9 +88,8 @@ static void options_are_those_of_the_parser(void **state)
 	ANSWER(":files\n", "--", "copy", "--save", "");
 }
 
-static void values_follow_from_the_option(void **state)
+static void values_follow_from_the_option(void **)
 {
-	(void)state;
 	ANSWER(FORMATS, "-o", "");
 	ANSWER(FORMATS, "copy", "--out", "");
 	ANSWER(FORMATS, "copy", "--output=j");
@@ -106,9 +100,8 @@ static void values_follow_from_the_option(void **state)
 	ANSWER("", "copy", "--wrong=");
 }
 
-static void operands_follow_from_the_usage(void **state)
+static void operands_follow_from_the_usage(void **)
 {
-	(void)state;
 	ANSWER("in\nout\n", "copy", "--save", "--", "-a", "");
 	ANSWER(":folders\n", "copy", "in", "");
 	ANSWER(":folders\n", "copy", "in", "-", "", "");

@@ -35,11 +35,10 @@ static void assert_heard(struct heard *h, const char *out, const char *err)
 	free(h->err);
 }
 
-static void the_streams_are_the_standard_ones(void **state)
+static void the_streams_are_the_standard_ones(void **)
 {
 	struct console c;
 
-	(void)state;
 	console_init(&c, "prog");
 	assert_ptr_equal(c.out, stdout);
 	assert_ptr_equal(c.err, stderr);
@@ -47,11 +46,10 @@ static void the_streams_are_the_standard_ones(void **state)
 	assert_int_equal(console_end(&c, 7), 7);
 }
 
-static void notes_are_for_people(void **state)
+static void notes_are_for_people(void **)
 {
 	struct heard h;
 
-	(void)state;
 	listen_to(&h, OUTPUT_TABLE);
 	console_note(&h.console, "%d \033[31m", 1);
 	console_line(&h.console, "a\nb");
@@ -64,11 +62,10 @@ static void notes_are_for_people(void **state)
 	assert_heard(&h, "", "prog: y cannot be read\n");
 }
 
-static void the_fault_comes_last(void **state)
+static void the_fault_comes_last(void **)
 {
 	struct heard h;
 
-	(void)state;
 	listen_to(&h, OUTPUT_TABLE);
 	fault_set(&h.console.fault, 3, "code", "hint", "message");
 	console_note(&h.console, "note");
@@ -84,12 +81,11 @@ static void the_fault_comes_last(void **state)
 }
 
 /* A full disk is reported, but not a closed pipe. */
-static void output_that_fails_is_a_fault(void **state)
+static void output_that_fails_is_a_fault(void **)
 {
 	struct heard h;
 	FILE *full = fopen("/dev/full", "w");
 
-	(void)state;
 	assert_non_null(full);
 	listen_to(&h, OUTPUT_TABLE);
 	fclose(h.console.out);
@@ -103,12 +99,11 @@ static void output_that_fails_is_a_fault(void **state)
 	free(h.err);
 }
 
-static void a_closed_pipe_needs_no_words(void **state)
+static void a_closed_pipe_needs_no_words(void **)
 {
 	struct console c;
 	int ends[2];
 
-	(void)state;
 	assert_int_equal(pipe(ends), 0);
 	close(ends[0]);
 	console_init(&c, "prog");
@@ -119,20 +114,18 @@ static void a_closed_pipe_needs_no_words(void **state)
 	fclose(c.out);
 }
 
-static int ignore_pipes(void **state)
+static int ignore_pipes(void **)
 {
-	(void)state;
 	return signal(SIGPIPE, SIG_IGN) == SIG_ERR ? -1 : 0;
 }
 
 /* The pipe did not take part of the output, though it took the end. */
-static void what_a_pipe_did_not_take_is_missed(void **state)
+static void what_a_pipe_did_not_take_is_missed(void **)
 {
 	static char text[1 << 20];
 	struct heard h;
 	int ends[2];
 
-	(void)state;
 	listen_to(&h, OUTPUT_TABLE);
 	fclose(h.console.out);
 	free(h.out);

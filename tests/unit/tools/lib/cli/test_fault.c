@@ -23,11 +23,10 @@ static void assert_printed(const struct fault *f, bool json, const char *out, co
 	free(texts[1]);
 }
 
-static void a_fault_is_a_line(void **state)
+static void a_fault_is_a_line(void **)
 {
 	struct fault f = {0};
 
-	(void)state;
 	assert_int_equal(fault_set(&f, EXIT_UNREACHABLE, "unreachable", "is it running?",
 				 "%s is %s", "a", "away"),
 		3);
@@ -36,11 +35,10 @@ static void a_fault_is_a_line(void **state)
 	assert_printed(&f, false, "", "dht: a is away\n");
 }
 
-static void a_fault_is_an_object(void **state)
+static void a_fault_is_an_object(void **)
 {
 	struct fault f = {0};
 
-	(void)state;
 	fault_set(&f, EXIT_USAGE, "usage", NULL, "'%s'", "\xff\"");
 	assert_printed(&f, true,
 		"{\n  \"error\": {\n    \"code\": \"usage\",\n    \"message\": \"'?\\\"'\",\n"
@@ -48,27 +46,25 @@ static void a_fault_is_an_object(void **state)
 		"");
 }
 
-static void the_first_fault_stays(void **state)
+static void the_first_fault_stays(void **)
 {
 	struct fault f = {0};
 
-	(void)state;
 	fault_set(&f, EXIT_USAGE, "usage", NULL, "first");
 	assert_int_equal(fault_set(&f, EXIT_FAILED, "failed", "hint", "second"), EXIT_USAGE);
 	fault_hint(&f, "%d of %d", 1, 2);
 	assert_printed(&f, false, "", "dht: first: 1 of 2\n");
 }
 
-static void it_is_one_line_whatever_is_in_it(void **state)
+static void it_is_one_line_whatever_is_in_it(void **)
 {
 	struct fault f = {0};
 
-	(void)state;
 	fault_set(&f, EXIT_USAGE, "usage", NULL, "a\nb\033c");
 	assert_printed(&f, false, "", "dht: a?b?c\n");
 }
 
-static void a_full_output_does_not_hide_it(void **state)
+static void a_full_output_does_not_hide_it(void **)
 {
 	struct fault f = {0};
 	FILE *full = fopen("/dev/full", "w");
@@ -76,7 +72,6 @@ static void a_full_output_does_not_hide_it(void **state)
 	size_t size;
 	FILE *err = open_memstream(&text, &size);
 
-	(void)state;
 	fault_set(&f, EXIT_FAILED, "output", NULL, "full");
 	fault_print(&f, "dht", true, full, err);
 	fclose(err);
@@ -85,12 +80,11 @@ static void a_full_output_does_not_hide_it(void **state)
 	free(text);
 }
 
-static void a_token_is_never_quoted(void **state)
+static void a_token_is_never_quoted(void **)
 {
 	static const char word[] = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYX-_";
 	struct fault f = {0};
 
-	(void)state;
 	fault_set(&f, 2, "usage", NULL, "'dht1.%s', dhtc1.%s and dht1.example.org", word, word);
 	fault_hint(&f, "--x=dht1.%s", word);
 	assert_string_equal(f.message, "'dht1...', dhtc1... and dht1.example.org");

@@ -7,12 +7,11 @@
 
 #include "cli/interrupt.h"
 
-static void a_signal_is_something_to_poll(void **state)
+static void a_signal_is_something_to_poll(void **)
 {
 	static const int signals[] = {SIGINT, SIGTERM, SIGHUP};
 	struct pollfd fd = {.fd = interrupt_open(), .events = POLLIN};
 
-	(void)state;
 	assert_true(fd.fd >= 0);
 	assert_int_equal(poll(&fd, 1, 0), 0);
 	for (size_t i = 0; i < COUNT(signals); i++) {
@@ -25,11 +24,10 @@ static void a_signal_is_something_to_poll(void **state)
 	close(fd.fd);
 }
 
-static void with_nohup_it_outlives_its_terminal(void **state)
+static void with_nohup_it_outlives_its_terminal(void **)
 {
 	struct pollfd fd = {.events = POLLIN};
 
-	(void)state;
 	signal(SIGHUP, SIG_IGN);
 	fd.fd = interrupt_open();
 	assert_true(fd.fd >= 0);

@@ -36,9 +36,8 @@ static void assert_files(size_t limit, size_t rows, const char *expected)
 	assert_printed(&t, cells, true, expected);
 }
 
-static void a_table_gives_up_as_little_as_it_can(void **state)
+static void a_table_gives_up_as_little_as_it_can(void **)
 {
-	(void)state;
 	assert_files(0, 1,
 		"HASH                               N  FILE\n" HASH
 		"  12  folder/\xc3\xa4/debian.iso\n");
@@ -55,11 +54,10 @@ static void a_table_gives_up_as_little_as_it_can(void **state)
 		"HASH  " HASH "\nN     12\nFILE  folder/\xc3\xa4/debian.iso\n");
 }
 
-static void sentences_are_folded_between_words(void **state)
+static void sentences_are_folded_between_words(void **)
 {
 	struct layout t = {.count = 2, .limit = 32};
 
-	(void)state;
 	assert_printed(&t, json_pack("[ss]", "note", "one server of three is dead: " HASH), true,
 		"note  one server of three is\n      dead:\n      " HASH "\n");
 }
@@ -77,9 +75,8 @@ static void assert_machines(size_t limit, const char *expected)
 		true, expected);
 }
 
-static void a_column_is_left_out_only_if_folding_is_not_enough(void **state)
+static void a_column_is_left_out_only_if_folding_is_not_enough(void **)
 {
-	(void)state;
 	assert_machines(30, "HOST  DONE  FROM  WHY\n"
 			    "web1  1%    web2  its disk is\n"
 			    "                  very slow\n"
@@ -91,11 +88,10 @@ static void a_column_is_left_out_only_if_folding_is_not_enough(void **state)
 	assert_machines(18, "HOST  WHY\nweb1  its disk is\n      very slow\nweb2  -\n");
 }
 
-static void a_stream_has_one_head(void **state)
+static void a_stream_has_one_head(void **)
 {
 	struct layout t = {.columns = {{.title = "A"}, {.title = "B"}}, .count = 2};
 
-	(void)state;
 	assert_printed(&t, json_pack("[ss]", "long", "1"), false, "A     B\nlong  1\n");
 	assert_printed(&t, json_pack("[ss]", "x", "2"), true, "x     2\n");
 }

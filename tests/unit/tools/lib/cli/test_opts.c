@@ -48,12 +48,11 @@ static int parse(const char *line, bool stop, struct values *v, struct fault *f)
 	return opts_parse(&set, 1, stop, argc, argv, f);
 }
 
-static void every_kind_is_read(void **state)
+static void every_kind_is_read(void **)
 {
 	struct values v;
 	struct fault f;
 
-	(void)state;
 	assert_int_equal(parse("a -F --text=x --texts 1 --texts 2 b -n5 --wait 500ms --ttl 2m "
 			       "-c green c",
 				 false, &v, &f),
@@ -69,19 +68,18 @@ static void every_kind_is_read(void **state)
 	assert_int_equal(v.choice, 2);
 }
 
-static void operands_stay(void **state)
+static void operands_stay(void **)
 {
 	struct values v;
 	struct fault f;
 
-	(void)state;
 	assert_int_equal(parse("-F get -n 5", true, &v, &f), 2);
 	assert_int_equal(v.number, 0);
 	assert_int_equal(parse("-F -- -n 5", false, &v, &f), 3);
 	assert_int_equal(f.status, 0);
 }
 
-static void what_is_wrong_is_named(void **state)
+static void what_is_wrong_is_named(void **)
 {
 	static const struct {
 		const char *line, *message, *hint;
@@ -106,7 +104,6 @@ static void what_is_wrong_is_named(void **state)
 	struct values v;
 	struct fault f;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		parse(cases[i].line, false, &v, &f);
 		assert_int_equal(f.status, EXIT_USAGE);
@@ -116,24 +113,22 @@ static void what_is_wrong_is_named(void **state)
 }
 
 /* The first fault is reported, and the options after it are still read. */
-static void reading_goes_on_after_a_fault(void **state)
+static void reading_goes_on_after_a_fault(void **)
 {
 	struct values v;
 	struct fault f;
 
-	(void)state;
 	parse("--bogus -n x --colour red", false, &v, &f);
 	assert_string_equal(f.message, "'--bogus' is not an option");
 	assert_int_equal(v.choice, 1);
 }
 
-static void texts_have_a_limit(void **state)
+static void texts_have_a_limit(void **)
 {
 	struct opt_texts *texts = calloc(1, sizeof(*texts));
 	const struct opt row = {.name = "texts", .kind = OPT_TEXTS};
 	struct fault f = {0};
 
-	(void)state;
 	for (int i = 0; i < OPTS_TEXTS_MAX; i++)
 		assert_int_equal(opts_assign(&row, "--texts", "x", texts, &f), 0);
 	assert_int_equal(opts_assign(&row, "--texts", "x", texts, &f), EXIT_USAGE);
@@ -142,7 +137,7 @@ static void texts_have_a_limit(void **state)
 }
 
 /* As in 'dht -o json fetch -o file'. */
-static void a_later_table_has_the_letter(void **state)
+static void a_later_table_has_the_letter(void **)
 {
 	static const struct opt own[] = {
 		{"title", 't', OPT_TEXT, "T", "a title", offsetof(struct values, text), 0, 0, NULL},
@@ -153,20 +148,18 @@ static void a_later_table_has_the_letter(void **state)
 	const struct opt_set sets[] = {{rows, &program}, {own, &command}};
 	struct fault f = {0};
 
-	(void)state;
 	assert_int_equal(opts_parse(sets, 2, false, 4, argv, &f), 4);
 	assert_int_equal(f.status, 0);
 	assert_string_equal(command.text, "x");
 	assert_string_equal(program.text, "y");
 }
 
-static void help_is_a_line_each(void **state)
+static void help_is_a_line_each(void **)
 {
 	char *text = NULL;
 	size_t size;
 	FILE *file = open_memstream(&text, &size);
 
-	(void)state;
 	opts_help(rows + 5, file);
 	fclose(file);
 	assert_string_equal(text, "      --ttl T                 a time\n"

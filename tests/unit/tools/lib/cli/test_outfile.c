@@ -43,14 +43,13 @@ static void write_it(const char *name, const char *text)
 	assert_int_equal(outfile_finish(&out, &f), 0);
 }
 
-static void a_file_is_replaced_at_its_end(void **state)
+static void a_file_is_replaced_at_its_end(void **)
 {
 	const char *path = scratch_write("replaced", "old", 0644);
 	struct fault f = {0};
 	struct stat st;
 	size_t before = files();
 
-	(void)state;
 	assert_int_equal(outfile_open(&out, path, &f), 0);
 	fputs("new", out.file);
 	fflush(out.file);
@@ -63,13 +62,12 @@ static void a_file_is_replaced_at_its_end(void **state)
 	assert_int_equal(st.st_mode & 0777, 0600);
 }
 
-static void what_is_dropped_leaves_nothing(void **state)
+static void what_is_dropped_leaves_nothing(void **)
 {
 	const char *path = scratch_write("kept", "old", 0600);
 	struct fault f = {0};
 	size_t before = files();
 
-	(void)state;
 	assert_int_equal(outfile_open(&out, path, &f), 0);
 	fputs("new", out.file);
 	outfile_drop(&out);
@@ -80,12 +78,11 @@ static void what_is_dropped_leaves_nothing(void **state)
 	assert_int_equal(files(), before);
 }
 
-static void a_link_stays(void **state)
+static void a_link_stays(void **)
 {
 	const char *path = scratch_write("target", "old", 0600), *link = scratch_path("link");
 	struct stat st;
 
-	(void)state;
 	assert_int_equal(symlink(path, link), 0);
 	write_it(link, "new");
 	assert_int_equal(lstat(link, &st), 0);
@@ -94,14 +91,13 @@ static void a_link_stays(void **state)
 }
 
 /* The path is a link to a link. One of them is relative to its own folder. */
-static void what_a_link_names_is_made(void **state)
+static void what_a_link_names_is_made(void **)
 {
 	const char *target = scratch_path("not-yet"), *first = scratch_path("first"),
 		   *second = scratch_path("second");
 	struct fault f = {0};
 	struct stat st;
 
-	(void)state;
 	assert_int_equal(symlink("second", first), 0);
 	assert_int_equal(symlink(target, second), 0);
 	write_it(first, "new");
@@ -116,25 +112,23 @@ static void what_a_link_names_is_made(void **state)
 	assert_int_equal(lstat(second, &st), 0);
 }
 
-static void a_full_disk_is_told(void **state)
+static void a_full_disk_is_told(void **)
 {
 	struct fault f = {0};
 
-	(void)state;
 	assert_int_equal(outfile_open(&out, "/dev/full", &f), 0);
 	fputs("new", out.file);
 	assert_int_equal(outfile_finish(&out, &f), EXIT_FAILED);
 	assert_string_equal(f.message, "cannot write /dev/full: No space left on device");
 }
 
-static void a_file_that_may_not_be_so_long(void **state)
+static void a_file_that_may_not_be_so_long(void **)
 {
 	const char *path = scratch_write("short", "old", 0600);
 	struct rlimit was, limit;
 	struct fault f = {0};
 	size_t before = files();
 
-	(void)state;
 	assert_int_equal(getrlimit(RLIMIT_FSIZE, &was), 0);
 	limit = (struct rlimit){.rlim_cur = 10000, .rlim_max = was.rlim_max};
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
@@ -148,13 +142,12 @@ static void a_file_that_may_not_be_so_long(void **state)
 	assert_int_equal(files(), before);
 }
 
-static void rights_are_kept_where_that_is_asked_for(void **state)
+static void rights_are_kept_where_that_is_asked_for(void **)
 {
 	const char *path = scratch_write("dressed", "old", 0640);
 	struct fault f = {0};
 	struct stat st;
 
-	(void)state;
 	assert_int_equal(outfile_open(&out, path, &f), 0);
 	assert_int_equal(outfile_dress(&out, &f), 0);
 	assert_int_equal(outfile_finish(&out, &f), 0);
@@ -169,11 +162,10 @@ static void rights_are_kept_where_that_is_asked_for(void **state)
 	assert_int_equal(st.st_mode & 0777, 0600);
 }
 
-static void what_cannot_be_opened_is_told(void **state)
+static void what_cannot_be_opened_is_told(void **)
 {
 	struct fault f = {0};
 
-	(void)state;
 	assert_int_equal(outfile_open(&out, "/nowhere/at/all", &f), EXIT_FAILED);
 	assert_string_equal(f.message, "cannot write /nowhere/at/all: No such file or directory");
 }

@@ -14,10 +14,8 @@ static enum tone port_tone(const char *text)
 	return text[0] == '0' ? TONE_BAD : TONE_GOOD;
 }
 
-static json_t *nothing(const json_t *row, const char *key)
+static json_t *nothing(const json_t *, const char *)
 {
-	(void)row;
-	(void)key;
 	return NULL;
 }
 
@@ -89,9 +87,8 @@ static void assert_shown(enum output output, shows *show, int status, const char
 	free(text);
 }
 
-static void objects_are_rows(void **state)
+static void objects_are_rows(void **)
 {
-	(void)state;
 	assert_shown(OUTPUT_TABLE, show_rows, 5,
 		"HASH      PORT  LEFT   GOOD  NONE\n"
 		"deadbeef  8000  1m 1s  yes   -\n"
@@ -110,9 +107,8 @@ static void objects_are_rows(void **state)
 		"    {\n      \"hash\": null\n    }\n  ],\n  \"more\": \"said\"\n}\n");
 }
 
-static void fields_are_lines(void **state)
+static void fields_are_lines(void **)
 {
-	(void)state;
 	assert_shown(OUTPUT_TABLE, show_sheet, 5,
 		"state    degraded\n"
 		"time     1m 1s\n"
@@ -126,18 +122,16 @@ static void fields_are_lines(void **state)
 		"  \"hidden\": -7\n}\n");
 }
 
-static void events_are_shown_at_once(void **state)
+static void events_are_shown_at_once(void **)
 {
-	(void)state;
 	assert_shown(OUTPUT_TABLE, show_events, 0, "came -7\nwent -\n");
 	assert_shown(OUTPUT_PLAIN, show_events, 0, "came -7\nwent -\n");
 	assert_shown(OUTPUT_JSON, show_events, 0,
 		"{\"what\":\"came\",\"port\":-7}\n{\"what\":\"went\"}\n");
 }
 
-static void some_documents_are_for_programs(void **state)
+static void some_documents_are_for_programs(void **)
 {
-	(void)state;
 	assert_shown(OUTPUT_TABLE, show_document, 5, "");
 	assert_shown(OUTPUT_JSON, show_document, 5, "{\n  \"a\": [\n    1\n  ]\n}\n");
 }
@@ -151,9 +145,8 @@ static int show_none(struct console *c)
 	return render_end(&r, 0);
 }
 
-static void without_a_row_there_is_no_head(void **state)
+static void without_a_row_there_is_no_head(void **)
 {
-	(void)state;
 	assert_shown(OUTPUT_TABLE, show_none, 0, "");
 	assert_shown(OUTPUT_PLAIN, show_none, 0, "");
 	assert_shown(OUTPUT_JSON, show_none, 0, "{\n  \"rows\": [],\n  \"more\": 1\n}\n");
@@ -171,9 +164,8 @@ static int show_on_terminal(struct console *c)
 }
 
 /* The colour leaves out the padding, and the text brings no escapes of its own. */
-static void a_terminal_has_colours(void **state)
+static void a_terminal_has_colours(void **)
 {
-	(void)state;
 	assert_shown(OUTPUT_TABLE, show_on_terminal, 0,
 		"\033[1mHASH\033[0m         \033[1mPORT\033[0m  \033[1mLEFT\033[0m  "
 		"\033[1mGOOD\033[0m  \033[1mNONE\033[0m\n"
@@ -189,9 +181,8 @@ static int show_bytes(struct console *c)
 }
 
 /* Text that is not UTF-8 does not break the document, and people get its bytes. */
-static void names_may_have_any_bytes(void **state)
+static void names_may_have_any_bytes(void **)
 {
-	(void)state;
 	assert_shown(OUTPUT_PLAIN, show_bytes, 0, "a\xff\xc3\xa9?\033\n");
 	assert_shown(OUTPUT_JSON, show_bytes, 0, "{\"name\":\"a?\xc3\xa9\\n\\u001B\"}\n");
 }
@@ -204,9 +195,8 @@ static int show_foreign_text(struct console *c)
 }
 
 /* A pipe often ends at a terminal, or in the log of a CI job. */
-static void other_text_has_no_controls_in_a_pipe_either(void **state)
+static void other_text_has_no_controls_in_a_pipe_either(void **)
 {
-	(void)state;
 	assert_shown(OUTPUT_PLAIN, show_foreign_text, 0, "a?[2J????\xc3\xa9\n");
 }
 
@@ -237,11 +227,10 @@ static int show_no_row(struct console *c)
 }
 
 /* What is shown then is not whole, which the exit status has to say. */
-static void nothing_is_no_memory(void **state)
+static void nothing_is_no_memory(void **)
 {
 	static shows *const all[] = {show_no_rows, show_no_sheet, show_no_row};
 
-	(void)state;
 	assert_shown(OUTPUT_JSON, show_no_document, EXIT_FAILED, "");
 	for (size_t i = 0; i < COUNT(outputs) * COUNT(all); i++) {
 		char text[500] = "";
@@ -258,12 +247,11 @@ static void nothing_is_no_memory(void **state)
 	}
 }
 
-static void a_full_disk_is_told(void **state)
+static void a_full_disk_is_told(void **)
 {
 	static shows *const all[] = {show_rows, show_sheet, show_events};
 	struct console c;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(outputs) * COUNT(all); i++) {
 		console_init(&c, "prog");
 		c.out = fopen("/dev/full", "w");

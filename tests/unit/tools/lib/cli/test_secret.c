@@ -28,33 +28,30 @@ static void assert_refused(const char *path, int status, const char *code)
 	assert_non_null(strstr(f.message, path));
 }
 
-static void the_first_line_is_the_secret(void **state)
+static void the_first_line_is_the_secret(void **)
 {
-	(void)state;
 	assert_secret("pass word", "pass word");
 	assert_secret("password\n", "password");
 	assert_secret("password\r\nmore\n", "password");
 	assert_secret("123456789012345\n", "123456789012345");
 }
 
-static void a_zero_byte_does_not_end_it(void **state)
+static void a_zero_byte_does_not_end_it(void **)
 {
 	const char *path = scratch_write("secret", "password", 0600);
 	int fd = open(path, O_WRONLY);
 
-	(void)state;
 	assert_int_equal(pwrite(fd, "", 1, 4), 1);
 	close(fd);
 	assert_refused(path, EXIT_FAILED, "system");
 }
 
-static void a_file_for_others_is_refused(void **state)
+static void a_file_for_others_is_refused(void **)
 {
 	static const mode_t bad[] = {0604, 0602, 0620, 0666}, good[] = {0600, 0400, 0640};
 	struct fault f = {0};
 	char secret[16];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++)
 		assert_refused(
 			scratch_write("secret", "x", bad[i]), EXIT_NOT_PERMITTED, "exposedSecret");
@@ -65,12 +62,11 @@ static void a_file_for_others_is_refused(void **state)
 }
 
 /* The advice to change the mode is for files, not for devices. */
-static void only_a_file_is_to_be_closed_to_others(void **state)
+static void only_a_file_is_to_be_closed_to_others(void **)
 {
 	struct fault f = {0};
 	char secret[16];
 
-	(void)state;
 	secret_file(scratch_write("secret", "x", 0604), NULL, secret, sizeof(secret), &f);
 	assert_non_null(strstr(f.hint, "chmod"));
 	f = (struct fault){0};
@@ -79,9 +75,8 @@ static void only_a_file_is_to_be_closed_to_others(void **state)
 	assert_string_equal(f.hint, "give a file that only you can read");
 }
 
-static void what_is_no_secret_is_refused(void **state)
+static void what_is_no_secret_is_refused(void **)
 {
-	(void)state;
 	assert_refused(scratch_write("secret", "", 0600), EXIT_FAILED, "emptySecret");
 	assert_refused(scratch_write("secret", "\nx\n", 0600), EXIT_FAILED, "emptySecret");
 	assert_refused(scratch_write("secret", "1234567890123456", 0600), EXIT_FAILED, "system");
@@ -101,12 +96,11 @@ static void assert_entry(const char *content, const char *expected)
 	assert_string_equal(secret, expected);
 }
 
-static void the_first_line_behind_comments(void **state)
+static void the_first_line_behind_comments(void **)
 {
 	struct fault f = {0};
 	char secret[16];
 
-	(void)state;
 	assert_entry("geheim", "geheim");
 	assert_entry("\xef\xbb\xbf# key\r\ngeheim\r\n", "geheim");
 	assert_entry("# key\n\n \t\r\n  # more\ngeheim\nx\n", "geheim");
@@ -135,12 +129,11 @@ static int read_input(const char *content, char secret[static 16], struct fault 
 	return status;
 }
 
-static void standard_input_has_no_mode(void **state)
+static void standard_input_has_no_mode(void **)
 {
 	struct fault f = {0};
 	char secret[16];
 
-	(void)state;
 	assert_int_equal(read_input("pass word\nmore\n", secret, &f), 0);
 	assert_string_equal(secret, "pass word");
 	assert_int_equal(read_input("", secret, &f), EXIT_FAILED);

@@ -83,14 +83,13 @@ static int parse(const char *line, struct globals *g, struct invocation *v, stru
 	return subcommand_parse(&program, g, argc, argv, v, f);
 }
 
-static void options_stand_anywhere(void **state)
+static void options_stand_anywhere(void **)
 {
 	struct invocation v;
 	struct globals g;
 	struct fault f;
 	const struct get_args *args;
 
-	(void)state;
 	assert_int_equal(parse("-S a get x --second 7 y --server b z", &g, &v, &f), 0);
 	assert_ptr_equal(v.command, &get);
 	assert_string_equal(g.server, "b");
@@ -103,13 +102,12 @@ static void options_stand_anywhere(void **state)
 	invocation_free(&v);
 }
 
-static void operands_have_a_limit(void **state)
+static void operands_have_a_limit(void **)
 {
 	struct invocation v;
 	struct globals g;
 	struct fault f;
 
-	(void)state;
 	assert_int_equal(parse("get x y", &g, &v, &f), 0);
 	assert_int_equal(subcommand_run(&v, &f), 2);
 	invocation_free(&v);
@@ -119,13 +117,12 @@ static void operands_have_a_limit(void **state)
 	invocation_free(&v);
 }
 
-static void a_command_may_have_no_options(void **state)
+static void a_command_may_have_no_options(void **)
 {
 	struct invocation v;
 	struct globals g;
 	struct fault f;
 
-	(void)state;
 	assert_int_equal(parse("ping --help", &g, &v, &f), 0);
 	assert_ptr_equal(v.command, &ping);
 	assert_null(v.args);
@@ -136,20 +133,19 @@ static void a_command_may_have_no_options(void **state)
 	invocation_free(&v);
 }
 
-static void another_program_reads_its_own_options(void **state)
+static void another_program_reads_its_own_options(void **)
 {
 	struct invocation v;
 	struct globals g;
 	struct fault f;
 
-	(void)state;
 	assert_int_equal(parse("-S a other --bogus x -S b", &g, &v, &f), 0);
 	assert_ptr_equal(v.command, &other);
 	assert_string_equal(g.server, "a");
 	invocation_free(&v);
 }
 
-static void what_is_wrong_is_named(void **state)
+static void what_is_wrong_is_named(void **)
 {
 	static const struct {
 		const char *line, *message, *hint;
@@ -164,7 +160,6 @@ static void what_is_wrong_is_named(void **state)
 	struct globals g;
 	struct fault f;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		assert_int_equal(parse(cases[i].line, &g, &v, &f), EXIT_USAGE);
 		assert_string_equal(f.message, cases[i].message);
@@ -174,13 +169,12 @@ static void what_is_wrong_is_named(void **state)
 }
 
 /* The program's own options count even if there is a fault elsewhere on the line. */
-static void options_count_despite_a_fault(void **state)
+static void options_count_despite_a_fault(void **)
 {
 	struct invocation v;
 	struct globals g;
 	struct fault f;
 
-	(void)state;
 	parse("gte x -S a", &g, &v, &f);
 	assert_string_equal(g.server, "a");
 	invocation_free(&v);
@@ -201,9 +195,8 @@ static void assert_help(const struct subcommand *command, const char *expected)
 	free(text);
 }
 
-static void help_is_made_of_the_table(void **state)
+static void help_is_made_of_the_table(void **)
 {
-	(void)state;
 	assert_help(NULL, "Usage: prog [OPTION]... COMMAND [OPTION]... [OPERAND]...\n"
 			  "Does things.\n\n"
 			  "  get        who has it\n"
@@ -223,7 +216,7 @@ static void help_is_made_of_the_table(void **state)
 			   "The global options of prog also apply; prog --help lists them.\n");
 }
 
-static void groups_stand_side_by_side(void **state)
+static void groups_stand_side_by_side(void **)
 {
 	static const struct subcommand brief = {
 		.name = "brief", .summary = "long", .brief = "short"};
@@ -241,7 +234,6 @@ static void groups_stand_side_by_side(void **state)
 	size_t size;
 	FILE *file = open_memstream(&text, &size);
 
-	(void)state;
 	subcommand_help(&many, NULL, file);
 	fclose(file);
 	assert_string_equal(strstr(text, ".\nA:"),

@@ -9,26 +9,24 @@
 #include "base/exitcode.h"
 #include "cli/subcommand.h"
 
-static void a_missing_program_is_named(void **state)
+static void a_missing_program_is_named(void **)
 {
 	const struct subcommand c = {.name = "fetch", .program = "dht-no-such-program"};
 	char *argv[] = {(char *)"dht", (char *)"fetch", NULL};
 	struct fault f = {0};
 
-	(void)state;
 	assert_int_equal(subcommand_exec(&c, argv, &f), EXIT_FAILED);
 	assert_string_equal(f.message, "dht fetch comes with the package dht-no-such-program");
 }
 
 /* Runs this test program itself, which is in its own folder; argv[1] tells it to end at once. */
-static void the_program_gets_all_arguments(void **state)
+static void the_program_gets_all_arguments(void **)
 {
 	const struct subcommand c = {.name = "x", .program = program_invocation_short_name};
 	char *argv[] = {(char *)"dht", (char *)"end", (char *)"x", NULL};
 	struct fault f = {0};
 	int status = 0;
 
-	(void)state;
 	SKIP_IF_EMULATED("a program cannot start another one of its architecture");
 	pid_t child = fork();
 	if (child == 0)

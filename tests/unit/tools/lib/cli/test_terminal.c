@@ -9,11 +9,10 @@
 
 #include "cli/terminal.h"
 
-static void a_bar_shows_the_share(void **state)
+static void a_bar_shows_the_share(void **)
 {
 	char line[256];
 
-	(void)state;
 	progress_format("hashing", 5, 10, 32, line, sizeof(line));
 	assert_string_equal(line, "hashing  [#######.......]  5/10");
 	progress_format("hashing", 0, 10, 32, line, sizeof(line));
@@ -22,11 +21,10 @@ static void a_bar_shows_the_share(void **state)
 	assert_string_equal(line, "hashing  [#############]  10/10");
 }
 
-static void a_bar_fits_its_width(void **state)
+static void a_bar_fits_its_width(void **)
 {
 	char line[256];
 
-	(void)state;
 	for (int width = 1; width < 200; width++) {
 		progress_format("sending", 57000, 57001, width, line, sizeof(line));
 		assert_true(strlen(line) < (size_t)width || !strchr(line, '['));
@@ -36,13 +34,12 @@ static void a_bar_fits_its_width(void **state)
 }
 
 /* A progress bar that was never shown does not appear when everything is done. */
-static void a_bar_does_not_begin_full(void **state)
+static void a_bar_does_not_begin_full(void **)
 {
 	char *text = NULL;
 	size_t len = 0;
 	struct progress p = {.label = "asking"};
 
-	(void)state;
 	p.file = open_memstream(&text, &len);
 	assert_non_null(p.file);
 	progress_step(&p, 1, 1);
@@ -59,22 +56,20 @@ static void a_bar_does_not_begin_full(void **state)
 	free(text);
 }
 
-static void a_file_is_no_terminal(void **state)
+static void a_file_is_no_terminal(void **)
 {
 	int fd = open("/dev/null", O_WRONLY | O_CLOEXEC);
 
-	(void)state;
 	setenv("TERM", "xterm", 1);
 	assert_false(terminal_colour(fd));
 	assert_int_equal(terminal_width(fd), 80);
 	close(fd);
 }
 
-static void no_color_is_honoured(void **state)
+static void no_color_is_honoured(void **)
 {
 	int fd = posix_openpt(O_RDWR | O_NOCTTY);
 
-	(void)state;
 	if (fd < 0)
 		SKIP("no terminal can be opened here");
 	setenv("TERM", "xterm", 1);

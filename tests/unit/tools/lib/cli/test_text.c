@@ -6,11 +6,10 @@
 
 #include "cli/text.h"
 
-static void controls_become_question_marks(void **state)
+static void controls_become_question_marks(void **)
 {
 	char text[] = "a\tb\nc\033d\x7f\xc2\x85\xc3\xa9", other[sizeof(text)], cut[] = "\xc2";
 
-	(void)state;
 	strcpy(other, text);
 	text_clean(text, true);
 	assert_string_equal(text, "a?b?c?d???\xc3\xa9");
@@ -21,19 +20,17 @@ static void controls_become_question_marks(void **state)
 }
 
 /* A file's name may have any bytes. A terminal without UTF-8 takes 0x9b for CSI. */
-static void bytes_that_are_no_text_do_nothing_to_a_terminal(void **state)
+static void bytes_that_are_no_text_do_nothing_to_a_terminal(void **)
 {
 	char text[] = "a\x9b"
 		      "31m\xff\x85\xe2\x82\x9b\xe2\x9b\xc3\x9b\xe2\x82\xac";
 
-	(void)state;
 	text_clean(text, true);
 	assert_string_equal(text, "a?31m\xff?\xe2\x82\x9b\xe2?\xc3\x9b\xe2\x82\xac");
 }
 
-static void characters_are_counted(void **state)
+static void characters_are_counted(void **)
 {
-	(void)state;
 	assert_int_equal(text_width(""), 0);
 	assert_int_equal(text_width("abc"), 3);
 	assert_int_equal(text_width("\xc3\xa9\xe2\x82\xac"), 2);
@@ -41,7 +38,7 @@ static void characters_are_counted(void **state)
 	assert_int_equal(text_width("\033["), 2);
 }
 
-static void durations_are_short(void **state)
+static void durations_are_short(void **)
 {
 	static const struct {
 		uint64_t seconds;
@@ -50,7 +47,6 @@ static void durations_are_short(void **state)
 		{3601, "1h"}, {3660, "1h 1m"}, {86400, "1d"}, {97200, "1d 3h"}};
 	char text[TEXT_DURATION_MAX];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		text_duration(cases[i].seconds, text);
 		assert_string_equal(text, cases[i].text);
@@ -64,7 +60,7 @@ static void durations_are_short(void **state)
 	assert_string_equal(text, "2.50 s");
 }
 
-static void sizes_are_short(void **state)
+static void sizes_are_short(void **)
 {
 	static const struct {
 		uint64_t bytes;
@@ -74,14 +70,13 @@ static void sizes_are_short(void **state)
 		{UINT64_C(5) << 50, "5120.0 TiB"}};
 	char text[TEXT_DURATION_MAX];
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		text_bytes(cases[i].bytes, text);
 		assert_string_equal(text, cases[i].text);
 	}
 }
 
-static void times_are_read(void **state)
+static void times_are_read(void **)
 {
 	static const struct {
 		const char *text;
@@ -92,7 +87,6 @@ static void times_are_read(void **state)
 		"99999999999999999999s", "999999999999999d"};
 	uint64_t ms;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(good); i++) {
 		assert_true(text_parse_ms(good[i].text, &ms));
 		assert_int_equal(ms, good[i].ms);
@@ -101,13 +95,12 @@ static void times_are_read(void **state)
 		assert_false(text_parse_ms(bad[i], &ms));
 }
 
-static void numbers_are_read(void **state)
+static void numbers_are_read(void **)
 {
 	static const char *const bad[] = {"", "-1", "+1", "1x", "x", " 1", "0x10", "256",
 		"18446744073709551616", "99999999999999999999"};
 	uint64_t v;
 
-	(void)state;
 	assert_true(text_parse_number("255", 255, &v));
 	assert_int_equal(v, 255);
 	assert_true(text_parse_number("000", 255, &v));

@@ -17,13 +17,12 @@ static void ring(void)
 		raise(SIGALRM);
 }
 
-static void the_outermost_wait_speaks_once(void **state)
+static void the_outermost_wait_speaks_once(void **)
 {
 	static const char expected[] = "prog: waiting for a?\r\nprog: waiting for d\r\n";
 	int master = posix_openpt(O_RDWR | O_NOCTTY), before = dup(STDERR_FILENO);
 	char text[sizeof(expected)] = "";
 
-	(void)state;
 	if (master < 0 || unlockpt(master) != 0)
 		SKIP("no terminal can be opened here");
 	int terminal = open(ptsname(master), O_RDWR | O_NOCTTY);

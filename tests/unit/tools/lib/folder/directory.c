@@ -46,11 +46,8 @@ bool directory_has(const struct dht *d, const char *text)
 
 /* ---- What libdht does ---- */
 
-int dht_keep_open(
-	struct dht *d, const struct dht_put_options *places, size_t n, struct dht_keep **out)
+int dht_keep_open(struct dht *d, const struct dht_put_options *, size_t, struct dht_keep **out)
 {
-	(void)places;
-	(void)n;
 	d->set.dht = d;
 	*out = &d->set;
 	return 0;
@@ -64,9 +61,8 @@ void dht_keep_close(struct dht_keep *k)
 	k->dht = NULL;
 }
 
-void dht_keep_spread(struct dht_keep *k)
+void dht_keep_spread(struct dht_keep *)
 {
-	(void)k;
 }
 
 void dht_keep_set_callback(struct dht_keep *k, dht_keep_callback *callback, void *arg)
@@ -152,9 +148,7 @@ int dht_timeout_ms(const struct dht *d)
 	return d->pending ? 0 : -1;
 }
 
-int dht_look_up_again(struct dht *d, uint32_t silent_ms)
+int dht_look_up_again(struct dht *, uint32_t)
 {
-	(void)d;
-	(void)silent_ms;
 	return 0;
 }

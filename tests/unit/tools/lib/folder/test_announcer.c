@@ -69,12 +69,11 @@ static void drop(struct rig *r, struct entry *file)
 	announcer_changed(&r->announcer, i);
 }
 
-static void what_no_file_has_is_withdrawn(void **state)
+static void what_no_file_has_is_withdrawn(void **)
 {
 	struct entry one = {0}, other = {0};
 	struct rig r;
 
-	(void)state;
 	begin(&r);
 	add(&r, &one, "a");
 	add(&r, &other, "a");
@@ -90,12 +89,11 @@ static void what_no_file_has_is_withdrawn(void **state)
 	end(&r);
 }
 
-static void a_hash_waits_for_others(void **state)
+static void a_hash_waits_for_others(void **)
 {
 	struct entry file = {0};
 	struct rig r;
 
-	(void)state;
 	begin(&r);
 	r.announcer.expects_more = true;
 	uint32_t i = add(&r, &file, "a");
@@ -112,12 +110,11 @@ static void a_hash_waits_for_others(void **state)
 	end(&r);
 }
 
-static void a_few_hashes_go_at_once_if_no_more_are_expected(void **state)
+static void a_few_hashes_go_at_once_if_no_more_are_expected(void **)
 {
 	struct entry files[12] = {0};
 	struct rig r;
 
-	(void)state;
 	begin(&r);
 	for (size_t i = 0; i < 12; i++) {
 		if (i == 6) /* all have gone, and the burst is allowed again */
@@ -130,12 +127,11 @@ static void a_few_hashes_go_at_once_if_no_more_are_expected(void **state)
 	end(&r);
 }
 
-static void a_hash_is_remembered_until_it_is_withdrawn(void **state)
+static void a_hash_is_remembered_until_it_is_withdrawn(void **)
 {
 	struct entry file = {0};
 	struct rig r;
 
-	(void)state;
 	begin(&r);
 	add(&r, &file, "a");
 	run(&r, 1000);
@@ -155,12 +151,11 @@ static void a_hash_is_remembered_until_it_is_withdrawn(void **state)
 	end(&r);
 }
 
-static void what_is_refused_is_not_there(void **state)
+static void what_is_refused_is_not_there(void **)
 {
 	struct entry file = {0};
 	struct rig r;
 
-	(void)state;
 	begin(&r);
 	r.dht.error = DHT_ERR_REFUSED;
 	r.dht.status = DHT_REFUSED;
@@ -175,12 +170,11 @@ static void what_is_refused_is_not_there(void **state)
 	end(&r);
 }
 
-static void all_are_withdrawn_at_the_end(void **state)
+static void all_are_withdrawn_at_the_end(void **)
 {
 	struct entry one = {0}, late = {0};
 	struct rig r;
 
-	(void)state;
 	begin(&r);
 	add(&r, &one, "a");
 	run(&r, 1000);

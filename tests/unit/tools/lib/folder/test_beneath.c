@@ -69,14 +69,13 @@ static int open_folder(void)
 	return fd;
 }
 
-static void nothing_else_is_opened(void **state)
+static void nothing_else_is_opened(void **)
 {
 	static const char *const refused[] = {"link", "near/a", "up/outside", "../outside", "fifo",
 		"sub", "none", "/etc/passwd", "/dev/null", "sub/../../outside"};
 	int folder = open_folder();
 	struct stat st;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(refused); i++)
 		assert_int_equal(beneath_open_file(folder, refused[i], &st), -1);
 	assert_int_equal(beneath_open_folder(folder, "near"), -1);
@@ -106,13 +105,12 @@ static void nor_without_openat2(void **state)
 	filtered = 0;
 }
 
-static void a_stamp_tells_a_change(void **state)
+static void a_stamp_tells_a_change(void **)
 {
 	int folder = open_folder();
 	struct stamp before, after;
 	struct stat st;
 
-	(void)state;
 	int fd = beneath_open_file(folder, "sub/a", &st);
 	before = stamp_of(&st, 0);
 	after = stamp_of(&st, 0);
@@ -131,22 +129,20 @@ static void a_stamp_tells_a_change(void **state)
 	close(folder);
 }
 
-static void files_on_two_devices_have_two_stamps(void **state)
+static void files_on_two_devices_have_two_stamps(void **)
 {
 	struct stat st = {.st_dev = 7, .st_ino = 1, .st_size = 65, .st_ctim = {1700000000, 1}};
 	const struct stamp one = stamp_of(&st, 0);
 
-	(void)state;
 	st.st_dev = 8;
 	const struct stamp other = stamp_of(&st, 0);
 	assert_false(stamp_same_contents(&one, &other));
 }
 
-static void a_parked_file_is_not_open_and_can_be_read_again(void **state)
+static void a_parked_file_is_not_open_and_can_be_read_again(void **)
 {
 	char byte;
 
-	(void)state;
 	scratch_write("parked", "p", 0600);
 	int fd = open(scratch_path("parked"), O_RDWR);
 	int other = open(scratch_path("parked"), O_RDONLY);
@@ -161,12 +157,11 @@ static void a_parked_file_is_not_open_and_can_be_read_again(void **state)
 	close(fd);
 }
 
-static void the_kernels_folders_are_known(void **state)
+static void the_kernels_folders_are_known(void **)
 {
 	int proc = open("/proc", O_RDONLY | O_DIRECTORY),
 	    tmp = open("/tmp", O_RDONLY | O_DIRECTORY);
 
-	(void)state;
 	assert_int_equal(beneath_kind(proc), BENEATH_KERNEL);
 	assert_int_not_equal(beneath_kind(tmp), BENEATH_KERNEL);
 	close(proc);
@@ -175,14 +170,13 @@ static void the_kernels_folders_are_known(void **state)
 
 /* Without a delegation or an oplock, the clients of NFS and SMB refuse a lease with the same error
  * as when somebody writes. */
-static void only_a_local_lease_tells_of_a_writer(void **state)
+static void only_a_local_lease_tells_of_a_writer(void **)
 {
 	static const unsigned long remote[] = {NFS_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC};
 	static const unsigned long local[] = {0, FUSE_SUPER_MAGIC, OVERLAYFS_SUPER_MAGIC};
 	const char *path = scratch_write("written", "a", 0600);
 	int fd = open(path, O_RDONLY), writer;
 
-	(void)state;
 	assert_int_equal(beneath_writers(fd), BENEATH_COMPLETE);
 	writer = open(path, O_WRONLY);
 	for (size_t i = 0; i < COUNT(local); i++) {
@@ -198,23 +192,21 @@ static void only_a_local_lease_tells_of_a_writer(void **state)
 	close(fd);
 }
 
-static void a_byte_that_was_just_written_is_cached(void **state)
+static void a_byte_that_was_just_written_is_cached(void **)
 {
 	int fd = open(scratch_write("cached", "ab", 0600), O_RDONLY | O_CLOEXEC);
 	char byte;
 
-	(void)state;
 	bool can_tell = preadv2(fd, &(struct iovec){&byte, 1}, 1, 0, RWF_NOWAIT) == 1;
 	assert_int_equal(beneath_is_cached(fd, 1), can_tell);
 	assert_false(beneath_is_cached(fd, 2));
 	close(fd);
 }
 
-static void the_mode_of_a_folder_is_not_changed_through_a_link(void **state)
+static void the_mode_of_a_folder_is_not_changed_through_a_link(void **)
 {
 	struct stat st;
 
-	(void)state;
 	beneath_chmod_folder(AT_FDCWD, scratch_path("d/sub"), 0750);
 	beneath_chmod_folder(AT_FDCWD, scratch_path("d/near"), 0777);
 	assert_int_equal(stat(scratch_path("d/sub"), &st), 0);

@@ -16,12 +16,11 @@ static const uint8_t *hash(uint32_t i)
 	return sha256;
 }
 
-static void a_hash_keeps_its_index(void **state)
+static void a_hash_keeps_its_index(void **)
 {
 	struct contents c;
 	uint32_t at[MANY];
 
-	(void)state;
 	assert_true(contents_init(&c));
 	for (uint32_t i = 0; i < MANY; i++)
 		at[i] = contents_add(&c, hash(i));
@@ -41,12 +40,11 @@ static void a_hash_keeps_its_index(void **state)
 	contents_fini(&c);
 }
 
-static void a_hash_has_several_files(void **state)
+static void a_hash_has_several_files(void **)
 {
 	struct contents c;
 	struct entry a = {0}, b = {0};
 
-	(void)state;
 	assert_true(contents_init(&c));
 	uint32_t i = contents_add(&c, hash(1));
 	contents_link(&c, i, &a);
@@ -61,12 +59,11 @@ static void a_hash_has_several_files(void **state)
 }
 
 /* Unlinking a file looks only at those beside it. */
-static void one_of_many_equal_files_is_unlinked_at_once(void **state)
+static void one_of_many_equal_files_is_unlinked_at_once(void **)
 {
 	struct contents c;
 	struct entry files[5] = {0}, *last = &files[4];
 
-	(void)state;
 	assert_true(contents_init(&c));
 	uint32_t i = contents_add(&c, hash(1));
 	for (size_t k = 0; k < 5; k++)

@@ -39,11 +39,10 @@ static int open_text(struct rig *r, const char *text)
 	return fd;
 }
 
-static void what_is_there_is_announced(void **state)
+static void what_is_there_is_announced(void **)
 {
 	struct rig r;
 
-	(void)state;
 	rig_begin(&r, scratch_path("d"), NULL);
 	rig_complete(&r);
 	assert_int_equal(r.status.files, 3);
@@ -60,12 +59,11 @@ static void what_is_there_is_announced(void **state)
 	rig_end(&r);
 }
 
-static void only_what_was_hashed_is_opened(void **state)
+static void only_what_was_hashed_is_opened(void **)
 {
 	struct rig r;
 	int fd;
 
-	(void)state;
 	rig_begin(&r, scratch_path("d"), NULL);
 	rig_complete(&r);
 	fd = open_text(&r, "second");
@@ -79,11 +77,10 @@ static void only_what_was_hashed_is_opened(void **state)
 	rig_end(&r);
 }
 
-static void a_single_file_is_shared(void **state)
+static void a_single_file_is_shared(void **)
 {
 	struct rig r;
 
-	(void)state;
 	rig_begin(&r, scratch_path("d/sub/b"), NULL);
 	rig_complete(&r);
 	assert_int_equal(r.status.files, 1);
@@ -98,13 +95,12 @@ static void a_single_file_is_shared(void **state)
 	rig_end(&r);
 }
 
-static void what_is_named_twice_counts_once(void **state)
+static void what_is_named_twice_counts_once(void **)
 {
 	static const char *const named[][2] = {{"d", "d"}, {"d", "same d"}, {"d", "d/sub"},
 		{"d/sub", "d"}, {"d", "d/a"}, {"d/a", "d"}};
 	struct rig r;
 
-	(void)state;
 	assert_int_equal(symlink("d", scratch_path("same d")), 0);
 	for (size_t i = 0; i < COUNT(named); i++) {
 		const char *const paths[] = {scratch_path(named[i][0]), scratch_path(named[i][1])};
@@ -126,7 +122,7 @@ static void what_is_named_twice_counts_once(void **state)
 	assert_int_equal(unlink(scratch_path("same d")), 0);
 }
 
-static void each_hard_link_that_the_user_named_is_shared(void **state)
+static void each_hard_link_that_the_user_named_is_shared(void **)
 {
 	static const struct {
 		const char *named[2];
@@ -143,7 +139,6 @@ static void each_hard_link_that_the_user_named_is_shared(void **state)
 	};
 	struct rig r;
 
-	(void)state;
 	assert_int_equal(mkdir(scratch_path("other"), 0700), 0);
 	assert_int_equal(link(scratch_path("d/a"), scratch_path("other/a")), 0);
 	assert_int_equal(symlink("other/a", scratch_path("to a")), 0);
@@ -173,12 +168,11 @@ static long long bytes_read(void)
 	return bytes;
 }
 
-static void a_restart_reads_only_what_has_changed(void **state)
+static void a_restart_reads_only_what_has_changed(void **)
 {
 	char memory[PATH_MAX];
 	struct rig r;
 
-	(void)state;
 	strcpy(memory, scratch_path("memory"));
 	scratch_write("d/big", "", 0600);
 	assert_int_equal(truncate(scratch_path("d/big"), BIG), 0);
@@ -229,12 +223,11 @@ static struct stamp stamp_of_0_6(const struct stat *st)
 	return (struct stamp){{(uint32_t)(hash >> 32), (uint32_t)hash}, stamp_of(st, 0).changed};
 }
 
-static void only_a_record_of_the_same_file_system_is_believed(void **state)
+static void only_a_record_of_the_same_file_system_is_believed(void **)
 {
 	struct stat st;
 	int fd = open(scratch_path("d/a"), O_RDONLY);
 
-	(void)state;
 	assert_int_equal(fstat(fd, &st), 0);
 	const struct stamp stamp = stamp_of(&st, 0);
 	struct volume volume = beneath_volume(fd);
@@ -245,12 +238,11 @@ static void only_a_record_of_the_same_file_system_is_believed(void **state)
 	close(fd);
 }
 
-static void it_tells_how_far_a_big_file_is(void **state)
+static void it_tells_how_far_a_big_file_is(void **)
 {
 	struct rig_limit limit = rig_limit();
 	struct rig r;
 
-	(void)state;
 	scratch_write("d/big", "", 0600);
 	assert_int_equal(truncate(scratch_path("d/big"), BIG << 12), 0);
 	rig_begin(&r, scratch_path("d"), NULL);
@@ -263,13 +255,12 @@ static void it_tells_how_far_a_big_file_is(void **state)
 	assert_int_equal(unlink(scratch_path("d/big")), 0);
 }
 
-static void a_file_is_shared_whatever_its_name_says(void **state)
+static void a_file_is_shared_whatever_its_name_says(void **)
 {
 	/* The SHA-256 of "abc" (FIPS 180-2). */
 #define ABC "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
 	struct rig r;
 
-	(void)state;
 	mkdir(scratch_path("named"), 0700);
 	scratch_write("named/sha256-" ABC, "abc", 0600);
 	scratch_write("named/" ABC, "by a key", 0600);
@@ -299,12 +290,11 @@ static void write_secretly(const char *text)
 	} while (memcmp(&before.st_ctim, &after.st_ctim, sizeof(after.st_ctim)) == 0);
 }
 
-static void a_write_that_keeps_size_and_time_is_noticed(void **state)
+static void a_write_that_keeps_size_and_time_is_noticed(void **)
 {
 	char memory[PATH_MAX];
 	struct rig r;
 
-	(void)state;
 	strcpy(memory, scratch_path("memory of secrets"));
 	mkdir(scratch_path("s"), 0700);
 	scratch_write("s/f", "", 0600);
@@ -334,11 +324,10 @@ static void a_write_that_keeps_size_and_time_is_noticed(void **state)
 	rig_end(&r);
 }
 
-static void a_new_hard_link_leaves_a_file_served(void **state)
+static void a_new_hard_link_leaves_a_file_served(void **)
 {
 	struct rig r;
 
-	(void)state;
 	rig_begin(&r, scratch_path("d"), NULL);
 	rig_complete(&r);
 	assert_int_equal(link(scratch_path("d/sub/b"), scratch_path("backup")), 0);
@@ -366,11 +355,10 @@ ssize_t __wrap_read(int fd, void *buffer, size_t len)
 	return -1;
 }
 
-static void an_error_of_the_disk_may_pass(void **state)
+static void an_error_of_the_disk_may_pass(void **)
 {
 	struct rig r;
 
-	(void)state;
 	disk_error = EIO;
 	rig_begin(&r, scratch_path("d/a"), NULL);
 	rig_complete(&r);
@@ -385,11 +373,10 @@ static void an_error_of_the_disk_may_pass(void **state)
 }
 
 /* Where folders cannot be watched, it looks through them every two seconds. */
-static void a_broken_disk_is_read_ever_more_seldom(void **state)
+static void a_broken_disk_is_read_ever_more_seldom(void **)
 {
 	struct rig r;
 
-	(void)state;
 	disk_error = EIO;
 	atomic_store(&disk_errors, 0);
 	rig_begin(&r, scratch_path("d/a"), NULL);
@@ -408,11 +395,10 @@ static void a_broken_disk_is_read_ever_more_seldom(void **state)
 	rig_end(&r);
 }
 
-static void names_may_have_any_bytes(void **state)
+static void names_may_have_any_bytes(void **)
 {
 	struct rig r;
 
-	(void)state;
 	mkdir(scratch_path("d/\n\xff"), 0700);
 	scratch_write("d/\n\xff/\x01\\\"%s", "strange", 0600);
 	scratch_write("d/..a", "dots", 0600);
@@ -429,11 +415,10 @@ static void names_may_have_any_bytes(void **state)
 	assert_int_equal(unlink(scratch_path("d/..a")), 0);
 }
 
-static void a_folder_may_come_later(void **state)
+static void a_folder_may_come_later(void **)
 {
 	struct rig r;
 
-	(void)state;
 	rig_begin(&r, scratch_path("late"), NULL);
 	rig_run(&r, 100);
 	assert_int_equal(r.status.files, 0);

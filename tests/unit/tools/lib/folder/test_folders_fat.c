@@ -105,12 +105,11 @@ static bool is_right(struct rig *r, const char *text)
 	return strcmp(found, text) == 0;
 }
 
-static void numbers_mean_nothing(void **state)
+static void numbers_mean_nothing(void **)
 {
 	char memory[PATH_MAX];
 	struct rig r;
 
-	(void)state;
 	strcpy(memory, scratch_path("memory"));
 	rig_begin(&r, scratch_path("d"), memory);
 	rig_complete(&r);

@@ -75,12 +75,10 @@ ssize_t __wrap_read(int fd, void *buffer, size_t len)
 	return __real_read(fd, buffer, len);
 }
 
-FILE *__wrap_setmntent(const char *path, const char *mode)
+FILE *__wrap_setmntent(const char *, const char *)
 {
 	static char list[PATH_MAX + 64];
 
-	(void)path;
-	(void)mode;
 	snprintf(list, sizeof(list), "disk / ext4 rw 0 0\nfar:/ %s nfs rw 0 0\n", nas);
 	return fmemopen(list, strlen(list), "r");
 }
@@ -115,11 +113,10 @@ static void answer_again(void)
 		usleep(1000);
 }
 
-static void a_network_folder_is_polled(void **state)
+static void a_network_folder_is_polled(void **)
 {
 	struct rig r;
 
-	(void)state;
 	rig_begin(&r, scratch_path("d"), NULL);
 	rig_complete(&r);
 	assert_int_equal(link(scratch_path("d/nas/sub/b"), scratch_path("outside")), 0);
@@ -130,11 +127,10 @@ static void a_network_folder_is_polled(void **state)
 	rig_end(&r);
 }
 
-static void stalls_do_not_put_off_the_next_scan_for_long(void **state)
+static void stalls_do_not_put_off_the_next_scan_for_long(void **)
 {
 	struct rig r;
 
-	(void)state;
 	rig_begin(&r, scratch_path("d"), NULL);
 	rig_complete(&r);
 	for (int i = 0; i < 4; i++) {
@@ -147,12 +143,11 @@ static void stalls_do_not_put_off_the_next_scan_for_long(void **state)
 	rig_end(&r);
 }
 
-static void the_rest_goes_on_while_a_mount_hangs(void **state)
+static void the_rest_goes_on_while_a_mount_hangs(void **)
 {
 	uint8_t sha256[32];
 	struct rig r;
 
-	(void)state;
 	rig_begin(&r, scratch_path("d"), NULL);
 	rig_complete(&r);
 	hang();
@@ -183,11 +178,10 @@ static void the_rest_goes_on_while_a_mount_hangs(void **state)
 	rig_end(&r);
 }
 
-static void it_may_hang_from_the_start(void **state)
+static void it_may_hang_from_the_start(void **)
 {
 	struct rig r;
 
-	(void)state;
 	hang();
 	rig_begin(&r, scratch_path("d"), NULL);
 	rig_complete(&r);
@@ -227,11 +221,10 @@ static void hash_a_local_file_during_a_hang(struct rig *r)
 	rig_wait(r, "new", false);
 }
 
-static void a_stuck_hasher_is_replaced_at_each_hang(void **state)
+static void a_stuck_hasher_is_replaced_at_each_hang(void **)
 {
 	struct rig r;
 
-	(void)state;
 	rig_begin(&r, scratch_path("d"), NULL);
 	rig_complete(&r);
 	for (int i = 0; i < 3; i++)
@@ -252,12 +245,11 @@ static bool is_fstat_wrapped(void)
 
 /* Only the reads block, so the mount never counts as hung. Its files are the smallest, so
  * the second thread would take one of them first. */
-static void a_mount_occupies_only_one_thread(void **state)
+static void a_mount_occupies_only_one_thread(void **)
 {
 	static const char *const names[] = {"d/nas/c", "d/nas/d", "d/new", "d/other/new"};
 	struct rig r;
 
-	(void)state;
 	if (!is_fstat_wrapped())
 		SKIP("before glibc 2.33, fstat() is an inline function");
 	rig_begin(&r, scratch_path("d"), NULL);
@@ -283,12 +275,11 @@ static void a_mount_occupies_only_one_thread(void **state)
 }
 
 /* The clock stands still, so only the signal can end the wait. */
-static void a_signal_ends_the_wait(void **state)
+static void a_signal_ends_the_wait(void **)
 {
 	int signal = eventfd(1, EFD_CLOEXEC);
 	struct rig r;
 
-	(void)state;
 	rig_begin(&r, scratch_path("d"), NULL);
 	rig_complete(&r);
 	atomic_store(&hangs, true);

@@ -56,11 +56,10 @@ static void expect_claim(struct rig *r, size_t files)
 	close(rig_open(r, "claim"));
 }
 
-static void names_come_and_go_and_the_file_is_not_read(void **state)
+static void names_come_and_go_and_the_file_is_not_read(void **)
 {
 	struct rig r;
 
-	(void)state;
 	begin_with_claim(&r, 1);
 	link_name("d/claimed", "d/2");
 	mkdir(scratch_path("d/fresh"), 0700);
@@ -77,11 +76,10 @@ static void names_come_and_go_and_the_file_is_not_read(void **state)
 	rig_end(&r);
 }
 
-static void nor_is_it_if_the_events_are_lost(void **state)
+static void nor_is_it_if_the_events_are_lost(void **)
 {
 	struct rig r;
 
-	(void)state;
 	begin_with_claim(&r, 1);
 	link_name("d/claimed", "d/sub/2");
 	link_name("d/claimed", "d/3");
@@ -95,11 +93,10 @@ static void nor_is_it_if_the_events_are_lost(void **state)
 	remove_name("d/claimed");
 }
 
-static void a_new_name_does_not_hide_a_write(void **state)
+static void a_new_name_does_not_hide_a_write(void **)
 {
 	struct rig r;
 
-	(void)state;
 	const struct stat st = begin_with_claim(&r, 1);
 	link_name("d/claimed", "d/2");
 	int fd = open(scratch_path("d/claimed"), O_WRONLY | O_CLOEXEC);
@@ -113,11 +110,10 @@ static void a_new_name_does_not_hide_a_write(void **state)
 	remove_name("d/2");
 }
 
-static void a_file_with_the_mtime_of_an_archive_is_read_again(void **state)
+static void a_file_with_the_mtime_of_an_archive_is_read_again(void **)
 {
 	struct rig r;
 
-	(void)state;
 	begin_with_claim(&r, 0);
 	link_name("d/claimed", "d/2");
 	rig_wait(&r, "truth", true);
@@ -128,11 +124,10 @@ static void a_file_with_the_mtime_of_an_archive_is_read_again(void **state)
 
 /* After a deletion that has not been seen yet, another file can have the inode, size and mtime.
  * A test cannot choose an inode, but a file that has lost its known name looks just the same. */
-static void a_name_that_has_gone_does_not_speak_for_its_inode(void **state)
+static void a_name_that_has_gone_does_not_speak_for_its_inode(void **)
 {
 	struct rig r;
 
-	(void)state;
 	begin_with_claim(&r, 1);
 	link_name("d/claimed", "d/2");
 	link_name("d/claimed", "d/3");

@@ -59,11 +59,10 @@ static void wait_until_hashed(struct rig *r, size_t count)
 	assert_int_equal(r->hashed, count);
 }
 
-static void a_new_file_interrupts_a_smaller_old_file(void **state)
+static void a_new_file_interrupts_a_smaller_old_file(void **)
 {
 	struct rig r;
 
-	(void)state;
 	begin_with_old_files(&r, "larger");
 	is_started(&r, "larger/old", ENDLESS);
 	count_as_new(&r, true);
@@ -71,11 +70,10 @@ static void a_new_file_interrupts_a_smaller_old_file(void **state)
 	rig_end(&r);
 }
 
-static void an_old_file_is_read_beside_an_endless_new_file(void **state)
+static void an_old_file_is_read_beside_an_endless_new_file(void **)
 {
 	struct rig r;
 
-	(void)state;
 	begin_with_old_files(&r, "beside");
 	count_as_new(&r, true);
 	is_started(&r, "beside/new", ENDLESS);
@@ -86,11 +84,10 @@ static void an_old_file_is_read_beside_an_endless_new_file(void **state)
 	rig_end(&r);
 }
 
-static void a_new_file_does_not_wait_for_the_old_file_that_it_replaces(void **state)
+static void a_new_file_does_not_wait_for_the_old_file_that_it_replaces(void **)
 {
 	struct rig r;
 
-	(void)state;
 	begin_with_old_files(&r, "replaced");
 	is_started(&r, "replaced/paused", 8 * ENDLESS);
 	make_file("replaced/queued", 8 * ENDLESS);
@@ -108,7 +105,7 @@ static void a_new_file_does_not_wait_for_the_old_file_that_it_replaces(void **st
 	rig_end(&r);
 }
 
-static void the_ctime_gives_the_age(void **state)
+static void the_ctime_gives_the_age(void **)
 {
 	static const struct {
 		int started_ago_s, changed_ago_s;
@@ -127,7 +124,6 @@ static void the_ctime_gives_the_age(void **state)
 	};
 	static struct folders f;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		time_t now = time(NULL);
 		const struct stat st = {.st_ctim.tv_sec = now - cases[i].changed_ago_s};
@@ -137,11 +133,10 @@ static void the_ctime_gives_the_age(void **state)
 	}
 }
 
-static void only_a_file_that_is_moved_in_has_arrived(void **state)
+static void only_a_file_that_is_moved_in_has_arrived(void **)
 {
 	struct rig r;
 
-	(void)state;
 	begin_with_old_files(&r, "store");
 	make_file("store/old", 1);
 	rig_complete(&r);

@@ -78,12 +78,11 @@ static struct expected {
 } expected;
 
 /* Adds the contents of a regular file, once. */
-static int expect(const char *path, const struct stat *st, int type, struct FTW *ftw)
+static int expect(const char *path, const struct stat *st, int type, struct FTW *)
 {
 	char text[TEXT_MAX] = "";
 	FILE *file;
 
-	(void)ftw;
 	if (type != FTW_F || !S_ISREG(st->st_mode))
 		return 0;
 	file = fopen(path, "r");
@@ -128,11 +127,10 @@ static void explain(const struct rig *r)
 	}
 }
 
-static void the_directory_follows_any_changes(void **state)
+static void the_directory_follows_any_changes(void **)
 {
 	struct rig r;
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	assert_int_equal(chdir(scratch), 0);
 	rig_begin(&r, "d", NULL);

@@ -52,9 +52,8 @@ static void make_folder(const char *name)
 	assert_int_equal(mkdir(scratch_path(name), 0755), 0);
 }
 
-static int begin(void **state)
+static int begin(void **)
 {
-	(void)state;
 	umask(022);
 	make_folder("d");
 	make_folder("d/sub");
@@ -98,11 +97,10 @@ static void vouch(const char *name)
 	folders_vouch(r.folders, &stamp, sha256, NULL);
 }
 
-static void vouched_files_are_not_opened(void **state)
+static void vouched_files_are_not_opened(void **)
 {
 	char name[32];
 
-	(void)state;
 	for (int i = 0; i < MANY; i++) {
 		snprintf(name, sizeof(name), "d/sub/%d", i);
 		appear(name);
@@ -115,9 +113,8 @@ static void vouched_files_are_not_opened(void **state)
 	assert_null(r.folders->visited);
 }
 
-static void a_vouch_may_follow_the_event(void **state)
+static void a_vouch_may_follow_the_event(void **)
 {
-	(void)state;
 	appear("d/early");
 	process();
 	rig_skip(19);
@@ -129,9 +126,8 @@ static void a_vouch_may_follow_the_event(void **state)
 	rig_wait(&r, "d/a", true);
 }
 
-static void during_a_download_it_may_follow_a_scan_or_a_close(void **state)
+static void during_a_download_it_may_follow_a_scan_or_a_close(void **)
 {
-	(void)state;
 	appear("d/first");
 	vouch("d/first");
 	make_folder("d/new");
@@ -144,9 +140,8 @@ static void during_a_download_it_may_follow_a_scan_or_a_close(void **state)
 	close(rig_open(&r, "d/" HIDDEN_STAGE "/a"));
 }
 
-static void the_writes_that_make_a_staged_file_leave_its_vouch(void **state)
+static void the_writes_that_make_a_staged_file_leave_its_vouch(void **)
 {
-	(void)state;
 	scratch_write("d/" HIDDEN_STAGE "/a", "truth", 0644);
 	vouch("d/" HIDDEN_STAGE "/a");
 	close(rig_open(&r, "d/" HIDDEN_STAGE "/a"));
@@ -164,9 +159,8 @@ static void overwrite(const char *name, const char *text)
 	close(fd);
 }
 
-static void any_other_write_voids_a_vouch(void **state)
+static void any_other_write_voids_a_vouch(void **)
 {
-	(void)state;
 	appear("d/seen");
 	process();
 	vouch("d/seen");
@@ -184,9 +178,8 @@ static void any_other_write_voids_a_vouch(void **state)
 	assert_int_equal(r.dht.drops, 0);
 }
 
-static void a_file_without_a_vouch_is_hashed_soon(void **state)
+static void a_file_without_a_vouch_is_hashed_soon(void **)
 {
-	(void)state;
 	appear("d/a");
 	process();
 	assert_false(r.status.complete);
@@ -194,13 +187,12 @@ static void a_file_without_a_vouch_is_hashed_soon(void **state)
 	assert_in_range(rig_wait(&r, "truth", true), 0, 5 * STEP_MS);
 }
 
-static void a_vouched_file_that_cannot_be_read_is_left_out(void **state)
+static void a_vouched_file_that_cannot_be_read_is_left_out(void **)
 {
 	/* u::rw, u:nobody:-, g::r, m::r, o::r */
 	static const char acl[] = "\2\0\0\0\1\0\6\0\0\0\0\0\2\0\0\0\xfe\xff\0\0\4\0\4\0\0\0\0\0"
 				  "\x10\0\4\0\0\0\0\0\x20\0\4\0\0\0\0\0";
 
-	(void)state;
 	appear("d/denied");
 	appear("d/own");
 	if (geteuid() != 0 || setxattr(scratch_path("d/denied"), "system.posix_acl_access", acl,
@@ -220,9 +212,8 @@ static void a_vouched_file_that_cannot_be_read_is_left_out(void **state)
 	assert_int_equal(r.status.left_out[FOLDERS_UNREADABLE], 2);
 }
 
-static void an_old_event_does_not_lead_through_a_new_link(void **state)
+static void an_old_event_does_not_lead_through_a_new_link(void **)
 {
-	(void)state;
 	appear("d/sub/a");
 	vouch("d/sub/a");
 	assert_int_equal(rename(scratch_path("d/sub"), scratch_path("away")), 0);
@@ -241,9 +232,8 @@ static void fill(const char *folder)
 	}
 }
 
-static void a_folder_goes_without_a_walk_of_all_files(void **state)
+static void a_folder_goes_without_a_walk_of_all_files(void **)
 {
-	(void)state;
 	make_folder("d/sub/below");
 	fill("d/sub/below");
 	fill("d/sub");
@@ -257,9 +247,8 @@ static void a_folder_goes_without_a_walk_of_all_files(void **state)
 	assert_int_equal(tree_walks, 0);
 }
 
-static void equal_files_in_a_stage_do_not_visit_each_other(void **state)
+static void equal_files_in_a_stage_do_not_visit_each_other(void **)
 {
-	(void)state;
 	fill("d/" HIDDEN_STAGE);
 	rig_complete(&r);
 	assert_int_equal(r.status.hashed, MANY);
@@ -270,9 +259,8 @@ static void equal_files_in_a_stage_do_not_visit_each_other(void **state)
 	assert_in_range(hash_walks, 0, 1);
 }
 
-static void the_table_of_inodes_and_the_pause_of_reports_grow_with_the_tree(void **state)
+static void the_table_of_inodes_and_the_pause_of_reports_grow_with_the_tree(void **)
 {
-	(void)state;
 	fill("d");
 	assert_int_equal(symlink("0", scratch_path("d/link")), 0);
 	process();
@@ -287,9 +275,8 @@ static bool is_muted_after_processing(void)
 	return r.folders->muted_ms != 0;
 }
 
-static void only_a_burst_of_events_mutes_inotify(void **state)
+static void only_a_burst_of_events_mutes_inotify(void **)
 {
-	(void)state;
 	fill("d");
 	assert_true(is_muted_after_processing());
 	rig_skip(STEP_MS);

@@ -68,12 +68,11 @@ static void await_table(struct rig *r, const uint8_t sha256[static 32])
 	assert_true(folders_has_table(r->folders, sha256));
 }
 
-static void a_cached_file_gets_its_table(void **state)
+static void a_cached_file_gets_its_table(void **)
 {
 	uint8_t sha256[32];
 	struct rig r;
 
-	(void)state;
 	hash_of_zeros(3 * MIB, sha256);
 	make_cached("d/shard", 3 * MIB, sha256);
 	begin(&r);
@@ -84,12 +83,11 @@ static void a_cached_file_gets_its_table(void **state)
 	rig_end(&r);
 }
 
-static void nothing_waits_for_a_table(void **state)
+static void nothing_waits_for_a_table(void **)
 {
 	uint8_t sha256[32];
 	struct rig r;
 
-	(void)state;
 	sha256_of("endless", sha256);
 	make_cached("d/shard", ENDLESS, sha256);
 	begin(&r);
@@ -155,20 +153,18 @@ static size_t tables_queued(off_t size, size_t copies)
 	return tables_queued_after(0, size, copies);
 }
 
-static void equal_files_are_read_once(void **state)
+static void equal_files_are_read_once(void **)
 {
-	(void)state;
 	assert_int_equal(tables_queued(2 * MIB, 3), 1);
 }
 
 /* The hasher finds the first copy gone before the folders have heard of that. */
-static void another_copy_is_read_if_the_first_has_gone(void **state)
+static void another_copy_is_read_if_the_first_has_gone(void **)
 {
 	uint8_t sha256[32];
 	char name[NAME_MAX + 16];
 	struct rig r;
 
-	(void)state;
 	hash_of_zeros(2 * MIB, sha256);
 	begin_busy(&r, 0, 2 * MIB, 2, sha256);
 	const struct contents *all = &r.folders->contents;
@@ -180,37 +176,33 @@ static void another_copy_is_read_if_the_first_has_gone(void **state)
 	rig_end(&r);
 }
 
-static void a_small_file_is_not_read(void **state)
+static void a_small_file_is_not_read(void **)
 {
-	(void)state;
 	assert_int_equal(tables_queued(2 * MIB - 1, 1), 0);
 }
 
-static void a_file_that_has_its_table_is_not_read(void **state)
+static void a_file_that_has_its_table_is_not_read(void **)
 {
 	static const struct piece_table table = {.size = PIECES_FILE_MIN, .piece = PIECE_MIN};
 	uint8_t sha256[32];
 
-	(void)state;
 	sha256_of("shard", sha256);
 	piece_store_save(scratch_path("hashes.pieces"), sha256, &table);
 	assert_int_equal(tables_queued(2 * MIB, 1), 0);
 }
 
 /* A test for room takes milliseconds, so it is left to the hasher. It would make the folder. */
-static void the_announcement_does_not_wait_for_a_test_for_room(void **state)
+static void the_announcement_does_not_wait_for_a_test_for_room(void **)
 {
-	(void)state;
 	assert_int_equal(tables_queued(2 * MIB, 1), 1);
 	assert_int_equal(access(scratch_path("hashes.pieces"), F_OK), -1);
 }
 
 /* The limit on the size of files stands in for a quota: statvfs() shows neither. */
-static void a_store_has_no_room_beyond_a_quota(void **state)
+static void a_store_has_no_room_beyond_a_quota(void **)
 {
 	struct rlimit before;
 
-	(void)state;
 	assert_true(piece_store_has_room(scratch_path("store")));
 	assert_int_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
 	void (*handler)(int) = signal(SIGXFSZ, SIG_IGN);
@@ -222,12 +214,11 @@ static void a_store_has_no_room_beyond_a_quota(void **state)
 	assert_int_equal(rmdir(scratch_path("store")), 0); /* nothing is left in it */
 }
 
-static void a_wrong_hash_in_the_cache_is_replaced(void **state)
+static void a_wrong_hash_in_the_cache_is_replaced(void **)
 {
 	uint8_t wrong[32], right[32];
 	struct rig r;
 
-	(void)state;
 	sha256_of("wrong", wrong);
 	hash_of_zeros(3 * MIB, right);
 	make_cached("d/shard", 3 * MIB, wrong);
@@ -244,9 +235,8 @@ static void a_wrong_hash_in_the_cache_is_replaced(void **state)
 	rig_end(&r);
 }
 
-static void a_full_queue_takes_no_table(void **state)
+static void a_full_queue_takes_no_table(void **)
 {
-	(void)state;
 	assert_int_equal(tables_queued_after(MISSING_TABLES_MAX, 2 * MIB, 1), 0);
 }
 

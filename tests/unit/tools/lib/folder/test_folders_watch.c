@@ -39,11 +39,10 @@ static void wait_hashed(struct rig *r, size_t count)
 	assert_int_equal(r->status.hashed, count);
 }
 
-static void changes_are_followed(void **state)
+static void changes_are_followed(void **)
 {
 	struct rig r;
 
-	(void)state;
 	begin(&r);
 	scratch_write("d/sub/new", "new", 0600);
 	rig_wait(&r, "new", true);
@@ -62,11 +61,10 @@ static void changes_are_followed(void **state)
 	rig_end(&r);
 }
 
-static void another_name_changes_too(void **state)
+static void another_name_changes_too(void **)
 {
 	struct rig r;
 
-	(void)state;
 	begin(&r);
 	assert_int_equal(link(scratch_path("d/a"), scratch_path("d/sub/other")), 0);
 	wait_hashed(&r, 3);
@@ -102,7 +100,7 @@ static void exchange(struct rig *r, const char *one, const char *other, const ch
 	wait_hashed(r, 2);
 }
 
-static void exchanged_names_stay_shared(void **state)
+static void exchanged_names_stay_shared(void **)
 {
 	static const char *const pairs[][3] = {
 		{"d/a", "d/sub/b", "secret"},
@@ -115,7 +113,6 @@ static void exchanged_names_stay_shared(void **state)
 	};
 	struct rig r;
 
-	(void)state;
 	begin(&r);
 	for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
 		exchange(&r, pairs[i][0], pairs[i][1], pairs[i][2]);
@@ -125,11 +122,10 @@ static void exchanged_names_stay_shared(void **state)
 }
 
 /* A job builds beside the published folder, swaps the two, and may delete the old one at once. */
-static void exchanged_folders_keep_their_hashes(void **state)
+static void exchanged_folders_keep_their_hashes(void **)
 {
 	struct rig r;
 
-	(void)state;
 	begin(&r);
 	assert_int_equal(mkdir(scratch_path("d/built"), 0700), 0);
 	scratch_write("d/built/b", "built", 0600);
@@ -153,11 +149,10 @@ static void exchanged_folders_keep_their_hashes(void **state)
 }
 
 /* The events of these two renames are those of an exchange. */
-static void a_folder_replaces_an_empty_one_and_goes_back(void **state)
+static void a_folder_replaces_an_empty_one_and_goes_back(void **)
 {
 	struct rig r;
 
-	(void)state;
 	assert_int_equal(mkdir(scratch_path("d/empty"), 0700), 0);
 	begin(&r);
 	assert_int_equal(rename(scratch_path("d/sub"), scratch_path("d/empty")), 0);
@@ -169,12 +164,11 @@ static void a_folder_replaces_an_empty_one_and_goes_back(void **state)
 }
 
 /* No file is read again, and the directory is told nothing. */
-static void new_names_change_nothing(void **state)
+static void new_names_change_nothing(void **)
 {
 	struct rig r;
 	char name[32];
 
-	(void)state;
 	begin(&r);
 	size_t puts = r.dht.puts;
 	assert_int_equal(rename(scratch_path("d/a"), scratch_path("d/sub/c")), 0);
@@ -203,11 +197,10 @@ static void new_names_change_nothing(void **state)
 	rig_end(&r);
 }
 
-static void a_file_is_left_alone_until_it_is_closed(void **state)
+static void a_file_is_left_alone_until_it_is_closed(void **)
 {
 	struct rig r;
 
-	(void)state;
 	int before = open(scratch_path("d/before"), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	assert_int_equal(write(before, "part", 4), 4);
 	begin(&r);
@@ -255,12 +248,11 @@ void __wrap_hash_done(void *folders, const struct hash_result *result)
 }
 
 /* Root has the files open, and we are somebody else, as dht-share.service is. */
-static void so_are_files_of_another_user(void **state)
+static void so_are_files_of_another_user(void **)
 {
 	const char *const folders[] = {"", "d", "d/sub"};
 	struct rig r;
 
-	(void)state;
 	if (geteuid() != 0)
 		SKIP("it needs root");
 	for (size_t i = 0; i < COUNT(folders); i++)
@@ -299,11 +291,10 @@ static void so_are_files_of_another_user(void **state)
 }
 
 /* The same, but nothing was written for a minute, and nothing is. */
-static void another_users_old_file_is_not_read_again(void **state)
+static void another_users_old_file_is_not_read_again(void **)
 {
 	struct rig r;
 
-	(void)state;
 	if (geteuid() != 0)
 		SKIP("it needs root");
 	assert_int_equal(chmod(scratch_path("d/a"), 0644), 0);
@@ -321,11 +312,10 @@ static void another_users_old_file_is_not_read_again(void **state)
 	atomic_store(&passed_s, 0);
 }
 
-static void what_another_user_changes_while_it_is_read_is_read_again(void **state)
+static void what_another_user_changes_while_it_is_read_is_read_again(void **)
 {
 	struct rig r;
 
-	(void)state;
 	if (geteuid() != 0)
 		SKIP("it needs root");
 	int fd = open(scratch_path("d/sub/b"), O_RDWR | O_CLOEXEC);
@@ -350,11 +340,10 @@ static void what_another_user_changes_while_it_is_read_is_read_again(void **stat
 }
 
 /* As rsync brings files: private until they are whole. */
-static void only_what_stays_unreadable_is_named(void **state)
+static void only_what_stays_unreadable_is_named(void **)
 {
 	struct rig r;
 
-	(void)state;
 	if (geteuid() != 0)
 		SKIP("it needs root");
 	assert_int_equal(seteuid(NOBODY), 0);
@@ -384,11 +373,10 @@ static void set_mode_as_root(const char *name, mode_t mode)
 	assert_int_equal(seteuid(NOBODY), 0);
 }
 
-static void a_folder_that_cannot_be_searched_is_named(void **state)
+static void a_folder_that_cannot_be_searched_is_named(void **)
 {
 	struct rig r;
 
-	(void)state;
 	if (geteuid() != 0)
 		SKIP("it needs root");
 	set_mode_as_root("d/sub", 0744);
@@ -406,11 +394,10 @@ static void a_folder_that_cannot_be_searched_is_named(void **state)
 	assert_int_equal(seteuid(0), 0);
 }
 
-static void a_link_in_the_place_of_a_folder_is_not_followed(void **state)
+static void a_link_in_the_place_of_a_folder_is_not_followed(void **)
 {
 	struct rig r;
 
-	(void)state;
 	begin(&r);
 	assert_int_equal(rename(scratch_path("d/sub"), scratch_path("away/sub")), 0);
 	assert_int_equal(symlink("../away", scratch_path("d/sub")), 0);
@@ -454,13 +441,12 @@ static void point(const char *link, const char *target)
 }
 
 /* As an update does: ln -sfn r2 current. */
-static void a_link_that_the_user_named_is_followed(void **state)
+static void a_link_that_the_user_named_is_followed(void **)
 {
 	static const char *const named[] = {"current", "current/sub", "current/sub/b"};
 	static const char *const folders[] = {"r1", "r1/sub", "r2", "r2/sub", "r3"};
 	struct rig r;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(folders); i++)
 		assert_int_equal(mkdir(scratch_path(folders[i]), 0700), 0);
 	scratch_write("r1/sub/b", "one", 0600);
@@ -480,11 +466,10 @@ static void a_link_that_the_user_named_is_followed(void **state)
 	}
 }
 
-static void what_a_link_leaves_stays_shared_with_its_folder(void **state)
+static void what_a_link_leaves_stays_shared_with_its_folder(void **)
 {
 	struct rig r;
 
-	(void)state;
 	assert_int_equal(mkdir(scratch_path("all"), 0700), 0);
 	assert_int_equal(mkdir(scratch_path("all/r1"), 0700), 0);
 	assert_int_equal(mkdir(scratch_path("all/r2"), 0700), 0);
@@ -505,12 +490,11 @@ static void what_a_link_leaves_stays_shared_with_its_folder(void **state)
 }
 
 /* Nobody reads the events meanwhile, and there are more than the system keeps. */
-static void an_overflow_loses_nothing(void **state)
+static void an_overflow_loses_nothing(void **)
 {
 	struct rig r;
 	char name[32];
 
-	(void)state;
 	begin(&r);
 	mkdir(scratch_path("d/many"), 0700);
 	rig_run(&r, 100);
@@ -544,12 +528,11 @@ static struct stat vouch(struct rig *r, const char *name, const char *text)
 	return st;
 }
 
-static void files_with_a_vouch_are_not_read(void **state)
+static void files_with_a_vouch_are_not_read(void **)
 {
 	struct rig r;
 	char name[32];
 
-	(void)state;
 	begin(&r);
 	mkdir(scratch_path("d/fetched"), 0700);
 	for (int i = 0; i < 500; i++) {
@@ -568,11 +551,10 @@ static void files_with_a_vouch_are_not_read(void **state)
 	}
 }
 
-static void a_write_ends_a_vouch_that_came_late(void **state)
+static void a_write_ends_a_vouch_that_came_late(void **)
 {
 	struct rig r;
 
-	(void)state;
 	begin(&r);
 	scratch_write("d/late", "old", 0600);
 	rig_wait(&r, "old", true);
@@ -598,12 +580,11 @@ static bool set(const char *path, const char *text)
 }
 
 /* In a namespace for users, where there may be only one watch. This test must be the last one. */
-static void beyond_the_limit_of_watches_it_looks_again(void **state)
+static void beyond_the_limit_of_watches_it_looks_again(void **)
 {
 	char map[32];
 	struct rig r;
 
-	(void)state;
 	snprintf(map, sizeof(map), "0 %u 1", geteuid());
 	if (unshare(CLONE_NEWUSER) != 0 || !set("/proc/self/uid_map", map) ||
 		!set("/proc/sys/user/max_inotify_watches", "1"))

@@ -42,14 +42,13 @@ static size_t count_known(const struct hash_cache *m, const struct known known[s
 	return n;
 }
 
-static void two_processes_keep_each_others_records(void **state)
+static void two_processes_keep_each_others_records(void **)
 {
 	static struct known known[2][MANY];
 	struct hash_cache_item items[MANY];
 	struct hash_cache one, other;
 	const char *path = scratch_path("memory");
 
-	(void)state;
 	assert_true(hash_cache_init(&one, path));
 	assert_true(hash_cache_init(&other, path));
 	make(known[0], items, 0);
@@ -68,13 +67,12 @@ static void two_processes_keep_each_others_records(void **state)
 	hash_cache_fini(&one);
 }
 
-static void a_file_has_one_record_however_often_its_ctime_changes(void **state)
+static void a_file_has_one_record_however_often_its_ctime_changes(void **)
 {
 	static struct known known[MANY];
 	struct hash_cache_item items[MANY];
 	struct hash_cache cache;
 
-	(void)state;
 	assert_true(hash_cache_init(&cache, scratch_path("relinked")));
 	for (uint32_t round = 0; round < 4; round++) {
 		make(known, items, 0);
@@ -88,12 +86,11 @@ static void a_file_has_one_record_however_often_its_ctime_changes(void **state)
 	hash_cache_fini(&cache);
 }
 
-static void one_of_them_waits(void **state)
+static void one_of_them_waits(void **)
 {
 	struct hash_cache m;
 	int lock = open(scratch, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	(void)state;
 	assert_int_equal(flock(lock, LOCK_EX), 0);
 	assert_true(hash_cache_init(&m, scratch_path("memory")));
 	assert_int_equal(hash_cache_save(&m, NULL, 0), EWOULDBLOCK);
@@ -102,7 +99,7 @@ static void one_of_them_waits(void **state)
 }
 
 /* Whatever byte is changed, and wherever the file is cut, it counts as empty and is replaced. */
-static void a_damaged_file_counts_as_empty(void **state)
+static void a_damaged_file_counts_as_empty(void **)
 {
 	static struct known known[MANY];
 	struct hash_cache_item items[MANY];
@@ -111,7 +108,6 @@ static void a_damaged_file_counts_as_empty(void **state)
 	struct stat st;
 	uint8_t byte;
 
-	(void)state;
 	make(known, items, 0);
 	for (unsigned i = 0; i < 30; i++) {
 		assert_true(hash_cache_init(&m, path));
@@ -132,13 +128,12 @@ static void a_damaged_file_counts_as_empty(void **state)
 	}
 }
 
-static void something_else_counts_as_empty(void **state)
+static void something_else_counts_as_empty(void **)
 {
 	struct hash_cache m;
 	const struct hash_cache_key key = {.count = 1};
 	uint8_t sha256[32];
 
-	(void)state;
 	scratch_write("text", "this is a text of a user, and not a cache", 0600);
 	assert_int_equal(mkfifo(scratch_path("fifo"), 0600), 0);
 	assert_int_equal(symlink(scratch_path("text"), scratch_path("link")), 0);
@@ -154,11 +149,10 @@ static void something_else_counts_as_empty(void **state)
 	hash_cache_fini(&m);
 }
 
-static void a_missing_folder_is_an_error(void **state)
+static void a_missing_folder_is_an_error(void **)
 {
 	struct hash_cache m;
 
-	(void)state;
 	assert_true(hash_cache_init(&m, scratch_path("none/memory")));
 	assert_int_equal(hash_cache_save(&m, NULL, 0), ENOENT);
 	hash_cache_fini(&m);
@@ -173,7 +167,7 @@ static struct hash_cache_key key_on(uint32_t device)
 	return hash_cache_key(&stamp, (uint64_t)st.st_size, (struct volume){{5, 6}, device});
 }
 
-static void known_files_on_cloned_disks_are_told_apart(void **state)
+static void known_files_on_cloned_disks_are_told_apart(void **)
 {
 	const struct hash_cache_key one = key_on(1), two = key_on(2), renumbered = key_on(3);
 	uint8_t hashes[2][32] = {{1}, {2}}, found[32];
@@ -181,7 +175,6 @@ static void known_files_on_cloned_disks_are_told_apart(void **state)
 		{two.stamps[0], hashes[1]}, {two.stamps[1], hashes[1]}};
 	struct hash_cache cache;
 
-	(void)state;
 	assert_true(hash_cache_init(&cache, scratch_path("clones")));
 	assert_int_equal(hash_cache_save(&cache, items, 2), 0);
 	assert_int_equal(hash_cache_find(&cache, &renumbered, found), HASH_CACHE_AGING);
@@ -193,13 +186,12 @@ static void known_files_on_cloned_disks_are_told_apart(void **state)
 	hash_cache_fini(&cache);
 }
 
-static void an_expired_record_stays_while_the_owner_may_need_it(void **state)
+static void an_expired_record_stays_while_the_owner_may_need_it(void **)
 {
 	uint64_t record[7] = {0}; /* of the year 1970; the checksum is last */
 	FILE *file = fopen(scratch_path("expired"), "w");
 	struct hash_cache cache;
 
-	(void)state;
 	record[6] = checksum64(record, 6 * sizeof(*record)) ^ UINT64_C(0x6468742073686101);
 	assert_int_equal(fwrite(record, sizeof(record), 1, file), 1);
 	fclose(file);

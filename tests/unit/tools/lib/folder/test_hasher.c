@@ -74,13 +74,12 @@ static unsigned wait_for(struct owner *o, unsigned wanted)
 	return count;
 }
 
-static void small_files_go_before_the_rest_of_a_big_one(void **state)
+static void small_files_go_before_the_rest_of_a_big_one(void **)
 {
 	struct owner o = {.lock = PTHREAD_MUTEX_INITIALIZER};
 	const struct hasher_conf conf = {.next = next, .done = done, .arg = &o, .threads = 1};
 	uint8_t sha256[32];
 
-	(void)state;
 	o.folder = open(scratch, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 	struct hasher *h = hasher_new(&conf);
 	assert_non_null(h);
@@ -97,11 +96,10 @@ static void small_files_go_before_the_rest_of_a_big_one(void **state)
 	close(o.folder);
 }
 
-static bool is_hung(void *arg, const void *file, unsigned age)
+static bool is_hung(void *arg, const void *file, unsigned)
 {
 	const struct owner *o = arg;
 
-	(void)age;
 	return file == names[0] && !o->is_back;
 }
 
@@ -111,13 +109,12 @@ static bool next_if_idle(void *arg, const struct hash_query *query, struct hash_
 	return query->below[0] == UINT64_MAX && next(arg, &(struct hash_query){0}, job);
 }
 
-static void a_file_on_a_hung_mount_stays_paused(void **state)
+static void a_file_on_a_hung_mount_stays_paused(void **)
 {
 	struct owner o = {.lock = PTHREAD_MUTEX_INITIALIZER};
 	const struct hasher_conf conf = {
 		.next = next_if_idle, .is_hung = is_hung, .done = done, .arg = &o, .threads = 1};
 
-	(void)state;
 	o.folder = open(scratch, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 	struct hasher *h = hasher_new(&conf);
 	assert_non_null(h);
@@ -132,12 +129,11 @@ static void a_file_on_a_hung_mount_stays_paused(void **state)
 }
 
 /* It would take an hour to read. */
-static void a_file_that_changes_is_not_read_to_the_end(void **state)
+static void a_file_that_changes_is_not_read_to_the_end(void **)
 {
 	struct owner o = {.lock = PTHREAD_MUTEX_INITIALIZER};
 	const struct hasher_conf conf = {.next = next, .done = done, .arg = &o, .threads = 1};
 
-	(void)state;
 	assert_int_equal(truncate(scratch_path("big"), (off_t)(BIG << 15)), 0);
 	o.folder = open(scratch, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 	struct hasher *h = hasher_new(&conf);
@@ -151,12 +147,11 @@ static void a_file_that_changes_is_not_read_to_the_end(void **state)
 	close(o.folder);
 }
 
-static void a_big_file_does_not_hold_up_the_end(void **state)
+static void a_big_file_does_not_hold_up_the_end(void **)
 {
 	struct owner o = {.lock = PTHREAD_MUTEX_INITIALIZER};
 	const struct hasher_conf conf = {.next = next, .done = done, .arg = &o, .threads = 1};
 
-	(void)state;
 	assert_int_equal(truncate(scratch_path("big"), (off_t)(BIG << 15)), 0);
 	o.folder = open(scratch, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 	struct hasher *h = hasher_new(&conf);
@@ -165,12 +160,11 @@ static void a_big_file_does_not_hold_up_the_end(void **state)
 	close(o.folder);
 }
 
-static void only_the_whole_file_is_confirmed(void **state)
+static void only_the_whole_file_is_confirmed(void **)
 {
 	uint8_t sha256[32];
 	struct sha256_ctx hash;
 
-	(void)state;
 	sha256_init(&hash);
 	sha256_update(&hash, 5, (const uint8_t *)"small");
 	sha256_result(&hash, sha256);

@@ -142,9 +142,8 @@ bool __wrap_beneath_is_cached(int fd, uint64_t offset)
 	return files_by_fd[fd] && offset < files_by_fd[fd]->advised;
 }
 
-int __wrap_fstatfs(int fd, struct statfs *fs)
+int __wrap_fstatfs(int, struct statfs *fs)
 {
-	(void)fd;
 	*fs = (struct statfs){.f_type = bed.fs_type};
 	return 0;
 }
@@ -164,18 +163,16 @@ void *__wrap_sha256_lanes_end(struct sha256_lanes *l, struct sha256_ctx *state)
 	return __real_sha256_lanes_end(l, state);
 }
 
-int __wrap_sched_getaffinity(pid_t pid, size_t size, cpu_set_t *set)
+int __wrap_sched_getaffinity(pid_t, size_t size, cpu_set_t *set)
 {
-	(void)pid;
 	memset(set, 0, size);
 	for (unsigned i = 0; i < bed.cpus; i++)
 		CPU_SET(i, set);
 	return 0;
 }
 
-unsigned __wrap_own_cpus_in(const char *root, unsigned machine)
+unsigned __wrap_own_cpus_in(const char *, unsigned machine)
 {
-	(void)root;
 	return MIN(machine, bed.quota);
 }
 
@@ -191,9 +188,8 @@ void __wrap_thread_lower_priority(void)
 
 /* ---- The owner ---- */
 
-static bool next(void *arg, const struct hash_query *query, struct hash_job *job)
+static bool next(void *, const struct hash_query *query, struct hash_job *job)
 {
-	(void)arg;
 	for (struct file *f = bed.files; f < bed.files + bed.count; f++)
 		if (!f->is_given && bed.read >= f->held_for && f->size < query->below[f->age] &&
 			!query->is_taken[f->mount]) {
@@ -223,11 +219,10 @@ static int open_file(const struct hash_job *job, struct stat *st)
 	return fd;
 }
 
-static void done(void *arg, const struct hash_result *result)
+static void done(void *, const struct hash_result *result)
 {
 	struct file *f = result->file;
 
-	(void)arg;
 	f->result = *result;
 	f->ended = bed.read;
 	if (bed.threads == 0 && f->fd >= 0)
@@ -258,9 +253,8 @@ static void add_files(size_t count, uint64_t size)
 }
 
 /* Takes the path with the most lanes. */
-static int begin(void **state)
+static int begin(void **)
 {
-	(void)state;
 	bed = (struct bed){0};
 	(void)(sha256_use(SHA256_BY_AVX2) || sha256_use(SHA256_BY_SHA));
 	return 0;
@@ -302,12 +296,11 @@ static void check_result(const struct file *f, const char *tables)
 	free(saved);
 }
 
-static void each_path_agrees_with_nettle_whatever_happens_in_other_lanes(void **state)
+static void each_path_agrees_with_nettle_whatever_happens_in_other_lanes(void **)
 {
 	struct hasher_conf conf = plain;
 	char tables[PATH_MAX];
 
-	(void)state;
 	rng_init(&rng, test_seed());
 	for (size_t i = 0; i < sizeof(bytes); i++)
 		bytes[i] = (uint8_t)rng_below(&rng, 256);
@@ -334,21 +327,19 @@ static void each_path_agrees_with_nettle_whatever_happens_in_other_lanes(void **
 
 /* ---- Who shares the lanes ---- */
 
-static void equal_files_fill_all_lanes(void **state)
+static void equal_files_fill_all_lanes(void **)
 {
-	(void)state;
 	add_files(SHA256_LANES_MAX + 1, MIB);
 	hasher_run_here(&plain);
 	assert_int_equal(bed.done, bed.count);
 	assert_int_equal(bed.most_lanes, sha256_lanes_count());
 }
 
-static void a_low_limit_on_open_files_leaves_lanes_free(void **state)
+static void a_low_limit_on_open_files_leaves_lanes_free(void **)
 {
 	struct rlimit before;
 	int first_free = dup(STDERR_FILENO);
 
-	(void)state;
 	close(first_free);
 	add_files(SHA256_LANES_MAX, MIB);
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
@@ -372,33 +363,29 @@ static void goes_before_large_files(struct file *f, unsigned their_age)
 	assert_int_equal(f->last_read - f->first_read, f->size);
 }
 
-static void a_small_file_does_not_share_the_lanes_with_large_ones(void **state)
+static void a_small_file_does_not_share_the_lanes_with_large_ones(void **)
 {
-	(void)state;
 	goes_before_large_files(add_file(300 * KIB, NULL), 0);
 }
 
-static void a_new_file_does_not_share_the_lanes_with_old_ones(void **state)
+static void a_new_file_does_not_share_the_lanes_with_old_ones(void **)
 {
-	(void)state;
 	goes_before_large_files(add_file(4 * MIB, NULL), 1);
 }
 
 /* The file is large enough to last for the turns in which older files go first. */
-static void a_table_gets_no_turn_while_another_file_waits(void **state)
+static void a_table_gets_no_turn_while_another_file_waits(void **)
 {
 	struct file *f = add_file(160 * MIB, NULL);
 
-	(void)state;
 	f->age = HASHER_AGES - 1;
 	goes_before_large_files(f, HASHER_FOR_TABLE);
 }
 
-static void a_table_is_given_up_only_if_its_file_is_written_or_deleted(void **state)
+static void a_table_is_given_up_only_if_its_file_is_written_or_deleted(void **)
 {
 	static const enum mishap mishaps[] = {IS_LINKED, IS_WRITTEN, IS_DELETED};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(mishaps); i++) {
 		struct file *f = add_file(2 * MIB, NULL);
 		f->age = HASHER_FOR_TABLE;
@@ -408,9 +395,8 @@ static void a_table_is_given_up_only_if_its_file_is_written_or_deleted(void **st
 	}
 }
 
-static void no_file_waits_in_a_lane_while_a_remote_file_is_read(void **state)
+static void no_file_waits_in_a_lane_while_a_remote_file_is_read(void **)
 {
-	(void)state;
 	add_file(MIB, NULL);
 	add_file(MIB, NULL)->is_remote = true;
 	bed.files[1].held_for = MIB / 4;
@@ -419,20 +405,18 @@ static void no_file_waits_in_a_lane_while_a_remote_file_is_read(void **state)
 	assert_int_equal(bed.most_lanes, 1);
 }
 
-static void a_remote_file_does_not_slow_a_smaller_file(void **state)
+static void a_remote_file_does_not_slow_a_smaller_file(void **)
 {
 	struct file *local = add_file(MIB, NULL);
 
-	(void)state;
 	local->held_for = MIB;
 	add_file(8 * MIB, NULL)->is_remote = true;
 	hasher_run_here(&plain);
 	assert_int_equal(local->last_read - local->first_read, local->size);
 }
 
-static void files_that_are_read_in_turn_are_read_ahead(void **state)
+static void files_that_are_read_in_turn_are_read_ahead(void **)
 {
-	(void)state;
 	if (sha256_lanes_count() == 1)
 		SKIP("this CPU has no lanes");
 	add_files(2, 16 * MIB);
@@ -442,9 +426,8 @@ static void files_that_are_read_in_turn_are_read_ahead(void **state)
 		assert_in_range(bed.files[i].advised - bed.files[i].at, 4 * MIB, 8 * MIB);
 }
 
-static void all_files_together_are_read_ahead_by_a_sixteenth_of_the_memory(void **state)
+static void all_files_together_are_read_ahead_by_a_sixteenth_of_the_memory(void **)
 {
-	(void)state;
 	bed.memory = 64 * MIB;
 	add_files(2, 16 * MIB);
 	bed.files[0].mishap = bed.files[1].mishap = FAILS;
@@ -453,11 +436,10 @@ static void all_files_together_are_read_ahead_by_a_sixteenth_of_the_memory(void 
 		assert_true(bed.files[i].advised <= bed.files[i].at + 2 * MIB);
 }
 
-static void a_paused_table_does_not_keep_a_deleted_file_open(void **state)
+static void a_paused_table_does_not_keep_a_deleted_file_open(void **)
 {
 	struct file *old = add_file(64 * MIB, NULL), *new = add_file(32 * MIB, NULL);
 
-	(void)state;
 	old->age = HASHER_FOR_TABLE;
 	new->held_for = MIB;
 	new->replaces = old;
@@ -466,9 +448,8 @@ static void a_paused_table_does_not_keep_a_deleted_file_open(void **state)
 	assert_true(old->ended < new->size / 2);
 }
 
-static void no_file_waits_in_a_lane_while_another_disk_is_read(void **state)
+static void no_file_waits_in_a_lane_while_another_disk_is_read(void **)
 {
-	(void)state;
 	add_files(2, MIB);
 	bed.files[1].disk = 1;
 	bed.files[1].held_for = MIB / 4;
@@ -477,12 +458,11 @@ static void no_file_waits_in_a_lane_while_another_disk_is_read(void **state)
 	assert_int_equal(bed.most_lanes, 1);
 }
 
-static void a_file_is_not_read_if_its_table_cannot_be_saved(void **state)
+static void a_file_is_not_read_if_its_table_cannot_be_saved(void **)
 {
 	struct file *known = add_file(2 * MIB, NULL), *new = add_file(2 * MIB, NULL);
 	struct hasher_conf conf = plain;
 
-	(void)state;
 	known->age = HASHER_FOR_TABLE;
 	conf.tables = "/dev/null/tables";
 	hasher_run_here(&conf);
@@ -500,12 +480,11 @@ static void *run_here(void *arg)
 }
 
 /* With glibc, ulimit -s also limits the stack of each thread. */
-static void a_small_stack_is_enough(void **state)
+static void a_small_stack_is_enough(void **)
 {
 	pthread_attr_t small;
 	pthread_t thread;
 
-	(void)state;
 	add_files(SHA256_LANES_MAX, MIB);
 	pthread_attr_init(&small);
 	assert_int_equal(pthread_attr_setstacksize(&small, 256 * KIB), 0);
@@ -544,9 +523,8 @@ static void wait_for_shares(size_t done_count, size_t each)
 	assert_true(is_even);
 }
 
-static void two_threads_share_the_files_evenly(void **state)
+static void two_threads_share_the_files_evenly(void **)
 {
-	(void)state;
 	add_files(MAX(sha256_lanes_count(), 2), ENDLESS);
 	struct hasher *h = start_two_threads();
 	wait_for_shares(0, bed.count / 2);
@@ -555,9 +533,8 @@ static void two_threads_share_the_files_evenly(void **state)
 }
 
 /* The first thread to start gets the first file. The other thread may take two files then. */
-static void a_thread_that_has_finished_takes_over_a_file(void **state)
+static void a_thread_that_has_finished_takes_over_a_file(void **)
 {
-	(void)state;
 	add_file(32 * MIB, NULL);
 	add_files(2, ENDLESS);
 	struct hasher *h = start_two_threads();
@@ -565,9 +542,8 @@ static void a_thread_that_has_finished_takes_over_a_file(void **state)
 	hasher_join(h);
 }
 
-static void threads_read_one_file_of_a_fuse_mount_at_a_time(void **state)
+static void threads_read_one_file_of_a_fuse_mount_at_a_time(void **)
 {
-	(void)state;
 	bed.fs_type = 0x65735546; /* FUSE */
 	add_files(4, 16 * MIB);
 	struct hasher *h = start_two_threads();
@@ -578,11 +554,10 @@ static void threads_read_one_file_of_a_fuse_mount_at_a_time(void **state)
 		assert_int_equal(bed.files[i].result.bytes_read, 16 * MIB);
 }
 
-static void no_thread_resumes_a_file_on_a_mount_that_another_thread_reads(void **state)
+static void no_thread_resumes_a_file_on_a_mount_that_another_thread_reads(void **)
 {
 	struct file *large = add_file(ENDLESS, NULL), *small = add_file(64 * MIB, NULL);
 
-	(void)state;
 	large->is_remote = small->is_remote = true;
 	large->mount = small->mount = 1;
 	struct hasher *h = start_two_threads();
@@ -591,9 +566,8 @@ static void no_thread_resumes_a_file_on_a_mount_that_another_thread_reads(void *
 	assert_in_range(bed.switches, 2, 3); /* to the large file, to the small one, and back */
 }
 
-static void each_thread_reads_one_file_of_another_network_mount(void **state)
+static void each_thread_reads_one_file_of_another_network_mount(void **)
 {
-	(void)state;
 	bed.fs_type = NFS_SUPER_MAGIC;
 	add_files(4, ENDLESS);
 	struct hasher *h = start_two_threads();
@@ -603,12 +577,11 @@ static void each_thread_reads_one_file_of_another_network_mount(void **state)
 }
 
 /* The one thread is blocked while it opens the first file. */
-static void a_spare_thread_works_only_while_a_mount_hangs(void **state)
+static void a_spare_thread_works_only_while_a_mount_hangs(void **)
 {
 	struct file *blocked = add_file(0, NULL), *other = add_file(ENDLESS, NULL);
 	struct hasher_conf conf = plain;
 
-	(void)state;
 	conf.threads = bed.threads = 1;
 	blocked->is_blocked = true;
 	blocked->mount = other->mount = 1;
@@ -623,13 +596,12 @@ static void a_spare_thread_works_only_while_a_mount_hangs(void **state)
 	hasher_join(h);
 }
 
-static void a_service_has_up_to_four_threads_at_low_priority(void **state)
+static void a_service_has_up_to_four_threads_at_low_priority(void **)
 {
 	static const struct {
 		unsigned cpus, quota, threads;
 	} cases[] = {{1, 64, 1}, {3, 64, 3}, {64, 64, 4}, {64, 2, 2}};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		bed = (struct bed){.cpus = cases[i].cpus, .quota = cases[i].quota};
 		hasher_join(hasher_new(&plain));
@@ -637,9 +609,8 @@ static void a_service_has_up_to_four_threads_at_low_priority(void **state)
 	}
 }
 
-static void a_cpu_quota_limits_the_cpus_of_all_callers(void **state)
+static void a_cpu_quota_limits_the_cpus_of_all_callers(void **)
 {
-	(void)state;
 	bed = (struct bed){.cpus = 64, .quota = 6};
 	assert_int_equal(hasher_cpus(), 6);
 	bed = (struct bed){.cpus = 3, .quota = 6};

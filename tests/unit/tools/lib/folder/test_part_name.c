@@ -10,7 +10,7 @@
 static const uint8_t sha256[32] = {0xab, [31] = 0xcd};
 
 /* Other versions of dht find these names on the disk. */
-static void names_are_written_and_read(void **state)
+static void names_are_written_and_read(void **)
 {
 	static const struct {
 		enum part_kind kind;
@@ -22,7 +22,6 @@ static void names_are_written_and_read(void **state)
 		{PART_INDEX, 0, "a.b/" HEX ".index.part"}};
 	char path[PART_NAME_MAX];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		enum part_kind kind = cases[i].kind;
 		size_t len = strlen(cases[i].path), number = cases[i].number;
@@ -38,12 +37,11 @@ static void names_are_written_and_read(void **state)
 	}
 }
 
-static void other_names_are_not_ours(void **state)
+static void other_names_are_not_ours(void **)
 {
 	static const char *const names[] = {"", ".part", "a.part", HEX, HEX ".", HEX "0.part",
 		HEX ".part.1", HEX ".part/a", HEX "part"};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		assert_int_equal(part_name_parse(names[i], NULL), PART_NONE);
 	assert_int_equal(part_name_parse(HEX ".newer.part", NULL), PART_FOREIGN);

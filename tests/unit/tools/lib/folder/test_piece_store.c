@@ -38,11 +38,10 @@ static bool loads(const uint8_t *sha256)
 	return true;
 }
 
-static void a_corrupt_or_misnamed_table_is_none(void **state)
+static void a_corrupt_or_misnamed_table_is_none(void **)
 {
 	char first[128];
 
-	(void)state;
 	assert_false(piece_store_has(store, one) || loads(one) || piece_store_has(NULL, one));
 	piece_store_save(store, one, &table);
 	assert_true(piece_store_has(store, one) && loads(one));
@@ -81,16 +80,14 @@ static void only_tables_that_nobody_needs_expire(void **state)
 	assert_true(loads(one) && !loads(two));
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-	(void)state;
 	strcpy(store, "/tmp/dht-pieces-XXXXXX");
 	return mkdtemp(store) ? rmdir(store) : -1;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-	(void)state;
 	unlink(path_of(one));
 	unlink(path_of(two));
 	return rmdir(store);

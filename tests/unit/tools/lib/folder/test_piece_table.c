@@ -33,12 +33,11 @@ static bool fits(const struct piece_table *t, size_t piece, const uint8_t sha256
 	return piece_table_fits(t, piece, &state, sha256);
 }
 
-static void each_piece_is_verified_alone(void **state)
+static void each_piece_is_verified_alone(void **)
 {
 	static const size_t sizes[] = {0, 100, PIECE_MIN, 2 * PIECE_MIN + 1, SIZE};
 	uint8_t sha256[32];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
 		make(sizes[i], 100003, sha256);
 		assert_true(
@@ -54,11 +53,10 @@ static void each_piece_is_verified_alone(void **state)
 }
 
 /* The hasher notes an empty block at the end of a file, also of one that has shrunk to nothing. */
-static void an_empty_block_ends_no_piece(void **state)
+static void an_empty_block_ends_no_piece(void **)
 {
 	struct sha256_ctx other;
 
-	(void)state;
 	piece_table_init(&made);
 	piece_table_add(&made, file, PIECE_MIN);
 	decoded = made;
@@ -67,11 +65,10 @@ static void an_empty_block_ends_no_piece(void **state)
 	assert_memory_equal(made.values[0], decoded.values[0], sizeof(made.values[0]));
 }
 
-static void hashing_goes_on_after_a_rewind(void **state)
+static void hashing_goes_on_after_a_rewind(void **)
 {
 	uint8_t sha256[32], again[32];
 
-	(void)state;
 	make(SIZE, SIZE, sha256);
 	piece_table_rewind(&made, 2 * PIECE_MIN + 7);
 	assert_int_equal(made.size, 2 * PIECE_MIN);
@@ -81,12 +78,11 @@ static void hashing_goes_on_after_a_rewind(void **state)
 }
 
 /* Real pieces would take 4 GiB. */
-static void pieces_grow_with_the_file(void **state)
+static void pieces_grow_with_the_file(void **)
 {
 	const size_t size = 64 * 5 * PIECES_MAX + 9;
 	uint8_t sha256[32];
 
-	(void)state;
 	make(size, size, sha256);
 	piece_table_init(&made);
 	made.piece = 64;
@@ -98,12 +94,11 @@ static void pieces_grow_with_the_file(void **state)
 	assert_int_equal(made.piece, PIECE_MIN);
 }
 
-static void the_encoding(void **state)
+static void the_encoding(void **)
 {
 	static const uint8_t start[] = "dhtpcs1\x14\0\0\0\0\0\x10\0\x01";
 	uint8_t sha256[32];
 
-	(void)state;
 	make(PIECE_MIN + 1, PIECE_MIN, sha256);
 	size_t len = piece_table_encode(&made, encoded);
 	assert_int_equal(len, PIECE_TABLE_HEADER + 32);

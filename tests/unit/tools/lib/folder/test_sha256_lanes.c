@@ -111,21 +111,18 @@ static void check_any_lengths(void)
 	}
 }
 
-static void one_stream_agrees_with_nettle(void **state)
+static void one_stream_agrees_with_nettle(void **)
 {
-	(void)state;
 	on_each_path(check_one_stream);
 }
 
-static void lanes_of_equal_length_agree_with_nettle(void **state)
+static void lanes_of_equal_length_agree_with_nettle(void **)
 {
-	(void)state;
 	on_each_path(check_equal_lengths);
 }
 
-static void lanes_that_are_filled_again_agree_with_nettle(void **state)
+static void lanes_that_are_filled_again_agree_with_nettle(void **)
 {
-	(void)state;
 	on_each_path(check_any_lengths);
 }
 

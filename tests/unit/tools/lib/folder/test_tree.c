@@ -17,13 +17,12 @@ static size_t children(const struct entry *folder)
 	return count;
 }
 
-static void entries_are_found_by_their_folder_and_name(void **state)
+static void entries_are_found_by_their_folder_and_name(void **)
 {
 	struct tree t;
 	struct entry *root, *a, *b;
 	char name[16];
 
-	(void)state;
 	assert_true(tree_init(&t));
 	root = tree_add(&t, NULL, "/srv", ENTRY_FOLDER);
 	a = tree_add(&t, root, "a", ENTRY_FOLDER);
@@ -46,12 +45,11 @@ static void entries_are_found_by_their_folder_and_name(void **state)
 	tree_fini(&t);
 }
 
-static void paths_are_made_of_names(void **state)
+static void paths_are_made_of_names(void **)
 {
 	struct tree t;
 	char path[PATH_MAX];
 
-	(void)state;
 	assert_true(tree_init(&t));
 	struct entry *root = tree_add(&t, NULL, "models/", ENTRY_FOLDER);
 	struct entry *sub = tree_add(&t, root, "su\nb", ENTRY_FOLDER);
@@ -66,13 +64,12 @@ static void paths_are_made_of_names(void **state)
 	tree_fini(&t);
 }
 
-static void a_path_that_is_too_long_is_refused(void **state)
+static void a_path_that_is_too_long_is_refused(void **)
 {
 	struct tree t;
 	struct entry *e = NULL;
 	char path[PATH_MAX], name[256];
 
-	(void)state;
 	memset(name, 'n', 255);
 	name[255] = '\0';
 	assert_true(tree_init(&t));

@@ -31,9 +31,8 @@ static void refuses(const char *line, const char *named)
 	assert_string_equal(copy, named);
 }
 
-static void lists_of_checksums(void **state)
+static void lists_of_checksums(void **)
 {
-	(void)state;
 	reads(HEX, HEX);
 	reads(HEX "  a file", HEX);
 	reads(HEX " *a file\r\n", HEX);
@@ -50,9 +49,8 @@ static void lists_of_checksums(void **state)
 	reads("sha256-" B64 " file", HEX);
 }
 
-static void from_spreadsheets(void **state)
+static void from_spreadsheets(void **)
 {
-	(void)state;
 	reads("\"" HEX "\",\"a file\"", HEX);
 	reads(HEX ";file;", HEX);
 	reads("\"" HEX "  a file\"", HEX);
@@ -60,12 +58,11 @@ static void from_spreadsheets(void **state)
 	reads("\"SHA256\",\"" HEX "\",\"C:\\file\"", HEX);
 }
 
-static void nothing_and_nonsense(void **state)
+static void nothing_and_nonsense(void **)
 {
 	static const char *const empty[] = {"", " \t", "# a comment", "\r\n", ",,,"};
 	char copy[32];
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(empty) / sizeof(empty[0]); i++) {
 		snprintf(copy, sizeof(copy), "%s", empty[i]);
 		assert_int_equal(hashline_read(copy, NULL, 0), 0);

@@ -40,11 +40,10 @@ static void assert_lines(
 	close(ends[0]);
 }
 
-static void a_line_comes_as_soon_as_it_has_ended(void **state)
+static void a_line_comes_as_soon_as_it_has_ended(void **)
 {
 	static const char zeros[] = "aa\0b\nb\0";
 
-	(void)state;
 	for (size_t piece = 1; piece < 12; piece++) {
 		assert_lines("aa\n\nbb\ncc", 9, piece, "aa||bb|", "cc|");
 		assert_lines("aa\r\n\r\nbb\r\n", 10, piece, "aa||bb|", "");
@@ -53,11 +52,10 @@ static void a_line_comes_as_soon_as_it_has_ended(void **state)
 	}
 }
 
-static void a_long_line_is_left_out(void **state)
+static void a_long_line_is_left_out(void **)
 {
 	static char text[3 * LINES_BUFFER];
 
-	(void)state;
 	for (size_t len = LINES_LEN_MAX; len < sizeof(text) - 8; len *= 3) {
 		memset(text, 'a', len);
 		strcpy(text + len, "\nbb\n");

@@ -5,7 +5,7 @@
 
 #include "list/pattern.h"
 
-static void each_pattern_names_only_its_paths(void **state)
+static void each_pattern_names_only_its_paths(void **)
 {
 	static const struct {
 		const char *pattern, *named, *other;
@@ -30,27 +30,24 @@ static void each_pattern_names_only_its_paths(void **state)
 		{"a**b", "x/a-b", "a/b"},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		if (!pattern_matches(cases[i].pattern, cases[i].named, false) ||
 			pattern_matches(cases[i].pattern, cases[i].other, false))
 			fail_msg("the pattern %s", cases[i].pattern);
 }
 
-static void a_slash_at_the_end_asks_for_a_folder(void **state)
+static void a_slash_at_the_end_asks_for_a_folder(void **)
 {
-	(void)state;
 	assert_true(pattern_matches("**/tmp/", "a/tmp", true));
 	assert_false(pattern_matches("**/tmp/", "a/tmp", false));
 	assert_true(pattern_matches("tmp/", "a/tmp", true));
 }
 
 /* This would not end if each star tried each length. */
-static void many_stars_are_fast(void **state)
+static void many_stars_are_fast(void **)
 {
 	char pattern[400] = "/", path[1000] = "";
 
-	(void)state;
 	for (int i = 0; i < 60; i++)
 		strcat(pattern, "**a*a");
 	for (int i = 0; i < 100; i++)

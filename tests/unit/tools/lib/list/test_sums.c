@@ -23,7 +23,7 @@ static int read_text(struct sums *s, const char *text, struct fault *f)
 	return status;
 }
 
-static void each_form_gives_its_name(void **state)
+static void each_form_gives_its_name(void **)
 {
 	static const char *const cases[][2] = {{HEX "  a b", "a b"}, {HEX " *a", "a"},
 		{HEX " a", "a"}, {HEX "\ta", "a"}, {HEX "  *a", "*a"}, {HEX " (1) = 2", "(1) = 2"},
@@ -42,7 +42,6 @@ static void each_form_gives_its_name(void **state)
 		{"# dht index 1\n\\" HEX "  a\\n\n", "a\n"},
 		{"# folder x\n# file 1\n" HEX "  ..a", "..a"}};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct sums s = {0};
 		struct fault f = {0};
@@ -55,7 +54,7 @@ static void each_form_gives_its_name(void **state)
 	}
 }
 
-static void flaws_are_named(void **state)
+static void flaws_are_named(void **)
 {
 	static const char *const cases[][2] = {{"", "names no file"}, {"abcd  a", "no SHA-256"},
 		{"BLAKE2s (a) = " HEX, "no SHA-256"}, {"SHA3-256(a)= " HEX, "no SHA-256"},
@@ -80,7 +79,6 @@ static void flaws_are_named(void **state)
 		{"# dht index 1\n" HEX "  b/c\n" HEX "  a\n" HEX "  b\n", "below 'b'"},
 		{"# dht index 1\n" HEX "  a", "within a line"}};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct sums s = {0};
 		struct fault f = {0};
@@ -90,14 +88,13 @@ static void flaws_are_named(void **state)
 	}
 }
 
-static void a_column_counts_only_if_all_lines_have_it(void **state)
+static void a_column_counts_only_if_all_lines_have_it(void **)
 {
 	static const char *const cases[][3] = {{HEX "   a \n" HEX "  b", " a ", "b"},
 		{HEX " Ua\n" HEX " b", "Ua", "b"}, {HEX " * a\n" HEX " *b", " a", "b"},
 		{HEX " * a\n" HEX " - b", "a", "b"}, {HEX "    9 a\n" HEX " 1000 b", "a", "b"},
 		{"# dht index 1\n" HEX "   a\n" HEX "   b\n", " a", " b"}};
 
-	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		struct sums s = {0};
 		assert_int_equal(read_text(&s, cases[i][0], &(struct fault){0}), 0);
@@ -107,11 +104,10 @@ static void a_column_counts_only_if_all_lines_have_it(void **state)
 	}
 }
 
-static void a_signed_index_keeps_its_links_and_what_is_private(void **state)
+static void a_signed_index_keeps_its_links_and_what_is_private(void **)
 {
 	struct sums s = {0};
 
-	(void)state;
 	assert_int_equal(read_text(&s,
 				 SIGNED "# dht index 1\n# private to group\n# folder a\n# private\n"
 					"# file 0\n" HEX "  a/b\n# link c -> a\n" SIGNATURE,
@@ -125,13 +121,12 @@ static void a_signed_index_keeps_its_links_and_what_is_private(void **state)
 	sums_free(&s);
 }
 
-static void the_start_shows_what_is_no_list(void **state)
+static void the_start_shows_what_is_no_list(void **)
 {
 	static const char list[] = HEX "  a\n" HEX "  b\ne3b0", zero_ended[] = HEX "  a\0e3";
 	static const char model[] = "GGUF\3\0\0\0", json[] = "{\n \"a\": 1,\n";
 	static char data[2 * 16384];
 
-	(void)state;
 	assert_true(sums_begins_well(list, sizeof(list) - 1));
 	assert_true(sums_begins_well(zero_ended, sizeof(zero_ended) - 1));
 	assert_false(sums_begins_well(model, sizeof(model) - 1));
@@ -141,9 +136,8 @@ static void the_start_shows_what_is_no_list(void **state)
 	assert_false(sums_begins_well(data, sizeof(data)));
 }
 
-static void links_stay_inside(void **state)
+static void links_stay_inside(void **)
 {
-	(void)state;
 	assert_true(sums_stays_inside("a", "."));
 	assert_true(sums_stays_inside("a/b/c", "./../..//d/e"));
 	assert_true(sums_stays_inside("a", "..."));

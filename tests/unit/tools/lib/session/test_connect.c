@@ -12,7 +12,7 @@
 #define ANYWHERE "is dhtd running there, and do firewalls let UDP through?"
 #define HERE     "is dhtd running, and on this address? dhtctl status"
 
-static void errors_become_an_exit_status(void **state)
+static void errors_become_an_exit_status(void **)
 {
 	static const struct {
 		int error, exit;
@@ -32,7 +32,6 @@ static void errors_become_an_exit_status(void **state)
 		{-999, EXIT_FAILED},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct session s = {0};
 
@@ -41,7 +40,7 @@ static void errors_become_an_exit_status(void **state)
 	}
 }
 
-static void the_server_is_named_with_its_port(void **state)
+static void the_server_is_named_with_its_port(void **)
 {
 	/* Without any setting, the hint depends on whether the service has ever run here. */
 	const char *unset = access("/run/dht", F_OK) == 0 ? HERE
@@ -57,7 +56,6 @@ static void the_server_is_named_with_its_port(void **state)
 		{"a,b:7, [::1]:7", "none of a, b:7, [::1]:7 can be reached", ANYWHERE},
 	};
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		struct session s = {.settings.server = cases[i].server};
 
@@ -67,22 +65,20 @@ static void the_server_is_named_with_its_port(void **state)
 	}
 }
 
-static void silence_is_named_with_its_length(void **state)
+static void silence_is_named_with_its_length(void **)
 {
 	struct session s = {.settings.server = "192.0.2.7"};
 
-	(void)state;
 	assert_int_equal(connect_silence(&s, 2000), EXIT_NO_ANSWER);
 	assert_string_equal(s.console.fault.code, "noAnswer");
 	assert_string_equal(s.console.fault.message, "192.0.2.7:8470 did not answer within 2.00 s");
 }
 
-static void all_of_several_are_named(void **state)
+static void all_of_several_are_named(void **)
 {
 	char many[600];
 	struct session s = {.settings.server = "a,b"};
 
-	(void)state;
 	connect_fault(&s, DHT_ERR_TIMEOUT);
 	assert_string_equal(s.console.fault.message, "none of a, b answers");
 	s.console.fault = (struct fault){0};
@@ -97,14 +93,13 @@ static void all_of_several_are_named(void **state)
 	assert_non_null(strstr(s.console.fault.message, " answers"));
 }
 
-static void options_come_from_settings(void **state)
+static void options_come_from_settings(void **)
 {
 	struct session s = {
 		.settings = {.server = "a", .timeout_ms = 7, .tries = 8}, .flags.base = true};
 	struct dht_options options;
 	struct named_key key;
 
-	(void)state;
 	assert_int_equal(connect_options(&s, &key, &options), 0);
 	assert_string_equal(options.servers, "a");
 	assert_int_equal(options.timeout_ms, 7);
@@ -114,13 +109,12 @@ static void options_come_from_settings(void **state)
 	assert_null(options.key_name);
 }
 
-static void a_key_is_read(void **state)
+static void a_key_is_read(void **)
 {
 	struct session s = {0};
 	struct dht_options options;
 	struct named_key key;
 
-	(void)state;
 	s.settings.key_file = scratch_write("key", "lab \t" KEY " \n", 0600);
 	assert_int_equal(connect_options(&s, &key, &options), 0);
 	assert_string_equal(options.key_name, "lab");
@@ -128,14 +122,13 @@ static void a_key_is_read(void **state)
 		assert_int_equal(options.key[i], i);
 }
 
-static void what_is_no_key_is_refused(void **state)
+static void what_is_no_key_is_refused(void **)
 {
 	static const char *const bad[] = {KEY "\n", "lab\n", "lab " KEY "00\n", "lab 00\n",
 		" " KEY "\n", "lab x" KEY "\n", "lab sha256:" KEY "\n"};
 	struct dht_options options;
 	struct named_key key;
 
-	(void)state;
 	for (size_t i = 0; i < COUNT(bad); i++) {
 		struct session s = {0};
 
@@ -146,13 +139,12 @@ static void what_is_no_key_is_refused(void **state)
 }
 
 /* libdht's limit. A longer name is a wrong key name, not a server that cannot be asked. */
-static void a_name_has_64_bytes_at_most(void **state)
+static void a_name_has_64_bytes_at_most(void **)
 {
 	char line[200], name[66];
 	struct dht_options options;
 	struct named_key key;
 
-	(void)state;
 	memset(name, 'n', sizeof(name) - 1);
 	name[sizeof(name) - 1] = '\0';
 	for (int cut = 0; cut < 2; cut++) {
@@ -165,13 +157,12 @@ static void a_name_has_64_bytes_at_most(void **state)
 	assert_string_equal(options.key_name, name + 1);
 }
 
-static void an_exposed_key_is_refused(void **state)
+static void an_exposed_key_is_refused(void **)
 {
 	struct session s = {0};
 	struct dht_options options;
 	struct named_key key;
 
-	(void)state;
 	s.settings.key_file = scratch_write("key", "lab " KEY "\n", 0644);
 	assert_int_equal(connect_options(&s, &key, &options), EXIT_BAD_CONFIG);
 	assert_string_equal(s.console.fault.code, "exposedSecret");

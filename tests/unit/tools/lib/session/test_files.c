@@ -36,12 +36,11 @@ static void assert_abc(const struct file *item, const char *name)
 	assert_string_equal(text, ABC);
 }
 
-static void regular_files_are_walked_in_order(void **state)
+static void regular_files_are_walked_in_order(void **)
 {
 	struct files files = {0};
 	struct fault f = {0};
 
-	(void)state;
 	assert_int_equal(files_walk(&files, scratch_path("d"), &f), 0);
 	files_hash(&files, NULL, NULL);
 	assert_int_equal(files.count, 3);
@@ -51,24 +50,22 @@ static void regular_files_are_walked_in_order(void **state)
 	files_free(&files);
 }
 
-static void a_named_file_may_be_a_link(void **state)
+static void a_named_file_may_be_a_link(void **)
 {
 	struct files files = {0};
 	struct fault f = {0};
 
-	(void)state;
 	assert_int_equal(files_add(&files, scratch_path("d/link"), &f), 0);
 	files_hash(&files, NULL, NULL);
 	assert_abc(&files.items[0], "d/link");
 	files_free(&files);
 }
 
-static void what_cannot_be_read_keeps_its_error(void **state)
+static void what_cannot_be_read_keeps_its_error(void **)
 {
 	struct files files = {0};
 	struct fault f = {0};
 
-	(void)state;
 	assert_int_equal(files_add(&files, scratch_path("missing"), &f), 0);
 	assert_int_equal(files_add(&files, scratch_path("d"), &f), 0);
 	assert_int_equal(files_walk(&files, scratch_path("nowhere"), &f), 0);
@@ -87,12 +84,11 @@ static void what_cannot_be_read_keeps_its_error(void **state)
 }
 
 /* A regular file has become a pipe or a link since the walk found it. */
-static void a_walk_does_not_hang_or_stray(void **state)
+static void a_walk_does_not_hang_or_stray(void **)
 {
 	struct files files = {0};
 	struct fault f = {0};
 
-	(void)state;
 	assert_int_equal(files_add(&files, scratch_path("d/link"), &f), 0);
 	assert_int_equal(files_add(&files, scratch_path("d/fifo"), &f), 0);
 	files.items[0].walked = files.items[1].walked = true;
@@ -110,12 +106,11 @@ static void note_progress(void *arg, uint64_t done, uint64_t total)
 	*last = done;
 }
 
-static void standard_input_is_read_to_its_end_before_it_is_read_again(void **state)
+static void standard_input_is_read_to_its_end_before_it_is_read_again(void **)
 {
 	struct files files = {0};
 	struct fault f = {0};
 
-	(void)state;
 	assert_int_equal(truncate(scratch_write("input", "", 0600), 1 << 20), 0);
 	int before = dup(STDIN_FILENO), fd = open(scratch_path("input"), O_RDONLY | O_CLOEXEC);
 	assert_int_equal(dup2(fd, STDIN_FILENO), STDIN_FILENO);
@@ -131,14 +126,13 @@ static void standard_input_is_read_to_its_end_before_it_is_read_again(void **sta
 	files_free(&files);
 }
 
-static void many_files_are_all_hashed(void **state)
+static void many_files_are_all_hashed(void **)
 {
 	const char *path = scratch_path("d/b");
 	struct files files = {0};
 	struct fault f = {0};
 	uint64_t last = 0;
 
-	(void)state;
 	for (int i = 0; i < 1000; i++)
 		assert_int_equal(files_add(&files, path, &f), 0);
 	files_hash(&files, note_progress, &last);
@@ -161,9 +155,8 @@ static unsigned threads_for(size_t count, off_t size, unsigned cpus)
 	return threads;
 }
 
-static void threads_go_by_bytes(void **state)
+static void threads_go_by_bytes(void **)
 {
-	(void)state;
 	assert_int_equal(threads_for(0, 0, 8), 1);
 	assert_int_equal(threads_for(1, 1 << 30, 8), 1);
 	assert_int_equal(threads_for(3, 1 << 30, 8), 3);
@@ -173,12 +166,11 @@ static void threads_go_by_bytes(void **state)
 	assert_int_equal(threads_for(1000, 0, 8), 8);
 }
 
-static void each_pipe_gets_a_thread_unless_it_is_named_twice(void **state)
+static void each_pipe_gets_a_thread_unless_it_is_named_twice(void **)
 {
 	struct files files = {0};
 	struct fault f = {0};
 
-	(void)state;
 	for (char name[] = "pipe1"; files.count < 3; name[4]++) {
 		assert_int_equal(mkfifo(scratch_path(name), 0600), 0);
 		assert_int_equal(files_add(&files, scratch_path(name), &f), 0);

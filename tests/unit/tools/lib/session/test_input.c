@@ -38,7 +38,7 @@ static int collect_lines(const char *lines, struct input *in, struct fault *f)
 	return status;
 }
 
-static void all_sources_come_together(void **state)
+static void all_sources_come_together(void **)
 {
 	static char lines[] = "03  name of a file\n";
 	char *operands[] = {(char *)"01", (char *)"sha256:" ABC};
@@ -47,7 +47,6 @@ static void all_sources_come_together(void **state)
 	struct fault f = {0};
 	struct input in;
 
-	(void)state;
 	args.files.items[args.files.count++] = scratch_write("abc", "abc", 0600);
 	mkdir(scratch_path("dir"), 0700);
 	scratch_write("dir/one", "abc", 0600);
@@ -64,25 +63,23 @@ static void all_sources_come_together(void **state)
 	fclose(file);
 }
 
-static void no_source_is_a_usage_fault(void **state)
+static void no_source_is_a_usage_fault(void **)
 {
 	const struct input_args args = {0};
 	struct fault f = {0};
 	struct input in;
 
-	(void)state;
 	assert_int_equal(input_collect(&in, &args, 0, NULL, STDIN_FILENO, &f), EXIT_USAGE);
 	input_free(&in);
 }
 
-static void what_is_no_hash_is_named(void **state)
+static void what_is_no_hash_is_named(void **)
 {
 	const struct input_args args = {0};
 	char *operands[] = {(char *)"00", (char *)"xyz"};
 	struct fault f = {0};
 	struct input in;
 
-	(void)state;
 	assert_int_equal(input_collect(&in, &args, 2, operands, STDIN_FILENO, &f), EXIT_USAGE);
 	assert_string_equal(f.message, "'xyz' is not a hash");
 	assert_null(strstr(f.hint, "file"));
@@ -98,12 +95,11 @@ static void what_is_no_hash_is_named(void **state)
 	input_free(&in);
 }
 
-static void lines_are_read(void **state)
+static void lines_are_read(void **)
 {
 	struct fault f;
 	struct input in;
 
-	(void)state;
 	assert_int_equal(
 		collect_lines("# made by hand\n\n 01\t\r\n\\02  a\\nname\n03", &in, &f), 0);
 	assert_int_equal(in.count, 3);
@@ -116,20 +112,19 @@ static void lines_are_read(void **state)
 	input_free(&in);
 }
 
-static void a_long_line_is_not_cut(void **state)
+static void a_long_line_is_not_cut(void **)
 {
 	char lines[LINES_LEN_MAX + 16];
 	struct fault f;
 	struct input in;
 
-	(void)state;
 	snprintf(lines, sizeof(lines), "00%*s11\n", LINES_LEN_MAX, "");
 	assert_int_equal(collect_lines(lines, &in, &f), EXIT_USAGE);
 	assert_string_equal(f.message, "standard input, line 1 is too long");
 	input_free(&in);
 }
 
-static void batches_grow_on_request_up_to_a_limit(void **state)
+static void batches_grow_on_request_up_to_a_limit(void **)
 {
 	static const size_t sizes[] = {INPUT_BATCH, INPUT_BATCH, INPUT_BATCH_MAX, 1};
 	const struct input_args args = {.from_stdin = true};
@@ -137,7 +132,6 @@ static void batches_grow_on_request_up_to_a_limit(void **state)
 	struct fault f = {0};
 	struct input in;
 
-	(void)state;
 	for (size_t i = 0; i < 2 * INPUT_BATCH + INPUT_BATCH_MAX + 1; i++)
 		fputs("aa\n", file);
 	rewind(file);
@@ -154,7 +148,7 @@ static void batches_grow_on_request_up_to_a_limit(void **state)
 	fclose(file);
 }
 
-static void many_lines_are_read(void **state)
+static void many_lines_are_read(void **)
 {
 	char *lines = NULL;
 	size_t size;
@@ -162,7 +156,6 @@ static void many_lines_are_read(void **state)
 	struct fault f;
 	struct input in;
 
-	(void)state;
 	for (unsigned i = 0; i < 10000; i++)
 		fprintf(file, "%08x\n", i);
 	fclose(file);
@@ -173,13 +166,12 @@ static void many_lines_are_read(void **state)
 	free(lines);
 }
 
-static void unreadable_files_make_it_partial(void **state)
+static void unreadable_files_make_it_partial(void **)
 {
 	struct input_args args = {0};
 	struct fault f = {0};
 	struct input in;
 
-	(void)state;
 	args.files.items[args.files.count++] = scratch_path("missing");
 	assert_int_equal(input_collect(&in, &args, 0, NULL, STDIN_FILENO, &f), EXIT_FAILED);
 	assert_non_null(strstr(f.message, "/missing cannot be read: "));
@@ -199,12 +191,11 @@ static void unreadable_files_make_it_partial(void **state)
 	input_free(&in);
 }
 
-static void unreadable_files_do_not_stop_other_hashes(void **state)
+static void unreadable_files_do_not_stop_other_hashes(void **)
 {
 	char *operands[] = {(char *)"01"};
 	static char lines[] = "02\n";
 
-	(void)state;
 	for (int from_stdin = 0; from_stdin < 2; from_stdin++) {
 		struct input_args args = {.from_stdin = from_stdin};
 		FILE *file = file_with(lines);
@@ -222,7 +213,7 @@ static void unreadable_files_do_not_stop_other_hashes(void **state)
 	}
 }
 
-static void an_empty_source_is_named(void **state)
+static void an_empty_source_is_named(void **)
 {
 	const struct input_args lines = {.from_stdin = true},
 				folder = {.dirs = {.items = {"d"}, .count = 1}},
@@ -230,7 +221,6 @@ static void an_empty_source_is_named(void **state)
 	const struct input none = {0}, some = {.count = 1};
 	struct fault f = {0};
 
-	(void)state;
 	assert_int_equal(input_some(&some, &lines, &f), 0);
 	assert_int_equal(input_some(&none, &lines, &f), EXIT_NOT_FOUND);
 	assert_string_equal(f.message, "there is no hash on standard input");

@@ -32,9 +32,8 @@ static int make_home(void **state)
 }
 
 /* In rising order: [default], DHT_SERVER, the named profile, the command line. */
-static void layers_are_in_order(void **state)
+static void layers_are_in_order(void **)
 {
-	(void)state;
 	assert_server("", "", NULL, NULL, "by-default");
 	assert_server("env", "", NULL, NULL, "env");
 	assert_server("env", "none", NULL, NULL, "env");
@@ -45,11 +44,10 @@ static void layers_are_in_order(void **state)
 	assert_server("env", "a", "b", "flag", "flag");
 }
 
-static void the_output_is_settled(void **state)
+static void the_output_is_settled(void **)
 {
 	struct session s = {.flags.settings.output = OUTPUT_TABLE};
 
-	(void)state;
 	unsetenv("DHT_SERVER");
 	unsetenv("DHT_PROFILE");
 	assert_int_equal(session_prepare(&s), 0);
@@ -62,11 +60,10 @@ static void the_output_is_settled(void **state)
 	profile_free(&s.profile);
 }
 
-static void a_missing_profile_is_a_fault(void **state)
+static void a_missing_profile_is_a_fault(void **)
 {
 	struct session s = {.flags.profile = "missing"};
 
-	(void)state;
 	assert_int_equal(session_prepare(&s), EXIT_BAD_CONFIG);
 	profile_free(&s.profile);
 }
@@ -93,9 +90,8 @@ static void assert_found(enum output output, bool with_hash, const char *expecte
 	free(text);
 }
 
-static void providers_are_shown(void **state)
+static void providers_are_shown(void **)
 {
-	(void)state;
 	assert_found(OUTPUT_PLAIN, true, "abcd 192.0.2.7:8000\n");
 	assert_found(OUTPUT_TABLE, false, "PROVIDER        TIME LEFT\n192.0.2.7:8000      1m 1s\n");
 	assert_found(OUTPUT_JSON, true,

@@ -28,9 +28,8 @@ static void assert_chooses(const char *name, const char *server, const char *riv
 	survey.asked.count = 0;
 }
 
-static void dead_servers_are_passed_over(void **state)
+static void dead_servers_are_passed_over(void **)
 {
-	(void)state;
 	answers("a", "", NULL);
 	assert_chooses(NULL, "", "");
 	answers("a", "", NULL);
@@ -38,9 +37,8 @@ static void dead_servers_are_passed_over(void **state)
 	assert_chooses("x", "b", "");
 }
 
-static void a_stranger_at_an_old_address_is_outvoted(void **state)
+static void a_stranger_at_an_old_address_is_outvoted(void **)
 {
-	(void)state;
 	answers("a", "x", "a, p, q, r");
 	answers("b", "x", "b, c");
 	answers("c", "", NULL);
@@ -50,24 +48,21 @@ static void a_stranger_at_an_old_address_is_outvoted(void **state)
 	assert_chooses("x", "b", "");
 }
 
-static void a_tie_is_reported(void **state)
+static void a_tie_is_reported(void **)
 {
-	(void)state;
 	answers("a", "x", "a");
 	answers("b", "x", "b, d");
 	assert_chooses("x", "a", "b");
 }
 
-static void a_server_that_lists_nobody_is_no_rival(void **state)
+static void a_server_that_lists_nobody_is_no_rival(void **)
 {
-	(void)state;
 	answers("a", "x", "");
 	assert_chooses("x", "", "");
 }
 
-static void a_name_and_an_address_are_one_cluster(void **state)
+static void a_name_and_an_address_are_one_cluster(void **)
 {
-	(void)state;
 	answers("dht.example.org", "x", "a, b");
 	answers("b", "x", "b, a");
 	assert_chooses("x", "dht.example.org", "");

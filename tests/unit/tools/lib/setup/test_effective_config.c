@@ -17,11 +17,10 @@ static const char text[] = "# Addresses; and more.\n"
 			   "# password is set, and not shown  # /etc/dht/dht.conf:9\n"
 			   "seeds = ( \"one\",\n\t\"two\" );  # /etc/dht/dht.conf:12\n";
 
-static void settings_are_found_by_their_paths(void **state)
+static void settings_are_found_by_their_paths(void **)
 {
 	json_t *s = effective_config_parse(text);
 
-	(void)state;
 	assert_int_equal(json_object_size(s), 4);
 	assert_string_equal(effective_config_value(s, "listen.address"), "\"a;  # \\\"b\"");
 	assert_string_equal(effective_config_origin(s, "listen.address"), "/etc/dht/dht.conf:3");
@@ -36,9 +35,8 @@ static void settings_are_found_by_their_paths(void **state)
 	json_decref(s);
 }
 
-static void a_text_that_is_cut_short_does_no_harm(void **state)
+static void a_text_that_is_cut_short_does_no_harm(void **)
 {
-	(void)state;
 	for (size_t len = 0; len < sizeof(text); len++) {
 		char *part = strndup(text, len);
 		json_t *s = effective_config_parse(part);
@@ -48,12 +46,11 @@ static void a_text_that_is_cut_short_does_no_harm(void **state)
 	}
 }
 
-static void a_text_stays_text(void **state)
+static void a_text_stays_text(void **)
 {
 	json_t *quoted = effective_config_quote("a\"; b = \"\\");
 	char back[32];
 
-	(void)state;
 	assert_string_equal(json_string_value(quoted), "\"a\\\"; b = \\\"\\\\\"");
 	effective_config_unquote(json_string_value(quoted), back, sizeof(back));
 	assert_string_equal(back, "a\"; b = \"\\");

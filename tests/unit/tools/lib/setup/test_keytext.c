@@ -6,13 +6,12 @@
 
 #include "setup/keytext.h"
 
-static void keys_are_found_between_comments(void **state)
+static void keys_are_found_between_comments(void **)
 {
 	const uint8_t a[CLUSTERKEY_LEN] = {1, 2, 3}, b[CLUSTERKEY_LEN] = {4, 5, 6};
 	char first[KEYTEXT_MAX], second[KEYTEXT_MAX], both[3 * KEYTEXT_MAX];
 	uint8_t found[CLUSTERKEY_LEN];
 
-	(void)state;
 	keytext_format(a, "cluster", first);
 	keytext_format(b, "cluster", second);
 	second[strlen(second) - 1] = '\0';

@@ -76,13 +76,12 @@ static void assert_token(const char *release, const char *file, const char *text
 		assert_key(t.share_keys[i], (i + 1) * CLUSTERKEY_LEN);
 }
 
-static void the_tokens_of_each_release_are_read(void **state)
+static void the_tokens_of_each_release_are_read(void **)
 {
 	const char *source = getenv("SRCDIR");
 	char pattern[PATH_MAX];
 	glob_t found;
 
-	(void)state;
 	if (!source)
 		SKIP("SRCDIR does not name the source tree");
 	snprintf(pattern, sizeof(pattern), "%s/tests/system/stored/samples/tokens/*.json", source);

@@ -19,12 +19,11 @@ static void change(struct undo *u, const char *name, bool stays)
 	assert_int_equal(rename(scratch_write("new", "new", 0600), scratch_path(name)), 0);
 }
 
-static void the_same_files_come_back(void **state)
+static void the_same_files_come_back(void **)
 {
 	struct fault f = {0};
 	struct undo u = {0};
 
-	(void)state;
 	scratch_write("a", "a", 0640);
 	scratch_write("same", "same", 0640);
 	assert_int_equal(symlink("a", scratch_path("link")), 0);
@@ -42,11 +41,10 @@ static void the_same_files_come_back(void **state)
 	assert_int_equal(inode_of("folder") + inode_of("a.old") + inode_of("same.old"), 0);
 }
 
-static void an_old_file_stays_if_wanted_and_replaces_none(void **state)
+static void an_old_file_stays_if_wanted_and_replaces_none(void **)
 {
 	struct undo u = {0};
 
-	(void)state;
 	scratch_write("c", "c", 0640);
 	scratch_write("c.old", "older", 0640);
 	scratch_write("d", "d", 0640);

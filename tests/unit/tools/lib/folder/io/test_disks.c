@@ -46,11 +46,10 @@ int __wrap_posix_fadvise(int fd, off_t at, off_t len, int advice)
 	return 0;
 }
 
-ssize_t __wrap_pread(int fd, void *buffer, size_t len, off_t at)
+ssize_t __wrap_pread(int fd, void *, size_t len, off_t at)
 {
 	struct file *f = files_by_fd[fd];
 
-	(void)buffer;
 	waits++;
 	while (f->in.device == 0 && stalls) {
 		is_stuck = true;
@@ -82,9 +81,8 @@ static void *read_block(void *file)
 	return NULL;
 }
 
-static int open_files(void **state)
+static int open_files(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < FILES; i++) {
 		int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 		assert_in_range(fd, 0, FD_MAX - 1);
@@ -95,17 +93,15 @@ static int open_files(void **state)
 	return 0;
 }
 
-static int close_files(void **state)
+static int close_files(void **)
 {
-	(void)state;
 	for (size_t i = 0; i < FILES; i++)
 		disks_close(&files[i].in);
 	return 0;
 }
 
-static void all_files_together_have_one_stretch_on_order(void **state)
+static void all_files_together_have_one_stretch_on_order(void **)
 {
-	(void)state;
 	while (files[0].at < files[0].in.size)
 		for (struct file *f = files; f < files + FILES; f++) {
 			read_block(f);
@@ -114,9 +110,8 @@ static void all_files_together_have_one_stretch_on_order(void **state)
 	assert_int_equal(most_on_order, STRETCH);
 }
 
-static void the_next_stretch_is_ordered_as_soon_as_the_disk_is_idle(void **state)
+static void the_next_stretch_is_ordered_as_soon_as_the_disk_is_idle(void **)
 {
-	(void)state;
 	read_block(&files[0]);
 	read_block(&files[0]);
 	assert_int_equal(files[0].ordered, STRETCH);
@@ -126,17 +121,15 @@ static void the_next_stretch_is_ordered_as_soon_as_the_disk_is_idle(void **state
 	assert_int_equal(waits, 0);
 }
 
-static void a_file_of_which_only_the_start_is_cached_is_ordered(void **state)
+static void a_file_of_which_only_the_start_is_cached_is_ordered(void **)
 {
-	(void)state;
 	files[0].cached = BLOCK;
 	read_block(&files[0]);
 	assert_int_equal(files[0].ordered, STRETCH);
 }
 
-static void nobody_waits_for_a_closed_file(void **state)
+static void nobody_waits_for_a_closed_file(void **)
 {
-	(void)state;
 	read_block(&files[0]);
 	disks_close(&files[0].in);
 	files[0].in = (struct disk_file){.fd = -1};
@@ -145,12 +138,11 @@ static void nobody_waits_for_a_closed_file(void **state)
 	assert_int_equal(waits, 0);
 }
 
-static void a_stall_holds_up_no_other_disk_and_no_cached_or_small_file(void **state)
+static void a_stall_holds_up_no_other_disk_and_no_cached_or_small_file(void **)
 {
 	struct file *elsewhere = &files[2], *cached = &files[3], *small = &files[4];
 	pthread_t thread;
 
-	(void)state;
 	elsewhere->in.device = 1;
 	cached->cached = cached->in.size;
 	small->in.size = MIB;
@@ -169,9 +161,8 @@ static void a_stall_holds_up_no_other_disk_and_no_cached_or_small_file(void **st
 }
 
 /* Run it last, because it fills the table of the whole process. */
-static void devices_beyond_the_limit_share_a_lock(void **state)
+static void devices_beyond_the_limit_share_a_lock(void **)
 {
-	(void)state;
 	assert_ptr_not_equal(disks_lock_of(0), disks_lock_of(1));
 	for (dev_t device = 2; device < 100; device++)
 		(void)disks_lock_of(device);
