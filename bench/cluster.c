@@ -160,7 +160,7 @@ static bool parse(struct scale_conf *conf, int argc, char **argv)
 		{"loss", required_argument, NULL, 'l'},
 		{"records", required_argument, NULL, 'r'},
 		{"quick", no_argument, NULL, 'q'},
-		{0},
+		{},
 	};
 	int option;
 

@@ -96,7 +96,7 @@ struct load {
 
 static struct load load_of(const struct bench *b)
 {
-	uint32_t load[RING_SLOTS] = {0}, max = 0, min = UINT32_MAX;
+	uint32_t load[RING_SLOTS] = {}, max = 0, min = UINT32_MAX;
 	uint64_t sum = 0;
 
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {

@@ -99,7 +99,7 @@ static void on_done(struct requester *r, struct batch *b, uint32_t server, const
 		if (m->done.statuses.p[i] == DHT_REFUSED)
 			r->refusal = m->done.ttl_s ? DHT_REFUSAL_BLOCKED : DHT_REFUSAL_ADDRESS;
 		if (ip_is_unspecified(&q->ip))
-			r->own_ip = m->done.has_ip ? m->done.ip : (struct ip){0};
+			r->own_ip = m->done.has_ip ? m->done.ip : (struct ip){};
 		late |= q->status == DHT_NOT_IN_TIME && !q->cancelled;
 	}
 	if (!late)

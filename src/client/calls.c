@@ -317,14 +317,14 @@ static int ping(struct dht *d, int server, uint32_t tries, struct dht_server_inf
 int dht_ping(struct dht *d, struct dht_server_info *info)
 {
 	if (info)
-		*info = (struct dht_server_info){0};
+		*info = (struct dht_server_info){};
 	return ping(d, -1, 0, info);
 }
 
 int dht_servers(struct dht *d, struct dht_provider **out, size_t *n)
 {
 	struct request_spec spec = {.kind = REQUEST_SERVERS, .server = -1};
-	struct dht_answer answer = {0};
+	struct dht_answer answer = {};
 	struct call c = {.n = 1, .take = take_get, .answers = &answer};
 
 	if (!out || !n)

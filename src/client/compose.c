@@ -97,7 +97,7 @@ static uint8_t *write_options(struct writer *w, const struct requester *r, const
 	if (server->has_cookie)
 		write_option(w, OPTION_COOKIE, (struct span){server->cookie, MSG_COOKIE_LEN});
 	if (asks_address(b->kind, b->requests[0]))
-		write_option(w, OPTION_ADDRESS, (struct span){0});
+		write_option(w, OPTION_ADDRESS, (struct span){});
 	if (r->key_name_len)
 		write_nonce(w, b);
 	size_t auth = auth_len(r);

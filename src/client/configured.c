@@ -56,7 +56,7 @@ static int open_with(
 	struct dht **out, struct dht_options o, const struct settings *s, struct profile_error *e)
 {
 	bool learns = settings_learn(o.servers ? &(struct settings){.server = o.servers} : s);
-	struct named_key key = {0};
+	struct named_key key = {};
 	int err = 0;
 
 	o.servers = o.servers ? o.servers : s->server;
@@ -85,9 +85,9 @@ static int open_with(
 int dht_open_configured(struct dht **out, const struct dht_options *options, const char *profile,
 	char *why, size_t why_size)
 {
-	struct dht_options o = options ? *options : (struct dht_options){0};
-	struct profile_error e = {0};
-	struct profile files = {0};
+	struct dht_options o = options ? *options : (struct dht_options){};
+	struct profile_error e = {};
+	struct profile files = {};
 	struct settings settings;
 	int err = DHT_ERR_ARGUMENT;
 

@@ -22,7 +22,7 @@
 
 static uint64_t clock_us(clockid_t clock)
 {
-	struct timespec ts = {0};
+	struct timespec ts = {};
 
 	clock_gettime(clock, &ts);
 	return (uint64_t)ts.tv_sec * 1000000 + (uint64_t)ts.tv_nsec / 1000;
@@ -79,7 +79,7 @@ static int make_requester(struct dht *d, const struct requester_config *config)
 static int open_handle(struct dht *d, const struct dht_options *o)
 {
 	const char *names = o->servers ? o->servers : "127.0.0.1";
-	struct requester_server servers[REQUESTER_SERVERS_MAX] = {0};
+	struct requester_server servers[REQUESTER_SERVERS_MAX] = {};
 	struct requester_config config = {
 		.servers = servers,
 		.timeout_ms = or_default(o->timeout_ms, TIMEOUT_DEFAULT_MS),

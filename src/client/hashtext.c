@@ -273,7 +273,7 @@ static void add_topics(const char *text, size_t from, size_t to, struct found *f
 
 static int parse_bare(const char *text, struct dht_hash *out)
 {
-	struct dht_hash h = {0};
+	struct dht_hash h = {};
 	size_t len = strlen(text);
 	int size = hex_decode(text, len, h.bytes, sizeof(h.bytes));
 

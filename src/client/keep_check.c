@@ -45,7 +45,7 @@ static bool is_announced(const struct hashset_entry *e)
 /* Whether the answer lists this place. If we do not know our own address, any one counts. */
 static bool is_listed(const struct dht_keep *k, const struct place *p, const struct dht_answer *a)
 {
-	struct ip ip = {0};
+	struct ip ip = {};
 
 	/* The base protocol answers with a sample of the providers. */
 	if (!k->can_withdraw)

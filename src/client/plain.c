@@ -165,7 +165,7 @@ void plain_want_looked_up(struct requester *r, struct request *want, struct requ
 	} else if (lookup->found.count > 0) {
 		want->found = lookup->found;
 		want->total = lookup->total;
-		lookup->found = (struct providers){0};
+		lookup->found = (struct providers){};
 		request_end(r, want, 0);
 	} else {
 		want->established = true;

@@ -532,8 +532,8 @@ static int missing(const char *const *paths, size_t n, const char *name, struct 
 
 void profile_print_names(FILE *out)
 {
-	struct profile profile = {0};
-	struct profile_error error = {0};
+	struct profile profile = {};
+	struct profile_error error = {};
 	struct parse parse = {.profile = &profile, .names = out, .fault = &error};
 	char user[PATH_MAX];
 
@@ -548,7 +548,7 @@ int profile_load(struct profile *p, const char *const *paths, size_t path_count,
 {
 	struct parse parse = {.profile = p, .name = name, .fault = f};
 
-	*p = (struct profile){0};
+	*p = (struct profile){};
 	if (name && strcmp(name, "default") == 0)
 		parse.name = NULL;
 	for (size_t i = 0; i < path_count; i++)
@@ -561,7 +561,7 @@ static void settings_free(struct settings *s)
 {
 	free((char *)s->server);
 	free((char *)s->key_file);
-	*s = (struct settings){0};
+	*s = (struct settings){};
 }
 
 void profile_free(struct profile *p)

@@ -62,5 +62,5 @@ void providers_mix(struct providers *p, struct rng *rng)
 void providers_fini(struct providers *p)
 {
 	free(p->items);
-	*p = (struct providers){0};
+	*p = (struct providers){};
 }

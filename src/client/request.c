@@ -276,7 +276,7 @@ static void fill_end(struct requester *r, struct request *q, struct outcome *out
 	out->answer.total = q->total;
 	out->answer.provider_count = q->found.count;
 	out->answer.providers = q->found.items;
-	q->found = (struct providers){0};
+	q->found = (struct providers){};
 }
 
 bool requester_has_news(const struct requester *r)

@@ -112,8 +112,8 @@ struct resolved resolve_addr(const struct addr *addr)
 
 struct ip resolve_local(const struct resolved *server)
 {
-	struct addr local = {0};
-	struct sockaddr_storage ss = {0};
+	struct addr local = {};
+	struct sockaddr_storage ss = {};
 	socklen_t len = sizeof(ss);
 	int fd = socket(server->to.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 

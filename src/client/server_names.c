@@ -89,7 +89,7 @@ void server_names_discovered(struct server_names *out, const char *setting, cons
 {
 	struct addr first;
 
-	*out = (struct server_names){0};
+	*out = (struct server_names){};
 	server_names_add(out, setting);
 	out->count = out->count > 0 ? 1 : 0;
 	if (!server_names_read(out, dhtd_file, out->names[0]) &&

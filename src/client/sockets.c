@@ -186,7 +186,7 @@ static bool read_errors(struct sockets *s, struct sock *sock, struct requester_p
 			struct cmsghdr align;
 			uint8_t bytes[256];
 		} control;
-		struct sockaddr_storage to = {0};
+		struct sockaddr_storage to = {};
 		uint8_t byte;
 		struct iovec iov = {.iov_base = &byte, .iov_len = 1};
 		struct msghdr m = {
@@ -245,7 +245,7 @@ static size_t run_length(const struct sockets *s)
 /* Sends n datagrams with one system call. Returns how many were sent, or -1 with errno set. */
 static int send_run(struct sockets *s, const struct sock *sock, size_t n)
 {
-	struct mmsghdr messages[SOCKETS_SEND_MAX] = {0};
+	struct mmsghdr messages[SOCKETS_SEND_MAX] = {};
 	struct iovec iov[SOCKETS_SEND_MAX];
 
 	for (size_t i = 0; i < n; i++) {

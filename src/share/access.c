@@ -120,7 +120,7 @@ static size_t check_settings(const struct share_config *config, const char *user
 int access_check(const struct share_config *config, struct console *c)
 {
 	const char *file = config->sources.main_file, *user = NULL;
-	struct unit u = {0};
+	struct unit u = {};
 	size_t settings = 0;
 
 	if (geteuid() == 0 && (!file || strcmp(file, CONF_SHARE_FILE) == 0)) {

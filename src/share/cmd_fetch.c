@@ -62,7 +62,7 @@ static const struct opt options[] = {
 	NEIGHBOURS_OPTION(struct fetch_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share is not running",
 		offsetof(struct fetch_args, key_file), 0, 0, NULL},
-	{0},
+	{},
 };
 
 /* ---- What to fetch ---- */
@@ -186,7 +186,7 @@ static json_t *fetch_one(
 		hash, given->to, .url = given->from ? &given->origin : NULL};
 	struct stat st;
 
-	f->download.no_delta = (struct no_delta){0};
+	f->download.no_delta = (struct no_delta){};
 	if (wait_fetch(await, &order) != 0)
 		return NULL;
 	progress_tell_no_delta(c, &f->download.no_delta);
@@ -236,7 +236,7 @@ static const struct column columns[] = {
 	{.key = "file", .title = "FILE", .is_local_path = true},
 	{.key = "bytes", .title = "SIZE", .right = true, .only = OUTPUT_TABLE, .value = cell_size},
 	{.key = "providers", .title = "FROM", .only = OUTPUT_TABLE, .value = cell_providers},
-	{0},
+	{},
 };
 
 /* Reports one file's error, as a message and in JSON also as a row. Then clears it, so that the
@@ -249,7 +249,7 @@ static void show_fault(struct session *s, struct renderer *r, const struct dht_h
 	if (r->document)
 		render_row(r,
 			json_pack("{s:o, s:o}", "hash", hash_json(hash), "error", fault_json(f)));
-	*f = (struct fault){0};
+	*f = (struct fault){};
 }
 
 static int fetch_all(struct fetch *f, const struct invocation *v)
@@ -315,7 +315,7 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 			return s->console.fault.status;
 		conf.hash = &hash;
 	} else if (!is_file && (dht_hash_parse(given->list, &hash) == 0 ||
-				       bad_hash_explain(given->list, &(struct fault){0}))) {
+				       bad_hash_explain(given->list, &(struct fault){}))) {
 		if (fetch_parse_hash(given->list, &hash, &s->console.fault) != 0)
 			return s->console.fault.status;
 		conf.hash = &hash;

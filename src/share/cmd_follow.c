@@ -65,7 +65,7 @@ static const struct opt options[] = {
 	NEIGHBOURS_OPTION(struct follow_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share is not running",
 		offsetof(struct follow_args, key_file), 0, 0, NULL},
-	{0},
+	{},
 };
 
 /* ---- The options of the service ---- */
@@ -149,7 +149,7 @@ static void tell_if_unpublished(struct session *s, const struct channel *c)
 			"nobody has a release of %s yet: if it has been published, check its name",
 			c->text);
 	dht_answers_free(a, 1);
-	s->console.fault = (struct fault){0}; /* the service is set up in any case */
+	s->console.fault = (struct fault){}; /* the service is set up in any case */
 }
 
 static bool has_option(const struct words *w, const char *name, size_t len)
@@ -210,7 +210,7 @@ static int add_service(
 	struct session *s, const struct follower_conf *conf, const struct follow_args *given)
 {
 	struct console *c = &s->console;
-	struct words w = {0};
+	struct words w = {};
 	char folder[PATH_MAX], former[PATH_MAX] = "";
 	bool had_command = follow_unit_has_command(&conf->channel), is_changed = false;
 	json_t *old = follow_unit_words(&conf->channel);
@@ -286,7 +286,7 @@ static int remove_follower(
 	char folder[PATH_MAX] = "";
 	bool has_unit = follow_unit_exists(&conf->channel, folder);
 	const char *path = conf->folder ? conf->folder : folder;
-	struct presence_withdrawal withdrawal = {0};
+	struct presence_withdrawal withdrawal = {};
 	struct known known;
 
 	if (key_file && readable_try(key_file) != 0)
@@ -309,7 +309,7 @@ static int remove_follower(
 			path, strerror(error));
 	bool was_follower = error == 0 || has_unit ||
 	                    known_count(&known, conf->channel.text, CHANNEL_FOLLOWED,
-				    &(struct channel){0}) > 0;
+				    &(struct channel){}) > 0;
 	if (connect_open(s) == 0)
 		withdraw(s, conf, path, &withdrawal);
 	if (c->fault.status != 0 && has_unit)
@@ -477,10 +477,10 @@ static void report_error(const struct invocation *v)
 	const struct fault error = s->console.fault;
 	struct channel channel;
 
-	if (v->argc < 2 || channel_parse(&channel, v->argv[0], &(struct fault){0}) != 0 ||
+	if (v->argc < 2 || channel_parse(&channel, v->argv[0], &(struct fault){}) != 0 ||
 		!is_unattended(v->args, &channel))
 		return;
-	if (store_is_followed(v->argv[1], channel.text, &(bool){0}))
+	if (store_is_followed(v->argv[1], channel.text, &(bool){}))
 		return;
 	(void)connect_open(s);
 	presence_report_error(s->dht, v->argv[1], &channel, &error);
@@ -494,7 +494,7 @@ static int follow_run(const struct invocation *v)
 	struct session *s = v->context;
 	const struct follow_args *given = v->args;
 	bool follows = !given->service && !given->removes && !given->makes_folder;
-	struct follower_conf conf = {0};
+	struct follower_conf conf = {};
 
 	if (follows && service_log_start(&s->console) != 0)
 		return s->console.fault.status;

@@ -33,7 +33,7 @@ static const struct opt options[] = {
 	NEIGHBOURS_OPTION(struct progress_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share is not running",
 		offsetof(struct progress_args, key_file), 0, 0, NULL},
-	{0},
+	{},
 };
 
 static bool is_running(const struct rollout *found)
@@ -145,7 +145,7 @@ static int parse_name(const char *text, struct subject *what, struct session *s)
 	struct console *c = &s->console;
 	struct known known;
 
-	if (fetch_parse_hash(text, &what->hash, &(struct fault){0}) == 0)
+	if (fetch_parse_hash(text, &what->hash, &(struct fault){}) == 0)
 		return 0;
 	known_load(&known, ".");
 	/* Another user must not be able to hide a list by a channel that is named like its digits.
@@ -182,7 +182,7 @@ static int progress_run(const struct invocation *v)
 	const struct progress_args *given = v->args;
 	struct session *s = v->context;
 	struct fault *f = &s->console.fault;
-	struct subject what = {0};
+	struct subject what = {};
 
 	s->only_looks_up = true;
 	/* An empty variable must not turn a script's check into a list, which succeeds. */

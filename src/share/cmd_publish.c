@@ -51,7 +51,7 @@ static const struct opt options[] = {
 	NEIGHBOURS_OPTION(struct publish_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share is not running",
 		offsetof(struct publish_args, key_file), 0, 0, NULL},
-	{0},
+	{},
 };
 
 static bool parse_batch(const char *text, struct batch *b)

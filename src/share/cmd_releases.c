@@ -20,7 +20,7 @@ static const struct opt options[] = {
 	NEIGHBOURS_OPTION(struct releases_args),
 	{"key-file", 0, OPT_TEXT, "FILE", "the share key, if dht share is not running",
 		offsetof(struct releases_args, key_file), 0, 0, NULL},
-	{0},
+	{},
 };
 
 static json_t *cell_time(const json_t *row, const char *key)
@@ -46,7 +46,7 @@ static const struct column columns[] = {
 	{.key = "list", .only = OUTPUT_PLAIN},
 	{.key = "state", .title = "STATE"},
 	{.key = "label", .title = "LABEL", .only = OUTPUT_TABLE},
-	{0},
+	{},
 };
 
 static bool has_labels(const struct history *h)
@@ -90,7 +90,7 @@ static int show_releases(struct session *s, struct history_fetch *fetch)
 	if (fetch->history.count == 0)
 		return fault_set(&c->fault, EXIT_NOT_FOUND, "nobody", NULL,
 			"nobody has a release of %s", fetch->channel->text);
-	struct column shown[sizeof(columns) / sizeof(columns[0])] = {{0}};
+	struct column shown[sizeof(columns) / sizeof(columns[0])] = {};
 	for (size_t i = 0; columns[i].key; i++)
 		if (strcmp(columns[i].key, "label") != 0 || has_labels(&fetch->history))
 			shown[i] = columns[i];
@@ -106,8 +106,8 @@ static int releases_run(const struct invocation *v)
 	struct session *s = v->context;
 	struct fault *f = &s->console.fault;
 	struct channel channel;
-	struct known known = {0};
-	struct neighbours near = {0};
+	struct known known = {};
+	struct neighbours near = {};
 
 	s->only_looks_up = true;
 	if (v->argc == 0)

@@ -14,7 +14,7 @@
 /* Returns whether dht-share.service would ask others by TLS, if it were running. */
 static bool take_machine_settings(void)
 {
-	struct share_values values = {0};
+	struct share_values values = {};
 	struct conf_sources sources;
 
 	(void)share_settings_load_machine(&sources, &values);
@@ -28,7 +28,7 @@ static bool take_machine_settings(void)
 /* Settings that are broken, as in the middle of an edit, take no network away. */
 static void renew_networks(void)
 {
-	struct share_values values = {0};
+	struct share_values values = {};
 	struct conf_sources sources;
 
 	if (share_settings_load_machine(&sources, &values))
@@ -57,7 +57,7 @@ int peer_settings_apply(const char *key_file, struct console *c)
 bool peer_settings_shares(const char *path)
 {
 	char given[PATH_MAX], real[PATH_MAX], top[PATH_MAX], *at = given;
-	struct share_values values = {0};
+	struct share_values values = {};
 	struct conf_sources sources;
 	bool shares = sharer_offers(path);
 

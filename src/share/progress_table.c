@@ -62,7 +62,7 @@ static const struct column columns[] = {
 	{.key = "bytesPerSecond", .only = OUTPUT_PLAIN},
 	{.key = "source", .title = "FROM", .cut = CUT_COLUMN},
 	{.key = "reason", .title = "WHY"},
-	{0},
+	{},
 };
 
 json_t *progress_table_machine(const struct rollout_machine *m)
@@ -92,7 +92,7 @@ json_t *progress_table_machine(const struct rollout_machine *m)
 /* Prints a line like "9 machines: 1 failed, 6 fetching, 2 complete". */
 static void print_summary(const struct console *c, const struct rollout *found)
 {
-	size_t counts[REPORT_STATES] = {0};
+	size_t counts[REPORT_STATES] = {};
 	const char *gap = ": ";
 
 	for (size_t i = 0; i < found->count; i++)
@@ -110,7 +110,7 @@ static void print_summary(const struct console *c, const struct rollout *found)
 /* How many machines fit on the terminal. A reason may take two more lines. */
 static size_t rows_that_fit(const struct rollout *found, const char *notes)
 {
-	struct winsize size = {0};
+	struct winsize size = {};
 	size_t rows = 0, lines = SPARE_LINES;
 
 	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0)
@@ -126,7 +126,7 @@ static size_t rows_that_fit(const struct rollout *found, const char *notes)
 /* Clearing the screen would lose earlier warnings. So they stay in the terminal's history. */
 static void scroll_away(const struct console *c)
 {
-	struct winsize size = {0};
+	struct winsize size = {};
 
 	(void)ioctl(STDOUT_FILENO, TIOCGWINSZ, &size);
 	for (unsigned row = 0; row < size.ws_row; row++)
@@ -208,7 +208,7 @@ int progress_table_show(
 {
 	struct console *c = t->console;
 	size_t most = t->is_live && goes_on ? rows_that_fit(found, t->notes) : found->count;
-	struct column shown[sizeof(columns) / sizeof(columns[0])] = {{0}};
+	struct column shown[sizeof(columns) / sizeof(columns[0])] = {};
 	json_t *list = json_array();
 
 	for (size_t i = 0, count = 0; columns[i].key; i++)

@@ -72,7 +72,7 @@ static bool is_unprepared(pid_t pid)
 
 int reload_signal_ask(pid_t pid, struct fault *f)
 {
-	siginfo_t answer = {0};
+	siginfo_t answer = {};
 	sigset_t set;
 
 	if (is_unprepared(pid))

@@ -129,7 +129,7 @@ const struct setting_table share_settings = {
 
 bool share_settings_load_machine(struct conf_sources *src, struct share_values *v)
 {
-	struct faults ignored = {0};
+	struct faults ignored = {};
 	struct stat st;
 	bool is_intact = reader_load(src, v, &share_settings, NULL, NULL, &ignored) == 0;
 

@@ -17,7 +17,7 @@ static struct world *(*const draws[WORLDS])(uint64_t) = {world_draw, world_of_jo
 
 static int run_seeds(uint64_t first, uint64_t last, const char *wanted)
 {
-	size_t findings = 0, machines = 0, ends[LEAD_ROLLBACK_STOPPED + 1] = {0};
+	size_t findings = 0, machines = 0, ends[LEAD_ROLLBACK_STOPPED + 1] = {};
 
 	for (uint64_t run = WORLDS * first; run < WORLDS * (last + 1); run++) {
 		uint64_t seed = run / WORLDS;

@@ -25,7 +25,7 @@ FAULTS = [Fault(*row) for row in (
      "default: break;", "stays out of service", 347),
     ("ignores the note after a crash", COURSE, "? PROBATION_FAILED : PROBATION_PAUSED",
      "? PROBATION_RUNNING : PROBATION_PAUSED", "crashes its machine again", 18),
-    ("takes a failed turn again", COURSE, "course_has_failed_turn(c) ? &(struct addr){0} :",
+    ("takes a failed turn again", COURSE, "course_has_failed_turn(c) ? &(struct addr){} :",
      "", "crashes its machine again", 46),
     ("takes an orderly stop for a crash", COURSE, "p.phase = PROBATION_PAUSED;", ";",
      "nothing has failed", 340),

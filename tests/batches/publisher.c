@@ -93,7 +93,7 @@ static void begin_round(struct world *w, struct job *j)
 
 	j->is_in_round = true;
 	j->round_ms = j->wake_ms = w->now_ms;
-	j->body = j->state == JOB_LEADS ? j->view.state : (struct channel_state){0};
+	j->body = j->state == JOB_LEADS ? j->view.state : (struct channel_state){};
 	j->turn = j->lead.own;
 	j->request_count = 0;
 	for (size_t i = 0; i < j->view.count; i++) {

@@ -62,14 +62,14 @@ static void switch_to(struct world *w, struct machine *m, const struct record *r
 		m->unserved.stop_ms = w->now_ms + STEPS_PATIENCE_MS;
 	if (m->command_ms != 0 && w->now_ms < m->unserved.stop_ms)
 		return;
-	m->unserved = (struct unserved_follower){0};
+	m->unserved = (struct unserved_follower){};
 	machine_switch(w, m, course_release_of(r));
 }
 
 static void advance_files(struct world *w, struct machine *m)
 {
 	const struct record *r = to_run(m);
-	const struct course_release target = r ? course_release_of(r) : (struct course_release){0};
+	const struct course_release target = r ? course_release_of(r) : (struct course_release){};
 
 	if (!course_is_same(target, m->unserved.target)) {
 		m->unserved.target = target;

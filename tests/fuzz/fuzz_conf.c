@@ -34,7 +34,7 @@ static bool names_files(const uint8_t *data, size_t size)
 static char *load_and_print(const void *data, size_t size, bool *secret)
 {
 	int fd = memfd_create("dht.conf", MFD_CLOEXEC);
-	struct faults faults = {0};
+	struct faults faults = {};
 	struct conf conf;
 	char name[64], *text = NULL;
 	size_t len;

@@ -25,7 +25,7 @@ static long read_all(const uint8_t *data, size_t size, bool partial, struct dump
 {
 	FILE *file = fmemopen((void *)(uintptr_t)data, size, "r");
 	struct record_item item;
-	struct fault fault = {0};
+	struct fault fault = {};
 	long count = 0;
 	int found = -1;
 

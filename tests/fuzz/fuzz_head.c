@@ -13,7 +13,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const uint8_t sha256[32] = {0xab};
-	struct head h = {0};
+	struct head h = {};
 
 	for (size_t at = 0, len; at < size; at += len) {
 		const uint8_t *end = memchr(data + at, '\n', size - at);

@@ -31,7 +31,7 @@ static void check_part(const struct range_asked *asked, uint64_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	const char *headers[HEADERS] = {0};
+	const char *headers[HEADERS] = {};
 
 	if (size == 0)
 		return 0;

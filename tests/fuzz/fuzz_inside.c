@@ -397,7 +397,7 @@ static void start_member(struct member *x)
 	x->starts++;
 	seal_free(x->seal);
 	x->seal = seal_new(&x->id, &clear, &seed);
-	x->stream = (struct seal_stream){0};
+	x->stream = (struct seal_stream){};
 	x->w.start = NULL;
 	assert(x->seal);
 }
@@ -492,7 +492,7 @@ static struct fuzz *start(void)
 	f->seal = seal_new(&f->conf.member.self, &clear, &seal_seed);
 	assert(f->server && f->seal);
 	f->lane = server_lane(f->server, 0);
-	f->cluster = cluster_new(f->server, f->seal, &f->conf, 5, false, (struct span){0}, &f->now);
+	f->cluster = cluster_new(f->server, f->seal, &f->conf, 5, false, (struct span){}, &f->now);
 	assert(f->cluster);
 	for (uint8_t i = 0; i < MEMBERS; i++) {
 		f->members[i].id = addr_of((uint8_t)(i + 1), PEER_PORT);
@@ -542,7 +542,7 @@ static size_t say(struct fuzz *f, const uint8_t *data, size_t size)
 static size_t ask(struct fuzz *f, const uint8_t *data, size_t size)
 {
 	struct flow flow = {.remote = addr_of(200, 1000)};
-	struct span body = data_of(data, size, 2), password = {0};
+	struct span body = data_of(data, size, 2), password = {};
 	uint8_t *bytes = malloc(body.len ? body.len : 1);
 
 	assert(bytes);

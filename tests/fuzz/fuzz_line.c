@@ -80,7 +80,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (report_read(text, size, &report)) {
 		json_t *value = report_json(&report);
 		assert_fits(json_dumps(value, JSON_COMPACT));
-		assert(report_from_port(report_to_port(&report), &(struct report){0}) ||
+		assert(report_from_port(report_to_port(&report), &(struct report){}) ||
 			report.state == REPORT_NONE);
 		json_decref(value);
 	}

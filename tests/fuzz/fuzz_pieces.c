@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static struct piece_table t;
 	static uint8_t again[PIECE_TABLE_MAX];
-	const uint8_t sha256[32] = {0};
+	const uint8_t sha256[32] = {};
 	struct sha256_ctx state;
 	uint64_t total = 0;
 

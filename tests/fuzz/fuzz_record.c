@@ -47,7 +47,7 @@ static void check_label(const struct record *r)
 
 static void read_history(const struct channel *c, const char *text, size_t size)
 {
-	struct history h = {0};
+	struct history h = {};
 
 	history_read(&h, c, text, size);
 	for (size_t i = 0; i < h.count; i++) {
@@ -66,7 +66,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct record r;
 
 	crypto_sign_seed_keypair(key, secret, seed);
-	assert(channel_make(&channel, "model", key, &(struct fault){0}) == 0);
+	assert(channel_make(&channel, "model", key, &(struct fault){}) == 0);
 	/* The corpus has one signed record, with the number 7, and a staged one with the number 8.
 	 */
 	assert(!record_read(&r, &channel, data, size) || r.sequence == (r.is_staged ? 8 : 7));

@@ -155,7 +155,7 @@ static uint64_t counted(const struct fuzz *f)
 static void input(struct fuzz *f, unsigned from, const uint8_t *data, size_t len)
 {
 	struct flow flow = source(from);
-	struct span password = {0};
+	struct span password = {};
 	uint8_t *bytes = malloc(len ? len : 1);
 	bool cookie = f->use_cookie && len >= MSG_COOKIE_LEN;
 

@@ -27,8 +27,8 @@ static void check_entry(const struct sums *s, const struct sums_entry *e)
 
 static void check_round_trip(const struct sums *s, FILE *file)
 {
-	struct sums again = {0};
-	struct fault f = {0};
+	struct sums again = {};
+	struct fault f = {};
 
 	rewind(file);
 	assert(ftruncate(fileno(file), 0) == 0);
@@ -52,8 +52,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	int fd = memfd_create("list", 0);
 	FILE *file = fdopen(fd, "w");
-	struct sums s = {0};
-	struct fault f = {0};
+	struct sums s = {};
+	struct fault f = {};
 
 	assert(file && pwrite(fd, data, size, 0) == (ssize_t)size);
 	if (sums_read(&s, fd, "list", &f) == 0) {

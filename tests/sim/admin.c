@@ -127,7 +127,7 @@ struct order {
 
 static struct order shuffled(struct sim *s)
 {
-	struct order o = {0};
+	struct order o = {};
 
 	for (uint32_t i = 0; i < s->fleet->count; i++) {
 		if (s->fleet->nodes[i].state == SERVER_GONE)

@@ -40,7 +40,7 @@ static void write_ip(struct writer *w, const struct ip *ip)
 static void write_provider_of(const struct sim *s, const struct ask *r, struct writer *w)
 {
 	struct addr a = oracle_provider(s, r->provider);
-	struct ip none = {0};
+	struct ip none = {};
 
 	write_u16(w, a.port);
 	write_ip(w, r->provider >= PLAN_PROVIDERS_MAX ? &none : &a.ip);

@@ -121,7 +121,7 @@ void disk_clear(struct disk *d)
 	for (size_t i = 0; i < d->count; i++)
 		pair_drop(d->pairs[i]);
 	free(d->pairs);
-	*d = (struct disk){0};
+	*d = (struct disk){};
 }
 
 void disk_copy(struct disk *to, const struct disk *from)
@@ -162,9 +162,9 @@ void disk_put_one(struct disk *d, struct span bytes)
 struct span disk_one(const struct disk *d)
 {
 	if (d->count == 0)
-		return (struct span){0};
+		return (struct span){};
 	struct span bytes = value_of(d->pairs[0]);
-	return load_be64(d->pairs[0]->bytes) == sum_of(bytes) ? bytes : (struct span){0};
+	return load_be64(d->pairs[0]->bytes) == sum_of(bytes) ? bytes : (struct span){};
 }
 
 /* Corrupts one pair. It works on a copy, because other maps may share the pair. */
@@ -202,7 +202,7 @@ struct span disk_get(const struct disk *d, struct span key)
 	bool there;
 	size_t at = find(d, key, &there);
 
-	return there ? value_of(d->pairs[at]) : (struct span){0};
+	return there ? value_of(d->pairs[at]) : (struct span){};
 }
 
 size_t disk_find(const struct disk *d, struct span key)

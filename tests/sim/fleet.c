@@ -185,7 +185,7 @@ struct seal_keys fleet_keys(const struct sim *s, uint32_t step)
 	struct seal_keys keys = {.count = part ? 2 : 1};
 
 	if (s->plan.clear)
-		return (struct seal_keys){0};
+		return (struct seal_keys){};
 	for (uint32_t i = 0; i < keys.count; i++) {
 		struct rng rng;
 		sim_rng(s, &rng, RNG_FLEET, part == 2 ? old + 1 - i : old + i);

@@ -71,7 +71,7 @@ void keep_move(struct node *n, struct node *from)
 	k->old = old->old;
 	k->members = old->members;
 	k->old_members = old->old_members;
-	old->file = old->old = old->members = old->old_members = (struct disk){0};
+	old->file = old->old = old->members = old->old_members = (struct disk){};
 }
 
 void keep_fini(struct node *n)

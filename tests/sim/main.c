@@ -213,7 +213,7 @@ static bool parse(int argc, char **argv, struct arguments *a)
 #ifdef MUTANT
 		{"mutant", required_argument, NULL, 'm'},
 #endif
-		{0},
+		{},
 	};
 	int option;
 
@@ -240,7 +240,7 @@ static int words_of(char *line, char *words[], int max)
 
 static int replay(const char *path)
 {
-	struct summary sum = {0};
+	struct summary sum = {};
 	FILE *f = fopen(path, "r");
 	char line[512], *words[32];
 

@@ -144,7 +144,7 @@ static struct act *act_new(struct oracle *o)
 	else
 		a = malloc(sizeof(*a));
 	assert(a);
-	*a = (struct act){0};
+	*a = (struct act){};
 	return a;
 }
 
@@ -171,7 +171,7 @@ static struct group owners_of(const struct sim *s, const struct node *n, uint32_
 	const struct view *v = atomic_load(&n->server->view);
 	struct table_key key = oracle_key(s, hash);
 	const uint16_t *row = view_row(v, key.partition);
-	struct group owners = {0};
+	struct group owners = {};
 
 	for (uint32_t i = 0; i < v->replicas && i < v->row_len && row[i] != RING_NONE; i++)
 		group_add(&owners, place_of(&v->members[row[i]].id.ip).index);
@@ -181,7 +181,7 @@ static struct group owners_of(const struct sim *s, const struct node *n, uint32_
 /* The servers that have a version of a key, whether they own it or not. */
 static struct group holders_of(const struct sim *s, uint32_t hash, uint32_t provider)
 {
-	struct group held = {0};
+	struct group held = {};
 
 	for (uint32_t i = 0; i < s->fleet->count; i++)
 		if (selfcheck_holds(s, i, hash, provider))
@@ -341,7 +341,7 @@ static bool is_of(const struct loss *l, const struct act *a, uint64_t first_us, 
 static uint32_t losers(
 	const struct sim *s, const struct act *a, uint64_t first_us, uint64_t last_us)
 {
-	struct group lost = {0};
+	struct group lost = {};
 
 	for (uint32_t i = 0; i < s->oracle->loss_count; i++)
 		if (is_of(&s->oracle->losses[i], a, first_us, last_us))

@@ -158,7 +158,7 @@ static struct job *idle(struct job *jobs, unsigned n)
 void run_many(const struct plan_options *options, uint64_t first, uint64_t last, unsigned jobs,
 	bool (*done)(void *to, const struct outcome *out), void *to)
 {
-	struct job all[JOBS_MAX] = {{0}};
+	struct job all[JOBS_MAX] = {};
 	unsigned n = jobs < JOBS_MAX ? jobs : JOBS_MAX;
 	uint64_t left = last - first + 1, running = 0;
 	struct plan_options one = *options;

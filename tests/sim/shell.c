@@ -217,7 +217,7 @@ static struct arrival arrival_of(
 	uint64_t wall_ms = clock_now(&n->clock, p->queued_us).wall_ms;
 
 	if (waited_us <= ARRIVAL_LATE_US)
-		return (struct arrival){0};
+		return (struct arrival){};
 	return (struct arrival){
 		.wall_us = wall_ms * SIM_MS + p->queued_us % SIM_MS, .waited_us = waited_us};
 }
@@ -226,7 +226,7 @@ static void client_input(struct sim *s, struct thread *t, struct datagram *p)
 {
 	struct now now = node_now(s, t->node);
 	struct flow flow = flow_of(p, 0);
-	uint64_t versions[ASK_HASHES] = {0};
+	uint64_t versions[ASK_HASHES] = {};
 	struct span password;
 
 	witness_asked(s, t->node, p);

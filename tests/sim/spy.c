@@ -101,7 +101,7 @@ void spy_change(struct sim *s, const struct node *n, const struct ask *r, uint32
 
 void spy(struct sim *s)
 {
-	struct text t = {0};
+	struct text t = {};
 
 	if (!spies(s))
 		return;

@@ -270,8 +270,8 @@ static void look_at_disk(const struct disk *d, const uint8_t value[256])
 /* A copy of a disk is not affected by later changes or damage to the original. */
 static void disks_and_old_ones(void **)
 {
-	uint8_t value[256] = {0}, old[256] = {0};
-	struct disk d = {0}, copy = {0};
+	uint8_t value[256] = {}, old[256] = {};
+	struct disk d = {}, copy = {};
 	struct rng rng;
 
 	rng_init(&rng, test_seed());

@@ -49,7 +49,7 @@ static bool remember(void *to, const struct outcome *out)
 static void many(void **)
 {
 	struct plan_options options = {.until_us = UNTIL};
-	uint64_t traces[3] = {0}, seeds = (uint64_t)test_size(2, 3);
+	uint64_t traces[3] = {}, seeds = (uint64_t)test_size(2, 3);
 
 	run_many(&options, 1, seeds, 2, remember, traces);
 	for (uint64_t seed = 1; seed <= seeds; seed++)

@@ -24,7 +24,7 @@ __attribute__((visibility("default"))) int clock_gettime(clockid_t clock_id, str
 
 static uint64_t real_us(clockid_t clock_id)
 {
-	struct timespec t = {0};
+	struct timespec t = {};
 
 	syscall(SYS_clock_gettime, clock_id, &t);
 	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;

@@ -23,7 +23,7 @@ uint64_t checksum64(const void *data, size_t len)
 {
 	const uint8_t *p = data;
 	uint64_t a = PI_3, b = PI_4, total = len;
-	uint8_t rest[32] = {0};
+	uint8_t rest[32] = {};
 
 	for (; len >= 32; len -= 32, p += 32)
 		mix_block(p, &a, &b);

@@ -185,7 +185,7 @@ static uint8_t *retire_region(struct pool *p, uint32_t region)
 
 	struct pool_region *r = &p->region[goes];
 	uint8_t *base = r->base;
-	*r = (struct pool_region){0};
+	*r = (struct pool_region){};
 	p->regions--;
 	mark_unavailable(p, goes);
 	if (goes < p->absent)

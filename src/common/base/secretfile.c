@@ -81,7 +81,7 @@ const char *secretfile_key(const char *line, struct named_key *out)
 	line += strspn(line, BLANKS);
 	struct span name = next_word(&line), digits = next_word(&line);
 
-	*out = (struct named_key){0};
+	*out = (struct named_key){};
 	if (name.len == 0)
 		return NULL;
 	if (digits.len == 0)

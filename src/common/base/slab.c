@@ -168,5 +168,5 @@ void slabs_fini(struct slabs *s)
 {
 	unmap_all(s->open);
 	unmap_all(s->full);
-	*s = (struct slabs){0};
+	*s = (struct slabs){};
 }

@@ -231,7 +231,7 @@ static int add_file(struct assembly *a, char *name, struct place from, unsigned 
 {
 	struct conf_text *t = a->t;
 	char why[READABLE_TEXT_MAX], *line;
-	struct textfile content = {0};
+	struct textfile content = {};
 	int err = 0;
 
 	if (depth >= CONF_DEPTH_MAX || t->file_count == CONF_FILES_MAX)
@@ -268,7 +268,7 @@ int conf_text_read(struct conf_text *t, const char *file, struct faults *f)
 		free(name);
 		return DHT_ENOMEM;
 	}
-	int err = add_file(&a, name, (struct place){0}, 0);
+	int err = add_file(&a, name, (struct place){}, 0);
 	t->setting_count = a.settings;
 	/* libconfig would silently ignore everything after the start of an unclosed comment. */
 	if (err == 0 && a.in_comment) {
@@ -285,7 +285,7 @@ void conf_text_fini(struct conf_text *t)
 	free(t->text);
 	for (uint32_t i = 0; i < t->file_count; i++)
 		free(t->files[i].name);
-	*t = (struct conf_text){0};
+	*t = (struct conf_text){};
 }
 
 static const struct conf_run *run_of(const struct conf_text *t, unsigned n)

@@ -120,5 +120,5 @@ void faults_fini(struct faults *f)
 		free_fault(&f->v[i]);
 	for (size_t i = 0; i < f->note_count; i++)
 		free(f->notes[i]);
-	*f = (struct faults){0};
+	*f = (struct faults){};
 }

@@ -148,7 +148,7 @@ static void find_v4(const struct wanted *w, struct matches *m)
 	size_t n = ioctl(fd, SIOCGIFCONF, &list) == 0 ? (size_t)list.ifc_len / sizeof(all[0]) : 0;
 	close(fd);
 	for (size_t i = 0; i < n; i++) {
-		struct sockaddr_storage ss = {0};
+		struct sockaddr_storage ss = {};
 		struct addr at;
 		memcpy(&ss, &all[i].ifr_addr, sizeof(all[i].ifr_addr));
 		/* A second address of eth0 may be called eth0:1. */
@@ -178,7 +178,7 @@ static void find_v6(const struct wanted *w, struct matches *m)
 
 static struct matches find_all(const struct wanted *w)
 {
-	struct matches m = {0};
+	struct matches m = {};
 
 	find_v4(w, &m);
 	if (m.count == 0)
@@ -196,7 +196,7 @@ static struct ip find(const struct wanted *w, size_t index)
 
 struct ip named_address_find(const char *name)
 {
-	struct wanted w = {0};
+	struct wanted w = {};
 
 	if (!is_network(name, &w.prefix))
 		w.name = name;

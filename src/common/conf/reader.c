@@ -199,7 +199,7 @@ static unsigned add_syntax_error(
  * order in which they are read. */
 static void read_one(struct conf_sources *src, void *values, const char *file, struct faults *f)
 {
-	struct conf_text text = {0};
+	struct conf_text text = {};
 	config_t parsed;
 
 	config_init(&parsed);
@@ -251,8 +251,8 @@ struct total {
 /* Adds a drop-in to the total. Its errors are reported when it is read. */
 static void measure(struct total *total, const char *folder, const char *name)
 {
-	struct conf_text text = {0};
-	struct faults ignored = {0};
+	struct conf_text text = {};
+	struct faults ignored = {};
 	char *file;
 
 	if (asprintf(&file, "%s/%s", folder, name) < 0)
@@ -271,7 +271,7 @@ static void measure(struct total *total, const char *folder, const char *name)
 static bool fragments_fit(const char *folder, struct dirent **names, int n, struct faults *f)
 {
 	const struct place at = {.file = folder};
-	struct total total = {0};
+	struct total total = {};
 
 	for (int i = 0; i < n; i++) {
 		measure(&total, folder, names[i]->d_name);
@@ -299,7 +299,7 @@ static void read_fragments(
 	char *folder, *fragment, why[READABLE_TEXT_MAX];
 
 	if (asprintf(&folder, "%s.d", file) < 0) {
-		faults_add(f, (struct place){0}, NULL, "%s", err_text(DHT_ENOMEM));
+		faults_add(f, (struct place){}, NULL, "%s", err_text(DHT_ENOMEM));
 		return;
 	}
 	int n = scandir(folder, &names, is_fragment, by_name);
@@ -372,7 +372,7 @@ int reader_set_list(struct conf_sources *src, void *values, const char *path, co
 	const struct setting *s = setting_table_find(src->table, path);
 	bool is_one = s->type == SETTING_STRING || s->type == SETTING_PATH ||
 	              s->type == SETTING_CHOICE;
-	struct faults found = {0};
+	struct faults found = {};
 	config_t parsed;
 
 	config_init(&parsed);
@@ -384,7 +384,7 @@ int reader_set_list(struct conf_sources *src, void *values, const char *path, co
 		good = one && config_setting_set_string(one, texts[i]);
 	}
 	if (!good)
-		faults_add(&found, (struct place){0}, NULL, "%s", err_text(DHT_ENOMEM));
+		faults_add(&found, (struct place){}, NULL, "%s", err_text(DHT_ENOMEM));
 	else if (value_store(s, is_one ? config_setting_get_elem(list, 0) : list, NULL, values,
 			 &found) == 0)
 		src->from[s - src->table->rows] = (struct place){.file = option};
@@ -459,7 +459,7 @@ int reader_load(struct conf_sources *src, void *values, const struct setting_tab
 		err = read_all(src, values, file, f);
 	if (err) {
 		src->broken = true;
-		faults_add(f, (struct place){0}, NULL, "%s", err_text(err));
+		faults_add(f, (struct place){}, NULL, "%s", err_text(err));
 		return DHT_EINVAL;
 	}
 	for (; words && *words; words++)
@@ -477,5 +477,5 @@ void reader_fini(struct conf_sources *src, void *values)
 		free(src->names);
 		src->names = next;
 	}
-	*src = (struct conf_sources){0};
+	*src = (struct conf_sources){};
 }

@@ -38,7 +38,7 @@ static bool is_host(const char *text)
 
 int server_name_parse(const char *text, struct server_name *out)
 {
-	struct server_name s = {0};
+	struct server_name s = {};
 	const char *port;
 	struct ip ip;
 

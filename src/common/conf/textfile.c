@@ -62,7 +62,7 @@ bool textfile_read(
 	int fd = open(file, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	struct stat st;
 
-	*t = (struct textfile){0};
+	*t = (struct textfile){};
 	if (fd < 0 || fstat(fd, &st) != 0) {
 		readable_error(why, file, errno);
 		fd_close(fd);

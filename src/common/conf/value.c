@@ -267,7 +267,7 @@ static int read_host(const struct reading *r)
 
 static int read_endpoint(const struct reading *r)
 {
-	struct addr addr = {0};
+	struct addr addr = {};
 	bool is_given = r->text[0] != '\0' || r->kind->element;
 
 	if (is_given && (addr_parse(r->text, 0, &addr) != 0 || addr.port == 0))
@@ -286,7 +286,7 @@ static int read_endpoint(const struct reading *r)
 
 static int read_announced(const struct reading *r)
 {
-	struct addr addr = {0};
+	struct addr addr = {};
 
 	if (r->text[0] != '\0' && (addr_parse(r->text, 0, &addr) != 0 || !ip_is_unicast(&addr.ip)))
 		return fault(r,
@@ -529,7 +529,7 @@ int value_store(const struct setting *s, const config_setting_t *v, const struct
 
 int value_store_default(const struct setting *s, void *values)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	config_t parsed;
 	char *text;
 	int err = DHT_ENOMEM;
@@ -622,7 +622,7 @@ void value_fini(const struct setting *s, void *values)
 	char **text = field_of(s, values);
 
 	if (kinds[s->type].element)
-		replace_list(field_of(s, values), (struct list){0});
+		replace_list(field_of(s, values), (struct list){});
 	if (!is_text(s))
 		return;
 	if (*text && s->secret)

@@ -39,7 +39,7 @@ static struct conn *conn_of(struct link *link)
 /* The number of bytes that the client's machine has acknowledged, plus 1 so that it is never 0. */
 static uint64_t taken(int fd)
 {
-	struct tcp_info info = {0};
+	struct tcp_info info = {};
 	socklen_t len = sizeof(info);
 
 	getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len);
@@ -81,7 +81,7 @@ static void end(struct conns *c, struct conn *one)
  * for different addresses with the same hash. */
 static struct conn *find_greedy(const struct conns *c, struct conn *new)
 {
-	uint16_t held[SOURCES] = {0}, most = 0;
+	uint16_t held[SOURCES] = {}, most = 0;
 	struct conn *found = new;
 
 	for (struct link *l = c->sending.next; l != &c->sending; l = l->next)
@@ -190,7 +190,7 @@ void conns_set_busy(struct conns *c, struct conn *one)
 
 void conns_set_sending(struct conns *c, struct conn *one, int file, uint64_t now_ms)
 {
-	struct stat st = {0};
+	struct stat st = {};
 
 	if (file >= 0)
 		fstat(file, &st);

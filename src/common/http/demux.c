@@ -61,7 +61,7 @@ static void drop_oldest(struct demux *d, bool for_room)
 /* Returns false if there is no further connection to accept now. */
 static bool accept_one(struct demux *d)
 {
-	struct sockaddr_storage from = {0};
+	struct sockaddr_storage from = {};
 	struct waiting w = {.end_ms = clock_ms() + d->conf.idle_ms};
 
 	w.fd = accept4(d->conf.fd, (struct sockaddr *)&from, &(socklen_t){sizeof(from)},
@@ -94,7 +94,7 @@ static void poll_once(struct demux *d)
 	if (poll(fds, 2 + count, count > 0 ? clock_left_ms(d->waiting[0].end_ms) : -1) < 0)
 		return;
 	if (fds[0].revents)
-		eventfd_read(d->wake_fd, &(eventfd_t){0});
+		eventfd_read(d->wake_fd, &(eventfd_t){});
 	for (size_t i = 0; i < count; i++)
 		if (!fds[2 + i].revents || !settle(d, &d->waiting[i]))
 			d->waiting[kept++] = d->waiting[i];

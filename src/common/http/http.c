@@ -227,7 +227,7 @@ static bool is_allowed(void *arg, const struct addr *client)
 
 static enum MHD_Result on_accept(void *arg, const struct sockaddr *sa, socklen_t)
 {
-	struct addr client = {0};
+	struct addr client = {};
 
 	addr_from_sockaddr(sa, &client);
 	return is_allowed(arg, &client) ? MHD_YES : MHD_NO;
@@ -247,7 +247,7 @@ static struct addr client_of(struct MHD_Connection *connection)
 {
 	const union MHD_ConnectionInfo *info = MHD_get_connection_info(
 		connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
-	struct addr client = {0};
+	struct addr client = {};
 
 	addr_from_sockaddr(info->client_addr, &client);
 	return client;

@@ -44,14 +44,14 @@ static bool has_driver(const char *name, const char *driver)
 
 static bool is_loopback(const char *name)
 {
-	struct ifreq r = {0};
+	struct ifreq r = {};
 
 	return ask_kernel(name, SIOCGIFFLAGS, &r) && r.ifr_flags & IFF_LOOPBACK;
 }
 
 bool interface_is_down(const char *name)
 {
-	struct ifreq r = {0};
+	struct ifreq r = {};
 
 	return ask_kernel(name, SIOCGIFFLAGS, &r) && !(r.ifr_flags & IFF_UP);
 }
@@ -179,7 +179,7 @@ static bool leads_nowhere(const char *name)
 static bool shows_own_address(const struct route *r)
 {
 	return !leads_nowhere(r->device) &&
-	       (r->flags & RTF_GATEWAY || ask_kernel(r->device, SIOCGIFADDR, &(struct ifreq){0}));
+	       (r->flags & RTF_GATEWAY || ask_kernel(r->device, SIOCGIFADDR, &(struct ifreq){}));
 }
 
 static void read_sources(struct interface_sources *s, bool v4)

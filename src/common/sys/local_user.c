@@ -26,7 +26,7 @@
 /* Writes one end of a connection as sock_diag(7) wants it, and returns its address family. */
 static uint8_t put_end(const struct sockaddr_storage *end, uint32_t ip[static 4], uint16_t *port)
 {
-	struct addr a = {0};
+	struct addr a = {};
 
 	(void)addr_from_sockaddr(end, &a);
 	size_t len = ip_is_v4(&a.ip) ? sizeof(struct in_addr) : sizeof(a.ip.b);
@@ -50,7 +50,7 @@ static uid_t owner_of_tcp_peer(int fd, const struct sockaddr_storage *own)
 		struct inet_diag_msg body;
 	} got;
 	struct inet_diag_sockid *id = &ask.body.id;
-	struct sockaddr_storage peer = {0};
+	struct sockaddr_storage peer = {};
 
 	if (getpeername(fd, (struct sockaddr *)&peer, &(socklen_t){sizeof(peer)}) != 0)
 		return LOCAL_USER_NONE;
@@ -84,7 +84,7 @@ static bool is_overflow_real(void)
 uid_t local_user_of(int fd)
 {
 	struct ucred peer = {.uid = LOCAL_USER_NONE};
-	struct sockaddr_storage own = {0};
+	struct sockaddr_storage own = {};
 
 	if (getsockname(fd, (struct sockaddr *)&own, &(socklen_t){sizeof(own)}) != 0)
 		return LOCAL_USER_NONE;

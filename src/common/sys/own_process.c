@@ -41,7 +41,7 @@ static uint64_t open_files(void)
 
 struct own_process own_process(void)
 {
-	struct rlimit limit = {0};
+	struct rlimit limit = {};
 
 	getrlimit(RLIMIT_NOFILE, &limit);
 	return (struct own_process){

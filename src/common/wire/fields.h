@@ -3,7 +3,7 @@
  * fields: reads and writes structs by a description of their fields. Only src/common/wire uses it.
  *
  *     #define FIELDS_OF struct addr
- *     static const struct field fields[] = {BYTES(ip), NUMBER(port), {0}};
+ *     static const struct field fields[] = {BYTES(ip), NUMBER(port), {}};
  *
  * Both directions follow the same description, so a struct is written as the bytes that it was read
  * from.

@@ -15,11 +15,11 @@ union item {
 #define FIELDS_OF union item
 
 static const struct field section_fields[] = {NUMBER(section.index), NUMBER(section.total),
-	NUMBER(section.next), LIST(section.providers, MSG_PROVIDER_LEN), {0}};
+	NUMBER(section.next), LIST(section.providers, MSG_PROVIDER_LEN), {}};
 static const struct field provider_fields[] = {
-	BYTES(provider.ip), NUMBER(provider.port), NUMBER(provider.ttl_s), {0}};
-static const struct field server_fields[] = {ADDRESS(server), {0}};
-static const struct field ip_fields[] = {BYTES(ip), {0}};
+	BYTES(provider.ip), NUMBER(provider.port), NUMBER(provider.ttl_s), {}};
+static const struct field server_fields[] = {ADDRESS(server), {}};
+static const struct field ip_fields[] = {BYTES(ip), {}};
 
 /* Parsed by hand, not with fields.h, because this runs for every hash of every request. */
 bool hash_list_next(struct span *rest, struct span *hash)

@@ -46,7 +46,7 @@ int options_parse(struct span raw, struct options *out)
 	struct reader r = reader_of(raw.p, raw.len);
 	int err = 0;
 
-	*out = (struct options){0};
+	*out = (struct options){};
 	while (err == 0 && reader_left(&r) != 0) {
 		uint8_t code = read_u8(&r);
 		struct span value = read_span(&r, read_u8(&r));

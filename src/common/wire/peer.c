@@ -37,12 +37,12 @@ static const struct field entry_fields[] = {ADDRESS(entry.id),
 	NUMBER(entry.profile.client_port), NUMBER(entry.profile.keepalive_port),
 	TEXT(entry.profile.zone_len, entry.profile.zone),
 	TEXT(entry.profile.version_len, entry.profile.version),
-	TEXT(entry.profile.key_count, entry.profile.key_ids), {0}};
-static const struct field item_fields[] = {SHORT(item.hash, is_hash), RECORD(item.record), {0}};
+	TEXT(entry.profile.key_count, entry.profile.key_ids), {}};
+static const struct field item_fields[] = {SHORT(item.hash, is_hash), RECORD(item.record), {}};
 static const struct field compare_fields[] = {
-	PARTITION(part.partition), NUMBER(part.flags), NUMBER(part.digest), {0}};
-static const struct field compared_fields[] = {PARTITION(part.partition), NUMBER(part.flags), {0}};
-static const struct field confirm_fields[] = {PARTITION(part.partition), NUMBER(part.digest), {0}};
+	PARTITION(part.partition), NUMBER(part.flags), NUMBER(part.digest), {}};
+static const struct field compared_fields[] = {PARTITION(part.partition), NUMBER(part.flags), {}};
+static const struct field confirm_fields[] = {PARTITION(part.partition), NUMBER(part.digest), {}};
 
 static const struct field *part_fields(enum peer_type list)
 {
@@ -55,7 +55,7 @@ static const struct field *part_fields(enum peer_type list)
 
 bool peer_entry_next(struct span *rest, struct peer_entry *out)
 {
-	struct peer_entry entry = {0};
+	struct peer_entry entry = {};
 
 	if (!fields_next(entry_fields, rest, &entry))
 		return false;
@@ -70,7 +70,7 @@ bool peer_item_next(struct span *rest, struct peer_item *out)
 
 bool peer_part_next(enum peer_type list, struct span *rest, struct peer_part *out)
 {
-	*out = (struct peer_part){0};
+	*out = (struct peer_part){};
 	return fields_next(part_fields(list), rest, out);
 }
 

@@ -100,7 +100,7 @@ static struct span read_hash(struct saved_reader *s, uint8_t flags)
 	if (flags & SAME)
 		return s->last;
 	struct span hash = read_span(&s->r, read_u8(&s->r));
-	return hash.len <= HASH_MAX ? hash : (struct span){0};
+	return hash.len <= HASH_MAX ? hash : (struct span){};
 }
 
 bool saved_next(struct saved_reader *s, struct span *hash, struct record *r)
@@ -111,7 +111,7 @@ bool saved_next(struct saved_reader *s, struct span *hash, struct record *r)
 	s->last = read_hash(s, flags);
 	if (flags & V4) {
 		const uint8_t *v4 = read_view(&s->r, 4);
-		r->ip = v4 ? ip_from_v4(v4) : (struct ip){0};
+		r->ip = v4 ? ip_from_v4(v4) : (struct ip){};
 	} else {
 		read_copy(&s->r, r->ip.b, 16);
 	}

@@ -22,7 +22,7 @@ static int lay_over(struct conf *conf, const struct cmdline *o, struct faults *f
 		return 0;
 	char *path = strdup(o->control);
 	if (!path) {
-		faults_add(f, (struct place){0}, NULL, "%s", err_text(DHT_ENOMEM));
+		faults_add(f, (struct place){}, NULL, "%s", err_text(DHT_ENOMEM));
 		return DHT_EINVAL;
 	}
 	free(conf->c.control.socket);
@@ -165,8 +165,8 @@ void daemon_amend_advice(const char *waiting, char told[HEALTH_FAULT_MAX])
 
 static void read_files(struct daemon *d)
 {
-	struct faults f = {0};
-	struct conf_diff diff = {0};
+	struct faults f = {};
+	struct conf_diff diff = {};
 	struct conf next;
 
 	d->unread[0] = d->faulty[0] = '\0';

@@ -250,7 +250,7 @@ bool daemon_compare_clocks(struct daemon *d)
 
 struct storage_state daemon_storage_state(const struct daemon *d)
 {
-	struct storage_state state = {0};
+	struct storage_state state = {};
 
 	if (d->members_storage)
 		storage_state(d->members_storage, &state);

@@ -14,7 +14,7 @@ static_assert(CATALOG_PAGE * CHANNEL_TEXT_MAX < FANOUT_TEXT_MAX, "a page has to 
 
 static struct dht_hash common_key(void)
 {
-	return record_key(&(struct channel){0}, RECORD_SPEAKER, 0);
+	return record_key(&(struct channel){}, RECORD_SPEAKER, 0);
 }
 
 enum record_role catalog_standing(const struct follower_status *f, const struct record *goal)
@@ -84,7 +84,7 @@ static bool take_page(void *arg, size_t index, const char *text, size_t len)
 
 	snprintf(lines, sizeof(lines), "%.*s", (int)len, text ? text : "");
 	for (char *line; count < CATALOG_PAGE && (line = strsep(&rest, "\n")) && *line; count++)
-		if (channel_parse(&channel, line, &(struct fault){0}) == 0)
+		if (channel_parse(&channel, line, &(struct fault){}) == 0)
 			p->query->take(p->query->arg, &channel);
 	p->has_more[index] = count == CATALOG_PAGE;
 	return false;
@@ -93,7 +93,7 @@ static bool take_page(void *arg, size_t index, const char *text, size_t len)
 int catalog_ask(struct catalog_query *q, struct dht *dht)
 {
 	const struct dht_hash key = common_key();
-	struct fanout_target machines[CATALOG_MACHINES] = {0};
+	struct fanout_target machines[CATALOG_MACHINES] = {};
 	struct dht_answer *a = NULL;
 	size_t count = 0;
 	int err = dht_get(dht, &key, 1, &a);

@@ -69,13 +69,13 @@ bool channel_state_merge(
 
 	record_take(&own->record, &other->record);
 	if (!may_stand_in(&own->before, &own->record))
-		own->before = (struct record){0};
+		own->before = (struct record){};
 	if (may_stand_in(&other->before, &own->record))
 		record_take(&own->before, &other->before);
 	if (wins(&other->staged, &own->staged, self))
 		own->staged = other->staged;
 	if (!channel_state_is_staged(own) && !has_just_ended(own))
-		own->staged = (struct record){0};
+		own->staged = (struct record){};
 	take_labels(own, &old);
 	take_labels(own, other);
 	return !channel_state_equal(own, &old);

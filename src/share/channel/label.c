@@ -43,7 +43,7 @@ void label_sign(struct record *r, const char *text, uint64_t time_s, const struc
 {
 	uint8_t bytes[SIGNED_MAX];
 
-	r->label = (struct label){0};
+	r->label = (struct label){};
 	snprintf(r->label.text, sizeof(r->label.text), "%s", text);
 	store_be32(r->label.head + AT_SEQUENCE, r->sequence);
 	store_be64(r->label.head + AT_TIME, time_s);
@@ -52,7 +52,7 @@ void label_sign(struct record *r, const char *text, uint64_t time_s, const struc
 
 static bool parse(struct label *l, const char *line, size_t len)
 {
-	*l = (struct label){0};
+	*l = (struct label){};
 	if (len < AT_TEXT || len >= LABEL_LINE || line[AT_TEXT - 1] != ' ')
 		return false;
 	memcpy(l->text, line + AT_TEXT, len - AT_TEXT);

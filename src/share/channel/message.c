@@ -217,7 +217,7 @@ static bool read_fields(struct message *m, json_t *all, const struct channel *ex
 			     *namesake = "";
 	json_int_t known_s = -1;
 	json_t *follower = NULL;
-	struct channel_state state = {0};
+	struct channel_state state = {};
 
 	if (json_unpack(all, "{s:s, s?s, s?s, s?s, s?s, s?o, s?I, s?s}", "channel", &channel,
 		    "record", &record, "before", &before, "trial", &staged, "address", &at,
@@ -226,7 +226,7 @@ static bool read_fields(struct message *m, json_t *all, const struct channel *ex
 	if (expected)
 		m->channel = *expected;
 	if (expected ? strcmp(channel, expected->text) != 0
-		     : channel_parse(&m->channel, channel, &(struct fault){0}) != 0)
+		     : channel_parse(&m->channel, channel, &(struct fault){}) != 0)
 		return false;
 	if (!read_record(&state.record, &m->channel, record, false) ||
 		!read_record(&state.before, &m->channel, before, false) ||
@@ -247,7 +247,7 @@ bool message_read(struct message *m, const char *text, size_t len, const struct 
 {
 	json_t *all = len < MESSAGE_MAX ? json_loadb(text, len, 0, NULL) : NULL;
 
-	*m = (struct message){0};
+	*m = (struct message){};
 	bool ok = all && read_fields(m, all, expected);
 	json_decref(all);
 	return ok;

@@ -53,7 +53,7 @@ uint16_t presence_id(const char *folder);
  * share. */
 static inline uint16_t presence_id_of(const struct addr *name)
 {
-	return ip_equal(&name->ip, &(struct ip){0}) ? name->port : 0;
+	return ip_equal(&name->ip, &(struct ip){}) ? name->port : 0;
 }
 
 /* Sends *own to dht share if it has changed, merges newer records from dht share into it, and

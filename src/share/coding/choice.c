@@ -289,7 +289,7 @@ static bool note_trial(struct choice_rest *r, const struct choice_file *f, bool 
 	bool has_failed = !has_paid && w->first >= r->tried;
 
 	if (has_paid)
-		*r = (struct choice_rest){0};
+		*r = (struct choice_rest){};
 	if (has_failed)
 		*r = (struct choice_rest){
 			end + r->next, 2 * r->next + MAX(w->bytes, CHOICE_TRIAL), end};

@@ -104,7 +104,7 @@ static bool is_in_store(const char *path)
 	if (len < tail || strncmp(path + len - tail, BLOBS, strlen(BLOBS)) != 0)
 		return false;
 	snprintf(ingest, sizeof(ingest), "%.*s../../ingest", (int)(len - HEX_LEN), path);
-	return stat(ingest, &(struct stat){0}) == 0;
+	return stat(ingest, &(struct stat){}) == 0;
 }
 
 static bool is_new(const struct audit *a, const struct statx *st)
@@ -146,7 +146,7 @@ void audit_arrived(struct audit *a, const char *path, uint64_t now_ms)
 		snprintf(a->folder, sizeof(a->folder), "%.*s", (int)(strlen(path) - HEX_LEN), path);
 		(void)inotify_add_watch(a->events, a->folder, IN_MOVED_TO);
 	}
-	if (stat(path, &(struct stat){0}) == 0)
+	if (stat(path, &(struct stat){}) == 0)
 		remember(a, path, now_ms);
 }
 
@@ -200,7 +200,7 @@ void audit_look(struct audit *a, uint64_t now_ms)
 	for (struct blob *b = a->blobs; b < a->blobs + AUDIT_BLOBS; b++) {
 		if (!b->path)
 			continue;
-		if (stat(b->path, &(struct stat){0}) == 0 || errno != ENOENT)
+		if (stat(b->path, &(struct stat){}) == 0 || errno != ENOENT)
 			b->gone_ms = 0;
 		else if (b->gone_ms == 0)
 			b->gone_ms = now_ms;

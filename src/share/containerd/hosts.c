@@ -287,7 +287,7 @@ static enum hosts_change add_with_certificates(struct hosts_file *h, const struc
 /* Returns how many folders above the file were made for it. */
 static unsigned remove_from(const struct hosts_job *job, const char *name)
 {
-	struct hosts_file h = {0};
+	struct hosts_file h = {};
 	char real[PATH_MAX];
 
 	if (load(&h, job->dir, name, true) && strcmp(h.text, h.plain) == 0) {
@@ -329,7 +329,7 @@ static enum hosts_change add_in_folder(
 static void add_to(const struct hosts_job *job, const char *name, unsigned made, const char *remark)
 {
 	enum hosts_change change = HOSTS_FILE_FAILED;
-	struct hosts_file h = {0};
+	struct hosts_file h = {};
 	char hidden[PATH_MAX];
 
 	if (!load(&h, job->dir, name, false)) {
@@ -400,7 +400,7 @@ static bool is_registry_folder(const char *dir, const char *name)
 /* Whether _default has settings other than ours. */
 static bool default_is_in_use(const char *dir)
 {
-	struct hosts_file h = {0};
+	struct hosts_file h = {};
 	char *ca = NULL, *client = NULL;
 	bool in_use = !load(&h, dir, HOSTS_DEFAULT, false) || *h.plain ||
 	              (list_certificates(h.folder, "*.crt", &ca) && ca) ||
@@ -463,7 +463,7 @@ static void unpin_all(const char *dir, struct dirent **names, int count)
 	bool has_unpinned = false;
 
 	for (int i = 0; i < count; i++) {
-		struct hosts_file h = {0};
+		struct hosts_file h = {};
 		if (is_registry_folder(dir, names[i]->d_name) &&
 			load(&h, dir, names[i]->d_name, true))
 			has_unpinned |= unpin(&h);

@@ -39,7 +39,7 @@ static bool is_url(struct toml_span key, const char *url)
 
 static struct survey survey(struct toml *t, const char *url)
 {
-	struct survey s = {0};
+	struct survey s = {};
 
 	while (toml_next(t)) {
 		bool is_host = toml_is(t->path[0], "host");

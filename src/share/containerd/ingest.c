@@ -150,7 +150,7 @@ static bool is_stored(const struct ingest *i)
 	for (size_t n = 0; n < i->stores->count; n++) {
 		snprintf(path, sizeof(path), "%s/blobs/sha256/%s", i->stores->paths[n],
 			strchr(i->digest, ':') + 1);
-		if (stat(path, &(struct stat){0}) == 0)
+		if (stat(path, &(struct stat){}) == 0)
 			return true;
 	}
 	return false;

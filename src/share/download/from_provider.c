@@ -237,7 +237,7 @@ enum download_end from_provider(struct download *d, const struct sources_step *s
 	struct visit v = {d, step->source, .looked_ms = clock_ms()};
 	uint64_t size = v.source->size != UINT64_MAX ? v.source->size : 0;
 	bool claims = needs_claim(d, v.source);
-	struct line_claim claim = claims ? member_claim(d->member) : (struct line_claim){0};
+	struct line_claim claim = claims ? member_claim(d->member) : (struct line_claim){};
 	struct transfer t = {.from = v.source->at,
 		.claim = claims || step->is_probe ? &claim : NULL,
 		/* One of them lies, and must not hold the download with a rate limit. */

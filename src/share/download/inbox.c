@@ -61,7 +61,7 @@ static int longest_first(const void *a, const void *b)
 void inbox_hash(struct inbox *in)
 {
 	struct inbox_file *order[BULK_FILES_MAX];
-	struct sha256_lanes l = {0};
+	struct sha256_lanes l = {};
 	struct sha256_ctx start;
 
 	sha256_init(&start);

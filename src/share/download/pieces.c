@@ -88,8 +88,8 @@ static int hash_in_order(struct pieces *p, const struct job *job, uint8_t *buffe
 /* A piece never straddles the end of a ring, so each view is whole. */
 static int verify_pieces(const struct pieces *p, struct job *job, uint8_t *buffer)
 {
-	struct sha256_ctx states[SHA256_LANES_MAX] = {0};
-	const uint8_t *data[SHA256_LANES_MAX] = {0};
+	struct sha256_ctx states[SHA256_LANES_MAX] = {};
+	const uint8_t *data[SHA256_LANES_MAX] = {};
 	size_t each = job->count > 1 ? CHUNK / p->lanes : CHUNK;
 
 	for (size_t i = 0; i < job->count; i++)

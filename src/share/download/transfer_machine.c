@@ -70,7 +70,7 @@ static bool asks_if_idle(const struct transfer *t)
 static void write_claim(struct machine *m)
 {
 	const struct transfer *t = m->transfer;
-	struct line_claim claim = t->claim ? *t->claim : (struct line_claim){0};
+	struct line_claim claim = t->claim ? *t->claim : (struct line_claim){};
 
 	claim.if_idle = asks_if_idle(t);
 	line_write_header(&claim, m->header);

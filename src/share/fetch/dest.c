@@ -77,7 +77,7 @@ void dest_access_close(struct dest_access *a, const char *path, mode_t own)
 
 	if (!privacy_is_open(mode))
 		return;
-	int service = sharer_find(path, &(struct folders_top){0});
+	int service = sharer_find(path, &(struct folders_top){});
 	const uid_t reader = service >= 0 ? sharer_user_of(service).uid : 0;
 	fd_close(service);
 	*a = (struct dest_access){.is_like = true,
@@ -149,7 +149,7 @@ bool dest_is_link_to(int folder, const char *name, const char *target)
 
 static struct dest_access access_of(const struct dest *dest)
 {
-	struct dest_access a = {0};
+	struct dest_access a = {};
 
 	if (dest->access)
 		a = *dest->access;

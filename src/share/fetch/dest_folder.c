@@ -56,7 +56,7 @@ void dest_folder_close(struct dest_folder *d)
 /* Any user who can open a file can lock it. So only the writers of the folder may. */
 static void open_to_writers(int folder, int fd)
 {
-	struct dest_access a = {0};
+	struct dest_access a = {};
 
 	if (!dest_access_like(&a, folder, "."))
 		return;
@@ -169,7 +169,7 @@ static bool is_empty(int folder)
  * fetch leaves. One that is not empty is another folder, which somebody has put in its place. */
 static void share_stage(int folder, int stage)
 {
-	struct dest_access a = {0};
+	struct dest_access a = {};
 
 	if (!dest_access_like(&a, folder, ".") || !is_empty(stage))
 		return;

@@ -40,7 +40,7 @@ static bool offer_part(struct growing *g)
 {
 	uint64_t begun_ms = clock_ms();
 
-	if (agent_client_outlet(&g->agent).open(&g->agent, g->total, &(struct line_addresses){0}))
+	if (agent_client_outlet(&g->agent).open(&g->agent, g->total, &(struct line_addresses){}))
 		return true;
 	g->again_ms = begun_ms + REST_FACTOR * (clock_ms() - begun_ms);
 	return false;
@@ -59,7 +59,7 @@ void growing_begin(struct growing *g, struct dest_folder *folder, const char *st
 	g->total = total;
 	dest->access = &g->access;
 	if (dest_find_staged(dest, folder, staged) != 0 ||
-		dest_open(dest, &(struct fault){0}) != 0 || dest->is_busy)
+		dest_open(dest, &(struct fault){}) != 0 || dest->is_busy)
 		close_part(g);
 	else if (!offer_part(g))
 		growing_cancel(g);
@@ -103,7 +103,7 @@ bool growing_finish(struct growing *g, const uint8_t *data, size_t len, struct s
 		return false;
 	}
 	dest_access_apply(&g->access, dest->fd);
-	*stamp = fstat(dest->fd, &st) == 0 ? user_cache_seal(dest->fd, &st) : (struct stamp){0};
+	*stamp = fstat(dest->fd, &st) == 0 ? user_cache_seal(dest->fd, &st) : (struct stamp){};
 	g->len = len;
 	tell_service(g, LINE_WHOLE);
 	fd_clear(&dest->fd); /* dht share announces no file that is open for writing */

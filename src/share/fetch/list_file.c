@@ -209,7 +209,7 @@ static int download_list(struct request *r)
 			break;
 		lookup_bar(d->lookup, &(struct peer_error){d->source, PEER_ERR_LIED, 0},
 			r->list->sha256, BAR_MS);
-		*r->fetcher->fault = (struct fault){0};
+		*r->fetcher->fault = (struct fault){};
 		r->fetcher->await.left_ms = 0;
 	}
 	if (refused == 0 || r->fetcher->fault->status == 0) {
@@ -217,7 +217,7 @@ static int download_list(struct request *r)
 		                                        : r->fetcher->await.left_ms;
 		return r->fetcher->fault->status;
 	}
-	*r->fetcher->fault = (struct fault){0};
+	*r->fetcher->fault = (struct fault){};
 	return fault_set(r->fetcher->fault, EXIT_USAGE, "badList",
 		"to fetch a single file, leave out --list",
 		"the file with this hash is not a checksum list, or has more than 1 GiB");

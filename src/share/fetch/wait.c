@@ -74,7 +74,7 @@ bool wait_for_servers(struct fetch_wait *w)
 	w->has_given_up = !is_back;
 	if (!is_back)
 		return false;
-	c->fault = (struct fault){0};
+	c->fault = (struct fault){};
 	w->fetch->unanswered = 0;
 	return true;
 }
@@ -158,7 +158,7 @@ static int fetch_until_over(struct fetch_wait *w, struct fetch_order order)
 			w->left_ms = 0;
 		else if (!wait_may_help(f))
 			return f->status;
-		*f = (struct fault){0};
+		*f = (struct fault){};
 		if (!wait_more(w, &missing, clock_ms() - begun_ms + 1) && f->status != 0)
 			return f->status;
 	}

@@ -151,7 +151,7 @@ static bool is_spent(const struct update *u, const struct sums_entry *e)
 	line_release_key(u->sha256, key);
 	return update_find_hash(u, e->sha256) || memcmp(e->sha256, u->sha256, 32) == 0 ||
 	       memcmp(e->sha256, key, 32) == 0 || part_name_parse(e->name, NULL) == PART_LIST ||
-	       memcmp(e->sha256, (uint8_t[32]){0}, 32) == 0; /* a temporary name, or a backup */
+	       memcmp(e->sha256, (uint8_t[32]){}, 32) == 0; /* a temporary name, or a backup */
 }
 
 void leftovers_delete_partial(const struct leftovers *l, bool spent)

@@ -141,7 +141,7 @@ static bool may_be_old(const struct update *u, int fd, const struct stat *st)
 	if (exposure_of_mode(st->st_mode) != SUMS_PUBLIC || (uint64_t)st->st_size > SUMS_BYTES_MAX)
 		return false;
 	return exposure_is_served(&u->fetcher->fetch.exposure, fd) ||
-	       (file_hash(NULL, fd, NULL, &(struct file_reading){0}, sha256, NULL) == 0 &&
+	       (file_hash(NULL, fd, NULL, &(struct file_reading){}, sha256, NULL) == 0 &&
 		       was_fetched(u, fd, sha256));
 }
 
@@ -164,7 +164,7 @@ struct old_file saved_lists_find_old(const struct saved_lists *s)
 	                                                                : SUMS_NAME;
 
 	if (beneath_stat(top, name, &st) != 0)
-		return (struct old_file){0};
+		return (struct old_file){};
 	return (struct old_file){open_old_list, s->update, .file = name};
 }
 
@@ -192,7 +192,7 @@ static bool is_recorded(const struct saved_lists *s, const struct sums_entry *e,
 static struct sums names_to_record(const struct saved_lists *s, bool is_done)
 {
 	struct update *u = s->update;
-	struct sums names = {0};
+	struct sums names = {};
 
 	for (size_t i = 0; i < u->former->sums.count; i++)
 		if (is_recorded(s, &u->former->sums.entries[i], is_done))
@@ -295,7 +295,7 @@ bool saved_lists_may_replace(const struct saved_lists *s, const char *name)
 static int write_marks(struct update *u, const char *name)
 {
 	struct replace replace = {u->target->top, HIDDEN_SAVED, HIDDEN_TEMP, .sync = true};
-	uint8_t marks[64] = {0};
+	uint8_t marks[64] = {};
 	int fd = open_hashed(u, name, marks + 32);
 
 	fd_close(fd);
@@ -323,7 +323,7 @@ static int save_as(
 	sums_readers_apply(readers, replace.fd);
 	if (s->list->fd >= 0)
 		replace.error = file_copy(
-			s->list->fd, replace.fd, u->sha256, &(struct file_reading){0});
+			s->list->fd, replace.fd, u->sha256, &(struct file_reading){});
 	else if (replace_stream(&replace))
 		sums_write(u->sums, replace.file);
 	error = replace_finish(&replace);

@@ -38,7 +38,7 @@ static int get_list(struct assembly *a, const struct record *r)
 	if (!assemble_has_hash(NULL, s->releases, a->list, r->list) && download_list(a, r) != 0 &&
 		fault_is_full(a->fault)) {
 		assemble_empty(s, &a->name); /* an overtaken release may fill the disk */
-		*a->fault = (struct fault){0};
+		*a->fault = (struct fault){};
 		download_list(a, r);
 	}
 	if (a->fault->status == 0 && a->sums.count == 0)
@@ -56,7 +56,7 @@ static int get_list(struct assembly *a, const struct record *r)
 static struct store_name take_marked_list(const struct assembly *a, const struct record *r)
 {
 	const struct store *s = a->conf->store;
-	struct store_name *names, found = {0};
+	struct store_name *names, found = {};
 
 	for (size_t i = store_list(s, STORE_LEAVING, &names); i-- > 0;) {
 		const struct store_name mark = store_mark(&names[i], STORE_LEAVING);
@@ -76,7 +76,7 @@ static void read_kept(const struct store *s, const struct store_name *folder, st
 {
 	const struct store_name mark = store_mark(folder, STORE_WHOLE);
 
-	if (folder->sequence != 0 && assemble_read_list(s, mark.text, out, &(struct fault){0}) != 0)
+	if (folder->sequence != 0 && assemble_read_list(s, mark.text, out, &(struct fault){}) != 0)
 		sums_free(out);
 }
 
@@ -121,7 +121,7 @@ static void link_kept(struct assembly *a, int folder, bool *is_linked)
 {
 	const struct store *s = a->conf->store;
 	struct store_name *kept;
-	struct links links = {0};
+	struct links links = {};
 
 	free(a->verified);
 	a->verified = beneath_kind(folder) == BENEATH_LOCAL && beneath_place(folder) == 0
@@ -130,7 +130,7 @@ static void link_kept(struct assembly *a, int folder, bool *is_linked)
 	const struct links_folder to = {folder, &a->sums, .verified = a->verified};
 	memset(is_linked, 0, a->sums.count * sizeof(*is_linked));
 	for (size_t i = 0, count = store_list(s, STORE_WHOLE, &kept); i < count; i++) {
-		struct sums old = {0};
+		struct sums old = {};
 		int fd = beneath_open_folder_in_mount(s->releases, kept[i].text);
 		bool is_current = strcmp(kept[i].text, a->conf->current.text) == 0;
 		if (fd < 0)
@@ -242,7 +242,7 @@ static int restore_list(const struct assembly *of, const struct record *r)
 	(void)take_marked_list(&a, r);
 	if (!assemble_has_hash(NULL, s->releases, a.list, r->list) && download_list(&a, r) != 0)
 		fault_hint(a.fault, "that is the list of release %u", a.name.sequence);
-	else if (utimensat(s->releases, a.list, (struct timespec[2]){0}, 0) != 0 ||
+	else if (utimensat(s->releases, a.list, (struct timespec[2]){}, 0) != 0 ||
 		 renameat(s->releases, a.list, s->releases, mark.text) != 0)
 		file_fault(&a, errno);
 	sums_free(&a.sums);
@@ -290,7 +290,7 @@ static bool take_kept(struct assembly *a, const struct record *record, uint64_t 
 	assemble_drop_arrivals(s, NULL);
 	assemble_check(a->conf, &kept, known, a->result);
 	if (a->fault->status != 0) {
-		*a->fault = (struct fault){0};
+		*a->fault = (struct fault){};
 		assemble_repair(a->conf, &kept, record, a->result);
 	}
 	return true;
@@ -319,7 +319,7 @@ void assemble_release(const struct assemble_conf *conf, const struct record *rec
 		return;
 	}
 	do {
-		r->fault = (struct fault){0};
+		r->fault = (struct fault){};
 		a.marked = take_marked_list(&a, record);
 		if (!take_kept(&a, record, known) && make_folder(&a) == 0 &&
 			get_list(&a, record) == 0 && assemble_refuse_clash(&a) == 0)
@@ -328,5 +328,5 @@ void assemble_release(const struct assemble_conf *conf, const struct record *rec
 		lacks_link = r->fault.status == 0 && add_machine_links(&a);
 	} while (fault_is_full(&r->fault) && assemble_delete_one(conf, a.name.list));
 	if (lacks_link && conf->goes_back)
-		r->fault = (struct fault){0};
+		r->fault = (struct fault){};
 }

@@ -62,7 +62,7 @@ bool assemble_has_hash(
 
 	if (fd < 0)
 		return false;
-	int error = file_hash(cache, fd, &st, &(struct file_reading){0}, sha256, NULL);
+	int error = file_hash(cache, fd, &st, &(struct file_reading){}, sha256, NULL);
 	close(fd);
 	return error == 0 && memcmp(sha256, wanted, sizeof(sha256)) == 0;
 }
@@ -143,7 +143,7 @@ static void finish_list(struct inspection *x, const struct timespec *checked)
 {
 	const struct assembly *a = x->assembly;
 	const struct sums_entry entry = x->modes.has_private ? assemble_for_reader
-	                                                     : (struct sums_entry){0};
+	                                                     : (struct sums_entry){};
 	int releases = a->conf->store->releases;
 	struct stat st;
 	int fd = beneath_open_file(releases, a->list, &st);
@@ -163,7 +163,7 @@ static bool is_listed(void *arg, const struct walk_entry *e)
 {
 	const struct inspection *x = arg;
 
-	return assemble_listed(&x->assembly->sums, e, &(struct sums_entry){0}) != NULL;
+	return assemble_listed(&x->assembly->sums, e, &(struct sums_entry){}) != NULL;
 }
 
 static void inspect_entry(void *arg, const struct walk_entry *e)
@@ -297,7 +297,7 @@ void assemble_check(const struct assemble_conf *conf, const struct store_name *f
 			"%s/" STORE_RELEASES "/%s was deleted or changed", conf->store->path,
 			a.list);
 	else if (fchdir(conf->store->releases) == 0 && stat(a.list, &list) == 0 &&
-		 assemble_read_list(conf->store, a.list, &a.sums, &(struct fault){0}) == 0)
+		 assemble_read_list(conf->store, a.list, &a.sums, &(struct fault){}) == 0)
 		check_folder(&a, &list, known);
 	sums_free(&a.mounts);
 	sums_free(&a.sums);
@@ -313,7 +313,7 @@ void assemble_check_private(const struct assemble_conf *conf)
 		const struct store_name list = store_mark(&whole[i], STORE_WHOLE);
 		if (lstat(list.text, &st) == 0 && !(st.st_mode & S_IROTH) &&
 			lgetxattr(list.text, FILE_ACL_ACCESS, NULL, 0) > 0)
-			assemble_check(conf, &whole[i], 0, &(struct job_result){0});
+			assemble_check(conf, &whole[i], 0, &(struct job_result){});
 	}
 	free(whole);
 }
@@ -340,7 +340,7 @@ static bool is_in_snapshot(void *arg, const struct walk_entry *e)
 {
 	const struct assemble_snapshot *shot = arg;
 
-	return assemble_listed(&shot->sums, e, &(struct sums_entry){0}) != NULL;
+	return assemble_listed(&shot->sums, e, &(struct sums_entry){}) != NULL;
 }
 
 static void note_stamp(void *arg, const struct walk_entry *e)
@@ -381,7 +381,7 @@ static void compare_stamp(void *arg, const struct walk_entry *e)
 
 static void note_command_mount(void *arg, const struct walk_entry *e)
 {
-	assemble_note_mount(&((struct assemble_snapshot *)arg)->mounts, e, &(struct fault){0});
+	assemble_note_mount(&((struct assemble_snapshot *)arg)->mounts, e, &(struct fault){});
 }
 
 void assemble_snapshot_init(struct assemble_snapshot *shot, const struct store *s,
@@ -390,7 +390,7 @@ void assemble_snapshot_init(struct assemble_snapshot *shot, const struct store *
 	const struct store_name list = store_mark(folder, STORE_WHOLE);
 
 	*shot = (struct assemble_snapshot){s, *folder, .watch = watch};
-	if (assemble_read_list(s, list.text, &shot->sums, &(struct fault){0}) == 0)
+	if (assemble_read_list(s, list.text, &shot->sums, &(struct fault){}) == 0)
 		shot->stamps = calloc(shot->sums.count + 1, sizeof(*shot->stamps));
 	if (!shot->stamps)
 		return;

@@ -35,7 +35,7 @@ static int write_copy(
 	int to = openat(copies, HIDDEN_TEMP, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (to < 0)
 		return errno;
-	int error = file_copy(from, to, e->sha256, &(struct file_reading){0});
+	int error = file_copy(from, to, e->sha256, &(struct file_reading){});
 	if (error == 0)
 		error = modes_set(m, &assemble_for_reader, to);
 	close(to);
@@ -51,7 +51,7 @@ static int copy_file(int release, int copies, const struct sums_entry *e, const 
 	hex_encode(e->sha256, sizeof(e->sha256), name);
 	if (has_copy(copies, name, e, m))
 		return 0;
-	int from = beneath_open_file(release, e->name, &(struct stat){0});
+	int from = beneath_open_file(release, e->name, &(struct stat){});
 	if (from < 0)
 		return errno;
 	int error = write_copy(from, copies, name, e, m);
@@ -104,9 +104,9 @@ static int by_name(const void *a, const void *b)
 static void note_needed(const struct store *s, const struct store_name *release, void **needed)
 {
 	const mode_t mask = modes_umask();
-	struct sums sums = {0};
+	struct sums sums = {};
 
-	assemble_read_list(s, store_mark(release, STORE_WHOLE).text, &sums, &(struct fault){0});
+	assemble_read_list(s, store_mark(release, STORE_WHOLE).text, &sums, &(struct fault){});
 	for (size_t i = 0; i < sums.count; i++) {
 		const struct sums_entry *e = &sums.entries[i];
 		char name[2 * sizeof(e->sha256) + 1], *kept;

@@ -54,13 +54,13 @@ int assemble_fetch_list(struct assembly *a, const uint8_t sha256[static 32], int
 	struct list_file list;
 	struct fetcher f;
 
-	s->console.fault = (struct fault){0};
+	s->console.fault = (struct fault){};
 	list_file_init(&list, sha256);
 	if (a->conf->current.sequence != 0)
 		list.old = (struct old_file){open_current_list, &f.fetch.exposure, .file = a->conf};
 	if (fetcher_init(&f, s, &a->conf->fetch, sha256) == 0 && lock_folder(a, &f, &folder) == 0 &&
 		list_file_get(&list, &f, &folder, NULL) == 0) {
-		int error = file_copy(list.fd, to, sha256, &(struct file_reading){0});
+		int error = file_copy(list.fd, to, sha256, &(struct file_reading){});
 		/* The next machine of the line needs the download. PRUNE_FINISH removes it. */
 		if (error == 0)
 			list_file_keep(&list);
@@ -68,7 +68,7 @@ int assemble_fetch_list(struct assembly *a, const uint8_t sha256[static 32], int
 			fetcher_folder_fault(&f, &folder, error);
 		if (error == 0 && list.sums.is_index) {
 			a->sums = list.sums;
-			list.sums = (struct sums){0};
+			list.sums = (struct sums){};
 		}
 	}
 	list_file_fini(&list);
@@ -101,7 +101,7 @@ static void update_folder(const struct assembly *a, struct fetcher *f, const str
 	update_leave(&u);
 	reporter_end(f->fetch.reporter, REPORTER_LIST, f->fault, !f->fetch.unanswered);
 	update_fini(&u);
-	current.sums = (struct sums){0}; /* it was only borrowed */
+	current.sums = (struct sums){}; /* it was only borrowed */
 	former_fini(&current);
 	dest_folder_close(&current_folder);
 }
@@ -126,7 +126,7 @@ int assemble_fetch_files(const struct assembly *a, bool is_closed)
 			sums.entries[sums.count++] = e;
 	}
 	sums.top = SUMS_PUBLIC;
-	s->console.fault = (struct fault){0};
+	s->console.fault = (struct fault){};
 	if (fetcher_init(&f, s, &a->conf->fetch, sha256) == 0 && sums.count > 0)
 		update_folder(a, &f, &sums, sha256);
 	end_fetcher(a, &f);

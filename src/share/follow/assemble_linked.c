@@ -15,7 +15,7 @@ static int put_link(int parent, const char *name, const char *target)
 {
 	if (symlinkat(target, parent, name) == 0)
 		return 0;
-	if (errno != EEXIST || readlinkat(parent, name, &(char){0}, 1) < 0)
+	if (errno != EEXIST || readlinkat(parent, name, &(char){}, 1) < 0)
 		return errno == EINVAL ? EEXIST : errno;
 	unlinkat(parent, HIDDEN_TEMP, 0);
 	if (symlinkat(target, parent, HIDDEN_TEMP) != 0)
@@ -89,7 +89,7 @@ int assemble_link(const struct store *s, const struct store_name *folder, const 
 	struct linked_item item;
 
 	for (size_t i = 0; i < l->count; i++) {
-		struct fault own = {0};
+		struct fault own = {};
 		linked_get(l, i, &item);
 		link_item(&k, &item, &own);
 		if (f->status == 0)
@@ -109,7 +109,7 @@ int assemble_refuse_clash(struct assembly *a)
 		linked_get(&a->conf->linked, i, &item);
 		if (a->fault->status == 0)
 			linked_find_clash(&item, &a->sums, a->fault);
-		else if (linked_find_clash(&item, &a->sums, &(struct fault){0}) != 0)
+		else if (linked_find_clash(&item, &a->sums, &(struct fault){}) != 0)
 			text_append(others, sizeof(others), ", ", item.name);
 	}
 	if (*others)

@@ -246,12 +246,12 @@ int assemble_prune(const struct store *s, const struct store_name *name, struct 
 
 void assemble_empty(const struct store *s, const struct store_name *name)
 {
-	(void)assemble_prune(s, name, &(struct pruner){PRUNE_FINISH, .sums = &(struct sums){0}});
+	(void)assemble_prune(s, name, &(struct pruner){PRUNE_FINISH, .sums = &(struct sums){}});
 }
 
 static void remove_other_lists(const struct store *s, const struct assembly *heir)
 {
-	glob_t found = {0};
+	glob_t found = {};
 
 	if (glob("*.part", 0, NULL, &found) == 0)
 		for (char **name = found.gl_pathv; *name; name++)

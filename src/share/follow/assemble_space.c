@@ -43,12 +43,12 @@ static struct keep_space space_of(const struct store *s, uint64_t min_free, uint
 static struct keep_space settled_space(const struct store *s, uint64_t min_free)
 {
 	(void)syncfs(s->releases);
-	return space_of(s, min_free, &(uint64_t){0});
+	return space_of(s, min_free, &(uint64_t){});
 }
 
 bool assemble_lacks_reserve(const struct store *s, uint64_t min_free)
 {
-	const struct keep_space space = space_of(s, min_free, &(uint64_t){0});
+	const struct keep_space space = space_of(s, min_free, &(uint64_t){});
 
 	return space.free < space.reserve;
 }
@@ -93,7 +93,7 @@ static struct kept find_kept(
 	const struct assemble_conf *conf, uint64_t arriving, bool spares_previous)
 {
 	const struct store *s = conf->store;
-	const struct store_name current = store_current(s, &(struct store_name){0});
+	const struct store_name current = store_current(s, &(struct store_name){});
 	struct store_name *names;
 	size_t count = store_list(s, STORE_WHOLE, &names);
 	struct kept k = {s,
@@ -133,7 +133,7 @@ static void weigh_entry(void *arg, const struct walk_entry *e)
 	struct weighing *w = arg;
 
 	if (!(w->takes_all && e->knows_mounts) &&
-		!assemble_listed(&w->sums, e, &(struct sums_entry){0}))
+		!assemble_listed(&w->sums, e, &(struct sums_entry){}))
 		return;
 	if (!S_ISDIR(e->st.st_mode) && links_count(&w->links, &e->st) != e->st.st_nlink)
 		return;
@@ -152,7 +152,7 @@ static void weigh_in_order(struct kept *k)
 		w.release = r;
 		r->bytes = r->held = 0;
 		if (assemble_read_list(k->store, store_mark(&name, STORE_WHOLE).text, &w.sums,
-			    &(struct fault){0}) == 0)
+			    &(struct fault){}) == 0)
 			(void)walk_folder(&(struct walk){weigh_entry, .arg = &w},
 				k->store->releases, name.text);
 		k->held += r->held;
@@ -178,7 +178,7 @@ static void weigh(struct kept *k, uint64_t wait_ms)
 /* An alias stays as long as its folder, because a program may have read it from `current`. */
 static void remove_aliases(const struct store *s)
 {
-	const struct store_name current = store_current(s, &(struct store_name){0});
+	const struct store_name current = store_current(s, &(struct store_name){});
 	struct store_name *names;
 
 	for (size_t i = store_list(s, STORE_ALIAS, &names); i-- > 0;) {
@@ -197,8 +197,8 @@ static int delete_release(const struct store *s, const struct store_name *name,
 	const _Atomic(bool) *stops, struct fault *f)
 {
 	const struct store_name mark = store_mark(name, STORE_LEAVING);
-	struct sums sums = {0};
-	bool has_list = assemble_read_list(s, mark.text, &sums, &(struct fault){0}) == 0;
+	struct sums sums = {};
+	bool has_list = assemble_read_list(s, mark.text, &sums, &(struct fault){}) == 0;
 
 	if (!has_list)
 		sums_free(&sums);
@@ -264,7 +264,7 @@ bool assemble_delete_marked(const struct store *s, const _Atomic(bool) *stops, s
  * Returns whether a release has gone. */
 static bool free_marked(const struct store *s)
 {
-	bool has_deleted = assemble_delete_marked(s, NULL, &(struct fault){0});
+	bool has_deleted = assemble_delete_marked(s, NULL, &(struct fault){});
 
 	if (has_deleted)
 		(void)settled_space(s, 0);
@@ -296,7 +296,7 @@ static bool delete_first(const struct kept *k, size_t count, struct fault *f)
 
 	for (size_t i = 0; i < count; i++)
 		expected += k->releases[i].bytes / 10 * 9;
-	expected += expected ? space_of(k->store, 0, &(uint64_t){0}).free : 0;
+	expected += expected ? space_of(k->store, 0, &(uint64_t){}).free : 0;
 	bool has_marked = mark_first(k, count);
 	assemble_delete_marked(k->store, NULL, f);
 	for (uint64_t end_ms = clock_ms() + FREEING_MS; clock_ms() < end_ms; poll(NULL, 0, LOOK_MS))
@@ -342,7 +342,7 @@ bool assemble_has_room(const struct assembly *a, const bool *is_linked)
 	const struct keep_space space = space_for(a, is_linked, 0);
 
 	return store_count(a->conf->store, STORE_LEAVING) <= LEAVING_MAX &&
-	       keep_make_room(&space, NULL, 0, &(size_t){0});
+	       keep_make_room(&space, NULL, 0, &(size_t){});
 }
 
 bool assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had)
@@ -364,7 +364,7 @@ bool assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had)
 	bool can_fit = keep_make_room(&space, k.releases, k.may_go, &count);
 	if (!can_fit)
 		refuse(a, &space, &k);
-	bool has_deleted = can_fit && delete_first(&k, count, &(struct fault){0});
+	bool has_deleted = can_fit && delete_first(&k, count, &(struct fault){});
 	free(k.releases);
 	return has_deleted;
 }
@@ -373,7 +373,7 @@ bool assemble_make_room(struct assembly *a, const bool *is_linked, uint64_t had)
 static bool delete_one(struct kept *k)
 {
 	bool helps = k->may_go > 0 && keep_is_worth_deleting(&k->releases[0]);
-	bool has = helps && delete_first(k, 1, &(struct fault){0});
+	bool has = helps && delete_first(k, 1, &(struct fault){});
 
 	free(k->releases);
 	return has;
@@ -387,7 +387,7 @@ bool assemble_delete_one(const struct assemble_conf *conf, uint64_t arriving)
 	struct kept k = find_kept(conf, arriving, false);
 	weigh(&k, FREEING_MS);
 	const struct keep_space space = settled_space(conf->store, conf->min_free);
-	if (!keep_make_room(&space, k.releases, k.may_go, &(size_t){0}))
+	if (!keep_make_room(&space, k.releases, k.may_go, &(size_t){}))
 		k.may_go = 0;
 	return delete_one(&k);
 }

@@ -139,7 +139,7 @@ static int run_shell(struct command *c, const char *text)
 		child_execute((const char *[]){"/bin/sh", "-c", text, NULL});
 	}
 	int process = (int)syscall(SYS_pidfd_open, pid, 0);
-	for (siginfo_t ended = {0}; pid > 0 && ended.si_pid == 0;) {
+	for (siginfo_t ended = {}; pid > 0 && ended.si_pid == 0;) {
 		poll((struct pollfd[]){{.fd = c->output[0], .events = POLLIN},
 			     {.fd = process, .events = POLLIN}},
 			2, process < 0 ? POLL_MS : -1);
@@ -202,7 +202,7 @@ void command_bar(const struct store *s, const char *command, const char *reason)
 bool command_is_barred(const struct store *s, const char *command, struct fault *f)
 {
 	char id[COMMAND_ID_LEN + 1], note[sizeof(id) + sizeof(f->message)] = "";
-	int fd = beneath_open_file(s->releases, STORE_DUE, &(struct stat){0});
+	int fd = beneath_open_file(s->releases, STORE_DUE, &(struct stat){});
 
 	if (fd < 0)
 		return false;

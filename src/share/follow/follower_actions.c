@@ -60,7 +60,7 @@ static void abandon_download(struct follower *follower)
 static void keep_reserve(struct follower *follower)
 {
 	job_stop(&follower->step_job, 0);
-	follower->step_failure = (struct fault){0};
+	follower->step_failure = (struct fault){};
 	fault_set(&follower->step_failure, EXIT_FAILED, "noRoom", NULL,
 		"%s has less free space than --min-free", follower->store.path);
 }
@@ -71,7 +71,7 @@ static struct steps_event carry_out(struct follower *follower, enum steps_action
 	case STEPS_WAIT: break;
 	case STEPS_SAVE_RECORDS:
 		/* If this fails, the switch tries again, and depends on it. */
-		(void)store_save(&follower->store, &follower->own.state, &(struct fault){0});
+		(void)store_save(&follower->store, &follower->own.state, &(struct fault){});
 		return (struct steps_event){.kind = STEPS_RECORDS_SAVED};
 	case STEPS_GET_HISTORY: return follower_start_history(follower);
 	case STEPS_LOOK_UP: finder_look_again(&follower->finder); break;
@@ -99,7 +99,7 @@ void follower_handle(struct follower *follower, struct steps_event event)
 		/* If the note cannot be written, it still holds while this follower runs. */
 		if (follower->steps.has_note)
 			(void)store_note(&follower->store, follower->view.course.probation,
-				&(struct fault){0});
+				&(struct fault){});
 		store_note_refusals(&follower->store, follower->steps.refusals);
 		event = carry_out(follower, action);
 	} while (action != STEPS_WAIT);

@@ -118,7 +118,7 @@ static void try_to_restore_list(const struct follower *follower, struct assemble
 
 	conf.fetch.wait_ms = 0;
 	if (is_unchecked && !store_has_list(conf.store, &conf.current))
-		repair_current(follower, &conf, &(struct job_result){0});
+		repair_current(follower, &conf, &(struct job_result){});
 }
 
 static void fetch_target(
@@ -135,7 +135,7 @@ static void fetch_target(
 	assemble_target(follower, conf, r);
 	if (r->fault.status != 0) {
 		/* STEP_DELETE waits for the download, which may go on failing for days. */
-		assemble_delete_marked(conf.store, NULL, &(struct fault){0});
+		assemble_delete_marked(conf.store, NULL, &(struct fault){});
 		assemble_restore_reserve(&conf, list);
 	} else if (steps_only_prefetches(s, &follower->view)) {
 		/* STEP_CLEAN waits for an ordinary record, so held releases would pile up. An
@@ -162,7 +162,7 @@ static void work_at_step(const void *arg, struct job_result *r)
 	default: assemble_clean(&conf, &r->fault);
 	}
 	if (fault_is_full(&r->fault)) /* make room for the next try */
-		assemble_delete_marked(conf.store, NULL, &(struct fault){0});
+		assemble_delete_marked(conf.store, NULL, &(struct fault){});
 	/* A command that is running looks at the links itself when it ends. */
 	r->has_linked = s->step != STEP_CLEAN && r->fault.status == 0 && !conf.watch;
 	if (r->has_linked)
@@ -187,7 +187,7 @@ static void fetch_history(const void *arg, struct job_result *r)
 
 struct steps_event follower_start_history(struct follower *follower)
 {
-	int status = job_start(&follower->history_job, fetch_history, follower, &(struct fault){0});
+	int status = job_start(&follower->history_job, fetch_history, follower, &(struct fault){});
 
 	return (struct steps_event){.kind = status == 0 ? STEPS_GO_ON : STEPS_HISTORY_ENDED};
 }
@@ -195,7 +195,7 @@ struct steps_event follower_start_history(struct follower *follower)
 struct steps_event follower_end_history(struct follower *follower, struct history *got)
 {
 	*got = follower->history_job.result->history;
-	job_finish(&follower->history_job, &(struct fault){0});
+	job_finish(&follower->history_job, &(struct fault){});
 	return (struct steps_event){STEPS_HISTORY_ENDED, .history = got};
 }
 
@@ -241,7 +241,7 @@ static struct steps_event step_result(struct follower *follower, uint64_t finger
 	const struct fault *f = &follower->step_failure;
 	enum step step = follower->steps.step;
 	bool only_warns = step == STEP_CLEAN || step == STEP_DELETE || step == STEP_CHECK;
-	struct stat list = {0};
+	struct stat list = {};
 
 	if (only_warns)
 		find_left_over(follower);
@@ -259,7 +259,7 @@ static struct steps_event step_result(struct follower *follower, uint64_t finger
 
 struct steps_event follower_start_step(struct follower *follower)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	if (job_start(&follower->step_job, work_at_step, follower, &f) == 0)
 		return (struct steps_event){.kind = STEPS_GO_ON};

@@ -16,7 +16,7 @@ static void run_command(const void *arg, struct job_result *r)
 {
 	const struct follower *follower = arg;
 	struct assemble_snapshot before;
-	struct fault f = {0};
+	struct fault f = {};
 
 	assemble_snapshot_init(&before, &follower->store, &follower->folder, &r->modes);
 	if (command_run(follower->conf->command, &follower->store, &f) != 0)
@@ -59,7 +59,7 @@ static struct steps_event command_result(struct follower *follower, bool has_cha
 
 struct steps_event follower_start_command(struct follower *follower)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	if (job_start(&follower->command_job, run_command, follower, &f) == 0)
 		return (struct steps_event){.kind = STEPS_GO_ON};
@@ -142,7 +142,7 @@ void follower_note_findings(struct follower *follower, const struct job_result *
 void follower_link_current(struct follower *follower)
 {
 	char made[JOB_NAME_MAX] = "";
-	struct fault f = {0};
+	struct fault f = {};
 
 	if (follower->folder.sequence != 0)
 		assemble_link(
@@ -158,8 +158,8 @@ static struct traffic take_traffic(struct follower *follower, uint64_t list)
 	const struct traffic traffic = follower->traffic;
 
 	if (traffic.list != list)
-		return (struct traffic){0};
-	follower->traffic = (struct traffic){0};
+		return (struct traffic){};
+	follower->traffic = (struct traffic){};
 	return traffic;
 }
 
@@ -194,7 +194,7 @@ static void tell_switch(
 static int switch_current(struct follower *follower, const struct store_name *name,
 	const struct store_name *folder, struct fault *f)
 {
-	struct fault unlinked = {0};
+	struct fault unlinked = {};
 
 	assemble_link(&follower->store, folder, &follower->conf->linked, NULL, &unlinked);
 	if (store_switch(&follower->store, name, folder, f) != 0)
@@ -213,7 +213,7 @@ struct steps_event follower_switch(struct follower *follower)
 	struct fault *f = &follower->step_failure;
 
 	job_stop(&follower->command_job, GRACE_MS);
-	*f = (struct fault){0};
+	*f = (struct fault){};
 	if (folder.sequence == 0) /* somebody has just deleted it */
 		fault_file(f, ENOENT, "switch to", name.text);
 	else if (store_save(store, &follower->own.state, f) == 0 &&
@@ -231,7 +231,7 @@ struct steps_event follower_go_back(struct follower *follower)
 	const struct store_name name = store_name_for(
 		c->probation.former.sequence, c->probation.former.list);
 	const struct store_name folder = store_find(&follower->store, &name);
-	struct fault f = {0};
+	struct fault f = {};
 
 	if (folder.sequence == 0 || switch_current(follower, &name, &folder, &f) != 0) {
 		fault_hint(&follower->turn_failure, "cannot roll back to release %u: %.200s",
@@ -251,7 +251,7 @@ struct steps_event follower_resume(struct follower *follower)
 	const struct store *store = &follower->store;
 	const char *command = follower->conf->command;
 
-	follower->command_failure = follower->turn_failure = (struct fault){0};
+	follower->command_failure = follower->turn_failure = (struct fault){};
 	bool is_barred = command && command_is_barred(store, command, &follower->command_failure);
 	fault_set(&follower->turn_failure, EXIT_FAILED, "command", NULL, "%s",
 		store->probation.phase == PROBATION_RUNNING

@@ -146,13 +146,13 @@ uint64_t job_finish(struct job *j, struct fault *f)
 	/* What it has started must not run beside the next try. */
 	if (status != 0)
 		signal_session(j->pid, SIGKILL);
-	*f = status == 0 ? j->result->fault : (struct fault){0};
+	*f = status == 0 ? j->result->fault : (struct fault){};
 	if (status != 0)
 		fault_set(f, EXIT_FAILED, "system", NULL, "a child process exited with status %d",
 			status);
 	munmap(j->result, sizeof(*j->result));
 	close(j->fd);
-	*j = (struct job){0};
+	*j = (struct job){};
 	return fingerprint;
 }
 
@@ -168,7 +168,7 @@ void job_stop(struct job *j, int grace_ms)
 	}
 	kill(j->pid, SIGKILL); /* it may not have its session yet */
 	signal_session(j->pid, SIGKILL);
-	job_finish(j, &(struct fault){0});
+	job_finish(j, &(struct fault){});
 }
 
 void job_outlast_shutdown(void)
@@ -191,7 +191,7 @@ void job_outlast_shutdown(void)
 void job_reap_orphans(const struct job *const *jobs, size_t count)
 {
 	for (;;) {
-		siginfo_t ended = {0};
+		siginfo_t ended = {};
 		if (waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) != 0 || ended.si_pid == 0)
 			return;
 		for (size_t i = 0; i < count; i++)

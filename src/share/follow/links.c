@@ -46,7 +46,7 @@ static void carry_end(struct links *l, const struct carried *c, const struct sta
 /* Tells dht share, and waits until it has listened. One that hangs is told no more. */
 static void vouch(struct links *l, const struct agent_mode *file)
 {
-	int fd = l->is_unheard ? -1 : sharer_find(".", &(struct folders_top){0});
+	int fd = l->is_unheard ? -1 : sharer_find(".", &(struct folders_top){});
 
 	if (fd < 0)
 		return;
@@ -57,8 +57,7 @@ static void vouch(struct links *l, const struct agent_mode *file)
 
 int links_remove(struct links *l, int folder, const char *name, const struct stat *st)
 {
-	const struct carried c = st->st_nlink > 1 ? carry_begin(l, folder, st)
-	                                          : (struct carried){0};
+	const struct carried c = st->st_nlink > 1 ? carry_begin(l, folder, st) : (struct carried){};
 	int fd = c.is_known ? openat(folder, name, O_PATH | O_NOFOLLOW | O_CLOEXEC) : -1;
 	int error = unlinkat(folder, name, 0) == 0 ? 0 : errno;
 	struct stat after;
@@ -210,7 +209,7 @@ static void link_moved(
 	struct linking *k, const struct sums *had, const struct sums *wanted, bool *has)
 {
 	struct sums_entry *sorted = calloc(had->count + 1, sizeof(*sorted));
-	bool is_missing[UINT8_MAX + 1] = {0};
+	bool is_missing[UINT8_MAX + 1] = {};
 	size_t count = 0;
 
 	if (!sorted)

@@ -34,7 +34,7 @@ static bool owns_folder_above(uid_t user)
  * operator's choice. */
 static uid_t find_last_reader(const char *list)
 {
-	struct file_acl acl = {0};
+	struct file_acl acl = {};
 	uid_t owner = 0;
 	struct stat st;
 
@@ -157,7 +157,7 @@ bool modes_are_right(const struct modes *m, const struct sums_entry *e, int fold
 	mode_t wanted = mode_of(m, e) | lasting_execute_bits(m, e, st);
 	mode_t mode = st->st_mode & (sums_is_file(e) ? 07777 : 0777);
 	char path[PATH_MAX];
-	struct file_acl acl = {0};
+	struct file_acl acl = {};
 
 	if (e->access == SUMS_PUBLIC)
 		return sums_is_file(e) ? mode == wanted : !(wanted & 0555 & ~mode);
@@ -208,7 +208,7 @@ static mode_t read_lasting(const struct modes *m, const struct sums_entry *e, in
 
 int modes_set(const struct modes *m, const struct sums_entry *e, int fd)
 {
-	struct file_acl new = {0}, old = {0};
+	struct file_acl new = {}, old = {};
 	size_t count = 0;
 	struct stat st;
 

@@ -65,7 +65,7 @@ static struct store_name parse_start(const char *text)
 	               strspn(end + 1, "0123456789abcdef") == KEEP_ID_DIGITS;
 
 	return is_name ? store_name_for((uint32_t)sequence, strtoull(end + 1, NULL, 16))
-	               : (struct store_name){0};
+	               : (struct store_name){};
 }
 
 bool store_is_in_release(const char *path)
@@ -87,9 +87,9 @@ static struct store_name read_link(int folder, const char *link, const char *pre
 
 	if (readlinkat(folder, link, target, sizeof(target) - 1) < 0 ||
 		strncmp(target, prefix, len) != 0)
-		return (struct store_name){0};
+		return (struct store_name){};
 	const struct store_name name = parse_start(target + len);
-	return strcmp(name.text, target + len) == 0 ? name : (struct store_name){0};
+	return strcmp(name.text, target + len) == 0 ? name : (struct store_name){};
 }
 
 static struct store_name read_current(int top)
@@ -102,7 +102,7 @@ static struct store_name read_current(int top)
 /* Unlike stat(), this does not ask the server of a volume that is mounted there. */
 static bool has_entry(int folder, const char *name)
 {
-	return readlinkat(folder, name, &(char){0}, 1) >= 0 || errno != ENOENT;
+	return readlinkat(folder, name, &(char){}, 1) >= 0 || errno != ENOENT;
 }
 
 static bool is_alias(const struct store *s, const struct store_name *name)
@@ -178,7 +178,7 @@ size_t store_count(const struct store *s, enum store_state state)
 
 struct store_name store_find(const struct store *s, const struct store_name *name)
 {
-	struct store_name *whole, found = {0};
+	struct store_name *whole, found = {};
 
 	for (size_t i = store_list(s, STORE_WHOLE, &whole); i-- > 0;)
 		if (whole[i].list == name->list && has_entry(s->releases, whole[i].text) &&
@@ -198,7 +198,7 @@ struct store_name store_current(const struct store *s, struct store_name *folder
 	if (name.sequence == 0 || has_entry(s->releases, folder->text))
 		return name;
 	unlinkat(s->top, CURRENT, 0);
-	return *folder = (struct store_name){0};
+	return *folder = (struct store_name){};
 }
 
 void store_hash_list(const struct store *s, const struct store_name *folder,
@@ -390,7 +390,7 @@ void store_command_done(struct store *s)
 	if (s->leaves_command)
 		return;
 	keep_note_ordinary(&s->worked, keep_list_id(s->saved.record.list));
-	keep_note_success(&s->worked, store_current(s, &(struct store_name){0}).list);
+	keep_note_success(&s->worked, store_current(s, &(struct store_name){}).list);
 	(void)write_state(s, &s->saved);
 	unlinkat(s->releases, STORE_DUE, 0);
 }
@@ -439,7 +439,7 @@ static int open_folders(struct store *s, const char *path, struct store_use use,
 /* dht 0.5.0 has not noted what has worked. All that it has kept before the current one may have. */
 static void guess_worked(struct store *s)
 {
-	struct store_name *whole, current = store_current(s, &(struct store_name){0});
+	struct store_name *whole, current = store_current(s, &(struct store_name){});
 
 	for (size_t i = store_list(s, STORE_WHOLE, &whole); i-- > 0;)
 		if (whole[i].sequence < current.sequence)
@@ -462,12 +462,12 @@ static struct probation read_probation(json_t *value)
 
 	if (json_unpack(value, "{s:s, s:s, s:s}", "phase", &phase, "release", &release, "former",
 		    &former) != 0)
-		return (struct probation){0};
+		return (struct probation){};
 	for (enum probation_phase known = PROBATION_RUNNING; known < PROBATION_PHASES; known++)
 		if (strcmp(phase, phases[known]) == 0)
 			return (struct probation){
 				known, read_release(release), read_release(former)};
-	return (struct probation){0};
+	return (struct probation){};
 }
 
 static int read_state(struct store *s, struct fault *f)
@@ -522,14 +522,14 @@ static struct addr read_name(int lock)
 	struct addr name;
 
 	if (pread(lock, text, ADDR_TEXT_MAX, 0) <= 0 || addr_parse(text, 0, &name) != 0)
-		return (struct addr){0};
+		return (struct addr){};
 	return name;
 }
 
 struct addr store_noted_name(const char *path)
 {
 	int top = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	int lock = beneath_open_file(top, STORE_RELEASES "/" LOCK, &(struct stat){0});
+	int lock = beneath_open_file(top, STORE_RELEASES "/" LOCK, &(struct stat){});
 	const struct addr name = read_name(lock);
 
 	close(lock);
@@ -584,7 +584,7 @@ int store_open(struct store *s, const char *path, const struct channel *c, struc
  * believe the sign; they could not follow there themselves. */
 static bool is_sign_false(int top)
 {
-	int lock = beneath_open_file(top, STORE_RELEASES "/" LOCK, &(struct stat){0});
+	int lock = beneath_open_file(top, STORE_RELEASES "/" LOCK, &(struct stat){});
 
 	if (lock < 0)
 		return errno != EACCES;
@@ -613,7 +613,7 @@ bool store_is_followed(const char *path, const char *channel, bool *has_release)
 bool store_exists(const char *path)
 {
 	int top = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	bool exists = beneath_stat(top, STORE_RELEASES "/" LOCK, &(struct stat){0}) == 0 &&
+	bool exists = beneath_stat(top, STORE_RELEASES "/" LOCK, &(struct stat){}) == 0 &&
 	              (!has_entry(top, CURRENT) || read_current(top).sequence != 0);
 
 	fd_close(top);

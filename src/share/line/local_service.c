@@ -12,12 +12,12 @@
 struct local_service local_service_find(const char *path)
 {
 	static const struct agent_hello nameless;
-	struct line_addresses addresses = {0};
-	struct local_service s = {0};
+	struct line_addresses addresses = {};
+	struct local_service s = {};
 	int fd = sharer_find(path, &s.top);
 
 	if (fd < 0) {
-		s.top = (struct folders_top){0};
+		s.top = (struct folders_top){};
 		fd = sharer_connect(&s.top);
 	}
 	if (fd < 0)

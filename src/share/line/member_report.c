@@ -80,7 +80,7 @@ bool member_report(struct member *m, uint64_t now_ms, struct line_status *out)
 struct line_claim member_claim(const struct member *m)
 {
 	if (!member_is_placed(m))
-		return (struct line_claim){0};
+		return (struct line_claim){};
 	struct line_claim claim = {.place = m->watch.ticket.place,
 		.in_release = m->conf.is_release,
 		.step = m->has.step,

@@ -36,7 +36,7 @@ void line_begin_watch(struct line_watch *w, uint64_t now_ms)
 	w->source_ms = w->window.ms = 0;
 	w->lost_ms = w->doubts = w->lags = 0;
 	w->own_peak = w->source_peak = 0;
-	w->source = (struct line_status){0};
+	w->source = (struct line_status){};
 	w->begun = w->grown = sample_at(w, now_ms);
 }
 

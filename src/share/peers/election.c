@@ -157,7 +157,7 @@ static bool accept_a_winner(struct election *e, bool below)
 static bool count_votes(struct election *e)
 {
 	uint64_t end_ms = clock_ms() + ELECTION_MS, due_ms = 0;
-	struct addr favourite = {0};
+	struct addr favourite = {};
 	struct tally t;
 
 	while (look_up(e, candidates, &t)) {

@@ -100,7 +100,7 @@ void head_add(struct head *h, const uint8_t sha256[static 32], const char *line,
 	while (t.end > t.at && is_blank(t.end[-1]))
 		t.end--;
 	if (skip_word(&t, "HTTP/"))
-		*h = (struct head){0};
+		*h = (struct head){};
 	else if (skip_word(&t, "ETag:"))
 		read_etag(h, sha256, &t);
 	else if (!h->validator[0] && skip_word(&t, "Last-Modified:"))

@@ -46,7 +46,7 @@ static void be_silent(struct lookup *l, uint64_t until_ms)
  * just failed. Returns whether it did. */
 static bool recall(struct lookup *l, const struct question *q)
 {
-	struct lookup_answer answer = {0};
+	struct lookup_answer answer = {};
 	uint64_t now = clock_ms();
 
 	pthread_mutex_lock(&l->lock);
@@ -55,7 +55,7 @@ static bool recall(struct lookup *l, const struct question *q)
 	int error = !known && now < l->silent_until_ms ? l->silence : 0;
 	pthread_mutex_unlock(&l->lock);
 	if (known || error != 0)
-		q->done(q->arg, error, known ? &answer : &(struct lookup_answer){0});
+		q->done(q->arg, error, known ? &answer : &(struct lookup_answer){});
 	return known || error != 0;
 }
 
@@ -66,7 +66,7 @@ static void start_question(struct lookup *l, struct call *c)
 	if (!recall(l, q)) {
 		if (searches_add(l, q))
 			return;
-		q->done(q->arg, DHT_ERR_MEMORY, &(struct lookup_answer){0});
+		q->done(q->arg, DHT_ERR_MEMORY, &(struct lookup_answer){});
 	}
 	free(q);
 }
@@ -85,7 +85,7 @@ static void ask(struct lookup *l, const uint8_t sha256[static 32], const struct 
 		return;
 	struct question *kept = malloc(sizeof(*kept));
 	if (!kept) {
-		done(arg, DHT_ERR_MEMORY, &(struct lookup_answer){0});
+		done(arg, DHT_ERR_MEMORY, &(struct lookup_answer){});
 		return;
 	}
 	*kept = q;
@@ -187,7 +187,7 @@ bool lookup_lies(struct lookup *l, const struct addr *provider)
 void lookup_measured(
 	struct lookup *l, const struct addr *provider, uint64_t bytes, uint64_t took_ms)
 {
-	struct pace pace = {0};
+	struct pace pace = {};
 
 	pace_note(&pace, bytes, took_ms, clock_ms());
 	pthread_mutex_lock(&l->lock);

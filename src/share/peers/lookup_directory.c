@@ -135,7 +135,7 @@ void lookup_put(struct lookup *lookup, bool withdraw, const struct dht_hash *has
 		done(arg, count > 0 ? DHT_ERR_MEMORY : 0, NULL, 0);
 		return;
 	}
-	*p = (struct put){{.start = start_put}, withdraw, *options, {0}, done, arg, 0, count, count,
+	*p = (struct put){{.start = start_put}, withdraw, *options, {}, done, arg, 0, count, count,
 		(uint8_t *)p + size};
 	if (options->ip) {
 		memcpy(p->ip, options->ip, sizeof(p->ip));
@@ -164,7 +164,7 @@ static void wake_put_waiter(void *arg, int error, const uint8_t *, size_t)
 int lookup_put_one(struct lookup *lookup, bool withdraw, const struct dht_hash *hash,
 	const struct dht_put_options *options, bool waits)
 {
-	struct put_waiter w = {0};
+	struct put_waiter w = {};
 
 	sem_init(&w.told, 0, 0);
 	lookup_put(lookup, withdraw, hash, 1, options, wake_put_waiter, waits ? &w : NULL);

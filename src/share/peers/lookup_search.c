@@ -241,7 +241,7 @@ static void tell(struct search *s, int error)
 	if (error == 0)
 		remember(s);
 	else
-		s->answer = (struct lookup_answer){0};
+		s->answer = (struct lookup_answer){};
 	while (!link_alone(&s->questions)) {
 		struct question *q = container_of(s->questions.next, struct question, call.link);
 		link_remove(&q->call.link);

@@ -97,7 +97,7 @@ void neighbours_default(struct neighbours *n)
 bool neighbours_is_guest(const struct ip *ip)
 {
 	struct ifaddrs *all = NULL;
-	struct neighbours guests = {0};
+	struct neighbours guests = {};
 
 	if (getifaddrs(&all) != 0)
 		return false;

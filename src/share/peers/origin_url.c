@@ -195,7 +195,7 @@ void origin_url_fini(struct origin_url *o)
 {
 	free(o->text);
 	curl_slist_free_all(o->headers);
-	*o = (struct origin_url){0};
+	*o = (struct origin_url){};
 }
 
 /* ---- Redirects ---- */

@@ -77,7 +77,7 @@ void peer_table_pardon_slow(struct peer_table *table)
 {
 	for (size_t i = 0; i < PEER_FAILURES; i++)
 		if (table->failures[i].code == PEER_TOO_SLOW)
-			table->failures[i] = (struct peer_table_failure){0};
+			table->failures[i] = (struct peer_table_failure){};
 }
 
 /* Returns the provider's entry in one of the tables of habits; zeros if it has none now. */
@@ -88,7 +88,7 @@ static struct peer_table_habit find_habit(const struct peer_table *table,
 	const struct peer_table_habit *h = &habits[fingerprint % PEER_HABITS];
 
 	return h->fingerprint == fingerprint && h->until_ms > now_ms ? *h
-	                                                             : (struct peer_table_habit){0};
+	                                                             : (struct peer_table_habit){};
 }
 
 void peer_table_late(
@@ -98,7 +98,7 @@ void peer_table_late(
 	struct peer_table_failure *f = &table->failures[fingerprint % PEER_FAILURES];
 
 	if (f->fingerprint == fingerprint)
-		*f = (struct peer_table_failure){0};
+		*f = (struct peer_table_failure){};
 	table->late[fingerprint % PEER_HABITS] = (struct peer_table_habit){
 		fingerprint, now_ms + PEER_HABIT_MS, took_ms};
 }

@@ -430,8 +430,8 @@ bool peer_pool_open(struct peer_pool *pool)
 /* libcurl names the socket of a running request only in this way. */
 uint64_t peer_pool_trip_ms(const struct peer_pool *pool)
 {
-	fd_set sets[3] = {0};
-	struct tcp_info info = {0};
+	fd_set sets[3] = {};
+	struct tcp_info info = {};
 	socklen_t len = sizeof(info);
 	int fd = -1;
 
@@ -443,14 +443,14 @@ uint64_t peer_pool_trip_ms(const struct peer_pool *pool)
 /* Returns the socket of a request that is being read, or -1. */
 static int find_socket(const struct peer_request *r)
 {
-	fd_set sets[3] = {0};
+	fd_set sets[3] = {};
 	long port = 0;
 	int fd = -1;
 
 	curl_easy_getinfo(r->curl, CURLINFO_LOCAL_PORT, &port);
 	curl_multi_fdset(r->pool->multi, &sets[0], &sets[1], &sets[2], &fd);
 	for (; fd >= 0; fd--) {
-		struct sockaddr_in6 own = {0}; /* IPv4 has its port in the same place */
+		struct sockaddr_in6 own = {}; /* IPv4 has its port in the same place */
 		socklen_t len = sizeof(own);
 		if (FD_ISSET(fd, &sets[0]) && getsockname(fd, (struct sockaddr *)&own, &len) == 0 &&
 			ntohs(own.sin6_port) == port)

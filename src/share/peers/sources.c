@@ -227,7 +227,7 @@ void sources_rewound(struct sources *s)
 
 void sources_restart(struct sources *s)
 {
-	s->round = (struct sources_round){0};
+	s->round = (struct sources_round){};
 }
 
 void sources_start_over(struct sources *s)

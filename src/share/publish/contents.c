@@ -172,7 +172,7 @@ static int read_list(struct publication *p)
 	/* The followers can read it, and the publisher signs only its hash. */
 	if (p->fault->status != 0 && f.fetch.download.refusal.kind == PEER_ERR_PRIVATE &&
 		peer_tls_is_guest()) {
-		*p->fault = (struct fault){0};
+		*p->fault = (struct fault){};
 		console_warn(&p->session->console,
 			"the file list is private, so this user cannot check that it is one");
 	} else if (p->fault->status != 0) {

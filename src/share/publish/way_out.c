@@ -3,7 +3,7 @@
 
 static bool is_list(const uint8_t list[static 32])
 {
-	return memcmp(list, (uint8_t[32]){0}, 32) != 0;
+	return memcmp(list, (uint8_t[32]){}, 32) != 0;
 }
 
 /* Goes on from a revert to the release before. One that has the aborted files is no way out. */
@@ -113,9 +113,9 @@ static struct way find_way_back(
 			has_failure = true;
 	}
 	if (is_rollback)
-		return has_failure ? find_cancellation(l, v, h) : (struct way){0};
+		return has_failure ? find_cancellation(l, v, h) : (struct way){};
 	if (is_complete)
-		return (struct way){0};
+		return (struct way){};
 	return (struct way){
 		record_has_previous(&l->own) ? WAY_UNDO : WAY_CORRECT, way_out_previous(l, v)};
 }

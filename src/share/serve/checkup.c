@@ -52,8 +52,8 @@ static enum peer_take take_one(void *has_come, const void *, size_t len)
 
 static bool delivers(const struct addr *provider, const uint8_t sha256[static 32])
 {
-	struct peer_pool pool = {0};
-	struct peer_request request = {0};
+	struct peer_pool pool = {};
+	struct peer_request request = {};
 	bool has_come = false;
 
 	peer_request_start(&request, &pool,
@@ -73,7 +73,7 @@ static bool delivers(const struct addr *provider, const uint8_t sha256[static 32
 static bool try_others(struct relays *relays, const char *hash, bool has[static PROBLEMS])
 {
 	const struct relays_conf conf = relays_conf(relays);
-	uint8_t sha256[32] = {0};
+	uint8_t sha256[32] = {};
 	const struct lookup_wish wish = {.sha256 = sha256,
 		.patient = true,
 		.except = conf.addresses.at,
@@ -97,7 +97,7 @@ static bool try_others(struct relays *relays, const char *hash, bool has[static 
 static void recall_problems(struct relays *relays, bool has[static PROBLEMS])
 {
 	const struct relays_conf conf = relays_conf(relays);
-	struct folders_status now = {0};
+	struct folders_status now = {};
 
 	folders_status(conf.folders, &now);
 	has[NO_STORE] = ingest_lacks_store(&conf.stores);
@@ -118,7 +118,7 @@ static void answer_mirror(struct checkup *c, struct http_request *r)
 	const char *hash = http_query(r, "fetch");
 	json_t *problems = json_array();
 	uint64_t hits = c->hits, requests = c->requests;
-	bool has[PROBLEMS] = {0}, is_fetched = false;
+	bool has[PROBLEMS] = {}, is_fetched = false;
 
 	recall_problems(c->relays, has);
 	if (routes_is_own(&client, &local))

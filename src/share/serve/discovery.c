@@ -127,7 +127,7 @@ static void publish(struct discovery *dy, struct server_names *next, size_t live
 /* The answer of this machine's own server, if the setting begins with that, and it runs. */
 static const struct survey_answer *own_server(const struct discovery *dy)
 {
-	struct server_names set = {0};
+	struct server_names set = {};
 	struct addr first;
 
 	server_names_add(&set, dy->setting);

@@ -128,7 +128,7 @@ int kept_files_open(struct kept_files *all, const struct kept_key *key, uint64_t
 	pthread_mutex_lock(&all->lock);
 	const struct kept_file *f = find_file(all, key);
 	int parked = f ? fcntl(f->fd, F_DUPFD_CLOEXEC, 0) : -1;
-	const struct stat opened = f ? f->opened : (struct stat){0};
+	const struct stat opened = f ? f->opened : (struct stat){};
 	pthread_mutex_unlock(&all->lock);
 	if (parked < 0)
 		return -1;
@@ -164,7 +164,7 @@ struct kept_use kept_begin(
 
 	if (fstat(fresh.fd, &fresh.opened) != 0) {
 		fd_close(fresh.fd);
-		return (struct kept_use){0};
+		return (struct kept_use){};
 	}
 	memcpy(fresh.sha256, key->sha256, sizeof(fresh.sha256));
 	fresh.is_remote = beneath_kind(fresh.fd) == BENEATH_REMOTE;
@@ -222,7 +222,7 @@ static void close_wrapper(void *arg)
 struct http_stream kept_wrap(struct kept_use use, const struct http_stream *inner)
 {
 	struct wrapper *w = malloc(sizeof(*w));
-	const struct http_stream own = inner ? *inner : (struct http_stream){0};
+	const struct http_stream own = inner ? *inner : (struct http_stream){};
 
 	if (!w) {
 		kept_end(use);

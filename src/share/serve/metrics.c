@@ -119,7 +119,7 @@ static void write_access(struct exposition *e, struct metrics *m)
 static void answer_metrics(struct metrics *m, struct http_request *r)
 {
 	enum exposition_form form = exposition_form_of(http_header(r, "Accept"));
-	struct folders_status status = {0};
+	struct folders_status status = {};
 	struct exposition e;
 	char *text = NULL;
 	size_t length;

@@ -33,7 +33,7 @@ struct opened routes_open(const struct asker *a, const uint8_t sha256[static 32]
 	struct folders *folders = a->routes->folders;
 	bool is_judged = a->is_guest || (a->routes->has_key && flags & ROUTES_JUDGE);
 	unsigned how = is_judged ? FOLDERS_PUBLIC : FOLDERS_ANY;
-	struct opened file = {0};
+	struct opened file = {};
 
 	file.fd = a->memo ? folders_open_next(folders, sha256, &file.size, how, a->memo)
 	                  : folders_open(folders, sha256, &file.size, how);

@@ -51,7 +51,7 @@ static unsigned open_next(struct bulk *b, bool may_wait, unsigned flags)
 	b->size = found.size;
 	if (b->fd >= 0 && fstat(b->fd, &b->opened) != 0)
 		fd_clear(&b->fd);
-	b->stream = (struct http_stream){0};
+	b->stream = (struct http_stream){};
 	b->sent = 0;
 	b->claim.step = file->step;
 	if (b->has_claim)

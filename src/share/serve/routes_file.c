@@ -411,7 +411,7 @@ void routes_sha256(const struct routes *routes, struct http_request *r, const ch
 {
 	struct wanted w = {.request = r};
 	const char *as = http_query(r, "as"), *behalf = http_query(r, "for");
-	struct addr client = {0}, local = http_local(r);
+	struct addr client = {}, local = http_local(r);
 
 	if (!routes_read_hash(rest, w.hash)) {
 		routes_text(r, 400, "This is not a SHA-256. Give 64 hexadecimal digits.\n");

@@ -90,7 +90,7 @@ bool throttle_wrap(
 		return false;
 	/* A new stream queues behind the others. Otherwise small files would have no limit. */
 	*p = (struct paced){
-		t, fd, inner ? *inner : (struct http_stream){0}, ratelimit_due_ms(&limit)};
+		t, fd, inner ? *inner : (struct http_stream){}, ratelimit_due_ms(&limit)};
 	*out = (struct http_stream){paced_read, paced_close, p};
 	return true;
 }

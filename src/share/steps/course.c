@@ -49,7 +49,7 @@ const struct record *course_to_run(const struct course *c)
 	if (is_back_already(c))
 		return NULL;
 	const struct record *r = channel_state_to_run(
-		c->state, course_has_failed_turn(c) ? &(struct addr){0} : &c->self, current);
+		c->state, course_has_failed_turn(c) ? &(struct addr){} : &c->self, current);
 	if (r == &c->state->record && c->self.port != 0 && channel_state_leaves_record(c->state))
 		return instead_of_left_release(c);
 	return r && !course_is_same(c->current, course_release_of(r)) ? r : NULL;
@@ -94,7 +94,7 @@ struct probation course_before_switch(const struct course *c, const struct recor
 	struct probation p = {PROBATION_RUNNING, course_release_of(next), c->current};
 
 	if (!next->is_staged || record_is_rollback(next) || !c->has_command)
-		return (struct probation){0};
+		return (struct probation){};
 	if (c->probation.phase != PROBATION_NONE)
 		p.former = c->probation.former;
 	return p;
@@ -143,13 +143,13 @@ struct probation course_after(const struct course *c, enum course_event event)
 		break;
 	case COURSE_NEW_RECORDS:
 		if (is_promoted(c))
-			p = (struct probation){0};
+			p = (struct probation){};
 		break;
 	case COURSE_COMMAND_SUCCEEDED:
 		/* After a failure, the command has run for the former release. The note stays,
 		 * so that the failure is still reported. */
 		if (p.phase != PROBATION_FAILED)
-			p = (struct probation){0};
+			p = (struct probation){};
 		break;
 	case COURSE_COMMAND_FAILED: return after_failure(c);
 	}

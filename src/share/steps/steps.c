@@ -51,7 +51,7 @@ static void settle(const struct steps_call *at, uint64_t fingerprint)
 
 	s->current = (struct steps_current){
 		fingerprint, .check_ms = s->leaves_suspect ? 0 : at->now_ms + STEPS_CHECK_MS};
-	s->command = (struct steps_command){0};
+	s->command = (struct steps_command){};
 	steps_want_cleaning(s);
 }
 
@@ -81,7 +81,7 @@ static enum steps_action end_switch(const struct steps_call *at)
 		return STEPS_WAIT;
 	}
 	settle(at, s->ready.fingerprint);
-	s->ready = (struct steps_ready){0};
+	s->ready = (struct steps_ready){};
 	s->takes_second = false;
 	return at->view->course.has_command ? STEPS_WAIT : steps_end_command(at);
 }
@@ -101,7 +101,7 @@ static enum steps_action end_going_back(const struct steps_call *at)
 	settle(at, 0);
 	if (at->steps->step == STEP_FETCH)
 		return STEPS_WAIT;
-	at->steps->attempt = (struct steps_attempt){0};
+	at->steps->attempt = (struct steps_attempt){};
 	return STEPS_STOP_JOB;
 }
 
@@ -138,7 +138,7 @@ static enum steps_action decide_step(const struct steps_call *at)
 	enum step step = choose_step(at);
 
 	if (step != s->step)
-		s->attempt = (struct steps_attempt){0};
+		s->attempt = (struct steps_attempt){};
 	s->step = step;
 	if (step == STEP_NONE || (step == STEP_REPAIR && s->command.attempt.is_running))
 		return STEPS_WAIT;
@@ -146,7 +146,7 @@ static enum steps_action decide_step(const struct steps_call *at)
 		return decide_switch(at);
 	s->decision = DECIDE_TARGET;
 	if (step == STEP_SWITCH) { /* somebody has deleted the folder meanwhile */
-		s->ready = (struct steps_ready){0};
+		s->ready = (struct steps_ready){};
 		return STEPS_WAIT;
 	}
 	if (step == STEP_CLEAN)
@@ -251,8 +251,8 @@ static enum steps_action start(const struct steps_call *at)
 	struct steps *s = at->steps;
 	bool is_barred = at->event->has_changed_files;
 
-	s->seen = (struct channel_state){0};
-	s->ready = (struct steps_ready){0};
+	s->seen = (struct channel_state){};
+	s->ready = (struct steps_ready){};
 	s->current.fingerprint = 0;
 	s->history_known = at->event->saved;
 	s->refusals = at->event->refusals;
@@ -268,7 +268,7 @@ static void stop(const struct steps_call *at)
 	struct steps *s = at->steps;
 
 	steps_note(at, COURSE_STOP);
-	s->attempt = s->command.attempt = (struct steps_attempt){0};
+	s->attempt = s->command.attempt = (struct steps_attempt){};
 	s->history_state = HISTORY_IDLE;
 }
 

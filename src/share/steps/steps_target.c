@@ -97,7 +97,7 @@ enum steps_action steps_choose_target(const struct steps_call *at)
 	const struct steps_view *v = at->view;
 	const struct record *to_run = course_to_run(&v->course), *second = second_choice(s, v);
 	const struct record *r = second && (!to_run || s->takes_second) ? second : to_run;
-	const struct record target = r ? *r : (struct record){0};
+	const struct record target = r ? *r : (struct record){};
 	enum steps_action action = STEPS_WAIT;
 
 	if (!course_is_same(course_release_of(&target), course_release_of(&s->target))) {
@@ -169,7 +169,7 @@ enum steps_action steps_end_fetch(const struct steps_call *at)
 	if (at->event->is_refusal && targets_goal(s, at->view))
 		s->refused = course_release_of(&s->target);
 	else if (course_is_same(s->refused, course_release_of(&s->target)))
-		s->refused = (struct course_release){0};
+		s->refused = (struct course_release){};
 	steps_end_attempt(at, &s->attempt, at->event->has_failed);
 	return at->event->has_failed ? take_failure(at) : take_success(at);
 }

@@ -47,7 +47,7 @@ static void set_client(int *slot, int fd)
 static void grant_one(struct pass_server *p)
 {
 	int fd = accept4(p->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-	struct pass_grant grant = {0};
+	struct pass_grant grant = {};
 
 	if (fd < 0) {
 		/* Without free descriptors the socket stays readable: avoid a busy loop. */

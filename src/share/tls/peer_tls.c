@@ -29,7 +29,7 @@ static struct {
 void peer_tls_use_keys(const struct share_keys *keys, const char *file)
 {
 	pthread_mutex_lock(&own.lock);
-	own.keys = keys ? *keys : (struct share_keys){0};
+	own.keys = keys ? *keys : (struct share_keys){};
 	own.file = file;
 	pthread_mutex_unlock(&own.lock);
 }
@@ -53,8 +53,8 @@ static void follow_file(void)
 			now.st_ctim.tv_sec == own.read.st_ctim.tv_sec &&
 			now.st_ctim.tv_nsec == own.read.st_ctim.tv_nsec))
 		return;
-	struct faults ignored = {0};
-	if (share_keys_read(own.file, (struct place){0}, NULL, &keys, &ignored) == 0) {
+	struct faults ignored = {};
+	if (share_keys_read(own.file, (struct place){}, NULL, &keys, &ignored) == 0) {
 		own.keys = keys;
 		own.read = now;
 	}

@@ -22,7 +22,7 @@ static bool has_id(const struct share_keys *keys, const char *id)
 static const char *take_line(const char *line, void *user)
 {
 	struct share_keys *keys = user;
-	struct share_key k = {0};
+	struct share_key k = {};
 	bool found;
 	const char *wrong = clusterkey_line(line, k.bytes, &found);
 
@@ -40,7 +40,7 @@ static const char *take_line(const char *line, void *user)
 int share_keys_read(const char *file, struct place at, const char *setting, struct share_keys *keys,
 	struct faults *f)
 {
-	*keys = (struct share_keys){0};
+	*keys = (struct share_keys){};
 	int err = secret_read_lines(file, at, setting, take_line, keys, f);
 
 	if (err == 0 && keys->count == 0) {

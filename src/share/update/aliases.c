@@ -31,7 +31,7 @@ static uint64_t fold(const struct update *u, const char *name)
 
 	for (size_t len; *name && count < PATH_MAX; name += len, count++) {
 		wchar_t c = (unsigned char)*name;
-		len = c < 0x80 ? 1 : mbrtowc(&c, name, strnlen(name, 4), &(mbstate_t){0});
+		len = c < 0x80 ? 1 : mbrtowc(&c, name, strnlen(name, 4), &(mbstate_t){});
 		len = len > 4 ? 1 : len;
 		lower[count] = (wchar_t)towlower((wint_t)c);
 	}
@@ -110,7 +110,7 @@ void update_check_case(struct update *u)
 	qsort(all, u->sums->count, sizeof(*all), by_key);
 	for (size_t i = 1; i < u->sums->count; i++) {
 		struct item *a = all[i - 1].item, *b = all[i].item;
-		struct fault f = {0};
+		struct fault f = {};
 		if (all[i - 1].key != all[i].key ||
 			(a->entry->kind == SUMS_FOLDER && b->entry->kind == SUMS_FOLDER) ||
 			!(are_one(u, a->entry->name, b->entry->name) ||

@@ -23,7 +23,7 @@ static bool has_contents(struct update *u, struct item *it, const char *path, st
 	bool is_right = it->state != ITEM_STAGED ||
 	                (st.st_nlink == 1 && beneath_writers(fd) != BENEATH_WRITTEN);
 	if (is_right && !stamp_equal(&known, &it->seen)) {
-		it->stamp = (struct stamp){0};
+		it->stamp = (struct stamp){};
 		is_right = fetcher_hash(u->fetcher, path, fd, &st, sha256, &it->stamp) == 0 &&
 		           memcmp(sha256, it->entry->sha256, sizeof(sha256)) == 0;
 	}
@@ -47,12 +47,12 @@ static bool is_in_place(struct update *u, struct item *it, struct stat *st)
 	/* A rename or chmod of ours has changed the ctime. */
 	const struct stamp now = stamp_of(st, 0);
 	return (it->is_changed ? stamp_same_contents : stamp_equal)(&it->seen, &now) ||
-	       has_contents(u, it, e->name, (struct stamp){0});
+	       has_contents(u, it, e->name, (struct stamp){});
 }
 
 static void give_up_changed(struct update *u, struct item *it)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	fault_set(&f, EXIT_FAILED, "file", "run the fetch again",
 		"another program has changed %s/%s", u->target->path, it->entry->name);

@@ -61,7 +61,7 @@ void item_partial_path(const struct item *it, char out[static DEST_PATH_MAX])
 /* It is named like a partial file, so that dht share ignores it, and a later fetch removes it. */
 void item_backup_path(const struct item *it, size_t index, char out[static DEST_PATH_MAX])
 {
-	path_in_stage(it, PART_DOWNLOAD, (uint8_t[32]){0}, index, out);
+	path_in_stage(it, PART_DOWNLOAD, (uint8_t[32]){}, index, out);
 }
 
 const char *item_path(const struct item *it, char buffer[static DEST_PATH_MAX])

@@ -74,7 +74,7 @@ static bool make_token(struct loader *l)
 		l->token[0] = '\0';
 		return false;
 	}
-	int fd = dest_folder_create(u->target, path, &(struct dest_access){0});
+	int fd = dest_folder_create(u->target, path, &(struct dest_access){});
 	fd_close(fd);
 	return true;
 }
@@ -215,12 +215,12 @@ static struct dht_hash hash_of(const struct sums_entry *e)
 
 static void note_batched(struct item *first, enum small_files_result result)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	first->batched = result;
 	if (result != SMALL_NOBODY)
 		return;
-	fetch_nobody_fault(&(struct lookup_answer){0}, first->entry->sha256, &f);
+	fetch_nobody_fault(&(struct lookup_answer){}, first->entry->sha256, &f);
 	give_up_all(first, &f);
 }
 
@@ -305,7 +305,7 @@ static void fetch_one(struct loader *l, struct item *first, struct fault *f)
 		if (status != 0) {
 			if (!fetch->unanswered) {
 				*f = *u->fault;
-				*u->fault = (struct fault){0};
+				*u->fault = (struct fault){};
 				give_up_all(first, f);
 			}
 			return;
@@ -324,7 +324,7 @@ static void fetch_rest(struct loader *l, enum small_files_result which)
 {
 	struct update *u = l->update;
 	unsigned failures = 0;
-	struct fault f = {0};
+	struct fault f = {};
 
 	for (struct item *it = u->items; it < u->items + u->count && u->fault->status == 0; it++) {
 		if (!is_due(l, it) || it->batched != which)
@@ -349,8 +349,8 @@ static bool find_provider(struct update *u, struct item *first, const struct add
 	struct fetch *fetch = &u->fetcher->fetch;
 	const struct lookup_wish wish = {first->entry->sha256, .patient = true, .except = own,
 		.except_count = own->port != 0, .proof_ms = sources_patient.late_ms};
-	struct lookup_answer answer = {0};
-	struct fault f = {0};
+	struct lookup_answer answer = {};
+	struct fault f = {};
 
 	if (!fetch->unanswered)
 		fetch->unanswered = lookup_wait(fetch->download.lookup, &wish, &answer);

@@ -50,7 +50,7 @@ void update_note_source(struct update *u, const struct item *it, mode_t mode)
 
 struct dest_access update_access(struct update *u, const struct item *it)
 {
-	struct dest_access a = {0};
+	struct dest_access a = {};
 	const char *name;
 
 	if (it->change == ITEM_REPLACED) {

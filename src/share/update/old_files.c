@@ -202,6 +202,6 @@ struct old_file old_files_find(struct old_files *o, const struct item *it)
 	bool is_new = !has_old_name(o, it);
 
 	if (is_new && o->base.former->sums.count == 0)
-		return (struct old_file){0};
+		return (struct old_file){};
 	return (struct old_file){open_old, o, it, is_new && !replaces_large_file(o, it)};
 }

@@ -292,7 +292,7 @@ static enum item_change compare_file(
 	}
 	if (it->was_read)
 		update_offer(u, e->name, sha256);
-	it->stamp = (struct stamp){0};
+	it->stamp = (struct stamp){};
 	it->old_size = (uint64_t)st.st_blocks * 512;
 	return ITEM_REPLACED;
 }
@@ -403,7 +403,7 @@ static bool take_vouched(struct update *u, struct item *it)
 static bool plan_items(struct update *u, bool stops_early)
 {
 	char staged[DEST_PATH_MAX];
-	struct trail trail = {0};
+	struct trail trail = {};
 	struct way way = {.folder = "/"}; /* no name begins with a slash */
 
 	if (find_opened(u) != 0 || make_items(u) != 0)

@@ -106,7 +106,7 @@ static void survey_partial(
 	char name[DEST_PATH_MAX];
 
 	/* A backup from a crash would hold on to space that this fetch may need. */
-	if (!u->is_dry && memcmp(part->sha256, (uint8_t[32]){0}, 32) == 0)
+	if (!u->is_dry && memcmp(part->sha256, (uint8_t[32]){}, 32) == 0)
 		(void)dest_folder_remove(u->target, path);
 	for (const struct item *it = first; it; it = it->twin)
 		is_needed = is_needed && item_is_wanted(it);
@@ -276,7 +276,7 @@ void update_reuse_one(struct update *u, struct item *first)
 /* Takes up to LEND_MANY wanted files from `it` on, and returns the item after them. */
 static struct item *reuse_some(struct update *u, struct item *it)
 {
-	uint8_t hashes[LEND_MANY * LEND_QUESTION_LEN] = {0}, has[LEND_MANY];
+	uint8_t hashes[LEND_MANY * LEND_QUESTION_LEN] = {}, has[LEND_MANY];
 	struct item *wanted[LEND_MANY];
 	size_t count = 0;
 

@@ -51,7 +51,7 @@ static uint64_t space_of(struct update *u, const struct item *it, uint64_t block
 static struct demand demand_of(struct update *u, uint8_t disk, uint64_t block, bool is_tight)
 {
 	bool frees = is_tight && u->in_place != IN_PLACE_NEVER;
-	struct demand d = {0};
+	struct demand d = {};
 	uint64_t freed = 0;
 
 	/* What an earlier fetch has staged gets its name first. */

@@ -125,12 +125,12 @@ static void arrive(struct update *u, struct item *it, const char *path, bool is_
 uint64_t update_arrived(struct update *u, struct item *it, struct stamp verified)
 {
 	char path[DEST_PATH_MAX];
-	struct stat st = {0};
+	struct stat st = {};
 
 	item_staged_path(it, path);
 	(void)beneath_stat(u->target->top, path, &st);
 	it->seen = stamp_of(&st, 0);
-	it->stamp = stamp_same_contents(&verified, &it->seen) ? it->seen : (struct stamp){0};
+	it->stamp = stamp_same_contents(&verified, &it->seen) ? it->seen : (struct stamp){};
 	arrive(u, it, path, false);
 	return (uint64_t)st.st_size;
 }
@@ -169,7 +169,7 @@ static int make_staged(struct update *u, struct item *it, const struct material 
 {
 	const struct dest_access access = update_access(u, it);
 	char path[DEST_PATH_MAX];
-	struct stat st = {0};
+	struct stat st = {};
 
 	item_staged_path(it, path);
 	int fd = dest_folder_create(u->target, path, &access);
@@ -198,7 +198,7 @@ static int link_unnamed(int fd, int folder, const char *name)
 static int make_unstaged(struct update *u, struct item *it, const struct material *from)
 {
 	const struct dest_access access = update_access(u, it);
-	struct stat st = {0};
+	struct stat st = {};
 	const char *name;
 	int folder = dest_folder_parent(u->target, it->entry->name, true, &name);
 	int fd = folder < 0 ? -1

@@ -86,7 +86,7 @@ bool update_has_traces(const struct update *u)
 
 void update_write_failed(struct update *u, struct item *it, int error)
 {
-	struct fault f = {0};
+	struct fault f = {};
 	bool is_in_the_way = error == ELOOP || error == ENOTDIR || error == ENOTEMPTY;
 
 	fault_set(fault_because(error == ENOSPC || error == EDQUOT ? u->fault : &f, error),

@@ -25,7 +25,7 @@ static inline struct user_cache_key update_quick_key(
 	const struct update *u, const struct item *it, const struct stat *st)
 {
 	return update_is_quick(u, it) ? user_cache_quick_key(st, u->disks[it->disk].volume)
-	                              : (struct user_cache_key){0};
+	                              : (struct user_cache_key){};
 }
 
 /* ---- plan.c ---- */

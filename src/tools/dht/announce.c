@@ -18,7 +18,7 @@ const struct opt announce_options[] = {
 		offsetof(struct announce_args, ips), 0, 0, NULL},
 	{"port", 0, OPT_NUMBER, "P", "the provider's port (none)",
 		offsetof(struct announce_args, port), 1, 65535, NULL},
-	{0},
+	{},
 };
 
 /* The name of each status, and the exit status when all hashes have it. */

@@ -46,7 +46,7 @@ static const struct opt options[] = {
 	{"depth", 0, OPT_NUMBER, "N",
 		"requests in flight on each socket" OPT_DEFAULT(DEFAULT_DEPTH, ""),
 		offsetof(struct bench_args, depth), 1, 1024, NULL},
-	{0},
+	{},
 };
 
 static const struct bench_args defaults = {
@@ -107,7 +107,7 @@ static int populate(struct bench *b)
 /* Withdraws the hashes. The base protocol (--base) cannot withdraw, so there they just expire. */
 static void tidy(struct bench *b)
 {
-	const struct dht_put_options put = {0};
+	const struct dht_put_options put = {};
 	struct progress progress;
 
 	if (b->session->flags.base)
@@ -195,7 +195,7 @@ static const struct column columns[] = {
 	{.key = "p99Microseconds", .only = OUTPUT_PLAIN},
 	{.key = "p999Microseconds", .only = OUTPUT_PLAIN},
 	{.key = "maxMicroseconds", .only = OUTPUT_PLAIN},
-	{0},
+	{},
 };
 
 static const struct {

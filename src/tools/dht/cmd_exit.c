@@ -24,19 +24,19 @@ static const struct opt options[] = {
 		offsetof(struct exit_args, password_file), 0, 0, NULL},
 	{"wait", 0, OPT_MS, "T", "how long the server may take to stop" OPT_DEFAULT(WAIT_S, "s"),
 		offsetof(struct exit_args, wait_ms), 1, WAIT_MAX_MS, NULL},
-	{0},
+	{},
 };
 
 static const struct column columns[] = {
 	{.key = "server", .title = "server"},
 	{.key = "stopped", .title = "stopped"},
-	{0},
+	{},
 };
 
 static int stop(struct session *s, const char *password, uint32_t wait_ms)
 {
 	char server[CONNECT_SERVER_TEXT];
-	struct dht_trip trip = {0};
+	struct dht_trip trip = {};
 
 	waiting_start("for the server to stop");
 	int err = dht_exit(s->dht, password, wait_ms);

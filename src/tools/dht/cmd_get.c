@@ -16,7 +16,7 @@ struct get_args {
 static const struct opt options[] = {
 	{"one-line", 0, OPT_FLAG, NULL, "print one line per hash, even for a miss",
 		offsetof(struct get_args, one_line), 0, 0, NULL},
-	{0},
+	{},
 };
 
 /* The state of dht get, kept over all batches of hashes. */

@@ -19,7 +19,7 @@ static const struct opt options[] = {
 		0, 0, NULL},
 	{"stdin", 0, OPT_FLAG, NULL, "hash standard input (also: -)",
 		offsetof(struct hash_args, from_stdin), 0, 0, NULL},
-	{0},
+	{},
 };
 
 /* "HASH  NAME". As in sha256sum, line ends and backslashes in the name are escaped, and the line
@@ -50,7 +50,7 @@ static json_t *line_of(const json_t *row, const char *key)
 static int show_files(struct session *s, const struct files *files, int status)
 {
 	static const struct column columns[] = {
-		{.key = "file", .value = line_of, .is_local_path = true}, {0}};
+		{.key = "file", .value = line_of, .is_local_path = true}, {}};
 	struct renderer r;
 
 	render_start(&r, &s->console, columns, "results");
@@ -79,7 +79,7 @@ static int hash_run(const struct invocation *v)
 {
 	const struct hash_args *given = v->args;
 	struct session *s = v->context;
-	struct files files = {0};
+	struct files files = {};
 	int status = EXIT_DONE;
 	size_t bad = 0;
 

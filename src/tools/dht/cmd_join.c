@@ -36,7 +36,7 @@ static const struct opt options[] = {
 		offsetof(struct setup_args, timeout_ms), 1, SETUP_TIMEOUT_MAX_MS, NULL},
 	{"offline", 0, OPT_FLAG, NULL, "do not contact the cluster, for image builds",
 		offsetof(struct setup_args, offline), 0, 0, NULL},
-	{0},
+	{},
 };
 
 static void add_all(struct server_names *to, const struct server_names *from, size_t most)
@@ -48,7 +48,7 @@ static void add_all(struct server_names *to, const struct server_names *from, si
 /* Whether an earlier run has set this machine up with one of the given servers. */
 static bool has_joined_before(const struct joining *j)
 {
-	struct server_names set = {0};
+	struct server_names set = {};
 
 	server_names_add(&set, j->setup.client.defaults.server);
 	for (size_t i = 0; i < set.count; i++)
@@ -110,7 +110,7 @@ static int meet_cluster(struct joining *j)
 	add_all(&j->survey.asked, &j->given, SERVER_NAMES_MAX);
 	add_all(&j->survey.asked, &j->known, SERVER_NAMES_MAX);
 	for (;;) {
-		struct fault why = {0};
+		struct fault why = {};
 
 		look_for_cluster(j, &why);
 		if (setup_pause(s, j->cluster ? 0 : AGAIN_MS) != 0 || j->cluster)
@@ -188,7 +188,7 @@ static bool knows_enough(const struct joining *j)
 
 static bool knows_named(const struct joining *j)
 {
-	struct server_names named = {0};
+	struct server_names named = {};
 
 	server_names_add(&named, j->session->flags.settings.server);
 	for (size_t i = 0; i < named.count; i++)
@@ -201,7 +201,7 @@ static bool knows_named(const struct joining *j)
  * machine's own server. */
 static void keep_present(const struct joining *j, struct server_names *servers)
 {
-	struct server_names set = {0};
+	struct server_names set = {};
 
 	server_names_add(&set, j->setup.client.defaults.server);
 	for (size_t i = 0; i < set.count; i++)
@@ -212,7 +212,7 @@ static void keep_present(const struct joining *j, struct server_names *servers)
 static int plan_servers(struct joining *j)
 {
 	struct setup *s = &j->setup;
-	struct server_names servers = {0};
+	struct server_names servers = {};
 
 	if (!j->cluster)
 		return has_joined_before(j) && knows_named(j) ? 0

@@ -21,12 +21,12 @@ static const struct column columns[] = {
 	{.key = "uptimeSeconds", .title = "uptime", .only = OUTPUT_TABLE, .value = cell_duration},
 	{.key = "uptimeSeconds", .only = OUTPUT_PLAIN},
 	{.key = "protocolVersion", .title = "protocol version"},
-	{0},
+	{},
 };
 
 static int ping_run(const struct invocation *v)
 {
-	struct dht_server_info info = {0};
+	struct dht_server_info info = {};
 	struct session *s = v->context;
 	struct dht_trip trip;
 	json_t *answer;

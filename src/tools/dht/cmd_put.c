@@ -21,7 +21,7 @@ static const struct opt options[] = {
 		offsetof(struct announce_args, keep), 0, 0, NULL},
 	{"withdraw", 0, OPT_FLAG, NULL, "with --keep: withdraw the hashes on exit",
 		offsetof(struct announce_args, withdraw), 0, 0, NULL},
-	{0},
+	{},
 };
 
 static void leave(int)
@@ -179,8 +179,8 @@ static int put_run(const struct invocation *v)
 {
 	struct announce_args *given = v->args;
 	struct session *s = v->context;
-	struct announce a = {0};
-	struct put_dirs d = {0};
+	struct announce a = {};
+	struct put_dirs d = {};
 	int status = check(given, s);
 
 	given->input.dirs_apart = given->input.dirs.count > 0;

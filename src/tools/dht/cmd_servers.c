@@ -9,7 +9,7 @@
 #include "session/connect.h"
 #include "session/session.h"
 
-static const struct column columns[] = {{.key = "ip", .title = "SERVER", .value = cell_place}, {0}};
+static const struct column columns[] = {{.key = "ip", .title = "SERVER", .value = cell_place}, {}};
 
 static int servers_run(const struct invocation *v)
 {

@@ -32,7 +32,7 @@ static const struct opt options[] = {
 		offsetof(struct want_args, wait_ms), 1, WAIT_MAX_MS, NULL},
 	{"follow", 0, OPT_FLAG, NULL, "print every change, until interrupted",
 		offsetof(struct want_args, follow), 0, 0, NULL},
-	{0},
+	{},
 };
 
 /* ---- The first provider ---- */
@@ -49,7 +49,7 @@ static bool nothing_answered(const struct session *s)
 static int wait_first(struct session *s, const struct input *in, uint32_t wait_ms)
 {
 	bool with_hash = in->count > 1 || in->listed;
-	struct dht_provider provider = {0};
+	struct dht_provider provider = {};
 	char span[TEXT_DURATION_MAX];
 	struct column columns[FOUND_COLUMNS];
 	struct renderer r;
@@ -82,7 +82,7 @@ static json_t *place_of(const json_t *event, const char *key)
 }
 
 static const struct column event_columns[] = {
-	{.key = "event"}, {.key = "hash"}, {.key = "provider", .value = place_of}, {0}};
+	{.key = "event"}, {.key = "hash"}, {.key = "provider", .value = place_of}, {}};
 
 struct follow {
 	struct session *session;

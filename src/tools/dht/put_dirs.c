@@ -199,7 +199,7 @@ bool put_dirs_settle(struct put_dirs *d, struct announce *a, int signals)
 {
 	struct fault *fault = &d->session->console.fault;
 	struct rows rows = {.announce = a, .fault = fault};
-	struct folders_status now = {0};
+	struct folders_status now = {};
 
 	if (!d->folders)
 		return false;
@@ -229,7 +229,7 @@ bool put_dirs_settle(struct put_dirs *d, struct announce *a, int signals)
 
 bool put_dirs_withdraw(struct put_dirs *d)
 {
-	struct folders_status now = {0};
+	struct folders_status now = {};
 
 	if (d->folders) {
 		folders_withdraw(d->folders, WITHDRAW_MS);

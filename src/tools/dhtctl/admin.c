@@ -111,7 +111,7 @@ bool admin_interrupted(struct admin *a)
 
 	if (f->status == 0 || strcmp(f->code, "interrupted") != 0)
 		return false;
-	a->console.fault = (struct fault){0};
+	a->console.fault = (struct fault){};
 	return true;
 }
 
@@ -121,7 +121,7 @@ int admin_explain_value(struct admin *a, const char *value, const char *what, co
 
 	if (f->status == 0 || strcmp(f->code, "invalidParameter") != 0)
 		return f->status;
-	*f = (struct fault){0};
+	*f = (struct fault){};
 	return fault_set(f, EXIT_USAGE, "usage", hint, "'%.60s' is not %s", value, what);
 }
 

@@ -17,7 +17,7 @@ struct config_args {
 static const struct opt options[] = {
 	{"changed", 0, OPT_FLAG, NULL, "only settings that differ from their default",
 		offsetof(struct config_args, changed), 0, 0, NULL},
-	{0},
+	{},
 };
 
 /* Whether name is this setting, or a group that it is in. */
@@ -119,7 +119,7 @@ static const struct column columns[] = {
 	{.key = "live", .title = "CHANGES BY", .value = changes_by},
 	{.key = "path", .title = "FROM", .cut = CUT_START, .value = place_of},
 	{.key = "value", .title = "VALUE"},
-	{0},
+	{},
 };
 
 static int config_run(const struct invocation *v)

@@ -21,14 +21,14 @@ static const struct opt options[] = {
 	{"timeout", 't', OPT_MS, "T",
 		"stop waiting after T" OPT_DEFAULT(TIMEOUT_MINUTES, "m") "; the drain continues",
 		offsetof(struct drain_args, timeout_ms), 1, TIMEOUT_MAX_MS, NULL},
-	{0},
+	{},
 };
 
 static const struct drain_args defaults = {.timeout_ms = TIMEOUT_MINUTES * 60000};
 
 static const struct column columns[] = {
 	{.key = "drained", .title = "drained"},
-	{0},
+	{},
 };
 
 /* The progress of a drain: the partitions that this server still owns, or keeps for others. */

@@ -12,12 +12,12 @@ struct drop_args {
 static const struct opt options[] = {
 	{"dead", 0, OPT_FLAG, NULL, "remove all servers that are dead or stopped",
 		offsetof(struct drop_args, dead), 0, 0, NULL},
-	{0},
+	{},
 };
 
 static const struct column columns[] = {
 	{.key = "address", .title = "REMOVED"},
-	{0},
+	{},
 };
 
 static int drop_one(const struct invocation *v)
@@ -45,7 +45,7 @@ static int drop_listed(struct admin *a, const json_t *peer, json_t *dropped)
 	if (reply)
 		json_array_append_new(dropped, reply);
 	else if (a->console.fault.status == EXIT_NOT_FOUND) /* it was forgotten meanwhile */
-		a->console.fault = (struct fault){0};
+		a->console.fault = (struct fault){};
 	return a->console.fault.status;
 }
 

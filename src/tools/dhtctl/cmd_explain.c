@@ -42,7 +42,7 @@ static const struct column columns[] = {
 	{.key = "providers", .title = "PROVIDERS", .right = true, .value = providers_of},
 	{.key = "version", .title = "VERSION"},
 	{.key = "ttlSeconds", .title = "TIME LEFT", .right = true, .value = cell_time_left},
-	{0},
+	{},
 };
 
 /* The exit status: EXIT_PARTIAL if a server did not answer, else EXIT_NOT_FOUND if no server has a

@@ -20,10 +20,10 @@ struct hash_args {
 static const struct opt options[] = {
 	{"password-file", 0, OPT_TEXT, "F", "read the password from the first line of F",
 		offsetof(struct hash_args, password_file), 0, 0, NULL},
-	{0},
+	{},
 };
 
-static const struct column columns[] = {{.key = "passwordHash"}, {0}};
+static const struct column columns[] = {{.key = "passwordHash"}, {}};
 
 /* Asks twice, because a typing error would show only when the password is needed. */
 static int ask_twice(char out[static PASSWORD_SIZE], struct fault *f)

@@ -9,7 +9,7 @@ static const struct opt options[] = {
 		offsetof(struct setup_args, encrypt), 0, 0, NULL},
 	{"no-encrypt", 0, OPT_FLAG, NULL, "no share key: all of NETWORK can read files",
 		offsetof(struct setup_args, no_encrypt), 0, 0, NULL},
-	{0},
+	{},
 };
 
 static int init_run(const struct invocation *v)

@@ -24,7 +24,7 @@ struct keys_args {
 static const struct opt options[] = {
 	{"key-file", 'f', OPT_TEXT, "F", "for add: read the key from F, not standard input",
 		offsetof(struct keys_args, key_file), 0, 0, NULL},
-	{0},
+	{},
 };
 
 static json_t *use_of(const json_t *key, const char *field)
@@ -45,7 +45,7 @@ static const struct column columns[] = {
 	{.key = "seals", .title = "THIS SERVER", .value = use_of},
 	{.key = "held", .title = "HELD BY", .right = true, .value = count_of},
 	{.key = "sealing", .title = "USED BY", .right = true, .value = count_of},
-	{0},
+	{},
 };
 
 static const struct action {
@@ -107,7 +107,7 @@ static void save(struct admin *a, json_t *reply)
 		json_object_set_new(reply, "problem",
 			json_sprintf("%s%s%s", f->message, f->hint[0] ? ": " : "", f->hint));
 	}
-	*f = (struct fault){0};
+	*f = (struct fault){};
 }
 
 static int call_and_show(const struct invocation *v, const char *method, json_t *parameters)

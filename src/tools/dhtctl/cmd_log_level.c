@@ -7,7 +7,7 @@
 static const struct column columns[] = {
 	{.key = "level", .title = "level"},
 	{.key = "before", .title = "before"},
-	{0},
+	{},
 };
 
 static int show_level(struct admin *a)

@@ -8,7 +8,7 @@ static const struct column columns[] = {
 	{.key = "ip", .title = "PROVIDER", .value = cell_place},
 	{.key = "ttlSeconds", .title = "TIME LEFT", .right = true, .value = cell_duration},
 	{.key = "version", .title = "VERSION"},
-	{0},
+	{},
 };
 
 static int lookup_run(const struct invocation *v)

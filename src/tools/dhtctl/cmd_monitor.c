@@ -18,10 +18,10 @@ static const struct opt options[] = {
 		offsetof(struct monitor_args, level), 0, 0, admin_levels},
 	{"count", 'n', OPT_NUMBER, "N", "stop after N lines (never)",
 		offsetof(struct monitor_args, count), 1, UINT32_MAX, NULL},
-	{0},
+	{},
 };
 
-static const struct column columns[] = {{.key = "time"}, {.key = "level"}, {.key = "message"}, {0}};
+static const struct column columns[] = {{.key = "time"}, {.key = "level"}, {.key = "message"}, {}};
 
 /* Shows one line, as a document of its own. Returns the exit status. */
 static int show_entry(struct admin *a, const json_t *item)

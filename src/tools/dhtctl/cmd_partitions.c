@@ -19,7 +19,7 @@ struct partitions_args {
 static const struct opt options[] = {
 	{"list", 'l', OPT_FLAG, NULL, "list every partition, one per line",
 		offsetof(struct partitions_args, list), 0, 0, NULL},
-	{0},
+	{},
 };
 
 static json_t *share_of(const json_t *server, const char *key)
@@ -45,7 +45,7 @@ static const struct column share_columns[] = {
 	{.key = "partitions", .title = "OWNS", .right = true},
 	{.key = "total", .title = "SHARE", .right = true, .value = share_of},
 	{.key = "own", .title = "HAS", .value = own_of},
-	{0},
+	{},
 };
 
 static enum tone state_tone(const char *text)
@@ -72,7 +72,7 @@ static const struct column row_columns[] = {
 	{.key = "partition", .title = "PARTITION", .right = true},
 	{.key = "state", .title = "HERE", .tone = state_tone},
 	{.key = "owners", .title = "OWNERS", .value = owners_of},
-	{0},
+	{},
 };
 
 /* Copies the reply's totals into each server's object, where the table's columns read them. */

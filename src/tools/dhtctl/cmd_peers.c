@@ -89,7 +89,7 @@ static const struct column columns[] = {
 	{.key = "clockOffsetMilliseconds", .title = "CLOCK", .right = true, .value = clock_of},
 	{.key = "zone", .title = "ZONE", .value = cell_text},
 	{.key = "version", .title = "VERSION", .value = cell_text},
-	{0},
+	{},
 };
 
 static void note_wrong_key(const struct console *c, const json_t *wrong)

@@ -15,7 +15,7 @@ static const struct opt options[] = {
 		offsetof(struct reload_args, dry_run), 0, 0, NULL},
 	{"quiet", 'q', OPT_FLAG, NULL, "print nothing, only set the exit status",
 		offsetof(struct reload_args, quiet), 0, 0, NULL},
-	{0},
+	{},
 };
 
 static void show_changes(const struct console *c, const char *what, const json_t *changes)
@@ -102,7 +102,7 @@ static int reload_run(const struct invocation *v)
 	/* With --quiet only mistakes in the command line are printed, as the daemon's log does not
 	 * have those. */
 	if (given->quiet && a->console.fault.status != EXIT_USAGE)
-		a->console.fault = (struct fault){0};
+		a->console.fault = (struct fault){};
 	return status;
 }
 

@@ -24,7 +24,7 @@ static const struct opt options[] = {
 	{"file", 'f', OPT_TEXT, "FILE",
 		"file to create (" REPORT_PREFIX "DATE" REPORT_SUFFIX "), or -",
 		offsetof(struct report_args, file), 0, 0, NULL},
-	{0},
+	{},
 };
 
 /* The files in the report that hold a reply of the daemon, and the method to call for each. */
@@ -76,7 +76,7 @@ static void add_missing(struct making *m, const char *name, const char *reason)
 static int add_answer(struct making *m, const char *name, const char *method)
 {
 	struct varlink *v = &m->admin->varlink;
-	struct fault *f = &m->admin->console.fault, why = {0};
+	struct fault *f = &m->admin->console.fault, why = {};
 	json_t *reply;
 
 	if (m->unreachable[0]) {
@@ -109,7 +109,7 @@ static int add_text(struct making *m, const char *name, const char *text)
 
 static int add_versions(struct making *m)
 {
-	struct utsname u = {0};
+	struct utsname u = {};
 	char text[sizeof(u) + 64];
 
 	snprintf(text, sizeof(text), "dhtctl %s\nlibdht %s\n", PACKAGE_VERSION, dht_version());

@@ -12,13 +12,13 @@
 #define WAIT_S  10 /* a server stops within 5 s */
 #define LOOK_MS 20
 
-static const struct column columns[] = {{.key = "stopped", .title = "stopped"}, {0}};
+static const struct column columns[] = {{.key = "stopped", .title = "stopped"}, {}};
 
 /* Whether the daemon has exited. Checks the process first, because with socket activation a
  * connection would start a new daemon. */
 static bool has_gone(struct admin *a, pid_t process)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	if (process > 0 && kill(process, 0) < 0 && errno == ESRCH)
 		return true;

@@ -29,7 +29,7 @@ static const struct opt options[] = {
 		offsetof(struct stats_args, interval_ms), INTERVAL_MIN_MS, INTERVAL_MAX_MS, NULL},
 	{"count", 'n', OPT_NUMBER, "N", "with --watch: stop after N lines",
 		offsetof(struct stats_args, count), 1, UINT32_MAX, NULL},
-	{0},
+	{},
 };
 
 /* ---- Once ---- */
@@ -38,7 +38,7 @@ static const struct column columns[] = {
 	{.key = "group"},
 	{.key = "name"},
 	{.key = "count", .right = true},
-	{0},
+	{},
 };
 
 /* Adds a row for each counter of a group; only the first row names the group. Zeros are skipped

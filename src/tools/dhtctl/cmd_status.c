@@ -139,7 +139,7 @@ static const struct column columns[] = {
 	{.key = "logLevel", .title = "log level"},
 	{.key = "configFile", .title = "configuration"},
 	{.key = "restartNeeded", .title = "needs a restart"},
-	{0},
+	{},
 };
 
 /* A server that has just started looks for the others, and compares its records with theirs. It is

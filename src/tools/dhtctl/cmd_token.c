@@ -11,7 +11,7 @@ struct token_args {
 static const struct opt options[] = {
 	{"client", 0, OPT_FLAG, NULL, "a token for 'dht join', without the cluster's key",
 		offsetof(struct token_args, client), 0, 0, NULL},
-	{0},
+	{},
 };
 
 static void warn_of_token(const struct console *c, const struct token *token, bool has_network)

@@ -34,12 +34,12 @@ static const struct opt options[] = {
 		"give up after T (" OPT_DIGITS(TIMEOUT_S) "s, for a cluster " OPT_DIGITS(
 			CLUSTER_MINUTES) "m)",
 		offsetof(struct wait_args, timeout_ms), 1, TIMEOUT_MAX_MS, NULL},
-	{0},
+	{},
 };
 
 static const struct wait_args defaults = {.members = DEFAULT_MEMBERS};
 
-static const struct column columns[] = {{.key = "members", .title = "members"}, {0}};
+static const struct column columns[] = {{.key = "members", .title = "members"}, {}};
 
 /* Polls the server once. Returns 0 if it meets the conditions; otherwise sets `why` and returns its
  * exit status. */
@@ -116,7 +116,7 @@ static int wait_for(struct admin *a, const struct wait_args *wanted, uint32_t ti
 	duration_format(timeout_ms, told.span);
 	for (;;) {
 		int left = clock_left_ms(end);
-		struct fault why = {0};
+		struct fault why = {};
 
 		if (left < VARLINK_WAIT_MS)
 			a->varlink.wait_ms = left > LOOK_MIN_MS ? (uint32_t)left : LOOK_MIN_MS;

@@ -31,7 +31,7 @@ void dump_begin(
 {
 	w->file = file;
 	w->format = format;
-	w->sum = (struct dump_sum){0};
+	w->sum = (struct dump_sum){};
 	w->time_ms = head->time_ms;
 	if (format == DUMP_COMPACT)
 		dump_compact_begin(w, head);
@@ -82,7 +82,7 @@ int dump_open(struct dump_reader *r, FILE *file, const char *name, enum dump_for
 	r->format = format == DUMP_ANY ? look_at(file) : format;
 	r->partial = partial;
 	r->head = (struct dump_head){.time_ms = now_ms};
-	r->sum = (struct dump_sum){0};
+	r->sum = (struct dump_sum){};
 	r->ended = r->again = false;
 	r->line = r->offset = r->page_at = 0;
 	r->page = (struct saved_reader){.left = 0};

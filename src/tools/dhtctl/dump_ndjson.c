@@ -31,7 +31,7 @@ void dump_time_format(uint64_t ms, char text[static DUMP_TIME_TEXT])
 
 int dump_time_parse(const char *text, uint64_t *ms)
 {
-	struct tm t = {0}, zone = {0};
+	struct tm t = {}, zone = {};
 	const char *at = strptime(text, "%Y-%m-%dT%H:%M:%S", &t);
 	time_t seconds = at ? timegm(&t) : -1;
 	char usual[DUMP_TIME_TEXT];

@@ -27,7 +27,7 @@ static bool is_the_same(const char *file, const char *id)
 
 static int write_it(const char *file, const char *text, struct fault *f)
 {
-	struct outfile out = {0};
+	struct outfile out = {};
 
 	if (outfile_open(&out, file, f) != 0)
 		return f->status;

@@ -64,7 +64,7 @@ void __wrap_line_enrol(
 	struct line_roster *r, const struct line_join *j, uint64_t total, struct line_ticket *out)
 {
 	const char *address = getenv("PATIENT_FIRST_MEMBER");
-	struct line_join first = {0};
+	struct line_join first = {};
 
 	if (address && r->count == 0 && addr_parse(address, 0, &first.member) == 0)
 		__real_line_enrol(r, &first, total, out);

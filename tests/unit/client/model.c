@@ -259,7 +259,7 @@ static struct span options_of(const struct msg *q)
 	case MSG_WITHDRAW: return q->withdraw.options;
 	case MSG_PING: return q->ping.options;
 	case MSG_SERVERS: return q->servers.options;
-	default: return (struct span){0};
+	default: return (struct span){};
 	}
 }
 
@@ -321,7 +321,7 @@ static void send_all(struct model *m)
 {
 	static const uint8_t key[KEYED_KEY_LEN] = "transcript";
 	struct requester_datagram out;
-	struct model_packet p = {0};
+	struct model_packet p = {};
 
 	while (requester_output(m->r, &m->now, p.bytes, &out)) {
 		m->transcript ^= keyed_hash64(key, p.bytes, out.len);

@@ -151,7 +151,7 @@ static void a_lookup_in_several_datagrams(void **)
 {
 	struct rig rig;
 	struct msg m = {.type = MSG_PROVIDERS};
-	uint8_t bytes[64] = {0};
+	uint8_t bytes[64] = {};
 
 	rig_init(&rig, 1);
 	rig_start(&rig);
@@ -427,7 +427,7 @@ static void a_server_that_is_never_in_time_is_left(void **)
 
 static void a_done_of_another_size_is_no_answer(void **)
 {
-	const uint8_t statuses[2] = {0};
+	const uint8_t statuses[2] = {};
 	struct msg m = {.type = MSG_DONE, .done.statuses = {.p = statuses, .len = 2}};
 	struct rig rig;
 
@@ -540,7 +540,7 @@ static void pong(void **)
 /* Answers with a SERVER_LIST of servers with these ports. want: the ports that the caller gets. */
 static void server_list(const char *ports, const char *want)
 {
-	uint8_t servers[8 * MSG_SERVER_LEN] = {0};
+	uint8_t servers[8 * MSG_SERVER_LEN] = {};
 	struct msg m = {.type = MSG_SERVER_LIST,
 		.server_list.servers = {servers, strlen(ports) * MSG_SERVER_LEN}};
 	struct rig rig;

@@ -91,7 +91,7 @@ static void get_many(void **)
 	struct dht_hash *hashes = calloc(MANY, sizeof(*hashes));
 	struct responder responder;
 	struct dht_answer *answers;
-	struct steps steps = {0};
+	struct steps steps = {};
 
 	responder_start(&responder, 0);
 	for (uint32_t i = 0; i < MANY; i++)
@@ -362,7 +362,7 @@ static void ping_and_servers(void **)
 	struct responder responder;
 	struct dht_server_info info;
 	struct dht_provider *servers;
-	struct steps steps = {0};
+	struct steps steps = {};
 	size_t n;
 
 	responder_start(&responder, 0);

@@ -166,7 +166,7 @@ static void opening_sends_nothing_and_waits_for_nothing(void **)
 static void a_get_a_put_and_a_drop(void **)
 {
 	struct responder responder;
-	struct log get = {0}, put = {0}, drop = {0}, stored = {0};
+	struct log get = {}, put = {}, drop = {}, stored = {};
 	const struct dht_put_options options = {.port = 5};
 	struct dht_trip trip;
 
@@ -204,7 +204,7 @@ static void a_get_a_put_and_a_drop(void **)
 static void callbacks_may_start_and_cancel(void **)
 {
 	struct responder responder;
-	struct log log = {.start_more = 50}, other = {0};
+	struct log log = {.start_more = 50}, other = {};
 
 	responder_start(&responder, 0);
 	struct dht *d = log.d = connect_to(&responder);
@@ -228,7 +228,7 @@ static void callbacks_may_start_and_cancel(void **)
 static void a_watch_tells_what_is_there_and_what_comes(void **)
 {
 	struct responder responder;
-	struct log log = {0};
+	struct log log = {};
 
 	responder_start(&responder, 0);
 	struct dht *d = log.d = connect_to(&responder);
@@ -255,7 +255,7 @@ static void a_watch_tells_what_is_there_and_what_comes(void **)
 static void closing_ends_what_is_under_way(void **)
 {
 	struct responder responder;
-	struct log done = {.start_more = 100}, watch = {0};
+	struct log done = {.start_more = 100}, watch = {};
 
 	responder_start(&responder, 0);
 	responder.silent = true;
@@ -278,7 +278,7 @@ static void closing_ends_what_is_under_way(void **)
 static void time_outs_come_by_themselves(void **)
 {
 	struct responder responder;
-	struct log log = {0};
+	struct log log = {};
 	struct dht *d;
 
 	responder_start(&responder, 0);
@@ -309,7 +309,7 @@ static void time_outs_come_by_themselves(void **)
 
 static void what_cannot_be_started(void **)
 {
-	struct dht_hash good = hash(1, 1), none = {0}, too_long = {.len = 65};
+	struct dht_hash good = hash(1, 1), none = {}, too_long = {.len = 65};
 	struct dht_options options = {.base_only = true};
 	struct dht *d;
 
@@ -337,7 +337,7 @@ static void what_cannot_be_started(void **)
 static void a_child_closes_the_handle(void **)
 {
 	struct responder responder;
-	struct log log = {0};
+	struct log log = {};
 	int status;
 
 	responder_start(&responder, 0);
@@ -382,7 +382,7 @@ static void a_base_put_names_the_present_address(void **)
 	struct dht_options options = {.base_only = true, .timeout_ms = 60000};
 	struct dht_hash h = hash(2, 0);
 	struct responder responder;
-	struct log log = {0};
+	struct log log = {};
 	uint8_t ip[16];
 	struct dht *d;
 

@@ -110,7 +110,7 @@ static void a_link_may_have_several(void **)
 {
 	static const char hybrid[] = "magnet:?xt=urn:btih:" SHA1 "&xt=urn:btmh:1220" SHA256
 				     "&xt=urn:btih:" SHA1_B;
-	struct dht_hash h[3] = {{0}};
+	struct dht_hash h[3] = {};
 	char text[2 * DHT_HASH_MAX + 1];
 
 	assert_int_equal(dht_hash_parse_all(hybrid, h, 3), 2);

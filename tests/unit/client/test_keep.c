@@ -251,7 +251,7 @@ static void only_what_has_failed_is_tried_again(void **)
 
 static void a_set_may_be_closed_while_it_works(void **)
 {
-	struct dht_hash none = {0};
+	struct dht_hash none = {};
 	struct bench b;
 
 	bench_start(&b, 2);

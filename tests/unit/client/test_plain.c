@@ -211,7 +211,7 @@ static void without_a_way_there_is_no_address_to_put(void **)
 
 	rig_init(&rig, 2);
 	rig.config.base_only = true;
-	rig.servers[0].local = (struct ip){0};
+	rig.servers[0].local = (struct ip){};
 	rig_start(&rig);
 	rig_request(&rig, REQUEST_PUT, "x");
 	assert_int_equal(rig_send(&rig), 2);
@@ -220,7 +220,7 @@ static void without_a_way_there_is_no_address_to_put(void **)
 
 	rig_init(&rig, 2);
 	rig.config.base_only = true;
-	rig.servers[0].local = rig.servers[1].local = (struct ip){0};
+	rig.servers[0].local = rig.servers[1].local = (struct ip){};
 	rig_start(&rig);
 	rig_request(&rig, REQUEST_PUT, "x");
 	assert_int_equal(rig_send(&rig), 0);
@@ -343,7 +343,7 @@ static void a_want_that_cannot_begin_ends(void **)
 static void more_wants_than_slots_take_turns(void **)
 {
 	struct rig rig;
-	bool wanted[100] = {0};
+	bool wanted[100] = {};
 	size_t count = 0;
 
 	start(&rig, 1);

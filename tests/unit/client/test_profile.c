@@ -14,7 +14,7 @@ static int load(const char *system, const char *user, const char *name, struct p
 {
 	const char *paths[] = {scratch_path("etc.ini"), scratch_path("user.ini")};
 
-	*f = (struct profile_error){0};
+	*f = (struct profile_error){};
 	unlink(paths[0]);
 	unlink(paths[1]);
 	if (system)
@@ -76,7 +76,7 @@ static void utf16_is_named(void **)
 	const char *path = scratch_path("utf16.ini");
 	FILE *file = fopen(path, "we");
 	struct profile p;
-	struct profile_error f = {0};
+	struct profile_error f = {};
 
 	fwrite(text, 1, sizeof(text), file);
 	fclose(file);
@@ -343,7 +343,7 @@ static void a_long_section_is_not_cut(void **)
 static void a_file_that_cannot_be_read_is_a_fault(void **)
 {
 	const char *paths[] = {scratch_path("folder")};
-	struct profile_error f = {0};
+	struct profile_error f = {};
 	struct profile p;
 
 	assert_int_equal(mkdir(paths[0], 0700), 0);
@@ -356,7 +356,7 @@ static void a_file_that_cannot_be_read_is_a_fault(void **)
 static void a_named_pipe_is_empty(void **)
 {
 	const char *paths[] = {scratch_path("pipe")};
-	struct profile_error f = {0};
+	struct profile_error f = {};
 	struct profile p;
 
 	assert_int_equal(mkfifo(paths[0], 0600), 0);

@@ -31,7 +31,7 @@ static void the_order_is_address_then_port(void **)
 
 static void sorting_leaves_each_once_with_its_longest_life(void **)
 {
-	struct providers p = {0};
+	struct providers p = {};
 
 	providers_sort(&p);
 	assert_int_equal(p.count, 0);
@@ -54,9 +54,9 @@ static void sorting_leaves_each_once_with_its_longest_life(void **)
 
 static void anybody_may_be_the_first(void **)
 {
-	struct providers p = {0};
+	struct providers p = {};
 	struct rng rng;
-	size_t first[4] = {0};
+	size_t first[4] = {};
 
 	rng_init(&rng, 7);
 	providers_mix(&p, &rng);
@@ -75,7 +75,7 @@ static void anybody_may_be_the_first(void **)
 
 static void there_is_a_limit(void **)
 {
-	struct providers p = {0};
+	struct providers p = {};
 	struct dht_provider one = provider(1, 1, 1);
 
 	for (size_t i = 0; i < PROVIDERS_MAX; i++)

@@ -154,7 +154,7 @@ static void exit_is_sent_once_and_not_awaited(void **)
 	rig_init(&rig, 2);
 	rig_start(&rig);
 	assert_non_null(requester_start(rig.r, &spec));
-	spec.password = (struct span){0};
+	spec.password = (struct span){};
 	assert_non_null(requester_start(rig.r, &spec));
 	assert_int_equal(rig_send(&rig), 2);
 	assert_int_equal(rig.sent[0].m.type, MSG_EXIT);
@@ -170,7 +170,7 @@ static void exit_is_sent_once_and_not_awaited(void **)
 static void transactions_cannot_be_guessed_from_each_other(void **)
 {
 	struct rig rig;
-	unsigned bits[64] = {0};
+	unsigned bits[64] = {};
 
 	rig_init(&rig, 1);
 	rig.config.window = 256;

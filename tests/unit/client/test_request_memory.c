@@ -121,7 +121,7 @@ static void every_allocation_may_fail(void **)
 static void a_requester_needs_memory(void **)
 {
 	struct rig rig;
-	const uint8_t secret[REQUESTER_SECRET_LEN] = {0};
+	const uint8_t secret[REQUESTER_SECRET_LEN] = {};
 
 	rig_init(&rig, 1);
 	rig.config.servers = rig.servers;

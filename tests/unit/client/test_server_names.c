@@ -19,7 +19,7 @@ static void assert_discovers(
 
 static void one_server_has_one_name(void **)
 {
-	struct server_names l = {0};
+	struct server_names l = {};
 	char text[64];
 
 	server_names_add(&l, "192.0.2.1:8470,192.0.2.1 , [2001:db8::7],2001:db8:0::7, a:9,a:9");
@@ -32,7 +32,7 @@ static void one_server_has_one_name(void **)
 
 static void a_full_list_keeps_its_first_servers(void **)
 {
-	struct server_names l = {0};
+	struct server_names l = {};
 	char name[32];
 
 	for (int i = 1; i < 2 * SERVER_NAMES_MAX; i++) {

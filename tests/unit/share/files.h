@@ -45,7 +45,7 @@ static inline void files_assert_there(const char *words, bool is_there)
 
 	for (char *word; (word = strsep(&rest, " "));) {
 		const char *name = strsep(&word, ">");
-		if ((lstat(name, &(struct stat){0}) == 0) != is_there)
+		if ((lstat(name, &(struct stat){}) == 0) != is_there)
 			fail_msg("%s is %s", name, is_there ? "gone" : "still there");
 	}
 	free(copy);
@@ -67,7 +67,7 @@ static inline mode_t files_mode(const char *name)
 /* Sets an ACL of this kind in which `user` has the group's bits. Skips the test without ACLs. */
 static inline void files_grant(const char *path, const char *kind, mode_t mode, uid_t user)
 {
-	struct file_acl acl = {0};
+	struct file_acl acl = {};
 	size_t count = 0;
 
 	file_acl_add(&acl, &count, ACL_USER_OBJ, mode >> 6, FILE_ACL_NO_ID);

@@ -125,7 +125,7 @@ static void addresses_are_found(void **)
 {
 	const struct opt_texts to = {{"127.0.0.0/8"}, 1};
 
-	expect(&(struct share_args){0}, "", "");
+	expect(&(struct share_args){}, "", "");
 	expect(&(struct share_args){.to = to}, "127.0.0.1:8480 ", "127.0.0.1:8480 ");
 	expect(&(struct share_args){.to = {{"127.0.0.0/8", "127.0.0.0/9"}, 2}}, "127.0.0.1:8480 ",
 		"127.0.0.1:8480 ");
@@ -201,7 +201,7 @@ static void a_move_changes_what_is_announced(void **)
 	assert_true(moves(&(struct share_args){.to = v4, .listen = {{"0.0.0.0:81"}, 1}}));
 	assert_false(moves(&(struct share_args){.to = v4, .listen = {{"[::]:81"}, 1}}));
 	assert_false(moves(&(struct share_args){.to = v4, .listen = {{"192.0.2.7:81"}, 1}}));
-	assert_false(moves(&(struct share_args){0}));
+	assert_false(moves(&(struct share_args){}));
 }
 
 static void a_lacking_address_is_neither_announced_nor_withdrawn(void **)
@@ -220,7 +220,7 @@ static void a_lacking_address_is_neither_announced_nor_withdrawn(void **)
 	assert_false(share_config_has_moved(&o));
 	lacked = 4;
 	assert_true(share_config_has_moved(&o));
-	assert_int_equal(share_config_gone(&o, &(struct share_config){0}, gone), 1);
+	assert_int_equal(share_config_gone(&o, &(struct share_config){}, gone), 1);
 	assert_int_equal(gone[0].ip[15], 3);
 	lacked = 0;
 	share_config_fini(&o);

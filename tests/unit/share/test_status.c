@@ -30,7 +30,7 @@ static void a_line_for_each_state(void **)
 		.files = 1, .hashed = 1, .bytes = 5, .hashed_bytes = 5, .complete = true};
 	char text[STATUS_TEXT_MAX];
 
-	status_format(&(struct folders_status){0}, text);
+	status_format(&(struct folders_status){}, text);
 	assert_string_equal(text, "looking for files");
 	status_format(&hashing, text);
 	assert_string_equal(text, "hashed 1 of 3 files, 1.0 MiB of 3.0 MiB");

@@ -13,7 +13,7 @@ static void the_sandbox_hides_and_shows(void **)
 		      "SupplementaryGroups=disk video\n";
 	FILE *shown = fmemopen(text, strlen(text), "r");
 	char path[PATH_MAX];
-	struct unit u = {0};
+	struct unit u = {};
 
 	assert_null(unit_locate(&u, "/home/me", path));
 	unit_read(&u, shown);

@@ -29,7 +29,7 @@ static const struct subcommand *const commands[] = {&cmd_add_peer, &cmd_config, 
 
 static inline void run_line(struct run *r, const char *line, bool json)
 {
-	static const struct opt none[] = {{0}};
+	static const struct opt none[] = {{}};
 	const struct program program = {
 		.name = "dhtctl", .summary = "", .options = none, .commands = commands};
 	struct admin a = {.flags = {.socket = service_path(), .output = json ? JSON_OUTPUT : 0}};
@@ -58,7 +58,7 @@ static inline void run_line(struct run *r, const char *line, bool json)
 static inline void assert_run(const char *line, bool json, const struct step *steps, size_t count,
 	int status, const char *out, const char *err)
 {
-	struct run r = {0};
+	struct run r = {};
 
 	service_start(&r.service, steps, count);
 	run_line(&r, line, json);

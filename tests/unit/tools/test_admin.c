@@ -11,7 +11,7 @@
 
 static void options_are_settled(void **)
 {
-	struct admin a = {0};
+	struct admin a = {};
 
 	admin_init(&a);
 	assert_string_equal(a.varlink.path, "/run/dht/control");
@@ -43,7 +43,7 @@ static void answers_come_over_one_connection(void **)
 	assert_int_equal(admin_explain_value(&a, "loud", "a level", "quiet"), EXIT_USAGE);
 	assert_string_equal(a.console.fault.message, "'loud' is not a level");
 	assert_string_equal(a.console.fault.hint, "quiet");
-	a.console.fault = (struct fault){0};
+	a.console.fault = (struct fault){};
 	assert_int_equal(admin_end(&a, 5), 5);
 	service_end(&service);
 	assert_string_equal(service.calls[0], "{\"method\":\"org.dht.Control.GetStatus\"}");
@@ -51,13 +51,13 @@ static void answers_come_over_one_connection(void **)
 
 static void only_an_interrupt_is_forgotten(void **)
 {
-	struct admin a = {0};
+	struct admin a = {};
 
 	assert_false(admin_interrupted(&a));
 	fault_set(&a.console.fault, EXIT_FAILED, "closed", NULL, "x");
 	assert_false(admin_interrupted(&a));
 	assert_int_equal(admin_explain_value(&a, "x", "a level", ""), EXIT_FAILED);
-	a.console.fault = (struct fault){0};
+	a.console.fault = (struct fault){};
 	fault_set(&a.console.fault, EXIT_FAILED, "interrupted", NULL, "x");
 	assert_true(admin_interrupted(&a));
 	assert_int_equal(a.console.fault.status, 0);

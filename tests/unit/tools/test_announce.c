@@ -24,19 +24,19 @@ static void statuses_become_an_exit_status(void **)
 	};
 
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct announce_tally tally = {0};
+		struct announce_tally tally = {};
 
 		announce_count(&tally, cases[i].statuses, 1);
 		announce_count(&tally, cases[i].statuses + 1, 2);
 		assert_int_equal(announce_status(&tally), cases[i].exit);
 	}
-	assert_int_equal(announce_status(&(struct announce_tally){0}), EXIT_DONE);
+	assert_int_equal(announce_status(&(struct announce_tally){}), EXIT_DONE);
 }
 
 static void a_wrong_address_is_named(void **)
 {
 	struct announce_args args = {.ips = {{"192.0.2"}, 1}};
-	struct session s = {0};
+	struct session s = {};
 	const struct invocation v = {.context = &s, .args = &args};
 	struct announce a;
 

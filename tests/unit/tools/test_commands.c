@@ -255,7 +255,7 @@ static void waiting_ends(void **)
 		SAYS(STATUS("healthy", "", "1")), SAYS(STATUS("healthy", "", "3"))};
 	static const struct step denied = SAYS(
 		"{\"error\":\"org.varlink.service.PermissionDenied\"}");
-	struct run r = {0};
+	struct run r = {};
 
 	assert_table("wait", &denied, EXIT_NOT_PERMITTED, "",
 		"dhtctl: dhtd does not let you do this (GetStatus): use sudo, or join the group of "
@@ -352,7 +352,7 @@ static void other_shapes_do_no_harm(void **)
 	for (size_t i = 0; i < COUNT(lines) * COUNT(odd) * 2; i++) {
 		/* Some commands ask a second question. */
 		const struct step steps[] = {odd[i / 2 % COUNT(odd)], SAYS("{}")};
-		struct run r = {0};
+		struct run r = {};
 
 		service_start(&r.service, steps, COUNT(steps));
 		run_line(&r, lines[i / 2 / COUNT(odd)], i % 2);

@@ -320,7 +320,7 @@ static const char *add_key(struct run *r, const char *content)
 		"{\"parameters\":{" KEYS ",\"id\":\"a1\",\"persistent\":true,\"problem\":null}}");
 	char line[200];
 
-	*r = (struct run){0};
+	*r = (struct run){};
 	snprintf(line, sizeof(line), "keys add --key-file %s", scratch_write("key", content, 0600));
 	service_start(&r->service, &kept, 1);
 	run_line(r, line, false);

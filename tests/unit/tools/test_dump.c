@@ -49,7 +49,7 @@ static struct record_item random_item(void)
 static struct bytes write_items(
 	enum dump_format format, const struct record_item *items, size_t count)
 {
-	struct bytes b = {0};
+	struct bytes b = {};
 	FILE *file = open_memstream(&b.p, &b.len);
 
 	assert_non_null(file);
@@ -78,7 +78,7 @@ static long read_bytes(const char *p, size_t len, bool partial, struct record_it
 	long count = 0;
 	int found = -1;
 
-	fault = (struct fault){0};
+	fault = (struct fault){};
 	assert_non_null(file);
 	if (dump_open(&reader, file, "FILE", DUMP_ANY, partial, NOW_MS, &fault) == 0)
 		while ((found = dump_next(&reader, &item, &fault)) == 1) {
@@ -333,7 +333,7 @@ static void the_other_format_is_named(void **)
 	char text[] = "DHTDUMP1";
 	FILE *file = fmemopen(text, sizeof(text), "r");
 	struct dump_reader *r = malloc(sizeof(*r));
-	struct fault f = {0};
+	struct fault f = {};
 
 	assert_non_null(r);
 	assert_int_equal(dump_open(r, file, "FILE", DUMP_NDJSON, false, 0, &f), EXIT_FAILED);

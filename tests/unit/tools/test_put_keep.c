@@ -14,7 +14,7 @@ static void without_a_server_nothing_is_stored_or_withdrawn(void **)
 	};
 	struct dht_hash hash = {.len = 1};
 	struct put_dirs d = {.session = &s};
-	struct announce a = {0};
+	struct announce a = {};
 	struct put_keep k;
 
 	assert_int_equal(connect_open(&s), 0);

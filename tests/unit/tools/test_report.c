@@ -47,7 +47,7 @@ static void files_are_packed(void **)
 	const char *path = scratch_path("report.tar.gz");
 	json_t *value = json_pack("{s:i}", "a", 1);
 	struct report r;
-	struct fault f = {0};
+	struct fault f = {};
 	struct stat st;
 	bool added;
 
@@ -74,7 +74,7 @@ static void nothing_is_overwritten(void **)
 {
 	const char *path = scratch_write("there", "content", 0600);
 	struct report r;
-	struct fault f = {0};
+	struct fault f = {};
 	struct stat st;
 
 	assert_int_equal(report_open(&r, path, -1, &f), EXIT_FAILED);
@@ -89,7 +89,7 @@ static void what_is_not_whole_is_removed(void **)
 {
 	const char *path = scratch_path("half.tar.gz");
 	struct report r;
-	struct fault f = {0};
+	struct fault f = {};
 	bool added;
 
 	assert_int_equal(report_open(&r, path, eventfd(1, 0), &f), 0);
@@ -104,14 +104,14 @@ static void what_is_not_whole_is_removed(void **)
 static void no_folder_is_a_fault(void **)
 {
 	struct report r;
-	struct fault f = {0};
+	struct fault f = {};
 	char path[PATH_MAX + 2];
 
 	assert_int_equal(report_open(&r, scratch_path("no/such/folder"), -1, &f), EXIT_FAILED);
 	report_close(&r, false);
 	memset(path, 'x', sizeof(path));
 	path[sizeof(path) - 1] = '\0';
-	f = (struct fault){0};
+	f = (struct fault){};
 	assert_int_equal(report_open(&r, path, -1, &f), EXIT_FAILED);
 	report_close(&r, false);
 }

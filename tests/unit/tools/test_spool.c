@@ -15,7 +15,7 @@ static struct spool spool;
 
 static void what_is_put_in_comes_out(void **)
 {
-	struct fault f = {0};
+	struct fault f = {};
 	struct record r = {.port = 80}, got;
 	struct saved_reader page;
 	struct span hash;
@@ -25,7 +25,7 @@ static void what_is_put_in_comes_out(void **)
 
 	assert_int_equal(spool_open(&spool, &f), 0);
 	for (uint32_t i = 0; i < MANY; i++) {
-		uint8_t bytes[20] = {0};
+		uint8_t bytes[20] = {};
 		store_be32(bytes, i);
 		r.version = i;
 		assert_int_equal(spool_add(&spool, (struct span){bytes, sizeof(bytes)}, &r, &f), 0);
@@ -48,7 +48,7 @@ static void what_is_put_in_comes_out(void **)
 static void it_says_when_there_is_no_room_any_more(void **)
 {
 	struct rlimit was, limit;
-	struct fault f = {0};
+	struct fault f = {};
 	struct record r = {.port = 80};
 
 	signal(SIGXFSZ, SIG_IGN);
@@ -68,7 +68,7 @@ static void it_says_when_there_is_no_room_any_more(void **)
 
 static void of_nothing_there_is_no_page(void **)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	assert_int_equal(spool_open(&spool, &f), 0);
 	assert_int_equal(spool_rewind(&spool, &f), 0);
@@ -78,7 +78,7 @@ static void of_nothing_there_is_no_page(void **)
 
 static void it_says_where_there_is_no_room(void **)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	setenv("TMPDIR", "/nowhere", 1);
 	assert_int_equal(spool_open(&spool, &f), EXIT_FAILED);

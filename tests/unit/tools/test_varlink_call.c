@@ -27,7 +27,7 @@ static void assert_fails(const struct step *step, int status, const char *code)
 {
 	struct service service;
 	struct varlink v;
-	struct fault f = {0};
+	struct fault f = {};
 
 	service_start(&service, step, 1);
 	varlink_init(&v, service_path());
@@ -45,7 +45,7 @@ static void calls_are_answered(void **)
 		{.says = "{\"parameters\":{\"b\":2}}", .len = 23, .piecemeal = true}};
 	struct service service;
 	struct varlink v;
-	struct fault f = {0};
+	struct fault f = {};
 	json_t *reply;
 
 	service_start(&service, steps, COUNT(steps));
@@ -75,7 +75,7 @@ static void an_error_is_a_fault(void **)
 		SAYS("{\"error\":\"org.varlink.service.PermissionDenied\"}"), SAYS("{}")};
 	struct service service;
 	struct varlink v;
-	struct fault f = {0};
+	struct fault f = {};
 	json_t *reply;
 
 	service_start(&service, steps, COUNT(steps));
@@ -84,7 +84,7 @@ static void an_error_is_a_fault(void **)
 	assert_null(varlink_call(&v, METHOD, NULL, &f));
 	assert_int_equal(f.status, EXIT_NOT_PERMITTED);
 	assert_true(v.fd >= 0);
-	f = (struct fault){0};
+	f = (struct fault){};
 	reply = varlink_call(&v, METHOD, NULL, &f);
 	assert_non_null(reply);
 	json_decref(reply);
@@ -131,7 +131,7 @@ static void a_large_reply_is_read(void **)
 	const struct step step = {.says = large, .len = len};
 	struct service service;
 	struct varlink v;
-	struct fault f = {0};
+	struct fault f = {};
 	json_t *reply;
 
 	assert_non_null(large);
@@ -156,7 +156,7 @@ static void silence_has_an_end(void **)
 	for (size_t i = 0; i < COUNT(steps); i++) {
 		struct service service;
 		struct varlink v;
-		struct fault f = {0};
+		struct fault f = {};
 		uint64_t start = clock_ms();
 
 		service_start(&service, steps[i], steps[i] ? 1 : 0);
@@ -176,7 +176,7 @@ static void silence_has_an_end(void **)
 static void assert_cannot_open(const char *path, int status, const char *code)
 {
 	struct varlink v;
-	struct fault f = {0};
+	struct fault f = {};
 
 	varlink_init(&v, path);
 	v.wait_ms = SHORT;
@@ -204,7 +204,7 @@ static void absence_has_three_faces(void **)
 static void assert_absent(const char *path, const char *hint)
 {
 	struct varlink v;
-	struct fault f = {0};
+	struct fault f = {};
 
 	varlink_init(&v, path);
 	assert_int_equal(varlink_open(&v, &f), EXIT_UNREACHABLE);
@@ -235,7 +235,7 @@ static void a_full_backlog_has_an_end(void **)
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	int listener = socket(AF_UNIX, SOCK_STREAM, 0);
 	struct varlink waiting[3];
-	struct fault f = {0};
+	struct fault f = {};
 
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s", scratch_path("full"));
 	assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
@@ -260,7 +260,7 @@ static void streams_end(void **)
 					     "{\"parameters\":{\"n\":3}}");
 	struct service service;
 	struct varlink v;
-	struct fault f = {0};
+	struct fault f = {};
 
 	service_start(&service, &step, 1);
 	varlink_init(&v, service_path());
@@ -284,7 +284,7 @@ static void a_stream_is_interrupted(void **)
 	static const struct step step = SAYS("{\"parameters\":{\"n\":1},\"continues\":true}");
 	struct service service;
 	struct varlink v;
-	struct fault f = {0};
+	struct fault f = {};
 
 	service_start(&service, &step, 1);
 	varlink_init(&v, service_path());
@@ -308,7 +308,7 @@ static void a_stream_that_breaks_is_a_fault(void **)
 	static const struct step step = {.says = item, .len = sizeof(item), .closes = true};
 	struct service service;
 	struct varlink v;
-	struct fault f = {0};
+	struct fault f = {};
 
 	service_start(&service, &step, 1);
 	varlink_init(&v, service_path());
@@ -326,7 +326,7 @@ static void the_end_is_waited_for(void **)
 	static const struct step steps[] = {SAYS("{}"), {.says = "{}", .len = 3, .closes = true}};
 	struct service service;
 	struct varlink v;
-	struct fault f = {0};
+	struct fault f = {};
 
 	service_start(&service, steps, COUNT(steps));
 	varlink_init(&v, service_path());

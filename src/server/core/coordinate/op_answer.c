@@ -68,7 +68,7 @@ bool op_page(
 	struct lane *l = rq->lane;
 	size_t own = 0;
 
-	*page = (struct lookup_page){0};
+	*page = (struct lookup_page){};
 	if (h->flags & READ_OWNER) {
 		struct table_key key = op_key(h);
 		own = table_page(rq->server->table, &key, op->cursor, max, l->records, &page->next,

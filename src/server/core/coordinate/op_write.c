@@ -31,7 +31,7 @@ static struct tally tally_of(const struct view *v, const struct op *op, unsigned
 {
 	const struct op_hash *h = &op->hashes[i];
 	const uint16_t *row = view_row(v, h->partition);
-	struct tally t = {0};
+	struct tally t = {};
 
 	for (unsigned at = 0; at < v->replicas && row[at] != RING_NONE; at++) {
 		if (row[at] == v->self) {

@@ -574,7 +574,7 @@ const struct checkpoint_batch *checkpoint_plan(
 {
 	assert(!cp->planned);
 	cp->batch.count = cp->used = 0;
-	cp->undo.touched = (struct partset){0};
+	cp->undo.touched = (struct partset){};
 	cp->undo.least = cp->least;
 	cp->undo.next = cp->next;
 	cp->undo.snapshots = cp->snapshots;
@@ -667,7 +667,7 @@ void checkpoint_restart(struct checkpoint *cp)
 	cp->snapshots = 0;
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {
 		cp->since[p] = 0;
-		cp->places[p] = (struct checkpoint_place){0};
+		cp->places[p] = (struct checkpoint_place){};
 	}
 	atomic_store(&cp->server->unread, false);
 	checkpoint_catch_up(cp);

@@ -219,7 +219,7 @@ void checkpoint_load_end(const struct checkpoint *cp, struct checkpoint_load *l)
  * does the regular load. */
 static void load_early(struct checkpoint_early *e, uint32_t partition)
 {
-	struct checkpoint_load l = {0};
+	struct checkpoint_load l = {};
 	int err = e->read(e, &l, partition);
 
 	checkpoint_load_end(e->checkpoint, &l);
@@ -303,7 +303,7 @@ void checkpoint_look(void *survey, struct span key, struct span value)
 
 	s->pages++;
 	if (is_clock(key)) {
-		s->timed = checkpoint_read_clock(value, &(struct checkpoint_moment){0}, &clock) !=
+		s->timed = checkpoint_read_clock(value, &(struct checkpoint_moment){}, &clock) !=
 		           DHT_EMALFORMED;
 		s->malformed += !s->timed;
 		return;

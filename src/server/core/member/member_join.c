@@ -77,7 +77,7 @@ void members_set_seeds(struct members *m, const struct addr *seeds, size_t n)
 		if (!members_id_ok(m, &seeds[i]) || (same && same->seed))
 			continue;
 		if (same)
-			*same = (struct contact){0}; /* a seed replaces an equal hint */
+			*same = (struct contact){}; /* a seed replaces an equal hint */
 		struct contact *c = contact_add(m, &seeds[i], true, 0);
 		for (size_t k = 0; c && k < MEMBER_HINTS; k++)
 			if (old[k].to.port != 0 && addr_equal(&old[k].to, &seeds[i]))
@@ -284,7 +284,7 @@ static bool contact_is_over(const struct members *m, const struct contact *c)
 static bool run_contact(struct members *m, struct mail *mail, struct contact *c)
 {
 	if (contact_is_over(m, c)) {
-		*c = (struct contact){0};
+		*c = (struct contact){};
 		return true;
 	}
 	if (c->seed && contact_is_member(m, c)) {
@@ -417,7 +417,7 @@ static struct member *member_meet(
 		x->incarnation = 0;
 		x->recalled = false;
 		x->has_profile = false;
-		x->profile = (struct peer_profile){0};
+		x->profile = (struct peer_profile){};
 		x->openings = 0;
 		member_set_state(m, x, PEER_ALIVE);
 		member_news(m, x);

@@ -16,7 +16,7 @@ struct repair *repair_new(const struct repair_conf *conf, struct partition_state
 	r->table = lane->server->table;
 	rng_init(&r->rng, random);
 	r->last_id = (uint32_t)rng_u64(&r->rng);
-	r->empty = table_digest_of((struct table_digest){0});
+	r->empty = table_digest_of((struct table_digest){});
 	r->budget = BURST_BYTES;
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++)
 		r->part[p].guest = RING_NONE;

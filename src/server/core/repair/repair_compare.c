@@ -299,7 +299,7 @@ static void gather(struct repair *r, uint32_t p, struct batch_size *b, uint64_t 
  * and much faster than qsort(). */
 static void sort_gathered(struct repair *r, size_t n)
 {
-	uint16_t place[RING_SLOTS + 1] = {0};
+	uint16_t place[RING_SLOTS + 1] = {};
 	size_t lowest = 0;
 
 	for (size_t i = 0; i < n; i++) {
@@ -317,7 +317,7 @@ static void sort_gathered(struct repair *r, size_t n)
 
 void repair_send_compares(struct repair *r, struct mail *mail)
 {
-	struct batch_size b = {0};
+	struct batch_size b = {};
 
 	if (r->soon.count == 0 || mail->now->mono_us < r->batch_us)
 		return;

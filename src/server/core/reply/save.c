@@ -9,7 +9,7 @@
 struct save_point lane_save_point(struct lane *l, const struct now *now)
 {
 	if (!l->pending_acks)
-		return (struct save_point){0};
+		return (struct save_point){};
 	return pending_acks_point(l->pending_acks, &l->server->saving, now->mono_us);
 }
 

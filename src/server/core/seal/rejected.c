@@ -56,7 +56,7 @@ void rejected_is_right(struct rejected *s, const struct addr *from, bool anew)
 	spin_lock(&s->lock);
 	for (size_t i = 0; i < REJECTED_MAX; i++) {
 		if (stranger_is_over(&s->all[i], from, anew))
-			s->all[i] = (struct rejected_sender){0};
+			s->all[i] = (struct rejected_sender){};
 		any |= s->all[i].count != 0;
 	}
 	atomic_store_explicit(&s->any, any, memory_order_relaxed);
@@ -69,7 +69,7 @@ void rejected_key_changed(struct rejected *s, uint8_t key_id)
 	for (size_t i = 0; i < REJECTED_MAX; i++)
 		if (s->all[i].key_id == key_id && s->all[i].fault != REJECTED_IN_CLEAR &&
 			s->all[i].fault != REJECTED_ELSEWHERE)
-			s->all[i] = (struct rejected_sender){0};
+			s->all[i] = (struct rejected_sender){};
 	spin_unlock(&s->lock);
 }
 

@@ -238,7 +238,7 @@ static enum seal_reason open_envelope(struct seal *s, const struct now *now,
 static void note_rejected(struct seal *s, const struct now *now, const struct addr *from,
 	enum seal_reason reason, const uint8_t *bytes)
 {
-	struct rejected_sender what = {0};
+	struct rejected_sender what = {};
 
 	switch (reason) {
 	case SEAL_UNKNOWN_KEY: what.fault = REJECTED_UNKNOWN_KEY; break;

@@ -237,7 +237,7 @@ static struct windows end(struct sessions *ss, struct session *x)
 	spin_lock(lock);
 	hmap_remove(&ss->by_start, &x->by_start);
 	struct windows windows = x->windows;
-	x->windows = (struct windows){0};
+	x->windows = (struct windows){};
 	spin_unlock(lock);
 	hmap_remove(&ss->by_id, &x->by_id);
 	void_before(ss, x->by_id.fingerprint, ss->challenged_us + 1);
@@ -269,7 +269,7 @@ static struct session *least_heard(struct sessions *ss)
 static struct window *first_window(struct sessions *ss)
 {
 	struct window *w = window_new(ss);
-	struct windows ended = {0};
+	struct windows ended = {};
 
 	if (w)
 		return w;
@@ -307,7 +307,7 @@ static struct windows add_session(struct sessions *ss, const struct now *now, st
 {
 	uint64_t by_id = keyed_addr64(ss->secret, id),
 		 by_start = start_fingerprint(ss, pkt->start16);
-	struct windows ended = {0};
+	struct windows ended = {};
 	struct session *x = take_session(ss, id, by_id, &ended);
 
 	memcpy(x->start, pkt->start16, sizeof(x->start));
@@ -338,7 +338,7 @@ bool sessions_add(struct sessions *ss, const struct now *now, struct packet *pkt
 	const struct addr *id, uint64_t asked_us)
 {
 	struct window *spare = first_window(ss);
-	struct windows ended = {0};
+	struct windows ended = {};
 
 	assert(!pkt->known && pkt->stream < SEAL_STREAMS && pkt->count != 0);
 	if (!spare)

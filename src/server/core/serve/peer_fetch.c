@@ -132,7 +132,7 @@ static struct knowledge knowledge_of(
 	const struct partition_states *parts = &rq->server->parts;
 	bool met = authority_knows_misses(parts, partition);
 	enum partition_state state = partition_state_get(parts, partition);
-	struct knowledge k = {0};
+	struct knowledge k = {};
 
 	/* This server may have dropped the partition before this lane's view shows that. */
 	k.owns = state != PARTITION_NONE && view_owns(rq->view, partition, rq->view->self);

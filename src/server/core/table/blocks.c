@@ -11,7 +11,7 @@ bool blocks_init(struct blocks *b, uint64_t max)
 	bool made = true;
 
 	atomic_store(&b->budget.used, 0);
-	b->slabs = (struct slabs){0};
+	b->slabs = (struct slabs){};
 	atomic_store(&b->budget.max, max);
 	for (uint32_t i = 0; i < BLOCK_SIZES; i++)
 		made &= pool_init(&b->pool[i], (uint32_t)BLOCK_MIN << i, &b->budget, &b->slabs);

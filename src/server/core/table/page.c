@@ -70,7 +70,7 @@ size_t page_cut(const struct record *records, size_t n, size_t max, uint32_t *ne
 
 size_t page_unite(struct record *records, size_t n, size_t max, uint32_t *next)
 {
-	struct record last = {0};
+	struct record last = {};
 	size_t count = 0;
 
 	qsort(records, n, sizeof(*records), compare);

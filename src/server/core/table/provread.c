@@ -36,7 +36,7 @@ void provread_lone(struct provread *r, const struct element *p, uint32_t now, ui
 	r->half[FAMILY_V4] = (struct half){.block = &r->lone.bucket,
 		.buckets = 1,
 		.room = bucket_room(sizeof(r->lone), FAMILY_V4)};
-	r->half[FAMILY_V6] = (struct half){0};
+	r->half[FAMILY_V6] = (struct half){};
 	r->alive[FAMILY_V4] = p->expiry > now && !version_is_withdrawal(p->version);
 	r->alive[FAMILY_V6] = 0;
 	r->dead[FAMILY_V4] = r->dead[FAMILY_V6] = 0;
@@ -81,7 +81,7 @@ static size_t select_walking(
 	const struct provread *r, struct rng *rng, size_t max, struct record *out)
 {
 	uint32_t left = provread_total(r);
-	struct provider_walk w = {0};
+	struct provider_walk w = {};
 	size_t n = 0;
 
 	while (n < max && left > 0) {
@@ -153,7 +153,7 @@ static bool select_drawing(
 {
 	uint32_t left[FAMILIES] = {r->alive[FAMILY_V4], r->alive[FAMILY_V6]};
 	size_t darts = 256 * max + 128;
-	struct drawn d = {0};
+	struct drawn d = {};
 
 	for (size_t n = 0; n < max; n++) {
 		enum family f = rng_below(rng, left[FAMILY_V4] + left[FAMILY_V6]) < left[FAMILY_V4]

@@ -229,7 +229,7 @@ static void spread(struct round *w, uint8_t *peers, size_t n)
 {
 	size_t size = family_ip_len(w->f) + 2, repeats = 0;
 	uint8_t *repeated[TABLE_SWARM_MAX], next[sizeof(struct ip) + 2];
-	uint64_t set[SPREAD_SLOTS] = {0};
+	uint64_t set[SPREAD_SLOTS] = {};
 
 	for (size_t i = 0; i < n; i++)
 		if (!source_add(set, source_of(peers + i * size, w->f)))

@@ -125,7 +125,7 @@ struct half provset_half(const struct blocks *b, const struct provset *s, enum f
 	uint32_t half = s->half[f];
 
 	if (!half)
-		return (struct half){0};
+		return (struct half){};
 	if (!is_head(half))
 		return (struct half){.block = blocks_at(b, half),
 			.buckets = 1,
@@ -275,7 +275,7 @@ static bool share(struct blocks *b, struct head *head, enum family f, uint32_t p
 	const struct bucket *low = blocks_at(b, head->dir[place].block);
 	const struct bucket *high = blocks_at(b, head->dir[place + 1].block);
 	uint32_t room = bucket_room(BLOCK_MAX, f);
-	struct hand hand = {0};
+	struct hand hand = {};
 
 	if (low->count + high->count > room + SHARE_MAX(room))
 		return false;
@@ -311,7 +311,7 @@ static int insert_bucket(struct blocks *b, struct head *head, uint32_t place, ui
 /* Splits the full bucket number `place` in two, to make space for a provider with this hash. */
 static int split(struct blocks *b, struct head *head, enum family f, uint32_t place, uint64_t hash)
 {
-	struct hand hand = {0};
+	struct hand hand = {};
 
 	hand_pick_up(&hand, blocks_at(b, head->dir[place].block), f);
 	uint64_t from = hand_cut(&hand);
@@ -375,7 +375,7 @@ static int room_for(struct blocks *b, uint32_t *half, enum family f, const struc
 int provset_add(struct blocks *b, struct provset *s, const struct element *p)
 {
 	enum family f = family_of(&p->ip);
-	struct provpos at = {0};
+	struct provpos at = {};
 	int err = room_for(b, &s->half[f], f, p, &at);
 
 	if (err)
@@ -655,7 +655,7 @@ uint32_t provset_alive(const struct blocks *b, const struct provset *s, enum fam
 		return s->live[f];
 	struct half h = provset_half(b, s, f);
 	struct head *head = h.dir ? head_at(b, s->half[f]) : NULL;
-	struct dead dead = {0};
+	struct dead dead = {};
 	uint32_t until = EXPIRY_NONE;
 
 	if (head && now >= head->dead_from && now < head->dead_until)

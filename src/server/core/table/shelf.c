@@ -58,7 +58,7 @@ static size_t chunks_offset(uint32_t slots)
 static inline struct parts parts_of(uint8_t *memory, uint32_t slots)
 {
 	if (!memory)
-		return (struct parts){0};
+		return (struct parts){};
 	return (struct parts){
 		.memory = memory,
 		.slots = slots,
@@ -149,7 +149,7 @@ static uint64_t entry_hash(const struct stock *st, const struct shelf *s, const 
 /* Like key_hash(), for a key that is shorter than size. It is padded with zeros. */
 static uint64_t padded_hash(const struct stock *st, struct span hash, uint32_t size)
 {
-	uint8_t padded[KEY_MAX] = {0};
+	uint8_t padded[KEY_MAX] = {};
 
 	memcpy(padded, hash.p, hash.len);
 	return key_hash(st, padded, size, (uint32_t)hash.len);

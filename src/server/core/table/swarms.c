@@ -56,7 +56,7 @@ static bool is_blocked(const struct table *t, const struct entry *e)
 
 static void count_entry(struct swarms *s, struct table *t, const struct entry *e, uint32_t now)
 {
-	struct swarm_size one = {0};
+	struct swarm_size one = {};
 	struct provread r;
 
 	if (e->key_len != TRACKER_HASH_LEN || is_blocked(t, e))

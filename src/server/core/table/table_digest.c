@@ -150,7 +150,7 @@ static bool sum_partition(struct table *t, uint32_t partition, uint64_t now_ms,
 
 struct table_digest table_digest(struct table *t, uint32_t partition, uint64_t now_ms)
 {
-	struct table_digest d = {0};
+	struct table_digest d = {};
 	uint32_t changes;
 
 	if (!table_is_empty(t, partition))

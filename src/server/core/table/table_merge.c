@@ -444,7 +444,7 @@ void table_fill_end(struct table *t, struct table_filling *f)
 {
 	budget_give(&t->records, f->records);
 	atomic_fetch_sub_explicit(&t->hashes, f->hashes, memory_order_relaxed);
-	*f = (struct table_filling){0};
+	*f = (struct table_filling){};
 }
 
 int table_merge_tell(struct table *t, const struct table_key *key, const struct record *r,

@@ -88,7 +88,7 @@ void watch_unlock(struct watch *w)
 
 static bool spares_make(struct spares *s, bool with_sub)
 {
-	*s = (struct spares){0};
+	*s = (struct spares){};
 	s->topic = calloc(1, sizeof(*s->topic));
 	s->watcher = calloc(1, sizeof(*s->watcher));
 	s->sub = with_sub ? calloc(1, sizeof(*s->sub)) : NULL;

@@ -22,7 +22,7 @@ static uint64_t hash_fingerprint(const struct watch *w, struct span hash)
 static uint64_t client_fingerprint(
 	const struct watch *w, uint64_t number, const struct addr *remote, const uint8_t *txid)
 {
-	uint8_t data[8 + 16 + 2 + MSG_TXID_LEN] = {0};
+	uint8_t data[8 + 16 + 2 + MSG_TXID_LEN] = {};
 
 	store_be64(data, number);
 	memcpy(data + 8, remote->ip.b, 16);

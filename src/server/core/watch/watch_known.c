@@ -70,7 +70,7 @@ static struct known *known_add(struct watch *w, struct topic *t, struct spares *
 		return NULL;
 	}
 	spares->known = NULL;
-	*k = (struct known){0};
+	*k = (struct known){};
 	link_init(&k->in_topic);
 	t->known_count++;
 	w->known_count++;
@@ -156,7 +156,7 @@ void watch_promise(struct watch *w, const struct table_key *key, uint64_t wall_m
 
 struct watch_look watch_look(struct watch *w, const struct table_key *key)
 {
-	struct watch_look look = {0};
+	struct watch_look look = {};
 
 	spin_lock(&w->lock);
 	const struct topic *t = topic_find(w, key->hash);

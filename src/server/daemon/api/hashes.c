@@ -76,7 +76,7 @@ static uint64_t leechers_of(const json_t *explained)
 static uint64_t own_leechers(const struct daemon *d, struct span hash)
 {
 	struct table_key key = table_key_of(hash);
-	struct table_swarm swarm = {0};
+	struct table_swarm swarm = {};
 
 	(void)table_swarm(
 		server_table(d->server), &key, NULL, 0, NULL, &swarm, clock_now_us() / 1000);

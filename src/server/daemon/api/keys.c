@@ -76,7 +76,7 @@ static struct control_answer change(struct daemon *d, const struct control_call 
 		return refusal;
 	daemon_seal_changed(d);
 	hex_encode(&id, 1, text);
-	log_event(LOG_EVENT_KEYS_CHANGED, (struct log_field[]){{"DHT_KEY", text}, {0}},
+	log_event(LOG_EVENT_KEYS_CHANGED, (struct log_field[]){{"DHT_KEY", text}, {}},
 		"cluster key %s %s, asked by %s", text, what, call->asked_by);
 	bool kept = save_keys(d, reason);
 	return control_reply(json_pack("{s:o, s:s, s:b, s:o}", "keys",

@@ -39,7 +39,7 @@ char *daemon_metrics(struct daemon *d, enum exposition_form form, size_t *length
 	/* A server without a tracker does not collect the cluster's torrent counts, so report
 	 * none. */
 	if (!d->conf.c.tracker.enabled)
-		m.swarms = (struct swarms){0};
+		m.swarms = (struct swarms){};
 	memcpy(m.counters, d->counted, sizeof(m.counters));
 	return metrics_text(&m, form, length);
 }

@@ -24,11 +24,11 @@ static bool same_keys(const struct seal_keys *a, const struct seal_keys *b)
 void key_watch_look(const char *file, const struct seal_keys *in_use, bool credential,
 	char told[static HEALTH_FAULT_MAX])
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct seal_keys keys;
 
 	told[0] = '\0';
-	if (key_file_read(file, (struct place){0}, "cluster.key_file", &keys, &f) != 0)
+	if (key_file_read(file, (struct place){}, "cluster.key_file", &keys, &f) != 0)
 		snprintf(told, HEALTH_FAULT_MAX, "the next restart would fail: %.200s",
 			f.count ? faults_at(&f, 0)->message : file);
 	else if (!same_keys(&keys, in_use) && credential)

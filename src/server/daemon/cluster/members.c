@@ -68,7 +68,7 @@ static void say_news(void *owner, enum member_event event, const struct addr *id
 	if (d->news_lines++ >= NEWS_LINES_MAX)
 		return;
 	addr_format(id, at);
-	log_event(news[event].event, (struct log_field[]){{"DHT_MEMBER", at}, {0}}, "%s %s", at,
+	log_event(news[event].event, (struct log_field[]){{"DHT_MEMBER", at}, {}}, "%s %s", at,
 		news[event].text);
 }
 

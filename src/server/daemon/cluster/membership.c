@@ -51,7 +51,7 @@ static void say_without(const struct faults *f)
 
 static int open_sockets(struct daemon *d, enum conf_cluster wanted)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	int err = peer_sockets_open(&d->peer_sockets, &d->conf, d->worker_count, &d->inherited, &f);
 	int result = EXIT_DONE;
 

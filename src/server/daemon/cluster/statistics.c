@@ -28,7 +28,7 @@ struct daemon_figures {
 
 struct latency_sum daemon_latency(const struct daemon *d)
 {
-	struct latency_sum sum = {0};
+	struct latency_sum sum = {};
 
 	for (size_t i = 0; i < d->worker_count; i++)
 		if (d->workers[i])
@@ -64,7 +64,7 @@ const struct figures *daemon_figures(struct daemon *d)
 
 	f->figures.own.records = table_usage(table).records;
 	if (!wanted && !d->conf.c.tracker.enabled) {
-		f->figures.own.swarms = (struct swarms){0};
+		f->figures.own.swarms = (struct swarms){};
 	} else if (began_us >= f->recount_us) {
 		figures_count(&f->figures, table, d->cluster ? &f->share : NULL, COUNT_US);
 		f->recount_us = began_us + RECOUNT_AFTER * (clock_now_us() - began_us);

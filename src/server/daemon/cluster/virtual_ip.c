@@ -41,12 +41,12 @@ static struct span read_members(const struct conf *conf)
 	stored.folder = daemon_members_folder(conf);
 	if (!stored.folder || thread_start(&thread, run_reader, NULL) != 0) {
 		free(stored.folder);
-		return (struct span){0};
+		return (struct span){};
 	}
 	if (pthread_timedjoin_np(thread, NULL, &until) == 0)
 		return (struct span){stored.bytes, stored.len};
 	pthread_detach(thread);
-	return (struct span){0};
+	return (struct span){};
 }
 
 /* Finds the address of the last run, and returns whether the server has had peers under it. A

@@ -17,7 +17,7 @@ int conf_load(struct conf *conf, const char *file, const char *const *words,
 {
 	size_t before = faults_count(f), first = f->count;
 
-	*conf = (struct conf){0};
+	*conf = (struct conf){};
 	(void)reader_load(&conf->src, &conf->c, &dhtd_settings, file, words, f);
 	/* After a syntax error, settings that were not read would seem to be missing. */
 	if (!conf->src.broken)
@@ -34,7 +34,7 @@ void conf_fini(struct conf *conf)
 	secret_free(conf->password);
 	client_keys_free(conf->keys, conf->key_count);
 	sodium_memzero(&conf->cluster_keys, sizeof(conf->cluster_keys));
-	*conf = (struct conf){0};
+	*conf = (struct conf){};
 }
 
 int conf_print(const struct conf *conf, FILE *out)

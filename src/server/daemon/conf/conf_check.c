@@ -268,7 +268,7 @@ static void find_password(struct conf *conf, const char *credentials, struct fau
 	} else if (in_file) {
 		read_password_file(conf, conf->c.password_file, file_at, "password_file", f);
 	} else if (credential) {
-		read_password_file(conf, credential, (struct place){0}, CONF_CREDENTIAL, f);
+		read_password_file(conf, credential, (struct place){}, CONF_CREDENTIAL, f);
 	}
 	free(credential);
 }

@@ -135,7 +135,7 @@ int conf_diff(const struct conf *from, const struct conf *to, struct conf_diff *
 	const struct setting *s;
 	int err = 0;
 
-	*out = (struct conf_diff){0};
+	*out = (struct conf_diff){};
 	for (size_t i = 0; err == 0 && (s = setting_at(i)); i++)
 		if (!value_equal(s, &from->c, &to->c) || content_changed(s, from, to))
 			err = add_change(out, s, from, to);
@@ -156,7 +156,7 @@ void conf_diff_fini(struct conf_diff *d)
 		free(d->changes[i].from);
 		free(d->changes[i].to);
 	}
-	*d = (struct conf_diff){0};
+	*d = (struct conf_diff){};
 }
 
 /* Returns the copy of this file name that `running` owns, or NULL if it has none. */

@@ -28,7 +28,7 @@ static void append(json_t **array, json_t *item)
  * when out of memory. */
 static char *default_text(const struct setting *s)
 {
-	struct config only = {0};
+	struct config only = {};
 	char *text = NULL;
 
 	if (value_store_default(s, &only) == 0)

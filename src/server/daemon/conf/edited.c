@@ -31,7 +31,7 @@ static void stamp_file(struct look *l, const char *name)
 
 bool edited_look(struct edited *e, const struct conf *conf, int64_t now_s)
 {
-	struct look now = {0};
+	struct look now = {};
 	const char *main_file = conf->src.main_file ? conf->src.main_file : CMDLINE_DEFAULT_FILE;
 	char folder[4096];
 

@@ -170,7 +170,7 @@ static bool replace_key_file(const char *path, const struct stat *like, const ch
 /* Reads the existing file. On failure it returns NULL, with a message in reason. */
 static char *read_old(const char *path, char reason[static KEY_FILE_REASON])
 {
-	struct faults f = {0};
+	struct faults f = {};
 	char *old = NULL;
 
 	if (secret_read(path, (struct place){.file = path}, NULL, &old, &f) != 0)
@@ -226,7 +226,7 @@ static bool has_id(const struct seal_keys *keys, uint8_t id)
 static const char *take_line(const char *line, void *user)
 {
 	struct seal_keys *keys = user;
-	struct seal_key k = {0};
+	struct seal_key k = {};
 	bool found;
 	const char *wrong = clusterkey_line(line, k.key, &found);
 
@@ -246,7 +246,7 @@ static const char *take_line(const char *line, void *user)
 int key_file_read(const char *file, struct place at, const char *setting, struct seal_keys *keys,
 	struct faults *f)
 {
-	*keys = (struct seal_keys){0};
+	*keys = (struct seal_keys){};
 	int err = secret_read_lines(file, at, setting, take_line, keys, f);
 
 	if (err == 0 && keys->count == 0) {

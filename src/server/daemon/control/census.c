@@ -465,7 +465,7 @@ static uint64_t size_of(int64_t ms)
 
 struct census_clocks census_clocks(const struct census *c)
 {
-	struct census_clocks all = {0};
+	struct census_clocks all = {};
 
 	for (size_t i = 0; i < c->count; i++) {
 		const struct member_info *m = &c->all[i];

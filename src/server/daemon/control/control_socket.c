@@ -418,7 +418,7 @@ void control_peer_format(const struct control_peer *peer, char text[static CONTR
 
 int control_socket_set_acl(const char *path, const gid_t *groups, size_t count)
 {
-	struct file_acl acl = {0};
+	struct file_acl acl = {};
 	struct stat st;
 	uint16_t own = 0;
 	size_t n = 0;

@@ -43,7 +43,7 @@ static enum partition_state state_of(const struct partition_states *parts, uint3
  * but does not own, are counted as "kept". */
 static json_t *own_json(const struct view *v, const struct partition_states *parts)
 {
-	int states[PARTITION_COMPLETE + 1] = {0}, kept = 0;
+	int states[PARTITION_COMPLETE + 1] = {}, kept = 0;
 
 	for (uint32_t i = 0; i < TABLE_PARTITIONS; i++) {
 		enum partition_state state = state_of(parts, i);
@@ -58,7 +58,7 @@ static json_t *own_json(const struct view *v, const struct partition_states *par
 
 static json_t *servers_json(const struct view *v)
 {
-	int owned[RING_SLOTS] = {0}, err = 0;
+	int owned[RING_SLOTS] = {}, err = 0;
 	json_t *list = json_array();
 	char ip[IP_TEXT_MAX];
 

@@ -205,7 +205,7 @@ json_t *import_page(
 	struct server *s, const char *text, bool force, bool *malformed, const struct now *now)
 {
 	uint8_t page[SAVED_PAGE_MAX];
-	uint64_t n[SERVER_IMPORT_COUNT] = {0};
+	uint64_t n[SERVER_IMPORT_COUNT] = {};
 	size_t used = 0;
 
 	*malformed = sodium_base642bin(

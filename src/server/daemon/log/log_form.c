@@ -54,7 +54,7 @@ static size_t write_text(char *to, size_t size, bool with_time, const struct log
 {
 	time_t seconds = (time_t)(s->wall_us / 1000000);
 	char date[TIME_MAX], head[2 * TIME_MAX] = "";
-	struct tm parts = {0};
+	struct tm parts = {};
 
 	if (with_time) {
 		gmtime_r(&seconds, &parts);

@@ -62,8 +62,7 @@ int address_file_write(const char *folder, const struct config *c)
 	bool is_overwritten = fd >= 0 && write(fd, text, len) == (ssize_t)len &&
 	                      ftruncate(fd, (off_t)len) == 0;
 	fd_close(fd);
-	return is_overwritten ? 0
-	                      : write_file(folder, "address", "", c, &(struct other_servers){0});
+	return is_overwritten ? 0 : write_file(folder, "address", "", c, &(struct other_servers){});
 }
 
 int address_file_write_servers(

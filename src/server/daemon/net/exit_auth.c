@@ -88,7 +88,7 @@ static bool is_right(const struct right *r, const struct password *given)
 static void tell_result(struct exit_auth *w, bool right, const struct addr *from)
 {
 	char text[ADDR_TEXT_MAX];
-	const struct log_field fields[] = {{"DHT_REMOTE", text}, {0}};
+	const struct log_field fields[] = {{"DHT_REMOTE", text}, {}};
 
 	addr_format(from, text);
 	if (right) {
@@ -106,7 +106,7 @@ static void tell_result(struct exit_auth *w, bool right, const struct addr *from
 static void tell_unset(struct exit_auth *w, const struct addr *from, uint64_t mono_ms)
 {
 	char text[ADDR_TEXT_MAX];
-	const struct log_field fields[] = {{"DHT_REMOTE", text}, {0}};
+	const struct log_field fields[] = {{"DHT_REMOTE", text}, {}};
 	uint32_t held = 0;
 
 	if (!log_gate_pass(&w->unset_gate, mono_ms, &held))
@@ -119,7 +119,7 @@ static void tell_unset(struct exit_auth *w, const struct addr *from, uint64_t mo
 void exit_auth_tell_unproven(struct exit_auth *w, const struct addr *from, uint64_t mono_ms)
 {
 	char text[ADDR_TEXT_MAX];
-	const struct log_field fields[] = {{"DHT_REMOTE", text}, {0}};
+	const struct log_field fields[] = {{"DHT_REMOTE", text}, {}};
 	uint32_t held = 0;
 
 	if (!log_gate_pass(&w->unproven_gate, mono_ms, &held))

@@ -218,5 +218,5 @@ void listeners_close(struct listeners *l)
 	free(l->out);
 	free(l->in);
 	free(l->addrs);
-	*l = (struct listeners){0};
+	*l = (struct listeners){};
 }

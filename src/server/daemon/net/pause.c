@@ -35,7 +35,7 @@ struct arrival pause_arrival(
 	uint64_t more_us = around ? atomic_load(&p->length_us) : 0;
 
 	if (ago_us + more_us <= ARRIVAL_LATE_US)
-		return (struct arrival){0};
+		return (struct arrival){};
 	return (struct arrival){.wall_us = wall_us > more_us ? wall_us - more_us : 1,
 		.waited_us = ago_us,
 		.is_vague = more_us >= PAUSE_LONG_US};

@@ -109,7 +109,7 @@ static void look_up(struct seeds *s, size_t at)
 		return;
 	}
 	for (const struct addrinfo *i = list; i; i = i->ai_next) {
-		struct sockaddr_storage ss = {0};
+		struct sockaddr_storage ss = {};
 		struct addr a;
 		if (i->ai_addrlen > sizeof(ss))
 			continue;

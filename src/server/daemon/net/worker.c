@@ -211,7 +211,7 @@ static void handle_late(struct worker *w, const struct now *now)
 			w->parts.lane, pause_arrival(&pauses, now->mono_us, wall_us, ago_us));
 		handle(w, &w->udp.got[i], now);
 	}
-	lane_set_arrival(w->parts.lane, (struct arrival){0});
+	lane_set_arrival(w->parts.lane, (struct arrival){});
 }
 
 /* Answers one batch from one socket. Returns how many datagrams it took off the queue. */

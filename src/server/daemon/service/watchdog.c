@@ -49,7 +49,7 @@ static const char *trouble_of(const struct watchdog *w, const struct thread *t, 
 static void tell_stuck(
 	const struct watchdog *w, struct thread *t, const char *trouble, uint64_t now_us)
 {
-	const struct log_field fields[] = {{"DHT_THREAD", t->watched.name}, {0}};
+	const struct log_field fields[] = {{"DHT_THREAD", t->watched.name}, {}};
 	uint64_t silent_us = now_us - w->fed_us;
 
 	t->is_told = true;
@@ -62,7 +62,7 @@ static void tell_stuck(
 
 static void tell_back(struct thread *t)
 {
-	const struct log_field fields[] = {{"DHT_THREAD", t->watched.name}, {0}};
+	const struct log_field fields[] = {{"DHT_THREAD", t->watched.name}, {}};
 
 	t->is_told = false;
 	log_event(LOG_EVENT_THREAD_BACK, fields, "%s is making progress again", t->watched.name);

@@ -103,7 +103,7 @@ size_t membersfile_read(const char *folder, const char *cluster, uint8_t to[stat
 	int fd = open_members(at);
 	const char *why = fd < 0 && errno != ENOENT ? strerror(errno) : NULL;
 
-	*found = (struct statefile_found){0};
+	*found = (struct statefile_found){};
 	if (fd >= 0) {
 		why = read_file(fd, cluster, to, &len);
 		close(fd);

@@ -111,7 +111,7 @@ static void read_journal(struct reader_thread *r)
 	static const uint8_t journal = CHECKPOINT_JOURNAL;
 
 	r->err = statefile_each(
-		r->job->file, (struct span){&journal, 1}, (struct span){0}, take_dealt, r);
+		r->job->file, (struct span){&journal, 1}, (struct span){}, take_dealt, r);
 	r->load.out_of_memory |= r->err == ENOMEM;
 }
 
@@ -126,8 +126,7 @@ static void read_snapshots(struct reader_thread *r)
 	                                             : snapshot_start(r->end, last);
 
 	while (r->next < r->end) {
-		struct span start = r->next == 0 ? (struct span){0}
-		                                 : snapshot_start(r->next, first);
+		struct span start = r->next == 0 ? (struct span){} : snapshot_start(r->next, first);
 		int err = statefile_each(r->job->file, start, end, take_snapshot, r);
 		if (!err)
 			pass_to(r, r->end);
@@ -256,7 +255,7 @@ static int read_pages(struct readback *out, const struct readback_job *job)
 {
 	uint32_t n = job->threads < READBACK_THREADS ? job->threads : READBACK_THREADS;
 	struct checkpoint_found *found = calloc(n, sizeof(*found));
-	struct reader_thread r[READBACK_THREADS] = {0};
+	struct reader_thread r[READBACK_THREADS] = {};
 
 	if (!found)
 		return DHT_ENOMEM;
@@ -277,7 +276,7 @@ static int read_pages(struct readback *out, const struct readback_job *job)
 
 int readback(struct readback *out, const struct readback_job *job)
 {
-	*out = (struct readback){0};
+	*out = (struct readback){};
 	int err = read_clock(job, &out->why);
 	return err ? err : read_pages(out, job);
 }

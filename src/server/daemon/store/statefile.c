@@ -282,7 +282,7 @@ int statefile_set_aside(
 static void own(struct statefile *f)
 {
 	if (identify_env(f->env, &f->own) != 0)
-		f->own = (struct statx){0};
+		f->own = (struct statx){};
 }
 
 /* Prepares for renaming the new file to "state". Our own old file may be overwritten, unless it is
@@ -435,7 +435,7 @@ struct statefile *statefile_open(
 	struct statefile *f = make(folder, cluster, self);
 	int err = f ? take_folder(f) : ENOMEM;
 
-	*found = (struct statefile_found){0};
+	*found = (struct statefile_found){};
 	if (err == EWOULDBLOCK)
 		read_owner(f, found->owner);
 	if (!err)
@@ -453,7 +453,7 @@ struct statefile *statefile_retire(
 	struct statefile *f = make(folder, "", self);
 	struct stat st;
 
-	*found = (struct statefile_found){0};
+	*found = (struct statefile_found){};
 	if (!f)
 		return NULL;
 	int err = take_folder(f);
@@ -485,7 +485,7 @@ struct statefile *statefile_peek(
 {
 	struct statefile *f = make(folder, cluster, "");
 
-	*found = (struct statefile_found){0};
+	*found = (struct statefile_found){};
 	if (f)
 		f->folder = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (!f || f->folder < 0) {

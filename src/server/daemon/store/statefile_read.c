@@ -22,7 +22,7 @@
 int statefile_check(const char *path, bool metas_only)
 {
 	const char *why = NULL;
-	struct stat st = {0};
+	struct stat st = {};
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)

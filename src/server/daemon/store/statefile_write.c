@@ -206,7 +206,7 @@ void statefile_shrink(struct statefile *f, const _Atomic(bool) *stop)
 		statefile_close_env(&c->to);
 		(void)unlinkat(f->folder, STATE_NEW, 0);
 	} else {
-		struct statefile_found found = {0};
+		struct statefile_found found = {};
 		statefile_close_env(f);
 		*f = c->to;
 		f->in_order = false;

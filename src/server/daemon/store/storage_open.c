@@ -136,7 +136,7 @@ bool storage_open_file(struct storage *st, struct statefile_found *found)
 {
 	const char *why;
 
-	*found = (struct statefile_found){0};
+	*found = (struct statefile_found){};
 	/* Never retry a folder that another server has locked, or we would take over its records
 	 * when it restarts. */
 	if (!st->owner[0]) {
@@ -201,7 +201,7 @@ void storage_retire_file(struct storage *st)
 static bool is_good(const char *folder, const char *cluster)
 {
 	static const struct span all;
-	struct checkpoint_survey survey = {0};
+	struct checkpoint_survey survey = {};
 	struct statefile_found found;
 	struct statefile *f = statefile_peek(folder, cluster, &found);
 

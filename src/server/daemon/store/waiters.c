@@ -30,7 +30,7 @@ void waiters_fini(struct waiters *w)
 	for (uint32_t i = 0; i < w->count; i++)
 		close(w->v[i].fd);
 	free(w->v);
-	*w = (struct waiters){0};
+	*w = (struct waiters){};
 }
 
 int waiters_fd(const struct waiters *w, uint32_t index)

@@ -58,7 +58,7 @@ void figures_count(
 			return;
 	}
 	f->own.swarms = f->counted;
-	f->counted = (struct swarms){0};
+	f->counted = (struct swarms){};
 	f->partition = 0;
 }
 
@@ -73,7 +73,7 @@ static void add_report(struct report *sum, const struct report *r)
 
 void figures_take(struct figures *f, const struct survey *s, const struct view *v)
 {
-	f->others = (struct report){0};
+	f->others = (struct report){};
 	f->member_count = 0;
 	for (uint16_t slot = 0; slot < v->slots; slot++) {
 		const struct report *r = survey_of(s, v, slot);

@@ -196,7 +196,7 @@ static int state_of(const struct member_info *m)
 
 static void write_members(struct exposition *e, const struct census *c)
 {
-	uint64_t n[STATES] = {0};
+	uint64_t n[STATES] = {};
 	char at[ADDR_TEXT_MAX];
 
 	n[c->status.leaving ? LEAVING : ALIVE]++;

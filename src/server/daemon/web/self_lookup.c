@@ -92,9 +92,9 @@ static json_t *reply_of(const struct self_lookup *q, const struct msg *m)
  * address. */
 static ssize_t receive(const struct self_lookup *q, uint8_t *bytes, size_t size, bool *good)
 {
-	struct sockaddr_storage ss = {0};
+	struct sockaddr_storage ss = {};
 	socklen_t ss_len = sizeof(ss);
-	struct addr from = {0};
+	struct addr from = {};
 	ssize_t len = recvfrom(q->fd, bytes, size, MSG_DONTWAIT, (struct sockaddr *)&ss, &ss_len);
 
 	if (len >= 0)

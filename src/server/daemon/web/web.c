@@ -240,7 +240,7 @@ static int replace(struct web *w, const struct addr *at, struct http_server **ou
 	stop(w);
 	int err = start(w, at, false, out, reason);
 	if (err && start(w, &w->at, false, &w->http, again) != 0)
-		w->at = (struct addr){0};
+		w->at = (struct addr){};
 	return err;
 }
 

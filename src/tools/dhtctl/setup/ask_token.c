@@ -93,7 +93,7 @@ static void take_settings(const json_t *config, struct token *t)
 
 static int ask_key(struct admin *a, struct token *t)
 {
-	struct fault why = {0}, *f = &a->console.fault;
+	struct fault why = {}, *f = &a->console.fault;
 	json_t *reply = varlink_call(&a->varlink, CONTROL "GetKeyFile", NULL, &why);
 	bool found = keytext_first(reply_text(reply, "text"), t->key);
 
@@ -111,7 +111,7 @@ static int ask_key(struct admin *a, struct token *t)
 
 static int add_share_keys(struct admin *a, struct token *t)
 {
-	struct fault why = {0};
+	struct fault why = {};
 	json_t *share = plan_read_settings(SETUP_SHARE, -1, &why);
 
 	if (setup_read_share_keys(share, t, &a->console.fault) == 0 && t->share_key_count == 0 &&

@@ -14,7 +14,7 @@
 /* Calls a method. Returns NULL on any error. */
 static json_t *ask(struct setup *s, const char *method, json_t *parameters)
 {
-	struct fault ignored = {0};
+	struct fault ignored = {};
 
 	return varlink_call(&s->dhtd->admin->varlink, method, parameters, &ignored);
 }
@@ -47,7 +47,7 @@ static int await(struct setup *s, await_check *check, const char *what)
 	duration_format(s->args->timeout_ms, span);
 	for (;;) {
 		uint64_t partial = partial_count(s);
-		struct fault why = {0};
+		struct fault why = {};
 
 		if (check(s, &why))
 			return 0;
@@ -76,7 +76,7 @@ bool await_renew_seeds(struct setup *s)
 {
 	json_t *reply = ask(s, CONTROL "ListPeers", NULL);
 	const json_t *peers = json_object_get(reply, "peers");
-	struct token_server live[TOKEN_SERVERS_MAX] = {0};
+	struct token_server live[TOKEN_SERVERS_MAX] = {};
 	struct dhtd_setup *d = s->dhtd;
 	size_t count = 0, found = 0;
 

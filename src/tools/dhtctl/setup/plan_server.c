@@ -172,7 +172,7 @@ static void name_servers(const struct setup *s, struct server_names *out)
 
 static int plan_clients(struct setup *s)
 {
-	struct server_names servers = {0}, known;
+	struct server_names servers = {}, known;
 	bool is_inside = false;
 
 	if (plan_read_client(s, &s->client) != 0 || (s->client.server_place && s->dhtd->is_member))
@@ -228,7 +228,7 @@ static int refuse_wider(struct setup *s, const json_t *settings, const char *pat
 /* A second init leaves a member's networks alone, so it must not seem to have narrowed them. */
 static int check_network(struct setup *s)
 {
-	struct fault ignored = {0};
+	struct fault ignored = {};
 
 	if (s->joins || !s->dhtd->is_member)
 		return 0;

@@ -11,7 +11,7 @@ const struct opt server_setup_options[] = {
 	{"timeout", 't', OPT_MS, "T",
 		"how long to wait for the cluster" OPT_DEFAULT(SETUP_TIMEOUT_S, "s"),
 		offsetof(struct setup_args, timeout_ms), 1, SETUP_TIMEOUT_MAX_MS, NULL},
-	{0},
+	{},
 };
 
 /* ---- The result ---- */
@@ -65,7 +65,7 @@ static int show_result(const struct setup *s, const char *token)
 
 static struct server_names other_servers(const struct setup *s)
 {
-	struct server_names others = {0};
+	struct server_names others = {};
 	char text[IP_TEXT_MAX];
 
 	for (size_t i = 0; i < s->dhtd->seed_count; i++) {
@@ -94,7 +94,7 @@ static void verify_server(struct setup *s)
 static int finish(struct setup *s)
 {
 	char text[TOKEN_TEXT_MAX];
-	struct token token = {0};
+	struct token token = {};
 
 	await_health(s);
 	verify_server(s);

@@ -108,7 +108,7 @@ static void close_queue(struct backlog_queue *q, FILE **stream)
 
 int backlog_start_output(struct backlog *b, struct console *c)
 {
-	*b = (struct backlog){0};
+	*b = (struct backlog){};
 	if (!open_queue(&b->out, &c->out, SIZE_MAX))
 		return fault_no_memory(&c->fault);
 	b->console = c;
@@ -178,6 +178,6 @@ int backlog_end(struct backlog *b, int signals, int status)
 	close_queue(&b->err, &c->err);
 	if (b->out.error)
 		status = console_output_fault(c, b->out.error);
-	*b = (struct backlog){0};
+	*b = (struct backlog){};
 	return status;
 }

@@ -36,7 +36,7 @@ int channel_make(struct channel *c, const char *name, const uint8_t key[static 3
 		return fault_set(f, EXIT_USAGE, "badChannel",
 			"use up to 63 letters, digits and . _ -, with a letter or digit first",
 			"'%.200s' cannot be the name of a channel", name);
-	*c = (struct channel){0};
+	*c = (struct channel){};
 	memcpy(c->name, name, len);
 	memcpy(c->key, key, sizeof(c->key));
 	memcpy(c->text, name, len);

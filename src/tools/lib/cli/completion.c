@@ -189,7 +189,7 @@ void completion_answer(
 		is_known = read_word(&t, p, argv[i]);
 	bool is_elsewhere = t.command && t.command->program;
 	if (is_elsewhere)
-		subcommand_exec(t.command, argv, &(struct fault){0});
+		subcommand_exec(t.command, argv, &(struct fault){});
 	if (!is_known || is_elsewhere) { /* as a shell does for a program that it does not know */
 		fputs(":files\n", out);
 		return;

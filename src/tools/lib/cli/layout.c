@@ -160,8 +160,8 @@ static void widen_column(struct layout_column *c, const char *text)
 void layout_print(struct layout *t, const json_t *cells, bool last, FILE *out)
 {
 	size_t rows = json_array_size(cells) / t->count;
-	const char *texts[LAYOUT_COLUMNS_MAX] = {0};
-	struct fit fit = {0};
+	const char *texts[LAYOUT_COLUMNS_MAX] = {};
+	struct fit fit = {};
 
 	if (rows == 0)
 		return;

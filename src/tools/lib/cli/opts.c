@@ -41,7 +41,7 @@ static void flat_add(struct flat *flat, const struct opt *o, void *target)
 
 static void flatten(struct flat *flat, const struct opt_set *sets, size_t n, bool stop)
 {
-	*flat = (struct flat){0};
+	*flat = (struct flat){};
 	strcpy(flat->shorts, stop ? "+:" : ":");
 	for (size_t i = 0; i < n; i++)
 		for (const struct opt *o = sets[i].options; o && o->name; o++)

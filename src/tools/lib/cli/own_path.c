@@ -38,7 +38,7 @@ static bool has_own_group(const struct stat *st)
 /* Whether an ACL of the folder with this status lets another user write. */
 static bool names_a_writer(const char *path, const struct stat *st, uid_t root, const char *kind)
 {
-	struct file_acl acl = {0};
+	struct file_acl acl = {};
 
 	(void)getxattr(*path ? path : "/", kind, &acl, sizeof(acl));
 	for (size_t i = 0; i < FILE_ACL_ENTRIES; i++) {

@@ -288,7 +288,7 @@ static void add_line(struct renderer *r, const struct column *c, const json_t *v
 
 int render_sheet(struct console *c, const struct column *columns, json_t *document, int status)
 {
-	static const struct column line[] = {{.key = "title"}, {.key = "value"}, {0}};
+	static const struct column line[] = {{.key = "title"}, {.key = "value"}, {}};
 	struct renderer r;
 
 	if (!document)

@@ -62,7 +62,7 @@ int subcommand_parse(const struct program *p, void *options_target, int argc, ch
 	struct opt_set sets[1 + SUBCOMMAND_TABLES] = {{p->options, options_target}};
 	int first = opts_parse(sets, 1, true, argc, argv, f);
 
-	*out = (struct invocation){0};
+	*out = (struct invocation){};
 	for (; first < argc && strcmp(argv[first], "help") == 0; first++)
 		out->help = true;
 	if (first >= argc || (out->help && argv[first][0] == '-'))
@@ -139,7 +139,7 @@ int subcommand_exec(const struct subcommand *c, char *const *argv, struct fault 
 void invocation_free(struct invocation *v)
 {
 	free(v->args);
-	*v = (struct invocation){0};
+	*v = (struct invocation){};
 }
 
 #define COLUMN_WIDTH 38

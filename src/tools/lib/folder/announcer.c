@@ -219,7 +219,7 @@ bool announcer_move(struct announcer *a, const struct folders_move *move)
 
 static size_t pending_in(const struct dht_keep *set)
 {
-	struct dht_keep_state now = {0};
+	struct dht_keep_state now = {};
 
 	if (set)
 		dht_keep_state(set, &now);

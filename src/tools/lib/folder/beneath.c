@@ -208,7 +208,7 @@ enum beneath_writers beneath_writers(int fd)
 bool beneath_is_cached([[maybe_unused]] int fd, [[maybe_unused]] uint64_t offset)
 {
 #ifdef RWF_NOWAIT /* musl has it since 1.2.5 */
-	return preadv2(fd, &(struct iovec){&(uint8_t){0}, 1}, 1, (off_t)offset, RWF_NOWAIT) == 1;
+	return preadv2(fd, &(struct iovec){&(uint8_t){}, 1}, 1, (off_t)offset, RWF_NOWAIT) == 1;
 #else
 	return false;
 #endif
@@ -341,7 +341,7 @@ struct volume beneath_volume(int fd)
 {
 	static const uint8_t no_uuid[16];
 	struct statfs fs;
-	struct fs_uuid uuid = {0};
+	struct fs_uuid uuid = {};
 	struct stat st;
 
 	if (fstatfs(fd, &fs) != 0 || fstat(fd, &st) != 0)
@@ -380,7 +380,7 @@ bool stamp_lasts(const struct stat *st)
 
 bool stamp_is_set(const struct stamp *s)
 {
-	return !stamp_same_contents(s, &(struct stamp){0});
+	return !stamp_same_contents(s, &(struct stamp){});
 }
 
 bool stamp_equal(const struct stamp *a, const struct stamp *b)

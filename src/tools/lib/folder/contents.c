@@ -30,7 +30,7 @@ void contents_fini(struct contents *c)
 {
 	free(c->items);
 	free(c->chains);
-	*c = (struct contents){0};
+	*c = (struct contents){};
 }
 
 uint32_t contents_find(const struct contents *c, const uint8_t sha256[static CONTENTS_HASH_LEN])
@@ -86,7 +86,7 @@ uint32_t contents_add(struct contents *c, const uint8_t sha256[static CONTENTS_H
 	} else {
 		return 0;
 	}
-	c->items[i] = (struct content){0};
+	c->items[i] = (struct content){};
 	memcpy(c->items[i].sha256, sha256, CONTENTS_HASH_LEN);
 	put(c, i);
 	c->count++;

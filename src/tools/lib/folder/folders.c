@@ -505,7 +505,7 @@ static bool find(struct folders *f, const uint8_t *sha256, size_t i, struct copy
 
 bool folders_has(struct folders *f, const uint8_t sha256[static 32])
 {
-	return find(f, sha256, 0, &(struct copy){0});
+	return find(f, sha256, 0, &(struct copy){});
 }
 
 static void doubt(struct folders *f)
@@ -567,7 +567,7 @@ int folders_open_next(struct folders *f, const uint8_t sha256[static 32], uint64
 
 int folders_open(struct folders *f, const uint8_t sha256[static 32], uint64_t *size, unsigned how)
 {
-	struct privacy_memo memo = {0};
+	struct privacy_memo memo = {};
 	int fd = folders_open_next(f, sha256, size, how, &memo), error = errno;
 
 	privacy_memo_fini(&memo);

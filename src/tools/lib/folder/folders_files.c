@@ -327,7 +327,7 @@ void files_found_closed(struct folders *f, struct entry *folder, const char *nam
 	if (!e)
 		return;
 	files_refused(f, e, error);
-	set_stamp(f, e, &(struct hash_result){0});
+	set_stamp(f, e, &(struct hash_result){});
 }
 
 bool files_may_read(const struct entry *e)

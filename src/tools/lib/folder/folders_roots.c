@@ -67,7 +67,7 @@ static void lose_top(struct folders *f, struct root *r)
 	if (!r->folder)
 		return;
 	pthread_mutex_lock(&f->lock);
-	r->shared = (struct folders_top){0};
+	r->shared = (struct folders_top){};
 	pthread_mutex_unlock(&f->lock);
 	files_lost(f, r->folder);
 	r->folder = NULL;
@@ -171,7 +171,7 @@ static void remove_root(struct folders *f, struct root *r)
 			f->hangs[i].root = NULL;
 	f->counts.left_out[FOLDERS_UNREADABLE] -= r->told;
 	r->told = false;
-	r->where = (struct root_path){0};
+	r->where = (struct root_path){};
 }
 
 static void add_root(struct folders *f, const char *given)
@@ -231,7 +231,7 @@ bool folders_stat_top(struct folders *f, size_t top, struct stat *st)
 	bool exists = top_of(f, top, &folder);
 
 	if (folder < 0 || fstat(folder, st) != 0)
-		*st = (struct stat){0};
+		*st = (struct stat){};
 	return exists;
 }
 
@@ -259,7 +259,7 @@ static bool leads_to(int folder, const char *path, const struct stat *own, unsig
 	int fd = beneath_open_file(folder, path + len + 1, &st);
 	if (fd < 0)
 		return false;
-	struct privacy_memo memo = {0};
+	struct privacy_memo memo = {};
 	bool qualifies = how == FOLDERS_ANY ||
 	                 privacy_is_public(&memo, folder, path + len + 1, fd, &st);
 	privacy_memo_fini(&memo);

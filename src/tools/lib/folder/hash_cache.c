@@ -82,7 +82,7 @@ static void forget(struct hash_cache *c)
 static bool read_starts(struct hash_cache *c, size_t size)
 {
 	struct record block[BLOCK];
-	struct stamp last = {0};
+	struct stamp last = {};
 
 	c->count = size / sizeof(*block);
 	c->starts = calloc(c->count / BLOCK + 1, sizeof(*c->starts));

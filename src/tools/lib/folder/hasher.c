@@ -334,7 +334,7 @@ static bool has_fair_share(const struct hasher *h, size_t own, size_t others)
  * a file that has a more urgent age, or is much smaller. */
 static struct reading **make_query(struct hasher *h, const struct worker *w, struct hash_query *q)
 {
-	bool is_in_lanes[HASHER_AGES + 1] = {0};
+	bool is_in_lanes[HASHER_AGES + 1] = {};
 	uint64_t below = UINT64_MAX;
 
 	for (size_t i = 0; i < w->lanes.busy; i++) {

@@ -94,7 +94,7 @@ WITH_SHA static void update_two(
 	struct sha256_ctx states[static 2], const uint8_t *const data[static 2], size_t len)
 {
 	struct halves left = split(states[0].state), right = split(states[1].state);
-	__m128i left_words[4] = {0}, right_words[4] = {0};
+	__m128i left_words[4] = {}, right_words[4] = {};
 
 	for (size_t at = 0; at < len; at += SHA256_BLOCK_SIZE) {
 		struct halves l = left, r = right;
@@ -195,7 +195,7 @@ WITH_AVX2 static void update_eight(bool has_avx512, size_t count, struct sha256_
 	const uint8_t *const *data, size_t len)
 {
 	const uint8_t *lanes[8];
-	eight hash[8] = {0};
+	eight hash[8] = {};
 
 	for (size_t lane = 0; lane < 8; lane++) /* an idle lane has to read something */
 		lanes[lane] = data[lane < count ? lane : 0];

@@ -37,7 +37,7 @@ void tree_fini(struct tree *t)
 	if (t->chains)
 		tree_each(t, free_entry, t);
 	free(t->chains);
-	*t = (struct tree){0};
+	*t = (struct tree){};
 }
 
 struct entry *tree_find(const struct tree *t, const struct entry *parent, const char *name)

@@ -37,13 +37,13 @@ static bool matches_path(const char *p, const char *path)
 {
 	struct retry {
 		const char *pattern, *path;
-	} one = {0}, two = {0};
+	} one = {}, two = {};
 
 	while (*p || *path) {
 		size_t stars = strspn(p, "*");
 		if (stars > 0) {
 			p += stars;
-			one = stars == 1 ? (struct retry){p, path} : (struct retry){0};
+			one = stars == 1 ? (struct retry){p, path} : (struct retry){};
 			two = stars == 1 ? two : (struct retry){p, path};
 		} else if (*p && *path && element_matches(p, *path)) {
 			p += element_len(p);
@@ -54,7 +54,7 @@ static bool matches_path(const char *p, const char *path)
 		} else if (two.path && *two.path) {
 			p = two.pattern;
 			path = ++two.path;
-			one = (struct retry){0};
+			one = (struct retry){};
 		} else {
 			return false;
 		}

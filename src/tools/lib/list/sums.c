@@ -87,7 +87,7 @@ void sums_free(struct sums *s)
 		free(s->entries[i].target);
 	}
 	free(s->entries);
-	*s = (struct sums){0};
+	*s = (struct sums){};
 }
 
 /* ---- Searching ---- */
@@ -561,8 +561,8 @@ int sums_read(struct sums *s, int fd, const char *source, struct fault *f)
 bool sums_begins_well(const void *data, size_t len)
 {
 	const char *text = data;
-	struct sums s = {0};
-	struct fault f = {0};
+	struct sums s = {};
+	struct fault f = {};
 	struct reader r = {.sums = &s, .source = "", .fault = &f, .next.size = SUMS_NO_SIZE};
 	size_t whole = len;
 

@@ -35,7 +35,7 @@ bool user_cache_settle(const struct timespec *t)
 
 struct user_cache_key user_cache_key(int fd, const struct stat *st)
 {
-	struct user_cache_key key = {0};
+	struct user_cache_key key = {};
 
 	if (!stamp_lasts(st))
 		return key;
@@ -61,7 +61,7 @@ struct stamp user_cache_stamp(const struct stat *st)
 {
 	return st->st_size >= USER_CACHE_MIN && stamp_lasts(st) && user_cache_settle(&st->st_mtim)
 	               ? stamp_of(st, 0)
-	               : (struct stamp){0};
+	               : (struct stamp){};
 }
 
 struct stamp user_cache_seal(int fd, struct stat *st)
@@ -70,7 +70,7 @@ struct stamp user_cache_seal(int fd, struct stat *st)
 		{.tv_nsec = UTIME_OMIT}, {st->st_mtim.tv_sec, st->st_mtim.tv_nsec - 1}};
 
 	if (st->st_mtim.tv_nsec == 0 || futimens(fd, times) != 0 || fstat(fd, st) != 0)
-		return (struct stamp){0};
+		return (struct stamp){};
 	return stamp_of(st, 0);
 }
 
@@ -161,5 +161,5 @@ void user_cache_fini(struct user_cache *c)
 	free(c->notes);
 	if (c->is_open)
 		hash_cache_fini(&c->cache);
-	*c = (struct user_cache){0};
+	*c = (struct user_cache){};
 }

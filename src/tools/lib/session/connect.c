@@ -108,7 +108,7 @@ void connect_waiting(const struct session *s)
 void connect_server(const struct session *s, char out[static CONNECT_SERVER_TEXT])
 {
 	const char *configured = servers_of(s);
-	struct dht_trip trip = {0};
+	struct dht_trip trip = {};
 
 	if (s->dht)
 		dht_last_trip(s->dht, &trip);
@@ -180,7 +180,7 @@ int connect_fault(struct session *s, int error)
 
 json_t *connect_error_json(const struct session *s, int error)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	describe(s, error, &f);
 	return fault_json(&f);
@@ -210,7 +210,7 @@ static int key_load(struct session *s, struct named_key *key)
 {
 	const char *path = s->settings.key_file;
 	char line[KEY_LINE_MAX];
-	struct fault f = {0};
+	struct fault f = {};
 	const char *wrong;
 
 	if (secret_file(path, LOCAL_USER_SHARE, line, sizeof(line), &f) != 0) {
@@ -230,7 +230,7 @@ static int key_load(struct session *s, struct named_key *key)
 
 int connect_options(struct session *s, struct named_key *key, struct dht_options *out)
 {
-	*key = (struct named_key){0};
+	*key = (struct named_key){};
 	*out = (struct dht_options){
 		.servers = s->settings.server,
 		.timeout_ms = s->settings.timeout_ms,
@@ -267,7 +267,7 @@ void connect_learn(struct session *s)
 
 bool connect_is_unjoined(const struct session *s)
 {
-	struct server_names others = {0};
+	struct server_names others = {};
 
 	return is_unconfigured(s) && is_here(servers_of(s)) &&
 	       server_names_read(&others, SERVER_NAMES_DHTD_FILE, servers_of(s)) &&

@@ -61,7 +61,7 @@ void files_free(struct files *f)
 	for (size_t i = 0; i < f->count; i++)
 		free(f->items[i].path);
 	free(f->items);
-	*f = (struct files){0};
+	*f = (struct files){};
 }
 
 /* ---- Collecting ---- */

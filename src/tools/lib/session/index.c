@@ -37,7 +37,7 @@ const struct opt index_options[] = {
 		offsetof(struct index_args, to), 0, 0, NULL},
 	{"verify", 0, OPT_FLAG, NULL, "read every file, ignoring the hash cache",
 		offsetof(struct index_args, verifies), 0, 0, NULL},
-	{0},
+	{},
 };
 
 /* The file system of the last file that was found. */
@@ -195,7 +195,7 @@ static void warn_of_state(const struct index *x, const FTSENT *e, const char *na
 
 static struct disk find_disk(const FTSENT *e)
 {
-	struct disk disk = {0};
+	struct disk disk = {};
 	struct stat st;
 	int fd = open(e->fts_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
@@ -370,7 +370,7 @@ static bool take_hash(struct index *x, const struct file *file, const struct rea
 static int hash_round(struct index *x, struct reading *readings, int round)
 {
 	struct fault *f = &x->console->fault;
-	struct files files = {0};
+	struct files files = {};
 	char path[2 * PATH_MAX];
 
 	for (size_t i = 0; i < x->sums.count && f->status == 0; i++) {
@@ -652,7 +652,7 @@ int index_write(struct console *c, const struct index_args *given, const char *f
 	struct index x = {.console = c, .given = given};
 	size_t len = strlen(folder);
 
-	*out = (struct index_result){0};
+	*out = (struct index_result){};
 	while (len > 1 && folder[len - 1] == '/')
 		len--;
 	if (len == 0 || len >= sizeof(x.folder))

@@ -31,7 +31,7 @@ const struct opt input_options[] = {
 		offsetof(struct input_args, dirs), 0, 0, NULL},
 	{"stdin", 0, OPT_FLAG, NULL, "read a hash from each line of standard input",
 		offsetof(struct input_args, from_stdin), 0, 0, NULL},
-	{0},
+	{},
 };
 
 static bool grow_batch(struct input *in)
@@ -176,7 +176,7 @@ static int add_hashed(struct input *in, struct files *files, bool more, struct f
 
 static int add_files(struct input *in, const struct input_args *args, struct fault *f)
 {
-	struct files files = {0};
+	struct files files = {};
 
 	for (size_t i = 0; i < args->files.count; i++)
 		if (files_add(&files, args->files.items[i], f) != 0)
@@ -273,7 +273,7 @@ static void add_lines(struct input *in, size_t most, struct fault *f)
 		 * all earlier hashes. */
 		if (line.count < 0 && in->signs && in->before + in->count > 0) {
 			fprintf(in->warnings, "dht: %s: the line is left out\n", f->message);
-			*f = (struct fault){0};
+			*f = (struct fault){};
 			in->unreadable++;
 			/* Standard error may block, so leave the rest until the caller has given
 			 * us a stream that does not. */
@@ -390,7 +390,7 @@ void input_free(struct input *in)
 	free(in->minus);
 	free(in->names);
 	free(in->lines);
-	*in = (struct input){0};
+	*in = (struct input){};
 }
 
 int input_status(const struct input *in, int status)

@@ -33,12 +33,12 @@ const struct opt session_options[] = {
 		offsetof(struct flags, help), 0, 0, NULL},
 	{"version", 'V', OPT_FLAG, NULL, "print the versions of dht and libdht",
 		offsetof(struct flags, version), 0, 0, NULL},
-	{0},
+	{},
 };
 
 int session_prepare(struct session *s)
 {
-	struct profile_error e = {0};
+	struct profile_error e = {};
 
 	if (profile_find(&s->profile, s->flags.profile, &s->settings, &e) != 0) {
 		bool memory = e.error == DHT_ERR_MEMORY;
@@ -128,7 +128,7 @@ static void print_profiles(const char *name, int, char **, FILE *out)
 
 int session_main(const struct program *p, int argc, char **argv)
 {
-	struct session s = {0};
+	struct session s = {};
 	struct invocation v;
 	int status;
 
@@ -212,7 +212,7 @@ void found_columns(struct column out[static FOUND_COLUMNS], bool with_hash, bool
 		.value = cell_time_left};
 	if (with_file)
 		*out++ = file_column;
-	*out = (struct column){0};
+	*out = (struct column){};
 }
 
 static void print_found(const struct renderer *r, const struct dht_hash *hash,

@@ -78,19 +78,19 @@ int sharer_find(const char *path, struct folders_top *top)
 
 int sharer_find_service(const char *path)
 {
-	return find_nearest(path, false, &(struct folders_top){0});
+	return find_nearest(path, false, &(struct folders_top){});
 }
 
 bool sharer_offers(const char *path)
 {
-	int fd = sharer_find(path, &(struct folders_top){0});
+	int fd = sharer_find(path, &(struct folders_top){});
 
 	return fd >= 0 && close(fd) == 0;
 }
 
 struct sharer_user sharer_user_of(int fd)
 {
-	struct sharer_user u = {0};
+	struct sharer_user u = {};
 	socklen_t len = sizeof(u.groups) - sizeof(gid_t);
 	struct ucred peer;
 
@@ -114,7 +114,7 @@ static bool is_member(const struct sharer_user *u, gid_t group)
 bool sharer_may_read(const struct sharer_user *u, const char *path, const struct stat *st)
 {
 	mode_t needs = S_ISDIR(st->st_mode) ? S_IROTH | S_IXOTH : S_IROTH;
-	struct file_acl acl = {0};
+	struct file_acl acl = {};
 	bool is_in_group = false;
 
 	if (u->uid == 0 || u->uid == st->st_uid)

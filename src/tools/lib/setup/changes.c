@@ -166,7 +166,7 @@ int changes_rewrite(struct setup *s, enum setup_file file)
 
 bool changes_systemctl(const char *verb, const char *unit, struct fault *f)
 {
-	struct fault ignored = {0};
+	struct fault ignored = {};
 	char *text = machine_run(
 		(const char *[]){"systemctl", verb, unit, NULL}, -1, f ? f : &ignored);
 	bool done = text != NULL;

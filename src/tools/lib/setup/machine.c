@@ -47,7 +47,7 @@ static struct prefix subnet_of(const struct ip *ip, struct ip mask)
 
 bool machine_address(const struct prefix *within, struct ip *ip, struct prefix *subnet)
 {
-	struct interface_sources sources = {0};
+	struct interface_sources sources = {};
 	struct ifaddrs *all;
 	bool found = false, is_own = false;
 	struct ip one, mask;

@@ -19,7 +19,7 @@
 int plan_read_client(struct setup *s, struct profile *p)
 {
 	static const char *const paths[] = {PROFILE_SYSTEM_FILE};
-	struct profile_error e = {0};
+	struct profile_error e = {};
 
 	if (profile_load(p, paths, 1, NULL, &e) == 0)
 		return 0;
@@ -30,7 +30,7 @@ void plan_known_servers(const struct setup *s, struct server_names *out)
 {
 	const struct settings *now = &s->client.defaults;
 
-	*out = (struct server_names){0};
+	*out = (struct server_names){};
 	if (now->server && now->discover == DISCOVER_YES)
 		server_names_discovered(
 			out, now->server, SERVER_NAMES_DHTD_FILE, SERVER_NAMES_SHARE_FILE);
@@ -63,7 +63,7 @@ static bool has_only_servers(struct setup *s)
 /* Warns of the servers that are set now, and that the plan leaves out. */
 static bool drops_servers(struct setup *s, const struct server_names *servers)
 {
-	struct server_names old = {0};
+	struct server_names old = {};
 	bool drops = false;
 
 	server_names_add(&old, s->client.defaults.server);

@@ -44,7 +44,7 @@ int plan_follow(struct setup *s)
 /* A follower reads the servers' names and the cluster's network only at its start. */
 static void restart_followers(void)
 {
-	glob_t found = {0};
+	glob_t found = {};
 
 	if (setup_has_systemd() && glob(FOLLOW_UNIT_FOLDERS "*", 0, NULL, &found) == 0)
 		changes_systemctl("try-restart", "dht-follow@*", NULL);
@@ -54,11 +54,11 @@ static void restart_followers(void)
 /* A follower that has run has told dht share of itself, and would fail the verdicts from now on. */
 static void roll_back_follower(const struct follow_unit *u, size_t made_folders)
 {
-	follow_unit_remove(&u->channel, &(struct fault){0});
+	follow_unit_remove(&u->channel, &(struct fault){});
 	if (!u->starts_later && setup_has_systemd())
 		free(machine_run((const char *[]){"dht-share", "follow", u->channel.text, u->folder,
 					 "--remove", NULL},
-			-1, &(struct fault){0}));
+			-1, &(struct fault){}));
 	replace_unmake_folders(u->folder, made_folders);
 }
 
@@ -146,8 +146,8 @@ int changes_follow(struct setup *s)
 		.has_command = command != NULL,
 		.starts_later = s->args->offline && !s->share_unit.was_active};
 	char folder[PATH_MAX + CHANNEL_NAME_MAX];
-	bool is_added[OPTS_TEXTS_MAX] = {0};
-	size_t missing[OPTS_TEXTS_MAX] = {0};
+	bool is_added[OPTS_TEXTS_MAX] = {};
+	size_t missing[OPTS_TEXTS_MAX] = {};
 
 	u.folder = folder;
 	if (s->files[SETUP_CLIENT].text || s->files[SETUP_NETWORK].text)
@@ -165,7 +165,7 @@ int changes_follow(struct setup *s)
 				json_sprintf(FOLLOW_UNIT_FOLDERS "%s.service.d", u.channel.name));
 	}
 	for (size_t i = 0; i < s->args->follow.count && s->fault->status != 0; i++) {
-		channel_parse(&u.channel, s->args->follow.items[i], &(struct fault){0});
+		channel_parse(&u.channel, s->args->follow.items[i], &(struct fault){});
 		snprintf(folder, sizeof(folder), "%s/%s", s->follow_top, u.channel.name);
 		if (is_added[i])
 			roll_back_follower(&u, missing[i]);

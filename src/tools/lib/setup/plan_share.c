@@ -183,7 +183,7 @@ const char *plan_share_ports(const struct setup *s)
 
 bool plan_share_excludes(const struct prefix *network, int interrupt_fd, char *out, size_t size)
 {
-	struct fault ignored = {0};
+	struct fault ignored = {};
 	json_t *share = plan_read_settings(SETUP_SHARE, interrupt_fd, &ignored);
 	bool excludes = strchr(effective_config_value(share, FOLDERS), '"') &&
 	                strchr(effective_config_value(share, TO), '"') &&

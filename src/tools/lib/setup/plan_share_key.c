@@ -145,7 +145,7 @@ static int plan_drop_in(struct setup *s)
 /* Whether the settings name the share key that an earlier setup has written. */
 static bool was_set_up_with_key(const struct setup *s)
 {
-	struct fault ignored = {0};
+	struct fault ignored = {};
 
 	if (access(SETUP_SHARE_KEY_FILE, F_OK) != 0)
 		return false;

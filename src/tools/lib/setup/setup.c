@@ -36,7 +36,7 @@ const struct opt setup_options[] = {
 		offsetof(struct setup_args, command), 0, 0, NULL},
 	{"force", 0, OPT_FLAG, NULL, "replace conflicting settings",
 		offsetof(struct setup_args, force), 0, 0, NULL},
-	{0},
+	{},
 };
 
 const struct setup_args setup_defaults = {.timeout_ms = SETUP_TIMEOUT_S * 1000};
@@ -102,7 +102,7 @@ int setup_pause(struct setup *s, int ms)
 {
 	if (!fd_is_ready(s->interrupt_fd, POLLIN, ms))
 		return s->fault->status;
-	*s->fault = (struct fault){0};
+	*s->fault = (struct fault){};
 	return fault_set(s->fault, EXIT_FAILED, "interrupted", NULL, "interrupted");
 }
 
@@ -190,7 +190,7 @@ static int parse_token(const char *text, struct token *out, struct fault *f)
 static bool find_token_line(char text[static INPUT_MAX])
 {
 	for (int i = 0; i < LINES_MAX; i++) {
-		struct fault ignored = {0};
+		struct fault ignored = {};
 
 		if (secret_input(text, INPUT_MAX, &ignored) == 0 && token_is_in(text))
 			return true;
@@ -201,7 +201,7 @@ static bool find_token_line(char text[static INPUT_MAX])
 int setup_read_token(int argc, char **argv, const char *maker, struct token *out, struct fault *f)
 {
 	char text[INPUT_MAX];
-	struct fault why = {0};
+	struct fault why = {};
 
 	if (argc > 0 && strcmp(argv[0], "-") != 0) {
 		parse_token(argv[0], out, f);

@@ -44,7 +44,7 @@ static void verify_client(struct setup *s)
 {
 	const char *variable = getenv("DHT_SERVER");
 	char user[PATH_MAX];
-	struct profile_error e = {0};
+	struct profile_error e = {};
 	struct profile p;
 
 	if (profile_load(&p, (const char *[]){PROFILE_SYSTEM_FILE}, 1, NULL, &e) == 0 &&
@@ -80,8 +80,8 @@ static bool listens_for_network(const struct setup *s)
 static void own_key_id(const struct setup *s, char id[static 2 * KEY_ID_LEN + 1])
 {
 	const char *planned = s->files[SETUP_SHARE_KEY].text;
-	struct fault ignored = {0};
-	struct token own = {0};
+	struct fault ignored = {};
+	struct token own = {};
 	uint8_t hash[crypto_generichash_BYTES];
 	json_t *share = plan_read_settings(SETUP_SHARE, s->interrupt_fd, &ignored);
 
@@ -98,7 +98,7 @@ static void own_key_id(const struct setup *s, char id[static 2 * KEY_ID_LEN + 1]
 
 static void verify_share_key(struct setup *s)
 {
-	struct fault ignored = {0};
+	struct fault ignored = {};
 	char id[2 * KEY_ID_LEN + 1];
 
 	own_key_id(s, id);

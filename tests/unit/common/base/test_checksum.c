@@ -43,7 +43,7 @@ static void whatever_changes_is_seen(void **)
 /* One more byte changes the sum, whatever its value: the length cannot make up for it. */
 static void one_byte_more_is_seen(void **)
 {
-	uint8_t data[100] = {0};
+	uint8_t data[100] = {};
 
 	for (size_t len = 0; len < sizeof(data); len++) {
 		uint64_t sum = checksum64(data, len);

@@ -52,7 +52,7 @@ static void what_is_no_key_is_told(void **)
 /* printf '…' | xxd -r -p | b2sum -l 256 */
 static void an_id_is_the_first_byte_of_its_hash(void **)
 {
-	uint8_t key[CLUSTERKEY_LEN] = {0};
+	uint8_t key[CLUSTERKEY_LEN] = {};
 
 	assert_int_equal(clusterkey_id(key), 0x89);
 	for (uint8_t j = 0; j < CLUSTERKEY_LEN; j++)

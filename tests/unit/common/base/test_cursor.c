@@ -59,7 +59,7 @@ static void a_field_cut_short_reads_as_zeros(void **)
 	assert_int_equal(s.len, 0);
 	assert_true(r.failed);
 	r = reader_of(bytes, 3);
-	uint8_t four[4] = {9, 9, 9, 9}, zeros[4] = {0};
+	uint8_t four[4] = {9, 9, 9, 9}, zeros[4] = {};
 	read_copy(&r, four, sizeof(four));
 	assert_memory_equal(four, zeros, sizeof(zeros));
 	assert_true(r.failed);
@@ -104,7 +104,7 @@ static void fields_are_written_in_order(void **)
 	write_span(&w, (struct span){.p = bytes + 15, .len = 2});
 	write_copy(&w, bytes + 17, 1);
 	write_copy(&w, NULL, 0);
-	write_span(&w, (struct span){0});
+	write_span(&w, (struct span){});
 	assert_int_equal(writer_left(&w), 0);
 	assert_int_equal(writer_done(&w), sizeof(bytes));
 	assert_memory_equal(to, bytes, sizeof(bytes));

@@ -12,7 +12,7 @@
 static void one_after_another(void **)
 {
 	static const uint64_t keys[] = {5, 3, 9, 3, 1, 7};
-	struct heap_node nodes[COUNT(keys)] = {0}, *slots[COUNT(keys)];
+	struct heap_node nodes[COUNT(keys)] = {}, *slots[COUNT(keys)];
 	struct heap h;
 	uint64_t last = 0;
 
@@ -43,7 +43,7 @@ static uint64_t smallest(const struct heap_node *nodes)
 
 static void at_random(void **)
 {
-	struct heap_node nodes[NODES] = {0}, *slots[NODES];
+	struct heap_node nodes[NODES] = {}, *slots[NODES];
 	struct heap h;
 	struct rng rng;
 

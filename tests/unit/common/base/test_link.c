@@ -52,7 +52,7 @@ static void rings(void **)
 
 static void chains(void **)
 {
-	struct hmap_node *memory[4] = {0};
+	struct hmap_node *memory[4] = {};
 	struct thing t[40];
 	struct hmap m;
 

@@ -209,8 +209,8 @@ static void the_array_has_small_pages(void **state)
 
 static void a_pool_of_half_a_gigabyte(void **)
 {
-	struct budget budget = {0};
-	struct slabs slabs = {0};
+	struct budget budget = {};
+	struct slabs slabs = {};
 	struct pool *p = malloc(sizeof(*p));
 	uint32_t n = 1027 * (POOL_REGION / 4096), ref = 0, first = UINT32_MAX;
 

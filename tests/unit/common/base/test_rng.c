@@ -79,7 +79,7 @@ static void known_numbers_below_a_bound(void **)
 static void a_large_bound_is_fair(void **)
 {
 	enum { DRAWS = 30000 };
-	int thirds[3] = {0};
+	int thirds[3] = {};
 	struct rng r;
 
 	rng_init(&r, 7);
@@ -94,7 +94,7 @@ static void a_large_bound_is_fair(void **)
 
 static void every_small_result_comes(void **)
 {
-	int seen[7] = {0};
+	int seen[7] = {};
 	struct rng r;
 
 	rng_init(&r, 3);

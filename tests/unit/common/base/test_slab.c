@@ -33,7 +33,7 @@ static void fill(struct slabs *s, uint8_t *regions[], int from, int to)
 
 static void regions_do_not_overlap(void **)
 {
-	struct slabs s = {0};
+	struct slabs s = {};
 	uint8_t *regions[MANY];
 
 	fill(&s, regions, 0, MANY);
@@ -50,7 +50,7 @@ static void regions_do_not_overlap(void **)
 /* Freed regions take no memory, although others of the same slab stay in use. */
 static void what_is_given_back_takes_no_memory(void **)
 {
-	struct slabs s = {0};
+	struct slabs s = {};
 	uint8_t *regions[MANY];
 
 	fill(&s, regions, 0, MANY);

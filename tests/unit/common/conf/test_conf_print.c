@@ -35,7 +35,7 @@ static char *printed(const struct conf *conf)
 
 static void load(struct conf *conf, const char *text)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
 	if (conf_load(conf, folder_write(&folder, "dht.conf", text, 0600), NULL, NULL, &f) != 0)
 		fail_msg("%s", f.v[0].text);
@@ -111,7 +111,7 @@ static char *read_values(const struct setting_table *t, const char *text, bool s
 	} values;
 	const char *file = folder_write(&folder, "any.conf", text, 0600);
 	struct conf_sources src;
-	struct faults f = {0};
+	struct faults f = {};
 	char *print;
 	size_t size;
 	FILE *out = open_memstream(&print, &size);

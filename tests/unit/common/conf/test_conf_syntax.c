@@ -9,8 +9,8 @@
  * which line on the file does not count. */
 static void expect(const char *text, const char *want, unsigned end)
 {
-	struct conf_text t = {0};
-	struct faults f = {0};
+	struct conf_text t = {};
+	struct faults f = {};
 	char got[1024];
 	config_t parsed;
 

@@ -9,8 +9,8 @@
 /* Reads main.conf and checks the resulting text and its faults. */
 static void expect(const char *text, const char *faults)
 {
-	struct conf_text t = {0};
-	struct faults f = {0};
+	struct conf_text t = {};
+	struct faults f = {};
 	char got[4096];
 
 	conf_text_read(&t, folder_path(&folder, "main.conf"), &f);
@@ -139,8 +139,8 @@ static void bad_includes_are_left_out(void **)
 
 static void lines_know_their_files(void **)
 {
-	struct conf_text t = {0};
-	struct faults f = {0};
+	struct conf_text t = {};
+	struct faults f = {};
 
 	folder_write(&folder, "one.conf", "\none = 1;\n", 0640);
 	folder_write(&folder, "main.conf", "a = 1;\n@include \"one.conf\"\nb = 2;\n", 0604);
@@ -164,8 +164,8 @@ static void lines_know_their_files(void **)
 
 static void what_is_no_text_is_refused(void **)
 {
-	struct conf_text t = {0};
-	struct faults f = {0};
+	struct conf_text t = {};
+	struct faults f = {};
 	char *big = malloc(CONF_TEXT_MAX);
 
 	folder_write_bytes(&folder, "main.conf", "a\0=\0001\0;\0\n\0", 10, 0600);
@@ -185,8 +185,8 @@ static void what_is_no_text_is_refused(void **)
  * limit. */
 static void includes_without_end_are_cut_off(void **)
 {
-	struct conf_text t = {0};
-	struct faults f = {0};
+	struct conf_text t = {};
+	struct faults f = {};
 
 	folder_write(
 		&folder, "main.conf", "@include \"main.conf\"\n@include \"main.conf\"\n", 0600);

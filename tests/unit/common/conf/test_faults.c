@@ -17,12 +17,12 @@ static void show(const char *line)
 
 static void lines_say_what_is_known(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
 	faults_add(&f, (struct place){"a.conf", 3}, "log.level", "is %s", "wrong");
 	faults_add(&f, (struct place){"a.conf", 3}, NULL, "syntax");
 	faults_add(&f, (struct place){"a.conf", 0}, "log.level", "is wrong");
-	faults_add(&f, (struct place){0}, "log.level", "is wrong");
+	faults_add(&f, (struct place){}, "log.level", "is wrong");
 	shown_count = 0;
 	faults_each(&f, show);
 	assert_int_equal(shown_count, 4);
@@ -36,10 +36,10 @@ static void lines_say_what_is_known(void **)
 
 static void parts_can_be_had(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
 	faults_add(&f, (struct place){"a.conf", 3}, "log.level", "is %s", "wrong");
-	faults_add(&f, (struct place){0}, NULL, "all");
+	faults_add(&f, (struct place){}, NULL, "all");
 	const struct one_fault *one = faults_at(&f, 0);
 	assert_string_equal(one->text, "a.conf:3: log.level: is wrong");
 	assert_string_equal(one->file, "a.conf");
@@ -65,10 +65,10 @@ static unsigned first_letter(const char *file, const void *user)
 static void they_are_put_in_order(void **)
 {
 	static const struct place at[] = {
-		{"z", 1}, {"c", 1}, {"c", 9}, {0}, {"a", 7}, {"c", 1}, {"a", 0}, {"c", 10}};
+		{"z", 1}, {"c", 1}, {"c", 9}, {}, {"a", 7}, {"c", 1}, {"a", 0}, {"c", 10}};
 	static const char *const want[] = {
 		"z:1: 0", "a: 6", "a:7: 4", "c:1: 1", "c:1: 5", "c:9: 2", "c:10: 7", "dhtd: 3"};
-	struct faults f = {0};
+	struct faults f = {};
 
 	faults_sort(&f, 0, first_letter, "user");
 	for (int i = 0; i < 8; i++)
@@ -82,7 +82,7 @@ static void they_are_put_in_order(void **)
 
 static void each_is_one_line(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
 	faults_add(&f, (struct place){"a\nb", 3}, "x", "\"1m\n\tx\177\" is wrong");
 	assert_string_equal(f.v[0].text, "a b:3: x: \"1m  x \" is wrong");
@@ -93,7 +93,7 @@ static void each_is_one_line(void **)
 
 static void the_list_has_an_end(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
 	for (int i = 0; i < FAULTS_MAX + 3; i++)
 		faults_add(&f, (struct place){"a.conf", 1}, "x", "%d", i);
@@ -107,7 +107,7 @@ static void the_list_has_an_end(void **)
 
 static void long_lines_are_cut(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	char name[2 * FAULT_TEXT_MAX];
 
 	memset(name, 'x', sizeof(name) - 1);

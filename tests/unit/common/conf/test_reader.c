@@ -13,7 +13,7 @@
 static void expect_faults(const char *want)
 {
 	char got[8192];
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 
 	int err = conf_load(&conf, folder_path(&folder, "dht.conf"), NULL, NULL, &f);
@@ -30,7 +30,7 @@ static void the_command_line_is_over_the_files(void **)
 		"records.ttl=7m", "cluster.seeds=dht1,dht2:99", "records.ttl=8m", NULL};
 	static const char *const bad[] = {"records.tll=7m", "records=1", "records.ttl",
 		"records.ttl=7", "password=secret", "listen.client_addresses=127.0.0.1", NULL};
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 	char got[1024];
 
@@ -66,9 +66,9 @@ static void each_file_has_its_own_settings(void **)
 				   " listen = ( \"192.0.2.7:8480\" );\n};\nlog: { };\n";
 	const char *file = folder_write(&folder, "dht.conf", text, 0600);
 	const struct setting *listen = setting_table_find(&share_settings, "share.listen");
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf_sources src;
-	struct share_values c = {0};
+	struct share_values c = {};
 	char got[1024];
 
 	assert_int_equal(reader_load(&src, &c, &share_settings, file, NULL, &f), DHT_EINVAL);
@@ -105,7 +105,7 @@ static void a_password_on_the_command_line(void **)
 
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		const char *const words[] = {cases[i].word, NULL};
-		struct faults f = {0};
+		struct faults f = {};
 		struct conf conf;
 		int err = conf_load(&conf, "/dev/null", words, NULL, &f);
 		assert_int_equal(err, cases[i].good ? 0 : DHT_EINVAL);
@@ -123,7 +123,7 @@ static void others_know_it_by_what_it_announces(void **)
 		{"listen.announce=192.0.2.7", "192.0.2.7:8470", "192.0.2.7:8471", "192.0.2.7:8472"},
 		{"listen.announce=192.0.2.7:81", "192.0.2.7:80", "192.0.2.7:81", "192.0.2.7:82"},
 	};
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 
 	for (size_t i = 0; i < COUNT(cases); i++) {
@@ -261,7 +261,7 @@ static void faults_are_in_order(void **)
 
 static void a_file_that_is_not_there(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 
 	assert_int_equal(conf_load(&conf, "/nowhere/x.conf", NULL, NULL, &f), DHT_EINVAL);
@@ -277,7 +277,7 @@ static void a_file_that_is_not_there(void **)
 
 static void values_and_their_places(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 
 	folder_write(&folder, "dht.conf",
@@ -311,7 +311,7 @@ static void values_and_their_places(void **)
 
 static void fragments_are_read_in_order(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 
 	folder_write(&folder, "dht.conf", "records: { ttl = \"1m\"; want_ttl = \"9m\"; };", 0644);
@@ -338,7 +338,7 @@ static void fragments_are_read_in_order(void **)
 /* The daemon may change its folder after the start, so a relative name is made absolute. */
 static void a_relative_name_is_made_absolute(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 	char cwd[4096];
 
@@ -372,7 +372,7 @@ static void a_folder_that_cannot_be_read(void **)
 	if (is_root)
 		assert_int_equal(seteuid(65534), 0);
 	char got[1024];
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 	int err = conf_load(&conf, folder_path(&folder, "dht.conf"), NULL, NULL, &f);
 	if (is_root)

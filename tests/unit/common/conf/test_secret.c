@@ -12,7 +12,7 @@ static const struct place here = {"dht.conf", 7};
 
 static void contents_are_read(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	char *text;
 
 	assert_int_equal(
@@ -39,7 +39,7 @@ static void expect_fault(struct faults *f, const char *want)
 
 static void what_is_no_secret_is_refused(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	char *text;
 
 	assert_true(secret_read(folder_write(&folder, "s", "a", 0644), here, "x", &text, &f) < 0);

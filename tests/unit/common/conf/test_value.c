@@ -72,7 +72,7 @@ static void set_defaults(struct values *c)
 {
 	const struct setting *s;
 
-	*c = (struct values){0};
+	*c = (struct values){};
 	for (size_t i = 0; (s = row_at(i)); i++)
 		assert_int_equal(value_store_default(s, c), 0);
 }
@@ -143,7 +143,7 @@ static void good_values_are_stored(void **)
 			"( \"192.0.2.7:80\", \"[::]:80\" )"},
 	};
 	struct values c;
-	struct faults f = {0};
+	struct faults f = {};
 
 	set_defaults(&c);
 	for (size_t i = 0; i < COUNT(cases); i++) {
@@ -166,7 +166,7 @@ static void expect_faults(const struct bad_value *cases, size_t count)
 	set_defaults(&c);
 	before = c;
 	for (size_t i = 0; i < count; i++) {
-		struct faults f = {0};
+		struct faults f = {};
 		char want[FAULT_TEXT_MAX];
 		assert_int_equal(store(&c, cases[i].path, cases[i].text, &f), DHT_EINVAL);
 		snprintf(want, sizeof(want), "/etc/dht/x.conf:1: %s: %s", cases[i].path,
@@ -290,7 +290,7 @@ static void bad_places_of_servers(void **)
 static void a_list_has_a_limit(void **)
 {
 	char text[2000] = "( \"::1\"";
-	struct faults f = {0};
+	struct faults f = {};
 	struct values c;
 
 	set_defaults(&c);
@@ -324,7 +324,7 @@ static void two_values_are_compared_and_exchanged(void **)
 		{"share.folders", "( \"/srv\" )"},
 	};
 	struct values a, b;
-	struct faults f = {0};
+	struct faults f = {};
 
 	set_defaults(&a);
 	set_defaults(&b);
@@ -348,7 +348,7 @@ static void two_values_are_compared_and_exchanged(void **)
 static void secrets_are_no_text(void **)
 {
 	const struct setting *s = row_of("password");
-	struct faults f = {0};
+	struct faults f = {};
 	struct values c;
 
 	set_defaults(&c);

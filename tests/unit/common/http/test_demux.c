@@ -29,7 +29,7 @@ static void echo(void *, int fd, const struct addr *, bool is_tls)
 
 static void start(uint64_t idle_ms)
 {
-	at = (struct sockaddr_in){AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {0}};
+	at = (struct sockaddr_in){AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
 	listener = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
 	assert_int_equal(bind(listener, (struct sockaddr *)&at, sizeof(at)), 0);
 	assert_int_equal(listen(listener, 2 * DEMUX_WAITING), 0);

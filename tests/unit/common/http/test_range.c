@@ -64,7 +64,7 @@ static void ranges(void **)
 
 static void sizes_at_the_ends(void **)
 {
-	is(&(struct range_asked){0}, 0, 200, 0, 0);
+	is(&(struct range_asked){}, 0, 200, 0, 0);
 	is(&(struct range_asked){.range = "bytes=0-"}, 0, 416, 0, 0);
 	is(&(struct range_asked){.range = "bytes=-5"}, 0, 416, 0, 0);
 	is(&(struct range_asked){.range = "bytes=-1"}, UINT64_MAX, 206, UINT64_MAX - 1, 1);

@@ -30,7 +30,7 @@ static int listen_at(const struct sockaddr_storage *at, socklen_t len)
 static struct pair connect_at(const char *ip)
 {
 	struct sockaddr_storage at;
-	struct addr a = {0};
+	struct addr a = {};
 	struct pair p;
 
 	assert_int_equal(ip_parse(ip, &a.ip), 0);

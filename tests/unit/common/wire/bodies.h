@@ -17,7 +17,7 @@ static const struct ip ip4 = {{[10] = 0xff, 0xff, 192, 0, 2, 7}};
 static const struct ip ip6 = {{0x20, 0x01, 0x0d, 0xb8, [15] = 9}};
 
 #define HASH  ((struct span){deadbeef, sizeof(deadbeef)})
-#define EMPTY ((struct span){0})
+#define EMPTY ((struct span){})
 
 /* Decodes the hex text. The message views raw. */
 static inline struct msg decode(const char *hex, enum msg_plane plane)

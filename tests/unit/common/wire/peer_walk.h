@@ -73,7 +73,7 @@ static inline struct span peer_walk(const struct peer_msg *m, struct writer *w)
 	case PEER_COMPARED: return walk_parts(PEER_COMPARED, m->compared.items, w);
 	case PEER_PULLED: return walk_items(m->pulled.items, w);
 	case PEER_CONFIRM: return walk_parts(PEER_CONFIRM, m->confirm.items, w);
-	default: return (struct span){0};
+	default: return (struct span){};
 	}
 }
 

@@ -19,7 +19,7 @@ struct thing {
 
 static uint8_t raw[512];
 
-static const struct field hashes[] = {HASHES(hashes), {0}};
+static const struct field hashes[] = {HASHES(hashes), {}};
 
 static struct reader reading(const char *hex)
 {
@@ -85,7 +85,7 @@ static int there_and_back(const struct field *fields, const char *hex, struct th
 static void numbers_have_limits(void **)
 {
 	static const struct field fields[] = {
-		IN_RANGE(number, 2, 0x100), IN_RANGE(large, 1, 0), {0}};
+		IN_RANGE(number, 2, 0x100), IN_RANGE(large, 1, 0), {}};
 	struct thing thing;
 
 	assert_int_equal(there_and_back(fields, "0002 0000000000000001", &thing), 0);
@@ -99,7 +99,7 @@ static void numbers_have_limits(void **)
 
 static void a_text_has_room(void **)
 {
-	static const struct field fields[] = {TEXT(length, text), {0}};
+	static const struct field fields[] = {TEXT(length, text), {}};
 	struct thing thing = {.number = 7};
 
 	assert_int_equal(there_and_back(fields, "00", &thing), 0);
@@ -113,8 +113,8 @@ static void a_text_has_room(void **)
 
 static void fields_that_may_be_missing(void **)
 {
-	static const struct field flag[] = {FLAG(has_more), NUMBER(number), {0}};
-	static const struct field more[] = {MORE(has_more), NUMBER(number), {0}};
+	static const struct field flag[] = {FLAG(has_more), NUMBER(number), {}};
+	static const struct field more[] = {MORE(has_more), NUMBER(number), {}};
 	struct thing thing;
 
 	assert_int_equal(there_and_back(flag, "00", &thing), 0);

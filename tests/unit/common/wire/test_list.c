@@ -29,7 +29,7 @@ static void hashes_are_walked(void **)
 
 static void nothing_is_walked_in_no_time(void **)
 {
-	struct span rest = {0}, hash;
+	struct span rest = {}, hash;
 	struct section section;
 	struct provider provider;
 	struct addr server;

@@ -382,7 +382,7 @@ static void random_datagrams(void **)
 {
 	enum { DATAGRAMS = 300000 };
 	uint8_t bytes[RANDOM_MAX + 1];
-	unsigned reasons[MSG_MALFORMED + 1] = {0};
+	unsigned reasons[MSG_MALFORMED + 1] = {};
 	struct rng rng;
 
 	rng_init(&rng, test_seed());

@@ -16,7 +16,7 @@ static void assert_lists_checked(struct msg *m, struct hash_list *hashes, struct
 {
 	static const uint8_t empty_hash[] = {1, 7, 0}, long_hash[1 + 65] = {65};
 	static const struct hash_list bad[] = {
-		{0},
+		{},
 		{.count = 0, .items = {items, 5}},
 		{.count = 1},
 		{.count = 2, .items = {items, 5}},

@@ -16,7 +16,7 @@ static void no_options(void **)
 {
 	struct options o = {.has_auth = true};
 
-	assert_int_equal(options_parse((struct span){0}, &o), 0);
+	assert_int_equal(options_parse((struct span){}, &o), 0);
 	assert_null(o.cookie);
 	assert_false(o.has_auth);
 	assert_null(o.mac);

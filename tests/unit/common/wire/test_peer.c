@@ -356,7 +356,7 @@ static void every_length_of_every_text(void **)
 
 static void as_many_statuses_as_hashes(void **)
 {
-	uint8_t bytes[512] = {0};
+	uint8_t bytes[512] = {};
 	size_t len = from_hex("41 010f " REQUEST DIGEST, bytes, sizeof(bytes));
 
 	assert_int_equal(decode_copy(bytes, len + 255), MSG_GOOD);
@@ -413,7 +413,7 @@ static void messages_of_an_envelope(void **)
 	}
 	assert_int_equal(rest.len, 0);
 	assert_false(peer_next(&rest, &message));
-	rest = (struct span){0};
+	rest = (struct span){};
 	assert_false(peer_next(&rest, &message));
 }
 
@@ -520,7 +520,7 @@ static void random_messages(void **)
 {
 	enum { MESSAGES = 300000 };
 	uint8_t bytes[RANDOM_MAX + 1];
-	unsigned reasons[MSG_MALFORMED + 1] = {0};
+	unsigned reasons[MSG_MALFORMED + 1] = {};
 	struct rng rng;
 
 	rng_init(&rng, test_seed());

@@ -81,7 +81,7 @@ static void assert_span(struct span got, struct span want)
 
 static void prove_and_proof(void **)
 {
-	struct peer_msg m = decode("prove"), built = {0};
+	struct peer_msg m = decode("prove"), built = {};
 
 	for (uint8_t i = 0; i < PEER_COOKIE_LEN; i++) {
 		assert_int_equal(m.prove.cookie[i], 0xc0 + i);
@@ -469,7 +469,7 @@ static void pull(void **)
 	m = decode("pull-further");
 	assert_int_equal(m.pull.cursor, 0x1122334455667788);
 	assert_int_equal(m.pull.fingerprints.len, 0);
-	assert_encodes((struct peer_msg){.pull = {42, 1, 0, 0, 1, 0x1122334455667788, {0}}},
+	assert_encodes((struct peer_msg){.pull = {42, 1, 0, 0, 1, 0x1122334455667788, {}}},
 		"pull-further");
 }
 
@@ -506,7 +506,7 @@ static void pulled(void **)
 	assert_int_equal(m.pulled.flags, PEER_PULLED_NOT_MINE);
 	assert_int_equal(m.pulled.items.len, 0);
 	assert_encodes(
-		(struct peer_msg){.pulled = {42, 1, PEER_PULLED_NOT_MINE, 0, 1, digest, 0, {0}}},
+		(struct peer_msg){.pulled = {42, 1, PEER_PULLED_NOT_MINE, 0, 1, digest, 0, {}}},
 		"pulled-nothing");
 }
 

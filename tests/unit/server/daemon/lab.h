@@ -54,7 +54,7 @@ static inline void lab_open(struct lab *lab, const char *address, size_t count)
 {
 	static const struct server_seed seed = {.random = 1};
 	struct now now = clock_now();
-	struct faults f = {0};
+	struct faults f = {};
 
 	*lab = (struct lab){.count = count};
 	assert_int_equal(conf_load(&lab->conf, "/dev/null", NULL, NULL, &f), 0);

@@ -46,7 +46,7 @@ static size_t make_round(struct election *e, bool at_once)
 
 static void few_of_a_thousand_machines_speak_and_are_replaced(void **)
 {
-	struct election e = {0};
+	struct election e = {};
 
 	for (size_t first = 0; first < MACHINES; first += CATALOG_SPEAKERS) {
 		for (int round = 0; round < 2; round++) {
@@ -61,7 +61,7 @@ static void few_of_a_thousand_machines_speak_and_are_replaced(void **)
 
 static void machines_that_begin_at_once_agree_in_the_next_round(void **)
 {
-	struct election e = {0};
+	struct election e = {};
 
 	assert_int_equal(make_round(&e, true), MACHINES);
 	for (int round = 0; round < 2; round++)

@@ -21,7 +21,7 @@ static struct record staged(
 
 static uint32_t stand_in(struct record r, struct record before)
 {
-	struct channel_state n = {0};
+	struct channel_state n = {};
 
 	channel_state_merge(&n, &(struct channel_state){r, .before = before}, NULL);
 	return n.before.sequence;
@@ -38,7 +38,7 @@ static void only_the_previous_release_stands_in_and_not_after_a_rollback(void **
 	assert_int_equal(stand_in(release(3, 'a', 'a'), release(1, 'a', 0)), 0);
 	assert_true(channel_state_merge(
 		&n, &(struct channel_state){.before = release(2, 'b', 'a')}, NULL));
-	assert_false(channel_state_merge(&n, &(struct channel_state){0}, NULL));
+	assert_false(channel_state_merge(&n, &(struct channel_state){}, NULL));
 	assert_true(channel_state_merge(
 		&n, &(struct channel_state){.record = release(4, 'd', 'c')}, NULL));
 	assert_int_equal(n.before.sequence, 0);
@@ -81,14 +81,14 @@ static struct channel_state after(struct record r)
 
 static void a_staged_record_is_kept_while_it_is_open_or_just_aborted(void **)
 {
-	const struct channel_state open = after((struct record){0}),
+	const struct channel_state open = after((struct record){}),
 				   aborted = after(release(3, 'a', 0));
 
 	assert_true(channel_state_has_turn(&open, &here) && aborted.staged.sequence == 2);
 	assert_false(
 		channel_state_has_turn(&open, &there) || channel_state_has_turn(&aborted, &here));
 	assert_false(channel_state_has_turn(
-		&(struct channel_state){.staged = staged(2, 'b', 5, NULL)}, &(struct addr){0}));
+		&(struct channel_state){.staged = staged(2, 'b', 5, NULL)}, &(struct addr){}));
 	assert_int_equal(after(release(2, 'b', 'a')).staged.sequence, 0);
 	assert_int_equal(after(release(2, 'a', 0)).staged.sequence, 2);
 	assert_int_equal(after(release(3, 'c', 'a')).staged.sequence, 2);

@@ -14,7 +14,7 @@ static struct record signed_record(uint32_t sequence, bool is_staged)
 	uint8_t key[32];
 
 	crypto_sign_seed_keypair(key, secret, seed);
-	channel_make(&channel, "model", key, &(struct fault){0});
+	channel_make(&channel, "model", key, &(struct fault){});
 	record_sign(&r, &channel, secret);
 	return r;
 }

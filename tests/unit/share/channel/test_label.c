@@ -15,7 +15,7 @@ static struct record labelled(uint32_t sequence, uint8_t list, const char *text,
 	uint8_t key[32];
 
 	crypto_sign_seed_keypair(key, secret, seed);
-	channel_make(&channel, "model", key, &(struct fault){0});
+	channel_make(&channel, "model", key, &(struct fault){});
 	record_sign(&r, &channel, secret);
 	if (text)
 		label_sign(&r, text, time_s, &channel, secret);

@@ -17,7 +17,7 @@ static struct signer signer_of(const char *name, uint8_t number)
 	uint8_t key[32];
 
 	crypto_sign_seed_keypair(key, s.secret, seed);
-	assert_int_equal(channel_make(&s.channel, name, key, &(struct fault){0}), 0);
+	assert_int_equal(channel_make(&s.channel, name, key, &(struct fault){}), 0);
 	return s;
 }
 
@@ -33,8 +33,8 @@ static void each_byte_is_signed(void **)
 {
 	const struct signer s = signer_of("model", 1);
 	const struct record r = signed_by(&s, 5, 3);
-	uint8_t bytes[RECORD_LEN + 1] = {0};
-	struct record read = {0};
+	uint8_t bytes[RECORD_LEN + 1] = {};
+	struct record read = {};
 
 	memcpy(bytes, r.bytes, RECORD_LEN);
 	for (size_t i = 0; i < RECORD_LEN; i++) {
@@ -77,11 +77,11 @@ static void all_orders_end_at_the_same_record(void **)
 	const struct signer s = signer_of("model", 1);
 	const struct record old = signed_by(&s, 1, 1), a = signed_by(&s, 2, 1),
 			    b = signed_by(&s, 2, 2);
-	struct record x = {0}, y = {0};
+	struct record x = {}, y = {};
 
 	assert_true(record_take(&x, &old) && record_take(&x, &a) && record_take(&y, &b));
 	assert_false(record_take(&x, &a) || record_take(&x, &old) ||
-		     record_take(&x, &(struct record){0}));
+		     record_take(&x, &(struct record){}));
 	assert_true(record_take(&x, &b) != record_take(&y, &a));
 	assert_memory_equal(x.bytes, y.bytes, RECORD_LEN);
 }

@@ -165,7 +165,7 @@ static void only_the_second_timeout_in_a_row_counts(void **)
 {
 	for (int is_sending_names = 0; is_sending_names < 2; is_sending_names++) {
 		struct bed b = sampled_bed_of(LINK, true);
-		choice_failed(&b.choice, &(struct choice_window){0});
+		choice_failed(&b.choice, &(struct choice_window){});
 		assert_in_range(times_out(&b, is_sending_names), 1, MB);
 		assert_int_equal(request(&b).kind, CHOICE_DELTA);
 		assert_in_range(times_out(&b, is_sending_names), 1, MB);
@@ -173,7 +173,7 @@ static void only_the_second_timeout_in_a_row_counts(void **)
 	}
 	struct bed b = sampled_bed_of(LINK, true), busy = b;
 	times_out(&b, true);
-	choice_failed(&b.choice, &(struct choice_window){0});
+	choice_failed(&b.choice, &(struct choice_window){});
 	assert_in_range(times_out(&b, true), 1, 5 * MB);
 	assert_int_equal(plan_of(&b).reason, CHOICE_SLOW_UPLINK);
 	choice_plain(&b.choice, UINT64_C(1800) * LINK, 0, UINT64_C(1800) * SECOND_US);
@@ -459,7 +459,7 @@ static void each_plan_says_why_it_is_no_delta(void **)
 	assert_int_equal(plan_of(&b).reason, CHOICE_SLOW_UPLINK);
 	b.choice.names_loss_us = 0;
 	assert_int_equal(plan_of(&b).reason, CHOICE_DIFFERENT);
-	choice_failed(&b.choice, &(struct choice_window){0});
+	choice_failed(&b.choice, &(struct choice_window){});
 	assert_int_equal(plan_of(&b).reason, CHOICE_FAILED);
 	b.file.has_old = false;
 	assert_int_equal(plan_of(&b).reason, CHOICE_NO_OLD);

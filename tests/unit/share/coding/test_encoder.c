@@ -125,7 +125,7 @@ static void check_step(const struct bed *b, const struct decoder_step *step, str
 static struct decoded decode(struct bed *b, size_t end)
 {
 	struct decoder *d = decoder_new(b->request.count);
-	struct decoded got = {0};
+	struct decoded got = {};
 	struct decoder_step step;
 
 	for (const uint8_t *at = response; at < response + end;) {

@@ -46,7 +46,7 @@ static void the_bytes_of_a_head_never_change(void **)
 
 static void lines_follow_the_names_only_in_a_request_for_files(void **)
 {
-	uint8_t body[CODING_HEAD_LEN + CODING_NAME_LEN + 5] = {0};
+	uint8_t body[CODING_HEAD_LEN + CODING_NAME_LEN + 5] = {};
 	struct coding_request r = head_of(0, 0, 1);
 
 	coding_write_head(&r, body);

@@ -22,7 +22,7 @@ static enum hosts_change add(const char *dir, const char *url)
 	const struct hosts_job job = {
 		dir, url, NULL, &config, (char *[]){registry}, 1, note_change, &change};
 
-	assert_int_equal(hosts_add(&job, &(struct fault){0}), 0);
+	assert_int_equal(hosts_add(&job, &(struct fault){}), 0);
 	return change;
 }
 
@@ -31,7 +31,7 @@ static void take_out(const char *dir)
 	enum hosts_change change = HOSTS_FILE_FAILED;
 	const struct hosts_job job = {dir, .report = note_change, .arg = &change};
 
-	assert_int_equal(hosts_remove(&job, &(struct fault){0}), 0);
+	assert_int_equal(hosts_remove(&job, &(struct fault){}), 0);
 	assert_int_equal(change, HOSTS_FILE_REMOVED);
 }
 

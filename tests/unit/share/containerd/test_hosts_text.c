@@ -36,7 +36,7 @@ static void assert_addition(const char *text, const struct hosts_wish *wish, con
 {
 	char *copy = strdup(text), *out;
 
-	assert_int_equal(hosts_text_add(copy, wish, &out, &(unsigned){0}), HOSTS_ADDED);
+	assert_int_equal(hosts_text_add(copy, wish, &out, &(unsigned){}), HOSTS_ADDED);
 	if (strncmp(out, expected, strlen(expected)) != 0)
 		fail_msg("%s\ndoes not begin with\n%s", out, expected);
 	const struct hosts_past past = assert_removal(out, true, text);
@@ -48,7 +48,7 @@ static void assert_addition(const char *text, const struct hosts_wish *wish, con
 static enum hosts_result result_of(const char *text)
 {
 	char *copy = strdup(text), *out = NULL;
-	enum hosts_result result = hosts_text_add(copy, &plain, &out, &(unsigned){0});
+	enum hosts_result result = hosts_text_add(copy, &plain, &out, &(unsigned){});
 
 	free(copy);
 	free(out);

@@ -158,9 +158,9 @@ void __wrap_peer_request_fini(struct peer_request *r)
 		r->pool->count--;
 	if (c) {
 		free(c->coded);
-		*c = (struct call){0};
+		*c = (struct call){};
 	}
-	*r = (struct peer_request){0};
+	*r = (struct peer_request){};
 }
 
 long __wrap_peer_request_status(const struct peer_request *r)

@@ -67,7 +67,7 @@ static void a_small_file_waits_whole(void **)
 	add_until(PARTIAL_HELD);
 	assert_false(partial_is_ready(&ring));
 	ring.is_ended = true;
-	assert_int_equal(partial_take(&ring, 0, &(char){0}, 1, 0), -1);
+	assert_int_equal(partial_take(&ring, 0, &(char){}, 1, 0), -1);
 }
 
 static void with_a_table_only_checked_bytes_pass(void **)

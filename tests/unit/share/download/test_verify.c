@@ -27,7 +27,7 @@ static void start(struct verify *a, const uint8_t *left, size_t len)
 	assert_true(fd >= 0);
 	assert_int_equal(write(fd, left, len), len);
 	partial_init(&partial, fd, len);
-	assert_true(verify_init(a, &partial, &(struct verify_owner){0}, digest));
+	assert_true(verify_init(a, &partial, &(struct verify_owner){}, digest));
 	assert_int_equal(a->size, len);
 }
 
@@ -107,7 +107,7 @@ static void two_that_agree_are_right(void **)
 
 static void what_was_left_goes_when_nobody_else_is_there(void **)
 {
-	const uint8_t left[300] = {0};
+	const uint8_t left[300] = {};
 	struct verify a;
 
 	start(&a, left, sizeof(left));
@@ -165,7 +165,7 @@ static void the_right_file_comes_in_the_end(void **)
 
 	rng_init(&r, test_seed());
 	for (size_t run = 0; run < RUNS; run++) {
-		uint8_t wrong[PROVIDERS] = {0};
+		uint8_t wrong[PROVIDERS] = {};
 		struct verify a;
 		bool right = false;
 

@@ -25,7 +25,7 @@ uid_t __wrap_geteuid(void)
 
 static void find(struct dest *p, const char *name, const char *at, const char *part)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	assert_int_equal(dest_find(p, name, sha256, &f), 0);
 	assert_string_equal(p->path, at);
@@ -34,7 +34,7 @@ static void find(struct dest *p, const char *name, const char *at, const char *p
 
 static void open_and_write(struct dest *p, const char *text)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	assert_int_equal(dest_open(p, &f), 0);
 	assert_int_equal(write(p->fd, text, strlen(text)), strlen(text));
@@ -54,7 +54,7 @@ static void assert_content(const char *path, const char *text)
 static void the_part_of_a_private_file_is_private(void **)
 {
 	mode_t before = umask(0);
-	struct dest p = {0};
+	struct dest p = {};
 	struct stat st;
 
 	close(creat(scratch_path("old"), 0640));
@@ -68,7 +68,7 @@ static void the_part_of_a_private_file_is_private(void **)
 
 static void names(void **)
 {
-	struct dest p = {0};
+	struct dest p = {};
 
 	find(&p, NULL, HASH, HASH ".part");
 	find(&p, "new", "new", HASH ".part");
@@ -80,8 +80,8 @@ static void names(void **)
 static void the_name_comes_last(void **)
 {
 	const char *path = scratch_write("old", "old", 0640);
-	struct fault f = {0};
-	struct dest p = {0};
+	struct fault f = {};
+	struct dest p = {};
 	struct stat st;
 
 	find(&p, path, path, scratch_path(HASH ".part"));
@@ -97,8 +97,8 @@ static void the_name_comes_last(void **)
 static void a_link_stays(void **)
 {
 	const char *path = scratch_write("target", "old", 0600), *link = scratch_path("link");
-	struct fault f = {0};
-	struct dest p = {0};
+	struct fault f = {};
+	struct dest p = {};
 	struct stat st;
 
 	assert_int_equal(symlink("target", link), 0);
@@ -111,8 +111,8 @@ static void a_link_stays(void **)
 
 static void what_was_written_stays(void **)
 {
-	struct fault f = {0};
-	struct dest p = {0}, other = {0};
+	struct fault f = {};
+	struct dest p = {}, other = {};
 
 	find(&p, scratch, scratch_path(HASH), scratch_path(HASH ".part"));
 	open_and_write(&p, "half");
@@ -131,8 +131,8 @@ static void what_was_written_stays(void **)
 /* Somebody else could change it later. */
 static void the_parts_of_others_are_not_used(void **)
 {
-	struct fault f = {0};
-	struct dest p = {0};
+	struct fault f = {};
+	struct dest p = {};
 	char part[PATH_MAX];
 
 	strcpy(part, scratch_write(HASH ".part", "theirs", 0666));
@@ -157,8 +157,8 @@ static void the_parts_of_others_are_not_used(void **)
 /* On some mounts, a new file belongs to somebody else at once. */
 static void the_mount_may_decide_who_owns_a_file(void **)
 {
-	struct fault f = {0};
-	struct dest p = {0};
+	struct fault f = {};
+	struct dest p = {};
 
 	user = __real_geteuid() + 1;
 	find(&p, scratch, scratch_path(HASH), scratch_path(HASH ".part"));
@@ -186,26 +186,26 @@ static void places_that_no_file_can_have(void **)
 	char long_name[300] = "";
 	const char *const wrong[] = {
 		"/dev/null", scratch_path("taken"), scratch_path("lost"), long_name};
-	struct fault f = {0};
-	struct dest p = {0};
+	struct fault f = {};
+	struct dest p = {};
 
 	memset(long_name, 'x', sizeof(long_name) - 1);
 	assert_int_equal(symlink("nowhere", wrong[2]), 0);
 	assert_int_equal(mkdir(wrong[1], 0700), 0);
 	assert_int_equal(mkdir(scratch_path("taken/" HASH), 0700), 0);
 	for (size_t i = 0; i < COUNT(wrong); i++) {
-		f = (struct fault){0};
+		f = (struct fault){};
 		assert_int_equal(dest_find(&p, wrong[i], sha256, &f), EXIT_FAILED);
 	}
-	f = (struct fault){0};
+	f = (struct fault){};
 	assert_int_equal(dest_find(&p, scratch_path("none/file"), sha256, &f), EXIT_FAILED);
 }
 
 /* The folder's owner swaps names while a fetch waits. */
 static void a_later_link_is_not_followed(void **)
 {
-	struct fault f = {0};
-	struct dest p = {0};
+	struct fault f = {};
+	struct dest p = {};
 	char outside[PATH_MAX];
 
 	strcpy(outside, scratch_write("outside", "precious", 0600));
@@ -240,7 +240,7 @@ static void a_link_has_a_target_and_no_mode_to_hand_on(void **)
 	assert_true(dest_is_link_to(AT_FDCWD, path, "ab"));
 	assert_false(dest_is_link_to(AT_FDCWD, path, "abc"));
 	assert_false(dest_is_link_to(AT_FDCWD, path, "ac"));
-	assert_false(dest_access_like(&(struct dest_access){0}, AT_FDCWD, path));
+	assert_false(dest_access_like(&(struct dest_access){}, AT_FDCWD, path));
 }
 
 #define USER 61001
@@ -280,24 +280,24 @@ static void rights_do_not_pass_to_another_owner_or_group(void **)
 
 static void a_pipe_is_neither_replaced_nor_taken_for_a_part(void **)
 {
-	struct dest p = {0};
+	struct dest p = {};
 
 	assert_int_equal(mkdir(scratch_path("pipes"), 0700), 0);
-	assert_int_equal(dest_find(&p, scratch_path("pipes/file"), sha256, &(struct fault){0}), 0);
+	assert_int_equal(dest_find(&p, scratch_path("pipes/file"), sha256, &(struct fault){}), 0);
 	assert_int_equal(mkfifo(p.part, 0600), 0);
 	open_and_write(&p, "");
 	assert_string_equal(p.part, scratch_path("pipes/" HASH ".1.part"));
 	dest_leave(&p);
 	assert_int_equal(mkfifo(p.path, 0600), 0);
-	assert_int_equal(dest_open(&p, &(struct fault){0}), EXIT_FAILED);
+	assert_int_equal(dest_open(&p, &(struct fault){}), EXIT_FAILED);
 	dest_close(&p);
 }
 
 static void the_empty_part_of_a_running_fetch_stays(void **)
 {
-	struct dest p = {0};
+	struct dest p = {};
 
-	assert_int_equal(dest_find(&p, scratch, sha256, &(struct fault){0}), 0);
+	assert_int_equal(dest_find(&p, scratch, sha256, &(struct fault){}), 0);
 	open_and_write(&p, "");
 	struct dest other = p;
 	open_and_write(&other, "");
@@ -312,7 +312,7 @@ static void only_a_replaced_file_loses_the_acl_of_its_folder(void **)
 	int fd = open(scratch_write("inherited", "", 0640), O_RDONLY);
 
 	files_grant(scratch_path("inherited"), FILE_ACL_ACCESS, 0640, USER);
-	dest_access_apply(&(struct dest_access){0}, fd);
+	dest_access_apply(&(struct dest_access){}, fd);
 	assert_true(fgetxattr(fd, FILE_ACL_ACCESS, NULL, 0) > 0);
 	dest_access_apply(
 		&(struct dest_access){
@@ -329,7 +329,7 @@ static void a_new_file_keeps_its_owner_and_a_member_may_give_it_his_group(void *
 	if (chown(path, USER, USER) != 0)
 		SKIP("it needs root");
 	int fd = open(path, O_RDONLY);
-	dest_access_apply(&(struct dest_access){0}, fd);
+	dest_access_apply(&(struct dest_access){}, fd);
 	assert_int_equal(files_stat(path).st_uid, USER);
 	assert_int_equal(seteuid(USER), 0);
 	dest_access_apply(

@@ -22,12 +22,12 @@ static const struct store store = {.releases = AT_FDCWD};
 /* Prunes the folder "r", which also gets the names that have to stay, and those that have to go. */
 static void assert_pruning(enum pruning what, const char *list, const char *stay, const char *go)
 {
-	struct sums sums = {0};
+	struct sums sums = {};
 
 	files_make(stay);
 	files_make(go);
 	scratch_write("list", list, 0644);
-	assert_int_equal(assemble_read_list(&store, "list", &sums, &(struct fault){0}), 0);
+	assert_int_equal(assemble_read_list(&store, "list", &sums, &(struct fault){}), 0);
 	assert_int_equal(assemble_prune(&store, &(struct store_name){.text = "r"},
 				 &(struct pruner){what, .sums = &sums}),
 		0);
@@ -62,7 +62,7 @@ static void without_statx_a_whole_deletion_takes_only_the_own_files(void **)
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_statx, 0, 1),
 		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
 		BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
-	struct pruner p = {PRUNE_OWN, &(struct sums){0}, .takes_all = true};
+	struct pruner p = {PRUNE_OWN, &(struct sums){}, .takes_all = true};
 	const struct store_name name = {.text = "r"};
 	int status;
 
@@ -84,7 +84,7 @@ static void without_statx_a_whole_deletion_takes_only_the_own_files(void **)
 
 static void a_whole_deletion_takes_read_only_folders_without_being_root(void **)
 {
-	struct pruner p = {PRUNE_NONE, &(struct sums){0}, .takes_all = true};
+	struct pruner p = {PRUNE_NONE, &(struct sums){}, .takes_all = true};
 	struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
 	struct statx x;
 	int status;
@@ -95,7 +95,7 @@ static void a_whole_deletion_takes_read_only_folders_without_being_root(void **)
 	assert_int_equal(chmod("r/go/mod", 0555) | chmod("r/go", 0), 0);
 	pid_t child = fork();
 	if (child == 0)
-		_exit(syscall(SYS_capset, &header, (struct __user_cap_data_struct[2]){0}) != 0 ||
+		_exit(syscall(SYS_capset, &header, (struct __user_cap_data_struct[2]){}) != 0 ||
 			assemble_prune(&store, &(struct store_name){.text = "r"}, &p) != 0);
 	assert_int_equal(waitpid(child, &status, 0), child);
 	assert_int_equal(status, 0);
@@ -148,7 +148,7 @@ static void a_download_goes_on_with_the_parts_that_its_list_has(void **)
 
 static void the_kept_list_stays_and_does_not_count_as_arrived(void **)
 {
-	struct pruner p = {PRUNE_BEGIN, &(struct sums){0}, .list = HEX ".list.part"};
+	struct pruner p = {PRUNE_BEGIN, &(struct sums){}, .list = HEX ".list.part"};
 
 	files_make("r/");
 	scratch_write("r/" HEX ".list.part", LIST, 0644);

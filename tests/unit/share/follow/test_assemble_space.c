@@ -13,7 +13,7 @@ static void an_alias_goes_with_its_folder_or_when_there_are_too_many(void **)
 	files_make(go);
 	for (uint32_t sequence = 4; sequence < 102; sequence++)
 		assert_int_equal(symlink("1-000000000000", store_name_for(sequence, 0).text), 0);
-	assemble_clean(&(struct assemble_conf){.store = &s}, &(struct fault){0});
+	assemble_clean(&(struct assemble_conf){.store = &s}, &(struct fault){});
 	close(s.releases);
 	files_assert_there(stay, true);
 	files_assert_there("4-000000000000", true);
@@ -27,7 +27,7 @@ static void a_release_whose_list_is_damaged_keeps_its_files(void **)
 
 	files_make(stay);
 	files_make(".1-000000000000.old");
-	assemble_clean(&(struct assemble_conf){.store = &s}, &(struct fault){0});
+	assemble_clean(&(struct assemble_conf){.store = &s}, &(struct fault){});
 	close(s.releases);
 	files_assert_there(stay, true);
 }

@@ -7,7 +7,7 @@
 static int revoke_here(void)
 {
 	const struct store s = {.top = open(".", O_RDONLY)};
-	int status = inherited_revoke(&s, &(struct fault){0});
+	int status = inherited_revoke(&s, &(struct fault){});
 
 	close(s.top);
 	return status;

@@ -14,11 +14,11 @@ static nlink_t links_for(struct sums_entry *wanted, size_t count)
 		open("old", O_RDONLY), .sums = &(struct sums){&had, .count = 1}};
 	const struct links_folder to = {
 		open(".", O_RDONLY), .sums = &(struct sums){wanted, .count = count}};
-	struct links links = {0};
+	struct links links = {};
 
 	unlink(name);
 	unlink(twin);
-	links_make(&links, from, to, (bool[2]){0});
+	links_make(&links, from, to, (bool[2]){});
 	links_fini(&links);
 	close(from.fd);
 	close(to.fd);

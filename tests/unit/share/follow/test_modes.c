@@ -44,7 +44,7 @@ static void correct(const struct modes *m, const struct sums_entry *e)
 
 static int entries_for(uid_t user)
 {
-	struct file_acl acl = {0};
+	struct file_acl acl = {};
 	int count = 0;
 
 	(void)getxattr("it", FILE_ACL_ACCESS, &acl, sizeof(acl));
@@ -143,7 +143,7 @@ static void a_folder_gets_back_the_entries_that_it_hands_down(void **)
 
 static void the_entry_of_a_group_stays(void **)
 {
-	struct file_acl acl = {0};
+	struct file_acl acl = {};
 	size_t count = 0;
 
 	make(&plain, 0600, PROGRAM);

@@ -9,7 +9,7 @@ static bool opens(const char *path, struct store_use use)
 {
 	struct store s;
 	int status = store_open(
-		&s, scratch_path(path), &(struct channel){0}, use, &(struct fault){0});
+		&s, scratch_path(path), &(struct channel){}, use, &(struct fault){});
 
 	store_close(&s);
 	return status == 0;
@@ -26,7 +26,7 @@ static void a_current_of_the_user_is_not_replaced(void **)
 	assert_false(opens("b", takes_over));
 	assert_false(opens("c", takes_over));
 	assert_false(opens("d", takes_over));
-	assert_false(opens("e", (struct store_use){0}));
+	assert_false(opens("e", (struct store_use){}));
 	files_assert_there(own, true);
 }
 
@@ -44,8 +44,8 @@ static void a_switch_spares_what_the_user_has_put_there_since(void **)
 	struct store s = {.top = AT_FDCWD, .releases = AT_FDCWD};
 
 	files_make("current");
-	assert_int_equal(store_current(&s, &(struct store_name){0}).sequence, 0);
-	assert_int_not_equal(store_switch(&s, &name, &name, &(struct fault){0}), 0);
+	assert_int_equal(store_current(&s, &(struct store_name){}).sequence, 0);
+	assert_int_not_equal(store_switch(&s, &name, &name, &(struct fault){}), 0);
 	assert_true(S_ISREG(files_stat("current").st_mode));
 }
 
@@ -56,10 +56,10 @@ static void a_switch_makes_an_alias_only_if_it_is_missing(void **)
 	struct store_name folder;
 
 	files_make(ONE "/");
-	assert_int_equal(store_switch(&s, &one, &one, &(struct fault){0}), 0);
-	assert_int_equal(store_switch(&s, &two, &one, &(struct fault){0}), 0);
+	assert_int_equal(store_switch(&s, &one, &one, &(struct fault){}), 0);
+	assert_int_equal(store_switch(&s, &two, &one, &(struct fault){}), 0);
 	assert_int_equal(link(TWO, "witness"), 0);
-	assert_int_equal(store_switch(&s, &two, &one, &(struct fault){0}), 0);
+	assert_int_equal(store_switch(&s, &two, &one, &(struct fault){}), 0);
 	assert_int_equal(files_stat(TWO).st_nlink, 2);
 	assert_int_equal(store_current(&s, &folder).sequence, 2);
 	assert_string_equal(folder.text, ONE);
@@ -85,7 +85,7 @@ static void the_folder_of_the_releases_follows_the_umask(void **)
 {
 	files_make("releases/");
 	assert_int_equal(chmod("releases", 02700), 0);
-	assert_true(opens(".", (struct store_use){0}));
+	assert_true(opens(".", (struct store_use){}));
 	assert_int_equal(files_mode("releases"), 02755);
 }
 

@@ -13,7 +13,7 @@ static bool is_holder(const struct fleet *f, int i)
 /* The directory is in machine 0's rack. */
 void fleet_find_holders(const struct fleet *f, int i, struct lookup_answer *out)
 {
-	*out = (struct lookup_answer){0};
+	*out = (struct lookup_answer){};
 	if (fleet_is_parted(f, &f->m[i], &f->m[0]))
 		return;
 	for (int near = 1; near >= 0; near--)

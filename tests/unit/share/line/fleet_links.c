@@ -135,7 +135,7 @@ struct room {
 /* Gives each reader that wants more its part of each link on its way. */
 static void hand_out(struct fleet *f, struct room *left)
 {
-	struct room claims = {0};
+	struct room claims = {};
 	const struct room before = *left;
 
 	for (int i = FLEET_HEADS; i < f->count; i++) {
@@ -168,7 +168,7 @@ static void hand_out(struct fleet *f, struct room *left)
 
 void fleet_share_links(struct fleet *f)
 {
-	struct room left = {0};
+	struct room left = {};
 
 	for (int i = 0; i < f->count; i++)
 		if (f->now >= f->m[i].noise_ms)

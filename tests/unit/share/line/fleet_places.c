@@ -18,7 +18,7 @@ static const struct layout {
 	uint64_t rack_percent; /* a rack's link, compared with a machine's */
 	unsigned racks[FLEET_PLACES];
 } layouts[FLEET_LAYOUTS] = {
-	[FLEET_FLAT] = {100, {0}},
+	[FLEET_FLAT] = {100, {}},
 	[FLEET_IN_RACKS] = {100, {3, 2, 0, 3, 1, 1, 1, 2, 2, 3, 1, 0, 3, 2, 0}},
 	[FLEET_WIDE_RACKS] = {400, {3, 2, 0, 3, 1, 1, 1, 2, 2, 3, 1, 0, 3, 2, 0}},
 	[FLEET_SITES] = {50, {1, 1, 0, 1, 0, 1, 0, 1, 0, 1, 0, 0, 1, 0, 1}},

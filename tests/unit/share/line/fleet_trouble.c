@@ -131,7 +131,7 @@ static uint64_t slowest(const struct plot *p)
 struct fleet_outcome fleet_play_troubles(enum fleet_layout layout, enum fleet_trouble first,
 	enum fleet_trouble second, uint64_t seed, FILE *trace)
 {
-	struct plot p = {0};
+	struct plot p = {};
 
 	rng_init(&p.rng, rng_mix(seed + 1));
 	uint64_t link = rng_below(&p.rng, 2) ? SLOW_LINK : FAST_LINK;

@@ -38,7 +38,7 @@ static inline void begin(struct member_conf conf)
 static inline struct member_action expect(enum member_verb verb, const char *to)
 {
 	const struct member_action action = member_next(m, now);
-	const struct addr right = to ? at(to) : (struct addr){0};
+	const struct addr right = to ? at(to) : (struct addr){};
 
 	assert_int_equal(action.verb, verb);
 	assert_true(addr_equal(&action.to, &right));

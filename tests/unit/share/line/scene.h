@@ -60,7 +60,7 @@ static inline enum outcome play(struct scene *s)
  * Returns when it leaves the source; 0: it stays. */
 static inline uint64_t leaves_after(uint64_t own, int64_t theirs, uint64_t their_start)
 {
-	struct line_watch w = {0};
+	struct line_watch w = {};
 
 	line_follow(&w, &ticket, 0, 1000);
 	for (uint64_t ms = 0; ms < 60000; ms += 100) {
@@ -80,7 +80,7 @@ static inline uint64_t leaves_after(uint64_t own, int64_t theirs, uint64_t their
  * second. */
 static inline bool stays_behind(struct line_status source, uint64_t rate)
 {
-	struct line_watch w = {0};
+	struct line_watch w = {};
 	struct line_status own = {.role = LINE_MEMBER};
 
 	line_follow(&w, &ticket, 0, 1000);
@@ -132,7 +132,7 @@ static inline uint16_t moves_up_to(const struct line_place *place_of_source)
 {
 	const struct line_status source = {
 		.role = LINE_MEMBER, .place = *place_of_source, .source.port = 3};
-	struct line_watch w = {0};
+	struct line_watch w = {};
 
 	line_follow(
 		&w, &(struct line_ticket){ticket.place, 100, 2, {{.port = 1}, {.port = 2}}}, 0, 1);

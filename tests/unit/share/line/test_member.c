@@ -5,7 +5,7 @@
 
 static void after_a_cut_it_asks_again_but_not_for_ever(void **)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	for (int i = 0; i < 4; i++) {
 		if (i == 2)
 			member_served(m);
@@ -18,7 +18,7 @@ static void after_a_cut_it_asks_again_but_not_for_ever(void **)
 
 static void a_machine_that_has_answered_may_come_back(void **)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	hear(0);
 	refuse(PEER_ERR_UNREACHABLE, ECONNREFUSED);
 	pass(LINE_DEAD_MS / 2);
@@ -33,12 +33,12 @@ static void a_machine_that_has_answered_may_come_back(void **)
 
 static void it_waits_longer_while_its_own_service_restarts_too(void **)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	hear(0);
 	member_progressed(m, &(struct member_progress){.is_service_away = true}, now);
 	refuse(PEER_ERR_UNREACHABLE, ECONNREFUSED);
 	pass(1000);
-	member_progressed(m, &(struct member_progress){0}, now);
+	member_progressed(m, &(struct member_progress){}, now);
 	pass(RESTART_MS - 1000);
 	expect(MEMBER_FOLLOW, BEFORE);
 	pass(LINE_DEAD_MS + 100);
@@ -68,7 +68,7 @@ static void a_relay_that_only_lags_blames_no_winner(void **)
 
 static void poll_upstream(void)
 {
-	assert_true(member_poll(m, now, &(struct addr){0}));
+	assert_true(member_poll(m, now, &(struct addr){}));
 }
 
 static void bytes_that_come_after_a_poll_are_no_lead(void **)
@@ -99,7 +99,7 @@ static void who_needs_little_of_a_release_leaves_its_line(void **)
 
 static void it_tries_one_new_line_after_wrong_bytes(void **)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	member_spoiled(m, 0, now);
 	assert_int_equal(expect(MEMBER_JOIN, HEAD).join.spoiled, 5);
 	assert_string_equal(roles(), "0");
@@ -113,7 +113,7 @@ static void the_first_member_waits_for_a_head_that_restarts(void **)
 {
 	struct line_status status;
 
-	begin((struct member_conf){0});
+	begin((struct member_conf){});
 	assert_false(member_awaits_head(m, now));
 	assert_true(offer((const char *[]){HEAD}, 1, 1));
 	give_ticket(1, 0);
@@ -135,7 +135,7 @@ static void it_can_return_to_a_winner_that_it_has_overtaken(void **)
 {
 	const struct addr head = at(HEAD);
 
-	follow_winner((struct member_conf){0}, 0);
+	follow_winner((struct member_conf){}, 0);
 	pass(LINE_DEAD_MS + 100);
 	expect(MEMBER_LOAD, HEAD);
 	member_elected(m, now);
@@ -146,7 +146,7 @@ static void it_can_return_to_a_winner_that_it_has_overtaken(void **)
 
 static void a_winner_is_not_blamed_for_a_machine_behind_it(void **)
 {
-	follow_winner((struct member_conf){0}, 1);
+	follow_winner((struct member_conf){}, 1);
 	refuse(PEER_ERR_STATUS, LINE_HTTP_GONE);
 	expect(MEMBER_FOLLOW, HEAD);
 	member_quit(m);
@@ -159,7 +159,7 @@ static void a_winner_is_not_blamed_after_a_probe(void **)
 		LINE_MEMBER, .place.group = 7, .total = TOTAL, .is_narrow = true};
 	uint64_t size = 0;
 
-	follow_winner((struct member_conf){0}, 0);
+	follow_winner((struct member_conf){}, 0);
 	for (int i = 0; i < 100 && member_next(m, now).verb == MEMBER_FOLLOW; i++) {
 		now += 100;
 		size += member_claim(m).place.is_probe ? 100000 : 0;
@@ -190,23 +190,23 @@ static void only_a_restart_on_both_sides_at_one_time_is_awaited(void **)
 	const struct member_progress away = {.is_service_away = true};
 
 	/* Its own service is back before the other goes. */
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	progress(away);
 	pass_in_touch(200);
-	progress((struct member_progress){0});
+	progress((struct member_progress){});
 	pass_in_touch(200);
 	refuse(PEER_ERR_REFUSED, 0);
 	pass(100);
 	expect_usual_patience();
 	/* Its own has been away for too long. */
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	progress(away);
 	pass_in_touch(RESTART_MS);
 	refuse(PEER_ERR_REFUSED, 0);
 	pass(100);
 	expect_usual_patience();
 	/* The other refuses no connection, but is silent. */
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	progress(away);
 	expect_usual_patience();
 }
@@ -242,7 +242,7 @@ static void the_upstream_machine_is_not_judged_for_each_chunk(void **)
 
 static void the_first_member_judges_nobody(void **)
 {
-	lead((struct member_conf){0});
+	lead((struct member_conf){});
 	const unsigned turn = member_turn(m);
 	pass(2 * LINE_DEAD_MS);
 	assert_int_equal(member_turn(m), turn);
@@ -250,7 +250,7 @@ static void the_first_member_judges_nobody(void **)
 
 static void a_machine_that_is_not_ready_is_asked_again_after_a_pause(void **)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	refuse(PEER_ERR_STATUS, LINE_HTTP_LATER);
 	now = expect(MEMBER_PAUSE, NULL).until_ms;
 	expect(MEMBER_FOLLOW, BEFORE);
@@ -258,7 +258,7 @@ static void a_machine_that_is_not_ready_is_asked_again_after_a_pause(void **)
 
 static void only_a_machine_with_a_position_can_be_overtaken(void **)
 {
-	lead((struct member_conf){0});
+	lead((struct member_conf){});
 	refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
 	expect(MEMBER_JOIN, HEAD);
 	member_joined(m, 404, NULL, now);
@@ -268,7 +268,7 @@ static void only_a_machine_with_a_position_can_be_overtaken(void **)
 
 static void a_file_has_one_size_and_a_release_has_many(void **)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	assert_int_equal(expect(MEMBER_FOLLOW, BEFORE).total, TOTAL);
 	member_sized(m, TOTAL + 1);
 	assert_int_equal(expect(MEMBER_FOLLOW, BEFORE).total, TOTAL + 1);
@@ -283,7 +283,7 @@ static void a_file_has_one_size_and_a_release_has_many(void **)
 static void the_rest_of_a_release_is_not_the_heads_to_say(void **)
 {
 	begin((struct member_conf){.is_release = true, .total = 1000, .size = 999});
-	member_opened(m, &(struct line_addresses){0});
+	member_opened(m, &(struct line_addresses){});
 	assert_true(offer((const char *[]){HEAD}, 1, 1));
 	give_ticket(3, 2);
 	for (int i = 0; i < 30; i++, pass(100))
@@ -305,7 +305,7 @@ static void expect_poll(const char *ip)
 
 static void a_follower_polls_at_intervals(void **)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	expect_poll(BEFORE);
 	now += LINE_CHECK_MS - 1;
 	expect_poll(NULL);
@@ -315,7 +315,7 @@ static void a_follower_polls_at_intervals(void **)
 
 static void the_first_member_polls_for_the_machine_behind_it(void **)
 {
-	lead((struct member_conf){0});
+	lead((struct member_conf){});
 	expect_poll(NULL);
 	ask(EARLIER);
 	expect_poll(EARLIER);
@@ -325,7 +325,7 @@ static void the_first_member_polls_for_the_machine_behind_it(void **)
 	ask(EARLIER);
 	expect_poll(HEAD);
 	now += LINE_CHECK_MS;
-	member_opened(m, &(struct line_addresses){0});
+	member_opened(m, &(struct line_addresses){});
 	expect_poll(NULL);
 }
 
@@ -335,12 +335,12 @@ static bool polls_as_usual(uint64_t rate)
 	for (uint64_t second = 0; second <= 2; second++) {
 		now += 1000;
 		progress((struct member_progress){.transferred = rate * second});
-		while (member_report(m, now, &(struct line_status){0}))
+		while (member_report(m, now, &(struct line_status){}))
 			continue;
 	}
 	poll_upstream();
 	now += LINE_CHECK_MS;
-	return member_poll(m, now, &(struct addr){0});
+	return member_poll(m, now, &(struct addr){});
 }
 
 static void only_a_slow_first_member_polls_less_often(void **)
@@ -351,13 +351,13 @@ static void only_a_slow_first_member_polls_less_often(void **)
 		lead((struct member_conf){.is_release = true});
 		assert_int_equal(polls_as_usual(rates[i]), rates[i] != 30000);
 	}
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	assert_true(polls_as_usual(30000));
 }
 
 static void no_winner_is_awaited_and_a_relay_awaits_nobody(void **)
 {
-	follow_winner((struct member_conf){0}, 0);
+	follow_winner((struct member_conf){}, 0);
 	assert_false(member_awaits_head(m, now));
 	lead((struct member_conf){.is_paced = true});
 	assert_false(member_awaits_head(m, now));
@@ -368,7 +368,7 @@ static uint64_t patience_ms(bool is_preparing)
 {
 	uint64_t ms = 0;
 
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	for (unsigned turn = member_turn(m); turn == member_turn(m) && ms < 60000; ms += 100) {
 		progress((struct member_progress){.is_preparing = is_preparing});
 		hear(0);
@@ -387,7 +387,7 @@ static void preparing_excuses_a_stall_for_a_while(void **)
 
 static void enter_zone(void)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	member_polled(m, &(struct line_status){LINE_MEMBER, .total = TOTAL, .zone = "far"}, now);
 }
 
@@ -429,7 +429,7 @@ static void a_refusal_is_an_answer_unless_it_comes_from_a_router(void **)
 	refuse(PEER_ERR_SILENT, 0);
 	turns_to(HEAD, true);
 	turns_to(BEFORE, false);
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	refuse(PEER_ERR_UNREACHABLE, EHOSTUNREACH);
 	expect(MEMBER_FOLLOW, EARLIER);
 }
@@ -442,7 +442,7 @@ static void only_a_list_without_sizes_lacks_a_total(void **)
 	assert_true(one.watch.lacks_total);
 	member_begin(&one, &(struct member_conf){.is_release = true, .total = 1}, 1);
 	assert_false(one.watch.lacks_total);
-	member_begin(&one, &(struct member_conf){0}, 1);
+	member_begin(&one, &(struct member_conf){}, 1);
 	assert_false(one.watch.lacks_total);
 }
 

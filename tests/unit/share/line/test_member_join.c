@@ -3,7 +3,7 @@
 
 static void a_rack_asks_its_own_holder_first(void **)
 {
-	begin((struct member_conf){0});
+	begin((struct member_conf){});
 	assert_true(offer((const char *[]){"10.0.0.1", "10.0.1.10", "10.0.1.2"}, 3, 3));
 	expect(MEMBER_JOIN, "10.0.1.2");
 	member_joined(m, 404, NULL, now);
@@ -14,7 +14,7 @@ static void a_rack_asks_its_own_holder_first(void **)
 
 static void an_idle_holder_is_preferred_and_a_busy_one_will_do(void **)
 {
-	begin((struct member_conf){0});
+	begin((struct member_conf){});
 	assert_true(offer((const char *[]){HEAD, "10.0.1.2", "10.9.0.1"}, 3, 2));
 	assert_true(expect(MEMBER_JOIN, HEAD).join.if_idle);
 	member_joined(m, LINE_HTTP_PASSED, NULL, now);
@@ -27,7 +27,7 @@ static void far_holders_are_asked_when_all_near_ones_refuse(void **)
 {
 	const char *const holders[] = {HEAD, "10.9.0.1", "10.9.0.2"};
 
-	begin((struct member_conf){0});
+	begin((struct member_conf){});
 	assert_true(offer(holders, 2, 1));
 	assert_false(expect(MEMBER_JOIN, HEAD).join.if_idle);
 	member_joined(m, LINE_HTTP_GONE, NULL, now);
@@ -68,7 +68,7 @@ static void it_names_its_address_that_is_nearest_to_the_head(void **)
 {
 	const struct line_addresses own = {{at("10.7.0.1"), at(SELF), at("10.0.2.1")}, .count = 3};
 
-	begin((struct member_conf){0});
+	begin((struct member_conf){});
 	member_opened(m, &own);
 	struct addr self = member_view(m).self;
 	assert_true(addr_equal(&self, &own.at[0]));
@@ -96,7 +96,7 @@ static void a_line_is_wanted_once_and_for_a_known_size(void **)
 	begin((struct member_conf){.is_release = true});
 	assert_true(member_wants_line(m, 1));
 	assert_false(member_wants_line(m, UINT64_MAX));
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	assert_false(member_wants_line(m, TOTAL));
 	member_quit(m);
 	member_found_winner(m, &head, now);
@@ -107,7 +107,7 @@ static void a_liar_heads_no_line(void **)
 {
 	struct sources *s = holders(2);
 
-	begin((struct member_conf){0});
+	begin((struct member_conf){});
 	s->all[0].has_lied = true;
 	assert_true(member_found_holders(m, s, now));
 	expect(MEMBER_JOIN, "10.0.1.101");
@@ -117,7 +117,7 @@ static void only_so_many_holders_are_asked(void **)
 {
 	unsigned asked = 0;
 
-	begin((struct member_conf){0});
+	begin((struct member_conf){});
 	assert_true(member_found_holders(m, holders(100), now));
 	for (; member_next(m, now).verb == MEMBER_JOIN; asked++)
 		member_joined(m, 404, NULL, now);
@@ -129,7 +129,7 @@ static void joins_without_progress_slow_down_and_end(void **)
 {
 	unsigned joins = 1;
 
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	for (;; joins++) {
 		refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
 		if (member_view(m).state == MEMBER_ALONE)
@@ -145,7 +145,7 @@ static void joins_without_progress_slow_down_and_end(void **)
 
 static void after_three_busy_holders_it_insists_on_the_first(void **)
 {
-	begin((struct member_conf){0});
+	begin((struct member_conf){});
 	assert_true(member_found_holders(m, holders(6), now));
 	member_joined(m, 404, NULL, now);
 	for (int i = 0; i < 3; i++)
@@ -158,7 +158,7 @@ static void after_three_busy_holders_it_insists_on_the_first(void **)
 
 static void a_busy_far_holder_will_do_too(void **)
 {
-	begin((struct member_conf){0});
+	begin((struct member_conf){});
 	assert_true(offer((const char *[]){"10.9.0.1", "10.9.0.2"}, 2, 0));
 	member_joined(m, LINE_HTTP_PASSED, NULL, now);
 	member_joined(m, LINE_HTTP_PASSED, NULL, now);
@@ -167,7 +167,7 @@ static void a_busy_far_holder_will_do_too(void **)
 
 static void the_only_holder_may_not_say_that_it_is_busy(void **)
 {
-	begin((struct member_conf){0});
+	begin((struct member_conf){});
 	assert_true(offer((const char *[]){HEAD}, 1, 1));
 	member_joined(m, LINE_HTTP_PASSED, NULL, now);
 	expect(MEMBER_LOAD, NULL);
@@ -175,7 +175,7 @@ static void the_only_holder_may_not_say_that_it_is_busy(void **)
 
 static void a_displaced_member_asks_a_silent_head_three_times(void **)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
 	for (int i = 0; i < 3; i++) {
 		expect(MEMBER_JOIN, HEAD);
@@ -191,7 +191,7 @@ static void offer_position(void)
 	struct line_status far = {LINE_MEMBER, .total = TOTAL, .rtt_ms = 1, .zone = "far"};
 	struct addr to;
 
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	for (uint64_t i = 0; member_next(m, now).verb == MEMBER_FOLLOW; i++) {
 		assert_true(i < 100);
 		far.size = i * 1000000;
@@ -221,7 +221,7 @@ static void an_entrance_keeps_the_position_that_a_silent_head_does_not_take(void
 /* Its speed may have been measured far too low, so it does not have to report `narrow`. */
 static void an_entrance_announces_itself_once_it_has_found_the_link_narrow(void **)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	member_polled(m, &(struct line_status){LINE_MEMBER, .zone = "far"}, now);
 	assert_false(member_view(m).enters_narrow_link);
 	offer_position();
@@ -238,7 +238,7 @@ static void a_latecomer_keeps_the_head_from_beginning_a_new_line(void **)
 {
 	const struct addr head = at(HEAD);
 
-	begin((struct member_conf){0});
+	begin((struct member_conf){});
 	member_found_line(m, &head, now);
 	const struct line_join join = expect(MEMBER_JOIN, HEAD).join;
 	assert_true(join.reason == LINE_OVERTAKEN && !join.if_idle);

@@ -3,7 +3,7 @@
 
 static void it_serves_nobody_between_two_positions(void **)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	assert_string_equal(roles(), "1");
 	refuse(PEER_ERR_STATUS, LINE_HTTP_PASSED);
 	assert_int_equal(expect(MEMBER_JOIN, HEAD).join.reason, LINE_OVERTAKEN);
@@ -27,8 +27,8 @@ static void a_new_source_or_size_is_reported_at_once(void **)
 {
 	const struct addr source = at(EARLIER);
 
-	begin((struct member_conf){0});
-	member_asks(m, &(struct addr){0});
+	begin((struct member_conf){});
+	member_asks(m, &(struct addr){});
 	assert_int_equal(report().role, LINE_MEMBER);
 	member_asks(m, &source);
 	member_asks(m, &source);
@@ -94,7 +94,7 @@ static void the_more_has_changed_the_sooner_it_is_reported(void **)
 
 static void only_a_head_without_new_bytes_waits_for_its_web_server(void **)
 {
-	begin((struct member_conf){0});
+	begin((struct member_conf){});
 	now += 500;
 	assert_false(report().is_waiting);
 	member_elected(m, now);
@@ -108,7 +108,7 @@ static void only_a_head_without_new_bytes_waits_for_its_web_server(void **)
 
 static bool waits_behind(struct line_status source, bool quits, uint64_t transferred)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	member_polled(m, &source, now);
 	assert_false(report().is_waiting);
 	if (quits)
@@ -123,12 +123,12 @@ static void an_entrance_without_new_bytes_makes_its_zone_wait(void **)
 	assert_true(waits_behind((struct line_status){.zone = "far"}, false, 0));
 	assert_false(waits_behind((struct line_status){.zone = "far"}, false, 9000));
 	assert_false(waits_behind((struct line_status){.zone = "far"}, true, 0));
-	assert_false(waits_behind((struct line_status){0}, false, 0));
+	assert_false(waits_behind((struct line_status){}, false, 0));
 }
 
 static void a_follower_waits_for_its_disk_until_its_next_request(void **)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	member_busy(m);
 	assert_true(report().is_waiting);
 	ask(BEFORE);
@@ -137,10 +137,10 @@ static void a_follower_waits_for_its_disk_until_its_next_request(void **)
 
 static void only_the_first_member_says_that_it_waits_for_the_head(void **)
 {
-	follow((struct member_conf){0});
+	follow((struct member_conf){});
 	assert_true(member_awaits_head(m, now));
 	assert_false(report().is_waiting);
-	lead((struct member_conf){0});
+	lead((struct member_conf){});
 	assert_true(member_awaits_head(m, now));
 	assert_true(report().is_waiting);
 	assert_true(member_awaits_head(m, now));
@@ -156,7 +156,7 @@ static bool waits_after_preparing(uint64_t ms, uint64_t size)
 
 static void a_long_preparation_makes_the_line_wait_for_a_while(void **)
 {
-	lead((struct member_conf){0});
+	lead((struct member_conf){});
 	assert_false(waits_after_preparing(0, 0));
 	assert_false(waits_after_preparing(250, 0));
 	assert_true(waits_after_preparing(250, 0));

@@ -27,7 +27,7 @@ static void a_slow_head_is_not_left_if_the_url_has_failed(void **)
 static void a_source_without_a_size_is_waited_for_only_if_nobody_knows_it(void **)
 {
 	for (uint64_t total = 0; total < 2; total++) {
-		struct line_watch w = {0};
+		struct line_watch w = {};
 		uint64_t ms = 1000;
 
 		line_follow(
@@ -48,7 +48,7 @@ static void a_wait_or_a_limit_is_no_stall_and_is_handed_down(void **)
 
 static void an_own_pause_is_not_held_against_the_source(void **)
 {
-	struct line_watch w = {0};
+	struct line_watch w = {};
 
 	line_follow(&w, &ticket, 0, 1000);
 	assert_int_equal(line_step(&w, 0, 100000), LINE_STAY);
@@ -353,7 +353,7 @@ static void a_long_fast_line_decides_sooner(void **)
 
 static void a_measurement_begins_with_the_first_status(void **)
 {
-	struct line_watch w = {0};
+	struct line_watch w = {};
 
 	line_follow(&w, &ticket, 0, 1);
 	line_heard(&w, &STATUS(LINE_MEMBER), 1, 100);

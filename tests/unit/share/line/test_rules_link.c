@@ -215,7 +215,7 @@ static void a_machine_behind_a_narrow_link_waits_only_as_long_as_the_rest_takes(
 /* The machines of another zone would each bring a copy across. */
 static void only_a_machine_of_the_heads_zone_does_so(void **)
 {
-	struct line_watch w = {0};
+	struct line_watch w = {};
 
 	EXPECT(STAYS, EXILED, FAR, .for_ms = 6000);
 	line_follow(&w, &(struct line_ticket){.place = *PLACE(.group = LINE_HEADS_GROUP)}, 0, 1);

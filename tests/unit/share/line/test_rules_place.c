@@ -42,12 +42,12 @@ static void of_two_machines_one_is_served(void **)
 
 static void a_member_keeps_its_turn_between_its_requests(void **)
 {
-	struct line_turn t = {0};
+	struct line_turn t = {};
 
 	line_turn_take(&t, PLACE(.number = 7), 1000);
 	line_turn_take(&t, PLACE(.number = 2, .is_probe = true), 1000);
 	line_turn_take(&t, PLACE(.number = 2, .is_leaf = true), 1000);
-	line_turn_take(&t, &(struct line_place){0}, 1000);
+	line_turn_take(&t, &(struct line_place){}, 1000);
 	assert_true(line_turn_beats(&t, PLACE(.number = 6), false, 999 + LINE_TURN_MS));
 	assert_false(line_turn_beats(&t, PLACE(.number = 6), false, 1000 + LINE_TURN_MS));
 	assert_false(line_turn_beats(&t, PLACE(.number = 8), false, 1000));
@@ -69,7 +69,7 @@ static void the_first_member_is_a_member_and_an_empty_file_is_served(void **)
 
 static void machines_without_a_line_do_not_compete(void **)
 {
-	assert_false(line_beats(&(struct line_place){0}, &(struct line_place){.is_leaf = true}));
+	assert_false(line_beats(&(struct line_place){}, &(struct line_place){.is_leaf = true}));
 }
 
 static void only_progress_allows_more_than_twelve_joins(void **)

@@ -10,7 +10,7 @@
 static struct head read_lines(const char *text)
 {
 	const uint8_t sha256[32] = {0xab};
-	struct head h = {0};
+	struct head h = {};
 
 	for (size_t len; *text; text += len) {
 		len = strcspn(text, "\n");

@@ -18,7 +18,7 @@ static struct neighbours named(const char *first, const char *second)
 {
 	const struct opt_texts texts = {.items = {first, second}, .count = second ? 2 : 1};
 	struct neighbours n;
-	struct fault f = {0};
+	struct fault f = {};
 
 	assert_int_equal(neighbours_parse(&n, &texts, &f), 0);
 	return n;
@@ -31,7 +31,7 @@ static void the_default_is_what_is_near(void **)
 	static const char *const far[] = {"198.51.100.7", "172.32.0.1", "127.0.0.1", "127.9.9.9",
 		"::1", "169.254.169.254", "fe80::1", "224.0.0.1", "255.255.255.255", "0.0.0.0",
 		"::", "ff02::1", "2001:db8::7", "192.0.0.8"};
-	struct neighbours n = {0};
+	struct neighbours n = {};
 
 	neighbours_default(&n);
 	for (size_t i = 0; i < COUNT(near); i++)
@@ -53,12 +53,12 @@ static void only_what_is_named_counts(void **)
 static void the_clusters_networks_extend_only_the_default(void **)
 {
 	struct neighbours cluster = named("100.64.0.0/10", "2001:db8::/32");
-	struct neighbours given = named("192.0.2.0/24", "fd00::/8"), n = {0};
+	struct neighbours given = named("192.0.2.0/24", "fd00::/8"), n = {};
 
 	neighbours_set_cluster(&cluster);
 	neighbours_default(&n);
 	neighbours_default(&given);
-	neighbours_set_cluster(&(struct neighbours){0});
+	neighbours_set_cluster(&(struct neighbours){});
 	assert_true(allowed(&n, "100.100.1.1"));
 	assert_true(allowed(&n, "2001:db8::7"));
 	assert_true(allowed(&n, "10.1.2.3"));
@@ -72,7 +72,7 @@ static void a_cluster_does_not_open_all_addresses_or_this_machine(void **)
 		{"169.254.0.0/16", "169.254.7.7"}};
 
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct neighbours cluster = named(cases[i][0], cases[i][0]), n = {0};
+		struct neighbours cluster = named(cases[i][0], cases[i][0]), n = {};
 		neighbours_set_cluster(&cluster);
 		neighbours_default(&n);
 		assert_false(allowed(&n, cases[i][1]));
@@ -103,7 +103,7 @@ static void what_is_no_network_is_refused(void **)
 	for (size_t i = 0; i < COUNT(wrong); i++) {
 		const struct opt_texts texts = {.items = {wrong[i]}, .count = 1};
 		struct neighbours n;
-		struct fault f = {0};
+		struct fault f = {};
 		assert_int_equal(neighbours_parse(&n, &texts, &f), EXIT_USAGE);
 		assert_non_null(strstr(f.message, "--neighbours"));
 	}

@@ -65,9 +65,9 @@ static void a_query_or_a_password_may_expire(void **)
 	};
 
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct origin_url o = {0};
-		assert_int_equal(origin_url_parse(&o, cases[i].url, &(struct opt_texts){0},
-					 &(struct fault){0}),
+		struct origin_url o = {};
+		assert_int_equal(origin_url_parse(&o, cases[i].url, &(struct opt_texts){},
+					 &(struct fault){}),
 			0);
 		assert_int_equal(o.may_expire, cases[i].may_expire);
 		origin_url_fini(&o);

@@ -6,7 +6,7 @@
 
 static void others_are_tried_while_much_is_left(void **)
 {
-	struct pace current = {0}, others[2] = {{0}};
+	struct pace current = {}, others[2] = {};
 
 	pace_note(&current, MB, 1000, 5000);
 	assert_int_equal(pace_choose(&current, others, 2, MB, 2000, 5000), 2);
@@ -18,7 +18,7 @@ static void others_are_tried_while_much_is_left(void **)
 
 static void it_goes_back_only_to_a_clearly_quicker_one(void **)
 {
-	struct pace current = {0}, other = {0};
+	struct pace current = {}, other = {};
 
 	pace_note(&current, MB, 1000, 5000);
 	pace_note(&other, 14 * MB / 10, 1000, 5000);
@@ -32,7 +32,7 @@ static void it_goes_back_only_to_a_clearly_quicker_one(void **)
 
 static void a_far_provider_has_to_be_worth_its_start(void **)
 {
-	struct pace current = {0}, others[2] = {{.trip_ms = 80}, {.trip_ms = 80}};
+	struct pace current = {}, others[2] = {{.trip_ms = 80}, {.trip_ms = 80}};
 
 	pace_note(&current, MB, 1000, 5000);
 	assert_int_equal(pace_choose(&current, others, 2, 17 * MB, 2000, 5000), 2);
@@ -46,13 +46,13 @@ static void a_far_provider_has_to_be_worth_its_start(void **)
 
 static void windows_may_finish_unless_they_come_sooner_from_elsewhere(void **)
 {
-	struct pace current = {0}, next = {0};
+	struct pace current = {}, next = {};
 
 	pace_note(&current, MB, 1000, 5000);
 	assert_in_range(pace_drain_ms(&current, &next, 20 * MB, 9 * MB, 5000), 9990, 10000);
 	assert_int_equal(pace_drain_ms(&current, &next, 20 * MB, 11 * MB, 5000), 0);
 	assert_int_equal(pace_drain_ms(&current, &next, 90 * MB, 9 * MB, 5000), 10000);
-	assert_int_equal(pace_drain_ms(&(struct pace){0}, &next, 20 * MB, MB, 5000), 0);
+	assert_int_equal(pace_drain_ms(&(struct pace){}, &next, 20 * MB, MB, 5000), 0);
 	pace_note(&next, 10 * MB, 1000, 5000);
 	assert_in_range(pace_drain_ms(&current, &next, 20 * MB, MB, 5000), 1990, 2000);
 	assert_int_equal(pace_drain_ms(&current, &next, 20 * MB, 3 * MB, 5000), 0);
@@ -60,7 +60,7 @@ static void windows_may_finish_unless_they_come_sooner_from_elsewhere(void **)
 
 static void a_slow_link_costs_one_change_a_minute(void **)
 {
-	struct pace link = {0};
+	struct pace link = {};
 
 	assert_true(pace_gives_up(&link, 2000, 1000) && pace_gives_up(&link, 2000, 2000));
 	assert_true(pace_gives_up(&link, 30000, 3000));

@@ -41,7 +41,7 @@ static int drop(void **state)
 
 static void answers_last_for_seconds(void **state)
 {
-	const struct lookup_answer found = {.count = 1, .providers = {provider}}, nobody = {0};
+	const struct lookup_answer found = {.count = 1, .providers = {provider}}, nobody = {};
 	const uint8_t one[32] = {1}, two[32] = {2};
 	struct peer_table *k = *state;
 	struct lookup_answer a;

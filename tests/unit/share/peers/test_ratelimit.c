@@ -28,7 +28,7 @@ static void transfers_share_the_rate(void **)
 
 	for (size_t i = 0; i < COUNT(rates); i++) {
 		struct ratelimit limit = {.rate = rates[i]};
-		uint64_t due_ms[2] = {0}, moved[2] = {0};
+		uint64_t due_ms[2] = {}, moved[2] = {};
 		size_t chunk = ratelimit_chunk(&limit, 1 << 19);
 
 		for (uint64_t now = 1000000; now < 1010000; now += 1 + now % 3)
@@ -45,7 +45,7 @@ static void transfers_share_the_rate(void **)
 
 static void an_idle_limit_saves_little(void **)
 {
-	struct ratelimit limit = {.rate = 1000000}, none = {0};
+	struct ratelimit limit = {.rate = 1000000}, none = {};
 
 	assert_int_equal(ratelimit_pay(&limit, 1000000, 5000), 6000 - RATELIMIT_BURST_MS);
 	assert_int_equal(ratelimit_pay(&limit, 1000000, 900000), 901000 - RATELIMIT_BURST_MS);
@@ -61,7 +61,7 @@ static void a_chunk_fits_into_the_buffer(void **)
 
 static void bytes_from_before_a_limit_cost_nothing(void **)
 {
-	struct ratelimit limit = {0};
+	struct ratelimit limit = {};
 
 	ratelimit_pay(&limit, 1000000, 5000);
 	limit.rate = 1000000;

@@ -22,7 +22,7 @@ static int locks_of([[maybe_unused]] int fd)
 /* Returns the port of the only socket with a locked receive buffer, or 0. */
 static uint16_t locked_port(void)
 {
-	struct sockaddr_in own = {0};
+	struct sockaddr_in own = {};
 	socklen_t len = sizeof(own);
 
 	for (int fd = 3; fd < FD_SETSIZE; fd++) {
@@ -37,7 +37,7 @@ static uint16_t locked_port(void)
 /* Runs the pool until a request has arrived, and returns its connection. */
 static int await_request(struct peer_pool *pool, int listener, uint16_t *port)
 {
-	struct sockaddr_in from = {0};
+	struct sockaddr_in from = {};
 	socklen_t len = sizeof(from);
 	struct pollfd ready = {listener, POLLIN, 0};
 
@@ -52,11 +52,11 @@ static int await_request(struct peer_pool *pool, int listener, uint16_t *port)
 
 static void only_the_buffer_of_the_named_request_is_locked(void **)
 {
-	struct sockaddr_in at = {AF_INET, 0, {htonl(0x7f080201)}, {0}};
+	struct sockaddr_in at = {AF_INET, 0, {htonl(0x7f080201)}, {}};
 	socklen_t len = sizeof(at);
-	struct peer_pool pool = {0};
-	struct peer_request requests[REQUESTS] = {0};
-	struct peer_ask ask = {.sha256 = (const uint8_t[32]){0}, .is_head = true};
+	struct peer_pool pool = {};
+	struct peer_request requests[REQUESTS] = {};
+	struct peer_ask ask = {.sha256 = (const uint8_t[32]){}, .is_head = true};
 	uint16_t ports[REQUESTS];
 	int fds[REQUESTS], listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 

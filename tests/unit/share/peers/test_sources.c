@@ -34,7 +34,7 @@ static void begin(const struct sources_limits *limits, size_t count)
 	size = 0;
 	sources_init(&s, limits);
 	if (count > 0)
-		find(count, (struct lookup_answer){0});
+		find(count, (struct lookup_answer){});
 }
 
 static struct provider *ask(uint16_t port)
@@ -71,7 +71,7 @@ static void a_known_provider_is_asked_again_while_the_directory_is_silent(void *
 	find(1, (struct lookup_answer){.unheard = 1});
 	fails(1, PEER_ERR_STOPPED);
 	expect(SOURCES_LOOK_UP);
-	sources_found(&s, &(struct lookup_answer){0}, DHT_ERR_TIMEOUT);
+	sources_found(&s, &(struct lookup_answer){}, DHT_ERR_TIMEOUT);
 	expect(SOURCES_WAIT);
 }
 
@@ -81,13 +81,13 @@ static void rounds_go_on_while_they_make_progress(void **)
 	for (int i = 0; i < 10; i++) {
 		fails(1, PEER_ERR_STOPPED);
 		size += 4096;
-		find(1, (struct lookup_answer){0});
+		find(1, (struct lookup_answer){});
 	}
 	for (int i = 0; i < 2; i++) {
 		fails(1, PEER_ERR_STOPPED);
 		size += 4095;
 		expect(SOURCES_WAIT);
-		find(1, (struct lookup_answer){0});
+		find(1, (struct lookup_answer){});
 	}
 	fails(1, PEER_ERR_STOPPED);
 	expect(SOURCES_UNDELIVERED);
@@ -249,7 +249,7 @@ static void a_lookup_that_finds_nobody_is_the_last_of_its_round(void **)
 	expect(SOURCES_NOBODY);
 	sources_restart(&s);
 	expect(SOURCES_LOOK_UP);
-	sources_found(&s, &(struct lookup_answer){0}, DHT_ERR_TIMEOUT);
+	sources_found(&s, &(struct lookup_answer){}, DHT_ERR_TIMEOUT);
 	expect(SOURCES_NO_DIRECTORY);
 }
 
@@ -258,7 +258,7 @@ static void a_late_proof_is_remembered_for_the_round(void **)
 	begin(&sources_patient, 0);
 	find(1, (struct lookup_answer){.has_late = true, .unheard = 1});
 	fails(1, PEER_ERR_STATUS);
-	find(0, (struct lookup_answer){0});
+	find(0, (struct lookup_answer){});
 	assert_int_equal(expect(SOURCES_LOOK_UP).proof_ms, sources_patient.late_ms);
 	begin(&sources_hurried, 0);
 	find(0, (struct lookup_answer){.has_late = true});
@@ -371,7 +371,7 @@ static void the_pauses_for_an_absent_provider_grow_and_a_liar_is_not_awaited(voi
 	assert_int_equal(time_waited(&waiting, PEER_ERR_LIED), 0);
 	begin(&waiting, 0);
 	for (unsigned i = 1; i < 7; i++) {
-		find(0, (struct lookup_answer){0});
+		find(0, (struct lookup_answer){});
 		assert_int_equal(expect(SOURCES_WAIT).pause_ms, i < 4 ? 250 * i : 1000);
 	}
 }

@@ -74,7 +74,7 @@ static bool has_field(struct report r, const char *name)
 
 static void only_what_is_known_is_written(void **)
 {
-	assert_false(has_field((struct report){0}, "bytes"));
+	assert_false(has_field((struct report){}, "bytes"));
 	assert_true(has_field((struct report){.bytes = 1}, "bytes"));
 	assert_true(has_field((struct report){.total = 1}, "bytes"));
 	assert_false(has_field((struct report){.state = REPORT_FAILED}, "bytesPerSecond"));

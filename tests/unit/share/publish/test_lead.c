@@ -143,7 +143,7 @@ static void a_release_is_aborted_if_many_machines_die_with_it(void **)
 static void the_first_release_has_no_revert(void **)
 {
 	bed_init();
-	bed.view.state = (struct channel_state){0};
+	bed.view.state = (struct channel_state){};
 	publish('b', 1);
 	assert_int_equal(ending("x"), LEAD_NO_FORMER);
 }
@@ -222,7 +222,7 @@ static void a_release_that_replaces_a_rollback_is_reverted_to_its_list_in_batche
 {
 	bed_init();
 	publish('z', 1);
-	bed.view.state.before = (struct record){0};
+	bed.view.state.before = (struct record){};
 	hear("crr");
 	publish('c', 1);
 	assert_int_equal(outcome("frr"), LEAD_STAGE);

@@ -24,7 +24,7 @@ static void begin(void)
 
 static enum plan_refusal find(struct plan_name name)
 {
-	request = (struct plan_request){0};
+	request = (struct plan_request){};
 	return plan_find_named(&bed.view, &history, &name, &request);
 }
 

@@ -24,7 +24,7 @@ static void assert_ways(struct way_out ways, struct way on, struct way back)
 static void begin_fleet(void)
 {
 	bed_init();
-	history = (struct history){0};
+	history = (struct history){};
 	history_add_state(&history, &bed.view.state);
 }
 
@@ -55,7 +55,7 @@ static void an_unfinished_release_is_continued_and_aborted_or_corrected(void **)
 	lead_prints(WAY_CONTINUE, 5, WAY_UNDO, 3);
 	fleet_prints(WAY_CONTINUE, 5, WAY_UNDO, 3);
 	lead.plan.request.keeps_hold = true;
-	lead.plan.release.before = bed.view.state.before = (struct record){0};
+	lead.plan.release.before = bed.view.state.before = (struct record){};
 	lead_prints(WAY_CONTINUE, 5, WAY_UNDO, 0);
 	bed.view.state.record.previous[0] = 0;
 	lead_prints(WAY_CONTINUE, 5, WAY_CORRECT, 0);
@@ -135,7 +135,7 @@ static void a_finished_rollback_is_cancelled_only_if_it_fails(void **)
 	lead_prints(WAY_FINISH_ROLLBACK, 6, WAY_CANCEL, 4);
 	hear("tu");
 	lead_prints(WAY_FINISH_ROLLBACK, 6, WAY_NONE, 0);
-	bed.view.state.before = (struct record){0};
+	bed.view.state.before = (struct record){};
 	run((struct plan_request){{'z'}, .keeps_hold = true});
 	lead_prints(WAY_FINISH_ROLLBACK, 6, WAY_NONE, 0);
 	run((struct plan_request){.list = {'z'}});

@@ -168,7 +168,7 @@ uint64_t relays_stuck_ms(struct relays *)
 
 struct relays_conf relays_conf(struct relays *)
 {
-	return (struct relays_conf){0};
+	return (struct relays_conf){};
 }
 
 struct silence *relays_silence(struct relays *)
@@ -180,7 +180,7 @@ struct silence *relays_silence(struct relays *)
 
 int lookup_wait(struct lookup *, const struct lookup_wish *, struct lookup_answer *out)
 {
-	*out = (struct lookup_answer){0};
+	*out = (struct lookup_answer){};
 	return 0;
 }
 
@@ -202,7 +202,7 @@ void lookup_list(struct lookup *, const struct dht_hash *hash, lookup_listed *do
 	if (is(hash->bytes, BROKEN))
 		done(arg, DHT_ERR_TIMEOUT, NULL);
 	else if (is(hash->bytes, NOWHERE))
-		done(arg, 0, &(struct dht_answer){0});
+		done(arg, 0, &(struct dht_answer){});
 	else
 		done(arg, 0, &found);
 }
@@ -584,7 +584,7 @@ static void an_answer_after_the_end(void **)
 	sem_wait(&held.there);
 	http_stop(server);
 	server = NULL;
-	held.done(held.arg, DHT_ERR_CANCELLED, &(struct lookup_answer){0});
+	held.done(held.arg, DHT_ERR_CANCELLED, &(struct lookup_answer){});
 	assert_int_equal(ask_read(fd), 0);
 	sem_destroy(&held.there);
 }

@@ -27,7 +27,7 @@ static void starts_and_stops(void **)
 {
 	struct addr listen[] = {parsed("127.88.4.1:0"), parsed("127.88.4.2:0")};
 	struct addr local = parsed("127.88.4.3:0");
-	const struct encryption_conf no_key = {0};
+	const struct encryption_conf no_key = {};
 	struct service_conf conf = {
 		.listen = listen, .listen_count = 2, .local = &local, .encryption = &no_key};
 	struct service *s, *other;

@@ -155,16 +155,16 @@ static inline void give_turn(void)
 /* A new process on the same disk. */
 static inline const char *restart(bool is_barred)
 {
-	steps = (struct steps){0};
+	steps = (struct steps){};
 	return handle((struct steps_event){
 		STEPS_START, .has_changed_files = is_barred, .saved = records.record.sequence});
 }
 
 static inline void begin_empty(void)
 {
-	records = (struct channel_state){0};
+	records = (struct channel_state){};
 	view = (struct steps_view){.course = {&records, here, .has_command = true}};
-	note = (struct probation){0};
+	note = (struct probation){};
 	memset(is_kept, 0, sizeof(is_kept));
 	fails_switch = false;
 	now_ms = 1000000;

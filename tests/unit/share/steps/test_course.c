@@ -116,7 +116,7 @@ static void a_new_machine_may_prefetch_the_release_before_the_newest(void **)
 	begin();
 	records.before.sequence = 3;
 	assert_null(course_to_prefetch(&course));
-	course.current = (struct course_release){0};
+	course.current = (struct course_release){};
 	assert_int_equal(number(course_to_prefetch(&course)), 3);
 	records.before.sequence = 0;
 	assert_null(course_to_prefetch(&course));
@@ -187,7 +187,7 @@ static void a_follower_goes_back_by_itself_if_the_command_fails(void **)
 
 static void a_failed_turn_is_reported_and_not_taken_again(void **)
 {
-	struct follower_status s = {0};
+	struct follower_status s = {};
 
 	begin_gone_back();
 	assert_int_equal(after(COURSE_COMMAND_SUCCEEDED), PROBATION_FAILED);
@@ -271,21 +271,21 @@ static void it_does_not_install_the_release_that_is_being_left(void **)
 	assert_int_equal(number(course_to_prefetch(&course)), 5);
 	records.staged.machine = here;
 	assert_int_equal(number(course_to_run(&course)), 5);
-	assert_int_equal(late_machine_runs((struct course_release){0}, 'b'), 0);
+	assert_int_equal(late_machine_runs((struct course_release){}, 'b'), 0);
 	hear_staged(5, 'b');
 	assert_int_equal(number(course_to_run(&course)), 4);
 }
 
 static void without_any_release_it_needs_no_turn_unless_it_takes_none(void **)
 {
-	assert_int_equal(late_machine_runs((struct course_release){0}, 'z'), 5);
+	assert_int_equal(late_machine_runs((struct course_release){}, 'z'), 5);
 	course.self.port = 0;
 	assert_int_equal(number(course_to_run(&course)), 4);
 }
 
 static bool is_left_alone(void)
 {
-	struct follower_status s = {0};
+	struct follower_status s = {};
 
 	course_describe(&course, &s);
 	return s.is_left_alone;

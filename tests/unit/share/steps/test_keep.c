@@ -11,7 +11,7 @@
 /* Lists are letters. The successes are given from the earliest. */
 static struct keep_worked worked_of(const char *successes)
 {
-	struct keep_worked w = {0};
+	struct keep_worked w = {};
 
 	for (; *successes; successes++)
 		keep_note_success(&w, (uint64_t)*successes);
@@ -42,7 +42,7 @@ static struct disk sorted(const char *lists, const char *successes, struct keep_
 
 static void each_kind_of_release_is_spared(void **)
 {
-	assert_string_equal(sorted("abc", "", (struct keep_rules){0}).order, "abc");
+	assert_string_equal(sorted("abc", "", (struct keep_rules){}).order, "abc");
 	assert_string_equal(sorted("abc", "", (struct keep_rules){.current = 'a'}).order, "bc");
 	assert_string_equal(sorted("abc", "", (struct keep_rules){.arriving = 'b'}).order, "ac");
 	assert_string_equal(sorted("abc", "", (struct keep_rules){.former = 'c'}).order, "ab");
@@ -78,7 +78,7 @@ static void the_reserve_alone_spares_the_previous_release(void **)
 
 static void what_is_held_goes_last_and_what_is_spared_not_at_all(void **)
 {
-	const struct keep_worked w = {0};
+	const struct keep_worked w = {};
 	struct keep_release r[] = {{'a', 1, .held = 1}, {'b', .sequence = 2},
 		{'c', 3, .bytes = 9, .held = 1}, {'d', .sequence = 4}, {'e', .sequence = 5}};
 
@@ -91,7 +91,7 @@ static void what_is_held_goes_last_and_what_is_spared_not_at_all(void **)
 
 static void the_earliest_successes_are_forgotten(void **)
 {
-	struct keep_worked w = {0};
+	struct keep_worked w = {};
 
 	for (uint64_t list = 1; list <= KEEP_WORKED_MAX + 1; list++)
 		keep_note_success(&w, list);

@@ -8,7 +8,7 @@ static const char *mistake(const char *first, const char *second)
 {
 	static struct fault f;
 
-	f = (struct fault){0};
+	f = (struct fault){};
 	int status = linked_check(
 		&(struct linked){(const char *[]){first, second}, second ? 2 : 1}, &f);
 	assert_int_equal(status, f.hint[0] ? EXIT_USAGE : 0);
@@ -40,7 +40,7 @@ static void only_once_without_links_is_refused_after_a_follower_with_links(void 
 			.had_links = bits & 2,
 			.has_links = bits & 4,
 			.was_removed = bits & 8};
-		assert_int_equal(linked_check_start(start, "f", &(struct fault){0}),
+		assert_int_equal(linked_check_start(start, "f", &(struct fault){}),
 			bits == 3 ? EXIT_USAGE : 0);
 	}
 }
@@ -83,7 +83,7 @@ static void a_list_may_have_the_name_or_lack_its_folder(void **)
 	struct linked_item item;
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct fault f = {0};
+		struct fault f = {};
 		linked_get(&(struct linked){cases[i], 1}, 0, &item);
 		assert_string_equal(item.target, "/t");
 		int status = linked_find_clash(&item, &(struct sums){entries, .count = 4}, &f);
@@ -149,7 +149,7 @@ static void a_refusal_is_final_for_a_new_release_or_with_the_whole_history(void 
 			    staged = {3, .list = {'c'}, .is_staged = true};
 
 	records = (struct channel_state){.record = second};
-	history = (struct history){0};
+	history = (struct history){};
 	assert_true(linked_knows_enough(&course, &history, &staged));
 	assert_false(linked_knows_enough(&course, &history, &second));
 	history_add(&history, &second);

@@ -246,7 +246,7 @@ static void it_tries_to_go_back_once_at_each_wake(void **)
 	fails_switch = true;
 	does(command_fails(), "fail-turn back");
 	does(after(STEPS_RETRY_MS), "back");
-	note.former = (struct course_release){0};
+	note.former = (struct course_release){};
 	does(wake(), "");
 }
 

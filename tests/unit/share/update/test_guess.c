@@ -29,7 +29,7 @@ static enum guess_fate judge(void *, const struct sums_entry *old)
 /* Returns the index of the file that is picked, or -1. */
 static long pick(const char *name, uint64_t size, struct sums_entry *old, size_t count)
 {
-	struct guess g = {0};
+	struct guess g = {};
 
 	guess_init(&g, &(struct sums){old, .count = count});
 	judged = 0;

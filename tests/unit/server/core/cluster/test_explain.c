@@ -58,7 +58,7 @@ static void make_view(uint16_t self)
 
 static int start_as(uint16_t self)
 {
-	struct table_limits limits = {0};
+	struct table_limits limits = {};
 
 	memset(&lab, 0, sizeof(lab));
 	side_init(&lab.side, 1, "");

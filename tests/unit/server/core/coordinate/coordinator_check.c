@@ -51,7 +51,7 @@ static void check_ring(const struct coordinator *c, const struct link *ring, str
 
 void coordinator_check(const struct coordinator *c)
 {
-	struct op_totals n = {0};
+	struct op_totals n = {};
 
 	check_ring(c, &c->open, &n);
 	check_ring(c, &c->answering, &n);

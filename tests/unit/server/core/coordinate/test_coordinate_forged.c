@@ -23,7 +23,7 @@
 /* Takes the only question that is under way from ASKED to the node. The node never gets it. */
 static struct peer_msg intercept(struct net *net, unsigned node)
 {
-	struct peer_msg m = {0};
+	struct peer_msg m = {};
 
 	net_run(net, 0);
 	for (struct net_datagram *p = net->datagrams; p < net->datagrams + NET_DATAGRAMS; p++) {
@@ -106,7 +106,7 @@ static void what_answers_no_store(void **state)
 		stored(q[1].store.id, 0, 1, PEER_STORE_KEPT)};
 	struct peer_msg two = stored(q[0].store.id, 0, 2, PEER_STORE_KEPT);
 	struct peer_msg unknown = stored(q[0].store.id + LEGS_MAX, 0, 1, PEER_STORE_KEPT);
-	struct peer_msg read = fetched(q[0].store.id, 0, (struct span){0});
+	struct peer_msg read = fetched(q[0].store.id, 0, (struct span){});
 
 	(void)intercept(net, 2);
 	answer(net, STRANGE, &kept[0]);
@@ -153,9 +153,9 @@ static void what_answers_no_fetch(void **state)
 
 	net_send(net, ASKED, NET_CLIENT, GET);
 	unsigned node = intercept_read(net, &q);
-	struct peer_msg nobody = fetched(q.fetch.id, 0, (struct span){0});
-	struct peer_msg behind = fetched(q.fetch.id, 1, (struct span){0});
-	struct peer_msg unknown = fetched(q.fetch.id + LEGS_MAX, 0, (struct span){0});
+	struct peer_msg nobody = fetched(q.fetch.id, 0, (struct span){});
+	struct peer_msg behind = fetched(q.fetch.id, 1, (struct span){});
+	struct peer_msg unknown = fetched(q.fetch.id + LEGS_MAX, 0, (struct span){});
 	struct peer_msg write = stored(q.fetch.id, 0, 1, PEER_STORE_KEPT);
 
 	answer(net, STRANGE, &nobody);

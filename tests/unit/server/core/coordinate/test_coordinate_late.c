@@ -39,7 +39,7 @@ static void announce_late(struct net *net, unsigned node, uint64_t ago_ms)
 	lane_set_arrival(net->nodes[node].lane,
 		(struct arrival){.wall_us = (now.wall_ms - 1000) * 1000, .waited_us = 1000000});
 	net_send(net, node, NET_CLIENT, ANNOUNCE);
-	lane_set_arrival(net->nodes[node].lane, (struct arrival){0});
+	lane_set_arrival(net->nodes[node].lane, (struct arrival){});
 }
 
 static void a_late_one_passes_what_was_before_it(void **state)
@@ -65,7 +65,7 @@ static void one_that_is_vague_or_over_is_not_in_time(void **state)
 	for (size_t i = 0; i < sizeof(arrivals) / sizeof(arrivals[0]); i++) {
 		lane_set_arrival(net->nodes[0].lane, arrivals[i]);
 		net_send(net, 0, NET_CLIENT, ANNOUNCE);
-		lane_set_arrival(net->nodes[0].lane, (struct arrival){0});
+		lane_set_arrival(net->nodes[0].lane, (struct arrival){});
 		net_run(net, 100);
 		net_expect(net, DONE("04"));
 		assert_int_equal(owners_with_it(net), 0);

@@ -10,7 +10,7 @@ static struct view *view;
 
 static int setup(void **)
 {
-	rtt = (struct rtt){0};
+	rtt = (struct rtt){};
 	view = view_new(4, 5);
 	assert_non_null(view);
 	for (uint16_t i = 0; i < 4; i++)
@@ -84,7 +84,7 @@ static void a_suspect_is_the_last(void **)
 /* Servers of equal rank are ordered by salt, and each is the first equally often. */
 static void equals_share_the_load(void **)
 {
-	unsigned first[4] = {0};
+	unsigned first[4] = {};
 
 	for (uint32_t salt = 0; salt < 4000; salt++) {
 		uint16_t best = 0;

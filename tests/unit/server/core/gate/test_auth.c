@@ -52,7 +52,7 @@ static struct span name_of(const char *name)
 /* Makes a PING with AUTH, and parses its options. */
 static void make(struct fixture *f, const char *name, const uint8_t *key, uint64_t time_s)
 {
-	static const uint8_t txid[MSG_TXID_LEN] = {0};
+	static const uint8_t txid[MSG_TXID_LEN] = {};
 	struct writer w = build_start(f->bytes, sizeof(f->bytes), MSG_PING, txid);
 	uint8_t *mac = write_auth_option(&w, name_of(name), time_s);
 

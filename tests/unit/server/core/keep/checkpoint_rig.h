@@ -130,7 +130,7 @@ static inline struct span disk_clock(const struct disk *d)
 	for (size_t i = 0; i < d->count; i++)
 		if (d->v[i].key[0] == 'c')
 			return (struct span){d->v[i].value, d->v[i].value_len};
-	return (struct span){0};
+	return (struct span){};
 }
 
 /* ---- The server ---- */
@@ -196,7 +196,7 @@ static inline void look_at(struct world *w, struct copy *c, uint32_t h, uint32_t
 	struct table_key key = key_of(h, bytes);
 	struct ip ip = ip_of(p);
 	struct now now = now_of(w);
-	struct record r = {0};
+	struct record r = {};
 	uint64_t life = c->life_ms, end = c->end_ms;
 
 	uint64_t version = table_version(w->server->table, &key, &ip, 7, now_mono_ms(&now));

@@ -258,7 +258,7 @@ static void a_lower_limit_takes_nothing_away(void **)
 
 static int restore(struct world *w, uint32_t h, uint64_t version)
 {
-	struct table_filling filling = {0};
+	struct table_filling filling = {};
 	struct now now = now_of(w);
 	uint8_t bytes[20];
 	struct table_key key = key_of(h, bytes);

@@ -127,7 +127,7 @@ static void pages_without_a_clock(void **)
 	assert_non_null(p);
 	*p = w.disk.v[--w.disk.count];
 	assert_int_equal(
-		checkpoint_clock(w.checkpoint, (struct span){0}, &at, now_mono_ms(&now)), 0);
+		checkpoint_clock(w.checkpoint, (struct span){}, &at, now_mono_ms(&now)), 0);
 	memset(&loads, 0, sizeof(loads));
 	load_pairs(&w, &loads, 1, &now);
 	assert_int_equal(loads.pages, w.disk.count);
@@ -241,7 +241,7 @@ static void a_lack_of_memory_is_no_fault_of_the_file(void **)
 /* Stores many records one after the other, with a batch now and then. */
 static void rush(struct world *w)
 {
-	uint8_t hash[20] = {0};
+	uint8_t hash[20] = {};
 
 	for (uint32_t i = 0; i < RUSH; i++) {
 		struct now now = now_of(w);
@@ -284,7 +284,7 @@ struct wear {
 /* Announces each record once, a thousand a second. */
 static void renew_all(struct world *w, uint32_t records, struct wear *wear)
 {
-	uint8_t hash[32] = {0};
+	uint8_t hash[32] = {};
 
 	for (uint32_t i = 0; i < records; i++) {
 		struct now now = now_of(w);
@@ -317,11 +317,11 @@ static void renew_all(struct world *w, uint32_t records, struct wear *wear)
 static struct wear wear_of(uint32_t records, bool lacks_room)
 {
 	static struct world w;
-	struct wear wear = {0};
+	struct wear wear = {};
 
 	setup_world(&w, test_seed());
 	checkpoint_spare_room(w.checkpoint, lacks_room);
-	renew_all(&w, records, &(struct wear){0});
+	renew_all(&w, records, &(struct wear){});
 	renew_all(&w, records, &wear);
 	renew_all(&w, records, &wear);
 	end_world(&w);
@@ -368,14 +368,14 @@ static void a_disk_that_fills_at_once_hurries_nothing(void **)
 
 	setup_world(&w, test_seed());
 	do
-		renew_all(&w, 150000, &(struct wear){0});
+		renew_all(&w, 150000, &(struct wear){});
 	while (checkpoint_usage(w.checkpoint).journal < 2500);
 	for (int s = 0; s < 30; s++)
 		assert_in_range(write_a_second(&w), 0, 1024 + 64);
 	assert_in_range(checkpoint_usage(w.checkpoint).journal, 0, 1024);
 	/* From now on the short journal counts. */
 	checkpoint_hurry(w.checkpoint, true);
-	renew_all(&w, 80000, &(struct wear){0});
+	renew_all(&w, 80000, &(struct wear){});
 	checkpoint_hurry(w.checkpoint, false);
 	assert_true(write_a_second(&w) > 1024 + 64);
 	end_world(&w);

@@ -92,7 +92,7 @@ static uint64_t store(struct rig *r, uint32_t count)
 	struct now now = now_of(w);
 
 	while (count-- > 0) {
-		uint8_t bytes[20] = {0};
+		uint8_t bytes[20] = {};
 		store_be32(bytes, ++r->stored * 0x9e3779b1);
 		const struct record record = {.ip = ip_of(1),
 			.port = 7,

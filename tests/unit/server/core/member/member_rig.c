@@ -297,7 +297,7 @@ static void seal_for(struct net *net, struct node *node)
 		seed.secret[i] = (uint8_t)rng_u64(&net->rng);
 	node->seal = seal_new(&node->id, &keys, &seed);
 	assert_non_null(node->seal);
-	node->stream = (struct seal_stream){0};
+	node->stream = (struct seal_stream){};
 }
 
 static void begin(struct net *net, size_t i)

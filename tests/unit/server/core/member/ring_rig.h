@@ -42,7 +42,7 @@ static inline void ring_rig_put(struct ring *r, uint16_t slot, uint32_t number)
 
 static inline void ring_rig_remove(struct ring *r, uint16_t slot)
 {
-	assert_true(ring_set(r, slot, &(struct ring_member){0}));
+	assert_true(ring_set(r, slot, &(struct ring_member){}));
 }
 
 /* A ring of candidates 0 to n - 1, each in the slot of its number. */

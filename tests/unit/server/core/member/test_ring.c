@@ -173,7 +173,7 @@ static void nobody_at_all(void **)
  * left. */
 static void fewer_than_replicas(void **)
 {
-	struct ring_member m[8] = {0};
+	struct ring_member m[8] = {};
 	struct ring *r = ring_rig_of(4, 0);
 
 	for (uint16_t step = 0; step < 16; step++) {

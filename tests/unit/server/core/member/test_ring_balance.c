@@ -51,7 +51,7 @@ static void load_is_even(void **)
 /* The load of the heavy candidates over that of as many light ones. */
 static double share_ratio(uint8_t replicas, uint8_t light, uint8_t heavy, uint32_t clusters)
 {
-	double sums[2] = {0};
+	double sums[2] = {};
 
 	for (uint32_t cluster = 0; cluster < clusters; cluster++) {
 		struct ring *r = ring_new(replicas);
@@ -181,7 +181,7 @@ static uint32_t most_in_a_zone(uint8_t replicas, uint16_t servers, uint32_t zone
 	}
 	ring_settle(r);
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p++) {
-		uint32_t in_zone[RING_SLOTS] = {0};
+		uint32_t in_zone[RING_SLOTS] = {};
 		for (uint32_t i = 0; i < replicas && ring_row(r, p)[i] != RING_NONE; i++) {
 			uint32_t n = ++in_zone[ring_row(r, p)[i] % zones];
 			most = n > most ? n : most;

@@ -62,7 +62,7 @@ static void change(struct world *w)
 	switch (m->weight ? rng_below(&w->rng, 7) : 0) {
 	case 0: *m = random_member(w); break;
 	case 1:
-	case 2: *m = (struct ring_member){0}; break;
+	case 2: *m = (struct ring_member){}; break;
 	case 3: m->leaving = !m->leaving; break;
 	case 4: m->weight = random_weight(w); break;
 	case 5: m->zone = random_zone(w); break;

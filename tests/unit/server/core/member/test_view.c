@@ -85,7 +85,7 @@ static void nobody_owns_nothing(void **state)
 
 static void finding_a_member(void **state)
 {
-	struct addr a = id_of("192.0.2.1"), b = id_of("192.0.2.1:8470"), none = {0};
+	struct addr a = id_of("192.0.2.1"), b = id_of("192.0.2.1:8470"), none = {};
 	struct view *v = *state;
 
 	assert_int_equal(view_find(v, &a), RING_NONE);

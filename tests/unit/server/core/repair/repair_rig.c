@@ -69,7 +69,7 @@ void rig_free(struct rig *r)
 
 void rig_start(struct rig *r, uint32_t i)
 {
-	static const struct seal_keys clear = {0};
+	static const struct seal_keys clear = {};
 	struct node *n = &r->node[i];
 	uint64_t random = rng_u64(&r->rng);
 	struct server_seed seed = {.random = random};

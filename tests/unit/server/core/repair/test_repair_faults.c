@@ -395,8 +395,8 @@ static void places_move(void **)
 static void nonsense(void **)
 {
 	struct rig *r = rig_new(2, 1, test_seed());
-	struct mail mail = {0};
-	struct flow flow = {0};
+	struct mail mail = {};
+	struct flow flow = {};
 	struct packet pkt = {.known = true};
 	static const uint8_t beat[] = {PEER_NOTED, 0, 4, 0, 0, 0, 0},
 			     half[] = {PEER_CONFIRM, 0, 1, 0};

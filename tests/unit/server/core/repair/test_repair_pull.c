@@ -62,7 +62,7 @@ static void a_few_differ(void **)
 static void a_full_receiver(void **)
 {
 	struct rig *r = rig_new(1, 1, test_seed());
-	struct table_limits none = {0};
+	struct table_limits none = {};
 
 	rig_cluster(r, 1);
 	for (uint32_t k = 0; k < 2000; k++)

@@ -21,7 +21,7 @@ static void note(struct rejected *s, uint8_t number, uint16_t port, uint8_t key_
 static void one_is_told_by_ip_key_and_fault(void **)
 {
 	struct rejected_sender list[REJECTED_MAX];
-	struct rejected s = {0};
+	struct rejected s = {};
 	struct addr a = from(1, 8471);
 
 	assert_int_equal(rejected_list(&s, list), 0);
@@ -45,7 +45,7 @@ static void one_is_told_by_ip_key_and_fault(void **)
 static void the_quietest_makes_place(void **)
 {
 	struct rejected_sender list[REJECTED_MAX];
-	struct rejected s = {0};
+	struct rejected s = {};
 
 	for (uint8_t i = 0; i < REJECTED_MAX; i++)
 		note(&s, i, 8471, 1, 100 + i);
@@ -64,7 +64,7 @@ static void the_quietest_makes_place(void **)
 static void free_places_go_first(void **)
 {
 	struct rejected_sender list[REJECTED_MAX];
-	struct rejected s = {0};
+	struct rejected s = {};
 
 	for (uint8_t i = 0; i < REJECTED_MAX; i++)
 		note(&s, i, 8471, 1, 0);
@@ -80,7 +80,7 @@ static void expect_count(struct rejected *s, size_t want)
 
 static void what_was_put_right_is_forgotten(void **)
 {
-	struct rejected s = {0};
+	struct rejected s = {};
 	struct addr same = from(1, 8472), other = from(1, 8471);
 
 	note(&s, 1, 8472, 0x3f, 100);

@@ -197,7 +197,7 @@ static void edges_of_the_window(void **)
 
 	for (size_t i = 0; i < COUNT(tops); i++) {
 		uint64_t top = tops[i], least = top - SEAL_WINDOW + 1;
-		struct window w = {0};
+		struct window w = {};
 		assert_false(window_take(&w, 0));
 		assert_true(window_take(&w, top));
 		assert_false(window_take(&w, top));
@@ -223,7 +223,7 @@ static void a_window_at_random(void **)
 {
 	enum { NUMBERS = 60000 };
 	static bool seen[NUMBERS];
-	struct window w = {0};
+	struct window w = {};
 	uint64_t top = 0;
 	struct rng rng;
 

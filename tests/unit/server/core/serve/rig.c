@@ -202,7 +202,7 @@ size_t rig_input(struct rig *r, const struct flow *flow, const uint8_t *bytes, s
 	if (len)
 		memcpy(exact, bytes, len);
 	r->out.count = 0;
-	r->password = (struct span){0};
+	r->password = (struct span){};
 	r->verdict = lane_input(r->lane, &r->now, flow, exact, len, &r->out, &r->password);
 	free(exact);
 	assert_int_equal(rig_counted(r), counted + (r->verdict != LANE_EXIT));

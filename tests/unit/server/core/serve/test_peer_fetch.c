@@ -120,7 +120,7 @@ static void complete_only_for_those_in_sight(void **state)
 		v->lost = 2;
 		assert_false(says_complete(net));
 		v->lost = 0;
-		*asker = (struct view_member){0};
+		*asker = (struct view_member){};
 		assert_false(says_complete(net));
 		net_publish(net);
 	}
@@ -191,7 +191,7 @@ static void small_pages(void **state)
 static void a_sample_is_of_addresses(void **state)
 {
 	struct net *net = *state;
-	unsigned times[300] = {0};
+	unsigned times[300] = {};
 
 	put_many(net, 300, false);
 	for (unsigned i = 0; i < 300; i++) {

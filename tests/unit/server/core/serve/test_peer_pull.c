@@ -20,7 +20,7 @@ static struct answer ask(struct rig *r, const struct peer_pull *q, size_t datagr
 {
 	struct node *n = &r->node[0];
 	struct flow flow = {.remote = r->node[1].id, .socket = FLOW_PEER};
-	struct answer a = {0};
+	struct answer a = {};
 
 	r->out.count = 0;
 	struct mail mail = mail_begin(n->seal, &n->lane->stream, &n->lane->stats, &r->now, &r->out,
@@ -180,7 +180,7 @@ static void subs_part_them(void **)
 static void what_is_listed_does_not_come(void **)
 {
 	struct rig *r = one_server();
-	uint8_t hash[20], fingerprints[8 * 30], seen[60] = {0};
+	uint8_t hash[20], fingerprints[8 * 30], seen[60] = {};
 	struct table_key key = key_of(1, hash);
 	struct peer_pull q = {.partition = (uint16_t)key.partition, .window = 1};
 
@@ -203,7 +203,7 @@ static void all_sizes(void **)
 {
 	struct rig *r = one_server();
 	uint64_t seed = test_seed();
-	uint8_t seen[600] = {0}, hash[64] = {0};
+	uint8_t seen[600] = {}, hash[64] = {};
 	struct peer_pull q = {.window = 3};
 	uint32_t n = 0;
 	struct rng rng;

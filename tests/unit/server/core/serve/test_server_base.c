@@ -180,7 +180,7 @@ static void a_sample_fills_the_datagram(void **state)
 static void the_sample_is_fair(void **state)
 {
 	struct rig *r = *state;
-	unsigned hits[100] = {0};
+	unsigned hits[100] = {};
 
 	rig_put_many(r, "deadbeef", 0, 100);
 	for (unsigned round = 0; round < 4000; round++) {

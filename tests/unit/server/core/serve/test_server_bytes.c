@@ -150,7 +150,7 @@ static void what_each_request_brings(void **state)
 		"| --- | --- | --- | --- |\n");
 	for (size_t i = 0; i < COUNT(shapes); i++) {
 		const struct shape *s = &shapes[i];
-		struct most unproven = {0}, trusted = {0};
+		struct most unproven = {}, trusted = {};
 		try_lengths(r, s, STRANGER, &unproven);
 		try_lengths(r, s, TRUSTED, &trusted);
 		/* A HAVE has room for one address, or three times its request. */

@@ -233,7 +233,7 @@ static void a_change_with_a_vague_arrival_must_be_repeated(void **state)
 	lane_set_arrival(r->lane, vague);
 	rig_expect(r, TRUSTED, ANNOUNCE_7, "14 000e" TXID "0000003c 01 04");
 	rig_expect(r, TRUSTED, LOOKUP_1, NOBODY);
-	lane_set_arrival(r->lane, (struct arrival){0});
+	lane_set_arrival(r->lane, (struct arrival){});
 	rig_expect(r, TRUSTED, ANNOUNCE_7, DONE_60);
 	lane_set_arrival(r->lane, vague);
 	rig_expect(r, TRUSTED, "13 0020" TXID "1f90" IP_8 "01" HASH_1,
@@ -300,7 +300,7 @@ static struct section section_at(const struct rig *r, size_t item, size_t at)
 {
 	struct msg m = rig_answer(r, item);
 	struct span rest = m.providers.sections;
-	struct section s = {0};
+	struct section s = {};
 
 	assert_int_equal(m.type, MSG_PROVIDERS);
 	for (size_t i = 0; i <= at; i++)
@@ -311,7 +311,7 @@ static struct section section_at(const struct rig *r, size_t item, size_t at)
 /* Follows NEXT from the start; returns the number of pages. Each provider must come once. */
 static unsigned page_through(struct rig *r, unsigned max, unsigned providers)
 {
-	uint8_t seen[4096] = {0};
+	uint8_t seen[4096] = {};
 	uint32_t cursor = 0;
 	unsigned pages = 0, found = 0;
 	char hex[128];

@@ -227,7 +227,7 @@ static size_t flood(
 static void a_client_has_a_rate_of_its_own(void **state)
 {
 	struct rig *r = *state;
-	uint8_t connect[16], scrape[36] = {0};
+	uint8_t connect[16], scrape[36] = {};
 
 	r->policy.rate = 10;
 	assert_int_equal(rig_unhex(CONNECT, connect, sizeof(connect)), 16);

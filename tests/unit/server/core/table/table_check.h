@@ -140,7 +140,7 @@ static inline void check_partition(struct table *t, uint32_t partition, struct t
 /* Costs as much as reading the whole table. */
 static inline void table_check(struct table *t)
 {
-	struct tally tally = {0};
+	struct tally tally = {};
 
 	for (uint32_t i = 0; i < TABLE_PARTITIONS; i++) {
 		spin_lock(&t->partitions[i].lock);

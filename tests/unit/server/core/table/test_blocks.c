@@ -37,7 +37,7 @@ static void a_block_is_the_smallest_that_will_do(void **state)
 		uint32_t size;
 	} cases[] = {{0, 64}, {1, 64}, {64, 64}, {65, 128}, {128, 128}, {129, 256}, {512, 512}};
 	struct blocks *b = *state;
-	struct tally used = {0};
+	struct tally used = {};
 
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		uint32_t handle = 0;
@@ -53,7 +53,7 @@ static void a_block_is_the_smallest_that_will_do(void **state)
 static void all_is_charged_and_credited(void **state)
 {
 	struct blocks *b = *state;
-	struct tally used = {0};
+	struct tally used = {};
 	uint32_t handle;
 	int err = 0;
 
@@ -69,7 +69,7 @@ static void all_is_charged_and_credited(void **state)
 	assert_int_equal(budget_used(&b->budget), before);
 	blocks_free(b, handle);
 	blocks_free(b, 0);
-	blocks_check(b, &(struct tally){0});
+	blocks_check(b, &(struct tally){});
 }
 
 static void past_the_limit_nothing_is_given(void **state)

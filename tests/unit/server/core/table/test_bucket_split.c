@@ -116,7 +116,7 @@ static void count_all(const struct record *r, size_t n, uint32_t *seen, uint32_t
 static void each_is_in_samples(void **state)
 {
 	struct crowd *c = *state;
-	uint32_t seen[ALIKE] = {0}, others = 0, total;
+	uint32_t seen[ALIKE] = {}, others = 0, total;
 	struct record out[50];
 
 	for (int i = 0; i < 4000; i++)
@@ -152,7 +152,7 @@ static void all_are_on_a_page_that_holds_them(void **state)
 	struct crowd *c = *state;
 
 	for (size_t max = ALIKE; max <= 100; max += 7) {
-		uint32_t seen[ALIKE] = {0};
+		uint32_t seen[ALIKE] = {};
 		assert_int_equal(read_pages(c, max, seen), ALIKE);
 		for (uint32_t i = 0; i < ALIKE; i++)
 			assert_int_equal(seen[i], 1);
@@ -164,7 +164,7 @@ static void all_are_on_a_page_that_holds_them(void **state)
 static void nobody_is_kept_out_of_short_pages(void **state)
 {
 	struct crowd *c = *state;
-	uint32_t seen[ALIKE] = {0};
+	uint32_t seen[ALIKE] = {};
 
 	for (uint32_t round = 0; round < 1000; round++) {
 		assert_int_equal(read_pages(c, 10, seen), 10);
@@ -184,7 +184,7 @@ static void each_is_scanned_once(void **state)
 	struct crowd *c = *state;
 
 	for (size_t max = 1; max <= 100; max += max < 30 ? 1 : 17) {
-		uint32_t seen[ALIKE] = {0}, others = 0;
+		uint32_t seen[ALIKE] = {}, others = 0;
 		struct record_item items[100];
 		uint64_t cursor = 0;
 		do {

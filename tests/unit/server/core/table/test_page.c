@@ -94,7 +94,7 @@ static void all_are_seen_once(void **)
 
 	rng_init(&rng, test_seed());
 	for (unsigned round = 0; round < 50; round++) {
-		unsigned seen[MANY] = {0};
+		unsigned seen[MANY] = {};
 		uint8_t has[MANY];
 		uint32_t at = 0, next = 0;
 		for (unsigned i = 0; i < MANY; i++) {

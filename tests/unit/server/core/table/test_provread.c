@@ -131,7 +131,7 @@ static void assert_fair_swarm(struct crowd *c, bool leechers_only, size_t max)
 	constexpr int SAMPLES = 20000;
 	struct record asker = rig_record(1, false, 0, 0);
 	uint8_t peers[300 * PEER];
-	uint32_t hits[301] = {0}, usable = leechers_only ? 150 : 299;
+	uint32_t hits[301] = {}, usable = leechers_only ? 150 : 299;
 	double chance = (double)max / usable;
 
 	for (int i = 0; i < SAMPLES; i++) {
@@ -240,7 +240,7 @@ static void every_pair_in_every_order_comes_alike_often(void **state)
 {
 	constexpr int ROUNDS = 60000;
 	struct crowd *c = *state;
-	int seen[6][6] = {0};
+	int seen[6][6] = {};
 	uint32_t total;
 	double sum = 0, expected = ROUNDS / 30.0;
 
@@ -264,7 +264,7 @@ static void all_are_given_when_there_is_room_for_all(void **state)
 {
 	struct crowd *c = *state;
 	struct record out[60];
-	uint32_t total, first[50] = {0};
+	uint32_t total, first[50] = {};
 
 	for (uint32_t i = 0; i < 50; i++)
 		add(c, i, i % 2, 10, LATE);
@@ -331,7 +331,7 @@ static void who_stays_is_seen_once_whoever_comes_and_goes(void **state)
 static void pages_are_alike_on_every_server(void **state)
 {
 	[[gnu::nonstring]] static const uint8_t another_secret[16] = "another server's";
-	struct table_limits limits = {0};
+	struct table_limits limits = {};
 	struct crowd *c = *state, other = *c;
 	struct record a[60], b[60];
 	uint32_t cursor = 0, next_a, next_b, total;

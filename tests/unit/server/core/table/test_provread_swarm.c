@@ -41,7 +41,7 @@ static void counts_are_exact_whatever_happens(void **state)
 			rig_sweep(c->table, now_ms);
 		if (step % 17 != 0)
 			continue;
-		struct table_swarm told = {0}, right = {0};
+		struct table_swarm told = {}, right = {};
 		for (i = 0; i < PEERS; i++) {
 			if (model[i].expiry_ms <= now_ms || version_is_withdrawal(model[i].version))
 				continue;

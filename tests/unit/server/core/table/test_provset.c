@@ -29,7 +29,7 @@ static int setup(void **state)
 /* Checks the set's invariants, and that all memory in use belongs to it. */
 static void check(struct rig *r)
 {
-	struct tally used = {0};
+	struct tally used = {};
 
 	provset_check(&r->blocks, &r->set, &used);
 	blocks_check(&r->blocks, &used);
@@ -286,7 +286,7 @@ static void who_is_alive_is_counted_right_at_any_time(void **state)
 		all[i].expiry = now + rng_below(&r->rng, 300);
 		all[i].version = 40 + rng_below(&r->rng, 2);
 		provset_update(&r->blocks, &r->set, &at, &all[i]);
-		uint32_t alive[2] = {0};
+		uint32_t alive[2] = {};
 		for (uint32_t k = 0; k < N && round % 7 == 0; k++)
 			alive[family_of(&all[k].ip)] += all[k].expiry > now &&
 			                                !version_is_withdrawal(all[k].version);

@@ -30,7 +30,7 @@ static int setup(void **state)
 
 static void check(struct rig *r)
 {
-	struct tally used = {0};
+	struct tally used = {};
 
 	shelf_check(&r->stock, &r->shelf, &used);
 	blocks_check(&r->stock.blocks, &used);
@@ -119,7 +119,7 @@ static void coming_and_going_at_random(void **state)
 {
 	enum { N = 3000 };
 	struct rig *r = *state;
-	bool in[N] = {0};
+	bool in[N] = {};
 
 	for (uint32_t round = 0; round < 200000; round++) {
 		/* Phases in which the shelf fills, and phases in which it empties. */

@@ -16,7 +16,7 @@ static void add(struct table *t, const uint8_t *hash, size_t len, struct record 
 
 static struct swarms count_all(struct table *t, uint64_t now_ms)
 {
-	struct swarms s = {0};
+	struct swarms s = {};
 	uint32_t pos = 0;
 
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p += pos == 0)
@@ -73,7 +73,7 @@ static void a_large_partition_is_counted_in_pieces(void **)
 
 static void a_torrent_that_two_servers_count_is_listed_once(void **)
 {
-	struct swarms sum = {0}, one = {.largest_count = 2, .largest = {{{1}, 5, 5}, {{2}, 1, 0}}};
+	struct swarms sum = {}, one = {.largest_count = 2, .largest = {{{1}, 5, 5}, {{2}, 1, 0}}};
 
 	swarms_add(&sum, &one);
 	swarms_add(&sum, &one);

@@ -112,7 +112,7 @@ static void one_ipv6_provider_and_hashes_of_every_length(void **state)
 /* There is enough memory for the table itself, but not for all of its pools. */
 static void without_all_of_its_memory(void **)
 {
-	const struct table_limits limits = {0};
+	const struct table_limits limits = {};
 	static const uint8_t secret[16];
 	struct rlimit all, few;
 	unsigned long pages;

@@ -25,7 +25,7 @@ static void fingerprints_are_public(void **)
 	assert_true(a == UINT64_C(0x31cb8643f29a5b77));
 	assert_true(b == UINT64_C(0x9fff0e3252bf4373));
 	assert_true(table_fingerprint(&key, &v4, 8470, version_shortened(version)) == a);
-	struct table_digest both = {.sum = a + b, .count = 2}, none = {0};
+	struct table_digest both = {.sum = a + b, .count = 2}, none = {};
 	assert_true(table_digest_of(both) == UINT64_C(0xe1205309551021e));
 	assert_true(table_digest_of(none) == 0);
 }
@@ -35,7 +35,7 @@ static void fingerprints_are_public(void **)
 static void the_low_bits_of_fingerprints_are_even(void **)
 {
 	enum { FINGERPRINTS = 65536, PARTS = 64 };
-	uint32_t by_hash[PARTS] = {0}, by_provider[PARTS] = {0}, by_version[PARTS] = {0};
+	uint32_t by_hash[PARTS] = {}, by_provider[PARTS] = {}, by_version[PARTS] = {};
 	uint8_t hash[64];
 
 	for (uint32_t i = 0; i < FINGERPRINTS; i++) {
@@ -122,7 +122,7 @@ static void done(struct table *t)
 /* Computes the digest from the records that a scan returns. */
 static struct table_digest sum_of_scan(struct table *t, uint64_t now_ms)
 {
-	struct table_digest want = {0};
+	struct table_digest want = {};
 	struct record_item out[100];
 	uint64_t cursor = 0;
 
@@ -198,7 +198,7 @@ static void it_is_not_made_anew_each_time(void **)
 {
 	constexpr int ROUNDS = 20;
 	struct table *t = table_with_graves();
-	struct table_digest want, got = {0};
+	struct table_digest want, got = {};
 
 	fill(t, 20000);
 	put(t, 1, 500, 40, SOON);

@@ -59,7 +59,7 @@ static int restore(
 static void filling_reaches_its_limit(void **)
 {
 	struct table *t = rig_table(700, 0, 0);
-	struct table_filling f[2] = {0};
+	struct table_filling f[2] = {};
 
 	for (uint32_t i = 0; i < 700; i++)
 		assert_int_equal(restore(t, &f[i % 100 == 0], i / 3, i), TABLE_APPEARED);
@@ -366,7 +366,7 @@ static void assert_alike(struct table *a, struct table *b)
 	assert_int_equal(ua.hashes, ub.hashes);
 	for (uint32_t i = 0; i < 4 * 40; i++) {
 		uint8_t hash[64];
-		struct record ra = {0}, rb = {0};
+		struct record ra = {}, rb = {};
 		struct ip ip = rig_ip(i % 40, i & 1);
 		rig_hash(i / 40, 32, hash);
 		struct table_key key = rig_key(hash, 32);

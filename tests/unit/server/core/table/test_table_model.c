@@ -54,7 +54,7 @@ static struct cell now_is(const struct model *m, const struct cell *c)
 
 	if (version_is_shortened(c->version) && has_ended(m, c))
 		is = (struct cell){version_order(c->version) | 1, c->expiry_ms + GRAVE_MS};
-	return has_ended(m, &is) ? (struct cell){0} : is;
+	return has_ended(m, &is) ? (struct cell){} : is;
 }
 
 static bool is_alive(const struct model *m, const struct cell *c)
@@ -202,7 +202,7 @@ static void op_find(struct model *m)
 	uint32_t hash = pick_hash(m), provider = pick_provider(m, hash);
 	struct table_key key = rig_key(m->hash[hash], hash + 1);
 	struct record want = record_of(provider, 0, 0), got;
-	bool seen[PROVIDERS] = {0};
+	bool seen[PROVIDERS] = {};
 	bool found = table_find(m->table, &key, &want.ip, want.port, m->now_ms, &got);
 
 	assert_int_equal(found, is_alive(m, &m->cell[hash][provider]));
@@ -215,7 +215,7 @@ static void op_sample(struct model *m)
 	static struct record out[PROVIDERS];
 	uint32_t hash = pick_hash(m), alive = count_alive(m, hash), total;
 	struct table_key key = rig_key(m->hash[hash], hash + 1);
-	bool seen[PROVIDERS] = {0};
+	bool seen[PROVIDERS] = {};
 	size_t max = rng_below(&m->rng, 50) ? 1 + rng_below(&m->rng, 130)
 	                                    : rng_below(&m->rng, PROVIDERS);
 	size_t n = table_sample(m->table, &key, &m->rng, max, out, &total, m->now_ms);
@@ -232,7 +232,7 @@ static void op_page(struct model *m)
 	uint32_t hash = pick_hash(m), cursor = 0, total, alive = count_alive(m, hash);
 	struct table_key key = rig_key(m->hash[hash], hash + 1);
 	size_t max = 2 + rng_below(&m->rng, COUNT(out) - 1), given = 0, n;
-	bool seen[PROVIDERS] = {0};
+	bool seen[PROVIDERS] = {};
 
 	do {
 		n = table_page(m->table, &key, cursor, max, out, &cursor, &total, m->now_ms);
@@ -280,7 +280,7 @@ static void forget_tombstones(struct model *m)
 			if (!c->version || !has_ended(m, c))
 				continue;
 			assert_true(version_is_withdrawal(c->version));
-			*c = (struct cell){0};
+			*c = (struct cell){};
 		}
 	}
 }

@@ -184,7 +184,7 @@ static void a_withdrawal_of_it_lasts_as_long(void **state)
 
 static void without_graves_it_just_goes(void **state)
 {
-	struct table_limits limits = {0};
+	struct table_limits limits = {};
 	struct table *t = *state;
 
 	table_set_limits(t, &limits);

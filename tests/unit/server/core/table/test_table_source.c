@@ -16,7 +16,7 @@ static void fetch(struct table_source *source, uint32_t partition)
 	struct late *l = container_of(source, struct late, source);
 	struct table_key key = rig_key(hash, 32);
 	struct record r = rig_record(1, false, V2, LATE);
-	struct table_filling f = {0};
+	struct table_filling f = {};
 
 	if (partition != key.partition || l->fetched++)
 		return;
@@ -35,7 +35,7 @@ static void who_reads(void **state)
 	struct table_key key = rig_key(hash, 32);
 	struct table *t = *state;
 	struct record found[4];
-	struct rng rng = {0};
+	struct rng rng = {};
 	uint32_t next, total;
 	struct late l;
 

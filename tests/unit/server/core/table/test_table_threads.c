@@ -213,7 +213,7 @@ static void put_crowd(struct drama *d)
 static uint32_t collect(struct drama *d, uint32_t *numbers, uint64_t *digest)
 {
 	struct record_item out[100];
-	struct table_digest sum = {0};
+	struct table_digest sum = {};
 	uint64_t cursor = 0;
 
 	do {

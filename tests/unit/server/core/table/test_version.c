@@ -11,7 +11,7 @@
 
 static void a_stamp_has_the_wall_time(void **)
 {
-	struct version_clock c = {0};
+	struct version_clock c = {};
 	uint64_t v = version_next(&c, WALL);
 
 	assert_int_equal(version_wall_ms(v), WALL);
@@ -23,7 +23,7 @@ static void a_stamp_has_the_wall_time(void **)
 
 static void shortened_takes_no_part_in_the_order(void **)
 {
-	struct version_clock c = {0}, d = {0};
+	struct version_clock c = {}, d = {};
 	uint64_t v = version_next(&c, WALL), s = version_shortened(v);
 
 	assert_false(version_is_shortened(v));
@@ -42,7 +42,7 @@ static void shortened_takes_no_part_in_the_order(void **)
 /* A leecher's record has another version than a seeder's, and later stamps pass both. */
 static void leecher_is_part_of_the_version(void **)
 {
-	struct version_clock c = {0};
+	struct version_clock c = {};
 	uint64_t v = version_next(&c, WALL), p = version_leecher(v);
 
 	assert_false(version_is_leecher(v));
@@ -58,7 +58,7 @@ static void leecher_is_part_of_the_version(void **)
 static void stamps_rise_whatever_the_wall_does(void **)
 {
 	static const uint64_t walls[] = {WALL, WALL, WALL + 1, WALL, WALL - 5000, 0, WALL + 2};
-	struct version_clock c = {0};
+	struct version_clock c = {};
 	uint64_t last = 0;
 
 	for (size_t i = 0; i < COUNT(walls); i++) {
@@ -73,7 +73,7 @@ static void stamps_rise_whatever_the_wall_does(void **)
 
 static void many_in_a_millisecond_borrow_the_next(void **)
 {
-	struct version_clock c = {0};
+	struct version_clock c = {};
 	uint64_t v = 0;
 
 	for (int i = 0; i < 700; i++)
@@ -86,7 +86,7 @@ static void many_in_a_millisecond_borrow_the_next(void **)
 
 static void what_was_observed_is_passed(void **)
 {
-	struct version_clock c = {0};
+	struct version_clock c = {};
 	uint64_t theirs = version_withdrawal(version_at(WALL + 5000));
 
 	version_observe(&c, theirs);
@@ -118,7 +118,7 @@ static void two_servers_seldom_come_to_the_same(void **)
 
 static void the_end_of_all_numbers_is_not_wrapped(void **)
 {
-	struct version_clock c = {0};
+	struct version_clock c = {};
 
 	version_observe(&c, UINT64_MAX - 15);
 	assert_int_equal(version_next(&c, WALL), UINT64_MAX - 7);
@@ -146,7 +146,7 @@ static void *take_stamps(void *arg)
 static void no_two_threads_get_the_same(void **)
 {
 	pthread_t threads[THREADS];
-	size_t at[THREADS] = {0};
+	size_t at[THREADS] = {};
 	uint64_t last = 0;
 
 	for (int i = 0; i < THREADS; i++)

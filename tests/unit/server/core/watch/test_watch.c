@@ -328,7 +328,7 @@ static void subscribing_again(void **state)
 
 static void too_many_for_the_same(void **state)
 {
-	uint8_t txid[MSG_TXID_LEN] = {0};
+	uint8_t txid[MSG_TXID_LEN] = {};
 
 	for (uint8_t i = 0; i < WATCH_MAX_SAME; i++) {
 		txid[0] = i;
@@ -353,7 +353,7 @@ static void late_subscribers(void **state)
 	post(*state, 1, EVENT_APPEARED, 11);
 	assert_int_equal(subscribe(*state, 1, 3, txid_a, 90000), 0);
 	post(*state, 1, EVENT_WITHDRAWN, 11);
-	unsigned told[4] = {0};
+	unsigned told[4] = {};
 	while (poll_one(*state, &due, 0))
 		told[due.flow.socket]++;
 	assert_int_equal(told[1], 2);
@@ -592,7 +592,7 @@ static void model_step(
 
 static void at_random(void **state)
 {
-	struct model_want m[HASHES][CLIENTS] = {0};
+	struct model_want m[HASHES][CLIENTS] = {};
 	uint64_t now_ms = 1000;
 	struct rng rng;
 

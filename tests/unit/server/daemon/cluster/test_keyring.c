@@ -106,7 +106,7 @@ static void a_key_is_added_behind_the_others(void **)
 
 static void two_keys_with_one_id_are_not_held(void **)
 {
-	uint8_t key[SEAL_KEY_LEN] = {0};
+	uint8_t key[SEAL_KEY_LEN] = {};
 
 	while (seal_key_id(key) != keys.key[1].id)
 		for (size_t i = 0; i < sizeof(key) && ++key[i] == 0; i++)

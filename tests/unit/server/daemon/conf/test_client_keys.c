@@ -25,7 +25,7 @@ static void expect_fault(struct faults *f, const char *want)
 
 static void an_editors_mark_is_no_part_of_it(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct auth_key *keys;
 	size_t count;
 	char *text;
@@ -47,7 +47,7 @@ static void an_editors_mark_is_no_part_of_it(void **)
 
 static void keys_are_read(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct auth_key *keys;
 	size_t count;
 
@@ -65,7 +65,7 @@ static void keys_are_read(void **)
 
 static void each_bad_key_is_told(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct auth_key *keys;
 	size_t count;
 	char text[1024], long_name[AUTH_NAME_MAX + 2];

@@ -37,7 +37,7 @@ static int remove_folder(void **)
 static void load(struct conf *conf, const char *text, const char *credentials, const char *want)
 {
 	char got[8192];
-	struct faults f = {0};
+	struct faults f = {};
 
 	folder_write(&folder, "dht.conf", text, 0600);
 	int err = conf_load(conf, folder_path(&folder, "dht.conf"), NULL, credentials, &f);
@@ -192,7 +192,7 @@ static void a_socket_that_is_too_long(void **)
 	conf_fini(&conf);
 	name[107] = 'x';
 	snprintf(text, sizeof(text), "control: { socket = \"%s\"; };", name);
-	struct faults f = {0};
+	struct faults f = {};
 	folder_write(&folder, "dht.conf", text, 0600);
 	assert_int_equal(
 		conf_load(&conf, folder_path(&folder, "dht.conf"), NULL, NULL, &f), DHT_EINVAL);
@@ -312,7 +312,7 @@ static void keys_are_read(void **)
 static void the_services_user_can_read(void **)
 {
 	const struct passwd *nobody = getpwnam("nobody");
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 	char got[2048], want[1024];
 
@@ -356,7 +356,7 @@ static void groups_that_are_not_there(void **)
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct faults f = {0};
+		struct faults f = {};
 		struct conf conf;
 		char got[1024];
 		load(&conf, cases[i].text, NULL, "");

@@ -12,7 +12,7 @@
 
 static void load(struct conf *conf, const char *text)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
 	folder_write(&folder, "dht.conf", text, 0600);
 	if (conf_load(conf, folder_path(&folder, "dht.conf"), NULL, folder.path, &f) != 0)
@@ -24,7 +24,7 @@ static void expect(const struct conf *from, const struct conf *to, const char *w
 {
 	struct conf_diff d;
 	char line[512];
-	struct faults lines = {0};
+	struct faults lines = {};
 	char got[4096];
 
 	assert_int_equal(conf_diff(from, to, &d), 0);

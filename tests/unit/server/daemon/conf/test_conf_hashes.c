@@ -16,7 +16,7 @@ static struct hashset *read_text(const char *text, struct faults *f)
 {
 	const char *file = folder_write_bytes(&folder, "list", text, strlen(text), 0644);
 
-	return conf_read_hashes(file, (struct place){0}, "records.blocked_file", f);
+	return conf_read_hashes(file, (struct place){}, "records.blocked_file", f);
 }
 
 static bool has(const struct hashset *set, const char *hex)
@@ -31,7 +31,7 @@ static bool has(const struct hashset *set, const char *hex)
 static void each_way_to_write_a_line(void **)
 {
 	static const char *const hashes[] = {A, B, C, "cafe", D, D "000102030405060708090a0b"};
-	struct faults f = {0};
+	struct faults f = {};
 	struct hashset *set = read_text("\xef\xbb\xbf" A "\r\n\n# notices\n  " B " - a film\n" C
 					":name\r\n \t\r\ncafe\n" A "\n" D
 					"000102030405060708090a0b",
@@ -46,7 +46,7 @@ static void each_way_to_write_a_line(void **)
 
 static void other_lines_are_skipped_with_a_note(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct hashset *set = read_text(A "\n\n" B "0\n2024-05-01\ndeadline\n" A B C D "\n", &f);
 
 	assert_int_equal(hashset_count(set), 1);
@@ -60,9 +60,9 @@ static void other_lines_are_skipped_with_a_note(void **)
 
 static void a_missing_file_is_a_fault(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
-	assert_null(conf_read_hashes(folder_path(&folder, "none"), (struct place){0}, "x", &f));
+	assert_null(conf_read_hashes(folder_path(&folder, "none"), (struct place){}, "x", &f));
 	assert_int_equal(faults_count(&f), 1);
 	faults_fini(&f);
 }

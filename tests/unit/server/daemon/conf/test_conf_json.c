@@ -8,7 +8,7 @@
 
 static void load(struct conf *conf, const char *text)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
 	folder_write(&folder, "dht.conf", text, 0600);
 	if (conf_load(conf, folder_path(&folder, "dht.conf"), NULL, NULL, &f) != 0)
@@ -74,7 +74,7 @@ static void each_setting_is_there(void **)
 
 static void a_credential_is_shown_as_one(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 
 	folder_write(&folder, "dht.password", "sesame\n", 0400);
@@ -90,7 +90,7 @@ static void a_credential_is_shown_as_one(void **)
 
 static void a_default_has_no_place(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 
 	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);
@@ -112,7 +112,7 @@ static void a_default_has_no_place(void **)
 
 static void every_type_has_a_word(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 	size_t i;
 	json_t *one;
@@ -146,7 +146,7 @@ static void changes_are_parted(void **)
 
 static void faults_have_parts(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
 	expect(conf_json_faults(&f), "[]");
 	faults_add(&f, (struct place){"a.conf", 3}, "log.level", "\"\xff\" is wrong");

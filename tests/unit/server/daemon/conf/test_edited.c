@@ -27,7 +27,7 @@ static void next_tick(void)
 static void load(struct conf *conf)
 {
 	char text[2 * FOLDER_PATH_MAX + 64];
-	struct faults f = {0};
+	struct faults f = {};
 
 	folder_write(&folder, "password", "secret\n", 0600);
 	assert_int_equal(mkdir(folder_path(&folder, "dht.conf.d"), 0755), 0);
@@ -40,7 +40,7 @@ static void load(struct conf *conf)
 
 static void each_file_counts(void **)
 {
-	struct edited e = {0};
+	struct edited e = {};
 	struct conf conf;
 
 	load(&conf);
@@ -72,9 +72,9 @@ static void each_file_counts(void **)
 /* A file that was not there at the start counts once it was read, even if nothing in it is used. */
 static void a_new_file_counts(void **)
 {
-	struct edited e = {0};
+	struct edited e = {};
 	struct conf conf, next;
-	struct faults f = {0};
+	struct faults f = {};
 
 	load(&conf);
 	folder_write(&folder, "dht.conf.d/b.conf", "x = 1;", 0644);
@@ -92,7 +92,7 @@ static void a_new_file_counts(void **)
 /* The clock of the files has ticks. A second change within the same tick looks like the first. */
 static void what_was_changed_just_now_may_change_again(void **)
 {
-	struct edited e = {0};
+	struct edited e = {};
 	struct conf conf;
 
 	time_t now_s = time(NULL);

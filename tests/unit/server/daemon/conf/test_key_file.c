@@ -84,7 +84,7 @@ static void new_keys_get_a_comment(void **)
 static void expect_file(const char *path, const char *letters)
 {
 	struct seal_keys want = keys_of(letters), got;
-	struct faults f = {0};
+	struct faults f = {};
 
 	assert_int_equal(key_file_read(path, (struct place){.file = path}, "x", &got, &f), 0);
 	assert_int_equal(got.count, want.count);

@@ -19,7 +19,7 @@ static struct seal_keys keys;
 static void expect_keys(const char *content, size_t count)
 {
 	const char *path = folder_write(&folder, "key", content, 0640);
-	struct faults f = {0};
+	struct faults f = {};
 
 	assert_int_equal(
 		key_file_read(path, (struct place){.file = "dht.conf"}, "x", &keys, &f), 0);
@@ -33,7 +33,7 @@ static void expect_keys(const char *content, size_t count)
 static void expect_fault(const char *content, mode_t mode, const char *text)
 {
 	const char *path = folder_write(&folder, "key", content, mode);
-	struct faults f = {0};
+	struct faults f = {};
 
 	assert_true(key_file_read(path, (struct place){.file = "dht.conf"}, "x", &keys, &f) < 0);
 	assert_int_equal(keys.count, 0);
@@ -67,7 +67,7 @@ static void faults_name_the_line(void **)
 static void no_secret_is_in_a_fault(void **)
 {
 	const char *path = folder_write(&folder, "key", "geheim\n", 0600);
-	struct faults f = {0};
+	struct faults f = {};
 
 	key_file_read(path, (struct place){.file = "dht.conf"}, "x", &keys, &f);
 	assert_null(strstr(faults_at(&f, 0)->text, "geheim"));

@@ -9,7 +9,7 @@
 
 static void defaults_reach_the_core(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 	char self[ADDR_TEXT_MAX];
 
@@ -38,7 +38,7 @@ static void defaults_reach_the_core(void **)
 
 static void parts_of_a_second_count_as_one(void **)
 {
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 
 	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);
@@ -58,7 +58,7 @@ static void peers_outlast_a_client_that_ignores_the_interval(void **)
 		uint32_t set_s, max_ttl_s, interval_s, ttl_s;
 	} cases[] = {{1800, 86400, 1800, 2700}, {60, 86400, 60, 450}, {299, 86400, 299, 450},
 		{400, 86400, 400, 600}, {1800, 900, 600, 900}, {60, 120, 60, 120}, {60, 1, 1, 1}};
-	struct faults f = {0};
+	struct faults f = {};
 	struct conf conf;
 
 	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);

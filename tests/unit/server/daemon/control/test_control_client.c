@@ -110,7 +110,7 @@ static int start(void **)
 	struct control_peer peer = {.uid = 1};
 	int fds[2];
 
-	owner = (struct owner){0};
+	owner = (struct owner){};
 	service = (struct control_service){.interface = &interface, .owner = &owner};
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, fds) != 0)
 		return -1;

@@ -74,7 +74,7 @@ static const struct control_peer admin = {.may_change = true};
 
 static int start(void **)
 {
-	owner = (struct owner){0};
+	owner = (struct owner){};
 	service = (struct control_service){.interface = &interface, .owner = &owner};
 	log_set_level(LOG_LEVEL_ERROR);
 	return 0;

@@ -15,7 +15,7 @@ static size_t reasons_of(const struct health *h, char out[HEALTH_TROUBLES][HEALT
 static void nothing_wrong_is_healthy(void **)
 {
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
-	struct health h = {0};
+	struct health h = {};
 
 	assert_int_equal(reasons_of(&h, out), 0);
 	health_observe(&h, &(struct health_facts){.now_us = 5 * SECOND});
@@ -26,7 +26,7 @@ static void nothing_wrong_is_healthy(void **)
 static void what_grew_within_the_window_is_told(void **)
 {
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
-	struct health h = {0};
+	struct health h = {};
 
 	health_observe(&h, &(struct health_facts){.now_us = 1 * SECOND, .refused = 7});
 	health_observe(&h, &(struct health_facts){.now_us = 2 * SECOND, .refused = 9});
@@ -47,7 +47,7 @@ static void what_grew_within_the_window_is_told(void **)
 static void a_refusal_keeps_its_cause(void **)
 {
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
-	struct health h = {0};
+	struct health h = {};
 
 	health_observe(
 		&h, &(struct health_facts){.now_us = SECOND, .refused = 1, .is_too_large = true});
@@ -63,7 +63,7 @@ static void a_refusal_keeps_its_cause(void **)
 static void troubles_are_told_side_by_side(void **)
 {
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
-	struct health h = {0};
+	struct health h = {};
 
 	health_observe(&h, &(struct health_facts){.now_us = SECOND,
 				   .refused = 1,
@@ -92,7 +92,7 @@ static void a_missing_address_is_told_alone(void **)
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
 	struct health_facts facts = {
 		.now_us = SECOND, .unsent = 3, .told = {[HEALTH_ADDRESS] = "missing"}};
-	struct health h = {0};
+	struct health h = {};
 
 	health_observe(&h, &facts);
 	assert_int_equal(reasons_of(&h, out), 1);
@@ -115,7 +115,7 @@ static void a_moment_is_no_trouble(void **)
 	};
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
 	struct health_facts facts = {.now_us = 100 * SECOND, .starting = true};
-	struct health h = {0};
+	struct health h = {};
 
 	memcpy(facts.told, told, sizeof(told));
 	health_observe(&h, &facts);
@@ -146,7 +146,7 @@ static void a_fault_in_the_files_counts_at_once_and_is_logged_later(void **)
 {
 	char out[HEALTH_TROUBLES][HEALTH_REASON_MAX];
 	struct health_facts facts = {.now_us = 100 * SECOND, .told = {[HEALTH_EDITED] = "x"}};
-	struct health h = {0};
+	struct health h = {};
 
 	health_observe(&h, &facts);
 	assert_int_equal(reasons_of(&h, out), 1);
@@ -168,7 +168,7 @@ static void changed_settings_have_a_minute(void **)
 
 	for (size_t i = 0; i < 2; i++) {
 		struct health_facts facts = {.now_us = 100 * SECOND};
-		struct health h = {0};
+		struct health h = {};
 		strcpy(facts.told[both[i]], "x");
 		health_observe(&h, &facts);
 		facts.now_us += 60 * SECOND - 1;
@@ -195,7 +195,7 @@ static void a_reload_in_vain_gives_no_second_minute(void **)
 	for (size_t i = 0; i < 3; i++) {
 		struct health_facts facts = {
 			.now_us = 100 * SECOND, .told = {[HEALTH_UNREAD] = "x"}};
-		struct health h = {0};
+		struct health h = {};
 		health_observe(&h, &facts);
 		facts = (struct health_facts){.now_us = (100 + reload_after_s[i]) * SECOND,
 			.told = {[HEALTH_RESTART] = "x"}};
@@ -220,7 +220,7 @@ static void go_on(struct health *h, struct health_facts *facts, unsigned seconds
 static void a_lasting_backlog_is_followed_by_a_round(void **)
 {
 	struct health_facts facts = {.round_us = 30 * SECOND};
-	struct health h = {0};
+	struct health h = {};
 
 	go_on(&h, &facts, HEALTH_MOMENT_S, true);
 	assert_true(health_wants_look(&h));
@@ -240,7 +240,7 @@ static void other_backlogs_are_not(void **)
 
 	for (int kind = 0; kind < KINDS; kind++) {
 		struct health_facts facts = {.round_us = kind == OWNS_ALL ? 0 : 30 * SECOND};
-		struct health h = {0};
+		struct health h = {};
 		facts.told[HEALTH_CATCHING_UP][0] = kind == CATCHING_UP ? 'x' : '\0';
 		go_on(&h, &facts, HEALTH_MOMENT_S, true);
 		go_on(&h, &facts, 10, kind != BRIEF);

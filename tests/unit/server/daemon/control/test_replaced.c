@@ -54,7 +54,7 @@ static uint8_t look(uint64_t seconds)
 static int start(void **)
 {
 	int err = census_init(&census);
-	replaced = (struct replaced){0};
+	replaced = (struct replaced){};
 	census.now_ms = 1000000;
 	census.replicas = 3;
 	census.write_quorum = 2;

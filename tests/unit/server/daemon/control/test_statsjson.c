@@ -63,9 +63,9 @@ static void every_counter_is_there(void **)
 
 static void zeros_are_there_too_and_the_order_stands(void **)
 {
-	uint64_t n[STATS_COUNT] = {0};
-	struct table_usage table = {0};
-	struct watch_usage watch = {0};
+	uint64_t n[STATS_COUNT] = {};
+	struct table_usage table = {};
+	struct watch_usage watch = {};
 
 	json_t *object = statsjson_new(n, &table, &watch, &counts);
 	char *text = json_dumps(object, JSON_COMPACT);

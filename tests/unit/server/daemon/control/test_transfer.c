@@ -45,7 +45,7 @@ static struct now now_at(uint64_t mono_ms, uint64_t wall_ms)
 static void fill(struct server *s, unsigned n, const struct now *now)
 {
 	for (unsigned i = 0; i < n; i++) {
-		uint8_t hash[20] = {0}, v4[] = {10, 1, (uint8_t)(i >> 8), (uint8_t)i};
+		uint8_t hash[20] = {}, v4[] = {10, 1, (uint8_t)(i >> 8), (uint8_t)i};
 		store_be32(hash, rng_below(&rng, n / 2 + 1));
 		struct table_key key = table_key_of((struct span){hash, sizeof(hash)});
 		struct record r = {
@@ -123,7 +123,7 @@ static void all_comes_back(void **)
 {
 	struct now at = now_at(5000, WALL_MS), then = now_at(777000, WALL_MS + 20000);
 	struct server *from = server_at(&at), *to = server_at(&then);
-	uint64_t n[4] = {0};
+	uint64_t n[4] = {};
 
 	fill(from, MANY, &at);
 	assert_int_equal(carry(from, &at, to, &then, n), MANY);
@@ -146,7 +146,7 @@ static void what_has_ended_meanwhile_stays_away(void **)
 {
 	struct now at = now_at(5000, WALL_MS), then = now_at(5000, WALL_MS + 161000);
 	struct server *from = server_at(&at), *to = server_at(&then);
-	uint64_t n[4] = {0};
+	uint64_t n[4] = {};
 
 	fill(from, 100, &at);
 	carry(from, &at, to, &then, n);

@@ -100,7 +100,7 @@ static void another_stream_is_not_the_journal(void **)
 
 static void a_gate_opens_once_a_second(void **)
 {
-	struct log_gate g = {0};
+	struct log_gate g = {};
 	uint32_t held = 99;
 
 	assert_true(log_gate_pass(&g, 5000, &held));
@@ -166,7 +166,7 @@ static void all_lines_are_kept(void **)
 static void events_have_a_level_and_fields(void **)
 {
 	const struct log_field fields[] = {
-		{"DHT_ADDRESS", "127.0.0.1:1"}, {"DHT_NONE", NULL}, {"DHT_B", "x\ny"}, {0}};
+		{"DHT_ADDRESS", "127.0.0.1:1"}, {"DHT_NONE", NULL}, {"DHT_B", "x\ny"}, {}};
 	uint64_t at = log_newest();
 
 	log_set_level(LOG_LEVEL_NOTICE);
@@ -181,7 +181,7 @@ static void events_have_a_level_and_fields(void **)
 static void a_field_that_is_too_long_is_left_out(void **)
 {
 	char value[LOG_RING_FIELD_MAX];
-	const struct log_field fields[] = {{"DHT_A", value}, {"DHT_B", "2"}, {0}};
+	const struct log_field fields[] = {{"DHT_A", value}, {"DHT_B", "2"}, {}};
 	uint64_t at = log_newest();
 
 	memset(value, 'x', sizeof(value) - 1);
@@ -193,7 +193,7 @@ static void a_field_that_is_too_long_is_left_out(void **)
 
 static void what_is_kept_is_text(void **)
 {
-	const struct log_field fields[] = {{"DHT_A", "caf\xc3\xa9"}, {"DHT_B", "\xff"}, {0}};
+	const struct log_field fields[] = {{"DHT_A", "caf\xc3\xa9"}, {"DHT_B", "\xff"}, {}};
 	char longest[LOG_RING_LINE_MAX + 1], cut[LOG_RING_LINE_MAX - 1];
 	uint64_t at = log_newest();
 

@@ -46,7 +46,7 @@ static void lines_come_in_order(void **)
 	expect(&all, LOG_LEVEL_DEBUG, "three");
 	expect(&all, LOG_LEVEL_DEBUG, NULL);
 
-	log_event(LOG_EVENT_READY, (struct log_field[]){{"DHT_A", "1"}, {0}}, "four");
+	log_event(LOG_EVENT_READY, (struct log_field[]){{"DHT_A", "1"}, {}}, "four");
 	assert_true(log_read(&all, LOG_LEVEL_NOTICE, &l, &lost));
 	assert_int_equal(l.event, LOG_EVENT_READY);
 	assert_int_equal(l.level, LOG_LEVEL_NOTICE);

@@ -5,7 +5,7 @@
 
 static struct latency_sum sum_of(const struct latency *l)
 {
-	struct latency_sum sum = {0};
+	struct latency_sum sum = {};
 
 	latency_add(&sum, l);
 	return sum;
@@ -14,7 +14,7 @@ static struct latency_sum sum_of(const struct latency *l)
 /* Notes one answer that took so long, and gives the bucket it went to. */
 static size_t bucket_for(uint32_t us)
 {
-	struct latency l = {0};
+	struct latency l = {};
 	struct outgoing one = {.flow = {.came_us = 1000}};
 
 	latency_note(&l, &one, 1, UINT64_C(1000) + us);
@@ -43,7 +43,7 @@ static void bounds_belong_to_their_buckets(void **)
 
 static void only_answers_count(void **)
 {
-	struct latency l = {0};
+	struct latency l = {};
 	struct outgoing sent[] = {
 		{.flow = {.came_us = 0}}, {.flow = {.came_us = 50}}, {.flow = {.came_us = 70}}};
 
@@ -55,7 +55,7 @@ static void only_answers_count(void **)
 /* came_us has 32 bits, which are full after 71 minutes. */
 static void the_clock_may_wrap(void **)
 {
-	struct latency l = {0};
+	struct latency l = {};
 	struct outgoing one = {.flow = {.came_us = UINT32_MAX - 9}};
 
 	latency_note(&l, &one, 1, (UINT64_C(7) << 32) + 10);
@@ -64,9 +64,9 @@ static void the_clock_may_wrap(void **)
 
 static void workers_are_added_up(void **)
 {
-	struct latency a = {0}, b = {0};
+	struct latency a = {}, b = {};
 	struct outgoing one = {.flow = {.came_us = 10}};
-	struct latency_sum sum = {0};
+	struct latency_sum sum = {};
 
 	latency_note(&a, &one, 1, 15);
 	latency_note(&b, &one, 1, 15);

@@ -17,7 +17,7 @@ static struct inherited none;
 
 static void load(struct conf *conf, const char *text)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
 	folder_write(&folder, "dht.conf", text, 0600);
 	if (conf_load(conf, folder_path(&folder, "dht.conf"), NULL, NULL, &f) != 0)
@@ -26,7 +26,7 @@ static void load(struct conf *conf, const char *text)
 
 static void open_good(struct listeners *l, const struct conf *conf, size_t workers)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
 	if (listeners_open(l, conf, workers, &none, &f) != 0)
 		fail_msg("%s", f.v[0].text);
@@ -88,7 +88,7 @@ static void each_address_that_is_taken_is_told(void **)
 {
 	struct listeners first, second;
 	struct conf conf, other;
-	struct faults f = {0};
+	struct faults f = {};
 	char got[1024];
 
 	load(&conf, "listen: { address = \"127.0.0.31\"; client_addresses = ( \"::1\" ); " HEAD
@@ -114,7 +114,7 @@ static void a_reply_port_that_is_taken_is_told(void **)
 {
 	struct listeners first, second;
 	struct conf conf, other;
-	struct faults f = {0};
+	struct faults f = {};
 	char got[1024];
 
 	load(&conf, "listen: { address = \"127.0.0.31\"; " HEAD " }; };");
@@ -155,7 +155,7 @@ static int open_given(struct inherited *g, const char *address, bool reuse)
 static void open_with(
 	struct listeners *l, const struct conf *conf, size_t workers, struct inherited *inherited)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
 	assert_int_equal(listeners_open(l, conf, workers, inherited, &f), 0);
 }

@@ -117,7 +117,7 @@ static void a_full_ring_takes_no_more(void **)
 static void rings_take_turns(void **)
 {
 	struct packet_queue *p = make();
-	uint32_t of[WORKERS] = {0}, number;
+	uint32_t of[WORKERS] = {}, number;
 	size_t worker = 0;
 
 	for (uint32_t i = 0; i < 100; i++)
@@ -157,7 +157,7 @@ static void *run(void *arg)
 static void threads(void **)
 {
 	struct worker workers[WORKERS];
-	uint32_t of[WORKERS] = {0}, number;
+	uint32_t of[WORKERS] = {}, number;
 	struct packet_queue *p = make();
 	size_t from;
 

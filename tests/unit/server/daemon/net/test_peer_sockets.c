@@ -19,7 +19,7 @@ static struct inherited none;
 
 static void load(struct conf *conf, const char *text)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
 	folder_write(&folder, "dht.conf", text, 0600);
 	if (conf_load(conf, folder_path(&folder, "dht.conf"), NULL, NULL, &f) != 0)
@@ -28,7 +28,7 @@ static void load(struct conf *conf, const char *text)
 
 static void open_good(struct peer_sockets *s, const struct conf *conf)
 {
-	struct faults f = {0};
+	struct faults f = {};
 
 	if (peer_sockets_open(s, conf, WORKERS, &none, &f) != 0)
 		fail_msg("%s", f.v[0].text);
@@ -36,7 +36,7 @@ static void open_good(struct peer_sockets *s, const struct conf *conf)
 
 static uint16_t port_of(const struct udp_socket *s)
 {
-	struct sockaddr_storage ss = {0};
+	struct sockaddr_storage ss = {};
 	socklen_t len = sizeof(ss);
 	struct addr a;
 
@@ -103,7 +103,7 @@ static void answers_may_have_a_port_of_their_own(void **)
 static void check_fault(const struct conf *conf, const char *want)
 {
 	struct peer_sockets s;
-	struct faults f = {0};
+	struct faults f = {};
 	char got[1024];
 
 	assert_int_equal(peer_sockets_open(&s, conf, WORKERS, &none, &f), DHT_EINVAL);

@@ -32,7 +32,7 @@ static void wait_until_ignored_is(bool ignored, size_t worker)
 static void each_worker_answers(const char *address, size_t count)
 {
 	enum { ROUNDS = 20 };
-	unsigned answered[LAB_WORKERS_MAX] = {0};
+	unsigned answered[LAB_WORKERS_MAX] = {};
 
 	open_with_probes(address, count);
 	lab_start_all(&lab);

@@ -302,7 +302,7 @@ static void long_datagrams_are_left_out(void **)
 {
 	struct udp_socket s = open_at("127.0.0.1:0");
 	struct addr at = bound_to(s.fd);
-	char bytes[MAX + 1] = {0};
+	char bytes[MAX + 1] = {};
 	int fd = client_at("127.0.0.1:0");
 
 	send_to(fd, &at, bytes, MAX + 1);

@@ -102,7 +102,7 @@ static void a_want_is_answered_when_it_comes_true(void **)
 
 static uint64_t measured_now(const struct lab *lab)
 {
-	struct latency_sum sum = {0};
+	struct latency_sum sum = {};
 
 	for (size_t w = 0; w < lab->count; w++)
 		latency_add(&sum, worker_latency(lab->workers[w]));
@@ -141,7 +141,7 @@ static void what_the_socket_says_is_counted(void **state)
 {
 	struct lab *lab = *state;
 	static const uint8_t exit_try[] = {4, 0, 1, 'x'};
-	uint8_t big[1233] = {0};
+	uint8_t big[1233] = {};
 
 	tell(big, sizeof(big));
 	tell(exit_try, sizeof(exit_try));

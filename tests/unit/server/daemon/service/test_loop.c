@@ -79,7 +79,7 @@ static int close_fd(void **state)
 
 static void signals_end_it(void **state)
 {
-	struct owner o = {0};
+	struct owner o = {};
 
 	assert_int_equal(run(&o, *(int *)*state, SIGTERM), 0);
 	assert_int_equal(run(&o, *(int *)*state, SIGINT), 0);
@@ -97,7 +97,7 @@ static void counters_are_shown_as_often_as_asked(void **state)
 
 static void each_hangup_is_a_reload(void **state)
 {
-	struct owner o = {0};
+	struct owner o = {};
 
 	assert_int_equal(run(&o, *(int *)*state, SIGHUP), 0);
 	assert_int_equal(o.reloads, 2);
@@ -111,7 +111,7 @@ static int stop_soon(sd_event_source *, void *arg)
 
 static void others_add_to_it_and_end_it(void **state)
 {
-	struct owner o = {0};
+	struct owner o = {};
 	struct loop_calls calls = {
 		.show_stats = show_stats, .reload = reload, .tick = tick, .owner = &o};
 	struct loop *l = loop_new(&calls, *(int *)*state);
@@ -124,7 +124,7 @@ static void others_add_to_it_and_end_it(void **state)
 
 static void a_restart_is_said_before(void **state)
 {
-	struct owner o = {0};
+	struct owner o = {};
 	struct loop_calls calls = {
 		.show_stats = show_stats, .reload = reload, .tick = tick, .owner = &o};
 	struct loop *l = loop_new(&calls, *(int *)*state);
@@ -141,7 +141,7 @@ static void a_restart_is_said_before(void **state)
 static void a_right_password_ends_it(void **state)
 {
 	int fd = *(int *)*state;
-	struct owner o = {0};
+	struct owner o = {};
 
 	assert_int_equal(eventfd_write(fd, 1), 0);
 	assert_int_equal(run(&o, fd, 0), 0);

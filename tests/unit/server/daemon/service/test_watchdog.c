@@ -51,7 +51,7 @@ static int close_event(void **)
 /* The time stands still until each worker that runs has ticked and answered. */
 static void settle(void)
 {
-	uint64_t before[LAB_WORKERS_MAX] = {0};
+	uint64_t before[LAB_WORKERS_MAX] = {};
 
 	for (size_t i = 0; i < lab.count; i++)
 		if (lab.workers[i])
@@ -171,7 +171,7 @@ static void one_that_is_excused_is_fed(void **)
 
 static void without_a_period_it_does_nothing(void **)
 {
-	struct heartbeat heartbeat = {0};
+	struct heartbeat heartbeat = {};
 	const struct watched watched = {"warden", &heartbeat, -1};
 	struct watchdog *w = watchdog_new(event, 0, &watched, 1, NULL, feed, &fed);
 

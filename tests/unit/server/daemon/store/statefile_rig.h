@@ -105,7 +105,7 @@ static inline void see(void *arg, struct span key, struct span value)
 
 static inline uint32_t count_in(struct statefile *f, const char *first, const char *last)
 {
-	struct seen s = {0};
+	struct seen s = {};
 
 	assert_int_equal(statefile_each(f, (struct span){(const uint8_t *)first, strlen(first)},
 				 (struct span){(const uint8_t *)last, strlen(last)}, see, &s),

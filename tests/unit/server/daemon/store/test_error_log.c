@@ -12,7 +12,7 @@
 
 static void one_that_lasts(void **)
 {
-	struct error_log c = {0};
+	struct error_log c = {};
 	int lines = 0;
 
 	assert_false(error_log_is_over(&c));
@@ -28,7 +28,7 @@ static void one_that_lasts(void **)
 /* Two causes take turns, with good times in between. */
 static void one_that_comes_and_goes(void **)
 {
-	struct error_log c = {0};
+	struct error_log c = {};
 	int lines = 0, ends = 0;
 
 	for (uint64_t s = 0; s < 600; s += 5) {
@@ -43,7 +43,7 @@ static void one_that_comes_and_goes(void **)
 /* The oldest cause is forgotten. */
 static void more_than_are_remembered(void **)
 {
-	struct error_log c = {0};
+	struct error_log c = {};
 	char why[16];
 
 	for (uint64_t i = 0; i <= ERROR_LOG_CAUSES; i++) {

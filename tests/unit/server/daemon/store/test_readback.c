@@ -167,7 +167,7 @@ static int read_all(struct readback *out, struct crowd *c, struct readback_early
 static void nobody_misses_anything(void **state)
 {
 	struct readback_early *early = calloc(1, sizeof(*early));
-	struct crowd c = {0};
+	struct crowd c = {};
 	struct readback out;
 
 	assert_non_null(early);
@@ -212,7 +212,7 @@ static void damage(const struct place *p, uint8_t kind, int nth)
 static uint64_t read_damaged(struct place *p, uint8_t kind, int nth)
 {
 	struct readback_early *early = calloc(1, sizeof(*early));
-	struct crowd c = {0};
+	struct crowd c = {};
 	struct readback out;
 
 	assert_non_null(early);

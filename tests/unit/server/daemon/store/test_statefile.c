@@ -631,7 +631,7 @@ static void damage(void **state)
 		f = open_it(p);
 		aside += p->found.aside;
 		bool bad = false;
-		bad |= statefile_each(f, (struct span){0}, (struct span){0}, check, &bad) != 0;
+		bad |= statefile_each(f, (struct span){}, (struct span){}, check, &bad) != 0;
 		if (!bad && write_some(f, rng_below(&rng, 300), 1000, false) != 0) {
 			assert_true(statefile_is_spent(f));
 			bad = true;

@@ -72,7 +72,7 @@ static void a_value_that_is_too_long(void **)
 	for (size_t i = 0; i < COUNT(lengths); i++) {
 		write_one(lengths[i]);
 		assert_int_equal(
-			statefile_each(file, (struct span){0}, (struct span){0}, note_length, &len),
+			statefile_each(file, (struct span){}, (struct span){}, note_length, &len),
 			0);
 		assert_int_equal(
 			len, lengths[i] < STATEFILE_VALUE_MAX ? lengths[i] : STATEFILE_VALUE_MAX);
@@ -93,7 +93,7 @@ static void a_fault_of_who_reads(void **)
 	pid_t pid = fork();
 	if (pid == 0) {
 		guard_init();
-		statefile_each(file, (struct span){0}, (struct span){0}, fault, NULL);
+		statefile_each(file, (struct span){}, (struct span){}, fault, NULL);
 		_exit(0);
 	}
 	assert_int_equal(waitpid(pid, &status, 0), pid);

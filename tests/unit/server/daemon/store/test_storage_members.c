@@ -95,7 +95,7 @@ static void a_stop_writes_them(void **)
 	/* The same list again does not rewrite the file. */
 	st = start(false);
 	has(st, "a, b and c");
-	assert_int_equal(storage_members(st, (uint8_t[4]){0}, 4), 0);
+	assert_int_equal(storage_members(st, (uint8_t[4]){}, 4), 0);
 	keep(st, "a, b and c");
 	stop(st);
 	assert_int_equal(stat(folder_path(&folder, "members"), &second), 0);

@@ -13,8 +13,8 @@ static struct figures f;
 
 static void rates_and_latency_are_those_of_the_last_samples(void **)
 {
-	uint64_t counters[STATS_COUNT] = {0};
-	struct latency_sum latency = {0};
+	uint64_t counters[STATS_COUNT] = {};
+	struct latency_sum latency = {};
 
 	memset(&f, 0, sizeof(f));
 	f.others.requests = 500;
@@ -46,7 +46,7 @@ static void rates_and_latency_are_those_of_the_last_samples(void **)
 /* Nobody sees the numbers of half a table. */
 static void a_count_without_time_takes_many_calls(void **)
 {
-	struct table *t = table_new(&(struct table_limits){0}, (uint8_t[16]){1}, 0);
+	struct table *t = table_new(&(struct table_limits){}, (uint8_t[16]){1}, 0);
 	struct record r = {.ip = ip_from_v4((uint8_t[]){192, 0, 2, 1}),
 		.version = 16,
 		.expiry_ms = clock_now_us() / 1000 + 3600000};
@@ -61,7 +61,7 @@ static void a_count_without_time_takes_many_calls(void **)
 		figures_count(&f, t, NULL, 0);
 	assert_true(calls > 100);
 	assert_int_equal(f.own.swarms.torrents, 200);
-	figures_count(&f, t, &(struct partset){0}, UINT64_MAX);
+	figures_count(&f, t, &(struct partset){}, UINT64_MAX);
 	assert_int_equal(f.own.swarms.torrents, 0);
 	table_free(t);
 }

@@ -41,7 +41,7 @@ static const struct web_route routes[] = {
 
 static struct addr addr_of(const char *text)
 {
-	struct addr a = {0};
+	struct addr a = {};
 
 	assert_int_equal(addr_parse(text, 0, &a), 0);
 	return a;
@@ -178,7 +178,7 @@ static bool is_open(const char *address)
 
 static int listen_at(const char *address, bool try, char reason[static HTTP_REASON])
 {
-	struct addr a = address ? addr_of(address) : (struct addr){0};
+	struct addr a = address ? addr_of(address) : (struct addr){};
 
 	return web_listen(web, &a, try, reason);
 }

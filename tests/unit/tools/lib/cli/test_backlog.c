@@ -15,7 +15,7 @@ static void messages_that_nobody_reads_are_limited_and_counted(void **)
 	const size_t count = BACKLOG_BYTES / 8;
 	struct console c = {.program = "dht", .out = fopen("/dev/full", "w")};
 	size_t len = 0, lines = 0, dropped = 0;
-	struct backlog b = {0};
+	struct backlog b = {};
 	int ends[2];
 	ssize_t n;
 
@@ -49,7 +49,7 @@ static void a_terminal_that_is_not_read_blocks_nothing(void **)
 	static char text[BACKLOG_BYTES / 4];
 	int master = posix_openpt(O_RDWR | O_NOCTTY);
 	struct console c = {.program = "dht", .err = stderr};
-	struct backlog b = {0};
+	struct backlog b = {};
 	size_t len = 0;
 
 	assert_int_equal(unlockpt(master), 0);

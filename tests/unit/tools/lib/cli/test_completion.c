@@ -14,13 +14,13 @@ static const char *const formats[] = {"table", "json", NULL};
 static const struct opt globals[] = {
 	{"output", 'o', OPT_CHOICE, "FORMAT", "how", 0, 0, 0, formats},
 	{"profile", 0, OPT_TEXT, "PROFILE", "which", 0, 0, 0, NULL},
-	{0},
+	{},
 };
 
 static const struct opt own[] = {
 	{"save-all", 'a', OPT_FLAG, NULL, "all", 0, 0, 0, NULL},
 	{"save", 'o', OPT_TEXT, "FILE", "where", 0, 0, 0, NULL},
-	{0},
+	{},
 };
 
 static const struct subcommand copy = {

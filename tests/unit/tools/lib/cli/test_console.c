@@ -18,7 +18,7 @@ struct heard {
 
 static void listen_to(struct heard *h, enum output output)
 {
-	*h = (struct heard){0};
+	*h = (struct heard){};
 	console_init(&h->console, "prog");
 	h->console.out = open_memstream(&h->out, &h->out_size);
 	h->console.err = open_memstream(&h->err, &h->err_size);

@@ -9,7 +9,7 @@
 /* Checks what is printed to both files. */
 static void assert_printed(const struct fault *f, bool json, const char *out, const char *err)
 {
-	char *texts[2] = {0};
+	char *texts[2] = {};
 	size_t sizes[2];
 	FILE *files[2] = {
 		open_memstream(&texts[0], &sizes[0]), open_memstream(&texts[1], &sizes[1])};
@@ -25,7 +25,7 @@ static void assert_printed(const struct fault *f, bool json, const char *out, co
 
 static void a_fault_is_a_line(void **)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	assert_int_equal(fault_set(&f, EXIT_UNREACHABLE, "unreachable", "is it running?",
 				 "%s is %s", "a", "away"),
@@ -37,7 +37,7 @@ static void a_fault_is_a_line(void **)
 
 static void a_fault_is_an_object(void **)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	fault_set(&f, EXIT_USAGE, "usage", NULL, "'%s'", "\xff\"");
 	assert_printed(&f, true,
@@ -48,7 +48,7 @@ static void a_fault_is_an_object(void **)
 
 static void the_first_fault_stays(void **)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	fault_set(&f, EXIT_USAGE, "usage", NULL, "first");
 	assert_int_equal(fault_set(&f, EXIT_FAILED, "failed", "hint", "second"), EXIT_USAGE);
@@ -58,7 +58,7 @@ static void the_first_fault_stays(void **)
 
 static void it_is_one_line_whatever_is_in_it(void **)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	fault_set(&f, EXIT_USAGE, "usage", NULL, "a\nb\033c");
 	assert_printed(&f, false, "", "dht: a?b?c\n");
@@ -66,7 +66,7 @@ static void it_is_one_line_whatever_is_in_it(void **)
 
 static void a_full_output_does_not_hide_it(void **)
 {
-	struct fault f = {0};
+	struct fault f = {};
 	FILE *full = fopen("/dev/full", "w");
 	char *text = NULL;
 	size_t size;
@@ -83,7 +83,7 @@ static void a_full_output_does_not_hide_it(void **)
 static void a_token_is_never_quoted(void **)
 {
 	static const char word[] = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYX-_";
-	struct fault f = {0};
+	struct fault f = {};
 
 	fault_set(&f, 2, "usage", NULL, "'dht1.%s', dhtc1.%s and dht1.example.org", word, word);
 	fault_hint(&f, "--x=dht1.%s", word);

@@ -26,7 +26,7 @@ static const struct opt rows[] = {
 	{"ttl", 0, OPT_SECONDS, "T", "a time", offsetof(struct values, seconds), 1, 86400, NULL},
 	{"colour", 'c', OPT_CHOICE, "C", "a colour", offsetof(struct values, choice), 0, 0,
 		colours},
-	{0},
+	{},
 };
 
 #define ARGV_MAX 16
@@ -127,7 +127,7 @@ static void texts_have_a_limit(void **)
 {
 	struct opt_texts *texts = calloc(1, sizeof(*texts));
 	const struct opt row = {.name = "texts", .kind = OPT_TEXTS};
-	struct fault f = {0};
+	struct fault f = {};
 
 	for (int i = 0; i < OPTS_TEXTS_MAX; i++)
 		assert_int_equal(opts_assign(&row, "--texts", "x", texts, &f), 0);
@@ -141,12 +141,12 @@ static void a_later_table_has_the_letter(void **)
 {
 	static const struct opt own[] = {
 		{"title", 't', OPT_TEXT, "T", "a title", offsetof(struct values, text), 0, 0, NULL},
-		{0},
+		{},
 	};
 	char *argv[] = {(char *)"test", (char *)"-t", (char *)"x", (char *)"--text=y", NULL};
-	struct values program = {0}, command = {0};
+	struct values program = {}, command = {};
 	const struct opt_set sets[] = {{rows, &program}, {own, &command}};
-	struct fault f = {0};
+	struct fault f = {};
 
 	assert_int_equal(opts_parse(sets, 2, false, 4, argv, &f), 4);
 	assert_int_equal(f.status, 0);

@@ -36,7 +36,7 @@ static size_t files(void)
 
 static void write_it(const char *name, const char *text)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	assert_int_equal(outfile_open(&out, name, &f), 0);
 	fputs(text, out.file);
@@ -46,7 +46,7 @@ static void write_it(const char *name, const char *text)
 static void a_file_is_replaced_at_its_end(void **)
 {
 	const char *path = scratch_write("replaced", "old", 0644);
-	struct fault f = {0};
+	struct fault f = {};
 	struct stat st;
 	size_t before = files();
 
@@ -65,7 +65,7 @@ static void a_file_is_replaced_at_its_end(void **)
 static void what_is_dropped_leaves_nothing(void **)
 {
 	const char *path = scratch_write("kept", "old", 0600);
-	struct fault f = {0};
+	struct fault f = {};
 	size_t before = files();
 
 	assert_int_equal(outfile_open(&out, path, &f), 0);
@@ -95,7 +95,7 @@ static void what_a_link_names_is_made(void **)
 {
 	const char *target = scratch_path("not-yet"), *first = scratch_path("first"),
 		   *second = scratch_path("second");
-	struct fault f = {0};
+	struct fault f = {};
 	struct stat st;
 
 	assert_int_equal(symlink("second", first), 0);
@@ -114,7 +114,7 @@ static void what_a_link_names_is_made(void **)
 
 static void a_full_disk_is_told(void **)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	assert_int_equal(outfile_open(&out, "/dev/full", &f), 0);
 	fputs("new", out.file);
@@ -126,7 +126,7 @@ static void a_file_that_may_not_be_so_long(void **)
 {
 	const char *path = scratch_write("short", "old", 0600);
 	struct rlimit was, limit;
-	struct fault f = {0};
+	struct fault f = {};
 	size_t before = files();
 
 	assert_int_equal(getrlimit(RLIMIT_FSIZE, &was), 0);
@@ -145,7 +145,7 @@ static void a_file_that_may_not_be_so_long(void **)
 static void rights_are_kept_where_that_is_asked_for(void **)
 {
 	const char *path = scratch_write("dressed", "old", 0640);
-	struct fault f = {0};
+	struct fault f = {};
 	struct stat st;
 
 	assert_int_equal(outfile_open(&out, path, &f), 0);
@@ -164,7 +164,7 @@ static void rights_are_kept_where_that_is_asked_for(void **)
 
 static void what_cannot_be_opened_is_told(void **)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	assert_int_equal(outfile_open(&out, "/nowhere/at/all", &f), EXIT_FAILED);
 	assert_string_equal(f.message, "cannot write /nowhere/at/all: No such file or directory");

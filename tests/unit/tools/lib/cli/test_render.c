@@ -26,7 +26,7 @@ static const struct column columns[] = {
 	{.key = "ttl", .only = OUTPUT_PLAIN},
 	{.key = "good", .title = "GOOD"},
 	{.key = "hash", .title = "NONE", .value = nothing},
-	{0},
+	{},
 };
 
 static json_t *row(const char *hash, int port, int ttl)
@@ -50,7 +50,7 @@ static int show_sheet(struct console *c)
 {
 	static const struct column lines[] = {{.key = "health", .title = "state"},
 		{.key = "left", .title = "time", .value = cell_duration}, {.key = "reasons"},
-		{.key = "missing"}, {.key = "null"}, {0}};
+		{.key = "missing"}, {.key = "null"}, {}};
 
 	return render_sheet(c, lines,
 		json_pack("{s:[s, s], s:s, s:n, s:i, s:i}", "reasons", "disk", "clock", "health",
@@ -60,7 +60,7 @@ static int show_sheet(struct console *c)
 
 static int show_events(struct console *c)
 {
-	static const struct column event[] = {{.key = "what"}, {.key = "port"}, {0}};
+	static const struct column event[] = {{.key = "what"}, {.key = "port"}, {}};
 
 	assert_int_equal(
 		render_event(c, event, json_pack("{s:s, s:i}", "what", "came", "port", -7)), 0);
@@ -174,7 +174,7 @@ static void a_terminal_has_colours(void **)
 
 static int show_bytes(struct console *c)
 {
-	static const struct column name[] = {{.key = "name", .is_local_path = true}, {0}};
+	static const struct column name[] = {{.key = "name", .is_local_path = true}, {}};
 
 	return render_event(
 		c, name, json_pack("{s:o}", "name", render_text(c, "a\xff\xc3\xa9\n\033")));
@@ -189,7 +189,7 @@ static void names_may_have_any_bytes(void **)
 
 static int show_foreign_text(struct console *c)
 {
-	static const struct column why[] = {{.key = "why"}, {0}};
+	static const struct column why[] = {{.key = "why"}, {}};
 
 	return render_event(c, why, json_pack("{s:s}", "why", "a\033[2J\b\t\xc2\x9b\xc3\xa9"));
 }

@@ -9,7 +9,7 @@
 
 static void assert_secret(const char *content, const char *expected)
 {
-	struct fault f = {0};
+	struct fault f = {};
 	char secret[16];
 
 	assert_int_equal(secret_file(scratch_write("secret", content, 0600), NULL, secret,
@@ -20,7 +20,7 @@ static void assert_secret(const char *content, const char *expected)
 
 static void assert_refused(const char *path, int status, const char *code)
 {
-	struct fault f = {0};
+	struct fault f = {};
 	char secret[16];
 
 	assert_int_equal(secret_file(path, NULL, secret, sizeof(secret), &f), status);
@@ -49,7 +49,7 @@ static void a_zero_byte_does_not_end_it(void **)
 static void a_file_for_others_is_refused(void **)
 {
 	static const mode_t bad[] = {0604, 0602, 0620, 0666}, good[] = {0600, 0400, 0640};
-	struct fault f = {0};
+	struct fault f = {};
 	char secret[16];
 
 	for (size_t i = 0; i < COUNT(bad); i++)
@@ -64,12 +64,12 @@ static void a_file_for_others_is_refused(void **)
 /* The advice to change the mode is for files, not for devices. */
 static void only_a_file_is_to_be_closed_to_others(void **)
 {
-	struct fault f = {0};
+	struct fault f = {};
 	char secret[16];
 
 	secret_file(scratch_write("secret", "x", 0604), NULL, secret, sizeof(secret), &f);
 	assert_non_null(strstr(f.hint, "chmod"));
-	f = (struct fault){0};
+	f = (struct fault){};
 	assert_int_equal(
 		secret_file("/dev/null", NULL, secret, sizeof(secret), &f), EXIT_NOT_PERMITTED);
 	assert_string_equal(f.hint, "give a file that only you can read");
@@ -87,7 +87,7 @@ static void what_is_no_secret_is_refused(void **)
 
 static void assert_entry(const char *content, const char *expected)
 {
-	struct fault f = {0};
+	struct fault f = {};
 	char secret[16];
 
 	assert_int_equal(
@@ -98,7 +98,7 @@ static void assert_entry(const char *content, const char *expected)
 
 static void the_first_line_behind_comments(void **)
 {
-	struct fault f = {0};
+	struct fault f = {};
 	char secret[16];
 
 	assert_entry("geheim", "geheim");
@@ -109,7 +109,7 @@ static void the_first_line_behind_comments(void **)
 		EXIT_FAILED);
 	assert_string_equal(f.code, "emptySecret");
 	assert_non_null(strstr(f.message, "is empty, or has nothing but comments"));
-	f = (struct fault){0};
+	f = (struct fault){};
 	assert_int_equal(
 		secret_entry(scratch_write("secret", "x", 0644), secret, sizeof(secret), &f),
 		EXIT_NOT_PERMITTED);
@@ -131,14 +131,14 @@ static int read_input(const char *content, char secret[static 16], struct fault 
 
 static void standard_input_has_no_mode(void **)
 {
-	struct fault f = {0};
+	struct fault f = {};
 	char secret[16];
 
 	assert_int_equal(read_input("pass word\nmore\n", secret, &f), 0);
 	assert_string_equal(secret, "pass word");
 	assert_int_equal(read_input("", secret, &f), EXIT_FAILED);
 	assert_string_equal(f.code, "emptySecret");
-	f = (struct fault){0};
+	f = (struct fault){};
 	assert_int_equal(read_input("1234567890123456", secret, &f), EXIT_FAILED);
 	assert_string_equal(f.code, "system");
 }

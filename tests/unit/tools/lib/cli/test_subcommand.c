@@ -20,17 +20,17 @@ struct get_args {
 static const struct opt globals[] = {
 	{"server", 'S', OPT_TEXT, "S", "a server", offsetof(struct globals, server), 0, 0, NULL},
 	{"help", 'h', OPT_FLAG, NULL, "help", offsetof(struct globals, help), 0, 0, NULL},
-	{0},
+	{},
 };
 
 static const struct opt common[] = {
 	{"first", 0, OPT_NUMBER, "N", "the first", offsetof(struct get_args, first), 0, 9, NULL},
-	{0},
+	{},
 };
 
 static const struct opt own[] = {
 	{"second", 0, OPT_NUMBER, "N", "the second", offsetof(struct get_args, second), 0, 9, NULL},
-	{0},
+	{},
 };
 
 static const struct get_args defaults = {.first = 1, .second = 2};
@@ -222,8 +222,8 @@ static void groups_stand_side_by_side(void **)
 		.name = "brief", .summary = "long", .brief = "short"};
 	static const struct subcommand *const all[] = {&get, &ping, &other, &brief, NULL};
 	static const struct command_group groups[] = {
-		{"A", &get}, {"B", &other}, {"C", &brief}, {0}};
-	static const struct opt none[] = {{0}};
+		{"A", &get}, {"B", &other}, {"C", &brief}, {}};
+	static const struct opt none[] = {{}};
 	const struct program many = {.name = "prog",
 		.summary = "Does things.",
 		.options = none,

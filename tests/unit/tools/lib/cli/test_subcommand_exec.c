@@ -13,7 +13,7 @@ static void a_missing_program_is_named(void **)
 {
 	const struct subcommand c = {.name = "fetch", .program = "dht-no-such-program"};
 	char *argv[] = {(char *)"dht", (char *)"fetch", NULL};
-	struct fault f = {0};
+	struct fault f = {};
 
 	assert_int_equal(subcommand_exec(&c, argv, &f), EXIT_FAILED);
 	assert_string_equal(f.message, "dht fetch comes with the package dht-no-such-program");
@@ -24,7 +24,7 @@ static void the_program_gets_all_arguments(void **)
 {
 	const struct subcommand c = {.name = "x", .program = program_invocation_short_name};
 	char *argv[] = {(char *)"dht", (char *)"end", (char *)"x", NULL};
-	struct fault f = {0};
+	struct fault f = {};
 	int status = 0;
 
 	SKIP_IF_EMULATED("a program cannot start another one of its architecture");

@@ -60,7 +60,7 @@ static inline void rig_begin_all(
 		.threads = 1, /* at the test's priority */
 	};
 
-	*r = (struct rig){0};
+	*r = (struct rig){};
 	directory_open(&r->dht);
 	assert_int_equal(folders_new(&r->folders, &conf), 0);
 }

@@ -71,7 +71,7 @@ static void drop(struct rig *r, struct entry *file)
 
 static void what_no_file_has_is_withdrawn(void **)
 {
-	struct entry one = {0}, other = {0};
+	struct entry one = {}, other = {};
 	struct rig r;
 
 	begin(&r);
@@ -91,7 +91,7 @@ static void what_no_file_has_is_withdrawn(void **)
 
 static void a_hash_waits_for_others(void **)
 {
-	struct entry file = {0};
+	struct entry file = {};
 	struct rig r;
 
 	begin(&r);
@@ -112,7 +112,7 @@ static void a_hash_waits_for_others(void **)
 
 static void a_few_hashes_go_at_once_if_no_more_are_expected(void **)
 {
-	struct entry files[12] = {0};
+	struct entry files[12] = {};
 	struct rig r;
 
 	begin(&r);
@@ -129,7 +129,7 @@ static void a_few_hashes_go_at_once_if_no_more_are_expected(void **)
 
 static void a_hash_is_remembered_until_it_is_withdrawn(void **)
 {
-	struct entry file = {0};
+	struct entry file = {};
 	struct rig r;
 
 	begin(&r);
@@ -153,7 +153,7 @@ static void a_hash_is_remembered_until_it_is_withdrawn(void **)
 
 static void what_is_refused_is_not_there(void **)
 {
-	struct entry file = {0};
+	struct entry file = {};
 	struct rig r;
 
 	begin(&r);
@@ -172,7 +172,7 @@ static void what_is_refused_is_not_there(void **)
 
 static void all_are_withdrawn_at_the_end(void **)
 {
-	struct entry one = {0}, late = {0};
+	struct entry one = {}, late = {};
 	struct rig r;
 
 	begin(&r);

@@ -43,7 +43,7 @@ static void a_hash_keeps_its_index(void **)
 static void a_hash_has_several_files(void **)
 {
 	struct contents c;
-	struct entry a = {0}, b = {0};
+	struct entry a = {}, b = {};
 
 	assert_true(contents_init(&c));
 	uint32_t i = contents_add(&c, hash(1));
@@ -62,7 +62,7 @@ static void a_hash_has_several_files(void **)
 static void one_of_many_equal_files_is_unlinked_at_once(void **)
 {
 	struct contents c;
-	struct entry files[5] = {0}, *last = &files[4];
+	struct entry files[5] = {}, *last = &files[4];
 
 	assert_true(contents_init(&c));
 	uint32_t i = contents_add(&c, hash(1));

@@ -19,7 +19,7 @@ static int make_files(void **state)
 /* Makes d/claimed, which is believed to have "claim" until it is read. */
 static struct stat begin_with_claim(struct rig *r, long mtime_ns)
 {
-	const struct timespec times[] = {{0}, {1000, mtime_ns}};
+	const struct timespec times[] = {{}, {1000, mtime_ns}};
 
 	uint8_t sha256[32];
 	struct stat st;

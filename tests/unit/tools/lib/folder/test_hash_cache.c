@@ -188,7 +188,7 @@ static void known_files_on_cloned_disks_are_told_apart(void **)
 
 static void an_expired_record_stays_while_the_owner_may_need_it(void **)
 {
-	uint64_t record[7] = {0}; /* of the year 1970; the checksum is last */
+	uint64_t record[7] = {}; /* of the year 1970; the checksum is last */
 	FILE *file = fopen(scratch_path("expired"), "w");
 	struct hash_cache cache;
 

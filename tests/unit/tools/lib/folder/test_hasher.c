@@ -106,7 +106,7 @@ static bool is_hung(void *arg, const void *file, unsigned)
 /* Gives a file only to a thread that has nothing to resume. */
 static bool next_if_idle(void *arg, const struct hash_query *query, struct hash_job *job)
 {
-	return query->below[0] == UINT64_MAX && next(arg, &(struct hash_query){0}, job);
+	return query->below[0] == UINT64_MAX && next(arg, &(struct hash_query){}, job);
 }
 
 static void a_file_on_a_hung_mount_stays_paused(void **)

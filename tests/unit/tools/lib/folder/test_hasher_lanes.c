@@ -255,7 +255,7 @@ static void add_files(size_t count, uint64_t size)
 /* Takes the path with the most lanes. */
 static int begin(void **)
 {
-	bed = (struct bed){0};
+	bed = (struct bed){};
 	(void)(sha256_use(SHA256_BY_AVX2) || sha256_use(SHA256_BY_SHA));
 	return 0;
 }
@@ -309,7 +309,7 @@ static void each_path_agrees_with_nettle_whatever_happens_in_other_lanes(void **
 	for (enum sha256_path path = 0; path < SHA256_PATHS; path++) {
 		if (!sha256_use(path))
 			continue;
-		bed = (struct bed){0};
+		bed = (struct bed){};
 		while (bed.count < FILES_MAX) {
 			uint64_t size = some_size();
 			struct file *f = add_file(size, bytes + rng_below(&rng, MIB / 2));

@@ -25,7 +25,7 @@ static void names_are_written_and_read(void **)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		enum part_kind kind = cases[i].kind;
 		size_t len = strlen(cases[i].path), number = cases[i].number;
-		uint8_t found[32] = {0};
+		uint8_t found[32] = {};
 
 		assert_false(part_name_format(path, len, "a.b/c", kind, sha256, number));
 		assert_true(part_name_format(path, len + 1, "a.b/c", kind, sha256, number));

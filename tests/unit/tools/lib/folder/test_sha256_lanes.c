@@ -76,7 +76,7 @@ static void check_equal_lengths(void)
 {
 	size_t count = 1 + rng_below(&rng, (uint32_t)sha256_lanes_count()), len = some_blocks();
 	struct sha256_ctx ours[SHA256_LANES_MAX], nettles[SHA256_LANES_MAX];
-	const uint8_t *data[SHA256_LANES_MAX] = {0};
+	const uint8_t *data[SHA256_LANES_MAX] = {};
 
 	for (size_t i = 0; i < SHA256_LANES_MAX; i++)
 		ours[i] = nettles[i] = some_state();
@@ -92,7 +92,7 @@ static void check_equal_lengths(void)
 static void check_any_lengths(void)
 {
 	struct sha256_ctx nettles[3 * SHA256_LANES_MAX], ours;
-	struct sha256_lanes lanes = {0};
+	struct sha256_lanes lanes = {};
 
 	for (size_t begun = 0, ended = 0; ended < COUNT(nettles);) {
 		bool may_begin = begun < COUNT(nettles) && lanes.busy < sha256_lanes_count();

@@ -43,8 +43,8 @@ static void each_form_gives_its_name(void **)
 		{"# folder x\n# file 1\n" HEX "  ..a", "..a"}};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct sums s = {0};
-		struct fault f = {0};
+		struct sums s = {};
+		struct fault f = {};
 		read_text(&s, cases[i][0], &f);
 		assert_string_equal(f.message, "");
 		assert_int_equal(s.count, 1);
@@ -80,8 +80,8 @@ static void flaws_are_named(void **)
 		{"# dht index 1\n" HEX "  a", "within a line"}};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct sums s = {0};
-		struct fault f = {0};
+		struct sums s = {};
+		struct fault f = {};
 		assert_int_equal(read_text(&s, cases[i][0], &f), 2);
 		assert_non_null(strstr(f.message, cases[i][1]));
 		sums_free(&s);
@@ -96,8 +96,8 @@ static void a_column_counts_only_if_all_lines_have_it(void **)
 		{"# dht index 1\n" HEX "   a\n" HEX "   b\n", " a", " b"}};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct sums s = {0};
-		assert_int_equal(read_text(&s, cases[i][0], &(struct fault){0}), 0);
+		struct sums s = {};
+		assert_int_equal(read_text(&s, cases[i][0], &(struct fault){}), 0);
 		assert_string_equal(s.entries[0].name, cases[i][1]);
 		assert_string_equal(s.entries[1].name, cases[i][2]);
 		sums_free(&s);
@@ -106,12 +106,12 @@ static void a_column_counts_only_if_all_lines_have_it(void **)
 
 static void a_signed_index_keeps_its_links_and_what_is_private(void **)
 {
-	struct sums s = {0};
+	struct sums s = {};
 
 	assert_int_equal(read_text(&s,
 				 SIGNED "# dht index 1\n# private to group\n# folder a\n# private\n"
 					"# file 0\n" HEX "  a/b\n# link c -> a\n" SIGNATURE,
-				 &(struct fault){0}),
+				 &(struct fault){}),
 		0);
 	assert_true(s.is_signed && s.is_index && s.count == 3);
 	assert_int_equal(sums_find(&s, "a")->access, SUMS_GROUP);

@@ -33,7 +33,7 @@ static void errors_become_an_exit_status(void **)
 	};
 
 	for (size_t i = 0; i < COUNT(cases); i++) {
-		struct session s = {0};
+		struct session s = {};
 
 		assert_int_equal(connect_fault(&s, cases[i].error), cases[i].exit);
 		assert_true(s.console.fault.message[0] != '\0');
@@ -81,10 +81,10 @@ static void all_of_several_are_named(void **)
 
 	connect_fault(&s, DHT_ERR_TIMEOUT);
 	assert_string_equal(s.console.fault.message, "none of a, b answers");
-	s.console.fault = (struct fault){0};
+	s.console.fault = (struct fault){};
 	connect_fault(&s, DHT_ERR_RESOLVE);
 	assert_string_equal(s.console.fault.message, "none of a, b has an address");
-	s.console.fault = (struct fault){0};
+	s.console.fault = (struct fault){};
 	connect_silence(&s, 2000);
 	assert_string_equal(s.console.fault.message, "none of a, b answered within 2.00 s");
 	s = (struct session){.settings.server = memset(many, ',', sizeof(many))};
@@ -111,7 +111,7 @@ static void options_come_from_settings(void **)
 
 static void a_key_is_read(void **)
 {
-	struct session s = {0};
+	struct session s = {};
 	struct dht_options options;
 	struct named_key key;
 
@@ -130,7 +130,7 @@ static void what_is_no_key_is_refused(void **)
 	struct named_key key;
 
 	for (size_t i = 0; i < COUNT(bad); i++) {
-		struct session s = {0};
+		struct session s = {};
 
 		s.settings.key_file = scratch_write("key", bad[i], 0600);
 		assert_int_equal(connect_options(&s, &key, &options), EXIT_BAD_CONFIG);
@@ -148,7 +148,7 @@ static void a_name_has_64_bytes_at_most(void **)
 	memset(name, 'n', sizeof(name) - 1);
 	name[sizeof(name) - 1] = '\0';
 	for (int cut = 0; cut < 2; cut++) {
-		struct session s = {0};
+		struct session s = {};
 		snprintf(line, sizeof(line), "%s " KEY "\n", name + cut);
 		s.settings.key_file = scratch_write("key", line, 0600);
 		assert_int_equal(
@@ -159,7 +159,7 @@ static void a_name_has_64_bytes_at_most(void **)
 
 static void an_exposed_key_is_refused(void **)
 {
-	struct session s = {0};
+	struct session s = {};
 	struct dht_options options;
 	struct named_key key;
 

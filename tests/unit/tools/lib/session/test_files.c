@@ -38,8 +38,8 @@ static void assert_abc(const struct file *item, const char *name)
 
 static void regular_files_are_walked_in_order(void **)
 {
-	struct files files = {0};
-	struct fault f = {0};
+	struct files files = {};
+	struct fault f = {};
 
 	assert_int_equal(files_walk(&files, scratch_path("d"), &f), 0);
 	files_hash(&files, NULL, NULL);
@@ -52,8 +52,8 @@ static void regular_files_are_walked_in_order(void **)
 
 static void a_named_file_may_be_a_link(void **)
 {
-	struct files files = {0};
-	struct fault f = {0};
+	struct files files = {};
+	struct fault f = {};
 
 	assert_int_equal(files_add(&files, scratch_path("d/link"), &f), 0);
 	files_hash(&files, NULL, NULL);
@@ -63,8 +63,8 @@ static void a_named_file_may_be_a_link(void **)
 
 static void what_cannot_be_read_keeps_its_error(void **)
 {
-	struct files files = {0};
-	struct fault f = {0};
+	struct files files = {};
+	struct fault f = {};
 
 	assert_int_equal(files_add(&files, scratch_path("missing"), &f), 0);
 	assert_int_equal(files_add(&files, scratch_path("d"), &f), 0);
@@ -86,8 +86,8 @@ static void what_cannot_be_read_keeps_its_error(void **)
 /* A regular file has become a pipe or a link since the walk found it. */
 static void a_walk_does_not_hang_or_stray(void **)
 {
-	struct files files = {0};
-	struct fault f = {0};
+	struct files files = {};
+	struct fault f = {};
 
 	assert_int_equal(files_add(&files, scratch_path("d/link"), &f), 0);
 	assert_int_equal(files_add(&files, scratch_path("d/fifo"), &f), 0);
@@ -108,8 +108,8 @@ static void note_progress(void *arg, uint64_t done, uint64_t total)
 
 static void standard_input_is_read_to_its_end_before_it_is_read_again(void **)
 {
-	struct files files = {0};
-	struct fault f = {0};
+	struct files files = {};
+	struct fault f = {};
 
 	assert_int_equal(truncate(scratch_write("input", "", 0600), 1 << 20), 0);
 	int before = dup(STDIN_FILENO), fd = open(scratch_path("input"), O_RDONLY | O_CLOEXEC);
@@ -129,8 +129,8 @@ static void standard_input_is_read_to_its_end_before_it_is_read_again(void **)
 static void many_files_are_all_hashed(void **)
 {
 	const char *path = scratch_path("d/b");
-	struct files files = {0};
-	struct fault f = {0};
+	struct files files = {};
+	struct fault f = {};
 	uint64_t last = 0;
 
 	for (int i = 0; i < 1000; i++)
@@ -144,8 +144,8 @@ static void many_files_are_all_hashed(void **)
 
 static unsigned threads_for(size_t count, off_t size, unsigned cpus)
 {
-	struct files files = {0};
-	struct fault f = {0};
+	struct files files = {};
+	struct fault f = {};
 
 	assert_int_equal(truncate(scratch_write("sized", "", 0600), size), 0);
 	while (files.count < count)
@@ -168,8 +168,8 @@ static void threads_go_by_bytes(void **)
 
 static void each_pipe_gets_a_thread_unless_it_is_named_twice(void **)
 {
-	struct files files = {0};
-	struct fault f = {0};
+	struct files files = {};
+	struct fault f = {};
 
 	for (char name[] = "pipe1"; files.count < 3; name[4]++) {
 		assert_int_equal(mkfifo(scratch_path(name), 0600), 0);

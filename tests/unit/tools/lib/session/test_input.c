@@ -32,7 +32,7 @@ static int collect_lines(const char *lines, struct input *in, struct fault *f)
 	FILE *file = file_with(lines);
 	int status;
 
-	*f = (struct fault){0};
+	*f = (struct fault){};
 	status = input_collect(in, &args, 0, NULL, fileno(file), f);
 	fclose(file);
 	return status;
@@ -44,7 +44,7 @@ static void all_sources_come_together(void **)
 	char *operands[] = {(char *)"01", (char *)"sha256:" ABC};
 	struct input_args args = {.from_stdin = true};
 	FILE *file = file_with(lines);
-	struct fault f = {0};
+	struct fault f = {};
 	struct input in;
 
 	args.files.items[args.files.count++] = scratch_write("abc", "abc", 0600);
@@ -65,8 +65,8 @@ static void all_sources_come_together(void **)
 
 static void no_source_is_a_usage_fault(void **)
 {
-	const struct input_args args = {0};
-	struct fault f = {0};
+	const struct input_args args = {};
+	struct fault f = {};
 	struct input in;
 
 	assert_int_equal(input_collect(&in, &args, 0, NULL, STDIN_FILENO, &f), EXIT_USAGE);
@@ -75,9 +75,9 @@ static void no_source_is_a_usage_fault(void **)
 
 static void what_is_no_hash_is_named(void **)
 {
-	const struct input_args args = {0};
+	const struct input_args args = {};
 	char *operands[] = {(char *)"00", (char *)"xyz"};
-	struct fault f = {0};
+	struct fault f = {};
 	struct input in;
 
 	assert_int_equal(input_collect(&in, &args, 2, operands, STDIN_FILENO, &f), EXIT_USAGE);
@@ -85,11 +85,11 @@ static void what_is_no_hash_is_named(void **)
 	assert_null(strstr(f.hint, "file"));
 	input_free(&in);
 	operands[1] = (char *)"/dev/null";
-	f = (struct fault){0};
+	f = (struct fault){};
 	assert_int_equal(input_collect(&in, &args, 2, operands, STDIN_FILENO, &f), EXIT_USAGE);
 	assert_string_equal(f.hint, "it is a file: --file takes its hash");
 	input_free(&in);
-	f = (struct fault){0};
+	f = (struct fault){};
 	assert_int_equal(collect_lines("00\n\nxyz\n", &in, &f), EXIT_USAGE);
 	assert_string_equal(f.message, "standard input, line 3: 'xyz' is not a hash");
 	input_free(&in);
@@ -129,7 +129,7 @@ static void batches_grow_on_request_up_to_a_limit(void **)
 	static const size_t sizes[] = {INPUT_BATCH, INPUT_BATCH, INPUT_BATCH_MAX, 1};
 	const struct input_args args = {.from_stdin = true};
 	FILE *file = tmpfile();
-	struct fault f = {0};
+	struct fault f = {};
 	struct input in;
 
 	for (size_t i = 0; i < 2 * INPUT_BATCH + INPUT_BATCH_MAX + 1; i++)
@@ -168,20 +168,20 @@ static void many_lines_are_read(void **)
 
 static void unreadable_files_make_it_partial(void **)
 {
-	struct input_args args = {0};
-	struct fault f = {0};
+	struct input_args args = {};
+	struct fault f = {};
 	struct input in;
 
 	args.files.items[args.files.count++] = scratch_path("missing");
 	assert_int_equal(input_collect(&in, &args, 0, NULL, STDIN_FILENO, &f), EXIT_FAILED);
 	assert_non_null(strstr(f.message, "/missing cannot be read: "));
 	input_free(&in);
-	f = (struct fault){0};
+	f = (struct fault){};
 	args.files.items[args.files.count++] = scratch_path("missing");
 	assert_int_equal(input_collect(&in, &args, 0, NULL, STDIN_FILENO, &f), EXIT_FAILED);
 	assert_string_equal(f.message, "no file could be read");
 	input_free(&in);
-	f = (struct fault){0};
+	f = (struct fault){};
 	args.files.items[args.files.count++] = scratch_write("abc", "abc", 0600);
 	assert_int_equal(input_collect(&in, &args, 0, NULL, STDIN_FILENO, &f), 0);
 	assert_int_equal(in.count, 1);
@@ -199,7 +199,7 @@ static void unreadable_files_do_not_stop_other_hashes(void **)
 	for (int from_stdin = 0; from_stdin < 2; from_stdin++) {
 		struct input_args args = {.from_stdin = from_stdin};
 		FILE *file = file_with(lines);
-		struct fault f = {0};
+		struct fault f = {};
 		struct input in;
 
 		args.files.items[args.files.count++] = scratch_path("missing");
@@ -218,16 +218,16 @@ static void an_empty_source_is_named(void **)
 	const struct input_args lines = {.from_stdin = true},
 				folder = {.dirs = {.items = {"d"}, .count = 1}},
 				folders = {.dirs = {.items = {"d", "e"}, .count = 2}};
-	const struct input none = {0}, some = {.count = 1};
-	struct fault f = {0};
+	const struct input none = {}, some = {.count = 1};
+	struct fault f = {};
 
 	assert_int_equal(input_some(&some, &lines, &f), 0);
 	assert_int_equal(input_some(&none, &lines, &f), EXIT_NOT_FOUND);
 	assert_string_equal(f.message, "there is no hash on standard input");
-	f = (struct fault){0};
+	f = (struct fault){};
 	assert_int_equal(input_some(&none, &folder, &f), EXIT_NOT_FOUND);
 	assert_string_equal(f.message, "there is no file in d");
-	f = (struct fault){0};
+	f = (struct fault){};
 	assert_int_equal(input_some(&none, &folders, &f), EXIT_NOT_FOUND);
 	assert_string_equal(f.message, "there is no file in any of the 2 folders");
 }

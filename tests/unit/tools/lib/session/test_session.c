@@ -54,7 +54,7 @@ static void the_output_is_settled(void **)
 	assert_int_equal(s.settings.output, OUTPUT_TABLE);
 	assert_false(console_json(&s.console));
 	profile_free(&s.profile);
-	s = (struct session){0};
+	s = (struct session){};
 	assert_int_equal(session_prepare(&s), 0);
 	assert_true(console_json(&s.console));
 	profile_free(&s.profile);

@@ -13,7 +13,7 @@ static ino_t inode_of(const char *name)
 
 static void change(struct undo *u, const char *name, bool stays)
 {
-	struct fault f = {0};
+	struct fault f = {};
 
 	assert_int_equal(undo_remember(u, scratch_path(name), stays, &f), 0);
 	assert_int_equal(rename(scratch_write("new", "new", 0600), scratch_path(name)), 0);
@@ -21,8 +21,8 @@ static void change(struct undo *u, const char *name, bool stays)
 
 static void the_same_files_come_back(void **)
 {
-	struct fault f = {0};
-	struct undo u = {0};
+	struct fault f = {};
+	struct undo u = {};
 
 	scratch_write("a", "a", 0640);
 	scratch_write("same", "same", 0640);
@@ -43,7 +43,7 @@ static void the_same_files_come_back(void **)
 
 static void an_old_file_stays_if_wanted_and_replaces_none(void **)
 {
-	struct undo u = {0};
+	struct undo u = {};
 
 	scratch_write("c", "c", 0640);
 	scratch_write("c.old", "older", 0640);
