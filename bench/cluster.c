@@ -14,6 +14,7 @@
  */
 #include <getopt.h>
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -135,7 +136,7 @@ static void print_table(const struct scale *all, size_t count)
 	printf("\n| --- |");
 	for (size_t i = 0; i < count; i++)
 		printf(" --- |");
-	for (size_t line = 0; line < sizeof(lines) / sizeof(lines[0]); line++) {
+	for (size_t line = 0; line < countof(lines); line++) {
 		printf("\n| %s |", lines[line].text);
 		for (size_t i = 0; i < count; i++) {
 			printf(" ");

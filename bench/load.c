@@ -19,6 +19,7 @@
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -202,7 +203,7 @@ static bool flow_open(struct flow *f, const char *ip)
 
 static bool load_init(struct load *l, int argc, char **argv)
 {
-	for (size_t i = 0; i < sizeof(modes) / sizeof(modes[0]); i++)
+	for (size_t i = 0; i < countof(modes); i++)
 		if (strcmp(argv[1], modes[i].name) == 0)
 			l->mode = &modes[i];
 	l->each = (unsigned)atoi(argv[2]);

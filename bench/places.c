@@ -7,6 +7,7 @@
  *     places ROW NUMBER   prints the joins and verdicts of one run; rows count from 1
  */
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 
 #include "../tests/unit/share/line/fleet.h"
@@ -64,7 +65,7 @@ static const struct row {
 	{FLEET_WIDE_RACKS, 90, FLEET_LATE, 1},
 };
 
-#define ROWS (sizeof(rows) / sizeof(rows[0]))
+#define ROWS countof(rows)
 
 static struct fleet_result play(const struct row *row, unsigned number, FILE *trace)
 {

@@ -2,6 +2,7 @@
 #include "scale.h"
 
 #include <malloc.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -443,7 +444,7 @@ void scale_measure(const struct scale_conf *conf, uint32_t servers, struct scale
 	b->out = out;
 	b->started = seconds();
 	world_init(&b->world, conf->seed, servers);
-	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+	for (size_t i = 0; i < countof(steps); i++) {
 		steps[i].measure(b);
 		say(b, steps[i].text);
 	}

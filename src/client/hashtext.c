@@ -9,18 +9,17 @@
  *     magnet:?xt=urn:btih:…&xt=…     a link, with one hash for each kind of swarm
  */
 #include <sodium.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/hex.h"
 #include "client/dht.h"
 
-#define TOPIC_MAX     192 /* longer than any hash in a magnet link's xt= */
-#define NIX_BARE_LEN  52  /* a SHA-256 in Nix's base32, accepted without prefix */
-#define SHA1_LEN      20
-#define SHA256_LEN    32
-#define COUNT(things) (sizeof(things) / sizeof((things)[0]))
-
+#define TOPIC_MAX    192 /* longer than any hash in a magnet link's xt= */
+#define NIX_BARE_LEN 52  /* a SHA-256 in Nix's base32, accepted without prefix */
+#define SHA1_LEN     20
+#define SHA256_LEN   32
 struct function {
 	const char *name;
 	uint8_t len;
@@ -109,7 +108,7 @@ static bool read_base64(const char *text, size_t len, uint8_t *out, size_t size)
 		sodium_base64_VARIANT_ORIGINAL_NO_PADDING, sodium_base64_VARIANT_URLSAFE,
 		sodium_base64_VARIANT_URLSAFE_NO_PADDING};
 
-	for (size_t i = 0; i < COUNT(variants); i++) {
+	for (size_t i = 0; i < countof(variants); i++) {
 		size_t found = 0;
 		if (sodium_base642bin(out, size, text, len, NULL, &found, NULL, variants[i]) == 0 &&
 			found == size)
@@ -145,7 +144,7 @@ static int read_as(
 static int parse_named(const char *text, const char *separators, const char *end, enum base32 kind,
 	struct dht_hash *out)
 {
-	for (size_t i = 0; i < COUNT(functions); i++) {
+	for (size_t i = 0; i < countof(functions); i++) {
 		size_t len = strlen(functions[i].name);
 		if (strncasecmp(text, functions[i].name, len) != 0 || !text[len] ||
 			!strchr(separators, text[len]))
@@ -289,7 +288,7 @@ static int parse_one(const char *text, struct dht_hash *out)
 {
 	const char *digest = strrchr(text, '@');
 
-	if (parse_bare(text, out) == 0 || parse_forms(0, COUNT(forms), text, out) == 0)
+	if (parse_bare(text, out) == 0 || parse_forms(0, countof(forms), text, out) == 0)
 		return 0;
 	/* Subresource Integrity (SRI) allows options after a question mark. */
 	if (parse_named(text, ":-=", "?", BASE32_NIX, out) == 0)
@@ -308,7 +307,7 @@ int dht_hash_parse_all(const char *text, struct dht_hash *out, size_t n)
 	if (strncasecmp(text, "magnet:", 7) == 0) {
 		add_topics(text + 7, 0, SWARMS, &f);
 		if (f.count == 0)
-			add_topics(text + 7, SWARMS, COUNT(forms), &f);
+			add_topics(text + 7, SWARMS, countof(forms), &f);
 	} else if (parse_one(text, &h) == 0) {
 		add_hash(&f, &h);
 	}

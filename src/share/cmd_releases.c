@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dht releases: lists the last releases of a channel, from their signed records. */
+#include <stdcountof.h>
 #include <time.h>
 
 #include "base/exitcode.h"
@@ -90,7 +91,7 @@ static int show_releases(struct session *s, struct history_fetch *fetch)
 	if (fetch->history.count == 0)
 		return fault_set(&c->fault, EXIT_NOT_FOUND, "nobody", NULL,
 			"nobody has a release of %s", fetch->channel->text);
-	struct column shown[sizeof(columns) / sizeof(columns[0])] = {};
+	struct column shown[countof(columns)] = {};
 	for (size_t i = 0; columns[i].key; i++)
 		if (strcmp(columns[i].key, "label") != 0 || has_labels(&fetch->history))
 			shown[i] = columns[i];

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/progress_table.h"
 
+#include <stdcountof.h>
 #include <sys/ioctl.h>
 #include <time.h>
 #include <unistd.h>
@@ -208,7 +209,7 @@ int progress_table_show(
 {
 	struct console *c = t->console;
 	size_t most = t->is_live && goes_on ? rows_that_fit(found, t->notes) : found->count;
-	struct column shown[sizeof(columns) / sizeof(columns[0])] = {};
+	struct column shown[countof(columns)] = {};
 	json_t *list = json_array();
 
 	for (size_t i = 0, count = 0; columns[i].key; i++)

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -102,7 +103,7 @@ static const struct setting settings[] = {
 			"is disconnected."},
 };
 
-#define COUNT (sizeof(settings) / sizeof(settings[0]))
+#define COUNT countof(settings)
 static_assert(COUNT <= SETTINGS_MAX, "SETTINGS_MAX is too small");
 
 static const char head[] =

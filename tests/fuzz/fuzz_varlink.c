@@ -2,6 +2,7 @@
 /* Fuzz target: any bytes as one message to the control socket, from a caller who may only read.
  * Each valid call must get an answer that follows the protocol. */
 #include <assert.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,7 +36,7 @@ static struct control_interface noted_interface(void)
 {
 	struct control_interface interface = daemon_interface;
 
-	assert(interface.method_count <= sizeof(methods) / sizeof(methods[0]));
+	assert(interface.method_count <= countof(methods));
 	for (size_t i = 0; i < interface.method_count; i++) {
 		methods[i] = interface.methods[i];
 		if (methods[i].access != CONTROL_READ)

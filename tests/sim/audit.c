@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "audit.h"
 
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -63,8 +64,8 @@ static bool is_held(struct sim *s, const struct node *n)
 {
 	struct audit *a = s->audit;
 	struct now now = node_now(s, n);
-	size_t count = members_list(cluster_members(n->cluster), &now, a->members,
-		sizeof(a->members) / sizeof(a->members[0]));
+	size_t count = members_list(
+		cluster_members(n->cluster), &now, a->members, countof(a->members));
 
 	for (size_t i = 0; i < count; i++) {
 		struct place p = place_of(&a->members[i].id.ip);
@@ -176,8 +177,8 @@ static void check_members(struct sim *s, const struct node *n)
 	struct audit *a = s->audit;
 	struct now now = node_now(s, n);
 	struct ip basic = place_ip(PLACE_BASIC, 0, true);
-	size_t count = members_list(cluster_members(n->cluster), &now, a->members,
-		sizeof(a->members) / sizeof(a->members[0]));
+	size_t count = members_list(
+		cluster_members(n->cluster), &now, a->members, countof(a->members));
 	struct cluster_status status = cluster_status(n->cluster);
 	/* Peers that speak only base messages are members too. */
 	uint32_t up = fleet_up(s->fleet) + s->plan.basic;

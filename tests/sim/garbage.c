@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "garbage.h"
 
+#include <stdcountof.h>
+
 #include "fleet.h"
 #include "net.h"
 #include "place.h"
@@ -35,7 +37,7 @@ static uint8_t type_for(uint16_t port, struct rng *rng)
 
 static void send_one(struct sim *s, struct rng *rng)
 {
-	uint16_t port = ports[rng_below(rng, sizeof(ports) / sizeof(ports[0]))];
+	uint16_t port = ports[rng_below(rng, countof(ports))];
 	struct addr to = place_addr(PLACE_SERVER, rng_below(rng, s->fleet->count), true, port);
 	struct addr from = sender(s, rng);
 	size_t len = rng_below(rng, rng_below(rng, 2) ? 64 : MSG_DATAGRAM_DEFAULT);

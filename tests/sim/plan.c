@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "plan.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -148,7 +149,7 @@ static void draw_admin(struct plan *p)
 	struct rng rng = group_rng(p, GROUP_ADMIN);
 
 	p->calm = !one_in(&rng, 4);
-	p->pause_us = pauses_us[rng_below(&rng, sizeof(pauses_us) / sizeof(pauses_us[0]))];
+	p->pause_us = pauses_us[rng_below(&rng, countof(pauses_us))];
 	if (!p->calm && p->pause_us > MINUTE)
 		p->pause_us = MINUTE;
 	p->jobs = between(&rng, 1, p->pause_us >= MINUTE ? 4 : 8);

@@ -6,6 +6,7 @@
 #include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdcountof.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -14,8 +15,6 @@
 #include <cmocka.h>
 
 #include "test_clock.h"
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 /* The timeout against hangs. No other limit on real time may fail a test, except in TIMED(). */
 #define HANG_MS 120000

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <stdcountof.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -101,7 +102,7 @@ static const struct function {
 	{"blake2b", "a BLAKE2b", 128},
 };
 
-#define FUNCTIONS (sizeof(functions) / sizeof(functions[0]))
+#define FUNCTIONS countof(functions)
 
 /* Returns the function that *text names, and moves *text behind the name; or NULL. */
 static const struct function *named_function(const char **text)

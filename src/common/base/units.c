@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdckdint.h>
+#include <stdcountof.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,8 +24,6 @@ static const struct unit durations[] = {
 	{"ms", 1}, {"s", 1000}, {"m", 60 * 1000}, {"h", 3600 * 1000}, {"d", DAY_MS}};
 static const struct unit sizes[] = {
 	{"", 1}, {"K", 1 << 10}, {"M", 1 << 20}, {"G", 1 << 30}, {"T", UINT64_C(1) << 40}};
-
-#define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
 /* The digits at the start of text; *rest is what follows them. */
 static int digits_parse(const char *text, uint64_t *out, char **rest)
@@ -75,13 +74,13 @@ static void scaled_format(uint64_t v, const struct unit *units, size_t n, char *
 
 int duration_parse(const char *text, uint64_t *out_ms)
 {
-	return scaled_parse(text, durations, COUNT(durations), out_ms);
+	return scaled_parse(text, durations, countof(durations), out_ms);
 }
 
 void duration_format(uint64_t ms, char text[static UNITS_TEXT_MAX])
 {
 	/* Write less than a week in hours, not days ("48h"), as most people do. */
-	scaled_format(ms, durations, COUNT(durations) - (ms < UINT64_C(7) * DAY_MS), text);
+	scaled_format(ms, durations, countof(durations) - (ms < UINT64_C(7) * DAY_MS), text);
 }
 
 int size_parse(const char *text, uint64_t *out_bytes)
@@ -90,7 +89,7 @@ int size_parse(const char *text, uint64_t *out_bytes)
 	uint64_t percent;
 
 	if (digits_parse(text, &percent, &rest) != 0 || strcmp(rest, "%") != 0)
-		return scaled_parse(text, sizes, COUNT(sizes), out_bytes);
+		return scaled_parse(text, sizes, countof(sizes), out_bytes);
 	*out_bytes = SIZE_SHARE | percent;
 	return percent >= 1 && percent <= 100 ? 0 : DHT_ERANGE;
 }
@@ -100,5 +99,5 @@ void size_format(uint64_t bytes, char text[static UNITS_TEXT_MAX])
 	if (size_percent(bytes))
 		snprintf(text, UNITS_TEXT_MAX, "%" PRIu64 "%%", size_percent(bytes));
 	else
-		scaled_format(bytes, sizes, COUNT(sizes), text);
+		scaled_format(bytes, sizes, countof(sizes), text);
 }

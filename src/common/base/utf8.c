@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "base/utf8.h"
 
+#include <stdcountof.h>
+
 /* The Unicode Standard, table 3-7. The lead byte decides the length and the range of the second
  * byte, and that range excludes overlong forms, surrogates and numbers that are too large. */
 struct lead {
@@ -23,7 +25,7 @@ static const struct lead leads[] = {
 
 static const struct lead *lead_of(uint8_t byte)
 {
-	for (size_t i = 0; i < sizeof(leads) / sizeof(leads[0]); i++)
+	for (size_t i = 0; i < countof(leads); i++)
 		if (byte >= leads[i].min && byte <= leads[i].max)
 			return &leads[i];
 	return NULL;

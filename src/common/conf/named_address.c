@@ -4,6 +4,7 @@
 #include "conf/named_address.h"
 
 #include <net/if.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -92,7 +93,7 @@ bool named_address_is_for_guests(const char *name)
 		"cilium_", "kube-", "tunl0", "vxlan.calico", "nodelocaldns", "virbr", "lxcbr",
 		"lxdbr", "incusbr", "vboxnet", "vmnet"};
 
-	for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++)
+	for (size_t i = 0; i < countof(starts); i++)
 		if (strncmp(name, starts[i], strlen(starts[i])) == 0)
 			return true;
 	/* The bridges of Docker's user-defined networks: "br-" and 12 hexadecimal digits. */

@@ -4,6 +4,7 @@
 #include "conf/value_hint.h"
 
 #include <ctype.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -71,7 +72,7 @@ static const struct {
 /* Returns the unit that the word probably means, or NULL. */
 static const char *unit_of(const char *word, bool is_time)
 {
-	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+	for (size_t i = 0; i < countof(units); i++)
 		if (units[i].is_time == is_time &&
 			strncasecmp(units[i].word, word, strlen(word)) == 0)
 			return units[i].unit;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "http/csrf.h"
 
+#include <stdcountof.h>
 #include <string.h>
 #include <strings.h>
 
@@ -35,7 +36,7 @@ bool csrf_public_name(const char *host, char name[static CSRF_NAME_MAX])
 	size_t len = strlen(name);
 	if (len > 0 && name[len - 1] == '.')
 		name[--len] = '\0';
-	for (size_t i = 0; i < sizeof(private) / sizeof(private[0]); i++) {
+	for (size_t i = 0; i < countof(private); i++) {
 		size_t end = strlen(private[i]);
 		if (len > end && strcasecmp(name + len - end, private[i]) == 0)
 			return false;

@@ -2,6 +2,7 @@
 #include "http/exposition.h"
 
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -84,7 +85,7 @@ static void write_unit(struct exposition *e)
 	static const char *const units[] = {"seconds", "bytes"};
 	const char *last = strrchr(e->name, '_');
 
-	for (size_t i = 0; last && i < sizeof(units) / sizeof(units[0]); i++)
+	for (size_t i = 0; last && i < countof(units); i++)
 		if (strcmp(last + 1, units[i]) == 0)
 			fprintf(e->out, "# UNIT %s %s\n", e->name, units[i]);
 }

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <stdcountof.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <sys/resource.h>
@@ -18,7 +19,7 @@ int thread_start(pthread_t *thread, void *(*run)(void *arg), void *arg)
 	sigset_t blocked, before;
 
 	sigfillset(&blocked);
-	for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++)
+	for (size_t i = 0; i < countof(faults); i++)
 		sigdelset(&blocked, faults[i]);
 	pthread_sigmask(SIG_SETMASK, &blocked, &before);
 	int err = pthread_create(thread, NULL, run, arg);

@@ -5,6 +5,7 @@
 #include <grp.h>
 #include <limits.h>
 #include <pwd.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -94,7 +95,7 @@ static int access_error(const char *folder, char path[static PATH_MAX])
 	snprintf(path, PATH_MAX, "%s", folder);
 	if (access(path, R_OK | W_OK | X_OK) != 0)
 		return errno;
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+	for (size_t i = 0; i < countof(files); i++) {
 		snprintf(path, PATH_MAX, "%s/%s", folder, files[i]);
 		if (access(path, R_OK | W_OK) != 0 && errno != ENOENT)
 			return errno;

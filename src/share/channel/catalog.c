@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/channel/catalog.h"
 
+#include <stdcountof.h>
 #include <stdlib.h>
 
 #include "share/peers/fanout.h"
@@ -53,7 +54,7 @@ static void on_speakers(void *arg, int error, const struct dht_answer *speakers)
 	if (error == 0)
 		*o->due_ms = clock_ms() + OFFER_MS;
 	if (error == 0 && catalog_is_elected(&o->self, speakers))
-		for (size_t i = 0; i < sizeof(o->keys) / sizeof(o->keys[0]); i++)
+		for (size_t i = 0; i < countof(o->keys); i++)
 			(void)lookup_put_one(o->lookup, false, &o->keys[i], &options, false);
 	free(o);
 }

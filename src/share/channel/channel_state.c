@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/channel/channel_state.h"
 
+#include <stdcountof.h>
+
 static bool is_same(const struct record *a, const struct record *b)
 {
 	return record_equal(a, b) && strcmp(a->label.text, b->label.text) == 0;
@@ -55,7 +57,7 @@ static void take_labels(struct channel_state *own, const struct channel_state *o
 {
 	struct record *const records[] = {&own->record, &own->before, &own->staged};
 
-	for (size_t i = 0; i < sizeof(records) / sizeof(records[0]); i++) {
+	for (size_t i = 0; i < countof(records); i++) {
 		label_take(records[i], &other->record);
 		label_take(records[i], &other->before);
 		label_take(records[i], &other->staged);

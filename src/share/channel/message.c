@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdcountof.h>
 #include <unistd.h>
 
 #include "base/hex.h"
@@ -62,7 +63,7 @@ static json_t *labels_json(const struct channel_state *s)
 	json_t *labels = NULL;
 	char line[LABEL_LINE];
 
-	for (size_t i = 0; i < sizeof(records) / sizeof(records[0]); i++) {
+	for (size_t i = 0; i < countof(records); i++) {
 		if (label_write(records[i], line) == 0)
 			continue;
 		labels = labels ? labels : json_array();

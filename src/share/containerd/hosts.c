@@ -7,6 +7,7 @@
 #include <fnmatch.h>
 #include <libgen.h>
 #include <poll.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -501,7 +502,7 @@ int hosts_remove(const struct hosts_job *job, struct fault *f)
 bool hosts_is_this_machine(const char *host)
 {
 	struct resolved found[8];
-	int count = resolve_servers(host, found, sizeof(found) / sizeof(found[0]));
+	int count = resolve_servers(host, found, countof(found));
 	bool is_own = false;
 
 	for (int i = 0; i < count && !is_own; i++) {

@@ -2,6 +2,7 @@
 #include "share/containerd/manifest.h"
 
 #include <jansson.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -25,7 +26,7 @@ static bool may_be_one(const void *bytes, size_t size)
 {
 	if (size == 0 || size > MANIFEST_MAX)
 		return false;
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
+	for (size_t i = 0; i < countof(known); i++) {
 		const char *word = known[i].member ? known[i].member : "mediaType";
 		if (memmem(bytes, size, word, strlen(word)))
 			return true;
@@ -39,7 +40,7 @@ const char *manifest_type_of(const void *bytes, size_t size)
 	const char *named = json_string_value(json_object_get(root, "mediaType"));
 	const char *found = OTHER;
 
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
+	for (size_t i = 0; i < countof(known); i++) {
 		bool fits = named ? strcmp(named, known[i].type) == 0
 		                  : known[i].member && json_object_get(root, known[i].member);
 		if (fits)

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sodium.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -665,7 +666,7 @@ void store_close(struct store *s)
 {
 	const int fds[] = {s->lock, s->releases, s->top};
 
-	for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++)
+	for (size_t i = 0; i < countof(fds); i++)
 		if (fds[i] >= 0)
 			close(fds[i]);
 }

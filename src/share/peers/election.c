@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <semaphore.h>
+#include <stdcountof.h>
 
 #include "base/sha256.h"
 #include "sys/clock.h"
@@ -35,7 +36,7 @@ static struct dht_hash key_of(const struct election *e, const char *kind)
 	struct sha256_ctx hash;
 
 	sha256_init(&hash);
-	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+	for (size_t i = 0; i < countof(words); i++) {
 		sha256_update(&hash, strlen(words[i]), (const uint8_t *)words[i]);
 		sha256_update(&hash, 1, (const uint8_t *)" ");
 	}

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <semaphore.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -292,7 +293,7 @@ static int pause_ms(struct lookup *l, uint64_t due_ms)
 		dht_timeout_ms(l->dht), clock_left_ms(due_ms), clock_left_ms(l->learn_ms)};
 	int pause = PAUSE_MAX_MS;
 
-	for (size_t i = 0; i < sizeof(left) / sizeof(left[0]); i++)
+	for (size_t i = 0; i < countof(left); i++)
 		if (left[i] >= 0 && left[i] < pause)
 			pause = left[i];
 	return pause;

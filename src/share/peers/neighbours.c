@@ -6,6 +6,7 @@
 #include <netinet/in.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdcountof.h>
 #include <string.h>
 
 #include "base/err.h"
@@ -80,7 +81,7 @@ void neighbours_default(struct neighbours *n)
 	uint64_t now_s = clock_ms() / 1000;
 	if (renew_cluster && atomic_exchange(&renewed_s, now_s) != now_s)
 		renew_cluster();
-	for (size_t i = 0; i < sizeof(private_ranges) / sizeof(private_ranges[0]); i++)
+	for (size_t i = 0; i < countof(private_ranges); i++)
 		if (prefix_parse(private_ranges[i], &p) == 0)
 			add(n, &p);
 	pthread_mutex_lock(&cluster_lock);

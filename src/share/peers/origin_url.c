@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <pwd.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -309,7 +310,7 @@ static const char *other_systems_ca_file(void)
 
 	if (access("/etc/ssl/certs/ca-certificates.crt", F_OK) == 0)
 		return NULL;
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)
+	for (size_t i = 0; i < countof(files); i++)
 		if (access(files[i], F_OK) == 0)
 			return files[i];
 	return NULL;

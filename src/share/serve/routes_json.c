@@ -2,6 +2,7 @@
 /* The directory as a JSON API: look up the providers of a hash, announce and withdraw. */
 #include <jansson.h>
 #include <stdarg.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -160,7 +161,7 @@ static const char *meant_by(const char *name)
 		{"life", "ttlSeconds"}, {"ip", "ip"}, {"addr", "ip"}, {"host", "ip"},
 		{"provider", "ip"}, {"port", "port"}, {"hash", "hashes"}};
 
-	for (size_t i = 0; i < sizeof(beginnings) / sizeof(beginnings[0]); i++)
+	for (size_t i = 0; i < countof(beginnings); i++)
 		if (strncasecmp(name, beginnings[i][0], strlen(beginnings[i][0])) == 0)
 			return beginnings[i][1];
 	return NULL;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "tools/dht/announce.h"
 
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -44,7 +45,7 @@ static const struct outcome outcomes[] = {
 static const struct outcome blocked = {
 	DHT_REFUSED, "blocked", EXIT_NOT_PERMITTED, "the server blocks it", CONNECT_LISTS};
 
-#define OUTCOMES (sizeof(outcomes) / sizeof(outcomes[0]))
+#define OUTCOMES countof(outcomes)
 
 static_assert(OUTCOMES == ANNOUNCE_OUTCOMES, "a tally needs a count for each outcome");
 

@@ -2,6 +2,7 @@
 /* dht bench: puts a server under load for a set time, and prints the request rate and latency
  * percentiles. */
 #include <pthread.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -210,7 +211,7 @@ static json_t *operation_json(const char *name, const struct histogram *h, uint6
 	json_t *row = json_pack("{s:s, s:I, s:I}", "operation", name, "requests",
 		(json_int_t)h->total, "requestsPerSecond", (json_int_t)per_second);
 
-	for (size_t i = 0; i < sizeof(percentiles) / sizeof(percentiles[0]); i++)
+	for (size_t i = 0; i < countof(percentiles); i++)
 		json_object_set_new(row, percentiles[i].key,
 			json_integer(
 				(json_int_t)(histogram_percentile(h, percentiles[i].part) / 1000)));

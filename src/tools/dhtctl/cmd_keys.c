@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* dhtctl keys: shows the cluster's keys, and changes them. */
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -71,7 +72,7 @@ static const struct action {
 /* The action that the operands name, or NULL. */
 static const struct action *find_action(const struct invocation *v)
 {
-	for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++)
+	for (size_t i = 0; i < countof(actions); i++)
 		if (strcmp(actions[i].name, v->argc > 0 ? v->argv[0] : "list") == 0)
 			return &actions[i];
 	return NULL;

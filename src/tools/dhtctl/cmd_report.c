@@ -2,6 +2,7 @@
 /* dhtctl report: makes an archive for a bug report. */
 #include "config.h"
 
+#include <stdcountof.h>
 #include <string.h>
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -124,12 +125,12 @@ static int collect_contents(struct making *m)
 {
 	struct fault *f = &m->admin->console.fault;
 
-	for (size_t i = 0; i < sizeof(answers) / sizeof(answers[0]); i++)
+	for (size_t i = 0; i < countof(answers); i++)
 		if (add_answer(m, answers[i].name, answers[i].method) != 0)
 			return f->status;
 	if (add_versions(m) != 0)
 		return f->status;
-	for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
+	for (size_t i = 0; i < countof(programs); i++) {
 		bool added;
 
 		if (report_add_output(&m->report, programs[i].name, (char *const *)programs[i].argv,

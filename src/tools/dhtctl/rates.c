@@ -2,6 +2,7 @@
 #include "tools/dhtctl/rates.h"
 
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 
 #include "cli/cells.h"
@@ -45,7 +46,7 @@ void rates_line(const json_t *before, const json_t *after, uint64_t elapsed_ms,
 	char memory[TEXT_DURATION_MAX];
 	int n = 0;
 
-	for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++)
+	for (size_t i = 0; i < countof(pairs); i++)
 		n += snprintf(out + n, RATES_LINE_MAX - (size_t)n, "%10" PRIu64 " ",
 			per_second(pairs[i][0], pairs[i][1], elapsed_ms));
 	text_bytes(reply_number(after, "memoryBytes"), memory);

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -87,7 +88,7 @@ static int close_with_fault(struct varlink *v, struct fault *f)
 
 	varlink_close(v);
 	duration_format(v->wait_ms, span);
-	for (size_t i = 0; i < sizeof(meanings) / sizeof(meanings[0]); i++) {
+	for (size_t i = 0; i < countof(meanings); i++) {
 		const struct meaning *m = &meanings[i];
 		bool absent_unit = error == ENOENT && strcmp(v->path, ADMIN_SOCKET) == 0;
 

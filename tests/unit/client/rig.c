@@ -199,7 +199,7 @@ void rig_have(struct rig *rig, const struct rig_sent *to, size_t n)
 	struct ip ips[64];
 	struct msg m = {.type = MSG_HAVE, .have.ips = {.p = ips[0].b, .len = 16 * n}};
 
-	assert_true(n <= COUNT(ips));
+	assert_true(n <= countof(ips));
 	for (size_t i = 0; i < n; i++) {
 		ips[i] = provider_ip;
 		ips[i].b[15] = (uint8_t)(1 + i);

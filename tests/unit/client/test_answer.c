@@ -293,7 +293,7 @@ static void what_each_status_means(void **)
 	struct rig rig;
 	struct outcome o;
 
-	for (size_t i = 0; i < COUNT(table); i++) {
+	for (size_t i = 0; i < countof(table); i++) {
 		one_request(&rig, i % 2 ? REQUEST_DROP : REQUEST_PUT);
 		rig_done(&rig, &rig.sent[0], table[i].status);
 		assert_true(requester_take(rig.r, &o));
@@ -456,7 +456,7 @@ static void errors_have_their_names(void **)
 	struct rig rig;
 	struct outcome o;
 
-	for (size_t i = 0; i < COUNT(table); i++) {
+	for (size_t i = 0; i < countof(table); i++) {
 		one_request(&rig, REQUEST_PUT);
 		rig_error(&rig, &rig.sent[0], table[i].code);
 		assert_true(requester_take(rig.r, &o));

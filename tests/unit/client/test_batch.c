@@ -33,7 +33,7 @@ static void what_differs_goes_apart(void **)
 
 	rig_init(&rig, 2);
 	rig_start(&rig);
-	for (size_t i = 0; i < 2 * COUNT(puts); i++) {
+	for (size_t i = 0; i < 2 * countof(puts); i++) {
 		struct request_spec spec = {
 			.kind = REQUEST_PUT, .hash = &h, .put = &puts[i / 2], .server = -1};
 		assert_non_null(requester_start(rig.r, &spec));
@@ -42,7 +42,7 @@ static void what_differs_goes_apart(void **)
 		struct request_spec spec = {.kind = REQUEST_GET, .hash = &h, .server = server};
 		assert_non_null(requester_start(rig.r, &spec));
 	}
-	assert_int_equal(rig_send(&rig), COUNT(puts) + 2);
+	assert_int_equal(rig_send(&rig), countof(puts) + 2);
 	for (size_t i = 0; i < rig.count; i++)
 		assert_int_equal(
 			rig_hashes(&rig.sent[i]), rig.sent[i].m.type == MSG_ANNOUNCE ? 2 : 1);

@@ -144,7 +144,7 @@ static void statuses_and_what_a_put_returns(void **)
 
 	responder_start(&responder, 0);
 	struct dht *d = connect_to(responder.address, false);
-	for (size_t i = 0; i < COUNT(table); i++) {
+	for (size_t i = 0; i < countof(table); i++) {
 		for (uint32_t j = 0; j < 3; j++)
 			hashes[j] = hash(1, table[i].statuses[j], j);
 		assert_int_equal(dht_put(d, hashes, 3, &options, statuses, &ttl_s), table[i].error);

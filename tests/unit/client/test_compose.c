@@ -80,7 +80,7 @@ static void short_requests_are_padded_and_strangers_more(void **)
 
 	rig_init(&rig, 1);
 	rig_start(&rig);
-	for (size_t i = 0; i < COUNT(kinds); i++) {
+	for (size_t i = 0; i < countof(kinds); i++) {
 		bool long_answer = kinds[i] == REQUEST_GET || kinds[i] == REQUEST_PING ||
 		                   kinds[i] == REQUEST_SERVERS;
 		rig_request(&rig, kinds[i], "x");
@@ -90,7 +90,7 @@ static void short_requests_are_padded_and_strangers_more(void **)
 	}
 	rig_challenge(&rig, &rig.sent[0], 0x5a);
 	assert_int_equal(rig_send(&rig), 1);
-	for (size_t i = 0; i < COUNT(kinds); i++) {
+	for (size_t i = 0; i < countof(kinds); i++) {
 		rig_request(&rig, kinds[i], "y");
 		assert_int_equal(rig_send(&rig), 1);
 		assert_true(rig.sent[0].out.len >= 64 && rig.sent[0].out.len <= 65);
@@ -183,17 +183,17 @@ static void a_datagram_is_filled_and_never_too_long(void **)
 	struct rig rig;
 
 	static_assert(sizeof(name) == REQUESTER_KEY_NAME_MAX + 1, "the longest name");
-	for (size_t i = 0; i < COUNT(kinds) * 2; i++) {
-		bool longest = i >= COUNT(kinds);
+	for (size_t i = 0; i < countof(kinds) * 2; i++) {
+		bool longest = i >= countof(kinds);
 		rig_init(&rig, 1);
 		rig.config.key_name = longest ? name : NULL;
 		rig.config.key = key;
 		rig.config.max_datagram = longest ? REQUESTER_DATAGRAM_MIN : RIG_DATAGRAM;
 		rig_start(&rig);
-		rig_requests(&rig, kinds[i % COUNT(kinds)], 1);
+		rig_requests(&rig, kinds[i % countof(kinds)], 1);
 		rig_send(&rig);
 		rig_challenge(&rig, &rig.sent[0], 7);
-		rig_requests(&rig, kinds[i % COUNT(kinds)], 70);
+		rig_requests(&rig, kinds[i % countof(kinds)], 70);
 		assert_int_equal(rig_send(&rig), longest ? 8 : 3);
 		size_t each = rig_hashes(&rig.sent[1]);
 		assert_true(longest ? each == 10 || each == 11 : each == 35 || each == 36);
@@ -226,7 +226,7 @@ static void a_watch_is_signed_anew_each_time(void **)
 	request_signed(&rig, REQUEST_WATCH);
 	send_watch(&rig, &watch);
 	rig_done(&rig, &watch, 0);
-	for (size_t i = 0; i < COUNT(macs); i++) {
+	for (size_t i = 0; i < countof(macs); i++) {
 		if (i % 2 == 0) {
 			struct request *q = rig_request(&rig, REQUEST_WATCH, "x");
 			send_watch(&rig, &other);

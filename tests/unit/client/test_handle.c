@@ -136,7 +136,7 @@ static void options_out_of_their_range(void **)
 		.key_name = long_name + 1};
 	struct dht *d;
 
-	for (size_t i = 0; i < COUNT(bad); i++) {
+	for (size_t i = 0; i < countof(bad); i++) {
 		d = (struct dht *)&d;
 		assert_int_equal(dht_open(&d, &bad[i]), DHT_ERR_ARGUMENT);
 		assert_null(d);

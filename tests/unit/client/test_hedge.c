@@ -142,7 +142,7 @@ static void writes_and_later_pages_are_not_hedged(void **)
 	ask(&rig, REQUEST_GET, &sent);
 	rig_providers(&rig, &sent, 1, 7);
 	assert_int_equal(rig_send(&rig), 1);
-	for (size_t i = 0; i < COUNT(kinds); i++)
+	for (size_t i = 0; i < countof(kinds); i++)
 		ask(&rig, kinds[i], &sent);
 	assert_int_equal(rig_wait(&rig, RIG_TIMEOUT_MS - 1), 0);
 	rig_stop(&rig);

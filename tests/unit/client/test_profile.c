@@ -246,7 +246,7 @@ static void a_long_line_is_not_cut(void **)
 	struct profile_error f;
 	char text[8192];
 
-	for (size_t i = 0; i < sizeof(lengths) / sizeof(lengths[0]); i++) {
+	for (size_t i = 0; i < countof(lengths); i++) {
 		fill(text, sizeof(text), lengths[i]);
 		strcat(text, "tries = 3\n");
 		assert_int_equal(load(text, NULL, NULL, &p, &f), 0);
@@ -287,7 +287,7 @@ static void servers_may_each_have_quotes(void **)
 	struct profile_error f;
 	char text[PATH_MAX + 100];
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		snprintf(text, sizeof(text), "[default]\nserver = %s\n", cases[i].written);
 		assert_int_equal(load(text, NULL, NULL, &p, &f), 0);
 		assert_string_equal(p.defaults.server, cases[i].read);
@@ -314,7 +314,7 @@ static void a_stray_quote_in_a_server_gets_a_warning(void **)
 	struct profile_error f;
 	char text[100];
 
-	for (size_t i = 0; i < sizeof(written) / sizeof(written[0]); i++) {
+	for (size_t i = 0; i < countof(written); i++) {
 		snprintf(text, sizeof(text), "[default]\nserver = %s\n", written[i]);
 		assert_int_equal(load(text, NULL, NULL, &p, &f), 0);
 		assert_non_null(strstr(p.warning, "etc.ini:2: a server has a stray quote"));
@@ -426,7 +426,7 @@ static void drop_ins_override_their_file_in_order(void **)
 	assert_int_equal(load(NULL, NULL, NULL, &p, &f), DHT_ERR_CONFIG);
 	assert_non_null(strstr(f.message, "10-a.ini:2: 'maybe'"));
 	profile_free(&p);
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < countof(names); i++)
 		unlink(scratch_path(names[i]));
 	rmdir(scratch_path("etc.ini.d"));
 }

@@ -15,7 +15,7 @@ static void what_base_messages_cannot_say(void **)
 	rig_init(&rig, 1);
 	rig.config.base_only = true;
 	rig_start(&rig);
-	for (size_t i = 0; i < COUNT(kinds); i++) {
+	for (size_t i = 0; i < countof(kinds); i++) {
 		struct request_spec spec = {.kind = kinds[i], .hash = &h, .server = -1};
 		assert_null(requester_start(rig.r, &spec));
 	}

@@ -26,7 +26,7 @@ static void gives(const char *list, const char *const *want, int n)
 
 #define GIVES(list, ...)                                                                           \
 	gives(list, (const char *const[]){__VA_ARGS__},                                            \
-		sizeof((const char *const[]){__VA_ARGS__}) / sizeof(char *))
+		countof(((const char *const[]){__VA_ARGS__})))
 
 static void addresses(void **)
 {
@@ -57,7 +57,7 @@ static void what_is_no_list(void **)
 		"192.0.2", "0x7f.1", "2130706433", "192.0.2.7.8:5"};
 	struct resolved all[MAX];
 
-	for (size_t i = 0; i < COUNT(bad); i++)
+	for (size_t i = 0; i < countof(bad); i++)
 		assert_int_equal(resolve_servers(bad[i], all, MAX), DHT_ERR_ARGUMENT);
 }
 
@@ -85,7 +85,7 @@ static void an_address_that_is_known(void **)
 {
 	static const char *const texts[] = {"192.0.2.7:80", "[2001:db8::7]:8470"};
 
-	for (size_t i = 0; i < COUNT(texts); i++) {
+	for (size_t i = 0; i < countof(texts); i++) {
 		struct resolved by_text;
 		assert_int_equal(resolve_servers(texts[i], &by_text, 1), 1);
 		struct resolved one = resolve_addr(&by_text.addr);

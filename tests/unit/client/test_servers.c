@@ -134,7 +134,7 @@ static void longer_each_time_and_at_most_two_minutes(void **)
 
 	start(&rig, 2, false);
 	rig_wait(&rig, 0);
-	for (size_t i = 0; i < COUNT(seconds); i++) {
+	for (size_t i = 0; i < countof(seconds); i++) {
 		servers_avoid(rig.r, 0);
 		/* Other requests that find the same do not make the pause longer. */
 		servers_avoid(rig.r, 0);
@@ -343,13 +343,13 @@ static void one_that_only_the_teller_can_mean_is_not_learned(void **)
 {
 	static const char *const texts[] = {"127.0.0.2", "[::1]:8470", "0.0.0.0", "224.0.0.1",
 		"255.255.255.255", "[ff02::1]:1", "[fe80::1]:8470", "[::]:8470", "192.0.2.1:8470"};
-	struct addr servers[COUNT(texts) + 1] = {[COUNT(texts)] = {.ip = server(1).ip}};
+	struct addr servers[countof(texts) + 1] = {[countof(texts)] = {.ip = server(1).ip}};
 	struct rig rig;
 
-	for (size_t i = 0; i < COUNT(texts); i++)
+	for (size_t i = 0; i < countof(texts); i++)
 		assert_int_equal(addr_parse(texts[i], DHT_PORT, &servers[i]), 0);
 	start(&rig, 1, true);
-	learn(&rig, servers, COUNT(servers));
+	learn(&rig, servers, countof(servers));
 	assert_int_equal(requester_server_count(rig.r), 1);
 	rig_stop(&rig);
 	/* If the server that answers is on this machine, an address of this machine does lead to a
@@ -358,7 +358,7 @@ static void one_that_only_the_teller_can_mean_is_not_learned(void **)
 	assert_int_equal(addr_parse("127.0.0.1", DHT_PORT, &rig.servers[0].addr), 0);
 	rig_start(&rig);
 	requester_set_learning(rig.r, true);
-	learn(&rig, servers, COUNT(servers));
+	learn(&rig, servers, countof(servers));
 	assert_int_equal(requester_server_count(rig.r), 4);
 	rig_stop(&rig);
 }
@@ -368,7 +368,7 @@ static void a_newcomer_takes_the_place_of_one_that_failed(void **)
 	struct addr servers[70];
 	struct rig rig;
 
-	for (size_t i = 0; i < COUNT(servers); i++)
+	for (size_t i = 0; i < countof(servers); i++)
 		servers[i] = server((uint8_t)(i + 1));
 	start(&rig, 1, true);
 	/* The requester has no room for more. */
@@ -396,7 +396,7 @@ static void not_of_one_that_is_asked_something(void **)
 	struct rig rig;
 	struct rig_sent watch;
 
-	for (size_t i = 0; i < COUNT(servers); i++)
+	for (size_t i = 0; i < countof(servers); i++)
 		servers[i] = server((uint8_t)(i + 1));
 	start(&rig, 1, true);
 	learn(&rig, servers, 63);

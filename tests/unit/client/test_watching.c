@@ -438,7 +438,7 @@ static void it_ends_when_it_cannot_begin(void **)
 	} table[] = {{2, DHT_ERR_REFUSED}, {3, DHT_ERR_FULL}};
 	struct rig rig;
 
-	for (size_t i = 0; i < COUNT(table); i++) {
+	for (size_t i = 0; i < countof(table); i++) {
 		rig_init(&rig, 1);
 		rig_start(&rig);
 		rig_request(&rig, REQUEST_WATCH, "x");

@@ -33,7 +33,7 @@ static void answers_come_over_one_connection(void **)
 	struct service service;
 	json_t *reply;
 
-	service_start(&service, steps, COUNT(steps));
+	service_start(&service, steps, countof(steps));
 	console_init(&a.console, "dhtctl");
 	admin_init(&a);
 	reply = admin_ask(&a, CONTROL "GetStatus", NULL);

@@ -23,7 +23,7 @@ static void statuses_become_an_exit_status(void **)
 		{{99, 99, 99}, EXIT_NO_ANSWER},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct announce_tally tally = {};
 
 		announce_count(&tally, cases[i].statuses, 1);

@@ -262,12 +262,12 @@ static void waiting_ends(void **)
 		"control.admin_group with 'usermod -aG _dht YOU' and log in again\n");
 	assert_run("wait", false, steps, 1, EXIT_DONE, "members  1\n", "");
 	assert_run("wait --members 3", true, steps, 3, EXIT_DONE, "{\n  \"members\": 3\n}\n", "");
-	assert_run("wait --members 3 --timeout 60ms", false, few, COUNT(few), EXIT_NO_ANSWER, "",
+	assert_run("wait --members 3 --timeout 60ms", false, few, countof(few), EXIT_NO_ANSWER, "",
 		"dhtctl: after 60ms: 2 of 3 members are up: see dhtctl status and dhtctl "
 		"peers\n");
 	/* The other servers may still have to be set up, so the command says once what it waits
 	 * for. */
-	assert_run("wait --members 3 --timeout 5s", false, slow, COUNT(slow), EXIT_DONE,
+	assert_run("wait --members 3 --timeout 5s", false, slow, countof(slow), EXIT_DONE,
 		"members  3\n",
 		"dhtctl: 1 of 3 members are up; dhtctl waits up to 5s for the others, and the "
 		"server works meanwhile\n");
@@ -286,8 +286,8 @@ static void waiting_for_health_names_the_reason(void **)
 		SAYS(STATUS("degraded", "\"no copies\"", "3"))};
 
 	assert_run(
-		"wait --healthy -m 3", false, heals, COUNT(heals), EXIT_DONE, "members  3\n", "");
-	assert_run("wait --healthy --timeout 1ms", false, stays, COUNT(stays), EXIT_NO_ANSWER, "",
+		"wait --healthy -m 3", false, heals, countof(heals), EXIT_DONE, "members  3\n", "");
+	assert_run("wait --healthy --timeout 1ms", false, stays, countof(stays), EXIT_NO_ANSWER, "",
 		"dhtctl: after 1ms: degraded: no copies\n");
 }
 
@@ -349,13 +349,13 @@ static void other_shapes_do_no_harm(void **)
 		"keys", "keys use 3f", "undrain", "add-peer x", "drop-peer x",
 		"drain --timeout 1ms"};
 
-	for (size_t i = 0; i < COUNT(lines) * COUNT(odd) * 2; i++) {
+	for (size_t i = 0; i < countof(lines) * countof(odd) * 2; i++) {
 		/* Some commands ask a second question. */
-		const struct step steps[] = {odd[i / 2 % COUNT(odd)], SAYS("{}")};
+		const struct step steps[] = {odd[i / 2 % countof(odd)], SAYS("{}")};
 		struct run r = {};
 
-		service_start(&r.service, steps, COUNT(steps));
-		run_line(&r, lines[i / 2 / COUNT(odd)], i % 2);
+		service_start(&r.service, steps, countof(steps));
+		run_line(&r, lines[i / 2 / countof(odd)], i % 2);
 		service_end(&r.service);
 		free(r.out);
 		free(r.err);

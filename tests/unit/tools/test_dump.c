@@ -147,12 +147,12 @@ static void cut_short_is_noticed_at_every_byte(void **)
 	struct record_item items[5];
 
 	for (enum dump_format format = DUMP_NDJSON; format <= DUMP_COMPACT; format++) {
-		struct bytes b = write_random(format, items, COUNT(items));
+		struct bytes b = write_random(format, items, countof(items));
 		/* The line end of the last line may be missing. */
 		size_t whole = b.len - (format == DUMP_NDJSON);
 		for (size_t len = 0; len < whole; len++)
 			assert_int_equal(read_bytes(b.p, len, false, NULL), -1);
-		assert_int_equal(read_bytes(b.p, whole, false, NULL), COUNT(items));
+		assert_int_equal(read_bytes(b.p, whole, false, NULL), countof(items));
 		free(b.p);
 	}
 }
@@ -164,13 +164,13 @@ static void changes_are_noticed(void **)
 	struct record_item items[5], again[64];
 
 	for (enum dump_format format = DUMP_NDJSON; format <= DUMP_COMPACT; format++) {
-		struct bytes b = write_random(format, items, COUNT(items));
+		struct bytes b = write_random(format, items, countof(items));
 		for (int i = test_size(4000, 20000); i > 0; i--) {
 			size_t at = rng_below(&rng, (uint32_t)b.len);
 			char was = b.p[at];
 			b.p[at] = (char)rng_below(&rng, 256);
 			if (read_bytes(b.p, b.len, false, again) >= 0)
-				for (size_t k = 0; k < COUNT(items); k++)
+				for (size_t k = 0; k < countof(items); k++)
 					same(&items[k], &again[k]);
 			b.p[at] = was;
 		}
@@ -183,7 +183,7 @@ static void more_behind_its_end_is_noticed(void **)
 	struct record_item items[5];
 
 	for (enum dump_format format = DUMP_NDJSON; format <= DUMP_COMPACT; format++) {
-		struct bytes b = write_random(format, items, COUNT(items));
+		struct bytes b = write_random(format, items, countof(items));
 		char *twice = malloc(2 * b.len);
 		assert_non_null(twice);
 		memcpy(twice, b.p, b.len);
@@ -221,7 +221,7 @@ static long lines_of(const char *p, size_t len)
 static void a_part_of_lines_may_end_anywhere(void **)
 {
 	struct record_item items[5];
-	struct bytes b = write_random(DUMP_NDJSON, items, COUNT(items));
+	struct bytes b = write_random(DUMP_NDJSON, items, countof(items));
 
 	for (size_t len = 0; len <= b.len; len++) {
 		/* A line that only lacks its line end is complete. */
@@ -413,11 +413,11 @@ static void times_are_of_rfc_3339(void **)
 	char text[DUMP_TIME_TEXT];
 	uint64_t ms;
 
-	for (size_t i = 0; i < COUNT(good); i++) {
+	for (size_t i = 0; i < countof(good); i++) {
 		assert_int_equal(dump_time_parse(good[i].text, &ms), 0);
 		assert_true(ms == good[i].ms);
 	}
-	for (size_t i = 0; i < COUNT(bad); i++)
+	for (size_t i = 0; i < countof(bad); i++)
 		assert_int_equal(dump_time_parse(bad[i], &ms), -1);
 	for (int i = 0; i < 1000; i++) {
 		uint64_t was = rng_u64(&rng) % UINT64_C(253402300800000);

@@ -17,7 +17,7 @@ static const struct dht_hash hashes[] = {{.len = 1, .bytes = {1}}, {.len = 1, .b
 
 static const struct load_plan plan = {
 	.hashes = hashes,
-	.hash_count = COUNT(hashes),
+	.hash_count = countof(hashes),
 	.get_percent = 100,
 	.depth = 4,
 	.duration_ms = DURATION_MS,

@@ -48,7 +48,7 @@ static void calls_are_answered(void **)
 	struct fault f = {};
 	json_t *reply;
 
-	service_start(&service, steps, COUNT(steps));
+	service_start(&service, steps, countof(steps));
 	varlink_init(&v, service_path());
 	v.wait_ms = HANG_MS;
 	reply = varlink_call(&v, METHOD, json_pack("{s:i}", "x", 7), &f);
@@ -78,7 +78,7 @@ static void an_error_is_a_fault(void **)
 	struct fault f = {};
 	json_t *reply;
 
-	service_start(&service, steps, COUNT(steps));
+	service_start(&service, steps, countof(steps));
 	varlink_init(&v, service_path());
 	v.wait_ms = HANG_MS;
 	assert_null(varlink_call(&v, METHOD, NULL, &f));
@@ -97,7 +97,7 @@ static void rubbish_is_told(void **)
 	static const struct step steps[] = {SAYS("HTTP/1.1 400 Bad Request\r\n\r\n"), SAYS(""),
 		SAYS("{\"parameters\":{},\"continues\":true}"), SAYS("{\"x\":1}"), SAYS("[\"a\"]")};
 
-	for (size_t i = 0; i < COUNT(steps); i++)
+	for (size_t i = 0; i < countof(steps); i++)
 		assert_fails(&steps[i], EXIT_FAILED, "protocol");
 }
 
@@ -153,7 +153,7 @@ static void silence_has_an_end(void **)
 	static const struct step half = {.says = "{\"parameters\"", .len = 13};
 	const struct step *steps[] = {NULL, &half};
 
-	for (size_t i = 0; i < COUNT(steps); i++) {
+	for (size_t i = 0; i < countof(steps); i++) {
 		struct service service;
 		struct varlink v;
 		struct fault f = {};
@@ -240,13 +240,13 @@ static void a_full_backlog_has_an_end(void **)
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s", scratch_path("full"));
 	assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
 	assert_int_equal(listen(listener, 0), 0);
-	for (size_t i = 0; i < COUNT(waiting); i++) {
+	for (size_t i = 0; i < countof(waiting); i++) {
 		varlink_init(&waiting[i], address.sun_path);
 		waiting[i].wait_ms = SHORT;
 		varlink_open(&waiting[i], &f);
 	}
 	assert_fault(&f, EXIT_NO_ANSWER, "noAnswer");
-	for (size_t i = 0; i < COUNT(waiting); i++)
+	for (size_t i = 0; i < countof(waiting); i++)
 		varlink_close(&waiting[i]);
 	close(listener);
 }
@@ -328,7 +328,7 @@ static void the_end_is_waited_for(void **)
 	struct varlink v;
 	struct fault f = {};
 
-	service_start(&service, steps, COUNT(steps));
+	service_start(&service, steps, countof(steps));
 	varlink_init(&v, service_path());
 	v.wait_ms = HANG_MS;
 	json_decref(varlink_call(&v, METHOD, NULL, &f));

@@ -2,6 +2,7 @@
 #include "core/table/table_impl.h"
 
 #include <assert.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,7 +25,7 @@ static const uint8_t partition_key[KEYED_KEY_LEN] = "dht partition 1";
 
 static void init_secret(struct stock *st, const uint8_t secret[static 16])
 {
-	for (uint8_t i = 0; i < sizeof(st->secret) / sizeof(st->secret[0]); i++)
+	for (uint8_t i = 0; i < countof(st->secret); i++)
 		st->secret[i] = keyed_hash64(secret, &i, sizeof(i));
 }
 

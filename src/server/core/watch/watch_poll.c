@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -281,7 +282,7 @@ static bool poll_one(struct watch *w, struct round *r)
 {
 	static bool (*const takers[])(struct watch *w, struct round *r) = {
 		take_fired, take_again, take_posted, take_broken};
-	const unsigned kinds = sizeof(takers) / sizeof(takers[0]);
+	const unsigned kinds = countof(takers);
 
 	if (w->closing)
 		return end_one(w, r->out);

@@ -4,6 +4,7 @@
 #include "daemon/api/api.h"
 
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -177,5 +178,5 @@ const struct control_interface daemon_interface = {
 	.name = "org.dht.Control",
 	.description = (const char *)description,
 	.methods = methods,
-	.method_count = sizeof(methods) / sizeof(methods[0]),
+	.method_count = countof(methods),
 };

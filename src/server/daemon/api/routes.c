@@ -4,6 +4,7 @@
 #include "daemon/api/api.h"
 
 #include <errno.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -95,7 +96,7 @@ static void answer_page(void *, struct http_request *r, const char *)
 	http_answer(r, &(struct http_answer){.status = 200,
 			       .type = "text/html; charset=utf-8",
 			       .headers = headers,
-			       .header_count = sizeof(headers) / sizeof(headers[0]),
+			       .header_count = countof(headers),
 			       .body = web_page,
 			       .length = web_page_length});
 }
@@ -114,7 +115,7 @@ int daemon_start_web(struct daemon *d)
 {
 	char told[HEALTH_FAULT_MAX];
 
-	d->web = web_new(loop_event(d->loop), routes, sizeof(routes) / sizeof(routes[0]), d);
+	d->web = web_new(loop_event(d->loop), routes, countof(routes), d);
 	if (!d->web) {
 		log_error("cannot prepare metrics.listen: %s", strerror(errno));
 		return EXIT_FAILED;

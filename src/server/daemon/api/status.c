@@ -3,6 +3,7 @@
 
 #include "daemon/api/api.h"
 
+#include <stdcountof.h>
 #include <unistd.h>
 
 #include "daemon/cluster/members.h"
@@ -47,7 +48,7 @@ static json_t *notes_json(const struct daemon *d)
 	census_note(&d->census, missing);
 	census_note_unmet(&d->census, unmet);
 	seeds_fault(d->seeds, seeds);
-	for (size_t i = 0; i < sizeof(notes) / sizeof(notes[0]); i++)
+	for (size_t i = 0; i < countof(notes); i++)
 		if (notes[i][0])
 			err |= json_array_append_new(list, text_json(notes[i]));
 	return control_whole(list, err);
@@ -135,7 +136,7 @@ struct control_answer daemon_status(void *daemon, const struct control_call *)
 		d->conf.c.tracker.enabled ? figures_tracker_json(daemon_figures(d))
 					  : json_object()};
 	int err = 0;
-	for (size_t i = 0; i < sizeof(more) / sizeof(more[0]); i++) {
+	for (size_t i = 0; i < countof(more); i++) {
 		err |= json_object_update(object, more[i]);
 		json_decref(more[i]);
 	}

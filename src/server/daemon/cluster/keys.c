@@ -5,6 +5,7 @@
 
 #include <limits.h>
 #include <sodium.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -93,7 +94,7 @@ void daemon_secrets_trouble(const struct daemon *d, char told[static HEALTH_FAUL
 	struct stat st;
 
 	told[0] = '\0';
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]) && readable_is_service(); i++) {
+	for (size_t i = 0; i < countof(files) && readable_is_service(); i++) {
 		if (!files[i] || stat(files[i], &st) != 0 || !(st.st_mode & S_IROTH))
 			continue;
 		readable_protect(fix, sizeof(fix), files[i]);

@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <pwd.h>
 #include <sodium.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -94,7 +95,7 @@ static const char *const ports[] = {"listen.ports.client", "listen.ports.peer",
 	"listen.ports.keepalive", "listen.ports.client_reply", "listen.ports.peer_reply",
 	"tracker.port"};
 
-#define PORTS (sizeof(ports) / sizeof(ports[0]))
+#define PORTS countof(ports)
 
 /* Whether the configuration asks for a cluster, and so needs the ports for other servers. */
 static bool wants_cluster(const struct conf *conf)
@@ -322,7 +323,7 @@ static void check_announced(const struct conf *conf, struct faults *f)
 		faults_add(f, conf_place(conf, setting), setting,
 			"must be an IPv%d address, as listen.address is one",
 			ip_is_v4(&a->ip) ? 6 : 4);
-	for (size_t i = 0; a->port && i < sizeof(others) / sizeof(others[0]); i++) {
+	for (size_t i = 0; a->port && i < countof(others); i++) {
 		int64_t moved = (int64_t)(others[i] + a->port) - (int64_t)conf->c.listen.peer_port;
 		if (moved < 1 || moved > UINT16_MAX)
 			faults_add(f, conf_place(conf, setting), setting,
@@ -382,7 +383,7 @@ void conf_check(struct conf *conf, const char *credentials, struct faults *f)
 	for (size_t i = 0; i < PORTS; i++)
 		for (size_t j = 0; j < i; j++)
 			check_port(conf, ports[j], ports[i], f);
-	for (size_t i = 0; i < sizeof(orders) / sizeof(orders[0]); i++)
+	for (size_t i = 0; i < countof(orders); i++)
 		check_order(conf, &orders[i], f);
 	if (named_address_may_be_host(&conf->c.listen.address))
 		faults_note(f,
@@ -412,7 +413,7 @@ int conf_check_groups(const struct conf *conf, struct faults *f)
 	};
 	size_t before = faults_count(f);
 
-	for (size_t i = 0; conf->c.control.socket[0] && i < sizeof(named) / sizeof(named[0]); i++) {
+	for (size_t i = 0; conf->c.control.socket[0] && i < countof(named); i++) {
 		if (!conf_is_written(conf, named[i].setting) || !named[i].group[0])
 			continue;
 		gid_t gid = accounts_group(named[i].group, ACCOUNTS_WAIT);

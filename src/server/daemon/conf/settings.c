@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "daemon/conf/settings.h"
 
+#include <stdcountof.h>
+
 #include "conf/secret.h"
 #include "core/gate/limit.h"
 #include "core/serve/server.h"
@@ -243,7 +245,7 @@ static const struct setting settings[] = {
 			"fields as in the journal."},
 };
 
-#define COUNT (sizeof(settings) / sizeof(settings[0]))
+#define COUNT countof(settings)
 static_assert(COUNT <= SETTINGS_MAX, "SETTINGS_MAX is too small");
 
 static const char head[] =

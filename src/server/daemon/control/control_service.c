@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 #include <stdarg.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -187,7 +188,7 @@ static const struct control_interface service_interface = {
 	.name = SERVICE,
 	.description = service_idl,
 	.methods = service_methods,
-	.method_count = sizeof(service_methods) / sizeof(service_methods[0]),
+	.method_count = countof(service_methods),
 };
 
 /* ---- Calls ---- */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "daemon/control/statsjson.h"
 
+#include <stdcountof.h>
 #include <stddef.h>
 
 #include "sys/number_json.h"
@@ -14,7 +15,7 @@ static const char *const group_names[] = {
 	[STATS_GROUP_CLUSTER] = "cluster",
 };
 
-#define GROUPS (sizeof(group_names) / sizeof(group_names[0]))
+#define GROUPS countof(group_names)
 
 static int set_number(json_t *object, const char *name, uint64_t n)
 {

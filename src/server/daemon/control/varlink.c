@@ -3,6 +3,7 @@
 
 #include "daemon/control/varlink.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,7 +30,7 @@ static bool is_key(const char *key)
 {
 	static const char *const keys[] = {"method", "parameters", "more", "oneway", "upgrade"};
 
-	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+	for (size_t i = 0; i < countof(keys); i++)
 		if (strcmp(key, keys[i]) == 0)
 			return true;
 	return strchr(key, '.') != NULL;

@@ -4,6 +4,7 @@
 #include "daemon/net/probe.h"
 
 #include <poll.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -31,7 +32,7 @@ struct probes *probes_new(const struct addr *to, size_t workers)
  * is not mistaken for a probe. */
 static void close_all(struct probes *p)
 {
-	for (size_t i = 0; i < sizeof(p->ports) / sizeof(p->ports[0]); i++)
+	for (size_t i = 0; i < countof(p->ports); i++)
 		atomic_store_explicit(&p->ports[i], 0, memory_order_relaxed);
 	for (size_t i = 0; i < p->count; i++)
 		fd_clear(&p->fds[i]);

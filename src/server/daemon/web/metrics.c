@@ -4,6 +4,7 @@
 #include "daemon/web/metrics.h"
 
 #include <ctype.h>
+#include <stdcountof.h>
 
 #include "base/hex.h"
 
@@ -27,7 +28,7 @@ static const struct {
 	[STATS_GROUP_CLUSTER] = {"dhtd_cluster_", NULL, NULL},
 };
 
-#define GROUPS (sizeof(groups) / sizeof(groups[0]))
+#define GROUPS countof(groups)
 
 /* Writes prefix and the counter's name in snake case: "sentBytes" becomes "sent_bytes". */
 static void add_name(char to[static EXPOSITION_NAME_MAX], const char *prefix, const char *name)

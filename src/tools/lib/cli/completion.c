@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <stdcountof.h>
 #include <string.h>
 
 #define USAGE_MAX 128 /* the longest `operands` of a command */
@@ -134,7 +135,7 @@ static void print_value(
 	t->lookup(name, t->argc, t->argv, out);
 	for (size_t i = 0; choices && choices[i]; i++)
 		fprintf(out, "%s\n", choices[i]);
-	for (size_t i = 0; i < sizeof(shell_values) / sizeof(shell_values[0]); i++)
+	for (size_t i = 0; i < countof(shell_values); i++)
 		if (strcmp(name, shell_values[i].name) == 0)
 			fprintf(out, "%s\n", shell_values[i].answer);
 }

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <termios.h>
@@ -202,7 +203,7 @@ int secret_input(char *out, size_t size, struct fault *f)
 
 static const int watched[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP};
 
-#define WATCHED_COUNT (sizeof(watched) / sizeof(watched[0]))
+#define WATCHED_COUNT countof(watched)
 
 static volatile sig_atomic_t caught;
 

@@ -6,6 +6,7 @@
 #include <linux/magic.h>
 #include <linux/openat2.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -184,7 +185,7 @@ static bool is_remote(int fd)
 {
 	static const unsigned long remote[] = {NFS_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC};
 
-	return is_on(fd, remote, sizeof(remote) / sizeof(remote[0]));
+	return is_on(fd, remote, countof(remote));
 }
 
 bool beneath_is_fuse(int fd)
@@ -299,7 +300,7 @@ uint64_t beneath_place(int folder)
 		FUSE_SUPER_MAGIC, 0x786f4256 /* VirtualBox */};
 	char path[PATH_MAX];
 
-	if (!is_on(folder, without_numbers, sizeof(without_numbers) / sizeof(without_numbers[0])))
+	if (!is_on(folder, without_numbers, countof(without_numbers)))
 		return 0;
 	(void)beneath_path_of(folder, path);
 	return keyed_hash64(key, path, strlen(path));

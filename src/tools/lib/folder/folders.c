@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -252,7 +253,7 @@ static void close_all(struct folders *f)
 {
 	const int fds[] = {f->epoll_fd, f->wake_fd, f->inotify_fd, f->mounts_fd};
 
-	for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++)
+	for (size_t i = 0; i < countof(fds); i++)
 		fd_close(fds[i]);
 	for (size_t i = 0; i < f->root_count; i++)
 		fd_close(f->roots[i].fd);
@@ -315,7 +316,7 @@ static uint64_t next_due(const struct folders *f)
 		f->scan_ms, f->tell_ms, f->learned ? f->save_ms : 0};
 	uint64_t due_ms = announcer_due_ms(&f->announcer);
 
-	for (size_t i = 0; i < sizeof(times) / sizeof(times[0]) && !f->interrupted; i++)
+	for (size_t i = 0; i < countof(times) && !f->interrupted; i++)
 		if (times[i] != 0 && times[i] < due_ms)
 			due_ms = times[i];
 	return due_ms;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "folder/hidden.h"
 
+#include <stdcountof.h>
 #include <string.h>
 
 #define STAGES 3 /* the first names are those of folders */
@@ -61,7 +62,7 @@ bool hidden_is_own(const char *path)
 	if (hidden_is_deleted(path))
 		return true;
 	for (const char *at = path; at; at = strchr(at, '/'))
-		if (begins_with_one(at += *at == '/', sizeof(names) / sizeof(names[0])))
+		if (begins_with_one(at += *at == '/', countof(names)))
 			return true;
 	return false;
 }

@@ -2,6 +2,7 @@
 #include "session/connect.h"
 
 #include <errno.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -67,7 +68,7 @@ static const struct meaning meanings[] = {
 
 static const struct meaning *find_meaning(int error)
 {
-	for (size_t i = 0; i < sizeof(meanings) / sizeof(meanings[0]); i++)
+	for (size_t i = 0; i < countof(meanings); i++)
 		if (meanings[i].error == error)
 			return &meanings[i];
 	return NULL;

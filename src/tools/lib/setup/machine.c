@@ -8,6 +8,7 @@
 #include <limits.h>
 #include <netinet/in.h>
 #include <pwd.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -127,7 +128,7 @@ void machine_locate(const char *name, char path[static PATH_MAX])
 	char own[PATH_MAX];
 	char *slash = realpath("/proc/self/exe", own) ? strrchr(own, '/') : NULL;
 
-	for (size_t i = 0; slash && i < sizeof(folders) / sizeof(folders[0]); i++)
+	for (size_t i = 0; slash && i < countof(folders); i++)
 		if (snprintf(path, PATH_MAX, "%.*s%s/%s", (int)(slash - own), own, folders[i],
 			    name) < PATH_MAX &&
 			access(path, X_OK) == 0)

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <libgen.h>
 #include <pwd.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -29,7 +30,7 @@ static const char *const hidden[] = {"/home", "/root", "/run/user", "/tmp", "/va
 
 const char *plan_share_hidden_by(const char *path)
 {
-	for (size_t i = 0; i < sizeof(hidden) / sizeof(hidden[0]); i++)
+	for (size_t i = 0; i < countof(hidden); i++)
 		if (path_is_within(path, hidden[i]))
 			return hidden[i];
 	return NULL;
@@ -83,7 +84,7 @@ static bool is_untouched(struct setup *s)
 	static const char *const paths[] = {FOLDERS, TO};
 	json_t *settings = json_object();
 
-	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+	for (size_t i = 0; i < countof(paths); i++)
 		if (effective_config_is_from(s->share, paths[i], SETUP_SHARE_FILE))
 			json_object_set_new(settings, paths[i],
 				json_string(effective_config_value(s->share, paths[i])));

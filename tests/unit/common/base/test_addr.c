@@ -35,7 +35,7 @@ static void ip_reads_and_writes(void **)
 				0xff, 0xff, 0xff, 0xff}},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		char text[IP_TEXT_MAX];
 		struct ip ip = ip_of(cases[i].in);
 		assert_memory_equal(ip.b, cases[i].bytes, sizeof(ip.b));
@@ -51,7 +51,7 @@ static void ip_refuses_other_text(void **)
 		"fe80::1%eth0", "localhost", "10.0.0.0/8"};
 	struct ip ip;
 
-	for (size_t i = 0; i < COUNT(bad); i++)
+	for (size_t i = 0; i < countof(bad); i++)
 		assert_int_equal(ip_parse(bad[i], &ip), DHT_EMALFORMED);
 }
 
@@ -85,7 +85,7 @@ static void ip_kinds(void **)
 		{"::127.0.0.1", UNICAST},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct ip ip = ip_of(cases[i].text);
 		int kinds = (ip_is_v4(&ip) ? V4 : 0) | (ip_is_unspecified(&ip) ? UNSPECIFIED : 0) |
 		            (ip_is_loopback(&ip) ? LOOPBACK : 0) |
@@ -123,7 +123,7 @@ static void from_where_an_address_leads_to_its_host(void **)
 		{"192.0.0.9", IP_REACH_WIDE},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct ip ip = ip_of(cases[i].text);
 		assert_int_equal(ip_is_reserved(&ip) ? NOBODY : (int)ip_reach(&ip), cases[i].reach);
 		assert_int_equal(ip_is_link_local(&ip), cases[i].reach == IP_REACH_LINK);
@@ -165,7 +165,7 @@ static void addr_order_is_that_of_the_bytes(void **)
 		"192.0.2.1:1", "[2001:db8::1]:1"};
 	struct addr a, b;
 
-	for (size_t i = 0; i + 1 < sizeof(rising) / sizeof(rising[0]); i++) {
+	for (size_t i = 0; i + 1 < countof(rising); i++) {
 		assert_int_equal(addr_parse(rising[i], 0, &a), 0);
 		assert_int_equal(addr_parse(rising[i + 1], 0, &b), 0);
 		assert_true(addr_cmp(&a, &b) < 0);
@@ -195,7 +195,7 @@ static void addr_reads_and_writes(void **)
 			"[ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff]:65535"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		char text[ADDR_TEXT_MAX];
 		struct addr a;
 		assert_int_equal(addr_parse(cases[i].in, cases[i].default_port, &a), 0);
@@ -231,7 +231,7 @@ static void addr_refuses_other_text(void **)
 	};
 	struct addr a = {.port = 4711};
 
-	for (size_t i = 0; i < COUNT(cases); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		assert_int_equal(addr_parse(cases[i].text, 8470, &a), cases[i].err);
 	assert_int_equal(a.port, 4711);
 }
@@ -257,7 +257,7 @@ static void prefix_reads_and_writes(void **)
 			"ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff/128"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		char text[PREFIX_TEXT_MAX];
 		struct prefix p;
 		assert_int_equal(prefix_parse(cases[i].in, &p), 0);
@@ -288,7 +288,7 @@ static void prefix_refuses_other_text(void **)
 	};
 	struct prefix p;
 
-	for (size_t i = 0; i < COUNT(cases); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		assert_int_equal(prefix_parse(cases[i].text, &p), cases[i].err);
 }
 
@@ -317,7 +317,7 @@ static void prefix_contains_what_its_bits_say(void **)
 		{"::1/128", "::", false},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct ip ip = ip_of(cases[i].ip);
 		struct prefix p;
 		assert_int_equal(prefix_parse(cases[i].prefix, &p), 0);
@@ -339,7 +339,7 @@ static void sockaddr_there_and_back(void **)
 		{"[2001:db8::7]:8470", true, AF_INET6, sizeof(struct sockaddr_in6)},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct sockaddr_storage ss;
 		struct addr a, b;
 		assert_int_equal(addr_parse(cases[i].text, 0, &a), 0);

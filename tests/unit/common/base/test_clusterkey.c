@@ -14,7 +14,7 @@ static void a_key_is_read(void **)
 	uint8_t key[CLUSTERKEY_LEN];
 	bool found;
 
-	for (size_t i = 0; i < COUNT(lines); i++) {
+	for (size_t i = 0; i < countof(lines); i++) {
 		memset(key, 0xff, sizeof(key));
 		assert_null(clusterkey_line(lines[i], key, &found));
 		assert_true(found);
@@ -29,7 +29,7 @@ static void a_line_can_have_none(void **)
 	uint8_t key[CLUSTERKEY_LEN];
 	bool found;
 
-	for (size_t i = 0; i < COUNT(lines); i++) {
+	for (size_t i = 0; i < countof(lines); i++) {
 		found = true;
 		assert_null(clusterkey_line(lines[i], key, &found));
 		assert_false(found);
@@ -43,7 +43,7 @@ static void what_is_no_key_is_told(void **)
 	uint8_t key[CLUSTERKEY_LEN];
 	bool found;
 
-	for (size_t i = 0; i < COUNT(lines); i++) {
+	for (size_t i = 0; i < countof(lines); i++) {
 		assert_non_null(clusterkey_line(lines[i], key, &found));
 		assert_false(found);
 	}

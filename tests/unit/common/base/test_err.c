@@ -11,7 +11,7 @@ static void every_error_has_words_of_its_own(void **)
 	const char *texts[256];
 	size_t n = 0;
 
-	for (int err = DHT_EINVAL; n < COUNT(texts); err++) {
+	for (int err = DHT_EINVAL; n < countof(texts); err++) {
 		const char *text = err_text(err);
 		if (strcmp(text, "unknown error") == 0)
 			break;
@@ -23,7 +23,7 @@ static void every_error_has_words_of_its_own(void **)
 		texts[n++] = text;
 	}
 	assert_true(n >= DHT_ESTALE - DHT_EINVAL + 1);
-	assert_true(n < COUNT(texts));
+	assert_true(n < countof(texts));
 }
 
 static void other_numbers_have_words_too(void **)

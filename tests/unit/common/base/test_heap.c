@@ -12,15 +12,15 @@
 static void one_after_another(void **)
 {
 	static const uint64_t keys[] = {5, 3, 9, 3, 1, 7};
-	struct heap_node nodes[COUNT(keys)] = {}, *slots[COUNT(keys)];
+	struct heap_node nodes[countof(keys)] = {}, *slots[countof(keys)];
 	struct heap h;
 	uint64_t last = 0;
 
-	heap_init(&h, slots, COUNT(keys));
+	heap_init(&h, slots, countof(keys));
 	assert_null(heap_first(&h));
-	for (size_t i = 0; i < COUNT(keys); i++)
+	for (size_t i = 0; i < countof(keys); i++)
 		heap_set(&h, &nodes[i], keys[i]);
-	for (size_t i = 0; i < COUNT(keys); i++) {
+	for (size_t i = 0; i < countof(keys); i++) {
 		struct heap_node *first = heap_first(&h);
 		assert_true(first->key >= last);
 		last = first->key;

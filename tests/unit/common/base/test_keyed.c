@@ -38,7 +38,7 @@ static void tag_is_siphash_128(void **)
 		{63, "5150d1772f50834a503e069a973fbd7c"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		uint8_t tag[16];
 		char text[33];
 		keyed_tag(key, counting(cases[i].len), cases[i].len, tag);

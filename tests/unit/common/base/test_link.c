@@ -56,10 +56,10 @@ static void chains(void **)
 	struct thing t[40];
 	struct hmap m;
 
-	hmap_init(&m, memory, COUNT(memory));
-	for (uint64_t i = 0; i < COUNT(t); i++)
+	hmap_init(&m, memory, countof(memory));
+	for (uint64_t i = 0; i < countof(t); i++)
 		hmap_add(&m, &t[i].node, i / 2); /* two of each */
-	for (uint64_t fingerprint = 0; fingerprint < COUNT(t) / 2; fingerprint++) {
+	for (uint64_t fingerprint = 0; fingerprint < countof(t) / 2; fingerprint++) {
 		struct hmap_node *a = hmap_first(&m, fingerprint), *b = hmap_next(a);
 		assert_non_null(b);
 		assert_null(hmap_next(b));

@@ -12,7 +12,7 @@ static void the_generator_is_xoshiro256starstar(void **)
 		UINT64_C(607988272756665600)};
 	struct rng r = {{1, 2, 3, 4}};
 
-	for (size_t i = 0; i < COUNT(want); i++)
+	for (size_t i = 0; i < countof(want); i++)
 		assert_int_equal(rng_u64(&r), want[i]);
 }
 
@@ -41,10 +41,10 @@ static void known_numbers(void **)
 					     0x7c327ca32346a238}},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct rng r;
 		rng_init(&r, cases[i].seed);
-		for (size_t k = 0; k < COUNT(cases[i].want); k++)
+		for (size_t k = 0; k < countof(cases[i].want); k++)
 			assert_int_equal(rng_u64(&r), cases[i].want[k]);
 	}
 }
@@ -70,7 +70,7 @@ static void known_numbers_below_a_bound(void **)
 	struct rng r;
 
 	rng_init(&r, 42);
-	for (size_t i = 0; i < COUNT(cases); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		assert_int_equal(rng_below(&r, cases[i].bound), cases[i].want);
 }
 
@@ -88,7 +88,7 @@ static void a_large_bound_is_fair(void **)
 		assert_true(v < 0xc0000000);
 		thirds[v >> 30]++;
 	}
-	for (size_t i = 0; i < COUNT(thirds); i++)
+	for (size_t i = 0; i < countof(thirds); i++)
 		assert_in_range(thirds[i], DRAWS / 3 - 500, DRAWS / 3 + 500);
 }
 
@@ -99,8 +99,8 @@ static void every_small_result_comes(void **)
 
 	rng_init(&r, 3);
 	for (int i = 0; i < 7000; i++)
-		seen[rng_below(&r, COUNT(seen))]++;
-	for (size_t i = 0; i < COUNT(seen); i++)
+		seen[rng_below(&r, countof(seen))]++;
+	for (size_t i = 0; i < countof(seen); i++)
 		assert_in_range(seen[i], 850, 1150);
 }
 

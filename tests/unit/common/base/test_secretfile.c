@@ -13,9 +13,9 @@ static void modes(void **)
 	static const mode_t good[] = {0400, 0600, 0440, 0640, 0700, 0750, 0601};
 	static const mode_t bad[] = {0644, 0604, 0602, 0620, 0660, 0666, 0777};
 
-	for (size_t i = 0; i < COUNT(good); i++)
+	for (size_t i = 0; i < countof(good); i++)
 		assert_true(secretfile_mode_ok(S_IFREG | good[i]));
-	for (size_t i = 0; i < COUNT(bad); i++)
+	for (size_t i = 0; i < countof(bad); i++)
 		assert_false(secretfile_mode_ok(S_IFREG | bad[i]));
 }
 
@@ -36,7 +36,7 @@ static void a_key_is_read(void **)
 		"lab " KEY, " lab\t " KEY " \r\n", "lab " KEY "# since May", "lab " KEY " # 7"};
 	struct named_key k;
 
-	for (size_t i = 0; i < COUNT(lines); i++) {
+	for (size_t i = 0; i < countof(lines); i++) {
 		assert_null(secretfile_key(lines[i], &k));
 		assert_int_equal(k.name_len, 3);
 		assert_string_equal(k.name, "lab");
@@ -50,7 +50,7 @@ static void a_line_can_have_none(void **)
 	static const char *const lines[] = {"", " \t\r\n", ("# lab " KEY)};
 	struct named_key k;
 
-	for (size_t i = 0; i < COUNT(lines); i++) {
+	for (size_t i = 0; i < countof(lines); i++) {
 		assert_null(secretfile_key(lines[i], &k));
 		assert_int_equal(k.name_len, 0);
 	}
@@ -73,7 +73,7 @@ static void what_is_wrong_is_said(void **)
 	};
 	struct named_key k;
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		assert_string_equal(secretfile_key(cases[i].line, &k), cases[i].wrong);
 		assert_int_equal(k.name_len, 0);
 	}
@@ -94,7 +94,7 @@ static void names_are_quoted_when_they_need_it(void **)
 	};
 	char word[40];
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		assert_true(secretfile_shell_word(word, sizeof(word), cases[i][0]));
 		assert_string_equal(word, cases[i][1]);
 	}

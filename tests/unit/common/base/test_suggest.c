@@ -10,7 +10,7 @@ static const char *const names[] = {
 
 static const char *nearest(const char *word)
 {
-	return suggest_nearest(word, names, COUNT(names));
+	return suggest_nearest(word, names, countof(names));
 }
 
 static void distances_are_right(void **)
@@ -22,7 +22,7 @@ static void distances_are_right(void **)
 		{"abc", "acb", 1}, {"abc", "abcd", 1}, {"abc", "bc", 1}, {"abc", "axc", 1},
 		{"kitten", "sitting", 3}, {"ca", "abc", 3}, {"timeuot", "timeout", 1}};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		assert_int_equal(suggest_distance(cases[i].a, cases[i].b), cases[i].distance);
 		assert_int_equal(suggest_distance(cases[i].b, cases[i].a), cases[i].distance);
 	}
@@ -70,7 +70,7 @@ static void the_flaw_of_a_hash_is_named(void **)
 		{"sha256:0123...", "it is cut short after 4 digits"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		char flaw[SUGGEST_FLAW_MAX];
 		assert_true(suggest_hash_flaw(cases[i][0], flaw));
 		flaw[strlen(cases[i][1])] = '\0';
@@ -83,7 +83,7 @@ static void other_texts_are_no_flawed_hashes(void **)
 	static const char *const texts[] = {"", "...", "abc", "SHA256SUMS", "sha256-sums",
 		"models/SHA256SUMS.release", (DIGITS_32 ".db"), ("./" DIGITS_32)};
 
-	for (size_t i = 0; i < COUNT(texts); i++) {
+	for (size_t i = 0; i < countof(texts); i++) {
 		char flaw[SUGGEST_FLAW_MAX];
 		assert_false(suggest_hash_flaw(texts[i], flaw));
 	}

@@ -26,7 +26,7 @@ static void durations_are_read(void **)
 		{"213503982334d", UINT64_C(213503982334) * 86400000},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		uint64_t ms = 4711;
 		assert_int_equal(duration_parse(cases[i].text, &ms), 0);
 		assert_int_equal(ms, cases[i].ms);
@@ -59,7 +59,7 @@ static void durations_are_refused(void **)
 	};
 	uint64_t ms = 4711;
 
-	for (size_t i = 0; i < COUNT(cases); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		assert_int_equal(duration_parse(cases[i].text, &ms), cases[i].err);
 	assert_int_equal(ms, 4711);
 }
@@ -82,7 +82,7 @@ static void durations_are_written_short(void **)
 		{UINT64_MAX, "18446744073709551615ms"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		char text[UNITS_TEXT_MAX];
 		duration_format(cases[i].ms, text);
 		assert_string_equal(text, cases[i].text);
@@ -111,7 +111,7 @@ static void sizes_are_read_and_written(void **)
 		{"100%", SIZE_SHARE | 100, "100%"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		char text[UNITS_TEXT_MAX];
 		uint64_t bytes = 4711;
 		assert_int_equal(size_parse(cases[i].in, &bytes), 0);
@@ -143,7 +143,7 @@ static void sizes_are_refused(void **)
 	};
 	uint64_t bytes;
 
-	for (size_t i = 0; i < COUNT(cases); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		assert_int_equal(size_parse(cases[i].text, &bytes), cases[i].err);
 }
 

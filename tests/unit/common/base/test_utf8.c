@@ -59,9 +59,9 @@ static void quadruples(void **)
 	static const uint8_t edges[] = {0x00, 0x7f, 0x80, 0xbf, 0xc0, 0xff};
 
 	for (unsigned v = 0xf000; v < 0x10000; v++) {
-		for (size_t i = 0; i < COUNT(edges) * COUNT(edges); i++) {
-			uint8_t b[4] = {(uint8_t)(v >> 8), (uint8_t)v, edges[i / COUNT(edges)],
-				edges[i % COUNT(edges)]};
+		for (size_t i = 0; i < countof(edges) * countof(edges); i++) {
+			uint8_t b[4] = {(uint8_t)(v >> 8), (uint8_t)v, edges[i / countof(edges)],
+				edges[i % countof(edges)]};
 			if (utf8_valid(b, 4) != one_character(b, 4))
 				fail_msg("%02x %02x %02x %02x", b[0], b[1], b[2], b[3]);
 		}
@@ -93,7 +93,7 @@ static void text_of_several_characters(void **)
 		{"\xf8\x88\x80\x80\x80", false}, /* five bytes */
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		const uint8_t *bytes = (const uint8_t *)cases[i].text;
 		assert_int_equal(utf8_valid(bytes, strlen(cases[i].text)), cases[i].valid);
 	}

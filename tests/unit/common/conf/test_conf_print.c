@@ -212,7 +212,7 @@ static void a_port_that_is_taken_is_a_comment(void **)
 	};
 	struct conf first, second;
 
-	for (size_t i = 0; i < COUNT(rows); i++) {
+	for (size_t i = 0; i < countof(rows); i++) {
 		load(&first, rows[i].text);
 		char *print = printed(&first);
 		assert_non_null(strstr(print, rows[i].line));

@@ -54,7 +54,7 @@ static void big_numbers_are_marked(void **)
 		{"\n\n", "\n\n"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		folder_write(&folder, "main.conf", cases[i].in, 0600);
 		expect(cases[i].out, "");
 	}
@@ -79,7 +79,7 @@ static void what_is_not_closed_is_told(void **)
 			"@/main.conf:2: the comment that begins here is never closed\n"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		folder_write(&folder, "main.conf", cases[i].in, 0600);
 		expect(cases[i].out, cases[i].faults);
 	}
@@ -131,7 +131,7 @@ static void bad_includes_are_left_out(void **)
 			"deep\n"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		folder_write(&folder, "main.conf", cases[i].in, 0600);
 		expect(cases[i].out, cases[i].faults);
 	}
@@ -152,7 +152,7 @@ static void lines_know_their_files(void **)
 		bool in_main;
 	} cases[] = {{0, 1, true}, {1, 1, true}, {2, 1, false}, {3, 2, false}, {4, 2, true},
 		{5, 3, true}, {99, 3, true}};
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct place at = conf_text_place(&t, cases[i].n);
 		assert_int_equal(at.line, cases[i].line);
 		assert_string_equal(at.file, cases[i].in_main ? file : one);

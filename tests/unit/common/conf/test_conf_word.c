@@ -51,7 +51,7 @@ static void words_are_what_they_look_like(void **)
 		{"clients.allow", "::1,", "( \"::1\", \"\" )"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		read_as(cases[i].path, cases[i].word, cases[i].want);
 }
 

@@ -11,7 +11,7 @@ static size_t shown_count;
 
 static void show(const char *line)
 {
-	assert_true(shown_count < COUNT(shown));
+	assert_true(shown_count < countof(shown));
 	snprintf(shown[shown_count++], sizeof(shown[0]), "%.60s", line);
 }
 
@@ -75,7 +75,7 @@ static void they_are_put_in_order(void **)
 		faults_add(&f, at[i], NULL, "%d", i);
 	/* The first fault is not sorted. */
 	faults_sort(&f, 1, first_letter, "user");
-	for (size_t i = 0; i < COUNT(want); i++)
+	for (size_t i = 0; i < countof(want); i++)
 		assert_string_equal(f.v[i].text, want[i]);
 	faults_fini(&f);
 }

@@ -39,7 +39,7 @@ static void names_are_read(void **)
 	char text[NAMED_ADDRESS_MAX], ip[IP_TEXT_MAX];
 	struct named_address a;
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		int err = named_address_read(cases[i].text, &a);
 		assert_int_equal(err, cases[i].ip ? 0 : DHT_EMALFORMED);
 		if (err)

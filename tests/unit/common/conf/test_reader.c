@@ -103,7 +103,7 @@ static void a_password_on_the_command_line(void **)
 		{"password=\"sesame\"", false},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		const char *const words[] = {cases[i].word, NULL};
 		struct faults f = {};
 		struct conf conf;
@@ -126,7 +126,7 @@ static void others_know_it_by_what_it_announces(void **)
 	struct faults f = {};
 	struct conf conf;
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		const char *const words[] = {cases[i].word, NULL};
 		char client[ADDR_TEXT_MAX], peer[ADDR_TEXT_MAX], keepalive[ADDR_TEXT_MAX];
 		assert_int_equal(conf_load(&conf, "/dev/null", words, NULL, &f), 0);
@@ -192,7 +192,7 @@ static void each_fault_has_its_line(void **)
 			"@/dht.conf:2: clients.rate: must be a whole number, not true or false\n"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		folder_write(&folder, "dht.conf", cases[i].text, 0600);
 		expect_faults(cases[i].faults);
 	}
@@ -229,7 +229,7 @@ static void a_syntax_error_hides_what_it_causes(void **)
 			"@/dht.conf:2: syntax error near ';': the value is missing\n"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		folder_write(&folder, "dht.conf", cases[i].text, 0600);
 		expect_faults(cases[i].faults);
 	}

@@ -29,7 +29,7 @@ static void good_ones_are_taken(void **)
 	};
 	char text[SERVER_NAME_MAX];
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct server_name s;
 		assert_int_equal(server_name_parse(cases[i].text, &s), 0);
 		assert_string_equal(s.host, cases[i].host);
@@ -87,7 +87,7 @@ static void bad_ones_are_refused(void **)
 		{"ff02::1", DHT_EINVAL},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct server_name s = {.port = 7};
 		assert_int_equal(server_name_parse(cases[i].text, &s), cases[i].err);
 		assert_int_equal(s.port, 7);

@@ -108,7 +108,7 @@ static void the_nearest_name_is_found(void **)
 	};
 	char word[1000];
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		const char *nearest = setting_table_nearest(&dhtd_settings, cases[i].path);
 		if (cases[i].nearest) {
 			assert_non_null(nearest);

@@ -146,7 +146,7 @@ static void good_values_are_stored(void **)
 	struct faults f = {};
 
 	set_defaults(&c);
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		if (store(&c, cases[i].path, cases[i].text, &f) != 0)
 			fail_msg("%s", f.v[0].text);
 		expect(&c, cases[i].path, cases[i].printed);
@@ -243,7 +243,7 @@ static void bad_values_leave_what_was_there(void **)
 			"\"\" is not an address with a port, such as \"127.0.0.1:9470\""},
 	};
 
-	expect_faults(cases, COUNT(cases));
+	expect_faults(cases, countof(cases));
 }
 
 static void bad_places_of_servers(void **)
@@ -284,7 +284,7 @@ static void bad_places_of_servers(void **)
 			"not a string"},
 	};
 
-	expect_faults(cases, COUNT(cases));
+	expect_faults(cases, countof(cases));
 }
 
 static void a_list_has_a_limit(void **)
@@ -328,7 +328,7 @@ static void two_values_are_compared_and_exchanged(void **)
 
 	set_defaults(&a);
 	set_defaults(&b);
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		const struct setting *s = row_of(cases[i].path);
 		assert_true(value_equal(s, &a, &b));
 		assert_int_equal(store(&a, cases[i].path, cases[i].text, &f), 0);

@@ -32,7 +32,7 @@ static void prefixes(void **)
 	};
 	char hint[VALUE_HINT_MAX];
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		value_hint_prefix(cases[i].text, hint);
 		assert_string_equal(hint, cases[i].hint);
 	}
@@ -63,7 +63,7 @@ static void durations_and_sizes(void **)
 	};
 	char hint[VALUE_HINT_MAX];
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		value_hint_scaled(cases[i].text, cases[i].is_time, hint);
 		assert_string_equal(hint, cases[i].hint);
 	}

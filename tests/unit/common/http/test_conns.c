@@ -44,14 +44,14 @@ static int start(void **)
 {
 	conns_init(&conns, LIMIT, IDLE_MS, SLOWEST);
 	memset(conns.key, 1, sizeof(conns.key)); /* the same hashes each time */
-	for (size_t i = 0; i < COUNT(ends); i++)
+	for (size_t i = 0; i < countof(ends); i++)
 		connect_pair(&ends[i]);
 	return 0;
 }
 
 static int stop(void **)
 {
-	for (size_t i = 0; i < COUNT(ends); i++) {
+	for (size_t i = 0; i < countof(ends); i++) {
 		close(ends[i].server);
 		close(ends[i].client);
 	}

@@ -13,9 +13,9 @@ static void hosts(void **)
 		"a-name-that-is-longer-than-any-address-could-be.example.org"};
 
 	assert_false(csrf_foreign_host(NULL));
-	for (size_t i = 0; i < COUNT(own); i++)
+	for (size_t i = 0; i < countof(own); i++)
 		assert_false(csrf_foreign_host(own[i]));
-	for (size_t i = 0; i < COUNT(names); i++)
+	for (size_t i = 0; i < countof(names); i++)
 		assert_true(csrf_foreign_host(names[i]));
 }
 
@@ -27,9 +27,9 @@ static void public_names(void **)
 		"one.lan.example.org", "example.milan", "127.0.0.1.example.org", "[::1"};
 	char name[CSRF_NAME_MAX];
 
-	for (size_t i = 0; i < COUNT(others); i++)
+	for (size_t i = 0; i < countof(others); i++)
 		assert_false(csrf_public_name(others[i], name));
-	for (size_t i = 0; i < COUNT(public); i++)
+	for (size_t i = 0; i < countof(public); i++)
 		assert_true(csrf_public_name(public[i], name));
 	assert_true(csrf_public_name("example.org.:8480", name));
 	assert_string_equal(name, "example.org");

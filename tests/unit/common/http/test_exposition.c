@@ -118,9 +118,9 @@ static void the_client_refuses(void **)
 	static const char *const taking[] = {
 		OPEN ";q=0.001", OPEN " ; q=1", OPEN ",text/plain;q=0", ("text/plain;q=0, " OPEN)};
 
-	for (size_t i = 0; i < COUNT(refusing); i++)
+	for (size_t i = 0; i < countof(refusing); i++)
 		assert_int_equal(exposition_form_of(refusing[i]), EXPOSITION_PROMETHEUS);
-	for (size_t i = 0; i < COUNT(taking); i++)
+	for (size_t i = 0; i < countof(taking); i++)
 		assert_int_equal(exposition_form_of(taking[i]), EXPOSITION_OPENMETRICS);
 }
 

@@ -214,7 +214,7 @@ static void bodies(void **)
 
 	/* These bodies never come. */
 	static const char *const announced[] = {"1000000000000", "65537\r\nExpect: 100-continue"};
-	for (size_t i = 0; i < COUNT(announced); i++) {
+	for (size_t i = 0; i < countof(announced); i++) {
 		fd = connect_to(0);
 		dprintf(fd, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: %s\r\n\r\n",
 			announced[i]);
@@ -381,14 +381,14 @@ static void a_greedy_client(void **)
 	at.port = 0;
 	assert_int_equal(http_start(&small, &conf, reason), 0);
 	at = http_address(small, 0);
-	for (size_t i = 0; i < COUNT(fds); i++) {
+	for (size_t i = 0; i < countof(fds); i++) {
 		fds[i] = ask_connect(&at, "127.88.2.3");
 		dprintf(fds[i], "GET /large HTTP/1.1\r\nHost: a\r\n\r\n");
 		assert_int_equal(recv(fds[i], answer, 1, 0), 1);
 	}
 	ask_from(&at, "127.88.2.4", "GET /empty HTTP/1.1\r\n", "");
 	has("200 OK");
-	for (size_t i = 0; i < COUNT(fds); i++)
+	for (size_t i = 0; i < countof(fds); i++)
 		close(fds[i]);
 	http_stop(small);
 }

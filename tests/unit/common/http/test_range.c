@@ -55,7 +55,7 @@ static void ranges(void **)
 		{"", 200, 0, 100},
 	};
 
-	for (size_t i = 0; i < COUNT(rows); i++) {
+	for (size_t i = 0; i < countof(rows); i++) {
 		struct range_asked asked = {.range = rows[i].range};
 		print_message("%s\n", rows[i].range);
 		is(&asked, 100, rows[i].status, rows[i].first, rows[i].length);

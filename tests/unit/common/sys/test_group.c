@@ -19,7 +19,7 @@ static void what_nobody_can_be_in_is_none(void **)
 		"99999999999999999999", "-1", "1x"};
 
 	assert_true(group_find(NULL) == GROUP_NONE);
-	for (size_t i = 0; i < COUNT(bad); i++)
+	for (size_t i = 0; i < countof(bad); i++)
 		assert_true(group_find(bad[i]) == GROUP_NONE);
 }
 

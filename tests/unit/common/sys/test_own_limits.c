@@ -126,13 +126,13 @@ static void whole_cpus_of_the_lowest_quota(void **)
 	};
 	struct folder f;
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		const struct limit limits[] = {
 			{"sys/fs/cgroup/a.slice/b.service/cpu.max", cases[i].service},
 			{"sys/fs/cgroup/a.slice/cpu.max", cases[i].slice},
 			{"sys/fs/cgroup/memory/memory.limit_in_bytes", "1\n"},
 		};
-		make_tree(&f, "2:memory:/\n0::/a.slice/b.service\n", limits, COUNT(limits));
+		make_tree(&f, "2:memory:/\n0::/a.slice/b.service\n", limits, countof(limits));
 		assert_int_equal(own_cpus_in(f.path, 4), cases[i].cpus);
 		folder_remove(&f);
 	}

@@ -32,7 +32,7 @@ static void a_folder_has_itself_and_what_is_below(void **)
 		{"a/b", "a", true},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		if (path_is_within(cases[i].path, cases[i].folder) != cases[i].is_within)
 			fail_msg("'%s' in '%s'", cases[i].path, cases[i].folder);
 }

@@ -35,9 +35,9 @@ static void faults_are_taken_and_nothing_else(void **)
 	assert_int_equal(thread_start(&thread, look, &seen), 0);
 	pthread_sigmask(SIG_SETMASK, NULL, &after);
 	pthread_join(thread, NULL);
-	for (size_t i = 0; i < COUNT(faults); i++)
+	for (size_t i = 0; i < countof(faults); i++)
 		assert_int_equal(sigismember(&seen.blocked, faults[i]), 0);
-	for (size_t i = 0; i < COUNT(others); i++)
+	for (size_t i = 0; i < countof(others); i++)
 		assert_int_equal(sigismember(&seen.blocked, others[i]), 1);
 	for (int i = 1; i < SIGRTMIN; i++)
 		assert_int_equal(sigismember(&before, i), sigismember(&after, i));

@@ -44,7 +44,7 @@ static void broken_hashes_are_not_read(void **)
 		"02 01 ff", "02 01 ff 00", "01 ff", "ff"};
 	struct thing thing;
 
-	for (size_t i = 0; i < COUNT(bad); i++) {
+	for (size_t i = 0; i < countof(bad); i++) {
 		struct reader r = reading(bad[i]);
 		fields_read(&r, hashes, &thing);
 		assert_true(r.failed);

@@ -18,7 +18,7 @@ static void hashes_are_walked(void **)
 	static const size_t lens[] = {4, 1, 2};
 	static const size_t at[] = {1, 6, 8};
 
-	for (size_t i = 0; i < COUNT(lens); i++) {
+	for (size_t i = 0; i < countof(lens); i++) {
 		assert_true(hash_list_next(&rest, &hash));
 		assert_ptr_equal(hash.p, raw + at[i]);
 		assert_int_equal(hash.len, lens[i]);

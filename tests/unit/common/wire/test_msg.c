@@ -69,7 +69,7 @@ static void the_header_is_checked_first(void **)
 		{"00 0004 deadbeef", MSG_GOOD},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		assert_int_equal(decode_hex(cases[i].hex, PLANE_CLIENT), cases[i].reason);
 }
 
@@ -77,9 +77,9 @@ static void every_example_belongs_to_one_plane(void **)
 {
 	bool seen[256] = {false};
 
-	for (size_t i = 0; i < COUNT(examples); i++) {
+	for (size_t i = 0; i < countof(examples); i++) {
 		seen[examples[i].type] = true;
-		for (size_t k = 0; k < COUNT(planes); k++) {
+		for (size_t k = 0; k < countof(planes); k++) {
 			bool own = planes[k] == examples[i].plane;
 			assert_int_equal(decode_hex(examples[i].hex, planes[k]),
 				own ? MSG_GOOD : MSG_UNKNOWN_TYPE);
@@ -123,7 +123,7 @@ static void the_table_says_what_the_protocol_says(void **)
 		{29, PLANE_CLIENT, "SERVER_LIST", false},
 	};
 
-	for (size_t i = 0; i < COUNT(rows); i++) {
+	for (size_t i = 0; i < countof(rows); i++) {
 		const struct msg_type_info *info = msg_type_of((uint8_t)rows[i].type);
 		assert_non_null(info);
 		assert_string_equal(info->name, rows[i].name);
@@ -183,7 +183,7 @@ static const struct cut cuts[] = {
 
 static bool is_whole(const struct cut *cut, size_t len)
 {
-	for (size_t i = 0; i < COUNT(cut->whole) && cut->whole[i].step; i++)
+	for (size_t i = 0; i < countof(cut->whole) && cut->whole[i].step; i++)
 		if (len >= cut->whole[i].from && len <= cut->whole[i].to &&
 			(len - cut->whole[i].from) % cut->whole[i].step == 0)
 			return true;
@@ -192,7 +192,7 @@ static bool is_whole(const struct cut *cut, size_t len)
 
 static void every_length_of_every_body(void **)
 {
-	for (size_t i = 0; i < COUNT(cuts); i++) {
+	for (size_t i = 0; i < countof(cuts); i++) {
 		uint8_t bytes[256] = {cuts[i].type};
 		size_t len = from_hex(cuts[i].data, bytes + 3, sizeof(bytes) - 3);
 		for (size_t n = 0; n <= len; n++) {
@@ -254,7 +254,7 @@ static void fields_out_of_their_range(void **)
 		{PLANE_CLIENT, "1b 0011 " TXID "02 0001 00000000 c0af"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		if (decode_hex(cases[i].hex, cases[i].plane) != MSG_MALFORMED)
 			fail_msg("%s", cases[i].hex);
 }
@@ -292,10 +292,10 @@ static void every_field_at_both_ends(void **)
 {
 	static const size_t widths[] = {1, 2, 4};
 
-	for (size_t i = 0; i < COUNT(examples); i++) {
+	for (size_t i = 0; i < countof(examples); i++) {
 		uint8_t good[256], bad[256];
 		size_t len = from_hex(examples[i].hex, good, sizeof(good));
-		for (size_t k = 0; k < COUNT(widths) * 2 * len; k++) {
+		for (size_t k = 0; k < countof(widths) * 2 * len; k++) {
 			size_t at = k % len, width = widths[k / len / 2];
 			if (at + width > len)
 				continue;
@@ -344,7 +344,7 @@ static size_t mutate(struct rng *rng, uint8_t *bytes, size_t len)
 	switch (len ? rng_below(rng, 6) : 5) {
 	case 0: bytes[at] ^= (uint8_t)(1 << rng_below(rng, 8)); return len;
 	case 1: bytes[at] = (uint8_t)rng_u64(rng); return len;
-	case 2: bytes[at] = edges[rng_below(rng, COUNT(edges))]; return len;
+	case 2: bytes[at] = edges[rng_below(rng, countof(edges))]; return len;
 	case 3: return at;
 	case 4: memmove(bytes + at, bytes + at + 1, len - at - 1); return len - 1;
 	default: break;
@@ -358,7 +358,7 @@ static size_t mutate(struct rng *rng, uint8_t *bytes, size_t len)
 
 static size_t mutated_example(struct rng *rng, uint8_t *bytes)
 {
-	const struct example *example = &examples[rng_below(rng, COUNT(examples))];
+	const struct example *example = &examples[rng_below(rng, countof(examples))];
 	size_t len = from_hex(example->hex, bytes, RANDOM_MAX);
 
 	for (uint32_t n = rng_below(rng, 4); n > 0; n--)
@@ -397,7 +397,7 @@ static void random_datagrams(void **)
 		reasons[decode_copy(bytes, len, plane)]++;
 	}
 	/* Each result must come often enough, or the test does not cover it. */
-	for (size_t i = 0; i < COUNT(reasons); i++)
+	for (size_t i = 0; i < countof(reasons); i++)
 		assert_true(reasons[i] > DATAGRAMS / 1000);
 }
 

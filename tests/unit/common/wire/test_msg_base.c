@@ -6,7 +6,7 @@ static void get_and_want(void **)
 	static const char *const hex[] = {"00 0004 deadbeef", "02 0004 deadbeef"};
 	static const uint8_t types[] = {MSG_GET, MSG_WANT};
 
-	for (size_t i = 0; i < COUNT(types); i++) {
+	for (size_t i = 0; i < countof(types); i++) {
 		struct msg m = decode(hex[i], PLANE_CLIENT);
 		assert_int_equal(m.type, types[i]);
 		assert_span(m.get.hash, deadbeef, sizeof(deadbeef));
@@ -67,7 +67,7 @@ static void new_and_new_serv(void **)
 			"09 0012 20010db8000000000000000000000009 2117"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct msg m = decode(cases[i].plain, PLANE_PEER);
 		assert_ip(&m.new_server.ip, &ip6);
 		assert_false(m.new_server.has_port);

@@ -26,7 +26,7 @@ static void assert_lists_checked(struct msg *m, struct hash_list *hashes, struct
 		{.count = 1, .items = {long_hash, sizeof(long_hash)}},
 	};
 
-	for (size_t i = 0; i < COUNT(bad); i++) {
+	for (size_t i = 0; i < countof(bad); i++) {
 		*hashes = bad[i];
 		assert_refused(*m);
 	}
@@ -232,7 +232,7 @@ static void ping_and_servers(void **)
 			"1c 001a 0102030405060708 01 10 c0c1c2c3c4c5c6c7c8c9cacbcccdcecf"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		assert_int_equal(decode(cases[i].plain, PLANE_CLIENT).ping.options.len, 0);
 		struct msg m = decode(cases[i].with_cookie, PLANE_CLIENT);
 		assert_span(m.servers.options, cookie_option, sizeof(cookie_option));

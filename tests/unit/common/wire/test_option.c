@@ -27,7 +27,7 @@ static void known_options_in_any_order(void **)
 	static const char *const hex[] = {"01 10 " COOKIE AUTH, AUTH "01 10 " COOKIE,
 		"02 00 01 10 " COOKIE "02 02 0000 " AUTH "02 00"};
 
-	for (size_t i = 0; i < COUNT(hex); i++) {
+	for (size_t i = 0; i < countof(hex); i++) {
 		struct options o;
 		assert_int_equal(parse(hex[i], &o), 0);
 		assert_non_null(o.cookie);
@@ -105,7 +105,7 @@ static void broken_options(void **)
 		"82 1c ff 6f7073 000000006553f100 " MAC,
 	};
 
-	for (size_t i = 0; i < COUNT(bad); i++) {
+	for (size_t i = 0; i < countof(bad); i++) {
 		struct options o;
 		assert_int_equal(parse(bad[i], &o), DHT_EMALFORMED);
 	}
@@ -126,7 +126,7 @@ static void reading_checks_the_shape_only(void **)
 		{"ff 04 000000", false},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct span options = {raw, from_hex(cases[i].hex, raw, sizeof(raw))};
 		assert_int_equal(options_ok(options), cases[i].ok);
 	}

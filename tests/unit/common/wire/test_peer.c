@@ -81,7 +81,7 @@ static void the_header_is_checked_first(void **)
 		{"47 0004 0000002a", MSG_GOOD},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		assert_int_equal(decode_hex(cases[i].hex), cases[i].reason);
 }
 
@@ -89,7 +89,7 @@ static void every_example_is_good(void **)
 {
 	bool seen[256] = {false};
 
-	for (size_t i = 0; i < COUNT(peer_examples); i++) {
+	for (size_t i = 0; i < countof(peer_examples); i++) {
 		seen[peer_examples[i].type] = true;
 		if (decode_hex(peer_examples[i].hex) != MSG_GOOD)
 			fail_msg("%s", peer_examples[i].name);
@@ -133,11 +133,11 @@ static void names_of_types(void **)
 	};
 	size_t named = 0;
 
-	for (size_t i = 0; i < COUNT(rows); i++)
+	for (size_t i = 0; i < countof(rows); i++)
 		assert_string_equal(peer_type_name(rows[i].type), rows[i].name);
 	for (int type = 0; type < 256; type++)
 		named += peer_type_name((uint8_t)type) != NULL;
-	assert_int_equal(named, COUNT(rows));
+	assert_int_equal(named, countof(rows));
 }
 
 /* DATA of one type with extra bytes at its end. whole: the lengths at which its beginning is a
@@ -192,7 +192,7 @@ static const struct cut cuts[] = {
 
 static bool is_whole(const struct cut *cut, size_t len)
 {
-	for (size_t i = 0; i < COUNT(cut->whole) && cut->whole[i].step; i++)
+	for (size_t i = 0; i < countof(cut->whole) && cut->whole[i].step; i++)
 		if (len >= cut->whole[i].from && len <= cut->whole[i].to &&
 			(len - cut->whole[i].from) % cut->whole[i].step == 0)
 			return true;
@@ -203,7 +203,7 @@ static void every_length_of_every_body(void **)
 {
 	bool seen[PEER_TYPE_END] = {false};
 
-	for (size_t i = 0; i < COUNT(cuts); i++) {
+	for (size_t i = 0; i < countof(cuts); i++) {
 		uint8_t bytes[256] = {(uint8_t)cuts[i].type};
 		size_t len = from_hex(cuts[i].data, bytes + 3, sizeof(bytes) - 3);
 		for (size_t n = 0; n <= len; n++) {
@@ -262,7 +262,7 @@ static const struct range ranges[] = {
 
 static void numbers_with_a_rule(void **)
 {
-	for (size_t i = 0; i < COUNT(ranges); i++) {
+	for (size_t i = 0; i < countof(ranges); i++) {
 		uint8_t bytes[256];
 		size_t len = from_hex(ranges[i].hex, bytes, sizeof(bytes));
 		for (int value = 0; value < 256; value++) {
@@ -307,7 +307,7 @@ static void forms_that_no_message_has(void **)
 		"53 002d 00000000 0000 00 00 01 " DIGEST DIGEST "00 " RECORD4,
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		if (decode_hex(cases[i]) != MSG_MALFORMED)
 			fail_msg("%s", cases[i]);
 }
@@ -338,7 +338,7 @@ static void every_length_of_every_text(void **)
 			64},
 	};
 
-	for (size_t i = 0; i < COUNT(texts); i++) {
+	for (size_t i = 0; i < countof(texts); i++) {
 		for (size_t n = 0; n < 256; n++) {
 			uint8_t bytes[512] = {texts[i].type};
 			size_t len = 3 + from_hex(texts[i].before, bytes + 3, 128);
@@ -402,7 +402,7 @@ static void messages_of_an_envelope(void **)
 	rest.len = from_hex("07 0001 00 34 0001 00 35 0000 06 0000 c8 0002 0000 09 0012 " ID6,
 		bytes, sizeof(bytes));
 	const uint8_t *p = bytes, *end = bytes + rest.len;
-	for (size_t i = 0; i < COUNT(types); i++) {
+	for (size_t i = 0; i < countof(types); i++) {
 		assert_true(peer_next(&rest, &message));
 		assert_ptr_equal(message.p, p);
 		assert_int_equal(message.p[0], types[i]);
@@ -456,7 +456,7 @@ static void base_messages_of_an_envelope(void **)
 	struct msg m;
 	bool has_txid;
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		size_t len = from_hex(cases[i].hex, bytes, sizeof(bytes));
 		rest = (struct span){bytes,
 			len + from_hex("47 0004 0000002a", bytes + len, sizeof(bytes) - len)};
@@ -482,7 +482,7 @@ static size_t mutate(struct rng *rng, uint8_t *bytes, size_t len)
 	switch (len ? rng_below(rng, 6) : 5) {
 	case 0: bytes[at] ^= (uint8_t)(1 << rng_below(rng, 8)); return len;
 	case 1: bytes[at] = (uint8_t)rng_u64(rng); return len;
-	case 2: bytes[at] = edges[rng_below(rng, COUNT(edges))]; return len;
+	case 2: bytes[at] = edges[rng_below(rng, countof(edges))]; return len;
 	case 3: return at;
 	case 4: memmove(bytes + at, bytes + at + 1, len - at - 1); return len - 1;
 	default: break;
@@ -496,7 +496,7 @@ static size_t mutate(struct rng *rng, uint8_t *bytes, size_t len)
 
 static size_t mutated_example(struct rng *rng, uint8_t *bytes)
 {
-	const struct peer_example *example = &peer_examples[rng_below(rng, COUNT(peer_examples))];
+	const struct peer_example *example = &peer_examples[rng_below(rng, countof(peer_examples))];
 	size_t len = from_hex(example->hex, bytes, RANDOM_MAX);
 
 	for (uint32_t n = rng_below(rng, 4); n > 0; n--)
@@ -532,7 +532,7 @@ static void random_messages(void **)
 		reasons[decode_copy(bytes, len)]++;
 	}
 	/* Each result must come often enough, or the test does not cover it. */
-	for (size_t i = 0; i < COUNT(reasons); i++)
+	for (size_t i = 0; i < countof(reasons); i++)
 		assert_true(reasons[i] > MESSAGES / 1000);
 }
 

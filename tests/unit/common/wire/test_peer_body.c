@@ -19,7 +19,7 @@ static const uint8_t deadbeef[] = {0xde, 0xad, 0xbe, 0xef}, ff[] = {0xff};
 
 static const char *hex_of(const char *name)
 {
-	for (size_t i = 0; i < COUNT(peer_examples); i++)
+	for (size_t i = 0; i < countof(peer_examples); i++)
 		if (strcmp(peer_examples[i].name, name) == 0)
 			return peer_examples[i].hex;
 	fail_msg("no example %s", name);
@@ -424,7 +424,7 @@ static void compare_and_compared(void **)
 	struct span rest = m.compare.items;
 
 	assert_int_equal(m.compare.round, 7);
-	for (size_t i = 0; i < COUNT(asked); i++) {
+	for (size_t i = 0; i < countof(asked); i++) {
 		assert_true(peer_part_next(PEER_COMPARE, &rest, &item));
 		assert_int_equal(item.partition, asked[i].partition);
 		assert_int_equal(item.flags, asked[i].flags);
@@ -439,7 +439,7 @@ static void compare_and_compared(void **)
 	rest = m.compared.items;
 	w = writer_of(room, sizeof(room));
 	assert_int_equal(m.compared.round, 7);
-	for (size_t i = 0; i < COUNT(said); i++) {
+	for (size_t i = 0; i < countof(said); i++) {
 		assert_true(peer_part_next(PEER_COMPARED, &rest, &answer));
 		assert_int_equal(answer.partition, said[i].partition);
 		assert_int_equal(answer.flags, said[i].flags);
@@ -519,7 +519,7 @@ static void confirm(void **)
 	uint8_t room[32];
 	struct writer w = writer_of(room, sizeof(room));
 
-	for (size_t i = 0; i < COUNT(items); i++) {
+	for (size_t i = 0; i < countof(items); i++) {
 		assert_true(peer_part_next(PEER_CONFIRM, &rest, &got));
 		assert_int_equal(got.partition, items[i].partition);
 		assert_int_equal(got.digest, items[i].digest);

@@ -38,7 +38,7 @@ static void an_announce(void **)
 	struct tracker_request m;
 	char text[1024];
 
-	for (size_t i = 0; i < COUNT(options); i++) {
+	for (size_t i = 0; i < countof(options); i++) {
 		snprintf(text, sizeof(text),
 			ANNOUNCE "0000000000000001 fffffffffffffffe 0000000000000003"
 				 "00000002 c0000207 cafef00d ffffffff 1ae1 %s",
@@ -57,7 +57,7 @@ static void an_announce(void **)
 	assert_true(ip_equal(&m.ip, &ip));
 	assert_int_equal(m.want, -1);
 	assert_int_equal(m.port, 6881);
-	for (size_t i = 0; i < COUNT(broken); i++) {
+	for (size_t i = 0; i < countof(broken); i++) {
 		snprintf(text, sizeof(text), ANNOUNCE "%048d %08d %08d %08d %08d 1ae1 %s", 0, 3, 0,
 			0, 10, broken[i]);
 		assert_int_equal(decode(text, &m), TRACKER_BAD);
@@ -73,7 +73,7 @@ static void what_has_moved(void **)
 	struct tracker_request m;
 	char text[1024];
 
-	for (size_t i = 0; i < COUNT(bytes); i++) {
+	for (size_t i = 0; i < countof(bytes); i++) {
 		snprintf(text, sizeof(text),
 			ANNOUNCE "%s 0000000000000005 %s 00000000 00000000 cafef00d ffffffff 1ae1",
 			bytes[i][0], bytes[i][1]);

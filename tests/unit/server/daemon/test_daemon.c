@@ -19,10 +19,10 @@ static rlim_t limit_child;
 static pid_t start(const char *one, const char *two, const char *three)
 {
 	const char *words[] = {"dhtd", one, two, three};
-	char *argv[COUNT(words) + 1] = {NULL};
+	char *argv[countof(words) + 1] = {NULL};
 	int argc = 0;
 
-	for (; argc < (int)COUNT(words) && words[argc]; argc++)
+	for (; argc < (int)countof(words) && words[argc]; argc++)
 		argv[argc] = strdup(words[argc]);
 	const char *out = folder_path(&folder, "out");
 	fflush(stdout);
@@ -94,7 +94,7 @@ static void exit_statuses(void **)
 			"/nowhere/x: cannot open: No such file or directory\n"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		char output[16384];
 		const char *const *w = cases[i].words;
 		assert_int_equal(end_of(start(w[0], w[1], w[2])), cases[i].status);

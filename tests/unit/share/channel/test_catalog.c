@@ -84,7 +84,7 @@ static void a_follower_is_complete_behind_or_failing(void **)
 		{{.sequence = 2, .report.state = REPORT_INTERRUPTED}, RECORD_FAILING},
 	};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		assert_int_equal(catalog_standing(&cases[i].status, &goal), cases[i].standing);
 }
 

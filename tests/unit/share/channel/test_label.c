@@ -29,9 +29,9 @@ static void a_label_is_a_plain_word_and_no_release_number(void **)
 		"", "0", "007", "16777215", "-x", "a b", "a\n", "\xc3\xa9"};
 	char longest[LABEL_TEXT_LEN + 2] = "";
 
-	for (size_t i = 0; i < COUNT(good); i++)
+	for (size_t i = 0; i < countof(good); i++)
 		assert_true(label_is_text(good[i]));
-	for (size_t i = 0; i < COUNT(bad); i++)
+	for (size_t i = 0; i < countof(bad); i++)
 		assert_false(label_is_text(bad[i]));
 	assert_true(label_is_text(memset(longest, '9', LABEL_TEXT_LEN)));
 	assert_false(label_is_text(memset(longest, 'x', LABEL_TEXT_LEN + 1)));

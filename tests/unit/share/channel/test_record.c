@@ -59,7 +59,7 @@ static void a_record_is_for_one_name_and_one_key(void **)
 	thief.channel = s.channel;
 	const struct record wrong[] = {signed_by(&canary, 1, 1), signed_by(&thief, 1, 1),
 		signed_by(&s, 0, 1), signed_by(&s, RECORD_SEQUENCE_MAX + 1, 1)};
-	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
+	for (size_t i = 0; i < countof(wrong); i++)
 		assert_false(record_read(&read, &s.channel, wrong[i].bytes, RECORD_LEN));
 }
 
@@ -158,7 +158,7 @@ static void only_newer_holders_are_found_and_all_of_them(void **)
 {
 	static const uint32_t numbers[] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 12, 13, 255, 256, 257, 70000,
 		RECORD_SEQUENCE_MAX - 1, RECORD_SEQUENCE_MAX};
-	const size_t count = sizeof(numbers) / sizeof(numbers[0]);
+	const size_t count = countof(numbers);
 	const struct signer s = signer_of("model", 1);
 
 	for (size_t held = 0; held < count; held++)

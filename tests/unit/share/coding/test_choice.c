@@ -267,7 +267,7 @@ static void rests_double_until_a_window_pays(void **)
 	struct bed b = sampled_bed_of(LINK, false);
 
 	b.sent = 100;
-	for (size_t i = 0; i < COUNT(trials); i++)
+	for (size_t i = 0; i < countof(trials); i++)
 		assert_int_equal(bytes_before(&b, CHOICE_COMPRESS), trials[i] * CHOICE_TRIAL);
 	b.sent = 30;
 	bytes_before(&b, CHOICE_COMPRESS);
@@ -296,7 +296,7 @@ static void naming_rests_if_it_finds_little(void **)
 	for (int i = 0; i < 5; i++)
 		assert_int_equal(request(&b).kind, CHOICE_DELTA);
 	b.copied = 1;
-	for (size_t i = 0; i < COUNT(windows); i++)
+	for (size_t i = 0; i < countof(windows); i++)
 		assert_int_equal(bytes_before(&b, CHOICE_DELTA), windows[i] * CODING_WINDOW);
 }
 

@@ -18,7 +18,7 @@ static void cuts_and_names_never_change(void **)
 	fill_noise(data, sizeof(data), 1);
 	for (size_t at = 0, n; (n = chunk_cut(data + at, sizeof(data) - at, true)) > 0; at += n) {
 		uint64_t name = chunk_name(data + at, n, 0x0123456789abcdef);
-		if (count < COUNT(first)) {
+		if (count < countof(first)) {
 			assert_int_equal(n, first[count].len);
 			assert_int_equal(name, first[count].name);
 		}
@@ -45,7 +45,7 @@ static void without_a_cut_a_chunk_ends_at_its_limit_or_with_the_file(void **)
 	static const uint8_t zeros[CHUNK_MAX + 1];
 	static const size_t lengths[] = {0, 1, CHUNK_MIN - 2, CHUNK_MIN, CHUNK_MAX - 1};
 
-	for (size_t i = 0; i < COUNT(lengths); i++) {
+	for (size_t i = 0; i < countof(lengths); i++) {
 		const uint8_t *tail = zeros + sizeof(zeros) - lengths[i];
 		assert_int_equal(chunk_cut(tail, lengths[i], false), 0);
 		assert_int_equal(chunk_cut(tail, lengths[i], true), lengths[i]);

@@ -284,7 +284,7 @@ static void draw_bytes(struct bed *b, uint8_t *data, size_t len)
 
 	fill_noise(data, len, (uint32_t)rng_u64(&b->rng));
 	for (size_t at = 0; at < len;) {
-		uint8_t mask = masks[rng_below(&b->rng, COUNT(masks))];
+		uint8_t mask = masks[rng_below(&b->rng, countof(masks))];
 		for (size_t end = at + draw_length(b, len - at); at < end; at++)
 			data[at] &= mask;
 	}
@@ -338,7 +338,7 @@ static size_t check_random_update(uint64_t seed)
 		name_file(&b, rng_below(&b.rng, 5) == 0 ? 0 : sizes[i]);
 	}
 	draw_update(&b, total);
-	for (size_t pass = 0; pass < COUNT(copied); pass++) {
+	for (size_t pass = 0; pass < countof(copied); pass++) {
 		b.added = b.sent = 0;
 		start_encoder(&b);
 		for (size_t i = 0; i < files; i++)

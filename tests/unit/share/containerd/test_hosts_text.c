@@ -164,7 +164,7 @@ static void the_mirror_is_known_by_its_machine_and_port(void **)
 		{"[host.'http://127.0.0.1:8480']\nca = '\n", false},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		if (hosts_text_has_mirror(cases[i].text, "http://127.0.0.1:8480", is_here) !=
 			cases[i].has)
 			fail_msg("%s", cases[i].text);

@@ -79,7 +79,7 @@ static void a_range_is_cut_as_if_it_were_read_at_once(void **)
 
 	scan_file(&present, ALL);
 	assert_names(0, 0, SIZE);
-	for (size_t i = 0; i < COUNT(ranges); i++) {
+	for (size_t i = 0; i < countof(ranges); i++) {
 		uint32_t first = chunks.count;
 		scan_file(&present, ranges[i]);
 		assert_names(first, ranges[i].first, ranges[i].end);

@@ -193,7 +193,7 @@ static void places_that_no_file_can_have(void **)
 	assert_int_equal(symlink("nowhere", wrong[2]), 0);
 	assert_int_equal(mkdir(wrong[1], 0700), 0);
 	assert_int_equal(mkdir(scratch_path("taken/" HASH), 0700), 0);
-	for (size_t i = 0; i < COUNT(wrong); i++) {
+	for (size_t i = 0; i < countof(wrong); i++) {
 		f = (struct fault){};
 		assert_int_equal(dest_find(&p, wrong[i], sha256, &f), EXIT_FAILED);
 	}

@@ -72,7 +72,7 @@ static void right_modes_are_left_alone(void **)
 		{&private_folder, 02750, READER},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		make(cases[i].entry, cases[i].mode, cases[i].user);
 		assert_true(is_right(&shared, cases[i].entry));
 	}
@@ -113,7 +113,7 @@ static void wrong_modes_are_corrected(void **)
 		{&shared, &private_folder, 02700, 0, 02750, 1, 0},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		make(cases[i].entry, cases[i].mode, cases[i].user);
 		assert_false(is_right(cases[i].modes, cases[i].entry));
 		correct(cases[i].modes, cases[i].entry);

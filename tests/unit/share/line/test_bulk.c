@@ -18,7 +18,7 @@ static void a_request_has_a_line_for_each_file(void **)
 
 	assert_int_equal(bulk_read_request(right, strlen(right), files, &count), 200);
 	assert_true(count == 2 && files[0].step == 7 && files[1].sha256[0] == 0xab);
-	for (size_t i = 0; i < COUNT(wrong); i++)
+	for (size_t i = 0; i < countof(wrong); i++)
 		assert_int_equal(bulk_read_request(wrong[i], strlen(wrong[i]), files, &count), 400);
 }
 
@@ -28,7 +28,7 @@ static void too_many_files_are_refused(void **)
 	const uint8_t sha256[32] = {1};
 	size_t len = 0, count;
 
-	for (size_t i = 0; i < COUNT(files); i++)
+	for (size_t i = 0; i < countof(files); i++)
 		len += bulk_write_line(sha256, i, text + len);
 	assert_int_equal(bulk_read_request(text, len, files, &count), 200);
 	len += bulk_write_line(sha256, 0, text + len);

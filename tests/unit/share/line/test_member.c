@@ -347,7 +347,7 @@ static void only_a_slow_first_member_polls_less_often(void **)
 {
 	static const uint64_t rates[] = {0, 30000, 300000};
 
-	for (size_t i = 0; i < COUNT(rates); i++) {
+	for (size_t i = 0; i < countof(rates); i++) {
 		lead((struct member_conf){.is_release = true});
 		assert_int_equal(polls_as_usual(rates[i]), rates[i] != 30000);
 	}

@@ -2,6 +2,8 @@
 /* When a member probes, and what it concludes. */
 #include "scene.h"
 
+#include <stdcountof.h>
+
 /* ---- A far head ---- */
 
 static void a_source_has_three_round_trips_more_to_answer_and_ten_to_send(void **)
@@ -230,7 +232,7 @@ static void failed_probes_are_repeated_at_doubling_pauses(void **)
 	static const uint64_t pauses_s[] = {4, 8, 16, 32, 64, 64};
 	struct line_watch w = behind(1);
 
-	for (size_t i = 0; i < sizeof(pauses_s) / sizeof(pauses_s[0]); i++) {
+	for (size_t i = 0; i < countof(pauses_s); i++) {
 		w.ticket.place.is_probe = true;
 		line_move_up(&w, 1000);
 		line_move_up(&w, 1000);

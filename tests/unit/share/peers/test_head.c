@@ -32,7 +32,7 @@ static void only_the_exact_tag_proves(void **)
 		"ETag: \"sha512:" HEX "\"", "ETag: \"sha256:" HEX "\"\nHTTP/1.1 200 OK\n"};
 
 	assert_true(read_lines("etag:\t\"sha256:" HEX "\" \r\nETag: \"5f-1\"\r\n").proves);
-	for (size_t i = 0; i < COUNT(wrong); i++)
+	for (size_t i = 0; i < countof(wrong); i++)
 		assert_false(read_lines(wrong[i]).proves);
 }
 
@@ -49,7 +49,7 @@ static void ranges_are_read(void **)
 	assert_int_equal(read_lines("Content-Range: bytes */10").total, 10);
 	assert_int_equal(read_lines("Content-Range: bytes 5-6/18446744073709551616").total, 0);
 	assert_int_equal(read_lines("Content-Range: bytes 5-6/9223372036854775808").total, 0);
-	for (size_t i = 0; i < COUNT(wrong); i++)
+	for (size_t i = 0; i < countof(wrong); i++)
 		assert_false(read_lines(wrong[i]).has_range);
 }
 
@@ -84,7 +84,7 @@ static void the_validator_is_a_strong_tag_or_else_the_date(void **)
 		{"Last-Modified: " HEX HEX, ""},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		const struct head h = read_lines(cases[i].lines);
 		assert_string_equal(h.validator, cases[i].validator);
 	}
@@ -97,7 +97,7 @@ static void only_the_known_coding_is_an_offer(void **)
 
 	assert_true(read_lines("dht-coding: 1\r\n").has_coding);
 	assert_true(read_lines("Dht-Coding: 1\r\nDht-Coding: 2\r\n").has_coding);
-	for (size_t i = 0; i < COUNT(wrong); i++)
+	for (size_t i = 0; i < countof(wrong); i++)
 		assert_false(read_lines(wrong[i]).has_coding);
 }
 
@@ -109,7 +109,7 @@ static void a_coded_response_says_how_long_it_has_waited(void **)
 
 	assert_true(h.is_coded && h.waited_us == 5000000000);
 	assert_true(read_lines("dht-coded: 0").is_coded);
-	for (size_t i = 0; i < COUNT(wrong); i++)
+	for (size_t i = 0; i < countof(wrong); i++)
 		assert_false(read_lines(wrong[i]).is_coded);
 }
 

@@ -204,10 +204,10 @@ static void only_providers_with_a_proof_are_named(void **)
 	};
 	struct scene s;
 
-	start(&s, answers, COUNT(answers), "127.8.1.0/24", SLOW_MS);
+	start(&s, answers, countof(answers), "127.8.1.0/24", SLOW_MS);
 	ask(&s, 1);
 	assert_int_equal(s.error, 0);
-	assert_int_equal(s.answer.named, COUNT(answers));
+	assert_int_equal(s.answer.named, countof(answers));
 	assert_int_equal(s.answer.outside, 0);
 	for (size_t i = 1; i < 5; i++)
 		assert_int_equal(find(&s, i), -1);
@@ -239,7 +239,7 @@ static void nobody_is_asked_outside_of_the_neighbours(void **)
 	static const char *const answers[] = {"HTTP/1.1 200 OK\r\n" ETAG_RIGHT "\r\n"};
 	static const char *const networks[] = {NULL, "0.0.0.0/0", "127.8.2.0/24"};
 
-	for (size_t i = 0; i < COUNT(networks); i++) {
+	for (size_t i = 0; i < countof(networks); i++) {
 		struct scene s;
 		start(&s, answers, 1, networks[i], SLOW_MS);
 		ask(&s, 1);
@@ -396,10 +396,10 @@ static void the_directory_can_be_asked_and_told(void **)
 	wait_told(&s);
 	assert_int_equal(s.error, 0);
 	assert_int_equal(s.answer.named, 2);
-	lookup_put(s.lookup, false, hashes, COUNT(hashes), &options, on_statuses, &s);
+	lookup_put(s.lookup, false, hashes, countof(hashes), &options, on_statuses, &s);
 	wait_told(&s);
-	assert_int_equal(s.answer.count, COUNT(hashes));
-	for (size_t i = 0; i < COUNT(hashes); i++)
+	assert_int_equal(s.answer.count, countof(hashes));
+	for (size_t i = 0; i < countof(hashes); i++)
 		assert_int_equal(s.answer.sizes[i], hashes[i].bytes[1]);
 	lookup_put(s.lookup, true, hashes, 1, &options, on_statuses, &s);
 	wait_told(&s);

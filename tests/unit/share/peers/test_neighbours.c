@@ -34,9 +34,9 @@ static void the_default_is_what_is_near(void **)
 	struct neighbours n = {};
 
 	neighbours_default(&n);
-	for (size_t i = 0; i < COUNT(near); i++)
+	for (size_t i = 0; i < countof(near); i++)
 		assert_true(allowed(&n, near[i]));
-	for (size_t i = 0; i < COUNT(far); i++)
+	for (size_t i = 0; i < countof(far); i++)
 		assert_false(allowed(&n, far[i]));
 }
 
@@ -71,7 +71,7 @@ static void a_cluster_does_not_open_all_addresses_or_this_machine(void **)
 		{"::/0", "2001:db8::7"}, {"127.0.0.0/8", "127.0.0.1"}, {"::1", "::1"},
 		{"169.254.0.0/16", "169.254.7.7"}};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct neighbours cluster = named(cases[i][0], cases[i][0]), n = {};
 		neighbours_set_cluster(&cluster);
 		neighbours_default(&n);
@@ -100,7 +100,7 @@ static void what_is_no_network_is_refused(void **)
 	static const char *const wrong[] = {
 		"", "here", "192.0.2.7/24", "192.0.2.0/33", "10.0.0.0/"};
 
-	for (size_t i = 0; i < COUNT(wrong); i++) {
+	for (size_t i = 0; i < countof(wrong); i++) {
 		const struct opt_texts texts = {.items = {wrong[i]}, .count = 1};
 		struct neighbours n;
 		struct fault f = {};

@@ -18,7 +18,7 @@ static void only_the_web_is_taken(void **)
 		"ftp://example.org/", "http://", "http://a:x/"};
 	char name[ORIGIN_URL_NAME_MAX];
 
-	for (size_t i = 0; i < COUNT(wrong); i++)
+	for (size_t i = 0; i < countof(wrong); i++)
 		assert_false(origin_url_name(wrong[i], name));
 }
 
@@ -37,7 +37,7 @@ static void secrets_stay_at_their_server(void **)
 		{"http://u:p@a.example/", "http://a.example@b.example/x", NULL},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct origin_hop hop = {.origin = &(struct origin_url){.text = cases[i].from}};
 		assert_false(origin_hop_follow(&hop, "file:///x"));
 		assert_true(origin_hop_follow(&hop, cases[i].to));
@@ -64,7 +64,7 @@ static void a_query_or_a_password_may_expire(void **)
 		{"http:///user:token@a.example/f", true},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct origin_url o = {};
 		assert_int_equal(origin_url_parse(&o, cases[i].url, &(struct opt_texts){},
 					 &(struct fault){}),

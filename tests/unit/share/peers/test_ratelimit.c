@@ -13,11 +13,11 @@ static void rates_are_read_as_by_curl(void **)
 		"1e9", "0x10000", "0.5", "99999999999999999999999999"};
 	uint64_t rate;
 
-	for (size_t i = 0; i < COUNT(right); i++) {
+	for (size_t i = 0; i < countof(right); i++) {
 		assert_true(ratelimit_parse(right[i].text, &rate));
 		assert_int_equal(rate, right[i].rate);
 	}
-	for (size_t i = 0; i < COUNT(wrong); i++)
+	for (size_t i = 0; i < countof(wrong); i++)
 		assert_false(ratelimit_parse(wrong[i], &rate));
 }
 
@@ -26,7 +26,7 @@ static void transfers_share_the_rate(void **)
 {
 	static const uint64_t rates[] = {16 << 10, 1000000, UINT64_C(10) << 30};
 
-	for (size_t i = 0; i < COUNT(rates); i++) {
+	for (size_t i = 0; i < countof(rates); i++) {
 		struct ratelimit limit = {.rate = rates[i]};
 		uint64_t due_ms[2] = {}, moved[2] = {};
 		size_t chunk = ratelimit_chunk(&limit, 1 << 19);

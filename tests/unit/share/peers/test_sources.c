@@ -336,7 +336,7 @@ static void only_an_equal_provider_is_tried(void **)
 	worse[1].has_lied = true;
 	worse[2].size++;
 	worse[3].is_near = false;
-	for (size_t i = 0; i < COUNT(worse); i++)
+	for (size_t i = 0; i < countof(worse); i++)
 		assert_false(would_try(worse[i]));
 }
 

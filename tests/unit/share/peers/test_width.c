@@ -37,7 +37,7 @@ static void it_finds_the_number_that_fills_the_link(void **)
 {
 	static const unsigned found[][2] = {{1, 1}, {2, 2}, {3, 4}, {4, 4}, {6, 8}, {100, 8}};
 
-	for (size_t i = 0; i < COUNT(found); i++) {
+	for (size_t i = 0; i < countof(found); i++) {
 		struct bed b = bed_of(found[i][0] * MB, MB);
 		assert_int_equal(count_after(&b, 1500), found[i][1]);
 	}
@@ -67,7 +67,7 @@ static void there_is_no_probe_that_could_not_help(void **)
 	beds[0].is_busy = true;
 	beds[1].left = 3 * MB;
 	beds[2].left = 50 * MB;
-	for (size_t i = 0; i < COUNT(beds); i++) {
+	for (size_t i = 0; i < countof(beds); i++) {
 		(void)count_after(&beds[i], 5000);
 		assert_int_equal(beds[i].peak, 1);
 	}

@@ -33,7 +33,7 @@ static void other_texts_are_refused(void **)
 		"{\"state\": \"failed\", \"zone\": 1}"};
 	struct report got;
 
-	for (size_t i = 0; i < COUNT(wrong); i++)
+	for (size_t i = 0; i < countof(wrong); i++)
 		assert_false(report_read(wrong[i], strlen(wrong[i]), &got));
 }
 

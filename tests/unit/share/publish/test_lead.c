@@ -387,7 +387,7 @@ static void the_pause_doubles_after_a_turn_and_grows_slowly_without_batches(void
 	static const uint64_t pauses_ms[] = {0, 0, 2 * LEAD_REQUEST_MS, 16, 32, 64, 128, 200, 200};
 
 	begin(1);
-	for (size_t i = 0; i < COUNT(pauses_ms); i++)
+	for (size_t i = 0; i < countof(pauses_ms); i++)
 		assert_int_equal(pause_after("r"), pauses_ms[i]);
 	begin(0);
 	for (uint64_t passed_ms = 0; passed_ms < 2400;) {
@@ -508,7 +508,7 @@ static void a_joiner_that_fails_or_hangs_has_the_release_reverted(void **)
 {
 	static const char *const answers[] = {"ccfl", "cctl", "ccdl"};
 
-	for (size_t i = 0; i < sizeof(answers) / sizeof(answers[0]); i++) {
+	for (size_t i = 0; i < countof(answers); i++) {
 		begin_with_joiner("ccl");
 		if (answers[i][2] != 'd')
 			assert_string_equal(turns("ccrl"), "--x-");

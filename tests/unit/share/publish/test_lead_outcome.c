@@ -62,7 +62,7 @@ static void a_turn_of_another_publisher_puts_a_machine_that_never_answered_in_do
 {
 	static const char *const rounds[] = {"ru", "cu", "tu"};
 
-	for (size_t i = 0; i < COUNT(rounds); i++) {
+	for (size_t i = 0; i < countof(rounds); i++) {
 		begin(1);
 		next(rounds[i]);
 		assert_int_equal(is_last_returning(), i > 0);

@@ -307,7 +307,7 @@ static void the_spellings_of_nixpkgs(void **)
 		"//sha256/sha256-" BASE64,
 		"//sha256:1my6nnjg7qniq2wsixz6lpab9i5lwgsa5w5qlnzg3hgrllisz8pj"};
 
-	for (size_t i = 0; i < COUNT(paths); i++)
+	for (size_t i = 0; i < countof(paths); i++)
 		assert_string_equal(get(paths[i]), "here\n");
 	/* Base64 may begin with a slash. */
 	get("/sha256//6KvI6X5wfG+pbjwovTjtMS01KXm96i5wNHi86S1xtc=?hop=1");
@@ -366,11 +366,11 @@ static void odd_paths(void **)
 		"/sha256/" HERE "/../x", "/sha256/x@sha256:" HERE, "/sha256/%00" HERE,
 		"/sha256/./" HERE, "/sha256/zz" HERE, "/sha256/<script>alert(1)</script>"};
 
-	for (size_t i = 0; i < COUNT(none); i++) {
+	for (size_t i = 0; i < countof(none); i++) {
 		get(none[i]);
 		has("HTTP/1.1 404 ");
 	}
-	for (size_t i = 0; i < COUNT(bad); i++) {
+	for (size_t i = 0; i < countof(bad); i++) {
 		get(bad[i]);
 		has("HTTP/1.1 400 ");
 		has_not("script");
@@ -431,7 +431,7 @@ static void containers_get_404(void **)
 		"/v2/a/tags/list?ns=x", "/v2/_catalog", "/v2/a/manifests/sha256:" NOWHERE "?ns=x",
 		"/v2/a/manifests/sha256:" BROKEN "?ns=x"};
 
-	for (size_t i = 0; i < COUNT(none); i++) {
+	for (size_t i = 0; i < countof(none); i++) {
 		assert_string_equal(get(none[i]), "{\"errors\":[{\"code\":\"MANIFEST_UNKNOWN\","
 						  "\"message\":\"nobody has it\"}]}\n");
 		has("HTTP/1.1 404 ");
@@ -459,7 +459,7 @@ static void providers(void **)
 	static const char *const bad[] = {"/v1/providers/", "/v1/providers/x",
 		"/v1/providers/" AWAY "?max=0", "/v1/providers/" AWAY "?max=-1",
 		"/v1/providers/" AWAY "?max=1001", "/v1/providers/" AWAY "?max=5x"};
-	for (size_t i = 0; i < COUNT(bad); i++) {
+	for (size_t i = 0; i < countof(bad); i++) {
 		get(bad[i]);
 		has("HTTP/1.1 400 ");
 		has("{\"error\":{\"code\":\"malformed\",");
@@ -498,7 +498,7 @@ static void announce_nothing(void **)
 		"{\"hashes\":[\"" HERE "\"],\"port\":80}}"};
 
 	last.count = 0;
-	for (size_t i = 0; i < COUNT(bad); i++) {
+	for (size_t i = 0; i < countof(bad); i++) {
 		ask_from(&at, NULL, PUT, bad[i]);
 		has("HTTP/1.1 400 ");
 	}
@@ -523,7 +523,7 @@ static void a_body_is_honoured_or_its_fault_is_named(void **)
 		{WITH("\"ip\":\"127.0.0.1\""), " 200 ", "stored"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		ask_from(&at, NULL, PUT, cases[i][0]);
 		has(cases[i][1]);
 		has(cases[i][2]);

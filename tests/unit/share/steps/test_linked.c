@@ -27,7 +27,7 @@ static void values_are_checked(void **)
 		{"a=", NULL, "absolute"}, {"a=t", NULL, "absolute"}, {"a=/t", "a=/u", "another"},
 		{"a=/t", "a/b=/u", "another"}, {"a/b=/t", "a=/u", "another"}};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		assert_non_null(strstr(mistake(cases[i][0], cases[i][1]), cases[i][2]));
 	assert_string_equal(mistake(".e=/t=u", ".../a b=/"), "");
 	assert_string_equal(mistake("a/b=/t", "a/bc=/t"), "");
@@ -52,7 +52,7 @@ static void current_is_found_in_a_target_that_stays_below_it(void **)
 		{"/a/current/..b", "/current/..b"}, {"/a/currents", "none"}, {"/a/b", "none"},
 		{"/a/current/b/../../c", "none"}, {"/a/current/..", "none"}};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		const char *found = linked_find_current(cases[i][0]);
 		assert_string_equal(found ? found : "none", cases[i][1]);
 	}
@@ -82,7 +82,7 @@ static void a_list_may_have_the_name_or_lack_its_folder(void **)
 		{(char[]){"link"}, .kind = SUMS_LINK}};
 	struct linked_item item;
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct fault f = {};
 		linked_get(&(struct linked){cases[i], 1}, 0, &item);
 		assert_string_equal(item.target, "/t");

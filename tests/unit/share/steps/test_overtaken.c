@@ -31,11 +31,11 @@ static void only_new_ordinary_releases_may_follow(void **)
 	static const char *const bad[] = {"abc", "abcb", "abca", "abcbe", "abcded", "abcdc", "abcD",
 		"abcDe", "abc.e", "abxd", "aBcb"};
 
-	for (size_t i = 0; i < COUNT(good); i++) {
+	for (size_t i = 0; i < countof(good); i++) {
 		hear(good[i]);
 		assert_true(goes_on(OVERTAKEN_ADVANCING) && goes_on(OVERTAKEN_WHOLE));
 	}
-	for (size_t i = 0; i < COUNT(bad); i++) {
+	for (size_t i = 0; i < countof(bad); i++) {
 		hear(bad[i]);
 		assert_false(goes_on(OVERTAKEN_ADVANCING) || goes_on(OVERTAKEN_WHOLE));
 	}

@@ -2,6 +2,8 @@
 /* The order of a follower's steps, their tries, and its switches. */
 #include "steps_bed.h"
 
+#include <stdcountof.h>
+
 static void a_release_is_fetched_switched_to_and_cleaned_up(void **)
 {
 	begin_command();
@@ -40,7 +42,7 @@ static void a_repair_is_tried_less_and_less_often(void **)
 	begin();
 	does(after(STEPS_CHECK_MS), "check");
 	does(step_fails(), "repair");
-	for (size_t i = 0; i < sizeof(pauses_ms) / sizeof(pauses_ms[0]); i++) {
+	for (size_t i = 0; i < countof(pauses_ms); i++) {
 		does(step_fails(), "");
 		does(after(pauses_ms[i] - 1), "");
 		does(after(1), "repair");

@@ -14,7 +14,7 @@
 #define KEPT                  .sha256 = {1}
 #define PICK(path, bytes, ...)                                                                     \
 	pick(path, bytes, (struct sums_entry[]){__VA_ARGS__},                                      \
-		sizeof((struct sums_entry[]){__VA_ARGS__}) / sizeof(struct sums_entry))
+		countof(((struct sums_entry[]){__VA_ARGS__})))
 
 static unsigned judged;
 

@@ -203,7 +203,7 @@ static void records_that_nobody_may_have_are_not_told(void **state)
 	struct writer w = writer_of(bytes, sizeof(bytes));
 	struct peer_msg q;
 
-	for (size_t i = 0; i < COUNT(records); i++) {
+	for (size_t i = 0; i < countof(records); i++) {
 		struct peer_record r = records[i];
 		r.life = 600;
 		peer_write_record(&w, &r);
@@ -225,15 +225,15 @@ static void sources_that_are_no_host(void **state)
 	uint8_t bytes[32];
 	struct queued_packet queued;
 
-	for (size_t i = 0; i <= COUNT(bad); i++) {
-		struct flow flow = rig_flow(i < COUNT(bad) ? bad[i] : "192.0.2.1:8471");
+	for (size_t i = 0; i <= countof(bad); i++) {
+		struct flow flow = rig_flow(i < countof(bad) ? bad[i] : "192.0.2.1:8471");
 		size_t len = rig_unhex("05 0010" IP_7, bytes, sizeof(bytes));
 		assert_int_equal(lane_peer_input(net->nodes[ASKED].lane, &now, &flow, bytes, len,
 					 &net->out, &queued),
-			i == COUNT(bad));
+			i == countof(bad));
 	}
 	assert_int_equal(net->out.count, 0);
-	assert_int_equal(net_stat(net, ASKED, STATS_PEER_LENGTH), COUNT(bad));
+	assert_int_equal(net_stat(net, ASKED, STATS_PEER_LENGTH), countof(bad));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, net_setup, net_teardown)

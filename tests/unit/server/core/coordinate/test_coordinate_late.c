@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* Requests that have had to wait, in a cluster of five with three owners and a quorum of two. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -62,7 +63,7 @@ static void one_that_is_vague_or_over_is_not_in_time(void **state)
 		{.wall_us = (now_ms - 61000) * 1000, .waited_us = 61000000},
 	};
 
-	for (size_t i = 0; i < sizeof(arrivals) / sizeof(arrivals[0]); i++) {
+	for (size_t i = 0; i < countof(arrivals); i++) {
 		lane_set_arrival(net->nodes[0].lane, arrivals[i]);
 		net_send(net, 0, NET_CLIENT, ANNOUNCE);
 		lane_set_arrival(net->nodes[0].lane, (struct arrival){});

@@ -65,7 +65,7 @@ static void make(struct fixture *f, const char *name, const uint8_t *key, uint64
 
 static int check(struct fixture *f)
 {
-	return auth_check(keys, COUNT(keys), f->datagram, &f->options, f->seen, &f->now);
+	return auth_check(keys, countof(keys), f->datagram, &f->options, f->seen, &f->now);
 }
 
 static void the_mac_is_blake2b(void **state)
@@ -128,7 +128,7 @@ static void the_time(void **state)
 		{UINT64_MAX, DHT_EAUTH},
 	};
 
-	for (size_t i = 0; i < COUNT(times); i++) {
+	for (size_t i = 0; i < countof(times); i++) {
 		make(*state, "one", keys[0].key, times[i].time_s);
 		assert_int_equal(check(*state), times[i].result);
 	}

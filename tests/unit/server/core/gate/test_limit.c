@@ -57,7 +57,7 @@ static void rates(void **state)
 {
 	static const uint32_t rates[] = {1, 2, 3, 7, 100, 9999, 1000000};
 
-	for (uint32_t i = 0; i < COUNT(rates); i++) {
+	for (uint32_t i = 0; i < countof(rates); i++) {
 		struct ip ip = v4(i);
 		unsigned n = 0, offered = 0;
 		/* At twice the rate for three seconds, the burst and three seconds' worth are
@@ -102,7 +102,7 @@ static void a_larger_burst_comes_back_at_the_rate(void **state)
 	} rounds[] = {{SECOND, 3000}, {3 * SECOND, 200}, {1000 * SECOND, 3000}};
 	struct ip ip = v4(1);
 
-	for (size_t i = 0; i < COUNT(rounds); i++) {
+	for (size_t i = 0; i < countof(rounds); i++) {
 		unsigned n = 0;
 		for (unsigned k = 0; k < 4000; k++)
 			n += limit_allow(*state, &ip, LIMIT_PROVEN, 100, 3000, rounds[i].at_us);

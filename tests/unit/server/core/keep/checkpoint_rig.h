@@ -253,7 +253,7 @@ static inline void change(struct world *w)
 	struct now now = now_of(w);
 	struct lane *l = server_lane(w->server, rng_below(&w->rng, LANES));
 	struct copy *c = &w->now[h][p];
-	uint32_t life = lives[(h + (rng_below(&w->rng, 8) == 0)) % COUNT(lives)];
+	uint32_t life = lives[(h + (rng_below(&w->rng, 8) == 0)) % countof(lives)];
 	struct record r = {
 		.ip = ip_of(p),
 		.port = 7,

@@ -2,6 +2,8 @@
 /* What was written comes back, whatever happens to the disk and the clocks. */
 #include "core/keep/checkpoint.h"
 
+#include <stdcountof.h>
+
 #include "base/err.h"
 #include "core/state/import.h"
 #include "core/state/apply.h"
@@ -418,7 +420,7 @@ static void what_came_while_the_clock_was_ahead_is_the_newest(void **)
 {
 	static const int days[] = {2, 30, 15 * 365, 40 * 365, 80 * 365};
 
-	for (size_t i = 0; i < sizeof(days) / sizeof(days[0]); i++)
+	for (size_t i = 0; i < countof(days); i++)
 		check_newest(INT64_C(86400) * 1000 * days[i]);
 }
 

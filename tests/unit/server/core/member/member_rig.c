@@ -472,9 +472,9 @@ struct member_info net_info_of(struct net *net, size_t i, const struct addr *id)
 {
 	static struct member_info list[RING_SLOTS];
 	struct now now = now_of(net, &net->nodes[i]);
-	size_t n = members_list(net->nodes[i].m, &now, list, COUNT(list));
+	size_t n = members_list(net->nodes[i].m, &now, list, countof(list));
 
-	assert_true(n <= COUNT(list));
+	assert_true(n <= countof(list));
 	for (size_t k = 0; k < n; k++)
 		if (addr_equal(&list[k].id, id))
 			return list[k];

@@ -63,7 +63,7 @@ static void joining(void **)
 {
 	static const size_t sizes[] = {2, 5, 20};
 
-	for (size_t i = 0; i < 2 * COUNT(sizes); i++) {
+	for (size_t i = 0; i < 2 * countof(sizes); i++) {
 		struct net *net = started(sizes[i / 2], i % 2);
 		net_run(net, MINUTE);
 		assert_true(net_agrees(net));
@@ -179,7 +179,7 @@ static void death(void **)
 {
 	static const size_t sizes[] = {2, 5, 20};
 
-	for (size_t i = 0; i < 2 * COUNT(sizes); i++) {
+	for (size_t i = 0; i < 2 * countof(sizes); i++) {
 		struct net *net = started(sizes[i / 2], i % 2);
 		net_kill(net, net->count - 1);
 		net_run(net, 3 * SECOND);

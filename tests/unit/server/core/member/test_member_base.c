@@ -409,12 +409,12 @@ static void refused(void **)
 	struct net *net = net_new(1, false, seed);
 
 	net_start(net, 0, 0);
-	for (size_t i = 0; i < COUNT(bad); i++)
+	for (size_t i = 0; i < countof(bad); i++)
 		net_inject(net, OLD, PEER_1, bad[i]);
 	net_inject(net, "10.0.0.1:8471", PEER_1, NEW_1);
 	net_run(net, SECOND);
 	assert_int_equal(net_known(net, 0), 0);
-	assert_int_equal(net_total(net, STATS_NEW_REFUSED), COUNT(bad) + 1);
+	assert_int_equal(net_total(net, STATS_NEW_REFUSED), countof(bad) + 1);
 	assert_null(net_caught(net, OLD));
 	/* Ignored: YES and DECO that the server does not wait for, and servers that a stranger
 	 * names. */

@@ -255,8 +255,8 @@ static void hints_that_are_none(void **)
 	struct addr none = {.ip = net_addr("10.0.9.9:1").ip, .port = 0};
 
 	net_run(s.net, 2 * SECOND);
-	for (size_t i = 0; i <= COUNT(bad); i++) {
-		struct addr id = i < COUNT(bad) ? net_addr(bad[i]) : none;
+	for (size_t i = 0; i <= countof(bad); i++) {
+		struct addr id = i < countof(bad) ? net_addr(bad[i]) : none;
 		struct msg msg = new_msg(MSG_NEW_SERV, &id);
 		net_packet_base(s.net, 0, &x_id, X_START, &msg);
 		tell(s.net, update(&id, PEER_ALIVE, 0, 0));
@@ -382,7 +382,7 @@ static void any_packet(struct net *net, struct rng *rng)
 		PEER_BEAT, PEER_GOSSIP, PEER_ASK_FOR, PEER_HEARD, PEER_SYNC, PEER_ROSTER};
 	uint8_t bytes[1000];
 	struct addr from = any_id(rng), id = any_id(rng);
-	struct peer_msg msg = {.type = types[rng_below(rng, COUNT(types))]};
+	struct peer_msg msg = {.type = types[rng_below(rng, countof(types))]};
 	size_t len = any_entries(rng, bytes, sizeof(bytes));
 
 	if (msg.type == PEER_BEAT)
@@ -403,7 +403,7 @@ static void any_base(struct net *net, struct rng *rng)
 {
 	static const uint8_t types[] = {MSG_NEW, MSG_DECO, MSG_KEEP_ALIVE, MSG_YES, MSG_NEW_SERV};
 	struct addr from = any_id(rng), id = any_id(rng);
-	struct msg msg = {.type = types[rng_below(rng, COUNT(types))]};
+	struct msg msg = {.type = types[rng_below(rng, countof(types))]};
 	char text[ADDR_TEXT_MAX];
 
 	if (msg.type == MSG_NEW || msg.type == MSG_NEW_SERV)

@@ -145,9 +145,9 @@ static void a_closed_port(void **)
 	};
 	static const size_t sizes[] = {2, 5, 9};
 
-	for (size_t i = 0; i < COUNT(sizes) * COUNT(cases); i++) {
-		struct net *net = started(sizes[i % COUNT(sizes)], true);
-		size_t last = net->count - 1, c = i / COUNT(sizes);
+	for (size_t i = 0; i < countof(sizes) * countof(cases); i++) {
+		struct net *net = started(sizes[i % countof(sizes)], true);
+		size_t last = net->count - 1, c = i / countof(sizes);
 		uint64_t before = epochs(net);
 		net->closed_in[last] = cases[c].in;
 		net->closed_out[last] = cases[c].out;
@@ -170,7 +170,7 @@ static void both_ports_closed(void **)
 {
 	static const size_t sizes[] = {2, 5, 9};
 
-	for (size_t i = 0; i < COUNT(sizes); i++) {
+	for (size_t i = 0; i < countof(sizes); i++) {
 		struct net *net = started(sizes[i], true);
 		size_t last = net->count - 1;
 		net->closed_in[last] = NET_BOTH;
@@ -213,7 +213,7 @@ static void deaf(void **)
 {
 	static const size_t sizes[] = {2, 3, 8};
 
-	for (size_t i = 0; i < COUNT(sizes); i++) {
+	for (size_t i = 0; i < countof(sizes); i++) {
 		struct net *net = started(sizes[i], true);
 		size_t last = net->count - 1;
 		for (size_t k = 0; k < last; k++)
@@ -300,7 +300,7 @@ static void a_long_sleep(void **)
 {
 	static const size_t sizes[] = {2, 5, 20};
 
-	for (size_t i = 0; i < COUNT(sizes); i++) {
+	for (size_t i = 0; i < countof(sizes); i++) {
 		struct net *net = started(sizes[i], true);
 		struct node *node = &net->nodes[1];
 		net_pause(net, 1);
@@ -372,7 +372,7 @@ static void a_split(void **)
 {
 	static const size_t sizes[] = {5, 20};
 
-	for (size_t i = 0; i < 2 * COUNT(sizes); i++) {
+	for (size_t i = 0; i < 2 * countof(sizes); i++) {
 		struct net *net = started(sizes[i / 2], i % 2);
 		size_t part = net->count / 2;
 		net_split(net, part, true);
@@ -482,7 +482,7 @@ static void quiet_when_all_is_well(void **)
 {
 	static const size_t sizes[] = {5, 20};
 
-	for (size_t i = 0; i < COUNT(sizes); i++) {
+	for (size_t i = 0; i < countof(sizes); i++) {
 		struct net *net = started(sizes[i], true);
 		size_t asked = net->count <= 9 ? net->count - 1 : 4;
 		net_run(net, MINUTE);

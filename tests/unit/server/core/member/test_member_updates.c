@@ -100,19 +100,19 @@ static void any_order(void **)
 	for (unsigned round = 0; round < 50; round++) {
 		struct peer_entry updates[60];
 		struct scene a = scene_of(1, seed), b = scene_of(1, seed);
-		for (size_t i = 0; i < COUNT(updates); i++) {
+		for (size_t i = 0; i < countof(updates); i++) {
 			struct addr id = net_addr("10.0.8.0:8471");
 			id.ip.b[15] = (uint8_t)(i < 5 ? i : rng_below(&rng, 5));
 			updates[i] = update(&id, i < 5 ? PEER_ALIVE : states[rng_below(&rng, 4)],
 				i < 5 ? 1 : 1 + rng_below(&rng, 4),
 				i < 5 ? 1 : 1 + rng_below(&rng, 3));
 		}
-		for (size_t i = 0; i < COUNT(updates); i++)
+		for (size_t i = 0; i < countof(updates); i++)
 			tell(a.net, updates[i]);
 		for (size_t i = 0; i < 5; i++)
 			tell(b.net, updates[i]);
-		for (size_t i = 5; i < COUNT(updates); i++) {
-			size_t k = i + rng_below(&rng, (uint32_t)(COUNT(updates) - i));
+		for (size_t i = 5; i < countof(updates); i++) {
+			size_t k = i + rng_below(&rng, (uint32_t)(countof(updates) - i));
 			struct peer_entry e = updates[k];
 			updates[k] = updates[i];
 			tell(b.net, e);
@@ -136,7 +136,7 @@ static void a_wrong_update_about_us(void **)
 	static const enum peer_state states[] = {PEER_SUSPECT, PEER_DEAD, PEER_LEFT};
 	struct scene s = scene_of(1, seed);
 
-	for (size_t i = 0; i < COUNT(states); i++) {
+	for (size_t i = 0; i < countof(states); i++) {
 		struct peer_entry e;
 		net_forget_caught(s.net);
 		tell(s.net, update(&s.id, states[i], s.incarnation, s.start));
@@ -603,9 +603,9 @@ static void what_is_taken(void **)
 	struct now now = {.mono_us = s.net->now_us + s.net->nodes[0].mono_us};
 	struct mail mail = {.now = &now};
 
-	for (size_t i = 0; i < COUNT(bad); i++)
+	for (size_t i = 0; i < countof(bad); i++)
 		assert_true(members_take(s.m, &mail, &flow, &packet, (struct span){bad[i], 4}));
-	assert_int_equal(net_total(s.net, STATS_PEER_MALFORMED), COUNT(bad));
+	assert_int_equal(net_total(s.net, STATS_PEER_MALFORMED), countof(bad));
 	for (unsigned type = 0; type < 256; type++) {
 		uint8_t bytes[] = {(uint8_t)type, 0, 0};
 		bool ours = (type >= MSG_NEW && type <= MSG_NEW_SERV) ||

@@ -37,7 +37,7 @@ static void golden_costs(void **)
 		{"[2001:db8::7]:8471", 1, 0, UINT64_C(640374636492362)},
 	};
 
-	for (size_t i = 0; i < COUNT(rows); i++) {
+	for (size_t i = 0; i < countof(rows); i++) {
 		struct addr id = id_of(rows[i].id);
 		assert_int_equal(ring_cost(&id, rows[i].weight, rows[i].partition), rows[i].cost);
 		assert_true(ring_cost(&id, 0, rows[i].partition) == UINT64_MAX);
@@ -137,7 +137,7 @@ static void golden_rows(void **)
 		{1, 300, 30, UINT64_C(0x2a71a51169cab88a)},
 	};
 
-	for (size_t i = 0; i < COUNT(rows); i++) {
+	for (size_t i = 0; i < countof(rows); i++) {
 		struct ring *r = ring_rig_of(rows[i].replicas, rows[i].zones ? 0 : rows[i].servers);
 		for (uint16_t j = 0; rows[i].zones && j < rows[i].servers; j++) {
 			struct ring_member m = motley(j, rows[i].zones);
@@ -186,7 +186,7 @@ static void fewer_than_replicas(void **)
 		if (step < 6 || step >= 16 - 6)
 			assert_int_equal(rows, TABLE_PARTITIONS);
 		for (uint32_t p = 0; p < TABLE_PARTITIONS; p += 13)
-			ring_rig_check(r, m, COUNT(m), 4, p);
+			ring_rig_check(r, m, countof(m), 4, p);
 	}
 	assert_int_equal(ring_row(r, 0)[0], RING_NONE);
 	ring_free(r);
@@ -217,9 +217,9 @@ static void what_changes_nothing(void **)
 static void ever_new_zones(void **)
 {
 	struct ring_member m[10];
-	struct ring *r = ring_rig_of(3, COUNT(m));
+	struct ring *r = ring_rig_of(3, countof(m));
 
-	for (uint32_t i = 0; i < COUNT(m); i++)
+	for (uint32_t i = 0; i < countof(m); i++)
 		m[i] = ring_rig_member(i);
 	for (uint32_t i = 0; i < 3 * RING_SLOTS; i++) {
 		m[3].zone = m[4].zone = i;
@@ -228,7 +228,7 @@ static void ever_new_zones(void **)
 	}
 	ring_settle(r);
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p += 13)
-		ring_rig_check(r, m, COUNT(m), 3, p);
+		ring_rig_check(r, m, countof(m), 3, p);
 	ring_free(r);
 }
 
@@ -260,7 +260,7 @@ static void those_who_leave(void **)
 	struct ring *r = ring_rig_of(3, 12);
 	uint32_t in_front = 0;
 
-	for (uint32_t i = 0; i < COUNT(m); i++)
+	for (uint32_t i = 0; i < countof(m); i++)
 		m[i] = ring_rig_member(i);
 	m[4].leaving = true;
 	ring_set(r, 4, &m[4]);
@@ -271,13 +271,13 @@ static void those_who_leave(void **)
 	}
 	/* It stands there when it would be an owner or the next one, which is 4 of 12 places. */
 	assert_true(fabs(in_front / (TABLE_PARTITIONS / 3.0) - 1) < 0.05);
-	for (uint32_t i = 0; i < COUNT(m); i++) {
+	for (uint32_t i = 0; i < countof(m); i++) {
 		m[i].leaving = true;
 		ring_set(r, (uint16_t)i, &m[i]);
 	}
 	assert_int_equal(ring_settle(r), TABLE_PARTITIONS);
 	for (uint32_t p = 0; p < TABLE_PARTITIONS; p += 13)
-		ring_rig_check(r, m, COUNT(m), 3, p);
+		ring_rig_check(r, m, countof(m), 3, p);
 	assert_int_equal(ring_row(r, 0)[0], RING_NONE);
 	assert_int_not_equal(ring_row(r, 0)[4], RING_NONE);
 	ring_free(r);
@@ -295,7 +295,7 @@ static void equal_costs(void **)
 		{"10.0.0.1:51036", "10.0.0.1:62137", 2026},
 	};
 
-	for (size_t i = 0; i < COUNT(rows); i++)
+	for (size_t i = 0; i < countof(rows); i++)
 		for (uint16_t slot = 0; slot < 2; slot++) {
 			struct ring_member a = {.id = id_of(rows[i].first), .weight = 100};
 			struct ring_member b = {.id = id_of(rows[i].second), .weight = 100};

@@ -127,7 +127,7 @@ static void little_moves(void **)
 {
 	static const uint16_t sizes[] = {3, 5, 16, 64};
 
-	for (size_t i = 0; i < COUNT(sizes); i++) {
+	for (size_t i = 0; i < countof(sizes); i++) {
 		struct ring *r = ring_rig_of(REPLICAS, sizes[i]);
 		double ideal = (double)TABLE_PARTITIONS * REPLICAS / (sizes[i] + 1), moved = 0;
 		for (uint32_t j = 0; j < 16; j++)

@@ -28,7 +28,7 @@ struct rig *rig_new(uint8_t replicas, uint8_t write_quorum, uint64_t seed)
 		.capacity = REPAIR_OUT,
 		.datagram_max = DATAGRAM,
 	};
-	for (size_t i = 0; i < COUNT(r->roads); i++)
+	for (size_t i = 0; i < countof(r->roads); i++)
 		r->roads[i].last = &r->roads[i].first;
 	for (uint8_t i = 0; i < NODES; i++) {
 		uint8_t ip[4] = {10, 0, 0, (uint8_t)(i + 1)};
@@ -57,7 +57,7 @@ void rig_free(struct rig *r)
 {
 	for (uint32_t i = 0; i < NODES; i++)
 		free_node(&r->node[i]);
-	for (size_t i = 0; i < COUNT(r->roads); i++) {
+	for (size_t i = 0; i < countof(r->roads); i++) {
 		while (r->roads[i].first) {
 			struct datagram *d = r->roads[i].first;
 			r->roads[i].first = d->next;
@@ -347,7 +347,7 @@ void rig_say(struct rig *r, uint32_t to, uint32_t from, uint8_t type, uint64_t u
 
 static void deliver_due(struct rig *r)
 {
-	for (size_t i = 0; i < COUNT(r->roads); i++) {
+	for (size_t i = 0; i < countof(r->roads); i++) {
 		struct road *road = &r->roads[i];
 		while (road->first && road->first->due_us <= r->now.mono_us) {
 			struct datagram *d = road->first;
@@ -389,7 +389,7 @@ static uint64_t next_due_us(const struct rig *r)
 {
 	uint64_t due_us = r->swept_us + SWEEP_US;
 
-	for (size_t i = 0; i < COUNT(r->roads); i++)
+	for (size_t i = 0; i < countof(r->roads); i++)
 		if (r->roads[i].first && r->roads[i].first->due_us < due_us)
 			due_us = r->roads[i].first->due_us;
 	for (uint32_t i = 0; i < NODES; i++)

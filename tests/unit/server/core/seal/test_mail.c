@@ -151,13 +151,13 @@ static void each_flow_has_its_own(void **)
 
 	flows[4].remote.port = 9471;
 	open_office(&o, "k", ROOM);
-	for (uint32_t i = 0; i < COUNT(flows); i++)
+	for (uint32_t i = 0; i < countof(flows); i++)
 		assert_true(put(&o, &flows[i], noted(i)));
 	mail_flush(&o.mail);
-	assert_int_equal(o.out.count, COUNT(flows));
+	assert_int_equal(o.out.count, countof(flows));
 	assert_counted(&o);
 	assert_int_equal(dropped(&o), 0);
-	for (uint32_t i = 0; i < COUNT(flows); i++) {
+	for (uint32_t i = 0; i < countof(flows); i++) {
 		struct span rest = inside(&o, i);
 		assert_memory_equal(&o.items[i].flow, &flows[i], sizeof(flows[i]));
 		assert_noted(&rest, i);

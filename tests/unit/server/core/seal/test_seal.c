@@ -316,8 +316,8 @@ static void absurd_times(void **)
 	struct side a, b;
 	struct packet pkt;
 
-	for (size_t i = 0; i < COUNT(times); i++) {
-		for (size_t j = 0; j < COUNT(times); j++) {
+	for (size_t i = 0; i < countof(times); i++) {
+		for (size_t j = 0; j < countof(times); j++) {
 			side_init(&a, 1, "");
 			side_init(&b, 2, "");
 			a.now.mono_us = times[i];

@@ -155,7 +155,7 @@ static void with_a_proof_that_was_held_back(void **state)
 	struct packet pkt;
 
 	side_restart(&t->a);
-	for (size_t i = 0; i < COUNT(held); i++) {
+	for (size_t i = 0; i < countof(held); i++) {
 		sides_wait(&t->a, &t->b, 10);
 		proof[i] = side_challenge(&t->b, &t->a);
 		held[i] = side_send(&t->a);
@@ -166,7 +166,7 @@ static void with_a_proof_that_was_held_back(void **state)
 	for (int again = 0; again < 2; again++) {
 		side_restart(&t->a);
 		assert_true(side_prove(&t->a, &t->b));
-		for (size_t i = 0; i < COUNT(held); i++) {
+		for (size_t i = 0; i < countof(held); i++) {
 			assert_int_equal(side_open(&t->b, &held[i], &pkt), SEAL_OPENED);
 			assert_false(seal_proven(t->b.seal, &t->b.now, &pkt, &proof[i]));
 		}
@@ -195,7 +195,7 @@ static void edges_of_the_window(void **)
 	static const uint64_t tops[] = {SEAL_WINDOW, SEAL_WINDOW + 1, 64 * WINDOW_WORDS - 1,
 		64 * WINDOW_WORDS, 64 * WINDOW_WORDS + 1, UINT64_C(0xffffffffffff)};
 
-	for (size_t i = 0; i < COUNT(tops); i++) {
+	for (size_t i = 0; i < countof(tops); i++) {
 		uint64_t top = tops[i], least = top - SEAL_WINDOW + 1;
 		struct window w = {};
 		assert_false(window_take(&w, 0));
@@ -305,13 +305,13 @@ static void threads_together(void **state)
 		t->a.stream.index = (uint16_t)(i % 8);
 		t->sent[i] = side_send(&t->a);
 	}
-	for (unsigned i = 0; i < COUNT(workers); i++) {
+	for (unsigned i = 0; i < countof(workers); i++) {
 		workers[i] = (struct worker){.tape = t, .seed = i < 4 ? seed + i : 10 + i};
 		assert_int_equal(
 			pthread_create(&workers[i].thread, NULL, i < 4 ? hear : speak, &workers[i]),
 			0);
 	}
-	for (unsigned i = 0; i < COUNT(workers); i++)
+	for (unsigned i = 0; i < countof(workers); i++)
 		assert_int_equal(pthread_join(workers[i].thread, NULL), 0);
 	for (uint32_t i = 0; i < RECORDED / 512 * 512; i++)
 		assert_int_equal(counted[i], 1);

@@ -339,15 +339,15 @@ static void more_windows_than_there_is_room_for(void **)
 static void at_random(void **)
 {
 	struct side all[12], b;
-	bool known[COUNT(all)] = {false};
+	bool known[countof(all)] = {false};
 	struct rng rng;
 
 	rng_init(&rng, test_seed());
 	side_init(&b, 200, "k");
-	for (size_t i = 0; i < COUNT(all); i++)
+	for (size_t i = 0; i < countof(all); i++)
 		side_init(&all[i], (uint8_t)i, "k");
 	for (int step = 0; step < 20000; step++) {
-		uint32_t i = rng_below(&rng, COUNT(all));
+		uint32_t i = rng_below(&rng, countof(all));
 		sides_wait(&all[i], &b, 1 + rng_below(&rng, 1000));
 		struct posted x = side_send(&all[i]);
 		switch (rng_below(&rng, 5)) {
@@ -367,7 +367,7 @@ static void at_random(void **)
 		}
 		assert_int_equal(knows(&b, &all[i]), known[i]);
 	}
-	for (size_t i = 0; i < COUNT(all); i++)
+	for (size_t i = 0; i < countof(all); i++)
 		side_fini(&all[i]);
 	side_fini(&b);
 }

@@ -171,7 +171,7 @@ static void burst(struct world *w, size_t n, uint64_t apart_ns)
 {
 	struct travel all[64];
 
-	assert_true(n <= COUNT(all));
+	assert_true(n <= countof(all));
 	for (size_t i = 0; i < n; i++) {
 		set_clocks(w, w->now_ns + rng_u64(&w->rng) % (apart_ns + 1));
 		uint64_t way_ns = rng_u64(&w->rng) % (w->delay_ns + 1);
@@ -200,7 +200,7 @@ static void never_too_late(void **)
 	for (int world = 0; world < 300; world++) {
 		uint64_t delays[] = {0, 10000, MS_NS, 100 * MS_NS, 4 * S_NS, 30 * S_NS};
 		struct world w;
-		world_init(&w, &rng, 500, delays[rng_below(&rng, COUNT(delays))]);
+		world_init(&w, &rng, 500, delays[rng_below(&rng, countof(delays))]);
 		uint64_t apart_ns = rng_below(&w.rng, 2) ? MS_NS : 20 * S_NS;
 		for (int i = 0; i < 30; i++)
 			burst(&w, 1 + rng_below(&w.rng, 64), apart_ns);

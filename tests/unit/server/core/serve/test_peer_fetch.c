@@ -132,7 +132,7 @@ static void a_life_is_rounded_down(void **state)
 	static const uint64_t lives_ms[] = {60000, 59950, 1000, 301, 299, 101};
 	struct peer_record r;
 
-	for (size_t i = 0; i < COUNT(lives_ms); i++) {
+	for (size_t i = 0; i < countof(lives_ms); i++) {
 		net_run(net, 37);
 		net_put(net, OWNER, NET_HASH, 7, VERSION + 4 * i, lives_ms[i]);
 		struct peer_fetched f = fetch(net, OWNER, PEER_FETCH_PAGE, 10, 0);

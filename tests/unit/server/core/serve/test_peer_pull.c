@@ -142,9 +142,9 @@ static void each_comes_once(void **)
 	uint8_t *seen = calloc(MANY, 1);
 
 	assert_non_null(seen);
-	for (size_t i = 0; i < COUNT(windows) * COUNT(sizes); i++) {
-		size_t size = sizes[i % COUNT(sizes)];
-		q.window = windows[i / COUNT(sizes)];
+	for (size_t i = 0; i < countof(windows) * countof(sizes); i++) {
+		size_t size = sizes[i % countof(sizes)];
+		q.window = windows[i / countof(sizes)];
 		memset(seen, 0, MANY);
 		uint32_t pulls = ask_all(r, &q, size, seen, MANY);
 		for (uint32_t k = 0; k < MANY; k++)

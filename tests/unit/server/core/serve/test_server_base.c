@@ -158,7 +158,7 @@ static void a_sample_fills_the_datagram(void **state)
 	struct rig *r = *state;
 	unsigned put = 0;
 
-	for (size_t i = 0; i < COUNT(counts); i++) {
+	for (size_t i = 0; i < countof(counts); i++) {
 		memset(seen, 0, sizeof(seen));
 		rig_put_many(r, "deadbeef", put, counts[i] - put);
 		put = counts[i];
@@ -350,9 +350,9 @@ static void what_is_no_message(void **state)
 	 * numbers. */
 	static const char *const unknown[] = {"05 0010" IP_7, "06 0000", "07 0001 00", "08 0000",
 		"09 0010" IP_7, "30 0000", "0a 0000", "0f 0000", "1e 0000", "ff 0000"};
-	for (size_t i = 0; i < COUNT(unknown); i++)
+	for (size_t i = 0; i < countof(unknown); i++)
 		rig_expect(*state, STRANGER, unknown[i], NULL);
-	assert_int_equal(rig_stat(*state, STATS_DROP_UNKNOWN_TYPE), COUNT(unknown));
+	assert_int_equal(rig_stat(*state, STATS_DROP_UNKNOWN_TYPE), countof(unknown));
 }
 
 static void answers_are_not_answered(void **state)
@@ -365,9 +365,9 @@ static void answers_are_not_answered(void **state)
 		/* nor are malformed ones */
 		"03 0001 00", "15 0001 00", "14 0008 0011223344556677"};
 
-	for (size_t i = 0; i < COUNT(answers); i++)
+	for (size_t i = 0; i < countof(answers); i++)
 		rig_expect(*state, TRUSTED, answers[i], NULL);
-	assert_int_equal(rig_stat(*state, STATS_DROP_NOT_A_REQUEST), COUNT(answers));
+	assert_int_equal(rig_stat(*state, STATS_DROP_NOT_A_REQUEST), countof(answers));
 }
 
 static void put_of_what_is_no_host(void **state)
@@ -377,11 +377,11 @@ static void put_of_what_is_no_host(void **state)
 		"ff020000000000000000000000000001"};
 	char hex[128];
 
-	for (size_t i = 0; i < COUNT(bad); i++) {
+	for (size_t i = 0; i < countof(bad); i++) {
 		snprintf(hex, sizeof(hex), "01 0014 %s deadbeef", bad[i]);
 		rig_expect(*state, TRUSTED, hex, NULL);
 	}
-	assert_int_equal(rig_stat(*state, STATS_DROP_BAD_PROVIDER), COUNT(bad));
+	assert_int_equal(rig_stat(*state, STATS_DROP_BAD_PROVIDER), countof(bad));
 	rig_expect(*state, STRANGER, GET_DEADBEEF, HAVE_NOBODY);
 }
 

@@ -98,7 +98,7 @@ static void try_lengths(struct rig *r, const struct shape *s, const char *from, 
 	uint8_t request[2 * DATAGRAM];
 
 	for (size_t len = MSG_HEADER_LEN; len <= DATAGRAM; len++)
-		for (size_t i = 0; i < (s->listed ? COUNT(hashes) : 1); i++)
+		for (size_t i = 0; i < (s->listed ? countof(hashes) : 1); i++)
 			if (fill(s, request, len, hashes[i]))
 				try(r, from, request, len, m);
 }
@@ -148,7 +148,7 @@ static void what_each_request_brings(void **state)
 		"| request | unproven: bytes out for each in | trusted network: datagrams | bytes "
 		"|\n"
 		"| --- | --- | --- | --- |\n");
-	for (size_t i = 0; i < COUNT(shapes); i++) {
+	for (size_t i = 0; i < countof(shapes); i++) {
 		const struct shape *s = &shapes[i];
 		struct most unproven = {}, trusted = {};
 		try_lengths(r, s, STRANGER, &unproven);

@@ -408,7 +408,7 @@ static void many_hashes(void **state)
 	static const size_t sizes[] = {LANE_DATAGRAM_MIN, 600, RIG_DATAGRAM, 8000};
 	struct rig *r = *state;
 
-	for (size_t i = 0; i < COUNT(counts); i++) {
+	for (size_t i = 0; i < countof(counts); i++) {
 		send_lookup_many(r, counts[i], 0);
 		assert_int_equal(check_sections(r, counts[i], 0), 0);
 		assert_int_equal(r->out.count, counts[i] * 11 > RIG_DATAGRAM - 11 ? 3 : 1);
@@ -418,8 +418,8 @@ static void many_hashes(void **state)
 		snprintf(hash, sizeof(hash), "%02x", i);
 		rig_put_many(r, hash, 0, 60);
 	}
-	for (size_t i = 0; i < COUNT(counts); i++) {
-		for (size_t j = 0; j < COUNT(sizes); j++) {
+	for (size_t i = 0; i < countof(counts); i++) {
+		for (size_t j = 0; j < countof(sizes); j++) {
 			r->policy.max_datagram = sizes[j];
 			send_lookup_many(r, counts[i], 0);
 			assert_true(check_sections(r, counts[i], 60) >= counts[i]);
@@ -473,7 +473,7 @@ static void events_are_sent_again_until_seen(void **state)
 
 	rig_expect(r, LOCAL, WATCH_1, DONE_60);
 	rig_expect(r, OTHER, ANNOUNCE_7, DONE_60);
-	for (size_t i = 0; i < COUNT(gaps_ms); i++) {
+	for (size_t i = 0; i < countof(gaps_ms); i++) {
 		if (gaps_ms[i])
 			assert_int_equal(rig_tick(r, gaps_ms[i] - 1), 0);
 		assert_int_equal(rig_tick(r, gaps_ms[i] ? 1 : 0), 1);
@@ -538,7 +538,7 @@ static void malformed_requests_are_told_so(void **state)
 		"1c 0009" TXID "01",
 	};
 
-	for (size_t i = 0; i < COUNT(bad); i++) {
+	for (size_t i = 0; i < countof(bad); i++) {
 		assert_int_equal(rig_send(*state, TRUSTED, bad[i]), 1);
 		assert_int_equal(rig_answer(*state, 0).error.code, ERROR_MALFORMED);
 	}
@@ -546,7 +546,7 @@ static void malformed_requests_are_told_so(void **state)
 	rig_expect(*state, TRUSTED, "10 0007 00112233445566", NULL);
 	rig_expect(*state, TRUSTED, "1a 0000", NULL);
 	rig_expect(*state, TRUSTED, "18 0008" TXID, NULL);
-	assert_int_equal(rig_stat(*state, STATS_DROP_MALFORMED), COUNT(bad) + 3);
+	assert_int_equal(rig_stat(*state, STATS_DROP_MALFORMED), countof(bad) + 3);
 }
 
 static void ping(void **state)
@@ -574,7 +574,7 @@ static void shutting_down(void **state)
 
 	rig_expect(r, TRUSTED, ANNOUNCE_7, DONE_60);
 	server_shut_down(r->server);
-	for (size_t i = 0; i < COUNT(changes); i++) {
+	for (size_t i = 0; i < countof(changes); i++) {
 		assert_int_equal(rig_send(r, TRUSTED, changes[i]), 1);
 		assert_int_equal(rig_answer(r, 0).error.code, ERROR_SHUTTING_DOWN);
 	}

@@ -20,9 +20,9 @@ static void sources_that_are_no_host(void **state)
 	static const char *const bad[] = {"0.0.0.0:5", "224.0.0.1:5", "255.255.255.255:5", "[::]:5",
 		"[ff02::1]:5", "192.0.2.1"};
 
-	for (size_t i = 0; i < COUNT(bad); i++)
+	for (size_t i = 0; i < countof(bad); i++)
 		rig_expect(*state, bad[i], GET_AA, NULL);
-	assert_int_equal(rig_stat(*state, STATS_DROP_BAD_SOURCE), COUNT(bad));
+	assert_int_equal(rig_stat(*state, STATS_DROP_BAD_SOURCE), countof(bad));
 }
 
 static void sources_that_are_not_allowed(void **state)
@@ -188,8 +188,8 @@ static void any_bytes_at_all(void **state)
 
 	rng_init(&rng, test_seed());
 	for (int i = 0; i < 60000; i++) {
-		struct flow flow = rig_flow(sources[rng_below(&rng, COUNT(sources))]);
-		const char *sample = samples[rng_below(&rng, COUNT(samples))];
+		struct flow flow = rig_flow(sources[rng_below(&rng, countof(sources))]);
+		const char *sample = samples[rng_below(&rng, countof(samples))];
 		size_t len = rig_unhex(sample, bytes, sizeof(bytes));
 		len = mutate(&rng, bytes, len, sizeof(bytes));
 		rig_input(r, &flow, bytes, len);
@@ -210,8 +210,8 @@ static void prefetching(void **state)
 	rig_put_many(r, "aa", 0, 10);
 	for (int round = 0; round < 200; round++) {
 		uint8_t bytes[1500];
-		for (size_t i = 0; i < COUNT(datagrams); i++) {
-			const char *sample = samples[rng_below(&rng, COUNT(samples))];
+		for (size_t i = 0; i < countof(datagrams); i++) {
+			const char *sample = samples[rng_below(&rng, countof(samples))];
 			size_t len = rig_unhex(sample, bytes, sizeof(bytes));
 			len = mutate(&rng, bytes, len, 100);
 			uint8_t *exact = malloc(len ? len : 1);
@@ -219,8 +219,8 @@ static void prefetching(void **state)
 			memcpy(exact, bytes, len);
 			datagrams[i] = (struct span){exact, len};
 		}
-		lane_prefetch(r->lane, false, datagrams, rng_below(&rng, COUNT(datagrams) + 1));
-		for (size_t i = 0; i < COUNT(datagrams); i++)
+		lane_prefetch(r->lane, false, datagrams, rng_below(&rng, countof(datagrams) + 1));
+		for (size_t i = 0; i < countof(datagrams); i++)
 			free((void *)(uintptr_t)datagrams[i].p);
 	}
 	assert_int_equal(rig_counted(r), 10);
@@ -236,7 +236,7 @@ static void two_servers_do_not_talk(void **state)
 	uint8_t echo[RIG_DATAGRAM];
 
 	rig_put_many(r, "aa", 0, 200);
-	for (size_t i = 0; i < COUNT(samples); i++) {
+	for (size_t i = 0; i < countof(samples); i++) {
 		size_t n = rig_send(r, TRUSTED, samples[i]);
 		for (size_t item = 0; item < n; item++) {
 			size_t len = r->items[item].len;
@@ -258,7 +258,7 @@ static uint64_t run_hash(uint64_t seed)
 	rig_put_many(r, "aa", 0, 300);
 	for (int i = 0; i < 3000; i++) {
 		struct flow flow = rig_flow(rng_below(&rng, 2) ? TRUSTED : STRANGER);
-		const char *sample = samples[rng_below(&rng, COUNT(samples))];
+		const char *sample = samples[rng_below(&rng, countof(samples))];
 		size_t len = mutate(
 			&rng, bytes, rig_unhex(sample, bytes, sizeof(bytes)), sizeof(bytes));
 		rig_input(r, &flow, bytes, len);

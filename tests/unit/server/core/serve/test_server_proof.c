@@ -68,7 +68,7 @@ static void try_all(struct rig *r)
 	uint8_t bytes[LENGTHS];
 	struct flow flow = rig_flow(STRANGER);
 
-	for (size_t i = 0; i < COUNT(shapes); i++) {
+	for (size_t i = 0; i < countof(shapes); i++) {
 		for (size_t len = 0; len < LENGTHS; len++) {
 			fill(&shapes[i], bytes, len);
 			rig_input(r, &flow, bytes, len);

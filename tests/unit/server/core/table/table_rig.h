@@ -90,7 +90,7 @@ static inline size_t rig_sweep(struct table *t, uint64_t now_ms)
 	size_t n = 0;
 
 	while (table_deadline(t, 0, 1) <= now_ms)
-		n += table_sweep(t, 0, 1, out, COUNT(out), now_ms);
+		n += table_sweep(t, 0, 1, out, countof(out), now_ms);
 	return n;
 }
 

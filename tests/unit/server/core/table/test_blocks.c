@@ -39,7 +39,7 @@ static void a_block_is_the_smallest_that_will_do(void **state)
 	struct blocks *b = *state;
 	struct tally used = {};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		uint32_t handle = 0;
 		assert_int_equal(blocks_alloc(b, cases[i].bytes, &handle), 0);
 		assert_int_not_equal(handle, 0);

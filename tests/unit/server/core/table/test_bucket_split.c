@@ -44,7 +44,7 @@ static const struct {
 	{771768, 61591},
 };
 
-#define ALIKE ((uint32_t)COUNT(alike))
+#define ALIKE ((uint32_t)countof(alike))
 
 static struct record record_of(uint32_t i, uint64_t version, uint64_t expiry_ms)
 {

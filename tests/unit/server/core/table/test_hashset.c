@@ -46,10 +46,10 @@ static void sets_are_compared_by_their_hashes(void **)
 	struct hashset *sets[] = {
 		set_of(0, 50), set_of(0, 50), set_of(1, 51), set_of(0, 49), set_of(0, 0), NULL};
 
-	for (size_t i = 0; i < COUNT(sets); i++)
-		for (size_t k = 0; k < COUNT(sets); k++)
+	for (size_t i = 0; i < countof(sets); i++)
+		for (size_t k = 0; k < countof(sets); k++)
 			assert_int_equal(hashset_equal(sets[i], sets[k]), i == k || i + k == 1);
-	for (size_t i = 0; i < COUNT(sets); i++)
+	for (size_t i = 0; i < countof(sets); i++)
 		hashset_free(sets[i]);
 }
 

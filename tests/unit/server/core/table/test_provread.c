@@ -313,7 +313,7 @@ static void who_stays_is_seen_once_whoever_comes_and_goes(void **state)
 	do {
 		struct record out[60];
 		size_t n = table_page(
-			c->table, &c->key, cursor, COUNT(out), out, &cursor, &total, now_ms);
+			c->table, &c->key, cursor, countof(out), out, &cursor, &total, now_ms);
 		assert_true(n >= 50 || cursor == 0);
 		for (size_t i = 0; i < n; i++)
 			if (rig_ip_number(&out[i].ip) < STEADY)

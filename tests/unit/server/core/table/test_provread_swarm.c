@@ -34,7 +34,7 @@ static void counts_are_exact_whatever_happens(void **state)
 		uint32_t i = rng_below(&c->rng, step < 500 ? 20 : PEERS);
 		uint64_t end_ms = now_ms + 100 * (1 + rng_below(&c->rng, 200));
 		model[i] = rig_record(
-			i, i % 3 == 0, step << 3 | kinds[step % COUNT(kinds)], end_ms);
+			i, i % 3 == 0, step << 3 | kinds[step % countof(kinds)], end_ms);
 		assert_true(table_merge(c->table, &c->key, &model[i], TABLE_CLIENT, now_ms) >= 0);
 		now_ms += step % 50 == 0 ? 100 : 0;
 		if (step % 1000 == 0)
@@ -89,7 +89,7 @@ static void a_client_gets_only_peers_that_it_can_reach(void **state)
 		"172.32.0.1", "192.169.0.1", "100.128.0.1", "2001:db8::1"};
 	struct crowd *c = *state;
 
-	for (size_t i = 0; i < COUNT(addresses); i++) {
+	for (size_t i = 0; i < countof(addresses); i++) {
 		struct record r = {.version = SEEDER, .expiry_ms = LATE};
 		assert_int_equal(ip_parse(addresses[i], &r.ip), 0);
 		assert_true(merge(c, r, 1, TABLE_CLIENT) > 0);

@@ -14,7 +14,7 @@ static void a_partition_is_a_public_function_of_the_hash(void **)
 	} cases[] = {{"a", 12756}, {"hash", 3196}, {"0123456789abcdefghij", 4538}};
 	uint32_t seen = 0;
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		const uint8_t *p = (const uint8_t *)cases[i].hash;
 		struct table_key key = rig_key(p, strlen(cases[i].hash));
 		assert_int_equal(key.partition, cases[i].partition);

@@ -64,7 +64,7 @@ static uint8_t hash[HASHES][64];              /* in partition 0 */
 
 static struct table_key key_of(uint32_t i)
 {
-	return rig_key(hash[i], lengths[i % COUNT(lengths)]);
+	return rig_key(hash[i], lengths[i % countof(lengths)]);
 }
 
 static int make_hashes(void **)
@@ -72,7 +72,7 @@ static int make_hashes(void **)
 	uint64_t next = 0;
 
 	for (uint32_t i = 0; i < HASHES; i++)
-		rig_hash_in_0(&next, lengths[i % COUNT(lengths)], hash[i]);
+		rig_hash_in_0(&next, lengths[i % countof(lengths)], hash[i]);
 	return 0;
 }
 
@@ -127,7 +127,7 @@ static struct table_digest sum_of_scan(struct table *t, uint64_t now_ms)
 	uint64_t cursor = 0;
 
 	do {
-		size_t n = table_scan(t, 0, &cursor, out, COUNT(out), now_ms);
+		size_t n = table_scan(t, 0, &cursor, out, countof(out), now_ms);
 		for (size_t i = 0; i < n; i++) {
 			const struct record *r = &out[i].record;
 			struct table_key key = rig_key(out[i].hash, out[i].hash_len);
@@ -170,7 +170,7 @@ static void it_is_that_sum_at_any_time(void **)
 		put_at(t, rng_below(&rng, HASHES), rng_below(&rng, i % 2 ? 20 : 2000), version,
 			now_ms + life, now_ms);
 		if (rng_below(&rng, 100) == 0)
-			table_sweep(t, 0, 1, out, COUNT(out), now_ms);
+			table_sweep(t, 0, 1, out, countof(out), now_ms);
 		if (i % 50 == 0) {
 			struct table_digest want = sum_of_scan(t, now_ms);
 			struct table_digest got = table_digest(t, 0, now_ms);

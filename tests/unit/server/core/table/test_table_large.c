@@ -62,7 +62,7 @@ static void all_are_found_and_scanned_once(void **)
 	for (uint32_t i = 0; i < N + 1000; i++)
 		assert_int_equal(has(t, i), i < N);
 	do {
-		size_t n = table_scan(t, 0, &cursor, out, COUNT(out), NOW);
+		size_t n = table_scan(t, 0, &cursor, out, countof(out), NOW);
 		for (size_t i = 0; i < n; i++)
 			seen[load_be32(out[i].hash + 3)]++;
 	} while (cursor);

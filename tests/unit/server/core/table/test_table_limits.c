@@ -14,7 +14,7 @@
 static struct table_key key_of(uint32_t hash_number, uint8_t hash[static 64])
 {
 	static const size_t lengths[] = {20, 32, 64, 7};
-	size_t len = lengths[hash_number % COUNT(lengths)];
+	size_t len = lengths[hash_number % countof(lengths)];
 
 	rig_hash(hash_number, len, hash);
 	return rig_key(hash, len);

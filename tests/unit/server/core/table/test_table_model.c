@@ -231,7 +231,7 @@ static void op_page(struct model *m)
 	struct record out[80];
 	uint32_t hash = pick_hash(m), cursor = 0, total, alive = count_alive(m, hash);
 	struct table_key key = rig_key(m->hash[hash], hash + 1);
-	size_t max = 2 + rng_below(&m->rng, COUNT(out) - 1), given = 0, n;
+	size_t max = 2 + rng_below(&m->rng, countof(out) - 1), given = 0, n;
 	bool seen[PROVIDERS] = {};
 
 	do {
@@ -250,7 +250,7 @@ static void op_page(struct model *m)
 static void op_sweep(struct model *m)
 {
 	struct table_expired out[40];
-	size_t max = 1 + rng_below(&m->rng, COUNT(out));
+	size_t max = 1 + rng_below(&m->rng, countof(out));
 
 	while (table_deadline(m->table, 0, 1) <= m->now_ms && rng_below(&m->rng, 20)) {
 		size_t n = table_sweep(m->table, 0, 1, out, max, m->now_ms);

@@ -17,12 +17,12 @@ static void make_hashes(uint8_t (*hash)[64], uint32_t n)
 	uint64_t next = 0;
 
 	for (uint32_t i = 0; i < n; i++)
-		rig_hash_in_0(&next, lengths[i % COUNT(lengths)], hash[i]);
+		rig_hash_in_0(&next, lengths[i % countof(lengths)], hash[i]);
 }
 
 static struct table_key key_of(uint8_t (*hash)[64], uint32_t i)
 {
-	return rig_key(hash[i], lengths[i % COUNT(lengths)]);
+	return rig_key(hash[i], lengths[i % countof(lengths)]);
 }
 
 static void an_empty_partition_gives_nothing(void **)
@@ -117,7 +117,7 @@ static void any_cursor_is_harmless(void **)
 	struct rng rng;
 
 	rng_init(&rng, test_seed());
-	make_hashes(hash, COUNT(hash));
+	make_hashes(hash, countof(hash));
 	for (uint32_t i = 0; i < 1000; i++) {
 		struct table_key key = key_of(hash, i % 5 ? 3 : i % 10);
 		struct record r = rig_record(i, i % 3 == 0, 40, LATE);
@@ -151,13 +151,13 @@ static void a_call_looks_at_a_bounded_number_of_places(void **)
 		table_merge(t, &key, &r, true, NOW);
 	}
 	do {
-		assert_true(table_scan(t, 0, &cursor, out, COUNT(out), NOW) <= 300);
+		assert_true(table_scan(t, 0, &cursor, out, countof(out), NOW) <= 300);
 		calls++;
 	} while (cursor);
 	assert_in_range(calls, 5000 / 300, 5000 / 100);
 	size_t given = 0;
 	for (calls = 0; calls == 0 || cursor; calls++)
-		given += table_scan(t, 0, &cursor, out, COUNT(out), SOON);
+		given += table_scan(t, 0, &cursor, out, countof(out), SOON);
 	assert_int_equal(given, 1);
 	assert_in_range(calls, 5000 / 300, 5000 / 100);
 	table_free(t);
@@ -251,7 +251,7 @@ static void check_item(struct storm *s, const struct record_item *item)
 	while (hash < HASHES && memcmp(s->hash[hash], item->hash, 64) != 0)
 		hash++;
 	assert_true(hash < HASHES && provider < PROVIDERS);
-	assert_int_equal(item->hash_len, lengths[hash % COUNT(lengths)]);
+	assert_int_equal(item->hash_len, lengths[hash % countof(lengths)]);
 	assert_true(r->expiry_ms > s->now_ms / 100 * 100 - 100);
 	if (version_is_withdrawal(r->version)) {
 		assert_false(table_find(s->table, &key, &r->ip, r->port, s->now_ms, &found));
@@ -267,7 +267,7 @@ static void scan_in_the_storm(struct storm *s)
 {
 	static const size_t steps[] = {1, 2, 5, TABLE_SCAN_MIN, 60, 300};
 	struct record_item out[300];
-	size_t max = steps[rng_below(&s->rng, COUNT(steps))];
+	size_t max = steps[rng_below(&s->rng, countof(steps))];
 	uint64_t cursor = 0;
 	uint32_t calls = 0;
 

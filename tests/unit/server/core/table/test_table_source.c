@@ -78,7 +78,7 @@ static void who_takes_stock(void **state)
 	struct late l;
 
 	late_one(&l, t);
-	assert_int_equal(table_scan(t, key.partition, &cursor, items, COUNT(items), NOW), 1);
+	assert_int_equal(table_scan(t, key.partition, &cursor, items, countof(items), NOW), 1);
 	table_free(t);
 	t = rig_table(0, 0, 0);
 	late_one(&l, t);

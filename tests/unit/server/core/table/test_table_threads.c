@@ -75,7 +75,7 @@ static void do_sweep(struct actor *a, uint64_t now_ms)
 	struct stage *s = a->stage;
 
 	if (table_deadline(s->table, a->number, THREADS) <= now_ms)
-		s->ended += table_sweep(s->table, a->number, THREADS, out, COUNT(out), now_ms);
+		s->ended += table_sweep(s->table, a->number, THREADS, out, countof(out), now_ms);
 }
 
 /* Scans the partition of a random hash. What comes must be valid. Sometimes the partition is
@@ -88,7 +88,7 @@ static void do_scan(struct actor *a, uint64_t now_ms)
 	struct record_item out[40];
 
 	do {
-		size_t n = table_scan(s->table, partition, &cursor, out, COUNT(out), now_ms);
+		size_t n = table_scan(s->table, partition, &cursor, out, countof(out), now_ms);
 		for (size_t i = 0; i < n; i++)
 			assert_true(rig_ip_number(&out[i].record.ip) < PROVIDERS);
 	} while (cursor);
@@ -217,8 +217,8 @@ static uint32_t collect(struct drama *d, uint32_t *numbers, uint64_t *digest)
 	uint64_t cursor = 0;
 
 	do {
-		size_t n = table_scan(d->table, 0, &cursor, out, COUNT(out), EPOCH);
-		for (size_t i = 0; i < n && sum.count < COUNT(d->dropped); i++) {
+		size_t n = table_scan(d->table, 0, &cursor, out, countof(out), EPOCH);
+		for (size_t i = 0; i < n && sum.count < countof(d->dropped); i++) {
 			const struct record *r = &out[i].record;
 			struct table_key key = rig_key(out[i].hash, out[i].hash_len);
 			sum.sum += table_fingerprint(&key, &r->ip, r->port, r->version);
@@ -231,7 +231,7 @@ static uint32_t collect(struct drama *d, uint32_t *numbers, uint64_t *digest)
 
 static void drop_all(struct drama *d)
 {
-	static uint32_t numbers[COUNT(d->dropped)];
+	static uint32_t numbers[countof(d->dropped)];
 	uint64_t digest;
 	bool last;
 

@@ -61,7 +61,7 @@ static void stamps_rise_whatever_the_wall_does(void **)
 	struct version_clock c = {};
 	uint64_t last = 0;
 
-	for (size_t i = 0; i < COUNT(walls); i++) {
+	for (size_t i = 0; i < countof(walls); i++) {
 		uint64_t v = version_next(&c, walls[i]);
 		assert_true(v > version_withdrawal(last));
 		assert_false(version_is_withdrawal(v));

@@ -218,7 +218,7 @@ static void events_are_repeated(void **state)
 
 	assert_int_equal(subscribe(*state, 1, 5, txid_a, 100000), 0);
 	post(*state, 1, EVENT_APPEARED, 11);
-	for (size_t i = 0; i < COUNT(at_ms); i++) {
+	for (size_t i = 0; i < countof(at_ms); i++) {
 		if (i > 0)
 			assert_quiet(*state, at_ms[i] - 1);
 		assert_true(poll_one(*state, &due, at_ms[i]));
@@ -239,7 +239,7 @@ static uint64_t ignore_all(struct watch *w, uint64_t now_ms)
 	struct watch_due due[8];
 
 	for (int i = 0; i < 20; i++, now_ms += 1000)
-		while (watch_poll(w, due, COUNT(due), now_ms))
+		while (watch_poll(w, due, countof(due), now_ms))
 			;
 	return now_ms;
 }
@@ -281,7 +281,7 @@ static void a_server_that_is_back_stays_subscribed(void **state)
 	for (uint16_t i = 0; i < 5; i++)
 		post(*state, 1, EVENT_APPEARED, (uint16_t)(11 + i));
 	struct watch_due due[8];
-	assert_int_equal(watch_poll(*state, due, COUNT(due), 0), 5);
+	assert_int_equal(watch_poll(*state, due, countof(due), 0), 5);
 	assert_int_equal(watch_subscribe(*state, &key, &server, txid_a, 1000000), 0);
 	uint64_t now_ms = ignore_all(*state, 0);
 	assert_int_equal(watch_usage(*state).given_up, 5);
@@ -470,7 +470,7 @@ static void limit_of_all(void **state)
 	assert_int_equal(watch_subscribe(*state, &other, &flow, txid_a, 1000), 0);
 	watch_check(*state);
 	post(*state, 1, EVENT_APPEARED, 1);
-	while ((n = watch_poll(*state, due, COUNT(due), 0)) != 0)
+	while ((n = watch_poll(*state, due, countof(due), 0)) != 0)
 		for (size_t i = 0; i < n; i++)
 			assert_int_equal(due[i].flow.socket, told++);
 	assert_int_equal(told, WANTS_MAX(WATCH_MAX));
@@ -483,7 +483,7 @@ static void what_runs_out_at_once(void **state)
 	for (unsigned i = 0; i < 50000; i++)
 		want(*state, i, i, 1000);
 	for (int i = 0; i < 50000 && watch_deadline(*state) <= 1000; i++)
-		assert_int_equal(watch_poll(*state, due, COUNT(due), 1000), 0);
+		assert_int_equal(watch_poll(*state, due, countof(due), 1000), 0);
 	assert_int_equal(watch_usage(*state).watchers, 0);
 }
 
@@ -496,7 +496,7 @@ static void too_many_events(void **state)
 		assert_int_equal(subscribe(*state, 1, i, txid_a, 90000), 0);
 	for (unsigned i = 0; i < WATCH_EVENTS_MAX / 16 + 10; i++) {
 		post(*state, 1, EVENT_APPEARED, 1);
-		while ((n = watch_poll(*state, due, COUNT(due), 0)) != 0)
+		while ((n = watch_poll(*state, due, countof(due), 0)) != 0)
 			sent += n;
 	}
 	assert_int_equal(sent, WATCH_EVENTS_MAX + 160);

@@ -39,7 +39,7 @@ static int start(void **)
 	calls = 0;
 	interface = daemon_interface;
 	interface.methods = methods;
-	assert_true(interface.method_count <= COUNT(methods));
+	assert_true(interface.method_count <= countof(methods));
 	for (size_t i = 0; i < interface.method_count; i++) {
 		methods[i] = daemon_interface.methods[i];
 		if (!is_about_the_log(methods[i].name))
@@ -177,11 +177,11 @@ static void who_changes_is_a_question_of_permission(void **)
 		"UseKey", "RemoveKey", "Drain", "Undrain", "AddPeer", "DropPeer", "Import"};
 	size_t changes = 0;
 
-	for (size_t i = 0; i < COUNT(changing); i++)
+	for (size_t i = 0; i < countof(changing); i++)
 		assert_int_equal(method_of(changing[i])->access, CONTROL_CHANGE);
 	for (size_t i = 0; i < interface.method_count; i++)
 		changes += methods[i].access == CONTROL_CHANGE;
-	assert_int_equal(changes, COUNT(changing));
+	assert_int_equal(changes, countof(changing));
 	assert_int_equal(method_of("GetKeyFile")->access, CONTROL_OWN);
 	assert_true(method_of("Monitor")->needs_more);
 	assert_true(method_of("Export")->needs_more);
@@ -364,7 +364,7 @@ static void check_comment(const char *line, const char *before, void *)
 {
 	static const char *const words[] = {"method ", "type ", "error ", "interface "};
 
-	for (size_t i = 0; i < COUNT(words); i++)
+	for (size_t i = 0; i < countof(words); i++)
 		if (strncmp(line, words[i], strlen(words[i])) == 0 && before[0] != '#')
 			fail_msg("no comment above: %s", line);
 }
@@ -454,7 +454,7 @@ static void parse_type(void)
 		assert_int_not_equal(*at, '?');
 	while (take("[]") || take("[string]"))
 		;
-	for (size_t i = 0; i < COUNT(plain); i++)
+	for (size_t i = 0; i < countof(plain); i++)
 		if (take(plain[i]))
 			return;
 	skip_space();

@@ -60,7 +60,7 @@ static void good_ones_are_taken(void **)
 		{{"-h", "--nonsense"}, {CMDLINE_HELP, NULL, NULL, -1}},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		char error[CMDLINE_ERROR_MAX];
 		struct cmdline c;
 		assert_int_equal(parse(cases[i].words, &c, error), 0);
@@ -114,7 +114,7 @@ static void bad_ones_are_refused_in_one_line(void **)
 			"--log-level:  is not one of error, warning, notice, info, debug"},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		char error[CMDLINE_ERROR_MAX];
 		struct cmdline c;
 		assert_int_equal(parse(cases[i].words, &c, error), DHT_EINVAL);

@@ -84,7 +84,7 @@ static void ports_that_are_alike(void **)
 			"listen.ports.client\n"},
 	};
 
-	expect_all(cases, COUNT(cases));
+	expect_all(cases, countof(cases));
 }
 
 static void settings_of_the_cluster(void **)
@@ -110,7 +110,7 @@ static void settings_of_the_cluster(void **)
 			"a key, the same for all servers)\n"},
 	};
 
-	expect_all(cases, COUNT(cases));
+	expect_all(cases, countof(cases));
 }
 
 static void settings_that_do_not_go_together(void **)
@@ -178,7 +178,7 @@ static void settings_that_do_not_go_together(void **)
 			"directory\n"},
 	};
 
-	expect_all(cases, COUNT(cases));
+	expect_all(cases, countof(cases));
 }
 
 static void a_socket_that_is_too_long(void **)
@@ -355,7 +355,7 @@ static void groups_that_are_not_there(void **)
 			"@/dht.conf:2: control.read_group: there is no group no such group\n"},
 	};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct faults f = {};
 		struct conf conf;
 		char got[1024];

@@ -38,8 +38,8 @@ static void each_way_to_write_a_line(void **)
 		&f);
 
 	assert_int_equal(faults_count(&f) + f.note_count, 0);
-	assert_int_equal(hashset_count(set), COUNT(hashes));
-	for (size_t i = 0; i < COUNT(hashes); i++)
+	assert_int_equal(hashset_count(set), countof(hashes));
+	for (size_t i = 0; i < countof(hashes); i++)
 		assert_true(has(set, hashes[i]));
 	hashset_free(set);
 }

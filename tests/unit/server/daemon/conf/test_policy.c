@@ -62,7 +62,7 @@ static void peers_outlast_a_client_that_ignores_the_interval(void **)
 	struct conf conf;
 
 	assert_int_equal(conf_load(&conf, "/dev/null", NULL, NULL, &f), 0);
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		conf.c.tracker.interval_ms = UINT64_C(1000) * cases[i].set_s;
 		conf.c.records.max_ttl_ms = UINT64_C(1000) * cases[i].max_ttl_s;
 		struct policy p = policy_of(&conf);

@@ -98,7 +98,7 @@ static const struct control_method methods[] = {
 };
 
 static const struct control_interface interface = {
-	.name = "t.t", .description = "", .methods = methods, .method_count = COUNT(methods)};
+	.name = "t.t", .description = "", .methods = methods, .method_count = countof(methods)};
 
 /* ---- Around each test ---- */
 

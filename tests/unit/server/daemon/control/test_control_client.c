@@ -99,7 +99,7 @@ static const struct control_method methods[] = {
 };
 
 static const struct control_interface interface = {
-	.name = "t.t", .description = "", .methods = methods, .method_count = COUNT(methods)};
+	.name = "t.t", .description = "", .methods = methods, .method_count = countof(methods)};
 
 static struct control_service service;
 static struct control_client client;

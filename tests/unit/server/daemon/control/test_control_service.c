@@ -64,7 +64,7 @@ static const struct control_interface interface = {
 	.name = "org.test",
 	.description = "interface org.test\n",
 	.methods = methods,
-	.method_count = COUNT(methods),
+	.method_count = countof(methods),
 };
 
 static struct owner owner;
@@ -238,9 +238,9 @@ static void the_service_says_who_it_is(void **)
 	struct control_answer a = ask("{\"method\":\"org.varlink.service.GetInfo\"}", &stranger);
 	const json_t *list = json_object_get(a.parameters, "interfaces");
 
-	for (size_t i = 0; i < COUNT(strings); i++)
+	for (size_t i = 0; i < countof(strings); i++)
 		assert_true(json_is_string(json_object_get(a.parameters, strings[i])));
-	assert_int_equal(json_object_size(a.parameters), COUNT(strings) + 1);
+	assert_int_equal(json_object_size(a.parameters), countof(strings) + 1);
 	assert_int_equal(json_array_size(list), 2);
 	assert_string_equal(json_string_value(json_array_get(list, 0)), "org.varlink.service");
 	assert_string_equal(json_string_value(json_array_get(list, 1)), "org.test");

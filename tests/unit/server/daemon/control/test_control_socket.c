@@ -127,7 +127,7 @@ static void a_group_that_cannot_be_is_nobody(void **)
 	static const char *const names[] = {"no-such-group-here", "65534", "4294967295",
 		"4294967296", "99999999999999999999", "-1", "1x", ""};
 
-	for (size_t i = 0; i < COUNT(names); i++)
+	for (size_t i = 0; i < countof(names); i++)
 		assert_true(group_find(names[i]) == GROUP_NONE);
 }
 
@@ -447,7 +447,7 @@ static void nobody_is_never_taken_for_somebody(void **)
 	assert_int_equal(chmod(folder.path, 0711), 0);
 	assert_int_equal(open_at(&s, path), 0);
 	assert_int_equal(chmod(path, 0666), 0);
-	for (size_t i = 0; i < COUNT(nobodys); i++) {
+	for (size_t i = 0; i < countof(nobodys); i++) {
 		s.admin_gid = nobodys[i];
 		check_peer(&s, 65534, 65534, 1, 65534, false);
 		check_peer(&s, 12345, 65534, 0, 0, false);

@@ -31,7 +31,7 @@ static void what_is_here_is_told(void **)
 		{"2001:db8::1", false},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct ip ip = ip_of(cases[i].text);
 		assert_int_equal(interface_has_address(&ip), cases[i].here);
 	}
@@ -47,7 +47,7 @@ static void all_that_are_missing_are_told(void **)
 	own_address_trouble(&conf, told);
 	assert_string_equal(told, "");
 
-	for (size_t i = 0; i < COUNT(more); i++) {
+	for (size_t i = 0; i < countof(more); i++) {
 		snprintf(text, sizeof(text), "2001:db8:1111:2222:3333:4444:5555:%zx", 0x1000 + i);
 		more[i] = ip_of(text);
 	}
@@ -61,7 +61,7 @@ static void all_that_are_missing_are_told(void **)
 	/* With many addresses the text names the first ones, says how many more there are, and
 	 * still has the whole advice. */
 	conf.c.listen.address.ip = ip_of("192.0.2.100");
-	conf.c.listen.client_addresses.count = COUNT(more);
+	conf.c.listen.client_addresses.count = countof(more);
 	own_address_trouble(&conf, told);
 	assert_string_equal(told,
 		"listen.address 192.0.2.100, listen.client_addresses "
@@ -89,7 +89,7 @@ static void the_address_for_browsers_is_told(void **)
 static void a_loopback_address_reaches_no_seeds(void **)
 {
 	static struct server_name seeds[] = {{.host = "127.0.0.2"}, {.host = "dht1"}, {.host = ""}};
-	static struct conf conf = {.c.cluster.seeds = {seeds, COUNT(seeds)}};
+	static struct conf conf = {.c.cluster.seeds = {seeds, countof(seeds)}};
 	char told[HEALTH_FAULT_MAX];
 
 	conf.c.listen.address.ip = ip_of("127.0.0.1");

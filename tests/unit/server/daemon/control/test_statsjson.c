@@ -48,15 +48,15 @@ static void every_counter_is_there(void **)
 		const json_t *group = json_object_get(object, groups[info->group]);
 		assert_int_equal(number(group, info->name), 1000 + i);
 	}
-	for (size_t i = 0; i < COUNT(groups); i++)
+	for (size_t i = 0; i < countof(groups); i++)
 		members += json_object_size(json_object_get(object, groups[i]));
 	assert_int_equal(members, STATS_COUNT);
-	assert_int_equal(json_object_size(object), COUNT(groups) + 1 + COUNT(numbers));
+	assert_int_equal(json_object_size(object), countof(groups) + 1 + countof(numbers));
 	const json_t *control = json_object_get(object, "control");
-	assert_int_equal(json_object_size(control), COUNT(control_names));
-	for (size_t i = 0; i < COUNT(control_names); i++)
+	assert_int_equal(json_object_size(control), countof(control_names));
+	for (size_t i = 0; i < countof(control_names); i++)
 		assert_int_equal(number(control, control_names[i]), 11 + i);
-	for (size_t i = 0; i < COUNT(numbers); i++)
+	for (size_t i = 0; i < countof(numbers); i++)
 		assert_int_equal(number(object, numbers[i].name), numbers[i].value);
 	json_decref(object);
 }
@@ -72,7 +72,7 @@ static void zeros_are_there_too_and_the_order_stands(void **)
 	static const char head[] = "{\"requests\":{\"get\":0,\"put\":0,\"want\":0,\"exit\":0,";
 	assert_memory_equal(text, head, strlen(head));
 	const char *last = text;
-	for (size_t i = 0; i < COUNT(groups); i++) {
+	for (size_t i = 0; i < countof(groups); i++) {
 		const char *found = strstr(text, groups[i]);
 		assert_true(found > last);
 		last = found;

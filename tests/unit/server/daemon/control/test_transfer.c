@@ -86,7 +86,7 @@ static void count(uint64_t n[static 4], const json_t *reply)
 {
 	static const char *const names[] = {"new", "withdrawn", "kept", "expired"};
 
-	for (size_t i = 0; i < COUNT(names); i++)
+	for (size_t i = 0; i < countof(names); i++)
 		n[i] += (uint64_t)json_integer_value(json_object_get(reply, names[i]));
 }
 

@@ -47,7 +47,7 @@ static void parameters_may_be_absent_null_or_empty(void **)
 	};
 	struct varlink_call call;
 
-	for (size_t i = 0; i < COUNT(texts); i++) {
+	for (size_t i = 0; i < countof(texts); i++) {
 		assert_int_equal(parse(&call, texts[i]), 0);
 		assert_int_equal(json_object_size(call.parameters), 0);
 		varlink_call_fini(&call);
@@ -124,7 +124,7 @@ static void what_is_no_call_is_refused(void **)
 		"{\"parameters\":{}}",
 	};
 
-	for (size_t i = 0; i < COUNT(texts); i++)
+	for (size_t i = 0; i < countof(texts); i++)
 		expect_no_call(texts[i]);
 }
 

@@ -124,9 +124,9 @@ static void threads_may_put(void **)
 	pthread_t threads[4];
 	struct log_line l;
 
-	for (size_t i = 0; i < COUNT(threads); i++)
+	for (size_t i = 0; i < countof(threads); i++)
 		assert_int_equal(pthread_create(&threads[i], NULL, put_many, NULL), 0);
-	for (size_t i = 0; i < COUNT(threads); i++) {
+	for (size_t i = 0; i < countof(threads); i++) {
 		while (log_read(&at, LOG_LEVEL_DEBUG, &l, &lost)) {
 			seen += 1 + lost;
 			assert_string_equal(l.message, "many");

@@ -32,7 +32,7 @@ static void a_copy_has_whole_characters(void **)
 	} cases[] = {{1, ""}, {2, "a"}, {3, "a"}, {4, "aü"}, {5, "aüb"}, {6, "aüb"}};
 	char to[6];
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		log_text_copy(to, cases[i].size, "aüb");
 		assert_string_equal(to, cases[i].want);
 	}

@@ -2,6 +2,7 @@
 #include "../folder.h"
 
 #include <fcntl.h>
+#include <stdcountof.h>
 
 #include "daemon/net/address_file.h"
 
@@ -54,7 +55,7 @@ static void the_file_stays_the_same_one(void **)
 	folder_make(&folder);
 	assert_int_equal(address_file_write(folder.path, &c), 0);
 	int fd = open(folder_path(&folder, "address"), O_RDONLY | O_CLOEXEC);
-	for (size_t i = 0; i < sizeof(addresses) / sizeof(addresses[0]); i++) {
+	for (size_t i = 0; i < countof(addresses); i++) {
 		char text[2 * ADDR_TEXT_MAX] = "";
 		assert_int_equal(ip_parse(addresses[i][0], &c.listen.address.ip), 0);
 		assert_int_equal(address_file_write(folder.path, &c), 0);

@@ -211,7 +211,7 @@ static void wrong_ones_are_counted(void **)
 	static const uint8_t longest[SECRET_PASSWORD_MAX + 1] = "sesame";
 	struct exit_auth *w = exit_auth_start("sesame", right_fd);
 
-	for (size_t i = 0; i < COUNT(wrong); i++)
+	for (size_t i = 0; i < countof(wrong); i++)
 		try_wrong(w, wrong[i]);
 	for (size_t len = 0; len <= sizeof(longest); len++) {
 		struct span s = {.p = longest, .len = len};

@@ -27,7 +27,7 @@ static void each_kernel_has_other_columns(void **)
 		{"", "", 0},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		assert_int_equal(netstat_parse(cases[i].snmp, cases[i].snmp6), cases[i].others);
 }
 

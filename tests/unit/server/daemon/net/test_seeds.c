@@ -325,9 +325,9 @@ static void names_are_tried_before_they_count(void **)
 	assert_int_equal(server_name_parse("localhost", &names[0]), 0);
 	seeds_try(&(struct server_list){names, 1}, &self, HANG_S, fault);
 	assert_string_equal(fault, "");
-	for (size_t i = 0; i < COUNT(many); i++)
+	for (size_t i = 0; i < countof(many); i++)
 		many[i] = names[1];
-	seeds_try(&(struct server_list){many, COUNT(many)}, &self, HANG_S, fault);
+	seeds_try(&(struct server_list){many, countof(many)}, &self, HANG_S, fault);
 	assert_int_equal(log_newest(), logged);
 }
 
@@ -337,9 +337,9 @@ static void there_is_a_limit(void **)
 	struct finder f;
 
 	finder_init(&f);
-	for (size_t i = 0; i < COUNT(texts); i++)
+	for (size_t i = 0; i < countof(texts); i++)
 		texts[i] = "192.0.2.1";
-	seeds_free(seek(&f, texts, COUNT(texts)));
+	seeds_free(seek(&f, texts, countof(texts)));
 	assert_int_equal(f.count, SEEN_MAX);
 }
 

@@ -261,7 +261,7 @@ static void a_question_may_leave_from_an_address_that_comes_later(void **)
 {
 	static const char *const own[] = {"127.0.0.1", "192.0.2.77", "2001:db8::77"};
 
-	for (size_t i = 0; i < COUNT(own); i++) {
+	for (size_t i = 0; i < countof(own); i++) {
 		struct addr want, got;
 		struct sockaddr_storage ss;
 		socklen_t len = sizeof(ss);
@@ -282,14 +282,14 @@ static void joined_sockets_share_the_load(void **)
 	struct addr at = bound_to(sockets[0].fd);
 	size_t total = 0;
 
-	for (size_t i = 1; i < COUNT(sockets); i++)
+	for (size_t i = 1; i < countof(sockets); i++)
 		assert_int_equal(udp_open(&sockets[i], &at, UDP_JOIN), 0);
 	for (int i = 0; i < 64; i++) {
 		int fd = client_at("127.0.0.1:0");
 		send_to(fd, &at, "x", 1);
 		close(fd);
 	}
-	for (size_t i = 0; i < COUNT(sockets); i++) {
+	for (size_t i = 0; i < countof(sockets); i++) {
 		size_t n = udp_receive(&sockets[i], 0, &buffers);
 		assert_in_range(n, 1, 63);
 		total += n;

@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -154,7 +155,7 @@ static void a_job_says_what_it_is(void **)
 	static const char *const others[] = {"stop", "start", "try-restart", "", "restarts"};
 
 	expect((struct fake){.type = "restart"}, true, 3);
-	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+	for (size_t i = 0; i < countof(others); i++)
 		expect((struct fake){.type = others[i]}, false, 3);
 	expect((struct fake){.type = NULL}, false, 2);
 }

@@ -71,7 +71,7 @@ static void run_us(uint64_t us)
 	for (uint64_t passed_us = 0; passed_us < us; passed_us += STEP_US) {
 		if (must_settle)
 			settle();
-		for (size_t i = 0; i < COUNT(fakes); i++)
+		for (size_t i = 0; i < countof(fakes); i++)
 			if (!fakes[i].hangs)
 				heartbeat_tick(&fakes[i].heartbeat);
 		test_clock_advance(STEP_US);

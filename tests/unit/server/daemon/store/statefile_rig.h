@@ -38,7 +38,7 @@ static inline int teardown(void **state)
 
 	static const char *const names[] = {"state", "state.new", "lock"};
 
-	for (size_t i = 0; i < COUNT(names); i++) {
+	for (size_t i = 0; i < countof(names); i++) {
 		snprintf(name, sizeof(name), "%s/%s", p->folder, names[i]);
 		unlink(name);
 	}

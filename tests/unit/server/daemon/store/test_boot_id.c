@@ -14,7 +14,7 @@ static void systemd_is_asked_first(void **)
 		"00112233-4455-6677-8899-aabbccddeeff", "00112233445566778899AABBCCDDEEFF"};
 	uint8_t id[BOOT_ID_LEN];
 
-	for (size_t i = 0; i < COUNT(same); i++) {
+	for (size_t i = 0; i < countof(same); i++) {
 		memset(id, 0x5a, sizeof(id));
 		setenv("DHT_BOOT_ID", same[i], 1);
 		boot_id(id);
@@ -35,7 +35,7 @@ static void what_is_no_number_counts_for_nothing(void **)
 	boot_id(kernel);
 	boot_id(id);
 	assert_memory_equal(id, kernel, sizeof(id));
-	for (size_t i = 0; i < COUNT(bad); i++) {
+	for (size_t i = 0; i < countof(bad); i++) {
 		setenv("DHT_BOOT_ID", bad[i], 1);
 		boot_id(id);
 		assert_memory_equal(id, kernel, sizeof(id));

@@ -69,7 +69,7 @@ static void what_is_written_is_read(void **)
 	static const size_t lens[] = {1, 100, MEMBERSFILE_MAX, 31, 0};
 
 	has(0);
-	for (size_t i = 0; i < COUNT(lens); i++) {
+	for (size_t i = 0; i < countof(lens); i++) {
 		assert_int_equal(membersfile_write(folder.path, "blue", some, lens[i]), 0);
 		has(lens[i]);
 		has(lens[i]);
@@ -82,7 +82,7 @@ static void a_full_disk(void **)
 	static const size_t rooms[] = {0, 10, 1000};
 
 	assert_int_equal(membersfile_write(folder.path, "blue", some, 100), 0);
-	for (size_t i = 0; i < COUNT(rooms); i++) {
+	for (size_t i = 0; i < countof(rooms); i++) {
 		room = rooms[i];
 		assert_int_equal(membersfile_write(folder.path, "blue", some, 2000), ENOSPC);
 		room = SIZE_MAX;

@@ -80,12 +80,12 @@ static void it_pauses(void **state)
 	struct place *p = *state;
 	struct statefile *f = open_it(p);
 
-	for (uint32_t i = 0; i < COUNT(room); i++)
+	for (uint32_t i = 0; i < countof(room); i++)
 		put(&b, room[i], i, false);
 	uint64_t since_us = clock_monotonic_us();
 	assert_int_equal(statefile_write(f, &b, 10000), 0);
 	assert_true(clock_monotonic_us() - since_us >= 50000);
-	assert_int_equal(count_in(f, "", ""), COUNT(room));
+	assert_int_equal(count_in(f, "", ""), countof(room));
 	statefile_close(f);
 }
 

@@ -36,7 +36,7 @@ static int teardown(void **)
 	char path[80];
 
 	statefile_close(file);
-	for (size_t i = 0; i < COUNT(names); i++) {
+	for (size_t i = 0; i < countof(names); i++) {
 		snprintf(path, sizeof(path), "%s/%s", folder, names[i]);
 		assert_int_equal(unlink(path), 0);
 	}
@@ -69,7 +69,7 @@ static void a_value_that_is_too_long(void **)
 		1, CHECKPOINT_VALUE_MAX, STATEFILE_VALUE_MAX, STATEFILE_VALUE_MAX + 1, 9000};
 	size_t len;
 
-	for (size_t i = 0; i < COUNT(lengths); i++) {
+	for (size_t i = 0; i < countof(lengths); i++) {
 		write_one(lengths[i]);
 		assert_int_equal(
 			statefile_each(file, (struct span){}, (struct span){}, note_length, &len),

@@ -18,7 +18,7 @@ static struct metrics m;
 
 static int setup(void **)
 {
-	for (size_t i = 0; i < COUNT(members); i++)
+	for (size_t i = 0; i < countof(members); i++)
 		members[i] = (struct member_info){
 			.id = {.port = (uint16_t)(i + 1)}, .state = PEER_ALIVE, .rtt_us = 250};
 	census.count = 0;

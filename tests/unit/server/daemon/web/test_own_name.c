@@ -17,9 +17,9 @@ static void only_names_of_loopback_are_own(void **)
 	const char *hosts = folder_write_bytes(&folder, "hosts", text, strlen(text), 0644);
 	char name[256] = "";
 
-	for (size_t i = 0; i < COUNT(own); i++)
+	for (size_t i = 0; i < countof(own); i++)
 		assert_true(own_name_is(own[i], hosts));
-	for (size_t i = 0; i < COUNT(others); i++)
+	for (size_t i = 0; i < countof(others); i++)
 		assert_false(own_name_is(others[i], hosts));
 	assert_int_equal(gethostname(name, sizeof(name) - 1), 0);
 	assert_true(own_name_is(name, folder_path(&folder, "none")));

@@ -54,7 +54,7 @@ static int start(void **)
 	answered = 0;
 	at = addr_of(AT);
 	assert_true(sd_event_new(&event) >= 0);
-	web = web_new(event, routes, COUNT(routes), &web);
+	web = web_new(event, routes, countof(routes), &web);
 	assert_non_null(web);
 	assert_int_equal(web_listen(web, &at, false, reason), 0);
 	return 0;
@@ -115,7 +115,7 @@ static void others_are_refused(void **)
 		{"GET / HTTP/1.1\r\nOrigin: http://example.org\r\n", "403"},
 	};
 
-	for (size_t i = 0; i < COUNT(odd); i++) {
+	for (size_t i = 0; i < countof(odd); i++) {
 		char status[40];
 		ask_read(send_lines(odd[i].lines));
 		snprintf(status, sizeof(status), "HTTP/1.1 %s ", odd[i].status);

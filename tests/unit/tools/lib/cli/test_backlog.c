@@ -64,7 +64,7 @@ static void a_terminal_that_is_not_read_blocks_nothing(void **)
 	while (len < 2 * sizeof(text)) {
 		struct pollfd fds[BACKLOG_FDS + 1] = {[BACKLOG_FDS] = {master, POLLIN, 0}};
 		backlog_fds(&b, fds);
-		assert_true(poll(fds, COUNT(fds), -1) > 0);
+		assert_true(poll(fds, countof(fds), -1) > 0);
 		if (fds[BACKLOG_FDS].revents)
 			len += (size_t)read(master, text, sizeof(text));
 		backlog_write(&b);

@@ -14,7 +14,7 @@ static void a_signal_is_something_to_poll(void **)
 
 	assert_true(fd.fd >= 0);
 	assert_int_equal(poll(&fd, 1, 0), 0);
-	for (size_t i = 0; i < COUNT(signals); i++) {
+	for (size_t i = 0; i < countof(signals); i++) {
 		char info[1024];
 
 		raise(signals[i]);

@@ -104,7 +104,7 @@ static void what_is_wrong_is_named(void **)
 	struct values v;
 	struct fault f;
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		parse(cases[i].line, false, &v, &f);
 		assert_int_equal(f.status, EXIT_USAGE);
 		assert_string_equal(f.message, cases[i].message);

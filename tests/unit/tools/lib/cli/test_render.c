@@ -232,14 +232,14 @@ static void nothing_is_no_memory(void **)
 	static shows *const all[] = {show_no_rows, show_no_sheet, show_no_row};
 
 	assert_shown(OUTPUT_JSON, show_no_document, EXIT_FAILED, "");
-	for (size_t i = 0; i < COUNT(outputs) * COUNT(all); i++) {
+	for (size_t i = 0; i < countof(outputs) * countof(all); i++) {
 		char text[500] = "";
 		struct console c;
 
 		console_init(&c, "prog");
 		c.out = fmemopen(text, sizeof(text), "w");
-		c.output = outputs[i % COUNT(outputs)];
-		assert_int_equal(all[i / COUNT(outputs)](&c), EXIT_FAILED);
+		c.output = outputs[i % countof(outputs)];
+		assert_int_equal(all[i / countof(outputs)](&c), EXIT_FAILED);
 		assert_string_equal(c.fault.message, "out of memory");
 		fclose(c.out);
 		if (c.output == OUTPUT_JSON)
@@ -252,14 +252,14 @@ static void a_full_disk_is_told(void **)
 	static shows *const all[] = {show_rows, show_sheet, show_events};
 	struct console c;
 
-	for (size_t i = 0; i < COUNT(outputs) * COUNT(all); i++) {
+	for (size_t i = 0; i < countof(outputs) * countof(all); i++) {
 		console_init(&c, "prog");
 		c.out = fopen("/dev/full", "w");
-		c.output = outputs[i % COUNT(outputs)];
-		if (all[i / COUNT(outputs)] == show_events)
+		c.output = outputs[i % countof(outputs)];
+		if (all[i / countof(outputs)] == show_events)
 			render_event(&c, columns, row("00", 0, 0));
 		else
-			assert_int_equal(all[i / COUNT(outputs)](&c), EXIT_FAILED);
+			assert_int_equal(all[i / countof(outputs)](&c), EXIT_FAILED);
 		assert_string_equal(c.fault.message, "standard output: No space left on device");
 		fclose(c.out);
 	}

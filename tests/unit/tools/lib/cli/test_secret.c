@@ -52,10 +52,10 @@ static void a_file_for_others_is_refused(void **)
 	struct fault f = {};
 	char secret[16];
 
-	for (size_t i = 0; i < COUNT(bad); i++)
+	for (size_t i = 0; i < countof(bad); i++)
 		assert_refused(
 			scratch_write("secret", "x", bad[i]), EXIT_NOT_PERMITTED, "exposedSecret");
-	for (size_t i = 0; i < COUNT(good); i++)
+	for (size_t i = 0; i < countof(good); i++)
 		assert_int_equal(secret_file(scratch_write("secret", "x", good[i]), NULL, secret,
 					 sizeof(secret), &f),
 			0);

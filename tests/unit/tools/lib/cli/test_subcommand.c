@@ -160,7 +160,7 @@ static void what_is_wrong_is_named(void **)
 	struct globals g;
 	struct fault f;
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		assert_int_equal(parse(cases[i].line, &g, &v, &f), EXIT_USAGE);
 		assert_string_equal(f.message, cases[i].message);
 		assert_string_equal(f.hint, cases[i].hint);

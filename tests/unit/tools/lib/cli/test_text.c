@@ -47,7 +47,7 @@ static void durations_are_short(void **)
 		{3601, "1h"}, {3660, "1h 1m"}, {86400, "1d"}, {97200, "1d 3h"}};
 	char text[TEXT_DURATION_MAX];
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		text_duration(cases[i].seconds, text);
 		assert_string_equal(text, cases[i].text);
 	}
@@ -70,7 +70,7 @@ static void sizes_are_short(void **)
 		{UINT64_C(5) << 50, "5120.0 TiB"}};
 	char text[TEXT_DURATION_MAX];
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		text_bytes(cases[i].bytes, text);
 		assert_string_equal(text, cases[i].text);
 	}
@@ -87,11 +87,11 @@ static void times_are_read(void **)
 		"99999999999999999999s", "999999999999999d"};
 	uint64_t ms;
 
-	for (size_t i = 0; i < COUNT(good); i++) {
+	for (size_t i = 0; i < countof(good); i++) {
 		assert_true(text_parse_ms(good[i].text, &ms));
 		assert_int_equal(ms, good[i].ms);
 	}
-	for (size_t i = 0; i < COUNT(bad); i++)
+	for (size_t i = 0; i < countof(bad); i++)
 		assert_false(text_parse_ms(bad[i], &ms));
 }
 
@@ -105,7 +105,7 @@ static void numbers_are_read(void **)
 	assert_int_equal(v, 255);
 	assert_true(text_parse_number("000", 255, &v));
 	assert_true(text_parse_number("18446744073709551615", UINT64_MAX, &v));
-	for (size_t i = 0; i < COUNT(bad); i++)
+	for (size_t i = 0; i < countof(bad); i++)
 		assert_false(text_parse_number(bad[i], 255, &v));
 }
 

@@ -76,7 +76,7 @@ static void nothing_else_is_opened(void **)
 	int folder = open_folder();
 	struct stat st;
 
-	for (size_t i = 0; i < COUNT(refused); i++)
+	for (size_t i = 0; i < countof(refused); i++)
 		assert_int_equal(beneath_open_file(folder, refused[i], &st), -1);
 	assert_int_equal(beneath_open_folder(folder, "near"), -1);
 	assert_int_equal(beneath_open_folder(folder, "up"), -1);
@@ -179,11 +179,11 @@ static void only_a_local_lease_tells_of_a_writer(void **)
 
 	assert_int_equal(beneath_writers(fd), BENEATH_COMPLETE);
 	writer = open(path, O_WRONLY);
-	for (size_t i = 0; i < COUNT(local); i++) {
+	for (size_t i = 0; i < countof(local); i++) {
 		pretended = local[i];
 		assert_int_equal(beneath_writers(fd), BENEATH_WRITTEN);
 	}
-	for (size_t i = 0; i < COUNT(remote); i++) {
+	for (size_t i = 0; i < countof(remote); i++) {
 		pretended = remote[i];
 		assert_int_equal(beneath_writers(fd), BENEATH_UNKNOWN);
 	}

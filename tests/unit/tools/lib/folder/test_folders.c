@@ -102,7 +102,7 @@ static void what_is_named_twice_counts_once(void **)
 	struct rig r;
 
 	assert_int_equal(symlink("d", scratch_path("same d")), 0);
-	for (size_t i = 0; i < COUNT(named); i++) {
+	for (size_t i = 0; i < countof(named); i++) {
 		const char *const paths[] = {scratch_path(named[i][0]), scratch_path(named[i][1])};
 		rig_begin_all(&r, paths, 2, NULL);
 		rig_complete(&r);
@@ -142,7 +142,7 @@ static void each_hard_link_that_the_user_named_is_shared(void **)
 	assert_int_equal(mkdir(scratch_path("other"), 0700), 0);
 	assert_int_equal(link(scratch_path("d/a"), scratch_path("other/a")), 0);
 	assert_int_equal(symlink("other/a", scratch_path("to a")), 0);
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		const char *const paths[] = {
 			scratch_path(cases[i].named[0]), scratch_path(cases[i].named[1])};
 		rig_begin_all(&r, paths, 2, NULL);

@@ -216,7 +216,7 @@ static void hash_a_local_file_during_a_hang(struct rig *r)
 	rig_skip(2000);
 	rig_wait(r, "stuck", true);
 	rig_wait(r, "waits", true);
-	for (size_t i = 0; i < COUNT(names); i++)
+	for (size_t i = 0; i < countof(names); i++)
 		assert_int_equal(unlink(scratch_path(names[i])), 0);
 	rig_wait(r, "new", false);
 }
@@ -270,7 +270,7 @@ static void a_mount_occupies_only_one_thread(void **)
 	rig_wait(&r, "c", true);
 	rig_wait(&r, "d", true);
 	rig_end(&r);
-	for (size_t i = 0; i < COUNT(names); i++)
+	for (size_t i = 0; i < countof(names); i++)
 		assert_int_equal(unlink(scratch_path(names[i])), 0);
 }
 

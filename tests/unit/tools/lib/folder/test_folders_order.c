@@ -124,7 +124,7 @@ static void the_ctime_gives_the_age(void **)
 	};
 	static struct folders f;
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		time_t now = time(NULL);
 		const struct stat st = {.st_ctim.tv_sec = now - cases[i].changed_ago_s};
 		f.start_us = clock_us_of((struct timespec){now - cases[i].started_ago_s, 0});

@@ -92,7 +92,7 @@ static int expect(const char *path, const struct stat *st, int type, struct FTW 
 	for (size_t i = 0; i < expected.count; i++)
 		if (strcmp(expected.texts[i], text) == 0)
 			return 0;
-	assert_true(expected.count < COUNT(expected.texts));
+	assert_true(expected.count < countof(expected.texts));
 	strcpy(expected.texts[expected.count++], text);
 	return 0;
 }

@@ -121,7 +121,7 @@ static void begin_busy(
 		rig_process(r);
 	r->folders->missing_tables = earlier;
 	const char *const paths[] = {scratch_path("d"), scratch_path("release")};
-	folders_set_paths(r->folders, paths, COUNT(paths));
+	folders_set_paths(r->folders, paths, countof(paths));
 	while (r->hashed < copies && rig_within(limit))
 		rig_process(r);
 	assert_int_equal(r->hashed, copies);

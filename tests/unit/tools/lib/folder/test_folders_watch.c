@@ -95,7 +95,7 @@ static void exchange(struct rig *r, const char *one, const char *other, const ch
 
 	swap(one, other);
 	rig_run(r, 100);
-	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+	for (size_t i = 0; i < countof(texts); i++)
 		rig_wait(r, texts[i], strcmp(texts[i], gone) != 0);
 	wait_hashed(r, 2);
 }
@@ -114,7 +114,7 @@ static void exchanged_names_stay_shared(void **)
 	struct rig r;
 
 	begin(&r);
-	for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
+	for (size_t i = 0; i < countof(pairs); i++) {
 		exchange(&r, pairs[i][0], pairs[i][1], pairs[i][2]);
 		exchange(&r, pairs[i][0], pairs[i][1], "secret");
 	}
@@ -255,7 +255,7 @@ static void so_are_files_of_another_user(void **)
 
 	if (geteuid() != 0)
 		SKIP("it needs root");
-	for (size_t i = 0; i < COUNT(folders); i++)
+	for (size_t i = 0; i < countof(folders); i++)
 		assert_int_equal(chmod(scratch_path(folders[i]), 0755), 0);
 	scratch_write("d/a", "first", 0644);
 	scratch_write("d/sub/b", "second", 0644);
@@ -447,12 +447,12 @@ static void a_link_that_the_user_named_is_followed(void **)
 	static const char *const folders[] = {"r1", "r1/sub", "r2", "r2/sub", "r3"};
 	struct rig r;
 
-	for (size_t i = 0; i < COUNT(folders); i++)
+	for (size_t i = 0; i < countof(folders); i++)
 		assert_int_equal(mkdir(scratch_path(folders[i]), 0700), 0);
 	scratch_write("r1/sub/b", "one", 0600);
 	scratch_write("r2/sub/b", "two", 0600);
 	assert_int_equal(symlink("../r1/sub", scratch_path("r3/sub")), 0);
-	for (size_t i = 0; i < COUNT(named); i++) {
+	for (size_t i = 0; i < countof(named); i++) {
 		point("current", "r1");
 		rig_begin(&r, scratch_path(named[i]), NULL);
 		rig_wait(&r, "one", true);

@@ -138,7 +138,7 @@ static void something_else_counts_as_empty(void **)
 	assert_int_equal(mkfifo(scratch_path("fifo"), 0600), 0);
 	assert_int_equal(symlink(scratch_path("text"), scratch_path("link")), 0);
 	const char *const names[] = {"text", "fifo", "link", ".", "none"};
-	for (size_t i = 0; i < COUNT(names); i++) {
+	for (size_t i = 0; i < countof(names); i++) {
 		assert_true(hash_cache_init(&m, scratch_path(names[i])));
 		assert_false(hash_cache_find(&m, &key, sha256));
 		hash_cache_fini(&m);
@@ -181,7 +181,7 @@ static void known_files_on_cloned_disks_are_told_apart(void **)
 	assert_int_equal(hash_cache_save(&cache, items + 2, 2), 0);
 	assert_int_not_equal(hash_cache_find(&cache, &one, found), HASH_CACHE_MISSING);
 	assert_memory_equal(found, hashes[0], sizeof(found));
-	assert_int_equal(hash_cache_save(&cache, items, COUNT(items)), 0);
+	assert_int_equal(hash_cache_save(&cache, items, countof(items)), 0);
 	assert_int_equal(hash_cache_find(&cache, &renumbered, found), HASH_CACHE_MISSING);
 	hash_cache_fini(&cache);
 }

@@ -42,7 +42,7 @@ static bool next(void *arg, const struct hash_query *query, struct hash_job *job
 	bool found;
 
 	pthread_mutex_lock(&o->lock);
-	found = o->given < COUNT(names) && (o->given == 0 || query->below[0] != UINT64_MAX);
+	found = o->given < countof(names) && (o->given == 0 || query->below[0] != UINT64_MAX);
 	if (found) {
 		*job = (struct hash_job){
 			.file = (void *)(uintptr_t)names[o->given], .folder = o->folder};
@@ -83,7 +83,7 @@ static void small_files_go_before_the_rest_of_a_big_one(void **)
 	o.folder = open(scratch, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 	struct hasher *h = hasher_new(&conf);
 	assert_non_null(h);
-	assert_int_equal(wait_for(&o, COUNT(names)), COUNT(names));
+	assert_int_equal(wait_for(&o, countof(names)), countof(names));
 	hasher_free(h);
 	assert_string_equal(o.results[2].file, "small");
 	sha256_of("small", sha256);
@@ -118,10 +118,10 @@ static void a_file_on_a_hung_mount_stays_paused(void **)
 	o.folder = open(scratch, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 	struct hasher *h = hasher_new(&conf);
 	assert_non_null(h);
-	assert_int_equal(wait_for(&o, COUNT(names) - 1), COUNT(names) - 1);
+	assert_int_equal(wait_for(&o, countof(names) - 1), countof(names) - 1);
 	o.is_back = true;
 	hasher_wake(h);
-	assert_int_equal(wait_for(&o, COUNT(names)), COUNT(names));
+	assert_int_equal(wait_for(&o, countof(names)), countof(names));
 	hasher_free(h);
 	assert_string_equal(o.results[3].file, "big");
 	assert_int_equal(o.results[3].error, 0);
@@ -138,9 +138,9 @@ static void a_file_that_changes_is_not_read_to_the_end(void **)
 	o.folder = open(scratch, O_DIRECTORY | O_RDONLY | O_CLOEXEC);
 	struct hasher *h = hasher_new(&conf);
 	assert_non_null(h);
-	assert_int_equal(wait_for(&o, COUNT(names) - 1), COUNT(names) - 1);
+	assert_int_equal(wait_for(&o, countof(names) - 1), countof(names) - 1);
 	assert_int_equal(truncate(scratch_path("big"), (off_t)(BIG << 14)), 0);
-	assert_int_equal(wait_for(&o, COUNT(names)), COUNT(names));
+	assert_int_equal(wait_for(&o, countof(names)), countof(names));
 	assert_string_equal(o.results[3].file, "big");
 	assert_int_equal(o.results[3].error, EAGAIN);
 	hasher_free(h);

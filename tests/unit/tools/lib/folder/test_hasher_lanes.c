@@ -95,7 +95,7 @@ static void link_until_ctime_changes(const struct file *f)
 
 ssize_t __wrap_read(int fd, void *buffer, size_t len)
 {
-	struct file *f = fd < (int)COUNT(files_by_fd) ? files_by_fd[fd] : NULL;
+	struct file *f = fd < (int)countof(files_by_fd) ? files_by_fd[fd] : NULL;
 
 	if (!f)
 		return __real_read(fd, buffer, len);
@@ -386,7 +386,7 @@ static void a_table_is_given_up_only_if_its_file_is_written_or_deleted(void **)
 {
 	static const enum mishap mishaps[] = {IS_LINKED, IS_WRITTEN, IS_DELETED};
 
-	for (size_t i = 0; i < COUNT(mishaps); i++) {
+	for (size_t i = 0; i < countof(mishaps); i++) {
 		struct file *f = add_file(2 * MIB, NULL);
 		f->age = HASHER_FOR_TABLE;
 		f->mishap = mishaps[i];
@@ -602,7 +602,7 @@ static void a_service_has_up_to_four_threads_at_low_priority(void **)
 		unsigned cpus, quota, threads;
 	} cases[] = {{1, 64, 1}, {3, 64, 3}, {64, 64, 4}, {64, 2, 2}};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		bed = (struct bed){.cpus = cases[i].cpus, .quota = cases[i].quota};
 		hasher_join(hasher_new(&plain));
 		assert_int_equal(bed.lowered, cases[i].threads);

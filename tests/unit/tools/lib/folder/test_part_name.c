@@ -22,7 +22,7 @@ static void names_are_written_and_read(void **)
 		{PART_INDEX, 0, "a.b/" HEX ".index.part"}};
 	char path[PART_NAME_MAX];
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		enum part_kind kind = cases[i].kind;
 		size_t len = strlen(cases[i].path), number = cases[i].number;
 		uint8_t found[32] = {};
@@ -42,7 +42,7 @@ static void other_names_are_not_ours(void **)
 	static const char *const names[] = {"", ".part", "a.part", HEX, HEX ".", HEX "0.part",
 		HEX ".part.1", HEX ".part/a", HEX "part"};
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+	for (size_t i = 0; i < countof(names); i++)
 		assert_int_equal(part_name_parse(names[i], NULL), PART_NONE);
 	assert_int_equal(part_name_parse(HEX ".newer.part", NULL), PART_FOREIGN);
 	assert_int_equal(part_name_parse(HEX ".1.2.part", NULL), PART_FOREIGN);

@@ -38,7 +38,7 @@ static void each_piece_is_verified_alone(void **)
 	static const size_t sizes[] = {0, 100, PIECE_MIN, 2 * PIECE_MIN + 1, SIZE};
 	uint8_t sha256[32];
 
-	for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+	for (size_t i = 0; i < countof(sizes); i++) {
 		make(sizes[i], 100003, sha256);
 		assert_true(
 			piece_table_decode(&decoded, encoded, piece_table_encode(&made, encoded)));

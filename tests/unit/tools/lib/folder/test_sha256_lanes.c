@@ -94,8 +94,8 @@ static void check_any_lengths(void)
 	struct sha256_ctx nettles[3 * SHA256_LANES_MAX], ours;
 	struct sha256_lanes lanes = {};
 
-	for (size_t begun = 0, ended = 0; ended < COUNT(nettles);) {
-		bool may_begin = begun < COUNT(nettles) && lanes.busy < sha256_lanes_count();
+	for (size_t begun = 0, ended = 0; ended < countof(nettles);) {
+		bool may_begin = begun < countof(nettles) && lanes.busy < sha256_lanes_count();
 		if (may_begin && (lanes.busy == 0 || rng_below(&rng, 4) > 0)) {
 			struct sha256_ctx *one = &nettles[begun++];
 			const uint8_t *data = some_data();

@@ -63,7 +63,7 @@ static void nothing_and_nonsense(void **)
 	static const char *const empty[] = {"", " \t", "# a comment", "\r\n", ",,,"};
 	char copy[32];
 
-	for (size_t i = 0; i < sizeof(empty) / sizeof(empty[0]); i++) {
+	for (size_t i = 0; i < countof(empty); i++) {
 		snprintf(copy, sizeof(copy), "%s", empty[i]);
 		assert_int_equal(hashline_read(copy, NULL, 0), 0);
 	}

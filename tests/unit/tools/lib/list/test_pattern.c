@@ -30,7 +30,7 @@ static void each_pattern_names_only_its_paths(void **)
 		{"a**b", "x/a-b", "a/b"},
 	};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+	for (size_t i = 0; i < countof(cases); i++)
 		if (!pattern_matches(cases[i].pattern, cases[i].named, false) ||
 			pattern_matches(cases[i].pattern, cases[i].other, false))
 			fail_msg("the pattern %s", cases[i].pattern);

@@ -42,7 +42,7 @@ static void each_form_gives_its_name(void **)
 		{"# dht index 1\n\\" HEX "  a\\n\n", "a\n"},
 		{"# folder x\n# file 1\n" HEX "  ..a", "..a"}};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct sums s = {};
 		struct fault f = {};
 		read_text(&s, cases[i][0], &f);
@@ -79,7 +79,7 @@ static void flaws_are_named(void **)
 		{"# dht index 1\n" HEX "  b/c\n" HEX "  a\n" HEX "  b\n", "below 'b'"},
 		{"# dht index 1\n" HEX "  a", "within a line"}};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct sums s = {};
 		struct fault f = {};
 		assert_int_equal(read_text(&s, cases[i][0], &f), 2);
@@ -95,7 +95,7 @@ static void a_column_counts_only_if_all_lines_have_it(void **)
 		{HEX " * a\n" HEX " - b", "a", "b"}, {HEX "    9 a\n" HEX " 1000 b", "a", "b"},
 		{"# dht index 1\n" HEX "   a\n" HEX "   b\n", " a", " b"}};
 
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct sums s = {};
 		assert_int_equal(read_text(&s, cases[i][0], &(struct fault){}), 0);
 		assert_string_equal(s.entries[0].name, cases[i][1]);

@@ -32,7 +32,7 @@ static void errors_become_an_exit_status(void **)
 		{-999, EXIT_FAILED},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct session s = {};
 
 		assert_int_equal(connect_fault(&s, cases[i].error), cases[i].exit);
@@ -56,7 +56,7 @@ static void the_server_is_named_with_its_port(void **)
 		{"a,b:7, [::1]:7", "none of a, b:7, [::1]:7 can be reached", ANYWHERE},
 	};
 
-	for (size_t i = 0; i < COUNT(cases); i++) {
+	for (size_t i = 0; i < countof(cases); i++) {
 		struct session s = {.settings.server = cases[i].server};
 
 		connect_fault(&s, DHT_ERR_UNREACHABLE);
@@ -129,7 +129,7 @@ static void what_is_no_key_is_refused(void **)
 	struct dht_options options;
 	struct named_key key;
 
-	for (size_t i = 0; i < COUNT(bad); i++) {
+	for (size_t i = 0; i < countof(bad); i++) {
 		struct session s = {};
 
 		s.settings.key_file = scratch_write("key", bad[i], 0600);

@@ -136,7 +136,7 @@ static void batches_grow_on_request_up_to_a_limit(void **)
 		fputs("aa\n", file);
 	rewind(file);
 	assert_int_equal(input_open(&in, &args, 0, NULL, fileno(file), &f), 0);
-	for (size_t i = 0; i < COUNT(sizes); i++) {
+	for (size_t i = 0; i < countof(sizes); i++) {
 		assert_int_equal(in.count, sizes[i]);
 		if (i > 0)
 			input_widen(&in);

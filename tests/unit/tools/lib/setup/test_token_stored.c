@@ -32,7 +32,7 @@ static const struct cluster clusters[] = {
 /* file: the name in the sample, such as "client-one-key". */
 static const struct cluster *cluster_of(const char *file)
 {
-	for (size_t i = 0; i < sizeof(clusters) / sizeof(*clusters); i++)
+	for (size_t i = 0; i < countof(clusters); i++)
 		if (strcmp(strchr(file, '-') + 1, clusters[i].file) == 0)
 			return &clusters[i];
 	fail_msg("no cluster for %s", file);
