@@ -57,7 +57,7 @@ struct parse {
 };
 
 /* Records an error, unless one is recorded already. hint may be NULL. Returns the first error. */
-__attribute__((format(printf, 3, 4))) static int fail(
+[[gnu::format(printf, 3, 4)]] static int fail(
 	struct profile_error *e, const char *hint, const char *format, ...)
 {
 	va_list args;

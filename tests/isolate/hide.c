@@ -39,7 +39,7 @@ static struct rule {
 static size_t rule_count;
 static char suffix[16];
 
-__attribute__((constructor)) static void read_environment(void)
+[[gnu::constructor]] static void read_environment(void)
 {
 	const char *list = getenv("HIDE_LIST"), *given = getenv("HIDE_SUFFIX");
 
@@ -78,7 +78,7 @@ typedef long libc_function(long, ...);
 #define NEXT(name) (next_##name ? next_##name : (libc_function *)dlsym(RTLD_NEXT, #name))
 #define REPLACE(name, ...)                                                                         \
 	static libc_function *next_##name;                                                         \
-	__attribute__((constructor)) static void find_##name(void)                                 \
+	[[gnu::constructor]] static void find_##name(void)                                         \
 	{                                                                                          \
 		next_##name = NEXT(name);                                                          \
 	}                                                                                          \

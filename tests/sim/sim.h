@@ -237,11 +237,11 @@ void sim_trace(struct sim *s, const void *bytes, size_t len);
 void sim_trace_number(struct sim *s, uint64_t n);
 
 /* Logs one line about what happens, and adds it to the trace hash. */
-void sim_say(struct sim *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]] void sim_say(struct sim *s, const char *format, ...);
 
 /* Fails the run: the rule `check` was broken. Only the first failure counts. */
-void sim_fail(struct sim *s, const char *check, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]] void sim_fail(
+	struct sim *s, const char *check, const char *format, ...);
 
 static inline void sim_count(struct sim *s, enum sim_tally id)
 {

@@ -19,7 +19,7 @@ struct text {
 	char line[LINE_LEN];
 };
 
-__attribute__((format(printf, 2, 3))) static void add(struct text *t, const char *format, ...)
+[[gnu::format(printf, 2, 3)]] static void add(struct text *t, const char *format, ...)
 {
 	va_list args;
 

@@ -11,7 +11,7 @@
 static _Atomic(uint64_t) virtual_us; /* 0: the clock runs */
 
 /* Takes the place of the C library's function, also for shared libraries. */
-__attribute__((visibility("default"))) int clock_gettime(clockid_t clock_id, struct timespec *tp)
+[[gnu::visibility("default")]] int clock_gettime(clockid_t clock_id, struct timespec *tp)
 {
 	uint64_t us = atomic_load(&virtual_us);
 

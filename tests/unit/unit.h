@@ -55,7 +55,7 @@ void unit_add(struct unit_file *file);
 /* Use this in place of `int main(void)` in a file of tests. */
 #define UNIT_MAIN()                                                                                \
 	static int unit_run(void);                                                                 \
-	__attribute__((constructor)) static void unit_register(void)                               \
+	[[gnu::constructor]] static void unit_register(void)                                       \
 	{                                                                                          \
 		static struct unit_file unit_self = {.path = __FILE__, .run = unit_run};           \
                                                                                                    \

@@ -47,7 +47,7 @@ struct faults {
 
 /* Adds an error. setting may be NULL. All arguments are copied, and the text is truncated to
  * FAULT_TEXT_MAX. */
-__attribute__((format(printf, 4, 5))) void faults_add(
+[[gnu::format(printf, 4, 5)]] void faults_add(
 	struct faults *f, struct place at, const char *setting, const char *format, ...);
 
 /* Sorts the errors from index first on by file, then by line. The callback rank returns a file's
@@ -57,7 +57,7 @@ void faults_sort(struct faults *f, size_t first,
 
 /* Adds a warning, which does not make the configuration invalid. Warnings beyond FAULTS_NOTES_MAX
  * are dropped. */
-__attribute__((format(printf, 2, 3))) void faults_note(struct faults *f, const char *format, ...);
+[[gnu::format(printf, 2, 3)]] void faults_note(struct faults *f, const char *format, ...);
 
 size_t faults_count(const struct faults *f);
 

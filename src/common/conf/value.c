@@ -58,8 +58,7 @@ static struct place place_of(const struct reading *r)
 	               : (struct place){.file = conf_command_line};
 }
 
-__attribute__((format(printf, 2, 3))) static int fault(
-	const struct reading *r, const char *format, ...)
+[[gnu::format(printf, 2, 3)]] static int fault(const struct reading *r, const char *format, ...)
 {
 	char text[FAULT_TEXT_MAX];
 	va_list args;

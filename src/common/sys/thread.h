@@ -18,7 +18,7 @@
 int thread_start(pthread_t *thread, void *(*run)(void *arg), void *arg);
 
 /* Names the calling thread, for ps, top and gdb; cut to THREAD_NAME_MAX. */
-__attribute__((format(printf, 1, 2))) void thread_name(const char *format, ...);
+[[gnu::format(printf, 1, 2)]] void thread_name(const char *format, ...);
 
 /* Leaves the calling thread about a tenth of a CPU that others compete for. It cannot be undone.
  * A nice value counts only within one scheduling group. Where the CPU controller gives each service

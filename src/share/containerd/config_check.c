@@ -19,7 +19,7 @@
 #define SECTION_2 "io.containerd.grpc.v1.cri"
 #define SECTION_3 "io.containerd.cri.v1.images"
 
-__attribute__((format(printf, 2, 3))) static void complain(
+[[gnu::format(printf, 2, 3)]] static void complain(
 	const struct config_check *c, const char *format, ...)
 {
 	char line[1024];

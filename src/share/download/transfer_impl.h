@@ -8,8 +8,7 @@
 /* ---- transfer.c. Most of these return false if the transfer has to end. ---- */
 
 /* Writes the error message into t->text, after the provider's name. Returns false. */
-bool transfer_complain(struct transfer *t, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]] bool transfer_complain(struct transfer *t, const char *format, ...);
 
 /* Returns a request for all the rest. The caller adds take() and its argument. */
 struct peer_ask transfer_ask(const struct transfer *t);

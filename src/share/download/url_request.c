@@ -17,7 +17,7 @@
 /* ---- Messages ---- */
 
 /* Ends the request with a message that begins with the server's name. Returns false. */
-__attribute__((format(printf, 3, 4))) static bool complain(
+[[gnu::format(printf, 3, 4)]] static bool complain(
 	struct url_request *u, enum url_result result, const char *format, ...)
 {
 	char name[ORIGIN_URL_NAME_MAX];

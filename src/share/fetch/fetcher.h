@@ -45,7 +45,7 @@ void fetcher_fini(struct fetcher *f);
 
 /* Clears the progress line. */
 void fetcher_wipe(struct fetcher *f);
-void fetcher_note(struct fetcher *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]] void fetcher_note(struct fetcher *f, const char *format, ...);
 
 /* Tells `dht progress` how far the list is. more: bytes of the file that is being downloaded. from:
  * where bytes come from now, or NULL. */

@@ -14,8 +14,7 @@
 
 /* Prints one line. `machine` is the machine that the message is about; its port is 0 for a web
  * server. */
-void trace(const struct addr *machine, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]] void trace(const struct addr *machine, const char *format, ...);
 
 /* A request for the bytes from `at` on is about to be sent. */
 void trace_plan(const struct addr *source, const struct choice_plan *plan, uint64_t at,

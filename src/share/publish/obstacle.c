@@ -8,7 +8,7 @@
 /* The files of a rollback may have been deleted everywhere. */
 #define LOST_FILES_CURE "choose another release with --to if nobody has the files; otherwise "
 
-__attribute__((format(printf, 2, 3))) static struct obstacle obstacle(
+[[gnu::format(printf, 2, 3)]] static struct obstacle obstacle(
 	const char *cure, const char *format, ...)
 {
 	struct obstacle o;

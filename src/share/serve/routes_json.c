@@ -142,7 +142,7 @@ struct put {
 	char fault[FAULT_MAX]; /* the error message, if the body is invalid */
 };
 
-__attribute__((format(printf, 2, 3))) static bool is_wrong(struct put *p, const char *format, ...)
+[[gnu::format(printf, 2, 3)]] static bool is_wrong(struct put *p, const char *format, ...)
 {
 	va_list args;
 

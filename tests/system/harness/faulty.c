@@ -80,7 +80,7 @@ static size_t folder_len;
 static int trace = -1;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
-__attribute__((constructor)) static void begin(void)
+[[gnu::constructor]] static void begin(void)
 {
 	const char *path = getenv("FAULTY_FOLDER"), *file = getenv("FAULTY_CONTROL");
 	const char *written = getenv("FAULTY_TRACE");
@@ -297,7 +297,7 @@ static int64_t change(enum kind kind, int fd, const char *name, const char *othe
 
 /* ---- The calls ---- */
 
-#define SHOWN __attribute__((visibility("default")))
+#define SHOWN [[gnu::visibility("default")]]
 
 SHOWN ssize_t pwrite(int fd, const void *buf, size_t n, off_t offset)
 {

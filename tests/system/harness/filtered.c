@@ -41,7 +41,7 @@ static const char *filter_for(char **argv)
 }
 
 /* glibc passes the program's arguments to constructors. */
-__attribute__((constructor)) static void enter_filter(int, char **argv)
+[[gnu::constructor]] static void enter_filter(int, char **argv)
 {
 	static struct sock_filter code[BPF_MAXINSNS];
 	const char *hex = filter_for(argv);

@@ -27,7 +27,7 @@ struct element {
 };
 
 /* A provider as it is stored in a bucket. */
-struct __attribute__((packed)) packed {
+struct [[gnu::packed]] packed {
 	uint32_t expiry;
 	uint64_t version;
 	uint16_t port;

@@ -148,7 +148,7 @@ static bool round_begin(struct round *w, struct rng *rng, size_t max)
 /* Writes up to max further providers of the current bucket that the client can use, in the wire
  * format. Returns the count. This loop is most of an announce's cost, so it is inlined for each
  * family. */
-static inline __attribute__((always_inline)) size_t take_from(
+[[gnu::always_inline]] static inline size_t take_from(
 	struct round *w, enum family f, size_t max, uint8_t *peers)
 {
 	const struct bucket *bucket = half_bucket(w->r->blocks, &w->r->half[f], w->place);

@@ -47,7 +47,7 @@
 #define SLOTS_NARROW 81918
 
 /* A hash, and either its one IPv4 provider or its provider set. */
-struct __attribute__((packed)) entry {
+struct [[gnu::packed]] entry {
 	uint8_t key_len : 7;
 	uint8_t is_set : 1;
 	/* The expiry of the single provider, which is stored from here on as a struct packed. For a

@@ -134,7 +134,7 @@ struct control_answer control_invalid(const char *parameter);
 
 /* Builds an error reply; `error` is CONTROL_REFUSED or CONTROL_NOT_FOUND. `reason` is a printf
  * format for a message to the user. `hint` says what the user should do first, and may be NULL. */
-__attribute__((format(printf, 3, 4))) struct control_answer control_refuse(
+[[gnu::format(printf, 3, 4)]] struct control_answer control_refuse(
 	const char *error, const char *hint, const char *reason, ...);
 
 struct control;

@@ -27,7 +27,7 @@
 
 #define LOCK_TRIES 10
 
-__attribute__((format(printf, 2, 3))) static int refuse(char *reason, const char *format, ...)
+[[gnu::format(printf, 2, 3)]] static int refuse(char *reason, const char *format, ...)
 {
 	va_list args;
 

@@ -305,7 +305,7 @@ static void emit(const struct line *l, bool shown)
 		send_out(l);
 }
 
-__attribute__((format(printf, 2, 0))) static void write_message(
+[[gnu::format(printf, 2, 0)]] static void write_message(
 	char message[static LOG_LINE_MAX], const char *format, va_list args)
 {
 	char whole[LOG_LINE_MAX + 1];
@@ -314,7 +314,7 @@ __attribute__((format(printf, 2, 0))) static void write_message(
 	log_text_copy(message, LOG_LINE_MAX, whole);
 }
 
-__attribute__((format(printf, 3, 0))) static void emit_message(
+[[gnu::format(printf, 3, 0)]] static void emit_message(
 	enum log_level level, bool shown, const char *format, va_list args)
 {
 	char message[LOG_LINE_MAX];

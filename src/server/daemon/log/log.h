@@ -56,14 +56,14 @@ enum log_level log_get_level(void);
 /* The index of name in log_level_names, or -1. */
 int log_level_parse(const char *name);
 
-__attribute__((format(printf, 1, 2))) void log_error(const char *format, ...);
-__attribute__((format(printf, 1, 2))) void log_warning(const char *format, ...);
-__attribute__((format(printf, 1, 2))) void log_notice(const char *format, ...);
-__attribute__((format(printf, 1, 2))) void log_info(const char *format, ...);
-__attribute__((format(printf, 1, 2))) void log_debug(const char *format, ...);
+[[gnu::format(printf, 1, 2)]] void log_error(const char *format, ...);
+[[gnu::format(printf, 1, 2)]] void log_warning(const char *format, ...);
+[[gnu::format(printf, 1, 2)]] void log_notice(const char *format, ...);
+[[gnu::format(printf, 1, 2)]] void log_info(const char *format, ...);
+[[gnu::format(printf, 1, 2)]] void log_debug(const char *format, ...);
 
 /* Logs output that an administrator has requested, regardless of the log level. */
-__attribute__((format(printf, 1, 2))) void log_asked(const char *format, ...);
+[[gnu::format(printf, 1, 2)]] void log_asked(const char *format, ...);
 
 /* Logs a configuration error as a CONFIG_FAULT event. line starts with the error's location
  * ("FILE:LINE: …"), so it gets no "dhtd: " prefix. */
@@ -79,7 +79,7 @@ struct log_field {
 
 /* Logs an event at the event's own level. fields is NULL, or ends with an entry whose name is
  * NULL. */
-__attribute__((format(printf, 3, 4))) void log_event(
+[[gnu::format(printf, 3, 4)]] void log_event(
 	enum log_event event, const struct log_field *fields, const char *format, ...);
 
 /* Copies and sanitizes text for a log line. It is truncated to size - 1 bytes, never within a UTF-8

@@ -34,7 +34,7 @@ struct page {
 	uint16_t offsets[]; /* where the nodes are, in the order of their keys */
 };
 
-struct __attribute__((packed, aligned(2))) node {
+struct [[gnu::packed, gnu::aligned(2)]] node {
 	uint32_t low; /* in a leaf, the value's length; in a branch, a page number's low bits */
 	uint16_t flags, key_len;
 	uint8_t key[]; /* followed by the value, or by the number of its first overflow page */

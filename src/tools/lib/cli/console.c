@@ -73,7 +73,7 @@ int console_written(struct console *c, int status)
 	return is_written(c->out) ? status : console_output_fault(c, errno);
 }
 
-__attribute__((format(printf, 3, 0))) static void print(
+[[gnu::format(printf, 3, 0)]] static void print(
 	FILE *file, const char *program, const char *format, va_list args)
 {
 	char text[LINE_MAX_BYTES];

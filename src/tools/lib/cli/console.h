@@ -56,15 +56,12 @@ int console_output_fault(struct console *c, int error);
 int console_fd(const struct console *c);
 
 /* Prints one line on standard output, with control characters replaced. */
-void console_line(const struct console *c, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]] void console_line(const struct console *c, const char *format, ...);
 
 /* Prints "PROGRAM: …" on standard error, unless the output format is JSON. */
-void console_note(const struct console *c, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]] void console_note(const struct console *c, const char *format, ...);
 
 /* Like console_note(), but also with JSON output. For problems that the result does not show. */
-void console_warn(const struct console *c, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]] void console_warn(const struct console *c, const char *format, ...);
 
 #endif

@@ -35,8 +35,8 @@ struct fault {
 
 /* Records an error, unless f has one already, and returns the recorded exit status. hint may be
  * NULL; use fault_hint() for a formatted one. */
-int fault_set(struct fault *f, int status, const char *code, const char *hint, const char *format,
-	...) __attribute__((format(printf, 5, 6)));
+[[gnu::format(printf, 5, 6)]] int fault_set(
+	struct fault *f, int status, const char *code, const char *hint, const char *format, ...);
 
 /* Stores an errno in f->cause, unless f already holds an error. Returns f, so that the call can be
  * the first argument of fault_set(). */
@@ -54,7 +54,7 @@ int fault_file(struct fault *f, int error, const char *what, const char *path);
 int fault_no_memory(struct fault *f);
 
 /* Replaces the hint. */
-void fault_hint(struct fault *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]] void fault_hint(struct fault *f, const char *format, ...);
 
 /* Returns a new JSON object {"code", "message", "hint"}, or NULL when out of memory. */
 json_t *fault_json(const struct fault *f);

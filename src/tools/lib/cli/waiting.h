@@ -17,7 +17,7 @@
  * call. */
 void waiting_init(const char *program);
 
-void waiting_start(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[gnu::format(printf, 1, 2)]] void waiting_start(const char *format, ...);
 void waiting_end(void);
 
 /* Like waiting_start(), for input from fd; silent unless fd is a terminal. `what` is, for example,

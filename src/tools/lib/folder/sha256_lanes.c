@@ -9,11 +9,11 @@
 #include <cpuid.h>
 #include <immintrin.h>
 
-#define WITH_SHA    __attribute__((target("sha,sse4.1")))
-#define WITH_AVX2   __attribute__((target("avx2,bmi,bmi2")))
-#define WITH_AVX512 __attribute__((target("avx2,bmi,bmi2,avx512vl")))
-#define INLINE      __attribute__((always_inline)) WITH_SHA inline
-#define INLINE_AVX2 __attribute__((always_inline)) WITH_AVX2 inline
+#define WITH_SHA    [[gnu::target("sha,sse4.1")]]
+#define WITH_AVX2   [[gnu::target("avx2,bmi,bmi2")]]
+#define WITH_AVX512 [[gnu::target("avx2,bmi,bmi2,avx512vl")]]
+#define INLINE      [[gnu::always_inline]] WITH_SHA
+#define INLINE_AVX2 [[gnu::always_inline]] WITH_AVX2
 
 /* FIPS 180-4, 4.2.2 */
 static const uint32_t constants[64] = {0x428a2f98, 0x71374491, 0xb5c0fbcf, 0xe9b5dba5, 0x3956c25b,
@@ -43,12 +43,12 @@ static bool has_sha(void)
 	       __get_cpuid_count(7, 0, &a, &b, &c, &d) && (b & bit_SHA);
 }
 
-static INLINE __m128i load(const void *at)
+INLINE static inline __m128i load(const void *at)
 {
 	return _mm_loadu_si128(at);
 }
 
-static INLINE struct halves split(const uint32_t state[static 8])
+INLINE static inline struct halves split(const uint32_t state[static 8])
 {
 	__m128i badc = _mm_shuffle_epi32(load(state), 0xb1);
 	__m128i fehg = _mm_shuffle_epi32(load(state + 4), 0xb1);
@@ -56,7 +56,7 @@ static INLINE struct halves split(const uint32_t state[static 8])
 	return (struct halves){_mm_unpacklo_epi64(fehg, badc), _mm_unpackhi_epi64(fehg, badc)};
 }
 
-static INLINE void join(struct halves h, uint32_t state[static 8])
+INLINE static inline void join(struct halves h, uint32_t state[static 8])
 {
 	_mm_storeu_si128(
 		(void *)state, _mm_shuffle_epi32(_mm_unpackhi_epi64(h.abef, h.cdgh), 0xb1));
@@ -65,7 +65,7 @@ static INLINE void join(struct halves h, uint32_t state[static 8])
 }
 
 /* Four of a block's 64 rounds. `words` has the last 16 words of the message schedule. */
-static INLINE void four_rounds(
+INLINE static inline void four_rounds(
 	struct halves *h, __m128i words[static 4], const uint8_t *block, size_t step)
 {
 	const __m128i big_endian = _mm_set_epi8(
@@ -85,7 +85,7 @@ static INLINE void four_rounds(
 	h->abef = _mm_sha256rnds2_epu32(h->abef, h->cdgh, _mm_unpackhi_epi64(input, input));
 }
 
-static INLINE struct halves add(struct halves a, struct halves b)
+INLINE static inline struct halves add(struct halves a, struct halves b)
 {
 	return (struct halves){_mm_add_epi32(a.abef, b.abef), _mm_add_epi32(a.cdgh, b.cdgh)};
 }
@@ -114,7 +114,7 @@ WITH_SHA static void update_two(
 
 /* ---- Eight lanes in vector registers: FIPS 180-4, 6.2.2, on one word of each lane ---- */
 
-typedef uint32_t eight __attribute__((vector_size(32)));
+typedef uint32_t eight [[gnu::vector_size(32)]];
 
 /* These are macros, because they work on both words and vectors. A round changes the working
  * variables a to h. */
@@ -129,7 +129,7 @@ typedef uint32_t eight __attribute__((vector_size(32)));
 	} while (0)
 
 /* Reads the block at this offset in each lane, and transposes them: w[t] gets word t of each. */
-static INLINE_AVX2 void load_words(
+INLINE_AVX2 static inline void load_words(
 	eight w[static 16], const uint8_t *const data[static 8], size_t at)
 {
 	const __m256i big_endian = _mm256_broadcastsi128_si256(
@@ -157,7 +157,7 @@ static INLINE_AVX2 void load_words(
 }
 
 /* Extends the message schedule w to word t. Returns the input of round t. */
-static INLINE_AVX2 eight round_input(eight w[static 64], size_t t)
+INLINE_AVX2 static inline eight round_input(eight w[static 64], size_t t)
 {
 	if (t >= 16) {
 		eight s0 = ROTR(w[t - 15], 7) ^ ROTR(w[t - 15], 18) ^ w[t - 15] >> 3;
@@ -167,7 +167,7 @@ static INLINE_AVX2 eight round_input(eight w[static 64], size_t t)
 	return w[t] + constants[t];
 }
 
-static INLINE_AVX2 void compress_eight(
+INLINE_AVX2 static inline void compress_eight(
 	eight hash[restrict static 8], const uint8_t *const data[static 8], size_t len)
 {
 	eight w[64];

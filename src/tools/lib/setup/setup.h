@@ -131,7 +131,7 @@ int setup_change(struct setup *s, int (*apply)(struct setup *s));
 int setup_pause(struct setup *s, int ms);
 
 /* Adds a warning for setup_report(). */
-void setup_warn(struct setup *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]] void setup_warn(struct setup *s, const char *format, ...);
 
 /* Prints what was written, and the warnings; nothing with JSON output. */
 void setup_report(const struct setup *s);
