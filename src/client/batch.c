@@ -83,7 +83,7 @@ void batch_set(struct requester *r, struct batch *b, enum batch_state state, uin
 		batch_close_gaps(r, b);
 	link_remove(&b->link);
 	link_remove(&b->hedge_link);
-	b->state = (uint8_t)state;
+	b->state = state;
 	b->deadline_us = deadline_us;
 	link_append(state == BATCH_DUE ? &r->due : &r->others, &b->link);
 	if (state == BATCH_DUE)
@@ -204,7 +204,7 @@ struct batch *batch_start(struct requester *r, enum request_kind kind)
 		request_end(r, first, DHT_ERR_MEMORY);
 		return NULL;
 	}
-	b->kind = (uint8_t)kind;
+	b->kind = kind;
 	b->plain = is_plain(r, kind);
 	b->pinned = first->server >= 0;
 	b->server = server_of(r, first);
@@ -540,7 +540,7 @@ void batch_ended(struct requester *r, struct batch *b)
 
 void batch_due(struct requester *r, struct batch *b)
 {
-	switch ((enum batch_state)b->state) {
+	switch (b->state) {
 	case BATCH_FLYING:
 		if (b->kind == REQUEST_WANT)
 			plain_want_due(r, b);

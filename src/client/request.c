@@ -59,7 +59,7 @@ static struct request *request_new(struct requester *r, const struct request_spe
 		return NULL;
 	link_init(&q->link);
 	link_init(&q->news);
-	q->kind = (uint8_t)spec->kind;
+	q->kind = spec->kind;
 	q->server = spec->server;
 	q->tries = spec->tries;
 	q->most = spec->most;

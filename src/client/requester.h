@@ -88,7 +88,7 @@ struct requester *requester_new(
 	const struct requester_config *config, const uint8_t secret[static REQUESTER_SECRET_LEN]);
 void requester_free(struct requester *r); /* NULL is fine; requests vanish without an outcome */
 
-enum request_kind {
+enum request_kind : uint8_t {
 	REQUEST_GET,
 	REQUEST_PUT,
 	REQUEST_DROP,

@@ -57,7 +57,7 @@
  * servers that both lose the second page would hand it to each other for ever. */
 #define RESTARTS_MAX 8
 
-enum request_place {
+enum request_place : uint8_t {
 	PLACE_QUEUE,
 	PLACE_BATCH,
 	PLACE_HELD,
@@ -94,8 +94,8 @@ struct request {
 	int error;
 	int server; /* the only server to ask, or -1 for any */
 	uint32_t tries;
-	uint8_t kind;
-	uint8_t place;
+	enum request_kind kind;
+	enum request_place place;
 	bool cancelled;
 	uint16_t most;    /* GET: as in struct request_spec */
 	bool established; /* WANT: its first lookup has found that nobody has the hash */
@@ -122,7 +122,7 @@ struct request {
 	};
 };
 
-enum batch_state {
+enum batch_state : uint8_t {
 	BATCH_DUE,
 	BATCH_FLYING,
 	BATCH_PAUSED,
@@ -151,8 +151,8 @@ struct batch {
 	uint32_t sent_count; /* how often it was sent, over its whole life */
 	uint32_t refusals;   /* how often servers were unreachable or shutting down */
 	int complaint;       /* the error to report if all tries fail; 0: there was only silence */
-	uint8_t kind;
-	uint8_t state;
+	enum request_kind kind;
+	enum batch_state state;
 	uint8_t txid[MSG_TXID_LEN];
 	uint8_t challenges;
 	uint8_t auth_failures;

@@ -76,7 +76,7 @@ enum ip_reach {
 enum ip_reach ip_reach(const struct ip *ip);
 
 /* The scope of an address, from the narrowest to the widest. */
-enum ip_scope {
+enum ip_scope : uint8_t {
 	IP_SCOPE_HOST,    /* loopback */
 	IP_SCOPE_PRIVATE, /* RFC 1918, carrier-grade NAT (RFC 6598), fc00::/7, and link-local */
 	IP_SCOPE_PUBLIC,

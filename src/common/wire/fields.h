@@ -13,7 +13,7 @@
 
 #include "base/cursor.h"
 
-enum field_kind {
+enum field_kind : uint8_t {
 	FIELD_END = 0,
 	FIELD_U8 = 1, /* a number, big-endian: the kind is its size */
 	FIELD_U16 = 2,
@@ -33,7 +33,7 @@ enum field_kind {
 };
 
 struct field {
-	uint8_t kind;
+	enum field_kind kind;
 	uint8_t size;
 	uint16_t at;       /* offset in the struct */
 	uint16_t min, max; /* range of a number; max 0: no upper limit */

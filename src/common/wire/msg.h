@@ -36,7 +36,7 @@
  * network does not keep a datagram for longer. */
 #define MSG_REPEAT_WINDOW_MS 60000
 
-enum msg_type {
+enum msg_type : uint8_t {
 	MSG_GET = 0,
 	MSG_PUT = 1,
 	MSG_WANT = 2,
@@ -91,7 +91,7 @@ enum msg_error_code {
 };
 
 /* KIND in EVENT. */
-enum msg_event_kind {
+enum msg_event_kind : uint8_t {
 	EVENT_APPEARED = 1,
 	EVENT_WITHDRAWN = 2,
 	EVENT_EXPIRED = 3,

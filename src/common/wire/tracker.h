@@ -38,7 +38,7 @@
 /* A completed download is stored as a provider of the torrent's hash with this byte appended. */
 #define TRACKER_COMPLETED_TAG 'c'
 
-enum tracker_action {
+enum tracker_action : uint8_t {
 	TRACKER_CONNECT = 0,
 	TRACKER_ANNOUNCE = 1,
 	TRACKER_SCRAPE = 2,

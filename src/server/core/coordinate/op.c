@@ -196,7 +196,7 @@ static void op_enter(struct op *op, enum op_state state, struct link *ring)
 {
 	link_remove(&op->place);
 	link_append(ring, &op->place);
-	op->state = (uint8_t)state;
+	op->state = state;
 }
 
 void op_answer_soon(struct coordinator *c, struct op *op)

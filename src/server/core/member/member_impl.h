@@ -62,7 +62,7 @@ struct member_ports {
 struct member {
 	struct addr id; /* port 0: the slot is free */
 	uint16_t slot;
-	uint8_t state; /* enum peer_state, never PEER_LEAVING */
+	enum peer_state state; /* never PEER_LEAVING */
 	bool has_profile;
 	uint32_t incarnation;         /* 0: not known */
 	uint32_t profile_incarnation; /* the incarnation that the profile came with */

@@ -212,7 +212,7 @@ int members_add(struct members *m, const struct addr *id)
 
 static struct msg server_msg(enum msg_type type, const struct addr *id, const struct addr *to)
 {
-	struct msg msg = {.type = (uint8_t)type};
+	struct msg msg = {.type = type};
 
 	msg.new_server.ip = id->ip;
 	msg.new_server.has_port = id->port != to->port;

@@ -12,7 +12,7 @@ struct change {
 	struct record record; /* the caller sets IP and port, change_stamp() the rest */
 	uint32_t ttl_s;       /* the lifetime to grant; 0 for a withdrawal */
 	bool is_leecher;      /* the provider is still downloading (version.h) */
-	uint8_t origin;       /* enum table_origin */
+	enum table_origin origin;
 	struct hash_list hashes;
 };
 

@@ -8,6 +8,7 @@
 
 #include "core/state/lane.h"
 #include "wire/msg.h"
+#include "wire/tracker.h"
 
 /* How a source has proven that it receives at its address, the weakest first. */
 enum proof {
@@ -19,11 +20,11 @@ enum proof {
 
 /* What a BitTorrent client wants (serve/tracker.c). */
 struct tracker_asker {
-	uint8_t action;   /* enum tracker_action; 0: it is a client of dht's own protocol */
-	bool is_seeder;   /* it has the whole file for sure, and needs no other seeders */
-	uint8_t scope;    /* the narrowest enum ip_scope of peers that it can reach */
-	uint16_t peers;   /* the most peers that the reply may list */
-	struct addr self; /* the address and port that it announces */
+	enum tracker_action action; /* 0: it is a client of dht's own protocol */
+	bool is_seeder;             /* it has the whole file for sure, and needs no other seeders */
+	enum ip_scope scope;        /* the narrowest scope of peers that it can reach */
+	uint16_t peers;             /* the most peers that the reply may list */
+	struct addr self;           /* the address and port that it announces */
 };
 
 /* One datagram while it is checked and handled. */
@@ -53,7 +54,7 @@ struct client {
 	struct flow flow;
 	size_t request_len;
 	uint8_t txid[MSG_TXID_LEN];
-	uint8_t type; /* enum msg_type, of the request */
+	enum msg_type type; /* of the request */
 	enum proof proof;
 	struct tracker_asker tracker;
 };

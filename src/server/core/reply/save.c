@@ -63,7 +63,7 @@ static struct pending_ack *begin(struct lane *l, enum pending_ack_kind kind,
 
 	if (!h)
 		return NULL;
-	h->kind = (uint8_t)kind;
+	h->kind = kind;
 	h->flow = *flow;
 	return h;
 }

@@ -27,7 +27,7 @@
 
 #define REJECTED_MAX 16
 
-enum rejected_fault {
+enum rejected_fault : uint8_t {
 	REJECTED_UNKNOWN_KEY, /* encrypted with a key whose id we do not have */
 	REJECTED_FORGED,      /* the id is that of our key, but the key differs; or a forgery */
 	REJECTED_IN_CLEAR,    /* not encrypted, and we have keys */
@@ -37,8 +37,8 @@ enum rejected_fault {
 
 struct rejected_sender {
 	struct ip ip;
-	uint16_t port;  /* the port that it sent from last */
-	uint8_t fault;  /* enum rejected_fault */
+	uint16_t port; /* the port that it sent from last */
+	enum rejected_fault fault;
 	uint8_t key_id; /* 0 for REJECTED_IN_CLEAR and REJECTED_ELSEWHERE */
 	struct ip says; /* for REJECTED_ELSEWHERE: the IP that it names */
 	uint64_t count; /* datagrams; 0: the entry is free */

@@ -74,7 +74,7 @@ struct save_point {
 	uint64_t ticket, since_us;
 };
 
-enum pending_ack_kind {
+enum pending_ack_kind : uint8_t {
 	PENDING_DONE,   /* `bytes` is a client's whole DONE reply */
 	PENDING_STORED, /* `bytes` has the statuses for another server's STORE */
 };
@@ -85,7 +85,7 @@ struct pending_ack {
 	struct flow flow;
 	/* The fields of a STORED reply. For a DONE, id is the request's fingerprint, or 0. */
 	uint64_t id, newer;
-	uint8_t kind;
+	enum pending_ack_kind kind;
 	uint8_t statuses; /* how many; in a DONE they start at offset DONE_HEAD_LEN */
 	uint16_t len;     /* the length of a DONE */
 	uint8_t bytes[PENDING_ACK_LEN];

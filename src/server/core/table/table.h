@@ -90,7 +90,7 @@ struct table_key {
 };
 
 /* Where a merged record comes from. This decides which limits apply. */
-enum table_origin {
+enum table_origin : uint8_t {
 	TABLE_CLIENT,
 	/* The record comes from another server's table or from a file. The limit on tombstones does
 	 * not apply, and the limit on providers per hash is four times as high. */
@@ -245,9 +245,9 @@ struct table_swarm {
 	/* Input: the requesting client, which is left out, and which providers it can use. */
 	struct ip ip;
 	uint16_t port;
-	bool v4;            /* providers with IPv4 addresses, otherwise those with IPv6 */
-	bool leechers_only; /* only providers that are still downloading */
-	uint8_t scope;      /* only addresses with at least this enum ip_scope */
+	bool v4;             /* providers with IPv4 addresses, otherwise those with IPv6 */
+	bool leechers_only;  /* only providers that are still downloading */
+	enum ip_scope scope; /* only addresses with at least this scope */
 	/* Networks whose addresses may appear many times in one selection. Any other source (IPv4
 	 * address or IPv6 /64) appears only once, if there are enough different sources. */
 	const struct prefix *trusted;

@@ -66,7 +66,7 @@
 
 struct watch;
 
-enum watch_kind {
+enum watch_kind : uint8_t {
 	WATCH_HAVE,  /* send one HAVE, which ends the client's WANT */
 	WATCH_EVENT, /* send one EVENT */
 	WATCH_ENDED, /* say that the subscription has ended: only flow and txid are set */
@@ -83,7 +83,7 @@ struct watch_due {
 	/* This and the following fields are for WATCH_EVENT only. seq counts a subscription's
 	 * events from 1. */
 	uint32_t seq;
-	uint8_t event; /* enum msg_event_kind */
+	enum msg_event_kind event;
 	struct ip ip;
 	uint16_t port;
 	uint64_t expiry_ms;

@@ -30,7 +30,7 @@ enum member_event {
 /* A member's state at the last comparison. */
 struct member_seen {
 	struct addr id;
-	uint8_t state;
+	enum peer_state state;
 	uint64_t start;
 };
 

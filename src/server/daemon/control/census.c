@@ -341,7 +341,7 @@ static void tell_key(const struct census *c, const struct rejected_sender *s, ch
 	char ip[IP_TEXT_MAX], says[IP_TEXT_MAX];
 
 	ip_format(&s->ip, ip);
-	switch ((enum rejected_fault)s->fault) {
+	switch (s->fault) {
 	case REJECTED_UNKNOWN_KEY:
 		snprintf(told, HEALTH_FAULT_MAX,
 			"%s encrypts with key %02x, which this server does not have (dhtctl keys)",
@@ -536,7 +536,7 @@ static const char *const state_names[] = {
 	[PEER_LEFT] = "dead",
 };
 
-const char *census_state_name(uint8_t state)
+const char *census_state_name(enum peer_state state)
 {
 	return state_names[state];
 }

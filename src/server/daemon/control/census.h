@@ -101,8 +101,8 @@ void census_note(const struct census *c, char note[static HEALTH_FAULT_MAX]);
  * "" while this server knows no other member. */
 void census_note_unmet(const struct census *c, char note[static HEALTH_FAULT_MAX]);
 
-/* The name of an enum peer_state, such as "alive". */
-const char *census_state_name(uint8_t state);
+/* The name of a state, such as "alive". */
+const char *census_state_name(enum peer_state state);
 
 /* Build the reply to ListPeers, and the field `partitions` of GetStatus. Both return a new
  * reference, or NULL when out of memory. */

@@ -128,7 +128,7 @@ bool beneath_is_stale(int folder);
 /* Like lstat(), for a path below folder. Returns 0, or -1 with errno. */
 int beneath_stat(int folder, const char *path, struct stat *st);
 
-enum beneath_kind {
+enum beneath_kind : uint8_t {
 	BENEATH_LOCAL,
 	BENEATH_IMAGE,  /* squashfs and the like: a new image may reuse the same times */
 	BENEATH_REMOTE, /* NFS, SMB, FUSE, …: may hang, or change with no inotify event */

@@ -62,7 +62,7 @@ enum folders_event_kind {
 };
 
 /* Why something is left out. */
-enum folders_reason {
+enum folders_reason : uint8_t {
 	FOLDERS_NO_REASON,
 	FOLDERS_UNREADABLE, /* a file that cannot be read, or such a folder with all in it */
 	FOLDERS_WRITTEN,    /* somebody has it open for writing */

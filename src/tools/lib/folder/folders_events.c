@@ -59,7 +59,7 @@ static void tell_reason(struct folders *f, struct entry *e)
 	events_about(f, e,
 		(struct folders_event){
 			.kind = e->error ? FOLDERS_TROUBLE : FOLDERS_NOTE,
-			.reason = (enum folders_reason)e->reason,
+			.reason = e->reason,
 			.text = e->error ? strerror(e->error) : texts[e->reason],
 			.error = e->error,
 		});
@@ -71,7 +71,7 @@ void events_left_out(struct folders *f, struct entry *e, enum folders_reason rea
 		return;
 	f->counts.left_out[e->reason] -= e->reason != FOLDERS_NO_REASON;
 	f->counts.left_out[reason] += reason != FOLDERS_NO_REASON;
-	e->reason = (uint8_t)reason;
+	e->reason = reason;
 	e->error = (uint8_t)error;
 	e->untold = reason == FOLDERS_NO_REASON ? 0 : 2;
 	if (e->untold && !f->started && reason != FOLDERS_WRITTEN)

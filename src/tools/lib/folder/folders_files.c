@@ -72,7 +72,7 @@ static void change(struct folders *f, struct entry *e, enum entry_state state)
 		contents_unlink(&f->contents, e);
 		names_remove(f, e);
 	}
-	e->state = (uint8_t)state;
+	e->state = state;
 	count(f, e, 1);
 	if (e->is_delayed)
 		end_delay(e);
@@ -431,7 +431,7 @@ void files_found(struct folders *f, struct entry *folder, const char *name, cons
 	if (same)
 		return;
 	e->links = names_count(folder, st);
-	e->age = (uint8_t)hash_age(f, e, st);
+	e->age = hash_age(f, e, st);
 	if (is_linked)
 		files_read(f, e, &r);
 	else

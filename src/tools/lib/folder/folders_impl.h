@@ -304,15 +304,6 @@ bool roots_path(const struct folders *f, const struct entry *e, char path[static
 
 /* ---- folders_hash.c: between the files and the hasher ---- */
 
-/* How long before it was found a file last changed. Newer files are hashed first, because somebody
- * is probably waiting for them. */
-enum age {
-	AGE_NEW, /* while this process was running */
-	AGE_MINUTE,
-	AGE_HOUR,
-	AGE_DAY,
-	AGE_OLD,
-};
 static_assert(AGE_OLD + 1 == HASHER_AGES, "the hasher has a list for each age");
 
 void hash_init(struct folders *f);

@@ -254,7 +254,7 @@ static void take_folder(struct folders *f, struct entry *e)
 	f->last_place = e->place;
 	e->place = t->place;
 	e->volume = t->volume;
-	e->kind = (uint8_t)t->kind;
+	e->kind = t->kind;
 	e->mount = (uint8_t)hash_mount(f, t->kind, t->device);
 	pthread_mutex_unlock(&f->lock);
 	if (!f->once)

@@ -118,7 +118,7 @@ struct entry *tree_add(
 		return NULL;
 	memcpy(e->name, name, len);
 	e->parent = parent;
-	e->state = (uint8_t)state;
+	e->state = state;
 	if (state == ENTRY_FOLDER)
 		e->fd = -1;
 	if (parent)

@@ -14,8 +14,9 @@
 #include "base/keyed.h"
 #include "base/link.h"
 #include "folder/beneath.h"
+#include "folder/folders.h"
 
-enum entry_state {
+enum entry_state : uint8_t {
 	ENTRY_FOLDER,
 	ENTRY_IDLE,    /* a file that cannot be read */
 	ENTRY_OTHER,   /* a symbolic link, a device, a socket or a FIFO */
@@ -25,7 +26,17 @@ enum entry_state {
 	ENTRY_KNOWN,   /* a file whose hash is known */
 };
 
-enum hashing {
+/* How long before it was found a file last changed. Newer files are hashed first, because somebody
+ * is probably waiting for them. */
+enum age : uint8_t {
+	AGE_NEW, /* while this process was running */
+	AGE_MINUTE,
+	AGE_HOUR,
+	AGE_DAY,
+	AGE_OLD,
+};
+
+enum hashing : uint8_t {
 	HASHING_NOT,
 	HASHING_NOW,
 	HASHING_CLOSED, /* a writer has closed the file since hashing began */
@@ -63,16 +74,16 @@ struct entry {
 	};
 	uint8_t errors; /* a file: how often reading it has failed since it last worked */
 	uint8_t links;  /* a file: names_count() when it was last seen */
-	uint8_t age;    /* a file: enum age, which decides how soon it is hashed */
-	uint8_t state;
-	uint8_t hashing; /* enum hashing; needs the lock */
-	uint8_t round;   /* the number of the last full scan that has found it */
-	uint8_t kind;    /* a folder: enum beneath_kind */
-	uint8_t mount;   /* a folder: hash_job.mount for its files */
-	uint8_t reason;  /* enum folders_reason: why it is left out */
-	uint8_t error;   /* the errno behind reason, or 0 */
-	uint8_t untold;  /* timer ticks until reason is reported to the user */
-	bool held;       /* a work queue or the hasher points to it: do not free it */
+	enum age age;   /* a file: it decides how soon it is hashed */
+	enum entry_state state;
+	enum hashing hashing;       /* needs the lock */
+	uint8_t round;              /* the number of the last full scan that has found it */
+	enum beneath_kind kind;     /* of a folder */
+	uint8_t mount;              /* a folder: hash_job.mount for its files */
+	enum folders_reason reason; /* why it is left out */
+	uint8_t error;              /* the errno behind reason, or 0 */
+	uint8_t untold;             /* timer ticks until reason is reported to the user */
+	bool held;                  /* a work queue or the hasher points to it: do not free it */
 	/* A file: `delay` links it into a list of written, fresh or waiting files. */
 	bool is_delayed;
 	bool has_arrived; /* it, or a folder above it, was created or moved here while watched */
