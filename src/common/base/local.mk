@@ -19,6 +19,7 @@ libbase_la_SOURCES = \
 	src/common/base/pool.c src/common/base/pool.h \
 	src/common/base/slab.c src/common/base/slab.h \
 	src/common/base/rng.c src/common/base/rng.h \
+	src/common/base/saturate.h \
 	src/common/base/secretfile.c src/common/base/secretfile.h \
 	src/common/base/sha256.h \
 	src/common/base/spin.h \

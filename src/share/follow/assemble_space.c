@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
+#include "base/saturate.h"
 #include "base/units.h"
 #include "share/follow/assemble_impl.h"
 #include "share/update/space.h"
@@ -73,7 +74,7 @@ static uint64_t bytes_of_new(const struct sums *sums, const bool *is_linked, uin
 			more += (e->size + block - 1) / block * block;
 		if (modes_is_exact(mask, e) && !is_linked[i])
 			more *= 2; /* with its copy */
-		bytes = more > UINT64_MAX - bytes ? UINT64_MAX : bytes + more;
+		bytes = saturate_add(bytes, more);
 	}
 	return bytes;
 }

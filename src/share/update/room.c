@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/exitcode.h"
+#include "base/saturate.h"
 #include "cli/console.h"
 #include "cli/text.h"
 #include "share/update/space.h"
@@ -22,11 +23,6 @@ struct demand {
 	uint64_t sure; /* the same, without guesses for files whose size is not known */
 	uint64_t kept; /* bytes of old files that would not come free */
 };
-
-static uint64_t sum_of(uint64_t a, uint64_t b)
-{
-	return a > UINT64_MAX - b ? UINT64_MAX : a + b;
-}
 
 /* Returns the bytes that the item still needs. Without a size, it is taken to be as large as the
  * file that it replaces. */
@@ -64,7 +60,7 @@ static struct demand demand_of(struct update *u, uint8_t disk, uint64_t block, b
 		if (it->disk != disk || !item_is_wanted(it) || is_large != (i >= u->count) ||
 			(is_large && is_tight && !u->is_dry && update_can_reflink(u, it)))
 			continue;
-		d.all = sum_of(d.all, space_of(u, it, block));
+		d.all = saturate_add(d.all, space_of(u, it, block));
 		if (d.all > freed && d.all - freed > d.peak)
 			d.peak = d.all - freed;
 		d.sure = it->entry->size == SUMS_NO_SIZE ? d.sure : d.peak;
@@ -105,7 +101,7 @@ static void plan_disk(struct update *u, uint8_t index, struct decision *choice)
 
 	if (!fits)
 		d = demand_of(u, index, disk->block, true);
-	u->space = sum_of(u->space, d.all);
+	u->space = saturate_add(u->space, d.all);
 	if (fits || d.all <= disk->free)
 		return;
 	bool deletes_first = d.peak > disk->free && choice->spare && u->in_place != IN_PLACE_NEVER;
@@ -139,7 +135,7 @@ bool update_plan_space(struct update *u, const struct update_spare *spare)
 
 	for (size_t i = 0; i < u->disk_count && u->fault->status == 0; i++)
 		plan_disk(u, (uint8_t)i, &choice);
-	u->space = sum_of(u->space, demand_of(u, UPDATE_DISKS, 1, false).all);
+	u->space = saturate_add(u->space, demand_of(u, UPDATE_DISKS, 1, false).all);
 	if (u->fault->status != 0 || !choice.is_in_place)
 		return u->fault->status == 0;
 	if (!u->is_dry && !update_await_providers(u)) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "core/seal/seal_skew.h"
 
+#include "base/saturate.h"
 #include "core/seal/seal.h"
 
 /* Covers the rounding of both clocks' readings and of the division below. */
@@ -9,11 +10,6 @@
 static uint64_t minus(uint64_t a, uint64_t b)
 {
 	return a > b ? a - b : 0;
-}
-
-static uint64_t plus(uint64_t a, uint64_t b)
-{
-	return b > UINT64_MAX - a ? UINT64_MAX : a + b;
 }
 
 /* The most that two clocks can drift apart while one of them advances by apart_us. Each errs by up
@@ -27,7 +23,7 @@ static uint64_t ours(const struct skew_sample *s, uint64_t time_us)
 {
 	uint64_t ahead = minus(time_us, s->time_us), behind = minus(s->time_us, time_us);
 
-	return minus(minus(plus(s->asked_us, ahead), behind), drift_us(ahead + behind));
+	return minus(minus(saturate_add(s->asked_us, ahead), behind), drift_us(ahead + behind));
 }
 
 void skew_init(struct skew *k, uint64_t now_us, const struct skew_sample *s)

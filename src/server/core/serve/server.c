@@ -6,6 +6,7 @@
 #include <sodium.h>
 
 #include "base/err.h"
+#include "base/saturate.h"
 #include "core/coordinate/coordinate.h"
 #include "core/coordinate/latest.h"
 #include "core/reply/reply.h"
@@ -399,7 +400,7 @@ uint64_t lane_deadline(const struct lane *l)
 	const struct server *s = l->server;
 	uint64_t ms = earlier(
 		table_deadline(s->table, l->index, s->lane_count), watch_deadline(s->watch));
-	uint64_t us = earlier(ms > UINT64_MAX / 1000 ? UINT64_MAX : ms * 1000, lane_release_us(l));
+	uint64_t us = earlier(saturate_mul(ms, 1000), lane_release_us(l));
 
 	if (!l->coordinator)
 		return us;
