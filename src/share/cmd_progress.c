@@ -160,7 +160,7 @@ static int parse_name(const char *text, struct subject *what, struct session *s)
 	if (what->is_channel)
 		return known_parse(&what->channel, text, &known, CHANNEL_OWN, c);
 	known_tell(&known, c);
-	fetch_parse_hash(text, &what->hash, &c->fault);
+	(void)fetch_parse_hash(text, &what->hash, &c->fault);
 	fault_hint(&c->fault,
 		"this machine knows no channel of that name either, so give NAME@KEY, "
 		"sha256:... or 64 hexadecimal digits");

@@ -110,7 +110,7 @@ enum ip_scope ip_scope(const struct ip *ip);
 struct ip ip_from_v4(const uint8_t v4[static 4]);
 
 /* "192.0.2.7", "2001:db8::7", "::ffff:192.0.2.7". DHT_EMALFORMED for anything else. */
-int ip_parse(const char *text, struct ip *out);
+[[nodiscard]] int ip_parse(const char *text, struct ip *out);
 void ip_format(const struct ip *ip, char text[static IP_TEXT_MAX]);
 
 bool addr_equal(const struct addr *a, const struct addr *b);
@@ -122,7 +122,7 @@ bool addrs_contain(const struct addr *all, size_t count, const struct addr *a);
 int addr_cmp(const struct addr *a, const struct addr *b);
 
 /* Parses a port, in digits only. Returns 0, DHT_EMALFORMED, or DHT_ERANGE above 65535. */
-int port_parse(const char *text, uint16_t *out);
+[[nodiscard]] int port_parse(const char *text, uint16_t *out);
 
 /* Splits HOST, HOST:PORT, IPv6, [IPv6] or [IPv6]:PORT, without validating the parts. Copies the
  * host into a buffer of `size` bytes. *port points to the port's text, or is NULL if there is none.
@@ -132,7 +132,7 @@ int addr_split(const char *text, char *host, size_t size, const char **port);
 /* "192.0.2.7", "192.0.2.7:8470", "2001:db8::7", "[2001:db8::7]", "[2001:db8::7]:8470"; without
  * a port the address gets default_port. DHT_EMALFORMED, or DHT_ERANGE for a port above 65535 or 0
  * (0 is taken when default_port is 0). */
-int addr_parse(const char *text, uint16_t default_port, struct addr *out);
+[[nodiscard]] int addr_parse(const char *text, uint16_t default_port, struct addr *out);
 
 /* "192.0.2.7:8470" or "[2001:db8::7]:8470". */
 void addr_format(const struct addr *a, char text[static ADDR_TEXT_MAX]);
@@ -145,7 +145,7 @@ void addr_format_short(
 
 /* "10.0.0.0/8", "::1", "fc00::/7". DHT_EINVAL when bits after the prefix are not zero, which
  * catches typing errors. "::/0" is every IPv6 address and no IPv4 one. */
-int prefix_parse(const char *text, struct prefix *out);
+[[nodiscard]] int prefix_parse(const char *text, struct prefix *out);
 void prefix_format(const struct prefix *p, char text[static PREFIX_TEXT_MAX]);
 bool prefix_contains(const struct prefix *p, const struct ip *ip);
 

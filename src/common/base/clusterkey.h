@@ -17,6 +17,7 @@ uint8_t clusterkey_id(const uint8_t key[static CLUSTERKEY_LEN]);
 
 /* Parses one line of a key file; '#' starts a comment. On success, returns NULL and sets *found to
  * whether the line has a key. Otherwise returns a text that says what is wrong with the line. */
-const char *clusterkey_line(const char *line, uint8_t key[static CLUSTERKEY_LEN], bool *found);
+[[nodiscard]] const char *clusterkey_line(
+	const char *line, uint8_t key[static CLUSTERKEY_LEN], bool *found);
 
 #endif

@@ -9,7 +9,7 @@
 
 /* Decodes text[0..text_len). Returns the number of bytes; DHT_EMALFORMED for an odd length or
  * another character; DHT_ESPACE when there are more than size. */
-int hex_decode(const char *text, size_t text_len, uint8_t *out, size_t size);
+[[nodiscard]] int hex_decode(const char *text, size_t text_len, uint8_t *out, size_t size);
 
 /* Writes 2 * len characters and a NUL. */
 void hex_encode(const uint8_t *bytes, size_t len, char *text);

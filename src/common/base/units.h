@@ -16,7 +16,7 @@
 #define UNITS_TEXT_MAX 24
 
 /* Parses a duration. Returns 0, DHT_EMALFORMED, DHT_EUNITS, or DHT_ERANGE on overflow. */
-int duration_parse(const char *text, uint64_t *out_ms);
+[[nodiscard]] int duration_parse(const char *text, uint64_t *out_ms);
 
 /* The shortest exact form: 90000 is "90s", 1800000 is "30m". */
 void duration_format(uint64_t ms, char text[static UNITS_TEXT_MAX]);
@@ -25,7 +25,7 @@ void duration_format(uint64_t ms, char text[static UNITS_TEXT_MAX]);
  * real size. */
 #define SIZE_SHARE (UINT64_C(1) << 63)
 
-int size_parse(const char *text, uint64_t *out_bytes);
+[[nodiscard]] int size_parse(const char *text, uint64_t *out_bytes);
 void size_format(uint64_t bytes, char text[static UNITS_TEXT_MAX]);
 
 /* The percentage, or 0 when size is a number of bytes. */

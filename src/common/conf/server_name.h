@@ -21,7 +21,7 @@ struct server_name {
 
 /* Parses "HOST" or "HOST:PORT". Returns 0; DHT_EMALFORMED if text is neither a name (RFC 1123) nor
  * an address, or has a bad port; or DHT_EINVAL for an address that is not unicast. */
-int server_name_parse(const char *text, struct server_name *out);
+[[nodiscard]] int server_name_parse(const char *text, struct server_name *out);
 void server_name_format(const struct server_name *s, char text[static SERVER_NAME_MAX]);
 
 #endif

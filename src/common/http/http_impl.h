@@ -73,7 +73,8 @@ void http_tls_forget(struct connection *c);
 
 /* Whether the finished handshake was made with the secret of c->identity, or with c->certificate.
  */
-bool http_tls_is_proved(struct MHD_Connection *connection, const struct connection *c);
+[[nodiscard]] bool http_tls_is_proved(
+	struct MHD_Connection *connection, const struct connection *c);
 
 /* The take() callback for struct demux_conf. */
 void http_tls_take(void *listener, int fd, const struct addr *client, bool is_tls);

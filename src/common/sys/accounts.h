@@ -25,7 +25,7 @@ id_t accounts_group(const char *name, enum accounts_wait wait);
 id_t accounts_user(const char *name, enum accounts_wait wait);
 
 /* As local_user_is_in(). Without an answer, the user is no member. */
-bool accounts_is_member(uid_t uid, gid_t group);
+[[nodiscard]] bool accounts_is_member(uid_t uid, gid_t group);
 
 static inline bool accounts_is_id(id_t answer)
 {

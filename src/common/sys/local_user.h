@@ -26,12 +26,12 @@ struct passwd *local_user_entry(const char *name, uid_t uid);
 uid_t local_user_find(const char *name);
 
 /* Whether this is root, or the user of this process. */
-bool local_user_is_own(uid_t uid);
+[[nodiscard]] bool local_user_is_own(uid_t uid);
 
 /* Whether he may act as this machine's dht share: the above, and the user of dht-share.service. */
-bool local_user_is_service(uid_t uid);
+[[nodiscard]] bool local_user_is_service(uid_t uid);
 
 /* Whether the user database lists him in this group. */
-bool local_user_is_in(uid_t uid, gid_t group);
+[[nodiscard]] bool local_user_is_in(uid_t uid, gid_t group);
 
 #endif

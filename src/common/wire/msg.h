@@ -247,8 +247,8 @@ enum msg_reason {
 /* Decodes one datagram. `plane` is the kind of port that it came in on: client, peer or keep-alive.
  * *out points into the bytes. When a message with a transaction id is MSG_MALFORMED, out->type is
  * set, and so is out->txid if *has_txid_out: the server can then answer with an ERROR. */
-enum msg_reason msg_decode(const uint8_t *bytes, size_t len, enum msg_plane plane, struct msg *out,
-	bool *has_txid_out);
+[[nodiscard]] enum msg_reason msg_decode(const uint8_t *bytes, size_t len, enum msg_plane plane,
+	struct msg *out, bool *has_txid_out);
 
 /* Writes m as one datagram. Returns its size; DHT_ESPACE when it does not fit size (or LENGTH);
  * DHT_EINVAL for a message that could not be decoded again (a hash of 0 bytes, …). */

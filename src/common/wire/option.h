@@ -38,7 +38,7 @@ struct options {
 
 /* Reads options that msg_decode() has accepted. DHT_EMALFORMED for a COOKIE or AUTH that has the
  * wrong shape or comes twice, DHT_EINVAL for an unknown code of 128 or more. */
-int options_parse(struct span raw, struct options *out);
+[[nodiscard]] int options_parse(struct span raw, struct options *out);
 
 /* Whether raw consists of (CODE, LEN, VALUE), whatever they are. */
 bool options_ok(struct span raw);

@@ -63,7 +63,7 @@ struct saved_reader {
 
 /* Starts to read a page, which is borrowed. Returns DHT_EMALFORMED if it has another format, or is
  * truncated or corrupt. */
-int saved_open(struct saved_reader *s, struct span page);
+[[nodiscard]] int saved_open(struct saved_reader *s, struct span page);
 
 /* Reads the next record. *hash points into the page. Returns false at the end. */
 bool saved_next(struct saved_reader *s, struct span *hash, struct record *r);

@@ -74,7 +74,7 @@ enum tracker_fault {
 };
 
 /* Decodes a datagram. *out points into its bytes. */
-enum tracker_fault tracker_decode(struct span datagram, struct tracker_request *out);
+[[nodiscard]] enum tracker_fault tracker_decode(struct span datagram, struct tracker_request *out);
 
 /* Begins an answer to this request. */
 void tracker_write_head(struct writer *w, enum tracker_action action, uint32_t transaction);

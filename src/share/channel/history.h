@@ -33,7 +33,8 @@ bool history_add(struct history *h, const struct record *r);
 bool history_add_state(struct history *h, const struct channel_state *n);
 
 /* Accepts any bytes, and skips each line that is no record or label of this channel. */
-bool history_read(struct history *h, const struct channel *c, const char *text, size_t len);
+[[nodiscard]] bool history_read(
+	struct history *h, const struct channel *c, const char *text, size_t len);
 
 /* Writes up to `most` records below this number, and a NUL. Returns the length. */
 size_t history_write(const struct history *h, uint32_t below, size_t most, char *out);

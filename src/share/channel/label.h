@@ -38,7 +38,8 @@ void label_sign(struct record *r, const char *text, uint64_t time_s, const struc
 
 /* Parses a label from any bytes. Stores it in r if the channel's key has signed it for this
  * release, and it wins over the label that r has. Returns whether it was stored. */
-bool label_read(struct record *r, const struct channel *c, const char *line, size_t len);
+[[nodiscard]] bool label_read(
+	struct record *r, const struct channel *c, const char *line, size_t len);
 
 /* Writes the record's label and a NUL, and returns the length; 0 if it has none. */
 size_t label_write(const struct record *r, char out[static LABEL_LINE]);

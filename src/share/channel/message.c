@@ -184,9 +184,9 @@ static void read_labels(struct channel_state *s, const struct channel *c, const 
 		const json_t *label = json_array_get(labels, i);
 		const char *line = json_string_value(label);
 		size_t len = json_string_length(label);
-		label_read(&s->record, c, line, len);
-		label_read(&s->before, c, line, len);
-		label_read(&s->staged, c, line, len);
+		(void)label_read(&s->record, c, line, len);
+		(void)label_read(&s->before, c, line, len);
+		(void)label_read(&s->staged, c, line, len);
 	}
 }
 

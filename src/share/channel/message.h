@@ -57,11 +57,12 @@ size_t message_write(const struct message *m, char out[static MESSAGE_MAX]);
 /* Accepts any bytes, and ignores unknown fields. Returns false if the text is no message, has a
  * record that is not signed for its channel, or is about another channel than `expected`, which may
  * be NULL. */
-bool message_read(struct message *m, const char *text, size_t len, const struct channel *expected);
+[[nodiscard]] bool message_read(
+	struct message *m, const char *text, size_t len, const struct channel *expected);
 
 /* Reads a file below `folder`. Unless `all` is NULL, it gets the whole JSON value, which the caller
  * releases. Returns 0, an errno, or EBADMSG if the file has no message. */
-int message_load(struct message *m, json_t **all, int folder, const char *name);
+[[nodiscard]] int message_load(struct message *m, json_t **all, int folder, const char *name);
 
 /* Writes the message to a file below `folder`, replacing the old file. more: an object with further
  * fields, which is released; or NULL. It works on a full disk too, if the file exists. Returns 0 or

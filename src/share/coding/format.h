@@ -42,7 +42,8 @@ void coding_write_head(const struct coding_request *r, uint8_t out[static CODING
 
 /* Parses an untrusted body. is_range says whether a request for a range or for files is expected.
  * Returns false if the body is not a valid request of that kind. */
-bool coding_read_request(const void *body, size_t len, bool is_range, struct coding_request *out);
+[[nodiscard]] bool coding_read_request(
+	const void *body, size_t len, bool is_range, struct coding_request *out);
 
 /* An instruction has its kind in 1 byte, a count in 3 bytes, and a value in 4 bytes. */
 #define CODING_INSTRUCTION_LEN 8

@@ -115,17 +115,17 @@ bool verify_begins_unknown(const struct verify *v);
 void verify_begin(struct verify *v, const struct addr *from);
 
 /* Adds bytes to the file. Blocks while its ring is full, and while pieces are repaired. */
-enum verify_result verify_add(struct verify *v, const void *data, size_t len);
+[[nodiscard]] enum verify_result verify_add(struct verify *v, const void *data, size_t len);
 
 /* Replaces bytes of a bad piece. Returns 0, or -1 with errno. */
 int verify_rewrite(struct verify *v, uint64_t at, const void *data, size_t len);
 
 /* Call it when a provider has sent all that it has. Waits for the hashing, and repairs the bad
  * pieces. After VERIFY_OK the file is right, or else has no table. */
-enum verify_result verify_settle(struct verify *v);
+[[nodiscard]] enum verify_result verify_settle(struct verify *v);
 
 /* Whether the bytes so far have the expected SHA-256. Waits for the hashing. */
-bool verify_is_right(struct verify *v);
+[[nodiscard]] bool verify_is_right(struct verify *v);
 
 /* Call it when the file is complete but wrong. Discards the suspect part, and distrusts its
  * provider. Returns 0, or -1 with errno. */

@@ -33,7 +33,7 @@ size_t bulk_write_line(
 
 /* Parses a request's body, which may have any bytes, and sets *count. Returns the HTTP status: 200,
  * 400, or 413 for too many files. */
-unsigned bulk_read_request(const char *text, size_t len,
+[[nodiscard]] unsigned bulk_read_request(const char *text, size_t len,
 	struct bulk_file out[static BULK_FILES_MAX - 1], size_t *count);
 
 /* One file of a response. The caller sets the first two, and zeros the rest. */

@@ -44,17 +44,17 @@ void line_release_key(const uint8_t list[static 32], uint8_t out[static 32]);
 
 void line_write_claim(const struct line_claim *c, char text[static LINE_CLAIM_MAX]);
 void line_write_header(const struct line_claim *c, char text[static LINE_HEADER_MAX]);
-bool line_read_claim(const char *text, struct line_claim *out);
+[[nodiscard]] bool line_read_claim(const char *text, struct line_claim *out);
 
 char *line_write_join(const struct line_join *j);
-bool line_read_join(const char *text, size_t len, struct line_join *out);
+[[nodiscard]] bool line_read_join(const char *text, size_t len, struct line_join *out);
 
 char *line_write_ticket(const struct line_ticket *t);
-bool line_read_ticket(const char *text, size_t len, struct line_ticket *out);
+[[nodiscard]] bool line_read_ticket(const char *text, size_t len, struct line_ticket *out);
 
 char *line_write_members(const struct line_roster *r);
 
 char *line_write_status(const struct line_status *s);
-bool line_read_status(const char *text, size_t len, struct line_status *out);
+[[nodiscard]] bool line_read_status(const char *text, size_t len, struct line_status *out);
 
 #endif

@@ -138,7 +138,7 @@ void lookup_measured(
 bool lookup_set_zone(struct lookup *l, const char *label);
 
 /* Whether the address is in `neighbours`. */
-bool lookup_allows(struct lookup *l, const struct ip *ip);
+[[nodiscard]] bool lookup_allows(struct lookup *l, const struct ip *ip);
 
 /* Clears the cached answers and failures, so that the next query does a new lookup. */
 void lookup_forget(struct lookup *l);

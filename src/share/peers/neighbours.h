@@ -41,7 +41,7 @@ void neighbours_renew_by(void (*renew)(void));
  * machine's addresses may change. */
 void neighbours_default(struct neighbours *n);
 
-bool neighbours_allow(const struct neighbours *n, const struct ip *ip);
+[[nodiscard]] bool neighbours_allow(const struct neighbours *n, const struct ip *ip);
 
 /* Moves the addresses that share a /24 or /64 with one of this machine's to the front, and returns
  * how many they are. */
@@ -52,6 +52,7 @@ size_t neighbours_near_first(struct addr *all, size_t count);
 bool neighbours_is_guest(const struct ip *ip);
 
 /* Parses the values of --neighbours. Returns 0, or EXIT_USAGE with the error in *f. */
-int neighbours_parse(struct neighbours *n, const struct opt_texts *texts, struct fault *f);
+[[nodiscard]] int neighbours_parse(
+	struct neighbours *n, const struct opt_texts *texts, struct fault *f);
 
 #endif

@@ -40,7 +40,7 @@ struct origin_url {
 /* Takes the values of --from and --header. Each may be @FILE, or @- for standard input. Returns 0,
  * or the exit status of the error in f, which never quotes a value. Call origin_url_fini() either
  * way. */
-int origin_url_parse(
+[[nodiscard]] int origin_url_parse(
 	struct origin_url *o, const char *from, const struct opt_texts *headers, struct fault *f);
 void origin_url_fini(struct origin_url *o);
 

@@ -24,7 +24,7 @@ struct ratelimit {
 
 /* Parses a rate as curl does: bytes per second, with an optional fraction, and K, M, G or T in
  * either case for powers of 1024. Returns false unless it is 0 or a valid rate. */
-bool ratelimit_parse(const char *text, uint64_t *out);
+[[nodiscard]] bool ratelimit_parse(const char *text, uint64_t *out);
 
 /* How many bytes to move at a time, up to `most`. */
 size_t ratelimit_chunk(const struct ratelimit *l, size_t most);

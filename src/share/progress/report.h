@@ -82,7 +82,7 @@ json_t *report_json(const struct report *r);
 
 /* Accepts any bytes, and ignores unknown fields. Returns false if the text is no report. */
 bool report_read(const char *text, size_t len, struct report *out);
-bool report_unpack(json_t *all, struct report *out);
+[[nodiscard]] bool report_unpack(json_t *all, struct report *out);
 
 /* These convert between a report and the port number of a record under REPORT_UNSERVED.
  * report_from_port() sets `bytes` to the percentage and `total` to 100, or both to 0 if the

@@ -75,7 +75,8 @@ bool encryption_find_secret(struct encryption *e, const char *identity,
 
 /* Whether a request may be answered; if so, it is counted. `identity` is the result of
  * http_identity(): the name of the client's pass, or NULL for plain HTTP. */
-bool encryption_admit(struct encryption *e, const struct ip *client, const char *identity);
+[[nodiscard]] bool encryption_admit(
+	struct encryption *e, const struct ip *client, const char *identity);
 
 /* Makes a pass for a local program. Returns false if other machines are asked in plain HTTP. */
 bool encryption_issue(struct encryption *e, bool is_for_guest, struct pass *out);
@@ -85,7 +86,7 @@ bool encryption_limits_users(struct encryption *e);
 
 /* Whether this is root, the service's own user, a member of the group _dht-share, or in
  * share.users. It may wait briefly for the user database (sys/accounts.h). */
-bool encryption_trusts(struct encryption *e, uid_t uid);
+[[nodiscard]] bool encryption_trusts(struct encryption *e, uid_t uid);
 
 struct encryption_status encryption_status(struct encryption *e);
 

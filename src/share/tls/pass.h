@@ -58,8 +58,8 @@ void pass_make(struct pass *out, const struct share_key *key, uint64_t now_s,
 /* Checks the name of a pass, which may be any text. With PASS_GOOD, *key is the share key that the
  * name refers to. This does not prove that the client has the pass's secret: the TLS handshake
  * checks that. */
-enum pass_verdict pass_check(const struct share_keys *keys, const char *name, uint64_t now_s,
-	const struct share_key **key);
+[[nodiscard]] enum pass_verdict pass_check(const struct share_keys *keys, const char *name,
+	uint64_t now_s, const struct share_key **key);
 
 /* Whether a name of PASS_NAME_LEN characters is that of a guest's pass. */
 bool pass_is_for_guest(const char *name);

@@ -73,7 +73,7 @@ void update_free_aliases(struct update *u);
 /* ---- check.c ---- */
 
 /* Whether the item's staged file is still right. If not, the item is missing again. */
-bool update_check_staged(struct update *u, struct item *it);
+[[nodiscard]] bool update_check_staged(struct update *u, struct item *it);
 
 /* Checks all items that are staged or were already in place, before the renames. Returns whether
  * all are still right. */

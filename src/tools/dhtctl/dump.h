@@ -121,13 +121,13 @@ int dump_compact_next(struct dump_reader *r, struct record_item *item, struct fa
 
 /* Compares the trailer's count and digest with the records that were read, unless r->partial is
  * set. Returns 0, or an exit status with an error at `place`. */
-int dump_check(const struct dump_reader *r, const struct dump_sum *said, const char *place,
-	struct fault *f);
+[[nodiscard]] int dump_check(const struct dump_reader *r, const struct dump_sum *said,
+	const char *place, struct fault *f);
 
 /* Convert between milliseconds since 1970 and "2026-01-31T23:59:59.000Z", up to the year 9999.
  * dump_time_parse() returns -1 if text is not such a time. */
 #define DUMP_TIME_TEXT 32
 void dump_time_format(uint64_t ms, char text[static DUMP_TIME_TEXT]);
-int dump_time_parse(const char *text, uint64_t *ms);
+[[nodiscard]] int dump_time_parse(const char *text, uint64_t *ms);
 
 #endif

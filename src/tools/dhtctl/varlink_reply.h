@@ -17,7 +17,8 @@ struct varlink_reply {
 /* Parses a message, without its NUL. `more` says whether the call asked for several replies.
  * Returns 0, and then the caller has to free r; DHT_EINVAL if the message is not a valid reply; or
  * DHT_ENOMEM. */
-int varlink_reply_parse(struct varlink_reply *r, const char *bytes, size_t len, bool more);
+[[nodiscard]] int varlink_reply_parse(
+	struct varlink_reply *r, const char *bytes, size_t len, bool more);
 void varlink_reply_fini(struct varlink_reply *r);
 
 /* Turns the error reply to `method` into a message and a hint in f. Returns the exit status. */

@@ -36,7 +36,7 @@ void auth_mac(const uint8_t key[static AUTH_KEY_LEN], struct span datagram, cons
 /* Verifies a request's AUTH option. Returns 0; DHT_EAUTH for an unknown key, a wrong MAC or a time
  * too far off; DHT_ESTALE for a replay. seen is the set of recent MACs, and must be used for
  * nothing else. */
-int auth_check(const struct auth_key *keys, size_t n, struct span datagram, const struct options *o,
-	struct recent *seen, const struct now *now);
+[[nodiscard]] int auth_check(const struct auth_key *keys, size_t n, struct span datagram,
+	const struct options *o, struct recent *seen, const struct now *now);
 
 #endif

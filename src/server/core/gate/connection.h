@@ -28,7 +28,8 @@ void connection_make(struct proof_tokens *t, struct proof_secrets *s, const stru
 
 /* Whether the connection id is valid for this IP. life_s: how long an id stays valid, and also how
  * far its timestamp may lie in the future. */
-bool connection_check(struct proof_tokens *t, struct proof_secrets *s, const struct ip *ip,
-	const struct now *now, uint32_t life_s, const uint8_t id[static TRACKER_CONNECTION_LEN]);
+[[nodiscard]] bool connection_check(struct proof_tokens *t, struct proof_secrets *s,
+	const struct ip *ip, const struct now *now, uint32_t life_s,
+	const uint8_t id[static TRACKER_CONNECTION_LEN]);
 
 #endif

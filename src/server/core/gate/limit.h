@@ -36,7 +36,7 @@ void limit_free(struct limit *l);
 /* Counts one request from ip. Returns false if ip exceeds rate_per_s (at least 1). burst: how many
  * requests may come at once; it has an effect only above rate_per_s, and may be up to
  * LIMIT_BURST_MAX or a minute's worth of requests. */
-bool limit_allow(struct limit *l, const struct ip *ip, enum limit_kind kind, uint32_t rate_per_s,
-	uint64_t burst, uint64_t mono_us);
+[[nodiscard]] bool limit_allow(struct limit *l, const struct ip *ip, enum limit_kind kind,
+	uint32_t rate_per_s, uint64_t burst, uint64_t mono_us);
 
 #endif

@@ -43,7 +43,7 @@ void token_make(struct token *t, const struct ip *ip, uint64_t wall_s,
 	uint8_t cookie[static MSG_COOKIE_LEN]);
 
 /* Verifies a cookie, in constant time for a given TIME. */
-bool token_check(struct token *t, const struct ip *ip, uint64_t wall_s,
+[[nodiscard]] bool token_check(struct token *t, const struct ip *ip, uint64_t wall_s,
 	const uint8_t cookie[static MSG_COOKIE_LEN]);
 
 struct proof_secrets {
@@ -80,7 +80,7 @@ bool proof_former_counts(const struct proof_tokens *t, const struct now *now, ui
 void proof_make(struct proof_tokens *t, struct proof_secrets *s, const struct ip *ip,
 	const struct now *now, uint8_t cookie[static MSG_COOKIE_LEN]);
 
-bool proof_check(struct proof_tokens *t, struct proof_secrets *s, const struct ip *ip,
+[[nodiscard]] bool proof_check(struct proof_tokens *t, struct proof_secrets *s, const struct ip *ip,
 	const struct now *now, const uint8_t cookie[static MSG_COOKIE_LEN]);
 
 #endif

@@ -23,12 +23,13 @@ struct ip change_asker(const struct request *rq);
 /* Returns DISPATCH_NEXT if the request's source may change the records of this provider. Otherwise
  * returns the counter of the reason for refusing it. A client's own addresses are its source
  * address and change_asker(), which it would also get by naming no address. */
-enum stats_id change_may_put(const struct request *rq, const struct ip *ip);
+[[nodiscard]] enum stats_id change_may_put(const struct request *rq, const struct ip *ip);
 
 /* Checks the provider's address in an ANNOUNCE. Returns DISPATCH_NEXT, or the counter of the reason
  * for refusing it. `own`: the client named no address. A cluster then refuses a loopback or
  * link-local source address, which other machines could not reach. A WITHDRAW always passes. */
-enum stats_id change_may_announce(const struct request *rq, const struct ip *ip, bool own);
+[[nodiscard]] enum stats_id change_may_announce(
+	const struct request *rq, const struct ip *ip, bool own);
 
 /* Sets the record's version and expiry time. For a MSG_WITHDRAW the record becomes a tombstone. */
 void change_stamp(const struct request *rq, struct change *c);

@@ -89,7 +89,7 @@ enum proof request_proof(struct request *rq);
 
 /* Checks the source address. Returns DISPATCH_NEXT if it may send requests, or else the counter
  * that says why the request is dropped. */
-enum stats_id request_check_source(const struct request *rq);
+[[nodiscard]] enum stats_id request_check_source(const struct request *rq);
 
 /* Applies the rate limit of the request's source; returns false if it is exceeded. A source that
  * has proven its address has a separate allowance, which requests with a forged address cannot use
@@ -97,7 +97,7 @@ enum stats_id request_check_source(const struct request *rq);
 bool request_within_rate(const struct request *rq, bool proven);
 
 /* Whether the source has proven its address, so that a reply may be longer than the request. */
-bool request_proven(struct request *rq);
+[[nodiscard]] bool request_proven(struct request *rq);
 
 /* Whether the request has a valid cookie. Only then may the reply have several datagrams, even for
  * a trusted source: addresses can be forged on a trusted network too. */
@@ -105,7 +105,7 @@ bool request_has_cookie(struct request *rq);
 
 /* Whether the source may get this many bytes in reply: no more than it sent, unless it has proven
  * its address. */
-bool request_may_send(struct request *rq, size_t bytes);
+[[nodiscard]] bool request_may_send(struct request *rq, size_t bytes);
 
 #define CHALLENGE_LEN (MSG_HEADER_LEN + MSG_TXID_LEN + MSG_COOKIE_LEN)
 

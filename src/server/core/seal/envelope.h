@@ -20,7 +20,7 @@
 /* Decrypts an envelope in place and replies to any challenge in it. Returns true if its sender has
  * proven itself: the caller then processes the messages in *out, except PROVE and PROOF. Otherwise
  * counts the reason for the drop in mail->stats and returns false. */
-bool envelope_open(struct seal *s, const struct now *now, const struct flow *flow, uint8_t *bytes,
-	size_t len, struct mail *mail, struct packet *out);
+[[nodiscard]] bool envelope_open(struct seal *s, const struct now *now, const struct flow *flow,
+	uint8_t *bytes, size_t len, struct mail *mail, struct packet *out);
 
 #endif

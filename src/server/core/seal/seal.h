@@ -155,8 +155,8 @@ uint64_t seal_start(const struct seal *s);
 
 /* Verifies an envelope and decrypts it in place. On SEAL_OPENED it sets *out, whose messages point
  * into bytes. */
-enum seal_reason seal_open(struct seal *s, const struct now *now, const struct addr *from,
-	uint8_t *bytes, size_t len, struct packet *out);
+[[nodiscard]] enum seal_reason seal_open(struct seal *s, const struct now *now,
+	const struct addr *from, uint8_t *bytes, size_t len, struct packet *out);
 
 /* Begins an envelope in to[0 … size). Returns a writer for the messages, which leaves space for the
  * tag. */
@@ -179,7 +179,7 @@ struct peer_proof seal_proof_of(const struct seal *s, const struct peer_prove *p
  * nothing if the cookie is not ours, too old, or for another socket or run of the sender; if the
  * named address is not the sender's, or is our own; or if memory runs out. If the sender already
  * has a session, just returns true. */
-bool seal_proven(
+[[nodiscard]] bool seal_proven(
 	struct seal *s, const struct now *now, struct packet *pkt, const struct peer_proof *p);
 
 /* Refines the estimate of the sender's clock offset from a packet that replies to an envelope of

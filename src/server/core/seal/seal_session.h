@@ -32,7 +32,8 @@ void sessions_free(struct sessions *ss);
 /* Checks a decrypted packet against its sender's session, and sets pkt->known, pkt->id and
  * pkt->sent_us. The other fields must be set already. pkt->known becomes false if the sender has no
  * session. Returns SEAL_OPENED, SEAL_WRONG_ADDRESS, SEAL_REPLAYED or SEAL_FULL. */
-enum seal_reason sessions_admit(struct sessions *ss, const struct now *now, struct packet *pkt);
+[[nodiscard]] enum seal_reason sessions_admit(
+	struct sessions *ss, const struct now *now, struct packet *pkt);
 
 /* To be called for each challenge that is given out. */
 void sessions_challenged(struct sessions *ss, uint64_t now_us);

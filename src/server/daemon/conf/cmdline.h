@@ -34,7 +34,8 @@ struct cmdline {
 };
 
 /* Parses the arguments. Returns 0, or DHT_EINVAL with a one-line message in error. */
-int cmdline_parse(struct cmdline *o, int argc, char **argv, char error[static CMDLINE_ERROR_MAX]);
+[[nodiscard]] int cmdline_parse(
+	struct cmdline *o, int argc, char **argv, char error[static CMDLINE_ERROR_MAX]);
 
 extern const char cmdline_help[];
 

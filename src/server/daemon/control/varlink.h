@@ -26,7 +26,7 @@ struct varlink_call {
 /* Parses one message, without its NUL. Returns 0, and then the caller must call
  * varlink_call_fini(). Returns DHT_EINVAL if it is not a valid call (close the connection then), or
  * DHT_ENOMEM. */
-int varlink_parse(struct varlink_call *call, const char *bytes, size_t len);
+[[nodiscard]] int varlink_parse(struct varlink_call *call, const char *bytes, size_t len);
 void varlink_call_fini(struct varlink_call *call);
 
 /* These three functions serialize a reply or an error. They return the message with its NUL in

@@ -54,7 +54,7 @@ void log_set_level(enum log_level level);
 enum log_level log_get_level(void);
 
 /* The index of name in log_level_names, or -1. */
-int log_level_parse(const char *name);
+[[nodiscard]] int log_level_parse(const char *name);
 
 [[gnu::format(printf, 1, 2)]] void log_error(const char *format, ...);
 [[gnu::format(printf, 1, 2)]] void log_warning(const char *format, ...);

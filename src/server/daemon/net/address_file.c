@@ -20,7 +20,7 @@ static struct ip nearest_address(const struct config *c)
 
 	for (size_t i = 0; i < more->count && !ip_is_loopback(&ip); i++) {
 		if (ip_is_unspecified(&more->v[i]))
-			ip_parse(ip_is_v4(&more->v[i]) ? "127.0.0.1" : "::1", &ip);
+			(void)ip_parse(ip_is_v4(&more->v[i]) ? "127.0.0.1" : "::1", &ip);
 		else if (ip_is_loopback(&more->v[i]))
 			ip = more->v[i];
 	}

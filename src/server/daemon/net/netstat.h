@@ -16,6 +16,6 @@
 int64_t netstat_other_losses(void);
 
 /* Computes that number from the contents of the two files; snmp6 is empty without IPv6. */
-int64_t netstat_parse(const char *snmp, const char *snmp6);
+[[nodiscard]] int64_t netstat_parse(const char *snmp, const char *snmp6);
 
 #endif

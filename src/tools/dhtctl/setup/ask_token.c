@@ -13,8 +13,8 @@ static bool has_loopback(const struct prefix *network)
 {
 	struct ip v4, v6;
 
-	ip_parse("127.0.0.1", &v4);
-	ip_parse("::1", &v6);
+	(void)ip_parse("127.0.0.1", &v4);
+	(void)ip_parse("::1", &v6);
 	return ip_is_loopback(&network->ip) || prefix_contains(network, &v4) ||
 	       prefix_contains(network, &v6);
 }
@@ -159,7 +159,7 @@ int setup_ask_token(struct admin *a, const struct prefix *network, struct token 
 		return f->status;
 	json_t *status = admin_ask(a, CONTROL "GetStatus", NULL);
 	json_t *config = status ? admin_ask(a, CONTROL "GetConfig", NULL) : NULL;
-	ip_parse(reply_text(status, "address"), &out->servers[0].peer.ip);
+	(void)ip_parse(reply_text(status, "address"), &out->servers[0].peer.ip);
 	take_settings(config, out);
 	if (ip_is_dummy(&out->servers[0].peer.ip))
 		fault_set(f, EXIT_FAILED, "noAddress", FAULT_NO_ADDRESS_HINT, FAULT_NO_ADDRESS);

@@ -159,7 +159,7 @@ static void name_servers(const struct setup *s, struct server_names *out)
 
 	if (json_object_get(s->files[SETUP_SERVER].settings, more) ||
 		effective_config_has(s->server, more, LOOPBACK))
-		ip_parse(LOOPBACK, &here.ip);
+		(void)ip_parse(LOOPBACK, &here.ip);
 	addr_format(&here, text);
 	server_names_add(out, text);
 	for (size_t i = 0; i < s->dhtd->seed_count; i++) {

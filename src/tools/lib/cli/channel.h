@@ -23,7 +23,7 @@ struct channel {
 /* These return 0, or EXIT_USAGE with the error in f. */
 int channel_make(
 	struct channel *c, const char *name, const uint8_t key[static 32], struct fault *f);
-int channel_parse(struct channel *c, const char *text, struct fault *f);
+[[nodiscard]] int channel_parse(struct channel *c, const char *text, struct fault *f);
 
 /* Records that the command line has no channel, and returns EXIT_USAGE. `code` names the error for
  * programs, in one word. It must be a static string. */

@@ -63,8 +63,8 @@ struct opt_set {
  * are moved behind them, unless stop_at_operand is set. Parsing continues after an error, so that
  * later options, such as the output format, are known when the error is printed. If several tables
  * define the same short option, the last table wins. */
-int opts_parse(const struct opt_set *sets, size_t set_count, bool stop_at_operand, int argc,
-	char **argv, struct fault *f);
+[[nodiscard]] int opts_parse(const struct opt_set *sets, size_t set_count, bool stop_at_operand,
+	int argc, char **argv, struct fault *f);
 
 /* Parses the value of option o, and stores it in the struct `target`. name is what error messages
  * call the option. Returns 0, or EXIT_USAGE with f set. */

@@ -58,9 +58,9 @@ void text_bytes(uint64_t bytes, char out[static TEXT_DURATION_MAX]);
 
 /* Parses a duration such as "500ms" (base/units.h), or bare digits, which mean seconds. Returns
  * false for any other text, and on overflow. */
-bool text_parse_ms(const char *text, uint64_t *out_ms);
+[[nodiscard]] bool text_parse_ms(const char *text, uint64_t *out_ms);
 
 /* Parses a number that has only decimal digits and is at most max. */
-bool text_parse_number(const char *text, uint64_t max, uint64_t *out);
+[[nodiscard]] bool text_parse_number(const char *text, uint64_t max, uint64_t *out);
 
 #endif

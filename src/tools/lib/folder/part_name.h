@@ -20,7 +20,7 @@ enum part_kind {
 
 /* Returns the kind of the path's last component. Unless that is PART_NONE, writes the hash in the
  * name to sha256, which may be NULL. */
-enum part_kind part_name_parse(const char *path, uint8_t *sha256);
+[[nodiscard]] enum part_kind part_name_parse(const char *path, uint8_t *sha256);
 
 /* Whether it is PART_DOWNLOAD or PART_LIST. Such files are never shared. */
 bool part_name_is_unshared(const char *path);

@@ -58,13 +58,13 @@ void piece_table_start(const struct piece_table *t, size_t piece, struct sha256_
 
 /* Whether a piece matches the table, or for the last piece, the file's hash. `end` is the state
  * from piece_table_start(), after the piece's bytes were added to it. */
-bool piece_table_fits(const struct piece_table *t, size_t piece, const struct sha256_ctx *end,
-	const uint8_t sha256[static 32]);
+[[nodiscard]] bool piece_table_fits(const struct piece_table *t, size_t piece,
+	const struct sha256_ctx *end, const uint8_t sha256[static 32]);
 
 /* Returns the length. */
 size_t piece_table_encode(const struct piece_table *t, uint8_t out[static PIECE_TABLE_MAX]);
 
 /* Accepts any bytes. Returns false if they are not a table. */
-bool piece_table_decode(struct piece_table *t, const uint8_t *bytes, size_t len);
+[[nodiscard]] bool piece_table_decode(struct piece_table *t, const uint8_t *bytes, size_t len);
 
 #endif

@@ -38,7 +38,7 @@ void privacy_memo_fini(struct privacy_memo *m);
 
 /* Whether the open file with the status *st is public. It was opened at `path` below the shared
  * folder `top`, which is -1 if the file is shared by itself. */
-bool privacy_is_public(
+[[nodiscard]] bool privacy_is_public(
 	struct privacy_memo *m, int top, const char *path, int fd, const struct stat *st);
 
 #endif

@@ -15,12 +15,12 @@
 /* Parses the hashes in line into out, n at most; a magnet link may have several. Returns their
  * number, 0 for an empty line or a comment, or DHT_ERR_ARGUMENT if the line has no hash. It cuts
  * line down to the text that was parsed as the hash, for use in an error message. */
-int hashline_read(char *line, struct dht_hash *out, size_t n);
+[[nodiscard]] int hashline_read(char *line, struct dht_hash *out, size_t n);
 
 /* Like hashline_read() for one hash, and also copies the file's name to name, or "" if the line has
  * none. name must be as large as line. Also returns DHT_ERR_ARGUMENT if the line says that the hash
  * function is BLAKE or SHA-3. */
-int hashline_read_named(char *line, struct dht_hash *out, char *name);
+[[nodiscard]] int hashline_read_named(char *line, struct dht_hash *out, char *name);
 
 /* Undoes what sha256sum does to line ends and backslashes in a name. */
 void hashline_unescape(char *name);

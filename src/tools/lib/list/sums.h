@@ -92,11 +92,11 @@ void sums_sort(struct sums *s);
 /* Reads a list from fd, validates it and sorts it. source is its name in error messages. One bad
  * line rejects the whole list. Returns 0, or the exit status of the error in f. The caller calls
  * sums_free() in both cases. */
-int sums_read(struct sums *s, int fd, const char *source, struct fault *f);
+[[nodiscard]] int sums_read(struct sums *s, int fd, const char *source, struct fault *f);
 
 /* Like sums_read(), but appends to s, and allows entries that contradict each other. It is for the
  * names of several releases. */
-int sums_read_more(struct sums *s, int fd, const char *source, struct fault *f);
+[[nodiscard]] int sums_read_more(struct sums *s, int fd, const char *source, struct fault *f);
 
 /* Whether these first bytes of a longer file may be the start of a list. */
 bool sums_begins_well(const void *data, size_t len);
@@ -125,6 +125,6 @@ void sums_free(struct sums *s);
 /* Whether a symbolic link with this name and target stays inside the folder. ".." is allowed only
  * at the start of the target, because after a component that is itself a link it could lead
  * anywhere. */
-bool sums_stays_inside(const char *name, const char *target);
+[[nodiscard]] bool sums_stays_inside(const char *name, const char *target);
 
 #endif

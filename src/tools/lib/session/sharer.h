@@ -53,7 +53,8 @@ struct sharer_user sharer_user_of(int fd);
 
 /* Whether the user may read the file or folder that has this path and stat, by the rules of acl(5).
  * Returns false if the ACL cannot be read. */
-bool sharer_may_read(const struct sharer_user *u, const char *path, const struct stat *st);
+[[nodiscard]] bool sharer_may_read(
+	const struct sharer_user *u, const char *path, const struct stat *st);
 
 /* Whether the mode bits of a file or folder forbid the user to read it. If it has an ACL, it is
  * assumed to be readable, and the result is false. */

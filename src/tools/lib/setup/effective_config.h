@@ -16,7 +16,7 @@
 #include <jansson.h>
 
 /* Parses the output of --print-config. Returns a new object, or NULL when out of memory. */
-json_t *effective_config_parse(const char *text);
+[[nodiscard]] json_t *effective_config_parse(const char *text);
 
 /* Return a setting's value, and its origin: "FILE:LINE", or "" for a default. Both are borrowed. */
 const char *effective_config_value(const json_t *settings, const char *path);

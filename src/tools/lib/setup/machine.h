@@ -24,7 +24,7 @@ char *machine_read(const char *path, struct fault *f);
 const char *machine_skip_comments(const char *text);
 
 /* Whether this user may list a folder and open what is in it. Only root can find that out. */
-bool machine_may_read(const char *user, const char *folder);
+[[nodiscard]] bool machine_may_read(const char *user, const char *folder);
 
 /* Runs a program, and returns its standard output, which the caller frees. The program is looked
  * for first in this program's own folder and in ../sbin, which is not in everybody's PATH. Returns

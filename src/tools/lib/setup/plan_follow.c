@@ -153,7 +153,7 @@ int changes_follow(struct setup *s)
 	if (s->files[SETUP_CLIENT].text || s->files[SETUP_NETWORK].text)
 		restart_followers();
 	for (size_t i = 0; i < s->args->follow.count && s->fault->status == 0; i++) {
-		channel_parse(&u.channel, s->args->follow.items[i], s->fault);
+		(void)channel_parse(&u.channel, s->args->follow.items[i], s->fault);
 		snprintf(folder, sizeof(folder), "%s/%s", s->follow_top, u.channel.name);
 		missing[i] = replace_count_missing(folder);
 		if (follow_unit_exists(&u.channel, NULL))
@@ -165,7 +165,7 @@ int changes_follow(struct setup *s)
 				json_sprintf(FOLLOW_UNIT_FOLDERS "%s.service.d", u.channel.name));
 	}
 	for (size_t i = 0; i < s->args->follow.count && s->fault->status != 0; i++) {
-		channel_parse(&u.channel, s->args->follow.items[i], &(struct fault){});
+		(void)channel_parse(&u.channel, s->args->follow.items[i], &(struct fault){});
 		snprintf(folder, sizeof(folder), "%s/%s", s->follow_top, u.channel.name);
 		if (is_added[i])
 			roll_back_follower(&u, missing[i]);

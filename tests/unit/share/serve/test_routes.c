@@ -118,14 +118,14 @@ void lookup_ask(struct lookup *, const uint8_t sha256[static 32], bool is_for_gu
 	}
 	if (is(sha256, AWAY)) {
 		found.count = 3;
-		addr_parse("192.0.2.7:8480", 0, &found.providers[0]);
-		addr_parse("[2001:db8::8]:80", 0, &found.providers[1]);
-		addr_parse("192.0.2.9:8480", 0, &found.providers[2]);
+		(void)addr_parse("192.0.2.7:8480", 0, &found.providers[0]);
+		(void)addr_parse("[2001:db8::8]:80", 0, &found.providers[1]);
+		(void)addr_parse("192.0.2.9:8480", 0, &found.providers[2]);
 	} else {
 		found.named = 2;
 		found.outside = 1;
 		found.failure = (struct peer_error){.kind = PEER_ERR_STATUS, .code = 403};
-		addr_parse("192.0.2.7:8480", 0, &found.failure.provider);
+		(void)addr_parse("192.0.2.7:8480", 0, &found.failure.provider);
 	}
 	done(arg, is(sha256, BROKEN) ? DHT_ERR_TIMEOUT : 0, &found);
 }

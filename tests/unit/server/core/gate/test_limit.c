@@ -135,7 +135,7 @@ static void a_flood_from_everywhere(void **state)
 		uint64_t now = SECOND + i * SECOND / 5;
 		for (unsigned j = 0; j < 1000; j++) {
 			struct ip ip = v4((uint32_t)rng_u64(&rng));
-			limit_allow(*state, &ip, LIMIT_ANYBODY, 5, 0, now);
+			(void)limit_allow(*state, &ip, LIMIT_ANYBODY, 5, 0, now);
 		}
 		refused += !limit_allow(*state, &honest, LIMIT_ANYBODY, 5, 0, now);
 	}

@@ -322,7 +322,7 @@ static inline void setup_world(struct world *w, uint64_t seed)
 {
 	memset(w, 0, sizeof(*w));
 	rng_init(&w->rng, seed);
-	prefix_parse("0.0.0.0/0", &w->allow[0]);
+	(void)prefix_parse("0.0.0.0/0", &w->allow[0]);
 	w->policy = (struct policy){
 		.ttl_s = 1,
 		.max_ttl_s = 86400,
