@@ -7,7 +7,7 @@
 
 #include "share/config.h"
 #include "share/peers/neighbours.h"
-#include "share/tls/peer_tls.h"
+#include "share/peers/peer_tls.h"
 #include "sys/path.h"
 #include "session/sharer.h"
 

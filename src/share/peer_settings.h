@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* peer_settings: applies this machine's share.conf to a command that sends requests to other
  * machines. The settings decide where the command gets its passes, which are its credentials for
- * TLS (tls/peer_tls.h). They also add networks to its default neighbours. */
+ * TLS (peers/peer_tls.h). They also add networks to its default neighbours. */
 #ifndef DHT_SHARE_PEER_SETTINGS_H
 #define DHT_SHARE_PEER_SETTINGS_H
 

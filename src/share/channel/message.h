@@ -14,10 +14,11 @@
 
 #include "share/channel/channel_state.h"
 #include "share/channel/verdict.h"
+#include "share/local/requests.h"
 #include "share/progress/rollout.h"
 
 #define MESSAGE_ROUTE "channel"
-#define MESSAGE_MAX   4096
+#define MESSAGE_MAX   LOCAL_MESSAGE_MAX
 #define MESSAGE_PEERS 12
 
 /* Some followers of the channel, which a publisher has asked a dht share to remember (fleet.h). */

@@ -18,7 +18,7 @@ enum download_end download_transfer(struct download *d, struct transfer *t, enum
 struct choice *download_choice(struct download *d, const struct addr *source, bool may_offer);
 
 /* The common part of each transfer's step callback: reports progress to this machine's dht share
- * (agent_protocol.h) and to the download's caller. Returns false if the download is cancelled. */
+ * (line/outlet.h) and to the download's caller. Returns false if the download is cancelled. */
 bool download_step(struct download *d, const struct transfer *t);
 
 enum download_end download_pause(struct download *d, unsigned ms);

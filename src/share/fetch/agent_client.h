@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* agent_client: the connection over which `dht fetch` offers its partial file to this machine's dht
- * share. It is the client of line/agent_protocol.h. */
+ * share. It is the client of local/agent_protocol.h. */
 #ifndef DHT_SHARE_FETCH_AGENT_CLIENT_H
 #define DHT_SHARE_FETCH_AGENT_CLIENT_H
 
-#include "share/line/agent_protocol.h"
+#include "share/line/outlet.h"
 
 struct agent_client {
 	/* The caller sets part and sha256, and fd to -1. */

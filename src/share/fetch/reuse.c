@@ -72,7 +72,7 @@ static bool is_connected(struct reuse *r)
 
 void reuse_ask_many(struct reuse *r, const uint8_t *hashes, uint8_t has[static LEND_MANY])
 {
-	const ssize_t len = LEND_MANY * LEND_QUESTION_LEN;
+	const ssize_t len = LEND_MANY_LEN;
 
 	memset(has, 1, LEND_MANY);
 	if (!is_connected(r) || send(r->share, hashes, (size_t)len, MSG_NOSIGNAL) != len)

@@ -2,7 +2,7 @@
 /*
  * reuse: gets files from this machine, so that they do not cross the network again.
  *
- * The first source is a dht share on this machine (line/lend_protocol.h). It is the dht share that
+ * The first source is a dht share on this machine (local/lend_protocol.h). It is the dht share that
  * shares the destination, or else the one on the machine's general socket (session/sharer.h).
  *
  * The second source is another dht fetch of the same user that is downloading the same file or
@@ -17,7 +17,7 @@
 #define DHT_SHARE_FETCH_REUSE_H
 
 #include "folder/folders.h"
-#include "share/line/lend_protocol.h"
+#include "share/local/lend_protocol.h"
 
 struct reporter;
 struct session;

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "share/fetch/dest.h"
-#include "share/line/agent_protocol.h"
+#include "share/local/agent_protocol.h"
 #include "session/sharer.h"
 
 #define ANSWER_MS 1000

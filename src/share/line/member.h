@@ -19,7 +19,7 @@
 #ifndef DHT_SHARE_LINE_MEMBER_H
 #define DHT_SHARE_LINE_MEMBER_H
 
-#include "share/line/agent_protocol.h"
+#include "share/line/outlet.h"
 #include "share/line/protocol.h"
 #include "share/peers/sources.h"
 

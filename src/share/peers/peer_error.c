@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "share/tls/pass_client.h"
+#include "share/local/pass_client.h"
 
 static const char *const words[] = {
 	[PEER_ERR_NONE] = "was not asked",

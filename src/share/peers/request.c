@@ -13,7 +13,7 @@
 
 #include "base/hex.h"
 #include "share/peers/distance.h"
-#include "share/tls/peer_tls.h"
+#include "share/peers/peer_tls.h"
 #include "sys/clock.h"
 
 #define CONNECT_MS    3000L

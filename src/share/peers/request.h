@@ -34,7 +34,7 @@
 #include "share/peers/pace.h"
 #include "share/peers/peer_error.h"
 #include "share/peers/ratelimit.h"
-#include "share/tls/pass_client.h"
+#include "share/local/pass_client.h"
 
 #define PEER_SLOW_RATE 100000 /* the usual least_rate */
 #define PEER_SLOW_MS   5000

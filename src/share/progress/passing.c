@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "folder/hidden.h"
-#include "share/line/local_service.h"
+#include "share/local/local_service.h"
 #include "share/progress/report.h"
 #include "sys/clock.h"
 #include "sys/fd.h"

@@ -6,7 +6,7 @@
 
 #include "base/checksum.h"
 #include "share/line/client.h"
-#include "share/line/local_service.h"
+#include "share/local/local_service.h"
 #include "share/progress/report.h"
 #include "sys/clock.h"
 #include "sys/thread.h"

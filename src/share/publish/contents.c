@@ -10,7 +10,7 @@
 #include "share/fetch/list_file.h"
 #include "share/publish/publication.h"
 #include "share/peers/peer_error.h"
-#include "share/tls/peer_tls.h"
+#include "share/peers/peer_tls.h"
 #include "session/connect.h"
 #include "session/sharer.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * agent: the server side of line/agent_protocol.h, in `dht share`. It listens at a Unix socket for
+ * agent: the server side of local/agent_protocol.h, in `dht share`. It listens at a Unix socket for
  * each shared folder, and gives the partial files of this machine's fetches to upload.h, and the
  * messages of its followers to channels.h.
  *
@@ -9,7 +9,7 @@
 #ifndef DHT_SHARE_SERVE_AGENT_H
 #define DHT_SHARE_SERVE_AGENT_H
 
-#include "share/line/agent_protocol.h"
+#include "share/local/agent_protocol.h"
 
 #define AGENT_CLIENTS 128
 #define AGENT_FOLDERS 256

@@ -11,7 +11,7 @@
 
 #include "folder/beneath.h"
 #include "folder/privacy.h"
-#include "share/line/lend_protocol.h"
+#include "share/local/lend_protocol.h"
 #include "sys/fd.h"
 #include "sys/file_acl.h"
 #include "sys/local_user.h"

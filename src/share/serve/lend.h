@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * lend: the server side of line/lend_protocol.h, in `dht share`.
+ * lend: the server side of local/lend_protocol.h, in `dht share`.
  *
  * A user gets a descriptor only of a file that he could open himself. That is judged by the modes
  * of the file and of all folders above it: each has to be his own, or open to all. Root and the

@@ -52,7 +52,7 @@
 
 #include "http/http.h"
 #include "share/containerd/ingest.h"
-#include "share/line/agent_protocol.h"
+#include "share/line/outlet.h"
 #include "share/upload/upload.h"
 
 #define RELAY_AT_ONCE    32

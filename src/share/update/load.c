@@ -10,7 +10,7 @@
 #include "session/connect.h"
 #include "share/fetch/agent_client.h"
 #include "share/fetch/growing.h"
-#include "share/line/local_service.h"
+#include "share/local/local_service.h"
 #include "share/update/old_files.h"
 #include "share/update/update_impl.h"
 #include "sys/clock.h"

@@ -5,7 +5,7 @@
 
 #include "cli/console.h"
 #include "folder/privacy.h"
-#include "share/tls/peer_tls.h"
+#include "share/peers/peer_tls.h"
 #include "share/update/update_impl.h"
 
 const mode_t update_denied_by[] = {[SUMS_GROUP] = S_IRWXO, [SUMS_OWNER] = S_IRWXG | S_IRWXO};

@@ -276,7 +276,7 @@ void update_reuse_one(struct update *u, struct item *first)
 /* Takes up to LEND_MANY wanted files from `it` on, and returns the item after them. */
 static struct item *reuse_some(struct update *u, struct item *it)
 {
-	uint8_t hashes[LEND_MANY * LEND_QUESTION_LEN] = {}, has[LEND_MANY];
+	uint8_t hashes[LEND_MANY_LEN] = {}, has[LEND_MANY];
 	struct item *wanted[LEND_MANY];
 	size_t count = 0;
 

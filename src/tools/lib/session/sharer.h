@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
  * sharer: finds the `dht share` process that shares a folder. That process listens on an abstract
- * Unix socket for each shared folder. share/line/agent_protocol.h describes the messages.
+ * Unix socket for each shared folder. share/local/agent_protocol.h describes the messages.
  *
  * Any user can bind an abstract name, so the user at the other end is checked. That user is trusted
  * if it may act as this machine's service (sys/local_user.h). The folder's owner is trusted too,

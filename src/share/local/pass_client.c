@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/tls/pass_client.h"
+#include "share/local/pass_client.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -2,7 +2,7 @@
 /*
  * pass_client: gets passes from this machine's dht share, so that a fetch needs no key.
  *
- *     dht fetch ── connects, and checks whose socket it is ──▶ dht share (tls/pass_server.h)
+ *     dht fetch ── connects, and checks whose socket it is ──▶ dht share (local/pass_server.h)
  *               ◀── struct pass_grant, or a refusal ──
  *               ◀── closes the connection when its settings change: the fetch asks again ──
  *
@@ -15,8 +15,8 @@
  * connected to the real service, a missing socket no longer means plain HTTP: only a grant can then
  * allow plain HTTP.
  */
-#ifndef DHT_SHARE_TLS_PASS_CLIENT_H
-#define DHT_SHARE_TLS_PASS_CLIENT_H
+#ifndef DHT_SHARE_LOCAL_PASS_CLIENT_H
+#define DHT_SHARE_LOCAL_PASS_CLIENT_H
 
 #include <sys/socket.h>
 #include <sys/un.h>

@@ -12,12 +12,12 @@
  * No path is sent: it would show names to the borrower. Each end checks the other's user, and the
  * borrower verifies what it gets.
  */
-#ifndef DHT_SHARE_LINE_LEND_PROTOCOL_H
-#define DHT_SHARE_LINE_LEND_PROTOCOL_H
+#ifndef DHT_SHARE_LOCAL_LEND_PROTOCOL_H
+#define DHT_SHARE_LOCAL_LEND_PROTOCOL_H
 
 #define LEND_QUESTION_LEN 32
-/* Hashes in one request. No other message to that socket has this length. */
-#define LEND_MANY 128
+#define LEND_MANY         128 /* hashes in one request */
+#define LEND_MANY_LEN     (LEND_MANY * LEND_QUESTION_LEN)
 
 /* Sends the answer. file: -1 for none; the caller still owns it. Returns false on an error. */
 bool lend_send(int connection, int file, bool is_private);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/line/local_service.h"
+#include "share/local/local_service.h"
 
 #include <poll.h>
 #include <unistd.h>

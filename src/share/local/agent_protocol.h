@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * agent_protocol: how a download offers its growing file to this machine's `dht share`, which
- * passes it on to other machines. The download calls the functions of a struct outlet. For a relay,
- * which runs inside dht share, they act directly. For `dht fetch` they use a Unix socket:
+ * agent_protocol: how `dht fetch` offers its growing file to this machine's `dht share`, which
+ * passes it on to other machines. They use a Unix socket, whose other requests are in requests.h:
  *
  *     dht fetch ── hello: the partial file's path below the shared folder ──▶ dht share
  *               ◀── the addresses at which other machines reach dht share ──
@@ -26,41 +25,31 @@
  *
  * Both sides are the same program, but their versions may differ. So the socket's name has a
  * version number, which must change with struct agent_hello. struct line_addresses may grow at its
- * end. A status is sent as the JSON of protocol.h.
+ * end. A status is sent as the JSON of line/protocol.h.
  */
-#ifndef DHT_SHARE_LINE_AGENT_PROTOCOL_H
-#define DHT_SHARE_LINE_AGENT_PROTOCOL_H
+#ifndef DHT_SHARE_LOCAL_AGENT_PROTOCOL_H
+#define DHT_SHARE_LOCAL_AGENT_PROTOCOL_H
 
 #include <limits.h>
 
+#include "base/addr.h"
 #include "folder/beneath.h"
 #include "folder/folders.h"
 #include "folder/piece_table.h"
-#include "share/line/rules.h"
 
-#define LINE_ADDRESSES 16
+#define LINE_ADDRESSES      16
+#define LINE_ADDRESSES_ZONE 64
 
 /* The addresses at which other machines reach this machine's dht share. */
 struct line_addresses {
 	struct addr at[LINE_ADDRESSES];
 	size_t count;
-	bool knows_zones;    /* unused, but a running fetch needs the later fields in place */
-	char zone[ZONE_MAX]; /* the label of share.zone, or "" */
-	bool is_limited;     /* it has a share.upload_rate */
+	bool knows_zones; /* unused, but a running fetch needs the later fields in place */
+	char zone[LINE_ADDRESSES_ZONE]; /* the label of share.zone, or "" */
+	bool is_limited;                /* it has a share.upload_rate */
 	/* The address in `at` that identifies the machine in the status of a rollout and in dht
 	 * progress. */
 	struct addr name;
-};
-
-struct outlet {
-	/* Called at most once per file, before the download joins a line of machines. total: the
-	 * file's size, or 0. Returns false if the file cannot be passed on. NULL: it never can. */
-	bool (*open)(void *arg, uint64_t total, struct line_addresses *out);
-	/* Called after open(), whenever the download's status changes, and every LINE_BEAT_MS. */
-	void (*tell)(void *arg, const struct line_status *status);
-	void *arg;
-	/* Whether dht share has gone since open(), and is not back yet. May be NULL. */
-	bool (*is_away)(void *arg);
 };
 
 struct agent_hello {

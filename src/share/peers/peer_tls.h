@@ -8,12 +8,12 @@
  * The client's side of TLS is OpenSSL, inside libcurl. It speaks only TLS 1.3 and refuses every
  * certificate, so a handshake succeeds only with a server that knows the pass's secret.
  */
-#ifndef DHT_SHARE_TLS_PEER_TLS_H
-#define DHT_SHARE_TLS_PEER_TLS_H
+#ifndef DHT_SHARE_PEERS_PEER_TLS_H
+#define DHT_SHARE_PEERS_PEER_TLS_H
 
 #include <curl/curl.h>
 
-#include "share/tls/pass_client.h"
+#include "share/local/pass_client.h"
 
 /* Whether libcurl was built with our major version of OpenSSL. Otherwise no request by TLS can be
  * made. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/tls/peer_tls.h"
+#include "share/peers/peer_tls.h"
 
 #include <openssl/ssl.h>
 #include <pthread.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /*
- * pass_server: the server for tls/pass_client.h, inside `dht share`. It gives a pass to each
+ * pass_server: the server for local/pass_client.h, inside `dht share`. It gives a pass to each
  * program that connects, unless share.users is set and does not include the program's user. It
  * reads nothing from its clients. This is safe, because only programs in this network namespace can
  * connect, and they can get the same files from 127.0.0.1 anyway.
@@ -8,8 +8,8 @@
  * It keeps the latest PASS_SERVER_CLIENTS connections. A fetch whose connection is closed asks
  * again.
  */
-#ifndef DHT_SHARE_TLS_PASS_SERVER_H
-#define DHT_SHARE_TLS_PASS_SERVER_H
+#ifndef DHT_SHARE_LOCAL_PASS_SERVER_H
+#define DHT_SHARE_LOCAL_PASS_SERVER_H
 
 #include "share/tls/encryption.h"
 

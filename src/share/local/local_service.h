@@ -2,10 +2,10 @@
 /* local_service: finds the dht share of this machine for a path: the dht share that shares the
  * path, or else the machine's service (session/sharer.h). It asks with a hello that names no
  * file. */
-#ifndef DHT_SHARE_LINE_LOCAL_SERVICE_H
-#define DHT_SHARE_LINE_LOCAL_SERVICE_H
+#ifndef DHT_SHARE_LOCAL_LOCAL_SERVICE_H
+#define DHT_SHARE_LOCAL_LOCAL_SERVICE_H
 
-#include "share/line/agent_protocol.h"
+#include "share/local/agent_protocol.h"
 
 struct local_service {
 	struct folders_top top; /* the shared folder that has the path; zeros: there is none */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/line/lend_protocol.h"
+#include "share/local/lend_protocol.h"
 
 #include <errno.h>
 #include <poll.h>

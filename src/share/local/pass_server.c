@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "share/tls/pass_server.h"
+#include "share/local/pass_server.h"
 
 #include <poll.h>
 #include <sodium.h>
@@ -7,7 +7,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "share/tls/pass_client.h"
+#include "share/local/pass_client.h"
 #include "sys/fd.h"
 #include "sys/local_user.h"
 #include "sys/thread.h"
