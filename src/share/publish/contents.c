@@ -35,15 +35,33 @@ static size_t name_private(const struct publication *p, const struct sums *sums)
 	return count;
 }
 
+/* A list has no folders above its own, so the followers' copies of these files would be public.
+ * Marking the release private instead would lock the followers' applications out. */
+static int refuse_closed_parent(struct publication *p, const char *closed)
+{
+	fault_set(p->fault, EXIT_FAILED, "secret", NULL,
+		"nothing is published, because only the closed folder %s keeps the files private, "
+		"and the followers would open them to everybody",
+		closed);
+	fault_hint(p->fault,
+		"if they are no secret, move them into an open folder, or open that one with chmod "
+		"o+x; otherwise close the release's own folder: chmod o= %s",
+		p->folder);
+	return p->fault->status;
+}
+
 /* A channel's name is no secret, and leads to all hashes. So only a share key keeps a file private.
  * private_folder: as in struct index_result. */
 static int check_privacy(struct publication *p, const struct sums *sums, const char *private_folder)
 {
 	enum pass_state pass = peer_tls_state();
+	bool has_closed_parent = *private_folder && sums->top == SUMS_PUBLIC;
 
-	if (pass == PASS_READY || (name_private(p, sums) == 0 && !*private_folder))
+	if (pass == PASS_READY)
+		return has_closed_parent ? refuse_closed_parent(p, private_folder) : 0;
+	if (name_private(p, sums) == 0 && !has_closed_parent)
 		return 0;
-	if (*private_folder && sums->top == SUMS_PUBLIC)
+	if (has_closed_parent)
 		console_warn(
 			&p->session->console, "%s is private, " MAKES_ALL_PRIVATE, private_folder);
 	if (pass != PASS_PLAIN)
@@ -93,11 +111,6 @@ static void tell_private(const struct publication *p, const struct index_result 
 			"programs of other users cannot open %zu name%s of this release on the "
 			"followers: see PRIVATE FILES in dht-share-channels(7)",
 			count, count > 1 ? "s" : "");
-	if (r->private_folder[0] && r->sums.top == SUMS_PUBLIC)
-		console_warn(c,
-			"%s is private here, but that makes no file private on the followers: for "
-			"that, use chmod o= %s",
-			r->private_folder, p->folder);
 }
 
 /* A command that fails must not replace the last release's list, which followers may still need. */

@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """dht publish does not give secrets away."""
+import itertools
+import stat
+import subprocess
+
 import lab
 from channels import ChannelsTest, Node, contents, write
 
@@ -63,13 +67,51 @@ class PrivateFiles(SecretsTest):
         nodes, source = self.followers(1), self.origin.source
         write(source, self.FILES)
         (source / "sub/env").chmod(0o600)
-        self.origin.shared.chmod(0o750)
         notes = self.ends(self.origin.sign(source, *self.WAIT))
-        self.assertRegex(notes, "(?s)sub/env is private.*cannot open 1 name.*"
-                                "files is private here, but that makes no file private")
+        self.assertRegex(notes, "(?s)sub/env is private.*cannot open 1 name")
         self.have(nodes, self.FILES)
         self.assertEqual([(nodes[0].current / name).stat().st_mode & 0o777 for name in self.FILES],
                          [0o644, 0o600])
+
+    def test_with_a_key_a_closed_folder_above_is_refused_and_each_way_out_works(self):
+        self.use_share_key()
+        (node,), team = self.followers(1), self.origin.shared / "team"
+        source, sequences = team / "deep/app", itertools.count(1)
+
+        def follower_opens_it(folder):
+            self.assertEqual(self.origin.publish(folder, *self.WAIT)["sequence"], next(sequences))
+            return bool(node.current.stat().st_mode & stat.S_IXOTH)
+
+        for closed in self.origin.shared, team, team / "deep":
+            write(source, {**self.FILES, "name": closed.name.encode()})
+            closed.chmod(0o750)
+            error = self.origin.publish(source, status=1)["error"]
+            self.assertEqual(error["code"], "secret")
+            self.assertIn(f"closed folder {closed} keeps", error["message"])
+            self.assertFalse((source / ".dht-published").exists())
+            self.assertRegex(error["hint"], "move them into an open folder.*chmod o.x")
+            subprocess.run(error["hint"].rpartition(": ")[2].split(), check=True)
+            self.assertFalse(follower_opens_it(source))
+            source.chmod(0o755)
+            closed.chmod(0o751)
+            self.assertTrue(follower_opens_it(source))
+        team.chmod(0o700)
+        (source / "page").write_text("2")
+        self.assertTrue(follower_opens_it(source.rename(self.origin.source)))
+
+    def test_with_a_key_a_link_into_a_closed_folder_must_be_private_itself(self):
+        self.use_share_key()
+        closed, source = self.origin.shared / "closed", self.origin.source
+        write(closed, self.FILES)
+        closed.chmod(0o700)
+        write(source, {"page": b"2", "in/deep/link": str(closed / "sub/env")})
+        self.assertIn(f"closed folder {closed} keeps",
+                      self.ends(self.origin.sign(source, "--follow"), 1))
+        for path in closed / "sub/env", source / "in", source:
+            before = path.stat().st_mode
+            path.chmod(before & ~stat.S_IRWXO)
+            self.origin.publish(source, "--follow")
+            path.chmod(before)
 
     def test_an_earlier_release_still_reaches_new_machines_and_rollbacks(self):
         write(self.origin.source, self.FILES)

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -564,8 +565,24 @@ static void warn_closed(struct index *x, const char *path, size_t count)
 		path, more, command_of(x));
 }
 
-/* Returns whether dht share offers the path, and warns if it does not. */
-static bool check_shared(struct index *x, const char *path, struct sharer_user *user)
+/* Whether the list has neither this name private, nor a folder between it and the top. */
+static bool looks_public(const struct sums *sums, const char *name)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s", name);
+	for (char *at = path; strcmp(at, ".") != 0; at = dirname(at)) {
+		const struct sums_entry *e = sums_find(sums, at);
+		if (e && e->access != SUMS_PUBLIC)
+			return false;
+	}
+	return true;
+}
+
+/* Returns whether dht share offers the path, and warns if it does not. name: what the list calls
+ * it, or ".". */
+static bool check_shared(
+	struct index *x, const char *path, const char *name, struct sharer_user *user)
 {
 	struct folders_top top;
 	char closed[PATH_MAX];
@@ -580,7 +597,8 @@ static bool check_shared(struct index *x, const char *path, struct sharer_user *
 	}
 	*user = sharer_user_of(fd);
 	close(fd);
-	sharer_find_private(&top, path, x->private_folder);
+	if (looks_public(&x->sums, name))
+		sharer_find_private(&top, path, x->private_folder);
 	if (sharer_find_closed(user, &top, path, closed) == 0)
 		return true;
 	warn_closed(x, closed, 1);
@@ -617,7 +635,7 @@ static bool check_targets(struct index *x)
 		e++) {
 		snprintf(path, sizeof(path), "%s/%s", top, e->name);
 		if (sums_is_file(e) && realpath(path, real) && strcmp(real, path) != 0 &&
-			!check_shared(x, real, &user)) {
+			!check_shared(x, real, e->name, &user)) {
 			x->is_closed = true;
 			return false;
 		}
@@ -630,7 +648,7 @@ static bool check_targets(struct index *x)
 static int check_and_save(struct index *x, struct index_result *r)
 {
 	struct sharer_user user;
-	bool is_offered = check_shared(x, x->folder, &user) && check_entries(x, &user) &&
+	bool is_offered = check_shared(x, x->folder, ".", &user) && check_entries(x, &user) &&
 	                  check_targets(x);
 
 	r->is_withheld = x->is_closed || x->written > 0;
@@ -641,7 +659,7 @@ static int check_and_save(struct index *x, struct index_result *r)
 		strcpy(r->made, x->list);
 	if (save(x, &r->hash) != 0)
 		return x->console->fault.status;
-	if (is_offered && !check_shared(x, x->list, &user) && x->is_closed)
+	if (is_offered && !check_shared(x, x->list, ".", &user) && x->is_closed)
 		r->is_withheld = true;
 	return 0;
 }
