@@ -36,7 +36,7 @@ static json_t *follower_json(const struct follower_status *f)
 
 	hex_encode(f->list, sizeof(f->list), list);
 	return json_pack("{s:i, s:i, s:s, s:b, s:b, s:o, s:o*, s:o*, s:o*, s:o*, s:i, s:s*, s:o*, "
-			 "s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
+			 "s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
 		"current", (int)f->current, "sequence", (int)f->sequence, "list", list, "once",
 		f->is_once, "gone", f->is_gone, "progress", report_json(&f->report), "turns",
 		flag_json(f->takes_turns), "ready", flag_json(f->is_ready), "failing",
@@ -45,7 +45,8 @@ static json_t *follower_json(const struct follower_status *f)
 		"noRetry", flag_json(f->has_given_up), "warning", flag_json(f->has_warning),
 		"refuses", flag_json(f->refuses), "refusedRecord", number_json(f->refused.record),
 		"refusedTrial", number_json(f->refused.staged), "leftAlone",
-		flag_json(f->is_left_alone), "recordUnixSeconds", number_json(f->record_s));
+		flag_json(f->is_left_alone), "recordUnixSeconds", number_json(f->record_s),
+		"publicBytes", number_json(f->public_len));
 }
 
 static json_t *record_json(const struct record *r)
@@ -166,6 +167,7 @@ static bool read_follower(struct follower_status *f, json_t *value)
 		.refuses = json_is_true(json_object_get(value, "refuses")),
 		.refused = message_read_refusals(value),
 		.is_left_alone = json_is_true(json_object_get(value, "leftAlone")),
+		.public_len = (uint16_t)json_integer_value(json_object_get(value, "publicBytes")),
 		.record_s = record_s > 0 ? (uint64_t)record_s : 0};
 	return hex_decode(list, strlen(list), f->list, sizeof(f->list)) == (int)sizeof(f->list) &&
 	       report_unpack(progress, &f->report);

@@ -171,7 +171,8 @@ int command_run(const char *text, const struct store *s, struct fault *f)
 	if (status == 0)
 		return 0;
 	format_tail(&c, lines);
-	return fault_set(f, EXIT_FAILED, "command", NULL, REPORT_EXITED "%d%s", status, lines);
+	fault_set(f, EXIT_FAILED, "command", NULL, "its command exited with status %d", status);
+	return *lines ? fault_add_private(f, "%s", lines) : f->status;
 }
 
 /* ---- A command that is not run again ---- */
@@ -185,7 +186,8 @@ static void identify_command(const char *command, char out[static COMMAND_ID_LEN
 	sodium_bin2hex(out, COMMAND_ID_LEN + 1, hash, sizeof(hash));
 }
 
-/* The note is "SHA-256 REASON". It is private, because the reason may have the command's output. */
+/* The note is "SHA-256 REASON: DETAILS". It is private, because the details may have the command's
+ * output. */
 void command_bar(const struct store *s, const char *command, const char *reason)
 {
 	char id[COMMAND_ID_LEN + 1];
@@ -210,7 +212,9 @@ bool command_is_barred(const struct store *s, const char *command, struct fault 
 	bool is_barred = read(fd, note, sizeof(note) - 1) > 0 &&
 	                 memcmp(note, id, COMMAND_ID_LEN) == 0;
 	close(fd);
-	if (is_barred)
-		fault_set(f, EXIT_FAILED, "command", NULL, "%s", note + COMMAND_ID_LEN + 1);
-	return is_barred;
+	if (!is_barred)
+		return false;
+	fault_set(f, EXIT_FAILED, "command", NULL, "%s", note + COMMAND_ID_LEN + 1);
+	f->private_at = strcspn(f->message, ":");
+	return true;
 }

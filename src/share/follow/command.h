@@ -16,7 +16,7 @@
 #define COMMAND_UNIT_VARIABLE "DHT_FOLLOW_UNIT" /* dht-follow@.service sets it */
 
 /* Runs `text` with sh, for the store's current release. Returns 0, or the exit status of the error
- * in f. In the error's message, everything after the first colon is output of the command. */
+ * in f. The private part of the error's message is output of the command. */
 int command_run(const char *text, const struct store *s, struct fault *f);
 
 /* Notes that this command is not to be run again before the next switch, and why. An error is

@@ -11,7 +11,6 @@
 
 /* ---- The command ---- */
 
-/* The file's name follows the colon, because it may be as private as the command's output. */
 static void run_command(const void *arg, struct job_result *r)
 {
 	const struct follower *follower = arg;
@@ -26,12 +25,15 @@ static void run_command(const void *arg, struct job_result *r)
 	follower_narrow_umask(follower);
 	const char *changed = assemble_find_change(&before, r->hidden);
 	r->has_changed_files = changed != NULL;
-	if (changed)
+	if (changed) {
 		fault_set(&r->fault, EXIT_FAILED, "command", NULL,
-			"its command changed or deleted a file of the release: %s%s%s", changed,
-			f.status != 0 ? "; " : "", f.message);
-	else
+			"its command changed or deleted a file of the release");
+		/* The file's name may be as private as the command's output. */
+		fault_add_private(
+			&r->fault, ": %s%s%s", changed, f.status != 0 ? "; " : "", f.message);
+	} else {
 		r->fault = f;
+	}
 	assemble_snapshot_fini(&before);
 	r->has_linked = true;
 	assemble_link(&follower->store, &follower->folder, &follower->conf->linked, r->relinked,
@@ -49,8 +51,8 @@ static struct steps_event command_result(struct follower *follower, bool has_cha
 	/* The text may hold a token, so it goes only to the log, and never into a struct fault. */
 	if (is_first_try)
 		console_warn(&follower->session->console, "release %u: %.*s; the command is: %s",
-			follower->view.course.current.sequence, (int)strcspn(reason, ":"), reason,
-			text);
+			follower->view.course.current.sequence,
+			fault_public_len(&follower->command_failure), reason, text);
 	if (has_changed_files)
 		command_bar(&follower->store, text, reason);
 	return (struct steps_event){

@@ -30,9 +30,6 @@
 #define REPORT_SOURCE_MAX 128
 #define REPORT_REASON_MAX 500
 
-/* In a reason, these words are followed by a number, a colon, and the command's output. */
-#define REPORT_EXITED "its command exited with status "
-
 /* In the order in which dht progress shows them. */
 enum report_state {
 	REPORT_FAILED,

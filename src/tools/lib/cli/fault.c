@@ -29,6 +29,19 @@ int fault_set(
 	return status;
 }
 
+int fault_add_private(struct fault *f, const char *format, ...)
+{
+	va_list args;
+
+	f->private_at = strlen(f->message);
+	va_start(args, format);
+	vsnprintf(f->message + f->private_at, sizeof(f->message) - f->private_at, format, args);
+	va_end(args);
+	text_hide_tokens(f->message + f->private_at);
+	text_clean(f->message + f->private_at, true);
+	return f->status;
+}
+
 void fault_hint(struct fault *f, const char *format, ...)
 {
 	va_list args;

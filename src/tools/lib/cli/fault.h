@@ -31,6 +31,7 @@ struct fault {
 	char message[600];
 	char hint[300]; /* what to do about it; may be empty */
 	int cause;      /* the errno of a write that has failed, for callers that act on it; or 0 */
+	size_t private_at; /* the offset in `message` of text that may be secret; 0: it has none */
 };
 
 /* Records an error, unless f has one already, and returns the recorded exit status. hint may be
@@ -52,6 +53,15 @@ int fault_file_status(int error);
  * an errno, and the second "out of memory". */
 int fault_file(struct fault *f, int error, const char *what, const char *path);
 int fault_no_memory(struct fault *f);
+
+/* Appends text that may be secret to the message of a recorded error, and returns its status. */
+[[gnu::format(printf, 2, 3)]] int fault_add_private(struct fault *f, const char *format, ...);
+
+/* How many bytes of the message anybody may see. It may be more than the message has. */
+static inline int fault_public_len(const struct fault *f)
+{
+	return (int)(f->private_at != 0 ? f->private_at : sizeof(f->message));
+}
 
 /* Replaces the hint. */
 [[gnu::format(printf, 2, 3)]] void fault_hint(struct fault *f, const char *format, ...);
