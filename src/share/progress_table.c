@@ -77,6 +77,7 @@ json_t *progress_table_machine(const struct rollout_machine *m)
 	json_object_update(row, report);
 	json_decref(report);
 	json_object_del(row, "list");
+	json_object_del(row, "hindered");
 	if (m->release != 0)
 		json_object_set_new(row, "sequence", json_integer(m->release));
 	if (m->names.host[0])

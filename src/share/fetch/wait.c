@@ -99,7 +99,7 @@ static void tell_reason(struct fetch_wait *w, bool are_many)
 	}
 	snprintf(reason, sizeof(reason), "%s: %s", peer_error_format(refusal, text),
 		peer_error_hint(refusal));
-	reporter_wait(w->fetch->reporter, reason);
+	reporter_wait_for_access(w->fetch->reporter, reason);
 	if (!w->has_told_refusal)
 		console_note(&w->fetch->session->console, "waiting, because %s", reason);
 	w->has_told_refusal = true;

@@ -10,7 +10,6 @@
 #define PEER_SILENT_AGAIN     (-2)
 #define PEER_TOO_SLOW         (-3)
 #define PEER_UPGRADE_REQUIRED 426 /* the HTTP status for a plain request where TLS is required */
-#define PEER_PRIVATE_WORDS    "answered 403: the file is private"
 #define PEER_PRIVATE_CURE                                                                          \
 	"ask as root, or have this user added to the group _dht-share, which can also read the "   \
 	"share key"

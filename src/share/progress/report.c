@@ -63,14 +63,15 @@ json_t *report_json(const struct report *r)
 {
 	int percent = report_percent(r);
 
-	return json_pack("{s:o*, s:s, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
+	return json_pack("{s:o*, s:s, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}",
 		"zone", text_if_any(r->zone), "state", states[r->state], "percent",
 		number_if(percent >= 0, (uint64_t)percent), "bytes",
 		number_if(r->bytes > 0 || r->total > 0, r->bytes), "totalBytes",
 		number_if(r->total > 0, r->total), "bytesPerSecond",
 		number_if(report_is_running(r), r->rate), "source", text_if_any(r->source),
 		"reason", text_if_any(r->reason), "list", r->is_list ? json_true() : NULL, "target",
-		number_if(r->target != 0, r->target), "shared", r->is_shared ? json_true() : NULL);
+		number_if(r->target != 0, r->target), "shared", r->is_shared ? json_true() : NULL,
+		"hindered", r->is_hindered ? json_true() : NULL);
 }
 
 bool report_unpack(json_t *all, struct report *out)
@@ -89,6 +90,7 @@ bool report_unpack(json_t *all, struct report *out)
 		.total = (uint64_t)total,
 		.rate = (uint64_t)rate,
 		.target = (uint32_t)target,
+		.is_hindered = json_is_true(json_object_get(all, "hindered")),
 		.is_shared = is_shared};
 	while (out->state < REPORT_NONE && strcmp(state, states[out->state]) != 0)
 		out->state++;

@@ -12,8 +12,8 @@
  * Both kinds of fetch also announce a record without a port under REPORT_BEGUN, and withdraw it
  * when they succeed or fail. So a fetch that was cut off by a reboot is still visible.
  *
- * A report is only for people to read: no decision depends on it. Its texts come from other
- * machines, and may have any characters.
+ * The texts of a report are only for people to read: no decision depends on them. They come from
+ * other machines, and may have any characters.
  */
 #ifndef DHT_SHARE_PROGRESS_REPORT_H
 #define DHT_SHARE_PROGRESS_REPORT_H
@@ -53,6 +53,9 @@ struct report {
 	/* Why the fetch has failed, is stuck, was skipped in its line, or passes nothing on; or
 	 * "". */
 	char reason[REPORT_REASON_MAX];
+	/* It waits or has failed for another cause than providers that it cannot reach, such as a
+	 * full disk or a private file. */
+	bool is_hindered;
 	/* These two are set only in the report that a successful fetch sends to its own dht share.
 	 * They let dht share notice when the files have been replaced or removed. */
 	uint32_t target; /* a hash of the path that it has written to; 0: not known */

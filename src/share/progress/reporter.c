@@ -57,6 +57,7 @@ struct reporter {
 	uint64_t grown_ms; /* when bytes last arrived, or the last download began */
 	char source[REPORT_SOURCE_MAX];
 	char waits[REPORT_REASON_MAX];   /* what it waits for; "": nothing */
+	bool is_refused;                 /* what it waits for is access to a private file */
 	char failure[REPORT_REASON_MAX]; /* why the last source has failed, since `grown_ms` */
 	char why[REPORT_REASON_MAX];     /* why it passes nothing on, or was skipped */
 };
@@ -87,6 +88,7 @@ static struct report describe(struct reporter *r, enum reporter_topic which, uin
 	text_duration((now - r->grown_ms) / 1000, span);
 	if (r->waits[0]) {
 		out.state = REPORT_WAITING;
+		out.is_hindered = r->is_refused;
 	} else if (is_idle && (t->bytes < t->total || t->total == 0) &&
 		   (r->source[0] || r->failure[0])) {
 		out.state = REPORT_STUCK;
@@ -414,12 +416,23 @@ void reporter_step(struct reporter *r, const struct snapshot *now, const char *w
 	pthread_mutex_unlock(&r->lock);
 }
 
-void reporter_wait(struct reporter *r, const char *reason)
+static void set_wait(struct reporter *r, const char *reason, bool is_refused)
 {
 	if (!r)
 		return;
 	pthread_mutex_lock(&r->lock);
 	snprintf(r->waits, sizeof(r->waits), "%s", reason);
+	r->is_refused = is_refused;
 	r->source[0] = '\0';
 	pthread_mutex_unlock(&r->lock);
+}
+
+void reporter_wait(struct reporter *r, const char *reason)
+{
+	set_wait(r, reason, false);
+}
+
+void reporter_wait_for_access(struct reporter *r, const char *reason)
+{
+	set_wait(r, reason, true);
 }

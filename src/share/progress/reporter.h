@@ -58,4 +58,7 @@ void reporter_step(struct reporter *r, const struct snapshot *now, const char *w
  * a call with the reason "". */
 void reporter_wait(struct reporter *r, const char *reason);
 
+/* The same, if a provider has refused the file because it is private. */
+void reporter_wait_for_access(struct reporter *r, const char *reason);
+
 #endif

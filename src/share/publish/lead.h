@@ -143,8 +143,8 @@ static inline bool lead_has_succeeded(const struct lead *l)
 enum lead_outcome lead_outcome(const struct lead *l, const struct fleet_view *v);
 size_t lead_count_failing(const struct lead *l, const struct fleet_view *v);
 
-/* Whether followers are up, and none of them has the release's files. own: this machine, which does
- * not count. */
+/* Whether followers are up, and none of them has the release's files or names another cause than
+ * providers that it cannot reach. own: this machine, which does not count. */
 bool lead_has_reached_nobody(
 	const struct lead *l, const struct fleet_view *v, const struct addr *own);
 

@@ -3,8 +3,6 @@
  */
 #include "share/publish/lead.h"
 
-#include "share/peers/peer_error.h"
-
 /* Whether the follower is away, and may have had a turn from another publisher. Its last number
  * does not help, because that may be of a release that an earlier job has aborted. */
 static bool is_unaccounted(
@@ -96,7 +94,7 @@ bool lead_has_reached_nobody(
 			continue;
 		if (m->past.has_switched || m->status.is_ready || m->status.has_failed_turn ||
 			m->status.refuses || m->status.current == l->plan.record.sequence ||
-			strstr(m->status.report.reason, PEER_PRIVATE_WORDS))
+			m->status.report.is_hindered)
 			return false;
 		is_awaited = is_awaited || state == VERDICT_AT_WORK || state == VERDICT_UNSERVED;
 	}

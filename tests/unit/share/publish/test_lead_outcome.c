@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 /* How a publisher ends. bed.h says what the letters mean. */
-#include "share/peers/peer_error.h"
 #include "leading.h"
 
 /* ---- After a revert ---- */
@@ -257,7 +256,7 @@ static void a_release_has_reached_nobody_if_other_machines_only_try_to_get_it(vo
 	bed.machines[1].past.has_switched = true;
 	assert_false(lead_has_reached_nobody(&lead, &bed.view, &bed.machines[0].at));
 	assert_true(has_reached_nobody("ll"));
-	strcpy(bed.machines[1].status.report.reason, PEER_PRIVATE_WORDS);
+	bed.machines[1].status.report.is_hindered = true;
 	assert_false(lead_has_reached_nobody(&lead, &bed.view, &bed.machines[0].at));
 }
 
