@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/exitcode.h"
-#include "folder/fs_thread.h"
+#include "folder/io/fs_thread.h"
 #include "share/unit.h"
 #include "sys/group.h"
 #include "sys/local_user.h"

@@ -21,7 +21,7 @@
 #include "folder/hasher.h"
 #include "folder/hash_cache.h"
 #include "folder/piece_store.h"
-#include "folder/fs_thread.h"
+#include "folder/io/fs_thread.h"
 #include "folder/tree.h"
 
 #define SIZE_CLASSES       65     /* one queue for each power of two of the file size */

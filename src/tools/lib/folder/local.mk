@@ -9,8 +9,8 @@ libfolder_a_SOURCES = \
 	src/tools/lib/folder/folders_files.c \
 	src/tools/lib/folder/folders.c src/tools/lib/folder/folders.h \
 	src/tools/lib/folder/folders_impl.h \
+	src/tools/lib/folder/folders_list.c \
 	src/tools/lib/folder/folders_scan.c \
-	src/tools/lib/folder/fs_thread.c src/tools/lib/folder/fs_thread.h \
 	src/tools/lib/folder/hash_cache.c src/tools/lib/folder/hash_cache.h \
 	src/tools/lib/folder/hasher.c src/tools/lib/folder/hasher.h \
 	src/tools/lib/folder/folders_hang.c \
@@ -20,6 +20,7 @@ libfolder_a_SOURCES = \
 	src/tools/lib/folder/folders_watch.c \
 	src/tools/lib/folder/hidden.c src/tools/lib/folder/hidden.h \
 	src/tools/lib/folder/io/disks.c src/tools/lib/folder/io/disks.h \
+	src/tools/lib/folder/io/fs_thread.c src/tools/lib/folder/io/fs_thread.h \
 	src/tools/lib/folder/part_name.c src/tools/lib/folder/part_name.h \
 	src/tools/lib/folder/piece_store.c src/tools/lib/folder/piece_store.h \
 	src/tools/lib/folder/piece_table.c src/tools/lib/folder/piece_table.h \

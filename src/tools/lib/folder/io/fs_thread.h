@@ -7,8 +7,8 @@
  * fills in the arguments, starts the call, and touches no field until the call has returned. The
  * caller may free the struct at any time.
  */
-#ifndef DHT_FOLDER_FS_THREAD_H
-#define DHT_FOLDER_FS_THREAD_H
+#ifndef DHT_FOLDER_IO_FS_THREAD_H
+#define DHT_FOLDER_IO_FS_THREAD_H
 
 #include <dirent.h>
 #include <pthread.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
-#include "folder/fs_thread.h"
+#include "folder/io/fs_thread.h"
 
 #include <errno.h>
 #include <fcntl.h>
