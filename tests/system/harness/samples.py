@@ -56,6 +56,10 @@ AFTER = {"same": b"same\n", "changed": b"2\n", "link": "changed", "opened/file":
          "in/whole": WHOLE, "keys/key": b"secret\n", "~partial": PARTIAL}
 AFTER_MODES = {"keys": 0o700}
 
+# A file below /etc, and what its administrator wrote there before dht mirror add.
+HOSTS = "containerd/certs.d/_default/hosts.toml"
+OWN_HOSTS = '[host."https://cache.example"]\n  capabilities = ["pull"]\n'
+
 PRIVATE = {"open": b"open\n", "key": b"secret\n", "closed/file": b"closed\n"}
 PRIVATE_MODES = {"key": 0o600, "closed": 0o700}
 

@@ -40,6 +40,7 @@ VARIABLE = (
     (r"since\W+\d+", "SINCE"),
 )
 RANDOM_KEYS = ((r"[0-9a-f]{64}", "KEY"), (r"\b[0-9a-f]{2}\b", "ID"))
+RANDOM_PEM = ((r"(?s)-----BEGIN.*?-----END", "PEM"),)
 CLONE_NEWUTS = 0x04000000
 
 
@@ -176,6 +177,20 @@ class Tokens(own_machine.OwnEtc):
                 secret(self.etc / "share.key", "".join(f"{key.hex()}\n" for key in keys))
                 write_tokens(name, pair, "192.0.2.0/24")
         save("tokens", tokens)
+
+
+@since(1, 4)
+class Mirror(lab.FolderTest):
+    def test_key_and_hosts(self):
+        # The sample's folders etc and lib are /etc and /var/lib.
+        hosts = self.folder / "etc" / samples.HOSTS
+        hosts.parent.mkdir(parents=True)
+        hosts.write_text(samples.OWN_HOSTS)
+        (self.folder / "lib").mkdir()
+        subprocess.run(["unshare", "--mount", "sh", "-ec",
+                        'mount -n --bind lib /var/lib; mount -n --bind etc /etc; "$0" mirror add',
+                        lab.DHT], cwd=self.folder, env=lab.clean_environment(), check=True)
+        save("mirror", self.folder, RANDOM_PEM)
 
 
 class Holding(provider.Provider):

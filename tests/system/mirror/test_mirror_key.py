@@ -12,6 +12,7 @@ import subprocess
 import time
 
 import lab
+import samples
 import sharing
 
 PLAIN, PINNED = "http://127.0.0.1:8480", "https://127.0.0.1:8480"
@@ -104,6 +105,18 @@ class MirrorKey(sharing.ShareTest):
                 with self.assertRaises((ssl.SSLError, ConnectionError)):
                     self.ask(address=sharing.ADDRESS, name="127.0.0.1")
                 self.assertNotIn("127.0.0.1", sharer.stop()[2])
+
+    @samples.each("mirror")
+    def test_a_stored_key_and_its_entry_still_match(self, sample):
+        sample.unpack(self.home)
+        before = self.hosts.read_text()
+        self.start()
+        self.assert_trusted()
+        self.assert_status(None)
+        self.add()
+        self.assertEqual(self.hosts.read_text(), before)
+        self.type(lab.DHT, "mirror", "remove")
+        self.assertEqual(self.hosts.read_text(), samples.OWN_HOSTS)
 
     def test_another_port_at_the_loopback_address_of_ipv6(self):
         self.add("--url", "http://[::1]:9000")

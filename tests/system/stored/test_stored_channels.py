@@ -66,6 +66,9 @@ class Channels(BatchTest):
         publisher, node = self.machine(sample), Node(self).follow()
         self.is_at(node, 2, release(2))
         self.has_history(publisher, sample)
+        if sample.version >= (1, 4):
+            _, text = publisher.ask(f"/v1/channel/{self.signer.id.hex()}")
+            self.assertEqual(json.loads(text)["peers"], ["127.63.0.3:8480"])
         self.assertEqual(publisher.publish(publisher.source, *self.WAIT)["sequence"], 2,
                          "the same files are no new release")
         (publisher.source / "sub/own").write_bytes(release(3)["sub/own"])
