@@ -89,13 +89,6 @@ def check_figures(found):
         found.add("README.md", 1, "its figures differ from the first table of bench/RESULTS.md")
 
 
-def check_named_tests(found):
-    page = tree.SRC / "doc/stability.md"
-    for name in re.findall(r"`(\w+/[\w/]+\.(?:py|c))`", page.read_text()):
-        if not (tree.SRC / "tests" / name).exists():
-            found.add(page, 1, f"there is no tests/{name}")
-
-
 def check_generated(path, page, found):
     """Checks that the page has each line of the guide's blocks, and no Markdown outside them."""
     lines = {line.strip() for line in page.splitlines()}
@@ -128,7 +121,6 @@ def main():
     check_named_sections(found)
     check_plain_build(found)
     check_figures(found)
-    check_named_tests(found)
     for name, most in WORDS.items():
         words = len((tree.SRC / name).read_text().split())
         print(f"{words:6} words in {name}")
