@@ -225,7 +225,7 @@ void requester_cancel(struct requester *r, struct request *q)
 
 void request_fail_queued(struct requester *r, int error)
 {
-	for (unsigned kind = 0; kind < REQUEST_KINDS; kind++) {
+	for (enum request_kind kind = 0; kind < REQUEST_KINDS; kind++) {
 		struct request *q = queue_first(r, kind), *next;
 		for (; q; q = next) {
 			next = queue_next(r, kind, &q->link);

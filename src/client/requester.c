@@ -55,7 +55,7 @@ struct requester *requester_new(
 	memcpy(r->secret, secret, sizeof(r->secret));
 	requester_derive(r, seed, sizeof(seed));
 	rng_init(&r->rng, load_be64(seed));
-	for (unsigned kind = 0; kind < REQUEST_KINDS; kind++)
+	for (enum request_kind kind = 0; kind < REQUEST_KINDS; kind++)
 		link_init(&r->queues[kind]);
 	link_init(&r->due);
 	link_init(&r->others);
@@ -144,7 +144,7 @@ bool requester_has_output(const struct requester *r)
 {
 	if (r->seen_count != 0 || !link_alone(&r->due) || !link_alone(&r->hedges))
 		return true;
-	for (unsigned kind = 0; kind < REQUEST_KINDS; kind++)
+	for (enum request_kind kind = 0; kind < REQUEST_KINDS; kind++)
 		if (batch_may_start(r, kind))
 			return true;
 	return false;
