@@ -86,7 +86,7 @@ uint32_t contents_add(struct contents *c, const uint8_t sha256[static CONTENTS_H
 	} else {
 		return 0;
 	}
-	c->items[i] = (struct content){};
+	c->items[i] = (struct content){.version = ++c->version};
 	memcpy(c->items[i].sha256, sha256, CONTENTS_HASH_LEN);
 	put(c, i);
 	c->count++;
@@ -123,6 +123,7 @@ void contents_unlink(struct contents *c, struct entry *file)
 	struct entry **at = file->before ? &file->before->next : &c->items[file->content].files;
 
 	assert(*at == file);
+	c->items[file->content].version = ++c->version;
 	*at = file->next;
 	if (file->next)
 		file->next->before = file->before;

@@ -20,6 +20,7 @@ struct entry;
 struct content {
 	uint8_t sha256[CONTENTS_HASH_LEN];
 	struct entry *files; /* linked by next; NULL: no file has it now */
+	uint32_t version;    /* while it stays, no file has left `files` */
 	uint32_t chain;      /* the next index in the hash bucket, or in the free list */
 	/* The fields below belong to announcer.c. */
 	uint32_t next;     /* the next index in the announcer's queue */
@@ -38,6 +39,7 @@ struct contents {
 	uint32_t capacity; /* the allocated length of `items` */
 	uint32_t free;     /* the head of the free list */
 	uint32_t count;
+	uint32_t version; /* the newest of any entry */
 	uint8_t key[KEYED_KEY_LEN];
 };
 

@@ -409,19 +409,26 @@ struct copy {
 	struct stamp stamp;
 	bool is_on_other_disk; /* on a local file system that is mounted inside the shared folder */
 	bool is_single;        /* it is shared without its folder */
+	const struct entry *entry; /* valid only while its hash has this version */
+	uint32_t version;
 };
 
 /* Finds the i-th file with this hash, not counting files on hung mounts. Returns false if there are
- * fewer files. */
+ * fewer files. Unless i is 0, *c is the previous file, so that a walk takes linear time. */
 static bool find(struct folders *f, const uint8_t *sha256, size_t i, struct copy *c)
 {
-	const struct entry *e;
-
 	pthread_mutex_lock(&f->lock);
-	e = f->contents.items[contents_find(&f->contents, sha256)].files;
+	const struct content *content = &f->contents.items[contents_find(&f->contents, sha256)];
+	const struct entry *e = content->files;
+	if (e && i > 0 && c->version == content->version) {
+		e = c->entry->next;
+		i = 0;
+	}
 	while (e && (e->hung || i-- > 0))
 		e = e->next;
 	if (e) {
+		c->entry = e;
+		c->version = content->version;
 		c->job.folder = tree_root(e)->fd;
 		c->job.place = beneath_place_of(e->parent->place, e->name);
 		(void)tree_path(e, c->job.path);

@@ -431,6 +431,51 @@ static void a_folder_may_come_later(void **)
 	rig_end(&r);
 }
 
+static void write_copies(const char *text, int count)
+{
+	char name[NAME_MAX];
+
+	for (int i = 0; i < count; i++) {
+		snprintf(name, sizeof(name), "copies/%s-%d", text, i);
+		scratch_write(name, text, 0600);
+	}
+}
+
+/* The least CPU time in which a guest is refused the file. */
+static int64_t refusal_ns(struct rig *r, const char *text)
+{
+	int64_t least = INT64_MAX;
+	uint8_t sha256[32];
+
+	sha256_of(text, sha256);
+	for (int round = 0; round < 5; round++) {
+		struct timespec from, to;
+		clock_gettime(CLOCK_THREAD_CPUTIME_ID, &from);
+		assert_int_equal(folders_open(r->folders, sha256, NULL, FOLDERS_PUBLIC), -1);
+		assert_int_equal(errno, EACCES);
+		clock_gettime(CLOCK_THREAD_CPUTIME_ID, &to);
+		int64_t ns = (to.tv_sec - from.tv_sec) * INT64_C(1000000000) + to.tv_nsec -
+		             from.tv_nsec;
+		least = ns < least ? ns : least;
+	}
+	return least;
+}
+
+/* A hundred times as many copies may cost four hundred times as much. */
+static void a_request_takes_linear_time_in_the_copies(void **)
+{
+	struct rig r;
+
+	assert_int_equal(mkdir(scratch_path("copies"), 0755), 0);
+	write_copies("few", 200);
+	write_copies("many", 20000);
+	rig_begin(&r, scratch_path("copies"), NULL);
+	rig_complete(&r);
+	assert_int_equal(r.status.files, 20200);
+	assert_in_range(refusal_ns(&r, "many"), 0, 400 * refusal_ns(&r, "few"));
+	rig_end(&r);
+}
+
 UNIT_MAIN()
 {
 	const struct CMUnitTest tests[] = {
@@ -449,6 +494,7 @@ UNIT_MAIN()
 		cmocka_unit_test(a_broken_disk_is_read_ever_more_seldom),
 		cmocka_unit_test(names_may_have_any_bytes),
 		cmocka_unit_test(a_folder_may_come_later),
+		cmocka_unit_test(a_request_takes_linear_time_in_the_copies),
 	};
 
 	return cmocka_run_group_tests(tests, make_files, scratch_remove);
