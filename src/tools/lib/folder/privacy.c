@@ -12,7 +12,8 @@
 
 #define DIGEST_LEN 64
 
-/* A mount may hide the store's name, but only a store has both of these folders. */
+/* A mount may hide the store's name, but a store has both of these folders. So may an OCI image
+ * layout that containerd's code has written, but only that has an index. */
 bool privacy_is_layer(int fd)
 {
 	static const char *const parts[] = {"/blobs/sha256/", "/ingest/"};
@@ -24,7 +25,10 @@ bool privacy_is_layer(int fd)
 		const char *inside = strstr(path, parts[i]);
 		int len = inside ? (int)(inside - path) : 0;
 		snprintf(other, sizeof(other), "%.*s%s", len, path, parts[!i]);
-		if (inside && access(other, F_OK) == 0)
+		if (!inside || access(other, F_OK) != 0)
+			continue;
+		strcpy(other + len, "/index.json");
+		if (access(other, F_OK) != 0)
 			return true;
 	}
 	return false;
