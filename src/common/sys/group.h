@@ -22,4 +22,7 @@
  * for OVERFLOW_ID. */
 gid_t group_find(const char *group);
 
+/* Whether the process at the other end of a Unix socket had this group when it connected. */
+[[nodiscard]] bool group_has_peer(gid_t group, int fd);
+
 #endif

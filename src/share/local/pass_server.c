@@ -9,7 +9,6 @@
 
 #include "share/local/pass_client.h"
 #include "sys/fd.h"
-#include "sys/local_user.h"
 #include "sys/thread.h"
 
 #define BIND_MS  1000
@@ -58,7 +57,7 @@ static void grant_one(struct pass_server *p)
 	 * reset. */
 	shutdown(fd, SHUT_RD);
 	pthread_mutex_lock(&p->lock);
-	bool is_guest = !encryption_trusts(p->encryption, local_user_of(fd));
+	bool is_guest = !encryption_trusts_peer(p->encryption, fd);
 	if (is_guest && encryption_limits_users(p->encryption)) {
 		(void)send(fd, &grant, PASS_REFUSAL_LEN, MSG_NOSIGNAL);
 		close(fd);

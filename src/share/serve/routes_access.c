@@ -55,7 +55,9 @@ unsigned routes_read_line(const struct asker *a, struct upload_request request,
 
 void routes_refuse_private(struct http_request *r)
 {
-	static const char line[] = "This file is private. To get it, " PEER_PRIVATE_CURE ".\n";
+	static const char line[] =
+		"This file is private. To get it, " PEER_PRIVATE_CURE
+		". If only the process has that group, and not its user, use dht fetch.\n";
 
 	http_answer(r, &(struct http_answer){.status = 403,
 			       .type = "text/plain; charset=utf-8",

@@ -8,6 +8,7 @@
 
 #include "share/tls/share_keys.h"
 #include "sys/accounts.h"
+#include "sys/group.h"
 #include "sys/local_user.h"
 
 static_assert(PASS_SECRET_LEN == HTTP_SECRET_LEN && PASS_NAME_LEN < HTTP_IDENTITY_MAX,
@@ -137,6 +138,14 @@ bool encryption_trusts(struct encryption *e, uid_t uid)
 			return true;
 	}
 	return is_member(uid, LOCAL_USER_SHARE);
+}
+
+bool encryption_trusts_peer(struct encryption *e, int fd)
+{
+	if (encryption_trusts(e, local_user_of(fd)))
+		return true;
+	id_t group = accounts_group(LOCAL_USER_SHARE, ACCOUNTS_WAIT);
+	return accounts_is_id(group) && group_has_peer(group, fd);
 }
 
 struct encryption_status encryption_status(struct encryption *e)

@@ -88,6 +88,10 @@ bool encryption_limits_users(struct encryption *e);
  * share.users. It may wait briefly for the user database (sys/accounts.h). */
 [[nodiscard]] bool encryption_trusts(struct encryption *e, uid_t uid);
 
+/* The same for the process at the other end of a Unix socket. It may also have the group _dht-share
+ * without the user database, as from systemd's SupplementaryGroups= or Docker's --group-add. */
+[[nodiscard]] bool encryption_trusts_peer(struct encryption *e, int fd);
+
 struct encryption_status encryption_status(struct encryption *e);
 
 #endif

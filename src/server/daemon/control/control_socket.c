@@ -346,41 +346,6 @@ void control_socket_close(struct control_socket *s)
 
 /* ---- The peer ---- */
 
-/* Returns the peer's supplementary groups in memory from malloc(), or NULL on failure. */
-static gid_t *groups_of(int fd, size_t *count)
-{
-	socklen_t len = 32 * sizeof(gid_t), room = len;
-	gid_t *groups = malloc(len);
-
-	/* When the buffer is too short, the kernel sets len to the length that it needs. An
-	 * emulator, such as qemu-user, may not. */
-	while (groups && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &len) != 0) {
-		gid_t *more = errno == ERANGE && len > room ? realloc(groups, len) : NULL;
-		if (!more)
-			free(groups);
-		groups = more;
-		room = len;
-	}
-	*count = len / sizeof(gid_t);
-	return groups;
-}
-
-static bool is_admin(int fd, gid_t primary, gid_t admin)
-{
-	size_t count;
-
-	if (admin == GROUP_NONE || admin == OVERFLOW_ID)
-		return false;
-	if (primary == admin)
-		return true;
-	gid_t *groups = groups_of(fd, &count);
-	bool found = false;
-	for (size_t i = 0; groups && i < count && !found; i++)
-		found = groups[i] == admin;
-	free(groups);
-	return found;
-}
-
 int control_peer_of(const struct control_socket *s, int fd, struct control_peer *peer)
 {
 	struct ucred who;
@@ -393,7 +358,7 @@ int control_peer_of(const struct control_socket *s, int fd, struct control_peer 
 		.uid = who.uid,
 		.gid = who.gid,
 		.pid = who.pid,
-		.may_change = owner || is_admin(fd, who.gid, s->admin_gid),
+		.may_change = owner || group_has_peer(s->admin_gid, fd),
 		.is_owner = owner,
 	};
 	return 0;
