@@ -10,6 +10,7 @@
 #include "share/commands.h"
 #include "share/known.h"
 #include "share/peer_settings.h"
+#include "share/peers/peer_tls.h"
 #include "share/fetch/wait.h"
 #include "share/fetch/progress.h"
 #include "share/fetch_list/fetch_list.h"
@@ -346,6 +347,7 @@ static int fetch_run(const struct invocation *v)
 		status = check_args(v, &near, &s->console.fault);
 	if (status == 0)
 		status = peer_settings_apply(given->key_file, &s->console);
+	peer_tls_admit_unmapped();
 	if (status == 0 && given->list) {
 		status = fetch_list(v, &near);
 	} else if (fe && status == 0) {

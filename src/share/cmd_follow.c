@@ -18,6 +18,7 @@
 #include "share/link_targets.h"
 #include "share/channel/presence.h"
 #include "share/peer_settings.h"
+#include "share/peers/peer_tls.h"
 #include "sys/readable.h"
 #include "sys/replace.h"
 #include "cli/own_path.h"
@@ -424,6 +425,7 @@ static int follow(
 	if (getenv(COMMAND_UNIT_VARIABLE))
 		prctl(PR_SET_DUMPABLE, 0);
 	int status = peer_settings_apply(given->key_file, &s->console);
+	peer_tls_admit_unmapped();
 	return status != 0 ? status : follower_run(s, conf);
 }
 

@@ -45,9 +45,11 @@ static void call_service(struct pass_client *c)
 	if (c->fd >= 0 &&
 		setsockopt(c->fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) == 0 &&
 		connect(c->fd, (struct sockaddr *)&name, len) == 0) {
-		c->is_waiting = local_user_is_service(local_user_of(c->fd));
-		c->expects_service |= c->is_waiting;
-		c->lack = c->is_waiting        ? PASS_NO_ANSWER
+		uid_t uid = local_user_of(c->fd);
+		c->is_trusted = local_user_is_service(uid);
+		c->is_waiting = c->is_trusted || (uid == LOCAL_USER_NONE && c->admits_unmapped);
+		c->expects_service |= c->is_trusted;
+		c->lack = c->is_trusted        ? PASS_NO_ANSWER
 		          : c->expects_service ? PASS_FALSE_SERVICE
 		                               : PASS_PLAIN;
 	} else if (errno == EAGAIN) {
@@ -79,7 +81,9 @@ static void take_grant(struct pass_client *c)
 		c->granted_ms = 0;
 		c->lack = PASS_REFUSED;
 	}
-	if (len == sizeof(g) && g.pass.name[PASS_NAME_LEN] == '\0') {
+	bool is_whole = len == sizeof(g) && g.pass.name[PASS_NAME_LEN] == '\0';
+	if (is_whole && (c->is_trusted || g.lifetime_s > 0)) {
+		c->expects_service = true;
 		c->grant = g;
 		c->granted_ms = clock_boot_ms();
 	} else {

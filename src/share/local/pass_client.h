@@ -14,6 +14,11 @@
  * way, because dht share refuses to start with a key while the name is taken. Once the client has
  * connected to the real service, a missing socket no longer means plain HTTP: only a grant can then
  * allow plain HTTP.
+ *
+ * In a user namespace the service's user is not mapped, so the client cannot tell the service from
+ * an impostor. With admits_unmapped it takes a pass from such a socket, but no leave to use plain
+ * HTTP. No real provider accepts a false pass, so that can only make requests fail or reach a false
+ * provider. This suits a command that verifies what it gets, and sends no secret.
  */
 #ifndef DHT_SHARE_LOCAL_PASS_CLIENT_H
 #define DHT_SHARE_LOCAL_PASS_CLIENT_H
@@ -46,6 +51,8 @@ enum pass_state {
 
 struct pass_client {
 	bool expects_service; /* a service should be running, or the client has reached it before */
+	bool admits_unmapped; /* the caller may set this */
+	bool is_trusted;      /* the socket's user may act as the service */
 	int fd;               /* the connection; -1: none */
 	bool is_waiting;      /* connected, but the grant has not arrived yet */
 	struct pass_grant grant;

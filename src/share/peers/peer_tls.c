@@ -42,6 +42,13 @@ void peer_tls_use_service(bool expects_service)
 	pthread_mutex_unlock(&own.lock);
 }
 
+void peer_tls_admit_unmapped(void)
+{
+	pthread_mutex_lock(&own.lock);
+	own.service.admits_unmapped = true;
+	pthread_mutex_unlock(&own.lock);
+}
+
 /* A file that has become invalid leaves the keys as they are. */
 static void follow_file(void)
 {

@@ -29,6 +29,10 @@ void peer_tls_use_keys(const struct share_keys *keys, const char *file);
  * Otherwise a missing socket of the service means plain HTTP. */
 void peer_tls_use_service(bool expects_service);
 
+/* After peer_tls_use_service(): also takes passes in a user namespace (pass_client.h). A download
+ * may do so, because it describes a private file only if it knows the service (exposure.h). */
+void peer_tls_admit_unmapped(void);
+
 /* How the next request is to be made. It may block, as pass_client_renew() does. */
 enum pass_state peer_tls_state(void);
 

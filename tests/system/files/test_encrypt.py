@@ -259,6 +259,20 @@ class Encrypt(machines.NetworkTest):
         self.assertEqual(provider.requests("first_key"), 0)
         self.assertEqual(set(lab.wait_for(lambda: heard, "a fetch has come")), {b""})
 
+    def test_a_service_that_a_user_namespace_hides_cannot_turn_encryption_off(self):
+        provider, hidden = self.provider(self.key, encryption="accept"), ["unshare", "-r"]
+        if subprocess.run([*hidden, "true"], capture_output=True, check=False).returncode != 0:
+            self.skipTest("no user namespace can be made here")
+        grants = [(0, ("", b"")), (LIFETIME_S, make_pass(self.key))]
+        heard = self.client.pose_as_service(lambda: grants[0], pwd.getpwnam("nobody").pw_uid)
+        before = [*self.with_settings('key_file = "k";'), *hidden]
+        self.assertIn("an untrusted user has the socket",
+                      self.client.fetch(status=6, before=before))
+        del grants[0]
+        self.client.fetch(before=before)
+        self.assertEqual(provider.requests("plain"), 0)
+        self.assertEqual(set(lab.wait_for(lambda: heard, "a fetch has come")), {b""})
+
     @lab.stress
     def test_service_that_hangs(self):
         provider = self.provider(self.key, encryption="use")
