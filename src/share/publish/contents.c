@@ -77,6 +77,37 @@ static int check_privacy(struct publication *p, const struct sums *sums, const c
 		"could read the private files");
 }
 
+static bool leads_into_git(const struct sums_entry *e)
+{
+	char path[PATH_MAX + 2];
+
+	if (e->kind != SUMS_LINK)
+		return false;
+	snprintf(path, sizeof(path), "/%s/", e->target);
+	return strstr(path, "/.git/");
+}
+
+/* Git LFS and git-annex keep large files in .git, and leave stand-ins in the checkout. */
+static int check_checkout(struct publication *p, const struct index_result *r)
+{
+	for (const struct sums_entry *e = r->sums.entries; e < r->sums.entries + r->sums.count; e++)
+		if (leads_into_git(e))
+			return fault_set(p->fault, EXIT_FAILED, "leftOut",
+				"to publish the files behind such links, run 'git annex get' and "
+				"use --follow; to publish the links, use 'dht index' and "
+				"'dht publish --list'",
+				"nothing is published, because %s is a link into .git, which is "
+				"left out",
+				e->name);
+	if (r->lfs_pointers > 0)
+		return fault_set(p->fault, EXIT_FAILED, "leftOut",
+			"to publish the pointers on purpose, use 'dht index --exclude .git' and "
+			"'dht publish --list'",
+			"nothing is published, because the followers would get pointers instead of "
+			"files");
+	return 0;
+}
+
 /* A release that lacks files by accident would reach every machine, so that is an error here. */
 static int check_contents(struct publication *p, const struct index_result *r)
 {
@@ -97,7 +128,7 @@ static int check_contents(struct publication *p, const struct index_result *r)
 			return fault_set(p->fault, EXIT_FAILED, "secret",
 				"move it out of the shared folder",
 				"nothing is published, because %s is the signing key", e->name);
-	return 0;
+	return check_checkout(p, r);
 }
 
 /* The copies belong to the follower's user, so a program of another user cannot open these. */

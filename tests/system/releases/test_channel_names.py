@@ -2,6 +2,7 @@
 """Short names of channels and lists, a folder that changes its channel, and what the commands say
 and leave behind after a user's mistake."""
 import json
+import re
 import signal
 
 import lab
@@ -295,20 +296,21 @@ class Warnings(NamesTest):
             (self.origin.source / name / "time").write_text("2")
             self.assertFalse(self.origin.publish(self.origin.source, "--exclude", name)["changed"])
 
-    def test_git_lfs_pointers_are_named(self):
+    def test_git_lfs_pointers_are_named_and_refused(self):
         """Also when the hash cache knows them, when --follow leads to them, and by dht index, whose
         list can be published too."""
         def pointer(size):
             return (f"version https://git-lfs.github.com/spec/v1\noid sha256:{'1f' * 32}\n"
                     f"size {size}\n").encode()
 
-        def warnings(*options):
-            said = self.ends(self.origin.sign(self.origin.source, *options))
+        def warnings(*options, status=1):
+            said = self.ends(self.origin.sign(self.origin.source, *options), status)
+            self.assertEqual(bool(re.search("nothing is published.*--list", said)), status == 1)
             return [line for line in said.splitlines() if "LFS" in line]
 
         harmless = {"text": b"x" * len(pointer(1)), "quote": pointer(1) + b"is a pointer. " * 99}
         write(self.origin.source, harmless)
-        self.assertEqual(warnings(), [])
+        self.assertEqual(warnings(status=0), [])
         write(self.origin.source, {
             **harmless, "a/small": pointer(1).strip(), "b": pointer(5 << 30), "link": "b",
             "windows": pointer(10**12).replace(b"\n", b"\r\n")})
@@ -321,7 +323,12 @@ class Warnings(NamesTest):
         write(self.origin.source, {f"shard-{n}": pointer(n) for n in range(30)})
         *named, summary = warnings()
         self.assertEqual((len(named), "has 30 Git LFS pointers" in summary), (10, True))
-        self.assertIn("has 30 Git LFS pointers", lab.dht("index", self.origin.source).stderr)
+        self.assertFalse((self.origin.source / ".dht-published").exists())
+        (self.origin.source / "other").write_text("1")
+        self.assertEqual(warnings("--exclude", "shard-*", status=0), [])
+        index = lab.dht("index", "--exclude", ".git", self.origin.source)
+        self.assertIn("has 30 Git LFS pointers", index.stderr)
+        self.assertEqual(self.origin.publish("--list", index.stdout.split()[0])["sequence"], 3)
 
     def test_a_rollback_that_would_undo_another_needs_a_number(self):
         self.followers(1, "--keep", 3)

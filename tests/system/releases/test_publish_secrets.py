@@ -143,6 +143,24 @@ class Git(SecretsTest):
             self.assertEqual(notes.count(".git is left out"), warnings)
             self.have(nodes, self.KEPT)
 
+    def test_a_link_into_it_is_refused_and_each_way_out_works(self):
+        """git-annex makes such links."""
+        nodes, source = self.followers(1), self.origin.source
+        kept = {"page": b"1", "bare.git/key": b"2", "near": "bare.git/key", "x": ".gitignore",
+                ".gitignore": b"3"}
+        stored = {".git/annex/key": b"4", "module/.git/annex/key": b"5", "module/a": b"6"}
+        for name, target in (("data", ".git"), ("data", "module/.git/annex/key"),
+                             ("sub/data", "../.git/annex/key"), ("data", "./.git/annex/key")):
+            write(source, {**kept, **stored, name: target})
+            for options in (), ("--exclude", ".git"):
+                self.assertRegex(self.ends(self.origin.sign(source, *options), 1),
+                                 f"because {name} is a link into .git.*--follow.*--list")
+        self.assertEqual(self.origin.publish(source, "--exclude", "data")["sequence"], 1)
+        self.origin.publish(source, "--follow", *self.WAIT)
+        self.assertEqual(contents(nodes[0].current)["data"], b"4")
+        self.origin.publish("--list", self.index(), *self.WAIT)
+        self.have(nodes, {**kept, **stored, "data": "./.git/annex/key"})
+
     def test_a_list_keeps_it_until_the_next_release(self):
         nodes = self.followers(1)
         write(self.origin.source, self.ALL)

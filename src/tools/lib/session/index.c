@@ -651,6 +651,7 @@ static int check_and_save(struct index *x, struct index_result *r)
 	bool is_offered = check_shared(x, x->folder, ".", &user) && check_entries(x, &user) &&
 	                  check_targets(x);
 
+	r->lfs_pointers = lfs_warn_of_pointers(x->console, x->folder, &x->sums);
 	r->is_withheld = x->is_closed || x->written > 0;
 	strcpy(r->private_folder, x->private_folder);
 	if (x->given->approve && x->given->approve(x->given->arg, r) != 0)
@@ -687,8 +688,6 @@ int index_write(struct console *c, const struct index_args *given, const char *f
 	*out = (struct index_result){{.len = 32}, x.sums, x.files, x.left_out, .bytes = x.bytes};
 	if (status == 0)
 		status = check_and_save(&x, out);
-	if (status == 0)
-		lfs_warn_of_pointers(c, x.folder, &out->sums);
 	free(x.was_cached);
 	user_cache_fini(&x.cache);
 	return status;

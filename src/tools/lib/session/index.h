@@ -31,6 +31,7 @@ struct index_result {
 	struct dht_hash hash;
 	struct sums sums;
 	size_t files, left_out;
+	size_t lfs_pointers; /* among the files; a warning has named them */
 	uint64_t bytes;
 	bool is_withheld; /* dht share cannot serve all files; a warning has said why */
 	/* A folder that makes the files' copies private, although the list may not say so; or "".

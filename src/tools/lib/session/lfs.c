@@ -32,7 +32,7 @@ static bool is_lfs_pointer(const char *folder, const struct sums_entry *e)
 	return is_pointer;
 }
 
-void lfs_warn_of_pointers(const struct console *c, const char *folder, const struct sums *sums)
+size_t lfs_warn_of_pointers(const struct console *c, const char *folder, const struct sums *sums)
 {
 	size_t count = 0;
 
@@ -44,4 +44,5 @@ void lfs_warn_of_pointers(const struct console *c, const char *folder, const str
 			"the folder has %zu Git LFS pointer%s in place of the real file%s: run "
 			"'git lfs pull' in the checkout, and repeat this command",
 			count, count > 1 ? "s" : "", count > 1 ? "s" : "");
+	return count;
 }

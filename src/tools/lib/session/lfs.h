@@ -7,7 +7,7 @@
 #include "list/sums.h"
 #include "cli/console.h"
 
-/* Warns of the pointers among the files that this list of the folder names. */
-void lfs_warn_of_pointers(const struct console *c, const char *folder, const struct sums *sums);
+/* Warns of the pointers among the files that this list of the folder names, and counts them. */
+size_t lfs_warn_of_pointers(const struct console *c, const char *folder, const struct sums *sums);
 
 #endif
