@@ -47,7 +47,7 @@ static const struct opt options[] = {
 		offsetof(struct fetch_args, list), 0, 0, NULL},
 	{"delete", 0, OPT_FLAG, NULL, "delete files left over from earlier lists",
 		offsetof(struct fetch_args, deletes), 0, 0, NULL},
-	{"in-place", 0, OPT_CHOICE, "WHEN", "update file by file: never, auto or always",
+	{"in-place", 0, OPT_CHOICE, "WHEN", "update file by file: auto or always (never)",
 		offsetof(struct fetch_args, in_place), 0, 0, in_place_words},
 	{"dry-run", 0, OPT_FLAG, NULL, "only print how the folder differs from LIST",
 		offsetof(struct fetch_args, is_dry), 0, 0, NULL},
@@ -305,7 +305,7 @@ static int fetch_list(const struct invocation *v, const struct neighbours *near)
 			.verifies = given->verifies},
 		.deletes = given->deletes,
 		.in_place = given->in_place ? (enum update_in_place)(given->in_place - 1)
-	                                    : IN_PLACE_AUTO,
+	                                    : IN_PLACE_NEVER,
 		.is_dry = given->is_dry};
 	struct dht_hash hash;
 	struct stat st;

@@ -209,6 +209,7 @@ class Fetcher(Receiver):
         if chosen.kind == "url":
             words += ["--from", f"http://{self.rollout.origin.ip}/release{release.number}/model"]
         if chosen.kind == "list":
+            words += ["--in-place", "auto"] * chosen.delete
             return [*words, "--list", release.hash, "-o", self.folder]
         return [*words, release.hash, "-o", self.folder / "model"]
 

@@ -14,6 +14,7 @@
 
 #define AWAIT_MS      15000 /* longer than dht share keeps a file open (serve/kept_files.h) */
 #define AWAIT_STEP_MS 100
+#define TRY_IN_PLACE  "make room, or try --in-place auto, which gives up the old files early"
 
 /* ---- What is needed ---- */
 
@@ -84,7 +85,7 @@ struct decision {
 static const char *hint_for(const struct update *u, const struct demand *d, bool deletes)
 {
 	if (u->in_place == IN_PLACE_NEVER)
-		return "make room, or try --in-place auto";
+		return u->is_staging ? TRY_IN_PLACE : NULL;
 	if (d->kept > 0)
 		return "old files that may be open, or have other links, reflinks or a lower "
 		       "layer, "
@@ -124,6 +125,10 @@ static void plan_disk(struct update *u, uint8_t index, struct decision *choice)
 			hint_for(u, &d, choice->spare),
 			"cannot write to %s: %s: it needs %s, and has %s free", u->target->path,
 			strerror(ENOSPC), needed, free);
+	} else if (u->in_place == IN_PLACE_NEVER) { /* the list has no sizes */
+		console_warn(u->fetcher->console,
+			"%s may need %s, and has %s free: if the fetch fails, " TRY_IN_PLACE,
+			u->target->path, needed, free);
 	}
 }
 

@@ -16,7 +16,7 @@ import seeded
 from file_lists import contents, fill, sha
 from updating import MB, UpdateTest, named
 
-IN_PLACE = "one by one"
+IN_PLACE, AUTO = "one by one", ("--in-place", "auto")
 
 
 def run(*command):
@@ -53,7 +53,7 @@ class DiskTest(UpdateTest):
 class Steps(DiskTest):
     """A fetch is killed at each of its calls, or the call fails."""
 
-    def try_each_step(self, size, error):
+    def try_each_step(self, size, error, *more):
         self.mount(self.folder / "disk", size)
         self.target = self.folder / "disk/target"
         first = self.shards(old=b"1", link="a", run=b"2")
@@ -66,7 +66,7 @@ class Steps(DiskTest):
 
         def visit(kind, number):
             run("cp", "-a", old, self.target)
-            with self.run_up_to(kind, number, "--list", second, "--delete",
+            with self.run_up_to(kind, number, "--list", second, "--delete", *more,
                                 error=error) as (process, is_hit):
                 if is_hit and not error:
                     process.kill()
@@ -81,7 +81,7 @@ class Steps(DiskTest):
                 seen.add("mix")
                 self.assertNotEqual(process.returncode, 0, where)
                 self.assertIn(IN_PLACE, process.said, where)
-            again = self.fetch(second, "--delete")
+            again = self.fetch(second, "--delete", *more)
             self.assertEqual(contents(self.target), wanted[1], where + again.stderr)
             shutil.rmtree(self.target)
             return is_hit
@@ -129,10 +129,10 @@ class Steps(DiskTest):
         self.assertFalse(self.result(name)["changed"])
 
     def test_killed_on_a_tight_disk(self):
-        self.assertEqual(self.try_each_step("5M", 0), {"old", "mix", "new"})
+        self.assertEqual(self.try_each_step("5M", 0, *AUTO), {"old", "mix", "new"})
 
     def test_failing_on_a_tight_disk(self):
-        self.assertEqual(self.try_each_step("5M", errno.ENOSPC), {"old", "mix", "new"})
+        self.assertEqual(self.try_each_step("5M", errno.ENOSPC, *AUTO), {"old", "mix", "new"})
 
 
 class InPlace(DiskTest):
@@ -153,7 +153,8 @@ class InPlace(DiskTest):
     def test_never_and_always(self):
         self.mount(self.target, "5M")
         self.fetch(self.first)
-        self.assertIn("--in-place auto", self.is_refused(self.second, "--in-place", "never"))
+        for options in (), ("--delete",), ("--in-place", "never"):
+            self.assertIn("--in-place auto", self.is_refused(self.second, *options))
         self.is_done("--in-place", "auto")
         self.target = self.folder / "roomy"
         self.fetch(self.first)
@@ -161,10 +162,19 @@ class InPlace(DiskTest):
         self.assertEqual(self.fetch(self.second, "--in-place", "always").stderr, "")
         self.fetch(self.second, "--in-place", "sometimes", status=2)
 
+    def test_a_list_without_sizes_changes_nothing_either(self):
+        self.mount(self.target, "5M")
+        self.fetch(self.first)
+        text = "".join(f"{sha((self.releases[self.second] / name).read_bytes())}  {name}\n"
+                       for name in "abc")
+        self.assertIn("--in-place auto", self.fetch("-", stdin=text, status=7).stderr)
+        self.assertEqual(named(self.target), contents(self.releases[self.first]))
+        self.assertIn(IN_PLACE, self.fetch("-", *AUTO, stdin=text).stderr)
+
     def test_always_skips_the_estimate(self):
         self.mount(self.target, "1M")
         text = f"# dht index 1\n# file {2 * MB}\n{sha(b'')}  a\n"
-        self.fetch("-", stdin=text, status=1)
+        self.assertNotIn("--in-place", self.fetch("-", stdin=text, status=1).stderr)
         self.fetch("-", "--in-place", "always", stdin=text)
 
     def test_each_file_needs_a_live_provider(self):
@@ -183,9 +193,9 @@ class InPlace(DiskTest):
                 for name in "abc"][0]
         lab.dht("index", self.folder / "apart")
         lab.wait_for(lambda: " 200 " not in self.get(f"/sha256/{sha(late)}", 8480), "it is gone")
-        self.is_refused(self.folder / "apart/SHA256SUMS", status=7)
+        self.is_refused(self.folder / "apart/SHA256SUMS", *AUTO, status=7)
         before = len(live.requests)
-        process = self.start("--list", self.folder / "apart/SHA256SUMS", "--wait", "1h")
+        process = self.start("--list", self.folder / "apart/SHA256SUMS", *AUTO, "--wait", "1h")
         lab.wait_for(lambda: len(live.requests) > before + 1, "it has looked twice")
         self.assertEqual(named(self.target), contents(self.releases[self.first]))
         self.offer(provider.Provider, late)
@@ -200,7 +210,7 @@ class InPlace(DiskTest):
         for one in a, b, c:
             lab.wait_for(lambda one=one: " 200 " not in self.get(f"/sha256/{one}", 8480)[:20],
                          "it is gone")
-        self.fetch("-", stdin=f"{b}  a\n{c}  b\n{a}  c\n", status=7)
+        self.fetch("-", *AUTO, stdin=f"{b}  a\n{c}  b\n{a}  c\n", status=7)
         self.is_release(self.first)
 
     def keep_open(self, *names):
@@ -216,9 +226,9 @@ class InPlace(DiskTest):
         for sizes in dict.fromkeys("abc", MB), small:
             first, second = (self.publish({name: seeded.data(size) for name, size in sizes.items()})
                              for _ in "12")
-            self.fetch(first, "--delete")
+            self.fetch(first, "--delete", *AUTO)
             with self.keep_open(*sizes):
-                process = self.start("--list", second, "--output", "table")
+                process = self.start("--list", second, *AUTO, "--output", "table")
                 self.assertTrue(any("comes free" in line for line in process.stderr))
             self.assertEqual(process.wait(lab.PATIENCE), 0)
             self.is_release(second)
@@ -227,7 +237,7 @@ class InPlace(DiskTest):
         self.mount(self.target, "5M")
         self.fetch(self.first)
         self.keep_open(*"abc")
-        said = self.fetch(self.second, "--output", "table", status=7).stderr
+        said = self.fetch(self.second, *AUTO, "--output", "table", status=7).stderr
         self.assertIn(os.strerror(errno.ENOSPC), said)
         self.assertEqual(said.count("comes free"), 1)
 
@@ -249,9 +259,9 @@ class InPlace(DiskTest):
             with contextlib.ExitStack() as stack:
                 for name in "abc":
                     hold(self.target / name, stack)
-                self.assertIn("free no space", self.is_refused(self.second))
-                self.is_refused(renamed, "--delete")
-        self.is_done()
+                self.assertIn("free no space", self.is_refused(self.second, *AUTO))
+                self.is_refused(renamed, "--delete", *AUTO)
+        self.is_done(*AUTO)
 
     def test_reflinked_files_free_nothing(self):
         disk = self.folder / "disk"
@@ -262,7 +272,7 @@ class InPlace(DiskTest):
         self.fetch(self.first)
         run("cp", "-r", "--reflink=always", self.target, disk / "snapshot")
         run("fallocate", "-l", str(shutil.disk_usage(disk).free - 6 * MB), disk / "filler")
-        self.assertIn("free no space", self.is_refused(self.second))
+        self.assertIn("free no space", self.is_refused(self.second, *AUTO))
 
     def test_files_of_a_lower_layer_free_nothing(self):
         lower, disk, merged = (self.folder / name for name in ("lower", "disk", "merged"))
@@ -276,9 +286,9 @@ class InPlace(DiskTest):
         self.target = merged / "own"
         self.fetch(self.first)
         self.target = merged / "image"
-        self.assertIn("free no space", self.is_refused(self.second))
+        self.assertIn("free no space", self.is_refused(self.second, *AUTO))
         self.target = merged / "own"
-        self.is_done()
+        self.is_done(*AUTO)
 
 
 class Kinds(DiskTest):

@@ -13,7 +13,7 @@ import seeded
 from file_lists import sha
 from updating import MB, NOBODY, UpdateTest, build, everything, mode, named, needs_root
 
-ALWAYS = ("--in-place", "always")
+ALWAYS, AUTO = ("--in-place", "always"), ("--in-place", "auto")
 FAILED, PARTIAL = 1, 7  # exit statuses
 
 
@@ -47,10 +47,10 @@ class Leftovers(FilesTest):
         self.mount(self.target, "1500k")
         self.fetch(self.publish({"old": seeded.data(MB)}))
         second = self.publish({"new": seeded.data(MB)})
-        for options in ((), ("--delete", "--in-place", "never")):
+        for options in (AUTO, ("--delete",)):
             self.assertIn("it needs", self.fetch(second, *options, status=FAILED).stderr)
             self.has("old")
-        self.fetch(second, "--delete")
+        self.fetch(second, "--delete", *AUTO)
         self.has("new")
 
     def test_an_update_in_place_deletes_them_only_with_delete(self):
@@ -75,7 +75,7 @@ class Leftovers(FilesTest):
         first, second = ({name: seeded.data(MB // 5) for name in "ab"} for _ in range(2))
         self.fetch(self.publish({**first, "old": b"1"}))
         path = self.without(self.publish(second))
-        self.assertIn("one by one", self.fails_to_place(path, "--delete"))
+        self.assertIn("one by one", self.fails_to_place(path, "--delete", *AUTO))
         self.has("a", "b", "old")
         self.fails_to_place(self.without(self.publish({"a": b"2"})), "--delete", *ALWAYS)
         self.has("a")
@@ -91,7 +91,7 @@ class Leftovers(FilesTest):
         self.mount(self.target / "small", "64k")
         self.fetch(self.publish({"old": seeded.data(MB)}))
         second = self.publish({"new": seeded.data(MB), "small/new": seeded.data(MB)})
-        self.assertIn("it needs", self.fetch(second, "--delete", status=FAILED).stderr)
+        self.assertIn("it needs", self.fetch(second, "--delete", *AUTO, status=FAILED).stderr)
         self.has("old", "small")
 
     def test_what_the_user_has_changed_stays(self):
@@ -145,7 +145,7 @@ class Leftovers(FilesTest):
         self.mount(self.target, "1500k")
         self.fetch(self.publish({"large": seeded.data(MB), "moved": b"1", "small": b"2"}))
         path = self.without(self.publish({"new": seeded.data(MB), "here": b"1"}))
-        with self.stopped_at(faulty.RENAME, 1, "--list", path, "--delete") as process:
+        with self.stopped_at(faulty.RENAME, 1, "--list", path, "--delete", *AUTO) as process:
             build(self.target, {"small": b"x"})
         self.assertEqual(process.said.count("small is not in the list, but was changed"), 1)
         self.has("new", "here", "small")
