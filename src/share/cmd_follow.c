@@ -44,7 +44,7 @@ static const struct opt options[] = {
 		offsetof(struct follow_args, deletes), 0, 0, NULL},
 	{"min-free", 0, OPT_TEXT, "SIZE", "keep this much disk space free, or N%",
 		offsetof(struct follow_args, min_free), 0, 0, NULL},
-	{"run", 0, OPT_TEXT, "COMMAND", "run this hook after each switch",
+	{"run", 0, OPT_ANY_TEXT, "COMMAND", "run this hook after each switch",
 		offsetof(struct follow_args, command), 0, 0, NULL},
 	{"link", 0, OPT_TEXTS, "NAME=TARGET", "make NAME in each release a link to TARGET",
 		offsetof(struct follow_args, links), 0, 0, NULL},
@@ -113,6 +113,12 @@ static const char *base_of(const char *path, char out[static PATH_MAX])
 	return strcat(out, "/");
 }
 
+/* --run '' says that there is to be none. */
+static const char *hook_of(const struct follow_args *given)
+{
+	return given->command && *given->command ? given->command : NULL;
+}
+
 static void add_options(struct words *w, const struct flags *flags, const struct follow_args *given)
 {
 	const struct settings *set = &flags->settings;
@@ -134,7 +140,7 @@ static void add_options(struct words *w, const struct flags *flags, const struct
 	add_text(w, "min-free", "", given->min_free);
 	for (size_t i = 0; i < given->links.count; i++)
 		add_text(w, "link", "", given->links.items[i]);
-	add_text(w, "run", "", given->command);
+	add_text(w, "run", "", hook_of(given));
 }
 
 /* ---- The service ---- */
@@ -175,23 +181,12 @@ static void warn_of_dropped_options(
 {
 	for (size_t i = 1; i < json_array_size(old); i++) {
 		const char *word = json_string_value(json_array_get(old, i));
-		bool is_command = strstr(word, "--run=") == word; /* it has a warning of its own */
+		bool is_command = strstr(word, "--run=") == word; /* only --run '' drops it */
 		if (*word == '-' && !is_command && !has_option(now, word, option_len(word)))
 			console_warn(c,
 				"the service no longer has %s: to keep it, repeat that option",
 				word);
 	}
-}
-
-/* old: from follow_unit_words(). */
-static bool has_command(const json_t *old, const char *command)
-{
-	for (size_t i = 1; i < json_array_size(old); i++) {
-		const char *word = json_string_value(json_array_get(old, i));
-		if (strstr(word, "--run=") == word && strcmp(word + strlen("--run="), command) == 0)
-			return true;
-	}
-	return false;
 }
 
 /* The service does not inherit the variables that have chosen this command's servers. */
@@ -213,10 +208,20 @@ static int add_service(
 	struct console *c = &s->console;
 	struct words w = {};
 	char folder[PATH_MAX], former[PATH_MAX] = "";
-	bool had_command = follow_unit_has_command(&conf->channel), is_changed = false;
 	json_t *old = follow_unit_words(&conf->channel);
-	bool is_command_new = conf->command && !has_command(old, conf->command);
+	const char *old_command = follow_unit_command(old);
+	bool had_command = old_command != NULL, is_changed = false;
+	bool is_command_new = conf->command &&
+	                      (!had_command || strcmp(old_command, conf->command) != 0);
 
+	if (had_command && !given->command) {
+		json_decref(old);
+		return fault_set(&c->fault, EXIT_USAGE, "usage",
+			"to keep it, repeat --run; to remove it, pass --run ''",
+			"nothing is changed, because the service would lose its hook, which "
+			"'systemctl cat dht-follow@%s' shows",
+			conf->channel.name);
+	}
 	follow_unit_exists(&conf->channel, former);
 	add_options(&w, &s->flags, given);
 	const struct follow_unit unit = {conf->channel, conf->folder, (const char *const *)w.items,
@@ -235,8 +240,6 @@ static int add_service(
 	if (store_is_followed(conf->folder, conf->channel.text, &has_release) && !has_release)
 		tell_if_unpublished(s, &conf->channel);
 	follow_unit_exists(&conf->channel, folder);
-	if (had_command && !conf->command)
-		console_warn(c, "the service no longer runs a hook: to keep it, repeat --run");
 	if (*former && strcmp(former, folder) != 0)
 		console_warn(c, "the service has moved: %s/current is no longer updated", former);
 	else if (*former && is_command_new && has_release)
@@ -353,8 +356,11 @@ static int check_args(const struct invocation *v, struct follower_conf *conf, st
 	if (given->makes_folder && (given->once || given->service || given->removes))
 		return fault_set(f, EXIT_USAGE, "usage", NULL,
 			"--make-folder cannot be combined with --once, --service or --remove");
+	if (given->command && !hook_of(given) && !given->service)
+		return fault_set(
+			f, EXIT_USAGE, "usage", NULL, "--run may be empty only with --service");
 	*conf = (struct follower_conf){.folder = v->argc > 1 ? v->argv[1] : NULL,
-		.command = given->command,
+		.command = hook_of(given),
 		.linked = {given->links.items, given->links.count},
 		.keep = given->keep ? given->keep : DEFAULT_KEEP,
 		.is_once = given->once,

@@ -464,7 +464,12 @@ class Fleet(Site):
         self.play(f"{PLAY} --limit member1")
         self.release(["member1"])
 
-    def test_12_the_last_follower_is_deleted_from_the_list(self):
+    def test_12_a_hook_and_then_the_last_follower_is_deleted_from_the_list(self):
+        plain = [{"channel": self.values["channel"], "folder": APP}]
+        self.play_on_member(plain)
+        self.assertNotIn("--run", self.member.system.show(FOLLOWER, "ExecStart")["ExecStart"])
+        values = shlex.quote(json.dumps({"dht_followers": plain}))
+        self.changes_nothing(f"{PLAY} --limit member1 -e {values}")
         self.play_on_member(None)
         self.assertIsNone(self.member.system.pid_of(FOLLOWER))
 

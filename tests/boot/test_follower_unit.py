@@ -66,10 +66,13 @@ class Unit(unittest.TestCase):
             self.assertEqual("check its name" in said, channel != self.channel, said)
             self.host.type("dht", "follow", channel, "--remove")
 
-    def test_a_second_set_up_warns_of_a_lost_command_and_of_a_folder_that_is_left(self):
+    def test_a_second_set_up_keeps_the_command_and_warns_of_a_folder_that_is_left(self):
         self.assertNotIn("no longer", self.follow("--run", "true"))
         self.assertNotIn("no longer", self.follow("--run", "exit 0", folder=f"{FOLDER}/"))
-        self.assertIn("no longer runs a hook", self.follow())
+        process = self.host.system.pid_of(UNIT)
+        run = self.host.type("dht", "follow", self.channel, FOLDER, "--service", check=False)
+        self.assertEqual((run.returncode, self.host.system.pid_of(UNIT)), (2, process))
+        self.assertNotIn("no longer", self.follow("--run", ""))
         self.assertNotIn("no longer", self.follow())
         self.assertIn(f"{FOLDER}/current is no longer updated", self.follow(folder=f"{FOLDER}/b"))
 
@@ -84,7 +87,7 @@ class Unit(unittest.TestCase):
             self.assertIs(is_changed(*options), False, options)
             self.assertEqual(self.host.system.pid_of(UNIT), process)
 
-        for options in ((), ("--keep", "3"), ("--run", "true"), ("--run", ":"), ()):
+        for options in ((), ("--keep", "3"), ("--run", "true"), ("--run", ":"), ("--run", "")):
             changes_once("--service", *options)
         for verb in ("stop", "disable"):
             self.host.type("systemctl", verb, UNIT)
@@ -98,7 +101,7 @@ class Unit(unittest.TestCase):
         self.assertIn(f"{note}, or now if", self.follow("--run", ran))
         self.says()
         self.assertNotIn(note, self.follow("--run", ran, "--keep", "3"))
-        self.assertNotIn(note, self.follow())
+        self.assertNotIn(note, self.follow("--run", ""))
         self.assertIn(f"{note}\n", self.follow("--run", f"{ran}; true"))
         self.says()
         self.assertEqual(self.read("ran"), "1\n")
@@ -169,9 +172,9 @@ class Unit(unittest.TestCase):
         lab.wait_for(lambda: not self.runs("sleep 1001"), "the command has ended")
 
     def test_the_sandbox_comes_and_goes_with_the_option(self):
-        for options in ((), ("--run", "true"), ()):
+        for options in ((), ("--run", "true"), ("--run", "")):
             self.follow(*options)
-            self.assertEqual(self.works_inside("systemctl is-active dht"), bool(options))
+            self.assertEqual(self.works_inside("systemctl is-active dht"), "true" in options)
 
     def test_the_sandbox_hides_new_sockets_and_mounts_over_none(self):
         self.follow()

@@ -144,11 +144,17 @@ def check_adoption(host, found):
         yield f"the server has the port {found['status']['port']}: set dht_port to that"
 
 
+def drops_hook(entry, found):
+    """Whether the service has a hook that this entry of dht_followers lacks."""
+    has_hook = any(str(word).partition("=")[0] == "--run" for word in entry.get("options", []))
+    return not has_hook and any(old["channel"].lower() == entry["channel"].lower()
+                                and old["has_hook"] for old in found["followers"])
+
+
 def check_follower(entry, found):
     """Compares an entry of dht_followers with the services that it would replace."""
     channel, error = entry["channel"], found["channel_errors"].get(entry["channel"])
     managed = [one["channel"].lower() for one in noted(found).get("followers", [])]
-    has_hook = any(str(word).partition("=")[0] == "--run" for word in entry.get("options", []))
     if error and error["code"] == "badChannel":
         yield error["message"]
         return
@@ -157,7 +163,7 @@ def check_follower(entry, found):
         collides = (old["channel"].partition("@")[0] == channel.partition("@")[0]
                     or old["folder"] == found["folders"][entry["folder"]]["real"])
         if old["channel"].lower() == channel.lower():
-            if old["has_hook"] and not has_hook and not is_managed:
+            if drops_hook(entry, found) and not is_managed:
                 yield f"the follower of {channel} would lose its hook: add --run to its options"
         elif collides and not is_managed:
             yield (f"{channel} has the name or folder of {old['channel']}, which was set up by "
@@ -230,4 +236,5 @@ def mistakes(name, hostvars, in_run):
 class FilterModule:
     def filters(self):
         return {"dht_machine_mistakes": mistakes, "dht_lost_peers": lost_peers,
-                "dht_own_addresses": own_addresses, "dht_with_port": with_port, "dht_noted": noted}
+                "dht_own_addresses": own_addresses, "dht_with_port": with_port, "dht_noted": noted,
+                "dht_drops_hook": drops_hook}

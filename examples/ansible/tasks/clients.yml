@@ -84,6 +84,7 @@
         cmd: >-
           dht -o json follow {{ item.channel | quote }} {{ item.folder | quote }} --service
           {{ item.options | default([]) | map('quote') | join(' ') }}
+          {{ '--run=' if item | dht_drops_hook(dht_found) else '' }}
       loop: "{{ followers }}"
       loop_control:
         label: "{{ item.channel }}"

@@ -9,6 +9,7 @@
 
 /* The common prefix of the paths of the drop-in folders. */
 #define FOLLOW_UNIT_FOLDERS "/etc/systemd/system/dht-follow@"
+#define FOLLOW_UNIT_RUN     "--run="
 
 struct follow_unit {
 	struct channel channel;
@@ -28,12 +29,12 @@ int follow_unit_add(const struct follow_unit *u, bool *is_changed, struct fault 
  * its folder, writes that to `folder`, which has PATH_MAX bytes or is NULL. */
 bool follow_unit_exists(const struct channel *c, char *folder);
 
-/* Whether the unit is set up with --run. */
-bool follow_unit_has_command(const struct channel *c);
-
 /* Returns a new array with the words of the unit's command line after the channel: the folder, and
  * the options. "--run COMMAND" becomes "--run=COMMAND". It is empty if there is no such unit. */
 json_t *follow_unit_words(const struct channel *c);
+
+/* Returns the hook among these words, or NULL. */
+const char *follow_unit_command(const json_t *words);
 
 /* Looks up the channel that dht-follow@NAME.service follows. `name` must be a valid NAME. Returns
  * false if no such unit is set up. */

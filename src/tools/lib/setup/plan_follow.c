@@ -13,8 +13,6 @@
 #include "setup/follow_unit.h"
 #include "setup/machine.h"
 
-#define RUN "--run="
-
 int plan_follow(struct setup *s)
 {
 	struct channel channel;
@@ -64,22 +62,11 @@ static void roll_back_follower(const struct follow_unit *u, size_t made_folders)
 
 /* ---- A channel that is followed already ---- */
 
-/* words: from follow_unit_words(). Returns NULL if the follower has no command. */
-static const char *find_command(const json_t *words)
-{
-	for (size_t i = json_array_size(words); i-- > 1;) {
-		const char *word = json_string_value(json_array_get(words, i));
-		if (strncmp(word, RUN, strlen(RUN)) == 0)
-			return word + strlen(RUN);
-	}
-	return NULL;
-}
-
 /* --service replaces all options, so the suggested command repeats those that the follower has. */
 static void warn_with_cure(struct setup *s, const struct channel *c, const char *what,
 	const char *folder, const json_t *words)
 {
-	const char *command = s->args->command ? s->args->command : find_command(words);
+	const char *command = s->args->command ? s->args->command : follow_unit_command(words);
 	char *cure = NULL;
 	size_t len;
 	FILE *out = open_memstream(&cure, &len);
@@ -91,7 +78,7 @@ static void warn_with_cure(struct setup *s, const struct channel *c, const char 
 	fputs(" --service", out);
 	for (size_t i = 1; i < json_array_size(words); i++) {
 		const char *word = json_string_value(json_array_get(words, i));
-		if (strncmp(word, RUN, strlen(RUN)) == 0)
+		if (strncmp(word, FOLLOW_UNIT_RUN, strlen(FOLLOW_UNIT_RUN)) == 0)
 			continue;
 		putc(' ', out);
 		text_quote(word, out);
@@ -121,7 +108,7 @@ static void warn_of_ignored_options(struct setup *s, const struct follow_unit *w
 {
 	json_t *words = follow_unit_words(&wanted->channel);
 	const char *folder = json_string_value(json_array_get(words, 0));
-	const char *old = find_command(words), *given = s->args->command;
+	const char *old = follow_unit_command(words), *given = s->args->command;
 
 	if (given && (!old || strcmp(old, given) != 0))
 		warn_with_cure(s, &wanted->channel,
