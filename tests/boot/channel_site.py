@@ -59,7 +59,9 @@ class Site(unittest.TestCase):
         """Types the manual's command that ends so, and returns what it prints."""
         command = self.command(end)
         with terminal.Terminal(host.system, command.root, **self.variables) as shell:
-            got, printed = shell.type(command.text + more, seconds=2 * lab.PATIENCE)
+            got, printed = shell.type(command.text + more,
+                                      terminal.pasting(self.variables["token"]),
+                                      seconds=2 * lab.PATIENCE)
         self.assertEqual(got, status, f"{host.address}: {command.text}\n{printed}")
         return printed
 

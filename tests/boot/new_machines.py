@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Freshly installed machines, for tests of dhtctl init and dhtctl join."""
 import hashlib
+import re
 import unittest
 
 import artifacts
@@ -13,6 +14,14 @@ MODEL = lab.random_bytes(5_120_000)
 SUM = hashlib.sha256(MODEL).hexdigest()
 KEY, CLIENT = "/etc/dht/cluster.key", "/etc/dht/client.ini.d/20-cluster.ini"
 UNITS = ("dht", "dht-share")
+
+
+def join_command(printed):
+    """Makes one line for a script of the command and the token that dhtctl init has printed. The
+    last release printed such a line itself."""
+    command, = re.findall(r"(?m)^(?:echo \S+ \| )?(dhtctl join.*)", printed)
+    token, = re.findall(r"dht1\.\S+", printed)
+    return f"echo {token} | {command}"
 
 
 class Machines(unittest.TestCase):

@@ -75,9 +75,11 @@ class Steps(unittest.TestCase):
             text = text.replace(placeholder, value)
         return text
 
-    def type(self, host, text, root=True, status=0):
+    def type(self, host, text, root=True, status=0, token=None):
         with terminal.Terminal(host.system, root) as shell:
-            got, printed = shell.type(self.filled_in(text), seconds=4 * lab.PATIENCE)
+            got, printed = shell.type(self.filled_in(text),
+                                      terminal.pasting(token or self.values.get("TOKEN")),
+                                      seconds=4 * lab.PATIENCE)
         self.assertEqual(got, status, f"{host.address}: {text}\n{printed}")
         self.assertNotRegex(printed, "(?i)warning|passes nothing on", text)
         return printed
@@ -147,7 +149,7 @@ class Steps(unittest.TestCase):
         self.type(self.first, "systemctl start dht")
 
     def test_04_a_cluster(self):
-        self.type_and_remember(self.take("dhtctl init"), "TOKEN", r"echo (\S+)")
+        self.type_and_remember(self.take("dhtctl init"), "TOKEN", r"dht1\.\S+")
 
     def test_05_a_first_release(self):
         # The bad release removes this file, so the reader has to be asked for it.
@@ -219,7 +221,7 @@ class Steps(unittest.TestCase):
             self.member.system.put(path, f"{target.split(':')[1]}/{path.name}")
         self.type(self.member, re.sub(r"\S+/dht_\S+", "", self.take("/tmp/dht_").text))
         token = self.first.type("dhtctl", "token", "--client").stdout.strip()
-        self.type(self.member, f"echo {token} | dht join --share /srv/models --follow llama@KEY")
+        self.type(self.member, "dht join --share /srv/models --follow llama@KEY", token=token)
 
     def test_10_a_repaired_release_and_a_rollback(self):
         self.first.system.put(b"[]\n", f"{FOLDER}/config.json", mode=0o600)

@@ -15,6 +15,11 @@ PATH = "/usr/local/bin:/usr/bin:/bin"  # Debian's for anybody but root
 PROMPT = r"\[status (\d+)\] "
 
 
+def pasting(token):
+    """For Terminal.type(): pastes the token, if the command asks for one."""
+    return (("Token: ", f"{token}\n"),) if token else ()
+
+
 def make_user(machine):
     machine.run("useradd", "--create-home", USER)
 

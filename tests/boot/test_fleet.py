@@ -55,7 +55,7 @@ class Fleet(unittest.TestCase):
         return hosts
 
     def type(self, host, part, token=""):
-        return host.type("sh", "-c", documented(part).replace("TOKEN", token), seconds=lab.PATIENCE)
+        return host.type("sh", "-c", documented(part), stdin=token, seconds=lab.PATIENCE)
 
     def token_of(self, *more):
         return self.servers[0].type("dhtctl", "token", *more).stdout.strip()
@@ -107,7 +107,9 @@ class Fleet(unittest.TestCase):
         """One is set up while it boots, and one in its image."""
         days.at_once(self.vanish, self.members)
         Fleet.members = booting, baked, *others = self.machines(range(31, 36), member_debs())
-        command = documented("dht join").replace("TOKEN", self.token)
+        command = f"{documented('dht join')} </root/token"
+        for host in booting, baked:
+            host.system.put(self.token, "/root/token", mode=0o600)
         booting.system.put(FIRST_BOOT.format(command), "/etc/systemd/system/first.service")
         booting.type("systemctl", "enable", "first")
         baked.type("systemctl", "disable", "dht-share")

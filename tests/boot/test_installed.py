@@ -38,7 +38,7 @@ class Installed(unittest.TestCase):
         cls.host.system.put("weights", f"{MODELS}/next/weights")
         cls.type("dht", "put", "--file", "/etc/os-release", "--ip", "192.0.2.7", "--ttl", "2h")
         said = cls.type("dhtctl", "init", days.NETWORK, "--share", MODELS)
-        other.type("dhtctl", "join", stdin=re.search(r"echo (\S+)", said)[1], seconds=lab.PATIENCE)
+        other.type("dhtctl", "join", stdin=re.search(r"dht1\.\S+", said)[0], seconds=lab.PATIENCE)
         channel = cls.type("dht", "publish", "llama", f"{MODELS}/next").strip()
         cls.type("dht", "follow", channel, f"{MODELS}/llama", "--service")
         cls.type("dht", "publish", "llama", f"{MODELS}/next", "--wait", "5m")

@@ -176,9 +176,7 @@ class Manual(unittest.TestCase):
         return self.hosts[FIRST].type("dhtctl", "token").stdout.strip()
 
     def typed(self, text, address):
-        """A command with the token, and the ids that the keys have."""
-        if "dhtctl join" in text:
-            text = text.replace("TOKEN", self.token())
+        """A command with the ids that the keys have."""
         if "dhtctl keys use" in text:
             text = re.sub(r"(?<=keys use )\w+", self.new_id(), text)
         if "dhtctl keys remove" in text:
@@ -186,12 +184,13 @@ class Manual(unittest.TestCase):
             text = re.sub(r"(?<=keys remove )\w+", old, text)
         return text
 
-    def enter(self, shell, text):
+    def enter(self, shell, text, token):
         """Types a command, and returns its status and what it prints. A change of the keys is
         refused until the servers know that the others have done the step before."""
         end = time.monotonic() + ("dhtctl keys" in text) * lab.PATIENCE
+        keys = KEYS.get(entry(KEYS, text)) or terminal.pasting(token)
         while True:
-            status, printed = shell.type(text, KEYS.get(entry(KEYS, text), ()))
+            status, printed = shell.type(text, keys)
             if status == 0 or time.monotonic() >= end:
                 return status, printed
             time.sleep(0.2)
@@ -214,8 +213,9 @@ class Manual(unittest.TestCase):
                             self.hosts[key[0]].system, command.root, **VARIABLES))
                 # First all texts: one machine's command may delete the file that typed() reads.
                 texts = {address: self.typed(text, address) for address in addresses}
+                token = self.token() if "dhtctl join" in text else None
                 for status, printed in days.at_once(lambda address: self.enter(
-                        shells[address, command.root], texts[address]), addresses):
+                        shells[address, command.root], texts[address], token), addresses):
                     self.assertEqual(status, 0, f"{text}\n{printed}")
                     if shows:
                         self.assertEqual(manual.masked(printed),

@@ -54,10 +54,10 @@ class Host(days.Host):
     def type(self, *words, **more):
         return super().type(*words, env={"PATH": PATH}, **more)
 
-    def enter(self, text, status=0):
+    def enter(self, text, status=0, token=None):
         """Types a line in root's home, and returns what it prints."""
         with terminal.Terminal(self.system, PATH=PATH) as shell:
-            ended, printed = shell.type(text, seconds=2 * lab.PATIENCE)
+            ended, printed = shell.type(text, terminal.pasting(token), seconds=2 * lab.PATIENCE)
         assert ended == status, f"{self.address}: {text}: status {ended}\n{printed}"
         return printed
 
@@ -125,8 +125,8 @@ class Fleet(unittest.TestCase):
             host.enter("ln -sf bash /usr/bin/sh")  # as on RHEL
         cls.fresh = {host: host.files() for host in cls.hosts}
 
-    def quietly(self, host, text):
-        printed = host.enter(text)
+    def quietly(self, host, text, token=None):
+        printed = host.enter(text, token=token)
         self.assertNotRegex(printed, "(?i)warning|error|kept your", text)
         return printed
 
@@ -159,16 +159,16 @@ class Fleet(unittest.TestCase):
         self.first.system.put("first", f"{FOLDER}/config.json")
         typed = []
 
-        def enter(host, text):
+        def enter(host, text, token=None):
             typed.append(text)
-            return self.quietly(host, text)
+            return self.quietly(host, text, token)
 
         days.at_once(lambda host: enter(host, INSTALL), self.servers)
         self.assertEqual([host.main_pids() for host in self.servers], [{}] * 3)
-        token, = re.findall(r"echo (\S+)", enter(self.first, init))
+        token, = re.findall(r"dht1\.\S+", enter(self.first, init))
         type(self).channel, = set(re.findall(r"llama@\w+", enter(self.first, publish)))
         for host in self.servers[1:]:
-            enter(host, join.replace("TOKEN", token).replace("llama@KEY", self.channel))
+            enter(host, join.replace("llama@KEY", self.channel), token)
         for host in self.servers[1:]:
             self.has(host, "first")
             self.assertEqual(host.type("sha256sum", f"{CURRENT}/weights").stdout.split()[0],
@@ -183,7 +183,7 @@ class Fleet(unittest.TestCase):
     def test_3_a_member_with_the_rpm(self):
         self.assertIn("is installed", self.quietly(self.member, self.member.installing))
         token = self.first.type("dhtctl", "token", "--client").stdout.strip()
-        self.quietly(self.member, f"echo {token} | dht join --share /srv/models")
+        self.quietly(self.member, "dht join --share /srv/models", token)
         self.quietly(self.member, f"dht follow {self.channel} /srv/models/llama --service "
                                   f"--run 'cp {CURRENT}/config.json /root/seen'")
         self.release("second")

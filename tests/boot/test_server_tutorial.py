@@ -37,12 +37,12 @@ class Tutorial(unittest.TestCase):
         self.assertIn(part, self.left[0].text)
         return self.left.pop(0)
 
-    def type(self, part, *hosts, token="TOKEN"):
+    def type(self, part, *hosts, token=None):
         """Types the next command at each machine in turn. Returns the last output."""
         command = self.take(part)
         for host in hosts:
             with terminal.Terminal(host.system) as shell:
-                status, printed = shell.type(command.text.replace("TOKEN", token),
+                status, printed = shell.type(command.text, terminal.pasting(token),
                                              seconds=2 * lab.PATIENCE)
             self.assertEqual(status, 0, f"{command.text}\n{printed}")
             self.assertTrue(matches(map(masked, command.shown), masked(printed)),
@@ -56,7 +56,7 @@ class Tutorial(unittest.TestCase):
         self.assertRegex(self.type("dht get", self.first), r":8000 +(10m|\dm)")
 
     def test_2_three_servers(self):
-        token = re.search(r"echo (\S+)", self.type("dhtctl init", self.first))[1]
+        token = re.search(r"dht1\.\S+", self.type("dhtctl init", self.first))[0]
         self.type("dhtctl join", self.second, self.third, token=token)
         self.first.type("dhtctl", "wait", "--healthy", "--members", "3")
         self.type("dhtctl peers", self.first)

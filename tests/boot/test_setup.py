@@ -12,7 +12,7 @@ import days
 import lab
 import manual
 import terminal
-from new_machines import CLIENT, KEY, MODEL, NETWORK, SUM, UNITS, Machines
+from new_machines import CLIENT, KEY, MODEL, NETWORK, SUM, UNITS, Machines, join_command
 
 CLIENT_INI, SHARE_KEY = "/etc/dht/client.ini", "/etc/dht/share.key"
 SERVER, SHARE = (f"/etc/dht/{name}.conf.d/20-cluster.conf" for name in ("dht", "share"))
@@ -94,7 +94,7 @@ class Ipv6(Machines):
         self.first.system.put(MODEL, "/srv/models/model.bin")
         printed = self.first.type("dhtctl", "init", "2001:db8::/64", "--share",
                                   "/srv/models").stdout
-        days.at_once(lambda host: host.type("sh", "-c", printed.splitlines()[-1]), self.hosts[1:])
+        days.at_once(lambda host: host.type("sh", "-c", join_command(printed)), self.hosts[1:])
         self.is_cluster(*self.hosts)
         for host in self.hosts[1:]:
             self.fetches(host)
@@ -177,7 +177,7 @@ class Setup(Machines):
         self.assertEqual(status, 0, printed)
         self.assertIn(f"{NETWORK} in at 8470-8472/udp and 8480/tcp", printed)
         self.assertIn("secret", printed)
-        Setup.join = printed.splitlines()[-1]
+        Setup.join = join_command(printed)
         Setup.token = self.join.split()[1]
         self.assertNotIn("/etc/", self.first.type("dpkg", "--verify", "dht", "dht-client",
                                                   "dht-share", check=False).stdout)
@@ -302,7 +302,7 @@ class Setup(Machines):
         self.assertEqual(self.second.system.show("dht", "InvocationID"), before)
         self.assertIn('"/srv/models"', self.second.type("cat", SHARE).stdout)
         self.assertIn("set up already", self.second.type("sh", "-c",
-                                                         printed.splitlines()[-1]).stdout)
+                                                         join_command(printed)).stdout)
         self.first.until("dht", "fetch", hashlib.sha256(data).hexdigest(), "-o", "/var/tmp/other",
                          seconds=lab.PATIENCE)
 

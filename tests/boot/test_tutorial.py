@@ -33,13 +33,13 @@ class Tutorial(unittest.TestCase):
         cls.members = [cls.ci, *cls.webs]
         cls.left = manual.commands("doc/tutorial.md")
 
-    def type(self, part, *shells, status=0):
+    def type(self, part, *shells, status=0, token=None):
         """Types the page's next command, which must have this part, in each shell. The page shows
         the output of the first one, which is returned."""
         command = self.left.pop(0)
         self.assertIn(part, command.text)
-        results = days.at_once(lambda shell: shell.type(command.text, seconds=2 * lab.PATIENCE),
-                               shells)
+        results = days.at_once(lambda shell: shell.type(command.text, terminal.pasting(token),
+                                                        seconds=2 * lab.PATIENCE), shells)
         for got, printed in results:
             self.assertEqual(got, status, f"{command.text}\n{printed}")
         printed = results[0][1]
@@ -54,8 +54,8 @@ class Tutorial(unittest.TestCase):
         self.type("apt-get install", *self.members)
         self.type("/tmp/dht_", self.server)
         self.type("dhtctl init", self.server)
-        self.set_variable("token", self.type("dhtctl token", self.server).split()[-1])
-        self.type("dht join", *self.members)
+        token = self.type("dhtctl token", self.server).split()[-1]
+        self.type("dht join", *self.members, token=token)
 
     def test_2_the_first_release(self):
         self.type("mkdir", self.ci)

@@ -175,9 +175,11 @@ class Join(Machines):
 
     def test_a_server_joins_through_any_server_of_its_token(self):
         first, second = self.machine(11), self.machine(12)
-        printed = first.type("dhtctl", "init", NETWORK, *WAIT).stdout.splitlines()[-1]
-        self.assertRegex(printed, r"^echo dht1\.\S+ \| dhtctl join$")
-        second.type("sh", "-c", f"{printed} {' '.join(WAIT)}")
+        printed = first.type("dhtctl", "init", NETWORK, *WAIT).stdout
+        *_, command, _, oldest = printed.splitlines()
+        self.assertEqual((command, printed.count("dht1.")), ("dhtctl join", 1))
+        self.assertRegex(oldest, r"^dht1\.\S+$")
+        second.type(*command.split(), *WAIT, stdin=oldest)
         first.type("dht", "put", "0a", "--ip", "192.0.2.7")
         token = first.type("dhtctl", "token").stdout
         first.type("dhtctl", "drain")
@@ -186,7 +188,7 @@ class Join(Machines):
         first.end()
 
         heir = self.machine(11)
-        self.refuses(heir, 1, "no server but 192.0.2.11", "sh", "-c", printed)
+        self.refuses(heir, 1, "no server but 192.0.2.11", *command.split(), stdin=oldest)
         self.assertIn("cluster of 2", heir.type("dhtctl", "join", *WAIT, stdin=token).stdout)
         heir.type("dht", "-S", "127.0.0.1", "get", "0a")
 

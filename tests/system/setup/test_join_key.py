@@ -23,7 +23,7 @@ class JoinKey(joining.Machines):
         said = first.type(*init).stdout
         self.assertIn("Both tokens hold the share key", said)
         self.assertNotIn(keys(first)[0], first.path("cluster.key").read_text())
-        second.type("dhtctl", "join", *WAIT, stdin=said.split()[-6])
+        second.type("dhtctl", "join", *WAIT, stdin=said.split()[-1])
         made = second.type("dhtctl", "token", "--client")
         self.assertIn("holds the share key: keep it secret", made.stderr)
         self.assertEqual(member.join(made.stdout).stderr, "")

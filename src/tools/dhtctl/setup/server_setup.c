@@ -16,7 +16,7 @@ const struct opt server_setup_options[] = {
 
 /* ---- The result ---- */
 
-/* The shell's own echo keeps the token out of ps(1), and out of the log of sudo. */
+/* A token in the command would get into the shell's history, ps(1) and the log of sudo. */
 static void print_join_command(const struct setup *s, const char *token)
 {
 	const struct console *c = s->console;
@@ -30,13 +30,15 @@ static void print_join_command(const struct setup *s, const char *token)
 	else if (!s->args->no_encrypt)
 		console_line(c, "Without a share key, the whole network can read shared files: "
 				"--encrypt adds one.");
-	console_line(c, "Run this on each other server. The token holds the key: keep it secret.");
-	fprintf(c->out, "echo %s | %sdhtctl join", token, getenv("SUDO_USER") ? "sudo " : "");
+	console_line(c, "Run this on each other server:");
+	fprintf(c->out, "%sdhtctl join", getenv("SUDO_USER") ? "sudo " : "");
 	for (size_t i = 0; i < json_array_size(s->folders); i++) {
 		fputs(" --share ", c->out);
 		text_quote(json_string_value(json_array_get(s->folders, i)), c->out);
 	}
 	putc('\n', c->out);
+	console_line(c, "It asks for this token, which holds the key. Keep it secret:");
+	console_line(c, "%s", token);
 }
 
 /* Prints the summary. token is NULL after dhtctl join. */
