@@ -15,9 +15,9 @@
 #define BUSY_MS        30000 /* the same, if it has said that it may be busy */
 /* a longer gap between steps means that this machine stalled */
 #define PAUSE_MS   500
-#define PASSES_MAX 3      /* a machine that was overtaken this often is probably at fault itself */
-#define OUTAGE_MS  120000 /* an entrance waits so long for its link */
-#define RETRY_MS   300    /* for a new connection to the source, if the head answers at once */
+#define PASSES_MAX 3     /* a machine that was overtaken this often is probably at fault itself */
+#define OUTAGE_MS  20000 /* an entrance waits so long for its link */
+#define RETRY_MS   300   /* for a new connection to the source, if the head answers at once */
 /* Round trips until a new connection has its first response, and until the first member has its
  * first bytes. */
 #define ANSWER_TRIPS 3

@@ -37,12 +37,12 @@ static void an_entrance_displaces_nobody_while_its_link_is_down(void **)
 {
 	struct line_watch w = entrance();
 
-	for (int i = 0; i < 40; i++) {
+	for (int i = 0; i < 7; i++) {
 		assert_int_equal(turns_to(&w, i % 2 ? 2 : HEAD_PORT, true), LINE_DEAD_MS);
 		assert_int_equal(turns_to(&w, 1, false), LINE_DEAD_MS);
 		assert_string_equal(w.judgement.why, "the link is down");
 	}
-	turns_to(&w, 2, false); /* two minutes are over */
+	turns_to(&w, 2, false); /* 20 seconds are over */
 }
 
 /* Its source waits for three minutes, and then gives up. */
