@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define LEFT   1        /* the worth of the release that the last rollback has left */
 #define SPARED SIZE_MAX /* the worth of a release that may not go */
 
 /* Returns w->count if the list has not worked. */
@@ -67,10 +68,10 @@ static size_t worth_of(const struct keep_rules *rules, uint64_t list)
 	if (rules->spares_previous && is_previous(rules, list))
 		return SPARED;
 	if (at == rules->worked->count)
-		return 0;
+		return list == rules->worked->left ? LEFT : 0;
 	if (at == 0)
 		return SPARED;
-	return list == rules->before ? rules->worked->count : rules->worked->count - at;
+	return LEFT + rules->worked->count - (list == rules->before ? 0 : at);
 }
 
 enum rank { RANK_FREE, RANK_PARTLY_HELD, RANK_MOSTLY_HELD, RANK_SPARED };

@@ -10,9 +10,10 @@
  * cannot detect that.
  *
  * The other releases are deleted in this order. First come those that have never worked here or
- * were rolled back, lowest number first. Then come those that have worked, earliest first. The
- * ordinary release before the newest is deleted last. It needs this rule because a canary machine
- * may since have run staged releases that never reached the other machines. No clock is involved.
+ * were rolled back, lowest number first. Next is the one that the last rollback has left, because
+ * the operator may want it again. Then come those that have worked, earliest first. The ordinary
+ * release before the newest is deleted last. It needs this rule because a canary machine may since
+ * have run staged releases that never reached the other machines. No clock is involved.
  *
  * Bytes are called held if deleting them frees no space, because a program has the file open or a
  * snapshot shares it. When releases are deleted for space, partly held releases come after all

@@ -63,6 +63,14 @@ class Hold(BatchTest):
         lab.wait_for(lambda: len(node.releases()) == 2, "a release is deleted")
         self.assertEqual(node.releases(), [1, 3])
 
+    def test_a_rollback_during_a_hold_keeps_the_release_that_was_running(self):
+        node, = self.fleet(1)
+        self.origin.publish(*self.WAIT, files=self.second)
+        self.stop_after(0, {"a": b"3"})
+        self.origin.publish("--rollback", "--to", 1, *self.WAIT)
+        lab.wait_for(lambda: not {2, 3} <= set(node.releases()), "a release is deleted")
+        self.assertIn(2, node.releases())
+
     def test_a_time_out_before_any_turn_reverts_nothing(self):
         node, _ = self.fleet(2)
         lab.suspend(node.follower)

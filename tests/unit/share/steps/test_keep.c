@@ -61,6 +61,14 @@ static void what_has_failed_or_was_rolled_back_goes_first(void **)
 		sorted("abcde", "abcde", (struct keep_rules){.before = 'b'}).order, "acdb");
 }
 
+/* The machine ran b, and had downloaded c, when the fleet went back to a. */
+static void the_release_that_a_rollback_has_left_outlasts_one_that_never_ran(void **)
+{
+	assert_string_equal(sorted("abc", "aba", (struct keep_rules){.current = 'a'}).order, "cb");
+	assert_string_equal(
+		sorted("xabc", "xaba", (struct keep_rules){.current = 'a'}).order, "cbx");
+}
+
 static void the_reserve_alone_spares_the_previous_release(void **)
 {
 	struct keep_rules rules = {.current = 'd', .spares_previous = true};
@@ -262,6 +270,7 @@ UNIT_MAIN()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_kind_of_release_is_spared),
 		cmocka_unit_test(what_has_failed_or_was_rolled_back_goes_first),
+		cmocka_unit_test(the_release_that_a_rollback_has_left_outlasts_one_that_never_ran),
 		cmocka_unit_test(the_reserve_alone_spares_the_previous_release),
 		cmocka_unit_test(what_is_held_goes_last_and_what_is_spared_not_at_all),
 		cmocka_unit_test(the_earliest_successes_are_forgotten),
