@@ -107,9 +107,11 @@ static int refuse_second(struct publication *p, const struct history *h)
 		/* The history has been lost, but the record names those files. */
 		hex_encode(list, sizeof(no_list), stpcpy(other, "--list "));
 	}
-	fault_set(p->fault, EXIT_USAGE, "usage", NULL,
-		"nothing is changed, because release %u %s gone back to earlier files",
-		newest->sequence, can_undo && number == 0 ? "may already have" : "has already");
+	fault_set(p->fault, EXIT_USAGE, "usage", NULL, "nothing is changed, because release %u %s",
+		newest->sequence,
+		can_undo ? "may be a rollback itself: dht cannot tell that from files that were "
+			   "published again"
+			 : "has already gone back to earlier files");
 	fault_hint(p->fault, "use --continue %u to keep it, or %s; see dht releases",
 		newest->sequence, other);
 	return p->fault->status;

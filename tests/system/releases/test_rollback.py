@@ -76,6 +76,13 @@ class Rollback(BatchTest):
         self.roll_back("--batch", 2)
         self.refuses_again(self.origin, 2)
 
+    def test_files_that_were_published_again_are_not_said_to_have_gone_back(self):
+        self.roll_back()
+        self.origin.publish("--batch", 2, *self.WAIT, files=self.second)
+        said = self.refuses_again(self.origin, 3)
+        self.assertIn("release 4 may be a rollback itself", said)
+        self.assertNotIn("gone back", said)
+
     def test_nor_does_one_after_a_rollback_to_a_release_that_was_only_held(self):
         self.stop_after(1, {"a": b"3"})
         write(self.origin.shared / "fourth", {"a": b"4"})
@@ -88,6 +95,7 @@ class Rollback(BatchTest):
             self.stop_after(2, {"a": b"3"})
             self.roll_back(*options)
             said = self.refuses_again(self.origin, 1)
+            self.assertIn("has already gone back", said)
             self.have(self.nodes, self.second)
         self.obey(said, "further back", self.origin)
         self.have(self.nodes, self.first)
