@@ -23,13 +23,12 @@ class NewKey(channel_site.Site):
     def obeying(self):
         return set(re.findall(r"192\.0\.2\.\d+", self.type(self.first, "$old --once")))
 
-    def test_1_the_programs_have_the_old_key_in_their_units(self):
+    def test_1_the_programs_run_a_release_of_the_old_key(self):
         self.first.system.put(SAME, f"{SOURCE}/same")
         self.variables["old"] = old = self.publish("1")
         lines, = (block.text for block in manual.blocks("doc/channels.md")
                   if block.text.startswith("[Unit]"))
-        unit = lines.replace("follow web", f"follow {old}").replace("web", "llama") + LLAMA
-        self.assertIn(old, unit)
+        unit = lines.replace("web", "llama") + LLAMA
         for host in (self.one, self.two):
             host.system.put(unit, "/etc/systemd/system/llama.service")
             host.type("dht", "join", "--share", "/srv/models", "--follow", old, "--run",
@@ -49,7 +48,7 @@ class NewKey(channel_site.Site):
             self.assertEqual(self.obeying(), left)
             self.type(self.first, "--expect 2", status=7)
             before = observe(host)
-            for end in ("llama.service", "daemon-reload", "--remove", "reload llama'"):
+            for end in ("--remove", "reload llama'"):
                 self.type(host, end)
             self.row(host, state="complete", sequence=1)
             self.assertEqual(observe(host), before)
@@ -78,6 +77,11 @@ class NewKey(channel_site.Site):
                             old.replace("llama", "other"), stdin=token, check=False)
         self.assertIn("/srv/models/other", run.stderr)
         self.assertEqual((channel_site.units_of(self.new), self.obeying()), ([], set()))
+
+    def test_5_a_program_starts_without_its_follower(self):
+        self.one.type("dht", "follow", self.variables["new"], "--remove")
+        self.one.type("systemctl", "restart", "llama")
+        self.assertEqual(self.one.type("systemctl", "--failed", "--no-legend").stdout, "")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-2-Clause
 """Types the recipes of the manual: the CI job that waits only until one follower has the
-files, which needs jq; the runner without root; and the time limit."""
+files, which needs jq; the runner without root; a program's unit; and the time limit."""
 import os
 import shlex
 import shutil
@@ -137,6 +137,20 @@ class Recipes(ChannelsTest):
                            for command in manual.commands("doc/channels.md", "From CI"))
         job = self.origin.spawn("sh", "-ec", f"{script}\necho $held", env={"channel": self.channel})
         self.assertEqual(job.communicate(timeout=lab.PATIENCE)[0], "2\n")
+
+    def test_a_program_waits_for_its_first_release_but_not_for_a_follower(self):
+        unit, = (block.text for block in manual.blocks("doc/channels.md")
+                 if block.text.startswith("[Unit]"))
+        node, = self.followers(1)
+        line = unit.partition("ExecStartPre=")[2].splitlines()[0]
+        words = shlex.split(line.replace("/srv/models/web", str(node.folder))
+                            .replace(" web ", " model "))
+        early = node.spawn("sh", "-c", f"{shlex.join(words)} && cat {node.current}/a")
+        self.origin.publish(*self.WAIT, files={"a": b"1"})
+        self.assertEqual(early.communicate(timeout=lab.PATIENCE)[0], "1")
+        node.follower.end()
+        self.ends(node.start("follow", self.channel, node.folder, "--remove"))
+        self.ends(node.spawn(*words))
 
     def test_a_command_that_hangs_fails_and_its_machine_goes_back(self):
         command, = manual.commands("doc/channels.md", "A time limit for the hook")
