@@ -44,8 +44,9 @@ struct message {
 	struct message_peers peers;
 
 	/* From dht share. */
-	struct addr at;   /* the address that identifies its machine in verdicts; or port 0 */
-	uint64_t known_s; /* seconds since it first heard of the channel, plus 1; 0: not sent */
+	struct addr at;    /* the address that identifies its machine in verdicts; or port 0 */
+	uint64_t known_s;  /* seconds since it first heard of the channel, plus 1; 0: not sent */
+	bool is_announced; /* its dht servers have stored its last announcement as a follower */
 	struct rollout_names names; /* not signed */
 	/* Sent only to local programs: another known channel with the same name and a different
 	 * key; or "". */

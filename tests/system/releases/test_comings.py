@@ -17,6 +17,12 @@ class Comings(BatchTest):
         lab.dht("-S", self.server.address, verb, self.signer.key(0, role), "--ip", node.ip,
                 "--port", 8480, *more)
 
+    def reply(self, node):
+        return json.loads(node.ask(f"/v1/channel/{self.signer.id.hex()}")[1])
+
+    def peers(self, node):
+        return {peer.rpartition(":")[0] for peer in self.reply(node)["peers"]}
+
     def shut_down(self, node):
         self.stop(node)
         node.service.terminate()
@@ -157,6 +163,17 @@ class CutOff(Comings):
         self.assertIn(lost.ip, self.verdict(Node(self)))
         self.assertIn(lost.ip, self.verdict(Node(self)))
 
+    def test_it_stops_saying_that_it_is_announced(self):
+        self.use_server()
+        node = self.follow(Node(self))
+        self.row(node)
+        lab.wait_for(lambda: self.reply(node).get("announced"), "it is announced")
+        self.server.end()
+        # A new record saves the wait for the next announcement.
+        node.ask(f"/v1/channel/{self.signer.id.hex()}",
+                 self.signer.message(self.signer.record(1, self.hash)))
+        lab.wait_for(lambda: "announced" not in self.reply(node), "its announcement fails")
+
     def test_the_publisher_remembers_it_also_while_it_is_ignored(self):
         lost, = self.fleet(1)
         self.cut_off(lost)
@@ -171,10 +188,6 @@ class CutOff(Comings):
         self.origin.publish(*self.WAIT, files=self.second)
         self.assertEqual([self.peers(node) for node in (other, self.origin)], [{other.ip}] * 2)
 
-    def peers(self, node):
-        _, text = node.ask(f"/v1/channel/{self.signer.id.hex()}")
-        return {peer.rpartition(":")[0] for peer in json.loads(text)["peers"]}
-
     def test_bad_and_surplus_addresses_are_dropped(self):
         node, = self.fleet(1)
         good = [f"{node.ip}:{port}" for port in range(1, 100)]
@@ -182,6 +195,42 @@ class CutOff(Comings):
             {"channel": self.channel, "peers": [7, "name:1", node.ip, *good]}).encode())
         _, text = node.ask(f"/v1/channel/{self.signer.id.hex()}")
         self.assertEqual(json.loads(text)["peers"], good[:12])
+
+
+class TwoClusters(Comings):
+    """Both clusters have the channel. A follower leaves the first, and a machine of the second gets
+    its address."""
+
+    def setUp(self):
+        super().setUp()
+        gone, self.stays = self.fleet(2)
+        self.shut_down(gone)
+        for role in (FOLLOWER, HOLDER):
+            self.announce("drop", gone, role)
+        self.use_server()
+        self.heir = Node(self, ip=gone.ip, name="heir")
+        self.origin.variables["DHT_SERVER"] = type(self).server.address
+
+    def stay_apart(self, sequence):
+        """The second cluster has this release. The first publishes its release 2."""
+        before = self.reply(self.heir)["record"]
+        result = self.origin.publish(*self.WAIT, files=self.second)
+        self.assertEqual((result["sequence"], [row["ip"] for row in result["machines"]]),
+                         (2, [self.stays.ip]))
+        self.assertEqual(self.reply(self.heir)["record"], before)
+        self.assertEqual(self.history()[0], (sequence, "current"))
+        self.assertEqual(self.peers(self.stays), {self.stays.ip})
+
+    def test_its_follower_gets_no_release_of_the_first(self):
+        self.follow(self.heir)
+        Node(self).publish(*self.WAIT, files=self.first)
+        lab.wait_for(lambda: self.reply(self.heir).get("announced"), "the follower is announced")
+        self.stay_apart(1)
+
+    def test_the_first_takes_no_release_from_its_publisher(self):
+        for number in range(3):
+            self.heir.publish(files={"other": b"%d" % number})
+        self.stay_apart(3)
 
 
 lab.main()
