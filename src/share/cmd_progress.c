@@ -197,7 +197,8 @@ static int progress_run(const struct invocation *v)
 		peer_settings_apply(given->key_file, &s->console) != 0 || connect_open(s) != 0)
 		return f->status;
 	neighbours_default(&what.near);
-	what.fleet = (struct fleet){s->dht, &what.channel, .near = &what.near};
+	what.fleet = (struct fleet){
+		s->dht, &what.channel, .near = &what.near, .awaits_peers = given->expected > 0};
 	connect_learn(s);
 	if (v->argc == 0)
 		return channel_table_show(s, &what.near);

@@ -371,7 +371,7 @@ static int publish_run(const struct invocation *v)
 	int status;
 
 	p.fleet = (struct fleet){NULL, &p.channel, &p.near, &p.ignored, .is_in_hurry = true,
-		.view.question.expected = p.given->expected};
+		.awaits_peers = true, .view.question.expected = p.given->expected};
 	p.lead.wait_ms = p.given->wait_ms;
 	if (session_no_base(s, "dht publish") != 0 || check_args(&p, v) != 0 ||
 		find_channel(&p, v->argv[0]) != 0)

@@ -188,6 +188,22 @@ class CutOff(Comings):
         self.origin.publish(*self.WAIT, files=self.second)
         self.assertEqual([self.peers(node) for node in (other, self.origin)], [{other.ip}] * 2)
 
+    def test_progress_hardly_waits_for_a_machine_that_is_gone(self):
+        gone, other = self.fleet(2)
+        lab.suspend(gone.follower)
+        lab.suspend(gone.service)  # so requests time out, and are not refused
+        for role in (FOLLOWER, HOLDER):
+            self.announce("drop", gone, role)
+        with lab.within("dht progress beside a peer that is gone", 1):
+            self.assertEqual(self.states(), {other.ip: "complete"})
+        with lab.within("the list of channels", 1):
+            self.ends(other.start("progress"))
+
+    def test_progress_shows_it(self):
+        lost, _ = self.fleet(2)
+        self.row(self.cut_off(lost))
+        self.assertIn(lost.ip, self.progress("--expect", "2").stdout)
+
     def test_bad_and_surplus_addresses_are_dropped(self):
         node, = self.fleet(1)
         good = [f"{node.ip}:{port}" for port in range(1, 100)]
