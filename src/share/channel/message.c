@@ -92,7 +92,7 @@ static json_t *message_json(const struct message *m)
 
 	addr_format(&m->at, at);
 	return json_pack("{s:s, s:o*, s:o*, s:o*, s:s*, s:o*, s:o*, s:s*, s:o*, s:o*, s:s*, s:o*, "
-			 "s:o*}",
+			 "s:o*, s:o*}",
 		"channel", m->channel.text, "record", record_json(&m->state.record), "before",
 		record_json(&m->state.before), "trial", record_json(&m->state.staged), "address",
 		m->at.port ? at : NULL, "follower",
@@ -101,7 +101,7 @@ static json_t *message_json(const struct message *m)
 		m->namesake[0] ? m->namesake : NULL, "labels", labels_json(&m->state), "host",
 		m->names.host[0] ? text_json(m->names.host) : NULL, "currentLabel",
 		m->names.label[0] ? m->names.label : NULL, "peers", peers_json(&m->peers),
-		"announced", flag_json(m->is_announced));
+		"announced", flag_json(m->is_announced), "full", flag_json(m->is_full));
 }
 
 /* Releases the value. Beside a very long reason, there may be no room for the peers. */
@@ -244,6 +244,7 @@ static bool read_fields(struct message *m, json_t *all, const struct channel *ex
 	snprintf(m->namesake, sizeof(m->namesake), "%s", namesake);
 	read_names(&m->names, all);
 	m->is_announced = json_is_true(json_object_get(all, "announced"));
+	m->is_full = json_is_true(json_object_get(all, "full"));
 	m->has_follower = follower != NULL;
 	return (!at || addr_parse(at, 0, &m->at) == 0) &&
 	       (!follower || read_follower(&m->follower, follower));

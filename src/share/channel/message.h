@@ -21,6 +21,8 @@
 #define MESSAGE_MAX   LOCAL_MESSAGE_MAX
 #define MESSAGE_PEERS 12
 
+#define CHANNELS_FOLLOWERS 256 /* of one dht share; a further follower gets is_full */
+
 /* Some followers of the channel, which a publisher has asked a dht share to remember (fleet.h). */
 struct message_peers {
 	size_t count;
@@ -51,6 +53,7 @@ struct message {
 	/* Sent only to local programs: another known channel with the same name and a different
 	 * key; or "". */
 	char namesake[CHANNEL_TEXT_MAX];
+	bool is_full; /* sent only to a local follower: there is no room for it */
 };
 
 /* Returns the length of the text, or 0 if out of memory. */

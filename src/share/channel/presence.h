@@ -35,6 +35,7 @@ struct presence {
 	struct addr at, announced;
 	struct addr tidied; /* its name at the last presence_tidy() that has succeeded */
 	bool has_tidied;
+	bool is_refused;    /* dht share has no room for this follower, which must end */
 	struct record done; /* the release that was last announced as finished */
 	size_t pending;     /* announcements that are not answered yet */
 	int error;          /* the enum dht_error of the last announcement */

@@ -4,14 +4,14 @@
  * each shared folder, and gives the partial files of this machine's fetches to upload.h, and the
  * messages of its followers to channels.h.
  *
- * One thread serves up to AGENT_CLIENTS fetches. Further fetches do not pass their files on.
+ * One thread serves up to AGENT_CLIENTS programs. Further fetches do not pass their files on.
  */
 #ifndef DHT_SHARE_SERVE_AGENT_H
 #define DHT_SHARE_SERVE_AGENT_H
 
 #include "share/local/agent_protocol.h"
 
-#define AGENT_CLIENTS 128
+#define AGENT_CLIENTS 384 /* with all CHANNELS_FOLLOWERS, there is still room for 128 fetches */
 #define AGENT_FOLDERS 256
 
 struct agent;

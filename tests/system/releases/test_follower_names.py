@@ -3,11 +3,13 @@
 import hashlib
 import json
 import shutil
+import signal
+import socket
 import subprocess
 
 import lab
 import own_machine
-from channels import FOLLOWER, UNSERVED, ChannelsTest, Node
+from channels import FOLLOWER, UNSERVED, ChannelsTest, Node, Signer
 from machines import NetworkTest
 
 FORMER_S = 10  # the TTL of a name that a follower no longer has
@@ -228,6 +230,54 @@ class CannotStart(Names):
         self.assertEqual(len(self.verdict()), 1)
         running.kill()
         self.row(self.good, "does not run", state="interrupted")
+
+
+class ManyFollowers(Names):
+    LIMIT = 256
+
+    def crowd(self, node, channels):
+        """Connects a stand-in for a follower of each channel. Returns the connections."""
+        top, links = node.shared.stat(), []
+        status = {"current": 0, "sequence": 0, "list": "0" * 64, "progress": {"state": "waiting"}}
+        for channel in channels:
+            links.append(link := socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET))
+            self.addCleanup(link.close)
+            link.settimeout(lab.PATIENCE)
+            lab.wait_for(lambda link=link: not link.connect_ex(
+                f"\0dht-share/1/{top.st_dev:x}/{top.st_ino:x}"), "the service listens")
+            link.send(json.dumps({"channel": channel, "follower": status}).encode())
+            self.assertIn("address", json.loads(link.recv(4096)))
+        return links
+
+    def is_refused(self, node):
+        self.assertIn(f"no room for more than {self.LIMIT}", self.ends(node.follower, 1))
+
+    def test_the_last_one_takes_turns_and_the_next_does_not_start(self):
+        node, other = Node(self), Signer("other").channel
+        self.crowd(node, [other] * (self.LIMIT - 1))
+        node.follow()
+        self.origin.publish(*self.WAIT, files={"a": b"1"})
+        self.origin.publish("--batch", 1, "--stop-after", 1, *self.WAIT, files={"a": b"2"})
+        self.have([node], {"a": b"2"})
+        node.folder = node.shared / "second"
+        self.is_refused(node.follow())
+        self.assertEqual(self.names(UNSERVED), set())
+        self.ends(node.follow("--once").follower)
+
+    def test_stopped_followers_of_other_channels_count(self):
+        node = Node(self)
+        self.origin.publish(files={"a": b"1"})
+        for link in self.crowd(node, [Signer(f"c{n}").channel for n in range(self.LIMIT)]):
+            link.close()
+        self.is_refused(node.follow())
+
+    def test_one_ends_if_others_take_its_room_while_dht_share_restarts(self):
+        node, = self.followers(1)
+        lab.suspend(node.follower)
+        node.service.end()
+        self.crowd(node.serve(), [Signer("other").channel] * self.LIMIT)
+        node.follower.send_signal(signal.SIGCONT)
+        self.is_refused(node)
 
 
 class TwoNetworks(Names, NetworkTest):
