@@ -4,7 +4,7 @@
     packages.py SUITE:PURPOSE FOLDER [COMMAND…]
 
 FOLDER/dht is a clean copy of the tree; the packages are put into FOLDER. The purpose is "build", or
-"cross" for another architecture (debian.py). It types the command of doc/install.md.
+"cross" for another architecture (debian.py). It runs dpkg-buildpackage.
 With a COMMAND it runs that instead, in FOLDER/dht.
 
 The root has only what debian/control asks for, and no network.
@@ -14,16 +14,14 @@ import sys
 
 import debian
 import lab
-import manual
 
 SECONDS = 3600  # for the build, as the machine may be busy
 
 
 def build_line(purpose):
-    """The command of doc/install.md that builds the packages."""
-    text, = (command.text for command in manual.commands("doc/install.md")
-             if "dpkg-buildpackage" in command.text)
-    return ["sh", "-c", f"{text} --host-arch={debian.FOREIGN}" if purpose == "cross" else text]
+    """The command that builds the packages."""
+    return ["DEB_BUILD_OPTIONS=nocheck", "dpkg-buildpackage", "-b", "-us", "-uc",
+            *([f"--host-arch={debian.FOREIGN}"] if purpose == "cross" else [])]
 
 
 def main():

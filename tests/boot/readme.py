@@ -26,8 +26,7 @@ CONF, = (block.text for block in manual.blocks("README.md") if not block.command
 # The start of commands that are not typed here → what runs them instead.
 ELSEWHERE = {
     "apt-get update": "nothing: these machines reach no mirror, and have the libraries",
-    "DEB_BUILD_OPTIONS=": "packages.py, in ./check debian11 and debian13",
-    "./package": "./check package",
+    "./package": "./check package and debian13",
     "tar -xf": "test_package.py, which also types the first release, without a dht.conf",
     "dnf install": "nothing, as Debian has no use for dnf: test_package.py runs rpm",
     "./check": "CI, and ./check boot runs this test",
@@ -211,10 +210,10 @@ class Steps(unittest.TestCase):
         self.check_release(self.followers, FILES)
 
     def test_09_a_machine_that_is_no_server(self):
-        """The copies are made as scp would, from the folder above the tree."""
+        """The copies are made as scp would, from build-package."""
         *patterns, target = self.take("scp ").text.split()[1:]
         paths = [path for pattern in patterns for path in artifacts.debs("dht-share")
-                 if path.match(pattern.removeprefix("../"))]
+                 if path.match(pattern)]
         self.assertEqual(len(paths), len(patterns))
         terminal.make_user(self.member.system)
         for path in paths:

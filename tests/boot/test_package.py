@@ -443,6 +443,18 @@ class Files(unittest.TestCase):
             here(manual.SOURCE / "package", sums.parent, env={**os.environ, "DHT_DEBS": str(DEBS)})
         self.assertIn("other.tar.gz", sums.read_text())
 
+    def test_a_missing_compiler_is_named(self):
+        """apt has no sources here, and knows of no installed package."""
+        apt = scratch(self.addCleanup)
+        (apt / "lists/partial").mkdir(parents=True)
+        (apt / "status").touch()
+        (apt / "conf").write_text(
+            'Dir::Etc { sourcelist "/dev/null"; sourceparts "-"; };\n'
+            f'Dir::State {{ lists "{apt}/lists"; status "{apt}/status"; }}; Dir::Cache "{apt}";\n')
+        env = {**os.environ, "APT_CONFIG": str(apt / "conf"), "CC": "false"}
+        with self.assertRaisesRegex(AssertionError, "needs GCC 16 or clang 22, and apt offers"):
+            here(manual.SOURCE / "package", apt / "out", env=env)
+
     def test_the_rpm_has_the_same_files(self):
         def query(*words):
             return here("rpm", "--dbpath", self.root / "rpmdb", "-qp", *words, rpm())
