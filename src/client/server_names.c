@@ -68,17 +68,19 @@ bool server_names_read(struct server_names *l, const char *path, const char *set
 {
 	char line[SERVER_NAMES_TEXT_MAX];
 	FILE *file = fopen(path, "re");
+	struct server_names set = {};
 	struct addr a, b;
 
 	if (!file)
 		return false;
+	server_names_add(&set, setting);
 	const char *through = line + strlen(FOR);
 	bool fits = read_line(file, line, sizeof(line)) && strncmp(line, FOR, strlen(FOR)) == 0 &&
 	            (strcmp(through, setting) == 0 ||
 			    (addr_parse(through, DHT_PORT, &a) == 0 &&
 				    addr_parse(setting, DHT_PORT, &b) == 0 && addr_equal(&a, &b)));
 	for (int i = 0; fits && i < SERVER_NAMES_MAX && read_line(file, line, sizeof(line)); i++)
-		if (addr_parse(line, DHT_PORT, &a) == 0)
+		if (addr_parse(line, DHT_PORT, &a) == 0 || server_names_has(&set, line))
 			server_names_add(l, line);
 	fclose(file);
 	return fits;

@@ -4,12 +4,12 @@
  * services keep the cluster's present servers for "discover = yes".
  *
  *     for 192.0.2.11, 192.0.2.12     the setting `server` that the list was found through
- *     192.0.2.12:8470                then one address on each line, the live servers first
+ *     192.0.2.12:8470                then one server on each line, the live servers first
  *     192.0.2.14:8470
  *
  * The first line keeps a list from being used after the machine was pointed at another cluster.
  * dhtd writes its own address there, and leaves itself out of the list. A missing file is an empty
- * list, and a line that is no address is skipped.
+ * list, and a line that is neither an address nor a host name of the setting is skipped.
  */
 #ifndef DHT_CLIENT_SERVER_NAMES_H
 #define DHT_CLIENT_SERVER_NAMES_H

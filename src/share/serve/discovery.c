@@ -33,16 +33,17 @@ struct discovery {
 	struct survey survey;
 
 	pthread_mutex_t lock;          /* guards what follows */
-	char live[DISCOVERY_TEXT_MAX]; /* the live servers of `list` */
+	char live[DISCOVERY_TEXT_MAX]; /* the live addresses of `list` */
 };
 
-/* Adds a server, unless it is a host name, or an address that needs an interface. */
-static void add_address(struct server_names *l, const char *name)
+/* Adds a server, unless it needs an interface. A host name may be the only way to the cluster. */
+static void add_server(struct server_names *l, const char *name)
 {
 	struct addr a;
 
-	if (l->count < DISCOVERY_SERVERS && addr_parse(name, DHT_PORT, &a) == 0 &&
-		ip_is_unicast(&a.ip) && !ip_needs_interface(&a.ip))
+	if (l->count < DISCOVERY_SERVERS &&
+		(addr_parse(name, DHT_PORT, &a) != 0 ||
+			(ip_is_unicast(&a.ip) && !ip_needs_interface(&a.ip))))
 		server_names_add(l, name);
 }
 
@@ -52,14 +53,14 @@ size_t discovery_merge(
 	out->count = 0;
 	for (size_t i = 0; i < s->asked.count; i++)
 		if (survey_agree(cluster, &s->answers[i]))
-			add_address(out, s->asked.names[i]);
+			add_server(out, s->asked.names[i]);
 	for (size_t i = 0; i < cluster->members.count; i++)
 		if (!survey_find(s, cluster->members.names[i]))
-			add_address(out, cluster->members.names[i]);
+			add_server(out, cluster->members.names[i]);
 	size_t live = out->count;
 	for (size_t i = 0; i < s->asked.count; i++)
 		if (s->answers[i].error)
-			add_address(out, s->asked.names[i]);
+			add_server(out, s->asked.names[i]);
 	return live;
 }
 
@@ -109,7 +110,7 @@ static bool is_unchanged(struct discovery *dy)
 
 static void publish(struct discovery *dy, struct server_names *next, size_t live)
 {
-	char before[DISCOVERY_TEXT_MAX], now[DISCOVERY_TEXT_MAX];
+	char before[SERVER_NAMES_TEXT_MAX], now[SERVER_NAMES_TEXT_MAX];
 
 	server_names_format(&dy->list, before, sizeof(before));
 	server_names_format(next, now, sizeof(now));
@@ -117,10 +118,12 @@ static void publish(struct discovery *dy, struct server_names *next, size_t live
 	dy->list = *next;
 	if (!dy->is_saved && dy->path[0])
 		save(dy);
-	next->count = live;
-	server_names_format(next, now, sizeof(now));
+	next->count = 0;
+	for (size_t i = 0; i < live; i++) /* the service's main loop must not resolve names */
+		if (addr_parse(dy->list.names[i], DHT_PORT, &(struct addr){}) == 0)
+			server_names_add(next, dy->list.names[i]);
 	pthread_mutex_lock(&dy->lock);
-	memcpy(dy->live, now, sizeof(now));
+	server_names_format(next, dy->live, sizeof(dy->live));
 	pthread_mutex_unlock(&dy->lock);
 }
 
@@ -168,7 +171,7 @@ static bool ask_all(struct discovery *dy)
 		dy->members = cluster->members;
 	size_t live = discovery_merge(&dy->survey, cluster, &next);
 	for (size_t i = 0; !is_sure && i < dy->survey.asked.count; i++)
-		add_address(&next, dy->survey.asked.names[i]);
+		add_server(&next, dy->survey.asked.names[i]);
 	publish(dy, &next, live);
 	return live > 0 && is_sure && has_all(&dy->survey.asked, &next) && dy->save_error == 0;
 }

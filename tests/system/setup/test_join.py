@@ -13,9 +13,14 @@ import faulty
 import fleet
 import lab
 import own_machine
-from joining import NETWORK, WAIT, Machines
+from joining import KNOWN, NETWORK, WAIT, Machines
 
 DROP_IN = "client.ini.d/20-cluster.ini"
+BALANCER = """table ip balancer {
+    chain out { type nat hook output priority -100; ip daddr 192.0.2.99 dnat to 192.0.2.2; }
+    chain in { type filter hook input priority 0; ct status dnat accept; udp sport 8470 drop; }
+}
+"""
 
 
 class Join(Machines):
@@ -46,6 +51,16 @@ class Join(Machines):
                      "-t", "1ms", stdin=token)
         late.join(token, "-S", "192.0.2.3")
         self.assertEqual(late.fetch(giver.share("four")), "four")
+
+    def test_a_name_that_answers_is_asked_before_the_discovered_servers(self):
+        """Behind a load balancer, the servers' own addresses do not answer."""
+        cluster, machine = self.cluster(1, 2), self.machine(21)
+        with open("/etc/hosts", "a") as hosts:
+            hosts.write("192.0.2.99 dht.example\n")
+        machine.type("nft", "-f", "-", stdin=BALANCER)
+        machine.join(self.token(cluster, "--client"), "-S", "dht.example")
+        lab.wait_for(machine.path(KNOWN).exists, "the list of servers")
+        self.assertEqual(machine.path(KNOWN).read_text().splitlines()[1], "dht.example")
 
     def test_another_folder_needs_no_restart(self):
         cluster, machine = self.cluster(1), self.machine(21)

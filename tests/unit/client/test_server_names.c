@@ -50,6 +50,13 @@ static void what_was_found_comes_before_the_setting(void **)
 		"192.0.2.2, 192.0.2.3:9000, 192.0.2.1");
 }
 
+static void a_host_name_of_the_setting_keeps_its_place_in_the_list(void **)
+{
+	assert_discovers("a.example, b.example, 192.0.2.1", "",
+		"for a.example, b.example, 192.0.2.1\nb.example\nc.example\n192.0.2.1\n",
+		"b.example, 192.0.2.1, a.example");
+}
+
 static void a_long_setting_finds_its_list(void **)
 {
 	char setting[1024], file[1100], all[1100];
@@ -82,6 +89,7 @@ UNIT_MAIN()
 		cmocka_unit_test(one_server_has_one_name),
 		cmocka_unit_test(a_full_list_keeps_its_first_servers),
 		cmocka_unit_test(what_was_found_comes_before_the_setting),
+		cmocka_unit_test(a_host_name_of_the_setting_keeps_its_place_in_the_list),
 		cmocka_unit_test(a_long_setting_finds_its_list),
 		cmocka_unit_test(the_own_server_stays_first),
 		cmocka_unit_test(the_list_of_another_setting_is_ignored),

@@ -47,8 +47,16 @@ static void only_live_servers_push_others_out(void **)
 {
 	answers("10.0.0.1", NULL);
 	answers("10.0.0.2", NULL);
-	answers("dht.example.org", "::1, ::2, ::3, ::4, ::5, ::6, ::7");
+	answers("::1", "::1, ::2, ::3, ::4, ::5, ::6, ::7");
 	assert_merges(7, "::1, ::2, ::3, ::4, ::5, ::6, ::7, 10.0.0.1");
+}
+
+static void a_host_name_is_first_while_it_answers(void **)
+{
+	answers("10.0.0.1", NULL);
+	answers("dead.example", NULL);
+	answers("dht.example", "10.0.0.1, 10.0.0.2");
+	assert_merges(2, "dht.example, 10.0.0.2, 10.0.0.1, dead.example");
 }
 
 UNIT_MAIN()
@@ -57,6 +65,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_dead_go_last_and_strangers_go),
 		cmocka_unit_test(a_member_out_of_reach_is_not_asked_first),
 		cmocka_unit_test(only_live_servers_push_others_out),
+		cmocka_unit_test(a_host_name_is_first_while_it_answers),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
