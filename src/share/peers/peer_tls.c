@@ -134,9 +134,10 @@ static CURLcode on_context(CURL *, void *ctx, void *)
 	SSL_CTX_set_psk_client_callback(ctx, give_pass);
 	SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
 	SSL_CTX_set_cert_verify_callback(ctx, refuse_certificate, NULL);
+	/* This only saves time, and fails in FIPS mode, which has no X25519. */
+	(void)SSL_CTX_set1_groups_list(ctx, GROUPS);
 	return SSL_CTX_set_min_proto_version(ctx, TLS1_3_VERSION) == 1 &&
-	                       SSL_CTX_set_ciphersuites(ctx, CIPHERS) == 1 &&
-	                       SSL_CTX_set1_groups_list(ctx, GROUPS) == 1 && attach_pass(ctx)
+	                       SSL_CTX_set_ciphersuites(ctx, CIPHERS) == 1 && attach_pass(ctx)
 	               ? CURLE_OK
 	               : CURLE_SSL_CONNECT_ERROR;
 }
