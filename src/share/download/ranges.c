@@ -56,7 +56,6 @@ struct ranges *ranges_new(const struct peer_request *lead, const struct partial 
 	r->pool = lead->pool;
 	r->ask = lead->ask;
 	r->ask.size = total;
-	r->ask.web_error = NULL;
 	r->ask.continues = !r->ask.hop;
 	r->ask.least_rate = r->ask.least_rate ? r->ask.least_rate : LEAST_RATE;
 	snprintf(r->header, sizeof(r->header), "If-Range: %s", lead->head.validator);

@@ -3,7 +3,6 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/param.h>
@@ -35,19 +34,6 @@
 	va_end(args);
 	u->result = result;
 	return false;
-}
-
-/* Whether the request has surely gone to this proxy. libcurl does not tell what it has made of
- * no_proxy, except in its error message. That may have a password, and is never shown. */
-static bool has_used(const struct url_request *u, const char *proxy)
-{
-	const char *lower = getenv("no_proxy"), *upper = getenv("NO_PROXY");
-	const char *colon = strrchr(proxy, ':');
-	char words[ORIGIN_URL_NAME_MAX + 16];
-
-	snprintf(words, sizeof(words), "to %.*s port %s",
-		colon ? (int)(colon - proxy) : ORIGIN_URL_NAME_MAX, proxy, colon ? colon + 1 : "");
-	return ((!lower || !*lower) && (!upper || !*upper)) || strstr(u->error, words);
 }
 
 static bool is_temporary_status(long status)
@@ -84,7 +70,6 @@ static bool complain_of_status(struct url_request *u, const struct peer_request 
 		hint = ": check the password in .netrc or the URL, or the token in --header";
 	curl_easy_getinfo(r->curl, CURLINFO_RETRY_AFTER, &after_s);
 	u->retry_after_s = after_s > 0 ? (uint64_t)after_s : 0;
-	has_proxy = has_proxy && has_used(u, proxy);
 	/* GitHub and others report a rate limit as 403 with Retry-After. */
 	bool is_busy = is_temporary_status(status) || (status == 403 && after_s > 0);
 	enum url_result result = is_busy ? URL_BUSY : URL_FAILED;
@@ -109,10 +94,10 @@ static void complain_of_error(struct url_request *u, const struct peer_request *
 		complain(u, is_temporary_status(tunnel) ? URL_BUSY : URL_FAILED,
 			": the proxy %s %s (%ld)", proxy,
 			tunnel == 407 ? "wants a password" : "has not connected to it", tunnel);
-	else if (has_proxy && (error == CURLE_COULDNT_RESOLVE_PROXY ||
-				      (error == CURLE_COULDNT_CONNECT && has_used(u, proxy))))
+	else if (has_proxy &&
+		 (error == CURLE_COULDNT_RESOLVE_PROXY || error == CURLE_COULDNT_CONNECT))
 		complain(u, result, ": the proxy %s cannot be reached: %s", proxy, words);
-	else if (has_proxy && (tunnel != 0 || has_used(u, proxy)))
+	else if (has_proxy)
 		complain(u, result, ", through the proxy %s: %s", proxy, words);
 	else
 		complain(u, result, "%s: %s", u->is_accepted ? " stopped" : "", words);
@@ -144,7 +129,6 @@ void url_request_aim(struct url_request *u, struct peer_ask *ask)
 {
 	u->had = u->verify->size;
 	ask->hop = u->hop;
-	ask->web_error = u->error;
 	ask->first = u->from_start ? 0 : u->had;
 	ask->end = u->most && !u->from_start ? u->had + u->most : 0;
 }

@@ -50,7 +50,6 @@ struct url_request {
 	bool is_accepted, differs;
 	uint64_t seen;          /* bytes of the body that were not added */
 	struct sha256_ctx hash; /* of those bytes */
-	char error[CURL_ERROR_SIZE];
 };
 
 /* Turns a request for a provider into one for the URL. */

@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <limits.h>
+#include <netinet/in.h>
 #include <pwd.h>
 #include <stdcountof.h>
 #include <stdio.h>
@@ -51,13 +52,38 @@ static const char *first_set(const char *lower, const char *upper)
 	return value && *value ? value : NULL;
 }
 
+static curl_socket_t note_port(void *port, curlsocktype, struct curl_sockaddr *to)
+{
+	*(uint16_t *)port = ntohs(((struct sockaddr_in *)&to->addr)->sin_port);
+	return CURL_SOCKET_BAD;
+}
+
+/* libcurl before 8.7 does not tell whether it used a proxy, and its rules for no_proxy vary. A dry
+ * run, which gets no socket, shows whether it chooses the proxy (port 1) or the host (port 2). */
+static bool is_exempt(const char *url)
+{
+	CURL *curl = curl_easy_init();
+	struct curl_slist direct = {.data = (char[]){"::127.0.0.1:2"}};
+	uint16_t port = 0;
+
+	curl_easy_setopt(curl, CURLOPT_URL, url);
+	curl_easy_setopt(curl, CURLOPT_PROXY, "127.0.0.1:1");
+	curl_easy_setopt(curl, CURLOPT_CONNECT_TO, &direct);
+	curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, note_port);
+	curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, &port);
+	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+	(void)curl_easy_perform(curl);
+	curl_easy_cleanup(curl);
+	return port == 2;
+}
+
 bool origin_url_proxy(const char *url, char out[static ORIGIN_URL_NAME_MAX])
 {
 	const char *proxy = strncasecmp(url, "https", 5) == 0
 	                            ? first_set("https_proxy", "HTTPS_PROXY")
 	                            : first_set("http_proxy", NULL);
 
-	if (!proxy && !(proxy = first_set("all_proxy", "ALL_PROXY")))
+	if ((!proxy && !(proxy = first_set("all_proxy", "ALL_PROXY"))) || is_exempt(url))
 		return false;
 	const char *user_end = strrchr(proxy, '@'), *scheme_end = strstr(proxy, "://");
 	const char *host = user_end ? user_end + 1 : scheme_end ? scheme_end + 3 : proxy;

@@ -47,8 +47,7 @@ void origin_url_fini(struct origin_url *o);
 /* Writes scheme, host and port: "https://example.org:8443". False if it is not an HTTP(S) URL. */
 bool origin_url_name(const char *url, char out[static ORIGIN_URL_NAME_MAX]);
 
-/* Writes host and port of the proxy that the environment has for this URL. False if it has none.
- * no_proxy is not looked at. */
+/* Writes host and port of the proxy that libcurl uses for this URL. False if it uses none. */
 bool origin_url_proxy(const char *url, char out[static ORIGIN_URL_NAME_MAX]);
 
 /* Where the redirects from the origin have led so far. The caller sets `origin`, and zeros the

@@ -360,8 +360,7 @@ static bool prepare(
 	return SET(r, CURLOPT_PRIVATE, r) && SET(r, CURLOPT_USERAGENT, "dht/" PACKAGE_VERSION) &&
 	       SET(r, CURLOPT_HEADERFUNCTION, on_header) && SET(r, CURLOPT_HEADERDATA, r) &&
 	       SET(r, CURLOPT_WRITEFUNCTION, on_body) && SET(r, CURLOPT_WRITEDATA, r) &&
-	       SET(r, CURLOPT_ERRORBUFFER, ask->web_error) && SET(r, CURLOPT_NOSIGNAL, 1L) &&
-	       SET(r, CURLOPT_BUFFERSIZE, (long)buffer) &&
+	       SET(r, CURLOPT_NOSIGNAL, 1L) && SET(r, CURLOPT_BUFFERSIZE, (long)buffer) &&
 	       SET(r, CURLOPT_FORBID_REUSE, (long)ask->closes);
 }
 

@@ -68,13 +68,12 @@ enum peer_take {
 	PEER_STOP,    /* end the request */
 };
 
-/* What to ask for. Nothing is borrowed but `hop`, `web_error`, `arg` and the body. */
+/* What to ask for. Nothing is borrowed but `hop`, `arg` and the body. */
 struct peer_ask {
 	struct addr to;
 	/* If not NULL, ask this web server instead of `to`. Its response is checked for the right
 	 * range and size only if `size` is set. */
 	const struct origin_hop *hop;
-	char *web_error; /* with hop: CURL_ERROR_SIZE bytes for libcurl's message */
 
 	const uint8_t *sha256; /* may be NULL for a route without a hash */
 	const char *route;     /* ask for /v1/ROUTE/HASH; NULL: for the file */

@@ -268,6 +268,13 @@ class Odd(OriginTest):
         self.assertNotIn("proxy", self.first_note(f"http://{dead}/", http_proxy=proxy.at,
                                                   no_proxy=dead.partition(":")[0]))
 
+    def test_a_status_names_the_proxy_only_if_it_was_used(self):
+        web, proxy = (self.web(lambda r: r.reply(404)) for _ in range(2))
+        for exempt, is_used in (("", True), ("example.org", True), ("*", False),
+                                (f"example.org,{web.at.partition(':')[0]}", False)):
+            said = self.run_fetch(web.url, status=1, http_proxy=proxy.at, no_proxy=exempt)
+            self.assertEqual(f"404 through the proxy {proxy.at}" in said, is_used, said)
+
 
 class Wrong(OriginTest):
     def line(self, answer, count):
