@@ -103,17 +103,16 @@ static bool read_or_create(int folder, char pem[static HTTP_PEM_MAX])
 	return has_key;
 }
 
-static const char *find_folder(char cache[static PATH_MAX])
+static const char *find_folder(bool has_own_state, char cache[static PATH_MAX])
 {
-	bool is_elsewhere = getenv("STATE_DIRECTORY") || access(LOCAL_USER_STATE, F_OK) != 0;
+	bool is_elsewhere = has_own_state || access(LOCAL_USER_STATE, F_OK) != 0;
 
 	return is_elsewhere && share_config_cache_file(cache) ? dirname(cache) : LOCAL_USER_STATE;
 }
 
-bool mirror_key_read(char pem[static HTTP_PEM_MAX])
+static bool read_in(const char *path, char pem[static HTTP_PEM_MAX])
 {
-	char cache[PATH_MAX];
-	int folder = open(find_folder(cache), O_PATH | O_DIRECTORY | O_CLOEXEC);
+	int folder = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	struct stat st;
 	bool has_key = false;
 
@@ -128,23 +127,26 @@ bool mirror_key_read(char pem[static HTTP_PEM_MAX])
 	return has_key;
 }
 
-void mirror_key_create(void)
+bool mirror_key_read(char pem[static HTTP_PEM_MAX])
 {
-	char pem[HTTP_PEM_MAX];
-
-	(void)mirror_key_read(pem);
-	explicit_bzero(pem, sizeof(pem));
+	return read_in(find_folder(getenv("STATE_DIRECTORY"), (char[PATH_MAX]){}), pem);
 }
 
 int mirror_key_certificate(char pem[static HTTP_PEM_MAX], struct fault *f)
 {
 	char cache[PATH_MAX], path[PATH_MAX + sizeof(CERTIFICATE_FILE)];
+	const char *state = getenv("STATE_DIRECTORY");
 
+	/* Inside another service the variable names that one's folder, which has no certificate. */
+	snprintf(path, sizeof(path), "%s/" CERTIFICATE_FILE, state ? state : "");
+	bool has_own_state = state && access(path, F_OK) == 0;
 	/* When the service starts, systemd gives the folder and its files to the service's user. */
-	if (!getenv("STATE_DIRECTORY"))
+	if (!has_own_state)
 		(void)mkdir(LOCAL_USER_STATE, 0711);
-	mirror_key_create();
-	snprintf(path, sizeof(path), "%s/" CERTIFICATE_FILE, find_folder(cache));
+	const char *folder = find_folder(has_own_state, cache);
+	(void)read_in(folder, pem);
+	explicit_bzero(pem, HTTP_PEM_MAX);
+	snprintf(path, sizeof(path), "%s/" CERTIFICATE_FILE, folder);
 	if (fd_read_text(AT_FDCWD, path, pem, HTTP_PEM_MAX) && extract_certificate(pem, pem))
 		return 0;
 	return fault_set(f, EXIT_FAILED, "file", "dht share creates it when it starts",

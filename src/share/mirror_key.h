@@ -25,11 +25,9 @@ bool mirror_key_covers(const char *url);
  * thread-safe, and implements find_certificate() of struct http_tls. */
 bool mirror_key_read(char pem[static HTTP_PEM_MAX]);
 
-/* Creates the files if they are missing, and if this user may. */
-void mirror_key_create(void);
-
 /* Writes the certificate as PEM, without anything else that its file may contain. For root it works
- * before the service has ever run. Returns 0, or an exit status with f set. */
+ * before the service has ever run. $STATE_DIRECTORY counts only if a dht share has run there.
+ * Returns 0, or an exit status with f set. */
 int mirror_key_certificate(char pem[static HTTP_PEM_MAX], struct fault *f);
 
 #endif

@@ -147,6 +147,22 @@ class MirrorKey(sharing.ShareTest):
 
     # ---- dht mirror add ----
 
+    def test_inside_another_service_it_pins_the_certificate_of_dht_share(self):
+        agent = self.home / "agent"
+        agent.mkdir()
+        add = ("env", f"STATE_DIRECTORY={agent}", lab.DHT, "mirror", "add")
+        self.type(*add)
+        self.start()
+        self.assert_trusted()
+        self.assertIn("unchanged", self.type(*add).stdout)
+        self.assertEqual(list(agent.iterdir()), [])
+
+    def test_it_finds_a_dht_share_with_another_state_folder(self):
+        self.add()
+        self.start(state=self.home / "other")
+        self.type("env", f"STATE_DIRECTORY={self.home / 'other'}", lab.DHT, "mirror", "add")
+        self.assert_trusted()
+
     def test_root_acts_as_the_owner_of_the_folder(self):
         self.state.mkdir()
         os.chown(self.state, NOBODY, NOBODY)
