@@ -122,7 +122,8 @@ static void note_silent_seed(const struct console *c, const json_t *seed)
 	char span[TEXT_DURATION_MAX];
 
 	text_duration(reply_number(seed, "silentSeconds"), span);
-	console_note(c, "seed %s has not answered for %s (is it running, with the same key?)",
+	console_note(c,
+		"seed %s has not answered for %s (is it up, with that peer port and our key?)",
 		json_string_value(at), span);
 	json_decref(at);
 }

@@ -74,6 +74,7 @@ class Seen(fleet.FleetTest):
         f.wait_members(2)
         note, = lab.wait_for(lambda: fleet.status(a)["notes"], "it is named")
         self.assertIn(f"seed {at[2]}:8471 has not answered yet", note)
+        self.assertRegex(note, r"peer port.*cluster.seeds\)$")
         f.add(address=at[2])
         lab.wait_for(lambda: not fleet.status(a)["notes"], "it has answered")
 
@@ -177,11 +178,14 @@ class Seen(fleet.FleetTest):
             self.addCleanup(now.end)
 
     def test_alone_among_seeds(self):
-        server = lab.Server(lab.merged(fleet.BRISK, {"cluster": {"seeds": [lab.address()]}}))
+        """The seed has its client port, as dhtctl status prints an address."""
+        seeds = [f"{lab.address()}:8470"]
+        server = lab.Server(lab.merged(fleet.BRISK, {"cluster": {"seeds": seeds}}))
         self.addCleanup(server.end)
         with lab.within("a server says that it is alone", 20):
             self.wait_status(server, 8)
-        self.assertIn("none of cluster.seeds answers", self.ctl(server, "status").stdout)
+        self.assertRegex(self.ctl(server, "status").stdout,
+                         r"none of cluster.seeds answers.* peer port.*listen.announce\)")
 
     def test_a_seed_without_an_address(self):
         """Containers have names only while they run. The first one to start is not the whole

@@ -89,10 +89,10 @@ static void silent_seeds_are_named(void **)
 
 	assert_table("peers", &step, EXIT_DONE, "",
 		"dhtctl: no other servers\n"
-		"dhtctl: seed 192.0.2.1:8471 has not answered for 5m (is it running, with the same "
-		"key?)\n"
-		"dhtctl: seed [2001:db8::1]:7 has not answered for 2h 1m (is it running, with the "
-		"same key?)\n"
+		"dhtctl: seed 192.0.2.1:8471 has not answered for 5m (is it up, with that peer "
+		"port and our key?)\n"
+		"dhtctl: seed [2001:db8::1]:7 has not answered for 2h 1m (is it up, with that peer "
+		"port and our key?)\n"
 		"dhtctl: cluster.seeds: dth1: Name or service not known\n");
 }
 

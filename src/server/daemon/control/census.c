@@ -105,8 +105,8 @@ static void tell_alone(const struct census *c, char *told)
 	if (c->count == 0 && c->expected > c->status.known)
 		snprintf(told, HEALTH_FAULT_MAX,
 			"alone: none of cluster.seeds answers, so no record has a replica on "
-			"another server (are they running? 'dhtctl peers' on both sides shows key "
-			"mismatches; a server behind NAT needs listen.announce)");
+			"another server (are they running, and listed with their peer port? Run "
+			"'dhtctl peers' on both sides to compare keys; NAT needs listen.announce)");
 }
 
 unsigned census_leaving(const struct census *c)
@@ -290,8 +290,8 @@ void census_note_unmet(const struct census *c, char note[static HEALTH_FAULT_MAX
 	log_text_more(note, HEALTH_FAULT_MAX, c->unmet_count - 1);
 	size_t len = strlen(note);
 	snprintf(note + len, HEALTH_FAULT_MAX - len,
-		" has not answered yet, and keeps no copies (does it run, with the same key? "
-		"If there is no such server, take it out of cluster.seeds)");
+		" has not answered yet, and keeps no copies (does it run, with that peer port and "
+		"the same key? If there is no such server, take it out of cluster.seeds)");
 }
 
 /* Reports partitions that are still being copied. It is silent if no other member is up to copy
