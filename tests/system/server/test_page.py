@@ -91,6 +91,10 @@ class PageTest(unittest.TestCase):
         lab.wait_for(lambda: any(one in self.text(selector) for one in texts),
                      f"{texts} in {selector}")
 
+    def assert_focus_is_seen(self, name):
+        self.assertEqual(self.browser.run("return document.activeElement.id"), name)
+        self.assertTrue(self.browser.run(IS_SEEN, f"#{name}"))
+
     def fits(self):
         """Nothing makes the reader scroll sideways."""
         wide, window = self.browser.run(
@@ -308,6 +312,26 @@ class Cluster(PageTest):
         lab.wait_for(lambda: not self.text("#found"), "the result is closed")
         self.assertEqual(self.browser.run("return document.activeElement.id"), "hash")
 
+    def test_the_focus_stays_in_view(self):
+        """A link far down the page leads to a long result, in a low window."""
+        torrent = lab.fresh_hash()
+        with tracker.Tracker(self.server.address, "127.200.0.1") as peer:
+            peer.announce_all(tracker.announce_body(torrent, 1 + i) for i in range(299))
+        self.visit(url_of(self.server))
+        self.browser.look(1280, 300)
+        self.wait_text("#tracker", torrent.hex())
+        self.browser.run("document.querySelector(arguments[0]).focus()",
+                         f"#largest a[href='#{torrent.hex()}']")
+        self.browser.press(browser.ENTER)
+        self.wait_text("#more", "of 299")
+        self.assert_focus_is_seen("found-title")
+        self.browser.press(2 * browser.TAB)
+        while before := self.text("#more"):
+            self.assert_focus_is_seen("more")
+            self.browser.press(browser.ENTER)
+            lab.wait_for(lambda said=before: self.text("#more") != said, "the next page comes")
+        self.assert_focus_is_seen("found-title")
+
     @contextlib.contextmanager
     def usual_timeouts(self):
         """For this time the servers have the default timeouts, and are not patient."""
@@ -426,34 +450,95 @@ class Alone(PageTest):
             self.assertIn(re.search(r"(\d\d:\d\d)(:\d\d)? UTC", self.text(part))[1], minutes)
 
 
-class Crowd(webserver.Handler):
-    """Serves what a real server does, but with 999 other members in its overview."""
-    real, dead = "", 700
+def edited_site(test, edit):
+    """Returns the URL of a real server's page, whose replies pass through edit(path, reply)."""
+    server = lab.Server(settings_at(lab.address()))
+    test.addCleanup(server.end)
 
-    def do_GET(self):
-        with urllib.request.urlopen(self.real + self.path[1:], timeout=lab.PATIENCE) as answer:
-            body, headers = answer.read(), answer.headers
-        if self.path == "/v1/overview":
-            overview = json.loads(body)
-            peer = {"port": 8471, "clientPort": 8470, "stopped": False, "link": "good",
-                    "roundTripMicroseconds": 300, "lastHeardMilliseconds": 0, "version": "1"}
-            overview["peers"]["peers"] = [
-                dict(peer, address=f"10.0.{n // 250}.{n % 250}", zone=f"rack {n % 40}",
-                     state="dead" if n == self.dead else "alive") for n in range(999)]
-            body = json.dumps(overview).encode()
-        kept = "Content-Type", "Content-Security-Policy"
-        self.reply(200, body, **{name: headers[name] for name in kept if headers[name]})
+    class Editor(webserver.Handler):
+        def do_GET(self):
+            with urllib.request.urlopen(url_of(server) + self.path[1:],
+                                        timeout=lab.PATIENCE) as answer:
+                body, headers = answer.read(), answer.headers
+            if self.path.startswith("/v1/"):
+                reply = json.loads(body)
+                edit(self.path, reply)
+                body = json.dumps(reply).encode()
+            kept = "Content-Type", "Content-Security-Policy"
+            self.reply(200, body, **{name: headers[name] for name in kept if headers[name]})
+
+    site = webserver.Server((server.address, 0), Editor).start(test)
+    test.addCleanup(test.browser.open, "about:blank")
+    return f"http://{site.at}/"
+
+
+def owners(*changes):
+    """The replicas of a hash that nobody has, one for each dictionary of changes."""
+    return [{"address": f"192.0.2.{n}", "port": 8471, "state": "alive", "self": False,
+             "owner": True, "answered": True, "complete": True, "providers": 0, **change}
+            for n, change in enumerate(changes, 1)]
+
+
+class Moments(PageTest):
+    """States that a real cluster is in only for a moment."""
+
+    def test_nobody_has_it_only_if_a_complete_copy_says_so(self):
+        copying, silent = {"complete": False}, {"answered": False, "complete": False}
+        now = {}
+
+        def edit(path, reply):
+            if path == "/v1/overview":
+                reply["status"].update(known=6, members=6 - now["dead"], health=now["health"])
+            elif path.startswith("/v1/hashes/"):
+                reply["replicas"] = now["replicas"]
+
+        url = edited_site(self, edit)
+        for dead, replicas, is_certain in ((0, owners(copying, copying, {}), True),
+                                           (2, owners({}, {}, {}), True),
+                                           (0, owners(copying, copying, copying), False),
+                                           (0, owners(silent, {}, {}), False),
+                                           (0, None, False),
+                                           (3, owners({}, {}, {}), False)):
+            with self.subTest(dead=dead, replicas=replicas):
+                now.update(dead=dead, replicas=replicas, health="degraded")
+                self.visit(f"{url}#{lab.fresh_hash().hex()}")
+                self.wait_text("#found-says", "Nobody")
+                self.assertIn("Nobody has it" if is_certain else "Nobody is known to have it",
+                              self.text("#found-says"))
+        now.update(dead=0, health="healthy")
+        self.wait_text("#found-says", "Nobody has it")
+
+    def test_no_rate_is_negative_after_a_restart(self):
+        """The new process has run longer than the old one when the page first reaches it."""
+        now = {"uptime": 1, "count": 9000}
+
+        def edit(_, reply):
+            reply["status"]["uptimeSeconds"] = now["uptime"]
+            reply["stats"][now["group"]][now["name"]] = now["count"]
+
+        url = edited_site(self, edit)
+        for group, name, table in (("requests", "lookup", "#requests"),
+                                   ("drops", "short", "#drops"),
+                                   ("peerDrops", "forged", "#drops")):
+            now.update(group=group, name=name, uptime=1, count=9000)
+            self.visit(url)
+            self.wait_text(table, "9,000")
+            now.update(uptime=2, count=1234)
+            self.wait_text(table, "1,234")
+            self.assertNotRegex(self.text("#facts") + self.text(table), r"-\d")
 
 
 class Large(PageTest):
     def test_thousand_members(self):
         """Those in trouble come first, and the others are there for the asking."""
-        address = lab.address()
-        server = lab.Server(settings_at(address))
-        self.addCleanup(server.end)
-        Crowd.real = url_of(server)
-        site = webserver.Server((address, 0), Crowd).start(self)
-        self.visit(f"http://{site.at}/", 360)
+        def add_members(_, overview):
+            peer = {"port": 8471, "clientPort": 8470, "stopped": False, "link": "good",
+                    "roundTripMicroseconds": 300, "lastHeardMilliseconds": 0, "version": "1"}
+            overview["peers"]["peers"] = [
+                dict(peer, address=f"10.0.{n // 250}.{n % 250}", zone=f"rack {n % 40}",
+                     state="dead" if n == 700 else "alive") for n in range(999)]
+
+        self.visit(edited_site(self, add_members), 360)
         self.wait_text("#servers-count", "999 alive, 1 dead")
         self.assertEqual(self.wait_rows(20)[0][:2], ["10.0.2.200\nrack 20", "dead"])
         self.browser.click("#filter")
@@ -468,7 +553,6 @@ class Large(PageTest):
         slowest = self.browser.run(
             "const began = performance.now(); show(last); return performance.now() - began")
         lab.timed("the page shows 1000 members anew", slowest / 1000, 1)
-        self.browser.open("about:blank")
 
     @lab.stress
     def test_forty_servers(self):
