@@ -243,7 +243,7 @@ static enum hosts_change add_text(struct hosts_file *h, const struct hosts_wish 
 	case HOSTS_ADDED: break;
 	case HOSTS_PRESENT: return HOSTS_FILE_FOREIGN;
 	case HOSTS_BROKEN:
-		snprintf(why, sizeof(why), "line %u is not valid TOML", line);
+		snprintf(why, sizeof(why), "containerd cannot parse line %u", line);
 		refuse(h, why);
 		return HOSTS_FILE_FAILED;
 	case HOSTS_INLINE:

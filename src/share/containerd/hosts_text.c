@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-2-Clause */
 #include "share/containerd/hosts_text.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "share/containerd/toml.h"
 
@@ -37,11 +39,41 @@ static bool is_url(struct toml_span key, const char *url)
 	return toml_is(key, url + strcspn(url, ":"));
 }
 
+/* Whether the statement's value is of a type that containerd takes for its key. */
+static bool has_right_type(const struct toml *t)
+{
+	/* A key, and the characters with which its value may begin. */
+	static const char *const types[][2] = {{"server", "\"'"}, {"dial_timeout", "\"'"},
+		{"ca", "\"'["}, {"client", "\"'["}, {"capabilities", "["}, {"header", "{"},
+		{"skip_verify", "tf"}, {"override_path", "tf"}};
+	size_t key = toml_is(t->path[0], "host") ? 2 : 0;
+	char first = t->is_table || t->depth > key + 1 ? '{' : *t->value.at;
+
+	for (size_t i = 0; t->depth > key && i < countof(types); i++)
+		if (toml_is(t->path[key], types[i][0]))
+			return strchr(types[i][1], first);
+	return t->depth > key || first == '{';
+}
+
+/* Whether an earlier statement has defined the same table, or has given this key a value. */
+static bool is_repeated(const struct toml *t)
+{
+	for (struct toml old = {.text = t->text, .at = t->text}; toml_next(&old), old.at < t->at;) {
+		size_t n = 0;
+		while (n < MIN(old.depth, t->depth) && old.path[n].len == t->path[n].len &&
+			memcmp(old.path[n].at, t->path[n].at, t->path[n].len) == 0)
+			n++;
+		if (n == old.depth && (n == t->depth || !old.is_table))
+			return true;
+	}
+	return false;
+}
+
 static struct survey survey(struct toml *t, const char *url)
 {
 	struct survey s = {};
 
-	while (toml_next(t)) {
+	while (toml_next(t) && !(t->is_broken = !has_right_type(t) || is_repeated(t))) {
 		bool is_host = toml_is(t->path[0], "host");
 		if (t->is_table && !s.first_table)
 			s.first_table = t->line;

@@ -49,7 +49,7 @@ struct hosts_wish {
 enum hosts_result {
 	HOSTS_ADDED,
 	HOSTS_PRESENT, /* the text names this host already, with http or https */
-	HOSTS_BROKEN,  /* it is no TOML */
+	HOSTS_BROKEN,  /* containerd cannot parse it */
 	HOSTS_INLINE,  /* its hosts are an inline table, which cannot be extended */
 	HOSTS_NO_MEMORY,
 };

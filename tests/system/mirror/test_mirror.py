@@ -193,7 +193,7 @@ class Mirror(unittest.TestCase):
         done = self.mirror("add", status=7)
         self.assertEqual([line.split()[0] for line in done.stdout.splitlines()],
                          ["added", "failed", "failed", "present", "failed", "failed"])
-        self.assertIn("line 2 is not valid TOML", done.stderr)
+        self.assertIn("containerd cannot parse line 2", done.stderr)
         self.mirror("remove", status=7)
         self.assertEqual(self.snapshot(), before)
 

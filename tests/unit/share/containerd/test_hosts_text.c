@@ -117,6 +117,31 @@ static void some_texts_are_left_alone(void **)
 	assert_int_equal(result_of("[host.'/']\nca = 'c'"), HOSTS_ADDED);
 }
 
+/* The verdicts are those of containerd 2.1. */
+static void a_text_that_containerd_cannot_parse_is_left_alone(void **)
+{
+	static const char *const bad[] = {"server = https://a", "server =", "skip_verify = True",
+		"server = 1", "server = ['a']", "[server]", "server.a = 'b'", "skip_verify = 1",
+		"[host]\n'https://a' = 1", OTHER "capabilities = 'pull'", OTHER "ca = true",
+		OTHER "skip_verify = 'true'", OTHER "override_path = 1", OTHER "client = 1",
+		OTHER "header = 'a'", OTHER "dial_timeout = 1", "a = 1\n'a' = 1", OTHER OTHER,
+		OTHER "a = 1\n[host.'https://cache.example'.a.b]"};
+	static const char *const good[] = {"a = [ # b\n'c',\n[\"d\", 1], {e.f = true},\n]",
+		"a = 1979-05-27 07:32:00Z", "a = -0x1f # b", "a = \"\\u00e9\\\\\"",
+		"a = 'C:\\certs'", "ab = 1\na = 1\nb = 1", OTHER "[host]", "[a]\nb = 1\n[c]\nb = 1",
+		"[a]\nb = 1\n[a.c]",
+		"server = 'a'\n" OTHER "ca = ['b']\nclient = 'c'\nskip_verify = false",
+		OTHER "capabilities = []\noverride_path = true\ndial_timeout = '1s'\nheader = {}",
+		OTHER "header.a = 'b'", "[header]\na = 'b'", OTHER "ca = 'a'\n[host.'b']"};
+
+	for (size_t i = 0; i < countof(bad); i++)
+		if (result_of(bad[i]) != HOSTS_BROKEN)
+			fail_msg("accepted: %s", bad[i]);
+	for (size_t i = 0; i < countof(good); i++)
+		if (result_of(good[i]) != HOSTS_ADDED)
+			fail_msg("refused: %s", good[i]);
+}
+
 static void only_keys_of_the_mirror_go_with_it(void **)
 {
 	assert_removal(FIRST TABLE "a = 1\n\n# b\n[host.\"" URL "\".header]\nc = 1\n" END, true,
@@ -180,6 +205,7 @@ UNIT_MAIN()
 		cmocka_unit_test(the_mirror_has_its_certificate_in_the_text),
 		cmocka_unit_test(our_entry_is_known_by_its_mark),
 		cmocka_unit_test(some_texts_are_left_alone),
+		cmocka_unit_test(a_text_that_containerd_cannot_parse_is_left_alone),
 		cmocka_unit_test(only_keys_of_the_mirror_go_with_it),
 		cmocka_unit_test(the_certificates_stay_if_the_text_now_needs_them),
 		cmocka_unit_test(the_mirror_is_known_by_its_machine_and_port),
