@@ -13,6 +13,8 @@
 #define FILE_MAX (1 << 20)
 #define BOM      "\xef\xbb\xbf"
 #define BARE     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-"
+#define NUMBER   "0123456789abcdefABCDEFinotxzTZ_+-.: " /* or a date */
+#define ESCAPES  "befnrtuUx\"\\ \t\r\n"
 
 static const char *skip_blanks(const char *at)
 {
@@ -39,7 +41,8 @@ static const char *skip_string(const char *at, struct toml_span *inside)
 	for (; strncmp(at, quotes, count) != 0; at++) {
 		if (!*at || (*at == '\n' && count == 1))
 			return NULL;
-		at += *at == '\\' && quotes[0] == '"' && at[1];
+		if (*at == '\\' && quotes[0] == '"' && !strspn(++at, ESCAPES))
+			return NULL;
 	}
 	while (count == 3 && at[3] == quotes[0])
 		at++;
@@ -75,29 +78,47 @@ static bool read_table(struct toml *t)
 	return true;
 }
 
+static const char *skip_lines(const char *at)
+{
+	while (*(at = skip_comment(skip_blanks(at))) == '\n')
+		at++;
+	return at;
+}
+
+/* Returns what follows the value that begins at `at`, or NULL if there is none. */
+static const char *skip_value(const char *at, unsigned depth)
+{
+	char close = *at == '[' ? ']' : '}';
+
+	if (is_quote(*at))
+		return skip_string(at, &(struct toml_span){});
+	if (strncmp(at, "true", 4) == 0 || strncmp(at, "false", 5) == 0)
+		return strchr(at, 'e') + 1;
+	if (*at != '[' && *at != '{')
+		return strspn(at, "+-0123456789") ? at + strspn(at, NUMBER) : NULL;
+	for (at = skip_lines(at + 1); *at != close; at = skip_lines(at + (*at == ','))) {
+		struct toml item = {.at = at};
+		if (depth == TOML_DEPTH ||
+			(close == '}' && (!read_key(&item) || *item.at++ != '=')))
+			return NULL;
+		at = skip_value(skip_blanks(item.at), depth + 1);
+		if (!at || (*(at = skip_lines(at)) != ',' && *at != close))
+			return NULL;
+	}
+	return at + 1;
+}
+
 static bool read_pair(struct toml *t)
 {
-	struct toml_span inside;
-	int open = 0;
-
 	t->depth = t->table_depth;
 	if (!read_key(t) || *t->at != '=')
 		return false;
-	const char *at = skip_blanks(t->at + 1), *end = at;
-	t->value.at = at;
-	while (*at && (open > 0 || (*at != '\n' && *at != '#'))) {
-		open += (*at == '[' || *at == '{') - (*at == ']' || *at == '}');
-		end = is_quote(*at) ? skip_string(at, &inside)
-		      : *at == '#'  ? skip_comment(at)
-		                    : at + 1;
-		if (!end)
-			return false;
-		at = skip_blanks(end);
-	}
-	t->value.len = (size_t)(end - t->value.at);
-	if (open == 0)
-		t->at = end;
-	return open == 0 && t->value.len > 0;
+	const char *at = skip_blanks(t->at + 1), *end = skip_value(at, 0);
+	if (!end)
+		return false;
+	t->value = (struct toml_span){at, (size_t)(end - at)};
+	t->at = end;
+	return true;
 }
 
 bool toml_next(struct toml *t)

@@ -3,7 +3,7 @@
  * toml: splits a TOML text into its table headers and its key/value pairs.
  *
  * It says where each of them is in the text, so that lines can be added without a change to the
- * rest. Values are only delimited, and escapes in quoted keys are not decoded.
+ * rest. Values are not decoded, nor are escapes in keys. Numbers and dates are only delimited.
  */
 #ifndef DHT_SHARE_CONTAINERD_TOML_H
 #define DHT_SHARE_CONTAINERD_TOML_H

@@ -120,12 +120,14 @@ static void some_texts_are_left_alone(void **)
 /* The verdicts are those of containerd 2.1. */
 static void a_text_that_containerd_cannot_parse_is_left_alone(void **)
 {
-	static const char *const bad[] = {"server = https://a", "server =", "skip_verify = True",
-		"server = 1", "server = ['a']", "[server]", "server.a = 'b'", "skip_verify = 1",
-		"[host]\n'https://a' = 1", OTHER "capabilities = 'pull'", OTHER "ca = true",
-		OTHER "skip_verify = 'true'", OTHER "override_path = 1", OTHER "client = 1",
-		OTHER "header = 'a'", OTHER "dial_timeout = 1", "a = 1\n'a' = 1", OTHER OTHER,
-		OTHER "a = 1\n[host.'https://cache.example'.a.b]"};
+	static const char *const bad[] = {"server = https://a", "server = 'a' 'b'",
+		"server =", "a = [pull]", "a = ['b' 'c']", "a = ['b',,]", "a = ['b'", "a = True",
+		"a = 1s", "a = {b 'c'}", "a = {= 1}", "a = {b = 1]", "a = \"C:\\certs\"",
+		"a = \"\\", "server = 1", "server = ['a']", "[server]", "server.a = 'b'",
+		"skip_verify = 1", "[host]\n'https://a' = 1", OTHER "capabilities = 'pull'",
+		OTHER "ca = true", OTHER "skip_verify = 'true'", OTHER "override_path = 1",
+		OTHER "client = 1", OTHER "header = 'a'", OTHER "dial_timeout = 1",
+		"a = 1\n'a' = 1", OTHER OTHER, OTHER "a = 1\n[host.'https://cache.example'.a.b]"};
 	static const char *const good[] = {"a = [ # b\n'c',\n[\"d\", 1], {e.f = true},\n]",
 		"a = 1979-05-27 07:32:00Z", "a = -0x1f # b", "a = \"\\u00e9\\\\\"",
 		"a = 'C:\\certs'", "ab = 1\na = 1\nb = 1", OTHER "[host]", "[a]\nb = 1\n[c]\nb = 1",
