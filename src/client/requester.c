@@ -123,7 +123,7 @@ static struct batch *start_next(struct requester *r)
 	unsigned first = queue_first(r, REQUEST_UNWATCH) ? REQUEST_UNWATCH : r->turn;
 
 	for (unsigned i = 0; i < REQUEST_KINDS; i++) {
-		unsigned kind = (first + i) % REQUEST_KINDS;
+		enum request_kind kind = (enum request_kind)((first + i) % REQUEST_KINDS);
 		while (batch_may_start(r, kind)) {
 			struct batch *b = batch_start(r, kind);
 			if (!b)
